@@ -217,8 +217,8 @@ func (b *bed) walk(caller *accessCaller) {
 		seen[b.pattern(r)] = true
 	}
 	for _, rt := range b.admin.routes() {
-		if !seen[rt.method+" "+rt.path] {
-			b.t.Errorf("%s %s has no line in the table", rt.method, rt.path)
+		if !seen[rt.Method+" "+rt.Path] {
+			b.t.Errorf("%s %s has no line in the table", rt.Method, rt.Path)
 		}
 	}
 }

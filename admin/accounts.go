@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"muster/admin/access"
-	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // accountAPI is who may log in.
@@ -15,46 +15,33 @@ type accountAPI struct {
 
 func (a *accountAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/accounts", scope: access.ScopeWrite, handle: a.listAccounts,
-			doc: doc{"List who may log in", nil, access.AccountList{}, []int{200}}},
-		{method: "PUT", path: "/api/v1/accounts/{name}", scope: access.ScopeWrite, bodyMax: textMax, handle: a.setAccount,
-			doc: doc{"Make an account, or give it a new role or password", access.AccountChange{}, access.Account{}, []int{200, 201}}},
-		{method: "DELETE", path: "/api/v1/accounts/{name}", scope: access.ScopeWrite, handle: a.deleteAccount,
-			doc: doc{"Remove an account and end its sessions", nil, nil, []int{204}}},
+		{Method: "GET", Path: "/api/v1/accounts", Needs: access.ScopeWrite, Handler: rest.Gives(a.listAccounts),
+			Summary: "List who may log in"},
+		{Method: "PUT", Path: "/api/v1/accounts/{name}", Needs: access.ScopeWrite, Handler: rest.JSON(a.setAccount),
+			MayCreate: true, Summary: "Make an account, or give it a new role or password"},
+		{Method: "DELETE", Path: "/api/v1/accounts/{name}", Needs: access.ScopeWrite,
+			Handler: rest.Does(a.deleteAccount), Summary: "Remove an account and end its sessions"},
 	}
 }
 
-func (a *accountAPI) listAccounts(w http.ResponseWriter, r *http.Request) error {
-	list, err := a.accounts.List(r.Context())
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, list)
+func (a *accountAPI) listAccounts(r *http.Request) (access.AccountList, error) {
+	return a.accounts.List(r.Context())
 }
 
-func (a *accountAPI) setAccount(w http.ResponseWriter, r *http.Request) error {
-	var in access.AccountChange
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *accountAPI) setAccount(r *http.Request, in access.AccountChange) (access.Account, error) {
 	after, made, err := a.accounts.Set(r.Context(), callerName(r), r.PathValue("name"), in)
 	if err != nil {
-		return err
+		return access.Account{}, err
 	}
-	status := http.StatusOK
 	if made {
-		status = http.StatusCreated
+		rest.Created(r)
 	}
 	if err := a.setup.Spend(); err != nil { // somebody can log in now
-		return err
+		return access.Account{}, err
 	}
-	return web.WriteJSON(w, status, after)
+	return after, nil
 }
 
-func (a *accountAPI) deleteAccount(w http.ResponseWriter, r *http.Request) error {
-	if err := a.accounts.Remove(r.Context(), callerName(r), r.PathValue("name")); err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+func (a *accountAPI) deleteAccount(r *http.Request) error {
+	return a.accounts.Remove(r.Context(), callerName(r), r.PathValue("name"))
 }

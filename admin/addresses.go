@@ -122,16 +122,12 @@ func (a *plane) nodesMissing(in *Addresses) (missing []string) {
 	return missing
 }
 
-func (a *serverAPI) setAddresses(w http.ResponseWriter, r *http.Request) error {
-	var in NewAddresses
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *serverAPI) setAddresses(r *http.Request, in NewAddresses) (Addresses, error) {
 	if in.Addresses == nil {
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", "addresses", "addresses: give a list, such as [\"tcp://licenses.example.com:4808\"]; an empty one goes back to the default")
+		return Addresses{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "addresses", "addresses: give a list, such as [\"tcp://licenses.example.com:4808\"]; an empty one goes back to the default")
 	}
 	if err := checkAddresses(in.Addresses); err != nil {
-		return err
+		return Addresses{}, err
 	}
 	var changed bool
 	err := a.Do(r.Context(), func(c *engine.Core) error {
@@ -141,17 +137,17 @@ func (a *serverAPI) setAddresses(w http.ResponseWriter, r *http.Request) error {
 		return a.record(c, r, "server.addresses", "server", before, NewAddresses{c.Current().Addresses})
 	})
 	if err != nil {
-		return err
+		return Addresses{}, err
 	}
 	cat, err := a.catalog()
 	if err != nil {
-		return err
+		return Addresses{}, err
 	}
 	answer := a.addressesOf(cat, r)
 	if changed {
 		answer.Warnings = append(answer.Warnings, keysChanged("every license key"))
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
 // keysChanged reminds of what the operator must do [PRJ-3].

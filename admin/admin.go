@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -101,48 +102,30 @@ func New(c Config) *Admin {
 	signOn := newSignOn(a.alerting, store)
 	a.alerting.first = signOn.warnOfMail
 	a.resources = []resource{
-		&healthAPI{p}, &setupAPI{p.access.Setup}, &tokenAPI{p.access.Tokens}, &serverAPI{p, keys}, zones, &backupAPI{p}, &vendorKeyAPI{p},
-		&licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets}, &keyAPI{p, keys, secrets},
-		&deviceAPI{p}, &accountAPI{p.access.Accounts, p.access.Setup}, &sessionAPI{p.access, zones}, &passkeyAPI{p.access}, &auditAPI{p.audit}, &undoAPI{p, a.api}, &statisticAPI{p}, &reportAPI{p},
-		&eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets}, &openAPI{c.Version, a.routes},
+		&healthAPI{p}, &setupAPI{p.access.Setup}, &tokenAPI{p.access.Tokens}, &serverAPI{p, keys}, zones, &backupAPI{p},
+		&vendorKeyAPI{p}, &licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets},
+		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &accountAPI{p.access.Accounts, p.access.Setup},
+		&sessionAPI{p.access, zones}, &passkeyAPI{p.access}, &auditAPI{p.audit}, &undoAPI{p, a.api}, &statisticAPI{p},
+		&reportAPI{p}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},
 	}
 	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{Catalog: c.Catalog, Tallies: c.Tallies, Alerts: a.alerting.alertMetrics}))
 	return a
 }
 
 // route is one operation of the API.
-type route struct {
-	method, path string
-	scope        access.Scope
-	bodyMax      int64    // bytes
-	asks         bool     // it changes nothing, whatever its method
-	here         bool     // it is about this node, not the cluster
-	alone        bool     // this node does it where the cluster has no leader
-	led          bool     // the node that leads answers, although it changes nothing: what follows is done there
-	query        []string // parameters it knows; any other is refused
-	doc          doc
-	handle       func(w http.ResponseWriter, r *http.Request) error
-}
+type route = rest.Route[access.Scope]
 
 func (a *Admin) routes() (list []route) {
 	for _, r := range a.resources {
 		list = append(list, r.routes()...)
 	}
-	return list
+	return append(list, a.description())
 }
 
 // Handler serves the API, /healthz, /readyz and /metrics.
 func (a *Admin) Handler() http.Handler { return a.Guarded(a.api()) }
 
-func (a *Admin) mux() http.Handler {
-	routes := a.routes()
-	return rest.Mux(described(routes), func(i int, refuse rest.Handler) http.HandlerFunc {
-		if i < 0 {
-			return a.serve(route{handle: refuse})
-		}
-		return a.serve(routes[i])
-	})
-}
+func (a *Admin) mux() http.Handler { return rest.Mux(a.routes(), a.serve) }
 
 // Guarded puts the checks that need no token before other pages of this origin, as
 // they stand before the API.
@@ -156,42 +139,41 @@ func (a *Admin) Guarded(next http.Handler) http.Handler {
 
 // serve wraps a route: it checks the caller and the size of the request, and answers
 // errors.
-func (a *Admin) serve(rt route) http.HandlerFunc {
+func (a *Admin) serve(rt *route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		who, err := a.enter(rt, w, r)
-		if leader := a.leaderFor(&rt); err == nil && leader != nil {
+		if leader := a.leaderFor(rt); err == nil && leader != nil {
 			a.forward(w, r, who, leader)
 			return
 		}
 		if err == nil {
-			a.tellAge(w, &rt)
+			a.tellAge(w, rt)
 			r := r.WithContext(who.With(r.Context()))
-			if rt.method != http.MethodGet {
+			if rt.Method != http.MethodGet {
 				w, r = withUndo(w, r)
 			}
-			err = rt.handle(w, r)
+			err = rt.Serve(w, r)
 		}
-		if leader := a.leaderFor(&rt); errors.Is(err, ErrHandedOver) && leader != nil {
+		if leader := a.leaderFor(rt); errors.Is(err, ErrHandedOver) && leader != nil {
 			a.forward(w, r, who, leader)
 			return
 		}
 		if err != nil {
 			a.writeProblem(w, r, err)
-		} else if rt.method != http.MethodGet && !rt.asks {
-			a.Log.Info("admin change", "method", rt.method, "path", r.URL.Path, "by", who.Who())
+		} else if rt.Method != http.MethodGet && !rt.ReadOnly {
+			a.Log.Info("admin change", "method", rt.Method, "path", r.URL.Path, "by", who.Who())
 		}
 	}
 }
 
 // enter checks what all routes have in common.
-func (a *Admin) enter(rt route, w http.ResponseWriter, r *http.Request) (access.Caller, error) {
-	r.Body = http.MaxBytesReader(w, r.Body, rt.bodyMax)
-	who, err := a.access.Authorize(rt.scope, r)
-	if err != nil || rt.method == "" {
+func (a *Admin) enter(rt *route, w http.ResponseWriter, r *http.Request) (access.Caller, error) {
+	r.Body = http.MaxBytesReader(w, r.Body, cmp.Or(rt.BodyMax, textMax))
+	who, err := a.access.Authorize(rt.Needs, r)
+	if err != nil {
 		return who, err
 	}
-	described := rt.described()
-	return who, described.Check(r)
+	return who, rt.Check(r)
 }
 
 // RunAlerts evaluates alerts every Config.AlertInterval and delivers what is due,

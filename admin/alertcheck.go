@@ -13,7 +13,6 @@ import (
 	"muster/admin/objects"
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/web"
 	"muster/license"
 )
 
@@ -28,13 +27,13 @@ type AlertCheck struct {
 	Alerts  []MetThreshold `json:"alerts"`
 }
 
-func (a *alertAPI) checkNow(w http.ResponseWriter, r *http.Request) error {
+func (a *alertAPI) checkNow(r *http.Request) (AlertCheck, error) {
 	answer, err := a.checkAlerts(r.Context(), callerName(r))
 	if err != nil {
-		return err
+		return AlertCheck{}, err
 	}
 	a.wake()
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
 // checkAlerts measures and evaluates. Newly met conditions become one message, in

@@ -146,10 +146,10 @@ func (m AlertMessage) withoutErrors() AlertMessage {
 	return m
 }
 
-func (a *alertAPI) listAlertMessages(w http.ResponseWriter, r *http.Request) error {
+func (a *alertAPI) listAlertMessages(r *http.Request) (AlertMessageList, error) {
 	list, err := a.messages.All(r.Context())
 	if err != nil {
-		return err
+		return AlertMessageList{}, err
 	}
 	answer := AlertMessageList{Messages: []AlertMessage{}}
 	who := access.CallerOf(r.Context())
@@ -160,7 +160,7 @@ func (a *alertAPI) listAlertMessages(w http.ResponseWriter, r *http.Request) err
 		}
 		answer.Messages = append(answer.Messages, view)
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
 // deliverAlerts tries every delivery to a channel that is due once, and notes what became of it.
@@ -246,14 +246,14 @@ func (l *alerting) send(ctx context.Context, s *alertSettings, m objects.Object[
 const testTimeout = 20 * time.Second
 
 // sendTest tries all channels once, at the same time.
-func (a *alertAPI) sendTest(w http.ResponseWriter, r *http.Request) error {
+func (a *alertAPI) sendTest(r *http.Request) (AlertMessage, error) {
 	settings, err := a.alertSettings(r.Context())
 	if err != nil {
-		return err
+		return AlertMessage{}, err
 	}
 	channels := settings.channels()
 	if len(channels) == 0 {
-		return web.Refuse(http.StatusConflict, "conflict", "there is nobody to tell: set a mail server or a webhook first (muster alerts mail, muster alerts webhook)")
+		return AlertMessage{}, web.Refuse(http.StatusConflict, "conflict", "there is nobody to tell: set a mail server or a webhook first (muster alerts mail, muster alerts webhook)")
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), testTimeout)
 	defer cancel()
@@ -277,7 +277,7 @@ func (a *alertAPI) sendTest(w http.ResponseWriter, r *http.Request) error {
 		return a.record(c, r, "alerts.test", "alerts", nil, m.V.view(m.ID).withoutErrors())
 	})
 	if err != nil {
-		return err
+		return AlertMessage{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, m.V.view(m.ID))
+	return m.V.view(m.ID), nil
 }

@@ -13,6 +13,7 @@ import (
 	"muster/admin/alerts"
 	"muster/internal/outbound"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license"
 )
 
@@ -36,28 +37,28 @@ func (a *alertAPI) webhookFor(r *http.Request, s *alertSettings) *AlertWebhook {
 
 func (a *alertAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/alerts", scope: access.ScopeRead, handle: a.showAlerts,
-			doc: doc{"Show which thresholds are met, and who is told how", nil, Alerts{}, []int{200}}},
-		{method: "PUT", path: "/api/v1/alerts/thresholds", scope: access.ScopeWrite, bodyMax: textMax, handle: a.setThresholds,
-			doc: doc{"Set the thresholds", AlertThresholds{}, AlertThresholds{}, []int{200}}},
-		{method: "PUT", path: "/api/v1/alerts/mail", scope: access.ScopeWrite, bodyMax: textMax, handle: a.setMail,
-			doc: doc{"Set through which server and to whom mails go", NewAlertMail{}, AlertMail{}, []int{200}}},
-		{method: "DELETE", path: "/api/v1/alerts/mail", scope: access.ScopeWrite, handle: a.removeMail,
-			doc: doc{"Send no mails any more", nil, nil, []int{204}}},
-		{method: "PUT", path: "/api/v1/alerts/webhook", scope: access.ScopeWrite, bodyMax: textMax, handle: a.setWebhook,
-			doc: doc{"Set where webhooks go", NewAlertWebhook{}, AlertWebhook{}, []int{200}}},
-		{method: "DELETE", path: "/api/v1/alerts/webhook", scope: access.ScopeWrite, handle: a.removeWebhook,
-			doc: doc{"Send no webhooks any more", nil, nil, []int{204}}},
-		{method: "PUT", path: "/api/v1/alerts/portal", scope: access.ScopeWrite, bodyMax: textMax, handle: a.setAlertPortal,
-			doc: doc{"Set the portal's address for links in messages", AlertPortal{}, AlertPortal{}, []int{200}}},
-		{method: "PUT", path: "/api/v1/alerts/monthly", scope: access.ScopeWrite, bodyMax: textMax, handle: a.setMonthly,
-			doc: doc{"Set whether the report of each month goes out by mail", MonthlyReport{}, MonthlyReport{}, []int{200}}},
-		{method: "POST", path: "/api/v1/alerts/check", scope: access.ScopeWrite, handle: a.checkNow,
-			doc: doc{"Evaluate all alerts now", nil, AlertCheck{}, []int{200}}},
-		{method: "POST", path: "/api/v1/alerts/test", scope: access.ScopeWrite, handle: a.sendTest,
-			doc: doc{"Send a test message to everywhere, and say what became of it", nil, AlertMessage{}, []int{200}}},
-		{method: "GET", path: "/api/v1/alerts/messages", scope: access.ScopeRead, handle: a.listAlertMessages,
-			doc: doc{"List the messages with their deliveries, newest first", nil, AlertMessageList{}, []int{200}}},
+		{Method: "GET", Path: "/api/v1/alerts", Needs: access.ScopeRead, Handler: rest.Gives(a.showAlerts),
+			Summary: "Show which thresholds are met, and who is told how"},
+		{Method: "PUT", Path: "/api/v1/alerts/thresholds", Needs: access.ScopeWrite,
+			Handler: rest.Reads(a.setThresholds), Summary: "Set the thresholds"},
+		{Method: "PUT", Path: "/api/v1/alerts/mail", Needs: access.ScopeWrite, Handler: rest.JSON(a.setMail),
+			Summary: "Set through which server and to whom mails go"},
+		{Method: "DELETE", Path: "/api/v1/alerts/mail", Needs: access.ScopeWrite, Handler: rest.Does(a.removeMail),
+			Summary: "Send no mails any more"},
+		{Method: "PUT", Path: "/api/v1/alerts/webhook", Needs: access.ScopeWrite, Handler: rest.JSON(a.setWebhook),
+			Summary: "Set where webhooks go"},
+		{Method: "DELETE", Path: "/api/v1/alerts/webhook", Needs: access.ScopeWrite,
+			Handler: rest.Does(a.removeWebhook), Summary: "Send no webhooks any more"},
+		{Method: "PUT", Path: "/api/v1/alerts/portal", Needs: access.ScopeWrite, Handler: rest.JSON(a.setAlertPortal),
+			Summary: "Set the portal's address for links in messages"},
+		{Method: "PUT", Path: "/api/v1/alerts/monthly", Needs: access.ScopeWrite, Handler: rest.JSON(a.setMonthly),
+			Summary: "Set whether the report of each month goes out by mail"},
+		{Method: "POST", Path: "/api/v1/alerts/check", Needs: access.ScopeWrite, Handler: rest.Gives(a.checkNow),
+			Summary: "Evaluate all alerts now"},
+		{Method: "POST", Path: "/api/v1/alerts/test", Needs: access.ScopeWrite, Handler: rest.Gives(a.sendTest),
+			Summary: "Send a test message to everywhere, and say what became of it"},
+		{Method: "GET", Path: "/api/v1/alerts/messages", Needs: access.ScopeRead,
+			Handler: rest.Gives(a.listAlertMessages), Summary: "List the messages with their deliveries, newest first"},
 	}
 }
 
@@ -215,10 +216,10 @@ func (s *alertSettings) view() alertView {
 	return alertView{s.thresholds(), s.mailView(), s.webhookView(), s.Portal, s.Monthly}
 }
 
-func (a *alertAPI) showAlerts(w http.ResponseWriter, r *http.Request) error {
+func (a *alertAPI) showAlerts(r *http.Request) (Alerts, error) {
 	s, err := a.alertSettings(r.Context())
 	if err != nil {
-		return err
+		return Alerts{}, err
 	}
 	answer := Alerts{
 		Met: []MetThreshold{}, Thresholds: s.thresholds(), Mail: s.mailView(), Webhook: a.webhookFor(r, &s), Portal: a.portalURL(&s), Monthly: MonthlyReport{s.Monthly},
@@ -227,18 +228,18 @@ func (a *alertAPI) showAlerts(w http.ResponseWriter, r *http.Request) error {
 		answer.Evaluated = web.UnixTime(last.at)
 		answer.Met = last.view()
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
-func (a *alertAPI) setThresholds(w http.ResponseWriter, r *http.Request) error {
+func (a *alertAPI) setThresholds(r *http.Request, read rest.Reader[AlertThresholds]) (AlertThresholds, error) {
 	before, err := a.alertSettings(r.Context())
 	if err != nil {
-		return err
+		return AlertThresholds{}, err
 	}
 	in := AlertThresholds(alerts.Defaults())
 	in.RunsOutDays = slices.Clone(before.thresholds().RunsOutDays)
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
+	if err := read(&in); err != nil {
+		return AlertThresholds{}, err
 	}
 	t := alerts.Thresholds(in)
 	for _, list := range []*[]uint64{&t.Seats, &t.DailySeats, &t.Uses, &t.Overuse, &t.Failures, &t.ExpiryDays, &t.RunsOutDays} {
@@ -248,23 +249,19 @@ func (a *alertAPI) setThresholds(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	if err := t.Check(); err != nil {
-		return err
+		return AlertThresholds{}, err
 	}
 	s, err := a.editAlerts(r, "alerts.thresholds", func(s *alertSettings, _ int64) error { s.Thresholds = &t; return nil })
 	if err != nil {
-		return err
+		return AlertThresholds{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, AlertThresholds(s.thresholds()))
+	return AlertThresholds(s.thresholds()), nil
 }
 
-func (a *alertAPI) setMail(w http.ResponseWriter, r *http.Request) error {
-	var in NewAlertMail
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *alertAPI) setMail(r *http.Request, in NewAlertMail) (*AlertMail, error) {
 	if in.OAuth != (outbound.OAuth{}) {
 		if err := a.allKnow(r.Context(), license.Release3, "mail servers with OAuth"); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	s, err := a.editAlerts(r, "alerts.mail", func(s *alertSettings, now int64) error {
@@ -285,29 +282,25 @@ func (a *alertAPI) setMail(w http.ResponseWriter, r *http.Request) error {
 		return a.AlertReach.Mail(m)
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return web.WriteJSON(w, http.StatusOK, s.mailView())
+	return s.mailView(), nil
 }
 
-func (a *alertAPI) removeMail(w http.ResponseWriter, r *http.Request) error {
-	return a.removeChannel(w, r, "alerts.mail", func(s *alertSettings, _ int64) error { s.Mail, s.PasswordSet = nil, 0; return nil })
+func (a *alertAPI) removeMail(r *http.Request) error {
+	return a.removeChannel(r, "alerts.mail", func(s *alertSettings, _ int64) error { s.Mail, s.PasswordSet = nil, 0; return nil })
 }
 
-func (a *alertAPI) setWebhook(w http.ResponseWriter, r *http.Request) error {
-	var in NewAlertWebhook
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *alertAPI) setWebhook(r *http.Request, in NewAlertWebhook) (*AlertWebhook, error) {
 	s, err := a.editAlerts(r, "alerts.webhook", func(s *alertSettings, now int64) error { return s.setWebhook(&in, now, a.AlertReach) })
 	if err != nil {
-		return err
+		return nil, err
 	}
 	view := s.webhookView()
 	if toPrograms(r) && in.URL == s.Webhook.URL { // the caller knows it
 		view.URL = in.URL
 	}
-	return web.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }
 
 func (s *alertSettings) setWebhook(in *NewAlertWebhook, now int64, reach outbound.Reach) error {
@@ -333,33 +326,26 @@ func (s *alertSettings) setWebhook(in *NewAlertWebhook, now int64, reach outboun
 	return nil
 }
 
-func (a *alertAPI) removeWebhook(w http.ResponseWriter, r *http.Request) error {
-	return a.removeChannel(w, r, "alerts.webhook", func(s *alertSettings, _ int64) error {
+func (a *alertAPI) removeWebhook(r *http.Request) error {
+	return a.removeChannel(r, "alerts.webhook", func(s *alertSettings, _ int64) error {
 		s.Webhook, s.URLSet, s.SecretSet, s.Audit = nil, 0, 0, false
 		return nil
 	})
 }
 
-func (a *alertAPI) removeChannel(w http.ResponseWriter, r *http.Request, what string, remove func(*alertSettings, int64) error) error {
-	if _, err := a.editAlerts(r, what, remove); err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+func (a *alertAPI) removeChannel(r *http.Request, what string, remove func(*alertSettings, int64) error) error {
+	_, err := a.editAlerts(r, what, remove)
+	return err
 }
 
-func (a *alertAPI) setAlertPortal(w http.ResponseWriter, r *http.Request) error {
-	var in AlertPortal
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *alertAPI) setAlertPortal(r *http.Request, in AlertPortal) (AlertPortal, error) {
 	u, err := url.Parse(in.URL)
 	if in.URL != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || len(in.URL) > 500 || strings.ContainsFunc(in.URL, unicode.IsControl)) {
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", "url", "url %q: expected the address of the portal, such as https://licenses.example.com/; \"\" for %s", in.URL, a.URL)
+		return AlertPortal{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "url", "url %q: expected the address of the portal, such as https://licenses.example.com/; \"\" for %s", in.URL, a.URL)
 	}
 	s, err := a.editAlerts(r, "alerts.portal", func(s *alertSettings, _ int64) error { s.Portal = in.URL; return nil })
 	if err != nil {
-		return err
+		return AlertPortal{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, AlertPortal{URL: a.portalURL(&s)})
+	return AlertPortal{URL: a.portalURL(&s)}, nil
 }

@@ -7,6 +7,7 @@ import (
 	"muster/admin/audit"
 	"muster/internal/chain"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 const (
@@ -19,23 +20,20 @@ type auditAPI struct{ log *audit.Log }
 
 func (a *auditAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/audit", scope: access.ScopeRead, query: []string{"before", "limit"}, handle: a.listAudit,
-			doc: doc{"Show who changed what, newest first", nil, chain.Page{}, []int{200}}},
-		{method: "GET", path: "/api/v1/audit/export", scope: access.ScopeRead, handle: a.exportAudit,
-			doc: doc{"Export the audit as it was written, oldest first, an entry a line", nil, jsonLines, []int{200}}},
+		{Method: "GET", Path: "/api/v1/audit", Needs: access.ScopeRead, Handler: rest.Gives(a.listAudit),
+			Query: []string{"before", "limit"}, Summary: "Show who changed what, newest first"},
+		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.ScopeRead,
+			Handler: rest.Plain(a.exportAudit, jsonLines),
+			Summary: "Export the audit as it was written, oldest first, an entry a line"},
 	}
 }
 
-func (a *auditAPI) listAudit(w http.ResponseWriter, r *http.Request) error {
+func (a *auditAPI) listAudit(r *http.Request) (chain.Page, error) {
 	below, limit, err := web.PageOf(r, auditPage, auditPageMax)
 	if err != nil {
-		return err
+		return chain.Page{}, err
 	}
-	page, err := a.log.Page(r.Context(), below, limit)
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, page)
+	return a.log.Page(r.Context(), below, limit)
 }
 
 // exportAudit answers with the entries as they were written, oldest first, one a

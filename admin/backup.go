@@ -7,6 +7,7 @@ import (
 	"muster/admin/access"
 	"muster/engine"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // backupAPI is backups.
@@ -14,8 +15,9 @@ type backupAPI struct{ *plane }
 
 func (a *backupAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/backup", scope: access.ScopeWrite, alone: true, handle: a.sendBackup,
-			doc: doc{"Back the data directory up while it is served; the backup holds the server's private keys", nil, zstdFile, []int{200}}},
+		{Method: "GET", Path: "/api/v1/backup", Needs: access.ScopeWrite, Handler: rest.Plain(a.sendBackup, zstdFile),
+			Leaderless: true,
+			Summary:    "Back the data directory up while it is served; the backup holds the server's private keys"},
 	}
 }
 

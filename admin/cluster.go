@@ -180,36 +180,40 @@ type clusterAPI struct {
 
 func (a *clusterAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/cluster", scope: access.ScopeRead, here: true, handle: a.show,
-			doc: doc{"Show the nodes of the cluster, and how they are", nil, ClusterStatus{}, []int{200}}},
-		{method: "POST", path: "/api/v1/cluster", scope: access.ScopeWrite, bodyMax: textMax, here: true, handle: a.begin,
-			doc: doc{"Make this server a cluster, which other nodes can join", NewNode{}, nil, []int{202}}},
-		{method: "POST", path: "/api/v1/cluster/invitations", scope: access.ScopeWrite, handle: a.invite,
-			doc: doc{"Invite one new node", nil, Invitation{}, []int{201}}},
-		{method: "PUT", path: "/api/v1/cluster/leader", scope: access.ScopeWrite, bodyMax: textMax, handle: a.transfer,
-			doc: doc{"Hand leadership to another node", NewLeader{}, nil, []int{204}}},
-		{method: "POST", path: "/api/v1/cluster/promotion", scope: access.ScopeWrite, here: true, bodyMax: textMax, handle: a.promote,
-			doc: doc{"Have this node of a pair go on without the other one, which is lost. Without a body, the changes of an hour may be lost", rest.Optional{Body: AcceptedLoss{}}, Promotion{}, []int{202}}},
-		{method: "GET", path: "/api/v1/cluster/uncounted", scope: access.ScopeWrite, here: true, handle: a.uncounted,
-			doc: doc{"Export the reports of a node that its cluster went on without", nil, Uncounted{}, []int{200}}},
-		{method: "POST", path: "/api/v1/cluster/uncounted", scope: access.ScopeWrite, bodyMax: UncountedMax, handle: a.bring,
-			doc: doc{"Count the reports of a node that this cluster went on without. Each counts once, however often it is sent", Uncounted{}, Brought{}, []int{200}}},
-		{method: "PUT", path: "/api/v1/cluster/wait", scope: access.ScopeWrite, bodyMax: textMax, handle: a.wait,
-			doc: doc{"Set how long a main waits for its standby before it goes on alone", Wait{}, nil, []int{204}}},
-		{method: "PUT", path: "/api/v1/cluster/nodes/{name}/address", scope: access.ScopeWrite, bodyMax: textMax, handle: a.move,
-			doc: doc{"Set where the other nodes reach a node", NodeAddress{}, nil, []int{204}}},
-		{method: "DELETE", path: "/api/v1/cluster/nodes/{name}", scope: access.ScopeWrite, handle: a.remove,
-			doc: doc{"Remove a node", nil, nil, []int{204}}},
+		{Method: "GET", Path: "/api/v1/cluster", Needs: access.ScopeRead, Handler: rest.Gives(a.show), Local: true,
+			Summary: "Show the nodes of the cluster, and how they are"},
+		{Method: "POST", Path: "/api/v1/cluster", Needs: access.ScopeWrite, Handler: rest.Takes(a.begin), Status: 202,
+			Local: true, Summary: "Make this server a cluster, which other nodes can join"},
+		{Method: "POST", Path: "/api/v1/cluster/invitations", Needs: access.ScopeWrite, Handler: rest.Gives(a.invite),
+			Status: 201, Summary: "Invite one new node"},
+		{Method: "PUT", Path: "/api/v1/cluster/leader", Needs: access.ScopeWrite, Handler: rest.Takes(a.transfer),
+			Summary: "Hand leadership to another node"},
+		{Method: "POST", Path: "/api/v1/cluster/promotion", Needs: access.ScopeWrite,
+			Handler: rest.Gives(a.promote).Taking(rest.Optional{Body: AcceptedLoss{}}), Status: 202, Local: true,
+			Summary: "Have this node of a pair go on without the other one, which is lost. Without a body, the " +
+				"changes of an hour may be lost"},
+		{Method: "GET", Path: "/api/v1/cluster/uncounted", Needs: access.ScopeWrite, Handler: rest.Gives(a.uncounted),
+			Local: true, Summary: "Export the reports of a node that its cluster went on without"},
+		{Method: "POST", Path: "/api/v1/cluster/uncounted", Needs: access.ScopeWrite, Handler: rest.JSON(a.bring),
+			BodyMax: UncountedMax,
+			Summary: "Count the reports of a node that this cluster went on without. Each counts once, however " +
+				"often it is sent"},
+		{Method: "PUT", Path: "/api/v1/cluster/wait", Needs: access.ScopeWrite, Handler: rest.Takes(a.wait),
+			Summary: "Set how long a main waits for its standby before it goes on alone"},
+		{Method: "PUT", Path: "/api/v1/cluster/nodes/{name}/address", Needs: access.ScopeWrite,
+			Handler: rest.Takes(a.move), Summary: "Set where the other nodes reach a node"},
+		{Method: "DELETE", Path: "/api/v1/cluster/nodes/{name}", Needs: access.ScopeWrite, Handler: rest.Does(a.remove),
+			Summary: "Remove a node"},
 	}
 }
 
-func (a *clusterAPI) show(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterAPI) show(r *http.Request) (ClusterStatus, error) {
 	if a.Cluster == nil {
-		return web.WriteJSON(w, http.StatusOK, ClusterStatus{})
+		return ClusterStatus{}, nil
 	}
 	status := a.Cluster.Status(r.Context())
 	status.Problems = append(status.Problems, a.keys.stale(r.Context())...)
-	return web.WriteJSON(w, http.StatusOK, status)
+	return status, nil
 }
 
 // recorded makes edits that stand in the audit.
@@ -224,11 +228,7 @@ func (a *clusterAPI) recorded(r *http.Request, what, target string, after any) E
 	}
 }
 
-func (a *clusterAPI) begin(w http.ResponseWriter, r *http.Request) error {
-	var in NewNode
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *clusterAPI) begin(r *http.Request, in NewNode) error {
 	if a.Cluster == nil {
 		return refuseCluster(errors.New("this server can't be a cluster"))
 	}
@@ -236,24 +236,21 @@ func (a *clusterAPI) begin(w http.ResponseWriter, r *http.Request) error {
 	if err == nil {
 		err = refuseCluster(a.Cluster.Begin(in))
 	}
-	if err == nil {
-		w.WriteHeader(http.StatusAccepted)
-	}
 	return err
 }
 
-func (a *clusterAPI) invite(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterAPI) invite(r *http.Request) (Invitation, error) {
 	if a.Cluster == nil {
-		return refuseCluster(ErrNoCluster)
+		return Invitation{}, refuseCluster(ErrNoCluster)
 	}
 	invitation, err := a.Cluster.Invite(a.recorded(r, "cluster.invite", "cluster", nil))
 	if err != nil {
-		return refuseCluster(err)
+		return Invitation{}, refuseCluster(err)
 	}
-	return web.WriteJSON(w, http.StatusCreated, invitation)
+	return invitation, nil
 }
 
-func (a *clusterAPI) remove(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterAPI) remove(r *http.Request) error {
 	if a.Cluster == nil {
 		return refuseCluster(ErrNoCluster)
 	}
@@ -261,34 +258,18 @@ func (a *clusterAPI) remove(w http.ResponseWriter, r *http.Request) error {
 	if err := a.keys.spare(r.Context(), name, a.Cluster.Status(r.Context()).Nodes); err != nil {
 		return refuseCluster(err)
 	}
-	err := refuseCluster(a.Cluster.Remove(a.recorded(r, "cluster.remove", name, nil), name))
-	if err == nil {
-		w.WriteHeader(http.StatusNoContent)
-	}
-	return err
+	return refuseCluster(a.Cluster.Remove(a.recorded(r, "cluster.remove", name, nil), name))
 }
 
-func (a *clusterAPI) move(w http.ResponseWriter, r *http.Request) error {
-	var in NodeAddress
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *clusterAPI) move(r *http.Request, in NodeAddress) error {
 	if a.Cluster == nil {
 		return refuseCluster(ErrNoCluster)
 	}
 	name := r.PathValue("name")
-	err := refuseCluster(a.Cluster.Move(r.Context(), a.recorded(r, "cluster.address", name, in), name, in.Address))
-	if err == nil {
-		w.WriteHeader(http.StatusNoContent)
-	}
-	return err
+	return refuseCluster(a.Cluster.Move(r.Context(), a.recorded(r, "cluster.address", name, in), name, in.Address))
 }
 
-func (a *clusterAPI) transfer(w http.ResponseWriter, r *http.Request) error {
-	var in NewLeader
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *clusterAPI) transfer(r *http.Request, in NewLeader) error {
 	if a.Cluster == nil {
 		return refuseCluster(ErrNoCluster)
 	}
@@ -299,9 +280,6 @@ func (a *clusterAPI) transfer(w http.ResponseWriter, r *http.Request) error {
 	if err == nil {
 		err = refuseCluster(a.Cluster.Transfer(in.Node))
 	}
-	if err == nil {
-		w.WriteHeader(http.StatusNoContent)
-	}
 	return err
 }
 
@@ -311,14 +289,14 @@ func (a *clusterAPI) mayLead(r *http.Request, name string) bool {
 	return name != status.Leader && slices.ContainsFunc(status.Nodes, func(n NodeStatus) bool { return n.Name == name && n.Reachable })
 }
 
-func (a *clusterAPI) promote(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterAPI) promote(r *http.Request) (Promotion, error) {
 	if a.Cluster == nil {
-		return refuseCluster(ErrNoCluster)
+		return Promotion{}, refuseCluster(ErrNoCluster)
 	}
 	var accepted AcceptedLoss
 	if r.ContentLength != 0 {
 		if err := web.ReadJSON(r, &accepted); err != nil {
-			return err
+			return Promotion{}, err
 		}
 	}
 	loss := LossDefault
@@ -327,50 +305,38 @@ func (a *clusterAPI) promote(w http.ResponseWriter, r *http.Request) error {
 	}
 	cost, err := a.Cluster.Promote(r.Context(), callerName(r), loss)
 	if err != nil {
-		return refuseCluster(err)
+		return Promotion{}, refuseCluster(err)
 	}
-	return web.WriteJSON(w, http.StatusAccepted, Promotion{cost})
+	return Promotion{cost}, nil
 }
 
-func (a *clusterAPI) wait(w http.ResponseWriter, r *http.Request) error {
-	var in Wait
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *clusterAPI) wait(r *http.Request, in Wait) error {
 	if a.Cluster == nil {
 		return refuseCluster(ErrNoCluster)
 	}
-	err := refuseCluster(a.Cluster.Wait(a.recorded(r, "cluster.wait", "cluster", in), in.Seconds))
-	if err == nil {
-		w.WriteHeader(http.StatusNoContent)
-	}
-	return err
+	return refuseCluster(a.Cluster.Wait(a.recorded(r, "cluster.wait", "cluster", in), in.Seconds))
 }
 
-func (a *clusterAPI) uncounted(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterAPI) uncounted(r *http.Request) (Uncounted, error) {
 	if a.Cluster == nil {
-		return refuseCluster(ErrNoCluster)
+		return Uncounted{}, refuseCluster(ErrNoCluster)
 	}
 	u, err := a.Cluster.Uncounted(r.Context())
 	if err != nil {
-		return refuseCluster(err)
+		return Uncounted{}, refuseCluster(err)
 	}
-	return web.WriteJSON(w, http.StatusOK, u)
+	return u, nil
 }
 
-func (a *clusterAPI) bring(w http.ResponseWriter, r *http.Request) error {
-	var in Uncounted
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *clusterAPI) bring(r *http.Request, in Uncounted) (Brought, error) {
 	if a.Cluster == nil {
-		return refuseCluster(ErrNoCluster)
+		return Brought{}, refuseCluster(ErrNoCluster)
 	}
 	out, err := a.Cluster.Bring(a.recorded(r, "cluster.import", in.Node, nil), &in)
 	if err != nil {
-		return refuseCluster(err)
+		return Brought{}, refuseCluster(err)
 	}
-	return web.WriteJSON(w, http.StatusOK, out)
+	return out, nil
 }
 
 // RecordEpoch writes into the audit that this node goes on without others, in a new epoch,

@@ -10,6 +10,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license"
 )
 
@@ -18,38 +19,41 @@ type deviceAPI struct{ *plane }
 
 func (a *deviceAPI) routes() []route {
 	return []route{
-		{
-			method: "GET", path: "/api/v1/devices", scope: access.ScopeRead,
-			query: []string{"search", "project", "item", "state", "sort", "after", "limit"}, handle: a.findDevices,
-			doc: doc{"Find client UUIDs", nil, DevicePage{}, []int{200}},
-		},
-		{method: "GET", path: "/api/v1/device-counts", scope: access.ScopeRead, query: []string{"search", "project", "item"}, handle: a.countDevices,
-			doc: doc{"Count client UUIDs by state", nil, DeviceCounts{}, []int{200}}},
-		{method: "GET", path: "/api/v1/refused-devices", scope: access.ScopeRead, led: true, alone: true, query: []string{"search", "project", "item", "limit", "format"}, handle: a.showRefused,
-			doc: doc{"List the devices that were refused in the last 7 days, and not served since", nil, RefusedDevices{}, []int{200}}},
-		{method: "GET", path: "/api/v1/devices/{uuid}", scope: access.ScopeRead, handle: a.showDevice,
-			doc: doc{"Show a device: its applications and seats", nil, Device{}, []int{200}}},
-		{method: "GET", path: "/api/v1/devices/{uuid}/history", scope: access.ScopeRead, led: true, alone: true, query: []string{"days", "project"}, handle: a.showHistory,
-			doc: doc{"Show what the latest records say of a device", nil, RecordList{}, []int{200}}},
-		{method: "POST", path: "/api/v1/devices/{uuid}/block", scope: access.ScopeWrite, handle: a.changeDevice("device.block", block),
-			doc: doc{"Refuse a device with 161", nil, Device{}, []int{200}}},
-		{method: "POST", path: "/api/v1/devices/{uuid}/unblock", scope: access.ScopeWrite, handle: a.changeDevice("device.unblock", unblock),
-			doc: doc{"Serve a blocked device again", nil, Device{}, []int{200}}},
-		{method: "POST", path: "/api/v1/devices/{uuid}/clear-clone", scope: access.ScopeWrite, handle: a.changeDevice("device.clear-clone", (*engine.Core).ClearClone),
-			doc: doc{"Serve a device again after 151", nil, Device{}, []int{200}}},
-		{
-			method: "POST", path: "/api/v1/clear-clones", scope: access.ScopeWrite,
-			query: []string{"search", "project", "item"}, handle: a.clearClones,
-			doc: doc{"Serve all devices again that were found to be clones", nil, ClearedClones{}, []int{200}},
-		},
-		{method: "PUT", path: "/api/v1/devices/{uuid}/label", scope: access.ScopeWrite, bodyMax: textMax, handle: a.labelDevice,
-			doc: doc{"Give a device a label that people know it by, or take it away", DeviceLabel{}, Device{}, []int{200}}},
-		{method: "POST", path: "/api/v1/devices/{uuid}/remove", scope: access.ScopeWrite, handle: a.changeDevice("device.remove", (*engine.Core).RemoveDevice),
-			doc: doc{"Forget a device that holds no seat: its place in the device table is free after a day", nil, Device{}, []int{200}}},
-		{method: "POST", path: "/api/v1/devices/{uuid}/reject-use", scope: access.ScopeWrite, bodyMax: textMax, handle: a.rejectUse,
-			doc: doc{"Reject what a device reported in a time, after it was counted: it draws no quota any more", UseToReject{}, RejectedUse{}, []int{200}}},
-		{method: "POST", path: "/api/v1/devices/{uuid}/free-seat", scope: access.ScopeWrite, bodyMax: textMax, handle: a.freeSeat,
-			doc: doc{"Free a seat by hand, under the cap of its item", SeatToFree{}, Device{}, []int{200}}},
+		{Method: "GET", Path: "/api/v1/devices", Needs: access.ScopeRead, Handler: rest.Gives(a.findDevices),
+			Query:   []string{"search", "project", "item", "state", "sort", "after", "limit"},
+			Summary: "Find client UUIDs"},
+		{Method: "GET", Path: "/api/v1/device-counts", Needs: access.ScopeRead, Handler: rest.Gives(a.countDevices),
+			Query: []string{"search", "project", "item"}, Summary: "Count client UUIDs by state"},
+		{Method: "GET", Path: "/api/v1/refused-devices", Needs: access.ScopeRead,
+			Handler: rest.Plain(a.showRefused, RefusedDevices{}),
+			Query:   []string{"search", "project", "item", "limit", "format"}, OnLeader: true, Leaderless: true,
+			Summary: "List the devices that were refused in the last 7 days, and not served since"},
+		{Method: "GET", Path: "/api/v1/devices/{uuid}", Needs: access.ScopeRead, Handler: rest.Gives(a.showDevice),
+			Summary: "Show a device: its applications and seats"},
+		{Method: "GET", Path: "/api/v1/devices/{uuid}/history", Needs: access.ScopeRead,
+			Handler: rest.Gives(a.showHistory), Query: []string{"days", "project"}, OnLeader: true, Leaderless: true,
+			Summary: "Show what the latest records say of a device"},
+		{Method: "POST", Path: "/api/v1/devices/{uuid}/block", Needs: access.ScopeWrite,
+			Handler: a.changeDevice("device.block", block), Summary: "Refuse a device with 161"},
+		{Method: "POST", Path: "/api/v1/devices/{uuid}/unblock", Needs: access.ScopeWrite,
+			Handler: a.changeDevice("device.unblock", unblock), Summary: "Serve a blocked device again"},
+		{Method: "POST", Path: "/api/v1/devices/{uuid}/clear-clone", Needs: access.ScopeWrite,
+			Handler: a.changeDevice("device.clear-clone", (*engine.Core).ClearClone),
+			Summary: "Serve a device again after 151"},
+		{Method: "POST", Path: "/api/v1/clear-clones", Needs: access.ScopeWrite, Handler: rest.Gives(a.clearClones),
+			Query:   []string{"search", "project", "item"},
+			Summary: "Serve all devices again that were found to be clones"},
+		{Method: "PUT", Path: "/api/v1/devices/{uuid}/label", Needs: access.ScopeWrite,
+			Handler: rest.JSON(a.labelDevice),
+			Summary: "Give a device a label that people know it by, or take it away"},
+		{Method: "POST", Path: "/api/v1/devices/{uuid}/remove", Needs: access.ScopeWrite,
+			Handler: a.changeDevice("device.remove", (*engine.Core).RemoveDevice),
+			Summary: "Forget a device that holds no seat: its place in the device table is free after a day"},
+		{Method: "POST", Path: "/api/v1/devices/{uuid}/reject-use", Needs: access.ScopeWrite,
+			Handler: rest.Reads(a.rejectUse),
+			Summary: "Reject what a device reported in a time, after it was counted: it draws no quota any more"},
+		{Method: "POST", Path: "/api/v1/devices/{uuid}/free-seat", Needs: access.ScopeWrite,
+			Handler: rest.JSON(a.freeSeat), Summary: "Free a seat by hand, under the cap of its item"},
 	}
 }
 
@@ -113,30 +117,22 @@ type SeatToFree struct {
 func block(c *engine.Core, uuid [16]byte) error   { return c.BlockDevice(uuid, true) }
 func unblock(c *engine.Core, uuid [16]byte) error { return c.BlockDevice(uuid, false) }
 
-func (a *deviceAPI) showDevice(w http.ResponseWriter, r *http.Request) error {
-	return a.answerDevice(w, r, "", func(*engine.Core, [16]byte) error { return nil })
+func (a *deviceAPI) showDevice(r *http.Request) (Device, error) {
+	return a.answerDevice(r, "", func(*engine.Core, [16]byte) error { return nil })
 }
 
-func (a *deviceAPI) changeDevice(what string, change func(*engine.Core, [16]byte) error) func(http.ResponseWriter, *http.Request) error {
-	return func(w http.ResponseWriter, r *http.Request) error { return a.answerDevice(w, r, what, change) }
+func (a *deviceAPI) changeDevice(what string, change func(*engine.Core, [16]byte) error) rest.Handler {
+	return rest.Gives(func(r *http.Request) (Device, error) { return a.answerDevice(r, what, change) })
 }
 
-func (a *deviceAPI) labelDevice(w http.ResponseWriter, r *http.Request) error {
-	var in DeviceLabel
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
-	return a.answerDevice(w, r, "device.label", func(c *engine.Core, uuid [16]byte) error {
+func (a *deviceAPI) labelDevice(r *http.Request, in DeviceLabel) (Device, error) {
+	return a.answerDevice(r, "device.label", func(c *engine.Core, uuid [16]byte) error {
 		return c.LabelDevice(uuid, strings.TrimSpace(in.Label))
 	})
 }
 
-func (a *deviceAPI) freeSeat(w http.ResponseWriter, r *http.Request) error {
-	var in SeatToFree
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
-	return a.answerDevice(w, r, "device.free-seat", func(c *engine.Core, uuid [16]byte) error {
+func (a *deviceAPI) freeSeat(r *http.Request, in SeatToFree) (Device, error) {
+	return a.answerDevice(r, "device.free-seat", func(c *engine.Core, uuid [16]byte) error {
 		if _, err := c.Device(uuid); err != nil { // what the path names comes first
 			return err
 		}
@@ -151,10 +147,10 @@ func (a *deviceAPI) freeSeat(w http.ResponseWriter, r *http.Request) error {
 // answerDevice changes a device, under a name for the audit, and answers with
 // what became of it. Devices are the decider's alone, so looking at one waits for
 // it like a change.
-func (a *deviceAPI) answerDevice(w http.ResponseWriter, r *http.Request, what string, change func(*engine.Core, [16]byte) error) error {
+func (a *deviceAPI) answerDevice(r *http.Request, what string, change func(*engine.Core, [16]byte) error) (Device, error) {
 	uuid, err := clientUUID(r)
 	if err != nil {
-		return err
+		return Device{}, err
 	}
 	var view Device
 	err = a.Do(r.Context(), func(c *engine.Core) (err error) {
@@ -162,9 +158,9 @@ func (a *deviceAPI) answerDevice(w http.ResponseWriter, r *http.Request, what st
 		return err
 	})
 	if err != nil {
-		return err
+		return Device{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }
 
 // changed is a device after a change, which the audit has under its name.

@@ -24,43 +24,43 @@ const (
 	devicesPageMax = 500
 )
 
-func (a *deviceAPI) findDevices(w http.ResponseWriter, r *http.Request) error {
+func (a *deviceAPI) findDevices(r *http.Request) (DevicePage, error) {
 	cat, filter, err := a.search(r)
 	if err != nil {
-		return err
+		return DevicePage{}, err
 	}
 	_, limit, err := web.PageOf(r, devicesPage, devicesPageMax)
 	if err != nil {
-		return err
+		return DevicePage{}, err
 	}
 	after, err := web.CursorOf(r)
 	if err != nil {
-		return err
+		return DevicePage{}, err
 	}
 	answer := DevicePage{Devices: []Device{}}
 	switch order := r.URL.Query().Get("sort"); order {
 	case "":
 	case "oldest", "newest":
 		if after != 0 {
-			return web.BadParameter("after", r.URL.Query().Get("after"), "nothing, with sort: the first ones are answered alone")
+			return DevicePage{}, web.BadParameter("after", r.URL.Query().Get("after"), "nothing, with sort: the first ones are answered alone")
 		}
 		if err := a.sortDevices(r, filter, &engine.DevicesBySeen{Newest: order == "newest", Limit: int(limit)}, func(d *engine.DeviceView) {
 			answer.Devices = append(answer.Devices, deviceView(cat, d))
 		}); err != nil {
-			return err
+			return DevicePage{}, err
 		}
-		return web.WriteJSON(w, http.StatusOK, answer)
+		return answer, nil
 	default:
-		return web.BadParameter("sort", order, "oldest or newest, by when they were seen last")
+		return DevicePage{}, web.BadParameter("sort", order, "oldest or newest, by when they were seen last")
 	}
 	answer.Next, err = a.eachFound(r, filter, after, int(limit), func(_ *engine.Core, d *engine.DeviceView) error {
 		answer.Devices = append(answer.Devices, deviceView(cat, d))
 		return nil
 	})
 	if err != nil {
-		return err
+		return DevicePage{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
 // sortDevices has do called with the devices that were seen last, or not for the longest time, in that order.
@@ -88,19 +88,19 @@ type DeviceCounts struct {
 	Clones  uint64 `json:"clones"`
 }
 
-func (a *deviceAPI) countDevices(w http.ResponseWriter, r *http.Request) error {
+func (a *deviceAPI) countDevices(r *http.Request) (DeviceCounts, error) {
 	_, filter, err := a.search(r)
 	if err != nil {
-		return err
+		return DeviceCounts{}, err
 	}
 	var counts engine.DeviceCounts
 	for next := uint32(0); ; {
 		err := a.Do(r.Context(), func(c *engine.Core) error { next = c.CountDevices(filter, next, &counts); return nil })
 		if err != nil {
-			return err
+			return DeviceCounts{}, err
 		}
 		if next == 0 {
-			return web.WriteJSON(w, http.StatusOK, DeviceCounts{counts.All, counts.Held, counts.Blocked, counts.Clones})
+			return DeviceCounts{counts.All, counts.Held, counts.Blocked, counts.Clones}, nil
 		}
 	}
 }
@@ -128,10 +128,10 @@ func (a *deviceAPI) eachFound(r *http.Request, f *engine.DeviceFilter, from uint
 
 // clearClones forgives all clones that a search finds, such as machines that were made
 // from one disk image. Each has its entry in the audit.
-func (a *deviceAPI) clearClones(w http.ResponseWriter, r *http.Request) error {
+func (a *deviceAPI) clearClones(r *http.Request) (ClearedClones, error) {
 	_, filter, err := a.search(r)
 	if err != nil {
-		return err
+		return ClearedClones{}, err
 	}
 	filter.Clone = true
 	answer := ClearedClones{}
@@ -141,9 +141,9 @@ func (a *deviceAPI) clearClones(w http.ResponseWriter, r *http.Request) error {
 		return err
 	})
 	if err != nil {
-		return err
+		return ClearedClones{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
 // search is what a request looks for, in the catalog by which it is answered.
@@ -187,24 +187,24 @@ const historyDays = 35
 
 // showHistory is what the latest records of its projects say of a device. A busy
 // project keeps about 1,000 of each kind and day, so it may be a part.
-func (a *deviceAPI) showHistory(w http.ResponseWriter, r *http.Request) error {
+func (a *deviceAPI) showHistory(r *http.Request) (RecordList, error) {
 	uuid, err := clientUUID(r)
 	if err != nil {
-		return err
+		return RecordList{}, err
 	}
 	cat, err := a.catalog()
 	if err != nil {
-		return err
+		return RecordList{}, err
 	}
 	days := uint64(historyDays)
 	if text := r.URL.Query().Get("days"); text != "" {
 		if days, err = strconv.ParseUint(text, 10, 16); err != nil || days == 0 || days > historyDays {
-			return web.BadParameter("days", text, "1 to 35")
+			return RecordList{}, web.BadParameter("days", text, "1 to 35")
 		}
 	}
 	projects, err := a.projectsFor(r, cat, uuid)
 	if err != nil {
-		return err
+		return RecordList{}, err
 	}
 	answer := RecordList{Records: []Record{}}
 	today := uint32(a.now() / 86400)
@@ -219,15 +219,15 @@ func (a *deviceAPI) showHistory(w http.ResponseWriter, r *http.Request) error {
 				return nil
 			})
 			if err != nil {
-				return err
+				return RecordList{}, err
 			}
 		}
 	}
 	slices.SortStableFunc(answer.Records, func(a, b Record) int { return b.Time.Compare(a.Time) })
 	if err := a.Do(r.Context(), func(c *engine.Core) error { answer.Label = c.StrangerLabel(uuid); return nil }); err != nil {
-		return err
+		return RecordList{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
 // projectsFor are the projects whose records are looked through: the one that the request

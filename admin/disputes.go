@@ -7,6 +7,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // disputeAPI is what devices reported above an item's ceiling [SCAN-3].
@@ -14,14 +15,21 @@ type disputeAPI struct{ *plane }
 
 func (a *disputeAPI) routes() []route {
 	return []route{
-		{method: "POST", path: "/api/v1/items/{licenseId}/{itemId}/disputed", scope: access.ScopeWrite, bodyMax: textMax, handle: a.settle,
-			doc: doc{"Accept or reject what is disputed of an item: accepted, it counts as used, on the days that it was reported for", Decision{}, Disputes{}, []int{200}}},
+		{Method: "POST", Path: "/api/v1/items/{licenseId}/{itemId}/disputed", Needs: access.ScopeWrite,
+			Handler: rest.JSON(a.settle).Taking(Decision{}),
+			Summary: "Accept or reject what is disputed of an item: accepted, it counts as used, on the days " +
+				"that it was reported for"},
 	}
 }
 
 // Decision settles all that is disputed of an item.
 type Decision struct {
 	Accept bool `json:"accept"` // false: it never counts
+}
+
+// givenDecision is a [Decision] as it is read: a missing field is refused, not taken for false.
+type givenDecision struct {
+	Accept *bool `json:"accept"`
 }
 
 // Disputes are scans or pages that devices reported above an item's ceiling.
@@ -31,15 +39,9 @@ type Disputes struct {
 	Rejected uint64 `json:"rejected"`
 }
 
-func (a *disputeAPI) settle(w http.ResponseWriter, r *http.Request) error {
-	var in struct {
-		Accept *bool `json:"accept"`
-	}
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *disputeAPI) settle(r *http.Request, in givenDecision) (Disputes, error) {
 	if in.Accept == nil {
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", "accept", "say true to count what is disputed, or false to leave it out")
+		return Disputes{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "accept", "say true to count what is disputed, or false to leave it out")
 	}
 	var view Disputes
 	name := r.PathValue("licenseId") + "/" + r.PathValue("itemId")
@@ -56,9 +58,9 @@ func (a *disputeAPI) settle(w http.ResponseWriter, r *http.Request) error {
 		return a.record(c, r, "item.disputed", name, before, view)
 	})
 	if err != nil {
-		return err
+		return Disputes{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }
 
 func disputesOf(c *engine.Core, i *catalog.Item) Disputes {

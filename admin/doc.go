@@ -13,10 +13,11 @@
 // # How the package is built
 //
 // There is a file for each resource, such as projects or devices: a small type with
-// its routes on top and its handlers below. Handlers return errors; one function
-// turns an error into a status and a problem document, and logs what the caller may
-// not see. What all resources stand on is a plane: the server, its audit, and who
-// may do what. The OpenAPI document is made of the table of routes.
+// its routes on top and its handlers below. A handler returns its answer or an error;
+// package rest reads and writes the JSON, and makes the OpenAPI document from the routes.
+// One function turns an error into a status and a problem document, and logs what the
+// caller may not see. All resources embed the type plane: the server, its audit, and its
+// access control.
 //
 // These have packages of their own: who may do what (access), what was done (audit),
 // alert rules and messages (alerts), metrics (metrics), and the objects that these

@@ -10,6 +10,7 @@ import (
 
 	"muster/admin/access"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // eventAPI is what changes, as it does.
@@ -20,8 +21,9 @@ type eventAPI struct {
 
 func (a *eventAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/events", scope: access.ScopeRead, handle: a.streamEvents,
-			doc: doc{"Server-sent events: state, counts and usage, when they change", nil, eventStream, []int{200}}},
+		{Method: "GET", Path: "/api/v1/events", Needs: access.ScopeRead,
+			Handler: rest.Plain(a.streamEvents, eventStream),
+			Summary: "Server-sent events: state, counts and usage, when they change"},
 	}
 }
 

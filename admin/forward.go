@@ -24,11 +24,11 @@ const (
 // leaderFor is how a request to a route reaches the node that leads, nil if it is answered
 // here. Routes of write scope leave a mark in the audit, whatever their method.
 func (a *Admin) leaderFor(rt *route) http.RoundTripper {
-	reads := rt.method == http.MethodGet || rt.method == "" || rt.asks
-	if rt.here || reads && !rt.led && rt.scope != access.ScopeWrite {
+	reads := rt.Method == http.MethodGet || rt.Method == "" || rt.ReadOnly
+	if rt.Local || reads && !rt.OnLeader && rt.Needs != access.ScopeWrite {
 		return nil
 	}
-	if rt.alone && a.leaderless() {
+	if rt.Leaderless && a.leaderless() {
 		return nil
 	}
 	return a.Leader()
@@ -41,7 +41,7 @@ func (a *plane) leaderless() bool {
 
 // tellAge says how old an answer may be that this node gives without a leader.
 func (a *Admin) tellAge(w http.ResponseWriter, rt *route) {
-	if rt.here || a.Cluster == nil {
+	if rt.Local || a.Cluster == nil {
 		return
 	}
 	if at := a.Cluster.AsOf(); !at.IsZero() {

@@ -142,7 +142,7 @@ func (b *bed) pattern(r *http.Request) string {
 	b.routed.Do(func() {
 		b.patterns = http.NewServeMux()
 		for _, rt := range b.admin.routes() {
-			b.patterns.HandleFunc(rt.method+" "+rt.path, func(http.ResponseWriter, *http.Request) {})
+			b.patterns.HandleFunc(rt.Method+" "+rt.Path, func(http.ResponseWriter, *http.Request) {})
 		}
 	})
 	_, pattern := b.patterns.Handler(r)

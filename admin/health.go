@@ -5,6 +5,7 @@ import (
 
 	"muster/admin/access"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // healthAPI is what watches the process.
@@ -12,11 +13,13 @@ type healthAPI struct{ *plane }
 
 func (a *healthAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/healthz", handle: alive, doc: doc{"Say that the process lives", nil, plainText, []int{200}}},
-		{method: "GET", path: "/readyz", query: []string{"follower"}, handle: a.ready,
-			doc: doc{"Say whether devices are served; 503 if not. With follower=ok a node of a cluster that follows its leader is ready too", nil, plainText, []int{200}}},
-		{method: "GET", path: "/metrics", scope: access.ScopeMetrics, query: []string{"name[]"}, handle: a.metrics(),
-			doc: doc{"Metrics for Prometheus", nil, plainText, []int{200}}},
+		{Method: "GET", Path: "/healthz", Handler: rest.Plain(alive, plainText),
+			Summary: "Say that the process lives"},
+		{Method: "GET", Path: "/readyz", Handler: rest.Plain(a.ready, plainText), Query: []string{"follower"},
+			Summary: "Say whether devices are served; 503 if not. With follower=ok a node of a cluster that " +
+				"follows its leader is ready too"},
+		{Method: "GET", Path: "/metrics", Needs: access.ScopeMetrics, Handler: rest.Plain(a.metrics(), plainText),
+			Query: []string{"name[]"}, Summary: "Metrics for Prometheus"},
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license"
 )
 
@@ -117,18 +118,18 @@ func (a *itemAPI) seatsItem(r *http.Request) (*catalog.Item, error) {
 	return item, err
 }
 
-func (a *itemAPI) showHolders(w http.ResponseWriter, r *http.Request) error {
+func (a *itemAPI) showHolders(r *http.Request) (SeatHolders, error) {
 	item, err := a.seatsItem(r)
 	if err != nil {
-		return err
+		return SeatHolders{}, err
 	}
 	_, limit, err := web.PageOf(r, 20, 500)
 	if err != nil {
-		return err
+		return SeatHolders{}, err
 	}
 	holders, err := a.holdersOf(r, item, unusedDays, int(limit))
 	if err != nil {
-		return err
+		return SeatHolders{}, err
 	}
 	answer := SeatHolders{Held: holders.held, ByUse: holders.byUse, Longest: append([]SeatHolder{}, holders.longest...), FreeMax: item.FreeCapSeats()}
 	for i, days := range unusedDays {
@@ -145,9 +146,9 @@ func (a *itemAPI) showHolders(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	})
 	if err != nil {
-		return err
+		return SeatHolders{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
 // freedMeanwhile is for how many seats another one is freed, which their devices give back while it is looked.
@@ -155,21 +156,21 @@ const freedMeanwhile = 100
 
 // freeUnused frees the seats that were not used for some days, the longest unused first, as
 // many as the license allows. Each has its entry in the audit.
-func (a *itemAPI) freeUnused(w http.ResponseWriter, r *http.Request) error {
+func (a *itemAPI) freeUnused(r *http.Request, read rest.Reader[UnusedSeatsToFree]) (FreedSeats, error) {
 	item, err := a.seatsItem(r)
 	if err != nil {
-		return err
+		return FreedSeats{}, err
 	}
 	var in UnusedSeatsToFree
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
+	if err := read(&in); err != nil {
+		return FreedSeats{}, err
 	}
 	if in.UnusedDays < 1 || in.UnusedDays > unusedDaysMax {
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", "unusedDays", "say for how many days the seats were not used, from 1 to %d", unusedDaysMax)
+		return FreedSeats{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "unusedDays", "say for how many days the seats were not used, from 1 to %d", unusedDaysMax)
 	}
 	holders, err := a.holdersOf(r, item, []int{in.UnusedDays}, int(item.FreeCapSeats())+freedMeanwhile)
 	if err != nil {
-		return err
+		return FreedSeats{}, err
 	}
 	unused, answer := holders.longest[:min(len(holders.longest), holders.unused[0])], FreedSeats{}
 	free := func(c *engine.Core, uuid [16]byte) error { return c.FreeSeat(uuid, item.Ordinal) }
@@ -193,12 +194,12 @@ func (a *itemAPI) freeUnused(w http.ResponseWriter, r *http.Request) error {
 			return nil
 		})
 		if err != nil {
-			return err
+			return FreedSeats{}, err
 		}
 		if !allowed {
 			break
 		}
 	}
 	answer.Left = holders.unused[0] - answer.Freed
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }

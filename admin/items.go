@@ -10,6 +10,7 @@ import (
 	"muster/admin/access"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // itemAPI is license items.
@@ -17,14 +18,17 @@ type itemAPI struct{ *plane }
 
 func (a *itemAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/items", scope: access.ScopeRead, query: []string{"project", "addable", "archived", "after", "limit"}, handle: a.listItems,
-			doc: doc{"List the license items: all, those of a project, or those that could be added to one", nil, ItemList{}, []int{200}}},
-		{method: "GET", path: "/api/v1/items/{licenseId}/{itemId}", scope: access.ScopeRead, handle: a.showItem,
-			doc: doc{"Show a license item", nil, Item{}, []int{200}}},
-		{method: "GET", path: "/api/v1/items/{licenseId}/{itemId}/seats", scope: access.ScopeRead, query: []string{"limit"}, handle: a.showHolders,
-			doc: doc{"Show who holds the seats of an item, unused the longest first", nil, SeatHolders{}, []int{200}}},
-		{method: "POST", path: "/api/v1/items/{licenseId}/{itemId}/free-seats", scope: access.ScopeWrite, bodyMax: textMax, handle: a.freeUnused,
-			doc: doc{"Free the seats that were not used for some days, as many as the license allows", UnusedSeatsToFree{}, FreedSeats{}, []int{200}}},
+		{Method: "GET", Path: "/api/v1/items", Needs: access.ScopeRead, Handler: rest.Gives(a.listItems),
+			Query:   []string{"project", "addable", "archived", "after", "limit"},
+			Summary: "List the license items: all, those of a project, or those that could be added to one"},
+		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}", Needs: access.ScopeRead,
+			Handler: rest.Gives(a.showItem), Summary: "Show a license item"},
+		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}/seats", Needs: access.ScopeRead,
+			Handler: rest.Gives(a.showHolders), Query: []string{"limit"},
+			Summary: "Show who holds the seats of an item, unused the longest first"},
+		{Method: "POST", Path: "/api/v1/items/{licenseId}/{itemId}/free-seats", Needs: access.ScopeWrite,
+			Handler: rest.Reads(a.freeUnused),
+			Summary: "Free the seats that were not used for some days, as many as the license allows"},
 	}
 }
 
@@ -92,21 +96,21 @@ type ItemList struct {
 	Next  uint32 `json:"next,omitempty"` // give it as "after" for more
 }
 
-func (a *itemAPI) listItems(w http.ResponseWriter, r *http.Request) error {
+func (a *itemAPI) listItems(r *http.Request) (ItemList, error) {
 	cat, err := a.catalog()
 	if err != nil {
-		return err
+		return ItemList{}, err
 	}
 	items, err := selectedItems(cat, r.URL.Query())
 	if err == nil && r.URL.Query().Get("project") == "" { // a project has all that it has
 		items, err = listed(r, items, func(i *catalog.Item) bool { return i.License.Archived })
 	}
 	if err != nil {
-		return err
+		return ItemList{}, err
 	}
 	page, next, err := listPage(r, items)
 	if err != nil {
-		return err
+		return ItemList{}, err
 	}
 	answer := ItemList{Items: []Item{}, Next: next}
 	for _, item := range page {
@@ -114,7 +118,7 @@ func (a *itemAPI) listItems(w http.ResponseWriter, r *http.Request) error {
 		view.Forecast = a.lastForecast(item)
 		answer.Items = append(answer.Items, view)
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
 // selectedItems are the items by ordinal that a query asks for, nil for the others:
@@ -147,23 +151,23 @@ func selectedItems(cat *catalog.Catalog, q url.Values) ([]*catalog.Item, error) 
 	return selected, nil
 }
 
-func (a *itemAPI) showItem(w http.ResponseWriter, r *http.Request) error {
+func (a *itemAPI) showItem(r *http.Request) (Item, error) {
 	cat, err := a.catalog()
 	if err != nil {
-		return err
+		return Item{}, err
 	}
 	item, err := itemOf(cat, r)
 	if err != nil {
-		return err
+		return Item{}, err
 	}
 	view := itemView(cat, item, a.now())
 	if view.Forecast, err = a.forecastOf(r.Context(), item); err != nil {
-		return err
+		return Item{}, err
 	}
 	if view.Enough, err = a.enoughOf(r.Context(), cat, item); err != nil {
-		return err
+		return Item{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }
 
 // itemOf is the item that a path names.

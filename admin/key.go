@@ -6,6 +6,7 @@ import (
 	"muster/admin/access"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license"
 )
 
@@ -18,8 +19,8 @@ type keyAPI struct {
 
 func (a *keyAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/projects/{id}/key", scope: access.ScopeWrite, handle: a.showKey,
-			doc: doc{"Show a license key; it holds the session password", nil, LicenseKey{}, []int{200}}},
+		{Method: "GET", Path: "/api/v1/projects/{id}/key", Needs: access.ScopeWrite, Handler: rest.Gives(a.showKey),
+			Summary: "Show a license key; it holds the session password"},
 	}
 }
 
@@ -31,10 +32,10 @@ type LicenseKey struct {
 	Warnings   []string `json:"warnings,omitempty"`
 }
 
-func (a *keyAPI) showKey(w http.ResponseWriter, r *http.Request) error {
+func (a *keyAPI) showKey(r *http.Request) (LicenseKey, error) {
 	cat, p, err := a.project(r)
 	if err != nil {
-		return err
+		return LicenseKey{}, err
 	}
 	var missing []string
 	if a.Cluster != nil {
@@ -42,25 +43,25 @@ func (a *keyAPI) showKey(w http.ResponseWriter, r *http.Request) error {
 	}
 	addresses := a.addressesOf(cat, r)
 	if len(addresses.Addresses) == 0 {
-		return web.Refuse(http.StatusServiceUnavailable, "not-ready", "the port of devices is not open yet; try again in a moment, or set the addresses")
+		return LicenseKey{}, web.Refuse(http.StatusServiceUnavailable, "not-ready", "the port of devices is not open yet; try again in a moment, or set the addresses")
 	}
 	key := a.licenseKey(p, addresses.Addresses)
 	if err := key.Check(); err != nil {
-		return err
+		return LicenseKey{}, err
 	}
 	if err := a.secrets.record(r, a.secrets.of(r, "project.key", p.ID, int64(p.Generation))); err != nil {
-		return err
+		return LicenseKey{}, err
 	}
 	if err := a.keys.note(r, p, addresses); err != nil {
-		return err
+		return LicenseKey{}, err
 	}
 	for _, node := range missing {
 		addresses.Warnings = append(addresses.Warnings, "node "+node+" has not said yet where it serves devices, and is not in this key: start it, then show the key again")
 	}
-	return web.WriteJSON(w, http.StatusOK, LicenseKey{
+	return LicenseKey{
 		Project: p.ID, LicenseKey: key.String(), Addresses: addresses.Addresses,
 		Warnings: append(addresses.Warnings, projectWarnings(p, a.now())...),
-	})
+	}, nil
 }
 
 func (a *keyAPI) licenseKey(p *catalog.Project, addresses []string) license.LicenseKey {

@@ -10,6 +10,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license"
 )
 
@@ -18,24 +19,22 @@ type licenseFileAPI struct{ *plane }
 
 func (a *licenseFileAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/license-files", scope: access.ScopeRead, query: []string{"archived"}, handle: a.listLicenseFiles,
-			doc: doc{"List the imported license files, or those in the archive", nil, LicenseFileList{}, []int{200}}},
-		{
-			method: "POST", path: "/api/v1/license-files", scope: access.ScopeWrite,
-			bodyMax: fileMax + multipartMax, query: []string{"project", "name"}, handle: a.importLicenseFile,
-			doc: doc{"Import a license file", licenseFileBody, ImportResult{}, []int{200, 201}},
-		},
-		{
-			method: "POST", path: "/api/v1/license-file-preview", asks: true, scope: access.ScopeWrite,
-			bodyMax: fileMax + multipartMax, handle: a.previewLicenseFile,
-			doc: doc{"Say what an import would do", licenseFileBody, ImportPreview{}, []int{200}},
-		},
-		{method: "GET", path: "/api/v1/license-files/{licenseId}", scope: access.ScopeRead, handle: a.showLicenseFile,
-			doc: doc{"Show an imported license file", nil, LicenseFile{}, []int{200}}},
-		{method: "PATCH", path: "/api/v1/license-files/{licenseId}", scope: access.ScopeWrite, bodyMax: textMax, handle: a.archiveLicenseFile,
-			doc: doc{"Archive a license file that serves nobody any more, or take it out again", LicenseFileChange{}, LicenseFile{}, []int{200}}},
-		{method: "GET", path: "/api/v1/license-files/{licenseId}/text", scope: access.ScopeRead, handle: a.showLicenseText,
-			doc: doc{"Show the text of a license file as it was signed", nil, plainText, []int{200}}},
+		{Method: "GET", Path: "/api/v1/license-files", Needs: access.ScopeRead, Handler: rest.Gives(a.listLicenseFiles),
+			Query: []string{"archived"}, Summary: "List the imported license files, or those in the archive"},
+		{Method: "POST", Path: "/api/v1/license-files", Needs: access.ScopeWrite,
+			Handler: rest.Gives(a.importLicenseFile).Taking(licenseFileBody), MayCreate: true,
+			Query: []string{"project", "name"}, BodyMax: fileMax + multipartMax, Summary: "Import a license file"},
+		{Method: "POST", Path: "/api/v1/license-file-preview", Needs: access.ScopeWrite,
+			Handler: rest.Gives(a.previewLicenseFile).Taking(licenseFileBody), BodyMax: fileMax + multipartMax,
+			ReadOnly: true, Summary: "Say what an import would do"},
+		{Method: "GET", Path: "/api/v1/license-files/{licenseId}", Needs: access.ScopeRead,
+			Handler: rest.Gives(a.showLicenseFile), Summary: "Show an imported license file"},
+		{Method: "PATCH", Path: "/api/v1/license-files/{licenseId}", Needs: access.ScopeWrite,
+			Handler: rest.JSON(a.archiveLicenseFile),
+			Summary: "Archive a license file that serves nobody any more, or take it out again"},
+		{Method: "GET", Path: "/api/v1/license-files/{licenseId}/text", Needs: access.ScopeRead,
+			Handler: rest.Plain(a.showLicenseText, plainText),
+			Summary: "Show the text of a license file as it was signed"},
 	}
 }
 
@@ -98,20 +97,20 @@ func licenseFileView(l *catalog.License) LicenseFile {
 	return view
 }
 
-func (a *licenseFileAPI) listLicenseFiles(w http.ResponseWriter, r *http.Request) error {
+func (a *licenseFileAPI) listLicenseFiles(r *http.Request) (LicenseFileList, error) {
 	cat, err := a.catalog()
 	if err != nil {
-		return err
+		return LicenseFileList{}, err
 	}
 	licenses, err := listed(r, cat.Licenses, func(l *catalog.License) bool { return l.Archived })
 	if err != nil {
-		return err
+		return LicenseFileList{}, err
 	}
 	answer := LicenseFileList{LicenseFiles: []LicenseFile{}}
 	for l := range catalog.All(licenses) {
 		answer.LicenseFiles = append(answer.LicenseFiles, licenseFileView(l))
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
 func (a *licenseFileAPI) license(r *http.Request) (*catalog.License, error) {
@@ -130,19 +129,15 @@ func licenseOf(cat *catalog.Catalog, r *http.Request) (*catalog.License, error) 
 	return l, nil
 }
 
-func (a *licenseFileAPI) showLicenseFile(w http.ResponseWriter, r *http.Request) error {
+func (a *licenseFileAPI) showLicenseFile(r *http.Request) (LicenseFile, error) {
 	l, err := a.license(r)
 	if err != nil {
-		return err
+		return LicenseFile{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, licenseFileView(l))
+	return licenseFileView(l), nil
 }
 
-func (a *licenseFileAPI) archiveLicenseFile(w http.ResponseWriter, r *http.Request) error {
-	var in LicenseFileChange
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *licenseFileAPI) archiveLicenseFile(r *http.Request, in LicenseFileChange) (LicenseFile, error) {
 	var after *catalog.License
 	err := a.Do(r.Context(), func(c *engine.Core) error {
 		before, err := licenseOf(c.Current(), r)
@@ -155,9 +150,9 @@ func (a *licenseFileAPI) archiveLicenseFile(w http.ResponseWriter, r *http.Reque
 		return a.record(c, r, "license-file.edit", after.File.LicenseID, LicenseFileChange{before.Archived}, LicenseFileChange{after.Archived})
 	})
 	if err != nil {
-		return err
+		return LicenseFile{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, licenseFileView(after))
+	return licenseFileView(after), nil
 }
 
 func (a *licenseFileAPI) showLicenseText(w http.ResponseWriter, r *http.Request) error {
@@ -168,25 +163,25 @@ func (a *licenseFileAPI) showLicenseText(w http.ResponseWriter, r *http.Request)
 	return web.WriteText(w, http.StatusOK, l.Text)
 }
 
-func (a *licenseFileAPI) importLicenseFile(w http.ResponseWriter, r *http.Request) error {
+func (a *licenseFileAPI) importLicenseFile(r *http.Request) (ImportResult, error) {
 	target, err := importTarget(r)
 	if err != nil {
-		return err
+		return ImportResult{}, err
 	}
 	text, err := licenseText(r)
 	if err != nil {
-		return err
+		return ImportResult{}, err
 	}
 	cat, err := a.catalog()
 	if err != nil {
-		return err
+		return ImportResult{}, err
 	}
 	file, err := cat.ParseLicense(text)
 	if err == nil {
 		err = a.allKnowTerms(r.Context(), file)
 	}
 	if err != nil {
-		return err
+		return ImportResult{}, err
 	}
 	var result *catalog.ImportResult
 	err = a.Do(r.Context(), func(c *engine.Core) (err error) {
@@ -197,16 +192,15 @@ func (a *licenseFileAPI) importLicenseFile(w http.ResponseWriter, r *http.Reques
 		return a.recordImport(c, r, before, result)
 	})
 	if err != nil {
-		return err
+		return ImportResult{}, err
 	}
 	if cat, err = a.catalog(); err != nil {
-		return err
+		return ImportResult{}, err
 	}
-	status := http.StatusOK
 	if result.Outcome == catalog.Imported {
-		status = http.StatusCreated
+		rest.Created(r)
 	}
-	return web.WriteJSON(w, status, importView(cat, result, a.now()))
+	return importView(cat, result, a.now()), nil
 }
 
 // recordImport writes into the audit what an import changed; one that changed

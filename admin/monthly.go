@@ -21,14 +21,10 @@ type MonthlyReport struct {
 	Mail bool `json:"mail"`
 }
 
-func (a *alertAPI) setMonthly(w http.ResponseWriter, r *http.Request) error {
-	var in MonthlyReport
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *alertAPI) setMonthly(r *http.Request, in MonthlyReport) (MonthlyReport, error) {
 	if in.Mail {
 		if err := a.allKnow(r.Context(), license.Release3, "reports by mail"); err != nil {
-			return err
+			return MonthlyReport{}, err
 		}
 	}
 	_, err := a.editAlerts(r, "alerts.monthly", func(s *alertSettings, _ int64) error {
@@ -39,9 +35,9 @@ func (a *alertAPI) setMonthly(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	})
 	if err != nil {
-		return err
+		return MonthlyReport{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, in)
+	return in, nil
 }
 
 // reportMonth makes the message with the report of the last month, once.

@@ -1,37 +1,23 @@
 package admin
 
 import (
-	"net/http"
 	"reflect"
 
 	"github.com/google/jsonschema-go/jsonschema"
 
 	"muster/admin/access"
 	"muster/internal/chain"
-	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
 )
 
-// openAPI is the description of the API.
-type openAPI struct {
-	version string
-	all     func() []route
-}
-
-func (a *openAPI) routes() []route {
-	return []route{
-		{method: "GET", path: "/api/v1/openapi.json", handle: a.showOpenAPI,
-			doc: doc{"This description, in OpenAPI 3.1", nil, anyObject, []int{200}}},
-	}
-}
-
-// doc is what there is to say about a route.
-type doc struct {
-	summary string
-	takes   any   // a value of the type of the body, an rest.Body, or nil
-	gives   any   // likewise, of an answer that succeeds
-	status  []int // of answers that succeed
+// description is the route of the OpenAPI document.
+func (a *Admin) description() route {
+	return rest.Description(rest.About[access.Scope]{
+		Title: "muster admin API", Version: a.Version, Description: "See docs/API.md.",
+		SessionCookie: access.SessionCookie, Schemas: newSchemas, Routes: a.routes,
+		Access: func(scope access.Scope) string { return "Scope " + string(scope) + "." },
+	})
 }
 
 // Bodies that are no JSON of a type.
@@ -40,7 +26,6 @@ var (
 	jsonLines   = rest.Text("application/jsonl")
 	eventStream = rest.Text("text/event-stream")
 	zstdFile    = rest.File("application/zstd")
-	anyObject   = rest.Body(rest.AnyObject)
 )
 
 // licenseFileBody is a license file, as it is or in a form.
@@ -58,30 +43,4 @@ func eitherSetup(s *rest.Schemas) rest.Object {
 func newSchemas() *rest.Schemas {
 	return rest.NewSchemas(map[reflect.Type]*jsonschema.Schema{reflect.TypeFor[license.UUID](): {Type: "string"}},
 		map[reflect.Type]string{reflect.TypeFor[chain.Page](): "AuditPage"})
-}
-
-func (a *openAPI) showOpenAPI(w http.ResponseWriter, _ *http.Request) error {
-	about := rest.About{Title: "muster admin API", Version: a.version, Description: "See docs/API.md.", SessionCookie: access.SessionCookie}
-	document, err := rest.Document(about, newSchemas(), described(a.all()))
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, document)
-}
-
-// described are routes as they are described.
-func described(routes []route) (list []rest.Route) {
-	for _, rt := range routes {
-		list = append(list, rt.described())
-	}
-	return list
-}
-
-func (rt *route) described() rest.Route {
-	d := rest.Route{Method: rt.method, Path: rt.path, Query: rt.query}
-	d.Doc = rest.Doc{Summary: rt.doc.summary, Takes: rt.doc.takes, Gives: rt.doc.gives, Status: rt.doc.status}
-	if rt.scope != access.ScopeNone {
-		d.Access = "Scope " + string(rt.scope) + "."
-	}
-	return d
 }

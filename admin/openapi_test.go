@@ -54,7 +54,7 @@ func TestRoutesAreDocumented(t *testing.T) {
 	documented := documentedRoutes(t)
 	documented["GET /openapi.json"] = true // named above the table
 	for _, rt := range newBed(t).admin.routes() {
-		name := rt.method + " " + strings.TrimPrefix(rt.path, "/api/v1")
+		name := rt.Method + " " + strings.TrimPrefix(rt.Path, "/api/v1")
 		if !documented[name] {
 			t.Errorf("docs/API.md lacks %s", name)
 		}
@@ -100,25 +100,25 @@ func (b *bed) asDescribed(r *http.Request, answer *http.Response) {
 	}
 	answer.Body = io.NopCloser(bytes.NewReader(body))
 	pattern := b.pattern(r)
-	i := slices.IndexFunc(b.admin.routes(), func(rt route) bool { return rt.method+" "+rt.path == pattern })
+	i := slices.IndexFunc(b.admin.routes(), func(rt route) bool { return rt.Method+" "+rt.Path == pattern })
 	if i < 0 || answer.StatusCode >= 300 { // a problem is looked at by who expects it
 		return
 	}
 	rt := b.admin.routes()[i]
-	if !slices.Contains(rt.doc.status, answer.StatusCode) {
+	if !slices.Contains(rt.Statuses(), answer.StatusCode) {
 		b.t.Errorf("%s %s answers %d, which is not described", r.Method, r.URL.Path, answer.StatusCode)
 	}
 	media, _, _ := strings.Cut(answer.Header.Get("Content-Type"), ";")
-	if rt.doc.gives == nil {
+	if rt.Handler.Out == nil {
 		if len(body) > 0 {
 			b.t.Errorf("%s %s answers with a body, which is not described", r.Method, r.URL.Path)
 		}
 		return
 	}
-	if _, described := newSchemas().Content(rt.doc.gives)[media]; !described && media != "text/csv" {
+	if _, described := newSchemas().Content(rt.Handler.Out)[media]; !described && media != "text/csv" {
 		b.t.Errorf("%s %s answers %s, which is not described", r.Method, r.URL.Path, media)
 	}
-	if t := reflect.TypeOf(rt.doc.gives); t.Kind() == reflect.Struct && media == "application/json" {
+	if t := reflect.TypeOf(rt.Handler.Out); t.Kind() == reflect.Struct && media == "application/json" {
 		if err := newSchemas().Valid(t, body); err != nil {
 			b.t.Errorf("%s %s: %v in %s", r.Method, r.URL.Path, err, body)
 		}

@@ -7,6 +7,7 @@ import (
 	"muster/admin/access"
 	"muster/internal/login"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // passkeyAPI is logging in with passkeys, and one's own.
@@ -14,67 +15,48 @@ type passkeyAPI struct{ access *access.Control }
 
 func (a *passkeyAPI) routes() []route {
 	return []route{
-		{method: "POST", path: "/api/v1/session/passkey-request", asks: true, led: true, alone: true, handle: a.beginPasskeyLogin,
-			doc: doc{"Begin a login with a passkey", nil, login.PasskeyRequest{}, []int{200}}},
-		{method: "POST", path: "/api/v1/session/passkey", bodyMax: textMax, alone: true, handle: a.passkeyLogin,
-			doc: doc{"Log in with a passkey", login.PasskeyAnswer{}, access.Session{}, []int{201}}},
-		{method: "POST", path: "/api/v1/passkey-request", scope: access.ScopeRead, handle: a.beginPasskey,
-			doc: doc{"Begin to make a passkey for one's own account", nil, login.PasskeyRequest{}, []int{200}}},
-		{method: "POST", path: "/api/v1/passkeys", scope: access.ScopeRead, bodyMax: textMax, handle: a.addPasskey,
-			doc: doc{"Add a passkey to one's own account", login.PasskeyAnswer{}, nil, []int{204}}},
-		{method: "DELETE", path: "/api/v1/passkeys/{number}", scope: access.ScopeRead, handle: a.removePasskey,
-			doc: doc{"Remove a passkey of one's own, by its number from 0", nil, nil, []int{204}}},
+		{Method: "POST", Path: "/api/v1/session/passkey-request", Handler: rest.Gives(a.beginPasskeyLogin),
+			ReadOnly: true, OnLeader: true, Leaderless: true, Summary: "Begin a login with a passkey"},
+		{Method: "POST", Path: "/api/v1/session/passkey", Handler: rest.JSON(a.passkeyLogin), Status: 201,
+			Leaderless: true, Summary: "Log in with a passkey"},
+		{Method: "POST", Path: "/api/v1/passkey-request", Needs: access.ScopeRead, Handler: rest.Gives(a.beginPasskey),
+			Summary: "Begin to make a passkey for one's own account"},
+		{Method: "POST", Path: "/api/v1/passkeys", Needs: access.ScopeRead, Handler: rest.Takes(a.addPasskey),
+			Summary: "Add a passkey to one's own account"},
+		{Method: "DELETE", Path: "/api/v1/passkeys/{number}", Needs: access.ScopeRead,
+			Handler: rest.Does(a.removePasskey), Summary: "Remove a passkey of one's own, by its number from 0"},
 	}
 }
 
-func (a *passkeyAPI) beginPasskeyLogin(w http.ResponseWriter, r *http.Request) error {
-	request, err := a.access.BeginPasskeyLogin(r)
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, request)
+func (a *passkeyAPI) beginPasskeyLogin(r *http.Request) (login.PasskeyRequest, error) {
+	return a.access.BeginPasskeyLogin(r)
 }
 
-func (a *passkeyAPI) passkeyLogin(w http.ResponseWriter, r *http.Request) error {
-	var in login.PasskeyAnswer
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *passkeyAPI) passkeyLogin(r *http.Request, in login.PasskeyAnswer) (access.Session, error) {
 	begun, err := a.access.PasskeyLogin(r, in)
 	if err != nil {
-		return err
+		return access.Session{}, err
 	}
-	return writeBegun(w, r, http.StatusCreated, &begun)
+	return withCookies(r, &begun), nil
 }
 
-func (a *passkeyAPI) beginPasskey(w http.ResponseWriter, r *http.Request) error {
+func (a *passkeyAPI) beginPasskey(r *http.Request) (login.PasskeyRequest, error) {
 	name, err := ownAccount(r)
 	if err != nil {
-		return err
+		return login.PasskeyRequest{}, err
 	}
-	request, err := a.access.BeginPasskey(r, name)
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, request)
+	return a.access.BeginPasskey(r, name)
 }
 
-func (a *passkeyAPI) addPasskey(w http.ResponseWriter, r *http.Request) error {
-	var in login.PasskeyAnswer
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *passkeyAPI) addPasskey(r *http.Request, in login.PasskeyAnswer) error {
 	name, err := ownAccount(r)
 	if err == nil {
 		err = a.access.AddPasskey(r, name, in)
 	}
-	if err == nil {
-		w.WriteHeader(http.StatusNoContent)
-	}
 	return err
 }
 
-func (a *passkeyAPI) removePasskey(w http.ResponseWriter, r *http.Request) error {
+func (a *passkeyAPI) removePasskey(r *http.Request) error {
 	number, err := strconv.Atoi(r.PathValue("number"))
 	if err != nil {
 		return web.Refuse(http.StatusNotFound, "not-found", "no passkey %q: a passkey is named by its number from 0, as they stand in your account", r.PathValue("number"))
@@ -82,9 +64,6 @@ func (a *passkeyAPI) removePasskey(w http.ResponseWriter, r *http.Request) error
 	name, err := ownAccount(r)
 	if err == nil {
 		err = a.access.Accounts.RemovePasskey(r.Context(), name, number)
-	}
-	if err == nil {
-		w.WriteHeader(http.StatusNoContent)
 	}
 	return err
 }

@@ -9,7 +9,6 @@ import (
 
 	"muster/engine/catalog"
 	"muster/internal/chain"
-	"muster/internal/web"
 )
 
 // ImportPreview is what an import of a file would do [IMP-1].
@@ -44,31 +43,27 @@ type TermChange struct {
 	Is     string          `json:"is,omitempty"`
 }
 
-func (a *licenseFileAPI) previewLicenseFile(w http.ResponseWriter, r *http.Request) error {
+func (a *licenseFileAPI) previewLicenseFile(r *http.Request) (ImportPreview, error) {
 	text, err := licenseText(r)
 	if err != nil {
-		return err
+		return ImportPreview{}, err
 	}
 	cat, err := a.catalog()
 	if err != nil {
-		return err
+		return ImportPreview{}, err
 	}
 	file, err := cat.ParseLicense(text)
 	if err == nil {
 		err = a.allKnowTerms(r.Context(), file)
 	}
 	if err != nil {
-		return err
+		return ImportPreview{}, err
 	}
 	preview, err := cat.PreviewImport(file)
 	if err != nil {
-		return err
+		return ImportPreview{}, err
 	}
-	answer, err := previewView(cat, file, preview, a.now())
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return previewView(cat, file, preview, a.now())
 }
 
 func previewView(cat *catalog.Catalog, file *catalog.ParsedLicense, p *catalog.ImportPreview, now int64) (ImportPreview, error) {

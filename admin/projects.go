@@ -11,6 +11,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/input"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // projectAPI is projects.
@@ -21,16 +22,16 @@ type projectAPI struct {
 
 func (a *projectAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/projects", scope: access.ScopeRead, query: []string{"archived", "after", "limit"}, handle: a.listProjects,
-			doc: doc{"List the projects, or those in the archive", nil, ProjectList{}, []int{200}}},
-		{method: "POST", path: "/api/v1/projects", scope: access.ScopeWrite, bodyMax: textMax, handle: a.createProject,
-			doc: doc{"Make a project", NewProject{}, Project{}, []int{201}}},
-		{method: "GET", path: "/api/v1/projects/{id}", scope: access.ScopeRead, handle: a.showProject,
-			doc: doc{"Show a project", nil, Project{}, []int{200}}},
-		{method: "PATCH", path: "/api/v1/projects/{id}", scope: access.ScopeWrite, bodyMax: textMax, handle: a.editProject,
-			doc: doc{"Edit a project; what is missing stays as it is", ProjectChange{}, Project{}, []int{200}}},
-		{method: "DELETE", path: "/api/v1/projects/{id}", scope: access.ScopeWrite, handle: a.deleteProject,
-			doc: doc{"Delete a project that no device has used", nil, nil, []int{204}}},
+		{Method: "GET", Path: "/api/v1/projects", Needs: access.ScopeRead, Handler: rest.Gives(a.listProjects),
+			Query: []string{"archived", "after", "limit"}, Summary: "List the projects, or those in the archive"},
+		{Method: "POST", Path: "/api/v1/projects", Needs: access.ScopeWrite, Handler: rest.JSON(a.createProject),
+			Status: 201, Summary: "Make a project"},
+		{Method: "GET", Path: "/api/v1/projects/{id}", Needs: access.ScopeRead, Handler: rest.Gives(a.showProject),
+			Summary: "Show a project"},
+		{Method: "PATCH", Path: "/api/v1/projects/{id}", Needs: access.ScopeWrite, Handler: rest.JSON(a.editProject),
+			Summary: "Edit a project; what is missing stays as it is"},
+		{Method: "DELETE", Path: "/api/v1/projects/{id}", Needs: access.ScopeWrite, Handler: rest.Does(a.deleteProject),
+			Summary: "Delete a project that no device has used"},
 	}
 }
 
@@ -132,36 +133,36 @@ func (a *projectAPI) audited(p *catalog.Project) any {
 	}{view, p.Generation}
 }
 
-func (a *projectAPI) listProjects(w http.ResponseWriter, r *http.Request) error {
+func (a *projectAPI) listProjects(r *http.Request) (ProjectList, error) {
 	cat, err := a.catalog()
 	if err != nil {
-		return err
+		return ProjectList{}, err
 	}
 	listed, err := listed(r, cat.Projects, func(p *catalog.Project) bool { return p.Archived })
 	if err != nil {
-		return err
+		return ProjectList{}, err
 	}
 	page, next, err := listPage(r, listed)
 	if err != nil {
-		return err
+		return ProjectList{}, err
 	}
 	answer := ProjectList{Projects: []Project{}, Next: next}
 	for _, p := range page {
 		answer.Projects = append(answer.Projects, a.projectView(p))
 	}
 	a.secrets.addPasswords(r, answer.Projects, page)
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
-func (a *projectAPI) showProject(w http.ResponseWriter, r *http.Request) error {
+func (a *projectAPI) showProject(r *http.Request) (Project, error) {
 	_, p, err := a.project(r)
 	if err != nil {
-		return err
+		return Project{}, err
 	}
-	w.Header().Set("ETag", projectTag(p))
+	rest.Header(r).Set("ETag", projectTag(p))
 	view := []Project{a.projectView(p)}
 	a.secrets.addPasswords(r, view, []*catalog.Project{p})
-	return web.WriteJSON(w, http.StatusOK, view[0])
+	return view[0], nil
 }
 
 // projectTag names the state of a project: it changes with every edit of it.
@@ -177,11 +178,7 @@ func unmodified(r *http.Request, p *catalog.Project) error {
 	return web.Refuse(http.StatusPreconditionFailed, "changed-meanwhile", "project %s was changed by somebody else meanwhile; look at it again, then repeat your change", p.ID)
 }
 
-func (a *projectAPI) createProject(w http.ResponseWriter, r *http.Request) error {
-	var in NewProject
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *projectAPI) createProject(r *http.Request, in NewProject) (Project, error) {
 	var p *catalog.Project
 	err := a.Do(r.Context(), func(c *engine.Core) error {
 		organization, err := organizationFor(c.Current(), in.OrganizationID)
@@ -194,13 +191,13 @@ func (a *projectAPI) createProject(w http.ResponseWriter, r *http.Request) error
 		return a.record(c, r, "project.create", p.ID, nil, a.audited(p))
 	})
 	if err != nil {
-		return err
+		return Project{}, err
 	}
-	return web.WriteJSON(w, http.StatusCreated, a.projectView(p))
+	return a.projectView(p), nil
 }
 
-func (a *projectAPI) deleteProject(w http.ResponseWriter, r *http.Request) error {
-	err := a.Do(r.Context(), func(c *engine.Core) error {
+func (a *projectAPI) deleteProject(r *http.Request) error {
+	return a.Do(r.Context(), func(c *engine.Core) error {
 		p, err := projectOf(c.Current(), r.PathValue("id"))
 		if err != nil {
 			return err
@@ -210,11 +207,6 @@ func (a *projectAPI) deleteProject(w http.ResponseWriter, r *http.Request) error
 		}
 		return a.record(c, r, "project.delete", p.ID, a.audited(p), nil)
 	})
-	if err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
 }
 
 // organizationFor is the organization of a new project: one of which a license
@@ -242,13 +234,9 @@ func organizationFor(cat *catalog.Catalog, given string) (string, error) {
 	return given, nil
 }
 
-func (a *projectAPI) editProject(w http.ResponseWriter, r *http.Request) error {
-	var in ProjectChange
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, error) {
 	if err := in.check(); err != nil {
-		return err
+		return Project{}, err
 	}
 	var before, after *catalog.Project
 	err := a.Do(r.Context(), func(c *engine.Core) (err error) {
@@ -268,9 +256,9 @@ func (a *projectAPI) editProject(w http.ResponseWriter, r *http.Request) error {
 		return a.record(c, r, "project.edit", before.ID, a.audited(before), a.audited(after))
 	})
 	if err != nil {
-		return err
+		return Project{}, err
 	}
-	w.Header().Set("ETag", projectTag(after))
+	rest.Header(r).Set("ETag", projectTag(after))
 	view := []Project{a.projectView(after)}
 	if before.Password != after.Password {
 		view[0].Warnings = append(view[0].Warnings, keysChanged("the license key of "+after.ID))
@@ -280,7 +268,7 @@ func (a *projectAPI) editProject(w http.ResponseWriter, r *http.Request) error {
 	} else if toPrograms(r) {
 		view[0].Password = after.Password
 	}
-	return web.WriteJSON(w, http.StatusOK, view[0])
+	return view[0], nil
 }
 
 // check refuses a change whose parts do not go together.

@@ -6,6 +6,7 @@ import (
 
 	"muster/engine"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license"
 )
 
@@ -30,23 +31,23 @@ type RejectedItem struct {
 }
 
 // rejectUse rejects what a device has reported in a time.
-func (a *deviceAPI) rejectUse(w http.ResponseWriter, r *http.Request) error {
+func (a *deviceAPI) rejectUse(r *http.Request, read rest.Reader[UseToReject]) (RejectedUse, error) {
 	uuid, err := clientUUID(r)
 	if err != nil {
-		return err
+		return RejectedUse{}, err
 	}
 	var in UseToReject
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
+	if err := read(&in); err != nil {
+		return RejectedUse{}, err
 	}
 	if in.To.IsZero() {
 		in.To = time.Unix(a.now()+1, 0).UTC()
 	}
 	if in.From.IsZero() || !in.From.Before(in.To) {
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", "from", "say from when on the reports are rejected, before the time until which they are")
+		return RejectedUse{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "from", "say from when on the reports are rejected, before the time until which they are")
 	}
 	if err := a.allKnow(r.Context(), license.Release3, "rejected use"); err != nil {
-		return err
+		return RejectedUse{}, err
 	}
 	answer := RejectedUse{Items: []RejectedItem{}}
 	err = a.Do(r.Context(), func(c *engine.Core) error {
@@ -75,7 +76,7 @@ func (a *deviceAPI) rejectUse(w http.ResponseWriter, r *http.Request) error {
 		return a.record(c, r, "device.reject-use", uuid.String(), in, answer)
 	})
 	if err != nil {
-		return err
+		return RejectedUse{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }

@@ -13,14 +13,19 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // reportAPI is what was used in a period, and what follows from it [PLAN-4].
 type reportAPI struct{ *plane }
 
 func (a *reportAPI) routes() []route {
-	return []route{{method: "GET", path: "/api/v1/report", scope: access.ScopeRead, query: []string{"period", "format"}, handle: a.showReport,
-		doc: doc{"Report what was used in a month, a quarter, a year or the terms of the licenses, and what follows from it", nil, Report{}, []int{200}}}}
+	return []route{
+		{Method: "GET", Path: "/api/v1/report", Needs: access.ScopeRead, Handler: rest.Plain(a.showReport, Report{}),
+			Query: []string{"period", "format"},
+			Summary: "Report what was used in a month, a quarter, a year or the terms of the licenses, and what " +
+				"follows from it"},
+	}
 }
 
 // Report is what was used of each item in a period.

@@ -10,6 +10,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // serverAPI is the server itself.
@@ -20,14 +21,14 @@ type serverAPI struct {
 
 func (a *serverAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/server", scope: access.ScopeRead, handle: a.showServer,
-			doc: doc{"Show the server", nil, Server{}, []int{200}}},
-		{method: "PUT", path: "/api/v1/server/addresses", scope: access.ScopeWrite, bodyMax: textMax, handle: a.setAddresses,
-			doc: doc{"Set the addresses in license keys", NewAddresses{}, Addresses{}, []int{200}}},
-		{method: "POST", path: "/api/v1/server/ticket-keys", scope: access.ScopeWrite, bodyMax: textMax, handle: a.rotateTickets,
-			doc: doc{"Make a new key for devices' sessions", TicketRotation{}, TicketKey{}, []int{200}}},
-		{method: "POST", path: "/api/v1/server/clock", scope: access.ScopeWrite, handle: a.acceptClock,
-			doc: doc{"Follow the machine's clock again after it jumped", nil, Clock{}, []int{200}}},
+		{Method: "GET", Path: "/api/v1/server", Needs: access.ScopeRead, Handler: rest.Gives(a.showServer),
+			Summary: "Show the server"},
+		{Method: "PUT", Path: "/api/v1/server/addresses", Needs: access.ScopeWrite, Handler: rest.JSON(a.setAddresses),
+			Summary: "Set the addresses in license keys"},
+		{Method: "POST", Path: "/api/v1/server/ticket-keys", Needs: access.ScopeWrite,
+			Handler: rest.JSON(a.rotateTickets), Summary: "Make a new key for devices' sessions"},
+		{Method: "POST", Path: "/api/v1/server/clock", Needs: access.ScopeWrite, Handler: rest.Gives(a.acceptClock),
+			Summary: "Follow the machine's clock again after it jumped"},
 	}
 }
 
@@ -69,7 +70,7 @@ type Counts struct {
 	Streams      uint32 `json:"streams"` // applications on them [CLI-9]
 }
 
-func (a *serverAPI) showServer(w http.ResponseWriter, r *http.Request) error {
+func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 	condition := a.Condition()
 	answer := Server{
 		UUID: a.ID.String(), Binding: a.Mode.String(), Version: a.Version,
@@ -83,11 +84,11 @@ func (a *serverAPI) showServer(w http.ResponseWriter, r *http.Request) error {
 	if cat != nil && answer.Ready { // at a stop the rest is still answered
 		counts, err := a.counts(r.Context(), cat)
 		if err != nil {
-			return err
+			return Server{}, err
 		}
 		answer.Counts = counts
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
 // TicketRotation asks for a new ticket key.
@@ -100,14 +101,10 @@ type TicketKey struct {
 	Epoch uint32 `json:"epoch"` // counts up
 }
 
-func (a *serverAPI) rotateTickets(w http.ResponseWriter, r *http.Request) error {
-	var in TicketRotation
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *serverAPI) rotateTickets(r *http.Request, in TicketRotation) (TicketKey, error) {
 	epoch, err := a.RotateTickets(in.EndSessions)
 	if err != nil {
-		return err
+		return TicketKey{}, err
 	}
 	err = a.Do(r.Context(), func(c *engine.Core) error {
 		return a.record(c, r, "server.ticket-keys", "server", nil, struct {
@@ -116,9 +113,9 @@ func (a *serverAPI) rotateTickets(w http.ResponseWriter, r *http.Request) error 
 		}{TicketKey{epoch}, in})
 	})
 	if err != nil {
-		return err
+		return TicketKey{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, TicketKey{Epoch: epoch})
+	return TicketKey{Epoch: epoch}, nil
 }
 
 func (a *serverAPI) clock() Clock {
@@ -127,7 +124,7 @@ func (a *serverAPI) clock() Clock {
 
 // acceptClock takes the machine's clock over, also one that is behind what was
 // decided by before.
-func (a *serverAPI) acceptClock(w http.ResponseWriter, r *http.Request) error {
+func (a *serverAPI) acceptClock(r *http.Request) (Clock, error) {
 	err := a.Do(r.Context(), func(c *engine.Core) error {
 		before := a.clock()
 		if err := c.SetBack(a.Now() + int64(a.ClockOffset())); err != nil { // where the machine's clock stands
@@ -137,9 +134,9 @@ func (a *serverAPI) acceptClock(w http.ResponseWriter, r *http.Request) error {
 		return a.record(c, r, "server.clock", "server", before, a.clock())
 	})
 	if err != nil {
-		return err
+		return Clock{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, a.clock())
+	return a.clock(), nil
 }
 
 func (a *plane) counts(ctx context.Context, cat *catalog.Catalog) (*Counts, error) {

@@ -8,6 +8,7 @@ import (
 	"muster/admin/access"
 	"muster/internal/login"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // sessionAPI is logging in and out, and who is logged in.
@@ -18,32 +19,34 @@ type sessionAPI struct {
 
 func (a *sessionAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/session", scope: access.ScopeRead, handle: a.showSession,
-			doc: doc{"Show who is asking", nil, access.Session{}, []int{200}}},
-		{method: "POST", path: "/api/v1/session", bodyMax: textMax, alone: true, handle: a.logIn, doc: doc{"Log in: begin a session", access.Login{}, access.Session{}, []int{201}}},
-		{method: "DELETE", path: "/api/v1/session", scope: access.ScopeRead, alone: true, handle: a.logOut,
-			doc: doc{"Log out: end the session", nil, nil, []int{204}}},
-		{method: "PUT", path: "/api/v1/session/password", scope: access.ScopeRead, bodyMax: textMax, handle: a.changePassword,
-			doc: doc{"Change one's own password", access.PasswordChange{}, access.Session{}, []int{200}}},
-		{method: "GET", path: "/api/v1/session/account", scope: access.ScopeRead, handle: a.showAccount,
-			doc: doc{"Show one's own account", nil, access.Account{}, []int{200}}},
-		{method: "PUT", path: "/api/v1/session/zone", scope: access.ScopeRead, bodyMax: textMax, handle: a.setZone,
-			doc: doc{"Set the time zone in which one sees times; an empty one is that of the server", Zone{}, Zone{}, []int{200}}},
-		{method: "POST", path: "/api/v1/session/app", scope: access.ScopeRead, asks: true, handle: a.newApp,
-			doc: doc{"Make a secret for an authenticator app", nil, login.App{}, []int{200}}},
-		{method: "PUT", path: "/api/v1/session/app", scope: access.ScopeRead, bodyMax: textMax, handle: a.confirmApp,
-			doc: doc{"Ask for the app's codes at every login", login.AppConfirmation{}, nil, []int{204}}},
-		{method: "DELETE", path: "/api/v1/session/app", scope: access.ScopeRead, handle: a.removeApp,
-			doc: doc{"Ask for the password alone again", nil, nil, []int{204}}},
-		{method: "POST", path: "/api/v1/accounts/{name}/login-link", scope: access.ScopeWrite, handle: a.newLink,
-			doc: doc{"Make a link that logs in once, without a password", nil, access.LoginLink{}, []int{201}}},
-		{method: "GET", path: "/api/v1/sessions", scope: access.ScopeWrite, handle: a.listSessions,
-			doc: doc{"List who is logged in", nil, access.SessionList{}, []int{200}}},
-		{method: "DELETE", path: "/api/v1/sessions/{id}", scope: access.ScopeWrite, handle: a.endSession, doc: doc{"End a session", nil, nil, []int{204}}},
+		{Method: "GET", Path: "/api/v1/session", Needs: access.ScopeRead, Handler: rest.Gives(a.showSession),
+			Summary: "Show who is asking"},
+		{Method: "POST", Path: "/api/v1/session", Handler: rest.JSON(a.logIn), Status: 201, Leaderless: true,
+			Summary: "Log in: begin a session"},
+		{Method: "DELETE", Path: "/api/v1/session", Needs: access.ScopeRead, Handler: rest.Does(a.logOut),
+			Leaderless: true, Summary: "Log out: end the session"},
+		{Method: "PUT", Path: "/api/v1/session/password", Needs: access.ScopeRead, Handler: rest.JSON(a.changePassword),
+			Summary: "Change one's own password"},
+		{Method: "GET", Path: "/api/v1/session/account", Needs: access.ScopeRead, Handler: rest.Gives(a.showAccount),
+			Summary: "Show one's own account"},
+		{Method: "PUT", Path: "/api/v1/session/zone", Needs: access.ScopeRead, Handler: rest.JSON(a.setZone),
+			Summary: "Set the time zone in which one sees times; an empty one is that of the server"},
+		{Method: "POST", Path: "/api/v1/session/app", Needs: access.ScopeRead, Handler: rest.Gives(a.newApp),
+			ReadOnly: true, Summary: "Make a secret for an authenticator app"},
+		{Method: "PUT", Path: "/api/v1/session/app", Needs: access.ScopeRead, Handler: rest.Takes(a.confirmApp),
+			Summary: "Ask for the app's codes at every login"},
+		{Method: "DELETE", Path: "/api/v1/session/app", Needs: access.ScopeRead, Handler: rest.Does(a.removeApp),
+			Summary: "Ask for the password alone again"},
+		{Method: "POST", Path: "/api/v1/accounts/{name}/login-link", Needs: access.ScopeWrite,
+			Handler: rest.Gives(a.newLink), Status: 201, Summary: "Make a link that logs in once, without a password"},
+		{Method: "GET", Path: "/api/v1/sessions", Needs: access.ScopeWrite, Handler: rest.Gives(a.listSessions),
+			Summary: "List who is logged in"},
+		{Method: "DELETE", Path: "/api/v1/sessions/{id}", Needs: access.ScopeWrite, Handler: rest.Does(a.endSession),
+			Summary: "End a session"},
 	}
 }
 
-func (a *sessionAPI) showSession(w http.ResponseWriter, r *http.Request) error {
+func (a *sessionAPI) showSession(r *http.Request) (access.Session, error) {
 	who := access.CallerOf(r.Context())
 	session := who.Session
 	if session.ID == 0 {
@@ -52,22 +55,18 @@ func (a *sessionAPI) showSession(w http.ResponseWriter, r *http.Request) error {
 	if session.Zone == "" {
 		shown, err := a.zones.zone(r.Context())
 		if err != nil {
-			return err
+			return access.Session{}, err
 		}
 		session.Zone = shown.Zone
 	}
-	return web.WriteJSON(w, http.StatusOK, session)
+	return session, nil
 }
 
-func (a *sessionAPI) setZone(w http.ResponseWriter, r *http.Request) error {
-	var in Zone
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *sessionAPI) setZone(r *http.Request, in Zone) (Zone, error) {
 	if in.Zone = strings.TrimSpace(in.Zone); in.Zone != "" {
 		location, err := zoneIn(in)
 		if err != nil {
-			return err
+			return Zone{}, err
 		}
 		in.Zone = location.String()
 	}
@@ -79,40 +78,30 @@ func (a *sessionAPI) setZone(w http.ResponseWriter, r *http.Request) error {
 		in, err = a.zones.zone(r.Context())
 	}
 	if err != nil {
-		return err
+		return Zone{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, in)
+	return in, nil
 }
 
-func (a *sessionAPI) logIn(w http.ResponseWriter, r *http.Request) error {
-	var in access.Login
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *sessionAPI) logIn(r *http.Request, in access.Login) (access.Session, error) {
 	begun, err := a.access.LogIn(r.Context(), login.VisitorOf(r, access.BrowserCookie), in)
 	if err != nil {
-		return err
+		return access.Session{}, err
 	}
-	return writeBegun(w, r, http.StatusCreated, &begun)
+	return withCookies(r, &begun), nil
 }
 
-func (a *sessionAPI) newLink(w http.ResponseWriter, r *http.Request) error {
-	link, err := a.access.NewLink(r.Context(), callerName(r), r.PathValue("name"))
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusCreated, link)
+func (a *sessionAPI) newLink(r *http.Request) (access.LoginLink, error) {
+	return a.access.NewLink(r.Context(), callerName(r), r.PathValue("name"))
 }
 
-// writeBegun answers with a session that began, and gives it to the browser.
-func writeBegun(w http.ResponseWriter, r *http.Request, status int, begun *access.Begun) error {
-	for _, cookie := range begun.Cookies(r) {
-		http.SetCookie(w, cookie)
-	}
-	return web.WriteJSON(w, status, begun.Session)
+// withCookies gives the browser the cookies of a new session, and returns the session.
+func withCookies(r *http.Request, begun *access.Begun) access.Session {
+	rest.SetCookies(r, begun.Cookies(r)...)
+	return begun.Session
 }
 
-func (a *sessionAPI) logOut(w http.ResponseWriter, r *http.Request) error {
+func (a *sessionAPI) logOut(r *http.Request) error {
 	id := access.CallerOf(r.Context()).Session.ID
 	if id == 0 {
 		return web.Refuse(http.StatusConflict, "no-session", "a token has no session to end; revoke the token instead")
@@ -120,25 +109,20 @@ func (a *sessionAPI) logOut(w http.ResponseWriter, r *http.Request) error {
 	if err := a.access.Sessions.LogOut(r.Context(), id); err != nil {
 		return err
 	}
-	http.SetCookie(w, access.NoCookie(r))
-	w.WriteHeader(http.StatusNoContent)
+	rest.SetCookies(r, access.NoCookie(r))
 	return nil
 }
 
-func (a *sessionAPI) changePassword(w http.ResponseWriter, r *http.Request) error {
-	var in access.PasswordChange
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *sessionAPI) changePassword(r *http.Request, in access.PasswordChange) (access.Session, error) {
 	name, err := ownAccount(r)
 	if err != nil {
-		return err
+		return access.Session{}, err
 	}
 	begun, err := a.access.ChangePassword(r.Context(), login.VisitorOf(r, access.BrowserCookie), name, in)
 	if err != nil {
-		return err
+		return access.Session{}, err
 	}
-	return writeBegun(w, r, http.StatusOK, &begun)
+	return withCookies(r, &begun), nil
 }
 
 // ownAccount is the account that is logged in, a refusal for a token.
@@ -150,72 +134,46 @@ func ownAccount(r *http.Request) (string, error) {
 	return who.Name, nil
 }
 
-func (a *sessionAPI) showAccount(w http.ResponseWriter, r *http.Request) error {
+func (a *sessionAPI) showAccount(r *http.Request) (access.Account, error) {
 	name, err := ownAccount(r)
 	if err != nil {
-		return err
+		return access.Account{}, err
 	}
-	account, err := a.access.Accounts.Own(r.Context(), name)
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, account)
+	return a.access.Accounts.Own(r.Context(), name)
 }
 
-func (a *sessionAPI) newApp(w http.ResponseWriter, r *http.Request) error {
+func (a *sessionAPI) newApp(r *http.Request) (login.App, error) {
 	name, err := ownAccount(r)
 	if err != nil {
-		return err
+		return login.App{}, err
 	}
-	app, err := login.NewApp("muster", name)
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, app)
+	return login.NewApp("muster", name)
 }
 
-func (a *sessionAPI) confirmApp(w http.ResponseWriter, r *http.Request) error {
-	var in login.AppConfirmation
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *sessionAPI) confirmApp(r *http.Request, in login.AppConfirmation) error {
 	name, err := ownAccount(r)
 	if err == nil {
 		err = a.access.Accounts.ConfirmApp(r.Context(), name, in)
 	}
-	if err == nil {
-		w.WriteHeader(http.StatusNoContent)
-	}
 	return err
 }
 
-func (a *sessionAPI) removeApp(w http.ResponseWriter, r *http.Request) error {
+func (a *sessionAPI) removeApp(r *http.Request) error {
 	name, err := ownAccount(r)
 	if err == nil {
 		err = a.access.Accounts.RemoveApp(r.Context(), name)
 	}
-	if err == nil {
-		w.WriteHeader(http.StatusNoContent)
-	}
 	return err
 }
 
-func (a *sessionAPI) listSessions(w http.ResponseWriter, r *http.Request) error {
-	list, err := a.access.Sessions.List(r.Context())
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, list)
+func (a *sessionAPI) listSessions(r *http.Request) (access.SessionList, error) {
+	return a.access.Sessions.List(r.Context())
 }
 
-func (a *sessionAPI) endSession(w http.ResponseWriter, r *http.Request) error {
+func (a *sessionAPI) endSession(r *http.Request) error {
 	id, err := strconv.ParseUint(r.PathValue("id"), 10, 32)
 	if err != nil {
 		return web.Refuse(http.StatusNotFound, "not-found", "no session %q: a session is named by its number, see the list of sessions", r.PathValue("id"))
 	}
-	if err := a.access.Sessions.End(r.Context(), callerName(r), uint32(id)); err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+	return a.access.Sessions.End(r.Context(), callerName(r), uint32(id))
 }

@@ -10,6 +10,7 @@ import (
 	"muster/admin/signon"
 	"muster/engine"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // signOnAPI is logging in by an OpenID Connect provider [PKG-5].
@@ -25,18 +26,18 @@ func newSignOn(l *alerting, store *objects.Store) *signOnAPI {
 
 func (a *signOnAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/sign-on", scope: access.ScopeWrite, handle: a.show,
-			doc: doc{"Show the single sign-on", nil, SignOn{}, []int{200}}},
-		{method: "PUT", path: "/api/v1/sign-on", scope: access.ScopeWrite, bodyMax: textMax, handle: a.set,
-			doc: doc{"Set the single sign-on", NewSignOn{}, SignOn{}, []int{200}}},
-		{method: "DELETE", path: "/api/v1/sign-on", scope: access.ScopeWrite, handle: a.remove,
-			doc: doc{"End the single sign-on", nil, nil, []int{204}}},
-		{method: "GET", path: "/api/v1/sign-on/offer", handle: a.offer,
-			doc: doc{"Whether there is a single sign-on", nil, SignOnOffer{}, []int{200}}},
-		{method: "POST", path: "/api/v1/sign-on/begin", asks: true, handle: a.begin,
-			doc: doc{"Say where to send a browser that logs in by single sign-on", nil, SignOnBegun{}, []int{200}}},
-		{method: "POST", path: "/api/v1/sign-on/finish", bodyMax: textMax, handle: a.finish,
-			doc: doc{"Begin a session for a browser that came back from there", SignOnFinish{}, access.Session{}, []int{201}}},
+		{Method: "GET", Path: "/api/v1/sign-on", Needs: access.ScopeWrite, Handler: rest.Gives(a.show),
+			Summary: "Show the single sign-on"},
+		{Method: "PUT", Path: "/api/v1/sign-on", Needs: access.ScopeWrite, Handler: rest.JSON(a.set),
+			Summary: "Set the single sign-on"},
+		{Method: "DELETE", Path: "/api/v1/sign-on", Needs: access.ScopeWrite, Handler: rest.Does(a.remove),
+			Summary: "End the single sign-on"},
+		{Method: "GET", Path: "/api/v1/sign-on/offer", Handler: rest.Gives(a.offer),
+			Summary: "Whether there is a single sign-on"},
+		{Method: "POST", Path: "/api/v1/sign-on/begin", Handler: rest.Gives(a.begin), ReadOnly: true,
+			Summary: "Say where to send a browser that logs in by single sign-on"},
+		{Method: "POST", Path: "/api/v1/sign-on/finish", Handler: rest.JSON(a.finish), Status: 201,
+			Summary: "Begin a session for a browser that came back from there"},
 	}
 }
 
@@ -109,25 +110,22 @@ func (a *signOnAPI) warnOfMail(ctx context.Context) error {
 	return err
 }
 
-func (a *signOnAPI) show(w http.ResponseWriter, r *http.Request) error {
+func (a *signOnAPI) show(r *http.Request) (*SignOn, error) {
 	s, err := a.inForce(r)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return a.answer(w, r, s, nil)
+	return a.answer(r, s, nil)
 }
 
 // answer shows settings, with what the provider has to know.
-func (a *signOnAPI) answer(w http.ResponseWriter, r *http.Request, s *signon.Settings, problem error) error {
-	view := signOnView(s)
+func (a *signOnAPI) answer(r *http.Request, s *signon.Settings, problem error) (view *SignOn, err error) {
+	view = signOnView(s)
 	if problem != nil {
 		view.Problem = problem.Error()
 	}
-	var err error
-	if view.Return, err = a.returnAddress(r); err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, view)
+	view.Return, err = a.returnAddress(r)
+	return view, err
 }
 
 func (a *signOnAPI) returnAddress(r *http.Request) (string, error) {
@@ -138,19 +136,15 @@ func (a *signOnAPI) returnAddress(r *http.Request) (string, error) {
 // ReturnPath is where the provider sends browsers back to, from the portal's root.
 const ReturnPath = "login/return"
 
-func (a *signOnAPI) offer(w http.ResponseWriter, r *http.Request) error {
+func (a *signOnAPI) offer(r *http.Request) (SignOnOffer, error) {
 	list, err := a.provided.All(r.Context())
 	if err != nil {
-		return err
+		return SignOnOffer{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, SignOnOffer{len(list) > 0})
+	return SignOnOffer{len(list) > 0}, nil
 }
 
-func (a *signOnAPI) set(w http.ResponseWriter, r *http.Request) error {
-	var in NewSignOn
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *signOnAPI) set(r *http.Request, in NewSignOn) (*SignOn, error) {
 	after := in.Settings
 	err := a.change(r, func(c *engine.Core, before *signon.Settings) (*signon.Settings, error) {
 		if err := after.Check(); err != nil {
@@ -164,19 +158,14 @@ func (a *signOnAPI) set(w http.ResponseWriter, r *http.Request) error {
 		return &after, nil
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	// A provider may be set before it runs: then its settings stay, with a warning.
-	return a.answer(w, r, &after, a.provider.Check(r.Context(), &after))
+	return a.answer(r, &after, a.provider.Check(r.Context(), &after))
 }
 
-func (a *signOnAPI) remove(w http.ResponseWriter, r *http.Request) error {
-	err := a.change(r, func(*engine.Core, *signon.Settings) (*signon.Settings, error) { return nil, nil })
-	if err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+func (a *signOnAPI) remove(r *http.Request) error {
+	return a.change(r, func(*engine.Core, *signon.Settings) (*signon.Settings, error) { return nil, nil })
 }
 
 // change replaces the settings, nil for none, and says so in the audit.
@@ -199,46 +188,42 @@ func (a *signOnAPI) change(r *http.Request, change func(*engine.Core, *signon.Se
 	})
 }
 
-func (a *signOnAPI) begin(w http.ResponseWriter, r *http.Request) error {
+func (a *signOnAPI) begin(r *http.Request) (SignOnBegun, error) {
 	s, err := a.inForce(r)
 	if err != nil {
-		return err
+		return SignOnBegun{}, err
 	}
 	back, err := a.returnAddress(r)
 	if err != nil {
-		return err
+		return SignOnBegun{}, err
 	}
 	to, ticket, err := a.provider.Begin(r.Context(), s, back)
 	if err != nil {
-		return signOnFailed(err)
+		return SignOnBegun{}, signOnFailed(err)
 	}
-	return web.WriteJSON(w, http.StatusOK, SignOnBegun{to, *ticket})
+	return SignOnBegun{to, *ticket}, nil
 }
 
-func (a *signOnAPI) finish(w http.ResponseWriter, r *http.Request) error {
-	var in SignOnFinish
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *signOnAPI) finish(r *http.Request, in SignOnFinish) (access.Session, error) {
 	query, err := url.ParseQuery(in.Query)
 	if err != nil {
-		return signOnFailed(signon.ErrAgain)
+		return access.Session{}, signOnFailed(signon.ErrAgain)
 	}
 	s, err := a.inForce(r)
 	if err != nil {
-		return err
+		return access.Session{}, err
 	}
 	who, err := a.provider.Finish(r.Context(), s, &in.Ticket, query)
 	if err != nil {
-		return signOnFailed(err)
+		return access.Session{}, signOnFailed(err)
 	}
 	begun, err := a.access.SignOn(r.Context(), access.SignedOn{
 		Subject: who.Subject, Name: who.Name, Role: access.Role(s.Role(who.Groups)), Ungrouped: who.Ungrouped,
 	})
 	if err != nil {
-		return err
+		return access.Session{}, err
 	}
-	return writeBegun(w, r, http.StatusCreated, &begun)
+	return withCookies(r, &begun), nil
 }
 
 // signOnFailed tells the person who logs in what went wrong; a local account still works.

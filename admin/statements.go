@@ -9,6 +9,7 @@ import (
 	"muster/admin/access"
 	"muster/engine"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license/ledger"
 )
 
@@ -17,10 +18,10 @@ type statementAPI struct{ *plane }
 
 func (a *statementAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/statements", scope: access.ScopeRead, handle: a.list,
-			doc: doc{"Show which usage statements were made, and what else the next one will say", nil, StatementList{}, []int{200}}},
-		{method: "POST", path: "/api/v1/statements", scope: access.ScopeWrite, query: []string{"vendor"}, handle: a.export,
-			doc: doc{"Make a usage statement for the vendor, signed by the server", nil, plainText, []int{200}}},
+		{Method: "GET", Path: "/api/v1/statements", Needs: access.ScopeRead, Handler: rest.Gives(a.list),
+			Summary: "Show which usage statements were made, and what else the next one will say"},
+		{Method: "POST", Path: "/api/v1/statements", Needs: access.ScopeWrite, Handler: rest.Plain(a.export, plainText),
+			Query: []string{"vendor"}, Summary: "Make a usage statement for the vendor, signed by the server"},
 	}
 }
 
@@ -46,7 +47,7 @@ type RewindView struct {
 	Copy      bool      `json:"copy,omitempty"` // it was not put back: another copy of its data serves at the same time
 }
 
-func (a *statementAPI) list(w http.ResponseWriter, r *http.Request) error {
+func (a *statementAPI) list(r *http.Request) (StatementList, error) {
 	answer := StatementList{Statements: []Statement{}, Rewinds: []RewindView{}}
 	var s ledger.Statement
 	err := a.Do(r.Context(), func(c *engine.Core) error {
@@ -56,7 +57,7 @@ func (a *statementAPI) list(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	})
 	if err != nil {
-		return err
+		return StatementList{}, err
 	}
 	for i := range s.Earlier {
 		e := &s.Earlier[len(s.Earlier)-1-i]
@@ -69,7 +70,7 @@ func (a *statementAPI) list(w http.ResponseWriter, r *http.Request) error {
 	for i := range s.Copies {
 		answer.Rewinds = append(answer.Rewinds, RewindView{Found: web.UnixTime(s.Copies[i].Found), Text: s.Copies[i].Text(), Copy: true})
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
 // export makes a statement. Only the first step is audited: the statement describes that moment.

@@ -13,6 +13,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // statisticAPI is what was used, over time.
@@ -20,18 +21,15 @@ type statisticAPI struct{ *plane }
 
 func (a *statisticAPI) routes() []route {
 	return []route{
-		{
-			method: "GET", path: "/api/v1/statistics", scope: access.ScopeRead,
-			query: []string{"measure", "grain", "project", "item", "from", "to", "days", "zone", "accumulated", "format"}, handle: a.showStatistics,
-			doc: doc{"Show a measure over time", nil, Statistics{}, []int{200}},
-		},
-		{method: "GET", path: "/api/v1/totals", scope: access.ScopeRead, query: []string{"project", "item"}, handle: a.showTotals,
-			doc: doc{"Show the sums of all history", nil, Totals{}, []int{200}}},
-		{
-			method: "GET", path: "/api/v1/projects/{id}/records/{kind}", scope: access.ScopeRead,
-			query: []string{"day", "item", "limit", "format"}, handle: a.showRecords,
-			doc: doc{"Show the latest reports, authorizations or denials of a day", nil, RecordList{}, []int{200}},
-		},
+		{Method: "GET", Path: "/api/v1/statistics", Needs: access.ScopeRead,
+			Handler: rest.Plain(a.showStatistics, Statistics{}),
+			Query:   []string{"measure", "grain", "project", "item", "from", "to", "days", "zone", "accumulated", "format"},
+			Summary: "Show a measure over time"},
+		{Method: "GET", Path: "/api/v1/totals", Needs: access.ScopeRead, Handler: rest.Gives(a.showTotals),
+			Query: []string{"project", "item"}, Summary: "Show the sums of all history"},
+		{Method: "GET", Path: "/api/v1/projects/{id}/records/{kind}", Needs: access.ScopeRead,
+			Handler: rest.Plain(a.showRecords, RecordList{}), Query: []string{"day", "item", "limit", "format"},
+			Summary: "Show the latest reports, authorizations or denials of a day"},
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"muster/admin/access"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // tokenAPI is the tokens of the API.
@@ -13,43 +14,27 @@ type tokenAPI struct{ tokens *access.Tokens }
 
 func (a *tokenAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/tokens", scope: access.ScopeWrite, handle: a.listTokens,
-			doc: doc{"List the API tokens", nil, access.TokenList{}, []int{200}}},
-		{method: "POST", path: "/api/v1/tokens", scope: access.ScopeWrite, bodyMax: textMax, handle: a.createToken,
-			doc: doc{"Make an API token; it is shown once", access.NewToken{}, access.Token{}, []int{201}}},
-		{method: "DELETE", path: "/api/v1/tokens/{id}", scope: access.ScopeWrite, handle: a.deleteToken,
-			doc: doc{"Revoke an API token", nil, nil, []int{204}}},
+		{Method: "GET", Path: "/api/v1/tokens", Needs: access.ScopeWrite, Handler: rest.Gives(a.listTokens),
+			Summary: "List the API tokens"},
+		{Method: "POST", Path: "/api/v1/tokens", Needs: access.ScopeWrite, Handler: rest.JSON(a.createToken),
+			Status: 201, Summary: "Make an API token; it is shown once"},
+		{Method: "DELETE", Path: "/api/v1/tokens/{id}", Needs: access.ScopeWrite, Handler: rest.Does(a.deleteToken),
+			Summary: "Revoke an API token"},
 	}
 }
 
-func (a *tokenAPI) listTokens(w http.ResponseWriter, r *http.Request) error {
-	list, err := a.tokens.List(r.Context())
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, list)
+func (a *tokenAPI) listTokens(r *http.Request) (access.TokenList, error) {
+	return a.tokens.List(r.Context())
 }
 
-func (a *tokenAPI) createToken(w http.ResponseWriter, r *http.Request) error {
-	var in access.NewToken
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
-	token, err := a.tokens.Make(r.Context(), callerName(r), in)
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusCreated, token)
+func (a *tokenAPI) createToken(r *http.Request, in access.NewToken) (*access.Token, error) {
+	return a.tokens.Make(r.Context(), callerName(r), in)
 }
 
-func (a *tokenAPI) deleteToken(w http.ResponseWriter, r *http.Request) error {
+func (a *tokenAPI) deleteToken(r *http.Request) error {
 	id, err := strconv.ParseUint(r.PathValue("id"), 10, 32)
 	if err != nil {
 		return web.Refuse(http.StatusNotFound, "not-found", "no token %q: a token is named by its number, see the list of tokens", r.PathValue("id"))
 	}
-	if err := a.tokens.Revoke(r.Context(), callerName(r), uint32(id)); err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+	return a.tokens.Revoke(r.Context(), callerName(r), uint32(id))
 }

@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"muster/engine"
-	"muster/internal/web"
 )
 
 // Totals are the sums of all history [STAT-1].
@@ -27,14 +26,14 @@ type DataTotal struct {
 	Total uint64 `json:"total"`
 }
 
-func (a *statisticAPI) showTotals(w http.ResponseWriter, r *http.Request) error {
+func (a *statisticAPI) showTotals(r *http.Request) (Totals, error) {
 	catalog, err := a.catalog()
 	if err != nil {
-		return err
+		return Totals{}, err
 	}
 	scope, err := scopeOf(catalog, r)
 	if err != nil {
-		return err
+		return Totals{}, err
 	}
 	var t engine.Totals
 	err = a.Do(r.Context(), func(c *engine.Core) error {
@@ -42,7 +41,7 @@ func (a *statisticAPI) showTotals(w http.ResponseWriter, r *http.Request) error 
 		return nil
 	})
 	if err != nil {
-		return err
+		return Totals{}, err
 	}
 	answer := Totals{
 		Uses: []DataTotal{}, Denials: []DataTotal{}, Authorizations: t.Authorizations,
@@ -61,5 +60,5 @@ func (a *statisticAPI) showTotals(w http.ResponseWriter, r *http.Request) error 
 	most := func(a, b DataTotal) int { return cmp.Or(-cmp.Compare(a.Total, b.Total), cmp.Compare(a.Name, b.Name)) }
 	slices.SortFunc(answer.Uses, most)
 	slices.SortFunc(answer.Denials, most)
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }

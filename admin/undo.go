@@ -18,6 +18,7 @@ import (
 	"muster/engine"
 	"muster/internal/chain"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // undoAPI undoes changes by what the audit has of them.
@@ -27,8 +28,11 @@ type undoAPI struct {
 }
 
 func (a *undoAPI) routes() []route {
-	return []route{{method: "POST", path: "/api/v1/audit/{number}/undo", scope: access.ScopeWrite, handle: a.undo,
-		doc: doc{"Undo a change that is in the audit; the answer is its entry", nil, chain.Entry{}, []int{200}}}}
+	return []route{
+		{Method: "POST", Path: "/api/v1/audit/{number}/undo", Needs: access.ScopeWrite,
+			Handler: rest.Plain(a.undo, chain.Entry{}),
+			Summary: "Undo a change that is in the audit; the answer is its entry"},
+	}
 }
 
 // undo makes the opposite change, through the route that it belongs to.

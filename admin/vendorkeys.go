@@ -7,6 +7,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license"
 )
 
@@ -15,12 +16,14 @@ type vendorKeyAPI struct{ *plane }
 
 func (a *vendorKeyAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/vendor-keys", scope: access.ScopeRead, handle: a.listVendorKeys,
-			doc: doc{"List the trusted vendor keys", nil, VendorKeyList{}, []int{200}}},
-		{method: "POST", path: "/api/v1/vendor-keys", scope: access.ScopeWrite, bodyMax: textMax, handle: a.addVendorKey,
-			doc: doc{"Trust a vendor's public key", plainText, AddedVendorKey{}, []int{200, 201}}},
-		{method: "DELETE", path: "/api/v1/vendor-keys/{id}", scope: access.ScopeWrite, query: []string{"suspend"}, handle: a.removeVendorKey,
-			doc: doc{"Stop trusting a vendor key; suspend=true also suspends the license files in use that it signed", nil, nil, []int{204}}},
+		{Method: "GET", Path: "/api/v1/vendor-keys", Needs: access.ScopeRead, Handler: rest.Gives(a.listVendorKeys),
+			Summary: "List the trusted vendor keys"},
+		{Method: "POST", Path: "/api/v1/vendor-keys", Needs: access.ScopeWrite,
+			Handler: rest.Gives(a.addVendorKey).Taking(plainText), MayCreate: true,
+			Summary: "Trust a vendor's public key"},
+		{Method: "DELETE", Path: "/api/v1/vendor-keys/{id}", Needs: access.ScopeWrite,
+			Handler: rest.Does(a.removeVendorKey), Query: []string{"suspend"},
+			Summary: "Stop trusting a vendor key; suspend=true also suspends the license files in use that it signed"},
 	}
 }
 
@@ -52,36 +55,36 @@ func vendorKeyView(cat *catalog.Catalog, k license.PublicKey) VendorKey {
 	return view
 }
 
-func (a *vendorKeyAPI) listVendorKeys(w http.ResponseWriter, r *http.Request) error {
+func (a *vendorKeyAPI) listVendorKeys(_ *http.Request) (VendorKeyList, error) {
 	answer := VendorKeyList{VendorKeys: []VendorKey{}}
 	cat, err := a.catalog()
 	if err != nil {
-		return err
+		return VendorKeyList{}, err
 	}
 	for _, k := range cat.Trusted.List() {
 		view := vendorKeyView(cat, k)
 		text, err := k.MarshalText()
 		if err != nil {
-			return err
+			return VendorKeyList{}, err
 		}
 		view.File = string(text)
 		answer.VendorKeys = append(answer.VendorKeys, view)
 	}
-	return web.WriteJSON(w, http.StatusOK, answer)
+	return answer, nil
 }
 
-func (a *vendorKeyAPI) addVendorKey(w http.ResponseWriter, r *http.Request) error {
+func (a *vendorKeyAPI) addVendorKey(r *http.Request) (AddedVendorKey, error) {
 	text, err := web.ReadText(r)
 	if err != nil {
-		return err
+		return AddedVendorKey{}, err
 	}
 	cat, err := a.catalog()
 	if err != nil {
-		return err
+		return AddedVendorKey{}, err
 	}
 	parsed, err := cat.ParseVendorKey(text)
 	if err != nil {
-		return err
+		return AddedVendorKey{}, err
 	}
 	var answer AddedVendorKey
 	err = a.Do(r.Context(), func(c *engine.Core) error {
@@ -91,26 +94,25 @@ func (a *vendorKeyAPI) addVendorKey(w http.ResponseWriter, r *http.Request) erro
 		return a.record(c, r, "vendor-key.add", parsed.Key.ID, nil, vendorKeyView(c.Current(), parsed.Key))
 	})
 	if err != nil {
-		return err
+		return AddedVendorKey{}, err
 	}
 	if cat, err = a.catalog(); err != nil {
-		return err
+		return AddedVendorKey{}, err
 	}
 	answer.VendorKey = vendorKeyView(cat, parsed.Key)
-	status := http.StatusOK
 	if answer.Added {
-		status = http.StatusCreated
+		rest.Created(r)
 	}
-	return web.WriteJSON(w, status, answer)
+	return answer, nil
 }
 
-func (a *vendorKeyAPI) removeVendorKey(w http.ResponseWriter, r *http.Request) error {
+func (a *vendorKeyAPI) removeVendorKey(r *http.Request) error {
 	suspend, err := flagOf(r, "suspend")
 	if err != nil {
 		return err
 	}
 	id := r.PathValue("id")
-	err = a.Do(r.Context(), func(c *engine.Core) error {
+	return a.Do(r.Context(), func(c *engine.Core) error {
 		key, _ := c.Current().Trusted.Lookup(id)
 		before := vendorKeyView(c.Current(), key)
 		if err := c.RemoveVendorKey(id, suspend); err != nil {
@@ -118,9 +120,4 @@ func (a *vendorKeyAPI) removeVendorKey(w http.ResponseWriter, r *http.Request) e
 		}
 		return a.record(c, r, "vendor-key.remove", id, before, nil)
 	})
-	if err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"muster/admin/objects"
 	"muster/engine"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // zoneAPI is the time zone of the server: in the portal times are shown in it, unless an account has its own, and
@@ -22,10 +23,12 @@ type zoneAPI struct {
 
 func (a *zoneAPI) routes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/server/zone", scope: access.ScopeRead, handle: a.showZone,
-			doc: doc{"Show the time zone in which the CLI shows days, and the portal times for accounts without their own", nil, Zone{}, []int{200}}},
-		{method: "PUT", path: "/api/v1/server/zone", scope: access.ScopeWrite, bodyMax: textMax, handle: a.setZone,
-			doc: doc{"Set the time zone in which the CLI shows days, and the portal times for accounts without their own", Zone{}, Zone{}, []int{200}}},
+		{Method: "GET", Path: "/api/v1/server/zone", Needs: access.ScopeRead, Handler: rest.Gives(a.showZone),
+			Summary: "Show the time zone in which the CLI shows days, and the portal times for accounts without " +
+				"their own"},
+		{Method: "PUT", Path: "/api/v1/server/zone", Needs: access.ScopeWrite, Handler: rest.JSON(a.setZone),
+			Summary: "Set the time zone in which the CLI shows days, and the portal times for accounts without " +
+				"their own"},
 	}
 }
 
@@ -45,27 +48,19 @@ func (a *zoneAPI) zone(ctx context.Context) (Zone, error) {
 	return list[0].V, nil
 }
 
-func (a *zoneAPI) showZone(w http.ResponseWriter, r *http.Request) error {
-	zone, err := a.zone(r.Context())
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusOK, zone)
+func (a *zoneAPI) showZone(r *http.Request) (Zone, error) {
+	return a.zone(r.Context())
 }
 
-func (a *zoneAPI) setZone(w http.ResponseWriter, r *http.Request) error {
-	var in Zone
-	if err := web.ReadJSON(r, &in); err != nil {
-		return err
-	}
+func (a *zoneAPI) setZone(r *http.Request, in Zone) (Zone, error) {
 	location, err := zoneIn(in)
 	if err != nil {
-		return err
+		return Zone{}, err
 	}
 	in.Zone = location.String()
 	before, err := a.zone(r.Context())
 	if err != nil {
-		return err
+		return Zone{}, err
 	}
 	err = a.display.Edit(r.Context(), func(c *engine.Core, _ []objects.Object[Zone]) error {
 		if err := a.display.Put(c, zoneID, &in); err != nil {
@@ -74,9 +69,9 @@ func (a *zoneAPI) setZone(w http.ResponseWriter, r *http.Request) error {
 		return a.record(c, r, "server.zone", "server", before, in)
 	})
 	if err != nil {
-		return err
+		return Zone{}, err
 	}
-	return web.WriteJSON(w, http.StatusOK, in)
+	return in, nil
 }
 
 // zoneIn is the time zone that a request names.

@@ -102,15 +102,15 @@ func (b *bed) covers(routes []route, table []accessRow) {
 	b.t.Helper()
 	mux, seen := http.NewServeMux(), map[string]bool{}
 	for _, rt := range routes {
-		mux.HandleFunc(rt.method+" "+rt.path, func(http.ResponseWriter, *http.Request) {})
+		mux.HandleFunc(rt.Method+" "+rt.Path, func(http.ResponseWriter, *http.Request) {})
 	}
 	for _, row := range table {
 		_, pattern := mux.Handler(request(row.method, row.path, nil))
 		seen[pattern] = true
 	}
 	for _, rt := range routes {
-		if !seen[rt.method+" "+rt.path] {
-			b.t.Errorf("%s %s has no line in the table", rt.method, rt.path)
+		if !seen[rt.Method+" "+rt.Path] {
+			b.t.Errorf("%s %s has no line in the table", rt.Method, rt.Path)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"muster/activation/outbox"
 	"muster/activation/store"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -68,30 +69,34 @@ const (
 
 func (s *Server) activationRoutes() []route {
 	return []route{
-		{method: "POST", path: "/api/v1/entitlements/{license}/activation-preview", role: access.Support, change: previewByStaff, doc: doc{"Say what an activation would do", Activation{}, Binding{}, 200}},
-		{method: "POST", path: "/api/v1/entitlements/{license}/activation", role: access.Issuer, change: activateByStaff, doc: doc{"Activate for servers, or move to others", Activation{}, Binding{}, 200}},
+		{Method: "POST", Path: "/api/v1/entitlements/{license}/activation-preview", Needs: access.Support,
+			Handler: changeReading(previewByStaff), Summary: "Say what an activation would do"},
+		{Method: "POST", Path: "/api/v1/entitlements/{license}/activation", Needs: access.Issuer,
+			Handler: changeReading(activateByStaff), Summary: "Activate for servers, or move to others"},
 	}
 }
 
-func previewByStaff(x *exchange, tx *store.Tx) (any, error) { return x.activationOf(tx, true, true) }
-func activateByStaff(x *exchange, tx *store.Tx) (any, error) {
-	return x.activationOf(tx, true, false)
+func previewByStaff(x *exchange, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
+	return x.activateAny(tx, read, true)
+}
+func activateByStaff(x *exchange, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
+	return x.activateAny(tx, read, false)
 }
 
-func (x *exchange) activationOf(tx *store.Tx, staff, preview bool) (any, error) {
+func (x *exchange) activateAny(tx *store.Tx, read rest.Reader[Activation], preview bool) (*Binding, error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return nil, err
 	}
-	return x.activate(tx, &row, staff, preview)
+	var in Activation
+	if err := read(&in); err != nil {
+		return nil, err
+	}
+	return x.activate(tx, &row, in, true, preview)
 }
 
 // activate does what the request's body asks for, or says what it would do.
-func (x *exchange) activate(tx *store.Tx, row *store.Row[entitlement], staff, preview bool) (*Binding, error) {
-	var in Activation
-	if err := x.read(&in); err != nil {
-		return nil, err
-	}
+func (x *exchange) activate(tx *store.Tx, row *store.Row[entitlement], in Activation, staff, preview bool) (*Binding, error) {
 	e := &row.V
 	b, err := e.bind(in.Servers)
 	if err != nil {

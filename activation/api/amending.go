@@ -36,11 +36,7 @@ type Amendment struct {
 	end    bool          // without grace
 }
 
-func changeEntitlement(x *exchange, tx *store.Tx) (any, error) {
-	var in Amendment
-	if err := x.read(&in); err != nil {
-		return nil, err
-	}
+func changeEntitlement(x *exchange, tx *store.Tx, in Amendment) (*Amended, error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return nil, err

@@ -10,7 +10,10 @@ import (
 )
 
 func (s *Server) backupRoutes() []route {
-	return []route{{method: "GET", path: "/api/v1/backup", role: access.Owner, handle: downloadBackup, doc: doc{"Download a backup of everything; the signing key in it is sealed", nil, database, 200}}}
+	return []route{
+		{Method: "GET", Path: "/api/v1/backup", Needs: access.Owner, Handler: plain(downloadBackup, database),
+			Summary: "Download a backup of everything; the signing key in it is sealed"},
+	}
 }
 
 // downloadBackup answers with a backup that was checked: nothing is sent before.

@@ -12,10 +12,8 @@ import (
 	"muster/activation/store"
 	"muster/internal/chain"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
-
-// keyHeader makes a request one that can be sent again (draft-ietf-httpapi-idempotency-key-header).
-const keyHeader = "Idempotency-Key"
 
 // replayedHeader says that an answer was given before.
 const replayedHeader = "Idempotency-Replayed"
@@ -30,9 +28,49 @@ type reply struct {
 	location string // header; "" for none
 }
 
-// changed runs the change of a route in one transaction, and answers when it is durable.
+// change is a handler that takes JSON, changes the store in one transaction, and answers with JSON.
+func change[In, Out any](f func(*exchange, *store.Tx, In) (Out, error)) rest.Handler {
+	return changeReading(func(x *exchange, tx *store.Tx, read rest.Reader[In]) (out Out, err error) {
+		var in In
+		if err := read(&in); err != nil {
+			return out, err
+		}
+		return f(x, tx, in)
+	})
+}
+
+// changeReading is like [change] for a function that looks into the store before it reads the body.
+func changeReading[In, Out any](f func(*exchange, *store.Tx, rest.Reader[In]) (Out, error)) rest.Handler {
+	return changeGiving(func(x *exchange, tx *store.Tx) (Out, error) {
+		return f(x, tx, func(in *In) error {
+			x.r.Body = io.NopCloser(bytes.NewReader(x.body))
+			return web.ReadJSON(x.r, in)
+		})
+	}).Taking(rest.Zero[In]())
+}
+
+// changeGiving is like [change] for a request without a body.
+func changeGiving[Out any](f func(*exchange, *store.Tx) (Out, error)) rest.Handler {
+	return changeAfter(func(*exchange) error { return nil }, f)
+}
+
+// changeOnly is like [change] without a body in the request or in the answer.
+func changeOnly(f func(*exchange, *store.Tx) error) rest.Handler {
+	return changeGiving(func(x *exchange, tx *store.Tx) (any, error) { return nil, f(x, tx) })
+}
+
+// changeAfter is like [changeGiving], and first runs prepare: slow work that other changes should not wait for.
+func changeAfter[Out any](prepare func(*exchange) error, f func(*exchange, *store.Tx) (Out, error)) rest.Handler {
+	h := plain(func(x *exchange) error {
+		return x.commit(prepare, func(tx *store.Tx) (any, error) { return f(x, tx) })
+	}, rest.Zero[Out]())
+	h.Repeatable = true
+	return h
+}
+
+// commit runs a change in one transaction, and answers when it is durable.
 // The whole body is read before, so a slow sender does not block other changes.
-func (x *exchange) changed(rt *route) (err error) {
+func (x *exchange) commit(prepare func(*exchange) error, f func(*store.Tx) (any, error)) (err error) {
 	if x.body, err = io.ReadAll(x.r.Body); err != nil {
 		return err
 	}
@@ -40,10 +78,8 @@ func (x *exchange) changed(rt *route) (err error) {
 	if err != nil {
 		return err
 	}
-	if rt.prepare != nil {
-		if err := rt.prepare(x); err != nil {
-			return err
-		}
+	if err := prepare(x); err != nil {
+		return err
 	}
 	var answer reply
 	err = x.Store.Write(x.r.Context(), func(tx *store.Tx) error {
@@ -58,7 +94,7 @@ func (x *exchange) changed(rt *route) (err error) {
 			answer = *kept
 			return nil
 		}
-		if answer, err = x.run(rt, tx); err != nil {
+		if answer, err = x.run(tx, f); err != nil {
 			return err
 		}
 		return x.keepAnswer(tx, key, &answer)
@@ -84,15 +120,15 @@ func (x *exchange) answer(answer *reply) {
 
 // key is what the request can be sent again with; "" for none.
 func (x *exchange) key() (string, error) {
-	key := x.r.Header.Get(keyHeader)
+	key := x.r.Header.Get(rest.KeyHeader)
 	if len(key) > 200 || strings.ContainsFunc(key, unicode.IsControl) {
-		return "", web.RefuseField(http.StatusBadRequest, "bad-parameter", keyHeader, "%s: expected at most 200 printable characters, such as the number of the order", keyHeader)
+		return "", web.RefuseField(http.StatusBadRequest, "bad-parameter", rest.KeyHeader, "%s: expected at most 200 printable characters, such as the number of the order", rest.KeyHeader)
 	}
 	return key, nil
 }
 
-func (x *exchange) run(rt *route, tx *store.Tx) (reply, error) {
-	v, err := rt.change(x, tx)
+func (x *exchange) run(tx *store.Tx, f func(*store.Tx) (any, error)) (reply, error) {
+	v, err := f(tx)
 	if err != nil || v == nil {
 		return reply{status: http.StatusNoContent}, err
 	}
@@ -101,7 +137,7 @@ func (x *exchange) run(rt *route, tx *store.Tx) (reply, error) {
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
 	err = e.Encode(v)
-	return reply{rt.doc.status, body.Bytes(), x.location}, err
+	return reply{x.route.Statuses()[0], body.Bytes(), x.location}, err
 }
 
 // request is a hash of what was asked for, to distinguish a repeated request from
@@ -129,7 +165,7 @@ func (x *exchange) keptAnswer(tx *store.Tx, key string) (*reply, error) {
 		return nil, err
 	}
 	if !bytes.Equal(request, x.request()) {
-		return nil, web.RefuseField(http.StatusUnprocessableEntity, "idempotency-key-reused", keyHeader, "%s %q was used for another request; take a new key for a new request", keyHeader, key)
+		return nil, web.RefuseField(http.StatusUnprocessableEntity, "idempotency-key-reused", rest.KeyHeader, "%s %q was used for another request; take a new key for a new request", rest.KeyHeader, key)
 	}
 	if kept.body, err = x.Store.Vault.Open(sealed); err != nil {
 		return nil, conflict("this request was answered before, but %v; look for what it made", err)
@@ -151,12 +187,6 @@ func (x *exchange) keepAnswer(tx *store.Tx, key string, answer *reply) error {
 		return err
 	}
 	return tx.Run("INSERT INTO answers (caller, key, request, status, body, location, at) VALUES (?, ?, ?, ?, ?, ?, ?)", x.who.Who(), key, x.request(), answer.status, x.Store.Seal(answer.body), answer.location, now)
-}
-
-// read reads the body of a change into v, strictly.
-func (x *exchange) read(v any) error {
-	x.r.Body = io.NopCloser(bytes.NewReader(x.body))
-	return web.ReadJSON(x.r, v)
 }
 
 // record writes an entry of the audit, as part of a change.

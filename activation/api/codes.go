@@ -8,7 +8,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/code"
 	"muster/activation/store"
-	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // codesFree is how many wrong activation codes a network may try before it has to wait. A
@@ -46,18 +46,20 @@ func (s *Server) codeOf(e *entitlement) (ActivationCode, error) {
 
 func (s *Server) codeRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/entitlements/{license}/code", role: access.Support, handle: showCode,
-			doc: doc{"Show the activation code of an entitlement", nil, ActivationCode{}, 200}},
-		{method: "POST", path: "/api/v1/entitlements/{license}/code", role: access.Support, change: replaceCode,
-			doc: doc{"Replace the activation code: the old one opens nothing any more", nil, ActivationCode{}, 200}},
+		{Method: "GET", Path: "/api/v1/entitlements/{license}/code", Needs: access.Support,
+			Handler: rest.Gives(showCode), Summary: "Show the activation code of an entitlement"},
+		{Method: "POST", Path: "/api/v1/entitlements/{license}/code", Needs: access.Support,
+			Handler: changeGiving(replaceCode),
+			Summary: "Replace the activation code: the old one opens nothing any more"},
 	}
 }
 
 // showCode changes nothing, but leaves an audit entry: a code is enough to activate.
-func showCode(x *exchange) (err error) {
+func showCode(r *http.Request) (ActivationCode, error) {
+	x := requestOf(r)
 	var answer ActivationCode
-	err = x.Store.Write(x.r.Context(), func(tx *store.Tx) error {
-		row, err := entitlementOf(tx, x.r.PathValue("license"))
+	err := x.Store.Write(r.Context(), func(tx *store.Tx) error {
+		row, err := entitlementOf(tx, r.PathValue("license"))
 		if err != nil {
 			return err
 		}
@@ -67,26 +69,26 @@ func showCode(x *exchange) (err error) {
 		return x.record(tx, "entitlement.code", row.V.License, nil, map[string]bool{"shown": true})
 	})
 	if err != nil {
-		return err
+		return ActivationCode{}, err
 	}
-	return web.WriteJSON(x.w, http.StatusOK, answer)
+	return answer, nil
 }
 
-func replaceCode(x *exchange, tx *store.Tx) (any, error) {
+func replaceCode(x *exchange, tx *store.Tx) (ActivationCode, error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
-		return nil, err
+		return ActivationCode{}, err
 	}
 	if err := tx.Run("INSERT INTO replaced_codes (hash, entitlement) VALUES (?, ?)", row.V.CodeHash, row.ID); err != nil {
-		return nil, err
+		return ActivationCode{}, err
 	}
 	made := x.newCode(&row.V)
 	if err := entitlements.Put(tx, &row); err != nil {
-		return nil, err
+		return ActivationCode{}, err
 	}
 	// Browsers that were let in by the old code are out too.
 	if err := visits.Remove(tx, "EXISTS (SELECT 1 FROM json_each(doc, '$.entitlements') WHERE value = ?)", row.ID); err != nil {
-		return nil, err
+		return ActivationCode{}, err
 	}
 	return ActivationCode{made, x.linkOf(made)}, x.record(tx, "entitlement.code", row.V.License, nil, map[string]bool{"replaced": true})
 }

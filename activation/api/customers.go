@@ -10,6 +10,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/store"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // Customer is who buys licenses.
@@ -35,11 +36,15 @@ var (
 
 func (s *Server) customerListRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/customers", role: access.Auditor, query: []string{"search", "sort", "before", "limit", "format"}, handle: listCustomers,
-			doc: doc{"List or search customers, newest first", nil, CustomerList{}, 200}},
-		{method: "GET", path: "/api/v1/customers/{organization}", role: access.Auditor, handle: showCustomer, doc: doc{"Show a customer", nil, Customer{}, 200}},
-		{method: "PUT", path: "/api/v1/customers/{organization}", role: access.Support, change: setCustomer, doc: doc{"Make or change a customer", Customer{}, Customer{}, 200}},
-		{method: "DELETE", path: "/api/v1/customers/{organization}", role: access.Issuer, change: removeCustomer, doc: doc{"Remove a customer who has no entitlements", nil, nil, 204}},
+		{Method: "GET", Path: "/api/v1/customers", Needs: access.Auditor, Handler: plain(listCustomers, CustomerList{}),
+			Query:   []string{"search", "sort", "before", "limit", "format"},
+			Summary: "List or search customers, newest first"},
+		{Method: "GET", Path: "/api/v1/customers/{organization}", Needs: access.Auditor, Handler: view(showCustomer),
+			Summary: "Show a customer"},
+		{Method: "PUT", Path: "/api/v1/customers/{organization}", Needs: access.Support,
+			Handler: changeReading(setCustomer), Summary: "Make or change a customer"},
+		{Method: "DELETE", Path: "/api/v1/customers/{organization}", Needs: access.Issuer,
+			Handler: changeOnly(removeCustomer), Summary: "Remove a customer who has no entitlements"},
 	}
 }
 
@@ -104,12 +109,8 @@ func nextOf[T any](rows []store.Row[T], limit uint64) int64 {
 	return 0
 }
 
-func showCustomer(x *exchange) error {
-	var answer Customer
-	return x.list(&answer, func(tx *store.Tx) (err error) {
-		answer, err = customerOf(tx, x.r.PathValue("organization"))
-		return err
-	})
+func showCustomer(x *exchange, tx *store.Tx) (Customer, error) {
+	return customerOf(tx, x.r.PathValue("organization"))
 }
 
 func customerOf(tx *store.Tx, organization string) (Customer, error) {
@@ -120,44 +121,44 @@ func customerOf(tx *store.Tx, organization string) (Customer, error) {
 	return row.V, err
 }
 
-func setCustomer(x *exchange, tx *store.Tx) (any, error) {
+func setCustomer(x *exchange, tx *store.Tx, read rest.Reader[Customer]) (Customer, error) {
 	organization := x.r.PathValue("organization")
 	old, _, err := customers.One(tx, "organization = ?", organization)
 	if err != nil {
-		return nil, err
+		return Customer{}, err
 	}
 	in := old.V // what is left out stays
-	if err := x.read(&in); err != nil {
-		return nil, err
+	if err := read(&in); err != nil {
+		return Customer{}, err
 	}
 	in.Organization = organization
 	return x.putCustomer(tx, in)
 }
 
 // putCustomer checks and stores a customer.
-func (x *exchange) putCustomer(tx *store.Tx, in Customer) (any, error) {
+func (x *exchange) putCustomer(tx *store.Tx, in Customer) (Customer, error) {
 	if err := in.check(); err != nil {
-		return nil, err
+		return Customer{}, err
 	}
 	in.Created = web.UnixTime(x.unix())
 	if old, found, err := customers.One(tx, "organization = ?", in.Organization); err != nil {
-		return nil, err
+		return Customer{}, err
 	} else if found {
 		in.Created = old.V.Created
 	}
 	return put(x, tx, customers, "organization = ?", in.Organization, "customer", &in)
 }
 
-func removeCustomer(x *exchange, tx *store.Tx) (any, error) {
+func removeCustomer(x *exchange, tx *store.Tx) error {
 	organization := x.r.PathValue("organization")
 	n, _, err := store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE organization = ?", organization)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if n > 0 {
-		return nil, conflict("customer %s has %s, whose history is kept; end them instead", organization, web.Plural(n, "entitlement", "entitlements"))
+		return conflict("customer %s has %s, whose history is kept; end them instead", organization, web.Plural(n, "entitlement", "entitlements"))
 	}
-	return nil, remove(x, tx, customers, "organization = ?", organization, "customer")
+	return remove(x, tx, customers, "organization = ?", organization, "customer")
 }
 
 var organizationID = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)

@@ -4,6 +4,8 @@
 // There are two handlers. [Server.Staff] is for the vendor's people and programs, with
 // accounts and tokens of package access. [Server.Customers] is for customers, who come with
 // an activation code. Both are tables of routes: a file for each resource, its routes on top.
+// A route's handler is made by view (one read of the store), change (one transaction), or
+// package rest.
 //
 // # The life of an entitlement
 //

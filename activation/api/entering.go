@@ -7,152 +7,132 @@ import (
 	"muster/activation/access"
 	"muster/internal/login"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 func (s *Server) enterRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/setup", handle: showSetup, doc: doc{"Whether the setup code was used", nil, access.SetupState{}, 200}},
-		{method: "POST", path: "/api/v1/setup", handle: setUp, doc: doc{"Exchange the setup code for the first owner, and log in", access.Setup{}, access.Session{}, 201}},
-		{method: "GET", path: "/api/v1/session", role: access.Auditor, handle: showSession, doc: doc{"Show who is asking", nil, access.Session{}, 200}},
-		{method: "GET", path: "/api/v1/session/account", role: access.Auditor, handle: showOwnAccount, doc: doc{"Show one's own account", nil, access.Account{}, 200}},
-		{method: "POST", path: "/api/v1/session", handle: logIn, doc: doc{"Log in: begin a session", access.Login{}, access.Session{}, 201}},
-		{method: "DELETE", path: "/api/v1/session", role: access.Auditor, handle: logOut, doc: doc{"Log out: end the session", nil, nil, 204}},
-		{method: "PUT", path: "/api/v1/session/password", role: access.Auditor, handle: changePassword, doc: doc{"Change one's own password", access.PasswordChange{}, access.Session{}, 200}},
-		{method: "POST", path: "/api/v1/session/app", role: access.Auditor, handle: newApp, doc: doc{"Make a secret for an authenticator app", nil, login.App{}, 200}},
-		{method: "PUT", path: "/api/v1/session/app", role: access.Auditor, handle: confirmApp, doc: doc{"Ask for the app's codes at every login", login.AppConfirmation{}, nil, 204}},
-		{method: "DELETE", path: "/api/v1/session/app", role: access.Auditor, handle: removeApp, doc: doc{"Ask for the password alone again", nil, nil, 204}},
-		{method: "POST", path: "/api/v1/session/passkey-request", handle: beginPasskeyLogin, doc: doc{"Begin a login with a passkey", nil, login.PasskeyRequest{}, 200}},
-		{method: "POST", path: "/api/v1/session/passkey", handle: passkeyLogin, doc: doc{"Log in with a passkey", login.PasskeyAnswer{}, access.Session{}, 201}},
-		{method: "POST", path: "/api/v1/passkey-request", role: access.Auditor, handle: beginPasskey, doc: doc{"Begin to make a passkey for one's own account", nil, login.PasskeyRequest{}, 200}},
-		{method: "POST", path: "/api/v1/passkeys", role: access.Auditor, handle: addPasskey, doc: doc{"Add a passkey to one's own account", login.PasskeyAnswer{}, nil, 204}},
-		{method: "DELETE", path: "/api/v1/passkeys/{number}", role: access.Auditor, handle: removePasskey, doc: doc{"Remove a passkey of one's own, by its number from 0", nil, nil, 204}},
+		{Method: "GET", Path: "/api/v1/setup", Handler: rest.Gives(s.showSetup),
+			Summary: "Whether the setup code was used"},
+		{Method: "POST", Path: "/api/v1/setup", Handler: rest.JSON(s.setUp), Status: 201,
+			Summary: "Exchange the setup code for the first owner, and log in"},
+		{Method: "GET", Path: "/api/v1/session", Needs: access.Auditor, Handler: rest.Gives(s.showSession),
+			Summary: "Show who is asking"},
+		{Method: "GET", Path: "/api/v1/session/account", Needs: access.Auditor, Handler: rest.Gives(s.showOwnAccount),
+			Summary: "Show one's own account"},
+		{Method: "POST", Path: "/api/v1/session", Handler: rest.JSON(s.logIn), Status: 201,
+			Summary: "Log in: begin a session"},
+		{Method: "DELETE", Path: "/api/v1/session", Needs: access.Auditor, Handler: rest.Does(s.logOut),
+			Summary: "Log out: end the session"},
+		{Method: "PUT", Path: "/api/v1/session/password", Needs: access.Auditor, Handler: rest.JSON(s.changePassword),
+			Summary: "Change one's own password"},
+		{Method: "POST", Path: "/api/v1/session/app", Needs: access.Auditor, Handler: rest.Gives(s.newApp),
+			Summary: "Make a secret for an authenticator app"},
+		{Method: "PUT", Path: "/api/v1/session/app", Needs: access.Auditor, Handler: rest.Takes(s.confirmApp),
+			Summary: "Ask for the app's codes at every login"},
+		{Method: "DELETE", Path: "/api/v1/session/app", Needs: access.Auditor, Handler: rest.Does(s.removeApp),
+			Summary: "Ask for the password alone again"},
+		{Method: "POST", Path: "/api/v1/session/passkey-request", Handler: rest.Gives(s.beginPasskeyLogin),
+			Summary: "Begin a login with a passkey"},
+		{Method: "POST", Path: "/api/v1/session/passkey", Handler: rest.JSON(s.passkeyLogin), Status: 201,
+			Summary: "Log in with a passkey"},
+		{Method: "POST", Path: "/api/v1/passkey-request", Needs: access.Auditor, Handler: rest.Gives(s.beginPasskey),
+			Summary: "Begin to make a passkey for one's own account"},
+		{Method: "POST", Path: "/api/v1/passkeys", Needs: access.Auditor, Handler: rest.Takes(s.addPasskey),
+			Summary: "Add a passkey to one's own account"},
+		{Method: "DELETE", Path: "/api/v1/passkeys/{number}", Needs: access.Auditor,
+			Handler: rest.Does(s.removePasskey), Summary: "Remove a passkey of one's own, by its number from 0"},
 	}
 }
 
-func showSetup(x *exchange) error { return web.WriteJSON(x.w, http.StatusOK, x.access.SetupState()) }
-
-// begun answers with a session that began, and gives it to the browser.
-func (x *exchange) begun(status int, begun access.Begun, err error) error {
-	if err != nil {
-		return err
-	}
-	for _, cookie := range begun.Cookies(x.r) {
-		http.SetCookie(x.w, cookie)
-	}
-	return web.WriteJSON(x.w, status, begun.Session)
+func (s *Server) showSetup(_ *http.Request) (access.SetupState, error) {
+	return s.access.SetupState(), nil
 }
 
-func setUp(x *exchange) error {
-	var in access.Setup
-	if err := web.ReadJSON(x.r, &in); err != nil {
-		return err
+// withCookies gives the browser the cookies of a new session, and returns the session.
+func withCookies(r *http.Request, begun access.Begun, err error) (access.Session, error) {
+	if err == nil {
+		rest.SetCookies(r, begun.Cookies(r)...)
 	}
-	begun, err := x.access.SetUp(x.r.Context(), web.SourceOf(x.r), in)
-	return x.begun(http.StatusCreated, begun, err)
+	return begun.Session, err
 }
 
-func showSession(x *exchange) error {
-	if x.who.Session == 0 {
-		return web.WriteJSON(x.w, http.StatusOK, access.Session{Account: x.who.Name, Role: x.who.Role})
+func (s *Server) setUp(r *http.Request, in access.Setup) (access.Session, error) {
+	begun, err := s.access.SetUp(r.Context(), web.SourceOf(r), in)
+	return withCookies(r, begun, err)
+}
+
+func (s *Server) showSession(r *http.Request) (access.Session, error) {
+	who := access.CallerOf(r.Context())
+	if who.Session == 0 {
+		return access.Session{Account: who.Name, Role: who.Role}, nil
 	}
-	return web.WriteJSON(x.w, http.StatusOK, access.Session{ID: x.who.Session, Account: x.who.Name, Role: x.who.Role})
+	return access.Session{ID: who.Session, Account: who.Name, Role: who.Role}, nil
 }
 
-func showOwnAccount(x *exchange) error {
-	own, err := x.access.Own(x.r.Context())
-	return answer(x, http.StatusOK, own, err)
+func (s *Server) showOwnAccount(r *http.Request) (access.Account, error) {
+	return s.access.Own(r.Context())
 }
 
-func logIn(x *exchange) error {
-	var in access.Login
-	if err := web.ReadJSON(x.r, &in); err != nil {
-		return err
-	}
-	begun, err := x.access.LogIn(x.r.Context(), login.VisitorOf(x.r, access.BrowserCookie), in)
-	return x.begun(http.StatusCreated, begun, err)
+func (s *Server) logIn(r *http.Request, in access.Login) (access.Session, error) {
+	begun, err := s.access.LogIn(r.Context(), login.VisitorOf(r, access.BrowserCookie), in)
+	return withCookies(r, begun, err)
 }
 
-func logOut(x *exchange) error {
-	if x.who.Session == 0 {
+func (s *Server) logOut(r *http.Request) error {
+	who := access.CallerOf(r.Context())
+	if who.Session == 0 {
 		return conflict("a token has no session; revoke it instead")
 	}
-	if err := x.access.EndSession(x.r.Context(), x.who.Who(), x.who.Session, true); err != nil {
+	if err := s.access.EndSession(r.Context(), who.Who(), who.Session, true); err != nil {
 		return err
 	}
-	http.SetCookie(x.w, access.NoCookie(x.r))
-	return x.done(nil)
+	rest.SetCookies(r, access.NoCookie(r))
+	return nil
 }
 
-// done answers what has no body.
-func (x *exchange) done(err error) error {
-	if err == nil {
-		x.w.WriteHeader(http.StatusNoContent)
+func (s *Server) changePassword(r *http.Request, in access.PasswordChange) (access.Session, error) {
+	who := access.CallerOf(r.Context())
+	if who.Session == 0 {
+		return access.Session{}, conflict("a token has no password; \"muster-vendor account set\" sets one of an account")
 	}
-	return err
+	begun, err := s.access.ChangePassword(r.Context(), login.VisitorOf(r, access.BrowserCookie), in)
+	return withCookies(r, begun, err)
 }
 
-func changePassword(x *exchange) error {
-	var in access.PasswordChange
-	if err := web.ReadJSON(x.r, &in); err != nil {
-		return err
-	}
-	if x.who.Session == 0 {
-		return conflict("a token has no password; \"muster-vendor account set\" sets one of an account")
-	}
-	begun, err := x.access.ChangePassword(x.r.Context(), login.VisitorOf(x.r, access.BrowserCookie), in)
-	return x.begun(http.StatusOK, begun, err)
+func (s *Server) newApp(r *http.Request) (login.App, error) {
+	return s.access.NewApp(r.Context())
 }
 
-func newApp(x *exchange) error {
-	app, err := x.access.NewApp(x.r.Context())
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(x.w, http.StatusOK, app)
+func (s *Server) confirmApp(r *http.Request, in login.AppConfirmation) error {
+	return s.access.ConfirmApp(r.Context(), in)
 }
 
-func confirmApp(x *exchange) error {
-	var in login.AppConfirmation
-	if err := web.ReadJSON(x.r, &in); err != nil {
-		return err
-	}
-	return x.done(x.access.ConfirmApp(x.r.Context(), in))
+func (s *Server) removeApp(r *http.Request) error {
+	return s.access.RemoveApp(r.Context())
 }
 
-func removeApp(x *exchange) error { return x.done(x.access.RemoveApp(x.r.Context())) }
-
-func (x *exchange) passkeyRequest(request login.PasskeyRequest, err error) error {
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(x.w, http.StatusOK, request)
+func (s *Server) beginPasskeyLogin(r *http.Request) (login.PasskeyRequest, error) {
+	return s.access.BeginPasskeyLogin(r)
 }
 
-func beginPasskeyLogin(x *exchange) error { return x.passkeyRequest(x.access.BeginPasskeyLogin(x.r)) }
-
-func beginPasskey(x *exchange) error { return x.passkeyRequest(x.access.BeginPasskey(x.r)) }
-
-func passkeyLogin(x *exchange) error {
-	var in login.PasskeyAnswer
-	if err := web.ReadJSON(x.r, &in); err != nil {
-		return err
-	}
-	begun, err := x.access.PasskeyLogin(x.r, in)
-	return x.begun(http.StatusCreated, begun, err)
+func (s *Server) beginPasskey(r *http.Request) (login.PasskeyRequest, error) {
+	return s.access.BeginPasskey(r)
 }
 
-func addPasskey(x *exchange) error {
-	var in login.PasskeyAnswer
-	if err := web.ReadJSON(x.r, &in); err != nil {
-		return err
-	}
-	return x.done(x.access.AddPasskey(x.r, in))
+func (s *Server) passkeyLogin(r *http.Request, in login.PasskeyAnswer) (access.Session, error) {
+	begun, err := s.access.PasskeyLogin(r, in)
+	return withCookies(r, begun, err)
 }
 
-func removePasskey(x *exchange) error {
-	number, err := strconv.Atoi(x.r.PathValue("number"))
+func (s *Server) addPasskey(r *http.Request, in login.PasskeyAnswer) error {
+	return s.access.AddPasskey(r, in)
+}
+
+func (s *Server) removePasskey(r *http.Request) error {
+	number, err := strconv.Atoi(r.PathValue("number"))
 	if err != nil {
 		return notFound("a passkey's number counts from 0")
 	}
-	return x.done(x.access.RemovePasskey(x.r.Context(), number))
+	return s.access.RemovePasskey(r.Context(), number)
 }

@@ -13,12 +13,19 @@ import (
 
 func (s *Server) entitlementRoutes() []route {
 	return slices.Concat([]route{
-		{method: "GET", path: "/api/v1/entitlements", role: access.Auditor, query: []string{"search", "organization", "state", "show", "sort", "before", "limit", "format"}, handle: listEntitlements,
-			doc: doc{"List or search entitlements, newest first", nil, EntitlementList{}, 200}},
-		{method: "POST", path: "/api/v1/entitlements", role: access.Issuer, change: makeEntitlement, doc: doc{"Make an entitlement, and its customer if need be", Order{}, Entitlement{}, 201}},
-		{method: "GET", path: "/api/v1/entitlements/{license}", role: access.Auditor, handle: showEntitlement, doc: doc{"Show an entitlement", nil, Entitlement{}, 200}},
-		{method: "PATCH", path: "/api/v1/entitlements/{license}", role: access.Issuer, change: changeEntitlement, doc: doc{"Change what an entitlement allows; an activated one gets its next license file", Amendment{}, Amended{}, 200}},
-		{method: "POST", path: "/api/v1/entitlements/{license}/state", role: access.Issuer, change: setState, doc: doc{"Hand out, suspend, revoke or end an entitlement, or make it active again", NewState{}, Amended{}, 200}},
+		{Method: "GET", Path: "/api/v1/entitlements", Needs: access.Auditor,
+			Handler: plain(listEntitlements, EntitlementList{}),
+			Query:   []string{"search", "organization", "state", "show", "sort", "before", "limit", "format"},
+			Summary: "List or search entitlements, newest first"},
+		{Method: "POST", Path: "/api/v1/entitlements", Needs: access.Issuer, Handler: change(makeEntitlement),
+			Status: 201, Summary: "Make an entitlement, and its customer if need be"},
+		{Method: "GET", Path: "/api/v1/entitlements/{license}", Needs: access.Auditor, Handler: view(showEntitlement),
+			Summary: "Show an entitlement"},
+		{Method: "PATCH", Path: "/api/v1/entitlements/{license}", Needs: access.Issuer,
+			Handler: change(changeEntitlement),
+			Summary: "Change what an entitlement allows; an activated one gets its next license file"},
+		{Method: "POST", Path: "/api/v1/entitlements/{license}/state", Needs: access.Issuer, Handler: change(setState),
+			Summary: "Hand out, suspend, revoke or end an entitlement, or make it active again"},
 	}, s.codeRoutes())
 }
 
@@ -126,17 +133,14 @@ func customerNames(tx *store.Tx, of []store.Row[entitlement]) (map[string]string
 	})
 }
 
-func showEntitlement(x *exchange) error {
-	var answer Entitlement
-	return x.list(&answer, func(tx *store.Tx) error {
-		row, err := entitlementOf(tx, x.r.PathValue("license"))
-		if err != nil {
-			return err
-		}
-		answer, err = withCustomer(tx, &row.V)
-		answer.Warnings = row.V.warnings(x.unix())
-		return err
-	})
+func showEntitlement(x *exchange, tx *store.Tx) (answer Entitlement, err error) {
+	row, err := entitlementOf(tx, x.r.PathValue("license"))
+	if err != nil {
+		return answer, err
+	}
+	answer, err = withCustomer(tx, &row.V)
+	answer.Warnings = row.V.warnings(x.unix())
+	return answer, err
 }
 
 // Amended is an entitlement after a change.
@@ -164,11 +168,7 @@ var steps = map[State][]State{
 	Ended:     {},
 }
 
-func setState(x *exchange, tx *store.Tx) (any, error) {
-	var in NewState
-	if err := x.read(&in); err != nil {
-		return nil, err
-	}
+func setState(x *exchange, tx *store.Tx, in NewState) (*Amended, error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return nil, err

@@ -107,23 +107,23 @@ func (b *bed) asDescribed(r *http.Request, w *httptest.ResponseRecorder) {
 	all := slices.Concat(b.staffRoutes(), b.customerRoutes())
 	mux := http.NewServeMux()
 	for _, rt := range all {
-		if _, pattern := mux.Handler(httptest.NewRequest(rt.method, "http://x"+strings.NewReplacer("{", "", "}", "").Replace(rt.path), nil)); pattern == "" {
-			mux.HandleFunc(rt.method+" "+rt.path, func(http.ResponseWriter, *http.Request) {})
+		if _, pattern := mux.Handler(httptest.NewRequest(rt.Method, "http://x"+strings.NewReplacer("{", "", "}", "").Replace(rt.Path), nil)); pattern == "" {
+			mux.HandleFunc(rt.Method+" "+rt.Path, func(http.ResponseWriter, *http.Request) {})
 		}
 	}
 	_, pattern := mux.Handler(r)
-	i := slices.IndexFunc(all, func(rt route) bool { return rt.method+" "+rt.path == pattern })
+	i := slices.IndexFunc(all, func(rt route) bool { return rt.Method+" "+rt.Path == pattern })
 	if i < 0 {
 		return
 	}
 	rt := all[i]
-	if w.Code != rt.doc.status {
+	if !slices.Contains(rt.Statuses(), w.Code) {
 		b.t.Errorf("%s %s answers %d, which is not described", r.Method, r.URL.Path, w.Code)
 	}
-	if _, special := rt.doc.gives.(rest.Body); special || rt.doc.gives == nil || !strings.HasPrefix(w.Header().Get("Content-Type"), "application/json") {
+	if _, special := rt.Handler.Out.(rest.Body); special || rt.Handler.Out == nil || !strings.HasPrefix(w.Header().Get("Content-Type"), "application/json") {
 		return
 	}
-	if err := newSchemas().Valid(reflect.TypeOf(rt.doc.gives), w.Body.Bytes()); err != nil {
+	if err := newSchemas().Valid(reflect.TypeOf(rt.Handler.Out), w.Body.Bytes()); err != nil {
 		b.t.Errorf("%s %s: %v in %s", r.Method, r.URL.Path, err, w.Body)
 	}
 }

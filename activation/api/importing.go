@@ -50,11 +50,10 @@ type ImportedRow struct {
 
 func (s *Server) importRoutes() []route {
 	importing := func(path, summary string, t *tableKind) route {
-		return route{
-			method: "POST", path: path, role: access.Issuer, bodyMax: ImportMax, query: []string{"dryRun"}, keyed: true,
-			handle: func(x *exchange) error { return x.importTable(t) },
-			doc:    doc{summary + ": all rows, or none. dryRun=yes says what would happen, row by row", csvText, Imported{}, 200},
-		}
+		h := plain(func(x *exchange) error { return x.importTable(t) }, Imported{}).Taking(csvText)
+		h.Repeatable = true
+		return route{Method: "POST", Path: path, Needs: access.Issuer, Handler: h, Query: []string{"dryRun"},
+			BodyMax: ImportMax, Summary: summary + ": all rows, or none. dryRun=yes says what would happen, row by row"}
 	}
 	return []route{
 		importing("/api/v1/customer-import", "Make or change customers from a table", &customerTable),

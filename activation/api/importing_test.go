@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 	"unicode/utf16"
+
+	"muster/internal/web/rest"
 )
 
 // tableOK imports a table and returns what was done.
@@ -163,7 +165,7 @@ func TestLargeImport(t *testing.T) {
 		r := request("POST", "entitlement-import", orders.String())
 		r.Header.Set("Authorization", "Bearer "+localToken)
 		r.Header.Set("Content-Type", "text/csv")
-		r.Header.Set(keyHeader, "orders of today")
+		r.Header.Set(rest.KeyHeader, "orders of today")
 		w := &between{httptest.NewRecorder(), 0, next}
 		b.staff.ServeHTTP(w, r)
 		return w.ResponseRecorder

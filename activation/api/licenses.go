@@ -6,6 +6,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -37,17 +38,29 @@ type LicenseList struct {
 }
 
 func (s *Server) customerRoutes() []route {
-	return append([]route{
-		{method: "POST", path: "/api/v1/visit", handle: beginVisit, doc: doc{"Open a license with its activation code, for a browser", Opening{}, License{}, 201}},
-		{method: "DELETE", path: "/api/v1/visit", handle: endVisit, doc: doc{"Close all licenses that the browser opened", nil, nil, 204}},
-		{method: "POST", path: "/api/v1/lost-code", handle: mailLostCodes, doc: doc{"Mail the activation codes of a customer's licenses to one of the customer's contacts", LostCode{}, nil, 204}},
-		{method: "GET", path: "/api/v1/licenses", customer: true, handle: listLicenses, doc: doc{"List the licenses that are open", nil, LicenseList{}, 200}},
-		{method: "GET", path: "/api/v1/licenses/{license}", customer: true, handle: showLicense, doc: doc{"Show a license with its files", nil, License{}, 200}},
-		{method: "POST", path: "/api/v1/licenses/{license}/activation-preview", customer: true, change: previewByCustomer, doc: doc{"Say what an activation would do", Activation{}, Binding{}, 200}},
-		{method: "POST", path: "/api/v1/licenses/{license}/activation", customer: true, change: activateByCustomer, doc: doc{"Activate for servers, or move to others", Activation{}, Binding{}, 200}},
-		{method: "POST", path: "/api/v1/licenses/{license}/statements", customer: true, bodyMax: StatementMax, prepare: readStatement, change: takeStatementOfCustomer, doc: doc{"Give the vendor a usage statement", plainText, Statement{}, 200}},
-		{method: "GET", path: "/api/v1/licenses/{license}/files/{revision}", customer: true, handle: downloadLicense, doc: doc{"Download a license file; \"newest\" is a revision too", nil, plainText, 200}},
-	}, s.descriptionRoutes(s.customerRoutes, "muster activation API for customers")...)
+	return []route{
+		{Method: "POST", Path: "/api/v1/visit", Handler: rest.JSON(beginVisit), Status: 201,
+			Summary: "Open a license with its activation code, for a browser"},
+		{Method: "DELETE", Path: "/api/v1/visit", Handler: rest.Does(endVisit),
+			Summary: "Close all licenses that the browser opened"},
+		{Method: "POST", Path: "/api/v1/lost-code", Handler: rest.Takes(mailLostCodes),
+			Summary: "Mail the activation codes of a customer's licenses to one of the customer's contacts"},
+		{Method: "GET", Path: "/api/v1/licenses", Needs: codeHolder, Handler: view(listLicenses),
+			Summary: "List the licenses that are open"},
+		{Method: "GET", Path: "/api/v1/licenses/{license}", Needs: codeHolder, Handler: view(showLicense),
+			Summary: "Show a license with its files"},
+		{Method: "POST", Path: "/api/v1/licenses/{license}/activation-preview", Needs: codeHolder,
+			Handler: changeReading(previewByCustomer), Summary: "Say what an activation would do"},
+		{Method: "POST", Path: "/api/v1/licenses/{license}/activation", Needs: codeHolder,
+			Handler: changeReading(activateByCustomer), Summary: "Activate for servers, or move to others"},
+		{Method: "POST", Path: "/api/v1/licenses/{license}/statements", Needs: codeHolder,
+			Handler: withStatement(takeStatementOfCustomer), BodyMax: StatementMax,
+			Summary: "Give the vendor a usage statement"},
+		{Method: "GET", Path: "/api/v1/licenses/{license}/files/{revision}", Needs: codeHolder,
+			Handler: plain(downloadLicense, plainText),
+			Summary: "Download a license file; \"newest\" is a revision too"},
+		s.description(s.customerRoutes, "muster activation API for customers"),
+	}
 }
 
 // licenseView is an entitlement as its customer sees it: without the names of those who
@@ -78,53 +91,56 @@ func (s *Server) licenseView(tx *store.Tx, row *store.Row[entitlement]) (v Licen
 	return v, err
 }
 
-func listLicenses(x *exchange) error {
-	answer := LicenseList{Licenses: []License{}}
-	return x.list(&answer, func(tx *store.Tx) error {
-		for _, id := range x.opened {
-			row, found, err := entitlements.One(tx, "id = ?", id)
-			if err != nil || !found {
-				return err
-			}
-			v, err := x.licenseView(tx, &row)
-			if err != nil {
-				return err
-			}
-			answer.Licenses = append(answer.Licenses, v)
+func listLicenses(x *exchange, tx *store.Tx) (answer LicenseList, err error) {
+	answer = LicenseList{Licenses: []License{}}
+	for _, id := range x.opened {
+		row, found, err := entitlements.One(tx, "id = ?", id)
+		if err != nil || !found {
+			return answer, err
 		}
-		return nil
-	})
+		v, err := x.licenseView(tx, &row)
+		if err != nil {
+			return answer, err
+		}
+		answer.Licenses = append(answer.Licenses, v)
+	}
+	return answer, nil
 }
 
-func showLicense(x *exchange) error {
-	var answer License
-	return x.list(&answer, func(tx *store.Tx) error {
-		row, err := x.openedEntitlement(tx)
-		if err == nil {
-			answer, err = x.licenseView(tx, &row)
-		}
-		return err
-	})
+func showLicense(x *exchange, tx *store.Tx) (answer License, err error) {
+	row, err := x.openedEntitlement(tx)
+	if err == nil {
+		answer, err = x.licenseView(tx, &row)
+	}
+	return answer, err
 }
 
-func previewByCustomer(x *exchange, tx *store.Tx) (any, error) { return x.activateOwn(tx, true) }
+func previewByCustomer(x *exchange, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
+	return x.activateOwn(tx, read, true)
+}
 
-func activateByCustomer(x *exchange, tx *store.Tx) (any, error) { return x.activateOwn(tx, false) }
+func activateByCustomer(x *exchange, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
+	return x.activateOwn(tx, read, false)
+}
 
-func takeStatementOfCustomer(x *exchange, tx *store.Tx) (any, error) {
+func takeStatementOfCustomer(x *exchange, tx *store.Tx) (Statement, error) {
 	row, err := x.openedEntitlement(tx)
 	if err != nil {
-		return nil, err
+		return Statement{}, err
 	}
 	return x.takeStatement(tx, &row.V)
 }
 
-func (x *exchange) activateOwn(tx *store.Tx, preview bool) (any, error) {
+func (x *exchange) activateOwn(tx *store.Tx, read rest.Reader[Activation], preview bool) (*Binding, error) {
 	row, err := x.openedEntitlement(tx)
 	if err != nil {
 		return nil, err
 	}
-	b, err := x.activate(tx, &row, false, preview)
+	var in Activation
+	if err := read(&in); err != nil {
+		return nil, err
+	}
+	b, err := x.activate(tx, &row, in, false, preview)
 	if b != nil && b.File != nil {
 		b.File.By = ""
 	}

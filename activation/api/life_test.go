@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/internal/web/rest"
 	"muster/license"
 )
 
@@ -102,7 +103,7 @@ func TestOrderTwice(t *testing.T) {
 	order := func(key, quota string) *http.Request {
 		r := request("POST", "entitlements", `{"customer": {"organization": "200001", "name": "Acme"}, "template": "reader", "terms": {"Quota": `+quota+`}, "order": "A-1001"}`)
 		r.Header.Set("Authorization", "Bearer "+localToken)
-		r.Header.Set(keyHeader, key)
+		r.Header.Set(rest.KeyHeader, key)
 		return r
 	}
 	first, again := b.send(b.staff, order("A-1001", "5")), b.send(b.staff, order("A-1001", "5"))

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 
@@ -23,19 +24,16 @@ const (
 
 // mailLostCodes mails the codes of a contact's licenses to that address. The answer is the same
 // whether there are any: it tells strangers nothing.
-func mailLostCodes(x *exchange) error {
-	var in LostCode
-	if err := web.ReadJSON(x.r, &in); err != nil {
-		return err
-	}
+func mailLostCodes(r *http.Request, in LostCode) error {
+	x := requestOf(r)
 	address := strings.TrimSpace(in.Mail)
 	if len(address) > 254 || strings.Count(address, "@") != 1 {
 		return invalid("mail", "%q is no mail address; give the one that your vendor writes to", address)
 	}
-	if err := x.codes.Enter(web.SourceOf(x.r).String(), x.Now()); err != nil {
+	if err := x.codes.Enter(web.SourceOf(r).String(), x.Now()); err != nil {
 		return err
 	}
-	return x.done(x.Store.Write(x.r.Context(), func(tx *store.Tx) error {
+	return x.Store.Write(r.Context(), func(tx *store.Tx) error {
 		mail, err := outbox.MailOf(tx)
 		if err != nil {
 			return err
@@ -52,7 +50,7 @@ func mailLostCodes(x *exchange) error {
 			left -= n
 		}
 		return err
-	}))
+	})
 }
 
 // mailCodesOf mails the codes of a customer's newest licenses, and returns how many.

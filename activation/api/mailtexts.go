@@ -141,24 +141,24 @@ func (t MailText) view() MailText {
 
 func (s *Server) mailTextRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/mail-texts", role: access.Auditor, handle: listMailTexts, doc: doc{"List what customers are mailed, and the placeholders", nil, MailTextList{}, 200}},
-		{method: "PUT", path: "/api/v1/mail-texts/{event}", role: access.Owner, change: setMailText, doc: doc{"Mail other words at an event", NewMailText{}, MailText{}, 200}},
-		{method: "DELETE", path: "/api/v1/mail-texts/{event}", role: access.Owner, change: resetMailText, doc: doc{"Mail muster-vendor's own words again", nil, MailText{}, 200}},
+		{Method: "GET", Path: "/api/v1/mail-texts", Needs: access.Auditor, Handler: view(listMailTexts),
+			Summary: "List what customers are mailed, and the placeholders"},
+		{Method: "PUT", Path: "/api/v1/mail-texts/{event}", Needs: access.Owner, Handler: change(setMailText),
+			Summary: "Mail other words at an event"},
+		{Method: "DELETE", Path: "/api/v1/mail-texts/{event}", Needs: access.Owner,
+			Handler: changeGiving(resetMailText), Summary: "Mail muster-vendor's own words again"},
 	}
 }
 
-func listMailTexts(x *exchange) error {
-	answer := MailTextList{Placeholders: placeholders}
-	return x.list(&answer, func(tx *store.Tx) error {
-		own, err := mailTextsOf(tx)
-		answer.Texts = nil
-		for _, event := range outbox.Types {
-			if t, ok := own.of(event); ok {
-				answer.Texts = append(answer.Texts, t.view())
-			}
+func listMailTexts(_ *exchange, tx *store.Tx) (answer MailTextList, err error) {
+	answer = MailTextList{Placeholders: placeholders}
+	own, err := mailTextsOf(tx)
+	for _, event := range outbox.Types {
+		if t, ok := own.of(event); ok {
+			answer.Texts = append(answer.Texts, t.view())
 		}
-		return err
-	})
+	}
+	return answer, err
 }
 
 // Limits of a mail text, in characters.
@@ -199,34 +199,30 @@ func (t *NewMailText) check() error {
 	return nil
 }
 
-func setMailText(x *exchange, tx *store.Tx) (any, error) {
-	var in NewMailText
-	if err := x.read(&in); err != nil {
-		return nil, err
-	}
+func setMailText(x *exchange, tx *store.Tx, in NewMailText) (MailText, error) {
 	if err := in.check(); err != nil {
-		return nil, err
+		return MailText{}, err
 	}
 	return x.changeMailText(tx, "mail-text.set", func(own ownMailTexts, event outbox.Type) { own[event] = in })
 }
 
-func resetMailText(x *exchange, tx *store.Tx) (any, error) {
+func resetMailText(x *exchange, tx *store.Tx) (MailText, error) {
 	return x.changeMailText(tx, "mail-text.reset", func(own ownMailTexts, event outbox.Type) { delete(own, event) })
 }
 
-func (x *exchange) changeMailText(tx *store.Tx, what string, change func(ownMailTexts, outbox.Type)) (any, error) {
+func (x *exchange) changeMailText(tx *store.Tx, what string, change func(ownMailTexts, outbox.Type)) (MailText, error) {
 	event := outbox.Type(x.r.PathValue("event"))
 	own, err := mailTextsOf(tx)
 	if err != nil {
-		return nil, err
+		return MailText{}, err
 	}
 	before, ok := own.of(event)
 	if !ok {
-		return nil, notFound("customers are not mailed at an event %q; see the list", event)
+		return MailText{}, notFound("customers are not mailed at an event %q; see the list", event)
 	}
 	change(own, event)
 	if err := tx.Set(mailTextsSetting, own); err != nil {
-		return nil, err
+		return MailText{}, err
 	}
 	after, _ := own.of(event)
 	return after.view(), x.record(tx, what, string(event), NewMailText{before.Subject, before.Text}, NewMailText{after.Subject, after.Text})

@@ -32,46 +32,52 @@ type MailState struct {
 
 func (s *Server) messageRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/messages", role: access.Auditor, query: []string{"before", "limit"}, handle: listMessages, doc: doc{"List what customers, staff and webhooks were told, newest first", nil, MessageList{}, 200}},
-		{method: "POST", path: "/api/v1/messages/test", role: access.Owner, change: testMessage, doc: doc{"Send a test to every webhook, and to the staff's mail address", nil, nil, 204}},
-		{method: "GET", path: "/api/v1/webhooks", role: access.Auditor, handle: listWebhooks, doc: doc{"List the webhooks", nil, WebhookList{}, 200}},
-		{method: "PUT", path: "/api/v1/webhooks/{name}", role: access.Owner, change: setWebhook, doc: doc{"Make or change a webhook", outbox.Webhook{}, outbox.Webhook{}, 200}},
-		{method: "DELETE", path: "/api/v1/webhooks/{name}", role: access.Owner, change: removeWebhook, doc: doc{"Remove a webhook", nil, nil, 204}},
-		{method: "GET", path: "/api/v1/mail", role: access.Auditor, handle: showMail, doc: doc{"Show the mail server", nil, MailState{}, 200}},
-		{method: "PUT", path: "/api/v1/mail", role: access.Owner, change: setMail, doc: doc{"Set the mail server; \"to\" is who of the staff is told", outbound.Mail{}, MailState{}, 200}},
-		{method: "DELETE", path: "/api/v1/mail", role: access.Owner, change: removeMail, doc: doc{"Mail nothing any more", nil, nil, 204}},
+		{Method: "GET", Path: "/api/v1/messages", Needs: access.Auditor, Handler: view(listMessages),
+			Query:   []string{"before", "limit"},
+			Summary: "List what customers, staff and webhooks were told, newest first"},
+		{Method: "POST", Path: "/api/v1/messages/test", Needs: access.Owner, Handler: changeOnly(testMessage),
+			Summary: "Send a test to every webhook, and to the staff's mail address"},
+		{Method: "GET", Path: "/api/v1/webhooks", Needs: access.Auditor, Handler: view(listWebhooks),
+			Summary: "List the webhooks"},
+		{Method: "PUT", Path: "/api/v1/webhooks/{name}", Needs: access.Owner, Handler: change(setWebhook),
+			Summary: "Make or change a webhook"},
+		{Method: "DELETE", Path: "/api/v1/webhooks/{name}", Needs: access.Owner, Handler: changeOnly(removeWebhook),
+			Summary: "Remove a webhook"},
+		{Method: "GET", Path: "/api/v1/mail", Needs: access.Auditor, Handler: view(showMail),
+			Summary: "Show the mail server"},
+		{Method: "PUT", Path: "/api/v1/mail", Needs: access.Owner, Handler: change(setMail),
+			Summary: "Set the mail server; \"to\" is who of the staff is told"},
+		{Method: "DELETE", Path: "/api/v1/mail", Needs: access.Owner, Handler: changeOnly(removeMail),
+			Summary: "Mail nothing any more"},
 	}
 }
 
-func listMessages(x *exchange) error {
+func listMessages(x *exchange, tx *store.Tx) (answer MessageList, err error) {
 	before, limit, err := web.PageOf(x.r, pageRows, pageRowsMax)
 	if err != nil {
-		return err
+		return answer, err
 	}
-	var answer MessageList
-	return x.list(&answer, func(tx *store.Tx) (err error) {
-		answer.Messages, answer.Next, err = outbox.Messages(tx, before, limit)
-		return err
-	})
+	answer.Messages, answer.Next, err = outbox.Messages(tx, before, limit)
+	return answer, err
 }
 
-func testMessage(x *exchange, tx *store.Tx) (any, error) {
+func testMessage(x *exchange, tx *store.Tx) error {
 	mail, err := outbox.MailOf(tx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	hooks, err := outbox.Webhooks(tx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if mail == nil && len(hooks) == 0 {
-		return nil, conflict("there is nobody to tell; set a mail server or a webhook first")
+		return conflict("there is nobody to tell; set a mail server or a webhook first")
 	}
 	var to []string
 	if mail != nil {
 		to = []string{mail.To}
 	}
-	return nil, x.outbox.Tell(tx, outbox.Event{Type: outbox.Test, At: x.unix(), Text: "this is a test"}, to...)
+	return x.outbox.Tell(tx, outbox.Event{Type: outbox.Test, At: x.unix(), Text: "this is a test"}, to...)
 }
 
 func publicWebhook(w outbox.Webhook) outbox.Webhook {
@@ -79,34 +85,28 @@ func publicWebhook(w outbox.Webhook) outbox.Webhook {
 	return w
 }
 
-func listWebhooks(x *exchange) error {
-	answer := WebhookList{Webhooks: []outbox.Webhook{}}
-	return x.list(&answer, func(tx *store.Tx) error {
-		list, err := outbox.Webhooks(tx)
-		for _, w := range list {
-			answer.Webhooks = append(answer.Webhooks, publicWebhook(w))
-		}
-		return err
-	})
+func listWebhooks(_ *exchange, tx *store.Tx) (answer WebhookList, err error) {
+	answer = WebhookList{Webhooks: []outbox.Webhook{}}
+	list, err := outbox.Webhooks(tx)
+	for _, w := range list {
+		answer.Webhooks = append(answer.Webhooks, publicWebhook(w))
+	}
+	return answer, err
 }
 
-func setWebhook(x *exchange, tx *store.Tx) (any, error) {
-	var in outbox.Webhook
-	if err := x.read(&in); err != nil {
-		return nil, err
-	}
+func setWebhook(x *exchange, tx *store.Tx, in outbox.Webhook) (outbox.Webhook, error) {
 	in.Name = x.r.PathValue("name")
 	if !productCode.MatchString(in.Name) {
-		return nil, invalid("name", "webhook name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -", in.Name)
+		return outbox.Webhook{}, invalid("name", "webhook name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -", in.Name)
 	}
 	for _, t := range in.Events {
 		if !slices.Contains(outbox.Types, t) {
-			return nil, invalid("events", "there is no event %q; leave the list empty for all of them", t)
+			return outbox.Webhook{}, invalid("events", "there is no event %q; leave the list empty for all of them", t)
 		}
 	}
 	old, err := outbox.WebhookOf(tx, in.Name)
 	if err != nil {
-		return nil, err
+		return outbox.Webhook{}, err
 	}
 	if old != nil { // keep the secret parts that the page masks, unless the form has new ones
 		in.Secret = cmp.Or(in.Secret, old.Secret)
@@ -115,14 +115,14 @@ func setWebhook(x *exchange, tx *store.Tx) (any, error) {
 		}
 	}
 	if err := cmp.Or(in.Check(), outbound.Reach{}.Webhook(&in.Webhook)); err != nil {
-		return nil, err
+		return outbox.Webhook{}, err
 	}
 	var before any
 	if old != nil {
 		before = publicWebhook(*old)
 	}
 	if err := outbox.SetWebhook(tx, &in); err != nil {
-		return nil, err
+		return outbox.Webhook{}, err
 	}
 	after := struct {
 		outbox.Webhook
@@ -131,19 +131,19 @@ func setWebhook(x *exchange, tx *store.Tx) (any, error) {
 	return publicWebhook(in), x.record(tx, "webhook.set", in.Name, before, after)
 }
 
-func removeWebhook(x *exchange, tx *store.Tx) (any, error) {
+func removeWebhook(x *exchange, tx *store.Tx) error {
 	name := x.r.PathValue("name")
 	old, err := outbox.WebhookOf(tx, name)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if old == nil {
-		return nil, notFound("no webhook %q; see the list", name)
+		return notFound("no webhook %q; see the list", name)
 	}
 	if err := outbox.RemoveWebhook(tx, name); err != nil {
-		return nil, err
+		return err
 	}
-	return nil, x.record(tx, "webhook.remove", name, publicWebhook(*old), nil)
+	return x.record(tx, "webhook.remove", name, publicWebhook(*old), nil)
 }
 
 // publicMail is the mail server without its password.
@@ -156,50 +156,43 @@ func publicMail(m *outbound.Mail) MailState {
 	return MailState{Mail: &shown}
 }
 
-func showMail(x *exchange) error {
-	var answer MailState
-	return x.list(&answer, func(tx *store.Tx) error {
-		mail, err := outbox.MailOf(tx)
-		if err != nil {
-			return err
-		}
-		answer = publicMail(mail)
-		refusal, err := outbox.RefusalOf(tx, x.unix())
-		if refusal != nil {
-			answer.Refused = refusal.Error
-		}
-		return err
-	})
+func showMail(x *exchange, tx *store.Tx) (answer MailState, err error) {
+	mail, err := outbox.MailOf(tx)
+	if err != nil {
+		return answer, err
+	}
+	answer = publicMail(mail)
+	refusal, err := outbox.RefusalOf(tx, x.unix())
+	if refusal != nil {
+		answer.Refused = refusal.Error
+	}
+	return answer, err
 }
 
-func setMail(x *exchange, tx *store.Tx) (any, error) {
-	var in outbound.Mail
-	if err := x.read(&in); err != nil {
-		return nil, err
-	}
+func setMail(x *exchange, tx *store.Tx, in outbound.Mail) (MailState, error) {
 	old, err := outbox.MailOf(tx)
 	if err != nil {
-		return nil, err
+		return MailState{}, err
 	}
 	if err := cmp.Or(in.CheckChange(old), outbound.Reach{}.Mail(&in)); err != nil {
-		return nil, err
+		return MailState{}, err
 	}
 	if old != nil && old.Password != "" && in.Password == "" && in.User != "" {
-		return nil, invalid("password", "the password is kept for the same server and user alone; give it again, or leave the user empty for no login")
+		return MailState{}, invalid("password", "the password is kept for the same server and user alone; give it again, or leave the user empty for no login")
 	}
 	if err := outbox.SetMail(tx, &in); err != nil {
-		return nil, err
+		return MailState{}, err
 	}
 	return publicMail(&in), x.record(tx, "mail.set", "mail", publicMail(old), publicMail(&in))
 }
 
-func removeMail(x *exchange, tx *store.Tx) (any, error) {
+func removeMail(x *exchange, tx *store.Tx) error {
 	old, err := outbox.MailOf(tx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if err := outbox.SetMail(tx, nil); err != nil {
-		return nil, err
+		return err
 	}
-	return nil, x.record(tx, "mail.remove", "mail", publicMail(old), MailState{})
+	return x.record(tx, "mail.remove", "mail", publicMail(old), MailState{})
 }

@@ -41,11 +41,7 @@ type Order struct {
 
 const day = 86400 // seconds
 
-func makeEntitlement(x *exchange, tx *store.Tx) (any, error) {
-	var in Order
-	if err := x.read(&in); err != nil {
-		return nil, err
-	}
+func makeEntitlement(x *exchange, tx *store.Tx, in Order) (Entitlement, error) {
 	return x.order(tx, &in)
 }
 
@@ -112,11 +108,7 @@ func (x *exchange) customerOfOrder(tx *store.Tx, in Customer) (Customer, error) 
 			return in, err
 		}
 	}
-	made, err := x.putCustomer(tx, in)
-	if err != nil {
-		return in, err
-	}
-	return made.(Customer), nil
+	return x.putCustomer(tx, in)
 }
 
 // begin gives an entitlement the terms that were ordered.

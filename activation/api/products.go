@@ -28,34 +28,31 @@ var products = store.Kind[Product]{Table: "products"}
 
 func (s *Server) productRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/products", role: access.Auditor, handle: listProducts, doc: doc{"List the products", nil, ProductList{}, 200}},
-		{method: "PUT", path: "/api/v1/products/{code}", role: access.Issuer, change: setProduct, doc: doc{"Make or change a product", Product{}, Product{}, 200}},
-		{method: "DELETE", path: "/api/v1/products/{code}", role: access.Issuer, change: removeProduct, doc: doc{"Remove a product; licenses of it go on", nil, nil, 204}},
+		{Method: "GET", Path: "/api/v1/products", Needs: access.Auditor, Handler: view(listProducts),
+			Summary: "List the products"},
+		{Method: "PUT", Path: "/api/v1/products/{code}", Needs: access.Issuer, Handler: change(setProduct),
+			Summary: "Make or change a product"},
+		{Method: "DELETE", Path: "/api/v1/products/{code}", Needs: access.Issuer, Handler: changeOnly(removeProduct),
+			Summary: "Remove a product; licenses of it go on"},
 	}
 }
 
-func listProducts(x *exchange) error {
-	answer := ProductList{Products: []Product{}}
-	return x.list(&answer, func(tx *store.Tx) error {
-		rows, err := products.All(tx, "true ORDER BY code")
-		for _, row := range rows {
-			answer.Products = append(answer.Products, row.V)
-		}
-		return err
-	})
+func listProducts(_ *exchange, tx *store.Tx) (answer ProductList, err error) {
+	answer = ProductList{Products: []Product{}}
+	rows, err := products.All(tx, "true ORDER BY code")
+	for _, row := range rows {
+		answer.Products = append(answer.Products, row.V)
+	}
+	return answer, err
 }
 
 // productCode is what license items may name as their product.
 var productCode = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 
-func setProduct(x *exchange, tx *store.Tx) (any, error) {
-	var in Product
-	if err := x.read(&in); err != nil {
-		return nil, err
-	}
+func setProduct(x *exchange, tx *store.Tx, in Product) (Product, error) {
 	in.Code = x.r.PathValue("code")
 	if !productCode.MatchString(in.Code) {
-		return nil, invalid("code", "product code %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; applications pass it to their license server", in.Code)
+		return Product{}, invalid("code", "product code %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; applications pass it to their license server", in.Code)
 	}
 	if in.Name = strings.TrimSpace(in.Name); in.Name == "" {
 		in.Name = in.Code
@@ -63,15 +60,15 @@ func setProduct(x *exchange, tx *store.Tx) (any, error) {
 	return put(x, tx, products, "code = ?", in.Code, "product", &in)
 }
 
-func removeProduct(x *exchange, tx *store.Tx) (any, error) {
-	return nil, remove(x, tx, products, "code = ?", x.r.PathValue("code"), "product")
+func removeProduct(x *exchange, tx *store.Tx) error {
+	return remove(x, tx, products, "code = ?", x.r.PathValue("code"), "product")
 }
 
 // put stores an object in place of the one with its name, and says so in the audit.
-func put[T any](x *exchange, tx *store.Tx, kind store.Kind[T], condition, name, word string, v *T) (any, error) {
+func put[T any](x *exchange, tx *store.Tx, kind store.Kind[T], condition, name, word string, v *T) (T, error) {
 	row, found, err := kind.One(tx, condition, name)
 	if err != nil {
-		return nil, err
+		return *v, err
 	}
 	var before any
 	if found {
@@ -82,7 +79,7 @@ func put[T any](x *exchange, tx *store.Tx, kind store.Kind[T], condition, name, 
 		_, err = kind.Add(tx, v)
 	}
 	if err != nil {
-		return nil, err
+		return *v, err
 	}
 	return *v, x.record(tx, word+".set", name, before, *v)
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"muster/activation/store"
+	"muster/internal/web/rest"
 )
 
 // progress is how far an import is. It is kept like an answer for an Idempotency-Key until
@@ -47,7 +48,7 @@ func (x *exchange) checkProgress(tx *store.Tx, key string, done int) error {
 		err = json.Unmarshal(kept.body, &p)
 	}
 	if err != nil || p.Done != done || kept != nil && kept.status != statusUnderWay {
-		return conflict("another request with this %s imports the same table; wait for its answer", keyHeader)
+		return conflict("another request with this %s imports the same table; wait for its answer", rest.KeyHeader)
 	}
 	return nil
 }

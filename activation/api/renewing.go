@@ -52,14 +52,13 @@ type NotRenewed struct {
 const renewalsMax = 1000
 
 func (s *Server) renewalRoutes() []route {
-	return []route{{method: "POST", path: "/api/v1/renewals", role: access.Issuer, change: renew, doc: doc{"Renew many entitlements at once, or say which that would be", Renewal{}, Renewed{}, 200}}}
+	return []route{
+		{Method: "POST", Path: "/api/v1/renewals", Needs: access.Issuer, Handler: change(renew),
+			Summary: "Renew many entitlements at once, or say which that would be"},
+	}
 }
 
-func renew(x *exchange, tx *store.Tx) (any, error) {
-	var in Renewal
-	if err := x.read(&in); err != nil {
-		return nil, err
-	}
+func renew(x *exchange, tx *store.Tx, in Renewal) (*Renewed, error) {
 	if err := checkLasting(in.Months, in.Days); err != nil {
 		return nil, err
 	}

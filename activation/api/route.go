@@ -12,39 +12,23 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/chain"
-	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
 	"muster/license/ledger"
 )
 
-// route is one operation of the API. It has a handle, or a change.
-type route struct {
-	method, path string
-	role         access.Role // of the staff that the route needs
-	customer     bool        // it is for customers, with a code or a session
-	bodyMax      int64       // bytes; 0 for bodyMax
-	query        []string    // parameters it knows; any other is refused
-	keyed        bool        // its handle takes an Idempotency-Key; changes by POST always do
-	doc          doc
-	handle       func(*exchange) error
-	prepare      func(*exchange) error                              // what takes long, before the change that others wait for
-	change       func(*exchange, *store.Tx) (answer any, err error) // nil: 204
-}
+// route is one operation of the API.
+type route = rest.Route[access.Role]
 
-// doc is what there is to say about a route.
-type doc struct {
-	summary string
-	takes   any // a value of the type of the body, a rest.Body, or nil
-	gives   any // likewise, of an answer that succeeds
-	status  int // of that
-}
+// codeHolder stands for the role in the routes for customers, who come with an activation code or a session.
+const codeHolder access.Role = "code holder"
 
 // exchange is a request and its answer.
 type exchange struct {
 	*Server
 	w        http.ResponseWriter
 	r        *http.Request
+	route    *route
 	who      access.Caller
 	opened   []int64 // entitlements that a customer opened
 	body     []byte  // of a change
@@ -54,34 +38,36 @@ type exchange struct {
 	outlook   []outlook.Item    // of the statement
 }
 
-func (rt *route) described() rest.Route {
-	d := rest.Route{Method: rt.method, Path: rt.path, Query: rt.query}
-	d.Doc = rest.Doc{Summary: rt.doc.summary, Takes: rt.doc.takes, Gives: rt.doc.gives, Status: []int{rt.doc.status}}
-	switch {
-	case rt.customer:
-		d.Access = "For customers: an activation code as token, or a session."
-	case rt.role != access.Nobody:
-		d.Access = "Role " + string(rt.role) + "."
-	}
-	if rt.keyed || rt.change != nil && rt.method == http.MethodPost {
-		d.Headers = []string{keyHeader}
-	}
-	return d
+type requestKey struct{}
+
+// requestOf returns what [Server.serve] has put into the context of a request.
+func requestOf(r *http.Request) *exchange { return r.Context().Value(requestKey{}).(*exchange) }
+
+// plain is a handler that writes its answer itself; out describes the answer.
+func plain(f func(*exchange) error, out any) rest.Handler {
+	return rest.Plain(func(_ http.ResponseWriter, r *http.Request) error { return f(requestOf(r)) }, out)
 }
 
-func described(routes []route) (list []rest.Route) {
-	for i := range routes {
-		list = append(list, routes[i].described())
-	}
-	return list
+// view is a handler that reads its answer from one state of the store.
+func view[Out any](f func(*exchange, *store.Tx) (Out, error)) rest.Handler {
+	return rest.Gives(func(r *http.Request) (out Out, err error) {
+		x := requestOf(r)
+		err = x.Store.Read(r.Context(), func(tx *store.Tx) error {
+			out, err = f(x, tx)
+			return err
+		})
+		return out, err
+	})
 }
 
 func (s *Server) staffRoutes() []route {
-	return slices.Concat(
-		s.enterRoutes(), s.accountRoutes(), s.productRoutes(), s.templateRoutes(), s.customerListRoutes(), s.entitlementRoutes(),
-		s.activationRoutes(), s.fileRoutes(), s.renewalRoutes(), s.statementRoutes(), s.usageRoutes(), s.importRoutes(), s.summaryRoutes(), s.auditRoutes(), s.signerRoutes(),
-		s.messageRoutes(), s.mailTextRoutes(), s.backupRoutes(), s.descriptionRoutes(s.staffRoutes, "muster activation API"),
+	routes := slices.Concat(
+		s.enterRoutes(), s.accountRoutes(), s.productRoutes(), s.templateRoutes(), s.customerListRoutes(),
+		s.entitlementRoutes(), s.activationRoutes(), s.fileRoutes(), s.renewalRoutes(), s.statementRoutes(),
+		s.usageRoutes(), s.importRoutes(), s.summaryRoutes(), s.auditRoutes(), s.signerRoutes(), s.messageRoutes(),
+		s.mailTextRoutes(), s.backupRoutes(),
 	)
+	return append(routes, s.description(s.staffRoutes, "muster activation API"))
 }
 
 var (
@@ -91,16 +77,19 @@ var (
 	database  = rest.File("application/vnd.sqlite3")
 )
 
-// descriptionRoutes describe an API in OpenAPI 3.1.
-func (s *Server) descriptionRoutes(all func() []route, title string) []route {
-	return []route{{method: "GET", path: "/api/v1/openapi.json", doc: doc{"This description, in OpenAPI 3.1", nil, rest.Body(rest.AnyObject), 200}, handle: func(x *exchange) error {
-		about := rest.About{Title: title, Version: s.Version, Description: "See docs/ACTIVATION.md.", SessionCookie: access.SessionCookie}
-		document, err := rest.Document(about, newSchemas(), described(all()))
-		if err != nil {
-			return err
-		}
-		return web.WriteJSON(x.w, http.StatusOK, document)
-	}}}
+// description is the route of an API's OpenAPI document.
+func (s *Server) description(routes func() []route, title string) route {
+	return rest.Description(rest.About[access.Role]{
+		Title: title, Version: s.Version, Description: "See docs/ACTIVATION.md.",
+		SessionCookie: access.SessionCookie, Access: whoMay, Schemas: newSchemas, Routes: routes,
+	})
+}
+
+func whoMay(role access.Role) string {
+	if role == codeHolder {
+		return "For customers: an activation code as token, or a session."
+	}
+	return "Role " + string(role) + "."
 }
 
 func newSchemas() *rest.Schemas {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -96,19 +97,10 @@ func (s *Server) Guarded(next http.Handler) http.Handler {
 }
 
 // Staff is the API for the vendor's people and programs.
-func (s *Server) Staff() http.Handler { return s.handler(s.staffRoutes()) }
+func (s *Server) Staff() http.Handler { return s.Guarded(rest.Mux(s.staffRoutes(), s.serve)) }
 
 // Customers is the API for customers.
-func (s *Server) Customers() http.Handler { return s.handler(s.customerRoutes()) }
-
-func (s *Server) handler(routes []route) http.Handler {
-	return s.Guarded(rest.Mux(described(routes), func(i int, refuse rest.Handler) http.HandlerFunc {
-		if i < 0 {
-			return s.serve(&route{handle: func(x *exchange) error { return refuse(x.w, x.r) }})
-		}
-		return s.serve(&routes[i])
-	}))
-}
+func (s *Server) Customers() http.Handler { return s.Guarded(rest.Mux(s.customerRoutes(), s.serve)) }
 
 // Limits of what a request may hold, in bytes.
 const (
@@ -120,45 +112,30 @@ const (
 // serve wraps a route: it checks the caller and the size of the request, and answers errors.
 func (s *Server) serve(rt *route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		x := &exchange{Server: s, w: w, r: r}
-		if err := x.enter(rt); err != nil {
-			x.fail(err)
-			return
-		}
-		var err error
-		if rt.change != nil {
-			err = x.changed(rt)
-		} else {
-			err = rt.handle(x)
+		x := &exchange{Server: s, w: w, route: rt}
+		x.r = r.WithContext(context.WithValue(r.Context(), requestKey{}, x))
+		err := x.enter()
+		if err == nil {
+			err = rt.Serve(w, x.r)
 		}
 		if err != nil {
-			x.fail(err)
+			x.logged(err).Write(w)
 		}
 	}
 }
 
 // enter checks what all routes have in common.
-func (x *exchange) enter(rt *route) (err error) {
-	limit := int64(bodyMax)
-	if rt.bodyMax != 0 {
-		limit = rt.bodyMax
-	}
-	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, limit)
-	if rt.customer {
+func (x *exchange) enter() (err error) {
+	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, cmp.Or(x.route.BodyMax, bodyMax))
+	if x.route.Needs == codeHolder {
 		err = x.enterCustomer()
-	} else if x.who, err = x.access.Authorize(rt.role, x.r); err == nil {
+	} else if x.who, err = x.access.Authorize(x.route.Needs, x.r); err == nil {
 		x.r = x.r.WithContext(x.who.With(x.r.Context()))
 	}
-	if err != nil || rt.method == "" {
+	if err != nil {
 		return err
 	}
-	d := rt.described()
-	return d.Check(x.r)
-}
-
-// fail answers a request that failed. What the caller may not see is logged.
-func (x *exchange) fail(err error) {
-	x.logged(err).Write(x.w)
+	return x.route.Check(x.r)
 }
 
 // breakOff ends the connection when an answer fails of which a part is sent: without its end the

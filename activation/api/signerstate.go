@@ -9,6 +9,7 @@ import (
 	"muster/activation/store"
 	"muster/internal/chain"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license"
 )
 
@@ -24,34 +25,40 @@ type SignerLimit struct {
 
 func (s *Server) signerRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/signer", role: access.Auditor, handle: showSigner, doc: doc{"Show the signer and its keys", nil, SignerState{}, 200}},
-		{method: "GET", path: "/api/v1/signer/key", role: access.Auditor, handle: showPublicKey, doc: doc{"Show the public key file, for applications and customers' servers", nil, plainText, 200}},
-		{method: "POST", path: "/api/v1/signer/unlock", role: access.Owner, handle: unlockSigner, doc: doc{"Unlock the signing key", Passphrase{}, SignerState{}, 200}},
-		{method: "PUT", path: "/api/v1/signer/limit", role: access.Owner, change: limitSigner, doc: doc{"Set how many signatures an hour are usual, and resume a signer that stopped", SignerLimit{}, SignerState{}, 200}},
-		{method: "GET", path: "/api/v1/signatures", role: access.Auditor, query: []string{"before", "limit"}, handle: showLog(store.Signatures), doc: doc{"Show every signature, newest first", nil, chain.Page{}, 200}},
-		{method: "GET", path: "/api/v1/signatures/export", role: access.Auditor, handle: exportLog(store.Signatures), doc: doc{"Export the log of signatures as it was written, oldest first", nil, jsonLines, 200}},
+		{Method: "GET", Path: "/api/v1/signer", Needs: access.Auditor, Handler: view(showSigner),
+			Summary: "Show the signer and its keys"},
+		{Method: "GET", Path: "/api/v1/signer/key", Needs: access.Auditor, Handler: plain(showPublicKey, plainText),
+			Summary: "Show the public key file, for applications and customers' servers"},
+		{Method: "POST", Path: "/api/v1/signer/unlock", Needs: access.Owner, Handler: rest.JSON(unlockSigner),
+			Summary: "Unlock the signing key"},
+		{Method: "PUT", Path: "/api/v1/signer/limit", Needs: access.Owner, Handler: change(limitSigner),
+			Summary: "Set how many signatures an hour are usual, and resume a signer that stopped"},
+		{Method: "GET", Path: "/api/v1/signatures", Needs: access.Auditor, Handler: showLog(store.Signatures),
+			Query: []string{"before", "limit"}, Summary: "Show every signature, newest first"},
+		{Method: "GET", Path: "/api/v1/signatures/export", Needs: access.Auditor,
+			Handler: plain(exportLog(store.Signatures), jsonLines),
+			Summary: "Export the log of signatures as it was written, oldest first"},
 	}
 }
 
 func (s *Server) auditRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/audit", role: access.Auditor, query: []string{"before", "limit"}, handle: showLog(store.Audit), doc: doc{"Show who changed what, newest first", nil, chain.Page{}, 200}},
-		{method: "GET", path: "/api/v1/audit/export", role: access.Auditor, handle: exportLog(store.Audit), doc: doc{"Export the audit as it was written, oldest first", nil, jsonLines, 200}},
+		{Method: "GET", Path: "/api/v1/audit", Needs: access.Auditor, Handler: showLog(store.Audit),
+			Query: []string{"before", "limit"}, Summary: "Show who changed what, newest first"},
+		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.Auditor,
+			Handler: plain(exportLog(store.Audit), jsonLines),
+			Summary: "Export the audit as it was written, oldest first"},
 	}
 }
 
-func showLog(log store.Log) func(*exchange) error {
-	return func(x *exchange) error {
+func showLog(log store.Log) rest.Handler {
+	return view(func(x *exchange, tx *store.Tx) (chain.Page, error) {
 		before, limit, err := web.PageOf(x.r, pageRows, pageRowsMax)
 		if err != nil {
-			return err
+			return chain.Page{}, err
 		}
-		var answer chain.Page
-		return x.list(&answer, func(tx *store.Tx) (err error) {
-			answer, err = log.Page(tx, before, limit)
-			return err
-		})
-	}
+		return log.Page(tx, before, limit)
+	})
 }
 
 // exportLog answers with the lines as they were written: what "muster audit verify" reads. It
@@ -94,55 +101,45 @@ func showPublicKey(x *exchange) error {
 	return web.WriteText(x.w, http.StatusOK, []byte(key.Public))
 }
 
-func showSigner(x *exchange) error {
-	var answer SignerState
-	return x.list(&answer, func(tx *store.Tx) (err error) {
-		answer, err = x.signerState(tx)
-		return err
-	})
+func showSigner(x *exchange, tx *store.Tx) (SignerState, error) {
+	return x.signerState(tx)
 }
 
 // unlockSigner takes long, for the key is sealed with Argon2id: so it is no change, which
 // would keep others waiting.
-func unlockSigner(x *exchange) error {
-	var in Passphrase
-	if err := web.ReadJSON(x.r, &in); err != nil {
-		return err
-	}
-	err := x.Store.Read(x.r.Context(), func(tx *store.Tx) error { return x.Signer.Unlock(tx, []byte(in.Passphrase), x.Token) })
+func unlockSigner(r *http.Request, in Passphrase) (SignerState, error) {
+	x := requestOf(r)
+	err := x.Store.Read(r.Context(), func(tx *store.Tx) error { return x.Signer.Unlock(tx, []byte(in.Passphrase), x.Token) })
 	if kind := license.KindOf(err); kind == license.WrongPassphrase || kind == license.PassphraseNeeded {
-		return web.RefuseField(http.StatusForbidden, kind.String(), "passphrase", "%s", err)
+		return SignerState{}, web.RefuseField(http.StatusForbidden, kind.String(), "passphrase", "%s", err)
 	}
 	if err != nil {
-		return conflict("the signing key did not open: %v", err)
+		return SignerState{}, conflict("the signing key did not open: %v", err)
 	}
-	err = x.Store.Write(x.r.Context(), func(tx *store.Tx) error {
+	var state SignerState
+	err = x.Store.Write(r.Context(), func(tx *store.Tx) (err error) {
+		if state, err = x.signerState(tx); err != nil {
+			return err
+		}
 		return x.record(tx, "signer.unlock", "signer", nil, map[string]bool{"unlocked": true})
 	})
-	if err != nil {
-		return err
-	}
-	return showSigner(x)
+	return state, err
 }
 
-func limitSigner(x *exchange, tx *store.Tx) (any, error) {
-	var in SignerLimit
-	if err := x.read(&in); err != nil {
-		return nil, err
-	}
+func limitSigner(x *exchange, tx *store.Tx, in SignerLimit) (SignerState, error) {
 	if in.Hourly < 1 || in.Hourly > signer.HourlyMax {
-		return nil, invalid("hourly", "hourly %d: expected 1 to %d signatures", in.Hourly, signer.HourlyMax)
+		return SignerState{}, invalid("hourly", "hourly %d: expected 1 to %d signatures", in.Hourly, signer.HourlyMax)
 	}
 	before, err := x.signerState(tx)
 	if err != nil {
-		return nil, err
+		return SignerState{}, err
 	}
 	if err := signer.Resume(tx, in.Hourly, x.unix()); err != nil {
-		return nil, err
+		return SignerState{}, err
 	}
 	after, err := x.signerState(tx)
 	if err != nil {
-		return nil, err
+		return SignerState{}, err
 	}
 	limitOf := func(s SignerState) map[string]any { return map[string]any{"hourly": s.Hourly, "stopped": s.Stopped} }
 	return after, x.record(tx, "signer.limit", "signer", limitOf(before), limitOf(after))

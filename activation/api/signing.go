@@ -54,10 +54,10 @@ func (f *file) view() File {
 
 func (s *Server) fileRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/entitlements/{license}/files", role: access.Auditor, handle: listFiles,
-			doc: doc{"List the license files of an entitlement, newest first", nil, FileList{}, 200}},
-		{method: "GET", path: "/api/v1/entitlements/{license}/files/{revision}", role: access.Support, handle: downloadFile,
-			doc: doc{"Download a license file; \"newest\" is a revision too", nil, plainText, 200}},
+		{Method: "GET", Path: "/api/v1/entitlements/{license}/files", Needs: access.Auditor, Handler: view(listFiles),
+			Summary: "List the license files of an entitlement, newest first"},
+		{Method: "GET", Path: "/api/v1/entitlements/{license}/files/{revision}", Needs: access.Support,
+			Handler: plain(downloadFile, plainText), Summary: "Download a license file; \"newest\" is a revision too"},
 	}
 }
 
@@ -108,15 +108,12 @@ func filesOf(tx *store.Tx, license string) ([]File, error) {
 	return list, err
 }
 
-func listFiles(x *exchange) error {
-	answer := FileList{}
-	return x.list(&answer, func(tx *store.Tx) error {
-		row, err := entitlementOf(tx, x.r.PathValue("license"))
-		if err == nil {
-			answer.Files, err = filesOf(tx, row.V.License)
-		}
-		return err
-	})
+func listFiles(x *exchange, tx *store.Tx) (answer FileList, err error) {
+	row, err := entitlementOf(tx, x.r.PathValue("license"))
+	if err == nil {
+		answer.Files, err = filesOf(tx, row.V.License)
+	}
+	return answer, err
 }
 
 // newest stands for the newest revision.

@@ -9,6 +9,7 @@ import (
 	"muster/activation/outlook"
 	"muster/activation/store"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 	"muster/license"
 	"muster/license/ledger"
 )
@@ -50,10 +51,12 @@ type StatementList struct {
 
 func (s *Server) statementRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/entitlements/{license}/statements", role: access.Auditor, handle: listStatements,
-			doc: doc{"Show what the servers of an entitlement have used, by their newest usage statements", nil, StatementList{}, 200}},
-		{method: "POST", path: "/api/v1/entitlements/{license}/statements", role: access.Support, bodyMax: StatementMax, prepare: readStatement, change: takeStatement,
-			doc: doc{"Check a usage statement against the last one, and keep it", plainText, Statement{}, 200}},
+		{Method: "GET", Path: "/api/v1/entitlements/{license}/statements", Needs: access.Auditor,
+			Handler: view(listStatements),
+			Summary: "Show what the servers of an entitlement have used, by their newest usage statements"},
+		{Method: "POST", Path: "/api/v1/entitlements/{license}/statements", Needs: access.Support,
+			Handler: withStatement(takeStatement), BodyMax: StatementMax,
+			Summary: "Check a usage statement against the last one, and keep it"},
 	}
 }
 
@@ -68,26 +71,29 @@ func (st *statement) view() (v Statement, err error) {
 	return v, nil
 }
 
-func listStatements(x *exchange) error {
-	answer := StatementList{Statements: []Statement{}}
-	return x.list(&answer, func(tx *store.Tx) error {
-		row, err := entitlementOf(tx, x.r.PathValue("license"))
-		if err != nil {
-			return err
-		}
-		rows, err := statementsOf(tx, &row.V)
-		for i := 0; i < len(rows) && err == nil; i++ {
-			var v Statement
-			v, err = rows[i].V.view()
-			answer.Statements = append(answer.Statements, v)
-		}
-		return err
-	})
+func listStatements(x *exchange, tx *store.Tx) (answer StatementList, err error) {
+	answer = StatementList{Statements: []Statement{}}
+	row, err := entitlementOf(tx, x.r.PathValue("license"))
+	if err != nil {
+		return answer, err
+	}
+	rows, err := statementsOf(tx, &row.V)
+	for i := 0; i < len(rows) && err == nil; i++ {
+		var v Statement
+		v, err = rows[i].V.view()
+		answer.Statements = append(answer.Statements, v)
+	}
+	return answer, err
 }
 
 // statementsOf are the statements of an entitlement's servers, the newest first.
 func statementsOf(tx *store.Tx, e *entitlement) ([]store.Row[statement], error) {
 	return statements.All(tx, "server IN (SELECT value FROM json_each((SELECT doc FROM entitlements WHERE license = ?), '$.servers')) ORDER BY doc ->> '$.received' DESC, id DESC", e.License)
+}
+
+// withStatement is a handler for a change whose body is a usage statement.
+func withStatement(f func(*exchange, *store.Tx) (Statement, error)) rest.Handler {
+	return changeAfter(readStatement, f).Taking(plainText)
 }
 
 // readStatement reads the body as a statement.
@@ -102,34 +108,34 @@ func readStatement(x *exchange) (err error) {
 	return nil
 }
 
-func takeStatement(x *exchange, tx *store.Tx) (any, error) {
+func takeStatement(x *exchange, tx *store.Tx) (Statement, error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
-		return nil, err
+		return Statement{}, err
 	}
 	return x.takeStatement(tx, &row.V)
 }
 
-func (x *exchange) takeStatement(tx *store.Tx, e *entitlement) (any, error) {
+func (x *exchange) takeStatement(tx *store.Tx, e *entitlement) (Statement, error) {
 	s := x.statement
 	server := s.Server.UUID()
 	if !slices.Contains(e.Servers, server) {
-		return nil, invalid("statement", "this is a statement of server %s, and license %s is activated for %s", server, e.License, joinServers(e.Servers))
+		return Statement{}, invalid("statement", "this is a statement of server %s, and license %s is activated for %s", server, e.License, joinServers(e.Servers))
 	}
 	rows, err := statementsOf(tx, e)
 	if err != nil {
-		return nil, err
+		return Statement{}, err
 	}
 	last, own, err := lastOf(rows, s)
 	if err != nil {
-		return nil, err
+		return Statement{}, err
 	}
 	if own != nil && own.V.Text == string(s.Text) { // sent again
 		return own.V.view()
 	}
 	findings := s.View(last).Findings
 	if len(findings) > 0 && findings[0].Kind == ledger.KindOlder {
-		return nil, conflict("%s Nothing was changed.", findings[0].Text)
+		return Statement{}, conflict("%s Nothing was changed.", findings[0].Text)
 	}
 	next := statement{Server: server, Received: x.unix(), Text: string(s.Text), Findings: findings, Past: []PastFinding{}}
 	if own == nil {
@@ -139,21 +145,21 @@ func (x *exchange) takeStatement(tx *store.Tx, e *entitlement) (any, error) {
 		err = statements.Put(tx, &store.Row[statement]{ID: own.ID, V: next})
 	}
 	if err != nil {
-		return nil, err
+		return Statement{}, err
 	}
 	if err := x.keepOutlook(tx, server, x.outlook); err != nil {
-		return nil, err
+		return Statement{}, err
 	}
 	v, err := next.view()
 	if err != nil {
-		return nil, err
+		return Statement{}, err
 	}
 	kept := struct {
 		Made  time.Time `json:"made"`
 		Wrong bool      `json:"wrong"`
 	}{v.Statement.Made, v.Statement.Wrong()}
 	if err := x.record(tx, "statement.keep", server.String(), nil, kept); err != nil {
-		return nil, err
+		return Statement{}, err
 	}
 	return v, x.tell(tx, outbox.Stated, e, "has a new usage statement")
 }

@@ -34,44 +34,44 @@ type Count struct {
 }
 
 func (s *Server) summaryRoutes() []route {
-	return []route{{method: "GET", path: "/api/v1/summary", role: access.Auditor, handle: showSummary, doc: doc{"Show how things stand", nil, Summary{}, 200}}}
+	return []route{
+		{Method: "GET", Path: "/api/v1/summary", Needs: access.Auditor, Handler: view(showSummary),
+			Summary: "Show how things stand"},
+	}
 }
 
-func showSummary(x *exchange) error {
-	answer := Summary{Version: x.Version, States: []Count{}, CustomerURL: x.CustomerURL()}
-	return x.list(&answer, func(tx *store.Tx) error {
-		if err := answer.count(tx); err != nil {
-			return err
+func showSummary(x *exchange, tx *store.Tx) (answer Summary, err error) {
+	answer = Summary{Version: x.Version, States: []Count{}, CustomerURL: x.CustomerURL()}
+	if err := answer.count(tx); err != nil {
+		return answer, err
+	}
+	now := x.unix()
+	for _, c := range []struct {
+		to    *int
+		query string
+		args  []any
+	}{
+		{&answer.Expiring, "SELECT count(*) FROM entitlements WHERE state = 'active' AND expires BETWEEN ? AND ?", []any{now, now + expiringSeconds}},
+		{&answer.Undelivered, "SELECT count(*) FROM deliveries WHERE state = 'failed' AND doc ->> '$.last' > ?", []any{now - 7*day}},
+	} {
+		if *c.to, _, err = store.Value[int](tx, c.query, c.args...); err != nil {
+			return answer, err
 		}
-		now := x.unix()
-		for _, c := range []struct {
-			to    *int
-			query string
-			args  []any
-		}{
-			{&answer.Expiring, "SELECT count(*) FROM entitlements WHERE state = 'active' AND expires BETWEEN ? AND ?", []any{now, now + expiringSeconds}},
-			{&answer.Undelivered, "SELECT count(*) FROM deliveries WHERE state = 'failed' AND doc ->> '$.last' > ?", []any{now - 7*day}},
-		} {
-			var err error
-			if *c.to, _, err = store.Value[int](tx, c.query, c.args...); err != nil {
-				return err
-			}
-		}
-		mail, err := outbox.MailOf(tx)
-		if err != nil {
-			return err
-		}
-		refusal, err := outbox.RefusalOf(tx, now)
-		if err != nil {
-			return err
-		}
-		answer.MailSet, answer.MailRefused = mail != nil, refusal != nil
-		if answer.Signer, err = x.signerState(tx); err != nil {
-			return err
-		}
-		answer.Outgrown, err = x.countOutgrown(tx)
-		return err
-	})
+	}
+	mail, err := outbox.MailOf(tx)
+	if err != nil {
+		return answer, err
+	}
+	refusal, err := outbox.RefusalOf(tx, now)
+	if err != nil {
+		return answer, err
+	}
+	answer.MailSet, answer.MailRefused = mail != nil, refusal != nil
+	if answer.Signer, err = x.signerState(tx); err != nil {
+		return answer, err
+	}
+	answer.Outgrown, err = x.countOutgrown(tx)
+	return answer, err
 }
 
 // count reads how many customers and entitlements there are.

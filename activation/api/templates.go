@@ -39,63 +39,60 @@ var templates = store.Kind[Template]{Table: "templates"}
 
 func (s *Server) templateRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/templates", role: access.Auditor, handle: listTemplates, doc: doc{"List the templates", nil, TemplateList{}, 200}},
-		{method: "PUT", path: "/api/v1/templates/{name}", role: access.Issuer, change: setTemplate, doc: doc{"Make or change a template", Template{}, Template{}, 200}},
-		{method: "DELETE", path: "/api/v1/templates/{name}", role: access.Issuer, change: removeTemplate, doc: doc{"Remove a template; what was made of it goes on", nil, nil, 204}},
+		{Method: "GET", Path: "/api/v1/templates", Needs: access.Auditor, Handler: view(listTemplates),
+			Summary: "List the templates"},
+		{Method: "PUT", Path: "/api/v1/templates/{name}", Needs: access.Issuer, Handler: change(setTemplate),
+			Summary: "Make or change a template"},
+		{Method: "DELETE", Path: "/api/v1/templates/{name}", Needs: access.Issuer, Handler: changeOnly(removeTemplate),
+			Summary: "Remove a template; what was made of it goes on"},
 	}
 }
 
-func listTemplates(x *exchange) error {
-	answer := TemplateList{Templates: []Template{}}
-	return x.list(&answer, func(tx *store.Tx) error {
-		rows, err := templates.All(tx, "true ORDER BY name")
-		for _, row := range rows {
-			answer.Templates = append(answer.Templates, row.V)
-		}
-		return err
-	})
+func listTemplates(_ *exchange, tx *store.Tx) (answer TemplateList, err error) {
+	answer = TemplateList{Templates: []Template{}}
+	rows, err := templates.All(tx, "true ORDER BY name")
+	for _, row := range rows {
+		answer.Templates = append(answer.Templates, row.V)
+	}
+	return answer, err
 }
 
 const movesMax = 1000
 
-func setTemplate(x *exchange, tx *store.Tx) (any, error) {
-	var in Template
-	if err := x.read(&in); err != nil {
-		return nil, err
-	}
+func setTemplate(x *exchange, tx *store.Tx, in Template) (Template, error) {
 	in.Name = x.r.PathValue("name")
 	if !productCode.MatchString(in.Name) {
-		return nil, invalid("name", "template name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; orders name it", in.Name)
+		return Template{}, invalid("name", "template name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; orders name it", in.Name)
 	}
 	in.ServersMax = cmp.Or(in.ServersMax, 1)
 	if err := checkAllowance(in.ServersMax, in.MovesMax); err != nil {
-		return nil, err
+		return Template{}, err
 	}
 	if err := checkLasting(in.Months, in.Days); err != nil {
-		return nil, err
+		return Template{}, err
 	}
 	if err := checkLasting(in.SupportMonths, in.SupportDays); err != nil {
-		return nil, err
+		return Template{}, err
 	}
 	if in.Trial && (in.Months > 0 || in.Days > license.TrialDays) {
-		return nil, invalid("days", "a trial lasts at most %d days", license.TrialDays)
+		return Template{}, invalid("days", "a trial lasts at most %d days", license.TrialDays)
 	}
 	if len(in.Items) == 0 {
-		return nil, invalid("items", "a template has at least one item, such as {\"ItemId\": \"readers\", \"Product\": \"DBR\", \"ChargeWay\": \"device-yearly\"}")
+		return Template{}, invalid("items", "a template has at least one item, such as {\"ItemId\": \"readers\", \"Product\": \"DBR\", \"ChargeWay\": \"device-yearly\"}")
 	}
 	for _, item := range in.Items {
 		if err := checkTemplateItem(item); err != nil {
-			return nil, err
+			return Template{}, err
 		}
 	}
 	if err := checkProducts(tx, in.Items); err != nil {
-		return nil, err
+		return Template{}, err
 	}
 	return put(x, tx, templates, "name = ?", in.Name, "template", &in)
 }
 
-func removeTemplate(x *exchange, tx *store.Tx) (any, error) {
-	return nil, remove(x, tx, templates, "name = ?", x.r.PathValue("name"), "template")
+func removeTemplate(x *exchange, tx *store.Tx) error {
+	return remove(x, tx, templates, "name = ?", x.r.PathValue("name"), "template")
 }
 
 func checkAllowance(servers, moves int) error {

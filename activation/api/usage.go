@@ -65,8 +65,11 @@ type FitCount struct {
 }
 
 func (s *Server) usageRoutes() []route {
-	return []route{{method: "GET", path: "/api/v1/usage", role: access.Auditor, query: []string{"fit", "limit", "format"}, handle: listUsage,
-		doc: doc{"Show who outgrows a license and who hardly uses it, by usage statements", nil, UsageList{}, 200}}}
+	return []route{
+		{Method: "GET", Path: "/api/v1/usage", Needs: access.Auditor, Handler: plain(listUsage, UsageList{}),
+			Query:   []string{"fit", "limit", "format"},
+			Summary: "Show who outgrows a license and who hardly uses it, by usage statements"},
+	}
 }
 
 // judged is an item of an active license.

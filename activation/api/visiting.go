@@ -11,6 +11,7 @@ import (
 	"muster/activation/store"
 	"muster/internal/login"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // VisitCookie carries the secret of a customer's browser.
@@ -105,20 +106,17 @@ func (x *exchange) welcome(row *store.Row[entitlement]) {
 }
 
 // beginVisit opens an entitlement for a browser, beside those that it has open.
-func beginVisit(x *exchange) error {
-	var in Opening
-	if err := web.ReadJSON(x.r, &in); err != nil {
-		return err
-	}
+func beginVisit(r *http.Request, in Opening) (License, error) {
+	x := requestOf(r)
 	secret := login.NewSecret("")
 	var answer License
-	err := x.Store.Write(x.r.Context(), func(tx *store.Tx) error {
+	err := x.Store.Write(r.Context(), func(tx *store.Tx) error {
 		row, err := x.open(tx, in.Code)
 		if err != nil {
 			return err
 		}
 		v := visit{Hash: codeHash(secret), Expires: x.unix() + int64(visitLife/time.Second), Entitlements: []int64{row.ID}}
-		if cookie, err := x.r.Cookie(VisitCookie); err == nil {
+		if cookie, err := r.Cookie(VisitCookie); err == nil {
 			before, found, err := visits.One(tx, "hash = ? AND expires > ?", codeHash(cookie.Value), x.unix())
 			if err != nil {
 				return err
@@ -141,22 +139,23 @@ func beginVisit(x *exchange) error {
 		return err
 	})
 	if err != nil {
-		return err
+		return License{}, err
 	}
-	http.SetCookie(x.w, login.Cookie(x.r, VisitCookie, secret, visitLife))
-	return web.WriteJSON(x.w, http.StatusCreated, answer)
+	rest.SetCookies(r, login.Cookie(r, VisitCookie, secret, visitLife))
+	return answer, nil
 }
 
-func endVisit(x *exchange) error {
-	cookie, err := x.r.Cookie(VisitCookie)
+func endVisit(r *http.Request) error {
+	x := requestOf(r)
+	cookie, err := r.Cookie(VisitCookie)
 	if err != nil {
 		return closed()
 	}
-	err = x.Store.Write(x.r.Context(), func(tx *store.Tx) error { return visits.Remove(tx, "hash = ?", codeHash(cookie.Value)) })
+	err = x.Store.Write(r.Context(), func(tx *store.Tx) error { return visits.Remove(tx, "hash = ?", codeHash(cookie.Value)) })
 	if err == nil {
-		http.SetCookie(x.w, login.Cookie(x.r, VisitCookie, "", -time.Second))
+		rest.SetCookies(r, login.Cookie(r, VisitCookie, "", -time.Second))
 	}
-	return x.done(err)
+	return err
 }
 
 // openedEntitlement is an entitlement that the customer opened. Any other one is as if it

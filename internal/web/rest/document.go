@@ -14,22 +14,30 @@ import (
 type Object = map[string]any
 
 // About is what an API says of itself.
-type About struct {
+type About[Role ~string] struct {
 	Title, Version, Description string
 	SessionCookie               string
+	Access                      func(Role) string // says in a sentence who may call a route that needs the role
+	Schemas                     func() *Schemas
+	Routes                      func() []Route[Role]
 }
 
-// Document describes an API in OpenAPI 3.1.
-func Document(about About, s *Schemas, routes []Route) (Object, error) {
-	paths := Object{}
-	for _, rt := range routes {
+// Description is the route that describes an API in OpenAPI 3.1.
+func Description[Role ~string](about About[Role]) Route[Role] {
+	return Route[Role]{Method: "GET", Path: "/api/v1/openapi.json", Handler: Gives(about.document).Giving(Body(anyObject)),
+		Summary: "This description, in OpenAPI 3.1"}
+}
+
+func (about *About[Role]) document(*http.Request) (Object, error) {
+	s, paths := about.Schemas(), Object{}
+	for _, rt := range about.Routes() {
 		path := strings.TrimSuffix(rt.Path, "{$}")
 		operations, _ := paths[path].(Object)
 		if operations == nil {
 			operations = Object{}
 			paths[path] = operations
 		}
-		operations[strings.ToLower(rt.Method)] = s.operation(&rt)
+		operations[strings.ToLower(rt.Method)] = about.operation(s, &rt)
 	}
 	problem := s.Of(web.Problem{})
 	return Object{
@@ -52,35 +60,36 @@ func Document(about About, s *Schemas, routes []Route) (Object, error) {
 }
 
 // operation describes a route.
-func (s *Schemas) operation(rt *Route) Object {
-	op := Object{"summary": rt.Doc.Summary, "operationId": operationID(rt), "responses": s.responses(rt)}
-	if rt.Access != "" {
+func (about *About[Role]) operation(s *Schemas, rt *Route[Role]) Object {
+	op := Object{"summary": rt.Summary, "operationId": rt.operationID(), "responses": rt.responses(s)}
+	if rt.Needs != "" {
 		op["security"] = []Object{{"token": []string{}}, {"session": []string{}}}
-		op["description"] = rt.Access
+		op["description"] = about.Access(rt.Needs)
 	} else {
 		op["security"] = []Object{}
 	}
-	if parameters := parametersOf(rt); len(parameters) > 0 {
+	if parameters := rt.parameters(); len(parameters) > 0 {
 		op["parameters"] = parameters
 	}
-	if optional, ok := rt.Doc.Takes.(Optional); ok {
+	if optional, ok := rt.Handler.In.(Optional); ok {
 		op["requestBody"] = Object{"required": false, "content": s.Content(optional.Body)}
-	} else if rt.Doc.Takes != nil {
-		op["requestBody"] = Object{"required": true, "content": s.Content(rt.Doc.Takes)}
+	} else if rt.Handler.In != nil {
+		op["requestBody"] = Object{"required": true, "content": s.Content(rt.Handler.In)}
 	}
 	return op
 }
 
 // operationID is a name for generated clients: method and path.
-func operationID(rt *Route) string {
+func (rt *Route[Role]) operationID() string {
 	id := strings.ToLower(rt.Method)
-	for _, part := range strings.FieldsFunc(strings.TrimPrefix(rt.Path, "/api/v1"), func(r rune) bool { return strings.ContainsRune("/-{}$.", r) }) {
+	separates := func(r rune) bool { return strings.ContainsRune("/-{}$.", r) }
+	for _, part := range strings.FieldsFunc(strings.TrimPrefix(rt.Path, "/api/v1"), separates) {
 		id += strings.ToUpper(part[:1]) + part[1:]
 	}
 	return id
 }
 
-func parametersOf(rt *Route) (list []Object) {
+func (rt *Route[Role]) parameters() (list []Object) {
 	text := Object{"type": "string"}
 	for _, part := range strings.Split(rt.Path, "/") {
 		if name, ok := strings.CutPrefix(part, "{"); ok && part != "{$}" {
@@ -90,18 +99,18 @@ func parametersOf(rt *Route) (list []Object) {
 	for _, name := range rt.Query {
 		list = append(list, Object{"name": name, "in": "query", "schema": text})
 	}
-	for _, name := range rt.Headers {
-		list = append(list, Object{"name": name, "in": "header", "schema": text})
+	if rt.Handler.Repeatable && rt.Method == http.MethodPost {
+		list = append(list, Object{"name": KeyHeader, "in": "header", "schema": text})
 	}
 	return list
 }
 
-func (s *Schemas) responses(rt *Route) Object {
+func (rt *Route[Role]) responses(s *Schemas) Object {
 	answers := Object{"default": Object{"$ref": "#/components/responses/Problem"}}
-	for _, status := range rt.Doc.Status {
+	for _, status := range rt.Statuses() {
 		answer := Object{"description": http.StatusText(status)}
-		if rt.Doc.Gives != nil {
-			answer["content"] = s.Content(rt.Doc.Gives)
+		if rt.Handler.Out != nil {
+			answer["content"] = s.Content(rt.Handler.Out)
 			if slices.Contains(rt.Query, "format") {
 				answer["content"].(Object)["text/csv"] = Object{"schema": Object{"type": "string"}}
 			}

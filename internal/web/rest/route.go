@@ -1,9 +1,14 @@
-// Package rest is what the HTTP APIs of ours share: routes that describe themselves.
+// Package rest is what our HTTP APIs share: routes that describe themselves.
 //
-// An API is a list of [Route]. [Mux] serves them, and refuses methods and paths that are
-// not there; [Route.Check] refuses parameters that a route does not know. [Document]
-// describes the API in OpenAPI 3.1. It is made of the routes and of the Go types that the
-// handlers read and write, so that it can't fall behind.
+// An API is a list of [Route]. Each has a [Handler], which is made from a function such as
+//
+//	func (a *projectAPI) createProject(r *http.Request, in NewProject) (Project, error)
+//
+// The handler reads and writes the JSON. [Description] describes the API in OpenAPI 3.1, from
+// the routes and the types of these functions, so the description can't fall behind.
+//
+// [Mux] serves the routes, and refuses unknown methods and paths. For each request the server
+// checks the caller's role, calls [Route.Check] and [Route.Serve], and answers their errors.
 package rest
 
 import (
@@ -13,34 +18,52 @@ import (
 	"muster/internal/web"
 )
 
-// Handler answers a request, or says why not.
-type Handler func(w http.ResponseWriter, r *http.Request) error
-
-// Route is one operation of an API.
-type Route struct {
+// Route is one operation of an API whose callers have roles of type Role.
+type Route[Role ~string] struct {
 	Method, Path string
-	Access       string // who may, in a sentence; "" for everybody
-	Query        []string
-	Headers      []string // that the route goes by, beside the usual ones
-	Doc          Doc
+	Needs        Role // the lowest role that may call it; "" for everybody
+	Handler      Handler
+	Summary      string
+	Query        []string // parameters that it knows; any other is refused
+	BodyMax      int64    // bytes; 0 for the server's default
+	Status       int      // of a successful answer; 0 for 200, or for 204 if the answer has no body
+	MayCreate    bool     // it answers 201 instead after [Created]
+
+	// In a cluster, each node answers reads and passes changes on to the leader. These are the exceptions.
+	ReadOnly   bool // it changes nothing, whatever its method
+	Local      bool // it is about the node that gets the request
+	OnLeader   bool // the leader answers although it is a read
+	Leaderless bool // the node that gets the request answers while the cluster has no leader
 }
 
-// Doc is what there is to say about a route.
-type Doc struct {
-	Summary string
-	Takes   any   // a value of the type of the body, a Body, or nil
-	Gives   any   // likewise, of an answer that succeeds
-	Status  []int // of answers that succeed
+// Statuses are those of successful answers, the usual one first.
+func (rt *Route[Role]) Statuses() []int {
+	switch {
+	case rt.MayCreate:
+		return []int{http.StatusOK, http.StatusCreated}
+	case rt.Status != 0:
+		return []int{rt.Status}
+	case rt.Handler.Out == nil:
+		return []int{http.StatusNoContent}
+	}
+	return []int{http.StatusOK}
 }
 
-// Optional is a body that a request may leave out.
-type Optional struct{ Body any }
+// Serve runs the route's handler. After an error, the caller writes the answer.
+func (rt *Route[Role]) Serve(w http.ResponseWriter, r *http.Request) error {
+	a := &answer{w: w, status: rt.Statuses()[0]}
+	return rt.Handler.Serve(w, r.WithContext(a.in(r.Context())))
+}
 
 // Check refuses a parameter that the route does not know.
-func (rt *Route) Check(r *http.Request) error {
+func (rt *Route[Role]) Check(r *http.Request) error {
+	if rt.Method == "" { // it refuses the whole request
+		return nil
+	}
 	for name := range r.URL.Query() {
 		if !slices.Contains(rt.Query, name) {
-			return web.RefuseField(http.StatusBadRequest, "unknown-parameter", name, "%s has no parameter %q; %s", rt.Path, name, known(rt.Query))
+			return web.RefuseField(http.StatusBadRequest, "unknown-parameter", name,
+				"%s has no parameter %q; %s", rt.Path, name, known(rt.Query))
 		}
 	}
 	return nil
@@ -54,31 +77,33 @@ func known(parameters []string) string {
 	return "it takes " + web.Joined(parameters, "and")
 }
 
-// Mux serves routes. serve gets the index of a route, or -1 with a handler that refuses
-// what is asked for.
-func Mux(routes []Route, serve func(i int, refuse Handler) http.HandlerFunc) *http.ServeMux {
+// Mux serves routes; serve wraps each in the server's checks. An unknown method or path gets a
+// route without a Method, whose handler refuses the request.
+func Mux[Role ~string](routes []Route[Role], serve func(*Route[Role]) http.HandlerFunc) *http.ServeMux {
 	mux := http.NewServeMux()
 	methods := map[string][]string{}
-	for i, rt := range routes {
-		mux.HandleFunc(rt.Method+" "+rt.Path, serve(i, nil))
+	for _, rt := range routes {
+		mux.HandleFunc(rt.Method+" "+rt.Path, serve(&rt))
 		methods[rt.Path] = append(methods[rt.Path], rt.Method)
 	}
 	for path, allowed := range methods {
-		mux.HandleFunc(path, serve(-1, methodNotAllowed(path, allowed)))
+		mux.HandleFunc(path, serve(&Route[Role]{Handler: methodNotAllowed(path, allowed)}))
 	}
-	mux.HandleFunc("/", serve(-1, noSuchRoute))
+	mux.HandleFunc("/", serve(&Route[Role]{Handler: Does(noSuchRoute)}))
 	return mux
 }
 
 func methodNotAllowed(path string, allowed []string) Handler {
-	return func(w http.ResponseWriter, r *http.Request) error {
+	return Does(func(r *http.Request) error {
 		for _, method := range allowed {
-			w.Header().Add("Allow", method)
+			Header(r).Add("Allow", method)
 		}
-		return web.Refuse(http.StatusMethodNotAllowed, "method-not-allowed", "%s does not take %s; it takes %s", path, r.Method, web.Joined(allowed, "and"))
-	}
+		return web.Refuse(http.StatusMethodNotAllowed, "method-not-allowed",
+			"%s does not take %s; it takes %s", path, r.Method, web.Joined(allowed, "and"))
+	})
 }
 
-func noSuchRoute(_ http.ResponseWriter, r *http.Request) error {
-	return web.Refuse(http.StatusNotFound, "not-found", "there is nothing at %q; the API begins at /api/v1/, see docs/API.md", r.URL.Path)
+func noSuchRoute(r *http.Request) error {
+	return web.Refuse(http.StatusNotFound, "not-found",
+		"there is nothing at %q; the API begins at /api/v1/, see docs/API.md", r.URL.Path)
 }

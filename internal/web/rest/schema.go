@@ -13,6 +13,9 @@ import (
 // Body is a body that is no JSON of a type: its content by media types.
 type Body func(*Schemas) Object
 
+// Optional is a body that a request may leave out.
+type Optional struct{ Body any }
+
 // Text is a body of text of a media type.
 func Text(media string) Body {
 	return func(*Schemas) Object { return Object{media: Object{"schema": Object{"type": "string"}}} }
@@ -25,8 +28,8 @@ func File(media string) Body {
 	}
 }
 
-// AnyObject is a JSON object that has no type.
-func AnyObject(*Schemas) Object {
+// anyObject is a JSON object that has no type.
+func anyObject(*Schemas) Object {
 	return Object{"application/json": Object{"schema": Object{"type": "object"}}}
 }
 
