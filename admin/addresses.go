@@ -30,7 +30,7 @@ type NewAddresses struct {
 
 // addressesOf are the addresses in force for whoever makes the request; catalog
 // may be nil.
-func (a *plane) addressesOf(cat *catalog.Catalog, r *http.Request) Addresses {
+func (a *shared) addressesOf(cat *catalog.Catalog, r *http.Request) Addresses {
 	in := Addresses{Addresses: []string{}}
 	if cat != nil && len(cat.Addresses) > 0 {
 		in.Addresses = cat.Addresses
@@ -48,7 +48,7 @@ func (a *plane) addressesOf(cat *catalog.Catalog, r *http.Request) Addresses {
 }
 
 // ownAddresses are where a single server that is known by a host name serves devices.
-func (a *plane) ownAddresses(host string) (list []string) {
+func (a *shared) ownAddresses(host string) (list []string) {
 	list = []string{}
 	for _, at := range []string{"tcp://" + a.DeviceAddr(), a.DeviceURL()} {
 		transport, listens, _ := strings.Cut(at, "://")
@@ -60,7 +60,7 @@ func (a *plane) ownAddresses(host string) (list []string) {
 }
 
 // addressWarnings tells what will keep devices from reaching the server.
-func (a *plane) addressWarnings(in *Addresses) (warnings []string) {
+func (a *shared) addressWarnings(in *Addresses) (warnings []string) {
 	local := false
 	for _, address := range in.Addresses {
 		parsed, _ := license.ParseAddress(address) // it was checked when it was set
@@ -90,7 +90,7 @@ func (a *plane) addressWarnings(in *Addresses) (warnings []string) {
 }
 
 // notServed says why this server does not answer devices at an address, as far as it can tell; "" if it may.
-func (a *plane) notServed(at license.Address) string {
+func (a *shared) notServed(at license.Address) string {
 	_, byTCP, _ := net.SplitHostPort(a.DeviceAddr())
 	_, listens, _ := strings.Cut(a.DeviceURL(), "://")
 	_, byHTTP, _ := net.SplitHostPort(listens)
@@ -108,7 +108,7 @@ func (a *plane) notServed(at license.Address) string {
 
 // nodesMissing are the nodes of a cluster that addresses lack which an operator has set, if all of these are nodes. Another
 // one may be a balancer, or a name for all of them.
-func (a *plane) nodesMissing(in *Addresses) (missing []string) {
+func (a *shared) nodesMissing(in *Addresses) (missing []string) {
 	isNode := map[string]bool{}
 	for _, node := range a.NodeAddrs() {
 		if isNode[node.String()] = true; node.Transport == "tcp" && !slices.Contains(in.Addresses, node.String()) {

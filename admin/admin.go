@@ -71,7 +71,7 @@ type Config struct {
 
 // Admin is the API over one server.
 type Admin struct {
-	*plane
+	*shared
 	store     *objects.Store
 	resources []resource
 	alerting  *alerting
@@ -88,7 +88,7 @@ func New(c Config) *Admin {
 	if c.Metrics == nil {
 		c.Metrics = metrics.Empty()
 	}
-	p := &plane{Config: c, notices: notices.New(c.Log)}
+	p := &shared{Config: c, notices: notices.New(c.Log)}
 	store, secrets := objects.NewStore(p), newSecrets(p)
 	p.audit = audit.New(p)
 	p.access = access.New(access.Config{
@@ -97,7 +97,7 @@ func New(c Config) *Admin {
 	})
 	zones := &zoneAPI{p, objects.NewKind[Zone](store, objects.Display)}
 	keys := &shownKeys{p, objects.NewKind[shownKey](store, objects.ShownKey)}
-	a := &Admin{plane: p, store: store, keys: keys, alerting: newAlerting(p, store), events: newListeners()}
+	a := &Admin{shared: p, store: store, keys: keys, alerting: newAlerting(p, store), events: newListeners()}
 	a.api = sync.OnceValue(a.mux)
 	signOn := newSignOn(a.alerting, store)
 	a.alerting.first = signOn.warnOfMail

@@ -16,7 +16,7 @@ import (
 
 // alerting evaluates alerts and delivers messages.
 type alerting struct {
-	*plane
+	*shared
 	store    *objects.Store
 	settings *objects.Kind[alertSettings]
 	messages *objects.Kind[alertMessage]
@@ -29,9 +29,9 @@ type alerting struct {
 	first    func(context.Context) error // runs before the first evaluation
 }
 
-func newAlerting(p *plane, store *objects.Store) *alerting {
+func newAlerting(p *shared, store *objects.Store) *alerting {
 	l := &alerting{
-		plane:    p,
+		shared:   p,
 		store:    store,
 		settings: objects.NewKind[alertSettings](store, objects.AlertSettings),
 		messages: objects.NewKind[alertMessage](store, objects.AlertMessage),

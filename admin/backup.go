@@ -11,7 +11,7 @@ import (
 )
 
 // backupAPI is backups.
-type backupAPI struct{ *plane }
+type backupAPI struct{ *shared }
 
 func (a *backupAPI) routes() []route {
 	return []route{

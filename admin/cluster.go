@@ -174,7 +174,7 @@ type NodeStatus struct {
 
 // clusterAPI is the nodes.
 type clusterAPI struct {
-	*plane
+	*shared
 	keys *shownKeys
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // deviceAPI is single devices, and the search for them.
-type deviceAPI struct{ *plane }
+type deviceAPI struct{ *shared }
 
 func (a *deviceAPI) routes() []route {
 	return []route{

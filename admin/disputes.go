@@ -11,7 +11,7 @@ import (
 )
 
 // disputeAPI is what devices reported above an item's ceiling [SCAN-3].
-type disputeAPI struct{ *plane }
+type disputeAPI struct{ *shared }
 
 func (a *disputeAPI) routes() []route {
 	return []route{

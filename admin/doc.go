@@ -16,7 +16,7 @@
 // its routes on top and its handlers below. A handler returns its answer or an error;
 // package rest reads and writes the JSON, and makes the OpenAPI document from the routes.
 // One function turns an error into a status and a problem document, and logs what the
-// caller may not see. All resources embed the type plane: the server, its audit, and its
+// caller may not see. All resources embed the type shared: the server, its audit, and its
 // access control.
 //
 // These have packages of their own: who may do what (access), what was done (audit),
@@ -34,7 +34,7 @@
 //
 // # How changes are made
 //
-// A change runs in the decider, by plane.Do, as one edit of the engine, which
+// A change runs in the decider, by shared.Do, as one edit of the engine, which
 // checks everything before it changes anything; the answer leaves when the change
 // is durable. The same edit writes the audit entry: who, what, old and new value. Reads use the published catalog and do not wait, except for single
 // devices, which the decider alone knows. The package reads no clock: Config.Now is

@@ -28,12 +28,12 @@ type EnoughQuota struct {
 const enoughDays = 30
 
 // enoughOf is nil for items that count no seats, and where there was none.
-func (a *plane) enoughOf(ctx context.Context, cat *catalog.Catalog, i *catalog.Item) (*Enough, error) {
+func (a *shared) enoughOf(ctx context.Context, cat *catalog.Catalog, i *catalog.Item) (*Enough, error) {
 	return a.enoughIn(ctx, cat, i, enoughDays)
 }
 
 // enoughIn looks back so many days, at most historyDays.
-func (a *plane) enoughIn(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, days int) (*Enough, error) {
+func (a *shared) enoughIn(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, days int) (*Enough, error) {
 	if !i.TakesSeats() {
 		return nil, nil
 	}

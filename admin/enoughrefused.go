@@ -46,7 +46,7 @@ func waitsOf(all []asked, patience int64) (waits []wait) {
 }
 
 // addWaits adds the devices that waited for a seat of an item to the seats that were held in each hour from first on.
-func (a *plane) addWaits(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, hours []uint64, first uint32) error {
+func (a *shared) addWaits(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, hours []uint64, first uint32) error {
 	devices, err := a.askedFor(ctx, cat, i)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func (a *plane) addWaits(ctx context.Context, cat *catalog.Catalog, i *catalog.I
 }
 
 // askedFor is what each device that an item had no room for asked, oldest first.
-func (a *plane) askedFor(ctx context.Context, cat *catalog.Catalog, i *catalog.Item) (map[[16]byte][]asked, error) {
+func (a *shared) askedFor(ctx context.Context, cat *catalog.Catalog, i *catalog.Item) (map[[16]byte][]asked, error) {
 	devices, today := map[[16]byte][]asked{}, uint32(a.now()/86400)
 	err := a.noRoom(ctx, cat.ItemProjects(i), today-historyDays, today, func(rec *engine.Record) {
 		if rec.Item == i.Ordinal {
@@ -94,7 +94,7 @@ func (a *plane) askedFor(ctx context.Context, cat *catalog.Catalog, i *catalog.I
 
 // addHolders says of devices which hold a seat now that they were served after their last refusal: of a busy day, not
 // every authorization has a record.
-func (a *plane) addHolders(ctx context.Context, i *catalog.Item, devices map[[16]byte][]asked) error {
+func (a *shared) addHolders(ctx context.Context, i *catalog.Item, devices map[[16]byte][]asked) error {
 	var refused [][16]byte
 	for uuid, all := range devices {
 		if !all[len(all)-1].served {
@@ -120,7 +120,7 @@ func (a *plane) addHolders(ctx context.Context, i *catalog.Item, devices map[[16
 }
 
 // addAttempts adds the devices that found no room on an item to what was in use in each slot from first on.
-func (a *plane) addAttempts(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, slots []uint64, first uint32) error {
+func (a *shared) addAttempts(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, slots []uint64, first uint32) error {
 	refused, today := devicesBy{}, uint32(a.now()/86400)
 	err := a.noRoom(ctx, cat.ItemProjects(i), today-historyDays, today, func(rec *engine.Record) {
 		if rec.Item == i.Ordinal {
@@ -149,7 +149,7 @@ func (d devicesBy) add(by uint32, device [16]byte) {
 const recordsAtOnce = 10_000
 
 // noRoom visits the refusals of projects for lack of room, of some days of UTC.
-func (a *plane) noRoom(ctx context.Context, projects []uint32, first, last uint32, visit func(*engine.Record)) error {
+func (a *shared) noRoom(ctx context.Context, projects []uint32, first, last uint32, visit func(*engine.Record)) error {
 	return a.records(ctx, engine.DenialRecords, projects, first, last, func(rec *engine.Record) {
 		if rec.Code == engine.NoRoom {
 			visit(rec)
@@ -158,7 +158,7 @@ func (a *plane) noRoom(ctx context.Context, projects []uint32, first, last uint3
 }
 
 // records visits the records of projects, of some days of UTC. Of a busy project and day the latest are known.
-func (a *plane) records(ctx context.Context, kind engine.RecordKind, projects []uint32, first, last uint32, visit func(*engine.Record)) error {
+func (a *shared) records(ctx context.Context, kind engine.RecordKind, projects []uint32, first, last uint32, visit func(*engine.Record)) error {
 	days := max(0, int(last)-int(first)+1)
 	for next := 0; next < len(projects)*days; {
 		err := a.Do(ctx, func(c *engine.Core) error {

@@ -15,7 +15,7 @@ import (
 
 // eventAPI is what changes, as it does.
 type eventAPI struct {
-	*plane
+	*shared
 	events *listeners
 }
 

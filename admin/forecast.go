@@ -24,7 +24,7 @@ type Forecast struct {
 }
 
 // forecastOf is nil for items of which nothing runs out, or that are over.
-func (a *plane) forecastOf(ctx context.Context, i *catalog.Item) (*Forecast, error) {
+func (a *shared) forecastOf(ctx context.Context, i *catalog.Item) (*Forecast, error) {
 	now := a.now()
 	if !canRunOut(i) || now < i.Start || now >= i.Expiry || i.Removed || i.Revoked {
 		return nil, nil

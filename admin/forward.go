@@ -35,7 +35,7 @@ func (a *Admin) leaderFor(rt *route) http.RoundTripper {
 }
 
 // leaderless says that this node of a cluster sees no leader.
-func (a *plane) leaderless() bool {
+func (a *shared) leaderless() bool {
 	return a.Cluster != nil && a.Leader() != nil && !a.Cluster.Follows()
 }
 

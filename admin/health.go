@@ -9,7 +9,7 @@ import (
 )
 
 // healthAPI is what watches the process.
-type healthAPI struct{ *plane }
+type healthAPI struct{ *shared }
 
 func (a *healthAPI) routes() []route {
 	return []route{

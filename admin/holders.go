@@ -182,7 +182,7 @@ func (a *itemAPI) freeUnused(r *http.Request, read rest.Reader[UnusedSeatsToFree
 					allowed = false
 					return nil
 				}
-				_, err := (&deviceAPI{a.plane}).changed(c, r, h.Device, "device.free-seat", free)
+				_, err := (&deviceAPI{a.shared}).changed(c, r, h.Device, "device.free-seat", free)
 				if errors.Is(err, catalog.ErrConflict) { // the device gave it back meanwhile
 					continue
 				}

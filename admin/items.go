@@ -14,7 +14,7 @@ import (
 )
 
 // itemAPI is license items.
-type itemAPI struct{ *plane }
+type itemAPI struct{ *shared }
 
 func (a *itemAPI) routes() []route {
 	return []route{

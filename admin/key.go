@@ -12,7 +12,7 @@ import (
 
 // keyAPI is license keys.
 type keyAPI struct {
-	*plane
+	*shared
 	keys    *shownKeys
 	secrets *secrets
 }

@@ -17,7 +17,7 @@ import (
 // node may have come since, or serve devices at another port: then applications with that key are not
 // served while this node leads, and the operator has to hear of it. [PRJ-3]
 type shownKeys struct {
-	*plane
+	*shared
 	shown *objects.Kind[shownKey]
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // licenseFileAPI is license files and their import.
-type licenseFileAPI struct{ *plane }
+type licenseFileAPI struct{ *shared }
 
 func (a *licenseFileAPI) routes() []route {
 	return []route{

@@ -13,7 +13,7 @@ import (
 
 // LicenseServer is what the API is over. It may be asked at any time, also while it starts and stops.
 type LicenseServer interface {
-	// Do runs edits, and looks at what the decider alone knows. [plane.Do] is the way there for this package.
+	// Do runs edits, and looks at what the decider alone knows. [shared.Do] is the way there for this package.
 	objects.Decider
 	// Catalog is that of the last durable batch, nil before the state is recovered.
 	Catalog() *catalog.Catalog

@@ -53,7 +53,7 @@ func (l *alerting) reportMonth(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	report, err := (&reportAPI{l.plane}).make(ctx, cat, period)
+	report, err := (&reportAPI{l.shared}).make(ctx, cat, period)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 
 // allKnow refuses what nodes of the cluster do not know that are not upgraded yet: they would end at it, or lose it when
 // they lead.
-func (a *plane) allKnow(ctx context.Context, since license.Release, what string) error {
+func (a *shared) allKnow(ctx context.Context, since license.Release, what string) error {
 	if a.Cluster == nil {
 		return nil
 	}
@@ -27,7 +27,7 @@ func (a *plane) allKnow(ctx context.Context, since license.Release, what string)
 }
 
 // allKnowTerms refuses a license with terms that not all nodes know.
-func (a *plane) allKnowTerms(ctx context.Context, file *catalog.ParsedLicense) error {
+func (a *shared) allKnowTerms(ctx context.Context, file *catalog.ParsedLicense) error {
 	needs := file.File.Needs()
 	if needs <= license.Release2 { // the first one with clusters
 		return nil

@@ -20,7 +20,7 @@ const outlookSeconds = 2 * 86400
 
 // lastForecast is the forecast of an item by the last evaluation of alerts, nil if there is
 // none: lists of items have no time to make them all.
-func (a *plane) lastForecast(i *catalog.Item) *Forecast {
+func (a *shared) lastForecast(i *catalog.Item) *Forecast {
 	last, ok := a.outlooks.Load(i.Ordinal)
 	if !ok || i.Removed || i.Revoked || a.now() >= i.Expiry {
 		return nil
@@ -51,7 +51,7 @@ func spentOf(i *catalog.Item) (spent, left uint64) {
 }
 
 // outlookOf says when an item runs out; enough is false if there is too little history.
-func (a *plane) outlookOf(ctx context.Context, i *catalog.Item) (o forecast.Outlook, enough bool, err error) {
+func (a *shared) outlookOf(ctx context.Context, i *catalog.Item) (o forecast.Outlook, enough bool, err error) {
 	_, left := spentOf(i)
 	switch {
 	case i.ChargeWay.Metered():
@@ -74,7 +74,7 @@ func fullAtPeaks(i *catalog.Item, o forecast.Outlook) bool {
 }
 
 // daily is a measure of an item on each of so many days until yesterday.
-func (a *plane) daily(ctx context.Context, i *catalog.Item, measure engine.Measure, days uint32) ([]uint64, error) {
+func (a *shared) daily(ctx context.Context, i *catalog.Item, measure engine.Measure, days uint32) ([]uint64, error) {
 	today := engine.Day.At(a.now())
 	lines, err := a.series(ctx, span{measure: measure, grain: engine.Day, scope: engine.Scope{Item: i.Ordinal}, first: today - days, last: today - 1})
 	daily := make([]uint64, days)
@@ -90,7 +90,7 @@ func (a *plane) daily(ctx context.Context, i *catalog.Item, measure engine.Measu
 const overuseDays = historyDays - 1
 
 // overuse is what an item used above its quota on each day until yesterday, since it was first used.
-func (a *plane) overuse(ctx context.Context, i *catalog.Item) ([]uint64, error) {
+func (a *shared) overuse(ctx context.Context, i *catalog.Item) ([]uint64, error) {
 	today, slots := engine.Day.At(a.now()), engine.Slot.At(86400)
 	lines, err := a.series(ctx, span{measure: engine.Concurrency, grain: engine.Slot, scope: engine.Scope{Item: i.Ordinal}, first: (today - overuseDays) * slots, last: today*slots - 1})
 	if err != nil {

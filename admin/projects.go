@@ -16,7 +16,7 @@ import (
 
 // projectAPI is projects.
 type projectAPI struct {
-	*plane
+	*shared
 	secrets *secrets
 }
 
@@ -94,7 +94,7 @@ func projectOf(cat *catalog.Catalog, id string) (*catalog.Project, error) {
 }
 
 // project is the one that a path names, with the catalog it stands in.
-func (a *plane) project(r *http.Request) (*catalog.Catalog, *catalog.Project, error) {
+func (a *shared) project(r *http.Request) (*catalog.Catalog, *catalog.Project, error) {
 	cat, err := a.catalog()
 	if err != nil {
 		return nil, nil, err

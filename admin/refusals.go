@@ -70,7 +70,7 @@ func problemOfLicense(err error, fault *license.Error) *web.Problem {
 }
 
 // writeProblem answers a failed request. What the caller may not see is logged.
-func (a *plane) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
+func (a *shared) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p, ok := problemOf(err)
 	if !ok {
 		a.notices.Tell(slog.LevelError, "request "+r.Pattern, 1, "an admin request failed; report this line to muster's makers if it lasts", "method", r.Method, "path", r.URL.Path, "error", err)

@@ -17,7 +17,7 @@ import (
 )
 
 // reportAPI is what was used in a period, and what follows from it [PLAN-4].
-type reportAPI struct{ *plane }
+type reportAPI struct{ *shared }
 
 func (a *reportAPI) routes() []route {
 	return []route{
@@ -223,7 +223,7 @@ func (a *reportAPI) usedIn(ctx context.Context, i *catalog.Item, from, to time.T
 }
 
 // refusedIn are the devices that found no room on items between two days.
-func (a *plane) refusedIn(ctx context.Context, cat *catalog.Catalog, from, to time.Time) (devicesBy, error) {
+func (a *shared) refusedIn(ctx context.Context, cat *catalog.Catalog, from, to time.Time) (devicesBy, error) {
 	refused, projects := devicesBy{}, []uint32(nil)
 	first := uint32(max(from.Unix(), a.now()-historyDays*86400) / 86400)
 	for project := range catalog.All(cat.Projects) {
@@ -235,7 +235,7 @@ func (a *plane) refusedIn(ctx context.Context, cat *catalog.Catalog, from, to ti
 
 // forgottenIn are the projects that refused devices for lack of room between two days, by counters: they last longer
 // than the records of which device it was, and for which item.
-func (a *plane) forgottenIn(ctx context.Context, cat *catalog.Catalog, from, to time.Time) (map[uint32]bool, error) {
+func (a *shared) forgottenIn(ctx context.Context, cat *catalog.Catalog, from, to time.Time) (map[uint32]bool, error) {
 	projects := map[uint32]bool{}
 	first, last := engine.Day.At(max(from.Unix(), beginning(cat, a.now()))), engine.Day.At(to.Unix())-1
 	if first > last {

@@ -11,7 +11,7 @@ import (
 
 // secrets shows callers the secrets among the settings, and records in the audit who read which.
 type secrets struct {
-	*plane
+	*shared
 	seen map[seenSecret]int64 // when it was recorded, unix seconds; the decider's alone
 }
 
@@ -28,7 +28,7 @@ const (
 	seenMax   = 1000
 )
 
-func newSecrets(p *plane) *secrets { return &secrets{p, map[seenSecret]int64{}} }
+func newSecrets(p *shared) *secrets { return &secrets{p, map[seenSecret]int64{}} }
 
 // of names a secret that the caller of a request is shown.
 func (s *secrets) of(r *http.Request, what, target string, generation int64) seenSecret {
@@ -41,7 +41,7 @@ func (s *secrets) record(r *http.Request, shown seenSecret) error {
 		if at, ok := s.seen[shown]; ok && c.Unix()-at < seenAgain {
 			return nil
 		}
-		if err := s.plane.record(c, r, shown.what, shown.target, nil, read{true}); err != nil {
+		if err := s.shared.record(c, r, shown.what, shown.target, nil, read{true}); err != nil {
 			return err
 		}
 		if len(s.seen) >= seenMax {

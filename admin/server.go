@@ -15,7 +15,7 @@ import (
 
 // serverAPI is the server itself.
 type serverAPI struct {
-	*plane
+	*shared
 	keys *shownKeys
 }
 
@@ -139,7 +139,7 @@ func (a *serverAPI) acceptClock(r *http.Request) (Clock, error) {
 	return a.clock(), nil
 }
 
-func (a *plane) counts(ctx context.Context, cat *catalog.Catalog) (*Counts, error) {
+func (a *shared) counts(ctx context.Context, cat *catalog.Catalog) (*Counts, error) {
 	n := &Counts{LicenseFiles: count(cat.Licenses), Items: count(cat.Items), Projects: count(cat.Projects)}
 	err := a.Do(ctx, func(c *engine.Core) error { // the table is the decider's
 		n.Devices, n.Streams = c.Clients(), c.Streams()

@@ -14,7 +14,7 @@ import (
 )
 
 // statementAPI makes usage statements for the vendor [LEDG-2].
-type statementAPI struct{ *plane }
+type statementAPI struct{ *shared }
 
 func (a *statementAPI) routes() []route {
 	return []route{

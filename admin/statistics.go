@@ -17,7 +17,7 @@ import (
 )
 
 // statisticAPI is what was used, over time.
-type statisticAPI struct{ *plane }
+type statisticAPI struct{ *shared }
 
 func (a *statisticAPI) routes() []route {
 	return []route{
@@ -209,7 +209,7 @@ func boolOf(text, name string) (bool, error) {
 }
 
 // series reads a statistic from the decider, in steps.
-func (a *plane) series(ctx context.Context, s span) ([]engine.Series, error) {
+func (a *shared) series(ctx context.Context, s span) ([]engine.Series, error) {
 	q := engine.NewSeriesQuery(s.scope, s.measure, s.grain, s.first, s.last)
 	for done := false; !done; {
 		err := a.Do(ctx, func(c *engine.Core) error {

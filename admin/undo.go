@@ -23,7 +23,7 @@ import (
 
 // undoAPI undoes changes by what the audit has of them.
 type undoAPI struct {
-	*plane
+	*shared
 	api func() http.Handler // serves all routes
 }
 
@@ -97,7 +97,7 @@ func (a *undoAPI) leftAs(e *chain.Entry) (state string, err error) {
 	if err != nil {
 		return "", err
 	}
-	now, err := json.Marshal((&projectAPI{plane: a.plane}).audited(p))
+	now, err := json.Marshal((&projectAPI{shared: a.shared}).audited(p))
 	if err != nil {
 		return "", err
 	}
@@ -265,7 +265,7 @@ func sameFields(earlier, later *chain.Entry) bool {
 // CanUndo says whether the audit has all that it takes to undo a change.
 func CanUndo(e *chain.Entry) bool { return opposite(e) != nil }
 
-// undoKey is that of the context in which [plane.record] leaves the number of an entry.
+// undoKey is that of the context in which [shared.record] leaves the number of an entry.
 type undoKey struct{}
 
 // tellsUndo is an answer that names the entry of the change, if that can be undone.
@@ -292,7 +292,7 @@ func (w *tellsUndo) WriteHeader(status int) {
 func (w *tellsUndo) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // record writes an entry of the audit for a request, as part of an edit.
-func (a *plane) record(c *engine.Core, r *http.Request, what, target string, before, after any) error {
+func (a *shared) record(c *engine.Core, r *http.Request, what, target string, before, after any) error {
 	entry, err := a.audit.Write(c, callerName(r), what, target, before, after)
 	if err != nil || entry == nil {
 		return err

@@ -12,7 +12,7 @@ import (
 )
 
 // vendorKeyAPI is the trusted vendor keys.
-type vendorKeyAPI struct{ *plane }
+type vendorKeyAPI struct{ *shared }
 
 func (a *vendorKeyAPI) routes() []route {
 	return []route{

@@ -17,7 +17,7 @@ import (
 // zoneAPI is the time zone of the server: in the portal times are shown in it, unless an account has its own, and
 // the CLI shows days in it. What is billed goes by days of UTC, whatever is set.
 type zoneAPI struct {
-	*plane
+	*shared
 	display *objects.Kind[Zone]
 }
 

@@ -76,14 +76,14 @@ func (s *Server) activationRoutes() []route {
 	}
 }
 
-func previewByStaff(x *exchange, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
+func previewByStaff(x *apiRequest, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
 	return x.activateAny(tx, read, true)
 }
-func activateByStaff(x *exchange, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
+func activateByStaff(x *apiRequest, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
 	return x.activateAny(tx, read, false)
 }
 
-func (x *exchange) activateAny(tx *store.Tx, read rest.Reader[Activation], preview bool) (*Binding, error) {
+func (x *apiRequest) activateAny(tx *store.Tx, read rest.Reader[Activation], preview bool) (*Binding, error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (x *exchange) activateAny(tx *store.Tx, read rest.Reader[Activation], previ
 }
 
 // activate does what the request's body asks for, or says what it would do.
-func (x *exchange) activate(tx *store.Tx, row *store.Row[entitlement], in Activation, staff, preview bool) (*Binding, error) {
+func (x *apiRequest) activate(tx *store.Tx, row *store.Row[entitlement], in Activation, staff, preview bool) (*Binding, error) {
 	e := &row.V
 	b, err := e.bind(in.Servers)
 	if err != nil {
@@ -214,7 +214,7 @@ func joinServers(list []license.UUID) string {
 
 // othersServers refuses a server that another customer has a license for: most often
 // somebody pasted the wrong UUID.
-func (x *exchange) othersServers(tx *store.Tx, row *store.Row[entitlement], servers []license.UUID, shared, staff bool) error {
+func (x *apiRequest) othersServers(tx *store.Tx, row *store.Row[entitlement], servers []license.UUID, shared, staff bool) error {
 	if shared {
 		return nil
 	}

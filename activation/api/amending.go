@@ -36,7 +36,7 @@ type Amendment struct {
 	end    bool          // without grace
 }
 
-func changeEntitlement(x *exchange, tx *store.Tx, in Amendment) (*Amended, error) {
+func changeEntitlement(x *apiRequest, tx *store.Tx, in Amendment) (*Amended, error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func changeEntitlement(x *exchange, tx *store.Tx, in Amendment) (*Amended, error
 
 // amend changes an entitlement, as part of a change; one that is activated gets its next
 // license file when its terms change. before is how it was shown.
-func (x *exchange) amend(tx *store.Tx, row *store.Row[entitlement], before Entitlement, a *Amendment) (*Amended, error) {
+func (x *apiRequest) amend(tx *store.Tx, row *store.Row[entitlement], before Entitlement, a *Amendment) (*Amended, error) {
 	e := &row.V
 	if len(a.Reason) > noteMax {
 		return nil, invalid("reason", "a reason has at most %d bytes", noteMax)
@@ -119,7 +119,7 @@ func renamed(before, after []signer.Terms) (list []signer.Terms) {
 	return list
 }
 
-func (x *exchange) tellAmended(tx *store.Tx, e *entitlement, was State, answer *Amended) error {
+func (x *apiRequest) tellAmended(tx *store.Tx, e *entitlement, was State, answer *Amended) error {
 	if answer.File != nil {
 		if err := x.tell(tx, outbox.Issued, e, "has a new license file"); err != nil {
 			return err

@@ -17,7 +17,7 @@ func (s *Server) backupRoutes() []route {
 }
 
 // downloadBackup answers with a backup that was checked: nothing is sent before.
-func downloadBackup(x *exchange) error {
+func downloadBackup(x *apiRequest) error {
 	file, err := x.Backup(x.r.Context())
 	if err != nil {
 		return err

@@ -29,8 +29,8 @@ type reply struct {
 }
 
 // change is a handler that takes JSON, changes the store in one transaction, and answers with JSON.
-func change[In, Out any](f func(*exchange, *store.Tx, In) (Out, error)) rest.Handler {
-	return changeReading(func(x *exchange, tx *store.Tx, read rest.Reader[In]) (out Out, err error) {
+func change[In, Out any](f func(*apiRequest, *store.Tx, In) (Out, error)) rest.Handler {
+	return changeReading(func(x *apiRequest, tx *store.Tx, read rest.Reader[In]) (out Out, err error) {
 		var in In
 		if err := read(&in); err != nil {
 			return out, err
@@ -40,8 +40,8 @@ func change[In, Out any](f func(*exchange, *store.Tx, In) (Out, error)) rest.Han
 }
 
 // changeReading is like [change] for a function that looks into the store before it reads the body.
-func changeReading[In, Out any](f func(*exchange, *store.Tx, rest.Reader[In]) (Out, error)) rest.Handler {
-	return changeGiving(func(x *exchange, tx *store.Tx) (Out, error) {
+func changeReading[In, Out any](f func(*apiRequest, *store.Tx, rest.Reader[In]) (Out, error)) rest.Handler {
+	return changeGiving(func(x *apiRequest, tx *store.Tx) (Out, error) {
 		return f(x, tx, func(in *In) error {
 			x.r.Body = io.NopCloser(bytes.NewReader(x.body))
 			return web.ReadJSON(x.r, in)
@@ -50,18 +50,18 @@ func changeReading[In, Out any](f func(*exchange, *store.Tx, rest.Reader[In]) (O
 }
 
 // changeGiving is like [change] for a request without a body.
-func changeGiving[Out any](f func(*exchange, *store.Tx) (Out, error)) rest.Handler {
-	return changeAfter(func(*exchange) error { return nil }, f)
+func changeGiving[Out any](f func(*apiRequest, *store.Tx) (Out, error)) rest.Handler {
+	return changeAfter(func(*apiRequest) error { return nil }, f)
 }
 
 // changeOnly is like [change] without a body in the request or in the answer.
-func changeOnly(f func(*exchange, *store.Tx) error) rest.Handler {
-	return changeGiving(func(x *exchange, tx *store.Tx) (any, error) { return nil, f(x, tx) })
+func changeOnly(f func(*apiRequest, *store.Tx) error) rest.Handler {
+	return changeGiving(func(x *apiRequest, tx *store.Tx) (any, error) { return nil, f(x, tx) })
 }
 
 // changeAfter is like [changeGiving], and first runs prepare: slow work that other changes should not wait for.
-func changeAfter[Out any](prepare func(*exchange) error, f func(*exchange, *store.Tx) (Out, error)) rest.Handler {
-	h := plain(func(x *exchange) error {
+func changeAfter[Out any](prepare func(*apiRequest) error, f func(*apiRequest, *store.Tx) (Out, error)) rest.Handler {
+	h := plain(func(x *apiRequest) error {
 		return x.commit(prepare, func(tx *store.Tx) (any, error) { return f(x, tx) })
 	}, rest.Zero[Out]())
 	h.Repeatable = true
@@ -70,7 +70,7 @@ func changeAfter[Out any](prepare func(*exchange) error, f func(*exchange, *stor
 
 // commit runs a change in one transaction, and answers when it is durable.
 // The whole body is read before, so a slow sender does not block other changes.
-func (x *exchange) commit(prepare func(*exchange) error, f func(*store.Tx) (any, error)) (err error) {
+func (x *apiRequest) commit(prepare func(*apiRequest) error, f func(*store.Tx) (any, error)) (err error) {
 	if x.body, err = io.ReadAll(x.r.Body); err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (x *exchange) commit(prepare func(*exchange) error, f func(*store.Tx) (any,
 }
 
 // answer sends what became of a change.
-func (x *exchange) answer(answer *reply) {
+func (x *apiRequest) answer(answer *reply) {
 	if answer.location != "" {
 		x.w.Header().Set("Location", answer.location)
 	}
@@ -119,7 +119,7 @@ func (x *exchange) answer(answer *reply) {
 }
 
 // key is what the request can be sent again with; "" for none.
-func (x *exchange) key() (string, error) {
+func (x *apiRequest) key() (string, error) {
 	key := x.r.Header.Get(rest.KeyHeader)
 	if len(key) > 200 || strings.ContainsFunc(key, unicode.IsControl) {
 		return "", web.RefuseField(http.StatusBadRequest, "bad-parameter", rest.KeyHeader, "%s: expected at most 200 printable characters, such as the number of the order", rest.KeyHeader)
@@ -127,7 +127,7 @@ func (x *exchange) key() (string, error) {
 	return key, nil
 }
 
-func (x *exchange) run(tx *store.Tx, f func(*store.Tx) (any, error)) (reply, error) {
+func (x *apiRequest) run(tx *store.Tx, f func(*store.Tx) (any, error)) (reply, error) {
 	v, err := f(tx)
 	if err != nil || v == nil {
 		return reply{status: http.StatusNoContent}, err
@@ -142,7 +142,7 @@ func (x *exchange) run(tx *store.Tx, f func(*store.Tx) (any, error)) (reply, err
 
 // request is a hash of what was asked for, to distinguish a repeated request from
 // another one with the same key.
-func (x *exchange) request() []byte {
+func (x *apiRequest) request() []byte {
 	sum := sha256.New()
 	_, _ = io.WriteString(sum, x.r.Method+" "+x.r.URL.RequestURI()+"\n")
 	_, _ = sum.Write(x.body)
@@ -150,7 +150,7 @@ func (x *exchange) request() []byte {
 }
 
 // keptAnswer is the answer that the request had before, nil for none.
-func (x *exchange) keptAnswer(tx *store.Tx, key string) (*reply, error) {
+func (x *apiRequest) keptAnswer(tx *store.Tx, key string) (*reply, error) {
 	kept := new(reply)
 	if key == "" {
 		return nil, nil
@@ -178,7 +178,7 @@ func (x *exchange) keptAnswer(tx *store.Tx, key string) (*reply, error) {
 }
 
 // keepAnswer keeps an answer, sealed: it may hold a code.
-func (x *exchange) keepAnswer(tx *store.Tx, key string, answer *reply) error {
+func (x *apiRequest) keepAnswer(tx *store.Tx, key string, answer *reply) error {
 	if key == "" {
 		return nil
 	}
@@ -190,7 +190,7 @@ func (x *exchange) keepAnswer(tx *store.Tx, key string, answer *reply) error {
 }
 
 // record writes an entry of the audit, as part of a change.
-func (x *exchange) record(tx *store.Tx, what, target string, before, after any) error {
+func (x *apiRequest) record(tx *store.Tx, what, target string, before, after any) error {
 	entry := chain.Entry{Time: web.UnixTime(x.unix()), Who: x.who.Who(), What: what, Target: target}
 	return store.Audit.Record(tx, entry, before, after)
 }

@@ -74,7 +74,7 @@ func showCode(r *http.Request) (ActivationCode, error) {
 	return answer, nil
 }
 
-func replaceCode(x *exchange, tx *store.Tx) (ActivationCode, error) {
+func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return ActivationCode{}, err

@@ -60,7 +60,7 @@ func customerRows(tx *store.Tx, search string, before, limit uint64) ([]store.Ro
 	return customersSearched.All(tx, "customer_search MATCH ? AND customer_search.rowid < ? ORDER BY customer_search.rowid DESC LIMIT ?", words, before, limit)
 }
 
-func listCustomers(x *exchange) error {
+func listCustomers(x *apiRequest) error {
 	before, limit, err := x.pageOf()
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func nextOf[T any](rows []store.Row[T], limit uint64) int64 {
 	return 0
 }
 
-func showCustomer(x *exchange, tx *store.Tx) (Customer, error) {
+func showCustomer(x *apiRequest, tx *store.Tx) (Customer, error) {
 	return customerOf(tx, x.r.PathValue("organization"))
 }
 
@@ -121,7 +121,7 @@ func customerOf(tx *store.Tx, organization string) (Customer, error) {
 	return row.V, err
 }
 
-func setCustomer(x *exchange, tx *store.Tx, read rest.Reader[Customer]) (Customer, error) {
+func setCustomer(x *apiRequest, tx *store.Tx, read rest.Reader[Customer]) (Customer, error) {
 	organization := x.r.PathValue("organization")
 	old, _, err := customers.One(tx, "organization = ?", organization)
 	if err != nil {
@@ -136,7 +136,7 @@ func setCustomer(x *exchange, tx *store.Tx, read rest.Reader[Customer]) (Custome
 }
 
 // putCustomer checks and stores a customer.
-func (x *exchange) putCustomer(tx *store.Tx, in Customer) (Customer, error) {
+func (x *apiRequest) putCustomer(tx *store.Tx, in Customer) (Customer, error) {
 	if err := in.check(); err != nil {
 		return Customer{}, err
 	}
@@ -149,7 +149,7 @@ func (x *exchange) putCustomer(tx *store.Tx, in Customer) (Customer, error) {
 	return put(x, tx, customers, "organization = ?", in.Organization, "customer", &in)
 }
 
-func removeCustomer(x *exchange, tx *store.Tx) error {
+func removeCustomer(x *apiRequest, tx *store.Tx) error {
 	organization := x.r.PathValue("organization")
 	n, _, err := store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE organization = ?", organization)
 	if err != nil {

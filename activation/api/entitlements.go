@@ -38,7 +38,7 @@ const (
 // expiringSeconds is what "soon" is.
 const expiringSeconds = 30 * day
 
-func (x *exchange) entitlementFilter() (search string, f filter, err error) {
+func (x *apiRequest) entitlementFilter() (search string, f filter, err error) {
 	q := x.r.URL.Query()
 	if organization := q.Get("organization"); organization != "" {
 		f.and("organization = ?", organization)
@@ -75,7 +75,7 @@ func entitlementRows(tx *store.Tx, search string, f filter, before, limit uint64
 	return entitlementsSearched.All(tx, f.String()+" ORDER BY entitlement_search.rowid DESC LIMIT ?", append(f.args, limit)...)
 }
 
-func listEntitlements(x *exchange) error {
+func listEntitlements(x *apiRequest) error {
 	before, limit, err := x.pageOf()
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func customerNames(tx *store.Tx, of []store.Row[entitlement]) (map[string]string
 	})
 }
 
-func showEntitlement(x *exchange, tx *store.Tx) (answer Entitlement, err error) {
+func showEntitlement(x *apiRequest, tx *store.Tx) (answer Entitlement, err error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return answer, err
@@ -168,7 +168,7 @@ var steps = map[State][]State{
 	Ended:     {},
 }
 
-func setState(x *exchange, tx *store.Tx, in NewState) (*Amended, error) {
+func setState(x *apiRequest, tx *store.Tx, in NewState) (*Amended, error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return nil, err

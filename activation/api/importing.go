@@ -50,7 +50,7 @@ type ImportedRow struct {
 
 func (s *Server) importRoutes() []route {
 	importing := func(path, summary string, t *tableKind) route {
-		h := plain(func(x *exchange) error { return x.importTable(t) }, Imported{}).Taking(csvText)
+		h := plain(func(x *apiRequest) error { return x.importTable(t) }, Imported{}).Taking(csvText)
 		h.Repeatable = true
 		return route{Method: "POST", Path: path, Needs: access.Issuer, Handler: h, Query: []string{"dryRun"},
 			BodyMax: ImportMax, Summary: summary + ": all rows, or none. dryRun=yes says what would happen, row by row"}
@@ -65,8 +65,8 @@ func (s *Server) importRoutes() []route {
 // write does it.
 type tableKind struct {
 	columns []string
-	check   func(x *exchange, tx *store.Tx, twins twins, row *input.Row) (ImportedRow, error)
-	write   func(x *exchange, tx *store.Tx, row *input.Row) error
+	check   func(x *apiRequest, tx *store.Tx, known spreadsheetIDs, row *input.Row) (ImportedRow, error)
+	write   func(x *apiRequest, tx *store.Tx, row *input.Row) error
 }
 
 var (
@@ -83,7 +83,7 @@ const (
 
 // importTable checks all rows before it writes any, and writes them in pieces. Where that is
 // interrupted, the same request with the same Idempotency-Key goes on.
-func (x *exchange) importTable(t *tableKind) (err error) {
+func (x *apiRequest) importTable(t *tableKind) (err error) {
 	if err := web.CheckContentType(x.r, "text/csv"); err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (x *exchange) importTable(t *tableKind) (err error) {
 }
 
 // dryRun reports whether the request asks what it would do. A value that is not known does not write.
-func (x *exchange) dryRun() (bool, error) {
+func (x *apiRequest) dryRun() (bool, error) {
 	query := x.r.URL.Query()
 	if !query.Has("dryRun") {
 		return false, nil
@@ -172,11 +172,11 @@ func (r *ImportedRow) refusal(outcome string) *web.Problem {
 }
 
 // check looks at all rows as they would be written.
-func (x *exchange) check(t *tableKind, rows []input.Row) (*Imported, error) {
+func (x *apiRequest) check(t *tableKind, rows []input.Row) (*Imported, error) {
 	answer := &Imported{Rows: len(rows), List: []ImportedRow{}}
 	count := map[RowState]*int{RowNew: &answer.New, RowChanged: &answer.Changed, RowUnchanged: &answer.Unchanged, RowRefused: &answer.Refused}
 	err := x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
-		known, err := twinsOf(tx)
+		known, err := spreadsheetIDsOf(tx)
 		if err != nil {
 			return err
 		}
@@ -206,7 +206,7 @@ func (x *exchange) check(t *tableKind, rows []input.Row) (*Imported, error) {
 }
 
 // write writes the rows that are not done.
-func (x *exchange) write(t *tableKind, rows []input.Row, key string, p *progress) error {
+func (x *apiRequest) write(t *tableKind, rows []input.Row, key string, p *progress) error {
 	slow := http.NewResponseController(x.w)
 	for first := true; first || p.Done < len(rows); first = false {
 		_ = slow.SetWriteDeadline(time.Now().Add(time.Minute)) // not every writer has one; a long import may take more than that of the server
@@ -239,7 +239,7 @@ func (x *exchange) write(t *tableKind, rows []input.Row, key string, p *progress
 	return web.WriteJSON(x.w, http.StatusOK, p.Answer)
 }
 
-func checkCustomerRow(_ *exchange, tx *store.Tx, known twins, row *input.Row) (ImportedRow, error) {
+func checkCustomerRow(_ *apiRequest, tx *store.Tx, known spreadsheetIDs, row *input.Row) (ImportedRow, error) {
 	organization, _ := row.Cell("organization")
 	shown := ImportedRow{Name: organization}
 	old, found, err := customers.One(tx, "organization = ?", organization)
@@ -296,7 +296,7 @@ func customerIn(row *input.Row, c Customer) Customer {
 	return c
 }
 
-func writeCustomerRow(x *exchange, tx *store.Tx, row *input.Row) error {
+func writeCustomerRow(x *apiRequest, tx *store.Tx, row *input.Row) error {
 	organization, _ := row.Cell("organization")
 	old, found, err := customers.One(tx, "organization = ?", organization)
 	if err != nil {
@@ -330,7 +330,7 @@ func orderOf(row *input.Row) (*Order, error) {
 	return in, nil
 }
 
-func checkEntitlementRow(x *exchange, tx *store.Tx, known twins, row *input.Row) (ImportedRow, error) {
+func checkEntitlementRow(x *apiRequest, tx *store.Tx, known spreadsheetIDs, row *input.Row) (ImportedRow, error) {
 	in, err := orderOf(row)
 	if err != nil {
 		return ImportedRow{}, err
@@ -387,7 +387,7 @@ func isThere(tx *store.Tx, in *Order) (bool, error) {
 		e.Template == in.Template && e.Order == in.Order && e.Note == in.Note, nil
 }
 
-func writeEntitlementRow(x *exchange, tx *store.Tx, row *input.Row) error {
+func writeEntitlementRow(x *apiRequest, tx *store.Tx, row *input.Row) error {
 	in, err := orderOf(row)
 	if err != nil {
 		return err

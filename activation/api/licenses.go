@@ -91,7 +91,7 @@ func (s *Server) licenseView(tx *store.Tx, row *store.Row[entitlement]) (v Licen
 	return v, err
 }
 
-func listLicenses(x *exchange, tx *store.Tx) (answer LicenseList, err error) {
+func listLicenses(x *apiRequest, tx *store.Tx) (answer LicenseList, err error) {
 	answer = LicenseList{Licenses: []License{}}
 	for _, id := range x.opened {
 		row, found, err := entitlements.One(tx, "id = ?", id)
@@ -107,7 +107,7 @@ func listLicenses(x *exchange, tx *store.Tx) (answer LicenseList, err error) {
 	return answer, nil
 }
 
-func showLicense(x *exchange, tx *store.Tx) (answer License, err error) {
+func showLicense(x *apiRequest, tx *store.Tx) (answer License, err error) {
 	row, err := x.openedEntitlement(tx)
 	if err == nil {
 		answer, err = x.licenseView(tx, &row)
@@ -115,15 +115,15 @@ func showLicense(x *exchange, tx *store.Tx) (answer License, err error) {
 	return answer, err
 }
 
-func previewByCustomer(x *exchange, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
+func previewByCustomer(x *apiRequest, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
 	return x.activateOwn(tx, read, true)
 }
 
-func activateByCustomer(x *exchange, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
+func activateByCustomer(x *apiRequest, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
 	return x.activateOwn(tx, read, false)
 }
 
-func takeStatementOfCustomer(x *exchange, tx *store.Tx) (Statement, error) {
+func takeStatementOfCustomer(x *apiRequest, tx *store.Tx) (Statement, error) {
 	row, err := x.openedEntitlement(tx)
 	if err != nil {
 		return Statement{}, err
@@ -131,7 +131,7 @@ func takeStatementOfCustomer(x *exchange, tx *store.Tx) (Statement, error) {
 	return x.takeStatement(tx, &row.V)
 }
 
-func (x *exchange) activateOwn(tx *store.Tx, read rest.Reader[Activation], preview bool) (*Binding, error) {
+func (x *apiRequest) activateOwn(tx *store.Tx, read rest.Reader[Activation], preview bool) (*Binding, error) {
 	row, err := x.openedEntitlement(tx)
 	if err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (x *exchange) activateOwn(tx *store.Tx, read rest.Reader[Activation], previ
 	return b, err
 }
 
-func downloadLicense(x *exchange) error {
+func downloadLicense(x *apiRequest) error {
 	var text string
 	err := x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
 		row, err := x.openedEntitlement(tx)

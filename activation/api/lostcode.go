@@ -54,7 +54,7 @@ func mailLostCodes(r *http.Request, in LostCode) error {
 }
 
 // mailCodesOf mails the codes of a customer's newest licenses, and returns how many.
-func (x *exchange) mailCodesOf(tx *store.Tx, c *Customer, address string, most int) (int, error) {
+func (x *apiRequest) mailCodesOf(tx *store.Tx, c *Customer, address string, most int) (int, error) {
 	rows, err := entitlements.All(tx, "organization = ? AND state <> 'draft' AND (state <> 'ended' OR coalesce(doc ->> '$.revision', 0) > 0) AND coalesce(doc ->> '$.codeMailed', 0) <= ? ORDER BY state IN ('active', 'suspended') DESC, id DESC LIMIT ?", c.Organization, x.unix()-lostCodeEvery, most)
 	for i := 0; i < len(rows) && err == nil; i++ {
 		e := &rows[i].V

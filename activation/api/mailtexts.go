@@ -150,7 +150,7 @@ func (s *Server) mailTextRoutes() []route {
 	}
 }
 
-func listMailTexts(_ *exchange, tx *store.Tx) (answer MailTextList, err error) {
+func listMailTexts(_ *apiRequest, tx *store.Tx) (answer MailTextList, err error) {
 	answer = MailTextList{Placeholders: placeholders}
 	own, err := mailTextsOf(tx)
 	for _, event := range outbox.Types {
@@ -199,18 +199,18 @@ func (t *NewMailText) check() error {
 	return nil
 }
 
-func setMailText(x *exchange, tx *store.Tx, in NewMailText) (MailText, error) {
+func setMailText(x *apiRequest, tx *store.Tx, in NewMailText) (MailText, error) {
 	if err := in.check(); err != nil {
 		return MailText{}, err
 	}
 	return x.changeMailText(tx, "mail-text.set", func(own ownMailTexts, event outbox.Type) { own[event] = in })
 }
 
-func resetMailText(x *exchange, tx *store.Tx) (MailText, error) {
+func resetMailText(x *apiRequest, tx *store.Tx) (MailText, error) {
 	return x.changeMailText(tx, "mail-text.reset", func(own ownMailTexts, event outbox.Type) { delete(own, event) })
 }
 
-func (x *exchange) changeMailText(tx *store.Tx, what string, change func(ownMailTexts, outbox.Type)) (MailText, error) {
+func (x *apiRequest) changeMailText(tx *store.Tx, what string, change func(ownMailTexts, outbox.Type)) (MailText, error) {
 	event := outbox.Type(x.r.PathValue("event"))
 	own, err := mailTextsOf(tx)
 	if err != nil {

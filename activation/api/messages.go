@@ -52,7 +52,7 @@ func (s *Server) messageRoutes() []route {
 	}
 }
 
-func listMessages(x *exchange, tx *store.Tx) (answer MessageList, err error) {
+func listMessages(x *apiRequest, tx *store.Tx) (answer MessageList, err error) {
 	before, limit, err := web.PageOf(x.r, pageRows, pageRowsMax)
 	if err != nil {
 		return answer, err
@@ -61,7 +61,7 @@ func listMessages(x *exchange, tx *store.Tx) (answer MessageList, err error) {
 	return answer, err
 }
 
-func testMessage(x *exchange, tx *store.Tx) error {
+func testMessage(x *apiRequest, tx *store.Tx) error {
 	mail, err := outbox.MailOf(tx)
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ func publicWebhook(w outbox.Webhook) outbox.Webhook {
 	return w
 }
 
-func listWebhooks(_ *exchange, tx *store.Tx) (answer WebhookList, err error) {
+func listWebhooks(_ *apiRequest, tx *store.Tx) (answer WebhookList, err error) {
 	answer = WebhookList{Webhooks: []outbox.Webhook{}}
 	list, err := outbox.Webhooks(tx)
 	for _, w := range list {
@@ -94,7 +94,7 @@ func listWebhooks(_ *exchange, tx *store.Tx) (answer WebhookList, err error) {
 	return answer, err
 }
 
-func setWebhook(x *exchange, tx *store.Tx, in outbox.Webhook) (outbox.Webhook, error) {
+func setWebhook(x *apiRequest, tx *store.Tx, in outbox.Webhook) (outbox.Webhook, error) {
 	in.Name = x.r.PathValue("name")
 	if !productCode.MatchString(in.Name) {
 		return outbox.Webhook{}, invalid("name", "webhook name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -", in.Name)
@@ -131,7 +131,7 @@ func setWebhook(x *exchange, tx *store.Tx, in outbox.Webhook) (outbox.Webhook, e
 	return publicWebhook(in), x.record(tx, "webhook.set", in.Name, before, after)
 }
 
-func removeWebhook(x *exchange, tx *store.Tx) error {
+func removeWebhook(x *apiRequest, tx *store.Tx) error {
 	name := x.r.PathValue("name")
 	old, err := outbox.WebhookOf(tx, name)
 	if err != nil {
@@ -156,7 +156,7 @@ func publicMail(m *outbound.Mail) MailState {
 	return MailState{Mail: &shown}
 }
 
-func showMail(x *exchange, tx *store.Tx) (answer MailState, err error) {
+func showMail(x *apiRequest, tx *store.Tx) (answer MailState, err error) {
 	mail, err := outbox.MailOf(tx)
 	if err != nil {
 		return answer, err
@@ -169,7 +169,7 @@ func showMail(x *exchange, tx *store.Tx) (answer MailState, err error) {
 	return answer, err
 }
 
-func setMail(x *exchange, tx *store.Tx, in outbound.Mail) (MailState, error) {
+func setMail(x *apiRequest, tx *store.Tx, in outbound.Mail) (MailState, error) {
 	old, err := outbox.MailOf(tx)
 	if err != nil {
 		return MailState{}, err
@@ -186,7 +186,7 @@ func setMail(x *exchange, tx *store.Tx, in outbound.Mail) (MailState, error) {
 	return publicMail(&in), x.record(tx, "mail.set", "mail", publicMail(old), publicMail(&in))
 }
 
-func removeMail(x *exchange, tx *store.Tx) error {
+func removeMail(x *apiRequest, tx *store.Tx) error {
 	old, err := outbox.MailOf(tx)
 	if err != nil {
 		return err

@@ -41,12 +41,12 @@ type Order struct {
 
 const day = 86400 // seconds
 
-func makeEntitlement(x *exchange, tx *store.Tx, in Order) (Entitlement, error) {
+func makeEntitlement(x *apiRequest, tx *store.Tx, in Order) (Entitlement, error) {
 	return x.order(tx, &in)
 }
 
 // order makes an entitlement, as part of a change.
-func (x *exchange) order(tx *store.Tx, in *Order) (made Entitlement, err error) {
+func (x *apiRequest) order(tx *store.Tx, in *Order) (made Entitlement, err error) {
 	customer, err := x.customerOfOrder(tx, in.Customer)
 	if err != nil {
 		return made, err
@@ -72,7 +72,7 @@ func (x *exchange) order(tx *store.Tx, in *Order) (made Entitlement, err error) 
 }
 
 // ordered is the entitlement that an order asks for. It writes nothing.
-func (x *exchange) ordered(tx *store.Tx, in *Order, organization string) (entitlement, error) {
+func (x *apiRequest) ordered(tx *store.Tx, in *Order, organization string) (entitlement, error) {
 	e := entitlement{State: Active, Template: in.Template, Order: in.Order, Note: in.Note, Created: x.unix(), ServersMax: in.ServersMax}
 	e.License, e.Organization, e.Bindings = cmp.Or(in.License, issue.NewLicenseID(x.unix())), organization, in.Bindings
 	if in.Draft {
@@ -93,7 +93,7 @@ func (x *exchange) ordered(tx *store.Tx, in *Order, organization string) (entitl
 }
 
 // customerOfOrder returns the customer of an order. An existing one is not changed.
-func (x *exchange) customerOfOrder(tx *store.Tx, in Customer) (Customer, error) {
+func (x *apiRequest) customerOfOrder(tx *store.Tx, in Customer) (Customer, error) {
 	if in.Organization != "" {
 		row, found, err := customers.One(tx, "organization = ?", in.Organization)
 		if err != nil || found {

@@ -37,7 +37,7 @@ func (s *Server) productRoutes() []route {
 	}
 }
 
-func listProducts(_ *exchange, tx *store.Tx) (answer ProductList, err error) {
+func listProducts(_ *apiRequest, tx *store.Tx) (answer ProductList, err error) {
 	answer = ProductList{Products: []Product{}}
 	rows, err := products.All(tx, "true ORDER BY code")
 	for _, row := range rows {
@@ -49,7 +49,7 @@ func listProducts(_ *exchange, tx *store.Tx) (answer ProductList, err error) {
 // productCode is what license items may name as their product.
 var productCode = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 
-func setProduct(x *exchange, tx *store.Tx, in Product) (Product, error) {
+func setProduct(x *apiRequest, tx *store.Tx, in Product) (Product, error) {
 	in.Code = x.r.PathValue("code")
 	if !productCode.MatchString(in.Code) {
 		return Product{}, invalid("code", "product code %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; applications pass it to their license server", in.Code)
@@ -60,12 +60,12 @@ func setProduct(x *exchange, tx *store.Tx, in Product) (Product, error) {
 	return put(x, tx, products, "code = ?", in.Code, "product", &in)
 }
 
-func removeProduct(x *exchange, tx *store.Tx) error {
+func removeProduct(x *apiRequest, tx *store.Tx) error {
 	return remove(x, tx, products, "code = ?", x.r.PathValue("code"), "product")
 }
 
 // put stores an object in place of the one with its name, and says so in the audit.
-func put[T any](x *exchange, tx *store.Tx, kind store.Kind[T], condition, name, word string, v *T) (T, error) {
+func put[T any](x *apiRequest, tx *store.Tx, kind store.Kind[T], condition, name, word string, v *T) (T, error) {
 	row, found, err := kind.One(tx, condition, name)
 	if err != nil {
 		return *v, err
@@ -85,7 +85,7 @@ func put[T any](x *exchange, tx *store.Tx, kind store.Kind[T], condition, name, 
 }
 
 // remove removes an object by its name, and says so in the audit.
-func remove[T any](x *exchange, tx *store.Tx, kind store.Kind[T], condition, name, word string) error {
+func remove[T any](x *apiRequest, tx *store.Tx, kind store.Kind[T], condition, name, word string) error {
 	row, found, err := kind.One(tx, condition, name)
 	if err != nil {
 		return err

@@ -18,7 +18,7 @@ type progress struct {
 const statusUnderWay = http.StatusProcessing
 
 // resume says how far this very import is, nil if it has not begun, or answers it as before.
-func (x *exchange) resume(key string) (begun *progress, answered bool, err error) {
+func (x *apiRequest) resume(key string) (begun *progress, answered bool, err error) {
 	var kept *reply
 	err = x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
 		kept, err = x.keptAnswer(tx, key)
@@ -37,7 +37,7 @@ func (x *exchange) resume(key string) (begun *progress, answered bool, err error
 }
 
 // checkProgress refuses to write rows that another request with the same key has written.
-func (x *exchange) checkProgress(tx *store.Tx, key string, done int) error {
+func (x *apiRequest) checkProgress(tx *store.Tx, key string, done int) error {
 	kept, err := x.keptAnswer(tx, key)
 	x.w.Header().Del(replayedHeader)
 	if err != nil || key == "" {
@@ -54,7 +54,7 @@ func (x *exchange) checkProgress(tx *store.Tx, key string, done int) error {
 }
 
 // keepImport keeps an answer or how far it is, in place of what was kept before.
-func (x *exchange) keepImport(tx *store.Tx, key string, status int, v any) error {
+func (x *apiRequest) keepImport(tx *store.Tx, key string, status int, v any) error {
 	if key == "" {
 		return nil
 	}

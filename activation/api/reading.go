@@ -10,7 +10,7 @@ import (
 )
 
 // list reads an answer in one state of the store, and sends it.
-func (x *exchange) list(answer any, read func(*store.Tx) error) error {
+func (x *apiRequest) list(answer any, read func(*store.Tx) error) error {
 	if err := x.Store.Read(x.r.Context(), read); err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func matching(text string) string {
 }
 
 // pageOf reads the parameters of a page: newest first, below a number.
-func (x *exchange) pageOf() (before, limit uint64, err error) {
+func (x *apiRequest) pageOf() (before, limit uint64, err error) {
 	before, limit, err = web.PageOf(x.r, pageRows, pageRowsMax)
 	if before == 0 {
 		before = 1 << 62

@@ -58,7 +58,7 @@ func (s *Server) renewalRoutes() []route {
 	}
 }
 
-func renew(x *exchange, tx *store.Tx, in Renewal) (*Renewed, error) {
+func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 	if err := checkLasting(in.Months, in.Days); err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func problemOfLicense(license string, err error) error {
 }
 
 // due are the entitlements to renew.
-func (in *Renewal) due(x *exchange, tx *store.Tx) ([]store.Row[entitlement], error) {
+func (in *Renewal) due(x *apiRequest, tx *store.Tx) ([]store.Row[entitlement], error) {
 	until, err := parseDay("until", in.Until)
 	if err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (in *Renewal) choose(f *filter) {
 
 // leftOut are entitlements that end until then and are not renewed, with the reason: trials,
 // suspended ones, drafts, those that ended in the last year, and those without an end.
-func (in *Renewal) leftOut(x *exchange, tx *store.Tx) ([]NotRenewed, error) {
+func (in *Renewal) leftOut(x *apiRequest, tx *store.Tx) ([]NotRenewed, error) {
 	until, err := parseDay("until", in.Until)
 	if err != nil {
 		return nil, err

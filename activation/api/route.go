@@ -23,8 +23,8 @@ type route = rest.Route[access.Role]
 // codeHolder stands for the role in the routes for customers, who come with an activation code or a session.
 const codeHolder access.Role = "code holder"
 
-// exchange is a request and its answer.
-type exchange struct {
+// apiRequest is a request and its answer.
+type apiRequest struct {
 	*Server
 	w        http.ResponseWriter
 	r        *http.Request
@@ -41,15 +41,15 @@ type exchange struct {
 type requestKey struct{}
 
 // requestOf returns what [Server.serve] has put into the context of a request.
-func requestOf(r *http.Request) *exchange { return r.Context().Value(requestKey{}).(*exchange) }
+func requestOf(r *http.Request) *apiRequest { return r.Context().Value(requestKey{}).(*apiRequest) }
 
 // plain is a handler that writes its answer itself; out describes the answer.
-func plain(f func(*exchange) error, out any) rest.Handler {
+func plain(f func(*apiRequest) error, out any) rest.Handler {
 	return rest.Plain(func(_ http.ResponseWriter, r *http.Request) error { return f(requestOf(r)) }, out)
 }
 
 // view is a handler that reads its answer from one state of the store.
-func view[Out any](f func(*exchange, *store.Tx) (Out, error)) rest.Handler {
+func view[Out any](f func(*apiRequest, *store.Tx) (Out, error)) rest.Handler {
 	return rest.Gives(func(r *http.Request) (out Out, err error) {
 		x := requestOf(r)
 		err = x.Store.Read(r.Context(), func(tx *store.Tx) error {

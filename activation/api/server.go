@@ -112,7 +112,7 @@ const (
 // serve wraps a route: it checks the caller and the size of the request, and answers errors.
 func (s *Server) serve(rt *route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		x := &exchange{Server: s, w: w, route: rt}
+		x := &apiRequest{Server: s, w: w, route: rt}
 		x.r = r.WithContext(context.WithValue(r.Context(), requestKey{}, x))
 		err := x.enter()
 		if err == nil {
@@ -125,7 +125,7 @@ func (s *Server) serve(rt *route) http.HandlerFunc {
 }
 
 // enter checks what all routes have in common.
-func (x *exchange) enter() (err error) {
+func (x *apiRequest) enter() (err error) {
 	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, cmp.Or(x.route.BodyMax, bodyMax))
 	if x.route.Needs == codeHolder {
 		err = x.enterCustomer()
@@ -140,13 +140,13 @@ func (x *exchange) enter() (err error) {
 
 // breakOff ends the connection when an answer fails of which a part is sent: without its end the
 // caller can't take the part for all.
-func (x *exchange) breakOff(err error) {
+func (x *apiRequest) breakOff(err error) {
 	x.logged(err)
 	panic(http.ErrAbortHandler)
 }
 
 // logged is the problem that an error is for the caller; one of the server's own is logged.
-func (x *exchange) logged(err error) *web.Problem {
+func (x *apiRequest) logged(err error) *web.Problem {
 	p := problemOf(err)
 	if p.Kind() == "internal" {
 		x.notices.Tell(slog.LevelError, "request "+x.r.Pattern, 1, "a request failed; report this line to muster's makers if it lasts", "method", x.r.Method, "path", x.r.URL.Path, "error", err)

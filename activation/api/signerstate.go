@@ -52,7 +52,7 @@ func (s *Server) auditRoutes() []route {
 }
 
 func showLog(log store.Log) rest.Handler {
-	return view(func(x *exchange, tx *store.Tx) (chain.Page, error) {
+	return view(func(x *apiRequest, tx *store.Tx) (chain.Page, error) {
 		before, limit, err := web.PageOf(x.r, pageRows, pageRowsMax)
 		if err != nil {
 			return chain.Page{}, err
@@ -63,8 +63,8 @@ func showLog(log store.Log) rest.Handler {
 
 // exportLog answers with the lines as they were written: what "muster audit verify" reads. It
 // reads a part at a time, so a slow download blocks no other request.
-func exportLog(log store.Log) func(*exchange) error {
-	return func(x *exchange) error {
+func exportLog(log store.Log) func(*apiRequest) error {
+	return func(x *apiRequest) error {
 		x.w.Header().Set("Content-Type", "application/jsonl")
 		x.w.Header().Set("Content-Disposition", `attachment; filename="`+string(log)+`.jsonl"`)
 		out, lines := web.Patient(x.w), []string{""}
@@ -89,7 +89,7 @@ func exportLog(log store.Log) func(*exchange) error {
 	}
 }
 
-func showPublicKey(x *exchange) error {
+func showPublicKey(x *apiRequest) error {
 	var key signer.Key
 	err := x.Store.Read(x.r.Context(), func(tx *store.Tx) (err error) {
 		key, err = signer.Current(tx)
@@ -101,7 +101,7 @@ func showPublicKey(x *exchange) error {
 	return web.WriteText(x.w, http.StatusOK, []byte(key.Public))
 }
 
-func showSigner(x *exchange, tx *store.Tx) (SignerState, error) {
+func showSigner(x *apiRequest, tx *store.Tx) (SignerState, error) {
 	return x.signerState(tx)
 }
 
@@ -126,7 +126,7 @@ func unlockSigner(r *http.Request, in Passphrase) (SignerState, error) {
 	return state, err
 }
 
-func limitSigner(x *exchange, tx *store.Tx, in SignerLimit) (SignerState, error) {
+func limitSigner(x *apiRequest, tx *store.Tx, in SignerLimit) (SignerState, error) {
 	if in.Hourly < 1 || in.Hourly > signer.HourlyMax {
 		return SignerState{}, invalid("hourly", "hourly %d: expected 1 to %d signatures", in.Hourly, signer.HourlyMax)
 	}

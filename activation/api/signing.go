@@ -66,7 +66,7 @@ func (e *entitlement) nextRevision() uint32 { return max(e.Revision, e.Floor) + 
 
 // sign issues the next license file of an entitlement, as part of a change that stores the
 // entitlement.
-func (x *exchange) sign(tx *store.Tx, e *entitlement, servers []license.UUID, reason string, changes []TermChange) (*File, error) {
+func (x *apiRequest) sign(tx *store.Tx, e *entitlement, servers []license.UUID, reason string, changes []TermChange) (*File, error) {
 	now := x.unix()
 	e.Revision = e.nextRevision()
 	e.Activated = cmp.Or(e.Activated, now)
@@ -89,7 +89,7 @@ func (x *exchange) sign(tx *store.Tx, e *entitlement, servers []license.UUID, re
 	return &view, err
 }
 
-func (x *exchange) tellStopped(tx *store.Tx, limit signer.Limit) error {
+func (x *apiRequest) tellStopped(tx *store.Tx, limit signer.Limit) error {
 	var to []string
 	if mail, err := outbox.MailOf(tx); err != nil {
 		return err
@@ -108,7 +108,7 @@ func filesOf(tx *store.Tx, license string) ([]File, error) {
 	return list, err
 }
 
-func listFiles(x *exchange, tx *store.Tx) (answer FileList, err error) {
+func listFiles(x *apiRequest, tx *store.Tx) (answer FileList, err error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err == nil {
 		answer.Files, err = filesOf(tx, row.V.License)
@@ -119,7 +119,7 @@ func listFiles(x *exchange, tx *store.Tx) (answer FileList, err error) {
 // newest stands for the newest revision.
 const newest = "newest"
 
-func downloadFile(x *exchange) error {
+func downloadFile(x *apiRequest) error {
 	var text string
 	err := x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
 		row, err := entitlementOf(tx, x.r.PathValue("license"))
@@ -149,7 +149,7 @@ func textOf(tx *store.Tx, license, revision string) (string, error) {
 }
 
 // writeFile answers with a license file, which browsers save.
-func (x *exchange) writeFile(text string) error {
+func (x *apiRequest) writeFile(text string) error {
 	x.w.Header().Set("Content-Disposition", `attachment; filename="`+x.r.PathValue("license")+`.lic"`)
 	return web.WriteText(x.w, http.StatusOK, []byte(text))
 }

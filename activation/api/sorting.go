@@ -27,7 +27,7 @@ type sortedPage struct {
 }
 
 // sortedBy reads the parameter "sort": a column, such as name, or -name for the last one first.
-func (x *exchange) sortedBy(known columns) (p sortedPage, err error) {
+func (x *apiRequest) sortedBy(known columns) (p sortedPage, err error) {
 	sort := x.r.URL.Query().Get("sort")
 	if sort == "" {
 		return p, nil

@@ -71,7 +71,7 @@ func (st *statement) view() (v Statement, err error) {
 	return v, nil
 }
 
-func listStatements(x *exchange, tx *store.Tx) (answer StatementList, err error) {
+func listStatements(x *apiRequest, tx *store.Tx) (answer StatementList, err error) {
 	answer = StatementList{Statements: []Statement{}}
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
@@ -92,12 +92,12 @@ func statementsOf(tx *store.Tx, e *entitlement) ([]store.Row[statement], error) 
 }
 
 // withStatement is a handler for a change whose body is a usage statement.
-func withStatement(f func(*exchange, *store.Tx) (Statement, error)) rest.Handler {
+func withStatement(f func(*apiRequest, *store.Tx) (Statement, error)) rest.Handler {
 	return changeAfter(readStatement, f).Taking(plainText)
 }
 
 // readStatement reads the body as a statement.
-func readStatement(x *exchange) (err error) {
+func readStatement(x *apiRequest) (err error) {
 	if err := web.CheckContentType(x.r, "text/plain"); err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func readStatement(x *exchange) (err error) {
 	return nil
 }
 
-func takeStatement(x *exchange, tx *store.Tx) (Statement, error) {
+func takeStatement(x *apiRequest, tx *store.Tx) (Statement, error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return Statement{}, err
@@ -116,7 +116,7 @@ func takeStatement(x *exchange, tx *store.Tx) (Statement, error) {
 	return x.takeStatement(tx, &row.V)
 }
 
-func (x *exchange) takeStatement(tx *store.Tx, e *entitlement) (Statement, error) {
+func (x *apiRequest) takeStatement(tx *store.Tx, e *entitlement) (Statement, error) {
 	s := x.statement
 	server := s.Server.UUID()
 	if !slices.Contains(e.Servers, server) {

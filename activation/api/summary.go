@@ -40,7 +40,7 @@ func (s *Server) summaryRoutes() []route {
 	}
 }
 
-func showSummary(x *exchange, tx *store.Tx) (answer Summary, err error) {
+func showSummary(x *apiRequest, tx *store.Tx) (answer Summary, err error) {
 	answer = Summary{Version: x.Version, States: []Count{}, CustomerURL: x.CustomerURL()}
 	if err := answer.count(tx); err != nil {
 		return answer, err

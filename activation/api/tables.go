@@ -17,7 +17,7 @@ var (
 )
 
 // csvOf answers with all rows of a list, page by page.
-func csvOf[T any](x *exchange, name string, columns []string, read func(before, limit uint64) ([]store.Row[T], error), cells func(*T) []string) error {
+func csvOf[T any](x *apiRequest, name string, columns []string, read func(before, limit uint64) ([]store.Row[T], error), cells func(*T) []string) error {
 	rows, err := read(1<<62, pageRowsMax)
 	if err != nil {
 		return err // while a status can still say so
@@ -35,7 +35,7 @@ func csvOf[T any](x *exchange, name string, columns []string, read func(before, 
 	})
 }
 
-func (x *exchange) exportEntitlements(search string, f filter) error {
+func (x *apiRequest) exportEntitlements(search string, f filter) error {
 	read := func(before, limit uint64) (rows []store.Row[entitlement], err error) {
 		err = x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
 			rows, err = entitlementRows(tx, search, f, before, limit)
@@ -53,7 +53,7 @@ func (x *exchange) exportEntitlements(search string, f filter) error {
 }
 
 // asTable reports whether a list is asked for as a table, see [web.WriteTable].
-func (x *exchange) asTable() bool {
+func (x *apiRequest) asTable() bool {
 	format := x.r.URL.Query().Get("format")
 	return format == "csv" || format == "spreadsheet"
 }

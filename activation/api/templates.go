@@ -48,7 +48,7 @@ func (s *Server) templateRoutes() []route {
 	}
 }
 
-func listTemplates(_ *exchange, tx *store.Tx) (answer TemplateList, err error) {
+func listTemplates(_ *apiRequest, tx *store.Tx) (answer TemplateList, err error) {
 	answer = TemplateList{Templates: []Template{}}
 	rows, err := templates.All(tx, "true ORDER BY name")
 	for _, row := range rows {
@@ -59,7 +59,7 @@ func listTemplates(_ *exchange, tx *store.Tx) (answer TemplateList, err error) {
 
 const movesMax = 1000
 
-func setTemplate(x *exchange, tx *store.Tx, in Template) (Template, error) {
+func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 	in.Name = x.r.PathValue("name")
 	if !productCode.MatchString(in.Name) {
 		return Template{}, invalid("name", "template name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; orders name it", in.Name)
@@ -91,7 +91,7 @@ func setTemplate(x *exchange, tx *store.Tx, in Template) (Template, error) {
 	return put(x, tx, templates, "name = ?", in.Name, "template", &in)
 }
 
-func removeTemplate(x *exchange, tx *store.Tx) error {
+func removeTemplate(x *apiRequest, tx *store.Tx) error {
 	return remove(x, tx, templates, "name = ?", x.r.PathValue("name"), "template")
 }
 

@@ -79,7 +79,7 @@ type judged struct {
 	end int64 // of the license
 }
 
-func listUsage(x *exchange) error {
+func listUsage(x *apiRequest) error {
 	_, limit, err := x.pageOf()
 	if err != nil {
 		return err

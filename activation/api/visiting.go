@@ -40,7 +40,7 @@ type Opening struct {
 // open finds the entitlement of a code that somebody typed in. Who guesses has to wait; a
 // typing fault is no guess. A right code is never held back, for many customers may come from
 // one address, and guessing cannot find 118 random bits.
-func (x *exchange) open(tx *store.Tx, typed string) (row store.Row[entitlement], err error) {
+func (x *apiRequest) open(tx *store.Tx, typed string) (row store.Row[entitlement], err error) {
 	read, err := code.Parse(typed)
 	if err != nil {
 		return row, web.RefuseField(http.StatusUnprocessableEntity, "mistyped-code", "code", "%v", err)
@@ -67,7 +67,7 @@ func (x *exchange) open(tx *store.Tx, typed string) (row store.Row[entitlement],
 
 // enterCustomer finds out which entitlements a request may see: those that its browser
 // opened, or that of the code it brings as a token.
-func (x *exchange) enterCustomer() error {
+func (x *apiRequest) enterCustomer() error {
 	scheme, token, _ := strings.Cut(x.r.Header.Get("Authorization"), " ")
 	cookie, _ := x.r.Cookie(VisitCookie)
 	return x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
@@ -101,7 +101,7 @@ func callerOfCustomer(organization string) access.Caller {
 	return access.Caller{Name: "customer " + organization}
 }
 
-func (x *exchange) welcome(row *store.Row[entitlement]) {
+func (x *apiRequest) welcome(row *store.Row[entitlement]) {
 	x.opened, x.who = []int64{row.ID}, callerOfCustomer(row.V.Organization)
 }
 
@@ -160,7 +160,7 @@ func endVisit(r *http.Request) error {
 
 // openedEntitlement is an entitlement that the customer opened. Any other one is as if it
 // were not there.
-func (x *exchange) openedEntitlement(tx *store.Tx) (store.Row[entitlement], error) {
+func (x *apiRequest) openedEntitlement(tx *store.Tx) (store.Row[entitlement], error) {
 	license := x.r.PathValue("license")
 	row, found, err := entitlements.One(tx, "license = ?", license)
 	if err == nil && (!found || !slices.Contains(x.opened, row.ID)) {

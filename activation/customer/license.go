@@ -34,12 +34,12 @@ var states = map[api.State]badge{api.Active: {"good", "Active"}, api.Suspended: 
 // Badge is the state in words.
 func (p *licensePage) Badge() badge { return states[p.State] }
 
-func (x *exchange) license() (*licensePage, error) {
+func (x *pageRequest) license() (*licensePage, error) {
 	p := new(licensePage)
 	return p, x.api.Get(pages.At("licenses", x.R.PathValue("license")), &p.License)
 }
 
-func showLicense(x *exchange) error {
+func showLicense(x *pageRequest) error {
 	p, err := x.license()
 	if err != nil {
 		return err
@@ -48,7 +48,7 @@ func showLicense(x *exchange) error {
 }
 
 // previewActivation shows what will be bound, before anything is.
-func previewActivation(x *exchange) error {
+func previewActivation(x *pageRequest) error {
 	return x.Submit("servers", func() error { return showLicense(x) }, func() error {
 		typed := x.R.PostForm.Get("servers")
 		p, err := x.license()
@@ -64,7 +64,7 @@ func previewActivation(x *exchange) error {
 	})
 }
 
-func activate(x *exchange) error {
+func activate(x *pageRequest) error {
 	return x.Submit("activate", func() error { return previewActivation(x) }, func() error {
 		license, form := x.R.PathValue("license"), x.R.PostForm
 		in := api.Activation{Servers: api.Servers(form.Get("servers")), Reason: form.Get("reason")}
@@ -77,7 +77,7 @@ func activate(x *exchange) error {
 }
 
 // giveStatement sends the usage statement that was chosen to the vendor [LEDG-2].
-func giveStatement(x *exchange) error {
+func giveStatement(x *pageRequest) error {
 	path := pages.At("licenses", x.R.PathValue("license"))
 	if err := x.api.Get(path, &api.License{}); err != nil {
 		return err // strangers don't have us read so much
@@ -99,7 +99,7 @@ func giveStatement(x *exchange) error {
 	return x.Done(path, "Thank you. Your vendor has the statement.")
 }
 
-func downloadFile(x *exchange) error {
+func downloadFile(x *pageRequest) error {
 	license := x.R.PathValue("license")
 	text, err := x.api.Send(pages.Message{Method: http.MethodGet, Path: pages.At("licenses", license, "files", x.R.PathValue("revision"))}, nil)
 	if err != nil {

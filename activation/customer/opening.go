@@ -12,7 +12,7 @@ import (
 // startPage is where customers type in their code, beside the licenses that are open.
 type startPage struct{ Licenses []api.License }
 
-func showStart(x *exchange) error {
+func showStart(x *pageRequest) error {
 	var open api.LicenseList
 	err := x.api.Get("licenses", &open)
 	if p := (*web.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusUnauthorized {
@@ -24,12 +24,12 @@ func showStart(x *exchange) error {
 	return x.Show("start", "Activate your license", startPage{open.Licenses})
 }
 
-func openLicense(x *exchange) error {
+func openLicense(x *pageRequest) error {
 	return x.Submit("open", func() error { return showStart(x) }, func() error { return x.open(x.R.PostForm.Get("code")) })
 }
 
 // loseCode has the codes mailed to somebody who has lost them.
-func loseCode(x *exchange) error {
+func loseCode(x *pageRequest) error {
 	return x.Submit("lost", func() error { return showStart(x) }, func() error {
 		if err := x.api.Change(http.MethodPost, "lost-code", api.LostCode{Mail: x.R.PostForm.Get("mail")}, nil); err != nil {
 			return err
@@ -39,7 +39,7 @@ func loseCode(x *exchange) error {
 }
 
 // open opens the license of a code, and goes to its page.
-func (x *exchange) open(code string) error {
+func (x *pageRequest) open(code string) error {
 	var opened api.License
 	if err := x.api.Change(http.MethodPost, "visit", api.Opening{Code: code}, &opened); err != nil {
 		return err
@@ -48,7 +48,7 @@ func (x *exchange) open(code string) error {
 }
 
 // followLink opens the license of a link that was mailed.
-func followLink(x *exchange) error {
+func followLink(x *pageRequest) error {
 	if x.FromElsewhere() {
 		return x.Again()
 	}
@@ -59,7 +59,7 @@ func followLink(x *exchange) error {
 	return err
 }
 
-func closeLicenses(x *exchange) error {
+func closeLicenses(x *pageRequest) error {
 	if err := x.api.Change(http.MethodDelete, "visit", nil, nil); err != nil {
 		return err
 	}

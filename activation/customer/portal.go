@@ -41,7 +41,7 @@ func New(c Config) *Portal {
 		Name: "License activation", Foot: "Licenses for muster, the self-hosted license server", Frame: "wide", Templates: templates, Functions: functions, Now: c.Now, Log: c.Log,
 	})}
 	p.site.AddTo(p.mux)
-	for pattern, handle := range map[string]func(*exchange) error{
+	for pattern, handle := range map[string]func(*pageRequest) error{
 		"GET /{$}":                                 showStart,
 		"POST /open":                               openLicense,
 		"POST /lost-code":                          loseCode,
@@ -56,7 +56,7 @@ func New(c Config) *Portal {
 	} {
 		p.mux.HandleFunc(pattern, p.serve(handle))
 	}
-	p.mux.HandleFunc("/", p.serve(func(*exchange) error {
+	p.mux.HandleFunc("/", p.serve(func(*pageRequest) error {
 		return pages.Problem(http.StatusNotFound, "not-found", "", "There is no such page.")
 	}))
 	return p
@@ -82,16 +82,16 @@ func (p *Portal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // formMax is what a form may hold, bytes; that with a usage statement may hold more.
 const formMax = 64 << 10
 
-// exchange is a request of a customer's browser, and what is answered.
-type exchange struct {
-	pages.Exchange
+// pageRequest is a request of a customer's browser, and what is answered.
+type pageRequest struct {
+	pages.Request
 	api  pages.API
 	body io.ReadCloser // without a limit
 }
 
-func (p *Portal) serve(handle func(*exchange) error) http.HandlerFunc {
+func (p *Portal) serve(handle func(*pageRequest) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		x := &exchange{pages.Exchange{Site: p.site, W: w, R: r}, pages.API{Handler: p.API, Browser: r, Cookies: w.Header(), Carried: []string{api.VisitCookie}}, r.Body}
+		x := &pageRequest{pages.Request{Site: p.site, W: w, R: r}, pages.API{Handler: p.API, Browser: r, Cookies: w.Header(), Carried: []string{api.VisitCookie}}, r.Body}
 		r.Body = http.MaxBytesReader(w, r.Body, formMax)
 		if err := handle(x); err != nil {
 			x.Fail(err, x.entrance)
@@ -100,7 +100,7 @@ func (p *Portal) serve(handle func(*exchange) error) http.HandlerFunc {
 }
 
 // entrance shows the way in: typing in the code.
-func (x *exchange) entrance() error {
+func (x *pageRequest) entrance() error {
 	if x.FromElsewhere() {
 		return x.Again()
 	}

@@ -16,7 +16,7 @@ type printedPage struct {
 	Codes []template.URL // pictures, in the order in which they are scanned
 }
 
-func printLicense(x *exchange) error {
+func printLicense(x *pageRequest) error {
 	p, err := x.license()
 	if err != nil {
 		return err

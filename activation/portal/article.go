@@ -23,7 +23,7 @@ import (
 var exampleTemplate = api.Template{Months: 12, ServersMax: 1, MovesMax: 1, Items: []signer.Terms{{"ChargeWay": license.DeviceYearly.String(), machineTerm: bound}}}
 
 // setTemplate changes the template in the path, or makes one. What the form does not have stays.
-func setTemplate(x *exchange) error {
+func setTemplate(x *pageRequest) error {
 	return x.submit("template", showCatalog, func() error {
 		data, err := readCatalog(x)
 		if err != nil {
@@ -49,7 +49,7 @@ func setTemplate(x *exchange) error {
 }
 
 // fillTemplate takes over the fields that the form has.
-func (x *exchange) fillTemplate(t *api.Template) (err error) {
+func (x *pageRequest) fillTemplate(t *api.Template) (err error) {
 	form := x.R.PostForm
 	if form.Has("description") {
 		t.Description = form.Get("description")
@@ -142,7 +142,7 @@ func chargeWays() (list []chargeWay) {
 }
 
 // lasting is the length in a form, in months or else in days.
-func (x *exchange) lasting() (months, days int, err error) {
+func (x *pageRequest) lasting() (months, days int, err error) {
 	n, err := x.Whole("lasts")
 	if x.R.PostForm.Get("unit") == "days" {
 		return 0, n, err

@@ -25,7 +25,7 @@ type catalogPage struct {
 	Template api.Template
 }
 
-func showCatalog(x *exchange) error {
+func showCatalog(x *pageRequest) error {
 	data, err := readCatalog(x)
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func showCatalog(x *exchange) error {
 }
 
 // readCatalog reads both lists, and finds what the address names in them.
-func readCatalog(x *exchange) (*catalogPage, error) {
+func readCatalog(x *pageRequest) (*catalogPage, error) {
 	var data catalogPage
 	if err := x.api.Get("products", &data.ProductList); err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func (c *catalogPage) template(name string) int {
 
 // newName is the code or name in a form for new ones. One that is known is refused: the form would replace what it does not
 // show.
-func (x *exchange) newName(word, field string, known func(name string) bool) (string, error) {
+func (x *pageRequest) newName(word, field string, known func(name string) bool) (string, error) {
 	name := strings.TrimSpace(x.R.PostForm.Get(field))
 	switch {
 	case name == "":
@@ -92,7 +92,7 @@ func listOf(text string) (list []string) {
 }
 
 // setProduct changes the product in the path, or makes one. What the form does not have stays.
-func setProduct(x *exchange) error {
+func setProduct(x *pageRequest) error {
 	return x.submit("product", showCatalog, func() error {
 		data, err := readCatalog(x)
 		if err != nil {
@@ -124,7 +124,7 @@ func setProduct(x *exchange) error {
 
 // removeOf removes something by its name in the path.
 func removeOf(list, name string) handler {
-	return func(x *exchange) error {
+	return func(x *pageRequest) error {
 		if err := x.api.Change(http.MethodDelete, pages.At(list, x.R.PathValue(name)), nil, nil); err != nil {
 			return err
 		}

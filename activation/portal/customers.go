@@ -27,7 +27,7 @@ type customerList struct {
 	Columns            []column
 }
 
-func listCustomers(x *exchange) error {
+func listCustomers(x *pageRequest) error {
 	q := x.R.URL.Query()
 	data := customerList{Search: q.Get("search"), Sort: q.Get("sort"), Columns: customerColumns(q)}
 	if err := x.api.Get("customers"+pages.Query("search", data.Search, "sort", data.Sort, "before", q.Get("before"), "limit", rowsShown), &data.CustomerList); err != nil {
@@ -44,7 +44,7 @@ type customerPage struct {
 	Entitlements []api.Entitlement
 }
 
-func showCustomer(x *exchange) error {
+func showCustomer(x *pageRequest) error {
 	var data customerPage
 	var list api.EntitlementList
 	organization := x.R.PathValue("organization")
@@ -65,7 +65,7 @@ type customerForm struct {
 	Note     *string   `json:"note"`
 }
 
-func setCustomer(x *exchange) error {
+func setCustomer(x *pageRequest) error {
 	organization, show := x.R.PathValue("organization"), showCustomer
 	if organization == "" {
 		show = listCustomers
@@ -105,7 +105,7 @@ func setCustomer(x *exchange) error {
 	})
 }
 
-func removeCustomer(x *exchange) error {
+func removeCustomer(x *pageRequest) error {
 	return x.submit("remove", showCustomer, func() error {
 		if err := x.api.Change(http.MethodDelete, pages.At("customers", x.R.PathValue("organization")), nil, nil); err != nil {
 			return err
@@ -114,10 +114,10 @@ func removeCustomer(x *exchange) error {
 	})
 }
 
-func showTables(x *exchange) error { return x.Show("tables", "Import and export", nil) }
+func showTables(x *pageRequest) error { return x.Show("tables", "Import and export", nil) }
 
 // chosenFile is the file of a form, or the text that was pasted instead.
-func chosenFile(x *exchange) ([]byte, error) {
+func chosenFile(x *pageRequest) ([]byte, error) {
 	data, chosen, err := api.ChosenFile(x.R, api.ImportMax)
 	if err == nil && !chosen {
 		data = []byte(x.R.PostFormValue("text"))
@@ -138,7 +138,7 @@ type importPage struct {
 const previewRows = 100
 
 // importTable shows what a table would change, and imports it when that was seen.
-func importTable(x *exchange) error {
+func importTable(x *pageRequest) error {
 	file, err := chosenFile(x)
 	if x.Refuse("table", err) {
 		return showTables(x)
@@ -192,7 +192,7 @@ func (p *importPage) shorten() {
 	p.List = list
 }
 
-func exportTable(x *exchange) error {
+func exportTable(x *pageRequest) error {
 	table := x.R.PathValue("table")
 	answer, err := x.api.Send(pages.Message{Method: http.MethodGet, Path: pages.At(table) + "?format=spreadsheet"}, nil)
 	if err != nil {

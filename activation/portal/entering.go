@@ -8,9 +8,9 @@ import (
 	"muster/internal/web/pages"
 )
 
-// exchange is a request of a browser, and what is answered.
-type exchange struct {
-	pages.Exchange
+// pageRequest is a request of a browser, and what is answered.
+type pageRequest struct {
+	pages.Request
 	api pages.API
 }
 
@@ -20,7 +20,7 @@ var open = map[string]bool{"GET /login": true, "POST /login": true, "GET /setup"
 var enterRoutes = map[string]handler{"GET /login": showLogin, "POST /login": logIn, "POST /logout": logOut, "GET /setup": showSetup, "POST /setup": setUp}
 
 // enter finds out who asks.
-func (x *exchange) enter(open bool) error {
+func (x *pageRequest) enter(open bool) error {
 	if open {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (x *exchange) enter(open bool) error {
 
 // entrance shows the way in: making the first owner, as long as there is none, else
 // logging in.
-func (x *exchange) entrance() error {
+func (x *pageRequest) entrance() error {
 	if x.FromElsewhere() {
 		return x.Again()
 	}
@@ -51,14 +51,14 @@ func (x *exchange) entrance() error {
 }
 
 // submit makes the change of a form and goes to a page; refused, it shows the form again.
-func (x *exchange) submit(name string, show handler, change func() error) error {
+func (x *pageRequest) submit(name string, show handler, change func() error) error {
 	return x.Submit(name, func() error { return show(x) }, change)
 }
 
 // loginPage is where a login goes on to.
 type loginPage struct{ Next string }
 
-func showLogin(x *exchange) error {
+func showLogin(x *pageRequest) error {
 	page := loginPage{Next: x.R.URL.Query().Get("next")}
 	if x.Refused != nil {
 		page.Next = x.Refused.Value("next", "")
@@ -67,7 +67,7 @@ func showLogin(x *exchange) error {
 	return x.Show("login", "Log in", page)
 }
 
-func logIn(x *exchange) error {
+func logIn(x *pageRequest) error {
 	return x.submit("login", showLogin, func() error {
 		form := x.R.PostForm
 		in := access.Login{Name: form.Get("name"), Password: form.Get("password"), Code: strings.ReplaceAll(form.Get("code"), " ", "")}
@@ -78,14 +78,14 @@ func logIn(x *exchange) error {
 	})
 }
 
-func logOut(x *exchange) error {
+func logOut(x *pageRequest) error {
 	if err := x.api.Change(http.MethodDelete, "session", nil, nil); err != nil {
 		return err
 	}
 	return x.Redirect("login")
 }
 
-func showSetup(x *exchange) error {
+func showSetup(x *pageRequest) error {
 	var state access.SetupState
 	if err := x.api.Get("setup", &state); err != nil {
 		return err
@@ -96,7 +96,7 @@ func showSetup(x *exchange) error {
 	return x.Show("setup", "Set up this server", nil)
 }
 
-func setUp(x *exchange) error {
+func setUp(x *pageRequest) error {
 	return x.submit("setup", showSetup, func() error {
 		form := x.R.PostForm
 		if err := pages.Repeated(form.Get("password"), form.Get("again"), "again"); err != nil {

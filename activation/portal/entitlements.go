@@ -34,7 +34,7 @@ type entitlementList struct {
 // rowsShown is how many rows of a long list stand on a page.
 const rowsShown = "50"
 
-func listEntitlements(x *exchange) error {
+func listEntitlements(x *pageRequest) error {
 	q := x.R.URL.Query()
 	data := entitlementList{Search: q.Get("search"), State: q.Get("state"), Show: q.Get("show"), Sort: q.Get("sort"), Columns: entitlementColumns(q)}
 	query := func(before string) string {
@@ -80,9 +80,9 @@ type entitlementPage struct {
 	Sold     *handOver  // while it was just sold
 }
 
-func showEntitlement(x *exchange) error { return x.entitlement(nil, nil, nil) }
+func showEntitlement(x *pageRequest) error { return x.entitlement(nil, nil, nil) }
 
-func (x *exchange) entitlement(code *api.ActivationCode, preview *api.Amended, sent map[string]string) error {
+func (x *pageRequest) entitlement(code *api.ActivationCode, preview *api.Amended, sent map[string]string) error {
 	data, path := entitlementPage{Code: code, Preview: preview, Sent: sent}, pages.At("entitlements", x.R.PathValue("license"))
 	var files api.FileList
 	if err := x.api.Get(path, &data.Entitlement); err != nil {
@@ -113,7 +113,7 @@ func (x *exchange) entitlement(code *api.ActivationCode, preview *api.Amended, s
 }
 
 // takeStatement sends a usage statement that was chosen to the API.
-func takeStatement(x *exchange) error {
+func takeStatement(x *pageRequest) error {
 	text, err := chosenFile(x)
 	if x.Refuse("statement", err) {
 		return showEntitlement(x)
@@ -135,7 +135,7 @@ func takeStatement(x *exchange) error {
 	return x.Done(path, "The statement is kept, and in order.")
 }
 
-func showCode(x *exchange) error {
+func showCode(x *pageRequest) error {
 	var code api.ActivationCode
 	if err := x.api.Get(pages.At("entitlements", x.R.PathValue("license"), "code"), &code); err != nil {
 		return err
@@ -143,7 +143,7 @@ func showCode(x *exchange) error {
 	return x.entitlement(&code, nil, nil)
 }
 
-func replaceCode(x *exchange) error {
+func replaceCode(x *pageRequest) error {
 	var code api.ActivationCode
 	if err := x.api.Change(http.MethodPost, pages.At("entitlements", x.R.PathValue("license"), "code"), nil, &code); err != nil {
 		return err
@@ -173,7 +173,7 @@ func amendmentOf(form url.Values) (a api.Amendment, err error) {
 }
 
 // changeEntitlement shows what would change first, and changes it when that was seen.
-func changeEntitlement(x *exchange) error {
+func changeEntitlement(x *pageRequest) error {
 	return x.submit("change", showEntitlement, func() error {
 		sent := map[string]string{}
 		for name := range x.R.PostForm {
@@ -216,7 +216,7 @@ func changeEntitlement(x *exchange) error {
 	})
 }
 
-func setState(x *exchange) error {
+func setState(x *pageRequest) error {
 	return x.submit("state", showEntitlement, func() error {
 		license, in := x.R.PathValue("license"), api.NewState{State: api.State(x.R.PostForm.Get("state")), Reason: x.R.PostForm.Get("reason")}
 		if err := x.api.Change(http.MethodPost, pages.At("entitlements", license, "state"), in, nil); err != nil {
@@ -231,7 +231,7 @@ var outcomes = map[string]string{
 	"activated": "is activated", "moved": "is moved", "added": "is for more servers now", "unchanged": "was activated for these servers already",
 }
 
-func activate(x *exchange) error {
+func activate(x *pageRequest) error {
 	return x.submit("activation", showEntitlement, func() error {
 		license, form := x.R.PathValue("license"), x.R.PostForm
 		in := api.Activation{Servers: api.Servers(form.Get("servers")), Reason: form.Get("reason"), Shared: form.Get("shared") != ""}
@@ -259,9 +259,9 @@ type renewalPage struct {
 // lasting is the number of months or days in the form for renewals: what was sent, or else 12.
 func lasting(r api.Renewal) string { return strconv.Itoa(cmp.Or(r.Months, r.Days, 12)) }
 
-func showRenewals(x *exchange) error { return x.renewals(nil, api.Renewal{}) }
+func showRenewals(x *pageRequest) error { return x.renewals(nil, api.Renewal{}) }
 
-func (x *exchange) renewals(preview *api.Renewed, sent api.Renewal) error {
+func (x *pageRequest) renewals(preview *api.Renewed, sent api.Renewal) error {
 	data := renewalPage{Renewed: preview, Sent: sent, Customer: x.R.PostForm.Get("customer")}
 	if err := x.api.Get("templates", &data.TemplateList); err != nil {
 		return err
@@ -269,7 +269,7 @@ func (x *exchange) renewals(preview *api.Renewed, sent api.Renewal) error {
 	return x.Show("renewals", "Renewals", &data)
 }
 
-func renew(x *exchange) error {
+func renew(x *pageRequest) error {
 	return x.submit("renewal", showRenewals, func() error {
 		form := x.R.PostForm
 		months, days, err := x.lasting() // 0 is refused

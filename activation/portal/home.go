@@ -14,7 +14,7 @@ type homePage struct {
 	Products int
 }
 
-func showHome(x *exchange) error {
+func showHome(x *pageRequest) error {
 	var data homePage
 	var list api.EntitlementList
 	var products api.ProductList
@@ -68,7 +68,7 @@ var deeds = map[string]string{
 	"mail-text.set": "changed the mail text", "mail-text.reset": "put back the original mail text", "statement.keep": "kept a usage statement of the server",
 }
 
-func showAudit(x *exchange) error {
+func showAudit(x *pageRequest) error {
 	return x.ShowAudit(&x.api, deeds, func(e *chain.Entry) string {
 		switch e.What {
 		case "customer.set":

@@ -32,7 +32,7 @@ type messagesPage struct {
 // Wants reports whether the webhook of the form names an event.
 func (m *messagesPage) Wants(t outbox.Type) bool { return slices.Contains(m.Webhook.Events, t) }
 
-func showMessages(x *exchange) error {
+func showMessages(x *pageRequest) error {
 	data := messagesPage{Types: outbox.Types}
 	for path, into := range map[string]any{
 		"messages" + pages.Query("limit", "50", "before", x.R.URL.Query().Get("before")): &data.MessageList, "webhooks": &data.WebhookList, "mail": &data.MailState, "mail-texts": &data.MailTextList,
@@ -56,7 +56,7 @@ func mailValue(m *outbound.Mail, name string) string {
 	return map[string]string{"host": m.Host, "port": strconv.Itoa(m.Port), "tls": string(m.TLS), "from": m.From, "to": m.To, "user": m.User, "oauthTokenUrl": m.OAuth.TokenURL, "oauthClientId": m.OAuth.ClientID, "oauthScope": m.OAuth.Scope}[name]
 }
 
-func setMail(x *exchange) error {
+func setMail(x *pageRequest) error {
 	return x.submit("mail", showMessages, func() error {
 		form := x.R.PostForm
 		port, err := x.Whole("port") // 0 is the usual one
@@ -84,14 +84,14 @@ func setMail(x *exchange) error {
 	})
 }
 
-func removeMail(x *exchange) error {
+func removeMail(x *pageRequest) error {
 	if err := x.api.Change(http.MethodDelete, "mail", nil, nil); err != nil {
 		return err
 	}
 	return x.Done("messages", "Nothing is mailed any more.")
 }
 
-func setMailText(x *exchange) error {
+func setMailText(x *pageRequest) error {
 	event := x.R.PathValue("event")
 	return x.submit("text-"+event, showMessages, func() error {
 		in := api.NewMailText{Subject: x.R.PostForm.Get("subject"), Text: x.R.PostForm.Get("text")}
@@ -102,7 +102,7 @@ func setMailText(x *exchange) error {
 	})
 }
 
-func resetMailText(x *exchange) error {
+func resetMailText(x *pageRequest) error {
 	if err := x.api.Change(http.MethodDelete, pages.At("mail-texts", x.R.PathValue("event")), nil, nil); err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func webhookOf(list []outbox.Webhook, name string) (w outbox.Webhook, found bool
 }
 
 // setWebhook changes the webhook in the path, or makes one. What the form does not have stays.
-func setWebhook(x *exchange) error {
+func setWebhook(x *pageRequest) error {
 	return x.submit("webhook", showMessages, func() error {
 		var known api.WebhookList
 		if err := x.api.Get("webhooks", &known); err != nil {
@@ -157,14 +157,14 @@ func setWebhook(x *exchange) error {
 	})
 }
 
-func removeWebhook(x *exchange) error {
+func removeWebhook(x *pageRequest) error {
 	if err := x.api.Change(http.MethodDelete, pages.At("webhooks", x.R.PathValue("name")), nil, nil); err != nil {
 		return err
 	}
 	return x.Done("messages", "The webhook is removed.")
 }
 
-func sendTest(x *exchange) error {
+func sendTest(x *pageRequest) error {
 	return x.submit("test", showMessages, func() error {
 		if err := x.api.Change(http.MethodPost, "messages/test", nil, nil); err != nil {
 			return err

@@ -58,13 +58,13 @@ func New(c Config) *Portal {
 			p.mux.HandleFunc(pattern, p.serve(open[pattern], handle))
 		}
 	}
-	p.mux.HandleFunc("/", p.serve(true, func(*exchange) error {
+	p.mux.HandleFunc("/", p.serve(true, func(*pageRequest) error {
 		return pages.Problem(http.StatusNotFound, "not-found", "", "There is no such page.")
 	}))
 	return p
 }
 
-type handler func(*exchange) error
+type handler func(*pageRequest) error
 
 var functions = template.FuncMap{
 	"holds": func(role, wanted string) bool { return access.Role(role).Holds(access.Role(wanted)) },
@@ -88,7 +88,7 @@ const (
 // serve wraps a page: who asks, and what becomes of its error.
 func (p *Portal) serve(open bool, handle handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		x := &exchange{Exchange: pages.Exchange{Site: p.site, W: w, R: r}, api: pages.API{
+		x := &pageRequest{Request: pages.Request{Site: p.site, W: w, R: r}, api: pages.API{
 			Handler: p.API, Browser: r, Cookies: w.Header(), Carried: []string{access.SessionCookie, access.BrowserCookie},
 		}}
 		limit := int64(formMax)

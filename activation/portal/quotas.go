@@ -49,7 +49,7 @@ func quotasOf(products map[string]string, items []signer.Terms) (list []quota) {
 func isQuota(name string) bool { return name == "quota" || strings.HasPrefix(name, "quota-") }
 
 // productNames are the names of products by their code.
-func (x *exchange) productNames() (map[string]string, error) {
+func (x *pageRequest) productNames() (map[string]string, error) {
 	var catalog api.ProductList
 	err := x.api.Get("products", &catalog)
 	names := map[string]string{}

@@ -10,7 +10,7 @@ import (
 var searchRoutes = map[string]handler{"GET /search": search}
 
 // search finds customers, entitlements, and what is in the catalog.
-func search(x *exchange) error {
+func search(x *pageRequest) error {
 	text := strings.TrimSpace(x.R.URL.Query().Get("q"))
 	if text == "" {
 		return x.ShowFound("")

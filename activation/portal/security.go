@@ -27,9 +27,9 @@ type securityPage struct {
 	Picture template.URL // of the app's address, as a QR code
 }
 
-func showSecurity(x *exchange) error { return x.security(&securityPage{}) }
+func showSecurity(x *pageRequest) error { return x.security(&securityPage{}) }
 
-func (x *exchange) security(data *securityPage) error {
+func (x *pageRequest) security(data *securityPage) error {
 	if err := x.api.Get("session/account", &data.Own); err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (x *exchange) security(data *securityPage) error {
 	return x.Show("security", "Security", data)
 }
 
-func changePassword(x *exchange) error {
+func changePassword(x *pageRequest) error {
 	return x.submit("own", showSecurity, func() error {
 		form := x.R.PostForm
 		if err := pages.Repeated(form.Get("new"), form.Get("again"), "again"); err != nil {
@@ -56,7 +56,7 @@ func changePassword(x *exchange) error {
 	})
 }
 
-func newApp(x *exchange) error {
+func newApp(x *pageRequest) error {
 	data := &securityPage{App: new(login.App)}
 	if err := x.api.Change(http.MethodPost, "session/app", nil, data.App); err != nil {
 		return err
@@ -65,7 +65,7 @@ func newApp(x *exchange) error {
 }
 
 // showApp shows what the authenticator app is set up with.
-func (x *exchange) showApp(data *securityPage) error {
+func (x *pageRequest) showApp(data *securityPage) error {
 	var err error
 	if data.Picture, err = pages.QR(data.App.URL); err != nil {
 		return err
@@ -73,8 +73,8 @@ func (x *exchange) showApp(data *securityPage) error {
 	return x.security(data)
 }
 
-func confirmApp(x *exchange) error {
-	again := func(x *exchange) error {
+func confirmApp(x *pageRequest) error {
+	again := func(x *pageRequest) error {
 		return x.showApp(&securityPage{App: &login.App{Secret: x.R.PostForm.Get("secret"), URL: x.R.PostForm.Get("url")}})
 	}
 	return x.submit("app", again, func() error {
@@ -87,22 +87,22 @@ func confirmApp(x *exchange) error {
 }
 
 // removed makes a request without a body, and says what it did.
-func (x *exchange) removed(notice string, path ...string) error {
+func (x *pageRequest) removed(notice string, path ...string) error {
 	if err := x.api.Change(http.MethodDelete, pages.At(path...), nil, nil); err != nil {
 		return err
 	}
 	return x.Done("security", notice)
 }
 
-func removeApp(x *exchange) error {
+func removeApp(x *pageRequest) error {
 	return x.removed("The authenticator app is not asked for any more.", "session", "app")
 }
 
-func removePasskey(x *exchange) error {
+func removePasskey(x *pageRequest) error {
 	return x.removed("The passkey is removed.", "passkeys", x.R.PathValue("number"))
 }
 
-func setAccount(x *exchange) error {
+func setAccount(x *pageRequest) error {
 	name, form := x.R.PathValue("name"), "account"
 	if name != "" {
 		form += "-" + name
@@ -128,15 +128,15 @@ func setAccount(x *exchange) error {
 	})
 }
 
-func removeAccount(x *exchange) error {
+func removeAccount(x *pageRequest) error {
 	return x.removed("The account is removed.", "accounts", x.R.PathValue("name"))
 }
 
-func endSession(x *exchange) error {
+func endSession(x *pageRequest) error {
 	return x.removed("The session has ended.", "sessions", x.R.PathValue("id"))
 }
 
-func makeToken(x *exchange) error {
+func makeToken(x *pageRequest) error {
 	return x.submit("token", showSecurity, func() error {
 		in := access.NewToken{Name: x.R.PostForm.Get("name"), Role: access.Role(x.R.PostForm.Get("role")), ExpiresIn: strings.TrimSpace(x.R.PostForm.Get("expires"))}
 		made := new(access.Token)
@@ -147,6 +147,6 @@ func makeToken(x *exchange) error {
 	})
 }
 
-func revokeToken(x *exchange) error {
+func revokeToken(x *pageRequest) error {
 	return x.removed("The token is revoked.", "tokens", x.R.PathValue("id"))
 }

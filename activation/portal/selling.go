@@ -30,7 +30,7 @@ type newEntitlementPage struct {
 }
 
 // choose chooses an article: that of the form, or the first one.
-func (p *newEntitlementPage) choose(x *exchange) error {
+func (p *newEntitlementPage) choose(x *pageRequest) error {
 	name := p.Sent.Get("template")
 	if x.Refused != nil {
 		name = x.Refused.Value("template", "")
@@ -50,7 +50,7 @@ func (p *newEntitlementPage) choose(x *exchange) error {
 // choiceOf is a customer in the list to choose from.
 func choiceOf(c *api.Customer) string { return c.Name + " (" + c.Organization + ")" }
 
-func newEntitlement(x *exchange) error {
+func newEntitlement(x *pageRequest) error {
 	data := newEntitlementPage{Sent: x.R.URL.Query()}
 	data.Buyer = data.Sent.Get("customer")
 	if err := x.api.Get("templates", &data.TemplateList); err != nil {
@@ -73,7 +73,7 @@ func newEntitlement(x *exchange) error {
 const choicesShown = "20"
 
 // showCustomerChoices offers the customers that match what was typed so far.
-func showCustomerChoices(x *exchange) error {
+func showCustomerChoices(x *pageRequest) error {
 	var found api.CustomerList
 	if err := x.api.Get("customers"+pages.Query("search", x.R.URL.Query().Get("customer"), "limit", choicesShown), &found); err != nil {
 		return err
@@ -85,7 +85,7 @@ func showCustomerChoices(x *exchange) error {
 	return x.Show("customer-choices", "Customers", choices)
 }
 
-func makeEntitlement(x *exchange) error {
+func makeEntitlement(x *pageRequest) error {
 	return x.submit("new", newEntitlement, func() error {
 		form := x.R.PostForm
 		terms, err := termsOf(form.Get("terms"))
@@ -133,7 +133,7 @@ func leftOutSentence(terms []string) string {
 }
 
 // soldItems are the quotas and the tick in the form, as changes of the article's items.
-func (x *exchange) soldItems(form url.Values) ([]signer.Terms, error) {
+func (x *pageRequest) soldItems(form url.Values) ([]signer.Terms, error) {
 	var catalog api.TemplateList
 	if err := x.api.Get("templates", &catalog); err != nil {
 		return nil, err
@@ -158,7 +158,7 @@ func (x *exchange) soldItems(form url.Values) ([]signer.Terms, error) {
 // soldCookie carries over the redirect which license was just sold. Its page then begins with the link, once.
 const soldCookie = "muster_vendor_sold"
 
-func (x *exchange) setSold(license string, maxAge int) {
+func (x *pageRequest) setSold(license string, maxAge int) {
 	http.SetCookie(x.W, &http.Cookie{
 		Name: web.CookieName(x.R, soldCookie), Value: license, Path: web.CookiePath(x.R), MaxAge: maxAge, HttpOnly: true, Secure: web.IsSecure(x.R), SameSite: http.SameSiteStrictMode,
 	})
@@ -172,7 +172,7 @@ var customerID = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
 
 // buyer is the customer that one field names: one of the list, an id, or a name. A name that no customer has makes a
 // new one.
-func (x *exchange) buyer(form url.Values) (c api.Customer, err error) {
+func (x *pageRequest) buyer(form url.Values) (c api.Customer, err error) {
 	text := strings.TrimSpace(form.Get("customer"))
 	problem := func(format string, args ...any) error {
 		return pages.Problem(http.StatusUnprocessableEntity, "invalid", "customer.name", fmt.Sprintf(format, args...))
@@ -209,7 +209,7 @@ func (x *exchange) buyer(form url.Values) (c api.Customer, err error) {
 }
 
 // knownCustomer is the id of the customer that the field names, which has to be there already.
-func (x *exchange) knownCustomer(form url.Values) (string, error) {
+func (x *pageRequest) knownCustomer(form url.Values) (string, error) {
 	c, err := x.buyer(form)
 	if err == nil && c.Organization == "" {
 		err = pages.Problem(http.StatusUnprocessableEntity, "invalid", "customer.name", fmt.Sprintf("No customer is called %s. Choose one of the list.", c.Name))
@@ -218,7 +218,7 @@ func (x *exchange) knownCustomer(form url.Values) (string, error) {
 }
 
 // customerWith is the customer with an id, nil for none.
-func (x *exchange) customerWith(id string) (*api.Customer, error) {
+func (x *pageRequest) customerWith(id string) (*api.Customer, error) {
 	if !customerID.MatchString(id) {
 		return nil, nil
 	}
@@ -232,7 +232,7 @@ func (x *exchange) customerWith(id string) (*api.Customer, error) {
 
 // customersCalled are the customers of exactly this name, in any case: a search finds them among
 // others, which may be many.
-func (x *exchange) customersCalled(name string) (same []api.Customer, err error) {
+func (x *pageRequest) customersCalled(name string) (same []api.Customer, err error) {
 	for before := ""; ; {
 		var found api.CustomerList
 		if err := x.api.Get("customers"+pages.Query("search", name, "limit", "1000", "before", before), &found); err != nil {
@@ -258,7 +258,7 @@ type handOver struct {
 }
 
 // handOver reads the code of a license that was just sold, and prepares a mail with it.
-func (x *exchange) handOver(data *entitlementPage) error {
+func (x *pageRequest) handOver(data *entitlementPage) error {
 	sold, err := x.R.Cookie(soldCookie)
 	if err != nil || sold.Value != data.License || !access.Role(x.Who.Role).Holds(access.Support) {
 		return nil

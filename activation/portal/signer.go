@@ -23,7 +23,7 @@ type signature struct {
 	Lines []pages.DiffLine
 }
 
-func showSigner(x *exchange) error {
+func showSigner(x *pageRequest) error {
 	var data signerPage
 	var log chain.Page
 	if err := x.api.Get("signer", &data.SignerState); err != nil {
@@ -41,7 +41,7 @@ func showSigner(x *exchange) error {
 	return x.Show("signer", "Signing key", &data)
 }
 
-func unlockSigner(x *exchange) error {
+func unlockSigner(x *pageRequest) error {
 	return x.submit("unlock", showSigner, func() error {
 		if err := x.api.Change(http.MethodPost, "signer/unlock", api.Passphrase{Passphrase: x.R.PostForm.Get("passphrase")}, nil); err != nil {
 			return err
@@ -50,7 +50,7 @@ func unlockSigner(x *exchange) error {
 	})
 }
 
-func limitSigner(x *exchange) error {
+func limitSigner(x *pageRequest) error {
 	return x.submit("limit", showSigner, func() error {
 		hourly, err := x.Whole("hourly") // 0 is refused
 		if err != nil {

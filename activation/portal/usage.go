@@ -25,7 +25,7 @@ type fitTab struct {
 	Here         bool
 }
 
-func showUsage(x *exchange) error {
+func showUsage(x *pageRequest) error {
 	chosen, data := outlook.Fit(x.R.URL.Query().Get("fit")), usagePage{}
 	if err := x.api.Get("usage"+pages.Query("fit", string(chosen)), &data.UsageList); err != nil {
 		return err

@@ -74,7 +74,7 @@ type thresholdField struct{ Name, Of, Label, Value string }
 // messagesShown is how many messages the page shows.
 const messagesShown = 30
 
-func showAlerts(x *exchange) error {
+func showAlerts(x *pageRequest) error {
 	data := &alertsPage{}
 	if err := x.api.Get("alerts", &data.Alerts); err != nil {
 		return err
@@ -152,7 +152,7 @@ func unlisted(text, field string) ([]uint64, error) {
 	return list, nil
 }
 
-func checkAlerts(x *exchange) error {
+func checkAlerts(x *pageRequest) error {
 	return x.submit("check", showAlerts, func() error {
 		var v admin.AlertCheck
 		if err := x.api.Change(http.MethodPost, "alerts/check", nil, &v); err != nil {
@@ -168,7 +168,7 @@ func checkAlerts(x *exchange) error {
 	})
 }
 
-func testAlerts(x *exchange) error {
+func testAlerts(x *pageRequest) error {
 	return x.submit("test", showAlerts, func() error {
 		var m admin.AlertMessage
 		if err := x.api.Change(http.MethodPost, "alerts/test", nil, &m); err != nil {
@@ -192,7 +192,7 @@ func testAlerts(x *exchange) error {
 	})
 }
 
-func setMail(x *exchange) error {
+func setMail(x *pageRequest) error {
 	return x.submit("mail", showAlerts, func() error {
 		form := x.R.PostForm
 		in := admin.NewAlertMail{
@@ -225,7 +225,7 @@ func given(secret string) *string {
 }
 
 // trustOf reads the fields of a form about the other side's certificate.
-func trustOf(x *exchange) outbound.Trust {
+func trustOf(x *pageRequest) outbound.Trust {
 	form := x.R.PostForm
 	t := outbound.Trust{Mode: outbound.TrustMode(form.Get("trust"))}
 	switch t.Mode {
@@ -237,7 +237,7 @@ func trustOf(x *exchange) outbound.Trust {
 	return t
 }
 
-func setWebhook(x *exchange) error {
+func setWebhook(x *pageRequest) error {
 	return x.submit("webhook", showAlerts, func() error {
 		in := admin.NewAlertWebhook{URL: strings.TrimSpace(x.R.PostForm.Get("url")), Trust: trustOf(x), Secret: given(x.R.PostForm.Get("secret")), Audit: x.R.PostForm.Get("audit") == "yes"}
 		if err := x.api.Change(http.MethodPut, "alerts/webhook", &in, nil); err != nil {
@@ -247,8 +247,8 @@ func setWebhook(x *exchange) error {
 	})
 }
 
-func removeChannel(channel, notice string) func(*exchange) error {
-	return func(x *exchange) error {
+func removeChannel(channel, notice string) func(*pageRequest) error {
+	return func(x *pageRequest) error {
 		return x.submit(channel, showAlerts, func() error {
 			if err := x.api.Change(http.MethodDelete, "alerts/"+channel, nil, nil); err != nil {
 				return err
@@ -258,7 +258,7 @@ func removeChannel(channel, notice string) func(*exchange) error {
 	}
 }
 
-func setThresholds(x *exchange) error {
+func setThresholds(x *pageRequest) error {
 	return x.submit("thresholds", showAlerts, func() error {
 		var in admin.AlertThresholds
 		for name, list := range map[string]*[]uint64{
@@ -281,7 +281,7 @@ func setThresholds(x *exchange) error {
 	})
 }
 
-func setAlertPortal(x *exchange) error {
+func setAlertPortal(x *pageRequest) error {
 	return x.submit("portal", showAlerts, func() error {
 		if err := x.api.Change(http.MethodPut, "alerts/portal", &admin.AlertPortal{URL: strings.TrimSpace(x.R.PostForm.Get("url"))}, nil); err != nil {
 			return err
@@ -291,7 +291,7 @@ func setAlertPortal(x *exchange) error {
 }
 
 // setMonthly has the report of each month go out by mail, or no more.
-func setMonthly(x *exchange) error {
+func setMonthly(x *pageRequest) error {
 	return x.submit("monthly", showAlerts, func() error {
 		in := admin.MonthlyReport{Mail: x.R.PostForm.Get("mail") == "yes"}
 		if err := x.api.Change(http.MethodPut, "alerts/monthly", &in, nil); err != nil {

@@ -17,12 +17,12 @@ func (p *Portal) auditRoutes() []route {
 	}
 }
 
-func showAudit(x *exchange) error {
+func showAudit(x *pageRequest) error {
 	return x.ShowAudit(&x.api, audit.Deeds, auditLink, admin.CanUndo)
 }
 
 // undo undoes a change, and comes back to the page that offered it.
-func undo(x *exchange) error {
+func undo(x *pageRequest) error {
 	return x.submit("undo", showAudit, func() error {
 		var undone chain.Entry
 		if err := x.api.Change(http.MethodPost, pages.At("audit", x.R.PathValue("number"), "undo"), nil, &undone); err != nil {

@@ -34,7 +34,7 @@ func (clusterPage) Sick(n admin.NodeStatus) bool { return !n.Reachable || n.Disk
 // gigabytes is a size as people compare disks.
 func gigabytes(bytes uint64) string { return fmt.Sprintf("%.1f GB", float64(bytes)/1e9) }
 
-func showCluster(x *exchange) error {
+func showCluster(x *pageRequest) error {
 	var data clusterPage
 	if err := x.api.Get("cluster", &data.ClusterStatus); err != nil {
 		return err
@@ -42,7 +42,7 @@ func showCluster(x *exchange) error {
 	return x.Show("cluster", "Cluster", &data)
 }
 
-func beginCluster(x *exchange) error {
+func beginCluster(x *pageRequest) error {
 	return x.submit("begin", showCluster, func() error {
 		form := x.R.PostForm
 		in := admin.NewNode{Name: strings.TrimSpace(form.Get("name")), Address: strings.TrimSpace(form.Get("address"))}
@@ -53,7 +53,7 @@ func beginCluster(x *exchange) error {
 	})
 }
 
-func inviteNode(x *exchange) error {
+func inviteNode(x *pageRequest) error {
 	return x.submit("invite", showCluster, func() error {
 		var made admin.Invitation
 		if err := x.api.Change(http.MethodPost, "cluster/invitations", nil, &made); err != nil {
@@ -67,7 +67,7 @@ func inviteNode(x *exchange) error {
 	})
 }
 
-func transferCluster(x *exchange) error {
+func transferCluster(x *pageRequest) error {
 	return x.submit("nodes", showCluster, func() error {
 		in := admin.NewLeader{Node: x.R.PostForm.Get("node")}
 		if err := x.api.Change(http.MethodPut, "cluster/leader", in, nil); err != nil {
@@ -80,7 +80,7 @@ func transferCluster(x *exchange) error {
 // readingSeconds is for how long a person may look at what a promotion costs.
 const readingSeconds = 600
 
-func promoteNode(x *exchange) error {
+func promoteNode(x *pageRequest) error {
 	return x.submit("promotion", showCluster, func() error {
 		shown, err := strconv.Atoi(x.R.PostForm.Get("loss")) // what the person was told and has confirmed
 		if err != nil {
@@ -93,7 +93,7 @@ func promoteNode(x *exchange) error {
 	})
 }
 
-func moveNode(x *exchange) error {
+func moveNode(x *pageRequest) error {
 	return x.submit("move", showCluster, func() error {
 		form := x.R.PostForm
 		name, address := form.Get("name"), strings.TrimSpace(form.Get("address"))
@@ -107,7 +107,7 @@ func moveNode(x *exchange) error {
 	})
 }
 
-func removeNode(x *exchange) error {
+func removeNode(x *pageRequest) error {
 	return x.submit("nodes", showCluster, func() error {
 		name := x.R.PathValue("name")
 		if err := x.api.Change(http.MethodDelete, pages.At("cluster", "nodes", name), nil, nil); err != nil {

@@ -16,7 +16,7 @@ type dayPage struct {
 	Zone           string    // whose day
 	From, To       time.Time // when it begins and ends
 	Before, After  string    // the days beside it; After is "" for today
-	Asked          asking
+	Asked          statisticsQuery
 	Uses           *pages.Chart
 	Hours          []hourRow
 	Columns        []string
@@ -51,14 +51,14 @@ const (
 	dayRecords  = 100 // that are shown of each kind
 )
 
-func showDay(x *exchange) error {
+func showDay(x *pageRequest) error {
 	q := x.R.URL.Query()
 	zone := x.Zone
 	from, err := time.ParseInLocation(time.DateOnly, cmp.Or(q.Get("day"), dayIn(zone, x.Now().Unix())), zone)
 	if err != nil {
 		return pages.Problem(400, "bad-parameter", "day", "A day is written as 2026-11-24.")
 	}
-	data := dayPage{Asked: askingOf(q), Zone: zone.String(), Day: from.Format(time.DateOnly), From: from, To: from.AddDate(0, 0, 1)}
+	data := dayPage{Asked: statisticsQueryOf(q), Zone: zone.String(), Day: from.Format(time.DateOnly), From: from, To: from.AddDate(0, 0, 1)}
 	data.Before = data.From.AddDate(0, 0, -1).Format(time.DateOnly)
 	if data.To.Before(x.Now()) {
 		data.After = data.To.Format(time.DateOnly)
@@ -73,7 +73,7 @@ func showDay(x *exchange) error {
 }
 
 // hours reads what was counted by the hour.
-func (d *dayPage) hours(x *exchange) error {
+func (d *dayPage) hours(x *pageRequest) error {
 	ask := func(measure, grain string, s *admin.Statistics) error {
 		return x.api.Get("statistics"+pages.Query("measure", measure, "grain", grain, "project", d.Asked.Project, "item", d.Asked.Item, "from", d.Day, "to", d.Day, "zone", d.Zone), s)
 	}
@@ -106,7 +106,7 @@ func (d *dayPage) hours(x *exchange) error {
 
 // records reads the latest reports, authorizations and denials, which are kept by
 // project.
-func (d *dayPage) records(x *exchange) error {
+func (d *dayPage) records(x *pageRequest) error {
 	projects, err := d.projects(x)
 	if err != nil {
 		return err
@@ -138,7 +138,7 @@ func (d *dayPage) keptUnder() []string {
 }
 
 // readRecords reads the records of a project on this day.
-func (d *dayPage) readRecords(x *exchange, project, kind, day string, list *[]admin.Record) error {
+func (d *dayPage) readRecords(x *pageRequest, project, kind, day string, list *[]admin.Record) error {
 	limit := "100"
 	if kind == "reports" || len(d.keptUnder()) > 1 {
 		limit = "2000" // devices are added up from them, or a part falls away
@@ -157,7 +157,7 @@ func (d *dayPage) readRecords(x *exchange, project, kind, day string, list *[]ad
 }
 
 // projects are the ids of those that the page is about.
-func (d *dayPage) projects(x *exchange) (ids []string, err error) {
+func (d *dayPage) projects(x *pageRequest) (ids []string, err error) {
 	if d.Asked.Project != "" {
 		return []string{d.Asked.Project}, nil
 	}

@@ -108,7 +108,7 @@ func (p *devicesPage) from(after string) string {
 	return pages.Query("search", p.Search, "project", p.Project, "item", p.Item, "state", p.State, "sort", p.Sort, "after", after)
 }
 
-func showDevices(x *exchange) error {
+func showDevices(x *pageRequest) error {
 	q := x.R.URL.Query()
 	data := devicesPage{deviceSearch: deviceSearchOf(q), After: q.Get("after")}
 	var projects admin.ProjectList
@@ -234,7 +234,7 @@ func helpFor(rec *admin.Record) *pages.Finding {
 	return project
 }
 
-func showDevice(x *exchange) error {
+func showDevice(x *pageRequest) error {
 	var d admin.Device
 	path := pages.At("devices", x.R.PathValue("uuid"))
 	err := x.api.Get(path, &d)
@@ -268,7 +268,7 @@ type refusedPage struct {
 
 // showRefused shows what a device asked for that was refused each time: the server keeps
 // nothing else of it.
-func (x *exchange) showRefused(path string) error {
+func (x *pageRequest) showRefused(path string) error {
 	var history admin.RecordList
 	if err := x.api.Get(path+"/history"+pages.Query("project", x.R.URL.Query().Get("project")), &history); err != nil {
 		return err
@@ -278,8 +278,8 @@ func (x *exchange) showRefused(path string) error {
 }
 
 // changeDevice makes a change that needs no more than the device.
-func changeDevice(what, notice string) func(*exchange) error {
-	return func(x *exchange) error {
+func changeDevice(what, notice string) func(*pageRequest) error {
+	return func(x *pageRequest) error {
 		return x.submit(what, showDevice, func() error {
 			path := pages.At("devices", x.R.PathValue("uuid"))
 			if err := x.api.Change(http.MethodPost, path+"/"+what, nil, nil); err != nil {
@@ -291,7 +291,7 @@ func changeDevice(what, notice string) func(*exchange) error {
 }
 
 // changeDevices blocks or unblocks the devices that were chosen in the list.
-func changeDevices(x *exchange) error {
+func changeDevices(x *pageRequest) error {
 	return x.submit("devices", showDevices, func() error {
 		what, done := "unblock", "served again"
 		if x.R.PostForm.Get("do") == "block" {
@@ -316,7 +316,7 @@ func changeDevices(x *exchange) error {
 }
 
 // clearClones forgives all clones that the page's search finds.
-func clearClones(x *exchange) error {
+func clearClones(x *pageRequest) error {
 	return x.submit("clear-clones", showDevices, func() error {
 		form := x.R.PostForm
 		filter := pages.Query("search", searched(form.Get("search")), "project", form.Get("project"), "item", form.Get("item"))
@@ -329,7 +329,7 @@ func clearClones(x *exchange) error {
 }
 
 // labelDevice gives a device a label.
-func labelDevice(x *exchange) error {
+func labelDevice(x *pageRequest) error {
 	return x.submit("label", showDevice, func() error {
 		path, label := pages.At("devices", x.R.PathValue("uuid")), x.R.PostForm.Get("label")
 		if err := x.api.Change(http.MethodPut, path+"/label", admin.DeviceLabel{Label: label}, nil); err != nil {
@@ -340,7 +340,7 @@ func labelDevice(x *exchange) error {
 }
 
 // freeSeat takes a seat from a device by hand [DEV-4].
-func freeSeat(x *exchange) error {
+func freeSeat(x *pageRequest) error {
 	return x.submit("free-seat", showDevice, func() error {
 		path, item := pages.At("devices", x.R.PathValue("uuid")), x.R.PostForm.Get("item")
 		if err := x.api.Change(http.MethodPost, path+"/free-seat", admin.SeatToFree{Item: item}, nil); err != nil {

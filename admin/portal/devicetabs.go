@@ -35,14 +35,14 @@ func (s *deviceSearch) query(state string) string {
 const refusedMax = 500
 
 // refused are the devices of the search that are refused.
-func (s *deviceSearch) refused(x *exchange) (*admin.RefusedDevices, error) {
+func (s *deviceSearch) refused(x *pageRequest) (*admin.RefusedDevices, error) {
 	list := &admin.RefusedDevices{}
 	return list, x.api.Get("refused-devices"+pages.Query("search", s.Search, "project", s.Project, "item", s.Item, "limit", strconv.Itoa(refusedMax)), list)
 }
 
 // showDeviceTabs shows the tabs with their numbers. All devices are looked at for them, so the page of devices asks
 // for it after it was shown.
-func showDeviceTabs(x *exchange) error {
+func showDeviceTabs(x *pageRequest) error {
 	search := deviceSearchOf(x.R.URL.Query())
 	var counts admin.DeviceCounts
 	if err := x.api.Get("device-counts"+pages.Query("search", search.Search, "project", search.Project, "item", search.Item), &counts); err != nil {

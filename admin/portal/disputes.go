@@ -11,7 +11,7 @@ import (
 
 // settleDisputed accepts or rejects what devices reported above an item's ceiling
 // [SCAN-3].
-func settleDisputed(x *exchange) error {
+func settleDisputed(x *pageRequest) error {
 	return x.submit("disputed", showItem, func() error {
 		path, accept := pages.At("items", x.R.PathValue("licenseId"), x.R.PathValue("itemId")), x.R.PostForm.Get("decision") == "accept"
 		var item admin.Item

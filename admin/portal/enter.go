@@ -29,7 +29,7 @@ type loginPage struct {
 	Problem string // of the last one
 }
 
-func showLogin(x *exchange) error {
+func showLogin(x *pageRequest) error {
 	next := x.R.URL.Query().Get("next")
 	if x.Refused != nil {
 		next = x.Refused.Value("next", "")
@@ -37,7 +37,7 @@ func showLogin(x *exchange) error {
 	return x.Show("login", "Log in", loginPage{Next: pages.NextPage(next), SignOn: x.offersSignOn()})
 }
 
-func logIn(x *exchange) error {
+func logIn(x *pageRequest) error {
 	return x.submit("login", showLogin, func() error {
 		in := access.Login{Name: x.R.PostForm.Get("name"), Password: x.R.PostForm.Get("password"), Code: strings.ReplaceAll(x.R.PostForm.Get("code"), " ", "")}
 		if err := x.api.Change(http.MethodPost, "session", in, nil); err != nil {
@@ -49,11 +49,11 @@ func logIn(x *exchange) error {
 
 // showLink asks before a login link is used: programs that look at links in mails would use
 // it up.
-func showLink(x *exchange) error {
+func showLink(x *pageRequest) error {
 	return x.Show("link", "Log in", x.R.FormValue("link"))
 }
 
-func followLink(x *exchange) error {
+func followLink(x *pageRequest) error {
 	return x.submit("link", showLink, func() error {
 		if err := x.api.Change(http.MethodPost, "session", access.Login{Link: x.R.PostForm.Get("link")}, nil); err != nil {
 			return err
@@ -62,7 +62,7 @@ func followLink(x *exchange) error {
 	})
 }
 
-func logOut(x *exchange) error {
+func logOut(x *pageRequest) error {
 	if err := x.api.Change(http.MethodDelete, "session", nil, nil); err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func logOut(x *exchange) error {
 
 // showSetup is the first visit [OPS-2]; on a server that is set up there is
 // nothing to do there.
-func showSetup(x *exchange) error {
+func showSetup(x *pageRequest) error {
 	var state access.SetupState
 	if err := x.api.Get("setup", &state); err != nil {
 		return err
@@ -82,7 +82,7 @@ func showSetup(x *exchange) error {
 	return x.Show("setup", "Set up this server", nil)
 }
 
-func setUp(x *exchange) error {
+func setUp(x *pageRequest) error {
 	return x.submit("setup", showSetup, func() error {
 		form := x.R.PostForm
 		if err := pages.Repeated(form.Get("password"), form.Get("again"), "again"); err != nil {

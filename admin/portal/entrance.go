@@ -9,21 +9,21 @@ import (
 	"muster/internal/web/pages"
 )
 
-// exchange is a request of a browser to the operator's portal, and what is answered.
-type exchange struct {
-	pages.Exchange
+// pageRequest is a request of a browser to the operator's portal, and what is answered.
+type pageRequest struct {
+	pages.Request
 	api pages.API
 	who access.Session // no account: not logged in
 }
 
 // Done says what a change did and, where that is possible, offers to undo it; the browser
 // goes on to a page.
-func (x *exchange) Done(to, notice string, warnings ...string) error {
+func (x *pageRequest) Done(to, notice string, warnings ...string) error {
 	return x.Tell(to, pages.Notice{Text: notice, Warnings: warnings, Undo: x.api.Undo})
 }
 
 // enter finds out who asks.
-func (x *exchange) enter(open bool) error {
+func (x *pageRequest) enter(open bool) error {
 	if open {
 		return nil
 	}
@@ -48,13 +48,13 @@ func (x *exchange) enter(open bool) error {
 
 // submit makes the change of a form. When the API refuses it, the page is shown
 // again as it was sent, with the reason.
-func (x *exchange) submit(name string, show func(*exchange) error, change func() error) error {
+func (x *pageRequest) submit(name string, show func(*pageRequest) error, change func() error) error {
 	return x.Submit(name, func() error { return show(x) }, change)
 }
 
 // refuseWith shows a page again with what was wrong in one of its forms. An error
 // that the form can do nothing about is returned, and so is none.
-func (x *exchange) refuseWith(name string, err error, show func(*exchange) error) error {
+func (x *pageRequest) refuseWith(name string, err error, show func(*pageRequest) error) error {
 	if !x.Refuse(name, err) {
 		return err
 	}
@@ -63,7 +63,7 @@ func (x *exchange) refuseWith(name string, err error, show func(*exchange) error
 
 // entrance shows the way in: the setup page until the server is set up, then
 // logging in.
-func (x *exchange) entrance() error {
+func (x *pageRequest) entrance() error {
 	if x.FromElsewhere() {
 		return x.Again()
 	}

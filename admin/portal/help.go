@@ -26,7 +26,7 @@ type helpPage struct {
 	Index  bool
 }
 
-func (p *Portal) showHelp(x *exchange) error {
+func (p *Portal) showHelp(x *pageRequest) error {
 	name := x.R.PathValue("page")
 	if strings.HasPrefix(name, "img/") {
 		return picture(x, name)
@@ -51,7 +51,7 @@ func (p *Portal) showHelp(x *exchange) error {
 }
 
 // picture serves a picture of the manual.
-func picture(x *exchange, name string) error {
+func picture(x *pageRequest, name string) error {
 	data, err := fs.ReadFile(docs.Files, name)
 	if err != nil {
 		return pages.Problem(http.StatusNotFound, "not-found", "", "The manual has no such picture.")

@@ -32,7 +32,7 @@ type today struct{ Uses, Authorizations, Denials uint64 }
 // homeItems is how many items the home page shows.
 const homeItems = 6
 
-func showHome(x *exchange) error {
+func showHome(x *pageRequest) error {
 	var data homePage
 	if err := x.api.Get("server", &data.Server); err != nil {
 		return err
@@ -64,10 +64,10 @@ func showHome(x *exchange) error {
 }
 
 // items are all items with what is used of them.
-func (x *exchange) items() ([]itemRow, error) { return x.itemsBy("") }
+func (x *pageRequest) items() ([]itemRow, error) { return x.itemsBy("") }
 
 // itemsBy reads the items that a query of the API selects.
-func (x *exchange) itemsBy(query string) ([]itemRow, error) {
+func (x *pageRequest) itemsBy(query string) ([]itemRow, error) {
 	var list admin.ItemList
 	if err := x.api.Get("items"+query, &list); err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ func fullest(rows []itemRow) []itemRow {
 }
 
 // count reads the day's numbers, and the denials of the last 24 hours by reason.
-func (d *homePage) count(x *exchange) (denials admin.Statistics, err error) {
+func (d *homePage) count(x *pageRequest) (denials admin.Statistics, err error) {
 	zone := x.Zone.String()
 	var uses, authorizations admin.Statistics
 	if err = x.api.Get("statistics"+pages.Query("measure", "uses", "days", "14", "zone", zone), &uses); err != nil {
@@ -132,7 +132,7 @@ func sum(values []uint64) (total uint64) {
 
 // guide finds a newcomer's next step: import a license, hand a key out, see the
 // first device.
-func (d *homePage) guide(x *exchange, items int) error {
+func (d *homePage) guide(x *pageRequest, items int) error {
 	switch {
 	case d.Server.Counts == nil || d.Server.Counts.Devices > 0:
 		return nil

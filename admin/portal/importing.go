@@ -27,7 +27,7 @@ const importMax = 2 << 20
 // importPage is where a license file is chosen.
 type importPage struct{ Server admin.Server }
 
-func showImport(x *exchange) error {
+func showImport(x *pageRequest) error {
 	var data importPage
 	if err := x.api.Get("server", &data.Server); err != nil {
 		return err
@@ -53,7 +53,7 @@ type previewRow struct {
 }
 
 // previewImport takes the file of a form and shows what is in it.
-func previewImport(x *exchange) error {
+func previewImport(x *pageRequest) error {
 	text, err := uploaded(x.R)
 	if err == nil {
 		var data *previewPage
@@ -88,7 +88,7 @@ func uploaded(r *http.Request) ([]byte, error) {
 }
 
 // preview asks what an import of a file would do.
-func (x *exchange) preview(text []byte) (*previewPage, error) {
+func (x *pageRequest) preview(text []byte) (*previewPage, error) {
 	data := &previewPage{File: base64.StdEncoding.EncodeToString(text)}
 	m := pages.Message{Method: http.MethodPost, Path: "license-file-preview", ContentType: "text/plain", Body: text}
 	if _, err := x.api.Send(m, &data.Preview); err != nil {
@@ -122,7 +122,7 @@ func (x *exchange) preview(text []byte) (*previewPage, error) {
 }
 
 // importFile imports what was looked at.
-func importFile(x *exchange) error {
+func importFile(x *pageRequest) error {
 	if err := x.Parse(); err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func importFile(x *exchange) error {
 	if err != nil {
 		return pages.Problem(http.StatusBadRequest, "bad-form", "", "The form can’t be read. Choose the license file again.")
 	}
-	again := func(x *exchange) error {
+	again := func(x *pageRequest) error {
 		data, err := x.preview(text)
 		if err != nil {
 			return err
@@ -159,7 +159,7 @@ func importFile(x *exchange) error {
 }
 
 // imported says what an import did, and goes on to where its items are.
-func (x *exchange) imported(result *admin.ImportResult) error {
+func (x *pageRequest) imported(result *admin.ImportResult) error {
 	file, doubts := result.LicenseFile.LicenseID+", "+result.LicenseFile.Alias, doubtsOf(result.Items)
 	useless := len(doubts) == len(result.Items)
 	if more := len(doubts) - doubtsMax; more > 0 {

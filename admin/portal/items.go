@@ -37,7 +37,7 @@ type projectNames map[string]string
 // Of is the name of a project, or its id.
 func (n projectNames) Of(id string) string { return cmp.Or(n[id], id) }
 
-func (x *exchange) projectNames() (projectNames, error) {
+func (x *pageRequest) projectNames() (projectNames, error) {
 	var list admin.ProjectList
 	names := projectNames{}
 	err := x.api.Get("projects", &list)
@@ -64,7 +64,7 @@ var itemSorts = map[string]func(a, b *itemRow) int{
 	"quota":  func(a, b *itemRow) int { return -cmp.Compare(a.Quota, b.Quota) },
 }
 
-func showItems(x *exchange) error {
+func showItems(x *pageRequest) error {
 	q := x.R.URL.Query()
 	query := ""
 	if q.Get("show") == "archive" {
@@ -127,7 +127,7 @@ type itemPage struct {
 	Chart    *pages.Chart // nil: nothing was used
 }
 
-func showItem(x *exchange) error {
+func showItem(x *pageRequest) error {
 	var data itemPage
 	var item admin.Item
 	if err := x.api.Get(pages.At("items", x.R.PathValue("licenseId"), x.R.PathValue("itemId")), &item); err != nil {
@@ -153,7 +153,7 @@ func showItem(x *exchange) error {
 }
 
 // draw reads the use of a month, beside the quota where that is for what is in use at a time.
-func (p *itemPage) draw(x *exchange) error {
+func (p *itemPage) draw(x *pageRequest) error {
 	measure := "uses"
 	if p.HasSeats() {
 		measure = "concurrency"
@@ -170,7 +170,7 @@ func (p *itemPage) draw(x *exchange) error {
 
 // archiveLicense takes the license file of an item out of the lists, with all its items, or
 // puts it back.
-func archiveLicense(x *exchange) error {
+func archiveLicense(x *pageRequest) error {
 	return x.submit("archive", showItem, func() error {
 		license, in := x.R.PathValue("licenseId"), admin.LicenseFileChange{Archived: x.R.PostForm.Get("archived") == "yes"}
 		if err := x.api.Change(http.MethodPatch, pages.At("license-files", license), in, nil); err != nil {

@@ -14,7 +14,7 @@ type itemUse struct {
 }
 
 // itemUses are the rows of the items that were in force this month or the last.
-func itemUses(x *exchange, rows []itemRow) (list []itemUse, err error) {
+func itemUses(x *pageRequest, rows []itemRow) (list []itemUse, err error) {
 	var month, last admin.Report
 	if err := x.api.Get("report"+pages.Query("period", x.Now().UTC().Format("2006-01")), &month); err != nil {
 		return nil, err

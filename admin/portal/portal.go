@@ -45,7 +45,7 @@ func New(c Config) *Portal {
 	for _, rt := range p.routes() {
 		p.mux.HandleFunc(rt.pattern, p.serve(rt))
 	}
-	p.mux.HandleFunc("/", p.serve(route{handle: func(*exchange) error {
+	p.mux.HandleFunc("/", p.serve(route{handle: func(*pageRequest) error {
 		return &web.Problem{Type: web.ProblemPrefix + "not-found", Status: http.StatusNotFound, Title: "Not found", Detail: "There is no such page."}
 	}}))
 	return p
@@ -88,7 +88,7 @@ type route struct {
 	pattern string
 	open    bool  // to those who are not logged in
 	bodyMax int64 // bytes; 0 for formMax
-	handle  func(x *exchange) error
+	handle  func(x *pageRequest) error
 }
 
 func (p *Portal) routes() []route {
@@ -113,7 +113,7 @@ func (p *Portal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // serve wraps a route: who asks, and what becomes of its error.
 func (p *Portal) serve(rt route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		x := &exchange{Exchange: pages.Exchange{Site: p.site, W: w, R: r}, api: pages.API{Handler: p.API, Browser: r, Cookies: w.Header(), Carried: []string{access.SessionCookie, access.BrowserCookie}}}
+		x := &pageRequest{Request: pages.Request{Site: p.site, W: w, R: r}, api: pages.API{Handler: p.API, Browser: r, Cookies: w.Header(), Carried: []string{access.SessionCookie, access.BrowserCookie}}}
 		r.Body = http.MaxBytesReader(w, r.Body, max(rt.bodyMax, formMax))
 		err := x.enter(rt.open)
 		if err == nil && !rt.open && !listsOldKeys[r.URL.Path] {

@@ -59,7 +59,7 @@ func (*projectPage) Graces() []grace {
 }
 
 // project reads a project, and the name of its state.
-func (x *exchange) project() (p admin.Project, state string, err error) {
+func (x *pageRequest) project() (p admin.Project, state string, err error) {
 	got, err := x.api.Send(pages.Message{Method: http.MethodGet, Path: pages.At("projects", x.R.PathValue("id"))}, &p)
 	if err != nil {
 		return p, "", err
@@ -67,7 +67,7 @@ func (x *exchange) project() (p admin.Project, state string, err error) {
 	return p, got.Header().Get("ETag"), nil
 }
 
-func showProject(x *exchange) error {
+func showProject(x *pageRequest) error {
 	p, state, err := x.project()
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ var tabOfForm = map[string]string{
 
 // projectTab is the part of a project that is asked for, or that has the form which was sent. Only who may change the
 // project sees its key.
-func (x *exchange) projectTab() string {
+func (x *pageRequest) projectTab() string {
 	q := x.R.URL.Query()
 	tab := cmp.Or(tabOfForm[path.Base(x.R.URL.Path)], q.Get("tab"))
 	switch {
@@ -176,7 +176,7 @@ func placeIn(q url.Values) string {
 }
 
 // addable reads the items that could be added: a page of them, to choose from.
-func (d *projectPage) addable(x *exchange) (err error) {
+func (d *projectPage) addable(x *pageRequest) (err error) {
 	d.Addable, err = x.itemsBy(fmt.Sprintf("?addable=%s&limit=%d", url.QueryEscape(d.Project.ID), pages.RowsShown+1))
 	if d.MoreToAdd = len(d.Addable) > pages.RowsShown; d.MoreToAdd {
 		d.Addable = d.Addable[:pages.RowsShown]
@@ -216,7 +216,7 @@ func (r *shareRow) set(s *admin.Share) {
 
 // key reads the license key; that there is none yet is no reason not to show the
 // page.
-func (d *projectPage) key(x *exchange, first *itemRow) error {
+func (d *projectPage) key(x *pageRequest, first *itemRow) error {
 	d.Key = &admin.LicenseKey{}
 	err := x.api.Get(pages.At("projects", d.Project.ID, "key"), d.Key)
 	if pages.KindOf(err) == "not-ready" {

@@ -18,7 +18,7 @@ import (
 
 // editProject makes a change of the project that the path names, for the state
 // that the browser saw, and says what it did.
-func (x *exchange) editProject(form string, change func() (admin.ProjectChange, error), done func(after *admin.Project) string) error {
+func (x *pageRequest) editProject(form string, change func() (admin.ProjectChange, error), done func(after *admin.Project) string) error {
 	return x.submit(form, showProject, func() error {
 		in, err := change()
 		if err != nil {
@@ -46,14 +46,14 @@ func said(text string) func(*admin.Project) string {
 	return func(*admin.Project) string { return text }
 }
 
-func renameProject(x *exchange) error {
+func renameProject(x *pageRequest) error {
 	return x.editProject("name", func() (admin.ProjectChange, error) {
 		name := x.R.PostForm.Get("name")
 		return admin.ProjectChange{Name: &name}, nil
 	}, func(after *admin.Project) string { return "The project’s name is now " + after.Name + "." })
 }
 
-func makeDefault(x *exchange) error {
+func makeDefault(x *pageRequest) error {
 	yes := true
 	return x.editProject("default", func() (admin.ProjectChange, error) { return admin.ProjectChange{Default: &yes}, nil },
 		func(after *admin.Project) string {
@@ -61,7 +61,7 @@ func makeDefault(x *exchange) error {
 		})
 }
 
-func enableProject(x *exchange) error {
+func enableProject(x *pageRequest) error {
 	return x.editProject("enabled", func() (admin.ProjectChange, error) {
 		disabled := x.R.PostForm.Get("enabled") == "no"
 		return admin.ProjectChange{Disabled: &disabled}, nil
@@ -74,7 +74,7 @@ func enableProject(x *exchange) error {
 }
 
 // archiveProject takes a project out of the lists, or puts it back.
-func archiveProject(x *exchange) error {
+func archiveProject(x *pageRequest) error {
 	return x.editProject("archive", func() (admin.ProjectChange, error) {
 		archived := x.R.PostForm.Get("archived") == "yes"
 		return admin.ProjectChange{Archived: &archived}, nil
@@ -87,7 +87,7 @@ func archiveProject(x *exchange) error {
 }
 
 // allowLabels lets applications send labels of their devices, or deletes those that they sent.
-func allowLabels(x *exchange) error {
+func allowLabels(x *pageRequest) error {
 	return x.editProject("device-labels", func() (admin.ProjectChange, error) {
 		allowed := x.R.PostForm.Get("allowed") == "yes"
 		return admin.ProjectChange{DeviceLabels: &allowed}, nil
@@ -100,7 +100,7 @@ func allowLabels(x *exchange) error {
 }
 
 // deleteProject deletes a project that no device has used.
-func deleteProject(x *exchange) error {
+func deleteProject(x *pageRequest) error {
 	return x.submit("delete", showProject, func() error {
 		id := x.R.PathValue("id")
 		if err := x.api.Change(http.MethodDelete, pages.At("projects", id), nil, nil); err != nil {
@@ -112,7 +112,7 @@ func deleteProject(x *exchange) error {
 
 // orderItems changes the items and their usage order [PRJ-6] by what the form says to
 // do, or else takes over the order of those that it shows.
-func orderItems(x *exchange) error {
+func orderItems(x *pageRequest) error {
 	notice := ""
 	return x.editProject("items", func() (in admin.ProjectChange, err error) {
 		p, _, err := x.project()
@@ -182,7 +182,7 @@ func numberIn(form url.Values, field string) int {
 	return n
 }
 
-func defaultOrder(x *exchange) error {
+func defaultOrder(x *pageRequest) error {
 	yes := true
 	return x.editProject("items", func() (admin.ProjectChange, error) { return admin.ProjectChange{DefaultOrder: &yes}, nil },
 		said("The default usage order is restored: nearest expiry first."))
@@ -190,7 +190,7 @@ func defaultOrder(x *exchange) error {
 
 // setShares sets the reserve and the cap of the project [PRJ-7] for the items that were
 // shown.
-func setShares(x *exchange) error {
+func setShares(x *pageRequest) error {
 	return x.editProject("shares", func() (admin.ProjectChange, error) {
 		p, _, err := x.project()
 		if err != nil {
@@ -234,7 +234,7 @@ func amount(r *http.Request, which, item string) (n uint64, given bool, err erro
 }
 
 // setValidation sets which applications may use the project [PRJ-5].
-func setValidation(x *exchange) error {
+func setValidation(x *pageRequest) error {
 	return x.editProject("validation", func() (admin.ProjectChange, error) {
 		form := x.R.PostForm
 		in := admin.Validation{Domains: partsOf(form.Get("domains"), betweenLines), Applications: partsOf(form.Get("applications"), betweenLines), Processes: partsOf(form.Get("processes"), betweenLines)}
@@ -243,7 +243,7 @@ func setValidation(x *exchange) error {
 }
 
 // setPassword sets the session password, or takes it away [PRJ-3].
-func setPassword(x *exchange) error {
+func setPassword(x *pageRequest) error {
 	return x.editProject("password", func() (admin.ProjectChange, error) {
 		word := x.R.PostForm.Get("password")
 		if x.R.PostForm.Get("do") == "remove" {

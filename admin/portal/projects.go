@@ -52,7 +52,7 @@ type projectRow struct {
 	Fullest *gauge
 }
 
-func showProjects(x *exchange) error {
+func showProjects(x *pageRequest) error {
 	var list admin.ProjectList
 	archive := x.R.URL.Query().Get("archived") == "true"
 	if err := x.api.Get(fmt.Sprint("projects?archived=", archive), &list); err != nil {
@@ -90,7 +90,7 @@ func showProjects(x *exchange) error {
 }
 
 // itemsByName reads the items that a query of the API selects.
-func (x *exchange) itemsByName(query string) (map[string]*itemRow, error) {
+func (x *pageRequest) itemsByName(query string) (map[string]*itemRow, error) {
 	rows, err := x.itemsBy(query)
 	byName := map[string]*itemRow{}
 	for i := range rows {
@@ -122,7 +122,7 @@ func projectRowOf(p admin.Project, items map[string]*itemRow) projectRow {
 	return row
 }
 
-func createProject(x *exchange) error {
+func createProject(x *pageRequest) error {
 	return x.submit("create", showProjects, func() error {
 		form := x.R.PostForm
 		in := admin.NewProject{Name: form.Get("name"), OrganizationID: form.Get("organization"), Suffix: form.Get("suffix")}
@@ -135,7 +135,7 @@ func createProject(x *exchange) error {
 }
 
 // setAddresses sets where devices find the server, for all license keys [PRJ-4].
-func setAddresses(x *exchange) error {
+func setAddresses(x *pageRequest) error {
 	return x.submit("addresses", showProjects, func() error {
 		in := admin.NewAddresses{Addresses: partsOf(x.R.PostForm.Get("addresses"), betweenLines)}
 		var after admin.Addresses

@@ -13,7 +13,7 @@ import (
 )
 
 // rejectUse rejects what a device has reported since a day, after it was counted.
-func rejectUse(x *exchange) error {
+func rejectUse(x *pageRequest) error {
 	return x.submit("reject-use", showDevice, func() error {
 		path, form := pages.At("devices", x.R.PathValue("uuid")), x.R.PostForm
 		in := admin.UseToReject{Reason: strings.TrimSpace(form.Get("reason"))}

@@ -21,7 +21,7 @@ type reportPage struct {
 
 type reportPeriod struct{ Value, Text string }
 
-func showReport(x *exchange) error {
+func showReport(x *pageRequest) error {
 	data := reportPage{Query: pages.Query("period", x.R.URL.Query().Get("period"))}
 	if err := x.api.Get("report"+data.Query, &data.Report); err != nil {
 		return err

@@ -14,7 +14,7 @@ func (p *Portal) searchRoutes() []route { return []route{{pattern: "GET /search"
 const foundMax = 6
 
 // search finds items, projects, devices and what the manual says, error codes too.
-func (p *Portal) search(x *exchange) error {
+func (p *Portal) search(x *pageRequest) error {
 	text := strings.TrimSpace(x.R.URL.Query().Get("q"))
 	if text == "" {
 		return x.ShowFound("")

@@ -18,7 +18,7 @@ type seatsPage struct {
 // Free says how many seats may be freed of so many.
 func (p *seatsPage) Free(seats int) int { return int(min(uint64(seats), p.FreeLeft)) }
 
-func showSeats(x *exchange) error {
+func showSeats(x *pageRequest) error {
 	license, item := x.R.PathValue("licenseId"), x.R.PathValue("itemId")
 	data := seatsPage{Item: license + "/" + item}
 	if err := x.api.Get(pages.At("items", license, item, "seats")+pages.Query("limit", cmp.Or(x.R.URL.Query().Get("limit"), "20")), &data.SeatHolders); err != nil {
@@ -28,7 +28,7 @@ func showSeats(x *exchange) error {
 }
 
 // freeUnused frees the seats of an item that were not used for some days.
-func freeUnused(x *exchange) error {
+func freeUnused(x *pageRequest) error {
 	return x.submit("free-seats", showSeats, func() error {
 		days, err := x.Whole("days")
 		if err != nil {

@@ -51,7 +51,7 @@ type securityPage struct {
 	Picture    template.URL // of it, to scan
 }
 
-func showSecurity(x *exchange) error {
+func showSecurity(x *pageRequest) error {
 	data, err := x.security()
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func showSecurity(x *exchange) error {
 	return x.Show("security", "Security", data)
 }
 
-func (x *exchange) security() (*securityPage, error) {
+func (x *pageRequest) security() (*securityPage, error) {
 	var keys admin.VendorKeyList
 	if err := x.api.Get("vendor-keys", &keys); err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (x *exchange) security() (*securityPage, error) {
 	return data, nil
 }
 
-func changePassword(x *exchange) error {
+func changePassword(x *pageRequest) error {
 	return x.submit("own", showSecurity, func() error {
 		form := x.R.PostForm
 		if err := pages.Repeated(form.Get("new"), form.Get("again"), "again"); err != nil {
@@ -100,7 +100,7 @@ func changePassword(x *exchange) error {
 	})
 }
 
-func newApp(x *exchange) error {
+func newApp(x *pageRequest) error {
 	var app login.App
 	if err := x.api.Change(http.MethodPost, "session/app", nil, &app); err != nil {
 		return err
@@ -109,7 +109,7 @@ func newApp(x *exchange) error {
 }
 
 // showApp shows what the authenticator app is set up with.
-func (x *exchange) showApp(app *login.App) error {
+func (x *pageRequest) showApp(app *login.App) error {
 	data, err := x.security()
 	if err != nil {
 		return err
@@ -121,8 +121,8 @@ func (x *exchange) showApp(app *login.App) error {
 	return x.Show("security", "Security", data)
 }
 
-func confirmApp(x *exchange) error {
-	again := func(x *exchange) error {
+func confirmApp(x *pageRequest) error {
+	again := func(x *pageRequest) error {
 		return x.showApp(&login.App{Secret: x.R.PostForm.Get("secret"), URL: x.R.PostForm.Get("url")})
 	}
 	return x.submit("app", again, func() error {
@@ -134,7 +134,7 @@ func confirmApp(x *exchange) error {
 	})
 }
 
-func removeApp(x *exchange) error {
+func removeApp(x *pageRequest) error {
 	return x.submit("own", showSecurity, func() error {
 		if err := x.api.Change(http.MethodDelete, "session/app", nil, nil); err != nil {
 			return err
@@ -143,7 +143,7 @@ func removeApp(x *exchange) error {
 	})
 }
 
-func removePasskey(x *exchange) error {
+func removePasskey(x *pageRequest) error {
 	return x.submit("own", showSecurity, func() error {
 		if err := x.api.Change(http.MethodDelete, pages.At("passkeys", x.R.PathValue("number")), nil, nil); err != nil {
 			return err
@@ -152,7 +152,7 @@ func removePasskey(x *exchange) error {
 	})
 }
 
-func addAccount(x *exchange) error {
+func addAccount(x *pageRequest) error {
 	return x.submit("account", showSecurity, func() error {
 		form := x.R.PostForm
 		name := strings.TrimSpace(form.Get("name"))
@@ -170,7 +170,7 @@ func addAccount(x *exchange) error {
 	})
 }
 
-func setAccount(x *exchange) error {
+func setAccount(x *pageRequest) error {
 	name := x.R.PathValue("name")
 	return x.submit("account-"+name, showSecurity, func() error {
 		form := x.R.PostForm
@@ -179,14 +179,14 @@ func setAccount(x *exchange) error {
 	})
 }
 
-func (x *exchange) putAccount(name string, in access.AccountChange, notice string) error {
+func (x *pageRequest) putAccount(name string, in access.AccountChange, notice string) error {
 	if err := x.api.Change(http.MethodPut, pages.At("accounts", name), in, nil); err != nil {
 		return err
 	}
 	return x.Done("security", notice)
 }
 
-func removeAccount(x *exchange) error {
+func removeAccount(x *pageRequest) error {
 	name := x.R.PathValue("name")
 	return x.submit("account-"+name, showSecurity, func() error {
 		if err := x.api.Change(http.MethodDelete, pages.At("accounts", name), nil, nil); err != nil {
@@ -196,7 +196,7 @@ func removeAccount(x *exchange) error {
 	})
 }
 
-func endSession(x *exchange) error {
+func endSession(x *pageRequest) error {
 	return x.submit("session", showSecurity, func() error {
 		if err := x.api.Change(http.MethodDelete, pages.At("sessions", x.R.PathValue("id")), nil, nil); err != nil {
 			return err
@@ -206,7 +206,7 @@ func endSession(x *exchange) error {
 }
 
 // makeToken shows the token on the page that answers: no other place may hold it.
-func makeToken(x *exchange) error {
+func makeToken(x *pageRequest) error {
 	return x.submit("token", showSecurity, func() error {
 		form := x.R.PostForm
 		in := access.NewToken{Name: form.Get("name"), Scope: access.Scope(form.Get("scope")), ExpiresIn: form.Get("expires")}
@@ -223,7 +223,7 @@ func makeToken(x *exchange) error {
 	})
 }
 
-func revokeToken(x *exchange) error {
+func revokeToken(x *pageRequest) error {
 	return x.submit("tokens", showSecurity, func() error {
 		if err := x.api.Change(http.MethodDelete, pages.At("tokens", x.R.PathValue("id")), nil, nil); err != nil {
 			return err
@@ -232,7 +232,7 @@ func revokeToken(x *exchange) error {
 	})
 }
 
-func addVendorKey(x *exchange) error {
+func addVendorKey(x *pageRequest) error {
 	return x.submit("vendor-key", showSecurity, func() error {
 		var added admin.AddedVendorKey
 		m := pages.Message{Method: http.MethodPost, Path: "vendor-keys", ContentType: "text/plain", Body: []byte(strings.ReplaceAll(x.R.PostForm.Get("key"), "\r\n", "\n"))}
@@ -246,7 +246,7 @@ func addVendorKey(x *exchange) error {
 	})
 }
 
-func removeVendorKey(x *exchange) error {
+func removeVendorKey(x *pageRequest) error {
 	return x.submit("vendor-key", showSecurity, func() error {
 		if err := x.api.Change(http.MethodDelete, pages.At("vendor-keys", x.R.PathValue("id"))+"?suspend=true", nil, nil); err != nil {
 			return err
@@ -255,7 +255,7 @@ func removeVendorKey(x *exchange) error {
 	})
 }
 
-func rotateTickets(x *exchange) error {
+func rotateTickets(x *pageRequest) error {
 	return x.submit("tickets", showSecurity, func() error {
 		in := admin.TicketRotation{EndSessions: x.R.PostForm.Get("end") == "yes"}
 		if err := x.api.Change(http.MethodPost, "server/ticket-keys", in, nil); err != nil {

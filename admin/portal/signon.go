@@ -25,13 +25,13 @@ type away struct {
 }
 
 // offersSignOn says whether there is a single sign-on; a server that starts has none yet.
-func (x *exchange) offersSignOn() bool {
+func (x *pageRequest) offersSignOn() bool {
 	var offer admin.SignOnOffer
 	return x.api.Get("sign-on/offer", &offer) == nil && offer.Offered
 }
 
 // beginSignOn sends the browser to the provider.
-func beginSignOn(x *exchange) error {
+func beginSignOn(x *pageRequest) error {
 	var begun admin.SignOnBegun
 	err := x.api.Change(http.MethodPost, "sign-on/begin", nil, &begun)
 	if err != nil {
@@ -48,7 +48,7 @@ func beginSignOn(x *exchange) error {
 }
 
 // finishSignOn lets in who comes back from there.
-func finishSignOn(x *exchange) error {
+func finishSignOn(x *pageRequest) error {
 	var kept away
 	if cookie, err := x.R.Cookie(signOnCookie); err == nil {
 		if text, err := base64.RawURLEncoding.DecodeString(cookie.Value); err == nil {
@@ -64,7 +64,7 @@ func finishSignOn(x *exchange) error {
 }
 
 // setSignOn sets which provider people log in with.
-func setSignOn(x *exchange) error {
+func setSignOn(x *pageRequest) error {
 	return x.submit("sign-on", showSecurity, func() error {
 		form := x.R.PostForm
 		in := admin.NewSignOn{Secret: given(form.Get("secret")), Settings: signon.Settings{
@@ -87,7 +87,7 @@ func setSignOn(x *exchange) error {
 	})
 }
 
-func removeSignOn(x *exchange) error {
+func removeSignOn(x *pageRequest) error {
 	return x.submit("sign-on", showSecurity, func() error {
 		if err := x.api.Change(http.MethodDelete, "sign-on", nil, nil); err != nil {
 			return err
@@ -97,14 +97,14 @@ func removeSignOn(x *exchange) error {
 }
 
 // keepAway sets the cookie. It has to come along when another site sends the browser back.
-func (x *exchange) keepAway(value string, life time.Duration) {
+func (x *pageRequest) keepAway(value string, life time.Duration) {
 	cookie := login.Cookie(x.R, signOnCookie, value, life)
 	cookie.Name, cookie.SameSite = web.CookieName(x.R, signOnCookie), http.SameSiteLaxMode
 	http.SetCookie(x.W, cookie)
 }
 
 // signOnFailed shows the login with what went wrong.
-func (x *exchange) signOnFailed(err error) error {
+func (x *pageRequest) signOnFailed(err error) error {
 	var p *web.Problem
 	if !errors.As(err, &p) {
 		return err

@@ -15,7 +15,7 @@ func (p *Portal) statementRoutes() []route {
 	}
 }
 
-func showStatements(x *exchange) error {
+func showStatements(x *pageRequest) error {
 	var data admin.StatementList
 	if err := x.api.Get("statements", &data); err != nil {
 		return err
@@ -24,7 +24,7 @@ func showStatements(x *exchange) error {
 }
 
 // exportStatement makes a usage statement, which the browser saves as a file [LEDG-2].
-func exportStatement(x *exchange) error {
+func exportStatement(x *pageRequest) error {
 	return x.submit("export", showStatements, func() error {
 		text, err := x.api.Send(pages.Message{Method: http.MethodPost, Path: "statements" + pages.Query("vendor", x.R.PostForm.Get("vendor"))}, nil)
 		if err != nil {

@@ -17,8 +17,8 @@ func (p *Portal) statisticRoutes() []route {
 	}
 }
 
-// asking is what a statistic is asked for; its names are those of the form.
-type asking struct {
+// statisticsQuery is what a statistic is asked for; its names are those of the form.
+type statisticsQuery struct {
 	Measure       string // uses, devices, concurrency, authorizations, denials
 	Project, Item string
 	Days          string // 7, 30, 90, all, range
@@ -30,7 +30,7 @@ type asking struct {
 
 // statisticsPage is a measure over days [STAT-1].
 type statisticsPage struct {
-	Asked    asking
+	Asked    statisticsQuery
 	Projects []admin.Project
 	Items    []itemRow
 	Uses     []itemUse // by item, while neither an item nor a project is chosen
@@ -58,8 +58,8 @@ func accumulates(measure string) bool { return measure != "concurrency" }
 // by days of UTC.
 func byZone(measure string) bool { return measure != "devices" }
 
-func askingOf(q url.Values) asking {
-	a := asking{
+func statisticsQueryOf(q url.Values) statisticsQuery {
+	a := statisticsQuery{
 		Measure: cmp.Or(q.Get("measure"), "uses"), Project: q.Get("project"), Item: q.Get("item"),
 		Days: cmp.Or(q.Get("days"), "30"), From: q.Get("from"), To: q.Get("to"),
 	}
@@ -71,7 +71,7 @@ func askingOf(q url.Values) asking {
 }
 
 // query is what the API is asked, for a measure of it.
-func (a *asking) query(measure string) string {
+func (a *statisticsQuery) query(measure string) string {
 	pairs := []string{"measure", measure, "project", a.Project, "item", a.Item}
 	if byZone(a.Measure) {
 		pairs = append(pairs, "zone", a.Zone)
@@ -87,8 +87,8 @@ func (a *asking) query(measure string) string {
 	return "statistics" + pages.Query(pairs...)
 }
 
-func showStatistics(x *exchange) error {
-	data := statisticsPage{Asked: askingOf(x.R.URL.Query())}
+func showStatistics(x *pageRequest) error {
+	data := statisticsPage{Asked: statisticsQueryOf(x.R.URL.Query())}
 	data.Asked.Zone = x.Zone.String()
 	var projects admin.ProjectList
 	if err := x.api.Get("projects", &projects); err != nil {
@@ -142,7 +142,7 @@ func (d *statisticsPage) Narrowed() string {
 }
 
 // read asks for the numbers; devices are those of each day and the new ones.
-func (d *statisticsPage) read(x *exchange) (*admin.Statistics, error) {
+func (d *statisticsPage) read(x *pageRequest) (*admin.Statistics, error) {
 	measure := d.Asked.Measure
 	if measure == "devices" && d.Asked.Accumulated {
 		measure = "new-devices"
@@ -212,7 +212,7 @@ func (d *statisticsPage) quota() uint64 {
 }
 
 // tiles are the numbers that people look for first.
-func (d *statisticsPage) tiles(x *exchange, s *admin.Statistics) error {
+func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 	var ever admin.Totals
 	if err := x.api.Get("totals"+pages.Query("project", d.Asked.Project, "item", d.Asked.Item), &ever); err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 )
 
 // setZone sets the time zone in which this account sees times.
-func setZone(x *exchange) error {
+func setZone(x *pageRequest) error {
 	return x.submit("zone", showSecurity, func() error {
 		var set admin.Zone
 		if err := x.api.Change(http.MethodPut, "session/zone", admin.Zone{Zone: x.R.PostForm.Get("zone")}, &set); err != nil {

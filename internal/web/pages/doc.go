@@ -6,10 +6,10 @@
 //  1. makes a [Site] of its name, its navigation and its templates, once,
 //  2. adds the assets to its routes with [Site.AddTo] and sends [Policy] with every
 //     page,
-//  3. makes an [Exchange] for each request, and says in it who asks,
+//  3. makes a [Request] for each HTTP request, and says in it who asks,
 //  4. asks its API through an [API], with the browser's own session, and
-//  5. answers with [Exchange.Show], after a change with [Exchange.Done], and to an
-//     error with [Exchange.Fail].
+//  5. answers with [Request.Show], after a change with [Request.Done], and to an
+//     error with [Request.Fail].
 //
 // # Pages
 //
@@ -21,7 +21,7 @@
 // # Forms
 //
 // A form is sent to a route of POST that makes one change and leads to a page (303),
-// so that reloading repeats nothing. When the change is refused, [Exchange.Refuse]
+// so that reloading repeats nothing. When the change is refused, [Request.Refuse]
 // keeps what stood in the form and why; the page is shown again, and [Form.Field]
 // puts the reason beside the field that it is about. Secrets do not come back.
 //

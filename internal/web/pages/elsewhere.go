@@ -2,13 +2,13 @@ package pages
 
 import "net/http"
 
-// elsewhere marks an address that is asked for once more, see [Exchange.FromElsewhere].
+// elsewhere marks an address that is asked for once more, see [Request.FromElsewhere].
 const elsewhere = "from-elsewhere"
 
 // FromElsewhere reports whether the browser may have come by a link of another site, and kept
-// the session's cookie to itself (SameSite): then [Exchange.Again] has it ask again from here.
+// the session's cookie to itself (SameSite): then [Request.Again] has it ask again from here.
 // Browsers say so in Sec-Fetch-Site, but not to a server without TLS.
-func (x *Exchange) FromElsewhere() bool {
+func (x *Request) FromElsewhere() bool {
 	if x.R.Method != http.MethodGet {
 		return false
 	}
@@ -18,7 +18,7 @@ func (x *Exchange) FromElsewhere() bool {
 }
 
 // Again shows a page that asks for the same address at once.
-func (x *Exchange) Again() error {
+func (x *Request) Again() error {
 	next := *x.R.URL
 	query := next.Query()
 	query.Set(elsewhere, "yes")
@@ -27,7 +27,7 @@ func (x *Exchange) Again() error {
 }
 
 // Asked is the address that the browser asked for, below the root of the site.
-func (x *Exchange) Asked() string {
+func (x *Request) Asked() string {
 	asked := *x.R.URL
 	if query := asked.Query(); query.Has(elsewhere) {
 		query.Del(elsewhere)

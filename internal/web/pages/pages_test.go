@@ -38,10 +38,10 @@ type order struct {
 	At   time.Time
 }
 
-// visit makes an exchange for a request; its answer is in the recorder.
-func visit(r *http.Request, who Visitor) (*Exchange, *httptest.ResponseRecorder) {
+// visit wraps an HTTP request; its answer is in the recorder.
+func visit(r *http.Request, who Visitor) (*Request, *httptest.ResponseRecorder) {
 	w := httptest.NewRecorder()
-	return &Exchange{Site: site(), W: w, R: r, Who: who}, w
+	return &Request{Site: site(), W: w, R: r, Who: who}, w
 }
 
 func get(path string) *http.Request { return httptest.NewRequest(http.MethodGet, path, nil) }

@@ -22,7 +22,7 @@ type searchPage struct {
 }
 
 // ShowFound shows what a search for a text has found, after the site's own sections.
-func (x *Exchange) ShowFound(text string, found ...Found) error {
+func (x *Request) ShowFound(text string, found ...Found) error {
 	sections := Found{Title: "Pages"}
 	for _, s := range x.Site.Nav {
 		if Holds(text, s.Title) {

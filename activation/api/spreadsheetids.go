@@ -8,15 +8,15 @@ import (
 	"muster/activation/store"
 )
 
-// twins are the ids that a spreadsheet takes for numbers, by what it writes in their place: 123 for
+// spreadsheetIDs are the ids that a spreadsheet takes for numbers, by what it writes in their place: 123 for
 // 00123, and 100000 for 1E5.
-type twins struct {
+type spreadsheetIDs struct {
 	organizations, licenses map[string]string
 	orders                  map[string]map[string]string // by organization; see soldAs
 }
 
 // soldAs is the newest license that a customer bought with an order number, "" for none.
-func (t *twins) soldAs(tx *store.Tx, organization, order string) (string, error) {
+func (t *spreadsheetIDs) soldAs(tx *store.Tx, organization, order string) (string, error) {
 	orders, known := t.orders[organization]
 	if known {
 		return orders[order], nil
@@ -32,7 +32,7 @@ func (t *twins) soldAs(tx *store.Tx, organization, order string) (string, error)
 	return orders[order], err
 }
 
-func twinsOf(tx *store.Tx) (t twins, err error) {
+func spreadsheetIDsOf(tx *store.Tx) (t spreadsheetIDs, err error) {
 	t.orders = map[string]map[string]string{}
 	if t.organizations, err = numbersIn(tx, "SELECT organization FROM customers WHERE organization GLOB '[-0-9]*'"); err != nil {
 		return t, err
@@ -74,7 +74,7 @@ func twinOf(known map[string]string, id string) string {
 }
 
 // checkOrganization refuses a new customer whose id a spreadsheet made of another one.
-func (t twins) checkOrganization(id string) error {
+func (t spreadsheetIDs) checkOrganization(id string) error {
 	twin := twinOf(t.organizations, id)
 	if twin == "" {
 		return nil
@@ -83,7 +83,7 @@ func (t twins) checkOrganization(id string) error {
 }
 
 // checkLicense refuses a new license whose id a spreadsheet made of another one: it would be sold twice.
-func (t twins) checkLicense(id string) error {
+func (t spreadsheetIDs) checkLicense(id string) error {
 	twin := twinOf(t.licenses, id)
 	if twin == "" {
 		return nil

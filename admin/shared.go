@@ -12,9 +12,9 @@ import (
 	"muster/internal/notices"
 )
 
-// plane is what all resources of the API stand on: the server, its log of changes
-// and who may do what.
-type plane struct {
+// shared is what all resources of the API use: the server, its audit
+// and its access control.
+type shared struct {
 	Config
 	notices *notices.Log
 	audit   *audit.Log
@@ -24,7 +24,7 @@ type plane struct {
 }
 
 // catalog is the published catalog, or the error while there is none.
-func (a *plane) catalog() (*catalog.Catalog, error) {
+func (a *shared) catalog() (*catalog.Catalog, error) {
 	if c := a.Catalog(); c != nil {
 		return c, nil
 	}
@@ -33,7 +33,7 @@ func (a *plane) catalog() (*catalog.Catalog, error) {
 
 // Do implements [objects.Decider]: it runs a change, or a look at what the decider alone knows, unless the caller has
 // lost access since the request was let in.
-func (a *plane) Do(ctx context.Context, f func(*engine.Core) error) error {
+func (a *shared) Do(ctx context.Context, f func(*engine.Core) error) error {
 	who := access.CallerOf(ctx)
 	return a.LicenseServer.Do(ctx, func(c *engine.Core) error {
 		if err := who.CheckStill(c); err != nil {
@@ -50,7 +50,7 @@ func callerName(r *http.Request) string {
 }
 
 // now is the time that everything is decided by, unix seconds.
-func (a *plane) now() int64 { return a.Now() / 1e9 }
+func (a *shared) now() int64 { return a.Now() / 1e9 }
 
 // read is what the audit has of a secret that somebody was shown.
 type read struct {
@@ -58,4 +58,4 @@ type read struct {
 }
 
 // isReady says whether devices are served.
-func (a *plane) isReady() bool { return a.Condition().State == StateServing }
+func (a *shared) isReady() bool { return a.Condition().State == StateServing }

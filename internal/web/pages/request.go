@@ -17,8 +17,8 @@ import (
 	"muster/internal/web"
 )
 
-// Exchange is a request of a browser and what is answered.
-type Exchange struct {
+// Request is a request of a browser and what is answered.
+type Request struct {
 	*Site
 	W       http.ResponseWriter
 	R       *http.Request
@@ -30,7 +30,7 @@ type Exchange struct {
 }
 
 // Root is the address of the portal's root, as seen from the page.
-func (x *Exchange) Root() string {
+func (x *Request) Root() string {
 	if up := strings.Repeat("../", strings.Count(x.R.URL.Path, "/")-1); up != "" {
 		return up
 	}
@@ -40,7 +40,7 @@ func (x *Exchange) Root() string {
 // Redirect sends the browser to another page, named from the root. A relative
 // address leaves out what a proxy may have put before it, so http.Redirect, which
 // makes it absolute, won't do.
-func (x *Exchange) Redirect(to string) error {
+func (x *Request) Redirect(to string) error {
 	if x.R.Header.Get("HX-Request") != "" && to != "" && x.Who.Account == "" {
 		x.W.Header().Set("HX-Refresh", "true") // the page itself leads to the login, and back
 		x.W.WriteHeader(http.StatusOK)
@@ -55,12 +55,12 @@ func (x *Exchange) Redirect(to string) error {
 const noticeCookie = "muster_notice"
 
 // Done says what a change did, and sends the browser to a page.
-func (x *Exchange) Done(to, notice string, warnings ...string) error {
+func (x *Request) Done(to, notice string, warnings ...string) error {
 	return x.Tell(to, Notice{Text: notice, Warnings: warnings})
 }
 
 // Tell gives the next page a notice, and sends the browser there.
-func (x *Exchange) Tell(to string, notice Notice) error {
+func (x *Request) Tell(to string, notice Notice) error {
 	text, err := json.Marshal(notice)
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (x *Exchange) Tell(to string, notice Notice) error {
 	return x.Redirect(to)
 }
 
-func (x *Exchange) setNotice(value string, maxAge int) {
+func (x *Request) setNotice(value string, maxAge int) {
 	http.SetCookie(x.W, &http.Cookie{
 		Name: web.CookieName(x.R, noticeCookie), Value: value, Path: web.CookiePath(x.R), MaxAge: maxAge, HttpOnly: true,
 		Secure: web.IsSecure(x.R), SameSite: http.SameSiteStrictMode,
@@ -77,7 +77,7 @@ func (x *Exchange) setNotice(value string, maxAge int) {
 }
 
 // notice is the result of the last change; it is shown once.
-func (x *Exchange) notice() *Notice {
+func (x *Request) notice() *Notice {
 	cookie, err := x.R.Cookie(noticeCookie)
 	if err != nil {
 		return nil
@@ -94,7 +94,7 @@ func (x *Exchange) notice() *Notice {
 // Refuse keeps what stood in a form and why it was refused, for the page that is
 // shown again. It is false for an error that the form can do nothing about, and for
 // none.
-func (x *Exchange) Refuse(name string, err error) bool {
+func (x *Request) Refuse(name string, err error) bool {
 	var p *web.Problem
 	if !errors.As(err, &p) || p.Status == http.StatusUnauthorized || p.Status >= 500 || p.Kind() == "forbidden" {
 		return false
@@ -105,7 +105,7 @@ func (x *Exchange) Refuse(name string, err error) bool {
 
 // Submit makes the change of a form. When it is refused, the page is shown again as it was
 // sent, with the reason.
-func (x *Exchange) Submit(name string, show, change func() error) error {
+func (x *Request) Submit(name string, show, change func() error) error {
 	if err := x.Parse(); err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func (x *Exchange) Submit(name string, show, change func() error) error {
 }
 
 // Parse reads the form; one that is too large gets its own error.
-func (x *Exchange) Parse() error {
+func (x *Request) Parse() error {
 	err := x.R.ParseForm()
 	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
 		return Problem(http.StatusRequestEntityTooLarge, "too-large", "", "That is more than this form takes.")
@@ -128,7 +128,7 @@ func (x *Exchange) Parse() error {
 }
 
 // Whole is the whole number in a field of the form, 0 for an empty one.
-func (x *Exchange) Whole(field string) (int, error) {
+func (x *Request) Whole(field string) (int, error) {
 	n, _, err := WholeIn(x.R.PostForm, field)
 	return n, err
 }
@@ -152,7 +152,7 @@ func Problem(status int, kind, field, detail string) *web.Problem {
 }
 
 // Show answers with a page. A page with a refused form has the refusal's status.
-func (x *Exchange) Show(name, title string, data any) error {
+func (x *Request) Show(name, title string, data any) error {
 	status := http.StatusOK
 	if x.Refused != nil {
 		status = x.Refused.problem.Status
@@ -161,7 +161,7 @@ func (x *Exchange) Show(name, title string, data any) error {
 }
 
 // ShowStatus answers with a page and a status.
-func (x *Exchange) ShowStatus(status int, name, title string, data any) error {
+func (x *Request) ShowStatus(status int, name, title string, data any) error {
 	p := &Page{
 		Site: x.Site, Title: title, Root: x.Root(), Path: strings.TrimPrefix(x.R.URL.Path, "/"), Here: strings.TrimPrefix(x.R.URL.RequestURI(), "/"), Who: x.Who, Admin: x.Admin,
 		Data: data, refused: x.Refused, now: x.Now(), zone: cmp.Or(x.Zone, time.UTC),
@@ -184,7 +184,7 @@ func (x *Exchange) ShowStatus(status int, name, title string, data any) error {
 }
 
 // Fail answers what could not be done; enter shows the way in to who is not inside.
-func (x *Exchange) Fail(err error, enter func() error) {
+func (x *Request) Fail(err error, enter func() error) {
 	var p *web.Problem
 	if !errors.As(err, &p) {
 		x.Log.Error("portal request failed", "method", x.R.Method, "path", x.R.URL.Path, "error", err)
@@ -206,4 +206,4 @@ func (x *Exchange) Fail(err error, enter func() error) {
 }
 
 // Now is the time, in UTC.
-func (x *Exchange) Now() time.Time { return x.now().UTC() }
+func (x *Request) Now() time.Time { return x.now().UTC() }
