@@ -163,18 +163,22 @@ func (a *alertAPI) listAlertMessages(r *http.Request) (AlertMessageList, error) 
 	return answer, nil
 }
 
-// deliverAlerts tries every delivery to a channel that is due once, and notes what became of it.
-func (l *alerting) deliverAlerts(ctx context.Context, channel string) error {
+// eachDue implements [outbound.Queue.Due]. A receiver is a channel, or auditReceiver.
+func (l *alerting) eachDue(ctx context.Context, receiver string, try func(outbound.Attempt) bool) error {
+	if receiver == auditReceiver {
+		return l.feeder.eachDue(ctx, try)
+	}
 	list, err := l.messages.All(ctx)
 	if err != nil {
 		return err
 	}
 	for _, m := range list {
-		for i := range m.V.Deliveries {
-			if d := &m.V.Deliveries[i]; d.Channel != channel || d.State != outbound.Pending || d.Next > l.now() {
+		for i, d := range m.V.Deliveries {
+			if d.Channel != receiver || d.State != outbound.Pending || d.Next > l.now() {
 				continue
 			}
-			if err := l.deliver(ctx, m, i); err != nil {
+			settings, err := l.alertSettings(ctx)
+			if err != nil || !try(l.attempt(&settings, m, i)) {
 				return err
 			}
 		}
@@ -182,20 +186,24 @@ func (l *alerting) deliverAlerts(ctx context.Context, channel string) error {
 	return nil
 }
 
-// deliver tries one delivery. A process that dies between the sending and the
-// note sends again, under the same message id.
-func (l *alerting) deliver(ctx context.Context, m objects.Object[alertMessage], i int) error {
+// attempt is a try of the delivery with index i of a message.
+func (l *alerting) attempt(s *alertSettings, m objects.Object[alertMessage], i int) outbound.Attempt {
+	channel := m.V.Deliveries[i].Channel
+	a := outbound.Attempt{
+		Send: func(ctx context.Context) error { return l.send(ctx, s, m, channel) },
+		Note: func(ctx context.Context, sent error) error { return l.note(ctx, m, i, sent) },
+	}
+	if channel == channelWebhook && s.Webhook != nil {
+		a.URL = s.Webhook.URL
+	}
+	return a
+}
+
+// note stores the result of a try.
+func (l *alerting) note(ctx context.Context, m objects.Object[alertMessage], i int, sent error) error {
 	d := m.V.Deliveries[i]
-	settings, err := l.alertSettings(ctx)
-	if err != nil {
-		return err
-	}
-	sent := l.send(ctx, &settings, m, d.Channel)
-	if ctx.Err() != nil {
-		return ctx.Err() // the server stops: it is tried again after the next start
-	}
 	d.Note(sent, l.now())
-	l.said(m, &d, sent)
+	l.logTry(m, &d, sent)
 	return l.messages.Edit(ctx, func(c *engine.Core, now []objects.Object[alertMessage]) error {
 		at := slices.IndexFunc(now, func(r objects.Object[alertMessage]) bool { return r.ID == m.ID })
 		if at < 0 {
@@ -206,8 +214,8 @@ func (l *alerting) deliver(ctx context.Context, m objects.Object[alertMessage], 
 	})
 }
 
-// said logs and counts a try: the first failure and the last, not each of them.
-func (l *alerting) said(m objects.Object[alertMessage], d *delivery, err error) {
+// logTry logs and counts a try: the first failure and the last, not each of them.
+func (l *alerting) logTry(m objects.Object[alertMessage], d *delivery, err error) {
 	channel := slices.Index(channelNames[:], d.Channel)
 	counts := &l.counts
 	switch {

@@ -12,6 +12,7 @@ import (
 	"muster/admin/alerts"
 	"muster/admin/objects"
 	"muster/engine"
+	"muster/internal/outbound"
 )
 
 // alerting evaluates alerts and delivers messages.
@@ -25,7 +26,7 @@ type alerting struct {
 	checking sync.Mutex    // one evaluation at a time
 	counts   deliveryCounts
 	feeder   auditFeeder
-	sending  [3]sync.Mutex               // held while the sender with the same index runs
+	queue    outbound.Queue
 	first    func(context.Context) error // runs before the first evaluation
 }
 
@@ -38,6 +39,7 @@ func newAlerting(p *shared, store *objects.Store) *alerting {
 		woken:    make(chan struct{}, 1),
 	}
 	l.feeder = auditFeeder{alerting: l, sent: objects.NewKind[auditFeed](store, objects.AuditFeed)}
+	l.queue.Due, l.queue.Now = l.eachDue, p.Now
 	return l
 }
 
@@ -109,31 +111,10 @@ func (l *alerting) runAlerts(ctx context.Context, running *sync.WaitGroup) {
 	}
 	if err == nil {
 		err = l.reportMonth(ctx)
-		l.startSending(ctx, running)
+		receivers := []string{channelMail, channelWebhook, auditReceiver}
+		l.queue.Start(ctx, running, receivers, func(err error) { l.tellFailure(ctx, err) })
 	}
 	l.tellFailure(ctx, err)
-}
-
-// startSending starts the senders that do not run yet. A mail server may take minutes for a letter; the webhook and the
-// next evaluation do not wait for it.
-func (l *alerting) startSending(ctx context.Context, running *sync.WaitGroup) {
-	for i, send := range l.senders() {
-		if l.sending[i].TryLock() {
-			running.Go(func() {
-				defer l.sending[i].Unlock()
-				l.tellFailure(ctx, send(ctx))
-			})
-		}
-	}
-}
-
-// senders deliver due messages by mail and by webhook, and the audit.
-func (l *alerting) senders() [3]func(context.Context) error {
-	return [...]func(context.Context) error{
-		func(ctx context.Context) error { return l.deliverAlerts(ctx, channelMail) },
-		func(ctx context.Context) error { return l.deliverAlerts(ctx, channelWebhook) },
-		l.feeder.run,
-	}
 }
 
 // tellFailure logs an error, unless the server stops.

@@ -68,7 +68,7 @@ func (b *bed) check() (c AlertCheck) {
 func (b *bed) deliver() {
 	b.t.Helper()
 	for _, channel := range channelNames {
-		if err := b.admin.alerting.deliverAlerts(b.t.Context(), channel); err != nil {
+		if err := b.admin.alerting.queue.Pass(b.t.Context(), channel); err != nil {
 			b.t.Fatal(err)
 		}
 	}
@@ -204,6 +204,26 @@ func TestAlertRetries(t *testing.T) { // [ALRT-6]
 	b.deliver()
 	if len(h.events) != 1 {
 		t.Error("it was sent again")
+	}
+}
+
+// A webhook that is down costs one try in a pass, however many messages wait.
+func TestAlertsLeaveFailingReceiverAlone(t *testing.T) {
+	b, h := newBed(t), newHook(t)
+	b.hooked(h)
+	project := b.imported()
+	b.scans(project, 85)
+	b.call(localToken, "POST", "/api/v1/alerts/check", noBody, ok, nil)
+	b.scans(project, 15)
+	b.call(localToken, "POST", "/api/v1/alerts/check", noBody, ok, nil)
+	h.down = true
+	b.deliver()
+	if list := b.messages(); len(list) != 2 || list[1].Deliveries[0].Attempts != 1 || list[0].Deliveries[0].Attempts != 0 {
+		t.Fatalf("%+v", list)
+	}
+	h.down, b.Time = false, b.Time.Add(time.Minute)
+	if b.deliver(); len(h.events) != 2 {
+		t.Errorf("%d of 2 messages arrived", len(h.events))
 	}
 }
 

@@ -19,6 +19,8 @@ import (
 // least once.
 
 const (
+	auditReceiver = "audit" // in the queue, beside the channels
+
 	feedMax      = 100 // entries in a message
 	feedRetryMax = 10 * time.Minute
 )
@@ -46,8 +48,8 @@ type auditFeeder struct {
 	pause time.Duration // after the next one
 }
 
-// run sends what is new, as long as the webhook takes it.
-func (f *auditFeeder) run(ctx context.Context) error {
+// eachDue calls try with the entries that the webhook does not have yet, up to feedMax in a message.
+func (f *auditFeeder) eachDue(ctx context.Context, try func(outbound.Attempt) bool) error {
 	settings, err := f.alertSettings(ctx)
 	if err != nil {
 		return err
@@ -82,31 +84,42 @@ func (f *auditFeeder) run(ctx context.Context) error {
 			return nil
 		}
 		slices.Reverse(entries)
-		last := &entries[len(entries)-1]
-		event := AuditEvent{
-			ID: fmt.Sprintf("audit.%d.%s@muster", last.Number, f.ID), Type: "audit", Time: web.UnixTime(f.now()), Server: f.ID.String(),
-			Text: "muster: " + audit.Sentence(last), Entries: entries,
-		}
-		if err := settings.Webhook.Send(ctx, event.ID, event, time.Unix(0, f.Now()), f.AlertReach); err != nil {
-			f.failed(ctx, err)
+		if !try(f.attempt(settings.Webhook, entries)) {
 			return nil
 		}
-		f.pause, sent = 0, last.Number
-		err = f.sent.Edit(ctx, func(c *engine.Core, _ []objects.Object[auditFeed]) error { return f.sent.Put(c, 1, &auditFeed{sent}) })
-		if err != nil {
-			return err
-		}
+		sent = entries[len(entries)-1].Number
 	}
 }
 
-// failed has the next try wait, longer each time.
-func (f *auditFeeder) failed(ctx context.Context, err error) {
-	if ctx.Err() != nil {
-		return
+// attempt is a try to send entries, oldest first.
+func (f *auditFeeder) attempt(hook *outbound.Webhook, entries []chain.Entry) outbound.Attempt {
+	last := &entries[len(entries)-1]
+	event := AuditEvent{
+		ID: fmt.Sprintf("audit.%d.%s@muster", last.Number, f.ID), Type: "audit", Time: web.UnixTime(f.now()),
+		Server: f.ID.String(), Text: "muster: " + audit.Sentence(last), Entries: entries,
+	}
+	return outbound.Attempt{
+		URL: hook.URL,
+		Send: func(ctx context.Context) error {
+			return hook.Send(ctx, event.ID, event, time.Unix(0, f.Now()), f.AlertReach)
+		},
+		Note: func(ctx context.Context, sent error) error { return f.note(ctx, last.Number, sent) },
+	}
+}
+
+// note stores how far the webhook has the audit. After a failure the next try waits, longer each time.
+func (f *auditFeeder) note(ctx context.Context, last uint64, sent error) error {
+	if sent == nil {
+		f.pause = 0
+		return f.sent.Edit(ctx, func(c *engine.Core, _ []objects.Object[auditFeed]) error {
+			return f.sent.Put(c, 1, &auditFeed{last})
+		})
 	}
 	if f.pause == 0 {
-		f.notices.Tell(slog.LevelWarn, "audit feed", 1, "entries of the audit did not reach the webhook; they are tried again", "error", err)
+		f.notices.Tell(slog.LevelWarn, "audit feed", 1,
+			"entries of the audit did not reach the webhook; they are tried again", "error", sent)
 	}
 	f.pause = min(max(2*f.pause, alertsPoll), feedRetryMax)
-	f.next = f.now() + int64(max(f.pause, outbound.PauseAfter(err))/time.Second)
+	f.next = f.now() + int64(f.pause/time.Second)
+	return nil
 }

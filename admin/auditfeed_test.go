@@ -42,7 +42,7 @@ func TestAuditFeed(t *testing.T) {
 	feed := func(want ...string) {
 		t.Helper()
 		got = nil
-		if err := b.admin.alerting.feeder.run(t.Context()); err != nil {
+		if err := b.admin.alerting.queue.Pass(t.Context(), auditReceiver); err != nil {
 			t.Fatal(err)
 		}
 		if strings.Join(got, ", ") != strings.Join(want, ", ") {

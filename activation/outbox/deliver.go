@@ -22,15 +22,14 @@ type Outbox struct {
 	now   func() int64 // unix nanoseconds
 	log   *slog.Logger
 	due   chan struct{}
-
-	mu      sync.Mutex
-	busy    map[string]bool  // receivers that are served now
-	resting map[string]int64 // by address of a webhook: the end of the pause that it asked for, unix seconds
+	queue outbound.Queue
 }
 
 // New makes an outbox; the caller sets Letter before it tells anything.
 func New(s *store.Store, now func() int64, log *slog.Logger) *Outbox {
-	return &Outbox{store: s, now: now, log: log, due: make(chan struct{}, 1), busy: map[string]bool{}, resting: map[string]int64{}}
+	o := &Outbox{store: s, now: now, log: log, due: make(chan struct{}, 1)}
+	o.queue.Due, o.queue.Now = o.eachDue, now
+	return o
 }
 
 func (o *Outbox) wake() {
@@ -43,7 +42,7 @@ func (o *Outbox) wake() {
 const (
 	// lookAgain is how often deliveries are looked for that have to be tried again.
 	lookAgain = 10 * time.Second
-	// atOnce bounds a pass.
+	// atOnce is how many deliveries are read together.
 	atOnce = 100
 )
 
@@ -53,8 +52,15 @@ func (o *Outbox) Run(ctx context.Context) {
 	defer running.Wait()
 	tick := time.NewTicker(lookAgain)
 	defer tick.Stop()
+	failed := func(err error) {
+		if err != nil && ctx.Err() == nil {
+			o.log.Error("events were not delivered; they are tried again", "error", err)
+		}
+	}
 	for {
-		o.failed(ctx, o.start(ctx, &running))
+		receivers, err := o.receivers(ctx)
+		failed(err)
+		o.queue.Start(ctx, &running, receivers, failed)
 		select {
 		case <-ctx.Done():
 			return
@@ -64,72 +70,14 @@ func (o *Outbox) Run(ctx context.Context) {
 	}
 }
 
-func (o *Outbox) failed(ctx context.Context, err error) {
-	if err != nil && ctx.Err() == nil {
-		o.log.Error("events were not delivered; they are tried again", "error", err)
-	}
-}
-
 // mails is the receiver of all mails: there is one server for all addresses. No webhook has that name.
 const mails = ""
-
-// start begins to deliver to each receiver with due events in a goroutine of its own, so that a slow one delays no other.
-func (o *Outbox) start(ctx context.Context, running *sync.WaitGroup) error {
-	receivers, err := o.receivers(ctx)
-	for _, receiver := range receivers {
-		if o.take(receiver) {
-			running.Go(func() {
-				defer o.release(receiver)
-				o.failed(ctx, o.deliverTo(ctx, receiver))
-			})
-		}
-	}
-	return err
-}
-
-// take marks a receiver as busy. It returns false if another goroutine serves it.
-func (o *Outbox) take(receiver string) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	taken := o.busy[receiver]
-	o.busy[receiver] = true
-	return !taken
-}
-
-func (o *Outbox) release(receiver string) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	delete(o.busy, receiver)
-}
-
-// rest notes the pause that a webhook asked for in its answer.
-func (o *Outbox) rest(address string, answer error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.resting[address] = o.now()/1e9 + int64(outbound.PauseAfter(answer)/time.Second)
-}
-
-// waits reports whether a receiver gets nothing at the moment: after a refused login, or in a pause.
-func (o *Outbox) waits(tx *store.Tx, receiver string) (bool, error) {
-	now := o.now() / 1e9
-	if receiver == mails {
-		refusal, err := RefusalOf(tx, now)
-		return refusal != nil, err
-	}
-	hook, err := WebhookOf(tx, receiver)
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return hook != nil && o.resting[hook.URL] > now, err
-}
 
 // Deliver tries everything that is due once.
 func (o *Outbox) Deliver(ctx context.Context) error {
 	receivers, err := o.receivers(ctx)
 	for _, receiver := range receivers {
-		if o.take(receiver) {
-			err = errors.Join(err, o.deliverTo(ctx, receiver))
-			o.release(receiver)
-		}
+		err = errors.Join(err, o.queue.Pass(ctx, receiver))
 	}
 	return err
 }
@@ -146,15 +94,19 @@ func (o *Outbox) receivers(ctx context.Context) (list []string, err error) {
 	return list, err
 }
 
-// deliverTo tries all due deliveries to a receiver once. It stops when the receiver does not answer.
-func (o *Outbox) deliverTo(ctx context.Context, receiver string) error {
+// eachDue implements [outbound.Queue.Due]. After a refused login, no mail is due.
+func (o *Outbox) eachDue(ctx context.Context, receiver string, try func(outbound.Attempt) bool) error {
+	const due = "state = 'pending' AND next <= ? AND ifnull(doc ->> '$.webhook', '') = ? AND id > ? ORDER BY id LIMIT ?"
 	for after := int64(0); ; {
 		var list []store.Row[Delivery]
 		err := o.store.Read(ctx, func(tx *store.Tx) (err error) {
-			if waits, err := o.waits(tx, receiver); err != nil || waits {
-				return err
+			now := o.now() / 1e9
+			if receiver == mails {
+				if refusal, err := RefusalOf(tx, now); err != nil || refusal != nil {
+					return err
+				}
 			}
-			list, err = deliveries.All(tx, "state = 'pending' AND next <= ? AND ifnull(doc ->> '$.webhook', '') = ? AND id > ? ORDER BY id LIMIT ?", o.now()/1e9, receiver, after, atOnce)
+			list, err = deliveries.All(tx, due, now, receiver, after, atOnce)
 			return err
 		})
 		if err != nil || len(list) == 0 {
@@ -162,78 +114,73 @@ func (o *Outbox) deliverTo(ctx context.Context, receiver string) error {
 		}
 		for i := range list {
 			after = list[i].ID
-			if ok, err := o.try(ctx, &list[i]); err != nil || !ok {
+			var a outbound.Attempt
+			err := o.store.Read(ctx, func(tx *store.Tx) (err error) {
+				a, err = o.attempt(tx, &list[i])
+				return err
+			})
+			if err != nil || !try(a) {
 				return err
 			}
 		}
 	}
 }
 
-// try tries one delivery, and notes what became of it.
-func (o *Outbox) try(ctx context.Context, d *store.Row[Delivery]) (ok bool, err error) {
-	var event store.Row[Event]
-	var send func(context.Context) error
-	err = o.store.Read(ctx, func(tx *store.Tx) (err error) {
-		if event, _, err = events.One(tx, "id = ?", d.V.Event); err == nil {
-			send, err = o.sender(tx, &event, &d.V)
-		}
-		return err
-	})
+// attempt reads from the store all that a delivery needs.
+func (o *Outbox) attempt(tx *store.Tx, d *store.Row[Delivery]) (outbound.Attempt, error) {
+	a := outbound.Attempt{
+		Send: func(context.Context) error { return outbound.ErrGone },
+		Note: func(ctx context.Context, sent error) error { return o.note(ctx, d, sent) },
+	}
+	event, _, err := events.One(tx, "id = ?", d.V.Event)
 	if err != nil {
-		return false, err
+		return a, err
 	}
-	sent := send(ctx)
-	if ctx.Err() != nil {
-		return false, ctx.Err() // the server stops: it is tried again after the next start
+	e, id := &event.V, idOf(event.ID, &event.V)
+	if d.V.Webhook != "" {
+		hook, err := WebhookOf(tx, d.V.Webhook)
+		if err != nil || hook == nil {
+			return a, err
+		}
+		body := Message{ID: id, Type: e.Type, Time: web.UnixTime(e.At), License: e.License, Text: e.Text, Data: e.Data}
+		a.URL = hook.URL
+		a.Send = func(ctx context.Context) error {
+			return hook.Send(ctx, id, body, time.Unix(0, o.now()), outbound.Reach{})
+		}
+		return a, nil
 	}
+	server, err := MailOf(tx)
+	if err != nil || server == nil {
+		return a, err
+	}
+	switch letter, err := o.Letter(tx, e, d.V.Mail); {
+	case err != nil:
+		a.Send = func(context.Context) error { return fmt.Errorf("%w: %w", outbound.ErrUnwritable, err) }
+	case letter != nil:
+		letter.ID, letter.Time = id, web.UnixTime(e.At)
+		if e.License != "" { // else it is for the staff, at all addresses of the settings
+			letter.To = d.V.Mail
+		}
+		a.Send = func(ctx context.Context) error { return sendLetter(ctx, server, letter) }
+	}
+	return a, nil
+}
+
+// note stores the result of a try, and logs the first failure and the last.
+func (o *Outbox) note(ctx context.Context, d *store.Row[Delivery], sent error) error {
 	if refused := (*loginError)(nil); errors.As(sent, &refused) {
-		return false, o.pause(ctx, d, refused)
+		return o.pause(ctx, d, refused)
 	}
 	d.V.Note(sent, o.now()/1e9)
 	switch {
 	case d.V.State == outbound.Failed:
-		o.log.Error("an event was given up; see Messages in the portal", "event", event.ID, "webhook", d.V.Webhook, "error", sent)
+		o.log.Error("an event was given up; see Messages in the portal",
+			"event", d.V.Event, "webhook", d.V.Webhook, "error", sent)
 	case sent != nil && d.V.State == outbound.Delivered:
-		o.log.Warn("an event was delivered, but not to everybody", "event", event.ID, "error", sent)
+		o.log.Warn("an event was delivered, but not to everybody", "event", d.V.Event, "error", sent)
 	case sent != nil && d.V.Attempts == 1:
-		o.log.Warn("an event was not delivered; it is tried again for a day", "event", event.ID, "webhook", d.V.Webhook, "error", sent)
+		o.log.Warn("an event was not delivered; it is tried again for a day",
+			"event", d.V.Event, "webhook", d.V.Webhook, "error", sent)
 	}
-	return d.V.State == outbound.Delivered || outbound.Refused(sent) || errors.Is(sent, errLetter), o.store.Write(ctx, func(tx *store.Tx) error { return deliveries.Put(tx, d) })
-}
-
-// errLetter ends one delivery; the others go on.
-var errLetter = errors.New("the mail can't be written")
-
-// sender is how a delivery is made, with everything that it needs of the store.
-func (o *Outbox) sender(tx *store.Tx, e *store.Row[Event], d *Delivery) (func(context.Context) error, error) {
-	gone := func(context.Context) error { return outbound.ErrGone }
-	id := idOf(e.ID, &e.V)
-	if d.Webhook != "" {
-		hook, err := WebhookOf(tx, d.Webhook)
-		if err != nil || hook == nil {
-			return gone, err
-		}
-		body := Message{ID: id, Type: e.V.Type, Time: web.UnixTime(e.V.At), License: e.V.License, Text: e.V.Text, Data: e.V.Data}
-		return func(ctx context.Context) error {
-			err := hook.Send(ctx, id, body, time.Unix(0, o.now()), outbound.Reach{})
-			o.rest(hook.URL, err)
-			return err
-		}, nil
-	}
-	server, err := MailOf(tx)
-	if err != nil || server == nil {
-		return gone, err
-	}
-	letter, err := o.Letter(tx, &e.V, d.Mail)
-	if err != nil {
-		return func(context.Context) error { return fmt.Errorf("%w: %w", errLetter, err) }, nil
-	}
-	if letter == nil {
-		return gone, nil
-	}
-	letter.ID, letter.Time = id, web.UnixTime(e.V.At)
-	if e.V.License != "" { // else it is for the staff, at all addresses of the settings
-		letter.To = d.Mail
-	}
-	return func(ctx context.Context) error { return sendLetter(ctx, server, letter) }, nil
+	return o.store.Write(ctx, func(tx *store.Tx) error { return deliveries.Put(tx, d) })
 }
