@@ -61,28 +61,29 @@ func changeOnly(f func(*apiRequest, *store.Tx) error) rest.Handler {
 
 // changeAfter is like [changeGiving], and first runs prepare: slow work that other changes should not wait for.
 func changeAfter[Out any](prepare func(*apiRequest) error, f func(*apiRequest, *store.Tx) (Out, error)) rest.Handler {
-	h := plain(func(x *apiRequest) error {
-		return x.commit(prepare, func(tx *store.Tx) (any, error) { return f(x, tx) })
+	h := plain(func(x *apiRequest) (err error) {
+		// The whole body is read first, so a slow sender does not block other changes.
+		if x.body, err = io.ReadAll(x.r.Body); err != nil {
+			return err
+		}
+		key, err := x.key()
+		if err != nil {
+			return err
+		}
+		if err := prepare(x); err != nil {
+			return err
+		}
+		return x.commit(key, func(tx *store.Tx) (any, error) { return f(x, tx) })
 	}, rest.Zero[Out]())
 	h.Repeatable = true
 	return h
 }
 
-// commit runs a change in one transaction, and answers when it is durable.
-// The whole body is read before, so a slow sender does not block other changes.
-func (x *apiRequest) commit(prepare func(*apiRequest) error, f func(*store.Tx) (any, error)) (err error) {
-	if x.body, err = io.ReadAll(x.r.Body); err != nil {
-		return err
-	}
-	key, err := x.key()
-	if err != nil {
-		return err
-	}
-	if err := prepare(x); err != nil {
-		return err
-	}
+// commit runs a change in one transaction, and answers when it is durable. A request that was
+// answered before under its key gets that answer again.
+func (x *apiRequest) commit(key string, f func(*store.Tx) (any, error)) error {
 	var answer reply
-	err = x.Store.Write(x.r.Context(), func(tx *store.Tx) error {
+	err := x.Store.Write(x.r.Context(), func(tx *store.Tx) error {
 		if err := x.who.CheckStill(tx); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"muster/activation/store"
 	"muster/internal/input"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // Imported is what an import did or, with dryRun, what it would do.
@@ -75,14 +77,13 @@ var (
 )
 
 const (
-	// importRowsMax bounds a table.
+	// importRowsMax bounds a table, and with it the time for which other changes wait.
 	importRowsMax = 10_000
-	// importPiece is how many rows are written together: others wait for no more.
-	importPiece = 200
+	// importTimeMax replaces the server's time limit for an answer.
+	importTimeMax = 10 * time.Minute
 )
 
-// importTable checks all rows before it writes any, and writes them in pieces. Where that is
-// interrupted, the same request with the same Idempotency-Key goes on.
+// importTable checks all rows, then writes them in one transaction. Other changes wait only for the second step.
 func (x *apiRequest) importTable(t *tableKind) (err error) {
 	if err := web.CheckContentType(x.r, "text/csv"); err != nil {
 		return err
@@ -103,12 +104,8 @@ func (x *apiRequest) importTable(t *tableKind) (err error) {
 		return err
 	}
 	if key != "" && !dry {
-		begun, answered, err := x.resume(key)
-		if err != nil || answered {
+		if answered, err := x.repeatImport(key); err != nil || answered {
 			return err
-		}
-		if begun != nil {
-			return x.write(t, rows, key, begun)
 		}
 	}
 	answer, err := x.check(t, rows)
@@ -123,7 +120,32 @@ func (x *apiRequest) importTable(t *tableKind) (err error) {
 		return answer.List[i].refusal("nothing was imported")
 	}
 	answer.List = nil
-	return x.write(t, rows, key, &progress{Answer: *answer})
+	_ = http.NewResponseController(x.w).SetWriteDeadline(time.Now().Add(importTimeMax)) // not every writer has one
+	return x.commit(key, func(tx *store.Tx) (any, error) { return answer, x.write(tx, t, rows) })
+}
+
+// repeatImport answers an import that was made before under this key. It precedes the check of the rows,
+// which could fail by now.
+func (x *apiRequest) repeatImport(key string) (answered bool, err error) {
+	var kept *reply
+	err = x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
+		kept, err = x.keptAnswer(tx, key)
+		return err
+	})
+	if err != nil || kept == nil {
+		return false, err
+	}
+	if kept.status == http.StatusProcessing { // stored by 0.3.0-pre2, which wrote tables in pieces
+		var rows struct{ Done int }
+		if err := json.Unmarshal(kept.body, &rows); err != nil {
+			return false, err
+		}
+		x.w.Header().Del(replayedHeader)
+		return false, conflict("an earlier version imported only the first %s of this table; "+
+			"send the other rows with a new %s", web.Plural(rows.Done, "row", "rows"), rest.KeyHeader)
+	}
+	x.answer(kept)
+	return true, nil
 }
 
 // dryRun reports whether the request asks what it would do. A value that is not known does not write.
@@ -205,38 +227,17 @@ func (x *apiRequest) check(t *tableKind, rows []input.Row) (*Imported, error) {
 	return answer, err
 }
 
-// write writes the rows that are not done.
-func (x *apiRequest) write(t *tableKind, rows []input.Row, key string, p *progress) error {
-	slow := http.NewResponseController(x.w)
-	for first := true; first || p.Done < len(rows); first = false {
-		_ = slow.SetWriteDeadline(time.Now().Add(time.Minute)) // not every writer has one; a long import may take more than that of the server
-		end := min(p.Done+importPiece, len(rows))
-		err := x.Store.Write(x.r.Context(), func(tx *store.Tx) error {
-			if err := errors.Join(x.who.CheckStill(tx), x.checkProgress(tx, key, p.Done)); err != nil {
-				return err
-			}
-			for i := range rows[p.Done:end] {
-				if err := t.write(x, tx, &rows[p.Done+i]); err != nil {
-					failed := ImportedRow{Line: rows[p.Done+i].Line, problem: problemOf(err)}
-					done := "no row was imported; mend this one, and send the table again"
-					if p.Done > 0 {
-						done = web.Plural(p.Done, "row before was", "rows before were") + " imported; send the table again without them"
-					}
-					refusal := failed.refusal(done)
-					return errors.Join(refusal, err) // the log has the cause
-				}
-			}
-			if end < len(rows) {
-				return x.keepImport(tx, key, statusUnderWay, progress{end, p.Answer})
-			}
-			return x.keepImport(tx, key, http.StatusOK, p.Answer)
-		})
-		if err != nil {
-			return err
+// write writes all rows. One can fail although it was checked: the store may have changed since.
+func (x *apiRequest) write(tx *store.Tx, t *tableKind, rows []input.Row) error {
+	for i := range rows {
+		if err := t.write(x, tx, &rows[i]); err != nil {
+			failed := ImportedRow{Line: rows[i].Line, problem: problemOf(err)}
+			refusal := failed.refusal("no row was imported; mend this one, and send the table again")
+			return errors.Join(refusal, err) // the log has the cause
 		}
-		p.Done = end
 	}
-	return web.WriteJSON(x.w, http.StatusOK, p.Answer)
+	x.location = "" // that of the last row
+	return nil
 }
 
 func checkCustomerRow(_ *apiRequest, tx *store.Tx, known spreadsheetIDs, row *input.Row) (ImportedRow, error) {

@@ -9,6 +9,8 @@ import (
 	"time"
 	"unicode/utf16"
 
+	"muster/activation/store"
+	"muster/internal/chain"
 	"muster/internal/web/rest"
 )
 
@@ -135,24 +137,33 @@ func TestTablesComeBack(t *testing.T) {
 	}
 }
 
-// between calls next before each piece of an import, which is when the import extends its deadline.
-type between struct {
+// beforeWriting calls a function between the check of a table and its transaction, which is when an import
+// extends its deadline.
+type beforeWriting struct {
 	*httptest.ResponseRecorder
-	pieces int
-	next   func(piece int)
+	call func()
 }
 
-func (b *between) SetWriteDeadline(time.Time) error {
-	b.pieces++
-	b.next(b.pieces)
+func (w beforeWriting) SetWriteDeadline(time.Time) error {
+	w.call()
 	return nil
 }
 
-// A large table lets other changes pass. What was interrupted goes on with the same key, and
-// each row counts once.
-func TestLargeImport(t *testing.T) {
+// importOnce sends a table of orders, always under the same key.
+func (b *bed) importOnce(orders string, meanwhile func()) *httptest.ResponseRecorder {
+	r := request("POST", "entitlement-import", orders)
+	r.Header.Set("Authorization", "Bearer "+localToken)
+	r.Header.Set("Content-Type", "text/csv")
+	r.Header.Set(rest.KeyHeader, "orders of today")
+	w := httptest.NewRecorder()
+	b.staff.ServeHTTP(beforeWriting{w, meanwhile}, r)
+	return w
+}
+
+// A table whose last row fails leaves nothing. Sent again with the same key, each row counts once.
+func TestImportIsWholeOrNothing(t *testing.T) {
 	b := newBed(t)
-	const rows = 5*importPiece + 1
+	const rows = 250
 	var customers, orders strings.Builder
 	customers.WriteString("organization,name\n")
 	orders.WriteString("organization,template,quota,last day\n")
@@ -161,31 +172,46 @@ func TestLargeImport(t *testing.T) {
 		fmt.Fprintf(&orders, "c%d,reader,5,2027-12-31\n", i)
 	}
 	b.tableOK("customer-import", customers.String())
-	send := func(next func(piece int)) *httptest.ResponseRecorder {
-		r := request("POST", "entitlement-import", orders.String())
-		r.Header.Set("Authorization", "Bearer "+localToken)
-		r.Header.Set("Content-Type", "text/csv")
-		r.Header.Set(rest.KeyHeader, "orders of today")
-		w := &between{httptest.NewRecorder(), 0, next}
-		b.staff.ServeHTTP(w, r)
-		return w.ResponseRecorder
-	}
-	// The last customer goes while the import is under way: the rows before stay.
-	w := send(func(piece int) {
-		if piece == 3 {
-			b.call("DELETE", fmt.Sprint("customers/c", rows-1), nil, 204, nil)
-		}
-	})
-	if w.Code != 422 || !strings.Contains(w.Body.String(), "1,000 rows before were imported") {
+	sold := func() int { return strings.Count(b.exported("entitlements", "csv"), "\n") - 1 }
+	last := fmt.Sprint("customers/c", rows-1)
+
+	w := b.importOnce(orders.String(), func() { b.call("DELETE", last, nil, 204, nil) })
+	if w.Code != 422 || !strings.Contains(w.Body.String(), fmt.Sprintf("line %d: ", rows+1)) {
 		t.Fatalf("the import: %d %s", w.Code, w.Body)
 	}
-	b.call("PUT", fmt.Sprint("customers/c", rows-1), `{"name": "again"}`, 200, nil)
-	for range 2 {
-		if w := send(func(int) {}); w.Code != 200 || !strings.Contains(w.Body.String(), fmt.Sprintf(`"rows": %d`, rows)) {
+	var audit chain.Page
+	if b.call("GET", "audit", nil, 200, &audit); sold() != 0 || audit.Entries[0].What != "customer.remove" {
+		t.Fatalf("%d entitlements are left; the audit ends with %s", sold(), audit.Entries[0].What)
+	}
+
+	b.call("PUT", last, `{"name": "again"}`, 200, nil)
+	for _, replayed := range []string{"", "true"} {
+		w := b.importOnce(orders.String(), func() {})
+		if w.Code != 200 || !strings.Contains(w.Body.String(), fmt.Sprintf(`"new": %d`, rows)) {
 			t.Fatalf("%d %s", w.Code, w.Body)
 		}
+		if h := w.Header(); h.Get(replayedHeader) != replayed || h.Get("Location") != "" {
+			t.Errorf("headers %v", h)
+		}
 	}
-	if exported := strings.Count(b.exported("entitlements", "csv"), "\n") - 1; exported != rows {
-		t.Errorf("%d entitlements of %d rows", exported, rows)
+	if sold() != rows {
+		t.Errorf("%d entitlements of %d rows", sold(), rows)
+	}
+}
+
+// An import that 0.3.0-pre2 left half done is neither taken for complete nor written twice.
+func TestImportInterruptedBeforeUpgrade(t *testing.T) {
+	b := newBed(t)
+	b.tableOK("customer-import", "organization,name\n1,Acme\n")
+	const orders = "organization,template,quota\n1,reader,5\n"
+	b.importOnce(orders, func() {})
+	err := b.Store.Write(t.Context(), func(tx *store.Tx) error {
+		return tx.Run("UPDATE answers SET status = 102, body = ?", b.Store.Seal([]byte(`{"done": 200, "answer": {}}`)))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if w := b.importOnce(orders, func() {}); w.Code != 409 || !strings.Contains(w.Body.String(), "the first 200 rows") {
+		t.Errorf("%d %s", w.Code, w.Body)
 	}
 }
