@@ -83,7 +83,7 @@ func giveStatement(x *pageRequest) error {
 		return err // strangers don't have us read so much
 	}
 	x.R.Body = http.MaxBytesReader(x.W, x.body, api.StatementMax+formMax)
-	text, chosen, err := api.ChosenFile(x.R, api.StatementMax)
+	text, chosen, err := web.FormFile(x.R, api.StatementMax)
 	if err == nil && !chosen {
 		err = pages.Problem(http.StatusUnprocessableEntity, "invalid", "file", "Choose the file that your muster server made.")
 	}

@@ -118,7 +118,7 @@ func showTables(x *pageRequest) error { return x.Show("tables", "Import and expo
 
 // chosenFile is the file of a form, or the text that was pasted instead.
 func chosenFile(x *pageRequest) ([]byte, error) {
-	data, chosen, err := api.ChosenFile(x.R, api.ImportMax)
+	data, chosen, err := web.FormFile(x.R, api.ImportMax)
 	if err == nil && !chosen {
 		data = []byte(x.R.PostFormValue("text"))
 	}

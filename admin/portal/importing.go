@@ -3,8 +3,6 @@ package portal
 import (
 	"cmp"
 	"encoding/base64"
-	"errors"
-	"io"
 	"net/http"
 	"slices"
 
@@ -69,22 +67,18 @@ func uploaded(r *http.Request) ([]byte, error) {
 	refused := func(detail string) ([]byte, error) {
 		return nil, pages.Problem(http.StatusUnprocessableEntity, "bad-form", "file", detail)
 	}
-	file, _, err := r.FormFile("file")
-	if text := r.PostFormValue("text"); err != nil && text != "" {
-		return []byte(text), nil
-	}
-	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
-		return refused("The file is larger than a license file may be (1 MiB). It is probably another file.")
-	}
-	if err != nil {
+	text, chosen, err := web.FormFile(r, importMax)
+	switch pasted := r.PostFormValue("text"); {
+	case !chosen && pasted != "":
+		return []byte(pasted), nil
+	case !chosen:
 		return refused("Choose the license file that the vendor sent.")
-	}
-	defer file.Close()
-	text, err := io.ReadAll(file)
-	if err == nil && len(text) == 0 {
+	case err != nil:
+		return refused("The file is larger than a license file may be (1 MiB). It is probably another file.")
+	case len(text) == 0:
 		return refused("The file is empty.")
 	}
-	return text, err
+	return text, nil
 }
 
 // preview asks what an import of a file would do.

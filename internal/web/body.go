@@ -95,6 +95,24 @@ func ReadText(r *http.Request) ([]byte, error) {
 	return io.ReadAll(r.Body)
 }
 
+// FormFile reads the field "file" of a browser's form; chosen is false if it has no file. A file of more than
+// limit bytes is refused as "too-large", and so is a form that was cut off at the request's limit.
+func FormFile(r *http.Request, limit int64) (data []byte, chosen bool, err error) {
+	file, _, err := r.FormFile("file")
+	if err == nil {
+		defer file.Close()
+		data, err = io.ReadAll(io.LimitReader(file, limit+1))
+	}
+	if errors.As(err, new(*http.MaxBytesError)) || int64(len(data)) > limit {
+		return nil, true, Refuse(http.StatusRequestEntityTooLarge, "too-large",
+			"The file is larger than %d MB, which is the limit here. It may be another one than you meant.", limit>>20)
+	}
+	if errors.Is(err, http.ErrMissingFile) || errors.Is(err, http.ErrNotMultipart) {
+		return nil, false, nil
+	}
+	return data, err == nil, err
+}
+
 // WriteJSON answers with v.
 func WriteJSON(w http.ResponseWriter, status int, v any) error {
 	var body bytes.Buffer
