@@ -38,7 +38,7 @@ func (a *Admin) ForgetObjects() {
 // Config is what the API is made of. Fields without a remark are required.
 type Config struct {
 	LicenseServer
-	// Cluster is what the cluster's nodes are asked and told; nil if there can be none.
+	// Cluster is the way to the cluster's nodes. That of a single server returns [ErrNoCluster].
 	Cluster Cluster
 	// Clustered says that the server is a node of one, whose nodes share the logins of browsers.
 	Clustered bool

@@ -208,9 +208,6 @@ func (a *clusterAPI) routes() []route {
 }
 
 func (a *clusterAPI) show(r *http.Request) (ClusterStatus, error) {
-	if a.Cluster == nil {
-		return ClusterStatus{}, nil
-	}
 	status := a.Cluster.Status(r.Context())
 	status.Problems = append(status.Problems, a.keys.stale(r.Context())...)
 	return status, nil
@@ -229,20 +226,13 @@ func (a *clusterAPI) recorded(r *http.Request, what, target string, after any) E
 }
 
 func (a *clusterAPI) begin(r *http.Request, in NewNode) error {
-	if a.Cluster == nil {
-		return refuseCluster(errors.New("this server can't be a cluster"))
+	if err := a.recorded(r, "cluster.init", in.Name, in)(func(*engine.Core) error { return nil }); err != nil {
+		return err
 	}
-	err := a.recorded(r, "cluster.init", in.Name, in)(func(*engine.Core) error { return nil })
-	if err == nil {
-		err = refuseCluster(a.Cluster.Begin(in))
-	}
-	return err
+	return refuseCluster(a.Cluster.Begin(in))
 }
 
 func (a *clusterAPI) invite(r *http.Request) (Invitation, error) {
-	if a.Cluster == nil {
-		return Invitation{}, refuseCluster(ErrNoCluster)
-	}
 	invitation, err := a.Cluster.Invite(a.recorded(r, "cluster.invite", "cluster", nil))
 	if err != nil {
 		return Invitation{}, refuseCluster(err)
@@ -251,9 +241,6 @@ func (a *clusterAPI) invite(r *http.Request) (Invitation, error) {
 }
 
 func (a *clusterAPI) remove(r *http.Request) error {
-	if a.Cluster == nil {
-		return refuseCluster(ErrNoCluster)
-	}
 	name := r.PathValue("name")
 	if err := a.keys.spare(r.Context(), name, a.Cluster.Status(r.Context()).Nodes); err != nil {
 		return refuseCluster(err)
@@ -262,17 +249,11 @@ func (a *clusterAPI) remove(r *http.Request) error {
 }
 
 func (a *clusterAPI) move(r *http.Request, in NodeAddress) error {
-	if a.Cluster == nil {
-		return refuseCluster(ErrNoCluster)
-	}
 	name := r.PathValue("name")
 	return refuseCluster(a.Cluster.Move(r.Context(), a.recorded(r, "cluster.address", name, in), name, in.Address))
 }
 
 func (a *clusterAPI) transfer(r *http.Request, in NewLeader) error {
-	if a.Cluster == nil {
-		return refuseCluster(ErrNoCluster)
-	}
 	var err error
 	if a.mayLead(r, in.Node) { // else it is refused, or nothing changes; the audit has to know before another node leads
 		err = a.recorded(r, "cluster.transfer", in.Node, nil)(func(*engine.Core) error { return nil })
@@ -290,9 +271,6 @@ func (a *clusterAPI) mayLead(r *http.Request, name string) bool {
 }
 
 func (a *clusterAPI) promote(r *http.Request) (Promotion, error) {
-	if a.Cluster == nil {
-		return Promotion{}, refuseCluster(ErrNoCluster)
-	}
 	var accepted AcceptedLoss
 	if r.ContentLength != 0 {
 		if err := web.ReadJSON(r, &accepted); err != nil {
@@ -311,16 +289,10 @@ func (a *clusterAPI) promote(r *http.Request) (Promotion, error) {
 }
 
 func (a *clusterAPI) wait(r *http.Request, in Wait) error {
-	if a.Cluster == nil {
-		return refuseCluster(ErrNoCluster)
-	}
 	return refuseCluster(a.Cluster.Wait(a.recorded(r, "cluster.wait", "cluster", in), in.Seconds))
 }
 
 func (a *clusterAPI) uncounted(r *http.Request) (Uncounted, error) {
-	if a.Cluster == nil {
-		return Uncounted{}, refuseCluster(ErrNoCluster)
-	}
 	u, err := a.Cluster.Uncounted(r.Context())
 	if err != nil {
 		return Uncounted{}, refuseCluster(err)
@@ -329,9 +301,6 @@ func (a *clusterAPI) uncounted(r *http.Request) (Uncounted, error) {
 }
 
 func (a *clusterAPI) bring(r *http.Request, in Uncounted) (Brought, error) {
-	if a.Cluster == nil {
-		return Brought{}, refuseCluster(ErrNoCluster)
-	}
 	out, err := a.Cluster.Bring(a.recorded(r, "cluster.import", in.Node, nil), &in)
 	if err != nil {
 		return Brought{}, refuseCluster(err)

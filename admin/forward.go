@@ -36,12 +36,12 @@ func (a *Admin) leaderFor(rt *route) http.RoundTripper {
 
 // leaderless says that this node of a cluster sees no leader.
 func (a *shared) leaderless() bool {
-	return a.Cluster != nil && a.Leader() != nil && !a.Cluster.Follows()
+	return a.Leader() != nil && !a.Cluster.Follows()
 }
 
 // tellAge says how old an answer may be that this node gives without a leader.
 func (a *Admin) tellAge(w http.ResponseWriter, rt *route) {
-	if rt.Local || a.Cluster == nil {
+	if rt.Local {
 		return
 	}
 	if at := a.Cluster.AsOf(); !at.IsZero() {

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"muster/admin/access"
 	"muster/admin/admintest"
@@ -60,9 +61,31 @@ func (b *bed) Condition() Condition {
 
 func (b *bed) config() Config {
 	return Config{
-		LicenseServer: b, Version: "test", Started: admintest.Noon, HandshakeKey: b.Identity.HandshakeKey, ID: b.Identity.UUID(), Mode: b.Identity.Mode,
+		LicenseServer: b, Cluster: noCluster{}, Version: "test", Started: admintest.Noon,
+		HandshakeKey: b.Identity.HandshakeKey, ID: b.Identity.UUID(), Mode: b.Identity.Mode,
 		Hosts: []string{"licenses.example.com"}, LocalToken: localToken, URL: "http://10.0.0.5:48080", Log: slog.New(slog.NewTextHandler(b.log, nil)),
 	}
+}
+
+// noCluster is a single server that can't become a cluster. Package replica, which has the real one, imports this one.
+type noCluster struct{}
+
+func (noCluster) Follows() bool                                    { return false }
+func (noCluster) AsOf() time.Time                                  { return time.Time{} }
+func (noCluster) FindDevices(context.Context) []string             { return nil }
+func (noCluster) Older(context.Context, license.Release) []string  { return nil }
+func (noCluster) Status(context.Context) ClusterStatus             { return ClusterStatus{} }
+func (noCluster) Begin(NewNode) error                              { return ErrNoCluster }
+func (noCluster) Invite(Edit) (Invitation, error)                  { return Invitation{}, ErrNoCluster }
+func (noCluster) Remove(Edit, string) error                        { return ErrNoCluster }
+func (noCluster) Move(context.Context, Edit, string, string) error { return ErrNoCluster }
+func (noCluster) Transfer(string) error                            { return ErrNoCluster }
+func (noCluster) Wait(Edit, int) error                             { return ErrNoCluster }
+func (noCluster) Uncounted(context.Context) (Uncounted, error)     { return Uncounted{}, ErrNoCluster }
+func (noCluster) Bring(Edit, *Uncounted) (Brought, error)          { return Brought{}, ErrNoCluster }
+
+func (noCluster) Promote(context.Context, string, time.Duration) (string, error) {
+	return "", ErrNoCluster
 }
 
 // licenseText is a signed license file; edits are applied to the activated file.

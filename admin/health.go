@@ -28,7 +28,7 @@ func alive(w http.ResponseWriter, _ *http.Request) error {
 }
 
 func (a *healthAPI) ready(w http.ResponseWriter, r *http.Request) error {
-	follows := r.URL.Query().Get("follower") == "ok" && a.Cluster != nil && a.Cluster.Follows()
+	follows := r.URL.Query().Get("follower") == "ok" && a.Cluster.Follows()
 	if !a.isReady() && !follows {
 		return web.Refuse(http.StatusServiceUnavailable, "not-ready", "%s", a.Condition().Text)
 	}

@@ -37,10 +37,7 @@ func (a *keyAPI) showKey(r *http.Request) (LicenseKey, error) {
 	if err != nil {
 		return LicenseKey{}, err
 	}
-	var missing []string
-	if a.Cluster != nil {
-		missing = a.Cluster.FindDevices(r.Context())
-	}
+	missing := a.Cluster.FindDevices(r.Context())
 	addresses := a.addressesOf(cat, r)
 	if len(addresses.Addresses) == 0 {
 		return LicenseKey{}, web.Refuse(http.StatusServiceUnavailable, "not-ready", "the port of devices is not open yet; try again in a moment, or set the addresses")

@@ -87,7 +87,7 @@ func (k *shownKeys) stale(ctx context.Context) (warnings []string) {
 // goesOnAlone says that the only node was one of several, so that keys may lead to the others. A server that has
 // just become a cluster is reached as before, perhaps by another name.
 func (k *shownKeys) goesOnAlone(ctx context.Context) bool {
-	return k.Cluster != nil && k.Cluster.Status(ctx).Epoch > 1
+	return k.Cluster.Status(ctx).Epoch > 1
 }
 
 // spare refuses to remove the last node that license keys lead to: their applications would be served no more,

@@ -13,8 +13,8 @@ import (
 
 // LicenseServer is what the API is over. It may be asked at any time, also while it starts and stops.
 type LicenseServer interface {
-	// Do runs edits, and looks at what the decider alone knows. [shared.Do] is the way there for this package.
-	objects.Decider
+	objects.Decider // this package calls it through [shared.Do]
+
 	// Catalog is that of the last durable batch, nil before the state is recovered.
 	Catalog() *catalog.Catalog
 	// Tallies counts decisions for metrics, as [engine.Core.Tallies] does. It is called only while there is a catalog.

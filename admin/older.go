@@ -12,9 +12,6 @@ import (
 // allKnow refuses what nodes of the cluster do not know that are not upgraded yet: they would end at it, or lose it when
 // they lead.
 func (a *shared) allKnow(ctx context.Context, since license.Release, what string) error {
-	if a.Cluster == nil {
-		return nil
-	}
 	older := a.Cluster.Older(ctx, since)
 	if len(older) == 0 {
 		return nil

@@ -31,8 +31,7 @@ func (a *shared) catalog() (*catalog.Catalog, error) {
 	return nil, ErrUnavailable
 }
 
-// Do implements [objects.Decider]: it runs a change, or a look at what the decider alone knows, unless the caller has
-// lost access since the request was let in.
+// Do implements [objects.Decider]. It refuses a caller who has lost access since the request was let in.
 func (a *shared) Do(ctx context.Context, f func(*engine.Core) error) error {
 	who := access.CallerOf(ctx)
 	return a.LicenseServer.Do(ctx, func(c *engine.Core) error {

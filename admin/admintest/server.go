@@ -20,7 +20,7 @@ import (
 // Noon is when tests begin.
 var Noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
-// Server implements admin.Server but for Condition, whose type is that package's own.
+// Server implements admin.LicenseServer except for the method Condition, whose result is a type of package admin.
 type Server struct {
 	Core     *engine.Core
 	Vendor   license.PrivateKey // whose license files it takes
@@ -36,7 +36,7 @@ type Server struct {
 	Recovering, Stopped       bool
 	DiskFull, CheckpointFault bool
 
-	Setup      string // the code with which a newcomer sets the server up
+	Setup      string // the code for the first setup of the server
 	SetupFault error  // why it can't be used up
 
 	TCP, HTTP string            // where devices are served
