@@ -31,10 +31,23 @@ type Amendment struct {
 	Note          *string `json:"note,omitempty"`
 	Reason        string  `json:"reason,omitempty"`  // for the customer and the history
 	Preview       bool    `json:"preview,omitempty"` // say what would change, and change nothing
-
-	revoke license.Field // of all items
-	end    bool          // without grace
 }
+
+// licenseEdit is an amendment, together with the change of state that it is made for.
+type licenseEdit struct {
+	Amendment
+	transition transition
+}
+
+// transition is a change of an entitlement's state that changes the terms of all its items.
+type transition int
+
+const (
+	noTransition transition = iota
+	revoking
+	reinstating // takes a revocation back
+	ending      // today, without grace
+)
 
 func changeEntitlement(x *apiRequest, tx *store.Tx, in Amendment) (*Amended, error) {
 	row, err := entitlementOf(tx, x.r.PathValue("license"))
@@ -45,12 +58,12 @@ func changeEntitlement(x *apiRequest, tx *store.Tx, in Amendment) (*Amended, err
 	if err != nil {
 		return nil, err
 	}
-	return x.amend(tx, &row, before, &in)
+	return x.amend(tx, &row, before, &licenseEdit{in, noTransition})
 }
 
 // amend changes an entitlement, as part of a change; one that is activated gets its next
 // license file when its terms change. before is how it was shown.
-func (x *apiRequest) amend(tx *store.Tx, row *store.Row[entitlement], before Entitlement, a *Amendment) (*Amended, error) {
+func (x *apiRequest) amend(tx *store.Tx, row *store.Row[entitlement], before Entitlement, a *licenseEdit) (*Amended, error) {
 	e := &row.V
 	if len(a.Reason) > noteMax {
 		return nil, invalid("reason", "a reason has at most %d bytes", noteMax)
@@ -58,7 +71,7 @@ func (x *apiRequest) amend(tx *store.Tx, row *store.Row[entitlement], before Ent
 	if err := checkLasting(a.Months, max(a.Days, -a.Days)); err != nil {
 		return nil, err
 	}
-	if err := e.allow(a); err != nil {
+	if err := e.allow(&a.Amendment); err != nil {
 		return nil, err
 	}
 	expires := e.Expires
@@ -86,14 +99,12 @@ func (x *apiRequest) amend(tx *store.Tx, row *store.Row[entitlement], before Ent
 	if e.Expires != expires || before.State == Draft {
 		e.Warned = warnedAt(e.Expires, x.unix())
 	}
-	if len(answer.Changes) > 0 {
-		if e.Revision > 0 {
-			file, err := x.sign(tx, e, e.Servers, a.Reason, answer.Changes)
-			if err != nil {
-				return nil, err
-			}
-			answer.File, answer.Entitlement = file, e.view(before.Customer)
+	if len(answer.Changes) > 0 && e.Revision > 0 {
+		file, err := x.sign(tx, e, e.Servers, a.Reason, answer.Changes)
+		if err != nil {
+			return nil, err
 		}
+		answer.File, answer.Entitlement = file, e.view(before.Customer)
 	}
 	if err := entitlements.Put(tx, row); err != nil {
 		return nil, err
@@ -169,69 +180,99 @@ func (e *entitlement) allow(a *Amendment) (err error) {
 }
 
 // revise changes the terms by the rules that revisions of a license have [FILE-3].
-func (e *entitlement) revise(a *Amendment, at int64) error {
+func (e *entitlement) revise(a *licenseEdit, at int64) error {
 	f, err := e.Draft(at)
+	if err == nil && a.ExtendTrial {
+		f, err = license.ExtendTrial(f, at)
+	}
 	if err != nil {
 		return err
 	}
-	if a.ExtendTrial {
-		if f, err = license.ExtendTrial(f, at); err != nil {
-			return err
-		}
+	added, err := e.addedItems(a, f.Items)
+	if err != nil {
+		return err
 	}
-	change, licenseEnd := license.Change{}, int64(0)
-	for _, it := range f.Items {
-		if !it.Revoked {
-			licenseEnd = max(licenseEnd, it.Expiry)
-		}
+	next, err := license.Revise(f, license.Change{Items: e.itemChanges(a, f.Items, at), Add: added}, at)
+	if license.KindOf(err) == license.NoChange {
+		next = f
+	} else if err != nil {
+		return err
 	}
-	for _, it := range f.Items {
-		var fields []license.Field
-		own := e.restored(a, &it)
-		if !it.Revoked || a.revoke.Name != "" || len(own) > 0 {
-			fields = a.fieldsFor(it, e.isLeft(&it, licenseEnd, at), at)
-		}
-		if i := slices.IndexFunc(a.Items, func(t signer.Terms) bool { return t["ItemId"] == it.ID }); i >= 0 {
-			own = append(own, issue.Spelled(a.Items[i].Fields())...)
-		}
-		for _, f := range own {
-			if f.Name != "ItemId" {
-				fields = append(slices.DeleteFunc(fields, func(of license.Field) bool { return of.Name == f.Name }), f)
-			}
-		}
-		if len(fields) > 0 {
-			change.Items = append(change.Items, license.ItemChange{ID: it.ID, Fields: fields})
-		}
+	e.adopt(next)
+	if e.resumes(a) {
+		e.Replaced = nil
 	}
+	return nil
+}
+
+// addedItems are the items of an edit that the license does not have yet.
+func (e *entitlement) addedItems(a *licenseEdit, items []license.Item) (added []license.Item, err error) {
 	for _, t := range a.Items {
-		if slices.ContainsFunc(f.Items, func(it license.Item) bool { return it.ID == t["ItemId"] }) {
+		if slices.ContainsFunc(items, func(it license.Item) bool { return it.ID == t["ItemId"] }) {
 			continue
 		}
 		it, err := license.ParseItem(newItem(t, e.server()).Fields())
 		if err != nil {
-			return err
+			return nil, err
 		}
-		change.Add = append(change.Add, it)
+		added = append(added, it)
 	}
-	next, err := license.Revise(f, change, at)
-	if license.KindOf(err) == license.NoChange {
-		next, err = f, nil
-	}
-	if err == nil {
-		e.adopt(next)
-		if e.resumes(a) {
-			e.Replaced = nil
-		}
-	}
-	return err
+	return added, nil
 }
 
-// fieldsFor are the changes of an item that are for all items of a license. One that was left over before is not renewed.
-func (a *Amendment) fieldsFor(it license.Item, left bool, at int64) (fields []license.Field) {
+// itemChanges are the changes of the items that the license has. Each item gets three layers, and a later one wins:
+// the changes for all items, the terms that it had before an end or a revocation, and the changes for it alone.
+func (e *entitlement) itemChanges(a *licenseEdit, items []license.Item, at int64) (changes []license.ItemChange) {
+	end := licenseEnd(items)
+	for _, it := range items {
+		var fields []license.Field
+		restored := e.restored(a, &it)
+		staysRevoked := it.Revoked && len(restored) == 0 && a.transition != revoking && a.transition != reinstating
+		if !staysRevoked {
+			fields = a.commonFields(it, e.isLeft(&it, end, at), at)
+		}
+		fields = overlay(overlay(fields, restored), a.ownFields(it.ID))
+		if len(fields) > 0 {
+			changes = append(changes, license.ItemChange{ID: it.ID, Fields: fields})
+		}
+	}
+	return changes
+}
+
+// licenseEnd is the latest expiry among the items that are not revoked.
+func licenseEnd(items []license.Item) (end int64) {
+	for _, it := range items {
+		if !it.Revoked {
+			end = max(end, it.Expiry)
+		}
+	}
+	return end
+}
+
+// overlay adds fields, each in place of those with its name.
+func overlay(fields, over []license.Field) []license.Field {
+	for _, f := range over {
+		fields = append(slices.DeleteFunc(fields, func(old license.Field) bool { return old.Name == f.Name }), f)
+	}
+	return fields
+}
+
+// ownFields are the changes for one item alone.
+func (a *licenseEdit) ownFields(id string) []license.Field {
+	i := slices.IndexFunc(a.Items, func(t signer.Terms) bool { return t["ItemId"] == id })
+	if i < 0 {
+		return nil
+	}
+	isID := func(f license.Field) bool { return f.Name == "ItemId" }
+	return slices.DeleteFunc(issue.Spelled(a.Items[i].Fields()), isID)
+}
+
+// commonFields are the changes for all items, as they apply to one. An item that ended earlier (left) is not renewed.
+func (a *licenseEdit) commonFields(it license.Item, left bool, at int64) (fields []license.Field) {
 	switch {
-	case a.end && it.Expiry <= at:
+	case a.transition == ending && it.Expiry <= at:
 		return nil // it has ended already
-	case a.end && it.Start > at:
+	case a.transition == ending && it.Start > at:
 		return []license.Field{{Name: "Revoked", Value: "true"}} // it has no last day before its first
 	case a.Months+a.Days != 0 && left:
 		return issue.Spelled(a.Terms.Fields())
@@ -243,11 +284,13 @@ func (a *Amendment) fieldsFor(it license.Item, left bool, at int64) (fields []li
 	if last != "" {
 		fields = append(fields, license.Field{Name: "Expiry", Value: last})
 	}
-	if a.end {
+	switch a.transition {
+	case ending:
 		fields = append(fields, license.Field{Name: "Grace", Value: "0s"})
-	}
-	if a.revoke.Name != "" {
-		fields = append(fields, a.revoke)
+	case revoking:
+		fields = append(fields, license.Field{Name: "Revoked", Value: "true"})
+	case reinstating:
+		fields = append(fields, license.Field{Name: "Revoked"}) // back to the default
 	}
 	return append(fields, issue.Spelled(a.Terms.Fields())...)
 }

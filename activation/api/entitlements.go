@@ -7,7 +7,6 @@ import (
 	"muster/activation/access"
 	"muster/activation/store"
 	"muster/internal/web"
-	"muster/license"
 	"muster/license/issue"
 )
 
@@ -184,17 +183,19 @@ func setState(x *apiRequest, tx *store.Tx, in NewState) (*Amended, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := Amendment{Reason: in.Reason}
+	a := licenseEdit{Amendment: Amendment{Reason: in.Reason}}
 	if in.State == Revoked || in.State == Ended {
 		if err := row.V.keepTerms(x.unix()); err != nil {
 			return nil, err
 		}
 	}
 	switch {
-	case in.State == Revoked || was == Revoked:
-		a.revoke = license.Field{Name: "Revoked", Value: map[bool]string{true: "true"}[in.State == Revoked]}
+	case in.State == Revoked:
+		a.transition = revoking
+	case was == Revoked:
+		a.transition = reinstating
 	case in.State == Ended && was != Draft && row.V.Expires > x.unix():
-		a.LastDay, a.end = lastDay(x.unix()+1), true
+		a.LastDay, a.transition = lastDay(x.unix()+1), ending
 	}
 	row.V.State = in.State
 	return x.amend(tx, &row, before, &a)

@@ -90,7 +90,8 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 		if err != nil {
 			return nil, err
 		}
-		after, err := x.amend(tx, &rows[i], before, &Amendment{Months: in.Months, Days: in.Days, Reason: in.Reason, Preview: in.Preview})
+		longer := Amendment{Months: in.Months, Days: in.Days, Reason: in.Reason, Preview: in.Preview}
+		after, err := x.amend(tx, &rows[i], before, &licenseEdit{longer, noTransition})
 		if err != nil {
 			return nil, problemOfLicense(before.License, err)
 		}

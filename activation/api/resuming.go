@@ -34,12 +34,13 @@ func (e *entitlement) isLeft(it *license.Item, licenseEnd, at int64) bool {
 }
 
 // resumes reports whether the license goes on by a change.
-func (e *entitlement) resumes(a *Amendment) bool {
-	return a.revoke.Name != "" && a.revoke.Value == "" || e.State == Ended && !a.end && (a.LastDay != "" || a.Months+a.Days > 0)
+func (e *entitlement) resumes(a *licenseEdit) bool {
+	extends := a.transition != ending && (a.LastDay != "" || a.Months+a.Days > 0)
+	return a.transition == reinstating || e.State == Ended && extends
 }
 
 // restored are the terms that an item gets back by a change, unless that names others.
-func (e *entitlement) restored(a *Amendment, it *license.Item) (fields []license.Field) {
+func (e *entitlement) restored(a *licenseEdit, it *license.Item) (fields []license.Field) {
 	was, known := e.Replaced[it.ID]
 	if !known || !e.resumes(a) {
 		return nil
