@@ -203,7 +203,7 @@ func deviceView(cat *catalog.Catalog, d *engine.DeviceView) Device {
 	for _, s := range d.Streams {
 		stream := Stream{
 			Number: s.Number, Changes: s.Changes, FirstSeen: web.UnixTime(s.FirstSeen), LastSeen: web.UnixTime(s.LastSeen),
-			Clone: s.Clone, Forgiven: s.Forgiven, Retired: s.Retired, Stranger: s.Stranger,
+			Clone: s.Clone, Forgiven: s.Forgiven, Retired: s.Retired, Stranger: s.Unproven,
 		}
 		if p := numbered(cat.Projects, s.Project); p != nil {
 			stream.Project = p.ID

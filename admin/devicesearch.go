@@ -224,7 +224,7 @@ func (a *deviceAPI) showHistory(r *http.Request) (RecordList, error) {
 		}
 	}
 	slices.SortStableFunc(answer.Records, func(a, b Record) int { return b.Time.Compare(a.Time) })
-	if err := a.Do(r.Context(), func(c *engine.Core) error { answer.Label = c.StrangerLabel(uuid); return nil }); err != nil {
+	if err := a.Do(r.Context(), func(c *engine.Core) error { answer.Label = c.RefusedLabel(uuid); return nil }); err != nil {
 		return RecordList{}, err
 	}
 	return answer, nil

@@ -167,5 +167,5 @@ func deviceLabel(c *engine.Core, uuid [16]byte) string {
 	if d, err := c.Device(uuid); err == nil {
 		return d.Name()
 	}
-	return c.StrangerLabel(uuid)
+	return c.RefusedLabel(uuid)
 }

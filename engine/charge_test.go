@@ -9,7 +9,7 @@ import (
 
 // slotUse is how many devices or instances an item counts in a slot.
 func (b *bed) slotUse(item, slot uint32) uint64 {
-	return b.core.inSlot(0, item, slot)
+	return b.core.counters.inSlot(0, item, slot)
 }
 
 func (b *bed) slot() uint32 { return uint32(b.now.Unix() / protocol.SlotSeconds) }
@@ -46,7 +46,7 @@ func TestConcurrentDevicesCountOncePerSlot(t *testing.T) { // [CDEV-1] [CDEV-2] 
 	if got := b.slotUse(1, b.slot()); got != 4 {
 		t.Errorf("%d devices in the slot, want 4", got)
 	}
-	if got := b.core.overuse(1); got != 2 {
+	if got := b.core.counters.overuse(1); got != 2 {
 		t.Errorf("overuse %d, want 2", got)
 	}
 	if b.uses(1) != 9 {
@@ -74,7 +74,7 @@ func TestLateReportsCountInTheirOwnSlot(t *testing.T) { // [SLOT-1]
 	if got := b.slotUse(1, now-2); got != 0 {
 		t.Errorf("%d devices in a slot without reports", got)
 	}
-	undated := func() uint64 { return b.core.value(counterKey{item: 1}, valueUndated) }
+	undated := func() uint64 { return b.core.counters.value(counterKey{item: 1}, valueUndated) }
 	if undated() != 0 {
 		t.Errorf("%d lines undated, want none", undated())
 	}
@@ -139,7 +139,7 @@ func TestInstancesWorkedExample(t *testing.T) { // [INST-1] [INST-2] [INST-3]
 		if got := b.slotUse(1, b.slot()); got != 100 {
 			t.Fatalf("slot %d counts %d, want 100", slot+1, got)
 		}
-		spent, strict := b.core.overuse(1), b.core.strict(b.item(1))
+		spent, strict := b.core.counters.overuse(1), b.core.strict(b.item(1))
 		if spent != uint64(slot+1)*90 || strict != (slot+1 >= 112) {
 			t.Fatalf("after %d slots %d is spent, strict %v", slot+1, spent, strict)
 		}

@@ -11,16 +11,17 @@ import (
 // checkIn decides an authorization [CLI-1]: which project, which item, and the
 // effects of granting it.
 func (c *Core) checkIn(d *Decision) {
-	if c.checkPosition(d.Request.CheckIn.Position); c.later.Load() != nil {
+	if c.checkPosition(d.Request.CheckIn.Position); c.cluster.newerEpoch.Load() != nil {
 		c.answerRefused(d, protocol.NotServing, nil, 0)
 		return
 	}
 	p := c.catalog.ProjectAt(d.Project)
-	row, stream, ok := c.findStream(d)
-	if !ok {
+	found := c.findStream(d)
+	if found.answered {
 		return
 	}
-	if code := c.admit(p, d, row); code != protocol.OK {
+	stream := found.stream
+	if code := c.admit(p, d, found.row); code != protocol.OK {
 		c.refuseCheckIn(d, code, nil, stream)
 		return
 	}
@@ -39,142 +40,6 @@ func (c *Core) checkIn(d *Decision) {
 	}
 	c.authorize(d, p, m, stream)
 }
-
-// findStream finds the stream that a check-in continues. stream is 0 when it has
-// none: then one is made if the check-in is granted. ok is false when the
-// request is answered already.
-func (c *Core) findStream(d *Decision) (row *deviceRow, stream uint32, ok bool) {
-	r := &d.Request
-	row, known, valid := c.stream(r)
-	if known && row.flags&flagSecondary == 0 {
-		c.recent = client{r.Stream - 1, row}
-	}
-	if d.shown = 0; valid {
-		d.shown = uint32(row.generation) + 1
-	}
-	switch {
-	case !known && r.Seq == 0:
-		return nil, 0, c.placeNew(d)
-	case !known:
-		c.noStream(d)
-		return nil, 0, false
-	case !valid && row.dormant() && r.Seq == 0 && r.Token == c.token(row, r.Stream):
-		return c.resume(d, row)
-	case !valid:
-		return c.placeOldToken(d, row)
-	case r.Seq == 0 && row.flags&flagResumed != 0: // resent: the answer was lost
-		c.regrant(d, r.Stream-1)
-		return nil, 0, false
-	case r.Seq == 0 && row.lastSeq > 0:
-		return c.placeLost(d, row)
-	}
-	return c.placeBySequence(d, row)
-}
-
-// answersChallenge says whether a check-in that asks for a place has the answer to the challenge
-// that it gets here. If not, it is sent the challenge, and comes again: so a recorded ask that is
-// played again makes no stream, and no clone of a device.
-func (c *Core) answersChallenge(d *Decision) bool {
-	challenge := c.challenge(&d.Request)
-	if d.Request.CheckIn.Challenge == challenge {
-		return true
-	}
-	d.detail(protocol.KindNoStream).Challenge = challenge
-	return false
-}
-
-// placeNew admits an ask for a new stream. A client that was never here gets no challenge on
-// the connection of its own handshake, unless the very ask was refused before. The first
-// release had no challenges.
-func (c *Core) placeNew(d *Decision) bool {
-	if _, known := c.client(&d.Request.UUID); !known && d.Greeted && c.refusedAsk(&d.Request.UUID).tag != uint64(d.Request.Tag)+1 {
-		return true
-	}
-	if n, resent := c.resentFirst(&d.Request); resent {
-		c.regrant(d, n)
-		return false
-	}
-	return c.answersChallenge(d)
-}
-
-func (c *Core) placeBySequence(d *Decision, row *deviceRow) (*deviceRow, uint32, bool) {
-	stream := d.Request.Stream
-	switch row.standing(&d.Request) {
-	case standsNext:
-		c.wake(stream-1, row)
-		return row, stream, true
-	case standsResend:
-		c.regrant(d, stream-1)
-	case standsAhead:
-		d.Reply = Reply{Kind: protocol.KindOutOfStep, Seq: row.lastSeq + 1}
-	case standsOld:
-		d.Reply = Reply{Kind: protocol.KindAccepted, Seq: row.lastSeq}
-	case standsDiverge:
-		c.noStream(d)
-	}
-	return nil, 0, false
-}
-
-// resume gives a retired stream its place back [CLI-9]: the token stays, and the
-// answer says how far the stream is, so that the device knows what was counted.
-func (c *Core) resume(d *Decision, row *deviceRow) (*deviceRow, uint32, bool) {
-	if !c.answersChallenge(d) {
-		return nil, 0, false
-	}
-	if cl, ok := c.client(&row.uuid); ok {
-		c.makeRoom(cl)
-	}
-	c.setFlags(d.Request.Stream-1, row.flags|flagResumed)
-	return row, d.Request.Stream, true
-}
-
-// placeLost serves a device that lost its place in its own stream: restored
-// from a backup, or one of two copies. The first time it is forgiven: it gets
-// the stream's next token, and a second copy is distinguished by the old one [CLI-5].
-func (c *Core) placeLost(d *Decision, row *deviceRow) (*deviceRow, uint32, bool) {
-	n := d.Request.Stream - 1
-	switch {
-	case row.flags&flagClone != 0:
-		return row, n + 1, true // admit refuses it with 151
-	case !c.answersChallenge(d):
-		return nil, 0, false
-	case row.flags&flagForgiven != 0:
-		c.markClone(n)
-		return row, n + 1, true
-	}
-	c.rewrite(n, row.generation+1, d.Request.Tag, row.flags|flagForgiven)
-	return c.device(n), n + 1, true
-}
-
-// placeOldToken serves a device that presents a token which was replaced: of a
-// place that went to another stream, it gets a new stream; of a stream that was
-// forgiven, it is the second copy. What it sends by number may be a recorded
-// change played again: only an ask is evidence.
-func (c *Core) placeOldToken(d *Decision, row *deviceRow) (*deviceRow, uint32, bool) {
-	n := d.Request.Stream - 1
-	previous := c.tokens.token(&row.uuid, n+1, row.generation-1)
-	switch forgiven := row.flags&flagForgiven != 0 && d.Request.Token == previous; {
-	case d.Request.Seq != 0:
-		c.noStream(d)
-	case forgiven && d.Request.Tag == row.lastTag: // the ask that was forgiven, resent: its answer was lost
-		if c.again(d, n) || !c.answersChallenge(d) {
-			return nil, 0, false
-		}
-		c.rewrite(n, row.generation, row.lastTag, row.flags) // its grant is over: a new one tells the device its token
-		return c.device(n), n + 1, true
-	case forgiven && row.flags&flagClone != 0:
-		return row, n + 1, true
-	case !c.answersChallenge(d):
-	case forgiven:
-		c.markClone(n)
-		return row, n + 1, true
-	default:
-		return nil, 0, true
-	}
-	return nil, 0, false
-}
-
-func (c *Core) markClone(n uint32) { c.setFlags(n, c.device(n).flags|flagClone) }
 
 // admit checks what stands before any item: the project, its password, its
 // validation fields, the client.
@@ -200,7 +65,7 @@ func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.C
 }
 
 // refuseCheckIn takes the number of a sequenced check-in and refuses it. A
-// device without a stream gets none: a stranger costs no row.
+// device without a stream gets none: a refused device costs no row.
 func (c *Core) refuseCheckIn(d *Decision, code protocol.Code, item *catalog.Item, stream uint32) {
 	if stream != 0 && d.Request.Seq != 0 {
 		c.step(d, stream-1)
@@ -209,7 +74,7 @@ func (c *Core) refuseCheckIn(d *Decision, code protocol.Code, item *catalog.Item
 	}
 	c.refuse(d, code, item, stream)
 	if stream == 0 {
-		c.hearStranger(d)
+		c.keepRefusedLabel(d)
 	}
 }
 
@@ -222,7 +87,7 @@ func (c *Core) authorize(d *Decision, p *catalog.Project, m match, stream uint32
 	case full: // busy decides nothing, so it comes before any effect
 	case stream == 0:
 		n, full = c.newStream(&d.Request, p.Ordinal)
-		c.strangers.drop(d.Request.UUID)
+		c.refusedLabels.drop(d.Request.UUID)
 	default:
 		n = stream - 1
 		if d.Request.Seq != 0 {
@@ -248,10 +113,10 @@ func (c *Core) authorize(d *Decision, p *catalog.Project, m match, stream uint32
 	c.grantCredit(d, p, m.item, n, st.activeUntil)
 	e := authorizedEffect{row: n, project: p.Ordinal, item: m.item.Ordinal, instances: st.instances(), scope: new}
 	e.find(c)
-	e.record = c.nextRecord(AuthorizationRecords, p.Ordinal)
+	e.record = c.records.nextRecord(AuthorizationRecords, p.Ordinal)
 	c.body = e.append(c.body)
 	e.apply(c)
-	c.touch(c.items[m.item.Ordinal])
+	c.shares.touch(c.shares.items[m.item.Ordinal])
 	c.tally.add(p.Ordinal, protocol.OK)
 	c.raisePeaks(m.item, uint32(st.project))
 	c.grant(d, p, m.item, n, st)
@@ -261,10 +126,10 @@ func (c *Core) authorize(d *Decision, p *catalog.Project, m match, stream uint32
 // a UUID is, and who shows the device's key [CLI-10].
 func (c *Core) prove(d *Decision, n uint32) bool {
 	row := c.device(n)
-	if row.flags&flagStranger != 0 && d.Request.CheckIn.DeviceKey == c.deviceKey(&row.uuid) {
-		c.setFlags(n, row.flags&^flagStranger)
+	if row.flags&flagUnproven != 0 && d.Request.CheckIn.DeviceKey == c.deviceKey(&row.uuid) {
+		c.setFlags(n, row.flags&^flagUnproven)
 	}
-	return row.flags&flagStranger == 0
+	return row.flags&flagUnproven == 0
 }
 
 // takeSeat writes the client's seat on the item, new or refreshed. A seat that
@@ -302,9 +167,9 @@ func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (
 	}
 	st.activeUntil = until
 	if proven {
-		st.flags &^= seatStranger
+		st.flags &^= seatUnproven
 	} else if !m.holds && m.item.TakesSeats() {
-		st.flags |= seatStranger
+		st.flags |= seatUnproven
 	}
 	if m.item.ChargeWay.Period() > 0 {
 		st.noteGrant(c.grantUntil(m.item, &st))
@@ -368,7 +233,7 @@ func (c *Core) grant(d *Decision, p *catalog.Project, item *catalog.Item, row ui
 	if limited {
 		a.Limited, a.Credit = true, credit.uses
 	}
-	if device.flags&flagStranger == 0 {
+	if device.flags&flagUnproven == 0 {
 		a.DeviceKey = c.deviceKey(&device.uuid)
 		if p.DeviceLabels {
 			cl, _ := c.client(&device.uuid)
@@ -384,15 +249,15 @@ func (c *Core) grant(d *Decision, p *catalog.Project, item *catalog.Item, row ui
 // regrant answers a check-in that was decided before: the same kind of answer,
 // without effect; or that it was decided, and that a new one is due.
 func (c *Core) regrant(d *Decision, n uint32) {
-	if !c.again(d, n) {
+	if !c.repeatAnswer(d, n) {
 		d.Reply = Reply{Kind: protocol.KindAccepted, Seq: c.device(n).lastSeq}
 	}
 }
 
-// again gives a check-in that was decided before the same kind of answer, without
+// repeatAnswer gives a check-in that was decided before the same kind of answer, without
 // effect. It returns false when there is none to give: it was refused then, or
 // its grant is over.
-func (c *Core) again(d *Decision, n uint32) bool {
+func (c *Core) repeatAnswer(d *Decision, n uint32) bool {
 	seats := c.clientSeats(&d.Request.UUID)
 	p := c.catalog.ProjectAt(d.Project)
 	if code := c.admit(p, d, c.device(n)); code != protocol.OK {

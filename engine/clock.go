@@ -50,6 +50,6 @@ type ClockSteps struct {
 
 // ClockSteps counts how often the clock was set back, and sums up the differences.
 func (s *state) ClockSteps() ClockSteps {
-	m := (*metaRow)(s.meta.At(0))
+	m := (*metaRow)(s.metaTable.At(0))
 	return ClockSteps{m.steps, time.Duration(m.back) * time.Second}
 }

@@ -27,63 +27,64 @@ type Config struct {
 	Alloc func(bytes int) []byte
 }
 
-// Core is the decision core: its parts, and what joins them. Each part has methods that
-// touch nothing but the part and the state. One goroutine, the decider, calls its methods,
-// except [Core.Catalog] and [Core.Tallies], which any goroutine may.
+// Core is the decision core: its parts, and what joins them. The methods of a part touch
+// only the part and the state. One goroutine, the decider, calls the methods of Core, except
+// [Core.Catalog] and [Core.Tallies], which any goroutine may call.
 type Core struct {
-	state    // the pages, and the entry that changes them
-	counting // all counters, by their keys
-	holding  // who holds seats, until when
-	latest   // the latest records, one by one
-	closing  // the ledger
-
-	config        Config
-	tokens        tokenKey
-	byUUID        *table.Index
-	recent        client // found last: a check-in asks for its client several times
-	slotRows      map[slotKey]uint32
-	labelRows     map[uint32]uint32 // first row of a device's label, by its primary row
-	creditIndex   creditIndex
+	state         // state.go: the tables and the current batch, which all parts share
 	*catalog.Edit // what operators change
-	objects       catalog.Objects
-	catalog       *catalog.Catalog // that decisions go by
-	hour          uint32           // whose peaks are begun
 
-	grants      grantBatch
-	replayLines []protocol.Line
-	cells       []lineCells // of the report being decided or replayed
-	renewal     renewal
-	above       []dayCount // what the ceiling took out of it
-	published   atomic.Pointer[catalog.Catalog]
-	tally       tallies
-	prefetched  uint32          // keeps the touching of rows from being optimized away
-	starts      []serverStart   // see starts.go
-	epoch       *Epoch          // nil: this is a single server
-	agreed      license.Release // that all nodes run at least, see releases.go
-	agreedSince int64
-	later       atomic.Pointer[Epoch] // that a device has shown
+	counters      counters      // counters.go: all counters, by their keys
+	shares        shares        // shares.go: how many seats are held, until when
+	records       records       // details.go: the latest reports, authorizations and denials
+	ledger        ledgerState   // ledger.go: the minutes of the ledger
+	creditIndex   creditIndex   // credit.go
+	grants        grantBatch    // grants.go: the grants of the current batch
+	tokens        tokenKey      // streams.go
+	refusedLabels refusedLabels // labels.go
+	tally         tallies       // statistics.go
+	cluster       clusterState  // cluster.go: the epoch, and the release that all nodes run
 
-	// Of asks for a place.
-	reuseAt     uint32 // row at which a place for a newcomer was found last
+	config    Config
+	objects   catalog.Objects
+	catalog   *catalog.Catalog                // that decisions go by
+	published atomic.Pointer[catalog.Catalog] // that other goroutines read
+
+	// Derived from the tables, see derive.
+	byUUID    *table.Index
+	slotRows  map[slotKey]uint32
+	labelRows map[uint32]uint32 // first row of a device's label, by its primary row
+	hour      uint32            // whose peaks are begun
+	waiting   []place           // see releaseWaiting
+	starts    []serverStart     // see starts.go
+
+	// For check-ins that ask for a stream.
+	reuseAt     uint32 // row that was last given to a new device
 	started     uint64 // index at which the core was started
 	refusedAsks []refusal
-	strangers   strangers
 
-	waiting []place // see releaseWaiting
+	// Caches and buffers, which keep requests free of allocations.
+	recent      client // found last: a check-in asks for its client several times
+	renewal     renewal
+	replayLines []protocol.Line
+	cells       []lineCells // of the report being decided or replayed
+	above       []dayCount  // what the ceiling took out of that report
+	prefetched  uint32      // keeps the touching of rows from being optimized away
 }
 
 // New makes an empty core that awaits loading and replay: call Tables().Load and
 // LoadObject for what a checkpoint holds, Replay for every journal entry behind
 // it, then Start.
 func New(config Config) *Core {
-	c := &Core{
-		config: config, tokens: newTokenKey(config.TokenKey), refusedAsks: make([]refusal, 4096), agreed: license.Today,
-	}
+	c := &Core{config: config, tokens: newTokenKey(config.TokenKey), refusedAsks: make([]refusal, 4096)}
+	c.cluster.agreed = license.Today
 	if c.config.DevicesMax == 0 || c.config.DevicesMax > DevicesMax {
 		c.config.DevicesMax = DevicesMax
 	}
-	c.counting.state, c.holding.state, c.latest.state, c.closing.state = &c.state, &c.state, &c.state, &c.state
-	c.tables = table.NewSet(config.Alloc, &c.meta, &c.devices, &c.seats, &c.counters, &c.slots, &c.details, &c.minutes, &c.labels, &c.credits, &c.machines) // by their numbers
+	c.counters.state, c.shares.state, c.records.state, c.ledger.state = &c.state, &c.state, &c.state, &c.state
+	c.tables = table.NewSet(config.Alloc, // in the order of their numbers
+		&c.metaTable, &c.deviceTable, &c.seatTable, &c.counterTable, &c.slotTable,
+		&c.detailTable, &c.minuteTable, &c.labelTable, &c.creditTable, &c.machineTable)
 	return c
 }
 
@@ -100,12 +101,12 @@ func (c *Core) Replay(index uint64, time int64, body []byte) error {
 		c.index = index
 		return nil
 	}
-	if c.counterRows.rows == nil {
-		c.indexCounters()
+	if c.counters.keys.rows == nil {
+		c.counters.indexCounters()
 	}
 	c.begin(index, time)
 	if c.derived {
-		c.pass()
+		c.shares.pass()
 	}
 	c.applyTime(time)
 	r := &reader{b: body}
@@ -118,12 +119,6 @@ func (c *Core) Replay(index uint64, time int64, body []byte) error {
 		}
 	}
 	return nil
-}
-
-func (s *state) begin(index uint64, time int64) {
-	s.index, s.time = index, time
-	s.now = time / 1e9
-	s.second = uint32(s.now)
 }
 
 // Start ends loading and replay, and the core is ready to decide from entry last+1 on.
@@ -140,10 +135,10 @@ func (c *Core) Follow(last uint64) error {
 	c.tables.EndReplay()
 	c.index = last
 	c.derived, c.making = true, false
-	if c.meta.Rows() == 0 {
-		c.meta.Grow(0)
+	if c.metaTable.Rows() == 0 {
+		c.metaTable.Grow(0)
 	}
-	c.begin(last, (*metaRow)(c.meta.At(0)).time)
+	c.begin(last, (*metaRow)(c.metaTable.At(0)).time)
 	if err := c.openCatalog(); err != nil {
 		return err
 	}
@@ -181,18 +176,18 @@ func (c *Core) Changed() bool { return len(c.body) > 0 }
 // Lead says that entries are decided here from now on, and no more replayed.
 func (c *Core) Lead() {
 	c.making, c.started = true, c.index+1
-	c.left, c.notesFrom = uint32(c.value(leftAt, 0)), 0
+	c.counters.separatedAt, c.counters.notesFrom = uint32(c.counters.value(separatedAtKey, 0)), 0
 	clear(c.refusedAsks)
 }
 
 // derive builds everything that follows from rows.
 func (c *Core) derive() {
-	c.hour, c.passed = Hour.At(c.now), c.second
-	c.closing.forget()
-	c.forgetSeats()
+	c.hour, c.shares.passed = Hour.At(c.now), c.second
+	c.ledger.forget()
+	c.shares.forgetSeats()
 	c.waiting = nil
-	c.indexCounters()
-	c.indexDetails()
+	c.counters.indexCounters()
+	c.records.indexDetails()
 	c.indexSlots()
 	c.indexLabels()
 	c.indexDevices()
@@ -201,25 +196,25 @@ func (c *Core) derive() {
 }
 
 func (c *Core) indexSlots() {
-	c.slotRows = make(map[slotKey]uint32, c.slots.Rows())
-	for n := range c.slots.Rows() {
+	c.slotRows = make(map[slotKey]uint32, c.slotTable.Rows())
+	for n := range c.slotTable.Rows() {
 		r := c.slotRow(n)
 		c.slotRows[slotKey{place(r.owner), r.bucket % slotRowsCircle}] = n
 	}
 }
 
 func (c *Core) indexLabels() {
-	c.labelRows = make(map[uint32]uint32, c.labels.Rows()/rowsPerLabel)
-	for n := uint32(0); n < c.labels.Rows(); n += rowsPerLabel {
+	c.labelRows = make(map[uint32]uint32, c.labelTable.Rows()/rowsPerLabel)
+	for n := uint32(0); n < c.labelTable.Rows(); n += rowsPerLabel {
 		c.labelRows[c.labelRow(n).owner] = n
 	}
 }
 
 func (c *Core) indexDevices() {
-	c.byUUID = table.NewIndex(c.devices.Rows())
-	for n := range c.devices.Rows() {
+	c.byUUID = table.NewIndex(c.deviceTable.Rows())
+	for n := range c.deviceTable.Rows() {
 		if n%prefetchWindow == 0 {
-			for ahead := n; ahead < min(n+prefetchWindow, c.devices.Rows()); ahead++ {
+			for ahead := n; ahead < min(n+prefetchWindow, c.deviceTable.Rows()); ahead++ {
 				c.prefetched += c.byUUID.Touch(&c.device(ahead).uuid)
 			}
 		}
@@ -227,14 +222,14 @@ func (c *Core) indexDevices() {
 		if d.flags&flagSecondary != 0 {
 			continue
 		}
-		c.byUUID.Add(&d.uuid, n, &c.devices)
-		c.countSeat(&d.seat)
+		c.byUUID.Add(&d.uuid, n, &c.deviceTable)
+		c.shares.countSeat(&d.seat)
 		c.noteWaiting(place(n), &d.seat)
 	}
-	for n := range c.seats.Rows() {
+	for n := range c.seatTable.Rows() {
 		for i := range c.seatRow(n).seats {
 			s := &c.seatRow(n).seats[i]
-			c.countSeat(s)
+			c.shares.countSeat(s)
 			c.noteWaiting(inSeats|place(n*seatsPerRow+uint32(i)), s)
 		}
 	}
@@ -247,7 +242,7 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 	c.body = buffer
 	c.grants.reset()
 	c.closeMinute()
-	c.pass()
+	c.shares.pass()
 	c.turnHour()
 	if len(c.waiting) > 0 && c.making {
 		c.releaseWaiting()
@@ -256,15 +251,6 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 		c.endCredits()
 	}
 }
-
-// UnixNano is the batch's time in unix nanoseconds: what the journal entry carries.
-func (s *state) UnixNano() int64 { return s.time }
-
-// Unix is the batch's time in unix seconds.
-func (s *state) Unix() int64 { return s.now }
-
-// Index is the journal index of the batch under way, or of the last one.
-func (s *state) Index() uint64 { return s.index }
 
 // Close ends the batch and returns its effects, the body of one journal entry;
 // it is valid until the next Begin. No effects mean that nothing needs to be
@@ -279,25 +265,22 @@ func (c *Core) Close() []byte {
 	return c.body
 }
 
-// Full says that the batch should be closed: its entry is long enough.
-func (s *state) Full() bool { return len(s.body) >= BatchBytesMax }
-
 // Publish shows what the last batch changed to readers. Call it once the
 // batch's entry is durable.
 func (c *Core) Publish() {
-	for _, st := range c.touched {
+	for _, st := range c.shares.touched {
 		st.publish()
 		key := counterKey{item: st.ordinal}
-		st.usage.Uses.Store(c.value(key, valueUses))
-		st.usage.Authorizations.Store(c.value(key, valueAuthorizations))
-		st.usage.Reports.Store(c.value(key, valueReports))
-		st.usage.Overuse.Store(c.value(key, valueOveruse))
+		st.usage.Uses.Store(c.counters.value(key, valueUses))
+		st.usage.Authorizations.Store(c.counters.value(key, valueAuthorizations))
+		st.usage.Reports.Store(c.counters.value(key, valueReports))
+		st.usage.Overuse.Store(c.counters.value(key, valueOveruse))
 		if st.settled {
-			st.usage.Unlimited.Store(c.value(creditKey(0, st.ordinal), creditUnlimited))
+			st.usage.Unlimited.Store(c.counters.value(creditKey(0, st.ordinal), creditUnlimited))
 		}
 		c.noteUse(st)
 	}
-	c.touched = c.touched[:0]
+	c.shares.touched = c.shares.touched[:0]
 	c.tally.publish()
 	c.seeEdits()
 	if c.published.Load() != c.catalog {
@@ -308,7 +291,7 @@ func (c *Core) Publish() {
 // openCatalog makes the catalog of all objects.
 func (c *Core) openCatalog() (err error) {
 	c.Edit, err = catalog.NewEdit(catalog.Config{
-		Server: c.config.Server, Trusted: c.config.Trusted, Objects: &c.objects, Usage: c.usage, Put: c.PutObject, Now: c.Unix,
+		Server: c.config.Server, Trusted: c.config.Trusted, Objects: &c.objects, Usage: c.shares.usage, Put: c.PutObject, Now: c.Unix,
 	})
 	if err == nil {
 		c.seeEdits()
@@ -331,4 +314,4 @@ func (c *Core) Catalog() *catalog.Catalog { return c.published.Load() }
 func (c *Core) Clients() uint32 { return c.byUUID.Len() }
 
 // Streams is how many rows the device table has: one for each application of a client UUID.
-func (c *Core) Streams() uint32 { return c.devices.Rows() }
+func (c *Core) Streams() uint32 { return c.deviceTable.Rows() }

@@ -220,8 +220,8 @@ func TestReusedRowIsForgotten(t *testing.T) {
 	b.batch(func() {
 		c, line := b.core, lineKey{project: p.Ordinal, item: 1, slot: b.slot()}
 		for name, row := range map[string]func() uint32{
-			"report":   func() uint32 { return c.lineCells(line)[0].hour.row },
-			"check-in": func() uint32 { return c.authorizedCells(p.Ordinal, 1).counters[2].row },
+			"report":   func() uint32 { return c.counters.lineCells(line)[0].hour.row },
+			"check-in": func() uint32 { return c.counters.authorizedCells(p.Ordinal, 1).counters[2].row },
 		} {
 			e := counterEffect{row: row()}
 			e.key = c.counter(e.row).key

@@ -15,8 +15,8 @@ const (
 	spanFreed    = 2 // seats that were free before their grants ended, bucket is the day
 	spanDisputed = 3 // counts above the ceiling: see pace.go
 	spanCredit   = 4 // what is set aside for devices: see credit.go
-	spanLeft     = 5 // the totals when others were left, and all that was brought in since; bucket is the day, 0: all days
-	spanFirst    = 6 // a first report since then: see uncounted.go
+	spanShared   = 5 // totals that are shared with another part of the cluster: see uncounted.go
+	spanFirst    = 6 // a first report after a separation: see uncounted.go
 	spanSeries   = 256
 )
 
@@ -57,13 +57,13 @@ type counterRows struct {
 	totals []counterKey
 }
 
-// counting is what was counted, of everything: it finds and makes the rows of keys.
-type counting struct {
+// counters is what was counted, of everything: it finds and makes the rows of keys.
+type counters struct {
 	*state
-	counterRows counterRows
+	keys        counterRows
 	lineCache   lineCache
 	dropped     [counterValues]uint64 // what is counted for rows that are not kept
-	left        uint32                // second at which this server went on without others, 0: it never did
+	separatedAt uint32                // second at which this server went on without others, 0: it never did
 	notesFrom   uint32                // row before which there are no notes of that any more
 }
 
@@ -87,7 +87,7 @@ func (r *counterRows) lookup(k counterKey) (row uint32, ok bool) {
 	return row, ok
 }
 
-func (k *counterKey) isNote() bool { return k.span == spanLeft || k.span == spanFirst }
+func (k *counterKey) isNote() bool { return k.span == spanShared || k.span == spanFirst }
 
 func (r *counterRows) add(k counterKey, row uint32) {
 	r.rows[k] = row
@@ -124,16 +124,16 @@ func without(queue []uint32, n uint32) []uint32 {
 }
 
 // indexCounters finds every row by its key again.
-func (c *counting) indexCounters() {
-	c.counterRows = counterRows{rows: make(map[counterKey]uint32, c.counters.Rows())}
+func (c *counters) indexCounters() {
+	c.keys = counterRows{rows: make(map[counterKey]uint32, c.counterTable.Rows())}
 	c.lineCache = lineCache{}
-	for n := range c.counters.Rows() {
+	for n := range c.counterTable.Rows() {
 		if k := c.counter(n).key; k != (counterKey{}) {
-			c.counterRows.add(k, n)
+			c.keys.add(k, n)
 		}
 	}
-	for g := range c.counterRows.aged {
-		slices.SortFunc(c.counterRows.aged[g], func(a, b uint32) int {
+	for g := range c.keys.aged {
+		slices.SortFunc(c.keys.aged[g], func(a, b uint32) int {
 			return cmp.Or(cmp.Compare(c.counter(a).key.bucket, c.counter(b).key.bucket), cmp.Compare(a, b))
 		})
 	}
@@ -143,8 +143,8 @@ var errNoRow = errors.New("something is counted in a row that no entry made")
 
 // rowOf returns the row of a key. In life it makes one when there is none; in
 // replay an entry before has made it, or its time is over and another key has it.
-func (c *counting) rowOf(k counterKey) uint32 {
-	if row, ok := c.counterRows.lookup(k); ok {
+func (c *counters) rowOf(k counterKey) uint32 {
+	if row, ok := c.keys.lookup(k); ok {
 		return row
 	}
 	_, series := k.grain()
@@ -154,7 +154,7 @@ func (c *counting) rowOf(k counterKey) uint32 {
 			c.fault = errNoRow
 		}
 		return noRow
-	case series && (k.over(c.now) || c.counters.Rows()-c.counterRows.notes >= CounterRowsMax):
+	case series && (k.over(c.now) || c.counterTable.Rows()-c.keys.notes >= CounterRowsMax):
 		return noRow
 	}
 	e := counterEffect{row: c.nextCounter(), key: k}
@@ -164,33 +164,33 @@ func (c *counting) rowOf(k counterKey) uint32 {
 }
 
 // nextCounter is the row for a new key: one whose time is over, else a new one.
-func (c *counting) nextCounter() uint32 {
+func (c *counters) nextCounter() uint32 {
 	for g := range Day {
-		if q := c.counterRows.aged[g]; len(q) > 0 && c.counter(q[0]).key.over(c.now) {
+		if q := c.keys.aged[g]; len(q) > 0 && c.counter(q[0]).key.over(c.now) {
 			return q[0]
 		}
 	}
 	if row, ok := c.overNote(); ok {
 		return row
 	}
-	return c.counters.Rows()
+	return c.counterTable.Rows()
 }
 
 // overNote finds a row with a note for others whose time is over, see uncounted.go. It looks at some rows
 // at a time, for there may be many.
-func (c *counting) overNote() (row uint32, ok bool) {
-	if c.left == 0 || c.now < int64(c.left)+broughtSeconds {
+func (c *counters) overNote() (row uint32, ok bool) {
+	if c.separatedAt == 0 || c.now < int64(c.separatedAt)+mergeSeconds {
 		return 0, false
 	}
-	for end := min(c.counters.Rows(), c.notesFrom+100); c.notesFrom < end; c.notesFrom++ {
-		if k := c.counter(c.notesFrom).key; k.isNote() && k != leftAt {
+	for end := min(c.counterTable.Rows(), c.notesFrom+100); c.notesFrom < end; c.notesFrom++ {
+		if k := c.counter(c.notesFrom).key; k.isNote() && k != separatedAtKey {
 			return c.notesFrom, true
 		}
 	}
 	return 0, false
 }
 
-func (c *counting) total(project, item uint32, value uint8) cell {
+func (c *counters) total(project, item uint32, value uint8) cell {
 	return cell{c.rowOf(counterKey{project: project, item: item}), value}
 }
 
@@ -203,7 +203,7 @@ func (s *state) add(x cell, n uint64) {
 
 // count counts delta in a value of a key's row, as an effect of its own.
 func (c *Core) count(k counterKey, value uint8, delta uint64) {
-	c.countCell(cell{c.rowOf(k), value}, delta)
+	c.countCell(cell{c.counters.rowOf(k), value}, delta)
 }
 
 func (c *Core) countCell(x cell, delta uint64) {
@@ -216,8 +216,8 @@ func (c *Core) countCell(x cell, delta uint64) {
 }
 
 // value reads one value of a key, 0 if it was never counted.
-func (c *counting) value(k counterKey, value int) uint64 {
-	row, ok := c.counterRows.lookup(k)
+func (c *counters) value(k counterKey, value int) uint64 {
+	row, ok := c.keys.lookup(k)
 	if !ok {
 		return 0
 	}
@@ -225,8 +225,8 @@ func (c *counting) value(k counterKey, value int) uint64 {
 }
 
 // valuesOf reads all values of a key.
-func (c *counting) valuesOf(k counterKey) (v [counterValues]uint64) {
-	if row, ok := c.counterRows.lookup(k); ok {
+func (c *counters) valuesOf(k counterKey) (v [counterValues]uint64) {
+	if row, ok := c.keys.lookup(k); ok {
 		v = c.counter(row).values
 	}
 	return v

@@ -31,7 +31,7 @@ func creditKey(project, item uint32) counterKey {
 	return counterKey{project: project, item: item, span: spanCredit}
 }
 
-func (s *state) credit(n uint32) *creditRow { return (*creditRow)(s.credits.At(n)) }
+func (s *state) credit(n uint32) *creditRow { return (*creditRow)(s.creditTable.At(n)) }
 
 // charges are what a credit takes of the quota: set aside, or not reported.
 func (r *creditRow) charges() (setAside, notReported uint64) {
@@ -54,7 +54,7 @@ func (c *Core) creditOf(stream, item uint32) (row uint32, r *creditRow) {
 // setCredit writes a credit as an effect, and takes what it has more or less from the quota.
 func (c *Core) setCredit(row uint32, to creditRow) {
 	before := creditRow{}
-	if row < c.credits.Rows() {
+	if row < c.creditTable.Rows() {
 		before = *c.credit(row)
 	}
 	if before.item != 0 && to.item != 0 && before.project != to.project { // it goes to another project's share
@@ -107,14 +107,14 @@ func (c *Core) grantCredit(d *Decision, p *catalog.Project, item *catalog.Item, 
 		c.setCredit(row, creditRow{})
 		return
 	case before == nil:
-		row, before = c.creditIndex.free(c.credits.Rows()), &creditRow{}
+		row, before = c.creditIndex.free(c.creditTable.Rows()), &creditRow{}
 	}
 	to := creditRow{stream: stream, item: item.Ordinal, project: p.Ordinal, until: until, uses: before.uses}
 	to.uses += c.more(item, p, to.uses)
 	c.setCredit(row, to)
 	if d.Request.CheckIn.Terms&protocol.TermCredit == 0 {
 		c.count(creditKey(0, item.Ordinal), creditUnlimited, 1)
-		c.itemState(item.Ordinal).settled = true
+		c.shares.itemState(item.Ordinal).settled = true
 	}
 }
 

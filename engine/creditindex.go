@@ -56,7 +56,7 @@ func (h *creditEnds) set(end creditEnd) {
 // indexCredits rebuilds the index.
 func (c *Core) indexCredits() {
 	c.creditIndex = creditIndex{first: map[uint32]uint32{}, ends: creditEnds{at: map[uint32]int{}}}
-	for n := range c.credits.Rows() {
+	for n := range c.creditTable.Rows() {
 		c.creditIndex.change(n, &creditRow{}, c.credit(n))
 		if c.credit(n).item == 0 {
 			c.creditIndex.unused = append(c.creditIndex.unused, n)

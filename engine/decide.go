@@ -104,7 +104,7 @@ func (c *Core) Decide(requests []Decision) {
 	c.seeEdits()
 	for len(requests) > 0 {
 		n := min(prefetchWindow, len(requests))
-		if c.devices.Rows() > prefetchRows {
+		if c.deviceTable.Rows() > prefetchRows {
 			c.prefetched += c.prefetch(requests[:n])
 		}
 		for i := range requests[:n] {
@@ -116,14 +116,14 @@ func (c *Core) Decide(requests []Decision) {
 
 // decide decides one change. Pings change nothing: the front answers them.
 func (c *Core) decide(d *Decision) {
-	if c.later.Load() != nil { // another server counts [HA-10]
+	if c.cluster.newerEpoch.Load() != nil { // another server counts [HA-10]
 		c.answerRefused(d, protocol.NotServing, nil, 0)
 		return
 	}
 	switch d.Request.Kind {
 	case protocol.KindReport, protocol.KindReportReceipt:
 		if len(d.Request.Position) > 0 {
-			if c.checkPosition(d.Request.Position); c.later.Load() != nil {
+			if c.checkPosition(d.Request.Position); c.cluster.newerEpoch.Load() != nil {
 				c.answerRefused(d, protocol.NotServing, nil, 0)
 				return
 			}
@@ -161,7 +161,7 @@ func (c *Core) Deny(project uint32, code protocol.Code, item uint32, uuid [16]by
 	c.seeEdits()
 	e := deniedEffect{project: project, code: uint16(code), item: item, uuid: uuid}
 	e.find(c)
-	e.record = c.nextRecord(DenialRecords, project)
+	e.record = c.records.nextRecord(DenialRecords, project)
 	c.body = e.append(c.body)
 	e.apply(c)
 	c.tally.add(project, code)

@@ -50,8 +50,8 @@ func (o detailOwner) tag() (t table.Tag) {
 }
 
 // detailsOwner is whose page n of the details is.
-func (l *latest) detailsOwner(n uint32) detailOwner {
-	t := l.details.Page(n).Tag()
+func (l *records) detailsOwner(n uint32) detailOwner {
+	t := l.detailTable.Page(n).Tag()
 	return detailOwner{project: le.Uint32(t[:]), day: le.Uint16(t[4:]), kind: RecordKind(t[6]), part: t[7]}
 }
 
@@ -77,23 +77,23 @@ type rings struct {
 	pages []uint32             // in use, oldest first
 }
 
-// latest are the latest records of everything.
-type latest struct {
+// records are the latest records of everything.
+type records struct {
 	*state
 	rings rings
 }
 
 // indexDetails finds every ring by its pages.
-func (l *latest) indexDetails() {
+func (l *records) indexDetails() {
 	l.rings = rings{all: map[ringKey]*ring{}}
-	for n := range uint32(l.details.Pages()) {
+	for n := range uint32(l.detailTable.Pages()) {
 		if o := l.detailsOwner(n); o.day != 0 {
 			l.rings.ring(o.ring()).pages[o.part] = n + 1
 			l.rings.pages = append(l.rings.pages, n)
 		}
 	}
 	slices.SortFunc(l.rings.pages, func(a, b uint32) int {
-		return cmp.Or(cmp.Compare(l.detailsOwner(a).day, l.detailsOwner(b).day), cmp.Compare(l.details.Page(a).Index(), l.details.Page(b).Index()))
+		return cmp.Or(cmp.Compare(l.detailsOwner(a).day, l.detailsOwner(b).day), cmp.Compare(l.detailTable.Page(a).Index(), l.detailTable.Page(b).Index()))
 	})
 	for _, r := range l.rings.all {
 		r.next = l.ringHead(r)
@@ -111,7 +111,7 @@ func (r *rings) ring(k ringKey) *ring {
 
 // ringHead is the place behind a ring's newest record: the first free one or, where all are taken, that behind
 // the latest time. Among records of the same second any order is as good.
-func (l *latest) ringHead(r *ring) (head uint32) {
+func (l *records) ringHead(r *ring) (head uint32) {
 	newest := uint32(0)
 	for n := range uint32(ringRecords) {
 		rec, next := l.recordAt(r, n), l.recordAt(r, (n+1)%ringRecords)
@@ -126,13 +126,13 @@ func (l *latest) ringHead(r *ring) (head uint32) {
 }
 
 // recordAt is record n of a ring, nil if there is none.
-func (l *latest) recordAt(r *ring, n uint32) *record {
+func (l *records) recordAt(r *ring, n uint32) *record {
 	page := r.pages[n/recordsPerPage]
 	if page == 0 {
 		return nil
 	}
 	at := (page-1)*recordsPerPage + n%recordsPerPage
-	rec := &(*recordRow)(l.details.At(at / recordsPerRow))[at%recordsPerRow]
+	rec := &(*recordRow)(l.detailTable.At(at / recordsPerRow))[at%recordsPerRow]
 	if rec.time == 0 {
 		return nil
 	}
@@ -140,7 +140,7 @@ func (l *latest) recordAt(r *ring, n uint32) *record {
 }
 
 // nextRecord is the place of the next record of a kind in a project, today.
-func (l *latest) nextRecord(kind RecordKind, project uint32) (at uint32) {
+func (l *records) nextRecord(kind RecordKind, project uint32) (at uint32) {
 	day := uint16(l.day())
 	r := l.rings.of(ringKey{project, day, kind})
 	n := r.next
@@ -161,14 +161,14 @@ const (
 
 // nextReport is the place of the next report in a project, today.
 func (c *Core) nextReport(project uint32) (at uint32) {
-	r := c.rings.of(ringKey{project, uint16(c.day()), ReportRecords})
+	r := c.records.rings.of(ringKey{project, uint16(c.day()), ReportRecords})
 	for range keptMost {
-		if rec := c.recordAt(r, r.next); rec == nil || !c.keeps(rec) {
+		if rec := c.records.recordAt(r, r.next); rec == nil || !c.keeps(rec) {
 			break
 		}
 		r.step(r.next)
 	}
-	return c.nextRecord(ReportRecords, project)
+	return c.records.nextRecord(ReportRecords, project)
 }
 
 func (c *Core) keeps(r *record) bool {
@@ -200,18 +200,18 @@ func (r *ring) step(n uint32) {
 
 // editRecord is a record for an effect to write. Where entries are followed, its ring
 // learns from it where the next one goes.
-func (l *latest) editRecord(at uint32) *record {
+func (l *records) editRecord(at uint32) *record {
 	if l.derived && !l.making {
 		o := l.detailsOwner(at / recordsPerPage)
 		l.rings.of(o.ring()).step(uint32(o.part)*recordsPerPage + at%recordsPerPage)
 	}
-	return &(*recordRow)(l.details.Edit(at/recordsPerRow, l.index))[at%recordsPerRow]
+	return &(*recordRow)(l.detailTable.Edit(at/recordsPerRow, l.index))[at%recordsPerRow]
 }
 
 // newDetailPage gives a ring a page: the oldest when its time is over or when
 // there are as many as may be, else a new one.
-func (l *latest) newDetailPage(owner detailOwner) {
-	n := uint32(l.details.Pages())
+func (l *records) newDetailPage(owner detailOwner) {
+	n := uint32(l.detailTable.Pages())
 	if old := l.rings.pages; len(old) > 0 {
 		day := l.detailsOwner(old[0]).day
 		if uint32(day)+detailDays < uint32(owner.day) || n >= DetailPagesMax {
@@ -252,14 +252,14 @@ type Record struct {
 
 // Records returns the latest records of a project on a day (days since 1970),
 // newest first. It runs in the decider.
-func (l *latest) Records(kind RecordKind, project, day uint32) []Record {
-	r := l.rings.all[ringKey{project, uint16(day), kind}]
+func (c *Core) Records(kind RecordKind, project, day uint32) []Record {
+	r := c.records.rings.all[ringKey{project, uint16(day), kind}]
 	if r == nil {
 		return nil
 	}
 	var out []Record
 	for back := range uint32(ringRecords) {
-		rec := l.recordAt(r, (r.next+ringRecords-1-back)%ringRecords)
+		rec := c.records.recordAt(r, (r.next+ringRecords-1-back)%ringRecords)
 		if rec == nil {
 			continue // not written yet, or its page went to another day
 		}

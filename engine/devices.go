@@ -33,7 +33,7 @@ type StreamView struct {
 	Project         uint32 // ordinal of the one last used
 	Forgiven, Clone bool   // [CLI-5]
 	Retired         bool
-	Stranger        bool // has not proved to be of the device [CLI-10]
+	Unproven        bool // has not proved to be of the device [CLI-10]
 }
 
 // SeatView is a client's place on one item through one project: its seat there,
@@ -70,7 +70,7 @@ const deviceScanRows = 4 << 10
 // first came, and returns at most limit of them. It looks at a bounded number of
 // rows, so that decisions go on: next is where to go on, 0 when it is through.
 func (c *Core) FindDevices(f *DeviceFilter, from uint32, limit int) (found []DeviceView, next uint32) {
-	for n := from; n < c.devices.Rows(); n++ {
+	for n := from; n < c.deviceTable.Rows(); n++ {
 		if n-from == deviceScanRows || len(found) == limit {
 			return found, n
 		}
@@ -91,7 +91,7 @@ type DeviceCounts struct{ All, Held, Blocked, Clones uint64 }
 func (c *Core) CountDevices(f *DeviceFilter, from uint32, counts *DeviceCounts) (next uint32) {
 	held, blocked, clones := *f, *f, *f
 	held.Held, blocked.Blocked, clones.Clone = true, true, true
-	for n := from; n < c.devices.Rows(); n++ {
+	for n := from; n < c.deviceTable.Rows(); n++ {
 		if n-from == deviceScanRows {
 			return n
 		}
@@ -187,7 +187,7 @@ func (c *Core) Device(uuid [16]byte) (*DeviceView, error) {
 	c.streams(cl, func(n uint32, d *deviceRow) bool {
 		v.Streams = append(v.Streams, StreamView{
 			Number: n + 1, Changes: d.lastSeq, FirstSeen: int64(d.firstSeen) * 86400, LastSeen: int64(d.lastSeen), Project: uint32(d.project),
-			Forgiven: d.flags&flagForgiven != 0, Clone: d.flags&flagClone != 0, Retired: d.flags&flagRetired != 0, Stranger: d.flags&flagStranger != 0,
+			Forgiven: d.flags&flagForgiven != 0, Clone: d.flags&flagClone != 0, Retired: d.flags&flagRetired != 0, Unproven: d.flags&flagUnproven != 0,
 		})
 		return true
 	})
@@ -261,7 +261,7 @@ func (c *Core) FreeSeat(uuid [16]byte, item uint32) error {
 	case !i.TakesSeats():
 		return catalog.Refuse(catalog.ErrInvalid, "item", "item %s has no seats: it is charged by %v", i.Name(), i.ChargeWay)
 	}
-	if n, most := c.freedEarly(item), i.FreeCapSeats(); n >= most {
+	if n, most := c.counters.freedEarly(item), i.FreeCapSeats(); n >= most {
 		return catalog.Refuse(catalog.ErrConflict, "item", "item %s: %d seats were freed or given back in %d days, its license allows %d; wait, or ask the vendor for a higher FreeCap", i.Name(), n, freeDays, most)
 	}
 	c.countFreed(item)

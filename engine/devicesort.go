@@ -16,7 +16,7 @@ type seenRow struct{ primary, seen uint32 }
 
 // SortDevices adds devices that fit a filter, from a row on, in steps like [Core.FindDevices].
 func (c *Core) SortDevices(f *DeviceFilter, from uint32, by *DevicesBySeen) (next uint32) {
-	for n := from; n < c.devices.Rows(); n++ {
+	for n := from; n < c.deviceTable.Rows(); n++ {
 		if n-from == deviceScanRows {
 			return n
 		}

@@ -22,7 +22,7 @@ type authorizedCells struct {
 
 // authorizedCells finds the counters of an authorization now; outside of a replay it makes missing
 // ones. It remembers the last result: most check-ins of a batch have the same item and project.
-func (c *counting) authorizedCells(project, item uint32) authorizedCells {
+func (c *counters) authorizedCells(project, item uint32) authorizedCells {
 	hour := Hour.At(c.now)
 	if last := &c.lineCache.authorized; last.project == project && last.item == item && last.hour == hour {
 		return *last
@@ -53,18 +53,18 @@ func (e *authorizedEffect) read(r *reader) {
 }
 
 func (e *authorizedEffect) find(c *Core) {
-	e.cells = c.authorizedCells(e.project, e.item)
+	e.cells = c.counters.authorizedCells(e.project, e.item)
 	if e.scope == 0 { // nearly always
 		return
 	}
-	e.newTotals = e.scope.scoped(e.project, e.item, func(project, item uint32) cell { return c.total(project, item, valueDevices) })
+	e.newTotals = e.scope.scoped(e.project, e.item, func(project, item uint32) cell { return c.counters.total(project, item, valueDevices) })
 	e.newDays = e.scope.scoped(e.project, e.item, func(project, item uint32) cell {
-		return c.series(project, item, 0, NewDevices, Day, Day.At(c.now))
+		return c.counters.series(project, item, 0, NewDevices, Day, Day.At(c.now))
 	})
 }
 
 func (e *authorizedEffect) apply(c *Core) {
-	if e.row >= c.devices.Rows() {
+	if e.row >= c.deviceTable.Rows() {
 		c.fault = errNoRow
 		return
 	}
@@ -77,5 +77,5 @@ func (e *authorizedEffect) apply(c *Core) {
 			c.add(e.newDays[i], 1)
 		}
 	}
-	*c.editRecord(e.record) = record{uuid: c.device(e.row).uuid, time: c.second, item: uint16(e.item), count: e.instances}
+	*c.records.editRecord(e.record) = record{uuid: c.device(e.row).uuid, time: c.second, item: uint16(e.item), count: e.instances}
 }

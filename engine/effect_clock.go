@@ -36,19 +36,19 @@ func (e *clockEffect) apply(c *Core) {
 	for _, l := range e.items {
 		until[l.item] = l.until
 	}
-	for n := range c.devices.Rows() {
+	for n := range c.deviceTable.Rows() {
 		c.setSeatBack(place(n), &c.device(n).seat, until)
 		if d := c.device(n); d.lastSeen > c.second {
 			e := c.editDevice(n)
 			e.lastSeen, e.firstSeen = c.second, min(e.firstSeen, uint16(c.day()))
 		}
 	}
-	for n := range c.seats.Rows() * seatsPerRow {
+	for n := range c.seatTable.Rows() * seatsPerRow {
 		c.setSeatBack(inSeats|place(n), &c.seatRow(n / seatsPerRow).seats[n%seatsPerRow], until)
 	}
-	for n := range c.credits.Rows() {
+	for n := range c.creditTable.Rows() {
 		if limit, known := until[c.credit(n).item]; known && c.credit(n).until > limit {
-			(*creditRow)(c.credits.Edit(n, c.index)).until = limit
+			(*creditRow)(c.creditTable.Edit(n, c.index)).until = limit
 		}
 	}
 	if c.derived {
@@ -81,6 +81,6 @@ func (e *clockStepEffect) append(b []byte) []byte {
 func (e *clockStepEffect) read(r *reader) { e.seconds = r.u32() }
 
 func (e *clockStepEffect) apply(c *Core) {
-	m := (*metaRow)(c.meta.Edit(0, c.index))
+	m := (*metaRow)(c.metaTable.Edit(0, c.index))
 	m.steps, m.back = m.steps+1, m.back+e.seconds
 }

@@ -19,18 +19,18 @@ func (e *counterEffect) read(r *reader) {
 	*e = counterEffect{r.u32(), counterKey{r.u32(), r.u32(), r.u32(), r.u16(), r.u16()}}
 }
 
-func (e *counterEffect) apply(c *Core) { e.applyTo(&c.counting) }
+func (e *counterEffect) apply(c *Core) { e.applyTo(&c.counters) }
 
-func (e *counterEffect) applyTo(c *counting) {
+func (e *counterEffect) applyTo(c *counters) {
 	r := c.editCounter(e.row)
 	if !c.making || r.key != (counterKey{}) { // cells of the row's former key
 		c.lineCache = lineCache{}
 	}
 	if c.derived && r.key != (counterKey{}) {
-		c.counterRows.remove(r.key, e.row)
+		c.keys.remove(r.key, e.row)
 	}
 	*r = counterRow{key: e.key}
-	c.counterRows.add(e.key, e.row)
+	c.keys.add(e.key, e.row)
 }
 
 // countEffect counts something else than a report.
@@ -54,11 +54,11 @@ func (e *countEffect) apply(c *Core) {
 	}
 	switch k := c.counter(e.row).key; {
 	case k.span == spanTotal && k.project != 0 && k.item != 0 && e.value == valueUses:
-		sh := c.share(k.item, k.project)
+		sh := c.shares.share(k.item, k.project)
 		sh.uses += e.delta
-		c.touch(sh.of)
+		c.shares.touch(sh.of)
 	case k.span == spanDisputed && k.project == 0 && e.value == disputedOpen:
-		c.itemState(k.item).disputed += e.delta
-		c.touch(c.itemState(k.item))
+		c.shares.itemState(k.item).disputed += e.delta
+		c.shares.touch(c.shares.itemState(k.item))
 	}
 }

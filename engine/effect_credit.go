@@ -26,20 +26,20 @@ func (e *creditEffect) read(r *reader) {
 }
 
 func (e *creditEffect) find(c *Core) {
-	item, project := c.rowOf(creditKey(0, e.item)), c.rowOf(creditKey(e.project, e.item))
+	item, project := c.counters.rowOf(creditKey(0, e.item)), c.counters.rowOf(creditKey(e.project, e.item))
 	e.inItem = [2]cell{{item, creditSetAside}, {item, creditNotReported}}
 	e.inProject = [2]cell{{project, creditSetAside}, {project, creditNotReported}}
 }
 
 func (e *creditEffect) apply(c *Core) {
-	r := (*creditRow)(c.credits.Edit(e.row, c.index))
+	r := (*creditRow)(c.creditTable.Edit(e.row, c.index))
 	if c.derived {
 		c.creditIndex.change(e.row, r, &e.credit)
-		sh := c.share(e.item, e.project)
+		sh := c.shares.share(e.item, e.project)
 		sh.credit += e.setAside + e.notReported
 		sh.of.setAside, sh.of.notReported = sh.of.setAside+e.setAside, sh.of.notReported+e.notReported
 		sh.of.settled = true
-		c.touch(sh.of)
+		c.shares.touch(sh.of)
 	}
 	*r = e.credit
 	for _, at := range [...]*[2]cell{&e.inItem, &e.inProject} {

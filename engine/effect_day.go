@@ -25,7 +25,7 @@ func (e *dayUseEffect) read(r *reader) {
 
 func (e *dayUseEffect) find(c *Core) {
 	e.cells = e.scope.scoped(e.project, e.item, func(project, item uint32) cell {
-		return c.series(project, item, 0, Devices, Day, uint32(e.day))
+		return c.counters.series(project, item, 0, Devices, Day, uint32(e.day))
 	})
 }
 

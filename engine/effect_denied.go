@@ -25,14 +25,14 @@ func (e *deniedEffect) read(r *reader) {
 }
 
 func (e *deniedEffect) find(c *Core) {
-	e.total = cell{c.rowOf(counterKey{project: e.project, module: e.code, span: spanDenials}), 0}
-	e.hour = c.series(e.project, 0, e.code, Denials, Hour, Hour.At(c.now))
-	e.day = c.series(e.project, 0, e.code, Denials, Day, Day.At(c.now))
+	e.total = cell{c.counters.rowOf(counterKey{project: e.project, module: e.code, span: spanDenials}), 0}
+	e.hour = c.counters.series(e.project, 0, e.code, Denials, Hour, Hour.At(c.now))
+	e.day = c.counters.series(e.project, 0, e.code, Denials, Day, Day.At(c.now))
 }
 
 func (e *deniedEffect) apply(c *Core) {
 	for _, x := range [...]cell{e.total, e.hour, e.day} {
 		c.add(x, 1)
 	}
-	*c.editRecord(e.record) = record{uuid: e.uuid, time: c.second, item: uint16(e.item), detail: e.code}
+	*c.records.editRecord(e.record) = record{uuid: e.uuid, time: c.second, item: uint16(e.item), detail: e.code}
 }

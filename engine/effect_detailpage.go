@@ -17,15 +17,15 @@ func (e *detailPageEffect) read(r *reader) {
 	*e = detailPageEffect{r.u32(), detailOwner{r.u32(), r.u16(), RecordKind(r.u8()) % recordKinds, r.u8() % ringParts}}
 }
 
-func (e *detailPageEffect) apply(c *Core) { e.applyTo(&c.latest) }
+func (e *detailPageEffect) apply(c *Core) { e.applyTo(&c.records) }
 
-func (e *detailPageEffect) applyTo(l *latest) {
+func (e *detailPageEffect) applyTo(l *records) {
 	if l.derived {
 		from := detailOwner{}
-		if int(e.page) < l.details.Pages() {
+		if int(e.page) < l.detailTable.Pages() {
 			from = l.detailsOwner(e.page)
 		}
 		l.rings.takePage(e.page, from, e.owner)
 	}
-	l.details.Begin(e.page, e.owner.tag(), l.index)
+	l.detailTable.Begin(e.page, e.owner.tag(), l.index)
 }

@@ -21,13 +21,13 @@ func (e *disputedOldEffect) read(r *reader) {
 }
 
 func (e *disputedOldEffect) find(c *Core) {
-	e.inItem = cell{c.rowOf(disputedKey(0, e.item)), disputedOpen}
-	e.total = cell{c.rowOf(disputedKey(e.project, e.item)), disputedOpen}
+	e.inItem = cell{c.counters.rowOf(disputedKey(0, e.item)), disputedOpen}
+	e.total = cell{c.counters.rowOf(disputedKey(e.project, e.item)), disputedOpen}
 }
 
 func (e *disputedOldEffect) apply(c *Core) {
 	e.count(c)
-	r := c.editRecord(e.record)
+	r := c.records.editRecord(e.record)
 	r.count = uint32(min(uint64(r.count)+e.n, 1<<32-1))
 }
 
@@ -35,7 +35,7 @@ func (e *disputedOldEffect) count(c *Core) {
 	c.add(e.inItem, e.n)
 	c.add(e.total, e.n)
 	if c.derived {
-		c.itemState(e.item).disputed += e.n
+		c.shares.itemState(e.item).disputed += e.n
 	}
 }
 
@@ -62,7 +62,7 @@ func (e *disputedEffect) read(r *reader) {
 
 func (e *disputedEffect) apply(c *Core) {
 	e.count(c)
-	*c.editRecord(e.record) = record{
+	*c.records.editRecord(e.record) = record{
 		uuid: e.uuid, time: c.second, slot: e.slot | recordDisputed, item: uint16(e.item), detail: e.module, count: uint32(min(e.n, 1<<32-1)),
 	}
 }

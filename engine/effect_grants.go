@@ -18,6 +18,6 @@ func (e *grantsEffect) read(r *reader) {
 }
 
 func (e *grantsEffect) apply(c *Core) {
-	m := (*metaRow)(c.meta.Edit(0, c.index))
+	m := (*metaRow)(c.metaTable.Edit(0, c.index))
 	m.chain = e.chain
 }

@@ -27,7 +27,7 @@ func (e *labelEffect) apply(c *Core) {
 	for i := range uint32(rowsPerLabel) {
 		half := labelRow{owner: e.owner, mark: protocol.LabelMark(e.text), project: uint16(e.project)}
 		rest = rest[copy(half.text[:], rest):]
-		*(*labelRow)(c.labels.Edit(e.row+i, c.index)) = half
+		*(*labelRow)(c.labelTable.Edit(e.row+i, c.index)) = half
 	}
 	if c.derived {
 		c.labelRows[e.owner] = e.row
@@ -45,10 +45,10 @@ func (e *noLabelsEffect) append(b []byte) []byte {
 func (e *noLabelsEffect) read(r *reader) { e.project = r.u32() }
 
 func (e *noLabelsEffect) apply(c *Core) {
-	c.strangers.forget(e.project)
-	for n := range c.labels.Rows() {
+	c.refusedLabels.forget(e.project)
+	for n := range c.labelTable.Rows() {
 		if half := c.labelRow(n); uint32(half.project) == e.project {
-			*(*labelRow)(c.labels.Edit(n, c.index)) = labelRow{owner: half.owner, mark: protocol.LabelMark(nil)}
+			*(*labelRow)(c.labelTable.Edit(n, c.index)) = labelRow{owner: half.owner, mark: protocol.LabelMark(nil)}
 		}
 	}
 }

@@ -18,9 +18,9 @@ func (e *machineEffect) apply(c *Core) {
 	n := e.owner / machinesPerRow
 	// The first license that binds machines may come when there are many devices. No page in
 	// between is left out: a checkpoint has all of them up to the last one.
-	for next := c.machines.Rows(); next < n && e.owner < c.devices.Rows(); next = c.machines.Rows() {
-		c.machines.Edit(min(n, next+table.RowsPerPage-1), c.index)
+	for next := c.machineTable.Rows(); next < n && e.owner < c.deviceTable.Rows(); next = c.machineTable.Rows() {
+		c.machineTable.Edit(min(n, next+table.RowsPerPage-1), c.index)
 	}
-	r := (*machineRow)(c.machines.Edit(n, c.index))
+	r := (*machineRow)(c.machineTable.Edit(n, c.index))
 	r[e.owner%machinesPerRow] = e.mark
 }

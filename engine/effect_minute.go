@@ -30,9 +30,9 @@ func (e *minuteEffect) read(r *reader) {
 }
 
 func (e *minuteEffect) apply(c *Core) {
-	*(*minuteRow)(c.minutes.Edit(rowOfMinute(int64(e.number)), c.index)) = minuteRow{hash: e.hash, time: e.time}
+	*(*minuteRow)(c.minuteTable.Edit(rowOfMinute(int64(e.number)), c.index)) = minuteRow{hash: e.hash, time: e.time}
 	if e.endsBlock() {
-		*(*minuteRow)(c.minutes.Edit(rowOfBlock(int64(e.number/ledger.BlockMinutes)), c.index)) = minuteRow{hash: e.block}
+		*(*minuteRow)(c.minuteTable.Edit(rowOfBlock(int64(e.number/ledger.BlockMinutes)), c.index)) = minuteRow{hash: e.block}
 	}
-	c.closing.forget()
+	c.ledger.forget()
 }

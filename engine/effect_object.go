@@ -32,6 +32,6 @@ func (e *objectEffect) apply(c *Core) {
 		c.fault = err
 	}
 	if c.making && e.key.Kind == catalog.ObjectItem { // so that its quota's row stands among the first
-		c.rowOf(counterKey{item: e.key.ID})
+		c.counters.rowOf(counterKey{item: e.key.ID})
 	}
 }

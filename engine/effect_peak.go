@@ -22,8 +22,8 @@ func (e *peakEffect) read(r *reader) {
 }
 
 func (e *peakEffect) find(c *Core) {
-	e.inHour = c.series(e.project, e.item, 0, Concurrency, Hour, e.hour)
-	e.inDay = c.series(e.project, e.item, 0, Concurrency, Day, e.hour/24)
+	e.inHour = c.counters.series(e.project, e.item, 0, Concurrency, Hour, e.hour)
+	e.inDay = c.counters.series(e.project, e.item, 0, Concurrency, Day, e.hour/24)
 }
 
 func (e *peakEffect) apply(c *Core) {

@@ -62,13 +62,13 @@ func (e *reportEffect) find(c *Core) {
 	key := func(l *protocol.Line) lineKey { return lineKey{e.project, e.item, l.Slot, uint32(l.Module)} }
 	switch len(e.lines) {
 	case 0:
-		e.quotaRow = c.rowOf(counterKey{item: e.item})
+		e.quotaRow = c.counters.rowOf(counterKey{item: e.item})
 	case 1:
-		e.cells = c.lineCells(key(&e.lines[0]))
+		e.cells = c.counters.lineCells(key(&e.lines[0]))
 	default:
 		c.cells = c.cells[:0]
 		for i := range e.lines {
-			c.cells = append(c.cells, c.lineCells(key(&e.lines[i]))[0])
+			c.cells = append(c.cells, c.counters.lineCells(key(&e.lines[i]))[0])
 		}
 		e.cells = c.cells
 	}
@@ -81,14 +81,14 @@ func (e *reportEffect) apply(c *Core) {
 	}
 	if c.derived && e.until != s.activeUntil {
 		w := s.occupies()
-		c.seatEnds(e.item, e.project, s.activeUntil, -w)
-		c.seatEnds(e.item, e.project, e.until, w)
+		c.shares.seatEnds(e.item, e.project, s.activeUntil, -w)
+		c.shares.seatEnds(e.item, e.project, e.until, w)
 	}
 	s.activeUntil, s.flags, s.detail = e.until, e.flags, e.detail
 	sum := uint64(0)
 	for i := range e.lines {
 		n := uint64(e.lines[i].Count)
-		e.cells[i].open(&c.counting)
+		e.cells[i].open(&c.counters)
 		e.cells[i].add(n)
 		sum += n
 	}
@@ -96,18 +96,18 @@ func (e *reportEffect) apply(c *Core) {
 	if len(e.cells) > 0 {
 		quota = e.cells[0].quotas
 	} else {
-		quota = c.valuesAt(e.quotaRow)
+		quota = c.counters.valuesAt(e.quotaRow)
 	}
 	quota[valueReports]++
 	quota[valueUses] += sum
 	if c.derived {
-		sh := c.share(e.item, e.project)
+		sh := c.shares.share(e.item, e.project)
 		sh.uses += sum
-		c.touch(sh.of)
+		c.shares.touch(sh.of)
 	}
 	// Field by field: a copy of what was just written would wait for every store
 	// before it that misses the cache.
-	r := c.editRecord(e.record)
+	r := c.records.editRecord(e.record)
 	r.uuid, r.time, r.item = c.device(e.row).uuid, c.second, uint16(e.item)
 	r.slot, r.detail, r.count = 0, 0, 0
 	if len(e.lines) > 0 {
@@ -123,7 +123,7 @@ func (c *Core) prefetchReports(body []byte) (n int) {
 		if len(b) < reportHeadBytes || b[0] != effReport {
 			break
 		}
-		c.prefetched += c.devices.Touch(le.Uint32(b[1:]))
+		c.prefetched += c.deviceTable.Touch(le.Uint32(b[1:]))
 		n = min(n+reportHeadBytes+int(b[reportHeadBytes-1])*reportLineBytes, len(body))
 	}
 	return n

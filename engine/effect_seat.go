@@ -27,9 +27,9 @@ func (e *seatEffect) apply(c *Core) {
 	s := c.editSeat(e.place)
 	if c.derived {
 		if s.item != 0 {
-			c.seatEnds(s.item, uint32(s.project), s.activeUntil, -s.occupies())
+			c.shares.seatEnds(s.item, uint32(s.project), s.activeUntil, -s.occupies())
 		}
-		c.countSeat(&e.seat)
+		c.shares.countSeat(&e.seat)
 	}
 	*s = e.seat
 }
@@ -49,10 +49,10 @@ func (e *seatRowEffect) append(b []byte) []byte {
 func (e *seatRowEffect) read(r *reader) { *e = seatRowEffect{r.u32(), r.u32(), r.u32()} }
 
 func (e *seatRowEffect) apply(c *Core) {
-	c.seats.Edit(e.row, c.index)
+	c.seatTable.Edit(e.row, c.index)
 	if e.previous == 0 {
 		c.editDevice(e.owner).moreSeats = e.row + 1
 		return
 	}
-	(*seatRow)(c.seats.Edit(e.previous-1, c.index)).next = e.row + 1
+	(*seatRow)(c.seatTable.Edit(e.previous-1, c.index)).next = e.row + 1
 }

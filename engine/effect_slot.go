@@ -20,7 +20,7 @@ func (e *slotRowEffect) read(r *reader) {
 }
 
 func (e *slotRowEffect) apply(c *Core) {
-	r := (*slotRow)(c.slots.Edit(e.row, c.index))
+	r := (*slotRow)(c.slotTable.Edit(e.row, c.index))
 	*r = slotRow{owner: uint32(e.owner), item: e.item, bucket: e.bucket}
 	if c.derived {
 		c.slotRows[slotKey{e.owner, e.bucket % slotRowsCircle}] = e.row
@@ -57,18 +57,18 @@ func (e *slotUseEffect) read(r *reader) {
 func (e *slotUseEffect) find(c *Core) {
 	e.inBoth, e.inItem, e.budget = cell{row: noRow}, cell{row: noRow}, cell{row: noRow}
 	if e.scope&ofBoth != 0 {
-		e.inBoth = c.series(e.project, e.item, 0, Concurrency, Slot, e.slot)
+		e.inBoth = c.counters.series(e.project, e.item, 0, Concurrency, Slot, e.slot)
 	}
 	if e.scope&ofItem != 0 {
-		e.inItem = c.series(0, e.item, 0, Concurrency, Slot, e.slot)
+		e.inItem = c.counters.series(0, e.item, 0, Concurrency, Slot, e.slot)
 	}
 	if e.overuse != 0 {
-		e.budget = c.total(0, e.item, valueOveruse)
+		e.budget = c.counters.total(0, e.item, valueOveruse)
 	}
 }
 
 func (e *slotUseEffect) apply(c *Core) {
-	r := (*slotRow)(c.slots.Edit(e.row, c.index))
+	r := (*slotRow)(c.slotTable.Edit(e.row, c.index))
 	bit := e.slot % slotsPerRow
 	r.bits[bit/64] |= 1 << (bit % 64)
 	c.add(e.inBoth, uint64(e.weight))

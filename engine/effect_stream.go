@@ -32,7 +32,7 @@ func (e *streamEffect) apply(c *Core) {
 	another := d.firstSeen == 0 || d.uuid != e.uuid // the row was another client's, or has no owner
 	indexed := another && c.derived && e.flags&flagSecondary == 0
 	if indexed && d.firstSeen != 0 {
-		c.byUUID.Remove(&d.uuid, &c.devices)
+		c.byUUID.Remove(&d.uuid, &c.deviceTable)
 	}
 	if another {
 		d.firstSeen = uint16(c.day())
@@ -40,7 +40,7 @@ func (e *streamEffect) apply(c *Core) {
 	d.uuid, d.generation, d.flags = e.uuid, e.generation, e.flags
 	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.lastSeq, e.lastTag, uint16(e.project), c.second
 	if indexed {
-		c.byUUID.Add(&e.uuid, e.row, &c.devices)
+		c.byUUID.Add(&e.uuid, e.row, &c.deviceTable)
 	}
 }
 

@@ -23,19 +23,19 @@ func (e *withdrawEffect) read(r *reader) {
 }
 
 func (e *withdrawEffect) find(c *Core) {
-	e.inItem = cell{c.rowOf(creditKey(0, e.item)), creditWithdrawn}
-	e.inProject = cell{c.rowOf(creditKey(e.project, e.item)), creditWithdrawn}
+	e.inItem = cell{c.counters.rowOf(creditKey(0, e.item)), creditWithdrawn}
+	e.inProject = cell{c.counters.rowOf(creditKey(e.project, e.item)), creditWithdrawn}
 }
 
 func (e *withdrawEffect) apply(c *Core) {
-	(*recordRow)(c.details.Edit(e.record/recordsPerRow, c.index))[e.record%recordsPerRow].slot = e.slot
+	(*recordRow)(c.detailTable.Edit(e.record/recordsPerRow, c.index))[e.record%recordsPerRow].slot = e.slot
 	c.add(e.inItem, e.n)
 	c.add(e.inProject, e.n)
 	if c.derived {
-		sh := c.share(e.item, e.project)
+		sh := c.shares.share(e.item, e.project)
 		sh.credit -= e.n
 		sh.of.withdrawn += e.n
 		sh.of.settled = true
-		c.touch(sh.of)
+		c.shares.touch(sh.of)
 	}
 }

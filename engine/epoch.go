@@ -1,6 +1,19 @@
 package engine
 
-import "bytes"
+import (
+	"bytes"
+	"sync/atomic"
+
+	"muster/license"
+)
+
+// clusterState is what the core knows of its cluster.
+type clusterState struct {
+	epoch       *Epoch                // nil: this is a single server
+	newerEpoch  atomic.Pointer[Epoch] // that a device has shown
+	agreed      license.Release       // that all nodes run at least
+	agreedSince int64                 // unix seconds
+}
 
 // Epoch is raised when a part of a cluster goes on without the others. If several parts serve devices
 // with the same former state, the one with the highest epoch counts [HA-10]. Epochs are compared byte
@@ -12,28 +25,29 @@ const epochBytes = len(Epoch{}) + 8
 
 // InEpoch says in which epoch this core decides. Without it, as on a single server, epochs mean nothing.
 func (c *Core) InEpoch(e Epoch) {
-	c.epoch, c.closing.told = &e, nil
+	c.cluster.epoch, c.ledger.told = &e, nil
 }
 
 // told reports whether devices get an epoch to carry.
 func (e *Epoch) told() bool { return e != nil && *e != Epoch{} }
 
-// Later is a later epoch than this core's that a device was served in. From then on the core
+// NewerEpoch returns the epoch that a device was served in, if it is newer than this core's.
+// From then on the core
 // refuses every request with [protocol.NotServing]. Any goroutine may call it.
-func (c *Core) Later() (e Epoch, met bool) {
-	if later := c.later.Load(); later != nil {
-		return *later, true
+func (c *Core) NewerEpoch() (e Epoch, met bool) {
+	if newer := c.cluster.newerEpoch.Load(); newer != nil {
+		return *newer, true
 	}
 	return e, false
 }
 
-// appendEpoch has devices carry the epoch with the ledger's position.
+// appendEpoch adds the epoch to the ledger's position.
 func (c *Core) appendEpoch(position []byte) []byte {
-	if !c.epoch.told() {
+	if !c.cluster.epoch.told() {
 		return position
 	}
 	position = append(position, make([]byte, positionBytes-len(position))...) // no minute is closed yet
-	return le.AppendUint64(append(position, c.epoch[:]...), c.epochMAC(*c.epoch))
+	return le.AppendUint64(append(position, c.cluster.epoch[:]...), c.epochMAC(*c.cluster.epoch))
 }
 
 // epochMAC is the token of no stream in a generation that no stream has.
@@ -43,10 +57,10 @@ func (c *Core) epochMAC(e Epoch) uint64 {
 	return c.tokens.token(&block, 0, 3)
 }
 
-// meet looks at the epoch or the start in which a device was served last, and returns the position before it.
-func (c *Core) meet(told []byte) (position []byte) {
+// readPosition looks at the epoch or the start in which a device was served last, and returns the position before it.
+func (c *Core) readPosition(told []byte) (position []byte) {
 	if len(told) == positionBytes+startBytes {
-		c.meetStart(told[positionBytes:])
+		c.findOtherCopy(told[positionBytes:])
 		return told[:positionBytes]
 	}
 	if len(told) != positionBytes+epochBytes {
@@ -54,8 +68,8 @@ func (c *Core) meet(told []byte) (position []byte) {
 	}
 	position, told = told[:positionBytes], told[positionBytes:]
 	e := Epoch(told)
-	if c.epoch != nil && bytes.Compare(e[:], c.epoch[:]) > 0 && le.Uint64(told[len(e):]) == c.epochMAC(e) {
-		c.later.Store(&e)
+	if c.cluster.epoch != nil && bytes.Compare(e[:], c.cluster.epoch[:]) > 0 && le.Uint64(told[len(e):]) == c.epochMAC(e) {
+		c.cluster.newerEpoch.Store(&e)
 	}
 	return position
 }

@@ -57,7 +57,7 @@ func TestLaterEpochEndsServing(t *testing.T) {
 			if got := stopped(c.device(p).checkIn(want("DBR"))); got != x.stops {
 				t.Errorf("%s, told by a %s: the next device is refused: %v", name, kind, got)
 			}
-			if _, met := c.core.Later(); met != x.stops {
+			if _, met := c.core.NewerEpoch(); met != x.stops {
 				t.Errorf("%s, told by a %s: the core knows of a later epoch: %v", name, kind, met)
 			}
 		}

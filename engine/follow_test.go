@@ -37,12 +37,12 @@ type followedShare struct{ held, uses uint64 }
 func (c *Core) followed(t *testing.T) followed {
 	t.Helper()
 	f := followed{
-		Clients: map[[16]byte]uint32{}, Counters: c.counterRows.rows, Totals: map[counterKey]bool{}, Slots: c.slotRows, Labels: c.labelRows, Credits: c.creditIndex.first,
-		Rings: map[ringKey]ring{}, Pages: slices.Sorted(slices.Values(c.rings.pages)),
+		Clients: map[[16]byte]uint32{}, Counters: c.counters.keys.rows, Totals: map[counterKey]bool{}, Slots: c.slotRows, Labels: c.labelRows, Credits: c.creditIndex.first,
+		Rings: map[ringKey]ring{}, Pages: slices.Sorted(slices.Values(c.records.rings.pages)),
 	}
-	for n := range c.devices.Rows() {
+	for n := range c.deviceTable.Rows() {
 		if d := c.device(n); d.flags&flagSecondary == 0 {
-			if at, ok := c.byUUID.Find(&d.uuid, &c.devices); !ok || at != n {
+			if at, ok := c.byUUID.Find(&d.uuid, &c.deviceTable); !ok || at != n {
 				t.Fatalf("device %x of row %d is found at %d, %v", d.uuid, n, at, ok)
 			}
 			f.Clients[d.uuid] = n
@@ -51,16 +51,16 @@ func (c *Core) followed(t *testing.T) followed {
 	if int(c.Clients()) != len(f.Clients) {
 		t.Fatalf("%d clients are indexed, there are %d", c.Clients(), len(f.Clients))
 	}
-	for g, rows := range c.counterRows.aged {
+	for g, rows := range c.counters.keys.aged {
 		f.Aged[g] = slices.Sorted(slices.Values(rows))
 	}
-	for _, k := range c.counterRows.totals {
+	for _, k := range c.counters.keys.totals {
 		f.Totals[k] = true
 	}
-	for k, r := range c.rings.all {
+	for k, r := range c.records.rings.all {
 		f.Rings[k] = *r
 	}
-	for _, st := range c.items {
+	for _, st := range c.shares.items {
 		item := followedItem{}
 		if st != nil {
 			item = followedItem{held: st.held, disputed: st.disputed, setAside: st.setAside, notReported: st.notReported}

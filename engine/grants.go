@@ -52,7 +52,7 @@ func (c *Core) sealGrants() {
 	if len(c.grants.answers) == 0 {
 		return
 	}
-	m := (*metaRow)(c.meta.At(0))
+	m := (*metaRow)(c.metaTable.At(0))
 	c.grants.batch = license.Batch{
 		Server: c.catalog.Server, Index: c.index, Previous: m.chain,
 		Size: uint32(len(c.grants.answers)), Root: c.grants.tree.Root(),

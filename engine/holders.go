@@ -12,7 +12,7 @@ type Holder struct {
 // on. It looks at a bounded number of rows, so that decisions go on: next is where to go
 // on, 0 when it is through.
 func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
-	end := min(from+deviceScanRows, c.devices.Rows())
+	end := min(from+deviceScanRows, c.deviceTable.Rows())
 	for n := from; n < end; n++ {
 		d := c.device(n)
 		if d.flags&flagSecondary != 0 {
@@ -38,7 +38,7 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 		})
 		visit(&h)
 	}
-	if end == c.devices.Rows() {
+	if end == c.deviceTable.Rows() {
 		return 0
 	}
 	return end
@@ -48,7 +48,7 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 // days, and from when on one of them does not count any more, unix seconds; 0: there are none.
 func (c *Core) FreedSeats(item uint32) (n uint64, again int64) {
 	for back := range uint32(freeDays) {
-		if freed := c.value(counterKey{item: item, bucket: c.day() - back, span: spanFreed}, 0); freed > 0 {
+		if freed := c.counters.value(counterKey{item: item, bucket: c.day() - back, span: spanFreed}, 0); freed > 0 {
 			n, again = n+freed, int64(c.day()-back+freeDays)*86400
 		}
 	}

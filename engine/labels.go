@@ -76,7 +76,7 @@ func (c *Core) forgetLabels(primary uint32) {
 func (c *Core) setOwnLabel(e labelEffect) {
 	var known bool
 	if e.row, known = c.labelRows[e.owner]; !known {
-		e.row = c.labels.Rows()
+		e.row = c.labelTable.Rows()
 	}
 	c.body = e.append(c.body)
 	e.apply(c)

@@ -10,10 +10,10 @@ import (
 	"muster/license/ledger"
 )
 
-// closing is the server's ledger: the minutes that are closed, and what will go into the
+// ledgerState is the server's ledger: the minutes that are closed, and what will go into the
 // next one. A minute is closed by the first batch after it, so it takes no clock of its
 // own, and what a quiet server did last is closed by its next tick.
-type closing struct {
+type ledgerState struct {
 	*state
 	used   []*itemState // of which something was counted since the last minute
 	toldIn uint32       // minute in which told was made
@@ -22,7 +22,7 @@ type closing struct {
 }
 
 // forget begins the next minute.
-func (l *closing) forget() {
+func (l *ledgerState) forget() {
 	for _, st := range l.used {
 		st.used = false
 	}
@@ -39,7 +39,7 @@ func (c *Core) noteUse(st *itemState) {
 	st.counted, st.settled = counted, false
 	if !st.used {
 		st.used = true
-		c.closing.used = append(c.closing.used, st)
+		c.ledger.used = append(c.ledger.used, st)
 	}
 }
 
@@ -51,24 +51,24 @@ func rowOfBlock(n int64) uint32 {
 
 // Minutes is how many minutes the ledger has.
 func (s *state) Minutes() int64 {
-	return int64(s.minutes.Rows() - s.minutes.Rows()/(ledger.BlockMinutes+1))
+	return int64(s.minuteTable.Rows() - s.minuteTable.Rows()/(ledger.BlockMinutes+1))
 }
 
-func (s *state) minute(n int64) *minuteRow { return (*minuteRow)(s.minutes.At(rowOfMinute(n))) }
+func (s *state) minute(n int64) *minuteRow { return (*minuteRow)(s.minuteTable.At(rowOfMinute(n))) }
 
 // tree reads the ledger's tree.
 func (s *state) tree() ledger.Tree {
 	return ledger.Tree{
 		Size:   s.Minutes(),
 		Minute: func(n int64) ledger.Hash { return s.minute(n).hash },
-		Block:  func(n int64) ledger.Hash { return (*minuteRow)(s.minutes.At(rowOfBlock(n))).hash },
+		Block:  func(n int64) ledger.Hash { return (*minuteRow)(s.minuteTable.At(rowOfBlock(n))).hash },
 	}
 }
 
 // closeMinute closes the minute of the entry before, if it is over and something was
 // counted in it [LEDG-1].
 func (c *Core) closeMinute() {
-	if last := (*metaRow)(c.meta.At(0)).time / 1e9; len(c.closing.used) > 0 && last/60 != c.now/60 {
+	if last := (*metaRow)(c.metaTable.At(0)).time / 1e9; len(c.ledger.used) > 0 && last/60 != c.now/60 {
 		c.putMinute(&ledger.Minute{Time: last, Items: c.usedItems()})
 	}
 }
@@ -76,8 +76,8 @@ func (c *Core) closeMinute() {
 // usedItems are the totals of the items of which something was counted since the last minute,
 // as hashes.
 func (c *Core) usedItems() []ledger.Hash {
-	items := make([]ledger.Hash, len(c.closing.used))
-	for i, st := range c.closing.used {
+	items := make([]ledger.Hash, len(c.ledger.used))
+	for i, st := range c.ledger.used {
 		totals := c.ledgerTotals(st.ordinal)
 		items[i] = totals.Hash()
 	}
@@ -87,12 +87,12 @@ func (c *Core) usedItems() []ledger.Hash {
 // putMinute adds a minute to the ledger.
 func (c *Core) putMinute(m *ledger.Minute) {
 	c.MustLead()
-	m.Position, m.Chain, m.Rewinds = c.index, (*metaRow)(c.meta.At(0)).chain, c.Rewinds()
+	m.Position, m.Chain, m.Rewinds = c.index, (*metaRow)(c.metaTable.At(0)).chain, c.Rewinds()
 	steps := c.ClockSteps()
 	m.Clock = ledger.ClockSteps{Count: uint64(steps.Count), Seconds: uint64(steps.Back / time.Second)}
 	n := c.Minutes()
 	e := minuteEffect{number: uint32(n), time: m.Time}
-	e.hash, c.closing.buffer = m.Hash(c.closing.buffer)
+	e.hash, c.ledger.buffer = m.Hash(c.ledger.buffer)
 	if e.endsBlock() {
 		tree := c.tree()
 		read := tree.Minute
@@ -109,7 +109,7 @@ func (c *Core) putMinute(m *ledger.Minute) {
 }
 
 func (c *Core) ledgerTotals(item uint32) ledger.ItemTotals {
-	v, d, credit := c.valuesOf(counterKey{item: item}), c.valuesOf(disputedKey(0, item)), c.valuesOf(creditKey(0, item))
+	v, d, credit := c.counters.valuesOf(counterKey{item: item}), c.counters.valuesOf(disputedKey(0, item)), c.counters.valuesOf(creditKey(0, item))
 	return ledger.ItemTotals{Item: item, Totals: ledger.Totals{
 		Uses: v[valueUses], Authorizations: v[valueAuthorizations], Reports: v[valueReports],
 		Overuse: v[valueOveruse], Undated: v[valueUndated], Devices: v[valueDevices],
@@ -126,19 +126,19 @@ const positionBytes = 4 + 4 + 8 + 8
 // position is the position that grants carry; empty before the first minute of the first epoch.
 // Its bytes are not changed afterwards, because answers refer to them.
 func (c *Core) position() []byte {
-	if minute := c.second / 60; minute != c.closing.toldIn && len(c.starts) > 0 { // it says the time, too
-		c.closing.toldIn, c.closing.told = minute, nil
+	if minute := c.second / 60; minute != c.ledger.toldIn && len(c.starts) > 0 { // it says the time, too
+		c.ledger.toldIn, c.ledger.told = minute, nil
 	}
-	if n := c.Minutes(); c.closing.told == nil && (n > 0 || c.epoch.told() || len(c.starts) > 0) {
+	if n := c.Minutes(); c.ledger.told == nil && (n > 0 || c.cluster.epoch.told() || len(c.starts) > 0) {
 		b := make([]byte, 0, positionBytes+max(epochBytes, startBytes))
 		if n > 0 {
 			m := c.minute(n - 1)
 			b = append(le.AppendUint32(le.AppendUint32(b, uint32(n)), uint32(m.time)), m.hash[:8]...)
 			b = le.AppendUint64(b, c.positionMAC(b))
 		}
-		c.closing.told = c.appendStart(c.appendEpoch(b))
+		c.ledger.told = c.appendStart(c.appendEpoch(b))
 	}
-	return c.closing.told
+	return c.ledger.told
 }
 
 // positionMAC is the token of no stream in a generation that no stream has.
@@ -149,7 +149,7 @@ func (c *Core) positionMAC(position []byte) uint64 {
 // checkPosition checks the minute of the ledger that a device remembers. If the ledger lacks it, the
 // server was put back to an older copy of its data, and that is recorded.
 func (c *Core) checkPosition(told []byte) {
-	if told = c.meet(told); len(told) != positionBytes {
+	if told = c.readPosition(told); len(told) != positionBytes {
 		return // a device of before, or one that was never told
 	}
 	size, second := int64(le.Uint32(told)), int64(le.Uint32(told[4:]))

@@ -176,7 +176,7 @@ func usedFor(t testing.TB, days int) *bed {
 		b.now = start.AddDate(0, 0, day)
 		b.batch(func() {
 			for item := range uint32(1000) {
-				cells := b.core.lineCells(lineKey{project: 2 + item, item: 1 + item, slot: b.core.slot()})[0]
+				cells := b.core.counters.lineCells(lineKey{project: 2 + item, item: 1 + item, slot: b.core.slot()})[0]
 				for _, x := range []cell{{cells.quota, valueUses}, {cells.total, valueUses}, cells.day} {
 					b.core.countCell(x, uint64(100+uint32(day%7)*item%997))
 				}
@@ -191,7 +191,7 @@ func BenchmarkMinute(bench *testing.B) {
 	b := usedFor(bench, 1)
 	for bench.Loop() {
 		b.core.Begin(b.now.UnixNano(), nil)
-		b.core.forgetSeats() // all were used
+		b.core.shares.forgetSeats() // all were used
 		b.core.Publish()
 		b.core.putMinute(&ledger.Minute{Time: b.now.Unix(), Items: b.core.usedItems()})
 	}

@@ -31,7 +31,7 @@ type lineCache struct {
 
 // lineCells finds the counters of a line; outside of a replay it makes missing ones. It returns
 // one element of the cache, not a copy, which is valid until any other counter is looked up.
-func (c *counting) lineCells(k lineKey) []lineCells {
+func (c *counters) lineCells(k lineKey) []lineCells {
 	h := (uint64(k.project)<<32|uint64(k.item))*0x9E3779B97F4A7C15 ^ (uint64(k.module)<<32|uint64(k.slot))*0xC2B2AE3D27D4EB4F
 	at := h >> 56
 	if c.lineCache.keys[at] != k {
@@ -53,7 +53,7 @@ func (c *counting) lineCells(k lineKey) []lineCells {
 
 // open sets the pointers, and marks their pages as changed by the current journal entry. Once for
 // each entry is enough: checkpoints copy pages only between entries.
-func (l *lineCells) open(c *counting) {
+func (l *lineCells) open(c *counters) {
 	if l.entry == c.index {
 		return
 	}
@@ -63,7 +63,7 @@ func (l *lineCells) open(c *counting) {
 }
 
 // valuesAt are the values of a row, to be changed; those of noRow are dropped.
-func (c *counting) valuesAt(row uint32) *[counterValues]uint64 {
+func (c *counters) valuesAt(row uint32) *[counterValues]uint64 {
 	if row == noRow {
 		return &c.dropped
 	}

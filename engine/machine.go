@@ -9,8 +9,8 @@ import "muster/protocol"
 
 // machineOf is the mark of the machine that a client is on, 0 if it is not known.
 func (c *Core) machineOf(primary uint32) uint64 {
-	if row := primary / machinesPerRow; row < c.machines.Rows() {
-		return (*machineRow)(c.machines.At(row))[primary%machinesPerRow]
+	if row := primary / machinesPerRow; row < c.machineTable.Rows() {
+		return (*machineRow)(c.machineTable.At(row))[primary%machinesPerRow]
 	}
 	return 0
 }
@@ -51,14 +51,14 @@ func (c *Core) isCopy(d *Decision, seats *clientSeats, stream uint32) (moving []
 	if !c.elsewhere(d, seats) {
 		return nil, false
 	}
-	proven := stream != 0 && c.device(stream-1).flags&flagStranger == 0 || d.Request.CheckIn.DeviceKey == c.deviceKey(&d.Request.UUID)
+	proven := stream != 0 && c.device(stream-1).flags&flagUnproven == 0 || d.Request.CheckIn.DeviceKey == c.deviceKey(&d.Request.UUID)
 	_, stays := seats.find(func(st *seat) bool {
 		item := c.catalog.ItemAt(st.item)
-		if item == nil || !item.MachineBound || !item.TakesSeats() || !st.held(c.second) || st.flags&seatStranger != 0 || st.grantEnd() <= c.second {
+		if item == nil || !item.MachineBound || !item.TakesSeats() || !st.held(c.second) || st.flags&seatUnproven != 0 || st.grantEnd() <= c.second {
 			return false
 		}
 		moving = append(moving, st.item)
-		return !proven || !item.ProtectsSeats() || c.freedEarly(st.item) >= item.FreeCapSeats()
+		return !proven || !item.ProtectsSeats() || c.counters.freedEarly(st.item) >= item.FreeCapSeats()
 	})
 	return moving, stays != nil
 }

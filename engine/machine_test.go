@@ -48,7 +48,7 @@ func TestFirstBoundLicense(t *testing.T) {
 			}
 		}
 	}
-	if want := b.core.machines.Pages(); machines != want || want < devices/machinesPerRow/table.RowsPerPage {
+	if want := b.core.machineTable.Pages(); machines != want || want < devices/machinesPerRow/table.RowsPerPage {
 		t.Errorf("a checkpoint has %d of %d pages", machines, want)
 	}
 }

@@ -121,7 +121,7 @@ func (c *Core) roomBySlot(p *catalog.Project, item *catalog.Item, instances uint
 			return roomNone, protocol.MoreThanQuota
 		}
 	}
-	others, inProject := c.itemState(item.Ordinal).held, c.shareUsed(item, p)
+	others, inProject := c.shares.itemState(item.Ordinal).held, c.shareUsed(item, p)
 	if own != nil {
 		others -= uint64(own.weight())
 		if uint32(own.project) == p.Ordinal {
@@ -138,5 +138,5 @@ func (c *Core) roomBySlot(p *catalog.Project, item *catalog.Item, instances uint
 }
 
 func (c *Core) shareUsed(item *catalog.Item, p *catalog.Project) uint64 {
-	return c.itemState(item.Ordinal).shareOf(p.Ordinal).used(item)
+	return c.shares.itemState(item.Ordinal).shareOf(p.Ordinal).used(item)
 }

@@ -7,43 +7,62 @@ import (
 	"muster/protocol"
 )
 
-// How much one device may count of scans and pages [SCAN-3]. A seat's pace is the
-// moment up to which the device would have been busy, had it counted at the item's
-// ceiling all the time. Counting moves it ahead; what would move it beyond the next
-// slot is disputed. A device that was offline has been idle, so it may bring what it
-// did, but no line more than the ceiling of its one slot.
+// The ceiling bounds how many scans or pages one device may count in a slot [SCAN-3].
 //
-// A pace is a number of slots in 1/65536, modulo 2^32, that is 136 days; it is never
-// more than a slot ahead of time. What was idle for longer, or comes from a clock that
-// was set back, passes for idle for some part of that. It stands in the seat's detail
-// and in the upper bits of its flags.
-
+// Think of the device as working at exactly the ceiling: each use takes a fixed time. A seat's
+// pace is the moment at which it would finish the uses that it has reported. Uses that would move
+// the pace more than a slot beyond now are disputed. A device that was offline has idle time to
+// its credit and may report its backlog, but no more than the ceiling for any one slot.
+//
+// Times come in three units, each a fraction of a slot:
+//
+//	2^-48  the time of one use (catalog.Item.SlotShare) and of one report: fine enough for any ceiling
+//	2^-16  a pace: 32 bits, which wrap after 136 days
+//	2^-10  a stored pace: a seat has 26 bits for it, its detail and the upper ten bits of its flags
+//
+// Because of the wrap, a device that was idle for longer, or a clock that was set back, counts
+// as idle for some part of 136 days.
 const (
-	slotOfPace  = 1 << 16
-	paceIdleMax = LateSeconds / protocol.SlotSeconds * slotOfPace // what can be brought late [SLOT-1]
+	slotOfPace  = 1 << 16                                         // a slot, in the unit of a pace
+	fineBits    = 48 - 16                                         // between the unit of a use and that of a pace
+	droppedBits = 16 - 10                                         // of a pace, when it is stored
+	paceIdleMax = LateSeconds / protocol.SlotSeconds * slotOfPace // what can be reported late [SLOT-1]
 )
 
-// paceNow is where an idle device's pace stands.
+// paceNow is the pace of a device that has just finished.
 func (s *state) paceNow() uint32 {
-	return uint32(s.now*slotOfPace/protocol.SlotSeconds) &^ (slotOfPace/1024 - 1)
+	return uint32(s.now*slotOfPace/protocol.SlotSeconds) &^ (1<<droppedBits - 1)
 }
 
-// paced are a seat's detail and flags with a pace.
+// paced returns a seat's detail and flags with a pace stored in them.
 func paced(p uint32, flags uint16) (detail, with uint16) {
 	return uint16(p >> 16), flags&^paceFlags | uint16(p)&paceFlags | seatSingle
 }
 
-// hold takes what lies above the ceiling out of a report's lines, moves the pace of
-// its seat on, and returns how much is disputed.
-func (c *Core) hold(item *catalog.Item, e *reportEffect, undated bool) (disputed uint64) {
-	now, pace := c.paceNow(), uint32(e.detail)<<16|uint32(e.flags&paceFlags)
-	idle := int64(now+2*slotOfPace-pace) - 2*slotOfPace
-	if e.flags&seatSingle == 0 || idle > paceIdleMax {
-		idle = paceIdleMax
+// idleTime is how far the pace in a seat's detail and flags lies before now. It is negative
+// for a device that is ahead.
+func idleTime(now uint32, detail, flags uint16) int64 {
+	if flags&seatSingle == 0 { // the seat has no pace yet
+		return paceIdleMax
 	}
-	room := uint64(max(0, idle+slotOfPace)) << 32
-	busy := uint64(0) // in 2^-48 of a slot
-	for i, left := 0, uint64(0); i < len(e.lines); i++ {
+	const aheadMax = 2 * slotOfPace // a pace further ahead has wrapped, and lies in the past
+	pace := uint32(detail)<<16 | uint32(flags&paceFlags)
+	return min(int64(now+aheadMax-pace)-aheadMax, paceIdleMax)
+}
+
+// dither is a pseudo-random time below the unit of a stored pace. Added before the pace is cut to
+// that unit, it makes the rounding errors of many small reports cancel out.
+func dither(seed uint64) uint64 { return seed * 0x9E3779B97F4A7C15 >> (64 - fineBits - droppedBits) }
+
+// applyCeiling takes the uses above the ceiling out of a report's lines, moves the pace of
+// its seat on, and returns how many uses are disputed.
+func (c *Core) applyCeiling(item *catalog.Item, e *reportEffect, undated bool) (disputed uint64) {
+	now := c.paceNow()
+	idle := idleTime(now, e.detail, e.flags)
+	room := uint64(max(0, idle+slotOfPace)) << fineBits // the time that this report may take
+	var busy uint64                                     // the time that it takes
+	var left uint64                                     // of the ceiling, in the slot of the line
+	for i := range e.lines {
 		l := &e.lines[i]
 		if i == 0 || undated || l.Slot != e.lines[i-1].Slot { // the ceiling is for all modules together
 			left = item.Ceiling
@@ -60,13 +79,11 @@ func (c *Core) hold(item *catalog.Item, e *reportEffect, undated bool) (disputed
 		}
 		l.Count = uint32(n)
 	}
-	if room-busy < item.SlotShare {
+	if room-busy < item.SlotShare { // no further use fits
 		busy = room
 	}
-	// The pace is kept in 1/1024 of a slot. The rest is rounded up or down by chance,
-	// so that many small counts come to what they are.
-	chance := (uint64(c.time)>>3 ^ uint64(e.tag)) * 0x9E3779B97F4A7C15 >> (64 - 38)
-	e.detail, e.flags = paced(now-uint32(idle)+uint32((busy+chance)>>32), e.flags)
+	busy += dither(uint64(c.time)>>3 ^ uint64(e.tag))
+	e.detail, e.flags = paced(now-uint32(idle)+uint32(busy>>fineBits), e.flags)
 	return disputed
 }
 
@@ -118,9 +135,9 @@ func (c *Core) dispute(project uint32, r *protocol.Request, n uint64, report uin
 type Disputes struct{ Open, Accepted, Rejected uint64 }
 
 // Disputes returns those of an item in a project, or with project 0 in all.
-func (c *counting) Disputes(s Scope) Disputes {
-	k := disputedKey(s.Project, s.Item)
-	return Disputes{c.value(k, disputedOpen), c.value(k, disputedAccepted), c.value(k, disputedRejected)}
+func (c *Core) Disputes(s Scope) Disputes {
+	v := c.counters.valuesOf(disputedKey(s.Project, s.Item))
+	return Disputes{v[disputedOpen], v[disputedAccepted], v[disputedRejected]}
 }
 
 // SettleDisputed decides all that is disputed of an item: accepted, it counts as used on
@@ -144,11 +161,11 @@ func (c *Core) SettleDisputed(item uint32, accept bool) (n uint64, err error) {
 
 func (c *Core) settle(project, item uint32, n uint64, accept bool) {
 	to, left := uint8(disputedRejected), n
-	for _, k := range slices.Clone(c.counterRows.totals) {
+	for _, k := range slices.Clone(c.counters.keys.totals) {
 		if k != disputedOnKey(project, item, k.bucket) || k.bucket == 0 {
 			continue
 		}
-		open := c.value(k, disputedOpen)
+		open := c.counters.value(k, disputedOpen)
 		if open == 0 {
 			continue
 		}
@@ -174,7 +191,7 @@ func (c *Core) countAccepted(project, item, slot uint32, n uint64) {
 	if n == 0 {
 		return
 	}
-	cells := c.lineCells(lineKey{project: project, item: item, slot: slot})[0]
+	cells := c.counters.lineCells(lineKey{project: project, item: item, slot: slot})[0]
 	for _, x := range []cell{{cells.quota, valueUses}, {cells.total, valueUses}, cells.slot, cells.hour, cells.day} {
 		c.countCell(x, n)
 	}

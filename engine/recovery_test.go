@@ -35,7 +35,7 @@ func (b *bed) state() (pages [Tables][]table.Page, held []uint64) {
 			pages[id] = append(pages[id], p)
 		}
 	}
-	for _, st := range b.core.items {
+	for _, st := range b.core.shares.items {
 		if st != nil {
 			held = append(held, st.held)
 		}

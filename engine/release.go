@@ -20,7 +20,7 @@ func (c *Core) release(d *Decision) {
 	}
 	c.step(d, r.Stream-1)
 	seats := c.clientSeats(&r.UUID)
-	if at, st := seats.held(r.Item); st != nil && st.flags&seatLeaving == 0 && (row.flags&flagStranger == 0 || st.flags&seatStranger != 0) {
+	if at, st := seats.held(r.Item); st != nil && st.flags&seatLeaving == 0 && (row.flags&flagUnproven == 0 || st.flags&seatUnproven != 0) {
 		c.giveBack(at, *st)
 	}
 	d.Reply = Reply{Kind: protocol.KindAccepted, Seq: r.Seq}
@@ -43,7 +43,7 @@ func (c *Core) freeAtOnce(st *seat) bool {
 	switch {
 	case item == nil || !item.ProtectsSeats() || st.grantEnd() <= c.second:
 		return true
-	case c.freedEarly(st.item) >= item.FreeCapSeats():
+	case c.counters.freedEarly(st.item) >= item.FreeCapSeats():
 		return false
 	}
 	c.countFreed(st.item)
@@ -105,7 +105,7 @@ func (c *Core) countFreed(item uint32) {
 
 // freedEarly counts the seats of an item that were free before their grants ended,
 // freed by hand or given back, today and in the 29 days before.
-func (c *counting) freedEarly(item uint32) (n uint64) {
+func (c *counters) freedEarly(item uint32) (n uint64) {
 	for back := range uint32(freeDays) {
 		n += c.value(counterKey{item: item, bucket: c.day() - back, span: spanFreed}, 0)
 	}

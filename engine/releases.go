@@ -31,16 +31,16 @@ func releaseOf(kind uint8) license.Release {
 // Agree says which release all nodes of the cluster run at least, and since when they have, in unix seconds. 0 is for a
 // cluster whose nodes never said so. Without it, as on a single server, all is written.
 func (c *Core) Agree(r license.Release, since int64) {
-	c.agreed, c.agreedSince = max(r, license.Release2), since
+	c.cluster.agreed, c.cluster.agreedSince = max(r, license.Release2), since
 }
 
 // Agreed is the release that all nodes run at least, as far as the state shows: Release3 wrote credits and machines without
 // asking, and older nodes have ended at them.
 func (c *Core) Agreed() license.Release {
-	if c.agreed < license.Release3 && (c.credits.Rows() > 0 || c.machines.Rows() > 0) {
+	if c.cluster.agreed < license.Release3 && (c.creditTable.Rows() > 0 || c.machineTable.Rows() > 0) {
 		return license.Release3
 	}
-	return c.agreed
+	return c.cluster.agreed
 }
 
 // reads says whether all nodes read a kind of effect.

@@ -14,7 +14,7 @@ func (b *bed) readByAll(body []byte) {
 	for r := (reader{b: body}); len(r.b) > 0; {
 		kind := r.u8()
 		if !b.core.reads(kind) {
-			b.t.Errorf("effect kind %d is written, and a node of %s ends at it", kind, b.core.agreed)
+			b.t.Errorf("effect kind %d is written, and a node of %s ends at it", kind, b.core.cluster.agreed)
 		}
 		if kind == effReport || kind == effReportOld {
 			r.report(kind, nil)

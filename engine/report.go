@@ -16,7 +16,7 @@ func (c *Core) report(d *Decision) {
 		return
 	}
 	first := c.isFirst(row)
-	if first && c.isBrought(r) {
+	if first && c.countedElsewhere(r) {
 		c.step(d, r.Stream-1)
 		c.accept(d, r.Seq)
 		return
@@ -119,7 +119,7 @@ func (c *Core) countReport(d *Decision, at place, st *seat) {
 		}
 	}
 	if item != nil && item.Ceiling != 0 {
-		disputed = c.hold(item, &e, undated > 0)
+		disputed = c.applyCeiling(item, &e, undated > 0)
 	}
 	e.find(c)
 	e.record = c.nextReport(project)

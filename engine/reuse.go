@@ -19,7 +19,7 @@ const (
 	removeSeconds = 86400
 	// newDevicesMin is what every project may add in a day to a table that is nearly full.
 	newDevicesMin = 10_000
-	// reuseRows is how many rows are looked at for a newcomer.
+	// reuseRows is how many rows are looked at for a new device.
 	reuseRows = 4096
 )
 
@@ -46,8 +46,8 @@ func (c *Core) reusable(cl client) bool {
 // reuse gives the rows of a client that may be forgotten to a new one, and returns the
 // first of them. It looks at a bounded number, from where it found the last one.
 func (c *Core) reuse(e streamEffect) (n uint32, ok bool) {
-	for range min(reuseRows, c.devices.Rows()) {
-		at := c.reuseAt % c.devices.Rows()
+	for range min(reuseRows, c.deviceTable.Rows()) {
+		at := c.reuseAt % c.deviceTable.Rows()
 		c.reuseAt = at + 1
 		row := c.device(at)
 		if cl := (client{at, row}); row.flags&flagSecondary == 0 && c.reusable(cl) {
@@ -90,11 +90,11 @@ func (c *Core) mayAdd(project uint32) bool {
 	if p := c.catalog.ProjectAt(project); p != nil && p.NewDevicesMax > 0 {
 		most = p.NewDevicesMax
 	}
-	if all := uint64(c.config.DevicesMax); 4*uint64(c.devices.Rows()) > 3*all {
+	if all := uint64(c.config.DevicesMax); 4*uint64(c.deviceTable.Rows()) > 3*all {
 		most = min(most, max(newDevicesMin, all/100))
 	}
 	k, at := seriesKey(project, 0, 0, NewDevices, Day, c.day())
-	return c.value(k, int(at)) < most
+	return c.counters.value(k, int(at)) < most
 }
 
 // RemoveDevice has a client forgotten that holds no seat: after a day its place in the

@@ -32,7 +32,7 @@ const (
 	flagSecondary
 	flagRetired  // the stream made room for another; its token is dormant [CLI-9]
 	flagResumed  // with flagRetired: it asked for its place and may go on
-	flagStranger // the stream has not proved to be of the device that first had the UUID [CLI-10]
+	flagUnproven // the stream has not proved to be of the device that first had the UUID [CLI-10]
 	flagRemoved  // the operator has removed the client; stands in its primary row
 )
 
@@ -62,7 +62,7 @@ const (
 	seatLeaving // given back by the device, and held until its grant ends [DEV-6]
 	// paceFlags are, of scans and pages, no flags but the end of the pace.
 	paceFlags    = 0xffc0
-	seatStranger = 1 << 6 // of other items: taken by a stream that has not proved to be of the device
+	seatUnproven = 1 << 6 // of other items: taken by a stream that has not proved to be of the device
 
 	// seatEnded are those with which a seat is not held, though its grant may last.
 	seatEnded = seatReleased | seatFreed | seatBeside
@@ -185,57 +185,3 @@ var (
 	_ = [1]struct{}{}[unsafe.Sizeof(creditRow{})-table.RowBytes]
 	_ = [1]struct{}{}[unsafe.Sizeof(machineRow{})-table.RowBytes]
 )
-
-// state is what all parts stand on: the pages, and the entry that changes them.
-type state struct {
-	tables                                                                             *table.Set
-	meta, devices, seats, counters, slots, details, minutes, labels, credits, machines table.Table
-
-	derived bool   // what follows from rows and objects is kept up
-	making  bool   // rows that are missing are made: entries are decided, not replayed
-	fault   error  // what a replayed effect rests on is not there
-	index   uint64 // of the entry being decided or replayed
-	time    int64  // of the batch, unix nanoseconds
-	now     int64  // the same in seconds
-	second  uint32 // the same as rows hold it
-	body    []byte // effects of the batch
-}
-
-func (s *state) editDevice(n uint32) *deviceRow { return (*deviceRow)(s.devices.Edit(n, s.index)) }
-func (s *state) editCounter(n uint32) *counterRow {
-	return (*counterRow)(s.counters.Edit(n, s.index))
-}
-func (s *state) slotRow(n uint32) *slotRow    { return (*slotRow)(s.slots.At(n)) }
-func (s *state) device(n uint32) *deviceRow   { return (*deviceRow)(s.devices.At(n)) }
-func (s *state) seatRow(n uint32) *seatRow    { return (*seatRow)(s.seats.At(n)) }
-func (s *state) counter(n uint32) *counterRow { return (*counterRow)(s.counters.At(n)) }
-func (s *state) labelRow(n uint32) *labelRow  { return (*labelRow)(s.labels.At(n)) }
-
-// place says where a seat is: a primary device row, or with the high bit set,
-// seat row · seatsPerRow + number.
-type place uint32
-
-const inSeats place = 1 << 31
-
-func (s *state) seatAt(p place) *seat {
-	if p&inSeats == 0 {
-		return &s.device(uint32(p)).seat
-	}
-	n := uint32(p &^ inSeats)
-	return &s.seatRow(n / seatsPerRow).seats[n%seatsPerRow]
-}
-
-func (s *state) editSeat(p place) *seat {
-	if p&inSeats == 0 {
-		return &s.editDevice(uint32(p)).seat
-	}
-	n := uint32(p &^ inSeats)
-	row := (*seatRow)(s.seats.Edit(n/seatsPerRow, s.index))
-	return &row.seats[n%seatsPerRow]
-}
-
-// applyTime keeps the time of the last entry: the clock never runs backwards for
-// decisions, not over a restart either, unless SetBack has taken it back.
-func (s *state) applyTime(time int64) {
-	(*metaRow)(s.meta.Edit(0, s.index)).time = time
-}

@@ -97,7 +97,7 @@ func (s *clientSeats) free() place {
 	for next := s.cl.row.moreSeats; next != 0; next = s.core.seatRow(next - 1).next {
 		last = next
 	}
-	e := seatRowEffect{row: s.core.seats.Rows(), owner: s.cl.primary, previous: last}
+	e := seatRowEffect{row: s.core.seatTable.Rows(), owner: s.cl.primary, previous: last}
 	s.core.body = e.append(s.core.body)
 	e.apply(s.core)
 	return inSeats | place(e.row*seatsPerRow)

@@ -57,7 +57,7 @@ func seriesKey(project, item uint32, module uint16, m Measure, g Grain, interval
 }
 
 // series is the cell of an interval.
-func (c *counting) series(project, item uint32, module uint16, m Measure, g Grain, interval uint32) cell {
+func (c *counters) series(project, item uint32, module uint16, m Measure, g Grain, interval uint32) cell {
 	k, at := seriesKey(project, item, module, m, g, interval)
 	return cell{c.rowOf(k), at}
 }

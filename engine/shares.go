@@ -33,8 +33,8 @@ type share struct {
 	usage *catalog.ShareUsage
 }
 
-// holding is what the decider derives of all items.
-type holding struct {
+// shares is what the decider derives of all items.
+type shares struct {
 	*state
 	items   []*itemState // by ordinal
 	touched []*itemState // those that readers have not been shown yet
@@ -42,7 +42,7 @@ type holding struct {
 	passed  uint32       // second that time has passed up to, for seats
 }
 
-func (h *holding) itemState(ordinal uint32) *itemState {
+func (h *shares) itemState(ordinal uint32) *itemState {
 	for uint32(len(h.items)) <= ordinal {
 		catalog.MustBeOrdinal(ordinal)
 		h.items = append(h.items, nil)
@@ -55,7 +55,7 @@ func (h *holding) itemState(ordinal uint32) *itemState {
 }
 
 // touch has an item's numbers shown to readers with the batch.
-func (h *holding) touch(st *itemState) {
+func (h *shares) touch(st *itemState) {
 	if !st.touched {
 		st.touched = true
 		h.touched = append(h.touched, st)
@@ -64,7 +64,7 @@ func (h *holding) touch(st *itemState) {
 
 // forgetSeats begins the states of items again, before seats are counted again.
 // Where readers see their numbers stays.
-func (h *holding) forgetSeats() {
+func (h *shares) forgetSeats() {
 	h.held = h.held[:0]
 	for _, st := range h.items {
 		if st != nil {
@@ -74,10 +74,10 @@ func (h *holding) forgetSeats() {
 	}
 }
 
-func (h *holding) usage(ordinal uint32) *catalog.Usage { return h.itemState(ordinal).usage }
+func (h *shares) usage(ordinal uint32) *catalog.Usage { return h.itemState(ordinal).usage }
 
 // share returns the item's share of a project, made when there is none.
-func (h *holding) share(item, project uint32) *share {
+func (h *shares) share(item, project uint32) *share {
 	st := h.itemState(item)
 	for uint32(len(st.shares)) <= project {
 		catalog.MustBeOrdinal(project)
@@ -128,7 +128,7 @@ func (st *itemState) shareOf(project uint32) *share {
 
 // seatEnds tells the counts of held seats that seats of a weight, which may be
 // negative, are held until end.
-func (h *holding) seatEnds(item, project, end uint32, weight int32) {
+func (h *shares) seatEnds(item, project, end uint32, weight int32) {
 	sh := h.share(item, project)
 	before := sh.held
 	sh.advance(h.passed)
@@ -137,7 +137,7 @@ func (h *holding) seatEnds(item, project, end uint32, weight int32) {
 }
 
 // changeHeld follows a change of the number of seats that are held of a share.
-func (h *holding) changeHeld(sh *share, before uint64) {
+func (h *shares) changeHeld(sh *share, before uint64) {
 	if sh.held == before {
 		return
 	}
@@ -155,7 +155,7 @@ func (h *holding) changeHeld(sh *share, before uint64) {
 }
 
 // pass lets time pass for all seats that are held, once a second.
-func (h *holding) pass() {
+func (h *shares) pass() {
 	if h.second == h.passed {
 		return
 	}
@@ -169,7 +169,7 @@ func (h *holding) pass() {
 }
 
 // countSeat enters a seat that was loaded.
-func (h *holding) countSeat(s *seat) {
+func (h *shares) countSeat(s *seat) {
 	if s.item != 0 {
 		h.seatEnds(s.item, uint32(s.project), s.activeUntil, s.occupies())
 	}
@@ -177,17 +177,17 @@ func (h *holding) countSeat(s *seat) {
 
 // indexShares sums up what each project used of each item.
 func (c *Core) indexShares() {
-	for n := range c.counters.Rows() {
+	for n := range c.counterTable.Rows() {
 		r := c.counter(n)
 		switch k := r.key; {
 		case k.span == spanTotal && k.project != 0 && k.item != 0:
-			c.share(k.item, k.project).uses += r.values[valueUses]
+			c.shares.share(k.item, k.project).uses += r.values[valueUses]
 		case k.span == spanDisputed && k.project == 0:
-			c.itemState(k.item).disputed = r.values[disputedOpen]
+			c.shares.itemState(k.item).disputed = r.values[disputedOpen]
 		case k.span == spanCredit && k.project != 0:
-			c.share(k.item, k.project).credit = r.values[creditSetAside] + r.values[creditNotReported] - r.values[creditWithdrawn]
+			c.shares.share(k.item, k.project).credit = r.values[creditSetAside] + r.values[creditNotReported] - r.values[creditWithdrawn]
 		case k.span == spanCredit:
-			st := c.itemState(k.item)
+			st := c.shares.itemState(k.item)
 			st.setAside, st.notReported, st.withdrawn, st.settled = r.values[creditSetAside], r.values[creditNotReported], r.values[creditWithdrawn], true
 		}
 	}
@@ -208,10 +208,10 @@ func (sh *share) used(i *catalog.Item) uint64 {
 // used is what counts against the item's quota.
 func (c *Core) used(i *catalog.Item) uint64 {
 	if i.TakesSeats() {
-		return c.itemState(i.Ordinal).held
+		return c.shares.itemState(i.Ordinal).held
 	}
-	st := c.itemState(i.Ordinal)
-	return c.value(counterKey{item: i.Ordinal}, valueUses) + st.setAside + st.notReported - st.withdrawn
+	st := c.shares.itemState(i.Ordinal)
+	return c.counters.value(counterKey{item: i.Ordinal}, valueUses) + st.setAside + st.notReported - st.withdrawn
 }
 
 // reserved is what other projects than p have reserved of the item and do not
@@ -223,7 +223,7 @@ func (c *Core) reserved(i *catalog.Item, p *catalog.Project) (n uint64) {
 		if r.Project == p.Ordinal {
 			own = r.Amount
 		} else {
-			n += above(r.Amount, c.items[i.Ordinal].shareOf(r.Project).used(i))
+			n += above(r.Amount, c.shares.items[i.Ordinal].shareOf(r.Project).used(i))
 		}
 	}
 	return min(n, above(i.Quota, own))
@@ -234,7 +234,7 @@ func (c *Core) raisePeaks(item *catalog.Item, project uint32) {
 	if item.ChargeWay.BySlot() || !item.TakesSeats() {
 		return
 	}
-	st, sh := c.itemState(item.Ordinal), c.share(item.Ordinal, project)
+	st, sh := c.shares.itemState(item.Ordinal), c.shares.share(item.Ordinal, project)
 	if st.held > st.peak {
 		st.peak = st.held
 		c.raise(0, item.Ordinal, Hour.At(c.now), st.held)
@@ -256,7 +256,7 @@ func (c *Core) turnHour() {
 		if item == nil {
 			continue
 		}
-		st := c.itemState(item.Ordinal)
+		st := c.shares.itemState(item.Ordinal)
 		st.peak = 0
 		for project, sh := range st.shares {
 			if sh != nil {

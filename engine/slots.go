@@ -33,10 +33,10 @@ func (s *seat) occupies() int32 {
 
 // strict says whether the item's overuse budget is spent [CDEV-3], [INST-3].
 func (c *Core) strict(i *catalog.Item) bool {
-	return i.ChargeWay.BySlot() && c.overuse(i.Ordinal) >= i.OveruseSlots()
+	return i.ChargeWay.BySlot() && c.counters.overuse(i.Ordinal) >= i.OveruseSlots()
 }
 
-func (c *counting) overuse(item uint32) uint64 { return c.value(counterKey{item: item}, valueOveruse) }
+func (c *counters) overuse(item uint32) uint64 { return c.value(counterKey{item: item}, valueOveruse) }
 
 // date puts report lines whose slot is no possible one into the slot of arrival:
 // a wrong clock is no way not to be counted [SLOT-1]. It returns how many.
@@ -70,21 +70,21 @@ func (c *Core) countSlots(item *catalog.Item, at place, st *seat, uuid *[16]byte
 		}
 		e.scope = c.firstIn(uuid, st, func(p place, other *seat) bool { return c.usedInSlot(p, st.item, slot) })
 		if e.scope&ofItem != 0 {
-			before := c.inSlot(0, st.item, slot)
+			before := c.counters.inSlot(0, st.item, slot)
 			e.overuse = uint32(above(before+uint64(e.weight), item.Quota) - above(before, item.Quota))
 		}
 		e.find(c)
 		c.body = e.append(c.body)
 		e.apply(c)
 		hour := Hour.At(int64(slot) * protocol.SlotSeconds)
-		c.raise(0, st.item, hour, c.inSlot(0, st.item, slot))
-		c.raise(uint32(st.project), st.item, hour, c.inSlot(uint32(st.project), st.item, slot))
+		c.raise(0, st.item, hour, c.counters.inSlot(0, st.item, slot))
+		c.raise(uint32(st.project), st.item, hour, c.counters.inSlot(uint32(st.project), st.item, slot))
 	}
 }
 
 // inSlot is how many devices or instances were counted in a slot, project 0
 // being all.
-func (c *counting) inSlot(project, item, slot uint32) uint64 {
+func (c *counters) inSlot(project, item, slot uint32) uint64 {
 	k, at := seriesKey(project, item, 0, Concurrency, Slot, slot)
 	return c.value(k, int(at))
 }
@@ -109,7 +109,7 @@ func (c *Core) slotsOf(owner place, item, bucket uint32) uint32 {
 			return row
 		}
 	} else {
-		row = c.slots.Rows()
+		row = c.slotTable.Rows()
 	}
 	e := slotRowEffect{row: row, owner: owner, item: item, bucket: bucket}
 	c.body = e.append(c.body)

@@ -29,7 +29,7 @@ const (
 // NoteStart writes down that the server was started, with a number that no other start has. It is
 // for a server that is no cluster: nodes share their state, and have epochs.
 func (c *Core) NoteStart(id uint32) {
-	if c.epoch != nil {
+	if c.cluster.epoch != nil {
 		return
 	}
 	now := c.now
@@ -39,7 +39,7 @@ func (c *Core) NoteStart(id uint32) {
 	starts := append(c.starts, serverStart{id, now})
 	c.starts = starts[max(0, len(starts)-startsMax):]
 	c.putLedger(ledgerStarts, c.starts)
-	c.closing.told = nil
+	c.ledger.told = nil
 }
 
 // notBefore has nothing judged that devices were told before a time: the clock was ahead then.
@@ -52,7 +52,7 @@ func (c *Core) notBefore(second int64) {
 
 // appendStart has devices carry the present start, and the time, with the ledger's position.
 func (c *Core) appendStart(position []byte) []byte {
-	if c.epoch != nil || len(c.starts) == 0 {
+	if c.cluster.epoch != nil || len(c.starts) == 0 {
 		return position
 	}
 	position = append(position, make([]byte, positionBytes-len(position))...) // no minute is closed yet
@@ -67,11 +67,11 @@ func (c *Core) startMAC(told []byte) uint64 {
 	return c.tokens.token(&block, 0, 4)
 }
 
-// meetStart looks at the start under which a device was served last, and writes it down if that was
+// findOtherCopy looks at the start under which a device was served last, and writes it down if that was
 // one of another copy.
-func (c *Core) meetStart(told []byte) {
+func (c *Core) findOtherCopy(told []byte) {
 	id, served := le.Uint32(told), int64(le.Uint32(told[4:]))
-	if c.epoch != nil || len(c.starts) == 0 || le.Uint64(told[8:]) != c.startMAC(told) || served > c.now+copyDoubt {
+	if c.cluster.epoch != nil || len(c.starts) == 0 || le.Uint64(told[8:]) != c.startMAC(told) || served > c.now+copyDoubt {
 		return
 	}
 	// The starts after the one that the device knows. One that is unknown here was made by another copy,

@@ -21,6 +21,80 @@ const (
 	Tables
 )
 
+// state is what all parts of the core share: the tables, and the batch that changes them.
+type state struct {
+	tables *table.Set
+
+	metaTable, deviceTable, seatTable, counterTable, slotTable      table.Table
+	detailTable, minuteTable, labelTable, creditTable, machineTable table.Table
+
+	derived bool   // what follows from rows and objects is kept up
+	making  bool   // rows that are missing are made: entries are decided, not replayed
+	fault   error  // what a replayed effect rests on is not there
+	index   uint64 // of the entry being decided or replayed
+	time    int64  // of the batch, unix nanoseconds
+	now     int64  // the same in seconds
+	second  uint32 // the same as rows hold it
+	body    []byte // effects of the batch
+}
+
+func (s *state) editDevice(n uint32) *deviceRow { return (*deviceRow)(s.deviceTable.Edit(n, s.index)) }
+func (s *state) editCounter(n uint32) *counterRow {
+	return (*counterRow)(s.counterTable.Edit(n, s.index))
+}
+func (s *state) slotRow(n uint32) *slotRow    { return (*slotRow)(s.slotTable.At(n)) }
+func (s *state) device(n uint32) *deviceRow   { return (*deviceRow)(s.deviceTable.At(n)) }
+func (s *state) seatRow(n uint32) *seatRow    { return (*seatRow)(s.seatTable.At(n)) }
+func (s *state) counter(n uint32) *counterRow { return (*counterRow)(s.counterTable.At(n)) }
+func (s *state) labelRow(n uint32) *labelRow  { return (*labelRow)(s.labelTable.At(n)) }
+
+// place says where a seat is: a primary device row, or with the high bit set,
+// seat row · seatsPerRow + number.
+type place uint32
+
+const inSeats place = 1 << 31
+
+func (s *state) seatAt(p place) *seat {
+	if p&inSeats == 0 {
+		return &s.device(uint32(p)).seat
+	}
+	n := uint32(p &^ inSeats)
+	return &s.seatRow(n / seatsPerRow).seats[n%seatsPerRow]
+}
+
+func (s *state) editSeat(p place) *seat {
+	if p&inSeats == 0 {
+		return &s.editDevice(uint32(p)).seat
+	}
+	n := uint32(p &^ inSeats)
+	row := (*seatRow)(s.seatTable.Edit(n/seatsPerRow, s.index))
+	return &row.seats[n%seatsPerRow]
+}
+
+// applyTime keeps the time of the last entry: the clock never runs backwards for
+// decisions, not over a restart either, unless SetBack has taken it back.
+func (s *state) applyTime(time int64) {
+	(*metaRow)(s.metaTable.Edit(0, s.index)).time = time
+}
+
+func (s *state) begin(index uint64, time int64) {
+	s.index, s.time = index, time
+	s.now = time / 1e9
+	s.second = uint32(s.now)
+}
+
+// UnixNano is the batch's time in unix nanoseconds: what the journal entry carries.
+func (s *state) UnixNano() int64 { return s.time }
+
+// Unix is the batch's time in unix seconds.
+func (s *state) Unix() int64 { return s.now }
+
+// Index is the journal index of the batch under way, or of the last one.
+func (s *state) Index() uint64 { return s.index }
+
+// Full says that the batch should be closed: its entry is long enough.
+func (s *state) Full() bool { return len(s.body) >= BatchBytesMax }
+
 // CheckpointStart is what a pass begins with.
 type CheckpointStart struct {
 	Index   uint64 // every effect up to here will be in the checkpoint

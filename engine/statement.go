@@ -124,7 +124,7 @@ func (q *StatementQuery) findUses(c *Core) {
 		items[item.Item] = item
 	}
 	keys := []counterKey{}
-	for _, k := range c.counterRows.totals {
+	for _, k := range c.counters.keys.totals {
 		if k.span == spanTotal && items[k.item] != nil {
 			keys = append(keys, k)
 		}
@@ -147,7 +147,7 @@ func (q *StatementQuery) findUses(c *Core) {
 		q.uses = append(q.uses, &useQuery{project: k.project, item: k.item, module: k.module, days: SeriesQuery{measure: m, grain: Day}})
 	}
 	for _, k := range keys {
-		if used := c.value(k, valueUses); k.project != 0 && used > 0 {
+		if used := c.counters.value(k, valueUses); k.project != 0 && used > 0 {
 			put(k, ledger.Use{Total: used}, Uses)
 		}
 		if way := items[k.item].ChargeWay; k.module == 0 && (way.Period() > 0 || way == license.Server || way.BySlot()) {

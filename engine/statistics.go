@@ -61,11 +61,11 @@ func (q *SeriesQuery) Step(c *Core) (done bool) {
 		budget -= q.add(c, q.line(0), q.scope.Project, q.scope.Item, 0, budget)
 		return q.at == 0
 	}
-	totals := c.counterRows.totals
+	totals := c.counters.keys.totals
 	for budget > 0 && q.key < len(totals) {
 		k := totals[q.key]
 		budget--
-		if c.counts(k, q.measure) && q.scope.covers(k) {
+		if c.counters.counts(k, q.measure) && q.scope.covers(k) {
 			budget -= q.add(c, q.line(k.module), k.project, k.item, k.module, budget)
 		}
 		if q.at == 0 {
@@ -103,7 +103,7 @@ func (q *SeriesQuery) add(c *Core, values []uint64, project, item uint32, module
 	for ; q.at < len(values) && looked < max(rows, 1); looked++ {
 		k, at := seriesKey(project, item, module, q.measure, q.grain, q.first+uint32(q.at))
 		n := min(counterValues-int(at), len(values)-q.at)
-		if row, ok := c.counterRows.lookup(k); ok {
+		if row, ok := c.counters.keys.lookup(k); ok {
 			r := c.counter(row)
 			for j := range n {
 				values[q.at+j] += r.values[int(at)+j]
@@ -118,7 +118,7 @@ func (q *SeriesQuery) add(c *Core, values []uint64, project, item uint32, module
 }
 
 // counts says whether a total row's key has series of a summed measure.
-func (c *counting) counts(k counterKey, m Measure) bool {
+func (c *counters) counts(k counterKey, m Measure) bool {
 	if m == Denials {
 		return k.span == spanDenials
 	}
@@ -136,22 +136,22 @@ type Totals struct {
 }
 
 // Totals returns the sums of a scope.
-func (c *counting) Totals(s Scope) Totals {
+func (c *Core) Totals(s Scope) Totals {
 	t := Totals{Uses: map[uint16]uint64{}, Denials: map[Code]uint64{}}
-	for _, k := range c.counterRows.totals {
-		row, _ := c.counterRows.lookup(k)
+	for _, k := range c.counters.keys.totals {
+		row, _ := c.counters.keys.lookup(k)
 		v := &c.counter(row).values
 		switch {
 		case !s.covers(k):
-		case c.counts(k, Denials):
+		case c.counters.counts(k, Denials):
 			t.Denials[Code(k.module)] += v[0]
-		case c.counts(k, Uses):
+		case c.counters.counts(k, Uses):
 			t.Uses[k.module] += v[valueUses]
 			t.Authorizations += v[valueAuthorizations]
 		}
 	}
-	t.Devices = c.value(counterKey{project: s.Project, item: s.Item}, valueDevices)
-	t.Undated = c.value(counterKey{item: s.Item}, valueUndated)
-	t.Overuse = c.value(counterKey{item: s.Item}, valueOveruse)
+	t.Devices = c.counters.value(counterKey{project: s.Project, item: s.Item}, valueDevices)
+	t.Undated = c.counters.value(counterKey{item: s.Item}, valueUndated)
+	t.Overuse = c.counters.value(counterKey{item: s.Item}, valueOveruse)
 	return t
 }

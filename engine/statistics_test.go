@@ -192,7 +192,7 @@ func TestLatestRecords(t *testing.T) { // [STAT-1]
 	check(first)
 	b.recover()
 	check(first)
-	pages := b.core.details.Rows()
+	pages := b.core.detailTable.Rows()
 	for range 80 {
 		b.tick(24 * time.Hour)
 		d.report(1)
@@ -203,7 +203,7 @@ func TestLatestRecords(t *testing.T) { // [STAT-1]
 	if got := b.core.Records(ReportRecords, p.Ordinal, first); len(got) != 0 {
 		t.Errorf("%d reports kept after 80 days", len(got))
 	}
-	if grown := (b.core.details.Rows() - pages) / table.RowsPerPage; grown > detailDays+1 {
+	if grown := (b.core.detailTable.Rows() - pages) / table.RowsPerPage; grown > detailDays+1 {
 		t.Errorf("%d more pages after 80 days, want those of the days kept at most", grown)
 	}
 }
@@ -219,7 +219,7 @@ func TestCounterRowsAreUsedAgain(t *testing.T) { // [STAT-1]
 	for day := range 1000 {
 		b.tick(24 * time.Hour)
 		d.report(1)
-		rows[day] = b.core.counters.Rows()
+		rows[day] = b.core.counterTable.Rows()
 	}
 	series := uint32(4) // kept for ever: uses, and devices of the item, of the project and of both
 	if grown, most := rows[999]-rows[500], series*(500/counterValues+1); grown > most {

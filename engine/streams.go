@@ -33,7 +33,7 @@ func (d *deviceRow) standing(r *protocol.Request) standing {
 // number + 1, so a report needs no index. ok is false when the row is not this
 // client's; valid says whether the token is the row's present one and not dormant.
 func (c *Core) stream(r *protocol.Request) (d *deviceRow, ok, valid bool) {
-	if r.Stream == 0 || r.Stream > c.devices.Rows() {
+	if r.Stream == 0 || r.Stream > c.deviceTable.Rows() {
 		return nil, false, false
 	}
 	d = c.device(r.Stream - 1)
@@ -80,7 +80,7 @@ func (c *Core) client(uuid *[16]byte) (client, bool) {
 	if c.recent.is(uuid) {
 		return c.recent, true
 	}
-	n, ok := c.byUUID.Find(uuid, &c.devices)
+	n, ok := c.byUUID.Find(uuid, &c.deviceTable)
 	if !ok {
 		return client{}, false
 	}
@@ -106,7 +106,7 @@ func (c *Core) streams(cl client, visit func(n uint32, d *deviceRow) bool) {
 // misses overlap instead of following one another.
 func (c *Core) prefetch(requests []Decision) (sum uint32) {
 	for i := range requests {
-		sum += c.devices.Touch(requests[i].Request.Stream - 1)
+		sum += c.deviceTable.Touch(requests[i].Request.Stream - 1)
 	}
 	return sum
 }
@@ -118,7 +118,7 @@ func (c *Core) newStream(r *protocol.Request, project uint32) (n uint32, full bo
 	generation := uint16(r.Tag) | 1
 	e := streamEffect{uuid: r.UUID, generation: generation, lastTag: r.Tag, project: project}
 	cl, known := c.client(&r.UUID)
-	room := c.devices.Rows() < c.config.DevicesMax
+	room := c.deviceTable.Rows() < c.config.DevicesMax
 	if !known {
 		if !c.mayAdd(project) {
 			return 0, true
@@ -127,18 +127,18 @@ func (c *Core) newStream(r *protocol.Request, project uint32) (n uint32, full bo
 			n, found := c.reuse(e)
 			return n, !found
 		}
-		e.row = c.devices.Rows()
+		e.row = c.deviceTable.Rows()
 		c.addStream(&e)
 		return e.row, false
 	}
 	c.makeRoom(cl)
 	if r.CheckIn.DeviceKey != c.deviceKey(&r.UUID) {
-		e.flags = flagStranger
+		e.flags = flagUnproven
 	}
 	v := c.survey(cl)
 	switch {
 	case v.rows < StreamRowsMax && room:
-		e.row, e.flags = c.devices.Rows(), e.flags|flagSecondary
+		e.row, e.flags = c.deviceTable.Rows(), e.flags|flagSecondary
 		c.addStream(&e)
 		link := linkEffect{row: v.last, next: e.row + 1}
 		c.body = link.append(c.body)
@@ -167,7 +167,7 @@ func (c *Core) makeRoom(cl client) {
 type streamSurvey struct {
 	rows, live, retired       int
 	last                      uint32 // row
-	oldestLive, oldestRetired uint32 // rows: strangers first, then by when they were last seen
+	oldestLive, oldestRetired uint32 // rows: unproven ones first, then by when they were last seen
 }
 
 func (c *Core) survey(cl client) (v streamSurvey) {
@@ -193,8 +193,8 @@ func (c *Core) survey(cl client) (v streamSurvey) {
 // before says which of a client's streams makes room first: one that has not proved to
 // be of the device, then the one that was silent longest.
 func (d *deviceRow) before(other *deviceRow) bool {
-	if stranger := d.flags & flagStranger; stranger != other.flags&flagStranger {
-		return stranger != 0
+	if unproven := d.flags & flagUnproven; unproven != other.flags&flagUnproven {
+		return unproven != 0
 	}
 	return d.lastSeen < other.lastSeen
 }

@@ -10,33 +10,37 @@ import (
 	"muster/protocol"
 )
 
-// A part of a cluster that goes on without the others may lack reports that those have acknowledged. They are
-// brought in later, and each counts once [HA-10]. For that, the part notes
+// A part of a cluster that separates from the others may lack reports that those have acknowledged. They are
+// merged later, and each counts once [HA-10]. For that, the part keeps two kinds of notes:
 //
-//   - the totals that it had in common with the others when it left them. Uses that the others have beyond these are
-//     uncounted.
-//   - the first report of each stream afterwards. The device may have sent it to the others before, without
+//   - The shared totals: those that it had in common with the others when it separated, and all that was merged
+//     since. Uses that the others have beyond these are uncounted.
+//   - The first report of each stream afterwards. The device may have sent it to the others before, without
 //     getting the answer. A device begins with the report that was not answered, and keeps its tag.
 //
-// Values of such rows:
+// The notes are counter rows, so that they are replicated, checkpointed and reused without a table of their own:
+//
+//	span        project, item     bucket         module       values
+//	spanShared  their ordinals    day; 0: all    its ordinal  sharedUses, sharedLines
+//	spanFirst   half of the UUID  report's tag   0, 1, …      firstElsewhere, firstOf, two parts
 const (
-	leftUses  = 0
-	leftLines = 1
+	sharedUses  = 0
+	sharedLines = 1
 
-	firstBrought = 0 // 1: the others have counted it
-	firstOf      = 1 // item << 32 | project, by their ordinals, of what was counted here; 0: nothing
-	firstParts   = 2 // from here on two values for a module and day: uses, and then lines << 32 | module << 16 | day
+	firstElsewhere = 0 // 1: the others have counted the report
+	firstOf        = 1 // item << 32 | project, by their ordinals, if it was counted here; else 0
+	firstParts     = 2 // from here on two values for each part, see part.values
 )
 
-// broughtSeconds is for how long others can be brought in. Afterwards the rows of these notes are used again.
-const broughtSeconds = 2 * LateSeconds
+// mergeSeconds is for how long the counts of the others can be merged. Afterwards the rows of the notes are reused.
+const mergeSeconds = 2 * LateSeconds
 
-// leftAt has the second at which the others were left.
-var leftAt = counterKey{bucket: ^uint32(0), span: spanLeft}
+// separatedAtKey names the row with the second at which this part separated.
+var separatedAtKey = counterKey{bucket: ^uint32(0), span: spanShared}
 
-// firstKey names a first report by half of its client's UUID and its tag; module counts the rows that it takes.
+// firstKey names the first row of the note of a first report.
 func firstKey(uuid *[16]byte, tag uint32) counterKey {
-	return counterKey{project: binary.LittleEndian.Uint32(uuid[8:]), item: binary.LittleEndian.Uint32(uuid[12:]), bucket: tag, span: spanFirst}
+	return counterKey{project: le.Uint32(uuid[8:]), item: le.Uint32(uuid[12:]), bucket: tag, span: spanFirst}
 }
 
 // Uncounted is what a server has counted, for one that went on without it.
@@ -73,24 +77,24 @@ func (l *LastChange) UnmarshalText(text []byte) error {
 // eachUse visits what was counted for items, projects and modules, in all and on each day since one.
 func (c *Core) eachUse(since int64, visit func(k counterKey, day uint32, uses, lines uint64)) {
 	first, last := Day.At(since-LateSeconds), Day.At(c.now)
-	for _, k := range c.counterRows.totals {
-		if !c.counts(k, Uses) || c.value(k, valueUses) == 0 {
+	for _, k := range c.counters.keys.totals {
+		if !c.counters.counts(k, Uses) || c.counters.value(k, valueUses) == 0 {
 			continue
 		}
-		visit(k, 0, c.value(k, valueUses), c.value(k, valueReports))
+		visit(k, 0, c.counters.value(k, valueUses), c.counters.value(k, valueReports))
 		for day := first; day <= last; day++ {
 			row, at := seriesKey(k.project, k.item, k.module, Uses, Day, day)
-			if uses := c.value(row, int(at)); uses > 0 {
+			if uses := c.counters.value(row, int(at)); uses > 0 {
 				visit(k, day, uses, 0)
 			}
 		}
 	}
 }
 
-// Leave notes the totals, before this core goes on without others, which lack what own names. Many of them take more
+// Separate notes the totals, before this core goes on without others, which lack what own names. Many of them take more
 // than an entry of the journal has room for: whenever the batch is full, it is given to next, which writes it and
 // begins another one. What was noted before an error is not noted again.
-func (c *Core) Leave(own []Counted, next func() error) (err error) {
+func (c *Core) Separate(own []Counted, next func() error) (err error) {
 	lacking := make(map[counterKey]Counted, len(own))
 	for _, o := range own {
 		if k, missing := c.keyOf(o); missing == "" {
@@ -104,36 +108,36 @@ func (c *Core) Leave(own []Counted, next func() error) (err error) {
 		}
 		if err == nil {
 			o := lacking[counterKey{project: k.project, item: k.item, module: k.module, bucket: day}]
-			c.leave(k, day, uses-min(uses, o.Uses), lines-min(lines, o.Lines))
+			c.noteShared(k, day, uses-min(uses, o.Uses), lines-min(lines, o.Lines))
 		}
 	})
 	if err == nil {
-		c.count(leftAt, 0, uint64(c.now)-c.value(leftAt, 0))
-		c.left, c.notesFrom = uint32(c.now), 0
+		c.count(separatedAtKey, 0, uint64(c.now)-c.counters.value(separatedAtKey, 0))
+		c.counters.separatedAt, c.counters.notesFrom = uint32(c.now), 0
 	}
 	return err
 }
 
-// leave notes that so much was counted, and returns how much more that is than before.
-func (c *Core) leave(k counterKey, day uint32, uses, lines uint64) (moreUses, moreLines uint64) {
-	k.span, k.bucket = spanLeft, day
-	before := c.valuesOf(k)
-	moreUses, moreLines = uses-min(uses, before[leftUses]), lines-min(lines, before[leftLines])
+// noteShared notes that so much was counted, and returns how much more that is than before.
+func (c *Core) noteShared(k counterKey, day uint32, uses, lines uint64) (moreUses, moreLines uint64) {
+	k.span, k.bucket = spanShared, day
+	before := c.counters.valuesOf(k)
+	moreUses, moreLines = uses-min(uses, before[sharedUses]), lines-min(lines, before[sharedLines])
 	if moreUses > 0 || moreLines > 0 {
-		c.count(k, leftUses, moreUses)
-		c.count(k, leftLines, moreLines)
+		c.count(k, sharedUses, moreUses)
+		c.count(k, sharedLines, moreLines)
 	}
 	return moreUses, moreLines
 }
 
-// isFirst says whether a report may have been sent to the others that were left.
+// isFirst says whether a report may have been sent to the others before this part separated.
 func (c *Core) isFirst(row *deviceRow) bool {
-	return c.left != 0 && (row.lastSeen < c.left || row.lastSeq == 0) && c.second < c.left+LateSeconds
+	return c.counters.separatedAt != 0 && (row.lastSeen < c.counters.separatedAt || row.lastSeq == 0) && c.second < c.counters.separatedAt+LateSeconds
 }
 
-// isBrought says whether a first report was counted by the others, and brought in.
-func (c *Core) isBrought(r *protocol.Request) bool {
-	return c.value(firstKey(&r.UUID, r.Tag), firstBrought) > 0
+// countedElsewhere says whether a first report was counted by the others, and merged.
+func (c *Core) countedElsewhere(r *protocol.Request) bool {
+	return c.counters.value(firstKey(&r.UUID, r.Tag), firstElsewhere) > 0
 }
 
 // part is what a report counts of a module on a day.
@@ -141,6 +145,16 @@ type part struct {
 	module, day uint16
 	lines       uint32
 	uses        uint64
+}
+
+// values packs a part into two values of a row. The second is never 0.
+func (p part) values() (uses, rest uint64) {
+	return p.uses, uint64(p.lines)<<32 | uint64(p.module)<<16 | uint64(p.day)
+}
+
+// partOf is the inverse of part.values.
+func partOf(uses, rest uint64) part {
+	return part{module: uint16(rest >> 16), day: uint16(rest), lines: uint32(rest >> 32), uses: uses}
 }
 
 // partsOf sums up the lines of a report.
@@ -159,14 +173,15 @@ func partsOf(r *protocol.Request) (parts []part) {
 // noteFirst notes what a first report counts.
 func (c *Core) noteFirst(r *protocol.Request, project uint32) {
 	k := firstKey(&r.UUID, r.Tag)
-	if c.value(k, firstOf) > 0 {
+	if c.counters.value(k, firstOf) > 0 {
 		return
 	}
 	for parts := range slices.Chunk(partsOf(r), (counterValues-firstParts)/2) {
 		c.count(k, firstOf, uint64(r.Item)<<32|uint64(project))
 		for i, p := range parts {
-			c.count(k, uint8(firstParts+2*i), p.uses)
-			c.count(k, uint8(firstParts+2*i+1), uint64(p.lines)<<32|uint64(p.module)<<16|uint64(p.day))
+			uses, rest := p.values()
+			c.count(k, uint8(firstParts+2*i), uses)
+			c.count(k, uint8(firstParts+2*i+1), rest)
 		}
 		k.module++
 	}
@@ -186,7 +201,7 @@ func (c *Core) Uncounted(since int64) (u Uncounted) {
 			u.Counts = append(u.Counts, Counted{Item: item.Name(), Project: project.ID, Module: catalog.Modules[k.module], Day: day, Uses: uses, Lines: lines})
 		}
 	})
-	for n := range c.devices.Rows() {
+	for n := range c.deviceTable.Rows() {
 		if d := c.device(n); int64(d.lastSeen) >= since {
 			u.Last = append(u.Last, LastChange(binary.BigEndian.AppendUint32(d.uuid[:len(d.uuid):len(d.uuid)], d.lastTag)))
 		}
@@ -213,7 +228,7 @@ func (u *Uncounted) AddTail(c *Core, entries iter.Seq[[]byte]) error {
 	catalog, clients := c.Catalog(), map[uint32][16]byte{} // of streams that are new
 	last := func(e *stepEffect) {
 		uuid, isNew := clients[e.row]
-		if !isNew && e.row < c.devices.Rows() {
+		if !isNew && e.row < c.deviceTable.Rows() {
 			uuid = c.device(e.row).uuid
 		}
 		u.Last = append(u.Last, LastChange(binary.BigEndian.AppendUint32(uuid[:], e.tag)))
@@ -254,31 +269,39 @@ func (u *Uncounted) AddTail(c *Core, entries iter.Seq[[]byte]) error {
 	return nil
 }
 
-// BringLast notes which reports the others have counted that devices may send here too, or have sent. It comes
-// before Bring, in as many edits as it takes.
-func (c *Core) BringLast(list []LastChange) {
+// MergeLast notes which reports the others have counted that devices may send here too, or have sent. It comes
+// before Merge, in as many edits as it takes.
+func (c *Core) MergeLast(list []LastChange) {
 	for _, l := range list {
 		uuid := [16]byte(l[:16])
 		k := firstKey(&uuid, binary.BigEndian.Uint32(l[16:]))
-		if c.value(k, firstBrought) > 0 {
+		if c.counters.value(k, firstElsewhere) > 0 {
 			continue
 		}
-		c.count(k, firstBrought, 1)
-		for v := c.valuesOf(k); v[firstOf] > 0; v = c.valuesOf(k) { // counted here: so much less is brought in
-			for i := firstParts; i < counterValues && v[i+1] > 0; i += 2 {
-				of := counterKey{project: uint32(v[firstOf]), item: uint32(v[firstOf] >> 32), module: uint16(v[i+1] >> 16), span: spanLeft}
-				c.count(of, leftUses, v[i])
-				c.count(of, leftLines, v[i+1]>>32)
-				of.bucket = uint32(uint16(v[i+1]))
-				c.count(of, leftUses, v[i])
-			}
-			k.module++
-		}
+		c.count(k, firstElsewhere, 1)
+		c.shareFirst(k)
 	}
 }
 
-// CanBring says whether this core can still tell what others have counted from what it has.
-func (c *Core) CanBring() bool { return c.value(leftAt, 0)+broughtSeconds > uint64(c.now) }
+// shareFirst adds a first report that both sides have counted to the shared totals, so that Merge leaves it out.
+func (c *Core) shareFirst(k counterKey) {
+	for v := c.counters.valuesOf(k); v[firstOf] > 0; v = c.counters.valuesOf(k) {
+		for i := firstParts; i < counterValues && v[i+1] > 0; i += 2 {
+			p := partOf(v[i], v[i+1])
+			shared := counterKey{project: uint32(v[firstOf]), item: uint32(v[firstOf] >> 32), module: p.module, span: spanShared}
+			c.count(shared, sharedUses, p.uses)
+			c.count(shared, sharedLines, uint64(p.lines))
+			shared.bucket = uint32(p.day)
+			c.count(shared, sharedUses, p.uses)
+		}
+		k.module++
+	}
+}
+
+// CanMerge says whether this core can still tell what others have counted from what it has.
+func (c *Core) CanMerge() bool {
+	return c.counters.value(separatedAtKey, 0)+mergeSeconds > uint64(c.now)
+}
 
 // Unknown lists the items, projects and modules of others that are not known here.
 func (c *Core) Unknown(list []Counted) (unknown []string) {
@@ -307,21 +330,21 @@ func (c *Core) keyOf(u Counted) (k counterKey, missing string) {
 	return counterKey{project: project.Ordinal, item: item.Ordinal, module: uint16(module)}, ""
 }
 
-// Bring counts what others have counted and this core has not, and returns how many uses that are. It passes
-// over what is not known here, and over days before those that Leave noted: reports for them came too late
+// Merge counts what others have counted and this core has not, and returns how many uses that are. It passes
+// over what is not known here, and over days before those that Separate noted: reports for them came too late
 // everywhere. The same again counts nothing.
-func (c *Core) Bring(list []Counted) (uses uint64) {
-	noted := Day.At(int64(c.value(leftAt, 0)) - LateSeconds)
+func (c *Core) Merge(list []Counted) (uses uint64) {
+	noted := Day.At(int64(c.counters.value(separatedAtKey, 0)) - LateSeconds)
 	for _, u := range list {
 		k, missing := c.keyOf(u)
 		if missing != "" || u.Day > 0 && u.Day < noted {
 			continue
 		}
-		moreUses, moreLines := c.leave(k, u.Day, u.Uses, u.Lines)
+		moreUses, moreLines := c.noteShared(k, u.Day, u.Uses, u.Lines)
 		switch {
 		case moreUses == 0 && moreLines == 0:
 		case u.Day > 0:
-			c.countCell(c.series(k.project, k.item, k.module, Uses, Day, u.Day), moreUses)
+			c.countCell(c.counters.series(k.project, k.item, k.module, Uses, Day, u.Day), moreUses)
 		default:
 			uses += moreUses
 			for _, of := range []counterKey{k, {item: k.item}} {

@@ -51,7 +51,7 @@ func TestUncountedIsBroughtIn(t *testing.T) {
 	}
 	b.tick(time.Minute)
 	main, standby := b.fork(), b.fork()
-	standby.edit(func(c *Core) error { return c.Leave(nil, nil) })
+	standby.edit(func(c *Core) error { return c.Separate(nil, nil) })
 	main.tick(time.Minute)
 	standby.tick(time.Hour)
 
@@ -84,12 +84,12 @@ func TestUncountedIsBroughtIn(t *testing.T) {
 	want += 5
 	bring := func() (uses uint64) {
 		t.Helper()
-		standby.edit(func(c *Core) error { c.BringLast(file.Last); return nil })
+		standby.edit(func(c *Core) error { c.MergeLast(file.Last); return nil })
 		standby.edit(func(c *Core) error {
-			if unknown := c.Unknown(file.Counts); len(unknown) > 0 || !c.CanBring() {
+			if unknown := c.Unknown(file.Counts); len(unknown) > 0 || !c.CanMerge() {
 				t.Errorf("%q are not known", unknown)
 			}
-			uses = c.Bring(file.Counts)
+			uses = c.Merge(file.Counts)
 			return nil
 		})
 		return uses
@@ -120,7 +120,7 @@ func TestUncountedIsBroughtIn(t *testing.T) {
 	}
 	standby.edit(func(c *Core) error {
 		strange := []Counted{{Item: "2/x", Project: p.ID, Uses: 1}, {Item: "1/i1", Project: p.ID, Module: "new", Uses: 1}}
-		if unknown, uses := c.Unknown(strange), c.Bring(strange); uses != 0 || len(unknown) != 2 {
+		if unknown, uses := c.Unknown(strange), c.Merge(strange); uses != 0 || len(unknown) != 2 {
 			t.Errorf("of what is not known %d uses count, %q", uses, unknown)
 		}
 		return nil
@@ -138,7 +138,7 @@ func TestLeaveInParts(t *testing.T) {
 			for m := range uint16(modules) {
 				c.count(counterKey{project: p + 1, item: 1, module: m}, valueUses, 10*days)
 				for d := range uint32(days) {
-					c.countCell(c.series(p+1, 1, m, Uses, Day, today-d), 10)
+					c.countCell(c.counters.series(p+1, 1, m, Uses, Day, today-d), 10)
 				}
 			}
 		})
@@ -153,10 +153,10 @@ func TestLeaveInParts(t *testing.T) {
 		}
 	}
 	c.Begin(b.now.UnixNano(), nil)
-	if err := c.Leave(nil, func() error { end(); c.Begin(b.now.UnixNano(), nil); entries++; return nil }); err != nil {
+	if err := c.Separate(nil, func() error { end(); c.Begin(b.now.UnixNano(), nil); entries++; return nil }); err != nil {
 		t.Fatal(err)
 	}
-	if end(); entries < 2 || c.value(counterKey{project: projects, item: 1, bucket: today, module: modules - 1, span: spanLeft}, leftUses) != 10 {
+	if end(); entries < 2 || c.counters.value(counterKey{project: projects, item: 1, bucket: today, module: modules - 1, span: spanShared}, sharedUses) != 10 {
 		t.Errorf("%d bytes in %d entries, and the last count is not noted", size, entries)
 	}
 }
@@ -173,7 +173,7 @@ func TestNotesOfFirstReportsEnd(t *testing.T) {
 		all = append(all, d)
 	}
 	b.tick(time.Minute)
-	b.edit(func(c *Core) error { return c.Leave(nil, nil) })
+	b.edit(func(c *Core) error { return c.Separate(nil, nil) })
 	b.tick(time.Minute)
 	for _, d := range all {
 		r := d.reportRequest(1)
@@ -185,7 +185,7 @@ func TestNotesOfFirstReportsEnd(t *testing.T) {
 		}
 	}
 	notes := func() (n int) {
-		for k := range b.core.counterRows.rows {
+		for k := range b.core.counters.keys.rows {
 			if k.span == spanFirst {
 				n++
 			}
@@ -199,9 +199,9 @@ func TestNotesOfFirstReportsEnd(t *testing.T) {
 		b.tick(30 * 24 * time.Hour)
 	}
 	b.recover()
-	before := b.core.counters.Rows()
+	before := b.core.counterTable.Rows()
 	b.edit(func(c *Core) error {
-		if c.CanBring() {
+		if c.CanMerge() {
 			t.Error("others can be brought in for ever")
 		}
 		for i := range uint32(100) {
@@ -209,7 +209,7 @@ func TestNotesOfFirstReportsEnd(t *testing.T) {
 		}
 		return nil
 	})
-	if rows := b.core.counters.Rows(); notes() != 0 || rows > before+100-50 {
+	if rows := b.core.counterTable.Rows(); notes() != 0 || rows > before+100-50 {
 		t.Errorf("%d notes are left, %d of 100 new rows were made", notes(), rows-before)
 	}
 }
@@ -226,13 +226,13 @@ func TestOldDaysAreNotBroughtIn(t *testing.T) {
 	b.tick(40 * 24 * time.Hour)
 	late.mustCheckIn()
 	others, b := b.fork(), b.fork()
-	b.edit(func(c *Core) error { return c.Leave(nil, nil) })
+	b.edit(func(c *Core) error { return c.Separate(nil, nil) })
 	late.b = others
 	late.report(7)
 	var file Uncounted
 	others.edit(func(c *Core) error { file = c.Uncounted(0); return nil })
-	b.edit(func(c *Core) error { c.BringLast(file.Last); return nil })
-	b.edit(func(c *Core) error { c.Bring(file.Counts); return nil })
+	b.edit(func(c *Core) error { c.MergeLast(file.Last); return nil })
+	b.edit(func(c *Core) error { c.Merge(file.Counts); return nil })
 	lines := b.core.Series(Scope{}, Uses, Day, old, old)
 	if len(lines) != 1 || lines[0].Values[0] != 100 || b.uses(1) != 107 {
 		t.Errorf("%d uses, and on the old day %v; want 107 and 100", b.uses(1), lines)
@@ -248,7 +248,7 @@ func TestDisputedUseTakesNothingFromOthers(t *testing.T) {
 	other.mustCheckIn()
 	b.tick(time.Hour)
 	others, b := b.fork(), b.fork()
-	b.edit(func(c *Core) error { return c.Leave(nil, nil) })
+	b.edit(func(c *Core) error { return c.Separate(nil, nil) })
 	others.tick(time.Minute)
 	b.tick(time.Minute)
 	r := both.reportRequest(1000)
@@ -263,8 +263,8 @@ func TestDisputedUseTakesNothingFromOthers(t *testing.T) {
 	other.report(90)
 	var file Uncounted
 	others.edit(func(c *Core) error { file = c.Uncounted(b.now.Unix()); return nil })
-	b.edit(func(c *Core) error { c.BringLast(file.Last); return nil })
-	b.edit(func(c *Core) error { c.Bring(file.Counts); return nil })
+	b.edit(func(c *Core) error { c.MergeLast(file.Last); return nil })
+	b.edit(func(c *Core) error { c.Merge(file.Counts); return nil })
 	if b.uses(1) != others.uses(1) {
 		t.Errorf("%d uses, the others have %d", b.uses(1), others.uses(1))
 	}
@@ -278,7 +278,7 @@ func TestTailIsBroughtIn(t *testing.T) {
 	known.mustCheckIn()
 	unsure.mustCheckIn()
 	main, standby := b.fork(), b.fork()
-	standby.edit(func(c *Core) error { return c.Leave(nil, nil) })
+	standby.edit(func(c *Core) error { return c.Separate(nil, nil) })
 	behind := main.fork() // it does not get what follows
 	from := len(main.journal)
 	known.reports(main, 10)
@@ -296,8 +296,8 @@ func TestTailIsBroughtIn(t *testing.T) {
 		file = c.Uncounted(b.now.Unix())
 		return file.AddTail(c, slices.Values(tail))
 	})
-	standby.edit(func(c *Core) error { c.BringLast(file.Last); return nil })
-	standby.edit(func(c *Core) error { c.Bring(file.Counts); return nil })
+	standby.edit(func(c *Core) error { c.MergeLast(file.Last); return nil })
+	standby.edit(func(c *Core) error { c.Merge(file.Counts); return nil })
 	if uses := standby.uses(1); uses != main.uses(1) {
 		t.Errorf("%d uses, the main has %d", uses, main.uses(1))
 	}
@@ -319,10 +319,10 @@ func TestOthersLackOwnUses(t *testing.T) {
 		if err := own.AddTail(c, slices.Values([][]byte{b.journal[from].body})); err != nil {
 			return err
 		}
-		return c.Leave(own.Counts, nil)
+		return c.Separate(own.Counts, nil)
 	})
 	for range 2 { // the second time brings nothing
-		b.edit(func(c *Core) error { c.Bring(others.core.Uncounted(b.now.Unix()).Counts); return nil })
+		b.edit(func(c *Core) error { c.Merge(others.core.Uncounted(b.now.Unix()).Counts); return nil })
 		if uses := b.uses(1); uses != 231 {
 			t.Errorf("%d uses are counted, 231 were made", uses)
 		}

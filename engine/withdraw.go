@@ -48,12 +48,12 @@ func (c *Core) Withdraw(uuid [16]byte, item uint32, from, to int64) (list []With
 }
 
 func (c *Core) withdrawDay(list []Withdrawn, k ringKey, uuid *[16]byte, item uint32, from, to int64) []Withdrawn {
-	r := c.rings.all[k]
+	r := c.records.rings.all[k]
 	if r == nil {
 		return list
 	}
 	for n := range uint32(ringRecords) {
-		rec := c.recordAt(r, n)
+		rec := c.records.recordAt(r, n)
 		if rec == nil || rec.uuid != *uuid || int64(rec.time) < from || int64(rec.time) >= to || rec.slot&^recordSlot != 0 || rec.count == 0 || item != 0 && uint32(rec.item) != item {
 			continue
 		}
@@ -66,8 +66,8 @@ func (c *Core) withdrawDay(list []Withdrawn, k ringKey, uuid *[16]byte, item uin
 			d := c.Disputes(Scope{k.project, uint32(rec.item)})
 			counted = max(min(counted, of.Ceiling), above(counted, d.Open+d.Rejected))
 		}
-		withdrawn := c.value(creditKey(k.project, uint32(rec.item)), creditWithdrawn)
-		counted = min(counted, above(c.share(uint32(rec.item), k.project).uses, withdrawn)) // nor do records say that all of it was disputed
+		withdrawn := c.counters.value(creditKey(k.project, uint32(rec.item)), creditWithdrawn)
+		counted = min(counted, above(c.shares.share(uint32(rec.item), k.project).uses, withdrawn)) // nor do records say that all of it was disputed
 		e := withdrawEffect{
 			record: (r.pages[n/recordsPerPage]-1)*recordsPerPage + n%recordsPerPage, slot: rec.slot | recordWithdrawn,
 			project: k.project, item: uint32(rec.item), n: counted,
@@ -82,8 +82,8 @@ func (c *Core) withdrawDay(list []Withdrawn, k ringKey, uuid *[16]byte, item uin
 // exact says whether a record has what was counted alone. Those of older releases have what was disputed too: in a
 // cluster until all nodes had agreed on a newer one, on a server before the first start that it noted.
 func (c *Core) exact(r *record) bool {
-	if c.epoch != nil {
-		return c.reads(effDisputed) && int64(r.time) >= c.agreedSince
+	if c.cluster.epoch != nil {
+		return c.reads(effDisputed) && int64(r.time) >= c.cluster.agreedSince
 	}
 	return len(c.starts) > 0 && int64(r.time) >= c.starts[0].Time
 }

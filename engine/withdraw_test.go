@@ -70,7 +70,7 @@ func TestWithdrawsAfterManyOthers(t *testing.T) {
 			b.tick(time.Second)
 			honest.report(1)
 		}
-		b.core.indexDetails()
+		b.core.records.indexDetails()
 	}
 	b.edit(func(c *Core) error {
 		_, err := c.Withdraw(absurd.uuid, 0, b.now.Unix()-7200, b.now.Unix()+100)

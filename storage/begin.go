@@ -30,7 +30,7 @@ func (s *Store) Begin(now int64, self uint64, leaves bool, common uint64, put fu
 		if err != nil {
 			return err
 		}
-		err = core.Leave(own, func() error {
+		err = core.Separate(own, func() error {
 			if err := write(raftlog.KindEffects); err != nil {
 				return err
 			}

@@ -482,7 +482,7 @@ func labelOfRefused(w *world) {
 	must(w.server.Edit(func(c *engine.Core) error {
 		p, _ := c.Current().Project(w.server.Project())
 		for _, denial := range c.Records(engine.DenialRecords, p.Ordinal, uint32(c.Unix()/86400)) {
-			label = c.StrangerLabel(denial.UUID)
+			label = c.RefusedLabel(denial.UUID)
 		}
 		return nil
 	}))

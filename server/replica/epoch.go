@@ -116,7 +116,7 @@ func (r *Replica) note(change func(*clusterFile)) error {
 
 // lookAtEpoch takes note of a later epoch that a device has shown, and passes on what is known of one.
 func (r *Replica) lookAtEpoch(ctx context.Context, tell bool) {
-	if e, met := r.server.Store.Core.Later(); met {
+	if e, met := r.server.Store.Core.NewerEpoch(); met {
 		tell = r.over.Load() == nil || tell
 		if err := r.yield(toldOf(e)); err != nil {
 			r.server.Notices.Tell(slog.LevelWarn, "epoch", 1, "the later epoch could not be noted; it is tried again", "error", err)

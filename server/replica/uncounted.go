@@ -58,7 +58,7 @@ func (r *Replica) Bring(edit admin.Edit, u *admin.Uncounted) (b admin.Brought, e
 	err = r.edit(func(c *engine.Core) error {
 		unknown := c.Unknown(u.Counts)
 		switch {
-		case !c.CanBring():
+		case !c.CanMerge():
 			return fmt.Errorf("nothing was counted: this node went on without node %s more than 60 days ago, and can't tell any more which of its reports were sent to both", u.Node)
 		case len(unknown) > 0:
 			return fmt.Errorf("nothing was counted: %s is not known here, and was new on node %s; import its license file, or make the project, and try again", strings.Join(unknown, ", "), u.Node)
@@ -67,19 +67,19 @@ func (r *Replica) Bring(edit admin.Edit, u *admin.Uncounted) (b admin.Brought, e
 	})
 	for some := range slices.Chunk(u.Last, bringMax) {
 		if err == nil {
-			err = r.edit(func(c *engine.Core) error { c.BringLast(some); return nil })
+			err = r.edit(func(c *engine.Core) error { c.MergeLast(some); return nil })
 		}
 	}
 	for len(u.Counts) > bringMax && err == nil {
 		uses := uint64(0)
-		err = r.edit(func(c *engine.Core) error { uses = c.Bring(u.Counts[:bringMax]); return nil })
+		err = r.edit(func(c *engine.Core) error { uses = c.Merge(u.Counts[:bringMax]); return nil })
 		b.Uses, u.Counts = b.Uses+uses, u.Counts[bringMax:]
 	}
 	if err != nil {
 		return b, err
 	}
 	uses := uint64(0)
-	err = edit(func(c *engine.Core) error { uses = c.Bring(u.Counts); return nil }) // the audit has the last one
+	err = edit(func(c *engine.Core) error { uses = c.Merge(u.Counts); return nil }) // the audit has the last one
 	b.Uses += uses
 	return b, err
 }

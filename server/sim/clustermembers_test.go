@@ -233,7 +233,7 @@ func (n *clusterNode) hear() {
 	w := n.world
 	other := w.nodes[w.r.IntN(len(w.nodes))]
 	told := w.r.IntN(100) == 0 && other.part != nil && !w.network.loses(w, other, n)
-	switch _, met := n.store.Core.Later(); {
+	switch _, met := n.store.Core.NewerEpoch(); {
 	case n.over:
 	case n.left && met:
 		w.met++

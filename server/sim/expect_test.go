@@ -194,7 +194,7 @@ func countView(v *engine.DeviceView) map[string]uint64 {
 		add("retired", s.Retired)
 		add("forgiven", s.Forgiven)
 		add("clones", s.Clone)
-		add("strangers", s.Stranger)
+		add("strangers", s.Unproven)
 	}
 	for _, s := range v.Seats {
 		add("seats", s.Held)
