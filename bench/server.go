@@ -1,17 +1,12 @@
 package bench
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,6 +16,7 @@ import (
 	"time"
 
 	"muster/internal/freeport"
+	"muster/internal/remote"
 	"muster/license"
 )
 
@@ -34,8 +30,7 @@ type Server struct {
 	Key     string // license key of the imported project
 	ring    *license.KeyRing
 	vendor  license.PrivateKey
-	token   string
-	http    http.Client
+	admin   *remote.Client
 	addr    string        // where devices are served; kept over restarts
 	HTTP    string        // where they post, host:port; "" without --http
 	options ServerOptions // of the last start
@@ -106,19 +101,20 @@ func (s *Server) trust(vendor license.PublicKey) error {
 }
 
 // Remote is a server that runs already: its counters can be asked for, with a
-// token of its admin API, nothing else. Of ca, PEM, it trusts the certificates;
-// nil: those that the system trusts.
-func Remote(url, token string, ca []byte) (*Server, error) {
-	s := &Server{URL: strings.TrimSuffix(url, "/"), token: token}
-	if ca == nil {
-		return s, nil
-	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(ca) {
-		return nil, errors.New("no certificate (PEM) to trust the admin API by")
-	}
-	s.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}
-	return s, nil
+// token of its admin API, nothing else. It trusts the certificates in the file ca,
+// or the system's if ca is "".
+func Remote(url, token, ca string) (*Server, error) {
+	admin, err := program.At(url, token, ca)
+	return &Server{URL: strings.TrimSuffix(url, "/"), admin: admin}, err
+}
+
+// program is the server, as errors name it.
+var program = remote.Program{Name: "muster", CertFile: "admin.crt"}
+
+// Admin returns a client of the admin API, for one goroutine.
+func (s *Server) Admin() *remote.Client {
+	admin := *s.admin
+	return &admin
 }
 
 // DataDir is the server's data directory.
@@ -167,8 +163,9 @@ func (s *Server) Restart(o ServerOptions) (err error) {
 	if err != nil {
 		return err
 	}
-	s.token, s.URL = strings.TrimSpace(string(token)), strings.TrimSpace(string(url))
-	return nil
+	s.URL = strings.TrimSpace(string(url))
+	s.admin, err = program.At(s.URL, strings.TrimSpace(string(token)), "")
+	return err
 }
 
 func (s *Server) importLicense(ctx context.Context, from *Vendor) error {
@@ -258,11 +255,7 @@ func (s *Server) Metrics(ctx context.Context) (map[string]float64, error) {
 
 // api makes one call of the admin API.
 func (s *Server) api(ctx context.Context, method, path string, body []byte, result any) error {
-	data, err := s.Call(ctx, method, path, body)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(data, result)
+	return s.Admin().Send(ctx, method, path, "text/plain", body, result)
 }
 
 // Call makes one call of the admin API with a text as its body, and returns the answer's.
@@ -272,25 +265,12 @@ func (s *Server) Call(ctx context.Context, method, path string, body []byte) ([]
 
 // Send makes a call with a body of a content type; nil: none.
 func (s *Server) Send(ctx context.Context, method, path, contentType string, body []byte) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, method, s.URL+path, bytes.NewReader(body))
-	if err != nil {
-		return nil, err
+	if body == nil {
+		contentType = ""
 	}
-	req.Header.Set("Authorization", "Bearer "+s.token)
-	if body != nil {
-		req.Header.Set("Content-Type", contentType)
+	admin := s.Admin()
+	if err := admin.Send(ctx, method, path, contentType, body, nil); err != nil {
+		return nil, fmt.Errorf("admin API: %s %s: %w", method, path, err)
 	}
-	resp, err := s.http.Do(req)
-	if err != nil {
-		return nil, fmt.Errorf("admin API: %w", err)
-	}
-	defer resp.Body.Close()
-	data, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return nil, fmt.Errorf("admin API: %w", err)
-	}
-	if resp.StatusCode >= 300 {
-		return nil, fmt.Errorf("admin API: %s %s: %s: %s", method, path, resp.Status, data)
-	}
-	return data, nil
+	return admin.Raw, nil
 }

@@ -1,26 +1,22 @@
 package command
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"muster/activation"
 	"muster/activation/api"
-	"muster/internal/input"
+	"muster/internal/outbound"
 	"muster/internal/remote"
 	"muster/internal/web"
-	"muster/internal/web/pages"
 )
 
 // server is the one that these commands talk to.
@@ -35,7 +31,8 @@ const DataDefault = "./muster-vendor-data"
 // connection is which server a command talks to: flags that all verbs have.
 type connection struct {
 	remote.Flags
-	json bool
+	json  bool
+	trust remote.TrustFlags
 }
 
 // verb is a command that makes one request.
@@ -49,6 +46,7 @@ type verb struct {
 	others       string   // field with a second list, which is shown if it has rows
 	otherColumns []string
 	text         bool // the answer is no JSON
+	trust        bool // it has the flags of [remote.TrustFlags]
 	// changes is where the object stands already: what no flag names stays as it is there. Of a list, key is
 	// the field with its name; "" is for a single object.
 	changes, key string
@@ -94,6 +92,9 @@ func (v *verb) command(began func()) *cobra.Command {
 		c.Flags().String(name, "", queryUsage[name])
 	}
 	f := c.Flags()
+	if v.trust {
+		a.trust.Add(f)
+	}
 	f.StringVar(&a.URL, "url", "", "address of the staff's port (MUSTER_VENDOR_URL; default: the one in the data directory)")
 	f.StringVar(&a.Token, "token", "", "API token (MUSTER_VENDOR_TOKEN; default: the machine's own token in the data directory)")
 	f.StringVar(&a.CA, "ca", "", "PEM file with the certificate to trust (MUSTER_VENDOR_CA)")
@@ -104,17 +105,17 @@ func (v *verb) command(began func()) *cobra.Command {
 
 // run makes the request and prints the answer.
 func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
-	object, err := v.object(c)
+	object, err := v.object(c, a)
 	if err != nil {
 		return err
 	}
-	client, err := server.Connect(a.Flags)
+	client, err := server.Connect(c.Context(), a.Flags)
 	if err != nil {
 		return err
 	}
 	var kept []string
 	if v.changes != "" {
-		if kept, err = v.keep(c, client, args, object); err != nil {
+		if kept, err = v.keep(c, a, client, args, object); err != nil {
 			return err
 		}
 	}
@@ -123,31 +124,16 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 			return err
 		}
 	}
-	var body []byte
+	var body any // a nil map would be sent as null
 	if object != nil {
-		if body, err = json.Marshal(object); err != nil {
-			return err
-		}
+		body = object
 	}
 	escaped := make([]any, len(args))
 	for i := range args {
 		escaped[i] = url.PathEscape(args[i])
 	}
-	path := "/api/v1/" + fmt.Sprintf(v.path, escaped...)
-	query := url.Values{}
-	for _, name := range v.query {
-		if f := c.Flags().Lookup(name); f.Changed {
-			query.Set(name, f.Value.String())
-		}
-	}
-	if len(query) > 0 {
-		path += "?" + query.Encode()
-	}
-	contentType := "application/json"
-	if body == nil {
-		contentType = ""
-	}
-	if err := client.Send(c.Context(), v.method, path, contentType, body, nil); err != nil {
+	path := "/api/v1/" + fmt.Sprintf(v.path, escaped...) + strings.TrimSuffix(remote.Query(c.Flags(), v.query...), "?")
+	if err := client.Call(c.Context(), v.method, path, body, nil); err != nil {
 		return err
 	}
 	for _, line := range append(v.doubts(c), kept...) {
@@ -170,12 +156,12 @@ func sameCustomer(ctx context.Context, client *remote.Client, object map[string]
 		return nil
 	}
 	var known api.Customer
-	err := client.Send(ctx, http.MethodGet, "/api/v1/customers/"+url.PathEscape(organization), "", nil, &known)
+	err := client.Call(ctx, http.MethodGet, remote.Path("customers", organization), nil, &known)
 	if p := (*web.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusNotFound {
 		return nil // a new one
 	}
 	if err == nil && known.Name != name {
-		err = remote.UsageError{Err: fmt.Errorf("the customer %s is called %q, not %q: leave --name out, or correct --organization; nothing was made", organization, known.Name, name)}
+		err = remote.Usage("the customer %s is called %q, not %q: leave --name out, or correct --organization; nothing was made", organization, known.Name, name)
 	}
 	return err
 }
@@ -183,8 +169,8 @@ func sameCustomer(ctx context.Context, client *remote.Client, object map[string]
 // doubts warns of single names that look like several.
 func (v *verb) doubts(c *cobra.Command) (warnings []string) {
 	for _, f := range v.fields {
-		if values, err := c.Flags().GetStringArray(f.flag); err == nil && f.kind == list {
-			for _, text := range input.Several(values, "give --"+f.flag+" several times") {
+		if f.kind == list {
+			for _, text := range remote.Several(c.Flags(), f.flag) {
 				warnings = append(warnings, "warning: "+text)
 			}
 		}
@@ -194,9 +180,9 @@ func (v *verb) doubts(c *cobra.Command) (warnings []string) {
 
 // keep adds what an object has already and no flag names. It returns a line for each value that the person may want to
 // remove.
-func (v *verb) keep(c *cobra.Command, client *remote.Client, args []string, object map[string]any) (kept []string, err error) {
+func (v *verb) keep(c *cobra.Command, a *connection, client *remote.Client, args []string, object map[string]any) (kept []string, err error) {
 	var answer map[string]json.RawMessage
-	if err := client.Send(c.Context(), http.MethodGet, "/api/v1/"+v.changes, "", nil, &answer); err != nil {
+	if err := client.Call(c.Context(), http.MethodGet, remote.Path(v.changes), nil, &answer); err != nil {
 		return nil, err
 	}
 	var rows []map[string]any
@@ -215,8 +201,17 @@ func (v *verb) keep(c *cobra.Command, client *remote.Client, args []string, obje
 		v.outdated(rows[i], object)
 	}
 	merge(object, rows[i])
-	for _, f := range v.fields {
-		kept = append(kept, f.kept(c, rows[i])...)
+	kept = remote.KeepOthers(c.Flags(), func() {
+		for _, f := range v.fields {
+			if flag := c.Flags().Lookup(f.flag); !flag.Changed {
+				f.show(flag, rows[i])
+			}
+		}
+	})
+	if current, ok := rows[i]["trust"].(map[string]any); ok && v.trust {
+		mode, _ := current["mode"].(string)
+		pin, _ := current["sha256"].(string)
+		kept = append(kept, a.trust.Keep(new(outbound.Trust), outbound.Trust{Mode: outbound.TrustMode(mode), Pin: pin})...)
 	}
 	return kept, nil
 }
@@ -236,7 +231,7 @@ func merge(object, before map[string]any) {
 }
 
 // object has the flags that were given; nil for a request without a body.
-func (v *verb) object(c *cobra.Command) (map[string]any, error) {
+func (v *verb) object(c *cobra.Command, a *connection) (map[string]any, error) {
 	if v.fields == nil {
 		return nil, nil
 	}
@@ -246,123 +241,10 @@ func (v *verb) object(c *cobra.Command) (map[string]any, error) {
 			return nil, err
 		}
 	}
-	return object, nil
-}
-
-func (v *verb) print(c *cobra.Command, answer []byte) error {
-	if len(answer) == 0 {
-		if v.method != http.MethodGet {
-			fmt.Fprintln(c.OutOrStdout(), "done")
-		}
-		return nil
+	if !v.trust || !a.trust.Given() {
+		return object, nil
 	}
-	w := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', 0)
-	if v.rows == "" {
-		if err := printObject(w, "", answer); err != nil {
-			return err
-		}
-		return w.Flush()
-	}
-	var lists map[string]json.RawMessage
-	if err := json.Unmarshal(answer, &lists); err != nil {
-		return err
-	}
-	if err := printRows(w, lists[v.rows], v.columns); err != nil {
-		return err
-	}
-	if others := lists[v.others]; len(others) > len("[]") {
-		fmt.Fprintf(w, "\n%s:\n", pages.Words(v.others))
-		if err := printRows(w, others, v.otherColumns); err != nil {
-			return err
-		}
-	}
-	return w.Flush()
-}
-
-// printRows prints some fields of each object of a list.
-func printRows(w *tabwriter.Writer, list json.RawMessage, columns []string) error {
-	var rows []map[string]json.RawMessage
-	if err := json.Unmarshal(list, &rows); err != nil {
-		return err
-	}
-	titles := make([]string, len(columns))
-	for i, name := range columns {
-		titles[i] = strings.ToUpper(pages.Words(name))
-	}
-	fmt.Fprintln(w, strings.Join(titles, "\t"))
-	for _, row := range rows {
-		cells := make([]string, len(columns))
-		for i, name := range columns {
-			cells[i] = pages.PlainField(name, row[name])
-		}
-		fmt.Fprintln(w, strings.Join(cells, "\t"))
-	}
-	return nil
-}
-
-// printObject prints the fields of an object in their order, one a line.
-func printObject(w *tabwriter.Writer, indent string, object []byte) error {
-	d := json.NewDecoder(bytes.NewReader(object))
-	if _, err := d.Token(); err != nil {
-		return err
-	}
-	for d.More() {
-		name, err := d.Token()
-		if err != nil {
-			return err
-		}
-		var value json.RawMessage
-		if err := d.Decode(&value); err != nil {
-			return err
-		}
-		if value[0] == '{' {
-			fmt.Fprintf(w, "%s%s\n", indent, pages.Words(name.(string)))
-			if err := printObject(w, indent+"  ", value); err != nil {
-				return err
-			}
-			continue
-		}
-		title := indent + pages.Words(name.(string))
-		for _, line := range linesOf(name.(string), value) {
-			fmt.Fprintf(w, "%s\t%s\n", title, line)
-			title = ""
-		}
-	}
-	return nil
-}
-
-// linesOf is a value as people read it: of a list of objects each in a line, and changes of
-// terms in words.
-func linesOf(name string, value json.RawMessage) (lines []string) {
-	var objects []json.RawMessage
-	if value[0] != '[' || json.Unmarshal(value, &objects) != nil || len(objects) == 0 || objects[0][0] != '{' {
-		if text := pages.PlainField(name, value); text != "" {
-			return []string{text}
-		}
-		return nil
-	}
-	for _, object := range objects {
-		var change api.TermChange
-		if json.Unmarshal(object, &change) == nil && change.Field != "" {
-			lines = append(lines, change.String())
-		} else {
-			lines = append(lines, pages.Plain(short(object)))
-		}
-	}
-	return lines
-}
-
-// short is an object without texts of several lines, such as key files, which have commands
-// of their own.
-func short(object json.RawMessage) json.RawMessage {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(object, &fields) != nil {
-		return object
-	}
-	maps.DeleteFunc(fields, func(_ string, value json.RawMessage) bool { return bytes.Contains(value, []byte(`\n`)) })
-	out, err := json.Marshal(fields)
-	if err != nil {
-		return object
-	}
-	return out
+	trust, err := a.trust.Read(c.InOrStdin())
+	object["trust"] = trust
+	return object, err
 }

@@ -2,16 +2,13 @@ package command
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"golang.org/x/term"
 
 	"muster/activation/signer"
 	"muster/internal/input"
@@ -23,17 +20,15 @@ import (
 type kind int
 
 const (
-	text     kind = iota
-	number        // a whole number
-	truth         // true or false
-	list          // may be given several times
-	terms         // NAME=VALUE, may be given several times
-	items         // a YAML file with Items, as "muster-vendor draft" takes it
-	secret        // asked for, or read from a file: it stands in no history
-	textFile      // a text file
-	trustCA       // a PEM file
-	trustPin      // a fingerprint
-	trustAny      // true, or nothing
+	text   kind = iota
+	number      // a whole number
+	truth       // true or false
+	list        // may be given several times
+	// The kinds from here on are not shown as kept.
+	terms    // NAME=VALUE, may be given several times
+	items    // a YAML file with Items, as "muster-vendor draft" takes it
+	secret   // asked for, or read from a file: it stands in no history
+	textFile // a text file
 )
 
 // field is a flag of a verb, and the field of the request's body that it gives.
@@ -49,7 +44,7 @@ func (f field) add(flags *pflag.FlagSet) {
 		flags.Int64(f.flag, 0, f.usage)
 		flag := flags.Lookup(f.flag)
 		flag.Value = clearable{flag.Value}
-	case truth, trustAny:
+	case truth:
 		flags.Bool(f.flag, false, f.usage)
 	case list, terms:
 		flags.StringArray(f.flag, nil, f.usage)
@@ -75,9 +70,6 @@ func (f field) read(c *cobra.Command, object map[string]any) error {
 		return err
 	}
 	outer, inner, nested := strings.Cut(f.name, ".")
-	if _, given := object[f.name]; given { // of all fields, trust alone has several flags
-		return remote.UsageError{Err: errors.New("give one of --trust-ca, --trust-sha256 and --trust-any")}
-	}
 	if !nested {
 		object[f.name] = value
 		return nil
@@ -106,7 +98,7 @@ func (f field) value(c *cobra.Command, flag *pflag.Flag) (any, error) {
 		for _, pair := range given {
 			name, value, found := strings.Cut(pair, "=")
 			if !found {
-				return nil, remote.UsageError{Err: fmt.Errorf("--%s %q: expected NAME=VALUE, such as Quota=50", f.flag, pair)}
+				return nil, remote.Usage("--%s %q: expected NAME=VALUE, such as Quota=50", f.flag, pair)
 			}
 			values[name] = value
 		}
@@ -115,30 +107,10 @@ func (f field) value(c *cobra.Command, flag *pflag.Flag) (any, error) {
 		return readItems(flag.Value.String())
 	case textFile:
 		return readText(flag.Value.String())
-	case trustCA, trustPin, trustAny:
-		return f.trust(c, flag.Value.String())
 	case secret:
 		return readSecret(c, f.flag, flag.Value.String())
 	}
 	return flag.Value.String(), nil
-}
-
-// trust is how the mail server shows who it is. An empty value, or false, goes back to the system's
-// root certificates.
-func (f field) trust(c *cobra.Command, value string) (any, error) {
-	switch {
-	case value == "" || value == "false":
-		if f.kind == trustAny && (c.Flags().Changed("trust-ca") || c.Flags().Changed("trust-sha256")) {
-			return nil, nil
-		}
-		return map[string]string{"mode": "system"}, nil
-	case f.kind == trustCA:
-		certificates, err := readText(value)
-		return map[string]string{"mode": "ca", "ca": certificates}, err
-	case f.kind == trustPin:
-		return map[string]string{"mode": "pinned", "sha256": value}, nil
-	}
-	return map[string]string{"mode": "any"}, nil
 }
 
 // textMax bounds the files that flags name.
@@ -172,21 +144,36 @@ func readSecret(c *cobra.Command, what, path string) (any, error) {
 		data, err := input.File(path, textMax)
 		return input.Secret(data), err
 	}
-	in, ok := c.InOrStdin().(*os.File)
-	if ok && term.IsTerminal(int(in.Fd())) {
-		fmt.Fprintf(c.ErrOrStderr(), "%s: ", strings.ReplaceAll(strings.TrimSuffix(what, "-file"), "-", " "))
-		typed, err := term.ReadPassword(int(in.Fd()))
-		fmt.Fprintln(c.ErrOrStderr())
-		return nilIfEmpty(string(typed)), err
+	prompt := strings.ReplaceAll(strings.TrimSuffix(what, "-file"), "-", " ") + ": "
+	secret, err := input.AskSecret(c.InOrStdin(), c.ErrOrStderr(), prompt)
+	if secret == "" { // the request leaves it out
+		return nil, err
 	}
-	secret, err := input.SecretLine(c.InOrStdin())
-	return nilIfEmpty(secret), err
+	return secret, err
 }
 
-// nilIfEmpty leaves a secret out that was not given.
-func nilIfEmpty(secret string) any {
-	if secret == "" {
-		return nil
+// usual are the values that the server takes where a person names none.
+var usual = map[string]any{"tls": "starttls", "serversMax": 1.0}
+
+// show sets the flag to the value that an object has, unless the person can't or need not remove that value.
+func (f field) show(flag *pflag.Flag, object map[string]any) {
+	outer, inner, nested := strings.Cut(f.name, ".")
+	value := object[outer]
+	if part, _ := value.(map[string]any); nested {
+		value = part[inner]
 	}
-	return secret
+	if value == nil || f.kind > list || strings.Contains(f.usage, "(required") ||
+		value == usual[f.name] || f.name == "port" && value == usualPorts[object["tls"]] {
+		return
+	}
+	switch value := value.(type) { // the flag has the field's type, so it takes the value
+	case []any:
+		for _, each := range value {
+			_ = flag.Value.Set(fmt.Sprint(each))
+		}
+	case float64:
+		_ = flag.Value.Set(strconv.FormatFloat(value, 'f', -1, 64))
+	default:
+		_ = flag.Value.Set(fmt.Sprint(value))
+	}
 }

@@ -125,7 +125,7 @@ func TestSetSaysWhatStays(t *testing.T) {
 	says("name: Reader, as before; --name '' removes it\ncode", "product", "set", "reader", "--module", "")
 	says("mail", "mail", "set", "--host", "127.0.0.1", "--from", "a@example.com", "--to", "b@example.com")
 	says("mail", "mail", "set", "--cc", "c@example.com", "--port", "2525", "--tls", "tls", "--trust-any")
-	says("port: 2525, as before; --port 0 removes it\ntls: tls, as before; --tls '' removes it\ncc: c@example.com, as before; --cc '' removes it\n"+
+	says("cc: c@example.com, as before; --cc '' removes it\nport: 2525, as before; --port 0 removes it\ntls: tls, as before; --tls '' removes it\n"+
 		"trust-any: true, as before; --trust-any=false turns it off\nmail", "mail", "set", "--to", "d@example.com")
 }
 

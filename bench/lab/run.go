@@ -25,7 +25,7 @@ type Run struct {
 	Key     string // license key of a project
 	Admin   string // address of its admin API, for the audit; empty: none
 	Token   string // for that API
-	CA      []byte // its certificate, PEM; nil: the system knows it
+	CA      string // file with its certificate, PEM; "": the system knows it
 	Use     client.Use
 	Module  string // that reports count
 	Command string // how it was called, for the report

@@ -169,14 +169,11 @@ func (l *loadFlags) target() error {
 		return errors.New("--admin: give a token for it with --token-file (muster token create --name bench --scope read)")
 	}
 	data, err := input.File(l.tokens, smallFileMax)
-	r.Token = strings.TrimSpace(input.Secret(data))
-	if err == nil && l.ca != "" {
-		r.CA, err = input.File(l.ca, smallFileMax)
-	}
+	r.Token, r.CA = strings.TrimSpace(input.Secret(data)), l.ca
 	return err
 }
 
-// smallFileMax bounds the files with a license key, a token or a certificate.
+// smallFileMax bounds the files with a license key or a token.
 const smallFileMax = 64 << 10
 
 // live shows the course of a load: on a terminal in one line, else in a line

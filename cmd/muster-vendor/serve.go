@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"muster/activation"
 	"muster/activation/command"
@@ -120,14 +119,12 @@ func (p *program) servingPassphrase(s *serving) ([]byte, error) {
 			path = filepath.Join(dir, credential)
 		}
 	}
-	in, ok := p.stdin.(*os.File)
-	if path != "" || !ok || !term.IsTerminal(int(in.Fd())) {
+	if path != "" || !input.IsTerminal(p.stdin) {
 		return p.readPassphrase(path)
 	}
 	ask := func(what string) ([]byte, error) {
-		fmt.Fprint(p.stderr, what)
-		defer fmt.Fprintln(p.stderr)
-		return term.ReadPassword(int(in.Fd()))
+		typed, err := input.AskSecret(p.stdin, p.stderr, what)
+		return []byte(typed), err
 	}
 	typed, err := ask("passphrase of the signing key (empty: leave it locked): ")
 	if err != nil || len(typed) == 0 {

@@ -1,9 +1,8 @@
-// Package remote is how the command lines of ours talk to the API of a running server: they
-// find it, trust it and its certificate, and tell what keeps them from it.
+// Package remote is the client of both servers' APIs, and what their command lines have in common.
 //
-// A command line describes its server with a [Program], calls [Program.Connect] with what
-// its flags say, and makes requests with [Client.Send]. A mistake in the flags is a
-// [UsageError].
+// A command line describes its server with a [Program] and calls [Program.Connect] with its flags,
+// which finds the server and trusts its certificate. A program that knows the address calls
+// [Program.At]. Both make requests with [Client.Call]. A mistake in the flags is a [UsageError].
 package remote
 
 import (
@@ -42,18 +41,7 @@ type Program struct {
 	NoAPI func(data string) error
 }
 
-// UsageError is a mistake in the command line.
-type UsageError struct{ Err error }
-
-// Error is the mistake.
-func (e UsageError) Error() string { return e.Err.Error() }
-
-// Unwrap is the mistake.
-func (e UsageError) Unwrap() error { return e.Err }
-
-func usage(format string, args ...any) error { return UsageError{fmt.Errorf(format, args...)} }
-
-// Client makes requests of a server's API.
+// Client makes requests of a server's API, one at a time. Copies of a Client may be used at the same time.
 type Client struct {
 	Base  string // without a slash at the end
 	Token string
@@ -77,70 +65,50 @@ var plainHTTP = &http.Client{
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
 
-// Open asks for something that may take any time to read.
-func (c *Client) Open(ctx context.Context, path string) (answer io.ReadCloser, err error) {
-	err = c.await(ctx, func() error {
-		answer, err = c.open(ctx, path)
-		return err
-	})
-	return answer, err
+// Path is a path below /api/v1. The parts are escaped.
+func Path(parts ...string) string {
+	path := "/api/v1"
+	for _, part := range parts {
+		path += "/" + url.PathEscape(part)
+	}
+	return path
 }
 
-func (c *Client) open(ctx context.Context, path string) (io.ReadCloser, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, c.Base+path, nil)
-	if err != nil {
-		return nil, err
-	}
-	r.Header.Set("Authorization", "Bearer "+c.Token)
+// Open asks for an answer that may take any time to read.
+func (c *Client) Open(ctx context.Context, path string) (body io.ReadCloser, err error) {
 	patient := *c.http
 	patient.Timeout = 0
-	answer, err := patient.Do(r)
-	if err != nil {
-		return nil, c.unreachable(err)
-	}
-	if answer.StatusCode/100 == 2 {
-		c.hear(answer)
-		return answer.Body, nil
-	}
-	defer answer.Body.Close()
-	if c.Raw, err = io.ReadAll(io.LimitReader(answer.Body, AnswerMax)); err != nil {
-		return nil, err
-	}
-	return nil, c.refused(answer)
+	err = c.await(ctx, func() error {
+		body, err = c.request(ctx, &patient, http.MethodGet, path, "", nil)
+		return err
+	})
+	return body, err
 }
 
-// Send makes a request and reads the answer, as JSON into out unless that is nil. What the
-// server refuses is its own sentence.
-func (c *Client) Send(ctx context.Context, method, path, contentType string, body []byte, out any) error {
-	return c.await(ctx, func() error { return c.send(ctx, method, path, contentType, body, out) })
-}
-
-func (c *Client) send(ctx context.Context, method, path, contentType string, body []byte, out any) error {
-	r, err := http.NewRequestWithContext(ctx, method, c.Base+path, bytes.NewReader(body))
+// Call is [Client.Send] with in as a JSON body, or without a body if in is nil.
+func (c *Client) Call(ctx context.Context, method, path string, in, out any) error {
+	if in == nil {
+		return c.Send(ctx, method, path, "", nil, out)
+	}
+	body, err := json.Marshal(in)
 	if err != nil {
 		return err
 	}
-	r.Header.Set("Authorization", "Bearer "+c.Token)
-	if contentType != "" {
-		r.Header.Set("Content-Type", contentType)
-	}
-	answer, err := c.http.Do(r)
-	if err != nil {
-		return c.unreachable(err)
-	}
-	defer answer.Body.Close()
-	if c.Raw, err = io.ReadAll(io.LimitReader(answer.Body, AnswerMax+1)); err != nil {
-		return fmt.Errorf("the answer of %s broke off: %w; look whether the request took effect", c.Base, err)
-	}
-	if len(c.Raw) > AnswerMax {
-		return fmt.Errorf("the answer of %s has more than %d bytes, which is the limit here; use curl for it", c.Base, AnswerMax)
-	}
-	if answer.StatusCode/100 != 2 {
-		return c.refused(answer)
-	}
-	c.hear(answer)
-	if out == nil {
-		return nil
+	return c.Send(ctx, method, path, "application/json", body, out)
+}
+
+// Send makes a request and reads the answer into Raw, and as JSON into out unless that is nil.
+// If the server refuses, the error has the server's own sentence.
+func (c *Client) Send(ctx context.Context, method, path, contentType string, body []byte, out any) error {
+	err := c.await(ctx, func() error {
+		answer, err := c.request(ctx, c.http, method, path, contentType, body)
+		if err != nil {
+			return err
+		}
+		return c.read(answer)
+	})
+	if err != nil || out == nil {
+		return err
 	}
 	if err := json.Unmarshal(c.Raw, out); err != nil {
 		return fmt.Errorf("%s answered with something that is not muster's: %w; check --url", c.Base, err)
@@ -148,10 +116,42 @@ func (c *Client) send(ctx context.Context, method, path, contentType string, bod
 	return nil
 }
 
-func (c *Client) hear(answer *http.Response) {
+// request makes one request and returns the body of a good answer.
+func (c *Client) request(ctx context.Context, by *http.Client, method, path, contentType string, body []byte) (io.ReadCloser, error) {
+	r, err := http.NewRequestWithContext(ctx, method, c.Base+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	r.Header.Set("Authorization", "Bearer "+c.Token)
+	if contentType != "" {
+		r.Header.Set("Content-Type", contentType)
+	}
+	answer, err := by.Do(r)
+	if err != nil {
+		return nil, c.unreachable(err)
+	}
+	if answer.StatusCode/100 != 2 {
+		if err := c.read(answer.Body); err != nil {
+			return nil, err
+		}
+		return nil, c.refused(answer)
+	}
 	if c.Heard != nil {
 		c.Heard(answer.Header)
 	}
+	return answer.Body, nil
+}
+
+// read reads the body of an answer into Raw, and closes it.
+func (c *Client) read(body io.ReadCloser) (err error) {
+	defer body.Close()
+	if c.Raw, err = io.ReadAll(io.LimitReader(body, AnswerMax+1)); err != nil {
+		return fmt.Errorf("the answer of %s broke off: %w; look whether the request took effect", c.Base, err)
+	}
+	if len(c.Raw) > AnswerMax {
+		return fmt.Errorf("the answer of %s has more than %d bytes, which is the limit here; use curl for it", c.Base, AnswerMax)
+	}
+	return nil
 }
 
 // unreachable says why there was no answer.

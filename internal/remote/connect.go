@@ -27,17 +27,29 @@ type Flags struct {
 
 // Connect finds the server and the token: by flag, by environment, or else in the data
 // directory. The machine's own token goes nowhere but to the address that stands beside it.
-// It waits for a server that is starting.
-func (p *Program) Connect(f Flags) (*Client, error) { return p.ConnectContext(context.Background(), f) }
-
-// ConnectContext is Connect; the end of ctx ends the wait.
-func (p *Program) ConnectContext(ctx context.Context, f Flags) (c *Client, err error) {
+// It waits for a server that is starting, until ctx ends.
+func (p *Program) Connect(ctx context.Context, f Flags) (c *Client, err error) {
 	for began := time.Now(); ; {
 		missing := (*missingError)(nil)
 		if c, err = p.connect(f); !errors.As(err, &missing) || !mayStart(ctx, missing.data, began) {
 			return c, err
 		}
 	}
+}
+
+// At is a client of the server at an address, which trusts the certificates in the file ca, or
+// the system's if ca is "". Only their contexts bound the time of its requests.
+func (p *Program) At(base, token, ca string) (c *Client, err error) {
+	c = &Client{Base: strings.TrimSuffix(base, "/"), Token: token, program: p, http: plainHTTP}
+	if ca != "" {
+		if c.http, err = c.trusting(ca); err != nil {
+			return nil, err
+		}
+	}
+	patient := *c.http
+	patient.Timeout = 0
+	c.http = &patient
+	return c, nil
 }
 
 // missingError says that a server has not left a file that it leaves while it runs.
@@ -65,7 +77,7 @@ func (p *Program) connect(f Flags) (*Client, error) {
 		}
 		c.source = filepath.Join(data, p.URLFile)
 	} else if token == "" {
-		return nil, usage("--url without a token: give --token or %s_TOKEN; \"%s token create\" on the server's machine makes one", p.Env, p.Name)
+		return nil, Usage("--url without a token: give --token or %s_TOKEN; \"%s token create\" on the server's machine makes one", p.Env, p.Name)
 	}
 	if token == "" {
 		if c.Token, err = p.readFile(data, p.TokenFile); err != nil {
@@ -118,10 +130,10 @@ func (p *Program) readFile(data, name string) (string, error) {
 func (c *Client) check() error {
 	u, err := url.Parse(c.Base)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" {
-		return usage("address %q of the admin API: expected http://host:port", c.Base)
+		return Usage("address %q of the admin API: expected http://host:port", c.Base)
 	}
 	if i := strings.IndexFunc(c.Token, func(r rune) bool { return r <= ' ' || r > '~' }); i >= 0 {
-		return usage("the token has a %q in it, and no token does: copy it again, as one word", []rune(c.Token[i:])[0])
+		return Usage("the token has a %q in it, and no token does: copy it again, as one word", []rune(c.Token[i:])[0])
 	}
 	c.Base = strings.TrimSuffix(c.Base, "/")
 	return nil
@@ -143,7 +155,7 @@ func (c *Client) trusting(path string) (*http.Client, error) {
 	}
 	t := &trust{}
 	if t.given, err = input.Certificates([]byte(text)); err != nil || len(t.given) == 0 {
-		return nil, usage("%s: expected a certificate in PEM form", path)
+		return nil, Usage("%s: expected a certificate in PEM form", path)
 	}
 	u, err := url.Parse(c.Base)
 	if err != nil {

@@ -76,7 +76,7 @@ func TestServerStarts(t *testing.T) {
 	write(t, killed, server.URLFile, closedPort(t))
 	for name, dir := range map[string]string{"a new server": fresh, "after kill -9": killed} {
 		begin(t, dir)
-		c, err := server.ConnectContext(t.Context(), Flags{Data: dir, DataGiven: true})
+		c, err := server.Connect(t.Context(), Flags{Data: dir, DataGiven: true})
 		if err == nil {
 			err = c.Send(t.Context(), http.MethodGet, "/", "", nil, nil)
 		}
@@ -104,11 +104,11 @@ func TestNoServer(t *testing.T) {
 		t.Error("a command waits for a server that is not there")
 	}
 	flags := Flags{Data: dir, DataGiven: true}
-	_, err := p.ConnectContext(t.Context(), flags)
+	_, err := p.Connect(t.Context(), flags)
 	check(err)
 	write(t, dir, p.TokenFile, "secret")
 	write(t, dir, p.URLFile, closedPort(t))
-	c, err := p.ConnectContext(t.Context(), flags)
+	c, err := p.Connect(t.Context(), flags)
 	if err != nil {
 		t.Fatal(err)
 	}

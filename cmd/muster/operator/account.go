@@ -1,21 +1,18 @@
 package operator
 
 import (
-	"fmt"
 	"net/http"
 
 	"muster/admin/access"
 
 	"github.com/spf13/cobra"
+
+	"muster/internal/remote"
 )
 
 func (a *connection) accountCommands() *cobra.Command {
 	list := a.command("list", "List the accounts that may log in to the portal", cobra.NoArgs, func(s *session, _ []string) error {
-		var list access.AccountList
-		if err := s.call(http.MethodGet, apiPath("accounts"), nil, &list); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodGet, remote.Path("accounts"), nil, func(t *table, list *access.AccountList) {
 			t.row("ACCOUNT", "ROLE", "CREATED", "PASSWORD CHANGED")
 			for _, v := range list.Accounts {
 				t.row(v.Name, v.Role, v.Created, v.PasswordChanged)
@@ -33,11 +30,7 @@ func (a *connection) accountCommands() *cobra.Command {
 	set.Flags().StringVar(&role, "role", "", "admin or viewer (default for a new account: viewer)")
 	set.Long = "Create or change an account. The command asks for the password, or reads it from standard input if that is not a terminal. A change ends the account's sessions."
 	remove := a.command("remove NAME", "Remove an account and end its sessions", cobra.ExactArgs(1), func(s *session, args []string) error {
-		if err := s.call(http.MethodDelete, apiPath("accounts", args[0]), nil, nil); err != nil {
-			return err
-		}
-		fmt.Fprintf(s.notice, "account %s is removed\n", args[0])
-		return nil
+		return s.remove(remote.Path("accounts", args[0]), "account %s is removed", args[0])
 	})
 	return group("account", "Manage the accounts of the portal", list, set, remove)
 }
@@ -51,7 +44,7 @@ func (a *connection) resetAdminCommand() *cobra.Command {
 			return err
 		}
 		if password == "" {
-			return usageError("no password was given; nothing is changed")
+			return remote.Usage("no password was given; nothing is changed")
 		}
 		return s.setAccount(access.AdminAccount, &access.AccountChange{Role: access.RoleAdmin, Password: password})
 	})
@@ -60,9 +53,7 @@ func (a *connection) resetAdminCommand() *cobra.Command {
 }
 
 func (s *session) setAccount(name string, in *access.AccountChange) error {
-	var v access.Account
-	if err := s.call(http.MethodPut, apiPath("accounts", name), in, &v); err != nil {
-		return err
-	}
-	return s.show(func(t *table) { t.line("account %s, role %s; its former sessions are over", v.Name, v.Role) })
+	return showAnswer(s, http.MethodPut, remote.Path("accounts", name), in, func(t *table, v *access.Account) {
+		t.line("account %s, role %s; its former sessions are over", v.Name, v.Role)
+	})
 }

@@ -7,19 +7,20 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 )
 
 func (a *connection) addressCommands() *cobra.Command {
 	list := a.command("list", "List the addresses that go into license keys", cobra.NoArgs, func(s *session, _ []string) error {
 		var v admin.Server
-		if err := s.call(http.MethodGet, apiPath("server"), nil, &v); err != nil {
+		if err := s.call(http.MethodGet, remote.Path("server"), nil, &v); err != nil {
 			return err
 		}
 		return s.showAddresses(&v.Addresses)
 	})
 	put := func(s *session, addresses []string) error {
 		var v admin.Addresses
-		if err := s.call(http.MethodPut, apiPath("server", "addresses"), &admin.NewAddresses{Addresses: addresses}, &v); err != nil {
+		if err := s.call(http.MethodPut, remote.Path("server", "addresses"), &admin.NewAddresses{Addresses: addresses}, &v); err != nil {
 			return err
 		}
 		return s.showAddresses(&v)

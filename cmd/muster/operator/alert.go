@@ -11,22 +11,15 @@ import (
 
 	"muster/admin"
 	"muster/admin/alerts"
+	"muster/internal/remote"
 )
 
 func (a *connection) alertCommands() *cobra.Command {
 	show := a.command("show", "Show met thresholds and where alerts are sent", cobra.NoArgs, func(s *session, _ []string) error {
-		var v admin.Alerts
-		if err := s.call(http.MethodGet, apiPath("alerts"), nil, &v); err != nil {
-			return err
-		}
-		return s.show(func(t *table) { showAlerts(t, &v) })
+		return showAnswer(s, http.MethodGet, remote.Path("alerts"), nil, showAlerts)
 	})
 	check := a.command("check", "Evaluate all alerts now", cobra.NoArgs, func(s *session, _ []string) error {
-		var v admin.AlertCheck
-		if err := s.call(http.MethodPost, apiPath("alerts", "check"), nil, &v); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodPost, remote.Path("alerts", "check"), nil, func(t *table, v *admin.AlertCheck) {
 			switch {
 			case len(v.Alerts) == 0:
 				t.line("nothing is newly met")
@@ -103,7 +96,7 @@ func undelivered(m *admin.AlertMessage) error {
 func (a *connection) testAlerts() *cobra.Command {
 	return a.command("test", "Send a test message by mail and webhook", cobra.NoArgs, func(s *session, _ []string) error {
 		var m admin.AlertMessage
-		if err := s.call(http.MethodPost, apiPath("alerts", "test"), nil, &m); err != nil {
+		if err := s.call(http.MethodPost, remote.Path("alerts", "test"), nil, &m); err != nil {
 			return err
 		}
 		err := s.show(func(t *table) {
@@ -117,11 +110,7 @@ func (a *connection) testAlerts() *cobra.Command {
 
 func (a *connection) alertLog() *cobra.Command {
 	return a.command("log", "List the messages with their deliveries, newest first", cobra.NoArgs, func(s *session, _ []string) error {
-		var list admin.AlertMessageList
-		if err := s.call(http.MethodGet, apiPath("alerts", "messages"), nil, &list); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodGet, remote.Path("alerts", "messages"), nil, func(t *table, list *admin.AlertMessageList) {
 			t.row("MESSAGE", "TIME", "CHANNEL", "STATE", "TRIES", "NEXT", "WHAT")
 			for _, m := range list.Messages {
 				for _, d := range m.Deliveries {
@@ -151,7 +140,7 @@ func (a *connection) alertThresholds() *cobra.Command {
 	var seats, daily, uses, overuse, failures, expiry, runsOut []uint
 	cmd := a.command("thresholds", "Set thresholds as lists such as 60,80,100; lists that you leave out stay", cobra.NoArgs, func(s *session, _ []string) error {
 		var now admin.Alerts
-		if err := s.call(http.MethodGet, apiPath("alerts"), nil, &now); err != nil {
+		if err := s.call(http.MethodGet, remote.Path("alerts"), nil, &now); err != nil {
 			return err
 		}
 		devices := in.FailureDevicesMin
@@ -174,7 +163,7 @@ func (a *connection) alertThresholds() *cobra.Command {
 		if f.Changed("failure-devices") {
 			in.FailureDevicesMin = devices
 		}
-		if err := s.call(http.MethodPut, apiPath("alerts", "thresholds"), &in, nil); err != nil {
+		if err := s.call(http.MethodPut, remote.Path("alerts", "thresholds"), &in, nil); err != nil {
 			return err
 		}
 		return s.show(func(t *table) { t.line("the thresholds are set; see \"muster alerts show\"") })
@@ -195,12 +184,8 @@ func (a *connection) alertThresholds() *cobra.Command {
 func (a *connection) alertMonthly() *cobra.Command {
 	return a.command("monthly on|off", "Send the report of each month to those who get alerts by mail", cobra.ExactArgs(1), func(s *session, args []string) error {
 		if args[0] != "on" && args[0] != "off" {
-			return usageError("%q: give on or off", args[0])
+			return remote.Usage("%q: give on or off", args[0])
 		}
-		var set admin.MonthlyReport
-		if err := s.call(http.MethodPut, apiPath("alerts", "monthly"), &admin.MonthlyReport{Mail: args[0] == "on"}, &set); err != nil {
-			return err
-		}
-		return s.show(func(t *table) { t.row("monthly reports", set.Mail) })
+		return showAnswer(s, http.MethodPut, remote.Path("alerts", "monthly"), &admin.MonthlyReport{Mail: args[0] == "on"}, func(t *table, set *admin.MonthlyReport) { t.row("monthly reports", set.Mail) })
 	})
 }

@@ -5,10 +5,8 @@ import (
 	"net/http"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"muster/admin"
-	"muster/internal/input"
 	"muster/internal/outbound"
 	"muster/internal/remote"
 )
@@ -16,16 +14,16 @@ import (
 func (a *connection) alertMail() *cobra.Command {
 	var in admin.NewAlertMail
 	var tls, passwordFile string
-	var trust trustFlags
+	var trust remote.TrustFlags
 	set := a.command("set", "Set the mail server and the recipients; what you leave out stays", cobra.NoArgs, func(s *session, _ []string) (err error) {
-		if in.Trust, err = trust.read(s); err != nil {
+		if in.Trust, err = trust.Read(s.in); err != nil {
 			return err
 		}
 		if in.Password, err = s.readSecret(passwordFile); err != nil {
 			return err
 		}
 		var now admin.Alerts
-		if err := s.call(http.MethodGet, apiPath("alerts"), nil, &now); err != nil {
+		if err := s.call(http.MethodGet, remote.Path("alerts"), nil, &now); err != nil {
 			return err
 		}
 		var kept []string
@@ -34,18 +32,18 @@ func (a *connection) alertMail() *cobra.Command {
 			if s.cmd.Flags().Changed("tls") || m.Port == outbound.UsualPorts[m.TLS] {
 				silent = append(silent, "port")
 			}
-			kept = keepOthers(s.cmd, func() {
+			kept = remote.KeepOthers(s.cmd.Flags(), func() {
 				in.Host, in.Port, in.From, in.To, in.CC, in.BCC, in.User, in.OAuth = m.Host, m.Port, m.From, m.To, m.CC, m.BCC, m.User, m.OAuth
 				tls = string(m.TLS)
 			}, silent...)
 			if f := s.cmd.Flags(); tls != string(m.TLS) && !f.Changed("port") {
 				in.Port = 0 // each mode has a port of its own
 			}
-			in.Trust, kept = trust.or(s, in.Trust, m.Trust, kept)
+			kept = append(kept, trust.Keep(&in.Trust, m.Trust)...)
 		}
 		in.TLS = outbound.TLSMode(tls)
 		var v admin.AlertMail
-		if err := s.call(http.MethodPut, apiPath("alerts", "mail"), &in, &v); err != nil {
+		if err := s.call(http.MethodPut, remote.Path("alerts", "mail"), &in, &v); err != nil {
 			return err
 		}
 		if v.User != "" && v.PasswordSet.IsZero() {
@@ -67,33 +65,33 @@ func (a *connection) alertMail() *cobra.Command {
 	f.StringVar(&in.OAuth.TokenURL, "oauth-token-url", "", "log in with OAuth, as Microsoft 365 wants it: https://login.microsoftonline.com/TENANT/oauth2/v2.0/token; the password is the application's secret")
 	f.StringVar(&in.OAuth.ClientID, "oauth-client-id", "", "id of the application")
 	f.StringVar(&in.OAuth.Scope, "oauth-scope", "", "scope to ask for (default: that of Microsoft 365)")
-	trust.add(f)
+	trust.Add(f)
 	return group("mail", "Set or remove the mail server", set, a.removeAlertChannel("mail"))
 }
 
 func (a *connection) alertWebhook() *cobra.Command {
 	var in admin.NewAlertWebhook
 	var secretFile string
-	var trust trustFlags
+	var trust remote.TrustFlags
 	set := a.command("set URL", "Set the URL and the secret of the webhook; what you leave out stays", cobra.ExactArgs(1), func(s *session, args []string) (err error) {
 		in.URL = args[0]
-		if in.Trust, err = trust.read(s); err != nil {
+		if in.Trust, err = trust.Read(s.in); err != nil {
 			return err
 		}
 		if in.Secret, err = s.readSecret(secretFile); err != nil {
 			return err
 		}
 		var now admin.Alerts
-		if err := s.call(http.MethodGet, apiPath("alerts"), nil, &now); err != nil {
+		if err := s.call(http.MethodGet, remote.Path("alerts"), nil, &now); err != nil {
 			return err
 		}
 		var kept []string
 		if h := now.Webhook; h != nil {
-			kept = keepOthers(s.cmd, func() { in.Audit = h.Audit })
-			in.Trust, kept = trust.or(s, in.Trust, h.Trust, kept)
+			kept = remote.KeepOthers(s.cmd.Flags(), func() { in.Audit = h.Audit })
+			kept = append(kept, trust.Keep(&in.Trust, h.Trust)...)
 		}
 		var v admin.AlertWebhook
-		if err := s.call(http.MethodPut, apiPath("alerts", "webhook"), &in, &v); err != nil {
+		if err := s.call(http.MethodPut, remote.Path("alerts", "webhook"), &in, &v); err != nil {
 			return err
 		}
 		s.lines(kept)
@@ -101,70 +99,18 @@ func (a *connection) alertWebhook() *cobra.Command {
 	})
 	set.Flags().StringVar(&secretFile, "secret-file", "", "file with the secret that signs the webhooks; - for standard input (default: keep the current one)")
 	set.Flags().BoolVar(&in.Audit, "audit", false, "send the entries of the audit too: who changed what; =false ends that")
-	trust.add(set.Flags())
+	trust.Add(set.Flags())
 	return group("webhook", "Set or remove the webhook", set, a.removeAlertChannel("webhook"))
 }
 
 func (a *connection) removeAlertChannel(channel string) *cobra.Command {
 	return a.command("remove", "Turn off "+channel+" notifications", cobra.NoArgs, func(s *session, _ []string) error {
-		if err := s.call(http.MethodDelete, apiPath("alerts", channel), nil, nil); err != nil {
-			return err
-		}
-		fmt.Fprintf(s.notice, "nobody is told by %s any more\n", channel)
-		return nil
+		return s.remove(remote.Path("alerts", channel), "nobody is told by %s any more", channel)
 	})
 }
 
 func (a *connection) alertPortal() *cobra.Command {
 	return a.command("portal URL", "Set the portal's address for links in messages; \"\" for the server's own", cobra.ExactArgs(1), func(s *session, args []string) error {
-		var v admin.AlertPortal
-		if err := s.call(http.MethodPut, apiPath("alerts", "portal"), &admin.AlertPortal{URL: args[0]}, &v); err != nil {
-			return err
-		}
-		return s.show(func(t *table) { t.line("links in messages lead to %s", v.URL) })
+		return showAnswer(s, http.MethodPut, remote.Path("alerts", "portal"), &admin.AlertPortal{URL: args[0]}, func(t *table, v *admin.AlertPortal) { t.line("links in messages lead to %s", v.URL) })
 	})
-}
-
-// trustFlags say which certificate of another server is believed.
-type trustFlags struct {
-	ca, pin string
-	any     bool
-}
-
-func (t *trustFlags) add(f *pflag.FlagSet) {
-	f.StringVar(&t.ca, "trust-ca", "", "PEM file with the certificate that signed the server's certificate (default: the system's root certificates)")
-	f.StringVar(&t.pin, "trust-sha256", "", "SHA-256 of the server's certificate; trust only this one")
-	f.BoolVar(&t.any, "trust-any", false, "trust any certificate; anybody on the network path can then read the password")
-}
-
-func (t *trustFlags) read(s *session) (trust outbound.Trust, err error) {
-	switch {
-	case t.ca != "" && t.pin == "" && !t.any:
-		text, err := s.readText(t.ca, remote.CertificatesMax)
-		return outbound.Trust{Mode: outbound.TrustCA, CA: text}, err
-	case t.ca == "" && t.pin != "" && !t.any:
-		return outbound.Trust{Mode: outbound.TrustPinned, Pin: t.pin}, nil
-	case t.ca == "" && t.pin == "" && t.any:
-		return outbound.Trust{Mode: outbound.TrustAny}, nil
-	case t.ca == "" && t.pin == "":
-		return trust, nil
-	}
-	return trust, usageError("give one of --trust-ca, --trust-sha256 and --trust-any")
-}
-
-// or is what was read of the flags, or what holds now if none of them was given. That is added to what the command kept.
-func (t *trustFlags) or(s *session, read, now outbound.Trust, kept []string) (outbound.Trust, []string) {
-	f := s.cmd.Flags()
-	if f.Changed("trust-ca") || f.Changed("trust-sha256") || f.Changed("trust-any") {
-		return read, kept
-	}
-	switch now.Mode {
-	case outbound.TrustCA:
-		kept = append(kept, input.Kept(f.Lookup("trust-ca"), "a certificate of your own"))
-	case outbound.TrustPinned:
-		kept = append(kept, input.Kept(f.Lookup("trust-sha256"), now.Pin))
-	case outbound.TrustAny:
-		kept = append(kept, input.Kept(f.Lookup("trust-any"), "true"))
-	}
-	return now, kept
 }

@@ -9,6 +9,8 @@ import (
 	"muster/internal/chain"
 
 	"github.com/spf13/cobra"
+
+	"muster/internal/remote"
 )
 
 // auditMax bounds an exported audit that is read for verification, bytes.
@@ -16,11 +18,7 @@ const auditMax = 1 << 30
 
 func (a *connection) auditCommands() *cobra.Command {
 	list := a.command("list", "Show who changed what, newest first", cobra.NoArgs, func(s *session, _ []string) error {
-		var page chain.Page
-		if err := s.call(http.MethodGet, apiPath("audit")+queryOf(s.cmd, "before", "limit"), nil, &page); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodGet, remote.Path("audit")+remote.Query(s.cmd.Flags(), "before", "limit"), nil, func(t *table, page *chain.Page) {
 			t.row("NUMBER", "TIME", "WHO", "WHAT", "TARGET", "CHANGE")
 			for _, e := range page.Entries {
 				t.row(e.Number, e.Time, e.Who, e.What, e.Target, auditChange(&e))
@@ -33,14 +31,12 @@ func (a *connection) auditCommands() *cobra.Command {
 	list.Flags().Uint64("before", 0, "only entries below this number")
 	list.Flags().Uint64("limit", 100, "maximum number of entries")
 	export := a.command("export", "Print the whole audit, oldest first, one entry a line", cobra.NoArgs, func(s *session, _ []string) error {
-		return s.printed(apiPath("audit", "export"))
+		return s.printed(remote.Path("audit", "export"))
 	})
 	undo := a.command("undo NUMBER", "Undo a change, by the number of its entry", cobra.ExactArgs(1), func(s *session, args []string) error {
-		var undone chain.Entry
-		if err := s.call(http.MethodPost, apiPath("audit", args[0], "undo"), nil, &undone); err != nil {
-			return err
-		}
-		return s.show(func(t *table) { t.line("undone: %s of %s by %s", undone.What, undone.Target, undone.Who) })
+		return showAnswer(s, http.MethodPost, remote.Path("audit", args[0], "undo"), nil, func(t *table, undone *chain.Entry) {
+			t.line("undone: %s of %s by %s", undone.What, undone.Target, undone.Who)
+		})
 	})
 	return group("audit", "Show, export and verify the audit, and undo changes in it", list, export, undo, auditVerifyCommand())
 }

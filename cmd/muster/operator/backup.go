@@ -11,6 +11,7 @@ import (
 	"filippo.io/age"
 	"github.com/spf13/cobra"
 
+	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/storage/journal"
 )
@@ -26,7 +27,7 @@ func (a *connection) backupCommand() *cobra.Command {
 			return s.backupToPipe(&e)
 		}
 		if remote.Exists(path) {
-			return usageError("%s is there already: name a new file", path)
+			return remote.Usage("%s is there already: name a new file", path)
 		}
 		recipients, err := e.read(s)
 		if err != nil {
@@ -72,20 +73,20 @@ func (s *session) backup(path string, recipients []age.Recipient) (n int64, err 
 // backupTo writes a backup, encrypted unless there are no recipients.
 func (s *session) backupTo(w io.Writer, recipients []age.Recipient) (n int64, err error) {
 	if recipients == nil {
-		return s.download(apiPath("backup"), w)
+		return s.download(remote.Path("backup"), w)
 	}
 	sealed, err := age.Encrypt(w, recipients...)
 	if err != nil {
 		return 0, err
 	}
-	n, err = s.download(apiPath("backup"), sealed)
+	n, err = s.download(remote.Path("backup"), sealed)
 	return n, errors.Join(err, sealed.Close())
 }
 
 // backupToPipe writes a backup to the standard output.
 func (s *session) backupToPipe(e *encryption) error {
-	if isTerminal(s.out) {
-		return usageError("a backup is no text for a terminal: send it to a file or to another program")
+	if input.IsTerminal(s.out) {
+		return remote.Usage("a backup is no text for a terminal: send it to a file or to another program")
 	}
 	recipients, err := e.read(s)
 	if err == nil {

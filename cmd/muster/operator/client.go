@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/url"
 
 	"muster/admin"
 	"muster/internal/remote"
@@ -31,28 +30,28 @@ func witness(data string) error {
 
 const apiPageRows = 500 // of a list that is read page by page
 
-// apiPath is a path below /api/v1; the parts are escaped.
-func apiPath(parts ...string) string {
-	path := "/api/v1"
-	for _, part := range parts {
-		path += "/" + url.PathEscape(part)
-	}
-	return path
-}
-
 // call makes a request with a JSON body, none if in is nil, and reads the answer
 // into out unless it is nil.
 func (s *session) call(method, path string, in, out any) error {
-	var body []byte
-	contentType := ""
-	if in != nil {
-		var err error
-		if body, err = json.Marshal(in); err != nil {
-			return err
-		}
-		contentType = "application/json"
+	return s.Call(s.ctx, method, path, in, out)
+}
+
+// showAnswer makes a request and prints its answer: as it came with --json, else as render does.
+func showAnswer[T any](s *session, method, path string, in any, render func(t *table, answer *T)) error {
+	var answer T
+	if err := s.call(method, path, in, &answer); err != nil {
+		return err
 	}
-	return s.Send(s.ctx, method, path, contentType, body, out)
+	return s.show(func(t *table) { render(t, &answer) })
+}
+
+// remove deletes something, and prints a notice if that worked.
+func (s *session) remove(path, format string, args ...any) error {
+	if err := s.call(http.MethodDelete, path, nil, nil); err != nil {
+		return err
+	}
+	fmt.Fprintf(s.notice, format+"\n", args...)
+	return nil
 }
 
 // allPages reads a list page by page. add appends a page to what was read, and
@@ -61,7 +60,7 @@ func allPages[L any](s *session, list string, add func(all, page *L) uint32) (al
 	all = new(L)
 	for next := uint32(0); ; {
 		page := new(L)
-		if err := s.call(http.MethodGet, fmt.Sprintf("%s&limit=%d&after=%d", apiPath(list)+queryOf(s.cmd, "archived"), apiPageRows, next), nil, page); err != nil {
+		if err := s.call(http.MethodGet, fmt.Sprintf("%s&limit=%d&after=%d", remote.Path(list)+remote.Query(s.cmd.Flags(), "archived"), apiPageRows, next), nil, page); err != nil {
 			return nil, err
 		}
 		first := next == 0

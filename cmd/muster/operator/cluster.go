@@ -18,6 +18,7 @@ import (
 	"muster/admin"
 	"muster/internal/input"
 	"muster/internal/machine"
+	"muster/internal/remote"
 	"muster/internal/web"
 	"muster/server/replica"
 	"muster/storage"
@@ -65,7 +66,7 @@ func (a *connection) clusterInitCommand() *cobra.Command {
 		if err := completeNode(&in); err != nil {
 			return err
 		}
-		if err := s.call(http.MethodPost, apiPath("cluster"), &in, nil); err != nil {
+		if err := s.call(http.MethodPost, remote.Path("cluster"), &in, nil); err != nil {
 			return err
 		}
 		if err := s.awaitLeader(); err != nil {
@@ -90,7 +91,7 @@ func (s *session) awaitLeader() error {
 	defer cancel()
 	for {
 		var v admin.ClusterStatus
-		err := s.call(http.MethodGet, apiPath("cluster"), nil, &v)
+		err := s.call(http.MethodGet, remote.Path("cluster"), nil, &v)
 		if err == nil && v.Leader != "" {
 			return nil
 		}
@@ -105,7 +106,7 @@ func (s *session) awaitLeader() error {
 func (a *connection) clusterInviteCommand() *cobra.Command {
 	return a.command("invite", "Print an invitation for one new node", cobra.NoArgs, func(s *session, _ []string) error {
 		var v admin.Invitation
-		if err := s.call(http.MethodPost, apiPath("cluster", "invitations"), nil, &v); err != nil {
+		if err := s.call(http.MethodPost, remote.Path("cluster", "invitations"), nil, &v); err != nil {
 			return err
 		}
 		fmt.Fprintf(s.notice, "good for one node, until %s; on the new machine:\n", cellText(v.Expires))
@@ -165,7 +166,7 @@ type unattended struct{ file, first string }
 func (u unattended) invitation(args []string, data, name string) (invitation, reason string, err error) {
 	switch {
 	case (u.file == "") != (len(args) == 1):
-		return "", "", usageError("expected an invitation, or --invitation-file with one")
+		return "", "", remote.Usage("expected an invitation, or --invitation-file with one")
 	case u.file == "":
 		return input.Plain(args[0]), "", nil
 	case storage.IsReplicated(data):
@@ -190,7 +191,7 @@ func (u unattended) invitation(args []string, data, name string) (invitation, re
 }
 
 // dataDir is the data directory that a command without a server works on.
-func (a *connection) dataDir(cmd *cobra.Command) string { return dataDir(cmd, a.data) }
+func (a *connection) dataDir(cmd *cobra.Command) string { return dataDir(cmd, a.Data) }
 
 func dataDir(cmd *cobra.Command, flag string) string {
 	if env := input.Variable("MUSTER_DATA"); !cmd.Flags().Changed("data") {
@@ -202,7 +203,7 @@ func dataDir(cmd *cobra.Command, flag string) string {
 func (a *connection) clusterStatusCommand() *cobra.Command {
 	return a.command("status", "Show the nodes, and say what is wrong", cobra.NoArgs, func(s *session, _ []string) error {
 		var v admin.ClusterStatus
-		if err := s.call(http.MethodGet, apiPath("cluster"), nil, &v); err != nil {
+		if err := s.call(http.MethodGet, remote.Path("cluster"), nil, &v); err != nil {
 			return err
 		}
 		s.notices(v.Problems)
@@ -236,7 +237,7 @@ func showCluster(t *table, v *admin.ClusterStatus) {
 func (a *connection) clusterTransferCommand() *cobra.Command {
 	return a.command("transfer NODE", "Hand leadership to another node, such as before an upgrade of this one", cobra.ExactArgs(1), func(s *session, args []string) error {
 		began := time.Now()
-		if err := s.call(http.MethodPut, apiPath("cluster", "leader"), &admin.NewLeader{Node: args[0]}, nil); err != nil {
+		if err := s.call(http.MethodPut, remote.Path("cluster", "leader"), &admin.NewLeader{Node: args[0]}, nil); err != nil {
 			return err
 		}
 		fmt.Fprintf(s.notice, "node %s leads, after %v\n", args[0], time.Since(began).Round(time.Millisecond))
@@ -250,7 +251,7 @@ func (a *connection) clusterPromoteCommand() *cobra.Command {
 	cmd := a.command("promote", "Have this node of a main and its standby go on without the other one, which is lost", cobra.NoArgs, func(s *session, _ []string) error {
 		if !yes {
 			var v admin.ClusterStatus
-			if err := s.call(http.MethodGet, apiPath("cluster"), nil, &v); err != nil {
+			if err := s.call(http.MethodGet, remote.Path("cluster"), nil, &v); err != nil {
 				return err
 			}
 			if v.Promotion != "" {
@@ -258,7 +259,7 @@ func (a *connection) clusterPromoteCommand() *cobra.Command {
 			}
 		}
 		var done admin.Promotion
-		if err := s.call(http.MethodPost, apiPath("cluster", "promotion"), &admin.AcceptedLoss{Seconds: new(int(loss.Seconds()))}, &done); err != nil {
+		if err := s.call(http.MethodPost, remote.Path("cluster", "promotion"), &admin.AcceptedLoss{Seconds: new(int(loss.Seconds()))}, &done); err != nil {
 			return err
 		}
 		fmt.Fprintln(s.notice, done.Cost)
@@ -279,27 +280,23 @@ func (a *connection) clusterWaitCommand() *cobra.Command {
 		if args[0] != "forever" {
 			d, err := time.ParseDuration(args[0])
 			if err != nil || d < time.Second {
-				return usageError("%q is not how long to wait: expected 1s or more, such as 10s or 2m, or forever", args[0])
+				return remote.Usage("%q is not how long to wait: expected 1s or more, such as 10s or 2m, or forever", args[0])
 			}
 			wait.Seconds = int(d.Seconds())
 		}
-		return s.call(http.MethodPut, apiPath("cluster", "wait"), &wait, nil)
+		return s.call(http.MethodPut, remote.Path("cluster", "wait"), &wait, nil)
 	})
 }
 
 func (a *connection) clusterRemoveCommand() *cobra.Command {
 	return a.command("remove NODE", "Remove a node for good", cobra.ExactArgs(1), func(s *session, args []string) error {
-		if err := s.call(http.MethodDelete, apiPath("cluster", "nodes", args[0]), nil, nil); err != nil {
-			return err
-		}
-		fmt.Fprintf(s.notice, "node %s is no member any more, and ends by itself; remove its data directory\n", args[0])
-		return nil
+		return s.remove(remote.Path("cluster", "nodes", args[0]), "node %s is no member any more, and ends by itself; remove its data directory", args[0])
 	})
 }
 
 func (a *connection) clusterAddressCommand() *cobra.Command {
 	return a.command("address NODE HOST:PORT", "Set where the other nodes reach a node, when its machine moves", cobra.ExactArgs(2), func(s *session, args []string) error {
-		if err := s.call(http.MethodPut, apiPath("cluster", "nodes", args[0], "address"), &admin.NodeAddress{Address: args[1]}, nil); err != nil {
+		if err := s.call(http.MethodPut, remote.Path("cluster", "nodes", args[0], "address"), &admin.NodeAddress{Address: args[1]}, nil); err != nil {
 			return err
 		}
 		fmt.Fprintf(s.notice, "the other nodes reach node %s at %s from now on\n", args[0], args[1])
@@ -317,7 +314,7 @@ func (a *connection) clusterRecoverCommand() *cobra.Command {
 		Use: "recover", Short: "Go on with this node alone, when the others are lost for good or a backup was restored",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if !yes && isTerminal(cmd.InOrStdin()) { // scripts of earlier releases don't know the flag
+			if !yes && input.IsTerminal(cmd.InOrStdin()) { // scripts of earlier releases don't know the flag
 				return errors.New("nothing was changed. " + recoverCost + " To go on, run it again with --yes")
 			}
 			if err := completeNode(&in); err != nil {

@@ -5,13 +5,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"muster/internal/input"
 	"muster/internal/remote"
@@ -22,9 +18,8 @@ import (
 // connection is which server a command talks to, and how: the flags that all
 // commands share.
 type connection struct {
-	url, token, data string
-	ca               string
-	json             bool
+	remote.Flags
+	json bool
 }
 
 // AddCommands adds the commands of an operator to those that root has, and the flags that
@@ -32,10 +27,10 @@ type connection struct {
 func AddCommands(root *cobra.Command) {
 	a := &connection{}
 	f := root.PersistentFlags()
-	f.StringVar(&a.url, "url", "", "admin API of the server (MUSTER_URL; default: the address in the data directory)")
-	f.StringVar(&a.token, "token", "", "token for the admin API (MUSTER_TOKEN; default: the machine's own token in the data directory)")
-	f.StringVar(&a.ca, "ca", "", "PEM file with the certificate to trust for the admin API (MUSTER_CA; default: the system's, and the one in the data directory)")
-	f.StringVar(&a.data, "data", server.DataDefault, "data directory of a server on this machine (MUSTER_DATA; without a server in the default, that of the installed service)")
+	f.StringVar(&a.URL, "url", "", "admin API of the server (MUSTER_URL; default: the address in the data directory)")
+	f.StringVar(&a.Token, "token", "", "token for the admin API (MUSTER_TOKEN; default: the machine's own token in the data directory)")
+	f.StringVar(&a.CA, "ca", "", "PEM file with the certificate to trust for the admin API (MUSTER_CA; default: the system's, and the one in the data directory)")
+	f.StringVar(&a.Data, "data", server.DataDefault, "data directory of a server on this machine (MUSTER_DATA; without a server in the default, that of the installed service)")
 	f.BoolVar(&a.json, "json", false, "print the API's answer as JSON")
 	root.AddCommand(
 		a.importCommand(), a.licenseCommands(), a.itemCommands(), a.projectCommands(), a.deviceCommands(), a.keyCommand(),
@@ -67,7 +62,7 @@ func Group(cmd *cobra.Command, args []string) error {
 	if names := cmd.SuggestionsFor(args[0]); len(names) > 0 {
 		hint = fmt.Sprintf("did you mean %q? See", names[0])
 	}
-	return usageError("%s has no command %q; %s \"%s --help\"", cmd.CommandPath(), args[0], hint, cmd.CommandPath())
+	return remote.Usage("%s has no command %q; %s \"%s --help\"", cmd.CommandPath(), args[0], hint, cmd.CommandPath())
 }
 
 // session is one command's talk with the server.
@@ -97,7 +92,8 @@ func (a *connection) command(use, short string, args cobra.PositionalArgs, run f
 
 // session begins a command's talk with the server.
 func (a *connection) session(cmd *cobra.Command) (*session, error) {
-	client, err := program.ConnectContext(cmd.Context(), remote.Flags{URL: a.url, Token: a.token, Data: a.data, CA: a.ca, DataGiven: cmd.Flags().Changed("data")})
+	a.DataGiven = cmd.Flags().Changed("data")
+	client, err := program.Connect(cmd.Context(), a.Flags)
 	if err != nil {
 		return nil, err
 	}
@@ -117,19 +113,6 @@ func (s *session) tellAge(answer http.Header) {
 	}
 }
 
-// queryOf are the flags that were given, as parameters of the same names.
-func queryOf(cmd *cobra.Command, names ...string) string {
-	q := url.Values{}
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		for _, name := range names {
-			if f.Name == name {
-				q.Set(name, f.Value.String())
-			}
-		}
-	})
-	return "?" + q.Encode()
-}
-
 // readDays gives the days that flags name the form of the API.
 func readDays(cmd *cobra.Command, names ...string) error {
 	for _, name := range names {
@@ -139,7 +122,7 @@ func readDays(cmd *cobra.Command, names ...string) error {
 		}
 		day, err := input.Day(flag.Value.String())
 		if err != nil {
-			return usageError("--%s: %w", name, err)
+			return remote.Usage("--%s: %w", name, err)
 		}
 		if err := flag.Value.Set(day); err != nil {
 			return err
@@ -148,56 +131,5 @@ func readDays(cmd *cobra.Command, names ...string) error {
 	return nil
 }
 
-// severalOf warns of single names in list flags that look like several, such as "ops, dev".
-func (s *session) severalOf(flags ...string) {
-	for _, name := range flags {
-		f := s.cmd.Flags().Lookup(name)
-		if !f.Changed {
-			continue
-		}
-		how := "write no blank behind the comma"
-		if f.Value.Type() == "stringArray" {
-			how = "give --" + name + " several times"
-		}
-		s.notices(input.Several(f.Value.(pflag.SliceValue).GetSlice(), how))
-	}
-}
-
-// keepOthers has a command change what its flags name and nothing else: before sets all their
-// variables to what holds now, and those that were given get their values again. It returns a line
-// for each value that stays and that the person may want to remove, but for the flags in silent.
-func keepOthers(cmd *cobra.Command, before func(), silent ...string) (kept []string) {
-	var again []func() error
-	others := map[*pflag.Flag]string{}
-	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if !f.Changed && !slices.Contains(silent, f.Name) {
-			others[f] = f.Value.String()
-		}
-	})
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if list, ok := f.Value.(pflag.SliceValue); ok {
-			values := slices.Clone(list.GetSlice())
-			again = append(again, func() error { return list.Replace(values) })
-			return
-		}
-		text := f.Value.String()
-		again = append(again, func() error { return f.Value.Set(text) })
-	})
-	before()
-	for _, set := range again {
-		if err := set(); err != nil {
-			panic(err) // it was read before
-		}
-	}
-	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		value := f.Value.String()
-		if former, other := others[f]; !other || value == former {
-			return
-		}
-		if list, ok := f.Value.(pflag.SliceValue); ok {
-			value = strings.Join(list.GetSlice(), ", ")
-		}
-		kept = append(kept, input.Kept(f, value))
-	})
-	return kept
-}
+// severalOf warns of single names in list flags that look like several.
+func (s *session) severalOf(flags ...string) { s.notices(remote.Several(s.cmd.Flags(), flags...)) }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 	"muster/license"
 )
 
@@ -21,12 +22,12 @@ func (a *connection) deviceCommands() *cobra.Command {
 		return s.device(http.MethodPut, args[0], "label", &admin.DeviceLabel{Label: args[1]})
 	})
 	history := a.command("history UUID", "Show the latest records of a device", cobra.ExactArgs(1), func(s *session, args []string) error {
-		return s.records(apiPath("devices", args[0], "history"))
+		return s.records(remote.Path("devices", args[0], "history"))
 	})
 	return group("device", "Manage single devices by client UUID", a.findDevicesCommand(), a.refusedDevicesCommand(), show, history, label,
 		a.deviceCommand("block", "Refuse a device (error 161), such as a stolen laptop"),
 		a.deviceCommand("unblock", "Serve a blocked device again"),
-		a.deviceCommand("remove", "Forget a device that holds no seat: its place is free for a newcomer after a day"),
+		a.deviceCommand("remove", "Forget a device that holds no seat: its place is free for a new device after a day"),
 		a.clearCloneCommand(), free, a.rejectUseCommand(), a.tryDeviceCommand())
 }
 
@@ -40,15 +41,11 @@ func (a *connection) clearCloneCommand() *cobra.Command {
 		case err != nil:
 			return err
 		case all == (len(args) == 1), !all && (flags.Changed("project") || flags.Changed("item")):
-			return usageError("name one device, or all of them with --all, and --project or --item")
+			return remote.Usage("name one device, or all of them with --all, and --project or --item")
 		case !all:
 			return s.device(http.MethodPost, args[0], "clear-clone", nil)
 		}
-		var cleared admin.ClearedClones
-		if err := s.call(http.MethodPost, apiPath("clear-clones")+queryOf(s.cmd, "project", "item"), nil, &cleared); err != nil {
-			return err
-		}
-		return s.show(func(t *table) { t.row("devices served again", cleared.Devices) })
+		return showAnswer(s, http.MethodPost, remote.Path("clear-clones")+remote.Query(s.cmd.Flags(), "project", "item"), nil, func(t *table, cleared *admin.ClearedClones) { t.row("devices served again", cleared.Devices) })
 	})
 	f := cmd.Flags()
 	f.Bool("all", false, "all clones")
@@ -69,17 +66,13 @@ func (a *connection) deviceCommand(name, short string) *cobra.Command {
 func (s *session) device(method, id, sub string, in any) error {
 	uuid, err := license.PastedUUID(id)
 	if err != nil {
-		return usageError("client UUID %w", err)
+		return remote.Usage("client UUID %w", err)
 	}
-	path := apiPath("devices", uuid.String())
+	path := remote.Path("devices", uuid.String())
 	if sub != "" {
-		path = apiPath("devices", uuid.String(), sub)
+		path = remote.Path("devices", uuid.String(), sub)
 	}
-	var d admin.Device
-	if err := s.call(method, path, in, &d); err != nil {
-		return err
-	}
-	return s.show(func(t *table) { showDevice(t, &d) })
+	return showAnswer(s, method, path, in, showDevice)
 }
 
 func showDevice(t *table, d *admin.Device) {
@@ -140,11 +133,7 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 				return err
 			}
 		}
-		var page admin.DevicePage
-		if err := s.call(http.MethodGet, apiPath("devices")+queryOf(s.cmd, "search", "project", "item", "state", "after", "limit"), nil, &page); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodGet, remote.Path("devices")+remote.Query(s.cmd.Flags(), "search", "project", "item", "state", "after", "limit"), nil, func(t *table, page *admin.DevicePage) {
 			t.row("DEVICE", "LABEL", "BLOCKED", "APPLICATIONS", "SEATS ON")
 			for _, d := range page.Devices {
 				var held []string
@@ -178,11 +167,7 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 // refusedDevicesCommand lists the devices that are refused now, and why.
 func (a *connection) refusedDevicesCommand() *cobra.Command {
 	cmd := a.command("refused", "List the devices that were refused in the last 7 days, and not served since", cobra.NoArgs, func(s *session, _ []string) error {
-		var list admin.RefusedDevices
-		if err := s.call(http.MethodGet, apiPath("refused-devices")+queryOf(s.cmd, "project", "item", "limit"), nil, &list); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodGet, remote.Path("refused-devices")+remote.Query(s.cmd.Flags(), "project", "item", "limit"), nil, func(t *table, list *admin.RefusedDevices) {
 			t.row("DEVICE", "LABEL", "CODE", "WHY", "ITEM", "PROJECT", "SINCE", "LAST")
 			for _, d := range list.Devices {
 				t.row(d.Device, d.Label, d.Code, d.Text, d.Item, d.Project, d.Since, d.Time)

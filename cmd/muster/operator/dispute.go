@@ -15,11 +15,7 @@ func (a *connection) disputeCommand(name, short string, accept bool) *cobra.Comm
 		if err != nil {
 			return err
 		}
-		var d admin.Disputes
-		if err := s.call(http.MethodPost, path, &admin.Decision{Accept: accept}, &d); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodPost, path, &admin.Decision{Accept: accept}, func(t *table, d *admin.Disputes) {
 			t.row("disputed", d.Disputed)
 			t.row("accepted", d.Accepted)
 			t.row("rejected", d.Rejected)

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster/internal/input"
+	"muster/internal/remote"
 )
 
 // encryption is how a backup is encrypted on its way to the disk: in the format of
@@ -30,7 +31,7 @@ func (e *encryption) flags(f *pflag.FlagSet) {
 func (e *encryption) read(s *session) ([]age.Recipient, error) {
 	switch {
 	case e.passphrase && len(e.recipients) > 0:
-		return nil, usageError("give --passphrase or --recipient, not both")
+		return nil, remote.Usage("give --passphrase or --recipient, not both")
 	case e.passphrase:
 		passphrase, err := s.newPassword("passphrase of the backup: ")
 		if err != nil {
@@ -38,13 +39,13 @@ func (e *encryption) read(s *session) ([]age.Recipient, error) {
 		}
 		recipient, err := age.NewScryptRecipient(passphrase)
 		if err != nil {
-			return nil, usageError("no passphrase was given; nothing is backed up")
+			return nil, remote.Usage("no passphrase was given; nothing is backed up")
 		}
 		return []age.Recipient{recipient}, nil
 	case len(e.recipients) > 0:
 		list, err := age.ParseRecipients(strings.NewReader(strings.Join(e.recipients, "\n")))
 		if err != nil {
-			return nil, usageError("--recipient: expected age1…, as \"age-keygen\" prints it: %v", err)
+			return nil, remote.Usage("--recipient: expected age1…, as \"age-keygen\" prints it: %v", err)
 		}
 		return list, nil
 	}
@@ -76,10 +77,10 @@ func decrypted(cmd *cobra.Command, r io.Reader, identityFile string) (io.Reader,
 		s := &session{in: cmd.InOrStdin()}
 		text, err := s.readText(identityFile, identityMax)
 		if err != nil {
-			return nil, usageError("--identity %v", err)
+			return nil, remote.Usage("--identity %v", err)
 		}
 		if identities, err = age.ParseIdentities(strings.NewReader(text)); err != nil {
-			return nil, usageError("--identity %s: %v", identityFile, err)
+			return nil, remote.Usage("--identity %s: %v", identityFile, err)
 		}
 	}
 	plain, err := age.Decrypt(in, identities...)
@@ -98,7 +99,7 @@ func (p passphraseOf) Unwrap(stanzas []*age.Stanza) (key []byte, err error) {
 	if len(stanzas) != 1 || stanzas[0].Type != "scrypt" {
 		return nil, age.ErrIncorrectIdentity
 	}
-	passphrase, _, err := askSecret(p.cmd.InOrStdin(), p.cmd.ErrOrStderr(), "passphrase of the backup: ")
+	passphrase, err := input.AskSecret(p.cmd.InOrStdin(), p.cmd.ErrOrStderr(), "passphrase of the backup: ")
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 	"muster/license"
 )
 
@@ -17,14 +18,14 @@ func (a *connection) importCommand() *cobra.Command {
 	cmd := a.command("import FILE|-", "Import a license file, or a newer revision of one", cobra.ExactArgs(1), func(s *session, args []string) error {
 		if preview {
 			if s.cmd.Flags().Changed("project") || s.cmd.Flags().Changed("new-project") {
-				return usageError("--preview shows what is in the file, whatever project it goes to: leave out --project and --new-project")
+				return remote.Usage("--preview shows what is in the file, whatever project it goes to: leave out --project and --new-project")
 			}
 			return s.previewFile(args[0])
 		}
 		target := url.Values{}
 		switch changed := s.cmd.Flags().Changed; {
 		case changed("project") && changed("new-project"):
-			return usageError("give --project or --new-project, not both")
+			return remote.Usage("give --project or --new-project, not both")
 		case changed("project"):
 			target.Set("project", project)
 		case changed("new-project"):
@@ -46,7 +47,7 @@ func (s *session) previewFile(path string) error {
 		return err
 	}
 	var p admin.ImportPreview
-	if err := s.post(apiPath("license-file-preview"), text, &p); err != nil {
+	if err := s.post(remote.Path("license-file-preview"), text, &p); err != nil {
 		return err
 	}
 	return s.show(func(t *table) {
@@ -84,7 +85,7 @@ func (s *session) importFile(path string, target url.Values) error {
 	if err != nil {
 		return err
 	}
-	to := apiPath("license-files")
+	to := remote.Path("license-files")
 	if len(target) > 0 {
 		to += "?" + target.Encode()
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 	"muster/license"
 )
 
@@ -28,11 +29,7 @@ func (a *connection) itemCommands() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var i admin.Item
-		if err := s.call(http.MethodGet, path, nil, &i); err != nil {
-			return err
-		}
-		return s.show(func(t *table) { showTerms(t, &i); showUse(t, &i) })
+		return showAnswer(s, http.MethodGet, path, nil, func(t *table, i *admin.Item) { showTerms(t, i); showUse(t, i) })
 	})
 	return group("item", "Show license items and who holds their seats, and settle disputed usage", list, show, a.seatsCommand(), a.freeUnusedCommand(),
 		a.disputeCommand("accept-disputed", "Accept disputed usage: it counts against the quota", true),
@@ -43,9 +40,9 @@ func (a *connection) itemCommands() *cobra.Command {
 func itemPath(name string, below ...string) (string, error) {
 	licenseID, itemID, ok := strings.Cut(name, "/")
 	if !ok {
-		return "", usageError("item %q: expected LICENSE/ITEM as \"muster item list\" shows it", name)
+		return "", remote.Usage("item %q: expected LICENSE/ITEM as \"muster item list\" shows it", name)
 	}
-	return apiPath(append([]string{"items", licenseID, itemID}, below...)...), nil
+	return remote.Path(append([]string{"items", licenseID, itemID}, below...)...), nil
 }
 
 func (a *connection) seatsCommand() *cobra.Command {
@@ -54,11 +51,7 @@ func (a *connection) seatsCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var seats admin.SeatHolders
-		if err := s.call(http.MethodGet, path+queryOf(s.cmd, "limit"), nil, &seats); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodGet, path+remote.Query(s.cmd.Flags(), "limit"), nil, func(t *table, seats *admin.SeatHolders) {
 			t.row("held", seats.Held)
 			for _, u := range seats.Unused {
 				t.row(fmt.Sprintf("unused for %d days", u.Days), u.Seats)
@@ -82,11 +75,7 @@ func (a *connection) freeUnusedCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var freed admin.FreedSeats
-		if err := s.call(http.MethodPost, path, admin.UnusedSeatsToFree{UnusedDays: days}, &freed); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodPost, path, admin.UnusedSeatsToFree{UnusedDays: days}, func(t *table, freed *admin.FreedSeats) {
 			t.row("freed", freed.Freed)
 			t.row("left, for the license allows no more in 30 days", freed.Left)
 		})

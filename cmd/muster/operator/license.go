@@ -7,15 +7,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 )
 
 func (a *connection) licenseCommands() *cobra.Command {
 	list := a.command("list", "List the imported license files", cobra.NoArgs, func(s *session, _ []string) error {
-		var list admin.LicenseFileList
-		if err := s.call(http.MethodGet, apiPath("license-files")+queryOf(s.cmd, "archived"), nil, &list); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodGet, remote.Path("license-files")+remote.Query(s.cmd.Flags(), "archived"), nil, func(t *table, list *admin.LicenseFileList) {
 			t.row("LICENSE", "ALIAS", "ORGANIZATION", "REVISION", "VENDOR", "ITEMS", "IMPORTED", "SUSPENDED")
 			for _, f := range list.LicenseFiles {
 				t.row(f.LicenseID, f.Alias, f.OrganizationID, f.Revision, f.Vendor, len(f.Items), f.Imported, f.Suspended)
@@ -25,13 +22,9 @@ func (a *connection) licenseCommands() *cobra.Command {
 	var text bool
 	show := a.command("show LICENSE", "Show an imported license file", cobra.ExactArgs(1), func(s *session, args []string) error {
 		if text {
-			return s.showText(args[0])
+			return s.printed(remote.Path("license-files", args[0], "text"))
 		}
-		var f admin.LicenseFile
-		if err := s.call(http.MethodGet, apiPath("license-files", args[0]), nil, &f); err != nil {
-			return err
-		}
-		return s.show(func(t *table) { showLicense(t, &f) })
+		return showAnswer(s, http.MethodGet, remote.Path("license-files", args[0]), nil, showLicense)
 	})
 	show.Flags().BoolVar(&text, "text", false, "print the file as it was imported")
 	list.Flags().Bool("archived", false, "the license files in the archive")
@@ -40,22 +33,10 @@ func (a *connection) licenseCommands() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var f admin.LicenseFile
-		if err := s.call(http.MethodPatch, apiPath("license-files", args[0]), &admin.LicenseFileChange{Archived: !undo}, &f); err != nil {
-			return err
-		}
-		return s.show(func(t *table) { showLicense(t, &f) })
+		return showAnswer(s, http.MethodPatch, remote.Path("license-files", args[0]), &admin.LicenseFileChange{Archived: !undo}, showLicense)
 	})
 	archive.Flags().Bool("undo", false, "list it again")
 	return group("license", "Show and archive imported license files", list, show, archive)
-}
-
-func (s *session) showText(id string) error {
-	if err := s.call(http.MethodGet, apiPath("license-files", id, "text"), nil, nil); err != nil {
-		return err
-	}
-	_, err := s.out.Write(s.Raw)
-	return err
 }
 
 func showLicense(t *table, f *admin.LicenseFile) {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 	"muster/internal/web"
 )
 
@@ -29,17 +30,13 @@ func (a *connection) projectCommands() *cobra.Command {
 	})
 	list.Flags().Bool("archived", false, "the projects in the archive")
 	remove := a.command("delete PROJECT", "Delete a project that no device has used", cobra.ExactArgs(1), func(s *session, args []string) error {
-		if err := s.call(http.MethodDelete, apiPath("projects", args[0]), nil, nil); err != nil {
+		if err := s.call(http.MethodDelete, remote.Path("projects", args[0]), nil, nil); err != nil {
 			return err
 		}
 		return s.show(func(t *table) { t.line("project %s is deleted", args[0]) })
 	})
 	show := a.command("show PROJECT", "Show a project", cobra.ExactArgs(1), func(s *session, args []string) error {
-		var p admin.Project
-		if err := s.call(http.MethodGet, apiPath("projects", args[0]), nil, &p); err != nil {
-			return err
-		}
-		return s.show(func(t *table) { showProject(t, &p) })
+		return showAnswer(s, http.MethodGet, remote.Path("projects", args[0]), nil, showProject)
 	})
 	return group("project", "Manage projects", list, show, a.createProjectCommand(), a.editProjectCommand(), remove)
 }
@@ -95,7 +92,7 @@ func (f *projectFlags) bind(cmd *cobra.Command) {
 func (f *projectFlags) change(s *session, id string) (in admin.ProjectChange, err error) {
 	changed := s.cmd.Flags().Changed
 	if changed("enable") && changed("disable") {
-		return in, usageError("give --disable or --enable, not both")
+		return in, remote.Usage("give --disable or --enable, not both")
 	}
 	if changed("name") {
 		in.Name = &f.name
@@ -108,7 +105,7 @@ func (f *projectFlags) change(s *session, id string) (in admin.ProjectChange, er
 	if changed("password-grace") {
 		grace, err := web.ParseDuration(f.grace)
 		if err != nil {
-			return in, usageError("--password-grace: %w", err)
+			return in, remote.Usage("--password-grace: %w", err)
 		}
 		seconds := int64(grace / time.Second)
 		in.PasswordGraceSeconds = &seconds
@@ -150,7 +147,7 @@ func (a *connection) editProjectCommand() *cobra.Command {
 			return err
 		}
 		if in == (admin.ProjectChange{}) {
-			return usageError("nothing to change: give at least one flag, see \"muster project edit --help\"")
+			return remote.Usage("nothing to change: give at least one flag, see \"muster project edit --help\"")
 		}
 		return s.editProject(args[0], &in)
 	})
@@ -160,7 +157,7 @@ func (a *connection) editProjectCommand() *cobra.Command {
 
 func (s *session) editProject(id string, in *admin.ProjectChange) error {
 	var p admin.Project
-	if err := s.call(http.MethodPatch, apiPath("projects", id), in, &p); err != nil {
+	if err := s.call(http.MethodPatch, remote.Path("projects", id), in, &p); err != nil {
 		return err
 	}
 	s.notices(p.Warnings)
@@ -172,7 +169,7 @@ func (a *connection) createProjectCommand() *cobra.Command {
 	var in admin.NewProject
 	cmd := a.command("create", "Create a project", cobra.NoArgs, func(s *session, _ []string) error {
 		if f.name == "" {
-			return usageError("a project needs a name: give --name")
+			return remote.Usage("a project needs a name: give --name")
 		}
 		rest, err := f.change(s, "")
 		if err != nil {
@@ -180,7 +177,7 @@ func (a *connection) createProjectCommand() *cobra.Command {
 		}
 		in.Name, rest.Name = f.name, nil
 		var p admin.Project
-		if err := s.call(http.MethodPost, apiPath("projects"), &in, &p); err != nil {
+		if err := s.call(http.MethodPost, remote.Path("projects"), &in, &p); err != nil {
 			return err
 		}
 		if rest == (admin.ProjectChange{}) {

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 )
 
 // recordsCommand prints the latest reports, authorizations or denials [STAT-4].
@@ -15,7 +16,7 @@ func (a *connection) recordsCommand() *cobra.Command {
 		if err := readDays(s.cmd, "day"); err != nil {
 			return err
 		}
-		path := apiPath("projects", args[0], "records", args[1]) + queryOf(s.cmd, "day", "item", "limit", "format")
+		path := remote.Path("projects", args[0], "records", args[1]) + remote.Query(s.cmd.Flags(), "day", "item", "limit", "format")
 		if s.wantsFile() {
 			return s.printed(path)
 		}
@@ -30,11 +31,7 @@ func (a *connection) recordsCommand() *cobra.Command {
 }
 
 func (s *session) records(path string) error {
-	var list admin.RecordList
-	if err := s.call(http.MethodGet, path, nil, &list); err != nil {
-		return err
-	}
-	return s.show(func(t *table) {
+	return showAnswer(s, http.MethodGet, path, nil, func(t *table, list *admin.RecordList) {
 		t.row("TIME", "WHAT", "PROJECT", "DEVICE", "ITEM", "COUNT", "MODULE", "CODE")
 		for _, r := range list.Records {
 			code := ""

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/internal/remote"
 	"muster/server"
 	"muster/storage"
 )
@@ -21,7 +22,7 @@ func recoverCommand() *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !accept {
-				return usageError("all counts, projects and devices of this server are gone after this: restore a backup if there is one, else give --accept-loss")
+				return remote.Usage("all counts, projects and devices of this server are gone after this: restore a backup if there is one, else give --accept-loss")
 			}
 			path := dataDir(cmd, data)
 			if _, err := os.Stat(path); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/input"
+	"muster/internal/remote"
 	"muster/license"
 )
 
@@ -18,7 +19,7 @@ func (a *connection) rejectUseCommand() *cobra.Command {
 	cmd := a.command("reject-use UUID --from TIME", "Reject what a device reported: it draws no quota any more", cobra.ExactArgs(1), func(s *session, args []string) error {
 		uuid, err := license.PastedUUID(args[0])
 		if err != nil {
-			return usageError("client UUID %w", err)
+			return remote.Usage("client UUID %w", err)
 		}
 		for _, t := range []struct {
 			flag, text string
@@ -33,15 +34,11 @@ func (a *connection) rejectUseCommand() *cobra.Command {
 				unix, err = license.ParseTime(day, t.end)
 			}
 			if err != nil {
-				return usageError("--%s: %w", t.flag, err)
+				return remote.Usage("--%s: %w", t.flag, err)
 			}
 			*t.into = time.Unix(unix, 0).UTC()
 		}
-		var rejected admin.RejectedUse
-		if err := s.call(http.MethodPost, apiPath("devices", uuid.String(), "reject-use"), &in, &rejected); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodPost, remote.Path("devices", uuid.String(), "reject-use"), &in, func(t *table, rejected *admin.RejectedUse) {
 			t.row("ITEM", "PROJECT", "REJECTED")
 			for _, i := range rejected.Items {
 				t.row(i.Item, i.Project, i.Uses)

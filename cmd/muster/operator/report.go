@@ -6,20 +6,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 )
 
 // reportCommand prints what was used in a period, and what follows from it [PLAN-4].
 func (a *connection) reportCommand() *cobra.Command {
 	cmd := a.command("report", "Report what was used in a month, quarter or year, and what follows from it", cobra.NoArgs, func(s *session, _ []string) error {
-		path := apiPath("report") + queryOf(s.cmd, "period", "format")
+		path := remote.Path("report") + remote.Query(s.cmd.Flags(), "period", "format")
 		if format, _ := s.cmd.Flags().GetString("format"); format != "" {
 			return s.printed(path)
 		}
-		var r admin.Report
-		if err := s.call(http.MethodGet, path, nil, &r); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodGet, path, nil, func(t *table, r *admin.Report) {
 			t.row("period", r.Period)
 			t.line("")
 			t.row("ITEM", "CHARGE WAY", "QUOTA", "USED", "BEFORE", "REFUSED", "LAST DAY", "ADVICE")

@@ -2,14 +2,11 @@ package operator
 
 import (
 	"fmt"
-	"io"
-	"os"
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/term"
-
 	"muster/internal/input"
+	"muster/internal/remote"
 )
 
 // secretMax bounds a file with a password or secret, bytes.
@@ -31,29 +28,15 @@ func (s *session) readSecret(path string) (*string, error) {
 	return &secret, nil
 }
 
-// askSecret asks for a secret, which is not shown, or reads a line where no person can
-// be asked.
-func askSecret(in io.Reader, notice io.Writer, prompt string) (secret string, asked bool, err error) {
-	file, ok := in.(*os.File)
-	if !ok || !term.IsTerminal(int(file.Fd())) {
-		secret, err = input.SecretLine(in)
-		return secret, false, err
-	}
-	fmt.Fprint(notice, prompt)
-	text, err := term.ReadPassword(int(file.Fd()))
-	fmt.Fprintln(notice)
-	return string(text), true, err
-}
-
 // newPassword asks for a new password twice, or reads a line where no person can be asked.
 func (s *session) newPassword(prompt string) (string, error) {
-	first, asked, err := askSecret(s.in, s.notice, prompt)
-	if err != nil || first == "" || !asked {
+	first, err := input.AskSecret(s.in, s.notice, prompt)
+	if err != nil || first == "" || !input.IsTerminal(s.in) {
 		return first, err
 	}
-	again, _, err := askSecret(s.in, s.notice, "once more: ")
+	again, err := input.AskSecret(s.in, s.notice, "once more: ")
 	if err == nil && again != first {
-		err = usageError("the two are not the same; nothing is changed")
+		err = remote.Usage("the two are not the same; nothing is changed")
 	}
 	return first, err
 }
@@ -68,7 +51,7 @@ func (s *session) readPassword(given string) (*string, error) {
 		return nil, fmt.Errorf("password from the standard input: %w", err)
 	}
 	if line == "" {
-		return nil, usageError("--password -: the standard input is empty; give --password \"\" for none")
+		return nil, remote.Usage("--password -: the standard input is empty; give --password \"\" for none")
 	}
 	return &line, nil
 }

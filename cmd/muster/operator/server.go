@@ -8,12 +8,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 )
 
 func (a *connection) statusCommand() *cobra.Command {
 	return a.command("status", "Show the server: identity, state, addresses", cobra.NoArgs, func(s *session, _ []string) error {
 		var v admin.Server
-		if err := s.call(http.MethodGet, apiPath("server"), nil, &v); err != nil {
+		if err := s.call(http.MethodGet, remote.Path("server"), nil, &v); err != nil {
 			return err
 		}
 		s.notices(v.Addresses.Warnings)
@@ -46,7 +47,7 @@ func clockWarnings(c admin.Clock) []string {
 func (a *connection) clockCommands() *cobra.Command {
 	accept := a.command("accept", "Follow the machine's clock again after it jumped by more than an hour", cobra.NoArgs, func(s *session, _ []string) error {
 		var c admin.Clock
-		if err := s.call(http.MethodPost, apiPath("server", "clock"), nil, &c); err != nil {
+		if err := s.call(http.MethodPost, remote.Path("server", "clock"), nil, &c); err != nil {
 			return err
 		}
 		s.notices(clockWarnings(c))
@@ -58,7 +59,7 @@ func (a *connection) clockCommands() *cobra.Command {
 		if len(args) > 0 {
 			method, in = http.MethodPut, &admin.Zone{Zone: args[0]}
 		}
-		if err := s.call(method, apiPath("server", "zone"), in, &set); err != nil {
+		if err := s.call(method, remote.Path("server", "zone"), in, &set); err != nil {
 			return err
 		}
 		return s.show(func(t *table) { t.row("zone", set.Zone) })
@@ -89,11 +90,7 @@ func showServer(t *table, v *admin.Server) {
 func (a *connection) ticketCommands() *cobra.Command {
 	var in admin.TicketRotation
 	rotate := a.command("rotate", "Create a new key for device sessions now (the server does so every day)", cobra.NoArgs, func(s *session, _ []string) error {
-		var k admin.TicketKey
-		if err := s.call(http.MethodPost, apiPath("server", "ticket-keys"), &in, &k); err != nil {
-			return err
-		}
-		return s.show(func(t *table) { t.row("ticket key", k.Epoch) })
+		return showAnswer(s, http.MethodPost, remote.Path("server", "ticket-keys"), &in, func(t *table, k *admin.TicketKey) { t.row("ticket key", k.Epoch) })
 	})
 	rotate.Flags().BoolVar(&in.EndSessions, "end-sessions", false, "delete the older keys; every device then makes a new handshake")
 	return group("ticket", "Manage the keys of device sessions", rotate)

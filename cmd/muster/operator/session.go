@@ -7,6 +7,8 @@ import (
 	"muster/admin/access"
 
 	"github.com/spf13/cobra"
+
+	"muster/internal/remote"
 )
 
 // loginLinkCommand is the way in while passwords are guessed from everywhere, and the server
@@ -18,7 +20,7 @@ func (a *connection) loginLinkCommand() *cobra.Command {
 			account = args[0]
 		}
 		var v access.LoginLink
-		if err := s.call(http.MethodPost, apiPath("accounts", account, "login-link"), nil, &v); err != nil {
+		if err := s.call(http.MethodPost, remote.Path("accounts", account, "login-link"), nil, &v); err != nil {
 			return err
 		}
 		fmt.Fprintf(s.notice, "open this within %d minutes; from another machine, with the name under which the portal is reached there:\n", access.LinkMinutes)
@@ -30,11 +32,7 @@ func (a *connection) loginLinkCommand() *cobra.Command {
 
 func (a *connection) sessionCommands() *cobra.Command {
 	list := a.command("list", "List who is logged in to the portal", cobra.NoArgs, func(s *session, _ []string) error {
-		var list access.SessionList
-		if err := s.call(http.MethodGet, apiPath("sessions"), nil, &list); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodGet, remote.Path("sessions"), nil, func(t *table, list *access.SessionList) {
 			t.row("SESSION", "ACCOUNT", "SCOPE", "SINCE", "UNTIL")
 			for _, v := range list.Sessions {
 				t.row(v.ID, v.Account, v.Scope, v.Created, v.Expires)
@@ -42,11 +40,7 @@ func (a *connection) sessionCommands() *cobra.Command {
 		})
 	})
 	end := a.command("end SESSION", "End a session, named by its number", cobra.ExactArgs(1), func(s *session, args []string) error {
-		if err := s.call(http.MethodDelete, apiPath("sessions", args[0]), nil, nil); err != nil {
-			return err
-		}
-		fmt.Fprintf(s.notice, "session %s is over\n", args[0])
-		return nil
+		return s.remove(remote.Path("sessions", args[0]), "session %s is over", args[0])
 	})
 	return group("session", "Manage sessions of the portal", list, end)
 }

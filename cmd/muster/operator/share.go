@@ -10,6 +10,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/input"
+	"muster/internal/remote"
 )
 
 // shareFlags set what a project has reserved of its items, or is capped at
@@ -29,7 +30,7 @@ func (f *shareFlags) change(s *session, id string) (*[]admin.Share, error) {
 	}
 	var p admin.Project
 	if id != "" {
-		if err := s.call(http.MethodGet, apiPath("projects", id), nil, &p); err != nil {
+		if err := s.call(http.MethodGet, remote.Path("projects", id), nil, &p); err != nil {
 			return nil, err
 		}
 	}
@@ -66,7 +67,7 @@ func (f *shareFlags) change(s *session, id string) (*[]admin.Share, error) {
 func itemNumber(flag, given string) (item string, n uint64, err error) {
 	item, number, _ := strings.Cut(given, "=")
 	if n, err = input.Whole(number); err != nil {
-		return "", 0, usageError("--%s %q: expected LICENSE/ITEM=N, such as 100001/item-1=50", flag, given)
+		return "", 0, remote.Usage("--%s %q: expected LICENSE/ITEM=N, such as 100001/item-1=50", flag, given)
 	}
 	return item, n, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/input"
+	"muster/internal/remote"
 	"muster/internal/web"
 )
 
@@ -16,7 +17,7 @@ func (a *connection) signOnCommands() *cobra.Command {
 		return s.signOn(http.MethodGet, nil)
 	})
 	remove := a.command("remove", "End the single sign-on; accounts with a password stay", cobra.NoArgs, func(s *session, _ []string) error {
-		if err := s.call(http.MethodDelete, apiPath("sign-on"), nil, nil); err != nil {
+		if err := s.call(http.MethodDelete, remote.Path("sign-on"), nil, nil); err != nil {
 			return err
 		}
 		return s.show(func(t *table) { t.line("people log in with their accounts here again") })
@@ -27,9 +28,9 @@ func (a *connection) signOnCommands() *cobra.Command {
 func (a *connection) setSignOnCommand() *cobra.Command {
 	var in admin.NewSignOn
 	var secretFile string
-	var trust trustFlags
+	var trust remote.TrustFlags
 	cmd := a.command("set ISSUER", "Set the provider, and which of its groups may log in; what you leave out stays", cobra.ExactArgs(1), func(s *session, args []string) (err error) {
-		if in.Trust, err = trust.read(s); err != nil {
+		if in.Trust, err = trust.Read(s.in); err != nil {
 			return err
 		}
 		if in.Secret, err = s.readSecret(secretFile); err != nil {
@@ -38,7 +39,7 @@ func (a *connection) setSignOnCommand() *cobra.Command {
 		var now admin.SignOn
 		var kept []string
 		none := (*web.Problem)(nil)
-		switch err := s.call(http.MethodGet, apiPath("sign-on"), nil, &now); {
+		switch err := s.call(http.MethodGet, remote.Path("sign-on"), nil, &now); {
 		case err == nil:
 			read := in.Trust
 			silent := []string{"client-id"}
@@ -48,8 +49,9 @@ func (a *connection) setSignOnCommand() *cobra.Command {
 			if now.GroupsClaim == admin.SignOnGroupsClaim {
 				silent = append(silent, "groups-claim")
 			}
-			kept = keepOthers(s.cmd, func() { in.Settings = now.Settings }, silent...)
-			in.Trust, kept = trust.or(s, read, now.Trust, kept)
+			kept = remote.KeepOthers(s.cmd.Flags(), func() { in.Settings = now.Settings }, silent...)
+			in.Trust = read
+			kept = append(kept, trust.Keep(&in.Trust, now.Trust)...)
 		case !errors.As(err, &none) || none.Status != http.StatusNotFound:
 			return err
 		}
@@ -70,14 +72,14 @@ func (a *connection) setSignOnCommand() *cobra.Command {
 	f.StringVar(&in.GroupsClaim, "groups-claim", "", "claim with the groups (default groups)")
 	input.Names(f, "admins", "viewers")
 	f.StringSliceVar(&in.Scopes, "scopes", nil, "scopes to ask for beside openid, profile and email")
-	trust.add(f)
+	trust.Add(f)
 	return cmd
 }
 
 // signOn shows or sets the single sign-on.
 func (s *session) signOn(method string, in any) error {
 	var v admin.SignOn
-	if err := s.call(method, apiPath("sign-on"), in, &v); err != nil {
+	if err := s.call(method, remote.Path("sign-on"), in, &v); err != nil {
 		return err
 	}
 	if v.Problem != "" {

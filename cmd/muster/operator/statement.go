@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 )
 
 // statementCommands make usage statements for the vendor [LEDG-2].
@@ -20,7 +21,7 @@ func (a *connection) statementCommands() *cobra.Command {
 	export.Flags().String("vendor", "", "whom it is for, if the server has licenses of several vendors")
 	list := a.command("list", "List the usage statements that were made", cobra.NoArgs, func(s *session, _ []string) error {
 		var list admin.StatementList
-		if err := s.call(http.MethodGet, apiPath("statements"), nil, &list); err != nil {
+		if err := s.call(http.MethodGet, remote.Path("statements"), nil, &list); err != nil {
 			return err
 		}
 		for _, r := range list.Rewinds {
@@ -41,12 +42,12 @@ func (a *connection) statementCommands() *cobra.Command {
 func (s *session) exportStatement(path string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
-		return usageError("%s is there already: name a new file", path)
+		return remote.Usage("%s is there already: name a new file", path)
 	}
 	if err != nil {
 		return err
 	}
-	if err = s.call(http.MethodPost, apiPath("statements")+queryOf(s.cmd, "vendor"), nil, nil); err == nil {
+	if err = s.call(http.MethodPost, remote.Path("statements")+remote.Query(s.cmd.Flags(), "vendor"), nil, nil); err == nil {
 		_, err = f.Write(s.Raw)
 	}
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 )
 
 // formats is what the API writes tables in, beside JSON.
@@ -28,15 +29,11 @@ func (a *connection) statisticsCommand() *cobra.Command {
 		if err := s.defaultZone(); err != nil {
 			return err
 		}
-		path := apiPath("statistics") + queryOf(s.cmd, names...)
+		path := remote.Path("statistics") + remote.Query(s.cmd.Flags(), names...)
 		if s.wantsFile() {
 			return s.printed(path)
 		}
-		var v admin.Statistics
-		if err := s.call(http.MethodGet, path, nil, &v); err != nil {
-			return err
-		}
-		return s.show(func(t *table) { showStatistics(t, &v) })
+		return showAnswer(s, http.MethodGet, path, nil, showStatistics)
 	})
 	f := cmd.Flags()
 	f.String("measure", "uses", "uses (scans or pages), devices, new-devices, concurrency, authorizations or denials")
@@ -59,7 +56,7 @@ func (s *session) defaultZone() error {
 		return nil
 	}
 	var set admin.Zone
-	if err := s.call(http.MethodGet, apiPath("server", "zone"), nil, &set); err != nil {
+	if err := s.call(http.MethodGet, remote.Path("server", "zone"), nil, &set); err != nil {
 		return err
 	}
 	return f.Set("zone", set.Zone)

@@ -7,15 +7,13 @@ import (
 	"muster/admin/access"
 
 	"github.com/spf13/cobra"
+
+	"muster/internal/remote"
 )
 
 func (a *connection) tokenCommands() *cobra.Command {
 	list := a.command("list", "List the tokens", cobra.NoArgs, func(s *session, _ []string) error {
-		var list access.TokenList
-		if err := s.call(http.MethodGet, apiPath("tokens"), nil, &list); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodGet, remote.Path("tokens"), nil, func(t *table, list *access.TokenList) {
 			t.row("TOKEN", "NAME", "SCOPE", "CREATED", "EXPIRES", "EXPIRED")
 			for _, v := range list.Tokens {
 				t.row(v.ID, v.Name, v.Scope, v.Created, v.Expires, v.Expired)
@@ -23,11 +21,7 @@ func (a *connection) tokenCommands() *cobra.Command {
 		})
 	})
 	revoke := a.command("revoke TOKEN", "Revoke a token, named by its number", cobra.ExactArgs(1), func(s *session, args []string) error {
-		if err := s.call(http.MethodDelete, apiPath("tokens", args[0]), nil, nil); err != nil {
-			return err
-		}
-		fmt.Fprintf(s.notice, "token %s is revoked\n", args[0])
-		return nil
+		return s.remove(remote.Path("tokens", args[0]), "token %s is revoked", args[0])
 	})
 	return group("token", "Manage tokens for the admin API", list, a.createTokenCommand(), revoke)
 }
@@ -37,11 +31,11 @@ func (a *connection) createTokenCommand() *cobra.Command {
 	var scope string
 	cmd := a.command("create", "Create a token and print it once", cobra.NoArgs, func(s *session, _ []string) error {
 		if in.Name == "" || scope == "" {
-			return usageError("a token needs --name and --scope (read, write or metrics)")
+			return remote.Usage("a token needs --name and --scope (read, write or metrics)")
 		}
 		in.Scope = access.Scope(scope)
 		var v access.Token
-		if err := s.call(http.MethodPost, apiPath("tokens"), &in, &v); err != nil {
+		if err := s.call(http.MethodPost, remote.Path("tokens"), &in, &v); err != nil {
 			return err
 		}
 		until := "does not expire"

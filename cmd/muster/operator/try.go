@@ -16,6 +16,7 @@ import (
 	"muster/admin"
 	sdk "muster/client"
 	"muster/internal/input"
+	"muster/internal/remote"
 	"muster/license"
 )
 
@@ -93,7 +94,7 @@ func licenseKeyIn(argument string) (key string, err error) {
 func (s *session) complete(t *trial, project string, ring *license.KeyRing) error {
 	if t.key == "" {
 		var k admin.LicenseKey
-		if err := s.call(http.MethodGet, apiPath("projects", project, "key"), nil, &k); err != nil {
+		if err := s.call(http.MethodGet, remote.Path("projects", project, "key"), nil, &k); err != nil {
 			return err
 		}
 		t.key = k.LicenseKey
@@ -111,7 +112,7 @@ func (s *session) complete(t *trial, project string, ring *license.KeyRing) erro
 		return nil
 	}
 	var trusted admin.VendorKeyList
-	if err := s.call(http.MethodGet, apiPath("vendor-keys"), nil, &trusted); err != nil {
+	if err := s.call(http.MethodGet, remote.Path("vendor-keys"), nil, &trusted); err != nil {
 		return err
 	}
 	for _, k := range trusted.VendorKeys {
@@ -129,7 +130,7 @@ func (s *session) complete(t *trial, project string, ring *license.KeyRing) erro
 // licensedUse fills in the application that a project is licensed for, if it is one.
 func (s *session) licensedUse(use *sdk.Use, project string) error {
 	var list admin.ItemList
-	if err := s.call(http.MethodGet, apiPath("items")+"?project="+url.QueryEscape(project), nil, &list); err != nil {
+	if err := s.call(http.MethodGet, remote.Path("items")+"?project="+url.QueryEscape(project), nil, &list); err != nil {
 		return err
 	}
 	var products []string
@@ -152,7 +153,7 @@ func (s *session) licensedUse(use *sdk.Use, project string) error {
 	case 1:
 		return nil
 	}
-	return usageError("project %s is licensed for %s: say which one with --product", project, strings.Join(products, ", "))
+	return remote.Usage("project %s is licensed for %s: say which one with --product", project, strings.Join(products, ", "))
 }
 
 // run is the life of the device.

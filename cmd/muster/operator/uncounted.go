@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/remote"
 	"muster/internal/web"
 )
 
@@ -20,12 +21,12 @@ func (a *connection) clusterExportCommand() *cobra.Command {
 	return a.command("export FILE", "Write what a node has counted that the others went on without", cobra.ExactArgs(1), func(s *session, args []string) error {
 		f, err := os.OpenFile(args[0], os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if errors.Is(err, fs.ErrExist) {
-			return usageError("%s is there already: name a new file", args[0])
+			return remote.Usage("%s is there already: name a new file", args[0])
 		}
 		if err != nil {
 			return err
 		}
-		_, err = s.download(apiPath("cluster", "uncounted"), f)
+		_, err = s.download(remote.Path("cluster", "uncounted"), f)
 		if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 			return errors.Join(err, os.Remove(args[0]))
 		}
@@ -45,7 +46,7 @@ func (a *connection) clusterImportCommand() *cobra.Command {
 			return fmt.Errorf("%s was not written by \"muster cluster export\", or is damaged", args[0])
 		}
 		var out admin.Brought
-		if err := s.call(http.MethodPost, apiPath("cluster", "uncounted"), &in, &out); err != nil {
+		if err := s.call(http.MethodPost, remote.Path("cluster", "uncounted"), &in, &out); err != nil {
 			return err
 		}
 		if out.Uses == 0 {

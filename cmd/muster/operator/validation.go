@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster/admin"
+	"muster/internal/remote"
 )
 
 // validationFlags set which applications may use a project [PRJ-5]. Each flag
@@ -40,14 +41,14 @@ func (f *validationFlags) change(s *session, id string) (*admin.Validation, erro
 	}
 	switch {
 	case f.none && given > 0:
-		return nil, usageError("give --no-validation or the lists of --domain, --application and --process, not both")
+		return nil, remote.Usage("give --no-validation or the lists of --domain, --application and --process, not both")
 	case f.none:
 		return &v, nil
 	case given == 0:
 		return nil, nil
 	case given < len(lists) && id != "":
 		var p admin.Project
-		if err := s.call(http.MethodGet, apiPath("projects", id), nil, &p); err != nil {
+		if err := s.call(http.MethodGet, remote.Path("projects", id), nil, &p); err != nil {
 			return nil, err
 		}
 		v = p.Validation

@@ -12,6 +12,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/input"
+	"muster/internal/remote"
 	"muster/license"
 )
 
@@ -25,7 +26,7 @@ func (a *connection) vendorKeyCommands() *cobra.Command {
 			return err
 		}
 		var v admin.AddedVendorKey
-		if err := s.post(apiPath("vendor-keys"), text, &v); err != nil {
+		if err := s.post(remote.Path("vendor-keys"), text, &v); err != nil {
 			return err
 		}
 		return s.show(func(t *table) {
@@ -38,11 +39,7 @@ func (a *connection) vendorKeyCommands() *cobra.Command {
 		})
 	})
 	list := a.command("list", "List the trusted vendor keys", cobra.NoArgs, func(s *session, _ []string) error {
-		var list admin.VendorKeyList
-		if err := s.call(http.MethodGet, apiPath("vendor-keys"), nil, &list); err != nil {
-			return err
-		}
-		return s.show(func(t *table) {
+		return showAnswer(s, http.MethodGet, remote.Path("vendor-keys"), nil, func(t *table, list *admin.VendorKeyList) {
 			t.row("KEY", "VENDOR", "SOURCE")
 			for _, v := range list.VendorKeys {
 				t.row(v.ID, v.Vendor, v.Source)
@@ -51,7 +48,7 @@ func (a *connection) vendorKeyCommands() *cobra.Command {
 	})
 	suspend := false
 	remove := a.command("remove KEY", "Stop trusting a vendor key, for example one that leaked", cobra.ExactArgs(1), func(s *session, args []string) error {
-		if err := s.call(http.MethodDelete, apiPath("vendor-keys", args[0])+"?suspend="+strconv.FormatBool(suspend), nil, nil); err != nil {
+		if err := s.call(http.MethodDelete, remote.Path("vendor-keys", args[0])+"?suspend="+strconv.FormatBool(suspend), nil, nil); err != nil {
 			return err
 		}
 		return s.show(func(t *table) { t.line("key %s is not trusted any more", args[0]) })

@@ -2,13 +2,10 @@ package program
 
 import (
 	"bufio"
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +13,7 @@ import (
 	"syscall"
 
 	"muster/bench"
+	"muster/internal/remote"
 	"muster/license"
 )
 
@@ -23,9 +21,7 @@ import (
 type demoVendor struct {
 	*exec.Cmd
 	d                *demo
-	staff, customers string // addresses
-	token            string // of its machine
-	code             string // of the customer's license
+	staff, customers *remote.Client // with the token of its machine, and with the customer's code
 	public           license.PublicKey
 }
 
@@ -60,18 +56,26 @@ func (d *demo) startVendor(ctx context.Context, program string) (*demoVendor, er
 
 // ready reads what the server prints until it serves.
 func (v *demoVendor) ready(out io.Reader, data string) error {
+	var staff, customers string // addresses
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		f := strings.Fields(lines.Text())
 		switch {
 		case len(f) == 3 && f[0] == "staff,":
-			v.staff = f[2]
+			staff = f[2]
 		case len(f) == 2 && f[0] == "customers":
-			v.customers = strings.TrimSuffix(f[1], "/")
+			customers = f[1]
 		case len(f) == 3 && f[0] == "setup":
-			fmt.Fprintf(v.d.out, "vendor staff  %s (setup code %s)\n", v.staff, f[2])
+			fmt.Fprintf(v.d.out, "vendor staff  %s (setup code %s)\n", staff, f[2])
 		case len(f) == 1 && f[0] == "ready":
 			token, err := os.ReadFile(filepath.Join(data, "local.token"))
-			v.token = strings.TrimSpace(string(token))
+			if err != nil {
+				return err
+			}
+			program := remote.Program{Name: "muster-vendor"}
+			if v.staff, err = program.At(staff, strings.TrimSpace(string(token)), ""); err != nil {
+				return err
+			}
+			v.customers, err = program.At(customers, "", "")
 			return err
 		}
 	}
@@ -86,14 +90,14 @@ func (v *demoVendor) stop() {
 // sell makes the product and its template.
 func (v *demoVendor) sell(ctx context.Context) error {
 	var signer struct{ Keys []struct{ Public string } }
-	if err := v.call(ctx, v.staff, v.token, "GET", "signer", nil, &signer); err != nil {
+	if err := v.staff.Call(ctx, "GET", "/api/v1/signer", nil, &signer); err != nil {
 		return err
 	}
 	var err error
 	if v.public, err = license.ParsePublicKey([]byte(signer.Keys[0].Public)); err != nil {
 		return err
 	}
-	if err := v.call(ctx, v.staff, v.token, "PUT", "products/"+demoProduct, map[string]any{"name": "Demo reader"}, nil); err != nil {
+	if err := v.staff.Call(ctx, "PUT", "/api/v1/products/"+demoProduct, map[string]any{"name": "Demo reader"}, nil); err != nil {
 		return err
 	}
 	var items []map[string]string
@@ -106,7 +110,7 @@ func (v *demoVendor) sell(ctx context.Context) error {
 		}
 		items = append(items, item)
 	}
-	return v.call(ctx, v.staff, v.token, "PUT", "templates/demo", map[string]any{"items": items, "days": 365, "movesMax": 1}, nil)
+	return v.staff.Call(ctx, "PUT", "/api/v1/templates/demo", map[string]any{"items": items, "days": 365, "movesMax": 1}, nil)
 }
 
 // vendor sells the license server its license: somebody orders it, and the customer
@@ -115,29 +119,24 @@ func (v *demoVendor) vendor() *bench.Vendor {
 	return &bench.Vendor{Public: v.public, Issue: func(ctx context.Context, server license.UUID) ([]byte, error) {
 		var sold struct{ License, Code, Link string }
 		order := map[string]any{"customer": map[string]string{"organization": "200001", "name": "Demo customer"}, "template": "demo", "license": "100001", "order": "A-1001"}
-		if err := v.call(ctx, v.staff, v.token, "POST", "entitlements", order, &sold); err != nil {
+		if err := v.staff.Call(ctx, "POST", "/api/v1/entitlements", order, &sold); err != nil {
 			return nil, err
 		}
 		fmt.Fprintf(v.d.out, "customers     %s\n", sold.Link)
-		v.code = sold.Code
-		path := "licenses/" + sold.License
-		if err := v.call(ctx, v.customers, sold.Code, "POST", path+"/activation", map[string]any{"servers": []license.UUID{server}}, nil); err != nil {
+		v.customers.Token = sold.Code
+		path := remote.Path("licenses", sold.License)
+		if err := v.customers.Call(ctx, "POST", path+"/activation", map[string]any{"servers": []license.UUID{server}}, nil); err != nil {
 			return nil, err
 		}
-		var text []byte
-		err := v.call(ctx, v.customers, sold.Code, "GET", path+"/files/newest", nil, &text)
-		return text, err
+		err := v.customers.Call(ctx, "GET", path+"/files/newest", nil, nil)
+		return v.customers.Raw, err
 	}}
 }
 
 // report sends the vendor what was used: a statement that the server signs.
 func (v *demoVendor) report(ctx context.Context, server *bench.Server) error {
-	token, err := os.ReadFile(filepath.Join(server.DataDir(), "local.token"))
-	if err != nil {
-		return err
-	}
-	var text []byte
-	if err := v.call(ctx, server.URL, strings.TrimSpace(string(token)), "POST", "statements", nil, &text); err != nil {
+	admin := server.Admin()
+	if err := admin.Call(ctx, "POST", "/api/v1/statements", struct{}{}, nil); err != nil {
 		return err
 	}
 	var taken struct {
@@ -148,7 +147,7 @@ func (v *demoVendor) report(ctx context.Context, server *bench.Server) error {
 			}
 		}
 	}
-	if err := v.call(ctx, v.customers, v.code, "POST", "licenses/100001/statements", text, &taken); err != nil {
+	if err := v.customers.Send(ctx, "POST", "/api/v1/licenses/100001/statements", "text/plain", admin.Raw, &taken); err != nil {
 		return err
 	}
 	fmt.Fprintln(v.d.out, "\nthe vendor reads in a usage statement that the server has signed:")
@@ -156,42 +155,4 @@ func (v *demoVendor) report(ctx context.Context, server *bench.Server) error {
 		fmt.Fprintf(v.d.out, "%-16s %-15s %15d\n", item.Name, item.ChargeWay, item.Used)
 	}
 	return nil
-}
-
-// call makes a request. A []byte in and a *[]byte out are text, and no JSON.
-func (v *demoVendor) call(ctx context.Context, base, token, method, path string, in, out any) error {
-	body, isText := in.([]byte)
-	kind := "text/plain"
-	if !isText {
-		var err error
-		if body, err = json.Marshal(in); err != nil {
-			return err
-		}
-		kind = "application/json"
-	}
-	r, err := http.NewRequestWithContext(ctx, method, base+"/api/v1/"+path, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	r.Header.Set("Authorization", "Bearer "+token)
-	r.Header.Set("Content-Type", kind)
-	answer, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	data, err := io.ReadAll(answer.Body)
-	switch {
-	case err != nil:
-		return err
-	case answer.StatusCode >= 300:
-		return fmt.Errorf("%s: %s %s: %s: %s", base, method, path, answer.Status, data)
-	case out == nil:
-		return nil
-	}
-	if text, ok := out.(*[]byte); ok {
-		*text = data
-		return nil
-	}
-	return json.Unmarshal(data, out)
 }

@@ -1,0 +1,135 @@
+package command
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"muster/activation/api"
+	"muster/internal/web/pages"
+)
+
+// print prints an answer as people read it.
+func (v *verb) print(c *cobra.Command, answer []byte) error {
+	if len(answer) == 0 {
+		if v.method != http.MethodGet {
+			fmt.Fprintln(c.OutOrStdout(), "done")
+		}
+		return nil
+	}
+	w := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', 0)
+	if v.rows == "" {
+		if err := printObject(w, "", answer); err != nil {
+			return err
+		}
+		return w.Flush()
+	}
+	var lists map[string]json.RawMessage
+	if err := json.Unmarshal(answer, &lists); err != nil {
+		return err
+	}
+	if err := printRows(w, lists[v.rows], v.columns); err != nil {
+		return err
+	}
+	if others := lists[v.others]; len(others) > len("[]") {
+		fmt.Fprintf(w, "\n%s:\n", pages.Words(v.others))
+		if err := printRows(w, others, v.otherColumns); err != nil {
+			return err
+		}
+	}
+	return w.Flush()
+}
+
+// printRows prints some fields of each object of a list.
+func printRows(w *tabwriter.Writer, list json.RawMessage, columns []string) error {
+	var rows []map[string]json.RawMessage
+	if err := json.Unmarshal(list, &rows); err != nil {
+		return err
+	}
+	titles := make([]string, len(columns))
+	for i, name := range columns {
+		titles[i] = strings.ToUpper(pages.Words(name))
+	}
+	fmt.Fprintln(w, strings.Join(titles, "\t"))
+	for _, row := range rows {
+		cells := make([]string, len(columns))
+		for i, name := range columns {
+			cells[i] = pages.PlainField(name, row[name])
+		}
+		fmt.Fprintln(w, strings.Join(cells, "\t"))
+	}
+	return nil
+}
+
+// printObject prints the fields of an object in their order, one a line.
+func printObject(w *tabwriter.Writer, indent string, object []byte) error {
+	d := json.NewDecoder(bytes.NewReader(object))
+	if _, err := d.Token(); err != nil {
+		return err
+	}
+	for d.More() {
+		name, err := d.Token()
+		if err != nil {
+			return err
+		}
+		var value json.RawMessage
+		if err := d.Decode(&value); err != nil {
+			return err
+		}
+		if value[0] == '{' {
+			fmt.Fprintf(w, "%s%s\n", indent, pages.Words(name.(string)))
+			if err := printObject(w, indent+"  ", value); err != nil {
+				return err
+			}
+			continue
+		}
+		title := indent + pages.Words(name.(string))
+		for _, line := range linesOf(name.(string), value) {
+			fmt.Fprintf(w, "%s\t%s\n", title, line)
+			title = ""
+		}
+	}
+	return nil
+}
+
+// linesOf is a value as people read it: of a list of objects each in a line, and changes of
+// terms in words.
+func linesOf(name string, value json.RawMessage) (lines []string) {
+	var objects []json.RawMessage
+	if value[0] != '[' || json.Unmarshal(value, &objects) != nil || len(objects) == 0 || objects[0][0] != '{' {
+		if text := pages.PlainField(name, value); text != "" {
+			return []string{text}
+		}
+		return nil
+	}
+	for _, object := range objects {
+		var change api.TermChange
+		if json.Unmarshal(object, &change) == nil && change.Field != "" {
+			lines = append(lines, change.String())
+		} else {
+			lines = append(lines, pages.Plain(short(object)))
+		}
+	}
+	return lines
+}
+
+// short is an object without texts of several lines, such as key files, which have commands
+// of their own.
+func short(object json.RawMessage) json.RawMessage {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(object, &fields) != nil {
+		return object
+	}
+	maps.DeleteFunc(fields, func(_ string, value json.RawMessage) bool { return bytes.Contains(value, []byte(`\n`)) })
+	out, err := json.Marshal(fields)
+	if err != nil {
+		return object
+	}
+	return out
+}
