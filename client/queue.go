@@ -25,11 +25,26 @@ type Change struct {
 	// Fresh says that an answer has shown that another change has its number: the
 	// device was restored from a backup, and gave the number after that [CLI-5].
 	Fresh bool `json:"fresh,omitempty"`
-	// receipt asks for one, the first time that the change is sent: a report that is sent again gets none.
-	receipt   bool
-	mine      bool   // was numbered by this process, not by one before it
-	challenge uint64 // that it was answered with
+
+	// These are not stored. receipt and challenge only shape the next request, in any state.
+	mine      bool   // this process gave the number
+	receipt   bool   // ask for a receipt; only the first try gets one
+	challenge uint64 // from the server's last answer, to be sent back
 }
+
+// The states of a change. They matter when the server's stream is past the change's number:
+//
+//	state      Sent  mine  Fresh  how it got there                the server is past its number
+//	queued     no    any   any    enqueue, or takeStream          (number gives it the next one)
+//	numbered   yes   yes   no     number                          another copy used it: not counted
+//	collided   yes   any   yes    losePlace, from numbered        the same, also after a restart
+//	inherited  yes   no    no     loaded; it was numbered before  counted before the backup was restored
+//
+// An answer that decides a change removes it from the queue. A check-in with Sent and Seq 0 asks for
+// a place in a stream.
+
+// numberedSinceRestore reports whether the change is numbered or collided.
+func (ch *Change) numberedSinceRestore() bool { return ch.mine || ch.Fresh }
 
 // errLostPlace means that the server does not know the stream and that there
 // was no check-in yet to ask for a new one with.
@@ -57,8 +72,8 @@ func (c *Client) enqueue(ch Change) {
 	c.state.Queue = append(c.state.Queue, ch)
 }
 
-// flush sends the queue in order until it is empty or an error stops it, and has
-// the state kept before anything rests on it and at the end.
+// flush sends the queue in order until it is empty or an error stops it, and stores
+// the state before anything rests on it and at the end.
 func (c *Client) flush(ctx context.Context) error {
 	err := c.drain(ctx)
 	if errors.Is(err, ErrNotKept) {
@@ -164,41 +179,16 @@ func (c *Client) request(ch *Change) *protocol.Request {
 	return r
 }
 
-// settle draws the consequence of the answer to the first change of the queue.
+// settle applies the answer to the first change of the queue.
 func (c *Client) settle(ch *Change, a *protocol.Answer) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.unkept = true
 	switch a.Kind {
 	case protocol.KindGranted:
-		c.pop()
-		c.takeStream(a)
-		if a.DeviceKey != 0 {
-			c.state.DeviceKey = a.DeviceKey
-		}
-		if len(a.Position) > 0 {
-			c.state.Position = bytes.Clone(a.Position)
-		}
-		if c.state.LabelMark = a.LabelMark; a.LabelMark == protocol.LabelMark([]byte(c.options.Label)) {
-			c.state.Labelled = c.options.Label != ""
-		}
-		c.state.Credit = Credit{}
-		if a.Limited {
-			c.state.Credit = Credit{a.Item, a.Credit}
-		}
-		return c.takeGrant(a)
+		return c.granted(a)
 	case protocol.KindRefused:
-		c.pop()
-		if c.takeStream(a); ch.Use != nil && c.state.Stream == 0 && !slices.Contains(keepSeats, a.Code) {
-			c.dropReleases()
-		}
-		if a.LabelMark != 0 { // the operator wants to know who is refused: the next check-in tells
-			c.state.LabelMark, c.labelSent = a.LabelMark, false // once it is let in, it tells again
-		}
-		if a.Code == protocol.SeatFreed || a.Code == protocol.InvalidItem && c.grant != nil && c.grant.Item == ch.Item { // or a restored server never granted it
-			c.renewAt = time.Time{} // ask for another one at once
-		}
-		return refusalOf(a, ch.Use)
+		return c.refused(ch, a)
 	case protocol.KindReceipt:
 		c.receipt = bytes.Clone(a.Receipt)
 		return c.accepted(ch, a)
@@ -217,6 +207,39 @@ func (c *Client) settle(ch *Change, a *protocol.Answer) error {
 	return fmt.Errorf("license server: unexpected answer of type %d", a.Kind)
 }
 
+func (c *Client) granted(a *protocol.Answer) error {
+	c.pop()
+	c.takeStream(a)
+	if a.DeviceKey != 0 {
+		c.state.DeviceKey = a.DeviceKey
+	}
+	if len(a.Position) > 0 {
+		c.state.Position = bytes.Clone(a.Position)
+	}
+	if c.state.LabelMark = a.LabelMark; a.LabelMark == protocol.LabelMark([]byte(c.options.Label)) {
+		c.state.Labelled = c.options.Label != ""
+	}
+	c.state.Credit = Credit{}
+	if a.Limited {
+		c.state.Credit = Credit{a.Item, a.Credit}
+	}
+	return c.takeGrant(a)
+}
+
+func (c *Client) refused(ch *Change, a *protocol.Answer) error {
+	c.pop()
+	if c.takeStream(a); ch.Use != nil && c.state.Stream == 0 && !slices.Contains(keepSeats, a.Code) {
+		c.dropReleases()
+	}
+	if a.LabelMark != 0 { // the operator wants to know who is refused: the next check-in tells
+		c.state.LabelMark, c.labelSent = a.LabelMark, false // once it is let in, it tells again
+	}
+	if a.Code == protocol.SeatFreed || a.Code == protocol.InvalidItem && c.grant != nil && c.grant.Item == ch.Item { // or a restored server never granted it
+		c.renewAt = time.Time{} // ask for another one at once
+	}
+	return refusalOf(a, ch.Use)
+}
+
 // keepSeats are refusals after which a device may still have a seat.
 var keepSeats = []protocol.Code{protocol.NoSuchProject, protocol.WrongPassword, protocol.Clone, protocol.ClientBlocked, protocol.ProjectDisabled}
 
@@ -230,7 +253,7 @@ func (c *Client) pop() { c.state.Queue = c.state.Queue[1:] }
 
 func (c *Client) accepted(ch *Change, a *protocol.Answer) error {
 	switch {
-	case a.Seq > ch.Seq && a.Seq > c.state.Seq && (ch.mine || ch.Fresh): // another copy of this device is ahead
+	case a.Seq > ch.Seq && a.Seq > c.state.Seq && ch.numberedSinceRestore(): // another copy of this device is ahead
 		return c.losePlace(ch)
 	case ch.Kind == protocol.KindCheckIn: // decided before, its time has passed: ask again
 		use := ch.Use
@@ -254,7 +277,7 @@ func (c *Client) accepted(ch *Change, a *protocol.Answer) error {
 // for the place with number 0; if that is refused too, for a new stream. Before
 // another change, a check-in has to ask.
 func (c *Client) losePlace(ch *Change) error {
-	ch.Fresh = ch.Fresh || ch.mine // what this process knows, the next one has to know
+	ch.Fresh = ch.numberedSinceRestore() // what this process knows, the next one has to know
 	switch {
 	case ch.Kind != protocol.KindCheckIn && c.state.Use == nil:
 		return errLostPlace
@@ -282,8 +305,8 @@ func (c *Client) takeStream(a *protocol.Answer) {
 	c.state.Stream, c.state.Token, c.state.Seq = a.Stream, a.Token, a.Seq
 	kept := c.state.Queue[:0]
 	for _, ch := range c.state.Queue {
-		counted := same && ch.Sent && !ch.mine && !ch.Fresh && ch.Seq <= a.Seq
-		if !same || moved && (a.Code != protocol.Clone || ch.mine || ch.Fresh) {
+		counted := same && ch.Sent && !ch.numberedSinceRestore() && ch.Seq <= a.Seq
+		if !same || moved && (a.Code != protocol.Clone || ch.numberedSinceRestore()) {
 			ch.Sent = false
 		}
 		if !counted {

@@ -98,8 +98,8 @@ func choose(o *Options) (chosen *folder, damage, err error) {
 	}
 	switch best {
 	case fitsBlank, fitsBare:
-		chosen.kept.State = o.newcomer() // it can work before a server answers
-		chosen.begun = false             // what is on disk may be of another server
+		chosen.kept.State = o.firstState() // it can work before a server answers
+		chosen.begun = false               // what is on disk may be of another server
 	case fitsOther:
 		chosen.kept.State.Grant = nil
 	}

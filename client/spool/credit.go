@@ -153,7 +153,7 @@ func (s *Spool) shareCredit(ctx context.Context) error {
 	own.mu.Lock()
 	credited := own.credited() && !own.closed
 	own.mu.Unlock()
-	if !credited || s.isGuest() || s.options.unusedShared() == "" {
+	if !credited || s.hasNoFolder() || s.options.unusedShared() == "" {
 		return nil
 	}
 	s.talking.Lock()
@@ -172,9 +172,9 @@ func (s *Spool) shareCredit(ctx context.Context) error {
 	if err = s.enter(o); err == nil {
 		return closed
 	}
-	guest, failed := newStream(o, o.guest()) // the disk refuses: work goes on in memory
+	inMemory, failed := newStream(o, o.memoryFolder()) // the disk refuses: work goes on in memory
 	if failed == nil {
-		s.working.Store(guest)
+		s.working.Store(inMemory)
 	}
 	return errors.Join(err, failed)
 }
@@ -217,7 +217,7 @@ func take(o *Options) (f *folder, damage, err error) {
 // takeSharedGrant takes over the grant that another process has just got, for this one's first check-in. So of many
 // processes that begin at the same time, one asks, and uses are set aside once.
 func (s *Spool) takeSharedGrant() bool {
-	state := s.here().newcomer()
+	state := s.here().firstState()
 	return len(state.Grant) > 0 && state.Credit == creditElsewhere && s.own().client.ShareGrant(state) == nil && s.Valid()
 }
 

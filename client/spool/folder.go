@@ -61,7 +61,7 @@ func sum(lines []protocol.Line) (n uint64) {
 // folder is what one process has on disk. Its lock is held as long as it is open, but that of a shared folder only
 // while its files are read or written, see reopen.
 type folder struct {
-	path string // "" for a guest, which has nothing there
+	path string // "": it is in memory alone
 	disk files.Disk
 
 	yields  bool      // others may change the files while this process waits for the server

@@ -14,7 +14,7 @@ import (
 	"muster/protocol"
 )
 
-// A shared folder belongs to no process. Usage is counted there by guests, which are processes that find no
+// A shared folder belongs to no process. Usage is counted there by processes that find no
 // folder of their own, and by all processes whose license limits unreported usage, see credit.go. A process has the
 // files of a shared folder for the moment of a change. While it sends from the folder it has another lock, and the
 // files are free: counting never waits for the network.
@@ -22,16 +22,16 @@ import (
 // sendingName is the lock of the process that sends.
 const sendingName = "sending"
 
-func (s *Spool) isGuest() bool { return s.own().path == "" }
+func (s *Spool) hasNoFolder() bool { return s.own().path == "" }
 
-// guest is the folder of a guest, in memory alone.
-func (o *Options) guest() *folder {
-	return &folder{disk: o.Disk, lock: free{}, sending: free{}, kept: kept{State: o.newcomer()}}
+// memoryFolder is for a process that finds no folder of its own.
+func (o *Options) memoryFolder() *folder {
+	return &folder{disk: o.Disk, lock: free{}, sending: free{}, kept: kept{State: o.firstState()}}
 }
 
-// newcomer is what a process begins with that has no stream yet: the newest grant that the
+// firstState is what a process begins with that has no stream yet: the newest grant that the
 // directory has for the same use. Nothing is set aside for its own stream [SCAN-4].
-func (o *Options) newcomer() client.State {
+func (o *Options) firstState() client.State {
 	newest := folder{}
 	for n := 1; n <= foldersAll; n++ {
 		known := folder{}
@@ -65,7 +65,7 @@ func (s *Spool) here() *Options {
 func (s *Spool) with(ctx context.Context, call func(*stream) (refusals []error, err error)) (refusals []error, err error) {
 	fits := s.here().fit
 	switch {
-	case s.isGuest():
+	case s.hasNoFolder():
 	case s.sharesCredit():
 		fits = s.here().fitForCredit
 	default:
@@ -85,7 +85,7 @@ func (s *Spool) withShared(ctx context.Context, fits func(*folder) fit, call fun
 		return nil, fmt.Errorf("spool: %w", err)
 	}
 	own, same := s.own(), s.here().fit(f) == fitsWell
-	if state, mine := &f.kept.State, own.client.State(); !same || s.isGuest() && len(mine.Grant) > 0 {
+	if state, mine := &f.kept.State, own.client.State(); !same || s.hasNoFolder() && len(mine.Grant) > 0 {
 		if !same {
 			state.Credit = client.Credit{}
 		}

@@ -56,7 +56,7 @@ type Spool struct {
 	sender  atomic.Pointer[stream] // of a shared folder, while it is not in use: see streamOf
 	newest  atomic.Pointer[stream] // that sent or sends from a shared folder
 	low     chan struct{}          // little is left of what was set aside, see sendEarly
-	unseen  atomic.Uint64          // of a guest: uses that it has left in shared folders and not sent since
+	unseen  atomic.Uint64          // without a folder of its own: uses that it has left in shared folders and not sent since
 	closed  atomic.Bool            // by Close
 
 	held   [foldersAll + 1]atomic.Bool // shared folders that a stopped process has locked
@@ -137,7 +137,7 @@ func (s *Spool) enter(o *Options) error {
 	f, damage, err := take(o)
 	s.damaged(damage)
 	if errors.Is(err, ErrTaken) {
-		f, err = o.guest(), nil
+		f, err = o.memoryFolder(), nil
 	}
 	if err != nil {
 		return fmt.Errorf("spool: %w", err)
@@ -187,7 +187,7 @@ func (s *Spool) Dropped() uint64 { return s.own().dropped() }
 // acknowledged yet. A process without a folder counts its own, until its next Send.
 func (s *Spool) Unsent() uint64 {
 	own := s.own()
-	if g := own.client.Grant(); !s.isGuest() && g != nil && g.Credit > 0 && own.limit(g) == nil {
+	if g := own.client.Grant(); !s.hasNoFolder() && g != nil && g.Credit > 0 && own.limit(g) == nil {
 		return own.unsent() + s.lookAside(g.Item).waits
 	}
 	return own.unsent() + s.unseen.Load()
@@ -213,7 +213,7 @@ func (s *Spool) Grant() *license.Grant { return s.own().client.Grant() }
 func (s *Spool) RenewAt() time.Time {
 	own := s.own()
 	if left, limited := s.Left(); limited && left == 0 && own.limit(own.client.Grant()) == nil {
-		if s.isGuest() || s.lookAside(own.client.Grant().Item).credit == 0 { // else a report brings more
+		if s.hasNoFolder() || s.lookAside(own.client.Grant().Item).credit == 0 { // else a report brings more
 			return time.Time{}
 		}
 	}
@@ -315,7 +315,7 @@ func (s *Spool) count(g *license.Grant, module string, count uint32) error {
 	line := protocol.Line{Slot: slotOf(s.clock()), Module: ordinal, Count: count}
 	own := s.own()
 	limit := own.limit(g)
-	if s.isGuest() || g.Credit > 0 && limit == nil {
+	if s.hasNoFolder() || g.Credit > 0 && limit == nil {
 		return s.leave(g, line)
 	}
 	return own.add(g.Item, line, limit)
