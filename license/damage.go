@@ -66,7 +66,7 @@ func noText() *Error {
 
 // notText reports whether no text holds a character; one that is not in UTF-8 is the replacement character.
 func notText(r rune) bool {
-	return r == utf8.RuneError || unicode.IsControl(r) && !strings.ContainsRune("\n\t"+gap, r)
+	return r == utf8.RuneError || unicode.IsControl(r) && !strings.ContainsRune("\n\t"+droppedLine, r)
 }
 
 // textHeadMax bounds the look at what a file is.

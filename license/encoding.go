@@ -20,7 +20,7 @@ func decode(data []byte, mark string, sizeMax int) (string, *Error) {
 		data = fromUTF16(data, order)
 	}
 	text := strings.TrimPrefix(string(data), byteOrder)
-	if strings.Contains(text, gap) {
+	if strings.Contains(text, droppedLine) {
 		return "", foreign(text, mark, noText())
 	}
 	return unixLines(text), nil
@@ -76,7 +76,7 @@ func controlled(file string) *Error {
 	number := 0
 	for line := range strings.SplitSeq(file, "\n") {
 		number++
-		if at := strings.IndexFunc(line, unicode.IsControl); at >= 0 && line != gap {
+		if at := strings.IndexFunc(line, unicode.IsControl); at >= 0 && line != droppedLine {
 			return strange(number, rune(line[at]))
 		}
 	}
@@ -118,7 +118,7 @@ func unescape(text string) string {
 		}
 		reference := "&" + rest[:n]
 		switch c := html.UnescapeString(reference); c {
-		case "\n", "\r", gap:
+		case "\n", "\r", droppedLine:
 			out.WriteString(reference) // lines stay lines
 		default:
 			out.WriteString(c)

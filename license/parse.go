@@ -39,8 +39,8 @@ func parse(data []byte, check func(*File) *Error) (*File, error) {
 	if bad.Kind == TooLarge {
 		return nil, bad
 	}
-	for restored, damage := range licenseFrame.restorations(data) {
-		f, fault := readRestored(restored, damage, check)
+	for restored, damage := range licenseFrame.repairs(data) {
+		f, fault := readRepaired(restored, damage, check)
 		if fault == nil {
 			return f, nil
 		}
@@ -53,8 +53,8 @@ func parse(data []byte, check func(*File) *Error) (*File, error) {
 	return nil, bad
 }
 
-// readRestored reads a restored text as it stands, unless damage says what is wrong with it, and then by its fields alone.
-func readRestored(text string, damage *Error, check func(*File) *Error) (f *File, bad *Error) {
+// readRepaired reads a restored text as it stands, unless damage says what is wrong with it, and then by its fields alone.
+func readRepaired(text string, damage *Error, check func(*File) *Error) (f *File, bad *Error) {
 	if bad = damage; bad == nil {
 		if f, bad = readText(text, check); bad == nil {
 			return f, nil
@@ -116,7 +116,7 @@ func readParts(parts layout, check func(*File) *Error) (*File, *Error) {
 	if bad := f.readBlock(parts.block); bad != nil {
 		return nil, bad
 	}
-	f.SignedText = []byte(strings.ReplaceAll(parts.signed, gap+"\n", ""))
+	f.SignedText = []byte(strings.ReplaceAll(parts.signed, droppedLine+"\n", ""))
 	return f, check(f)
 }
 

@@ -87,7 +87,7 @@ func (o *order) fields(text string, number int) []Field {
 		if len(r.fields) > ItemsMax*len(o.slots) {
 			break
 		}
-		if line != gap {
+		if line != droppedLine {
 			r.read(line, number)
 		}
 		number++

@@ -92,7 +92,7 @@ func splitText(text string) (layout, *Error) {
 		offset += len(line) + 1
 		bare := strings.TrimSpace(line)
 		switch {
-		case bare == "" || bare[0] == '#' || bare == gap:
+		case bare == "" || bare[0] == '#' || bare == droppedLine:
 			continue
 		case line == itemsLine && !inItems:
 			inItems = true
@@ -144,7 +144,7 @@ func (l *layout) splitBlock(text string) *Error {
 	bad := func(text string) *Error { return &Error{Kind: Syntax, Line: number, Text: text} }
 	for line := range strings.SplitSeq(text, "\n") {
 		number++
-		if line == gap {
+		if line == droppedLine {
 			continue
 		}
 		switch n++; {

@@ -101,7 +101,7 @@ func splitKeyFile(text []byte, title string, names []string) (fields []Field, ba
 		missing: &Error{Kind: Syntax, Text: "the file has no line \"" + title + "\"; choose the right key file"},
 		twice:   &Error{Kind: Syntax, Text: "the file holds more than one key; save each in a file of its own"},
 	}
-	for restored, damage := range what.restorations(text) {
+	for restored, damage := range what.repairs(text) {
 		var read []Field
 		if damage == nil {
 			read, damage = keyFields(restored, names)
@@ -129,7 +129,7 @@ func keyFields(text string, names []string) (fields []Field, bad *Error) {
 	for line := range strings.SplitSeq(text, "\n") {
 		number++
 		switch bare := strings.TrimSpace(line); {
-		case bare == "" || bare == gap || len(fields) == len(names):
+		case bare == "" || bare == droppedLine || len(fields) == len(names):
 			continue
 		case !titled:
 			titled = true

@@ -21,8 +21,8 @@ func decodeQuotedPrintable(text string) string {
 	var out lineWriter
 	more := false // the line before goes on
 	for line := range strings.SplitSeq(text, "\n") {
-		if line == gap || more && strings.TrimSpace(line) == "" {
-			out.gap()
+		if line == droppedLine || more && strings.TrimSpace(line) == "" {
+			out.drop()
 			continue
 		}
 		part, soft := strings.CutSuffix(strings.TrimRight(line, " \t"), "=")
@@ -68,8 +68,8 @@ func unwrap(text string) string {
 	name, value, inBlock := "", "", false // name and value of the field that may go on
 	for line := range strings.SplitSeq(text, "\n") {
 		bare := strings.TrimLeft(line, " \t")
-		if line == gap || inBlock && bare == "" {
-			out.gap()
+		if line == droppedLine || inBlock && bare == "" {
+			out.drop()
 			continue
 		}
 		if bare == "" {

@@ -8,16 +8,24 @@ import (
 	"unicode/utf8"
 )
 
-// Files travel by mail and through editors, and these change texts: the encoding, line ends, spaces, line breaks; a
-// greeting stands above and a signature below, each line begins with "> ". What they did is undone here, for license files
-// and key files alike. Nothing that is made here is believed: what a parser accepts is a text whose signature, or whose
-// key id, is right.
+// Mail programs and editors change texts: the encoding, line ends, spaces and line breaks; they put a greeting above,
+// a signature below, and "> " before each line. This file undoes that, for license files and key files alike.
 //
-// Restoring works on whole lines. A line that was put to the one before it, or that does not belong to the file, leaves a
-// gap, so that a fault names the line that the person sees.
-const gap = "\x00"
+// Some changes are ambiguous: "&amp;" may be HTML, or part of a name. So frame.repairs yields a few candidates,
+// and the parser takes the first one whose signature, or key id, is right. A wrong repair can't be accepted.
+//
+// Each candidate goes through these steps:
+//
+//	decode    bytes to UTF-8
+//	clean     undo quoted-printable, and cut the file out of the mail
+//	unwrap    join lines that were broken (second candidate)
+//	unescape  undo one level of HTML escapes, and begin again at clean
 
-// Bounds of a restoration, so that a hostile text costs a few passes: mail programs do not change a text more often.
+// droppedLine stands in for a line that was joined to the one before, or is no part of the file. So lines keep their
+// numbers, and an error names the line that the person sees. It is a NUL, which no valid file has.
+const droppedLine = "\x00"
+
+// Bounds of a repair, so that a hostile text costs a few passes: mail programs do not change a text more often.
 const (
 	escapesMax = 3 // times that a text may be tried, one escape for HTML less each time
 	quotedMax  = 3 // times that it is read as quoted-printable, at most
@@ -31,9 +39,9 @@ type frame struct {
 
 	sizeMax int // bytes; 0: FileSizeMax
 
-	missing *Error // what a text without the mark is
-	twice   *Error // what a text with more than one is
-	short   *Error // what a text is that lacks the first line or the last
+	missing *Error // for a text without the mark, unless it is a known other kind of file
+	twice   *Error // for a text with several marks
+	short   *Error // for a text that lacks the first line or the last
 }
 
 // SignedText is a kind of signed text that another package reads.
@@ -54,17 +62,17 @@ func (t *SignedText) Restorations(data []byte) iter.Seq2[string, error] {
 		short:   fault(Syntax, "", "the %s is cut short: it begins with \"%s: …\" and ends with %q; get it again as an attachment", t.What, t.First, t.End),
 	}
 	return func(yield func(string, error) bool) {
-		for text, bad := range fr.restorations(data) {
-			if bad != nil && !yield("", bad) || bad == nil && !yield(strings.ReplaceAll(text, gap+"\n", ""), nil) {
+		for text, bad := range fr.repairs(data) {
+			if bad != nil && !yield("", bad) || bad == nil && !yield(strings.ReplaceAll(text, droppedLine+"\n", ""), nil) {
 				return
 			}
 		}
 	}
 }
 
-// restorations yields the texts that data may have been: the file in it, then with its lines whole, and both again with
+// repairs yields the texts that data may have been: the file in it, then with its lines whole, and both again with
 // one more escape for HTML undone. A fault says what stands in the way.
-func (fr *frame) restorations(data []byte) iter.Seq2[string, *Error] {
+func (fr *frame) repairs(data []byte) iter.Seq2[string, *Error] {
 	return func(yield func(string, *Error) bool) {
 		text, bad := decode(data, fr.mark, cmp.Or(fr.sizeMax, FileSizeMax))
 		if bad != nil {
@@ -73,9 +81,6 @@ func (fr *frame) restorations(data []byte) iter.Seq2[string, *Error] {
 		}
 		for range escapesMax {
 			file, bad := fr.clean(text)
-			if bad == fr.missing {
-				bad = foreign(text, fr.mark, bad)
-			}
 			if !yield(file, bad) {
 				return
 			}
@@ -130,8 +135,8 @@ func (fr *frame) cut(text string) (string, *Error) {
 	for line := range strings.SplitSeq(text, "\n") {
 		number++
 		switch {
-		case number < at.first, number > at.last, line == gap:
-			out.gap()
+		case number < at.first, number > at.last, line == droppedLine:
+			out.drop()
 		case number == at.mark:
 			out.start(fr.mark)
 		case number == at.last && fr.last != "":
@@ -162,7 +167,7 @@ func (fr *frame) find(text string) (at place, bad *Error) {
 		}
 	}
 	if at.mark == 0 {
-		return at, fr.missing
+		return at, foreign(text, fr.mark, fr.missing)
 	}
 	at.first = at.mark
 	if fr.first != "" {
@@ -253,12 +258,12 @@ func trimBlanks(line string) string {
 	}
 }
 
-// lineWriter writes lines, and a gap for each line that was put to the one before.
+// lineWriter writes lines, and droppedLine for each line that was joined to the one before.
 type lineWriter struct {
-	out  strings.Builder
-	line []byte // begun and not yet written
-	open bool
-	gaps int // lines that were put to it
+	out     strings.Builder
+	line    []byte // begun and not yet written
+	open    bool
+	dropped int // lines that were put to it
 
 	blanks int // lines behind it, until it is known whether it goes on
 }
@@ -272,26 +277,26 @@ func (w *lineWriter) start(line string) {
 // extend puts a further line to the one that was begun.
 func (w *lineWriter) extend(separator, line string) {
 	w.line = append(append(w.line, separator...), line...)
-	w.gaps += 1 + w.blanks
+	w.dropped += 1 + w.blanks
 	w.blanks = 0
 }
 
 // blank is a line without anything in it.
 func (w *lineWriter) blank() { w.blanks++ }
 
-// gap leaves a line out.
-func (w *lineWriter) gap() { w.gaps++ }
+// drop leaves a line out.
+func (w *lineWriter) drop() { w.dropped++ }
 
 func (w *lineWriter) flush() {
 	if w.open {
 		w.out.Write(w.line)
 		w.out.WriteByte('\n')
 	}
-	for range w.gaps {
-		w.out.WriteString(gap + "\n")
+	for range w.dropped {
+		w.out.WriteString(droppedLine + "\n")
 	}
 	w.out.WriteString(strings.Repeat("\n", w.blanks))
-	w.open, w.gaps, w.blanks = false, 0, 0
+	w.open, w.dropped, w.blanks = false, 0, 0
 }
 
 // String ends the last line, and is all lines.
