@@ -103,12 +103,7 @@ func (c *serveConfig) complete(f *pflag.FlagSet) error {
 	if err := input.PlainFlags(f); err != nil {
 		faults = append(faults, err)
 	}
-	c.AdminHosts = input.Hosts(c.AdminHosts)
-	c.BindingGiven = f.Changed("binding")
-	if !f.Changed("disk-floor") {
-		c.DiskFloor = storage.FloorFor(c.Data)
-	}
-	return errors.Join(append(faults, c.check()...)...)
+	return errors.Join(append(faults, c.check(), c.resolve(f))...)
 }
 
 func envName(flag string) string {
@@ -151,42 +146,68 @@ func (c *serveConfig) readFile(f *pflag.FlagSet) error {
 // configFileMax bounds the file of settings: there are some fifty.
 const configFileMax = 64 << 10
 
-func (c *serveConfig) check() (faults []error) {
-	fault := func(format string, a ...any) { faults = append(faults, fmt.Errorf(format, a...)) }
-	for _, flag := range []struct{ name, address string }{{"--listen", c.Listen}, {"--admin", c.Admin}, {"--metrics-listen", c.Metrics}, {"--http", c.HTTP}} {
-		if flag.address == "" && (flag.name == "--metrics-listen" || flag.name == "--http") {
-			continue
-		}
-		if _, port, err := net.SplitHostPort(flag.address); err != nil || port == "" {
-			fault("%s %q: expected host:port, such as 127.0.0.1:4808, [::1]:4808 or :4808", flag.name, flag.address)
-		} else if _, err := net.LookupPort("tcp", port); err != nil {
-			fault("%s %q: expected a port from 1 to 65535, or 0 for any that is free", flag.name, flag.address)
+// check lists the settings that are out of range or contradict each other. It changes nothing.
+func (c *serveConfig) check() error {
+	var faults []error
+	require := func(ok bool, format string, a ...any) {
+		if !ok {
+			faults = append(faults, fmt.Errorf(format, a...))
 		}
 	}
-	if (c.AdminCert == "") != (c.AdminKey == "") {
-		fault("--admin-cert and --admin-key: give both or neither")
+	faults = append(faults, checkAddress("--listen", c.Listen), checkAddress("--admin", c.Admin))
+	if c.Metrics != "" {
+		faults = append(faults, checkAddress("--metrics-listen", c.Metrics))
 	}
-	if (c.HTTPCert == "") != (c.HTTPKey == "") {
-		fault("--http-cert and --http-key: give both or neither")
+	if c.HTTP != "" {
+		faults = append(faults, checkAddress("--http", c.HTTP))
 	}
-	if c.HTTP == "" && (c.HTTPCert != "" || c.HTTPTLS) {
-		fault("--http-cert and --http-tls are for the address of --http: give that too")
+	require((c.AdminCert == "") == (c.AdminKey == ""), "--admin-cert and --admin-key: give both or neither")
+	require((c.HTTPCert == "") == (c.HTTPKey == ""), "--http-cert and --http-key: give both or neither")
+	require(c.HTTP != "" || c.HTTPCert == "" && !c.HTTPTLS,
+		"--http-cert and --http-tls are for the address of --http: give that too")
+	require(c.Data != "", "--data: expected a directory")
+	require(c.Loops >= 1 && c.Loops <= 64, "--loops %d: expected 1 to 64", c.Loops)
+	g, r := &c.Guards, &c.Rates
+	require(min(g.RecordTime, g.IdleTime) >= time.Second, "--record-time and --idle-time: expected a second or more")
+	require(min(r.ConnectionRate, r.ConnectionBurst, r.HandshakeRate, r.HandshakeBurst, r.PasswordRate, r.PasswordBurst) >= 1,
+		"--source-connections, --source-handshakes, --source-passwords and their bursts: expected 1 or more")
+	require(min(g.IncompleteMax, g.UnreadMax) >= 1<<20, "--incomplete-max and --unread-max: expected 1048576 (1 MiB) or more")
+	require(c.AlertInterval >= time.Second && c.AlertInterval <= 24*time.Hour,
+		"--alert-interval %s: expected 1s to 24h", c.AlertInterval)
+	require(c.ConnectionsMax >= 1, "--connections-max %d: expected 1 or more", c.ConnectionsMax)
+	require(c.DevicesMax >= 1 && c.DevicesMax <= engine.DevicesMax,
+		"--devices-max %d: expected 1 to %d", c.DevicesMax, engine.DevicesMax)
+	_, err := c.level()
+	require(err == nil, "--log-level %q: expected debug, info, warn or error", c.LogLevel)
+	require(c.LogFormat == "text" || c.LogFormat == "json", "--log-format %q: expected text or json", c.LogFormat)
+	return errors.Join(faults...)
+}
+
+func checkAddress(flag, address string) error {
+	_, port, err := net.SplitHostPort(address)
+	if err != nil || port == "" {
+		return fmt.Errorf("%s %q: expected host:port, such as 127.0.0.1:4808, [::1]:4808 or :4808", flag, address)
 	}
-	if c.Data == "" {
-		fault("--data: expected a directory")
+	if _, err := net.LookupPort("tcp", port); err != nil {
+		return fmt.Errorf("%s %q: expected a port from 1 to 65535, or 0 for any that is free", flag, address)
 	}
+	return nil
+}
+
+// resolve fills the fields of the server's config that follow from flags: it parses their texts, reads the
+// files that they name, and chooses the defaults that depend on other settings.
+func (c *serveConfig) resolve(f *pflag.FlagSet) error {
+	var faults []error
 	var err error
 	if c.Config.Binding, err = license.ParseBinding(c.Binding); err != nil {
-		fault("--binding %q: expected hardware or key", c.Binding)
+		faults = append(faults, fmt.Errorf("--binding %q: expected hardware or key", c.Binding))
 	}
-	if c.Loops < 1 || c.Loops > 64 {
-		fault("--loops %d: expected 1 to 64", c.Loops)
-	}
+	c.BindingGiven = f.Changed("binding")
 	networks := func(flag string, texts []string) (list []netip.Prefix) {
 		for _, text := range texts {
 			network, err := netip.ParsePrefix(text)
 			if err != nil {
-				fault("%s %q: expected a network such as 10.0.0.5/32", flag, text)
+				faults = append(faults, fmt.Errorf("%s %q: expected a network such as 10.0.0.5/32", flag, text))
 			}
 			list = append(list, network)
 		}
@@ -195,43 +216,17 @@ func (c *serveConfig) check() (faults []error) {
 	c.Guards.ProxiedFrom = networks("--proxied-from", c.ProxiedFrom)
 	c.HTTPProxies = networks("--http-proxied-from", c.HTTPProxiedFrom)
 	c.AdminProxies = networks("--admin-proxied-from", c.AdminProxiedFrom)
-	if c.Guards.RecordTime < time.Second || c.Guards.IdleTime < time.Second {
-		fault("--record-time and --idle-time: expected a second or more")
+	c.AdminHosts = input.Hosts(c.AdminHosts)
+	if !f.Changed("disk-floor") {
+		c.DiskFloor = storage.FloorFor(c.Data)
 	}
-	if g := &c.Rates; min(g.ConnectionRate, g.ConnectionBurst, g.HandshakeRate, g.HandshakeBurst, g.PasswordRate, g.PasswordBurst) < 1 {
-		fault("--source-connections, --source-handshakes, --source-passwords and their bursts: expected 1 or more")
-	}
-	if min(c.Guards.IncompleteMax, c.Guards.UnreadMax) < 1<<20 {
-		fault("--incomplete-max and --unread-max: expected 1048576 (1 MiB) or more")
-	}
-	if c.AlertInterval < time.Second || c.AlertInterval > 24*time.Hour {
-		fault("--alert-interval %s: expected 1s to 24h", c.AlertInterval)
-	}
-	if c.ConnectionsMax < 1 {
-		fault("--connections-max %d: expected 1 or more", c.ConnectionsMax)
-	}
-	if c.DevicesMax < 1 || c.DevicesMax > engine.DevicesMax {
-		fault("--devices-max %d: expected 1 to %d", c.DevicesMax, engine.DevicesMax)
-	}
-	if _, err := c.level(); err != nil {
-		fault("--log-level %q: expected debug, info, warn or error", c.LogLevel)
-	}
-	if c.LogFormat != "text" && c.LogFormat != "json" {
-		fault("--log-format %q: expected text or json", c.LogFormat)
-	}
-	if c.Trusted, err = c.keyRing(); err != nil {
-		faults = append(faults, err)
-	}
-	c.UDPLoops = 0
-	if c.UDP {
+	if c.UDPLoops = 0; c.UDP {
 		c.UDPLoops = server.UDPLoopsFor(c.Loops)
 	}
-	return faults
+	c.Trusted, err = operator.VendorKeys(c.VendorKeys)
+	return errors.Join(append(faults, err)...)
 }
 
 func (c *serveConfig) level() (l slog.Level, err error) {
 	return l, l.UnmarshalText([]byte(c.LogLevel))
 }
-
-// keyRing reads the vendor keys [FILE-5].
-func (c *serveConfig) keyRing() (*license.KeyRing, error) { return operator.VendorKeys(c.VendorKeys) }
