@@ -346,7 +346,7 @@ func (g *gateway) settle(a *protocol.Answer, now time.Time) {
 		g.later(f, now.Add(time.Duration(a.RetryAfter)*time.Millisecond))
 		return
 	}
-	if a.Kind == protocol.KindNoStream && a.Challenge != 0 { // a newcomer shows the word
+	if a.Kind == protocol.KindNoStream && a.Challenge != 0 { // a new device repeats the challenge
 		in := *f.request.CheckIn
 		in.Challenge, f.request.CheckIn = a.Challenge, &in
 		g.later(f, now)

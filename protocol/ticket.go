@@ -28,7 +28,7 @@ func MakeTicket(ticketKey *[32]byte, epoch, expires uint32, project, passwordGen
 	return t
 }
 
-// Genuine says whether a server with this ticket key made the ticket. A stranger
+// Genuine says whether a server with this ticket key made the ticket. An attacker
 // has 1 chance in 2^32, and no keys then either.
 func (t *Ticket) Genuine(ticketKey *[32]byte) bool {
 	return subtle.ConstantTimeCompare(t.tag(ticketKey), t[ticketTagAt:]) == 1
@@ -72,7 +72,7 @@ func DeriveKeys(ticketKey *[32]byte, t *Ticket) (k Keys) {
 }
 
 // expand is HKDF-Expand with SHA-256 (RFC 5869 §2.3), one block. Written out on
-// the stack because a stranger's datagram may cost a derivation but no allocation.
+// the stack because an unauthenticated datagram may cost a derivation but no allocation.
 func expand(key *[32]byte, label string, data []byte) [sha256.Size]byte {
 	const block = 64
 	var inner [block + len(ticketKeysInfo) + TicketBytes + 1]byte

@@ -48,7 +48,7 @@ var attacks = []attack{
 	{"handshakes", "2,000 handshakes a second with a stolen license key, from 200 addresses", handshakes, false},
 	{"passwords", "2,000 handshakes a second with wrong passwords, from 200 addresses", passwords, false},
 	{"garbage", "2,000 connections and 10,000 datagrams a second with random bytes", garbage, false},
-	{"made-up tickets", "20,000 datagrams a second under random tickets, from forged addresses", strangers, false},
+	{"made-up tickets", "20,000 datagrams a second under random tickets, from forged addresses", madeUpTickets, false},
 	{"altered records", "20,000 datagrams a second under a genuine ticket that do not open, from forged addresses", altered, false},
 	{"replayed datagrams", "10,000 copies a second of one recorded report, from forged addresses", replayedDatagrams, false},
 	{"replayed records", "10,000 copies a second of one recorded report, over TCP", replayedRecords, false},
@@ -204,7 +204,7 @@ func garbage(ctx context.Context, a *attacker) error {
 	})
 }
 
-func strangers(ctx context.Context, a *attacker) error {
+func madeUpTickets(ctx context.Context, a *attacker) error {
 	rec := a.record(&protocol.Request{Kind: protocol.KindPing, ID: 1})
 	return a.forge(ctx, 20_000, func() []byte {
 		rand.Read(rec[protocol.HeaderBytes+8 : protocol.HeaderBytes+protocol.TicketBytes]) // its epoch and expiry stay

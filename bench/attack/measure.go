@@ -30,7 +30,7 @@ type Run struct {
 	Time   time.Duration // of one measurement, quiet or under attack
 	Only   string        // only attacks whose name has it in it
 	// Rate is what each of the two fleets of honest devices sends in a second. With 0
-	// there are newcomers only: a quiet server has its own ways to stall them.
+	// there are new devices only: a quiet server has its own ways to stall them.
 	Rate int
 	Out  io.Writer
 }
@@ -179,7 +179,7 @@ func (s *site) all(ctx context.Context) error {
 		}
 		tq, th, tr, tb := row(func(s *sample) time.Duration { return s.tcp })
 		uq, uh, ur, ub := row(func(s *sample) time.Duration { return s.udp })
-		nq, nh, _, _ := row(func(s *sample) time.Duration { return s.newcomer })
+		nq, nh, _, _ := row(func(s *sample) time.Duration { return s.firstContact })
 		cq, ch, _, _ := row(func(s *sample) time.Duration { return s.cpu })
 		fmt.Fprintf(w, "%s\t%v\t%v\t%.2f ×\t%.2f ×\t%v\t%v\t%.2f ×\t%.2f ×\t%v\t%v\t%.0f %%\t%.0f %%\t%d MiB\t\n", a.name,
 			tq, th, tr, tb, uq, uh, ur, ub, nq, nh, 100*cq.Seconds(), 100*ch.Seconds(), hostile[len(hostile)-1].memory>>20)
@@ -191,11 +191,11 @@ func (s *site) all(ctx context.Context) error {
 
 // sample is what was measured in one stretch of time.
 type sample struct {
-	tcp, udp time.Duration // p99 of honest devices
-	newcomer time.Duration // median of first contacts: connection, handshake, first answer
-	cpu      time.Duration // of the server, a second
-	memory   int64         // of the server, bytes
-	counted  map[string]float64
+	tcp, udp     time.Duration // p99 of honest devices
+	firstContact time.Duration // median of first contacts: connection, handshake, first answer
+	cpu          time.Duration // of the server, a second
+	memory       int64         // of the server, bytes
+	counted      map[string]float64
 }
 
 // measure lets the honest devices work for a while.
@@ -216,7 +216,7 @@ func (s *site) measure(ctx context.Context) (m sample, err error) {
 	for i, f := range fleets {
 		wg.Go(func() { faults[i] = f.RunAt(run, float64(s.Rate)) })
 	}
-	wg.Go(func() { m.newcomer, faults[2] = s.newcomers(run) })
+	wg.Go(func() { m.firstContact, faults[2] = s.firstContacts(run) })
 	wg.Wait()
 	if err := errors.Join(faults...); err != nil {
 		return m, fmt.Errorf("honest devices: %w", err)
@@ -232,8 +232,8 @@ func (s *site) measure(ctx context.Context) (m sample, err error) {
 	return m, err
 }
 
-// newcomers make first contact, ten a second, until ctx ends.
-func (s *site) newcomers(ctx context.Context) (time.Duration, error) {
+// firstContacts connects new devices, ten a second, until ctx ends.
+func (s *site) firstContacts(ctx context.Context) (time.Duration, error) {
 	h := bench.NewHistogram()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
@@ -247,7 +247,7 @@ func (s *site) newcomers(ctx context.Context) (time.Duration, error) {
 		began := time.Now()
 		conn, err := client.Dial(context.WithoutCancel(ctx), s.key, newUUID(), client.Ticket{})
 		if err != nil {
-			return 0, fmt.Errorf("newcomer: %w", err)
+			return 0, fmt.Errorf("first contact: %w", err)
 		}
 		err = conn.Write(&protocol.Request{Kind: protocol.KindPing, ID: 1})
 		if err == nil {
@@ -255,7 +255,7 @@ func (s *site) newcomers(ctx context.Context) (time.Duration, error) {
 		}
 		conn.Close()
 		if err != nil {
-			return 0, fmt.Errorf("newcomer: %w", err)
+			return 0, fmt.Errorf("first contact: %w", err)
 		}
 		h.Observe(time.Since(began), 1)
 	}

@@ -4,7 +4,7 @@
 // with -buildmode=c-shared or c-archive, see build.sh.
 //
 // Package sdk/native does the work. Here are the conversions (this file), the checks of
-// what a C program passes (api.c), and what makes the library a good guest in a process:
+// what a C program passes (api.c), and what keeps the library from disturbing its process:
 //
 //   - Threads of the host run no Go code (ask_linux.c), and signals for the process go to them
 //     alone (signals_linux.c).

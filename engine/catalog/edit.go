@@ -328,7 +328,8 @@ func (e *Edit) vendorKeyObject(id string) (ordinal uint32, found bool) {
 	return 0, false
 }
 
-// put writes an object; v is marshalled.
+// put marshals v and writes it as an object. It goes through the engine, which makes an effect of it and applies
+// that to the objects here: replay takes the same way, so both give the same catalog.
 func (e *Edit) put(key ObjectKey, v any) {
 	data, err := json.Marshal(v)
 	if err != nil {

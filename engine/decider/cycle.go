@@ -11,7 +11,8 @@ import (
 
 // Work is what a cycle decides: the requests of a front, or an operator's edit.
 type Work interface {
-	// Decide runs in a batch that is under way.
+	// Decide runs in a batch that is under way. A front passes its requests to
+	// [Cycle.DecideRequests]; an edit changes [Cycle.Core].
 	Decide(*Cycle)
 	// Answer is called when the decisions are durable, and never if writing them failed.
 	Answer()
@@ -130,7 +131,7 @@ func (y *Cycle) Run(work []Work) error {
 		return y.err
 	}
 	if y.follows {
-		return y.show(work)
+		return y.runReadOnly(work)
 	}
 	y.begin()
 	for _, w := range work {
@@ -163,9 +164,8 @@ func (y *Cycle) endEntryIfFull() {
 	}
 }
 
-// Decide decides requests, in several entries when one would be too long. It is
-// called by a Work's Decide.
-func (y *Cycle) Decide(requests []engine.Decision) {
+// DecideRequests decides requests, in several entries when one would be too long.
+func (y *Cycle) DecideRequests(requests []engine.Decision) {
 	if y.follows {
 		Refuse(requests)
 		return

@@ -15,9 +15,9 @@ import (
 type Decider struct {
 	Stats *Stats
 
-	cycle  *Cycle
-	log    *slog.Logger
-	orders orders
+	cycle          *Cycle
+	log            *slog.Logger
+	betweenBatches betweenBatches
 
 	waiting chan Work
 	edits   edits
@@ -59,8 +59,11 @@ func New(c Config) *Decider {
 		beat = paceShared
 	}
 	return &Decider{
-		Stats: cycle.Stats, cycle: cycle, pace: pace{beat: beat}, log: c.Log, orders: orders{given: make(chan struct{}, 1)},
-		waiting: make(chan Work, max(c.Fronts, 1)), edits: edits{waiting: make(chan *edit, editsMax), time: editsTime}, denials: make(chan denial, denialsMax), many: make(chan struct{}, 1),
+		Stats: cycle.Stats, cycle: cycle, pace: pace{beat: beat}, log: c.Log,
+		betweenBatches: betweenBatches{queued: make(chan struct{}, 1)},
+		waiting:        make(chan Work, max(c.Fronts, 1)),
+		edits:          edits{waiting: make(chan *edit, editsMax), time: editsTime},
+		denials:        make(chan denial, denialsMax), many: make(chan struct{}, 1),
 		quit: make(chan struct{}), done: make(chan struct{}), begun: time.Now(),
 	}
 }
@@ -76,9 +79,9 @@ func (d *Decider) Submit(w Work) bool {
 	}
 }
 
-// AwaitBeat returns when a front may read on: at once, or at the next beat while commits are
+// WaitForNextBatch returns when a front may read on: at once, or at the next beat while commits are
 // small, so that they have more requests each.
-func (d *Decider) AwaitBeat() { time.Sleep(d.pace.left(time.Since(d.begun))) }
+func (d *Decider) WaitForNextBatch() { time.Sleep(d.pace.left(time.Since(d.begun))) }
 
 // CommitsQuickly says whether the last commit took less time than lies between two beats.
 func (d *Decider) CommitsQuickly() bool {
@@ -169,8 +172,8 @@ func (d *Decider) Run() {
 			d.runCycle(nil)
 		case <-d.many:
 			d.runCycle(nil)
-		case <-d.orders.given:
-			d.obey()
+		case <-d.betweenBatches.queued:
+			d.runBetweenBatches()
 		case <-d.quit:
 			for d.runCycle(nil); d.err == nil && d.edits.any(); {
 				d.runCycle(nil)
@@ -189,19 +192,19 @@ func (d *Decider) Run() {
 	}
 }
 
-// obey does what was asked for between two batches.
-func (d *Decider) obey() {
-	for _, f := range d.orders.take() {
+// runBetweenBatches runs the functions that Between has queued.
+func (d *Decider) runBetweenBatches() {
+	for _, f := range d.betweenBatches.take() {
 		if d.err == nil {
 			d.err = f(d.cycle)
 		}
 	}
 }
 
-// runCycle runs a cycle with all the work that is there. Orders come first: another node may lead since
+// runCycle runs a cycle with all the work that is there. Queued functions come first: another node may lead since
 // the last batch.
 func (d *Decider) runCycle(first Work) {
-	d.obey()
+	d.runBetweenBatches()
 	d.work = d.work[:0]
 	if len(d.denials) > 0 { // first, so that later requests see them
 		d.work = append(d.work, denials{d})

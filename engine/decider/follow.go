@@ -48,10 +48,10 @@ func (y *Cycle) StopLeading() {
 }
 
 // errWritten means that the state is not that of the others any more.
-var errWritten = errors.New("something was changed on a node that does not lead; report this line to muster's makers")
+var errWritten = errors.New("something was changed on a node that does not lead; please report this line as a bug")
 
-// show answers work that only reads.
-func (y *Cycle) show(work []Work) error {
+// runReadOnly answers work that only reads.
+func (y *Cycle) runReadOnly(work []Work) error {
 	y.core.Look(y.now())
 	for _, w := range work {
 		w.Decide(y)

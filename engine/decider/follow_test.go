@@ -20,7 +20,7 @@ func newAsking() *asking {
 	return &asking{requests: []engine.Decision{{Request: protocol.Request{Kind: protocol.KindReport, Stream: 7}}}}
 }
 
-func (a *asking) Decide(y *Cycle) { y.Decide(a.requests) }
+func (a *asking) Decide(y *Cycle) { y.DecideRequests(a.requests) }
 func (a *asking) Answer()         { a.answered = true }
 func (a *asking) Refuse()         { Refuse(a.requests) }
 

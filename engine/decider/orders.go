@@ -2,15 +2,15 @@ package decider
 
 import "sync"
 
-// orders are functions that the decider runs between two entries. There is no bound: who
-// gives them has one.
-type orders struct {
-	given chan struct{} // there are some
-	mu    sync.Mutex
-	list  []func(*Cycle) error
+// betweenBatches are functions that the decider runs between two batches. Their callers bound
+// how many there are.
+type betweenBatches struct {
+	queued chan struct{} // there are some
+	mu     sync.Mutex
+	list   []func(*Cycle) error
 }
 
-func (o *orders) take() []func(*Cycle) error {
+func (o *betweenBatches) take() []func(*Cycle) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	list := o.list
@@ -18,14 +18,14 @@ func (o *orders) take() []func(*Cycle) error {
 	return list
 }
 
-// Between has f run in the decider's goroutine between two entries, in order with others,
+// Between runs f in the decider's goroutine between two batches, in order with others,
 // and does not wait for it. An error of f ends the decider.
 func (d *Decider) Between(f func(*Cycle) error) {
-	d.orders.mu.Lock()
-	d.orders.list = append(d.orders.list, f)
-	d.orders.mu.Unlock()
+	d.betweenBatches.mu.Lock()
+	d.betweenBatches.list = append(d.betweenBatches.list, f)
+	d.betweenBatches.mu.Unlock()
 	select {
-	case d.orders.given <- struct{}{}:
+	case d.betweenBatches.queued <- struct{}{}:
 	default: // it knows already
 	}
 }

@@ -220,3 +220,23 @@ func (list greetings) Run(context.Context) error {
 	}
 	return nil
 }
+
+// traffic takes what has come on a connection, as [conn.consume] does. A panic would end
+// the process: it is caught, counted, and costs the connection only.
+func (c *conn) traffic(data []byte) (used int, closing bool) {
+	p := c.loop.port
+	defer func() {
+		if r := recover(); r != nil {
+			p.service.TellPanic("a record caused a panic; its connection is closed", r)
+			closing = true
+			if b := c.loop.filling; b != nil { // its unfinished work has no owner
+				b.Decisions = b.Decisions[:len(b.owners)]
+			}
+		}
+	}()
+	if !c.open {
+		return 0, true
+	}
+	c.loop.nonces.Freshen(p.service.Seconds())
+	return c.consume(data)
+}

@@ -143,7 +143,7 @@ func (c *conn) admit() bool {
 	if p.Stats.Connections.Load() <= int64(p.config.ConnectionsMax) {
 		return true
 	}
-	if victim := c.loop.stranger(c); victim != nil {
+	if victim := c.loop.oldestUnauthenticated(c); victim != nil {
 		p.Stats.Refused.Add(1)
 		victim.close()
 		return true
@@ -152,9 +152,9 @@ func (c *conn) admit() bool {
 	return false
 }
 
-// stranger is a connection other than c that has shown no valid record yet, the
+// oldestUnauthenticated is a connection other than c that has shown no valid record yet, the
 // oldest of a few that are looked at.
-func (l *loop) stranger(c *conn) (oldest *conn) {
+func (l *loop) oldestUnauthenticated(c *conn) (oldest *conn) {
 	const looks = 64
 	list := l.connections.list
 	for i := range min(looks, len(list)) {

@@ -44,7 +44,7 @@ type HTTP struct {
 	addr    net.Addr
 	ended   chan error
 	unread  atomic.Int64 // bytes of answers that are being written
-	idle    sync.Pool    // of *exchange
+	idle    sync.Pool    // of *httpBatch
 	bodies  sync.Pool    // of *bytes.Buffer
 
 	mu       sync.Mutex // of what follows
@@ -74,7 +74,7 @@ func NewHTTP(service *session.Service, c HTTPConfig) *HTTP {
 	h := &HTTP{config: c, service: service, ended: make(chan error, 1)}
 	h.bodies.New = func() any { return new(bytes.Buffer) }
 	h.idle.New = func() any {
-		return &exchange{Batch: session.NewBatch(&h.backoff, exchangeRequests), done: make(chan struct{}, 1), late: time.NewTimer(answerTime)}
+		return &httpBatch{Batch: session.NewBatch(&h.backoff, httpBatchRequests), done: make(chan struct{}, 1), late: time.NewTimer(answerTime)}
 	}
 	h.server = &http.Server{
 		Handler: h, ReadHeaderTimeout: c.Guards.RecordTime, ReadTimeout: c.Guards.RecordTime, WriteTimeout: 2 * c.Guards.RecordTime,

@@ -57,7 +57,7 @@ func TestHungDecider(t *testing.T) {
 		d := decider.New(decider.Config{Log: log, Cycle: decider.CycleConfig{Core: core, Journal: gone{}, Now: func() int64 { return time.Now().UnixNano() }}})
 		service.Attach(core, d)
 		h := NewHTTP(service, HTTPConfig{Log: log})
-		x, began := h.idle.Get().(*exchange), time.Now()
+		x, began := h.idle.Get().(*httpBatch), time.Now()
 		if h.decide(x) || time.Since(began) < answerTime {
 			t.Errorf("answered after %v", time.Since(began))
 		}

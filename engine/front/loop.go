@@ -92,7 +92,7 @@ func (t *endOfCycle) Run(context.Context) error {
 	for l.waits.Load() && l.inFlight && l.await() {
 	}
 	if l.waits.Swap(false) {
-		l.port.service.AwaitBeat()
+		l.port.service.WaitForNextBatch()
 	}
 	return nil
 }

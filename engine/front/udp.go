@@ -69,14 +69,14 @@ type datagramRecord struct {
 
 // UDPStats are counters of the datagram front; any goroutine may read them.
 type UDPStats struct {
-	Received  atomic.Uint64 // datagrams
-	Sent      atomic.Uint64
-	Malformed atomic.Uint64 // no record, or messages that can't be read
-	Strangers atomic.Uint64 // under a ticket that this server did not make, or that expired
-	Unsealed  atomic.Uint64 // that do not open under their ticket
-	Limited   atomic.Uint64 // dropped: a source brings too many new tickets, or a ticket comes from too many addresses
-	TooLarge  atomic.Uint64 // answers that were longer than their request
-	Failed    atomic.Uint64 // reads that the system refused
+	Received       atomic.Uint64 // datagrams
+	Sent           atomic.Uint64
+	Malformed      atomic.Uint64 // no record, or messages that can't be read
+	UnknownTickets atomic.Uint64 // under a ticket that this server did not make, or that expired
+	Unsealed       atomic.Uint64 // that do not open under their ticket
+	Limited        atomic.Uint64 // dropped: a source brings too many new tickets, or a ticket comes from too many addresses
+	TooLarge       atomic.Uint64 // answers that were longer than their request
+	Failed         atomic.Uint64 // reads that the system refused
 }
 
 func newUDPLoop(p *Port, socket *datagram.Socket) *udpLoop {
@@ -123,7 +123,7 @@ func (l *udpLoop) run() {
 			b.Reset()
 			b.records = b.records[:0]
 			l.unsent.Add(-1)
-			l.port.service.AwaitBeat()
+			l.port.service.WaitForNextBatch()
 		case <-l.quit:
 			return
 		}
@@ -230,7 +230,7 @@ func (l *udpLoop) session(d *datagram.Packet) *protocol.Session {
 	}
 	session := p.service.Session(ticket)
 	if session == nil {
-		p.UDP.Strangers.Add(1)
+		p.UDP.UnknownTickets.Add(1)
 	}
 	return session
 }

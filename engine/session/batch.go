@@ -44,7 +44,7 @@ func Touched[T any](n int) []T {
 }
 
 // Decide implements [decider.Work].
-func (b *Batch) Decide(y *decider.Cycle) { y.Decide(b.Decisions) }
+func (b *Batch) Decide(y *decider.Cycle) { y.DecideRequests(b.Decisions) }
 
 // Refuse implements [decider.Work].
 func (b *Batch) Refuse() { decider.Refuse(b.Decisions) }

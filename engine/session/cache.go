@@ -8,7 +8,7 @@ import (
 
 // Cache keeps the keyed sessions of the tickets seen last: setting up the
 // ciphers costs more than opening a datagram. A ticket has one of four places;
-// only sessions under which a record opened are kept, so a stranger pushes none out.
+// only sessions under which a record opened are kept, so an unauthenticated peer pushes none out.
 type Cache struct {
 	sets [sessionSets][4]*protocol.Session
 	hand uint32

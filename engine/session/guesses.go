@@ -9,7 +9,7 @@ import (
 // guesses bounds the wrong passwords that a source tries on a project [PRJ-3]. The
 // same wrong one again says nothing new and is free: an application with an old
 // license key does not shut out the others behind its proxy. Who holds a good ticket
-// of the project has a count of their own, which strangers can't use up.
+// of the project has a count of their own, which others can't use up.
 type guesses struct {
 	mu        sync.Mutex
 	seed      maphash.Seed

@@ -116,7 +116,7 @@ func (s *Service) greet(record []byte, source netip.Addr) (out []byte, given pro
 		s.decider.Deny(a.Project, a.Code, hello.UUID)
 	}
 	if out, err = hello.AppendReply(nil, reply); err != nil {
-		s.Notices.Tell(slog.LevelError, "handshake reply", 1, "the answer to a handshake could not be made; report this line to muster's makers", "error", err)
+		s.Notices.Tell(slog.LevelError, "handshake reply", 1, "the answer to a handshake could not be made; please report this line as a bug", "error", err)
 		return nil, given, false
 	}
 	return out, given, a.Code == protocol.OK

@@ -109,8 +109,8 @@ func (s *Service) Resume() { s.ready.Store(true) }
 // requests that were accepted while the service was ready become work.
 func (s *Service) Submit(w decider.Work) bool { return s.decider.Submit(w) }
 
-// AwaitBeat is [decider.Decider.AwaitBeat], for a front that has answered and is about to read on.
-func (s *Service) AwaitBeat() { s.decider.AwaitBeat() }
+// WaitForNextBatch is [decider.Decider.AwaitBeat], for a front that has answered and is about to read on.
+func (s *Service) WaitForNextBatch() { s.decider.WaitForNextBatch() }
 
 // DeciderEnded is closed when the decider has ended. Like Submit it is for work
 // that was taken.
@@ -169,7 +169,7 @@ func (s *Service) readClocks() (now int64) {
 // TellPanic counts a panic, and asks for a report of a fault of ours.
 func (s *Service) TellPanic(what string, r any) {
 	s.Stats.Panics.Add(1)
-	s.Notices.Tell(slog.LevelError, what, 1, what+"; report this line to muster's makers", "panic", r, "stack", string(debug.Stack()))
+	s.Notices.Tell(slog.LevelError, what, 1, what+"; please report this line as a bug", "panic", r, "stack", string(debug.Stack()))
 }
 
 // Session finds the keys of a ticket that this server made and that still holds;

@@ -225,8 +225,8 @@ func TestStrangersMeetSilence(t *testing.T) {
 	if n := w.p.Service.Stats.Panics.Load(); n != 0 {
 		t.Errorf("%d panics", n)
 	}
-	if u := &w.p.Port.UDP; u.Malformed.Load() == 0 || u.Strangers.Load() == 0 || u.Unsealed.Load() == 0 {
-		t.Errorf("malformed %d, strangers %d, unsealed %d: not counted", u.Malformed.Load(), u.Strangers.Load(), u.Unsealed.Load())
+	if u := &w.p.Port.UDP; u.Malformed.Load() == 0 || u.UnknownTickets.Load() == 0 || u.Unsealed.Load() == 0 {
+		t.Errorf("malformed %d, strangers %d, unsealed %d: not counted", u.Malformed.Load(), u.UnknownTickets.Load(), u.Unsealed.Load())
 	}
 }
 

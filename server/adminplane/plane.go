@@ -21,7 +21,7 @@ import (
 	"muster/storage"
 )
 
-// SetupFile holds the one-time code with which a newcomer sets the server up, in
+// SetupFile holds the one-time code with which the first admin sets the server up, in
 // the data directory, mode 0600.
 const SetupFile = "setup-code"
 

@@ -72,7 +72,7 @@ func (p *Plane) runtimeSource() metrics.RuntimeSource {
 			count("muster_datagrams_sent_total", "Datagrams to devices.", &u.Sent),
 			count("muster_datagrams_failed_total", "Times that the system could not give the server datagrams, such as for want of memory.", &u.Failed),
 			count("muster_datagrams_malformed_total", "Datagrams that are no record, or could not be read.", &u.Malformed),
-			count("muster_datagrams_stranger_total", "Datagrams under a ticket that this server did not make, or that expired.", &u.Strangers),
+			count("muster_datagrams_stranger_total", "Datagrams under a ticket that this server did not make, or that expired.", &u.UnknownTickets),
 			count("muster_datagrams_unsealed_total", "Datagrams that did not open under their ticket.", &u.Unsealed),
 			count("muster_datagrams_limited_total", "Datagrams dropped because their source brings too many new tickets, or their ticket comes from too many addresses.", &u.Limited),
 			count("muster_datagrams_too_large_total", "Answers that would have been longer than the datagram they answer.", &u.TooLarge),

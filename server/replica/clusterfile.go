@@ -26,7 +26,7 @@ type clusterFile struct {
 	Seed    []byte       `json:"seed"`    // of its key, secret
 	Kind    cluster.Kind `json:"kind,omitempty"`
 	// Over is who goes on without this node, in a later epoch: it no longer serves devices.
-	Over *successor `json:"over,omitempty"`
+	Over *replacement `json:"over,omitempty"`
 	// Removed says that the node is no member of its cluster any more.
 	Removed bool `json:"removed,omitempty"`
 	// Outdated says that another state of the data directory has taken part: see [cluster.Raft.Outdate].

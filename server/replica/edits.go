@@ -26,7 +26,7 @@ func (r *Replica) Follows() bool {
 
 // AsOf implements [admin.Cluster].
 func (r *Replica) AsOf() time.Time {
-	if at := r.lost.Load(); at != 0 {
+	if at := r.leaderLost.Load(); at != 0 {
 		return time.Unix(0, at)
 	}
 	return time.Time{}

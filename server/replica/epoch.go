@@ -27,8 +27,8 @@ import (
 // went on, and from the first device that was served there. Then they no longer serve devices, run
 // on so that people can see why and read what only they have, and tell the nodes they know. [HA-10]
 
-// successor is a part of the cluster that goes on in a later epoch.
-type successor struct {
+// replacement is a part of the cluster that goes on in a later epoch.
+type replacement struct {
 	Name    string `json:"name"`    // of its node; "": a device has told
 	Address string `json:"address"` // of that node
 	Epoch   uint64 `json:"epoch"`
@@ -45,18 +45,18 @@ func epochOf(m *cluster.Members) (e engine.Epoch) {
 	return e
 }
 
-// toldOf is the successor whose epoch a device has shown.
-func toldOf(e engine.Epoch) successor {
-	return successor{Epoch: uint64(binary.BigEndian.Uint32(e[:])), Cluster: strings.TrimRight(string(e[4:]), "\x00")}
+// toldOf is the replacement whose epoch a device has shown.
+func toldOf(e engine.Epoch) replacement {
+	return replacement{Epoch: uint64(binary.BigEndian.Uint32(e[:])), Cluster: strings.TrimRight(string(e[4:]), "\x00")}
 }
 
-// follows says whether the successor counts, and the cluster with these members does not.
-func (s successor) follows(m *cluster.Members) bool {
+// follows says whether the replacement counts, and the cluster with these members does not.
+func (s replacement) follows(m *cluster.Members) bool {
 	return cmp.Or(cmp.Compare(s.Epoch, m.Epoch), cmp.Compare(s.Cluster, m.Cluster)) > 0 && s.Epoch > 1
 }
 
 // String says what has happened, to whom, and what can be done.
-func (s successor) String() string {
+func (s replacement) String() string {
 	who := fmt.Sprintf("node %s at %s goes on", s.Name, s.Address)
 	if s.Name == "" {
 		who = "devices were served by nodes that go on"
@@ -65,29 +65,29 @@ func (s successor) String() string {
 }
 
 // self is this node, as the nodes hear of it that it goes on without.
-func (r *Replica) self() successor {
+func (r *Replica) self() replacement {
 	m := r.members.Load()
-	return successor{Name: r.file.Name, Address: *r.address.Load(), Epoch: m.Epoch, Cluster: m.Cluster, Since: m.Since}
+	return replacement{Name: r.file.Name, Address: *r.address.Load(), Epoch: m.Epoch, Cluster: m.Cluster, Since: m.Since}
 }
 
 // yield ends this node's service, since a part of the cluster goes on in a later epoch. After an
 // error it does not serve either, and is to be called again: its next start has to know of it.
-func (r *Replica) yield(to successor) error {
-	known := r.over.Load()
+func (r *Replica) yield(to replacement) error {
+	known := r.replacedBy.Load()
 	if known == nil || known.Epoch < to.Epoch || known.Epoch == to.Epoch && known.Name == "" && to.Name != "" { // a node tells more than a device
 		known = &to
-		r.over.Store(known)
+		r.replacedBy.Store(known)
 		r.loseLeader()
 		r.server.Service.Suspend()
 		r.with((*cluster.Member).Leave) // a main may wait without end for a standby that was promoted
 		r.server.Log.Error(known.String())
 	}
-	if r.noted.Load() == known {
+	if r.replacedOnDisk.Load() == known {
 		return nil
 	}
 	err := r.note(func(f *clusterFile) { f.Over = known })
 	if err == nil {
-		r.noted.Store(known)
+		r.replacedOnDisk.Store(known)
 	}
 	return err
 }
@@ -117,24 +117,24 @@ func (r *Replica) note(change func(*clusterFile)) error {
 // lookAtEpoch takes note of a later epoch that a device has shown, and passes on what is known of one.
 func (r *Replica) lookAtEpoch(ctx context.Context, tell bool) {
 	if e, met := r.server.Store.Core.NewerEpoch(); met {
-		tell = r.over.Load() == nil || tell
+		tell = r.replacedBy.Load() == nil || tell
 		if err := r.yield(toldOf(e)); err != nil {
 			r.server.Notices.Tell(slog.LevelWarn, "epoch", 1, "the later epoch could not be noted; it is tried again", "error", err)
 		}
 	}
-	if over := r.over.Load(); over != nil && tell {
-		r.tellOver(ctx, *over, r.others.Load().Peers)
+	if over := r.replacedBy.Load(); over != nil && tell {
+		r.tellReplaced(ctx, *over, r.others.Load().Peers)
 	}
 }
 
 const overPath = "/over"
 
-// tellOver tells nodes of a part of the cluster that goes on without them, and returns who has taken
+// tellReplaced tells nodes of a part of the cluster that goes on without them, and returns who has taken
 // note of it.
-func (r *Replica) tellOver(ctx context.Context, of successor, nodes []cluster.Peer) map[cluster.Key]bool {
+func (r *Replica) tellReplaced(ctx context.Context, of replacement, nodes []cluster.Peer) map[cluster.Key]bool {
 	body, err := json.Marshal(of)
 	if err != nil {
-		panic("node: a successor does not marshal: " + err.Error())
+		panic("node: a replacement does not marshal: " + err.Error())
 	}
 	var mu sync.Mutex
 	var telling sync.WaitGroup
@@ -167,7 +167,7 @@ func (r *Replica) tellOne(ctx context.Context, peer cluster.Peer, body []byte) (
 	if answer.StatusCode != http.StatusConflict {
 		return answer.StatusCode == http.StatusNoContent
 	}
-	var by successor
+	var by replacement
 	if err := json.NewDecoder(io.LimitReader(answer.Body, joinBytesMax)).Decode(&by); err == nil && by.follows(r.members.Load()) {
 		_ = r.yield(by) // it is tried again
 		return false
@@ -182,7 +182,7 @@ func (r *Replica) tellLeft(ctx context.Context) {
 	if len(left) == 0 {
 		return
 	}
-	told := r.tellOver(ctx, r.self(), left)
+	told := r.tellReplaced(ctx, r.self(), left)
 	if len(told) == 0 {
 		return
 	}
@@ -197,7 +197,7 @@ func (r *Replica) tellLeft(ctx context.Context) {
 
 // serveOver hears that a part of the cluster goes on without this node.
 func (r *Replica) serveOver(w http.ResponseWriter, q *http.Request) {
-	var by successor
+	var by replacement
 	if err := json.NewDecoder(io.LimitReader(q.Body, joinBytesMax)).Decode(&by); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
@@ -214,12 +214,12 @@ func (r *Replica) serveOver(w http.ResponseWriter, q *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// meetStranger looks whether a node that was refused is one that this one went on without: it has power
+// noticeRefused looks whether a node that was refused is one that this one went on without: it has power
 // again, and should hear of that before it serves devices.
-func (r *Replica) meetStranger(key cluster.Key) {
+func (r *Replica) noticeRefused(key cluster.Key) {
 	if slices.ContainsFunc(r.members.Load().Left, func(p cluster.Peer) bool { return p.Key == key }) {
 		select {
-		case r.nudged <- struct{}{}:
+		case r.leftNodeSeen <- struct{}{}:
 		default: // it will be told
 		}
 	}

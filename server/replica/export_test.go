@@ -35,7 +35,7 @@ func (r *Replica) Others() (some bool) {
 
 // Over says why the node no longer serves devices, "" if it may.
 func (r *Replica) Over() string {
-	if over := r.over.Load(); over != nil {
+	if over := r.replacedBy.Load(); over != nil {
 		return over.String()
 	}
 	return ""

@@ -24,7 +24,7 @@ func (r *Replica) lookAtOthers() {
 		h.alone.Store(m.Alone())
 		m.Ask(func(x *cluster.Raft) {
 			away, votersAway, behind := x.Others()
-			if r.over.Load() != nil { // the cluster goes on without this node
+			if r.replacedBy.Load() != nil { // the cluster goes on without this node
 				away, votersAway, behind = 0, 0, 0
 			}
 			h.away.Store(uint64(away))

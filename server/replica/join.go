@@ -50,7 +50,7 @@ type joinAsk struct {
 type joinAnswer struct {
 	Error    string          `json:"error,omitempty"`
 	Standing standing        `json:"standing,omitempty"` // of one that has asked for that
-	Over     *successor      `json:"over,omitempty"`     // who goes on without it
+	Over     *replacement    `json:"over,omitempty"`     // who goes on without it
 	Leader   *cluster.Peer   `json:"leader,omitempty"`   // who has to be asked instead
 	ID       uint64          `json:"id,omitempty"`
 	Identity json.RawMessage `json:"identity,omitempty"` // what the nodes have in common; a witness gets none

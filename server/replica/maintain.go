@@ -31,7 +31,7 @@ func (r *Replica) maintain(ctx context.Context) {
 		case <-renew.C:
 			r.renewStart()
 			continue
-		case <-r.nudged:
+		case <-r.leftNodeSeen:
 			if r.leads.Load() {
 				r.tellLeft(ctx)
 			}
@@ -55,7 +55,7 @@ func (r *Replica) maintainFollower(ctx context.Context, ask bool) {
 	if !known && ask {
 		r.findOthers(ctx)
 	}
-	if !known && ask && r.over.Load() == nil {
+	if !known && ask && r.replacedBy.Load() == nil {
 		r.findStanding(ctx)
 	}
 	r.lookAtMain(ctx)

@@ -63,7 +63,7 @@ func (r *Replica) Metrics() metrics.RuntimeSource {
 		is("muster_cluster_leads", func(r *Replica) bool { return r.Serves() }),
 		is("muster_cluster_sees_leader", func(r *Replica) bool { return r.health.led.Load() }),
 		is("muster_cluster_alone", func(r *Replica) bool { return r.health.alone.Load() }),
-		is("muster_cluster_over", func(r *Replica) bool { return r.over.Load() != nil }),
+		is("muster_cluster_over", func(r *Replica) bool { return r.replacedBy.Load() != nil }),
 		of("muster_cluster_epoch", func(r *Replica) float64 { return float64(r.members.Load().Epoch) }),
 		of("muster_cluster_term", func(r *Replica) float64 { return float64(r.health.term.Load()) }),
 		of("muster_cluster_nodes_away", func(r *Replica) float64 { return float64(r.health.away.Load()) }),

@@ -15,8 +15,8 @@ import (
 type view struct {
 	*admin.ClusterStatus
 	members *cluster.Members
-	infos   []nodeInfo // of the nodes
-	over    *successor // nil: none
+	infos   []nodeInfo   // of the nodes
+	over    *replacement // nil: none
 }
 
 // Limits beyond which a node needs attention.

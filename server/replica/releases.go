@@ -71,8 +71,8 @@ func putAgreement(core *engine.Core, all license.Release) {
 // lookAtAgreement takes note of what all nodes read, in the decider's goroutine.
 func (r *Replica) lookAtAgreement(core *engine.Core) {
 	a := *r.agreed.Load()
-	if index := core.ObjectIndex(agreementKey); index != r.seen[2] || a.reads == 0 {
-		r.seen[2], a = index, agreement{}
+	if index := core.ObjectIndex(agreementKey); index != r.readAt.agreement || a.reads == 0 {
+		r.readAt.agreement, a = index, agreement{}
 		if data := core.Object(agreementKey); data != nil { // else its nodes never said so
 			if err := json.Unmarshal(data, &a); err != nil {
 				r.server.Log.Error("what all nodes read can't be told from the state", "error", err)

@@ -31,40 +31,55 @@ var (
 	ticketsKey = catalog.ObjectKey{Kind: objects.TicketKeys, ID: 1}
 )
 
-// Replica is what a node of a cluster has beside the parts of a single server.
+// Replica is what a node of a cluster has beside the parts of a single server. Several goroutines
+// use it, so its fields are grouped by the one that writes them. Any goroutine may read the atomic ones.
 type Replica struct {
-	Admin *admin.Admin // nil without an admin port; set before the replica takes part
+	// Set before the node takes part, and constant from then on.
+	Admin       *admin.Admin // nil without an admin port
+	server      *parts.Parts
+	config      Config
+	connections *cluster.Connections
+	joined      *cluster.Member
+	asked       *nodeListener      // requests of other nodes
+	quit        context.Context    // ends what the node does for the others
+	stop        context.CancelFunc // of quit
 
-	server        *parts.Parts
-	config        Config
-	file          clusterFile
-	address       atomic.Pointer[string] // where the others reach this node; in file too, for the decider
-	connections   *cluster.Connections
-	joined        *cluster.Member
-	member        atomic.Pointer[cluster.Member] // joined, from TakePart on
-	complete      chan struct{}                  // closed by TakePart
-	members       atomic.Pointer[cluster.Members]
-	others        atomic.Pointer[others]
-	quit          context.Context    // ends what the node does for the others
-	stop          context.CancelFunc // of quit
-	asked         *nodeListener      // what other nodes ask
-	leads         atomic.Bool
-	lost          atomic.Int64  // until when it has all changes, unix nanoseconds; 0: it sees a leader
-	term          atomic.Uint64 // in which it has led last
-	seen          [3]uint64     // entries that members, ticket keys and the agreement were read from; the decider's alone
-	agreed        atomic.Pointer[agreement]
-	sending       transfers
-	copies        refusedCopies
-	outdated      atomic.Bool // it does not vote
-	health        health
-	pair          pair
-	over          atomic.Pointer[successor] // who goes on without this node
-	noted         atomic.Pointer[successor] // that is on the disk
-	gone          atomic.Bool               // it is no member any more
-	nudged        chan struct{}             // a node has connected that this one went on without
-	restoresNoted bool                      // of the goroutine of maintain
-	taking        atomic.Bool               // a whole state is being received
-	taken         atomic.Bool               // it has been
+	// Written by TakePart and Close.
+	member   atomic.Pointer[cluster.Member] // joined, while the node takes part
+	complete chan struct{}                  // closed by TakePart
+
+	// Written by the decider, from the replicated state.
+	file    clusterFile
+	readAt  struct{ members, tickets, agreement uint64 } // entries that these objects were last read from
+	address atomic.Pointer[string]                       // where the others reach this node; a copy of the one in file
+	members atomic.Pointer[cluster.Members]
+	others  atomic.Pointer[others]
+	agreed  atomic.Pointer[agreement]
+	term    atomic.Uint64 // in which this node has led last
+
+	// Written by Raft.
+	leads      atomic.Bool  // the decider sets it; both clear it
+	leaderLost atomic.Int64 // until when this node has all changes, unix nanoseconds; 0: it sees a leader
+	outdated   atomic.Bool  // this node does not vote
+
+	// Written by maintain.
+	restoresNoted bool
+
+	// Written by the connections of other nodes.
+	leftNodeSeen   chan struct{} // wakes maintain: a node has connected that this one went on without
+	receivingState atomic.Bool   // a whole state is being received
+	stateReceived  atomic.Bool
+
+	// Written by whichever goroutine learns first that this node's part is over.
+	replacedBy     atomic.Pointer[replacement] // the part of the cluster that goes on without this node
+	replacedOnDisk atomic.Pointer[replacement] // the same, once the file has it
+	isRemoved      atomic.Bool                 // it is no member any more
+
+	// Parts that are synchronized by themselves.
+	sending transfers
+	copies  refusedCopies
+	health  health
+	pair    pair
 }
 
 // ErrReceived is the cause where a state was sent.
@@ -88,9 +103,9 @@ func Open(server *parts.Parts, config Config) (*Replica, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Replica{server: server, config: config, file: f, asked: newNodeListener(), nudged: make(chan struct{}, 1), complete: make(chan struct{})}
-	r.over.Store(f.Over)
-	r.noted.Store(f.Over)
+	r := &Replica{server: server, config: config, file: f, asked: newNodeListener(), leftNodeSeen: make(chan struct{}, 1), complete: make(chan struct{})}
+	r.replacedBy.Store(f.Over)
+	r.replacedOnDisk.Store(f.Over)
 	r.outdated.Store(f.Outdated)
 	r.address.Store(&f.Address)
 	r.members.Store(&cluster.Members{})
@@ -107,7 +122,7 @@ func Open(server *parts.Parts, config Config) (*Replica, error) {
 		Receive: r.receive,
 		Lost:    func(id uint64) { r.with(func(m *cluster.Member) { m.Lost(id) }) },
 		Ended:   r.takeOverFromEnded,
-		State:   r.takeState, Admin: func(_ cluster.Peer, c net.Conn) { r.asked.serve(c) }, Join: r.serveJoin, Stranger: r.meetStranger,
+		State:   r.takeState, Admin: func(_ cluster.Peer, c net.Conn) { r.asked.serve(c) }, Join: r.serveJoin, Refused: r.noticeRefused,
 		Outdated: r.hearOutdated, Copy: r.refuseCopy,
 	})
 	if err != nil {
@@ -130,7 +145,7 @@ func (r *Replica) TakePart() {
 // receive takes a message of another node. One that has taken a whole state, and is to begin
 // again with it, must not answer any more: it would seem to be as far behind as before.
 func (r *Replica) receive(message []byte) {
-	if !r.taken.Load() {
+	if !r.stateReceived.Load() {
 		r.pair.heard.Store(r.server.Clock.Now())
 		r.with(func(m *cluster.Member) { m.Receive(message) })
 	}
@@ -204,7 +219,7 @@ func (r *Replica) Join(store *storage.Store) (journal engine.Journal, err error)
 	}
 	r.server.Tickets.Share(r.shareTickets)
 	r.look(store.Core)
-	r.lost.Store(store.Core.UnixNano())
+	r.leaderLost.Store(store.Core.UnixNano())
 	r.joined, err = cluster.NewMember(cluster.RaftConfig{
 		ID: r.file.ID, Log: store.Log, Applied: store.Core.Index(), Group: r.members.Load().Group,
 		Await: r.members.Load().Await(r.file.ID),
@@ -219,24 +234,24 @@ const noticed = time.Second
 
 // led takes note of the node that leads. This one then answers devices with its address.
 func (r *Replica) led(leader uint64) {
-	if leader != 0 && r.over.Load() == nil {
-		r.lost.Store(0)
+	if leader != 0 && r.replacedBy.Load() == nil {
+		r.leaderLost.Store(0)
 	} else {
 		r.loseLeader()
 	}
-	if leader == r.file.ID || r.over.Load() != nil {
+	if leader == r.file.ID || r.replacedBy.Load() != nil {
 		leader = 0 // this one, if it serves; or one that does not serve either
 	}
 	r.server.Service.ServedAt(r.members.Load().DevicesOf(leader))
 }
 
 // loseLeader notes that the node hears of changes no more, unless it has noted that before.
-func (r *Replica) loseLeader() { r.lost.CompareAndSwap(0, r.server.Clock.Now()-int64(noticed)) }
+func (r *Replica) loseLeader() { r.leaderLost.CompareAndSwap(0, r.server.Clock.Now()-int64(noticed)) }
 
 // look takes note of what the cluster has in common, in the decider's goroutine.
 func (r *Replica) look(core *engine.Core) {
-	if index := core.ObjectIndex(membersKey); index != r.seen[0] {
-		r.seen[0] = index
+	if index := core.ObjectIndex(membersKey); index != r.readAt.members {
+		r.readAt.members = index
 		members, err := cluster.ParseMembers(core.Object(membersKey))
 		if err != nil {
 			r.server.Log.Error("the cluster's nodes can't be read from the state", "error", err)
@@ -254,8 +269,8 @@ func (r *Replica) look(core *engine.Core) {
 		r.noteOthers(others{members.Others(r.file.ID), index})
 		r.with(func(m *cluster.Member) { m.Await(members.Await(r.file.ID)) })
 	}
-	if index := core.ObjectIndex(ticketsKey); index != r.seen[1] {
-		r.seen[1] = index
+	if index := core.ObjectIndex(ticketsKey); index != r.readAt.tickets {
+		r.readAt.tickets = index
 		if err := r.server.Tickets.Take(core.Object(ticketsKey)); err != nil {
 			r.server.Log.Error("tickets of other nodes can't be read here", "error", err)
 		}
@@ -304,7 +319,7 @@ func (r *Replica) noteOthers(o others) {
 }
 
 // findOthers asks those that this node knows for newer ones: it was away while nodes came and
-// went, and the one that leads may be a stranger to it.
+// went, and the one that leads may be unknown to it.
 func (r *Replica) findOthers(ctx context.Context) {
 	known := r.others.Load()
 	for _, peer := range known.Peers {
@@ -365,7 +380,7 @@ func (r *Replica) Lead(term uint64) {
 	})
 }
 
-// lead has this node decide.
+// lead makes this node decide.
 func (r *Replica) lead(term uint64) {
 	r.server.Decider.Between(func(y *decider.Cycle) error {
 		r.server.Clock.TakeOver(y.Core().UnixNano())
@@ -387,7 +402,7 @@ func (r *Replica) StopLeading() {
 	follow()
 	r.server.Decider.Between(func(y *decider.Cycle) error {
 		y.StopLeading()
-		follow() // the order to lead may have come in between
+		follow() // the queued lead may have run in between
 		r.server.Log.Info("this node does not lead the cluster any more")
 		return nil
 	})

@@ -75,7 +75,7 @@ func (r *Replica) writeMainRecord() {
 // much time changes are lost that the other one acknowledged, if there were any.
 func (r *Replica) promotion(ctx context.Context) (cost string, over time.Duration, err error) {
 	other, isPair := r.other()
-	if over := r.over.Load(); over != nil {
+	if over := r.replacedBy.Load(); over != nil {
 		return "", 0, errors.New(over.String())
 	}
 	if !isPair {
@@ -144,7 +144,7 @@ func (r *Replica) Wait(edit admin.Edit, seconds int) error {
 	})
 }
 
-// recordEpoch has the audit know that this node went on without others.
+// recordEpoch records in the audit that this node went on without others.
 func (r *Replica) recordEpoch(ctx context.Context) error {
 	by := r.pair.begun.Load()
 	if by == nil || r.Admin == nil {
@@ -157,7 +157,7 @@ func (r *Replica) recordEpoch(ctx context.Context) error {
 	return err
 }
 
-// recordRestores has the audit and the ledger know of the backups that this node's directory was made of. The others
+// recordRestores records in the audit and the ledger the backups that this node's directory was made of. The others
 // got their state from it.
 func (r *Replica) recordRestores(ctx context.Context) error {
 	if r.restoresNoted || r.Admin == nil {

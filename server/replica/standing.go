@@ -50,8 +50,8 @@ func (r *Replica) stands(key cluster.Key) (a joinAnswer) {
 	switch {
 	case err != nil:
 		a.Error = err.Error()
-	case r.over.Load() != nil:
-		a = joinAnswer{Standing: standsLeft, Over: r.over.Load()}
+	case r.replacedBy.Load() != nil:
+		a = joinAnswer{Standing: standsLeft, Over: r.replacedBy.Load()}
 	case slices.ContainsFunc(members.Others(0), is): // this node too, which may ask itself after an election
 		a.Standing = standsMember
 	case slices.ContainsFunc(members.Left, is):
@@ -92,7 +92,7 @@ func (r *Replica) removed() { r.leave(errRemoved, func(f *clusterFile) { f.Remov
 
 // leave ends this node for good, and notes why.
 func (r *Replica) leave(why error, change func(*clusterFile)) {
-	if r.gone.Swap(true) {
+	if r.isRemoved.Swap(true) {
 		return
 	}
 	r.server.Service.Suspend()
@@ -180,4 +180,6 @@ func (f clusterFile) reignsOfOthers(ctx context.Context) []cluster.Reign {
 }
 
 // Serves says whether this node is the one that devices should find.
-func (r *Replica) Serves() bool { return r.leads.Load() && r.over.Load() == nil && !r.gone.Load() }
+func (r *Replica) Serves() bool {
+	return r.leads.Load() && r.replacedBy.Load() == nil && !r.isRemoved.Load()
+}

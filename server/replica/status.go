@@ -165,7 +165,7 @@ func (r *Replica) Status(ctx context.Context) admin.ClusterStatus {
 			answer.Nodes[i].Behind = newest - infos[i].Index
 		}
 	}
-	v := view{&answer, members, infos, r.over.Load()}
+	v := view{&answer, members, infos, r.replacedBy.Load()}
 	answer.Survives = v.survives() // the others say it in words
 	answer.Summary, answer.Problems, answer.Notes = v.summary(), v.problems(), v.notes()
 	if len(members.Nodes) == 0 { // it has joined, and was not sent the state yet
@@ -180,14 +180,14 @@ func (r *Replica) Condition() admin.Condition {
 	not := func(format string, args ...any) admin.Condition {
 		return admin.Condition{State: admin.StateNotServing, Text: fmt.Sprintf(format, args...)}
 	}
-	if over := r.over.Load(); over != nil {
+	if over := r.replacedBy.Load(); over != nil {
 		return not("%s", over)
 	}
 	leader, ok := r.leader()
 	members := r.members.Load()
 	_, isPair := members.Of(cluster.Standby)
 	switch {
-	case r.gone.Load():
+	case r.isRemoved.Load():
 		return not("this node was removed from its cluster")
 	case ok && leader.ID != r.file.ID && r.server.Disk.Low.Load():
 		return admin.Condition{State: admin.StateFollowing, Text: fmt.Sprintf("node %s leads and serves devices. The disk of this node is nearly full, so it could not take over", members.Name(leader.ID))}

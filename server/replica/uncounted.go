@@ -15,7 +15,7 @@ import (
 
 // Uncounted implements [admin.Cluster].
 func (r *Replica) Uncounted(ctx context.Context) (u admin.Uncounted, err error) {
-	over := r.over.Load()
+	over := r.replacedBy.Load()
 	if over == nil {
 		return u, errors.New("what this node has counted, its cluster has too; only a node that the others went on without has uncounted reports")
 	}

@@ -100,14 +100,14 @@ func (r *Replica) takeState(from cluster.Peer, c net.Conn) {
 	err := c.SetDeadline(time.Now().Add(stateTime))
 	switch {
 	case err != nil:
-	case !r.taking.CompareAndSwap(false, true):
+	case !r.receivingState.CompareAndSwap(false, true):
 		err = errors.New("another state is being taken")
 	default:
 		if err = r.mayReplace(from); err == nil {
 			err = r.server.Dir.Receive(c, storage.Options{Log: r.server.Log})
 		}
-		r.taken.Store(err == nil)
-		r.taking.Store(err == nil)
+		r.stateReceived.Store(err == nil)
+		r.receivingState.Store(err == nil)
 	}
 	if err != nil {
 		answer = err.Error()

@@ -60,7 +60,7 @@ func (w *Witness) findStanding(ctx context.Context) error {
 
 // serveOver hears that a part of the cluster goes on without this witness.
 func (w *Witness) serveOver(rw http.ResponseWriter, q *http.Request) {
-	var by successor
+	var by replacement
 	if err := json.NewDecoder(io.LimitReader(q.Body, joinBytesMax)).Decode(&by); err != nil {
 		http.Error(rw, err.Error(), http.StatusBadRequest)
 		return

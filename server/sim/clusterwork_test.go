@@ -53,7 +53,7 @@ func (b *clusterBatch) Decide(y *decider.Cycle) {
 		}
 		b.decisions = append(b.decisions, d)
 	}
-	y.Decide(b.decisions)
+	y.DecideRequests(b.decisions)
 }
 
 func (b *clusterBatch) Refuse() { decider.Refuse(b.decisions) }

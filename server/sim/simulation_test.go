@@ -426,7 +426,7 @@ func (b *simBatch) Decide(y *decider.Cycle) {
 		r.Lines = slices.Clone(r.Lines) // the core dates them in place
 		b.requests = append(b.requests, r)
 	}
-	y.Decide(b.decisions)
+	y.DecideRequests(b.decisions)
 	for i := range b.decisions {
 		a := b.decisions[i].Answer()
 		b.sim.judge(b.packets[i].from, &b.requests[i], &a, project.ID)

@@ -85,8 +85,8 @@ type ConnectionsConfig struct {
 	// State, Admin and Join take a connection of that purpose, and close it. Who joins is
 	// not known: ID is 0.
 	State, Admin, Join func(from Peer, c net.Conn)
-	// Stranger gets the key of a node that was refused. It may be nil.
-	Stranger func(Key)
+	// Refused gets the key of a node that was refused. It may be nil.
+	Refused func(Key)
 	// Outdated says that another state of this node's data directory has taken part: the one with the start that this
 	// one lacks. The node must note both on disk, see [Starts.With], before it may take part. runs is where a process
 	// runs with the other state, if it does: then this node must end.

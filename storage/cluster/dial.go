@@ -108,7 +108,7 @@ func connect(ctx context.Context, address string, key Key, cert tls.Certificate,
 			return nil
 		},
 	})
-	if _, err = raw.Write(knock(key)); err == nil {
+	if _, err = raw.Write(preamble(key)); err == nil {
 		err = c.HandshakeContext(ctx)
 	}
 	if err != nil {

@@ -50,8 +50,8 @@ func (l *Connections) greet(raw net.Conn, config *tls.Config) {
 		l.config.Join(Peer{Key: key}, c)
 	case !known || err != nil:
 		l.refuse(c, errors.New("it has no key of a member"))
-		if err == nil && l.config.Stranger != nil {
-			l.config.Stranger(key)
+		if err == nil && l.config.Refused != nil {
+			l.config.Refused(key)
 		}
 	case purpose == ForRaft || purpose == forRaft2 || purpose == forRaft1:
 		if purpose == ForRaft {
@@ -77,11 +77,11 @@ func (l *Connections) greet(raw net.Conn, config *tls.Config) {
 	}
 }
 
-// agree lets in who knocks rightly, and agrees on TLS with him.
+// agree checks the preamble of a connection, and makes the TLS handshake.
 func (l *Connections) agree(raw net.Conn, config *tls.Config) (*tls.Conn, error) {
 	ctx, cancel := context.WithTimeout(l.quit, dialTime)
 	defer cancel()
-	if err := errors.Join(raw.SetReadDeadline(time.Now().Add(dialTime)), heard(raw, l.key), raw.SetReadDeadline(time.Time{})); err != nil {
+	if err := errors.Join(raw.SetReadDeadline(time.Now().Add(dialTime)), readPreamble(raw, l.key), raw.SetReadDeadline(time.Time{})); err != nil {
 		return nil, err
 	}
 	c := tls.Server(raw, config)

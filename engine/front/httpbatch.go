@@ -11,9 +11,9 @@ import (
 	"muster/protocol"
 )
 
-// exchange is the records of one HTTP request and their answers. It is one piece of work
+// httpBatch is the records of one HTTP request and their answers. It is one piece of work
 // for the decider; many share a commit.
-type exchange struct {
+type httpBatch struct {
 	session.Batch
 	parts []part
 	out   []byte
@@ -21,8 +21,8 @@ type exchange struct {
 	late  *time.Timer   // answerTime has passed
 }
 
-// exchangeRequests is for how many requests an exchange has memory from the start.
-const exchangeRequests = 16
+// httpBatchRequests is for how many requests a batch has memory from the start.
+const httpBatchRequests = 16
 
 // part is what answers one record: a record that is ready, and then the answers to so many
 // decisions.
@@ -33,9 +33,9 @@ type part struct {
 }
 
 // Answer implements [decider.Work].
-func (x *exchange) Answer() { x.done <- struct{}{} }
+func (x *httpBatch) Answer() { x.done <- struct{}{} }
 
-func (x *exchange) reset() {
+func (x *httpBatch) reset() {
 	x.Reset()
 	clear(x.parts)
 	x.parts, x.out = x.parts[:0], x.out[:0]
@@ -44,7 +44,7 @@ func (x *exchange) reset() {
 // answer has the records of a body decided, all of them or none, and writes what answers
 // them.
 func (h *HTTP) answer(w http.ResponseWriter, r *http.Request, body []byte) (status int, line string) {
-	x := h.idle.Get().(*exchange)
+	x := h.idle.Get().(*httpBatch)
 	if status, line = h.work(x, w, r, body); status != http.StatusServiceUnavailable { // then it may be the decider's still
 		x.reset()
 		h.idle.Put(x)
@@ -52,7 +52,7 @@ func (h *HTTP) answer(w http.ResponseWriter, r *http.Request, body []byte) (stat
 	return status, line
 }
 
-func (h *HTTP) work(x *exchange, w http.ResponseWriter, r *http.Request, body []byte) (status int, line string) {
+func (h *HTTP) work(x *httpBatch, w http.ResponseWriter, r *http.Request, body []byte) (status int, line string) {
 	records, status, line := split(body)
 	if status != 0 {
 		return status, line
@@ -67,7 +67,7 @@ func (h *HTTP) work(x *exchange, w http.ResponseWriter, r *http.Request, body []
 		}
 		x.parts = append(x.parts, p)
 		if p.session != nil {
-			web.KnowCaller(ctx) // its connection is no stranger's
+			web.KnowCaller(ctx) // its connection is authenticated
 		}
 	}
 	if len(x.Decisions) > 0 && !h.decide(x) {
@@ -106,8 +106,8 @@ func split(body []byte) (records [][]byte, status int, line string) {
 	return records, 0, ""
 }
 
-// take answers a handshake, or puts the messages of a request into the exchange.
-func (h *HTTP) take(ctx context.Context, x *exchange, record []byte, source netip.Addr, origin string) (p part, bad bool) {
+// take answers a handshake, or puts the messages of a request into the batch.
+func (h *HTTP) take(ctx context.Context, x *httpBatch, record []byte, source netip.Addr, origin string) (p part, bad bool) {
 	switch kind, _, _ := protocol.Header(record); kind {
 	case protocol.TypeHello, protocol.TypeHelloAgain:
 		if p.ready = h.greet(ctx, record, source); p.ready == nil { // the device has another server's license key, for the most part
@@ -121,7 +121,7 @@ func (h *HTTP) take(ctx context.Context, x *exchange, record []byte, source neti
 }
 
 // open opens a request and decodes its messages.
-func (h *HTTP) open(x *exchange, record []byte, source netip.Addr, origin string) (p part, bad bool) {
+func (h *HTTP) open(x *httpBatch, record []byte, source netip.Addr, origin string) (p part, bad bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.nonces.Freshen(h.service.Seconds())
@@ -153,7 +153,7 @@ func (h *HTTP) open(x *exchange, record []byte, source netip.Addr, origin string
 }
 
 // nameOrigin notes the page's origin, if a page asks.
-func (x *exchange) nameOrigin(taken int, origin string) {
+func (x *httpBatch) nameOrigin(taken int, origin string) {
 	if origin == "" {
 		return
 	}
@@ -167,9 +167,9 @@ func (x *exchange) nameOrigin(taken int, origin string) {
 // answerTime bounds how long a request waits for the decider: longer than a slow disk takes.
 const answerTime = 30 * time.Second
 
-// decide waits until the exchange is decided and durable.
-func (h *HTTP) decide(x *exchange) bool {
-	h.service.AwaitBeat()
+// decide waits until the batch is decided and durable.
+func (h *HTTP) decide(x *httpBatch) bool {
+	h.service.WaitForNextBatch()
 	if !h.service.Submit(x) {
 		return false
 	}
@@ -184,8 +184,8 @@ func (h *HTTP) decide(x *exchange) bool {
 	return false
 }
 
-// seal makes the records that answer an exchange.
-func (h *HTTP) seal(x *exchange) {
+// seal makes the records that answer a batch.
+func (h *HTTP) seal(x *httpBatch) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	first := 0
