@@ -307,11 +307,11 @@ func TestTicketRotation(t *testing.T) {
 		t.Errorf("after a rotation: %+v", got)
 	}
 	c.ok(words("ticket rotate --end-sessions"), "ticket key  3")
-	before := w.p.Port.UDP.Strangers.Load()
+	before := w.p.Port.UDP.UnknownTickets.Load()
 	d.send(d.seal(ping))
 	other := w.udp(key)
 	other.exchange(ping)
-	if w.p.Port.UDP.Strangers.Load() != before+1 {
+	if w.p.Port.UDP.UnknownTickets.Load() != before+1 {
 		t.Error("a datagram of an ended session was served")
 	}
 	rec := sealed(w, key, protocol.AppendRequest(nil, ping))
