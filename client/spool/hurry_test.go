@@ -11,6 +11,7 @@ import (
 
 	"muster/client/spool"
 	"muster/internal/files"
+	"muster/internal/proof"
 	"muster/license"
 )
 
@@ -60,9 +61,7 @@ func TestHurryDuringSend(t *testing.T) {
 	defer cancel()
 	sent := make(chan error, 1)
 	go func() { sent <- sp.Send(ctx) }()
-	for !isLocked(filepath.Join(dir, "25", "sending")) {
-		time.Sleep(10 * time.Millisecond)
-	}
+	proof.Until(t, "it sends", func() bool { return isLocked(filepath.Join(dir, "25", "sending")) })
 	sp.Hurry()
 	select {
 	case err := <-sent:

@@ -8,6 +8,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"muster/internal/proof"
 )
 
 // held keeps a loop busy until it is closed.
@@ -31,10 +33,8 @@ func TestRushLeavesFiles(t *testing.T) {
 	}
 	opened := func(n int64) {
 		t.Helper()
-		for began := time.Now(); p.Stats.Connections.Load() != n; time.Sleep(time.Millisecond) {
-			if time.Since(began) > 30*time.Second {
-				t.Fatalf("%d connections are open, want %d", p.Stats.Connections.Load(), n)
-			}
+		if !proof.Eventually(t.Context(), func() bool { return p.Stats.Connections.Load() == n }) {
+			t.Fatalf("%d connections are open, want %d", p.Stats.Connections.Load(), n)
 		}
 	}
 	files := func() int {

@@ -19,6 +19,7 @@ import (
 
 	"muster/admin"
 	"muster/cmd/muster/program"
+	"muster/internal/proof"
 	"muster/server"
 )
 
@@ -133,17 +134,14 @@ func TestAdminTLS(t *testing.T) { // [OPS-2]
 	if err := os.WriteFile(c.config.AdminKey, []byte("half written"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(20 * time.Second); !strings.Contains(c.log.String(), "can't be read; the one before stays in use: put files"); time.Sleep(100 * time.Millisecond) {
-		if shown() != before || time.Now().After(deadline) {
-			t.Fatal("a certificate that is half written is used, or nobody is told")
+	proof.Until(t, "the log tells of the certificate that is half written", func() bool {
+		if shown() != before {
+			t.Fatal("a certificate that is half written is used")
 		}
-	}
+		return strings.Contains(c.log.String(), "can't be read; the one before stays in use: put files")
+	})
 	renew()
-	for deadline := time.Now().Add(20 * time.Second); shown() == before; time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the renewed certificate is not used")
-		}
-	}
+	proof.Until(t, "the renewed certificate is used", func() bool { return shown() != before })
 }
 
 func TestAdminTLSFaults(t *testing.T) {

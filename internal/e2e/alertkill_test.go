@@ -51,21 +51,17 @@ func TestAlertsOverKillNine(t *testing.T) {
 	told := func(messages int) {
 		t.Helper()
 		began := time.Now()
-		for end := began.Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+		var list admin.AlertMessageList
+		delivered := proof.Eventually(t.Context(), func() bool {
 			var state admin.Alerts
-			var list admin.AlertMessageList
+			list = admin.AlertMessageList{}
 			ask(http.MethodGet, "alerts", nil, &state)
 			ask(http.MethodGet, "alerts/messages", nil, &list)
 			open := slices.ContainsFunc(list.Messages, func(m admin.AlertMessage) bool { return m.Deliveries[0].State != "delivered" })
-			if !open && len(list.Messages) >= messages && state.Evaluated.After(began.Add(2*time.Second)) {
-				if len(list.Messages) > messages {
-					t.Errorf("%d messages, want %d", len(list.Messages), messages)
-				}
-				return
-			}
-			if time.Now().After(end) {
-				t.Fatalf("not delivered: %+v", list)
-			}
+			return !open && len(list.Messages) >= messages && state.Evaluated.After(began.Add(2*time.Second))
+		})
+		if !delivered || len(list.Messages) != messages {
+			t.Fatalf("want %d delivered messages: %+v", messages, list)
 		}
 	}
 	secret := hookSecret

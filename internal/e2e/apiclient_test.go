@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"muster/internal/proof"
 )
 
 // noRedirects is a client that shows redirects instead of following them.
@@ -35,11 +37,11 @@ func (a api) call(ctx context.Context, method, path string, in, out any) error {
 
 // led makes a call again while there is no leader, as after a moment in which a busy machine did not run it.
 func (a api) led(ctx context.Context, method, path string, in, out any) error {
-	err := a.call(ctx, method, path, in, out)
-	for end := time.Now().Add(30 * time.Second); err != nil && strings.Contains(err.Error(), "no-leader") && time.Now().Before(end); {
-		time.Sleep(100 * time.Millisecond)
+	var err error
+	proof.Eventually(ctx, func() bool {
 		err = a.call(ctx, method, path, in, out)
-	}
+		return err == nil || !strings.Contains(err.Error(), "no-leader")
+	})
 	return err
 }
 

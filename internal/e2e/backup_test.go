@@ -66,10 +66,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	var before, after atomic.Uint64
 	go func() {
 		defer stop()
-		for fleet.Told.Reports.Load() == 0 && load.Err() == nil {
-			time.Sleep(100 * time.Millisecond)
-		}
-		time.Sleep(200 * time.Millisecond) // some more
+		proof.Eventually(load, func() bool { return fleet.Told.Reports.Load() >= 100 })
 		before.Store(fleet.Told.Reports.Load())
 		mustMuster(t, "backup", file, "--data", server.DataDir())
 		after.Store(fleet.Told.Reports.Load())

@@ -183,15 +183,14 @@ func inStep(v *admin.ClusterStatus) bool {
 func (s *clusterStory) until(what string, node *bench.Server, wanted func(*admin.ClusterStatus) bool) {
 	s.Helper()
 	var v admin.ClusterStatus
-	for s.ctx.Err() == nil {
+	isWanted := func() bool {
 		v = admin.ClusterStatus{}
-		if err := apiOf(s.T, node).call(s.ctx, http.MethodGet, "cluster", nil, &v); err == nil && wanted(&v) {
-			return
-		}
-		time.Sleep(50 * time.Millisecond)
+		return apiOf(s.T, node).call(s.ctx, http.MethodGet, "cluster", nil, &v) == nil && wanted(&v)
 	}
-	text, _ := json.MarshalIndent(v, "", " ")
-	s.Fatalf("%s: not in time: %s", what, text)
+	if !proof.Eventually(s.ctx, isWanted) {
+		text, _ := json.MarshalIndent(v, "", " ")
+		s.Fatalf("%s: not in time: %s", what, text)
+	}
 }
 
 // withAccount makes the account of the operator.
@@ -226,12 +225,9 @@ func (s *clusterStory) portal(node *bench.Server) string {
 func (s *clusterStory) untilPortalSays(what string, node *bench.Server, parts []string) {
 	s.Helper()
 	text := ""
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
-		if text = s.portal(node); says(text, parts) {
-			return
-		}
+	if !proof.Eventually(s.Context(), func() bool { text = s.portal(node); return says(text, parts) }) {
+		s.Errorf("%s: the portal does not say %q: %s", what, parts, text)
 	}
-	s.Errorf("%s: the portal does not say %q: %s", what, parts, text)
 }
 
 // What the guide's table says happens to real nodes: status and portal have its words, and there is a rule for

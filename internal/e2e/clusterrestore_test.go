@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"muster/bench"
+	"muster/internal/proof"
 	"muster/license/ledger"
 )
 
@@ -56,11 +57,8 @@ func TestRestoredNodeInStatements(t *testing.T) {
 	}
 	want := []string{`"the first disk"`, `"the second disk"`, "put back to this state 2 times"}
 	said := ""
-	for ctx.Err() == nil && !says(said, want) { // the node notes them some seconds after it leads
-		time.Sleep(200 * time.Millisecond)
-		said = restores()
-	}
-	if !says(said, want) {
+	// The node notes them some seconds after it leads.
+	if !proof.Eventually(ctx, func() bool { said = restores(); return says(said, want) }) {
 		t.Errorf("the statement says %q", said)
 	}
 	if audit := mustMuster(t, "audit", "list", "--data", data); strings.Count(audit, "server.restore") != 2 {

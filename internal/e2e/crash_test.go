@@ -105,11 +105,11 @@ func startCrashCluster(ctx context.Context, t *testing.T, o bench.ServerOptions,
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Kill)
-	fleet, err := bench.NewFleet(ctx, c.Servers[0].Key, crashLoad())
-	for tries := 0; err != nil && tries < 5; tries++ { // a busy machine may cost the first leader its place
-		time.Sleep(time.Second)
+	var fleet *bench.Fleet
+	proof.Eventually(t.Context(), func() bool { // a busy machine may cost the first leader its place
 		fleet, err = bench.NewFleet(ctx, c.Servers[0].Key, crashLoad())
-	}
+		return err == nil
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,11 +132,8 @@ func mustAgree(ctx context.Context, t *testing.T, fleet *bench.Fleet, c *bench.C
 	for _, i := range fleet.Told.Items() {
 		told += i.Uses
 	}
-	leader := c.Leader(ctx)
-	for leader < 0 && ctx.Err() == nil {
-		time.Sleep(20 * time.Millisecond)
-		leader = c.Leader(ctx)
-	}
+	var leader int
+	proof.Eventually(ctx, func() bool { leader = c.Leader(ctx); return leader >= 0 })
 	items, err := c.Servers[max(leader, 0)].Counts(ctx)
 	if err != nil {
 		t.Fatal(err)

@@ -69,13 +69,9 @@ func TestDiskNearlyFull(t *testing.T) {
 	}
 	until := func(state string) {
 		t.Helper()
-		for range 100 {
-			if strings.Contains(runAPI(t, "", "status").stdout, "  "+state+"\n") {
-				return
-			}
-			time.Sleep(100 * time.Millisecond)
+		if !proof.Eventually(t.Context(), func() bool { return strings.Contains(runAPI(t, "", "status").stdout, "  "+state+"\n") }) {
+			t.Fatalf("never %s: %+v", state, runAPI(t, "", "status"))
 		}
-		t.Fatalf("never %s: %+v", state, runAPI(t, "", "status"))
 	}
 	until("not serving")
 	c.ok(words("status"), "the disk is nearly full")

@@ -175,9 +175,8 @@ func TestConnectionLimit(t *testing.T) {
 		}
 		defer stranger.Close()
 	}
-	for end := time.Now().Add(10 * time.Second); w.p.Port.Stats.Accepted.Load() < 6 && time.Now().Before(end); {
-		time.Sleep(time.Millisecond) // connections that come together are taken in any order
-	}
+	// Connections that come together are taken in any order.
+	proof.Until(t, "all are accepted", func() bool { return w.p.Port.Stats.Accepted.Load() >= 6 })
 	parsed, err := license.ParseLicenseKey(key)
 	if err != nil {
 		t.Fatal(err)
@@ -199,13 +198,8 @@ func TestConnectionLimit(t *testing.T) {
 		}
 		t.Errorf("a fourth device: %v, want busy", err)
 	}
-	n := w.p.Port.Stats.Connections.Load()
-	for end := time.Now().Add(10 * time.Second); n != 3 && time.Now().Before(end); n = w.p.Port.Stats.Connections.Load() {
-		time.Sleep(time.Millisecond) // the fourth gets an answer before it is closed
-	}
-	if n != 3 {
-		t.Errorf("%d connections, want 3", n)
-	}
+	// The fourth gets an answer before it is closed.
+	proof.Until(t, "three connections are left", func() bool { return w.p.Port.Stats.Connections.Load() == 3 })
 }
 
 func TestRefusalsReachTheDevice(t *testing.T) { // [ERR-1] [CLI-1]
@@ -380,11 +374,7 @@ func TestUnreadAnswersAreBounded(t *testing.T) {
 	if slow := w.p.Port.Stats.SlowReaders.Load(); slow < 3 {
 		t.Errorf("%d counted as slow", slow)
 	}
-	for deadline := time.Now().Add(10 * time.Second); w.p.Port.Stats.Outbound.Load() != 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d bytes are counted as unread without connections", w.p.Port.Stats.Outbound.Load())
-		}
-	}
+	proof.Until(t, "no bytes count as unread without connections", func() bool { return w.p.Port.Stats.Outbound.Load() == 0 })
 	if _, err := w.client(key, client.State{}).CheckIn(context.Background(), client.Use{Product: "DBR"}); err != nil {
 		t.Errorf("after the flood: %v", err)
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -73,15 +74,15 @@ func placesOf(nodes []string) (places []bench.Place) {
 // untilServed waits until one of the nodes serves devices, and says which and after how long.
 func untilServed(ctx context.Context, t *testing.T, nodes []*bench.Server) (node int, took time.Duration) {
 	t.Helper()
-	for began := time.Now(); ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
-		for i, s := range nodes {
-			if isReady(ctx, s) {
-				return i, time.Since(began)
-			}
-		}
+	began := time.Now()
+	serves := func() bool {
+		node = slices.IndexFunc(nodes, func(s *bench.Server) bool { return isReady(ctx, s) })
+		return node >= 0
 	}
-	t.Fatal("no node serves devices")
-	return 0, 0
+	if !proof.Eventually(ctx, serves) {
+		t.Fatal("no node serves devices")
+	}
+	return node, time.Since(began)
 }
 
 func isReady(ctx context.Context, s *bench.Server) bool {

@@ -11,11 +11,11 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"muster/admin"
 	"muster/client"
 	"muster/internal/freeport"
+	"muster/internal/proof"
 	"muster/license"
 )
 
@@ -74,14 +74,10 @@ func startNginx(w *world) (web, device string) {
 // awaitPort waits until a program listens.
 func awaitPort(t *testing.T, addr string) {
 	t.Helper()
-	for range 3000 {
-		if c, err := net.Dial("tcp", addr); err == nil {
-			c.Close()
-			return
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	t.Fatalf("nothing listens on %s", addr)
+	proof.Until(t, "something listens on "+addr, func() bool {
+		c, err := net.Dial("tcp", addr)
+		return err == nil && c.Close() == nil
+	})
 }
 
 // What docs/PROXY.md says works with Debian's nginx: the portal and API below a

@@ -59,10 +59,9 @@ func (s *networkStory) roles() (leader, follower, other int) {
 // untilReported waits until the devices were told that more of their reports count.
 func (s *networkStory) untilReported() {
 	s.Helper()
-	for told := s.fleet.Told.Reports.Load(); s.fleet.Told.Reports.Load() < told+1000; time.Sleep(10 * time.Millisecond) {
-		if s.ctx.Err() != nil {
-			s.Fatal("the devices are not served")
-		}
+	told := s.fleet.Told.Reports.Load()
+	if !proof.Eventually(s.ctx, func() bool { return s.fleet.Told.Reports.Load() >= told+1000 }) {
+		s.Fatal("the devices are not served")
 	}
 }
 

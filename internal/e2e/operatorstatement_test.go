@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"muster/client"
 	"muster/cmd/muster/program"
+	"muster/internal/proof"
 	"muster/license/ledger"
 )
 
@@ -61,7 +61,7 @@ func TestStatements(t *testing.T) { // [LEDG-2] [LEDG-3]
 	checkIn()
 	c.ok(words("statement list"), "put back to an older copy", `"the disk broke"`)
 	c.ok(words("audit list"), "server.restore")
-	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second))) // receipts of a statement's own second may be later than it
+	proof.NextSecond() // receipts of a statement's own second may be later than it
 	c.ok([]string{"statement", "export", path("july.txt")})
 	june, july := read("june.txt"), read("july.txt")
 	if n := june.Items[0].Totals.Uses; n != 3 {

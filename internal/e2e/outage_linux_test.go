@@ -72,11 +72,18 @@ func TestNewAddressBehindName(t *testing.T) {
 	if err := c.Restart(moved); err != nil {
 		t.Fatal(err)
 	}
-	for status, err := c.Status(ctx); err != nil || len(status.Problems) > 0; status, err = c.Status(ctx) {
-		if ctx.Err() != nil {
-			t.Fatalf("the node does not take part under its new address: %v, %v", status.Problems, err)
+	var problems any
+	takesPart := func() bool {
+		status, err := c.Status(ctx)
+		if err != nil {
+			problems = err
+			return false
 		}
-		time.Sleep(50 * time.Millisecond)
+		problems = status.Problems
+		return len(status.Problems) == 0
+	}
+	if !proof.Eventually(ctx, takesPart) {
+		t.Fatalf("the node does not take part under its new address: %v", problems)
 	}
 	cutOff(t, nodes[leader], leader, 0)
 	c.Servers[leader].Kill()

@@ -16,6 +16,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/freeport"
+	"muster/internal/proof"
 	"muster/license"
 	"muster/server"
 	"muster/server/sim"
@@ -78,11 +79,9 @@ func newWorldN(t *testing.T, devicesMax uint32) *world {
 // start opens the server. A program that another test starts at this moment has the sockets of this one until it runs.
 func (w *world) start() {
 	w.t.Helper()
-	p, err := server.Open(w.config)
-	for end := time.Now().Add(10 * time.Second); errors.Is(err, syscall.EADDRINUSE) && time.Now().Before(end); {
-		time.Sleep(20 * time.Millisecond)
-		p, err = server.Open(w.config)
-	}
+	var p *server.Server
+	var err error
+	proof.Eventually(w.t.Context(), func() bool { p, err = server.Open(w.config); return !errors.Is(err, syscall.EADDRINUSE) })
 	if err != nil {
 		w.t.Fatal(err)
 	}

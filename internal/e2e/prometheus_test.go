@@ -193,9 +193,7 @@ func (s *showcase) untilCheckpoint() {
 	load, stop := context.WithCancel(ctx)
 	go func() {
 		defer stop()
-		for s.p.Decider.Stats.Begun.Load() == 0 && ctx.Err() == nil {
-			time.Sleep(10 * time.Millisecond)
-		}
+		proof.Eventually(ctx, func() bool { return s.p.Decider.Stats.Begun.Load() > 0 })
 	}()
 	if err := fleet.Run(load); err != nil || ctx.Err() != nil {
 		s.t.Fatalf("no checkpoint begins: %v", errors.Join(err, ctx.Err()))
@@ -257,15 +255,14 @@ func TestNativeHistograms(t *testing.T) {
 	}
 	var below, above, count float64 // the classic bucket of the median
 	var n, q float64
-	for end := time.Now().Add(60 * time.Second); ; time.Sleep(200 * time.Millisecond) {
+	agree := func() bool {
 		below, above, count = s.classicMedian("muster_journal_commit_seconds")
 		n, _ = p.value("histogram_count(muster_journal_commit_seconds)")
-		if q, _ = p.value("histogram_quantile(0.5, muster_journal_commit_seconds)"); n == count && q > 0 {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatalf("the native histogram counts %v, the classic one %v; its median is %v", n, count, q)
-		}
+		q, _ = p.value("histogram_quantile(0.5, muster_journal_commit_seconds)")
+		return n == count && q > 0
+	}
+	if !proof.Eventually(t.Context(), agree) {
+		t.Fatalf("the native histogram counts %v, the classic one %v; its median is %v", n, count, q)
 	}
 	if q <= below || q > above || count < 300 {
 		t.Errorf("the median of %v commits is %v by the native histogram, from %v to %v by the classic one", count, q, below, above)

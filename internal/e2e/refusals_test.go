@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"muster/client"
 	"muster/internal/proof"
@@ -19,18 +18,15 @@ import (
 func (w *world) logged(expression string) string {
 	w.t.Helper()
 	line := regexp.MustCompile("(?m)^.*" + expression + ".*$")
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		switch found := line.FindAllString(w.log.String(), -1); len(found) {
-		case 0:
-		case 1:
-			return found[0]
-		default:
-			w.t.Errorf("%d lines like %q: %q", len(found), expression, found)
-			return found[0]
-		}
+	var found []string
+	if !proof.Eventually(w.t.Context(), func() bool { found = line.FindAllString(w.log.String(), -1); return found != nil }) {
+		w.t.Errorf("no line like %q in\n%s", expression, w.log.String())
+		return ""
 	}
-	w.t.Errorf("no line like %q in\n%s", expression, w.log.String())
-	return ""
+	if len(found) > 1 {
+		w.t.Errorf("%d lines like %q: %q", len(found), expression, found)
+	}
+	return found[0]
 }
 
 // Who is refused at the device port is in the log, each cause once, with what to

@@ -173,16 +173,12 @@ func TestRules(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	c, _ := startCrashCluster(ctx, t, crashServer(t, t.TempDir()), make([]bench.Place, 3))
-	until := func(what string, f func(scraped) bool) scraped {
+	until := func(what string, f func(scraped) bool) (s scraped) {
 		t.Helper()
-		for ctx.Err() == nil {
-			if s := scrape(t, c.Servers); f(s) {
-				return s
-			}
-			time.Sleep(100 * time.Millisecond)
+		if !proof.Eventually(ctx, func() bool { s = scrape(t, c.Servers); return f(s) }) {
+			t.Fatalf("%s: not in time", what)
 		}
-		t.Fatalf("%s: not in time", what)
-		return nil
+		return s
 	}
 	has := func(s scraped, name, value string) (n int) {
 		for series, v := range s {
@@ -286,14 +282,10 @@ func lostInPair(ctx context.Context, t *testing.T) (rest, standbyLost, mainLost 
 	}
 	until := func(what string, f func(scraped) bool) (s scraped) {
 		t.Helper()
-		for ctx.Err() == nil {
-			if s = scrape(t, c.Servers); f(s) {
-				return s
-			}
-			time.Sleep(100 * time.Millisecond)
+		if !proof.Eventually(ctx, func() bool { s = scrape(t, c.Servers); return f(s) }) {
+			t.Fatalf("%s: not in time", what)
 		}
-		t.Fatalf("%s: not in time", what)
-		return nil
+		return s
 	}
 	sees := func(s scraped) string { return s[`muster_cluster_sees_leader{instance="node-b",job="muster"}`] }
 	alone := func(s scraped) string { return s[`muster_cluster_alone{instance="node-a",job="muster"}`] }

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -120,11 +121,9 @@ func TestDeletedJournalWithoutWork(t *testing.T) {
 	if err := os.Remove(newest); err != nil {
 		t.Fatal(err)
 	}
-	for began := time.Now(); time.Since(began) < 10*time.Second; time.Sleep(10 * time.Millisecond) {
-		if _, err := os.Stat(newest); err == nil {
-			break
-		}
-	}
+	back, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	proof.Eventually(back, func() bool { _, err := os.Stat(newest); return err == nil }) // what follows shows if not
 	w.server.Kill()
 	<-w.server.Ended()
 	if err := w.server.Restart(w.o); err != nil {

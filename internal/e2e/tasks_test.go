@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"testing"
-	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -30,9 +29,7 @@ func TestTasks(t *testing.T) {
 	uuid := gate.State().UUID.String()
 	s.call(http.MethodPut, "devices/"+uuid+"/label", admin.DeviceLabel{Label: "gate-5"}, nil)
 	s.call(http.MethodPost, "devices/"+uuid+"/block", nil, nil)
-	for served := time.Now().Unix(); time.Now().Unix() == served; { // records have whole seconds
-		time.Sleep(20 * time.Millisecond)
-	}
+	proof.NextSecond()
 	if _, err := gate.CheckIn(context.Background(), use); client.CodeOf(err) != protocol.ClientBlocked {
 		t.Fatalf("a blocked device: %v", err)
 	}

@@ -1,5 +1,5 @@
 // Package proof tells long tests from quick ones: those that prove something by
-// repetition, or start many real programs.
+// repetition, or start many real programs. It also has what tests wait with.
 package proof
 
 import (

@@ -126,11 +126,9 @@ func (u *upgrade) upgradeNode(node int, fleet *bench.Fleet) {
 // until repeats f until it succeeds.
 func (u *upgrade) until(what string, f func() error) {
 	u.t.Helper()
-	for err := f(); err != nil; err = f() {
-		if u.ctx.Err() != nil {
-			u.t.Fatalf("waiting for %s: %v", what, err)
-		}
-		time.Sleep(50 * time.Millisecond)
+	var err error
+	if !proof.Eventually(u.ctx, func() bool { err = f(); return err == nil }) {
+		u.t.Fatalf("waiting for %s: %v", what, err)
 	}
 }
 

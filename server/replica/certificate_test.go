@@ -9,6 +9,7 @@ import (
 
 	"muster/internal/certificate"
 	"muster/internal/notices"
+	"muster/internal/proof"
 	"muster/server"
 )
 
@@ -18,7 +19,7 @@ func TestNodeWithoutItsCertificate(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, "a")
 	m.start()
-	eventually(t, "the single server serves", serves(m))
+	proof.Until(t, "the single server serves", serves(m))
 	m.end()
 	dir := t.TempDir()
 	with := m.config
@@ -30,11 +31,11 @@ func TestNodeWithoutItsCertificate(t *testing.T) {
 	if err := m.begin(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it serves as a cluster of one", func() bool { return m.node().Replica != nil && serves(m)() })
+	proof.Until(t, "it serves as a cluster of one", func() bool { return m.node().Replica != nil && serves(m)() })
 	m.end()
 	m.config = with
 	m.start()
-	eventually(t, "it serves without its certificate", serves(m))
+	proof.Until(t, "it serves without its certificate", serves(m))
 	warns := func() bool {
 		return strings.Contains(strings.Join(plane(m).Status(t.Context()).Problems, "\n"), "node a: no client can connect to the devices' HTTP port")
 	}
@@ -45,7 +46,7 @@ func TestNodeWithoutItsCertificate(t *testing.T) {
 	if _, _, err := own.TLS(); err != nil { // it makes the files
 		t.Fatal(err)
 	}
-	eventually(t, "devices can connect by HTTPS", func() bool {
+	proof.Until(t, "devices can connect by HTTPS", func() bool {
 		c, err := tls.Dial("tcp", m.node().HTTP.Addr().String(), &tls.Config{InsecureSkipVerify: true})
 		return err == nil && c.Close() == nil
 	})

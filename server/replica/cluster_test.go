@@ -22,6 +22,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/freeport"
 	"muster/internal/machine"
+	"muster/internal/proof"
 	"muster/license"
 	"muster/server"
 	"muster/server/replica"
@@ -112,16 +113,6 @@ func (m *member) begin() error {
 	return m.node().Cluster().Begin(admin.NewNode{Name: m.cluster.Name, Address: m.cluster.Address, Listen: m.cluster.Listen})
 }
 
-// eventually waits until something holds.
-func eventually(t *testing.T, what string, f func() bool) {
-	t.Helper()
-	for began := time.Now(); !f(); time.Sleep(10 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			t.Fatalf("%s: not within a minute", what)
-		}
-	}
-}
-
 func serves(m *member) func() bool { return func() bool { return m.node().Service.Ready() } }
 
 var noted = catalog.ObjectKey{Kind: 255, ID: 1}
@@ -138,7 +129,7 @@ func noted1(m *member) (text string) {
 // tell gives a change to the node that leads, and returns that node.
 func tell(t *testing.T, all []*member, text string) (leader *member) {
 	t.Helper()
-	eventually(t, "a change is taken", func() bool {
+	proof.Until(t, "a change is taken", func() bool {
 		for _, m := range all {
 			if serves(m)() && note(m, text) == nil {
 				leader = m
@@ -155,11 +146,11 @@ func TestNoChangeWhileHandingOver(t *testing.T) {
 	t.Parallel()
 	a, b := newMember(t, "a"), newMember(t, "b")
 	a.start()
-	eventually(t, "the single server serves", serves(a))
+	proof.Until(t, "the single server serves", serves(a))
 	if err := a.begin(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it serves as a cluster of one", func() bool { return a.node().Replica != nil && serves(a)() })
+	proof.Until(t, "it serves as a cluster of one", func() bool { return a.node().Replica != nil && serves(a)() })
 	invitation, err := a.node().Replica.OneMore()
 	if err != nil {
 		t.Fatal(err)
@@ -182,14 +173,14 @@ func TestServerBecomesCluster(t *testing.T) {
 	t.Parallel()
 	a, b, c := newMember(t, "a"), newMember(t, "b"), newMember(t, "c")
 	a.start()
-	eventually(t, "the single server serves", serves(a))
+	proof.Until(t, "the single server serves", serves(a))
 	if err := note(a, "before"); err != nil {
 		t.Fatal(err)
 	}
 	if err := a.begin(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it serves as a cluster of one", func() bool { return a.node().Replica != nil && serves(a)() })
+	proof.Until(t, "it serves as a cluster of one", func() bool { return a.node().Replica != nil && serves(a)() })
 	if text := noted1(a); text != "before" {
 		t.Fatalf("the cluster has %q", text)
 	}
@@ -198,7 +189,7 @@ func TestServerBecomesCluster(t *testing.T) {
 	for round, text := range []string{"one", "two", "three"} {
 		leader := tell(t, all, text)
 		for _, m := range all {
-			eventually(t, "node "+m.name+" follows", func() bool { return noted1(m) == text })
+			proof.Until(t, "node "+m.name+" follows", func() bool { return noted1(m) == text })
 		}
 		refuse := 0
 		for _, m := range all {
@@ -246,7 +237,7 @@ func TestAdminPortsStayOpen(t *testing.T) {
 	if err := m.begin(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it serves as a cluster of one", func() bool { return m.node().Replica != nil && serves(m)() })
+	proof.Until(t, "it serves as a cluster of one", func() bool { return m.node().Replica != nil && serves(m)() })
 	cancel()
 	watching.Wait()
 	if next := m.node().Plane; next.URL != plane.URL || next.MetricsURL != plane.MetricsURL {
@@ -268,7 +259,7 @@ func TestNodeReadsItsStateForLong(t *testing.T) {
 	if err := n.Recover(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it has the cluster's nodes", func() bool { return len(n.Replica.Members().Nodes) == 2 })
+	proof.Until(t, "it has the cluster's nodes", func() bool { return len(n.Replica.Members().Nodes) == 2 })
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -287,7 +278,7 @@ func joinAll(t *testing.T, all []*member) {
 		}
 		m.start()
 	}
-	eventually(t, "all nodes vote", func() bool {
+	proof.Until(t, "all nodes vote", func() bool {
 		group := all[0].node().Replica.Members().Group
 		return len(group.Voters) == len(all) && len(group.Before) == 0
 	})
@@ -298,11 +289,11 @@ func startThree(t *testing.T) []*member {
 	t.Helper()
 	all := []*member{newMember(t, "a"), newMember(t, "b"), newMember(t, "c")}
 	all[0].start()
-	eventually(t, "the single server serves", serves(all[0]))
+	proof.Until(t, "the single server serves", serves(all[0]))
 	if err := all[0].begin(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it serves as a cluster of one", func() bool { return all[0].node().Replica != nil && serves(all[0])() })
+	proof.Until(t, "it serves as a cluster of one", func() bool { return all[0].node().Replica != nil && serves(all[0])() })
 	joinAll(t, all)
 	return all
 }
@@ -318,7 +309,7 @@ func without(all []*member, one *member) (rest []*member) {
 
 func leaderOf(t *testing.T, all []*member) (leader *member) {
 	t.Helper()
-	eventually(t, "a node leads", func() bool {
+	proof.Until(t, "a node leads", func() bool {
 		for _, m := range all {
 			if serves(m)() {
 				leader = m
@@ -336,15 +327,15 @@ func TestLeaderWithFullDiskHandsOver(t *testing.T) {
 	leader := leaderOf(t, all)
 	leader.free.Store(0)
 	tell(t, without(all, leader), "served")
-	eventually(t, "it follows", func() bool { return noted1(leader) == "served" })
+	proof.Until(t, "it follows", func() bool { return noted1(leader) == "served" })
 
 	for _, m := range all { // no node has room: the leader stays, and operators can still change things
 		m.free.Store(0)
 	}
-	eventually(t, "no node serves devices", func() bool { return !serves(all[0])() && !serves(all[1])() && !serves(all[2])() })
+	proof.Until(t, "no node serves devices", func() bool { return !serves(all[0])() && !serves(all[1])() && !serves(all[2])() })
 	const tries = 30
 	taken := 0
-	eventually(t, "a leader stays", func() bool { // the one whose disk was low first may hand over to one that was not yet
+	proof.Until(t, "a leader stays", func() bool { // the one whose disk was low first may hand over to one that was not yet
 		taken = 0
 		for range tries {
 			if slices.ContainsFunc(all, func(m *member) bool { return note(m, "low") == nil }) {
@@ -412,7 +403,7 @@ func TestOnlyMembersTakePart(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.start()
-	eventually(t, "it takes part again", func() bool { return c.node().Replica != nil })
+	proof.Until(t, "it takes part again", func() bool { return c.node().Replica != nil })
 	_, err = server.Open(copied)
 	refused("a copy of a node that runs", err, "is a copy of its data directory")
 
@@ -447,16 +438,16 @@ func TestNodeComesBackToStrangers(t *testing.T) {
 		join(t, leader, m)
 		m.start()
 	}
-	eventually(t, "all five vote", func() bool {
+	proof.Until(t, "all five vote", func() bool {
 		group := leader.node().Replica.Members().Group
 		return len(group.Voters) == 5 && len(group.Before) == 0
 	})
-	eventually(t, "a new node leads", func() bool {
+	proof.Until(t, "a new node leads", func() bool {
 		return plane(leaderOf(t, append(next, without(all, away)...))).Transfer("d") == nil && serves(next[0])()
 	})
 	tell(t, next[:1], "meanwhile")
 	away.start()
-	eventually(t, "it has what happened meanwhile", func() bool { return noted1(away) == "meanwhile" })
+	proof.Until(t, "it has what happened meanwhile", func() bool { return noted1(away) == "meanwhile" })
 }
 
 // A node that is off can't take over, and the one that leads goes on.
@@ -489,7 +480,7 @@ func TestNeededNodeStays(t *testing.T) {
 	if err := remove(others[1]); err == nil || !strings.Contains(err.Error(), "is needed") {
 		t.Errorf("the last other node that runs: %v", err)
 	}
-	eventually(t, "a node that is gone is removed", func() bool { return remove(others[0]) == nil })
+	proof.Until(t, "a node that is gone is removed", func() bool { return remove(others[0]) == nil })
 	if err := note(leader, "served"); err != nil {
 		t.Error(err)
 	}
@@ -501,14 +492,14 @@ func recoverLast(t *testing.T) (all []*member, last *member) {
 	all = startThree(t)
 	tell(t, all, "kept")
 	last = all[2]
-	eventually(t, "it has everything", func() bool { return noted1(last) == "kept" })
+	proof.Until(t, "it has everything", func() bool { return noted1(last) == "kept" })
 	all[0].end()
 	all[1].end()
 	if err := replica.Recover(t.Context(), last.stopped(), last.cluster, false); err != nil {
 		t.Fatal(err)
 	}
 	last.start()
-	eventually(t, "it serves alone", serves(last))
+	proof.Until(t, "it serves alone", serves(last))
 	return all, last
 }
 
@@ -522,7 +513,7 @@ func TestLastNodeGoesOnAlone(t *testing.T) {
 	}
 	next := []*member{last, newMember(t, "d"), newMember(t, "e")}
 	joinAll(t, next)
-	eventually(t, "the new ones have everything", func() bool { return noted1(next[1]) == "kept" && noted1(next[2]) == "kept" })
+	proof.Until(t, "the new ones have everything", func() bool { return noted1(next[1]) == "kept" && noted1(next[2]) == "kept" })
 }
 
 // A node that was away for so long that it needs the whole state gets it from the only other one, whose majority needs it. [HA-1]
@@ -534,7 +525,7 @@ func TestFarBehindAndNeeded(t *testing.T) {
 	rest := without(all, behind)
 	leaveBehind(t, rest)
 	rest[0].end()
-	eventually(t, "one node alone serves no more", func() bool { return !serves(rest[1])() })
+	proof.Until(t, "one node alone serves no more", func() bool { return !serves(rest[1])() })
 	behind.start()
 	tell(t, []*member{rest[1], behind}, "two are enough")
 }

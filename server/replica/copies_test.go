@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/internal/proof"
 	"muster/server"
 	"muster/server/replica"
 	"muster/storage/cluster"
@@ -76,7 +77,7 @@ func TestCloneTakesNode(t *testing.T) {
 	clone.start()
 	third.end()
 	tell(t, []*member{leader}, "seen by the clone")
-	eventually(t, "the clone takes part", func() bool { return noted1(clone) == "seen by the clone" })
+	proof.Until(t, "the clone takes part", func() bool { return noted1(clone) == "seen by the clone" })
 
 	if _, err := server.Open(node.config); err == nil || !strings.Contains(err.Error(), "runs already, at 127.0.0.1:") {
 		t.Errorf("the node starts beside its clone: %v", err)
@@ -91,7 +92,7 @@ func TestCloneTakesNode(t *testing.T) {
 	stays(t, "two nodes don't serve without changes that were acknowledged", func() bool { return !serves(third)() && !serves(node)() })
 	leader.start()
 	tell(t, all, "all are back")
-	eventually(t, "the node votes again", func() bool {
+	proof.Until(t, "the node votes again", func() bool {
 		return noted1(node) == "all are back" && !strings.Contains(problems(t, leader), "does not vote")
 	})
 	leader.end()
@@ -105,13 +106,13 @@ func TestCloneBesideNode(t *testing.T) {
 	node := without(all, leaderOf(t, all))[0]
 	clone := copyOf(t, node)
 	node.start()
-	eventually(t, "the node is back", func() bool { return plane(node).Status(t.Context()).Leader != "" })
+	proof.Until(t, "the node is back", func() bool { return plane(node).Status(t.Context()).Leader != "" })
 	clone.change(func(file map[string]any) { file["address"] = "127.0.0.2:9" }) // it can't reach the node
 	if _, err := server.Open(clone.config); err == nil || !strings.Contains(err.Error(), "runs already, at 127.0.0.1:") {
 		t.Errorf("a clone starts beside its node: %v", err)
 	}
 	tell(t, all, "served")
-	eventually(t, "the node goes on", func() bool { return noted1(node) == "served" })
+	proof.Until(t, "the node goes on", func() bool { return noted1(node) == "served" })
 }
 
 // A node is put back to an older state while the others run. It gets by itself what it lacks. [HA-1]
@@ -122,11 +123,11 @@ func TestOlderStateOfNode(t *testing.T) {
 	old := copyOf(t, node)
 	node.start()
 	tell(t, all, "new")
-	eventually(t, "it has the newest changes", func() bool { return noted1(node) == "new" })
+	proof.Until(t, "it has the newest changes", func() bool { return noted1(node) == "new" })
 	node.end()
 	putBack(t, node, old)
 	node.start()
-	eventually(t, "it has them again, and votes", func() bool {
+	proof.Until(t, "it has them again, and votes", func() bool {
 		status := plane(node).Status(t.Context())
 		return noted1(node) == "new" && status.Survives == 1 && len(status.Problems) == 0
 	})
@@ -150,14 +151,14 @@ func TestOnlyCopyOfChangesIsKept(t *testing.T) {
 			all := startThree(t)
 			a, b, c := all[0], all[1], all[2]
 			tell(t, all, "old")
-			eventually(t, "all have it", func() bool { return noted1(a) == "old" && noted1(b) == "old" && noted1(c) == "old" })
+			proof.Until(t, "all have it", func() bool { return noted1(a) == "old" && noted1(b) == "old" && noted1(c) == "old" })
 			c.end()
 			old := copyOf(t, b)
 			b.start()
 			for n := range 5 {
 				tell(t, all[:2], fmt.Sprint("new ", n))
 			}
-			eventually(t, "both have it", func() bool { return noted1(a) == "new 4" && noted1(b) == "new 4" })
+			proof.Until(t, "both have it", func() bool { return noted1(a) == "new 4" && noted1(b) == "new 4" })
 			b.end()
 			a.end()
 			putBack(t, b, old)
@@ -178,7 +179,7 @@ func TestOnlyCopyOfChangesIsKept(t *testing.T) {
 				t.Fatal(err)
 			}
 			a.start()
-			eventually(t, "it serves", serves(a))
+			proof.Until(t, "it serves", serves(a))
 			if text := noted1(a); text != "new 4" {
 				t.Errorf("it has %q", text)
 			}
@@ -192,7 +193,7 @@ func leaveBehind(t *testing.T, nodes []*member) {
 	for n := range 60 { // more than a segment of the log
 		text := strings.Repeat(strconv.Itoa(n), 50<<10)
 		tell(t, nodes, text)
-		eventually(t, "both have it", func() bool { return noted1(nodes[0]) == text && noted1(nodes[1]) == text })
+		proof.Until(t, "both have it", func() bool { return noted1(nodes[0]) == text && noted1(nodes[1]) == text })
 	}
 	for range 2 { // each stop writes a checkpoint, and gives up what is older than the one before
 		for _, m := range nodes {
@@ -216,7 +217,7 @@ func mustWaitForLeader(t *testing.T, leader, node, third, old *member) {
 	third.start()
 	stays(t, "two nodes don't serve without changes that were acknowledged", func() bool { return !serves(third)() && !serves(node)() })
 	leader.start()
-	eventually(t, "the node has them again", func() bool { return noted1(node) == "new" })
+	proof.Until(t, "the node has them again", func() bool { return noted1(node) == "new" })
 }
 
 // A node is put back to an older state and starts first. Another one knows that the state is old, and lacks the same
@@ -229,7 +230,7 @@ func TestOlderStateStartsFirst(t *testing.T) {
 	old := copyOf(t, node)
 	node.start()
 	tell(t, all, "old")
-	eventually(t, "all have it", func() bool { return noted1(node) == "old" && noted1(third) == "old" })
+	proof.Until(t, "all have it", func() bool { return noted1(node) == "old" && noted1(third) == "old" })
 	mustWaitForLeader(t, leader, node, third, old)
 }
 
@@ -246,10 +247,10 @@ func TestSnapshotOfRunningNode(t *testing.T) {
 	node.change(func(file map[string]any) { starts = file["starts"] })
 	old.change(func(file map[string]any) { file["starts"] = starts })
 	tell(t, all, "old")
-	eventually(t, "all have it", func() bool { return noted1(node) == "old" && noted1(third) == "old" })
+	proof.Until(t, "all have it", func() bool { return noted1(node) == "old" && noted1(third) == "old" })
 	met := third.met()
 	node.node().Replica.RenewStart()
-	eventually(t, "the third node has met the further start", func() bool { return third.met() != met })
+	proof.Until(t, "the third node has met the further start", func() bool { return third.met() != met })
 	mustWaitForLeader(t, leader, node, third, old)
 }
 
@@ -268,33 +269,33 @@ func TestOlderStateOfMain(t *testing.T) {
 	t.Parallel()
 	a, b := startTwo(t, cluster.Standby)
 	inStep := func() bool { s := plane(a).Status(t.Context()); return s.Leader == a.name && !s.Alone }
-	eventually(t, "the standby is in step", inStep)
+	proof.Until(t, "the standby is in step", inStep)
 	old := copyOf(t, a)
 	a.start()
-	eventually(t, "the standby is in step again", inStep)
+	proof.Until(t, "the standby is in step again", inStep)
 	tell(t, []*member{a}, "new")
 	a.end()
 	putBack(t, a, old)
 	a.start()
-	eventually(t, "both say what to do", func() bool {
+	proof.Until(t, "both say what to do", func() bool {
 		return strings.Contains(problems(t, a), "promote") && strings.Contains(problems(t, b), "node a does not serve devices")
 	})
 	stays(t, "the main does not serve without changes that it has acknowledged", func() bool { return !serves(a)() })
 	if _, err := plane(b).Promote(t.Context(), "test", time.Hour); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the standby serves", serves(b))
+	proof.Until(t, "the standby serves", serves(b))
 	if text := noted1(b); text != "new" {
 		t.Errorf("it has %q", text)
 	}
-	eventually(t, "the old main gives up", func() bool { return a.node().Replica.Over() != "" })
+	proof.Until(t, "the old main gives up", func() bool { return a.node().Replica.Over() != "" })
 }
 
 // A standby was put back to an older state, and then its main is lost. It serves when it is promoted. [HA-3]
 func TestOlderStateOfStandby(t *testing.T) {
 	t.Parallel()
 	a, b := startTwo(t, cluster.Standby)
-	eventually(t, "the standby is in step", func() bool {
+	proof.Until(t, "the standby is in step", func() bool {
 		s := plane(a).Status(t.Context())
 		return s.Leader == a.name && !s.Alone
 	})
@@ -305,7 +306,7 @@ func TestOlderStateOfStandby(t *testing.T) {
 	if _, err := plane(b).Promote(t.Context(), "test", 1000*time.Hour); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the standby serves", serves(b))
+	proof.Until(t, "the standby serves", serves(b))
 }
 
 // A witness is put back to an older state while the others run. It gets by itself what it lacks, and votes again. [HA-2]
@@ -320,7 +321,7 @@ func TestOlderStateOfWitness(t *testing.T) {
 		status := plane(a).Status(t.Context())
 		return status.Survives == 1 && len(status.Problems) == 0
 	}
-	eventually(t, "all nodes vote", survives)
+	proof.Until(t, "all nodes vote", survives)
 	tell(t, []*member{a, b}, "old")
 	stop()
 	old := filepath.Join(t.TempDir(), "old")
@@ -328,7 +329,7 @@ func TestOlderStateOfWitness(t *testing.T) {
 		t.Fatal(err)
 	}
 	stop = startWitness(t, w)
-	eventually(t, "all nodes vote", survives)
+	proof.Until(t, "all nodes vote", survives)
 	tell(t, []*member{a, b}, "new")
 	time.Sleep(time.Second)
 	stop()
@@ -336,7 +337,7 @@ func TestOlderStateOfWitness(t *testing.T) {
 		t.Fatal(err)
 	}
 	startWitness(t, w)
-	eventually(t, "all nodes vote again", survives)
+	proof.Until(t, "all nodes vote again", survives)
 	leader := leaderOf(t, []*member{a, b})
 	without([]*member{a, b}, leader)[0].end()
 	tell(t, []*member{leader}, "served with the witness")
@@ -347,17 +348,17 @@ func TestOlderStateOfStandbyBesideMain(t *testing.T) {
 	t.Parallel()
 	a, b := startTwo(t, cluster.Standby)
 	inStep := func() bool { s := plane(a).Status(t.Context()); return s.Leader == a.name && !s.Alone }
-	eventually(t, "the standby is in step", inStep)
+	proof.Until(t, "the standby is in step", inStep)
 	old := copyOf(t, b)
 	b.start()
-	eventually(t, "the standby is in step again", inStep)
+	proof.Until(t, "the standby is in step again", inStep)
 	tell(t, []*member{a}, "new")
-	eventually(t, "the standby has it", func() bool { return noted1(b) == "new" })
+	proof.Until(t, "the standby has it", func() bool { return noted1(b) == "new" })
 	b.end()
 	putBack(t, b, old)
 	b.start()
-	eventually(t, "the standby has it again", func() bool { return noted1(b) == "new" })
-	eventually(t, "the standby is in step once more", inStep)
+	proof.Until(t, "the standby has it again", func() bool { return noted1(b) == "new" })
+	proof.Until(t, "the standby is in step once more", inStep)
 }
 
 // Two of three nodes are put back to an older state. Nobody can know whether the third one has all that was
@@ -373,7 +374,7 @@ func TestOlderStateOfMajority(t *testing.T) {
 		m.start()
 	}
 	tell(t, all, "new")
-	eventually(t, "all have it", func() bool { return noted1(all[0]) == "new" && noted1(all[1]) == "new" && noted1(all[2]) == "new" })
+	proof.Until(t, "all have it", func() bool { return noted1(all[0]) == "new" && noted1(all[1]) == "new" && noted1(all[2]) == "new" })
 	for _, m := range all {
 		m.end()
 	}
@@ -382,7 +383,7 @@ func TestOlderStateOfMajority(t *testing.T) {
 		m.start()
 	}
 	newest.start()
-	eventually(t, "the status says what to do", func() bool {
+	proof.Until(t, "the status says what to do", func() bool {
 		said := problems(t, newest)
 		return strings.Count(said, "lacks changes that it had acknowledged") == 2 && strings.Contains(said, "muster cluster recover")
 	})
@@ -392,7 +393,7 @@ func TestOlderStateOfMajority(t *testing.T) {
 		t.Fatal(err)
 	}
 	newest.start()
-	eventually(t, "it serves", serves(newest))
+	proof.Until(t, "it serves", serves(newest))
 	if text := noted1(newest); text != "new" {
 		t.Errorf("it has %q", text)
 	}

@@ -14,6 +14,7 @@ import (
 	"muster/admin"
 	"muster/engine"
 	"muster/internal/freeport"
+	"muster/internal/proof"
 	"muster/license/ledger"
 	"muster/server"
 	"muster/server/replica"
@@ -23,11 +24,7 @@ import (
 // stays fails if something does not hold for a while, in which a cluster elects several leaders.
 func stays(t *testing.T, what string, f func() bool) {
 	t.Helper()
-	for began := time.Now(); time.Since(began) < 3*time.Second; time.Sleep(10 * time.Millisecond) {
-		if !f() {
-			t.Fatalf("%s: not any more after %v", what, time.Since(began))
-		}
-	}
+	proof.Stays(t, what, 3*time.Second, f)
 }
 
 // Two of three nodes seem lost, and the third one is recovered. When the two get power again, they have a
@@ -45,7 +42,7 @@ func TestRecoveredNodeCounts(t *testing.T) {
 	silent := func() bool {
 		return !serves(all[0])() && !serves(all[1])() && all[0].node().Replica.Over() != "" && all[1].node().Replica.Over() != ""
 	}
-	eventually(t, "the others serve nobody", silent)
+	proof.Until(t, "the others serve nobody", silent)
 	stays(t, "one node serves", func() bool { return silent() && serves(last)() })
 	if why := all[0].node().Replica.Over(); !strings.Contains(why, "node c at "+last.cluster.Address+" goes on without this one, in epoch 2") {
 		t.Errorf("it says %q", why)
@@ -60,7 +57,7 @@ func TestRecoveredNodeCounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	other.start()
-	eventually(t, "the other one serves", serves(other))
+	proof.Until(t, "the other one serves", serves(other))
 	if epoch := other.node().Replica.Members().Epoch; epoch != 3 {
 		t.Errorf("it begins epoch %d after it has met epoch 2", epoch)
 	}
@@ -101,7 +98,7 @@ func removedNodeEnds(t *testing.T, off bool) {
 	if off {
 		gone.end()
 	}
-	eventually(t, "the node is removed", func() bool { return removeFrom(t, leader, gone.name) == nil })
+	proof.Until(t, "the node is removed", func() bool { return removeFrom(t, leader, gone.name) == nil })
 	if off {
 		if err := replica.Recover(t.Context(), gone.config.Data, gone.cluster, false); err == nil || !strings.Contains(err.Error(), "no member of its cluster any more") {
 			t.Errorf("a node that was removed while it was off recovers: %v", err)
@@ -128,16 +125,16 @@ func TestWitnessOfOldEpochEnds(t *testing.T) {
 	w.cluster.Kind = cluster.Witness
 	join(t, a, w)
 	stop := startWitness(t, w)
-	eventually(t, "all nodes vote", func() bool { return len(a.node().Replica.Members().Group.Voters) == 3 })
+	proof.Until(t, "all nodes vote", func() bool { return len(a.node().Replica.Members().Group.Voters) == 3 })
 	tell(t, []*member{a, b}, "kept")
-	eventually(t, "b has it", func() bool { return noted1(b) == "kept" })
+	proof.Until(t, "b has it", func() bool { return noted1(b) == "kept" })
 	a.end()
 	stop()
 	if err := replica.Recover(t.Context(), b.stopped(), b.cluster, false); err != nil {
 		t.Fatal(err)
 	}
 	b.start()
-	eventually(t, "b serves alone", serves(b))
+	proof.Until(t, "b serves alone", serves(b))
 	w.config.Metrics = "127.0.0.1:0"
 	again, err := replica.OpenWitness(w.config.Witness())
 	if err != nil {
@@ -161,8 +158,8 @@ func TestWitnessOfOldEpochEnds(t *testing.T) {
 		t.Errorf("it starts again: %v", err)
 	}
 	a.start()
-	eventually(t, "a gives up", func() bool { return a.node().Replica.Over() != "" })
-	eventually(t, "b has told all", func() bool { return len(b.node().Replica.Members().Left) == 0 })
+	proof.Until(t, "a gives up", func() bool { return a.node().Replica.Over() != "" })
+	proof.Until(t, "b has told all", func() bool { return len(b.node().Replica.Members().Left) == 0 })
 }
 
 // A node gets another address while the cluster runs, and listens there after its next start. [HA-7]
@@ -184,10 +181,10 @@ func TestNodeMoves(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the node knows its address", func() bool { return moved.node().Replica.Address() == next })
+	proof.Until(t, "the node knows its address", func() bool { return moved.node().Replica.Address() == next })
 	moved.end()
 	moved.start()
-	eventually(t, "the others reach it there", func() bool {
+	proof.Until(t, "the others reach it there", func() bool {
 		s := plane(leader).Status(t.Context())
 		return len(s.Problems) == 0 && slices.ContainsFunc(s.Nodes, func(n admin.NodeStatus) bool { return n.Address == next && n.Reachable })
 	})
@@ -211,7 +208,7 @@ func TestLeaderIsRemoved(t *testing.T) {
 		t.Fatalf("the leader removes itself: %v", err)
 	}
 	rest := without(all, leader)
-	eventually(t, "another one removes it", func() bool { return removeFrom(t, leaderOf(t, rest), leader.name) == nil })
+	proof.Until(t, "another one removes it", func() bool { return removeFrom(t, leaderOf(t, rest), leader.name) == nil })
 	if err := leader.ends(); !errors.As(err, new(replica.EndedError)) {
 		t.Errorf("it ends with %v", err)
 	}
@@ -226,7 +223,7 @@ func TestStatusSaysWhatItSurvives(t *testing.T) {
 	says := func(survives int, words string) {
 		t.Helper()
 		var s admin.ClusterStatus
-		eventually(t, words, func() bool {
+		proof.Until(t, words, func() bool {
 			s = plane(leader).Status(t.Context())
 			return s.Survives == survives && strings.Contains(s.Summary, words)
 		})
@@ -245,7 +242,7 @@ func TestKilledWhileItBegins(t *testing.T) {
 	all := startThree(t)
 	tell(t, all, "kept")
 	last := all[2]
-	eventually(t, "it has everything", func() bool { return noted1(last) == "kept" })
+	proof.Until(t, "it has everything", func() bool { return noted1(last) == "kept" })
 	all[0].end()
 	all[1].end()
 	if err := replica.Recover(t.Context(), last.stopped(), last.cluster, false); err != nil {
@@ -257,14 +254,14 @@ func TestKilledWhileItBegins(t *testing.T) {
 		t.Fatal(err)
 	}
 	last.start()
-	eventually(t, "it serves alone", serves(last))
+	proof.Until(t, "it serves alone", serves(last))
 	first := last.node().Replica.Members()
 	last.end()
 	if err := os.WriteFile(file, asked, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	last.start()
-	eventually(t, "it serves again", serves(last))
+	proof.Until(t, "it serves again", serves(last))
 	if m := last.node().Replica.Members(); m.From != first.From || m.Epoch != first.Epoch || m.Since != first.Since {
 		t.Errorf("it began again: %+v, and had %+v", m, first)
 	}

@@ -12,6 +12,7 @@ import (
 	"muster/engine"
 	"muster/internal/freeport"
 	"muster/internal/machine"
+	"muster/internal/proof"
 	"muster/server/replica"
 	"muster/storage/cluster"
 )
@@ -29,11 +30,11 @@ func startTwo(t *testing.T, kind cluster.Kind) (a, b *member) {
 func startBoth(t *testing.T, a, b *member) {
 	t.Helper()
 	a.start()
-	eventually(t, "the single server serves", serves(a))
+	proof.Until(t, "the single server serves", serves(a))
 	if err := a.begin(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it serves as a cluster of one", func() bool { return a.node().Replica != nil && serves(a)() })
+	proof.Until(t, "it serves as a cluster of one", func() bool { return a.node().Replica != nil && serves(a)() })
 	join(t, a, b)
 	b.start()
 }
@@ -84,7 +85,7 @@ func TestDeviceAddresses(t *testing.T) {
 	a, b := newMember(t, "a"), newMember(t, "b")
 	a.config.HTTP, b.config.HTTP = "127.0.0.1:0", "127.0.0.1:0"
 	startBoth(t, a, b)
-	eventually(t, "all addresses are known", func() bool {
+	proof.Until(t, "all addresses are known", func() bool {
 		var transports []string
 		for _, at := range a.node().Replica.DeviceAddresses() {
 			transports = append(transports, at.Transport)
@@ -102,12 +103,12 @@ func TestWitness(t *testing.T) {
 	w.cluster.Kind = cluster.Witness
 	join(t, a, w)
 	stop := startWitness(t, w)
-	eventually(t, "all nodes vote", func() bool {
+	proof.Until(t, "all nodes vote", func() bool {
 		group := a.node().Replica.Members().Group
 		return len(group.Voters) == 3 && len(group.Before) == 0
 	})
 	tell(t, []*member{a, b}, "both")
-	eventually(t, "both have it", func() bool { return noted1(a) == "both" && noted1(b) == "both" })
+	proof.Until(t, "both have it", func() bool { return noted1(a) == "both" && noted1(b) == "both" })
 	b.end()
 	tell(t, []*member{a}, "a and the witness")
 	a.end()
@@ -134,11 +135,11 @@ func plane(m *member) admin.Cluster { return m.node().Cluster() }
 func TestPromotion(t *testing.T) {
 	t.Parallel()
 	a, b := startTwo(t, cluster.Standby)
-	eventually(t, "the standby is in step", func() bool {
+	proof.Until(t, "the standby is in step", func() bool {
 		s := plane(a).Status(t.Context())
 		return len(s.Nodes) == 2 && s.Nodes[1].Role == admin.NodeStandby && s.Nodes[1].Reachable && !s.Alone
 	})
-	eventually(t, "the standby knows that", func() bool { return !b.node().Replica.MainRecord().InStep.IsZero() })
+	proof.Until(t, "the standby knows that", func() bool { return !b.node().Replica.MainRecord().InStep.IsZero() })
 	if err := note(a, "acknowledged"); err != nil {
 		t.Fatal(err)
 	}
@@ -146,20 +147,17 @@ func TestPromotion(t *testing.T) {
 		t.Fatalf("a standby is promoted beside its main: %v", err)
 	}
 	a.end()
-	time.Sleep(2 * time.Second) // longer than any election
-	if serves(b)() {
-		t.Fatal("a standby serves that nobody promoted")
-	}
+	stays(t, "a standby that nobody promoted does not serve", func() bool { return !serves(b)() })
 	cost, err := plane(b).Promote(t.Context(), "test", 0)
 	if err != nil || !strings.Contains(cost, "Node a was heard of last at") {
 		t.Fatalf("%q, %v", cost, err)
 	}
-	eventually(t, "the promoted node serves", serves(b))
+	proof.Until(t, "the promoted node serves", serves(b))
 	if text := noted1(b); text != "acknowledged" {
 		t.Fatalf("it has %q", text)
 	}
 	a.start()
-	eventually(t, "the old main gives up", func() bool { return a.node().Replica.Over() != "" })
+	proof.Until(t, "the old main gives up", func() bool { return a.node().Replica.Over() != "" })
 	if why := a.node().Replica.Over(); !strings.Contains(why, "node b at "+b.cluster.Address+" goes on without this one, in epoch 2") {
 		t.Errorf("the old main says %q", why)
 	}
@@ -182,7 +180,7 @@ func TestMainWithoutStandby(t *testing.T) {
 			return s.Leader == main.name && !s.Alone && len(s.Nodes) == 2 && s.Nodes[0].Behind+s.Nodes[1].Behind < 10 && s.Nodes[0].Reachable && s.Nodes[1].Reachable
 		}
 	}
-	eventually(t, "the standby is in step", inStep(a))
+	proof.Until(t, "the standby is in step", inStep(a))
 	if err := plane(a).Wait(edit(a), 0); err != nil {
 		t.Fatal(err)
 	}
@@ -200,32 +198,32 @@ func TestMainWithoutStandby(t *testing.T) {
 	if err := <-noting; err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the main says that it is alone", func() bool { return plane(a).Status(t.Context()).Alone })
+	proof.Until(t, "the main says that it is alone", func() bool { return plane(a).Status(t.Context()).Alone })
 	if err := plane(a).Transfer("b"); err == nil || !strings.Contains(err.Error(), "node b is away") {
 		t.Fatalf("a standby that is gone is to lead: %v", err)
 	}
 	b.start()
-	eventually(t, "the standby is in step again", inStep(a))
+	proof.Until(t, "the standby is in step again", inStep(a))
 	if err := plane(a).Wait(edit(a), 0); err != nil {
 		t.Fatal(err)
 	}
 	b.end()
 	go func() { noting <- note(a, "in doubt") }()
-	time.Sleep(100 * time.Millisecond)
+	proof.Stays(t, "the change waits for the standby", 100*time.Millisecond, func() bool { return len(noting) == 0 })
 	a.end()
 	if err := <-noting; err == nil {
 		t.Error("a main that ended without its standby has acknowledged a change")
 	}
 	a.start()
 	b.start()
-	eventually(t, "the standby is in step after both were started", inStep(a))
+	proof.Until(t, "the standby is in step after both were started", inStep(a))
 	if text := noted1(a); text != "in doubt" && text != "waited for" {
 		t.Errorf("the main has %q", text)
 	}
-	eventually(t, "b takes over", func() bool { return plane(a).Transfer("b") == nil }) // not in time, on a busy machine
-	eventually(t, "they have changed places", inStep(b))
+	proof.Until(t, "b takes over", func() bool { return plane(a).Transfer("b") == nil }) // not in time, on a busy machine
+	proof.Until(t, "they have changed places", inStep(b))
 	tell(t, []*member{b}, "by b")
-	eventually(t, "the old main follows", func() bool { return noted1(a) == "by b" })
+	proof.Until(t, "the old main follows", func() bool { return noted1(a) == "by b" })
 }
 
 // A standby was off while its main went on. When it is promoted, it says since when changes are lost, and how
@@ -233,14 +231,14 @@ func TestMainWithoutStandby(t *testing.T) {
 func TestPromotionAfterStandbyWasOff(t *testing.T) {
 	t.Parallel()
 	a, b := startTwo(t, cluster.Standby)
-	eventually(t, "the standby is in step", func() bool { return !plane(a).Status(t.Context()).Alone })
+	proof.Until(t, "the standby is in step", func() bool { return !plane(a).Status(t.Context()).Alone })
 	edit := func(f func(*engine.Core) error) error { return a.node().Decider.Do(context.Background(), f) }
 	if err := plane(a).Wait(edit, 1); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the standby knows", func() bool { return b.node().Replica.MainRecord().InStep.After(time.Time{}) })
+	proof.Until(t, "the standby knows", func() bool { return b.node().Replica.MainRecord().InStep.After(time.Time{}) })
 	b.end()
-	time.Sleep(time.Second) // the loss is given in seconds
+	proof.NextSecond() // the loss is given in seconds
 	for range 5 {
 		if err := note(a, "alone"); err != nil {
 			t.Fatal(err)
@@ -258,7 +256,7 @@ func TestPromotionAfterStandbyWasOff(t *testing.T) {
 	if _, err := plane(b).Promote(t.Context(), "test", time.Hour); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the promoted node serves", serves(b))
+	proof.Until(t, "the promoted node serves", serves(b))
 }
 
 // A witness learns that a node has moved, and votes for it there. [HA-2] [HA-11]
@@ -269,7 +267,7 @@ func TestWitnessFollowsMoves(t *testing.T) {
 	w.cluster.Kind = cluster.Witness
 	join(t, a, w)
 	startWitness(t, w)
-	eventually(t, "all nodes vote", func() bool {
+	proof.Until(t, "all nodes vote", func() bool {
 		group := a.node().Replica.Members().Group
 		return len(group.Voters) == 3 && len(group.Before) == 0
 	})
@@ -280,11 +278,11 @@ func TestWitnessFollowsMoves(t *testing.T) {
 	if err := plane(leader).Move(t.Context(), edit, moved.name, next); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the node knows its address", func() bool { return moved.node().Replica.Address() == next })
+	proof.Until(t, "the node knows its address", func() bool { return moved.node().Replica.Address() == next })
 	moved.end()
 	moved.start()
 	tell(t, []*member{leader}, "both")
-	eventually(t, "it has the newest changes", func() bool { return noted1(moved) == "both" })
+	proof.Until(t, "it has the newest changes", func() bool { return noted1(moved) == "both" })
 	leader.end()
 	tell(t, []*member{moved}, "served with the witness")
 }

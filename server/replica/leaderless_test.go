@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/admin"
+	"muster/internal/proof"
 	"muster/internal/web"
 	"muster/server/replica"
 	"muster/storage"
@@ -45,7 +46,7 @@ func lastOfThree(t *testing.T) *member {
 	all := startThree(t)
 	tell(t, all, "kept")
 	last := all[2]
-	eventually(t, "it has everything", func() bool { return noted1(last) == "kept" })
+	proof.Until(t, "it has everything", func() bool { return noted1(last) == "kept" })
 	for _, m := range all {
 		m.end()
 	}
@@ -59,7 +60,7 @@ func TestBackupOfTheLastNode(t *testing.T) {
 	t.Parallel()
 	last := lastOfThree(t)
 	var backup []byte
-	eventually(t, "it sends a backup", func() bool {
+	proof.Until(t, "it sends a backup", func() bool {
 		answer, body := last.ask("/api/v1/backup")
 		backup = body
 		return answer.StatusCode == http.StatusOK
@@ -89,7 +90,7 @@ func TestAnswersWithoutLeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	last.start()
-	eventually(t, "it serves alone", serves(last))
+	proof.Until(t, "it serves alone", serves(last))
 	if as := items(); as != "" {
 		t.Errorf("the node that leads says that it has all changes until %s only", as)
 	}
@@ -101,11 +102,11 @@ func TestNodeLosesItsLeader(t *testing.T) {
 	all := startThree(t)
 	leader := leaderOf(t, all)
 	rest := without(all, leader)
-	eventually(t, "another node follows", func() bool { return plane(rest[0]).AsOf().IsZero() })
+	proof.Until(t, "another node follows", func() bool { return plane(rest[0]).AsOf().IsZero() })
 	followed := time.Now()
 	leader.end()
 	rest[1].end()
-	eventually(t, "it sees no leader", func() bool { return !plane(rest[0]).AsOf().IsZero() })
+	proof.Until(t, "it sees no leader", func() bool { return !plane(rest[0]).AsOf().IsZero() })
 	if at := plane(rest[0]).AsOf(); at.Before(followed.Add(-2 * time.Second)) {
 		t.Errorf("it knows everything until %v only, and followed at %v", at, followed)
 	}

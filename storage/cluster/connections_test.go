@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/internal/freeport"
+	"muster/internal/proof"
 )
 
 // echoing are connections whose admin purpose says what it hears.
@@ -70,11 +71,7 @@ func TestLinesAreForMembers(t *testing.T) {
 		t.Errorf("%d connections have not shown a key, %d are allowed", waiting, newMax)
 	}
 	l.Know(nil)
-	for began := time.Now(); hears(before); time.Sleep(10 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			t.Fatal("a node that was removed is heard")
-		}
-	}
+	proof.Until(t, "a node that was removed is not heard", func() bool { return !hears(before) })
 }
 
 // A node that is to move hears the others where it listens until it starts again: it learns of its next address

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/internal/proof"
 	"muster/storage/journal"
 )
 
@@ -74,23 +75,15 @@ func TestDirFillKeepsPace(t *testing.T) {
 	j, _ := mustOpen(t, opt)
 	defer mustClose(t, j)
 	next := filepath.Join(path, "0000000000000002.fill")
-	for began := time.Now(); time.Since(began) < 30*time.Second; time.Sleep(100 * time.Millisecond) {
-		if _, err := os.Stat(next); err == nil {
-			break
-		}
-	}
-	time.Sleep(100 * time.Millisecond)
-	if info, err := os.Stat(next); err != nil || info.Size() > 4<<20 {
-		t.Fatalf("%v, %v: want a part of a segment", info, err)
-	}
+	proof.Until(t, "the next segment is begun", func() bool { _, err := os.Stat(next); return err == nil })
+	proof.Stays(t, "only a part of the next segment is filled", 100*time.Millisecond, func() bool {
+		info, err := os.Stat(next)
+		return err == nil && info.Size() <= 4<<20
+	})
 	mustAppend(t, j, 3, 1<<20) // of the first segment's 4 MiB
-	for end := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) {
-		if info, err := os.Stat(filepath.Join(path, segmentName(2))); err == nil && info.Size() == opt.SegmentBytes {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatal("the next segment is not ready when three quarters of the present one are used")
-		}
-	}
+	proof.Until(t, "the next segment is ready when three quarters of the present one are used", func() bool {
+		info, err := os.Stat(filepath.Join(path, segmentName(2)))
+		return err == nil && info.Size() == opt.SegmentBytes
+	})
 	mustAppend(t, j, 20, 1<<20)
 }

@@ -5,10 +5,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/google/go-tpm/tpm2"
 	"github.com/google/go-tpm/tpm2/transport/linuxudstpm"
+
+	"muster/internal/proof"
 )
 
 // softwareTPM runs Debian's swtpm with the state in a directory, until stop.
@@ -29,17 +30,15 @@ func softwareTPM(t *testing.T, state string) (socket string, stop func()) {
 		_ = cmd.Process.Kill() // an error: it has ended
 		<-ended
 	}
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-		// The socket is there before it listens, so only a connection tells.
-		if conn, err := net.Dial("unix", socket); err == nil {
-			_ = conn.Close()
-			return socket, stop
-		}
-		if time.Now().After(deadline) {
-			stop()
-			t.Fatal("swtpm does not listen")
-		}
+	listens := func() bool { // the socket is there before it listens, so only a connection tells
+		conn, err := net.Dial("unix", socket)
+		return err == nil && conn.Close() == nil
 	}
+	if !proof.Eventually(t.Context(), listens) {
+		stop()
+		t.Fatal("swtpm does not listen")
+	}
+	return socket, stop
 }
 
 // TestKey: the same at every start of one TPM, also after its owner was cleared;
