@@ -14,9 +14,9 @@ import (
 	"muster/activation/api"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/accounts"
 	"muster/internal/build"
 	"muster/internal/files"
-	"muster/internal/login"
 	"muster/internal/notices"
 	"muster/license"
 )
@@ -59,7 +59,7 @@ func (s *Server) open() (err error) {
 		return err
 	}
 	if fresh { // before anything that a newcomer may have to correct
-		if _, err := login.SecretFile(s.path(SetupFile)); err != nil {
+		if _, err := accounts.SecretFile(s.path(SetupFile)); err != nil {
 			return err
 		}
 	}
@@ -68,7 +68,7 @@ func (s *Server) open() (err error) {
 		return err
 	}
 	s.Locked = !key.Ready()
-	token, err := login.SecretFile(s.path(TokenFile))
+	token, err := accounts.SecretFile(s.path(TokenFile))
 	if err != nil {
 		return err
 	}

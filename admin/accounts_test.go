@@ -14,12 +14,13 @@ import (
 	"muster/admin/objects"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/accounts"
 )
 
 const (
-	accounts = "/api/v1/accounts"
-	session  = "/api/v1/session"
-	sessions = "/api/v1/sessions"
+	accountsPath = "/api/v1/accounts"
+	session      = "/api/v1/session"
+	sessions     = "/api/v1/sessions"
 )
 
 // browse makes a request with a session's cookie.
@@ -65,7 +66,7 @@ func TestFirstVisitThatCantFinish(t *testing.T) { // [OPS-2]
 
 func TestSessionCookie(t *testing.T) {
 	b := newBed(t)
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	for _, secure := range []bool{false, true} {
 		r := request("", "POST", session, jsonBody(`{"name": "admin", "password": "correct horse"}`))
 		if secure {
@@ -82,7 +83,7 @@ func TestSessionCookie(t *testing.T) {
 // account's password, role or existence.
 func TestSessionEnds(t *testing.T) {
 	b := newBed(t)
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	for name, end := range map[string]func(cookie string, id uint32){
 		"time":   func(string, uint32) { b.Time = b.Time.Add(12 * time.Hour) },
 		"logout": func(cookie string, _ uint32) { b.send(browse(cookie, "DELETE", session, noBody)) },
@@ -90,17 +91,17 @@ func TestSessionEnds(t *testing.T) {
 			b.call(localToken, "DELETE", fmt.Sprint(sessions, "/", id), noBody, gone, nil)
 		},
 		"new password": func(string, uint32) {
-			b.call(localToken, "PUT", accounts+"/viewer", jsonBody(`{"password": "battery staple"}`), ok, nil)
+			b.call(localToken, "PUT", accountsPath+"/viewer", jsonBody(`{"password": "battery staple"}`), ok, nil)
 		},
 		"new role": func(string, uint32) {
-			b.call(localToken, "PUT", accounts+"/viewer", jsonBody(`{"role": "admin"}`), ok, nil)
+			b.call(localToken, "PUT", accountsPath+"/viewer", jsonBody(`{"role": "admin"}`), ok, nil)
 		},
-		"no account": func(string, uint32) { b.call(localToken, "DELETE", accounts+"/viewer", noBody, gone, nil) },
+		"no account": func(string, uint32) { b.call(localToken, "DELETE", accountsPath+"/viewer", noBody, gone, nil) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			b.call(localToken, "PUT", accounts+"/viewer", jsonBody(`{"role": "viewer", "password": "correct horse"}`), b.either(accounts+"/viewer"), nil)
+			b.call(localToken, "PUT", accountsPath+"/viewer", jsonBody(`{"role": "viewer", "password": "correct horse"}`), b.either(accountsPath+"/viewer"), nil)
 			cookie := b.session("viewer", "correct horse")
-			var view access.Session
+			var view accounts.Session
 			b.answer(browse(cookie, "GET", session, noBody), &view)
 			if view.Account != "viewer" || view.Scope != access.ScopeRead {
 				t.Fatalf("session %+v", view)
@@ -115,10 +116,10 @@ func TestSessionEnds(t *testing.T) {
 
 // either is the status of a PUT that makes an account or changes it.
 func (b *bed) either(target string) int {
-	var list access.AccountList
-	b.call(localToken, "GET", accounts, noBody, ok, &list)
+	var list accounts.AccountList
+	b.call(localToken, "GET", accountsPath, noBody, ok, &list)
 	for _, a := range list.Accounts {
-		if accounts+"/"+a.Name == target {
+		if accountsPath+"/"+a.Name == target {
 			return ok
 		}
 	}
@@ -128,7 +129,7 @@ func (b *bed) either(target string) int {
 // After three failed logins a source waits, another one does not.
 func TestLoginBackOff(t *testing.T) {
 	b := newBed(t)
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	wrong, right := jsonBody(`{"name": "admin", "password": "guess"}`), jsonBody(`{"name": "admin", "password": "correct horse"}`)
 	for _, name := range []string{"admin", "nobody"} {
 		b.refused("", "POST", session, jsonBody(`{"name": %q, "password": "guess"}`, name), 403, "wrong-login")
@@ -151,7 +152,7 @@ func TestLoginBackOff(t *testing.T) {
 // he speaks for.
 func TestMadeUpClients(t *testing.T) {
 	b := newBed(t)
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	looked := 0
 	for i := range 100 {
 		r := request("", "POST", session, jsonBody(`{"name": "admin", "password": "guess"}`))
@@ -169,15 +170,15 @@ func TestMadeUpClients(t *testing.T) {
 // An admin's account is removed while a request of it makes another account: none is made.
 func TestRemovedAdminMakesNothing(t *testing.T) {
 	b := newBed(t)
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
-	b.call(localToken, "PUT", accounts+"/mallory", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/mallory", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	token := b.token(access.ScopeWrite)
 	for i, r := range []*http.Request{
-		browse(b.session("mallory", "correct horse"), "PUT", accounts+"/again", jsonBody(`{"role": "admin", "password": "correct horse"}`)),
+		browse(b.session("mallory", "correct horse"), "PUT", accountsPath+"/again", jsonBody(`{"role": "admin", "password": "correct horse"}`)),
 		request(token, "POST", tokens, jsonBody(`{"name": "again", "scope": "write"}`)),
 	} {
 		r.Body = &interrupted{r.Body, func() { // once he was let in
-			b.call(localToken, "DELETE", []string{accounts + "/mallory", tokens + "/1"}[i], noBody, gone, nil)
+			b.call(localToken, "DELETE", []string{accountsPath + "/mallory", tokens + "/1"}[i], noBody, gone, nil)
 		}}
 		if got := b.status(r); got != who {
 			t.Errorf("%s: %d", r.URL, got)
@@ -202,9 +203,9 @@ func (i *interrupted) Read(p []byte) (int, error) {
 
 func TestOwnPassword(t *testing.T) {
 	b := newBed(t)
-	b.call(localToken, "PUT", accounts+"/viewer", jsonBody(`{"password": "correct horse"}`), 409, nil) // no admin yet
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
-	b.call(localToken, "PUT", accounts+"/viewer", jsonBody(`{"password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/viewer", jsonBody(`{"password": "correct horse"}`), 409, nil) // no admin yet
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/viewer", jsonBody(`{"password": "correct horse"}`), created, nil)
 	mine, other := b.session("viewer", "correct horse"), b.session("viewer", "correct horse")
 	change := func(old, fresh string) *http.Response {
 		return b.send(browse(mine, "PUT", session+"/password", jsonBody(`{"old": %q, "new": %q}`, old, fresh)))
@@ -229,17 +230,17 @@ func TestOwnPassword(t *testing.T) {
 
 func TestAccountRefused(t *testing.T) {
 	b := newBed(t)
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	for target, in := range map[string]string{
 		"/Upper": `{"password": "correct horse"}`, "/-a": `{"password": "correct horse"}`, "/a%20b": `{"password": "correct horse"}`,
 		"/new": `{"role": "viewer"}`, "/other": `{"role": "owner", "password": "correct horse"}`,
 	} {
-		b.refused(localToken, "PUT", accounts+target, jsonBody("%s", in), 422, "invalid")
+		b.refused(localToken, "PUT", accountsPath+target, jsonBody("%s", in), 422, "invalid")
 	}
-	b.refused(localToken, "PUT", accounts+"/new", jsonBody(`{"password": "too short"}`), 422, "weak-password")
-	b.refused(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "viewer"}`), 409, "last-admin")
-	b.refused(localToken, "DELETE", accounts+"/admin", noBody, 409, "last-admin")
-	b.refused(localToken, "DELETE", accounts+"/nobody", noBody, 404, "not-found")
+	b.refused(localToken, "PUT", accountsPath+"/new", jsonBody(`{"password": "too short"}`), 422, "weak-password")
+	b.refused(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "viewer"}`), 409, "last-admin")
+	b.refused(localToken, "DELETE", accountsPath+"/admin", noBody, 409, "last-admin")
+	b.refused(localToken, "DELETE", accountsPath+"/nobody", noBody, 404, "not-found")
 	b.refused(localToken, "DELETE", sessions+"/7", noBody, 404, "not-found")
 	b.refused(localToken, "DELETE", sessions+"/x", noBody, 404, "not-found")
 }
@@ -247,7 +248,7 @@ func TestAccountRefused(t *testing.T) {
 // Neither passwords nor sessions can be read from what is stored.
 func TestSecretsAreStoredHashed(t *testing.T) {
 	b := newBed(t)
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	cookie := b.session("admin", "correct horse")
 	err := b.Do(context.Background(), func(c *engine.Core) error {
 		for _, kind := range []catalog.ObjectKind{objects.Account, objects.Session, objects.Audit} {
@@ -276,7 +277,7 @@ func TestSecretsAreStoredHashed(t *testing.T) {
 // what to do.
 func TestRefusalsAreLogged(t *testing.T) {
 	b := newBed(t)
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	b.Setup = "open-sesame" // which ended with the account
 	b.log.Reset()
 	for range 3 {
@@ -317,7 +318,7 @@ func TestSetupIsNeeded(t *testing.T) {
 		t.Errorf("without accounts: %v, %v", needed, err)
 	}
 	b.Setup = "open-sesame"
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	if needed, err := b.admin.NeedsSetup(t.Context()); needed || err != nil || b.Setup != "" {
 		t.Errorf("with an account: %v, %v, code %q", needed, err, b.Setup)
 	}

@@ -14,6 +14,7 @@ import (
 	"muster/admin/audit"
 	"muster/admin/metrics"
 	"muster/admin/objects"
+	"muster/internal/accounts"
 	"muster/internal/notices"
 	"muster/internal/outbound"
 	"muster/internal/web"
@@ -92,8 +93,10 @@ func New(c Config) *Admin {
 	store, secrets := objects.NewStore(p), newSecrets(p)
 	p.audit = audit.New(p)
 	p.access = access.New(access.Config{
-		Store: store, Audit: p.audit, Notices: p.notices, Now: c.Now, LocalToken: c.LocalToken, MetricsToken: c.MetricsToken,
-		SetupCode: c.SetupCode, SetupDone: c.SetupDone, Leaderless: p.leaderless,
+		Store: store, Audit: p.audit, MetricsToken: c.MetricsToken, Leaderless: p.leaderless,
+		Config: accounts.Config{
+			Notices: p.notices, Now: c.Now, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
+		},
 	})
 	zones := &zoneAPI{p, objects.NewKind[Zone](store, objects.Display)}
 	keys := &shownKeys{p, objects.NewKind[shownKey](store, objects.ShownKey)}
@@ -102,10 +105,9 @@ func New(c Config) *Admin {
 	signOn := newSignOn(a.alerting, store)
 	a.alerting.first = signOn.warnOfMail
 	a.resources = []resource{
-		&healthAPI{p}, &setupAPI{p.access.Setup}, &tokenAPI{p.access.Tokens}, &serverAPI{p, keys}, zones, &backupAPI{p},
+		&healthAPI{p}, &accountAPI{p.access, zones}, &serverAPI{p, keys}, zones, &backupAPI{p},
 		&vendorKeyAPI{p}, &licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets},
-		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &accountAPI{p.access.Accounts, p.access.Setup},
-		&sessionAPI{p.access, zones}, &passkeyAPI{p.access}, &auditAPI{p.audit}, &undoAPI{p, a.api}, &statisticAPI{p},
+		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &auditAPI{p.audit}, &undoAPI{p, a.api}, &statisticAPI{p},
 		&reportAPI{p}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},
 	}
 	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{Catalog: c.Catalog, Tallies: c.Tallies, Alerts: a.alerting.alertMetrics}))
@@ -167,7 +169,7 @@ func (a *Admin) serve(rt *route) http.HandlerFunc {
 }
 
 // enter checks what all routes have in common.
-func (a *Admin) enter(rt *route, w http.ResponseWriter, r *http.Request) (access.Caller, error) {
+func (a *Admin) enter(rt *route, w http.ResponseWriter, r *http.Request) (accounts.Caller, error) {
 	r.Body = http.MaxBytesReader(w, r.Body, cmp.Or(rt.BodyMax, textMax))
 	who, err := a.access.Authorize(rt.Needs, r)
 	if err != nil {

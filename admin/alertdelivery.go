@@ -14,6 +14,7 @@ import (
 	"muster/admin/metrics"
 	"muster/admin/objects"
 	"muster/engine"
+	"muster/internal/accounts"
 	"muster/internal/outbound"
 	"muster/internal/web"
 )
@@ -152,10 +153,10 @@ func (a *alertAPI) listAlertMessages(r *http.Request) (AlertMessageList, error) 
 		return AlertMessageList{}, err
 	}
 	answer := AlertMessageList{Messages: []AlertMessage{}}
-	who := access.CallerOf(r.Context())
+	who := accounts.CallerOf(r.Context())
 	for _, m := range slices.Backward(list) {
 		view := m.V.view(m.ID)
-		if !who.Scope.Holds(access.ScopeWrite) {
+		if who.Scope != access.ScopeWrite {
 			view = view.withoutErrors()
 		}
 		answer.Messages = append(answer.Messages, view)

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"muster/admin/access"
+	"muster/internal/accounts"
 	"muster/internal/chain"
 )
 
@@ -103,9 +103,9 @@ func TestAudit(t *testing.T) { // [OPS-1]
 // whose session was ended by whom can be read later.
 func TestAuditTellsCallersApart(t *testing.T) {
 	b := newBed(t)
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	cookie := b.session("admin", "correct horse")
-	var made access.Token
+	var made accounts.Token
 	b.call(localToken, "POST", tokens, jsonBody(`{"name": "admin", "scope": "write"}`), created, &made)
 	makes := func(r *http.Request) string {
 		if got := b.status(r); got != created {
@@ -121,7 +121,7 @@ func TestAuditTellsCallersApart(t *testing.T) {
 		t.Errorf("a token with its name is %q", got)
 	}
 	for _, name := range []string{"local", "alerts", "anonymous"} {
-		b.refused(localToken, "PUT", accounts+"/"+name, jsonBody(`{"password": "correct horse"}`), 422, "invalid")
+		b.refused(localToken, "PUT", accountsPath+"/"+name, jsonBody(`{"password": "correct horse"}`), 422, "invalid")
 	}
 	b.call(localToken, "DELETE", sessions+"/1", noBody, gone, nil)
 	if e := b.auditPage("?limit=1").Entries[0]; e.What != "session.end" || e.Target != "admin" || e.Who != "local" || compact(t, e.Before) != `{"session":1}` {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/admin/access"
+	"muster/internal/accounts"
 	"muster/internal/web"
 )
 
@@ -17,7 +18,7 @@ import (
 
 // Headers of a request that another node passes on.
 const (
-	forwardedCaller = "Muster-Caller" // [access.Caller], JSON
+	forwardedCaller = "Muster-Caller" // [accounts.Caller], JSON
 	forwardedFrom   = "Muster-From"   // host:port of who asked
 )
 
@@ -50,7 +51,7 @@ func (a *Admin) tellAge(w http.ResponseWriter, rt *route) {
 }
 
 // forward passes a request on to the node that leads.
-func (a *Admin) forward(w http.ResponseWriter, r *http.Request, who access.Caller, leader http.RoundTripper) {
+func (a *Admin) forward(w http.ResponseWriter, r *http.Request, who accounts.Caller, leader http.RoundTripper) {
 	caller, err := json.Marshal(who)
 	if err != nil {
 		panic("admin: a caller does not marshal: " + err.Error())
@@ -81,7 +82,7 @@ func noLeader() *web.Problem {
 // Forwarded serves what other nodes pass on. Only they may reach it.
 func (a *Admin) Forwarded() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var who access.Caller
+		var who accounts.Caller
 		if err := json.Unmarshal([]byte(r.Header.Get(forwardedCaller)), &who); err != nil {
 			web.Refuse(http.StatusBadRequest, "invalid", "a request of another node says not who asks").Write(w)
 			return

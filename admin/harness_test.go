@@ -19,6 +19,7 @@ import (
 	"muster/admin/access"
 	"muster/admin/admintest"
 	"muster/engine"
+	"muster/internal/accounts"
 	"muster/internal/web"
 	"muster/license"
 	"muster/protocol"
@@ -250,7 +251,7 @@ func (b *bed) refused(token, method, target string, in body, status int, kind st
 // token makes a token of a scope.
 func (b *bed) token(scope access.Scope) string {
 	b.t.Helper()
-	var made access.Token
+	var made accounts.Token
 	b.call(localToken, "POST", "/api/v1/tokens", jsonBody(`{"name": "of a test", "scope": %q}`, scope), http.StatusCreated, &made)
 	return made.Secret
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/google/jsonschema-go/jsonschema"
 
 	"muster/admin/access"
+	"muster/internal/accounts"
 	"muster/internal/chain"
 	"muster/internal/web/rest"
 	"muster/license"
@@ -37,7 +38,7 @@ func licenseFileBody(*rest.Schemas) rest.Object {
 
 // eitherSetup is what the setup code is exchanged for.
 func eitherSetup(s *rest.Schemas) rest.Object {
-	return rest.Object{"application/json": rest.Object{"schema": rest.Object{"oneOf": []rest.Object{s.Of(access.Session{}), s.Of(access.Token{})}}}}
+	return rest.Object{"application/json": rest.Object{"schema": rest.Object{"oneOf": []rest.Object{s.Of(accounts.Session{}), s.Of(accounts.Token{})}}}}
 }
 
 func newSchemas() *rest.Schemas {

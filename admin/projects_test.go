@@ -210,7 +210,7 @@ func TestPassword(t *testing.T) { // [PRJ-3]
 	if list := b.auditPage("").Entries; len(list) != before+1 || list[0].Target != "2 projects" {
 		t.Errorf("two lists of two projects made %d entries, the last about %s", len(list)-before, list[0].Target)
 	}
-	b.call(localToken, "PUT", accounts+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
+	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	answer, err := io.ReadAll(b.send(browse(b.session("admin", "correct horse"), "GET", projects, noBody)).Body)
 	if err != nil || bytes.Contains(answer, []byte("tiptoe")) {
 		t.Errorf("a browser is shown the password, or %v", err)

@@ -7,6 +7,7 @@ import (
 	"muster/admin/access"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/accounts"
 )
 
 // secrets shows callers the secrets among the settings, and records in the audit who read which.
@@ -55,8 +56,8 @@ func (s *secrets) record(r *http.Request, shown seenSecret) error {
 // toPrograms reports whether answers have secrets in them: for tokens that may write. The
 // portal, whose callers have sessions, needs none and asks for each by itself.
 func toPrograms(r *http.Request) bool {
-	who := access.CallerOf(r.Context())
-	return who.Scope.Holds(access.ScopeWrite) && who.Session.ID == 0
+	who := accounts.CallerOf(r.Context())
+	return who.Scope == access.ScopeWrite && who.Session.ID == 0
 }
 
 // addPasswords completes the views of projects. A node that does not lead its cluster can't

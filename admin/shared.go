@@ -9,6 +9,7 @@ import (
 	"muster/admin/audit"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/accounts"
 	"muster/internal/notices"
 )
 
@@ -33,9 +34,9 @@ func (a *shared) catalog() (*catalog.Catalog, error) {
 
 // Do implements [objects.Decider]. It refuses a caller who has lost access since the request was let in.
 func (a *shared) Do(ctx context.Context, f func(*engine.Core) error) error {
-	who := access.CallerOf(ctx)
+	who := accounts.CallerOf(ctx)
 	return a.LicenseServer.Do(ctx, func(c *engine.Core) error {
-		if err := who.CheckStill(c); err != nil {
+		if err := access.CheckStill(c, who); err != nil {
 			return err
 		}
 		return f(c)
@@ -44,7 +45,7 @@ func (a *shared) Do(ctx context.Context, f func(*engine.Core) error) error {
 
 // callerName is who makes a request, for the audit.
 func callerName(r *http.Request) string {
-	who := access.CallerOf(r.Context())
+	who := accounts.CallerOf(r.Context())
 	return who.Who()
 }
 

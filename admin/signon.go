@@ -9,6 +9,7 @@ import (
 	"muster/admin/objects"
 	"muster/admin/signon"
 	"muster/engine"
+	"muster/internal/accounts"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 )
@@ -36,7 +37,8 @@ func (a *signOnAPI) routes() []route {
 			Summary: "Whether there is a single sign-on"},
 		{Method: "POST", Path: "/api/v1/sign-on/begin", Handler: rest.Gives(a.begin), ReadOnly: true,
 			Summary: "Say where to send a browser that logs in by single sign-on"},
-		{Method: "POST", Path: "/api/v1/sign-on/finish", Handler: rest.JSON(a.finish), Status: 201,
+		{Method: "POST", Path: "/api/v1/sign-on/finish", Status: 201,
+			Handler: rest.JSON(accounts.WithCookies(a.access.Control, a.finish)),
 			Summary: "Begin a session for a browser that came back from there"},
 	}
 }
@@ -204,26 +206,22 @@ func (a *signOnAPI) begin(r *http.Request) (SignOnBegun, error) {
 	return SignOnBegun{to, *ticket}, nil
 }
 
-func (a *signOnAPI) finish(r *http.Request, in SignOnFinish) (access.Session, error) {
+func (a *signOnAPI) finish(r *http.Request, in SignOnFinish) (accounts.NewSession, error) {
 	query, err := url.ParseQuery(in.Query)
 	if err != nil {
-		return access.Session{}, signOnFailed(signon.ErrAgain)
+		return accounts.NewSession{}, signOnFailed(signon.ErrAgain)
 	}
 	s, err := a.inForce(r)
 	if err != nil {
-		return access.Session{}, err
+		return accounts.NewSession{}, err
 	}
 	who, err := a.provider.Finish(r.Context(), s, &in.Ticket, query)
 	if err != nil {
-		return access.Session{}, signOnFailed(err)
+		return accounts.NewSession{}, signOnFailed(err)
 	}
-	begun, err := a.access.SignOn(r.Context(), access.SignedOn{
-		Subject: who.Subject, Name: who.Name, Role: access.Role(s.Role(who.Groups)), Ungrouped: who.Ungrouped,
+	return a.access.SignOn(r.Context(), access.SignedOn{
+		Subject: who.Subject, Name: who.Name, Role: accounts.Role(s.Role(who.Groups)), Ungrouped: who.Ungrouped,
 	})
-	if err != nil {
-		return access.Session{}, err
-	}
-	return withCookies(r, &begun), nil
 }
 
 // signOnFailed tells the person who logs in what went wrong; a local account still works.

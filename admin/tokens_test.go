@@ -8,18 +8,19 @@ import (
 
 	"muster/admin/access"
 	"muster/admin/admintest"
+	"muster/internal/accounts"
 )
 
 const tokens = "/api/v1/tokens"
 
 func TestTokenLife(t *testing.T) {
 	b := newBed(t)
-	var made access.Token
+	var made accounts.Token
 	b.call(localToken, "POST", tokens, jsonBody(`{"name": "build server", "scope": "write", "expiresIn": "90d"}`), created, &made)
 	if made.Name != "build server" || made.Scope != access.ScopeWrite || !made.Expires.Equal(admintest.Noon.AddDate(0, 0, 90)) || len(made.Secret) < 52 {
 		t.Errorf("made %+v", made)
 	}
-	var list access.TokenList
+	var list accounts.TokenList
 	b.call(made.Secret, "GET", tokens, noBody, ok, &list)
 	if len(list.Tokens) != 1 || list.Tokens[0].ID != made.ID || list.Tokens[0].Secret != "" {
 		t.Errorf("list %+v", list)
@@ -50,7 +51,7 @@ func TestTokenRevoke(t *testing.T) {
 	b.call(first, "GET", "/api/v1/items", noBody, ok, nil)
 	b.refused(localToken, "DELETE", tokens+"/2", noBody, 404, "not-found")
 	b.refused(localToken, "DELETE", tokens+"/first", noBody, 404, "not-found")
-	var made access.Token
+	var made accounts.Token
 	b.call(localToken, "POST", tokens, jsonBody(`{"name": "n", "scope": "read"}`), created, &made)
 	if made.ID != 3 {
 		t.Errorf("number %d was used again", made.ID)
@@ -83,7 +84,7 @@ func TestTokenRefused(t *testing.T) {
 
 func TestSetup(t *testing.T) { // [OPS-2]
 	b := newBed(t)
-	var made access.Token
+	var made accounts.Token
 	b.call("", "POST", "/api/v1/setup", jsonBody(`{"code": "open-sesame"}`), created, &made)
 	b.call(made.Secret, "POST", tokens, jsonBody(`{"name": "n", "scope": "read"}`), created, nil)
 	b.refused("", "POST", "/api/v1/setup", jsonBody(`{"code": "open-sesame"}`), 409, "setup-done")
@@ -116,7 +117,7 @@ func TestSetupCodeStays(t *testing.T) { // [OPS-2]
 	if p.Status != 500 || strings.Contains(p.Detail, "read-only") {
 		t.Errorf("problem %+v", p)
 	}
-	var list access.TokenList
+	var list accounts.TokenList
 	b.call(localToken, "GET", tokens, noBody, ok, &list)
 	if len(list.Tokens) != 0 {
 		t.Errorf("tokens %+v", list)

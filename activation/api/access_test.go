@@ -11,7 +11,7 @@ import (
 	"github.com/pb33f/libopenapi"
 
 	"muster/activation/access"
-	"muster/internal/login"
+	"muster/internal/accounts"
 	"muster/internal/web"
 	"muster/license/ledger/ledgertest"
 )
@@ -28,12 +28,12 @@ type accessRow struct {
 func accessTable(license string) []accessRow {
 	e := "entitlements/" + license
 	return []accessRow{
-		{"GET", "openapi.json", nil, access.Nobody}, {"GET", "setup", nil, access.Nobody}, {"POST", "setup", access.Setup{Code: "x"}, access.Nobody},
-		{"POST", "session", access.Login{Name: "x", Password: "y"}, access.Nobody}, {"POST", "session/passkey-request", nil, access.Nobody},
-		{"POST", "session/passkey", login.PasskeyAnswer{}, access.Nobody},
-		{"GET", "session", nil, access.Auditor}, {"GET", "session/account", nil, access.Auditor}, {"PUT", "session/password", access.PasswordChange{}, access.Auditor}, {"DELETE", "session", nil, access.Auditor},
-		{"POST", "session/app", nil, access.Auditor}, {"PUT", "session/app", login.AppConfirmation{}, access.Auditor}, {"DELETE", "session/app", nil, access.Auditor},
-		{"POST", "passkey-request", nil, access.Auditor}, {"POST", "passkeys", login.PasskeyAnswer{}, access.Auditor}, {"DELETE", "passkeys/0", nil, access.Auditor},
+		{"GET", "openapi.json", nil, access.Nobody}, {"GET", "setup", nil, access.Nobody}, {"POST", "setup", accounts.Setup{Code: "x"}, access.Nobody},
+		{"POST", "session", accounts.Login{Name: "x", Password: "y"}, access.Nobody}, {"POST", "session/passkey-request", nil, access.Nobody},
+		{"POST", "session/passkey", accounts.PasskeyAnswer{}, access.Nobody},
+		{"GET", "session", nil, access.Auditor}, {"GET", "session/account", nil, access.Auditor}, {"PUT", "session/password", accounts.PasswordChange{}, access.Auditor}, {"DELETE", "session", nil, access.Auditor},
+		{"POST", "session/app", nil, access.Auditor}, {"PUT", "session/app", accounts.AppConfirmation{}, access.Auditor}, {"DELETE", "session/app", nil, access.Auditor},
+		{"POST", "passkey-request", nil, access.Auditor}, {"POST", "passkeys", accounts.PasskeyAnswer{}, access.Auditor}, {"DELETE", "passkeys/0", nil, access.Auditor},
 		{"GET", "summary", nil, access.Auditor}, {"GET", "usage", nil, access.Auditor}, {"GET", "audit", nil, access.Auditor}, {"GET", "audit/export", nil, access.Auditor},
 		{"GET", "signer", nil, access.Auditor}, {"GET", "signer/key", nil, access.Auditor}, {"GET", "signatures", nil, access.Auditor}, {"GET", "signatures/export", nil, access.Auditor},
 		{"GET", "messages", nil, access.Auditor}, {"GET", "webhooks", nil, access.Auditor}, {"GET", "mail", nil, access.Auditor},
@@ -50,7 +50,7 @@ func accessTable(license string) []accessRow {
 		{"POST", "messages/test", nil, access.Owner}, {"PUT", "webhooks/x", `{}`, access.Owner}, {"DELETE", "webhooks/x", nil, access.Owner},
 		{"PUT", "mail", `{}`, access.Owner}, {"DELETE", "mail", nil, access.Owner},
 		{"GET", "mail-texts", nil, access.Auditor}, {"PUT", "mail-texts/license.issued", NewMailText{}, access.Owner}, {"DELETE", "mail-texts/license.issued", nil, access.Owner},
-		{"GET", "accounts", nil, access.Owner}, {"PUT", "accounts/x", access.AccountChange{}, access.Owner}, {"DELETE", "accounts/x", nil, access.Owner},
+		{"GET", "accounts", nil, access.Owner}, {"PUT", "accounts/x", accounts.AccountChange{}, access.Owner}, {"DELETE", "accounts/x", nil, access.Owner},
 		{"GET", "sessions", nil, access.Owner}, {"DELETE", "sessions/99", nil, access.Owner},
 		{"GET", "tokens", nil, access.Owner}, {"POST", "tokens", access.NewToken{}, access.Owner}, {"DELETE", "tokens/99", nil, access.Owner},
 	}

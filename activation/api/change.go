@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"muster/activation/access"
 	"muster/activation/store"
 	"muster/internal/chain"
 	"muster/internal/web"
@@ -84,7 +85,7 @@ func changeAfter[Out any](prepare func(*apiRequest) error, f func(*apiRequest, *
 func (x *apiRequest) commit(key string, f func(*store.Tx) (any, error)) error {
 	var answer reply
 	err := x.Store.Write(x.r.Context(), func(tx *store.Tx) error {
-		if err := x.who.CheckStill(tx); err != nil {
+		if err := access.CheckStill(tx, x.who); err != nil {
 			return err
 		}
 		kept, err := x.keptAnswer(tx, key)

@@ -11,6 +11,7 @@ import (
 	"muster/activation/outlook"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/accounts"
 	"muster/internal/chain"
 	"muster/internal/web/rest"
 	"muster/license"
@@ -29,7 +30,7 @@ type apiRequest struct {
 	w        http.ResponseWriter
 	r        *http.Request
 	route    *route
-	who      access.Caller
+	who      accounts.Caller
 	opened   []int64 // entitlements that a customer opened
 	body     []byte  // of a change
 	location string  // of what a change made

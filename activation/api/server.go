@@ -16,6 +16,7 @@ import (
 	"muster/activation/outbox"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/accounts"
 	"muster/internal/notices"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -47,7 +48,7 @@ type Config struct {
 // Server is the API over one store.
 type Server struct {
 	Config
-	access  *access.Control
+	access  *accounts.Control
 	outbox  *outbox.Outbox
 	notices *notices.Log
 	codes   web.Backoff // who guesses activation codes
@@ -59,8 +60,8 @@ type Server struct {
 func New(c Config) *Server {
 	s := &Server{Config: c, outbox: outbox.New(c.Store, c.Now, c.Log), notices: notices.New(c.Log), codes: web.Backoff{Free: codesFree}}
 	s.outbox.Letter = s.letter
-	s.access = access.New(access.Config{
-		Store: c.Store, Notices: s.notices, Now: c.Now, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
+	s.access = access.New(c.Store, accounts.Config{
+		Notices: s.notices, Now: c.Now, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
 	})
 	return s
 }
@@ -129,7 +130,7 @@ func (x *apiRequest) enter() (err error) {
 	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, cmp.Or(x.route.BodyMax, bodyMax))
 	if x.route.Needs == codeHolder {
 		err = x.enterCustomer()
-	} else if x.who, err = x.access.Authorize(x.route.Needs, x.r); err == nil {
+	} else if x.who, err = x.access.Authorize(accounts.Scope(x.route.Needs), x.r); err == nil {
 		x.r = x.r.WithContext(x.who.With(x.r.Context()))
 	}
 	if err != nil {

@@ -2,73 +2,100 @@ package api
 
 import (
 	"net/http"
-	"strconv"
 
 	"muster/activation/access"
+	"muster/internal/accounts"
 	"muster/internal/web/rest"
 )
 
-func (s *Server) accountRoutes() []route {
+// enterRoutes are the first visit, logging in and out, and one's own account.
+func (s *Server) enterRoutes() []route {
+	c := s.access
 	return []route{
-		{Method: "GET", Path: "/api/v1/accounts", Needs: access.Owner, Handler: rest.Gives(s.listAccounts),
+		{Method: "GET", Path: "/api/v1/setup", Handler: rest.Gives(c.SetupState),
+			Summary: "Whether the setup code was used"},
+		{Method: "POST", Path: "/api/v1/setup", Handler: beginsSession(c, c.SetUp), Status: 201,
+			Summary: "Exchange the setup code for the first owner, and log in"},
+		{Method: "GET", Path: "/api/v1/session", Needs: access.Auditor, Handler: rest.Gives(showSession),
+			Summary: "Show who is asking"},
+		{Method: "GET", Path: "/api/v1/session/account", Needs: access.Auditor,
+			Handler: givesAs(c.OwnAccount, access.AccountOf), Summary: "Show one's own account"},
+		{Method: "POST", Path: "/api/v1/session", Handler: beginsSession(c, c.LogIn), Status: 201,
+			Summary: "Log in: begin a session"},
+		{Method: "DELETE", Path: "/api/v1/session", Needs: access.Auditor, Handler: rest.Does(c.LogOut),
+			Summary: "Log out: end the session"},
+		{Method: "PUT", Path: "/api/v1/session/password", Needs: access.Auditor,
+			Handler: beginsSession(c, c.ChangePassword), Summary: "Change one's own password"},
+		{Method: "POST", Path: "/api/v1/session/app", Needs: access.Auditor, Handler: rest.Gives(c.NewApp),
+			Summary: "Make a secret for an authenticator app"},
+		{Method: "PUT", Path: "/api/v1/session/app", Needs: access.Auditor, Handler: rest.Takes(c.ConfirmApp),
+			Summary: "Ask for the app's codes at every login"},
+		{Method: "DELETE", Path: "/api/v1/session/app", Needs: access.Auditor, Handler: rest.Does(c.RemoveApp),
+			Summary: "Ask for the password alone again"},
+		{Method: "POST", Path: "/api/v1/session/passkey-request", Handler: rest.Gives(c.BeginPasskeyLogin),
+			Summary: "Begin a login with a passkey"},
+		{Method: "POST", Path: "/api/v1/session/passkey", Handler: beginsSession(c, c.PasskeyLogin), Status: 201,
+			Summary: "Log in with a passkey"},
+		{Method: "POST", Path: "/api/v1/passkey-request", Needs: access.Auditor, Handler: rest.Gives(c.BeginPasskey),
+			Summary: "Begin to make a passkey for one's own account"},
+		{Method: "POST", Path: "/api/v1/passkeys", Needs: access.Auditor, Handler: rest.Takes(c.AddPasskey),
+			Summary: "Add a passkey to one's own account"},
+		{Method: "DELETE", Path: "/api/v1/passkeys/{number}", Needs: access.Auditor,
+			Handler: rest.Does(c.RemovePasskey), Summary: "Remove a passkey of one's own, by its number from 0"},
+	}
+}
+
+// accountRoutes are all accounts, sessions and tokens, for owners.
+func (s *Server) accountRoutes() []route {
+	c := s.access
+	return []route{
+		{Method: "GET", Path: "/api/v1/accounts", Needs: access.Owner, Handler: givesAs(c.Accounts, access.AccountsOf),
 			Summary: "List the staff's accounts"},
 		{Method: "PUT", Path: "/api/v1/accounts/{name}", Needs: access.Owner, Handler: rest.JSON(s.setAccount),
 			Summary: "Make or change an account; its sessions end"},
-		{Method: "DELETE", Path: "/api/v1/accounts/{name}", Needs: access.Owner, Handler: rest.Does(s.removeAccount),
+		{Method: "DELETE", Path: "/api/v1/accounts/{name}", Needs: access.Owner, Handler: rest.Does(c.RemoveAccount),
 			Summary: "Remove an account; its sessions end"},
-		{Method: "GET", Path: "/api/v1/sessions", Needs: access.Owner, Handler: rest.Gives(s.listSessions),
+		{Method: "GET", Path: "/api/v1/sessions", Needs: access.Owner, Handler: givesAs(c.Sessions, access.SessionsOf),
 			Summary: "List who is logged in"},
-		{Method: "DELETE", Path: "/api/v1/sessions/{id}", Needs: access.Owner, Handler: rest.Does(s.endSession),
+		{Method: "DELETE", Path: "/api/v1/sessions/{id}", Needs: access.Owner, Handler: rest.Does(c.EndSession),
 			Summary: "End a session"},
-		{Method: "GET", Path: "/api/v1/tokens", Needs: access.Owner, Handler: rest.Gives(s.listTokens),
+		{Method: "GET", Path: "/api/v1/tokens", Needs: access.Owner, Handler: givesAs(c.Tokens, access.TokensOf),
 			Summary: "List the API tokens"},
 		{Method: "POST", Path: "/api/v1/tokens", Needs: access.Owner, Handler: rest.JSON(s.makeToken), Status: 201,
 			Summary: "Make an API token; it is shown once"},
-		{Method: "DELETE", Path: "/api/v1/tokens/{id}", Needs: access.Owner, Handler: rest.Does(s.revokeToken),
+		{Method: "DELETE", Path: "/api/v1/tokens/{id}", Needs: access.Owner, Handler: rest.Does(c.RevokeToken),
 			Summary: "Revoke an API token"},
 	}
 }
 
-func (s *Server) listAccounts(r *http.Request) (access.AccountList, error) {
-	return s.access.Accounts(r.Context())
+// givesAs is [rest.Gives] for an answer that this API shows as a type of its own.
+func givesAs[Shared, Own any](f func(*http.Request) (Shared, error), convert func(Shared) Own) rest.Handler {
+	return rest.Gives(func(r *http.Request) (Own, error) {
+		out, err := f(r)
+		return convert(out), err
+	})
 }
 
-func (s *Server) setAccount(r *http.Request, in access.AccountChange) (access.Account, error) {
-	who := access.CallerOf(r.Context())
-	after, _, err := s.access.SetAccount(r.Context(), who.Who(), r.PathValue("name"), in)
-	return after, err
+// beginsSession is a handler that answers with a new session and its cookies.
+func beginsSession[In any](c *accounts.Control, f func(*http.Request, In) (accounts.NewSession, error)) rest.Handler {
+	return rest.JSON(func(r *http.Request, in In) (access.Session, error) {
+		session, err := accounts.WithCookies(c, f)(r, in)
+		return access.SessionOf(session), err
+	})
 }
 
-func (s *Server) removeAccount(r *http.Request) error {
-	who := access.CallerOf(r.Context())
-	return s.access.RemoveAccount(r.Context(), who.Who(), r.PathValue("name"))
+func showSession(r *http.Request) (access.Session, error) {
+	who := accounts.CallerOf(r.Context())
+	return access.Session{ID: int64(who.Session.ID), Account: who.Name, Role: access.Role(who.Scope)}, nil
 }
 
-func (s *Server) listSessions(r *http.Request) (access.SessionList, error) {
-	return s.access.Sessions(r.Context())
-}
-
-// idOf is the number in a path; 0, which nothing has, for what is none.
-func idOf(r *http.Request) int64 {
-	id, _ := strconv.ParseInt(r.PathValue("id"), 10, 64)
-	return id
-}
-
-func (s *Server) endSession(r *http.Request) error {
-	who := access.CallerOf(r.Context())
-	return s.access.EndSession(r.Context(), who.Who(), idOf(r), false)
-}
-
-func (s *Server) listTokens(r *http.Request) (access.TokenList, error) {
-	return s.access.Tokens(r.Context())
+func (s *Server) setAccount(r *http.Request, in accounts.AccountChange) (access.Account, error) {
+	after, _, err := s.access.SetAccount(r, in)
+	return access.AccountOf(after), err
 }
 
 func (s *Server) makeToken(r *http.Request, in access.NewToken) (access.Token, error) {
-	who := access.CallerOf(r.Context())
-	return s.access.MakeToken(r.Context(), who.Who(), in)
-}
-
-func (s *Server) revokeToken(r *http.Request) error {
-	who := access.CallerOf(r.Context())
-	return s.access.RevokeToken(r.Context(), who.Who(), idOf(r))
+	asked := accounts.NewToken{Name: in.Name, Scope: accounts.Scope(in.Role), ExpiresIn: in.ExpiresIn}
+	made, err := s.access.MakeToken(r, asked)
+	return access.TokenOf(made), err
 }

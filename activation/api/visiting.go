@@ -6,10 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"muster/activation/access"
 	"muster/activation/code"
 	"muster/activation/store"
-	"muster/internal/login"
+	"muster/internal/accounts"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 )
@@ -97,8 +96,8 @@ func closed() error {
 	return web.Refuse(http.StatusUnauthorized, "unauthorized", "type in your activation code, or open the link that your vendor sent you")
 }
 
-func callerOfCustomer(organization string) access.Caller {
-	return access.Caller{Name: "customer " + organization}
+func callerOfCustomer(organization string) accounts.Caller {
+	return accounts.Caller{Name: "customer " + organization}
 }
 
 func (x *apiRequest) welcome(row *store.Row[entitlement]) {
@@ -108,7 +107,7 @@ func (x *apiRequest) welcome(row *store.Row[entitlement]) {
 // beginVisit opens an entitlement for a browser, beside those that it has open.
 func beginVisit(r *http.Request, in Opening) (License, error) {
 	x := requestOf(r)
-	secret := login.NewSecret("")
+	secret := accounts.NewSecret("")
 	var answer License
 	err := x.Store.Write(r.Context(), func(tx *store.Tx) error {
 		row, err := x.open(tx, in.Code)
@@ -141,7 +140,7 @@ func beginVisit(r *http.Request, in Opening) (License, error) {
 	if err != nil {
 		return License{}, err
 	}
-	rest.SetCookies(r, login.Cookie(r, VisitCookie, secret, visitLife))
+	rest.SetCookies(r, accounts.Cookie(r, VisitCookie, secret, visitLife))
 	return answer, nil
 }
 
@@ -153,7 +152,7 @@ func endVisit(r *http.Request) error {
 	}
 	err = x.Store.Write(r.Context(), func(tx *store.Tx) error { return visits.Remove(tx, "hash = ?", codeHash(cookie.Value)) })
 	if err == nil {
-		rest.SetCookies(r, login.Cookie(r, VisitCookie, "", -time.Second))
+		rest.SetCookies(r, accounts.Cookie(r, VisitCookie, "", -time.Second))
 	}
 	return err
 }

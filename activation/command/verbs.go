@@ -129,7 +129,7 @@ var groups = []group{
 			method: "PUT", path: "accounts/%s", fields: []field{
 				{"role", "role", text, "auditor, support, issuer or owner"},
 				password,
-				{"reset", "reset", truth, "remove the authenticator app and all passkeys"},
+				{"reset", "reset", truth, "remove the authenticator app and all passkeys, as a new password does"},
 			}},
 		{use: "remove NAME", short: "Remove an account", method: "DELETE", path: "accounts/%s"},
 	}},

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"muster/activation/access"
+	"muster/internal/accounts"
 	"muster/internal/web/pages"
 )
 
@@ -39,7 +40,7 @@ func (x *pageRequest) entrance() error {
 	if x.FromElsewhere() {
 		return x.Again()
 	}
-	var setup access.SetupState
+	var setup accounts.SetupState
 	if err := x.api.Get("setup", &setup); err == nil && !setup.Done {
 		return x.Redirect("setup")
 	}
@@ -70,7 +71,7 @@ func showLogin(x *pageRequest) error {
 func logIn(x *pageRequest) error {
 	return x.submit("login", showLogin, func() error {
 		form := x.R.PostForm
-		in := access.Login{Name: form.Get("name"), Password: form.Get("password"), Code: strings.ReplaceAll(form.Get("code"), " ", "")}
+		in := accounts.Login{Name: form.Get("name"), Password: form.Get("password"), Code: strings.ReplaceAll(form.Get("code"), " ", "")}
 		if err := x.api.Change(http.MethodPost, "session", in, nil); err != nil {
 			return err
 		}
@@ -86,7 +87,7 @@ func logOut(x *pageRequest) error {
 }
 
 func showSetup(x *pageRequest) error {
-	var state access.SetupState
+	var state accounts.SetupState
 	if err := x.api.Get("setup", &state); err != nil {
 		return err
 	}
@@ -102,7 +103,7 @@ func setUp(x *pageRequest) error {
 		if err := pages.Repeated(form.Get("password"), form.Get("again"), "again"); err != nil {
 			return err
 		}
-		in := access.Setup{Code: strings.TrimSpace(form.Get("code")), Name: form.Get("name"), Password: form.Get("password")}
+		in := accounts.Setup{Code: strings.TrimSpace(form.Get("code")), Name: form.Get("name"), Password: form.Get("password")}
 		if err := x.api.Change(http.MethodPost, "setup", in, nil); err != nil {
 			return err
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"muster/activation/access"
-	"muster/internal/login"
+	"muster/internal/accounts"
 	"muster/internal/web/pages"
 )
 
@@ -23,7 +23,7 @@ type securityPage struct {
 	access.TokenList
 	Own     access.Account
 	Made    *access.Token
-	App     *login.App
+	App     *accounts.App
 	Picture template.URL // of the app's address, as a QR code
 }
 
@@ -49,7 +49,7 @@ func changePassword(x *pageRequest) error {
 		if err := pages.Repeated(form.Get("new"), form.Get("again"), "again"); err != nil {
 			return err
 		}
-		if err := x.api.Change(http.MethodPut, "session/password", access.PasswordChange{Old: form.Get("old"), New: form.Get("new")}, nil); err != nil {
+		if err := x.api.Change(http.MethodPut, "session/password", accounts.PasswordChange{Old: form.Get("old"), New: form.Get("new")}, nil); err != nil {
 			return err
 		}
 		return x.Done("security", "Your password is changed. Your other sessions have ended.")
@@ -57,7 +57,7 @@ func changePassword(x *pageRequest) error {
 }
 
 func newApp(x *pageRequest) error {
-	data := &securityPage{App: new(login.App)}
+	data := &securityPage{App: new(accounts.App)}
 	if err := x.api.Change(http.MethodPost, "session/app", nil, data.App); err != nil {
 		return err
 	}
@@ -75,10 +75,10 @@ func (x *pageRequest) showApp(data *securityPage) error {
 
 func confirmApp(x *pageRequest) error {
 	again := func(x *pageRequest) error {
-		return x.showApp(&securityPage{App: &login.App{Secret: x.R.PostForm.Get("secret"), URL: x.R.PostForm.Get("url")}})
+		return x.showApp(&securityPage{App: &accounts.App{Secret: x.R.PostForm.Get("secret"), URL: x.R.PostForm.Get("url")}})
 	}
 	return x.submit("app", again, func() error {
-		in := login.AppConfirmation{Secret: x.R.PostForm.Get("secret"), Code: strings.ReplaceAll(x.R.PostForm.Get("code"), " ", "")}
+		in := accounts.AppConfirmation{Secret: x.R.PostForm.Get("secret"), Code: strings.ReplaceAll(x.R.PostForm.Get("code"), " ", "")}
 		if err := x.api.Change(http.MethodPut, "session/app", in, nil); err != nil {
 			return err
 		}
@@ -120,7 +120,7 @@ func setAccount(x *pageRequest) error {
 				return err
 			}
 		}
-		in := access.AccountChange{Role: access.Role(x.R.PostForm.Get("role")), Password: x.R.PostForm.Get("password"), Reset: x.R.PostForm.Get("reset") != ""}
+		in := accounts.AccountChange{Role: accounts.Role(x.R.PostForm.Get("role")), Password: x.R.PostForm.Get("password"), Reset: x.R.PostForm.Get("reset") != ""}
 		if err := x.api.Change(http.MethodPut, pages.At("accounts", name), in, nil); err != nil {
 			return err
 		}

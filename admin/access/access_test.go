@@ -6,10 +6,10 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +19,7 @@ import (
 	"muster/admin/objects"
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/login"
+	"muster/internal/accounts"
 	"muster/internal/notices"
 	"muster/internal/web"
 )
@@ -30,6 +30,8 @@ type bed struct {
 	t      *testing.T
 	server *admintest.Server
 	log    *bytes.Buffer
+
+	noLeader bool
 }
 
 func newBed(t *testing.T) *bed {
@@ -42,33 +44,58 @@ func newBed(t *testing.T) *bed {
 func (b *bed) restart() {
 	log := slog.New(slog.NewTextHandler(b.log, nil))
 	b.Control = New(Config{
-		Store: objects.NewStore(b.server), Audit: audit.New(b.server), Notices: notices.New(log),
-		Now: b.server.Now, LocalToken: "the-machines-own", SetupCode: b.server.SetupCode, SetupDone: b.server.SetupDone,
+		Store: objects.NewStore(b.server), Audit: audit.New(b.server), Leaderless: func() bool { return b.noLeader },
+		Config: accounts.Config{
+			Notices: notices.New(log), Now: b.server.Now, LocalToken: "the-machines-own",
+			SetupCode: b.server.SetupCode, SetupDone: b.server.SetupDone,
+		},
 	})
 }
 
 const password = "correct horse"
 
-var here = login.Visitor{Source: netip.MustParsePrefix("10.0.0.77/32")}
+// request is a request of the caller "test", with pairs of names and values in its path.
+func (b *bed) request(path ...string) *http.Request {
+	ctx := accounts.Caller{Name: "test"}.With(b.t.Context())
+	r := httptest.NewRequestWithContext(ctx, "POST", "http://localhost:4880/", nil)
+	r.RemoteAddr = "10.0.0.77:5555"
+	for i := 0; i < len(path); i += 2 {
+		r.SetPathValue(path[i], path[i+1])
+	}
+	return r
+}
 
-func (b *bed) account(name string, role Role) {
+// within is a request within a session.
+func (b *bed) within(s accounts.NewSession) *http.Request {
 	b.t.Helper()
-	if _, _, err := b.Accounts.Set(b.t.Context(), "test", name, AccountChange{Role: role, Password: password}); err != nil {
+	who, err := b.by(ScopeRead, "", s.Secret)
+	b.is(err, "")
+	return b.request().WithContext(who.With(b.t.Context()))
+}
+
+func (b *bed) set(name string, in accounts.AccountChange) error {
+	_, _, err := b.SetAccount(b.request("name", name), in)
+	return err
+}
+
+func (b *bed) account(name string, role accounts.Role) {
+	b.t.Helper()
+	if err := b.set(name, accounts.AccountChange{Role: role, Password: password}); err != nil {
 		b.t.Fatal(err)
 	}
 }
 
-func (b *bed) logIn(name string) Begun {
+func (b *bed) logIn(name string) accounts.NewSession {
 	b.t.Helper()
-	begun, err := b.LogIn(b.t.Context(), here, Login{Name: name, Password: password})
+	session, err := b.LogIn(b.request(), Login{Name: name, Password: password})
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	return begun
+	return session
 }
 
 // by is who a token is, or a session's secret.
-func (b *bed) by(wanted Scope, token, session string) (Caller, error) {
+func (b *bed) by(wanted Scope, token, session string) (accounts.Caller, error) {
 	r := httptest.NewRequest("GET", "http://10.0.0.5:48080/api/v1/items", nil)
 	r.RemoteAddr = "10.0.0.77:5555"
 	if token != "" {
@@ -105,7 +132,7 @@ func TestAuthorize(t *testing.T) { // [OPS-2]
 	b.account("admin", RoleAdmin)
 	b.account("viewer", RoleViewer)
 	token := func(scope Scope) string {
-		made, err := b.Tokens.Make(t.Context(), "test", NewToken{Name: string(scope), Scope: scope})
+		made, err := b.MakeToken(b.request(), accounts.NewToken{Name: string(scope), Scope: scope})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -140,14 +167,12 @@ func TestAuthorize(t *testing.T) { // [OPS-2]
 func TestSessionsEndWithTheAccountsChange(t *testing.T) {
 	for name, change := range map[string]func(b *bed) error{
 		"password": func(b *bed) error {
-			_, _, err := b.Accounts.Set(b.t.Context(), "test", "viewer", AccountChange{Password: "battery staple"})
-			return err
+			return b.set("viewer", accounts.AccountChange{Password: "battery staple"})
 		},
 		"role": func(b *bed) error {
-			_, _, err := b.Accounts.Set(b.t.Context(), "test", "viewer", AccountChange{Role: RoleAdmin})
-			return err
+			return b.set("viewer", accounts.AccountChange{Role: RoleAdmin})
 		},
-		"removal": func(b *bed) error { return b.Accounts.Remove(b.t.Context(), "test", "viewer") },
+		"removal": func(b *bed) error { return b.RemoveAccount(b.request("name", "viewer")) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBed(t)
@@ -172,13 +197,11 @@ func TestSessionsEndWithTheAccountsChange(t *testing.T) {
 // There is always an admin, and what is refused changes nothing.
 func TestLastAdmin(t *testing.T) {
 	b := newBed(t)
-	_, _, err := b.Accounts.Set(t.Context(), "test", "first", AccountChange{Password: password})
-	b.is(err, "last-admin")
+	b.is(b.set("first", accounts.AccountChange{Password: password}), "last-admin")
 	b.account("admin", RoleAdmin)
-	_, _, err = b.Accounts.Set(t.Context(), "test", "admin", AccountChange{Role: RoleViewer})
-	b.is(err, "last-admin")
-	b.is(b.Accounts.Remove(t.Context(), "test", "admin"), "last-admin")
-	list, err := b.Accounts.List(t.Context())
+	b.is(b.set("admin", accounts.AccountChange{Role: RoleViewer}), "last-admin")
+	b.is(b.RemoveAccount(b.request("name", "admin")), "last-admin")
+	list, err := b.Accounts(b.request())
 	if err != nil || len(list.Accounts) != 1 || list.Accounts[0].Role != RoleAdmin {
 		t.Errorf("%+v, %v", list, err)
 	}
@@ -189,7 +212,7 @@ func TestSecretsAreStoredHashed(t *testing.T) {
 	b := newBed(t)
 	b.account("admin", RoleAdmin)
 	session := b.logIn("admin")
-	token, err := b.Tokens.Make(t.Context(), "test", NewToken{Name: "n", Scope: ScopeRead})
+	token, err := b.MakeToken(b.request(), accounts.NewToken{Name: "n", Scope: ScopeRead})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -208,7 +231,7 @@ func TestSecretsAreStoredHashed(t *testing.T) {
 				}
 			}
 		}
-		var stored tokenObject
+		var stored accounts.StoredToken
 		if err := json.Unmarshal(c.Object(catalog.ObjectKey{Kind: objects.Token, ID: token.ID}), &stored); err != nil {
 			return err
 		}
@@ -229,9 +252,9 @@ func TestSecretsAreStoredHashed(t *testing.T) {
 // are refused, of sessions the oldest goes.
 func TestBounds(t *testing.T) {
 	b := newBed(t)
-	err := b.Tokens.tokens.Edit(t.Context(), func(c *engine.Core, _ []objects.Object[tokenObject]) error {
-		for range tokensMax {
-			if _, err := b.Tokens.tokens.Add(c, &tokenObject{Name: "n", Scope: ScopeRead}); err != nil {
+	err := b.store.tokens.kind.Edit(t.Context(), func(c *engine.Core, _ []objects.Object[accounts.StoredToken]) error {
+		for range accounts.TokensMax {
+			if _, err := b.store.tokens.kind.Add(c, &accounts.StoredToken{Name: "n", Scope: ScopeRead}); err != nil {
 				return err
 			}
 		}
@@ -240,21 +263,21 @@ func TestBounds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = b.Tokens.Make(t.Context(), "test", NewToken{Name: "n", Scope: ScopeRead})
+	_, err = b.MakeToken(b.request(), accounts.NewToken{Name: "n", Scope: ScopeRead})
 	b.is(err, "too-many-tokens")
 	b.account("admin", RoleAdmin)
-	var first, last Begun
-	err = b.Sessions.sessions.Edit(t.Context(), func(c *engine.Core, _ []objects.Object[sessionObject]) (err error) {
-		first, err = b.Sessions.add(c, &accountObject{Name: "admin"})
-		for i := 0; i < sessionsMax && err == nil; i++ {
-			last, err = b.Sessions.add(c, &accountObject{Name: "admin"})
+	var first, last accounts.NewSession
+	err = b.store.Write(t.Context(), func(tx accounts.Tx) (err error) {
+		first, err = b.AddSession(tx, &accounts.StoredAccount{Name: "admin"}, time.Hour, false)
+		for i := 0; i < accounts.SessionsMax && err == nil; i++ {
+			last, err = b.AddSession(tx, &accounts.StoredAccount{Name: "admin"}, time.Hour, false)
 		}
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if list, err := b.Sessions.List(t.Context()); err != nil || len(list.Sessions) != sessionsMax {
+	if list, err := b.Sessions(b.request()); err != nil || len(list.Sessions) != accounts.SessionsMax {
 		t.Errorf("%d sessions, %v", len(list.Sessions), err)
 	}
 	_, err = b.by(ScopeRead, "", first.Secret)
@@ -267,47 +290,51 @@ func TestBounds(t *testing.T) {
 func TestSessionLife(t *testing.T) {
 	b := newBed(t)
 	b.account("admin", RoleAdmin)
-	begun := b.logIn("admin")
-	b.server.Time = b.server.Time.Add(sessionLife - time.Second)
-	_, err := b.by(ScopeRead, "", begun.Secret)
+	session := b.logIn("admin")
+	b.server.Time = b.server.Time.Add(accounts.SessionLife - time.Second)
+	_, err := b.by(ScopeRead, "", session.Secret)
 	b.is(err, "")
 	b.server.Time = b.server.Time.Add(time.Second)
-	_, err = b.by(ScopeRead, "", begun.Secret)
+	_, err = b.by(ScopeRead, "", session.Secret)
 	b.is(err, "unauthorized")
 	again := b.logIn("admin")
-	b.is(b.Sessions.End(t.Context(), "test", again.Session.ID), "")
-	b.is(b.Sessions.End(t.Context(), "test", again.Session.ID), "not-found")
+	b.is(b.EndSession(b.request("id", fmt.Sprint(again.Session.ID))), "")
+	b.is(b.EndSession(b.request("id", fmt.Sprint(again.Session.ID))), "not-found")
 }
 
 // The code buys one thing, once; what could not use it up has bought nothing.
 func TestSetupCode(t *testing.T) { // [OPS-2]
 	b := newBed(t)
 	for range 3 {
-		_, _, err := b.Setup.Exchange(t.Context(), here.Source, Setup{Code: "guess"})
+		_, err := b.SetUpToken(b.request(), "guess")
 		b.is(err, "wrong-setup-code")
 	}
-	_, _, err := b.Setup.Exchange(t.Context(), here.Source, Setup{Code: "open-sesame"})
+	_, err := b.SetUpToken(b.request(), "open-sesame")
 	b.is(err, "too-many-attempts")
 	b.server.Time = b.server.Time.Add(time.Second)
 	b.server.SetupFault = errors.New("read-only file system")
-	for _, in := range []Setup{{Code: "open-sesame"}, {Code: "open-sesame", Password: password}} {
-		if _, _, err := b.Setup.Exchange(t.Context(), here.Source, in); !errors.Is(err, b.server.SetupFault) {
-			t.Errorf("%+v: %v", in, err)
+	setup := accounts.Setup{Code: "open-sesame", Name: AdminAccount, Password: password}
+	_, forToken := b.SetUpToken(b.request(), setup.Code)
+	_, forAccount := b.SetUp(b.request(), setup)
+	byCommand := b.set("ann", accounts.AccountChange{Role: RoleAdmin, Password: password})
+	for i, err := range []error{forToken, forAccount, byCommand} {
+		if !errors.Is(err, b.server.SetupFault) {
+			t.Errorf("way %d: %v", i, err)
 		}
 	}
-	tokens, err := b.Tokens.List(t.Context())
-	accounts, err2 := b.Accounts.List(t.Context())
-	if err := errors.Join(err, err2); err != nil || len(tokens.Tokens) != 0 || len(accounts.Accounts) != 0 {
-		t.Errorf("%+v, %+v, %v", tokens, accounts, err)
+	tokens, err := b.Tokens(b.request())
+	people, err2 := b.Accounts(b.request())
+	if err := errors.Join(err, err2); err != nil || len(tokens.Tokens) != 0 || len(people.Accounts) != 0 {
+		t.Errorf("%+v, %+v, %v", tokens, people, err)
 	}
 	b.server.SetupFault = nil
-	token, begun, err := b.Setup.Exchange(t.Context(), here.Source, Setup{Code: "open-sesame", Password: password})
-	if err != nil || token != nil || begun.Session.Account != AdminAccount || begun.Session.Scope != ScopeWrite {
-		t.Errorf("%+v, %+v, %v", token, begun, err)
+	session, err := b.SetUp(b.request(), setup)
+	if err != nil || session.Session.Account != AdminAccount || session.Session.Scope != ScopeWrite {
+		t.Errorf("%+v, %v", session, err)
 	}
-	_, _, err = b.Setup.Exchange(t.Context(), here.Source, Setup{Code: ""})
+	_, err = b.SetUpToken(b.request(), "")
 	b.is(err, "setup-done")
-	if !b.Setup.State().Done {
+	if state, _ := b.SetupState(b.request()); !state.Done {
 		t.Error("the code is said to be good still")
 	}
 }
@@ -316,9 +343,9 @@ func TestSetupCode(t *testing.T) { // [OPS-2]
 func TestRestart(t *testing.T) {
 	b := newBed(t)
 	b.account("admin", RoleAdmin)
-	begun := b.logIn("admin")
+	session := b.logIn("admin")
 	b.restart()
-	who, err := b.by(ScopeWrite, "", begun.Secret)
+	who, err := b.by(ScopeWrite, "", session.Secret)
 	if err != nil || who.Name != "admin" {
 		t.Errorf("%+v, %v", who, err)
 	}
@@ -326,7 +353,58 @@ func TestRestart(t *testing.T) {
 	if err != nil || len(page.Entries) != 1 || page.Entries[0].What != "account.set" || page.Entries[0].Who != "test" {
 		t.Errorf("%+v, %v", page, err)
 	}
-	if got := CallerOf(who.With(context.Background())); got != who {
+	if got := accounts.CallerOf(who.With(context.Background())); got != who {
 		t.Errorf("%+v, want %+v", got, who)
 	}
+}
+
+// Two who have the code at the same time get one thing together.
+func TestSetupCodeBuysOneThing(t *testing.T) { // [OPS-2]
+	b := newBed(t)
+	slower := b.overtaken(func() {
+		_, err := b.SetUpToken(b.request(), "open-sesame")
+		b.is(err, "")
+	})
+	_, err := slower.SetUpToken(b.request(), "open-sesame")
+	b.is(err, "setup-done")
+	if list, err := b.Tokens(b.request()); err != nil || len(list.Tokens) != 1 {
+		t.Errorf("%+v, %v", list, err)
+	}
+
+	b = newBed(t)
+	slower = b.overtaken(func() { b.account("ann", RoleAdmin) })
+	_, err = slower.SetUp(b.request(), accounts.Setup{Code: "open-sesame", Name: AdminAccount, Password: password})
+	b.is(err, "setup-done")
+}
+
+// overtaken is a control whose changes come just after another one: between its checks and its Write.
+func (b *bed) overtaken(other func()) *accounts.Control { return b.Over(slowStore{b.store, other}) }
+
+type slowStore struct {
+	accounts.Store
+	before func()
+}
+
+func (s slowStore) Write(ctx context.Context, f func(accounts.Tx) error) error {
+	s.before()
+	return s.Store.Write(ctx, f)
+}
+
+// Nodes pass callers on to a leader that may be of another release.
+func TestCallerKeepsItsJSON(t *testing.T) {
+	const released = `{"Name":"ann","Scope":"write","Session":{"id":7,"account":"ann","scope":"write",` +
+		`"created":"2026-11-23T12:00:00Z","expires":"2026-11-24T00:00:00Z","zone":"UTC"},"Token":3}`
+	var who accounts.Caller
+	if err := json.Unmarshal([]byte(released), &who); err != nil || asJSON(t, who) != released {
+		t.Errorf("%s, %v", asJSON(t, who), err)
+	}
+}
+
+func asJSON(t *testing.T, v any) string {
+	t.Helper()
+	text, err := json.Marshal(v)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"muster/admin/access"
+	"muster/internal/accounts"
 	"muster/internal/web/pages"
 )
 
@@ -72,7 +73,7 @@ func logOut(x *pageRequest) error {
 // showSetup is the first visit [OPS-2]; on a server that is set up there is
 // nothing to do there.
 func showSetup(x *pageRequest) error {
-	var state access.SetupState
+	var state accounts.SetupState
 	if err := x.api.Get("setup", &state); err != nil {
 		return err
 	}

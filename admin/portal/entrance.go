@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/admin/access"
+	"muster/internal/accounts"
 	"muster/internal/web"
 	"muster/internal/web/pages"
 )
@@ -13,7 +14,7 @@ import (
 type pageRequest struct {
 	pages.Request
 	api pages.API
-	who access.Session // no account: not logged in
+	who accounts.Session // no account: not logged in
 }
 
 // Done says what a change did and, where that is possible, offers to undo it; the browser
@@ -67,7 +68,7 @@ func (x *pageRequest) entrance() error {
 	if x.FromElsewhere() {
 		return x.Again()
 	}
-	var setup access.SetupState
+	var setup accounts.SetupState
 	if err := x.api.Get("setup", &setup); err == nil && !setup.Done {
 		return x.Redirect("setup")
 	}

@@ -19,6 +19,7 @@ import (
 	"muster/admin/access"
 	"muster/admin/admintest"
 	"muster/engine"
+	"muster/internal/accounts"
 	"muster/license"
 	"muster/protocol"
 )
@@ -149,7 +150,7 @@ type visitor struct {
 func (b *bed) visitor() *visitor { return &visitor{b, map[string]string{}} }
 
 // as logs in with an account of this role, which is named after it.
-func (b *bed) as(role access.Role) *visitor {
+func (b *bed) as(role accounts.Role) *visitor {
 	b.t.Helper()
 	b.call("PUT", "accounts/"+string(access.RoleAdmin), access.AccountChange{Role: access.RoleAdmin, Password: password}, nil) // without one there is no other
 	b.call("PUT", "accounts/"+string(role), access.AccountChange{Role: role, Password: password}, nil)

@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"muster/admin/access"
+	"muster/internal/accounts"
 	"muster/internal/web/walk"
 )
 
 // Every link of every page leads to a page, and every button works, for each role.
 func TestEveryLinkAndButton(t *testing.T) {
-	roles := []access.Role{access.RoleViewer, access.RoleAdmin}
+	roles := []accounts.Role{access.RoleViewer, access.RoleAdmin}
 	if testing.Short() {
 		roles = roles[1:]
 	}
@@ -24,7 +25,7 @@ func TestEveryLinkAndButton(t *testing.T) {
 			if len(pages) < 30 {
 				t.Errorf("%d pages were found", len(pages))
 			}
-			if n, least := walker.Buttons(pages), map[access.Role]int{access.RoleViewer: 2, access.RoleAdmin: 40}[role]; n < least {
+			if n, least := walker.Buttons(pages), map[accounts.Role]int{access.RoleViewer: 2, access.RoleAdmin: 40}[role]; n < least {
 				t.Errorf("%d buttons were found", n)
 			}
 		})

@@ -9,7 +9,7 @@ import (
 
 	"muster/admin"
 	"muster/admin/access"
-	"muster/internal/login"
+	"muster/internal/accounts"
 	"muster/internal/web/pages"
 )
 
@@ -40,15 +40,15 @@ func (p *Portal) securityRoutes() []route {
 // securityPage is who and what may come in. A viewer sees the vendor keys and the
 // own password alone.
 type securityPage struct {
-	Accounts   []access.Account
-	Sessions   []access.Session
-	Tokens     []access.Token
+	Accounts   []accounts.Account
+	Sessions   []accounts.Session
+	Tokens     []accounts.Token
 	VendorKeys []admin.VendorKey
-	SignOn     admin.SignOn  // without an issuer: there is none
-	Made       *access.Token // the token that was just made: its secret is shown once
-	Own        access.Account
-	App        *login.App   // that is being set up
-	Picture    template.URL // of it, to scan
+	SignOn     admin.SignOn    // without an issuer: there is none
+	Made       *accounts.Token // the token that was just made: its secret is shown once
+	Own        accounts.Account
+	App        *accounts.App // that is being set up
+	Picture    template.URL  // of it, to scan
 }
 
 func showSecurity(x *pageRequest) error {
@@ -71,10 +71,10 @@ func (x *pageRequest) security() (*securityPage, error) {
 	if !x.Admin {
 		return data, nil
 	}
-	var accounts access.AccountList
-	var sessions access.SessionList
-	var tokens access.TokenList
-	for path, out := range map[string]any{"accounts": &accounts, "sessions": &sessions, "tokens": &tokens} {
+	var people accounts.AccountList
+	var sessions accounts.SessionList
+	var tokens accounts.TokenList
+	for path, out := range map[string]any{"accounts": &people, "sessions": &sessions, "tokens": &tokens} {
 		if err := x.api.Get(path, out); err != nil {
 			return nil, err
 		}
@@ -82,7 +82,7 @@ func (x *pageRequest) security() (*securityPage, error) {
 	if err := x.api.Get("sign-on", &data.SignOn); err != nil && pages.ProblemIn(err) == nil {
 		return nil, err
 	}
-	data.Accounts, data.Sessions, data.Tokens = accounts.Accounts, sessions.Sessions, tokens.Tokens
+	data.Accounts, data.Sessions, data.Tokens = people.Accounts, sessions.Sessions, tokens.Tokens
 	return data, nil
 }
 
@@ -92,7 +92,7 @@ func changePassword(x *pageRequest) error {
 		if err := pages.Repeated(form.Get("new"), form.Get("again"), "again"); err != nil {
 			return err
 		}
-		in := access.PasswordChange{Old: form.Get("old"), New: form.Get("new")}
+		in := accounts.PasswordChange{Old: form.Get("old"), New: form.Get("new")}
 		if err := x.api.Change(http.MethodPut, "session/password", in, nil); err != nil {
 			return err
 		}
@@ -101,7 +101,7 @@ func changePassword(x *pageRequest) error {
 }
 
 func newApp(x *pageRequest) error {
-	var app login.App
+	var app accounts.App
 	if err := x.api.Change(http.MethodPost, "session/app", nil, &app); err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func newApp(x *pageRequest) error {
 }
 
 // showApp shows what the authenticator app is set up with.
-func (x *pageRequest) showApp(app *login.App) error {
+func (x *pageRequest) showApp(app *accounts.App) error {
 	data, err := x.security()
 	if err != nil {
 		return err
@@ -123,10 +123,10 @@ func (x *pageRequest) showApp(app *login.App) error {
 
 func confirmApp(x *pageRequest) error {
 	again := func(x *pageRequest) error {
-		return x.showApp(&login.App{Secret: x.R.PostForm.Get("secret"), URL: x.R.PostForm.Get("url")})
+		return x.showApp(&accounts.App{Secret: x.R.PostForm.Get("secret"), URL: x.R.PostForm.Get("url")})
 	}
 	return x.submit("app", again, func() error {
-		in := login.AppConfirmation{Secret: x.R.PostForm.Get("secret"), Code: strings.ReplaceAll(x.R.PostForm.Get("code"), " ", "")}
+		in := accounts.AppConfirmation{Secret: x.R.PostForm.Get("secret"), Code: strings.ReplaceAll(x.R.PostForm.Get("code"), " ", "")}
 		if err := x.api.Change(http.MethodPut, "session/app", in, nil); err != nil {
 			return err
 		}
@@ -159,14 +159,14 @@ func addAccount(x *pageRequest) error {
 		if name == "" {
 			return pages.Problem(http.StatusUnprocessableEntity, "invalid", "name", "Give the account a name.")
 		}
-		var known access.AccountList
+		var known accounts.AccountList
 		if err := x.api.Get("accounts", &known); err != nil {
 			return err
 		}
-		if slices.ContainsFunc(known.Accounts, func(a access.Account) bool { return a.Name == name }) { // its password would be another one
+		if slices.ContainsFunc(known.Accounts, func(a accounts.Account) bool { return a.Name == name }) { // its password would be another one
 			return pages.Problem(http.StatusConflict, "conflict", "name", fmt.Sprintf("The account %s is there already. Change it in the list.", name))
 		}
-		return x.putAccount(name, access.AccountChange{Role: access.Role(form.Get("role")), Password: form.Get("password")}, "The account "+name+" is set.")
+		return x.putAccount(name, access.AccountChange{Role: accounts.Role(form.Get("role")), Password: form.Get("password")}, "The account "+name+" is set.")
 	})
 }
 
@@ -174,7 +174,7 @@ func setAccount(x *pageRequest) error {
 	name := x.R.PathValue("name")
 	return x.submit("account-"+name, showSecurity, func() error {
 		form := x.R.PostForm
-		return x.putAccount(name, access.AccountChange{Role: access.Role(form.Get("role")), Password: form.Get("password")},
+		return x.putAccount(name, access.AccountChange{Role: accounts.Role(form.Get("role")), Password: form.Get("password")},
 			"The account "+name+" is changed. Its sessions have ended.")
 	})
 }
@@ -209,8 +209,8 @@ func endSession(x *pageRequest) error {
 func makeToken(x *pageRequest) error {
 	return x.submit("token", showSecurity, func() error {
 		form := x.R.PostForm
-		in := access.NewToken{Name: form.Get("name"), Scope: access.Scope(form.Get("scope")), ExpiresIn: form.Get("expires")}
-		var made access.Token
+		in := accounts.NewToken{Name: form.Get("name"), Scope: access.Scope(form.Get("scope")), ExpiresIn: form.Get("expires")}
+		var made accounts.Token
 		if err := x.api.Change(http.MethodPost, "tokens", in, &made); err != nil {
 			return err
 		}

@@ -20,7 +20,7 @@ func TestOwnPassword(t *testing.T) { // [OPS-2]
 	v.page("/security").has("Your password", "Acme Inc")
 	v.page("/security").lacks("API tokens", "Accounts", "Ticket keys")
 	path := "/security/password"
-	v.post(path, "old", "wrong", "new", "battery staple", "again", "battery staple").has("That is not your present password", `id="own-old-error"`)
+	v.post(path, "old", "wrong", "new", "battery staple", "again", "battery staple").has("That is not your current password", `id="own-old-error"`)
 	v.post(path, "old", password, "new", "short", "again", "short").has("10 to 256 characters", `id="own-new-error"`)
 	v.post(path, "old", password, "new", "battery staple", "again", "another").has("The two passwords differ")
 	const session = access.SessionCookie + "_48080"

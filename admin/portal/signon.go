@@ -10,7 +10,7 @@ import (
 
 	"muster/admin"
 	"muster/admin/signon"
-	"muster/internal/login"
+	"muster/internal/accounts"
 	"muster/internal/web"
 	"muster/internal/web/pages"
 )
@@ -98,7 +98,7 @@ func removeSignOn(x *pageRequest) error {
 
 // keepAway sets the cookie. It has to come along when another site sends the browser back.
 func (x *pageRequest) keepAway(value string, life time.Duration) {
-	cookie := login.Cookie(x.R, signOnCookie, value, life)
+	cookie := accounts.Cookie(x.R, signOnCookie, value, life)
 	cookie.Name, cookie.SameSite = web.CookieName(x.R, signOnCookie), http.SameSiteLaxMode
 	http.SetCookie(x.W, cookie)
 }

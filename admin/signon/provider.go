@@ -14,7 +14,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"muster/internal/login"
+	"muster/internal/accounts"
 	"muster/internal/outbound"
 )
 
@@ -77,7 +77,7 @@ func (p *Provider) Begin(ctx context.Context, s *Settings, back string) (to stri
 	if err != nil {
 		return "", nil, err
 	}
-	t = &Ticket{State: login.NewSecret(""), Nonce: login.NewSecret(""), Verifier: oauth2.GenerateVerifier(), Back: back, Until: p.Now()/1e9 + int64(Time/time.Second)}
+	t = &Ticket{State: accounts.NewSecret(""), Nonce: accounts.NewSecret(""), Verifier: oauth2.GenerateVerifier(), Back: back, Until: p.Now()/1e9 + int64(Time/time.Second)}
 	return k.config(back).AuthCodeURL(t.State, oidc.Nonce(t.Nonce), oauth2.S256ChallengeOption(t.Verifier)), t, nil
 }
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"muster/admin/access"
+	"muster/internal/accounts"
 	"muster/license"
 )
 
@@ -38,7 +38,7 @@ func TestServeMetricsToken(t *testing.T) {
 	if got := metrics(""); got != http.StatusOK {
 		t.Errorf("without the setting: %d", got)
 	}
-	var made access.Token
+	var made accounts.Token
 	if err := json.Unmarshal([]byte(c.ok(words("token create --name prometheus --scope metrics --json")).stdout), &made); err != nil {
 		t.Fatal(err)
 	}

@@ -221,7 +221,7 @@ func TestAPITokens(t *testing.T) {
 	c.fails(program.ExitFailed, "token refused", "item", "list", "--token", secret)
 	c.fails(program.ExitFailed, "no token 1", words("token revoke 1")...)
 	c.fails(program.ExitUsage, "--scope", words("token create --name n")...)
-	c.fails(program.ExitFailed, "expected read, write or metrics", words("token create --name n --scope all")...)
+	c.fails(program.ExitFailed, "expected metrics, read or write", words("token create --name n --scope all")...)
 }
 
 func TestAPIVendorKeysAndAddresses(t *testing.T) { // [FILE-5] [PRJ-4]

@@ -12,6 +12,7 @@ import (
 	"muster/admin"
 	"muster/admin/access"
 	"muster/client"
+	"muster/internal/accounts"
 	"muster/license"
 )
 
@@ -109,7 +110,7 @@ func (w *world) send(method, path, contentType string, body []byte, out any) {
 	}
 }
 
-func (w *world) account(name string, role access.Role) {
+func (w *world) account(name string, role accounts.Role) {
 	w.t.Helper()
 	w.call(http.MethodPut, "accounts/"+name, access.AccountChange{Role: role, Password: showcasePassword}, nil)
 }

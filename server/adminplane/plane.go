@@ -12,8 +12,8 @@ import (
 
 	"muster/admin"
 	"muster/admin/metrics"
+	"muster/internal/accounts"
 	"muster/internal/build"
-	"muster/internal/login"
 	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/server/parts"
@@ -96,18 +96,18 @@ func (p *Plane) Note() error {
 func (p *Plane) offerSetup() error {
 	needed, err := p.API.NeedsSetup(context.Background())
 	if err == nil && needed {
-		_, err = login.SecretFile(p.server.Path(SetupFile))
+		_, err = accounts.SecretFile(p.server.Path(SetupFile))
 	}
 	return err
 }
 
 func (p *Plane) open() error {
-	token, err := login.SecretFile(p.server.Path(admin.TokenFile))
+	token, err := accounts.SecretFile(p.server.Path(admin.TokenFile))
 	if err != nil {
 		return err
 	}
 	if p.server.Dir.Fresh && !p.server.Dir.Replicated {
-		if _, err := login.SecretFile(p.server.Path(SetupFile)); err != nil {
+		if _, err := accounts.SecretFile(p.server.Path(SetupFile)); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"muster/admin/access"
+	"muster/internal/accounts"
 
 	"github.com/spf13/cobra"
 
@@ -12,7 +13,7 @@ import (
 
 func (a *connection) accountCommands() *cobra.Command {
 	list := a.command("list", "List the accounts that may log in to the portal", cobra.NoArgs, func(s *session, _ []string) error {
-		return showAnswer(s, http.MethodGet, remote.Path("accounts"), nil, func(t *table, list *access.AccountList) {
+		return showAnswer(s, http.MethodGet, remote.Path("accounts"), nil, func(t *table, list *accounts.AccountList) {
 			t.row("ACCOUNT", "ROLE", "CREATED", "PASSWORD CHANGED")
 			for _, v := range list.Accounts {
 				t.row(v.Name, v.Role, v.Created, v.PasswordChanged)
@@ -25,7 +26,7 @@ func (a *connection) accountCommands() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.setAccount(args[0], &access.AccountChange{Role: access.Role(role), Password: password})
+		return s.setAccount(args[0], &access.AccountChange{Role: accounts.Role(role), Password: password})
 	})
 	set.Flags().StringVar(&role, "role", "", "admin or viewer (default for a new account: viewer)")
 	set.Long = "Create or change an account. The command asks for the password, or reads it from standard input if that is not a terminal. A change ends the account's sessions."
@@ -53,7 +54,7 @@ func (a *connection) resetAdminCommand() *cobra.Command {
 }
 
 func (s *session) setAccount(name string, in *access.AccountChange) error {
-	return showAnswer(s, http.MethodPut, remote.Path("accounts", name), in, func(t *table, v *access.Account) {
+	return showAnswer(s, http.MethodPut, remote.Path("accounts", name), in, func(t *table, v *accounts.Account) {
 		t.line("account %s, role %s; its former sessions are over", v.Name, v.Role)
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"muster/admin/access"
+	"muster/internal/accounts"
 
 	"github.com/spf13/cobra"
 
@@ -32,7 +33,7 @@ func (a *connection) loginLinkCommand() *cobra.Command {
 
 func (a *connection) sessionCommands() *cobra.Command {
 	list := a.command("list", "List who is logged in to the portal", cobra.NoArgs, func(s *session, _ []string) error {
-		return showAnswer(s, http.MethodGet, remote.Path("sessions"), nil, func(t *table, list *access.SessionList) {
+		return showAnswer(s, http.MethodGet, remote.Path("sessions"), nil, func(t *table, list *accounts.SessionList) {
 			t.row("SESSION", "ACCOUNT", "SCOPE", "SINCE", "UNTIL")
 			for _, v := range list.Sessions {
 				t.row(v.ID, v.Account, v.Scope, v.Created, v.Expires)

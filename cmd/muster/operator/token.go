@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"muster/admin/access"
+	"muster/internal/accounts"
 
 	"github.com/spf13/cobra"
 
@@ -13,7 +14,7 @@ import (
 
 func (a *connection) tokenCommands() *cobra.Command {
 	list := a.command("list", "List the tokens", cobra.NoArgs, func(s *session, _ []string) error {
-		return showAnswer(s, http.MethodGet, remote.Path("tokens"), nil, func(t *table, list *access.TokenList) {
+		return showAnswer(s, http.MethodGet, remote.Path("tokens"), nil, func(t *table, list *accounts.TokenList) {
 			t.row("TOKEN", "NAME", "SCOPE", "CREATED", "EXPIRES", "EXPIRED")
 			for _, v := range list.Tokens {
 				t.row(v.ID, v.Name, v.Scope, v.Created, v.Expires, v.Expired)
@@ -27,14 +28,14 @@ func (a *connection) tokenCommands() *cobra.Command {
 }
 
 func (a *connection) createTokenCommand() *cobra.Command {
-	var in access.NewToken
+	var in accounts.NewToken
 	var scope string
 	cmd := a.command("create", "Create a token and print it once", cobra.NoArgs, func(s *session, _ []string) error {
 		if in.Name == "" || scope == "" {
 			return remote.Usage("a token needs --name and --scope (read, write or metrics)")
 		}
 		in.Scope = access.Scope(scope)
-		var v access.Token
+		var v accounts.Token
 		if err := s.call(http.MethodPost, remote.Path("tokens"), &in, &v); err != nil {
 			return err
 		}
