@@ -1,8 +1,8 @@
 // Package forecast says when a quota is used up, from what was used on each day before.
 //
-// It mixes simple methods: the pace of the last weeks, of a quarter and of the whole history, a
-// trend that fades, and the same weeks of the year before. Those that would have been right at
-// earlier days of the same history weigh most. How wrong the mix would have been then is the range.
+// It mixes four simple methods: the pace of the last four weeks and of the last quarter, a trend that
+// fades, and the same weeks of the year before. It tries them at earlier days of the same history, and
+// the most accurate one weighs most. The error of the mix on those days gives the range.
 package forecast
 
 import (
@@ -35,7 +35,7 @@ func RunOut(daily []uint64, left uint64) (o Outlook, enough bool) {
 	if first < 0 {
 		return o, false
 	}
-	return runOut(calm(floats(daily[first:])), left) // days before the first use say nothing
+	return runOut(capOutliers(floats(daily[first:])), left) // days before the first use say nothing
 }
 
 // Spent is [RunOut] for a budget that may be touched on few days: all days count, also those before its first use.
@@ -51,11 +51,11 @@ func floats(daily []uint64) []float64 {
 	return uses
 }
 
-// calm limits single days that stand out among the weeks around them, such as one on which disputed use was accepted:
-// what others used on many days counts on it. Days of which there are three alike are no exception.
-func calm(uses []float64) []float64 {
+// capOutliers limits single days that stand out among the weeks around them. An example is the day on which
+// disputed use was accepted: the use of many days counts on it. Three similar days are no outliers.
+func capOutliers(uses []float64) []float64 {
 	const around, times = 13 * week, 1.5
-	calmed := make([]float64, len(uses))
+	capped := make([]float64, len(uses))
 	for i, n := range uses {
 		var top [3]float64 // the highest days around
 		for _, other := range uses[max(0, i-around):min(len(uses), i+around+1)] {
@@ -65,11 +65,11 @@ func calm(uses []float64) []float64 {
 				}
 			}
 		}
-		if calmed[i] = n; top[2] > 0 {
-			calmed[i] = min(n, times*top[2])
+		if capped[i] = n; top[2] > 0 {
+			capped[i] = min(n, times*top[2])
 		}
 	}
-	return calmed
+	return capped
 }
 
 func runOut(uses []float64, left uint64) (o Outlook, enough bool) {
@@ -107,8 +107,9 @@ func (o outlook) sum(days int) (sum float64) {
 	return sum
 }
 
-// methods expect something from a history; nil if it is too short for them.
-var methods = []func(uses []float64) outlook{pace(4 * week), pace(8 * week), pace(13 * week), pace(math.MaxInt), trend, lastYear}
+// methods expect something from a history; nil if it is too short for them. The first one
+// serves alone while the history is too short to try them.
+var methods = []func(uses []float64) outlook{pace(4 * week), pace(13 * week), trend, lastYear}
 
 // mixture has a weight for each method.
 type mixture []float64
