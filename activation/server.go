@@ -58,7 +58,7 @@ func (s *Server) open() (err error) {
 	if err := s.removeBackups(); err != nil {
 		return err
 	}
-	if fresh { // before anything that a newcomer may have to correct
+	if fresh { // before anything that a new operator may have to correct
 		if _, err := accounts.SecretFile(s.path(SetupFile)); err != nil {
 			return err
 		}

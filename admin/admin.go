@@ -29,7 +29,7 @@ const (
 	multipartMax = 64 << 10            // what a form adds to the file in it
 )
 
-// ForgetObjects has accounts, tokens, settings and the end of the audit read again: another node
+// ForgetObjects drops the cached accounts, tokens, settings and end of the audit: another node
 // has changed some. It is for the decider.
 func (a *Admin) ForgetObjects() {
 	a.store.Forget()

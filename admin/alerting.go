@@ -133,7 +133,7 @@ func (l *alerting) alertSettings(ctx context.Context) (alertSettings, error) {
 	return list[0].V, nil
 }
 
-// editAlerts changes the settings, and says so in the audit.
+// editAlerts changes the settings, and records that in the audit.
 func (l *alerting) editAlerts(r *http.Request, what string, change func(s *alertSettings, now int64) error) (after alertSettings, err error) {
 	err = l.settings.Edit(r.Context(), func(c *engine.Core, before []objects.Object[alertSettings]) error {
 		after = alertSettings{}

@@ -67,7 +67,7 @@ func (f *auditFeeder) eachDue(ctx context.Context, try func(outbound.Attempt) bo
 			f.sent.Remove(c, list[0].ID)
 			return nil
 		})
-	case len(list) == 0: // from the entry on that says so
+	case len(list) == 0: // begin with the entry that turned the feed on
 		page, err := f.audit.Page(ctx, 0, 1)
 		if err != nil || len(page.Entries) == 0 {
 			return err

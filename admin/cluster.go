@@ -38,7 +38,7 @@ type Cluster interface {
 	Move(ctx context.Context, edit Edit, name, address string) error
 	// Transfer hands leadership to a node.
 	Transfer(name string) error
-	// Promote has this node of a pair go on without the other one, and says what that may
+	// Promote lets this node of a pair go on without the other one, and says what that may
 	// cost. It refuses if the changes of more than lossMax are lost. It begins again for that, and the
 	// audit says who wanted it. [HA-3]
 	Promote(ctx context.Context, by string, lossMax time.Duration) (cost string, err error)
@@ -213,7 +213,7 @@ func (a *clusterAPI) show(r *http.Request) (ClusterStatus, error) {
 	return status, nil
 }
 
-// recorded makes edits that stand in the audit.
+// recorded makes edits that are recorded in the audit.
 func (a *clusterAPI) recorded(r *http.Request, what, target string, after any) Edit {
 	return func(f func(*engine.Core) error) error {
 		return a.Do(r.Context(), func(c *engine.Core) error {

@@ -147,7 +147,9 @@ func (a *deviceAPI) freeSeat(r *http.Request, in SeatToFree) (Device, error) {
 // answerDevice changes a device, under a name for the audit, and answers with
 // what became of it. Devices are the decider's alone, so looking at one waits for
 // it like a change.
-func (a *deviceAPI) answerDevice(r *http.Request, what string, change func(*engine.Core, [16]byte) error) (Device, error) {
+func (a *deviceAPI) answerDevice(
+	r *http.Request, what string, change func(*engine.Core, [16]byte) error,
+) (Device, error) {
 	uuid, err := clientUUID(r)
 	if err != nil {
 		return Device{}, err
@@ -164,7 +166,9 @@ func (a *deviceAPI) answerDevice(r *http.Request, what string, change func(*engi
 }
 
 // changed is a device after a change, which the audit has under its name.
-func (a *deviceAPI) changed(c *engine.Core, r *http.Request, uuid license.UUID, what string, change func(*engine.Core, [16]byte) error) (view Device, err error) {
+func (a *deviceAPI) changed(
+	c *engine.Core, r *http.Request, uuid license.UUID, what string, change func(*engine.Core, [16]byte) error,
+) (view Device, err error) {
 	var before any // a UUID may be blocked before it was ever seen
 	if device, err := c.Device(uuid); err == nil {
 		before = audited(deviceView(c.Current(), device))

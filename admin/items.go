@@ -35,43 +35,43 @@ func (a *itemAPI) routes() []route {
 // Item is a license item with its terms and its use; empty lists and words
 // among the terms mean that the item permits any.
 type Item struct {
-	Name                string    `json:"name"` // LicenseId/ItemId
-	LicenseID           string    `json:"licenseId"`
-	ItemID              string    `json:"itemId"`
-	OrganizationID      string    `json:"organizationId"`
-	Description         string    `json:"description"`
-	State               string    `json:"state"`               // active, not yet effective, in grace, expired, revoked, suspended
-	Suspended           string    `json:"suspended,omitempty"` // why
-	Removed             bool      `json:"removed,omitempty"`   // the newest revision no longer has it; the terms are those it had
-	Product             string    `json:"product"`
-	Versions            []uint16  `json:"versions"`
-	Edition             string    `json:"edition"`
-	Deployment          string    `json:"deployment"`
-	Modules             []string  `json:"modules"`
-	ChargeWay           string    `json:"chargeWay"`
-	Quota               uint64    `json:"quota"`
-	TolerancePercent    uint64    `json:"tolerancePercent"`
-	Start               time.Time `json:"start,omitzero"`
-	Expiry              time.Time `json:"expiry,omitzero"`
-	End                 time.Time `json:"end,omitzero"` // of the grace
-	GraceSeconds        int64     `json:"graceSeconds"`
-	OfflineForSeconds   int64     `json:"offlineForSeconds"`
-	ActiveTimeSeconds   int64     `json:"activeTimeSeconds"`
-	ActiveFromFirstUse  bool      `json:"activeFromFirstUse"`
-	DependsOn           string    `json:"dependsOn"`
-	Networks            []string  `json:"networks"`
-	Domains             []string  `json:"domains"`
-	ExtraSuffixes       []string  `json:"extraSuffixes"`
-	SeatsFreedByHandMax uint64    `json:"seatsFreedByHandMax"`     // in 30 days [DEV-4]
-	SlotCeiling         uint64    `json:"slotCeiling,omitempty"`   // scans or pages that one device counts in a slot; more is disputed [SCAN-3]
-	Credit              uint32    `json:"credit,omitempty"`        // scans or pages that are set aside for a device; it uses no more before it reports [SCAN-4]
-	MachineBound        bool      `json:"machineBound,omitempty"`  // a grant holds only on the machine that it was given to [CLI-13]
-	OveruseBudget       uint64    `json:"overuseBudget,omitempty"` // device-slots or instance-slots, of items that count by slot [CDEV-2]
-	Revoked             bool      `json:"revoked"`
-	Projects            []string  `json:"projects"`
-	Usage               Usage     `json:"usage"`
-	Forecast            *Forecast `json:"forecast,omitempty"` // of items that can run out; in lists as of the last evaluation of alerts
-	Enough              *Enough   `json:"enough,omitempty"`   // of one item with seats that is shown alone
+	Name                string       `json:"name"` // LicenseId/ItemId
+	LicenseID           string       `json:"licenseId"`
+	ItemID              string       `json:"itemId"`
+	OrganizationID      string       `json:"organizationId"`
+	Description         string       `json:"description"`
+	State               string       `json:"state"`               // active, not yet effective, in grace, expired, revoked, suspended
+	Suspended           string       `json:"suspended,omitempty"` // why
+	Removed             bool         `json:"removed,omitempty"`   // the newest revision no longer has it; the terms are those it had
+	Product             string       `json:"product"`
+	Versions            []uint16     `json:"versions"`
+	Edition             string       `json:"edition"`
+	Deployment          string       `json:"deployment"`
+	Modules             []string     `json:"modules"`
+	ChargeWay           string       `json:"chargeWay"`
+	Quota               uint64       `json:"quota"`
+	TolerancePercent    uint64       `json:"tolerancePercent"`
+	Start               time.Time    `json:"start,omitzero"`
+	Expiry              time.Time    `json:"expiry,omitzero"`
+	End                 time.Time    `json:"end,omitzero"` // of the grace
+	GraceSeconds        int64        `json:"graceSeconds"`
+	OfflineForSeconds   int64        `json:"offlineForSeconds"`
+	ActiveTimeSeconds   int64        `json:"activeTimeSeconds"`
+	ActiveFromFirstUse  bool         `json:"activeFromFirstUse"`
+	DependsOn           string       `json:"dependsOn"`
+	Networks            []string     `json:"networks"`
+	Domains             []string     `json:"domains"`
+	ExtraSuffixes       []string     `json:"extraSuffixes"`
+	SeatsFreedByHandMax uint64       `json:"seatsFreedByHandMax"`     // in 30 days [DEV-4]
+	SlotCeiling         uint64       `json:"slotCeiling,omitempty"`   // scans or pages that one device counts in a slot; more is disputed [SCAN-3]
+	Credit              uint32       `json:"credit,omitempty"`        // scans or pages that are set aside for a device; it uses no more before it reports [SCAN-4]
+	MachineBound        bool         `json:"machineBound,omitempty"`  // a grant holds only on the machine that it was given to [CLI-13]
+	OveruseBudget       uint64       `json:"overuseBudget,omitempty"` // device-slots or instance-slots, of items that count by slot [CDEV-2]
+	Revoked             bool         `json:"revoked"`
+	Projects            []string     `json:"projects"`
+	Usage               Usage        `json:"usage"`
+	Forecast            *Forecast    `json:"forecast,omitempty"` // of items that can run out; in lists as of the last evaluation of alerts
+	QuotaNeeded         *QuotaNeeded `json:"enough,omitempty"`   // of one item with seats that is shown alone
 }
 
 // Usage is what was counted of an item.
@@ -164,7 +164,7 @@ func (a *itemAPI) showItem(r *http.Request) (Item, error) {
 	if view.Forecast, err = a.forecastOf(r.Context(), item); err != nil {
 		return Item{}, err
 	}
-	if view.Enough, err = a.enoughOf(r.Context(), cat, item); err != nil {
+	if view.QuotaNeeded, err = a.quotaNeeded(r.Context(), cat, item); err != nil {
 		return Item{}, err
 	}
 	return view, nil

@@ -149,12 +149,12 @@ Tolerance: 10 %, up to 110 -> 20 %, up to 120
 func TestImportRefused(t *testing.T) {
 	b := newBed(t)
 	good := string(b.licenseText("1001", "2001"))
-	stranger, err := license.GenerateKey("Stranger", bytes.NewReader(make([]byte, 32)))
+	unknown, err := license.GenerateKey("Unknown", bytes.NewReader(make([]byte, 32)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	ofStranger := newBed(t)
-	ofStranger.Vendor, ofStranger.Identity = stranger, b.Identity
+	ofUnknown := newBed(t)
+	ofUnknown.Vendor, ofUnknown.Identity = unknown, b.Identity
 	for _, c := range []struct {
 		name, text string
 		status     int
@@ -168,7 +168,7 @@ func TestImportRefused(t *testing.T) {
 		{"no signature", good[:strings.Index(good, "-----BEGIN")], 422, "not-signed", false},
 		{"no text", "", 422, "not-signed", false},
 		{"binary", "\x00\x01", 422, "syntax", false},
-		{"unknown vendor", string(ofStranger.licenseText("1001", "2001")), 422, "unknown-key", false},
+		{"unknown vendor", string(ofUnknown.licenseText("1001", "2001")), 422, "unknown-key", false},
 		{"other server", string(b.licenseText("1001", "2001", func(f *license.File) { f.ServerUUIDs[0][0] ^= 1 })), 422, "wrong-server", false},
 		{"other binding", string(b.licenseText("1001", "2001", func(f *license.File) { f.Bindings = []license.Binding{license.BindHardware} })), 422, "wrong-binding", false},
 		{"too large", strings.Repeat("#", license.FileSizeMax+1), 413, "too-large", false},

@@ -36,7 +36,7 @@ func (a *projectAPI) routes() []route {
 }
 
 // Project is a project [PRJ-1]. Who reads its session password, here or in the license key,
-// stands in the audit.
+// is recorded in the audit.
 type Project struct {
 	ID               string     `json:"id"`
 	Name             string     `json:"name"`
@@ -93,7 +93,7 @@ func projectOf(cat *catalog.Catalog, id string) (*catalog.Project, error) {
 	return nil, web.Refuse(http.StatusNotFound, "not-found", "no project %q: a project is named by its id, see the list of projects", id)
 }
 
-// project is the one that a path names, with the catalog it stands in.
+// project is the one that a path names, with its catalog.
 func (a *shared) project(r *http.Request) (*catalog.Catalog, *catalog.Project, error) {
 	cat, err := a.catalog()
 	if err != nil {

@@ -73,7 +73,9 @@ func problemOfLicense(err error, fault *license.Error) *web.Problem {
 func (a *shared) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p, ok := problemOf(err)
 	if !ok {
-		a.notices.Tell(slog.LevelError, "request "+r.Pattern, 1, "an admin request failed; report this line to muster's makers if it lasts", "method", r.Method, "path", r.URL.Path, "error", err)
+		a.notices.Tell(slog.LevelError, "request "+r.Pattern, 1,
+			"an admin request failed; if it lasts, please report this line as a bug",
+			"method", r.Method, "path", r.URL.Path, "error", err)
 	}
 	p.Write(w)
 }

@@ -102,7 +102,7 @@ type Restored struct {
 	Reason   string    `json:"reason,omitempty"`
 }
 
-// RecordRestores has the ledger know which backups the operator restored, and writes those
+// RecordRestores notes in the ledger which backups the operator restored, and writes those
 // that are new into the audit.
 func (a *Admin) RecordRestores(ctx context.Context, list []ledger.Restore) error {
 	if len(list) == 0 {

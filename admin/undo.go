@@ -274,7 +274,7 @@ type tellsUndo struct {
 	entry *atomic.Uint64
 }
 
-// withUndo has the answer to a change say how to undo it.
+// withUndo adds the header for an undo to the answer to a change.
 func withUndo(w http.ResponseWriter, r *http.Request) (http.ResponseWriter, *http.Request) {
 	entry := new(atomic.Uint64)
 	return &tellsUndo{w, entry}, r.WithContext(context.WithValue(r.Context(), undoKey{}, entry))

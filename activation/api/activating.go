@@ -96,7 +96,9 @@ func (x *apiRequest) activateAny(tx *store.Tx, read rest.Reader[Activation], pre
 }
 
 // activate does what the request's body asks for, or says what it would do.
-func (x *apiRequest) activate(tx *store.Tx, row *store.Row[entitlement], in Activation, staff, preview bool) (*Binding, error) {
+func (x *apiRequest) activate(
+	tx *store.Tx, row *store.Row[entitlement], in Activation, staff, preview bool,
+) (*Binding, error) {
 	e := &row.V
 	b, err := e.bind(in.Servers)
 	if err != nil {
@@ -214,7 +216,9 @@ func joinServers(list []license.UUID) string {
 
 // othersServers refuses a server that another customer has a license for: most often
 // somebody pasted the wrong UUID.
-func (x *apiRequest) othersServers(tx *store.Tx, row *store.Row[entitlement], servers []license.UUID, shared, staff bool) error {
+func (x *apiRequest) othersServers(
+	tx *store.Tx, row *store.Row[entitlement], servers []license.UUID, shared, staff bool,
+) error {
 	if shared {
 		return nil
 	}

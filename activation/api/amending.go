@@ -63,7 +63,9 @@ func changeEntitlement(x *apiRequest, tx *store.Tx, in Amendment) (*Amended, err
 
 // amend changes an entitlement, as part of a change; one that is activated gets its next
 // license file when its terms change. before is how it was shown.
-func (x *apiRequest) amend(tx *store.Tx, row *store.Row[entitlement], before Entitlement, a *licenseEdit) (*Amended, error) {
+func (x *apiRequest) amend(
+	tx *store.Tx, row *store.Row[entitlement], before Entitlement, a *licenseEdit,
+) (*Amended, error) {
 	e := &row.V
 	if len(a.Reason) > noteMax {
 		return nil, invalid("reason", "a reason has at most %d bytes", noteMax)

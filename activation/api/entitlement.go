@@ -11,7 +11,7 @@ import (
 	"muster/license/issue"
 )
 
-// State is where an entitlement stands in its life.
+// State is the stage of an entitlement's life.
 type State string
 
 // The states.

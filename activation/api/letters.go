@@ -36,7 +36,7 @@ func (s *Server) tellTo(tx *store.Tx, kind outbox.Type, e *entitlement, customer
 }
 
 // letter is what a mail about an event says. The activation code in it is looked up when
-// it is sent: it stands in clear nowhere else.
+// it is sent: it is in clear text nowhere else.
 func (s *Server) letter(tx *store.Tx, e *outbox.Event, _ string) (*outbound.Letter, error) {
 	if e.License == "" {
 		return newLetter("muster-vendor: "+e.Text, []string{"This is a message of your activation server: " + e.Text + "."}), nil

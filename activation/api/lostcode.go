@@ -23,7 +23,7 @@ const (
 )
 
 // mailLostCodes mails the codes of a contact's licenses to that address. The answer is the same
-// whether there are any: it tells strangers nothing.
+// with or without licenses, so it reveals no addresses of customers.
 func mailLostCodes(r *http.Request, in LostCode) error {
 	x := requestOf(r)
 	address := strings.TrimSpace(in.Mail)

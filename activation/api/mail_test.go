@@ -284,7 +284,7 @@ func TestMailTexts(t *testing.T) {
 	}
 }
 
-// Who lost an activation code gets it at the address that the vendor has, and strangers learn
+// Who lost an activation code gets it at the address that the vendor has, and others learn
 // nothing.
 func TestLostCode(t *testing.T) {
 	b := newBed(t)

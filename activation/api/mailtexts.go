@@ -35,7 +35,7 @@ type MailTextList struct {
 	Placeholders []Placeholder `json:"placeholders"`
 }
 
-// Placeholder stands in a mail text for what is different in every mail.
+// Placeholder marks the place in a mail text for a value that differs in every mail.
 type Placeholder struct {
 	Name    string `json:"name"` // such as {license}
 	Meaning string `json:"meaning"`
@@ -210,7 +210,9 @@ func resetMailText(x *apiRequest, tx *store.Tx) (MailText, error) {
 	return x.changeMailText(tx, "mail-text.reset", func(own ownMailTexts, event outbox.Type) { delete(own, event) })
 }
 
-func (x *apiRequest) changeMailText(tx *store.Tx, what string, change func(ownMailTexts, outbox.Type)) (MailText, error) {
+func (x *apiRequest) changeMailText(
+	tx *store.Tx, what string, change func(ownMailTexts, outbox.Type),
+) (MailText, error) {
 	event := outbox.Type(x.r.PathValue("event"))
 	own, err := mailTextsOf(tx)
 	if err != nil {

@@ -64,7 +64,7 @@ func removeProduct(x *apiRequest, tx *store.Tx) error {
 	return remove(x, tx, products, "code = ?", x.r.PathValue("code"), "product")
 }
 
-// put stores an object in place of the one with its name, and says so in the audit.
+// put stores an object in place of the one with its name, and records that in the audit.
 func put[T any](x *apiRequest, tx *store.Tx, kind store.Kind[T], condition, name, word string, v *T) (T, error) {
 	row, found, err := kind.One(tx, condition, name)
 	if err != nil {
@@ -84,7 +84,7 @@ func put[T any](x *apiRequest, tx *store.Tx, kind store.Kind[T], condition, name
 	return *v, x.record(tx, word+".set", name, before, *v)
 }
 
-// remove removes an object by its name, and says so in the audit.
+// remove removes an object by its name, and records that in the audit.
 func remove[T any](x *apiRequest, tx *store.Tx, kind store.Kind[T], condition, name, word string) error {
 	row, found, err := kind.One(tx, condition, name)
 	if err != nil {

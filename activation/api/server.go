@@ -150,7 +150,9 @@ func (x *apiRequest) breakOff(err error) {
 func (x *apiRequest) logged(err error) *web.Problem {
 	p := problemOf(err)
 	if p.Kind() == "internal" {
-		x.notices.Tell(slog.LevelError, "request "+x.r.Pattern, 1, "a request failed; report this line to muster's makers if it lasts", "method", x.r.Method, "path", x.r.URL.Path, "error", err)
+		x.notices.Tell(slog.LevelError, "request "+x.r.Pattern, 1,
+			"a request failed; if it lasts, please report this line as a bug",
+			"method", x.r.Method, "path", x.r.URL.Path, "error", err)
 	}
 	return p
 }

@@ -66,7 +66,9 @@ func (e *entitlement) nextRevision() uint32 { return max(e.Revision, e.Floor) + 
 
 // sign issues the next license file of an entitlement, as part of a change that stores the
 // entitlement.
-func (x *apiRequest) sign(tx *store.Tx, e *entitlement, servers []license.UUID, reason string, changes []TermChange) (*File, error) {
+func (x *apiRequest) sign(
+	tx *store.Tx, e *entitlement, servers []license.UUID, reason string, changes []TermChange,
+) (*File, error) {
 	now := x.unix()
 	e.Revision = e.nextRevision()
 	e.Activated = cmp.Or(e.Activated, now)

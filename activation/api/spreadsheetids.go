@@ -8,8 +8,8 @@ import (
 	"muster/activation/store"
 )
 
-// spreadsheetIDs are the ids that a spreadsheet takes for numbers, by what it writes in their place: 123 for
-// 00123, and 100000 for 1E5.
+// spreadsheetIDs are the ids that a spreadsheet takes for numbers, by what it writes in their place:
+// 123 for 00123, and 100000 for 1E5.
 type spreadsheetIDs struct {
 	organizations, licenses map[string]string
 	orders                  map[string]map[string]string // by organization; see soldAs

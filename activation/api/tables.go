@@ -17,7 +17,10 @@ var (
 )
 
 // csvOf answers with all rows of a list, page by page.
-func csvOf[T any](x *apiRequest, name string, columns []string, read func(before, limit uint64) ([]store.Row[T], error), cells func(*T) []string) error {
+func csvOf[T any](
+	x *apiRequest, name string, columns []string, read func(before, limit uint64) ([]store.Row[T], error),
+	cells func(*T) []string,
+) error {
 	rows, err := read(1<<62, pageRowsMax)
 	if err != nil {
 		return err // while a status can still say so

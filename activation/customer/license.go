@@ -80,7 +80,7 @@ func activate(x *pageRequest) error {
 func giveStatement(x *pageRequest) error {
 	path := pages.At("licenses", x.R.PathValue("license"))
 	if err := x.api.Get(path, &api.License{}); err != nil {
-		return err // strangers don't have us read so much
+		return err // a large file is read only for a customer with a code
 	}
 	x.R.Body = http.MaxBytesReader(x.W, x.body, api.StatementMax+formMax)
 	text, chosen, err := web.FormFile(x.R, api.StatementMax)

@@ -28,7 +28,7 @@ func openLicense(x *pageRequest) error {
 	return x.Submit("open", func() error { return showStart(x) }, func() error { return x.open(x.R.PostForm.Get("code")) })
 }
 
-// loseCode has the codes mailed to somebody who has lost them.
+// loseCode mails the codes to somebody who has lost them.
 func loseCode(x *pageRequest) error {
 	return x.Submit("lost", func() error { return showStart(x) }, func() error {
 		if err := x.api.Change(http.MethodPost, "lost-code", api.LostCode{Mail: x.R.PostForm.Get("mail")}, nil); err != nil {

@@ -6,7 +6,7 @@
 // their receivers and tries again for a day; every try is noted. A process that dies
 // between sending and noting sends again, under the same id.
 //
-// A mail server that refuses the login has all mails wait, see [Refusal].
+// After a refused login at the mail server, all mails wait, see [Refusal].
 //
 // Nothing is mailed before an owner sets a mail server. The text of a mail is made when it
 // is sent, by [Outbox.Letter], for it may hold an activation code, which is kept sealed.

@@ -50,7 +50,7 @@ func sendLetter(ctx context.Context, server *outbound.Mail, letter *outbound.Let
 	return err
 }
 
-// pause has all mails wait after a refused login. The letter that was tried stays due.
+// pause holds back all mails after a refused login. The letter that was tried stays due.
 func (o *Outbox) pause(ctx context.Context, d *store.Row[Delivery], refused *loginError) error {
 	now := o.now() / 1e9
 	o.log.Error("the mail server refused the login; mails wait for an hour, or until its settings are saved again", "error", refused)

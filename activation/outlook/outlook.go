@@ -176,7 +176,7 @@ func (i *Item) Renewal(until int64) uint64 {
 	switch {
 	case i.Unlimited() || need == 0:
 		return 0
-	case i.Metered: // uses of before count in the new quota too
+	case i.Metered: // earlier uses count in the new quota too
 		need = i.Used + i.until(until)
 	}
 	step := uint64(1)

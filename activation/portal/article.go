@@ -19,7 +19,7 @@ import (
 	"muster/license/issue"
 )
 
-// exampleTemplate stands in the form for a new one.
+// exampleTemplate fills the form for a new template.
 var exampleTemplate = api.Template{Months: 12, ServersMax: 1, MovesMax: 1, Items: []signer.Terms{{"ChargeWay": license.DeviceYearly.String(), machineTerm: bound}}}
 
 // setTemplate changes the template in the path, or makes one. What the form does not have stays.

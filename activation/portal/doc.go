@@ -3,6 +3,6 @@
 //
 // Like the other portals it holds no rule and no state: it is a client of the staff's API
 // in the same process, with the browser's own session. Make it with [New] and serve it
-// after the checks of the API. Who may not do something does not see its control; that is
-// for calm alone, for the API would refuse.
+// after the checks of the API. Controls that a role may not use are hidden. The API
+// refuses them in any case.
 package portal

@@ -12,7 +12,7 @@ import (
 // Rule is what a measure is held against.
 type Rule string
 
-// The rules. The names stand in stored state and in webhooks: they are frozen.
+// The rules. The names are used in stored state and in webhooks: they are frozen.
 const (
 	Seats      Rule = "seats"       // seats of a device or server item, of its quota [ALRT-1]
 	DailySeats Rule = "daily-seats" // the same of device-daily, whose seats come and go every day [ALRT-1]

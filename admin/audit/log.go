@@ -65,7 +65,7 @@ func (l *Log) Write(c *engine.Core, who, what, target string, before, after any)
 	return entry, nil
 }
 
-// Forget has the log look again where the chain ends: another node has written. It is for
+// Forget drops the remembered end of the chain: another node has written. It is for
 // the decider.
 func (l *Log) Forget() { l.read = false }
 

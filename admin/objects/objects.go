@@ -52,7 +52,7 @@ type Store struct {
 	age     atomic.Uint64 // counts up when objects changed without an edit of this store
 }
 
-// Forget has all kinds read their objects again: another node of a cluster has changed some.
+// Forget drops the remembered objects of all kinds: another node of a cluster has changed some.
 func (s *Store) Forget() { s.age.Add(1) }
 
 // NewStore makes a store. Kinds are edited through one store alone.
@@ -106,8 +106,8 @@ type Object[T any] struct {
 	V  T
 }
 
-// Kind remembers the objects of a kind, so that a request, of a stranger least of
-// all, does not go through the decider. It is right because they change only in
+// Kind remembers the objects of a kind, so that requests, above all unauthenticated
+// ones, bypass the decider. It is right because they change only in
 // edits of its store that name the kind: after a change, before its answer, the
 // list is replaced, and an outcome that is not known drops it.
 type Kind[T any] struct {

@@ -290,7 +290,7 @@ func setAlertPortal(x *pageRequest) error {
 	})
 }
 
-// setMonthly has the report of each month go out by mail, or no more.
+// setMonthly turns the monthly report by mail on or off.
 func setMonthly(x *pageRequest) error {
 	return x.submit("monthly", showAlerts, func() error {
 		in := admin.MonthlyReport{Mail: x.R.PostForm.Get("mail") == "yes"}

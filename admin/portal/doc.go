@@ -20,8 +20,8 @@
 // put a part of them in place: without scripts all of it works but live numbers,
 // charts and dragging.
 //
-// A viewer (read scope) gets pages without any control that changes
-// something, and without license keys. That is for calm alone: the API would refuse.
+// Controls that a viewer (read scope) may not use are hidden, and so are license keys.
+// The API refuses them in any case.
 //
 // # Addresses
 //

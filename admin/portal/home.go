@@ -18,8 +18,8 @@ type homePage struct {
 	State     badge
 	Attention []attention
 	Ahead     []ahead
-	Step      int       // of a newcomer, 1 to 3; 0: devices have come
-	First     string    // a project for the newcomer's key
+	Step      int       // of a new installation, 1 to 3; 0: devices have come
+	First     string    // a project for the first license key
 	Items     []itemRow // the fullest ones
 	More      int       // items that are not shown
 	Today     today
@@ -130,7 +130,7 @@ func sum(values []uint64) (total uint64) {
 	return total
 }
 
-// guide finds a newcomer's next step: import a license, hand a key out, see the
+// guide finds the next step of a new installation: import a license, hand a key out, see the
 // first device.
 func (d *homePage) guide(x *pageRequest, items int) error {
 	switch {

@@ -35,7 +35,7 @@ func TestFirstVisit(t *testing.T) {
 	g.has("Choose a password")
 	v.done("/setup", "code", "open-sesame", "password", password, "again", password).has("Getting started", b.Identity.UUID().String())
 	if g := b.visitor().get("/"); g.header.Get("Location") != "./login" {
-		t.Errorf("a stranger is sent to %q", g.header.Get("Location"))
+		t.Errorf("a browser without login is sent to %q", g.header.Get("Location"))
 	}
 	if g := b.visitor().get("/setup"); g.header.Get("Location") != "./login" {
 		t.Errorf("setup sends to %q", g.header.Get("Location"))

@@ -18,7 +18,9 @@ import (
 
 // editProject makes a change of the project that the path names, for the state
 // that the browser saw, and says what it did.
-func (x *pageRequest) editProject(form string, change func() (admin.ProjectChange, error), done func(after *admin.Project) string) error {
+func (x *pageRequest) editProject(
+	form string, change func() (admin.ProjectChange, error), done func(after *admin.Project) string,
+) error {
 	return x.submit(form, showProject, func() error {
 		in, err := change()
 		if err != nil {

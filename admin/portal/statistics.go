@@ -17,7 +17,7 @@ func (p *Portal) statisticRoutes() []route {
 	}
 }
 
-// statisticsQuery is what a statistic is asked for; its names are those of the form.
+// statisticsQuery holds the parameters of a statistic, under the names of the form.
 type statisticsQuery struct {
 	Measure       string // uses, devices, concurrency, authorizations, denials
 	Project, Item string

@@ -105,7 +105,7 @@ func rowOf(i admin.Item) itemRow {
 // Title is what people call the item: its description, or its name.
 func (r *itemRow) Title() string { return cmp.Or(r.Description, r.Name) }
 
-// More is what stands below the title: the name, if that is not the title, and what the item permits.
+// More is the line below the title: the name, if that is not the title, and what the item permits.
 func (r *itemRow) More() string {
 	if r.Description == "" {
 		return r.Permits()

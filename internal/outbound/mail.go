@@ -55,7 +55,7 @@ func (m *Mail) SameServer(other *Mail) bool {
 	return m.Host == other.Host && m.Port == other.Port && m.Trust == other.Trust && m.User == other.User && m.OAuth == other.OAuth
 }
 
-// CheckChange is [Mail.Check] for settings that take the place of others. Without a password, that of before
+// CheckChange is [Mail.Check] for settings that take the place of others. Without a password, the previous one
 // stays, if it goes to the same server.
 func (m *Mail) CheckChange(old *Mail) error {
 	if m.Password == "" && old != nil && old.Password != "" {

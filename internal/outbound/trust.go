@@ -25,7 +25,7 @@ const (
 type Trust struct {
 	Mode TrustMode `json:"mode"`
 	CA   string    `json:"ca,omitempty"`     // certificates, PEM
-	Pin  string    `json:"sha256,omitempty"` // of the certificate, hexadecimal; colons may stand in it
+	Pin  string    `json:"sha256,omitempty"` // of the certificate, hexadecimal; it may contain colons
 }
 
 // caMax bounds the certificates of a CA file, bytes.

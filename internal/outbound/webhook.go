@@ -21,7 +21,7 @@ const (
 	HeaderID        = "Muster-Message"   // the same at every try of one message
 	HeaderTimestamp = "Muster-Timestamp" // unix seconds of this try
 	// HeaderSignature is "v1=" and, in hexadecimal, HMAC-SHA256 under the secret
-	// over the timestamp as it stands in its header, a full stop, and the body.
+	// over the timestamp as it is in its header, a full stop, and the body.
 	HeaderSignature = "Muster-Signature"
 )
 
@@ -33,7 +33,7 @@ type Webhook struct {
 	Secret string `json:"secret,omitempty"`
 }
 
-// hidden stands in place of the path of an address: many receivers know who sends by
+// hidden replaces the path of an address: many receivers know who sends by
 // a token in it.
 const hidden = "…"
 

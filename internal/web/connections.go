@@ -21,10 +21,10 @@ type Connections struct {
 
 	turns turns
 
-	mu        sync.Mutex // of what follows
-	open      map[*conn]struct{}
-	strangers map[netip.Prefix]int // connections of strangers from each network
-	count     uint64
+	mu              sync.Mutex // of what follows
+	open            map[*conn]struct{}
+	unauthenticated map[netip.Prefix]int // connections from each network
+	count           uint64
 }
 
 // conn is an open connection.
@@ -41,10 +41,10 @@ type conn struct {
 	turn   turn
 }
 
-// Listen has a server serve what l accepts within the bound; to be called before the
+// Listen wraps l so that the server's connections stay within the bound. Call it before the
 // server serves.
 func (cs *Connections) Listen(server *http.Server, l net.Listener) net.Listener {
-	cs.open, cs.strangers = map[*conn]struct{}{}, map[netip.Prefix]int{}
+	cs.open, cs.unauthenticated = map[*conn]struct{}{}, map[netip.Prefix]int{}
 	server.ConnState = func(outer net.Conn, state http.ConnState) {
 		c := connOf(outer)
 		if state == http.StateActive {
@@ -73,7 +73,7 @@ func connOf(c net.Conn) *conn {
 }
 
 // KnowCaller says that the caller whose request has this context has shown a valid
-// token or session: the connection is no stranger's any more.
+// token or session: the connection counts as authenticated from now on.
 func KnowCaller(ctx context.Context) {
 	if c, ok := ctx.Value(connKey{}).(*conn); ok {
 		c.of.mu.Lock()
@@ -82,12 +82,12 @@ func KnowCaller(ctx context.Context) {
 	}
 }
 
-// faultsMax is how many refused requests a stranger's connection gets: HTTP/2 makes them
-// cheap for who sends them, above all those that it resets at once.
+// faultsMax is how many refused requests an unauthenticated connection gets: HTTP/2 makes them
+// cheap for the sender, above all those that it resets at once.
 const faultsMax = 100
 
-// Fault says that the request with this context was refused. A stranger who goes on like that
-// has to connect again, and connections are counted by source.
+// Fault says that the request with this context was refused. After faultsMax refusals, an
+// unauthenticated client has to connect again, and connections are counted by source.
 func Fault(ctx context.Context) {
 	c, ok := ctx.Value(connKey{}).(*conn)
 	if !ok {
@@ -138,7 +138,7 @@ func (cs *Connections) admit(accepted net.Conn) net.Conn {
 	cs.count++
 	c := &conn{Conn: accepted, of: cs, source: source, number: cs.count, since: time.Now()}
 	cs.open[c] = struct{}{}
-	cs.strangers[source]++
+	cs.unauthenticated[source]++
 	if within(HostOf(peer), cs.Known) {
 		cs.markKnown(c)
 	}
@@ -164,7 +164,10 @@ func (cs *Connections) first() (first *conn) {
 }
 
 func (cs *Connections) before(a, b *conn) int {
-	return cmp.Or(falseFirst(a.known, b.known), cmp.Compare(cs.strangers[b.source], cs.strangers[a.source]), falseFirst(a.active, b.active), cmp.Compare(a.number, b.number))
+	return cmp.Or(
+		falseFirst(a.known, b.known), cmp.Compare(cs.unauthenticated[b.source], cs.unauthenticated[a.source]),
+		falseFirst(a.active, b.active), cmp.Compare(a.number, b.number),
+	)
 }
 
 func falseFirst(a, b bool) int {
@@ -179,7 +182,7 @@ func falseFirst(a, b bool) int {
 
 func (cs *Connections) remove(c *conn) {
 	if _, ok := cs.open[c]; ok {
-		cs.markKnown(c) // a stranger less
+		cs.markKnown(c) // takes it out of the count
 		delete(cs.open, c)
 	}
 }
@@ -189,8 +192,8 @@ func (cs *Connections) markKnown(c *conn) {
 		return
 	}
 	c.known = true
-	if cs.strangers[c.source]--; cs.strangers[c.source] == 0 {
-		delete(cs.strangers, c.source)
+	if cs.unauthenticated[c.source]--; cs.unauthenticated[c.source] == 0 {
+		delete(cs.unauthenticated, c.source)
 	}
 }
 

@@ -11,18 +11,18 @@ import (
 	"time"
 )
 
-// guest is a connection that comes from somewhere.
-type guest struct {
+// fakeConn is a connection from a given address.
+type fakeConn struct {
 	net.Conn
 	from   string
 	closed bool
 }
 
 // RemoteAddr implements [net.Conn].
-func (g *guest) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(g.from), Port: 1} }
+func (g *fakeConn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(g.from), Port: 1} }
 
 // Close implements [net.Conn].
-func (g *guest) Close() error {
+func (g *fakeConn) Close() error {
 	g.closed = true
 	return nil
 }
@@ -33,14 +33,14 @@ func TestWhoMakesRoom(t *testing.T) {
 	cs := &Connections{Max: 6}
 	server := &http.Server{}
 	cs.Listen(server, nil)
-	var guests []*guest
+	var conns []*fakeConn
 	come := func(from string, known, active bool) bool {
-		g := &guest{from: from}
+		g := &fakeConn{from: from}
 		c := cs.admit(g)
 		if c == nil {
 			return false
 		}
-		guests = append(guests, g)
+		conns = append(conns, g)
 		if known {
 			KnowCaller(server.ConnContext(t.Context(), c))
 		}
@@ -55,19 +55,19 @@ func TestWhoMakesRoom(t *testing.T) {
 	come("10.0.0.3", false, true)                // 3
 	come("10.0.0.3", false, false)               // 4
 	come("10.0.0.3", false, true)                // 5
-	for _, first := range []int{4, 3, 2, 6, 5} { // each newcomer is known and at work, but for the first
-		before := len(guests)
+	for _, first := range []int{4, 3, 2, 6, 5} { // each new connection is known and at work, but for the first
+		before := len(conns)
 		if !come("10.0.0.4", before > 6, before > 6) {
-			t.Fatalf("newcomer %d found no room", before)
+			t.Fatalf("new connection %d found no room", before)
 		}
-		for i, g := range guests {
+		for i, g := range conns {
 			if g.closed != (i == first) {
-				t.Errorf("newcomer %d: connection %d closed: %v", before, i, g.closed)
+				t.Errorf("new connection %d: connection %d closed: %v", before, i, g.closed)
 			}
 			g.closed = false
 		}
 	}
-	if !come("10.0.0.4", true, true) || !guests[1].closed {
+	if !come("10.0.0.4", true, true) || !conns[1].closed {
 		t.Error("an idle connection of somebody who is known made no room")
 	}
 	if come("10.0.0.5", false, false) {

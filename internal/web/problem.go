@@ -62,7 +62,7 @@ func Refuse(status int, kind, format string, args ...any) *Problem {
 	return &Problem{Type: ProblemPrefix + kind, Title: titleOf(kind), Status: status, Detail: fmt.Sprintf(format, args...)}
 }
 
-// RefuseField is Refuse for what stands in a field or parameter of the request.
+// RefuseField is Refuse for the value of a field or parameter of the request.
 func RefuseField(status int, kind, field, format string, args ...any) *Problem {
 	p := Refuse(status, kind, format, args...)
 	p.Field = field

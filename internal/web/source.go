@@ -29,7 +29,7 @@ func IsLoopback(host string) bool {
 }
 
 // FromLoopback says whether a request was made on this machine itself. A request
-// through a proxy beside the server was not: it forwards strangers.
+// through a proxy beside the server was not: the proxy forwards requests from anywhere.
 func FromLoopback(r *http.Request) bool {
 	for _, forwarded := range []string{"Forwarded", "X-Forwarded-For", "X-Real-Ip", "Via"} {
 		if r.Header.Get(forwarded) != "" {

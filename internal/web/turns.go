@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// turns bounds what strangers' connections of HTTP/2 cost: each waits before it works off what it
+// turns bounds the cost of unauthenticated HTTP/2 connections: each waits before it works off what it
 // has read, so that all of them get a quarter of the processors' time for that, and about as much
 // for their answers. A few bytes make a stream, and a stream costs about 50 us: without turns, a
 // flood of streams holds up all else that the process does. It is a generic cell rate algorithm

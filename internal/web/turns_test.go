@@ -9,16 +9,16 @@ import (
 	"time"
 )
 
-// Strangers' work takes its share of the processors' time, after what may be ahead.
+// Unauthenticated connections get their share of the processors' time, after what may be ahead.
 func TestTurnsTakeTheirShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const work, rounds = 3 * time.Millisecond, 100
-		var strangers turns
+		var all turns
 		began := time.Now()
 		for range rounds {
-			strangers.take()
+			all.take()
 			time.Sleep(work)
-			strangers.took(work)
+			all.took(work)
 		}
 		paid := (rounds - 1) * max(work, turnsShare*work/time.Duration(runtime.NumCPU()))
 		if took := time.Since(began); took < paid-turnsAhead || took > paid+work {
@@ -63,7 +63,7 @@ func TestWhoTakesTurns(t *testing.T) {
 			t.Errorf("TLS %v: HTTP/1 takes turns", secure)
 		}
 		if !takes(2, "/") {
-			t.Errorf("TLS %v: a stranger by HTTP/2 takes no turns", secure)
+			t.Errorf("TLS %v: an unauthenticated client by HTTP/2 takes no turns", secure)
 		}
 		if takes(2, "/known") {
 			t.Errorf("TLS %v: who is known takes turns", secure)

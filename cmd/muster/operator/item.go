@@ -158,8 +158,8 @@ func showUse(t *table, i *admin.Item) {
 	if i.Forecast != nil {
 		t.row("forecast", i.Forecast.Text)
 	}
-	if i.Enough != nil {
-		t.row("quota needed", i.Enough.Text)
+	if i.QuotaNeeded != nil {
+		t.row("quota needed", i.QuotaNeeded.Text)
 	}
 	t.row("held", i.Usage.Held)
 	t.row("authorizations", i.Usage.Authorizations)

@@ -114,7 +114,7 @@ func (a *assets) serve(w http.ResponseWriter, r *http.Request) {
 }
 
 // icon is one of the kept icons, inline; it says nothing to a screen reader, so
-// there are words beside it, or on what it stands in.
+// there are words beside it, or on the element around it.
 func (a *assets) icon(name string) template.HTML {
 	file := a.files["icons/"+name+".svg"]
 	if file == nil {
@@ -130,5 +130,5 @@ func (a *assets) icon(name string) template.HTML {
 	return template.HTML(`<svg class="` + class + `" viewBox="0 0 24 24" aria-hidden="true">` + text)
 }
 
-// iconGround is a path that stands in every icon and is not seen.
+// iconGround is an invisible path in every icon.
 const iconGround = `<path stroke="none" d="M0 0h24v24H0z" fill="none" />`

@@ -34,7 +34,9 @@ func (r *AuditRow) Long() bool {
 // the words for each kind of entry, such as "project.edit": "changed the project"; link is
 // the page of what an entry is about, "" for none; canUndo, if it is not nil, says which
 // entries can be undone.
-func (x *Request) ShowAudit(api *API, deeds map[string]string, link func(*chain.Entry) string, canUndo func(*chain.Entry) bool) error {
+func (x *Request) ShowAudit(
+	api *API, deeds map[string]string, link func(*chain.Entry) string, canUndo func(*chain.Entry) bool,
+) error {
 	before := x.R.URL.Query().Get("before")
 	var list chain.Page
 	if err := api.Get("audit"+Query("limit", "50", "before", before), &list); err != nil {

@@ -2,7 +2,7 @@ package pages
 
 import "encoding/json"
 
-// Chart is what the script of a page draws; the numbers stand in a table beside it too.
+// Chart is what the script of a page draws; the numbers are in a table beside it too.
 type Chart struct {
 	Kind   string      `json:"kind"` // bars (stacked) or line
 	Grain  string      `json:"grain"`

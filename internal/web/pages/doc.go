@@ -14,7 +14,7 @@
 // # Pages
 //
 // A page is a template "content" in a file of the portal's own; it gets a [Page].
-// It stands in the frame, or without navigation for those who are not inside. The
+// It is shown in the frame, or without navigation for those who are not inside. The
 // package has the pages that every portal needs: a problem, "one moment" while the
 // server starts, and the one that asks again when a link came from elsewhere.
 //

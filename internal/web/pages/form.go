@@ -22,7 +22,7 @@ func (f *Form) Name() string { return f.name }
 // Refused says whether the form was sent and refused.
 func (f *Form) Refused() bool { return f.problem != nil }
 
-// Value is what stood in a field, or what stands in it at first.
+// Value is the text that was sent in a field, or its initial text.
 func (f *Form) Value(name, otherwise string) string {
 	if f.values != nil {
 		return f.values.Get(name)

@@ -81,7 +81,7 @@ func TestFrame(t *testing.T) {
 	}
 	has(t, w, `<base href="./">`, "Acme&#39;s activations")
 	if strings.Contains(w.Body.String(), "<nav") {
-		t.Error("a stranger gets the navigation")
+		t.Error("a browser without login gets the navigation")
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/boombuler/barcode/qr"
 )
 
-// QR is a text as a QR code, in a picture that stands in the page.
+// QR is a text as a QR code, in a picture inside the page.
 func QR(text string) (template.URL, error) {
 	code, err := qr.Encode(text, qr.L, qr.Auto)
 	if err != nil {

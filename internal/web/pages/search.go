@@ -38,7 +38,7 @@ func (x *Request) ShowFound(text string, found ...Found) error {
 	return x.Show("search", "Search", &data)
 }
 
-// Holds says whether each word of a search stands in one of some texts.
+// Holds says whether each word of a search occurs in one of some texts.
 func Holds(search string, texts ...string) bool {
 	whole := strings.ToLower(strings.Join(texts, "\n"))
 	for word := range strings.FieldsSeq(strings.ToLower(search)) {

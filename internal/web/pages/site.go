@@ -52,7 +52,7 @@ func (s *Site) AddTo(mux *http.ServeMux) {
 }
 
 // Policy is the Content-Security-Policy of all pages: they load from their own
-// server alone, and no script or style stands in them.
+// server alone, and they contain no inline script or style.
 const Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; " +
 	"connect-src 'self'; form-action 'self'; base-uri 'self'; frame-ancestors 'none'"
 

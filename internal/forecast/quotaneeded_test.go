@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestEnough(t *testing.T) {
+func TestQuotaNeeded(t *testing.T) {
 	for _, c := range []struct {
 		needed []uint64
 		want   []Step
@@ -17,7 +17,7 @@ func TestEnough(t *testing.T) {
 		{[]uint64{1, 9, 5, 5, 2, 1, 1, 1}, []Step{{9, 0}, {5, 1}, {1, 4}}},
 		{[]uint64{0, 0, 7}, []Step{{7, 0}}},
 	} {
-		if diff := cmp.Diff(c.want, Enough(c.needed, 1, 2, 5)); diff != "" {
+		if diff := cmp.Diff(c.want, QuotaNeeded(c.needed, 1, 2, 5)); diff != "" {
 			t.Errorf("%v: %s", c.needed, diff)
 		}
 	}

@@ -46,7 +46,9 @@ func waitsOf(all []asked, patience int64) (waits []wait) {
 }
 
 // addWaits adds the devices that waited for a seat of an item to the seats that were held in each hour from first on.
-func (a *shared) addWaits(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, hours []uint64, first uint32) error {
+func (a *shared) addWaits(
+	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, hours []uint64, first uint32,
+) error {
 	devices, err := a.askedFor(ctx, cat, i)
 	if err != nil {
 		return err
@@ -120,7 +122,9 @@ func (a *shared) addHolders(ctx context.Context, i *catalog.Item, devices map[[1
 }
 
 // addAttempts adds the devices that found no room on an item to what was in use in each slot from first on.
-func (a *shared) addAttempts(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, slots []uint64, first uint32) error {
+func (a *shared) addAttempts(
+	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, slots []uint64, first uint32,
+) error {
 	refused, today := devicesBy{}, uint32(a.now()/86400)
 	err := a.noRoom(ctx, cat.ItemProjects(i), today-historyDays, today, func(rec *engine.Record) {
 		if rec.Item == i.Ordinal {
@@ -158,7 +162,9 @@ func (a *shared) noRoom(ctx context.Context, projects []uint32, first, last uint
 }
 
 // records visits the records of projects, of some days of UTC. Of a busy project and day the latest are known.
-func (a *shared) records(ctx context.Context, kind engine.RecordKind, projects []uint32, first, last uint32, visit func(*engine.Record)) error {
+func (a *shared) records(
+	ctx context.Context, kind engine.RecordKind, projects []uint32, first, last uint32, visit func(*engine.Record),
+) error {
 	days := max(0, int(last)-int(first)+1)
 	for next := 0; next < len(projects)*days; {
 		err := a.Do(ctx, func(c *engine.Core) error {

@@ -8,10 +8,10 @@ type Step struct {
 	Over  int
 }
 
-// Enough says how large a quota would have been enough, given how much was needed in each
+// QuotaNeeded says how large a quota would have been enough, given how much was needed in each
 // interval: first the one that covers all, then smaller ones, each the smallest that falls
 // short for no more intervals than the next of the limits, which rise.
-func Enough(needed []uint64, limits ...int) (steps []Step) {
+func QuotaNeeded(needed []uint64, limits ...int) (steps []Step) {
 	most := slices.Sorted(slices.Values(needed))
 	slices.Reverse(most)
 	if len(most) == 0 || most[0] == 0 {

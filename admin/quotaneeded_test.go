@@ -63,8 +63,8 @@ func replay(t *testing.T, quota uint64, visits []visit, slots int) (b *bed, refu
 	return b, refused
 }
 
-// TestEnough compares what is said of smaller quotas with what happens under them.
-func TestEnough(t *testing.T) { // [PLAN-2]
+// TestQuotaNeeded compares what is said of smaller quotas with what happens under them.
+func TestQuotaNeeded(t *testing.T) { // [PLAN-2]
 	const slots = 6 * 480 // of six days
 	random := rand.New(rand.NewPCG(1, 2))
 	var visits []visit
@@ -75,27 +75,27 @@ func TestEnough(t *testing.T) { // [PLAN-2]
 	b, refused := replay(t, 100, visits, slots)
 	var item Item
 	b.call(localToken, "GET", "/api/v1/items/1001/device-yearly", noBody, ok, &item)
-	if item.Enough == nil || len(item.Enough.Steps) < 3 || len(refused) > 0 {
-		t.Fatalf("enough: %+v, %d refused", item.Enough, len(refused))
+	if item.QuotaNeeded == nil || len(item.QuotaNeeded.Steps) < 3 || len(refused) > 0 {
+		t.Fatalf("enough: %+v, %d refused", item.QuotaNeeded, len(refused))
 	}
-	t.Log(item.Enough.Text)
-	for _, s := range item.Enough.Steps {
+	t.Log(item.QuotaNeeded.Text)
+	for _, s := range item.QuotaNeeded.Steps {
 		_, refused := replay(t, s.Quota, visits, slots)
 		if got := len(refused) * 60; got != s.Minutes {
 			t.Errorf("quota %d: refused in hours of %d minutes, expected %d", s.Quota, got, s.Minutes)
 		}
 	}
 	// Under a quota that is too small, the refusals show what would have been enough.
-	most := item.Enough.Steps[0].Quota
+	most := item.QuotaNeeded.Steps[0].Quota
 	b, _ = replay(t, most-3, visits, slots)
 	b.call(localToken, "GET", "/api/v1/items/1001/device-yearly", noBody, ok, &item)
-	if got := item.Enough.Steps[0].Quota; got < most || got > most+3 {
+	if got := item.QuotaNeeded.Steps[0].Quota; got < most || got > most+3 {
 		t.Errorf("with %d seats, %d would have been enough; it is %d", most-3, got, most)
 	}
 }
 
 // Devices that are refused at different hours need a seat each, until they have one. [PLAN-2]
-func TestEnoughForAllThatWait(t *testing.T) {
+func TestQuotaNeededForAllThatWait(t *testing.T) {
 	b := newBed(t)
 	seats := func(revision uint32, quota uint64, status int) string {
 		t.Helper()
@@ -109,8 +109,8 @@ func TestEnoughForAllThatWait(t *testing.T) {
 		t.Helper()
 		var item Item
 		b.call(localToken, "GET", "/api/v1/items/1001/device-yearly", noBody, ok, &item)
-		if got := item.Enough.Steps[0].Quota; got != 32 {
-			t.Errorf("%s: %d would have been enough, want 32: %s", when, got, item.Enough.Text)
+		if got := item.QuotaNeeded.Steps[0].Quota; got != 32 {
+			t.Errorf("%s: %d would have been enough, want 32: %s", when, got, item.QuotaNeeded.Text)
 		}
 	}
 	project := seats(1, 28, created)

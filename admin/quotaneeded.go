@@ -11,29 +11,31 @@ import (
 	"muster/internal/web"
 )
 
-// Enough says how large a quota would have been enough [PLAN-2].
-type Enough struct {
-	Text   string        `json:"text"`   // the whole in a sentence
-	Method string        `json:"method"` // how it was made [PLAN-6]
-	Steps  []EnoughQuota `json:"steps"`  // the first one covers all that was needed
+// QuotaNeeded says how large a quota would have been enough [PLAN-2].
+type QuotaNeeded struct {
+	Text   string      `json:"text"`   // the whole in a sentence
+	Method string      `json:"method"` // how it was made [PLAN-6]
+	Steps  []QuotaStep `json:"steps"`  // the first one covers all that was needed
 }
 
-// EnoughQuota is a quota and for how long more was needed.
-type EnoughQuota struct {
+// QuotaStep is a quota and for how long more was needed.
+type QuotaStep struct {
 	Quota   uint64 `json:"quota"`
 	Minutes int    `json:"minutes"`
 }
 
-// enoughDays is how far it looks back.
-const enoughDays = 30
+// quotaNeededDays is how far quotaNeeded looks back.
+const quotaNeededDays = 30
 
-// enoughOf is nil for items that count no seats, and where there was none.
-func (a *shared) enoughOf(ctx context.Context, cat *catalog.Catalog, i *catalog.Item) (*Enough, error) {
-	return a.enoughIn(ctx, cat, i, enoughDays)
+// quotaNeeded is nil for items that count no seats, and for those of which no seat was needed.
+func (a *shared) quotaNeeded(ctx context.Context, cat *catalog.Catalog, i *catalog.Item) (*QuotaNeeded, error) {
+	return a.quotaNeededIn(ctx, cat, i, quotaNeededDays)
 }
 
-// enoughIn looks back so many days, at most historyDays.
-func (a *shared) enoughIn(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, days int) (*Enough, error) {
+// quotaNeededIn looks back so many days, at most historyDays.
+func (a *shared) quotaNeededIn(
+	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, days int,
+) (*QuotaNeeded, error) {
 	if !i.TakesSeats() {
 		return nil, nil
 	}
@@ -56,14 +58,14 @@ func (a *shared) enoughIn(ctx context.Context, cat *catalog.Catalog, i *catalog.
 		return nil, err
 	}
 	each := int(grain.Seconds() / 60)
-	steps := forecast.Enough(needed, 60/each, 8*60/each, 24*60/each, 7*24*60/each)
+	steps := forecast.QuotaNeeded(needed, 60/each, 8*60/each, 24*60/each, 7*24*60/each)
 	if steps == nil {
 		return nil, nil
 	}
-	e := &Enough{Method: fmt.Sprintf("this is what was in use at the same time in the last %d days, and devices that were refused for lack of room, %s", days, refused)}
+	e := &QuotaNeeded{Method: fmt.Sprintf("this is what was in use at the same time in the last %d days, and devices that were refused for lack of room, %s", days, refused)}
 	var parts []string
 	for n, s := range steps {
-		e.Steps = append(e.Steps, EnoughQuota{s.Quota, s.Over * each})
+		e.Steps = append(e.Steps, QuotaStep{s.Quota, s.Over * each})
 		if n > 0 {
 			parts = append(parts, fmt.Sprintf("with %s, more were needed for %s", web.Number(s.Quota), lasting(s.Over*each)))
 		}
