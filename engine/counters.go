@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"unsafe"
+
+	"muster/protocol"
 )
 
 // Spans of a counter key, frozen. Spans from spanSeries on are series, see
@@ -230,4 +232,141 @@ func (c *counters) valuesOf(k counterKey) (v [counterValues]uint64) {
 		v = c.counter(row).values
 	}
 	return v
+}
+
+// Measure is what a series counts [STAT-1].
+type Measure uint8
+
+// The measures, frozen.
+const (
+	Uses           Measure = iota // scans or pages, by project, item and module
+	Authorizations                // granted check-ins, by project and item
+	Devices                       // distinct client UUIDs with a report, by project, by item, by both
+	NewDevices                    // client UUIDs authorized for the first time, likewise
+	Concurrency                   // devices or instances in a slot; in an hour or a day the most at a time
+	Denials                       // refused check-ins and reports, by project and code
+	Measures
+)
+
+// Grain is the length of a series' intervals. Intervals are numbered from the
+// beginning of 1970: seconds divided by their length.
+type Grain uint8
+
+// The grains, frozen.
+const (
+	Slot Grain = iota // three minutes, kept for 35 days
+	Hour              // kept for 400 days
+	Day               // kept for ever
+	Grains
+)
+
+// Seconds is the length of an interval.
+func (g Grain) Seconds() int64 { return [Grains]int64{protocol.SlotSeconds, 3600, 86400}[g] }
+
+// kept is for how many seconds intervals of a grain are kept; days are for ever.
+func (g Grain) kept() int64 { return [Grains]int64{35 * 86400, 400 * 86400, 1 << 62}[g] }
+
+// At is the interval of a unix second.
+func (g Grain) At(second int64) uint32 { return uint32(second / g.Seconds()) }
+
+// grain returns the grain of a series' key; ok is false for any other key.
+func (k *counterKey) grain() (g Grain, ok bool) {
+	return Grain(k.span % 16), k.span >= spanSeries
+}
+
+// over says that the time of a series' row has passed: no report can name it.
+func (k *counterKey) over(now int64) bool {
+	g, _ := k.grain()
+	return (int64(k.bucket)+1)*counterValues*g.Seconds()+g.kept() < now
+}
+
+// seriesKey names the row of a series that holds an interval; at is its value.
+func seriesKey(project, item uint32, module uint16, m Measure, g Grain, interval uint32) (k counterKey, at uint8) {
+	return counterKey{
+		project: project, item: item, module: module,
+		bucket: interval / counterValues, span: spanSeries + uint16(m)<<4 + uint16(g),
+	}, uint8(interval % counterValues)
+}
+
+// series is the cell of an interval.
+func (c *counters) series(project, item uint32, module uint16, m Measure, g Grain, interval uint32) cell {
+	k, at := seriesKey(project, item, module, m, g, interval)
+	return cell{c.rowOf(k), at}
+}
+
+// lineKey is what a report line counts for.
+type lineKey struct {
+	project, item uint32
+	slot          uint32
+	module        uint32
+}
+
+// lineCells are the counters of a report line.
+type lineCells struct {
+	quota, total    uint32 // rows: of the item alone, and of project, item and module
+	slot, hour, day cell
+
+	// Pointers to these counters, valid during one journal entry; see open.
+	entry                 uint64 // its index
+	quotas, totals        *[counterValues]uint64
+	inSlot, inHour, inDay *uint64
+}
+
+// lineCache remembers the cells of the lines seen last: the reports of a batch
+// concern few projects, items and modules, and one or two slots.
+type lineCache struct {
+	keys  [256]lineKey // an item is never 0, so a zero cell never answers
+	cells [256]lineCells
+
+	authorized authorizedCells // found last
+}
+
+// lineCells finds the counters of a line; outside of a replay it makes missing ones. It returns
+// one element of the cache, not a copy, which is valid until any other counter is looked up.
+func (c *counters) lineCells(k lineKey) []lineCells {
+	h := (uint64(k.project)<<32|uint64(k.item))*0x9E3779B97F4A7C15 ^ (uint64(k.module)<<32|uint64(k.slot))*0xC2B2AE3D27D4EB4F
+	at := h >> 56
+	if c.lineCache.keys[at] != k {
+		module, second := uint16(k.module), int64(k.slot)*protocol.SlotSeconds
+		cells := lineCells{
+			quota: c.rowOf(counterKey{item: k.item}),
+			total: c.rowOf(counterKey{project: k.project, item: k.item, module: module}),
+			slot:  c.series(k.project, k.item, module, Uses, Slot, k.slot),
+			hour:  c.series(k.project, k.item, module, Uses, Hour, Hour.At(second)),
+			day:   c.series(k.project, k.item, module, Uses, Day, Day.At(second)),
+		}
+		if cells.quota == noRow || cells.total == noRow {
+			k = lineKey{} // rows that may be made later
+		}
+		c.lineCache.keys[at], c.lineCache.cells[at] = k, cells
+	}
+	return c.lineCache.cells[at : at+1]
+}
+
+// open sets the pointers, and marks their pages as changed by the current journal entry. Once for
+// each entry is enough: checkpoints copy pages only between entries.
+func (l *lineCells) open(c *counters) {
+	if l.entry == c.index {
+		return
+	}
+	l.entry = c.index
+	l.quotas, l.totals = c.valuesAt(l.quota), c.valuesAt(l.total)
+	l.inSlot, l.inHour, l.inDay = &c.valuesAt(l.slot.row)[l.slot.at], &c.valuesAt(l.hour.row)[l.hour.at], &c.valuesAt(l.day.row)[l.day.at]
+}
+
+// valuesAt are the values of a row, to be changed; those of noRow are dropped.
+func (c *counters) valuesAt(row uint32) *[counterValues]uint64 {
+	if row == noRow {
+		return &c.dropped
+	}
+	return &c.editCounter(row).values
+}
+
+// add counts n uses for the line.
+func (l *lineCells) add(n uint64) {
+	l.totals[valueUses] += n
+	l.totals[valueReports]++
+	*l.inSlot += n
+	*l.inHour += n
+	*l.inDay += n
 }

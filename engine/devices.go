@@ -277,3 +277,111 @@ func (c *Core) FreeSeat(uuid [16]byte, item uint32) error {
 }
 
 func (s *state) day() uint32 { return uint32(s.now / 86400) }
+
+// DevicesBySeen collects the devices that were seen last, or not for the longest time.
+type DevicesBySeen struct {
+	Newest bool
+	Limit  int
+	rows   []seenRow
+}
+
+type seenRow struct{ primary, seen uint32 }
+
+// SortDevices adds devices that fit a filter, from a row on, in steps like [Core.FindDevices].
+func (c *Core) SortDevices(f *DeviceFilter, from uint32, by *DevicesBySeen) (next uint32) {
+	for n := from; n < c.deviceTable.Rows(); n++ {
+		if n-from == deviceScanRows {
+			return n
+		}
+		cl := client{n, c.device(n)}
+		if cl.row.flags&flagSecondary != 0 || !c.fits(f, cl) {
+			continue
+		}
+		seen := uint32(0)
+		c.streams(cl, func(_ uint32, d *deviceRow) bool {
+			seen = max(seen, d.lastSeen)
+			return true
+		})
+		if by.rows = append(by.rows, seenRow{n, seen}); len(by.rows) >= 2*by.Limit {
+			by.cut()
+		}
+	}
+	by.cut()
+	return 0
+}
+
+// cut leaves those that come first.
+func (by *DevicesBySeen) cut() {
+	slices.SortStableFunc(by.rows, func(a, b seenRow) int {
+		if by.Newest {
+			a, b = b, a
+		}
+		return cmp.Compare(a.seen, b.seen)
+	})
+	by.rows = by.rows[:min(len(by.rows), by.Limit)]
+}
+
+// DevicesSorted are the devices that were collected, in order.
+func (c *Core) DevicesSorted(by *DevicesBySeen) (list []DeviceView) {
+	for _, r := range by.rows {
+		if v, err := c.Device(c.device(r.primary).uuid); err == nil { // else its place went to another one meanwhile
+			list = append(list, *v)
+		}
+	}
+	return list
+}
+
+// Holder is a device that holds a seat on an item.
+type Holder struct {
+	UUID      [16]byte
+	FirstSeen int64 // unix seconds, the day's first
+	LastSeen  int64 // unix seconds, by any of its applications
+	LastUse   int64 // unix seconds, begin of the newest day that a report counted for the item, 0: none
+}
+
+// Holders visits the devices that hold a seat on an item, from a row of the device table
+// on. It looks at a bounded number of rows, so that decisions go on: next is where to go
+// on, 0 when it is through.
+func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
+	end := min(from+deviceScanRows, c.deviceTable.Rows())
+	for n := from; n < end; n++ {
+		d := c.device(n)
+		if d.flags&flagSecondary != 0 {
+			continue
+		}
+		seats := clientSeats{c, client{n, d}, true}
+		if _, held := seats.held(item); held == nil {
+			continue
+		}
+		h := Holder{UUID: d.uuid}
+		c.streams(seats.cl, func(_ uint32, d *deviceRow) bool {
+			if first := int64(d.firstSeen) * 86400; h.FirstSeen == 0 || first < h.FirstSeen {
+				h.FirstSeen = first
+			}
+			h.LastSeen = max(h.LastSeen, int64(d.lastSeen))
+			return true
+		})
+		seats.each(func(_ place, s *seat) bool { // also uses through other projects
+			if s.item == item {
+				h.LastUse = max(h.LastUse, int64(s.lastDay)*86400)
+			}
+			return true
+		})
+		visit(&h)
+	}
+	if end == c.deviceTable.Rows() {
+		return 0
+	}
+	return end
+}
+
+// FreedSeats says how many seats of an item were freed or given back early in the last 30
+// days, and from when on one of them does not count any more, unix seconds; 0: there are none.
+func (c *Core) FreedSeats(item uint32) (n uint64, again int64) {
+	for back := range uint32(freeDays) {
+		if freed := c.counters.value(counterKey{item: item, bucket: c.day() - back, span: spanFreed}, 0); freed > 0 {
+			n, again = n+freed, int64(c.day()-back+freeDays)*86400
+		}
+	}
+	return n, again
+}

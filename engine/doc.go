@@ -34,7 +34,7 @@
 // A report is the hot path: no allocation, no index. Its stream number is its row. next
 // checks token and sequence: the next number is taken, the last one again is answered
 // as before, and nothing else counts. countReport dates its lines, finds their counters
-// (lineCells, behind a small cache), and writes one effect (effect_report.go). Applied, it
+// (lineCells, behind a small cache), and writes one effect. Applied, it
 // steps the stream, refreshes the seat and adds to quota, total, slot, hour and day. Because
 // sequence and counts are one effect in one entry, a report counts once or not at all.
 //
@@ -42,7 +42,7 @@
 //
 // An effect says what was decided, not what was asked, so replay needs no clock, no
 // catalog and no randomness. Every change of a row or an object is an effect's apply,
-// in life and in replay alike, and each effect has its file (effect_*.go). Two fields say
+// in life and in replay alike; see effect.go. Two fields say
 // what an apply does besides: with derived it updates indexes and sums too, and with making it
 // makes rows that are missing. While a start replays the journal, both are false; on a node that
 // follows another one, only derived is true.
@@ -62,17 +62,16 @@
 //
 // # Files
 //
-//   - match.go, shares.go, slots.go, report.go: a charge way: is there room, what counts against the
-//     quota, use by slot, how long a seat lasts
-//   - release.go: seats that are given back
-//   - credit.go: uses that are set aside for devices
-//   - machine.go: on which machine a client is
-//   - pace.go: what one device can't have used
-//   - withdraw.go: use that is rejected after it was counted
-//   - starts.go: other copies of the server's data that serve too
-//   - reuse.go: rows of silent devices, which new ones get
-//   - statistics.go: where numbers are read
-//   - devices.go: what operators see of a device and do to it
+//   - core.go, state.go, rows.go: the core and its parts, the tables, and the layout of their rows
+//   - decide.go: where a request begins; streams.go and placement.go: which stream it continues
+//   - checkin.go, match.go, grants.go: a check-in, the item that it gets, and its signed grant
+//   - report.go, counters.go: a report, and where it counts
+//   - seats.go, shares.go, slots.go: who holds seats, and what counts against the quota
+//   - credit.go, pace.go, withdraw.go: uses that are set aside, above the ceiling, or rejected afterwards
+//   - effect*.go: what the journal holds
+//   - ledger.go, statement.go, starts.go: the ledger, usage statements, other copies of the server's data
+//   - cluster.go, uncounted.go: epochs, upgrades node by node, counts of a part that was cut off
+//   - statistics.go, details.go, devices.go, labels.go, edits.go: what operators read and change
 //
 // docs/ARCHITECTURE.md says what other packages do.
 package engine

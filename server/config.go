@@ -1,14 +1,28 @@
+// Package server is one license server as a value: what the program serves, the demo
+// shows and tests start.
+//
+//	s, err := server.Open(config) // ports open, state recovered, devices served
+//	err = s.Run(ctx)            // until ctx ends or the server can't go on
+//	err = s.Close()             // drain, a last checkpoint, seal; not after an error of Run
+//
+// A server owns its data directory. It opens the ports before it recovers its state:
+// devices are answered 100 meanwhile (Listen and Recover are the two halves of
+// Open). Package parts names what it consists of; the admin plane and its part in a
+// cluster have packages of their own.
 package server
 
 import (
 	"cmp"
+	"crypto/tls"
 	"log/slog"
 	"net/netip"
 	"runtime"
 	"time"
 
+	"muster/admin"
 	"muster/engine/front"
 	"muster/engine/session"
+	"muster/internal/certificate"
 	"muster/internal/machine"
 	"muster/license"
 	"muster/server/adminplane"
@@ -118,4 +132,49 @@ func (c Config) withDefaults() Config {
 func (c Config) Witness() replica.WitnessConfig {
 	c = c.withDefaults()
 	return replica.WitnessConfig{Data: c.Data, Log: c.Log, SegmentBytes: c.SegmentBytes, DiskFloor: c.DiskFloor, Metrics: c.Metrics, Free: c.Free}
+}
+
+// CertKeyFile holds the private key of the certificate in admin.CertFile.
+const CertKeyFile = "admin.key"
+
+// adminTLS is the TLS configuration of the admin plane, nil for none: with the
+// operator's certificate, or one that the server made for itself.
+func (s *Server) adminTLS() (*tls.Config, error) {
+	if err := certificate.Tell(s.Path(admin.CertPathFile), s.config.AdminCert); err != nil {
+		return nil, err
+	}
+	if s.config.Admin == "" || s.config.AdminCert == "" && !s.config.AdminTLS {
+		return nil, nil
+	}
+	return s.serverTLS("the admin API", s.config.AdminCert, s.config.AdminKey)
+}
+
+// httpTLS is that of the devices' HTTP port.
+func (s *Server) httpTLS() (*tls.Config, error) {
+	if s.config.HTTPCert == "" && !s.config.HTTPTLS {
+		return nil, nil
+	}
+	return s.serverTLS("the devices' HTTP port", s.config.HTTPCert, s.config.HTTPKey)
+}
+
+// serverTLS serves with a certificate of the operator's, or without one with that which
+// the server makes for itself.
+func (s *Server) serverTLS(port, cert, key string) (*tls.Config, error) {
+	c := certificate.Config{
+		Cert: cert, Key: key, Own: cert == "", Hosts: s.config.AdminHosts, Listen: s.config.Admin, Port: port, Renew: "run \"muster certificate renew\"",
+		Now: s.config.Now, Log: s.Log, Notices: s.Notices,
+		Late: cert != "" && s.Replica != nil, // its cluster needs this node, also without the port
+	}
+	if c.Own {
+		c.Cert, c.Key = s.Path(admin.CertFile), s.Path(CertKeyFile)
+	}
+	secure, fingerprint, err := c.TLS()
+	if err != nil {
+		return nil, err
+	}
+	if c.Own || cert == s.config.AdminCert {
+		s.Fingerprint = fingerprint
+	}
+	s.Secure = append(s.Secure, secure)
+	return secure, nil
 }

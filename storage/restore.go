@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -18,6 +19,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"muster/storage/journal"
+	"muster/storage/raftlog"
 )
 
 // ErrNotABackup means that a file is no backup of this format, or was cut short.
@@ -260,4 +262,76 @@ func (u *unpacking) file(h *tar.Header, r io.Reader, in io.Writer) error {
 		err = fmt.Errorf("%w: %s: %w", ErrNotABackup, h.Name, err)
 	}
 	return errors.Join(err, f.Sync(), f.Close())
+}
+
+// A node of a cluster that is far behind gets the whole state of the one that leads, as a
+// backup. It is unpacked in a directory inside the data directory while the node goes on;
+// when that has stopped, its files take the places of those that are there. A crash at any
+// moment leaves either state, whole.
+
+const (
+	receivedDir  = "received"
+	receivedFile = "complete" // in it: the state is whole, and takes its place at the next start
+)
+
+// replacedFiles are what a state consists of.
+var replacedFiles = []string{manifestName, "journal", "state"}
+
+// Receive unpacks a state that another node sends.
+func (d *Dir) Receive(r io.Reader, opt Options) error {
+	if err := os.RemoveAll(d.file(receivedDir)); err != nil {
+		return err
+	}
+	u := &unpacking{dir: d.file(receivedDir)}
+	if err := u.run(r, opt); err != nil {
+		return fmt.Errorf("the state that another node sends: %w", err)
+	}
+	return nil
+}
+
+// Replace has a received state take the place of this one, whose log had this state and this
+// end. The store is closed, and opened again afterwards.
+func (d *Dir) Replace(own raftlog.State, end raftlog.End) error {
+	options := journal.Options{Disk: journal.Dir(filepath.Join(d.file(receivedDir), "journal"))}
+	m, err := readManifest(journal.Dir(d.file(receivedDir)))
+	if err != nil {
+		return err
+	}
+	log, err := raftlog.Open(options, m.begin, m.begin, func(uint64, raftlog.Content) error { return nil })
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(log.Succeed(own, end), log.Close()); err != nil {
+		return err
+	}
+	if err := WriteFile(filepath.Join(d.file(receivedDir), receivedFile), nil); err != nil {
+		return err
+	}
+	return d.finishReplace()
+}
+
+// finishReplace puts the files of a complete received state in their places, also where
+// that was begun before.
+func (d *Dir) finishReplace() error {
+	if _, err := os.Stat(filepath.Join(d.file(receivedDir), receivedFile)); errors.Is(err, fs.ErrNotExist) {
+		return os.RemoveAll(d.file(receivedDir)) // it was not whole
+	} else if err != nil {
+		return err
+	}
+	for _, name := range replacedFiles {
+		from := filepath.Join(d.file(receivedDir), name)
+		if _, err := os.Stat(from); errors.Is(err, fs.ErrNotExist) {
+			continue // it is in its place
+		}
+		if err := os.RemoveAll(d.file(name)); err != nil {
+			return err
+		}
+		if err := os.Rename(from, d.file(name)); err != nil {
+			return err
+		}
+	}
+	if err := journal.Dir(d.Path).SyncDir(); err != nil {
+		return err
+	}
+	return os.RemoveAll(d.file(receivedDir))
 }

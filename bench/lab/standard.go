@@ -1,12 +1,18 @@
 package lab
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"os"
+	"runtime"
+	"sync"
 	"time"
 
 	"muster/bench"
 	"muster/client"
+	"muster/storage/journal"
 )
 
 // names of the measurements.
@@ -114,4 +120,134 @@ func (r *Report) compareAs(name, peer, shown string) {
 		r.note("%s against %s: %.2f × the CPU of each, %.2f × the rate, %.2f × p99",
 			name, shown, Ratio(a, b, (*Figures).PerRequest), Ratio(a, b, (*Figures).Rate), Ratio(a, b, p99))
 	}
+}
+
+// restarts measures how long a start takes with many devices: after a clean stop,
+// and after kill -9 while the fleet does what it can. Nothing may be lost by
+// either, the audit says at the end.
+func (l *Lab) restarts(p *population) []step {
+	return []step{
+		{"start after a clean stop", func(ctx context.Context) (Figures, error) {
+			if _, err := l.closed(ctx, p.course()); err != nil {
+				return Figures{}, err
+			}
+			if err := p.server.Stop(time.Minute); err != nil {
+				return Figures{}, err
+			}
+			return p.restart(ctx)
+		}},
+		{"start after kill -9 under full load", func(ctx context.Context) (Figures, error) {
+			ctx, cancel := context.WithTimeout(ctx, 4*l.Time+time.Minute)
+			defer cancel()
+			time.AfterFunc(4*l.Time, p.server.Kill)
+			if err := p.fleet.Run(ctx); err == nil {
+				return Figures{}, errors.New("the fleet did not notice that the server was killed")
+			}
+			<-p.server.Ended()
+			return p.restart(ctx)
+		}},
+	}
+}
+
+// restart starts the server again and connects the fleet again: the latency is the
+// time until the server serves devices.
+func (p *population) restart(ctx context.Context) (f Figures, err error) {
+	if f, err = timed(p.server, p.server.Options()); err != nil {
+		return f, err
+	}
+	if err = p.fleet.Reconnect(ctx); err != nil {
+		return f, fmt.Errorf("connections after the start: %w", err)
+	}
+	return f, nil
+}
+
+// timed starts a server: its latency is the time until it serves devices.
+func timed(s *bench.Server, o bench.ServerOptions) (f Figures, err error) {
+	began := time.Now()
+	if err := s.Restart(o); err != nil {
+		return f, err
+	}
+	took := time.Since(began)
+	h := bench.NewHistogram()
+	h.Observe(took, 1)
+	return Figures{Requests: 1, Seconds: took.Seconds(), CPUSeconds: s.CPU().Seconds(), Memory: s.RSS(), Latency: latencyOf(h)}, nil
+}
+
+// pauses measures what the machine adds to a latency by itself: on either CPU a
+// thread reads the clock all the time, beside an idle server. Whenever it could not
+// for a while, other threads ran or the machine's host took the CPU away: what was
+// due at a moment of that had to wait for its end.
+func (l *Lab) pauses(ctx context.Context) (f Figures, err error) {
+	cpus := []int{-1}
+	if l.Site.Pin {
+		cpus = []int{serverCPU, loadCPU}
+	}
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), len(cpus))))
+	h := bench.NewHistogram()
+	faults := make([]error, len(cpus))
+	var wg sync.WaitGroup
+	for i, cpu := range cpus {
+		wg.Go(func() {
+			faults[i] = bench.Pinned(cpu, func() error {
+				watchClock(ctx, l.Time, h)
+				return ctx.Err()
+			})
+		})
+	}
+	wg.Wait()
+	f.Seconds, f.Latency = l.Time.Seconds(), latencyOf(h)
+	return f, cmp.Or(faults...)
+}
+
+// syncPauses is pauses while a journal gets one entry after the other, each of what
+// a server writes for some hundred reports. The host works for that too, and may
+// take it from the CPU time that it grants the machine.
+func (l *Lab) syncPauses(ctx context.Context) (Figures, error) {
+	dir, err := os.MkdirTemp(l.Site.Dir, "pauses-")
+	if err != nil {
+		return Figures{}, err
+	}
+	defer os.RemoveAll(dir)
+	j, err := journal.Open(journal.Options{Disk: journal.Dir(dir)}, 0, nil)
+	if err != nil {
+		return Figures{}, err
+	}
+	defer j.Close()
+	writing, stop := context.WithCancel(ctx)
+	written := make(chan error, 1)
+	go func() { written <- appendTo(writing, j, 24<<10) }()
+	f, err := l.pauses(ctx)
+	stop()
+	return f, cmp.Or(err, <-written)
+}
+
+// appendTo appends entries of so many bytes until ctx ends.
+func appendTo(ctx context.Context, j *journal.Journal, bytes int) error {
+	for ctx.Err() == nil {
+		if _, err := j.Append(1, 0, time.Now().UnixNano(), append(j.Buffer(), make([]byte, bytes)...)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// watchClock counts, for every microsecond of a time, how long it took from there
+// until the clock could be read; it ends with ctx.
+func watchClock(ctx context.Context, length time.Duration, h *bench.Histogram) {
+	const calm = 10 * time.Microsecond // between two looks: nothing happened
+	var quiet time.Duration
+	began := time.Now()
+	for last := began; last.Sub(began) < length && ctx.Err() == nil; {
+		now := time.Now()
+		pause := now.Sub(last)
+		if last = now; pause < calm {
+			quiet += pause
+			continue
+		}
+		for ; pause > 0; pause -= time.Microsecond {
+			h.Observe(pause, 1)
+		}
+		last = time.Now() // counting is no pause
+	}
+	h.Observe(0, int(quiet.Microseconds()))
 }

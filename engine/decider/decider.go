@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"muster/engine"
@@ -263,3 +264,54 @@ func (denials) Answer() {}
 
 // Refuse implements [Work].
 func (denials) Refuse() {}
+
+// betweenBatches are functions that the decider runs between two batches. Their callers bound
+// how many there are.
+type betweenBatches struct {
+	queued chan struct{} // there are some
+	mu     sync.Mutex
+	list   []func(*Cycle) error
+}
+
+func (o *betweenBatches) take() []func(*Cycle) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	list := o.list
+	o.list = nil
+	return list
+}
+
+// Between runs f in the decider's goroutine between two batches, in order with others,
+// and does not wait for it. An error of f ends the decider.
+func (d *Decider) Between(f func(*Cycle) error) {
+	d.betweenBatches.mu.Lock()
+	d.betweenBatches.list = append(d.betweenBatches.list, f)
+	d.betweenBatches.mu.Unlock()
+	select {
+	case d.betweenBatches.queued <- struct{}{}:
+	default: // it knows already
+	}
+}
+
+// DiskLow says how many bytes a nearly full disk has left, 0 while there is enough: no checkpoint begins that may not
+// fit. Any goroutine may call it.
+func (d *Decider) DiskLow(left uint64) { d.Stats.left.Store(left) }
+
+// Limits of the decider.
+const (
+	// denialsMax bounds the refused handshakes that wait to be counted.
+	denialsMax = 1024
+	// A checkpoint pass begins after as much journal as the pages take, so that it
+	// at most doubles what is written, but not before checkpointJournalMin, and not
+	// after checkpointJournalMax: a start has all of that to read.
+	checkpointJournalMin = 256 << 20
+	checkpointJournalMax = 1 << 30
+	// passRetry is how long a checkpoint that failed waits until it is written again,
+	// for each failure in a row; passTries is how often the last one is tried.
+	passRetry = 10 * time.Second
+	passTries = 3
+	// idleTick and passTick are how often the decider runs without traffic, and
+	// while a checkpoint pass is under way.
+	idleTick = time.Second
+	passTick = 2 * time.Millisecond
+)

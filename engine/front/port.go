@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"muster/engine/session"
+	"muster/internal/accept"
 	"muster/internal/errno"
 	"muster/protocol"
 )
@@ -243,3 +244,78 @@ func (b barrier) Run(context.Context) error {
 	close(b)
 	return nil
 }
+
+// ListenError says why a port could not be opened and what to do; setting is the
+// flag that names the address.
+func ListenError(setting, address string, err error) error {
+	if op := (*net.OpError)(nil); errors.As(err, &op) {
+		err = op.Err // without the address once more
+	}
+	remedy := "choose another address"
+	var unknown *net.DNSError
+	switch {
+	case errors.Is(err, errno.InUse):
+		remedy = "another program, perhaps another muster, has this port: stop that, or choose another port"
+	case errors.Is(err, errno.NotAvailable):
+		remedy = "this machine does not have that address: give one that it has, or leave out the host for all of them (:PORT)"
+	case errors.Is(err, errno.Forbidden):
+		remedy = "ports below 1024 are for privileged programs: choose a higher one, or grant CAP_NET_BIND_SERVICE"
+	case errors.As(err, &unknown):
+		remedy = "give an IP address of this machine, or leave out the host for all of them (:PORT)"
+	}
+	return fmt.Errorf("%s %s: %w; %s", setting, address, err, remedy)
+}
+
+// listenTCP opens the port. Package net makes a socket for all addresses one for IPv4 too,
+// whatever net.ipv6.bindv6only says. Keep-alive probes are off: idle connections have a
+// time limit of their own.
+func listenTCP(address string) (net.Listener, error) {
+	return (&net.ListenConfig{KeepAlive: -1}).Listen(context.Background(), "tcp", address)
+}
+
+// accept hands connections over until the listener is closed.
+func (p *Port) accept(l net.Listener, take func(net.Conn)) {
+	l = accept.Patiently(l, p.notOpened)
+	for {
+		c, err := l.Accept()
+		if err != nil {
+			return
+		}
+		take(c)
+	}
+}
+
+// notOpened notes why a device could not connect.
+func (p *Port) notOpened(err error) {
+	p.Stats.AcceptErrors.Add(1)
+	p.service.Notices.Tell(slog.LevelError, "accept", 1, "a device could not connect; it tries again, and so does the server", "error", err)
+}
+
+// Limits of a device port. Over each of them there is a defined answer. A loop of
+// connections reads no more when session.BatchRequests requests wait, until its
+// last batch is back, so that more wait with the kernel, which makes their senders wait.
+const (
+	// batchMemory is how many requests the batches of all loops have memory for from
+	// the start.
+	batchMemory = 8 << 10
+	// connUnanswered bounds the requests of one connection that wait for their
+	// answer; more are answered busy.
+	connUnanswered = 4 << 10
+	// outboundMax closes a connection that does not read its answers, in bytes.
+	outboundMax = 1 << 20
+	// newTicketsRate and newTicketsBurst bound the tickets not seen before that one
+	// source address may present by datagram, in a second and at once; more are
+	// dropped. A fleet behind one address gets through after a restart in minutes.
+	newTicketsRate  = 2000
+	newTicketsBurst = 20_000
+	// udpBatch is how many requests by datagram make a batch that is handed over
+	// although more have come.
+	udpBatch = 4 << 10
+	// ConnectionsMax is the default limit of open connections; more are closed
+	// on arrival, before they can exhaust the file descriptors that the journal needs.
+	ConnectionsMax = 50_000
+)
+
+// A reply record holds the answers to the messages of one request record with
+// room to spare: an answer without grant is below 64 bytes.
+var _ [protocol.MaxRecord - protocol.MaxMessages*64]struct{}

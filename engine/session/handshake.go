@@ -1,9 +1,16 @@
 package session
 
 import (
+	"bytes"
+	"crypto/hmac"
+	"crypto/sha256"
 	"crypto/subtle"
+	"encoding/binary"
+	"hash/maphash"
 	"log/slog"
 	"net/netip"
+	"slices"
+	"sync"
 	"time"
 
 	"muster/engine/catalog"
@@ -120,4 +127,143 @@ func (s *Service) greet(record []byte, source netip.Addr) (out []byte, given pro
 		return nil, given, false
 	}
 	return out, given, a.Code == protocol.OK
+}
+
+// cookieSeconds is how long a cookie is good for at least, and half of the longest time.
+const cookieSeconds = 60
+
+// Begin has a worker answer a Hello or HelloAgain record of a peer. Otherwise now is what
+// answers it at once: that the server is busy, or under load a cookie, with which the peer
+// shows that it reads what it is answered, and from where; then it may come again.
+func (s *Service) Begin(record []byte, source netip.Addr, conn any, from Greeter) (now []byte, again bool) {
+	shown := false
+	if kind, _, _ := protocol.Header(record); kind == protocol.TypeHelloAgain {
+		cookie, hello := protocol.HelloBehind(record)
+		shown, record = s.gave(cookie, source), hello
+	}
+	busy := !s.allowHello(source)
+	if !busy && !shown && s.Loaded() {
+		return protocol.AppendCookie(nil, s.cookieNow(source)), true
+	}
+	if busy || !s.hello(&Hello{Record: bytes.Clone(record), Source: source, Conn: conn, From: from}) {
+		return protocol.AppendReject(nil, protocol.RejectBusy), false
+	}
+	return nil, false
+}
+
+// Loaded says that so many handshakes wait for a worker that only who shows a cookie
+// may join them.
+func (s *Service) Loaded() bool { return len(s.hellos) >= cap(s.hellos)/2 }
+
+// cookieNow is what a source network shows with its Hello while the server is under load:
+// a MAC under the newest ticket key, so nothing is stored, and every server with the
+// same keys knows it.
+func (s *Service) cookieNow(source netip.Addr) [protocol.CookieBytes]byte {
+	return s.cookie(source, s.seconds.Load()/cookieSeconds)
+}
+
+// gave says whether a source network got the cookie a moment ago.
+func (s *Service) gave(cookie [protocol.CookieBytes]byte, source netip.Addr) bool {
+	now := s.seconds.Load() / cookieSeconds
+	for _, minute := range []int64{now, now - 1} {
+		if want := s.cookie(source, minute); hmac.Equal(cookie[:], want[:]) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Service) cookie(source netip.Addr, minute int64) [protocol.CookieBytes]byte {
+	from := network(source)
+	mac := hmac.New(sha256.New, s.tickets.newest())
+	mac.Write(binary.BigEndian.AppendUint64(append([]byte("muster cookie v1\x00"), from[:]...), uint64(minute)))
+	return [protocol.CookieBytes]byte(mac.Sum(nil))
+}
+
+// guesses bounds the wrong passwords that a source tries on a project [PRJ-3]. The
+// same wrong one again says nothing new and is free: an application with an old
+// license key does not shut out the others behind its proxy. Who holds a good ticket
+// of the project has a count of their own, which others can't use up.
+type guesses struct {
+	mu        sync.Mutex
+	seed      maphash.Seed
+	perMinute uint64
+	burst     uint64
+	tried     map[guess]*tried
+}
+
+// guess is who tries, and what on.
+type guess struct {
+	project uint32 // ordinal, however it was asked for
+	source  [8]byte
+	holder  bool // of a ticket
+}
+
+// tried is what was tried, in the last minutes.
+type tried struct {
+	bucket
+	wrong []uint64 // hashes of passwords, the newest last
+}
+
+const (
+	// guessersMax bounds the table; beyond it the one of a few that has tried least
+	// is forgotten.
+	guessersMax = 1 << 16
+	// wrongKept is how many wrong passwords of a source are known again.
+	wrongKept = 8
+)
+
+func (g *guesses) init(r Rates) {
+	g.seed, g.perMinute, g.burst = maphash.MakeSeed(), uint64(r.PasswordRate), uint64(r.PasswordBurst)
+	g.tried = map[guess]*tried{}
+}
+
+// open says whether a password may be tried at a second of uptime. One that was wrong
+// before may be.
+func (g *guesses) open(k guess, password string, now int64) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	t := g.tried[k]
+	if t == nil {
+		return true
+	}
+	t.refill(now, g.perMinute)
+	return t.has(g.burst) || slices.Contains(t.wrong, maphash.String(g.seed, password))
+}
+
+// fail notes a wrong password.
+func (g *guesses) fail(k guess, password string, now int64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	t := g.tried[k]
+	if t == nil {
+		g.makeRoom(now)
+		t = &tried{bucket: bucket{second: uint32(now)}}
+		g.tried[k] = t
+	}
+	hash := maphash.String(g.seed, password)
+	if slices.Contains(t.wrong, hash) {
+		return
+	}
+	t.spent += 60
+	t.wrong = append(t.wrong[max(0, len(t.wrong)+1-wrongKept):], hash)
+}
+
+// makeRoom forgets one of a full table: one whose time is over, if a look finds it.
+func (g *guesses) makeRoom(now int64) {
+	const looks = 16
+	if len(g.tried) < guessersMax {
+		return
+	}
+	var least guess
+	spent, n := ^uint64(0), 0
+	for k, t := range g.tried {
+		if t.refill(now, g.perMinute); t.spent < spent {
+			least, spent = k, t.spent
+		}
+		if n++; n == looks || spent == 0 {
+			break
+		}
+	}
+	delete(g.tried, least)
 }

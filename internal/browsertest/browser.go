@@ -3,20 +3,30 @@
 package browsertest
 
 import (
+	"bytes"
 	"context"
+	_ "embed"
+	"encoding/json"
 	"fmt"
+	"image"
+	"image/color"
+	"image/png"
+	"maps"
 	"net/url"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/cdproto/webauthn"
 	"github.com/chromedp/chromedp"
 )
 
@@ -246,4 +256,117 @@ func (b *Browser) Holds(expression string) {
 		}
 		time.Sleep(20 * time.Millisecond) // an error: the page is on its way
 	}
+}
+
+// Theme makes the browser prefer light or dark pages.
+func (b *Browser) Theme(theme string) {
+	b.T.Helper()
+	media := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{
+		{Name: "prefers-color-scheme", Value: theme}, {Name: "prefers-reduced-motion", Value: "reduce"},
+	}}
+	if _, err := chromedp.Call(b.Context, emulation.SetEmulatedMedia, media); err != nil {
+		b.T.Fatal(err)
+	}
+}
+
+//go:embed axe/axe.js
+var axeScript string
+
+// violation is what axe-core finds against a rule.
+type violation struct {
+	ID, Impact, Help string
+	Nodes            []struct{ HTML, FailureSummary string }
+}
+
+// Check runs axe-core in the page. The script stands in no file of the server, so
+// the page's policy, which would keep it out, is gone around by the debugger.
+func (b *Browser) Check(what string) {
+	b.T.Helper()
+	b.Do(chromedp.Evaluate[chromedp.Void](axeScript + "; undefined"))
+	text := Eval[string](b, `axe.run(document, {resultTypes: ["violations"]}).then((result) => JSON.stringify(result.violations))`)
+	var found []violation
+	if err := json.Unmarshal([]byte(text), &found); err != nil {
+		b.T.Fatal(err)
+	}
+	for _, v := range found {
+		if v.Impact == "serious" || v.Impact == "critical" {
+			n := v.Nodes[0]
+			b.T.Errorf("%s: %s (%s), %d times, first at %s: %s", what, v.Help, v.ID, len(v.Nodes), n.HTML, strings.ReplaceAll(n.FailureSummary, "\n", " "))
+		}
+	}
+}
+
+// KeepPasskeys gives the browser a device that makes passkeys and uses them, as a person with a
+// fingerprint would.
+func (b *Browser) KeepPasskeys() {
+	b.T.Helper()
+	device := webauthn.AddVirtualAuthenticatorParams{Options: &webauthn.VirtualAuthenticatorOptions{
+		Protocol: webauthn.AuthenticatorProtocolCtap2, Transport: webauthn.AuthenticatorTransportInternal,
+		HasResidentKey: true, HasUserVerification: true, IsUserVerified: true, AutomaticPresenceSimulation: true,
+	}}
+	if _, err := chromedp.Call(b.Context, webauthn.Enable, webauthn.EnableParams{}); err != nil {
+		b.T.Fatal(err)
+	}
+	if _, err := chromedp.Call(b.Context, webauthn.AddVirtualAuthenticator, device); err != nil {
+		b.T.Fatal(err)
+	}
+}
+
+// Capture makes a picture of the page that is open.
+func (b *Browser) Capture(dir, name string, width int64) {
+	b.T.Helper()
+	Eval[bool](b, `document.fonts.ready.then(() => true)`)
+	height := Eval[int64](b, `Math.max(document.querySelector(".main, .bare, .visit").scrollHeight + (innerWidth < 600 ? 60 : 0), 760)`)
+	b.Do(chromedp.EmulateViewport(width, min(height, 2400)))
+	Eval[bool](b, `new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(() => drawn(true))))`)
+	picture, err := png.Decode(bytes.NewReader(Result(b, chromedp.CaptureScreenshot())))
+	if err != nil {
+		b.T.Fatal(err)
+	}
+	var small bytes.Buffer
+	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&small, paletted(picture)); err != nil {
+		b.T.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, name+".png"), small.Bytes(), 0o644); err != nil {
+		b.T.Fatal(err)
+	}
+}
+
+// paletted is a picture in 256 colors: pages have few, and it takes a third of the
+// bytes. Half are the most frequent ones; the others are those unlike any before, so
+// that a small thing keeps its color too.
+func paletted(picture image.Image) image.Image {
+	counts := map[color.RGBA]int{}
+	bounds := picture.Bounds()
+	at := func(x, y int) color.RGBA { return color.RGBAModel.Convert(picture.At(x, y)).(color.RGBA) }
+	for y := bounds.Min.Y; y < bounds.Max.Y; y++ {
+		for x := bounds.Min.X; x < bounds.Max.X; x++ {
+			counts[at(x, y)]++
+		}
+	}
+	palette := paletteOf(counts)
+	out, places := image.NewPaletted(bounds, palette), map[color.RGBA]uint8{}
+	for c := range counts {
+		places[c] = uint8(palette.Index(c))
+	}
+	for y := bounds.Min.Y; y < bounds.Max.Y; y++ {
+		for x := bounds.Min.X; x < bounds.Max.X; x++ {
+			out.SetColorIndex(x, y, places[at(x, y)])
+		}
+	}
+	return out
+}
+
+func paletteOf(counts map[color.RGBA]int) (palette color.Palette) {
+	colors := slices.SortedFunc(maps.Keys(counts), func(a, b color.RGBA) int { return counts[b] - counts[a] })
+	frequent := min(len(colors), 128)
+	seen := map[[3]uint8]bool{}
+	for i, c := range colors {
+		cell := [3]uint8{c.R >> 4, c.G >> 4, c.B >> 4}
+		if i < frequent || !seen[cell] && len(palette) < 256 {
+			palette = append(palette, c)
+		}
+		seen[cell] = true
+	}
+	return palette
 }

@@ -12,6 +12,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -83,4 +84,96 @@ func Read(lines []string) ([]Entry, error) {
 		}
 	}
 	return list, nil
+}
+
+// Changes are those fields of two views that are not equal, as JSON has them.
+func Changes(before, after any) (was, is map[string]json.RawMessage, err error) {
+	if was, err = fieldsOf(before); err != nil {
+		return nil, nil, err
+	}
+	if is, err = fieldsOf(after); err != nil {
+		return nil, nil, err
+	}
+	for name, value := range was {
+		if bytes.Equal(value, is[name]) {
+			delete(was, name)
+			delete(is, name)
+		}
+	}
+	return was, is, nil
+}
+
+// difference is two views as the audit keeps them: the fields that changed.
+func difference(before, after any) (was, is json.RawMessage, err error) {
+	b, a, err := Changes(before, after)
+	if err != nil {
+		return nil, nil, err
+	}
+	encode := func(fields map[string]json.RawMessage) (json.RawMessage, error) {
+		if len(fields) == 0 {
+			return nil, nil
+		}
+		data, err := json.Marshal(fields) // names in alphabetical order
+		if len(data) > valueMax {
+			data = fmt.Appendf(nil, `{"longerThanKept":%d,"fields":%d}`, len(data), len(fields))
+		}
+		return data, err
+	}
+	if was, err = encode(b); err != nil {
+		return nil, nil, err
+	}
+	is, err = encode(a)
+	return was, is, err
+}
+
+// valueMax bounds before and after, in bytes; a longer one says only how long it was.
+const valueMax = 16 << 10
+
+func fieldsOf(view any) (map[string]json.RawMessage, error) {
+	if view == nil {
+		return map[string]json.RawMessage{}, nil
+	}
+	data, err := json.Marshal(view)
+	if err != nil {
+		return nil, fmt.Errorf("a view of it does not read: %w", err)
+	}
+	fields := map[string]json.RawMessage{}
+	return fields, json.Unmarshal(data, &fields)
+}
+
+// Verified is what Verify found.
+type Verified struct {
+	Entries     int    `json:"entries"`
+	First, Last uint64 `json:"-"`
+	Head        string `json:"head"` // hash of the last entry
+}
+
+// Verify checks an exported audit: that every line is the one after the
+// line before, unaltered. The last line's own contents are vouched for by Head
+// alone: compare it with one that was written down elsewhere.
+func Verify(data []byte) (Verified, error) {
+	var v Verified
+	if len(bytes.TrimSpace(data)) == 0 {
+		return v, errors.New("the audit is empty")
+	}
+	var hash [sha256.Size]byte
+	for i, line := range Lines(data) {
+		var entry Entry
+		if err := json.Unmarshal(line, &entry); err != nil {
+			return v, fmt.Errorf("line %d is no entry: %w", i+1, err)
+		}
+		switch {
+		case i == 0 && entry.Number == 1 && entry.Previous != hex.EncodeToString(hash[:]):
+			return v, fmt.Errorf("line 1: the first entry of all names an entry before it")
+		case i == 0:
+			v.First = entry.Number
+		case entry.Number != v.Last+1:
+			return v, fmt.Errorf("line %d: entry %d follows entry %d; those between are missing", i+1, entry.Number, v.Last)
+		case entry.Previous != v.Head:
+			return v, fmt.Errorf("line %d: entry %d does not fit entry %d before it; one of them was altered", i+1, entry.Number, v.Last)
+		}
+		hash = sha256.Sum256(line)
+		v.Entries, v.Last, v.Head = v.Entries+1, entry.Number, hex.EncodeToString(hash[:])
+	}
+	return v, nil
 }

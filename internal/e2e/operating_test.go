@@ -203,7 +203,7 @@ var writtenIn = map[string]string{
 	"other users of this machine can read it":            "storage/datadir.go", // of another user, in whose place root can always change it
 	"it was written by a newer muster":                   "storage/store.go",
 	"what is in memory could not be written":             "storage/badger.go",
-	"unknown format version":                             "storage/journal/errors.go",
+	"unknown format version":                             "storage/journal/open.go",
 	"use the muster version that wrote it":               "storage/manifest.go",
 	"a write was lost":                                   "storage/store.go",
 	"is cut short":                                       "storage/store.go",
@@ -211,7 +211,7 @@ var writtenIn = map[string]string{
 	"of the manifest are there":                          "storage/store.go",
 	"hardware binding needs":                             "storage/identity.go",
 	"bound to the machine's TPM":                         "storage/identity.go",
-	"no room for the next journal segment":               "storage/journal/errors.go",
+	"no room for the next journal segment":               "storage/journal/open.go",
 	"the limit of open files is too low":                 "engine/front/port.go",
 	"this data directory wakes on another machine":       "server/server.go",
 	"is a copy of its data directory":                    "server/replica/copies.go",   // see TestOnlyMembersTakePart
@@ -265,7 +265,7 @@ func TestStartFaultsAreDocumented(t *testing.T) {
 			}
 		}
 	}
-	for _, path := range []string{"storage/datadir.go", "storage/identity.go", "storage/store.go", "storage/badger.go", "storage/manifest.go", "server/server.go", "server/adminplane/plane.go", "server/tls.go", "cmd/muster/program/profile.go"} {
+	for _, path := range []string{"storage/datadir.go", "storage/identity.go", "storage/store.go", "storage/badger.go", "storage/manifest.go", "server/server.go", "server/adminplane/plane.go", "server/config.go", "cmd/muster/program/serve.go"} {
 		for _, text := range errorTexts(t, "../../"+path) {
 			// An error that wraps another one leaves the remedy to that.
 			if !strings.Contains(text, "%w") && !slices.ContainsFunc(pieces, func(p string) bool { return strings.Contains(text, p) }) {

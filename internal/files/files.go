@@ -9,9 +9,13 @@ package files
 
 import (
 	"errors"
+	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"time"
 )
 
 // ErrLocked means that another process holds a lock.
@@ -111,3 +115,80 @@ func (OS) Lock(path string) (io.Closer, error) { return lockFile(path) }
 
 // LockDir implements Disk.
 func (OS) LockDir(path string) (DirLock, error) { return LockDir(path, false) }
+
+// insistMax is how long a call is tried again that the system refuses for a moment.
+const insistMax = 2 * time.Second
+
+// insist calls f again while it fails with one of the errors that pass.
+func insist(f func() error, passing ...error) error {
+	began := time.Now()
+	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
+		err := f()
+		passes := slices.ContainsFunc(passing, func(p error) bool { return errors.Is(err, p) })
+		if !passes || time.Since(began)+pause > insistMax {
+			return err
+		}
+		time.Sleep(pause)
+	}
+}
+
+// Copies are small files of a directory that a running program keeps in memory, to write them again when
+// somebody deletes or moves them. One goroutine uses them at a time.
+type Copies struct {
+	dir   string
+	names []string
+	known map[string][]byte // content by name
+}
+
+// NewCopies makes the copies of some files. One that is not there yet is copied later.
+func NewCopies(dir string, names ...string) *Copies {
+	return &Copies{dir: dir, names: names, known: map[string][]byte{}}
+}
+
+// PutBack writes the files again that are gone, and returns their names. It copies the others. It reads them each time: a
+// file that replaced another one can have the same number.
+func (c *Copies) PutBack() (names []string, err error) {
+	for _, name := range c.names {
+		path, known := filepath.Join(c.dir, name), c.known[name]
+		switch content, missing := os.ReadFile(path); {
+		case missing == nil:
+			c.known[name] = content
+		case errors.Is(missing, fs.ErrNotExist) && known != nil:
+			if failed := Replace(OS{}, path, known); failed != nil {
+				err = errors.Join(err, failed)
+				continue
+			}
+			names = append(names, name)
+		}
+	}
+	return names, err
+}
+
+// LockName is the file of a directory that all releases lock.
+const LockName = "lock"
+
+// ErrLost means that a directory is not this process's alone any more.
+var ErrLost = errors.New("another process may use the directory now: stop that one, and start this one again")
+
+// DirLock is a directory that no other process takes. People delete lock files when a program says "in
+// use", and cleaning jobs delete old ones; then every process can lock a new file of that name. So a
+// DirLock also locks the directory itself.
+type DirLock interface {
+	io.Closer
+	// Check is for the moment before a write. It puts back a lock file that was deleted. [ErrLost]: there is
+	// another one, which a process of an earlier release may have locked, or the directory was moved.
+	Check() error
+}
+
+// LockDir locks a directory of the operating system. shared: others may lock it too, if they say so as well.
+func LockDir(path string, shared bool) (DirLock, error) {
+	l, err := lockDir(path, shared)
+	if err != nil { // not a nil *dirLock
+		return nil, err
+	}
+	return l, nil
+}
+
+func lost(path string) error {
+	return fmt.Errorf("%s was moved or replaced while this process used it: %w", path, ErrLost)
+}

@@ -1,11 +1,24 @@
+// Package input reads what people bring: files, form fields and tables, as editors, Windows
+// and spreadsheets save them. Everything is read whole or refused: nothing is cut, guessed or
+// left out.
+//
+//   - [File] and [All] read up to a limit, and refuse what is longer.
+//   - [Text] takes UTF-8 and UTF-16, [Prose] also Windows-1252, [Secret] a password.
+//   - [Whole], [Day] and [List] read values of forms and flags.
+//   - [ReadTable] reads CSV with any separator.
+//   - [Settings] reads a YAML file of settings.
 package input
 
 import (
+	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
+
+	"golang.org/x/term"
 )
 
 // File reads a file of at most max bytes.
@@ -49,4 +62,44 @@ func size(n int64) string {
 		return fmt.Sprintf("%d KiB", n>>10)
 	}
 	return fmt.Sprintf("%d bytes", n)
+}
+
+// Certificates reads the certificates of a text in PEM form, and passes over what else is in it.
+func Certificates(text []byte) (list []*x509.Certificate, err error) {
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type != "CERTIFICATE" {
+			continue
+		}
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, cert)
+	}
+	return list, nil
+}
+
+// FileOrStdin is [File], but the path "-" stands for stdin.
+func FileOrStdin(path string, stdin io.Reader, max int64) ([]byte, error) {
+	if path == "-" {
+		return All(stdin, "the standard input", max)
+	}
+	return File(path, max)
+}
+
+// IsTerminal says whether an input or output is a terminal.
+func IsTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// AskSecret asks for a secret at a terminal, which does not show it. Of another input it reads the [SecretLine].
+func AskSecret(in io.Reader, out io.Writer, prompt string) (string, error) {
+	if !IsTerminal(in) {
+		return SecretLine(in)
+	}
+	fmt.Fprint(out, prompt)
+	defer fmt.Fprintln(out)
+	typed, err := term.ReadPassword(int(in.(*os.File).Fd()))
+	return string(typed), err
 }

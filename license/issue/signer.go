@@ -1,8 +1,10 @@
 package issue
 
 import (
+	"crypto/rand"
 	"slices"
 
+	"muster/internal/input"
 	"muster/license"
 )
 
@@ -31,3 +33,40 @@ func (s *Signer) Open(text []byte) (*license.File, error) { return license.Parse
 
 // Sign is the signed text of a license file.
 func (s *Signer) Sign(f *license.File) ([]byte, error) { return f.Sign(s.key) }
+
+// KeyPair is a new signing key of a vendor, as the texts that are kept of it.
+type KeyPair struct {
+	ID      string
+	Private []byte // for the vendor alone
+	Public  []byte // for applications and for customers' servers [FILE-5]
+}
+
+// NewKeyPair makes a signing key. All keys of a vendor have the same vendor name.
+// The private text is encrypted unless the passphrase is empty.
+func NewKeyPair(vendor string, passphrase []byte) (pair KeyPair, err error) {
+	key, err := license.GenerateKey(vendor, rand.Reader)
+	if err != nil {
+		return pair, err
+	}
+	pair.ID = key.ID
+	if pair.Private, err = key.Marshal(passphrase, rand.Reader); err != nil {
+		return pair, err
+	}
+	pair.Public, err = key.Public().MarshalText()
+	return pair, err
+}
+
+// OpenKey reads a private key with its passphrase, nil for none. It also opens a key that was
+// sealed with the passphrase as a file of another encoding had it.
+func OpenKey(text, passphrase []byte) (license.PrivateKey, error) {
+	key, err := license.ParsePrivateKey(text, passphrase)
+	if license.KindOf(err) != license.WrongPassphrase {
+		return key, err
+	}
+	for _, former := range input.FormerSecrets(string(passphrase)) {
+		if key, err := license.ParsePrivateKey(text, []byte(former)); err == nil {
+			return key, nil
+		}
+	}
+	return key, err
+}

@@ -4,15 +4,22 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
-
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"muster/internal/build"
 )
 
 // object is a line to or from a driver.
@@ -94,4 +101,106 @@ func memory() string {
 		return path
 	}
 	return os.TempDir()
+}
+
+const (
+	roundsEach = 9 // processes of each SDK
+	addsEach   = 200
+)
+
+// cost is what an SDK takes from its host. Times are in microseconds.
+type cost struct {
+	load, checkIn, add float64
+	memoryKiB, threads float64 // more than before the library was loaded
+}
+
+// measureAll prints a table of costs. The SDKs take turns, so that a busy moment of the
+// machine meets all of them.
+//
+// A driver that is measured knows two more operations: "load" uses the library for the first
+// time and answers {"microseconds": …}, with "linked": 1 if it was loaded with the program; "time" adds "count" times 1 and answers the median,
+// {"nanoseconds": …}.
+func (s *suite) measureAll(lines []string) error {
+	names, all := make([]string, len(lines)), make([][]cost, len(lines))
+	for range roundsEach {
+		for i, line := range lines {
+			of, err := introduce(line)
+			if err != nil {
+				return err
+			}
+			names[i] = of.name
+			c, err := measured(of, s.directory)
+			if err != nil {
+				return fmt.Errorf("%s: %w", of.name, err)
+			}
+			all[i] = append(all[i], c)
+		}
+	}
+	where := s.directory
+	if where == "" {
+		where = "memory"
+	}
+	fmt.Printf("%s, commit %.7s, %s/%s with %d processors. Of %d processes each: the shortest times, the most memory and threads. Add is the median of %d calls. Directory: %s\n\n",
+		time.Now().Format(time.DateOnly), build.Commit(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), roundsEach, addsEach, where)
+	fmt.Println("| SDK | load | open and first check-in | add | memory | threads |\n|---|---|---|---|---|---|")
+	for i, costs := range all {
+		by := func(of func(cost) float64) func(a, b cost) int {
+			return func(a, b cost) int { return cmp.Compare(of(a), of(b)) }
+		}
+		least := func(of func(cost) float64) float64 { return of(slices.MinFunc(costs, by(of))) }
+		most := func(of func(cost) float64) float64 { return of(slices.MaxFunc(costs, by(of))) }
+		fmt.Printf("| %s | %.1f ms | %.0f ms | %.0f µs | %.0f MiB | %.0f |\n", names[i],
+			least(func(c cost) float64 { return c.load / 1000 }), least(func(c cost) float64 { return c.checkIn / 1000 }),
+			least(func(c cost) float64 { return c.add }), most(func(c cost) float64 { return c.memoryKiB / 1024 }),
+			most(func(c cost) float64 { return c.threads }))
+	}
+	return nil
+}
+
+func measured(of sdk, directory string) (c cost, err error) {
+	w, err := newWorld(of, 1)
+	if err != nil {
+		return c, err
+	}
+	defer func() { err = errors.Join(err, w.close()) }()
+	defer recovered(&err)
+	if directory != "" {
+		must(os.RemoveAll(w.home))
+		w.home, err = os.MkdirTemp(directory, "muster-measure-")
+		must(err)
+	}
+	d := w.device("d", "licenseKey", w.server.LicenseKey())
+	d.do("sdk")
+	memory, threads := d.uses()
+	loaded := d.do("load")
+	c.load = loaded["microseconds"].(float64)
+	if loaded["linked"] != nil { // it was there from the start: the whole program counts
+		memory, threads = 0, 1
+	}
+	began := time.Now()
+	d.do("open")
+	d.do("checkIn")
+	c.checkIn = float64(time.Since(began).Microseconds())
+	c.add = d.do("time", "module", "QR", "count", addsEach)["nanoseconds"].(float64) / 1000
+	memoryNow, threadsNow := d.uses()
+	c.memoryKiB, c.threads = memoryNow-memory, threadsNow-threads
+	d.end()
+	return c, nil
+}
+
+// uses reads how much memory and how many threads a process has.
+func (d *device) uses() (memoryKiB, threads float64) {
+	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(d.command.Process.Pid), "status"))
+	must(err)
+	for line := range strings.Lines(string(text)) {
+		name, value, _ := strings.Cut(line, ":")
+		number, _ := strconv.ParseFloat(strings.Fields(value + " 0")[0], 64)
+		switch name {
+		case "VmRSS":
+			memoryKiB = number
+		case "Threads":
+			threads = number
+		}
+	}
+	return memoryKiB, threads
 }

@@ -3,10 +3,13 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -220,4 +223,93 @@ func (s *suite) allLives(c *column) error {
 	c.results[livesRow] = fmt.Sprintf("%d of %d", s.lives-failed, s.lives)
 	fmt.Printf("  %s %s: %s (%.0f s)\n", map[bool]string{true: good, false: bad}[failed == 0], livesRow, c.results[livesRow], time.Since(started).Seconds())
 	return errors.Join(errs...)
+}
+
+// The table stands between these lines of a page.
+const (
+	tableBegin = "<!-- written by sdk/conformance -->\n"
+	tableEnd   = "<!-- end -->\n"
+)
+
+// write replaces the table of a page.
+func (s *suite) write(path string) error {
+	page, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	before, rest, begins := strings.Cut(string(page), tableBegin)
+	_, after, ends := strings.Cut(rest, tableEnd)
+	if !begins || !ends {
+		return fmt.Errorf("%s has no lines %q and %q for the table", path, strings.TrimSpace(tableBegin), strings.TrimSpace(tableEnd))
+	}
+	return os.WriteFile(path, []byte(before+tableBegin+s.table()+tableEnd+after), 0o644)
+}
+
+// table is SDK × case, in Markdown.
+func (s *suite) table() string {
+	var b strings.Builder
+	b.WriteString("| case |")
+	for _, c := range s.columns {
+		fmt.Fprintf(&b, " %s |", c.sdk.name)
+	}
+	b.WriteString("\n|---|" + strings.Repeat("---|", len(s.columns)) + "\n")
+	names := []string{}
+	for _, c := range cases {
+		names = append(names, c.name)
+	}
+	for _, name := range append(names, livesRow) {
+		row := "| " + name + " |"
+		for _, c := range s.columns {
+			result := c.results[name]
+			if result == "" {
+				result = "not run"
+			}
+			row += " " + result + " |"
+		}
+		b.WriteString(row + "\n")
+	}
+	for _, c := range s.columns {
+		for _, note := range c.notes {
+			fmt.Fprintf(&b, "\n%s %s.\n", absent, note)
+		}
+	}
+	return b.String()
+}
+
+// own are the SDKs of this repository. Each has a script driver.sh in its folder of sdk/
+// that builds its driver in a directory, and says on its last line how to start it. A
+// script that ends with 3 lacks a tool, and says which.
+var own = []string{"go", "c", "python", "java", "dotnet", "typescript"}
+
+const exitMissing = 3
+
+// buildOwn builds the drivers that were chosen.
+func buildOwn(dir, only string) (lines []string, err error) {
+	chosen := own
+	if only != "" {
+		chosen = strings.Split(only, ",")
+	}
+	for _, name := range chosen {
+		script := filepath.Join("sdk", name, "driver.sh")
+		if name == "go" {
+			script = "sdk/conformance/driver.sh"
+		}
+		if _, err := os.Stat(script); err != nil {
+			return nil, fmt.Errorf("%w: run this at the top of the repository, with names of %v", err, own)
+		}
+		var out, faults bytes.Buffer
+		c := exec.Command(script, filepath.Join(dir, name))
+		c.Stdout, c.Stderr = &out, &faults
+		err := c.Run()
+		switch {
+		case err != nil && c.ProcessState.ExitCode() == exitMissing && os.Getenv("SDKS") != "required":
+			fmt.Printf("skipped: %s\n", strings.TrimSpace(faults.String()))
+			continue
+		case err != nil:
+			return nil, fmt.Errorf("%s: %w\n%s%s", script, err, out.Bytes(), faults.Bytes())
+		}
+		said := strings.Split(strings.TrimSpace(out.String()), "\n")
+		lines = append(lines, said[len(said)-1])
+	}
+	return slices.Clip(lines), nil
 }

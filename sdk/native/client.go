@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -211,3 +212,167 @@ func (c *Client) close() error {
 
 // closeMax bounds how long Close waits for calls that it has ended.
 const closeMax = 5 * time.Second
+
+// problemsMax is how many problems wait to be read. The oldest go first.
+const problemsMax = 16
+
+// background renews the grant and sends usage while the application works.
+type background struct {
+	mu       sync.Mutex
+	cancel   context.CancelFunc
+	ended    chan struct{}
+	problems []*Fault
+}
+
+// Start renews the grant and sends usage in the background, until the client is closed
+// or its seat is released. A second call changes nothing. [Client.Problem] tells what
+// goes wrong.
+func (c *Client) Start() {
+	b := &c.background
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.cancel != nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(c.ctx)
+	ended := make(chan struct{})
+	b.cancel, b.ended = cancel, ended
+	go func() {
+		defer close(ended)
+		failed := func(err error) {
+			if ctx.Err() == nil {
+				b.add(faultOf(err, Unreachable))
+			}
+		}
+		for {
+			err := guarded(func() error { c.spool.Run(ctx, failed); return nil })
+			if err == nil {
+				return
+			}
+			failed(err)
+			select {
+			case <-ctx.Done():
+			case <-time.After(protocol.SlotSeconds * time.Second):
+			}
+		}
+	}()
+}
+
+func (b *background) add(f *Fault) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.problems) == problemsMax {
+		b.problems = b.problems[1:]
+	}
+	b.problems = append(b.problems, f)
+}
+
+// Problem takes the oldest problem of the background that was not read yet, or nil.
+// Each is tried again in the next slot of 3 minutes, or before where the work would have to stop;
+// it goes on while the grant is valid.
+func (c *Client) Problem() *Fault {
+	b := &c.background
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.problems) == 0 {
+		return nil
+	}
+	first := b.problems[0]
+	b.problems = b.problems[1:]
+	return first
+}
+
+// stop ends the background and waits for it, also where another call has ended it before;
+// false if there was none to end.
+func (b *background) stop() bool {
+	b.mu.Lock()
+	cancel, ended := b.cancel, b.ended
+	b.cancel = nil
+	b.mu.Unlock()
+	if cancel != nil {
+		cancel()
+	}
+	if ended != nil {
+		<-ended
+	}
+	return cancel != nil
+}
+
+// clients are all open ones by their number. Numbers are not given again.
+var clients = struct {
+	sync.RWMutex
+	byID map[uint64]*Client
+	last uint64
+}{byID: map[uint64]*Client{}}
+
+// Open opens a client on a directory and returns its number. It does not connect.
+func Open(o Options) (uint64, *Fault) {
+	options, bad := o.spool()
+	if bad != nil {
+		return 0, bad
+	}
+	s, err := spool.Open(options)
+	if err != nil {
+		return 0, openFault(err)
+	}
+	c := &Client{spool: s}
+	c.ctx, c.end = context.WithCancel(context.Background())
+	clients.Lock()
+	defer clients.Unlock()
+	clients.last++
+	clients.byID[clients.last] = c
+	return clients.last, nil
+}
+
+// openFault is why a spool could not be opened.
+func openFault(err error) *Fault {
+	if license.KindOf(err) == license.UnsupportedVersion {
+		return fault(NewerLicenseKey, plain(err))
+	}
+	f := faultOf(err, BadOption)
+	if f.Code == DiskFailed {
+		return fault(BadDirectory, f.What)
+	}
+	return f
+}
+
+// Find is the client of a number.
+func Find(id uint64) (*Client, *Fault) {
+	clients.RLock()
+	defer clients.RUnlock()
+	if c, ok := clients.byID[id]; ok {
+		return c, nil
+	}
+	return nil, fault(Closed, "this client was closed, or never opened")
+}
+
+// Close sends what is counted, for at most sending, and closes the client; 0 does not
+// send. The client is closed in any case: an error only says that usage waits on disk
+// for the next run. Calls of other threads that talk to a server end at once.
+func Close(id uint64, sending time.Duration) *Fault {
+	c, bad := Find(id)
+	if bad != nil {
+		return bad
+	}
+	if sending != 0 {
+		bad = c.call(sending, func(ctx context.Context) error {
+			c.background.stop() // it may be waiting for a server
+			c.spool.Hurry()
+			return c.spool.Send(ctx)
+		})
+		if bad != nil && c.spool.Unsent() == 0 && (bad.away() || bad.Code == Code(protocol.SeatFreed)) {
+			bad = nil // nothing waits for the next run
+		}
+	}
+	clients.Lock()
+	_, open := clients.byID[id]
+	delete(clients.byID, id)
+	clients.Unlock()
+	if !open { // another thread was faster
+		return fault(Closed, "this client was closed by another thread")
+	}
+	if err := c.close(); bad == nil {
+		bad = faultOf(err, DiskFailed)
+	}
+	return bad
+}

@@ -6,12 +6,18 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"net"
+	"net/http"
 	"net/netip"
+	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"muster/admin"
 	"muster/admin/metrics"
+	"muster/admin/portal"
+	"muster/engine/front"
 	"muster/internal/accounts"
 	"muster/internal/build"
 	"muster/internal/outbound"
@@ -150,4 +156,179 @@ func (p *Plane) apiConfig(token string) admin.Config {
 		AlertInterval: p.config.AlertInterval, AlertReach: outbound.Reach{LinkLocal: p.config.AlertLinkLocal, Flag: "--alert-link-local"},
 		MetricsToken: p.config.MetricsToken, Metrics: metrics.NewRegistry(build.Version()), Log: p.server.Log,
 	}
+}
+
+// Ports are those of a plane. They can outlive it: a node that begins again hands them to its next plane, and
+// who connects meanwhile waits for that in the kernel's queue.
+type Ports struct{ admin, metrics *net.TCPListener }
+
+// Close gives the ports back.
+func (p *Ports) Close() {
+	for _, port := range []**net.TCPListener{&p.admin, &p.metrics} {
+		if *port != nil {
+			_ = (*port).Close()
+			*port = nil
+		}
+	}
+}
+
+// listen opens a port at an address that a flag has set, unless it is open already.
+func listen(port **net.TCPListener, flag, address string) (*lent, error) {
+	if *port == nil {
+		l, err := net.Listen("tcp", address)
+		if err != nil {
+			return nil, front.ListenError(flag, address, err)
+		}
+		*port = l.(*net.TCPListener)
+	}
+	return &lent{TCPListener: *port, closed: make(chan struct{})}, (*port).SetDeadline(time.Time{})
+}
+
+// lent is a port as an HTTP server has it, which leaves it open at its end.
+type lent struct {
+	*net.TCPListener
+	accepting sync.Mutex
+	rests     atomic.Bool
+	closing   sync.Once
+	closed    chan struct{}
+}
+
+// Accept implements [net.Listener].
+func (l *lent) Accept() (net.Conn, error) {
+	if c, err := l.accept(); c != nil || err != nil {
+		return c, err
+	}
+	<-l.closed
+	return nil, net.ErrClosed
+}
+
+// accept returns neither a connection nor an error when the port rests.
+func (l *lent) accept() (net.Conn, error) {
+	l.accepting.Lock()
+	defer l.accepting.Unlock()
+	if l.rests.Load() {
+		return nil, nil
+	}
+	c, err := l.TCPListener.Accept()
+	if err != nil && l.rests.Load() {
+		return nil, nil
+	}
+	return c, err
+}
+
+// stopAccepting has who connects from now on wait for the next server.
+func (l *lent) stopAccepting() {
+	if l.rests.Swap(true) {
+		return
+	}
+	_ = l.SetDeadline(time.Unix(1, 0)) // wakes Accept
+	l.accepting.Lock()                 // until it has ended
+	defer l.accepting.Unlock()
+}
+
+// Close implements [net.Listener].
+func (l *lent) Close() error {
+	l.closing.Do(func() {
+		l.stopAccepting()
+		close(l.closed)
+	})
+	return nil
+}
+
+// connectionsMax bounds the connections to the admin port, so that they leave the journal its
+// open files.
+const connectionsMax = parts.ReservedFiles / 2
+
+// handler serves the API, and the portal where the API is not.
+func (p *Plane) handler() http.Handler {
+	api := p.API.Handler()
+	mux := http.NewServeMux()
+	mux.Handle("/api/", api)
+	for _, path := range healthPaths {
+		mux.Handle(path, api)
+	}
+	mux.Handle("/", p.API.Guarded(portal.New(portal.Config{API: api, OldKeys: p.API.OldKeys, Now: p.server.Now, Log: p.server.Log})))
+	return mux
+}
+
+// healthPaths are what watches the process, on the admin port and on that of metrics.
+var healthPaths = []string{"/healthz", "/readyz", "/metrics"}
+
+// healthHandler serves them and nothing else of the API.
+func healthHandler(api http.Handler) http.Handler {
+	mux := http.NewServeMux()
+	for _, path := range healthPaths {
+		mux.Handle(path, api)
+	}
+	return mux
+}
+
+// served is a port with its server.
+type served struct {
+	port        *lent
+	connections *web.Connections
+	server      *http.Server
+}
+
+// serve serves a port until Close.
+func (p *Plane) serve(l *lent, handler http.Handler, connectionsMax int) *http.Server {
+	connections := &web.Connections{Max: connectionsMax, Known: p.config.Proxies}
+	port := web.Port{
+		Name: "the admin port", TLS: p.config.TLS, Connections: connections, Trust: "muster --ca", Notices: p.server.Notices,
+		Failed: func(err error) {
+			p.server.Log.Error("an HTTP port ended; devices are served on", "address", l.Addr(), "error", err)
+		},
+	}
+	server := port.Serve(l, handler)
+	p.served = append(p.served, served{l, connections, server})
+	return server
+}
+
+// Close closes the ports for good.
+func (p *Plane) Close(ctx context.Context) error {
+	if p.endLoops != nil {
+		_ = os.Remove(p.server.Path(admin.URLFile)) // no server to find there any more
+	}
+	err := p.Pause(ctx)
+	p.Ports.Close()
+	return err
+}
+
+// Pause ends the plane of a server that begins again in a moment, and leaves its ports open for the next one.
+// It lets requests under way end, until ctx does.
+func (p *Plane) Pause(ctx context.Context) error {
+	if p.endLoops == nil {
+		return nil
+	}
+	p.endLoops()
+	var errs []error
+	for _, s := range p.served {
+		s.port.stopAccepting()
+	}
+	for _, s := range p.served {
+		s.connections.AwaitRequests()
+		err := s.server.Shutdown(ctx)
+		if errors.Is(err, context.DeadlineExceeded) {
+			p.server.Log.Warn("requests to the admin port that took too long were cut off: the server stops")
+			err = s.server.Close()
+		}
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
+
+// condition says whether this node serves devices, and if not, why. /readyz, the API, the portal and the
+// commands show these words. [HA-11]
+func (p *Plane) condition() admin.Condition {
+	switch r := p.config.Replica; {
+	case !p.serving.Load():
+		return admin.Condition{State: admin.StateStarting, Text: "this server reads its state, and serves devices afterwards"}
+	case p.server.Service.Ready():
+		return admin.Condition{State: admin.StateServing, Text: "devices are served"}
+	case r != nil:
+		return r.Condition()
+	case p.server.Disk.Low.Load():
+		return admin.Condition{State: admin.StateNotServing, Text: "the disk is nearly full: devices are not served until there is room again"}
+	}
+	return admin.Condition{State: admin.StateNotServing, Text: "this server starts or stops"}
 }

@@ -35,7 +35,7 @@ var plants = []plant{
 		"		return 0, j.poison(\"sync\", err)\n	}\n	j.at =", "	}\n	j.at =",
 	},
 	{
-		"sequence outside the entry: replay does not bring it back", "engine/effect_step.go",
+		"sequence outside the entry: replay does not bring it back", "engine/effect_device.go",
 		"	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.seq,", "	if !c.making {\n		return\n	}\n	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.seq,",
 	},
 	{
@@ -71,7 +71,7 @@ var plants = []plant{
 		"	case r.Seq > d.lastSeq:\n		return standsAhead", "	case r.Seq == d.lastSeq && r.Tag == d.lastTag && r.Tag%4 == 0:\n		return standsNext\n	case r.Seq > d.lastSeq:\n		return standsAhead",
 	},
 	{
-		"an operator's edit that is not in the journal", "engine/objects.go",
+		"an operator's edit that is not in the journal", "engine/edits.go",
 		"	c.body = e.append(c.body)\n	e.apply(c)", "	if key.Kind != catalog.ObjectProject {\n		c.body = e.append(c.body)\n	}\n	e.apply(c)",
 	},
 	{
@@ -132,7 +132,7 @@ var clusterPlants = []plant{
 // formPlants are bugs that only a pair or a witness shows.
 var formPlants = []plant{
 	{
-		"a main answers before its standby has the entry", "storage/cluster/standby.go",
+		"a main answers before its standby has the entry", "storage/cluster/member.go",
 		"	return acked >= index\n", "	return acked+1 >= index\n",
 	},
 	{
@@ -148,11 +148,11 @@ var formPlants = []plant{
 // epochPlants are bugs that only recovered nodes show, and those that they went on without.
 var epochPlants = []plant{
 	{
-		"devices do not carry the epoch", "engine/epoch.go",
+		"devices do not carry the epoch", "engine/cluster.go",
 		"	if !c.epoch.told() {\n", "	if len(position) > 0 || !c.epoch.told() {\n",
 	},
 	{
-		"a node takes no notice of a later epoch", "engine/epoch.go",
+		"a node takes no notice of a later epoch", "engine/cluster.go",
 		"		c.later.Store(&e)\n", "",
 	},
 	{
@@ -164,7 +164,7 @@ var epochPlants = []plant{
 // copyPlants are bugs that only a cloned machine shows, or one that was put back to a snapshot.
 var copyPlants = []plant{
 	{
-		"a node votes that lacks what it had acknowledged", "storage/cluster/outdated.go",
+		"a node votes that lacks what it had acknowledged", "storage/cluster/history.go",
 		"pb.MsgTimeoutNow:\n		return true\n", "pb.MsgTimeoutNow:\n		return lost\n",
 	},
 	{

@@ -1,8 +1,15 @@
 package cluster
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"log/slog"
 	"sync/atomic"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 
 	"muster/storage/raftlog"
 )
@@ -145,3 +152,147 @@ func (p *Participant) mayLead() bool {
 
 // Full says that the state has not applied what it was given: no more should be received.
 func (p *Participant) Full() bool { return p.behind.Load() > behindMax }
+
+// Raft's entries and those of the log have the same data, but for changes of members:
+// Raft reads these, and has the rest of the data as their context.
+
+// proposal is an entry as Raft takes it.
+func proposal(kind uint8, c raftlog.Content) (*pb.Entry, error) {
+	if kind != raftlog.KindMembers {
+		return &pb.Entry{Type: pb.EntryNormal.Enum(), Data: raftlog.AppendContent(nil, kind, c)}, nil
+	}
+	data, err := changeData(c)
+	return &pb.Entry{Type: pb.EntryConfChangeV2.Enum(), Data: data}, err
+}
+
+// changeData puts what the log has of a change of members into Raft's form.
+func changeData(c raftlog.Content) ([]byte, error) {
+	change := &pb.ConfChangeV2{}
+	if err := proto.Unmarshal(c.Change, change); err != nil {
+		return nil, fmt.Errorf("cluster: a change of members can't be read: %w", err)
+	}
+	change.Context = raftlog.AppendContent(nil, raftlog.KindEffects, c)
+	return proto.Marshal(change)
+}
+
+// fromRaft makes entries of the log.
+func fromRaft(entries []*pb.Entry) []raftlog.Entry {
+	list := make([]raftlog.Entry, len(entries))
+	for i, e := range entries {
+		list[i] = raftlog.Entry{Index: e.GetIndex(), Term: e.GetTerm(), Kind: raftlog.KindEffects, Data: e.GetData()}
+		if e.GetType() == pb.EntryConfChangeV2 {
+			list[i].Kind, list[i].Data = raftlog.KindMembers, membersData(e.GetData())
+		}
+	}
+	return list
+}
+
+// membersData is the reverse of changeData.
+func membersData(data []byte) []byte {
+	change := &pb.ConfChangeV2{}
+	err := proto.Unmarshal(data, change)
+	whole := raftlog.Entry{Kind: raftlog.KindEffects, Data: change.Context}
+	c, fault := whole.Content()
+	change.Context = nil
+	if err = errors.Join(err, fault); err == nil {
+		c.Change, err = proto.Marshal(change)
+	}
+	if err != nil {
+		panic(fmt.Sprintf("cluster: a change of members that Raft has taken can't be read: %v", err))
+	}
+	return raftlog.AppendContent(nil, raftlog.KindMembers, c)
+}
+
+// toRaft makes entries of Raft.
+func toRaft(list []raftlog.Entry) ([]*pb.Entry, error) {
+	entries := make([]*pb.Entry, len(list))
+	for i, e := range list {
+		entries[i] = &pb.Entry{Type: pb.EntryNormal.Enum(), Index: new(e.Index), Term: new(e.Term), Data: e.Data}
+		if e.Kind != raftlog.KindMembers {
+			continue
+		}
+		c, err := e.Content()
+		if err == nil {
+			entries[i].Data, err = changeData(c)
+		}
+		if err != nil {
+			return nil, err
+		}
+		entries[i].Type = pb.EntryConfChangeV2.Enum()
+	}
+	return entries, nil
+}
+
+// reader is the log as Raft reads it.
+type reader struct {
+	log   *raftlog.Log
+	group Group // at the start
+}
+
+// InitialState implements [raft.Storage].
+func (r *reader) InitialState() (*pb.HardState, *pb.ConfState, error) {
+	s := r.log.State()
+	return &pb.HardState{Term: new(s.Term), Vote: new(s.Vote), Commit: new(s.Commit)}, r.group.confState(), nil
+}
+
+// Entries implements [raft.Storage].
+func (r *reader) Entries(lo, hi, bytes uint64) ([]*pb.Entry, error) {
+	list, err := r.log.Entries(lo, hi, int(min(bytes, 1<<40)))
+	if err != nil {
+		return nil, compacted(err)
+	}
+	return toRaft(list)
+}
+
+// Term implements [raft.Storage].
+func (r *reader) Term(index uint64) (uint64, error) {
+	if index > r.log.Last() {
+		return 0, raft.ErrUnavailable
+	}
+	term, err := r.log.Term(index)
+	return term, compacted(err)
+}
+
+// LastIndex implements [raft.Storage].
+func (r *reader) LastIndex() (uint64, error) { return r.log.Last(), nil }
+
+// FirstIndex implements [raft.Storage].
+func (r *reader) FirstIndex() (uint64, error) { return r.log.First() + 1, nil }
+
+// Snapshot implements [raft.Storage]: it says up to where a state will be at least that is
+// sent now.
+func (r *reader) Snapshot() (*pb.Snapshot, error) {
+	commit := r.log.State().Commit
+	term, err := r.log.Term(commit)
+	if err != nil {
+		return nil, raft.ErrSnapshotTemporarilyUnavailable
+	}
+	return &pb.Snapshot{Metadata: &pb.SnapshotMetadata{Index: new(commit), Term: new(term)}}, nil
+}
+
+func compacted(err error) error {
+	if errors.Is(err, raftlog.ErrReleased) {
+		return raft.ErrCompacted
+	}
+	return err
+}
+
+// logger passes Raft's messages on; its information level is debug here.
+type logger struct{ log *slog.Logger }
+
+func (l logger) say(level slog.Level, text string) {
+	l.log.Log(context.Background(), level, "raft: "+text)
+}
+
+func (l logger) Debug(v ...any)              {}
+func (l logger) Debugf(string, ...any)       {}
+func (l logger) Info(v ...any)               { l.say(slog.LevelDebug, fmt.Sprint(v...)) }
+func (l logger) Infof(f string, v ...any)    { l.say(slog.LevelDebug, fmt.Sprintf(f, v...)) }
+func (l logger) Warning(v ...any)            { l.say(slog.LevelDebug, fmt.Sprint(v...)) }
+func (l logger) Warningf(f string, v ...any) { l.say(slog.LevelDebug, fmt.Sprintf(f, v...)) }
+func (l logger) Error(v ...any)              { l.say(slog.LevelError, fmt.Sprint(v...)) }
+func (l logger) Errorf(f string, v ...any)   { l.say(slog.LevelError, fmt.Sprintf(f, v...)) }
+func (l logger) Fatal(v ...any)              { panic(fmt.Sprint(v...)) }
+func (l logger) Fatalf(f string, v ...any)   { panic(fmt.Sprintf(f, v...)) }
+func (l logger) Panic(v ...any)              { panic(fmt.Sprint(v...)) }
+func (l logger) Panicf(f string, v ...any)   { panic(fmt.Sprintf(f, v...)) }

@@ -7,8 +7,12 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
+	"runtime/pprof"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -147,4 +151,66 @@ func (c *serveConfig) logger(w io.Writer) *slog.Logger {
 		return slog.New(slog.NewJSONHandler(w, o))
 	}
 	return slog.New(slog.NewTextHandler(w, o))
+}
+
+// Records leave no garbage, and most of a large heap is the index of devices, which would
+// otherwise need its size twice. HTTP and a cluster's messages do leave some: on a small heap
+// a quarter of it would be collected hundreds of times a second.
+const (
+	heapGrowth  = 25       // percent, after which a large heap is collected
+	garbageMin  = 64 << 20 // bytes of garbage that are worth a collection
+	heapLookFor = 10 * time.Second
+)
+
+// paceHeap has the heap collected at the right moments until ctx ends, once the state is read.
+func paceHeap(ctx context.Context) {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	set := func() {
+		metrics.Read(live)
+		debug.SetGCPercent(heapPercent(live[0].Value.Uint64()))
+	}
+	set()
+	go func() {
+		tick := time.NewTicker(heapLookFor)
+		defer tick.Stop()
+		for {
+			select {
+			case <-tick.C:
+				set()
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+}
+
+// heapPercent is how much a heap may grow that has so many bytes in use.
+func heapPercent(live uint64) int {
+	return max(heapGrowth, int(garbageMin*100/max(live, 4<<20)))
+}
+
+// profile writes a CPU profile into a directory until the returned function is
+// called, which also writes what was allocated since the start.
+func profile(dir string) (end func() error, err error) {
+	if dir == "" {
+		return func() error { return nil }, nil
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, fmt.Errorf("profile: %w", err)
+	}
+	cpu, err := os.Create(filepath.Join(dir, "cpu.pprof"))
+	if err != nil {
+		return nil, fmt.Errorf("profile: %w", err)
+	}
+	if err := pprof.StartCPUProfile(cpu); err != nil {
+		return nil, errors.Join(fmt.Errorf("profile: %w", err), cpu.Close())
+	}
+	return func() error {
+		pprof.StopCPUProfile()
+		allocs, err := os.Create(filepath.Join(dir, "allocs.pprof"))
+		if err != nil {
+			return errors.Join(err, cpu.Close())
+		}
+		return errors.Join(pprof.Lookup("allocs").WriteTo(allocs, 0), allocs.Close(), cpu.Close())
+	}, nil
 }

@@ -1,0 +1,146 @@
+package catalog
+
+import (
+	"slices"
+	"strings"
+
+	"muster/protocol"
+)
+
+// What is archived is out of the lists, and keeps its history.
+
+// ArchiveLicense archives a license file of which no item serves any more, or takes it out of
+// the archive. A newer revision takes it out, too.
+func (e *Edit) ArchiveLicense(id string, archive bool) (*License, error) {
+	l, ok := e.Current().License(id)
+	if !ok {
+		return nil, Refuse(ErrNotFound, "", "no license file %q is imported", id)
+	}
+	for _, ordinal := range e.Current().LicenseItems(l) {
+		item := e.Current().Items[ordinal]
+		if state := item.State(e.config.Now()); archive && slices.Contains([]string{"not yet effective", "active", "in grace"}, state) {
+			return nil, Refuse(ErrConflict, "archived", "item %s is %s: a license file can be archived when none of its items serves any more", item.Name(), state)
+		}
+	}
+	o := l.object()
+	o.Archived = archive
+	e.put(ObjectKey{ObjectLicense, l.Ordinal}, o)
+	return e.Current().Licenses[l.Ordinal], nil
+}
+
+// archiveProject archives a project, or takes it out of the archive, still disabled.
+func archiveProject(p *Project, o *projectObject, archive bool) error {
+	if archive && o.Default {
+		return Refuse(ErrConflict, "archived", "project %s is the default of organization %s: make another one the default first", p.ID, p.Organization)
+	}
+	if o.Archived = archive; archive {
+		o.Disabled, o.Shares = true, nil // its reservation is free for other projects
+	}
+	return nil
+}
+
+// DeleteProject deletes a project. The caller has seen that no device ever used it.
+func (e *Edit) DeleteProject(id string) error {
+	p, ok := e.Current().Project(id)
+	switch {
+	case !ok:
+		return Refuse(ErrNotFound, "", "no project %q", id)
+	case p.Default:
+		return Refuse(ErrConflict, "", "project %s is the default of organization %s: make another one the default first", p.ID, p.Organization)
+	}
+	e.config.Put(ObjectKey{ObjectProject, p.Ordinal}, nil)
+	return nil
+}
+
+// dropProject forgets a project that was deleted.
+func (e *Edit) dropProject(ordinal uint32) {
+	before := e.next.ProjectAt(ordinal)
+	if before == nil {
+		return
+	}
+	e.serve(ordinal, before.Items, nil)
+	e.reserve(ordinal, before.Shares, nil)
+	e.names.projects.remove(before.ID, ordinal)
+	set(&e.next.Projects, &e.own.projects, ordinal, nil)
+	delete(e.stale, ordinal)
+}
+
+// Validation is who may use a project, by what a device reports of itself
+// [PRJ-5]. Empty lists admit everyone.
+type Validation struct {
+	Domains      []string `json:"domains,omitempty"`      // exact, or *.example.com for all below
+	Applications []string `json:"applications,omitempty"` // application ids of mobile devices
+	Processes    []string `json:"processes,omitempty"`    // process names of all others
+}
+
+// validationMax bounds each list.
+const validationMax = 1000
+
+// IsZero says that everyone is admitted.
+func (v Validation) IsZero() bool {
+	return len(v.Domains)+len(v.Applications)+len(v.Processes) == 0
+}
+
+// Admits checks the list for the device's deployment type. If only other lists
+// are set, devices of this type are refused: 114.
+func (v *Validation) Admits(in *protocol.CheckIn) protocol.Code {
+	if v.IsZero() {
+		return protocol.OK
+	}
+	switch value := string(in.Validation); string(in.Deployment) {
+	case "browser":
+		if len(v.Domains) == 0 {
+			return protocol.ValidationMismatch
+		}
+		if !slices.ContainsFunc(v.Domains, func(d string) bool { return domainMatches(d, string(in.Domain())) }) {
+			return protocol.DomainMismatch
+		}
+		return protocol.OK
+	case "mobile":
+		return among(v.Applications, value)
+	default:
+		return among(v.Processes, value)
+	}
+}
+
+func among(list []string, value string) protocol.Code {
+	if slices.Contains(list, value) {
+		return protocol.OK
+	}
+	return protocol.ValidationMismatch
+}
+
+// domainMatches compares a domain with a pattern, in any case. A wildcard stands
+// for one or more labels, not for none.
+func domainMatches(pattern, domain string) bool {
+	pattern, domain = strings.ToLower(pattern), strings.TrimSuffix(strings.ToLower(domain), ".")
+	if below, ok := strings.CutPrefix(pattern, "*"); ok {
+		return strings.HasSuffix(domain, below) && len(domain) > len(below)
+	}
+	return domain == pattern
+}
+
+// check says what is wrong with the lists.
+func (v *Validation) check() error {
+	for _, l := range []struct {
+		name string
+		list []string
+	}{{"domains", v.Domains}, {"applications", v.Applications}, {"processes", v.Processes}} {
+		field := "validation." + l.name
+		if len(l.list) > validationMax {
+			return Refuse(ErrInvalid, field, "%d %s: at most %d", len(l.list), l.name, validationMax)
+		}
+		for _, entry := range l.list {
+			if entry == "" || len(entry) > protocol.MaxString || strings.TrimSpace(entry) != entry {
+				return Refuse(ErrInvalid, field, "%s: %q: expected 1 to %d characters without blanks at the ends", l.name, entry, protocol.MaxString)
+			}
+		}
+	}
+	for _, d := range v.Domains {
+		rest := strings.TrimPrefix(d, "*.")
+		if strings.ContainsAny(rest, "*/:, ") || strings.HasPrefix(rest, ".") || strings.HasSuffix(rest, ".") {
+			return Refuse(ErrInvalid, "validation.domains", "domain %q: expected a name such as example.com, or *.example.com for all below it", d)
+		}
+	}
+	return nil
+}

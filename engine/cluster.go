@@ -1,0 +1,129 @@
+package engine
+
+import (
+	"bytes"
+	"sync/atomic"
+
+	"muster/license"
+)
+
+// clusterState is what the core knows of its cluster.
+type clusterState struct {
+	epoch       *Epoch                // nil: this is a single server
+	newerEpoch  atomic.Pointer[Epoch] // that a device has shown
+	agreed      license.Release       // that all nodes run at least
+	agreedSince int64                 // unix seconds
+}
+
+// Epoch is raised when a part of a cluster goes on without the others. If several parts serve devices
+// with the same former state, the one with the highest epoch counts [HA-10]. Epochs are compared byte
+// by byte; zero is that of a cluster that was never parted.
+type Epoch [12]byte
+
+// epochBytes follow a ledger position where there is an epoch: the epoch, and a MAC of it.
+const epochBytes = len(Epoch{}) + 8
+
+// InEpoch says in which epoch this core decides. Without it, as on a single server, epochs mean nothing.
+func (c *Core) InEpoch(e Epoch) {
+	c.cluster.epoch, c.ledger.told = &e, nil
+}
+
+// told reports whether devices get an epoch to carry.
+func (e *Epoch) told() bool { return e != nil && *e != Epoch{} }
+
+// NewerEpoch returns the epoch that a device was served in, if it is newer than this core's.
+// From then on the core
+// refuses every request with [protocol.NotServing]. Any goroutine may call it.
+func (c *Core) NewerEpoch() (e Epoch, met bool) {
+	if newer := c.cluster.newerEpoch.Load(); newer != nil {
+		return *newer, true
+	}
+	return e, false
+}
+
+// appendEpoch adds the epoch to the ledger's position.
+func (c *Core) appendEpoch(position []byte) []byte {
+	if !c.cluster.epoch.told() {
+		return position
+	}
+	position = append(position, make([]byte, positionBytes-len(position))...) // no minute is closed yet
+	return le.AppendUint64(append(position, c.cluster.epoch[:]...), c.epochMAC(*c.cluster.epoch))
+}
+
+// epochMAC is the token of no stream in a generation that no stream has.
+func (c *Core) epochMAC(e Epoch) uint64 {
+	var block [16]byte
+	copy(block[:], e[:])
+	return c.tokens.token(&block, 0, 3)
+}
+
+// readPosition looks at the epoch or the start in which a device was served last, and returns the position before it.
+func (c *Core) readPosition(told []byte) (position []byte) {
+	if len(told) == positionBytes+startBytes {
+		c.findOtherCopy(told[positionBytes:])
+		return told[:positionBytes]
+	}
+	if len(told) != positionBytes+epochBytes {
+		return told
+	}
+	position, told = told[:positionBytes], told[positionBytes:]
+	e := Epoch(told)
+	if c.cluster.epoch != nil && bytes.Compare(e[:], c.cluster.epoch[:]) > 0 && le.Uint64(told[len(e):]) == c.epochMAC(e) {
+		c.cluster.newerEpoch.Store(&e)
+	}
+	return position
+}
+
+// The nodes of a cluster are upgraded one by one, and a node ends at an effect that its release does not know. So an
+// effect of a newer kind is only written once all nodes have said that they read it.
+
+// ReadBy is the first release that reads all that this one writes.
+const ReadBy = license.Release3
+
+// newerEffect is one that not every release with clusters knows. Core.write alone writes it.
+type newerEffect interface {
+	effect
+	append(b []byte) []byte
+}
+
+// releaseOf is the first release that reads a kind of effect in a cluster.
+func releaseOf(kind uint8) license.Release {
+	switch kind {
+	case effCredit, effMachine, effWithdraw:
+		return license.Release3
+	case effDisputed: // Release3 reads it, and goes on to write the older one, which spoils what exact says
+		return license.Today
+	}
+	if kind <= effNoLabels {
+		return license.Release2 // the first one with clusters
+	}
+	return license.Today
+}
+
+// Agree says which release all nodes of the cluster run at least, and since when they have, in unix seconds. 0 is for a
+// cluster whose nodes never said so. Without it, as on a single server, all is written.
+func (c *Core) Agree(r license.Release, since int64) {
+	c.cluster.agreed, c.cluster.agreedSince = max(r, license.Release2), since
+}
+
+// Agreed is the release that all nodes run at least, as far as the state shows: Release3 wrote credits and machines without
+// asking, and older nodes have ended at them.
+func (c *Core) Agreed() license.Release {
+	if c.cluster.agreed < license.Release3 && (c.creditTable.Rows() > 0 || c.machineTable.Rows() > 0) {
+		return license.Release3
+	}
+	return c.cluster.agreed
+}
+
+// reads says whether all nodes read a kind of effect.
+func (c *Core) reads(kind uint8) bool { return releaseOf(kind) <= c.Agreed() }
+
+// write adds a newer effect to the entry under way and applies it. While a node of the cluster does not read it, nothing
+// happens: everything goes on as with the release of that node.
+func (c *Core) write(e newerEffect) {
+	body := e.append(c.body)
+	if c.reads(body[len(c.body)]) {
+		c.body = body
+		e.apply(c)
+	}
+}

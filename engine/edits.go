@@ -1,0 +1,138 @@
+package engine
+
+import (
+	"bytes"
+	"time"
+
+	"muster/engine/catalog"
+)
+
+// PutObject writes an object as part of the batch under way; no data deletes it.
+func (c *Core) PutObject(key catalog.ObjectKey, data []byte) {
+	c.MustLead()
+	e := objectEffect{key: key, data: data}
+	c.body = e.append(c.body)
+	e.apply(c)
+}
+
+// Object returns an object's data, nil if there is none. Not to be changed.
+func (c *Core) Object(key catalog.ObjectKey) []byte {
+	o, _ := c.objects.Get(key)
+	return o.Data
+}
+
+// ObjectIndex is the entry that an object was written with last, 0 if there never was one.
+func (c *Core) ObjectIndex(key catalog.ObjectKey) uint64 {
+	o, _ := c.objects.Get(key)
+	return o.Index
+}
+
+// HasObject says whether an object was ever made; deleted ones count.
+func (c *Core) HasObject(key catalog.ObjectKey) bool {
+	_, ok := c.objects.Get(key)
+	return ok
+}
+
+// ObjectIDs returns the ids of a kind's objects, ascending.
+func (c *Core) ObjectIDs(kind catalog.ObjectKind) []uint32 { return c.objects.IDs(kind) }
+
+// NextObjectID is an id that no object of the kind ever had; see [catalog.Objects.NextID].
+func (c *Core) NextObjectID(kind catalog.ObjectKind) uint32 { return c.objects.NextID(kind) }
+
+// ObjectIn is what the body of an entry writes to an object last, nil if it doesn't. It
+// is for nodes that keep a log and have no state.
+func ObjectIn(body []byte, key catalog.ObjectKey) (data []byte, err error) {
+	if own := (&objectEffect{key: key}).append(nil); !bytes.Contains(body, own[:len(own)-4]) { // the length comes behind the key
+		return nil, nil // as in nearly all entries, which this does not take apart
+	}
+	r := &reader{b: body}
+	for len(r.b) > 0 && !r.short {
+		kind := r.u8()
+		if kind == effReport || kind == effReportOld {
+			r.report(kind, nil)
+			continue
+		}
+		e := newEffect(kind)
+		if e == nil {
+			return nil, errUnknownEffect(kind)
+		}
+		e.read(r)
+		if o, ok := e.(*objectEffect); ok && o.key == key {
+			data = o.data
+		}
+	}
+	if r.short {
+		return nil, errShortEffect
+	}
+	return data, nil
+}
+
+// EditProject changes a project. When it no longer wants labels of devices, those that came
+// through it are deleted.
+func (c *Core) EditProject(id string, change catalog.ProjectEdit) (*catalog.Project, error) {
+	before, _ := c.Current().Project(id)
+	p, err := c.Edit.EditProject(id, change)
+	if err == nil && before.DeviceLabels && !p.DeviceLabels {
+		e := noLabelsEffect{p.Ordinal}
+		c.body = e.append(c.body)
+		e.apply(c)
+	}
+	return p, err
+}
+
+// DeleteProject deletes a project through which no device ever got a grant, such as one that
+// was made by mistake. Others can be archived: what was counted stays.
+func (c *Core) DeleteProject(id string) error {
+	if p, ok := c.Current().Project(id); ok && c.Totals(Scope{Project: p.Ordinal}).Authorizations > 0 {
+		return catalog.Refuse(catalog.ErrConflict, "", "devices have used project %s: archive it instead, then its statistics stay", id)
+	}
+	return c.Edit.DeleteProject(id)
+}
+
+// SetBack takes the time back to an earlier one, in unix nanoseconds, as part of
+// the batch: nothing else ever does. Everything derived is rebuilt, which
+// takes as long as at a start. The counts stay as they are.
+//
+// All steps back together are bounded: else an expired license could be served again
+// and again. They stand in the state for good, and grants say that there were some.
+func (c *Core) SetBack(to int64) error {
+	if to >= c.time {
+		return nil
+	}
+	c.MustLead()
+	ahead := c.now
+	step := (c.time - to + 1e9 - 1) / 1e9
+	if before := c.ClockSteps(); step > int64((SetBackMax-before.Back)/time.Second) {
+		return catalog.Refuse(catalog.ErrConflict, "", "the clock would go back by %v; %d steps of %v together were accepted before, and %v are the most in all: set the machine's clock right, or restore a backup from before it was wrong",
+			time.Duration(step)*time.Second, before.Count, before.Back, SetBackMax)
+	}
+	back := clockStepEffect{uint32(step)}
+	c.body = back.append(c.body)
+	back.apply(c)
+	e := clockEffect{time: to}
+	for _, item := range c.Current().Items {
+		if item != nil {
+			e.items = append(e.items, clockLimit{item.Ordinal, uint32(to/1e9 + item.Span)})
+		}
+	}
+	c.body = e.append(c.body)
+	e.apply(c)
+	c.notBefore(ahead)
+	return nil
+}
+
+// SetBackMax is how much the time can be taken back in all the life of the data: a
+// clock that was a year ahead once can be put right.
+const SetBackMax = 400 * 24 * time.Hour
+
+// ClockSteps are the earlier clocks that the operator has accepted.
+type ClockSteps struct {
+	Count uint32
+	Back  time.Duration // in all
+}
+
+// ClockSteps counts how often the clock was set back, and sums up the differences.
+func (s *state) ClockSteps() ClockSteps {
+	m := (*metaRow)(s.metaTable.At(0))
+	return ClockSteps{m.steps, time.Duration(m.back) * time.Second}
+}

@@ -1,0 +1,319 @@
+package license
+
+import (
+	"bytes"
+	"encoding/binary"
+	"html"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// decode makes lines of UTF-8 of the bytes of a file: UTF-16 is what Notepad calls Unicode, and what Windows PowerShell
+// writes. Other bytes stay as they are, and the reader of their line refuses them. mark is the line that such a file has.
+func decode(data []byte, mark string, sizeMax int) (string, *Error) {
+	if len(data) > sizeMax {
+		return "", fault(TooLarge, "", "the file has %d bytes; the limit is %d, so this is probably another file", len(data), sizeMax)
+	}
+	if order := byteOrderOf(data); order != nil {
+		data = fromUTF16(data, order)
+	}
+	text := strings.TrimPrefix(string(data), byteOrder)
+	if strings.Contains(text, droppedLine) {
+		return "", foreign(text, mark, noText())
+	}
+	return unixLines(text), nil
+}
+
+// byteOrderOf tells UTF-16 by its mark, or by the zero bytes of its first two letters; nil is another encoding.
+func byteOrderOf(data []byte) binary.ByteOrder {
+	switch {
+	case bytes.HasPrefix(data, []byte("\xff\xfe")):
+		return binary.LittleEndian
+	case bytes.HasPrefix(data, []byte("\xfe\xff")):
+		return binary.BigEndian
+	case len(data) < 4:
+		return nil
+	case data[0] != 0 && data[1] == 0 && data[2] != 0 && data[3] == 0:
+		return binary.LittleEndian
+	case data[0] == 0 && data[1] != 0 && data[2] == 0 && data[3] != 0:
+		return binary.BigEndian
+	}
+	return nil
+}
+
+func fromUTF16(data []byte, order binary.ByteOrder) []byte {
+	text := make([]byte, 0, len(data))
+	for len(data) >= 2 {
+		r := rune(order.Uint16(data))
+		data = data[2:]
+		if utf16.IsSurrogate(r) && len(data) >= 2 {
+			if pair := utf16.DecodeRune(r, rune(order.Uint16(data))); pair != utf8.RuneError {
+				r, data = pair, data[2:]
+			}
+		}
+		text = utf8.AppendRune(text, r)
+	}
+	return text
+}
+
+// legible is a line of a file without what mail put before it and behind it.
+func legible(line, prefix string, number int) (string, *Error) {
+	if !utf8.ValidString(line) {
+		return "", otherEncoding(number)
+	}
+	line = unquote(visible(line), prefix) // which may be tabs before a line that goes on with a blank
+	return strings.TrimRight(strings.ReplaceAll(line, "\t", " "), " "), nil
+}
+
+func otherEncoding(line int) *Error {
+	return &Error{Kind: Syntax, Line: line, Text: "a letter is not in UTF-8: an editor saved the file in another encoding (\"ANSI\"); save it as UTF-8, or get it again as an attachment"}
+}
+
+// controlled finds a control character in a restored file; tabs may stand before a line.
+func controlled(file string) *Error {
+	number := 0
+	for line := range strings.SplitSeq(file, "\n") {
+		number++
+		if at := strings.IndexFunc(line, unicode.IsControl); at >= 0 && line != droppedLine {
+			return strange(number, rune(line[at]))
+		}
+	}
+	return nil
+}
+
+// visible leaves out characters without a width and makes a blank of all white space but tabs and line feeds: no value holds
+// another.
+func visible(line string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r == '\n', r == '\t':
+			return r
+		case unicode.In(r, unicode.White_Space, unicode.Z):
+			return ' '
+		case unicode.Is(unicode.Cf, r):
+			return -1
+		}
+		return r
+	}, line)
+}
+
+// referenceMax bounds the length of a reference for HTML, without its "&".
+const referenceMax = 32
+
+// unescape undoes one escape for HTML. A reference without its semicolon is left alone: "AT&T" is a name.
+func unescape(text string) string {
+	before, rest, found := strings.Cut(text, "&")
+	if !found {
+		return text
+	}
+	var out strings.Builder
+	for ; found; before, rest, found = strings.Cut(rest, "&") {
+		out.WriteString(before)
+		n := 1 + strings.IndexFunc(rest, func(r rune) bool { return r != '#' && !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+		if n < 2 || n > referenceMax || rest[n-1] != ';' {
+			out.WriteByte('&')
+			continue
+		}
+		reference := "&" + rest[:n]
+		switch c := html.UnescapeString(reference); c {
+		case "\n", "\r", droppedLine:
+			out.WriteString(reference) // lines stay lines
+		default:
+			out.WriteString(c)
+		}
+		rest = rest[n:]
+	}
+	out.WriteString(before)
+	return out.String()
+}
+
+// quotedEnd is a base64 value that ends as quoted-printable writes it, before the end of its line or the next field. A
+// signature, a root, a salt or a key ends with "=".
+var quotedEnd = regexp.MustCompile(`(?m)[A-Za-z0-9+/](?:=3[Dd]){1,2}(?:(?:=[0-9A-Fa-f]{2}|[ \t=])*$|[ \t]+(?:[A-Z][A-Za-z]+:|--))`)
+
+// quotedPrintable reports whether a text is in the form of RFC 2045, section 6.7.
+func quotedPrintable(text string) bool {
+	return strings.Contains(text, "=3") && quotedEnd.MatchString(text)
+}
+
+// decodeQuotedPrintable joins the lines that end with "=" and undoes the rest. It passes over what it can't read.
+func decodeQuotedPrintable(text string) string {
+	var out lineWriter
+	more := false // the line before goes on
+	for line := range strings.SplitSeq(text, "\n") {
+		if line == droppedLine || more && strings.TrimSpace(line) == "" {
+			out.drop()
+			continue
+		}
+		part, soft := strings.CutSuffix(strings.TrimRight(line, " \t"), "=")
+		part = unquotePrintable(part)
+		if more {
+			out.extend("", part)
+		} else {
+			out.start(part)
+		}
+		more = soft
+	}
+	return out.String()
+}
+
+func unquotePrintable(s string) string {
+	if !strings.Contains(s, "=") {
+		return s
+	}
+	out := make([]byte, 0, len(s))
+	for i := 0; i < len(s); i++ {
+		if s[i] == '=' && i+2 < len(s) {
+			if c, err := strconv.ParseUint(s[i+1:i+3], 16, 8); err == nil && (c >= ' ' || strings.IndexByte("\t\v\f", byte(c)) >= 0) {
+				out = append(out, byte(c))
+				i += 2
+				continue
+			}
+		}
+		out = append(out, s[i])
+	}
+	return string(out)
+}
+
+// base64Length is how long a value becomes that is one word and can't be broken at a space. With a "=" it is whole before.
+var base64Length = map[string]int{
+	"TextSignature": 88, "CertificateRoot": 44, "CertificateSignature": 88,
+	"Salt": 24, "PublicKey": 44, "PrivateKey": 80,
+}
+
+// unwrap joins lines that mail broke: a line that is not a field of its own continues the field before. In the
+// signature block, blank lines are left out.
+func unwrap(text string) string {
+	var out lineWriter
+	name, value, inBlock := "", "", false // name and value of the field that may go on
+	for line := range strings.SplitSeq(text, "\n") {
+		bare := strings.TrimLeft(line, " \t")
+		if line == droppedLine || inBlock && bare == "" {
+			out.drop()
+			continue
+		}
+		if bare == "" {
+			out.blank()
+			continue
+		}
+		next, first, isField := strings.Cut(strings.TrimLeft(bare, bullets), ":")
+		switch {
+		case isField && isFieldName(next):
+			name, value = next, strings.TrimSpace(first)
+		case bare[0] == '#', strings.HasPrefix(bare, "--"), !goesOn(name, value):
+			inBlock = inBlock || bare == beginLine
+		case base64Length[name] > 0 && value != "":
+			value += bare
+			out.extend("", bare)
+			continue
+		default:
+			value = bare
+			out.extend(" ", bare)
+			continue
+		}
+		out.start(line)
+	}
+	return out.String()
+}
+
+// isFieldName reports whether a line begins with a field of ours: a description may go on with a word and a colon.
+func isFieldName(s string) bool {
+	return s+":" == itemsLine || slices.Contains(blockFields, s) || slices.Contains(publicKeyFields, s) || slices.Contains(privateKeyFields, s) ||
+		slices.ContainsFunc(headerFields, func(r fieldRule[File]) bool { return r.name == s }) ||
+		slices.ContainsFunc(itemFields, func(r fieldRule[Item]) bool { return r.name == s })
+}
+
+// goesOn reports whether a value may be continued on the next line.
+func goesOn(name, value string) bool {
+	length, isBase64 := base64Length[name]
+	return name != "" && !isBase64 || isBase64 && !strings.HasSuffix(value, "=") && len(value) < length
+}
+
+// foreignFiles are kinds of file that are sent in the place of a license or key file, by how they begin.
+var foreignFiles = []struct{ begins, what, remedy string }{
+	{"PK\x03\x04", "an archive or an office document", "unpack it, or get the file itself as an attachment"},
+	{"\x1f\x8b", "a compressed file", "unpack it"},
+	{"%PDF", "a PDF", "get the file itself as an attachment"},
+	{"{\\rtf", "a document of a word processor", "save it as plain text, or get the file itself as an attachment"},
+	{"\xd0\xcf\x11\xe0", "a saved Outlook mail or an office document", "open it and save the attachment"},
+	{"<", "a web page", "open it and copy the text into a file, or get the file itself as an attachment"},
+}
+
+// ownFiles are the other texts that people have from muster, by how they begin.
+var ownFiles = []struct{ begins, what string }{
+	{publicKeyTitle, "a vendor's public key, which servers trust with \"muster vendor-key add\""},
+	{privateKeyTitle, "a vendor's private key, which nobody but the vendor may have"},
+	{licenseKeyMark + "1", "a license key, which applications need"},
+}
+
+// beginWords are those of beginLine, whatever mail has put between them and into them.
+var beginWords = regexp.MustCompile(`(?s)` + spread("BEGIN") + `.{1,60}?` + spread("LICENSE") + `.{1,60}?` + spread("SIGNATURE"))
+
+func spread(word string) string { return strings.Join(strings.Split(word, ""), `\W*`) }
+
+// foreign is what a text is in which there is no line with a mark: another kind of file, if it can be told, or else missing.
+func foreign(text, mark string, missing *Error) *Error {
+	if strings.TrimSpace(text) == "" {
+		return fault(missing.Kind, "", "the file is empty; get it again as an attachment")
+	}
+	for _, f := range ownFiles {
+		if !strings.HasPrefix(strings.TrimSpace(text), f.begins) {
+			continue
+		}
+		if f.begins == mark {
+			return fault(Syntax, "", "the text behind %q is damaged; get the file again as an attachment", mark)
+		}
+		return fault(Syntax, "", "this is %s; choose the file that is asked for here", f.what)
+	}
+	for _, f := range foreignFiles {
+		if strings.HasPrefix(strings.TrimLeft(text, " \n"), f.begins) {
+			return fault(Syntax, "", "this is %s, not the file that the vendor sent; %s", f.what, f.remedy)
+		}
+	}
+	if strings.Contains(strings.ToLower(text[:min(len(text), textHeadMax)]), "content-transfer-encoding: base64") {
+		return fault(Syntax, "", "this is a saved mail, and the file in it is encoded; open the mail and save the attachment")
+	}
+	if missing.Kind == NotSigned && beginWords.MatchString(text) { // but not in a line of their own
+		return fault(missing.Kind, "", "the line %q is damaged; get the file again as an attachment", beginLine)
+	}
+	if start := text[:min(len(text), textHeadMax)]; strings.ContainsFunc(start, notText) {
+		return noText()
+	}
+	return missing
+}
+
+func noText() *Error {
+	return fault(Syntax, "", "this is no text: the file is damaged, or it is another file; get it again as an attachment")
+}
+
+// notText reports whether no text holds a character; one that is not in UTF-8 is the replacement character.
+func notText(r rune) bool {
+	return r == utf8.RuneError || unicode.IsControl(r) && !strings.ContainsRune("\n\t"+droppedLine, r)
+}
+
+// textHeadMax bounds the look at what a file is.
+const textHeadMax = 64 << 10
+
+// substitutes are characters that mail programs and editors write in the place of others.
+const substitutes = "\ufffd“”„‘’‚–—…ÃÂ"
+
+// suspect adds to a fault of the signature what may have caused it.
+func suspect(bad *Error, text string) *Error {
+	if bad.Kind != BadSignature {
+		return bad
+	}
+	at := strings.IndexAny(text, substitutes)
+	if at < 0 {
+		return bad
+	}
+	told := *bad
+	told.Line = 1 + strings.Count(text[:at], "\n")
+	r := []rune(text[at:])[0]
+	told.Text += ". This line holds " + string(r) + ", which mail programs and editors write in the place of other characters"
+	return &told
+}
