@@ -332,3 +332,22 @@ func TestRenewalsOfCustomer(t *testing.T) {
 		t.Error("without a customer, not all are renewed")
 	}
 }
+
+// A removal that is refused shows the page again, with the reason.
+func TestRefusedRemovals(t *testing.T) {
+	v := newBed(t).owner()
+	for path, refusal := range map[string]struct {
+		status int
+		reason string
+	}{
+		"security/accounts/ann/remove": {409, "no owner without"},
+		"security/passkeys/0/remove":   {404, "no passkey"},
+		"security/sessions/99/end":     {404, "No session"},
+		"security/tokens/99/revoke":    {404, "No token"},
+	} {
+		page := v.sends(path, refusal.status)
+		if !strings.Contains(page, refusal.reason) || !strings.Contains(page, "New account") {
+			t.Errorf("%s: the page lacks %q, or the list of accounts", path, refusal.reason)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/api"
+	"muster/internal/accounts/forms"
 	"muster/internal/web/pages"
 )
 
@@ -53,10 +54,13 @@ func New(c Config) *Portal {
 		},
 	})}
 	p.site.AddTo(p.mux)
-	for _, routes := range []map[string]handler{enterRoutes, homeRoutes, entitlementRoutes, sellingRoutes, customerRoutes, catalogRoutes, messageRoutes, signerRoutes, securityRoutes, searchRoutes, usageRoutes} {
+	for _, routes := range []map[string]handler{homeRoutes, entitlementRoutes, sellingRoutes, customerRoutes, catalogRoutes, messageRoutes, signerRoutes, securityRoutes, searchRoutes, usageRoutes} {
 		for pattern, handle := range maps.All(routes) {
-			p.mux.HandleFunc(pattern, p.serve(open[pattern], handle))
+			p.mux.HandleFunc(pattern, p.serve(false, handle))
 		}
+	}
+	for _, rt := range forms.Routes {
+		p.mux.HandleFunc(rt.Pattern, p.serve(rt.Open, func(x *pageRequest) error { return rt.Handle(x.forms()) }))
 	}
 	p.mux.HandleFunc("/", p.serve(true, func(*pageRequest) error {
 		return pages.Problem(http.StatusNotFound, "not-found", "", "There is no such page.")
@@ -101,7 +105,7 @@ func (p *Portal) serve(open bool, handle handler) http.HandlerFunc {
 			err = handle(x)
 		}
 		if err != nil {
-			x.Fail(err, x.entrance)
+			x.Fail(err, x.forms().Entrance)
 		}
 	}
 }

@@ -2,25 +2,90 @@ package portal
 
 import (
 	"net/http"
-	"strings"
+	"time"
 
 	"muster/admin/access"
 	"muster/internal/accounts"
+	"muster/internal/accounts/forms"
+	"muster/internal/web"
 	"muster/internal/web/pages"
 )
 
+// pageRequest is a request of a browser to the operator's portal, and what is answered.
+type pageRequest struct {
+	pages.Request
+	api pages.API
+	who accounts.Session // no account: not logged in
+}
+
+// Done says what a change did and, where that is possible, offers to undo it; the browser
+// goes on to a page.
+func (x *pageRequest) Done(to, notice string, warnings ...string) error {
+	return x.Tell(to, pages.Notice{Text: notice, Warnings: warnings, Undo: x.api.Undo})
+}
+
+// enter finds out who asks.
+func (x *pageRequest) enter(open bool) error {
+	if open {
+		return nil
+	}
+	answer, err := x.api.Send(pages.Message{Method: http.MethodGet, Path: "session"}, &x.who)
+	if err != nil {
+		return err
+	}
+	zone, err := time.LoadLocation(x.who.Zone)
+	if err != nil { // the server knew it when it was set
+		zone = time.UTC
+	}
+	x.Zone = zone
+	if age := web.AsOf(answer.Header(), zone); age != "" {
+		x.Lasts = []string{pages.Sentence(age)}
+	}
+	x.Who = pages.Visitor{Account: x.who.Account, Role: string(access.RoleViewer), Session: x.who.ID}
+	if x.Admin = x.who.Scope == access.ScopeWrite; x.Admin {
+		x.Who.Role = string(access.RoleAdmin)
+	}
+	return nil
+}
+
+// submit makes the change of a form. When the API refuses it, the page is shown
+// again as it was sent, with the reason.
+func (x *pageRequest) submit(name string, show func(*pageRequest) error, change func() error) error {
+	return x.Submit(name, func() error { return show(x) }, change)
+}
+
+// refuseWith shows a page again with what was wrong in one of its forms. An error
+// that the form can do nothing about is returned, and so is none.
+func (x *pageRequest) refuseWith(name string, err error, show func(*pageRequest) error) error {
+	if !x.Refuse(name, err) {
+		return err
+	}
+	return show(x)
+}
+
+// forms is the request for the forms that both portals have.
+func (x *pageRequest) forms() *forms.Request {
+	return &forms.Request{
+		Request: &x.Request, API: &x.api,
+		Login: func(next string) error {
+			return x.Show("login", "Log in", loginPage{Next: next, SignOn: x.offersSignOn()})
+		},
+		Security: x.showSecurity,
+	}
+}
+
 func (p *Portal) enterRoutes() []route {
-	return []route{
-		{pattern: "GET /login", open: true, handle: showLogin},
-		{pattern: "POST /login", open: true, handle: logIn},
+	routes := []route{
 		{pattern: "GET /login/link", open: true, handle: showLink},
 		{pattern: "POST /login/link", open: true, handle: followLink},
 		{pattern: "GET /login/sign-on", open: true, handle: beginSignOn},
 		{pattern: "GET /login/return", open: true, handle: finishSignOn},
-		{pattern: "POST /logout", handle: logOut},
-		{pattern: "GET /setup", open: true, handle: showSetup},
-		{pattern: "POST /setup", open: true, handle: setUp},
 	}
+	for _, rt := range forms.Routes {
+		handle := func(x *pageRequest) error { return rt.Handle(x.forms()) }
+		routes = append(routes, route{pattern: rt.Pattern, open: rt.Open, handle: handle})
+	}
+	return routes
 }
 
 // loginPage is where a login goes on to.
@@ -28,24 +93,6 @@ type loginPage struct {
 	Next    string
 	SignOn  bool   // there is a single sign-on
 	Problem string // of the last one
-}
-
-func showLogin(x *pageRequest) error {
-	next := x.R.URL.Query().Get("next")
-	if x.Refused != nil {
-		next = x.Refused.Value("next", "")
-	}
-	return x.Show("login", "Log in", loginPage{Next: pages.NextPage(next), SignOn: x.offersSignOn()})
-}
-
-func logIn(x *pageRequest) error {
-	return x.submit("login", showLogin, func() error {
-		in := access.Login{Name: x.R.PostForm.Get("name"), Password: x.R.PostForm.Get("password"), Code: strings.ReplaceAll(x.R.PostForm.Get("code"), " ", "")}
-		if err := x.api.Change(http.MethodPost, "session", in, nil); err != nil {
-			return err
-		}
-		return x.Redirect(pages.NextPage(x.R.PostForm.Get("next")))
-	})
 }
 
 // showLink asks before a login link is used: programs that look at links in mails would use
@@ -56,44 +103,8 @@ func showLink(x *pageRequest) error {
 
 func followLink(x *pageRequest) error {
 	return x.submit("link", showLink, func() error {
-		if err := x.api.Change(http.MethodPost, "session", access.Login{Link: x.R.PostForm.Get("link")}, nil); err != nil {
-			return err
-		}
-		return x.Redirect("")
-	})
-}
-
-func logOut(x *pageRequest) error {
-	if err := x.api.Change(http.MethodDelete, "session", nil, nil); err != nil {
-		return err
-	}
-	return x.Redirect("login")
-}
-
-// showSetup is the first visit [OPS-2]; on a server that is set up there is
-// nothing to do there.
-func showSetup(x *pageRequest) error {
-	var state accounts.SetupState
-	if err := x.api.Get("setup", &state); err != nil {
-		return err
-	}
-	if state.Done {
-		return x.Redirect("login")
-	}
-	return x.Show("setup", "Set up this server", nil)
-}
-
-func setUp(x *pageRequest) error {
-	return x.submit("setup", showSetup, func() error {
-		form := x.R.PostForm
-		if err := pages.Repeated(form.Get("password"), form.Get("again"), "again"); err != nil {
-			return err
-		}
-		in := access.Setup{Code: form.Get("code"), Password: form.Get("password")}
-		if in.Password == "" { // the API would give a token instead
-			return pages.Problem(http.StatusUnprocessableEntity, "invalid", "password", "Choose a password of 10 characters or more.")
-		}
-		if err := x.api.Change(http.MethodPost, "setup", in, nil); err != nil {
+		in := access.Login{Link: x.R.PostForm.Get("link")}
+		if err := x.api.Change(http.MethodPost, "session", in, nil); err != nil {
 			return err
 		}
 		return x.Redirect("")

@@ -123,7 +123,7 @@ func (p *Portal) serve(rt route) http.HandlerFunc {
 			err = rt.handle(x)
 		}
 		if err != nil {
-			x.Fail(err, x.entrance)
+			x.Fail(err, x.forms().Entrance)
 		}
 	}
 }

@@ -1,0 +1,245 @@
+// Package forms answers the forms that both portals have: the first visit, logging in and out, and on the page
+// "security" one's own password, app and passkeys, and the lists of accounts, sessions and tokens.
+//
+// A portal serves [Routes], makes a [Request] for each of them, and has the templates "setup", "login" and
+// "security". Like all pages, these ask the API with the browser's own session.
+package forms
+
+import (
+	"html/template"
+	"net/http"
+	"slices"
+	"strings"
+
+	"muster/internal/accounts"
+	"muster/internal/web/pages"
+)
+
+// Request is a request of a browser, with the two pages that each portal shows in its own way.
+type Request struct {
+	*pages.Request
+	API      *pages.API
+	Login    func(next string) error // next is the page after the login
+	Security func(AppSetup) error
+}
+
+// AppSetup is an authenticator app that is being set up, for the page "security". The zero value is none.
+type AppSetup struct {
+	App     *accounts.App
+	Picture template.URL // of its address, as a QR code
+}
+
+// Route is a page or a form.
+type Route struct {
+	Pattern string
+	Open    bool // to unauthenticated browsers
+	Handle  func(*Request) error
+}
+
+// Routes are all pages and forms of this package.
+var Routes = []Route{
+	{"GET /setup", true, showSetup},
+	{"POST /setup", true, setUp},
+	{"GET /login", true, showLogin},
+	{"POST /login", true, logIn},
+	{"POST /logout", false, logOut},
+	{"GET /security", false, showSecurity},
+	{"POST /security/password", false, changePassword},
+	{"POST /security/app", false, newApp},
+	{"POST /security/app/confirm", false, confirmApp},
+	{"POST /security/app/remove", false, removeApp},
+	{"POST /security/passkeys/{number}/remove", false, removePasskey},
+	{"POST /security/accounts", false, addAccount},
+	{"POST /security/accounts/{name}", false, changeAccount},
+	{"POST /security/accounts/{name}/remove", false, removeAccount},
+	{"POST /security/sessions/{id}/end", false, endSession},
+	{"POST /security/tokens/{id}/revoke", false, revokeToken},
+}
+
+// Entrance sends an unauthenticated browser to the setup page until the server is set up, and then to the login.
+func (x *Request) Entrance() error {
+	if x.FromElsewhere() {
+		return x.Again()
+	}
+	var setup accounts.SetupState
+	if err := x.API.Get("setup", &setup); err == nil && !setup.Done {
+		return x.Redirect("setup")
+	}
+	next := ""
+	if x.R.Method == http.MethodGet {
+		next = x.Asked()
+	}
+	return x.Redirect("login" + pages.Query("next", next))
+}
+
+// submit makes the change of a form. After a refusal, it shows the page again with the reason.
+func (x *Request) submit(form string, show func(*Request) error, change func() error) error {
+	return x.Submit(form, func() error { return show(x) }, change)
+}
+
+func (x *Request) field(name string) string { return x.R.PostForm.Get(name) }
+
+// appCode is the code of an authenticator app. Apps show it in groups.
+func (x *Request) appCode() string { return strings.ReplaceAll(x.field("code"), " ", "") }
+
+// showSetup is the first visit [OPS-2].
+func showSetup(x *Request) error {
+	var state accounts.SetupState
+	if err := x.API.Get("setup", &state); err != nil {
+		return err
+	}
+	if state.Done {
+		return x.Redirect("login")
+	}
+	return x.Show("setup", "Set up this server", nil)
+}
+
+func setUp(x *Request) error {
+	return x.submit("setup", showSetup, func() error {
+		password := x.field("password")
+		if err := pages.Repeated(password, x.field("again"), "again"); err != nil {
+			return err
+		}
+		if password == "" { // the license server would give a token instead
+			return pages.Problem(http.StatusUnprocessableEntity, "invalid", "password",
+				"Choose a password of 10 characters or more.")
+		}
+		in := map[string]string{"code": strings.TrimSpace(x.field("code")), "password": password}
+		if x.R.PostForm.Has("name") { // the license server takes none
+			in["name"] = x.field("name")
+		}
+		if err := x.API.Change(http.MethodPost, "setup", in, nil); err != nil {
+			return err
+		}
+		return x.Redirect("")
+	})
+}
+
+func showLogin(x *Request) error {
+	next := x.R.URL.Query().Get("next")
+	if x.Refused != nil {
+		next = x.Refused.Value("next", "")
+	}
+	return x.Login(pages.NextPage(next))
+}
+
+func logIn(x *Request) error {
+	return x.submit("login", showLogin, func() error {
+		in := accounts.Login{Name: x.field("name"), Password: x.field("password"), Code: x.appCode()}
+		if err := x.API.Change(http.MethodPost, "session", in, nil); err != nil {
+			return err
+		}
+		return x.Redirect(pages.NextPage(x.field("next")))
+	})
+}
+
+func logOut(x *Request) error {
+	if err := x.API.Change(http.MethodDelete, "session", nil, nil); err != nil {
+		return err
+	}
+	return x.Redirect("login")
+}
+
+func showSecurity(x *Request) error { return x.Security(AppSetup{}) }
+
+// change makes a change, and goes back to the page "security" with a notice.
+func (x *Request) change(method, path string, in any, notice string) error {
+	if err := x.API.Change(method, path, in, nil); err != nil {
+		return err
+	}
+	return x.Done("security", notice)
+}
+
+// remove answers a form that removes what is at a path of the API.
+func (x *Request) remove(form, path, notice string) error {
+	return x.submit(form, showSecurity, func() error { return x.change(http.MethodDelete, path, nil, notice) })
+}
+
+func changePassword(x *Request) error {
+	return x.submit("own", showSecurity, func() error {
+		in := accounts.PasswordChange{Old: x.field("old"), New: x.field("new")}
+		if err := pages.Repeated(in.New, x.field("again"), "again"); err != nil {
+			return err
+		}
+		return x.change(http.MethodPut, "session/password", in,
+			"Your password is changed. Your other sessions have ended.")
+	})
+}
+
+func newApp(x *Request) error {
+	var app accounts.App
+	if err := x.API.Change(http.MethodPost, "session/app", nil, &app); err != nil {
+		return err
+	}
+	return x.showApp(app)
+}
+
+func (x *Request) showApp(app accounts.App) error {
+	picture, err := pages.QR(app.URL)
+	if err != nil {
+		return err
+	}
+	return x.Security(AppSetup{&app, picture})
+}
+
+func confirmApp(x *Request) error {
+	again := func(x *Request) error { return x.showApp(accounts.App{Secret: x.field("secret"), URL: x.field("url")}) }
+	return x.submit("app", again, func() error {
+		in := accounts.AppConfirmation{Secret: x.field("secret"), Code: x.appCode()}
+		return x.change(http.MethodPut, "session/app", in, "Your authenticator app is asked for at every login.")
+	})
+}
+
+func removeApp(x *Request) error {
+	return x.remove("own", "session/app", "The authenticator app is not asked for any more.")
+}
+
+func removePasskey(x *Request) error {
+	return x.remove("own", pages.At("passkeys", x.R.PathValue("number")), "The passkey is removed.")
+}
+
+// addAccount refuses a name that is taken: the API would give that account a new password.
+func addAccount(x *Request) error {
+	return x.submit("account", showSecurity, func() error {
+		name := strings.TrimSpace(x.field("name"))
+		if name == "" {
+			return pages.Problem(http.StatusUnprocessableEntity, "invalid", "name", "Give the account a name.")
+		}
+		var known accounts.AccountList
+		if err := x.API.Get("accounts", &known); err != nil {
+			return err
+		}
+		if slices.ContainsFunc(known.Accounts, func(a accounts.Account) bool { return a.Name == name }) {
+			return pages.Problem(http.StatusConflict, "conflict", "name",
+				"The account "+name+" is there already. Change it in the list.")
+		}
+		return x.putAccount(name, "The account "+name+" is set.")
+	})
+}
+
+func changeAccount(x *Request) error {
+	name := x.R.PathValue("name")
+	return x.submit("account-"+name, showSecurity, func() error {
+		return x.putAccount(name, "The account "+name+" is changed. Its sessions have ended.")
+	})
+}
+
+func (x *Request) putAccount(name, notice string) error {
+	in := accounts.AccountChange{
+		Role: accounts.Role(x.field("role")), Password: x.field("password"), Reset: x.field("reset") != "",
+	}
+	return x.change(http.MethodPut, pages.At("accounts", name), in, notice)
+}
+
+func removeAccount(x *Request) error {
+	name := x.R.PathValue("name")
+	return x.remove("account-"+name, pages.At("accounts", name), "The account "+name+" is removed.")
+}
+
+func endSession(x *Request) error {
+	return x.remove("session", pages.At("sessions", x.R.PathValue("id")), "The session has ended.")
+}
+
+func revokeToken(x *Request) error {
+	return x.remove("tokens", pages.At("tokens", x.R.PathValue("id")), "The token is revoked.")
+}
