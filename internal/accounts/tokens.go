@@ -123,7 +123,7 @@ func (c *Control) RevokeToken(r *http.Request) error {
 		all, err := tx.Tokens.All()
 		i := slices.IndexFunc(all, func(t StoredToken) bool { return fmt.Sprint(t.ID) == id })
 		if err != nil || i < 0 {
-			return cmp.Or(err, notFound("no token %q: a token is named by its number, see the list of tokens", id))
+			return cmp.Or(err, notFound("no token %s: it was revoked, or never made; see the list of tokens", id))
 		}
 		if err := tx.Tokens.Remove(all[i].ID); err != nil {
 			return err

@@ -45,7 +45,7 @@ func TestPortalFirstVisit(t *testing.T) {
 		set(strings.ToUpper(code))
 		b.Sees("That is not the setup code")
 	})
-	if focus := browsertest.Eval[string](b.Browser, "document.activeElement.className"); !strings.Contains(focus, "refused") {
+	if focus := browsertest.Eval[string](b.Browser, "document.activeElement.id"); focus != "setup-code" {
 		t.Errorf("the focus is on %q, not on what was wrong", focus)
 	}
 	b.Holds(`performance.now() > 1100`) // the wait after a wrong code
