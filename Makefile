@@ -31,11 +31,14 @@ demo: ## a server, a license and DEVICES simulated devices, until Ctrl-C or DURA
 	$(BUILD) -o bin/ ./cmd/muster $(if $(VENDOR),./cmd/muster-vendor)
 	bin/muster demo $(if $(VENDOR),--vendor) --devices $(DEVICES) $(if $(DURATION),--duration $(DURATION))
 
-# Many tests wait for something, so there are twice as many at a time as processors; those that wait the longest
-# begin first. Each process is short, and has no need to collect its garbage often.
+# Most of the time goes into compiling. So the tag "quick" leaves out tests that need a large library or a second
+# build of everything, programs are linked without symbols, and go vet is left to "make lint". Each process is short,
+# and need not collect its garbage often. Many tests wait for something, so twice as many run at a time as there are
+# processors. The first packages give a result soon; then come those that wait the longest.
 AT_ONCE = $$(( 2 * $$(getconf _NPROCESSORS_ONLN) ))
-test: ## the tests, in a few minutes; needs only Go
-	GOGC=400 $(GO) test -short -timeout 60m -p $(AT_ONCE) -parallel $(AT_ONCE) ./internal/e2e ./server/... ./...
+test: ## the quick tests, in a few minutes; needs only Go
+	GOGC=400 GOFLAGS="$$GOFLAGS -ldflags=-s" $(GO) test -short -tags quick -vet=off -timeout 60m -p $(AT_ONCE) -parallel $(AT_ONCE) \
+	  ./protocol ./engine/table ./engine/catalog ./internal/e2e ./server/... ./...
 
 proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
 	$(GO) test -timeout 60m ./internal/e2e ./... # the longest first

@@ -134,6 +134,8 @@ func TestFaultsOfRestoredFilesNameTheLine(t *testing.T) {
 
 // Key files are restored by the same means, encrypted ones too. [FILE-4] [FILE-5]
 func TestKeyFilesAreRestored(t *testing.T) {
+	defer func(cost argonCost) { defaultCost = cost }(defaultCost)
+	defaultCost = argonCost{time: 1, memoryKiB: 8 << 10, threads: 1} // the key is opened for each kind of damage
 	key := keyFromSeed("Müller & Söhne <Lesegeräte>", bytes.Repeat([]byte{7}, 32))
 	public, err := key.Public().MarshalText()
 	if err != nil {

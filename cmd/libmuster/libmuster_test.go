@@ -1,3 +1,5 @@
+//go:build !quick
+
 // These tests build the library as it is shipped, and C programs that use it with a real
 // server.
 package main_test

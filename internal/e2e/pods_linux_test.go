@@ -1,3 +1,5 @@
+//go:build !quick
+
 package e2e
 
 import (
@@ -32,60 +34,6 @@ type pod struct {
 
 // place is a text of the manifest as it holds in the test.
 func (p *pod) place(text string) string { return p.places.Replace(p.fields.Replace(text)) }
-
-// networks are network namespaces that a bridge in a further one connects.
-type networks struct {
-	t     *testing.T
-	hub   string
-	nodes []string
-}
-
-// ip runs a command of iproute2.
-func ip(t *testing.T, format string, args ...any) {
-	t.Helper()
-	command := strings.Fields(fmt.Sprintf(format, args...))
-	if out, err := exec.Command("ip", command...).CombinedOutput(); err != nil {
-		t.Fatalf("ip %v: %v: %s", command, err, out)
-	}
-}
-
-// newNetworks makes so many. Each has the address 10.99.0.1N on its interface eth0.
-func newNetworks(t *testing.T, n int) *networks {
-	t.Helper()
-	if os.Geteuid() != 0 {
-		t.Skip("only root may make networks")
-	}
-	if _, err := exec.LookPath("ip"); err != nil {
-		t.Skip("ip (iproute2) is not installed")
-	}
-	network := func(name string) string {
-		name = fmt.Sprintf("muster-%d-%s", os.Getpid(), name)
-		ip(t, "netns add %s", name)
-		t.Cleanup(func() { _ = exec.Command("ip", "netns", "del", name).Run() })
-		ip(t, "-n %s link set lo up", name)
-		return name
-	}
-	w := &networks{t: t, hub: network("hub")}
-	for i := range n {
-		w.nodes = append(w.nodes, network(fmt.Sprint(i)))
-	}
-	w.connect("eth0", "10.99.0")
-	return w
-}
-
-// connect gives each network a further interface, with the address PREFIX.1N.
-func (w *networks) connect(name, prefix string) {
-	w.t.Helper()
-	ip(w.t, "-n %s link add b-%s type bridge", w.hub, name)
-	ip(w.t, "-n %s link set b-%s up", w.hub, name)
-	ip(w.t, "-n %s address add %s.1/24 dev b-%s", w.hub, prefix, name)
-	for i, node := range w.nodes {
-		ip(w.t, "-n %s link add %s-%d type veth peer name %s netns %s", w.hub, name, i, name, node)
-		ip(w.t, "-n %s link set %s-%d master b-%s up", w.hub, name, i, name)
-		ip(w.t, "-n %s address add %s.1%d/24 dev %s", node, prefix, i, name)
-		ip(w.t, "-n %s link set %s up", node, name)
-	}
-}
 
 // newPods makes a network with so many pods.
 func newPods(t *testing.T, n int) (pods []*pod) {

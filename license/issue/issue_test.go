@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/internal/proof"
 	"muster/license"
 )
 
@@ -287,6 +288,7 @@ func TestDoubts(t *testing.T) {
 
 // A key opens that was sealed with a passphrase as an editor's file had it: releases up to 0.3 took its bytes.
 func TestOpenKey(t *testing.T) {
+	proof.Long(t) // each try of a passphrase takes a third of a second
 	const passphrase = "grün"
 	for _, sealed := range []string{passphrase, "\ufeff" + passphrase, "gr\xfcn", "\xff\xfeg\x00r\x00\xfc\x00n\x00"} {
 		pair, err := NewKeyPair("Acme Inc", []byte(sealed))
