@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -14,6 +15,8 @@ import (
 	"muster/admin/audit"
 	"muster/admin/metrics"
 	"muster/admin/objects"
+	"muster/engine"
+	"muster/engine/catalog"
 	"muster/internal/accounts"
 	"muster/internal/notices"
 	"muster/internal/outbound"
@@ -185,3 +188,120 @@ func (a *Admin) RunAlerts(ctx context.Context) { a.alerting.run(ctx) }
 // EndEvents ends the streams of events, for they don't end by themselves when an
 // http.Server shuts down.
 func (a *Admin) EndEvents() { a.events.end() }
+
+// Files that a server leaves in its data directory for the command line on the
+// same machine. All are readable by the user that runs the server alone.
+const (
+	// URLFile holds the address of the admin API, while the server runs.
+	URLFile = "admin.url"
+	// TokenFile holds the machine's own token, see Config.LocalToken.
+	TokenFile = "local.token"
+	// CertFile holds the certificate that the server made for its admin API, PEM;
+	// it is there when the server was started with one of its own.
+	CertFile = "admin.crt"
+	// CertPathFile holds the path of the operator's certificate, where he has given one.
+	CertPathFile = "admin.crt.path"
+)
+
+// shared is what all resources of the API use: the server, its audit
+// and its access control.
+type shared struct {
+	Config
+	notices *notices.Log
+	audit   *audit.Log
+	access  *access.Control
+
+	outlooks sync.Map // by ordinal of the item: see lastForecast
+}
+
+// catalog is the published catalog, or the error while there is none.
+func (a *shared) catalog() (*catalog.Catalog, error) {
+	if c := a.Catalog(); c != nil {
+		return c, nil
+	}
+	return nil, ErrUnavailable
+}
+
+// Do implements [objects.Decider]. It refuses a caller who has lost access since the request was let in.
+func (a *shared) Do(ctx context.Context, f func(*engine.Core) error) error {
+	who := accounts.CallerOf(ctx)
+	return a.LicenseServer.Do(ctx, func(c *engine.Core) error {
+		if err := access.CheckStill(c, who); err != nil {
+			return err
+		}
+		return f(c)
+	})
+}
+
+// callerName is who makes a request, for the audit.
+func callerName(r *http.Request) string {
+	who := accounts.CallerOf(r.Context())
+	return who.Who()
+}
+
+// now is the time that everything is decided by, unix seconds.
+func (a *shared) now() int64 { return a.Now() / 1e9 }
+
+// read is what the audit has of a secret that somebody was shown.
+type read struct {
+	Read bool `json:"read"`
+}
+
+// isReady says whether devices are served.
+func (a *shared) isReady() bool { return a.Condition().State == StateServing }
+
+// LicenseServer is what the API is over. It may be asked at any time, also while it starts and stops.
+type LicenseServer interface {
+	objects.Decider // this package calls it through [shared.Do]
+
+	// Catalog is that of the last durable batch, nil before the state is recovered.
+	Catalog() *catalog.Catalog
+	// Tallies counts decisions for metrics, as [engine.Core.Tallies] does. It is called only while there is a catalog.
+	Tallies(visit func(project uint32, code engine.Code, n uint64))
+	// Condition says whether devices are served, and if not, why.
+	Condition() Condition
+	DiskLow() bool         // the disk is nearly full, so devices are not served
+	CheckpointFails() bool // the last checkpoint could not be written
+	// Backup writes a backup of all that there is.
+	Backup(w io.Writer) error
+
+	Now() int64 // the time that everything is decided by, unix nanoseconds
+	// ClockOffset is how much the machine's clock is ahead of Now while it jumped and is not followed, else 0.
+	ClockOffset() time.Duration
+	// AcceptClock follows it from now on and returns what it says, in unix nanoseconds.
+	AcceptClock() int64
+
+	// Sign signs a message with the server's signing key.
+	Sign(message []byte) []byte
+	// RotateTickets makes a new ticket key at once and returns its number; with endSessions the older keys are
+	// forgotten.
+	RotateTickets(endSessions bool) (epoch uint32, err error)
+
+	DeviceAddr() string           // host:port where devices are served (TCP); "" before the port is open
+	DeviceURL() string            // where they post, "http://host:port"; "" without a port for HTTP
+	NodeAddrs() []license.Address // where the nodes of a cluster serve devices; none for a single server
+
+	SetupCode() string // the one-time code, "" when it is used up [OPS-2]
+	SetupDone() error  // uses it up
+
+	// Leader is how requests reach the node that makes changes; nil while this one does, and for a single server.
+	Leader() http.RoundTripper
+}
+
+// ErrUnavailable is what [LicenseServer] returns while the server starts or stops; callers get 503.
+var ErrUnavailable = objects.ErrUnavailable
+
+// Condition says whether a server serves devices, and why not. One place decides it, and all others show
+// it.
+type Condition struct {
+	State string
+	Text  string // a sentence without its stop
+}
+
+// States of a server.
+const (
+	StateStarting   = "starting"
+	StateServing    = "serving"
+	StateNotServing = "not serving"
+	StateFollowing  = "following" // another node of the cluster serves
+)

@@ -2,17 +2,24 @@ package admin
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"muster/admin/alerts"
+	"muster/admin/audit"
 	"muster/admin/objects"
 	"muster/engine"
+	"muster/internal/chain"
 	"muster/internal/outbound"
+	"muster/internal/web"
+	"muster/license"
 )
 
 // alerting evaluates alerts and delivers messages.
@@ -162,4 +169,197 @@ func (l *alerting) portalURL(s *alertSettings) string {
 		base = s.Portal
 	}
 	return strings.TrimSuffix(base, "/") + "/"
+}
+
+// The report of each month goes out by mail, to those who get alerts, if the operator wants that [PLAN-4]. A report
+// counts as sent in the same edit that makes its message, so a restart neither repeats nor forgets it.
+
+// MonthlyReport says whether the report of each month goes out by mail.
+type MonthlyReport struct {
+	Mail bool `json:"mail"`
+}
+
+func (a *alertAPI) setMonthly(r *http.Request, in MonthlyReport) (MonthlyReport, error) {
+	if in.Mail {
+		if err := a.allKnow(r.Context(), license.Release3, "reports by mail"); err != nil {
+			return MonthlyReport{}, err
+		}
+	}
+	_, err := a.editAlerts(r, "alerts.monthly", func(s *alertSettings, _ int64) error {
+		if in.Mail && s.Mail == nil {
+			return web.RefuseField(http.StatusConflict, "no-mail", "mail", "no mail server is set: reports go to those who get alerts by mail")
+		}
+		s.Monthly = in.Mail
+		return nil
+	})
+	if err != nil {
+		return MonthlyReport{}, err
+	}
+	return in, nil
+}
+
+// reportMonth makes the message with the report of the last month, once.
+func (l *alerting) reportMonth(ctx context.Context) error {
+	s, err := l.alertSettings(ctx)
+	now := web.UnixTime(l.now())
+	last := time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC).AddDate(0, -1, 0)
+	period := last.Format("2006-01")
+	if err != nil || !s.Monthly || s.Mail == nil || s.Reported >= period {
+		return err
+	}
+	cat, err := l.catalog()
+	if err != nil {
+		return err
+	}
+	report, err := (&reportAPI{l.shared}).make(ctx, cat, period)
+	if err != nil {
+		return err
+	}
+	m := newAlertMessage(l.now(), nil, []string{channelMail})
+	m.Report = report.message(last)
+	return l.store.Edit(ctx, func(c *engine.Core) error {
+		settings, err := l.settings.In(c)
+		if err != nil || len(settings) == 0 || !settings[0].V.Monthly || settings[0].V.Reported >= period {
+			return err
+		}
+		before, err := l.messages.In(c)
+		if err != nil {
+			return err
+		}
+		settings[0].V.Reported = period
+		if err := l.settings.Put(c, settings[0].ID, &settings[0].V); err != nil {
+			return err
+		}
+		number, err := l.addMessage(c, before, m)
+		if err != nil {
+			return err
+		}
+		return l.audit.Record(c, alertsName, "alerts.message", strconv.Itoa(int(number)), nil, m.view(number))
+	}, l.settings, l.messages)
+}
+
+// message is the report as a mail has it.
+func (r *Report) message(month time.Time) *alerts.Report {
+	m := &alerts.Report{Period: r.Period, Title: month.Format("January 2006")}
+	for _, i := range r.Items[:min(len(r.Items), alerts.AlertsMax)] {
+		text := fmt.Sprintf("%s: %s used", i.Item, web.Number(i.Used))
+		if i.ChargeWay != "domain" {
+			text = fmt.Sprintf("%s: %s of %s used", i.Item, web.Number(i.Used), web.Number(i.Quota))
+		}
+		if i.Before != nil {
+			text += fmt.Sprintf(", %s the month before", web.Number(*i.Before))
+		}
+		m.Lines = append(m.Lines, alerts.ReportLine{Item: i.Item, Text: text, Advice: i.Advice})
+	}
+	m.More = len(r.Items) - len(m.Lines)
+	return m
+}
+
+// The audit goes to the webhook too, if the operator wants that: every entry, in order, at
+// least once.
+
+const (
+	auditReceiver = "audit" // in the queue, beside the channels
+
+	feedMax      = 100 // entries in a message
+	feedRetryMax = 10 * time.Minute
+)
+
+// AuditEvent is the body of a webhook with entries of the audit.
+type AuditEvent struct {
+	ID      string        `json:"id"`
+	Type    string        `json:"type"` // "audit"
+	Time    time.Time     `json:"time"`
+	Server  string        `json:"server"`  // UUID
+	Text    string        `json:"text"`    // the newest entry in a line
+	Entries []chain.Entry `json:"entries"` // oldest first; see GET audit
+}
+
+// auditFeed is how far the webhook has the audit.
+type auditFeed struct {
+	Sent uint64 `json:"sent"` // number of the last entry
+}
+
+// auditFeeder sends the audit.
+type auditFeeder struct {
+	*alerting
+	sent  *objects.Kind[auditFeed]
+	next  int64         // unix seconds: not before, after a failure
+	pause time.Duration // after the next one
+}
+
+// eachDue calls try with the entries that the webhook does not have yet, up to feedMax in a message.
+func (f *auditFeeder) eachDue(ctx context.Context, try func(outbound.Attempt) bool) error {
+	settings, err := f.alertSettings(ctx)
+	if err != nil {
+		return err
+	}
+	list, err := f.sent.All(ctx)
+	if err != nil {
+		return err
+	}
+	wanted := settings.Webhook != nil && settings.Audit
+	switch {
+	case !wanted && len(list) == 0, wanted && f.now() < f.next:
+		return nil
+	case !wanted:
+		return f.sent.Edit(ctx, func(c *engine.Core, _ []objects.Object[auditFeed]) error {
+			f.sent.Remove(c, list[0].ID)
+			return nil
+		})
+	case len(list) == 0: // begin with the entry that turned the feed on
+		page, err := f.audit.Page(ctx, 0, 1)
+		if err != nil || len(page.Entries) == 0 {
+			return err
+		}
+		list = []objects.Object[auditFeed]{{ID: 1, V: auditFeed{page.Entries[0].Number - 1}}}
+	}
+	for sent := list[0].V.Sent; ; {
+		page, err := f.audit.Page(ctx, sent+feedMax+1, feedMax)
+		if err != nil {
+			return err
+		}
+		entries := slices.DeleteFunc(page.Entries, func(e chain.Entry) bool { return e.Number <= sent })
+		if len(entries) == 0 {
+			return nil
+		}
+		slices.Reverse(entries)
+		if !try(f.attempt(settings.Webhook, entries)) {
+			return nil
+		}
+		sent = entries[len(entries)-1].Number
+	}
+}
+
+// attempt is a try to send entries, oldest first.
+func (f *auditFeeder) attempt(hook *outbound.Webhook, entries []chain.Entry) outbound.Attempt {
+	last := &entries[len(entries)-1]
+	event := AuditEvent{
+		ID: fmt.Sprintf("audit.%d.%s@muster", last.Number, f.ID), Type: "audit", Time: web.UnixTime(f.now()),
+		Server: f.ID.String(), Text: "muster: " + audit.Sentence(last), Entries: entries,
+	}
+	return outbound.Attempt{
+		URL: hook.URL,
+		Send: func(ctx context.Context) error {
+			return hook.Send(ctx, event.ID, event, time.Unix(0, f.Now()), f.AlertReach)
+		},
+		Note: func(ctx context.Context, sent error) error { return f.note(ctx, last.Number, sent) },
+	}
+}
+
+// note stores how far the webhook has the audit. After a failure the next try waits, longer each time.
+func (f *auditFeeder) note(ctx context.Context, last uint64, sent error) error {
+	if sent == nil {
+		f.pause = 0
+		return f.sent.Edit(ctx, func(c *engine.Core, _ []objects.Object[auditFeed]) error {
+			return f.sent.Put(c, 1, &auditFeed{last})
+		})
+	}
+	if f.pause == 0 {
+		f.notices.Tell(slog.LevelWarn, "audit feed", 1,
+			"entries of the audit did not reach the webhook; they are tried again", "error", sent)
+	}
+	f.pause = min(max(2*f.pause, alertsPoll), feedRetryMax)
+	f.next = f.now() + int64(f.pause/time.Second)
+	return nil
 }

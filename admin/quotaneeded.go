@@ -1,8 +1,10 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"muster/engine"
@@ -83,4 +85,179 @@ func lasting(minutes int) string {
 		return web.Plural((minutes+30)/60, "hour", "hours")
 	}
 	return web.Plural((minutes+12*60)/(24*60), "day", "days")
+}
+
+// wait is the time in which a device needed a seat and had none, in unix seconds.
+type wait struct {
+	from, to int64
+	served   bool // at its end; else the device gave up, or still waits
+}
+
+// patience is for how many seconds a refused device is taken to need a seat after it asked: no longer than it would
+// have held one.
+func patience(i *catalog.Item) int64 { return min(refusedDays*86400, i.Span) }
+
+// asked is a check-in of a device that needs a seat.
+type asked struct {
+	at     int64 // unix seconds
+	served bool
+}
+
+// waitsOf are the waits of a device, given what it asked, oldest first.
+func waitsOf(all []asked, patience int64) (waits []wait) {
+	waiting := false
+	for _, ask := range all {
+		if waiting && ask.at > waits[len(waits)-1].to {
+			waiting = false
+		}
+		switch {
+		case ask.served && waiting:
+			w := &waits[len(waits)-1]
+			w.to, w.served, waiting = ask.at, true, false
+		case !ask.served && waiting:
+			waits[len(waits)-1].to = ask.at + patience
+		case !ask.served:
+			waits, waiting = append(waits, wait{from: ask.at, to: ask.at + patience}), true
+		}
+	}
+	return waits
+}
+
+// addWaits adds the devices that waited for a seat of an item to the seats that were held in each hour from first on.
+func (a *shared) addWaits(
+	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, hours []uint64, first uint32,
+) error {
+	devices, err := a.askedFor(ctx, cat, i)
+	if err != nil {
+		return err
+	}
+	held := slices.Clone(hours)
+	for _, all := range devices {
+		for _, w := range waitsOf(all, patience(i)) {
+			from, to := int(engine.Hour.At(w.from))-int(first), int(engine.Hour.At(w.to))-int(first)
+			if from == to && from >= 0 && w.served && held[from] < i.Limit() {
+				continue // a larger quota came in the same hour: the device is among those that held a seat
+			}
+			for hour := max(from, 0); hour < min(max(to, from+1), len(hours)); hour++ {
+				hours[hour]++
+			}
+		}
+	}
+	return nil
+}
+
+// askedFor is what each device that an item had no room for asked, oldest first.
+func (a *shared) askedFor(ctx context.Context, cat *catalog.Catalog, i *catalog.Item) (map[[16]byte][]asked, error) {
+	devices, today := map[[16]byte][]asked{}, uint32(a.now()/86400)
+	err := a.noRoom(ctx, cat.ItemProjects(i), today-historyDays, today, func(rec *engine.Record) {
+		if rec.Item == i.Ordinal {
+			devices[rec.UUID] = append(devices[rec.UUID], asked{at: rec.Time})
+		}
+	})
+	if err != nil || len(devices) == 0 {
+		return nil, err
+	}
+	err = a.records(ctx, engine.AuthorizationRecords, cat.ItemProjects(i), today-historyDays, today, func(rec *engine.Record) {
+		by := cat.ItemAt(rec.Item)
+		if all, ok := devices[rec.UUID]; ok && by != nil && by.Product == i.Product && by.ChargeWay == i.ChargeWay {
+			devices[rec.UUID] = append(all, asked{rec.Time, true})
+		}
+	})
+	for _, all := range devices {
+		slices.SortStableFunc(all, func(a, b asked) int { return cmp.Compare(a.at, b.at) })
+	}
+	if err == nil {
+		err = a.addHolders(ctx, i, devices)
+	}
+	return devices, err
+}
+
+// addHolders says of devices which hold a seat now that they were served after their last refusal: of a busy day, not
+// every authorization has a record.
+func (a *shared) addHolders(ctx context.Context, i *catalog.Item, devices map[[16]byte][]asked) error {
+	var refused [][16]byte
+	for uuid, all := range devices {
+		if !all[len(all)-1].served {
+			refused = append(refused, uuid)
+		}
+	}
+	for some := range slices.Chunk(refused, 1000) { // decisions go on
+		err := a.Do(ctx, func(c *engine.Core) error {
+			for _, uuid := range some {
+				d, err := c.Device(uuid)
+				if err == nil && slices.ContainsFunc(d.Seats, func(s engine.SeatView) bool { return s.Item == i.Ordinal && s.Held }) {
+					all := devices[uuid]
+					devices[uuid] = append(all, asked{all[len(all)-1].at, true})
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addAttempts adds the devices that found no room on an item to what was in use in each slot from first on.
+func (a *shared) addAttempts(
+	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, slots []uint64, first uint32,
+) error {
+	refused, today := devicesBy{}, uint32(a.now()/86400)
+	err := a.noRoom(ctx, cat.ItemProjects(i), today-historyDays, today, func(rec *engine.Record) {
+		if rec.Item == i.Ordinal {
+			refused.add(engine.Slot.At(rec.Time), rec.UUID)
+		}
+	})
+	for slot, devices := range refused {
+		if at := int(slot) - int(first); at >= 0 && at < len(slots) {
+			slots[at] += uint64(len(devices))
+		}
+	}
+	return err
+}
+
+// devicesBy are sets of devices.
+type devicesBy map[uint32]map[[16]byte]bool
+
+func (d devicesBy) add(by uint32, device [16]byte) {
+	if d[by] == nil {
+		d[by] = map[[16]byte]bool{}
+	}
+	d[by][device] = true
+}
+
+// recordsAtOnce is how many records one edit reads, so that devices wait for a millisecond at most.
+const recordsAtOnce = 10_000
+
+// noRoom visits the refusals of projects for lack of room, of some days of UTC.
+func (a *shared) noRoom(ctx context.Context, projects []uint32, first, last uint32, visit func(*engine.Record)) error {
+	return a.records(ctx, engine.DenialRecords, projects, first, last, func(rec *engine.Record) {
+		if rec.Code == engine.NoRoom {
+			visit(rec)
+		}
+	})
+}
+
+// records visits the records of projects, of some days of UTC. Of a busy project and day the latest are known.
+func (a *shared) records(
+	ctx context.Context, kind engine.RecordKind, projects []uint32, first, last uint32, visit func(*engine.Record),
+) error {
+	days := max(0, int(last)-int(first)+1)
+	for next := 0; next < len(projects)*days; {
+		err := a.Do(ctx, func(c *engine.Core) error {
+			for seen := 0; next < len(projects)*days && seen < recordsAtOnce; next++ {
+				records := c.Records(kind, projects[next/days], first+uint32(next%days))
+				seen += 1 + len(records)
+				for i := range records {
+					visit(&records[i])
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

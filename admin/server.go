@@ -172,3 +172,81 @@ func (a *Admin) RecordLoss(ctx context.Context, accepted []int64) error {
 		return a.audit.Record(c, "local", "server.recover", "server", nil, loss)
 	})
 }
+
+// healthAPI is what watches the process.
+type healthAPI struct{ *shared }
+
+func (a *healthAPI) routes() []route {
+	return []route{
+		{Method: "GET", Path: "/healthz", Handler: rest.Plain(alive, plainText),
+			Summary: "Say that the process lives"},
+		{Method: "GET", Path: "/readyz", Handler: rest.Plain(a.ready, plainText), Query: []string{"follower"},
+			Summary: "Say whether devices are served; 503 if not. With follower=ok a node of a cluster that " +
+				"follows its leader is ready too"},
+		{Method: "GET", Path: "/metrics", Needs: access.ScopeMetrics, Handler: rest.Plain(a.metrics(), plainText),
+			Query: []string{"name[]"}, Summary: "Metrics for Prometheus"},
+	}
+}
+
+func alive(w http.ResponseWriter, _ *http.Request) error {
+	return web.WriteText(w, http.StatusOK, []byte("ok\n"))
+}
+
+func (a *healthAPI) ready(w http.ResponseWriter, r *http.Request) error {
+	follows := r.URL.Query().Get("follower") == "ok" && a.Cluster.Follows()
+	if !a.isReady() && !follows {
+		return web.Refuse(http.StatusServiceUnavailable, "not-ready", "%s", a.Condition().Text)
+	}
+	return web.WriteText(w, http.StatusOK, []byte("ready\n"))
+}
+
+func (a *healthAPI) metrics() func(http.ResponseWriter, *http.Request) error {
+	handler := a.Metrics.Handler(a.Log)
+	return func(w http.ResponseWriter, r *http.Request) error {
+		handler.ServeHTTP(w, r)
+		return nil
+	}
+}
+
+// backupAPI is backups.
+type backupAPI struct{ *shared }
+
+func (a *backupAPI) routes() []route {
+	return []route{
+		{Method: "GET", Path: "/api/v1/backup", Needs: access.ScopeWrite, Handler: rest.Plain(a.sendBackup, zstdFile),
+			Leaderless: true,
+			Summary:    "Back the data directory up while it is served; the backup holds the server's private keys"},
+	}
+}
+
+// sendBackup streams a backup [OPS-5]. One that fails on the way breaks the
+// connection off, so that the client notices that the file is incomplete.
+func (a *backupAPI) sendBackup(w http.ResponseWriter, r *http.Request) error {
+	if err := a.recordBackup(r); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/zstd")
+	w.Header().Set("Content-Disposition", `attachment; filename="muster-backup.tar.zst"`)
+	if err := a.Backup(web.Patient(w)); err != nil {
+		a.Log.Error("a backup broke off; what came of it is not whole, take another", "error", err)
+		panic(http.ErrAbortHandler)
+	}
+	return nil
+}
+
+// electionTime is how long a majority of nodes may take to agree on a leader.
+const electionTime = 5 * time.Second
+
+// recordBackup writes into the audit that a backup is taken. Without a leader the server's log gets
+// a line instead: the last node that is left needs backups most. Shortly after the loss of a leader it refuses, since the
+// others may elect one that has newer changes.
+func (a *backupAPI) recordBackup(r *http.Request) error {
+	if !a.leaderless() {
+		return a.Do(r.Context(), func(c *engine.Core) error { return a.record(c, r, "server.backup", "server", nil, read{true}) })
+	}
+	if at := a.Cluster.AsOf(); at.IsZero() || a.Now()-at.UnixNano() < int64(electionTime) {
+		return noLeader()
+	}
+	a.Log.Warn("a backup is sent without an entry in the audit, since this node sees no leader", "by", callerName(r))
+	return nil
+}

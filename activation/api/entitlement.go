@@ -1,7 +1,9 @@
 package api
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"muster/activation/signer"
@@ -166,4 +168,160 @@ func entitlementOf(tx *store.Tx, license string) (store.Row[entitlement], error)
 func withCustomer(tx *store.Tx, e *entitlement) (Entitlement, error) {
 	customer, err := customerOf(tx, e.Organization)
 	return e.view(customer.Name), err
+}
+
+const (
+	daysMax   = 36500
+	monthsMax = 1200
+
+	// noEnd is when a license without an end expires: 9999-12-31T23:59:59Z, as package license has it.
+	noEnd = 253402300799
+)
+
+// later is a moment so many months and days after another one, unix seconds. A month ends on
+// the same day of the next one, or on its last day where that is shorter: a year is a year, also
+// where it has a February 29.
+func later(at int64, months, days int) int64 {
+	t := time.Unix(at, 0).UTC()
+	first := t.AddDate(0, months, 1-t.Day())
+	last := first.AddDate(0, 1, -1).Day()
+	return first.AddDate(0, 0, min(t.Day(), last)-1+days).Unix()
+}
+
+// laterEnd is [later] for the end of a license, at midnight behind its last day: neither the last day nor
+// the one behind it loses by a shorter month. February 28 becomes February 28 in a year, or February 29. What has
+// no end stays so.
+func laterEnd(at int64, months, days int) int64 {
+	if at == noEnd {
+		return at
+	}
+	return min(max(later(at, months, days), later(at-day, months, days)+day), noEnd)
+}
+
+// checkLasting refuses a length that is out of bounds, or given twice.
+func checkLasting(months, days int) error {
+	if months < 0 || months > monthsMax {
+		return invalid("months", "months %d: expected 0 to %d", months, monthsMax)
+	}
+	if days < 0 || days > daysMax {
+		return invalid("days", "days %d: expected 0 to %d", days, daysMax)
+	}
+	if months > 0 && days > 0 {
+		return invalid("days", "%d months and %d days: give one of them, and 0 for the other", months, days)
+	}
+	return nil
+}
+
+// A license that was ended or revoked can go on: it is renewed, or made active again. Its items then get the terms back that
+// the end or the revocation has changed.
+
+// formerTerms are what an item had before.
+type formerTerms struct {
+	Grace   string `json:"grace,omitempty"`
+	Revoked string `json:"revoked,omitempty"`
+	Over    bool   `json:"over,omitempty"` // it had ended before the license
+}
+
+func (e *entitlement) keepTerms(at int64) error {
+	f, err := e.Draft(at)
+	if err != nil {
+		return err
+	}
+	e.Replaced = map[string]formerTerms{}
+	for i, t := range e.Items {
+		e.Replaced[t["ItemId"]] = formerTerms{t["Grace"], t["Revoked"], f.Items[i].End() <= at}
+	}
+	return nil
+}
+
+// isLeft reports whether an item was over before the rest of the license, and is not renewed with it. The license ends with
+// the last item that is not revoked.
+func (e *entitlement) isLeft(it *license.Item, licenseEnd, at int64) bool {
+	if was, known := e.Replaced[it.ID]; known && e.State == Ended {
+		return was.Over
+	}
+	return it.End() <= at && it.Expiry < licenseEnd
+}
+
+// resumes reports whether the license goes on by a change.
+func (e *entitlement) resumes(a *licenseEdit) bool {
+	extends := a.transition != ending && (a.LastDay != "" || a.Months+a.Days > 0)
+	return a.transition == reinstating || e.State == Ended && extends
+}
+
+// restored are the terms that an item gets back by a change, unless that names others.
+func (e *entitlement) restored(a *licenseEdit, it *license.Item) (fields []license.Field) {
+	was, known := e.Replaced[it.ID]
+	if !known || !e.resumes(a) {
+		return nil
+	}
+	if it.Revoked {
+		fields = append(fields, license.Field{Name: "Revoked", Value: was.Revoked})
+	}
+	if _, named := a.Terms["Grace"]; it.Grace == 0 && !named {
+		fields = append(fields, license.Field{Name: "Grace", Value: was.Grace})
+	}
+	return fields
+}
+
+// The server of a customer may be older than this one. It refuses a license file with a term that it does not know. So an
+// entitlement can say which version the server has; its license then has no such term.
+
+// setServerVersion takes over what the customer's "muster --version" says; "" for any version.
+func (e *entitlement) setServerVersion(text string) error {
+	if e.ServerVersion = ""; strings.TrimSpace(text) == "" {
+		return nil
+	}
+	release, err := license.ParseRelease(text)
+	if err != nil {
+		return invalid("serverVersion", "%v", err)
+	}
+	if e.ServerVersion = release.String(); release == license.Today {
+		e.ServerVersion = strings.Fields(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "muster "))[0]
+	}
+	return nil
+}
+
+// server is the release of the customer's server, as far as it is known.
+func (e *entitlement) server() license.Release {
+	release, err := license.ParseRelease(e.ServerVersion)
+	if err != nil {
+		return license.Today
+	}
+	return release
+}
+
+// fitServer leaves out the terms that the customer's server does not know. It refuses them if somebody asked for them now, in
+// terms for all items or for some.
+func (e *entitlement) fitServer(all signer.Terms, items []signer.Terms, at int64) error {
+	server := e.server()
+	newer := newerTerms(e.Items, server)
+	if len(newer) == 0 {
+		return nil
+	}
+	asked := slices.DeleteFunc(slices.Clone(newer), func(t license.NewerTerm) bool {
+		return all[t.Field.Name] == "" && !slices.ContainsFunc(items, func(item signer.Terms) bool { return item["ItemId"] == t.Item && item[t.Field.Name] != "" })
+	})
+	if err := issue.CheckFor(server, asked); err != nil {
+		return invalid(asked[0].Field.Name, "%v; leave the term out, or have the customer upgrade to %s, and then give the new version", err, issue.NeedsFor(asked).Version())
+	}
+	for _, t := range newer {
+		i := slices.IndexFunc(e.Items, func(item signer.Terms) bool { return item["ItemId"] == t.Item })
+		delete(e.Items[i], t.Field.Name)
+	}
+	e.leftOut = issue.Named(newer)
+	return e.settle(at)
+}
+
+// newerTerms are the terms of an entitlement's items that a release does not know.
+func newerTerms(items []signer.Terms, than license.Release) (list []license.NewerTerm) {
+	for _, item := range items {
+		for name, value := range item {
+			if license.Since(name) > than {
+				list = append(list, license.NewerTerm{Item: item["ItemId"], Field: license.Field{Name: name, Value: value}})
+			}
+		}
+	}
+	slices.SortStableFunc(list, func(a, b license.NewerTerm) int { return cmp.Compare(a.Field.Name, b.Field.Name) })
+	return list
 }

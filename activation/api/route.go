@@ -1,9 +1,13 @@
 package api
 
 import (
+	"errors"
+	"maps"
 	"net/http"
 	"reflect"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/google/jsonschema-go/jsonschema"
 
@@ -13,8 +17,11 @@ import (
 	"muster/activation/store"
 	"muster/internal/accounts"
 	"muster/internal/chain"
+	"muster/internal/outbound"
+	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
+	"muster/license/issue"
 	"muster/license/ledger"
 )
 
@@ -98,4 +105,144 @@ func newSchemas() *rest.Schemas {
 	terms := &jsonschema.Schema{Type: "object", Description: "Terms of an item, under the names of the license text"}
 	return rest.NewSchemas(map[reflect.Type]*jsonschema.Schema{reflect.TypeFor[license.UUID](): text, reflect.TypeFor[signer.Terms](): terms},
 		map[reflect.Type]string{reflect.TypeFor[chain.Page](): "AuditPage", reflect.TypeFor[ledger.View](): "Use"})
+}
+
+// problemOfTerms is what is wrong with the terms of a license, a server UUID or a setting,
+// nil for any other error.
+func problemOfTerms(err error) *web.Problem {
+	var terms *license.Error
+	var fault *issue.Fault
+	var setting *outbound.Fault
+	switch {
+	case errors.As(err, &terms):
+		p := web.Refuse(http.StatusUnprocessableEntity, terms.Kind.String(), "%s", err)
+		p.Item, p.Field = terms.Item, terms.Field
+		return p
+	case errors.As(err, &fault):
+		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", fault.Field, "%s", fault.Text)
+	case errors.As(err, &setting):
+		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", setting.Field, "%s", setting.Error())
+	}
+	return nil
+}
+
+func invalid(field, format string, args ...any) error {
+	return web.RefuseField(http.StatusUnprocessableEntity, "invalid", field, format, args...)
+}
+
+func conflict(format string, args ...any) error {
+	return web.Refuse(http.StatusConflict, "conflict", format, args...)
+}
+
+func tooLarge(format string, args ...any) *web.Problem {
+	return web.Refuse(http.StatusRequestEntityTooLarge, "too-large", format, args...)
+}
+
+func notFound(format string, args ...any) error {
+	return web.Refuse(http.StatusNotFound, "not-found", format, args...)
+}
+
+// list reads an answer in one state of the store, and sends it.
+func (x *apiRequest) list(answer any, read func(*store.Tx) error) error {
+	if err := x.Store.Read(x.r.Context(), read); err != nil {
+		return err
+	}
+	return web.WriteJSON(x.w, http.StatusOK, answer)
+}
+
+const (
+	pageRows    = 100
+	pageRowsMax = 1000
+)
+
+// filter is a condition in SQL.
+type filter struct {
+	conditions []string
+	args       []any
+}
+
+func (f *filter) and(condition string, args ...any) {
+	f.conditions = append(f.conditions, condition)
+	f.args = append(f.args, args...)
+}
+
+func (f *filter) String() string { return strings.Join(append(f.conditions, "true"), " AND ") }
+
+var word = regexp.MustCompile(`[\p{L}\p{N}]+`)
+
+// wordsMax bounds a search.
+const wordsMax = 10
+
+// matching is what people type into a search field, for a search table: rows that have all
+// of these words, and one that begins with the last, which may be on its way. "" matches
+// none.
+func matching(text string) string {
+	words := word.FindAllString(text, wordsMax)
+	if len(words) == 0 {
+		return ""
+	}
+	return `"` + strings.Join(words, `" "`) + `"*`
+}
+
+// pageOf reads the parameters of a page: newest first, below a number.
+func (x *apiRequest) pageOf() (before, limit uint64, err error) {
+	before, limit, err = web.PageOf(x.r, pageRows, pageRowsMax)
+	if before == 0 {
+		before = 1 << 62
+	}
+	return before, limit, err
+}
+
+// columns are what a list can be sorted by, in SQL.
+type columns map[string]string
+
+var (
+	customerOrders    = columns{"name": "name COLLATE NOCASE", "organization": "organization"}
+	entitlementOrders = columns{
+		"license": "license", "state": "state", "lastDay": "expires",
+		"customer": "(SELECT name FROM customers WHERE customers.organization = entitlements.organization) COLLATE NOCASE",
+	}
+)
+
+// sortedPage is a page of a list that is sorted by a column.
+type sortedPage struct {
+	order        string // in SQL; "": the newest comes first, and pages are those of pageOf
+	after, limit uint64 // rows
+}
+
+// sortedBy reads the parameter "sort": a column, such as name, or -name for the last one first.
+func (x *apiRequest) sortedBy(known columns) (p sortedPage, err error) {
+	sort := x.r.URL.Query().Get("sort")
+	if sort == "" {
+		return p, nil
+	}
+	name, descending := strings.CutPrefix(sort, "-")
+	column := known[name]
+	if column == "" {
+		names := slices.Sorted(maps.Keys(known))
+		return p, web.BadParameter("sort", sort, web.Joined(names, "or")+", or one of them after a -")
+	}
+	if p.order = column + ", id"; descending {
+		p.order = column + " DESC, id DESC"
+	}
+	p.after, p.limit, err = web.PageOf(x.r, pageRows, pageRowsMax)
+	return p, err
+}
+
+// sortedRows are the rows of a page, and what asks for the next one as "before". They are chosen first and read then,
+// since an index has what most lists are sorted by.
+func sortedRows[T any](tx *store.Tx, kind store.Kind[T], searchTable, search string, f filter, p sortedPage) (rows []store.Row[T], next int64, err error) {
+	if search != "" {
+		words := matching(search)
+		if words == "" {
+			return nil, 0, nil
+		}
+		f.and("id IN (SELECT rowid FROM "+searchTable+" WHERE "+searchTable+" MATCH ?)", words)
+	}
+	chosen := "SELECT id FROM " + kind.Table + " WHERE " + f.String() + " ORDER BY " + p.order + " LIMIT ? OFFSET ?"
+	rows, err = kind.All(tx, "id IN ("+chosen+") ORDER BY "+p.order, append(f.args, p.limit, p.after)...)
+	if uint64(len(rows)) == p.limit {
+		next = int64(p.after + p.limit)
+	}
+	return rows, next, err
 }

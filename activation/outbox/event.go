@@ -2,11 +2,14 @@ package outbox
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"muster/activation/store"
 	"muster/internal/outbound"
+	"muster/internal/web"
 )
 
 // Type is what an event tells. The names are frozen: webhooks hold them.
@@ -91,3 +94,135 @@ func (o *Outbox) Tell(tx *store.Tx, e Event, mails ...string) error {
 
 // idOf is the id of an event at every try.
 func idOf(id int64, e *Event) string { return fmt.Sprintf("%d.%d@muster-vendor", id, e.At) }
+
+// Message is the body of a webhook, and an event in the list of messages.
+type Message struct {
+	ID         string           `json:"id"`
+	Type       Type             `json:"type"`
+	Time       time.Time        `json:"time"`
+	License    string           `json:"license,omitempty"`
+	Text       string           `json:"text"`
+	Data       json.RawMessage  `json:"data,omitempty"`       // the entitlement, as GET entitlements/{license} shows it
+	Deliveries []DeliveryResult `json:"deliveries,omitempty"` // in the list alone
+}
+
+// DeliveryResult says what became of a delivery.
+type DeliveryResult struct {
+	To       string         `json:"to"` // name of the webhook, or mail address
+	State    outbound.State `json:"state"`
+	Attempts int            `json:"attempts"`
+	Last     time.Time      `json:"last,omitzero"`
+	Next     time.Time      `json:"next,omitzero"` // attempt, while pending
+	Error    string         `json:"error,omitempty"`
+}
+
+// Messages are events with their deliveries, newest first, below a number; 0: from the
+// newest on. next is the number to go on with, 0 for none.
+func Messages(tx *store.Tx, below, limit uint64) (list []Message, next uint64, err error) {
+	if below == 0 {
+		below = 1 << 62
+	}
+	rows, err := events.All(tx, "id < ? ORDER BY id DESC LIMIT ?", below, limit)
+	list = []Message{}
+	for _, row := range rows {
+		if err != nil {
+			break
+		}
+		m := Message{ID: idOf(row.ID, &row.V), Type: row.V.Type, Time: web.UnixTime(row.V.At), License: row.V.License, Text: row.V.Text, Deliveries: []DeliveryResult{}}
+		var ways []store.Row[Delivery]
+		ways, err = deliveries.All(tx, "event = ? ORDER BY id", row.ID)
+		for _, way := range ways {
+			d := way.V
+			m.Deliveries = append(m.Deliveries, DeliveryResult{d.Webhook + d.Mail, d.State, d.Attempts, web.UnixTime(d.Last), web.UnixTime(d.Next), d.Error})
+		}
+		list = append(list, m)
+		next = uint64(row.ID)
+	}
+	if uint64(len(rows)) < limit {
+		next = 0
+	}
+	return list, next, err
+}
+
+// keepSeconds is how long events are kept.
+const keepSeconds = 90 * 86400
+
+// Tidy forgets old events with their deliveries.
+func Tidy(tx *store.Tx, now int64) error {
+	return events.Remove(tx, "doc ->> '$.at' < ?", now-keepSeconds)
+}
+
+// Webhook is where events are posted as JSON.
+type Webhook struct {
+	Name   string `json:"name"`
+	Events []Type `json:"events,omitempty"` // none: all
+	outbound.Webhook
+}
+
+var webhooks = store.Kind[Webhook]{Table: "webhooks"}
+
+// Webhooks are all webhooks.
+func Webhooks(tx *store.Tx) (list []Webhook, err error) {
+	rows, err := webhooks.All(tx, "true ORDER BY name")
+	for _, row := range rows {
+		list = append(list, row.V)
+	}
+	return list, err
+}
+
+// WebhookOf is the webhook of a name, nil if there is none.
+func WebhookOf(tx *store.Tx, name string) (*Webhook, error) {
+	row, found, err := webhooks.One(tx, "name = ?", name)
+	if !found {
+		return nil, err
+	}
+	return &row.V, err
+}
+
+// SetWebhook stores a webhook in place of the one with its name.
+func SetWebhook(tx *store.Tx, w *Webhook) error {
+	row, found, err := webhooks.One(tx, "name = ?", w.Name)
+	if err != nil {
+		return err
+	}
+	row.V = *w
+	if found {
+		return webhooks.Put(tx, &row)
+	}
+	_, err = webhooks.Add(tx, w)
+	return err
+}
+
+// RemoveWebhook removes a webhook. What it was not told yet is given up.
+func RemoveWebhook(tx *store.Tx, name string) error {
+	waiting, err := deliveries.All(tx, "state = ? AND doc ->> '$.webhook' = ?", outbound.Pending, name)
+	for i := 0; i < len(waiting) && err == nil; i++ { // another webhook may get the name
+		d := &waiting[i].V
+		d.State, d.Next, d.Error = outbound.Failed, 0, outbound.ErrGone.Error()
+		err = deliveries.Put(tx, &waiting[i])
+	}
+	return errors.Join(err, webhooks.Remove(tx, "name = ?", name))
+}
+
+const mailSetting = "mail"
+
+// MailOf is the mail server, nil if none is set. Its To is the address of the
+// staff for messages about the server itself.
+func MailOf(tx *store.Tx) (*outbound.Mail, error) {
+	var m outbound.Mail
+	if err := tx.Setting(mailSetting, &m); err != nil || m.Host == "" {
+		return nil, err
+	}
+	return &m, nil
+}
+
+// SetMail stores the mail server; nil removes it. Mails that wait for a login are due again.
+func SetMail(tx *store.Tx, m *outbound.Mail) error {
+	if err := tx.Set(refusalSetting, nil); err != nil {
+		return err
+	}
+	if m == nil {
+		return tx.Set(mailSetting, nil)
+	}
+	return tx.Set(mailSetting, m)
+}

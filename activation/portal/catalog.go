@@ -2,13 +2,22 @@ package portal
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
+	"net/url"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"muster/activation/api"
+	"muster/activation/signer"
+	"muster/internal/input"
 	"muster/internal/web/pages"
+	"muster/license"
+	"muster/license/issue"
 )
 
 var catalogRoutes = map[string]handler{
@@ -130,4 +139,173 @@ func removeOf(list, name string) handler {
 		}
 		return x.Done("catalog", x.R.PathValue(name)+" is removed.")
 	}
+}
+
+// exampleTemplate fills the form for a new template.
+var exampleTemplate = api.Template{Months: 12, ServersMax: 1, MovesMax: 1, Items: []signer.Terms{{"ChargeWay": license.DeviceYearly.String(), machineTerm: bound}}}
+
+// setTemplate changes the template in the path, or makes one. What the form does not have stays.
+func setTemplate(x *pageRequest) error {
+	return x.submit("template", showCatalog, func() error {
+		data, err := readCatalog(x)
+		if err != nil {
+			return err
+		}
+		in, name := data.Template, x.R.PathValue("name")
+		switch {
+		case name != "" && in.Name == "":
+			return isGone("template", name)
+		case name == "":
+			if name, err = x.newName("template", "name", func(name string) bool { return data.template(name) >= 0 }); err != nil {
+				return err
+			}
+		}
+		if err := x.fillTemplate(&in); err != nil {
+			return err
+		}
+		if err := x.api.Change(http.MethodPut, pages.At("templates", name), in, nil); err != nil {
+			return err
+		}
+		return x.Done("catalog", "The template is saved.")
+	})
+}
+
+// fillTemplate takes over the fields that the form has.
+func (x *pageRequest) fillTemplate(t *api.Template) (err error) {
+	form := x.R.PostForm
+	if form.Has("description") {
+		t.Description = form.Get("description")
+	}
+	if form.Has("trial") {
+		t.Trial = slices.Contains(form["trial"], "yes")
+	}
+	for name, to := range map[string]*int{"serversMax": &t.ServersMax, "movesMax": &t.MovesMax} {
+		if form.Has(name) {
+			if *to, err = x.Whole(name); err != nil {
+				return err
+			}
+		}
+	}
+	if form.Has("supportMonths") {
+		if t.SupportMonths, err = x.Whole("supportMonths"); err != nil {
+			return err
+		}
+		if t.SupportMonths > 0 { // the form does not show days
+			t.SupportDays = 0
+		}
+	}
+	if form.Has("lasts") {
+		if t.Months, t.Days, err = x.lasting(); err != nil {
+			return err
+		}
+	}
+	if form.Has("items") {
+		before := t.Items
+		t.Items, err = itemsOfForm(form)
+		fillMachine(form, t.Items, before)
+	}
+	return err
+}
+
+// ownFields are the terms of a template's first item that have a field of their own, by its name.
+var ownFields = map[string]string{"product": "Product", "chargeWay": "ChargeWay", "quota": "Quota"}
+
+// itemsOfForm are the items as text. The first one, or the only one if there is no text, takes from the fields what it
+// leaves out.
+func itemsOfForm(form url.Values) ([]signer.Terms, error) {
+	text := form.Get("items")
+	if strings.TrimSpace(text) == "" && form.Has("chargeWay") {
+		text = "- ItemId: " + form.Get("chargeWay")
+	}
+	items, err := itemsIn(text)
+	if err != nil || len(items) == 0 {
+		return items, err
+	}
+	for field, name := range ownFields {
+		value := strings.TrimSpace(form.Get(field))
+		if value == "" || items[0][name] != "" {
+			continue
+		}
+		if name == "Quota" {
+			n, err := input.Whole(value)
+			if err != nil {
+				return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", name, err.Error())
+			}
+			value = strconv.FormatUint(n, 10)
+		}
+		items[0][name] = value
+	}
+	return items, nil
+}
+
+// otherTerms are items as text, without what the fields say of a sole one.
+func otherTerms(items []signer.Terms) string {
+	if len(items) != 1 {
+		return itemsText(items)
+	}
+	rest := maps.Clone(items[0])
+	maps.DeleteFunc(rest, func(name, _ string) bool {
+		return name == machineTerm && bindsMachines(items[0]) || slices.Contains(slices.Collect(maps.Values(ownFields)), name)
+	})
+	if len(rest) == 1 && rest["ItemId"] == items[0]["ChargeWay"] {
+		return "" // as the form makes it
+	}
+	return itemsText([]signer.Terms{rest})
+}
+
+// chargeWay is a choice in the form.
+type chargeWay struct{ Name, Counts string }
+
+func chargeWays() (list []chargeWay) {
+	for w := license.Scan; w <= license.ConcurrentInstance; w++ {
+		list = append(list, chargeWay{w.String(), cmp.Or(units[w.String()][1], "any use under a domain")})
+	}
+	return list
+}
+
+// lasting is the length in a form, in months or else in days.
+func (x *pageRequest) lasting() (months, days int, err error) {
+	n, err := x.Whole("lasts")
+	if x.R.PostForm.Get("unit") == "days" {
+		return 0, n, err
+	}
+	return n, 0, err
+}
+
+// itemsIn reads items as people type them, see [itemsText].
+func itemsIn(text string) (items []signer.Terms, err error) {
+	d, err := issue.ParseDescription([]byte("Items:\n" + strings.ReplaceAll(text, "\r\n", "\n")))
+	if err != nil {
+		return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", "items", err.Error())
+	}
+	return signer.ItemsOf(d), nil
+}
+
+var (
+	// firstTerms begin an item, in this order; the others follow by name.
+	firstTerms = []string{"ItemId", "Description", "Product", "Versions", "Edition", "Modules", "ChargeWay", "Quota"}
+	// bare are values that mean the same in YAML without quotes.
+	bare = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9 ,._/-]*[A-Za-z0-9])?$`)
+)
+
+// itemsText writes items in YAML.
+func itemsText(items []signer.Terms) string {
+	var out strings.Builder
+	for _, item := range items {
+		others := slices.DeleteFunc(slices.Sorted(maps.Keys(item)), func(name string) bool { return slices.Contains(firstTerms, name) })
+		begin := "- "
+		for _, name := range slices.Concat(firstTerms, others) {
+			value, there := item[name]
+			if !there {
+				continue
+			}
+			if !bare.MatchString(value) || strings.EqualFold(value, "null") {
+				quoted, _ := json.Marshal(value) // can't fail for a text
+				value = string(quoted)
+			}
+			out.WriteString(begin + name + ": " + value + "\n")
+			begin = "  "
+		}
+	}
+	return strings.TrimSuffix(out.String(), "\n")
 }

@@ -1,7 +1,25 @@
+// Package audit says who changed what, when, and from what to what; and who was
+// shown a secret.
+//
+// A server has one [Log]. Whoever changes something calls [Log.Record] in the same
+// edit of the decider, after the change: so the change and its entry are durable
+// together, or neither is. Reading is [Log.Page] and [Log.Export].
+//
+// Every entry holds the hash of the entry before it, so that none can be altered,
+// left out or inserted later without breaking the chain from there on. chain.Verify
+// checks the chain of an export, without a server. The hash of the last entry, the
+// head, vouches for all of them: compared with a copy kept elsewhere, it shows
+// later that nothing was cut off.
+//
+// Entries hold no secrets: they record the views that the API shows.
 package audit
 
 import (
 	"bytes"
+	"cmp"
+	"context"
+	"encoding/hex"
+	"encoding/json"
 	"fmt"
 
 	"muster/admin/objects"
@@ -91,4 +109,135 @@ func (l *Log) find(c *engine.Core) error {
 	}
 	l.read = true
 	return nil
+}
+
+// backwards visits the entries from newest to oldest, starting below a number (0: at
+// the newest), until visit returns false.
+func (l *Log) backwards(c *engine.Core, below uint64, visit func(number uint64, line []byte) bool) error {
+	if err := l.find(c); err != nil || l.head.Number == 0 {
+		return err
+	}
+	if below == 0 || below > l.head.Number {
+		below = l.head.Number + 1
+	}
+	for number := below - 1; number > 0; {
+		lines := chain.Lines(c.Object(keyOf(number)))
+		for i := (number - 1) % perObject; ; i-- {
+			if i >= uint64(len(lines)) || len(lines[i]) == 0 {
+				return nil // older ones are not kept
+			}
+			if !visit(number, lines[i]) {
+				return nil
+			}
+			number--
+			if i == 0 {
+				break
+			}
+		}
+	}
+	return nil
+}
+
+// Page reads a page of at most limit entries, newest first, below a number; 0: from
+// the newest on.
+func (l *Log) Page(ctx context.Context, below, limit uint64) (chain.Page, error) {
+	page := chain.Page{Entries: []chain.Entry{}}
+	var lines [][]byte
+	err := l.ledger.Do(ctx, func(c *engine.Core) error {
+		err := l.backwards(c, below, func(number uint64, line []byte) bool {
+			if uint64(len(lines)) == limit {
+				page.Next = number + 1
+				return false
+			}
+			lines = append(lines, line)
+			return true
+		})
+		page.Head = hex.EncodeToString(l.head.Hash[:])
+		return err
+	})
+	if err != nil {
+		return page, err
+	}
+	for _, line := range lines {
+		entry, err := readEntry(line)
+		if err != nil {
+			return page, err
+		}
+		page.Entries = append(page.Entries, *entry)
+	}
+	return page, nil
+}
+
+func readEntry(line []byte) (*chain.Entry, error) {
+	entry := &chain.Entry{}
+	if err := json.Unmarshal(line, entry); err != nil {
+		return nil, fmt.Errorf("audit: an entry does not read: %w", err)
+	}
+	return entry, nil
+}
+
+// Find returns an entry, and the newest later one that is related to it. Both are nil
+// if there are none.
+func (l *Log) Find(ctx context.Context, number uint64, related func(earlier, later *chain.Entry) bool) (entry, later *chain.Entry, err error) {
+	var newer [][]byte
+	err = l.ledger.Do(ctx, func(c *engine.Core) error {
+		if err := l.find(c); err != nil || number > l.head.Number {
+			return err
+		}
+		return l.backwards(c, 0, func(_ uint64, line []byte) bool {
+			newer = append(newer, line)
+			return uint64(len(newer)) <= l.head.Number-number
+		})
+	})
+	if err != nil || len(newer) == 0 {
+		return nil, nil, err
+	}
+	last := len(newer) - 1
+	if entry, err = readEntry(newer[last]); err != nil || entry.Number != number {
+		return nil, nil, err
+	}
+	for _, line := range newer[:last] {
+		other, err := readEntry(line)
+		if err != nil {
+			return nil, nil, err
+		}
+		if related(entry, other) {
+			return entry, other, nil
+		}
+	}
+	return entry, nil, nil
+}
+
+// Export is the entries as they were written, oldest first, one a line, in several
+// parts: what chain.Verify reads.
+func (l *Log) Export(ctx context.Context) (parts [][]byte, err error) {
+	err = l.ledger.Do(ctx, func(c *engine.Core) error {
+		for _, id := range c.ObjectIDs(objects.Audit) {
+			parts = append(parts, c.Object(catalog.ObjectKey{Kind: objects.Audit, ID: id}))
+		}
+		return nil
+	})
+	return parts, err
+}
+
+// Deeds describe the kinds of entries in words.
+var Deeds = map[string]string{
+	"account.set": "set the account", "account.remove": "removed the account", "account.login-link": "made a login link for the account", "session.end": "ended a session of the account",
+	"alerts.thresholds": "set thresholds of", "alerts.mail": "set the mail server of", "alerts.webhook": "set the webhook of", "alerts.webhook-url": "read the webhook's address in",
+	"alerts.portal": "set the address of links in", "alerts.monthly": "changed the monthly reports of", "alerts.test": "sent a test of", "alerts.message": "sent the message",
+	"cluster.init": "made a cluster of the server with node", "cluster.invite": "invited a node to the", "cluster.remove": "removed the node", "cluster.address": "set the address of the node",
+	"cluster.transfer": "had another node lead:", "cluster.wait": "set how long a main waits in the", "cluster.alone": "had a node go on without others in the", "cluster.import": "brought in the reports of the node",
+	"device.block": "blocked the device", "device.unblock": "unblocked the device",
+	"device.remove": "removed the device", "device.clear-clone": "cleared the clone", "device.free-seat": "freed a seat of the device", "device.reject-use": "rejected what was reported by the device", "device.label": "labelled the device",
+	"item.disputed":       "settled what was disputed of the item",
+	"license-file.import": "imported the license", "project.create": "made the project", "project.key": "read the license key or password of", "project.edit": "changed the project", "project.delete": "deleted the project", "license-file.edit": "archived or listed the license",
+	"server.addresses": "set the addresses of the", "server.clock": "accepted the clock of the", "server.zone": "set the time zone of the", "server.backup": "made a backup of the", "server.restore": "restored a backup of the", "statement.export": "made a usage statement of the",
+	"server.recover": "accepted the loss of all counts of the", "server.ticket-keys": "rotated the ticket keys of the",
+	"sign-on.set":  "set the",
+	"token.create": "made the token", "token.revoke": "revoked the token", "vendor-key.add": "trusted the vendor key", "vendor-key.remove": "no longer trusts the vendor key",
+}
+
+// Sentence describes an entry in words.
+func Sentence(e *chain.Entry) string {
+	return e.Who + " " + cmp.Or(Deeds[e.What], e.What) + " " + e.Target
 }

@@ -1,3 +1,18 @@
+// Package objects keeps what the admin plane has to remember, such as accounts,
+// tokens and settings: JSON objects of the engine, journaled and recovered like
+// everything else. They are few, and read far more often than changed.
+//
+// A [Store] runs edits, and a [Kind] holds the objects of one kind. The caller
+//
+//  1. makes one Store over the [Ledger] of a server, and every Kind with [NewKind],
+//  2. reads with [Kind.All], which does not go through the decider, and
+//  3. changes in [Store.Edit], which names the kinds that the edit may change. In
+//     the edit it reads with [Kind.In], checks, and only then writes: an edit that
+//     returns an error must have written nothing, for nothing is taken back.
+//
+// An edit runs in the decider, in one order with all decisions and all other edits.
+// What it changes, of several kinds too, is durable together when Edit returns, or
+// not at all.
 package objects
 
 import (
@@ -5,7 +20,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -216,3 +233,39 @@ func (k *Kind[T]) reread(c *engine.Core) (remember func(), err error) {
 }
 
 func (k *Kind[T]) forget() { k.list.Store(nil) }
+
+// withNewer adds to an object's new JSON the fields of the old one that its type does not know: a newer release wrote
+// them, in a cluster that is half upgraded, and misses them when it leads again.
+func withNewer(before, data []byte, t reflect.Type) ([]byte, error) {
+	var was map[string]json.RawMessage
+	if json.Unmarshal(before, &was) != nil { // there was none
+		return data, nil
+	}
+	known := map[string]bool{}
+	fieldsOf(t, known)
+	maps.DeleteFunc(was, func(name string, _ json.RawMessage) bool { return known[strings.ToLower(name)] })
+	if len(was) == 0 {
+		return data, nil
+	}
+	if err := json.Unmarshal(data, &was); err != nil {
+		return nil, err
+	}
+	return json.Marshal(was)
+}
+
+// fieldsOf notes the names that a type has in JSON, which are read in any case.
+func fieldsOf(t reflect.Type, names map[string]bool) {
+	for i := range t.NumField() {
+		f := t.Field(i)
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		switch {
+		case f.Anonymous && name == "" && f.Type.Kind() == reflect.Struct:
+			fieldsOf(f.Type, names)
+		case name == "":
+			name = f.Name
+			fallthrough
+		default:
+			names[strings.ToLower(name)] = true
+		}
+	}
+}

@@ -2,9 +2,13 @@ package portal
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"muster/admin"
+	"muster/internal/web"
 	"muster/internal/web/pages"
 )
 
@@ -152,4 +156,150 @@ func (d *homePage) guide(x *pageRequest, items int) error {
 		}
 	}
 	return nil
+}
+
+// attention is something that an operator should know, with where to look.
+type attention struct {
+	Tone   string // bad, near, idle
+	Text   string
+	Detail string
+	Link   string // from the portal's root
+}
+
+// Do is what the link is for, as its button says.
+func (a attention) Do() string {
+	page, below, _ := strings.Cut(a.Link, "/")
+	switch {
+	case strings.HasSuffix(a.Link, "#disputed"):
+		return "Decide"
+	case page == "items" && strings.Count(below, "/") == 2: // license, item, seats
+		return "See who holds the seats"
+	case strings.HasPrefix(page, "devices?"):
+		return "See which devices"
+	}
+	return cmp.Or(map[string]string{"help": "What to do", "cluster": "Cluster", "projects": "License keys", "statements": "Statements"}[page], "Open")
+}
+
+// Times before an expiry at which it is worth saying, as for alerts [ALRT-5].
+const (
+	expirySoon   = 30 * 24 * time.Hour
+	expiryUrgent = 7 * 24 * time.Hour
+)
+
+// rewindShown is how long a rewind stands on the home page; statements have it for good.
+const rewindShown = 7 * 24 * time.Hour
+
+// attentions is what wants to be looked at, the worst first.
+func attentions(server *admin.Server, rows []itemRow, denials admin.Statistics, rewinds []admin.RewindView, now time.Time) (list []attention) {
+	if server.Moved {
+		list = append(list, attention{"bad", "This server was moved to another machine and has a new UUID",
+			"Licenses bound to the old one are suspended (error 113) until the vendor rebinds them with a new revision.", "items?show=all"})
+	}
+	if server.CheckpointFails {
+		list = append(list, attention{"bad", "The last checkpoint could not be written", "Nothing is lost: the journal keeps everything, and grows. It is tried again. Check the disk of the data directory and the server’s log.", "help/OPERATING#mustercheckpointfails"})
+	}
+	if server.State == admin.StateNotServing && !server.DiskLow {
+		list = append(list, attention{"bad", "This server does not serve devices", pages.Sentence(server.StateText), "cluster"})
+	}
+	if server.DiskLow && server.State == admin.StateFollowing {
+		list = append(list, attention{"near", "The disk is nearly full", pages.Sentence(server.StateText), "help/OPERATING#when-the-disk-is-nearly-full"})
+	} else if server.DiskLow {
+		list = append(list, attention{"bad", "The disk is nearly full: devices are not served", "They are served again when more than disk-floor (1 GiB, or an eighth of a small disk, unless set) is free on the disk of the data directory.", "help/OPERATING#when-the-disk-is-nearly-full"})
+	}
+	if off := server.Clock.OffsetSeconds; off != 0 {
+		list = append(list, attention{"bad", "The machine’s clock jumped to " + pages.Moment(server.Clock.Time.Add(time.Duration(off)*time.Second)) + " and is not followed",
+			"Set it right, or, if it is right now, run “muster clock accept”.", "help/OPERATING#jumps-of-more-than-an-hour"})
+	}
+	for i := range rows {
+		r := &rows[i]
+		list = append(list, validity(r, now)...)
+		list = append(list, fullness(r)...)
+		if n := r.Usage.Disputed; n > 0 {
+			list = append(list, attention{"near", fmt.Sprintf("%s: %s for your decision", r.Title(), web.Plural(n, "disputed use waits", "disputed uses wait")), "Devices reported more than one machine can do. These uses don’t count until you accept them.", itemPath(r.Name) + "#disputed"})
+		}
+	}
+	for _, warning := range forPortal(server.Addresses.Warnings) {
+		list = append(list, attention{"near", "Devices may not reach this server", warning, "projects"})
+	}
+	list = append(list, denied(denials)...)
+	for _, r := range rewinds {
+		if r.Copy && now.Sub(r.Found) < rewindShown {
+			list = append(list, attention{"bad", "Another copy of this server’s data serves devices, too", r.Text + " Stop one of them.", "statements"})
+		} else if now.Sub(r.Found) < rewindShown {
+			list = append(list, attention{"idle", "This server was put back to an older copy of its data", r.Text, "statements"})
+		}
+	}
+	rank := map[string]int{"bad": 0, "near": 1, "idle": 2}
+	slices.SortStableFunc(list, func(a, b attention) int { return cmp.Compare(rank[a.Tone], rank[b.Tone]) })
+	return list
+}
+
+// validity is what is to be said of an item's time.
+func validity(r *itemRow, now time.Time) []attention {
+	say := func(tone, format string, args ...any) []attention {
+		return []attention{{tone, fmt.Sprintf(format, args...), r.More(), itemPath(r.Name)}}
+	}
+	left := r.Expiry.Sub(now)
+	switch {
+	case r.Removed:
+		return nil
+	case r.State == "suspended":
+		a := say("bad", "%s: suspended", r.Title())
+		a[0].Detail = r.Suspended
+		return a
+	case r.State == "in grace":
+		return say("bad", "%s: expired, and %s is the last day of its grace", r.Title(), admin.LastDay(r.End))
+	case r.State == "expired" && now.Sub(r.End) < expirySoon && len(r.Projects) > 0:
+		return say("near", "%s: expired, the last day was %s; devices get error 111", r.Title(), admin.LastDay(r.Expiry))
+	case r.State == "active" && left < expiryUrgent:
+		return say("bad", "%s: expires in %s", r.Title(), pages.Rough(int64(left/time.Second)))
+	case r.State == "active" && left < expirySoon:
+		return say("near", "%s: expires in %s", r.Title(), pages.Rough(int64(left/time.Second)))
+	}
+	return nil
+}
+
+// fullness is what is to be said of an item's quota.
+func fullness(r *itemRow) []attention {
+	g := &r.Gauge
+	if f := r.Forecast; inForce(&r.Item) && g.Tone == "good" && f != nil && f.BeforeExpiry && f.Early != "" {
+		return []attention{{"near", r.Title() + ": will be used up before it expires", pages.Sentence(f.Text), itemPath(r.Name)}}
+	}
+	if !inForce(&r.Item) || g.Tone == "good" {
+		return nil
+	}
+	a := attention{"near", fmt.Sprintf("%s: %d %% used", r.Title(), g.Percent), fmt.Sprintf("%s of %s %s", web.Number(g.Used), web.Number(g.Quota), g.Unit), itemPath(r.Name)}
+	switch {
+	case isConcurrent(r.ChargeWay) && g.Used >= g.Quota:
+		a.Tone, a.Text = "bad", r.Title()+": the budget of overuse is spent"
+		a.Detail = fmt.Sprintf("Only %s can be used at a time now. Further devices get error 120.", web.Number(r.Quota))
+	case g.Used >= r.Usage.Limit && g.Used >= g.Quota && !metered(r.ChargeWay):
+		a.Tone, a.Text, a.Link = "bad", r.Title()+": all seats are held, and new devices are refused", itemPath(r.Name)+"/seats"
+	case g.Used >= r.Usage.Limit && g.Used >= g.Quota:
+		a.Tone, a.Text = "bad", r.Title()+": used up, and new devices are refused"
+	case g.Used >= g.Quota:
+		a.Text = r.Title() + ": used up, and serves its tolerance"
+	}
+	return []attention{a}
+}
+
+// denied sums the denials up.
+func denied(denials admin.Statistics) []attention {
+	var total uint64
+	var reasons []string
+	lines := slices.Clone(denials.Series)
+	slices.SortStableFunc(lines, func(a, b admin.DataLine) int { return -cmp.Compare(a.Total, b.Total) })
+	for _, s := range lines {
+		if total += s.Total; s.Total > 0 {
+			reasons = append(reasons, fmt.Sprintf("%s × %s (%s)", web.Number(s.Total), s.Text, s.Name))
+		}
+	}
+	if total == 0 {
+		return nil
+	}
+	text := web.Number(total) + " authorizations were refused in the last 24 hours"
+	if total == 1 {
+		text = "1 authorization was refused in the last 24 hours"
+	}
+	return []attention{{"near", text, strings.Join(reasons[:min(len(reasons), 3)], ", "), "devices?state=refused"}}
 }

@@ -4,9 +4,13 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"muster/admin"
+	"muster/internal/input"
+	"muster/internal/web"
 	"muster/internal/web/pages"
 )
 
@@ -193,4 +197,142 @@ func (p *itemPage) HasSeats() bool { return !metered(p.Item.ChargeWay) && p.Item
 func itemPath(name string) string {
 	license, item, _ := strings.Cut(name, "/")
 	return pages.At("items", license, item)
+}
+
+// aheadDays is how far the home page looks ahead.
+const aheadDays = 90
+
+// ahead is something that comes within that time: an item ends, or is used up.
+type ahead struct {
+	Date, Text string
+	Days       int    // from now
+	At         int    // on a line that is 900 long
+	Item       string // LicenseId/ItemId
+	Title      string // of the item
+	Tone       string
+}
+
+func aheadOf(rows []itemRow, now time.Time) (list []ahead) {
+	add := func(at time.Time, r *itemRow, tone, text string) {
+		if days := int(at.Sub(now).Hours()) / 24; !at.Before(now) && days <= aheadDays {
+			list = append(list, ahead{at.Format(time.DateOnly), text, days, 900 * days / aheadDays, r.Name, r.Title(), tone})
+		}
+	}
+	for i := range rows {
+		r := &rows[i]
+		if !inForce(&r.Item) {
+			continue
+		}
+		add(r.Expiry.Add(-time.Second), r, "near", "ends") // on its last day
+		if f := r.Forecast; f != nil && f.BeforeExpiry && f.Day != "" {
+			if day, err := time.Parse(time.DateOnly, f.Day); err == nil {
+				add(day.AddDate(0, 0, 1).Add(-time.Second), r, "bad", "is used up at this pace")
+			}
+		}
+	}
+	slices.SortStableFunc(list, func(a, b ahead) int { return cmp.Compare(a.Days, b.Days) })
+	return list
+}
+
+// In is how far it is.
+func (a *ahead) In() string {
+	if a.Days == 0 {
+		return "today"
+	}
+	return "in " + web.Plural(a.Days, "day", "days")
+}
+
+// settleDisputed accepts or rejects what devices reported above an item's ceiling
+// [SCAN-3].
+func settleDisputed(x *pageRequest) error {
+	return x.submit("disputed", showItem, func() error {
+		path, accept := pages.At("items", x.R.PathValue("licenseId"), x.R.PathValue("itemId")), x.R.PostForm.Get("decision") == "accept"
+		var item admin.Item
+		err := x.api.Get(path, &item)
+		shown, _ := strconv.ParseUint(x.R.PostForm.Get("uses"), 10, 64)
+		if now := item.Usage.Disputed; err == nil && (now == 0 || now > 2*shown) { // some more may come at any time
+			return x.Done(path, "Nothing was decided.", web.Number(now)+" uses are disputed now, and not "+web.Number(shown)+": look at it again.")
+		}
+		if err := x.api.Change(http.MethodPost, path+"/disputed", admin.Decision{Accept: accept}, nil); err != nil {
+			return err
+		}
+		if accept {
+			return x.Done(path, "What was disputed counts as used, on the days that it was reported for.")
+		}
+		return x.Done(path, "What was disputed does not count.")
+	})
+}
+
+// rejectUse rejects what a device has reported since a day, after it was counted.
+func rejectUse(x *pageRequest) error {
+	return x.submit("reject-use", showDevice, func() error {
+		path, form := pages.At("devices", x.R.PathValue("uuid")), x.R.PostForm
+		in := admin.UseToReject{Reason: strings.TrimSpace(form.Get("reason"))}
+		if err := cmp.Or(readDay(form.Get("from"), "from", &in.From), readDay(form.Get("to"), "to", &in.To)); err != nil {
+			return err
+		}
+		if !in.To.IsZero() {
+			in.To = in.To.AddDate(0, 0, 1)
+		}
+		var rejected admin.RejectedUse
+		if err := x.api.Change(http.MethodPost, path+"/reject-use", in, &rejected); err != nil {
+			return err
+		}
+		uses := uint64(0)
+		for _, i := range rejected.Items {
+			uses += i.Uses
+		}
+		return x.Done(path, web.Number(uses)+" scans or pages are rejected. They draw no quota any more.")
+	})
+}
+
+// readDay reads a day that somebody typed; none is the zero time.
+func readDay(text, field string, day *time.Time) error {
+	if text = strings.TrimSpace(text); text == "" {
+		return nil
+	}
+	written, err := input.Day(text)
+	if err != nil {
+		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", field, "%v", err)
+	}
+	*day, err = time.Parse(time.DateOnly, written)
+	return err
+}
+
+// seatsPage is who holds the seats of an item.
+type seatsPage struct {
+	Item string
+	admin.SeatHolders
+}
+
+// Free says how many seats may be freed of so many.
+func (p *seatsPage) Free(seats int) int { return int(min(uint64(seats), p.FreeLeft)) }
+
+func showSeats(x *pageRequest) error {
+	license, item := x.R.PathValue("licenseId"), x.R.PathValue("itemId")
+	data := seatsPage{Item: license + "/" + item}
+	if err := x.api.Get(pages.At("items", license, item, "seats")+pages.Query("limit", cmp.Or(x.R.URL.Query().Get("limit"), "20")), &data.SeatHolders); err != nil {
+		return err
+	}
+	return x.Show("seats", "Seats of "+data.Item, &data)
+}
+
+// freeUnused frees the seats of an item that were not used for some days.
+func freeUnused(x *pageRequest) error {
+	return x.submit("free-seats", showSeats, func() error {
+		days, err := x.Whole("days")
+		if err != nil {
+			return err
+		}
+		path := pages.At("items", x.R.PathValue("licenseId"), x.R.PathValue("itemId"))
+		var freed admin.FreedSeats
+		if err := x.api.Change(http.MethodPost, path+"/free-seats", admin.UnusedSeatsToFree{UnusedDays: days}, &freed); err != nil {
+			return err
+		}
+		var more []string
+		if freed.Left > 0 {
+			more = append(more, web.Plural(freed.Left, "seat", "seats")+" more could be freed, but the license allows no more in 30 days.")
+		}
+		return x.Done(path, web.Plural(freed.Freed, "seat is", "seats are")+" free.", more...)
+	})
 }

@@ -2,9 +2,12 @@ package portal
 
 import (
 	"fmt"
+	"net/http"
+	"strings"
 	"time"
 
 	"muster/admin"
+	"muster/internal/web"
 	"muster/internal/web/pages"
 )
 
@@ -42,4 +45,56 @@ func showReport(x *pageRequest) error {
 	}
 	data.Periods = append(data.Periods, reportPeriod{"term", "since each license began"})
 	return x.Show("report", "Report", &data)
+}
+
+func (p *Portal) statementRoutes() []route {
+	return []route{
+		{pattern: "GET /statements", handle: showStatements},
+		{pattern: "POST /statements", handle: exportStatement},
+	}
+}
+
+func showStatements(x *pageRequest) error {
+	var data admin.StatementList
+	if err := x.api.Get("statements", &data); err != nil {
+		return err
+	}
+	return x.Show("statements", "Statements", &data)
+}
+
+// exportStatement makes a usage statement, which the browser saves as a file [LEDG-2].
+func exportStatement(x *pageRequest) error {
+	return x.submit("export", showStatements, func() error {
+		text, err := x.api.Send(pages.Message{Method: http.MethodPost, Path: "statements" + pages.Query("vendor", x.R.PostForm.Get("vendor"))}, nil)
+		if err != nil {
+			return err
+		}
+		x.W.Header().Set("Content-Disposition", text.Header().Get("Content-Disposition"))
+		return web.WriteText(x.W, http.StatusOK, text.Body())
+	})
+}
+
+// setZone sets the time zone in which this account sees times.
+func setZone(x *pageRequest) error {
+	return x.submit("zone", showSecurity, func() error {
+		var set admin.Zone
+		if err := x.api.Change(http.MethodPut, "session/zone", admin.Zone{Zone: x.R.PostForm.Get("zone")}, &set); err != nil {
+			return err
+		}
+		return x.Done("security", "You see times of "+strings.ReplaceAll(set.Zone, "_", " ")+" now. Quotas and what is billed go by UTC, as before.")
+	})
+}
+
+// zoneOf is whose days a statistic has.
+func zoneOf(s *admin.Statistics) *time.Location {
+	zone, err := time.LoadLocation(s.Zone)
+	if err != nil {
+		return time.UTC
+	}
+	return zone
+}
+
+// dayIn is the day of a moment in a zone.
+func dayIn(zone *time.Location, unix int64) string {
+	return time.Unix(unix, 0).In(zone).Format(time.DateOnly)
 }

@@ -1,8 +1,20 @@
+// Package outbound brings messages of our servers to other servers: mail by SMTP, and
+// signed webhooks.
+//
+// [Mail] and [Webhook] are settings as an operator gives them; Check completes them and
+// says what is wrong, as a [Fault] that names the field. Send makes one try. [Delivery]
+// says when a message is due again, and [Queue] tries the due ones. [Trust] says which
+// certificate of the other server is accepted, [Reach] to which addresses messages may go at all.
 package outbound
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -86,4 +98,94 @@ func receiverFailed(sent error) bool {
 		return true
 	}
 	return !Refused(sent)
+}
+
+// State is how a delivery stands.
+type State string
+
+// The states.
+const (
+	Pending   State = "pending"
+	Delivered State = "delivered"
+	Failed    State = "failed" // given up
+)
+
+// ErrGone means that a message has nowhere to go any more: it is given up at once.
+var ErrGone = errors.New("the channel was removed before the message could be delivered")
+
+// isGone reports whether the receiver no longer exists. A webhook answers 410 then.
+func isGone(err error) bool {
+	refused := (*webhookRefusal)(nil)
+	return errors.Is(err, ErrGone) || errors.As(err, &refused) && refused.status == http.StatusGone
+}
+
+const (
+	// again is the time to the second try; each further wait is twice as long, up to
+	// againMax.
+	again    = time.Minute
+	againMax = time.Hour
+	// giveUp is how long after the first try a delivery is given up.
+	giveUp = 24 * time.Hour
+	// loginsMost is how often a refused login is tried for a message.
+	loginsMost = 3
+	// errorMax bounds what is kept of an error, bytes.
+	errorMax = 500
+)
+
+// IsLogin reports whether a mail failed at the login: the mail server refused it (RFC 4954), or the provider of its tokens
+// did.
+func IsLogin(err error) bool {
+	return errors.As(err, new(*tokenRefusal)) || slices.Contains([]int{525, 530, 534, 535, 538}, code(err))
+}
+
+// Delivery is the way of a message to one receiver. Times are in unix seconds.
+type Delivery struct {
+	State    State  `json:"state"`
+	Attempts int    `json:"attempts,omitempty"`
+	First    int64  `json:"first,omitempty"` // attempt
+	Last     int64  `json:"last,omitempty"`  // attempt
+	Next     int64  `json:"next,omitempty"`  // attempt, while pending
+	Error    string `json:"error,omitempty"`
+}
+
+// Note is what became of a try: err is nil for success.
+func (d *Delivery) Note(err error, now int64) {
+	d.Attempts++
+	d.First = cmp.Or(d.First, now)
+	d.Last, d.Next, d.Error = now, 0, ""
+	if err != nil {
+		text := err.Error()
+		d.Error = strings.ToValidUTF8(text[:min(len(text), errorMax)], "")
+	}
+	if err == nil || errors.As(err, new(*PartlyRefused)) {
+		d.State = Delivered
+		return
+	}
+	wait := againMax
+	login := IsLogin(err)
+	refused := login || Refused(err) && code(err) >= 500
+	if !refused && d.Attempts <= 6 { // beyond, twice as long is longer than that
+		wait = min(again<<(d.Attempts-1), againMax)
+	}
+	d.Next = now + int64(max(wait, PauseAfter(err))/time.Second)
+	// A mail server that answers 5xx to a letter wants no second try. Only a login may work later, when the
+	// operator has mended it; more tries could have the account locked.
+	final := refused && (!login || d.Attempts >= loginsMost)
+	if final || d.Next-d.First > int64(giveUp/time.Second) || isGone(err) {
+		d.State, d.Next = Failed, 0
+	}
+}
+
+// Fault is what is wrong with a setting.
+type Fault struct {
+	Field string // JSON name
+	Text  string
+}
+
+// Error names the field.
+func (f *Fault) Error() string { return f.Field + ": " + f.Text }
+
+// NewFault says what is wrong with a field.
+func NewFault(field, format string, args ...any) *Fault {
+	return &Fault{field, fmt.Sprintf(format, args...)}
 }

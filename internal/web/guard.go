@@ -1,12 +1,15 @@
 package web
 
 import (
+	"context"
 	"html/template"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"muster/internal/input"
@@ -120,4 +123,152 @@ func (g *Guard) knownHost(hostPort string) bool {
 		return true
 	}
 	return isLoopbackName(host) || slices.ContainsFunc(g.Hosts, func(h string) bool { return strings.EqualFold(input.Domain(h), host) })
+}
+
+func isLoopbackName(host string) bool {
+	host = strings.ToLower(strings.TrimSuffix(host, "."))
+	return host == "localhost" || strings.HasSuffix(host, ".localhost")
+}
+
+// HostOf is a Host header without the port and without brackets.
+func HostOf(hostPort string) string {
+	if host, _, err := net.SplitHostPort(hostPort); err == nil {
+		return host
+	}
+	return strings.TrimSuffix(strings.TrimPrefix(hostPort, "["), "]")
+}
+
+// IsLoopback says whether a host is reached on its own machine only.
+func IsLoopback(host string) bool {
+	ip, err := netip.ParseAddr(host)
+	return isLoopbackName(host) || err == nil && ip.Unmap().IsLoopback()
+}
+
+// FromLoopback says whether a request was made on this machine itself. A request
+// through a proxy beside the server was not: the proxy forwards requests from anywhere.
+func FromLoopback(r *http.Request) bool {
+	for _, forwarded := range []string{"Forwarded", "X-Forwarded-For", "X-Real-Ip", "Via"} {
+		if r.Header.Get(forwarded) != "" {
+			return false
+		}
+	}
+	return IsLoopback(HostOf(r.RemoteAddr))
+}
+
+// SourceOf is the network that a request comes from: an IPv4 address or an IPv6
+// /64. Behind a [Guard] it is that of the client, see [Guard.ProxiedFrom].
+func SourceOf(r *http.Request) netip.Prefix { return sourceOf(r.RemoteAddr) }
+
+func sourceOf(hostPort string) netip.Prefix {
+	addr, err := netip.ParseAddr(HostOf(hostPort))
+	if err != nil {
+		return netip.Prefix{}
+	}
+	bits := 32
+	if addr = addr.Unmap().WithZone(""); addr.Is6() {
+		bits = 64
+	}
+	p, _ := addr.Prefix(bits)
+	return p
+}
+
+// ClientOf is the address that a request comes from: of the connection or, if that
+// is a trusted proxy's, the last one of X-Forwarded-For that is none. Proxies append
+// to that header whom they were spoken to by; what stands before was made up, maybe.
+func ClientOf(r *http.Request, proxies []netip.Prefix) string {
+	client := HostOf(r.RemoteAddr)
+	if !within(client, proxies) {
+		return client
+	}
+	list := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
+	for _, before := range slices.Backward(list) {
+		addr, err := netip.ParseAddr(strings.TrimSpace(before))
+		if err != nil {
+			break
+		}
+		if client = addr.Unmap().String(); !within(client, proxies) {
+			break
+		}
+	}
+	return client
+}
+
+func within(client string, networks []netip.Prefix) bool {
+	addr, err := netip.ParseAddr(client)
+	return err == nil && slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(addr.Unmap().WithZone("")) })
+}
+
+// prefix is what a proxy may say of the path below which it shows this server.
+var prefix = regexp.MustCompile(`^(/[A-Za-z0-9._~-]+)+$`)
+
+// CookiePath is the path below which browsers know this server. Any proxy is
+// believed here and in IsSecure: they decide about the caller's own cookies alone.
+func CookiePath(r *http.Request) string {
+	if p := strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/"); prefix.MatchString(p) {
+		return p + "/"
+	}
+	return "/"
+}
+
+// IsSecure says whether the browser's side of a request is under TLS, also behind a
+// proxy that ends it.
+func IsSecure(r *http.Request) bool {
+	return r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https"
+}
+
+// Browsers store cookies by host and path, not by port, so servers on one host would overwrite each other's cookies. The
+// names of cookies therefore contain the port of the address: "muster_session_48080". Nodes of a cluster use plain names,
+// since a login is valid on all of them. API clients get plain names, too.
+
+// sharedCookies marks the requests to a server whose cookies are those of a cluster.
+type sharedCookies struct{}
+
+// ShareCookies is the context of a request to a cluster, whose cookies have plain names.
+func ShareCookies(ctx context.Context) context.Context {
+	return context.WithValue(ctx, sharedCookies{}, true)
+}
+
+// CookieName is the name of a cookie in the browser that made a request. The request has passed a [Guard].
+func CookieName(r *http.Request, name string) string {
+	if r.Context().Value(sharedCookies{}) != nil {
+		return name
+	}
+	return name + cookieSuffix(r)
+}
+
+func cookieSuffix(r *http.Request) string {
+	_, port, err := net.SplitHostPort(r.Host)
+	if _, invalid := strconv.ParseUint(port, 10, 16); err != nil || invalid != nil {
+		return "" // the default port of http or https
+	}
+	return "_" + port
+}
+
+// plainCookies renames the cookies of this server to their plain names. If a request has both names, that of CookieName
+// counts. The other one comes from an API client, a release up to 0.2, or the time before the server joined a cluster.
+func (g *Guard) plainCookies(r *http.Request) *http.Request {
+	if g.SharedCookies {
+		r = r.WithContext(ShareCookies(r.Context()))
+	}
+	suffix := cookieSuffix(r)
+	if suffix == "" || !strings.Contains(strings.Join(r.Header["Cookie"], ";"), suffix+"=") {
+		return r
+	}
+	var names []string
+	values := map[string]*http.Cookie{}
+	for _, c := range r.Cookies() {
+		name, own := strings.CutSuffix(c.Name, suffix)
+		if before := values[name]; before == nil {
+			names = append(names, name)
+		} else if own == g.SharedCookies {
+			continue
+		}
+		c.Name, values[name] = name, c
+	}
+	of := r.Clone(r.Context())
+	of.Header.Del("Cookie")
+	for _, name := range names {
+		of.AddCookie(values[name])
+	}
+	return of
 }

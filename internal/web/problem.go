@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // ProblemPrefix begins every problem type; the kind follows it.
@@ -84,4 +85,21 @@ func RefuseFor(seconds int64, status int, kind, format string, args ...any) *Pro
 // BadParameter refuses a parameter of the query.
 func BadParameter(name, value, expected string) *Problem {
 	return RefuseField(http.StatusBadRequest, "bad-parameter", name, "%s=%q: expected %s", name, value, expected)
+}
+
+// UndoHeader is a header of the answer to a change that can be undone: the number of its
+// entry in the audit.
+const UndoHeader = "Muster-Undo"
+
+// AsOfHeader is a header of what a node of a cluster answers while it sees no leader: the time until which it has all
+// changes, as in RFC 3339.
+const AsOfHeader = "Muster-As-Of"
+
+// AsOf says in words what the header of an answer says, "" if it has none.
+func AsOf(answer http.Header, zone *time.Location) string {
+	at, err := time.Parse(time.RFC3339, answer.Get(AsOfHeader))
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprintf("data as of %s: this node has seen no leader since, so newer uses and changes may be missing", at.In(zone).Format("2006-01-02 15:04:05 MST"))
 }

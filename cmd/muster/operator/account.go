@@ -1,13 +1,13 @@
 package operator
 
 import (
+	"fmt"
 	"net/http"
-
-	"muster/admin/access"
-	"muster/internal/accounts"
 
 	"github.com/spf13/cobra"
 
+	"muster/admin/access"
+	"muster/internal/accounts"
 	"muster/internal/remote"
 )
 
@@ -57,4 +57,78 @@ func (s *session) setAccount(name string, in *access.AccountChange) error {
 	return showAnswer(s, http.MethodPut, remote.Path("accounts", name), in, func(t *table, v *accounts.Account) {
 		t.line("account %s, role %s; its former sessions are over", v.Name, v.Role)
 	})
+}
+
+// loginLinkCommand is the way in while passwords are guessed from everywhere, and the server
+// makes new browsers wait.
+func (a *connection) loginLinkCommand() *cobra.Command {
+	cmd := a.command("login-link [ACCOUNT]", "Make a link that logs in to the portal once, without a password", cobra.MaximumNArgs(1), func(s *session, args []string) error {
+		account := access.AdminAccount
+		if len(args) > 0 {
+			account = args[0]
+		}
+		var v access.LoginLink
+		if err := s.call(http.MethodPost, remote.Path("accounts", account, "login-link"), nil, &v); err != nil {
+			return err
+		}
+		fmt.Fprintf(s.notice, "open this within %d minutes; from another machine, with the name under which the portal is reached there:\n", access.LinkMinutes)
+		return s.show(func(t *table) { t.line("%s/%s", s.Base, v.Path) })
+	})
+	cmd.Long = "Make a link that logs an account in once, without its password (default: admin). Its sessions go on. It also works while passwords are guessed and the server makes new browsers wait."
+	return cmd
+}
+
+func (a *connection) sessionCommands() *cobra.Command {
+	list := a.command("list", "List who is logged in to the portal", cobra.NoArgs, func(s *session, _ []string) error {
+		return showAnswer(s, http.MethodGet, remote.Path("sessions"), nil, func(t *table, list *accounts.SessionList) {
+			t.row("SESSION", "ACCOUNT", "SCOPE", "SINCE", "UNTIL")
+			for _, v := range list.Sessions {
+				t.row(v.ID, v.Account, v.Scope, v.Created, v.Expires)
+			}
+		})
+	})
+	end := a.command("end SESSION", "End a session, named by its number", cobra.ExactArgs(1), func(s *session, args []string) error {
+		return s.remove(remote.Path("sessions", args[0]), "session %s is over", args[0])
+	})
+	return group("session", "Manage sessions of the portal", list, end)
+}
+
+func (a *connection) tokenCommands() *cobra.Command {
+	list := a.command("list", "List the tokens", cobra.NoArgs, func(s *session, _ []string) error {
+		return showAnswer(s, http.MethodGet, remote.Path("tokens"), nil, func(t *table, list *accounts.TokenList) {
+			t.row("TOKEN", "NAME", "SCOPE", "CREATED", "EXPIRES", "EXPIRED")
+			for _, v := range list.Tokens {
+				t.row(v.ID, v.Name, v.Scope, v.Created, v.Expires, v.Expired)
+			}
+		})
+	})
+	revoke := a.command("revoke TOKEN", "Revoke a token, named by its number", cobra.ExactArgs(1), func(s *session, args []string) error {
+		return s.remove(remote.Path("tokens", args[0]), "token %s is revoked", args[0])
+	})
+	return group("token", "Manage tokens for the admin API", list, a.createTokenCommand(), revoke)
+}
+
+func (a *connection) createTokenCommand() *cobra.Command {
+	var in accounts.NewToken
+	var scope string
+	cmd := a.command("create", "Create a token and print it once", cobra.NoArgs, func(s *session, _ []string) error {
+		if in.Name == "" || scope == "" {
+			return remote.Usage("a token needs --name and --scope (read, write or metrics)")
+		}
+		in.Scope = access.Scope(scope)
+		var v accounts.Token
+		if err := s.call(http.MethodPost, remote.Path("tokens"), &in, &v); err != nil {
+			return err
+		}
+		until := "does not expire"
+		if !v.Expires.IsZero() {
+			until = "expires " + cellText(v.Expires)
+		}
+		fmt.Fprintf(s.notice, "token %d, %q, scope %s, %s; it is shown only now:\n", v.ID, v.Name, v.Scope, until)
+		return s.show(func(t *table) { t.line("%s", v.Secret) })
+	})
+	cmd.Flags().StringVar(&in.Name, "name", "", "name that says what the token is for")
+	cmd.Flags().StringVar(&scope, "scope", "", "read, write or metrics")
+	cmd.Flags().StringVar(&in.ExpiresIn, "expires", "", "how long the token is valid, such as 90d (default: it does not expire)")
+	return cmd
 }

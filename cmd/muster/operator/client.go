@@ -4,8 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strings"
+	"unicode/utf8"
 
 	"muster/admin"
+	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/server"
 	"muster/server/replica"
@@ -86,4 +89,69 @@ func (s *session) printed(path string) error {
 	}
 	_, err := s.out.Write(s.Raw)
 	return err
+}
+
+// readInput reads a file or, for "-", the standard input, at most max bytes.
+func (s *session) readInput(path string, max int64) ([]byte, error) {
+	return input.FileOrStdin(path, s.in, max)
+}
+
+// readText is readInput for a text, in whatever encoding it was saved.
+func (s *session) readText(path string, max int64) (string, error) {
+	data, err := s.readInput(path, max)
+	if err != nil {
+		return "", err
+	}
+	text, err := input.Text(data)
+	if err != nil {
+		err = fmt.Errorf("%s: %w", path, err)
+	}
+	return text, err
+}
+
+// secretMax bounds a file with a password or secret, bytes.
+const secretMax = 4 << 10
+
+// readSecret reads a secret from a file, "-" for the standard input; nil for no file.
+func (s *session) readSecret(path string) (*string, error) {
+	if path == "" {
+		return nil, nil
+	}
+	text, err := s.readInput(path, secretMax)
+	if err != nil {
+		return nil, err
+	}
+	secret := strings.TrimRight(string(text), "\r\n")
+	if !strings.Contains(secret, "\n") || !utf8.ValidString(secret) { // a secret of several lines stays as it is
+		secret = input.Secret(text)
+	}
+	return &secret, nil
+}
+
+// newPassword asks for a new password twice, or reads a line where no person can be asked.
+func (s *session) newPassword(prompt string) (string, error) {
+	first, err := input.AskSecret(s.in, s.notice, prompt)
+	if err != nil || first == "" || !input.IsTerminal(s.in) {
+		return first, err
+	}
+	again, err := input.AskSecret(s.in, s.notice, "once more: ")
+	if err == nil && again != first {
+		err = remote.Usage("the two are not the same; nothing is changed")
+	}
+	return first, err
+}
+
+// readPassword keeps a password out of the shell's history and the process list.
+func (s *session) readPassword(given string) (*string, error) {
+	if given != "-" {
+		return &given, nil
+	}
+	line, err := input.SecretLine(s.in)
+	if err != nil {
+		return nil, fmt.Errorf("password from the standard input: %w", err)
+	}
+	if line == "" {
+		return nil, remote.Usage("--password -: the standard input is empty; give --password \"\" for none")
+	}
+	return &line, nil
 }

@@ -3,11 +3,16 @@ package operator
 import (
 	"fmt"
 	"net/http"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"muster/admin"
+	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/internal/web"
 )
@@ -192,4 +197,155 @@ func (a *connection) createProjectCommand() *cobra.Command {
 	cmd.Flags().StringVar(&in.OrganizationID, "organization", "", "organization (default: the only one on the server)")
 	cmd.Flags().StringVar(&in.Suffix, "suffix", "", "end of the project's id (default: the next free number)")
 	return cmd
+}
+
+func (a *connection) keyCommand() *cobra.Command {
+	return a.command("key PROJECT", "Print a project's license key", cobra.ExactArgs(1), func(s *session, args []string) error {
+		var k admin.LicenseKey
+		if err := s.call(http.MethodGet, remote.Path("projects", args[0], "key"), nil, &k); err != nil {
+			return err
+		}
+		s.notices(k.Warnings)
+		return s.show(func(t *table) { t.line("%s", k.LicenseKey) })
+	})
+}
+
+// shareFlags set what a project has reserved of its items, or is capped at
+// [PRJ-7]. Each flag changes its own item, while the API takes all at once.
+type shareFlags struct{ reserve, cap []string }
+
+func (f *shareFlags) bind(flags *pflag.FlagSet) {
+	flags.StringArrayVar(&f.reserve, "reserve", nil, "reserve this much of an item for the project, LICENSE/ITEM=N; 0 removes the reserve; repeat for more items")
+	flags.StringArrayVar(&f.cap, "cap", nil, "limit the project to this much of an item, LICENSE/ITEM=N; \"none\" removes the cap; repeat for more items")
+}
+
+// change is the project's shares with those that were given replaced, nil if
+// none was. id is empty for a project that is yet to be made.
+func (f *shareFlags) change(s *session, id string) (*[]admin.Share, error) {
+	if len(f.reserve)+len(f.cap) == 0 {
+		return nil, nil
+	}
+	var p admin.Project
+	if id != "" {
+		if err := s.call(http.MethodGet, remote.Path("projects", id), nil, &p); err != nil {
+			return nil, err
+		}
+	}
+	shares := p.Shares
+	of := func(item string) *admin.Share {
+		i := slices.IndexFunc(shares, func(s admin.Share) bool { return s.Item == item })
+		if i < 0 {
+			i = len(shares)
+			shares = append(shares, admin.Share{Item: item})
+		}
+		return &shares[i]
+	}
+	for _, given := range f.reserve {
+		item, n, err := itemNumber("reserve", given)
+		if err != nil {
+			return nil, err
+		}
+		of(item).Reserve = n
+	}
+	for _, given := range f.cap {
+		if item, ok := strings.CutSuffix(given, "=none"); ok {
+			of(item).Cap = nil
+			continue
+		}
+		item, n, err := itemNumber("cap", given)
+		if err != nil {
+			return nil, err
+		}
+		of(item).Cap = &n
+	}
+	return &shares, nil // those that reserve and cap nothing go when the server has seen their items
+}
+
+func itemNumber(flag, given string) (item string, n uint64, err error) {
+	item, number, _ := strings.Cut(given, "=")
+	if n, err = input.Whole(number); err != nil {
+		return "", 0, remote.Usage("--%s %q: expected LICENSE/ITEM=N, such as 100001/item-1=50", flag, given)
+	}
+	return item, n, nil
+}
+
+func showShares(t *table, shares []admin.Share) {
+	for _, s := range shares {
+		limit := "no cap"
+		if s.Cap != nil {
+			limit = "cap " + strconv.FormatUint(*s.Cap, 10)
+		}
+		t.row("share of "+s.Item, "reserved "+strconv.FormatUint(s.Reserve, 10)+", "+limit+", used "+strconv.FormatUint(s.Used, 10))
+	}
+}
+
+// validationFlags set which applications may use a project [PRJ-5]. Each flag
+// replaces its own list, while the API takes all of them at once.
+type validationFlags struct {
+	domains, applications, processes []string
+	none                             bool
+}
+
+// bind takes values as they are: a process name may have a comma in it.
+func (f *validationFlags) bind(flags *pflag.FlagSet) {
+	flags.StringArrayVar(&f.domains, "domain", nil, "website domain that may use the project, such as example.com or *.example.com; repeat for more, \"\" removes all")
+	flags.StringArrayVar(&f.applications, "application", nil, "id of a mobile application that may use the project; repeat for more, \"\" removes all")
+	flags.StringArrayVar(&f.processes, "process", nil, "name of a process that may use the project; repeat for more, \"\" removes all")
+	flags.BoolVar(&f.none, "no-validation", false, "allow every application to use the project")
+}
+
+// change is the project's validation with the lists that were given replaced,
+// nil if none was. id is empty for a project that is yet to be made.
+func (f *validationFlags) change(s *session, id string) (*admin.Validation, error) {
+	var v admin.Validation
+	lists := []struct {
+		name      string
+		given, to *[]string
+	}{{"domain", &f.domains, &v.Domains}, {"application", &f.applications, &v.Applications}, {"process", &f.processes, &v.Processes}}
+	given := 0
+	for _, list := range lists {
+		if s.cmd.Flags().Changed(list.name) {
+			given++
+		}
+	}
+	switch {
+	case f.none && given > 0:
+		return nil, remote.Usage("give --no-validation or the lists of --domain, --application and --process, not both")
+	case f.none:
+		return &v, nil
+	case given == 0:
+		return nil, nil
+	case given < len(lists) && id != "":
+		var p admin.Project
+		if err := s.call(http.MethodGet, remote.Path("projects", id), nil, &p); err != nil {
+			return nil, err
+		}
+		v = p.Validation
+	}
+	f.domains = append([]string{}, strings.FieldsFunc(strings.Join(f.domains, ","), func(r rune) bool { return r == ',' || r == ' ' })...) // no domain has them
+	for _, list := range lists {
+		if s.cmd.Flags().Changed(list.name) {
+			*list.to = listOf(*list.given)
+		}
+	}
+	s.severalOf("application", "process")
+	return &v, nil
+}
+
+// listOf is the values of a repeated flag; one empty value is the empty list.
+func listOf(values []string) []string {
+	if len(values) == 1 && values[0] == "" {
+		return []string{}
+	}
+	return values
+}
+
+func showValidation(t *table, v *admin.Validation) {
+	if len(v.Domains)+len(v.Applications)+len(v.Processes) == 0 {
+		t.row("validation", "none: every application may use it")
+		return
+	}
+	t.row("domains", v.Domains)
+	t.row("applications", v.Applications)
+	t.row("processes", v.Processes)
 }

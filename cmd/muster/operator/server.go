@@ -3,12 +3,15 @@ package operator
 import (
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/certificate"
 	"muster/internal/remote"
+	"muster/server"
 )
 
 func (a *connection) statusCommand() *cobra.Command {
@@ -94,4 +97,66 @@ func (a *connection) ticketCommands() *cobra.Command {
 	})
 	rotate.Flags().BoolVar(&in.EndSessions, "end-sessions", false, "delete the older keys; every device then makes a new handshake")
 	return group("ticket", "Manage the keys of device sessions", rotate)
+}
+
+func (a *connection) addressCommands() *cobra.Command {
+	list := a.command("list", "List the addresses that go into license keys", cobra.NoArgs, func(s *session, _ []string) error {
+		var v admin.Server
+		if err := s.call(http.MethodGet, remote.Path("server"), nil, &v); err != nil {
+			return err
+		}
+		return s.showAddresses(&v.Addresses)
+	})
+	put := func(s *session, addresses []string) error {
+		var v admin.Addresses
+		if err := s.call(http.MethodPut, remote.Path("server", "addresses"), &admin.NewAddresses{Addresses: addresses}, &v); err != nil {
+			return err
+		}
+		return s.showAddresses(&v)
+	}
+	set := a.command("set tcp://HOST:PORT… udp://HOST:PORT… https://HOST/PATH…", "Set all addresses by which devices reach the server", cobra.MinimumNArgs(1), put)
+	back := a.command("clear", "Restore the default address", cobra.NoArgs, func(s *session, _ []string) error {
+		return put(s, []string{})
+	})
+	return group("address", "Manage the device addresses in license keys", list, set, back)
+}
+
+func (s *session) showAddresses(v *admin.Addresses) error {
+	s.notices(v.Warnings)
+	if v.Default {
+		fmt.Fprintln(s.notice, "no address is set: this is the one by which the admin API was reached")
+	}
+	return s.show(func(t *table) {
+		for _, address := range v.Addresses {
+			t.line("%s", address)
+		}
+	})
+}
+
+// certificateCommands are for the certificate that a server makes for itself. They work on its
+// data directory.
+func certificateCommands() *cobra.Command {
+	var data string
+	renew := &cobra.Command{
+		Use: "renew", Short: "Replace the certificate that the server made for itself before it ends",
+		Long: `renew replaces the certificate that the server made for itself, with the same key. The server uses the new one within
+seconds. Clients that trust a copy of admin.crt need a copy of the new one; "muster" on other machines checks the key and
+goes on working.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			path := dataDir(cmd, data)
+			if path == server.DataDefault && !remote.Exists(path) && remote.Exists(server.ServiceData) {
+				path = server.ServiceData
+			}
+			cert := filepath.Join(path, admin.CertFile)
+			fingerprint, err := certificate.Renew(cert, filepath.Join(path, server.CertKeyFile), time.Now())
+			if err != nil {
+				return fmt.Errorf("certificate: %w", err)
+			}
+			fmt.Fprintf(cmd.OutOrStdout(), "%s is renewed; give a copy to clients that trust it\nfingerprint: %s\n", cert, fingerprint)
+			return nil
+		},
+	}
+	renew.Flags().StringVar(&data, "data", server.DataDefault, "data directory (MUSTER_DATA; without a server in the default, that of the installed service)")
+	return group("certificate", "Manage the certificate that the server made for itself", renew)
 }

@@ -1,7 +1,12 @@
 package operator
 
 import (
+	"errors"
+	"fmt"
+	"io/fs"
 	"net/http"
+	"os"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -85,4 +90,106 @@ func showStatistics(t *table, v *admin.Statistics) {
 		t.row(cells...)
 	}
 	t.row(total...)
+}
+
+// recordsCommand prints the latest reports, authorizations or denials [STAT-4].
+func (a *connection) recordsCommand() *cobra.Command {
+	cmd := a.command("records PROJECT reports|authorizations|denials", "Show the latest reports, authorizations or denials of a day", cobra.ExactArgs(2), func(s *session, args []string) error {
+		if err := readDays(s.cmd, "day"); err != nil {
+			return err
+		}
+		path := remote.Path("projects", args[0], "records", args[1]) + remote.Query(s.cmd.Flags(), "day", "item", "limit", "format")
+		if s.wantsFile() {
+			return s.printed(path)
+		}
+		return s.records(path)
+	})
+	f := cmd.Flags()
+	f.String("day", "", "such as 2026-11-24 (default: today, UTC)")
+	f.String("item", "", "only this item, LicenseId/ItemId")
+	f.Uint64("limit", 100, "maximum number of records; the server keeps about 1,000 a day")
+	f.String("format", "", formats)
+	return cmd
+}
+
+func (s *session) records(path string) error {
+	return showAnswer(s, http.MethodGet, path, nil, func(t *table, list *admin.RecordList) {
+		t.row("TIME", "WHAT", "PROJECT", "DEVICE", "ITEM", "COUNT", "MODULE", "CODE")
+		for _, r := range list.Records {
+			code := ""
+			if r.Code != 0 {
+				code = strconv.Itoa(r.Code) + " " + r.Text
+			}
+			t.row(r.Time, r.Kind, r.Project, r.Device, r.Item, r.Count, r.Module, code)
+		}
+	})
+}
+
+// reportCommand prints what was used in a period, and what follows from it [PLAN-4].
+func (a *connection) reportCommand() *cobra.Command {
+	cmd := a.command("report", "Report what was used in a month, quarter or year, and what follows from it", cobra.NoArgs, func(s *session, _ []string) error {
+		path := remote.Path("report") + remote.Query(s.cmd.Flags(), "period", "format")
+		if format, _ := s.cmd.Flags().GetString("format"); format != "" {
+			return s.printed(path)
+		}
+		return showAnswer(s, http.MethodGet, path, nil, func(t *table, r *admin.Report) {
+			t.row("period", r.Period)
+			t.line("")
+			t.row("ITEM", "CHARGE WAY", "QUOTA", "USED", "BEFORE", "REFUSED", "LAST DAY", "ADVICE")
+			for _, i := range r.Items {
+				before := any("-")
+				if i.Before != nil {
+					before = *i.Before
+				}
+				t.row(i.Item, i.ChargeWay, i.Quota, i.Used, before, i.RefusedText(), i.LastDay, i.Advice)
+			}
+		})
+	})
+	cmd.Flags().String("period", "", "2026-11, 2026-Q4, 2026, or term: since the start of each license (default: the last whole month)")
+	cmd.Flags().String("format", "", formats)
+	return cmd
+}
+
+// statementCommands make usage statements for the vendor [LEDG-2].
+func (a *connection) statementCommands() *cobra.Command {
+	export := a.command("export FILE", "Write a usage statement for the vendor, signed by the server", cobra.ExactArgs(1), func(s *session, args []string) error {
+		return s.exportStatement(args[0])
+	})
+	export.Flags().String("vendor", "", "whom it is for, if the server has licenses of several vendors")
+	list := a.command("list", "List the usage statements that were made", cobra.NoArgs, func(s *session, _ []string) error {
+		var list admin.StatementList
+		if err := s.call(http.MethodGet, remote.Path("statements"), nil, &list); err != nil {
+			return err
+		}
+		for _, r := range list.Rewinds {
+			s.notices([]string{r.Text})
+		}
+		return s.show(func(t *table) {
+			t.row("MADE", "MINUTES")
+			for _, made := range list.Statements {
+				t.row(made.Made, made.Minutes)
+			}
+		})
+	})
+	return group("statement", "Make usage statements for the vendor", export, list)
+}
+
+// exportStatement writes a statement to a new file. The file is opened first: each statement
+// that is made stands in the ledger.
+func (s *session) exportStatement(path string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if errors.Is(err, fs.ErrExist) {
+		return remote.Usage("%s is there already: name a new file", path)
+	}
+	if err != nil {
+		return err
+	}
+	if err = s.call(http.MethodPost, remote.Path("statements")+remote.Query(s.cmd.Flags(), "vendor"), nil, nil); err == nil {
+		_, err = f.Write(s.Raw)
+	}
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	fmt.Fprintf(s.out, "%s: send it to the vendor. It names no device and no person.\n", path)
+	return nil
 }

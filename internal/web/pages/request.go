@@ -207,3 +207,76 @@ func (x *Request) Fail(err error, enter func() error) {
 
 // Now is the time, in UTC.
 func (x *Request) Now() time.Time { return x.now().UTC() }
+
+// At joins the parts of a path, each escaped.
+func At(parts ...string) string {
+	for i := range parts {
+		parts[i] = url.PathEscape(parts[i])
+	}
+	return strings.Join(parts, "/")
+}
+
+// Query is a query from names and values; empty values are left out.
+func Query(pairs ...string) string {
+	q := url.Values{}
+	for i := 0; i+1 < len(pairs); i += 2 {
+		if pairs[i+1] != "" {
+			q.Set(pairs[i], pairs[i+1])
+		}
+	}
+	if len(q) == 0 {
+		return ""
+	}
+	return "?" + q.Encode()
+}
+
+// NextPage is a page of ours that a login goes on to; "" is the home page.
+func NextPage(next string) string {
+	u, err := url.Parse(next)
+	if err != nil || u.IsAbs() || u.Host != "" || strings.HasPrefix(next, "/") || strings.ContainsAny(next, "\\\r\n") {
+		return ""
+	}
+	return next
+}
+
+// Repeated refuses a new password that was not typed the same way twice.
+func Repeated(password, again, field string) error {
+	if password == again {
+		return nil
+	}
+	return Problem(http.StatusUnprocessableEntity, "invalid", field, "The two passwords differ. Type the same one twice.")
+}
+
+// elsewhere marks an address that is asked for once more, see [Request.FromElsewhere].
+const elsewhere = "from-elsewhere"
+
+// FromElsewhere reports whether the browser may have come by a link of another site, and kept
+// the session's cookie to itself (SameSite): then [Request.Again] has it ask again from here.
+// Browsers say so in Sec-Fetch-Site, but not to a server without TLS.
+func (x *Request) FromElsewhere() bool {
+	if x.R.Method != http.MethodGet {
+		return false
+	}
+	site := x.R.Header.Get("Sec-Fetch-Site")
+	isBrowser := x.R.Header.Get("Upgrade-Insecure-Requests") == "1"
+	return site == "cross-site" || site == "" && isBrowser && !x.R.URL.Query().Has(elsewhere)
+}
+
+// Again shows a page that asks for the same address at once.
+func (x *Request) Again() error {
+	next := *x.R.URL
+	query := next.Query()
+	query.Set(elsewhere, "yes")
+	next.RawQuery = query.Encode()
+	return x.ShowStatus(http.StatusOK, "again", "One moment", "./"+next.RequestURI()[1:]) // below the page's base
+}
+
+// Asked is the address that the browser asked for, below the root of the site.
+func (x *Request) Asked() string {
+	asked := *x.R.URL
+	if query := asked.Query(); query.Has(elsewhere) {
+		query.Del(elsewhere)
+		asked.RawQuery = query.Encode()
+	}
+	return asked.RequestURI()[1:]
+}

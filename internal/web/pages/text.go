@@ -1,14 +1,21 @@
 package pages
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"html/template"
+	"image/png"
 	"net/url"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/boombuler/barcode"
+	"github.com/boombuler/barcode/qr"
 
 	"muster/internal/web"
 )
@@ -104,4 +111,43 @@ func (p *Page) Time(t time.Time) template.HTML {
 		return "–"
 	}
 	return template.HTML(fmt.Sprintf(`<time datetime="%s" title="%s %s">%s</time>`, iso(t), p.Moment(t), p.Zone(), p.Ago(t)))
+}
+
+// Chart is what the script of a page draws; the numbers are in a table beside it too.
+type Chart struct {
+	Kind   string      `json:"kind"` // bars (stacked) or line
+	Grain  string      `json:"grain"`
+	Zone   string      `json:"zone"`  // in which times are shown
+	Times  []int64     `json:"times"` // unix seconds
+	Series []ChartLine `json:"series"`
+	Quota  uint64      `json:"quota,omitempty"` // drawn as a line
+}
+
+// ChartLine is a line, or one part of the bars.
+type ChartLine struct {
+	Name   string   `json:"name"`
+	Values []uint64 `json:"values"`
+}
+
+// JSON is the chart as the script reads it.
+func (c *Chart) JSON() (string, error) {
+	data, err := json.Marshal(c)
+	return string(data), err
+}
+
+// QR is a text as a QR code, in a picture inside the page.
+func QR(text string) (template.URL, error) {
+	code, err := qr.Encode(text, qr.L, qr.Auto)
+	if err != nil {
+		return "", err
+	}
+	side := code.Bounds().Dx() * 4
+	if code, err = barcode.Scale(code, side, side); err != nil {
+		return "", err
+	}
+	var out bytes.Buffer
+	if err := png.Encode(&out, code); err != nil {
+		return "", err
+	}
+	return template.URL("data:image/png;base64," + base64.StdEncoding.EncodeToString(out.Bytes())), nil
 }

@@ -1,0 +1,115 @@
+package web
+
+import (
+	"encoding/csv"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"muster/internal/input"
+)
+
+// Number has commas between its thousands.
+func Number(n any) string {
+	digits, negative := strings.CutPrefix(fmt.Sprint(n), "-")
+	for i := len(digits) - 3; i > 0; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	if negative {
+		return "-" + digits
+	}
+	return digits
+}
+
+// Length is a time that passes, in its largest unit or two; "" for none.
+func Length(seconds int64) string {
+	units := []struct {
+		seconds   int64
+		one, more string
+	}{{86400, "day", "days"}, {3600, "hour", "hours"}, {60, "minute", "minutes"}, {1, "second", "seconds"}}
+	for i, u := range units {
+		n := seconds / u.seconds
+		if n == 0 {
+			continue
+		}
+		text := Plural(n, u.one, u.more)
+		if rest := seconds % u.seconds; n < 3 && i < 2 && rest >= units[i+1].seconds {
+			text += " " + Plural(rest/units[i+1].seconds, units[i+1].one, units[i+1].more)
+		}
+		return text
+	}
+	return ""
+}
+
+// Plural is a number with its word: "1 device", "2 devices".
+func Plural(n any, one, more string) string {
+	if fmt.Sprint(n) == "1" {
+		return "1 " + one
+	}
+	return Number(n) + " " + more
+}
+
+// WriteTable answers with JSON; with CSV for format=csv, which programs read; or with a table
+// for Excel and LibreOffice for format=spreadsheet. dates says that these may take dates for
+// dates: then the table can't be imported again as it was.
+func WriteTable(w http.ResponseWriter, r *http.Request, v any, file string, dates bool, rows func(row func(...string))) error {
+	switch format := r.URL.Query().Get("format"); format {
+	case "", "json":
+		return WriteJSON(w, http.StatusOK, v)
+	case "csv":
+		w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+		w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", file+".csv"))
+		out := csv.NewWriter(w)
+		rows(func(cells ...string) {
+			for i := range cells {
+				cells[i] = input.Guard(cells[i])
+			}
+			_ = out.Write(cells) // an error: the reader went away
+		})
+		out.Flush()
+		return nil
+	case "spreadsheet":
+		w.Header().Set("Content-Type", "text/csv; charset=utf-16")
+		w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", file+".csv"))
+		out := input.NewSheetWriter(w, dates)
+		rows(out.Row)
+		_ = out.Flush() // an error: the reader went away
+		return nil
+	default:
+		return BadParameter("format", format, "json, csv or spreadsheet")
+	}
+}
+
+// PageOf reads the parameters of a page; before is 0 when none is given.
+func PageOf(r *http.Request, usual, most uint64) (before, limit uint64, err error) {
+	number := func(name string, otherwise uint64) uint64 {
+		text := r.URL.Query().Get(name)
+		if text == "" {
+			return otherwise
+		}
+		n, parseErr := strconv.ParseUint(text, 10, 63)
+		if parseErr != nil || n == 0 {
+			err = RefuseField(http.StatusBadRequest, "bad-parameter", name, "%s=%q: expected a whole number above 0", name, text)
+		}
+		return n
+	}
+	before, limit = number("before", 0), number("limit", usual)
+	if err == nil && limit > most {
+		err = RefuseField(http.StatusBadRequest, "bad-parameter", "limit", "limit=%d: at most %d are answered at once", limit, most)
+	}
+	return before, limit, err
+}
+
+// CursorOf is where the page before ended; 0: there was none.
+func CursorOf(r *http.Request) (uint32, error) {
+	text := r.URL.Query().Get("after")
+	if text == "" {
+		return 0, nil
+	}
+	after, err := strconv.ParseUint(text, 10, 32)
+	if err != nil {
+		return 0, BadParameter("after", text, "the \"next\" of a page before")
+	}
+	return uint32(after), nil
+}
