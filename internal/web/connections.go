@@ -202,16 +202,20 @@ func (cs *Connections) markKnown(c *conn) {
 
 // Read implements [net.Conn].
 func (c *conn) Read(p []byte) (int, error) {
-	if len(p) == 1 && c.of.Brief && !c.turn.http2.Load() && c.isActive() {
-		// While it serves a request of HTTP/1, package net/http waits for one byte, to notice
-		// that the client has gone. A goroutine and three deadlines for that cost a tenth of a
-		// report. Nothing else reads single bytes then.
-		return 0, nil
+	if c.of.Brief && c.isBackgroundRead(p) {
+		return 0, nil // its goroutine and three deadlines would cost a tenth of a report
 	}
 	c.endTurn()
 	n, err := c.Conn.Read(p)
 	c.beginTurn(p[:n])
 	return n, err
+}
+
+// isBackgroundRead recognizes the read with which net/http waits during a request of HTTP/1, to notice that the
+// client has gone. It is the only read of a single byte then. net/http does not promise that:
+// TestOnlyBackgroundReadsAreSingleBytes checks it for the version of Go in use.
+func (c *conn) isBackgroundRead(p []byte) bool {
+	return len(p) == 1 && !c.turn.http2.Load() && c.isActive()
 }
 
 func (c *conn) isActive() bool {
