@@ -131,10 +131,10 @@ func (a *serverAPI) setAddresses(r *http.Request, in NewAddresses) (Addresses, e
 	}
 	var changed bool
 	err := a.Do(r.Context(), func(c *engine.Core) error {
-		before := NewAddresses{c.Current().Addresses}
+		before := NewAddresses{c.Edit.Current().Addresses}
 		changed = !slices.Equal(before.Addresses, in.Addresses)
-		c.SetAddresses(in.Addresses)
-		return a.record(c, r, "server.addresses", "server", before, NewAddresses{c.Current().Addresses})
+		c.Edit.SetAddresses(in.Addresses)
+		return a.record(c, r, "server.addresses", "server", before, NewAddresses{c.Edit.Current().Addresses})
 	})
 	if err != nil {
 		return Addresses{}, err

@@ -136,7 +136,7 @@ func (a *deviceAPI) freeSeat(r *http.Request, in SeatToFree) (Device, error) {
 		if _, err := c.Device(uuid); err != nil { // what the path names comes first
 			return err
 		}
-		item, err := itemNamed(c.Current(), in.Item, "item")
+		item, err := itemNamed(c.Edit.Current(), in.Item, "item")
 		if err != nil {
 			return err
 		}
@@ -171,7 +171,7 @@ func (a *deviceAPI) changed(
 ) (view Device, err error) {
 	var before any // a UUID may be blocked before it was ever seen
 	if device, err := c.Device(uuid); err == nil {
-		before = audited(deviceView(c.Current(), device))
+		before = audited(deviceView(c.Edit.Current(), device))
 	}
 	if err := change(c, uuid); err != nil {
 		return view, err
@@ -180,7 +180,7 @@ func (a *deviceAPI) changed(
 	if err != nil {
 		return view, err
 	}
-	view = deviceView(c.Current(), device)
+	view = deviceView(c.Edit.Current(), device)
 	if what == "" {
 		return view, nil
 	}

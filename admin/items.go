@@ -313,7 +313,7 @@ func (a *disputeAPI) settle(r *http.Request, in givenDecision) (Disputes, error)
 	var view Disputes
 	name := r.PathValue("licenseId") + "/" + r.PathValue("itemId")
 	err := a.Do(r.Context(), func(c *engine.Core) error {
-		item, ok := c.Current().ItemByName(name)
+		item, ok := c.Edit.Current().ItemByName(name)
 		if !ok {
 			return catalog.Refuse(catalog.ErrNotFound, "", "no item %q: an item is named LicenseId/ItemId, see the list of items", name)
 		}
@@ -378,7 +378,7 @@ func (a *deviceAPI) rejectUse(r *http.Request, read rest.Reader[UseToReject]) (R
 	err = a.Do(r.Context(), func(c *engine.Core) error {
 		ordinal := uint32(0)
 		if in.Item != "" {
-			item, err := itemNamed(c.Current(), in.Item, "item")
+			item, err := itemNamed(c.Edit.Current(), in.Item, "item")
 			if err != nil {
 				return err
 			}
@@ -390,10 +390,10 @@ func (a *deviceAPI) rejectUse(r *http.Request, read rest.Reader[UseToReject]) (R
 		}
 		for _, w := range list {
 			rejected := RejectedItem{Uses: w.Uses}
-			if item := numbered(c.Current().Items, w.Item); item != nil {
+			if item := numbered(c.Edit.Current().Items, w.Item); item != nil {
 				rejected.Item = item.Name()
 			}
-			if p := numbered(c.Current().Projects, w.Project); p != nil {
+			if p := numbered(c.Edit.Current().Projects, w.Project); p != nil {
 				rejected.Project = p.ID
 			}
 			answer.Items = append(answer.Items, rejected)

@@ -148,7 +148,7 @@ func (k *shownKeys) note(r *http.Request, p *catalog.Project, in Addresses) erro
 	}
 	return k.shown.Edit(r.Context(), func(c *engine.Core, before []objects.Object[shownKey]) error {
 		for _, o := range before { // those of projects that are gone
-			if _, there := c.Current().Project(o.V.Project); !there {
+			if _, there := c.Edit.Current().Project(o.V.Project); !there {
 				k.shown.Remove(c, o.ID)
 			}
 		}

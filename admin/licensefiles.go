@@ -140,11 +140,11 @@ func (a *licenseFileAPI) showLicenseFile(r *http.Request) (LicenseFile, error) {
 func (a *licenseFileAPI) archiveLicenseFile(r *http.Request, in LicenseFileChange) (LicenseFile, error) {
 	var after *catalog.License
 	err := a.Do(r.Context(), func(c *engine.Core) error {
-		before, err := licenseOf(c.Current(), r)
+		before, err := licenseOf(c.Edit.Current(), r)
 		if err != nil {
 			return err
 		}
-		if after, err = c.ArchiveLicense(before.File.LicenseID, in.Archived); err != nil {
+		if after, err = c.Edit.ArchiveLicense(before.File.LicenseID, in.Archived); err != nil {
 			return err
 		}
 		return a.record(c, r, "license-file.edit", after.File.LicenseID, LicenseFileChange{before.Archived}, LicenseFileChange{after.Archived})
@@ -185,8 +185,8 @@ func (a *licenseFileAPI) importLicenseFile(r *http.Request) (ImportResult, error
 	}
 	var result *catalog.ImportResult
 	err = a.Do(r.Context(), func(c *engine.Core) (err error) {
-		before := c.Current()
-		if result, err = c.ImportLicense(file, target); err != nil {
+		before := c.Edit.Current()
+		if result, err = c.Edit.ImportLicense(file, target); err != nil {
 			return err
 		}
 		return a.recordImport(c, r, before, result)

@@ -181,11 +181,11 @@ func unmodified(r *http.Request, p *catalog.Project) error {
 func (a *projectAPI) createProject(r *http.Request, in NewProject) (Project, error) {
 	var p *catalog.Project
 	err := a.Do(r.Context(), func(c *engine.Core) error {
-		organization, err := organizationFor(c.Current(), in.OrganizationID)
+		organization, err := organizationFor(c.Edit.Current(), in.OrganizationID)
 		if err != nil {
 			return err
 		}
-		if p, err = c.CreateProject(organization, in.Suffix, in.Name); err != nil {
+		if p, err = c.Edit.CreateProject(organization, in.Suffix, in.Name); err != nil {
 			return err
 		}
 		return a.record(c, r, "project.create", p.ID, nil, a.audited(p))
@@ -198,7 +198,7 @@ func (a *projectAPI) createProject(r *http.Request, in NewProject) (Project, err
 
 func (a *projectAPI) deleteProject(r *http.Request) error {
 	return a.Do(r.Context(), func(c *engine.Core) error {
-		p, err := projectOf(c.Current(), r.PathValue("id"))
+		p, err := projectOf(c.Edit.Current(), r.PathValue("id"))
 		if err != nil {
 			return err
 		}
@@ -240,13 +240,13 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 	}
 	var before, after *catalog.Project
 	err := a.Do(r.Context(), func(c *engine.Core) (err error) {
-		if before, err = projectOf(c.Current(), r.PathValue("id")); err != nil {
+		if before, err = projectOf(c.Edit.Current(), r.PathValue("id")); err != nil {
 			return err
 		}
 		if err := unmodified(r, before); err != nil {
 			return err
 		}
-		edit, err := in.edit(c.Current())
+		edit, err := in.edit(c.Edit.Current())
 		if err != nil {
 			return err
 		}

@@ -51,7 +51,7 @@ func (a *statementAPI) list(r *http.Request) (StatementList, error) {
 	answer := StatementList{Statements: []Statement{}, Rewinds: []RewindView{}}
 	var s ledger.Statement
 	err := a.Do(r.Context(), func(c *engine.Core) error {
-		answer.Vendors = append([]string{}, engine.Vendors(c.Current())...)
+		answer.Vendors = append([]string{}, engine.Vendors(c.Edit.Current())...)
 		answer.Minutes, s.Earlier, s.Rewinds, s.Restores = c.Minutes(), c.Statements(), c.Rewinds(), c.Restores()
 		s.Copies = c.Copies()
 		return nil

@@ -88,10 +88,10 @@ func (a *vendorKeyAPI) addVendorKey(r *http.Request) (AddedVendorKey, error) {
 	}
 	var answer AddedVendorKey
 	err = a.Do(r.Context(), func(c *engine.Core) error {
-		if answer.Added = c.AddVendorKey(parsed); !answer.Added {
+		if answer.Added = c.Edit.AddVendorKey(parsed); !answer.Added {
 			return nil
 		}
-		return a.record(c, r, "vendor-key.add", parsed.Key.ID, nil, vendorKeyView(c.Current(), parsed.Key))
+		return a.record(c, r, "vendor-key.add", parsed.Key.ID, nil, vendorKeyView(c.Edit.Current(), parsed.Key))
 	})
 	if err != nil {
 		return AddedVendorKey{}, err
@@ -113,9 +113,9 @@ func (a *vendorKeyAPI) removeVendorKey(r *http.Request) error {
 	}
 	id := r.PathValue("id")
 	return a.Do(r.Context(), func(c *engine.Core) error {
-		key, _ := c.Current().Trusted.Lookup(id)
-		before := vendorKeyView(c.Current(), key)
-		if err := c.RemoveVendorKey(id, suspend); err != nil {
+		key, _ := c.Edit.Current().Trusted.Lookup(id)
+		before := vendorKeyView(c.Edit.Current(), key)
+		if err := c.Edit.RemoveVendorKey(id, suspend); err != nil {
 			return err
 		}
 		return a.record(c, r, "vendor-key.remove", id, before, nil)

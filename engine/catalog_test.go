@@ -109,24 +109,24 @@ func (b *bed) randomEdit(r *rand.Rand, revision map[string]uint32, other license
 		case n < 4 || len(projects) == 0:
 			b.randomImport(r, revision, other, projects)
 		case n < 5:
-			_, _ = b.core.CreateProject("2001", "", fmt.Sprint("project ", r.IntN(100)))
+			_, _ = b.core.Edit.CreateProject("2001", "", fmt.Sprint("project ", r.IntN(100)))
 		case n < 9:
 			_, _ = b.core.EditProject(projects[r.IntN(len(projects))].ID, randomProjectEdit(r, items))
 		case n < 10:
 			_ = b.core.DeleteProject(projects[r.IntN(len(projects))].ID)
 		case n < 11:
-			_, _ = b.core.ArchiveLicense(fmt.Sprint("L", r.IntN(4)), r.IntN(2) == 0)
+			_, _ = b.core.Edit.ArchiveLicense(fmt.Sprint("L", r.IntN(4)), r.IntN(2) == 0)
 		case n < 12:
 			text, _ := other.Public().MarshalText()
-			key, err := b.core.Current().ParseVendorKey(text)
+			key, err := b.core.Edit.Current().ParseVendorKey(text)
 			if err != nil {
 				b.t.Fatal(err)
 			}
-			b.core.AddVendorKey(key)
+			b.core.Edit.AddVendorKey(key)
 		case n < 13:
-			_ = b.core.RemoveVendorKey(other.ID, r.IntN(2) == 0)
+			_ = b.core.Edit.RemoveVendorKey(other.ID, r.IntN(2) == 0)
 		default:
-			b.core.SetAddresses([]string{fmt.Sprint("tcp://muster:", r.IntN(1000))})
+			b.core.Edit.SetAddresses([]string{fmt.Sprint("tcp://muster:", r.IntN(1000))})
 		}
 	})
 }
@@ -136,7 +136,7 @@ func (b *bed) randomImport(r *rand.Rand, revision map[string]uint32, other licen
 	if id == "L3" {
 		vendor = other
 	}
-	if _, trusted := b.core.Current().Trusted.Lookup(vendor.ID); !trusted {
+	if _, trusted := b.core.Edit.Current().Trusted.Lookup(vendor.ID); !trusted {
 		return
 	}
 	var items [][]string
@@ -234,11 +234,11 @@ func TestLargeLicenseIsRenewed(t *testing.T) {
 func TestNextSuffixIsFree(t *testing.T) {
 	b := newBed(t)
 	b.edit(func(c *Core) error {
-		_, err := c.CreateProject("2001", "100002", "By choice")
+		_, err := c.Edit.CreateProject("2001", "100002", "By choice")
 		return err
 	})
 	b.edit(func(c *Core) error {
-		p, err := c.CreateProject("2001", "", "By number")
+		p, err := c.Edit.CreateProject("2001", "", "By number")
 		if err == nil && p.ID != "2001-100003" {
 			err = fmt.Errorf("the project is %s", p.ID)
 		}
@@ -255,7 +255,7 @@ func bigBed(t testing.TB, n int) *bed {
 	}
 	b.batch(func() {
 		for i := range n {
-			p, err := b.core.CreateProject("2001", "", fmt.Sprint("project ", i))
+			p, err := b.core.Edit.CreateProject("2001", "", fmt.Sprint("project ", i))
 			if err == nil {
 				_, err = b.core.EditProject(p.ID, catalog.ProjectEdit{Items: []uint32{uint32(1 + i)}})
 			}
@@ -292,7 +292,7 @@ func BenchmarkEdit(bench *testing.B) {
 	})
 	bench.Run("create", func(bench *testing.B) {
 		for bench.Loop() {
-			b.batch(func() { _, _ = b.core.CreateProject("2001", "", "new") })
+			b.batch(func() { _, _ = b.core.Edit.CreateProject("2001", "", "new") })
 		}
 	})
 	bench.Run("import", func(bench *testing.B) {
@@ -306,7 +306,7 @@ func BenchmarkEdit(bench *testing.B) {
 			}
 			bench.StartTimer()
 			b.batch(func() {
-				if _, err = b.core.ImportLicense(parsed, catalog.ImportTarget{}); err != nil {
+				if _, err = b.core.Edit.ImportLicense(parsed, catalog.ImportTarget{}); err != nil {
 					bench.Fatal(err)
 				}
 			})

@@ -31,8 +31,9 @@ type Config struct {
 // only the part and the state. One goroutine, the decider, calls the methods of Core, except
 // [Core.Catalog] and [Core.Tallies], which any goroutine may call.
 type Core struct {
-	state         // state.go: the tables and the current batch, which all parts share
-	*catalog.Edit // what operators change
+	state // state.go: the tables and the current batch, which all parts share
+
+	Edit *catalog.Edit // what operators change
 
 	counters      counters      // counters.go: all counters, by their keys
 	shares        shares        // shares.go: how many seats are held, until when
@@ -301,7 +302,7 @@ func (c *Core) openCatalog() (err error) {
 
 // seeEdits has decisions go by what operators have changed.
 func (c *Core) seeEdits() {
-	if now := c.Current(); now != c.catalog {
+	if now := c.Edit.Current(); now != c.catalog {
 		c.catalog = now
 		c.tally.grow(len(now.Projects))
 	}

@@ -247,7 +247,7 @@ func (c *Core) FreeSeat(uuid [16]byte, item uint32) error {
 	if _, err := c.knownClient(uuid); err != nil {
 		return err
 	}
-	i := c.Current().ItemAt(item)
+	i := c.Edit.Current().ItemAt(item)
 	if i == nil {
 		return catalog.Refuse(catalog.ErrNotFound, "item", "no item %d", item)
 	}

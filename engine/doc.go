@@ -11,7 +11,7 @@
 //  4. Start derives the rest (the index, seat counts, the catalog), and the core can
 //     decide.
 //  5. For each batch: Begin with the time and a buffer; Decide requests, or run edits
-//     (methods of [catalog.Edit], which Core embeds); Close, which returns the
+//     (methods of Core.Edit); Close, which returns the
 //     batch's effects. They are one journal entry: the caller writes and syncs it,
 //     and has SignGrants sign meanwhile.
 //  6. Publish, once the entry is durable: readers see the new numbers. Only then may

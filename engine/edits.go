@@ -70,7 +70,7 @@ func ObjectIn(body []byte, key catalog.ObjectKey) (data []byte, err error) {
 // EditProject changes a project. When it no longer wants labels of devices, those that came
 // through it are deleted.
 func (c *Core) EditProject(id string, change catalog.ProjectEdit) (*catalog.Project, error) {
-	before, _ := c.Current().Project(id)
+	before, _ := c.Edit.Current().Project(id)
 	p, err := c.Edit.EditProject(id, change)
 	if err == nil && before.DeviceLabels && !p.DeviceLabels {
 		e := noLabelsEffect{p.Ordinal}
@@ -83,7 +83,7 @@ func (c *Core) EditProject(id string, change catalog.ProjectEdit) (*catalog.Proj
 // DeleteProject deletes a project through which no device ever got a grant, such as one that
 // was made by mistake. Others can be archived: what was counted stays.
 func (c *Core) DeleteProject(id string) error {
-	if p, ok := c.Current().Project(id); ok && c.Totals(Scope{Project: p.Ordinal}).Authorizations > 0 {
+	if p, ok := c.Edit.Current().Project(id); ok && c.Totals(Scope{Project: p.Ordinal}).Authorizations > 0 {
 		return catalog.Refuse(catalog.ErrConflict, "", "devices have used project %s: archive it instead, then its statistics stay", id)
 	}
 	return c.Edit.DeleteProject(id)
@@ -110,7 +110,7 @@ func (c *Core) SetBack(to int64) error {
 	c.body = back.append(c.body)
 	back.apply(c)
 	e := clockEffect{time: to}
-	for _, item := range c.Current().Items {
+	for _, item := range c.Edit.Current().Items {
 		if item != nil {
 			e.items = append(e.items, clockLimit{item.Ordinal, uint32(to/1e9 + item.Span)})
 		}

@@ -171,7 +171,7 @@ func (e *objectEffect) apply(c *Core) {
 	if !c.objects.Set(o) || !c.derived {
 		return
 	}
-	if err := c.Apply(o); err != nil {
+	if err := c.Edit.Apply(o); err != nil {
 		c.fault = err
 	}
 	if c.making && e.key.Kind == catalog.ObjectItem { // so that its quota's row stands among the first

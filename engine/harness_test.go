@@ -368,9 +368,9 @@ func (b *bed) tick(d time.Duration) {
 
 // importText imports a license file as an operator does.
 func importText(c *Core, text []byte, target catalog.ImportTarget) (*catalog.ImportResult, error) {
-	file, err := c.Current().ParseLicense(text)
+	file, err := c.Edit.Current().ParseLicense(text)
 	if err != nil {
 		return nil, err
 	}
-	return c.ImportLicense(file, target)
+	return c.Edit.ImportLicense(file, target)
 }

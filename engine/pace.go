@@ -143,14 +143,14 @@ func (c *Core) Disputes(s Scope) Disputes {
 // SettleDisputed decides all that is disputed of an item: accepted, it counts as used on
 // the days that it was reported for; rejected, it never does. It returns how much that is.
 func (c *Core) SettleDisputed(item uint32, accept bool) (n uint64, err error) {
-	i := c.Current().ItemAt(item)
+	i := c.Edit.Current().ItemAt(item)
 	switch {
 	case i == nil:
 		return 0, catalog.Refuse(catalog.ErrNotFound, "item", "no item %d", item)
 	case c.Disputes(Scope{Item: item}).Open == 0:
 		return 0, catalog.Refuse(catalog.ErrConflict, "item", "nothing is disputed of item %s", i.Name())
 	}
-	for project := range uint32(len(c.Current().Projects)) {
+	for project := range uint32(len(c.Edit.Current().Projects)) {
 		if open := c.Disputes(Scope{project, item}).Open; project != 0 && open != 0 {
 			c.settle(project, item, open, accept)
 			n += open

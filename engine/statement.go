@@ -68,10 +68,10 @@ func (u *useQuery) close() {
 func (q *StatementQuery) begin(c *Core) error {
 	s := &q.Statement
 	m := ledger.Minute{Time: c.now}
-	if err := q.choose(c.Current()); err != nil {
+	if err := q.choose(c.Edit.Current()); err != nil {
 		return err
 	}
-	for _, item := range c.Current().Items {
+	for _, item := range c.Edit.Current().Items {
 		if item == nil {
 			continue
 		}
@@ -134,13 +134,13 @@ func (q *StatementQuery) findUses(c *Core) {
 	})
 	put := func(k counterKey, u ledger.Use, m Measure) {
 		u.Project = "-"
-		if p := c.Current().ProjectAt(k.project); p != nil {
+		if p := c.Edit.Current().ProjectAt(k.project); p != nil {
 			u.Project = p.ID
 		} else if k.project != 0 {
 			u.Project = "#" + strconv.Itoa(int(k.project))
 		}
 		if k.module != 0 {
-			u.Module = c.Current().Modules[k.module]
+			u.Module = c.Edit.Current().Modules[k.module]
 		}
 		item := items[k.item]
 		item.Uses = append(item.Uses, u)

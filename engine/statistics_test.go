@@ -35,7 +35,7 @@ func (b *bed) second(p *catalog.Project) *catalog.Project {
 	b.t.Helper()
 	var q *catalog.Project
 	b.edit(func(c *Core) (err error) {
-		if q, err = c.CreateProject(p.Organization, "", "Second"); err != nil {
+		if q, err = c.Edit.CreateProject(p.Organization, "", "Second"); err != nil {
 			return err
 		}
 		var items []uint32

@@ -315,7 +315,7 @@ func (c *Core) Unknown(list []Counted) (unknown []string) {
 
 // keyOf is under what something is counted, or what is missing for that.
 func (c *Core) keyOf(u Counted) (k counterKey, missing string) {
-	known := c.Current()
+	known := c.Edit.Current()
 	item, hasItem := known.ItemByName(u.Item)
 	project, hasProject := known.Project(u.Project)
 	module := slices.Index(known.Modules, u.Module)

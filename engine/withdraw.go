@@ -57,7 +57,7 @@ func (c *Core) withdrawDay(list []Withdrawn, k ringKey, uuid *[16]byte, item uin
 		if rec == nil || rec.uuid != *uuid || int64(rec.time) < from || int64(rec.time) >= to || rec.slot&^recordSlot != 0 || rec.count == 0 || item != 0 && uint32(rec.item) != item {
 			continue
 		}
-		of := c.Current().ItemAt(uint32(rec.item))
+		of := c.Edit.Current().ItemAt(uint32(rec.item))
 		if of == nil || !of.ChargeWay.Metered() {
 			continue
 		}

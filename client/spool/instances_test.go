@@ -32,7 +32,7 @@ func TestInstancesBefore(t *testing.T) {
 	}
 	used := uint64(0)
 	check(s.Edit(func(c *engine.Core) error {
-		item := c.Current().Items[len(c.Current().Items)-1]
+		item := c.Edit.Current().Items[len(c.Edit.Current().Items)-1]
 		slot := uint32(began.Unix() / protocol.SlotSeconds)
 		for _, line := range c.Series(engine.Scope{Item: item.Ordinal}, engine.Concurrency, engine.Slot, slot-1, slot+1) {
 			used = max(used, slices.Max(line.Values))

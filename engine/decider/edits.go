@@ -86,7 +86,7 @@ func (s *edits) Decide(y *Cycle) {
 		if e.state.CompareAndSwap(editWaits, editTaken) {
 			start := time.Now()
 			e.err = e.made(y.core)
-			y.core.Current() // what the edit costs is made now
+			y.core.Edit.Current() // what the edit costs is made now
 			y.Stats.EditSeconds.Observe(time.Since(start).Seconds())
 			s.made = append(s.made, e)
 			y.endEntryIfFull()

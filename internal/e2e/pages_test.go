@@ -143,7 +143,7 @@ func (h *history) setUp(t *testing.T, vendor license.PrivateKey) []*catalog.Proj
 			ordinals = append(ordinals, i.Ordinal)
 		}
 		for n := range *pagesProjects - 1 {
-			p, err := c.CreateProject("200001", "", fmt.Sprintf("Project %d", n+2))
+			p, err := c.Edit.CreateProject("200001", "", fmt.Sprintf("Project %d", n+2))
 			if err == nil {
 				_, err = c.EditProject(p.ID, catalog.ProjectEdit{Items: ordinals})
 			}

@@ -480,7 +480,7 @@ func labelOfRefused(w *world) {
 	d.end()
 	label := ""
 	must(w.server.Edit(func(c *engine.Core) error {
-		p, _ := c.Current().Project(w.server.Project())
+		p, _ := c.Edit.Current().Project(w.server.Project())
 		for _, denial := range c.Records(engine.DenialRecords, p.Ordinal, uint32(c.Unix()/86400)) {
 			label = c.RefusedLabel(denial.UUID)
 		}

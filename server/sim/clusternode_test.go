@@ -194,7 +194,7 @@ func (n *clusterNode) decide(pause func(struct{}) bool) {
 			n.err = f(n.cycle)
 		case n.leads > 0:
 			var work []decider.Work
-			if n.cycle.Core().Current().Projects == nil || len(n.cycle.Core().Current().Projects) < 2 {
+			if n.cycle.Core().Edit.Current().Projects == nil || len(n.cycle.Core().Edit.Current().Projects) < 2 {
 				work = append(work, &clusterImport{n.members})
 			} else if n.edit != nil {
 				work, n.edit = append(work, n.edit), nil

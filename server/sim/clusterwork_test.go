@@ -44,7 +44,7 @@ type clusterBatch struct {
 
 func (b *clusterBatch) Decide(y *decider.Cycle) {
 	b.replaced = b.term < b.node.world.term
-	project := y.Core().Current().Projects[1]
+	project := y.Core().Edit.Current().Projects[1]
 	for _, a := range b.asks {
 		var decoder protocol.Decoder
 		d := engine.Decision{Project: project.Ordinal, Generation: project.Generation}

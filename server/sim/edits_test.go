@@ -27,7 +27,7 @@ func someItems(r *rand.Rand, m *naive) (names []string) {
 func itemsEdit(c *engine.Core, names []string, custom bool) catalog.ProjectEdit {
 	edit := catalog.ProjectEdit{DefaultOrder: !custom}
 	for _, name := range names {
-		item, _ := c.Current().ItemByName(name)
+		item, _ := c.Edit.Current().ItemByName(name)
 		edit.Items = append(edit.Items, item.Ordinal)
 	}
 	return edit
@@ -70,7 +70,7 @@ func someShares(r *rand.Rand, m *naive, project string) (shares []naiveShare) {
 func sharesEdit(c *engine.Core, shares []naiveShare) catalog.ProjectEdit {
 	edit := catalog.ProjectEdit{Shares: []catalog.Share{}}
 	for _, s := range shares {
-		item, _ := c.Current().ItemByName(s.name)
+		item, _ := c.Edit.Current().ItemByName(s.name)
 		edit.Shares = append(edit.Shares, catalog.Share{Item: item.Ordinal, Reserve: s.reserve, Cap: s.most})
 	}
 	return edit

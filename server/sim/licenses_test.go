@@ -144,9 +144,9 @@ func (r *runner) trust(s *statement, m []string) error {
 		return err
 	}
 	return r.operator(s, func(c *engine.Core) error {
-		key, err := c.Current().ParseVendorKey(text)
+		key, err := c.Edit.Current().ParseVendorKey(text)
 		if err == nil {
-			c.AddVendorKey(key)
+			c.Edit.AddVendorKey(key)
 		}
 		return err
 	})
@@ -157,7 +157,7 @@ func (r *runner) distrust(s *statement, m []string) error {
 	if err != nil {
 		return err
 	}
-	return r.operator(s, func(c *engine.Core) error { return c.RemoveVendorKey(v.Key.ID, m[2] != "") })
+	return r.operator(s, func(c *engine.Core) error { return c.Edit.RemoveVendorKey(v.Key.ID, m[2] != "") })
 }
 
 // importLicense imports the newest revision, or the one named. Besides failing,

@@ -109,7 +109,7 @@ func newModel(t *testing.T, seed uint64) *model {
 	m.restart()
 	m.revise()
 	m.edit(func(c *engine.Core) error {
-		_, err := c.CreateProject("2001", "second", "Second")
+		_, err := c.Edit.CreateProject("2001", "second", "Second")
 		return err
 	})
 	for _, p := range m.core.Catalog().Projects[1:] {

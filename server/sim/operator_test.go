@@ -55,7 +55,7 @@ func (r *runner) newProject(s *statement, m []string) error {
 	}
 	var p *catalog.Project
 	err := r.operator(s, func(c *engine.Core) (err error) {
-		p, err = c.CreateProject(organization, m[2], m[1])
+		p, err = c.Edit.CreateProject(organization, m[2], m[1])
 		return err
 	})
 	if err == nil && p != nil {
@@ -167,7 +167,7 @@ func (e *projectEdit) share(m []string) error {
 
 func (r *runner) setAddresses(s *statement, m []string) error {
 	return r.operator(s, func(c *engine.Core) error {
-		c.SetAddresses(strings.Split(m[1], ", "))
+		c.Edit.SetAddresses(strings.Split(m[1], ", "))
 		return nil
 	})
 }

@@ -231,9 +231,9 @@ func (v Vendor) Issue(t Terms) ([]byte, error) {
 
 // Import imports a license file's text, as an operator does; it runs in the decider.
 func Import(c *engine.Core, text []byte, target catalog.ImportTarget) (*catalog.ImportResult, error) {
-	file, err := c.Current().ParseLicense(text)
+	file, err := c.Edit.Current().ParseLicense(text)
 	if err != nil {
 		return nil, err
 	}
-	return c.ImportLicense(file, target)
+	return c.Edit.ImportLicense(file, target)
 }

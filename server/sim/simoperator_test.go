@@ -116,7 +116,7 @@ func (s *simulation) unblockAll(c *engine.Core) error {
 func (s *simulation) freeSeat(c *engine.Core, d *simDevice) error {
 	items := sortedKeys(s.naive.items)
 	name := items[s.r.IntN(len(items))]
-	item, _ := c.Current().ItemByName(name)
+	item, _ := c.Edit.Current().ItemByName(name)
 	err := c.FreeSeat(d.uuid, item.Ordinal)
 	var allowed bool
 	s.record(func(m *naive) { allowed = m.free(d.number, name) })

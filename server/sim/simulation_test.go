@@ -183,9 +183,9 @@ func (s *simulation) setUp() {
 	var p, second *catalog.Project
 	run := &simEdit{s, func(c *engine.Core) (err error) {
 		if _, err = Import(c, simLicense(), catalog.ImportTarget{}); err == nil {
-			second, err = c.CreateProject("2001", "second", "Second")
+			second, err = c.Edit.CreateProject("2001", "second", "Second")
 		}
-		p = c.Current().Projects[1]
+		p = c.Edit.Current().Projects[1]
 		return err
 	}}
 	if err := s.cycle.Run([]decider.Work{run}); err != nil || s.err != nil {
@@ -414,7 +414,7 @@ func expectedFault(err error) bool {
 
 // Decide implements decider.Work: it decides, and holds each verdict against the model's.
 func (b *simBatch) Decide(y *decider.Cycle) {
-	project := b.sim.cycle.Core().Current().Projects[1]
+	project := b.sim.cycle.Core().Edit.Current().Projects[1]
 	for _, p := range b.packets {
 		var decoder protocol.Decoder
 		var r protocol.Request
@@ -503,7 +503,7 @@ func (s *simulation) itemName(ordinal uint32) string {
 	if ordinal == 0 {
 		return ""
 	}
-	return s.cycle.Core().Current().Items[ordinal].Name()
+	return s.cycle.Core().Edit.Current().Items[ordinal].Name()
 }
 
 // write runs some of what the checkpoint's writer has to do.
