@@ -23,8 +23,8 @@ var plants = []plant{
 	{
 		"answer before the entry is durable", "engine/decider/cycle.go",
 		"	y.commit()\n	if y.err != nil {\n		return y.err\n	}\n	for _, w := range work {", "	early = work\n	y.commit()\n	for _, w := range early {",
-		"	index, err := y.journal.Append(", "	if grants {\n		<-y.signed\n		grants = false\n	}\n	for _, w := range early {\n		w.Answer()\n	}\n	early = nil\n	index, err := y.journal.Append(",
-		"	y.stepCheckpoint()\n	return nil\n}", "	y.stepCheckpoint()\n	return y.err\n}\n\nvar early []Work",
+		"	start := time.Now()\n	index, err := y.journal.Append(", "	if grants {\n		<-y.signed\n		grants = false\n	}\n	for _, w := range early {\n		w.Answer()\n	}\n	early = nil\n	start := time.Now()\n	index, err := y.journal.Append(",
+		"func (y *Cycle) begin() {", "var early []Work\n\nfunc (y *Cycle) begin() {",
 	},
 	{
 		"append without sync", "storage/journal/journal.go",
@@ -72,7 +72,7 @@ var plants = []plant{
 	},
 	{
 		"an operator's edit that is not in the journal", "engine/edits.go",
-		"	c.body = e.append(c.body)\n	e.apply(c)", "	if key.Kind != catalog.ObjectProject {\n		c.body = e.append(c.body)\n	}\n	e.apply(c)",
+		"data: data}\n	c.body = e.append(c.body)\n	e.apply(c)", "data: data}\n	if key.Kind != catalog.ObjectProject {\n		c.body = e.append(c.body)\n	}\n	e.apply(c)",
 	},
 	{
 		"an operator's edit that a checkpoint leaves out", "engine/state.go",
@@ -149,11 +149,11 @@ var formPlants = []plant{
 var epochPlants = []plant{
 	{
 		"devices do not carry the epoch", "engine/cluster.go",
-		"	if !c.epoch.told() {\n", "	if len(position) > 0 || !c.epoch.told() {\n",
+		"	if !c.cluster.epoch.told() {\n", "	if len(position) > 0 || !c.cluster.epoch.told() {\n",
 	},
 	{
 		"a node takes no notice of a later epoch", "engine/cluster.go",
-		"		c.later.Store(&e)\n", "",
+		"		c.cluster.newerEpoch.Store(&e)\n", "",
 	},
 	{
 		"a recovered node drops what it did not know to be final", "storage/store.go",
@@ -224,7 +224,7 @@ var simFinding = regexp.MustCompile(`after \d+ seeds and [^:]+: seed .*|panic: .
 // TestPlantsFit: what the plants replace stands in the code.
 func TestPlantsFit(t *testing.T) {
 	for _, p := range slices.Concat(plants, clusterPlants, formPlants, epochPlants, copyPlants, raftPlants) {
-		p.source(t)
+		t.Run(p[0], func(t *testing.T) { p.source(t) })
 	}
 }
 
