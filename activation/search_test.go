@@ -43,7 +43,6 @@ func TestStaffFinds(t *testing.T) {
 	b.call("GET", "usage", "", &usage)
 	quota := fmt.Sprint(usage.Usage[0].Renewal)
 
-	b.call("PUT", "accounts/olga", `{"role": "owner", "password": "correct horse"}`, nil)
 	b.call("PUT", "accounts/ann", `{"role": "issuer", "password": "correct horse"}`, nil)
 	jar, err := cookiejar.New(nil)
 	if err != nil {

@@ -128,10 +128,12 @@ func TestSetup(t *testing.T) { // [OPS-2]
 	b.is(err, "setup-done")
 }
 
-// The first account is an owner's, and uses up the setup code.
+// Other accounts may be made before the first owner, who uses up the setup code.
 func TestOwnerComesFirst(t *testing.T) {
 	b := newBed(t)
-	b.is(b.set("bob", accounts.AccountChange{Role: "support", Password: password}), "last-owner")
+	if err := b.set("bob", accounts.AccountChange{Role: "support", Password: password}); err != nil {
+		t.Fatal(err)
+	}
 	b.is(b.set("ann", accounts.AccountChange{Role: "owner", Password: password}), "")
 	b.is(b.set("bob", accounts.AccountChange{Role: "support", Password: password}), "")
 	b.is(b.set("ann", accounts.AccountChange{Role: "issuer"}), "last-owner")

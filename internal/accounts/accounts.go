@@ -128,6 +128,9 @@ func (c *Control) changed(tx Tx, name string, in AccountChange, hash string) (*S
 	if account.Role == c.policy.adminRole() {
 		return account, c.SpendSetupCode()
 	}
+	if account.ID == 0 && c.policy.AnyOrder {
+		return account, nil
+	}
 	return account, c.checkOtherAdmin(tx, name)
 }
 

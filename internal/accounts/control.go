@@ -28,6 +28,8 @@ type Policy struct {
 	Reserved []string
 	// PasskeyOnly refuses the password of an account that has a passkey and no app.
 	PasskeyOnly bool
+	// AnyOrder lets accounts be made before the first administrator.
+	AnyOrder bool
 
 	Program       string // its name in messages, apps and passkeys
 	ResetCommand  string // sets a new password, on the server's machine
