@@ -14,7 +14,10 @@ import (
 	"time"
 
 	"muster/activation/api"
+	"muster/internal/hashcost"
 )
+
+func init() { hashcost.Lower() }
 
 // bed is a running server with something to sell.
 type bed struct {

@@ -20,10 +20,13 @@ import (
 	"muster/admin/admintest"
 	"muster/engine"
 	"muster/internal/accounts"
+	"muster/internal/hashcost"
 	"muster/internal/web"
 	"muster/license"
 	"muster/protocol"
 )
+
+func init() { hashcost.Lower() }
 
 const localToken = "the-machines-own-token"
 

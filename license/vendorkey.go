@@ -15,6 +15,8 @@ import (
 	"strings"
 
 	"golang.org/x/crypto/argon2"
+
+	"muster/internal/hashcost"
 )
 
 // PublicKey is a vendor key as servers and applications hold it.
@@ -295,8 +297,10 @@ func (k PrivateKey) Marshal(passphrase []byte, random io.Reader) ([]byte, error)
 			return nil, fmt.Errorf("no randomness to encrypt the vendor key: %w", err)
 		}
 	}
-	head += defaultCost.String() + "\nSalt: " + encode(salt) + "\n"
-	sealed := passphraseSeal(passphrase, salt, defaultCost).Seal(nonce, nonce, k.Key.Seed(), []byte(head))
+	cost := defaultCost
+	cost.memoryKiB = hashcost.MemoryKiB(cost.memoryKiB)
+	head += cost.String() + "\nSalt: " + encode(salt) + "\n"
+	sealed := passphraseSeal(passphrase, salt, cost).Seal(nonce, nonce, k.Key.Seed(), []byte(head))
 	return []byte(head + "PrivateKey: " + encode(sealed) + "\n"), nil
 }
 

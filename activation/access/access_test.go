@@ -129,11 +129,9 @@ func TestSetup(t *testing.T) { // [OPS-2]
 }
 
 // Other accounts may be made before the first owner, who uses up the setup code.
-func TestOwnerComesFirst(t *testing.T) {
+func TestFirstOwner(t *testing.T) {
 	b := newBed(t)
-	if err := b.set("bob", accounts.AccountChange{Role: "support", Password: password}); err != nil {
-		t.Fatal(err)
-	}
+	b.is(b.set("bob", accounts.AccountChange{Role: "support", Password: password}), "")
 	b.is(b.set("ann", accounts.AccountChange{Role: "owner", Password: password}), "")
 	b.is(b.set("bob", accounts.AccountChange{Role: "support", Password: password}), "")
 	b.is(b.set("ann", accounts.AccountChange{Role: "issuer"}), "last-owner")

@@ -20,10 +20,13 @@ import (
 	"muster/activation/access"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/hashcost"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
 )
+
+func init() { hashcost.Lower() }
 
 const localToken = "the-machines-own"
 

@@ -13,7 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/activation"
+	"muster/internal/hashcost"
 )
+
+func init() { hashcost.Lower() }
 
 // desk is a running server, and the command line beside it.
 type desk struct {

@@ -8,9 +8,12 @@ import (
 	"testing"
 
 	"muster/activation/store"
+	"muster/internal/hashcost"
 	"muster/internal/web"
 	"muster/license"
 )
+
+func init() { hashcost.Lower() }
 
 const at = 1_798_000_000 // in December 2026
 

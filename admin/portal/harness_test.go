@@ -20,9 +20,12 @@ import (
 	"muster/admin/admintest"
 	"muster/engine"
 	"muster/internal/accounts"
+	"muster/internal/hashcost"
 	"muster/license"
 	"muster/protocol"
 )
+
+func init() { hashcost.Lower() }
 
 const (
 	localToken = "the-machines-own-token"

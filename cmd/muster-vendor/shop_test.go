@@ -9,7 +9,10 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/api"
+	"muster/internal/hashcost"
 )
+
+func init() { hashcost.Lower() }
 
 // The script of the guide "Connecting a shop" makes one entitlement of an order, however
 // often it is called. [VEND-7]

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/crypto/argon2"
 
 	"muster/internal/files"
+	"muster/internal/hashcost"
 	"muster/internal/web"
 )
 
@@ -68,9 +69,10 @@ func hashPassword(password string) string {
 	salt := make([]byte, argonSalt)
 	rand.Read(salt)
 	encode := base64.RawStdEncoding.EncodeToString
-	hash := argon2.IDKey([]byte(password), salt, argonTime, argonMemory, argonThreads, argonHash)
+	memory := hashcost.MemoryKiB(argonMemory)
+	hash := argon2.IDKey([]byte(password), salt, argonTime, memory, argonThreads, argonHash)
 	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s",
-		argon2.Version, argonMemory, argonTime, argonThreads, encode(salt), encode(hash))
+		argon2.Version, memory, argonTime, argonThreads, encode(salt), encode(hash))
 }
 
 // passwordMatches compares a password with a stored hash, whatever parameters

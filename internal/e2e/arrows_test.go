@@ -14,7 +14,7 @@ import (
 // arrows says which packages of this module each package may import.
 var arrows = map[string][]string{
 	"protocol":                  {},
-	"license":                   {},
+	"license":                   {"internal/hashcost"},
 	"internal/machine":          {},
 	"license/ledger":            {"license"},
 	"license/ledger/ledgertest": {"license/ledger", "license"},
@@ -29,6 +29,7 @@ var arrows = map[string][]string{
 	"internal/manual":           {},
 	"internal/build":            {},
 	"internal/private":          {},
+	"internal/hashcost":         {},
 	"internal/proof":            {},
 	"internal/tamper":           {},
 	"internal/uplot":            {},
@@ -42,7 +43,7 @@ var arrows = map[string][]string{
 	"internal/browsertest":      {},
 	"internal/certificate":      {"internal/files", "internal/input", "internal/notices"},
 	"internal/chain":            {},
-	"internal/accounts":         {"internal/files", "internal/notices", "internal/web", "internal/web/rest"},
+	"internal/accounts":         {"internal/files", "internal/hashcost", "internal/notices", "internal/web", "internal/web/rest"},
 	"internal/accounts/forms":   {"internal/accounts", "internal/web/pages"},
 	"internal/outbound":         {"internal/input"},
 	"internal/remote":           {"internal/errno", "internal/input", "internal/outbound", "internal/web"},

@@ -16,11 +16,14 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/freeport"
+	"muster/internal/hashcost"
 	"muster/internal/proof"
 	"muster/license"
 	"muster/server"
 	"muster/server/sim"
 )
+
+func init() { hashcost.Lower() }
 
 // world is a vendor, a server in a temporary directory and an imported license.
 type world struct {

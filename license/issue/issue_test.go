@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"muster/internal/proof"
+	"muster/internal/hashcost"
 	"muster/license"
 )
+
+func init() { hashcost.Lower() }
 
 // at is the moment of every operation in tests.
 var at = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC).Unix()
@@ -288,7 +290,6 @@ func TestDoubts(t *testing.T) {
 
 // A key opens that was sealed with a passphrase as an editor's file had it: releases up to 0.3 took its bytes.
 func TestOpenKey(t *testing.T) {
-	proof.Long(t) // each try of a passphrase takes a third of a second
 	const passphrase = "grün"
 	for _, sealed := range []string{passphrase, "\ufeff" + passphrase, "gr\xfcn", "\xff\xfeg\x00r\x00\xfc\x00n\x00"} {
 		pair, err := NewKeyPair("Acme Inc", []byte(sealed))
