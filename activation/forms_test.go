@@ -19,7 +19,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/outbound"
-	"muster/internal/web/walk"
+	"muster/internal/testing/walk"
 )
 
 // visitor is somebody of the staff, whose browser runs no script.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"muster/internal/browsertest"
-	"muster/internal/proof"
+	"muster/internal/testing/browsertest"
+	"muster/internal/testing/proof"
 )
 
 // People see what a table would change before they import it, and what they type into forms

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"muster/activation/access"
-	"muster/internal/web/walk"
+	"muster/internal/testing/walk"
 )
 
 // Every link of the staff's portal leads to a page, and every button works, for each role.

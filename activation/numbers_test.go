@@ -18,7 +18,7 @@ import (
 
 	"muster/activation/api"
 	"muster/activation/store"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

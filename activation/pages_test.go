@@ -10,8 +10,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"muster/internal/browsertest"
-	"muster/internal/proof"
+	"muster/internal/testing/browsertest"
+	"muster/internal/testing/proof"
 	"muster/license/ledger/ledgertest"
 )
 

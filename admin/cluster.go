@@ -52,8 +52,8 @@ type Cluster interface {
 	Wait(edit Edit, seconds int) error
 	// Uncounted is what this node has counted, if the others went on without it. [HA-10]
 	Uncounted(ctx context.Context) (Uncounted, error)
-	// Bring counts what a node has counted that this cluster went on without.
-	Bring(edit Edit, u *Uncounted) (Brought, error)
+	// Merge counts what a node has counted that this cluster went on without.
+	Merge(edit Edit, u *Uncounted) (Brought, error)
 }
 
 // Uncounted is what a node has counted that its cluster went on without.
@@ -306,7 +306,7 @@ func (a *clusterAPI) uncounted(r *http.Request) (Uncounted, error) {
 }
 
 func (a *clusterAPI) bring(r *http.Request, in Uncounted) (Brought, error) {
-	out, err := a.Cluster.Bring(a.recorded(r, "cluster.import", in.Node, nil), &in)
+	out, err := a.Cluster.Merge(a.recorded(r, "cluster.import", in.Node, nil), &in)
 	if err != nil {
 		return Brought{}, refuseCluster(err)
 	}

@@ -8,13 +8,8 @@
 //	certificate ── names ──> server UUID      (a hash of the server's keys: ServerIdentity.UUID)
 //	server key ── signs ──> batch root ──> grant
 //
-// A vendor works in this order:
-//
-//	key, _ := license.GenerateKey("Acme Inc", rand.Reader)     // once, offline
-//	file, _ := license.Draft(header, items, now)               // status New
-//	file, _ = license.Activate(file, []license.UUID{id}, now)  // bound to a server
-//	text, _ := file.Sign(key)                                  // what travels by mail
-//	file, _ = license.Revise(file, change, later)              // next revision of the same license
+// A vendor calls GenerateKey once, then Draft, Activate and File.Sign for each license, as the example
+// shows. Revise makes the next revision of a license.
 //
 // A server calls Parse and then CheckImport; nothing of a file is to be used before both have succeeded [FILE-1].
 //

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"muster/internal/allocation"
+	"muster/internal/testing/allocation"
 )
 
 // The saved seeds are made of the example batch; -update-license writes them again.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"muster/internal/allocation"
-	"muster/internal/proof"
+	"muster/internal/testing/allocation"
+	"muster/internal/testing/proof"
 )
 
 // fileBytes is what a license file of a few items costs to parse, whatever its length.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"muster/internal/allocation"
+	"muster/internal/testing/allocation"
 )
 
 // The saved seeds are made of the examples; -update writes them again. What a

@@ -25,7 +25,7 @@ import (
 	"muster/internal/certificate"
 	"muster/internal/machine"
 	"muster/license"
-	"muster/server/adminplane"
+	"muster/server/adminserver"
 	"muster/server/replica"
 )
 
@@ -66,15 +66,15 @@ type Config struct {
 	HTTPKey  string // file
 	HTTPTLS  bool   // with the certificate that the server makes, unless HTTPCert is given
 
-	Admin         string           // host:port of the admin API, "": none
-	AdminPorts    adminplane.Ports // open already, of a server that begins again
-	AdminHosts    []string         // names under which it is reached
-	AdminProxies  []netip.Prefix   // networks of proxies whose X-Forwarded-For is believed
-	HTTPProxies   []netip.Prefix   // the same in front of the HTTP address for devices; nil: those of Guards
-	AdminTLS      bool             // with a certificate that the server makes, unless AdminCert is given
-	AdminCert     string           // file
-	AdminKey      string           // file
-	Metrics       string           // host:port for health and metrics alone, "": the admin API's
+	Admin         string            // host:port of the admin API, "": none
+	AdminPorts    adminserver.Ports // open already, of a server that begins again
+	AdminHosts    []string          // names under which it is reached
+	AdminProxies  []netip.Prefix    // networks of proxies whose X-Forwarded-For is believed
+	HTTPProxies   []netip.Prefix    // the same in front of the HTTP address for devices; nil: those of Guards
+	AdminTLS      bool              // with a certificate that the server makes, unless AdminCert is given
+	AdminCert     string            // file
+	AdminKey      string            // file
+	Metrics       string            // host:port for health and metrics alone, "": the admin API's
 	AlertInterval time.Duration
 	// AlertLinkLocal lets mails and webhooks go to link-local and metadata addresses.
 	AlertLinkLocal bool

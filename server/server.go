@@ -15,7 +15,7 @@ import (
 	"muster/engine/session"
 	"muster/internal/notices"
 	"muster/protocol"
-	"muster/server/adminplane"
+	"muster/server/adminserver"
 	"muster/server/parts"
 	"muster/server/replica"
 	"muster/storage"
@@ -26,8 +26,8 @@ import (
 // and the admin plane.
 type Server struct {
 	parts.Parts
-	Replica *replica.Replica  // its part in a cluster; nil: a single server
-	Plane   *adminplane.Plane // nil until the device port is open
+	Replica *replica.Replica    // its part in a cluster; nil: a single server
+	Plane   *adminserver.Server // nil until the device port is open
 	// Fingerprint is that of the admin API's certificate, "" without TLS.
 	Fingerprint string
 	Fresh       bool // the data directory was made by this start
@@ -113,7 +113,7 @@ func (s *Server) openPlane() error {
 	if err != nil {
 		return err
 	}
-	s.Plane, err = adminplane.Open(&s.Parts, adminplane.Config{
+	s.Plane, err = adminserver.Open(&s.Parts, adminserver.Config{
 		Replica: s.Replica, Cluster: s.Cluster(),
 		Ports: c.AdminPorts, Listen: c.Admin, TLS: secure, Hosts: c.AdminHosts, Proxies: c.AdminProxies, Metrics: c.Metrics, MetricsToken: c.MetricsToken,
 		AlertInterval: c.AlertInterval, AlertLinkLocal: c.AlertLinkLocal,

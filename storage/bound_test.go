@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"muster/engine"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/protocol"
 )
 

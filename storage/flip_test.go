@@ -17,7 +17,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/engine/table"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/storage/journal"
 )

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"muster/engine/table"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // victimDir is where the child of TestKilledWhileRenewing works.

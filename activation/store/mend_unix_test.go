@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"muster/internal/tamper"
+	"muster/internal/testing/tamper"
 	"os"
 	"path/filepath"
 	"testing"

@@ -8,7 +8,7 @@ import (
 
 	"muster/admin/access"
 	"muster/internal/accounts"
-	"muster/internal/web/walk"
+	"muster/internal/testing/walk"
 )
 
 // Every link of every page leads to a page, and every button works, for each role.

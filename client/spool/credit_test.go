@@ -14,7 +14,7 @@ import (
 	"muster/client/spool"
 	"muster/engine"
 	"muster/internal/files"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/sdk/testserver"
 )

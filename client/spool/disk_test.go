@@ -12,7 +12,7 @@ import (
 
 	"muster/client/spool"
 	"muster/internal/files"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // faultyDisk fails at one of its operations: before it was done or after, as a full

@@ -3,8 +3,8 @@ package spool_test
 import (
 	"testing"
 
-	"muster/internal/faults"
-	"muster/internal/proof"
+	"muster/internal/testing/faults"
+	"muster/internal/testing/proof"
 )
 
 // TestFailedCalls fails one system call at a time of a process that adds and sends. It goes on

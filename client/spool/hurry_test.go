@@ -11,7 +11,7 @@ import (
 
 	"muster/client/spool"
 	"muster/internal/files"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

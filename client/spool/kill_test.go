@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"muster/client/spool"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

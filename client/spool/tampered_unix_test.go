@@ -11,7 +11,7 @@ import (
 
 	"muster/client/spool"
 	"muster/internal/files"
-	"muster/internal/tamper"
+	"muster/internal/testing/tamper"
 )
 
 // Each file of a device's directory is deleted, moved and replaced while a process works, one at a time, and a second

@@ -12,7 +12,7 @@ import (
 	"muster/client"
 	"muster/client/spool"
 	"muster/internal/machine"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/sdk/testserver"
 )

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"testing"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/sdk/native"
 	"muster/sdk/testserver"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster/bench/lab"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // muster builds the program that is measured, and this one beside it.

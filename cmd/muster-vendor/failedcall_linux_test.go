@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"muster/activation/store"
-	"muster/internal/faults"
-	"muster/internal/proof"
+	"muster/internal/testing/faults"
+	"muster/internal/testing/proof"
 )
 
 // TestFailedCalls fails one system call at a time of a server under orders. It goes on, or it

@@ -19,7 +19,7 @@ import (
 
 	"muster/activation/api"
 	"muster/activation/store"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

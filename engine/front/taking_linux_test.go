@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // held keeps a loop busy until it is closed.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"muster/internal/browsertest"
-	"muster/internal/proof"
+	"muster/internal/testing/browsertest"
+	"muster/internal/testing/proof"
 )
 
 // pages are all pages of the portal that a viewer may see, named from its root.

@@ -19,7 +19,7 @@ import (
 
 	"muster/admin"
 	"muster/cmd/muster/program"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/server"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"muster/admin"
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

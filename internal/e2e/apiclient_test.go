@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // noRedirects is a client that shows redirects instead of following them.

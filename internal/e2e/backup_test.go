@@ -20,7 +20,7 @@ import (
 
 	"muster/bench"
 	"muster/cmd/muster/program"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // runMuster runs any command line.

@@ -19,8 +19,8 @@ import (
 	"muster/bench"
 	"muster/client"
 	"muster/cmd/muster/program"
-	"muster/internal/faults"
-	"muster/internal/proof"
+	"muster/internal/testing/faults"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 )

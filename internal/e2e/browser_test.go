@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"muster/admin"
-	"muster/internal/browsertest"
+	"muster/internal/testing/browsertest"
 	"muster/server"
 )
 

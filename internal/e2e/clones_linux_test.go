@@ -14,7 +14,7 @@ import (
 	"muster/admin"
 	"muster/bench"
 	"muster/client"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // clone starts the machine of a node once more, in a network of its own: it has the same files, and another address.

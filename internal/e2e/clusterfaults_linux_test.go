@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // TestClusterFaults runs five real nodes under load, and kills or freezes them, one,

@@ -19,7 +19,7 @@ import (
 	"muster/admin"
 	"muster/bench"
 	"muster/cmd/muster/program"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // guideRow is a row of the table in docs/guides/cluster.md.

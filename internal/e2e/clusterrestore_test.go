@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license/ledger"
 )
 

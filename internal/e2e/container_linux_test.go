@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // TestContainer runs what the last stage of deploy/Dockerfile makes, without a

@@ -15,7 +15,7 @@ import (
 
 	"muster/bench"
 	"muster/cmd/muster/program"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // built is the real program, built once for all tests

@@ -20,7 +20,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"muster/internal/browsertest"
+	"muster/internal/testing/browsertest"
 	"muster/internal/uplot"
 )
 

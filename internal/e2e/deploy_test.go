@@ -15,7 +15,7 @@ import (
 
 	"muster/cmd/muster/program"
 	"muster/internal/build"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 func TestVersion(t *testing.T) {

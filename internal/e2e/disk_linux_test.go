@@ -13,7 +13,7 @@ import (
 
 	"muster/client"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/storage"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

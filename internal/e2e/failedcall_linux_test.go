@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"muster/bench"
-	"muster/internal/faults"
-	"muster/internal/proof"
+	"muster/internal/testing/faults"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"muster/admin"
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // Who makes a change on a node that does not lead sees it there at once. [HA-7]

@@ -19,7 +19,7 @@ import (
 	"muster/client"
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 	"muster/server"

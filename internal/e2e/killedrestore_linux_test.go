@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"muster/engine"
-	"muster/internal/faults"
 	"muster/internal/machine"
-	"muster/internal/proof"
+	"muster/internal/testing/faults"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/storage"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // loseOn drops so many of a hundred packets that nodes get from each other.

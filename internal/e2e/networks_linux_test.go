@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // insideNetworks tells a test that it runs in the hub of new networks, and names them.

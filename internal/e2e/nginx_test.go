@@ -15,7 +15,7 @@ import (
 	"muster/admin"
 	"muster/client"
 	"muster/internal/freeport"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"muster/admin"
 	"muster/bench"
-	"muster/internal/faults"
-	"muster/internal/proof"
+	"muster/internal/testing/faults"
+	"muster/internal/testing/proof"
 )
 
 // networkStory is what happens to three nodes in networks of their own, while devices report all the time.

@@ -13,7 +13,7 @@ import (
 	"muster/bench"
 	"muster/client"
 	"muster/cmd/muster/program"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // oldEpoch is what nodes log when a device reports a later epoch.

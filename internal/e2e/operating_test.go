@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"muster/cmd/muster/program"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/protocol"
 )
 
@@ -265,7 +265,7 @@ func TestStartFaultsAreDocumented(t *testing.T) {
 			}
 		}
 	}
-	for _, path := range []string{"storage/datadir.go", "storage/identity.go", "storage/store.go", "storage/badger.go", "storage/manifest.go", "server/server.go", "server/adminplane/plane.go", "server/config.go", "cmd/muster/program/serve.go"} {
+	for _, path := range []string{"storage/datadir.go", "storage/identity.go", "storage/store.go", "storage/badger.go", "storage/manifest.go", "server/server.go", "server/adminserver/server.go", "server/config.go", "cmd/muster/program/serve.go"} {
 		for _, text := range errorTexts(t, "../../"+path) {
 			// An error that wraps another one leaves the remedy to that.
 			if !strings.Contains(text, "%w") && !slices.ContainsFunc(pieces, func(p string) bool { return strings.Contains(text, p) }) {

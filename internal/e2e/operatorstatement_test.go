@@ -8,7 +8,7 @@ import (
 
 	"muster/client"
 	"muster/cmd/muster/program"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license/ledger"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // All connections between nodes are cut for longer than TCP waits between two tries. When they are

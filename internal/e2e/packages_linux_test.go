@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // The packages are built, installed, upgraded and removed with their own scripts.

@@ -29,7 +29,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/machine"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 	"muster/server/sim"

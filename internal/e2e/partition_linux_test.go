@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // TestPartitions cuts the lines between three real nodes, in one direction or in both, while

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"muster/bench"
-	"muster/internal/browsertest"
-	"muster/internal/proof"
+	"muster/internal/testing/browsertest"
+	"muster/internal/testing/proof"
 )
 
 // An admin makes a passkey on a node of a cluster and logs in with it on each of them, whichever

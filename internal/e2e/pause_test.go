@@ -14,7 +14,7 @@ import (
 
 	"muster/bench"
 	"muster/cmd/muster/program"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 var (

@@ -17,7 +17,7 @@ import (
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // pod is one of the StatefulSet, as processes in a network of their own.

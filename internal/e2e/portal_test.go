@@ -18,17 +18,17 @@ import (
 	"muster/admin"
 	"muster/admin/access"
 	"muster/client"
-	"muster/internal/browsertest"
-	"muster/internal/proof"
+	"muster/internal/testing/browsertest"
+	"muster/internal/testing/proof"
 	"muster/license"
-	"muster/server/adminplane"
+	"muster/server/adminserver"
 )
 
 // The first visit, with the code that the server wrote at its first start
 // [OPS-2].
 func TestPortalFirstVisit(t *testing.T) {
 	w := newWorld(t)
-	code, err := readSecret(w.p.Path(adminplane.SetupFile))
+	code, err := readSecret(w.p.Path(adminserver.SetupFile))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // TestPowerCut cuts the file system of a server under load off from its disk,

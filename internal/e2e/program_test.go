@@ -17,7 +17,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/freeport"
 	"muster/internal/hashcost"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/server"
 	"muster/server/sim"

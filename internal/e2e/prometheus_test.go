@@ -20,7 +20,7 @@ import (
 	"muster/bench"
 	"muster/client"
 	"muster/internal/freeport"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 )

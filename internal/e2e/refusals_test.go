@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"muster/client"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 )

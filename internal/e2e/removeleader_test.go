@@ -8,7 +8,7 @@ import (
 
 	"muster/admin"
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // The node that leads is removed by way of another one: it hands over, passes the answer on, and ends. [HA-7]

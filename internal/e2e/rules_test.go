@@ -21,7 +21,7 @@ import (
 
 	"muster/admin"
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // scraped is what Prometheus has of some servers at one moment, by series: the text of values for

@@ -10,7 +10,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"muster/internal/browsertest"
+	"muster/internal/testing/browsertest"
 	"muster/license"
 )
 

@@ -10,7 +10,7 @@ import (
 	"muster/bench"
 	"muster/client"
 	"muster/cmd/muster/program"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

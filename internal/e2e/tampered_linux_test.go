@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"muster/cmd/muster/program"
-	"muster/internal/proof"
-	"muster/internal/tamper"
+	"muster/internal/testing/proof"
+	"muster/internal/testing/tamper"
 )
 
 // Each file of a running server is deleted, moved and replaced, one at a time. No second server starts on the

@@ -11,8 +11,8 @@ import (
 
 	"muster/admin"
 	"muster/client"
-	"muster/internal/browsertest"
-	"muster/internal/proof"
+	"muster/internal/testing/browsertest"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 )

@@ -12,7 +12,7 @@ import (
 	"muster/admin"
 	"muster/bench"
 	"muster/client"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // command runs muster for a server, as its operator does.

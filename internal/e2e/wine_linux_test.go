@@ -15,7 +15,7 @@ import (
 
 	"muster/bench"
 	"muster/internal/freeport"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

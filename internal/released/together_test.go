@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"muster/bench"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"muster/bench"
 	"muster/cmd/muster/program"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 

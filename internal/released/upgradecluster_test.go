@@ -12,7 +12,7 @@ import (
 
 	"muster/bench"
 	"muster/client"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/sdk/testserver"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // TestGo runs the suite against the Go SDK.

@@ -9,7 +9,7 @@ import (
 
 	"muster/internal/certificate"
 	"muster/internal/notices"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/server"
 )
 

@@ -22,7 +22,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/freeport"
 	"muster/internal/machine"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/server"
 	"muster/server/replica"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/server"
 	"muster/server/replica"
 	"muster/storage/cluster"

@@ -14,7 +14,7 @@ import (
 	"muster/admin"
 	"muster/engine"
 	"muster/internal/freeport"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license/ledger"
 	"muster/server"
 	"muster/server/replica"

@@ -12,7 +12,7 @@ import (
 	"muster/engine"
 	"muster/internal/freeport"
 	"muster/internal/machine"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/server/replica"
 	"muster/storage/cluster"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"muster/admin"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/internal/web"
 	"muster/server/replica"
 	"muster/storage"

@@ -84,7 +84,7 @@ func (s Single) Uncounted(context.Context) (admin.Uncounted, error) {
 	return admin.Uncounted{}, admin.ErrNoCluster
 }
 
-// Bring implements [admin.Cluster].
-func (s Single) Bring(admin.Edit, *admin.Uncounted) (admin.Brought, error) {
+// Merge implements [admin.Cluster].
+func (s Single) Merge(admin.Edit, *admin.Uncounted) (admin.Brought, error) {
 	return admin.Brought{}, admin.ErrNoCluster
 }

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/storage/cluster"
 )
 

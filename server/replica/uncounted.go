@@ -44,11 +44,11 @@ func (r *Replica) tail() (from uint64, list [][]byte, err error) {
 	return from, list, err
 }
 
-// bringMax is how many streams or counts one edit takes, so that devices wait for milliseconds only.
-const bringMax = 10_000
+// mergeMax is how many streams or counts one edit takes, so that devices wait for milliseconds only.
+const mergeMax = 10_000
 
-// Bring implements [admin.Cluster].
-func (r *Replica) Bring(edit admin.Edit, u *admin.Uncounted) (b admin.Brought, err error) {
+// Merge implements [admin.Cluster].
+func (r *Replica) Merge(edit admin.Edit, u *admin.Uncounted) (b admin.Brought, err error) {
 	switch m := r.members.Load(); {
 	case u.Cluster == m.Cluster:
 		return b, errors.New("these reports were counted in this very cluster: nothing is missing")
@@ -65,15 +65,15 @@ func (r *Replica) Bring(edit admin.Edit, u *admin.Uncounted) (b admin.Brought, e
 		}
 		return nil
 	})
-	for some := range slices.Chunk(u.Last, bringMax) {
+	for some := range slices.Chunk(u.Last, mergeMax) {
 		if err == nil {
 			err = r.edit(func(c *engine.Core) error { c.MergeLast(some); return nil })
 		}
 	}
-	for len(u.Counts) > bringMax && err == nil {
+	for len(u.Counts) > mergeMax && err == nil {
 		uses := uint64(0)
-		err = r.edit(func(c *engine.Core) error { uses = c.Merge(u.Counts[:bringMax]); return nil })
-		b.Uses, u.Counts = b.Uses+uses, u.Counts[bringMax:]
+		err = r.edit(func(c *engine.Core) error { uses = c.Merge(u.Counts[:mergeMax]); return nil })
+		b.Uses, u.Counts = b.Uses+uses, u.Counts[mergeMax:]
 	}
 	if err != nil {
 		return b, err

@@ -9,7 +9,7 @@ import (
 	"testing/cryptotest"
 	"time"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/storage/journal/simdisk"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // plant is a known bug: its name, a file of the product, and texts in it with

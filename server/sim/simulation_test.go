@@ -18,7 +18,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/engine/decider"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 	"muster/storage"

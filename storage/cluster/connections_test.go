@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"muster/internal/freeport"
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // echoing are connections whose admin purpose says what it hears.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 	"muster/storage/journal"
 )
 

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"muster/internal/tamper"
+	"muster/internal/testing/tamper"
 	"muster/storage/journal"
 )
 

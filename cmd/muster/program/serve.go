@@ -23,7 +23,7 @@ import (
 	"muster/internal/remote"
 	"muster/internal/systemd"
 	"muster/server"
-	"muster/server/adminplane"
+	"muster/server/adminserver"
 	"muster/server/replica"
 )
 
@@ -135,7 +135,7 @@ func Announce(w io.Writer, s *server.Server, data string) {
 	} else if len(s.Store.Core.Catalog().Trusted.List()) == 0 && !remote.Exists(s.Path(replica.File)) { // a cluster has its own
 		fmt.Fprintf(w, "  no vendor key is trusted yet, so no license can be imported:\n    muster vendor-key add FILE.pub\n")
 	}
-	if code := s.Path(adminplane.SetupFile); remote.Exists(code) {
+	if code := s.Path(adminserver.SetupFile); remote.Exists(code) {
 		fmt.Fprintf(w, "  first login: the one-time setup code is in %s\n", code)
 	}
 	fmt.Fprintln(w, "ready")

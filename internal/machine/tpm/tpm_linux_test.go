@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-tpm/tpm2"
 	"github.com/google/go-tpm/tpm2/transport/linuxudstpm"
 
-	"muster/internal/proof"
+	"muster/internal/testing/proof"
 )
 
 // softwareTPM runs Debian's swtpm with the state in a directory, until stop.

@@ -1,6 +1,6 @@
-// Package adminplane is the HTTP side of a license server for people and for what watches it: the API, the
+// Package adminserver is the HTTP side of a license server for people and for what watches it: the API, the
 // portal, health and metrics.
-package adminplane
+package adminserver
 
 import (
 	"context"
@@ -48,8 +48,8 @@ type Config struct {
 	AlertLinkLocal bool
 }
 
-// Plane is the admin plane of a license server.
-type Plane struct {
+// Server is the admin plane of a license server: its API, portal and metrics.
+type Server struct {
 	API        *admin.Admin // nil without an admin port
 	Address    string       // host:port where it listens, "" without one
 	URL        string       // of the admin API, "" without one
@@ -65,96 +65,96 @@ type Plane struct {
 
 // Open opens the admin port, and that of metrics if it has one of its own. The API answers 503
 // until Recovered. A server without an admin port has a plane without ports.
-func Open(server *parts.Parts, config Config) (*Plane, error) {
-	p := &Plane{Ports: config.Ports, server: server, config: config}
+func Open(server *parts.Parts, config Config) (*Server, error) {
+	a := &Server{Ports: config.Ports, server: server, config: config}
 	if config.Listen == "" {
-		return p, nil
+		return a, nil
 	}
-	if err := p.open(); err != nil {
+	if err := a.open(); err != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), parts.CloseTimeout)
 		defer cancel()
-		return nil, errors.Join(err, p.Close(ctx))
+		return nil, errors.Join(err, a.Close(ctx))
 	}
-	return p, nil
+	return a, nil
 }
 
 // Recovered says that the server's state is there.
-func (p *Plane) Recovered() { p.serving.Store(true) }
+func (a *Server) Recovered() { a.serving.Store(true) }
 
 // Note writes into the audit and the ledger what the state does not know yet of this server's past,
 // and makes a setup code where there is no way in.
-func (p *Plane) Note() error {
-	if p.API == nil { // a server without an admin port has no audit of its own
+func (a *Server) Note() error {
+	if a.API == nil { // a server without an admin port has no audit of its own
 		return nil
 	}
-	if p.config.Replica == nil {
-		if err := errors.Join(p.API.RecordRestores(context.Background(), p.server.Restores()), p.offerSetup()); err != nil {
+	if a.config.Replica == nil {
+		if err := errors.Join(a.API.RecordRestores(context.Background(), a.server.Restores()), a.offerSetup()); err != nil {
 			return err
 		}
 	}
-	if losses := p.server.Identity.Losses; p.server.Dir.Fresh && len(losses) > 0 {
-		return p.API.RecordLoss(context.Background(), losses)
+	if losses := a.server.Identity.Losses; a.server.Dir.Fresh && len(losses) > 0 {
+		return a.API.RecordLoss(context.Background(), losses)
 	}
 	return nil
 }
 
 // offerSetup makes a setup code where there is no account and no code, as after a restore.
-func (p *Plane) offerSetup() error {
-	needed, err := p.API.NeedsSetup(context.Background())
+func (a *Server) offerSetup() error {
+	needed, err := a.API.NeedsSetup(context.Background())
 	if err == nil && needed {
-		_, err = accounts.SecretFile(p.server.Path(SetupFile))
+		_, err = accounts.SecretFile(a.server.Path(SetupFile))
 	}
 	return err
 }
 
-func (p *Plane) open() error {
-	token, err := accounts.SecretFile(p.server.Path(admin.TokenFile))
+func (a *Server) open() error {
+	token, err := accounts.SecretFile(a.server.Path(admin.TokenFile))
 	if err != nil {
 		return err
 	}
-	if p.server.Dir.Fresh && !p.server.Dir.Replicated {
-		if _, err := accounts.SecretFile(p.server.Path(SetupFile)); err != nil {
+	if a.server.Dir.Fresh && !a.server.Dir.Replicated {
+		if _, err := accounts.SecretFile(a.server.Path(SetupFile)); err != nil {
 			return err
 		}
 	}
-	l, err := listen(&p.Ports.admin, "--admin", p.config.Listen)
+	l, err := listen(&a.Ports.admin, "--admin", a.config.Listen)
 	if err != nil {
 		return err
 	}
-	p.Address = l.Addr().String()
+	a.Address = l.Addr().String()
 	scheme := "http://"
-	if p.config.TLS != nil {
+	if a.config.TLS != nil {
 		scheme = "https://"
 	}
-	p.URL = scheme + web.Reachable(p.Address)
-	p.API = admin.New(p.apiConfig(token))
-	p.API.Metrics.MustRegister(metrics.NewRuntimeCollector(p.runtimeSource()))
+	a.URL = scheme + web.Reachable(a.Address)
+	a.API = admin.New(a.apiConfig(token))
+	a.API.Metrics.MustRegister(metrics.NewRuntimeCollector(a.runtimeSource()))
 	ctx, cancel := context.WithCancel(context.Background())
-	p.endLoops = cancel
-	p.serve(l, p.handler(), connectionsMax).RegisterOnShutdown(p.API.EndEvents)
-	if err := storage.WriteFile(p.server.Path(admin.URLFile), []byte(p.URL+"\n")); err != nil {
+	a.endLoops = cancel
+	a.serve(l, a.handler(), connectionsMax).RegisterOnShutdown(a.API.EndEvents)
+	if err := storage.WriteFile(a.server.Path(admin.URLFile), []byte(a.URL+"\n")); err != nil {
 		return err
 	}
-	go p.API.RunAlerts(ctx)
-	if p.config.Metrics == "" {
+	go a.API.RunAlerts(ctx)
+	if a.config.Metrics == "" {
 		return nil
 	}
-	if l, err = listen(&p.Ports.metrics, "--metrics-listen", p.config.Metrics); err != nil {
+	if l, err = listen(&a.Ports.metrics, "--metrics-listen", a.config.Metrics); err != nil {
 		return err
 	}
-	p.MetricsURL = scheme + web.Reachable(l.Addr().String())
-	p.serve(l, healthHandler(p.API.Handler()), parts.MetricsConnectionsMax)
+	a.MetricsURL = scheme + web.Reachable(l.Addr().String())
+	a.serve(l, healthHandler(a.API.Handler()), parts.MetricsConnectionsMax)
 	return nil
 }
 
-func (p *Plane) apiConfig(token string) admin.Config {
-	public := p.server.Identity.Public
+func (a *Server) apiConfig(token string) admin.Config {
+	public := a.server.Identity.Public
 	return admin.Config{
-		LicenseServer: licenseServer{p}, Cluster: p.config.Cluster, Clustered: p.config.Replica != nil, Version: build.Version(), Started: p.server.Started,
-		HandshakeKey: public.HandshakeKey, ID: public.UUID(), Mode: public.Mode, Moved: p.server.Identity.Moved,
-		Hosts: p.config.Hosts, ProxiedFrom: p.config.Proxies, LocalToken: token, URL: p.URL,
-		AlertInterval: p.config.AlertInterval, AlertReach: outbound.Reach{LinkLocal: p.config.AlertLinkLocal, Flag: "--alert-link-local"},
-		MetricsToken: p.config.MetricsToken, Metrics: metrics.NewRegistry(build.Version()), Log: p.server.Log,
+		LicenseServer: licenseServer{a}, Cluster: a.config.Cluster, Clustered: a.config.Replica != nil, Version: build.Version(), Started: a.server.Started,
+		HandshakeKey: public.HandshakeKey, ID: public.UUID(), Mode: public.Mode, Moved: a.server.Identity.Moved,
+		Hosts: a.config.Hosts, ProxiedFrom: a.config.Proxies, LocalToken: token, URL: a.URL,
+		AlertInterval: a.config.AlertInterval, AlertReach: outbound.Reach{LinkLocal: a.config.AlertLinkLocal, Flag: "--alert-link-local"},
+		MetricsToken: a.config.MetricsToken, Metrics: metrics.NewRegistry(build.Version()), Log: a.server.Log,
 	}
 }
 
@@ -240,14 +240,14 @@ func (l *lent) Close() error {
 const connectionsMax = parts.ReservedFiles / 2
 
 // handler serves the API, and the portal where the API is not.
-func (p *Plane) handler() http.Handler {
-	api := p.API.Handler()
+func (a *Server) handler() http.Handler {
+	api := a.API.Handler()
 	mux := http.NewServeMux()
 	mux.Handle("/api/", api)
 	for _, path := range healthPaths {
 		mux.Handle(path, api)
 	}
-	mux.Handle("/", p.API.Guarded(portal.New(portal.Config{API: api, OldKeys: p.API.OldKeys, Now: p.server.Now, Log: p.server.Log})))
+	mux.Handle("/", a.API.Guarded(portal.New(portal.Config{API: api, OldKeys: a.API.OldKeys, Now: a.server.Now, Log: a.server.Log})))
 	return mux
 }
 
@@ -271,45 +271,45 @@ type served struct {
 }
 
 // serve serves a port until Close.
-func (p *Plane) serve(l *lent, handler http.Handler, connectionsMax int) *http.Server {
-	connections := &web.Connections{Max: connectionsMax, Known: p.config.Proxies}
+func (a *Server) serve(l *lent, handler http.Handler, connectionsMax int) *http.Server {
+	connections := &web.Connections{Max: connectionsMax, Known: a.config.Proxies}
 	port := web.Port{
-		Name: "the admin port", TLS: p.config.TLS, Connections: connections, Trust: "muster --ca", Notices: p.server.Notices,
+		Name: "the admin port", TLS: a.config.TLS, Connections: connections, Trust: "muster --ca", Notices: a.server.Notices,
 		Failed: func(err error) {
-			p.server.Log.Error("an HTTP port ended; devices are served on", "address", l.Addr(), "error", err)
+			a.server.Log.Error("an HTTP port ended; devices are served on", "address", l.Addr(), "error", err)
 		},
 	}
 	server := port.Serve(l, handler)
-	p.served = append(p.served, served{l, connections, server})
+	a.served = append(a.served, served{l, connections, server})
 	return server
 }
 
 // Close closes the ports for good.
-func (p *Plane) Close(ctx context.Context) error {
-	if p.endLoops != nil {
-		_ = os.Remove(p.server.Path(admin.URLFile)) // no server to find there any more
+func (a *Server) Close(ctx context.Context) error {
+	if a.endLoops != nil {
+		_ = os.Remove(a.server.Path(admin.URLFile)) // no server to find there any more
 	}
-	err := p.Pause(ctx)
-	p.Ports.Close()
+	err := a.Pause(ctx)
+	a.Ports.Close()
 	return err
 }
 
 // Pause ends the plane of a server that begins again in a moment, and leaves its ports open for the next one.
 // It lets requests under way end, until ctx does.
-func (p *Plane) Pause(ctx context.Context) error {
-	if p.endLoops == nil {
+func (a *Server) Pause(ctx context.Context) error {
+	if a.endLoops == nil {
 		return nil
 	}
-	p.endLoops()
+	a.endLoops()
 	var errs []error
-	for _, s := range p.served {
+	for _, s := range a.served {
 		s.port.stopAccepting()
 	}
-	for _, s := range p.served {
+	for _, s := range a.served {
 		s.connections.AwaitRequests()
 		err := s.server.Shutdown(ctx)
 		if errors.Is(err, context.DeadlineExceeded) {
-			p.server.Log.Warn("requests to the admin port that took too long were cut off: the server stops")
+			a.server.Log.Warn("requests to the admin port that took too long were cut off: the server stops")
 			err = s.server.Close()
 		}
 		errs = append(errs, err)
@@ -319,15 +319,15 @@ func (p *Plane) Pause(ctx context.Context) error {
 
 // condition says whether this node serves devices, and if not, why. /readyz, the API, the portal and the
 // commands show these words. [HA-11]
-func (p *Plane) condition() admin.Condition {
-	switch r := p.config.Replica; {
-	case !p.serving.Load():
+func (a *Server) condition() admin.Condition {
+	switch r := a.config.Replica; {
+	case !a.serving.Load():
 		return admin.Condition{State: admin.StateStarting, Text: "this server reads its state, and serves devices afterwards"}
-	case p.server.Service.Ready():
+	case a.server.Service.Ready():
 		return admin.Condition{State: admin.StateServing, Text: "devices are served"}
 	case r != nil:
 		return r.Condition()
-	case p.server.Disk.Low.Load():
+	case a.server.Disk.Low.Load():
 		return admin.Condition{State: admin.StateNotServing, Text: "the disk is nearly full: devices are not served until there is room again"}
 	}
 	return admin.Condition{State: admin.StateNotServing, Text: "this server starts or stops"}

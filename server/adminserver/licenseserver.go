@@ -1,4 +1,4 @@
-package adminplane
+package adminserver
 
 import (
 	"context"
@@ -20,7 +20,7 @@ import (
 
 // licenseServer is the server as the admin API knows it: it implements [admin.LicenseServer], where its methods are
 // described.
-type licenseServer struct{ *Plane }
+type licenseServer struct{ *Server }
 
 func (s licenseServer) Do(ctx context.Context, f func(*engine.Core) error) error {
 	if !s.serving.Load() {

@@ -1,4 +1,4 @@
-package adminplane
+package adminserver
 
 import (
 	"sync/atomic"
@@ -10,18 +10,18 @@ import (
 )
 
 // runtimeSource is what the process shows in metrics beside licensing.
-func (p *Plane) runtimeSource() metrics.RuntimeSource {
-	n, cluster := p.server, p.config.Replica.Metrics()
+func (a *Server) runtimeSource() metrics.RuntimeSource {
+	n, cluster := a.server, a.config.Replica.Metrics()
 	var none decider.Stats
 	stats := func() *decider.Stats {
-		if p.serving.Load() {
+		if a.serving.Load() {
 			return n.Decider.Stats
 		}
 		return &none
 	}
 	histogram := func(name, help string, of func(*decider.Stats) *decider.Histogram) metrics.RuntimeHistogram {
 		return metrics.RuntimeHistogram{Name: name, Help: help, Snapshot: func() (int, []uint64, float64) {
-			if !p.serving.Load() {
+			if !a.serving.Load() {
 				return 0, nil, 0
 			}
 			return of(stats()).Snapshot()
@@ -105,7 +105,7 @@ func (p *Plane) runtimeSource() metrics.RuntimeSource {
 			decided("muster_checkpoint_failures", "Checkpoints in a row that could not be written; 0 while all is well.", func(s *decider.Stats) *atomic.Uint64 { return &s.FailedPasses }),
 			decided("muster_checkpoint_index", "Journal index at which the last complete checkpoint began.", func(s *decider.Stats) *atomic.Uint64 { return &s.PassIndex }),
 			value("muster_journal_bytes", "Size of the journal's segments.", func() float64 {
-				if p.serving.Load() {
+				if a.serving.Load() {
 					return float64(n.Store.Journal.Bytes())
 				}
 				return 0
