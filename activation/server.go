@@ -264,7 +264,7 @@ const (
 	CertFile  = "server.crt"  // the server's own certificate
 	keyFile   = "server.key"
 
-	CertPathFile = "server.crt.path" // where the operator's certificate is, if he has given one
+	CertPathFile = "server.crt.path" // where the operator's certificate is, if one was given
 )
 
 const (
@@ -302,8 +302,8 @@ func (s *Server) listen() error {
 	return nil
 }
 
-// customerURL is the address of the customers' port as it was set, for links in mails. Where a name was
-// given without a scheme, that is completed, and the server says so.
+// customerURL is the address of the customers' port as it was set, for links in mails. A name without a
+// scheme is completed, and the server logs that.
 func (s *Server) customerURL() string {
 	text := strings.TrimSuffix(s.config.URL, "/")
 	if !strings.Contains(text, "://") {

@@ -1,4 +1,4 @@
-// Package access is who may do what on a vendor's activation server. The rules are in package accounts. This
+// Package access decides who may do what on a vendor's activation server. The rules are in package accounts. This
 // package gives them the staff's roles and a store over the database, and has the types that this server's
 // API shows under names of its own.
 //

@@ -13,7 +13,7 @@ import (
 	"muster/internal/web/rest"
 )
 
-// Customer is who buys licenses.
+// Customer is a buyer of licenses.
 type Customer struct {
 	Organization string    `json:"organization"`       // OrganizationID in license files, 1 to 32 of A-Z a-z 0-9 _ -
 	Name         string    `json:"name"`               // for people

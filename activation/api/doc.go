@@ -1,5 +1,5 @@
 // Package api is the HTTP API of the vendor's activation server, and its rules: what a
-// customer bought, and how he activates it [VEND-1].
+// customer bought, and how it is activated [VEND-1].
 //
 // There are two handlers. [Server.Staff] is for the vendor's people and programs, with
 // accounts and tokens of package access. [Server.Customers] is for customers, who come with
@@ -12,8 +12,8 @@
 // An entitlement is what a customer bought: license items, how many servers it may be
 // activated for, and how often it may move. It is a draft, then active: from now on its
 // code opens it. Each license file of it is a revision; what changes later makes the next
-// one. It may be suspended (no activation meanwhile), revoked (the next revision says so
-// to his server) and ended.
+// one. It may be suspended (no activation meanwhile), revoked (the next revision tells the
+// customer's server) and ended.
 //
 // # Changes
 //

@@ -212,8 +212,8 @@ func checkLasting(months, days int) error {
 	return nil
 }
 
-// A license that was ended or revoked can go on: it is renewed, or made active again. Its items then get the terms back that
-// the end or the revocation has changed.
+// A license that was ended or revoked can go on: it is renewed, or made active again. Its items then get back the terms
+// that the end or the revocation changed.
 
 // formerTerms are what an item had before.
 type formerTerms struct {

@@ -190,7 +190,7 @@ type Opening struct {
 	Code string `json:"code"`
 }
 
-// open finds the entitlement of a code that somebody typed in. Who guesses has to wait; a
+// open finds the entitlement of a code that somebody typed in. A wrong guess causes a delay; a
 // typing fault is no guess. A right code is never held back, for many customers may come from
 // one address, and guessing cannot find 118 random bits.
 func (x *apiRequest) open(tx *store.Tx, typed string) (row store.Row[entitlement], err error) {

@@ -17,7 +17,7 @@ import (
 // Order makes an entitlement: of a template, of items, or of a template with changes.
 type Order struct {
 	// Customer is found by the organization, and made if it is not there. Without an
-	// organization he is a new one.
+	// organization a new one is made.
 	Customer Customer `json:"customer"`
 	Template string   `json:"template,omitempty"`
 	// Terms are for all items, such as {"Quota": 50}; Items are changes of the template's

@@ -51,7 +51,7 @@ type Server struct {
 	access  *accounts.Control
 	outbox  *outbox.Outbox
 	notices *notices.Log
-	codes   web.Backoff // who guesses activation codes
+	codes   web.Backoff // delays guesses at activation codes
 
 	outgrown atomic.Pointer[outgrownCount]
 }

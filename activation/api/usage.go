@@ -41,8 +41,8 @@ type Usage struct {
 	Why          string      `json:"why"`
 	Made         time.Time   `json:"made"` // the statement
 	LastDay      string      `json:"lastDay"`
-	// Renewal is the quota that the license needs at this pace if it is renewed for a year, rounded up. Scans and pages of
-	// before count in it. 0: there is too little history.
+	// Renewal is the quota that the license needs at this pace if it is renewed for a year, rounded up. It includes
+	// earlier scans and pages. 0: there is too little history.
 	Renewal uint64 `json:"renewal,omitempty"`
 	// Renewals are the same for all items of the license of which it is known, by item.
 	Renewals map[string]uint64 `json:"renewals,omitempty"`

@@ -1,5 +1,5 @@
-// Package code makes and reads activation codes: what a customer types in to open what he
-// bought [VEND-3], such as 7KQ2M-X4DPA-HN9WE-TRC6V-83ZJF.
+// Package code makes and reads activation codes: what a customer types in to open a purchase
+// [VEND-3], such as 7KQ2M-X4DPA-HN9WE-TRC6V-83ZJF.
 //
 // A code has 24 random signs (118 bits) and one that checks them. Signs that look alike
 // are left out, so that [Parse] can tell a typing fault from a code that is unknown.

@@ -56,7 +56,7 @@ type verb struct {
 	// changes is where the object stands already: what no flag names stays as it is there. Of a list, key is
 	// the field with its name; "" is for a single object.
 	changes, key string
-	// outdated removes from the object of before what does not go with the flags; nil removes nothing.
+	// outdated removes the old object's fields that conflict with the flags; nil removes nothing.
 	outdated func(before, object map[string]any)
 	// check refuses what the server would do, and the person did not mean; nil checks nothing.
 	check func(ctx context.Context, client *remote.Client, object map[string]any) error
@@ -222,7 +222,7 @@ func (v *verb) keep(c *cobra.Command, a *connection, client *remote.Client, args
 	return kept, nil
 }
 
-// merge adds the fields of before that an object lacks, also inside of its parts.
+// merge copies the fields that object lacks from before, in nested objects too.
 func merge(object, before map[string]any) {
 	for name, old := range before {
 		value, given := object[name]

@@ -27,7 +27,7 @@ const (
 	// The kinds from here on are not shown as kept.
 	terms    // NAME=VALUE, may be given several times
 	items    // a YAML file with Items, as "muster-vendor draft" takes it
-	secret   // asked for, or read from a file: it stands in no history
+	secret   // asked for, or read from a file: so it stays out of the shell's history
 	textFile // a text file
 )
 

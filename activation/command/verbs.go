@@ -226,7 +226,7 @@ var single = []verb{
 // usualPorts are those of mail servers by how they are protected.
 var usualPorts = map[any]any{"starttls": 587.0, "tls": 465.0, "none": 25.0}
 
-// otherServer removes from the mail settings what was for the server of before: how it is trusted,
+// otherServer removes the mail settings that belonged to the previous server: how it is trusted,
 // and the usual port of another protection.
 func otherServer(before, object map[string]any) {
 	if host, given := object["host"]; given && host != before["host"] {

@@ -31,7 +31,7 @@ type entitlementList struct {
 	Columns                   []column
 }
 
-// rowsShown is how many rows of a long list stand on a page.
+// rowsShown is how many rows of a long list are on a page.
 const rowsShown = "50"
 
 func listEntitlements(x *pageRequest) error {

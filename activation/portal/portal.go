@@ -98,7 +98,7 @@ const (
 	enterFormMax = 64 << 10
 )
 
-// serve wraps a page: who asks, and what becomes of its error.
+// serve wraps a page: it identifies the caller and handles the error.
 func (p *Portal) serve(open bool, handle handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		x := &pageRequest{Request: pages.Request{Site: p.site, W: w, R: r}, api: pages.API{

@@ -24,7 +24,7 @@ var sellingRoutes = map[string]handler{"GET /new-entitlement": newEntitlement, "
 type newEntitlementPage struct {
 	api.TemplateList
 	Buyer  string     // as choiceOf writes it, if it is known
-	Sent   url.Values // what stood in the form when its article was chosen
+	Sent   url.Values // the form's values when its article was chosen
 	Chosen string     // the article whose items Quotas lists
 	Quotas []quota
 	// Binds: the form has the tick for Machine. Bound: it is set at first.

@@ -2,9 +2,8 @@
 //
 // It takes an [Entitlement] and the UUIDs of servers, never a text that somebody else
 // made: it signs only licenses of this vendor, checked term by term. Each signature
-// stands in a chained log, in the same transaction as the file, with who asked for it, for
-// whom it is, and the hash of the file. So a signature that left the process is in the log,
-// and a revision is signed once.
+// is written to a chained log, in the same transaction as the file, with the requester, the recipient and
+// the hash of the file. So a signature that left the process is in the log, and a revision is signed once.
 //
 // The caller
 //

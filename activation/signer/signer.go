@@ -29,7 +29,7 @@ type Order struct {
 	Revision  uint32 // of the file, from 1
 	Activated int64  // when the license was first activated, unix seconds
 	At        int64  // now, unix seconds
-	By        string // who asks, for the log
+	By        string // the requester, for the log
 }
 
 // signature is what the log says of a file.
@@ -122,7 +122,7 @@ func (s *Signer) Unlock(tx *store.Tx, passphrase []byte, token func(pin []byte, 
 }
 
 // Key is a signing key as it is stored. The newest one signs; those before it are kept,
-// since license files of theirs are about.
+// since license files that they signed are still in use.
 type Key struct {
 	ID      string `json:"id"`
 	Vendor  string `json:"vendor"`
@@ -225,7 +225,7 @@ type Limit struct {
 
 const limitSetting = "signer"
 
-// LimitOf is how the limit stands at a time, in unix seconds.
+// LimitOf is the state of the limit at a time, in unix seconds.
 func LimitOf(tx *store.Tx, at int64) (Limit, error) {
 	l := Limit{Hourly: HourlyDefault, Left: HourlyDefault, At: at}
 	err := tx.Setting(limitSetting, &l)

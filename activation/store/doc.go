@@ -8,7 +8,7 @@
 //
 // A [Kind] is a table of objects. Each row has a number, which counts up, and the object
 // as JSON. The columns that are searched are generated from the JSON, see migrations: so
-// a field stands in one place, and an index can't disagree with it. Rows are found by
+// a field is stored in one place, and an index can't disagree with it. Rows are found by
 // conditions in SQL.
 //
 // # Decisions

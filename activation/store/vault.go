@@ -11,8 +11,8 @@ import (
 	"muster/internal/files"
 )
 
-// vaultFile holds the key of a Vault. It stands beside the database and in no backup: who
-// has a backup alone can open nothing with it.
+// vaultFile holds the key of a Vault. It lies beside the database and is in no backup, so a backup
+// alone reveals no secret of the vault.
 const vaultFile = "secrets.key"
 
 // Vault seals secrets that the server has to show again, such as activation codes.
