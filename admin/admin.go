@@ -132,8 +132,7 @@ func (a *Admin) Handler() http.Handler { return a.Guarded(a.api()) }
 
 func (a *Admin) mux() http.Handler { return rest.Mux(a.routes(), a.serve) }
 
-// Guarded puts the checks that need no token before other pages of this origin, as
-// they stand before the API.
+// Guarded puts the checks that need no token before other pages of this origin, as before the API.
 func (a *Admin) Guarded(next http.Handler) http.Handler {
 	guard := &web.Guard{
 		Hosts: a.Hosts, AllowHost: "muster serve --admin-host", ProxiedFrom: a.ProxiedFrom, AllowProxy: "muster serve --admin-proxied-from",
@@ -199,7 +198,7 @@ const (
 	// CertFile holds the certificate that the server made for its admin API, PEM;
 	// it is there when the server was started with one of its own.
 	CertFile = "admin.crt"
-	// CertPathFile holds the path of the operator's certificate, where he has given one.
+	// CertPathFile holds the path of the operator's certificate, if one was given.
 	CertPathFile = "admin.crt.path"
 )
 
@@ -233,7 +232,7 @@ func (a *shared) Do(ctx context.Context, f func(*engine.Core) error) error {
 	})
 }
 
-// callerName is who makes a request, for the audit.
+// callerName names the caller of a request, for the audit.
 func callerName(r *http.Request) string {
 	who := accounts.CallerOf(r.Context())
 	return who.Who()

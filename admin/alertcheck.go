@@ -18,7 +18,7 @@ import (
 
 var alertStateKey = catalog.ObjectKey{Kind: objects.AlertState, ID: 1}
 
-// alertsName is who evaluates alerts, in the audit.
+// alertsName is the name in the audit for the evaluation of alerts.
 const alertsName = "alerts"
 
 // AlertCheck is what an evaluation found newly met.

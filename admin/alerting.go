@@ -64,7 +64,7 @@ type evaluation struct {
 	measures []alerts.Measure
 }
 
-// view is what it found, with how it stood in words.
+// view lists the met thresholds, each with its measure in words.
 func (e *evaluation) view() []MetThreshold {
 	list := make([]MetThreshold, 0, len(e.met))
 	of := make(map[alerts.Met]*alerts.Measure, len(e.measures))

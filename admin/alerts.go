@@ -79,7 +79,7 @@ type MetThreshold struct {
 	Rule      alerts.Rule `json:"rule"`
 	Subject   string      `json:"subject"`   // item or project
 	Threshold uint64      `json:"threshold"` // percent; of expiry days before
-	Now       string      `json:"now"`       // how it stood at the evaluation, such as "4 of 5 are used (80 %)"
+	Now       string      `json:"now"`       // the measure at the evaluation, such as "4 of 5 are used (80 %)"
 }
 
 // AlertThresholds sets the thresholds [ALRT-1]..[ALRT-5]. Without RunsOutDays that rule stays as it is: requests that

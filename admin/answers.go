@@ -87,8 +87,8 @@ func (a *shared) writeProblem(w http.ResponseWriter, r *http.Request, err error)
 	p.Write(w)
 }
 
-// listPageMax is how many items or projects a page has at most. Who asks for no
-// page gets all of them: they are few, and clients of old know no pages.
+// listPageMax is how many items or projects a page has at most. A request without a page gets all
+// of them: they are few, and older clients do not page.
 const listPageMax = 1000
 
 // listed are the objects that a list has, nil for the others: those in the archive if

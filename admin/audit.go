@@ -20,7 +20,7 @@ const (
 	auditPageMax = 1000
 )
 
-// auditAPI is who changed what.
+// auditAPI serves the audit: who changed what.
 type auditAPI struct{ log *audit.Log }
 
 func (a *auditAPI) routes() []route {

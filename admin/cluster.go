@@ -335,13 +335,13 @@ func refuseCluster(err error) error {
 }
 
 // In a cluster every node answers questions, and the one that leads makes the changes.
-// A node that does not lead finds out who asks, and passes the request on over its line
-// to the leader, which believes it. [HA-7]
+// A node that does not lead identifies the caller, and passes the request on over its connection to
+// the leader, which trusts it. [HA-7]
 
 // Headers of a request that another node passes on.
 const (
 	forwardedCaller = "Muster-Caller" // [accounts.Caller], JSON
-	forwardedFrom   = "Muster-From"   // host:port of who asked
+	forwardedFrom   = "Muster-From"   // host:port of the caller
 )
 
 // leaderFor is how a request to a route reaches the node that leads, nil if it is answered

@@ -63,7 +63,7 @@ func (a *deviceAPI) findDevices(r *http.Request) (DevicePage, error) {
 	return answer, nil
 }
 
-// sortDevices has do called with the devices that were seen last, or not for the longest time, in that order.
+// sortDevices calls do with the devices that were seen last, or not for the longest time, in that order.
 func (a *deviceAPI) sortDevices(r *http.Request, f *engine.DeviceFilter, by *engine.DevicesBySeen, do func(*engine.DeviceView)) error {
 	for next := uint32(0); ; {
 		err := a.Do(r.Context(), func(c *engine.Core) error {
@@ -105,8 +105,8 @@ func (a *deviceAPI) countDevices(r *http.Request) (DeviceCounts, error) {
 	}
 }
 
-// eachFound has do called with at most limit devices, and says where to go on, 0 when it
-// is through. It looks through the table in steps, so that decisions go on.
+// eachFound calls do with at most limit devices, and says where to go on, 0 at the end. It looks
+// through the table in steps, so that decisions go on.
 func (a *deviceAPI) eachFound(r *http.Request, f *engine.DeviceFilter, from uint32, limit int, do func(*engine.Core, *engine.DeviceView) error) (next uint32, err error) {
 	for next = from; ; {
 		err := a.Do(r.Context(), func(c *engine.Core) error {

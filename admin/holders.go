@@ -14,7 +14,7 @@ import (
 	"muster/license"
 )
 
-// SeatHolders is who holds the seats of an item [PLAN-3].
+// SeatHolders lists the holders of the seats of an item [PLAN-3].
 type SeatHolders struct {
 	Held int `json:"held"`
 	// ByUse: a seat is unused when no use was reported for the item. Else, where applications

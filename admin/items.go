@@ -86,7 +86,7 @@ type Usage struct {
 	SetAside       uint64 `json:"setAside,omitempty"`    // devices may have used it, and have time to report it [SCAN-4]
 	NotReported    uint64 `json:"notReported,omitempty"` // was set aside when grants ended; it counts as used
 	Withdrawn      uint64 `json:"withdrawn,omitempty"`   // among uses, and rejected by the operator after it was counted
-	Charged        uint64 `json:"charged,omitempty"`     // uses and what was not reported, without what was rejected: what counts against the quota
+	Charged        uint64 `json:"charged,omitempty"`     // against the quota: uses + unreported - rejected
 	Unlimited      uint64 `json:"unlimited,omitempty"`   // grants of applications that do not hold to what is set aside
 	Overuse        uint64 `json:"overuse"`               // device-slots or instance-slots drawn from the budget [CDEV-2]
 	Limit          uint64 `json:"limit"`                 // quota with tolerance: from there on devices get 120 [SCAN-2], [DEV-3]

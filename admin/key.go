@@ -113,7 +113,7 @@ func projectWarnings(p *catalog.Project, now int64) (warnings []string) {
 
 // shownKeys notes with which addresses the license key of each project was shown last. In a cluster a
 // node may have come since, or serve devices at another port: then applications with that key are not
-// served while this node leads, and the operator has to hear of it. [PRJ-3]
+// served while this node leads, and the operator must be warned. [PRJ-3]
 type shownKeys struct {
 	*shared
 	shown *objects.Kind[shownKey]

@@ -35,7 +35,7 @@ func (a *projectAPI) routes() []route {
 	}
 }
 
-// Project is a project [PRJ-1]. Who reads its session password, here or in the license key,
+// Project is a project [PRJ-1]. Each read of its session password, here or in the license key,
 // is recorded in the audit.
 type Project struct {
 	ID               string     `json:"id"`

@@ -196,7 +196,7 @@ func (a *reportAPI) itemReport(ctx context.Context, i *catalog.Item, from, to ti
 	forecast, err := a.forecastOf(ctx, i)
 	if forecast != nil && (forecast.Method != "" || forecast.BeforeExpiry) { // else there is not enough history
 		row.Outlook = forecast.Text
-		// Seats that are all held already may be just enough: who finds none is counted as refused.
+		// Seats that are all held already may be just enough: a device that finds none is counted as refused.
 		row.runsOut = forecast.BeforeExpiry && (i.ChargeWay.Metered() || forecast.Day > web.UnixTime(a.now()).Format(time.DateOnly))
 	}
 	return row, err

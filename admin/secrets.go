@@ -46,7 +46,7 @@ func (s *secrets) record(r *http.Request, shown seenSecret) error {
 			return err
 		}
 		if len(s.seen) >= seenMax {
-			clear(s.seen) // then some stand there twice
+			clear(s.seen) // some reads are then recorded twice
 		}
 		s.seen[shown] = c.Unix()
 		return nil

@@ -170,7 +170,7 @@ func (a *signOnAPI) remove(r *http.Request) error {
 	return a.change(r, func(*engine.Core, *signon.Settings) (*signon.Settings, error) { return nil, nil })
 }
 
-// change replaces the settings, nil for none, and says so in the audit.
+// change replaces the settings, nil for none, and records that in the audit.
 func (a *signOnAPI) change(r *http.Request, change func(*engine.Core, *signon.Settings) (*signon.Settings, error)) error {
 	return a.provided.Edit(r.Context(), func(c *engine.Core, list []objects.Object[signon.Settings]) error {
 		var before *signon.Settings

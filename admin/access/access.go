@@ -1,4 +1,4 @@
-// Package access is who may do what on a license server. The rules are in package accounts. This package
+// Package access decides who may do what on a license server. The rules are in package accounts. This package
 // gives them the server's scopes and roles and a store over its objects, and adds what the license server
 // alone has: single sign-on, login links, and sessions on a node that sees no leader.
 //

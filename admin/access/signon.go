@@ -18,7 +18,7 @@ import (
 // again, which notices a change of the groups.
 const signedOnLife = time.Hour
 
-// signOnName stands in the audit where a provider's groups decided.
+// signOnName is the name in the audit for changes that a provider's groups decided.
 const signOnName = "sign-on"
 
 // SignedOn is somebody for whom a provider vouches [PKG-5].

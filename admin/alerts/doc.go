@@ -1,5 +1,5 @@
-// Package alerts decides which problems an operator hears of before users notice them, and
-// brings it there (docs/ALERTS.md).
+// Package alerts decides which problems to report to an operator before users notice them, and
+// writes the messages (docs/ALERTS.md).
 //
 // The caller
 //

@@ -189,7 +189,7 @@ func (a *Alert) spent(r Rule) string {
 	return of + " are used"
 }
 
-// number has commas between its thousands.
+// number formats n with commas between its thousands.
 func number(n uint64) string {
 	if n < 1000 {
 		return fmt.Sprint(n)

@@ -331,8 +331,8 @@ type powersOfTwo struct {
 // Desc is the description.
 func (p *powersOfTwo) Desc() *prometheus.Desc { return p.desc }
 
-// Write fills both forms in. What is at or below the first bound is the native
-// form's zero bucket; what is above the last one stands in the bucket after it.
+// Write fills both forms in. Values up to the first bound go into the native form's zero bucket;
+// values above the last bound go into the next bucket.
 func (p *powersOfTwo) Write(out *dto.Metric) error {
 	h := &dto.Histogram{SampleSum: &p.sum}
 	var total uint64

@@ -4,7 +4,7 @@
 //
 // A [Store] runs edits, and a [Kind] holds the objects of one kind. The caller
 //
-//  1. makes one Store over the [Ledger] of a server, and every Kind with [NewKind],
+//  1. makes one Store over the [Decider] of a server, and every Kind with [NewKind],
 //  2. reads with [Kind.All], which does not go through the decider, and
 //  3. changes in [Store.Edit], which names the kinds that the edit may change. In
 //     the edit it reads with [Kind.In], checks, and only then writes: an edit that

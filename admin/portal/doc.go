@@ -1,5 +1,5 @@
 // Package portal is the web portal of an operator [OPS-1]: pages of HTML that are
-// made on the server, with a little script for what gains by it.
+// made on the server, with a little script where it helps.
 //
 // The portal holds no rule and no state of its own. It is a client of the admin
 // API in the same process: every read and every change is a request to /api/v1
@@ -15,7 +15,7 @@
 //
 // A route of GET shows a page; a route of POST makes one change and sends the
 // browser back to a page (303), so that reloading repeats nothing. A change that
-// the API refuses shows the page again, with everything that stood in the form and
+// the API refuses shows the page again, with everything that was entered and
 // the API's reason beside the field, see pages.Form. Scripts ask for the same pages and
 // put a part of them in place: without scripts all of it works but live numbers,
 // charts and dragging.

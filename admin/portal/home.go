@@ -186,7 +186,7 @@ const (
 	expiryUrgent = 7 * 24 * time.Hour
 )
 
-// rewindShown is how long a rewind stands on the home page; statements have it for good.
+// rewindShown is how long a rewind is shown on the home page; statements have it for good.
 const rewindShown = 7 * 24 * time.Hour
 
 // attentions is what wants to be looked at, the worst first.

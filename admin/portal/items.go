@@ -299,7 +299,7 @@ func readDay(text, field string, day *time.Time) error {
 	return err
 }
 
-// seatsPage is who holds the seats of an item.
+// seatsPage shows the holders of the seats of an item.
 type seatsPage struct {
 	Item string
 	admin.SeatHolders

@@ -112,7 +112,7 @@ func (p *Portal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mux.ServeHTTP(w, r)
 }
 
-// serve wraps a route: who asks, and what becomes of its error.
+// serve wraps a route: it identifies the caller and handles the error.
 func (p *Portal) serve(rt route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		x := &pageRequest{Request: pages.Request{Site: p.site, W: w, R: r}, api: pages.API{Handler: p.API, Browser: r, Cookies: w.Header(), Carried: []string{access.SessionCookie, access.BrowserCookie}}}

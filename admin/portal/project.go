@@ -17,7 +17,7 @@ import (
 // projectPage is a part of what can be seen and set of a project.
 type projectPage struct {
 	Tab        string // which part
-	ForViewer  bool   // who may change nothing
+	ForViewer  bool   // the account may change nothing
 	Project    admin.Project
 	State      string // of the project, for edits: see admin's ETag
 	Row        projectRow
@@ -144,7 +144,7 @@ func (d *projectPage) Tabs() []partOfProject {
 	return parts
 }
 
-// itemsShown is how many items of a project stand on a page: each has a gauge and
+// itemsShown is how many items of a project are on a page: each has a gauge and
 // buttons.
 const itemsShown = 50
 

@@ -160,8 +160,7 @@ func partsOf(text, between string) []string {
 	return parts
 }
 
-// forPortal leaves out of warnings which command of the CLI helps: who reads
-// them here has a form for it.
+// forPortal removes the hints at CLI commands from warnings: the portal has forms for these.
 func forPortal(warnings []string) (list []string) {
 	for _, w := range warnings {
 		if text, _, found := strings.Cut(w, " (muster "); found && strings.HasSuffix(w, ")") {

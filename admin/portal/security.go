@@ -24,7 +24,8 @@ func (p *Portal) securityRoutes() []route {
 	}
 }
 
-// securityPage is who and what may come in. A viewer sees only the vendor keys and the own account.
+// securityPage shows accounts, sessions, tokens, sign-on and vendor keys. A viewer sees only the
+// vendor keys and their own account.
 type securityPage struct {
 	forms.AppSetup
 	accounts.AccountList

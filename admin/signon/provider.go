@@ -67,7 +67,7 @@ type Ticket struct {
 	Until    int64  `json:"until"`    // unix seconds
 }
 
-// Person is who came back.
+// Person is the user who came back from the provider.
 type Person struct {
 	Subject string // that never changes: issuer and id
 	Name    string
@@ -76,7 +76,7 @@ type Person struct {
 	Ungrouped string
 }
 
-// ErrAgain is for who comes back without a ticket, too late, or twice.
+// ErrAgain is for a browser that comes back without a ticket, too late, or twice.
 var ErrAgain = errors.New("this login is over: begin again")
 
 // Begin returns where to send a browser that is to come back to an address.
@@ -219,7 +219,7 @@ const MailClaim = "email"
 
 // Settings say which provider is asked, and what its groups may do.
 type Settings struct {
-	Issuer       string         `json:"issuer"` // URL; its configuration stands below it
+	Issuer       string         `json:"issuer"` // URL; its configuration is found below it
 	ClientID     string         `json:"clientId"`
 	ClientSecret string         `json:"clientSecret,omitempty"` // none: a public client
 	Trust        outbound.Trust `json:"trust,omitzero"`
