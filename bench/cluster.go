@@ -77,7 +77,7 @@ func (c *Cluster) optionsOf(i int, dir string) ServerOptions {
 	return o
 }
 
-// Join has another node join, with flags of "muster cluster join" such as --standby, and starts it.
+// Join adds a node, with flags of "muster cluster join" such as --standby, and starts it.
 func (c *Cluster) Join(ctx context.Context, flags ...string) error {
 	c.places = append(c.places, Place{})
 	return c.add(ctx, len(c.Servers), flags...)
@@ -233,7 +233,7 @@ func (c *Cluster) Leader(ctx context.Context) int {
 	return -1
 }
 
-// Upgrade has nodes that are started from now on run another program.
+// Upgrade sets the program for nodes that are started from now on.
 func (c *Cluster) Upgrade(binary string) { c.options.Binary = binary }
 
 // Restart starts the process of a node that has ended.
@@ -258,7 +258,7 @@ func (c *Cluster) Counts(ctx context.Context) (counted []Counted, err error) {
 	}
 }
 
-// Stop has all nodes stop, one after the other.
+// Stop stops all nodes, one after the other.
 func (c *Cluster) Stop(timeout time.Duration) (err error) {
 	for _, s := range c.Servers {
 		err = errors.Join(err, s.Stop(timeout))

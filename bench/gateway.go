@@ -199,7 +199,7 @@ func (g *gateway) flight(id uint32) *flight {
 	return &g.flights[i]
 }
 
-// later has a request sent again at a moment.
+// later schedules a request to be sent again.
 func (g *gateway) later(f *flight, at time.Time) {
 	f.sent = at
 	i, _ := slices.BinarySearchFunc(g.again, at, func(r retry, at time.Time) int { return cmp.Or(r.at.Compare(at), -1) })

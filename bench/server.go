@@ -48,7 +48,7 @@ type ServerOptions struct {
 	Args   []string
 	Stderr io.Writer
 	Items  [][]license.Field // of the license
-	Vendor *Vendor           // who issues the license; nil: a vendor of the server's own, of Items
+	Vendor *Vendor           // issues the license; nil: a vendor of the server's own, of Items
 }
 
 // Vendor issues a license for a server.
@@ -89,7 +89,7 @@ func (s *Server) OwnVendor(items [][]license.Field) (v *Vendor, err error) {
 	return &Vendor{s.vendor.Public(), issue}, s.trust(s.vendor.Public())
 }
 
-// trust has the server started with a vendor's public key.
+// trust makes the server start with a vendor's public key.
 func (s *Server) trust(vendor license.PublicKey) error {
 	s.ring = &license.KeyRing{}
 	if err := s.ring.Add(vendor); err != nil {

@@ -92,7 +92,7 @@ func Attack(name string, in io.Reader, out io.Writer) error {
 	return fmt.Errorf("no attack %q", name)
 }
 
-// What hostile pages and programs do to the port for HTTP [WEB-4].
+// The next attacks are those of hostile pages and programs on the HTTP port [WEB-4].
 
 // slowBodies begins requests as a device does, and never gets to their end.
 func slowBodies(ctx context.Context, a *attacker) error {

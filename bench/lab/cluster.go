@@ -88,7 +88,7 @@ func (l *Lab) Cluster(ctx context.Context) (*Report, error) {
 	return r, errors.Join(single.Stop(20*time.Second), c.Stop(20*time.Second))
 }
 
-// passLead has another node lead.
+// passLead hands the lead to another node.
 func passLead(ctx context.Context, c *bench.Cluster) error {
 	leader := c.Leader(ctx)
 	if leader < 0 {
@@ -110,8 +110,8 @@ func killLeader(ctx context.Context, c *bench.Cluster) error {
 	return c.Restart(leader)
 }
 
-// catchUp has a node miss what a fleet reports, and measures how fast it gets that when it is
-// back: requests are bytes. The latency is that of the fleet meanwhile, on schedule.
+// catchUp makes a node miss a fleet's reports, and measures how fast it catches up when it is back:
+// requests are bytes. The latency is that of the fleet meanwhile, on schedule.
 func (l *Lab) catchUp(ctx context.Context, c *bench.Cluster, fleet *course) (f Figures, err error) {
 	leader := c.Leader(ctx)
 	if leader < 0 {
@@ -148,7 +148,7 @@ func (l *Lab) catchUp(ctx context.Context, c *bench.Cluster, fleet *course) (f F
 	return Figures{Requests: uint64(after[written] - before[written]), Seconds: took.Seconds(), Latency: f.Latency}, nil
 }
 
-// join has one more node join, waits until it has everything, and removes it again.
+// join adds one more node, waits until it has everything, and removes it again.
 func join(ctx context.Context, c *bench.Cluster) (f Figures, err error) {
 	i, began := len(c.Servers), time.Now()
 	if err := c.Join(ctx); err != nil {
@@ -178,7 +178,7 @@ func upToDate(ctx context.Context, c *bench.Cluster, i int) error {
 // faultsEach is how often a round of longestWaits does something to the cluster.
 const faultsEach = 5
 
-// longestWaits has a device of the Go SDK report one after the other while something is done to
+// longestWaits sends report after report from a device of the Go SDK while something is done to
 // the cluster, and measures its longest wait for an answer each time.
 func longestWaits(ctx context.Context, c *bench.Cluster, fault func(context.Context, *bench.Cluster) error) (f Figures, err error) {
 	device, err := client.New(client.Options{LicenseKey: c.Servers[0].Key, Vendor: c.Servers[0].Ring(), Timeout: time.Minute})

@@ -38,7 +38,7 @@ type course struct {
 	figures []Figures
 }
 
-// mark is where the counters stood at a moment.
+// mark holds the values of the counters at a moment.
 type mark struct {
 	at                            time.Time
 	answered, served, busy, other uint64

@@ -93,7 +93,7 @@ func (l *Lab) load(name string, server *bench.Server, load bench.Load) step {
 	return step{name, func(ctx context.Context) (Figures, error) { return l.onFleet(ctx, server, load, l.closed) }}
 }
 
-// onFleet has a new fleet work, and audits that the server counted what it
+// onFleet runs work on a new fleet, and audits that the server counted what it
 // acknowledged.
 func (l *Lab) onFleet(ctx context.Context, server *bench.Server, load bench.Load, work func(context.Context, *course) (Figures, error)) (f Figures, err error) {
 	before, err := counts(ctx, server)

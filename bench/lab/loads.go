@@ -45,7 +45,7 @@ func (l *Lab) Admin(ctx context.Context) (*Report, error) {
 	return r, server.Stop(20 * time.Second)
 }
 
-// What people who have a portal open ask for, one a second.
+// The requests of an open portal, one a second.
 var asked = []string{
 	"/api/v1/server", "/api/v1/items", "/api/v1/projects", "/api/v1/devices?limit=100",
 	"/api/v1/statistics?measure=uses&days=90", "/api/v1/statistics?measure=concurrency&days=30", "/api/v1/alerts",
@@ -151,9 +151,8 @@ func (l *Lab) httpEcho(ctx context.Context) (Figures, error) {
 	})
 }
 
-// Peers sets the server beside what else could stand in its place: bare echoes
-// of the same record sizes, which are the ceiling, and Redis, which does the
-// same with a script.
+// Peers compares the server with alternatives: bare echoes of the same record sizes, which are the
+// ceiling, and Redis, which does the same with a script.
 func (l *Lab) Peers(ctx context.Context) (*Report, error) {
 	server, err := l.server(ctx)
 	if err != nil {
@@ -276,8 +275,8 @@ func (l *Lab) overload(ctx context.Context, r *Report, round int, server *bench.
 	return nil
 }
 
-// braked has a fleet whose devices have reported today work on a server that is
-// left a part of its time.
+// braked runs work against a server that gets only a part of its CPU time. The fleet's devices have
+// already reported today.
 func (l *Lab) braked(ctx context.Context, server *bench.Server, load bench.Load, work func(context.Context, *course) (Figures, error)) (Figures, error) {
 	load.Devices, load.Uses, load.Module = l.Devices, []client.Use{benchUse}, benchModule
 	if load.UDP { // it can do less, but devices that wait are still served within seconds
@@ -296,7 +295,7 @@ func (l *Lab) braked(ctx context.Context, server *bench.Server, load bench.Load,
 	})
 }
 
-// inStages has a fleet go through stages, and takes figures of each.
+// inStages runs a fleet through stages, and takes figures of each.
 func (l *Lab) inStages(ctx context.Context, r *Report, round int, server *bench.Server, load bench.Load, name string, list ...pace.Stage) error {
 	_, err := l.braked(ctx, server, load, func(ctx context.Context, c *course) (Figures, error) {
 		figures, err := c.run(ctx, func(ctx context.Context) error { return c.fleet.RunStages(ctx, list...) }, stages(list))

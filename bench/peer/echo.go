@@ -266,7 +266,7 @@ func (d *durableEcho) OnTraffic(c gnet.Conn) gnet.Action {
 	return gnet.None
 }
 
-// handOver has the filled batch written.
+// handOver passes the filled batch on to be written.
 func (d *durableEcho) handOver() {
 	d.inFlight = len(d.filling) > 0
 	if d.inFlight {
