@@ -199,7 +199,7 @@ func (c *Client) ReportForReceipt(ctx context.Context, counts ...Count) (receipt
 }
 
 // ReportLines counts usage as Report does, by the server's own numbers: item and
-// modules as they stand in the grant under which it was used, slots by the clock
+// modules as they are in the grant under which it was used, slots by the clock
 // of [Client.Now]. It is for applications that store usage themselves, as client/spool does.
 // At most [protocol.MaxReportLines] lines, each of at most [protocol.MaxLineCount].
 func (c *Client) ReportLines(ctx context.Context, item uint32, lines []protocol.Line) error {

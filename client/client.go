@@ -120,7 +120,7 @@ type Client struct {
 	unkept    bool // the state has changed since Options.Keep had it
 	conn      *Conn
 	packets   *packets
-	at        license.Address // who answered last
+	at        license.Address // the server that answered last
 	mainTried time.Time       // for the last time
 	udpFailed time.Time       // datagrams were not answered
 	hidden    string          // host:port of a leader that did not answer, see askLeader
@@ -177,7 +177,7 @@ func New(o Options) (*Client, error) {
 	return c, nil
 }
 
-// Hurry has requests fail where no server answers, instead of trying again until their time is
+// Hurry makes requests fail where no server answers, instead of trying again until their time is
 // over. It is for the last ones of a program, which should not take longer because it is offline.
 func (c *Client) Hurry() { c.hurry.Store(true) }
 
@@ -201,7 +201,7 @@ func (c *Client) State() State {
 // ErrNotKept means that Options.Keep failed: nothing went out that was not kept.
 var ErrNotKept = errors.New("client: the state was not kept")
 
-// store has the state kept, if it has changed. The caller has the turn.
+// store saves the state, if it has changed. The caller has the turn.
 func (c *Client) store() error {
 	if c.options.Keep == nil || !c.unkept {
 		return nil

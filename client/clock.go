@@ -25,7 +25,7 @@ var ErrServerClock = errors.New("the license server's clock is behind what it wa
 const serverClockBack = 24 * time.Hour
 
 // Times are what a device knows of the server's time, in milliseconds. The boot clock
-// that stands beside a time says how much has passed for sure since, as long as it
+// that is stored with a time says how much has passed for sure since, as long as it
 // shows more than that: also after another start of the device.
 type Times struct {
 	Heard uint64 `json:"-"`              // State.Clock

@@ -252,8 +252,8 @@ func newTicket(r *protocol.HelloReply) Ticket {
 	return Ticket{r.Session(), new(atomic.Uint64), string(r.Ticket) + string(r.Up)}
 }
 
-// Session seals and opens records under the ticket, for who has a transport of
-// their own. What is sealed with it is not counted: see docs/PROTOCOL.md section 5.
+// Session seals and opens records under the ticket, for applications with their own transport. What
+// is sealed with it is not counted: see docs/PROTOCOL.md section 5.
 func (t Ticket) Session() *protocol.Session { return t.session }
 
 // Valid says whether there is a ticket that has not expired yet and may seal

@@ -33,8 +33,8 @@
 //	}
 //
 // Package client/spool keeps state and usage on disk, so that nothing is lost or
-// counted twice when the process is killed. Who keeps them elsewhere sets
-// [Options].Keep: State after a call is too late for what the call had sent.
+// counted twice when the process is killed. An application that keeps them elsewhere sets
+// [Options].Keep: saving State after a call is too late, since the call has already sent its change.
 //
 // A call tries the addresses of the license key in turn, main servers before
 // standbys, and again after a second, two, four, as far as [Options].Timeout

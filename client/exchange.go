@@ -179,8 +179,8 @@ func (c *Client) askAt(ctx context.Context, a license.Address, r *protocol.Reque
 	return c.askOn(ctx, conn, r)
 }
 
-// keptPatience is the part of a request's time that the kept connection gets. It may lead
-// nowhere since the device was asleep or in another network, and nothing says so.
+// keptPatience is the part of a request's time that the kept connection gets. That connection may
+// be dead without any sign, because the device was asleep or in another network.
 const keptPatience = 4
 
 // askKept asks on the kept connection.
@@ -210,7 +210,7 @@ func (c *Client) askOn(ctx context.Context, conn *Conn, r *protocol.Request) (*p
 	return answer, nil
 }
 
-// show has the first report on a connection bring the newest position of the server's ledger, as check-ins do. A
+// show adds the newest position of the server's ledger to the first report on a connection, as check-ins do. A
 // server that was put back to an older copy, or that its cluster goes on without, learns of that here.
 func (c *Client) show(r *protocol.Request, shown *bool) *protocol.Request {
 	if r.Position = nil; !*shown && len(r.Lines) > 0 {

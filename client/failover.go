@@ -144,8 +144,8 @@ const (
 	leaderRest = 5 * time.Minute
 )
 
-// leaderOf is the node that serves devices, as the one at an address says. Who is asked by HTTP says nothing of
-// that port, and the network may let nothing else through.
+// leaderOf is the node that serves devices, as the one at an address says. An answer by HTTP is ignored: it
+// does not name the leader's HTTP port, and the network may let nothing else through.
 func leaderOf(a license.Address, err error) license.Address {
 	refusal := (*Error)(nil)
 	if !errors.As(err, &refusal) || refusal.servedAt == "" || a.ByHTTP() {

@@ -221,7 +221,7 @@ func (s *Spool) takeSharedGrant() bool {
 	return len(state.Grant) > 0 && state.Credit == creditElsewhere && s.own().client.ShareGrant(state) == nil && s.Valid()
 }
 
-// sendEarly has Run send at once if less than half of the credit is left.
+// sendEarly makes Run send at once if less than half of the credit is left.
 func (s *Spool) sendEarly(g *license.Grant) {
 	if left, limited := s.Left(); limited && left < uint64(g.Credit+1)/2 {
 		select {

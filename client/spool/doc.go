@@ -50,20 +50,19 @@
 // synced. It is there or it is not, there are no torn ends to tell from damage.
 // Each ends with the CRC-32C of all before it. Adding rewrites the newest sheet, at
 // most 4 KiB. An append-only file would save one of the two syncs, but its torn end
-// looks like a flipped bit in its last record, and to drop that one for torn can
-// mean to send a report again under another number.
+// looks like a flipped bit in its last record, and dropping that record as torn could send a report
+// again under another number.
 //
 // # Why once
 //
 // The state holds the report under way with its number, tag and lines, and the
 // number of the newest sheet that was taken. Both are in one file, so a sheet
-// becomes a report in one step, before anything is sent: from then on the sheet is
-// nothing, and the report is sent as it is until it is answered. Sheets are taken in
-// order, and their numbers are not used again.
+// becomes a report in one step, before anything is sent: from then on the sheet is obsolete, and the report
+// is sent as it is until it is answered. Sheets are taken in order, and their numbers are not used again.
 //
 // A file that is damaged is set aside and reported, see [Spool.Damaged]. Without its
 // state a folder does not say which of its sheets were sent: all of it is set
-// aside. So damage can lose usage, and says so; it can't make it count twice.
+// aside. So damage can lose usage, which is reported, but never counts it twice.
 //
 // A spool does not belong into backups: what was not sent yet when the backup was
 // made would be sent again after it is restored.

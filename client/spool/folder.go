@@ -309,14 +309,14 @@ func (f *folder) keep(state client.State) error {
 		return err
 	}
 	for _, name := range f.spent {
-		_ = f.disk.Remove(f.file(name)) // it is nothing any more; who opens the folder tries again
+		_ = f.disk.Remove(f.file(name)) // obsolete; opening the folder tries again
 	}
 	f.spent, f.taken = nil, nil
 	return nil
 }
 
 // mark keeps the time that the client has seen, if the one that is kept lies further back than
-// step. Who has the folder's files at the moment does not wait; the next call marks.
+// step. If the folder's files are in use, it does not wait; the next call marks.
 // A refusal of the disk is not reported: nothing else depends on it. While the state on disk
 // lacks usage that was taken from sheets, it is not written: it would say that the sheets were taken.
 func (f *folder) mark(now client.Times, step time.Duration) {
@@ -481,8 +481,8 @@ func (f *folder) waiting(of func(item uint32) bool) (n uint64) {
 }
 
 // left is how much of an item may still be used before it is reported [SCAN-4]. newest is what
-// the client was told last; its state may still be on the way to the disk, and what it says of
-// reports is not in this folder before it is there. The caller holds mu.
+// the client was told last; its state may not be on disk yet, and until it is, this folder does not
+// show what it says of reports. The caller holds mu.
 func (f *folder) left(newest *client.Credit) uint64 {
 	credit := f.kept.State.Credit
 	if credit.Item != newest.Item {

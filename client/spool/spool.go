@@ -25,16 +25,16 @@ type Options struct {
 	Vendor     *license.KeyRing
 	// Use is what the application asks for at check-in.
 	Use client.Use
-	// Label is that of [client.Options].
+	// Label is that of [client.Options]; "" is none.
 	Label string
 	// UUID is the client UUID, such as that of [client.HardBound]. Zero is a random
 	// one that is kept in Dir [CLI-4].
 	UUID license.UUID
-	// Copied is what to do on another machine than the one where Dir was used before.
+	// Copied is what to do on another machine than the one where Dir was used before; default [CopyContinues].
 	Copied CopyChoice
-	// Timeout is that of [client.Options].
+	// Timeout is that of [client.Options], default 10 s.
 	Timeout time.Duration
-	// Exchange is that of [client.Options].
+	// Exchange is that of [client.Options]; nil: the addresses of the license key.
 	Exchange func(context.Context, *protocol.Request) (*protocol.Answer, error)
 	// Disk is where Dir is; nil is the operating system's. There is another one only
 	// for muster's own simulation.
@@ -64,7 +64,7 @@ type Spool struct {
 
 	// talking is held by calls that talk to the server, and alone by shareCredit.
 	talking sync.RWMutex
-	// adding is held by Add, and alone by who changes the device that counts.
+	// adding is held by Add, and exclusively while changing the device that counts.
 	adding sync.RWMutex
 
 	adopting sync.Mutex
@@ -264,13 +264,13 @@ func (s *Spool) askForGrant(ctx context.Context) (*license.Grant, error) {
 		}
 	}
 	if err != nil {
-		return nil, errors.Join(append([]error{err}, refusals...)...) // the first one counts for who asks for the code
+		return nil, errors.Join(append([]error{err}, refusals...)...) // the first error decides the code
 	}
 	s.tell(refusals) // of reports that were under way
 	return s.own().client.Grant(), nil
 }
 
-// tell has the next Send return refusals.
+// tell keeps refusals for the next Send to return.
 func (s *Spool) tell(refusals []error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -279,8 +279,8 @@ func (s *Spool) tell(refusals []error) {
 
 // Add counts usage of a module of the grant, now; "" is none in particular. When
 // it returns nil the count is on disk and will reach the server once, however this
-// process ends. That takes two syncs of the disk: who counts many times a second
-// adds up, and calls Add with the sum once a second or once a slot.
+// process ends. That takes two syncs of the disk: an application that counts many times a second
+// should add up, and call Add with the sum once a second or once a slot.
 //
 // After an error the count may not be kept: call again. The grant may be over, but
 // there has to be one. Where the license limits unreported usage, count
@@ -347,7 +347,7 @@ func (s *Spool) Send(ctx context.Context) error {
 	return errors.Join(append(told, err)...)
 }
 
-// Hurry has [Spool.Send] fail at once where no server answers, instead of trying again. It is for
+// Hurry makes [Spool.Send] fail at once where no server answers, instead of trying again. It is for
 // the end of a program, which should not take longer because it is offline.
 func (s *Spool) Hurry() {
 	s.hurries.Store(true)
