@@ -70,7 +70,7 @@ func (p *program) brakeCommand() *cobra.Command {
 	}
 }
 
-// The bare echoes, each a process of its own.
+// The next commands run the bare echoes, each as a process of its own.
 
 func (p *program) echoCommand() *cobra.Command {
 	var journal string

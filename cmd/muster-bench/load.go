@@ -191,7 +191,7 @@ func (p *program) live() (out io.Writer, live func(lab.Interval)) {
 	}
 }
 
-// overLine writes over the line that a terminal's cursor stands in.
+// overLine overwrites the current line of a terminal.
 type overLine struct{ io.Writer }
 
 func (w overLine) Write(text []byte) (int, error) {

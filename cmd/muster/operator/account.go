@@ -36,7 +36,7 @@ func (a *connection) accountCommands() *cobra.Command {
 	return group("account", "Manage the accounts of the portal", list, set, remove)
 }
 
-// resetAdminCommand is the way back in for who lost the password: it takes access
+// resetAdminCommand is the way back in after a lost password: it needs access
 // to the machine [OPS-2].
 func (a *connection) resetAdminCommand() *cobra.Command {
 	cmd := a.command("reset-admin", "Set a new password for the account \"admin\"", cobra.NoArgs, func(s *session, _ []string) error {

@@ -181,7 +181,7 @@ func (a *connection) alertThresholds() *cobra.Command {
 	return cmd
 }
 
-// alertMonthly has reports go out by mail, or no more.
+// alertMonthly turns the monthly reports by mail on or off.
 func (a *connection) alertMonthly() *cobra.Command {
 	return a.command("monthly on|off", "Send the report of each month to those who get alerts by mail", cobra.ExactArgs(1), func(s *session, args []string) error {
 		if args[0] != "on" && args[0] != "off" {

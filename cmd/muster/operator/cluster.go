@@ -335,7 +335,7 @@ func (a *connection) clusterRecoverCommand() *cobra.Command {
 	return cmd
 }
 
-// What an old main has counted, and the node that was promoted has not, is carried over in a file. [HA-10]
+// Counts that an old main has and the promoted node lacks are carried over in a file. [HA-10]
 
 func (a *connection) clusterExportCommand() *cobra.Command {
 	return a.command("export FILE", "Write what a node has counted that the others went on without", cobra.ExactArgs(1), func(s *session, args []string) error {

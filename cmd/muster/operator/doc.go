@@ -23,12 +23,12 @@
 //
 // By flag, by environment, or else by what a server left in its data directory for
 // its own machine, see admin.URLFile. The machine's own token goes nowhere but to
-// the address that stands beside it, and no redirect is followed.
+// the address that is stored beside it, and no redirect is followed.
 //
 // # Output
 //
 // What was asked for goes to the standard output. Warnings and progress go to the
 // standard error, so that output can be piped. Every secret that a command takes
 // can be read from a file, the standard input or the terminal, so that it need not
-// stand in the shell's history.
+// appear in the shell's history.
 package operator

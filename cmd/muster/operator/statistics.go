@@ -175,7 +175,7 @@ func (a *connection) statementCommands() *cobra.Command {
 }
 
 // exportStatement writes a statement to a new file. The file is opened first: each statement
-// that is made stands in the ledger.
+// that is made is recorded in the ledger.
 func (s *session) exportStatement(path string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {

@@ -114,7 +114,7 @@ func (v *demoVendor) sell(ctx context.Context) error {
 }
 
 // vendor sells the license server its license: somebody orders it, and the customer
-// activates it with his code.
+// activates it with the code.
 func (v *demoVendor) vendor() *bench.Vendor {
 	return &bench.Vendor{Public: v.public, Issue: func(ctx context.Context, server license.UUID) ([]byte, error) {
 		var sold struct{ License, Code, Link string }

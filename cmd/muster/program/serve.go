@@ -162,7 +162,7 @@ const (
 	heapLookFor = 10 * time.Second
 )
 
-// paceHeap has the heap collected at the right moments until ctx ends, once the state is read.
+// paceHeap adjusts the garbage collector to the live heap until ctx ends. Call it once the state is read.
 func paceHeap(ctx context.Context) {
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	set := func() {

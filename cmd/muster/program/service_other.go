@@ -4,5 +4,5 @@ package program
 
 import "github.com/spf13/cobra"
 
-// serviceCommands has none: systemd runs the server, see docs/INSTALL.md.
+// serviceCommands returns none: systemd runs the server, see docs/INSTALL.md.
 func serviceCommands() []*cobra.Command { return nil }
