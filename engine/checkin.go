@@ -41,7 +41,7 @@ func (c *Core) checkIn(d *Decision) {
 	c.authorize(d, p, m, stream)
 }
 
-// admit checks what stands before any item: the project, its password, its
+// admit makes the checks that come before any item: the project, its password, its
 // validation fields, the client.
 func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.Code {
 	switch {
@@ -122,8 +122,8 @@ func (c *Core) authorize(d *Decision, p *catalog.Project, m match, stream uint32
 	c.grant(d, p, m.item, n, st)
 }
 
-// prove says whether a stream is known to be of its client's device: the first one of
-// a UUID is, and who shows the device's key [CLI-10].
+// prove says whether a stream is known to belong to its client's device. That holds for the first
+// stream of a UUID, and for one that shows the device's key [CLI-10].
 func (c *Core) prove(d *Decision, n uint32) bool {
 	row := c.device(n)
 	if row.flags&flagUnproven != 0 && d.Request.CheckIn.DeviceKey == c.deviceKey(&row.uuid) {
@@ -246,8 +246,8 @@ func (c *Core) grant(d *Decision, p *catalog.Project, item *catalog.Item, row ui
 	c.grants.add(d, &g)
 }
 
-// regrant answers a check-in that was decided before: the same kind of answer,
-// without effect; or that it was decided, and that a new one is due.
+// regrant answers a check-in that was decided before: it repeats the answer without effect, or says
+// that the check-in was decided and a new one is due.
 func (c *Core) regrant(d *Decision, n uint32) {
 	if !c.repeatAnswer(d, n) {
 		d.Reply = Reply{Kind: protocol.KindAccepted, Seq: c.device(n).lastSeq}

@@ -21,9 +21,9 @@ type Config struct {
 	// TokenKey keys the PRF of stream tokens. It must stay the same for the life
 	// of the data, or every device gets a new stream.
 	TokenKey [16]byte
-	// DevicesMax bounds the device table, at most the constant of that name.
+	// DevicesMax bounds the rows of the device table. The default (0) and the maximum is [DevicesMax].
 	DevicesMax uint32
-	// Alloc returns zeroed memory for pages, outside the Go heap if possible.
+	// Alloc returns zeroed memory for pages, outside the Go heap if possible. Required.
 	Alloc func(bytes int) []byte
 }
 
@@ -300,7 +300,7 @@ func (c *Core) openCatalog() (err error) {
 	return err
 }
 
-// seeEdits has decisions go by what operators have changed.
+// seeEdits makes decisions use the operators' changes.
 func (c *Core) seeEdits() {
 	if now := c.Edit.Current(); now != c.catalog {
 		c.catalog = now

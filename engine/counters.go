@@ -64,7 +64,7 @@ type counters struct {
 	*state
 	keys        counterRows
 	lineCache   lineCache
-	dropped     [counterValues]uint64 // what is counted for rows that are not kept
+	dropped     [counterValues]uint64 // counts of rows that are not kept
 	separatedAt uint32                // second at which this server went on without others, 0: it never did
 	notesFrom   uint32                // row before which there are no notes of that any more
 }

@@ -7,10 +7,9 @@ import (
 	"muster/protocol"
 )
 
-// Uses that are set aside for devices [SCAN-4]. Where a license names a Credit, a stream
-// has so many uses of scans or pages at most that it has not reported. They are taken from
-// the quota when it checks in. A report settles what it counts, and sets as many aside
-// again. So
+// Uses that are set aside for devices [SCAN-4]. Where a license names a Credit, a stream may have
+// at most that many unreported scans or pages. They are taken from the quota when it checks in. A
+// report settles what it counts, and sets as many aside again. So
 //
 //	quota = free + set aside + not reported + reported
 //
@@ -18,8 +17,8 @@ import (
 // reported. The device may come later: then its reports settle it, and with its next
 // check-in the rest is set aside again.
 //
-// A device computes what it may use by itself: what is set aside for it less what it has
-// not reported. So an answer that is lost changes nothing.
+// A device computes by itself how much it may use: its uses set aside, less its unreported ones. So
+// an answer that is lost changes nothing.
 
 // Values of a row of spanCredit, of an item in a project or, with project 0, in all.
 const (

@@ -27,7 +27,7 @@ type Decision struct {
 	Memory *Answers
 }
 
-// Reply is a verdict. What most answers need stands in it; Detail is set for
+// Reply is a verdict. Its fields are enough for most answers; Detail is set for
 // the others.
 type Reply struct {
 	Kind   uint8
@@ -210,7 +210,7 @@ func (a *arena[T]) take(n int) []T {
 	return a.chunks[a.chunk][:n:n]
 }
 
-// What administration needs to read beside the catalog itself.
+// The next names let administration read verdicts without package protocol.
 
 // Code is a licensing verdict, for readers of [Core.Tallies] that know nothing
 // of the wire.

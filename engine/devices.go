@@ -9,7 +9,7 @@ import (
 	"muster/engine/catalog"
 )
 
-// What the operator sees of and does to single devices. Runs in the decider.
+// The operator's views and edits of single devices. They run in the decider.
 
 // DeviceView is a client UUID as the operator sees it.
 type DeviceView struct {

@@ -23,13 +23,11 @@
 // # One check-in, one report
 //
 // A check-in comes as a [Decision]: the request, and the project and password
-// generation of its ticket. checkIn finds the stream that it continues (findStream), holds
-// the project's rules against it (admit), and looks for an item (find): terms first
-// ([catalog.Project.Permits]), then quota (room). authorize writes the outcome as
-// effects: a stream row if the device has none, its seat, the counters, a record among
-// the latest ones, and a leaf in the batch's tree of grants. Close adds the tree's root;
-// its signature makes all grants of the batch good. What is refused leaves one effect,
-// the denial.
+// generation of its ticket. checkIn finds the stream that it continues (findStream), checks the project's
+// rules (admit), and looks for an item (find): terms first ([catalog.Project.Permits]), then quota (room).
+// authorize writes the outcome as effects: a stream row if the device has none, its seat, the counters, a
+// record among the latest ones, and a leaf in the batch's tree of grants. Close adds the tree's root; its
+// signature makes all grants of the batch good. What is refused leaves one effect, the denial.
 //
 // A report is the hot path: no allocation, no index. Its stream number is its row. next
 // checks token and sequence: the next number is taken, the last one again is answered
@@ -46,8 +44,8 @@
 // what an apply does besides: with derived it updates indexes and sums too, and with making it
 // makes rows that are missing. While a start replays the journal, both are false; on a node that
 // follows another one, only derived is true.
-// No apply reads one page to decide what to write to another: that is what makes a
-// checkpoint right that is copied while rows change ([muster/engine/table]).
+// No apply reads one page to decide what to write to another: so a checkpoint is correct although
+// rows change while it is copied ([muster/engine/table]).
 //
 // # Words
 //
@@ -55,7 +53,7 @@
 //   - seat: a client's place on one item through one project; held until it ends.
 //   - share: what is used of an item through one project [PRJ-7].
 //   - credit: uses of an item that are set aside for a stream before they happen [SCAN-4].
-//   - slot: three minutes of the UTC day; hour and day are what they are.
+//   - slot: three minutes of the UTC day; hour and day have their usual meaning.
 //   - series: a measure by slot, hour or day [STAT-1]; total: since the beginning.
 //   - detail: one of the latest reports, authorizations or denials.
 //   - grant: what a device is given, signed; see package license.

@@ -94,7 +94,7 @@ func (c *Core) DeleteProject(id string) error {
 // takes as long as at a start. The counts stay as they are.
 //
 // All steps back together are bounded: else an expired license could be served again
-// and again. They stand in the state for good, and grants say that there were some.
+// and again. They stay in the state for good, and grants say that there were some.
 func (c *Core) SetBack(to int64) error {
 	if to >= c.time {
 		return nil

@@ -45,10 +45,8 @@ const (
 // EntryKind is the journal entry kind of a batch of effects.
 const EntryKind = 1
 
-// effect is one of them. Its fields, its bytes (append and read) and what it does stand
-// together in one of the files effect_*.go, or in report.go.
-// Deciding appends it to the entry and applies it, replay reads and
-// applies it.
+// effect is one of them. Its fields, its bytes (append and read) and what it does are together in one of the files
+// effect_*.go, or in report.go. Deciding appends it to the entry and applies it, replay reads and applies it.
 //
 // Apply is the only way in which state changes. It reads no clock and no catalog, and no
 // page to decide what to write to another (see [muster/engine/table]). What is derived
@@ -62,9 +60,9 @@ type effect interface {
 	apply(c *Core)
 }
 
-// finder is an effect whose fields behind "Not on disk" are found from what is on disk:
-// in life before the effect is written, so that rows which it needs are made first, and
-// in replay before it is applied.
+// finder is an effect whose fields below "Not on disk" are derived from its stored fields. When
+// deciding, find runs before the effect is written, so that the rows it needs are made first. In
+// replay it runs before the effect is applied.
 type finder interface{ find(c *Core) }
 
 // newEffect makes an effect to read, other than a report; nil if the kind is unknown.

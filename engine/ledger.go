@@ -150,7 +150,7 @@ func (c *Core) positionMAC(position []byte) uint64 {
 // server was put back to an older copy of its data, and that is recorded.
 func (c *Core) checkPosition(told []byte) {
 	if told = c.readPosition(told); len(told) != positionBytes {
-		return // a device of before, or one that was never told
+		return // an older device, or one that never got a position
 	}
 	size, second := int64(le.Uint32(told)), int64(le.Uint32(told[4:]))
 	if size > 0 && size <= c.Minutes() && [8]byte(c.minute(size - 1).hash[:8]) == [8]byte(told[8:16]) {

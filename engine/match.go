@@ -185,7 +185,7 @@ func (c *Core) elsewhere(d *Decision, seats *clientSeats) bool {
 
 // isCopy says whether a check-in comes from another machine than the one that holds the client's
 // seats. If all of them may move, they do when it is granted, which counts as freeing them early: moving
-// has their items. Who knows no more of the client than its UUID moves nothing.
+// has their items. A device that knows only the client's UUID moves nothing.
 func (c *Core) isCopy(d *Decision, seats *clientSeats, stream uint32) (moving []uint32, is bool) {
 	if !c.elsewhere(d, seats) {
 		return nil, false

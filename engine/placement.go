@@ -171,9 +171,8 @@ func (c *Core) resume(d *Decision, row *deviceRow) placement {
 	return ownStream(d, row)
 }
 
-// Rows of the device table are used again: who checks in and goes away again
-// and again can't fill it for good. What was counted stays; a device that comes back
-// after its row was given away counts as new once more.
+// Rows of the device table are used again: devices that keep coming and going can't fill it for good.
+// What was counted stays; a device that comes back after its row was given away counts as new once more.
 
 const (
 	// reuseSeconds is for how long a client has been silent whose rows may go to
@@ -247,9 +246,9 @@ func (c *Core) take(cl client, e streamEffect) {
 	})
 }
 
-// mayAdd says whether a project may bring one more device that was never here: up to
-// what the operator allows it in a day, and of the last quarter of the table no more
-// than a hundredth of all a day, so that one license key can't take it all.
+// mayAdd says whether a project may bring one more device that was never here. The operator may set
+// a daily limit. Once the table is three quarters full, a project may also add at most a hundredth
+// of the table a day, so that one license key can't take it all.
 func (c *Core) mayAdd(project uint32) bool {
 	most := uint64(1<<64 - 1)
 	if p := c.catalog.ProjectAt(project); p != nil && p.NewDevicesMax > 0 {
@@ -262,8 +261,8 @@ func (c *Core) mayAdd(project uint32) bool {
 	return c.counters.value(k, int(at)) < most
 }
 
-// RemoveDevice has a client forgotten that holds no seat: after a day its place in the
-// device table may go to another one, instead of after 30. If it comes before, it stays.
+// RemoveDevice forgets a client that holds no seat: after a day its place in the
+// device table may go to another one, instead of after 30. If it returns before that, it stays.
 // Its labels are deleted at once.
 func (c *Core) RemoveDevice(uuid [16]byte) error {
 	cl, err := c.knownClient(uuid)

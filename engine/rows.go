@@ -23,8 +23,8 @@ type deviceRow struct {
 	nextStream uint32 // row + 1 of the UUID's next stream, 0: none
 }
 
-// Flags of a device row. All belong to the stream, but for flagBlocked: that is
-// the UUID's and stands in its primary row.
+// Flags of a device row. All belong to the stream, except flagBlocked: that belongs to the UUID and
+// is set in its primary row.
 const (
 	flagForgiven = 1 << iota // a restored backup was forgiven once [CLI-5]
 	flagClone                // presented in an interleaved way: 151 until cleared [CLI-5]
@@ -33,7 +33,7 @@ const (
 	flagRetired  // the stream made room for another; its token is dormant [CLI-9]
 	flagResumed  // with flagRetired: it asked for its place and may go on
 	flagUnproven // the stream has not proved to be of the device that first had the UUID [CLI-10]
-	flagRemoved  // the operator has removed the client; stands in its primary row
+	flagRemoved  // the operator has removed the client; set in its primary row
 )
 
 // seat is a client UUID's place on one item through one project. A client holds
@@ -142,7 +142,7 @@ type minuteRow struct {
 	_    [24]byte
 }
 
-// labelRow is half of the label that a device has sent: labels stand in two rows each, which
+// labelRow is half of the label that a device has sent: each label takes two rows, which
 // belong to the device's primary row for good.
 type labelRow struct {
 	owner   uint32 // primary device row
@@ -162,7 +162,7 @@ type creditRow struct {
 	_       [40]byte
 }
 
-// machineRow has the marks of machines, of eight device rows: of a client, in the place of its primary one.
+// machineRow holds the machine marks for eight device rows. A client's mark is in the place of its primary row.
 type machineRow [machinesPerRow]uint64
 
 const machinesPerRow = 8

@@ -116,7 +116,7 @@ func (c *Core) setSeat(p place, st seat) {
 	e.apply(c)
 }
 
-// What a seat is worth that is given back. The device's files may have been copied
+// A seat that is given back is not always free at once. The device's files may have been copied
 // before, and a copy goes on until the grant in them ends. Where a license limits how
 // many seats of devices are free before that (FreeCap), later ones wait for that end
 // [DEV-6]. Grants of servers and concurrent items last minutes: their seats never wait.
@@ -168,8 +168,8 @@ func (c *Core) noteWaiting(at place, s *seat) {
 	}
 }
 
-// releaseWaiting frees the seats that wait although their license does not say so. A
-// server of before had all of them wait [FILE-6]. With many, it takes several batches.
+// releaseWaiting frees the seats that wait although their license does not ask for that. Older
+// servers made all seats wait [FILE-6]. With many, it takes several batches.
 func (c *Core) releaseWaiting() {
 	for len(c.waiting) > 0 && !c.Full() {
 		last := len(c.waiting) - 1

@@ -54,7 +54,7 @@ func (h *shares) itemState(ordinal uint32) *itemState {
 	return h.items[ordinal]
 }
 
-// touch has an item's numbers shown to readers with the batch.
+// touch marks an item's numbers to be published with the batch.
 func (h *shares) touch(st *itemState) {
 	if !st.touched {
 		st.touched = true

@@ -42,7 +42,7 @@ func (c *Core) NoteStart(id uint32) {
 	c.ledger.told = nil
 }
 
-// notBefore has nothing judged that devices were told before a time: the clock was ahead then.
+// notBefore keeps findOtherCopy from judging devices that were served before a time: the clock was ahead then.
 func (c *Core) notBefore(second int64) {
 	if n := len(c.starts); n > 0 && c.starts[n-1].Time < second {
 		c.starts[n-1].Time = second
@@ -50,7 +50,7 @@ func (c *Core) notBefore(second int64) {
 	}
 }
 
-// appendStart has devices carry the present start, and the time, with the ledger's position.
+// appendStart adds the present start and the time to the ledger's position that devices keep.
 func (c *Core) appendStart(position []byte) []byte {
 	if c.cluster.epoch != nil || len(c.starts) == 0 {
 		return position

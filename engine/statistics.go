@@ -6,8 +6,8 @@ import (
 	"muster/protocol"
 )
 
-// What the statistics read [STAT-1]: the counters that the decisions wrote, so
-// the numbers shown are the numbers billed [STAT-3]. Runs in the decider.
+// The statistics [STAT-1] read the counters that the decisions wrote, so
+// the numbers shown are the numbers billed [STAT-3]. They run in the decider.
 
 // Scope is what a statistic is about: a project, an item, or an item in a
 // project. 0 stands for all.
@@ -164,7 +164,7 @@ func (c *Core) Totals(s Scope) Totals {
 
 // tallies count decisions by project and code for metrics: plain numbers for
 // the decider, copied to atomics once a batch. They begin at zero with the
-// process; what is billed stands in the counters table.
+// process; billed counts are in the counters table.
 type tallies struct {
 	plain   [][tallyCodes]uint64 // by project ordinal
 	touched []uint32

@@ -235,9 +235,8 @@ func (c *Core) resentFirst(r *protocol.Request) (found uint32, ok bool) {
 	return found, ok
 }
 
-// rewrite gives a stream to who asked for its place: as of now, with the tag of
-// the ask. With another generation its token is another: who still presents the
-// old one is a second copy of the device [CLI-5].
+// rewrite gives a stream to the device that asked for its place, as of now and with the tag of that request. Another
+// generation means another token: a device that still presents the old one is a second copy of the device [CLI-5].
 func (c *Core) rewrite(n uint32, generation uint16, tag uint32, flags uint16) {
 	d := c.device(n)
 	e := streamEffect{
@@ -299,11 +298,9 @@ func (c *Core) refusedAsk(uuid *[16]byte) *refusal {
 	return r
 }
 
-// challenge is what a check-in that asks for a place has to repeat: a
-// MAC of the check-in, of the client's streams as they stand, of the last refusal of
-// such an ask, and of the minute. Every ask that is granted changes a generation, a
-// flag, the number of streams or when its stream was last written. So a recorded ask
-// that is played again has an answer to another challenge.
+// challenge is what a check-in that asks for a place has to repeat. It is a MAC over the check-in, the client's current
+// streams, the last refusal of such a request, and the minute. Every granted request changes a generation, a flag, the
+// number of streams or when its stream was last written. So a replayed request answers an outdated challenge.
 func (c *Core) challenge(r *protocol.Request) uint64 {
 	mac := hmac.New(sha256.New, c.config.TokenKey[:])
 	b := append([]byte("muster challenge v1\x00"), r.UUID[:]...)

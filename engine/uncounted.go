@@ -91,9 +91,9 @@ func (c *Core) eachUse(since int64, visit func(k counterKey, day uint32, uses, l
 	}
 }
 
-// Separate notes the totals, before this core goes on without others, which lack what own names. Many of them take more
-// than an entry of the journal has room for: whenever the batch is full, it is given to next, which writes it and
-// begins another one. What was noted before an error is not noted again.
+// Separate notes the totals, before this core goes on without others. own names the counts that those others lack. The
+// totals may not fit into one journal entry: whenever the batch is full, next writes it and begins another one. What
+// was noted before an error is not noted again.
 func (c *Core) Separate(own []Counted, next func() error) (err error) {
 	lacking := make(map[counterKey]Counted, len(own))
 	for _, o := range own {
@@ -187,8 +187,7 @@ func (c *Core) noteFirst(r *protocol.Request, project uint32) {
 	}
 }
 
-// Uncounted is what this core has counted, for those who went on without it at a unix second, 0: that is not
-// known.
+// Uncounted is what this core has counted, for the nodes that went on without it at a unix second (0: unknown).
 func (c *Core) Uncounted(since int64) (u Uncounted) {
 	if since == 0 {
 		since = c.now - LateSeconds

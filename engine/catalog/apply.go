@@ -17,7 +17,7 @@ type Config struct {
 	Objects *Objects
 	// Usage is where readers see what is used of an item; one for each, for ever.
 	Usage func(item uint32) *Usage
-	// Put writes an object as part of the batch under way, and has it applied.
+	// Put writes an object as part of the batch under way, and applies it.
 	Put func(key ObjectKey, data []byte)
 	// Now is the time of the batch under way, in unix seconds.
 	Now func() int64
@@ -174,7 +174,7 @@ func (e *Edit) putVendorKey(v *vendorKeyObject) {
 func (e *Edit) trust() {
 	e.next.Trusted = &license.KeyRing{}
 	for _, key := range slices.Concat(e.config.Trusted.List(), e.next.VendorKeys) {
-		_ = e.next.Trusted.Add(key) // a key that stands there already stays
+		_ = e.next.Trusted.Add(key) // a key that is already there stays
 	}
 }
 

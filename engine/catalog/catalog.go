@@ -13,7 +13,7 @@ import (
 	"muster/license"
 )
 
-// Catalog is an immutable picture of what may be granted: license files, items,
+// Catalog is an immutable snapshot of what may be granted: license files, items,
 // projects, settings. An edit makes a new one, which shares with the one before
 // what it did not change; readers need no lock.
 type Catalog struct {
@@ -104,7 +104,7 @@ func newTerms(i *license.Item) *Terms {
 	return t
 }
 
-// grantSpan is the item's active time, lease or offlineFor [GRANT-1].
+// grantSpan is the item's active time, lease or OfflineFor [GRANT-1].
 func grantSpan(i *license.Item) int64 {
 	if period := i.ChargeWay.Period(); period > 0 {
 		return int64(period / time.Second)

@@ -1,9 +1,9 @@
 // Package catalog is what is licensed: license files, their items, projects, and the
 // few settings that belong to them. It is pure: no clock, no socket, no file.
 //
-// A [Catalog] is an immutable picture. Readers take it without a lock and ask it who
-// may have what: [Catalog.Admit] resolves a handshake, [Project.Permits] holds a
-// check-in against an item's terms, Validation against the operator's lists.
+// A [Catalog] is an immutable snapshot. Readers take it without a lock and ask it who
+// may have what: [Catalog.Admit] resolves a handshake, [Project.Permits] checks a check-in against
+// an item's terms, Validation against the operator's lists.
 //
 // An [Edit] is the next catalog in the making. What operators do are its methods,
 // called in the decider. Each method
@@ -15,7 +15,7 @@
 //     nothing else. A start and a replay of the journal come the same way.
 //
 // [Edit.Current] then shows a new catalog that shares with the one before what did not
-// change. So an edit costs what it touches, not what there is. What takes long, such
+// change. So an edit's cost depends only on what it touches. Slow work, such
 // as verifying a license file, is done before: see [Catalog.ParseLicense].
 //
 // The words: a license file has items; an item has terms, which its file says, and

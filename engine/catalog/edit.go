@@ -281,7 +281,7 @@ func (e *Edit) AddVendorKey(p *ParsedVendorKey) (added bool) {
 	return e.storeVendorKey(p.Key)
 }
 
-// storeVendorKey has a key trusted on every node and after every start, configured there or not.
+// storeVendorKey makes a key trusted on every node and after every start, configured there or not.
 func (e *Edit) storeVendorKey(key license.PublicKey) (added bool) {
 	if slices.ContainsFunc(e.next.VendorKeys, func(stored license.PublicKey) bool { return stored.ID == key.ID }) {
 		return false
@@ -350,7 +350,7 @@ var (
 type EditError struct {
 	Kind  error
 	Field string // what it is about, by the names of the admin API; "" for nothing that was sent
-	Item  string // name of the item, when the field stands there once for each
+	Item  string // name of the item, when each item has this field
 	Text  string
 }
 

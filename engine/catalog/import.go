@@ -140,8 +140,8 @@ type joiner struct {
 }
 
 // joining are the items of a file that an import appends to a project, and how
-// many of them are new here. Known items stay where the operator has them: those
-// that he took out of all projects come back only to a project that the import names.
+// many of them are new here. Known items stay where the operator put them: those taken out of all
+// projects come back only to a project that the import names.
 func (e *Edit) joining(file *license.File, before *License, target ImportTarget) (list []joiner, fresh int) {
 	cat, known := e.Current(), map[string]uint32{}
 	if before != nil {

@@ -114,7 +114,7 @@ func (t *Objects) IDs(kind ObjectKind) []uint32 {
 // that a name which was given out never means something else.
 func (t *Objects) NextID(kind ObjectKind) uint32 { return t.kinds[kind].highest + 1 }
 
-// MarkAll has TakeDirty return every object.
+// MarkAll makes TakeDirty return every object.
 func (t *Objects) MarkAll() {
 	for kind := range t.kinds {
 		for _, o := range t.kinds[kind].byID {
@@ -179,7 +179,7 @@ type (
 	}
 	vendorKeyObject struct {
 		Key     string `json:"key"`
-		Removed string `json:"removed,omitempty"` // the id of the key that stood here
+		Removed string `json:"removed,omitempty"` // the id of the key that was here
 	}
 )
 

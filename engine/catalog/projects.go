@@ -7,7 +7,7 @@ import (
 	"muster/protocol"
 )
 
-// What is archived is out of the lists, and keeps its history.
+// An archived object is left out of lists, and keeps its history.
 
 // ArchiveLicense archives a license file of which no item serves any more, or takes it out of
 // the archive. A newer revision takes it out, too.
@@ -65,7 +65,7 @@ func (e *Edit) dropProject(ordinal uint32) {
 	delete(e.stale, ordinal)
 }
 
-// Validation is who may use a project, by what a device reports of itself
+// Validation says who may use a project, by what a device reports of itself
 // [PRJ-5]. Empty lists admit everyone.
 type Validation struct {
 	Domains      []string `json:"domains,omitempty"`      // exact, or *.example.com for all below

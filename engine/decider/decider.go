@@ -48,8 +48,8 @@ var ErrStopping = errors.New("the server is stopping")
 // Config is what a decider is made of.
 type Config struct {
 	Cycle  CycleConfig
-	Log    *slog.Logger
-	Fronts int // pieces of work that may wait at once without holding up who brings them
+	Log    *slog.Logger // required
+	Fronts int          // pieces of work that may wait at once before Submit blocks; 0: one
 }
 
 // New makes a decider; Run starts it.

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// editsMax bounds the edits that wait; who brings one more waits for room.
+	// editsMax bounds the edits that wait; further callers wait for room.
 	editsMax = 64
 	// editsTime is how long a cycle makes edits, and the last may go beyond: devices
 	// wait meanwhile.

@@ -19,7 +19,7 @@ type conn struct {
 	open       bool // not checked below: a write after close may hit a reused descriptor
 	hello      bool // a handshake is under way
 	known      bool // a record opened, or a handshake succeeded
-	fresh      bool // session is of the ticket that was given out on this connection
+	fresh      bool // session belongs to the ticket that was given out on this connection
 	proxied    bool // a PROXY header is awaited
 
 	// Of the guards; times in seconds of the server's uptime.
@@ -181,7 +181,7 @@ func (c *conn) leave() {
 	c.waiting, c.unread = 0, 0
 }
 
-// handshake has a worker answer a Hello: it costs scalar multiplications.
+// handshake passes a Hello to a worker: it costs scalar multiplications.
 func (c *conn) handshake(rec []byte) bool {
 	if c.hello || len(rec) > protocol.HeaderBytes+protocol.CookieBytes+protocol.MaxHello {
 		c.malformed()

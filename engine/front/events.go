@@ -11,14 +11,14 @@ type sockets interface {
 	// serve listens and returns when stop was called, or when it can't go on. It calls
 	// p.listens once the port is open, and p.tick about every [session.ClockTick].
 	serve(p *Port, address string) error
-	// stop has serve close the connections and return. It may be called once p.listens was.
+	// stop makes serve close the connections and return. It may be called once p.listens was.
 	// It waits no longer than ctx.
 	stop(ctx context.Context)
 }
 
 // executor is the goroutine of one event loop. All of a connection happens there.
 type executor interface {
-	// Execute has a task run after the events that are at hand. It does not wait. An error
+	// Execute runs a task after the events that are at hand. It does not wait. An error
 	// says that the port closes.
 	Execute(t task) error
 }

@@ -122,8 +122,8 @@ func (c *conn) buffered(n int, now int64) bool {
 	return true
 }
 
-// outbound notes how much the peer has left unread; false says that it or all
-// connections together have too much of that, and that it grew here.
+// outbound notes how much the peer has left unread; false means that this amount grew, and is over
+// the limit for one connection or for all together.
 func (c *conn) outbound() bool {
 	n := c.wire.OutboundBuffered()
 	if n == c.unread { // as a rule 0
@@ -181,7 +181,7 @@ func (s *sweeper) Run(context.Context) error {
 	return nil
 }
 
-// sweepAll has every loop look at some of its connections.
+// sweepAll makes every loop look at some of its connections.
 func (p *Port) sweepAll(now int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

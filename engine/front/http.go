@@ -25,11 +25,11 @@ import (
 
 // HTTPConfig is what a front for HTTP is made of.
 type HTTPConfig struct {
-	Listen         string      // host:port
-	TLS            *tls.Config // nil: in clear, records are sealed anyway
-	Guards         Guards      // RecordTime, IdleTime, UnreadMax and ProxiedFrom count here
-	ConnectionsMax int
-	Log            *slog.Logger
+	Listen         string       // host:port
+	TLS            *tls.Config  // nil: in clear, records are sealed anyway
+	Guards         Guards       // RecordTime, IdleTime, UnreadMax and ProxiedFrom count here
+	ConnectionsMax int          // open at once; required
+	Log            *slog.Logger // required
 }
 
 // HTTP serves devices that can't open a socket, web pages above all: the records of the
@@ -138,7 +138,7 @@ func (l *rated) Accept() (net.Conn, error) {
 // Addr is where the front listens.
 func (h *HTTP) Addr() net.Addr { return h.addr }
 
-// URL is where devices post, for who is on the same machine.
+// URL is where devices post, for callers on the same machine.
 func (h *HTTP) URL() string {
 	scheme := "http://"
 	if h.config.TLS != nil {

@@ -41,8 +41,7 @@ func (x *httpBatch) reset() {
 	x.parts, x.out = x.parts[:0], x.out[:0]
 }
 
-// answer has the records of a body decided, all of them or none, and writes what answers
-// them.
+// answer submits the records of a body, all of them or none, and writes the answers.
 func (h *HTTP) answer(w http.ResponseWriter, r *http.Request, body []byte) (status int, line string) {
 	x := h.idle.Get().(*httpBatch)
 	if status, line = h.work(x, w, r, body); status != http.StatusServiceUnavailable { // then it may be the decider's still
@@ -208,7 +207,7 @@ func (g greeting) Greet(list []session.Greeting) {
 	}
 }
 
-// greet has a worker answer a handshake; nil means that it can't be read.
+// greet passes a handshake to a worker; nil means that it can't be read.
 func (h *HTTP) greet(ctx context.Context, record []byte, source netip.Addr) []byte {
 	if len(record) > protocol.HeaderBytes+protocol.CookieBytes+protocol.MaxHello {
 		h.service.Stats.Malformed.Add(1)

@@ -21,12 +21,12 @@ import (
 
 // Config is what a device port is made of.
 type Config struct {
-	Listen         string // host:port
-	Loops          int    // event loops, 0: one less than the CPUs, at least one
-	UDPLoops       int    // sockets for datagrams on the same port, 0: TCP only
-	ConnectionsMax int    // 0: the default
-	Guards         Guards
-	Log            *slog.Logger
+	Listen         string       // host:port
+	Loops          int          // event loops, 0: one less than the CPUs, at least one
+	UDPLoops       int          // sockets for datagrams on the same port, 0: TCP only
+	ConnectionsMax int          // open at once, 0: the constant ConnectionsMax
+	Guards         Guards       // a zero field is its default
+	Log            *slog.Logger // required
 }
 
 // Port is a device port: connections over TCP, and datagrams beside them.
@@ -179,7 +179,7 @@ func (p *Port) Stop(ctx context.Context) error {
 // listens notes that the port is open for TCP.
 func (p *Port) listens() { close(p.booted) }
 
-// tick has the loops look after their connections, and says when the next one is due.
+// tick makes the loops look after their connections, and says when the next one is due.
 func (p *Port) tick() time.Duration {
 	p.sweepAll(p.service.Uptime())
 	return session.ClockTick

@@ -63,7 +63,7 @@ func (s *gnetSockets) serve(p *Port, address string) error {
 func unusedSocket() string {
 	name := "muster-" + rand.Text()
 	if runtime.GOOS == "linux" {
-		return "./@" + name // gnet takes what stands before an @ for a user, and cleans the path
+		return "./@" + name // gnet takes the text before an @ for a user, and cleans the path
 	}
 	return filepath.Join(os.TempDir(), name)
 }
@@ -226,7 +226,7 @@ type gnetLog struct{ port *Port }
 func (l gnetLog) tell(level slog.Level, format string, a []any) {
 	l.port.service.Notices.Tell(level, format, 1, "gnet: "+fmt.Sprintf(format, a...))
 	for _, v := range a {
-		if err, ok := v.(error); ok { // a loop that could not wake itself says so here only
+		if err, ok := v.(error); ok { // a loop that could not wake itself reports that only here
 			l.port.noteAsleep(err)
 		}
 	}

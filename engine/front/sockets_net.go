@@ -126,7 +126,7 @@ func (l *netLoop) run() {
 	}
 }
 
-// end has run close its connections and return once nothing is left to do.
+// end makes run close its connections and return once nothing is left to do.
 func (l *netLoop) end() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -137,7 +137,7 @@ func (l *netLoop) end() {
 // Execute implements executor.
 func (l *netLoop) Execute(t task) error { return l.post(nil, t) }
 
-// post has the loop handle an event or a task.
+// post passes an event or a task to the loop.
 func (l *netLoop) post(event *netConn, t task) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -18,11 +18,11 @@ import (
 )
 
 // udpLoop is one socket of the datagram front and what belongs to it: one
-// datagram is one record, under a ticket that was had over TCP. Unlike a
-// connection a datagram costs nothing to make up, so what is not understood, or
-// does not open, is met with silence, and no answer is longer than its request.
+// datagram is one record, under a ticket that was obtained over TCP. Unlike a
+// connection a datagram costs nothing to make up, so one that is malformed or does not open gets no
+// answer, and no answer is longer than its request.
 //
-// One goroutine reads the waiting datagrams, has them decided, and sends the answers: so
+// One goroutine reads the waiting datagrams, submits them to the decider, and sends the answers: so
 // many datagrams cost one wake-up, which on one CPU is the larger part of the
 // price. Reading while a batch is decided is no faster.
 type udpLoop struct {
@@ -263,7 +263,7 @@ func (l *udpLoop) seal(decisions []engine.Decision, d *datagramRecord) {
 	l.post(start, d.peer)
 }
 
-// post has the datagram at out[start:] sent with the next others.
+// post queues the datagram at out[start:] for the next send.
 func (l *udpLoop) post(start int, to datagram.Peer) {
 	l.replies = append(l.replies, datagram.Packet{Data: l.out[start:len(l.out):len(l.out)], Peer: to})
 	if len(l.replies) == datagram.Max {
@@ -281,9 +281,8 @@ func (l *udpLoop) flush() {
 	l.replies, l.out = l.replies[:0], l.out[:0]
 }
 
-// within appends an answer if it ends before end. A longer one goes without what
-// the device can do without, or says that it has to be had over TCP; or it is
-// left out, and the device asks again.
+// within appends an answer if it ends before end. A longer one drops its optional parts, or tells
+// the device to use TCP; or it is left out, and the device asks again.
 func (l *udpLoop) within(out []byte, a *protocol.Answer, end int) []byte {
 	before := len(out)
 	if out = protocol.AppendAnswer(out, a); len(out) <= end {

@@ -38,7 +38,7 @@ type Greeting struct {
 	Ticket  protocol.Ticket
 }
 
-// hello has a worker answer a handshake. False means that too many wait.
+// hello passes a handshake to a worker. False means that too many wait.
 func (s *Service) hello(h *Hello) bool {
 	select {
 	case s.hellos <- h:
@@ -52,8 +52,7 @@ func (s *Service) hello(h *Hello) bool {
 // handshakesTogether is how many replies a worker gives back at once.
 const handshakesTogether = 16
 
-// worker answers handshakes until Close: those that wait, one after the other,
-// and then who brought them gets the replies.
+// worker answers handshakes until Close: it answers the waiting ones in turn, then gives the replies to their fronts.
 func (s *Service) worker() {
 	yieldToOthers()
 	for {
@@ -132,9 +131,8 @@ func (s *Service) greet(record []byte, source netip.Addr) (out []byte, given pro
 // cookieSeconds is how long a cookie is good for at least, and half of the longest time.
 const cookieSeconds = 60
 
-// Begin has a worker answer a Hello or HelloAgain record of a peer. Otherwise now is what
-// answers it at once: that the server is busy, or under load a cookie, with which the peer
-// shows that it reads what it is answered, and from where; then it may come again.
+// Begin passes a peer's Hello or HelloAgain record to a worker. Otherwise now is the immediate answer: busy, or
+// under load a cookie. The peer comes again with the cookie, and so proves that it receives answers at its address.
 func (s *Service) Begin(record []byte, source netip.Addr, conn any, from Greeter) (now []byte, again bool) {
 	shown := false
 	if kind, _, _ := protocol.Header(record); kind == protocol.TypeHelloAgain {
@@ -151,7 +149,7 @@ func (s *Service) Begin(record []byte, source netip.Addr, conn any, from Greeter
 	return nil, false
 }
 
-// Loaded says that so many handshakes wait for a worker that only who shows a cookie
+// Loaded says that so many handshakes wait for a worker that only peers with a cookie
 // may join them.
 func (s *Service) Loaded() bool { return len(s.hellos) >= cap(s.hellos)/2 }
 
@@ -182,8 +180,8 @@ func (s *Service) cookie(source netip.Addr, minute int64) [protocol.CookieBytes]
 
 // guesses bounds the wrong passwords that a source tries on a project [PRJ-3]. The
 // same wrong one again says nothing new and is free: an application with an old
-// license key does not shut out the others behind its proxy. Who holds a good ticket
-// of the project has a count of their own, which others can't use up.
+// license key does not shut out the others behind its proxy. A device with a valid ticket of the
+// project has its own count, which others can't use up.
 type guesses struct {
 	mu        sync.Mutex
 	seed      maphash.Seed
@@ -192,7 +190,7 @@ type guesses struct {
 	tried     map[guess]*tried
 }
 
-// guess is who tries, and what on.
+// guess identifies a source that tries passwords on a project.
 type guess struct {
 	project uint32 // ordinal, however it was asked for
 	source  [8]byte

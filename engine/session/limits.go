@@ -80,7 +80,7 @@ func (b *bucket) refill(now int64, perMinute uint64) {
 
 func (b *bucket) has(burst uint64) bool { return b.spent+60 <= burst*60 }
 
-// network is who a source is: the address of IPv4, the /64 of IPv6, which one
+// network identifies a source: the address of IPv4, the /64 of IPv6, which one
 // host can fill at will.
 func network(a netip.Addr) (n [8]byte) {
 	if a.Is4() {
@@ -201,7 +201,7 @@ func (b *Backoff) Serve(now int64, n int) {
 	b.served += n
 }
 
-// retryAfter notes a busy answer and says what stands in it, in milliseconds.
+// retryAfter notes a busy answer and returns its retry delay, in milliseconds.
 func (b *Backoff) retryAfter(now int64) uint32 {
 	b.turn(now)
 	b.busy++

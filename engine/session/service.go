@@ -109,7 +109,7 @@ func (s *Service) Resume() { s.ready.Store(true) }
 // requests that were accepted while the service was ready become work.
 func (s *Service) Submit(w decider.Work) bool { return s.decider.Submit(w) }
 
-// WaitForNextBatch is [decider.Decider.AwaitBeat], for a front that has answered and is about to read on.
+// WaitForNextBatch is [decider.Decider.WaitForNextBatch], for a front that has answered and is about to read on.
 func (s *Service) WaitForNextBatch() { s.decider.WaitForNextBatch() }
 
 // DeciderEnded is closed when the decider has ended. Like Submit it is for work
@@ -166,7 +166,7 @@ func (s *Service) readClocks() (now int64) {
 	return now
 }
 
-// TellPanic counts a panic, and asks for a report of a fault of ours.
+// TellPanic counts a panic, and asks for a bug report.
 func (s *Service) TellPanic(what string, r any) {
 	s.Stats.Panics.Add(1)
 	s.Notices.Tell(slog.LevelError, what, 1, what+"; please report this line as a bug", "panic", r, "stack", string(debug.Stack()))

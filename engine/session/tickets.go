@@ -70,7 +70,7 @@ func (t *TicketKeys) load(data []byte) error {
 	return nil
 }
 
-// Share has all nodes of a cluster use the same keys: share gives new ones to the others,
+// Share makes all nodes of a cluster use the same keys: share gives new ones to the others,
 // and Take is called with what they have been given. [HA-4]
 func (t *TicketKeys) Share(share func(data []byte) error) {
 	t.mu.Lock()

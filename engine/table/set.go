@@ -72,7 +72,7 @@ func (s *Set) Pages() (n int) {
 	return n
 }
 
-// MarkAll has the next pass copy every page.
+// MarkAll makes the next pass copy every page.
 func (s *Set) MarkAll() {
 	for _, t := range s.tables {
 		for p := range t.Pages() {
