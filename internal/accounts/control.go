@@ -81,7 +81,7 @@ func (c *Control) Unix() int64 { return c.Now() / 1e9 }
 func (p *Policy) adminRole() Role     { return p.Roles[len(p.Roles)-1] }
 func (p *Policy) highestScope() Scope { return p.Scopes[len(p.Scopes)-1] }
 
-// Caller is who makes a request. Nodes of a cluster pass it on as JSON, also between releases.
+// Caller is the sender of a request. Nodes of a cluster pass it on as JSON, also between releases.
 type Caller struct {
 	Name    string // of the token or account
 	Scope   Scope

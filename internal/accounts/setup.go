@@ -19,7 +19,7 @@ type SetupState struct {
 	Done bool `json:"done"`
 }
 
-// setupName stands in the audit for the visitor who used the code.
+// setupName is the name in the audit of the visitor who used the code.
 const setupName = "setup code"
 
 // SetupState says whether the code is used up.

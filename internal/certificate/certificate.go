@@ -42,8 +42,8 @@ type Config struct {
 	Listen string   // host:port of the port
 	Port   string   // what is served, in messages, such as "the admin API"
 	Renew  string   // how an own certificate is renewed before it ends, in messages
-	// Late has the port refuse connections until the operator's certificate can be read, where that is else an
-	// error of the start.
+	// Late makes the port refuse connections until the operator's certificate can be read, instead of failing
+	// the start.
 	Late bool
 
 	Now     func() int64 // unix nanoseconds

@@ -48,8 +48,7 @@ type File interface {
 	Sync() error
 }
 
-// BesideSuffix ends the name of a file that is being written. Who finds one knows
-// that its writer was killed.
+// BesideSuffix ends the name of a file that is being written. A leftover one means that its writer was killed.
 const BesideSuffix = ".new"
 
 // Replace replaces a file as a whole; it is durable when Replace returns nil.

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// Commands has all flags of a command and those below it read their values as [Flags] says.
+// Commands makes all flags of a command and those below it read their values as [Flags] says.
 func Commands(c *cobra.Command) *cobra.Command {
 	Flags(c.Flags())
 	Flags(c.PersistentFlags())
@@ -22,8 +22,8 @@ func Commands(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-// Flags has flags read numbers and lists as forms do. Package pflag takes 0365 for an octal
-// number, and parts lists at every comma.
+// Flags makes flags read numbers and lists as forms do. Package pflag takes 0365 for an octal
+// number, and splits lists at every comma.
 func Flags(f *pflag.FlagSet) {
 	f.VisitAll(func(flag *pflag.Flag) {
 		switch flag.Value.Type() {
@@ -47,7 +47,7 @@ func Flags(f *pflag.FlagSet) {
 // ofNames marks flags that are read by [ListOfNames].
 const ofNames = "muster of names"
 
-// Names has some flags of a command take lists of names, see [ListOfNames].
+// Names makes some flags of a command take lists of names, see [ListOfNames].
 func Names(f *pflag.FlagSet, flags ...string) {
 	for _, name := range flags {
 		if err := f.SetAnnotation(name, ofNames, []string{}); err != nil {

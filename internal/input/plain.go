@@ -149,14 +149,14 @@ func SecretLine(r io.Reader) (string, error) {
 // secretLineMax bounds what [SecretLine] reads, bytes.
 const secretLineMax = 64 << 10
 
-// FormerSecrets are what releases up to 0.3 took for a password that stood in a file of
+// FormerSecrets are what releases up to 0.3 took for a password in a file of
 // another encoding. What was sealed with one of them opens with nothing else.
 func FormerSecrets(secret string) (former []string) {
 	former = append(former, "\ufeff"+secret)
 	if windows, err := charmap.Windows1252.NewEncoder().String(secret); err == nil && windows != secret {
 		former = append(former, windows)
 	}
-	for _, end := range []string{"", "\r"} { // what stood before the \n that ends the line
+	for _, end := range []string{"", "\r"} { // the text before the \n that ends the line
 		for _, order := range []wide.Endianness{wide.LittleEndian, wide.BigEndian} {
 			text, err := wide.UTF16(order, wide.UseBOM).NewEncoder().String(secret + end)
 			if err != nil {

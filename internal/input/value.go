@@ -93,8 +93,8 @@ func Day(text string) (string, error) {
 	return "", fmt.Errorf("%q is not a day; write it as 2027-12-31", text)
 }
 
-// List reads values that stand in one text, with commas or line ends between them. One that has a
-// comma itself stands in double quotes.
+// List reads values from one text, with commas or line ends between them. A value that contains a
+// comma is in double quotes.
 func List(text string) ([]string, error) {
 	if text = strings.TrimSpace(text); text == "" {
 		return nil, nil

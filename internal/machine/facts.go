@@ -132,8 +132,8 @@ func (f Facts) Digest() [32]byte {
 	return [32]byte(h.Sum(nil))
 }
 
-// Device reads the facts of this machine for an application on it, once in a run. Applications may
-// mostly not read the board's serial number on Linux: there the disk's stands in its place.
+// Device reads the facts of this machine for an application on it, once in a run. On Linux,
+// applications usually may not read the board's serial number: the disk's is used instead.
 var Device = sync.OnceValue(func() Facts {
 	f := Read()
 	if f[BoardSerial] == (Fact{}) {

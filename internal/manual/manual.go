@@ -43,7 +43,7 @@ type Page struct {
 	tree   ast.Node
 }
 
-// Section is a heading with what stands below it, up to the next heading.
+// Section is a heading with its text, up to the next heading.
 type Section struct {
 	Page   *Page
 	Title  string
@@ -163,7 +163,7 @@ func (m *Manual) HTML(p *Page) (template.HTML, error) {
 	return template.HTML(out.String()), nil
 }
 
-// containsAll says whether every word of a query stands in a text in lower case.
+// containsAll says whether every word of a query occurs in a lower-case text.
 func containsAll(text, query string) bool {
 	words := strings.Fields(strings.ToLower(query))
 	return len(words) > 0 && !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) })
@@ -243,7 +243,7 @@ func (p *Page) link(files fs.FS) {
 // indexPath is the page that lists the others. What would lead nowhere is left out there.
 const indexPath = "README"
 
-// blockOf is the table row, or the paragraph, that a node stands in.
+// blockOf is the table row, or the paragraph, that contains a node.
 func blockOf(n ast.Node) ast.Node {
 	for n.Type() != ast.TypeBlock || n.Kind() == tables.KindTableCell {
 		n = n.Parent()

@@ -55,7 +55,7 @@ func (m *Manual) find(topic string) (found place, ok bool) {
 	return found, ok
 }
 
-// Link is where a topic stands in the portal, "" if it does not.
+// Link is the address of a topic in the portal, "" if there is none.
 func (m *Manual) Link(topic string) string {
 	found, ok := m.find(topic)
 	switch {

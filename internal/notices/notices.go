@@ -2,7 +2,7 @@
 // each cause is logged at once, and then once an hour with the number of times.
 //
 // The caller makes one [Log] over a logger and calls [Log.Tell] for every incident,
-// with a word for its cause. A cause may hold what strangers sent, such as an
+// with a word for its cause. A cause may hold text from unauthenticated peers, such as an
 // address: how many causes are remembered is bounded.
 package notices
 
@@ -16,7 +16,7 @@ import (
 // Quiet is for how long a cause is not told again.
 const Quiet = time.Hour
 
-// causesMax bounds what is remembered: causes may hold what strangers sent. When
+// causesMax bounds what is remembered: causes may hold text from unauthenticated peers. When
 // there are more, the others are logged as one.
 const causesMax = 1000
 

@@ -17,9 +17,9 @@ import (
 	"syscall"
 )
 
-// Reach is to which addresses messages may go. Link-local ones, and those at which
+// Reach says to which addresses messages may go. Link-local ones, and those at which
 // clouds give credentials to whoever asks from inside, are no place for a mail server
-// or a webhook: who may set one could use the server to ask there.
+// or a webhook: a user who may set one could send requests there through the server.
 type Reach struct {
 	LinkLocal bool   // they may go there too
 	Flag      string // of the server, that sets LinkLocal; "" for none
@@ -115,7 +115,7 @@ const (
 	TrustSystem TrustMode = "system" // signed by one of the system's roots
 	TrustCA     TrustMode = "ca"     // signed by the certificate that is given
 	TrustPinned TrustMode = "pinned" // this very certificate, by its SHA-256
-	TrustAny    TrustMode = "any"    // any: whoever stands between reads along
+	TrustAny    TrustMode = "any"    // any: an attacker in between can read everything
 )
 
 // Trust says how the other side of a TLS connection shows who it is.

@@ -13,7 +13,7 @@ import (
 // Remedy is the command by which an owner does what Keep could not; %s is the path.
 const Remedy = `icacls "%s" /inheritance:r /grant "*S-1-5-32-544:(OI)(CI)F" /T`
 
-// Those who may always: the system, administrators, and who makes or owns a file.
+// trusted always have access: the system, administrators, and a file's creator and owner.
 var trusted = []string{"S-1-5-18", "S-1-5-32-544", "S-1-3-0", "S-1-3-4"}
 
 // servicePrefix begins the ids of the accounts of services.

@@ -19,6 +19,6 @@
 // licenses.txt says what license files of each release's tools mean on the servers of each release.
 //
 // The tests restore the data, start today's server with the settings of the release and say
-// and ask the same again. "make keep" adds a release. What a release had and is gone
-// for a reason stands in the file accepted of its surface.
+// and ask the same again. "make keep" adds a release. Anything that a release had and that was
+// removed on purpose is listed in the file "accepted" of its surface.
 package released

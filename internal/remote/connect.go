@@ -27,7 +27,7 @@ type Flags struct {
 }
 
 // Connect finds the server and the token: by flag, by environment, or else in the data
-// directory. The machine's own token goes nowhere but to the address that stands beside it.
+// directory. The machine's own token goes nowhere but to the address that is stored beside it.
 // It waits for a server that is starting, until ctx ends.
 func (p *Program) Connect(ctx context.Context, f Flags) (c *Client, err error) {
 	for began := time.Now(); ; {

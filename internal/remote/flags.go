@@ -26,7 +26,7 @@ func (e UsageError) Unwrap() error { return e.Err }
 // Usage returns a [UsageError].
 func Usage(format string, args ...any) error { return UsageError{fmt.Errorf(format, args...)} }
 
-// ExplainArgs has all commands below one answer wrong arguments with the right ones.
+// ExplainArgs makes all commands below one answer wrong arguments with the right ones.
 func ExplainArgs(parent *cobra.Command) {
 	for _, c := range parent.Commands() {
 		ExplainArgs(c)
@@ -41,7 +41,7 @@ func ExplainArgs(parent *cobra.Command) {
 	}
 }
 
-// Query has those of the named flags that were given, as parameters of the same names. It begins with "?".
+// Query returns those of the named flags that were given, as parameters of the same names. It begins with "?".
 func Query(flags *pflag.FlagSet, names ...string) string {
 	q := url.Values{}
 	for _, name := range names {

@@ -10,7 +10,7 @@ import (
 	"muster/internal/input"
 )
 
-// Number has commas between its thousands.
+// Number formats n with commas between its thousands.
 func Number(n any) string {
 	digits, negative := strings.CutPrefix(fmt.Sprint(n), "-")
 	for i := len(digits) - 3; i > 0; i -= 3 {

@@ -60,8 +60,8 @@ func (b *Backoff) wait(count int) time.Duration {
 	return min(time.Second<<min(over-1, 20), cmp.Or(b.WaitMax, 5*time.Minute))
 }
 
-// Passed gives an attempt back that was right. Those before it stay charged: who
-// has an account of his own can't use it to guess on at another.
+// Passed refunds an attempt that was right. Earlier ones stay charged, so an attacker can't log in
+// to their own account to keep guessing at another.
 func (b *Backoff) Passed(name string, now int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

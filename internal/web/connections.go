@@ -241,8 +241,8 @@ func (c *conn) Close() error {
 // requestTime is how long a new connection has for its first request before a shutdown.
 const requestTime = 500 * time.Millisecond
 
-// AwaitRequests waits for the first requests of who has just connected: package net/http closes these connections
-// without an answer when its server shuts down. No new ones may come.
+// AwaitRequests waits for the first requests on connections that were just opened: package net/http closes these
+// connections without an answer when its server shuts down. No new ones may come.
 func (cs *Connections) AwaitRequests() {
 	for cs.isAwaited() {
 		time.Sleep(requestTime / 100)

@@ -1,4 +1,4 @@
-// Package web is what the HTTP servers of ours share, whatever they serve: problem
+// Package web is what our HTTP servers share, whatever they serve: problem
 // documents, bodies of requests and answers, tables as JSON or CSV, and the guards
 // that stand before everything.
 //

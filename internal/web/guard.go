@@ -174,7 +174,7 @@ func sourceOf(hostPort string) netip.Prefix {
 
 // ClientOf is the address that a request comes from: of the connection or, if that
 // is a trusted proxy's, the last one of X-Forwarded-For that is none. Proxies append
-// to that header whom they were spoken to by; what stands before was made up, maybe.
+// to that header the address that connected to them; earlier entries may be forged.
 func ClientOf(r *http.Request, proxies []netip.Prefix) string {
 	client := HostOf(r.RemoteAddr)
 	if !within(client, proxies) {

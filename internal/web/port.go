@@ -15,7 +15,7 @@ import (
 	"muster/internal/notices"
 )
 
-// Port is how an HTTP port of ours is served: slow and silent clients are cut off.
+// Port is how each of our HTTP ports is served: slow and silent clients are cut off.
 type Port struct {
 	Name        string      // in the log, such as "the admin port"
 	TLS         *tls.Config // nil for none

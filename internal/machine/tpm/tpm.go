@@ -30,7 +30,7 @@ var template = tpm2.TPMTPublic{
 }
 
 // Key returns the public part of the TPM's key, in hex, after the TPM has signed with
-// the private one: who only repeats a public key is found.
+// the private one: that exposes an imitation that only repeats a public key.
 func Key(t transport.TPM) (string, error) {
 	made, err := tpm2.CreatePrimary{PrimaryHandle: tpm2.TPMRHEndorsement, InPublic: tpm2.New2B(template)}.Execute(t)
 	if err != nil {

@@ -219,7 +219,7 @@ func (b *Browser) Unfold(details string) {
 	b.T.Fatalf("%s does not open, at %s", details, b.State())
 }
 
-// Fill puts a text into a field, in place of what stands there. The page may still be on its way.
+// Fill replaces the text of a field. The page may still be on its way.
 func (b *Browser) Fill(selector, text string) {
 	b.T.Helper()
 	b.Holds(fmt.Sprintf("document.querySelector(%q)", selector))
@@ -278,8 +278,8 @@ type violation struct {
 	Nodes            []struct{ HTML, FailureSummary string }
 }
 
-// Check runs axe-core in the page. The script stands in no file of the server, so
-// the page's policy, which would keep it out, is gone around by the debugger.
+// Check runs axe-core in the page. The server does not serve the script, so the debugger runs it,
+// past the page's policy that would block it.
 func (b *Browser) Check(what string) {
 	b.T.Helper()
 	b.Do(chromedp.Evaluate[chromedp.Void](axeScript + "; undefined"))

@@ -101,7 +101,7 @@ func (c Call) options() []string {
 	return []string{"-e", "trace=" + c.Name, "-e", fmt.Sprintf("inject=%s:error=%s:when=%d", c.Name, c.Errno, c.Nth)}
 }
 
-// Attach has the call fail once in a running process. What it returns ends that, and reports
+// Attach makes the call fail once in a running process. detach ends that, and reports
 // whether a call has failed.
 func (c Call) Attach(pid int) (detach func() bool, err error) {
 	strace := exec.Command("strace", append([]string{"-f", "-p", fmt.Sprint(pid)}, c.options()...)...)

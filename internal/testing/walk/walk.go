@@ -25,7 +25,7 @@ type Answer struct {
 	Location string // where it leads, "" if it does not
 }
 
-// Visitor is who walks.
+// Visitor is the simulated user who walks.
 type Visitor struct {
 	T testing.TB
 	// Send opens a path, or sends a form to it unless form is nil.
@@ -191,7 +191,8 @@ func (p *page) button(wanted func(*button) bool) *button {
 	return nil
 }
 
-// Form has the values that a browser sends for an untouched form of a page, by the form's action; nil if there is none.
+// Form returns the values that a browser sends for an untouched form of a page, by the form's action; nil if there is
+// none.
 func Form(text, action string) (url.Values, error) {
 	p, err := parse("/", text)
 	if err != nil {

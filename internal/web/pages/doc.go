@@ -1,4 +1,4 @@
-// Package pages is what the web portals of ours share: the frame with its
+// Package pages is what our web portals share: the frame with its
 // navigation, forms, small components, the script and the style sheets.
 //
 // A portal
@@ -6,7 +6,7 @@
 //  1. makes a [Site] of its name, its navigation and its templates, once,
 //  2. adds the assets to its routes with [Site.AddTo] and sends [Policy] with every
 //     page,
-//  3. makes a [Request] for each HTTP request, and says in it who asks,
+//  3. makes a [Request] for each HTTP request, and names the caller in it,
 //  4. asks its API through an [API], with the browser's own session, and
 //  5. answers with [Request.Show], after a change with [Request.Done], and to an
 //     error with [Request.Fail].
@@ -14,7 +14,7 @@
 // # Pages
 //
 // A page is a template "content" in a file of the portal's own; it gets a [Page].
-// It is shown in the frame, or without navigation for those who are not inside. The
+// It is shown in the frame, or without navigation for visitors who are not logged in. The
 // package has the pages that every portal needs: a problem, "one moment" while the
 // server starts, and the one that asks again when a link came from elsewhere.
 //
@@ -22,7 +22,7 @@
 //
 // A form is sent to a route of POST that makes one change and leads to a page (303),
 // so that reloading repeats nothing. When the change is refused, [Request.Refuse]
-// keeps what stood in the form and why; the page is shown again, and [Form.Field]
+// keeps the form's values and the reason; the page is shown again, and [Form.Field]
 // puts the reason beside the field that it is about. Secrets do not come back.
 //
 // # Addresses
@@ -35,6 +35,6 @@
 // # Components
 //
 // Templates call field, cell, problem, pager, copy and state, see frame/parts, and
-// the functions in text.go. What the script does hangs on data- attributes, see
+// the functions in text.go. The script is controlled by data- attributes, see
 // assets/app.js; pages work without it.
 package pages

@@ -8,7 +8,7 @@ import (
 	"muster/internal/web"
 )
 
-// Form is what stood in a form, and why it was refused.
+// Form holds the values of a form, and why it was refused.
 type Form struct {
 	name    string
 	values  url.Values

@@ -10,7 +10,7 @@ import (
 	"muster/internal/chain"
 )
 
-// RowsShown is how many rows of a list stand on a page.
+// RowsShown is how many rows of a list are on a page.
 const RowsShown = 100
 
 // Pager leads through a list that has more rows than a page.

@@ -91,7 +91,7 @@ func (x *Request) notice() *Notice {
 	return notice
 }
 
-// Refuse keeps what stood in a form and why it was refused, for the page that is
+// Refuse keeps the values of a form and why it was refused, for the page that is
 // shown again. It is false for an error that the form can do nothing about, and for
 // none.
 func (x *Request) Refuse(name string, err error) bool {
@@ -183,7 +183,7 @@ func (x *Request) ShowStatus(status int, name, title string, data any) error {
 	return nil
 }
 
-// Fail answers what could not be done; enter shows the way in to who is not inside.
+// Fail answers a failed request; enter shows the login to a visitor who is not logged in.
 func (x *Request) Fail(err error, enter func() error) {
 	var p *web.Problem
 	if !errors.As(err, &p) {
@@ -230,7 +230,7 @@ func Query(pairs ...string) string {
 	return "?" + q.Encode()
 }
 
-// NextPage is a page of ours that a login goes on to; "" is the home page.
+// NextPage is a page of this portal that a login goes on to; "" is the home page.
 func NextPage(next string) string {
 	u, err := url.Parse(next)
 	if err != nil || u.IsAbs() || u.Host != "" || strings.HasPrefix(next, "/") || strings.ContainsAny(next, "\\\r\n") {
@@ -251,7 +251,7 @@ func Repeated(password, again, field string) error {
 const elsewhere = "from-elsewhere"
 
 // FromElsewhere reports whether the browser may have come by a link of another site, and kept
-// the session's cookie to itself (SameSite): then [Request.Again] has it ask again from here.
+// the session's cookie to itself (SameSite): then [Request.Again] makes it ask again from here.
 // Browsers say so in Sec-Fetch-Site, but not to a server without TLS.
 func (x *Request) FromElsewhere() bool {
 	if x.R.Method != http.MethodGet {

@@ -110,7 +110,7 @@ type Page struct {
 	Who    Visitor
 	Admin  bool // may change things
 	Notice *Notice
-	Lasts  []string // warnings that stand on every page until they are dealt with
+	Lasts  []string // warnings shown on every page until they are dealt with
 	Data   any
 
 	refused *Form
