@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// ChargeWay is how an item's use is counted (docs/LICENSING.md). The numbers are frozen: they stand in certificates.
+// ChargeWay is how an item's use is counted (docs/LICENSING.md). The numbers are frozen: certificates contain them.
 type ChargeWay uint8
 
 // The charge ways. Frozen order.
@@ -30,7 +30,7 @@ var chargeWayNames = []string{
 	"concurrent-device", "server", "domain", "concurrent-instance",
 }
 
-// String is the name as it stands in license files: "scan", "device-yearly", …
+// String is the name as license files write it: "scan", "device-yearly", …
 func (w ChargeWay) String() string {
 	if w.valid() {
 		return chargeWayNames[w]

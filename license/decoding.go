@@ -74,7 +74,7 @@ func otherEncoding(line int) *Error {
 	return &Error{Kind: Syntax, Line: line, Text: "a letter is not in UTF-8: an editor saved the file in another encoding (\"ANSI\"); save it as UTF-8, or get it again as an attachment"}
 }
 
-// controlled finds a control character in a restored file; tabs may stand before a line.
+// controlled finds a control character in a restored file; tabs may begin a line.
 func controlled(file string) *Error {
 	number := 0
 	for line := range strings.SplitSeq(file, "\n") {
@@ -221,7 +221,7 @@ func unwrap(text string) string {
 	return out.String()
 }
 
-// isFieldName reports whether a line begins with a field of ours: a description may go on with a word and a colon.
+// isFieldName reports whether a line begins with a known field: a description may go on with a word and a colon.
 func isFieldName(s string) bool {
 	return s+":" == itemsLine || slices.Contains(blockFields, s) || slices.Contains(publicKeyFields, s) || slices.Contains(privateKeyFields, s) ||
 		slices.ContainsFunc(headerFields, func(r fieldRule[File]) bool { return r.name == s }) ||

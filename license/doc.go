@@ -14,9 +14,9 @@
 // A server calls Parse and then CheckImport; nothing of a file is to be used before both have succeeded [FILE-1].
 //
 // What mail and editors do to the text of a license file or a key file is undone before it is read: encodings, line ends,
-// blanks, line breaks, quoting, and what stands around the file (repair.go, rebuild.go). Nothing is weakened by that: the text that
-// was signed has to come out of it, to the byte, and is what counts from then on. Everything else is strict. A field that
-// this version does not know is refused, since it would be a signed term that is not enforced.
+// blanks, line breaks, quoting, and text around the file (repair.go, rebuild.go). Nothing is weakened by that: the text
+// that was signed has to come out of it, to the byte, and is what counts from then on. Everything else is strict. A
+// field that this version does not know is refused, since it would be a signed term that is not enforced.
 //
 // The package is pure: it opens no file, reads no clock, and takes randomness as an argument.
 package license

@@ -161,7 +161,7 @@ func durationField[T any](name string, at func(*T) *int64, present func(*T) bool
 	}
 }
 
-// countField is a number that stands in the text unless it is -1, the default.
+// countField is a number that is written unless it is -1, the default.
 func countField[T any, N int16 | int64](name string, most uint64, at func(*T) *N) fieldRule[T] {
 	return fieldRule[T]{
 		name: name,

@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// Grant is what one device was granted, as it stands in a signed leaf [CLI-1].
+// Grant is what one device was granted, as a signed leaf records it [CLI-1].
 type Grant struct {
 	Client      [16]byte // client UUID
 	Project     string   // project id

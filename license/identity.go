@@ -89,8 +89,8 @@ func (s ServerIdentity) AppendBinary(dst []byte) []byte {
 	return append(append(dst, s.HandshakeKey[:]...), s.MachineDigest[:]...)
 }
 
-// ParseServerIdentity reads the form of AppendBinary from the front of data and returns what follows it. A machine digest
-// stands in hardware mode and only there. The result keeps nothing of data.
+// ParseServerIdentity reads the form of AppendBinary from the front of data and returns what follows it. Only hardware
+// mode has a machine digest, and always has one. The result keeps nothing of data.
 func ParseServerIdentity(data []byte) (s ServerIdentity, rest []byte, err error) {
 	d := decoder{rest: data}
 	s.Mode = Binding(d.u8("mode"))

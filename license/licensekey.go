@@ -216,8 +216,8 @@ func ParseLicenseKey(s string) (LicenseKey, error) {
 	return k, nil
 }
 
-// plainKey is the letters and digits of a key, in lower case. A letter of another script is not passed over: it stands in
-// the place of one of the key's.
+// plainKey is the letters and digits of a key, in lower case. A letter of another script is not skipped: it has
+// replaced a letter of the key.
 func plainKey(s string) (string, *Error) {
 	plain := make([]byte, 0, min(len(s), licenseKeyMax))
 	for _, r := range s {

@@ -97,9 +97,9 @@ func (t *Tree) Path(i int, dst []Hash) []Hash {
 	return dst
 }
 
-// RootFromPath is the root of the tree of size leaves in which leaf stands at index with this audit path. It says nothing
-// about the root being the right one. It fails when there is no such index, or the path has not the length that index and
-// size ask for.
+// RootFromPath is the root of the tree of size leaves in which leaf is at index with this audit path. It does not check
+// that this is the expected root. It fails when there is no such index, or the path has the wrong length for index and
+// size.
 func RootFromPath(leaf Hash, index, size uint32, path []Hash) (Hash, error) {
 	if index >= size {
 		return Hash{}, fault(BadCertificate, "", "a Merkle tree of %d leaves has no leaf %d", size, index)

@@ -199,7 +199,7 @@ const (
 	TooLarge           ErrorKind = iota + 1 // file over FileSizeMax, or a license key over its cap
 	Syntax                                  // a line or a byte that does not belong to the format
 	MissingField                            // a required field is not there
-	DuplicateField                          // a field that may stand once stands twice
+	DuplicateField                          // a field that is allowed once occurs twice
 	UnknownField                            // a field that this version does not know
 	BadValue                                // a field's value is not allowed
 	DuplicateItem                           // two items with the same id

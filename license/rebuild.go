@@ -140,7 +140,7 @@ func wordRune(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 // bulletMax is the length of a bullet or of an item's number, such as "o" and "1.".
 const bulletMax = 2
 
-// withoutBullet leaves out the bullet that stands before an item, also alone at the beginning of a line.
+// withoutBullet leaves out the bullet before an item, also alone at the beginning of a line.
 func withoutBullet(s string, lineBegins bool) string {
 	s = strings.TrimSpace(s)
 	last := strings.LastIndexByte(s, ' ') + 1

@@ -53,7 +53,7 @@ type SignedText struct {
 }
 
 // Restorations yields the texts that data may have been before mail and editors changed it, the likeliest first: lines that
-// end with a line feed, and nothing around them. An error says what stands in the way.
+// end with a line feed, and nothing around them. An error says why a restoration failed.
 func (t *SignedText) Restorations(data []byte) iter.Seq2[string, error] {
 	fr := &frame{
 		first: t.First, mark: t.Begin, last: t.End, sizeMax: t.SizeMax,
@@ -71,7 +71,7 @@ func (t *SignedText) Restorations(data []byte) iter.Seq2[string, error] {
 }
 
 // repairs yields the texts that data may have been: the file in it, then with its lines whole, and both again with
-// one more escape for HTML undone. A fault says what stands in the way.
+// one more escape for HTML undone. A fault says why a repair failed.
 func (fr *frame) repairs(data []byte) iter.Seq2[string, *Error] {
 	return func(yield func(string, *Error) bool) {
 		text, bad := decode(data, fr.mark, cmp.Or(fr.sizeMax, FileSizeMax))
@@ -118,7 +118,7 @@ func (fr *frame) clean(text string) (string, *Error) {
 	return text, fault(Syntax, "", "the text was made quoted-printable again and again; send the file as an attachment")
 }
 
-// place is where a file stands in a text: its lines, from 1, and what mail put before each.
+// place is where a file is in a text: its lines, from 1, and what mail put before each.
 type place struct {
 	prefix            string
 	first, mark, last int
@@ -231,7 +231,7 @@ const dashes = "‐‑‒–—―−"
 // dashed finds the dashes that replace the five hyphens of a mark. One hyphen alone marks a quotation.
 var dashed = regexp.MustCompile("[-" + dashes + "]*[" + dashes + "][-" + dashes + "]*|--+")
 
-// stands reports whether a text stands in a line, with nothing but quotes before it.
+// stands reports whether a line holds a text, with nothing but quotes before it.
 func stands(text, line string) (prefix string, ok bool) {
 	if text == "" {
 		return "", false

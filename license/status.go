@@ -18,7 +18,7 @@ const (
 // String is "New" or "Activated", as in the file.
 func (s Status) String() string { return named(statusNames, s, "status") }
 
-// Binding is how a server's identity is tied down [SRV-2]. The numbers are frozen: they stand in certificates and go
+// Binding is how a server's identity is tied down [SRV-2]. The numbers are frozen: they appear in certificates and go
 // into the server UUID.
 type Binding uint8
 

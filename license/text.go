@@ -66,7 +66,7 @@ func strange(line int, r rune) *Error {
 const bullets = dashes + "-*•· \t"
 
 // sectionFieldsMax bounds the lines of the header and of an item: there are fewer
-// fields than that, and none stands twice.
+// fields than that, and none occurs twice.
 const sectionFieldsMax = 64
 
 // layout is a license text taken apart into lines, before any value is understood.

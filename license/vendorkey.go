@@ -251,7 +251,7 @@ const (
 	argonThreadsMax   = 64
 )
 
-// argonCost is what trying one passphrase costs; it stands in the key file.
+// argonCost is what trying one passphrase costs; it is stored in the key file.
 type argonCost struct {
 	time, memoryKiB uint32
 	threads         uint8

@@ -198,7 +198,7 @@ func (s *Statement) restoresSince(unix int64) (list []Finding) {
 	return list
 }
 
-// Explain says what a rewind is, with the operator's reason if he gave one [LEDG-3].
+// Explain says what a rewind is, with the operator's reason if one was given [LEDG-3].
 func (s *Statement) Explain(r *Rewind) Finding {
 	missing := "The use from " + date(r.From) + " to " + date(r.To)
 	if r.From == 0 {

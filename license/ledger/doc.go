@@ -1,4 +1,4 @@
-// Package ledger is what a vendor can hold a server's counts to: a tree of closed minutes,
+// Package ledger lets a vendor check a server's counts. It has a tree of closed minutes,
 // and the usage statements that are taken from it. It is pure.
 //
 // # The tree
@@ -18,8 +18,8 @@
 //  3. The vendor's side reads it with [Parse]. It checks that the text is as it was signed,
 //     that the key is the one that the server's UUID stands for, and that the totals are those
 //     of the tree's last leaf.
-//  4. [Statement.Since] holds it against the last statement that the vendor has: whether the
-//     tree only grew, and no count went down. [Statement.Notes] says what else stands in it.
+//  4. [Statement.Since] compares it with the last statement that the vendor has: whether the
+//     tree only grew, and no count went down. [Statement.Notes] lists its other findings.
 //
 // # What it shows, and what it can't
 //

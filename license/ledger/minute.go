@@ -141,7 +141,7 @@ type Tree struct {
 // Root is the root hash.
 func (t *Tree) Root() (Hash, error) { return tlog.TreeHash(t.Size, t) }
 
-// ProveMinute proves that a minute stands in the tree.
+// ProveMinute proves that a minute is in the tree.
 func (t *Tree) ProveMinute(n int64) ([]Hash, error) { return tlog.ProveRecord(t.Size, n, t) }
 
 // ProveSince proves that the tree goes on from what it was with fewer minutes.

@@ -105,7 +105,7 @@ func (s *Statement) write(w *writer) {
 	s.writeBody(w)
 }
 
-// writeBody writes what stands behind the server.
+// writeBody writes the lines after those that name the server.
 func (s *Statement) writeBody(w *writer) {
 	w.line("Made", license.FormatTime(s.Made))
 	w.line("Position", s.Position)

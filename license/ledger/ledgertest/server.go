@@ -48,7 +48,7 @@ func (s *Server) Copy() *Server {
 	return &c
 }
 
-// Work has seven scans counted in each of so many minutes.
+// Work counts seven scans in each of so many minutes.
 func (s *Server) Work(minutes int) {
 	for range minutes {
 		s.Now += 60
@@ -59,7 +59,7 @@ func (s *Server) Work(minutes int) {
 	}
 }
 
-// Worked has the same number of scans counted on each of so many days before today.
+// Worked counts the same number of scans on each of so many days before today.
 func (s *Server) Worked(days int, scans uint64) {
 	use := &s.Item.Uses[0]
 	use.First, use.Days = s.Now/day-int64(days), slices.Repeat([]uint64{scans}, days+1)
