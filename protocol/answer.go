@@ -135,7 +135,7 @@ func DecodeAnswer(b []byte, a *Answer) (rest []byte, err error) {
 		a.Item = c.uint32("item")
 		a.Grant = c.blob(MaxRecord, "grant")
 		a.Certificate = c.blob(MaxRecord, "certificate")
-		if fields > 9 { // a server of before has none
+		if fields > 9 { // an older server sends none
 			known, a.DeviceKey = 10, c.uint("device key")
 		}
 		if fields > 10 {

@@ -19,8 +19,8 @@ import (
 
 // The handshake is one HPKE message in base mode (RFC 9180: X25519, HKDF-SHA256,
 // AES-128-GCM) to the handshake key that the license key names, and a reply
-// keyed from its exporter as in RFC 9458 §4.4. Who can answer holds the
-// server's private key; the session password travels sealed.
+// keyed from its exporter as in RFC 9458 §4.4. Only the holder of the server's private key can
+// answer; the session password travels sealed.
 const (
 	helloInfo       = "muster hello v1"
 	helloExport     = "muster hello reply v1"
@@ -42,7 +42,7 @@ type Hello struct {
 	Organization string
 	Password     string
 	UUID         []byte // client UUID, so that a refusal can be recorded [STAT-4]; may be empty
-	// Proof is a ticket that the device still holds, 24 bytes, and its up key, 16: who
+	// Proof is a ticket that the device still holds, 24 bytes, and its up key, 16: a device that
 	// shows one is not held up by the wrong passwords of others. May be empty.
 	Proof []byte
 }
@@ -180,7 +180,7 @@ func decodeHello(plain []byte, h *Hello) error {
 	if len(h.UUID) != 0 && len(h.UUID) != 16 {
 		c.fail("client uuid")
 	}
-	if fields < 5 { // a device of before has no proof
+	if fields < 5 { // an older device sends no proof
 		return c.endHandshake(fields, 4, "hello")
 	}
 	h.Proof = c.blob(proofBytes, "proof")

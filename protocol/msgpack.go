@@ -212,8 +212,8 @@ func appendUint(dst []byte, v uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(dst, 0xcf), v)
 }
 
-// A length is never cut to fit its head, over the limits neither: what follows
-// would be read as fields, and who chooses a long string would choose them.
+// A length is never cut to fit its header, even above the limits. The rest would be read as fields,
+// so whoever supplies a long string could forge fields.
 
 // appendArray appends an array header.
 func appendArray(dst []byte, n int) []byte {

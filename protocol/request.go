@@ -13,7 +13,7 @@ type UUID = [16]byte
 // buffer it was decoded from, and from its Decoder's arenas.
 //
 // All changes a device asks for share one sequence: Stream, Token, Seq and Tag
-// stand in every check-in, report and release.
+// are in every check-in, report and release.
 type Request struct {
 	Kind uint8
 	// ID is the request id; the answer repeats it.
@@ -35,7 +35,7 @@ type Request struct {
 	// Lines are what a report counts.
 	Lines []Line
 	// Position is a position in the server's ledger, from the last grant. The first report on a
-	// connection shows it, for check-ins may be rare [HA-10]. That of a check-in stands there.
+	// connection shows it, for check-ins may be rare [HA-10]. A check-in has its position in CheckIn.
 	Position []byte
 	// CheckIn is set for a check-in only.
 	CheckIn *CheckIn
@@ -235,7 +235,7 @@ func (d *Decoder) checkIn(c *cursor, r *Request, fields int) (known int) {
 	in.BootClock = c.uint("boot clock")
 	in.KnownCert = c.uint("known certificate")
 	in.Challenge = c.uint("challenge")
-	if known = 18; fields > 19 { // a device of before ends with the challenge, or with padding
+	if known = 18; fields > 19 { // an older device ends with the challenge, or with padding
 		known = 20
 		c.skip(1, "padding")
 		in.DeviceKey = c.uint("device key")
@@ -334,7 +334,7 @@ func (d *Decoder) usualReport(b []byte, r *Request) (n int) {
 		return 0
 	}
 	end := len(b)
-	b = b[:usualMax] // what is behind the end is looked at, and counts for nothing
+	b = b[:usualMax] // bytes past the end are read, but do not affect the result
 	id, at := uint32At(b, 2)
 	if b[at] != 0xc4 || b[at+1] != 16 {
 		return 0

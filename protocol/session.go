@@ -48,8 +48,8 @@ func BeginRequest(dst []byte) []byte {
 	return append(dst, make([]byte, HeaderBytes+TicketBytes+NonceBytes)...)
 }
 
-// FinishRequest seals the messages that stand behind the room which
-// BeginRequest made at rec[start:], in place, and returns rec with the tag.
+// FinishRequest seals the messages that follow the room which BeginRequest made at rec[start:], in
+// place, and returns rec with the tag.
 func (s *Session) FinishRequest(rec []byte, start int, nonce *[NonceBytes]byte) []byte {
 	const clear = HeaderBytes + TicketBytes
 	copy(rec[start+HeaderBytes:], s.Ticket[:])
@@ -207,7 +207,7 @@ func AppendReject(dst []byte, reason byte) []byte {
 }
 
 // AppendCookie appends a Reject 3 that a Hello may come again with: the server is
-// under load, and does no cryptography for who does not read what it answers.
+// under load, and does no cryptography for a peer that does not read its answers.
 func AppendCookie(dst []byte, cookie [CookieBytes]byte) []byte {
 	dst = append(dst, magic0, magic1, Version, TypeReject, 0, 0, 0, 1+CookieBytes, RejectBusy)
 	return append(dst, cookie[:]...)
