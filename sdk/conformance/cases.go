@@ -124,7 +124,7 @@ func fullDisk(w *world) {
 	d.end()
 }
 
-// fill has a file take all the room that there is.
+// fill grows a file until the disk is full.
 func fill(path string) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	must(err)

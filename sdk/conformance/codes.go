@@ -77,7 +77,7 @@ func codes(w *world) {
 	}
 }
 
-// byOperator has the operator act against a device that has a seat.
+// byOperator lets the operator act against a device that has a seat.
 func (w *world) byOperator(d *device) {
 	var uuid [16]byte
 	edit := func(f func(*engine.Core) error) { must(w.server.Edit(f)) }

@@ -81,7 +81,7 @@ func (d *driver) wait() {
 	_ = d.command.Wait()
 }
 
-// quit has the driver end by itself.
+// quit tells the driver to end by itself.
 func (d *driver) quit() error {
 	d.in.Close()
 	late := time.AfterFunc(answerMax, d.kill)

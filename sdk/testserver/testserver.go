@@ -176,7 +176,7 @@ func (s *Server) Step(by time.Duration) error {
 	return s.Edit(func(c *engine.Core) error { return c.SetBack(time.Now().UnixNano() + ahead) })
 }
 
-// Suspend has devices answered 100, until Resume.
+// Suspend makes the server answer devices with 100, until Resume.
 func (s *Server) Suspend() { s.sim.Main.Suspend() }
 
 // Resume serves again.
