@@ -30,14 +30,13 @@ import (
 )
 
 // Config is what a server is opened with. [Default] is what a server in production
-// begins with; the clock, the disk's free space, the machine and the log come in
-// from outside, so that several servers run in one process.
+// begins with, and "Default:" names its values. The clock, the disk's free space, the machine and
+// the log come in from outside, so that several servers run in one process.
 type Config struct {
 	Data    string           // data directory, made at the first start
-	Trusted *license.KeyRing // vendor keys
-	Binding license.Binding  // of a new server [SRV-2]
-	// BindingGiven says that Binding was asked for, and is no default: a server that is
-	// bound otherwise tells.
+	Trusted *license.KeyRing // vendor keys trusted from the start
+	Binding license.Binding  // of a new server; Default: hardware [SRV-2]
+	// BindingGiven says that Binding was asked for, and is no default: a server with another binding then logs that.
 	BindingGiven bool
 	Facts        machine.Facts        // of this machine
 	Log          *slog.Logger         // nil: nowhere
@@ -47,16 +46,16 @@ type Config struct {
 	// the file system says.
 	Free func() (uint64, error)
 
-	Listen         string // host:port for devices
-	Loops          int    // event loops
-	UDPLoops       int    // sockets for datagrams on the same port, 0: TCP only
-	ConnectionsMax int    // open device connections
-	Guards         front.Guards
-	Rates          session.Rates
-	DevicesMax     uint32 // devices that are remembered
-	DiskFloor      uint64 // bytes that must be free; below, devices are not served
-	SegmentBytes   int64  // of the journal; 0: the default
-	UpgradeBackup  bool   // before the format of the data directory changes
+	Listen         string        // host:port for devices; Default: ":4808"
+	Loops          int           // event loops, 0: one less than the CPUs, at least one
+	UDPLoops       int           // sockets for datagrams on the same port, 0: TCP only
+	ConnectionsMax int           // open device connections, 0: front.ConnectionsMax
+	Guards         front.Guards  // a zero field is its default
+	Rates          session.Rates // a zero field is its default
+	DevicesMax     uint32        // devices that are remembered, 0: engine.DevicesMax; Default: 20 million
+	DiskFloor      uint64        // bytes that must be free to serve devices, 0: no floor; Default: 1 GiB
+	SegmentBytes   int64         // size of a journal segment, 0: 64 MiB
+	UpgradeBackup  bool          // back up before the data directory's format changes; Default: true
 	// Fronts is how many more pieces of work may wait for the decider than those of
 	// the port's loops.
 	Fronts int
@@ -67,7 +66,7 @@ type Config struct {
 	HTTPTLS  bool   // with the certificate that the server makes, unless HTTPCert is given
 
 	Admin         string            // host:port of the admin API, "": none
-	AdminPorts    adminserver.Ports // open already, of a server that begins again
+	AdminPorts    adminserver.Ports // still open, from a server that restarts
 	AdminHosts    []string          // names under which it is reached
 	AdminProxies  []netip.Prefix    // networks of proxies whose X-Forwarded-For is believed
 	HTTPProxies   []netip.Prefix    // the same in front of the HTTP address for devices; nil: those of Guards
@@ -75,7 +74,7 @@ type Config struct {
 	AdminCert     string            // file
 	AdminKey      string            // file
 	Metrics       string            // host:port for health and metrics alone, "": the admin API's
-	AlertInterval time.Duration
+	AlertInterval time.Duration     // between evaluations of alerts, 0: 10 minutes
 	// AlertLinkLocal lets mails and webhooks go to link-local and metadata addresses.
 	AlertLinkLocal bool
 	MetricsToken   bool // /metrics asks for a token from this machine too

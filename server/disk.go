@@ -18,7 +18,7 @@ type watching struct {
 // measured, far less than the default floor is written meanwhile.
 const diskEvery = time.Second
 
-// watchDisk looks at the free space, and at who was refused, until stopDisk.
+// watchDisk watches the free space and the refusals, until stopDisk.
 func (s *Server) watchDisk() {
 	s.watching.quit, s.watching.done = make(chan struct{}), make(chan struct{})
 	s.lookAtDisk()
@@ -77,7 +77,7 @@ func (s *Server) lookAtDisk() {
 	}
 }
 
-// lookAtFiles has files written again that somebody has deleted or moved, before a start needs them.
+// lookAtFiles rewrites files that were deleted or moved, before a start needs them.
 func (s *Server) lookAtFiles() {
 	gone, err := s.Dir.PutBack()
 	if missing := s.Store.Missing(s.Dir); len(missing) > 0 {

@@ -44,7 +44,7 @@ func (s *Server) turnedAway() []turnedAway {
 	}
 }
 
-// lookAtRefusals tells who was refused since it looked last.
+// lookAtRefusals logs the refusals since its last call.
 func (s *Server) lookAtRefusals() {
 	r := &s.refused
 	for i, now := range s.turnedAway() {

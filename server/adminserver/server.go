@@ -31,7 +31,7 @@ import (
 // the data directory, mode 0600.
 const SetupFile = "setup-code"
 
-// Config is what a plane is made of, beside the parts of its server.
+// Config is what a [Server] is made of, beside the parts of its server.
 type Config struct {
 	Replica *replica.Replica // nil: a single server
 	Cluster admin.Cluster    // as the API knows it
@@ -64,7 +64,7 @@ type Server struct {
 }
 
 // Open opens the admin port, and that of metrics if it has one of its own. The API answers 503
-// until Recovered. A server without an admin port has a plane without ports.
+// until Recovered. A server without an admin port gets a [Server] without ports.
 func Open(server *parts.Parts, config Config) (*Server, error) {
 	a := &Server{Ports: config.Ports, server: server, config: config}
 	if config.Listen == "" {
@@ -158,8 +158,8 @@ func (a *Server) apiConfig(token string) admin.Config {
 	}
 }
 
-// Ports are those of a plane. They can outlive it: a node that begins again hands them to its next plane, and
-// who connects meanwhile waits for that in the kernel's queue.
+// Ports are the listeners of a [Server]. They can outlive it: a node that restarts hands them to its next
+// one, and clients that connect meanwhile wait in the kernel's queue.
 type Ports struct{ admin, metrics *net.TCPListener }
 
 // Close gives the ports back.
@@ -216,7 +216,7 @@ func (l *lent) accept() (net.Conn, error) {
 	return c, err
 }
 
-// stopAccepting has who connects from now on wait for the next server.
+// stopAccepting makes new connections wait for the next server.
 func (l *lent) stopAccepting() {
 	if l.rests.Swap(true) {
 		return
@@ -294,7 +294,7 @@ func (a *Server) Close(ctx context.Context) error {
 	return err
 }
 
-// Pause ends the plane of a server that begins again in a moment, and leaves its ports open for the next one.
+// Pause ends the admin plane of a server that restarts in a moment, and leaves its ports open for the next one.
 // It lets requests under way end, until ctx does.
 func (a *Server) Pause(ctx context.Context) error {
 	if a.endLoops == nil {

@@ -73,8 +73,8 @@ const MetricsConnectionsMax = ReservedFiles / 16
 // devices, may take to end at a stop.
 const CloseTimeout = 5 * time.Second
 
-// BrokenError is what a server ends with because its disk or state failed: what it has not
-// acknowledged may be lost, nothing that it has.
+// BrokenError is what a server ends with because its disk or state failed: unacknowledged changes
+// may be lost, acknowledged ones are safe.
 type BrokenError struct{ Cause error }
 
 func (e BrokenError) Error() string { return e.Cause.Error() }

@@ -63,7 +63,7 @@ func (c *waitedFor) Close() error {
 	return err
 }
 
-// serve has a connection served, and waits until it is closed.
+// serve hands a connection to the HTTP server, and waits until it is closed.
 func (l *nodeListener) serve(c net.Conn) {
 	w := &waitedFor{Conn: c, done: make(chan struct{})}
 	select {
@@ -96,7 +96,7 @@ func (r *Replica) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+infoPath, func(w http.ResponseWriter, _ *http.Request) {
 		if info, ok := r.info(); ok {
-			_ = json.NewEncoder(w).Encode(info) // who does not read it asks again
+			_ = json.NewEncoder(w).Encode(info) // a peer that misses it asks again
 		}
 	})
 	mux.HandleFunc("POST "+overPath, r.serveOver)
@@ -199,9 +199,9 @@ func (noLeader) RoundTrip(*http.Request) (*http.Response, error) {
 	return nil, errors.New("no node leads")
 }
 
-// Who makes a change on a node that does not lead, and then looks at that node again, has to see it: a login
-// would end at the login page otherwise. So the leader says up to where its state went when it answered, and
-// the other node gives the answer once it has that too.
+// A client that makes a change through a node that does not lead must see it there afterwards: otherwise a
+// login would end at the login page. So the leader says how far its state went when it answered, and the
+// other node passes the answer on once it has caught up to there.
 
 // indexHeader is the last entry of the leader's state.
 const indexHeader = "Muster-Index"

@@ -15,8 +15,8 @@ import (
 	"muster/storage/cluster"
 )
 
-// File is who this node is in its cluster, in the data directory. It is no part of
-// backups: whoever restores one begins a cluster of his own.
+// File holds this node's identity in its cluster, in the data directory. It is no part of
+// backups: a restored backup begins a new cluster.
 const File = "cluster.json"
 
 // clusterFile is its content.
@@ -27,7 +27,7 @@ type clusterFile struct {
 	Listen  string       `json:"listen"`  // host:port
 	Seed    []byte       `json:"seed"`    // of its key, secret
 	Kind    cluster.Kind `json:"kind,omitempty"`
-	// Over is who goes on without this node, in a later epoch: it no longer serves devices.
+	// Over names the part that goes on without this node, in a later epoch: it no longer serves devices.
 	Over *replacement `json:"over,omitempty"`
 	// Removed says that the node is no member of its cluster any more.
 	Removed bool `json:"removed,omitempty"`
@@ -42,7 +42,7 @@ type clusterFile struct {
 	// Alone says that the node goes on with what it has, as a cluster of one: it is new, or
 	// the operator has given the others up.
 	Alone bool `json:"alone,omitempty"`
-	// By is who wanted that, for the audit.
+	// By names the caller who asked for that, for the audit.
 	By string `json:"by,omitempty"`
 	others
 }
@@ -87,9 +87,8 @@ func (f clusterFile) write(data string) error {
 	return storage.WriteFile(filepath.Join(data, File), append(text, '\n'))
 }
 
-// devicesAt is where devices reach a node that listens for them at an address, and for other
-// nodes at another one: at the host that it listens on, unless that is all, or this machine
-// alone.
+// devicesAt is the address at which devices reach a node. Its host is that of listen, the address for
+// devices. If that is a wildcard or loopback, it is the host of nodes, the address for other nodes.
 func devicesAt(listen, nodes string, port net.Addr) string {
 	host, _, _ := net.SplitHostPort(listen) // both were checked
 	if ip := net.ParseIP(host); host == "" || ip != nil && (ip.IsUnspecified() || ip.IsLoopback()) {

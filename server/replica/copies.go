@@ -121,8 +121,8 @@ func (r *Replica) hearOutdated(lacks int64, runs string) error {
 	return r.note(func(f *clusterFile) { f.Outdated, f.Starts = is, f.Starts.With(lacks) })
 }
 
-// outdate has a node not vote until it is up to date again, and says whether it does. One that leads already goes on: a
-// node that has what it lacks finds that out, see [cluster.ErrLacks].
+// outdate stops a node from voting until it is up to date again, and says whether it has stopped. One that leads
+// already goes on: a node that has what it lacks finds that out, see [cluster.ErrLacks].
 func outdate(m *cluster.Member) (is bool) {
 	is = true // also if it has ended
 	m.Ask(func(x *cluster.Raft) {
@@ -144,7 +144,7 @@ func (r *Replica) noteOutdated(is bool) {
 	}()
 }
 
-// tendOutdated has outdated nodes get what they lack: another entry shows them that they have everything, and the
+// tendOutdated helps outdated nodes get what they lack: another entry shows them that they have everything, and the
 // leader of another term sends again what was sent before.
 func (r *Replica) tendOutdated(infos map[uint64]nodeInfo) error {
 	for _, info := range infos {

@@ -59,7 +59,7 @@ func (r *Replica) Remove(edit admin.Edit, name string) error {
 	})
 }
 
-// retire has another node lead, which can remove this one.
+// retire hands the lead to another node, which can remove this one.
 func (r *Replica) retire(name string) error {
 	if _, isPair := r.other(); isPair {
 		return fmt.Errorf("%w: node %s is the main; have its standby lead first, with \"muster cluster transfer\"", cluster.ErrMembers, name)
@@ -136,13 +136,13 @@ func (r *Replica) Transfer(name string) error {
 }
 
 // handOverTime is how long a node waits for another one to lead in its place.
-// nobodyTime is how long where it hears of none.
+// nobodyTime is the wait while no node can take over.
 const (
 	handOverTime = 2 * time.Second
 	nobodyTime   = 200 * time.Millisecond
 )
 
-// HandOver has another node lead, if this one does, so that devices wait for a moment only:
+// HandOver passes the lead to another node, if this one has it, so that devices wait for a moment only:
 // the one of that id, or with 0 the one that has most of the entries. False means that none
 // took over; this one decides nothing then, until Lead.
 func (r *Replica) HandOver(to uint64) bool {
@@ -166,7 +166,7 @@ func (r *Replica) HandOver(to uint64) bool {
 	return false
 }
 
-// goOn has this node decide again after a hand-over that came to nothing, if it leads still.
+// goOn lets this node decide again after a failed hand-over, if it still leads.
 func (r *Replica) goOn() {
 	r.with(func(m *cluster.Member) {
 		m.Ask(func(x *cluster.Raft) {
@@ -178,7 +178,7 @@ func (r *Replica) goOn() {
 	})
 }
 
-// GiveWay has another node lead that votes and whose disk has room. Without such a node this one leads on.
+// GiveWay passes the lead to another node that votes and whose disk has room. Without such a node this one leads on.
 func (r *Replica) GiveWay() {
 	go func() {
 		members := r.members.Load()
@@ -196,7 +196,7 @@ func (r *Replica) GiveWay() {
 	}()
 }
 
-// stopDeciding has the decider decide nothing more, all that it has decided being final.
+// stopDeciding stops the decider from deciding, once all its decisions are final.
 func (r *Replica) stopDeciding() {
 	r.server.Service.Suspend()
 	rested := make(chan struct{})

@@ -64,7 +64,7 @@ func (s replacement) String() string {
 	return fmt.Sprintf("%s without this one, in epoch %d: this node no longer serves devices. What only it has counted stays here, and \"muster cluster export\" carries it over. To use the machine again, stop it, remove its data directory and have it join again. If this node is the one that should count, run \"muster cluster recover --force\" on it", who, s.Epoch)
 }
 
-// self is this node, as the nodes hear of it that it goes on without.
+// self is this node, as it is reported to the nodes that it left behind.
 func (r *Replica) self() replacement {
 	m := r.members.Load()
 	return replacement{Name: r.file.Name, Address: *r.address.Load(), Epoch: m.Epoch, Cluster: m.Cluster, Since: m.Since}
@@ -204,7 +204,7 @@ func (r *Replica) serveOver(w http.ResponseWriter, q *http.Request) {
 	}
 	if !by.follows(r.members.Load()) {
 		w.WriteHeader(http.StatusConflict)
-		_ = json.NewEncoder(w).Encode(r.self()) // who does not read it asks again
+		_ = json.NewEncoder(w).Encode(r.self()) // a peer that misses it asks again
 		return
 	}
 	if err := r.yield(by); err != nil {
@@ -215,7 +215,7 @@ func (r *Replica) serveOver(w http.ResponseWriter, q *http.Request) {
 }
 
 // noticeRefused looks whether a node that was refused is one that this one went on without: it has power
-// again, and should hear of that before it serves devices.
+// again, and should learn that before it serves devices.
 func (r *Replica) noticeRefused(key cluster.Key) {
 	if slices.ContainsFunc(r.members.Load().Left, func(p cluster.Peer) bool { return p.Key == key }) {
 		select {

@@ -50,8 +50,8 @@ type joinAsk struct {
 type joinAnswer struct {
 	Error    string          `json:"error,omitempty"`
 	Standing standing        `json:"standing,omitempty"` // of one that has asked for that
-	Over     *replacement    `json:"over,omitempty"`     // who goes on without it
-	Leader   *cluster.Peer   `json:"leader,omitempty"`   // who has to be asked instead
+	Over     *replacement    `json:"over,omitempty"`     // the part that goes on without it
+	Leader   *cluster.Peer   `json:"leader,omitempty"`   // the node to ask instead
 	ID       uint64          `json:"id,omitempty"`
 	Identity json.RawMessage `json:"identity,omitempty"` // what the nodes have in common; a witness gets none
 	others
@@ -152,7 +152,7 @@ func (r *Replica) serveJoin(from cluster.Peer, c net.Conn) {
 		answer = joinAnswer{Error: err.Error()}
 		r.server.Notices.Tell(slog.LevelWarn, "join", 1, "a node that wants to join the cluster was refused", "from", c.RemoteAddr(), "error", err)
 	}
-	_ = json.NewEncoder(c).Encode(answer) // who does not read it asks again
+	_ = json.NewEncoder(c).Encode(answer) // a peer that misses it asks again
 }
 
 // admit takes a new node in that has an invitation.
@@ -240,7 +240,7 @@ func (r *Replica) change(edit admin.Edit, f func(m *cluster.Members, now time.Ti
 // underWayTime is how long a change of members waits for the one before it.
 const underWayTime = 5 * time.Second
 
-// Recover has the node of a data directory go on without the others, as a cluster
+// Recover makes the node of a data directory go on without the others, as a cluster
 // of one, from its next start on. It refuses while another one leads, or when the node has no place in
 // its cluster any more, unless forced.
 func Recover(ctx context.Context, data string, n Self, force bool) error {

@@ -83,7 +83,7 @@ func (r *Replica) maintainLeader(ctx context.Context, ask bool) error {
 	return err
 }
 
-// promote has nodes vote that have caught up, and ends changes that are half through.
+// promote gives a vote to nodes that have caught up, and completes half-done changes.
 func (r *Replica) promote() error {
 	var ready []uint64
 	r.with(func(m *cluster.Member) { m.Ask(func(x *cluster.Raft) { ready = x.CaughtUp() }) })

@@ -186,7 +186,8 @@ func (v view) problemsOfPair() (list []string) {
 }
 
 // clocks returns the difference of each node's clock from that of the majority, in seconds: the node that
-// answers, or leads, may be the one that is wrong. If no majority agrees, apart says so, and no node is blamed.
+// answers, or leads, may be the one that is wrong. If no majority agrees, apart describes the disagreement, and
+// no node is blamed.
 func (v view) clocks() (off []float64, apart string) {
 	off = make([]float64, len(v.Nodes))
 	var known []*admin.NodeStatus

@@ -245,7 +245,7 @@ func (r *Replica) led(leader uint64) {
 	r.server.Service.ServedAt(r.members.Load().DevicesOf(leader))
 }
 
-// loseLeader notes that the node hears of changes no more, unless it has noted that before.
+// loseLeader notes that the node no longer receives changes, unless it has noted that before.
 func (r *Replica) loseLeader() { r.leaderLost.CompareAndSwap(0, r.server.Clock.Now()-int64(noticed)) }
 
 // look takes note of what the cluster has in common, in the decider's goroutine.
@@ -290,8 +290,8 @@ func (f *clusterFile) takeAddress(members *cluster.Members, log *slog.Logger) {
 	f.Address = next
 }
 
-// listenAt is where a node listens that moves from an address to another one: what it had in common with the
-// old address it has with the new one.
+// listenAt is where a node listens after its address has changed. A host or port that listen shared with the
+// old address is taken from the new one.
 func listenAt(listen, before, next string) string {
 	host, port, _ := net.SplitHostPort(listen) // all were checked
 	oldHost, oldPort, _ := net.SplitHostPort(before)
@@ -318,7 +318,7 @@ func (r *Replica) noteOthers(o others) {
 	}
 }
 
-// findOthers asks those that this node knows for newer ones: it was away while nodes came and
+// findOthers asks the known nodes for newer members: it was away while nodes came and
 // went, and the one that leads may be unknown to it.
 func (r *Replica) findOthers(ctx context.Context) {
 	known := r.others.Load()

@@ -36,7 +36,7 @@ func (s Single) Begin(n admin.NewNode) error {
 	return nil
 }
 
-// beginAgain has the server begin again when who asked for it has the answer: package net/http closes a connection by
+// beginAgain restarts the server once the caller has its answer: package net/http closes a connection by
 // HTTP/2 as soon as its last request is through, with what is still in its buffer.
 func beginAgain(again chan<- error, cause error) {
 	time.AfterFunc(200*time.Millisecond, func() { again <- cause })

@@ -20,7 +20,7 @@ import (
 type pair struct {
 	heard atomic.Int64 // when a message of the other one came last, unix nanoseconds
 	told  atomic.Pointer[pairInfo]
-	begun atomic.Pointer[string] // who had this node go on without others, until the audit knows
+	begun atomic.Pointer[string] // the caller who made this node go on alone, until the audit has it
 	known atomic.Pointer[mainRecord]
 	wrote time.Time // when that was written last; of the goroutine of maintain
 }
@@ -45,7 +45,7 @@ func (r *Replica) other() (other cluster.Node, isPair bool) {
 	return other, true
 }
 
-// lookAtMain has a standby know how its main is, for when it can't be asked any more.
+// lookAtMain records on a standby the state of its main, for when the main can't be asked any more.
 func (r *Replica) lookAtMain(ctx context.Context) {
 	main, isPair := r.other()
 	if !isPair {
@@ -189,7 +189,7 @@ const recordEvery = 10 * time.Second
 func readMainRecord(path string) (m mainRecord, err error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return m, nil // of a standby of before, or one that has just joined
+		return m, nil // a standby of an older release, or one that has just joined
 	}
 	if err == nil {
 		err = json.Unmarshal(text, &m)

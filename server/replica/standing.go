@@ -63,8 +63,8 @@ func (r *Replica) stands(key cluster.Key) (a joinAnswer) {
 	return a
 }
 
-// askStanding asks a node how the one with a seed stands, and whom that one names as the leader. What a
-// node of before answers is an error.
+// askStanding asks a node for the standing of the node with this seed, and asks the leader too if the
+// node names one. A node of an older release answers with an error.
 func askStanding(ctx context.Context, seed []byte, to cluster.Peer) (a joinAnswer, err error) {
 	return askLeader(ctx, seed, to, joinAsk{Stands: true})
 }

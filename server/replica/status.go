@@ -155,7 +155,7 @@ func (r *Replica) Status(ctx context.Context) admin.ClusterStatus {
 	}
 	if _, isPair := r.other(); isPair {
 		if answer.Wait = members.Patience; answer.Leader == "" {
-			short, cancel := context.WithTimeout(ctx, askTime) // who promotes waits until it is sure
+			short, cancel := context.WithTimeout(ctx, askTime) // only a real promotion waits until it is sure
 			cost, over, _ := r.promotion(short)                // none where it can't be
 			answer.Promotion, answer.PromotionLoss = cost, int(over.Seconds())
 			cancel()

@@ -68,7 +68,7 @@ type WitnessConfig struct {
 	Free func() (uint64, error)
 }
 
-// OpenWitness has a witness take part in its cluster. Call Run, and then Close.
+// OpenWitness opens a witness, which takes part in its cluster. Call Run, and then Close.
 func OpenWitness(config WitnessConfig) (*Witness, error) {
 	w := &Witness{config: config, began: time.Now(), renewed: time.Now(), failed: make(chan error, 1), asks: make(chan func() error), quit: make(chan struct{})}
 	w.log, w.notices = w.config.Log, notices.New(w.config.Log)
@@ -173,7 +173,7 @@ func (w *Witness) sendState(to uint64) {
 
 func (w *Witness) refuseJoin(_ cluster.Peer, c net.Conn) {
 	defer c.Close()
-	_ = json.NewEncoder(c).Encode(joinAnswer{Error: "this node is a witness, which can't take others in"}) // who does not read it asks again
+	_ = json.NewEncoder(c).Encode(joinAnswer{Error: "this node is a witness, which can't take others in"}) // asked again if lost
 }
 
 // Run votes until ctx ends, or the log fails.
@@ -281,7 +281,7 @@ func (w *Witness) routes() *http.ServeMux {
 		w.with(func(m *cluster.Member) {
 			m.Ask(func(x *cluster.Raft) { info.Outdated, info.Stuck = x.Outdated() })
 		})
-		_ = json.NewEncoder(rw).Encode(info) // who does not read it asks again
+		_ = json.NewEncoder(rw).Encode(info) // a peer that misses it asks again
 	})
 	mux.HandleFunc("POST "+overPath, w.serveOver)
 	return mux

@@ -87,7 +87,7 @@ func (w *Witness) serveOver(rw http.ResponseWriter, q *http.Request) {
 	}
 	if errors.As(<-ended, new(EndedError)) {
 		rw.WriteHeader(http.StatusNoContent)
-		_ = http.NewResponseController(rw).Flush() // who does not hear it asks again
+		_ = http.NewResponseController(rw).Flush() // a peer that misses it asks again
 	}
 }
 
