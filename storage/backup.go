@@ -59,7 +59,7 @@ type keeping struct {
 	mu      sync.Mutex
 	backups int
 	below   uint64 // what may go afterwards
-	// open is held to read by every backup, and for good by who has closed the store.
+	// open is read-locked by every backup, and locked for good when the store is closed.
 	open sync.RWMutex
 }
 
@@ -255,9 +255,8 @@ func (b *backup) addJournal(d *Dir, s *Store, between func(func()) error) error 
 	return nil
 }
 
-// addSegment adds a segment file. Of the last one it is what stood there when the backup
-// was made, with a seal, so that a change of its last entry is no torn write, and with zeros
-// behind as a segment has them.
+// addSegment adds a segment file. Of the last segment it adds the content at the time of the backup. A seal
+// follows, so that a change of its last entry can't pass for a torn write, and then zeros, as in any segment.
 func (b *backup) addSegment(path string, cut func(io.Reader) io.Reader) error {
 	f, size, err := openSized(path)
 	if err != nil {

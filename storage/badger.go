@@ -55,7 +55,7 @@ type badgerPages struct {
 }
 
 const (
-	// valueLogFrom is from how many bytes on a value stands in the value log.
+	// valueLogFrom is the size in bytes from which a value is stored in the value log.
 	valueLogFrom = 1 << 10
 	// reopenBytes is how much is put before Badger is opened again, because the files
 	// that it maps count as the server's memory. It is also the size of a file of the
@@ -71,8 +71,8 @@ const (
 
 // openBadger opens the page store. Pages are values of 4 KiB written in large
 // transactions and read only at start: no caches, no filters, no compression.
-// They stand in Badger's value log, where each is written once; the tables hold
-// only where. Compaction and the collection of obsolete values are off, see
+// They are stored in Badger's value log, where each is written once; the tables hold
+// only their positions. Compaction and the collection of obsolete values are off, see
 // [Generations].
 func openBadger(path string, log *slog.Logger) (*badgerPages, error) {
 	db := &badgerPages{path: path, log: &badgerLog{log: log}}

@@ -19,7 +19,7 @@ import (
 
 // Formats of the data directory. A newer one is refused before anything in the directory
 // is read. Whatever a released muster could not read gets a new number, so that the older
-// program says so instead of calling it damaged.
+// program reports a newer format instead of damage.
 //
 // The numbers differ in two bits at least, so a flipped bit is never another format.
 const (

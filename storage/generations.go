@@ -27,7 +27,7 @@ func newBadgerGenerations(path string, lock files.DirLock, log *slog.Logger) *ba
 	return &badgerGenerations{path: path, lock: lock, log: log, open: map[uint32]*badgerPages{}}
 }
 
-// generationPath is where a generation stands in the directory of the state.
+// generationPath is the path of a generation in the directory of the state.
 func generationPath(state string, number uint32) string {
 	if number == 0 {
 		return state

@@ -17,7 +17,7 @@ import (
 	"muster/license"
 )
 
-// Identity is who a server is [SRV-1]: its keys, which never change, and the
+// Identity identifies a server [SRV-1]: its keys, which never change, and the
 // machine it runs on.
 type Identity struct {
 	SigningKey   ed25519.PrivateKey

@@ -56,7 +56,7 @@ func removeEmptyLogs(path string) error {
 	return nil
 }
 
-// logHeaderBytes is what stands before the entries of a log: a key's id and a
+// logHeaderBytes is the size of the header before the entries of a log: a key's id and a
 // seed, which are not used.
 const logHeaderBytes = 20
 

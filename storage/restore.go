@@ -289,7 +289,7 @@ func (d *Dir) Receive(r io.Reader, opt Options) error {
 	return nil
 }
 
-// Replace has a received state take the place of this one, whose log had this state and this
+// Replace puts a received state in the place of this one, whose log had this state and this
 // end. The store is closed, and opened again afterwards.
 func (d *Dir) Replace(own raftlog.State, end raftlog.End) error {
 	options := journal.Options{Disk: journal.Dir(filepath.Join(d.file(receivedDir), "journal"))}

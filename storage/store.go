@@ -22,8 +22,8 @@ import (
 type Options struct {
 	// Core is the engine's configuration; Alloc is set here.
 	Core engine.Config
-	Log  *slog.Logger
-	// SegmentBytes is the journal's segment size, 0 for the default.
+	Log  *slog.Logger // required
+	// SegmentBytes is the journal's segment size, 0 for 64 MiB.
 	SegmentBytes int64
 	// Replicated says that the journal holds the log of a cluster's node, see
 	// [muster/storage/raftlog]: the core follows it. [Dir.Open] sets it.
@@ -251,7 +251,7 @@ func (s *Store) checkObjects() error {
 	return nil
 }
 
-// openJournal replays what stands behind the checkpoint and starts the core.
+// openJournal replays the entries after the checkpoint and starts the core.
 func (s *Store) openJournal(m Media, opt Options) (err error) {
 	options := journal.Options{Disk: m.Journal, SegmentBytes: opt.SegmentBytes, Inline: m.Inline}
 	if opt.Replicated {
@@ -299,7 +299,7 @@ func (s *Store) follow(index uint64, c raftlog.Content) error {
 func (s *Store) Settle() { s.check.settle() }
 
 // Forget gives the memory of a closed store back, for a process that goes on with another.
-// Who reads the state still finds zeros.
+// Later reads of the state find zeros.
 func (s *Store) Forget() {
 	if s.memory != nil {
 		s.memory.forget()
@@ -337,9 +337,9 @@ func (m *mappings) forget() {
 	m.all = nil
 }
 
-// Begin has a node's log go on with a cluster of one, at a time in unix nanoseconds. leaves says that the state is
-// one that others may go on with too, who have the log up to the entry common: see [engine.Core.Leave]. put writes who
-// belongs to the cluster.
+// Begin continues a node's log as a cluster of one, at a time in unix nanoseconds. leaves says that other nodes, which
+// have the log up to the entry common, may go on with this state too: see [engine.Core.Leave]. put writes the members
+// of the cluster.
 func (s *Store) Begin(now int64, self uint64, leaves bool, common uint64, put func(*engine.Core)) error {
 	core, state := s.Core, s.Log.State()
 	state.Term, state.Vote = state.Term+1, self

@@ -132,7 +132,7 @@ func hasWholeFooter(data []byte) bool {
 
 // Badger lists its tables in the file MANIFEST. Where it can't sync that list, it removes the new table, and writes the
 // same content under the next number. The removed table stays in the list, and Badger would not open the directory
-// again. So a file of ours says which tables were there when Badger was last closed: a later one whose file is missing
+// again. So our own file says which tables were there when Badger was last closed: a later one whose file is missing
 // was removed in this way, and goes from the list. An earlier one was deleted by somebody, and is missed.
 
 // lastTableName is the file that holds the highest number of those tables.
@@ -214,7 +214,7 @@ func unlistTables(path string) (list map[uint64]badger.TableManifest, err error)
 	if err != nil {
 		return nil, err
 	}
-	// A set of changes stands behind its length and its checksum, see Badger's manifest.go.
+	// A set of changes follows its length and its checksum, see Badger's manifest.go.
 	set := binary.BigEndian.AppendUint32(nil, uint32(len(content)))
 	set = append(binary.BigEndian.AppendUint32(set, crc32.Checksum(content, castagnoli)), content...)
 	name := filepath.Join(path, badger.ManifestFilename)

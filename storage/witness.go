@@ -14,8 +14,8 @@ import (
 	"muster/storage/raftlog"
 )
 
-// Witness is what a node keeps that votes and has no state [HA-2]: the log, and of the
-// state only who the members of the cluster are. It implements [muster/storage/cluster.State].
+// Witness is the storage of a node that votes and has no state [HA-2]: the log, and the list of the
+// cluster's members. It implements [muster/storage/cluster.State].
 type Witness struct {
 	Log *raftlog.Log
 
@@ -31,7 +31,7 @@ type Witness struct {
 type witnessBase struct {
 	Index   uint64 `json:"index"`   // entry up to which the members are known
 	Members []byte `json:"members"` // see [muster/storage/cluster.Members]
-	// Anew has the log start again with that entry, after that state.
+	// Anew restarts the log with that entry, after that state.
 	Anew *raftlog.State `json:"anew,omitempty"`
 	Term uint64         `json:"term,omitempty"` // of the entry, for Anew
 }
@@ -120,7 +120,7 @@ func (w *Witness) Lead(uint64) {}
 // StopLeading implements [muster/storage/cluster.State].
 func (w *Witness) StopLeading() {}
 
-// Begin has the log start again behind an entry of that index and term, where the cluster
+// Begin restarts the log after an entry of that index and term, where the cluster
 // had those members. state is what this node must not forget. A crash leaves either log.
 func (w *Witness) Begin(state raftlog.State, index, term uint64, members []byte) error {
 	w.giving.Lock()

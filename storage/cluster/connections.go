@@ -27,7 +27,7 @@ const (
 const (
 	queueMax  = 512              // messages that wait for one node
 	dialAgain = time.Second / 4  // between two attempts
-	lookAgain = 5 * time.Second  // whether a node of before was upgraded
+	lookAgain = 5 * time.Second  // whether a node of an older release was upgraded
 	lookTime  = time.Second / 20 // for a process that ends to close a connection
 	lastWords = time.Second      // of a node that was removed: it may have asked for that, and waits for the answer
 )
@@ -50,15 +50,15 @@ type Connections struct {
 	stop     context.CancelFunc
 	running  sync.WaitGroup
 	notices  *notices.Log
-	Refused  atomic.Uint64 // connections of who has no key of a member
+	Refused  atomic.Uint64 // connections without a member's key
 	Failed   atomic.Uint64 // connections that the system could not open
 
 	mu    sync.Mutex
 	peers map[uint64]*peer
 	hosts map[uint64]string      // where nodes have connected from
-	back  map[uint64]chan []byte // messages for nodes that this one can't connect to, over a connection of theirs
+	back  map[uint64]chan []byte // messages for nodes that this one can't connect to, over their own connection
 	open  map[*end]bool
-	new   []*end // who has not shown a key yet, the oldest first
+	new   []*end // connections that have not shown a key yet, the oldest first
 	// See [ConnectionsConfig]:
 	starts Starts
 	met    map[Key]int64
@@ -82,8 +82,8 @@ type ConnectionsConfig struct {
 	// Ended says that a node's process has ended: its connection broke, and its port is closed
 	// at its address.
 	Ended func(id uint64)
-	// State, Admin and Join take a connection of that purpose, and close it. Who joins is
-	// not known: ID is 0.
+	// State, Admin and Join take a connection of that purpose, and close it. A joining node is not
+	// known yet: its ID is 0.
 	State, Admin, Join func(from Peer, c net.Conn)
 	// Refused gets the key of a node that was refused. It may be nil.
 	Refused func(Key)
@@ -121,7 +121,7 @@ type end struct {
 	net.Conn
 	key   Key           // zero: not shown yet
 	run   int64         // the start of its process; 0: it does not take part, or runs an earlier release
-	probe chan struct{} // has it asked whether it is there
+	probe chan struct{} // a signal here asks it whether it is there
 	asked chan struct{} // it asks the same
 	there atomic.Int64  // when it answered, Unix nanoseconds
 }

@@ -165,7 +165,7 @@ func (l *Connections) who(e *end, key Key) (Peer, bool) {
 	return Peer{}, false
 }
 
-// isBack has this node look after its own connection to a node that has just connected.
+// isBack makes this node check its own connection to a node that has just connected.
 func (l *Connections) isBack(id uint64, host string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -194,8 +194,7 @@ func (l *Connections) noLongerNew(e *end) {
 }
 
 // lookFor finds out whether a node's process has ended: then its machine refuses. One that
-// is ending may take a connection yet, and closes it at once; one that runs waits for who
-// has connected to speak.
+// is ending may take a connection yet, and closes it at once; one that runs waits for the other side to speak.
 func (l *Connections) lookFor(peer Peer) {
 	ctx, cancel := context.WithTimeout(l.quit, dialTime)
 	defer cancel()
@@ -324,7 +323,7 @@ func connect(ctx context.Context, address string, key Key, cert tls.Certificate,
 	return c, nil
 }
 
-// limitSilence has the kernel give up a connection whose other end is gone: all of them, also those
+// limitSilence makes the kernel give up a connection whose other end is gone: all of them, also those
 // that carry no heartbeats, such as the one on which a whole state travels.
 func limitSilence(c net.Conn) {
 	raw, ok := c.(*net.TCPConn)

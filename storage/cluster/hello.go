@@ -133,7 +133,7 @@ func (l *Connections) present(c *tls.Conn, e *end) error {
 // errOutdated ends a connection: an outdated node notes that on disk before it takes part, or it could vote.
 var errOutdated = errors.New("one of the two data directories is outdated, and that has to be noted first")
 
-// hearOutdated has this node note that its data directory is outdated.
+// hearOutdated notes that this node's data directory is outdated.
 func (l *Connections) hearOutdated(answer hello) error {
 	if err := l.config.Outdated(answer.Lacks, answer.Runs); err != nil {
 		return err
@@ -258,8 +258,8 @@ func (s Starts) Next(now time.Time) Starts {
 	return s[max(0, len(s)-startsKept):]
 }
 
-// With adds starts of another state of the data directory. The node that has them notes with them that it is outdated,
-// and is not told again.
+// With adds starts of another state of the data directory. A node stores them when it notes that it is outdated, so
+// that it is not told again.
 func (s Starts) With(others ...int64) Starts {
 	for _, start := range others {
 		if s.Lack(start) {

@@ -135,7 +135,7 @@ type outdated struct {
 	stuck bool   // that leader counts on entries that the node has lost, and does not send them again
 }
 
-// Outdate has the node not vote until it is up to date again. config.Outdated hears of both.
+// Outdate stops the node from voting until it is up to date again. config.Outdated is called for both changes.
 func (r *Raft) Outdate() {
 	if !r.outdated.is && !r.leads {
 		r.setOutdated(true)
@@ -191,7 +191,7 @@ func (r *Raft) ignores(m *pb.Message) bool {
 	return lost
 }
 
-// lookOutdated finds out whether the node is up to date again: an entry of the leader's own term stands behind
+// lookOutdated finds out whether the node is up to date again: an entry of the leader's own term comes after
 // everything that was final before.
 func (r *Raft) lookOutdated() {
 	o, final := &r.outdated, r.state.Commit

@@ -69,7 +69,7 @@ func certificate(seed []byte) (tls.Certificate, Key, error) {
 
 func keyOf(public ed25519.PublicKey) Key { return sha256.Sum256(public) }
 
-// peerKey is the key of who is at the other end.
+// peerKey is the key of the other end.
 func peerKey(s tls.ConnectionState) (k Key, err error) {
 	if len(s.PeerCertificates) != 1 {
 		return k, errors.New("the other side shows no key")

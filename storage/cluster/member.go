@@ -31,7 +31,7 @@ type Member struct {
 	change []byte
 }
 
-// NewMember makes a member. Run has it take part, until Close.
+// NewMember makes a member. It takes part from Run, until Close.
 func NewMember(c RaftConfig, state State) (*Member, error) {
 	part, err := NewParticipant(c, state)
 	return &Member{
@@ -153,7 +153,7 @@ func (m *Member) MayReplace(reigns, known []Reign) error {
 	return err
 }
 
-// Change has the next entry that is appended change the members; see [Group.Change]. An entry
+// Change makes the next entry that is appended change the members; see [Group.Change]. An entry
 // has one change: after another one it returns [ErrUnderWay]. It is for the goroutine that
 // calls Append.
 func (m *Member) Change(change []byte) error {

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Members are the nodes of a cluster. They stand in the state like everything else that
+// Members are the nodes of a cluster. They are kept in the state like everything else that
 // operators change, so all nodes have the same list at the same entry.
 type Members struct {
 	Cluster string    `json:"cluster"`          // what tells it from others
@@ -49,7 +49,7 @@ type Node struct {
 	Joined  int64  `json:"joined"` // unix seconds
 	Kind    Kind   `json:"kind,omitempty"`
 	// Devices is where devices reach the node, host:port, and Handshake the key that it
-	// answers them with. The node says so when it runs.
+	// answers them with. The running node reports both.
 	Devices   string `json:"devices,omitempty"`
 	Posts     string `json:"posts,omitempty"` // where they post by HTTP, a URL; "" if they can't
 	Handshake Key    `json:"handshake,omitzero"`
@@ -210,7 +210,7 @@ func ParseMembers(data []byte) (*Members, error) {
 	return m, nil
 }
 
-// Encode is the list as it stands in the state.
+// Encode is the list as it is stored in the state.
 func (m *Members) Encode() []byte {
 	data, err := json.Marshal(m)
 	if err != nil {
@@ -254,9 +254,8 @@ func (m *Members) Add(n Node, now time.Time) (id uint64, change []byte, err erro
 	return n.ID, change, nil
 }
 
-// Promote has nodes vote that have caught up: as many as make the number of voters odd. Of
-// an even number a majority is no smaller, and more often missing. No change means that
-// there are too few.
+// Promote gives a vote to nodes that have caught up: as many as make the number of voters odd. With an even
+// number, a majority is no smaller and is more often missing. No change means that there are too few.
 func (m *Members) Promote(ready []uint64) (change []byte, err error) {
 	if standby, ok := m.Of(Standby); ok {
 		ready = slices.DeleteFunc(slices.Clone(ready), func(id uint64) bool { return id == standby.ID })

@@ -169,7 +169,7 @@ func (l *Connections) hearAnswers(c *tls.Conn, e *end, at *atomic.Int64) error {
 	}
 }
 
-// signal has another goroutine do something, if it is not about to.
+// signal wakes another goroutine, unless a signal is already waiting.
 func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -270,7 +270,7 @@ func (l *Connections) enterOwn(c net.Conn, to Key) *end {
 	return e
 }
 
-// openBack has messages for a node go back over a connection that it has opened, while there is no other one.
+// openBack sends messages for a node back over a connection that it has opened, while there is no other one.
 func (l *Connections) openBack(to uint64) chan []byte {
 	back := make(chan []byte, queueMax)
 	l.mu.Lock()

@@ -142,9 +142,8 @@ func (p *Participant) settle(outcome error) {
 	}
 }
 
-// mayLead says whether a node that was elected may begin to decide. A main has to hear of its
-// standby first, which may have been promoted while this node was away; and whether there is
-// one may stand in what the state has not applied yet.
+// mayLead says whether a node that was elected may begin to decide. A main must first hear from its standby,
+// which may have been promoted while this node was away. Entries that are not applied yet may add a standby.
 func (p *Participant) mayLead() bool {
 	s := &p.standby
 	return (s.Standby == 0 || s.heard) && (p.behind.Load() == 0 || !p.sole())

@@ -106,7 +106,7 @@ func (r *Raft) Tick() {
 	}
 	r.ticks++
 	r.proposed = 0
-	if r.silent++; r.silent == 2*electionTicks && !r.leads { // who has no vote would name a dead leader for ever
+	if r.silent++; r.silent == 2*electionTicks && !r.leads { // a node without a vote would name a dead leader for ever
 		if err := r.node.ForgetLeader(); err != nil {
 			r.config.Logger.Warn("a leader that is silent is still named", "error", err)
 		}
@@ -156,7 +156,7 @@ func (r *Raft) StateSent(to uint64, err error) {
 	r.node.ReportSnapshot(to, status)
 }
 
-// TakeOver has this node ask for votes although another one leads, whose process has ended.
+// TakeOver makes this node ask for votes because the leader's process has ended.
 // It does nothing where that one leads no more, or this one has no vote.
 func (r *Raft) TakeOver(from uint64) {
 	if s := r.node.BasicStatus(); s.Lead == from && s.Lead != r.config.ID && !r.outdated.is {
@@ -194,7 +194,7 @@ func (r *Raft) answers(id uint64) bool {
 	return ok && r.ticks-tick < electionTicks
 }
 
-// Others are how many nodes the leader does not hear of, how many of these vote, and how many entries the
+// Others are how many nodes the leader does not hear from, how many of these vote, and how many entries the
 // slowest of the others has not got yet. All are 0 where another node leads.
 func (r *Raft) Others() (away, votersAway int, behind uint64) {
 	for id, p := range r.node.Status().Progress {

@@ -25,7 +25,7 @@ func readAhead(file *os.File) {
 	}
 }
 
-// forget has the kernel drop what it keeps of a file.
+// forget makes the kernel drop its cache of a file.
 func forget(file *os.File) { _ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED) }
 
 // Sync is fdatasync: an append over written zeros changes no metadata that is

@@ -81,10 +81,10 @@
 // where no intact entry follows, Open looks at all that is left of the segment
 // and at the segments after it:
 //
-//   - An entry header that is intact and bound to its place stands behind T, or
+//   - An entry header that is intact and bound to its place lies behind T, or
 //     at T but with another past, or a later segment has been begun: T was
 //     acknowledged before that was written. Damage; Open refuses.
-//   - Nothing of the kind: what stands at T was the last write, torn before it
+//   - Nothing of the kind: the data at T was the last write, torn before it
 //     was acknowledged. It is dropped, its bytes are zeroed and synced before
 //     Open returns, and Journal.Found reports it.
 //

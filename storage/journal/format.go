@@ -67,8 +67,7 @@ type header struct {
 	previous uint32
 }
 
-// seal writes the header and both checksums around the body that stands at
-// entry[headerBytes:], and returns the entry's CRC.
+// seal writes the header and both checksums around the body at entry[headerBytes:], and returns the entry's CRC.
 func (h *header) seal(entry []byte) uint32 {
 	clear(entry[:headerBytes])
 	copy(entry, entryMagic)
@@ -90,7 +89,7 @@ func (h *header) seal(entry []byte) uint32 {
 	return entryCRC
 }
 
-// parseHeader reads the header of an entry that should stand at that place. It
+// parseHeader reads the header of an entry that should be at that place. It
 // reports false for anything that is not an intact header written for it.
 func parseHeader(sector []byte, at segment, offset int64) (header, bool) {
 	if string(sector[:len(entryMagic)]) != entryMagic ||

@@ -110,7 +110,7 @@ func (j *Journal) frame(body []byte) []byte {
 	return j.buf[:size]
 }
 
-// inBuffer reports whether a body was built in Buffer and still stands there.
+// inBuffer reports whether a body was built in Buffer and is still there.
 func (j *Journal) inBuffer(body []byte) bool {
 	return cap(body) > 0 && len(j.buf) > 0 && &body[:1][0] == &j.buf[headerBytes]
 }

@@ -17,8 +17,8 @@
 //	     4  length of the data, then the data
 //
 // The data of an entry with effects is a time, nanoseconds since 1970 UTC in 8 bytes, and
-// the effects (see package engine). In one that changes the members, the change stands
-// between them, with its length in 4 bytes before it. An entry without data begins a term.
+// the effects (see package engine). In one that changes the members, the change is between them,
+// with its length in 4 bytes before it. An entry without data begins a term.
 //
 // Integers are little-endian. The index of an entry is not that of its record: a record may
 // have many entries, or none. What a single server wrote before it became a cluster are

@@ -48,7 +48,7 @@ type Log struct {
 
 type start struct{ index, term uint64 }
 
-// mark says that the entries from an index on stand in that record or behind it.
+// mark says that the entries from an index on are in that record or a later one.
 type mark struct{ index, record uint64 }
 
 // Open opens the log in a journal. apply is called in order for the final entries above
@@ -173,7 +173,7 @@ func (l *Log) Append(state State, entries []Entry) error {
 			size += entries[n].size()
 		}
 		now := state
-		if n < len(entries) { // what is final may stand in a later record
+		if n < len(entries) { // the last final entry may be in a later record
 			now.Commit = l.state.Commit
 		}
 		body := now.append(l.journal.Buffer())
@@ -195,7 +195,7 @@ func (l *Log) Append(state State, entries []Entry) error {
 	return nil
 }
 
-// noteAt notes that an entry stands in a record, and that those behind it are gone.
+// noteAt notes that an entry is in a record, and that the entries after it are gone.
 func (l *Log) noteAt(e *Entry, record uint64) {
 	index, term := e.Index, e.Term
 	l.mu.Lock()
@@ -281,7 +281,7 @@ func (l *Log) LastBegan() uint64 {
 // Time is when an entry was made, in Unix nanoseconds; 0 for one without content. Two leaders
 // of the same term, of which one had lost its memory, make entries at different times.
 func (l *Log) Time(index uint64) (int64, error) {
-	if index <= l.First() || index > l.last { // what stands first may only say where the log begins
+	if index <= l.First() || index > l.last { // the first entry may only mark where the log begins
 		return 0, ErrReleased
 	}
 	if index == l.lastRead.index {
@@ -304,7 +304,7 @@ func (l *Log) End() (End, error) {
 	return End{term, l.last}, err
 }
 
-// Succeed has the log, which came from another node, take the place of one with this state
+// Succeed lets the log, which came from another node, take the place of one with this state
 // and this end. The node must not forget for whom it voted; and a log that was long under way
 // must not undo entries that a later leader has got acknowledged.
 func (l *Log) Succeed(own State, end End) error {

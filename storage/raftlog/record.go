@@ -11,8 +11,8 @@ const RecordKind = 2
 // Kinds of entries, frozen. Effects have the same kind as those of a single server.
 const (
 	KindEffects = 1
-	KindMembers = 2 // a change of who belongs to the cluster, and effects
-	KindBegin   = 3 // effects that begin a cluster: who joins gets the state that it had then
+	KindMembers = 2 // a change of the cluster's members, and effects
+	KindBegin   = 3 // effects that begin a cluster: a joining node gets the state that it had then
 )
 
 // Entry is one entry of the log. Its data is not to be changed.
@@ -25,7 +25,7 @@ type Entry struct {
 // Content is what the data of an entry says.
 type Content struct {
 	Time    int64  // nanoseconds since 1970 UTC
-	Change  []byte // of members, in the form of who agrees on it
+	Change  []byte // of members, encoded by the consensus layer
 	Effects []byte // none: nothing but the begin of a term
 }
 

@@ -1,7 +1,7 @@
 // Package simdisk is a disk in memory that loses power: the journal.Disk that
 // tests and the simulation run on.
 //
-// What it keeps apart is what a caller sees and what is durable. Each file has
+// It keeps the data that a caller sees apart from the durable data. Each file has
 // both contents, compared in sectors of 512 bytes; the directory has both lists of
 // names. Sync and SyncDir carry one over to the other. Crash makes the disk
 // that the next start finds: of every sector not yet synced, the old bytes, the
