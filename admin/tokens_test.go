@@ -63,11 +63,11 @@ func TestTokenListAfterFailure(t *testing.T) {
 	b := newBed(t)
 	read := b.token(access.ScopeRead)
 	b.call(read, "GET", "/api/v1/items", noBody, ok, nil)
-	b.Refuse = errors.New("journal in doubt")
-	b.refused(localToken, "DELETE", tokens+"/1", noBody, 500, "internal")
+	b.Fail = errors.New("journal in doubt")
+	b.call(localToken, "DELETE", tokens+"/1", noBody, 500, nil)
 	b.refused(read, "GET", "/api/v1/items", noBody, 500, "internal")
-	b.Refuse = nil
-	b.call(read, "GET", "/api/v1/items", noBody, ok, nil)
+	b.Fail = nil
+	b.refused(read, "GET", "/api/v1/items", noBody, 401, "unauthorized")
 }
 
 func TestTokenRefused(t *testing.T) {

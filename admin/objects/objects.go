@@ -79,6 +79,7 @@ func NewStore(decider Decider) *Store { return &Store{decider: decider} }
 type Changed interface {
 	open(bool)
 	reread(c *engine.Core) (remember func(), err error)
+	takeWritten() bool
 	forget()
 }
 
@@ -105,10 +106,12 @@ func (s *Store) Edit(ctx context.Context, change func(*engine.Core) error, kinds
 		}
 		return nil
 	})
-	if err != nil {
-		for _, k := range kinds {
+	for _, k := range kinds {
+		if k.takeWritten() && err != nil {
 			k.forget() // the outcome may be unknown
 		}
+	}
+	if err != nil {
 		return err
 	}
 	for _, fresh := range remember {
@@ -128,10 +131,11 @@ type Object[T any] struct {
 // edits of its store that name the kind: after a change, before its answer, the
 // list is replaced, and an outcome that is not known drops it.
 type Kind[T any] struct {
-	store  *Store
-	number catalog.ObjectKind
-	list   atomic.Pointer[remembered[T]]
-	edited bool // an edit that names the kind runs; the decider's alone
+	store   *Store
+	number  catalog.ObjectKind
+	list    atomic.Pointer[remembered[T]]
+	edited  bool // an edit that names the kind runs; the decider's alone
+	written bool // by that edit
 }
 
 // remembered is a list, and how old the store was when it was read.
@@ -210,6 +214,7 @@ func (k *Kind[T]) write(c *engine.Core, id uint32, data []byte) {
 	if !k.edited {
 		panic(fmt.Sprintf("objects: kind %d is changed in an edit that does not name it", k.number))
 	}
+	k.written = true
 	c.PutObject(catalog.ObjectKey{Kind: k.number, ID: id}, data)
 }
 
@@ -226,7 +231,16 @@ func (k *Kind[T]) Remove(c *engine.Core, id uint32) {
 
 func (k *Kind[T]) open(edited bool) { k.edited = edited }
 
+// takeWritten reports whether the last edit wrote an object of the kind.
+func (k *Kind[T]) takeWritten() (written bool) {
+	written, k.written = k.written, false
+	return written
+}
+
 func (k *Kind[T]) reread(c *engine.Core) (remember func(), err error) {
+	if !k.written && k.Remembered() != nil {
+		return func() {}, nil
+	}
 	age := k.store.age.Load()
 	list, err := k.In(c)
 	return func() { k.list.Store(&remembered[T]{list, age}) }, err

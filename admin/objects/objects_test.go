@@ -108,6 +108,19 @@ func TestDoubt(t *testing.T) {
 	}
 }
 
+// An edit that fails, such as a wrong login, leaves the kinds remembered that it did not write.
+func TestRefusedEdit(t *testing.T) {
+	w := newWorld(t)
+	names(t, w.cats)
+	refused := errors.New("refused")
+	if err := w.store.Edit(t.Context(), func(*engine.Core) error { return refused }, w.cats); err != refused {
+		t.Fatal(err)
+	}
+	if w.cats.Remembered() == nil {
+		t.Error("the list has to be read again")
+	}
+}
+
 // A kind that an edit does not name would be remembered wrongly.
 func TestEditNamesItsKinds(t *testing.T) {
 	w := newWorld(t)
