@@ -259,7 +259,8 @@ func (r *Report) message(month time.Time) *alerts.Report {
 // least once.
 
 const (
-	auditReceiver = "audit" // in the queue, beside the channels
+	auditWebhookSet = "alerts.webhook" // the entry that turns the feed on or off
+	auditReceiver   = "audit"          // in the queue, beside the channels
 
 	feedMax      = 100 // entries in a message
 	feedRetryMax = 10 * time.Minute
@@ -307,12 +308,8 @@ func (f *auditFeeder) eachDue(ctx context.Context, try func(outbound.Attempt) bo
 			f.sent.Remove(c, list[0].ID)
 			return nil
 		})
-	case len(list) == 0: // begin with the entry that turned the feed on
-		page, err := f.audit.Page(ctx, 0, 1)
-		if err != nil || len(page.Entries) == 0 {
-			return err
-		}
-		list = []objects.Object[auditFeed]{{ID: 1, V: auditFeed{page.Entries[0].Number - 1}}}
+	case len(list) == 0:
+		return f.begin(ctx, try)
 	}
 	for sent := list[0].V.Sent; ; {
 		page, err := f.audit.Page(ctx, sent+feedMax+1, feedMax)
@@ -329,6 +326,29 @@ func (f *auditFeeder) eachDue(ctx context.Context, try func(outbound.Attempt) bo
 		}
 		sent = entries[len(entries)-1].Number
 	}
+}
+
+// begin starts the feed at the entry that turned it on. It stores that position first, for the first message may fail.
+func (f *auditFeeder) begin(ctx context.Context, try func(outbound.Attempt) bool) error {
+	page, err := f.audit.Page(ctx, 0, feedMax)
+	if err != nil || len(page.Entries) == 0 {
+		return err
+	}
+	first := page.Entries[len(page.Entries)-1]
+	if i := slices.IndexFunc(page.Entries, func(e chain.Entry) bool { return e.What == auditWebhookSet }); i >= 0 {
+		first = page.Entries[i]
+	}
+	if err := f.store(ctx, first.Number-1); err != nil {
+		return err
+	}
+	return f.eachDue(ctx, try)
+}
+
+// store notes the last entry that the webhook has.
+func (f *auditFeeder) store(ctx context.Context, sent uint64) error {
+	return f.sent.Edit(ctx, func(c *engine.Core, _ []objects.Object[auditFeed]) error {
+		return f.sent.Put(c, 1, &auditFeed{sent})
+	})
 }
 
 // attempt is a try to send entries, oldest first.
@@ -351,9 +371,7 @@ func (f *auditFeeder) attempt(hook *outbound.Webhook, entries []chain.Entry) out
 func (f *auditFeeder) note(ctx context.Context, last uint64, sent error) error {
 	if sent == nil {
 		f.pause = 0
-		return f.sent.Edit(ctx, func(c *engine.Core, _ []objects.Object[auditFeed]) error {
-			return f.sent.Put(c, 1, &auditFeed{last})
-		})
+		return f.store(ctx, last)
 	}
 	if f.pause == 0 {
 		f.notices.Tell(slog.LevelWarn, "audit feed", 1,

@@ -292,7 +292,7 @@ func (a *alertAPI) removeMail(r *http.Request) error {
 }
 
 func (a *alertAPI) setWebhook(r *http.Request, in NewAlertWebhook) (*AlertWebhook, error) {
-	s, err := a.editAlerts(r, "alerts.webhook", func(s *alertSettings, now int64) error { return s.setWebhook(&in, now, a.AlertReach) })
+	s, err := a.editAlerts(r, auditWebhookSet, func(s *alertSettings, now int64) error { return s.setWebhook(&in, now, a.AlertReach) })
 	if err != nil {
 		return nil, err
 	}
@@ -327,7 +327,7 @@ func (s *alertSettings) setWebhook(in *NewAlertWebhook, now int64, reach outboun
 }
 
 func (a *alertAPI) removeWebhook(r *http.Request) error {
-	return a.removeChannel(r, "alerts.webhook", func(s *alertSettings, _ int64) error {
+	return a.removeChannel(r, auditWebhookSet, func(s *alertSettings, _ int64) error {
 		s.Webhook, s.URLSet, s.SecretSet, s.Audit = nil, 0, 0, false
 		return nil
 	})

@@ -7,7 +7,6 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"muster/internal/outbound"
 )
@@ -79,6 +78,10 @@ func TestAuditFeed(t *testing.T) {
 	feed()
 	rename("unseen")
 	wanted(true)
-	b.Time, last = b.Time.Add(time.Second), 0
-	feed("alerts.webhook alerts")
+	rename("before the first message")
+	down, last = true, 0
+	feed() // the first message fails
+	rename("after the first message")
+	down, b.Time = false, b.Time.Add(alertsPoll)
+	feed("alerts.webhook alerts", "project.edit "+project, "project.edit "+project)
 }
