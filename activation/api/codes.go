@@ -1,7 +1,6 @@
 package api
 
 import (
-	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"muster/activation/code"
 	"muster/activation/outbox"
 	"muster/activation/store"
+	"muster/internal/accounts"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 )
@@ -25,10 +25,7 @@ type ActivationCode struct {
 	Link string `json:"link"` // opens it too
 }
 
-func codeHash(code string) string {
-	sum := sha256.Sum256([]byte(code))
-	return hex.EncodeToString(sum[:])
-}
+func codeHash(code string) string { return hex.EncodeToString(accounts.HashOf(code)) }
 
 // newCode gives an entitlement a new code.
 func (s *Server) newCode(e *entitlement) string {

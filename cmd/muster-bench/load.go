@@ -6,13 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"golang.org/x/term"
 
 	"muster/bench/lab"
 	"muster/bench/pace"
@@ -179,7 +177,7 @@ const smallFileMax = 64 << 10
 // live shows the course of a load: on a terminal in one line, else in a line
 // every ten seconds. What is written to out meanwhile goes over that line.
 func (p *program) live() (out io.Writer, live func(lab.Interval)) {
-	if f, ok := p.out.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+	if input.IsTerminal(p.out) {
 		over := overLine{p.out}
 		return over, func(i lab.Interval) { fmt.Fprint(over, i.Line()) }
 	}

@@ -136,12 +136,6 @@ func readDays(cmd *cobra.Command, names ...string) error {
 // severalOf warns of single names in list flags that look like several.
 func (s *session) severalOf(flags ...string) { s.notices(remote.Several(s.cmd.Flags(), flags...)) }
 
-// UsageError is a mistake in the command line: nothing was done.
-type UsageError = remote.UsageError
-
-// Usage marks an error as a mistake in the command line.
-func Usage(err error) error { return remote.UsageError{Err: err} }
-
 // show prints the last answer: as it came with --json, else as render does.
 func (s *session) show(render func(t *table)) error {
 	if s.json {

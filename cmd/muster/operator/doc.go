@@ -5,7 +5,7 @@
 //
 //  1. gives the root command its arguments, input and output, and executes it,
 //  2. prints the error that comes back, if one does, and
-//  3. ends with an exit code: a [UsageError] is a mistake in the command line, an
+//  3. ends with an exit code: a [muster/internal/remote.UsageError] is a mistake in the command line, an
 //     error that wraps storage.ErrLocked says that another process uses the data
 //     directory, and any other error is an operation that failed or was refused.
 //

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"muster/internal/remote"
 )
 
 // run executes a command line; out is its standard output.
@@ -35,7 +37,7 @@ func runBoth(t *testing.T, args ...string) (out, beside string, err error) {
 func fails(t *testing.T, usage bool, words string, args ...string) {
 	t.Helper()
 	out, err := run(t, args...)
-	if err == nil || !strings.Contains(err.Error(), words) || errors.As(err, &UsageError{}) != usage || out != "" {
-		t.Errorf("muster %q: %v (usage error: %v), want %q (usage error: %v); output %q", args, err, errors.As(err, &UsageError{}), words, usage, out)
+	if err == nil || !strings.Contains(err.Error(), words) || errors.As(err, &remote.UsageError{}) != usage || out != "" {
+		t.Errorf("muster %q: %v (usage error: %v), want %q (usage error: %v); output %q", args, err, errors.As(err, &remote.UsageError{}), words, usage, out)
 	}
 }

@@ -119,7 +119,7 @@ func (o *offline) flags(cmd *cobra.Command) {
 func (o *offline) options() (storage.Options, error) {
 	ring, err := VendorKeys(o.vendorKeys)
 	if err != nil {
-		return storage.Options{}, Usage(err)
+		return storage.Options{}, remote.UsageError{Err: err}
 	}
 	return storage.Options{Core: engine.Config{Trusted: ring}, Log: slog.New(slog.DiscardHandler)}, nil
 }

@@ -47,7 +47,7 @@ Away from the server, give the license key or its file, --product and --vendor-k
 			}
 			ring, err := VendorKeys(t.vendorKeys)
 			if err != nil {
-				return Usage(err)
+				return remote.UsageError{Err: err}
 			}
 			if t.key == "" || t.use.Product == "" || len(t.vendorKeys) == 0 {
 				s, err := a.session(cmd)

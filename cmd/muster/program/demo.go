@@ -17,7 +17,7 @@ import (
 
 	"muster/bench"
 	"muster/client"
-	"muster/cmd/muster/operator"
+	"muster/internal/remote"
 	"muster/license"
 )
 
@@ -123,10 +123,10 @@ func (d *demo) load() bench.Load {
 
 func (d *demo) run(ctx context.Context) error {
 	if d.devices < 1 || d.rate <= 0 {
-		return operator.Usage(errors.New("--devices and --rate must be above 0"))
+		return remote.Usage("--devices and --rate must be above 0")
 	}
 	if d.nodes < 1 || d.nodes > 1 && d.http {
-		return operator.Usage(errors.New("--nodes must be above 0, and does not go with --http"))
+		return remote.Usage("--nodes must be above 0, and does not go with --http")
 	}
 	d.began = time.Now()
 	if d.dir == "" {
@@ -144,7 +144,7 @@ func (d *demo) run(ctx context.Context) error {
 		return err
 	}
 	if d.nodes > 1 && d.vendor {
-		return operator.Usage(errors.New("--vendor shows one server; leave --nodes out"))
+		return remote.Usage("--vendor shows one server; leave --nodes out")
 	}
 	if d.nodes > 1 {
 		return d.runNodes(ctx)

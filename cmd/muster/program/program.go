@@ -19,6 +19,7 @@ import (
 	"muster/docs"
 	"muster/internal/build"
 	"muster/internal/manual"
+	"muster/internal/remote"
 	"muster/server/parts"
 	"muster/server/replica"
 	"muster/storage"
@@ -73,7 +74,7 @@ func ExitCode(err error) int {
 	switch {
 	case errors.As(err, new(parts.BrokenError)):
 		return ExitBroken
-	case errors.As(err, new(operator.UsageError)):
+	case errors.As(err, new(remote.UsageError)):
 		return ExitUsage
 	case errors.Is(err, storage.ErrLocked):
 		return ExitLocked
@@ -97,7 +98,7 @@ func Root() *cobra.Command {
 	}
 	root.SetHelpCommand(helpCommand())
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		return operator.Usage(fmt.Errorf("%w; see --help", err))
+		return remote.Usage("%w; see --help", err)
 	})
 	root.SetVersionTemplate(build.Text("muster"))
 	root.AddCommand(serveCommand(), demoCommand(), versionCommand())

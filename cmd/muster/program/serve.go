@@ -16,7 +16,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"muster/cmd/muster/operator"
 	"muster/internal/build"
 	"muster/internal/machine"
 	"muster/internal/machine/tpm"
@@ -37,7 +36,7 @@ func serveCommand() *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := config.complete(cmd.LocalNonPersistentFlags()); err != nil {
-				return operator.Usage(err)
+				return remote.UsageError{Err: err}
 			}
 			return serve(cmd.Context(), config, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},

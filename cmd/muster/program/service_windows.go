@@ -19,8 +19,8 @@ import (
 	"golang.org/x/sys/windows/svc/eventlog"
 	"golang.org/x/sys/windows/svc/mgr"
 
-	"muster/cmd/muster/operator"
 	"muster/internal/private"
+	"muster/internal/remote"
 	"muster/server"
 )
 
@@ -155,7 +155,7 @@ func prepareFiles(settings string) error {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	config.flags(flags)
 	if err := errors.Join(flags.Set("config", settings), config.complete(flags)); err != nil {
-		return operator.Usage(err)
+		return remote.UsageError{Err: err}
 	}
 	if err := os.MkdirAll(config.Data, 0o700); err != nil {
 		return err

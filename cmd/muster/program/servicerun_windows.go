@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/windows/svc"
 	"golang.org/x/sys/windows/svc/eventlog"
 
-	"muster/cmd/muster/operator"
+	"muster/internal/remote"
 )
 
 // runServiceCommand is what Windows starts.
@@ -87,7 +87,7 @@ func (s *service) Execute(_ []string, requests <-chan svc.ChangeRequest, status 
 
 func (s *service) serve(ctx context.Context, out io.Writer) error {
 	if err := s.complete(); err != nil {
-		return operator.Usage(err)
+		return remote.UsageError{Err: err}
 	}
 	level, _ := s.config.level() // checked
 	s.config.LogTo = newEventHandler(s.events, level)
