@@ -250,7 +250,8 @@ func TestPasskey(t *testing.T) { // [VEND-6]
 	b := newBed(t)
 	owner := b.setUp()
 	party := virtualwebauthn.RelyingParty{Name: "muster-vendor", ID: "localhost", Origin: "http://localhost:48090"}
-	device, key := virtualwebauthn.NewAuthenticator(), virtualwebauthn.NewCredential(virtualwebauthn.KeyTypeEC2)
+	// RSA, because the library drops leading zeros of an EC key, and one key in 128 is then invalid.
+	device, key := virtualwebauthn.NewAuthenticator(), virtualwebauthn.NewCredential(virtualwebauthn.KeyTypeRSA)
 
 	asked, err := b.BeginPasskey(owner)
 	b.is(err, "")

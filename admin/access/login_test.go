@@ -199,7 +199,8 @@ func TestPasskey(t *testing.T) { // [PKG-5]
 	})
 	b.is(err, "")
 	party := virtualwebauthn.RelyingParty{Name: "muster", ID: "localhost", Origin: "http://localhost:4880"}
-	device, key := virtualwebauthn.NewAuthenticator(), virtualwebauthn.NewCredential(virtualwebauthn.KeyTypeEC2)
+	// RSA, because the library drops leading zeros of an EC key, and one key in 128 is then invalid.
+	device, key := virtualwebauthn.NewAuthenticator(), virtualwebauthn.NewCredential(virtualwebauthn.KeyTypeRSA)
 	r := b.within(b.logIn("admin"))
 
 	asked, err := b.BeginPasskey(r)
