@@ -45,8 +45,9 @@ const (
 // EntryKind is the journal entry kind of a batch of effects.
 const EntryKind = 1
 
-// effect is one of them. Its fields, its bytes (append and read) and what it does are together in one of the files
-// effect_*.go, or in report.go. Deciding appends it to the entry and applies it, replay reads and applies it.
+// effect is one change of the state. Each kind has its fields, its encoding (append and read) and its apply in one
+// place: a file effect_*.go, or report.go. Deciding appends an effect to the entry and applies it;
+// replay reads and applies it.
 //
 // Apply is the only way in which state changes. It reads no clock and no catalog, and no
 // page to decide what to write to another (see [muster/engine/table]). What is derived

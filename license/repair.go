@@ -21,7 +21,7 @@ import (
 //	unwrap    join lines that were broken (second candidate)
 //	unescape  undo one level of HTML escapes, and begin again at clean
 
-// droppedLine stands in for a line that was joined to the one before, or is no part of the file. So lines keep their
+// droppedLine replaces a line that was joined to the one before, or is no part of the file. So lines keep their
 // numbers, and an error names the line that the person sees. It is a NUL, which no valid file has.
 const droppedLine = "\x00"
 
