@@ -41,6 +41,24 @@ func (c *Core) checkIn(d *Decision) {
 	c.authorize(d, p, m, stream)
 }
 
+// probe answers how the first check-in of a stream would be decided. It has no effect, and is
+// not counted as a denial.
+func (c *Core) probe(d *Decision) {
+	p := c.catalog.ProjectAt(d.Project)
+	m := match{code: c.admit(p, d, nil)}
+	if m.code == protocol.OK {
+		seats := c.clientSeats(&d.Request.UUID)
+		m = c.find(p, d, &seats, 0)
+	}
+	a := d.detail(protocol.KindVerdict)
+	if a.Code = m.code; m.item != nil {
+		a.ItemName = []byte(m.item.Name())
+	}
+	if m.code == protocol.OK {
+		a.Certificate = m.item.Proof
+	}
+}
+
 // admit makes the checks that come before any item: the project, its password, its
 // validation fields, the client.
 func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.Code {

@@ -134,6 +134,8 @@ func (c *Core) decide(d *Decision) {
 		c.checkIn(d)
 	case protocol.KindRelease:
 		c.release(d)
+	case protocol.KindProbe:
+		c.probe(d)
 	}
 }
 

@@ -15,10 +15,10 @@ type Answer struct {
 	Token  uint64
 	// Time is the server's clock in unix milliseconds (Granted, Pong).
 	Time uint64
-	// Code and Item say why (Refused); Item also names the item in Granted.
+	// Code and Item say why (Refused, Verdict); Item also names the item in Granted.
 	Code Code
 	Item uint32
-	// ItemName is "LicenseId/ItemId" of the item that Refused is about, if any.
+	// ItemName is "LicenseId/ItemId" of the item that Refused or Verdict is about, if any.
 	ItemName []byte
 	// Receipt says that a report was counted (Receipt) [LEDG-4]; package license reads it.
 	Receipt []byte
@@ -82,6 +82,9 @@ func AppendAnswer(dst []byte, a *Answer) []byte {
 		return appendUint(appendAnswerHead(dst, 3, a), uint64(a.RetryAfter))
 	case KindNoStream:
 		return appendUint(appendAnswerHead(dst, 3, a), a.Challenge)
+	case KindVerdict:
+		dst = appendUint(appendAnswerHead(dst, 5, a), uint64(a.Code))
+		return appendBin(appendString(dst, a.ItemName), a.Certificate)
 	}
 	return appendAnswerHead(dst, 2, a)
 }
@@ -163,6 +166,11 @@ func DecodeAnswer(b []byte, a *Answer) (rest []byte, err error) {
 	case KindNoStream:
 		known = 3
 		a.Challenge = c.uint("challenge")
+	case KindVerdict:
+		known = 5
+		a.Code = Code(c.uint16("code"))
+		a.ItemName = c.blob(MaxString, "item name")
+		a.Certificate = c.blob(MaxRecord, "certificate")
 	case KindTooLarge:
 	default:
 		c.fail("type")

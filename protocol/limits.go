@@ -46,6 +46,8 @@ const (
 	KindPing    uint8 = 4
 	// KindReportReceipt is a report that asks for a receipt [LEDG-4].
 	KindReportReceipt uint8 = 5
+	// KindProbe asks how a check-in would be decided, and changes nothing.
+	KindProbe uint8 = 6
 
 	KindGranted   uint8 = 33
 	KindAccepted  uint8 = 34
@@ -56,6 +58,7 @@ const (
 	KindNoStream  uint8 = 39
 	KindTooLarge  uint8 = 40
 	KindReceipt   uint8 = 41 // accepted, with the receipt that was asked for
+	KindVerdict   uint8 = 42 // to a probe
 )
 
 // Limits a peer may rely on. Larger input is malformed.

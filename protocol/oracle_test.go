@@ -65,6 +65,13 @@ func oracleRequest(t *testing.T, data []byte) (r Request, left int) {
 	o := newOracle(t, data)
 	fields := o.array()
 	r.Kind, r.ID = uint8(o.uint()), uint32(o.uint())
+	if r.Kind == KindProbe {
+		copy(r.UUID[:], o.blob())
+		partial := o.uint() != 0
+		r.CheckIn = o.use()
+		r.CheckIn.Partial = partial
+		return r, o.left(fields - 12)
+	}
 	if r.Kind != KindPing {
 		copy(r.UUID[:], o.blob())
 		r.Stream, r.Token, r.Seq, r.Tag = uint32(o.uint()), o.uint(), uint32(o.uint()), uint32(o.uint())
@@ -103,13 +110,18 @@ func oracleRequest(t *testing.T, data []byte) (r Request, left int) {
 }
 
 func (o *oracle) checkIn() *CheckIn {
+	in := o.use()
+	in.BootClock, in.KnownCert, in.Challenge = o.uint(), o.uint(), o.uint()
+	return in
+}
+
+func (o *oracle) use() *CheckIn {
 	in := &CheckIn{Product: o.blob(), Version: uint32(o.uint()), Edition: o.blob(), Deployment: o.blob()}
 	for range o.array() {
 		in.Modules = append(in.Modules, o.blob())
 	}
 	in.ChargeWay = uint8(min(o.uint(), 255)) // an unknown one stays unknown
-	in.Validation = o.blob()
-	in.Instances, in.BootClock, in.KnownCert, in.Challenge = uint32(o.uint()), o.uint(), o.uint(), o.uint()
+	in.Validation, in.Instances = o.blob(), uint32(o.uint())
 	return in
 }
 
@@ -152,6 +164,9 @@ func oracleAnswer(t *testing.T, data []byte) (a Answer, left int) {
 		a.RetryAfter = uint32(o.uint())
 	case KindNoStream:
 		a.Challenge = o.uint()
+	case KindVerdict:
+		a.Code, a.ItemName, a.Certificate = Code(o.uint()), o.blob(), o.blob()
+		return a, o.left(fields - 5)
 	}
 	o.skip(fields - len(answerFields[a.Kind]))
 	return a, o.reader.Len()

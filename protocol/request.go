@@ -37,7 +37,7 @@ type Request struct {
 	// Position is a position in the server's ledger, from the last grant. The first report on a
 	// connection shows it, for check-ins may be rare [HA-10]. A check-in has its position in CheckIn.
 	Position []byte
-	// CheckIn is set for a check-in only.
+	// CheckIn is set for a check-in and a probe only.
 	CheckIn *CheckIn
 	// Padding makes a check-in longer by a last field of so many bytes that is
 	// skipped: an answer by datagram is never longer than its request. It is not
@@ -71,6 +71,7 @@ type CheckIn struct {
 	Machine    uint64   // mark of the application's machine, 0: it does not tell [CLI-13]
 	Label      []byte   // what people call the device, see [LabelMark]; nil: as before, empty: none any more
 	Origin     []byte   // host of the page that asks, as its browser tells; not in the message, nil: no page [WEB-2]
+	Partial    bool     // of a probe only: an empty product, version, edition, deployment or validation value fits any
 }
 
 // Terms are terms of licenses that a server can't enforce alone. An application says which
@@ -161,6 +162,9 @@ func (d *Decoder) Request(b []byte, r *Request) (rest []byte, err error) {
 		c.change(r)
 		r.Item = c.uint32("item")
 	case KindPing:
+	case KindProbe:
+		known = 12
+		d.probe(&c, r)
 	default:
 		c.fail("type")
 	}
@@ -212,9 +216,8 @@ func (d *Decoder) reportLines(c *cursor, r *Request) {
 	r.Lines = d.lines[first:len(d.lines):len(d.lines)]
 }
 
-// checkIn returns how many of a message's fields it knows.
-func (d *Decoder) checkIn(c *cursor, r *Request, fields int) (known int) {
-	var in CheckIn
+// use reads the eight fields that say what an application asks for.
+func (d *Decoder) use(c *cursor, in *CheckIn) {
 	in.Product = c.blob(MaxString, "product")
 	in.Version = c.uint32("version")
 	in.Edition = c.blob(MaxString, "edition")
@@ -222,7 +225,7 @@ func (d *Decoder) checkIn(c *cursor, r *Request, fields int) (known int) {
 	n := c.array("modules")
 	if n > MaxModules {
 		c.fail("modules")
-		return 18
+		return
 	}
 	first := len(d.modules)
 	for range n {
@@ -232,6 +235,22 @@ func (d *Decoder) checkIn(c *cursor, r *Request, fields int) (known int) {
 	in.ChargeWay = uint8(min(c.uint("charge way"), 255))
 	in.Validation = c.blob(MaxString, "validation value")
 	in.Instances = c.uint32("instances")
+}
+
+func (d *Decoder) probe(c *cursor, r *Request) {
+	if copy(r.UUID[:], c.blob(16, "client uuid")) != 16 {
+		c.fail("client uuid")
+	}
+	in := CheckIn{Partial: c.uint("partial") != 0}
+	d.use(c, &in)
+	d.checkIns = append(d.checkIns, in)
+	r.CheckIn = &d.checkIns[len(d.checkIns)-1]
+}
+
+// checkIn returns how many of a message's fields it knows.
+func (d *Decoder) checkIn(c *cursor, r *Request, fields int) (known int) {
+	var in CheckIn
+	d.use(c, &in)
 	in.BootClock = c.uint("boot clock")
 	in.KnownCert = c.uint("known certificate")
 	in.Challenge = c.uint("challenge")
@@ -291,6 +310,8 @@ func AppendRequest(dst []byte, r *Request) []byte {
 	case KindRelease:
 		dst = appendChange(appendArray(dst, 8), r)
 		dst = appendUint(dst, uint64(r.Item))
+	case KindProbe:
+		dst = appendProbe(appendArray(dst, 12), r)
 	default:
 		dst = appendUint(append(dst, 0x92, r.Kind), uint64(r.ID))
 	}
@@ -306,7 +327,16 @@ func appendChange(dst []byte, r *Request) []byte {
 	return appendUint(dst, uint64(r.Tag))
 }
 
-func appendCheckIn(dst []byte, in *CheckIn) []byte {
+func appendProbe(dst []byte, r *Request) []byte {
+	var partial uint64
+	if r.CheckIn.Partial {
+		partial = 1
+	}
+	dst = appendBin(appendUint(append(dst, r.Kind), uint64(r.ID)), r.UUID[:])
+	return appendUse(appendUint(dst, partial), r.CheckIn)
+}
+
+func appendUse(dst []byte, in *CheckIn) []byte {
 	dst = appendString(dst, in.Product)
 	dst = appendUint(dst, uint64(in.Version))
 	dst = appendString(dst, in.Edition)
@@ -317,8 +347,11 @@ func appendCheckIn(dst []byte, in *CheckIn) []byte {
 	}
 	dst = appendUint(dst, uint64(in.ChargeWay))
 	dst = appendString(dst, in.Validation)
-	dst = appendUint(dst, uint64(in.Instances))
-	dst = appendUint(dst, in.BootClock)
+	return appendUint(dst, uint64(in.Instances))
+}
+
+func appendCheckIn(dst []byte, in *CheckIn) []byte {
+	dst = appendUint(appendUse(dst, in), in.BootClock)
 	dst = appendUint(dst, in.KnownCert)
 	return appendUint(dst, in.Challenge)
 }

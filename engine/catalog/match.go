@@ -34,6 +34,9 @@ const (
 // is what an item of the project permits. It returns OK when only the quota is left
 // to check.
 func (p *Project) Permits(i *Item, in *protocol.CheckIn, client netip.Addr, now int64) (Stage, protocol.Code) {
+	if in.Partial {
+		in = i.complete(*in)
+	}
 	if at, code := i.permits(in); code != protocol.OK {
 		return at, code
 	}
@@ -47,6 +50,25 @@ func (p *Project) Permits(i *Item, in *protocol.CheckIn, client netip.Addr, now 
 		return StageDependency, protocol.RequirementMissing
 	}
 	return StageDependency, protocol.OK
+}
+
+// complete fills in what a partial probe leaves open, with values that the item permits.
+func (i *Item) complete(in protocol.CheckIn) *protocol.CheckIn {
+	fill := func(field *[]byte, value string) {
+		if len(*field) == 0 {
+			*field = []byte(value)
+		}
+	}
+	fill(&in.Product, i.Product)
+	fill(&in.Edition, i.Edition)
+	fill(&in.Deployment, i.Deployment)
+	if in.Version == 0 && len(i.Versions) > 0 {
+		in.Version = uint32(i.Versions[0])
+	}
+	if len(i.registrable) > 0 {
+		fill(&in.Validation, i.registrable[0])
+	}
+	return &in
 }
 
 // permits compares what is asked for with the item's permit.

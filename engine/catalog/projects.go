@@ -84,7 +84,7 @@ func (v Validation) IsZero() bool {
 // Admits checks the list for the device's deployment type. If only other lists
 // are set, devices of this type are refused: 114.
 func (v *Validation) Admits(in *protocol.CheckIn) protocol.Code {
-	if v.IsZero() {
+	if v.IsZero() || in.Partial && len(in.Domain()) == 0 {
 		return protocol.OK
 	}
 	switch value := string(in.Validation); string(in.Deployment) {

@@ -294,7 +294,7 @@ func (s *Service) Gather(b *Batch, start BatchEnd, ticket *protocol.Ticket, clie
 			b.Decisions = b.Decisions[:len(b.Decisions)-1]
 			continue
 		}
-		if d.Request.Kind == protocol.KindCheckIn {
+		if d.Request.CheckIn != nil {
 			d.Client = client
 		}
 		taken++
