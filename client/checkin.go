@@ -57,12 +57,22 @@ func (c *Client) CheckIn(ctx context.Context, use Use) (*license.Grant, error) {
 	return c.grant, nil
 }
 
-func (c *Client) checkIn(use *Use) *protocol.CheckIn {
+// message is the use as it travels.
+func (u *Use) message() *protocol.CheckIn {
 	in := &protocol.CheckIn{
-		Product: []byte(use.Product), Version: use.Version, Edition: []byte(use.Edition),
-		Deployment: []byte(use.Deployment), ChargeWay: uint8(use.ChargeWay),
-		Validation: []byte(use.Validation), Instances: use.Instances, BootClock: uint64(machine.BootClock().Milliseconds()),
+		Product: []byte(u.Product), Version: u.Version, Edition: []byte(u.Edition),
+		Deployment: []byte(u.Deployment), ChargeWay: uint8(u.ChargeWay),
+		Validation: []byte(u.Validation), Instances: u.Instances,
 	}
+	for _, m := range u.Modules {
+		in.Modules = append(in.Modules, []byte(m))
+	}
+	return in
+}
+
+func (c *Client) checkIn(use *Use) *protocol.CheckIn {
+	in := use.message()
+	in.BootClock = uint64(machine.BootClock().Milliseconds())
 	in.DeviceKey, in.Position, in.Terms = c.state.DeviceKey, c.state.Position, c.options.Terms
 	in.Machine, c.machineSent = protocol.MachineToBind(c.machine), true
 	if c.labelDue() {
@@ -70,9 +80,6 @@ func (c *Client) checkIn(use *Use) *protocol.CheckIn {
 	}
 	if len(c.state.Proof) > 0 {
 		in.KnownCert = license.ProofID(c.state.Proof)
-	}
-	for _, m := range use.Modules {
-		in.Modules = append(in.Modules, []byte(m))
 	}
 	return in
 }

@@ -79,7 +79,7 @@ func (k *contact) dial(ctx context.Context, a license.Address) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Conn{net: n, address: a, in: bufio.NewReaderSize(n, 64<<10), ticket: k.resume}
+	c := newConn(n, a, k.resume)
 	if k.resume.Valid(time.Now()) {
 		return c, nil
 	}
@@ -92,6 +92,10 @@ func (k *contact) dial(ctx context.Context, a license.Address) (*Conn, error) {
 		return nil, err
 	}
 	return c, nil
+}
+
+func newConn(n net.Conn, a license.Address, resume Ticket) *Conn {
+	return &Conn{net: n, address: a, in: bufio.NewReaderSize(n, 64<<10), ticket: resume}
 }
 
 func connect(ctx context.Context, poster *http.Client, a license.Address) (net.Conn, error) {

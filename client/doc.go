@@ -43,5 +43,5 @@
 // Every change has a number in the device's stream. A change whose answer was
 // lost is sent again with the same number, over a new connection if need be, and
 // counts once. Refusals have the type [*Error], with a code that stays stable and
-// a text that says what to do.
+// a text that says what to do. If no server answers, [Check] finds the reason.
 package client

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"strings"
 	"sync"
 	"time"
@@ -22,7 +23,8 @@ import (
 type httpConn struct {
 	client  *http.Client
 	address license.Address
-	in      bytes.Buffer // of answers that are not read yet
+	in      bytes.Buffer           // of answers that are not read yet
+	trace   *httptrace.ClientTrace // of [Check], else nil
 
 	mu       sync.Mutex
 	deadline time.Time
@@ -39,6 +41,9 @@ func (p *httpConn) Write(records []byte) (int, error) {
 	}
 	ctx, done := p.begin()
 	defer done()
+	if p.trace != nil {
+		ctx = httptrace.WithClientTrace(ctx, p.trace)
+	}
 	url := p.address.String() + "/"
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(records))
 	if err != nil {
@@ -56,10 +61,20 @@ func (p *httpConn) Write(records []byte) (int, error) {
 	}
 	if answer.StatusCode != http.StatusOK || answer.Header.Get("Content-Type") != "application/octet-stream" {
 		line, _, _ := strings.Cut(string(body[:min(len(body), 200)]), "\n")
-		return 0, fmt.Errorf("%s is no license server, or a proxy is in the way: %s: %s", url, answer.Status, line)
+		return 0, &responseError{url: url, code: answer.StatusCode, status: answer.Status, line: line}
 	}
 	p.in.Write(body)
 	return len(records), nil
+}
+
+// responseError is a response that holds no records.
+type responseError struct {
+	url, status, line string
+	code              int
+}
+
+func (e *responseError) Error() string {
+	return fmt.Sprintf("%s is no license server, or a proxy is in the way: %s: %s", e.url, e.status, e.line)
 }
 
 // begin makes the context of a request, which ends with the deadline.

@@ -14,10 +14,11 @@ import (
 // 100 devices and 1,000 scans.
 type testServer struct {
 	*sim.Server
-	Key  string           // license key
-	Ring *license.KeyRing // the vendor's public key
-	key  license.LicenseKey
-	path string
+	Key    string           // license key
+	Ring   *license.KeyRing // the vendor's public key
+	key    license.LicenseKey
+	path   string
+	vendor sim.Vendor
 }
 
 // startServer starts one in a temporary directory; it panics when it can't, so
@@ -26,12 +27,15 @@ func startServer() *testServer { return startServerAhead(0) }
 
 // startServerAhead starts one whose clock is ahead of the device's.
 func startServerAhead(ahead time.Duration) *testServer {
+	return startServerWith(sim.Options{Now: func() int64 { return time.Now().Add(ahead).UnixNano() }})
+}
+
+func startServerWith(o sim.Options) *testServer {
 	vendor := must(sim.NewVendor("Acme Inc"))
-	s := &testServer{Ring: must(vendor.Ring()), path: must(os.MkdirTemp("", "muster-client-"))}
-	s.Server = must(sim.Start(sim.Options{
-		Dir: s.path, Trusted: s.Ring, Now: func() int64 { return time.Now().Add(ahead).UnixNano() },
-	}))
-	s.importLicense(vendor)
+	s := &testServer{vendor: vendor, Ring: must(vendor.Ring()), path: must(os.MkdirTemp("", "muster-client-"))}
+	o.Dir, o.Trusted = s.path, s.Ring
+	s.Server = must(sim.Start(o))
+	s.importLicense()
 	return s
 }
 
@@ -47,7 +51,7 @@ func (s *testServer) front() *sim.Port { return must(s.Front()) }
 // do edits the catalog, as an operator does.
 func (s *testServer) do(edit func(*engine.Core) error) { check(s.Do(edit)) }
 
-func (s *testServer) importLicense(vendor sim.Vendor) {
+func (s *testServer) importLicense() {
 	item := func(id, way, quota string) []license.Field {
 		return []license.Field{
 			{Name: "ItemId", Value: id}, {Name: "Product", Value: "Reader"}, {Name: "Modules", Value: "1D, QR"},
@@ -55,13 +59,18 @@ func (s *testServer) importLicense(vendor sim.Vendor) {
 			{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
 		}
 	}
-	text := must(vendor.Issue(sim.Terms{
-		Header:  []license.Field{{Name: "LicenseId", Value: "1001"}, {Name: "OrganizationID", Value: "2001"}, {Name: "Bindings", Value: "key"}},
-		Items:   [][]license.Field{item("seats", "device-yearly", "100"), item("scans", "scan", "100000")},
+	s.importItems("1001", "Warehouse", item("seats", "device-yearly", "100"), item("scans", "scan", "100000"))
+}
+
+// importItems imports a license into a new project, and takes its license key.
+func (s *testServer) importItems(id, project string, items ...[]license.Field) {
+	text := must(s.vendor.Issue(sim.Terms{
+		Header:  []license.Field{{Name: "LicenseId", Value: id}, {Name: "OrganizationID", Value: "2001"}, {Name: "Bindings", Value: "key"}},
+		Items:   items,
 		Servers: []license.UUID{s.Identity.UUID()}, Issued: time.Now().Unix(),
 	}))
 	s.do(func(c *engine.Core) error {
-		r, err := sim.Import(c, text, catalog.ImportTarget{NewProject: "Warehouse"})
+		r, err := sim.Import(c, text, catalog.ImportTarget{NewProject: project})
 		if err == nil {
 			s.key = license.LicenseKey{ProjectID: r.Project.ID, OrganizationID: r.Project.Organization}
 		}

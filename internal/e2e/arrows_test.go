@@ -71,7 +71,7 @@ var arrows = map[string][]string{
 	},
 	"server":                   {"admin", "engine", "engine/decider", "engine/front", "engine/session", "internal/certificate", "internal/machine", "internal/notices", "license", "protocol", "server/adminserver", "server/parts", "server/replica", "storage", "storage/cluster"},
 	"storage":                  {"engine", "engine/catalog", "engine/table", "internal/files", "internal/private", "license", "internal/machine", "storage/journal", "storage/raftlog"},
-	"client":                   {"protocol", "license", "internal/machine"},
+	"client":                   {"protocol", "license", "internal/errno", "internal/machine"},
 	"client/spool":             {"client", "internal/files", "protocol", "license", "internal/machine"},
 	"admin":                    {"admin/access", "admin/alerts", "admin/audit", "admin/metrics", "admin/objects", "admin/signon", "engine", "engine/catalog", "internal/chain", "internal/forecast", "internal/input", "internal/accounts", "internal/notices", "internal/outbound", "internal/web", "internal/web/rest", "license", "license/ledger"},
 	"admin/access":             {"admin/audit", "admin/objects", "engine", "engine/catalog", "internal/accounts", "internal/web"},

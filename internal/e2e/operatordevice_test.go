@@ -22,6 +22,30 @@ func (c *cli) seated() string {
 	return device.State().UUID.String()
 }
 
+func TestCheckCommand(t *testing.T) {
+	c := newCLI(t)
+	c.ok([]string{"import", c.file})
+	c.okWith("open sesame", words("project edit 2001-100001 --password -"))
+	key := c.ok(words("key 2001-100001")).stdout
+	data := t.TempDir() // of no server
+	check := func(more ...string) []string { return append([]string{"check", "--data", data}, more...) }
+	c.ok(check(key), "passed   quota", "no step failed")
+	c.okWith(key, check("-", "--product", "DBR"), "no step failed")
+	c.fails(program.ExitUsage, "neither a license key nor a file", check("2001-100001")...)
+	c.fails(program.ExitUsage, "copy it again", check(key[:40])...)
+
+	c.okWith("another one", words("project edit 2001-100001 --password -"))
+	r := runAPI(t, "", check(key, "--json")...)
+	var d client.Diagnosis
+	if err := json.Unmarshal([]byte(r.stdout), &d); err != nil || r.code != program.ExitFailed || d.OK ||
+		!strings.Contains(d.Summary, "error 102") || strings.Contains(r.stdout, "sesame") {
+		t.Errorf("with the old password: exit code %d, %v: %s", r.code, err, r.stdout)
+	}
+	if refused := c.ok(words("device refused")).stdout; strings.Contains(refused, "102") {
+		t.Errorf("the checks left a device: %s", refused)
+	}
+}
+
 func TestArchiveCommands(t *testing.T) {
 	c := newCLI(t)
 	c.ok([]string{"import", c.file})

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"muster/bench"
+	"muster/client"
 	"muster/cmd/muster/program"
 	"muster/internal/testing/proof"
 	"muster/license"
@@ -73,6 +74,9 @@ func TestUpgradeOfServer(t *testing.T) {
 				}
 			}
 			run()
+			if d, err := client.Check(ctx, client.CheckOptions{LicenseKey: s.Key}); err != nil || !d.OK {
+				t.Errorf("the check of an older server: %v\n%v", err, d)
+			}
 			o.Binary = now
 			if err := errors.Join(s.Stop(30*time.Second), s.Restart(o), fleet.Reconnect(ctx)); err != nil {
 				t.Fatal(err)

@@ -83,10 +83,15 @@ func licenseKeyIn(argument string) (key string, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
+	return licenseKeyOf(text), err
+}
+
+// licenseKeyOf is the license key in the text of a file.
+func licenseKeyOf(text []byte) string {
 	if _, broken := license.ParseLicenseKey(string(text)); broken == nil { // in several lines, maybe
-		return string(text), err
+		return string(text)
 	}
-	return strings.TrimSpace(input.Secret(text)), err
+	return strings.TrimSpace(input.Secret(text))
 }
 
 // complete asks the server for what was not given: the key of the project, an application that it is licensed

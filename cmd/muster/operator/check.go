@@ -1,0 +1,87 @@
+package operator
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	sdk "muster/client"
+	"muster/internal/input"
+	"muster/internal/remote"
+)
+
+// checkCommand tests the way to a server. It needs neither a data directory nor a login.
+func (a *connection) checkCommand() *cobra.Command {
+	var o sdk.CheckOptions
+	var vendorKeys []string
+	cmd := &cobra.Command{
+		Use:   "check KEY|FILE|-",
+		Short: "Find out why an application can't reach the server, or gets no license",
+		Long: `Test each address of a license key step by step: name, TCP, UDP, certificate, HTTP, handshake, project
+and quota. Run it on the machine that has the problem. It takes no seat and counts nothing.
+
+A license key can hold a password. To keep it out of the shell's history, give a file, or - for the standard input.
+The exit code is 0 if an application would be served, and 1 if not.`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if o.LicenseKey, err = keyToCheck(cmd, args[0]); err != nil {
+				return remote.UsageError{Err: err}
+			}
+			if o.Vendor, err = VendorKeys(vendorKeys); err != nil {
+				return remote.UsageError{Err: err}
+			}
+			if o.Timeout <= 0 {
+				return remote.Usage("--timeout must be above 0, such as 10s")
+			}
+			return a.check(cmd, o)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.Use.Product, "product", "", "product code of the application (default: any)")
+	f.Uint32Var(&o.Use.Version, "product-version", 0, "major version of the application (default: any)")
+	f.StringVar(&o.Use.Edition, "edition", "", "edition of the application (default: any)")
+	f.StringVar(&o.Use.Deployment, "deployment", "", "browser, mobile, server, desktop or embedded (default: any)")
+	f.StringSliceVar(&o.Use.Modules, "modules", nil, "modules that the application wants")
+	f.StringSliceVar(&vendorKeys, "vendor-key", nil, "file with the public key that must have signed the license")
+	input.Names(f, "vendor-key")
+	f.DurationVar(&o.Timeout, "timeout", 10*time.Second, "time limit of the whole check")
+	return cmd
+}
+
+// keyToCheck is the license key that an argument is, or that its file or the standard input has.
+func keyToCheck(cmd *cobra.Command, argument string) (string, error) {
+	if argument == "-" && input.IsTerminal(cmd.InOrStdin()) {
+		return input.AskSecret(cmd.InOrStdin(), cmd.ErrOrStderr(), "License key: ")
+	}
+	if argument == "-" {
+		text, err := input.FileOrStdin(argument, cmd.InOrStdin(), secretMax)
+		return licenseKeyOf(text), err
+	}
+	key, err := licenseKeyIn(argument)
+	if key == "" && err == nil {
+		err = errors.New(`this is neither a license key nor a file with one; "muster key PROJECT" prints it on the server`)
+	}
+	return key, err
+}
+
+func (a *connection) check(cmd *cobra.Command, o sdk.CheckOptions) error {
+	d, err := sdk.Check(cmd.Context(), o)
+	if err != nil && cmd.Context().Err() == nil {
+		return remote.UsageError{Err: err}
+	}
+	if err != nil {
+		return err
+	}
+	if a.json {
+		err = json.NewEncoder(cmd.OutOrStdout()).Encode(d)
+	} else {
+		_, err = fmt.Fprint(cmd.OutOrStdout(), d)
+	}
+	if err == nil && !d.OK {
+		err = errors.New(`the check failed; "muster help guides/connection-problems" explains each step`)
+	}
+	return err
+}
