@@ -213,6 +213,9 @@ func (e *entitlement) date(in *Order, t *Template) error {
 	if last == "" && t.Months+t.Days > 0 {
 		last = lasting(t.Months, t.Days)
 	}
+	if last == "" && t.Model == issue.Perpetual {
+		last = dayOf(issue.Never)
+	}
 	for _, item := range e.Items {
 		if item["Start"] == "" {
 			item["Start"] = license.FormatTime(start)

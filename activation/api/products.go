@@ -131,6 +131,9 @@ func checkProducts(tx *store.Tx, items []signer.Terms) error {
 type Template struct {
 	Name        string `json:"name"`
 	Description string `json:"description,omitempty"`
+	// Model is perpetual, subscription, floating, node-locked or pay-per-use; it fills in what the items leave
+	// out. The model trial does that too, and is kept as Trial.
+	Model string `json:"model,omitempty"`
 	// Items have the terms of the license text, but for Start and Expiry, which follow from
 	// the order. What is left out there, such as Quota, the order has to give.
 	Items []signer.Terms `json:"items"`
@@ -175,10 +178,44 @@ func listTemplates(_ *apiRequest, tx *store.Tx) (answer TemplateList, err error)
 
 const movesMax = 1000
 
+// templateName is a name for people, such as "Reader Pro". Orders name it, so it ends with no blank.
+var templateName = regexp.MustCompile(`^[\pL\pN]([\pL\pM\pN ._+&()-]{0,62}[\pL\pM\pN._+&()-])?$`)
+
+// applyModel fills in what the template's model says.
+func (t *Template) applyModel() error {
+	model, err := issue.ParseModel(t.Model)
+	if err != nil {
+		return invalid("model", "%v", err)
+	}
+	switch t.Model = model.Name; {
+	case t.Model == issue.TrialModel:
+		t.Model, t.Trial, t.Days = "", true, cmp.Or(t.Days, license.TrialDays)
+	case t.Model == issue.Perpetual && (t.Trial || t.Months != 0 || t.Days != 0):
+		return invalid("model", "a perpetual license has no end; leave out months, days and trial, or choose subscription")
+	}
+	for _, item := range t.Items {
+		fields, err := model.Terms(item.Fields())
+		if err != nil {
+			return invalid("model", "item %s: %v", item["ItemId"], err)
+		}
+		if item == nil {
+			continue // checkTemplateItem refuses it
+		}
+		for _, f := range fields {
+			item[f.Name] = f.Value
+		}
+	}
+	return nil
+}
+
 func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 	in.Name = x.r.PathValue("name")
-	if !productCode.MatchString(in.Name) {
-		return Template{}, invalid("name", "template name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; orders name it", in.Name)
+	if !productCode.MatchString(in.Name) && !templateName.MatchString(in.Name) {
+		return Template{}, invalid("name", "template name %q: use up to 64 letters, digits, blanks and . _ - + & ( ), "+
+			"and begin with a letter or a digit", in.Name)
+	}
+	if err := in.applyModel(); err != nil {
+		return Template{}, err
 	}
 	in.ServersMax = cmp.Or(in.ServersMax, 1)
 	if err := checkAllowance(in.ServersMax, in.MovesMax); err != nil {

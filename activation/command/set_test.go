@@ -142,3 +142,27 @@ func TestMailPasswordStays(t *testing.T) {
 	}
 	d.runs("", "mail", "set", "--host", "localhost", "--user", "")
 }
+
+// A template that changes its model keeps nothing of the former one.
+func TestTemplateChangesItsModel(t *testing.T) {
+	d := newDesk(t)
+	items := filepath.Join(t.TempDir(), "items.yaml")
+	if err := os.WriteFile(items, []byte("Items: [{ItemId: seats, Product: DBR}]"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	d.runs("", "product", "set", "DBR")
+	set := func(args ...string) string {
+		said := d.runs("", append([]string{"template", "set", "Reader Pro", "--json"}, args...)...)
+		return strings.Join(strings.Fields(said), "")
+	}
+	if said := set("--model", "floating", "--items", items, "--months", "12"); !strings.Contains(said, "OveruseBudget") {
+		t.Errorf("floating: %s", said)
+	}
+	said := set("--model", "perpetual")
+	if !strings.Contains(said, "device-yearly") || strings.Contains(said, "Overuse") || strings.Contains(said, "months") {
+		t.Errorf("perpetual: %s", said)
+	}
+	if said := set("--model", "trial"); !strings.Contains(said, `"days":30`) || !strings.Contains(said, `"trial":true`) {
+		t.Errorf("trial: %s", said)
+	}
+}

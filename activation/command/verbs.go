@@ -1,5 +1,12 @@
 package command
 
+import (
+	"fmt"
+	"maps"
+
+	"muster/license/issue"
+)
+
 var queryUsage = map[string]string{
 	"search":       "words that begin with these, such as a name, an id or a server UUID",
 	"state":        "draft, active, suspended, revoked or ended",
@@ -37,9 +44,11 @@ var groups = []group{
 	{"template", "Templates: what new entitlements begin as", []verb{
 		{use: "list", short: "List the templates",
 			method: "GET", path: "templates",
-			rows: "templates", columns: []string{"name", "description", "months", "days", "serversMax", "movesMax", "trial"}},
+			rows:    "templates",
+			columns: []string{"name", "description", "model", "months", "days", "serversMax", "movesMax", "trial"}},
 		{use: "set NAME", short: "Make or change a template; what you do not name stays",
-			method: "PUT", path: "templates/%s", changes: "templates", key: "name", fields: []field{
+			method: "PUT", path: "templates/%s", changes: "templates", key: "name", outdated: otherModel, fields: []field{
+				{"model", "model", text, issue.ModelNames() + "; it fills in what the items leave out"},
 				{"items", "items", items, "YAML file with Items, as for \"muster-vendor draft\", without Start and Expiry (required for a new one)"},
 				{"description", "description", text, "for people"},
 				{"months", "months", number, "how long it lasts, such as 12"},
@@ -221,6 +230,29 @@ var single = []verb{
 	{use: "audit", short: "List who changed what, newest first",
 		method: "GET", path: "audit", query: []string{"before", "limit"},
 		rows: "entries", columns: []string{"number", "time", "who", "what", "target"}},
+}
+
+// otherModel removes what a template had from its former model, and a length that the new model rules out.
+func otherModel(before, object map[string]any) {
+	modelOf := func(template map[string]any) issue.Model {
+		name, _ := template["model"].(string)
+		model, _ := issue.ParseModel(name) // the server refuses an unknown one
+		return model
+	}
+	former, next := modelOf(before), modelOf(object)
+	if next.Name == "" || next.Name == former.Name {
+		return
+	}
+	if next.Name == issue.Perpetual || next.Name == issue.TrialModel {
+		delete(before, "months")
+		delete(before, "days")
+		delete(before, "trial")
+	}
+	items, _ := before["items"].([]any)
+	for _, item := range items {
+		terms, _ := item.(map[string]any)
+		maps.DeleteFunc(terms, func(name string, value any) bool { return former.Gives(name, fmt.Sprint(value)) })
+	}
 }
 
 // usualPorts are those of mail servers by how they are protected.

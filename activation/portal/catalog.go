@@ -142,7 +142,10 @@ func removeOf(list, name string) handler {
 }
 
 // exampleTemplate fills the form for a new template.
-var exampleTemplate = api.Template{Months: 12, ServersMax: 1, MovesMax: 1, Items: []signer.Terms{{"ChargeWay": license.DeviceYearly.String(), machineTerm: bound}}}
+var exampleTemplate = api.Template{
+	Model: issue.Subscription, Months: 12, ServersMax: 1, MovesMax: 1,
+	Items: []signer.Terms{{"ChargeWay": license.DeviceMonthly.String(), machineTerm: bound}},
+}
 
 // setTemplate changes the template in the path, or makes one. What the form does not have stays.
 func setTemplate(x *pageRequest) error {
@@ -199,12 +202,47 @@ func (x *pageRequest) fillTemplate(t *api.Template) (err error) {
 			return err
 		}
 	}
+	if form.Has("model") {
+		t.Model = form.Get("model")
+	}
+	if t.Model == issue.Perpetual { // the form says that it ignores the length then
+		t.Months, t.Days = 0, 0
+	}
 	if form.Has("items") {
-		before := t.Items
-		t.Items, err = itemsOfForm(form)
+		err = fillItems(t, form)
+	}
+	return err
+}
+
+// fillItems takes over the items of a form. A model that binds machines does so without the tick.
+func fillItems(t *api.Template, form url.Values) (err error) {
+	model, err := issue.ParseModel(t.Model)
+	if err != nil {
+		return pages.Problem(http.StatusUnprocessableEntity, "invalid", "model", err.Error())
+	}
+	if form.Has("chargeWay") && form.Get("chargeWay") == "" {
+		if model.Name == "" {
+			return pages.Problem(http.StatusUnprocessableEntity, "invalid", "model", "Choose a model or a charge way.")
+		}
+		form = maps.Clone(form)
+		form.Set("chargeWay", model.ChargeWay.String())
+	}
+	before := t.Items
+	if t.Items, err = itemsOfForm(form); !model.Gives(machineTerm, bound) {
 		fillMachine(form, t.Items, before)
 	}
 	return err
+}
+
+// modelOf is the model of a stored template, which the API has checked.
+func modelOf(t api.Template) issue.Model {
+	model, _ := issue.ParseModel(t.Model)
+	return model
+}
+
+// models are the choices in the form. A trial has a tick of its own, since it goes with any of them.
+func models() []issue.Model {
+	return slices.DeleteFunc(slices.Clone(issue.Models), func(m issue.Model) bool { return m.Name == issue.TrialModel })
 }
 
 // ownFields are the terms of a template's first item that have a field of their own, by its name.
@@ -238,16 +276,18 @@ func itemsOfForm(form url.Values) ([]signer.Terms, error) {
 	return items, nil
 }
 
-// otherTerms are items as text, without what the fields say of a sole one.
-func otherTerms(items []signer.Terms) string {
+// otherTerms are the items of a template as text, without what the fields and the model say of a sole one.
+func otherTerms(t api.Template) string {
+	items := t.Items
 	if len(items) != 1 {
 		return itemsText(items)
 	}
 	rest := maps.Clone(items[0])
-	maps.DeleteFunc(rest, func(name, _ string) bool {
-		return name == machineTerm && bindsMachines(items[0]) || slices.Contains(slices.Collect(maps.Values(ownFields)), name)
+	maps.DeleteFunc(rest, func(name, value string) bool {
+		return name == machineTerm && bindsMachines(items[0]) || modelOf(t).Gives(name, value) ||
+			slices.Contains(slices.Collect(maps.Values(ownFields)), name)
 	})
-	if len(rest) == 1 && rest["ItemId"] == items[0]["ChargeWay"] {
+	if len(rest) == 0 || len(rest) == 1 && rest["ItemId"] == items[0]["ChargeWay"] {
 		return "" // as the form makes it
 	}
 	return itemsText([]signer.Terms{rest})

@@ -66,12 +66,15 @@ func givenFields(c *cobra.Command, flags []fieldFlag) (fields []license.Field) {
 
 func (p *program) draft() *cobra.Command {
 	var s signing
-	var from string
+	var from, model string
 	c := &cobra.Command{
 		Use:   "draft --key FILE {--from DESCRIPTION | item flags}",
 		Short: "Create a draft: a signed license file with status New",
 		Long: `draft creates a license file with status New. It is signed, so nobody can alter it, but a server cannot import it yet.
 
+A model fills in the charge way and other terms:
+
+` + modelLines() + `
 For one item, use flags. For several items, use a YAML description (--from) with the field names of the license text:
 
   OrganizationID: "100200300"
@@ -90,13 +93,26 @@ For one item, use flags. For several items, use a YAML description (--from) with
 		if from != "" && len(item) > 0 {
 			return usagef("the items come either from --from or from flags, not from both")
 		}
+		var err error
+		if s.model, err = issue.ParseModel(model); err != nil {
+			return usagef("--model: %w", err)
+		}
 		return p.makeDraft(s, header, item, from)
 	})
 	s.addFlags(c)
 	c.Flags().StringVar(&from, "from", "", "YAML description of the license; - for standard input")
+	c.Flags().StringVar(&model, "model", "", issue.ModelNames())
 	addFieldFlags(c, headerFlags)
 	addFieldFlags(c, itemFlags)
 	return c
+}
+
+// modelLines has a line for each model.
+func modelLines() (lines string) {
+	for _, m := range issue.Models {
+		lines += fmt.Sprintf("  %-14s%s (%s)\n", m.Name, m.Sells, m.ChargeWay)
+	}
+	return lines
 }
 
 func (p *program) makeDraft(s signing, header, item []license.Field, from string) error {
@@ -112,7 +128,7 @@ func (p *program) makeDraft(s signing, header, item []license.Field, from string
 		description.Header = append(description.Header, header...)
 		s.terms = fromDescription
 	}
-	description.Server = license.Release(s.server)
+	description.Server, description.Model = license.Release(s.server), s.model
 	f, err := issue.Draft(description, at)
 	if err != nil {
 		return fmt.Errorf("nothing was written, since the license has faults:\n%w", err)

@@ -16,6 +16,7 @@ import (
 
 // signing is the flags that all commands share that sign.
 type signing struct {
+	model                   issue.Model // of a draft
 	keyFile, passphraseFile string
 	trust                   []string
 	out, at                 string

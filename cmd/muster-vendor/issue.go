@@ -201,7 +201,12 @@ func (s signing) checkServer(f *license.File) error {
 	}
 	newer := f.NewerThan(license.Release(s.server))
 	if err := issue.CheckFor(license.Release(s.server), newer); err != nil {
-		return fmt.Errorf("nothing was written: %w. Either %s, or have the customer upgrade to %s", err, s.terms.without(newer), issue.NeedsFor(newer).Version())
+		remedy := s.terms.without(newer)
+		if slices.ContainsFunc(newer, func(t license.NewerTerm) bool { return s.model.Gives(t.Field.Name, t.Field.Value) }) {
+			remedy = "choose a model other than " + s.model.Name
+		}
+		return fmt.Errorf("nothing was written: %w. Either %s, or have the customer upgrade to %s",
+			err, remedy, issue.NeedsFor(newer).Version())
 	}
 	return nil
 }

@@ -86,7 +86,7 @@ From nothing to a license that a customer can import:
 
   muster-vendor keygen --vendor "Acme Inc" --out acme.key
   muster-vendor draft --key acme.key --organization 100200300 --product barcode-reader \
-      --charge-way device-monthly --quota 50 --expiry 2027-12-31 -o draft.lic
+      --model subscription --quota 50 --expiry 2027-12-31 -o draft.lic
   muster-vendor activate --key acme.key --uuid SERVER-UUID draft.lic -o license.lic`,
 		Args:          cobra.NoArgs,
 		SilenceErrors: true,

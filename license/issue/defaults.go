@@ -147,10 +147,13 @@ func Named(terms []license.NewerTerm) (list []string) {
 	return list
 }
 
-func joined(words []string) string {
+func joined(words []string) string { return listed(words, " and ") }
+
+// listed joins words with commas, and the last one with a conjunction.
+func listed(words []string, conjunction string) string {
 	last := len(words) - 1
 	if last < 1 {
 		return strings.Join(words, "")
 	}
-	return strings.Join(words[:last], ", ") + " and " + words[last]
+	return strings.Join(words[:last], ", ") + conjunction + words[last]
 }

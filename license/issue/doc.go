@@ -13,7 +13,7 @@
 //
 //  1. [NewKeyPair] makes the vendor's signing key, once; [NewSigner] takes it.
 //  2. [ParseDescription] or [Single] describes a license; [Draft] makes it, or
-//     [Trial] makes a trial.
+//     [Trial] makes a trial. A [Model], such as floating, fills in its terms.
 //  3. license.Activate binds it to the servers whose UUIDs the customer sent.
 //  4. [Revise] and license.ExtendTrial make the next revision.
 //

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -19,12 +18,17 @@ import (
 // A header without LicenseId or Bindings gets an id made of date and chance, and
 // both bindings; items get the terms that new ones name, see [WithDefaults], and
 // start now if they don't say when. The error lists every fault of the description.
-func Draft(d Description, at int64) (*license.File, error) {
+func Draft(d Description, at int64) (f *license.File, err error) {
 	header := withDefault(d.Header, "Bindings", "key, hardware")
 	header = withDefault(header, "LicenseId", NewLicenseID(at))
+	if d.Model.Name == TrialModel {
+		header = withDefault(header, "Trial", license.TrialFirst.String())
+	}
 	items := make([][]license.Field, len(d.Items))
 	for i := range d.Items {
-		items[i] = d.withDefaults(d.Items[i], at)
+		if items[i], err = d.withDefaults(d.Items[i], at); err != nil {
+			return nil, err
+		}
 	}
 	return license.Draft(header, items, at)
 }
@@ -59,6 +63,8 @@ type Description struct {
 	// Server is the release of the customer's server: new items get no default that it does not know. 0 stands for the
 	// newest. What the description names itself is for [CheckFor].
 	Server license.Release
+	// Model fills in what the items leave out.
+	Model Model
 }
 
 // ParseDescription reads a description in YAML: fields under their own names, the
@@ -97,8 +103,15 @@ func ParseDescription(text []byte) (d Description, err error) {
 }
 
 // withDefaults is an item with the terms that new ones have.
-func (d Description) withDefaults(item []license.Field, at int64) []license.Field {
-	return WithDefaults(withDefault(item, "Start", license.FormatTime(at)), cmp.Or(d.Server, license.Today))
+func (d Description) withDefaults(item []license.Field, at int64) ([]license.Field, error) {
+	item, err := d.Model.Terms(withDefault(item, "Start", license.FormatTime(at)))
+	if err != nil {
+		return nil, err
+	}
+	if item, err = d.Model.dated(item); err != nil {
+		return nil, err
+	}
+	return WithDefaults(item, cmp.Or(d.Server, license.Today)), nil
 }
 
 // pairs is the entries of a mapping in their order.
@@ -163,17 +176,10 @@ const dayInSeconds = 24 * 60 * 60
 // called trial, is charged by device-monthly, has the largest quota that a trial
 // may have, and starts now. server is as in [Description].
 func Trial(header, item []license.Field, server license.Release, at int64) (*license.File, error) {
-	item = withDefault(Spelled(item), "ItemId", "trial")
-	item = withDefault(item, "ChargeWay", license.DeviceMonthly.String())
-	item = withDefault(item, "Quota", strconv.Itoa(license.TrialQuotaMax))
-	item = withDefault(item, "Start", license.FormatTime(at))
-	given := item[slices.IndexFunc(item, func(f license.Field) bool { return f.Name == "Start" })]
-	start, err := license.ParseTime(given.Value, false)
+	model, err := ParseModel(TrialModel)
 	if err != nil {
-		return nil, fault(given.Line, given.Name, "%s: %v", given.Name, err)
+		return nil, err
 	}
-	item = withDefault(item, "Expiry", license.FormatTime(start+license.TrialDays*dayInSeconds))
-	item = withDefault(item, "Grace", "0s")
-	header = withDefault(header, "Trial", license.TrialFirst.String())
-	return Draft(Description{Header: header, Items: [][]license.Field{item}, Server: server}, at)
+	item = withDefault(item, "ItemId", "trial")
+	return Draft(Description{Header: header, Items: [][]license.Field{item}, Server: server, Model: model}, at)
 }

@@ -231,7 +231,10 @@ func (d Description) Additions(at int64) (items []license.Item, err error) {
 		return nil, fault(field.Line, field.Name, "%s is for a draft; a description to add from has Items only", field.Name)
 	}
 	for _, fields := range d.Items {
-		item, err := license.ParseItem(d.withDefaults(fields, at))
+		if fields, err = d.withDefaults(fields, at); err != nil {
+			return nil, err
+		}
+		item, err := license.ParseItem(fields)
 		if err != nil {
 			return nil, err
 		}
