@@ -7,6 +7,7 @@
 //   - [Whole], [Day] and [List] read values of forms and flags.
 //   - [ReadTable] reads CSV with any separator.
 //   - [Settings] reads a YAML file of settings.
+//   - [AskSecret] asks a person at a terminal.
 package input
 
 import (
@@ -17,8 +18,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-
-	"golang.org/x/term"
 )
 
 // File reads a file of at most max bytes.
@@ -44,7 +43,7 @@ func (e *missingError) Is(target error) bool { return target == fs.ErrNotExist }
 
 // All reads to the end of r, at most max bytes. The name is for errors.
 func All(r io.Reader, name string, max int64) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(r, max+1))
+	data, err := io.ReadAll(io.LimitReader(Interruptible(r), max+1))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
@@ -85,21 +84,4 @@ func FileOrStdin(path string, stdin io.Reader, max int64) ([]byte, error) {
 		return All(stdin, "the standard input", max)
 	}
 	return File(path, max)
-}
-
-// IsTerminal says whether an input or output is a terminal.
-func IsTerminal(stream any) bool {
-	f, ok := stream.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
-}
-
-// AskSecret asks for a secret at a terminal, which does not show it. Of another input it reads the [SecretLine].
-func AskSecret(in io.Reader, out io.Writer, prompt string) (string, error) {
-	if !IsTerminal(in) {
-		return SecretLine(in)
-	}
-	fmt.Fprint(out, prompt)
-	defer fmt.Fprintln(out)
-	typed, err := term.ReadPassword(int(in.(*os.File).Fd()))
-	return string(typed), err
 }

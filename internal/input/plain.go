@@ -130,7 +130,7 @@ func Secret(data []byte) string {
 // SecretLine is the [Secret] in the first line of a stream. It waits for no more than that line,
 // so a pipe may stay open; UTF-16 is read to its end.
 func SecretLine(r io.Reader) (string, error) {
-	in := bufio.NewReader(io.LimitReader(r, secretLineMax+1))
+	in := bufio.NewReader(io.LimitReader(Interruptible(r), secretLineMax+1))
 	data, err := in.ReadBytes('\n')
 	if _, wide := byteOrder(data); wide && err == nil {
 		var rest []byte

@@ -191,8 +191,12 @@ const identityMax = 1 << 20
 // decrypted reads a backup as it was before it was encrypted, if it was: with the
 // identities in a file, or else with the passphrase, which is asked for.
 func decrypted(cmd *cobra.Command, r io.Reader, identityFile string) (io.Reader, error) {
-	in := bufio.NewReader(r)
-	if intro, _ := in.Peek(len(ageIntro)); string(intro) != ageIntro {
+	in := bufio.NewReader(input.Interruptible(r))
+	intro, err := in.Peek(len(ageIntro))
+	if errors.Is(err, input.ErrInterrupted) {
+		return nil, err
+	}
+	if string(intro) != ageIntro {
 		return in, nil
 	}
 	if identityFile == "" && r == cmd.InOrStdin() {
