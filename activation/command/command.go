@@ -72,7 +72,10 @@ type group struct {
 // right so far.
 func Add(root *cobra.Command, began func()) {
 	for _, g := range groups {
-		parent := &cobra.Command{Use: g.use, Short: g.short, Args: cobra.NoArgs, RunE: func(c *cobra.Command, _ []string) error { return c.Help() }}
+		parent := &cobra.Command{
+			Use: g.use, Short: g.short, Args: remote.OnlyCommands,
+			RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+		}
 		for i := range g.verbs {
 			parent.AddCommand(g.verbs[i].command(began))
 		}
@@ -140,7 +143,7 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 	}
 	path := "/api/v1/" + fmt.Sprintf(v.path, escaped...) + strings.TrimSuffix(remote.Query(c.Flags(), v.query...), "?")
 	if err := client.Call(c.Context(), v.method, path, body, nil); err != nil {
-		return err
+		return v.withFlag(c, err)
 	}
 	for _, line := range append(v.doubts(c), kept...) {
 		fmt.Fprintln(c.ErrOrStderr(), line)
@@ -150,6 +153,19 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 		return err
 	}
 	return v.print(c, client.Raw)
+}
+
+// withFlag names the flag for a field that the server misses.
+func (v *verb) withFlag(c *cobra.Command, err error) error {
+	problem := (*web.Problem)(nil)
+	if !errors.As(err, &problem) {
+		return err
+	}
+	i := slices.IndexFunc(v.fields, func(f field) bool { return f.name == problem.Field && f.kind != secret })
+	if i < 0 || c.Flags().Changed(v.fields[i].flag) {
+		return err
+	}
+	return fmt.Errorf("%w; the flag for it is --%s", err, v.fields[i].flag)
 }
 
 // sameCustomer refuses an entitlement for an organization that has another name than the one

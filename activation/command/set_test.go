@@ -166,3 +166,10 @@ func TestTemplateChangesItsModel(t *testing.T) {
 		t.Errorf("trial: %s", said)
 	}
 }
+
+func TestRefusalNamesTheFlag(t *testing.T) {
+	_, err := newDesk(t).run("", "template", "set", "reader")
+	if err == nil || !strings.HasSuffix(err.Error(), "--items") {
+		t.Errorf("a template without items: %v", err)
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -88,11 +89,17 @@ From nothing to a license that a customer can import:
   muster-vendor draft --key acme.key --organization 100200300 --product barcode-reader \
       --model subscription --quota 50 --expiry 2027-12-31 -o draft.lic
   muster-vendor activate --key acme.key --uuid SERVER-UUID draft.lic -o license.lic`,
-		Args:          cobra.NoArgs,
+		Args:          remote.OnlyCommands,
 		SilenceErrors: true,
 		SilenceUsage:  true,
-		RunE:          func(*cobra.Command, []string) error { return errors.New("say what to do") },
+		RunE: func(*cobra.Command, []string) error {
+			return errors.New("say what to do, such as keygen, trial, draft, activate or serve")
+		},
 	}
+	root.SetHelpCommand(helpCommand())
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		return fmt.Errorf("%w%s", err, remote.SimilarFlag(cmd, err))
+	})
 	root.Version = build.Version()
 	root.SetVersionTemplate(build.Text("muster-vendor"))
 	root.CompletionOptions.DisableDefaultCmd = true
@@ -100,6 +107,23 @@ From nothing to a license that a customer can import:
 	command.Add(root, func() { p.started = true })
 	remote.ExplainArgs(root)
 	return input.Commands(root)
+}
+
+// helpCommand explains commands. The manual is in the program muster.
+func helpCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "help [COMMAND]", Short: "Show help for a command",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			found, rest, err := cmd.Root().Find(args)
+			if err != nil || len(rest) > 0 {
+				topic := strings.Join(args, " ")
+				return fmt.Errorf("there is no command %q; for the manual, run \"muster help %s\"", topic, topic)
+			}
+			found.InitDefaultHelpFlag()
+			found.InitDefaultVersionFlag()
+			return found.Help()
+		},
+	}
 }
 
 // operation marks where the command line ends and the work begins.

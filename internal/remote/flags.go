@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/url"
@@ -39,6 +40,30 @@ func ExplainArgs(parent *cobra.Command) {
 			}
 		}
 	}
+}
+
+// SimilarFlag is the end of an error about an unknown flag, see [input.DidYouMean]; "" for other errors.
+func SimilarFlag(cmd *cobra.Command, err error) string {
+	unknown := (*pflag.NotExistError)(nil)
+	if !errors.As(err, &unknown) || unknown.GetSpecifiedShortnames() != "" {
+		return ""
+	}
+	var known []string
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, "--"+f.Name) })
+	return input.DidYouMean("--"+unknown.GetSpecifiedName(), known)
+}
+
+// OnlyCommands is [cobra.NoArgs] for a command that holds others: it suggests the one that was meant.
+func OnlyCommands(cmd *cobra.Command, args []string) error {
+	err := cobra.NoArgs(cmd, args)
+	if err == nil {
+		return nil
+	}
+	var known []string
+	for _, c := range cmd.Commands() {
+		known = append(known, c.Name())
+	}
+	return fmt.Errorf("%w%s", err, input.DidYouMean(args[0], known))
 }
 
 // Query returns those of the named flags that were given, as parameters of the same names. It begins with "?".
