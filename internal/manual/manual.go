@@ -16,6 +16,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"github.com/yuin/goldmark"
@@ -31,7 +32,7 @@ type Manual struct {
 	files    fs.FS
 	markdown goldmark.Markdown
 	pages    []*Page
-	sections []*Section
+	sections []*Section // by the rank of their pages
 }
 
 // Page is a document.
@@ -49,12 +50,12 @@ type Section struct {
 	Title  string
 	Anchor string
 
-	nodes []ast.Node // the heading first
-	words string     // in lower case, to search in
+	nodes      []ast.Node // the heading first
+	titleWords words
+	words      func() words // of the whole section; read at the first search, so that a server starts sooner
 }
 
-// Open reads all pages below a directory, in the order in which its README.md leads to them:
-// of several that speak of a topic the first one counts.
+// Open reads all pages below a directory, in the order in which its README.md leads to them.
 func Open(files fs.FS) (*Manual, error) {
 	m := &Manual{files: files, markdown: goldmark.New(goldmark.WithExtensions(extension.Table))}
 	index, err := fs.ReadFile(files, "README.md")
@@ -80,6 +81,7 @@ func Open(files fs.FS) (*Manual, error) {
 		}
 		m.add(strings.TrimSuffix(name, ".md"), source)
 	}
+	slices.SortStableFunc(m.sections, func(a, b *Section) int { return rankOf(a.Page.Path) - rankOf(b.Page.Path) })
 	return m, nil
 }
 
@@ -93,15 +95,24 @@ func (m *Manual) add(name string, source []byte) {
 			if heading.Level == 1 {
 				p.Title = title
 			}
-			m.sections = append(m.sections, &Section{Page: p, Title: title, Anchor: Anchor(title)})
+			s := &Section{Page: p, Title: title, Anchor: Anchor(title), titleWords: wordsOf(title)}
+			s.words = sync.OnceValue(s.readWords)
+			m.sections = append(m.sections, s)
 		}
 		if last := len(m.sections) - 1; last >= 0 && m.sections[last].Page == p {
 			s := m.sections[last]
 			s.nodes = append(s.nodes, node)
-			s.words += strings.ToLower(plain(node, source)) + "\n"
 		}
 	}
 	p.link(m.files)
+}
+
+func (s *Section) readWords() words {
+	var text strings.Builder
+	for _, node := range s.nodes {
+		text.WriteString(plain(node, s.Page.source) + " ")
+	}
+	return wordsOf(text.String())
 }
 
 // Anchor is how links name a heading, or a row of a table by its first cell: in lower case,
@@ -161,45 +172,6 @@ func (m *Manual) HTML(p *Page) (template.HTML, error) {
 		return "", fmt.Errorf("manual: %s: %w", p.Path, err)
 	}
 	return template.HTML(out.String()), nil
-}
-
-// containsAll says whether every word of a query occurs in a lower-case text.
-func containsAll(text, query string) bool {
-	words := strings.Fields(strings.ToLower(query))
-	return len(words) > 0 && !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) })
-}
-
-// Hit is a section that a search has found.
-type Hit struct {
-	Page, Title, Anchor string // Page is a path
-	PageTitle           string
-}
-
-// hitsMax bounds the hits of a search.
-const hitsMax = 30
-
-// Search finds the sections that hold every word, those with a word in their title first.
-func (m *Manual) Search(query string) (hits []Hit) {
-	words := strings.Fields(strings.ToLower(query))
-	var found []*Section
-	for _, s := range m.sections {
-		if containsAll(s.words, query) {
-			found = append(found, s)
-		}
-	}
-	titled := func(s *Section) (n int) {
-		for _, w := range words {
-			if strings.Contains(strings.ToLower(s.Title), w) {
-				n++
-			}
-		}
-		return n
-	}
-	slices.SortStableFunc(found, func(a, b *Section) int { return -cmp.Compare(titled(a), titled(b)) })
-	for _, s := range found[:min(len(found), hitsMax)] {
-		hits = append(hits, Hit{Page: s.Page.Path, Title: s.Title, Anchor: s.Anchor, PageTitle: s.Page.Title})
-	}
-	return hits
 }
 
 // link prepares a page for readers of the manual: headings and rows get anchors, links lead

@@ -38,7 +38,7 @@ func TestTopics(t *testing.T) {
 	for topic, want := range map[string][]string{
 		"113": {"cause: the item was revoked", "remedy: "}, "107": {"106, 107, 108, 109"}, "MusterDiskLow": {"free space"},
 		"backup": {"muster backup"}, "operating": {"SETTINGS", "EXIT CODES"}, "exhausted-quota": {"A QUOTA IS EXHAUSTED"},
-		"flipped bit": {"No topic is called \"flipped bit\"", "Reliability"}, "devices": {"(The portal"},
+		"flipped bit": {"No topic is called \"flipped bit\"", "Reliability"}, "devices": {"(Licensing rules"},
 	} {
 		var out strings.Builder
 		if !m.Topic(&out, topic) {
@@ -58,6 +58,22 @@ func TestTopics(t *testing.T) {
 	var out strings.Builder
 	if m.Topic(&out, "flux capacitor") || m.Link("flux capacitor") != "" || out.Len() > 0 {
 		t.Errorf("of nothing: %s", &out)
+	}
+}
+
+// The portal's search takes whole words, and shows the reference first.
+func TestSearch(t *testing.T) {
+	m := open(t)
+	for query, want := range map[string]string{
+		"port": "OPERATING", "How do I reset my password?": "OPERATING#lost-password", "exit codes": "OPERATING#exit-codes",
+		"seats": "LICENSING#seats", "firew": "OPERATING#ports-and-firewalls", "license key": "LICENSING#projects",
+	} {
+		if hits := m.Search(query); len(hits) == 0 || !strings.HasPrefix(hits[0].Page+"#"+hits[0].Anchor, want) {
+			t.Errorf("%s: %v, want first %s", query, hits, want)
+		}
+	}
+	if manual.Holds("Import it", "port") || !manual.Holds("Ports", "port") || len(m.Search("?")) > 0 {
+		t.Error("words do not count as a whole")
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/yuin/goldmark/ast"
@@ -18,41 +19,75 @@ type place struct {
 	nodes  []ast.Node
 }
 
-// find looks for a topic: first among pages, then among headings, then among rows, such as
-// error codes and alarms, and last among headings that hold its words.
-func (m *Manual) find(topic string) (found place, ok bool) {
+// find looks for a topic among the names of pages, then in the pages for operators, then in those for developers.
+// A step of a tutorial is found only by its whole title.
+func (m *Manual) find(topic string) (place, bool) {
 	for _, p := range m.pages {
 		if strings.EqualFold(p.Path, topic) || strings.EqualFold(path.Base(p.Path), topic) {
 			return place{page: p, nodes: []ast.Node{p.tree}}, true
 		}
 	}
-	wanted := Anchor(strings.TrimSpace(topic))
-	for _, s := range m.sections {
-		if !ok && s.Anchor == wanted {
-			found, ok = place{s.Page, s.Anchor, s.nodes}, true
+	for _, rank := range []int{rankGuide, rankDeveloper} {
+		sections := slices.DeleteFunc(slices.Clone(m.sections), func(s *Section) bool { return rankOf(s.Page.Path) > rank })
+		if found, ok := findIn(sections, topic); ok {
+			return found, true
 		}
 	}
-	for _, p := range m.pages {
-		if p.Path == "README" {
-			continue // it only leads to the others
+	if i := slices.IndexFunc(m.sections, func(s *Section) bool { return s.Anchor == Anchor(topic) }); i >= 0 {
+		return m.sections[i].place(), true
+	}
+	return place{}, false
+}
+
+func (s *Section) place() place { return place{s.Page, s.Anchor, s.nodes} }
+
+// findIn looks among headings, then among rows such as error codes and alarms, then among headings that hold the
+// topic's words. A row of a guide gives way to such a heading of the reference.
+func findIn(sections []*Section, topic string) (place, bool) {
+	anchor, titled := Anchor(strings.TrimSpace(topic)), shortestTitle(sections, queryOf(topic))
+	if i := slices.IndexFunc(sections, func(s *Section) bool { return s.Anchor == anchor }); i >= 0 {
+		return sections[i].place(), true
+	}
+	for _, s := range sections {
+		if titled != nil && rankOf(s.Page.Path) > rankOf(titled.Page.Path) {
+			break
 		}
-		_ = ast.Walk(p.tree, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
-			if row, is := n.(*tables.TableRow); is && entering && !ok {
-				for _, anchor := range rowAnchors(plain(row.FirstChild(), p.source)) {
-					if anchor == wanted {
-						found, ok = place{p, rowAnchors(plain(row.FirstChild(), p.source))[0], []ast.Node{row}}, true
-					}
-				}
+		if row, ok := s.row(anchor); ok {
+			return row, true
+		}
+	}
+	if titled == nil {
+		return place{}, false
+	}
+	return titled.place(), true
+}
+
+// row finds a row of the section's tables by one of its anchors.
+func (s *Section) row(anchor string) (place, bool) {
+	for _, node := range s.nodes {
+		if node.Kind() != tables.KindTable {
+			continue
+		}
+		for row := node.FirstChild().NextSibling(); row != nil; row = row.NextSibling() {
+			if anchors := rowAnchors(plain(row.FirstChild(), s.Page.source)); slices.Contains(anchors, anchor) {
+				return place{s.Page, anchors[0], []ast.Node{row}}, true
 			}
-			return ast.WalkContinue, nil
-		})
-	}
-	for _, s := range m.sections {
-		if !ok && s.Page.Path != "README" && containsAll(strings.ToLower(s.Title), topic) {
-			found, ok = place{s.Page, s.Anchor, s.nodes}, true
 		}
 	}
-	return found, ok
+	return place{}, false
+}
+
+// shortestTitle is the section whose title has the words and the fewest others, of the best rank that has any.
+func shortestTitle(sections []*Section, asked words) (best *Section) {
+	for _, s := range sections {
+		if !asked.all(s.titleWords.has) {
+			continue
+		}
+		if best == nil || rankOf(s.Page.Path) == rankOf(best.Page.Path) && len(s.titleWords) < len(best.titleWords) {
+			best = s
+		}
+	}
+	return best
 }
 
 // Link is the address of a topic in the portal, "" if there is none.

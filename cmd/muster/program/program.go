@@ -7,6 +7,7 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,8 +98,8 @@ func Root() *cobra.Command {
 		RunE:          operator.Group,
 	}
 	root.SetHelpCommand(helpCommand())
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		return remote.Usage("%w; see --help", err)
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		return remote.Usage("%w%s", err, cmp.Or(remote.SimilarFlag(cmd, err), "; see --help"))
 	})
 	root.SetVersionTemplate(build.Text("muster"))
 	root.AddCommand(serveCommand(), demoCommand(), versionCommand())
@@ -136,10 +137,37 @@ func helpCommand() *cobra.Command {
 				handbook.Topics(out)
 				return nil
 			}
-			if topic := strings.Join(args, " "); !handbook.Topic(out, topic) {
-				return fmt.Errorf("the manual says nothing about %q; \"muster help\" lists its topics", topic)
-			}
-			return nil
+			return explain(out, handbook, root, strings.Join(args, " "))
 		},
 	}
+}
+
+// explain writes what the manual says of a topic, and the commands that have to do with it.
+func explain(out io.Writer, handbook *manual.Manual, root *cobra.Command, topic string) error {
+	inManual, commands := handbook.Topic(out, topic), commandsAbout(root, topic)
+	if len(commands) == 0 && !inManual {
+		return fmt.Errorf("the manual says nothing about %q; \"muster help\" lists its topics", topic)
+	}
+	if len(commands) == 0 {
+		return nil
+	}
+	if inManual {
+		fmt.Fprintln(out)
+	}
+	fmt.Fprintln(out, "Commands:")
+	for _, c := range commands {
+		fmt.Fprintf(out, "  %-28s %s\n", c.CommandPath(), c.Short)
+	}
+	return nil
+}
+
+// commandsAbout finds the commands whose name and description hold the words of a topic.
+func commandsAbout(parent *cobra.Command, topic string) (found []*cobra.Command) {
+	for _, c := range parent.Commands() {
+		if c.IsAvailableCommand() && manual.Holds(c.Name()+" "+c.Short, topic) {
+			found = append(found, c)
+		}
+		found = append(found, commandsAbout(c, topic)...)
+	}
+	return found
 }
