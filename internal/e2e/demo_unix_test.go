@@ -4,6 +4,8 @@ package e2e
 
 import (
 	"bufio"
+	"errors"
+	"io"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -48,6 +50,9 @@ func TestDemoAndBrokenPipes(t *testing.T) {
 				if !strings.Contains(rest.String(), "requests/s") || !strings.Contains(rest.String(), "both sides agree") {
 					t.Errorf("the demo ended early: %s", rest.String())
 				}
+				if strings.Contains(rest.String(), "\r") {
+					t.Errorf("lines are written over each other in a pipe: %q", rest.String())
+				}
 			}
 			if err := cmd.Wait(); err != nil && !stops {
 				t.Error(err)
@@ -57,5 +62,25 @@ func TestDemoAndBrokenPipes(t *testing.T) {
 				t.Errorf("the demo's server %s still runs", pid)
 			}
 		})
+	}
+}
+
+// Ctrl-C while the devices of the demo check in is no fault.
+func TestDemoStoppedEarly(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), built(t), "demo", "--devices", "100000")
+	var faults strings.Builder
+	cmd.Stderr = &faults
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	_, err = out.Read(make([]byte, 1))
+	err = errors.Join(err, cmd.Process.Signal(syscall.SIGINT))
+	rest, _ := io.ReadAll(out)
+	if err = errors.Join(err, cmd.Wait()); err != nil || strings.Contains(faults.String(), "muster:") {
+		t.Errorf("%v: %s%s", err, rest, &faults)
 	}
 }

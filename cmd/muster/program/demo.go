@@ -17,6 +17,7 @@ import (
 
 	"muster/bench"
 	"muster/client"
+	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/license"
 )
@@ -32,12 +33,18 @@ func demoCommand() *cobra.Command {
 			defer stop()
 			signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // else the first write after that ends only this process
 			d.out, d.err = demoOutput{cmd.OutOrStdout(), stop}, cmd.ErrOrStderr()
-			return d.run(ctx)
+			if d.terminal = input.IsTerminal(cmd.OutOrStdout()); !cmd.Flags().Changed("rate") {
+				d.rate = min(d.rate, demoRateOfDevice*float64(d.devices))
+			}
+			if err := d.run(ctx); !d.stoppedEarly(ctx) {
+				return err
+			}
+			return nil
 		},
 	}
 	f := cmd.Flags()
 	f.IntVar(&d.devices, "devices", 2000, "simulated devices")
-	f.Float64Var(&d.rate, "rate", 20_000, "check-ins and reports a second, in total")
+	f.Float64Var(&d.rate, "rate", 20_000, "check-ins and reports a second, in total; by default at most 10 a device")
 	f.DurationVar(&d.duration, "duration", 0, "how long to run; 0 means until Ctrl-C")
 	f.BoolVar(&d.http, "http", false, "the devices are web pages: they post by HTTP, each as soon as it was answered (--rate does not count)")
 	f.IntVar(&d.nodes, "nodes", 1, "servers; several are a cluster, and the one that leads is killed every few seconds")
@@ -74,11 +81,18 @@ type demo struct {
 	killed   atomic.Pointer[time.Time] // when the last leader was
 	dir      string
 	out, err io.Writer
+	terminal bool        // out is one, so a line can be written over
+	running  atomic.Bool // all devices have checked in
 }
+
+// stoppedEarly says that the demo was ended while it started. What failed then is no fault.
+func (d *demo) stoppedEarly(ctx context.Context) bool { return ctx.Err() != nil && !d.running.Load() }
 
 const (
 	demoProduct = "DemoReader"
 	demoConns   = 20
+	// demoRateOfDevice is in requests a second. A device waits for each answer, so more would queue up as latency.
+	demoRateOfDevice = 10
 )
 
 // DemoItems is the demo's license: seats for half of the devices, scans for the others.
@@ -172,6 +186,10 @@ func (d *demo) run(ctx context.Context) error {
 	}
 	fmt.Fprintf(d.out, "server UUID   %s\nadmin API     %s\nlicense key   %s\ndata          %s\nprocess       %d\n\n", server.UUID, server.URL, server.Key, server.DataDir(), server.PID())
 	fleet, err := d.drive(ctx, server)
+	if d.stoppedEarly(ctx) {
+		server.Kill()
+		return nil
+	}
 	if err != nil {
 		d.broken(server, fleet, err)
 		return fmt.Errorf("the devices lost the server: %w", err)
@@ -205,6 +223,7 @@ func (d *demo) drive(ctx context.Context, server *bench.Server) (*bench.Fleet, e
 	ended := make(chan error, 1)
 	go func() {
 		err := fleet.CheckIn(ctx)
+		d.running.Store(err == nil)
 		switch {
 		case err != nil:
 		case d.http:
@@ -220,7 +239,9 @@ func (d *demo) drive(ctx context.Context, server *bench.Server) (*bench.Fleet, e
 	for {
 		select {
 		case err := <-ended:
-			fmt.Fprintln(d.out)
+			if d.terminal {
+				fmt.Fprintln(d.out)
+			}
 			return fleet, err
 		case now := <-tick.C:
 			if ctx.Err() != nil {
@@ -233,7 +254,7 @@ func (d *demo) drive(ctx context.Context, server *bench.Server) (*bench.Fleet, e
 	}
 }
 
-// line prints one line of progress over the one before.
+// line prints one line of progress, at a terminal over the one before.
 func (d *demo) line(ctx context.Context, server *bench.Server, fleet *bench.Fleet, elapsed time.Duration, rate float64) {
 	_, q := fleet.Latency().Quantiles(50, 99)
 	var seats, scans uint64
@@ -244,8 +265,13 @@ func (d *demo) line(ctx context.Context, server *bench.Server, fleet *bench.Flee
 	for _, i := range items {
 		seats, scans = seats+i.Usage.Held, scans+i.Usage.Uses
 	}
-	fmt.Fprintf(d.out, "\r%4.0fs  %7.0f requests/s   p50 %-8v p99 %-8v   %d seats held, %d scans counted   ",
+	line := fmt.Sprintf("%4.0fs  %7.0f requests/s   p50 %-8v p99 %-8v   %d seats held, %d scans counted",
 		elapsed.Seconds(), rate, q[0].Round(10*time.Microsecond), q[1].Round(10*time.Microsecond), seats, scans)
+	if d.terminal {
+		fmt.Fprint(d.out, "\r", line, "   ")
+	} else {
+		fmt.Fprintln(d.out, line)
+	}
 }
 
 // compare sets what the devices were told beside what the server counts.
@@ -336,6 +362,7 @@ func (d *demo) runNodes(ctx context.Context) error {
 	if err := fleet.CheckIn(ctx); err != nil {
 		return err
 	}
+	d.running.Store(true)
 	fmt.Fprintf(d.out, "%d devices have checked in; from now on the node that leads is killed every %v\n\n", d.devices, killEvery)
 	if err := d.survive(ctx, c, fleet); err != nil {
 		return err
