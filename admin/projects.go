@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"muster/admin/access"
@@ -90,7 +91,13 @@ func projectOf(cat *catalog.Catalog, id string) (*catalog.Project, error) {
 	if p, ok := cat.Project(id); ok {
 		return p, nil
 	}
-	return nil, web.Refuse(http.StatusNotFound, "not-found", "no project %q: a project is named by its id, see the list of projects", id)
+	hint := `see the list of projects ("muster project list")`
+	for _, p := range cat.Projects {
+		if p != nil && strings.EqualFold(p.Name, id) {
+			hint = fmt.Sprintf("and the project with this name is %s", p.ID)
+		}
+	}
+	return nil, web.Refuse(http.StatusNotFound, "not-found", "no project %q: a project is named by its id, %s", id, hint)
 }
 
 // project is the one that a path names, with its catalog.

@@ -46,6 +46,17 @@ func TestCheckCommand(t *testing.T) {
 	}
 }
 
+// Who knows only the name of a project is led to its id.
+func TestProjectIDIsOffered(t *testing.T) {
+	c := newCLI(t)
+	c.ok([]string{"import", c.file, "--new-project", "Warehouse"})
+	c.fails(program.ExitFailed, "the project with this name is 2001-100001", words("key warehouse")...)
+	c.fails(program.ExitFailed, "muster project list", words("key Yard")...)
+	c.ok([]string{"__complete", "key", ""}, "2001-100001\tWarehouse", "NoFileComp")
+	c.ok([]string{"__complete", "device", "free-seat", "UUID", ""}, "1001/seats")
+	c.ok([]string{"__complete", "import", ""}, "ShellCompDirectiveDefault")
+}
+
 func TestArchiveCommands(t *testing.T) {
 	c := newCLI(t)
 	c.ok([]string{"import", c.file})

@@ -41,6 +41,7 @@ func AddCommands(root *cobra.Command) {
 		a.statisticsCommand(), a.reportCommand(), a.recordsCommand(), a.alertCommands(), a.signOnCommands(), a.statementCommands(),
 		a.checkCommand(), verifyCommand(), restoreCommand(), recoverCommand(), certificateCommands(),
 	)
+	a.completeNames(root)
 	remote.ExplainArgs(root)
 	input.Commands(root)
 }

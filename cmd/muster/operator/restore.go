@@ -47,7 +47,9 @@ func restoreCommand() *cobra.Command {
 
 func restore(cmd *cobra.Command, file, identity, data string, replace bool, opt storage.Options) error {
 	in, out := cmd.InOrStdin(), cmd.OutOrStdout()
-	if file != "-" {
+	if file == "-" {
+		file = "the backup"
+	} else {
 		f, err := os.Open(file)
 		if err != nil {
 			return err
