@@ -153,7 +153,8 @@ func (s *Server) Recover() error {
 		cycle.Replicated = true
 	}
 	s.Decider = decider.New(decider.Config{Log: s.Log, Fronts: s.config.Fronts + s.config.Loops + s.config.UDPLoops, Cycle: cycle})
-	s.Log.Info("state recovered", "index", store.Journal.LastIndex(), "devices", store.Core.Streams(), "took", time.Since(began).Round(time.Millisecond).String())
+	s.Log.Log(context.Background(), s.routineLevel(), "state recovered", "index", store.Journal.LastIndex(),
+		"devices", store.Core.Streams(), "took", time.Since(began).Round(time.Millisecond).String())
 	s.Service.Attach(store.Core, s.Decider)
 	go s.Decider.Run()
 	s.Plane.Recovered()
@@ -281,10 +282,19 @@ func (s *Server) connectionsMax() int {
 	allowed := int(max(files/2, files-min(files, parts.ReservedFiles)) / ports)
 	level := slog.LevelWarn
 	if s.config.ConnectionsMax == front.ConnectionsMax { // that many were not asked for
-		level = slog.LevelInfo
+		level = s.routineLevel()
 	}
 	s.Log.Log(context.Background(), level, "the limit of open files allows fewer device connections than set (ulimit -n, LimitNOFILE)", "connections-max", s.config.ConnectionsMax, "open files", files, "connections", allowed)
 	return allowed
+}
+
+// routineLevel is the level of what every start logs. The first start leaves it out: a person reads that one, and
+// looks for the server UUID.
+func (s *Server) routineLevel() slog.Level {
+	if s.Fresh {
+		return slog.LevelDebug
+	}
+	return slog.LevelInfo
 }
 
 // watch reports the first part that ends by itself.
