@@ -148,3 +148,19 @@ func TestSecondProcessReleases(t *testing.T) {
 		t.Errorf("%v; the grant after the release: %+v", err, second.Grant())
 	}
 }
+
+// TestRunEndsSilently: a call that the application has ended is not reported as a problem.
+func TestRunEndsSilently(t *testing.T) {
+	s := startServer()
+	defer s.Close()
+	ctx, stop := context.WithCancel(t.Context())
+	sp := must(spool.Open(spool.Options{
+		Dir: t.TempDir(), LicenseKey: s.Key, Vendor: s.Ring, Use: scan,
+		Exchange: func(ctx context.Context, _ *protocol.Request) (*protocol.Answer, error) {
+			stop()
+			return nil, ctx.Err()
+		},
+	}))
+	defer sp.Close()
+	sp.Run(ctx, func(err error) { t.Errorf("Run reports: %v", err) })
+}

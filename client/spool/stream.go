@@ -215,7 +215,7 @@ func (s *Spool) Run(ctx context.Context, failed func(error)) {
 	for away := 0; ctx.Err() == nil && !s.closed.Load(); {
 		low, answered := s.low, true
 		problem := func(err error) {
-			if err != nil {
+			if err != nil && ctx.Err() == nil { // a call that the application has ended is no problem
 				failed(err)
 				low, answered = nil, answered && refused(err)
 			}
