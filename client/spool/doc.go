@@ -2,14 +2,14 @@
 // is kept until the server has acknowledged it, and counts exactly once, through
 // kill -9 and power cuts, with several processes on one device [CLI-3].
 //
-//	s, err := spool.Open(spool.Options{Dir: dir, LicenseKey: key, Vendor: ring, Use: use})
-//	defer s.Close()
-//	go s.Run(ctx, func(err error) { log.Print(err) }) // checks in, renews, sends
+//	app, err := spool.Start(licenseKey, vendorKey, "Reader") // checks in, renews, sends
+//	defer app.Close()
 //	...
-//	if s.Valid() { scan() }
-//	err = s.Add("QR", 1) // on disk when it returns
+//	if app.Valid() { scan() }
+//	err = app.Add("QR", 1) // on disk when it returns
 //
-// docs/SDK.md says what an application does at its start and at its end.
+// An application that wants to decide each step calls [Open], [Spool.CheckIn], [Spool.Run] and
+// [Spool.Send] instead. docs/SDK.md shows both ways.
 //
 // # Why a folder for each process
 //

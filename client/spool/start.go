@@ -1,0 +1,160 @@
+package spool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"muster/client"
+)
+
+// StartOptions are what [Start] works with. It fills in the defaults before it applies the options.
+type StartOptions struct {
+	// Options are those of [Open]. Label is the host name; "" is none. An empty Dir is a directory of
+	// the user for this product and project: below $XDG_STATE_HOME, or else below ~/.local/state,
+	// ~/Library/Application Support or %LOCALAPPDATA%.
+	Options
+	// Problem receives the errors that no call returns: those of the background work, damaged files, and
+	// usage that stays on disk at the end. The default writes to the standard logger, each kind of
+	// problem at most once an hour. nil drops them.
+	Problem func(error)
+	// Manual leaves the background work to the application, see [Spool.Run].
+	Manual bool
+}
+
+// Option changes the defaults of [Start]. Any function of this type is one.
+type Option func(*StartOptions)
+
+// WithVersion sets the product's major version, for licenses that name versions.
+func WithVersion(major uint32) Option { return func(o *StartOptions) { o.Use.Version = major } }
+
+// WithModules asks for a license that has these modules.
+func WithModules(names ...string) Option { return func(o *StartOptions) { o.Use.Modules = names } }
+
+// App is a spool that [Start] has opened. It renews its grant and sends usage until it is closed.
+type App struct {
+	*Spool
+	problem func(error)
+	stop    context.CancelFunc
+	running sync.WaitGroup
+	closing sync.Once
+}
+
+const (
+	// renewMax is how long Start waits for a renewal while the stored grant is valid.
+	renewMax = 2 * time.Second
+	// farewellMax is how long Close sends [SDK-7].
+	farewellMax = 5 * time.Second
+)
+
+// Start licenses an application in one call [SDK-9]. It opens the directory, checks in unless a stored
+// grant is valid, and begins the background work. Defer [App.Close].
+//
+// vendorKey is what [VendorKeys] reads. Several starts for one product and project, in one process or in
+// many, are one device.
+func Start(licenseKey, vendorKey, product string, options ...Option) (*App, error) {
+	o, err := startOptions(licenseKey, vendorKey, product, options)
+	if err != nil {
+		return nil, err
+	}
+	s, err := o.open()
+	if err != nil {
+		return nil, err
+	}
+	if err := s.Damaged(); err != nil {
+		o.Problem(err)
+	}
+	if err := s.getGrant(); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	a := &App{Spool: s, problem: o.Problem, stop: stop}
+	if !o.Manual {
+		a.running.Go(func() { s.Run(ctx, o.Problem) })
+	}
+	return a, nil
+}
+
+func startOptions(licenseKey, vendorKey, product string, options []Option) (*StartOptions, error) {
+	if product == "" {
+		return nil, errors.New("spool: the product is missing: name it as the license does")
+	}
+	vendor, err := VendorKeys(vendorKey)
+	if err != nil {
+		return nil, err
+	}
+	o := &StartOptions{
+		Options: Options{LicenseKey: licenseKey, Vendor: vendor, Use: client.Use{Product: product}, Label: hostLabel()},
+		Problem: logProblems(),
+	}
+	for _, option := range options {
+		option(o)
+	}
+	if o.Problem == nil {
+		o.Problem = func(error) {}
+	}
+	return o, nil
+}
+
+// open opens the directory of the options, or the default one.
+func (o *StartOptions) open() (s *Spool, err error) {
+	if o.Dir == "" {
+		if o.Dir, err = makeDefaultDir(o.LicenseKey, o.Use.Product); err != nil {
+			return nil, err
+		}
+	}
+	return Open(o.Options)
+}
+
+// getGrant checks in if the application can't work without that. It also gives a renewal that is due a
+// moment: a program that runs for less than a second would never renew in the background.
+func (s *Spool) getGrant() error {
+	if s.Valid() {
+		ctx, cancel := context.WithTimeout(context.Background(), renewMax)
+		defer cancel()
+		_ = s.renew(ctx) // the background work tries again, and reports what fails
+		return nil
+	}
+	ctx := context.Background() // Options.Timeout ends each exchange
+	if left, limited := s.Left(); limited && left == 0 && s.Unsent() > 0 {
+		if err := s.Send(ctx); err != nil && !refused(err) {
+			return fmt.Errorf("spool: %w; sending it failed: %w", client.ErrCredit, err)
+		}
+		if s.Valid() { // the report has brought more
+			return nil
+		}
+	}
+	_, err := s.CheckIn(ctx)
+	return err
+}
+
+// Close ends the background work, sends what waits for at most 5 seconds, and closes the spool [SDK-7].
+// Usage that was not sent stays on disk for the next run: the error says so, and goes to Problem too, so a
+// deferred Close loses nothing. Further calls do nothing.
+func (a *App) Close() (err error) {
+	a.closing.Do(func() {
+		a.stop()
+		a.running.Wait()
+		if err = errors.Join(a.sendLast(), a.Spool.Close()); err != nil {
+			a.problem(err)
+		}
+	})
+	return err
+}
+
+// ErrUnsent means that the application ends with usage that no server has acknowledged.
+var ErrUnsent = errors.New("usage is kept on disk for the next run")
+
+func (a *App) sendLast() error {
+	ctx, cancel := context.WithTimeout(context.Background(), farewellMax)
+	defer cancel()
+	a.Hurry()
+	if err := a.Send(ctx); err != nil && a.Unsent() > 0 {
+		return fmt.Errorf("%w: %w", ErrUnsent, err)
+	} else if refused(err) {
+		return err
+	}
+	return nil
+}
