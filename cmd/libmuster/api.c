@@ -1,6 +1,7 @@
 /* The functions of muster.h: they check pointers and struct sizes, and that this process
  * was not forked, and leave the rest to the Go side. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core.h"
@@ -81,22 +82,74 @@ const char *muster_version(void) {
   return text;
 }
 
+/* prepare makes a request for a new client, with the caller's options in their full size. */
+static int32_t prepare(struct muster_request *r, int32_t operation, const muster_options *options, muster_options *full,
+                       muster_client *client, muster_error *error) {
+  if (client) *client = 0;
+  int32_t code = begin(r, operation, error);
+  if (code) return code;
+  if (!client) {
+    code = fail(&r->error, MUSTER_NULL_ARGUMENT, "the pointer to the client is NULL", "pass the address of one");
+    return end(r, code, error);
+  }
+  if ((code = fits(options, OPTIONS_FIRST, sizeof *full, "muster_options", &r->error))) return end(r, code, error);
+  memcpy(full, options, options->struct_size);
+  r->structure = full;
+  return MUSTER_OK;
+}
+
+/* ask_anew has the Go side do what needs no client. After a fork it loads a Go side first. */
+static int32_t ask_anew(struct muster_request *r, muster_error *error) {
+  const char *reason = "";
+  const struct muster_core *core = muster_core_load(&reason);
+  if (core)
+    core->ask(r);
+  else
+    r->code = fail(&r->error, MUSTER_FORKED, reason, "open the first client after the fork, or call exec in the child");
+  return end(r, r->code, error);
+}
+
+static int32_t make_client(struct muster_request *r, muster_client *client, muster_error *error) {
+  if (ask_anew(r, error) == MUSTER_OK) *client = (uint64_t)muster_forks() << 32 | r->client;
+  return r->code;
+}
+
 int32_t muster_open(const muster_options *options, muster_client *client, muster_error *error) {
   struct muster_request r;
   muster_options full = {0};
-  const char *reason = "";
-  if (client) *client = 0;
-  int32_t code = begin(&r, OP_OPEN, error);
+  int32_t code = prepare(&r, OP_OPEN, options, &full, client, error);
+  return code ? code : make_client(&r, client, error);
+}
+
+/* A forked child inherits the exit handler, and has no Go side unless it has made a client of its own. */
+static void finish(void) {
+  const struct muster_core *core = muster_core_now();
+  struct muster_request r = {.operation = OP_FINISH};
+  if (core) core->ask(&r);
+}
+
+void muster_finish(void) { finish(); }
+
+/* Windows ends the threads of the Go side before it runs the exit handlers of a DLL: one would wait for ever. */
+static void finish_at_exit(void) {
+#ifndef _WIN32
+  static int registered;
+  if (!__atomic_exchange_n(&registered, 1, __ATOMIC_SEQ_CST)) atexit(finish);
+#endif
+}
+
+int32_t muster_start_client(const char *license_key, const char *vendor_key, const char *product,
+                            const muster_options *options, muster_client *client, muster_error *error) {
+  static const muster_options defaults = {.struct_size = sizeof defaults};
+  struct muster_request r;
+  muster_options full = {0};
+  int32_t code = prepare(&r, OP_START_CLIENT, options ? options : &defaults, &full, client, error);
   if (code) return code;
-  if (!client) return end(&r, fail(&r.error, MUSTER_NULL_ARGUMENT, "the pointer to the client is NULL", "pass the address of one"), error);
-  if ((code = fits(options, OPTIONS_FIRST, sizeof full, "muster_options", &r.error))) return end(&r, code, error);
-  memcpy(&full, options, options->struct_size);
-  r.structure = &full;
-  const struct muster_core *core = muster_core_load(&reason);
-  if (!core) return end(&r, fail(&r.error, MUSTER_FORKED, reason, "open the first client after the fork, or call exec in the child"), error);
-  core->ask(&r);
-  if (r.code == MUSTER_OK) *client = (uint64_t)muster_forks() << 32 | r.client;
-  return end(&r, r.code, error);
+  full.license_key = license_key;
+  full.vendor_key = vendor_key;
+  full.product = product;
+  if ((code = make_client(&r, client, error)) == MUSTER_OK) finish_at_exit();
+  return code;
 }
 
 static int32_t simple(int32_t operation, muster_client client, int64_t number, const char *module, muster_error *error) {

@@ -4,14 +4,17 @@
 
 #include "muster.h"
 
-enum muster_operation { OP_VERSION, OP_OPEN, OP_CHECK_IN, OP_VALID, OP_ADD, OP_SEND, OP_START, OP_PROBLEM, OP_RELEASE, OP_CLOSE, OP_GRANT, OP_MODULE, OP_STATE };
+enum muster_operation {
+  OP_VERSION, OP_OPEN, OP_CHECK_IN, OP_VALID, OP_ADD, OP_SEND, OP_START, OP_PROBLEM, OP_RELEASE, OP_CLOSE, OP_GRANT,
+  OP_MODULE, OP_STATE, OP_START_CLIENT, OP_FINISH
+};
 
 /* A request lives on the stack of the thread that waits for it. Structures have their full
  * size here. */
 struct muster_request {
   int32_t operation;
   int32_t code;         /* the answer */
-  uint64_t client;      /* the Go side's number; OP_OPEN answers it */
+  uint64_t client;      /* the Go side's number; OP_OPEN and OP_START_CLIENT answer it */
   int64_t number;       /* time-out, count or index */
   const char *module;   /* OP_ADD */
   char *text;           /* room for an answer */

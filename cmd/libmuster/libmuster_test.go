@@ -139,6 +139,15 @@ func TestGuest(t *testing.T) {
 	}
 }
 
+// TestStartClient: exit sends what the clients of a process have counted, also after a fork. [SDK-9]
+func TestStartClient(t *testing.T) {
+	s := startServer(t)
+	play(t, s, program(t, "life"), "starts", directory(t), "3")
+	if uses, err := s.Uses("scans"); err != nil || uses != 4*3 {
+		t.Errorf("the server has counted %d; %v", uses, err)
+	}
+}
+
 // TestDeath: a host without handlers ends by its signals, as it would without the library.
 func TestDeath(t *testing.T) {
 	life, s := program(t, "life"), startServer(t)

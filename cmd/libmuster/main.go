@@ -21,8 +21,10 @@ import "C"
 
 import (
 	"fmt"
+	"log"
 	"runtime"
 	"sync"
+	"syscall"
 	"unsafe"
 
 	"muster/internal/build"
@@ -36,7 +38,14 @@ func main() {}
 // holds up no more than others that open, and few threads.
 var opening sync.Mutex
 
+// stderr is the host's standard error. os.Stderr would end the host by SIGPIPE when nobody reads it.
+type stderr struct{}
+
+func (stderr) Write(p []byte) (int, error) { return syscall.Write(syscall.Stderr, p) }
+
 func init() {
+	log.SetOutput(stderr{})
+	log.SetFlags(0)
 	runtime.GOMAXPROCS(min(2, runtime.NumCPU()))
 	if runtime.GOOS == "windows" {
 		return // threads of the host call coreServe
@@ -67,7 +76,8 @@ func init() {
 // waits says whether a request may wait for a server, another process, an addition, or the disk.
 func waits(r *C.struct_muster_request) bool {
 	switch r.operation {
-	case C.OP_OPEN, C.OP_STATE, C.OP_VALID, C.OP_CHECK_IN, C.OP_SEND, C.OP_RELEASE, C.OP_CLOSE:
+	case C.OP_OPEN, C.OP_STATE, C.OP_VALID, C.OP_CHECK_IN, C.OP_SEND, C.OP_RELEASE, C.OP_CLOSE,
+		C.OP_START_CLIENT, C.OP_FINISH:
 		return true
 	}
 	return false
@@ -116,6 +126,14 @@ func serve(r *C.struct_muster_request) *native.Fault {
 		id, bad := native.Open(options((*C.muster_options)(r.structure)))
 		r.client = C.uint64_t(id)
 		return bad
+	case C.OP_START_CLIENT:
+		o := (*C.muster_options)(r.structure)
+		id, bad := native.Start(native.StartOptions{Options: options(o), NoLabel: o.no_label != 0, Quiet: o.quiet != 0})
+		r.client = C.uint64_t(id)
+		return bad
+	case C.OP_FINISH:
+		native.Finish()
+		return nil
 	case C.OP_CLOSE:
 		return native.Close(uint64(r.client), native.Milliseconds(int64(r.number)))
 	}

@@ -1,24 +1,15 @@
 /*
  * muster.h: license an application with a muster server, from C.
  *
- *     muster_options options = {.struct_size = sizeof options};
- *     options.directory   = "/var/lib/reader";     // this application's own
- *     options.license_key = getenv("LICENSE_KEY"); // a setting, given by the operator
- *     options.vendor_key  = VENDOR_KEY;            // built into the application
- *     options.product     = "Reader";
- *     options.version     = 3;
- *     options.modules     = "QR";
- *
  *     muster_client client;
  *     muster_error error = {.struct_size = sizeof error};
- *     if (muster_open(&options, &client, &error) ||
- *         (muster_valid(client, NULL) && muster_check_in(client, 0, &error)))
+ *     if (muster_start_client(license_key, VENDOR_KEY, "Reader", NULL, &client, &error))
  *       return fail(error.text, error.remedy);
- *     muster_start(client, NULL);                  // renews the grant, sends usage
  *     ...
- *     muster_add(client, "QR", 1, &error);         // on disk when it returns, counts once
- *     ...
- *     muster_close(client, 5000, NULL);
+ *     muster_add(client, "QR", 1, &error); // on disk when it returns, counts once
+ *
+ * An application that wants to decide each step calls muster_open, muster_check_in, muster_start
+ * and muster_close instead.
  *
  * RULES FOR ALL FUNCTIONS
  *
@@ -180,7 +171,8 @@ typedef struct muster_options {
                               the application share it. Keep it out of backups and disk images */
   const char *license_key; /* required: the string that the operator gives, a setting */
   const char *vendor_key;  /* required: the text of the vendor's .key.pub file, built into the
-                              application. Several such texts one after the other are fine */
+                              application. Several such texts one after the other are fine, and so is
+                              the one word that follows "PublicKey:" in the file */
   const char *product;     /* required */
   const char *edition;
   const char *deployment;  /* browser, mobile, server, desktop or embedded */
@@ -196,7 +188,26 @@ typedef struct muster_options {
   const char *label;       /* what people call this device, such as its host name: at most 100 bytes, on one
                               line. It can be personal data, so it goes only to a server whose operator has
                               allowed that. Left out: none, and one that was sent before is taken away */
+  uint32_t no_label;       /* for muster_start_client. 1: do not send the host name in the place of a label */
+  uint32_t quiet;          /* for muster_start_client. 1: do not write problems to the standard error */
 } muster_options;
+
+/* muster_start_client licenses an application in one call. It opens a client, checks in unless a stored
+ * grant is valid, and starts the background work. At the end of the program, see muster_finish.
+ *
+ * options may be NULL. Its license_key, vendor_key and product are not read, and these have defaults:
+ *   directory  one of the user for this product and project, below $XDG_STATE_HOME, or else below
+ *              ~/.local/state or %LOCALAPPDATA%. Without such a place: MUSTER_BAD_DIRECTORY
+ *   label      the host name
+ * Problems of the background work go to the standard error, each kind at most once an hour, and to
+ * muster_problem. Several clients for one product and project, in one process or many, are one device. */
+MUSTER_API int32_t muster_start_client(const char *license_key, const char *vendor_key, const char *product,
+                                       const muster_options *options, muster_client *client, muster_error *error);
+
+/* muster_finish ends the background work of all clients of muster_start_client, and sends what waits, for at
+ * most 5 seconds. They stay open, so other threads can still count; the next run sends that. On Linux,
+ * exit() and the end of main call it. On Windows call it yourself, or muster_close, but not from DllMain. */
+MUSTER_API void muster_finish(void);
 
 /* muster_open opens a client and stores it in *client; on an error that is 0. It reads the
  * directory and does not connect. A grant of the last run is still good: see muster_valid. */

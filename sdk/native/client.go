@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
@@ -21,6 +22,14 @@ type Client struct {
 	end   context.CancelFunc // ends every call that talks to a server
 
 	background background
+	report     func(error) // logs a problem; only clients of [Start] have it
+	finished   atomic.Bool // by [Finish], and nothing was added since
+}
+
+func newClient(s *spool.Spool) *Client {
+	c := &Client{spool: s}
+	c.ctx, c.end = context.WithCancel(context.Background())
+	return c
 }
 
 const (
@@ -155,6 +164,7 @@ func (c *Client) Add(module string, count int64) *Fault {
 	case !utf8.ValidString(module):
 		return fault(NotUTF8, "the module is not UTF-8")
 	}
+	defer c.finished.Store(false)
 	return faultOf(c.spool.Add(module, uint32(count)), DiskFailed)
 }
 
@@ -240,13 +250,14 @@ func (c *Client) Start() {
 	go func() {
 		defer close(ended)
 		failed := func(err error) {
-			if ctx.Err() == nil {
-				b.add(faultOf(err, Unreachable))
+			b.add(faultOf(err, Unreachable))
+			if c.report != nil {
+				c.report(err)
 			}
 		}
 		for {
 			err := guarded(func() error { c.spool.Run(ctx, failed); return nil })
-			if err == nil {
+			if err == nil || ctx.Err() != nil {
 				return
 			}
 			failed(err)
@@ -307,6 +318,9 @@ var clients = struct {
 
 // Open opens a client on a directory and returns its number. It does not connect.
 func Open(o Options) (uint64, *Fault) {
+	if o.Directory == "" {
+		return 0, fault(BadOption, "the directory is missing")
+	}
 	options, bad := o.spool()
 	if bad != nil {
 		return 0, bad
@@ -315,13 +329,16 @@ func Open(o Options) (uint64, *Fault) {
 	if err != nil {
 		return 0, openFault(err)
 	}
-	c := &Client{spool: s}
-	c.ctx, c.end = context.WithCancel(context.Background())
+	return register(newClient(s)), nil
+}
+
+// register gives a client its number.
+func register(c *Client) uint64 {
 	clients.Lock()
 	defer clients.Unlock()
 	clients.last++
 	clients.byID[clients.last] = c
-	return clients.last, nil
+	return clients.last
 }
 
 // openFault is why a spool could not be opened.
@@ -329,7 +346,11 @@ func openFault(err error) *Fault {
 	if license.KindOf(err) == license.UnsupportedVersion {
 		return fault(NewerLicenseKey, plain(err))
 	}
-	f := faultOf(err, BadOption)
+	return directoryFault(faultOf(err, BadOption))
+}
+
+// directoryFault blames the directory for a disk that fails while a client opens.
+func directoryFault(f *Fault) *Fault {
 	if f.Code == DiskFailed {
 		return fault(BadDirectory, f.What)
 	}
@@ -346,6 +367,19 @@ func Find(id uint64) (*Client, *Fault) {
 	return nil, fault(Closed, "this client was closed, or never opened")
 }
 
+// sendLast ends the background work and sends, without trying again where no server answers.
+func (c *Client) sendLast(timeout time.Duration) *Fault {
+	bad := c.call(timeout, func(ctx context.Context) error {
+		c.background.stop() // it may be waiting for a server
+		c.spool.Hurry()
+		return c.spool.Send(ctx)
+	})
+	if bad != nil && c.spool.Unsent() == 0 && (bad.away() || bad.Code == Code(protocol.SeatFreed)) {
+		return nil // nothing waits for the next run
+	}
+	return bad
+}
+
 // Close sends what is counted, for at most sending, and closes the client; 0 does not
 // send. The client is closed in any case: an error only says that usage waits on disk
 // for the next run. Calls of other threads that talk to a server end at once.
@@ -355,14 +389,7 @@ func Close(id uint64, sending time.Duration) *Fault {
 		return bad
 	}
 	if sending != 0 {
-		bad = c.call(sending, func(ctx context.Context) error {
-			c.background.stop() // it may be waiting for a server
-			c.spool.Hurry()
-			return c.spool.Send(ctx)
-		})
-		if bad != nil && c.spool.Unsent() == 0 && (bad.away() || bad.Code == Code(protocol.SeatFreed)) {
-			bad = nil // nothing waits for the next run
-		}
+		bad = c.sendLast(sending)
 	}
 	clients.Lock()
 	_, open := clients.byID[id]

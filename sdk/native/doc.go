@@ -7,6 +7,8 @@
 //	err = c.Add("QR", 1)
 //	err = native.Close(id, 5*time.Second)
 //
+// [Start] does the first steps in one call, and [Finish] sends for its clients at the end of the program.
+//
 // A client is named by a number that is never given twice: a call with one that was
 // closed, or that never was, gets an error instead of another client. Every error is
 // a [*Fault] with a stable [Code], and what a person can do next. Every call that

@@ -15,7 +15,7 @@ import (
 type Options struct {
 	Directory  string
 	LicenseKey string
-	VendorKey  string // the text of one or more public key files, one after the other
+	VendorKey  string // see [spool.VendorKeys]
 	Product    string
 	Version    uint32
 	Edition    string
@@ -41,9 +41,11 @@ func (o *Options) spool() (so spool.Options, bad *Fault) {
 	if _, err := license.ParseLicenseKey(o.LicenseKey); err != nil {
 		return so, keyFault(err)
 	}
-	if so.Vendor, bad = ring(o.VendorKey); bad != nil {
-		return so, bad
+	ring, err := spool.VendorKeys(o.VendorKey)
+	if err != nil {
+		return so, fault(BadVendorKey, err.Error())
 	}
+	so.Vendor = ring
 	so.Use = client.Use{
 		Product: o.Product, Version: o.Version, Edition: o.Edition, Deployment: o.Deployment,
 		Modules: list(o.Modules), Validation: o.Validation, Instances: o.Instances,
@@ -74,7 +76,7 @@ func (o *Options) checkTexts() *Fault {
 		name, text string
 		needed     bool
 	}{
-		{"directory", o.Directory, true}, {"license key", o.LicenseKey, true}, {"vendor key", o.VendorKey, true},
+		{"directory", o.Directory, false}, {"license key", o.LicenseKey, true}, {"vendor key", o.VendorKey, true},
 		{"product", o.Product, true}, {"edition", o.Edition, false}, {"deployment", o.Deployment, false},
 		{"modules", o.Modules, false}, {"charge way", o.ChargeWay, false}, {"validation", o.Validation, false},
 		{"client UUID", o.UUID, false}, {"label", o.Label, false},
@@ -87,32 +89,6 @@ func (o *Options) checkTexts() *Fault {
 		}
 	}
 	return nil
-}
-
-// keyTitle begins a public key file.
-const keyTitle = "muster vendor key"
-
-// ring holds the keys of a text of one or more public key files.
-func ring(text string) (*license.KeyRing, *Fault) {
-	ring := &license.KeyRing{}
-	files := strings.Split(text, keyTitle)
-	if len(files) > 1 { // else it is something else, and its fault says what
-		files[1] = files[0] + keyTitle + files[1]
-		files = files[1:]
-		for i := range files[1:] {
-			files[i+1] = keyTitle + files[i+1]
-		}
-	}
-	for _, file := range files {
-		key, err := license.ParsePublicKey([]byte(file))
-		if err == nil {
-			err = ring.Add(key)
-		}
-		if err != nil {
-			return nil, fault(BadVendorKey, "vendor key: "+err.Error())
-		}
-	}
-	return ring, nil
 }
 
 // list takes names apart as a license file does.

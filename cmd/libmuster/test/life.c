@@ -120,6 +120,30 @@ static void leave(const char *directory) {
   exit(0);
 }
 
+static muster_client started(const char *directory) {
+  muster_options o = reader(directory);
+  muster_client c;
+  WANT(MUSTER_OK, muster_start_client(o.license_key, o.vendor_key, o.product, &o, &c, &error));
+  WANT(MUSTER_OK, muster_add(c, "QR", number, &error));
+  return c;
+}
+
+/* Four clients that nobody closes: two of this process, and one of each of two children. A third child only exits. */
+static void starts(const char *directory) {
+  muster_client c = started(directory);
+  started(directory);
+  for (int child = 0; child < 3; child++) {
+    int status;
+    pid_t pid = fork();
+    if (!pid) {
+      WANT(MUSTER_FORKED, muster_add(c, "QR", 1, &error));
+      if (child) started(directory);
+      exit(0);
+    }
+    CHECK(waitpid(pid, &status, 0) == pid && status == 0);
+  }
+}
+
 /* A second copy of the library beside this one, as two plug-ins bring it. */
 static void twice(const char *directory) {
   typedef int32_t (*opener)(const muster_options *, muster_client *, muster_error *);
@@ -296,6 +320,7 @@ int main(int argc, char **argv) {
   else if (!strcmp(argv[1], "openings")) openings(argv[2]);
   else if (!strcmp(argv[1], "forks")) forks(argv[2]);
   else if (!strcmp(argv[1], "leave")) leave(argv[2]);
+  else if (!strcmp(argv[1], "starts")) starts(argv[2]);
   else if (!strcmp(argv[1], "twice")) twice(argv[2]);
   else if (!strcmp(argv[1], "signals-before")) signals(argv[2], 1);
   else if (!strcmp(argv[1], "signals-after")) signals(argv[2], 0);

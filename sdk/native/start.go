@@ -1,0 +1,84 @@
+package native
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"muster/client/spool"
+)
+
+// StartOptions are those of [Start]. Directory and Label may be empty: see [spool.StartOptions].
+type StartOptions struct {
+	Options
+	NoLabel bool // not even the host name
+	Quiet   bool // problems are not logged; [Client.Problem] has them in any case
+}
+
+// Start opens a client, checks in unless a stored grant is valid, and begins the background work
+// [SDK-9]. It returns the client's number. Call [Finish] at the end of the program.
+func Start(o StartOptions) (uint64, *Fault) {
+	options, bad := o.spool()
+	if bad != nil {
+		return 0, bad
+	}
+	var report func(error)
+	app, err := spool.Start(o.LicenseKey, o.VendorKey, o.Product, func(so *spool.StartOptions) {
+		if options.Label == "" && !o.NoLabel {
+			options.Label = so.Label
+		}
+		if o.Quiet {
+			so.Problem = func(error) {}
+		}
+		so.Options, so.Manual, report = options, true, so.Problem // a Client's background work survives a panic
+	})
+	if err != nil {
+		return 0, startFault(err)
+	}
+	c := newClient(app.Spool)
+	c.report = report
+	c.Start()
+	return register(c), nil
+}
+
+func startFault(err error) *Fault {
+	if errors.Is(err, spool.ErrNoHome) {
+		text := plain(err) // it ends with its remedy
+		cut := strings.LastIndex(text, ": ")
+		return &Fault{Code: BadDirectory, What: text[:cut], Remedy: text[cut+2:]}
+	}
+	return directoryFault(faultOf(err, Unreachable))
+}
+
+// finishMax is how long the end of a program waits for license servers [SDK-7].
+const finishMax = 5 * time.Second
+
+// Finish ends the background work of all clients of [Start], and sends what waits. They stay open until the
+// process ends: other threads and exit handlers may still count, and the next run sends that. A second call
+// sends only for clients that have counted since.
+func Finish() {
+	clients.RLock()
+	all := slices.Collect(maps.Values(clients.byID))
+	clients.RUnlock()
+	var sending sync.WaitGroup
+	for _, c := range all {
+		if c.report != nil && !c.finished.Swap(true) {
+			sending.Go(c.finish)
+		}
+	}
+	sending.Wait()
+}
+
+func (c *Client) finish() {
+	switch bad := c.sendLast(finishMax); {
+	case bad == nil || bad.Code == Closed:
+	case c.spool.Unsent() > 0:
+		c.report(fmt.Errorf("%w: %s", spool.ErrUnsent, bad.What))
+	default:
+		c.report(bad)
+	}
+}
