@@ -1,17 +1,9 @@
 /// muster.hpp: license an application with a muster server, from C++17.
 ///
-///     muster::Options options;
-///     options.directory = "/var/lib/reader";      // this application's own
-///     options.licenseKey = std::getenv("LICENSE_KEY");
-///     options.vendorKey = VENDOR_KEY;             // built into the application
-///     options.product = "Reader";
-///     options.version = 3;
-///     options.modules = {"QR"};
+///     auto client = muster::start(std::getenv("LICENSE_KEY"), VENDOR_KEY, "Reader");
+///     client.add("QR"); // on disk when it returns, counts once
 ///
-///     muster::Client client(options);
-///     if (!client.valid()) client.checkIn();
-///     client.start();                             // renews the grant, sends usage
-///     client.add("QR");                           // on disk when it returns, counts once
+/// An application that wants to decide each step makes a Client from Options instead.
 ///
 /// Every function may be called from every thread. Errors are thrown as muster::Error.
 /// muster.h says more about each call; link with libmuster.
@@ -20,6 +12,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <cstdio>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -74,6 +67,8 @@ struct Options {
   Copied copied = Copied::Continues;
   Milliseconds farewell{5000};  ///< how long the destructor may send what was added
   std::string label;            ///< what people call this device, such as its host name
+  bool noLabel = false;         ///< for start: do not send the host name in the place of a label
+  bool quiet = false;           ///< for start: do not write problems to the standard error
 };
 
 struct Grant {
@@ -97,35 +92,19 @@ struct State {
 class Client {
  public:
   /// Opens the directory. It does not connect.
-  explicit Client(const Options& o) : farewell_(o.farewell) {
-    std::string modules;
-    for (const auto& name : o.modules) modules += name + ",";
-    muster_options options{};
-    options.struct_size = sizeof options;
-    options.version = o.version;
-    options.directory = o.directory.c_str();
-    options.license_key = o.licenseKey.c_str();
-    options.vendor_key = o.vendorKey.c_str();
-    options.product = o.product.c_str();
-    options.edition = o.edition.c_str();
-    options.deployment = o.deployment.c_str();
-    options.modules = modules.c_str();
-    options.charge_way = o.chargeWay.c_str();
-    options.validation = o.validation.c_str();
-    options.client_uuid = o.clientUuid.c_str();
-    options.instances = o.instances;
-    options.copied = static_cast<std::uint32_t>(o.copied);
-    options.label = o.label.c_str();
-    call([&](muster_error* e) { return muster_open(&options, &client_, e); });
-  }
-  Client(Client&& other) noexcept : client_(std::exchange(other.client_, 0)), farewell_(other.farewell_) {}
+  explicit Client(const Options& o) : Client(o, muster_open) {}
+  Client(Client&& other) noexcept
+      : client_(std::exchange(other.client_, 0)), farewell_(other.farewell_), reports_(other.reports_) {}
   Client& operator=(Client&& other) noexcept {
     std::swap(client_, other.client_);
     std::swap(farewell_, other.farewell_);
+    std::swap(reports_, other.reports_);
     return *this;
   }
   ~Client() {
-    if (client_) muster_close(client_, farewell_.count(), nullptr);
+    muster_error e = fresh();
+    if (client_ && muster_close(client_, farewell_.count(), &e) && reports_ && e.code != MUSTER_FORKED)
+      std::fprintf(stderr, "muster: usage is kept on disk for the next run: %s\n", e.text);
   }
 
   /// Asks the server for a grant. A time-out of 0 is the default of 10 seconds.
@@ -180,6 +159,33 @@ class Client {
   }
 
  private:
+  friend Client start(Text licenseKey, std::string vendorKey, std::string product, Options options);
+
+  template <class Open>
+  Client(const Options& o, Open open) : farewell_(o.farewell) {
+    std::string modules;
+    for (const auto& name : o.modules) modules += name + ",";
+    muster_options options{};
+    options.struct_size = sizeof options;
+    options.version = o.version;
+    options.directory = o.directory.c_str();
+    options.license_key = o.licenseKey.c_str();
+    options.vendor_key = o.vendorKey.c_str();
+    options.product = o.product.c_str();
+    options.edition = o.edition.c_str();
+    options.deployment = o.deployment.c_str();
+    options.modules = modules.c_str();
+    options.charge_way = o.chargeWay.c_str();
+    options.validation = o.validation.c_str();
+    options.client_uuid = o.clientUuid.c_str();
+    options.instances = o.instances;
+    options.copied = static_cast<std::uint32_t>(o.copied);
+    options.label = o.label.c_str();
+    options.no_label = o.noLabel;
+    options.quiet = o.quiet;
+    call([&](muster_error* e) { return open(&options, &client_, e); });
+  }
+
   static Time at(std::int64_t ms) { return Time(Milliseconds(ms)); }
   static muster_error fresh() {
     muster_error e{};
@@ -194,7 +200,23 @@ class Client {
 
   muster_client client_ = 0;
   Milliseconds farewell_;
+  bool reports_ = false;
 };
+
+/// Licenses an application in one call: opens a client, checks in unless a stored grant is valid, and starts
+/// the background work. Keep the client while the application runs. muster_start_client has the defaults.
+[[nodiscard]] inline Client start(Text licenseKey, std::string vendorKey, std::string product, Options options) {
+  Client client(options, [&](const muster_options* o, muster_client* made, muster_error* e) {
+    return muster_start_client(licenseKey.c_str(), vendorKey.c_str(), product.c_str(), o, made, e);
+  });
+  client.reports_ = !options.quiet;
+  return client;
+}
+
+/// The same, with all defaults.
+[[nodiscard]] inline Client start(Text licenseKey, std::string vendorKey, std::string product) {
+  return start(std::move(licenseKey), std::move(vendorKey), std::move(product), {});
+}
 
 }  // namespace muster
 #endif

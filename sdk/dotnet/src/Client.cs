@@ -7,14 +7,8 @@ namespace Muster
 {
     /// <summary>One application on one device.</summary>
     /// <example><code>
-    /// using (var client = new Client(new Options {
-    ///     Directory = "/var/lib/reader", LicenseKey = licenseKey, VendorKey = VendorKey,
-    ///     Product = "Reader", Version = 3, Modules = new[] { "QR" } }))
-    /// {
-    ///     if (!client.IsValid) client.CheckIn();  // a grant of the last run may still be good
-    ///     client.Start();                         // renews the grant and sends usage in the background
-    ///     client.Add("QR");                       // on disk when it returns, counted once
-    /// }
+    /// var client = Client.Start(licenseKey, VendorKey, "Reader");
+    /// client.Add("QR"); // on disk when it returns, counted once
     /// </code></example>
     /// <remarks>
     /// Every method may be called from every thread. Errors are MusterExceptions. Time-outs are 10 seconds unless
@@ -22,10 +16,33 @@ namespace Muster
     /// </remarks>
     public sealed class Client : IDisposable
     {
+        private static int hooked;
         private readonly ClientHandle handle;
 
-        /// <summary>Opens the directory. This does not connect.</summary>
-        public Client(Options o)
+        private delegate int Opener(ref Native.OptionsStruct options, out IntPtr client, byte[] error);
+
+        /// <summary>Opens the directory, for an application that decides each step. This does not connect.</summary>
+        public Client(Options o) : this(new ClientHandle(Open(o, Native.muster_open), owns: true)) { }
+
+        private Client(ClientHandle handle) => this.handle = handle;
+
+        /// <summary>
+        /// Licenses an application in one call. It checks in unless a stored grant is valid, renews and sends in the
+        /// background, and sends what waits when the process exits. The default directory is one of the user for this
+        /// product and project. Problems of the background work go to the standard error, and to Problem.
+        /// </summary>
+        /// <remarks>LicenseKey, VendorKey and Product of the options are not read.</remarks>
+        public static Client Start(string licenseKey, string vendorKey, string product, Options options = null)
+        {
+            Opener start = (ref Native.OptionsStruct o, out IntPtr made, byte[] error) => Native.muster_start_client(
+                Native.Bytes(licenseKey), Native.Bytes(vendorKey), Native.Bytes(product), ref o, out made, error);
+            var client = new Client(new ClientHandle(Open(options ?? new Options(), start), owns: false));
+            if (Interlocked.Exchange(ref hooked, 1) == 0)
+                AppDomain.CurrentDomain.ProcessExit += (sender, e) => Native.muster_finish();
+            return client;
+        }
+
+        private static IntPtr Open(Options o, Opener open)
         {
             using (var texts = new Texts())
             {
@@ -36,11 +53,12 @@ namespace Muster
                     Product = texts.Add(o.Product), Edition = texts.Add(o.Edition), Deployment = texts.Add(o.Deployment),
                     Modules = texts.Add(string.Join(",", o.Modules)), ChargeWay = texts.Add(o.ChargeWay),
                     Validation = texts.Add(o.Validation), ClientUuid = texts.Add(o.ClientUuid),
-                    Instances = o.Instances, Copied = (int)o.Copied, Label = texts.Add(o.Label)
+                    Instances = o.Instances, Copied = (int)o.Copied, Label = texts.Add(o.Label),
+                    NoLabel = o.Label == "" ? 1 : 0, Quiet = o.Quiet ? 1 : 0
                 };
                 var client = IntPtr.Zero;
-                Call(error => Native.muster_open(ref options, out client, error));
-                handle = new ClientHandle(client);
+                Call(error => open(ref options, out client, error));
+                return client;
             }
         }
 

@@ -11,6 +11,9 @@ namespace Muster
         private const string Library = "muster";
 
         [DllImport(Library)] internal static extern int muster_open(ref OptionsStruct options, out IntPtr client, byte[] error);
+        [DllImport(Library)] internal static extern int muster_start_client(
+            byte[] licenseKey, byte[] vendorKey, byte[] product, ref OptionsStruct options, out IntPtr client, byte[] error);
+        [DllImport(Library)] internal static extern void muster_finish();
         [DllImport(Library)] internal static extern int muster_check_in(ClientHandle client, long timeout, byte[] error);
         [DllImport(Library)] internal static extern int muster_valid(ClientHandle client, byte[] error);
         [DllImport(Library)] internal static extern int muster_add(ClientHandle client, byte[] module, long count, byte[] error);
@@ -32,6 +35,7 @@ namespace Muster
             internal IntPtr Directory, LicenseKey, VendorKey, Product, Edition, Deployment, Modules, ChargeWay, Validation, ClientUuid;
             internal int Instances, Copied;
             internal IntPtr Label;
+            internal int NoLabel, Quiet;
         }
 
         [StructLayout(LayoutKind.Sequential)]
@@ -99,10 +103,10 @@ namespace Muster
         public void Dispose() => pinned.ForEach(handle => handle.Free());
     }
 
-    /// <summary>An open client. It is closed when the last reference to it is gone, and never during a call.</summary>
+    /// <summary>An open client. If the handle owns it, it is closed when the last reference is gone, never during a call.</summary>
     internal sealed class ClientHandle : SafeHandle
     {
-        internal ClientHandle(IntPtr client) : base(IntPtr.Zero, true) => SetHandle(client);
+        internal ClientHandle(IntPtr client, bool owns) : base(IntPtr.Zero, owns) => SetHandle(client);
 
         /// <summary>Sends for at most some milliseconds, and closes. Calls that are under way end; Dispose would wait for them.</summary>
         internal int End(long sending, byte[] error)

@@ -16,8 +16,8 @@ namespace Muster
     }
 
     /// <summary>
-    /// What a client is opened with. Directory, LicenseKey, VendorKey and Product are required. Product, Version,
-    /// Edition, Deployment, Modules and ChargeWay have to match an item of the license.
+    /// What a client is opened with. The constructor needs Directory, LicenseKey, VendorKey and Product.
+    /// Product, Version, Edition, Deployment, Modules and ChargeWay have to match an item of the license.
     /// </summary>
     public sealed class Options
     {
@@ -56,7 +56,13 @@ namespace Muster
 
         public Copied Copied { get; set; }
 
-        /// <summary>What people call this device, such as its host name. It goes only to a server whose operator has allowed that.</summary>
+        /// <summary>
+        /// What people call this device. It goes only to a server whose operator has allowed that. Without it, a client
+        /// that is started in one call sends the host name; "" is none.
+        /// </summary>
         public string Label { get; set; }
+
+        /// <summary>Whether a client that is started in one call keeps its problems off the standard error.</summary>
+        public bool Quiet { get; set; }
     }
 }

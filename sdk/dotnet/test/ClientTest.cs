@@ -175,6 +175,25 @@ namespace Muster.Tests
 
         private void Forget() => new Client(server.Reader(home));
 
+        [Test]
+        public void StartedClientOutlivesItsLastReference()
+        {
+            StartAndForget();
+            GC.Collect();
+            GC.WaitForPendingFinalizers();
+            Native.muster_finish(); // as the end of the process does
+            Assert.AreEqual(3, server.Uses);
+            Refused(Code.PRODUCT_MISMATCH, () => Client.Start(server.LicenseKey, server.VendorKey, "Other", server.Reader(home)));
+        }
+
+        /// <summary>On a thread of its own, so that no stack holds the client.</summary>
+        private void StartAndForget()
+        {
+            var thread = new Thread(() => Client.Start(server.LicenseKey, server.VendorKey, "Reader", server.Reader(home)).Add("QR", 3));
+            thread.Start();
+            thread.Join();
+        }
+
         /// <summary>The example of the manual runs.</summary>
         [Test]
         public void Example()

@@ -1,11 +1,9 @@
 """License an application with a muster server.
 
->>> with muster.Client(directory="/var/lib/reader", license_key=os.environ["LICENSE_KEY"],
-...                    vendor_key=VENDOR_KEY, product="Reader", version=3, modules=["QR"]) as client:
-...     if not client.valid:      # a grant of the last run may still be good
-...         client.check_in()
-...     client.start()            # renews the grant and sends usage in the background
-...     client.add("QR")          # on disk when it returns, counted once
+>>> client = muster.start(os.environ["LICENSE_KEY"], VENDOR_KEY, "Reader")
+>>> client.add("QR")  # on disk when it returns, counted once
+
+An application that wants to decide each step makes a `Client` instead.
 
 Every method may be called from every thread. `AsyncClient` is the same for asyncio.
 
@@ -16,7 +14,7 @@ parent that only imports this module costs its children nothing.
 """
 
 from ._aio import AsyncClient
-from ._client import Client, Copied, Grant, State, version
+from ._client import Client, Copied, Grant, State, start, version
 from ._errors import Code, MusterError
 
-__all__ = ["AsyncClient", "Client", "Code", "Copied", "Grant", "MusterError", "State", "version"]
+__all__ = ["AsyncClient", "Client", "Code", "Copied", "Grant", "MusterError", "State", "start", "version"]

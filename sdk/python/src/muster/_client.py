@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime, timezone
 from enum import IntEnum
 from types import TracebackType
-from typing import Iterable, NoReturn, Optional, Type, Union
+from typing import Any, Iterable, NoReturn, Optional, Type, Union
 
 from . import _native
 from ._errors import Code, MusterError
@@ -64,6 +64,7 @@ class Client:
     """
 
     _id = 0
+    _started = False  # by `start`: the client lives until the program ends
 
     def __init__(
         self,
@@ -84,16 +85,10 @@ class Client:
         label: str = "",
     ) -> None:
         """Open the directory. This does not connect."""
-        if isinstance(modules, str):
-            raise TypeError("modules is a list of names")
-        for name, number in ("version", version), ("instances", instances):
-            if not 0 <= number < 2**32:
-                raise ValueError(f"{name} is {number}, expected 0 to {2**32 - 1}")
-        options = _native.Options(
-            version=version, directory=_bytes(os.fspath(directory)), license_key=_bytes(license_key),
-            vendor_key=_bytes(vendor_key), product=_bytes(product), edition=_bytes(edition), deployment=_bytes(deployment),
-            modules=_bytes(",".join(modules)), charge_way=_bytes(charge_way), validation=_bytes(validation),
-            client_uuid=_bytes(client_uuid), instances=instances, copied=copied, label=_bytes(label),
+        options = _options(
+            modules, version=version, directory=os.fspath(directory), license_key=license_key, vendor_key=vendor_key,
+            product=product, edition=edition, deployment=deployment, charge_way=charge_way, validation=validation,
+            client_uuid=client_uuid, instances=instances, copied=copied, label=label,
         )
         client = ctypes.c_uint64()
         _native.call("muster_open", options, client)
@@ -114,7 +109,7 @@ class Client:
         raise TypeError("a muster.Client can't be copied or pickled: open one in each process")
 
     def __del__(self) -> None:
-        if self._id:
+        if self._id and not self._started:
             _native.problem("muster_close", self._id, 0)
 
     def check_in(self, timeout: Optional[float] = None) -> Grant:
@@ -180,6 +175,56 @@ class Client:
             s.text("client_uuid"), _time(s.now_ms), _time(s.renew_at_ms) if s.renew_at_ms else None, s.unsent, s.dropped,
             s.text("damaged"),
         )
+
+
+def start(
+    license_key: str,
+    vendor_key: str,
+    product: str,
+    *,
+    version: int = 0,
+    modules: Iterable[str] = (),
+    directory: Union[str, "os.PathLike[str]"] = "",
+    label: Optional[str] = None,
+    quiet: bool = False,
+    edition: str = "",
+    deployment: str = "",
+    charge_way: str = "",
+    validation: str = "",
+    client_uuid: str = "",
+    instances: int = 0,
+    copied: Copied = Copied.CONTINUES,
+) -> Client:
+    """License an application in one call.
+
+    It checks in unless a stored grant is valid, renews and sends in the background, and sends what waits
+    when the program ends. The options are those of `Client`, with these defaults: a directory of the user
+    for this product and project, and the host name as the label ("" is none). Problems of the background
+    work go to the standard error unless ``quiet`` is set, and to `Client.problem`.
+    """
+    options = _options(
+        modules, version=version, directory=os.fspath(directory), edition=edition, deployment=deployment,
+        charge_way=charge_way, validation=validation, client_uuid=client_uuid, instances=instances, copied=copied,
+        label=label or "", no_label=label == "", quiet=quiet,
+    )
+    number = ctypes.c_uint64()
+    _native.call("muster_start_client", _bytes(license_key), _bytes(vendor_key), _bytes(product), options, number)
+    client = Client.__new__(Client)
+    client._id, client._started = number.value, True
+    return client
+
+
+def _options(modules: Iterable[str], **fields: Any) -> _native.Options:
+    """Check the fields of muster_options, and convert them."""
+    if isinstance(modules, str):
+        raise TypeError("modules is a list of names")
+    types = {field[0]: field[1] for field in _native.Options._fields_}
+    for name, value in fields.items():
+        if types[name] is ctypes.c_char_p:
+            fields[name] = _bytes(value)
+        elif not 0 <= value < 2**32:
+            raise ValueError(f"{name} is {value}, expected 0 to {2**32 - 1}")
+    return _native.Options(modules=_bytes(",".join(modules)), **fields)
 
 
 def version() -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import ctypes
 import functools
 import os
@@ -32,7 +33,7 @@ class Options(Struct):
         ("struct_size", c_uint32), ("version", c_uint32), ("directory", c_char_p), ("license_key", c_char_p),
         ("vendor_key", c_char_p), ("product", c_char_p), ("edition", c_char_p), ("deployment", c_char_p),
         ("modules", c_char_p), ("charge_way", c_char_p), ("validation", c_char_p), ("client_uuid", c_char_p),
-        ("instances", c_uint32), ("copied", c_uint32), ("label", c_char_p),
+        ("instances", c_uint32), ("copied", c_uint32), ("label", c_char_p), ("no_label", c_uint32), ("quiet", c_uint32),
     ]
 
 
@@ -54,6 +55,7 @@ class State(Struct):
 #: The functions, with the types of their arguments before the error.
 FUNCTIONS: dict[str, list[Any]] = {
     "muster_open": [POINTER(Options), POINTER(c_uint64)],
+    "muster_start_client": [c_char_p, c_char_p, c_char_p, POINTER(Options), POINTER(c_uint64)],
     "muster_check_in": [c_uint64, c_int64],
     "muster_valid": [c_uint64],
     "muster_add": [c_uint64, c_char_p, c_int64],
@@ -77,6 +79,8 @@ def library() -> ctypes.CDLL:
         getattr(loaded, function).argtypes = [*arguments, POINTER(Error)]
     loaded.muster_version.restype = c_char_p
     loaded.muster_code_name.restype = c_char_p
+    loaded.muster_finish.restype = None
+    atexit.register(loaded.muster_finish)
     return loaded
 
 

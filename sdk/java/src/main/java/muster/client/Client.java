@@ -6,19 +6,18 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * One application on one device.
  *
  * <pre>{@code
- * try (Client client = Client.open(new Options().directory(Path.of("/var/lib/reader"))
- *     .licenseKey(System.getenv("LICENSE_KEY")).vendorKey(VENDOR_KEY).product("Reader").version(3).modules("QR"))) {
- *   if (!client.isValid()) client.checkIn(); // a grant of the last run may still be good
- *   client.start();                          // renews the grant and sends usage in the background
- *   client.add("QR", 1);                     // on disk when it returns, counted once
- * }
+ * Client client = Client.start(System.getenv("LICENSE_KEY"), VENDOR_KEY, "Reader");
+ * client.add("QR", 1); // on disk when it returns, counted once
  * }</pre>
+ *
+ * <p>An application that wants to decide each step calls {@link #open} instead.
  *
  * <p>Every method may be called from every thread. Errors are {@link MusterException}s.
  */
@@ -26,11 +25,42 @@ public final class Client implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("muster");
   /** For calls without a time-out: 10 seconds. */
   private static final Duration DEFAULT = Duration.ZERO;
+  private static final AtomicBoolean HOOKED = new AtomicBoolean();
 
   private final AtomicLong id;
 
   private Client(long id) {
     this.id = new AtomicLong(id);
+  }
+
+  /**
+   * Licenses an application in one call. It checks in unless a stored grant is valid, renews and sends in the
+   * background, and sends what waits when the JVM shuts down. The directory is one of the user for this product and
+   * project. Problems of the background work go to the standard error, and to {@link #problem}.
+   */
+  public static Client start(String licenseKey, String vendorKey, String product) {
+    return start(licenseKey, vendorKey, product, new Options());
+  }
+
+  /** Licenses an application in one call, with options. Their license key, vendor key and product are not read. */
+  public static Client start(String licenseKey, String vendorKey, String product, Options options) {
+    LongByReference id = new LongByReference();
+    synchronized (options) { // it holds memory of the call
+      call(error -> Native.LIBRARY.muster_start_client(licenseKey, vendorKey, product, options.fields, id, error));
+    }
+    finishAtShutdown();
+    return new Client(id.getValue());
+  }
+
+  private static void finishAtShutdown() {
+    if (HOOKED.getAndSet(true)) {
+      return;
+    }
+    try {
+      Runtime.getRuntime().addShutdownHook(new Thread(Native.LIBRARY::muster_finish, "muster"));
+    } catch (IllegalStateException shuttingDown) {
+      // The client was started by another hook. The next run sends its usage.
+    }
   }
 
   /** Opens the directory. This does not connect. */
@@ -63,7 +93,7 @@ public final class Client implements AutoCloseable {
     call(error -> Native.LIBRARY.muster_add(id.get(), module, count, error));
   }
 
-  /** Sends what was added. Not needed after {@link #start}. */
+  /** Sends what was added. Not needed after {@link #start()}. */
   public void send() {
     send(DEFAULT);
   }

@@ -14,6 +14,11 @@ interface Native extends Library {
 
   int muster_open(Options options, LongByReference client, Error error);
 
+  int muster_start_client(String licenseKey, String vendorKey, String product, Options options, LongByReference client,
+      Error error);
+
+  void muster_finish();
+
   int muster_check_in(long client, long timeout, Error error);
 
   int muster_valid(long client, Error error);
@@ -73,7 +78,7 @@ interface Native extends Library {
   }
 
   @FieldOrder({"structSize", "version", "directory", "licenseKey", "vendorKey", "product", "edition", "deployment", "modules",
-    "chargeWay", "validation", "clientUuid", "instances", "copied", "label"})
+    "chargeWay", "validation", "clientUuid", "instances", "copied", "label", "noLabel", "quiet"})
   final class Options extends Sized {
     public int version;
     public String directory;
@@ -89,6 +94,8 @@ interface Native extends Library {
     public int instances;
     public int copied;
     public String label;
+    public int noLabel;
+    public int quiet;
   }
 
   @FieldOrder({"structSize", "modules", "issued", "activeUntil", "instances", "inGrace", "project", "licenseId", "itemId", "chargeWay"})

@@ -3,7 +3,7 @@ package muster.client;
 import java.nio.file.Path;
 
 /**
- * What a client is opened with. Directory, license key, vendor key and product are required.
+ * What a client is opened with. {@link Client#open} needs directory, license key, vendor key and product.
  * Product, version, edition, deployment, modules and charge way have to match an item of the
  * license.
  */
@@ -85,9 +85,19 @@ public final class Options {
     return this;
   }
 
-  /** What people call this device, such as its host name. It goes only to a server whose operator has allowed that. */
+  /**
+   * What people call this device. It goes only to a server whose operator has allowed that. Without it, a client
+   * that is started in one call sends the host name; "" is none.
+   */
   public Options label(String text) {
     fields.label = text;
+    fields.noLabel = "".equals(text) ? 1 : 0;
+    return this;
+  }
+
+  /** Whether a client that is started in one call keeps its problems off the standard error. */
+  public Options quiet(boolean quiet) {
+    fields.quiet = quiet ? 1 : 0;
     return this;
   }
 
