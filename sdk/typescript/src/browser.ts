@@ -1,5 +1,5 @@
 /**
- * muster for web pages: `open` a client, check in, count.
+ * muster for web pages: `start` a client and count. Or `open` one, and check in yourself.
  *
  * All tabs of an origin share one state in IndexedDB, by server and product. Pages that came by plain http work too: they
  * have no WebCrypto and no Web Locks, and need neither.
@@ -11,6 +11,7 @@ import { Client, type Options as CommonOptions } from "./client.js";
 import { MusterError } from "./errors.js";
 import { parseLicenseKey } from "./licensekey.js";
 import { inTurn, MemoryStore, type Platform, type Store } from "./platform.js";
+import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 import { newState, type State, unsent } from "./state.js";
 
 export * from "./public.js";
@@ -22,6 +23,21 @@ export interface Options extends CommonOptions {
    * server gets a hash of it.
    */
   user?: string;
+}
+
+export interface StartOptions extends CommonStartOptions, Pick<Options, "user"> {}
+
+/**
+ * Licenses a page in one call. It checks in unless a stored grant is valid, renews and sends in the background, and sends
+ * what waits when the page is hidden or closed.
+ */
+export function start(
+  licenseKey: string,
+  vendorKey: string | string[],
+  product: string,
+  { user, ...options }: StartOptions = {},
+): Promise<Client> {
+  return startWith((common) => open({ ...common, user }), licenseKey, vendorKey, product, options);
 }
 
 /** Opens the license state of this origin, or of a user. It does not wait for a server. */
@@ -70,7 +86,7 @@ async function sendFrom(database: IDBDatabase, options: Options, servers: string
   const of = (name: string) => name === options.use.product || name.replace(/ [0-9a-f]{32}$/, "") === options.use.product;
   const left = (await statesOf(database, servers)).filter(({ name, owner, state }) => name !== own && of(owner) && unsent(state) > 0);
   for (const { name, state } of left) {
-    const other = await Client.start({ ...options, onChange: undefined }, platform(new PageStore(await openDatabase(), name, state.uuid)));
+    const other = await Client.start({ ...options, onChange: undefined, onProblem: undefined }, platform(new PageStore(await openDatabase(), name, state.uuid)));
     await other.close();
   }
 }

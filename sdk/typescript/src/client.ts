@@ -23,19 +23,27 @@ export interface Options {
   label?: string;
   /** Called when `valid`, `grant`, `problem` or `unsent` may have changed. */
   onChange?: (client: Client) => void;
+  /**
+   * Receives the errors of the background work, and "unsent" from `close`. With it, the background work asks each server
+   * once and tries again by its timer, which keeps no program from ending.
+   */
+  onProblem?: (problem: MusterError) => void;
   /** Posts to the server in the place of the platform's own. */
   fetch?: typeof fetch;
 }
 
 const COUNT_MAX = 2 ** 30;
 const CLOSE_MS = 5_000;
+const RENEW_MS = 2_000; // that a start waits for a renewal while its grant is valid
 const PAUSE_MS = 300; // without a further use, before usage gets its number
 const FROZEN_MAX = 8; // changes that wait; usage behind them is added up
 const RETRY_MAX_MS = 5 * 60_000;
 
-/** The label, if it is one that servers keep. */
+/** Whether servers keep a text as a label. */
+export const isLabel = (text: string): boolean => utf8(text).length <= 100 && !/\p{Cc}/u.test(text);
+
 function labelOf({ label = "" }: Options): string {
-  if (utf8(label).length > 100 || /\p{Cc}/u.test(label)) throw new RangeError("a label has at most 100 bytes, on one line");
+  if (!isLabel(label)) throw new RangeError("a label has at most 100 bytes, on one line");
   return label;
 }
 
@@ -58,10 +66,19 @@ interface Counting {
 
 const closed = (): MusterError => new MusterError("closed", "the client is closed", "open a new one");
 
+/** Waits for work, however it ends, for so many milliseconds at most. */
+async function within(wait: number, work: Promise<unknown>): Promise<void> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const over = new Promise<void>((done) => (timer = setTimeout(done, wait)));
+  await Promise.race([work.catch(() => undefined), over]);
+  clearTimeout(timer);
+}
+
 export class Client {
   readonly #device: Device;
   readonly #platform: Platform;
   readonly #onChange: () => void;
+  readonly #onProblem: Options["onProblem"];
   #problem: MusterError | undefined;
   #wanted = false; // there was a check-in: renew the grant
   #failures = 0;
@@ -94,6 +111,8 @@ export class Client {
     this.#device = new Device(platform.store, state, clock, link, [options.vendorKey].flat().flatMap(parseVendorKeys), use, labelOf(options), machineMark(state.uuid, platform.machine));
     this.#platform = platform;
     this.#onChange = () => queueMicrotask(() => options.onChange?.(this)); // an error in it is its own, and no answer to who counts
+    const { onProblem } = options;
+    this.#onProblem = onProblem && ((problem) => queueMicrotask(() => onProblem(problem)));
   }
 
   /** The client UUID, by which operators see the device. */
@@ -135,6 +154,15 @@ export class Client {
   checkIn(): Promise<Grant> {
     this.#wanted = true;
     return this.#contact(() => this.#device.checkIn());
+  }
+
+  /**
+   * Checks in if the application can't work without that. It also gives a renewal that is due a moment: a short program
+   * would never renew in the background.
+   */
+  async getGrant(): Promise<void> {
+    if (!this.valid) await this.checkIn();
+    else if (this.#isDue()) await within(RENEW_MS, this.#work());
   }
 
   /**
@@ -238,10 +266,9 @@ export class Client {
   /** Sends once more, without trying again where no server answers. */
   async #last(wait: number): Promise<void> {
     this.#device.link.hurry();
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const over = new Promise<void>((done) => (timer = setTimeout(done, wait)));
-    await Promise.race([this.#turn(() => this.#device.settle()).catch(() => undefined), over]);
-    clearTimeout(timer);
+    await within(wait, this.#turn(() => this.#device.settle()));
+    if (this.unsent === 0) return;
+    this.#onProblem?.(new MusterError("unsent", "usage is kept on disk for the next run", "connect to the license server then"));
   }
 
   #turn = <T>(work: () => Promise<T>): Promise<T> => this.#platform.turn(work, this.#leaving.signal);
@@ -283,10 +310,14 @@ export class Client {
   }
 
   async #work(): Promise<void> {
+    clearTimeout(this.#timer);
     this.#due = Infinity;
-    await this.#contact(async () => {
+    const work = async () => {
       await this.#device.settle(); // reads what other tabs have done, too
       if (this.#isDue()) await this.#device.checkIn();
-    }).catch(() => undefined); // told as the problem
+    };
+    await this.#contact(this.#onProblem ? () => this.#device.link.once(work) : work).catch((error: unknown) => {
+      if (error instanceof MusterError && !this.#closed) this.#onProblem?.(error); // it is `problem` in any case
+    });
   }
 }

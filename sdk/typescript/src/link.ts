@@ -45,6 +45,7 @@ export class Link {
   readonly #waits = new Set<AbortController>();
   #closed = false;
   #hurries = false;
+  #asksOnce = false;
 
   constructor(options: LinkOptions) {
     this.#options = options;
@@ -97,7 +98,7 @@ export class Link {
         throw new MusterError("license-key", problem.message, "ask the operator for a current license key");
       }
       const wait = Math.max(pause, problem.milliseconds) * (1 + Math.random() / 2);
-      if (this.#closed || this.#hurries || performance.now() + wait > end) throw gaveUp(problem);
+      if (this.#closed || this.#hurries || this.#asksOnce || performance.now() + wait > end) throw gaveUp(problem);
       await this.#within(wait, (over) => new Promise((done) => over.addEventListener("abort", done)));
     }
   }
@@ -105,6 +106,16 @@ export class Link {
   /** From now on each server is asked once: the program ends. */
   hurry(): void {
     this.#hurries = true;
+  }
+
+  /** Runs work in which each server is asked once. */
+  async once(work: () => Promise<void>): Promise<void> {
+    this.#asksOnce = true;
+    try {
+      await work();
+    } finally {
+      this.#asksOnce = false;
+    }
   }
 
   /** Gives up what is under way. */

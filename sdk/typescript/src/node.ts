@@ -1,14 +1,16 @@
 /**
- * muster for Node: `open` a client with a folder, check in, count.
+ * muster for Node: `start` a client and count. Or `open` one with a folder, and check in yourself.
  *
  * All processes of a service on one machine may use the same folder; they are one device. Each machine needs its own.
  */
 
-import { uptime } from "node:os";
-import { Client, type Options as CommonOptions } from "./client.js";
+import { hostname, uptime } from "node:os";
+import { Client, isLabel, type Options as CommonOptions } from "./client.js";
 import { machineFacts } from "./facts.js";
 import { openFolder } from "./folder.js";
+import { makeDefaultFolder } from "./home.js";
 import { inTurn } from "./platform.js";
+import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 
 export * from "./public.js";
 
@@ -26,4 +28,34 @@ export async function open(options: Options): Promise<Client> {
     await store.close();
     throw error;
   }
+}
+
+export interface StartOptions extends CommonStartOptions {
+  /** A folder on a local disk. The default is one of the user, for this product and project. */
+  dir?: string;
+}
+
+const started = new Set<Client>();
+
+function closeStarted(): void {
+  for (const client of started) void client.close();
+  started.clear();
+}
+
+/**
+ * Licenses an application in one call. It checks in unless a stored grant is valid, renews and sends in the background,
+ * and closes when the program has nothing more to do. `process.exit` and signals leave no time for that: the next start
+ * sends the usage then. The label is the host name, unless the options say another; "" is none.
+ */
+export async function start(
+  licenseKey: string,
+  vendorKey: string | string[],
+  product: string,
+  { dir, label = isLabel(hostname()) ? hostname() : "", ...options }: StartOptions = {},
+): Promise<Client> {
+  const opener = async (common: CommonOptions) => open({ ...common, dir: dir ?? (await makeDefaultFolder(licenseKey, product)) });
+  const client = await startWith(opener, licenseKey, vendorKey, product, { label, ...options });
+  if (started.size === 0) process.once("beforeExit", closeStarted);
+  started.add(client);
+  return client;
 }

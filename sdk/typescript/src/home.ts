@@ -1,0 +1,34 @@
+/** The default folder of `start` in Node. It is named as the other SDKs name theirs, with "-node" at its end. */
+
+import { createHash } from "node:crypto";
+import { mkdir } from "node:fs/promises";
+import { homedir } from "node:os";
+import { isAbsolute, join } from "node:path";
+import { MusterError } from "./errors.js";
+import { parseLicenseKey } from "./licensekey.js";
+
+/**
+ * Makes the folder of a product and a project. Its name does not depend on addresses, passwords or vendor keys, so the
+ * device stays the same when they change.
+ */
+export async function makeDefaultFolder(licenseKey: string, product: string): Promise<string> {
+  const { organization, project } = parseLicenseKey(licenseKey);
+  const hash = createHash("sha256").update(`${product}\0${organization}\0${project}`).digest("hex").slice(0, 16);
+  try {
+    const dir = join(stateHome(), "muster", `${product.replace(/[^A-Za-z0-9]+/g, "_").slice(0, 32)}-${hash}-node`);
+    await mkdir(dir, { recursive: true, mode: 0o700 });
+    return dir;
+  } catch (cause) {
+    const what = `there is no directory for the license state (${(cause as Error).message})`;
+    throw new MusterError("not-kept", what, "set XDG_STATE_HOME to a directory that this user may write to", "", { cause });
+  }
+}
+
+/** Where the system's applications keep their state for this user and machine. */
+function stateHome(): string {
+  const { XDG_STATE_HOME = "", LOCALAPPDATA = "" } = process.env;
+  if (isAbsolute(XDG_STATE_HOME)) return XDG_STATE_HOME;
+  if (process.platform === "win32" && LOCALAPPDATA) return LOCALAPPDATA;
+  if (!isAbsolute(homedir())) throw new Error("the user has no home");
+  return join(homedir(), process.platform === "darwin" ? "Library/Application Support" : ".local/state");
+}
