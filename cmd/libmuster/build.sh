@@ -20,9 +20,21 @@ if [ "$platform" != "$($go env GOHOSTOS)/$($go env GOHOSTARCH)" ]; then
   export CC="${cross}gcc"
 fi
 
+version=${VERSION:-$(git -C "$here" describe --tags --always --dirty 2>/dev/null || echo unknown)}
+
+# LIBMUSTER_BUILDS names a directory in which a caller that needs the library several times has it built once.
+if [ -n "${LIBMUSTER_BUILDS-}" ]; then
+  kept=$LIBMUSTER_BUILDS/$GOOS-$GOARCH-$version
+  if [ ! -d "$kept" ]; then
+    fresh=$(mktemp -d "$kept.XXXXXX")
+    LIBMUSTER_BUILDS='' "$here/build.sh" "$fresh" "$platform"
+    mv -T "$fresh" "$kept" 2>/dev/null || rm -r "$fresh" # another build was faster
+  fi
+  exec cp -RP "$kept/." "$out/"
+fi
+
 # The runtime does not send signals to threads (SIGURG, to preempt): the host's own would be
 # woken from their waits. Names come from DNS and /etc/hosts, without libresolv.
-version=${VERSION:-$(git -C "$here" describe --tags --always --dirty 2>/dev/null || echo unknown)}
 flags="-s -w -X runtime.godebugDefault=asyncpreemptoff=1 -X muster/internal/build.version=$version"
 build() { # MODE FILE EXTLDFLAGS
   (cd "$here" && $go build -trimpath -buildvcs=false -tags netgo,osusergo,nethttpomithttp2 -buildmode="$1" \
