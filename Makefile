@@ -15,7 +15,7 @@ SHELL   := /bin/bash -o pipefail
 # What the next release is called: the newest version of the changelog.
 RELEASE  ?= $(shell sed -n 's/^## \[\([0-9][0-9.]*\)\].*/\1/p' CHANGELOG.md | head -1)
 
-.PHONY: compare outages faults help build demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript release keep cross sdk-c sdk-java sdk-dotnet conformance
+.PHONY: compare outages faults help build demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript release keep cross sdk-c sdk-java sdk-dotnet sdk-tutorial conformance
 
 help:
 	@grep -E '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 10
@@ -92,7 +92,9 @@ compare: build ## measure what requests cost the server, beside that of another 
 	rm -r bin/compare
 	bin/muster-bench releases 'bin/muster-$(WITH)'
 
-sdks: build sdk-c sdk-python sdk-java sdk-dotnet sdk-typescript conformance ## build and test the SDKs that this machine has tools for
+sdks: build ## build and test the SDKs that this machine has tools for
+	@builds=$$(mktemp -d) && trap 'rm -rf "$$builds"' EXIT && LIBMUSTER_BUILDS=$$builds \
+	  $(MAKE) --no-print-directory sdk-c sdk-python sdk-java sdk-dotnet sdk-typescript sdk-tutorial conformance
 
 # What is missing is said; SDKS=required makes it a failure.
 SDKS ?=
@@ -117,6 +119,11 @@ sdk-dotnet:
 sdk-typescript:
 	@cd sdk/typescript && if node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2>/dev/null && command -v npm >/dev/null; \
 	  then npm ci --silent --prefer-offline && npm test; else $(call skip,TypeScript: it needs Node 20 or newer with npm); fi
+
+sdk-tutorial: build # "License your first application" in every language, from the packages of a release
+	@if test "$$($(GO) env GOHOSTARCH) $$(command -v g++ javac mvn mcs nunit-console npm zip unzip | wc -l)" = 'amd64 8'; \
+	  then PYTHON=$(PYTHON) $(GO) test -count=1 -timeout 30m -tags packages ./sdk; \
+	  else $(call skip,the tutorial: it needs amd64 with zip and unzip and the tools of all SDKs); fi
 
 LIVES ?= 20
 conformance: # every SDK against a real server: cases, and LIVES random lives of a device

@@ -1,5 +1,5 @@
 // Package sdk_test holds the pages of docs/sdk against the examples, which the tests of each
-// SDK compile and run.
+// SDK compile and run, and follows the tutorial for developers.
 package sdk_test
 
 import (
@@ -14,7 +14,7 @@ import (
 var sources = map[string][]string{
 	"c":      {"c/examples/reader.c"},
 	"cpp":    {"c/examples/reader.cpp"},
-	"python": {"python/examples/reader.py", "python/examples/service.py", "python/examples/pool.py", "python/examples/web.py", "python/examples/tasks.py"},
+	"python": {"python/examples/reader.py", "python/examples/service.py", "python/examples/pool.py", "python/examples/web.py", "python/examples/tasks.py", "python/examples/library.py"},
 	"java":   {"java/src/test/java/example/Reader.java"},
 	"csharp": {"dotnet/examples/Reader.cs"},
 }
@@ -27,7 +27,7 @@ func TestDocumentedCode(t *testing.T) {
 		t.Fatalf("%d pages, %v", len(pages), err)
 	}
 	seen := map[string]int{}
-	for _, page := range pages {
+	for _, page := range append(pages, "../docs/guides/licensing-a-library.md") {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
@@ -47,7 +47,7 @@ func TestDocumentedCode(t *testing.T) {
 }
 
 func standsIn(t *testing.T, code string, files []string) bool {
-	for _, file := range files {
+	for _, file := range append(files, tutorialPage) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

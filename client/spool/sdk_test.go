@@ -25,6 +25,16 @@ import (
 
 // The code of docs/SDK.md, as it stands there.
 
+// started is an application that leaves everything to the SDK.
+func started(licenseKey, vendorKey string) error {
+	app, err := spool.Start(licenseKey, vendorKey, "Reader", spool.WithVersion(3), spool.WithModules("QR"))
+	if err != nil {
+		return err // a text that says what is wrong and what to do
+	}
+	defer app.Close() // sends what waits
+	return work(app.Spool)
+}
+
 // run is an application from its start to its end.
 func run(ctx context.Context, dir, licenseKey string, vendorKey []byte, work func(*spool.Spool) error) error {
 	vendor, err := license.ParsePublicKey(vendorKey) // the vendor's acme.key.pub, built into the application
@@ -158,6 +168,10 @@ func TestApplication(t *testing.T) {
 	}
 	if n := s.streams(); n != 2 {
 		t.Errorf("%d streams, want 2: that of the spool and that of the client", n)
+	}
+	newUser(t)
+	if check(started(s.Key, string(key))); s.uses(1)+s.uses(2) != 8 { // it takes any charge way
+		t.Errorf("%d and %d scans counted, want 8 together", s.uses(1), s.uses(2))
 	}
 	for want, err := range map[string]error{
 		"used up": &client.Error{Code: protocol.LimitExceeded}, "no connection": &net.OpError{Op: "dial", Err: errors.New("refused")}, "not kept": client.ErrNotKept, "expired": &client.Error{Code: protocol.Expired},

@@ -19,7 +19,7 @@ import (
 // TestTutorials does what the tutorials say, line by line, and compares what is printed
 // with what stands there; numbers, ids and dates may differ.
 func TestTutorials(t *testing.T) {
-	for _, journey := range [][]string{{"vendor.md"}, {"activation.md"}, {"operator.md", "developer.md"}} {
+	for _, journey := range [][]string{{"vendor.md"}, {"activation.md"}, {"operator.md"}} {
 		t.Run(journey[0], func(t *testing.T) {
 			t.Parallel()
 			r := newReader(t)
@@ -59,7 +59,7 @@ var programs = func() func(*testing.T) string {
 	return func(t *testing.T) string {
 		once.Do(func() {
 			dir = filepath.Dir(built(t))
-			if out, err := exec.Command("go", "build", "-o", dir+"/", "muster/cmd/muster-vendor", "muster/examples/scanner").CombinedOutput(); err != nil {
+			if out, err := exec.Command("go", "build", "-o", dir+"/", "muster/cmd/muster-vendor").CombinedOutput(); err != nil {
 				t.Fatalf("go build: %v\n%s", err, out)
 			}
 		})
@@ -73,9 +73,6 @@ func (r *reader) follow(name, text string) {
 		r.t.Errorf("%s has no command", name)
 	}
 	for _, block := range consoles(text) {
-		if block == stopTheServer {
-			r.stop()
-		}
 		for _, step := range strings.Split("\n"+block, "\n$ ")[1:] {
 			command, want, _ := strings.Cut(step, "\n")
 			got := r.run(command)
@@ -86,16 +83,11 @@ func (r *reader) follow(name, text string) {
 	}
 }
 
-// stopTheServer is a line of a tutorial that no page shows.
-const stopTheServer = "<!-- stop the server -->"
-
-// consoles are the blocks of a text in no language, and where the server is stopped.
+// consoles are the blocks of a text in no language.
 func consoles(text string) (blocks []string) {
 	open, block := "", ""
 	for line := range strings.Lines(text) {
 		switch bare := strings.TrimSpace(line); {
-		case bare == stopTheServer:
-			blocks = append(blocks, bare)
 		case !strings.HasPrefix(line, "```"):
 			block += line
 		case open != "": // it ends

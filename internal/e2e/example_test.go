@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"muster/bench"
-	"muster/internal/testing/proof"
 	"muster/license"
 )
 
@@ -52,32 +51,5 @@ func TestExample(t *testing.T) { // [CLI-1] [CLI-3]
 		if out, err := scan(strings.Fields(args)...); err == nil || !strings.Contains(out, want) {
 			t.Errorf("scanner %s: %v\n%s", args, err, out)
 		}
-	}
-}
-
-// The page of the SDK begins with a module of one's own: its lines work as typed.
-func TestExampleInNewModule(t *testing.T) {
-	proof.Long(t)
-	page, err := os.ReadFile("../../docs/SDK.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, lines, _ := strings.Cut(string(page), "\n$ ")
-	lines, _, _ = strings.Cut(lines, "\n```")
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	if err := os.Symlink(root, filepath.Join(dir, "muster")); err != nil {
-		t.Fatal(err)
-	}
-	shell := exec.CommandContext(t.Context(), "sh", "-e", "-c", strings.ReplaceAll(lines, "\n$ ", "\n"))
-	shell.Dir = dir
-	if out, err := shell.CombinedOutput(); err != nil {
-		t.Fatalf("%s\n%v\n%s", lines, err, out)
-	}
-	if out, _ := exec.Command(filepath.Join(dir, "reader", "reader"), "many").CombinedOutput(); !strings.Contains(string(out), "how many scans?") {
-		t.Errorf("%s", out)
 	}
 }

@@ -109,16 +109,18 @@ func (b *Browser) fault(format string, args ...any) {
 	}
 }
 
+// Allow lets faults with a text pass from now on; "" lets none pass.
+func (b *Browser) Allow(text string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.awaits = text
+}
+
 // Expect lets a fault with a text pass, while f runs.
 func (b *Browser) Expect(text string, f func()) {
-	set := func(text string) {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.awaits = text
-	}
-	set(text)
+	b.Allow(text)
 	f()
-	set("")
+	b.Allow("")
 }
 
 func (b *Browser) faultless() {
