@@ -223,8 +223,12 @@ func (d *projectPage) key(x *pageRequest, first *itemRow) error {
 		d.Key, d.KeyProblem = nil, err.Error()
 		return nil
 	}
+	if err != nil {
+		return err
+	}
 	d.Key.Warnings = forPortal(d.Key.Warnings)
-	d.Snippets = snippets(first, d.Key.Addresses)
+	values, err := sampleOf(x, d.Key.LicenseKey, first)
+	d.Snippets = snippets(values, d.Key.Addresses)
 	return err
 }
 

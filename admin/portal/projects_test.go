@@ -2,7 +2,7 @@ package portal
 
 import (
 	"fmt"
-	"go/format"
+	"html"
 	"net/http"
 	"regexp"
 	"strings"
@@ -60,24 +60,6 @@ func TestProjects(t *testing.T) { // [PRJ-1]
 	v.done("/projects/2001-docks/enabled", "enabled", "yes").has("The project is enabled")
 	if p := b.projectView("2001-docks"); p.Name != "Yard" || !p.Default || p.Disabled {
 		t.Errorf("%+v", p)
-	}
-}
-
-// The code that a project's page shows is Go as gofmt writes it, and TypeScript, whatever its items are called.
-func TestSnippets(t *testing.T) {
-	odd := &itemRow{Item: admin.Item{Product: "Q\"uoted", Versions: []uint16{3, 11}, Modules: []string{"a\\b"}}}
-	for _, first := range []*itemRow{nil, odd} {
-		code := snippets(first, nil)[0].Code
-		if formatted, err := format.Source([]byte(code)); err != nil || string(formatted) != code {
-			t.Errorf("%v\n%s\nis, formatted:\n%s", err, code, formatted)
-		}
-	}
-	byTCP, byHTTP := snippets(odd, []string{"tcp://a:1"})[1], snippets(odd, []string{"tcp://a:1", "http://a:2"})[1]
-	if want := `product: "Q\"uoted", version: 11, modules: ["a\\b"]`; !strings.Contains(byTCP.Code, want) {
-		t.Errorf("%s\nhas no %s", byTCP.Code, want)
-	}
-	if byTCP.Missing == "" || byHTTP.Missing != "" {
-		t.Errorf("a key without an address for pages: %q, with one: %q", byTCP.Missing, byHTTP.Missing)
 	}
 }
 
@@ -250,6 +232,13 @@ func TestAddresses(t *testing.T) { // [PRJ-4]
 	var key admin.LicenseKey
 	b.call("GET", "projects/"+project+"/key", nil, &key)
 	v.page("/projects/"+project).has("tcp://a.example:4808, udp://a.example:4808", key.LicenseKey)
+	var trusted admin.VendorKeyList
+	b.call("GET", "vendor-keys", nil, &trusted)
+	_, vendorKey, _ := strings.Cut(strings.TrimSpace(trusted.VendorKeys[0].File), "PublicKey: ")
+	program := fmt.Sprintf("license_key = %q\nvendor_key = %q\n", key.LicenseKey, vendorKey)
+	if page := html.UnescapeString(v.page("/projects/" + project).body); !strings.Contains(page, program) {
+		t.Errorf("the page has no program with\n%s", program)
+	}
 	if parsed, err := license.ParseLicenseKey(key.LicenseKey); err != nil || len(parsed.Addresses) != 2 {
 		t.Errorf("%v %v", parsed, err)
 	}
