@@ -75,6 +75,9 @@ func TestSearch(t *testing.T) {
 	if manual.Holds("Import it", "port") || !manual.Holds("Ports", "port") || len(m.Search("?")) > 0 {
 		t.Error("words do not count as a whole")
 	}
+	if manual.Holds("floor of a disk", "disk-floor") || !manual.Holds("disk-floor", "--disk-floor disk") {
+		t.Error("a name is found as a whole, and by its parts")
+	}
 }
 
 var links = regexp.MustCompile(`(?:href|src)="([^"]+)"`)

@@ -20,13 +20,25 @@ var (
 	fillers = wordsOf("a an and do how i is my of the to what")
 )
 
-func wordsOf(text string) words {
-	list := strings.FieldsFunc(sameThing.Replace(strings.ToLower(text)+" "), func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r)
-	})
-	for i := range list {
-		list[i] = singular(list[i])
+// joiners hold the parts of a name together, as in "disk-floor".
+const joiners = "-_"
+
+// wordsOf are the words of a text that is searched. A name is found as a whole, and by each of its parts.
+func wordsOf(text string) words { return sorted(append(split(text, joiners), split(text, "")...)) }
+
+// split cuts a text at everything but letters, digits and the characters of within.
+func split(text, within string) (list []string) {
+	for word := range strings.FieldsFuncSeq(sameThing.Replace(strings.ToLower(text)+" "), func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(within, r)
+	}) {
+		if word = strings.Trim(word, within); word != "" {
+			list = append(list, singular(word))
+		}
 	}
+	return list
+}
+
+func sorted(list []string) words {
 	slices.Sort(list)
 	return slices.Compact(list)
 }
@@ -43,7 +55,7 @@ func singular(word string) string {
 
 // queryOf are the words that a person asks for, without fillers if there are others.
 func queryOf(text string) words {
-	all := wordsOf(text)
+	all := sorted(split(text, joiners))
 	if asked := slices.DeleteFunc(slices.Clone(all), fillers.has); len(asked) > 0 {
 		return asked
 	}
