@@ -270,6 +270,10 @@ func foreign(text, mark string, missing *Error) *Error {
 		}
 		return fault(Syntax, "", "this is %s; choose the file that is asked for here", f.what)
 	}
+	if mark != beginLine && strings.Contains(text, beginLine) {
+		return fault(Syntax, "", "this is a license file, which servers take with \"muster import\"; "+
+			"choose the file that is asked for here")
+	}
 	for _, f := range foreignFiles {
 		if strings.HasPrefix(strings.TrimLeft(text, " \n"), f.begins) {
 			return fault(Syntax, "", "this is %s, not the file that the vendor sent; %s", f.what, f.remedy)

@@ -251,7 +251,7 @@ func TestSignParseRoundTrip(t *testing.T) {
 		if again, err := got.MarshalText(); err != nil || !bytes.Equal(signed, again) {
 			t.Errorf("marshalled to other bytes: %v", err)
 		}
-		if !bytes.Equal(got.unsignedText(), got.SignedText) {
+		if !bytes.Equal(append(got.unsignedText(), enclosed(acmeKey().Public())...), got.SignedText) {
 			t.Errorf("the text is not in normal form")
 		}
 	}

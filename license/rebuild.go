@@ -181,7 +181,8 @@ func rebuilt(text string) (l layout, bad *Error) {
 	l.header.line, l.block.line = lineAt(begin), lineAt(marks[0][0])
 	l.block.fields = blockOrder.fields(text[marks[0][1]:marks[1][0]], lineAt(marks[0][1]))
 	into := &l.header
-	for _, f := range licenseOrder.fields(text[begin:marks[0][0]], l.header.line) {
+	terms, key := cutEnclosed(text[begin:marks[0][0]])
+	for _, f := range licenseOrder.fields(terms, l.header.line) {
 		switch f.Name {
 		case itemsName:
 			continue
@@ -195,7 +196,7 @@ func rebuilt(text string) (l layout, bad *Error) {
 	if !complete || len(l.items) > ItemsMax {
 		return l, licenseFrame.short
 	}
-	l.signed = string(writeText(l.header.fields, l.items))
+	l.signed = string(writeText(l.header.fields, l.items)) + enclosed(key)
 	return l, nil
 }
 

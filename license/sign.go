@@ -232,11 +232,12 @@ type SigningKey interface {
 
 // Sign checks the file's terms, signs text and certificate, fills in what Parse would, and returns the file's text. What
 // Sign returns, Parse reads back as an equal File. Files of status New are signed too, so that a draft cannot be altered.
+// The text encloses the public key: see [EnclosedKey].
 func (f *File) Sign(k SigningKey) ([]byte, error) {
 	if err := f.Check(); err != nil {
 		return nil, err
 	}
-	return f.signText(k, f.unsignedText())
+	return f.signText(k, append(f.unsignedText(), enclosed(k.Public())...))
 }
 
 func (f *File) signText(k SigningKey, text []byte) (signed []byte, err error) {

@@ -46,6 +46,7 @@ func (e *Edit) ImportLicense(file *ParsedLicense, target ImportTarget) (*ImportR
 	case err != nil:
 		return nil, err
 	case p.Outcome == Unchanged:
+		e.trustKeyOf(file)
 		return e.importResult(Unchanged, p.Before.Ordinal, nil, nil), nil
 	}
 	return e.takeOver(file, p.Before, project, target)
@@ -83,7 +84,7 @@ func checkRevision(before *License, file *license.File, text []byte) (same bool,
 	case bytes.Equal(before.Text, text):
 		return true, nil
 	case old.Vendor != "" && old.Vendor != file.Vendor:
-		return false, Refuse(ErrConflict, "KeyId", "license %s was issued by vendor %q, this file is signed by vendor %q", file.LicenseID, old.Vendor, file.Vendor)
+		return false, Refuse(ErrConflict, "KeyId", "license %s was issued by vendor %q, this file is signed by vendor %q: ask that vendor for a license with another id", file.LicenseID, old.Vendor, file.Vendor)
 	case old.OrganizationID != file.OrganizationID && old.OrganizationID != "":
 		return false, Refuse(ErrConflict, "OrganizationID", "license %s belongs to organization %s, this file says %s", file.LicenseID, old.OrganizationID, file.OrganizationID)
 	case file.Revision < old.Revision:
@@ -118,6 +119,7 @@ func (e *Edit) takeOver(parsed *ParsedLicense, before *License, project *Project
 	}
 	was := e.Current() // with the terms that the items had until now
 	e.addModules(file)
+	e.trustKeyOf(parsed)
 	if key, ok := was.Trusted.Lookup(file.KeyID); ok {
 		e.storeVendorKey(key)
 	}
@@ -131,6 +133,13 @@ func (e *Edit) takeOver(parsed *ParsedLicense, before *License, project *Project
 		added = e.addItems(joining, ordinal, project)
 	}
 	return e.importResult(outcome, ordinal, added, project), nil
+}
+
+// trustKeyOf trusts the key of a file from [Catalog.ParseLicenseOf].
+func (e *Edit) trustKeyOf(file *ParsedLicense) {
+	if file.newKey != nil {
+		e.AddVendorKey(file.newKey)
+	}
 }
 
 // joiner is an item that an import appends to a project.
@@ -288,15 +297,33 @@ func (e *Edit) importResult(outcome ImportOutcome, license uint32, added map[uin
 // follows from it alone. Making one takes milliseconds, so it is made before the
 // decider sees the file.
 type ParsedLicense struct {
-	Text  []byte // as it was signed
-	File  *license.File
-	terms map[string]*Terms // of File.Items, by their ids
+	Text   []byte // as it was signed
+	File   *license.File
+	terms  map[string]*Terms // of File.Items, by their ids
+	newKey *ParsedVendorKey  // that an import of the file trusts; nil if its key is trusted
 }
 
 // ParseLicense reads a license file and verifies it by the catalog's vendor keys.
 // Any goroutine may call it.
 func (c *Catalog) ParseLicense(text []byte) (*ParsedLicense, error) {
 	return parseLicense(text, c.Trusted, c.identity)
+}
+
+// ParseLicenseOf is [Catalog.ParseLicense] for a file whose key is not trusted yet. Its import trusts the key [LINK-0].
+func (c *Catalog) ParseLicenseOf(key license.PublicKey, text []byte) (*ParsedLicense, error) {
+	newKey, ring, err := c.withKey(key)
+	if err != nil {
+		return nil, err
+	}
+	p, err := parseLicense(text, ring, c.identity)
+	if license.KindOf(err) == license.UnknownKey {
+		err = fmt.Errorf("the key file has key %s of %s; %w", key.ID, key.Vendor, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p.newKey = newKey
+	return p, nil
 }
 
 func parseLicense(text []byte, trusted *license.KeyRing, server license.ServerIdentity) (*ParsedLicense, error) {
@@ -351,13 +378,19 @@ func (c *Catalog) ParseVendorKey(text []byte) (*ParsedVendorKey, error) {
 	if err != nil {
 		return nil, err
 	}
+	p, _, err := c.withKey(key)
+	return p, err
+}
+
+// withKey finds the imported files that a key verifies, and returns a ring of that key alone.
+func (c *Catalog) withKey(key license.PublicKey) (*ParsedVendorKey, *license.KeyRing, error) {
 	p := &ParsedVendorKey{Key: key}
 	ring := &license.KeyRing{}
 	if known, ok := c.Trusted.Lookup(key.ID); ok {
 		_ = ring.Add(known) // it was added to a ring before
 	}
 	if err := ring.Add(key); err != nil { // another vendor's name for a known key
-		return nil, err
+		return nil, nil, err
 	}
 	for _, l := range c.Licenses {
 		if l == nil || !l.Unverified {
@@ -367,5 +400,5 @@ func (c *Catalog) ParseVendorKey(text []byte) (*ParsedVendorKey, error) {
 			p.licenses = append(p.licenses, read)
 		}
 	}
-	return p, nil
+	return p, ring, nil
 }
