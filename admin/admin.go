@@ -44,6 +44,7 @@ type Config struct {
 	LicenseServer
 	// Cluster is the way to the cluster's nodes. That of a single server returns [ErrNoCluster].
 	Cluster Cluster
+	Remote  RemotePort
 	// Clustered says that the server is a node of one, whose nodes share the logins of browsers.
 	Clustered bool
 
@@ -62,7 +63,8 @@ type Config struct {
 	// URL is the address of the web portal, for links in alerts, until the operator
 	// sets another.
 	URL        string
-	AlertReach outbound.Reach // where messages of alerts may go
+	AlertReach outbound.Reach // where messages of alerts and requests to vendors may go
+	Offline    bool           // no vendor is contacted [LINK-5]
 	// AlertInterval is how often alerts are evaluated by RunAlerts.
 	AlertInterval time.Duration
 
@@ -76,12 +78,13 @@ type Config struct {
 // Admin is the API over one server.
 type Admin struct {
 	*shared
-	store     *objects.Store
-	resources []resource
-	alerting  *alerting
-	keys      *shownKeys
-	events    *listeners
-	api       func() http.Handler // without the checks before it
+	store       *objects.Store
+	resources   []resource
+	alerting    *alerting
+	activations *activations
+	keys        *shownKeys
+	events      *listeners
+	api         func() http.Handler // without the checks before it
 }
 
 // resource is a part of the API.
@@ -105,6 +108,8 @@ func New(c Config) *Admin {
 	keys := &shownKeys{p, objects.NewKind[shownKey](store, objects.ShownKey)}
 	a := &Admin{shared: p, store: store, keys: keys, alerting: newAlerting(p, store), events: newListeners()}
 	a.api = sync.OnceValue(a.mux)
+	a.activations = &activations{shared: p, kind: objects.NewKind[activation](store, objects.Activation)}
+	a.alerting.offers = a.activations.measures
 	signOn := newSignOn(a.alerting, store)
 	a.alerting.first = signOn.warnOfMail
 	a.resources = []resource{
@@ -112,6 +117,7 @@ func New(c Config) *Admin {
 		&vendorKeyAPI{p}, &licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets},
 		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &auditAPI{p.audit}, &undoAPI{p, a.api}, &statisticAPI{p},
 		&reportAPI{p}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},
+		a.activations, &remoteAPI{p},
 	}
 	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{Catalog: c.Catalog, Tallies: c.Tallies, Alerts: a.alerting.alertMetrics}))
 	return a
@@ -135,7 +141,7 @@ func (a *Admin) mux() http.Handler { return rest.Mux(a.routes(), a.serve) }
 // Guarded puts the checks that need no token before other pages of this origin, as before the API.
 func (a *Admin) Guarded(next http.Handler) http.Handler {
 	guard := &web.Guard{
-		Hosts: a.Hosts, AllowHost: "muster serve --admin-host", ProxiedFrom: a.ProxiedFrom, AllowProxy: "muster serve --admin-proxied-from",
+		Hosts: a.Hosts, OtherHost: a.Remote.Name, AllowHost: "muster serve --admin-host", ProxiedFrom: a.ProxiedFrom, AllowProxy: "muster serve --admin-proxied-from",
 		Port: "the admin port", Notices: a.notices, SharedCookies: a.Clustered,
 	}
 	return guard.Before(next)
@@ -183,6 +189,9 @@ func (a *Admin) enter(rt *route, w http.ResponseWriter, r *http.Request) (accoun
 // RunAlerts evaluates alerts every Config.AlertInterval and delivers what is due,
 // until ctx ends.
 func (a *Admin) RunAlerts(ctx context.Context) { a.alerting.run(ctx) }
+
+// RunUpdates asks the vendors of licenses that were activated by code for newer revisions, until ctx ends.
+func (a *Admin) RunUpdates(ctx context.Context) { a.activations.run(ctx) }
 
 // EndEvents ends the streams of events, for they don't end by themselves when an
 // http.Server shuts down.

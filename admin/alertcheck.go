@@ -126,7 +126,11 @@ func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) (lis
 	if err != nil {
 		return nil, err
 	}
-	list = append(list, copies)
+	offers, err := l.offers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list = append(append(list, copies), offers...)
 	for _, p := range cat.Projects {
 		if p == nil {
 			continue

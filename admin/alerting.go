@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -34,7 +35,8 @@ type alerting struct {
 	counts   deliveryCounts
 	feeder   auditFeeder
 	queue    outbound.Queue
-	first    func(context.Context) error // runs before the first evaluation
+	first    func(context.Context) error                     // runs before the first evaluation
+	offers   func(context.Context) ([]alerts.Measure, error) // newer revisions that wait
 }
 
 func newAlerting(p *shared, store *objects.Store) *alerting {
@@ -164,11 +166,7 @@ func (l *alerting) editAlerts(r *http.Request, what string, change func(s *alert
 
 // portalURL is where links in messages lead; it ends with a slash.
 func (l *alerting) portalURL(s *alertSettings) string {
-	base := l.URL
-	if s.Portal != "" {
-		base = s.Portal
-	}
-	return strings.TrimSuffix(base, "/") + "/"
+	return strings.TrimSuffix(cmp.Or(s.Portal, l.Remote.Access().URL, l.URL), "/") + "/"
 }
 
 // The report of each month goes out by mail, to those who get alerts, if the operator wants that [PLAN-4]. A report

@@ -1,8 +1,8 @@
 // Package admin is the HTTP API through which a server is operated.
 //
 // The caller makes an [Admin] with [New], serves [Admin.Handler], puts
-// [Admin.Guarded] before other pages of the same origin, runs [Admin.RunAlerts]
-// beside it, and calls [Admin.EndEvents] when it stops.
+// [Admin.Guarded] before other pages of the same origin, runs [Admin.RunAlerts] and
+// [Admin.RunUpdates] beside it, and calls [Admin.EndEvents] when it stops.
 //
 // Everything under /api/v1 speaks JSON, except license files and vendor keys,
 // which are the texts that people send to each other. A refusal is a problem
@@ -20,8 +20,8 @@
 // access control.
 //
 // These have packages of their own: who may do what (access), what was done (audit),
-// alert rules and messages (alerts), metrics (metrics), and the objects that these
-// keep in the engine (objects).
+// alert rules and messages (alerts), metrics (metrics), the client of a vendor's activation
+// server (vendorapi), and the objects that these keep in the engine (objects).
 //
 // # Before a route
 //

@@ -65,7 +65,7 @@ func (b *bed) Condition() Condition {
 
 func (b *bed) config() Config {
 	return Config{
-		LicenseServer: b, Cluster: noCluster{}, Version: "test", Started: admintest.Noon,
+		LicenseServer: b, Cluster: noCluster{}, Remote: closedPort{}, Version: "test", Started: admintest.Noon,
 		HandshakeKey: b.Identity.HandshakeKey, ID: b.Identity.UUID(), Mode: b.Identity.Mode,
 		Hosts: []string{"licenses.example.com"}, LocalToken: localToken, URL: "http://10.0.0.5:48080", Log: slog.New(slog.NewTextHandler(b.log, nil)),
 	}
@@ -311,3 +311,11 @@ func (b *bed) report(project string, last protocol.Request, count uint32) {
 	}
 	b.lastReport = last
 }
+
+// closedPort is a remote port that stays closed. The real one is tested with a real server.
+type closedPort struct{}
+
+func (closedPort) Access() RemoteAccess     { return RemoteAccess{} }
+func (closedPort) Name() string             { return "" }
+func (closedPort) Open(RemoteSetting) error { return nil }
+func (closedPort) Close() error             { return nil }

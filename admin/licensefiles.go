@@ -1,8 +1,6 @@
 package admin
 
 import (
-	"errors"
-	"io"
 	"net/http"
 	"time"
 
@@ -11,7 +9,6 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/web"
 	"muster/internal/web/rest"
-	"muster/license"
 )
 
 // licenseFileAPI is license files and their import.
@@ -23,10 +20,13 @@ func (a *licenseFileAPI) routes() []route {
 			Query: []string{"archived"}, Summary: "List the imported license files, or those in the archive"},
 		{Method: "POST", Path: "/api/v1/license-files", Needs: access.ScopeWrite,
 			Handler: rest.Gives(a.importLicenseFile).Taking(licenseFileBody), MayCreate: true,
-			Query: []string{"project", "name"}, BodyMax: fileMax + multipartMax, Summary: "Import a license file"},
+			Query: []string{"project", "name", "trust", "key"}, BodyMax: fileMax + multipartMax,
+			Summary: "Import a license file. trust is the fingerprint of its key, if that is new here; key is the " +
+				"text of the vendor's key file, for a license file without its key"},
 		{Method: "POST", Path: "/api/v1/license-file-preview", Needs: access.ScopeWrite,
 			Handler: rest.Gives(a.previewLicenseFile).Taking(licenseFileBody), BodyMax: fileMax + multipartMax,
-			ReadOnly: true, Summary: "Say what an import would do"},
+			Query: []string{"newKey", "key"}, ReadOnly: true,
+			Summary: "Say what an import would do; with newKey=true also if the file's key is not trusted yet"},
 		{Method: "GET", Path: "/api/v1/license-files/{licenseId}", Needs: access.ScopeRead,
 			Handler: rest.Gives(a.showLicenseFile), Summary: "Show an imported license file"},
 		{Method: "PATCH", Path: "/api/v1/license-files/{licenseId}", Needs: access.ScopeWrite,
@@ -65,16 +65,6 @@ type LicenseFileChange struct {
 // LicenseFileList is the answer to GET license-files.
 type LicenseFileList struct {
 	LicenseFiles []LicenseFile `json:"licenseFiles"`
-}
-
-// ImportResult is the answer to an import [IMP-1], [FILE-3].
-type ImportResult struct {
-	Outcome     string      `json:"outcome"` // imported, updated, unchanged
-	LicenseFile LicenseFile `json:"licenseFile"`
-	Items       []Item      `json:"items"`             // of the file
-	Added       []string    `json:"added"`             // names of those that were not known before
-	Project     string      `json:"project,omitempty"` // id of the project that new items went to
-	ProjectName string      `json:"projectName,omitempty"`
 }
 
 func licenseFileView(l *catalog.License) LicenseFile {
@@ -161,143 +151,4 @@ func (a *licenseFileAPI) showLicenseText(w http.ResponseWriter, r *http.Request)
 		return err
 	}
 	return web.WriteText(w, http.StatusOK, l.Text)
-}
-
-func (a *licenseFileAPI) importLicenseFile(r *http.Request) (ImportResult, error) {
-	target, err := importTarget(r)
-	if err != nil {
-		return ImportResult{}, err
-	}
-	text, err := licenseText(r)
-	if err != nil {
-		return ImportResult{}, err
-	}
-	cat, err := a.catalog()
-	if err != nil {
-		return ImportResult{}, err
-	}
-	file, err := cat.ParseLicense(text)
-	if err == nil {
-		err = a.allKnowTerms(r.Context(), file)
-	}
-	if err != nil {
-		return ImportResult{}, err
-	}
-	var result *catalog.ImportResult
-	err = a.Do(r.Context(), func(c *engine.Core) (err error) {
-		before := c.Edit.Current()
-		if result, err = c.Edit.ImportLicense(file, target); err != nil {
-			return err
-		}
-		return a.recordImport(c, r, before, result)
-	})
-	if err != nil {
-		return ImportResult{}, err
-	}
-	if cat, err = a.catalog(); err != nil {
-		return ImportResult{}, err
-	}
-	if result.Outcome == catalog.Imported {
-		rest.Created(r)
-	}
-	return importView(cat, result, a.now()), nil
-}
-
-// recordImport writes into the audit what an import changed; one that changed
-// nothing leaves no entry.
-func (a *licenseFileAPI) recordImport(c *engine.Core, r *http.Request, before *catalog.Catalog, result *catalog.ImportResult) error {
-	if result.Outcome == catalog.Unchanged {
-		return nil
-	}
-	id := result.License.File.LicenseID
-	var was any
-	if l, ok := before.License(id); ok {
-		was = licenseFileView(l)
-	}
-	is := struct {
-		LicenseFile
-		Project string `json:"project,omitempty"` // new items went there
-	}{LicenseFile: licenseFileView(result.License)}
-	if result.Project != nil {
-		is.Project = result.Project.ID
-	}
-	return a.record(c, r, "license-file.import", id, was, is)
-}
-
-// importTarget reads where the items shall go [IMP-1]. Project ids hold a
-// hyphen, so "new" is none.
-func importTarget(r *http.Request) (catalog.ImportTarget, error) {
-	q := r.URL.Query()
-	project, name := q.Get("project"), q.Get("name")
-	switch {
-	case project == "new" && name == "":
-		return catalog.ImportTarget{}, web.RefuseField(http.StatusBadRequest, "bad-parameter", "name", "project=new needs the new project's name; add name=…")
-	case project == "new":
-		return catalog.ImportTarget{NewProject: name}, nil
-	case q.Has("name"):
-		return catalog.ImportTarget{}, web.RefuseField(http.StatusBadRequest, "bad-parameter", "name", "name is the name of a new project; add project=new, or leave name out")
-	case q.Has("project") && project == "":
-		return catalog.ImportTarget{}, web.RefuseField(http.StatusBadRequest, "bad-parameter", "project", "project is empty; give a project's id, or new, or leave it out")
-	}
-	return catalog.ImportTarget{Project: project}, nil
-}
-
-// licenseText reads the file from the body or from the field "file" of a form.
-func licenseText(r *http.Request) ([]byte, error) {
-	if err := web.CheckContentType(r, "text/plain", "multipart/form-data"); err != nil {
-		return nil, err
-	}
-	if web.CheckContentType(r, "text/plain") == nil {
-		return io.ReadAll(http.MaxBytesReader(nil, r.Body, fileMax))
-	}
-	form, err := r.MultipartReader()
-	if err != nil {
-		return nil, badForm(err)
-	}
-	var text []byte
-	for parts := 0; ; parts++ {
-		part, err := form.NextPart()
-		switch {
-		case errors.Is(err, io.EOF) && parts == 1:
-			return text, nil
-		case errors.Is(err, io.EOF):
-			return nil, web.RefuseField(http.StatusBadRequest, "bad-form", "file", "the form has no field \"file\"; send the license file in it")
-		case err != nil:
-			return nil, badForm(err)
-		case part.FormName() != "file" || parts > 0:
-			return nil, web.RefuseField(http.StatusBadRequest, "bad-form", "file", "the form has a field %q too much; it takes one field \"file\"", part.FormName())
-		}
-		if text, err = io.ReadAll(io.LimitReader(part, fileMax+1)); err != nil {
-			return nil, badForm(err)
-		}
-		if len(text) > license.FileSizeMax {
-			return nil, web.Refuse(http.StatusRequestEntityTooLarge, "too-large", "the license file has more than %d bytes, which is the limit; this is probably another file", license.FileSizeMax)
-		}
-	}
-}
-
-// badForm keeps the error of a body that is too large.
-func badForm(err error) error {
-	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
-		return err
-	}
-	return web.Refuse(http.StatusBadRequest, "bad-form", "the form does not read: %v", err)
-}
-
-func importView(cat *catalog.Catalog, result *catalog.ImportResult, now int64) ImportResult {
-	view := ImportResult{
-		Outcome: string(result.Outcome), LicenseFile: licenseFileView(result.License), Items: []Item{}, Added: []string{},
-	}
-	for _, item := range result.Items {
-		if shown, ok := cat.ItemByName(item.Name()); ok { // as published: with its projects and use
-			view.Items = append(view.Items, itemView(cat, shown, now))
-		}
-	}
-	for _, item := range result.Added {
-		view.Added = append(view.Added, item.Name())
-	}
-	if p := result.Project; p != nil {
-		view.Project, view.ProjectName = p.ID, p.Name
-	}
-	return view
 }

@@ -29,6 +29,8 @@ type ImportPreview struct {
 	Removed []string `json:"removed"`
 	// Projects are those that the file's items may be added to.
 	Projects []string `json:"projects"`
+	// NewKey is the key of the file, if the import has to trust it first.
+	NewKey *NewKey `json:"newKey,omitempty"`
 }
 
 // PreviewItem is an item as an import would leave it.
@@ -50,7 +52,14 @@ type TermChange struct {
 }
 
 func (a *licenseFileAPI) previewLicenseFile(r *http.Request) (ImportPreview, error) {
-	text, err := licenseText(r)
+	newKey, err := flagOf(r, "newKey")
+	if err != nil {
+		return ImportPreview{}, err
+	}
+	in, err := a.requestedLicense(r)
+	if err == nil && !newKey {
+		err = in.newKey.confirm("")
+	}
 	if err != nil {
 		return ImportPreview{}, err
 	}
@@ -58,24 +67,20 @@ func (a *licenseFileAPI) previewLicenseFile(r *http.Request) (ImportPreview, err
 	if err != nil {
 		return ImportPreview{}, err
 	}
-	file, err := cat.ParseLicense(text)
-	if err == nil {
-		err = a.allKnowTerms(r.Context(), file)
-	}
+	preview, err := cat.PreviewImport(in.ParsedLicense)
 	if err != nil {
 		return ImportPreview{}, err
 	}
-	preview, err := cat.PreviewImport(file)
-	if err != nil {
-		return ImportPreview{}, err
-	}
-	return previewView(cat, file, preview, a.now())
+	view, err := previewView(cat, in.ParsedLicense, preview, a.now())
+	view.NewKey = in.newKey
+	return view, err
 }
 
 func previewView(cat *catalog.Catalog, file *catalog.ParsedLicense, p *catalog.ImportPreview, now int64) (ImportPreview, error) {
 	items := file.Items()
 	view := ImportPreview{
-		Outcome: string(p.Outcome), LicenseFile: licenseFileView(items[0].License), Items: []PreviewItem{}, Removed: []string{}, Projects: []string{},
+		Outcome: string(p.Outcome), LicenseFile: licenseFileView(items[0].License), Items: []PreviewItem{}, Removed: []string{},
+		Projects: projectIDs(cat, file.File.OrganizationID),
 	}
 	if p.Before != nil {
 		before := licenseFileView(p.Before)
@@ -93,12 +98,18 @@ func previewView(cat *catalog.Catalog, file *catalog.ParsedLicense, p *catalog.I
 			view.Removed = append(view.Removed, old.Name())
 		}
 	}
-	for _, project := range cat.Projects {
-		if project != nil && project.Organization == file.File.OrganizationID {
-			view.Projects = append(view.Projects, project.ID)
+	return view, nil
+}
+
+// projectIDs are the ids of an organization's projects.
+func projectIDs(cat *catalog.Catalog, organization string) []string {
+	ids := []string{}
+	for project := range catalog.All(cat.Projects) {
+		if project.Organization == organization {
+			ids = append(ids, project.ID)
 		}
 	}
-	return view, nil
+	return ids
 }
 
 func previewItem(cat *catalog.Catalog, item *catalog.Item, now int64) (PreviewItem, error) {

@@ -2,7 +2,7 @@ package admin
 
 import (
 	"context"
-	"fmt"
+	"crypto/ed25519"
 	"net/http"
 	"time"
 
@@ -22,6 +22,9 @@ func (a *statementAPI) routes() []route {
 			Summary: "Show which usage statements were made, and what else the next one will say"},
 		{Method: "POST", Path: "/api/v1/statements", Needs: access.ScopeWrite, Handler: rest.Plain(a.export, plainText),
 			Query: []string{"vendor"}, Summary: "Make a usage statement for the vendor, signed by the server"},
+		{Method: "POST", Path: "/api/v1/statement-preview", Needs: access.ScopeWrite, ReadOnly: true,
+			Handler: rest.Plain(a.preview, plainText), Query: []string{"vendor"},
+			Summary: "Show what a usage statement would say now, without a signature"},
 	}
 }
 
@@ -73,26 +76,54 @@ func (a *statementAPI) list(r *http.Request) (StatementList, error) {
 	return answer, nil
 }
 
-// export makes a statement. Only the first step is audited: the statement describes that moment.
 func (a *statementAPI) export(w http.ResponseWriter, r *http.Request) error {
 	q := engine.StatementQuery{Vendor: r.URL.Query().Get("vendor")}
+	text, err := a.statement(r.Context(), &q, func(c *engine.Core) error {
+		return a.record(c, r, "statement.export", "server", nil, Statement{web.UnixTime(q.Made), q.Minutes})
+	})
+	if err != nil {
+		return err
+	}
+	name := "muster-statement-" + web.UnixTime(q.Made).Format("2006-01-02-1504") + ".txt"
+	w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
+	return web.WriteText(w, http.StatusOK, text)
+}
+
+func (a *statementAPI) preview(w http.ResponseWriter, r *http.Request) error {
+	q := engine.StatementQuery{Vendor: r.URL.Query().Get("vendor"), Preview: true}
+	text, err := a.statement(r.Context(), &q, func(*engine.Core) error { return nil })
+	if err != nil {
+		return err
+	}
+	return web.WriteText(w, http.StatusOK, text)
+}
+
+// statement makes a statement. record runs with its first step, since the statement describes that moment. A preview
+// has zeros for a signature: the ledger does not know it, so no vendor may take it.
+func (a *shared) statement(
+	ctx context.Context, q *engine.StatementQuery, record func(*engine.Core) error,
+) ([]byte, error) {
 	for first, done := true, false; !done; first = false {
-		err := a.Do(r.Context(), func(c *engine.Core) (err error) {
+		err := a.Do(ctx, func(c *engine.Core) (err error) {
 			if done, err = q.Step(c); err == nil && first {
-				err = a.record(c, r, "statement.export", "server", nil, Statement{web.UnixTime(q.Made), q.Minutes})
+				err = record(c)
 			}
 			return err
 		})
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
-	text := q.Sign(a.Sign)
-	if len(text) > ledger.SizeMax {
-		return web.Refuse(http.StatusConflict, "too-large", "the statement would have %d bytes, and vendors read up to %d: too many projects used too many modules", len(text), ledger.SizeMax)
+	sign := a.Sign
+	if q.Preview {
+		sign = func([]byte) []byte { return make([]byte, ed25519.SignatureSize) }
 	}
-	w.Header().Set("Content-Disposition", fmt.Sprintf(`attachment; filename="muster-statement-%s.txt"`, web.UnixTime(q.Made).Format("2006-01-02-1504")))
-	return web.WriteText(w, http.StatusOK, text)
+	text := q.Sign(sign)
+	if len(text) > ledger.SizeMax {
+		return nil, web.Refuse(http.StatusConflict, "too-large", "the statement would have %d bytes, and vendors read "+
+			"up to %d: too many projects used too many modules", len(text), ledger.SizeMax)
+	}
+	return text, nil
 }
 
 // Restored is what the audit has of a backup that was restored.

@@ -55,6 +55,7 @@ type ServerOptions struct {
 type Vendor struct {
 	Public license.PublicKey
 	Issue  func(ctx context.Context, server license.UUID) (text []byte, err error)
+	Link   string // activates the license instead, if Issue is nil
 }
 
 // StartServer starts a server, activates a license for it and imports that, by
@@ -86,7 +87,7 @@ func (s *Server) OwnVendor(items [][]license.Field) (v *Vendor, err error) {
 		return nil, err
 	}
 	issue := func(context.Context, license.UUID) ([]byte, error) { return s.License("100001", 1, items) }
-	return &Vendor{s.vendor.Public(), issue}, s.trust(s.vendor.Public())
+	return &Vendor{Public: s.vendor.Public(), Issue: issue}, s.trust(s.vendor.Public())
 }
 
 // trust makes the server start with a vendor's public key.
@@ -176,20 +177,31 @@ func (s *Server) importLicense(ctx context.Context, from *Vendor) error {
 		return err
 	}
 	s.UUID = server.UUID
-	text, err := from.Issue(ctx, s.UUID)
+	project, err := s.getLicense(ctx, from)
 	if err != nil {
 		return err
 	}
-	var imported struct{ Project string }
-	if err := s.api(ctx, "POST", "/api/v1/license-files?project=new&name=Demo", text, &imported); err != nil {
-		return err
-	}
 	var key struct{ LicenseKey string }
-	if err := s.api(ctx, "GET", "/api/v1/projects/"+imported.Project+"/key", nil, &key); err != nil {
+	if err := s.api(ctx, "GET", "/api/v1/projects/"+project+"/key", nil, &key); err != nil {
 		return err
 	}
 	s.Key = key.LicenseKey
 	return nil
+}
+
+// getLicense imports the vendor's license into a new project, and returns the id of that.
+func (s *Server) getLicense(ctx context.Context, from *Vendor) (project string, err error) {
+	var imported struct{ Project string }
+	if from.Issue == nil {
+		in := map[string]string{"link": from.Link, "newProject": "Demo"}
+		err = s.admin.Call(ctx, "POST", "/api/v1/activations", in, &imported)
+		return imported.Project, err
+	}
+	text, err := from.Issue(ctx, s.UUID)
+	if err == nil {
+		err = s.api(ctx, "POST", "/api/v1/license-files?project=new&name=Demo", text, &imported)
+	}
+	return imported.Project, err
 }
 
 // License is the text of a license file for this server, with more fields for its header.

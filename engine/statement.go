@@ -17,7 +17,8 @@ import (
 // Of the items of other vendors it has hashes only. If there are several vendors, Vendor has to
 // say whose items it is for.
 type StatementQuery struct {
-	Vendor string
+	Vendor  string
+	Preview bool // later statements do not list this one
 	ledger.Statement
 
 	begun  bool
@@ -86,8 +87,10 @@ func (q *StatementQuery) begin(c *Core) error {
 	c.putMinute(&m)
 	s.Server, s.Made, s.Position, s.Chain, s.Clock, s.Rewinds = c.config.Server, m.Time, m.Position, m.Chain, m.Clock, m.Rewinds
 	s.Minutes, s.Earlier, s.Restores, s.Copies = c.Minutes(), c.Statements(), c.Restores(), c.Copies()
-	all := append(slices.Clip(s.Earlier), ledger.Earlier{Made: s.Made, Minutes: s.Minutes})
-	c.putLedger(ledgerStatements, all[max(0, len(all)-ledger.EarlierMax):])
+	if !q.Preview {
+		all := append(slices.Clip(s.Earlier), ledger.Earlier{Made: s.Made, Minutes: s.Minutes})
+		c.putLedger(ledgerStatements, all[max(0, len(all)-ledger.EarlierMax):])
+	}
 	q.findUses(c)
 	return nil
 }

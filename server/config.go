@@ -77,6 +77,7 @@ type Config struct {
 	AlertInterval time.Duration     // between evaluations of alerts, 0: 10 minutes
 	// AlertLinkLocal lets mails and webhooks go to link-local and metadata addresses.
 	AlertLinkLocal bool
+	Offline        bool // no vendor is contacted [LINK-5]
 	MetricsToken   bool // /metrics asks for a token from this machine too
 }
 

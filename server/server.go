@@ -115,8 +115,8 @@ func (s *Server) openPlane() error {
 	}
 	s.Plane, err = adminserver.Open(&s.Parts, adminserver.Config{
 		Replica: s.Replica, Cluster: s.Cluster(),
-		Ports: c.AdminPorts, Listen: c.Admin, TLS: secure, Hosts: c.AdminHosts, Proxies: c.AdminProxies, Metrics: c.Metrics, MetricsToken: c.MetricsToken,
-		AlertInterval: c.AlertInterval, AlertLinkLocal: c.AlertLinkLocal,
+		Ports: c.AdminPorts, Listen: c.Admin, TLS: secure, Cert: c.AdminCert, Key: c.AdminKey, Hosts: c.AdminHosts, Proxies: c.AdminProxies, Metrics: c.Metrics, MetricsToken: c.MetricsToken,
+		AlertInterval: c.AlertInterval, AlertLinkLocal: c.AlertLinkLocal, Offline: c.Offline,
 	})
 	if err == nil && s.Replica != nil {
 		s.Replica.Admin = s.Plane.API

@@ -130,6 +130,7 @@ func TestCustomersAccess(t *testing.T) {
 			{"GET", l, nil, ""}, {"POST", l + "/activation-preview", `{"servers": "` + uuid + `"}`, ""}, {"POST", l + "/activation", `{"servers": "` + uuid + `"}`, ""},
 			{"GET", l + "/files/newest", nil, ""}, {"GET", l + "/files/1", nil, ""},
 			{"POST", l + "/statements", statement, ""},
+			{"POST", l + "/server-contacts", ServerContact{Server: server.Identity.UUID()}, ""},
 		}
 	}
 	type caller struct {

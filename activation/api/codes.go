@@ -2,6 +2,7 @@ package api
 
 import (
 	"encoding/hex"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/code"
 	"muster/activation/outbox"
+	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/accounts"
 	"muster/internal/web"
@@ -23,6 +25,9 @@ const codesFree = 10
 type ActivationCode struct {
 	Code string `json:"code"`
 	Link string `json:"link"` // opens it too
+	// KeyLink is the link with the fingerprint of the signing key, so that "muster activate" need not ask for it
+	// [LINK-2]. Customers get this one. Link stays without it, since scripts read the code at its end.
+	KeyLink string `json:"keyLink"`
 }
 
 func codeHash(code string) string { return hex.EncodeToString(accounts.HashOf(code)) }
@@ -34,15 +39,23 @@ func (s *Server) newCode(e *entitlement) string {
 	return made
 }
 
-func (s *Server) linkOf(code string) string { return s.CustomerURL() + "c/" + code }
+// withLinks adds the links to a code.
+func (s *Server) withLinks(tx *store.Tx, code string) (ActivationCode, error) {
+	key, err := signer.Current(tx)
+	link := s.CustomerURL() + "c/" + code
+	if errors.Is(err, signer.ErrNoKey) {
+		return ActivationCode{code, link, link}, nil
+	}
+	return ActivationCode{code, link, link + "/" + key.ID}, err
+}
 
 // codeOf is the code of an entitlement in clear.
-func (s *Server) codeOf(e *entitlement) (ActivationCode, error) {
+func (s *Server) codeOf(tx *store.Tx, e *entitlement) (ActivationCode, error) {
 	plain, err := s.Store.Vault.Open(e.Code)
 	if err != nil {
 		return ActivationCode{}, conflict("the code of %s can't be shown: %v; the customer's code still works, or make a new one", e.License, err)
 	}
-	return ActivationCode{string(plain), s.linkOf(string(plain))}, nil
+	return s.withLinks(tx, string(plain))
 }
 
 func (s *Server) codeRoutes() []route {
@@ -64,7 +77,7 @@ func showCode(r *http.Request) (ActivationCode, error) {
 		if err != nil {
 			return err
 		}
-		if answer, err = x.codeOf(&row.V); err != nil {
+		if answer, err = x.codeOf(tx, &row.V); err != nil {
 			return err
 		}
 		return x.record(tx, "entitlement.code", row.V.License, nil, map[string]bool{"shown": true})
@@ -91,7 +104,10 @@ func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
 	if err := visits.Remove(tx, "EXISTS (SELECT 1 FROM json_each(doc, '$.entitlements') WHERE value = ?)", row.ID); err != nil {
 		return ActivationCode{}, err
 	}
-	return ActivationCode{made, x.linkOf(made)}, x.record(tx, "entitlement.code", row.V.License, nil, map[string]bool{"replaced": true})
+	if err := x.record(tx, "entitlement.code", row.V.License, nil, map[string]bool{"replaced": true}); err != nil {
+		return ActivationCode{}, err
+	}
+	return x.withLinks(tx, made)
 }
 
 // LostCode asks for the activation codes of a customer.

@@ -28,25 +28,26 @@ const (
 // entitlement is what a customer bought, as it is stored.
 type entitlement struct {
 	signer.Entitlement
-	State      State          `json:"state"`
-	Template   string         `json:"template,omitempty"`
-	Order      string         `json:"order,omitempty"` // in the vendor's shop
-	Note       string         `json:"note,omitempty"`
-	ServersMax int            `json:"serversMax"`
-	MovesMax   int            `json:"movesMax"`
-	Moves      int            `json:"moves"`
-	SupportEnd int64          `json:"supportEnd,omitempty"` // unix seconds, like all here
-	Servers    []license.UUID `json:"servers,omitempty"`
-	Revision   uint32         `json:"revision"`        // of the newest license file; 0: not activated
-	Floor      uint32         `json:"floor,omitempty"` // files up to this revision may have been lost with a restore
-	Activated  int64          `json:"activated,omitempty"`
-	Created    int64          `json:"created"`
-	Expires    int64          `json:"expires"`  // the last item
-	GraceEnd   int64          `json:"graceEnd"` // no item is served any more
-	CodeHash   string         `json:"codeHash"`
-	Code       []byte         `json:"code"`                 // sealed
-	Warned     int            `json:"warned,omitempty"`     // days before the end of which the customer was told last
-	CodeMailed int64          `json:"codeMailed,omitempty"` // when the customer asked for it last
+	State          State           `json:"state"`
+	Template       string          `json:"template,omitempty"`
+	Order          string          `json:"order,omitempty"` // in the vendor's shop
+	Note           string          `json:"note,omitempty"`
+	ServersMax     int             `json:"serversMax"`
+	MovesMax       int             `json:"movesMax"`
+	Moves          int             `json:"moves"`
+	SupportEnd     int64           `json:"supportEnd,omitempty"` // unix seconds, like all here
+	Servers        []license.UUID  `json:"servers,omitempty"`
+	Revision       uint32          `json:"revision"`        // of the newest license file; 0: not activated
+	Floor          uint32          `json:"floor,omitempty"` // files up to this revision may have been lost with a restore
+	Activated      int64           `json:"activated,omitempty"`
+	Created        int64           `json:"created"`
+	Expires        int64           `json:"expires"`  // the last item
+	GraceEnd       int64           `json:"graceEnd"` // no item is served any more
+	CodeHash       string          `json:"codeHash"`
+	Code           []byte          `json:"code"`                     // sealed
+	Warned         int             `json:"warned,omitempty"`         // days before the end of which the customer was told last
+	CodeMailed     int64           `json:"codeMailed,omitempty"`     // when the customer asked for it last
+	ServerContacts []ServerContact `json:"serverContacts,omitempty"` // newest first
 	// Replaced are the terms that the end or the revocation of the license has changed, by ItemId.
 	Replaced map[string]formerTerms `json:"replaced,omitempty"`
 	// ServerVersion is the release of the customer's server; "" if it is not known.
@@ -83,13 +84,15 @@ type Entitlement struct {
 	Warnings     []string       `json:"warnings,omitempty"`   // what you hardly mean, such as a quota of 0; missing in lists
 	// Needs says which servers read the license; missing if all do. ServerVersion is that of the customer's server, if
 	// somebody gave it, and LeftOut the terms that an order or a change left out because that server does not know them.
-	Needs         *issue.Needs `json:"needs,omitempty"`
-	ServerVersion string       `json:"serverVersion,omitempty"`
-	LeftOut       []string     `json:"leftOut,omitempty"`
-	// Code and Link are for the customer. They are there when an entitlement is made, and
+	Needs          *issue.Needs    `json:"needs,omitempty"`
+	ServerVersion  string          `json:"serverVersion,omitempty"`
+	LeftOut        []string        `json:"leftOut,omitempty"`
+	ServerContacts []ServerContact `json:"serverContacts,omitempty"` // servers that asked for newer revisions, the latest first
+	// Code and the links are those of [ActivationCode]. They are there when an entitlement is made, and
 	// where its code is asked for.
-	Code string `json:"code,omitempty"`
-	Link string `json:"link,omitempty"`
+	Code    string `json:"code,omitempty"`
+	Link    string `json:"link,omitempty"`
+	KeyLink string `json:"keyLink,omitempty"`
 }
 
 // EntitlementList is the answer to GET entitlements, newest first unless it is sorted.
@@ -105,6 +108,7 @@ func (e *entitlement) view(customer string) Entitlement {
 		Trial: e.Trial, Bindings: e.Bindings, Items: e.Items, ServersMax: e.ServersMax, MovesMax: e.MovesMax, Moves: e.Moves,
 		Servers: e.Servers, Revision: e.Revision, Activated: web.UnixTime(e.Activated), Created: web.UnixTime(e.Created), LastDay: lastDay(e.Expires),
 		Needs: issue.NeedsFor(newerTerms(e.Items, license.Release1)), ServerVersion: e.ServerVersion, LeftOut: e.leftOut,
+		ServerContacts: e.ServerContacts,
 	}
 	if v.Servers == nil {
 		v.Servers = []license.UUID{}

@@ -64,8 +64,8 @@ func (s *Server) letter(tx *store.Tx, e *outbox.Event, _ string) (*outbound.Lett
 			data.Changes = append(data.Changes, c.String())
 		}
 	}
-	if data.ActivationCode, err = s.codeOf(&row.V); err != nil { // after a restore without secrets.key
-		data.ActivationCode = ActivationCode{"the one that you have", s.CustomerURL()} // from an earlier mail
+	if data.ActivationCode, err = s.codeOf(tx, &row.V); err != nil { // after a restore without secrets.key
+		data.ActivationCode = ActivationCode{Code: "the one that you have", KeyLink: s.CustomerURL()} // from an earlier mail
 		if e.Type == outbox.Requested {
 			data.Code = "not known here any more: ask " + data.License.Vendor + " for a new one"
 		}
@@ -155,7 +155,7 @@ var placeholders = []Placeholder{
 	{"{last-day}", "last day of the license", func(d *letterData) string { return d.License.LastDay }},
 	{"{revision}", "number of the newest license file", func(d *letterData) string { return strconv.FormatUint(uint64(d.License.Revision), 10) }},
 	{"{changes}", "what is new in it, a line for each change", func(d *letterData) string { return bullets(d.Changes) }},
-	{"{link}", "page where the customer activates and downloads", func(d *letterData) string { return d.Link }},
+	{"{link}", "page where the customer activates and downloads", func(d *letterData) string { return d.KeyLink }},
 	{"{code}", "activation code", func(d *letterData) string { return d.Code }},
 }
 
@@ -173,7 +173,7 @@ var exampleLetter = letterData{
 		Items: []ItemSummary{{Text: "readers: 50 device-yearly", LastDay: "2027-12-31"}},
 	},
 	Changes:        []string{"readers Quota: 50 instead of 25"},
-	ActivationCode: ActivationCode{"ABCDE-FGHJK-MNPQR-STVWX-YZ234", "https://activate.example.com/open"},
+	ActivationCode: ActivationCode{Code: "ABCDE-FGHJK-MNPQR-STVWX-YZ234", KeyLink: "https://activate.example.com/open"},
 }
 
 // fill puts values in the place of placeholders.

@@ -61,6 +61,8 @@ func (s *Server) customerRoutes() []route {
 		{Method: "POST", Path: "/api/v1/licenses/{license}/statements", Needs: codeHolder,
 			Handler: withStatement(takeStatementOfCustomer), BodyMax: StatementMax,
 			Summary: "Give the vendor a usage statement"},
+		{Method: "POST", Path: "/api/v1/licenses/{license}/server-contacts", Needs: codeHolder,
+			Handler: changeReading(noteServerContact), Summary: "Tell the vendor which revision a server has"},
 		{Method: "GET", Path: "/api/v1/licenses/{license}/files/{revision}", Needs: codeHolder,
 			Handler: plain(downloadLicense, plainText),
 			Summary: "Download a license file; \"newest\" is a revision too"},

@@ -99,7 +99,7 @@ func TestLetters(t *testing.T) { // [VEND-3] [VEND-4]
 	deliver()
 	for i, want := range [][]string{
 		{"Subject: Activate your license " + e.License, e.Code, e.Link, "Acme &lt;GmbH&gt;", "device-yearly, 1D, QR, until 2027-12-16 UTC"},
-		{"Subject: A new license file", "readers Quota: 30 instead of 25", `<a href="` + e.Link + `">`},
+		{"Subject: A new license file", "readers Quota: 30 instead of 25", `<a href="` + e.KeyLink + `">`},
 		{"is 2027-12-16", e.Link},
 		{"Subject: muster-vendor: this is a test"},
 	} {
@@ -270,7 +270,7 @@ func TestMailTexts(t *testing.T) {
 			return err
 		}
 		// There is no file yet, so nothing has changed: its paragraph is left out.
-		if want := "Das ist neu:\n\n" + e.Link + "\n"; letter.Plain != want {
+		if want := "Das ist neu:\n\n" + e.KeyLink + "\n"; letter.Plain != want {
 			t.Errorf("mailed %q, want %q", letter.Plain, want)
 		}
 		return nil

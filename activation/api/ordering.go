@@ -55,7 +55,10 @@ func (x *apiRequest) order(tx *store.Tx, in *Order) (made Entitlement, err error
 	if err != nil {
 		return made, err
 	}
-	code := x.newCode(&e)
+	code, err := x.withLinks(tx, x.newCode(&e))
+	if err != nil {
+		return made, err
+	}
 	if _, err := entitlements.Add(tx, &e); err != nil {
 		return made, err
 	}
@@ -66,7 +69,7 @@ func (x *apiRequest) order(tx *store.Tx, in *Order) (made Entitlement, err error
 	if e.State == Active {
 		err = x.tell(tx, outbox.Created, &e, "may be activated")
 	}
-	made.Code, made.Link, made.Warnings = code, x.linkOf(code), e.warnings(x.unix())
+	made.Code, made.Link, made.KeyLink, made.Warnings = code.Code, code.Link, code.KeyLink, e.warnings(x.unix())
 	x.location = "/api/v1/entitlements/" + e.License
 	return made, err
 }

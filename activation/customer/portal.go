@@ -57,6 +57,7 @@ func New(c Config) *Portal {
 		"POST /open":                               openLicense,
 		"POST /lost-code":                          loseCode,
 		"GET /c/{code}":                            followLink,
+		"GET /c/{code}/{fingerprint}":              followLink,
 		"POST /close":                              closeLicenses,
 		"GET /licenses/{license}":                  showLicense,
 		"POST /licenses/{license}":                 previewActivation,
@@ -74,8 +75,7 @@ func New(c Config) *Portal {
 }
 
 var functions = template.FuncMap{
-	"anys": func(values ...any) []any { return values },
-	"inc":  func(n int) int { return n + 1 },
+	"inc": func(n int) int { return n + 1 },
 	"serversHint": func(most int) string {
 		if most == 1 {
 			return "Paste it as it is."

@@ -274,7 +274,8 @@ func (x *pageRequest) handOver(data *entitlementPage) error {
 			return err
 		}
 	}
-	text := "Please activate your license here:\r\n\r\n" + code.Link + "\r\n\r\nYou need the UUID of your muster server, which its home page shows.\r\n"
+	text := "To activate your license, paste this link in the portal of your muster server:\r\n\r\n" + code.KeyLink +
+		"\r\n\r\nIf the server has no internet, open the link in a browser.\r\n"
 	data.Code = code
 	data.Sold = &handOver{
 		Contacts: buyer.Contacts, Mailed: server.MailSet && !server.MailRefused && len(buyer.Contacts) > 0,

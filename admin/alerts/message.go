@@ -122,6 +122,9 @@ func (m *Message) link(a *Alert) string {
 	if a.Rule == Copied {
 		return m.Portal + "statements"
 	}
+	if a.Rule == Revision {
+		return m.Portal + "items/vendors"
+	}
 	return m.itemLink(a.Subject)
 }
 
@@ -165,6 +168,8 @@ func (a *Alert) Now() string {
 		return fmt.Sprintf("%s uses are disputed: a device reported more than one can use", number(a.Value))
 	case Copied:
 		return "another copy of this server's data served devices at the same time"
+	case Revision:
+		return a.Note
 	case Expiry:
 		return a.expiryText()
 	case RunsOut:
@@ -222,6 +227,7 @@ func (a *Alert) advice() string {
 		Failures:   "The statistics of the project show which errors these were.",
 		Disputed:   "They draw no quota until you accept or reject them on the item's page. The latest reports show which device it was.",
 		Copied:     "Each copy serves the whole quota, and the next usage statement tells the vendor. Stop one of them. To have two servers, make them a cluster.",
+		Revision:   "Devices are served by the imported revision. The portal shows the changes before you import them.",
 		RunsOut:    "Ask your vendor for a larger quota in time. The page of the item says how the forecast was made.",
 		Expiry:     pick(a.Threshold == 0, "When its time is over, devices get error 111. Import a renewed license file.", "Ask your vendor for a renewed license file and import it in time."),
 	}[a.Rule], "See the portal.")

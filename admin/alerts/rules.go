@@ -21,6 +21,7 @@ const (
 	Failures   Rule = "failures"    // refused requests of a project, of all in 24 hours [ALRT-4]
 	Disputed   Rule = "disputed"    // scans or pages above the ceiling of a device, until the operator decides [SCAN-3]
 	Copied     Rule = "copied"      // other copies of the server's data that served devices in the last day
+	Revision   Rule = "revision"    // a newer revision at the vendor that was not imported [LINK-3]
 	RunsOut    Rule = "runs-out"    // days until uses, seats or the overuse budget run out, if that is before the item expires [PLAN-1]
 	Expiry     Rule = "expiry"      // days until an item expires; 0: its grace begins [ALRT-5]
 )
@@ -60,7 +61,7 @@ const (
 func (t *Thresholds) of(r Rule) []uint64 {
 	return map[Rule][]uint64{
 		Seats: t.Seats, DailySeats: t.DailySeats, Uses: t.Uses, Overuse: t.Overuse, Failures: t.Failures, Expiry: t.ExpiryDays, RunsOut: t.RunsOutDays,
-		Disputed: {0}, Copied: {0}, // any; no setting
+		Disputed: {0}, Copied: {0}, Revision: {0}, // any; no setting
 	}[r]
 }
 
@@ -105,10 +106,11 @@ type Measure struct {
 	End     int64  `json:"end,omitempty"`    // of the grace
 	// Of RunsOut: the rule that watches the same numbers, and when they run out, in unix seconds. In four of five cases,
 	// that is from Early to Late.
-	Watched Rule  `json:"watched,omitempty"`
-	UsedUp  int64 `json:"usedUp,omitempty"`
-	Early   int64 `json:"early,omitempty"`
-	Late    int64 `json:"late,omitempty"`
+	Watched Rule   `json:"watched,omitempty"`
+	UsedUp  int64  `json:"usedUp,omitempty"`
+	Early   int64  `json:"early,omitempty"`
+	Late    int64  `json:"late,omitempty"`
+	Note    string `json:"note,omitempty"` // of Revision: what it changes
 	// Paused: devices cannot use it at present, so alerts neither begin nor end.
 	Paused bool `json:"-"`
 }
@@ -175,7 +177,7 @@ func (m *Measure) meets(threshold uint64, now int64, t *Thresholds) bool {
 		return now >= m.Expiry-int64(threshold)*daySeconds
 	case m.Rule == RunsOut:
 		return m.UsedUp < m.Expiry && now >= m.UsedUp-int64(threshold)*daySeconds
-	case m.Rule == Disputed || m.Rule == Copied:
+	case m.Rule == Disputed || m.Rule == Copied || m.Rule == Revision:
 		return m.Value > threshold
 	case m.Rule == Failures && m.Devices < t.FailureDevicesMin:
 		return false
@@ -187,7 +189,7 @@ func (m *Measure) meets(threshold uint64, now int64, t *Thresholds) bool {
 // rearmPoints below it. Of a small quota, where both are the same number, it has
 // to be below the threshold at least.
 func (m *Measure) rearms(threshold uint64, now int64, t *Thresholds) bool {
-	if m.Rule == Expiry || m.Rule == Disputed || m.Rule == Copied {
+	if m.Rule == Expiry || m.Rule == Disputed || m.Rule == Copied || m.Rule == Revision {
 		return !m.meets(threshold, now, t)
 	}
 	if m.Rule == RunsOut { // a forecast changes a little from day to day

@@ -233,8 +233,11 @@ var Deeds = map[string]string{
 	"license-file.import": "imported the license", "project.create": "made the project", "project.key": "read the license key or password of", "project.edit": "changed the project", "project.delete": "deleted the project", "license-file.edit": "archived or listed the license",
 	"server.addresses": "set the addresses of the", "server.clock": "accepted the clock of the", "server.zone": "set the time zone of the", "server.backup": "made a backup of the", "server.restore": "restored a backup of the", "statement.export": "made a usage statement of the",
 	"server.recover": "accepted the loss of all counts of the", "server.ticket-keys": "rotated the ticket keys of the",
-	"sign-on.set":  "set the",
-	"token.create": "made the token", "token.revoke": "revoked the token", "vendor-key.add": "trusted the vendor key", "vendor-key.remove": "no longer trusts the vendor key",
+	"activation.add": "used the activation code of the license", "activation.edit": "set the updates of the license",
+	"activation.remove": "ended the contact with the vendor of the license", "statement.send": "sent a usage statement for the license",
+	"server.portal": "set the remote access to the portal of the",
+	"sign-on.set":   "set the",
+	"token.create":  "made the token", "token.revoke": "revoked the token", "vendor-key.add": "trusted the vendor key", "vendor-key.remove": "no longer trusts the vendor key",
 }
 
 // Sentence describes an entry in words.

@@ -46,8 +46,9 @@ const (
 	AuditFeed = catalog.ObjectAdmin + 11 // one, id 1
 	SignOn    = catalog.ObjectAdmin + 12 // one, id 1
 	// ObjectAdmin + 13 has what the engine's ledger repeats.
-	ShownKey  = catalog.ObjectAdmin + 14 // with which addresses the license key of a project was shown
-	Agreement = catalog.ObjectAdmin + 15 // of a cluster's nodes on what all of them read; one, id 1
+	ShownKey   = catalog.ObjectAdmin + 14 // with which addresses the license key of a project was shown
+	Agreement  = catalog.ObjectAdmin + 15 // of a cluster's nodes on what all of them read; one, id 1
+	Activation = catalog.ObjectAdmin + 16 // of a license by code
 )
 
 // Decider runs changes in the decider.

@@ -113,6 +113,9 @@ func rowOfMet(m admin.MetThreshold) metRow {
 	if m.Rule == alerts.Copied {
 		row.Link, row.Tone = "statements", "bad"
 	}
+	if m.Rule == alerts.Revision {
+		row.Link = vendorsPath
+	}
 	if inDays := m.Rule == alerts.Expiry || m.Rule == alerts.RunsOut; inDays && m.Threshold <= 7 || !inDays && m.Threshold >= 100 {
 		row.Tone = "bad"
 	}

@@ -56,7 +56,7 @@ func newBed(t *testing.T) *bed {
 	b := &bed{Server: admintest.New(t), t: t, log: &bytes.Buffer{}}
 	log := slog.New(slog.NewTextHandler(b.log, nil))
 	a := admin.New(admin.Config{
-		LicenseServer: b, Cluster: &b.cluster, Version: "test", Started: admintest.Noon.Add(-2 * time.Hour),
+		LicenseServer: b, Cluster: &b.cluster, Remote: closedPort{}, Version: "test", Started: admintest.Noon.Add(-2 * time.Hour),
 		HandshakeKey: b.Identity.HandshakeKey, ID: b.Identity.UUID(), Mode: b.Identity.Mode, LocalToken: localToken, Log: log,
 	})
 	b.api = a.Handler()
@@ -331,3 +331,11 @@ func (b *bed) uses(project string, way license.ChargeWay, device byte, count uin
 func deviceName(device byte) string {
 	return license.UUID{device}.String()
 }
+
+// closedPort is a remote port that stays closed. The real one is tested with a real server.
+type closedPort struct{}
+
+func (closedPort) Access() admin.RemoteAccess     { return admin.RemoteAccess{} }
+func (closedPort) Name() string                   { return "" }
+func (closedPort) Open(admin.RemoteSetting) error { return nil }
+func (closedPort) Close() error                   { return nil }

@@ -27,8 +27,12 @@ type homePage struct {
 	Items     []itemRow // the fullest ones
 	More      int       // items that are not shown
 	Today     today
+	Carried   carriedFiles // none: for the form of the first import
 	Chart     *pages.Chart
 }
+
+// Urgent says whether something is wrong that even a server without a license has to show.
+func (d homePage) Urgent() bool { return len(d.Attention) > 0 && d.Attention[0].Tone == "bad" }
 
 // today has the counts since midnight in the configured time zone, and the denials of the last 24 hours.
 type today struct{ Uses, Authorizations, Denials uint64 }
@@ -57,7 +61,12 @@ func showHome(x *pageRequest) error {
 	if err := x.api.Get("statements", &stated); err != nil {
 		return err
 	}
+	var activated admin.ActivationList
+	if err := x.api.Get("activations", &activated); err != nil {
+		return err
+	}
 	data.Attention = attentions(&data.Server, rows, denials, stated.Rewinds, x.Now())
+	data.Attention = worstFirst(append(data.Attention, vendorNews(activated.Activations, x.Now())...))
 	data.Ahead = aheadOf(rows, x.Now())
 	if err := data.guide(x, len(rows)); err != nil {
 		return err
@@ -189,7 +198,7 @@ const (
 // rewindShown is how long a rewind is shown on the home page; statements have it for good.
 const rewindShown = 7 * 24 * time.Hour
 
-// attentions is what wants to be looked at, the worst first.
+// attentions is what wants to be looked at.
 func attentions(server *admin.Server, rows []itemRow, denials admin.Statistics, rewinds []admin.RewindView, now time.Time) (list []attention) {
 	if server.Moved {
 		list = append(list, attention{"bad", "This server was moved to another machine and has a new UUID",
@@ -229,6 +238,10 @@ func attentions(server *admin.Server, rows []itemRow, denials admin.Statistics, 
 			list = append(list, attention{"idle", "This server was put back to an older copy of its data", r.Text, "statements"})
 		}
 	}
+	return list
+}
+
+func worstFirst(list []attention) []attention {
 	rank := map[string]int{"bad": 0, "near": 1, "idle": 2}
 	slices.SortStableFunc(list, func(a, b attention) int { return cmp.Compare(rank[a.Tone], rank[b.Tone]) })
 	return list

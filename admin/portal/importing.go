@@ -9,6 +9,7 @@ import (
 	"muster/admin"
 	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/license"
 )
 
 func (p *Portal) importRoutes() []route {
@@ -19,29 +20,109 @@ func (p *Portal) importRoutes() []route {
 	}
 }
 
-// importMax is what an import may send: a license file, also in base64, and some.
-const importMax = 2 << 20
+// importMax is what an import may send: a license file, one more in base64, and some.
+const importMax = 3 << 20
 
-// importPage is where a license file is chosen.
-type importPage struct{ Server admin.Server }
+// importPage is where a license file is chosen, or an activation code entered.
+type importPage struct {
+	Server  admin.Server
+	Carried carriedFiles // one of the two files of a license without its key
+	Missing string       // says which other file is needed
+}
 
-func showImport(x *pageRequest) error {
-	var data importPage
+// carriedFiles are the files of an import as a page carries them, so that nothing waits on the server.
+type carriedFiles struct {
+	License string // base64
+	Key     string
+}
+
+func carried(files admin.ImportFiles) carriedFiles {
+	return carriedFiles{base64.StdEncoding.EncodeToString(files.License), files.Key}
+}
+
+func (c carriedFiles) files() (files admin.ImportFiles, err error) {
+	if files.Key = c.Key; c.License == "" {
+		return files, nil
+	}
+	if files.License, err = base64.StdEncoding.DecodeString(c.License); err != nil {
+		err = pages.Problem(http.StatusBadRequest, "bad-form", "", "The form can’t be read. Choose the license file again.")
+	}
+	return files, err
+}
+
+func showImport(x *pageRequest) error { return x.showImport(importPage{}) }
+
+func (x *pageRequest) showImport(data importPage) error {
 	if err := x.api.Get("server", &data.Server); err != nil {
 		return err
 	}
 	return x.Show("import", "Import a license file", &data)
 }
 
-// previewPage is what an import would do [IMP-1]. The page itself carries the
-// file, so that nothing of it waits on the server.
+// previewImport takes the files of a form and shows what is in them. If one of two is missing, it asks for it [LINK-0].
+func previewImport(x *pageRequest) error {
+	files, err := uploaded(x.R)
+	if err == nil && files.License == nil {
+		return x.showImport(importPage{
+			Carried: carried(files), Missing: "That is the vendor’s key file. Now add the license file.",
+		})
+	}
+	if err == nil {
+		err = x.showPreview(files)
+	}
+	if pages.KindOf(err) != license.UnknownKey.String() {
+		return x.refuseWith("import", err, showImport)
+	}
+	if files.Key != "" { // it is another key
+		x.Refuse("import", err)
+	}
+	return x.showImport(importPage{
+		Carried: carried(admin.ImportFiles{License: files.License}),
+		Missing: "This server does not know the vendor yet, and the license file does not contain the vendor’s key. " +
+			"Add the key file. Its name ends with .pub, and your vendor sends it on request.",
+	})
+}
+
+// uploaded are the files in a form, with the one that its page has carried.
+func uploaded(r *http.Request) (files admin.ImportFiles, err error) {
+	refuse := func(detail string) error {
+		return pages.Problem(http.StatusUnprocessableEntity, "bad-form", "file", detail)
+	}
+	texts, err := web.FormFiles(r, license.FileSizeMax, 2)
+	if pasted := r.PostFormValue("text"); len(texts) == 0 && pasted != "" {
+		texts = [][]byte{[]byte(pasted)}
+	}
+	switch {
+	case pages.KindOf(err) == "too-large":
+		return files, refuse("The file is larger than a license file may be (1 MiB). It is probably another file.")
+	case pages.ProblemIn(err) != nil:
+		return files, err
+	case len(texts) == 0:
+		return files, refuse("Choose the license file that the vendor sent.")
+	}
+	for _, text := range texts {
+		if len(text) == 0 {
+			return files, refuse("The file is empty.")
+		}
+		if err := files.Add(text); err != nil {
+			return files, err
+		}
+	}
+	before, err := carriedFiles{r.PostFormValue("license"), r.PostFormValue("key")}.files()
+	if files.License == nil {
+		files.License = before.License
+	}
+	files.Key = cmp.Or(files.Key, before.Key)
+	return files, err
+}
+
+// previewPage is what an import would do [IMP-1].
 type previewPage struct {
-	Preview  admin.ImportPreview
-	File     string // base64
-	Items    []previewRow
-	Projects []admin.Project // that new items may go to
-	New      int             // items that are new
-	Home     string          // id of the project that serves the file's other items
+	Preview admin.ImportPreview
+	Carried carriedFiles
+	Items   []previewRow
+	New     int // items that are new
+	Target  projectChoice
 }
 
 type previewRow struct {
@@ -50,69 +131,63 @@ type previewRow struct {
 	Changes []pages.DiffLine
 }
 
-// previewImport takes the file of a form and shows what is in it.
-func previewImport(x *pageRequest) error {
-	text, err := uploaded(x.R)
-	if err == nil {
-		var data *previewPage
-		if data, err = x.preview(text); err == nil {
-			return x.Show("preview", "Look before you import", data)
+// projectChoice is where new items may go.
+type projectChoice struct {
+	Projects []admin.Project
+	Name     string // proposed for a new project
+	Home     string // id of the project that serves the file's other items
+}
+
+func (x *pageRequest) projectChoice(ids []string, name string) (projectChoice, error) {
+	var list admin.ProjectList
+	err := x.api.Get("projects", &list)
+	projects := slices.DeleteFunc(list.Projects, func(p admin.Project) bool { return !slices.Contains(ids, p.ID) })
+	return projectChoice{Projects: projects, Name: name}, err
+}
+
+// chosenProject is the id of the project that the form names, or the name of a new one, or neither.
+func (x *pageRequest) chosenProject() (id, name string, err error) {
+	switch form := x.R.PostForm; form.Get("target") {
+	case "existing":
+		id = form.Get("project")
+	case "new":
+		if name = form.Get("name"); name == "" {
+			err = pages.Problem(http.StatusUnprocessableEntity, "invalid", "name", "Give the new project a name.")
 		}
 	}
-	return x.refuseWith("import", err, showImport)
+	return id, name, err
 }
 
-// uploaded is the text of the file in a form.
-func uploaded(r *http.Request) ([]byte, error) {
-	refused := func(detail string) ([]byte, error) {
-		return nil, pages.Problem(http.StatusUnprocessableEntity, "bad-form", "file", detail)
-	}
-	text, chosen, err := web.FormFile(r, importMax)
-	switch pasted := r.PostFormValue("text"); {
-	case !chosen && pasted != "":
-		return []byte(pasted), nil
-	case !chosen:
-		return refused("Choose the license file that the vendor sent.")
-	case err != nil:
-		return refused("The file is larger than a license file may be (1 MiB). It is probably another file.")
-	case len(text) == 0:
-		return refused("The file is empty.")
-	}
-	return text, nil
-}
-
-// preview asks what an import of a file would do.
-func (x *pageRequest) preview(text []byte) (*previewPage, error) {
-	data := &previewPage{File: base64.StdEncoding.EncodeToString(text)}
-	m := pages.Message{Method: http.MethodPost, Path: "license-file-preview", ContentType: "text/plain", Body: text}
+// showPreview shows what an import would do.
+func (x *pageRequest) showPreview(files admin.ImportFiles) (err error) {
+	data := &previewPage{Carried: carried(files)}
+	path := "license-file-preview" + pages.Query("newKey", "true", "key", files.Key)
+	m := pages.Message{Method: http.MethodPost, Path: path, ContentType: "text/plain", Body: files.License}
 	if _, err := x.api.Send(m, &data.Preview); err != nil {
-		return nil, err
+		return err
 	}
-	var projects admin.ProjectList
-	if err := x.api.Get("projects", &projects); err != nil {
-		return nil, err
-	}
-	for _, p := range projects.Projects {
-		if slices.Contains(data.Preview.Projects, p.ID) {
-			data.Projects = append(data.Projects, p)
-		}
+	if data.Target, err = x.projectChoice(data.Preview.Projects, data.Preview.LicenseFile.Alias); err != nil {
+		return err
 	}
 	for i := range data.Preview.Items {
-		item := &data.Preview.Items[i]
-		row := previewRow{itemRow: rowOf(item.Item), New: item.New}
-		if item.New {
-			data.New++
-		} else if len(item.Projects) > 0 {
-			data.Home = cmp.Or(data.Home, item.Projects[0])
-		}
-		for _, c := range item.Changes {
-			if c.Name != "" {
-				row.Changes = append(row.Changes, pages.DiffLine{Field: c.Name, Before: c.Was, After: c.Is})
-			}
-		}
-		data.Items = append(data.Items, row)
+		data.add(&data.Preview.Items[i])
 	}
-	return data, nil
+	return x.Show("preview", "Look before you import", data)
+}
+
+func (p *previewPage) add(item *admin.PreviewItem) {
+	row := previewRow{itemRow: rowOf(item.Item), New: item.New}
+	if item.New {
+		p.New++
+	} else if len(item.Projects) > 0 {
+		p.Target.Home = cmp.Or(p.Target.Home, item.Projects[0])
+	}
+	for _, c := range item.Changes {
+		if c.Name != "" {
+			row.Changes = append(row.Changes, pages.DiffLine{Field: c.Name, Before: c.Was, After: c.Is})
+		}
+	}
+	p.Items = append(p.Items, row)
 }
 
 // importFile imports what was looked at.
@@ -120,31 +195,22 @@ func importFile(x *pageRequest) error {
 	if err := x.Parse(); err != nil {
 		return err
 	}
-	text, err := base64.StdEncoding.DecodeString(x.R.PostForm.Get("file"))
+	form := x.R.PostForm
+	files, err := carriedFiles{form.Get("file"), form.Get("key")}.files()
 	if err != nil {
-		return pages.Problem(http.StatusBadRequest, "bad-form", "", "The form can’t be read. Choose the license file again.")
+		return err
 	}
-	again := func(x *pageRequest) error {
-		data, err := x.preview(text)
+	return x.submit("target", func(x *pageRequest) error { return x.showPreview(files) }, func() error {
+		project, name, err := x.chosenProject()
 		if err != nil {
 			return err
 		}
-		return x.Show("preview", "Look before you import", data)
-	}
-	return x.submit("target", again, func() error {
-		form := x.R.PostForm
-		query := ""
-		switch target := form.Get("target"); target {
-		case "new":
-			if form.Get("name") == "" {
-				return pages.Problem(http.StatusUnprocessableEntity, "invalid", "name", "Give the new project a name.")
-			}
-			query = pages.Query("project", "new", "name", form.Get("name"))
-		case "existing":
-			query = pages.Query("project", form.Get("project"))
+		if name != "" {
+			project = "new"
 		}
+		query := pages.Query("project", project, "name", name, "trust", form.Get("fingerprint"), "key", files.Key)
+		m := pages.Message{Method: http.MethodPost, Path: "license-files" + query, ContentType: "text/plain", Body: files.License}
 		var result admin.ImportResult
-		m := pages.Message{Method: http.MethodPost, Path: "license-files" + query, ContentType: "text/plain", Body: text}
 		if _, err := x.api.Send(m, &result); err != nil {
 			return err
 		}
@@ -162,7 +228,7 @@ func (x *pageRequest) imported(result *admin.ImportResult) error {
 	switch {
 	case result.Outcome == "unchanged":
 		return x.Done("items", "License "+file+" was already imported; nothing changed.", doubts...)
-	case result.Outcome == "updated" && result.Project == "":
+	case result.Outcome == "updated" && len(result.Added) == 0:
 		return x.Done("items?search="+result.LicenseFile.LicenseID, "License "+file+" was updated to revision "+web.Number(result.LicenseFile.Revision)+".", doubts...)
 	}
 	to := pages.At("projects", result.Project)

@@ -27,7 +27,7 @@ func stocked(t *testing.T) (b *bed, project string) {
 // pagesOf are all pages; shot pages of the browser tests are the same.
 func pagesOf(project string) []string {
 	return []string{
-		"/", "/items", "/items?show=all&sort=expiry&search=DBR", "/items/1001/scan", "/items/1001/device-yearly", "/items/1001/device-yearly/seats", "/report", "/projects", "/projects/" + project, "/projects/" + project + "?tab=items", "/projects/" + project + "?tab=access", "/projects/" + project + "?tab=settings", "/audit", "/audit?before=3", "/alerts", "/statements", "/devices", "/devices?search=01&state=held", "/devices?search=zz", "/devices/" + deviceName(1), "/security", "/help", "/help?search=backup", "/help/OPERATING",
+		"/", "/items", "/items?show=all&sort=expiry&search=DBR", "/items/1001/scan", "/items/1001/device-yearly", "/items/1001/device-yearly/seats", "/report", "/projects", "/projects/" + project, "/projects/" + project + "?tab=items", "/projects/" + project + "?tab=access", "/projects/" + project + "?tab=settings", "/audit", "/audit?before=3", "/alerts", "/statements", "/devices", "/devices?search=01&state=held", "/devices?search=zz", "/devices/" + deviceName(1), "/security", "/items/vendors", "/help", "/help?search=backup", "/help/OPERATING",
 		"/statistics", "/statistics?measure=devices&days=7", "/statistics?measure=devices&accumulated=true", "/statistics?measure=concurrency&item=1001/server&days=all",
 		"/statistics?measure=denials", "/statistics?measure=authorizations&days=90", "/statistics/day", "/statistics/day?item=1001/scan", "/statistics/day?project=" + project,
 	}
@@ -96,7 +96,7 @@ func TestViewerChangesNothing(t *testing.T) {
 			continue
 		}
 		path = strings.NewReplacer("{id}", project, "{uuid}", deviceName(1), "{name}", "admin").Replace(path)
-		if g := v.post(path, "name", "n", "file", "bXVzdGVy", "do", "add", "grace", "0", "password", password, "again", password, "device", deviceName(1)); g.status != http.StatusForbidden {
+		if g := v.post(path, "name", "n", "license", "1001", "file", "bXVzdGVy", "do", "add", "grace", "0", "password", password, "again", password, "device", deviceName(1)); g.status != http.StatusForbidden {
 			t.Errorf("POST %s: %d", path, g.status)
 		}
 	}

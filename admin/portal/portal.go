@@ -1,7 +1,6 @@
 package portal
 
 import (
-	"cmp"
 	"context"
 	"embed"
 	"html/template"
@@ -95,7 +94,7 @@ type route struct {
 
 func (p *Portal) routes() []route {
 	return slices.Concat(
-		p.enterRoutes(), p.homeRoutes(), p.itemRoutes(), p.importRoutes(), p.projectRoutes(), p.statisticRoutes(), p.reportRoutes(),
+		p.enterRoutes(), p.homeRoutes(), p.itemRoutes(), p.importRoutes(), p.activationRoutes(), p.projectRoutes(), p.statisticRoutes(), p.reportRoutes(),
 		p.deviceRoutes(), p.alertRoutes(), p.statementRoutes(), p.clusterRoutes(), p.auditRoutes(), p.securityRoutes(), p.helpRoutes(), p.searchRoutes(),
 	)
 }
@@ -179,73 +178,4 @@ func picture(x *pageRequest, name string) error {
 	x.W.Header().Set("Cache-Control", "private, max-age=86400")
 	_, err = x.W.Write(data)
 	return err
-}
-
-func (p *Portal) searchRoutes() []route { return []route{{pattern: "GET /search", handle: p.search}} }
-
-// foundMax is how much a search shows of a kind.
-const foundMax = 6
-
-// search finds items, projects, devices and what the manual says, error codes too.
-func (p *Portal) search(x *pageRequest) error {
-	text := strings.TrimSpace(x.R.URL.Query().Get("q"))
-	if text == "" {
-		return x.ShowFound("")
-	}
-	items, err := x.items()
-	if err != nil {
-		return err
-	}
-	var projects admin.ProjectList
-	if err := x.api.Get("projects", &projects); err != nil {
-		return err
-	}
-	var devices admin.DevicePage
-	if err := x.api.Get("devices"+pages.Query("search", searched(text), "limit", "7"), &devices); err != nil && pages.ProblemIn(err) == nil { // else it can't be of a device
-		return err
-	}
-	found := []pages.Found{{Title: "Items"}, {Title: "Projects"}, {Title: "Devices"}, {Title: "Help"}}
-	lists := []string{"items" + pages.Query("search", text, "show", "all"), "projects" + pages.Query("search", text), "devices" + pages.Query("search", text)}
-	add := func(kind int, f pages.Finding) {
-		switch n := len(found[kind].List); {
-		case n == foundMax && kind < len(lists):
-			f = pages.Finding{Name: "All that match", Path: lists[kind]}
-			fallthrough
-		case n < foundMax:
-			found[kind].List = append(found[kind].List, f)
-		}
-	}
-	for _, i := range items {
-		if pages.Holds(text, i.Name, i.Product, i.Description) {
-			add(0, pages.Finding{Name: i.Name, More: i.Product, Path: itemPath(i.Name)})
-		}
-	}
-	for _, p := range projects.Projects {
-		if pages.Holds(text, p.Name, p.ID) {
-			add(1, pages.Finding{Name: p.Name, More: p.ID, Path: pages.At("projects", p.ID)})
-		}
-	}
-	for _, d := range devices.Devices {
-		f := pages.Finding{Name: d.Name(), More: d.UUID.String(), Path: pages.At("devices", d.UUID.String())}
-		if f.Name == "" {
-			f.Name, f.More = f.More, ""
-		}
-		add(2, f)
-	}
-	if len(devices.Devices) == 0 && len(text) >= 3 { // one that never got in is known by its refusals alone, and they take longer to read
-		refused, err := (&deviceSearch{Search: searched(text)}).refused(x)
-		if err != nil {
-			return err
-		}
-		for _, d := range refused.Devices {
-			add(2, pages.Finding{Name: cmp.Or(d.Label, d.Device), More: "refused: " + d.Text, Path: pages.At("devices", d.Device) + "?project=" + d.Project})
-		}
-	}
-	if topic := p.manual.Link(text); topic != "" {
-		add(3, pages.Finding{Name: text, More: "in the manual", Path: topic})
-	}
-	for _, hit := range p.manual.Search(text) {
-		add(3, pages.Finding{Name: hit.Title, More: hit.PageTitle, Path: "help/" + hit.Page + "#" + hit.Anchor})
-	}
-	return x.ShowFound(text, found...)
 }

@@ -2,7 +2,6 @@ package portal
 
 import (
 	"net/http"
-	"strings"
 
 	"muster/admin"
 	"muster/admin/access"
@@ -16,23 +15,22 @@ func (p *Portal) securityRoutes() []route {
 		{pattern: "POST /security/zone", handle: setZone},
 		{pattern: "POST /statistics/zone", handle: setZone}, // its address until 0.3.0-pre
 		{pattern: "POST /security/tokens", handle: makeToken},
-		{pattern: "POST /security/vendor-keys", handle: addVendorKey},
-		{pattern: "POST /security/vendor-keys/{id}/remove", handle: removeVendorKey},
+		{pattern: "POST /security/portal", handle: openPortal},
+		{pattern: "POST /security/portal/close", handle: closePortal},
 		{pattern: "POST /security/ticket-keys", handle: rotateTickets},
 		{pattern: "POST /security/sign-on", handle: setSignOn},
 		{pattern: "POST /security/sign-on/remove", handle: removeSignOn},
 	}
 }
 
-// securityPage shows accounts, sessions, tokens, sign-on and vendor keys. A viewer sees only the
-// vendor keys and their own account.
+// securityPage shows accounts, sessions, tokens and sign-on. A viewer sees only their own account.
 type securityPage struct {
 	forms.AppSetup
 	accounts.AccountList
 	accounts.SessionList
 	accounts.TokenList
-	admin.VendorKeyList
 	SignOn admin.SignOn // without an issuer: there is none
+	Remote admin.RemoteAccess
 	Own    accounts.Account
 	Made   *accounts.Token // just now: its secret is shown once
 }
@@ -50,7 +48,7 @@ func (x *pageRequest) showSecurity(app forms.AppSetup) error {
 
 func (x *pageRequest) security() (*securityPage, error) {
 	data := &securityPage{}
-	parts := map[string]any{"vendor-keys": &data.VendorKeyList, "session/account": &data.Own}
+	parts := map[string]any{"session/account": &data.Own, "server/portal": &data.Remote}
 	if x.Admin {
 		parts["accounts"], parts["sessions"], parts["tokens"] = &data.AccountList, &data.SessionList, &data.TokenList
 		if err := x.api.Get("sign-on", &data.SignOn); err != nil && pages.ProblemIn(err) == nil {
@@ -85,26 +83,23 @@ func makeToken(x *pageRequest) error {
 	})
 }
 
-func addVendorKey(x *pageRequest) error {
-	return x.submit("vendor-key", showSecurity, func() error {
-		var added admin.AddedVendorKey
-		m := pages.Message{Method: http.MethodPost, Path: "vendor-keys", ContentType: "text/plain", Body: []byte(strings.ReplaceAll(x.R.PostForm.Get("key"), "\r\n", "\n"))}
-		if _, err := x.api.Send(m, &added); err != nil {
+func openPortal(x *pageRequest) error {
+	return x.submit("portal", showSecurity, func() error {
+		in := admin.RemoteSetting{Name: x.R.PostForm.Get("name"), Listen: x.R.PostForm.Get("listen")}
+		var opened admin.RemoteAccess
+		if err := x.api.Change(http.MethodPut, "server/portal", in, &opened); err != nil {
 			return err
 		}
-		if !added.Added {
-			return x.Done("security", "The key "+added.ID+" of "+added.Vendor+" was trusted already.")
-		}
-		return x.Done("security", "The key "+added.ID+" of "+added.Vendor+" is trusted. License files signed with it can be imported.")
+		return x.Done("security#portal", "Other computers reach the portal at "+opened.URL+".")
 	})
 }
 
-func removeVendorKey(x *pageRequest) error {
-	return x.submit("vendor-key", showSecurity, func() error {
-		if err := x.api.Change(http.MethodDelete, pages.At("vendor-keys", x.R.PathValue("id"))+"?suspend=true", nil, nil); err != nil {
+func closePortal(x *pageRequest) error {
+	return x.submit("portal", showSecurity, func() error {
+		if err := x.api.Change(http.MethodDelete, "server/portal", nil, nil); err != nil {
 			return err
 		}
-		return x.Done("security", "The vendor key is not trusted any more. License files that it signed are suspended.")
+		return x.Done("security#portal", "The portal is only at its admin address now.")
 	})
 }
 

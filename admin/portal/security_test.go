@@ -17,7 +17,8 @@ import (
 func TestOwnPassword(t *testing.T) { // [OPS-2]
 	b := newBed(t)
 	v := b.as(access.RoleViewer)
-	v.page("/security").has("Your password", "Acme Inc")
+	v.page("/security").has("Your password")
+	v.page("/items/vendors").has("Acme Inc")
 	v.page("/security").lacks("API tokens", "Accounts", "Ticket keys")
 	path := "/security/password"
 	v.post(path, "old", "wrong", "new", "battery staple", "again", "battery staple").has("That is not your current password", `id="own-old-error"`)
@@ -180,9 +181,9 @@ func TestVendorKeys(t *testing.T) { // [FILE-5]
 	key := strings.ReplaceAll(string(public), "\n", "\r\n") // as browsers send lines
 	v.done("/security/vendor-keys", "key", key).has("is trusted. License files")
 	v.done("/security/vendor-keys", "key", key).has("was trusted already")
-	remove := regexp.MustCompile(`security/vendor-keys/[0-9a-f]+/remove`).FindString(v.page("/security").body)
+	remove := regexp.MustCompile(`security/vendor-keys/[0-9a-f]+/remove`).FindString(v.page("/items/vendors").body)
 	v.done("/" + remove).has("is not trusted any more")
-	v.page("/security").lacks(remove)
+	v.page("/items/vendors").lacks(remove)
 }
 
 func TestTicketKeys(t *testing.T) {

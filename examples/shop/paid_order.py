@@ -51,6 +51,6 @@ if __name__ == "__main__":
     if len(sys.argv) not in (6, 7):
         sys.exit(__doc__)
     try:
-        print(entitle(*sys.argv[1:])["link"])
+        print(entitle(*sys.argv[1:])["keyLink"])
     except (RuntimeError, OSError) as error:
         sys.exit(f"order {sys.argv[1]}: {error}")

@@ -187,6 +187,18 @@ func (c *certificate) keepOwn(now time.Time) {
 	}
 }
 
+// Fingerprint is that of the certificate with which a configuration of [Config.TLS] serves now, or "" without one.
+func Fingerprint(c *tls.Config) string {
+	if c == nil {
+		return ""
+	}
+	pair, err := c.GetCertificate(&tls.ClientHelloInfo{})
+	if err != nil {
+		return ""
+	}
+	return fingerprint(pair)
+}
+
 // fingerprint is the SHA-256 of a certificate as browsers show it.
 func fingerprint(c *tls.Certificate) string {
 	sum := sha256.Sum256(c.Certificate[0])

@@ -51,4 +51,5 @@ func TestPackages(t *testing.T) { // [PKG-2]
 	if err != nil || !strings.HasSuffix(string(out), "== all is well\n") {
 		t.Errorf("check.sh: %v\n%s", err, out)
 	}
+	t.Run("first steps", func(t *testing.T) { firstSteps(t, filepath.Join(dir, "new.deb")) })
 }

@@ -98,19 +98,46 @@ func ReadText(r *http.Request) ([]byte, error) {
 // FormFile reads the field "file" of a browser's form; chosen is false if it has no file. A file of more than
 // limit bytes is refused as "too-large", and so is a form that was cut off at the request's limit.
 func FormFile(r *http.Request, limit int64) (data []byte, chosen bool, err error) {
-	file, _, err := r.FormFile("file")
-	if err == nil {
-		defer file.Close()
-		data, err = io.ReadAll(io.LimitReader(file, limit+1))
+	files, err := FormFiles(r, limit, 1)
+	if len(files) == 0 {
+		return nil, errors.As(err, new(*Problem)), err
 	}
-	if errors.As(err, new(*http.MaxBytesError)) || int64(len(data)) > limit {
-		return nil, true, Refuse(http.StatusRequestEntityTooLarge, "too-large",
-			"The file is larger than %d MB, which is the limit here. It may be another one than you meant.", limit>>20)
+	return files[0], true, nil
+}
+
+// FormFiles is [FormFile] for a field that takes up to most files.
+func FormFiles(r *http.Request, limit int64, most int) (files [][]byte, err error) {
+	tooLarge := Refuse(http.StatusRequestEntityTooLarge, "too-large",
+		"The file is larger than %d MB, which is the limit here. It may be another one than you meant.", limit>>20)
+	const inMemory = 32 << 20 // as in [http.Request.FormFile]
+	switch err := r.ParseMultipartForm(inMemory); {
+	case errors.As(err, new(*http.MaxBytesError)):
+		return nil, tooLarge
+	case errors.Is(err, http.ErrNotMultipart):
+		return nil, nil
+	case err != nil:
+		return nil, err
 	}
-	if errors.Is(err, http.ErrMissingFile) || errors.Is(err, http.ErrNotMultipart) {
-		return nil, false, nil
+	headers := r.MultipartForm.File["file"]
+	if len(headers) > most {
+		return nil, RefuseField(http.StatusUnprocessableEntity, "bad-form", "file",
+			"These are %d files. Choose at most %d.", len(headers), most)
 	}
-	return data, err == nil, err
+	for _, header := range headers {
+		if header.Size > limit {
+			return nil, tooLarge
+		}
+		file, err := header.Open()
+		if err != nil {
+			return nil, err
+		}
+		data, err := io.ReadAll(file)
+		if err := errors.Join(err, file.Close()); err != nil {
+			return nil, err
+		}
+		files = append(files, data)
+	}
+	return files, nil
 }
 
 // WriteJSON answers with v.

@@ -20,9 +20,10 @@ import (
 // not the server's, and changes that a page of another origin asks for, and keeps
 // answers out of caches, frames and scripts.
 type Guard struct {
-	Hosts     []string // names, beside loopback ones and IP addresses, by which the server is reached
-	AllowHost string   // how its operator allows one more name, which is added to this text
-	Port      string   // what is guarded, in the log, such as "the admin port"
+	Hosts     []string      // names, beside loopback ones and IP addresses, by which the server is reached
+	OtherHost func() string // one more name, which may change; it may be nil
+	AllowHost string        // how its operator allows one more name, which is added to this text
+	Port      string        // what is guarded, in the log, such as "the admin port"
 	// ProxiedFrom are the networks of proxies whose X-Forwarded-For is believed;
 	// AllowProxy is how the operator names one, as AllowHost.
 	ProxiedFrom []netip.Prefix
@@ -120,6 +121,9 @@ func (g *Guard) hostChecked(next http.Handler) http.Handler {
 func (g *Guard) knownHost(hostPort string) bool {
 	host := HostOf(hostPort)
 	if _, err := netip.ParseAddr(host); err == nil {
+		return true
+	}
+	if g.OtherHost != nil && host != "" && strings.EqualFold(g.OtherHost(), host) {
 		return true
 	}
 	return isLoopbackName(host) || slices.ContainsFunc(g.Hosts, func(h string) bool { return strings.EqualFold(input.Domain(h), host) })

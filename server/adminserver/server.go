@@ -39,6 +39,7 @@ type Config struct {
 	Ports         Ports          // that are open already
 	Listen        string         // host:port of the admin API, "": none
 	TLS           *tls.Config    // nil: none
+	Cert, Key     string         // files of the operator's certificate, "" for none
 	Hosts         []string       // names under which it is reached
 	Proxies       []netip.Prefix // networks of proxies whose X-Forwarded-For is believed
 	Metrics       string         // host:port for health and metrics alone, "": the admin API's
@@ -46,6 +47,7 @@ type Config struct {
 	AlertInterval time.Duration
 	// AlertLinkLocal lets mails and webhooks go to link-local and metadata addresses.
 	AlertLinkLocal bool
+	Offline        bool // no vendor is contacted
 }
 
 // Server is the admin plane of a license server: its API, portal and metrics.
@@ -59,6 +61,8 @@ type Server struct {
 	server   *parts.Parts
 	config   Config
 	served   []served
+	handler  http.Handler // of the API and the portal
+	remote   *remotePort
 	serving  atomic.Bool        // the server's state is recovered
 	endLoops context.CancelFunc // of what runs beside requests
 }
@@ -76,6 +80,14 @@ func Open(server *parts.Parts, config Config) (*Server, error) {
 		return nil, errors.Join(err, a.Close(ctx))
 	}
 	return a, nil
+}
+
+// RemoteURL is where other computers reach the portal, or "".
+func (a *Server) RemoteURL() string {
+	if a.remote == nil {
+		return ""
+	}
+	return a.remote.Access().URL
 }
 
 // Recovered says that the server's state is there.
@@ -127,15 +139,19 @@ func (a *Server) open() error {
 		scheme = "https://"
 	}
 	a.URL = scheme + web.Reachable(a.Address)
+	a.remote = newRemotePort(a)
 	a.API = admin.New(a.apiConfig(token))
 	a.API.Metrics.MustRegister(metrics.NewRuntimeCollector(a.runtimeSource()))
 	ctx, cancel := context.WithCancel(context.Background())
 	a.endLoops = cancel
-	a.serve(l, a.handler(), connectionsMax).RegisterOnShutdown(a.API.EndEvents)
+	a.handler = a.newHandler()
+	a.serve(l, a.handler, connectionsMax).RegisterOnShutdown(a.API.EndEvents)
+	a.remote.reopen()
 	if err := storage.WriteFile(a.server.Path(admin.URLFile), []byte(a.URL+"\n")); err != nil {
 		return err
 	}
 	go a.API.RunAlerts(ctx)
+	go a.API.RunUpdates(ctx)
 	if a.config.Metrics == "" {
 		return nil
 	}
@@ -150,11 +166,11 @@ func (a *Server) open() error {
 func (a *Server) apiConfig(token string) admin.Config {
 	public := a.server.Identity.Public
 	return admin.Config{
-		LicenseServer: licenseServer{a}, Cluster: a.config.Cluster, Clustered: a.config.Replica != nil, Version: build.Version(), Started: a.server.Started,
+		LicenseServer: licenseServer{a}, Cluster: a.config.Cluster, Remote: a.remote, Clustered: a.config.Replica != nil, Version: build.Version(), Started: a.server.Started,
 		HandshakeKey: public.HandshakeKey, ID: public.UUID(), Mode: public.Mode, Moved: a.server.Identity.Moved,
 		Hosts: a.config.Hosts, ProxiedFrom: a.config.Proxies, LocalToken: token, URL: a.URL,
 		AlertInterval: a.config.AlertInterval, AlertReach: outbound.Reach{LinkLocal: a.config.AlertLinkLocal, Flag: "--alert-link-local"},
-		MetricsToken: a.config.MetricsToken, Metrics: metrics.NewRegistry(build.Version()), Log: a.server.Log,
+		Offline: a.config.Offline, MetricsToken: a.config.MetricsToken, Metrics: metrics.NewRegistry(build.Version()), Log: a.server.Log,
 	}
 }
 
@@ -239,8 +255,8 @@ func (l *lent) Close() error {
 // open files.
 const connectionsMax = parts.ReservedFiles / 2
 
-// handler serves the API, and the portal where the API is not.
-func (a *Server) handler() http.Handler {
+// newHandler serves the API, and the portal where the API is not.
+func (a *Server) newHandler() http.Handler {
 	api := a.API.Handler()
 	mux := http.NewServeMux()
 	mux.Handle("/api/", api)
@@ -301,6 +317,8 @@ func (a *Server) Pause(ctx context.Context) error {
 		return nil
 	}
 	a.endLoops()
+	a.remote.pause()
+	defer a.remote.ending.Wait()
 	var errs []error
 	for _, s := range a.served {
 		s.port.stopAccepting()

@@ -171,7 +171,15 @@ func (a *connection) statementCommands() *cobra.Command {
 			}
 		})
 	})
-	return group("statement", "Make usage statements for the vendor", export, list)
+	preview := a.command("preview", "Show what a usage statement would say now", cobra.NoArgs, func(s *session, _ []string) error {
+		if err := s.call(http.MethodPost, remote.Path("statement-preview")+remote.Query(s.cmd.Flags(), "vendor"), nil, nil); err != nil {
+			return err
+		}
+		_, err := s.out.Write(s.Raw)
+		return err
+	})
+	preview.Flags().AddFlag(export.Flag("vendor"))
+	return group("statement", "Make usage statements for the vendor", export, preview, list)
 }
 
 // exportStatement writes a statement to a new file. The file is opened first: each statement

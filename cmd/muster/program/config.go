@@ -28,6 +28,7 @@ type serveConfig struct {
 	VendorKeys       []string // files
 	Binding          string
 	UDP              bool
+	ContactVendors   bool
 	ProxiedFrom      []string
 	HTTPProxiedFrom  []string
 	AdminProxiedFrom []string
@@ -76,7 +77,8 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.StringSliceVar(&c.ProxiedFrom, "proxied-from", nil, "networks of proxies in front of the device port that send a PROXY protocol v2 header, such as 10.0.0.5/32")
 	f.StringSliceVar(&c.HTTPProxiedFrom, "http-proxied-from", nil, "networks of proxies in front of the --http address whose X-Forwarded-For is trusted (default: those of --proxied-from)")
 	f.DurationVar(&c.AlertInterval, "alert-interval", c.AlertInterval, "how often usage alerts are evaluated")
-	f.BoolVar(&c.AlertLinkLocal, "alert-link-local", false, "allow mails and webhooks of usage alerts to link-local and cloud metadata addresses")
+	f.BoolVar(&c.AlertLinkLocal, "alert-link-local", false, "allow mails, webhooks and requests to vendors to link-local and cloud metadata addresses")
+	f.BoolVar(&c.ContactVendors, "contact-vendors", true, "allow activation by code, and the daily contact with the vendors of licenses that were activated so")
 	f.StringVar(&c.Metrics, "metrics-listen", "", "separate address for health and metrics, such as :9464 (default: only on the admin address)")
 	f.BoolVar(&c.MetricsToken, "metrics-token", false, "require a token (scope metrics) for /metrics from this machine too")
 	f.StringVar(&c.Profile, "profile", "", "directory for profiles of the run, cpu.pprof and allocs.pprof (default: no profiles)")
@@ -216,6 +218,7 @@ func (c *serveConfig) resolve(f *pflag.FlagSet) error {
 	c.Guards.ProxiedFrom = networks("--proxied-from", c.ProxiedFrom)
 	c.HTTPProxies = networks("--http-proxied-from", c.HTTPProxiedFrom)
 	c.AdminProxies = networks("--admin-proxied-from", c.AdminProxiedFrom)
+	c.Offline = !c.ContactVendors
 	c.AdminHosts = input.Hosts(c.AdminHosts)
 	if !f.Changed("disk-floor") {
 		c.DiskFloor = storage.FloorFor(c.Data)

@@ -178,7 +178,7 @@ func (d *demo) run(ctx context.Context) error {
 			return err
 		}
 		defer shop.stop()
-		options.Vendor = shop.vendor()
+		options.Vendor = &shop.Vendor
 	}
 	server, err := bench.StartServer(ctx, options)
 	if err != nil {

@@ -20,9 +20,9 @@ import (
 // demoVendor is a vendor's activation server, as a process beside the license server.
 type demoVendor struct {
 	*exec.Cmd
-	d                *demo
-	staff, customers *remote.Client // with the token of its machine, and with the customer's code
-	public           license.PublicKey
+	bench.Vendor
+	d     *demo
+	staff *remote.Client // with the token of its machine
 }
 
 // startVendor starts the activation server, and puts the demo's license on its price list.
@@ -43,11 +43,13 @@ func (d *demo) startVendor(ctx context.Context, program string) (*demoVendor, er
 	if err := v.Start(); err != nil {
 		return nil, err
 	}
-	if err := v.ready(out, data); err != nil {
-		v.stop()
-		return nil, err
+	if err = v.ready(out, data); err == nil {
+		err = v.sell(ctx)
 	}
-	if err := v.sell(ctx); err != nil {
+	if err == nil {
+		err = v.order(ctx)
+	}
+	if err != nil {
 		v.stop()
 		return nil, err
 	}
@@ -56,14 +58,12 @@ func (d *demo) startVendor(ctx context.Context, program string) (*demoVendor, er
 
 // ready reads what the server prints until it serves.
 func (v *demoVendor) ready(out io.Reader, data string) error {
-	var staff, customers string // addresses
+	var staff string // its address
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		f := strings.Fields(lines.Text())
 		switch {
 		case len(f) == 3 && f[0] == "staff,":
 			staff = f[2]
-		case len(f) == 2 && f[0] == "customers":
-			customers = f[1]
 		case len(f) == 3 && f[0] == "setup":
 			fmt.Fprintf(v.d.out, "vendor staff  %s (setup code %s)\n", staff, f[2])
 		case len(f) == 1 && f[0] == "ready":
@@ -72,10 +72,7 @@ func (v *demoVendor) ready(out io.Reader, data string) error {
 				return err
 			}
 			program := remote.Program{Name: "muster-vendor"}
-			if v.staff, err = program.At(staff, strings.TrimSpace(string(token)), ""); err != nil {
-				return err
-			}
-			v.customers, err = program.At(customers, "", "")
+			v.staff, err = program.At(staff, strings.TrimSpace(string(token)), "")
 			return err
 		}
 	}
@@ -94,7 +91,7 @@ func (v *demoVendor) sell(ctx context.Context) error {
 		return err
 	}
 	var err error
-	if v.public, err = license.ParsePublicKey([]byte(signer.Keys[0].Public)); err != nil {
+	if v.Public, err = license.ParsePublicKey([]byte(signer.Keys[0].Public)); err != nil {
 		return err
 	}
 	if err := v.staff.Call(ctx, "PUT", "/api/v1/products/"+demoProduct, map[string]any{"name": "Demo reader"}, nil); err != nil {
@@ -113,45 +110,43 @@ func (v *demoVendor) sell(ctx context.Context) error {
 	return v.staff.Call(ctx, "PUT", "/api/v1/templates/demo", map[string]any{"items": items, "days": 365, "movesMax": 1}, nil)
 }
 
-// vendor sells the license server its license: somebody orders it, and the customer
-// activates it with the code.
-func (v *demoVendor) vendor() *bench.Vendor {
-	return &bench.Vendor{Public: v.public, Issue: func(ctx context.Context, server license.UUID) ([]byte, error) {
-		var sold struct{ License, Code, Link string }
-		order := map[string]any{"customer": map[string]string{"organization": "200001", "name": "Demo customer"}, "template": "demo", "license": "100001", "order": "A-1001"}
-		if err := v.staff.Call(ctx, "POST", "/api/v1/entitlements", order, &sold); err != nil {
-			return nil, err
-		}
-		fmt.Fprintf(v.d.out, "customers     %s\n", sold.Link)
-		v.customers.Token = sold.Code
-		path := remote.Path("licenses", sold.License)
-		if err := v.customers.Call(ctx, "POST", path+"/activation", map[string]any{"servers": []license.UUID{server}}, nil); err != nil {
-			return nil, err
-		}
-		err := v.customers.Call(ctx, "GET", path+"/files/newest", nil, nil)
-		return v.customers.Raw, err
-	}}
+// order sells the demo's license. The license server activates it with the link.
+func (v *demoVendor) order(ctx context.Context) error {
+	var sold struct{ KeyLink string }
+	customer := map[string]string{"organization": "200001", "name": "Demo customer"}
+	order := map[string]any{"customer": customer, "template": "demo", "license": "100001", "order": "A-1001"}
+	if err := v.staff.Call(ctx, "POST", "/api/v1/entitlements", order, &sold); err != nil {
+		return err
+	}
+	v.Link = sold.KeyLink
+	fmt.Fprintf(v.d.out, "customers     %s\n", v.Link)
+	return nil
 }
 
-// report sends the vendor what was used: a statement that the server signs.
+// report lets the license server send a usage statement, and shows what the vendor reads in it.
 func (v *demoVendor) report(ctx context.Context, server *bench.Server) error {
-	admin := server.Admin()
-	if err := admin.Call(ctx, "POST", "/api/v1/statements", struct{}{}, nil); err != nil {
+	admin, activation := server.Admin(), remote.Path("activations", "100001")
+	if err := admin.Call(ctx, "PATCH", activation, map[string]bool{"statements": true}, nil); err != nil {
+		return err
+	}
+	if err := admin.Call(ctx, "POST", activation+"/check", nil, nil); err != nil {
 		return err
 	}
 	var taken struct {
-		Statement struct {
-			Items []struct {
-				Name, ChargeWay string
-				Used            uint64
+		Statements [1]struct {
+			Statement struct {
+				Items []struct {
+					Name, ChargeWay string
+					Used            uint64
+				}
 			}
 		}
 	}
-	if err := v.customers.Send(ctx, "POST", "/api/v1/licenses/100001/statements", "text/plain", admin.Raw, &taken); err != nil {
+	if err := v.staff.Call(ctx, "GET", remote.Path("entitlements", "100001", "statements"), nil, &taken); err != nil {
 		return err
 	}
 	fmt.Fprintln(v.d.out, "\nthe vendor reads in a usage statement that the server has signed:")
-	for _, item := range taken.Statement.Items {
+	for _, item := range taken.Statements[0].Statement.Items {
 		fmt.Fprintf(v.d.out, "%-16s %-15s %15d\n", item.Name, item.ChargeWay, item.Used)
 	}
 	return nil

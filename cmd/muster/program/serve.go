@@ -122,6 +122,9 @@ func Announce(w io.Writer, s *server.Server, data string) {
 		fmt.Fprintf(w, "  by HTTP       %s\n", s.HTTP.URL())
 	}
 	fmt.Fprintf(w, "  portal, API   %s\n", s.Plane.URL)
+	if url := s.Plane.RemoteURL(); url != "" {
+		fmt.Fprintf(w, "  other PCs     %s\n", url)
+	}
 	if s.Plane.MetricsURL != "" {
 		fmt.Fprintf(w, "  metrics       %s/metrics\n", s.Plane.MetricsURL)
 	}
@@ -132,7 +135,7 @@ func Announce(w io.Writer, s *server.Server, data string) {
 	if suspended := s.Store.Core.Catalog().Unverified(); suspended > 0 {
 		fmt.Fprintf(w, "  %d license file(s) are suspended: the vendor key that signed them is not trusted any more.\n    Start with --vendor-key as before, or trust it for good: muster vendor-key add FILE.pub\n", suspended)
 	} else if len(s.Store.Core.Catalog().Trusted.List()) == 0 && !remote.Exists(s.Path(replica.File)) { // a cluster has its own
-		fmt.Fprintf(w, "  no vendor key is trusted yet, so no license can be imported:\n    muster vendor-key add FILE.pub\n")
+		fmt.Fprintf(w, "  no license yet: muster import FILE, or muster activate LINK\n")
 	}
 	if code := s.Path(adminserver.SetupFile); remote.Exists(code) {
 		fmt.Fprintf(w, "  first login: the one-time setup code is in %s\n", code)

@@ -1,0 +1,48 @@
+package api
+
+import (
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"muster/activation/store"
+	"muster/internal/web"
+	"muster/internal/web/rest"
+	"muster/license"
+)
+
+// ServerContact is what a license server says after it has asked for newer revisions [LINK-6]. It comes from whoever has the
+// activation code, and is not signed.
+type ServerContact struct {
+	Server   license.UUID `json:"server"`
+	Revision uint32       `json:"revision"`          // that the server has imported
+	Version  string       `json:"version,omitempty"` // of its muster
+	Time     time.Time    `json:"time,omitzero"`     // set by the activation server
+}
+
+const (
+	serverContactsMax = 20 // servers of one license; the one that was silent longest is dropped
+	versionMax        = 64 // bytes
+)
+
+// noteServerContact keeps the last contact of each server. It leaves no audit entry, since each server comes daily.
+func noteServerContact(x *apiRequest, tx *store.Tx, read rest.Reader[ServerContact]) (in ServerContact, err error) {
+	row, err := x.openedEntitlement(tx)
+	if err != nil {
+		return in, err
+	}
+	if err := read(&in); err != nil {
+		return in, err
+	}
+	if in.Server == (license.UUID{}) {
+		return in, invalid("server", "give the UUID of the server")
+	}
+	if len(in.Version) > versionMax || strings.ContainsFunc(in.Version, unicode.IsControl) {
+		return in, invalid("version", "expected one line of at most %d bytes", versionMax)
+	}
+	in.Time = web.UnixTime(x.unix())
+	others := slices.DeleteFunc(row.V.ServerContacts, func(c ServerContact) bool { return c.Server == in.Server })
+	row.V.ServerContacts = append([]ServerContact{in}, others[:min(len(others), serverContactsMax-1)]...)
+	return in, entitlements.Put(tx, &row)
+}

@@ -1,0 +1,278 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+
+	"muster/admin/objects"
+	"muster/admin/vendorapi"
+	"muster/engine"
+	"muster/engine/catalog"
+	"muster/internal/outbound"
+	"muster/internal/web"
+	"muster/license"
+)
+
+// Activation by code [LINK-1]: the server binds the license to itself at the vendor, fetches the file and imports it.
+// Nothing is stored before the last step, and the vendor answers a repeated activation with the same file. So after a
+// crash or a lost answer, the operator sends the same request again.
+
+// ActivationLink is what the vendor sent to the customer.
+type ActivationLink struct {
+	Link    string `json:"link"`              // the activation link, or the code alone
+	Address string `json:"address,omitempty"` // of the vendor's portal for customers; needed with a code alone
+	// Certificate says which certificate of the vendor is trusted; missing: those of the system.
+	Certificate outbound.Trust `json:"certificate,omitzero"`
+}
+
+// NewActivation activates a license for this server.
+type NewActivation struct {
+	ActivationLink
+	Trust      string  `json:"trust,omitempty"`      // fingerprint of the vendor's key; needed if the preview has newKey
+	Reason     string  `json:"reason,omitempty"`     // why the license moves here; needed if the preview says moved
+	Project    string  `json:"project,omitempty"`    // id of the project that gets the items
+	NewProject string  `json:"newProject,omitempty"` // or the name of a new one
+	Updates    Updates `json:"updates,omitempty"`    // missing: tell, or as it was
+}
+
+// ActivationPreview is what an activation would do.
+type ActivationPreview struct {
+	License     string `json:"license"`
+	Vendor      string `json:"vendor"`
+	Address     string `json:"address"`
+	Fingerprint string `json:"fingerprint"` // of the key that signs the license file
+	// NewKey is that key, if it is neither trusted nor named by the link [LINK-2].
+	NewKey       *NewKey        `json:"newKey,omitempty"`
+	Customer     string         `json:"customer"`
+	Organization string         `json:"organization"`
+	Items        []OfferedItem  `json:"items"`
+	Servers      []license.UUID `json:"servers"`   // that the license will be for
+	Outcome      string         `json:"outcome"`   // activated, moved, added (more servers) or unchanged
+	MovesFrom    []license.UUID `json:"movesFrom"` // servers that lose the license
+	MovesLeft    int            `json:"movesLeft"` // afterwards
+	Known        bool           `json:"known"`     // this server has a revision of the license
+	Projects     []string       `json:"projects"`  // to which the items may be added
+	Warnings     []string       `json:"warnings"`
+}
+
+// OfferedItem is an item as the vendor describes it.
+type OfferedItem struct {
+	Text    string `json:"text"`
+	LastDay string `json:"lastDay"`
+}
+
+// Move says in words what a move costs, or "" if no server loses the license.
+func (p *ActivationPreview) Move() string {
+	if p.Outcome != vendorapi.Moved {
+		return ""
+	}
+	var from []string
+	for _, u := range p.MovesFrom {
+		from = append(from, u.String())
+	}
+	return "This code was used before: the license is active on server " + web.Joined(from, "and") +
+		". If it moves here, " + web.Plural(p.MovesLeft, "further move is", "further moves are") + " left."
+}
+
+// activationPlan is a preview with what is needed to carry it out.
+type activationPlan struct {
+	ActivationPreview
+	client  *vendorapi.Client
+	keyFile string // the vendor's, for license files without their key
+}
+
+func (a *activations) previewActivation(r *http.Request, in ActivationLink) (ActivationPreview, error) {
+	ctx, cancel := context.WithTimeout(r.Context(), vendorTimeout)
+	defer cancel()
+	plan, err := a.plan(ctx, in)
+	return plan.ActivationPreview, err
+}
+
+// plan asks the vendor what an activation would do.
+func (a *activations) plan(ctx context.Context, in ActivationLink) (plan activationPlan, err error) {
+	link, err := vendorapi.ParseLink(in.Link, in.Address)
+	if err := cmp.Or(a.mayContact(), err, in.Certificate.Check()); err != nil {
+		return plan, err
+	}
+	cat, err := a.catalog()
+	if err != nil {
+		return plan, err
+	}
+	plan.client = a.client(link, in.Certificate)
+	offered, err := plan.client.License(ctx)
+	if err != nil {
+		return plan, err
+	}
+	servers, err := a.serversFor(ctx, offered)
+	if err != nil {
+		return plan, err
+	}
+	binding, err := plan.client.Preview(ctx, offered.License, servers)
+	if err != nil {
+		return plan, err
+	}
+	plan.keyFile = offered.VendorKey
+	plan.ActivationPreview, err = activationView(cat, link, offered, binding, servers)
+	return plan, err
+}
+
+// serversFor are the servers that a license is to name: this one, or all nodes of its cluster. A license that names
+// them already keeps its other servers too.
+func (a *activations) serversFor(ctx context.Context, offered *vendorapi.License) ([]license.UUID, error) {
+	own := []license.UUID{a.ID}
+	for _, node := range a.Cluster.Status(ctx).Nodes {
+		if node.Role == NodeWitness || a.Mode == license.BindKey { // with that binding, all nodes have one UUID
+			continue
+		}
+		uuid, err := license.ParseUUID(node.Server)
+		if err != nil {
+			return nil, web.Refuse(http.StatusConflict, "conflict", "node %s does not answer, and the license has to "+
+				"name all nodes: start it or remove it from the cluster, then try again", node.Name)
+		}
+		if !slices.Contains(own, uuid) {
+			own = append(own, uuid)
+		}
+	}
+	if len(without(own, offered.Servers)) == 0 {
+		return offered.Servers, nil
+	}
+	return own, nil
+}
+
+// without are the servers of a list that another list lacks.
+func without(list, other []license.UUID) []license.UUID {
+	return slices.DeleteFunc(append([]license.UUID{}, list...), func(u license.UUID) bool {
+		return slices.Contains(other, u)
+	})
+}
+
+func activationView(
+	cat *catalog.Catalog, link vendorapi.Link, offered *vendorapi.License, b vendorapi.Binding, servers []license.UUID,
+) (ActivationPreview, error) {
+	key, err := license.ParsePublicKey([]byte(offered.VendorKey))
+	if err != nil {
+		return ActivationPreview{}, web.Refuse(http.StatusFailedDependency, vendorapi.Unreachable,
+			"%s names no vendor key; check the link", link.Address)
+	}
+	line := vendorapi.Line
+	p := ActivationPreview{
+		License: line(offered.License), Vendor: key.Vendor, Address: link.Address, Fingerprint: key.ID,
+		Customer: line(offered.Customer), Organization: line(offered.Organization), Items: []OfferedItem{},
+		Servers: servers, Outcome: line(b.Outcome), MovesFrom: without(offered.Servers, servers), MovesLeft: b.Left,
+		Projects: projectIDs(cat, offered.Organization), Warnings: []string{},
+	}
+	_, p.Known = cat.License(offered.License)
+	for _, item := range offered.Items {
+		p.Items = append(p.Items, OfferedItem{line(item.Text), line(item.LastDay)})
+	}
+	for _, warning := range b.Warnings {
+		p.Warnings = append(p.Warnings, line(warning))
+	}
+	if b.Outcome == vendorapi.Unchanged && len(offered.Files) > 0 { // it may be older than the vendor's key
+		p.Fingerprint = line(offered.Files[0].KeyID)
+	}
+	if !link.IsPrivate() {
+		p.Warnings = append(p.Warnings, "The link does not use HTTPS, so others on the network can read the code.")
+	}
+	p.checkKey(cat, link.Fingerprint)
+	return p, nil
+}
+
+// checkKey finds out whether the operator has to confirm the vendor's key. named is the fingerprint in the link.
+func (p *ActivationPreview) checkKey(cat *catalog.Catalog, named string) {
+	if _, trusted := cat.Trusted.Lookup(p.Fingerprint); trusted {
+		return
+	}
+	key := newKeyView(cat, p.Vendor, p.Fingerprint)
+	if named != p.Fingerprint || len(key.Others) > 0 {
+		p.NewKey = key
+	}
+	if named != p.Fingerprint && named != "" {
+		p.Warnings = append(p.Warnings, "The link names the key "+named+", but the license is signed with "+
+			p.Fingerprint+". Ask your vendor whether they have changed their key.")
+	}
+}
+
+// activate answers with the import.
+func (a *activations) activate(r *http.Request, in NewActivation) (ImportResult, error) {
+	if err := in.Updates.check(); err != nil {
+		return ImportResult{}, err
+	}
+	plan, file, err := a.fetchActivated(r.Context(), in)
+	if err != nil {
+		return ImportResult{}, err
+	}
+	var result *catalog.ImportResult
+	err = a.kind.Edit(r.Context(), func(c *engine.Core, list []objects.Object[activation]) (err error) {
+		target := catalog.ImportTarget{Project: in.Project, NewProject: in.NewProject}
+		if result, err = a.importLicense(c, callerName(r), file, target); err != nil {
+			return err
+		}
+		return a.keep(c, callerName(r), list, file.File, plan.client, in.Updates)
+	})
+	if err != nil {
+		return ImportResult{}, err
+	}
+	a.tellVendor(r.Context(), plan.client, file.File.LicenseID)
+	return a.importAnswer(r, result)
+}
+
+// fetchActivated binds the license to this server, and returns its verified file. It first checks what it can, since a
+// move is not taken back.
+func (a *activations) fetchActivated(
+	ctx context.Context, in NewActivation,
+) (plan activationPlan, file incomingLicense, err error) {
+	ctx, cancel := context.WithTimeout(ctx, vendorTimeout)
+	defer cancel()
+	if plan, err = a.plan(ctx, in.ActivationLink); err != nil {
+		return plan, file, err
+	}
+	if err := cmp.Or(plan.NewKey.confirm(in.Trust), plan.check(in)); err != nil {
+		return plan, file, err
+	}
+	if plan.Outcome != vendorapi.Unchanged {
+		if err := plan.client.Activate(ctx, plan.License, plan.Servers, in.Reason); err != nil {
+			return plan, file, err
+		}
+	}
+	if file, err = a.fetch(ctx, plan.client, plan.License, plan.keyFile); err != nil {
+		return plan, file, err
+	}
+	if file.newKey != nil && file.newKey.Vendor != plan.Vendor { // the operator has agreed to a name too
+		return plan, file, file.newKey.confirm("")
+	}
+	return plan, file, file.newKey.confirm(plan.Fingerprint)
+}
+
+// check refuses a request that lacks the reason for a move, or that names a wrong project.
+func (p *ActivationPreview) check(in NewActivation) error {
+	switch {
+	case p.Outcome == vendorapi.Moved && strings.TrimSpace(in.Reason) == "":
+		return web.RefuseField(http.StatusConflict, "conflict", "reason",
+			"%s To move it, give a reason, such as \"new hardware\"", p.Move())
+	case in.Project != "" && !slices.Contains(p.Projects, in.Project):
+		return web.RefuseField(http.StatusNotFound, "not-found", "project",
+			"organization %s has no project %q here, so nothing was activated; see the list of projects",
+			p.Organization, in.Project)
+	}
+	return nil
+}
+
+// fetch gets the newest file of a license and verifies it.
+func (a *activations) fetch(
+	ctx context.Context, client *vendorapi.Client, id, keyFile string,
+) (incomingLicense, error) {
+	text, err := client.File(ctx, id)
+	if err != nil {
+		return incomingLicense{}, err
+	}
+	file, err := a.readLicense(ctx, text, keyFile)
+	if err == nil && file.File.LicenseID != id {
+		err = web.Refuse(http.StatusFailedDependency, vendorapi.Unreachable,
+			"%s sent license %s instead of %s; ask your vendor", client.Address, file.File.LicenseID, id)
+	}
+	return file, err
+}

@@ -1,0 +1,299 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"muster/admin/access"
+	"muster/admin/objects"
+	"muster/admin/vendorapi"
+	"muster/engine"
+	"muster/engine/catalog"
+	"muster/internal/outbound"
+	"muster/internal/web"
+	"muster/internal/web/rest"
+	"muster/license"
+)
+
+// activations are the licenses that were activated by code. activating.go has the activation, and updating.go the
+// daily contact with the vendor.
+type activations struct {
+	*shared
+	kind     *objects.Kind[activation]
+	checking sync.Mutex // one contact at a time
+}
+
+func (a *activations) routes() []route {
+	const one = "/api/v1/activations/{licenseId}"
+	return []route{
+		{Method: "POST", Path: "/api/v1/activation-preview", Needs: access.ScopeWrite, ReadOnly: true,
+			Handler: rest.JSON(a.previewActivation), Summary: "Ask the vendor what an activation would do"},
+		{Method: "POST", Path: "/api/v1/activations", Needs: access.ScopeWrite, MayCreate: true,
+			Handler: rest.JSON(a.activate), Summary: "Activate a license with its code, and import it"},
+		{Method: "GET", Path: "/api/v1/activations", Needs: access.ScopeRead, Handler: rest.Gives(a.listActivations),
+			Summary: "List the licenses that were activated by code"},
+		{Method: "PATCH", Path: one, Needs: access.ScopeWrite, Handler: rest.JSON(a.changeActivation),
+			Summary: "Choose what happens to newer revisions, and whether usage statements are sent"},
+		{Method: "DELETE", Path: one, Needs: access.ScopeWrite, Handler: rest.Does(a.removeActivation),
+			Summary: "End all contact with the vendor about a license, and delete its code; the license stays"},
+		{Method: "POST", Path: one + "/check", Needs: access.ScopeWrite, Handler: rest.Gives(a.checkNow),
+			Summary: "Make the daily contact with the vendor now"},
+		{Method: "POST", Path: one + "/newest", Needs: access.ScopeWrite, ReadOnly: true,
+			Handler: rest.Plain(a.sendNewest, plainText), Summary: "Fetch the newest license file, to preview or import"},
+	}
+}
+
+// Updates says what happens to newer revisions [LINK-3].
+type Updates string
+
+// The choices.
+const (
+	UpdatesTell       Updates = "tell"       // the operator is told, and imports them
+	UpdatesExtensions Updates = "extensions" // those that take nothing away are imported
+	UpdatesAll        Updates = "all"
+)
+
+func (u Updates) check() error {
+	if !slices.Contains([]Updates{"", UpdatesTell, UpdatesExtensions, UpdatesAll}, u) {
+		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", "updates",
+			"updates %q: expected tell, extensions or all", u)
+	}
+	return nil
+}
+
+// ActivationSettings is what the operator allows for a license.
+type ActivationSettings struct {
+	Address    string  `json:"address"` // of the vendor
+	Updates    Updates `json:"updates"`
+	Statements bool    `json:"statements"` // a usage statement is sent each month [LINK-4]
+}
+
+// activation is an activated license as it is stored. Times are in unix seconds.
+type activation struct {
+	License string `json:"license"`
+	ActivationSettings
+	Code        string         `json:"code"` // in no answer, log or audit entry
+	Certificate outbound.Trust `json:"certificate"`
+
+	Next     int64  `json:"next"`             // contact
+	Answered int64  `json:"answered"`         // the last contact that succeeded
+	Failures int    `json:"failures"`         // since then
+	Error    string `json:"error,omitempty"`  // of the last one
+	Stated   int64  `json:"stated,omitempty"` // when the vendor took the last statement
+	Offer    Offer  `json:"offer,omitzero"`
+}
+
+// Offer is a newer revision at the vendor that was not imported.
+type Offer struct {
+	Revision uint32 `json:"revision"`
+	// Kind is extends, restricts, revokes, new-key, moved (to another server) or refused (by this server).
+	Kind string `json:"kind"`
+	Text string `json:"text"`
+}
+
+// Importable says whether the operator can import the revision.
+func (o Offer) Importable() bool { return o.Kind != offerMoved && o.Kind != offerRefused }
+
+// Activation is a license that was activated by code.
+type Activation struct {
+	License  string `json:"license"`
+	Vendor   string `json:"vendor"`
+	Revision uint32 `json:"revision"` // that is imported
+	ActivationSettings
+	Answered time.Time `json:"answered"`        // when the vendor answered last
+	Next     time.Time `json:"next,omitzero"`   // contact; missing if there is none
+	Error    string    `json:"error,omitempty"` // why the last contact failed
+	Stated   time.Time `json:"stated,omitzero"` // when the vendor took the last usage statement
+	Offer    *Offer    `json:"offer,omitempty"`
+}
+
+// ActivationList is the answer to GET activations.
+type ActivationList struct {
+	Activations []Activation `json:"activations"`
+	Off         bool         `json:"off,omitempty"` // the server runs with contact-vendors set to false [LINK-5]
+}
+
+// ActivationChange is what PATCH changes; a missing field stays.
+type ActivationChange struct {
+	Updates    Updates `json:"updates,omitempty"`
+	Statements *bool   `json:"statements,omitempty"`
+}
+
+// vendorTimeout bounds the requests to a vendor that one step needs. It is below the time that clients of this API wait.
+const vendorTimeout = 20 * time.Second
+
+func (a *activations) client(link vendorapi.Link, trust outbound.Trust) *vendorapi.Client {
+	return &vendorapi.Client{Link: link, Trust: trust, Reach: a.AlertReach}
+}
+
+func (a *activations) clientOf(v *activation) *vendorapi.Client {
+	return a.client(vendorapi.Link{Address: v.Address, Code: v.Code}, v.Certificate)
+}
+
+func (a *activations) mayContact() error {
+	if a.Offline {
+		return web.Refuse(http.StatusConflict, "conflict", "this server contacts no vendor, since its setting "+
+			"contact-vendors is false; open the activation link in a browser and import the file")
+	}
+	return nil
+}
+
+// keep stores the code of a license that was just imported, as part of an edit. Consent to statements holds for one
+// address.
+func (a *activations) keep(
+	c *engine.Core, who string, list []objects.Object[activation], f *license.File, from *vendorapi.Client, updates Updates,
+) error {
+	o, err := findActivation(list, f.LicenseID)
+	var before any = o.V.ActivationSettings
+	if err != nil {
+		o.ID, before = c.NextObjectID(objects.Activation), nil
+	}
+	v := activation{
+		License: f.LicenseID, Code: from.Code, Certificate: from.Trust, Stated: o.V.Stated,
+		Answered: c.Unix(), Next: a.nextContact(f.LicenseID, c.Unix(), 0),
+		ActivationSettings: ActivationSettings{
+			Address: from.Address, Updates: cmp.Or(updates, o.V.Updates, UpdatesTell),
+			Statements: o.V.Statements && o.V.Address == from.Address,
+		},
+	}
+	if err := a.kind.Put(c, o.ID, &v); err != nil {
+		return err
+	}
+	return a.audit.Record(c, who, "activation.add", v.License, before, v.ActivationSettings)
+}
+
+func findActivation(list []objects.Object[activation], id string) (objects.Object[activation], error) {
+	for _, o := range list {
+		if o.V.License == id {
+			return o, nil
+		}
+	}
+	return objects.Object[activation]{}, web.Refuse(http.StatusNotFound, "not-found",
+		"license %q was not activated by code here; see the list of activations", id)
+}
+
+func (a *activations) find(ctx context.Context, id string) (activation, error) {
+	list, err := a.kind.All(ctx)
+	if err != nil {
+		return activation{}, err
+	}
+	o, err := findActivation(list, id)
+	return o.V, err
+}
+
+// edit changes the activation of a license.
+func (a *activations) edit(ctx context.Context, id string, change func(*engine.Core, *activation) error) error {
+	return a.kind.Edit(ctx, func(c *engine.Core, list []objects.Object[activation]) error {
+		o, err := findActivation(list, id)
+		if err == nil {
+			err = change(c, &o.V)
+		}
+		if err != nil {
+			return err
+		}
+		return a.kind.Put(c, o.ID, &o.V)
+	})
+}
+
+func (a *activations) view(cat *catalog.Catalog, v activation) Activation {
+	view := Activation{
+		License: v.License, ActivationSettings: v.ActivationSettings, Error: v.Error,
+		Answered: web.UnixTime(v.Answered), Stated: web.UnixTime(v.Stated),
+	}
+	l, ok := cat.License(v.License)
+	if !ok {
+		return view
+	}
+	view.Vendor, view.Revision = l.File.Vendor, l.File.Revision
+	if !a.Offline && !l.Archived {
+		view.Next = web.UnixTime(v.Next)
+	}
+	if v.Offer.Revision > view.Revision && !l.Archived {
+		view.Offer = &v.Offer
+	}
+	return view
+}
+
+func (a *activations) list(ctx context.Context) ([]Activation, error) {
+	cat, err := a.catalog()
+	if err != nil {
+		return nil, err
+	}
+	stored, err := a.kind.All(ctx)
+	list := make([]Activation, len(stored))
+	for i, o := range stored {
+		list[i] = a.view(cat, o.V)
+	}
+	return list, err
+}
+
+func (a *activations) listActivations(r *http.Request) (ActivationList, error) {
+	list, err := a.list(r.Context())
+	return ActivationList{Activations: list, Off: a.Offline}, err
+}
+
+func (a *activations) show(r *http.Request) (Activation, error) {
+	cat, err := a.catalog()
+	if err != nil {
+		return Activation{}, err
+	}
+	v, err := a.find(r.Context(), r.PathValue("licenseId"))
+	return a.view(cat, v), err
+}
+
+func (a *activations) changeActivation(r *http.Request, in ActivationChange) (Activation, error) {
+	if err := in.Updates.check(); err != nil {
+		return Activation{}, err
+	}
+	err := a.edit(r.Context(), r.PathValue("licenseId"), func(c *engine.Core, v *activation) error {
+		before := v.ActivationSettings
+		v.Updates = cmp.Or(in.Updates, v.Updates)
+		if in.Statements != nil {
+			v.Statements = *in.Statements
+		}
+		return a.record(c, r, "activation.edit", v.License, before, v.ActivationSettings)
+	})
+	if err != nil {
+		return Activation{}, err
+	}
+	return a.show(r)
+}
+
+func (a *activations) removeActivation(r *http.Request) error {
+	return a.kind.Edit(r.Context(), func(c *engine.Core, list []objects.Object[activation]) error {
+		o, err := findActivation(list, r.PathValue("licenseId"))
+		if err != nil {
+			return err
+		}
+		a.kind.Remove(c, o.ID)
+		return a.record(c, r, "activation.remove", o.V.License, o.V.ActivationSettings, nil)
+	})
+}
+
+func (a *activations) checkNow(r *http.Request) (Activation, error) {
+	if err := a.mayContact(); err != nil {
+		return Activation{}, err
+	}
+	if err := a.check(r.Context(), r.PathValue("licenseId")); err != nil {
+		return Activation{}, err
+	}
+	return a.show(r)
+}
+
+func (a *activations) sendNewest(w http.ResponseWriter, r *http.Request) error {
+	v, err := a.find(r.Context(), r.PathValue("licenseId"))
+	if err := cmp.Or(a.mayContact(), err); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), vendorTimeout)
+	defer cancel()
+	file, err := a.fetch(ctx, a.clientOf(&v), v.License, "")
+	if err != nil {
+		return err
+	}
+	return web.WriteText(w, http.StatusOK, file.Text)
+}

@@ -1,0 +1,113 @@
+package admin
+
+import (
+	"cmp"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"muster/admin/access"
+	"muster/engine"
+	"muster/internal/input"
+	"muster/internal/web"
+	"muster/internal/web/rest"
+)
+
+// RemotePort is the port at which other computers reach the portal and the API of this node, under TLS.
+type RemotePort interface {
+	Access() RemoteAccess
+	Name() string // that of Access, which costs more
+	// Open opens the port or changes it, also for later starts.
+	Open(RemoteSetting) error
+	Close() error
+}
+
+// RemotePortDefault is used unless the name or the address has a port.
+const RemotePortDefault = "48443"
+
+// RemoteSetting opens the portal to other computers.
+type RemoteSetting struct {
+	Name   string `json:"name"`             // host name or IP address by which people reach the server; a port may follow
+	Listen string `json:"listen,omitempty"` // host:port; missing: all addresses of the machine
+}
+
+// RemoteAccess says how other computers reach the portal. All fields are empty while they do not.
+type RemoteAccess struct {
+	RemoteSetting
+	URL         string `json:"url,omitempty"`
+	Fingerprint string `json:"fingerprint,omitempty"` // SHA-256 of the certificate, as browsers show it
+	Certificate string `json:"certificate,omitempty"` // its file on the server
+	SelfSigned  bool   `json:"selfSigned,omitempty"`  // the server made it, so browsers warn
+	Error       string `json:"error,omitempty"`       // why the port could not be opened at the start
+}
+
+// remoteAPI is the remote port.
+type remoteAPI struct{ *shared }
+
+func (a *remoteAPI) routes() []route {
+	const path = "/api/v1/server/portal"
+	return []route{
+		{Method: "GET", Path: path, Needs: access.ScopeRead, Handler: rest.Gives(a.show), Local: true,
+			Summary: "Show how other computers reach the portal of this node"},
+		{Method: "PUT", Path: path, Needs: access.ScopeWrite, Handler: rest.JSON(a.open), Local: true,
+			Summary: "Open the portal and the API of this node to other computers, under TLS"},
+		{Method: "DELETE", Path: path, Needs: access.ScopeWrite, Handler: rest.Does(a.close), Local: true,
+			Summary: "Close that port again"},
+	}
+}
+
+func (a *remoteAPI) show(*http.Request) (RemoteAccess, error) { return a.Remote.Access(), nil }
+
+func (a *remoteAPI) open(r *http.Request, in RemoteSetting) (RemoteAccess, error) {
+	setting, err := in.complete()
+	if err == nil {
+		err = a.change(r, func() error { return a.Remote.Open(setting) })
+	}
+	return a.Remote.Access(), err
+}
+
+func (a *remoteAPI) close(r *http.Request) error { return a.change(r, a.Remote.Close) }
+
+// change writes a change into the audit. A node that follows can't, so only its log has it.
+func (a *remoteAPI) change(r *http.Request, change func() error) error {
+	before := a.Remote.Access().RemoteSetting
+	if err := change(); err != nil || a.Leader() != nil {
+		return err
+	}
+	return a.Do(r.Context(), func(c *engine.Core) error {
+		return a.record(c, r, "server.portal", "server", before, a.Remote.Access().RemoteSetting)
+	})
+}
+
+// complete reads the name as people type it, also as an address with https://, and moves its port to Listen.
+func (s RemoteSetting) complete() (RemoteSetting, error) {
+	text := strings.TrimSpace(s.Name)
+	if _, rest, ok := strings.Cut(text, "://"); ok {
+		text = rest
+	}
+	if ip, err := netip.ParseAddr(text); err == nil && ip.Is6() {
+		text = "[" + text + "]"
+	}
+	u, err := url.Parse("https://" + text)
+	name := ""
+	if err == nil && u.User == nil && strings.Trim(u.Path, "/") == "" {
+		name = input.HostName(u.Hostname())
+		if ip, err := netip.ParseAddr(u.Hostname()); err == nil {
+			name = ip.String()
+		}
+	}
+	if name == "" || net.ParseIP(name).IsUnspecified() {
+		return s, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "name", "%q is no host name; give the name "+
+			"or IP address by which people reach this server, such as licenses.example.com", s.Name)
+	}
+	listen := cmp.Or(s.Listen, ":"+cmp.Or(u.Port(), RemotePortDefault))
+	_, port, err := net.SplitHostPort(listen)
+	if _, bad := strconv.ParseUint(port, 10, 16); err != nil || bad != nil || cmp.Or(u.Port(), port) != port {
+		return s, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "listen",
+			"%q: expected host:port, with one port from 1 to 65535 for the name and the address", listen)
+	}
+	return RemoteSetting{name, listen}, nil
+}

@@ -1,0 +1,220 @@
+package operator
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"muster/admin"
+	"muster/internal/remote"
+	"muster/internal/web"
+	"muster/license"
+)
+
+// importFlags are those of all commands that import a license.
+type importFlags struct {
+	flags                      *pflag.FlagSet
+	project, newProject, trust string
+	preview                    bool
+}
+
+func (f *importFlags) bind(flags *pflag.FlagSet) {
+	f.flags = flags
+	flags.BoolVar(&f.preview, "preview", false, "show what the import would do, and change nothing")
+	flags.StringVar(&f.project, "project", "", "id of the project that gets the new items")
+	flags.StringVar(&f.newProject, "new-project", "", "name of a new project for the items (default: the name of the license)")
+	flags.StringVar(&f.trust, "trust", "", "trust the vendor's key without a question if it has this `FINGERPRINT`")
+}
+
+func (f *importFlags) check() error {
+	project, newProject := f.flags.Changed("project"), f.flags.Changed("new-project")
+	switch {
+	case f.preview && (project || newProject):
+		return remote.Usage("--preview shows what is in the file, whatever project it goes to: leave out --project and --new-project")
+	case project && newProject:
+		return remote.Usage("give --project or --new-project, not both")
+	}
+	return nil
+}
+
+// query has the parameters of an import.
+func (f *importFlags) query(files admin.ImportFiles) string {
+	q := files.Query()
+	if f.flags.Changed("project") {
+		q.Set("project", f.project)
+	}
+	if f.flags.Changed("new-project") {
+		q.Set("project", "new")
+		q.Set("name", f.newProject)
+	}
+	if f.trust != "" {
+		q.Set("trust", f.trust)
+	}
+	return encoded(q)
+}
+
+func encoded(q url.Values) string {
+	if len(q) == 0 {
+		return ""
+	}
+	return "?" + q.Encode()
+}
+
+func (a *connection) importCommand() *cobra.Command {
+	var f importFlags
+	cmd := a.command("import FILE|- [KEY.pub]", "Import a license file, or a newer revision of one", cobra.RangeArgs(1, 2),
+		func(s *session, args []string) error {
+			if err := f.check(); err != nil {
+				return err
+			}
+			files, err := s.readImportFiles(args)
+			if err != nil {
+				return err
+			}
+			return s.importFiles(files, &f)
+		})
+	cmd.Long = `import imports a license file, or a newer revision of one. At the first license of a vendor it shows the vendor's
+name and the fingerprint of the key, and asks whether to trust it. In scripts, give the fingerprint with --trust.
+
+License files of older tools do not contain the key. Name the vendor's key file behind such a file.`
+	f.bind(cmd.Flags())
+	return cmd
+}
+
+func (s *session) readImportFiles(paths []string) (files admin.ImportFiles, err error) {
+	for _, path := range paths {
+		text, err := s.readInput(path, license.FileSizeMax)
+		if err != nil {
+			return files, err
+		}
+		if err := files.Add(text); err != nil {
+			return files, fmt.Errorf("%s: %w", path, err)
+		}
+	}
+	if files.License == nil {
+		return files, fmt.Errorf("%s is a vendor's public key; name the license file too: muster import FILE %[1]s", paths[0])
+	}
+	return files, nil
+}
+
+// importFiles imports a license. If its key is new here, it asks and tries again [LINK-0].
+func (s *session) importFiles(files admin.ImportFiles, f *importFlags) error {
+	if f.preview {
+		return s.showPreview(files)
+	}
+	var r admin.ImportResult
+	send := func() error { return s.post(remote.Path("license-files")+f.query(files), files.License, &r) }
+	err := send()
+	if isUnknownKey(err) && f.trust == "" {
+		if f.trust, err = s.askForTrust(files, err); err == nil {
+			err = send()
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return s.show(func(t *table) { showImport(t, &r) })
+}
+
+func isUnknownKey(err error) bool {
+	var p *web.Problem
+	return errors.As(err, &p) && p.Kind() == license.UnknownKey.String()
+}
+
+// askForTrust returns the fingerprint that the operator agreed to. refusal is that of the import without one.
+func (s *session) askForTrust(files admin.ImportFiles, refusal error) (string, error) {
+	p, err := s.preview(files, refusal)
+	if err != nil || p.NewKey == nil {
+		return "", err
+	}
+	return p.NewKey.Fingerprint, s.agreeToTrust(p.NewKey, "the license is not imported")
+}
+
+// preview asks about a file whose key is not trusted yet. A server of an older release can't say more than its refusal.
+func (s *session) preview(files admin.ImportFiles, refusal error) (p admin.ImportPreview, err error) {
+	q := files.Query()
+	q.Set("newKey", "true")
+	err = s.post(remote.Path("license-file-preview")+encoded(q), files.License, &p)
+	if older := (*web.Problem)(nil); errors.As(err, &older) && older.Kind() == "unknown-parameter" {
+		return p, refusal
+	}
+	if isUnknownKey(err) && files.Key == "" {
+		err = fmt.Errorf("%w; then: muster import FILE NAME.pub", err)
+	}
+	return p, err
+}
+
+// showPreview says what an import would do [IMP-1].
+func (s *session) showPreview(files admin.ImportFiles) error {
+	var p admin.ImportPreview
+	err := s.post(remote.Path("license-file-preview"), files.License, &p)
+	if isUnknownKey(err) {
+		p, err = s.preview(files, err)
+	}
+	if err != nil {
+		return err
+	}
+	return s.show(func(t *table) {
+		l := &p.LicenseFile
+		outcome := map[string]string{"imported": "is new here", "updated": "is a newer revision", "unchanged": "is here already"}[p.Outcome]
+		t.line("license %s (%s) of %s, organization %s, revision %d %s", l.LicenseID, l.Alias, l.Vendor, l.OrganizationID, l.Revision, outcome)
+		t.row("ITEM", "STATE", "PRODUCT", "CHARGE WAY", "QUOTA", "LAST DAY", "CHANGES")
+		for _, i := range p.Items {
+			t.row(i.Name, i.State, i.Product, i.ChargeWay, i.Quota, admin.LastDay(i.Expiry), previewChanges(&i))
+		}
+		for _, name := range p.Removed {
+			t.row(name, "removed: devices get 113")
+		}
+		if p.NewKey != nil {
+			t.line("its key, fingerprint %s, is not trusted yet", p.NewKey.Fingerprint)
+		}
+		t.line("nothing was imported")
+	})
+}
+
+func previewChanges(i *admin.PreviewItem) (changes []string) {
+	if i.New {
+		return []string{"new"}
+	}
+	for _, c := range i.Changes {
+		if c.Name != "" {
+			changes = append(changes, fmt.Sprintf("%s: %s -> %s", c.Name, c.Was, c.Is))
+		}
+	}
+	if len(changes) == 0 {
+		changes = []string{"nothing"}
+	}
+	return changes
+}
+
+// showImport says what happened and what comes next.
+func showImport(t *table, r *admin.ImportResult) {
+	what := map[string]string{
+		"imported":  "imported",
+		"updated":   "updated to revision " + fmt.Sprint(r.LicenseFile.Revision),
+		"unchanged": "is here already, nothing changed",
+	}[r.Outcome]
+	t.line("license %s (%s) %s", r.LicenseFile.LicenseID, r.LicenseFile.Alias, what)
+	showItems(t, r.Items)
+	var projects []string
+	for _, i := range r.Items {
+		switch {
+		case i.State == "expired":
+			t.line("item %s has ended, so devices are refused: ask your vendor for a newer license", i.Name)
+		case i.Quota == 0 && !i.Revoked:
+			t.line("item %s has a quota of 0, so nobody can use it: ask your vendor for another license", i.Name)
+		}
+		projects = append(projects, i.Projects...)
+	}
+	slices.Sort(projects)
+	for _, id := range slices.Compact(projects) {
+		t.line("next: muster key %s", id)
+	}
+	if len(projects) == 0 {
+		t.line("no project serves these items: muster project edit PROJECT --items …")
+	}
+}

@@ -1,0 +1,48 @@
+package operator
+
+import (
+	"net/http"
+
+	"github.com/spf13/cobra"
+
+	"muster/admin"
+	"muster/internal/remote"
+)
+
+func (a *connection) portalCommands() *cobra.Command {
+	path := remote.Path("server", "portal")
+	var in admin.RemoteSetting
+	open := a.command("open NAME[:PORT]", "Open the portal to another PC or computer, under TLS", cobra.ExactArgs(1), func(s *session, args []string) error {
+		in.Name = args[0]
+		return showAnswer(s, http.MethodPut, path, &in, showRemoteAccess)
+	})
+	open.Long = `open lets other computers reach the portal and the admin API. NAME is the host name or IP address by which people
+reach this server. The server opens port ` + admin.RemotePortDefault + ` at once and at each later start, and makes a certificate for the name
+unless it has one by --admin-cert. The admin address on this machine stays as it is.`
+	open.Flags().StringVar(&in.Listen, "listen", "", "host:port to listen at (default: all addresses of this machine)")
+	show := a.command("show", "Show how other computers reach the portal", cobra.NoArgs, func(s *session, _ []string) error {
+		return showAnswer(s, http.MethodGet, path, nil, showRemoteAccess)
+	})
+	shut := a.command("close", "Close the portal to other computers again", cobra.NoArgs, func(s *session, _ []string) error {
+		return s.remove(path, "the portal is only at its admin address now")
+	})
+	return group("portal", "Let other computers reach the portal", open, show, shut)
+}
+
+func showRemoteAccess(t *table, v *admin.RemoteAccess) {
+	switch {
+	case v.Error != "":
+		t.line("the portal could not be opened for %s: %s", v.Name, v.Error)
+		return
+	case v.URL == "":
+		t.line("the portal is only at its admin address; \"muster portal open NAME\" opens it to other computers")
+		return
+	}
+	t.row("portal", v.URL)
+	t.row("certificate", v.Certificate)
+	t.row("fingerprint", v.Fingerprint)
+	if v.SelfSigned {
+		t.line("the browser warns about this certificate: compare its SHA-256 with the fingerprint, then accept it")
+	}
+	t.line("if the page does not open, allow its TCP port in this machine's firewall")
+}

@@ -1,0 +1,214 @@
+package adminserver
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/http"
+	"os"
+	"sync"
+	"sync/atomic"
+
+	"muster/admin"
+	"muster/internal/certificate"
+	"muster/internal/files"
+	"muster/internal/web"
+	"muster/server/parts"
+	"muster/storage"
+)
+
+// Files of the remote port, in the data directory. They belong to the machine, so backups and other nodes do not get them.
+const (
+	remoteFile     = "portal.json"
+	remoteCertFile = "portal.crt"
+	remoteKeyFile  = "portal.key"
+)
+
+// remotePort serves the portal and the API to other computers, under TLS. It is a second port, so it opens without a
+// restart, and programs that use the admin port notice nothing. It implements [admin.RemotePort].
+type remotePort struct {
+	plane *Server
+
+	changing sync.Mutex
+	listener net.Listener // nil while it is closed
+	http     *http.Server
+	ending   sync.WaitGroup // of servers that answer their last requests
+	stopped  bool           // with the plane: it opens no more
+
+	current atomic.Pointer[remoteState] // never nil
+}
+
+// remoteState is what a remote port was opened with.
+type remoteState struct {
+	admin.RemoteAccess
+	tls *tls.Config
+}
+
+func newRemotePort(plane *Server) *remotePort {
+	p := &remotePort{plane: plane}
+	p.current.Store(&remoteState{})
+	return p
+}
+
+// Access implements [admin.RemotePort].
+func (p *remotePort) Access() admin.RemoteAccess {
+	state := p.current.Load()
+	access := state.RemoteAccess
+	access.Fingerprint = certificate.Fingerprint(state.tls)
+	return access
+}
+
+// Name implements [admin.RemotePort].
+func (p *remotePort) Name() string { return p.current.Load().Name }
+
+// reopen opens the port as it was before the start. A failure does not keep the server from serving devices.
+func (p *remotePort) reopen() {
+	data, err := os.ReadFile(p.plane.server.Path(remoteFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	var setting admin.RemoteSetting
+	if err == nil {
+		err = json.Unmarshal(data, &setting)
+	}
+	if err == nil {
+		err = p.open(setting, false)
+	}
+	if err != nil {
+		p.current.Store(&remoteState{RemoteAccess: admin.RemoteAccess{RemoteSetting: setting, Error: err.Error()}})
+		p.plane.server.Log.Error(`the portal is not open to other computers; run "muster portal open" again`, "error", err)
+	}
+}
+
+// Open implements [admin.RemotePort].
+func (p *remotePort) Open(setting admin.RemoteSetting) error { return p.open(setting, true) }
+
+// open leaves an open port as it is if it fails.
+func (p *remotePort) open(setting admin.RemoteSetting, store bool) (err error) {
+	p.changing.Lock()
+	defer p.changing.Unlock()
+	if p.stopped {
+		return admin.ErrUnavailable
+	}
+	l := p.listener
+	if l == nil || setting.Listen != p.current.Load().Listen {
+		if l, err = net.Listen("tcp", setting.Listen); err != nil {
+			return web.RefuseField(http.StatusConflict, "conflict", "listen",
+				"the server can't listen at %s: %v; choose another port", setting.Listen, errors.Unwrap(err))
+		}
+	}
+	state, err := p.prepare(setting, l, store)
+	if err != nil {
+		if l != p.listener {
+			_ = l.Close()
+		}
+		return err
+	}
+	p.current.Store(state)
+	if l != p.listener {
+		p.stop()
+		p.serve(l)
+	}
+	return nil
+}
+
+// prepare gets the certificate: the operator's for the admin port, or else one that the server makes for the name.
+func (p *remotePort) prepare(setting admin.RemoteSetting, l net.Listener, store bool) (*remoteState, error) {
+	server, config := p.plane.server, &p.plane.config
+	_, port, _ := net.SplitHostPort(l.Addr().String()) // as every address of TCP has one
+	address := net.JoinHostPort(setting.Name, port)
+	c := certificate.Config{
+		Cert: config.Cert, Key: config.Key, Hosts: []string{setting.Name}, Listen: address, Port: "the portal's remote port",
+		Renew: `run "muster portal close" and "muster portal open"`, Log: server.Log, Notices: server.Notices,
+		Now: func() int64 { return server.Now().UnixNano() },
+	}
+	if c.Own = c.Cert == ""; c.Own {
+		c.Cert, c.Key = server.Path(remoteCertFile), server.Path(remoteKeyFile)
+	}
+	if c.Own && store && setting.Name != p.Name() {
+		if err := removeIfThere(c.Cert); err != nil {
+			return nil, err
+		}
+	}
+	secure, _, err := c.TLS()
+	if err == nil && store {
+		data, _ := json.Marshal(setting) // two strings
+		err = storage.WriteFile(server.Path(remoteFile), append(data, '\n'))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the portal is not opened for %s: %w", setting.Name, err)
+	}
+	access := admin.RemoteAccess{RemoteSetting: setting, URL: "https://" + address, Certificate: c.Cert, SelfSigned: c.Own}
+	return &remoteState{access, secure}, nil
+}
+
+func (p *remotePort) serve(l net.Listener) {
+	secure := p.current.Load().tls.Clone()
+	secure.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		if current := p.current.Load().tls; current != nil { // the name may have changed
+			return current.GetCertificate(hello)
+		}
+		return nil, net.ErrClosed
+	}
+	port := web.Port{
+		Name: "the portal's remote port", TLS: secure, Trust: "muster --ca", Notices: p.plane.server.Notices,
+		Connections: &web.Connections{Max: remoteConnectionsMax, Known: p.plane.config.Proxies},
+		Failed: func(err error) {
+			if !errors.Is(err, net.ErrClosed) {
+				p.plane.server.Log.Error("the portal's remote port ended; devices are served on", "error", err)
+			}
+		},
+	}
+	p.listener, p.http = l, port.Serve(l, p.plane.handler)
+}
+
+// remoteConnectionsMax is a part of the open files that the admin port leaves.
+const remoteConnectionsMax = parts.ReservedFiles / 8
+
+// stop frees the port at once. Requests under way may end: one of them may be the request to close it.
+func (p *remotePort) stop() {
+	if p.listener == nil {
+		return
+	}
+	_ = p.listener.Close()
+	server := p.http
+	p.listener, p.http = nil, nil
+	p.ending.Go(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), parts.CloseTimeout)
+		defer cancel()
+		_ = server.Shutdown(ctx) // Close ends what is left
+		_ = server.Close()
+	})
+}
+
+// Close implements [admin.RemotePort].
+func (p *remotePort) Close() error {
+	p.changing.Lock()
+	defer p.changing.Unlock()
+	server := p.plane.server
+	if err := removeIfThere(server.Path(remoteFile)); err != nil {
+		return err
+	}
+	p.stop()
+	p.current.Store(&remoteState{})
+	return errors.Join(removeIfThere(server.Path(remoteCertFile)), files.OS{}.SyncDir(server.Path("")))
+}
+
+// pause closes the port until the next start.
+func (p *remotePort) pause() {
+	p.changing.Lock()
+	defer p.changing.Unlock()
+	p.stopped = true
+	p.stop()
+}
+
+func removeIfThere(path string) error {
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
