@@ -6,6 +6,6 @@ data: /var/lib/muster
 # The device port, TCP and UDP:
 #listen: ":4808"
 
-# The portal is for this machine alone, unless you say otherwise:
+# The portal is for this machine alone. "muster portal open NAME" adds a port for other PCs. Or move this one:
 #admin: ":48080"
 #admin-tls: true

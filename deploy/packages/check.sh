@@ -50,8 +50,7 @@ cd /packages
 ./muster-vendor keygen --vendor "Acme Inc" --out acme.key
 ./muster-vendor draft --key acme.key --license-id 100001 --organization 200001 --product DBR --modules QR --charge-way device-yearly --quota 5 --expiry $(date --date="next year" +%F) -o draft.lic
 ./muster-vendor activate --key acme.key --uuid "$1" draft.lic -o acme.lic
-muster vendor-key add acme.key.pub
-muster import acme.lic --new-project Warehouse
+muster import acme.lic --new-project Warehouse --trust \$(sed -n 's/^KeyId: //p' acme.key.pub)
 muster address set tcp://127.0.0.1:4808
 muster key 200001-100001 >scanner.key
 END

@@ -22,7 +22,6 @@ func TestPortalTakesKeyFile(t *testing.T) {
 	c := newCLI(t)
 	b := c.inBrowser()
 	b.Check("a new server")
-	b.Capture("/tmp/shots", "home", 1200) //SHOT
 	wrongKey := c.newVendor("Somebody Else")
 	choose := func(sees string, files ...string) {
 		t.Helper()
@@ -38,10 +37,8 @@ func TestPortalTakesKeyFile(t *testing.T) {
 			choose("Add the key file", file)
 			b.Check("a file without its key")
 			b.Expect("422", func() { choose("The key file has key", wrongKey) })
-			b.Capture("/tmp/shots", "missing", 1200) //SHOT
 			choose(question, key)
 			b.Check("the question")
-			b.Capture("/tmp/shots", "question", 1200) //SHOT
 		case "1002":
 			choose("Now add the license file", key)
 			choose(question, file)
@@ -63,13 +60,11 @@ func TestPortalActivation(t *testing.T) {
 	b.Fill("#activate-link", sold.Code)
 	b.Expect("422", func() { b.Click("#activate"); b.Sees("does not say who the vendor is") })
 	b.Check("a code alone")
-	b.Capture("/tmp/shots", "code", 1200) //SHOT
 	b.Fill("#activate-address", v.proxy.URL)
 	b.Click("#activate")
 	b.Sees("This code was used before")
 	b.Sees("Signed by Northlight Software, fingerprint " + v.key.ID)
 	b.Check("the preview of an activation")
-	b.Capture("/tmp/shots", "activate", 1200) //SHOT
 	b.Fill("#target-reason", "new hardware")
 	b.Click(`form[action="items/activate/now"] button`)
 	b.Sees("is imported")
@@ -80,7 +75,6 @@ func TestPortalActivation(t *testing.T) {
 	b.Click(`.attention a[href="items/vendors"]`)
 	b.Sees("A newer revision extends the license")
 	b.Check("vendors")
-	b.Capture("/tmp/shots", "vendors", 1200) //SHOT
 	b.Click(`[formaction="items/vendors/newest"]`)
 	b.Sees("5,000")
 	b.Click(`form[action="items/import/now"] button`)
@@ -90,7 +84,6 @@ func TestPortalActivation(t *testing.T) {
 	b.Click(`[formaction="items/vendors/statement"]`)
 	b.Sees("7001/scans")
 	b.Check("a statement")
-	b.Capture("/tmp/shots", "statement", 1200) //SHOT
 	b.Open("items/vendors")
 	b.Click(`[name=statements]`)
 	b.Click(`form[action="items/vendors/updates"] .head-actions button`)
@@ -109,5 +102,5 @@ func TestPortalActivation(t *testing.T) {
 	b.Click(`form[action="security/portal"] button`)
 	b.Sees("Other computers reach the portal at https://licenses.brandt.example:")
 	b.Sees("Fingerprint of the certificate")
-	b.Capture("/tmp/shots", "security", 1200) //SHOT
+	b.Check("the portal for other PCs")
 }

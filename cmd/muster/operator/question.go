@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,21 +12,11 @@ import (
 // canAsk says whether a person can answer questions.
 func (s *session) canAsk() bool { return input.IsTerminal(s.in) }
 
-// ask reads a line that a person types. Ctrl-C ends the wait.
+// ask reads a line that a person types.
 func (s *session) ask(prompt string) (string, error) {
 	fmt.Fprint(s.notice, prompt)
-	typed := make(chan string, 1)
-	go func() {
-		line, _ := input.SecretLine(s.in) // a closed terminal gives no answer, which counts as no
-		typed <- strings.TrimSpace(line)
-	}()
-	select {
-	case line := <-typed:
-		return line, nil
-	case <-s.ctx.Done():
-		fmt.Fprintln(s.notice)
-		return "", context.Cause(s.ctx)
-	}
+	line, err := input.SecretLine(input.Interruptible(s.in))
+	return strings.TrimSpace(line), err
 }
 
 // agree asks a question, and returns an error unless the answer is yes.
