@@ -36,6 +36,7 @@ func TestBackupAndRestore(t *testing.T) {
 	muster(t, 0, "template", "set", "reader", "--items", items, "--days", "365")
 	sold := muster(t, 0, "entitlement", "create", "--name", "Acme", "--template", "reader", "--license", "100001")
 	_, code, _ := strings.Cut(sold, "/c/")
+	code, _, _ = strings.Cut(code, "\n")
 	code = strings.TrimSpace(code)
 	muster(t, 0, "entitlement", "activate", "100001", "--uuid", "1124F01D-61BD-9F64-7FA6-477D77F24A7D")
 	file := muster(t, 0, "entitlement", "file", "100001", "newest")
