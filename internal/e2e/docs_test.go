@@ -75,12 +75,25 @@ func (r *reader) follow(name, text string) {
 	for _, block := range consoles(text) {
 		for _, step := range strings.Split("\n"+block, "\n$ ")[1:] {
 			command, want, _ := strings.Cut(step, "\n")
+			if question, rest, asks := strings.Cut(want, "\nTrust this vendor and continue? [y/N] y\n"); asks {
+				command, want = r.trusting(command, question), rest
+			}
 			got := r.run(command)
 			if want != "" && alike(got) != alike(want) {
 				r.t.Errorf("%s: $ %s\nprints\n%s\nand not\n%s", name, command, got, want)
 			}
 		}
 	}
+}
+
+// trusting adds the flag that answers a command's question: a test has no terminal.
+func (r *reader) trusting(command, question string) string {
+	said := r.run(command + " 2>&1 || true")
+	_, fingerprint, _ := strings.Cut(said, "--trust ")
+	if !strings.Contains(alike(said), alike(question)) {
+		r.t.Errorf("$ %s\nprints\n%s\nand does not ask\n%s", command, said, question)
+	}
+	return command + " --trust " + strings.TrimSpace(fingerprint)
 }
 
 // consoles are the blocks of a text in no language.

@@ -128,7 +128,8 @@ func (c *serveConfig) readFile(f *pflag.FlagSet) error {
 	for _, s := range settings {
 		flag := f.Lookup(s.Name)
 		if flag == nil || s.Name == "config" {
-			faults = append(faults, fmt.Errorf("config file %s: unknown setting %q", c.ConfigFile, s.Name))
+			faults = append(faults, fmt.Errorf("config file %s: unknown setting %q%s", c.ConfigFile, s.Name,
+				input.DidYouMean(s.Name, settingNames(f))))
 			continue
 		}
 		if flag.Changed {
@@ -143,6 +144,15 @@ func (c *serveConfig) readFile(f *pflag.FlagSet) error {
 		}
 	}
 	return errors.Join(faults...)
+}
+
+func settingNames(f *pflag.FlagSet) (names []string) {
+	f.VisitAll(func(flag *pflag.Flag) {
+		if flag.Name != "config" {
+			names = append(names, flag.Name)
+		}
+	})
+	return names
 }
 
 // configFileMax bounds the file of settings: there are some fifty.
