@@ -8,7 +8,8 @@
 
 /* The sizes of the structures in version 1 of the interface. They may grow, and applications
  * that were built before go on. */
-enum { OPTIONS_FIRST = 96, ERROR_FIRST = 1416, GRANT_FIRST = 864, STATE_FIRST = 1104 };
+enum { OPTIONS_FIRST = 96, ERROR_FIRST = 1416, GRANT_FIRST = 864, STATE_FIRST = 1104, DIAGNOSIS_FIRST = 17952 };
+_Static_assert(sizeof(muster_diagnosis) >= DIAGNOSIS_FIRST, "a structure has shrunk");
 _Static_assert(sizeof(muster_options) >= OPTIONS_FIRST && sizeof(muster_error) >= ERROR_FIRST, "a structure has shrunk");
 _Static_assert(sizeof(muster_grant) >= GRANT_FIRST && sizeof(muster_state) >= STATE_FIRST, "a structure has shrunk");
 
@@ -82,20 +83,27 @@ const char *muster_version(void) {
   return text;
 }
 
-/* prepare makes a request for a new client, with the caller's options in their full size. */
-static int32_t prepare(struct muster_request *r, int32_t operation, const muster_options *options, muster_options *full,
-                       muster_client *client, muster_error *error) {
-  if (client) *client = 0;
+static const muster_options no_options = {.struct_size = sizeof no_options};
+
+/* with_options makes a request with the caller's options in their full size. */
+static int32_t with_options(struct muster_request *r, int32_t operation, const muster_options *options,
+                            muster_options *full, muster_error *error) {
   int32_t code = begin(r, operation, error);
   if (code) return code;
-  if (!client) {
-    code = fail(&r->error, MUSTER_NULL_ARGUMENT, "the pointer to the client is NULL", "pass the address of one");
-    return end(r, code, error);
-  }
   if ((code = fits(options, OPTIONS_FIRST, sizeof *full, "muster_options", &r->error))) return end(r, code, error);
   memcpy(full, options, options->struct_size);
   r->structure = full;
   return MUSTER_OK;
+}
+
+/* prepare makes a request for a new client. */
+static int32_t prepare(struct muster_request *r, int32_t operation, const muster_options *options, muster_options *full,
+                       muster_client *client, muster_error *error) {
+  if (client) *client = 0;
+  int32_t code = with_options(r, operation, options, full, error);
+  if (code || client) return code;
+  code = fail(&r->error, MUSTER_NULL_ARGUMENT, "the pointer to the client is NULL", "pass the address of one");
+  return end(r, code, error);
 }
 
 /* ask_anew has the Go side do what needs no client. After a fork it loads a Go side first. */
@@ -140,15 +148,30 @@ static void finish_at_exit(void) {
 
 int32_t muster_start_client(const char *license_key, const char *vendor_key, const char *product,
                             const muster_options *options, muster_client *client, muster_error *error) {
-  static const muster_options defaults = {.struct_size = sizeof defaults};
   struct muster_request r;
   muster_options full = {0};
-  int32_t code = prepare(&r, OP_START_CLIENT, options ? options : &defaults, &full, client, error);
+  int32_t code = prepare(&r, OP_START_CLIENT, options ? options : &no_options, &full, client, error);
   if (code) return code;
   full.license_key = license_key;
   full.vendor_key = vendor_key;
   full.product = product;
   if ((code = make_client(&r, client, error)) == MUSTER_OK) finish_at_exit();
+  return code;
+}
+
+int32_t muster_check(const char *license_key, const muster_options *options, int64_t timeout_ms,
+                     muster_diagnosis *diagnosis, muster_error *error) {
+  struct muster_request r;
+  muster_options full = {0};
+  muster_diagnosis found = {0};
+  int32_t code = with_options(&r, OP_CHECK, options ? options : &no_options, &full, error);
+  if (code) return code;
+  if ((code = fits(diagnosis, DIAGNOSIS_FIRST, sizeof found, "muster_diagnosis", &r.error)))
+    return end(&r, code, error);
+  full.license_key = license_key;
+  r.number = timeout_ms;
+  r.diagnosis = &found;
+  if ((code = ask_anew(&r, error)) == MUSTER_OK) give(diagnosis, &found);
   return code;
 }
 

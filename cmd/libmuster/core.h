@@ -6,7 +6,7 @@
 
 enum muster_operation {
   OP_VERSION, OP_OPEN, OP_CHECK_IN, OP_VALID, OP_ADD, OP_SEND, OP_START, OP_PROBLEM, OP_RELEASE, OP_CLOSE, OP_GRANT,
-  OP_MODULE, OP_STATE, OP_START_CLIENT, OP_FINISH
+  OP_MODULE, OP_STATE, OP_START_CLIENT, OP_FINISH, OP_CHECK
 };
 
 /* A request lives on the stack of the thread that waits for it. Structures have their full
@@ -20,6 +20,7 @@ struct muster_request {
   char *text;           /* room for an answer */
   size_t size;          /* of text */
   void *structure;      /* muster_options, muster_grant or muster_state */
+  muster_diagnosis *diagnosis; /* OP_CHECK */
   muster_error error;
 
   struct muster_request *next; /* of those that wait for the Go side */

@@ -77,7 +77,7 @@ func init() {
 func waits(r *C.struct_muster_request) bool {
 	switch r.operation {
 	case C.OP_OPEN, C.OP_STATE, C.OP_VALID, C.OP_CHECK_IN, C.OP_SEND, C.OP_RELEASE, C.OP_CLOSE,
-		C.OP_START_CLIENT, C.OP_FINISH:
+		C.OP_START_CLIENT, C.OP_FINISH, C.OP_CHECK:
 		return true
 	}
 	return false
@@ -131,6 +131,8 @@ func serve(r *C.struct_muster_request) *native.Fault {
 		id, bad := native.Start(native.StartOptions{Options: options(o), NoLabel: o.no_label != 0, Quiet: o.quiet != 0})
 		r.client = C.uint64_t(id)
 		return bad
+	case C.OP_CHECK:
+		return check(r)
 	case C.OP_FINISH:
 		native.Finish()
 		return nil
@@ -211,4 +213,17 @@ func state(c *native.Client, to *C.muster_state) {
 	}
 	put(&to.client_uuid[0], len(to.client_uuid), s.UUID.String())
 	put(&to.damaged[0], len(to.damaged), s.Damaged)
+}
+
+func check(r *C.struct_muster_request) *native.Fault {
+	d, bad := native.Check(options((*C.muster_options)(r.structure)), native.Milliseconds(int64(r.number)))
+	to := r.diagnosis
+	if to.code = C.int32_t(d.Failure.Code); d.OK {
+		to.ok = 1
+	}
+	put(&to.step[0], len(to.step), string(d.Failure.Name))
+	put(&to.remedy[0], len(to.remedy), d.Failure.Remedy)
+	put(&to.summary[0], len(to.summary), d.Summary)
+	put(&to.report[0], len(to.report), d.Report)
+	return bad
 }

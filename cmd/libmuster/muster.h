@@ -292,6 +292,26 @@ typedef struct muster_state {
 /* muster_get_state reads the state. It does not contact the server. */
 MUSTER_API int32_t muster_get_state(muster_client client, muster_state *state, muster_error *error);
 
+/* ---- Finding out why there is no license ---------------------------------------- */
+
+/* The result of muster_check. It holds no password, so it can go to a help desk. */
+typedef struct muster_diagnosis {
+  uint32_t struct_size; /* sizeof(muster_diagnosis), set by you */
+  uint32_t ok;          /* 1: an application would be served; single addresses may have failed all the same */
+  int32_t code;         /* if the server refused: why, such as MUSTER_LIMIT_EXCEEDED */
+  char step[20];        /* unless ok, the step that fails at the address that came furthest: name, tcp, udp,
+                           certificate, http, handshake, project or quota */
+  char remedy[512];     /* what helps with that step */
+  char summary[1024];   /* the result in one sentence */
+  char report[16384];   /* all steps of all addresses, in lines, as "muster check" prints them */
+} muster_diagnosis;
+
+/* muster_check tests each address of a license key step by step. It needs no client, takes no seat and counts
+ * nothing. options may be NULL: what they leave out fits any license. If they have a vendor_key, it has to be
+ * the one that signed the license. A failed step is no error: the result is MUSTER_OK, and ok is 0. */
+MUSTER_API int32_t muster_check(const char *license_key, const muster_options *options, int64_t timeout_ms,
+                                muster_diagnosis *diagnosis, muster_error *error);
+
 #ifdef __cplusplus
 }
 #endif

@@ -49,6 +49,7 @@ func TestExamples(t *testing.T) {
 	strict := []string{"-Wall", "-Wextra", "-Wpedantic", "-Werror", "-o"}
 	run(t, examples, "gcc", append(append(strict, "by-pkg-config", sources+"/reader.c"), flags...)...)
 	run(t, examples, "g++", append(append(strict, "by-pkg-config-cpp", "-std=c++17", sources+"/reader.cpp"), flags...)...)
+	run(t, "test", "g++", append(append(strict, examples+"/check", "-std=c++17", "check.cpp"), flags...)...)
 	run(t, examples, "cmake", "-S", sources, "-B", "by-cmake", "-DCMAKE_PREFIX_PATH="+prefix)
 	run(t, examples, "cmake", "--build", "by-cmake")
 
@@ -58,6 +59,9 @@ func TestExamples(t *testing.T) {
 	}
 	defer s.Close()
 	t.Setenv("LICENSE_KEY", s.LicenseKey())
+	if got, want := run(t, examples, examples+"/check"), "1,,0,1;0,project,106,1;"; got != want {
+		t.Errorf("muster::check finds %q, want %q", got, want)
+	}
 	programs := []string{"by-pkg-config", "by-pkg-config-cpp", "by-cmake/reader", "by-cmake/reader-cpp", "by-cmake/reader-static"}
 	for i, program := range programs {
 		dir := t.TempDir()

@@ -124,8 +124,11 @@ func plain(err error) string {
 	for _, head := range []string{"spool: ", "client: ", "license server: "} {
 		text = strings.TrimPrefix(text, head)
 	}
-	return strings.ToValidUTF8(text, "\ufffd") // a proxy's page may be quoted in it
+	return printable(text)
 }
+
+// printable is a text in UTF-8: a proxy's page may be quoted in it.
+func printable(text string) string { return strings.ToValidUTF8(text, "\ufffd") }
 
 // keyFault is why a license key can't be read.
 func keyFault(err error) *Fault {

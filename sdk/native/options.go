@@ -2,6 +2,7 @@ package native
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -35,28 +36,14 @@ const HardBound = "hard-bound"
 
 // spool checks the options and converts them.
 func (o *Options) spool() (so spool.Options, bad *Fault) {
-	if bad := o.checkTexts(); bad != nil {
+	if bad := o.checkTexts("license key", "vendor key", "product"); bad != nil {
 		return so, bad
 	}
-	if _, err := license.ParseLicenseKey(o.LicenseKey); err != nil {
-		return so, keyFault(err)
+	asks, bad := o.asks()
+	if bad != nil {
+		return so, bad
 	}
-	ring, err := spool.VendorKeys(o.VendorKey)
-	if err != nil {
-		return so, fault(BadVendorKey, err.Error())
-	}
-	so.Vendor = ring
-	so.Use = client.Use{
-		Product: o.Product, Version: o.Version, Edition: o.Edition, Deployment: o.Deployment,
-		Modules: list(o.Modules), Validation: o.Validation, Instances: o.Instances,
-	}
-	if o.ChargeWay != "" {
-		way, err := license.ParseChargeWay(o.ChargeWay)
-		if err != nil {
-			return so, fault(BadOption, "charge way: "+err.Error())
-		}
-		so.Use.ChargeWay = way
-	}
+	so.Vendor, so.Use, so.UUID = asks.Vendor, asks.Use, asks.UUID
 	if err := protocol.CheckLabel(o.Label); err != nil {
 		return so, fault(BadOption, err.Error())
 	}
@@ -65,26 +52,56 @@ func (o *Options) spool() (so spool.Options, bad *Fault) {
 	}
 	so.Dir, so.LicenseKey, so.Copied = o.Directory, o.LicenseKey, spool.CopyChoice(o.Copied)
 	so.Label = o.Label
-	if so.UUID, bad = uuid(o.UUID); bad != nil {
-		return so, bad
-	}
 	return so, nil
 }
 
-func (o *Options) checkTexts() *Fault {
-	for _, t := range []struct {
-		name, text string
-		needed     bool
-	}{
-		{"directory", o.Directory, false}, {"license key", o.LicenseKey, true}, {"vendor key", o.VendorKey, true},
-		{"product", o.Product, true}, {"edition", o.Edition, false}, {"deployment", o.Deployment, false},
-		{"modules", o.Modules, false}, {"charge way", o.ChargeWay, false}, {"validation", o.Validation, false},
-		{"client UUID", o.UUID, false}, {"label", o.Label, false},
+// asks converts the keys, and what the application asks for.
+func (o *Options) asks() (co client.CheckOptions, bad *Fault) {
+	if _, err := license.ParseLicenseKey(o.LicenseKey); err != nil {
+		return co, keyFault(err)
+	}
+	co.LicenseKey = o.LicenseKey
+	if o.VendorKey != "" {
+		ring, err := spool.VendorKeys(o.VendorKey)
+		if err != nil {
+			return co, fault(BadVendorKey, err.Error())
+		}
+		co.Vendor = ring
+	}
+	if co.Use, bad = o.use(); bad != nil {
+		return co, bad
+	}
+	co.UUID, bad = uuid(o.UUID)
+	return co, bad
+}
+
+func (o *Options) use() (client.Use, *Fault) {
+	use := client.Use{
+		Product: o.Product, Version: o.Version, Edition: o.Edition, Deployment: o.Deployment,
+		Modules: list(o.Modules), Validation: o.Validation, Instances: o.Instances,
+	}
+	if o.ChargeWay != "" {
+		way, err := license.ParseChargeWay(o.ChargeWay)
+		if err != nil {
+			return use, fault(BadOption, "charge way: "+err.Error())
+		}
+		use.ChargeWay = way
+	}
+	return use, nil
+}
+
+// checkTexts wants all texts in UTF-8, and those with the needed names not empty.
+func (o *Options) checkTexts(needed ...string) *Fault {
+	for _, t := range []struct{ name, text string }{
+		{"directory", o.Directory}, {"license key", o.LicenseKey}, {"vendor key", o.VendorKey},
+		{"product", o.Product}, {"edition", o.Edition}, {"deployment", o.Deployment},
+		{"modules", o.Modules}, {"charge way", o.ChargeWay}, {"validation", o.Validation},
+		{"client UUID", o.UUID}, {"label", o.Label},
 	} {
 		switch {
 		case !utf8.ValidString(t.text):
 			return fault(NotUTF8, "the "+t.name+" is not UTF-8")
-		case t.needed && t.text == "":
+		case t.text == "" && slices.Contains(needed, t.name):
 			return fault(BadOption, "the "+t.name+" is missing")
 		}
 	}

@@ -90,10 +90,28 @@ static void calls(const char *directory) {
   }
 }
 
+static void checks(void) {
+  static muster_diagnosis d = {.struct_size = sizeof d}, unsized;
+  const char *key = getenv("LICENSE_KEY");
+  muster_options other = {.struct_size = sizeof other, .product = "Other"};
+  muster_client c;
+  WANT(MUSTER_OK, muster_check(key, NULL, 0, &d, &error));
+  CHECK(d.ok && !*d.step && strstr(d.report, "passed   handshake") && strstr(d.report, d.summary));
+  WANT(MUSTER_OK, muster_check(key, &other, 0, &d, &error));
+  CHECK(!d.ok && !strcmp(d.step, "project") && d.code == MUSTER_PRODUCT_MISMATCH && *d.remedy);
+  WANT(MUSTER_BAD_OPTION, muster_check(NULL, NULL, 0, &d, &error));
+  WANT(MUSTER_BAD_TIMEOUT, muster_check(key, NULL, -1, &d, &error));
+  WANT(MUSTER_NULL_ARGUMENT, muster_check(key, NULL, 0, NULL, &error));
+  WANT(MUSTER_STRUCT_SIZE, muster_check(key, NULL, 0, &unsized, &error));
+  WANT(MUSTER_BAD_OPTION, muster_start_client(NULL, NULL, NULL, NULL, &c, &error));
+  WANT(MUSTER_NULL_ARGUMENT, muster_start_client(key, "", "Reader", NULL, NULL, &error));
+}
+
 int main(int argc, char **argv) {
   CHECK(argc == 2 && muster_abi_version() == MUSTER_ABI_VERSION && *muster_version());
   CHECK(!strcmp(muster_code_name(120), "LIMIT_EXCEEDED") && !strcmp(muster_code_name(-5), "UNKNOWN"));
   options(argv[1]);
   calls(argv[1]);
+  checks();
   return 0;
 }

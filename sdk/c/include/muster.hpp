@@ -87,6 +87,26 @@ struct State {
   std::string damaged;            ///< files that were set aside; "" is the rule
 };
 
+/// The result of check. See muster_diagnosis in muster.h.
+struct Diagnosis {
+  bool ok;              ///< an application would be served
+  std::string step;     ///< if not, the step that fails, such as "tcp" or "quota"
+  muster_code code;     ///< if the server refused, why
+  std::string remedy;   ///< what helps with that step
+  std::string summary;  ///< the result in one sentence
+  std::string report;   ///< all steps of all addresses
+};
+
+/// Tests each address of a license key step by step. It takes no seat and counts nothing. What the options
+/// leave out fits any license. A failed step is no error.
+inline Diagnosis check(const Text& licenseKey, const Options& options = {}, Milliseconds timeout = {});
+
+class Client;
+
+/// Licenses an application in one call: opens a client, checks in unless a stored grant is valid, and starts
+/// the background work. Keep the client while the application runs. muster_start_client has the defaults.
+[[nodiscard]] inline Client start(Text licenseKey, std::string vendorKey, std::string product, Options options = {});
+
 /// One application on one device. It can be moved, not copied. The destructor sends what
 /// was added and closes.
 class Client {
@@ -160,9 +180,15 @@ class Client {
 
  private:
   friend Client start(Text licenseKey, std::string vendorKey, std::string product, Options options);
+  friend Diagnosis check(const Text& licenseKey, const Options& options, Milliseconds timeout);
 
   template <class Open>
   Client(const Options& o, Open open) : farewell_(o.farewell) {
+    callWith(o, [&](const muster_options* options, muster_error* e) { return open(options, &client_, e); });
+  }
+
+  template <class Call>
+  static void callWith(const Options& o, Call&& f) {
     std::string modules;
     for (const auto& name : o.modules) modules += name + ",";
     muster_options options{};
@@ -183,7 +209,7 @@ class Client {
     options.label = o.label.c_str();
     options.no_label = o.noLabel;
     options.quiet = o.quiet;
-    call([&](muster_error* e) { return open(&options, &client_, e); });
+    call([&](muster_error* e) { return f(&options, e); });
   }
 
   static Time at(std::int64_t ms) { return Time(Milliseconds(ms)); }
@@ -203,9 +229,7 @@ class Client {
   bool reports_ = false;
 };
 
-/// Licenses an application in one call: opens a client, checks in unless a stored grant is valid, and starts
-/// the background work. Keep the client while the application runs. muster_start_client has the defaults.
-[[nodiscard]] inline Client start(Text licenseKey, std::string vendorKey, std::string product, Options options) {
+inline Client start(Text licenseKey, std::string vendorKey, std::string product, Options options) {
   Client client(options, [&](const muster_options* o, muster_client* made, muster_error* e) {
     return muster_start_client(licenseKey.c_str(), vendorKey.c_str(), product.c_str(), o, made, e);
   });
@@ -213,9 +237,13 @@ class Client {
   return client;
 }
 
-/// The same, with all defaults.
-[[nodiscard]] inline Client start(Text licenseKey, std::string vendorKey, std::string product) {
-  return start(std::move(licenseKey), std::move(vendorKey), std::move(product), {});
+inline Diagnosis check(const Text& licenseKey, const Options& options, Milliseconds timeout) {
+  muster_diagnosis d{};
+  d.struct_size = sizeof d;
+  Client::callWith(options, [&](const muster_options* o, muster_error* e) {
+    return muster_check(licenseKey.c_str(), o, timeout.count(), &d, e);
+  });
+  return {d.ok != 0, d.step, muster_code(d.code), d.remedy, d.summary, d.report};
 }
 
 }  // namespace muster

@@ -42,7 +42,27 @@ namespace Muster
             return client;
         }
 
-        private static IntPtr Open(Options o, Opener open)
+        /// <summary>
+        /// Tests each address of a license key step by step. It takes no seat and counts nothing.
+        /// What the options leave out fits any license. A failed step is no exception.
+        /// </summary>
+        public static Diagnosis Check(string licenseKey, Options options = null, TimeSpan? timeout = null)
+        {
+            var found = new Native.DiagnosisStruct();
+            found.Size = System.Runtime.InteropServices.Marshal.SizeOf<Native.DiagnosisStruct>();
+            CallWith(options ?? new Options(), (o, error) =>
+                Native.muster_check(Native.Bytes(licenseKey), ref o, Milliseconds(timeout), ref found, error));
+            return new Diagnosis(found);
+        }
+
+        private static IntPtr Open(Options options, Opener open)
+        {
+            var client = IntPtr.Zero;
+            CallWith(options, (o, error) => open(ref o, out client, error));
+            return client;
+        }
+
+        private static void CallWith(Options o, Func<Native.OptionsStruct, byte[], int> function)
         {
             using (var texts = new Texts())
             {
@@ -56,9 +76,7 @@ namespace Muster
                     Instances = o.Instances, Copied = (int)o.Copied, Label = texts.Add(o.Label),
                     NoLabel = o.Label == "" ? 1 : 0, Quiet = o.Quiet ? 1 : 0
                 };
-                var client = IntPtr.Zero;
-                Call(error => open(ref options, out client, error));
-                return client;
+                Call(error => function(options, error));
             }
         }
 

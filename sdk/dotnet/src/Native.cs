@@ -12,8 +12,11 @@ namespace Muster
 
         [DllImport(Library)] internal static extern int muster_open(ref OptionsStruct options, out IntPtr client, byte[] error);
         [DllImport(Library)] internal static extern int muster_start_client(
-            byte[] licenseKey, byte[] vendorKey, byte[] product, ref OptionsStruct options, out IntPtr client, byte[] error);
+            byte[] licenseKey, byte[] vendorKey, byte[] product, ref OptionsStruct options,
+            out IntPtr client, byte[] error);
         [DllImport(Library)] internal static extern void muster_finish();
+        [DllImport(Library)] internal static extern int muster_check(
+            byte[] licenseKey, ref OptionsStruct options, long timeout, ref DiagnosisStruct diagnosis, byte[] error);
         [DllImport(Library)] internal static extern int muster_check_in(ClientHandle client, long timeout, byte[] error);
         [DllImport(Library)] internal static extern int muster_valid(ClientHandle client, byte[] error);
         [DllImport(Library)] internal static extern int muster_add(ClientHandle client, byte[] module, long count, byte[] error);
@@ -56,6 +59,16 @@ namespace Muster
             internal ulong Unsent, Dropped;
             [MarshalAs(UnmanagedType.ByValArray, SizeConst = 40)] internal byte[] ClientUuid;
             [MarshalAs(UnmanagedType.ByValArray, SizeConst = 1024)] internal byte[] Damaged;
+        }
+
+        [StructLayout(LayoutKind.Sequential)]
+        internal struct DiagnosisStruct
+        {
+            internal int Size, Ok, Code;
+            [MarshalAs(UnmanagedType.ByValArray, SizeConst = 20)] internal byte[] Step;
+            [MarshalAs(UnmanagedType.ByValArray, SizeConst = 512)] internal byte[] Remedy;
+            [MarshalAs(UnmanagedType.ByValArray, SizeConst = 1024)] internal byte[] Summary;
+            [MarshalAs(UnmanagedType.ByValArray, SizeConst = 16384)] internal byte[] Report;
         }
 
         // muster_error: its size, the code, and three texts.
@@ -103,7 +116,7 @@ namespace Muster
         public void Dispose() => pinned.ForEach(handle => handle.Free());
     }
 
-    /// <summary>An open client. If the handle owns it, it is closed when the last reference is gone, never during a call.</summary>
+    /// <summary>An open client. A handle that owns it closes it when it is collected, never during a call.</summary>
     internal sealed class ClientHandle : SafeHandle
     {
         internal ClientHandle(IntPtr client, bool owns) : base(IntPtr.Zero, owns) => SetHandle(client);

@@ -176,6 +176,18 @@ namespace Muster.Tests
         private void Forget() => new Client(server.Reader(home));
 
         [Test]
+        public void Check()
+        {
+            var sound = Client.Check(server.LicenseKey);
+            Assert.IsTrue(sound.Ok && sound.Report.Contains("passed   handshake")
+                && sound.Report.Contains(sound.Summary), sound.Report);
+            var other = Client.Check(server.LicenseKey, new Options { Product = "Other" });
+            Assert.AreEqual("False project PRODUCT_MISMATCH", $"{other.Ok} {other.Step} {other.Code}");
+            StringAssert.Contains($"What helps: {other.Remedy}\n", other.Report);
+            Refused(Code.BAD_LICENSE_KEY, () => Client.Check("nonsense"));
+        }
+
+        [Test]
         public void StartedClientOutlivesItsLastReference()
         {
             StartAndForget();
@@ -183,13 +195,15 @@ namespace Muster.Tests
             GC.WaitForPendingFinalizers();
             Native.muster_finish(); // as the end of the process does
             Assert.AreEqual(3, server.Uses);
-            Refused(Code.PRODUCT_MISMATCH, () => Client.Start(server.LicenseKey, server.VendorKey, "Other", server.Reader(home)));
+            Refused(Code.PRODUCT_MISMATCH,
+                () => Client.Start(server.LicenseKey, server.VendorKey, "Other", server.Reader(home)));
         }
 
         /// <summary>On a thread of its own, so that no stack holds the client.</summary>
         private void StartAndForget()
         {
-            var thread = new Thread(() => Client.Start(server.LicenseKey, server.VendorKey, "Reader", server.Reader(home)).Add("QR", 3));
+            var thread = new Thread(() =>
+                Client.Start(server.LicenseKey, server.VendorKey, "Reader", server.Reader(home)).Add("QR", 3));
             thread.Start();
             thread.Join();
         }

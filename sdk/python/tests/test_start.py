@@ -12,7 +12,8 @@ def run(server, home, lines):
     """Run lines in which begin() starts a client."""
     program = (
         "import os, sys, muster\n"
-        f"begin = lambda **options: muster.start({server.license_key!r}, {server.vendor_key!r}, 'Reader', version=3, **options)\n"
+        f"begin = lambda **options: muster.start({server.license_key!r}, {server.vendor_key!r},"
+        " 'Reader', version=3, **options)\n"
     )
     environment = {"HOME": str(home), "PYTHONPATH": str(home), "LICENSE_KEY": server.license_key}
     command = [sys.executable, "-c", program + lines]

@@ -14,7 +14,11 @@ parent that only imports this module costs its children nothing.
 """
 
 from ._aio import AsyncClient
+from ._check import Diagnosis, check
 from ._client import Client, Copied, Grant, State, start, version
 from ._errors import Code, MusterError
 
-__all__ = ["AsyncClient", "Client", "Code", "Copied", "Grant", "MusterError", "State", "start", "version"]
+__all__ = [
+    "AsyncClient", "Client", "Code", "Copied", "Diagnosis", "Grant", "MusterError", "State",
+    "check", "start", "version",
+]

@@ -52,10 +52,18 @@ class State(Struct):
     ]
 
 
+class Diagnosis(Struct):
+    _fields_ = [
+        ("struct_size", c_uint32), ("ok", c_uint32), ("code", c_int32), ("step", c_char * 20), ("remedy", c_char * 512),
+        ("summary", c_char * 1024), ("report", c_char * 16384),
+    ]
+
+
 #: The functions, with the types of their arguments before the error.
 FUNCTIONS: dict[str, list[Any]] = {
     "muster_open": [POINTER(Options), POINTER(c_uint64)],
     "muster_start_client": [c_char_p, c_char_p, c_char_p, POINTER(Options), POINTER(c_uint64)],
+    "muster_check": [c_char_p, POINTER(Options), c_int64, POINTER(Diagnosis)],
     "muster_check_in": [c_uint64, c_int64],
     "muster_valid": [c_uint64],
     "muster_add": [c_uint64, c_char_p, c_int64],

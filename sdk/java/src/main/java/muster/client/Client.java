@@ -63,6 +63,20 @@ public final class Client implements AutoCloseable {
     }
   }
 
+  /** Tests each address of a license key step by step, for at most 10 seconds. It takes no seat and counts nothing. */
+  public static Diagnosis check(String licenseKey) {
+    return check(licenseKey, new Options(), DEFAULT);
+  }
+
+  /** Tests a license key for an application. What the options leave out fits any license. A failed step is no error. */
+  public static Diagnosis check(String licenseKey, Options options, Duration timeout) {
+    Native.Diagnosis found = new Native.Diagnosis();
+    synchronized (options) { // it holds memory of the call
+      call(error -> Native.LIBRARY.muster_check(licenseKey, options.fields, timeout.toMillis(), found, error));
+    }
+    return new Diagnosis(found);
+  }
+
   /** Opens the directory. This does not connect. */
   public static Client open(Options options) {
     LongByReference id = new LongByReference();

@@ -19,6 +19,8 @@ interface Native extends Library {
 
   void muster_finish();
 
+  int muster_check(String licenseKey, Options options, long timeout, Diagnosis diagnosis, Error error);
+
   int muster_check_in(long client, long timeout, Error error);
 
   int muster_valid(long client, Error error);
@@ -120,6 +122,16 @@ interface Native extends Library {
     public long dropped;
     public byte[] clientUuid = new byte[40];
     public byte[] damaged = new byte[1024];
+  }
+
+  @FieldOrder({"structSize", "ok", "code", "step", "remedy", "summary", "report"})
+  final class Diagnosis extends Sized {
+    public int ok;
+    public int code;
+    public byte[] step = new byte[20];
+    public byte[] remedy = new byte[512];
+    public byte[] summary = new byte[1024];
+    public byte[] report = new byte[16384];
   }
 
   /** The text before the zero byte. */

@@ -45,6 +45,17 @@ class ClientTest {
   }
 
   @Test
+  void check() {
+    Diagnosis sound = Client.check(server.licenseKey);
+    assertTrue(sound.ok && sound.report.contains("passed   handshake")
+        && sound.report.contains(sound.summary), sound.report);
+    Diagnosis other = Client.check(server.licenseKey, new Options().product("Other"), Duration.ofMinutes(1));
+    assertEquals(List.of(false, "project", Code.PRODUCT_MISMATCH), List.of(other.ok, other.step, other.code));
+    assertTrue(other.report.contains("What helps: " + other.remedy + "\n"), other.report);
+    refused(Code.BAD_LICENSE_KEY, () -> Client.check("nonsense"));
+  }
+
+  @Test
   void application() {
     for (int run = 0; run < 2; run++) {
       try (Client client = Client.open(server.reader(home))) {

@@ -29,7 +29,8 @@ class StartTest {
           "-cp", System.getProperty("java.class.path"), Service.class.getName(), server.licenseKey, server.vendorKey);
       java.environment().put("XDG_STATE_HOME", home.toString());
       Process service = java.redirectErrorStream(true).start();
-      try (BufferedReader said = new BufferedReader(new InputStreamReader(service.getInputStream(), StandardCharsets.UTF_8))) {
+      try (BufferedReader said =
+          new BufferedReader(new InputStreamReader(service.getInputStream(), StandardCharsets.UTF_8))) {
         assertEquals("counted", said.readLine());
       } finally {
         service.destroy();
@@ -39,7 +40,8 @@ class StartTest {
 
       Options noVersion = new Options().directory(home);
       MusterException refusal =
-          assertThrows(MusterException.class, () -> Client.start(server.licenseKey, server.vendorKey, "Reader", noVersion));
+          assertThrows(MusterException.class,
+              () -> Client.start(server.licenseKey, server.vendorKey, "Reader", noVersion));
       assertEquals(Code.VERSION_MISMATCH, refusal.code());
     }
   }
