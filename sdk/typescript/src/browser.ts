@@ -7,7 +7,9 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { type Bytes, hex, random, utf8 } from "./bytes.js";
+import { type CheckOptions, checkBy, type Way } from "./check.js";
 import { Client, type Options as CommonOptions } from "./client.js";
+import type { Diagnosis } from "./diagnosis.js";
 import { MusterError } from "./errors.js";
 import { parseLicenseKey } from "./licensekey.js";
 import { inTurn, MemoryStore, type Platform, type Store } from "./platform.js";
@@ -28,8 +30,8 @@ export interface Options extends CommonOptions {
 export interface StartOptions extends CommonStartOptions, Pick<Options, "user"> {}
 
 /**
- * Licenses a page in one call. It checks in unless a stored grant is valid, renews and sends in the background, and sends
- * what waits when the page is hidden or closed.
+ * Licenses a page in one call. It checks in unless a stored grant is valid, renews and sends in the background, and
+ * sends what waits when the page is hidden or closed.
  */
 export function start(
   licenseKey: string,
@@ -39,6 +41,24 @@ export function start(
 ): Promise<Client> {
   return startWith((common) => open({ ...common, user }), licenseKey, vendorKey, product, options);
 }
+
+/** A browser does not tell a page why a request has failed. */
+const pageWay: Way = {
+  steps: () => ["http"],
+  fault: (_, { transport, hostPort }) => ({
+    name: "http",
+    what: `${hostPort} can't be reached from this page`,
+    remedy: transport === "http" && globalThis.location?.protocol === "https:"
+      ? "ask the operator for an https address: a page that came by https may need one"
+      : `see the browser's console for the reason, or run "muster check" on this machine`,
+  }),
+};
+
+/**
+ * Tests each address of a license key step by step. It takes no seat and counts nothing. A failed step is no error.
+ */
+export const check = (licenseKey: string, options: CheckOptions = {}): Promise<Diagnosis> =>
+  checkBy(pageWay, licenseKey, options);
 
 /** Opens the license state of this origin, or of a user. It does not wait for a server. */
 export async function open(options: Options): Promise<Client> {
@@ -86,7 +106,8 @@ async function sendFrom(database: IDBDatabase, options: Options, servers: string
   const of = (name: string) => name === options.use.product || name.replace(/ [0-9a-f]{32}$/, "") === options.use.product;
   const left = (await statesOf(database, servers)).filter(({ name, owner, state }) => name !== own && of(owner) && unsent(state) > 0);
   for (const { name, state } of left) {
-    const other = await Client.start({ ...options, onChange: undefined, onProblem: undefined }, platform(new PageStore(await openDatabase(), name, state.uuid)));
+    const other = await Client.start({ ...options, onChange: undefined, onProblem: undefined },
+      platform(new PageStore(await openDatabase(), name, state.uuid)));
     await other.close();
   }
 }

@@ -24,8 +24,8 @@ export interface Options {
   /** Called when `valid`, `grant`, `problem` or `unsent` may have changed. */
   onChange?: (client: Client) => void;
   /**
-   * Receives the errors of the background work, and "unsent" from `close`. With it, the background work asks each server
-   * once and tries again by its timer, which keeps no program from ending.
+   * Receives the errors of the background work, and "unsent" from `close`. With it, the background work asks each
+   * server once and tries again by its timer, which keeps no program from ending.
    */
   onProblem?: (problem: MusterError) => void;
   /** Posts to the server in the place of the platform's own. */
@@ -268,7 +268,8 @@ export class Client {
     this.#device.link.hurry();
     await within(wait, this.#turn(() => this.#device.settle()));
     if (this.unsent === 0) return;
-    this.#onProblem?.(new MusterError("unsent", "usage is kept on disk for the next run", "connect to the license server then"));
+    const remedy = "it is sent when a license server answers";
+    this.#onProblem?.(new MusterError("unsent", "usage is kept on disk for the next run", remedy));
   }
 
   #turn = <T>(work: () => Promise<T>): Promise<T> => this.#platform.turn(work, this.#leaving.signal);

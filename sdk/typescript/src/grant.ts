@@ -49,10 +49,7 @@ export const proofName = (proof: Uint8Array): bigint => (proof.length > 0 ? new 
 
 /** Verifies a grant for this device and this use. After any failure there is no grant: it throws. */
 export async function verifyGrant(signed: Bytes, proof: Bytes, vendorKeys: Bytes[], uuid: Bytes, use: Use): Promise<Grant> {
-  const identity = readIdentity(proof);
-  const { license, item } = await openCertificate(proof.subarray(IDENTITY_BYTES), vendorKeys);
-  check(license.servers.some((server) => equal(server, identity.uuid)), "the license is for another server");
-  check(license.bindings.includes(identity.mode), "the license does not allow how this server is bound");
+  const { identity, license, item } = await verifyProof(proof, vendorKeys);
   const leaf = await openGrant(signed, identity);
   check(equal(leaf.uuid, uuid), "the grant is for another device");
   checkTerms(leaf, license, item);
@@ -69,6 +66,15 @@ export async function verifyGrant(signed: Bytes, proof: Bytes, vendorKeys: Bytes
     machine: leaf.machine,
     modules: Object.fromEntries(leaf.modules.map((m) => [m.name, m.ordinal])),
   };
+}
+
+/** Verifies that the vendor has licensed a server for an item. It throws if not. */
+export async function verifyProof(proof: Bytes, vendorKeys: Bytes[]) {
+  const identity = readIdentity(proof);
+  const { license, item } = await openCertificate(proof.subarray(IDENTITY_BYTES), vendorKeys);
+  check(license.servers.some((server) => equal(server, identity.uuid)), "the license is for another server");
+  check(license.bindings.includes(identity.mode), "the license does not allow how this server is bound");
+  return { identity, license, item };
 }
 
 function check(holds: boolean, otherwise: string): asserts holds {

@@ -20,7 +20,8 @@ export async function makeDefaultFolder(licenseKey: string, product: string): Pr
     return dir;
   } catch (cause) {
     const what = `there is no directory for the license state (${(cause as Error).message})`;
-    throw new MusterError("not-kept", what, "set XDG_STATE_HOME to a directory that this user may write to", "", { cause });
+    const remedy = "set XDG_STATE_HOME to a directory that this user may write to";
+    throw new MusterError("not-kept", what, remedy, "", { cause });
   }
 }
 

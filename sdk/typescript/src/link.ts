@@ -23,6 +23,13 @@ class Later extends Error {
 /** The server at an address can't read what was sent: it has another key than the license key says. */
 class Unreadable extends Later {}
 
+/** The server at an address starts, stops, or is a standby. */
+export class NotServing extends Later {
+  constructor() {
+    super(refusal(100).message);
+  }
+}
+
 export interface LinkOptions {
   licenseKey: LicenseKey;
   uuid: Bytes;
@@ -190,7 +197,7 @@ export class Link {
       throw new Unreadable("the license key is for another server, or for an older key of this one");
     }
     const { code, session, time = 0 } = reading(reply, records.Type.helloReply, hello.open);
-    if (code === 100) throw new Later(refusal(100).message);
+    if (code === 100) throw new NotServing();
     if (!session) throw refusal(code);
     if (!this.#options.heard(time)) throw serverClock();
     this.#connected = undefined;
@@ -244,7 +251,7 @@ function readAnswer(session: records.Session, id: number, reply: records.Record)
   const answer = answers.find((a) => a.id === id);
   if (!answer) throw new Later("the server answered something else");
   if (answer.kind === "busy") throw new Later("the server is busy", answer.milliseconds);
-  if (answer.kind === "refused" && answer.code === 100) throw new Later(refusal(100).message);
+  if (answer.kind === "refused" && answer.code === 100) throw new NotServing();
   return answer;
 }
 

@@ -84,7 +84,10 @@ export function encodeChange(id: number, at: Place, body: Body, challenge = 0n, 
 /** The bytes of a question that changes nothing. */
 export const encodePing = (id: number): Bytes => pack([4, id]);
 
-const checkInFields = ({ use, bootClock, knownProof, deviceKey, position, label, terms, machine }: CheckIn, challenge: bigint): Field[] => [
+/** The bytes of the question how a check-in would be decided. What the use leaves out fits any license. */
+export const encodeProbe = (id: number, uuid: Bytes, use: Use): Bytes => pack([6, id, uuid, 1, ...useFields(use)]);
+
+const useFields = (use: Use): Field[] => [
   use.product,
   use.version ?? 0,
   use.edition ?? "",
@@ -93,6 +96,10 @@ const checkInFields = ({ use, bootClock, knownProof, deviceKey, position, label,
   use.chargeWay ? CHARGE_WAYS.indexOf(use.chargeWay) + 1 : 0,
   use.validation ?? "",
   use.instances ?? 0,
+];
+
+const checkInFields = ({ use, bootClock, knownProof, deviceKey, position, label, terms, machine }: CheckIn, challenge: bigint): Field[] => [
+  ...useFields(use),
   bootClock,
   knownProof,
   challenge,
@@ -113,6 +120,7 @@ export type Answer = { id: number } & (
   | { kind: "busy"; milliseconds: number }
   | { kind: "no-stream"; challenge: bigint }
   | { kind: "too-large" }
+  | { kind: "verdict"; code: number; itemName: string; proof: Bytes }
 );
 
 /** Reads the messages of a Reply. */
@@ -144,6 +152,8 @@ function decodeAnswer(m: unknown[]): Answer {
       return { kind: "no-stream", id, challenge: bigAt(m, 2) };
     case 40:
       return { kind: "too-large", id };
+    case 42:
+      return { kind: "verdict", id, code: whole(2), itemName: textAt(m, 3), proof: bytesAt(m, 4) };
   }
   throw new Error(`an answer of type ${type}`);
 }

@@ -5,12 +5,15 @@
  */
 
 import { hostname, uptime } from "node:os";
+import { type CheckOptions, checkBy } from "./check.js";
 import { Client, isLabel, type Options as CommonOptions } from "./client.js";
+import type { Diagnosis } from "./diagnosis.js";
 import { machineFacts } from "./facts.js";
 import { openFolder } from "./folder.js";
 import { makeDefaultFolder } from "./home.js";
 import { inTurn } from "./platform.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
+import { nodeWay } from "./way.js";
 
 export * from "./public.js";
 
@@ -53,9 +56,16 @@ export async function start(
   product: string,
   { dir, label = isLabel(hostname()) ? hostname() : "", ...options }: StartOptions = {},
 ): Promise<Client> {
-  const opener = async (common: CommonOptions) => open({ ...common, dir: dir ?? (await makeDefaultFolder(licenseKey, product)) });
+  const opener = async (common: CommonOptions) =>
+    open({ ...common, dir: dir ?? (await makeDefaultFolder(licenseKey, product)) });
   const client = await startWith(opener, licenseKey, vendorKey, product, { label, ...options });
   if (started.size === 0) process.once("beforeExit", closeStarted);
   started.add(client);
   return client;
 }
+
+/**
+ * Tests each address of a license key step by step. It takes no seat and counts nothing. A failed step is no error.
+ */
+export const check = (licenseKey: string, options: CheckOptions = {}): Promise<Diagnosis> =>
+  checkBy(nodeWay, licenseKey, options);

@@ -4,3 +4,5 @@ export type { Client } from "./client.js";
 export { type Code, MusterError } from "./errors.js";
 export type { Grant } from "./grant.js";
 export type { ChargeWay, Use } from "./messages.js";
+export type { CheckOptions } from "./check.js";
+export type { AddressResult, Diagnosis, Step, StepName } from "./diagnosis.js";

@@ -49,6 +49,18 @@ describe.skipIf(!chromiumPath() && process.env["MUSTER_BROWSER"] !== "required")
     await server?.close();
   });
 
+  test("check tells a page whether it would be served", async () => {
+    const page = await context.newPage();
+    await page.goto(`http://127.0.0.1:${pagesPort}/blank`);
+    const check = (product: string) =>
+      page.evaluate(([key, product]) => window.muster.check(key, { product }), [server.licenseKey, product] as const);
+    expect((await check("DBR")).ok).toBe(true);
+    expect((await check("OTHER")).report).toMatch(/FAILED +project .*error 106/);
+    await page.route("http://license.test:*/", (request) => request.abort());
+    expect((await check("DBR")).report).toMatch(/FAILED +http .*can't be reached from this page/);
+    await page.close();
+  });
+
   /** A page of an origin that has opened a client. */
   async function visit(use: muster.Use = { product: "DBR", modules: ["QR"] }, host = "127.0.0.1", init?: () => void): Promise<Page> {
     const page = await context.newPage();

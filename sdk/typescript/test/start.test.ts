@@ -44,7 +44,8 @@ test("a home that can't be written to is an error with a remedy", async () => {
 });
 
 test("a refusal is thrown", async () => {
-  await expect(start(server.licenseKey, server.vendorKey, "OTHER", { dir: newHome() })).rejects.toMatchObject({ code: 106 });
+  await expect(start(server.licenseKey, server.vendorKey, "OTHER", { dir: newHome() }))
+    .rejects.toMatchObject({ code: 106 });
 });
 
 test("offline, the stored grant serves, each server is asked once, and problems are reported", async () => {

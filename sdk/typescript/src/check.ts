@@ -1,0 +1,121 @@
+/** Why an application can't reach its server, or gets no license: each address is tested step by step. */
+
+import { random } from "./bytes.js";
+import type { AddressResult, Diagnosis, Fault, Step, StepName } from "./diagnosis.js";
+import { diagnose } from "./diagnosis.js";
+import { MusterError, refusal } from "./errors.js";
+import { parseVendorKeys, verifyProof } from "./grant.js";
+import { type Address, type LicenseKey, parseLicenseKey } from "./licensekey.js";
+import { Link, NotServing } from "./link.js";
+import { encodeProbe, type Use } from "./messages.js";
+
+/** What the application asks for. What is left out fits any license. */
+export interface CheckOptions extends Partial<Use> {
+  /** If it is given, it has to be the one that signed the license. */
+  vendorKey?: string | string[];
+  /** Milliseconds for the whole check; the default is 10,000. */
+  timeout?: number;
+  /** Posts to the server in the place of the platform's own. */
+  fetch?: typeof fetch;
+}
+
+/** What a platform tells about the way to a server. */
+export interface Way {
+  /** The steps up to "http" that it can tell apart. */
+  steps(address: Address): StepName[];
+  /** At which of them a request has failed. */
+  fault(error: unknown, address: Address): Fault;
+}
+
+const [LIMIT_EXCEEDED, MORE_THAN_QUOTA] = [120, 130];
+
+/** Tests all addresses at once, so that a silent one takes no time from the others. */
+export async function checkBy(way: Way, licenseKey: string, options: CheckOptions): Promise<Diagnosis> {
+  const key = parseLicenseKey(licenseKey);
+  const addresses = [...key.addresses.filter((a) => !a.standby), ...key.addresses.filter((a) => a.standby)];
+  return diagnose(await Promise.all(addresses.map((address) => new AddressCheck(way, key, address, options).run())));
+}
+
+/** The test of one address. It asks as a client does, and watches how far the requests come. */
+class AddressCheck {
+  readonly #vendorKeys;
+  #response: Response | undefined; // to the last request
+  #failure: unknown; // of the last request
+  #greeted = false;
+
+  constructor(readonly way: Way, readonly key: LicenseKey, readonly address: Address, readonly options: CheckOptions) {
+    this.#vendorKeys = [options.vendorKey ?? []].flat().flatMap(parseVendorKeys);
+  }
+
+  async run(): Promise<AddressResult> {
+    const { transport, hostPort, standby } = this.address;
+    const result = { address: `${transport}://${hostPort}`, standby };
+    if (transport !== "http" && transport !== "https") {
+      const name = transport === "udp" ? "udp" : "tcp";
+      return { ...result, steps: [{ name, outcome: "skipped", what: "this SDK uses only http and https addresses" }] };
+    }
+    const last = await this.#probe().catch((error: unknown) => this.#stopped(error));
+    const names: StepName[] = [...this.way.steps(this.address), "handshake", "project", "quota"];
+    const end = names.indexOf(last.name);
+    const steps = names.map((name, i): Step => (i === end ? last : { name, outcome: i < end ? "passed" : "skipped" }));
+    return { ...result, steps };
+  }
+
+  /** Asks how a check-in would be decided, and returns the last step that was taken. */
+  async #probe(): Promise<Step> {
+    // Without a client UUID, a refused handshake is not listed as a refused device.
+    const link = new Link({
+      licenseKey: { ...this.key, addresses: [this.address] }, uuid: new Uint8Array(0), fetch: this.#fetch,
+      heard: () => (this.#greeted = true),
+    });
+    link.hurry();
+    const timer = setTimeout(() => link.close(), this.options.timeout ?? 10_000);
+    const use = { product: "", ...this.options };
+    const { answer } = await link.exchange((id) => encodeProbe(id, random(16), use)).finally(() => clearTimeout(timer));
+    if (answer.kind === "refused") throw refusal(answer.code);
+    if (answer.kind !== "verdict") throw new Error(`an answer of the kind ${answer.kind}`);
+    if (answer.code !== 0) throw refusal(answer.code, answer.itemName, use.product);
+    if (this.#vendorKeys.length > 0 && !(await verifyProof(answer.proof, this.#vendorKeys).catch(() => undefined))) {
+      const what = `the vendor key does not fit the license item ${answer.itemName}`;
+      return failed({ name: "project", what, remedy: "use the license key of a project with this vendor's license" });
+    }
+    return { name: "quota", outcome: "passed", what: `the item ${answer.itemName} has room` };
+  }
+
+  #fetch: typeof fetch = async (...request) => {
+    this.#response = undefined;
+    try {
+      this.#response = await (this.options.fetch ?? fetch)(...request);
+      return this.#response;
+    } catch (error) {
+      this.#failure = error;
+      throw error;
+    }
+  };
+
+  /** The step at which an error has ended the test. */
+  #stopped(error: unknown): Step {
+    if (!(error instanceof MusterError)) throw error;
+    const { code, what, remedy, item } = error.cause instanceof NotServing ? refusal(100) : error;
+    if (typeof code === "number") {
+      const name = code === LIMIT_EXCEEDED || code === MORE_THAN_QUOTA ? "quota" : "project";
+      return { ...failed({ name, what: `${what}${item && `, item ${item}`} (error ${code})`, remedy }), code };
+    }
+    if (code === "license-key") return failed({ name: "handshake", what, remedy });
+    if (!this.#response) return failed(this.way.fault(this.#failure, this.address));
+    if (this.#greeted && this.#response.status === 400) {
+      const what = "the server's version can't tell about licenses without giving a seat";
+      return { name: "quota", outcome: "skipped", what };
+    }
+    if (this.#response.ok && this.#response.headers.get("Content-Type") === "application/octet-stream") {
+      const name = this.#greeted ? "project" : "handshake";
+      return failed({ name, what: (error.cause as Error).message, remedy: "try again later" });
+    }
+    return failed({
+      name: "http", what: `the answer is not from a license server: status ${this.#response.status}`,
+      remedy: "have the operator check the proxies on the way, and the address in the license key",
+    });
+  }
+}
+
+const failed = (fault: Fault): Step => ({ ...fault, outcome: "failed" });
