@@ -12,9 +12,10 @@ import (
 
 // sources have the code of each language.
 var sources = map[string][]string{
-	"c":      {"c/examples/reader.c"},
-	"cpp":    {"c/examples/reader.cpp"},
-	"python": {"python/examples/reader.py", "python/examples/service.py", "python/examples/pool.py", "python/examples/web.py", "python/examples/tasks.py", "python/examples/library.py"},
+	"c":   {"c/examples/reader.c"},
+	"cpp": {"c/examples/reader.cpp"},
+	"python": {"python/examples/reader.py", "python/examples/service.py", "python/examples/pool.py",
+		"python/examples/web.py", "python/examples/tasks.py", "python/examples/library.py"},
 	"java":   {"java/src/test/java/example/Reader.java"},
 	"csharp": {"dotnet/examples/Reader.cs"},
 }

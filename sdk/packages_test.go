@@ -191,7 +191,8 @@ func (d *developer) browse(webServer string) (run func(string)) {
 	return func(string) {
 		browser.Do(chromedp.Navigate("http://" + d.pages))
 		browser.Sees("3 scans counted")
-		browsertest.Eval[bool](browser, `document.dispatchEvent(new Event("visibilitychange"))`) // headless, it is never hidden
+		// A headless browser never hides a page.
+		browsertest.Eval[bool](browser, `document.dispatchEvent(new Event("visibilitychange"))`)
 	}
 }
 

@@ -67,7 +67,8 @@ func TestTutorialIsShort(t *testing.T) {
 			words[i%2] += len(strings.Fields(part))
 		}
 		minutes := float64(words[0])/200 + float64(words[1])/100
-		t.Logf("%s: %d lines; %d words of prose and %d of code: %.1f minutes", l.name, lines, words[0], words[1], minutes)
+		t.Logf("%s: %d lines; %d words of prose and %d of code: %.1f minutes",
+			l.name, lines, words[0], words[1], minutes)
 		if lines > 12 || minutes > 8 {
 			t.Errorf("%s: %d lines and %.1f minutes, want at most 12 and 8", l.name, lines, minutes)
 		}

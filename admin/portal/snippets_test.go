@@ -38,8 +38,9 @@ var compilers = map[string]struct {
 	file    string
 	command []string
 }{
-	"C":      {"a.c", []string{"gcc", "-fsyntax-only", "-Wall", "-Werror", "-I../../cmd/libmuster"}},
-	"C++":    {"a.cpp", []string{"g++", "-std=c++17", "-fsyntax-only", "-Wall", "-Werror", "-I../../cmd/libmuster", "-I../../sdk/c/include"}},
+	"C": {"a.c", []string{"gcc", "-fsyntax-only", "-Wall", "-Werror", "-I../../cmd/libmuster"}},
+	"C++": {"a.cpp", []string{"g++", "-std=c++17", "-fsyntax-only", "-Wall", "-Werror",
+		"-I../../cmd/libmuster", "-I../../sdk/c/include"}},
 	"Python": {"a.py", []string{"python3", "-m", "py_compile"}},
 	"C#":     {"a.cs", []string{"mcs", "-warnaserror", "-out:PROGRAM", "-recurse:../../sdk/dotnet/src/*.cs"}},
 	"Node":   {"a.mjs", []string{"node", "--check"}},

@@ -77,7 +77,8 @@ func makeDefaultDir(licenseKey, product string) (string, error) {
 		err = os.MkdirAll(dir, 0o700)
 	}
 	if err != nil {
-		return "", fmt.Errorf("spool: %w (%w): set XDG_STATE_HOME to a directory that this user may write to", ErrNoHome, err)
+		return "", fmt.Errorf("spool: %w (%w): set XDG_STATE_HOME to a directory that this user may write to",
+			ErrNoHome, err)
 	}
 	return dir, nil
 }

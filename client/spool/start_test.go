@@ -61,7 +61,8 @@ func TestStart(t *testing.T) {
 		counted uint64
 	}{{spool.WithModules(), nil, 3}, {unplugged, spool.ErrUnsent, 3}, {spool.WithModules(), nil, 9}} {
 		var told error
-		app := startReader(t, s, key, run.network, func(o *spool.StartOptions) { o.Problem = func(err error) { told = err } })
+		app := startReader(t, s, key, run.network,
+			func(o *spool.StartOptions) { o.Problem = func(err error) { told = err } })
 		check(app.Add("", 3))
 		if err := app.Close(); !errors.Is(err, run.closed) || !errors.Is(told, run.closed) {
 			t.Errorf("run %d: Close returns %v and reports %v, want %v", i, err, told, run.closed)
@@ -107,7 +108,8 @@ func TestStartWithUsedCredit(t *testing.T) {
 	app := startReader(t, s, key, unplugged, func(o *spool.StartOptions) { o.Problem = nil })
 	used := useAll(app.Spool)
 	app.Close()
-	if _, err := spool.Start(key, s.VendorKey, "Reader", spool.WithVersion(3), unplugged); !errors.Is(err, client.ErrCredit) {
+	_, err := spool.Start(key, s.VendorKey, "Reader", spool.WithVersion(3), unplugged)
+	if !errors.Is(err, client.ErrCredit) {
 		t.Errorf("offline, without uses left: %v", err)
 	}
 	if !startReader(t, s, key).Valid() {
@@ -183,7 +185,8 @@ func TestStartDefaults(t *testing.T) {
 		check(startReader(t, s, s.LicenseKey(), unplugged).Add("QR", 1))
 		time.Sleep(90 * time.Minute)
 	})
-	if text := logged.String(); strings.Count(text, "muster: ") != 3 || strings.Count(text, spool.ErrUnsent.Error()) != 1 {
+	text := logged.String()
+	if strings.Count(text, "muster: ") != 3 || strings.Count(text, spool.ErrUnsent.Error()) != 1 {
 		t.Errorf("90 minutes offline and the end are logged as\n%s", text)
 	}
 }
@@ -198,7 +201,8 @@ func TestVendorKeyAsOneWord(t *testing.T) {
 	}
 	check(must(spool.Start(s.LicenseKey(), word, "Reader", spool.WithVersion(3))).Close())
 	forged := base64.StdEncoding.EncodeToString(make([]byte, 32))
-	if _, err := spool.Start(s.LicenseKey(), forged, "Reader", spool.WithVersion(3)); !errors.Is(err, license.ErrGrant) {
+	_, err := spool.Start(s.LicenseKey(), forged, "Reader", spool.WithVersion(3))
+	if !errors.Is(err, license.ErrGrant) {
 		t.Errorf("with the key of another vendor: %v", err)
 	}
 }
