@@ -92,7 +92,7 @@ func (s *bareSystem) startService() {
 	}
 	s.t.Cleanup(child.Kill)
 	s.url = strings.TrimSpace(s.run("cat /var/lib/muster/admin.url", nil))
-	if s.uuid, err = license.ParseUUID(s.run("muster status 2>/dev/null | sed -n 's/^server UUID *//p'", nil)); err != nil {
+	if s.uuid, err = license.ParseUUID(uuidText.FindString(s.run("muster status", nil))); err != nil {
 		s.t.Fatal(err)
 	}
 }
