@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -36,6 +37,10 @@ type NewActivation struct {
 	Project    string  `json:"project,omitempty"`    // id of the project that gets the items
 	NewProject string  `json:"newProject,omitempty"` // or the name of a new one
 	Updates    Updates `json:"updates,omitempty"`    // missing: tell, or as it was
+}
+
+func (in NewActivation) target() catalog.ImportTarget {
+	return catalog.ImportTarget{Project: in.Project, NewProject: in.NewProject}
 }
 
 // ActivationPreview is what an activation would do.
@@ -164,7 +169,11 @@ func activationView(
 		Servers: servers, Outcome: line(b.Outcome), MovesFrom: without(offered.Servers, servers), MovesLeft: b.Left,
 		Projects: projectIDs(cat, offered.Organization), Warnings: []string{},
 	}
-	_, p.Known = cat.License(offered.License)
+	here, known := cat.License(offered.License)
+	if p.Known = known; known && offered.Revision > here.File.Revision {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("This server has revision %d. The activation imports the vendor's "+
+			"newest revision, even if that permits less.", here.File.Revision))
+	}
 	for _, item := range offered.Items {
 		p.Items = append(p.Items, OfferedItem{line(item.Text), line(item.LastDay)})
 	}
@@ -207,8 +216,7 @@ func (a *activations) activate(r *http.Request, in NewActivation) (ImportResult,
 	}
 	var result *catalog.ImportResult
 	err = a.kind.Edit(r.Context(), func(c *engine.Core, list []objects.Object[activation]) (err error) {
-		target := catalog.ImportTarget{Project: in.Project, NewProject: in.NewProject}
-		if result, err = a.importLicense(c, callerName(r), file, target); err != nil {
+		if result, err = a.importLicense(c, callerName(r), file, in.target()); err != nil {
 			return err
 		}
 		return a.keep(c, callerName(r), list, file.File, plan.client, in.Updates)
@@ -230,7 +238,7 @@ func (a *activations) fetchActivated(
 	if plan, err = a.plan(ctx, in.ActivationLink); err != nil {
 		return plan, file, err
 	}
-	if err := cmp.Or(plan.NewKey.confirm(in.Trust), plan.check(in)); err != nil {
+	if err := a.checkAhead(&plan.ActivationPreview, in); err != nil {
 		return plan, file, err
 	}
 	if plan.Outcome != vendorapi.Unchanged {
@@ -247,18 +255,24 @@ func (a *activations) fetchActivated(
 	return plan, file, file.newKey.confirm(plan.Fingerprint)
 }
 
-// check refuses a request that lacks the reason for a move, or that names a wrong project.
-func (p *ActivationPreview) check(in NewActivation) error {
-	switch {
-	case p.Outcome == vendorapi.Moved && strings.TrimSpace(in.Reason) == "":
+// checkAhead refuses a request that lacks a confirmation, or whose import would fail.
+func (a *activations) checkAhead(p *ActivationPreview, in NewActivation) error {
+	key := p.NewKey
+	if in.Trust != "" { // a fingerprint that was given holds, whatever the link says
+		key = &NewKey{Vendor: p.Vendor, Fingerprint: p.Fingerprint}
+	}
+	if err := key.confirm(in.Trust); err != nil {
+		return err
+	}
+	if p.Outcome == vendorapi.Moved && strings.TrimSpace(in.Reason) == "" {
 		return web.RefuseField(http.StatusConflict, "conflict", "reason",
 			"%s To move it, give a reason, such as \"new hardware\"", p.Move())
-	case in.Project != "" && !slices.Contains(p.Projects, in.Project):
-		return web.RefuseField(http.StatusNotFound, "not-found", "project",
-			"organization %s has no project %q here, so nothing was activated; see the list of projects",
-			p.Organization, in.Project)
 	}
-	return nil
+	cat, err := a.catalog()
+	if err != nil {
+		return err
+	}
+	return cat.CheckAhead(&license.File{LicenseID: p.License, Vendor: p.Vendor, OrganizationID: p.Organization}, in.target())
 }
 
 // fetch gets the newest file of a license and verifies it.

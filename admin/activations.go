@@ -284,6 +284,7 @@ func (a *activations) checkNow(r *http.Request) (Activation, error) {
 	return a.show(r)
 }
 
+// sendNewest adds the vendor's key file if an import needs it: see [ImportFiles.Add].
 func (a *activations) sendNewest(w http.ResponseWriter, r *http.Request) error {
 	v, err := a.find(r.Context(), r.PathValue("licenseId"))
 	if err := cmp.Or(a.mayContact(), err); err != nil {
@@ -291,9 +292,18 @@ func (a *activations) sendNewest(w http.ResponseWriter, r *http.Request) error {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), vendorTimeout)
 	defer cancel()
-	file, err := a.fetch(ctx, a.clientOf(&v), v.License, "")
+	client := a.clientOf(&v)
+	offered, err := client.License(ctx)
 	if err != nil {
 		return err
 	}
-	return web.WriteText(w, http.StatusOK, file.Text)
+	file, err := a.fetch(ctx, client, v.License, offered.VendorKey)
+	if err != nil {
+		return err
+	}
+	text := file.Text
+	if _, err := license.EnclosedKey(text); err != nil && file.newKey != nil {
+		text = slices.Concat(text, []byte("\n"+offered.VendorKey))
+	}
+	return web.WriteText(w, http.StatusOK, text)
 }

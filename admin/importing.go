@@ -59,12 +59,12 @@ func (k *NewKey) confirm(fingerprint string) error {
 	if k == nil || strings.EqualFold(strings.TrimSpace(fingerprint), k.Fingerprint) {
 		return nil
 	}
-	remedy := "if that is your vendor's fingerprint, give it as \"trust\""
+	remedy := "which is not trusted here; if that is your vendor's fingerprint, give it as \"trust\""
 	if fingerprint != "" {
-		remedy = "you gave the fingerprint " + fingerprint + ", so ask your vendor which one is right"
+		remedy = "and you gave the fingerprint " + fingerprint + "; ask your vendor which one is right"
 	}
 	return web.RefuseField(http.StatusUnprocessableEntity, license.UnknownKey.String(), "KeyId",
-		"the license is signed by %s with key %s, which is not trusted here; %s", k.Vendor, k.Fingerprint, remedy)
+		"the license is signed by %s with key %s, %s", k.Vendor, k.Fingerprint, remedy)
 }
 
 // ImportFiles are what a person gives to an import, in any order: a license file, and the vendor's key file if the

@@ -99,13 +99,13 @@ func (s RemoteSetting) complete() (RemoteSetting, error) {
 			name = ip.String()
 		}
 	}
-	if name == "" || net.ParseIP(name).IsUnspecified() {
+	if name == "" || strings.Contains(name, "*") || net.ParseIP(name).IsUnspecified() {
 		return s, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "name", "%q is no host name; give the name "+
 			"or IP address by which people reach this server, such as licenses.example.com", s.Name)
 	}
 	listen := cmp.Or(s.Listen, ":"+cmp.Or(u.Port(), RemotePortDefault))
 	_, port, err := net.SplitHostPort(listen)
-	if _, bad := strconv.ParseUint(port, 10, 16); err != nil || bad != nil || cmp.Or(u.Port(), port) != port {
+	if n, bad := strconv.ParseUint(port, 10, 16); err != nil || bad != nil || n == 0 || cmp.Or(u.Port(), port) != port {
 		return s, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "listen",
 			"%q: expected host:port, with one port from 1 to 65535 for the name and the address", listen)
 	}

@@ -93,7 +93,7 @@ func (a *activations) check(ctx context.Context, id string) error {
 		return err
 	}
 	failure := a.update(ctx, &v)
-	if failure == nil && v.Statements && v.Offer.Kind != offerMoved && !sameMonth(v.Stated, a.now()) {
+	if failure == nil && v.Offer.Kind != offerMoved && !sameMonth(v.Stated, a.now()) {
 		failure = a.sendStatement(ctx, &v)
 	}
 	err = a.edit(ctx, id, func(c *engine.Core, stored *activation) error {
@@ -201,10 +201,17 @@ func (a *activations) tellVendor(ctx context.Context, client *vendorapi.Client, 
 	}
 }
 
-// sendStatement makes a statement and sends it. Its audit entry is durable first, so no statement leaves without one.
+// hasConsent reads the operator's choice again: it may have changed while the vendor was asked.
+func (a *activations) hasConsent(ctx context.Context, v *activation) bool {
+	now, err := a.find(ctx, v.License)
+	return err == nil && now.Statements && now.Address == v.Address
+}
+
+// sendStatement makes a statement and sends it, if the operator agrees. Its audit entry is durable first, so no
+// statement leaves without one.
 func (a *activations) sendStatement(ctx context.Context, v *activation) error {
 	cat, err := a.catalog()
-	if err != nil {
+	if err != nil || !a.hasConsent(ctx, v) {
 		return err
 	}
 	q := engine.StatementQuery{Vendor: a.view(cat, *v).Vendor}
@@ -215,7 +222,7 @@ func (a *activations) sendStatement(ctx context.Context, v *activation) error {
 		}{Statement{web.UnixTime(q.Made), q.Minutes}, v.Address}
 		return a.audit.Record(c, updatesName, "statement.send", v.License, nil, sent)
 	})
-	if err != nil {
+	if err != nil || !a.hasConsent(ctx, v) {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, statementTimeout)

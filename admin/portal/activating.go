@@ -137,7 +137,11 @@ func previewNewest(x *pageRequest) error {
 		if err != nil {
 			return err
 		}
-		return x.showPreview(admin.ImportFiles{License: answer.Body()})
+		var files admin.ImportFiles
+		if err := files.Add(answer.Body()); err != nil {
+			return err
+		}
+		return x.showPreview(files)
 	})
 }
 

@@ -33,7 +33,6 @@ type Client struct {
 // License is what the vendor knows about the license.
 type License struct {
 	License      string         `json:"license"`
-	Vendor       string         `json:"vendor"`
 	Organization string         `json:"organization"`
 	Customer     string         `json:"customer"`
 	Items        []Item         `json:"items"`
@@ -54,7 +53,6 @@ type Item struct {
 // Binding is what an activation does.
 type Binding struct {
 	Outcome  string   `json:"outcome"` // activated, moved, added or unchanged
-	Moves    int      `json:"moves"`   // that it counts
 	Left     int      `json:"left"`    // moves that are left after it
 	Warnings []string `json:"warnings"`
 }
@@ -181,9 +179,10 @@ func (c *Client) unreachable(err error) error {
 	if outer := (*url.Error)(nil); errors.As(err, &outer) {
 		err = outer.Err
 	}
-	if errors.As(err, new(*tls.CertificateVerificationError)) {
+	if errors.As(err, new(*tls.CertificateVerificationError)) || errors.Is(err, outbound.ErrPin) {
 		return web.RefuseField(http.StatusFailedDependency, Unreachable, "certificate",
-			"the certificate of %s is not trusted: %v; give the certificate to trust, or its SHA-256", c.Address, err)
+			"the certificate of %s is not trusted: %v; ask your vendor for the certificate or its SHA-256, and give "+
+				"that (on the command line: --trust-ca or --trust-sha256)", c.Address, err)
 	}
 	return web.Refuse(http.StatusFailedDependency, Unreachable, "no answer from the vendor at %s: %v; try again. Behind a "+
 		"proxy, start the server with HTTPS_PROXY. Without internet, open the link in a browser and import the file",
@@ -199,8 +198,12 @@ func (c *Client) foreign(what string) error {
 
 func (c *Client) refused(status int, text []byte) error {
 	var p web.Problem
-	if json.Unmarshal(text, &p) != nil || !strings.HasPrefix(p.Type, web.ProblemPrefix) || status/100 != 4 {
+	if json.Unmarshal(text, &p) != nil || !strings.HasPrefix(p.Type, web.ProblemPrefix) {
 		return c.foreign(fmt.Sprintf("%d %s", status, http.StatusText(status)))
+	}
+	if status/100 != 4 { // its text is for the vendor's staff
+		return web.Refuse(http.StatusFailedDependency, Unreachable,
+			"the vendor's server at %s can't do this now (%s); try again later, or tell your vendor", c.Address, Line(p.Kind()))
 	}
 	return web.RefuseField(http.StatusUnprocessableEntity, Refused, Line(p.Field), "the vendor says: %s", Line(p.Detail))
 }

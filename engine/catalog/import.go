@@ -77,16 +77,39 @@ func (c *Catalog) PreviewImport(p *ParsedLicense) (*ImportPreview, error) {
 	return &ImportPreview{Updated, before}, nil
 }
 
+// CheckAhead refuses a license whose import will fail, before its file exists. It looks at the license id, the vendor
+// and the organization of expected.
+func (c *Catalog) CheckAhead(expected *license.File, target ImportTarget) error {
+	if before, known := c.License(expected.LicenseID); known {
+		if err := checkOwner(before.File, expected); err != nil {
+			return err
+		}
+	}
+	_, err := c.targetProject(expected, target)
+	return err
+}
+
+// checkOwner refuses a file of another vendor or organization under a known license id.
+func checkOwner(old, file *license.File) error {
+	switch {
+	case old.Vendor != "" && old.Vendor != file.Vendor:
+		return Refuse(ErrConflict, "KeyId", "license %s was issued by vendor %q, this file is signed by vendor %q: ask that vendor for a license with another id", file.LicenseID, old.Vendor, file.Vendor)
+	case old.OrganizationID != file.OrganizationID && old.OrganizationID != "":
+		return Refuse(ErrConflict, "OrganizationID", "license %s belongs to organization %s, this file says %s", file.LicenseID, old.OrganizationID, file.OrganizationID)
+	}
+	return nil
+}
+
 // checkRevision compares a file with the one imported before under its license id [FILE-3].
 func checkRevision(before *License, file *license.File, text []byte) (same bool, err error) {
-	old := before.File
-	switch {
-	case bytes.Equal(before.Text, text):
+	if bytes.Equal(before.Text, text) {
 		return true, nil
-	case old.Vendor != "" && old.Vendor != file.Vendor:
-		return false, Refuse(ErrConflict, "KeyId", "license %s was issued by vendor %q, this file is signed by vendor %q: ask that vendor for a license with another id", file.LicenseID, old.Vendor, file.Vendor)
-	case old.OrganizationID != file.OrganizationID && old.OrganizationID != "":
-		return false, Refuse(ErrConflict, "OrganizationID", "license %s belongs to organization %s, this file says %s", file.LicenseID, old.OrganizationID, file.OrganizationID)
+	}
+	old := before.File
+	if err := checkOwner(old, file); err != nil {
+		return false, err
+	}
+	switch {
 	case file.Revision < old.Revision:
 		return false, Refuse(ErrConflict, "Revision", "license %s is here in revision %d, this file is revision %d: ask the vendor for the newest one", file.LicenseID, old.Revision, file.Revision)
 	case file.Revision == old.Revision && bytes.Equal(file.SignedText, old.SignedText):
@@ -175,11 +198,19 @@ func (e *Edit) joining(file *license.File, before *License, target ImportTarget)
 // importProject finds the existing project an import appends to; nil means that
 // one is to be made.
 func (e *Edit) importProject(file *license.File, before *License, target ImportTarget) (*Project, error) {
+	if target == (ImportTarget{}) && before != nil { // an update's new items go where its other items are
+		return e.projectOf(before), nil
+	}
+	return e.Current().targetProject(file, target)
+}
+
+// targetProject checks a target, and returns the existing project that it names.
+func (c *Catalog) targetProject(file *license.File, target ImportTarget) (*Project, error) {
 	switch {
 	case target.NewProject != "" && target.Project != "":
 		return nil, Refuse(ErrInvalid, "project", "give either a new project's name or an existing project's id, not both")
 	case target.Project != "":
-		p, ok := e.Current().Project(target.Project)
+		p, ok := c.Project(target.Project)
 		if !ok {
 			return nil, Refuse(ErrNotFound, "project", "no project %q: nothing was imported; a project is named by its id, such as 200001-100001", target.Project)
 		}
@@ -189,8 +220,6 @@ func (e *Edit) importProject(file *license.File, before *License, target ImportT
 		return p, nil
 	case target.NewProject != "":
 		return nil, checkName(target.NewProject)
-	case before != nil: // an update's new items go where its other items are
-		return e.projectOf(before), nil
 	}
 	return nil, nil
 }

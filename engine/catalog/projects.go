@@ -84,30 +84,32 @@ func (v Validation) IsZero() bool {
 // Admits checks the list for the device's deployment type. If only other lists
 // are set, devices of this type are refused: 114.
 func (v *Validation) Admits(in *protocol.CheckIn) protocol.Code {
-	if v.IsZero() || in.Partial && len(in.Domain()) == 0 {
+	if v.IsZero() {
 		return protocol.OK
 	}
-	switch value := string(in.Validation); string(in.Deployment) {
-	case "browser":
-		if len(v.Domains) == 0 {
-			return protocol.ValidationMismatch
-		}
-		if !slices.ContainsFunc(v.Domains, func(d string) bool { return domainMatches(d, string(in.Domain())) }) {
+	list := v.listFor(string(in.Deployment))
+	switch {
+	case in.Partial && len(in.Domain()) == 0 && (len(list) > 0 || len(in.Deployment) == 0):
+		return protocol.OK // some application may have a value of the list
+	case string(in.Deployment) == "browser" && len(list) > 0:
+		if !slices.ContainsFunc(list, func(d string) bool { return domainMatches(d, string(in.Domain())) }) {
 			return protocol.DomainMismatch
 		}
 		return protocol.OK
-	case "mobile":
-		return among(v.Applications, value)
-	default:
-		return among(v.Processes, value)
-	}
-}
-
-func among(list []string, value string) protocol.Code {
-	if slices.Contains(list, value) {
+	case slices.Contains(list, string(in.Validation)):
 		return protocol.OK
 	}
 	return protocol.ValidationMismatch
+}
+
+func (v *Validation) listFor(deployment string) []string {
+	switch deployment {
+	case "browser":
+		return v.Domains
+	case "mobile":
+		return v.Applications
+	}
+	return v.Processes
 }
 
 // domainMatches compares a domain with a pattern, in any case. A wildcard stands

@@ -182,6 +182,8 @@ func TestActivateByCode(t *testing.T) {
 	c.ok(words("activate --preview "+sold.KeyLink), "license 7001 of Northlight Software", "1,000 scan", "nothing was activated")
 	c.fails(program.ExitFailed, "add --trust "+v.key.ID, "activate", sold.Link)
 	c.fails(program.ExitFailed, "ask your vendor which one is right", "activate", sold.Link, "--trust", "0123456789abcdef")
+	c.fails(program.ExitFailed, "which one is right", "activate", sold.KeyLink, "--trust", "0123456789abcdef")
+	c.fails(program.ExitFailed, "name", "activate", sold.KeyLink, "--new-project", strings.Repeat("x", 300))
 	c.fails(program.ExitFailed, "The link names the key 0123456789abcdef", "activate", sold.Link+"/0123456789abcdef")
 	c.fails(program.ExitFailed, "does not say who the vendor is", "activate", sold.Code)
 	c.fails(program.ExitFailed, "no project", "activate", sold.KeyLink, "--project", "2001-9")
@@ -209,6 +211,13 @@ func TestActivateByCode(t *testing.T) {
 	second := v.sell()
 	c.fails(program.ExitFailed, "were signed with another key", "activate", second.KeyLink)
 	c.ok(words("activate "+second.KeyLink+" --trust "+v.key.ID), "license 7002")
+
+	// Another vendor has used the license id here: that is found before the vendor is asked to activate.
+	c.okWith(string(c.license("7003", 1)), words("import -"))
+	c.fails(program.ExitFailed, "a license with another id", "activate", v.sell().KeyLink)
+	if e := v.entitlement("7003"); e.Revision != 0 {
+		t.Errorf("the vendor has %+v", e)
+	}
 
 	v.call("POST", "entitlements/7001/code", nil, nil)
 	c.fails(program.ExitFailed, "the vendor says: this activation code was replaced", words("activation check 7001")...)
@@ -345,6 +354,13 @@ func TestDailyContact(t *testing.T) {
 	audited := strings.Count(c.ok(words("audit export")).stdout, `"statement.send"`)
 	if sent := v.count("POST statements"); sent != 3 || audited != 3 || len(stated.Statements) != 1 || stated.Statements[0].Statement.Wrong() {
 		t.Errorf("%d statements were sent, %d are in the audit; the vendor has %+v", sent, audited, stated)
+	}
+
+	// Consent that is withdrawn during a contact holds at once.
+	v.disturb(func(string) bool { return runAPI(t, "", words("activation set 7001 --statements=false")...).code == 0 })
+	later(31)
+	if contacted("a further month's contact"); v.count("POST statements") != 3 {
+		t.Error("a statement was sent without consent")
 	}
 
 	restart(true)

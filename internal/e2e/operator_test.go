@@ -156,7 +156,7 @@ func TestAPIImportTarget(t *testing.T) { // [IMP-1]
 	c.fails(program.ExitUsage, "not both", "import", c.file, "--project", id, "--new-project", "n")
 	c.fails(program.ExitFailed, "name", "import", c.file, "--new-project", "")
 	c.fails(program.ExitFailed, "no such file", words("import nowhere.lic")...)
-	c.fails(program.ExitUsage, `expected "muster import FILE|- [flags]"`, words("import")...)
+	c.fails(program.ExitUsage, `expected "muster import FILE|- [KEY.pub] [flags]"`, words("import")...)
 	large := filepath.Join(t.TempDir(), "large")
 	if err := os.WriteFile(large, make([]byte, license.FileSizeMax+1), 0o600); err != nil {
 		t.Fatal(err)

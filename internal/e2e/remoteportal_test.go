@@ -54,11 +54,13 @@ func TestPortalFromAnotherPC(t *testing.T) {
 		}
 	}
 	c.ok(words("portal show"), "only at its admin address")
-	for _, name := range []string{"two words", "example.com/portal", "0.0.0.0", ""} {
+	for _, name := range []string{"two words", "example.com/portal", "0.0.0.0", "*.example", ""} {
 		c.fails(program.ExitFailed, "is no host name", "portal", "open", name, "--listen", address)
 	}
 	c.fails(program.ExitFailed, "expected host:port", words("portal open example.com:70000")...)
 
+	_, port, _ := net.SplitHostPort(address)
+	c.ok(words("portal open first.example --listen localhost:" + port)) // the same address, written in another way
 	reached(open("192.0.2.7"))
 	access := open("HTTPS://Licenses.Brandt.example/")
 	reached(access)
@@ -66,6 +68,7 @@ func TestPortalFromAnotherPC(t *testing.T) {
 		t.Errorf("the API without a token: %d", status)
 	}
 	c.fails(program.ExitFailed, "choose another port", "portal", "open", "other.example", "--listen", c.p.Plane.Address)
+	reached(access)
 	c.stop()
 	c.start()
 	reached(access)

@@ -154,7 +154,8 @@ func (t *Trust) pin() []byte {
 	return pin
 }
 
-var errPin = errors.New("the certificate is not the pinned one; if the server has a new one, pin that")
+// ErrPin means that a server has another certificate than the pinned one.
+var ErrPin = errors.New("the certificate is not the pinned one; if the server has a new one, pin that")
 
 // config is for a connection to a host.
 func (t *Trust) config(host string) *tls.Config {
@@ -168,7 +169,7 @@ func (t *Trust) config(host string) *tls.Config {
 		c.VerifyConnection = func(s tls.ConnectionState) error {
 			sum := sha256.Sum256(s.PeerCertificates[0].Raw)
 			if subtle.ConstantTimeCompare(sum[:], t.pin()) != 1 {
-				return errPin
+				return ErrPin
 			}
 			return nil
 		}

@@ -13,15 +13,20 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"muster/bench"
+	"muster/internal/freeport"
+	"muster/internal/testing/proof"
+	"muster/license"
 )
 
 // startActivation starts an activation server for the time of the test, on dir/vendor.
-func startActivation(t *testing.T, p programs, dir string) (staff, customers port) {
+func startActivation(t *testing.T, p programs, dir string, flags ...string) (staff, customers port) {
 	t.Helper()
 	passphrase, data := filepath.Join(dir, "passphrase"), filepath.Join(dir, "vendor")
 	write(t, passphrase, []byte("a passphrase\n"))
 	cmd := exec.Command(p.path("muster-vendor"), "serve", "--data", data, "--vendor", "Acme Inc", "--passphrase-file", passphrase, "--listen", "127.0.0.1:0", "--customers", "127.0.0.1:0")
-	cmd.Stderr = os.Stderr
+	cmd.Args, cmd.Stderr = append(cmd.Args, flags...), os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -112,6 +117,56 @@ func TestActivationServers(t *testing.T) {
 				if c.Before == "" {
 					t.Errorf("a change of the quota gives an old license the term %s", c.Field)
 				}
+			}
+		})
+	}
+}
+
+// Today's server activates a license at the activation server of each release, and follows a change of its key.
+// [LINK-1] [LINK-3]
+func TestActivationAtOlderVendors(t *testing.T) {
+	proof.Long(t)
+	for release := license.Release2; release < license.Today; release++ {
+		old, there := programsOf(t, release)
+		if !there {
+			return // programsOf has said why
+		}
+		dir, address, s := t.TempDir(), freeport.Must(t), &bench.Server{Dir: t.TempDir()}
+		if _, err := s.OwnVendor(nil); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Restart(bench.ServerOptions{Binary: todays(t).path("muster"), CPU: -1, Stderr: os.Stderr}); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(s.Kill)
+		vendor := func(line string) string {
+			return old.must(t, dir, "muster-vendor", append(strings.Fields(line), "--data", "vendor", "--json")...)
+		}
+		operator := func(line string) string {
+			return todays(t).must(t, dir, "muster", append(strings.Fields(line), "--data", s.DataDir())...)
+		}
+		withKey := func(name string, steps func(fingerprint string)) {
+			t.Run(release.String()+", "+name, func(t *testing.T) { // the activation server ends with it
+				write(t, filepath.Join(dir, "passphrase"), []byte("a passphrase\n"))
+				old.must(t, dir, "muster-vendor", "keygen", "--vendor", "Acme Inc", "--out", name, "--passphrase-file", "passphrase")
+				key, _ := license.ParsePublicKey(read(t, filepath.Join(dir, name+".pub")))
+				startActivation(t, old, dir, "--customers", address, "--import-key", filepath.Join(dir, name))
+				steps(key.ID)
+			})
+		}
+		withKey("first.key", func(fingerprint string) {
+			write(t, filepath.Join(dir, "items.yaml"), []byte("Items:\n  - {ItemId: scans, Product: reader, ChargeWay: scan, Quota: 30}\n"))
+			vendor("product set reader")
+			vendor("template set scans --items items.yaml --days 365")
+			var sold struct{ Link string }
+			json.Unmarshal([]byte(vendor("entitlement create --name Customer --template scans --license 100001")), &sold)
+			operator("activate " + sold.Link + " --trust " + fingerprint)
+		})
+		withKey("second.key", func(fingerprint string) {
+			vendor("entitlement change 100001 --term Quota=40")
+			said := operator("activation check 100001") + operator("activation import 100001 --trust "+fingerprint)
+			if !strings.Contains(said, "signed with a new key") || !strings.Contains(said, "updated to revision 2") {
+				t.Error(said)
 			}
 		})
 	}

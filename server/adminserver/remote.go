@@ -87,39 +87,44 @@ func (p *remotePort) reopen() {
 // Open implements [admin.RemotePort].
 func (p *remotePort) Open(setting admin.RemoteSetting) error { return p.open(setting, true) }
 
-// open leaves an open port as it is if it fails.
-func (p *remotePort) open(setting admin.RemoteSetting, store bool) (err error) {
+// open goes back to the former address if it fails.
+func (p *remotePort) open(setting admin.RemoteSetting, store bool) error {
 	p.changing.Lock()
 	defer p.changing.Unlock()
 	if p.stopped {
 		return admin.ErrUnavailable
 	}
-	l := p.listener
-	if l == nil || setting.Listen != p.current.Load().Listen {
-		if l, err = net.Listen("tcp", setting.Listen); err != nil {
-			return web.RefuseField(http.StatusConflict, "conflict", "listen",
-				"the server can't listen at %s: %v; choose another port", setting.Listen, errors.Unwrap(err))
-		}
+	before, wasOpen := p.current.Load(), p.listener != nil
+	p.stop() // the new address may overlap the old one
+	state, l, err := p.listen(setting, store)
+	if err != nil && wasOpen {
+		state = before
+		l, _ = net.Listen("tcp", before.Listen) // it was free a moment ago; if not, the error above is the one to show
 	}
-	state, err := p.prepare(setting, l, store)
+	if l != nil {
+		p.current.Store(state)
+		p.serve(l, state.tls)
+	}
+	return err
+}
+
+func (p *remotePort) listen(setting admin.RemoteSetting, store bool) (*remoteState, net.Listener, error) {
+	l, err := net.Listen("tcp", setting.Listen)
 	if err != nil {
-		if l != p.listener {
-			_ = l.Close()
-		}
-		return err
+		return nil, nil, web.RefuseField(http.StatusConflict, "conflict", "listen",
+			"the server can't listen at %s: %v; choose another port", setting.Listen, errors.Unwrap(err))
 	}
-	p.current.Store(state)
-	if l != p.listener {
-		p.stop()
-		p.serve(l)
+	state, err := p.prepare(setting, store)
+	if err != nil {
+		return nil, nil, errors.Join(err, l.Close())
 	}
-	return nil
+	return state, l, nil
 }
 
 // prepare gets the certificate: the operator's for the admin port, or else one that the server makes for the name.
-func (p *remotePort) prepare(setting admin.RemoteSetting, l net.Listener, store bool) (*remoteState, error) {
+func (p *remotePort) prepare(setting admin.RemoteSetting, store bool) (*remoteState, error) {
 	server, config := p.plane.server, &p.plane.config
-	_, port, _ := net.SplitHostPort(l.Addr().String()) // as every address of TCP has one
+	_, port, _ := net.SplitHostPort(setting.Listen) // the port is open at it
 	address := net.JoinHostPort(setting.Name, port)
 	c := certificate.Config{
 		Cert: config.Cert, Key: config.Key, Hosts: []string{setting.Name}, Listen: address, Port: "the portal's remote port",
@@ -146,14 +151,7 @@ func (p *remotePort) prepare(setting admin.RemoteSetting, l net.Listener, store 
 	return &remoteState{access, secure}, nil
 }
 
-func (p *remotePort) serve(l net.Listener) {
-	secure := p.current.Load().tls.Clone()
-	secure.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-		if current := p.current.Load().tls; current != nil { // the name may have changed
-			return current.GetCertificate(hello)
-		}
-		return nil, net.ErrClosed
-	}
+func (p *remotePort) serve(l net.Listener, secure *tls.Config) {
 	port := web.Port{
 		Name: "the portal's remote port", TLS: secure, Trust: "muster --ca", Notices: p.plane.server.Notices,
 		Connections: &web.Connections{Max: remoteConnectionsMax, Known: p.plane.config.Proxies},
@@ -195,7 +193,8 @@ func (p *remotePort) Close() error {
 	}
 	p.stop()
 	p.current.Store(&remoteState{})
-	return errors.Join(removeIfThere(server.Path(remoteCertFile)), files.OS{}.SyncDir(server.Path("")))
+	return errors.Join(removeIfThere(server.Path(remoteCertFile)), removeIfThere(server.Path(remoteKeyFile)),
+		files.OS{}.SyncDir(server.Path("")))
 }
 
 // pause closes the port until the next start.

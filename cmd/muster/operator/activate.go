@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/input"
 	"muster/internal/remote"
 )
 
@@ -60,10 +61,13 @@ func (s *session) readActivation(link string, f *activateFlags) (in admin.NewAct
 	if err := f.check(); err != nil {
 		return in, err
 	}
-	if link == "-" {
-		if link, err = s.readText(link, secretMax); err != nil {
-			return in, err
-		}
+	if link == "-" && s.canAsk() {
+		link, err = input.AskSecret(s.in, s.notice, "Activation link: ")
+	} else if link == "-" {
+		link, err = s.readText(link, secretMax)
+	}
+	if err != nil {
+		return in, err
 	}
 	in = admin.NewActivation{
 		ActivationLink: admin.ActivationLink{Link: link, Address: f.address},
@@ -137,7 +141,11 @@ func (a *connection) activationImportCommand() *cobra.Command {
 		if err := s.call(http.MethodPost, remote.Path("activations", args[0], "newest"), nil, nil); err != nil {
 			return err
 		}
-		return s.importFiles(admin.ImportFiles{License: s.Raw}, &f)
+		var files admin.ImportFiles
+		if err := files.Add(s.Raw); err != nil {
+			return err
+		}
+		return s.importFiles(files, &f)
 	})
 	f.bind(cmd.Flags())
 	return cmd

@@ -110,9 +110,12 @@ func (s *session) importFiles(files admin.ImportFiles, f *importFlags) error {
 	send := func() error { return s.post(remote.Path("license-files")+f.query(files), files.License, &r) }
 	err := send()
 	if isUnknownKey(err) && f.trust == "" {
-		if f.trust, err = s.askForTrust(files, err); err == nil {
+		if f.trust, err = s.askForTrust(files); err == nil {
 			err = send()
 		}
+	}
+	if isProblem(err, "unknown-parameter") {
+		return errOlderServer
 	}
 	if err != nil {
 		return err
@@ -120,29 +123,34 @@ func (s *session) importFiles(files admin.ImportFiles, f *importFlags) error {
 	return s.show(func(t *table) { showImport(t, &r) })
 }
 
-func isUnknownKey(err error) bool {
+var errOlderServer = errors.New(`this server is of an older release, which can't trust a vendor at the import; ` +
+	`run "muster vendor-key add NAME.pub" with the vendor's key file, then "muster import FILE"`)
+
+func isProblem(err error, kind string) bool {
 	var p *web.Problem
-	return errors.As(err, &p) && p.Kind() == license.UnknownKey.String()
+	return errors.As(err, &p) && p.Kind() == kind
 }
 
-// askForTrust returns the fingerprint that the operator agreed to. refusal is that of the import without one.
-func (s *session) askForTrust(files admin.ImportFiles, refusal error) (string, error) {
-	p, err := s.preview(files, refusal)
+func isUnknownKey(err error) bool { return isProblem(err, license.UnknownKey.String()) }
+
+// askForTrust returns the fingerprint that the operator agreed to.
+func (s *session) askForTrust(files admin.ImportFiles) (string, error) {
+	p, err := s.previewWithNewKey(files)
 	if err != nil || p.NewKey == nil {
 		return "", err
 	}
 	return p.NewKey.Fingerprint, s.agreeToTrust(p.NewKey, "the license is not imported")
 }
 
-// preview asks about a file whose key is not trusted yet. A server of an older release can't say more than its refusal.
-func (s *session) preview(files admin.ImportFiles, refusal error) (p admin.ImportPreview, err error) {
+// previewWithNewKey asks about a file whose key is not trusted yet.
+func (s *session) previewWithNewKey(files admin.ImportFiles) (p admin.ImportPreview, err error) {
 	q := files.Query()
 	q.Set("newKey", "true")
 	err = s.post(remote.Path("license-file-preview")+encoded(q), files.License, &p)
-	if older := (*web.Problem)(nil); errors.As(err, &older) && older.Kind() == "unknown-parameter" {
-		return p, refusal
-	}
-	if isUnknownKey(err) && files.Key == "" {
+	switch {
+	case isProblem(err, "unknown-parameter"):
+		err = errOlderServer
+	case isUnknownKey(err) && files.Key == "":
 		err = fmt.Errorf("%w; then: muster import FILE NAME.pub", err)
 	}
 	return p, err
@@ -153,7 +161,7 @@ func (s *session) showPreview(files admin.ImportFiles) error {
 	var p admin.ImportPreview
 	err := s.post(remote.Path("license-file-preview"), files.License, &p)
 	if isUnknownKey(err) {
-		p, err = s.preview(files, err)
+		p, err = s.previewWithNewKey(files)
 	}
 	if err != nil {
 		return err
