@@ -4,6 +4,7 @@ set -eu
 home=$(mktemp -d)
 trap 'rm -rf "$home"' EXIT
 "$(dirname "$0")/build.sh" "$home"
+mcs -warnaserror -out:"$home/exit.exe" -r:"$home/Muster.Client.dll" "$(dirname "$0")/test/Exit.cs"
 cd "$home"
 export LD_LIBRARY_PATH="$home" MUSTER_TEST_SERVER="$home/serve"
 nunit-console -nologo -noxml Muster.Tests.dll

@@ -199,6 +199,19 @@ namespace Muster.Tests
                 () => Client.Start(server.LicenseKey, server.VendorKey, "Other", server.Reader(home)));
         }
 
+        /// <summary>Windows has no exit handler of the library, so .NET has to send before that one runs.</summary>
+        [Test]
+        public void ProcessExitSends()
+        {
+            var program = Path.Combine(TestContext.CurrentContext.TestDirectory, "exit.exe");
+            var start = new ProcessStartInfo("mono", $"{program} {home} {server.LicenseKey}")
+                { UseShellExecute = false, RedirectStandardOutput = true };
+            start.EnvironmentVariables["VENDOR_KEY"] = server.VendorKey;
+            using (var exit = Process.Start(start))
+                Assert.AreEqual("unsent: 0", exit.StandardOutput.ReadToEnd());
+            Assert.AreEqual(3, server.Uses);
+        }
+
         /// <summary>On a thread of its own, so that no stack holds the client.</summary>
         private void StartAndForget()
         {

@@ -7,6 +7,7 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,9 +17,20 @@ class StartTest {
   static final class Service {
     public static void main(String[] keys) throws Exception {
       Client.start(keys[0], keys[1], "Reader", new Options().version(3)).add("QR", 1);
-      Client.start(keys[0], keys[1], "Reader", new Options().version(3)).add("QR", 2);
+      Client client = Client.start(keys[0], keys[1], "Reader", new Options().version(3));
+      client.add("QR", 2);
+      Runtime.getRuntime().addShutdownHook(new Thread(() -> waitUntilSent(client)));
       System.out.println("counted");
       Thread.currentThread().join();
+    }
+
+    /** Windows has no exit handler of the library, so the JVM has to send before that one runs. */
+    private static void waitUntilSent(Client client) {
+      Instant end = Instant.now().plusSeconds(60);
+      while (client.state().unsent > 0 && Instant.now().isBefore(end)) {
+        Thread.yield();
+      }
+      System.out.println("unsent: " + client.state().unsent);
     }
   }
 
@@ -32,6 +44,8 @@ class StartTest {
       try (BufferedReader said =
           new BufferedReader(new InputStreamReader(service.getInputStream(), StandardCharsets.UTF_8))) {
         assertEquals("counted", said.readLine());
+        service.toHandle().destroy(); // Process.destroy would close its output
+        assertEquals("unsent: 0", said.readLine());
       } finally {
         service.destroy();
         service.waitFor();
