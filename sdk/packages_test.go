@@ -46,6 +46,16 @@ func TestTutorial(t *testing.T) {
 	}
 }
 
+var commandLine = regexp.MustCompile(`(?m)^\$ (.*)$`)
+
+// commands are the lines of a text that begin with a prompt.
+func commands(text string) (all []string) {
+	for _, found := range commandLine.FindAllStringSubmatch(text, -1) {
+		all = append(all, found[1])
+	}
+	return all
+}
+
 // pack makes the packages of the SDKs for this machine.
 func pack(t *testing.T) (dir, version string) {
 	changelog, err := os.ReadFile("../CHANGELOG.md")

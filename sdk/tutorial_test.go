@@ -24,7 +24,6 @@ type language struct {
 var (
 	languageName = regexp.MustCompile(`^[^(\n]*[^(\n ]`)
 	programBlock = regexp.MustCompile("(?s)Save this as `(.*?)`:\n\n```\\w+\n(.*?)```")
-	commandLine  = regexp.MustCompile(`(?m)^\$ (.*)$`)
 )
 
 func readTutorial(t *testing.T) (page tutorial) {
@@ -43,14 +42,6 @@ func readTutorial(t *testing.T) (page tutorial) {
 		page.languages = append(page.languages, language{languageName.FindString(section), section, found[1], found[2]})
 	}
 	return page
-}
-
-// commands are the lines of a text that begin with a prompt.
-func commands(text string) (all []string) {
-	for _, found := range commandLine.FindAllStringSubmatch(text, -1) {
-		all = append(all, found[1])
-	}
-	return all
 }
 
 // TestTutorialIsShort: a program has at most 12 lines that are not empty, and the way of one language takes at
