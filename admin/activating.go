@@ -32,7 +32,7 @@ type ActivationLink struct {
 // NewActivation activates a license for this server.
 type NewActivation struct {
 	ActivationLink
-	Trust      string  `json:"trust,omitempty"`      // fingerprint of the vendor's key; needed if the preview has newKey
+	Trust      string  `json:"trust,omitempty"`      // the key's fingerprint; needed if the preview has newKey
 	Reason     string  `json:"reason,omitempty"`     // why the license moves here; needed if the preview says moved
 	Project    string  `json:"project,omitempty"`    // id of the project that gets the items
 	NewProject string  `json:"newProject,omitempty"` // or the name of a new one
@@ -272,7 +272,8 @@ func (a *activations) checkAhead(p *ActivationPreview, in NewActivation) error {
 	if err != nil {
 		return err
 	}
-	return cat.CheckAhead(&license.File{LicenseID: p.License, Vendor: p.Vendor, OrganizationID: p.Organization}, in.target())
+	return cat.CheckAhead(&license.File{LicenseID: p.License, Vendor: p.Vendor, OrganizationID: p.Organization},
+		in.target())
 }
 
 // fetch gets the newest file of a license and verifies it.

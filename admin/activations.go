@@ -43,7 +43,8 @@ func (a *activations) routes() []route {
 		{Method: "POST", Path: one + "/check", Needs: access.ScopeWrite, Handler: rest.Gives(a.checkNow),
 			Summary: "Make the daily contact with the vendor now"},
 		{Method: "POST", Path: one + "/newest", Needs: access.ScopeWrite, ReadOnly: true,
-			Handler: rest.Plain(a.sendNewest, plainText), Summary: "Fetch the newest license file, to preview or import"},
+			Handler: rest.Plain(a.sendNewest, plainText),
+			Summary: "Fetch the newest license file, to preview or import"},
 	}
 }
 
@@ -52,7 +53,7 @@ type Updates string
 
 // The choices.
 const (
-	UpdatesTell       Updates = "tell"       // the operator is told, and imports them
+	UpdatesTell       Updates = "tell"       // they wait for the operator, who gets an alert
 	UpdatesExtensions Updates = "extensions" // those that take nothing away are imported
 	UpdatesAll        Updates = "all"
 )
@@ -123,7 +124,7 @@ type ActivationChange struct {
 	Statements *bool   `json:"statements,omitempty"`
 }
 
-// vendorTimeout bounds the requests to a vendor that one step needs. It is below the time that clients of this API wait.
+// vendorTimeout bounds the requests to a vendor that one step needs. Clients of this API wait longer.
 const vendorTimeout = 20 * time.Second
 
 func (a *activations) client(link vendorapi.Link, trust outbound.Trust) *vendorapi.Client {
@@ -145,7 +146,8 @@ func (a *activations) mayContact() error {
 // keep stores the code of a license that was just imported, as part of an edit. Consent to statements holds for one
 // address.
 func (a *activations) keep(
-	c *engine.Core, who string, list []objects.Object[activation], f *license.File, from *vendorapi.Client, updates Updates,
+	c *engine.Core, who string, list []objects.Object[activation],
+	f *license.File, from *vendorapi.Client, updates Updates,
 ) error {
 	o, err := findActivation(list, f.LicenseID)
 	var before any = o.V.ActivationSettings

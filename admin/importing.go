@@ -215,13 +215,16 @@ func importTarget(r *http.Request) (catalog.ImportTarget, error) {
 	project, name := q.Get("project"), q.Get("name")
 	switch {
 	case project == "new" && name == "":
-		return catalog.ImportTarget{}, web.RefuseField(http.StatusBadRequest, "bad-parameter", "name", "project=new needs the new project's name; add name=…")
+		return catalog.ImportTarget{}, web.RefuseField(http.StatusBadRequest, "bad-parameter", "name",
+			"project=new needs the new project's name; add name=…")
 	case project == "new":
 		return catalog.ImportTarget{NewProject: name}, nil
 	case q.Has("name"):
-		return catalog.ImportTarget{}, web.RefuseField(http.StatusBadRequest, "bad-parameter", "name", "name is the name of a new project; add project=new, or leave name out")
+		return catalog.ImportTarget{}, web.RefuseField(http.StatusBadRequest, "bad-parameter", "name",
+			"name is the name of a new project; add project=new, or leave name out")
 	case q.Has("project") && project == "":
-		return catalog.ImportTarget{}, web.RefuseField(http.StatusBadRequest, "bad-parameter", "project", "project is empty; give a project's id, or new, or leave it out")
+		return catalog.ImportTarget{}, web.RefuseField(http.StatusBadRequest, "bad-parameter", "project",
+			"project is empty; give a project's id, or new, or leave it out")
 	}
 	return catalog.ImportTarget{Project: project}, nil
 }
@@ -245,17 +248,20 @@ func licenseText(r *http.Request) ([]byte, error) {
 		case errors.Is(err, io.EOF) && parts == 1:
 			return text, nil
 		case errors.Is(err, io.EOF):
-			return nil, web.RefuseField(http.StatusBadRequest, "bad-form", "file", "the form has no field \"file\"; send the license file in it")
+			return nil, web.RefuseField(http.StatusBadRequest, "bad-form", "file",
+				"the form has no field \"file\"; send the license file in it")
 		case err != nil:
 			return nil, badForm(err)
 		case part.FormName() != "file" || parts > 0:
-			return nil, web.RefuseField(http.StatusBadRequest, "bad-form", "file", "the form has a field %q too much; it takes one field \"file\"", part.FormName())
+			return nil, web.RefuseField(http.StatusBadRequest, "bad-form", "file",
+				"the form has a field %q too much; it takes one field \"file\"", part.FormName())
 		}
 		if text, err = io.ReadAll(io.LimitReader(part, fileMax+1)); err != nil {
 			return nil, badForm(err)
 		}
 		if len(text) > license.FileSizeMax {
-			return nil, web.Refuse(http.StatusRequestEntityTooLarge, "too-large", "the license file has more than %d bytes, which is the limit; this is probably another file", license.FileSizeMax)
+			return nil, web.Refuse(http.StatusRequestEntityTooLarge, "too-large",
+				"the license file has more than %d bytes, which is the limit; this is probably another file", license.FileSizeMax)
 		}
 	}
 }
@@ -270,7 +276,8 @@ func badForm(err error) error {
 
 func importView(cat *catalog.Catalog, result *catalog.ImportResult, now int64) ImportResult {
 	view := ImportResult{
-		Outcome: string(result.Outcome), LicenseFile: licenseFileView(result.License), Items: []Item{}, Added: []string{},
+		Outcome: string(result.Outcome), LicenseFile: licenseFileView(result.License), Items: []Item{},
+		Added: []string{},
 	}
 	for _, item := range result.Items {
 		if shown, ok := cat.ItemByName(item.Name()); ok { // as published: with its projects and use

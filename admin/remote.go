@@ -30,7 +30,7 @@ const RemotePortDefault = "48443"
 
 // RemoteSetting opens the portal to other computers.
 type RemoteSetting struct {
-	Name   string `json:"name"`             // host name or IP address by which people reach the server; a port may follow
+	Name   string `json:"name"`             // host name or IP address of the server; a port may follow
 	Listen string `json:"listen,omitempty"` // host:port; missing: all addresses of the machine
 }
 
@@ -100,8 +100,9 @@ func (s RemoteSetting) complete() (RemoteSetting, error) {
 		}
 	}
 	if name == "" || strings.Contains(name, "*") || net.ParseIP(name).IsUnspecified() {
-		return s, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "name", "%q is no host name; give the name "+
-			"or IP address by which people reach this server, such as licenses.example.com", s.Name)
+		return s, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "name",
+			"%q is no host name; give the name "+
+				"or IP address by which people reach this server, such as licenses.example.com", s.Name)
 	}
 	listen := cmp.Or(s.Listen, ":"+cmp.Or(u.Port(), RemotePortDefault))
 	_, port, err := net.SplitHostPort(listen)

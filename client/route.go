@@ -171,13 +171,15 @@ func certificateFault(err error) text {
 			"add the issuer to this machine's trusted certificates; a proxy that inspects TLS has an issuer of its own",
 		}
 	case errors.As(err, new(x509.HostnameError)):
-		return text{reason(err), "have the operator get a certificate for this name, or put its name into the license key"}
+		return text{reason(err),
+			"have the operator get a certificate for this name, or put its name into the license key"}
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return text{reason(err), "check this machine's clock; if it is right, have the operator renew the certificate"}
 	case errors.Is(err, http.ErrSchemeMismatch), errors.As(err, new(tls.RecordHeaderError)):
 		return text{"the port does not speak TLS", askForKey}
 	}
-	return text{"no TLS connection: " + reason(err), "have the operator check the TLS settings of the server or its proxy"}
+	return text{"no TLS connection: " + reason(err),
+		"have the operator check the TLS settings of the server or its proxy"}
 }
 
 func httpFault(err error) text {
@@ -201,7 +203,8 @@ func httpFault(err error) text {
 func exchangeFault(err error) text {
 	switch {
 	case errors.Is(err, ErrServerBusy):
-		return text{"the server is busy, or has had too many wrong passwords from this network", "try again in a minute"}
+		return text{"the server is busy, or has had too many wrong passwords from this network",
+			"try again in a minute"}
 	case errors.Is(err, errUnreadable), errors.Is(err, protocol.ErrHello):
 		return text{
 			"a muster server answers, but not the one that the license key names",

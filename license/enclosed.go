@@ -7,7 +7,7 @@ import (
 )
 
 // A license file encloses the public key that signed it, so that an operator can trust a vendor at the first import
-// [LINK-0]. The key stands in two comments above the signature block:
+// [LINK-0]. The key is in two comments above the signature block:
 //
 //	# SignedBy: Acme Inc
 //	# SigningKey: 32 bytes in base64

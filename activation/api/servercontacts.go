@@ -12,8 +12,8 @@ import (
 	"muster/license"
 )
 
-// ServerContact is what a license server says after it has asked for newer revisions [LINK-6]. It comes from whoever has the
-// activation code, and is not signed.
+// ServerContact is what a license server says after it has asked for newer revisions [LINK-6]. It is not
+// signed: anybody with the activation code can send it.
 type ServerContact struct {
 	Server   license.UUID `json:"server"`
 	Revision uint32       `json:"revision"`          // that the server has imported

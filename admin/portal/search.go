@@ -32,7 +32,8 @@ func (p *Portal) search(x *pageRequest) error {
 		return err
 	}
 	found := []pages.Found{{Title: "Items"}, {Title: "Projects"}, {Title: "Devices"}, {Title: "Help"}}
-	lists := []string{"items" + pages.Query("search", text, "show", "all"), "projects" + pages.Query("search", text), "devices" + pages.Query("search", text)}
+	lists := []string{"items" + pages.Query("search", text, "show", "all"), "projects" + pages.Query("search", text),
+		"devices" + pages.Query("search", text)}
 	add := func(kind int, f pages.Finding) {
 		switch n := len(found[kind].List); {
 		case n == foundMax && kind < len(lists):
@@ -65,7 +66,9 @@ func (p *Portal) search(x *pageRequest) error {
 			return err
 		}
 		for _, d := range refused.Devices {
-			add(2, pages.Finding{Name: cmp.Or(d.Label, d.Device), More: "refused: " + d.Text, Path: pages.At("devices", d.Device) + "?project=" + d.Project})
+			add(2,
+				pages.Finding{Name: cmp.Or(d.Label, d.Device), More: "refused: " + d.Text,
+					Path: pages.At("devices", d.Device) + "?project=" + d.Project})
 		}
 	}
 	if topic := p.manual.Link(text); topic != "" {

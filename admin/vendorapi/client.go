@@ -184,8 +184,9 @@ func (c *Client) unreachable(err error) error {
 			"the certificate of %s is not trusted: %v; ask your vendor for the certificate or its SHA-256, and give "+
 				"that (on the command line: --trust-ca or --trust-sha256)", c.Address, err)
 	}
-	return web.Refuse(http.StatusFailedDependency, Unreachable, "no answer from the vendor at %s: %v; try again. Behind a "+
-		"proxy, start the server with HTTPS_PROXY. Without internet, open the link in a browser and import the file",
+	return web.Refuse(http.StatusFailedDependency, Unreachable,
+		"no answer from the vendor at %s: %v; try again. Behind a "+
+			"proxy, start the server with HTTPS_PROXY. Without internet, open the link in a browser and import the file",
 		c.Address, err)
 }
 
@@ -205,7 +206,8 @@ func (c *Client) refused(status int, text []byte) error {
 		return web.Refuse(http.StatusFailedDependency, Unreachable,
 			"the vendor's server at %s can't do this now (%s); try again later, or tell your vendor", c.Address, Line(p.Kind()))
 	}
-	return web.RefuseField(http.StatusUnprocessableEntity, Refused, Line(p.Field), "the vendor says: %s", Line(p.Detail))
+	return web.RefuseField(http.StatusUnprocessableEntity, Refused, Line(p.Field), "the vendor says: %s",
+		Line(p.Detail))
 }
 
 // lineMax bounds a text of the vendor, in characters.

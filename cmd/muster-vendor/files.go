@@ -262,6 +262,6 @@ func (p *program) makeKey(vendor, out, passphraseFile string) error {
 	if len(passphrase) == 0 {
 		fmt.Fprintln(p.stdout, "The private key is not encrypted; --passphrase-file would do that.")
 	}
-	fmt.Fprintf(p.stdout, "Next: keep %s offline and a copy of it in a safe; build %s.pub into your applications and give it to your customers' servers; then draft a license.\n", out, out)
+	fmt.Fprintf(p.stdout, "Next: keep %s offline and a copy of it in a safe; build %s.pub into your applications and tell your customers its id, the fingerprint; then draft a license.\n", out, out)
 	return nil
 }

@@ -52,7 +52,8 @@ var Models = []Model{
 	},
 	{
 		Name: TrialModel, Sells: fmt.Sprintf("%d days to try it", license.TrialDays), ChargeWay: license.DeviceMonthly,
-		defaults: []license.Field{{Name: "Quota", Value: strconv.Itoa(license.TrialQuotaMax)}, {Name: "Grace", Value: "0s"}},
+		defaults: []license.Field{{Name: "Quota", Value: strconv.Itoa(license.TrialQuotaMax)},
+			{Name: "Grace", Value: "0s"}},
 	},
 }
 
@@ -93,14 +94,16 @@ func (m Model) Terms(item []license.Field) ([]license.Field, error) {
 	given := fieldNamed(item, "ChargeWay")
 	way, err := license.ParseChargeWay(given.Value) // license.Draft says what is wrong with an unknown one
 	if err == nil && m.ways != nil && !slices.Contains(m.ways, way) {
-		return nil, fault(given.Line, given.Name, "a %s license is charged by %s, not by %s; leave the charge way out, "+
-			"or choose another model", m.Name, listed(strings.Split(join(m.ways), ", "), " or "), way)
+		return nil, fault(given.Line, given.Name,
+			"a %s license is charged by %s, not by %s; leave the charge way out, "+
+				"or choose another model", m.Name, listed(strings.Split(join(m.ways), ", "), " or "), way)
 	}
 	for _, f := range m.fixed {
 		item = withDefault(item, f.Name, f.Value)
 		if given := fieldNamed(item, f.Name); given.Value != f.Value {
-			return nil, fault(given.Line, f.Name, "a %s license has %s: %s, not %s; change that, or choose another model",
-				m.Name, f.Name, f.Value, given.Value)
+			return nil,
+				fault(given.Line, f.Name, "a %s license has %s: %s, not %s; change that, or choose another model",
+					m.Name, f.Name, f.Value, given.Value)
 		}
 	}
 	for _, f := range m.defaults {
@@ -134,7 +137,8 @@ func (m Model) dated(item []license.Field) ([]license.Field, error) {
 	expiry := fieldNamed(item, "Expiry")
 	switch endless := SpelledTime(expiry.Value) == SpelledTime(Never); {
 	case m.Name == Perpetual && !endless:
-		return nil, fault(expiry.Line, "Expiry", "a perpetual license has no expiry; leave it out, or choose subscription")
+		return nil, fault(expiry.Line, "Expiry",
+			"a perpetual license has no expiry; leave it out, or choose subscription")
 	case m.Name == Subscription && endless:
 		return nil, fault(expiry.Line, "Expiry", "a subscription ends; give its last day, or choose perpetual")
 	}

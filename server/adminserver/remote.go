@@ -21,7 +21,7 @@ import (
 	"muster/storage"
 )
 
-// Files of the remote port, in the data directory. They belong to the machine, so backups and other nodes do not get them.
+// Files of the remote port, in the data directory. They belong to the machine, so backups leave them out.
 const (
 	remoteFile     = "portal.json"
 	remoteCertFile = "portal.crt"
@@ -127,7 +127,8 @@ func (p *remotePort) prepare(setting admin.RemoteSetting, store bool) (*remoteSt
 	_, port, _ := net.SplitHostPort(setting.Listen) // the port is open at it
 	address := net.JoinHostPort(setting.Name, port)
 	c := certificate.Config{
-		Cert: config.Cert, Key: config.Key, Hosts: []string{setting.Name}, Listen: address, Port: "the portal's remote port",
+		Cert: config.Cert, Key: config.Key, Hosts: []string{setting.Name}, Listen: address,
+		Port:  "the portal's remote port",
 		Renew: `run "muster portal close" and "muster portal open"`, Log: server.Log, Notices: server.Notices,
 		Now: func() int64 { return server.Now().UnixNano() },
 	}
@@ -147,7 +148,8 @@ func (p *remotePort) prepare(setting admin.RemoteSetting, store bool) (*remoteSt
 	if err != nil {
 		return nil, fmt.Errorf("the portal is not opened for %s: %w", setting.Name, err)
 	}
-	access := admin.RemoteAccess{RemoteSetting: setting, URL: "https://" + address, Certificate: c.Cert, SelfSigned: c.Own}
+	access := admin.RemoteAccess{RemoteSetting: setting, URL: "https://" + address, Certificate: c.Cert,
+		SelfSigned: c.Own}
 	return &remoteState{access, secure}, nil
 }
 

@@ -26,13 +26,16 @@ func (a *connection) activateCommand() *cobra.Command {
 	var f activateFlags
 	cmd := a.command("activate LINK|CODE|-", "Fetch a license from its vendor with the activation link, and import it",
 		cobra.ExactArgs(1), func(s *session, args []string) error { return s.activate(args[0], &f) })
-	cmd.Long = `activate sends the UUID of this server to the vendor, fetches the license and imports it. At a terminal it shows the
-license and asks first. From then on the server asks the vendor for newer revisions once a day: see "muster activation".
+	cmd.Long = `activate sends the UUID of this server to the vendor, fetches the license and imports it. At a terminal
+it shows the license and asks first. From then on the server asks the vendor for newer revisions once a day:
+see "muster activation".
 
-If the command is cut off, run it again. Whoever has the link can move the license; "-" reads it from the standard input.`
+If the command is cut off, run it again. Anybody with the link can move the license. To keep it out of the
+shell's history, give - and paste it.`
 	f.bind(cmd.Flags())
 	f.certificate.Add(cmd.Flags())
-	cmd.Flags().StringVar(&f.address, "vendor", "", "address of the vendor's activation page, for a code without a link")
+	cmd.Flags().StringVar(&f.address, "vendor", "",
+		"address of the vendor's activation page, for a code without a link")
 	cmd.Flags().StringVar(&f.reason, "reason", "", "why the license moves here, if it is active on another server")
 	cmd.Flags().StringVar(&f.updates, "updates", "", updatesUsage+" (default: tell)")
 	return cmd
@@ -71,7 +74,8 @@ func (s *session) readActivation(link string, f *activateFlags) (in admin.NewAct
 	}
 	in = admin.NewActivation{
 		ActivationLink: admin.ActivationLink{Link: link, Address: f.address},
-		Trust:          f.trust, Reason: f.reason, Project: f.project, NewProject: f.newProject, Updates: admin.Updates(f.updates),
+		Trust:          f.trust, Reason: f.reason, Project: f.project, NewProject: f.newProject,
+		Updates: admin.Updates(f.updates),
 	}
 	in.Certificate, err = f.certificate.Read(s.in)
 	return in, err
@@ -79,7 +83,8 @@ func (s *session) readActivation(link string, f *activateFlags) (in admin.NewAct
 
 // offerText describes the license that an activation would bring.
 func offerText(p *admin.ActivationPreview) string {
-	lines := []string{fmt.Sprintf("license %s of %s (fingerprint %s), for %s", p.License, p.Vendor, p.Fingerprint, p.Customer)}
+	lines := []string{fmt.Sprintf("license %s of %s (fingerprint %s), for %s", p.License, p.Vendor, p.Fingerprint,
+		p.Customer)}
 	for _, item := range p.Items {
 		lines = append(lines, "  "+item.Text+", until "+item.LastDay)
 	}
@@ -114,39 +119,43 @@ func (s *session) confirmActivation(p *admin.ActivationPreview, in *admin.NewAct
 }
 
 func (a *connection) activationCommands() *cobra.Command {
-	list := a.command("list", "List the licenses that were activated by code", cobra.NoArgs, func(s *session, _ []string) error {
-		return showAnswer(s, http.MethodGet, remote.Path("activations"), nil, func(t *table, list *admin.ActivationList) {
-			showActivations(t, list.Activations...)
-			if list.Off {
-				t.line("no vendor is contacted: the setting contact-vendors is false")
-			}
+	list := a.command("list", "List the licenses that were activated by code",
+		cobra.NoArgs, func(s *session, _ []string) error {
+			return showAnswer(s, http.MethodGet, remote.Path("activations"), nil, func(t *table, list *admin.ActivationList) {
+				showActivations(t, list.Activations...)
+				if list.Off {
+					t.line("no vendor is contacted: the setting contact-vendors is false")
+				}
+			})
 		})
-	})
-	check := a.command("check LICENSE", "Ask the vendor for a newer revision now", cobra.ExactArgs(1), func(s *session, args []string) error {
-		return showAnswer(s, http.MethodPost, remote.Path("activations", args[0], "check"), nil, showActivation)
-	})
-	stop := a.command("stop LICENSE", "End all contact with the vendor; the license stays", cobra.ExactArgs(1), func(s *session, args []string) error {
-		return s.remove(remote.Path("activations", args[0]), "the vendor of license %s is no longer contacted", args[0])
-	})
+	check := a.command("check LICENSE", "Ask the vendor for a newer revision now",
+		cobra.ExactArgs(1), func(s *session, args []string) error {
+			return showAnswer(s, http.MethodPost, remote.Path("activations", args[0], "check"), nil, showActivation)
+		})
+	stop := a.command("stop LICENSE", "End all contact with the vendor; the license stays",
+		cobra.ExactArgs(1), func(s *session, args []string) error {
+			return s.remove(remote.Path("activations", args[0]), "the vendor of license %s is no longer contacted", args[0])
+		})
 	return group("activation", "Keep licenses current that were activated by code",
 		list, check, a.activationImportCommand(), a.activationSetCommand(), stop)
 }
 
 func (a *connection) activationImportCommand() *cobra.Command {
 	var f importFlags
-	cmd := a.command("import LICENSE", "Fetch the newest revision from the vendor, and import it", cobra.ExactArgs(1), func(s *session, args []string) error {
-		if err := f.check(); err != nil {
-			return err
-		}
-		if err := s.call(http.MethodPost, remote.Path("activations", args[0], "newest"), nil, nil); err != nil {
-			return err
-		}
-		var files admin.ImportFiles
-		if err := files.Add(s.Raw); err != nil {
-			return err
-		}
-		return s.importFiles(files, &f)
-	})
+	cmd := a.command("import LICENSE", "Fetch the newest revision from the vendor, and import it",
+		cobra.ExactArgs(1), func(s *session, args []string) error {
+			if err := f.check(); err != nil {
+				return err
+			}
+			if err := s.call(http.MethodPost, remote.Path("activations", args[0], "newest"), nil, nil); err != nil {
+				return err
+			}
+			var files admin.ImportFiles
+			if err := files.Add(s.Raw); err != nil {
+				return err
+			}
+			return s.importFiles(files, &f)
+		})
 	f.bind(cmd.Flags())
 	return cmd
 }
@@ -154,16 +163,17 @@ func (a *connection) activationImportCommand() *cobra.Command {
 func (a *connection) activationSetCommand() *cobra.Command {
 	var updates string
 	var statements bool
-	cmd := a.command("set LICENSE", "Choose what is imported and sent without a question", cobra.ExactArgs(1), func(s *session, args []string) error {
-		in := admin.ActivationChange{Updates: admin.Updates(updates)}
-		if s.cmd.Flags().Changed("statements") {
-			in.Statements = &statements
-		}
-		if in == (admin.ActivationChange{}) {
-			return remote.Usage("give --updates or --statements")
-		}
-		return showAnswer(s, http.MethodPatch, remote.Path("activations", args[0]), &in, showActivation)
-	})
+	cmd := a.command("set LICENSE", "Choose what is imported and sent without a question",
+		cobra.ExactArgs(1), func(s *session, args []string) error {
+			in := admin.ActivationChange{Updates: admin.Updates(updates)}
+			if s.cmd.Flags().Changed("statements") {
+				in.Statements = &statements
+			}
+			if in == (admin.ActivationChange{}) {
+				return remote.Usage("give --updates or --statements")
+			}
+			return showAnswer(s, http.MethodPatch, remote.Path("activations", args[0]), &in, showActivation)
+		})
 	cmd.Flags().StringVar(&updates, "updates", "", updatesUsage)
 	cmd.Flags().BoolVar(&statements, "statements", false,
 		"send a usage statement each month, as \"muster statement preview\" shows it; --statements=false ends that")

@@ -44,7 +44,8 @@ The exit code is 0 if an application would be served, and 1 if not.`,
 	f.Uint32Var(&o.Use.Version, "product-version", 0, "major version of the application (default: any)")
 	f.StringVar(&o.Use.Edition, "edition", "", "edition of the application (default: any)")
 	f.StringVar(&o.Use.Deployment, "deployment", "", "browser, mobile, server, desktop or embedded (default: any)")
-	f.StringVar(&o.Use.Validation, "validation", "", "domain, application id or process name, for a project that allows only some (default: any)")
+	f.StringVar(&o.Use.Validation, "validation", "",
+		"domain, application id or process name, for a project that allows only some (default: any)")
 	f.StringSliceVar(&o.Use.Modules, "modules", nil, "modules that the application wants")
 	f.StringSliceVar(&vendorKeys, "vendor-key", nil, "file with the public key that must have signed the license")
 	input.Names(f, "vendor-key")

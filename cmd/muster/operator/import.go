@@ -26,7 +26,8 @@ func (f *importFlags) bind(flags *pflag.FlagSet) {
 	f.flags = flags
 	flags.BoolVar(&f.preview, "preview", false, "show what the import would do, and change nothing")
 	flags.StringVar(&f.project, "project", "", "id of the project that gets the new items")
-	flags.StringVar(&f.newProject, "new-project", "", "name of a new project for the items (default: the name of the license)")
+	flags.StringVar(&f.newProject, "new-project", "",
+		"name of a new project for the items (default: the name of the license)")
 	flags.StringVar(&f.trust, "trust", "", "trust the vendor's key without a question if it has this `FINGERPRINT`")
 }
 
@@ -66,7 +67,8 @@ func encoded(q url.Values) string {
 
 func (a *connection) importCommand() *cobra.Command {
 	var f importFlags
-	cmd := a.command("import FILE|- [KEY.pub]", "Import a license file, or a newer revision of one", cobra.RangeArgs(1, 2),
+	cmd := a.command("import FILE|- [KEY.pub]", "Import a license file, or a newer revision of one",
+		cobra.RangeArgs(1, 2),
 		func(s *session, args []string) error {
 			if err := f.check(); err != nil {
 				return err
@@ -77,8 +79,8 @@ func (a *connection) importCommand() *cobra.Command {
 			}
 			return s.importFiles(files, &f)
 		})
-	cmd.Long = `import imports a license file, or a newer revision of one. At the first license of a vendor it shows the vendor's
-name and the fingerprint of the key, and asks whether to trust it. In scripts, give the fingerprint with --trust.
+	cmd.Long = `import imports a license file, or a newer revision of one. At the first license of a vendor it shows
+the vendor's name and the fingerprint of the key, and asks whether to trust it. Scripts give --trust FINGERPRINT.
 
 License files of older tools do not contain the key. Name the vendor's key file behind such a file.`
 	f.bind(cmd.Flags())
@@ -96,7 +98,8 @@ func (s *session) readImportFiles(paths []string) (files admin.ImportFiles, err 
 		}
 	}
 	if files.License == nil {
-		return files, fmt.Errorf("%s is a vendor's public key; name the license file too: muster import FILE %[1]s", paths[0])
+		return files, fmt.Errorf("%s is a vendor's public key; name the license file too: muster import FILE %[1]s",
+			paths[0])
 	}
 	return files, nil
 }
@@ -168,8 +171,10 @@ func (s *session) showPreview(files admin.ImportFiles) error {
 	}
 	return s.show(func(t *table) {
 		l := &p.LicenseFile
-		outcome := map[string]string{"imported": "is new here", "updated": "is a newer revision", "unchanged": "is here already"}[p.Outcome]
-		t.line("license %s (%s) of %s, organization %s, revision %d %s", l.LicenseID, l.Alias, l.Vendor, l.OrganizationID, l.Revision, outcome)
+		outcome := map[string]string{"imported": "is new here", "updated": "is a newer revision",
+			"unchanged": "is here already"}[p.Outcome]
+		t.line("license %s (%s) of %s, organization %s, revision %d %s", l.LicenseID, l.Alias, l.Vendor,
+			l.OrganizationID, l.Revision, outcome)
 		t.row("ITEM", "STATE", "PRODUCT", "CHARGE WAY", "QUOTA", "LAST DAY", "CHANGES")
 		for _, i := range p.Items {
 			t.row(i.Name, i.State, i.Product, i.ChargeWay, i.Quota, admin.LastDay(i.Expiry), previewChanges(&i))

@@ -12,20 +12,23 @@ import (
 func (a *connection) portalCommands() *cobra.Command {
 	path := remote.Path("server", "portal")
 	var in admin.RemoteSetting
-	open := a.command("open NAME[:PORT]", "Open the portal to another PC or computer, under TLS", cobra.ExactArgs(1), func(s *session, args []string) error {
-		in.Name = args[0]
-		return showAnswer(s, http.MethodPut, path, &in, showRemoteAccess)
-	})
-	open.Long = `open lets other computers reach the portal and the admin API. NAME is the host name or IP address by which people
-reach this server. The server opens port ` + admin.RemotePortDefault + ` at once and at each later start, and makes a certificate for the name
-unless it has one by --admin-cert. The admin address on this machine stays as it is.`
+	open := a.command("open NAME[:PORT]", "Open the portal to another PC or computer, under TLS",
+		cobra.ExactArgs(1), func(s *session, args []string) error {
+			in.Name = args[0]
+			return showAnswer(s, http.MethodPut, path, &in, showRemoteAccess)
+		})
+	open.Long = `open lets other computers reach the portal and the admin API. NAME is the host name or IP address by
+which people reach this server. The server opens port ` + admin.RemotePortDefault + ` at once and at each later start.
+It makes a certificate for the name, unless it has one by --admin-cert. The admin address on this machine stays.`
 	open.Flags().StringVar(&in.Listen, "listen", "", "host:port to listen at (default: all addresses of this machine)")
-	show := a.command("show", "Show how other computers reach the portal", cobra.NoArgs, func(s *session, _ []string) error {
-		return showAnswer(s, http.MethodGet, path, nil, showRemoteAccess)
-	})
-	shut := a.command("close", "Close the portal to other computers again", cobra.NoArgs, func(s *session, _ []string) error {
-		return s.remove(path, "the portal is only at its admin address now")
-	})
+	show := a.command("show", "Show how other computers reach the portal",
+		cobra.NoArgs, func(s *session, _ []string) error {
+			return showAnswer(s, http.MethodGet, path, nil, showRemoteAccess)
+		})
+	shut := a.command("close", "Close the portal to other computers again",
+		cobra.NoArgs, func(s *session, _ []string) error {
+			return s.remove(path, "the portal is only at its admin address now")
+		})
 	return group("portal", "Let other computers reach the portal", open, show, shut)
 }
 
