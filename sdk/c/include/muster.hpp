@@ -182,8 +182,8 @@ class Client {
   friend Client start(Text licenseKey, std::string vendorKey, std::string product, Options options);
   friend Diagnosis check(const Text& licenseKey, const Options& options, Milliseconds timeout);
 
-  template <class Open>
-  Client(const Options& o, Open open) : farewell_(o.farewell) {
+  template <class Call>
+  Client(const Options& o, Call open) : farewell_(o.farewell) {
     callWith(o, [&](const muster_options* options, muster_error* e) { return open(options, &client_, e); });
   }
 

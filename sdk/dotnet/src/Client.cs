@@ -22,7 +22,10 @@ namespace Muster
         private delegate int Opener(ref Native.OptionsStruct options, out IntPtr client, byte[] error);
 
         /// <summary>Opens the directory, for an application that decides each step. This does not connect.</summary>
-        public Client(Options o) : this(new ClientHandle(Open(o, Native.muster_open), owns: true)) { }
+        public Client(Options o)
+        {
+            handle = new ClientHandle(Open(o, Native.muster_open), owns: true);
+        }
 
         private Client(ClientHandle handle) => this.handle = handle;
 
