@@ -50,11 +50,11 @@ func TestForeignAnswers(t *testing.T) {
 	for want, answer := range map[string]http.HandlerFunc{
 		"another kind of page": func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte("secret")) },
 		"no license":           func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte(`{"secret":1}`)) },
-		"403 Forbidden":        func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "secret", 403) },
-		"302 Found":            func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/secret", 302) },
+		"403 Forbidden":        func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "secret", http.StatusForbidden) },
+		"302 Found":            func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/secret", http.StatusFound) },
 		"more than 16 MiB":     func(w http.ResponseWriter, _ *http.Request) { w.Write(make([]byte, answerMax+1)) },
 		"the vendor says: a [2J b": func(w http.ResponseWriter, _ *http.Request) {
-			http.Error(w, `{"type":"urn:muster:problem:x","detail":"a\u001b[2J\nb"}`, 409)
+			http.Error(w, `{"type":"urn:muster:problem:x","detail":"a\u001b[2J\nb"}`, http.StatusConflict)
 		},
 	} {
 		server := httptest.NewServer(answer)
