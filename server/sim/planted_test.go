@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -36,7 +37,7 @@ var plants = []plant{
 	},
 	{
 		"sequence outside the entry: replay does not bring it back", "engine/effect_device.go",
-		"	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.seq,", "	if !c.making {\n		return\n	}\n	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.seq,",
+		"	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.seq,", "	if !c.making {\n		return d\n	}\n	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.seq,",
 	},
 	{
 		"checkpoint one entry short", "storage/checkpoint.go",
@@ -221,10 +222,20 @@ func TestPlantedBugs(t *testing.T) {
 
 var simFinding = regexp.MustCompile(`after \d+ seeds and [^:]+: seed .*|panic: .*|--- FAIL: TestNodesAgree/.*`)
 
-// TestPlantsFit: what the plants replace stands in the code.
+// TestPlantsFit: what the plants replace is in the code. The long run also compiles each of them, since
+// TestPlantedBugs may take only a few.
 func TestPlantsFit(t *testing.T) {
 	for _, p := range slices.Concat(plants, clusterPlants, formPlants, epochPlants, copyPlants, raftPlants) {
-		t.Run(p[0], func(t *testing.T) { p.source(t) })
+		t.Run(p[0], func(t *testing.T) {
+			overlay := p.overlay(t)
+			if testing.Short() {
+				return
+			}
+			build := exec.Command("go", "build", "-overlay", overlay, "muster/"+path.Dir(p[1]))
+			if out, err := build.CombinedOutput(); err != nil {
+				t.Errorf("%v\n%s", err, out)
+			}
+		})
 	}
 }
 
@@ -242,7 +253,8 @@ func (p plant) source(t *testing.T) (path, source string) {
 	return path, source
 }
 
-func (p plant) mustBeCaught(t *testing.T, room string, test ...string) {
+// overlay is a file that makes the go command use the source with the bug.
+func (p plant) overlay(t *testing.T) string {
 	path, source := p.source(t)
 	dir := t.TempDir()
 	patched, overlay := filepath.Join(dir, "patched.go"), filepath.Join(dir, "overlay.json")
@@ -253,7 +265,11 @@ func (p plant) mustBeCaught(t *testing.T, room string, test ...string) {
 	}
 	write(patched, []byte(source))
 	write(overlay, must(json.Marshal(map[string]map[string]string{"Replace": {path: patched}})))
-	search := exec.Command("go", append([]string{"test", "-overlay", overlay, "-count=1", "-timeout", "0", "-vet=off", room}, test...)...)
+	return overlay
+}
+
+func (p plant) mustBeCaught(t *testing.T, room string, test ...string) {
+	search := exec.Command("go", append([]string{"test", "-overlay", p.overlay(t), "-count=1", "-timeout", "0", "-vet=off", room}, test...)...)
 	search.Env = append(os.Environ(), "MUSTER_PROOF_TIME=") // it searches until it has found the bug
 	out, err := search.CombinedOutput()
 	found := simFinding.Find(out)
