@@ -91,9 +91,10 @@ type clusterWorld struct {
 	endStory    func()
 
 	// After a node was put back to a snapshot:
-	keeper *clusterNode     // has changes that the others may lack
-	forked uint64           // the last entry that they have in common, 0: nothing is lacking
-	before []*clusterDevice // that have made these changes
+	keeper     *clusterNode     // has changes that the others may lack
+	keeperKnew uint64           // the last entry that it knew to be final when it returned
+	forked     uint64           // the last entry that they have in common, 0: nothing is lacking
+	before     []*clusterDevice // that have made these changes
 }
 
 // pagesAt is the state at an entry, as the first node had it that was looked at.

@@ -206,7 +206,7 @@ func (w *clusterWorld) restoreBlindly(s story, leader, node, third *clusterNode)
 	leader.crash()
 	node.crash()
 	node.putBack(snapshot)
-	w.keeper, leader.off, third.off = leader, never, 0
+	w.keeper, w.keeperKnew, leader.off, third.off = leader, 0, never, 0
 	s.wait(w.r.IntN(1500))
 	leader.off = 0
 	s.wait(1000)
@@ -270,8 +270,8 @@ func (w *clusterWorld) isForked() bool {
 	if w.forked == 0 || w.kept == 0 && w.story != nil {
 		return false
 	}
-	if w.kept == 0 && w.keeper.knew > w.forked {
-		w.t.Errorf("node %d has given up entries up to %d, which it knew to be final", w.keeper.id, w.keeper.knew)
+	if w.kept == 0 && w.keeperKnew > w.forked {
+		w.t.Errorf("node %d has given up entries up to %d, which it knew to be final", w.keeper.id, w.keeperKnew)
 	}
 	return true
 }

@@ -42,7 +42,6 @@ type clusterNode struct {
 	seen    uint64           // entry that they are from
 	joined  uint64           // entry that made it a member
 	change  []byte           // of members, for the next entry
-	knew    uint64           // the last entry that it knew to be final when it started
 	begins  bool             // it goes on without the others from its next start on
 	left    bool             // the others go on without it, in a later epoch
 	over    bool             // it has heard of that
@@ -89,7 +88,9 @@ func (n *clusterNode) start() {
 	}
 	n.orders, n.leads, n.doubts, n.needs, n.inbox, n.err = nil, 0, false, nil, nil, nil
 	n.edit, n.change, n.seen = nil, nil, 0
-	n.knew = n.store.Log.State().Commit
+	if n == w.keeper && w.keeperKnew == 0 { // a later start may be with the state of the others
+		w.keeperKnew = n.store.Log.State().Commit
+	}
 	n.look()
 	n.part, err = cluster.NewParticipant(cluster.RaftConfig{
 		ID: n.id, Log: n.store.Log, Applied: n.store.Core.Index(), Group: n.group(), Logger: slog.New(slog.DiscardHandler),
