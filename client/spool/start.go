@@ -131,8 +131,8 @@ func (s *Spool) getGrant() error {
 }
 
 // Close ends the background work, sends what waits for at most 5 seconds, and closes the spool [SDK-7].
-// Usage that was not sent stays on disk for the next run: the error says so, and goes to Problem too, so a
-// deferred Close loses nothing. Further calls do nothing.
+// Usage that was not sent stays on disk for the next run: Close then returns [ErrUnsent]. Problem gets the
+// error too, since a deferred Close drops it. Further calls do nothing.
 func (a *App) Close() (err error) {
 	a.closing.Do(func() {
 		a.stop()

@@ -38,7 +38,7 @@ func main() {}
 // holds up no more than others that open, and few threads.
 var opening sync.Mutex
 
-// stderr is the host's standard error. os.Stderr would end the host by SIGPIPE when nobody reads it.
+// stderr is the host's standard error. os.Stderr would end the host by SIGPIPE if it is a closed pipe.
 type stderr struct{}
 
 func (stderr) Write(p []byte) (int, error) { return syscall.Write(syscall.Stderr, p) }

@@ -305,7 +305,7 @@ func TestUsedCode(t *testing.T) {
 	}
 }
 
-// The server asks by itself once a day, sends statements only with consent, and is silent when it is told to be.
+// The server asks by itself once a day, sends statements only with consent, and is silent with contact-vendors off.
 // [LINK-3] [LINK-4] [LINK-5]
 func TestDailyContact(t *testing.T) {
 	c, v := newCLI(t), newVendorSite(t)

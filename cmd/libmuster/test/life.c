@@ -128,7 +128,7 @@ static muster_client started(const char *directory) {
   return c;
 }
 
-/* Four clients that nobody closes: two of this process, and one of each of two children. A third child only exits. */
+/* Four clients that stay open: two of this process, and one of each of two children. A third child only exits. */
 static void starts(const char *directory) {
   muster_client c = started(directory);
   started(directory);

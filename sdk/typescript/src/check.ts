@@ -21,7 +21,7 @@ export interface CheckOptions extends Partial<Use> {
 
 /** What a platform tells about the way to a server. */
 export interface Way {
-  /** The steps up to "http" that it can tell apart. */
+  /** The steps up to "http" that it can distinguish. */
   steps(address: Address): StepName[];
   /** At which of them a request has failed. */
   fault(error: unknown, address: Address): Fault;

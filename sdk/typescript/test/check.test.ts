@@ -1,4 +1,4 @@
-// `check` in Node against a real server, and against what may stand in its place.
+// `check` in Node against a real server, and against other programs at its address.
 
 import { once } from "node:events";
 import { createServer } from "node:http";

@@ -1,4 +1,4 @@
-// `start` in Node programs of their own, which nobody closes, against a real server. [SDK-9]
+// `start` in Node programs of their own, which end without a close, against a real server. [SDK-9]
 
 import { execFile } from "node:child_process";
 import { mkdtempSync, readdirSync, writeFileSync } from "node:fs";
