@@ -263,6 +263,14 @@ func (c *Client) Release(ctx context.Context) error {
 	return c.do(ctx, Change{Kind: protocol.KindRelease, Item: item})
 }
 
+// MarkSeatFreed tells the client that the operator has freed the seat of its grant, as another client of
+// this device was told. If the next check-in is refused, the grant ends as after a release [DEV-4].
+func (c *Client) MarkSeatFreed() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.freed, c.renewAt = true, time.Time{}
+}
+
 // forgetGrant comes before the release goes out: a process that is killed then
 // does not find the grant again.
 func (c *Client) forgetGrant() {

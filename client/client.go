@@ -53,6 +53,9 @@ type Options struct {
 	// of the application's own instead of the addresses of the license key. It may
 	// send a request several times. An error means that none of them was answered.
 	Exchange func(context.Context, *protocol.Request) (*protocol.Answer, error)
+	// Answered, if set, is called with each answer to a report, and with the report's item. It must not
+	// call the client.
+	Answered func(item uint32, a *protocol.Answer)
 }
 
 // State is what a device must keep between runs: losing it makes it a second
@@ -114,6 +117,7 @@ type Client struct {
 	grant   *license.Grant
 	renewAt time.Time
 	machine uint64 // mark of this machine
+	freed   bool   // see MarkSeatFreed
 
 	// turn is held while a call talks to the server. It guards all that follows.
 	turn      sync.Mutex

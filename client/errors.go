@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"muster/license"
 	"muster/protocol"
 )
 
@@ -16,6 +17,7 @@ type Error struct {
 
 	servedAt string // of code 100: where another node serves devices, host:port
 	product  string // of code 106: what was asked for
+	narrowed text   // in the place of the code's text, where the client knows more
 }
 
 // refusalOf is what a server answered to a check-in, or without use to another change.
@@ -24,6 +26,24 @@ func refusalOf(a *protocol.Answer, use *Use) *Error {
 		return &Error{Code: a.Code, product: use.Product} // the item belongs to another product
 	}
 	return &Error{Code: a.Code, Item: string(a.ItemName)}
+}
+
+// narrow picks the text that fits a code with several causes, by the use and the last grant; both may be nil.
+func (e *Error) narrow(use *Use, g *license.Grant, now int64) {
+	way := license.ChargeWay(0)
+	if use != nil {
+		way = use.ChargeWay
+	}
+	known := g != nil && e.Item == g.LicenseID+"/"+g.ItemID
+	if known {
+		way = g.ChargeWay
+	}
+	switch {
+	case e.Code == protocol.LimitExceeded && way.Metered():
+		e.narrowed = text{texts[e.Code].what, "get a larger quota from the vendor"}
+	case e.Code == protocol.Expired && known && g.Expires != 0 && now >= g.GraceUntil:
+		e.narrowed = text{"the license has expired", "have the operator import a renewed license file"}
+	}
 }
 
 // Errors of a count that is not kept.
@@ -39,6 +59,9 @@ var (
 )
 
 func (e *Error) text() text {
+	if e.narrowed != (text{}) {
+		return e.narrowed
+	}
 	if t, ok := texts[e.Code]; ok {
 		if e.product != "" {
 			t.what = fmt.Sprintf("the project has no license for %q", e.product)

@@ -58,9 +58,9 @@ func (c *Client) exchange(ctx context.Context, r *protocol.Request) (*protocol.A
 		case err == nil || final(err):
 			return a, err
 		case errors.Is(err, errUnreadable): // the same bytes again would change nothing
-			return nil, fmt.Errorf("license server: %w", err)
+			return nil, serverError(err)
 		case c.hurry.Load() && !errors.As(err, new(*Error)):
-			return nil, fmt.Errorf("license server: %w", err)
+			return nil, serverError(err)
 		default:
 			next = min(2*next, waitMax)
 		}
@@ -68,7 +68,7 @@ func (c *Client) exchange(ctx context.Context, r *protocol.Request) (*protocol.A
 			err = before
 		}
 		if before = err; !c.pause(ctx, jittered(wait)) {
-			return nil, fmt.Errorf("license server: %w", err)
+			return nil, serverError(err)
 		}
 	}
 }

@@ -2,8 +2,11 @@ package client
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -115,13 +118,45 @@ func (f faults) with(address string, err error) faults {
 	return append(f, fault{address, err})
 }
 
+// ErrNoAnswer means that no license server answered at any address. The text of such an error is for
+// people; [errors.As] finds the errors of the network in it, and [Check] tests each step.
+var ErrNoAnswer = errors.New("no license server answered")
+
 // Error names every address.
 func (f faults) Error() string {
-	texts := make([]string, len(f))
+	addresses, texts := make([]string, len(f)), make([]string, len(f))
 	for i := range f {
-		texts[i] = f[i].address + ": " + f[i].err.Error()
+		addresses[i], texts[i] = f[i].address, f[i].address+": no answer"
+		if !f[i].silent() {
+			texts[i] = f[i].address + ": " + f[i].err.Error()
+		}
+	}
+	if f.Is(ErrNoAnswer) {
+		return fmt.Sprintf("%v (%s)", ErrNoAnswer, strings.Join(addresses, ", "))
 	}
 	return strings.Join(texts, "; ")
+}
+
+// Is finds [ErrNoAnswer].
+func (f faults) Is(target error) bool {
+	return target == ErrNoAnswer && !slices.ContainsFunc(f, func(f fault) bool { return !f.silent() })
+}
+
+// silent says that nothing came from the address that a person could act on.
+func (f fault) silent() bool {
+	if errors.As(f.err, new(*tls.CertificateVerificationError)) {
+		return false
+	}
+	return errors.As(f.err, new(net.Error)) || errors.Is(f.err, io.EOF) || errors.Is(f.err, io.ErrUnexpectedEOF) ||
+		errors.Is(f.err, context.Canceled) || errors.Is(f.err, errByTCP)
+}
+
+// serverError is the error of an exchange for the application.
+func serverError(err error) error {
+	if errors.Is(err, ErrNoAnswer) {
+		return err
+	}
+	return fmt.Errorf("license server: %w", err)
 }
 
 // Unwrap gives the errors to [errors.Is] and [errors.As].

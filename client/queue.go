@@ -50,6 +50,10 @@ func (ch *Change) numberedSinceRestore() bool { return ch.mine || ch.Fresh }
 // was no check-in yet to ask for a new one with.
 var errLostPlace = errors.New("the server does not know this device's stream: check in")
 
+// ErrCrowded means that the device's stream lost its place again and again, as when many of its processes
+// send at the same time. Nothing is lost.
+var ErrCrowded = errors.New("license server: no agreement on this device's place in its stream; check in later")
+
 // do queues a change and sends the queue. After an error that is no refusal the
 // change stays queued, and the next call sends it first.
 func (c *Client) do(ctx context.Context, ch Change) error {
@@ -111,7 +115,7 @@ func (c *Client) drain(ctx context.Context) error {
 			lost = 0
 		}
 		if lost > tooMany {
-			return errors.New("license server: no agreement on this device's place in its stream; check in later")
+			return ErrCrowded
 		}
 	}
 	return nil
@@ -129,7 +133,7 @@ func (c *Client) askAnew(ctx context.Context, use *Use) error {
 	case final(err):
 		return err
 	case err != nil:
-		return fmt.Errorf("license server: %w", err)
+		return serverError(err)
 	}
 	if err := c.greet(conn); err != nil {
 		return errors.Join(err, conn.Close())
@@ -184,6 +188,9 @@ func (c *Client) settle(ch *Change, a *protocol.Answer) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.unkept = true
+	if ch.Kind == protocol.KindReport && c.options.Answered != nil {
+		c.options.Answered(ch.Item, a)
+	}
 	switch a.Kind {
 	case protocol.KindGranted:
 		return c.granted(a)
@@ -210,6 +217,7 @@ func (c *Client) settle(ch *Change, a *protocol.Answer) error {
 func (c *Client) granted(a *protocol.Answer) error {
 	c.pop()
 	c.takeStream(a)
+	c.freed = false
 	if a.DeviceKey != 0 {
 		c.state.DeviceKey = a.DeviceKey
 	}
@@ -237,7 +245,15 @@ func (c *Client) refused(ch *Change, a *protocol.Answer) error {
 	if a.Code == protocol.SeatFreed || a.Code == protocol.InvalidItem && c.grant != nil && c.grant.Item == ch.Item { // or a restored server never granted it
 		c.renewAt = time.Time{} // ask for another one at once
 	}
-	return refusalOf(a, ch.Use)
+	refusal := refusalOf(a, ch.Use)
+	refusal.narrow(ch.Use, c.grant, c.time.now().Unix())
+	switch {
+	case a.Code == protocol.SeatFreed && c.grant != nil && c.grant.Item == ch.Item:
+		c.freed = true
+	case c.freed && ch.Use != nil && a.Code != protocol.NotServing: // another device may have the seat [DEV-4]
+		c.grant, c.state.Grant, c.renewAt = nil, nil, time.Time{}
+	}
+	return refusal
 }
 
 // keepSeats are refusals after which a device may still have a seat.

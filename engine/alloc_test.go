@@ -40,9 +40,15 @@ func TestReportAllocatesNothing(t *testing.T) {
 	}
 }
 
-func BenchmarkReport(b *testing.B) {
+func BenchmarkReport(b *testing.B) { benchmarkReport(b, "ChargeWay", "device-daily", "Quota", "10000") }
+
+func BenchmarkReportScans(b *testing.B) {
+	benchmarkReport(b, "ChargeWay", "scan", "Quota", "1000000000000", "SlotCeiling", "1000000000000")
+}
+
+func benchmarkReport(b *testing.B, terms ...string) {
 	bed := newBed(b)
-	p := bed.imported("1", []string{"ChargeWay", "device-daily", "Quota", "10000"})
+	p := bed.imported("1", terms)
 	const n = 900
 	ds := make([]Decision, n)
 	for i := range ds {

@@ -27,7 +27,7 @@ func (c *Core) report(d *Decision) {
 		return
 	}
 	freed, project := st.flags&seatFreed != 0, uint32(st.project)
-	c.countReport(d, at, st)
+	item, uses := c.countReport(d, at, st)
 	if first { // without what was disputed: countReport has taken that out of the lines
 		c.noteFirst(r, project)
 	}
@@ -36,8 +36,32 @@ func (c *Core) report(d *Decision) {
 		return
 	}
 	c.accept(d, r.Seq)
+	if item != nil && item.ChargeWay.Metered() && c.mayBeUsedUp(item, project, uses) {
+		c.tellUsedUp(d, project)
+	}
 	if r.Kind == protocol.KindReportReceipt {
 		c.receipt(d, project)
+	}
+}
+
+// mayBeUsedUp spares most reports the work of tellUsedUp. uses are all that were counted of the item.
+func (c *Core) mayBeUsedUp(item *catalog.Item, project uint32, uses uint64) bool {
+	p := c.catalog.ProjectAt(project)
+	st := c.shares.items[item.Ordinal]
+	return uses+st.setAside+st.notReported >= item.Quota ||
+		p != nil && len(p.Shares) > 0 || len(c.catalog.Reserves(item)) > 0
+}
+
+// tellUsedUp adds a flag to an accepted report if no more of its item can be authorized in a project, and
+// nothing is set aside for its stream [SCAN-2].
+func (c *Core) tellUsedUp(d *Decision, project uint32) {
+	item, p := c.catalog.ItemAt(d.Request.Item), c.catalog.ProjectAt(project)
+	if item == nil || p == nil || !item.ChargeWay.Metered() || c.quotaLeft(item, p) > 0 {
+		return
+	}
+	if accepted := d.Answer(); accepted.Credit == 0 {
+		a := d.detail(protocol.KindAccepted)
+		a.Seq, a.Limited, a.Flags = accepted.Seq, accepted.Limited, protocol.QuotaUsedUp
 	}
 }
 
@@ -58,7 +82,7 @@ func (c *Core) receipt(d *Decision, project uint32) {
 	}
 	accepted := d.Answer()
 	a := d.detail(protocol.KindReceipt)
-	a.Seq, a.Limited, a.Credit = r.Seq, accepted.Limited, accepted.Credit
+	a.Seq, a.Limited, a.Credit, a.Flags = r.Seq, accepted.Limited, accepted.Credit, accepted.Flags
 	c.grants.addReceipt(d, &receipt)
 }
 
@@ -102,7 +126,8 @@ func (c *Core) refuseReport(d *Decision) {
 	c.refuse(d, protocol.InvalidItem, c.catalog.ItemAt(d.Request.Item), d.Request.Stream)
 }
 
-func (c *Core) countReport(d *Decision, at place, st *seat) {
+// countReport returns the report's item, and all uses that were counted of it.
+func (c *Core) countReport(d *Decision, at place, st *seat) (*catalog.Item, uint64) {
 	r := &d.Request
 	item, project := c.catalog.ItemAt(r.Item), uint32(st.project)
 	undated := c.date(r.Lines)
@@ -139,6 +164,7 @@ func (c *Core) countReport(d *Decision, at place, st *seat) {
 		c.countSlots(item, at, st, &r.UUID, r.Lines)
 	}
 	c.tally.add(project, protocol.OK)
+	return item, e.itemUses
 }
 
 // nameModules counts what names a module that no license has as of none in
@@ -256,6 +282,7 @@ type reportEffect struct {
 	// Not on disk.
 	cells    []lineCells // of each line
 	quotaRow uint32      // of a report without lines
+	itemUses uint64      // all of the item, after apply
 }
 
 // What a report takes without its lines, and a line of it.
@@ -339,6 +366,7 @@ func (e *reportEffect) apply(c *Core) {
 	}
 	quota[valueReports]++
 	quota[valueUses] += sum
+	e.itemUses = quota[valueUses]
 	if c.derived {
 		sh := c.shares.share(e.item, e.project)
 		sh.uses += sum

@@ -275,7 +275,9 @@ func TestShares(t *testing.T) {
 	if err := share(q, catalog.Share{Item: 2, Cap: &three}); err != nil {
 		t.Fatal(err)
 	}
-	other.report(3)
+	if a := other.send(other.reportRequest(3)); a.Flags != protocol.QuotaUsedUp {
+		t.Errorf("at the cap, a report is answered with the flags %d", a.Flags)
+	}
 	b.device(q).refused(want("DLS"), protocol.LimitExceeded) // the cap
 	if a := b.device(p).checkIn(want("DLS")); a.Kind != protocol.KindGranted {
 		t.Errorf("one scan is left for the others: %v", a.Code)

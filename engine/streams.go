@@ -67,6 +67,9 @@ func (c *Core) next(d *Decision) *deviceRow {
 		c.noStream(d)
 	default: // a resend: taken before
 		c.accept(d, row.lastSeq)
+		if d.Request.Kind != protocol.KindRelease {
+			c.tellUsedUp(d, d.Project)
+		}
 	}
 	return nil
 }

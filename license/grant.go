@@ -29,6 +29,11 @@ type Grant struct {
 	Credit uint32
 	// Machine is the mark of the machine that the grant was given to, and holds on; 0: any [CLI-13].
 	Machine uint64
+
+	// These are not in the leaf: [Proof.Verify] takes them from what the vendor signed for the item.
+	Expires    int64 // unix seconds; 0: the license has no end
+	GraceUntil int64 // unix seconds; the days of grace end here. 0 as Expires
+	Quota      uint64
 }
 
 // GrantModule is a module that the device may use, with the ordinal that its
@@ -256,6 +261,9 @@ func (p *Proof) Verify(signed []byte, client [16]byte, wanted *Wanted, ring *Key
 	}
 	if err := wanted.fits(g, item); err != nil {
 		return nil, err
+	}
+	if g.Quota = item.Quota; item.Expiry != timeMax {
+		g.Expires, g.GraceUntil = item.Expiry, item.Expiry+item.Grace
 	}
 	return g, nil
 }

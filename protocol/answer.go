@@ -44,7 +44,15 @@ type Answer struct {
 	// many uses are set aside for it now (Granted, Accepted, Receipt) [SCAN-4].
 	Limited bool
 	Credit  uint32
+	// Flags follow the credit (Accepted, Receipt). So with flags a credit is read, 0 where the license has none.
+	Flags ReportFlags
 }
+
+// ReportFlags tell a device more about the item of its report. It ignores those that it does not know.
+type ReportFlags uint32
+
+// QuotaUsedUp says that the quota of a scan or page item is used up. The grant stays valid [SCAN-2].
+const QuotaUsedUp ReportFlags = 1 << 0
 
 // AppendAnswer appends a as a message.
 func AppendAnswer(dst []byte, a *Answer) []byte {
@@ -89,16 +97,22 @@ func AppendAnswer(dst []byte, a *Answer) []byte {
 	return appendAnswerHead(dst, 2, a)
 }
 
-// creditFields is how many fields say what is set aside: one or none.
+// creditFields is how many fields say what is set aside: none, the credit, or the credit and the flags.
 func (a *Answer) creditFields() byte {
-	if a.Limited {
+	switch {
+	case a.Flags != 0:
+		return 2
+	case a.Limited:
 		return 1
 	}
 	return 0
 }
 
 func appendCredit(dst []byte, a *Answer) []byte {
-	if a.Limited {
+	switch {
+	case a.Flags != 0:
+		return appendUint(appendUint(dst, uint64(a.Credit)), uint64(a.Flags))
+	case a.Limited:
 		return appendUint(dst, uint64(a.Credit))
 	}
 	return dst
@@ -123,14 +137,14 @@ func DecodeAnswer(b []byte, a *Answer) (rest []byte, err error) {
 	switch a.Kind {
 	case KindAccepted:
 		a.Seq = c.uint32("sequence")
-		known = c.credit(a, fields, 3)
+		known = c.flags(a, fields, c.credit(a, fields, 3))
 	case KindOutOfStep:
 		known = 3
 		a.Seq = c.uint32("sequence")
 	case KindReceipt:
 		a.Seq = c.uint32("sequence")
 		a.Receipt = c.blob(MaxRecord, "receipt")
-		known = c.credit(a, fields, 4)
+		known = c.flags(a, fields, c.credit(a, fields, 4))
 	case KindGranted:
 		known = 9
 		c.stream(a)
@@ -203,6 +217,15 @@ func (c *cursor) credit(a *Answer, fields, before int) (known int) {
 		return before
 	}
 	a.Limited, a.Credit = true, c.uint32("credit")
+	return before + 1
+}
+
+// flags reads the flags, if a message has them behind so many fields, and returns how many are known then.
+func (c *cursor) flags(a *Answer, fields, before int) (known int) {
+	if fields <= before {
+		return before
+	}
+	a.Flags = ReportFlags(c.uint32("flags"))
 	return before + 1
 }
 

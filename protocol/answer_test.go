@@ -42,8 +42,10 @@ func TestSeveralAnswers(t *testing.T) {
 func TestAnswerTrailingFieldsIgnored(t *testing.T) {
 	for _, e := range exampleAnswers() {
 		switch e.message.Kind {
-		case KindGranted, KindAccepted: // the credit is the last known field
+		case KindGranted: // the credit is the last known field
 			e.message.Limited = true
+		case KindAccepted: // or the flags
+			e.message.Limited, e.message.Flags = true, QuotaUsedUp
 		case KindRefused: // and the label mark
 			e.message.LabelMark = 7
 		}
@@ -56,7 +58,7 @@ func TestAnswerTrailingFieldsIgnored(t *testing.T) {
 
 var answerFields = map[uint8][]string{
 	KindGranted:   {"type", "request id", "sequence", "stream", "token", "time", "item", "grant", "certificate", "device key", "ledger position", "label mark", "credit"},
-	KindAccepted:  {"type", "request id", "sequence", "credit"},
+	KindAccepted:  {"type", "request id", "sequence", "credit", "flags"},
 	KindRefused:   {"type", "request id", "sequence", "stream", "token", "code", "item", "item name", "label mark"},
 	KindOutOfStep: {"type", "request id", "sequence"},
 	KindPong:      {"type", "request id", "time"},

@@ -177,6 +177,10 @@ func (o *oracle) credit(a *Answer, fields int) (left int) {
 	if fields > 0 {
 		a.Limited, a.Credit = true, uint32(o.uint())
 	}
+	if fields > 1 && a.Kind != KindGranted {
+		a.Flags = ReportFlags(o.uint())
+		fields--
+	}
 	return o.left(max(fields-1, 0))
 }
 

@@ -84,7 +84,12 @@ func requestVector(r *Request) object {
 	if r.Kind == KindPing {
 		return fields
 	}
-	fields["client_uuid"], fields["stream"], fields["token"] = octets(r.UUID[:]), r.Stream, octets64(r.Token)
+	if fields["client_uuid"] = octets(r.UUID[:]); r.Kind == KindProbe {
+		fields["partial"] = r.CheckIn.Partial
+		addUse(fields, r.CheckIn)
+		return fields
+	}
+	fields["stream"], fields["token"] = r.Stream, octets64(r.Token)
 	fields["sequence"], fields["tag"] = r.Seq, r.Tag
 	switch r.Kind {
 	case KindReport:
@@ -97,13 +102,7 @@ func requestVector(r *Request) object {
 		fields["item"] = r.Item
 	case KindCheckIn:
 		in := r.CheckIn
-		modules := []string{}
-		for _, m := range in.Modules {
-			modules = append(modules, string(m))
-		}
-		fields["product"], fields["version"], fields["edition"] = string(in.Product), in.Version, string(in.Edition)
-		fields["deployment"], fields["modules"], fields["charge_way"] = string(in.Deployment), modules, in.ChargeWay
-		fields["validation_value"], fields["instances"] = string(in.Validation), in.Instances
+		addUse(fields, in)
 		fields["boot_clock"], fields["known_proof"] = in.BootClock, octets64(in.KnownCert)
 		fields["challenge"] = octets64(in.Challenge)
 		fields["device_key"], fields["position"] = octets64(in.DeviceKey), octets(in.Position)
@@ -115,15 +114,66 @@ func requestVector(r *Request) object {
 	return fields
 }
 
-func TestAnswerVectors(t *testing.T) {
-	var vectors []object
-	for _, e := range exampleAnswers() {
+func addUse(fields object, in *CheckIn) {
+	modules := []string{}
+	for _, m := range in.Modules {
+		modules = append(modules, string(m))
+	}
+	fields["product"], fields["version"], fields["edition"] = string(in.Product), in.Version, string(in.Edition)
+	fields["deployment"], fields["modules"], fields["charge_way"] = string(in.Deployment), modules, in.ChargeWay
+	fields["validation_value"], fields["instances"] = string(in.Validation), in.Instances
+}
+
+func TestAnswerVectors(t *testing.T) { goldenVectors(t, "answers", answerVectors(exampleAnswers())) }
+
+func answerVectors(examples []example[Answer]) (vectors []object) {
+	for _, e := range examples {
 		a := &e.message
 		vectors = append(vectors, object{
 			"name": e.name, "message": octets(AppendAnswer(nil, a)), "fields": answerVector(a),
 		})
 	}
-	goldenVectors(t, "answers", vectors)
+	return vectors
+}
+
+func TestFlagVectors(t *testing.T) {
+	receipt := bytes.Repeat([]byte{0xd4}, 40)
+	examples := []example[Answer]{
+		{"accepted, the quota is used up", Answer{Kind: KindAccepted, ID: 2, Seq: 7, Limited: true, Flags: QuotaUsedUp}},
+		{"accepted, a flag of a later version", Answer{Kind: KindAccepted, ID: 3, Seq: 8, Limited: true, Credit: 9, Flags: 256}},
+		{"receipt, the quota is used up", Answer{
+			Kind: KindReceipt, ID: 4, Seq: 9, Receipt: receipt, Limited: true, Flags: QuotaUsedUp,
+		}},
+	}
+	for _, e := range examples {
+		message := AppendAnswer(nil, &e.message)
+		byOracle, _ := oracleAnswer(t, message)
+		read := []Answer{decodeAnswer(t, message), byOracle}
+		if diff := cmp.Diff([]Answer{e.message, e.message}, read, sameText); diff != "" {
+			t.Errorf("%s (-sent +read):\n%s", e.name, diff)
+		}
+	}
+	goldenVectors(t, "flags", answerVectors(examples))
+}
+
+func TestProbeVectors(t *testing.T) {
+	var requests []object
+	for _, e := range []example[CheckIn]{
+		{"probe", CheckIn{
+			Product: []byte("barcode-reader"), Version: 10, Edition: []byte("mobile"), Deployment: []byte("mobile"),
+			Modules: [][]byte{[]byte("QR")}, ChargeWay: 1, Validation: []byte("com.example.scanner"), Instances: 2,
+		}},
+		{"probe, any license", CheckIn{Partial: true}},
+	} {
+		r := &Request{Kind: KindProbe, ID: 7, UUID: exampleUUID, CheckIn: &e.message}
+		message := octets(AppendRequest(nil, r))
+		requests = append(requests, object{"name": e.name, "message": message, "fields": requestVector(r)})
+	}
+	item, proof := []byte("ACME-2026-001/server-2026"), bytes.Repeat([]byte{0xb2}, 40)
+	goldenVectors(t, "probe", object{"requests": requests, "answers": answerVectors([]example[Answer]{
+		{"verdict, would be granted", Answer{Kind: KindVerdict, ID: 7, ItemName: item, Certificate: proof}},
+		{"verdict, would be refused", Answer{Kind: KindVerdict, ID: 7, Code: Expired, ItemName: item}},
+	})})
 }
 
 func answerVector(a *Answer) object {
@@ -131,7 +181,14 @@ func answerVector(a *Answer) object {
 	if a.Limited {
 		fields["credit"] = a.Credit
 	}
+	if a.Flags != 0 {
+		fields["flags"] = a.Flags
+	}
 	switch a.Kind {
+	case KindReceipt:
+		fields["sequence"], fields["receipt"] = a.Seq, octets(a.Receipt)
+	case KindVerdict:
+		fields["code"], fields["item_name"], fields["proof"] = a.Code, string(a.ItemName), octets(a.Certificate)
 	case KindAccepted, KindOutOfStep:
 		fields["sequence"] = a.Seq
 	case KindPong:

@@ -40,8 +40,9 @@ type Options struct {
 	// for muster's own simulation.
 	Disk files.Disk
 
-	key     license.LicenseKey
-	servers []string
+	key      license.LicenseKey
+	servers  []string
+	answered func(item uint32, a *protocol.Answer)
 }
 
 // Spool is the client of one process. Its methods may be called from any
@@ -73,6 +74,10 @@ type Spool struct {
 	// application has given back.
 	seat     sync.Mutex
 	released atomic.Bool // until the application checks in
+
+	events events
+	adders adders
+	codes  codes
 
 	mu      sync.Mutex
 	damage  []error
@@ -108,6 +113,9 @@ func Open(o Options) (s *Spool, err error) {
 		}
 	}
 	s = &Spool{options: o, low: make(chan struct{}, 1)}
+	s.events.init()
+	s.adders.problems = make(chan error, 1)
+	s.options.answered = s.events.answered
 	if err := s.open(); err != nil {
 		return nil, err
 	}
@@ -212,6 +220,9 @@ func (s *Spool) Grant() *license.Grant { return s.own().client.Grant() }
 // RenewAt says when to check in again, see [client.Client.RenewAt].
 func (s *Spool) RenewAt() time.Time {
 	own := s.own()
+	if s.seatFreed() {
+		return time.Time{}
+	}
 	if left, limited := s.Left(); limited && left == 0 && own.limit(own.client.Grant()) == nil {
 		if s.hasNoFolder() || s.lookAside(own.client.Grant().Item).credit == 0 { // else a report brings more
 			return time.Time{}
@@ -238,13 +249,27 @@ func (s *Spool) CheckIn(ctx context.Context) (*license.Grant, error) {
 
 func (s *Spool) checkIn(ctx context.Context) (*license.Grant, error) {
 	defer s.turn(ctx).Close()
+	if s.seatFreed() {
+		_ = s.FlushAdders() // while there is a grant to count under; the adders report what fails
+	}
+	before := s.Grant()
 	g, err := s.askForGrant(ctx)
 	if err == nil {
 		if err := s.shareCredit(ctx); err != nil {
 			s.tell([]error{err})
 		}
 	}
+	s.noteCheckIn(before, err)
+	if reason := s.reason(); reason != nil && s.Grant() != nil && errors.Is(err, client.ErrNoAnswer) {
+		err = fmt.Errorf("%s, and %w", reason.What, err)
+	}
 	return g, err
+}
+
+// seatFreed says whether a report was told that the operator has freed the seat of the grant [DEV-4].
+func (s *Spool) seatFreed() bool {
+	g := s.Grant()
+	return g != nil && s.events.isFreed(g.Item)
 }
 
 func (s *Spool) askForGrant(ctx context.Context) (*license.Grant, error) {
@@ -254,7 +279,12 @@ func (s *Spool) askForGrant(ctx context.Context) (*license.Grant, error) {
 		return s.Grant(), nil
 	}
 	uuid := s.own().client.State().UUID
-	checkIn := func(in *stream) ([]error, error) { return in.checkIn(ctx, s.options.Use) }
+	checkIn := func(in *stream) ([]error, error) {
+		if s.seatFreed() { // the report may have been one of another folder
+			in.client.MarkSeatFreed()
+		}
+		return in.checkIn(ctx, s.options.Use)
+	}
 	refusals, err := s.with(ctx, checkIn)
 	if client.CodeOf(err) == protocol.Clone && s.options.Copied == CopyIsNew && s.drawn {
 		if err = s.startOver(ctx, uuid); err == nil {
@@ -280,7 +310,7 @@ func (s *Spool) tell(refusals []error) {
 // Add counts usage of a module of the grant, now; "" is none in particular. When
 // it returns nil the count is on disk and will reach the server once, however this
 // process ends. That takes two syncs of the disk: an application that counts many times a second
-// should add up, and call Add with the sum once a second or once a slot.
+// should use an [Adder].
 //
 // After an error the count may not be kept: call again. The grant may be over, but
 // there has to be one. Where the license limits unreported usage, count
@@ -298,20 +328,28 @@ func (s *Spool) Add(module string, count uint32) error {
 	}
 }
 
-func (s *Spool) count(g *license.Grant, module string, count uint32) error {
+// checkCount checks a count against a grant, which may be nil, and returns how reports name its module.
+func checkCount(g *license.Grant, module string, count uint32) (ordinal uint16, err error) {
 	switch {
 	case g == nil:
-		return fmt.Errorf("spool: %w", client.ErrNoGrant)
+		return 0, fmt.Errorf("spool: %w", client.ErrNoGrant)
 	case count > protocol.MaxLineCount:
-		return fmt.Errorf("spool: a count of %d: %w", count, client.ErrCount)
-	case count == 0:
-		return nil
+		return 0, fmt.Errorf("spool: a count of %d: %w", count, client.ErrCount)
 	}
 	ordinal, ok := g.ModuleOrdinal(module)
-	if !ok {
-		return fmt.Errorf("spool: %w: %q", client.ErrNoModule, module)
+	if !ok && count > 0 {
+		return 0, fmt.Errorf("spool: %w: %q", client.ErrNoModule, module)
+	}
+	return ordinal, nil
+}
+
+func (s *Spool) count(g *license.Grant, module string, count uint32) error {
+	ordinal, err := checkCount(g, module, count)
+	if err != nil || count == 0 {
+		return err
 	}
 	defer s.sendEarly(g)
+	defer s.noteCredit()
 	line := protocol.Line{Slot: slotOf(s.clock()), Module: ordinal, Count: count}
 	own := s.own()
 	limit := own.limit(g)
@@ -340,6 +378,7 @@ func (s *Spool) Send(ctx context.Context) error {
 	if err == nil {
 		s.unseen.Add(-unseen)
 	}
+	s.noteCredit()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	told := append(s.refused, refusals...)
@@ -355,6 +394,18 @@ func (s *Spool) Hurry() {
 	if shared := s.newest.Load(); shared != nil {
 		shared.client.Hurry()
 	}
+}
+
+// Finish is the last Send of a program. It writes the sums of all adders, and sends in a [Spool.Hurry]. If the
+// operator has freed the seat, it checks in: a short program would never do that in the background.
+func (s *Spool) Finish(ctx context.Context) error {
+	unwritten := s.FlushAdders()
+	s.Hurry()
+	err := s.Send(ctx)
+	if s.seatFreed() {
+		_ = s.renew(ctx) // a refusal ends the grant, and the next run tells why
+	}
+	return errors.Join(unwritten, err)
 }
 
 // adopt sends what processes have left that are gone, each in its own stream. It holds no
@@ -431,6 +482,9 @@ func missing(err error) bool { return errors.Is(err, os.ErrNotExist) }
 // nothing can be added before the next CheckIn, which Run leaves to the application. While no
 // server answers, Release fails and the grant stays.
 func (s *Spool) Release(ctx context.Context) error {
+	if err := s.FlushAdders(); err != nil && s.Grant() != nil {
+		return err
+	}
 	s.seat.Lock()
 	defer s.seat.Unlock()
 	defer s.turn(ctx).Close()
@@ -452,14 +506,16 @@ func (s *Spool) Release(ctx context.Context) error {
 	return errors.Join(append(refusals, err)...)
 }
 
-// Close gives the folder back to the next process. It does not send: call Send
+// Close closes the adders, and gives the folder back to the next process. It does not send: call Send
 // before, with as much time as the application has. What is not sent then goes out
 // after the next Open.
 func (s *Spool) Close() error {
+	unwritten := s.adders.close()
 	s.closed.Store(true)
+	s.events.close()
 	s.closeSender()
 	s.adding.RLock() // shareCredit may be changing the folder
 	own := s.own()
 	s.adding.RUnlock()
-	return own.close()
+	return errors.Join(unwritten, own.close())
 }

@@ -22,6 +22,9 @@ type StartOptions struct {
 	Problem func(error)
 	// Manual leaves the background work to the application, see [Spool.Run].
 	Manual bool
+	// Wait is how long Start tries to get a grant when it has none that is valid. 0: as long as one
+	// exchange may take, Options.Timeout.
+	Wait time.Duration
 }
 
 // Option changes the defaults of [Start]. Any function of this type is one.
@@ -32,6 +35,9 @@ func WithVersion(major uint32) Option { return func(o *StartOptions) { o.Use.Ver
 
 // WithModules asks for a license that has these modules.
 func WithModules(names ...string) Option { return func(o *StartOptions) { o.Use.Modules = names } }
+
+// WithWait sets how long Start tries to get a grant, such as 2 seconds for a command-line tool.
+func WithWait(d time.Duration) Option { return func(o *StartOptions) { o.Wait = d } }
 
 // App is a spool that [Start] has opened. It renews its grant and sends usage until it is closed.
 type App struct {
@@ -66,7 +72,7 @@ func Start(licenseKey, vendorKey, product string, options ...Option) (*App, erro
 	if err := s.Damaged(); err != nil {
 		o.Problem(err)
 	}
-	if err := s.getGrant(); err != nil {
+	if err := s.getGrant(o.Wait); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	ctx, stop := context.WithCancel(context.Background())
@@ -110,7 +116,7 @@ func (o *StartOptions) open() (s *Spool, err error) {
 
 // getGrant checks in if the application can't work without that. It also gives a renewal that is due a
 // moment: a program that runs for less than a second would never renew in the background.
-func (s *Spool) getGrant() error {
+func (s *Spool) getGrant(wait time.Duration) error {
 	if s.Valid() {
 		ctx, cancel := context.WithTimeout(context.Background(), renewMax)
 		defer cancel()
@@ -118,9 +124,14 @@ func (s *Spool) getGrant() error {
 		return nil
 	}
 	ctx := context.Background() // Options.Timeout ends each exchange
+	if wait > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, wait)
+		defer cancel()
+	}
 	if left, limited := s.Left(); limited && left == 0 && s.Unsent() > 0 {
 		if err := s.Send(ctx); err != nil && !refused(err) {
-			return fmt.Errorf("spool: %w; sending it failed: %w", client.ErrCredit, err)
+			return fmt.Errorf("%w, and %w", creditUsed(s.Grant()), err)
 		}
 		if s.Valid() { // the report has brought more
 			return nil
@@ -150,8 +161,7 @@ var ErrUnsent = errors.New("usage is kept on disk for the next run")
 func (a *App) sendLast() error {
 	ctx, cancel := context.WithTimeout(context.Background(), farewellMax)
 	defer cancel()
-	a.Hurry()
-	if err := a.Send(ctx); err != nil && a.Unsent() > 0 {
+	if err := a.Finish(ctx); err != nil && a.Unsent() > 0 {
 		return fmt.Errorf("%w: %w", ErrUnsent, err)
 	} else if refused(err) {
 		return err

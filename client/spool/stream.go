@@ -38,6 +38,7 @@ type stream struct {
 func newStream(o *Options, f *folder) (*stream, error) {
 	f.kept.Servers = o.servers
 	co := client.Options{LicenseKey: o.LicenseKey, Vendor: o.Vendor, Label: o.Label, Timeout: o.Timeout, Exchange: o.Exchange, Terms: protocol.TermCredit, Machine: readMachine(), State: f.kept.State, Keep: f.keep}
+	co.Answered = o.answered
 	c, err := client.New(co)
 	if errors.Is(err, license.ErrGrant) {
 		co.State.Grant, co.State.Proof = nil, nil
@@ -209,9 +210,10 @@ const slot = protocol.SlotSeconds * time.Second
 // when RenewAt has come, until ctx ends or the spool is closed. After a Release meanwhile it checks in no more before the
 // application has. It passes errors to failed, and tries again in the next slot: the work goes on
 // while Valid. Where no server answers and the work would have to stop before that, it tries again after a
-// second, two, four, and so on.
+// second, two, four, and so on. It also watches the clock for [Spool.Events].
 func (s *Spool) Run(ctx context.Context, failed func(error)) {
 	s.released.Store(false)
+	defer s.watch(ctx)()
 	for away := 0; ctx.Err() == nil && !s.closed.Load(); {
 		low, answered := s.low, true
 		problem := func(err error) {
@@ -225,7 +227,7 @@ func (s *Spool) Run(ctx context.Context, failed func(error)) {
 		if away++; answered {
 			away = 0
 		}
-		s.rest(ctx, low, away)
+		s.rest(ctx, low, away, failed)
 	}
 }
 
@@ -244,8 +246,8 @@ func (s *Spool) renew(ctx context.Context) error {
 const lookEvery = 5 * time.Second
 
 // rest returns when there is something to do: in the next slot, when RenewAt comes, or when low says
-// so. away is how many times in a row no server has answered.
-func (s *Spool) rest(ctx context.Context, low <-chan struct{}, away int) {
+// so. away is how many times in a row no server has answered. Problems of adders go to failed meanwhile.
+func (s *Spool) rest(ctx context.Context, low <-chan struct{}, away int, failed func(error)) {
 	wait, again := slot, retryAfter(away)
 	if left := s.RenewAt().Sub(s.Now()); left > 0 {
 		wait = min(wait, left)
@@ -268,6 +270,8 @@ func (s *Spool) rest(ctx context.Context, low <-chan struct{}, away int) {
 			return
 		case <-low:
 			return
+		case err := <-s.adders.problems:
+			failed(err)
 		case <-time.After(min(left, lookEvery)):
 		}
 	}

@@ -47,6 +47,13 @@ var cases = []namedCase{
 	{"a license of another vendor", otherVendor},
 	{"limits and wrong calls", limits},
 	{"each refusal by its code", codes},
+	{"the reason why a client is not valid", second(reasons)},
+	{"events: renewed, and a credit that is used up", second(renewedAndUsedUp)},
+	{"events: grace and end of a license, offline", second(graceAndEnd)},
+	{"a used-up quota is told", second(quotaUsedUp)},
+	{"a freed seat that another device has taken", second(freedSeat)},
+	{"an adder", second(adder)},
+	{"repeated codes count once", second(repeatedCodes)},
 }
 
 const week = 7 * 24 * time.Hour

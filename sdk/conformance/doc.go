@@ -22,7 +22,15 @@
 // are left out. "error" is a code's name in muster.h, or its number. When the standard input
 // ends, the driver ends. The suite also ends it by kill -9.
 //
-// Each case of cases.go and codes.go is one life of a device, against a server that was
+// A driver that answers "version": 2 to "sdk" knows more. For other drivers, the cases of features.go are absent.
+//
+//	{"op": "valid"}                      {"valid": 0, "reason": "CREDIT_USED"}
+//	{"op": "start"}                      starts the background work
+//	{"op": "events"}                     {"events": "renewed,used-up"}: the kinds since it was last asked
+//	{"op": "addCode", "module": "QR", "code": "4711"}    {"counted": 1}
+//	{"op": "adder", "module": "QR", "count": 1000}       adds 1 so often through an adder, and closes it
+//
+// Each case of cases.go, codes.go and features.go is one life of a device, against a server that was
 // started for it. Lives (lives.go) are random ones, each made from its seed: a bad network,
 // processes that are killed, and at the end a count that has to be exact.
 package main

@@ -152,7 +152,8 @@ func introduce(line string) (sdk, error) {
 		d.wait()
 		return sdk{}, fmt.Errorf("the driver %q: %w\n%s", line, err, d.stderr.String())
 	}
-	return sdk{name, line, int(processes)}, d.quit()
+	version, _ := answer["version"].(float64)
+	return sdk{name, line, int(processes), int(version)}, d.quit()
 }
 
 func runCase(of sdk, f func(*world)) (err error) {

@@ -33,6 +33,7 @@ type sdk struct {
 	name      string
 	line      string // starts its driver
 	processes int    // that may share a directory; 0: any number
+	version   int    // of its driver, see doc.go
 }
 
 // failure ends a case: the SDK does something else than it should.

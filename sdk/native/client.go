@@ -1,6 +1,7 @@
 package native
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"muster/client"
 	"muster/client/spool"
 	"muster/license"
 	"muster/protocol"
@@ -69,7 +71,7 @@ func (c *Client) call(timeout time.Duration, f func(context.Context) error) *Fau
 			return c.fault(err)
 		default:
 		}
-		return fault(Unreachable, fmt.Sprintf("no answer within %v", timeout))
+		return c.fault(fmt.Errorf("%w within %v", client.ErrNoAnswer, timeout))
 	}
 }
 
@@ -105,7 +107,16 @@ func (c *Client) fault(err error) *Fault {
 	if err != nil && c.ctx.Err() != nil {
 		return fault(Closed, "the client was closed during the call")
 	}
-	return faultOf(err, Unreachable)
+	return c.serverFault(err)
+}
+
+// serverFault is the fault of something that talks to a server. It says that work goes on where that is true.
+func (c *Client) serverFault(err error) *Fault {
+	f := faultOf(err, Unreachable)
+	if f != nil && f.Code == Unreachable && c.spool.Valid() {
+		f.Remedy += "; work goes on while the grant is valid"
+	}
+	return f
 }
 
 // CheckIn asks for a grant and verifies it.
@@ -117,22 +128,23 @@ func (c *Client) CheckIn(timeout time.Duration) *Fault {
 }
 
 // Valid returns nil if the application may work now, else the reason. It does not contact the server.
-func (c *Client) Valid() *Fault {
-	grant, bad := c.Grant()
-	switch {
-	case bad != nil:
-		return bad
-	case c.spool.Valid():
-		return nil
+func (c *Client) Valid() *Fault { return faultOf(c.spool.Reason(), Internal) }
+
+// NextEvent waits for the next event, for at most a time; 0 is the default. Without one, its kind is empty.
+func (c *Client) NextEvent(timeout time.Duration) (spool.Event, *Fault) {
+	if timeout < 0 || timeout > timeoutMax {
+		return spool.Event{}, fault(BadTimeout, "a time-out that is out of range")
 	}
-	item := grant.LicenseID + "/" + grant.ItemID
-	if c.spool.Elsewhere() {
-		return &Fault{Copied, item, "the grant was given to another machine", "check in: this machine needs a grant of its own"}
+	select {
+	case event, open := <-c.spool.Events():
+		if open {
+			return event, nil
+		}
+	case <-c.ctx.Done():
+	case <-time.After(cmp.Or(timeout, timeoutDefault)):
+		return spool.Event{}, nil
 	}
-	if left, limited := c.spool.Left(); limited && left == 0 && c.spool.Now().Unix() < grant.ActiveUntil {
-		return &Fault{CreditUsed, item, "the device has used all that was set aside for it", remedies[CreditUsed]}
-	}
-	return &Fault{GrantOver, item, "the grant ended at " + time.Unix(grant.ActiveUntil, 0).UTC().Format(time.DateTime) + " UTC", remedies[GrantOver]}
+	return spool.Event{}, fault(Closed, "the client was closed")
 }
 
 // Grant is the last verified grant.
@@ -157,7 +169,23 @@ func (c *Client) Module(index uint32) (string, *Fault) {
 
 // Add counts usage of a module, "" for none in particular. When it returns nil, the
 // count is on disk and reaches the server once, however the process ends.
-func (c *Client) Add(module string, count int64) *Fault {
+func (c *Client) Add(module string, count int64) *Fault { return c.add(module, count, c.spool.Add) }
+
+// AddCode counts 1, unless the code was seen within the last 3 seconds, see [spool.Spool.AddCode].
+func (c *Client) AddCode(module, code string) (bool, *Fault) {
+	return c.addCode(module, code, c.spool.AddCode)
+}
+
+func (c *Client) addCode(module, code string, add func(string, string) (bool, error)) (counted bool, bad *Fault) {
+	bad = c.add(module, 1, func(string, uint32) (err error) {
+		counted, err = add(module, code)
+		return err
+	})
+	return counted, bad
+}
+
+// add checks what the host has passed, and counts by a function of the spool or of an adder.
+func (c *Client) add(module string, count int64, add func(string, uint32) error) *Fault {
 	switch {
 	case count < 1 || count > protocol.MaxLineCount:
 		return fault(BadCount, fmt.Sprintf("a count of %d", count))
@@ -165,7 +193,7 @@ func (c *Client) Add(module string, count int64) *Fault {
 		return fault(NotUTF8, "the module is not UTF-8")
 	}
 	defer c.finished.Store(false)
-	return faultOf(c.spool.Add(module, uint32(count)), DiskFailed)
+	return faultOf(add(module, uint32(count)), DiskFailed)
 }
 
 // Send sends all usage, and returns when the server has it.
@@ -192,11 +220,14 @@ type State struct {
 	Unsent  uint64    // scans, pages or uses that no server has acknowledged yet
 	Dropped uint64    // that reached no server within 30 days, and were not counted
 	Damaged string    // files that were found damaged and set aside; empty is the rule
+	Limited bool      // the license limits unreported usage
+	Left    uint64    // then: uses until the next contact
 }
 
 // State reads them.
 func (c *Client) State() State {
 	s := State{UUID: c.spool.UUID(), Now: c.spool.Now(), RenewAt: c.spool.RenewAt(), Unsent: c.spool.Unsent(), Dropped: c.spool.Dropped()}
+	s.Left, s.Limited = c.spool.Left()
 	if err := c.spool.Damaged(); err != nil {
 		s.Damaged = plain(err)
 	}
@@ -250,7 +281,7 @@ func (c *Client) Start() {
 	go func() {
 		defer close(ended)
 		failed := func(err error) {
-			b.add(faultOf(err, Unreachable))
+			b.add(c.serverFault(err))
 			if c.report != nil {
 				c.report(err)
 			}
@@ -309,12 +340,13 @@ func (b *background) stop() bool {
 	return cancel != nil
 }
 
-// clients are all open ones by their number. Numbers are not given again.
+// clients are all open ones and their adders, by their number. Numbers are not given again.
 var clients = struct {
 	sync.RWMutex
-	byID map[uint64]*Client
-	last uint64
-}{byID: map[uint64]*Client{}}
+	byID   map[uint64]*Client
+	adders map[uint64]*Adder
+	last   uint64
+}{byID: map[uint64]*Client{}, adders: map[uint64]*Adder{}}
 
 // Open opens a client on a directory and returns its number. It does not connect.
 func Open(o Options) (uint64, *Fault) {
@@ -369,10 +401,10 @@ func Find(id uint64) (*Client, *Fault) {
 
 // sendLast ends the background work and sends, without trying again where no server answers.
 func (c *Client) sendLast(timeout time.Duration) *Fault {
+	_ = c.spool.FlushAdders() // before any wait for a server; Finish tells what fails
 	bad := c.call(timeout, func(ctx context.Context) error {
 		c.background.stop() // it may be waiting for a server
-		c.spool.Hurry()
-		return c.spool.Send(ctx)
+		return c.spool.Finish(ctx)
 	})
 	if bad != nil && c.spool.Unsent() == 0 && (bad.away() || bad.Code == Code(protocol.SeatFreed)) {
 		return nil // nothing waits for the next run
@@ -398,7 +430,8 @@ func Close(id uint64, sending time.Duration) *Fault {
 	if !open { // another thread was faster
 		return fault(Closed, "this client was closed by another thread")
 	}
-	if err := c.close(); bad == nil {
+	forgetAdders(func(a *Adder) bool { return a.client == c })
+	if err := c.close(); bad == nil || err != nil && bad.away() { // sums of adders may be lost
 		bad = faultOf(err, DiskFailed)
 	}
 	return bad

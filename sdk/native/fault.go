@@ -61,7 +61,7 @@ var remedies = map[Code]string{
 	GrantOver:        "check in again",
 	NoSuchModule:     "name a module of the grant, and ask for it when the client is opened",
 	CreditUsed:       "connect to the license server, and send what waits",
-	Unreachable:      "check the network and the addresses of the license key; work goes on while there is a valid grant",
+	Unreachable:      "check the network and the addresses of the license key",
 	ServerBusy:       "try again later",
 	ServerClock:      "have the operator set the license server's clock right",
 	Internal:         "report this to the maker of the application",
@@ -86,6 +86,9 @@ var kinds = []struct {
 	{client.ErrUse, BadOption},
 	{client.ErrServerClock, ServerClock},
 	{client.ErrServerBusy, ServerBusy},
+	{client.ErrCrowded, ServerBusy},
+	{spool.ErrGrantOver, GrantOver},
+	{spool.ErrElsewhere, Copied},
 	{client.ErrNotKept, DiskFailed},
 	{license.ErrGrant, NotGenuine},
 	{context.DeadlineExceeded, Unreachable},
@@ -115,8 +118,22 @@ func faultOf(err error, otherwise Code) *Fault {
 	if code == NotGenuine && license.KindOf(err) == license.UnknownKey {
 		code = UnknownVendorKey
 	}
-	return fault(code, plain(err))
+	if reason := (*spool.NotValid)(nil); errors.As(err, &reason) {
+		return &Fault{code, reason.Item, plain(err), reason.Remedy}
+	}
+	return fault(code, withoutRemedy(plain(err)))
 }
+
+// ownRemedies end errors of the Go SDK whose codes have the same remedy in other words.
+var ownRemedies = strings.NewReplacer(
+	": check in first", "", ": connect, and send it", "", ": connect, and send them", "",
+	"; copy it again as a whole", "", "; try again later", "", "; check in later", "",
+	": have the operator set it right", "", ": connect to them, or give this process a directory of its own", "",
+	"spool: ", "",
+)
+
+// withoutRemedy keeps a fault from saying its remedy twice.
+func withoutRemedy(text string) string { return ownRemedies.Replace(text) }
 
 // plain is an error's text without the name of the package that made it.
 func plain(err error) string {
@@ -135,7 +152,7 @@ func keyFault(err error) *Fault {
 	if license.KindOf(err) == license.UnsupportedVersion {
 		return fault(NewerLicenseKey, "the license key was made by a newer version of muster")
 	}
-	return fault(BadLicenseKey, plain(err))
+	return fault(BadLicenseKey, withoutRemedy(plain(err)))
 }
 
 // Explain gives the code of an error of the Go SDK, for tools that compare SDKs.

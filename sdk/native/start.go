@@ -15,8 +15,9 @@ import (
 // StartOptions are those of [Start]. Directory and Label may be empty: see [spool.StartOptions].
 type StartOptions struct {
 	Options
-	NoLabel bool // not even the host name
-	Quiet   bool // problems are not logged; [Client.Problem] has them in any case
+	NoLabel bool          // not even the host name
+	Quiet   bool          // problems are not logged; [Client.Problem] has them in any case
+	Wait    time.Duration // see [spool.StartOptions]
 }
 
 // Start opens a client, checks in unless a stored grant is valid, and begins the background work
@@ -26,6 +27,9 @@ func Start(o StartOptions) (uint64, *Fault) {
 	if bad != nil {
 		return 0, bad
 	}
+	if o.Wait < 0 || o.Wait > timeoutMax {
+		return 0, fault(BadTimeout, "a time-out that is out of range")
+	}
 	var report func(error)
 	app, err := spool.Start(o.LicenseKey, o.VendorKey, o.Product, func(so *spool.StartOptions) {
 		if options.Label == "" && !o.NoLabel {
@@ -34,6 +38,7 @@ func Start(o StartOptions) (uint64, *Fault) {
 		if o.Quiet {
 			so.Problem = func(error) {}
 		}
+		so.Wait = o.Wait
 		so.Options, so.Manual, report = options, true, so.Problem // a Client's background work survives a panic
 	})
 	if err != nil {
@@ -57,15 +62,18 @@ func startFault(err error) *Fault {
 // finishMax is how long the end of a program waits for license servers [SDK-7].
 const finishMax = 5 * time.Second
 
-// Finish ends the background work of all clients of [Start], and sends what waits. They stay open until the
-// process ends: other threads and exit handlers may still count, and the next run sends that. A second call
-// sends only for clients that have counted since.
+// Finish writes the sums of all adders, ends the background work of all clients of [Start], and sends what
+// waits. They stay open until the process ends: other threads and exit handlers may still count, and the next
+// run sends that. A second call sends only for clients that have counted since.
 func Finish() {
 	clients.RLock()
 	all := slices.Collect(maps.Values(clients.byID))
 	clients.RUnlock()
 	var sending sync.WaitGroup
 	for _, c := range all {
+		if err := c.spool.FlushAdders(); err != nil && c.report != nil {
+			c.report(err)
+		}
 		if c.report != nil && !c.finished.Swap(true) {
 			sending.Go(c.finish)
 		}

@@ -441,7 +441,7 @@ func (m *model) checkCredit(a *protocol.Answer, item string, told bool) {
 	if limited {
 		uses = c.uses
 	}
-	if a.Limited != limited || uint64(a.Credit) != uses {
+	if a.Limited != limited && a.Flags == 0 || uint64(a.Credit) != uses { // flags need a credit before them
 		m.t.Errorf("type %d for %s: limited %v to %d, want %v, %d", a.Kind, item, a.Limited, a.Credit, limited, uses)
 	}
 }

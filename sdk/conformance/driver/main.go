@@ -20,6 +20,8 @@ import (
 type question struct {
 	Op, Directory, LicenseKey, VendorKey, Product, Modules, ChargeWay, Edition, Deployment, Validation, Label, Module string
 
+	Code string
+
 	Version, Instances uint32
 	Count              int64
 }
@@ -46,13 +48,26 @@ func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 	defer cancel()
 	switch q.Op {
 	case "sdk":
-		answer["name"], answer["processes"] = "Go", 0
+		answer["name"], answer["processes"], answer["version"] = "Go", 0, 2
 	case "open":
 		*s, err = open(q)
 	case "checkIn":
 		_, err = (*s).CheckIn(ctx)
 	case "valid":
 		answer["valid"] = map[bool]int{true: 1}[(*s).Valid()]
+		if reason := (*s).Reason(); reason != nil {
+			answer["reason"] = native.Explain(reason).Code.Name()
+		}
+	case "start":
+		start(*s)
+	case "events":
+		answer["events"] = events(*s)
+	case "addCode":
+		var counted bool
+		counted, err = (*s).AddCode(q.Module, q.Code)
+		answer["counted"] = map[bool]int{true: 1}[counted]
+	case "adder":
+		err = addOften(*s, q.Module, q.Count)
 	case "add":
 		if q.Count < 1 || q.Count > 1<<32-1 { // the SDK takes an uint32, and 0 does nothing
 			return &native.Fault{Code: native.BadCount, What: "no count", Remedy: "count from 1 on"}
@@ -63,6 +78,7 @@ func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 	case "release":
 		err = (*s).Release(ctx)
 	case "close":
+		stop()
 		err = (*s).Close()
 	case "load":
 		answer["microseconds"], answer["linked"] = 0, 1
@@ -81,6 +97,31 @@ func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 		err = errors.New("unknown op " + q.Op)
 	}
 	return err
+}
+
+// stop ends the background work.
+var stop = func() {}
+
+func start(s *spool.Spool) {
+	var ctx context.Context
+	ctx, stop = context.WithCancel(context.Background())
+	go s.Run(ctx, func(error) {})
+}
+
+func events(s *spool.Spool) string {
+	var kinds []string
+	for len(s.Events()) > 0 {
+		kinds = append(kinds, string((<-s.Events()).Kind))
+	}
+	return strings.Join(kinds, ",")
+}
+
+func addOften(s *spool.Spool, module string, times int64) (err error) {
+	adder := s.Adder(0)
+	for ; times > 0 && err == nil; times-- {
+		err = adder.Add(module, 1)
+	}
+	return errors.Join(err, adder.Close())
 }
 
 // add counts, well or with a fault that the suite has to find.

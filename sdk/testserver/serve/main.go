@@ -4,6 +4,8 @@
 //
 //	uses ITEM        how much the server has counted of an item
 //	suspend, resume  devices are answered 100 meanwhile: ok
+//	credit N         imports the item "few" of Reader, 1,000 scans with a Credit of N, into a project of its own:
+//	                 its license key
 //
 // Package testserver says which items the license has.
 package main
@@ -15,6 +17,7 @@ import (
 	"os"
 	"strings"
 
+	"muster/license"
 	"muster/sdk/testserver"
 )
 
@@ -48,6 +51,13 @@ func answer(s *testserver.Server, line string) error {
 		}
 		fmt.Println(uses)
 		return nil
+	case "credit":
+		few := testserver.Item("few", "Reader", "scan", "1000", license.Field{Name: "Credit", Value: item})
+		key := s.Key()
+		var err error
+		key.ProjectID, err = s.Import("1002", few)
+		fmt.Println(key.String())
+		return err
 	case "suspend":
 		s.Suspend()
 	case "resume":
