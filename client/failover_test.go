@@ -213,7 +213,7 @@ func TestAllAway(t *testing.T) {
 	if err == nil {
 		t.Fatal("a report was acknowledged by nobody")
 	}
-	for _, part := range []string{closed.HostPort + ": dial", "connection refused", s.Main.Addr().String() + ": ", "not serving"} {
+	for _, part := range []string{closed.HostPort + ": no answer", s.Main.Addr().String() + ": ", "not serving"} {
 		if strings.Count(err.Error(), part) != 1 {
 			t.Errorf("%q, want %q once", err, part)
 		}

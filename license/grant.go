@@ -263,7 +263,7 @@ func (p *Proof) Verify(signed []byte, client [16]byte, wanted *Wanted, ring *Key
 		return nil, err
 	}
 	if g.Quota = item.Quota; item.Expiry != timeMax {
-		g.Expires, g.GraceUntil = item.Expiry, item.Expiry+item.Grace
+		g.Expires, g.GraceUntil = item.Expiry, min(item.Expiry+item.Grace, timeMax)
 	}
 	return g, nil
 }

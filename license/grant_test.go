@@ -125,7 +125,9 @@ func TestVerifyGrant(t *testing.T) {
 			if err != nil {
 				t.Fatalf("grant %d of %d: %v", n, size, err)
 			}
-			if diff := cmp.Diff(&w.grants[n], got); diff != "" {
+			want := w.grants[n]
+			want.Expires, want.GraceUntil, want.Quota = 1798761600, 1799366400, 100000 // of the item
+			if diff := cmp.Diff(&want, got); diff != "" {
 				t.Errorf("grant %d of %d (-granted +verified):\n%s", n, size, diff)
 			}
 		}

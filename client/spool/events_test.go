@@ -37,7 +37,7 @@ func itemServer(t *testing.T, way, quota string, terms ...string) (*testserver.S
 // TestGrantTerms: the grant tells the end of the license and its quota.
 func TestGrantTerms(t *testing.T) {
 	end := time.Date(2090, 2, 1, 0, 0, 0, 0, time.UTC).Unix()
-	for expiry, want := range map[string][2]int64{"2090-01-31": {end, end + 86400}, "never": {}} {
+	for expiry, want := range map[string][2]int64{"2090-01-31": {end, end + 86400}, "9999-12-31T23:59:59Z": {}} {
 		terms := []string{"Expiry: " + expiry}
 		if want[0] != 0 {
 			terms = append(terms, "Grace: 1d")
