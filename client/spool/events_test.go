@@ -68,15 +68,15 @@ func TestLicenseEnds(t *testing.T) {
 
 // TestNoAnswerText: people read the reason and the address, and programs find the cause.
 func TestNoAnswerText(t *testing.T) {
-	s, key := creditServer(t, "1000")
-	sp := openLicensed(t, s, key, t.TempDir())
+	s := startServer(license.Field{Name: "Credit", Value: "20"})
+	sp := open(t, s, t.TempDir())
 	must(sp.CheckIn(t.Context()))
 	useAll(sp)
-	addresses := s.Key().Addresses
-	check(s.Close())
+	address := s.Address(s.Main).HostPort
+	s.Close()
 	sp.Hurry()
 	_, err := sp.CheckIn(t.Context())
-	want := "the device has used all that was set aside for it, and no license server answered (" + addresses[0].HostPort
+	want := "the device has used all that was set aside for it, and no license server answered (" + address
 	if !strings.HasPrefix(fmt.Sprint(err), want) || strings.Contains(fmt.Sprint(err), "tcp") {
 		t.Errorf("%v, want %s", err, want)
 	}
