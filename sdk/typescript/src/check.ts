@@ -1,5 +1,6 @@
 /** Why an application can't reach its server, or gets no license: each address is tested step by step. */
 
+import { type CallOptions, throwIfAborted } from "./abort.js";
 import { random } from "./bytes.js";
 import type { AddressResult, Diagnosis, Fault, Step, StepName } from "./diagnosis.js";
 import { diagnose } from "./diagnosis.js";
@@ -10,7 +11,7 @@ import { Link, NotServing } from "./link.js";
 import { encodeProbe, type Use } from "./messages.js";
 
 /** What the application asks for. What is left out fits any license. */
-export interface CheckOptions extends Partial<Use> {
+export interface CheckOptions extends CallOptions, Partial<Use> {
   /** If it is given, it has to be the one that signed the license. */
   vendorKey?: string | string[];
   /** Milliseconds for the whole check; the default is 10,000. */
@@ -71,7 +72,8 @@ class AddressCheck {
     link.hurry();
     const timer = setTimeout(() => link.close(), this.options.timeout ?? 10_000);
     const use = { product: "", ...this.options };
-    const { answer } = await link.exchange((id) => encodeProbe(id, random(16), use)).finally(() => clearTimeout(timer));
+    const ask = () => link.exchange((id) => encodeProbe(id, random(16), use));
+    const { answer } = await link.until(this.options.signal, ask).finally(() => clearTimeout(timer));
     if (answer.kind === "refused") throw refusal(answer.code);
     if (answer.kind !== "verdict") throw new Error(`an answer of the kind ${answer.kind}`);
     if (answer.code !== 0) throw refusal(answer.code, answer.itemName, use.product);
@@ -95,6 +97,7 @@ class AddressCheck {
 
   /** The step at which an error has ended the test. */
   #stopped(error: unknown): Step {
+    throwIfAborted(this.options.signal);
     if (!(error instanceof MusterError)) throw error;
     const { code, what, remedy, item } = error.cause instanceof NotServing ? refusal(100) : error;
     if (typeof code === "number") {

@@ -1,16 +1,23 @@
 /** What an application holds: it works under a grant, counts what it uses, and leaves the rest to a timer. */
 
+import { type CallOptions, throwIfAborted, unlessAborted } from "./abort.js";
+import { Adder } from "./adder.js";
 import { hex, utf8 } from "./bytes.js";
 import { ServerClock, SLOT_MS } from "./clock.js";
+import { Counter, type Uses } from "./counter.js";
 import { Device } from "./device.js";
 import { MusterError } from "./errors.js";
+import { callSafely, type EventKind, Events, type Listener, type Situation } from "./events.js";
 import { type Grant, parseVendorKeys } from "./grant.js";
 import { parseLicenseKey } from "./licensekey.js";
 import { Link } from "./link.js";
-import { machineMark, sameMachine } from "./machine.js";
+import { machineMark } from "./machine.js";
 import type { Use } from "./messages.js";
 import type { Platform } from "./platform.js";
-import { count, freeze, left, unsent } from "./state.js";
+import { explain, reasonOf } from "./reason.js";
+import { Sightings } from "./sightings.js";
+import { freeze, left, unsent } from "./state.js";
+import { later, type Timer, within } from "./timers.js";
 
 export interface Options {
   /** The string that the operator gave. */
@@ -32,7 +39,6 @@ export interface Options {
   fetch?: typeof fetch;
 }
 
-const COUNT_MAX = 2 ** 30;
 const CLOSE_MS = 5_000;
 const RENEW_MS = 2_000; // that a start waits for a renewal while its grant is valid
 const PAUSE_MS = 300; // without a further use, before usage gets its number
@@ -40,7 +46,7 @@ const FROZEN_MAX = 8; // changes that wait; usage behind them is added up
 const RETRY_MAX_MS = 5 * 60_000;
 
 /** Whether servers keep a text as a label. */
-export const isLabel = (text: string): boolean => utf8(text).length <= 100 && !/\p{Cc}/u.test(text);
+export const isLabel = (text: string): boolean => utf8(text).length <= 100 && !/[^ -~\u00a0-\uffff]/.test(text);
 
 function labelOf({ label = "" }: Options): string {
   if (!isLabel(label)) throw new RangeError("a label has at most 100 bytes, on one line");
@@ -55,39 +61,23 @@ function checkUse({ modules = [], product, edition = "", deployment = "", valida
   if (modules.length > 64) throw new RangeError(`${modules.length} modules, at most 64 are allowed`);
 }
 
-interface Counting {
-  item: number;
-  module: number;
-  count: number;
-  /** No more than is left may be counted. */
-  limited: boolean;
-  counted: boolean;
-}
-
 const closed = (): MusterError => new MusterError("closed", "the client is closed", "open a new one");
-
-/** Waits for work, however it ends, for so many milliseconds at most. */
-async function within(wait: number, work: Promise<unknown>): Promise<void> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const over = new Promise<void>((done) => (timer = setTimeout(done, wait)));
-  await Promise.race([work.catch(() => undefined), over]);
-  clearTimeout(timer);
-}
 
 export class Client {
   readonly #device: Device;
   readonly #platform: Platform;
-  readonly #onChange: () => void;
+  readonly #counter: Counter;
+  readonly #events: Events;
+  readonly #sightings = new Sightings();
+  readonly #adders = new Set<Adder>();
+  readonly #subscribers = new Set<() => void>();
   readonly #onProblem: Options["onProblem"];
   #problem: MusterError | undefined;
   #wanted = false; // there was a check-in: renew the grant
   #failures = 0;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #timer: Timer | undefined;
   #due = Infinity;
-  #pause: ReturnType<typeof setTimeout> | undefined;
-  #uses: Counting[] = [];
-  #batch: Promise<void> | undefined;
-  #written: Promise<void> = Promise.resolve();
+  #pause: Timer | undefined;
   #closed = false;
   readonly #leaving = new AbortController();
 
@@ -96,7 +86,8 @@ export class Client {
     const client = new Client(options, platform, await platform.store.load());
     await client.#device.adopt(client.#device.state);
     await client.#device.keepTime(SLOT_MS); // the program may be killed
-    client.#wanted = client.#device.license.grant.length > 0;
+    client.#wanted = client.#device.license.grant.length > 0 || client.#device.license.lost === true;
+    client.#events.look();
     client.#plan(client.unsent > 0 || client.#isDue() ? 0 : SLOT_MS);
     return client;
   }
@@ -110,9 +101,11 @@ export class Client {
     const use = { deployment: platform.deployment, ...options.use };
     this.#device = new Device(platform.store, state, clock, link, [options.vendorKey].flat().flatMap(parseVendorKeys), use, labelOf(options), machineMark(state.uuid, platform.machine));
     this.#platform = platform;
-    this.#onChange = () => queueMicrotask(() => options.onChange?.(this)); // an error in it is its own, and no answer to who counts
+    this.#counter = new Counter(this.#device, () => this.#onChange());
+    this.#events = new Events(() => this.#situation(), () => this.#onChange());
+    if (options.onChange) this.subscribe(() => options.onChange?.(this));
     const { onProblem } = options;
-    this.#onProblem = onProblem && ((problem) => queueMicrotask(() => onProblem(problem)));
+    this.#onProblem = onProblem && ((problem) => callSafely(() => onProblem(problem)));
   }
 
   /** The client UUID, by which operators see the device. */
@@ -121,8 +114,11 @@ export class Client {
   }
   /** Whether the application may work now. It does not contact the server. */
   get valid(): boolean {
-    const { grant } = this;
-    return grant !== undefined && this.now < grant.activeUntil.getTime() && this.left > 0 && sameMachine(grant.machine, this.#device.machine);
+    return this.reason === undefined;
+  }
+  /** Why the application may not work: "no-license", "grant-over", "credit" or "copied". Undefined while it may. */
+  get reason(): MusterError | undefined {
+    return reasonOf(this.#situation());
   }
   /** How much may be used before it is reported; Infinity where the license does not limit that. */
   get left(): number {
@@ -150,19 +146,39 @@ export class Client {
     return this.#device.clock.now();
   }
 
-  /** Asks the server for a grant, and verifies it. A refusal is a MusterError with the server's code. */
-  checkIn(): Promise<Grant> {
+  /**
+   * Calls a listener at each event of a kind, and returns a function that ends this. If the event's condition holds
+   * already, the listener is called for that too.
+   */
+  on(kind: EventKind, listener: Listener): () => void {
+    return this.#events.on(kind, listener);
+  }
+
+  /** Calls a listener whenever `onChange` is called, and returns a function that ends this. */
+  subscribe(listener: () => void): () => void {
+    const own = () => listener();
+    this.#subscribers.add(own);
+    return () => void this.#subscribers.delete(own);
+  }
+
+  /**
+   * Asks the server for a grant, and verifies it. A refusal is a MusterError with the server's code. After a failure
+   * or an abort, the background work goes on asking.
+   */
+  async checkIn({ signal }: CallOptions = {}): Promise<Grant> {
+    throwIfAborted(signal);
     this.#wanted = true;
-    return this.#contact(() => this.#device.checkIn());
+    return this.#contact(() => this.#device.checkIn(), signal);
   }
 
   /**
    * Checks in if the application can't work without that. It also gives a renewal that is due a moment: a short program
    * would never renew in the background.
    */
-  async getGrant(): Promise<void> {
-    if (!this.valid) await this.checkIn();
-    else if (this.#isDue()) await within(RENEW_MS, this.#work());
+  async getGrant({ signal }: CallOptions = {}): Promise<void> {
+    if (!this.valid) await this.checkIn({ signal });
+    else if (this.#isDue()) await within(RENEW_MS, this.#work(signal));
+    throwIfAborted(signal);
   }
 
   /**
@@ -170,36 +186,56 @@ export class Client {
    * before you use the result: with the error "credit" nothing is counted, and it can't be used.
    */
   async add(module: string, uses = 1): Promise<void> {
-    const { grant, license } = this.#device;
+    await this.#store(this.#check(module, uses));
+  }
+
+  /**
+   * Counts one use and returns true, unless the same code of this module was seen within the last 3 seconds. Each
+   * sighting starts the 3 seconds again. Codes go neither to the disk nor to the server.
+   */
+  async addCode(module: string, code: string | Uint8Array): Promise<boolean> {
+    this.#check(module, 1);
+    return this.#sightings.count(module, code, () => this.add(module));
+  }
+
+  /** Makes an adder: it counts in memory, and stores its sums every so many milliseconds. */
+  adder(interval = 1_000): Adder {
     if (this.#closed) throw closed();
-    if (!Number.isInteger(uses) || uses < 1 || uses > COUNT_MAX) throw new RangeError(`${uses} uses: it is a whole number from 1 on`);
-    if (!grant) throw new MusterError("no-license", "there is no grant to count under", "check in first");
-    const named = Object.keys(grant.modules).length > 0 && module !== "";
-    const ordinal = !named ? 0 : Object.hasOwn(grant.modules, module) ? grant.modules[module] : undefined;
-    if (ordinal === undefined) throw new MusterError("module", `the grant has no module ${module}`, "name one of its modules", grant.item);
-    const use = { item: license.item, module: ordinal, count: uses, limited: grant.credit > 0, counted: false };
-    this.#uses.push(use);
-    // What is added while the disk is busy is written together.
-    this.#batch ??= this.#written = this.#written.then(() => this.#write(), () => this.#write());
-    await this.#batch;
-    if (this.left < grant.credit / 2 && this.#failures === 0) this.#plan(0); // a report brings more
-    if (!use.counted) {
-      throw new MusterError("credit", "the device has used all that was set aside for it", "connect to the license server: what waits goes out by itself", grant.item);
+    const adder = new Adder({
+      sightings: this.#sightings,
+      atExit: this.#platform.atExit,
+      check: (module, uses) => this.#check(module, uses),
+      store: (uses) => this.#store(uses),
+      failed: (error) => this.#failed(error),
+      closed: (adder) => this.#adders.delete(adder),
+    }, interval);
+    this.#adders.add(adder);
+    return adder;
+  }
+
+  #check(module: string, uses: number): Uses {
+    if (this.#closed) throw closed();
+    return this.#counter.check(module, uses);
+  }
+
+  async #store(uses: Uses): Promise<void> {
+    try {
+      await this.#counter.store(uses);
+    } finally {
+      if (this.left < (this.grant?.credit ?? 0) / 2 && this.#failures === 0) this.#plan(0); // a report brings more
     }
     await this.#soon();
   }
 
-  async #write(): Promise<void> {
-    const uses = this.#uses;
-    [this.#uses, this.#batch] = [[], undefined];
-    const slot = this.#device.clock.slot();
-    await this.#device.update((s) => {
-      for (const use of uses) {
-        use.counted = !use.limited || use.count <= left(s, use.item);
-        if (use.counted) count(s, use.item, slot, use.module, use.count);
-      }
-      if (this.#device.inStep && s.changes.length === 0) freeze(s); // a page may leave right after its first use
-    });
+  /** Stores the sums of all adders. A failure is a problem of the background work. */
+  async #flush(store = (adder: Adder) => adder.flush()): Promise<void> {
+    await Promise.all([...this.#adders].map((adder) => store(adder).catch((error: unknown) => this.#failed(error))));
+  }
+
+  #failed(error: unknown): void {
+    if (!(error instanceof MusterError)) return;
+    this.#problem = error;
+    this.#onProblem?.(error);
     this.#onChange();
   }
 
@@ -208,23 +244,25 @@ export class Client {
    * answered this program, nothing is numbered ahead of its sending: the state might have come out of a backup.
    */
   async #soon(): Promise<void> {
-    if (!this.keeps) return this.send().catch(() => undefined);
     if (this.#closed) return;
+    if (!this.keeps) return void (await this.#contact(() => this.#device.settle()).catch(() => undefined));
     if (!this.#device.inStep) return this.#failures > 0 ? undefined : this.#plan(PAUSE_MS); // a retry is planned already
     clearTimeout(this.#pause);
     this.#pause = setTimeout(() => void this.#device.update((s) => s.changes.length < FROZEN_MAX && freeze(s)).catch(() => undefined), PAUSE_MS);
   }
 
-  /** Sends what is counted. It happens by itself once a slot of three minutes. */
-  async send(): Promise<void> {
-    await this.#contact(() => this.#device.settle());
+  /** Sends what is counted, also by adders. It happens by itself once a slot of three minutes. */
+  async send({ signal }: CallOptions = {}): Promise<void> {
+    if (this.#adders.size > 0) await this.#flush();
+    await this.#contact(() => this.#device.settle(), signal);
   }
 
   /** Sends what is counted and gives the device's seat back. The grant ends then. When it fails before, the seat is kept, and renewed. */
-  release(): Promise<void> {
+  async release({ signal }: CallOptions = {}): Promise<void> {
+    if (this.#adders.size > 0) await this.#flush();
     const wanted = this.#wanted;
     this.#wanted = false;
-    return this.#contact(() => this.#device.release()).catch((error: unknown) => {
+    return this.#contact(() => this.#device.release(), signal).catch((error: unknown) => {
       if (this.grant) this.#wanted ||= wanted;
       throw error;
     });
@@ -243,7 +281,8 @@ export class Client {
 
   /** Does what is due now, without waiting for the timer: the page is seen again, or the network is back. */
   wake(): void {
-    this.#plan(0);
+    if (this.#events.look()) this.#onChange();
+    void this.#flush().then(() => this.#plan(0));
   }
 
   /**
@@ -256,7 +295,9 @@ export class Client {
     this.#leaving.abort();
     clearTimeout(this.#timer);
     clearTimeout(this.#pause);
-    await this.#written.catch(() => undefined);
+    this.#events.close();
+    await this.#flush((adder) => adder.close());
+    await this.#counter.idle();
     if (this.unsent > 0 && wait > 0) await this.#last(wait);
     await this.#device.keepTime(1000); // sending has just kept it
     this.#device.link.close();
@@ -276,17 +317,30 @@ export class Client {
 
   #isDue = (): boolean => this.#wanted && (!this.valid || this.now >= this.#device.renewAt);
 
-  /** Has one contact at a time, tells what comes of it, and plans the next. */
-  async #contact<T>(work: () => Promise<T>): Promise<T> {
+  #situation(): Situation {
+    const { grant, license, machine, signed, quotaUsed } = this.#device;
+    return { grant, signed, machine, quotaUsed, seatLost: license.lost === true, now: this.now, left: this.left };
+  }
+
+  #onChange(): void {
+    this.#events.look();
+    for (const subscriber of this.#subscribers) callSafely(subscriber);
+  }
+
+  /** Has one contact at a time, tells what comes of it, and plans the next. An abort is no problem. */
+  async #contact<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     if (this.#closed) throw closed();
+    const { grant } = this; // a refusal may take it away
     try {
-      const result = await this.#turn(work);
+      const result = await unlessAborted<T>(signal, this.#turn, () => this.#device.link.until(signal, work));
       [this.#problem, this.#failures] = [undefined, 0];
       return result;
     } catch (error) {
-      if (error instanceof MusterError) this.#problem = error;
-      this.#failures++;
-      throw error;
+      if (!signal?.aborted) this.#failures++;
+      if (!(error instanceof MusterError)) throw error;
+      this.#problem = explain(error, { ...this.#situation(), grant: this.grant ?? (error.item ? grant : undefined) },
+        this.#device.use.chargeWay);
+      throw this.#problem;
     } finally {
       this.#plan(this.#nextPause());
       this.#onChange();
@@ -306,18 +360,17 @@ export class Client {
     if (this.#closed || due >= this.#due) return;
     clearTimeout(this.#timer);
     this.#due = due;
-    this.#timer = setTimeout(() => void this.#work(), wait);
-    (this.#timer as { unref?: () => void }).unref?.(); // Node may end meanwhile
+    this.#timer = later(wait, () => void this.#work());
   }
 
-  async #work(): Promise<void> {
+  async #work(signal?: AbortSignal): Promise<void> {
     clearTimeout(this.#timer);
     this.#due = Infinity;
     const work = async () => {
       await this.#device.settle(); // reads what other tabs have done, too
       if (this.#isDue()) await this.#device.checkIn();
     };
-    await this.#contact(this.#onProblem ? () => this.#device.link.once(work) : work).catch((error: unknown) => {
+    await this.#contact(this.#onProblem ? () => this.#device.link.once(work) : work, signal).catch((error: unknown) => {
       if (error instanceof MusterError && !this.#closed) this.#onProblem?.(error); // it is `problem` in any case
     });
   }

@@ -6,9 +6,10 @@ import type { ServerClock } from "./clock.js";
 import { MusterError, refusal } from "./errors.js";
 import { type Grant, proofName, verifyGrant } from "./grant.js";
 import { type Link, serverClock } from "./link.js";
-import { type Answer, type CheckIn, encodeChange, encodePing, TERM_CREDIT, type Use } from "./messages.js";
+import { type Answer, type CheckIn, encodeChange, encodePing, QUOTA_USED, TERM_CREDIT, type Use } from "./messages.js";
 import { machineToBind } from "./machine.js";
 import type { Store } from "./platform.js";
+import { LIMIT_EXCEEDED } from "./reason.js";
 import type { License } from "./state.js";
 import * as stream from "./state.js";
 
@@ -23,6 +24,8 @@ export class Device {
   grant: Grant | undefined;
   /** The server has answered this program: the state kept here is as new as the server's. */
   inStep = false;
+  #quotaFull = false; // by the last report
+  #noRoom = false; // by the last check-in
   readonly #of: string; // whose license it goes by
   #verified: Bytes = new Uint8Array(0); // what grant was read from
   #news: { grant: Grant; from: Bytes } | undefined; // verified, and on its way into the state
@@ -48,6 +51,16 @@ export class Device {
   /** What it goes by, as it is kept. */
   get license(): License {
     return stream.licenseOf(this.state, this.#of);
+  }
+
+  /** The grant as the server signed it. */
+  get signed(): Bytes {
+    return this.#verified;
+  }
+
+  /** The server has told this program that the quota is used up. */
+  get quotaUsed(): boolean {
+    return this.#quotaFull || this.#noRoom;
   }
 
   /** Changes the stored state, in step with all other tabs, and uses it from then on. */
@@ -99,6 +112,9 @@ export class Device {
       const answer = await this.#exchange(sending);
       const found = answer.kind === "granted" ? await this.#genuine(answer) : undefined;
       const { change } = sending;
+      if (answer.kind === "accepted" && change.body.kind === "report") {
+        this.#quotaFull = ((answer.flags ?? 0) & QUOTA_USED) !== 0;
+      }
       more = await this.update((s) => {
         if (this.#apply(s, sending, answer) && found) {
           Object.assign(s, found.news);
@@ -174,8 +190,26 @@ export class Device {
     return applied;
   }
 
-  /** Asks for a grant, behind all that waits. */
+  /** Asks for a grant, behind all that waits. A refusal ends a grant whose seat was freed. */
   async checkIn(): Promise<Grant> {
+    try {
+      const grant = await this.#askForGrant();
+      this.#noRoom = false;
+      return grant;
+    } catch (error) {
+      if (!(error instanceof MusterError) || typeof error.code !== "number") throw error;
+      this.#noRoom = error.code === LIMIT_EXCEEDED;
+      if (this.license.freed) await this.update((s) => this.#dropFreed(s));
+      throw error;
+    }
+  }
+
+  #dropFreed(s: stream.State): void {
+    const { freed, item } = stream.licenseOf(s, this.#of);
+    if (freed) stream.loseSeat(s, item, true);
+  }
+
+  async #askForGrant(): Promise<Grant> {
     for (let tries = 0, greeted = false; tries < VAIN_MAX; tries++) {
       const { answer, grant } = await this.settle((s) => stream.pushCheckIn(s, this.#ask(s)).tag);
       if (answer?.kind === "granted") {

@@ -15,6 +15,8 @@ export type Code =
   | "closed" // the client was closed
   | "in-use" // another process has the folder
   | "no-license" // there is no grant to count under: check in first
+  | "grant-over" // only as `reason`: the grant's time is over
+  | "copied" // only as `reason`: the grant was given to another machine
   | "credit" // the license limits unreported usage: connect, and it goes on
   | "module"; // the grant does not have this module
 

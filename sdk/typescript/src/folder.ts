@@ -3,7 +3,7 @@
 import { mkdir, open, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { decode, encode } from "@msgpack/msgpack";
+import { decodeState, encodeState } from "./encoding.js";
 import { MusterError } from "./errors.js";
 import { draftName, holds, type Lock, release, takeLock } from "./lock.js";
 import { inTurn, type Store } from "./platform.js";
@@ -25,12 +25,8 @@ async function readBytes(path: string): Promise<Uint8Array | undefined> {
 }
 
 function parse(path: string, bytes: Uint8Array): State {
-  try {
-    const state = decode(bytes, { useBigInt64: true }) as State;
-    if (state.format === 1) return state;
-  } catch {
-    // told below
-  }
+  const state = decodeState(bytes);
+  if (state) return state;
   throw new MusterError("not-kept", `${path} is damaged, or of a later version`, "move it away to start as a new device; usage in it that was not sent is lost");
 }
 
@@ -51,7 +47,7 @@ class FolderStore implements Store {
       const done = await this.#alone(async (lock) => {
         const state = (await this.#read(lock)) ?? newState();
         const result = change(state);
-        const bytes = encode(state, { useBigInt64: true });
+        const bytes = encodeState(state);
         if (!(await replace(this.dir, FILE, bytes, lock))) return undefined;
         this.#last = { bytes, lock: lock.number };
         return { result };

@@ -19,6 +19,12 @@ export interface Grant {
   issued: Date;
   /** The grant ends here. */
   activeUntil: Date;
+  /** The license expires here; undefined for one without an end. */
+  expires: Date | undefined;
+  /** The days of grace end here. It is `expires` where there are none. */
+  graceUntil: Date | undefined;
+  /** The item's quota: scans, pages, devices or what else its charge way counts. */
+  quota: number;
   /** Uses that the server sets aside for this device at most: it has no more before it reports them. 0: any number. */
   credit: number;
   /** Mark of the machine that it holds on, 0 for any. */
@@ -26,6 +32,9 @@ export interface Grant {
   /** Ordinals by name. An item without modules allows every one and has none here. */
   modules: Record<string, number>;
 }
+
+/** The expiry of a license without an end: the last second of the year 9999. */
+const NO_END = 253_402_300_799;
 
 /** Reads the texts of vendors' public key files, one after the other, or the base64 of one key alone. */
 export function parseVendorKeys(files: string): Bytes[] {
@@ -62,6 +71,9 @@ export async function verifyGrant(signed: Bytes, proof: Bytes, vendorKeys: Bytes
     instances: leaf.instances,
     issued: new Date(leaf.issued * 1000),
     activeUntil: new Date(leaf.activeUntil * 1000),
+    expires: item.expiry < NO_END ? new Date(item.expiry * 1000) : undefined,
+    graceUntil: item.expiry < NO_END ? new Date((item.expiry + item.grace) * 1000) : undefined,
+    quota: Number(item.quota),
     credit: leaf.credit,
     machine: leaf.machine,
     modules: Object.fromEntries(leaf.modules.map((m) => [m.name, m.ordinal])),

@@ -1,5 +1,6 @@
 /** The way to the server: records by HTTP, tickets, other addresses, and patience (docs/PROTOCOL.md, sections 2, 4 and 11). */
 
+import { stoppable, throwIfAborted } from "./abort.js";
 import { type Bytes, concat, random32 } from "./bytes.js";
 import { agree } from "./curve.js";
 import { MusterError, refusal } from "./errors.js";
@@ -20,13 +21,16 @@ class Later extends Error {
   }
 }
 
+/** Nothing came back from an address. */
+class Silent extends Later {}
+
 /** The server at an address can't read what was sent: it has another key than the license key says. */
 class Unreadable extends Later {}
 
 /** The server at an address starts, stops, or is a standby. */
 export class NotServing extends Later {
   constructor() {
-    super(refusal(100).message);
+    super(refusal(100).what);
   }
 }
 
@@ -53,6 +57,7 @@ export class Link {
   #closed = false;
   #hurries = false;
   #asksOnce = false;
+  #signal: AbortSignal | undefined; // of the call that is under way
 
   constructor(options: LinkOptions) {
     this.#options = options;
@@ -85,9 +90,10 @@ export class Link {
     let again = false;
     for (let pause = 1000; ; pause *= 2) {
       let problem = new Later("");
-      let unreadable = 0;
+      const failures = new Map<Address, Later>();
       const order = this.#order();
       for (const [i, at] of order.entries()) {
+        throwIfAborted(this.#signal);
         try {
           const share = Math.max(1000, end - performance.now()) / (order.length - i);
           const answer = await this.#ask(this.#addresses[at] as Address, id, message, share);
@@ -97,15 +103,17 @@ export class Link {
           this.#connected = undefined;
           if (!(error instanceof Later)) throw error;
           if (!problem.milliseconds) problem = error;
-          if (error instanceof Unreadable) unreadable++;
+          failures.set(this.#addresses[at] as Address, error);
           again = true;
         }
       }
-      if (unreadable === order.length) {
+      throwIfAborted(this.#signal);
+      if ([...failures.values()].every((failure) => failure instanceof Unreadable)) {
         throw new MusterError("license-key", problem.message, "ask the operator for a current license key");
       }
       const wait = Math.max(pause, problem.milliseconds) * (1 + Math.random() / 2);
-      if (this.#closed || this.#hurries || this.#asksOnce || performance.now() + wait > end) throw gaveUp(problem);
+      const last = this.#closed || this.#hurries || this.#asksOnce || performance.now() + wait > end;
+      if (last) throw gaveUp(problem, failures);
       await this.#within(wait, (over) => new Promise((done) => over.addEventListener("abort", done)));
     }
   }
@@ -125,9 +133,23 @@ export class Link {
     }
   }
 
+  /** Runs work whose exchanges end when a signal aborts. They throw its reason then. */
+  async until<T>(signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
+    this.#signal = signal;
+    try {
+      return await stoppable(signal, () => this.#endWaits(), work);
+    } finally {
+      this.#signal = undefined;
+    }
+  }
+
   /** Gives up what is under way. */
   close(): void {
     this.#closed = true;
+    this.#endWaits();
+  }
+
+  #endWaits(): void {
     for (const wait of this.#waits) wait.abort();
   }
 
@@ -136,7 +158,7 @@ export class Link {
     const wait = new AbortController();
     const timer = setTimeout(() => wait.abort(), milliseconds);
     this.#waits.add(wait);
-    if (this.#closed) wait.abort();
+    if (this.#closed || this.#signal?.aborted) wait.abort();
     try {
       return await work(wait.signal);
     } finally {
@@ -150,7 +172,8 @@ export class Link {
     const session = this.#session;
     if (!session) return;
     const body = records.request(session, concat(...messages.map((message) => message(this.#nextId()))));
-    void this.#send(this.#addresses[this.#at] as Address, body, AbortSignal.timeout(TIMEOUT_MS), true).catch(() => undefined);
+    const over = AbortSignal.timeout?.(TIMEOUT_MS); // React Native has none
+    void this.#send(this.#addresses[this.#at] as Address, body, over, true).catch(() => undefined);
   }
 
   #nextId = (): number => (this.#id = (this.#id + 1) >>> 0);
@@ -221,16 +244,17 @@ export class Link {
       bytes = new Uint8Array(await answer.arrayBuffer());
     } catch (cause) {
       const mixed = address.transport === "http" && globalThis.location?.protocol === "https:";
-      throw new Later(`${url} can't be reached${mixed ? ": a page that came by https may need an https address" : ""}`, 0, { cause });
+      if (mixed) throw new Later("a page that came by https may need an https address", 0, { cause });
+      throw new Silent(`${url} can't be reached`, 0, { cause });
     }
     try {
       if (!answer.ok || bytes.length > BODY_MAX) throw new Error(`status ${answer.status}`);
       const [first] = records.split(bytes);
       if (first) return first;
     } catch (cause) {
-      throw new Later(`${url} is no license server, or a proxy is in the way`, 0, { cause });
+      throw new Later("this is no license server, or a proxy is in the way", 0, { cause });
     }
-    throw new Later(`${url} answered nothing`);
+    throw new Later("the answer is empty");
   }
 }
 
@@ -255,9 +279,13 @@ function readAnswer(session: records.Session, id: number, reply: records.Record)
   return answer;
 }
 
-function gaveUp(problem: Later): MusterError {
-  const what = `no license server answered (${problem.message})`;
-  return new MusterError(problem.milliseconds ? "busy" : "unreachable", what, "check the network; work goes on while there is a valid grant, and a program that runs tries again by itself", "", { cause: problem });
+function gaveUp(cause: Later, failures: Map<Address, Later>): MusterError {
+  const tried = [...failures].map(([{ transport, hostPort }, failure]) =>
+    `${transport}://${hostPort}${failure instanceof Silent ? "" : `: ${failure.message}`}`);
+  const answered = cause.milliseconds > 0 || [...failures.values()].some((failure) => failure instanceof NotServing);
+  const remedy = answered ? "try again in a minute, then ask the operator" : "check the network";
+  const code = cause.milliseconds > 0 ? "busy" : "unreachable";
+  return new MusterError(code, `no license server answered (${tried.join(", ")})`, remedy, "", { cause });
 }
 
 export const serverClock = (): MusterError =>

@@ -11,7 +11,7 @@ export interface Use {
   version?: number;
   /** `javascript`, `mobile`, `desktop`, `server`, … */
   edition?: string;
-  /** `browser`, `mobile`, `server`, `desktop` or `embedded`; left out: `browser` in pages, `server` in Node. */
+  /** `browser`, `mobile`, `server`, `desktop` or `embedded`; left out: that of the platform. */
   deployment?: string;
   /** Named features, such as `QR`. */
   modules?: string[];
@@ -69,6 +69,9 @@ export type Body = CheckIn | { kind: "report"; item: number; lines: Line[] } | {
 /** It uses no more than was set aside for it [SCAN-4]. */
 export const TERM_CREDIT = 1;
 
+/** A flag of Accepted: the quota of the report's item is used up. */
+export const QUOTA_USED = 1;
+
 /**
  * The bytes of a change. `challenge` is what NoStream answered to it, else 0. `position` is the ledger's, for the first report
  * on a connection.
@@ -85,9 +88,9 @@ export function encodeChange(id: number, at: Place, body: Body, challenge = 0n, 
 export const encodePing = (id: number): Bytes => pack([4, id]);
 
 /** The bytes of the question how a check-in would be decided. What the use leaves out fits any license. */
-export const encodeProbe = (id: number, uuid: Bytes, use: Use): Bytes => pack([6, id, uuid, 1, ...useFields(use)]);
+export const encodeProbe = (id: number, uuid: Bytes, use: Use): Bytes => pack([6, id, uuid, 1, ...fieldsOfUse(use)]);
 
-const useFields = (use: Use): Field[] => [
+const fieldsOfUse = (use: Use): Field[] => [
   use.product,
   use.version ?? 0,
   use.edition ?? "",
@@ -99,7 +102,7 @@ const useFields = (use: Use): Field[] => [
 ];
 
 const checkInFields = ({ use, bootClock, knownProof, deviceKey, position, label, terms, machine }: CheckIn, challenge: bigint): Field[] => [
-  ...useFields(use),
+  ...fieldsOfUse(use),
   bootClock,
   knownProof,
   challenge,
@@ -113,7 +116,7 @@ const checkInFields = ({ use, bootClock, knownProof, deviceKey, position, label,
 
 export type Answer = { id: number } & (
   | { kind: "granted"; sequence: number; stream: number; token: bigint; time: number; item: number; grant: Bytes; proof: Bytes; deviceKey: bigint; position: Bytes; labelMark: number; credit?: number }
-  | { kind: "accepted"; sequence: number; credit?: number }
+  | { kind: "accepted"; sequence: number; credit?: number; flags?: number }
   | { kind: "refused"; sequence: number; stream: number; token: bigint; code: number; item: number; itemName: string; labelMark?: number }
   | { kind: "out-of-step"; sequence: number }
   | { kind: "pong"; time: number }
@@ -137,7 +140,10 @@ function decodeAnswer(m: unknown[]): Answer {
         labelMark: m.length > 11 ? whole(11) : 0, credit: m.length > 12 ? whole(12) : undefined,
       };
     case 34:
-      return { kind: "accepted", id, sequence: whole(2), credit: m.length > 3 ? whole(3) : undefined };
+      return {
+        kind: "accepted", id, sequence: whole(2), credit: m.length > 3 ? whole(3) : undefined,
+        flags: m.length > 4 ? whole(4) : undefined,
+      };
     case 35:
       return {
         kind: "refused", id, sequence: whole(2), stream: whole(3), token: bigAt(m, 4), code: whole(5), item: whole(6), itemName: textAt(m, 7), labelMark: m.length > 8 ? whole(8) : 0,

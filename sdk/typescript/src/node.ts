@@ -26,7 +26,9 @@ export interface Options extends CommonOptions {
 export async function open(options: Options): Promise<Client> {
   const store = await openFolder(options.dir);
   try {
-    return await Client.start(options, { store, deployment: "server", bootClock: () => uptime() * 1000, machine: machineFacts(), turn: inTurn() });
+    return await Client.start(options, {
+      store, deployment: "server", bootClock: () => uptime() * 1000, machine: machineFacts(), turn: inTurn(), atExit,
+    });
   } catch (error) {
     await store.close();
     throw error;
@@ -38,11 +40,18 @@ export interface StartOptions extends CommonStartOptions {
   dir?: string;
 }
 
-const started = new Set<Client>();
+const exitWork = new Set<() => void>();
 
-function closeStarted(): void {
-  for (const client of started) void client.close();
-  started.clear();
+function atExit(work: () => void): () => void {
+  if (!process.listeners("beforeExit").includes(runExitWork)) process.once("beforeExit", runExitWork);
+  exitWork.add(work);
+  return () => void exitWork.delete(work);
+}
+
+function runExitWork(): void {
+  const all = [...exitWork];
+  exitWork.clear();
+  for (const work of all) work();
 }
 
 /**
@@ -59,8 +68,7 @@ export async function start(
   const opener = async (common: CommonOptions) =>
     open({ ...common, dir: dir ?? (await makeDefaultFolder(licenseKey, product)) });
   const client = await startWith(opener, licenseKey, vendorKey, product, { label, ...options });
-  if (started.size === 0) process.once("beforeExit", closeStarted);
-  started.add(client);
+  atExit(() => void client.close());
   return client;
 }
 

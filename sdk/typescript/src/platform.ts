@@ -1,4 +1,4 @@
-/** What differs between pages and Node. */
+/** What differs between pages, Node and React Native. */
 
 import type { Bytes } from "./bytes.js";
 import { newState, type State } from "./state.js";
@@ -29,6 +29,8 @@ export interface Platform {
   machine: string[];
   /** Runs work while no other tab does. Who is leaving waits for no other tab. */
   turn<T>(work: () => Promise<T>, leaving: AbortSignal): Promise<T>;
+  /** Has work done when the program has nothing more to do, and returns a function that cancels it. */
+  atExit?: (work: () => void) => () => void;
 }
 
 /** Keeps the state in memory: for windows that may not store anything, and for tests. */

@@ -1,7 +1,10 @@
 /** What applications import, on every platform. */
 
+export type { CallOptions } from "./abort.js";
+export type { Adder } from "./adder.js";
 export type { Client } from "./client.js";
 export { type Code, MusterError } from "./errors.js";
+export type { EventKind, LicenseEvent } from "./events.js";
 export type { Grant } from "./grant.js";
 export type { ChargeWay, Use } from "./messages.js";
 export type { CheckOptions } from "./check.js";

@@ -33,6 +33,8 @@ export interface License {
   item: number;
   /** The operator has freed the seat: the grant lasts on, but the device has to ask for another one at once. */
   freed?: boolean;
+  /** The seat was freed, and the server refused another one. */
+  lost?: boolean;
 }
 
 export interface State {
@@ -87,7 +89,7 @@ const NO_LICENSE: License = { of: "", grant: new Uint8Array(0), proof: new Uint8
 const LICENSES_MAX = 16;
 
 /** The license of an application. One that has none yet works on under the newest of this device, if that allows it. */
-export const licenseOf = ({ licenses = [] }: State, of: string): License => licenses.find((l) => l.of === of) ?? licenses.at(-1) ?? NO_LICENSE;
+export const licenseOf = ({ licenses = [] }: State, of: string): License => licenses.find((l) => l.of === of) ?? licenses[licenses.length - 1] ?? NO_LICENSE;
 
 export const hasLicense = ({ licenses = [] }: State, of: string): boolean => licenses.some((l) => l.of === of);
 
@@ -95,14 +97,14 @@ export function keepLicense(s: State, license: License): void {
   s.licenses = [...(s.licenses ?? []).filter((l) => l.of !== license.of), license].slice(-LICENSES_MAX);
 }
 
-/** The device has no seat of an item any more. */
-export function loseSeat(s: State, item: number): void {
-  for (const l of s.licenses ?? []) if (l.item === item) l.grant = NO_LICENSE.grant;
+/** The device has no seat of an item any more. `lost`: it did not give the seat back by itself. */
+export function loseSeat(s: State, item: number, lost = false): void {
+  for (const l of s.licenses ?? []) if (l.item === item) [l.grant, l.freed, l.lost] = [NO_LICENSE.grant, false, lost];
 }
 
 /** The operator has freed the device's seat of an item. */
 export function seatFreed(s: State, item: number): void {
-  for (const l of s.licenses ?? []) if (l.item === item) l.freed = true;
+  for (const l of s.licenses ?? []) if (l.item === item && l.grant.length > 0) l.freed = true;
 }
 
 /** Notes what is set aside of an item now; undefined: nothing new. */
@@ -131,7 +133,8 @@ export const unsent = (s: State, item?: number): number =>
     .filter((line) => item === undefined || line.item === item)
     .reduce((sum, line) => sum + line.count, 0);
 
-const COUNT_MAX = 2 ** 30;
+/** The most uses in one line of a report. */
+export const COUNT_MAX = 2 ** 30;
 const LINES_MAX = 64; // of a report
 const CLONE = 151;
 
@@ -191,7 +194,7 @@ export function next(s: State, ask: () => CheckIn): Sending | undefined {
   const change = s.changes[0] as Change;
   const fresh = !change.sent;
   change.sent = true;
-  return { change: structuredClone(change), place: placeOf(s, change), fresh, made };
+  return { change: { ...change }, place: placeOf(s, change), fresh, made };
 }
 
 export function placeOf(s: State, { number, tag, anew }: Change): Place {

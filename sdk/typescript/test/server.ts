@@ -38,14 +38,15 @@ export class Server {
 
   private constructor(readonly port: number) {}
 
-  static async start(): Promise<Server> {
+  /** @param items more lines for the license */
+  static async start(items = ""): Promise<Server> {
     if (!existsSync(join(BIN, "muster"))) throw new Error("there is no server to test against: run make build first");
     const server = new Server(await freePort());
     const file = (name: string) => join(server.home, name);
     server.vendor("keygen", "--vendor", "Acme Inc", "--out", file("acme.key"));
     server.vendorKey = readFileSync(file("acme.key.pub"), "utf8");
     await server.run();
-    writeFileSync(file("license.yaml"), LICENSE);
+    writeFileSync(file("license.yaml"), LICENSE + items);
     server.vendor("draft", "--key", file("acme.key"), "--from", file("license.yaml"), "-o", file("draft.lic"));
     server.vendor("activate", "--key", file("acme.key"), "--uuid", server.cli("status")["uuid"], file("draft.lic"), "-o", file("acme.lic"));
     server.cli("import", file("acme.lic"), "--new-project", "Pages");

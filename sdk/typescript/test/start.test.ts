@@ -37,6 +37,12 @@ test("the end of the program sends for all clients, and each product is one devi
   expect(readdirSync(join(home, ".local/state/muster"))).toHaveLength(2);
 });
 
+test("the end of the program stores the sums of an adder, and does not wait for its interval", async () => {
+  const before = server.uses("scans");
+  await run(newHome(), `await (await begin("DBR")).adder(86_400_000).add("QR", 5);`);
+  expect(server.uses("scans") - before).toBe(5);
+});
+
 test("a home that can't be written to is an error with a remedy", async () => {
   const file = join(newHome(), "file"); // not even root can make a folder below it
   writeFileSync(file, "");

@@ -1,0 +1,80 @@
+/** Keeps the state as one text in a key-value storage of the app. */
+
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { type Bytes, hex } from "../bytes.js";
+import { decodeState, encodeState } from "../encoding.js";
+import { MusterError } from "../errors.js";
+import { inTurn, type Store } from "../platform.js";
+import { newState, type State } from "../state.js";
+
+/** Texts by key, as `expo-sqlite/kv-store` and AsyncStorage keep them. Only one process may use it for muster. */
+export interface KeyValueStorage {
+  /** Null or undefined for a key that was never set. It throws if it can't read. */
+  getItem(key: string): Promise<string | null | undefined> | string | null | undefined;
+  /** Replaces the text as a whole. A count is as durable as the text is when this has finished. */
+  setItem(key: string, value: string): unknown;
+}
+
+/** Shared by all clients: an app may start twice, as it does at each Fast Refresh. */
+const turn = inTurn();
+
+export class KeyValueStore implements Store {
+  readonly keeps = true;
+  /** What this client read or wrote last: it comes back when the app clears its storage. */
+  #last: string | undefined;
+
+  /** @param uuid that of a new device; the default is a random one */
+  constructor(readonly storage: KeyValueStorage, readonly key: string, readonly uuid?: Bytes) {
+    if (typeof storage?.getItem !== "function" || typeof storage.setItem !== "function") {
+      throw new TypeError("the option storage is missing: give an object with getItem and setItem");
+    }
+  }
+
+  update<T>(change: (state: State) => T): Promise<T> {
+    return turn(async () => {
+      const state = (await this.#read()) ?? newState(this.uuid);
+      const result = change(state);
+      const text = hex(encodeState(state));
+      await this.#ask("store", () => this.storage.setItem(this.key, text));
+      this.#last = text;
+      return result;
+    });
+  }
+
+  async load(): Promise<State> {
+    return (await turn(() => this.#read())) ?? this.update((state) => state);
+  }
+
+  close(): Promise<void> {
+    return turn(async () => undefined);
+  }
+
+  async #read(): Promise<State | undefined> {
+    const text = (await this.#ask("read", () => this.storage.getItem(this.key))) ?? this.#last;
+    if (text === undefined) return undefined;
+    const state = parse(text);
+    if (!state) {
+      const remedy = "remove it to start as a new device; usage in it that was not sent is lost";
+      throw new MusterError("not-kept", `the stored item "${this.key}" is damaged, or of a later version`, remedy);
+    }
+    this.#last = text;
+    return state;
+  }
+
+  async #ask<T>(verb: string, call: () => T | Promise<T>): Promise<T> {
+    try {
+      return await call();
+    } catch (cause) {
+      const remedy = "free some space on the device, then try again";
+      throw new MusterError("not-kept", `the app could not ${verb} the license state`, remedy, "", { cause });
+    }
+  }
+}
+
+function parse(text: string): State | undefined {
+  try {
+    return decodeState(hexToBytes(text));
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * muster for React Native: `start` a client with a storage of the app, and count. Or `open` one, and check in yourself.
+ */
+
+import "./mobile/globals.js";
+import { sha256 } from "@noble/hashes/sha2.js";
+import { AppState } from "react-native";
+import { type Bytes, hex, utf8 } from "./bytes.js";
+import { type CheckOptions as CommonCheckOptions, checkBy, type Way } from "./check.js";
+import { Client, type Options as CommonOptions } from "./client.js";
+import type { Diagnosis } from "./diagnosis.js";
+import { parseLicenseKey } from "./licensekey.js";
+import { checkGlobals } from "./mobile/globals.js";
+import { type KeyValueStorage, KeyValueStore } from "./mobile/storage.js";
+import { inTurn } from "./platform.js";
+import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
+
+export * from "./public.js";
+export type { KeyValueStorage };
+
+export interface AppOptions {
+  /** Where the license state is kept. */
+  storage: KeyValueStorage;
+  /** The bundle id on iOS, the application id on Android. A project may allow only certain ones. */
+  applicationId?: string;
+  /**
+   * An id of this phone that others can't guess, such as `identifierForVendor` or `ANDROID_ID`. The phone keeps its
+   * seat then as long as the id stays, and a backup on another phone is another device. The server gets a hash of it.
+   */
+  deviceId?: string;
+  /**
+   * Milliseconds since the phone started, sleep included, from a native module. Without it, people can make a grant
+   * last longer offline by setting the clock back while the app is not running.
+   */
+  bootClock?: () => number;
+}
+
+export interface Options extends CommonOptions, AppOptions {}
+export interface StartOptions extends CommonStartOptions, AppOptions {}
+export interface CheckOptions extends CommonCheckOptions, Pick<AppOptions, "applicationId"> {}
+
+/**
+ * Licenses an app in one call. It checks in unless a stored grant is valid, renews and sends while the app runs, and
+ * sends what waits when the app leaves the screen.
+ */
+export async function start(
+  licenseKey: string,
+  vendorKey: string | string[],
+  product: string,
+  options: StartOptions,
+): Promise<Client> {
+  const { storage, applicationId, deviceId, bootClock, ...common } = { ...options };
+  const opener = (opened: CommonOptions) => open({ ...opened, storage, applicationId, deviceId, bootClock });
+  return startWith(opener, licenseKey, vendorKey, product, common);
+}
+
+/** Opens the license state of a product and a project. It does not wait for a server. */
+export async function open(options: Options): Promise<Client> {
+  checkGlobals();
+  const { applicationId, bootClock = () => 0 } = options;
+  const booted = bootClock();
+  if (!Number.isFinite(booted) || booted < 0) {
+    throw new TypeError(`bootClock returned ${booted}: it has to return a number of milliseconds, without a promise`);
+  }
+  const use = { validation: applicationId, ...options.use };
+  const platform = { store: storeOf(options), deployment: "mobile", bootClock, machine: [], turn: inTurn() };
+  const client = await Client.start({ ...options, use }, platform);
+  const subscription = AppState.addEventListener("change", (state) => {
+    // In the background, timers may stand still at once.
+    if (state === "background") void client.send().catch(() => undefined); // it is `problem` in any case
+    else if (state === "active") client.wake();
+  });
+  const close = client.close.bind(client);
+  client.close = (wait) => {
+    subscription.remove();
+    return close(wait);
+  };
+  return client;
+}
+
+/** The key does not depend on addresses or passwords, so the device stays the same when they change. */
+function storeOf({ storage, licenseKey, use, deviceId }: Options): KeyValueStore {
+  const { organization, project } = parseLicenseKey(licenseKey);
+  const uuid = deviceId ? (sha256(utf8(`muster device v1\0${deviceId}`)).slice(0, 16) as Bytes) : undefined;
+  const owner = [use.product, organization, project, uuid ? hex(uuid) : ""].join("\0");
+  return new KeyValueStore(storage, `muster-${hex(sha256(utf8(owner))).slice(0, 16)}`, uuid);
+}
+
+/** React Native does not tell an app why a request has failed. */
+const appWay: Way = {
+  steps: () => ["http"],
+  fault: (_, { transport, hostPort }) => ({
+    name: "http",
+    what: `${hostPort} can't be reached from this app`,
+    remedy: transport === "http"
+      ? "check the network, and ask the operator for an https address: phones refuse plain http by default"
+      : "check the network, and that the phone trusts the server's certificate",
+  }),
+};
+
+/**
+ * Tests each address of a license key step by step. It takes no seat and counts nothing. A failed step is no error.
+ */
+export async function check(licenseKey: string, { applicationId, ...options }: CheckOptions = {}): Promise<Diagnosis> {
+  checkGlobals();
+  return checkBy(appWay, licenseKey, { deployment: "mobile", validation: applicationId, ...options });
+}

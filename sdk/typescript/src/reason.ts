@@ -1,0 +1,81 @@
+/** Why a client is not valid, and errors worded for the situation of the device. */
+
+import { MusterError } from "./errors.js";
+import type { Grant } from "./grant.js";
+import { sameMachine } from "./machine.js";
+import type { ChargeWay } from "./messages.js";
+
+/** What decides whether an application may work. */
+export interface Standing {
+  grant: Grant | undefined;
+  /** The operator freed the seat, and the server gave no other. */
+  seatLost: boolean;
+  /** Milliseconds by the server's clock. */
+  now: number;
+  left: number;
+  /** Mark of this machine. */
+  machine: bigint;
+}
+
+export const [EXPIRED, LIMIT_EXCEEDED] = [111, 120];
+const DAY_MS = 86_400_000;
+const CONNECT = "connect to the license server";
+const RENEW = "have the operator import a renewed license file";
+
+/** The last day of what ends at a moment, with the time where that is not midnight. */
+export function lastDay(end: Date): string {
+  if (end.getTime() % DAY_MS === 0) return `${new Date(end.getTime() - 1).toISOString().slice(0, 10)} UTC`;
+  return `${end.toISOString().slice(0, 10)} at ${end.toISOString().slice(11, 19)} UTC`;
+}
+
+/** Says that the license is over, with its days of grace; undefined while it is not. */
+function licenseEnd({ expires, graceUntil }: Grant, now: number): string | undefined {
+  return expires && graceUntil && now >= graceUntil.getTime() ? `the license ended on ${lastDay(expires)}` : undefined;
+}
+
+export const noGrant = (seatLost: boolean): MusterError =>
+  seatLost
+    ? new MusterError("no-license", "the operator freed this device's seat", "ask the operator for another seat")
+    : new MusterError("no-license", "this device has no grant", "check in first");
+
+export const creditUsed = (item: string): MusterError =>
+  new MusterError("credit", "the device has used all that was set aside for it", CONNECT, item);
+
+export function grantOver(grant: Grant, now: number): MusterError {
+  const ended = licenseEnd(grant, now);
+  if (ended) return new MusterError("grant-over", ended, RENEW, grant.item);
+  return new MusterError("grant-over", `the grant ended on ${lastDay(grant.activeUntil)}`, CONNECT, grant.item);
+}
+
+/** Undefined while the application may work. */
+export function reasonOf({ grant, seatLost, now, left, machine }: Standing): MusterError | undefined {
+  if (!grant) return noGrant(seatLost);
+  if (!sameMachine(grant.machine, machine)) {
+    return new MusterError("copied", "the grant was given to another machine", CONNECT, grant.item);
+  }
+  if (now >= grant.activeUntil.getTime()) return grantOver(grant, now);
+  return left > 0 ? undefined : creditUsed(grant.item);
+}
+
+/** Rewords the error of a contact by what the device knows. `asked` is the charge way that it asked for. */
+export function explain(error: MusterError, standing: Standing, asked?: ChargeWay): MusterError {
+  const { code, what, remedy, item, cause } = error;
+  const worded = (what: string, remedy: string) => new MusterError(code, what, remedy, item, { cause });
+  const { grant, now } = standing;
+  const known = grant?.item === item ? grant : undefined;
+  const way = known?.chargeWay ?? asked;
+  if (code === LIMIT_EXCEEDED && way) return worded(what, moreRoom(way));
+  const ended = known && licenseEnd(known, now);
+  if (code === EXPIRED && ended) return worded(ended, RENEW);
+  if ((code !== "unreachable" && code !== "busy") || !grant) return error;
+  const reason = reasonOf(standing);
+  if (reason) return worded(`${reason.what}, and ${what}`, remedy);
+  return worded(what, `${remedy}; work goes on while the grant is valid`);
+}
+
+function moreRoom(way: ChargeWay): string {
+  const larger = "get a larger quota from the vendor";
+  if (way === "scan" || way === "page" || way === "domain") return larger;
+  if (way.startsWith("concurrent-")) return `try again when fewer are at work, or ${larger}`;
+  return `have the operator free seats, or ${larger}`;
+}

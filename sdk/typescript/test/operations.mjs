@@ -1,0 +1,81 @@
+// The operations of a driver for the conformance suite, sdk/conformance, on any platform.
+
+/** The words of this SDK under the names of muster.h. Numbers are the server's codes. */
+const NAMES = {
+  "license-key": "BAD_LICENSE_KEY",
+  unreachable: "UNREACHABLE",
+  busy: "SERVER_BUSY",
+  "not-genuine": "NOT_GENUINE",
+  "server-clock": "SERVER_CLOCK",
+  "not-kept": "DISK_FAILED",
+  closed: "CLOSED",
+  "in-use": "TOO_MANY_PROCESSES",
+  "no-license": "NO_GRANT",
+  module: "NO_SUCH_MODULE",
+  credit: "CREDIT_USED",
+  "grant-over": "GRANT_OVER",
+  copied: "COPIED",
+};
+
+export async function microseconds(work) {
+  const began = performance.now();
+  await work();
+  return (performance.now() - began) * 1000;
+}
+
+let client;
+const events = [];
+
+/** Returns a function that answers a line. `open` opens a client in a directory; `more` are further operations. */
+export function answerer(open, more) {
+  const all = { ...operations, ...more, open: async (question) => void (client = await open(...optionsOf(question))) };
+  return async (line) => {
+    const question = JSON.parse(line);
+    try {
+      return JSON.stringify((await all[question.op](question)) ?? {});
+    } catch (error) {
+      return JSON.stringify({ error: codeOf(error, question.op), item: error.item ?? "", text: String(error.message) });
+    }
+  };
+}
+
+function optionsOf({ op, directory, licenseKey, vendorKey, modules = "", chargeWay, label, ...use }) {
+  use.modules = modules.split(",").filter(Boolean);
+  return [directory, { licenseKey, vendorKey, label, use: chargeWay ? { ...use, chargeWay } : use }];
+}
+
+function codeOf(error, op) {
+  if (error instanceof RangeError) return op === "open" ? "BAD_OPTION" : "BAD_COUNT";
+  return NAMES[error.code] ?? error.code ?? "INTERNAL";
+}
+
+const operations = {
+  async time({ module, count }) {
+    const times = [];
+    for (let i = 0; i < count; i++) times.push(await microseconds(() => client.add(module)));
+    return { nanoseconds: times.sort((a, b) => a - b)[count >> 1] * 1000 };
+  },
+  checkIn: async () => void (await client.checkIn()),
+  valid() {
+    const { reason } = client;
+    return reason ? { valid: 0, reason: NAMES[reason.code] } : { valid: 1 };
+  },
+  start() { // the background work runs by itself once there was a check-in
+    for (const kind of ["renewed", "in-grace", "ended", "used-up"]) client.on(kind, () => events.push(kind));
+    client.getGrant().catch(() => undefined);
+  },
+  events: () => ({ events: events.splice(0).join(",") }),
+  add: ({ module, count }) => client.add(module, count),
+  addCode: async ({ module, code }) => ({ counted: Number(await client.addCode(module, code)) }),
+  async adder({ module, count }) {
+    const adder = client.adder();
+    try {
+      for (let i = 0; i < count; i++) await adder.add(module);
+    } finally {
+      await adder.close();
+    }
+  },
+  send: () => client.send(),
+  release: () => client.release(),
+  close: () => client.close(),
+};
