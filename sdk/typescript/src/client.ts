@@ -165,9 +165,8 @@ export class Client {
    * Asks the server for a grant, and verifies it. A refusal is a MusterError with the server's code. After a failure
    * or an abort, the background work goes on asking.
    */
-  async checkIn({ signal }: CallOptions = {}): Promise<Grant> {
-    throwIfAborted(signal);
-    this.#wanted = true;
+  checkIn({ signal }: CallOptions = {}): Promise<Grant> {
+    this.#wanted ||= !signal?.aborted;
     return this.#contact(() => this.#device.checkIn(), signal);
   }
 
@@ -258,11 +257,11 @@ export class Client {
   }
 
   /** Sends what is counted and gives the device's seat back. The grant ends then. When it fails before, the seat is kept, and renewed. */
-  async release({ signal }: CallOptions = {}): Promise<void> {
-    if (this.#adders.size > 0) await this.#flush();
+  release({ signal }: CallOptions = {}): Promise<void> {
     const wanted = this.#wanted;
     this.#wanted = false;
-    return this.#contact(() => this.#device.release(), signal).catch((error: unknown) => {
+    const release = () => this.#device.release();
+    return this.#flush().then(() => this.#contact(release, signal)).catch((error: unknown) => {
       if (this.grant) this.#wanted ||= wanted;
       throw error;
     });

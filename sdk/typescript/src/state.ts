@@ -89,7 +89,8 @@ const NO_LICENSE: License = { of: "", grant: new Uint8Array(0), proof: new Uint8
 const LICENSES_MAX = 16;
 
 /** The license of an application. One that has none yet works on under the newest of this device, if that allows it. */
-export const licenseOf = ({ licenses = [] }: State, of: string): License => licenses.find((l) => l.of === of) ?? licenses[licenses.length - 1] ?? NO_LICENSE;
+export const licenseOf = ({ licenses = [] }: State, of: string): License =>
+  licenses.find((l) => l.of === of) ?? licenses[licenses.length - 1] ?? NO_LICENSE;
 
 export const hasLicense = ({ licenses = [] }: State, of: string): boolean => licenses.some((l) => l.of === of);
 

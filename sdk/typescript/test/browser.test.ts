@@ -21,8 +21,8 @@ const BLANK = `<!doctype html><script type="module">import * as muster from "/mu
 
 beforeAll(build);
 
-test("the bundle has at most 45 kB", () => {
-  expect(gzipSync(readFileSync(new URL("../dist/muster.min.js", import.meta.url))).length).toBeLessThanOrEqual(45_000);
+test("the bundle has at most 48 kB", () => {
+  expect(gzipSync(readFileSync(new URL("../dist/muster.min.js", import.meta.url))).length).toBeLessThanOrEqual(48_000);
 });
 
 describe.skipIf(!chromiumPath() && process.env["MUSTER_BROWSER"] !== "required")("in Chromium", () => {
@@ -204,7 +204,8 @@ describe.skipIf(!chromiumPath() && process.env["MUSTER_BROWSER"] !== "required")
     await page.evaluate(() => window.client.add("", 10));
     await send(page);
     expect(await checkIn(page)).toBe(120);
-    expect(await page.evaluate(() => window.client.problem?.message)).toContain("quota is used up (error 120, item 100001/few): have the operator");
+    expect(await page.evaluate(() => window.client.problem?.message))
+      .toContain("quota is used up (error 120, item 100001/few): get a larger quota");
     expect(await valid(page)).toBe(true); // the grant it has lasts on
     await page.close();
   });

@@ -63,7 +63,7 @@ test("every answer is read as Go meant it", async () => {
     const all = {
       id: a.ID, sequence: a.Seq, stream: a.Stream, token: a.Token, time: a.Time, code: a.Code, item: a.Item, itemName: Buffer.from(a.ItemName).toString(),
       grant: a.Grant, proof: a.Certificate, milliseconds: a.RetryAfter, challenge: a.Challenge, deviceKey: a.DeviceKey, position: a.Position, labelMark: a.LabelMark,
-      credit: a.Limited ? a.Credit : undefined,
+      credit: a.Limited ? a.Credit : undefined, flags: undefined,
     };
     const [{ kind, ...read } = { kind: "none" }] = decodeAnswers(openAnswers(sessionOf(k), reply!));
     expect([KINDS[a.Kind - 33], all]).toMatchObject([kind, read]);

@@ -70,7 +70,8 @@ describe("requests", () => {
 });
 
 describe("answers", () => {
-  for (const { name, fields, message } of vector("answers")) {
+  const flagged = vector("flags").filter(({ fields }: any) => fields.type === 34); // this SDK asks for no receipts
+  for (const { name, fields, message } of [...vector("answers"), ...flagged]) {
     test(name, () => {
       const [answer] = decodeAnswers(bytes(message));
       const read = Object.fromEntries(Object.entries(answer ?? {}).map(([k, v]) => [
