@@ -15,7 +15,7 @@ SHELL   := /bin/bash -o pipefail
 # What the next release is called: the newest version of the changelog.
 RELEASE  ?= $(shell sed -n 's/^## \[\([0-9][0-9.]*\)\].*/\1/p' CHANGELOG.md | head -1)
 
-.PHONY: compare outages faults help build demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript release keep cross sdk-c sdk-java sdk-dotnet sdk-tutorial conformance
+.PHONY: compare outages faults help build demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native release keep cross sdk-c sdk-java sdk-dotnet sdk-tutorial conformance
 
 help:
 	@grep -E '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 10
@@ -94,7 +94,7 @@ compare: build ## measure what requests cost the server, beside that of another 
 
 sdks: build ## build and test the SDKs that this machine has tools for
 	@builds=$$(mktemp -d) && trap 'rm -rf "$$builds"' EXIT && LIBMUSTER_BUILDS=$$builds \
-	  $(MAKE) --no-print-directory sdk-c sdk-python sdk-java sdk-dotnet sdk-typescript sdk-tutorial conformance
+	  $(MAKE) --no-print-directory sdk-c sdk-python sdk-java sdk-dotnet sdk-typescript sdk-react-native sdk-tutorial conformance
 
 # What is missing is said; SDKS=required makes it a failure.
 SDKS ?=
@@ -119,6 +119,11 @@ sdk-dotnet:
 sdk-typescript:
 	@cd sdk/typescript && if node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2>/dev/null && command -v npm >/dev/null; \
 	  then npm ci --silent --prefer-offline && npm test; else $(call skip,TypeScript: it needs Node 20 or newer with npm); fi
+
+sdk-react-native:
+	@if test "$$($(GO) env GOHOSTARCH) $$(command -v npm jsc | wc -l)" = 'amd64 2'; \
+	  then $(GO) test -count=1 -tags engines ./sdk/react-native; \
+	  else $(call skip,React Native: it needs amd64 with npm and the Debian package libjavascriptcoregtk-4.0-bin); fi
 
 sdk-tutorial: build # "License your first application" in every language, from the packages of a release
 	@if test "$$($(GO) env GOHOSTARCH) $$(command -v g++ javac mvn mcs nunit-console npm zip unzip | wc -l)" = 'amd64 8'; \

@@ -5,6 +5,7 @@ package main
 import (
 	"cmp"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -263,6 +264,9 @@ func (w *world) elsewhere(directory string, options ...any) *device {
 // otherMachine: offline, a copied directory licenses no other machine, and the server takes
 // it for a copy. The original goes on. [CLI-13]
 func otherMachine(w *world) {
+	if w.sdk.phone {
+		panic(cannot{errors.New("an app can't read what tells one phone from another")})
+	}
 	project, err := w.server.Import("1005", testserver.Item("bound", "Bound", "device-yearly", "5",
 		license.Field{Name: "Machine", Value: "bound"}, license.Field{Name: "FreeCap", Value: "0"}))
 	must(err)
@@ -422,14 +426,19 @@ func credit(w *world) {
 	w.network.set(0, true)
 	d.do("add", "module", "", "count", 15)
 	d.refused("CREDIT_USED", "add", "module", "", "count", 6)
-	second := open("d") // another process of the device: both share what is left
+	second := d
+	if !w.sdk.phone {
+		second = open("d") // another process of the device: both share what is left
+	}
 	if !second.valid() {
 		fail("a second process has nothing of what was set aside for the device")
 	}
 	second.do("add", "module", "", "count", 3)
 	d.refused("CREDIT_USED", "add", "module", "", "count", 3)
 	d.do("add", "module", "", "count", 2)
-	second.end()
+	if second != d {
+		second.end()
+	}
 	d.end()
 	if d = open("d"); d.valid() {
 		fail("the next run may use more than was set aside")
@@ -515,7 +524,8 @@ func everyModule(w *world) {
 }
 
 func unicode(w *world) {
-	w.edit(catalog.ProjectEdit{Validation: &catalog.Validation{Processes: []string{"Zähler-計数"}}})
+	names := []string{"Zähler-計数"}
+	w.edit(catalog.ProjectEdit{Validation: &catalog.Validation{Processes: names, Applications: names}})
 	d := w.device("Größe 漢字 🙂", "validation", "Zähler-計数")
 	d.do("open")
 	d.do("checkIn")
@@ -566,9 +576,9 @@ func limits(w *world) {
 		all = append(all, next)
 	}
 	next := w.device("d")
-	if w.sdk.processes > 0 {
+	if w.sdk.processes > 0 && !w.sdk.phone {
 		next.refused("TOO_MANY_PROCESSES", "open")
-	} else {
+	} else if w.sdk.processes == 0 {
 		next.do("open")
 		next.do("close")
 	}

@@ -22,6 +22,9 @@
 // are left out. "error" is a code's name in muster.h, or its number. When the standard input
 // ends, the driver ends. The suite also ends it by kill -9.
 //
+// A driver for phones answers "phone": 1 and "processes": 1 to "sdk". It gets no second process in a directory, and
+// the case of another machine is absent.
+//
 // A driver that answers "version": 2 to "sdk" knows more. For other drivers, the cases of features.go are absent.
 //
 //	{"op": "valid"}                      {"valid": 0, "reason": "CREDIT_USED"}

@@ -153,7 +153,7 @@ func introduce(line string) (sdk, error) {
 		return sdk{}, fmt.Errorf("the driver %q: %w\n%s", line, err, d.stderr.String())
 	}
 	version, _ := answer["version"].(float64)
-	return sdk{name, line, int(processes), int(version)}, d.quit()
+	return sdk{name, line, int(processes), int(version), answer["phone"] == 1.0}, d.quit()
 }
 
 func runCase(of sdk, f func(*world)) (err error) {
@@ -280,7 +280,7 @@ func (s *suite) table() string {
 // own are the SDKs of this repository. Each has a script driver.sh in its folder of sdk/
 // that builds its driver in a directory, and says on its last line how to start it. A
 // script that ends with 3 lacks a tool, and says which.
-var own = []string{"go", "c", "python", "java", "dotnet", "typescript"}
+var own = []string{"go", "c", "python", "java", "dotnet", "typescript", "react-native"}
 
 const exitMissing = 3
 

@@ -34,6 +34,7 @@ type sdk struct {
 	line      string // starts its driver
 	processes int    // that may share a directory; 0: any number
 	version   int    // of its driver, see doc.go
+	phone     bool   // an app is one process, and knows nothing of the machine
 }
 
 // failure ends a case: the SDK does something else than it should.

@@ -31,6 +31,7 @@ const { outputFiles } = await build({
 // The profile "default" is the one for JavaScriptCore and for a Hermes without classes, such as 0.12.
 const options = { unstable_transformProfile: "default", enableBabelRuntime: false, dev: false };
 const { code } = transformSync(outputFiles[0].text, {
-  cwd: here, filename: out, babelrc: false, configFile: false, presets: [["module:@react-native/babel-preset", options]],
+  cwd: here, filename: out, babelrc: false, configFile: false,
+  presets: [["module:@react-native/babel-preset", options]],
 });
 writeFileSync(out, code);

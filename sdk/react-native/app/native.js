@@ -22,8 +22,9 @@ export function begin(name, fields, done) {
 
 export const cancel = (id) => waiting.delete(id) && tell("cancel", { id });
 
-const ask = (name, fields) =>
-  new Promise((done, fail) => begin(name, fields, ({ value, error }) => (error ? fail(new Error(error)) : done(value))));
+const ask = (name, fields) => new Promise((done, fail) => {
+  begin(name, fields, ({ value, error }) => (error ? fail(new Error(error)) : done(value)));
+});
 
 globalThis.receive = (answer) => {
   if (pool.length < 4096) pool += answer.random;
