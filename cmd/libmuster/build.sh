@@ -1,30 +1,39 @@
 #!/bin/sh
-# build.sh OUT [linux/amd64 | linux/arm64 | windows/amd64]: the library, muster.h and licenses, in OUT.
-# Linux: libmuster.so.1, its link libmuster.so, and libmuster.a; Windows: muster.dll and its import library.
-# Cross compilers are Debian's: gcc-aarch64-linux-gnu, gcc-mingw-w64-x86-64.
+# build.sh OUT [PLATFORM]: the library, muster.h and licenses, in OUT. The default is this machine.
+#   linux/amd64, linux/arm64   libmuster.so.1, its link libmuster.so, and libmuster.a
+#   musl/amd64, musl/arm64     the same for Linux with musl, such as Alpine
+#   darwin/amd64, darwin/arm64 libmuster.1.dylib and its link libmuster.dylib
+#   windows/amd64              muster.dll and its import library
+# Cross compilers are Debian's gcc-aarch64-linux-gnu and gcc-mingw-w64-x86-64. For musl and macOS it is zig, as
+# python-zig of the PyPI package ziglang; ZIG names another command.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 go=${GO:-go}
 mkdir -p "$1"
 out=$(cd "$1" && pwd)
 platform=${2:-$($go env GOHOSTOS)/$($go env GOHOSTARCH)}
-export CGO_ENABLED=1 GOOS="${platform%/*}" GOARCH="${platform#*/}"
+system=${platform%/*}
+export CGO_ENABLED=1 GOOS="$system" GOARCH="${platform#*/}"
+processor=$(echo "$GOARCH" | sed 's/amd64/x86_64/; s/arm64/aarch64/')
 cross=
 if [ "$platform" != "$($go env GOHOSTOS)/$($go env GOHOSTARCH)" ]; then
   case $platform in
-    linux/amd64) cross=x86_64-linux-gnu- ;;
-    linux/arm64) cross=aarch64-linux-gnu- ;;
-    windows/amd64) cross=x86_64-w64-mingw32- ;;
+    linux/amd64 | linux/arm64) cross=$processor-linux-gnu- CC=${cross}gcc ;;
+    windows/amd64) cross=x86_64-w64-mingw32- CC=${cross}gcc ;;
+    musl/amd64 | musl/arm64)
+      cross=$processor-linux-gnu- GOOS=linux CC="${ZIG:-python-zig} cc -target $processor-linux-musl"
+      ;;
+    darwin/amd64 | darwin/arm64) CC="${ZIG:-python-zig} cc -target $processor-macos.13.0" ;;
     *) echo "build.sh: $platform is no platform of the library" >&2; exit 2 ;;
   esac
-  export CC="${cross}gcc"
+  export CC
 fi
 
 version=${VERSION:-$(git -C "$here" describe --tags --always --dirty 2>/dev/null || echo unknown)}
 
 # LIBMUSTER_BUILDS names a directory in which a caller that needs the library several times has it built once.
 if [ -n "${LIBMUSTER_BUILDS-}" ]; then
-  kept=$LIBMUSTER_BUILDS/$GOOS-$GOARCH-$version
+  kept=$LIBMUSTER_BUILDS/$system-$GOARCH-$version
   if [ ! -d "$kept" ]; then
     fresh=$(mktemp -d "$kept.XXXXXX")
     LIBMUSTER_BUILDS='' "$here/build.sh" "$fresh" "$platform"
@@ -36,12 +45,40 @@ fi
 # The runtime does not send signals to threads (SIGURG, to preempt): the host's own would be
 # woken from their waits. Names come from DNS and /etc/hosts, without libresolv.
 flags="-s -w -X runtime.godebugDefault=asyncpreemptoff=1 -X muster/internal/build.version=$version"
+tags=netgo,osusergo,nethttpomithttp2
 build() { # MODE FILE EXTLDFLAGS
-  (cd "$here" && $go build -trimpath -buildvcs=false -tags netgo,osusergo,nethttpomithttp2 -buildmode="$1" \
+  (cd "$here" && $go build -trimpath -buildvcs=false -tags "$tags" -buildmode="$1" \
     -ldflags "$flags -extldflags '$3'" -o "$out/$2" .)
 }
 
-case $GOOS in
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+archive() { # INPUT...: libmuster.a with one object, $work/muster.o, in which only muster_* can be seen
+  "${cross}ld" -r --whole-archive "$@" -o "$work/muster.o"
+  "${cross}objcopy" --wildcard --keep-global-symbol='muster_*' "$work/muster.o"
+  rm -f "$out/libmuster.a"
+  "${cross}ar" rcs "$out/libmuster.a" "$work/muster.o"
+  rm "$out/whole.a" "$out/whole.h"
+}
+
+stub() { # FILE LIBRARY: stands for a library of macOS at link time, with the functions that Go takes from it
+  symbols=$(cd "$($go env GOROOT)/src" && cat crypto/x509/internal/macos/*.go internal/syscall/unix/*_darwin.go |
+    awk -v library="\"$2\"" '/^..go:cgo_import_dynamic/ && $4 == library { print "_" $3 }' | paste -sd,)
+  mkdir -p "$(dirname "$work/$1")"
+  cat >"$work/$1" <<TBD
+--- !tapi-tbd
+tbd-version: 4
+targets: [ x86_64-macos, arm64-macos ]
+install-name: '$2'
+exports:
+  - targets: [ x86_64-macos, arm64-macos ]
+    symbols: [ $symbols ]
+...
+TBD
+}
+
+case $system in
   linux)
     # Before glibc 2.34, threads and dlopen were libraries of their own.
     libraries=$("${CC:-gcc}" -print-file-name=libpthread.so.0)
@@ -50,19 +87,34 @@ case $GOOS in
       "-Wl,--version-script=$here/muster.map,-soname,libmuster.so.1,--no-as-needed,$libraries"
     ln -sf libmuster.so.1 "$out/libmuster.so"
     build c-archive whole.a ""
-    # One object, in which only muster_* can be seen.
-    "${cross}ld" -r --whole-archive "$out/whole.a" -o "$out/muster.o"
-    "${cross}objcopy" --wildcard --keep-global-symbol='muster_*' "$out/muster.o"
-    rm -f "$out/libmuster.a"
-    "${cross}ar" rcs "$out/libmuster.a" "$out/muster.o"
-    rm "$out/whole.a" "$out/muster.o" "$out/whole.h"
+    archive "$out/whole.a"
+    ;;
+  musl)
+    build c-archive whole.a ""
+    # musl/start.c starts the runtime, and says why.
+    (cd "$work" && "${cross}ar" x "$out/whole.a" go.o &&
+      "${cross}objcopy" --rename-section .init_array=muster_runtime go.o && "${cross}ar" r "$out/whole.a" go.o)
+    $CC -O2 -g0 -fPIC -c "$here/musl/start.c" -o "$work/start.o"
+    archive "$out/whole.a" "$work/start.o"
+    $CC -O2 -shared -s -Wl,--version-script="$here/muster.map",-soname,libmuster.so.1,-z,nodelete \
+      "$work/muster.o" -o "$out/libmuster.so.1"
+    ln -sf libmuster.so.1 "$out/libmuster.so"
+    ;;
+  darwin)
+    for name in CoreFoundation Security; do
+      stub "$name.framework/$name.tbd" "/System/Library/Frameworks/$name.framework/Versions/A/$name"
+    done
+    stub libresolv.tbd /usr/lib/libresolv.9.dylib
+    tags=osusergo,nethttpomithttp2 # only the system's resolver knows the names of a VPN
+    build c-shared libmuster.1.dylib "-F$work -L$work -Wl,-install_name,@rpath/libmuster.1.dylib"
+    ln -sf libmuster.1.dylib "$out/libmuster.dylib"
     ;;
   windows)
     # Go also shows its own side here, as core*.
     build c-shared muster.dll "-Wl,--out-implib,$out/libmuster.dll.a"
     ;;
 esac
-rm -f "$out/libmuster.so.h" "$out/libmuster.h" # Go's own, not for applications
+rm -f "$out/libmuster.so.h" "$out/libmuster.1.h" "$out/libmuster.h" # Go's own, not for applications
 cp "$here/muster.h" "$out/muster.h"
 
 # What an application has to ship beside it: the licenses of all code in the library.

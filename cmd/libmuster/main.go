@@ -1,4 +1,4 @@
-//go:build cgo && (linux || windows)
+//go:build cgo && (linux || windows || darwin)
 
 // Command libmuster is the Go SDK as a C library: muster.h says what it does. It is built
 // with -buildmode=c-shared or c-archive, see build.sh.
@@ -47,13 +47,13 @@ func init() {
 	log.SetOutput(stderr{})
 	log.SetFlags(0)
 	runtime.GOMAXPROCS(min(2, runtime.NumCPU()))
-	if runtime.GOOS == "windows" {
-		return // threads of the host call coreServe
-	}
 	for lane := range C.int32_t(C.MUSTER_LANES) {
 		go func() {
 			for {
 				r := C.muster_take(lane)
+				if r == nil {
+					return // on Windows and macOS, threads of the host call coreServe
+				}
 				if !waits(r) {
 					coreServe(r)
 					C.muster_done(r)

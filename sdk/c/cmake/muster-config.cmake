@@ -1,4 +1,4 @@
-# find_package(muster) defines muster::muster, the shared library, and muster::static.
+# find_package(muster) defines muster::muster, the shared library, and on Linux muster::static.
 get_filename_component(_muster "${CMAKE_CURRENT_LIST_DIR}/../../.." ABSOLUTE)
 find_package(Threads REQUIRED)
 
@@ -8,6 +8,9 @@ if(NOT TARGET muster::muster)
   if(WIN32)
     set_target_properties(muster::muster PROPERTIES
       IMPORTED_LOCATION "${_muster}/bin/muster.dll" IMPORTED_IMPLIB "${_muster}/lib/libmuster.dll.a")
+  elseif(APPLE)
+    set_target_properties(muster::muster PROPERTIES
+      IMPORTED_LOCATION "${_muster}/lib/libmuster.1.dylib" IMPORTED_SONAME "@rpath/libmuster.1.dylib")
   else()
     set_target_properties(muster::muster PROPERTIES
       IMPORTED_LOCATION "${_muster}/lib/libmuster.so.1" IMPORTED_SONAME "libmuster.so.1")
