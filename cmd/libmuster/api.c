@@ -9,6 +9,8 @@
 /* The sizes of the structures in version 1 of the interface. They may grow, and applications
  * that were built before go on. */
 enum { OPTIONS_FIRST = 96, ERROR_FIRST = 1416, GRANT_FIRST = 864, STATE_FIRST = 1104, DIAGNOSIS_FIRST = 17952 };
+enum { EVENT_FIRST = 280, COUNT_MAX = 1 << 30 };
+_Static_assert(sizeof(muster_event) >= EVENT_FIRST, "a structure has shrunk");
 _Static_assert(sizeof(muster_diagnosis) >= DIAGNOSIS_FIRST, "a structure has shrunk");
 _Static_assert(sizeof(muster_options) >= OPTIONS_FIRST && sizeof(muster_error) >= ERROR_FIRST, "a structure has shrunk");
 _Static_assert(sizeof(muster_grant) >= GRANT_FIRST && sizeof(muster_state) >= STATE_FIRST, "a structure has shrunk");
@@ -222,6 +224,95 @@ int32_t muster_get_grant(muster_client client, muster_grant *grant, muster_error
 int32_t muster_get_state(muster_client client, muster_state *state, muster_error *error) {
   muster_state full = {0};
   return read_into(OP_STATE, client, state, STATE_FIRST, &full, sizeof full, "muster_state", error);
+}
+
+int32_t muster_next_event(muster_client client, int64_t timeout_ms, muster_event *event, muster_error *error) {
+  struct muster_request r;
+  muster_event full = {0};
+  int32_t code = begin(&r, OP_EVENT, error);
+  if (code) return code;
+  if ((code = fits(event, EVENT_FIRST, sizeof full, "muster_event", &r.error))) return end(&r, code, error);
+  r.number = timeout_ms;
+  r.structure = &full;
+  if ((code = ask(&r, client, error)) == MUSTER_OK) give(event, &full);
+  return code;
+}
+
+/* add_code counts a code for a client or an adder. */
+static int32_t add_code(int32_t operation, uint64_t owner, const char *module, const void *bytes, size_t size,
+                        uint32_t *counted, muster_error *error) {
+  struct muster_request r;
+  if (counted) *counted = 0;
+  int32_t code = begin(&r, operation, error);
+  if (code) return code;
+  if ((!bytes && size) || size > PTRDIFF_MAX) {
+    code = fail(&r.error, MUSTER_NULL_ARGUMENT, "there is no code of this size", "pass the address and size of one");
+    return end(&r, code, error);
+  }
+  r.module = module;
+  r.structure = (void *)bytes;
+  r.size = size;
+  code = ask(&r, owner, error);
+  if (counted) *counted = r.yes;
+  return code;
+}
+
+int32_t muster_add_code(muster_client client, const char *module, const void *code, size_t size, uint32_t *counted,
+                        muster_error *error) {
+  return add_code(OP_ADD_CODE, client, module, code, size, counted, error);
+}
+
+int32_t muster_adder_add_code(muster_adder adder, const char *module, const void *code, size_t size,
+                              uint32_t *counted, muster_error *error) {
+  return add_code(OP_ADDER_ADD_CODE, adder, module, code, size, counted, error);
+}
+
+int32_t muster_adder_open(muster_client client, int64_t interval_ms, muster_adder *adder, muster_error *error) {
+  struct muster_request r;
+  if (adder) *adder = 0;
+  int32_t code = begin(&r, OP_ADDER_OPEN, error);
+  if (code) return code;
+  if (!adder) {
+    code = fail(&r.error, MUSTER_NULL_ARGUMENT, "the pointer to the adder is NULL", "pass the address of one");
+    return end(&r, code, error);
+  }
+  r.number = interval_ms;
+  if ((code = ask(&r, client, error))) return code;
+  *adder = (uint64_t)muster_forks() << 32 | r.client;
+  finish_at_exit();
+  return MUSTER_OK;
+}
+
+/* add_by_core is the first addition of an interval, or one that can't be made in a counter. */
+static int32_t add_by_core(muster_adder adder, const char *module, int64_t count, int lend, muster_error *error) {
+  struct muster_request r;
+  uint64_t word = 0;
+  int32_t code = begin(&r, OP_ADDER_ADD, error);
+  if (code) return code;
+  r.module = module;
+  r.number = count;
+  r.structure = lend ? muster_counter_claim(adder, module, &word) : NULL;
+  code = ask(&r, adder, error);
+  if (r.structure) muster_counter_settle(r.structure, word, (int)r.yes);
+  return code;
+}
+
+int32_t muster_adder_add(muster_adder adder, const char *module, int64_t count, muster_error *error) {
+  if (!module) module = "";
+  const int lend = adder && adder >> 32 == muster_forks() && count >= 1 && count <= COUNT_MAX;
+  const int sized = !error || (error->struct_size >= ERROR_FIRST && error->struct_size <= sizeof *error);
+  if (!lend || !sized || !muster_counter_add(adder, module, (uint64_t)count))
+    return add_by_core(adder, module, count, lend, error);
+  if (error) error->code = error->item[0] = error->text[0] = error->remedy[0] = 0;
+  return MUSTER_OK;
+}
+
+int32_t muster_adder_flush(muster_adder adder, muster_error *error) {
+  return simple(OP_ADDER_FLUSH, adder, 0, NULL, error);
+}
+
+int32_t muster_adder_close(muster_adder adder, muster_error *error) {
+  return simple(OP_ADDER_CLOSE, adder, 0, NULL, error);
 }
 
 #define NAME(code) \

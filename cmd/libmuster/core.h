@@ -6,7 +6,8 @@
 
 enum muster_operation {
   OP_VERSION, OP_OPEN, OP_CHECK_IN, OP_VALID, OP_ADD, OP_SEND, OP_START, OP_PROBLEM, OP_RELEASE, OP_CLOSE, OP_GRANT,
-  OP_MODULE, OP_STATE, OP_START_CLIENT, OP_FINISH, OP_CHECK
+  OP_MODULE, OP_STATE, OP_START_CLIENT, OP_FINISH, OP_CHECK, OP_EVENT, OP_ADD_CODE, OP_ADDER_OPEN, OP_ADDER_ADD,
+  OP_ADDER_ADD_CODE, OP_ADDER_FLUSH, OP_ADDER_CLOSE
 };
 
 /* A request lives on the stack of the thread that waits for it. Structures have their full
@@ -14,12 +15,13 @@ enum muster_operation {
 struct muster_request {
   int32_t operation;
   int32_t code;         /* the answer */
-  uint64_t client;      /* the Go side's number; OP_OPEN and OP_START_CLIENT answer it */
+  uint64_t client;      /* the Go side's number, also of an adder; what opens one answers it */
   int64_t number;       /* time-out, count or index */
   const char *module;   /* OP_ADD */
   char *text;           /* room for an answer */
-  size_t size;          /* of text */
-  void *structure;      /* muster_options, muster_grant or muster_state */
+  size_t size;          /* of text, or of a code */
+  void *structure;      /* one of muster.h, a muster_counter, or a code */
+  uint32_t yes;         /* the answer: a code was counted, or a counter attached */
   muster_diagnosis *diagnosis; /* OP_CHECK */
   muster_error error;
 
@@ -48,5 +50,20 @@ const struct muster_core *muster_core_load(const char **reason);
 
 /* muster_forks says how often this process was forked since the library was loaded. */
 uint32_t muster_forks(void);
+
+/* A sum of one adder and module that threads of the host add to; see counters.c. */
+enum { MUSTER_SUM_BITS = 40 };
+struct muster_counter {
+  uint64_t owner; /* the adder; 0: it is free */
+  uint64_t word;
+  uint32_t generation;
+  char module[256];
+};
+
+/* muster_counter_add returns 0 if the adder has no counter for the module. The caller then claims one, which
+ * may be NULL, offers it to the Go side with its addition, and settles it with the word of the claim. */
+int muster_counter_add(muster_adder adder, const char *module, uint64_t count);
+struct muster_counter *muster_counter_claim(muster_adder adder, const char *module, uint64_t *word);
+void muster_counter_settle(struct muster_counter *counter, uint64_t word, int attached);
 
 #endif

@@ -148,6 +148,16 @@ func TestStartClient(t *testing.T) {
 	}
 }
 
+// TestAdders: threads add while the sums are written again and again, a child is forked, and the program exits.
+func TestAdders(t *testing.T) {
+	s, dir := startServer(t), directory(t)
+	play(t, s, program(t, "adders"), dir)
+	play(t, s, program(t, "life"), "cost", dir, "1") // the next run sends what one has left
+	if uses, err := s.Uses("scans"); err != nil || uses != 8*500_000+300+2+7+1 {
+		t.Errorf("the server has counted %d; %v", uses, err)
+	}
+}
+
 // TestDeath: a host without handlers ends by its signals, as it would without the library.
 func TestDeath(t *testing.T) {
 	life, s := program(t, "life"), startServer(t)
@@ -183,7 +193,9 @@ func TestHeader(t *testing.T) {
 	}
 	said := map[string]string{}
 	for _, m := range regexp.MustCompile(`(?m)^  MUSTER_([A-Z0-9_]+) = (\d+)`).FindAllStringSubmatch(string(header), -1) {
-		said[m[2]] = m[1]
+		if !strings.HasPrefix(m[1], "EVENT_") {
+			said[m[2]] = m[1]
+		}
 	}
 	api, err := os.ReadFile("api.c")
 	if err != nil {

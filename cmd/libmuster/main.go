@@ -9,6 +9,7 @@
 //   - Threads of the host run no Go code (ask_linux.c), and signals for the process go to them
 //     alone (signals_linux.c).
 //   - After fork, a child gets an error, or a runtime of its own (fork_linux.c).
+//   - Adders count without a call to the Go side (counters.c).
 //   - Threads are few: two run Go code at a time, however many processors there are.
 //   - The runtime does not interrupt threads by signal (build.sh).
 package main
@@ -25,8 +26,10 @@ import (
 	"runtime"
 	"sync"
 	"syscall"
+	"time"
 	"unsafe"
 
+	"muster/client/spool"
 	"muster/internal/build"
 	"muster/license"
 	"muster/sdk/native"
@@ -77,7 +80,8 @@ func init() {
 func waits(r *C.struct_muster_request) bool {
 	switch r.operation {
 	case C.OP_OPEN, C.OP_STATE, C.OP_VALID, C.OP_CHECK_IN, C.OP_SEND, C.OP_RELEASE, C.OP_CLOSE,
-		C.OP_START_CLIENT, C.OP_FINISH, C.OP_CHECK:
+		C.OP_START_CLIENT, C.OP_FINISH, C.OP_CHECK, C.OP_EVENT, C.OP_ADD_CODE,
+		C.OP_ADDER_ADD, C.OP_ADDER_ADD_CODE, C.OP_ADDER_FLUSH, C.OP_ADDER_CLOSE:
 		return true
 	}
 	return false
@@ -128,7 +132,10 @@ func serve(r *C.struct_muster_request) *native.Fault {
 		return bad
 	case C.OP_START_CLIENT:
 		o := (*C.muster_options)(r.structure)
-		id, bad := native.Start(native.StartOptions{Options: options(o), NoLabel: o.no_label != 0, Quiet: o.quiet != 0})
+		id, bad := native.Start(native.StartOptions{
+			Options: options(o), NoLabel: o.no_label != 0, Quiet: o.quiet != 0,
+			Wait: native.Milliseconds(int64(o.start_timeout_ms)),
+		})
 		r.client = C.uint64_t(id)
 		return bad
 	case C.OP_CHECK:
@@ -136,6 +143,8 @@ func serve(r *C.struct_muster_request) *native.Fault {
 	case C.OP_FINISH:
 		native.Finish()
 		return nil
+	case C.OP_ADDER_ADD, C.OP_ADDER_ADD_CODE, C.OP_ADDER_FLUSH, C.OP_ADDER_CLOSE:
+		return serveAdder(r)
 	case C.OP_CLOSE:
 		return native.Close(uint64(r.client), native.Milliseconds(int64(r.number)))
 	}
@@ -154,6 +163,14 @@ func serveClient(c *native.Client, r *C.struct_muster_request) *native.Fault {
 		return c.Valid()
 	case C.OP_ADD:
 		return c.Add(C.GoString(r.module), int64(r.number))
+	case C.OP_ADD_CODE:
+		return addCode(r, c.AddCode)
+	case C.OP_ADDER_OPEN:
+		id, bad := c.OpenAdder(timeout)
+		r.client = C.uint64_t(id)
+		return bad
+	case C.OP_EVENT:
+		return nextEvent(c, timeout, (*C.muster_event)(r.structure))
 	case C.OP_SEND:
 		return c.Send(timeout)
 	case C.OP_START:
@@ -195,6 +212,7 @@ func grant(c *native.Client, to *C.muster_grant) *native.Fault {
 	}
 	to.modules, to.instances = C.uint32_t(len(g.Modules)), C.uint32_t(g.Instances)
 	to.issued, to.active_until = C.int64_t(g.Issued), C.int64_t(g.ActiveUntil)
+	to.expires, to.grace_until, to.quota = C.int64_t(g.Expires), C.int64_t(g.GraceUntil), C.uint64_t(g.Quota)
 	if g.Flags&license.GrantInGrace != 0 {
 		to.in_grace = 1
 	}
@@ -208,11 +226,25 @@ func grant(c *native.Client, to *C.muster_grant) *native.Fault {
 func state(c *native.Client, to *C.muster_state) {
 	s := c.State()
 	to.now_ms, to.unsent, to.dropped = C.int64_t(s.Now.UnixMilli()), C.uint64_t(s.Unsent), C.uint64_t(s.Dropped)
+	to.limited, to.left = C.uint64_t(flag(s.Limited)), C.uint64_t(s.Left)
 	if !s.RenewAt.IsZero() {
 		to.renew_at_ms = C.int64_t(s.RenewAt.UnixMilli())
 	}
 	put(&to.client_uuid[0], len(to.client_uuid), s.UUID.String())
 	put(&to.damaged[0], len(to.damaged), s.Damaged)
+}
+
+var eventKinds = map[spool.EventKind]C.int32_t{
+	spool.Renewed: C.MUSTER_EVENT_RENEWED, spool.InGrace: C.MUSTER_EVENT_IN_GRACE,
+	spool.Ended: C.MUSTER_EVENT_ENDED, spool.UsedUp: C.MUSTER_EVENT_USED_UP,
+}
+
+func nextEvent(c *native.Client, timeout time.Duration, to *C.muster_event) *native.Fault {
+	event, bad := c.NextEvent(timeout)
+	to.kind = eventKinds[event.Kind]
+	put(&to.name[0], len(to.name), string(event.Kind))
+	put(&to.text[0], len(to.text), event.Text)
+	return bad
 }
 
 func check(r *C.struct_muster_request) *native.Fault {

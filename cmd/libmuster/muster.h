@@ -190,6 +190,8 @@ typedef struct muster_options {
                               allowed that. Left out: none, and one that was sent before is taken away */
   uint32_t no_label;       /* for muster_start_client. 1: do not send the host name in the place of a label */
   uint32_t quiet;          /* for muster_start_client. 1: do not write problems to the standard error */
+  int64_t start_timeout_ms; /* for muster_start_client: how long it tries to get a grant when it has none that
+                              is valid, such as 2000 for a command-line tool. More than the default changes nothing */
 } muster_options;
 
 /* muster_start_client licenses an application in one call. It opens a client, checks in unless a stored
@@ -204,9 +206,10 @@ typedef struct muster_options {
 MUSTER_API int32_t muster_start_client(const char *license_key, const char *vendor_key, const char *product,
                                        const muster_options *options, muster_client *client, muster_error *error);
 
-/* muster_finish ends the background work of all clients of muster_start_client, and sends what waits, for at
- * most 5 seconds. They stay open, so other threads can still count; the next run sends that. On Linux,
- * exit() and the end of main call it. On Windows call it yourself, or muster_close, but not from DllMain. */
+/* muster_finish writes the sums of all adders. Then it ends the background work of all clients of
+ * muster_start_client, and sends what waits, for at most 5 seconds. They stay open, so other threads can still
+ * count; the next run sends that. On Linux, exit() and the end of main call it. On Windows call it yourself, or
+ * muster_close, but not from DllMain. */
 MUSTER_API void muster_finish(void);
 
 /* muster_open opens a client and stores it in *client; on an error that is 0. It reads the
@@ -217,16 +220,23 @@ MUSTER_API int32_t muster_open(const muster_options *options, muster_client *cli
 MUSTER_API int32_t muster_check_in(muster_client client, int64_t timeout_ms, muster_error *error);
 
 /* muster_valid returns MUSTER_OK if the application may work now. It does not contact the server, and works
- * offline. Otherwise: MUSTER_NO_GRANT, MUSTER_GRANT_OVER, MUSTER_CREDIT_USED or MUSTER_COPIED. */
+ * offline. Otherwise it returns the reason:
+ * MUSTER_NO_GRANT, MUSTER_GRANT_OVER, MUSTER_CREDIT_USED or MUSTER_COPIED. */
 MUSTER_API int32_t muster_valid(muster_client client, muster_error *error);
 
 /* muster_add counts usage of a module of the grant, now; NULL or "" is no module in
  * particular. When it returns MUSTER_OK, the count is on disk, synced, and the server
  * counts it exactly once, also after kill -9 or a power cut. That takes two syncs of the
- * disk, some milliseconds: to count many times a second, add up, and call once a second with a sum that is not 0.
+ * disk, some milliseconds: to count many times a second, use a muster_adder.
  * After an error nothing was counted. With MUSTER_CREDIT_USED the result can't be used either:
  * count before you use it. Counts go from 1 to 1073741824. */
 MUSTER_API int32_t muster_add(muster_client client, const char *module, int64_t count, muster_error *error);
+
+/* muster_add_code counts 1 as muster_add does, unless the same code of the module was seen within the last
+ * 3 seconds: a camera reads one code in many frames. Each sighting starts the 3 seconds again; a call that
+ * fails is none. code is any size bytes. Only its hash is kept, in memory. *counted is 1 or 0; it may be NULL. */
+MUSTER_API int32_t muster_add_code(muster_client client, const char *module, const void *code, size_t size,
+                                   uint32_t *counted, muster_error *error);
 
 /* muster_send sends all usage, and returns when the server has it. What could
  * not be sent stays on disk. Not needed after muster_start. */
@@ -253,6 +263,56 @@ MUSTER_API int32_t muster_release(muster_client client, int64_t timeout_ms, must
  * other threads that wait for the server end with MUSTER_CLOSED. */
 MUSTER_API int32_t muster_close(muster_client client, int64_t timeout_ms, muster_error *error);
 
+/* ---- Counting thousands of times a second --------------------------------------- */
+
+/* An adder counts in memory. It writes its sums as muster_add does: each interval, by muster_adder_flush and
+ * muster_adder_close, before its client is released or closed, and by muster_finish. A kill loses at most one
+ * interval. It is a number, as a client is. */
+typedef uint64_t muster_adder;
+
+/* muster_adder_open makes an adder of a client. An interval of 0 is a second. A write that fails keeps its
+ * sums for the next one, and is a problem of the background work. */
+MUSTER_API int32_t muster_adder_open(muster_client client, int64_t interval_ms, muster_adder *adder,
+                                     muster_error *error);
+
+/* muster_adder_add is muster_add in memory. Where the license limits unreported usage it writes at once, so that
+ * the limit holds. */
+MUSTER_API int32_t muster_adder_add(muster_adder adder, const char *module, int64_t count, muster_error *error);
+
+/* muster_adder_add_code is muster_add_code in memory. A client and its adders know the same codes. */
+MUSTER_API int32_t muster_adder_add_code(muster_adder adder, const char *module, const void *code, size_t size,
+                                         uint32_t *counted, muster_error *error);
+
+/* muster_adder_flush writes the sums. With MUSTER_OK, all that was added before is on disk. */
+MUSTER_API int32_t muster_adder_flush(muster_adder adder, muster_error *error);
+
+/* muster_adder_close writes the sums and closes the adder. After an error, muster_close tries once more. */
+MUSTER_API int32_t muster_adder_close(muster_adder adder, muster_error *error);
+
+/* ---- Events --------------------------------------------------------------------- */
+
+/* Each comes once when its condition begins, also without a server. New kinds may come. */
+enum muster_event_kind {
+  MUSTER_EVENT_NONE = 0,     /* nothing happened within the time-out */
+  MUSTER_EVENT_RENEWED = 1,  /* a check-in has replaced an earlier grant */
+  MUSTER_EVENT_IN_GRACE = 2, /* the license has expired, and serves its days of grace */
+  MUSTER_EVENT_ENDED = 3,    /* the grant's time is over, or the device has lost a seat that the operator freed */
+  MUSTER_EVENT_USED_UP = 4   /* the device's credit or the license's quota is used up */
+};
+
+typedef struct muster_event {
+  uint32_t struct_size; /* sizeof(muster_event), set by you */
+  int32_t kind;         /* a muster_event_kind */
+  char name[16];        /* of the kind: "renewed", "in-grace", "ended" or "used-up" */
+  char text[256];       /* a sentence for people, in English */
+} muster_event;
+
+/* muster_next_event takes the oldest event that you have not read yet, and waits for one if there is none. Call it
+ * in a loop on a thread of yours: muster_close ends the wait with MUSTER_CLOSED. The last 16 events are kept.
+ * Those that depend on the clock need the background work. */
+MUSTER_API int32_t muster_next_event(muster_client client, int64_t timeout_ms, muster_event *event,
+                                     muster_error *error);
+
 /* ---- What a client knows -------------------------------------------------------- */
 
 /* The last grant. Times are seconds since 1970-01-01 UTC, by the server's clock. */
@@ -267,6 +327,9 @@ typedef struct muster_grant {
   char license_id[256];
   char item_id[256];
   char charge_way[64];
+  int64_t expires;      /* the license ends here, and its grace begins. 0: it has no end */
+  int64_t grace_until;  /* its grace ends here. 0: it has no end */
+  uint64_t quota;       /* of the license item, for all devices */
 } muster_grant;
 
 /* muster_get_grant reads the last grant, also one that is over. MUSTER_NO_GRANT: there is none. */
@@ -287,6 +350,8 @@ typedef struct muster_state {
   char client_uuid[40]; /* what the operator's list of devices shows */
   char damaged[1024];   /* files that were found damaged, and set aside: their usage was not
                            counted, tell a person. "" is the rule */
+  uint64_t limited;     /* 1: the license limits unreported usage */
+  uint64_t left;        /* then: uses until the device has to reach the server */
 } muster_state;
 
 /* muster_get_state reads the state. It does not contact the server. */

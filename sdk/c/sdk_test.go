@@ -50,6 +50,8 @@ func TestExamples(t *testing.T) {
 	run(t, examples, "gcc", append(append(strict, "by-pkg-config", sources+"/reader.c"), flags...)...)
 	run(t, examples, "g++", append(append(strict, "by-pkg-config-cpp", "-std=c++17", sources+"/reader.cpp"), flags...)...)
 	run(t, "test", "g++", append(append(strict, examples+"/check", "-std=c++17", "check.cpp"), flags...)...)
+	camera := append(strict, examples+"/camera", "-std=c++17", "-fno-exceptions", "-pthread", sources+"/camera.cpp")
+	run(t, examples, "g++", append(camera, flags...)...)
 	run(t, examples, "cmake", "-S", sources, "-B", "by-cmake", "-DCMAKE_PREFIX_PATH="+prefix)
 	run(t, examples, "cmake", "--build", "by-cmake")
 
@@ -73,7 +75,11 @@ func TestExamples(t *testing.T) {
 			t.Errorf("%s said %q, want %q", program, out, want)
 		}
 	}
-	if uses, err := s.Uses("scans"); err != nil || uses != 1+2+3+4+5 {
+	t.Setenv("VENDOR_KEY", s.VendorKey)
+	if out := run(t, t.TempDir(), examples+"/camera", "a", "a", "b"); out != "new: a\nnew: b" {
+		t.Errorf("camera said %q", out)
+	}
+	if uses, err := s.Uses("scans"); err != nil || uses != 1+2+3+4+5+3+2 {
 		t.Errorf("the server has counted %d; %v", uses, err)
 	}
 }

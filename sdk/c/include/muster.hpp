@@ -5,7 +5,8 @@
 ///
 /// An application that wants to decide each step makes a Client from Options instead.
 ///
-/// Every function may be called from every thread. Errors are thrown as muster::Error.
+/// Every function may be called from every thread. Errors are thrown as muster::Error. Calls whose names
+/// begin with "try" return a Result instead, and also serve programs that are built without exceptions.
 /// muster.h says more about each call; link with libmuster.
 #ifndef MUSTER_HPP
 #define MUSTER_HPP
@@ -13,11 +14,29 @@
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
+#include <cstdlib>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
+
+#if __has_include(<filesystem>)
+#define MUSTER_FILESYSTEM
+#include <filesystem>
+#endif
+#if !defined(__GLIBCXX__) || defined(_GLIBCXX_HAS_GTHREADS)  // MinGW may have no std::thread
+#define MUSTER_THREADS
+#include <mutex>
+#include <thread>
+#endif
+#if defined(__cpp_exceptions) || defined(_CPPUNWIND)
+#define MUSTER_EXCEPTIONS
+#endif
 
 #include "muster.h"
 
@@ -40,6 +59,46 @@ class Error : public std::runtime_error {
 
   /// The code's name, such as "LIMIT_EXCEEDED".
   const char* name() const noexcept { return muster_code_name(code); }
+};
+
+/// A value or an Error, as std::expected is in C++23.
+template <class T>
+class [[nodiscard]] Result {
+ public:
+  Result(T value) : value_(std::move(value)) {}
+  Result(Error error) : value_(std::move(error)) {}
+
+  /// Whether there is a value.
+  explicit operator bool() const noexcept { return value_.index() == 0; }
+  /// The error, if there is no value.
+  const Error& error() const { return std::get<Error>(value_); }
+  /// The value. Without one it throws the error, or ends a program that has no exceptions.
+  T& value() & {
+    if (!*this) raise();
+    return std::get<T>(value_);
+  }
+  T value() && { return std::move(value()); }
+  T& operator*() { return value(); }
+  T* operator->() { return &value(); }
+
+ private:
+  [[noreturn]] void raise() const {
+#ifdef MUSTER_EXCEPTIONS
+    throw error();
+#else
+    std::fprintf(stderr, "muster: %s\n", error().what());
+    std::abort();
+#endif
+  }
+  std::variant<T, Error> value_;
+};
+
+/// Success or an Error.
+template <>
+class [[nodiscard]] Result<void> : public Result<std::monostate> {
+ public:
+  Result() : Result<std::monostate>(std::monostate()) {}
+  Result(Error error) : Result<std::monostate>(std::move(error)) {}
 };
 
 /// What to do with a directory that comes from another machine.
@@ -69,6 +128,15 @@ struct Options {
   std::string label;            ///< what people call this device, such as its host name
   bool noLabel = false;         ///< for start: do not send the host name in the place of a label
   bool quiet = false;           ///< for start: do not write problems to the standard error
+  Milliseconds startTimeout{};  ///< for start: how long it tries to get a grant; 0 is 10 seconds
+
+#ifdef MUSTER_FILESYSTEM
+  /// Sets the directory in UTF-8, also on Windows.
+  void setDirectory(const std::filesystem::path& path) {
+    const auto utf8 = path.u8string();
+    directory.assign(utf8.begin(), utf8.end());
+  }
+#endif
 };
 
 struct Grant {
@@ -77,6 +145,8 @@ struct Grant {
   Time issued, activeUntil;
   std::uint32_t instances;
   bool inGrace;  ///< the license has expired, and serves its days of grace
+  std::optional<Time> expires = {}, graceUntil = {};  ///< of the license; none if it has no end
+  std::uint64_t quota = 0;                            ///< of the license item, for all devices
 };
 
 struct State {
@@ -85,7 +155,101 @@ struct State {
   std::optional<Time> renewAt;    ///< none: now
   std::uint64_t unsent, dropped;  ///< uses
   std::string damaged;            ///< files that were set aside; "" is the rule
+  std::optional<std::uint64_t> left = {};  ///< see Client::left
 };
+
+/// A change of the license that an application may want to show.
+struct Event {
+  muster_event_kind kind;  ///< to test for, such as MUSTER_EVENT_USED_UP
+  std::string name;        ///< of the kind, such as "used-up"
+  std::string text;        ///< a sentence for people
+};
+
+namespace detail {
+
+inline muster_error fresh() {
+  muster_error e{};
+  e.struct_size = sizeof e;
+  return e;
+}
+
+template <class Call>
+Result<void> call(Call&& f) {
+  muster_error e = fresh();
+  if (f(&e) != MUSTER_OK) return Error(e);
+  return {};
+}
+
+template <class Call>
+Result<bool> addCode(Call add, std::uint64_t owner, const std::string& module, std::string_view code) {
+  std::uint32_t counted = 0;
+  muster_error e = fresh();
+  if (add(owner, module.c_str(), code.data(), code.size(), &counted, &e)) return Error(e);
+  return counted != 0;
+}
+
+#ifdef MUSTER_THREADS
+/// The thread that reads the events of a client until that is closed.
+class Listeners {
+ public:
+  using Listener = std::function<void(const Event&)>;
+
+  Listeners(muster_client client, Listener first) : client_(client) {
+    add(std::move(first));
+    thread_ = std::thread(run, client, list_);
+  }
+  ~Listeners() {
+    const bool forked = muster_valid(client_, nullptr) == MUSTER_FORKED;  // the thread is the parent's
+    if (forked)
+      new (&thread_) std::thread();  // neither join nor detach may touch it
+    else if (thread_.get_id() == std::this_thread::get_id())
+      thread_.detach();
+    else
+      thread_.join();
+  }
+  void add(Listener listener) {
+    const std::lock_guard<std::mutex> lock(list_->guard);
+    list_->all.push_back(std::move(listener));
+  }
+
+ private:
+  struct List {
+    std::mutex guard;
+    std::vector<Listener> all;
+
+    std::vector<Listener> copy() {
+      const std::lock_guard<std::mutex> lock(guard);
+      return all;
+    }
+  };
+
+  static void run(muster_client client, std::shared_ptr<List> list) {
+    muster_event e{};
+    e.struct_size = sizeof e;
+    while (muster_next_event(client, 86400000, &e, nullptr) == MUSTER_OK) {
+      if (e.kind == MUSTER_EVENT_NONE) continue;
+      for (const auto& listener : list->copy()) tell(listener, {muster_event_kind(e.kind), e.name, e.text});
+    }
+  }
+
+  static void tell(const Listener& listener, const Event& event) {
+#ifdef MUSTER_EXCEPTIONS
+    try {
+      listener(event);
+    } catch (...) {  // it must not end the program, nor keep the event from other listeners
+    }
+#else
+    listener(event);
+#endif
+  }
+
+  muster_client client_;
+  std::shared_ptr<List> list_ = std::make_shared<List>();
+  std::thread thread_;
+};
+#endif
+
+}  // namespace detail
 
 /// The result of check. See muster_diagnosis in muster.h.
 struct Diagnosis {
@@ -100,6 +264,8 @@ struct Diagnosis {
 /// Tests each address of a license key step by step. It takes no seat and counts nothing. What the options
 /// leave out fits any license. A failed step is no error.
 inline Diagnosis check(const Text& licenseKey, const Options& options = {}, Milliseconds timeout = {});
+/// The same as check, without exceptions.
+inline Result<Diagnosis> tryCheck(const Text& licenseKey, const Options& options = {}, Milliseconds timeout = {});
 
 class Client;
 
@@ -107,88 +273,184 @@ class Client;
 /// the background work. Keep the client while the application runs. muster_start_client has the defaults.
 [[nodiscard]] inline Client start(Text licenseKey, std::string vendorKey, std::string product, Options options = {});
 
+/// The same as start, without exceptions.
+inline Result<Client> tryStart(Text licenseKey, std::string vendorKey, std::string product, Options options = {});
+
+/// Counts in memory, for thousands of additions a second. See muster_adder in muster.h. It can be moved, not
+/// copied. The destructor writes the sums.
+class Adder {
+ public:
+  Adder(Adder&& other) noexcept : adder_(std::exchange(other.adder_, 0)) {}
+  Adder& operator=(Adder&& other) noexcept {
+    std::swap(adder_, other.adder_);
+    return *this;
+  }
+  ~Adder() {
+    if (adder_) muster_adder_close(adder_, nullptr);  // after an error, the client tries once more
+  }
+
+  /// Counts usage of a module; "" is none in particular.
+  void add(const std::string& module, std::int64_t count = 1) { tryAdd(module, count).value(); }
+  /// The same as Client::addCode, in memory.
+  bool addCode(const std::string& module, std::string_view code) { return tryAddCode(module, code).value(); }
+  /// Writes the sums to disk.
+  void flush() { tryFlush().value(); }
+
+  Result<void> tryAdd(const std::string& module, std::int64_t count = 1) {
+    return detail::call([&](muster_error* e) { return muster_adder_add(adder_, module.c_str(), count, e); });
+  }
+  Result<bool> tryAddCode(const std::string& module, std::string_view code) {
+    return detail::addCode(muster_adder_add_code, adder_, module, code);
+  }
+  Result<void> tryFlush() {
+    return detail::call([&](muster_error* e) { return muster_adder_flush(adder_, e); });
+  }
+
+ private:
+  friend class Client;
+  explicit Adder(muster_adder adder) : adder_(adder) {}
+  muster_adder adder_;
+};
+
 /// One application on one device. It can be moved, not copied. The destructor sends what
 /// was added and closes.
 class Client {
  public:
   /// Opens the directory. It does not connect.
-  explicit Client(const Options& o) : Client(o, muster_open) {}
-  Client(Client&& other) noexcept
-      : client_(std::exchange(other.client_, 0)), farewell_(other.farewell_), reports_(other.reports_) {}
+  explicit Client(const Options& o) : Client(tryOpen(o).value()) {}
+  Client(Client&& other) noexcept { swap(other); }
   Client& operator=(Client&& other) noexcept {
-    std::swap(client_, other.client_);
-    std::swap(farewell_, other.farewell_);
-    std::swap(reports_, other.reports_);
+    swap(other);
     return *this;
   }
   ~Client() {
-    muster_error e = fresh();
+    muster_error e = detail::fresh();
     if (client_ && muster_close(client_, farewell_.count(), &e) && reports_ && e.code != MUSTER_FORKED)
       std::fprintf(stderr, "muster: usage is kept on disk for the next run: %s\n", e.text);
   }
 
   /// Asks the server for a grant. A time-out of 0 is the default of 10 seconds.
-  void checkIn(Milliseconds timeout = {}) {
-    call([&](muster_error* e) { return muster_check_in(client_, timeout.count(), e); });
-  }
+  void checkIn(Milliseconds timeout = {}) { tryCheckIn(timeout).value(); }
   /// Whether the application may work now. It does not contact the server, and works offline.
   bool valid() const noexcept { return muster_valid(client_, nullptr) == MUSTER_OK; }
+  /// Why it is not valid: MUSTER_NO_GRANT, MUSTER_GRANT_OVER, MUSTER_CREDIT_USED or MUSTER_COPIED.
+  std::optional<Error> reason() const {
+    muster_error e = detail::fresh();
+    return muster_valid(client_, &e) == MUSTER_OK ? std::nullopt : std::optional(Error(e));
+  }
+  /// Uses until the device has to reach the server; none where the license does not limit them.
+  std::optional<std::uint64_t> left() const { return state().left; }
   /// Counts usage of a module; "" is none in particular. It is on disk when this returns.
-  void add(const std::string& module, std::int64_t count = 1) {
-    call([&](muster_error* e) { return muster_add(client_, module.c_str(), count, e); });
-  }
+  void add(const std::string& module, std::int64_t count = 1) { tryAdd(module, count).value(); }
+  /// Counts 1 and returns true, unless the same code of the module was seen within the last 3 seconds.
+  bool addCode(const std::string& module, std::string_view code) { return tryAddCode(module, code).value(); }
+  /// Makes an adder that writes its sums each interval.
+  Adder adder(Milliseconds interval = Milliseconds(1000)) { return tryAdder(interval).value(); }
   /// Sends all usage, and returns when the server has it.
-  void send(Milliseconds timeout = {}) {
-    call([&](muster_error* e) { return muster_send(client_, timeout.count(), e); });
-  }
+  void send(Milliseconds timeout = {}) { trySend(timeout).value(); }
   /// Renews the grant and sends usage in the background from now on.
-  void start() {
-    call([&](muster_error* e) { return muster_start(client_, e); });
-  }
+  void start() { tryStart().value(); }
   /// The oldest problem of the background work that was not read yet.
   std::optional<Error> problem() {
-    muster_error e = fresh();
+    muster_error e = detail::fresh();
     const auto code = muster_problem(client_, &e);
     if (code == MUSTER_OK || code == MUSTER_CLOSED || code == MUSTER_FORKED) return std::nullopt;
     return Error(e);
   }
   /// Sends what was added, and gives the device's seat back.
-  void release(Milliseconds timeout = {}) {
-    call([&](muster_error* e) { return muster_release(client_, timeout.count(), e); });
-  }
+  void release(Milliseconds timeout = {}) { tryRelease(timeout).value(); }
   /// Sends for at most this long, and closes. Use it in place of the destructor to see the error.
-  void close(Milliseconds sending = Milliseconds(5000)) {
-    if (client_) call([&](muster_error* e) { return muster_close(std::exchange(client_, 0), sending.count(), e); });
-  }
-
+  void close(Milliseconds sending = Milliseconds(5000)) { tryClose(sending).value(); }
   /// The last grant, also one that is over.
-  Grant grant() const {
+  Grant grant() const { return tryGrant().value(); }
+  State state() const { return tryState().value(); }
+
+#ifdef MUSTER_THREADS
+  /// Calls a listener with each event, on a thread of this client. The first listener also gets the events
+  /// before it, up to 16. The destructor waits for a listener that runs. What a listener throws is dropped.
+  void onEvent(std::function<void(const Event&)> listener) {
+    static std::mutex making;
+    const std::lock_guard<std::mutex> lock(making);
+    if (listeners_) return std::static_pointer_cast<detail::Listeners>(listeners_)->add(std::move(listener));
+    listeners_ = std::make_shared<detail::Listeners>(client_, std::move(listener));
+  }
+#endif
+
+  // The same calls without exceptions.
+
+  static Result<Client> tryOpen(const Options& o) { return make(o, muster_open); }
+  Result<void> tryCheckIn(Milliseconds timeout = {}) {
+    return detail::call([&](muster_error* e) { return muster_check_in(client_, timeout.count(), e); });
+  }
+  Result<void> tryAdd(const std::string& module, std::int64_t count = 1) {
+    return detail::call([&](muster_error* e) { return muster_add(client_, module.c_str(), count, e); });
+  }
+  Result<bool> tryAddCode(const std::string& module, std::string_view code) {
+    return detail::addCode(muster_add_code, client_, module, code);
+  }
+  Result<Adder> tryAdder(Milliseconds interval = Milliseconds(1000)) {
+    muster_adder made = 0;
+    muster_error e = detail::fresh();
+    if (muster_adder_open(client_, interval.count(), &made, &e)) return Error(e);
+    return Adder(made);
+  }
+  Result<void> trySend(Milliseconds timeout = {}) {
+    return detail::call([&](muster_error* e) { return muster_send(client_, timeout.count(), e); });
+  }
+  Result<void> tryStart() {
+    return detail::call([&](muster_error* e) { return muster_start(client_, e); });
+  }
+  Result<void> tryRelease(Milliseconds timeout = {}) {
+    return detail::call([&](muster_error* e) { return muster_release(client_, timeout.count(), e); });
+  }
+  Result<void> tryClose(Milliseconds sending = Milliseconds(5000)) {
+    if (!client_) return {};
+    return detail::call([&](muster_error* e) { return muster_close(std::exchange(client_, 0), sending.count(), e); });
+  }
+  Result<Grant> tryGrant() const {
     muster_grant g{};
     g.struct_size = sizeof g;
-    call([&](muster_error* e) { return muster_get_grant(client_, &g, e); });
-    Grant grant{g.project, g.license_id, g.item_id, g.charge_way, {}, at(g.issued * 1000), at(g.active_until * 1000), g.instances, g.in_grace != 0};
+    muster_error e = detail::fresh();
+    if (muster_get_grant(client_, &g, &e)) return Error(e);
+    Grant grant{g.project, g.license_id, g.item_id, g.charge_way, {}, at(g.issued * 1000), at(g.active_until * 1000),
+                g.instances, g.in_grace != 0, unlessZero(g.expires * 1000), unlessZero(g.grace_until * 1000), g.quota};
     char name[256];
-    for (std::uint32_t i = 0; i < g.modules && muster_module(client_, i, name, sizeof name, nullptr) == MUSTER_OK; i++) grant.modules.emplace_back(name);
+    for (std::uint32_t i = 0; i < g.modules && muster_module(client_, i, name, sizeof name, nullptr) == MUSTER_OK; i++)
+      grant.modules.emplace_back(name);
     return grant;
   }
-  State state() const {
+  Result<State> tryState() const {
     muster_state s{};
     s.struct_size = sizeof s;
-    call([&](muster_error* e) { return muster_get_state(client_, &s, e); });
-    return {s.client_uuid, at(s.now_ms), s.renew_at_ms ? std::optional(at(s.renew_at_ms)) : std::nullopt, s.unsent, s.dropped, s.damaged};
+    muster_error e = detail::fresh();
+    if (muster_get_state(client_, &s, &e)) return Error(e);
+    return State{s.client_uuid, at(s.now_ms), unlessZero(s.renew_at_ms), s.unsent, s.dropped, s.damaged,
+                 s.limited ? std::optional(s.left) : std::nullopt};
   }
 
  private:
-  friend Client start(Text licenseKey, std::string vendorKey, std::string product, Options options);
-  friend Diagnosis check(const Text& licenseKey, const Options& options, Milliseconds timeout);
+  friend Result<Client> tryStart(Text licenseKey, std::string vendorKey, std::string product, Options options);
+  friend Result<Diagnosis> tryCheck(const Text& licenseKey, const Options& options, Milliseconds timeout);
 
-  template <class Call>
-  Client(const Options& o, Call open) : farewell_(o.farewell) {
-    callWith(o, [&](const muster_options* options, muster_error* e) { return open(options, &client_, e); });
+  Client(muster_client client, Milliseconds farewell) : client_(client), farewell_(farewell) {}
+
+  void swap(Client& other) noexcept {
+    std::swap(client_, other.client_);
+    std::swap(farewell_, other.farewell_);
+    std::swap(reports_, other.reports_);
+    std::swap(listeners_, other.listeners_);
   }
 
   template <class Call>
-  static void callWith(const Options& o, Call&& f) {
+  static Result<Client> make(const Options& o, Call open) {
+    muster_client made = 0;
+    auto opened = callWith(o, [&](const muster_options* options, muster_error* e) { return open(options, &made, e); });
+    if (!opened) return opened.error();
+    return Client(made, o.farewell);
+  }
+
+  template <class Call>
+  static Result<void> callWith(const Options& o, Call&& f) {
     std::string modules;
     for (const auto& name : o.modules) modules += name + ",";
     muster_options options{};
@@ -209,41 +471,47 @@ class Client {
     options.label = o.label.c_str();
     options.no_label = o.noLabel;
     options.quiet = o.quiet;
-    call([&](muster_error* e) { return f(&options, e); });
+    options.start_timeout_ms = o.startTimeout.count();
+    return detail::call([&](muster_error* e) { return f(&options, e); });
   }
 
-  static Time at(std::int64_t ms) { return Time(Milliseconds(ms)); }
-  static muster_error fresh() {
-    muster_error e{};
-    e.struct_size = sizeof e;
-    return e;
+  /// A license may end later than the clock can count, which is 2262 on Linux.
+  static Time at(std::int64_t ms) {
+    const auto last = std::chrono::duration_cast<Milliseconds>(Time::duration::max());
+    return Time(Milliseconds(ms) < last ? Milliseconds(ms) : last);
   }
-  template <class Call>
-  static void call(Call&& f) {
-    muster_error e = fresh();
-    if (f(&e) != MUSTER_OK) throw Error(e);
-  }
+  static std::optional<Time> unlessZero(std::int64_t ms) { return ms ? std::optional(at(ms)) : std::nullopt; }
 
   muster_client client_ = 0;
-  Milliseconds farewell_;
+  Milliseconds farewell_{};
   bool reports_ = false;
+  std::shared_ptr<void> listeners_;  ///< destroyed after the client is closed, which ends their thread
 };
 
-inline Client start(Text licenseKey, std::string vendorKey, std::string product, Options options) {
-  Client client(options, [&](const muster_options* o, muster_client* made, muster_error* e) {
+inline Result<Client> tryStart(Text licenseKey, std::string vendorKey, std::string product, Options options) {
+  auto client = Client::make(options, [&](const muster_options* o, muster_client* made, muster_error* e) {
     return muster_start_client(licenseKey.c_str(), vendorKey.c_str(), product.c_str(), o, made, e);
   });
-  client.reports_ = !options.quiet;
+  if (client) client->reports_ = !options.quiet;
   return client;
 }
 
-inline Diagnosis check(const Text& licenseKey, const Options& options, Milliseconds timeout) {
+inline Client start(Text licenseKey, std::string vendorKey, std::string product, Options options) {
+  return tryStart(std::move(licenseKey), std::move(vendorKey), std::move(product), std::move(options)).value();
+}
+
+inline Result<Diagnosis> tryCheck(const Text& licenseKey, const Options& options, Milliseconds timeout) {
   muster_diagnosis d{};
   d.struct_size = sizeof d;
-  Client::callWith(options, [&](const muster_options* o, muster_error* e) {
+  auto checked = Client::callWith(options, [&](const muster_options* o, muster_error* e) {
     return muster_check(licenseKey.c_str(), o, timeout.count(), &d, e);
   });
-  return {d.ok != 0, d.step, muster_code(d.code), d.remedy, d.summary, d.report};
+  if (!checked) return checked.error();
+  return Diagnosis{d.ok != 0, d.step, muster_code(d.code), d.remedy, d.summary, d.report};
+}
+
+inline Diagnosis check(const Text& licenseKey, const Options& options, Milliseconds timeout) {
+  return tryCheck(licenseKey, options, timeout).value();
 }
 
 }  // namespace muster

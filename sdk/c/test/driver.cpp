@@ -8,6 +8,7 @@
 #include <iostream>
 #include <map>
 #include <memory>
+#include <mutex>
 
 #include <muster.hpp>
 
@@ -56,7 +57,7 @@ static Object parse(const std::string& line) {
   return object;
 }
 
-static std::string quoted(const std::string& text) {
+static std::string quote(const std::string& text) {
   std::string out = "\"";
   for (char c : text) {
     if (c == '"' || c == '\\') out += '\\';
@@ -65,11 +66,35 @@ static std::string quoted(const std::string& text) {
   return out + "\"";
 }
 
+static std::mutex listening;
+static std::string kinds;  // of events, with commas between
 static std::unique_ptr<muster::Client> client;
+
+static void note(const muster::Event& event) {
+  const std::lock_guard<std::mutex> lock(listening);
+  kinds += (kinds.empty() ? "" : ",") + event.name;
+  throw std::runtime_error("a listener that throws does no harm");
+}
+
+static std::string events() {
+  const std::lock_guard<std::mutex> lock(listening);
+  return R"({"events": ")" + std::exchange(kinds, "") + "\"}";
+}
+
+static std::string valid() {
+  const auto reason = client->reason();
+  return R"({"valid": )" + std::to_string(client->valid()) +
+         (reason ? R"(, "reason": ")" + std::string(reason->name()) + "\"}" : "}");
+}
+
+static void addOften(Object& q) {
+  auto adder = client->adder();
+  for (auto times = std::stoll(q["count"]); times > 0; times--) adder.add(q["module"]);
+}
 
 static void open(Object& q) {
   muster::Options o;
-  o.directory = q["directory"];
+  o.setDirectory(q["directory"]);
   o.licenseKey = q["licenseKey"];
   o.vendorKey = q["vendorKey"];
   o.product = q["product"];
@@ -115,8 +140,12 @@ static std::string time(Object& q) {
 
 static std::string answer(Object& q) {
   const std::string& op = q["op"];
-  if (op == "sdk") return R"({"name": "C and C++", "processes": 0})";
-  if (op == "valid") return client->valid() ? R"({"valid": 1})" : R"({"valid": 0})";
+  if (op == "sdk") return R"({"name": "C and C++", "processes": 0, "version": 2})";
+  if (op == "valid") return valid();
+  if (op == "events") return events();
+  if (op == "addCode") return R"({"counted": )" + std::to_string(client->addCode(q["module"], q["code"])) + "}";
+  if (op == "adder") addOften(q);
+  if (op == "start") client->onEvent(note), client->start();
   if (op == "load") return load();
   if (op == "time") return time(q);
   if (op == "open") open(q);
@@ -134,7 +163,7 @@ int main() {
     try {
       std::cout << answer(question) << std::endl;
     } catch (const muster::Error& e) {
-      std::cout << R"({"error": ")" << e.name() << R"(", "item": )" << quoted(e.item) << R"(, "text": )" << quoted(e.what()) << "}" << std::endl;
+      std::cout << R"({"error": ")" << e.name() << R"(", "item": )" << quote(e.item) << R"(, "text": )" << quote(e.what()) << "}" << std::endl;
     }
   }
 }
