@@ -3,31 +3,15 @@
 import os
 import pathlib
 
-import muster
-from celery import Celery, signals
+import muster.celery
+from celery import Celery
 
-OPTIONS = {
-    "directory": "reader-data", "license_key": os.environ["LICENSE_KEY"], "vendor_key": pathlib.Path("vendor.key.pub").read_text(),
-    "product": "Reader", "version": 3, "modules": ["QR"],
-}
+VENDOR_KEY = pathlib.Path("vendor.key.pub").read_text()  # a real application has it built in
+
 app = Celery("tasks")
-client: muster.Client
+licensed = muster.celery.License(os.environ["LICENSE_KEY"], VENDOR_KEY, "Reader", version=3)
 
 
-@signals.worker_process_init.connect
-def begin(**_) -> None:
-    global client
-    client = muster.Client(**OPTIONS)
-    client.start()
-    if not client.valid:
-        client.check_in(timeout=3)  # Celery ends a process that takes longer than 4 seconds here
-
-
-@signals.worker_process_shutdown.connect
-def end(**_) -> None:
-    client.close()
-
-
-@app.task
+@app.task(autoretry_for=(muster.MusterError,), retry_backoff=True)
 def scan() -> None:
-    client.add("QR")
+    licensed.require().add("QR")

@@ -1,34 +1,17 @@
-"""The reader behind gunicorn: gunicorn --config python:web --preload web:app"""
+"""The reader behind gunicorn: gunicorn --config python:muster.gunicorn web:app"""
 
 import os
 import pathlib
 
-import muster
+import muster.gunicorn
 
-OPTIONS = {
-    "directory": "reader-data", "license_key": os.environ["LICENSE_KEY"], "vendor_key": pathlib.Path("vendor.key.pub").read_text(),
-    "product": "Reader", "version": 3, "modules": ["QR"],
-}
-client: muster.Client
+VENDOR_KEY = pathlib.Path("vendor.key.pub").read_text()  # a real application has it built in
+
+licensed = muster.gunicorn.License(os.environ["LICENSE_KEY"], VENDOR_KEY, "Reader", version=3)
 
 
-def post_fork(server, worker) -> None:  # an error here would end all of gunicorn
-    global client
-    client = muster.Client(**OPTIONS)
-    client.start()
-
-
-def worker_exit(server, worker) -> None:
-    client.close()
-
-
+@licensed.protect
 def app(environ, start_response):
-    try:
-        if not client.valid:
-            client.check_in(timeout=5)
-        client.add("QR")
-    except muster.MusterError as problem:
-        start_response("503 Service Unavailable", [])
-        return [str(problem).encode()]
+    licensed.adder.add("QR")
     start_response("200 OK", [])
     return [b"scanned"]

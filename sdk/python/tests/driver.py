@@ -7,6 +7,7 @@ import time
 import muster
 
 client = None
+kinds = []
 
 
 def open_client(directory, licenseKey, vendorKey, modules="", chargeWay="", **others):
@@ -30,13 +31,33 @@ def time_adds(module, count):
     return {"nanoseconds": sorted(times)[count // 2]}
 
 
+def valid():
+    reason = client.reason
+    return {"valid": int(client.valid), **({"reason": reason.code.name} if reason else {})}
+
+
+def start():
+    client.on_event(lambda event: kinds.append(event.kind.value))
+    client.start()
+
+
+def add_often(module, count):
+    with client.adder() as adder:
+        for _ in range(count):
+            adder.add(module)
+
+
 operations = {
     "load": load,
     "time": time_adds,
-    "sdk": lambda: {"name": "Python", "processes": 0},
+    "sdk": lambda: {"name": "Python", "processes": 0, "version": 2},
     "open": open_client,
     "checkIn": lambda: client.check_in() and None,
-    "valid": lambda: {"valid": int(client.valid)},
+    "valid": valid,
+    "start": start,
+    "events": lambda: {"events": ",".join(kinds.pop(0) for _ in range(len(kinds)))},
+    "addCode": lambda module, code: {"counted": int(client.add_code(module, code))},
+    "adder": add_often,
     "add": lambda module, count: client.add(module, count),
     "send": lambda **_: client.send(),
     "release": lambda: client.release(),

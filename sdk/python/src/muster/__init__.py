@@ -8,17 +8,21 @@ An application that wants to decide each step makes a `Client` instead.
 Every method may be called from every thread. `AsyncClient` is the same for asyncio.
 
 A process that was forked can't use a client of its parent: calls raise `MusterError` with
-`Code.FORKED`. Open a client in the child instead, as in gunicorn's ``post_fork`` or in the
-initializer of a multiprocessing pool. The library is loaded with the first client, so a
-parent that only imports this module costs its children nothing.
+`Code.FORKED`. Open a client in the child instead, as in the initializer of a multiprocessing
+pool. The modules `muster.gunicorn`, `muster.celery` and `muster.fastapi` do that for their
+workers. The library is loaded with the first client, so a parent that only imports this
+module costs its children nothing.
 """
 
-from ._aio import AsyncClient
+from ._adder import Adder
+from ._aio import AsyncAdder, AsyncClient, start_async
 from ._check import Diagnosis, check
 from ._client import Client, Copied, Grant, State, start, version
 from ._errors import Code, MusterError
+from ._events import Event, EventKind
+from ._options import ClientOptions, StartOptions
 
 __all__ = [
-    "AsyncClient", "Client", "Code", "Copied", "Diagnosis", "Grant", "MusterError", "State",
-    "check", "start", "version",
+    "Adder", "AsyncAdder", "AsyncClient", "Client", "ClientOptions", "Code", "Copied", "Diagnosis", "Event",
+    "EventKind", "Grant", "MusterError", "StartOptions", "State", "check", "start", "start_async", "version",
 ]

@@ -3,37 +3,54 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from types import TracebackType
-from typing import Any, Optional, Type
+from typing import TYPE_CHECKING, AsyncGenerator, Optional, Type, Union
 
-from ._client import Client, Grant, State
+from ._adder import Adder
+from ._client import Client, Grant, State, start
 from ._errors import MusterError
+from ._events import Event
+from ._options import ClientOptions, StartOptions
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 
 class AsyncClient:
     """A `Client` whose calls that wait for disk or server don't block the event loop.
 
-    >>> async with AsyncClient(directory=…, license_key=…, vendor_key=…, product="Reader", version=3) as client:
-    ...     if not client.valid:
-    ...         await client.check_in()
-    ...     client.start()
+    >>> async with await muster.start_async(license_key, VENDOR_KEY, "Reader") as client:
     ...     await client.add("QR")
+
+    An application that wants to decide each step uses the constructor. The methods are those of `Client`.
     """
 
-    def __init__(self, **options: Any) -> None:
+    _options: Optional[ClientOptions] = None  # None: it was started in one call
+    _client: Optional[Client] = None
+
+    def __init__(self, **options: Unpack[ClientOptions]) -> None:
         """Take the options of `Client`. The directory is opened by ``async with`` or `open`."""
         self._options = options
-        self._client: Optional[Client] = None
 
-    async def open(self) -> "AsyncClient":
+    @classmethod
+    def _of(cls, client: Client) -> AsyncClient:
+        wrapped = cls.__new__(cls)
+        wrapped._client = client
+        return wrapped
+
+    async def open(self) -> AsyncClient:
         """Open the directory. This does not connect."""
-        self._client = await asyncio.to_thread(lambda: Client(**self._options))
+        if (options := self._options) is not None:
+            self._client = await asyncio.to_thread(lambda: Client(**options))
         return self
 
-    async def __aenter__(self) -> "AsyncClient":
+    async def __aenter__(self) -> AsyncClient:
         return await self.open()
 
-    async def __aexit__(self, kind: Optional[Type[BaseException]], error: Optional[BaseException], trace: Optional[TracebackType]) -> None:
+    async def __aexit__(
+        self, kind: Optional[Type[BaseException]], error: Optional[BaseException], trace: Optional[TracebackType]
+    ) -> None:
         await asyncio.to_thread(self._opened.__exit__, kind, error, trace)
 
     @property
@@ -48,6 +65,12 @@ class AsyncClient:
     async def add(self, module: str = "", count: int = 1) -> None:
         await asyncio.to_thread(self._opened.add, module, count)
 
+    async def add_code(self, module: str, code: Union[str, bytes]) -> bool:
+        return await asyncio.to_thread(self._opened.add_code, module, code)
+
+    def adder(self, interval: float = 1.0) -> AsyncAdder:
+        return AsyncAdder(self._opened.adder(interval))
+
     async def send(self, timeout: Optional[float] = None) -> None:
         await asyncio.to_thread(self._opened.send, timeout)
 
@@ -56,6 +79,22 @@ class AsyncClient:
 
     async def close(self, timeout: Optional[float] = None) -> None:
         await asyncio.to_thread(self._opened.close, timeout)
+
+    async def events(self) -> AsyncGenerator[Event, None]:
+        """Yield each event until the client is closed. The first reader also gets those before it, up to 16."""
+        loop = asyncio.get_running_loop()
+        queue: asyncio.Queue[Optional[Event]] = asyncio.Queue()
+
+        def put(event: Optional[Event]) -> None:
+            with contextlib.suppress(RuntimeError):  # the loop has ended
+                loop.call_soon_threadsafe(queue.put_nowait, event)
+
+        remove = self._opened._readers.add(put)
+        try:
+            while event := await queue.get():
+                yield event
+        finally:
+            remove()
 
     def start(self) -> None:
         self._opened.start()
@@ -68,9 +107,56 @@ class AsyncClient:
         return self._opened.valid
 
     @property
+    def reason(self) -> Optional[MusterError]:
+        return self._opened.reason
+
+    @property
+    def left(self) -> Optional[int]:
+        return self._opened.left
+
+    @property
     def grant(self) -> Grant:
         return self._opened.grant
 
     @property
+    def last_grant(self) -> Optional[Grant]:
+        return self._opened.last_grant
+
+    @property
     def state(self) -> State:
         return self._opened.state
+
+
+class AsyncAdder:
+    """An `Adder` for asyncio. `add` and `add_code` count in memory, so they are not awaited.
+
+    Where the license limits unreported usage they wait for the disk: prefer `AsyncClient.add` there.
+    """
+
+    def __init__(self, adder: Adder) -> None:
+        self._adder = adder
+
+    async def __aenter__(self) -> AsyncAdder:
+        return self
+
+    async def __aexit__(
+        self, kind: Optional[Type[BaseException]], error: Optional[BaseException], trace: Optional[TracebackType]
+    ) -> None:
+        await self.close()
+
+    def add(self, module: str = "", count: int = 1) -> None:
+        self._adder.add(module, count)
+
+    def add_code(self, module: str, code: Union[str, bytes]) -> bool:
+        return self._adder.add_code(module, code)
+
+    async def flush(self) -> None:
+        await asyncio.to_thread(self._adder.flush)
+
+    async def close(self) -> None:
+        await asyncio.to_thread(self._adder.close)
+
+
+async def start_async(license_key: str, vendor_key: str, product: str, **options: Unpack[StartOptions]) -> AsyncClient:
+    """License an application in one call, as `start` does."""
+    return AsyncClient._of(await asyncio.to_thread(lambda: start(license_key, vendor_key, product, **options)))

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Iterable, Optional
 
 from . import _native
-from ._client import _bytes, _milliseconds, _options
+from ._client import _options
 from ._errors import Code
 
 
@@ -49,5 +49,5 @@ def check(
         charge_way=charge_way, validation=validation, client_uuid=client_uuid, instances=instances,
     )
     d = _native.Diagnosis()
-    _native.call("muster_check", _bytes(license_key), options, _milliseconds(timeout), d)
+    _native.call("muster_check", _native.text(license_key), options, _native.milliseconds(timeout), d)
     return Diagnosis(bool(d.ok), d.text("step"), Code(d.code), d.text("remedy"), d.text("summary"), d.text("report"))

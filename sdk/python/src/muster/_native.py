@@ -5,10 +5,11 @@ from __future__ import annotations
 import atexit
 import ctypes
 import functools
+import operator
 import os
 import sys
 from ctypes import POINTER, c_char, c_char_p, c_int32, c_int64, c_size_t, c_uint32, c_uint64
-from typing import Any
+from typing import Any, Optional, Union
 
 from ._errors import Code, MusterError
 
@@ -34,6 +35,7 @@ class Options(Struct):
         ("vendor_key", c_char_p), ("product", c_char_p), ("edition", c_char_p), ("deployment", c_char_p),
         ("modules", c_char_p), ("charge_way", c_char_p), ("validation", c_char_p), ("client_uuid", c_char_p),
         ("instances", c_uint32), ("copied", c_uint32), ("label", c_char_p), ("no_label", c_uint32), ("quiet", c_uint32),
+        ("start_timeout_ms", c_int64),
     ]
 
 
@@ -41,7 +43,8 @@ class Grant(Struct):
     _fields_ = [
         ("struct_size", c_uint32), ("modules", c_uint32), ("issued", c_int64), ("active_until", c_int64),
         ("instances", c_uint32), ("in_grace", c_uint32), ("project", c_char * 256), ("license_id", c_char * 256),
-        ("item_id", c_char * 256), ("charge_way", c_char * 64),
+        ("item_id", c_char * 256), ("charge_way", c_char * 64), ("expires", c_int64), ("grace_until", c_int64),
+        ("quota", c_uint64),
     ]
 
 
@@ -49,7 +52,12 @@ class State(Struct):
     _fields_ = [
         ("struct_size", c_uint32), ("reserved", c_uint32), ("now_ms", c_int64), ("renew_at_ms", c_int64),
         ("unsent", c_uint64), ("dropped", c_uint64), ("client_uuid", c_char * 40), ("damaged", c_char * 1024),
+        ("limited", c_uint64), ("left", c_uint64),
     ]
+
+
+class Event(Struct):
+    _fields_ = [("struct_size", c_uint32), ("kind", c_int32), ("name", c_char * 16), ("text_", c_char * 256)]
 
 
 class Diagnosis(Struct):
@@ -75,6 +83,13 @@ FUNCTIONS: dict[str, list[Any]] = {
     "muster_get_grant": [c_uint64, POINTER(Grant)],
     "muster_module": [c_uint64, c_uint32, c_char_p, c_size_t],
     "muster_get_state": [c_uint64, POINTER(State)],
+    "muster_next_event": [c_uint64, c_int64, POINTER(Event)],
+    "muster_add_code": [c_uint64, c_char_p, c_char_p, c_size_t, POINTER(c_uint32)],
+    "muster_adder_open": [c_uint64, c_int64, POINTER(c_uint64)],
+    "muster_adder_add": [c_uint64, c_char_p, c_int64],
+    "muster_adder_add_code": [c_uint64, c_char_p, c_char_p, c_size_t, POINTER(c_uint32)],
+    "muster_adder_flush": [c_uint64],
+    "muster_adder_close": [c_uint64],
 }
 
 
@@ -105,3 +120,31 @@ def call(function: str, *arguments: Any) -> None:
     error = problem(function, *arguments)
     if error is not None:
         raise error
+
+
+def add_code(function: str, owner: int, module: str, code: Union[str, bytes]) -> bool:
+    """Count a code for a client or an adder."""
+    data = code.encode(errors="surrogatepass") if isinstance(code, str) else memoryview(code).tobytes()
+    counted = c_uint32()
+    call(function, owner, text(module), data, len(data), counted)
+    return bool(counted.value)
+
+
+def text(value: str) -> bytes:
+    if not isinstance(value, str):
+        raise TypeError(f"expected a text (str), got {type(value).__name__}")
+    if "\0" in value:
+        raise ValueError("a text for muster holds a zero character")
+    return value.encode()
+
+
+def count(value: int) -> int:
+    """A count that is out of range stays so: ctypes would cut it to 64 bits."""
+    value = operator.index(value)
+    return value if -1 <= value <= 2**62 else -1 if value < 0 else 2**62
+
+
+def milliseconds(seconds: Optional[float]) -> int:
+    if seconds is None:
+        return 0
+    return max(-1, min(round(seconds * 1000) or 1, 2**62))
