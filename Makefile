@@ -15,7 +15,7 @@ SHELL   := /bin/bash -o pipefail
 # What the next release is called: the newest version of the changelog.
 RELEASE  ?= $(shell sed -n 's/^## \[\([0-9][0-9.]*\)\].*/\1/p' CHANGELOG.md | head -1)
 
-.PHONY: compare outages faults help build demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native release keep cross sdk-c sdk-java sdk-dotnet sdk-tutorial conformance
+.PHONY: compare outages faults help build demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native release keep cross sdk-c sdk-java sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
 
 help:
 	@grep -E '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 10
@@ -94,7 +94,7 @@ compare: build ## measure what requests cost the server, beside that of another 
 
 sdks: build ## build and test the SDKs that this machine has tools for
 	@builds=$$(mktemp -d) && trap 'rm -rf "$$builds"' EXIT && LIBMUSTER_BUILDS=$$builds \
-	  $(MAKE) --no-print-directory sdk-c sdk-python sdk-java sdk-dotnet sdk-typescript sdk-react-native sdk-tutorial conformance
+	  $(MAKE) --no-print-directory sdk-c sdk-python sdk-java sdk-dotnet sdk-dotnet8 sdk-typescript sdk-react-native sdk-tutorial conformance
 
 # What is missing is said; SDKS=required makes it a failure.
 SDKS ?=
@@ -115,6 +115,10 @@ sdk-java:
 sdk-dotnet:
 	@if test "$$(command -v gcc mcs monodis nunit-console pkg-config | wc -l)" = 5; \
 	  then sdk/dotnet/check.sh; else $(call skip,C#: it needs gcc and the Debian packages mono-devel mono-utils nunit-console); fi
+
+sdk-dotnet8:
+	@if test "$$(command -v gcc dotnet | wc -l)" = 2; \
+	  then sdk/dotnet/check-net8.sh; else $(call skip,C# on .NET 8: it needs gcc and the .NET SDK 8 with ASP.NET Core); fi
 
 sdk-typescript:
 	@cd sdk/typescript && if node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2>/dev/null && command -v npm >/dev/null; \

@@ -20,7 +20,7 @@ var sdks = []offers{
 	{"sdk/c/include/muster.hpp", `(?s)(?:class|struct|enum class) \w+[^;{]*\{.*?(?: private:|\n\};)`, `(?m)^(?:class|struct|enum class) \w+|^  (?:explicit |static |const )*[\w:<>&,* ]*\w+\([^)]*\)|^  [\w:<>,]+(?: \w+)+|^  [A-Z]\w+`},
 	{"sdk/python/src/muster/_[ace]*.py", `(?sm)^(?:class|def) [a-zA-Z].*?\n\n\n`, `(?m)^(?:class|def) \w+|^    (?:async )?def [a-z]\w+|^    [a-z]\w+: [^=#\n]+|^    [A-Z]\w+ = \d+`},
 	{"sdk/java/src/main/java/muster/client/*.java", "", `public [^{;=]+`},
-	{"sdk/dotnet/src/*.cs", "", `public [^{;=]+`},
+	{"sdk/dotnet/src/*.cs", "", `public [^{;=#]+`},
 	{"sdk/typescript/src/*.ts", `(?s)export (?:class|interface) (?:Client|Options|MusterError|Grant|Use)\b.*?\n\}|export type (?:Code|ChargeWay)\b.*?;\n`, `(?m)^export \w+ \w+|^  (?:readonly |async |get |static )*[a-z]\w*[?]?[(:<]|"[\w-]+"`},
 }
 

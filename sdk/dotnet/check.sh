@@ -5,6 +5,7 @@ home=$(mktemp -d)
 trap 'rm -rf "$home"' EXIT
 "$(dirname "$0")/build.sh" "$home"
 mcs -warnaserror -out:"$home/exit.exe" -r:"$home/Muster.Client.dll" "$(dirname "$0")/test/Exit.cs"
+mcs -warnaserror -out:"$home/camera.exe" -r:"$home/Muster.Client.dll" "$(dirname "$0")/examples/Camera.cs"
 cd "$home"
 export LD_LIBRARY_PATH="$home" MUSTER_TEST_SERVER="$home/serve"
 nunit-console -nologo -noxml Muster.Tests.dll

@@ -29,7 +29,7 @@ internal static class Reader
         }
         catch (MusterException e)
         {
-            Console.Error.WriteLine("reader: " + (e.Code == Code.LIMIT_EXCEEDED ? "the license is used up" : e.Message));
+            Console.Error.WriteLine(e.Error == MusterError.LimitExceeded ? "the license is used up" : e.Message);
             return 1;
         }
         Console.WriteLine("{0} scans counted", scans);

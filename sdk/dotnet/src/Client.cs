@@ -1,5 +1,6 @@
 using System;
 using System.Diagnostics;
+using System.Text;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -15,9 +16,13 @@ namespace Muster
     /// given. The async methods work on the thread pool; a cancellation ends the wait, and the call ends with its time-out.
     /// </remarks>
     public sealed class Client : IDisposable
+#if NET
+        , IAsyncDisposable
+#endif
     {
         private static int hooked;
         private readonly ClientHandle handle;
+        private readonly Listeners listeners = new Listeners();
 
         private delegate int Opener(ref Native.OptionsStruct options, out IntPtr client, byte[] error);
 
@@ -40,9 +45,19 @@ namespace Muster
             Opener start = (ref Native.OptionsStruct o, out IntPtr made, byte[] error) => Native.muster_start_client(
                 Native.Bytes(licenseKey), Native.Bytes(vendorKey), Native.Bytes(product), ref o, out made, error);
             var client = new Client(new ClientHandle(Open(options ?? new Options(), start), owns: false));
+            FinishAtExit();
+            return client;
+        }
+
+        /// <summary>The same as Start, on the thread pool. Options.StartTimeout bounds it.</summary>
+        public static Task<Client> StartAsync(
+            string licenseKey, string vendorKey, string product, Options options = null) =>
+            Task.Run(() => Start(licenseKey, vendorKey, product, options));
+
+        private static void FinishAtExit()
+        {
             if (Interlocked.Exchange(ref hooked, 1) == 0)
                 AppDomain.CurrentDomain.ProcessExit += (sender, e) => Native.muster_finish();
-            return client;
         }
 
         /// <summary>
@@ -77,7 +92,8 @@ namespace Muster
                     Modules = texts.Add(string.Join(",", o.Modules)), ChargeWay = texts.Add(o.ChargeWay),
                     Validation = texts.Add(o.Validation), ClientUuid = texts.Add(o.ClientUuid),
                     Instances = o.Instances, Copied = (int)o.Copied, Label = texts.Add(o.Label),
-                    NoLabel = o.Label == "" ? 1 : 0, Quiet = o.Quiet ? 1 : 0
+                    NoLabel = o.Label == "" ? 1 : 0, Quiet = o.Quiet ? 1 : 0,
+                    StartTimeout = Milliseconds(o.StartTimeout)
                 };
                 Call(error => function(options, error));
             }
@@ -106,11 +122,48 @@ namespace Muster
             }
         }
 
+        /// <summary>Why it is not valid: NoGrant, GrantOver, CreditUsed or Copied. Null while it is valid.</summary>
+        public MusterException Reason => ErrorOf(error => Native.muster_valid(handle, error));
+
+        /// <summary>Uses until the device has to reach the server; null where the license has no such limit.</summary>
+        public long? Left => State.Left;
+
+        /// <summary>
+        /// Raised on a thread of this client. The first handler also gets the events before it, up to 16.
+        /// What a handler throws goes to Trace.
+        /// </summary>
+        public event EventHandler<LicenseEventArgs> LicenseChanged
+        {
+            add => listeners.Add(value, this, handle.DangerousGetHandle());
+            remove => listeners.Remove(value);
+        }
+
         /// <summary>Counts usage of a module, "" for none in particular. It is on disk when this returns, and is counted once.</summary>
         public void Add(string module, long count = 1)
         {
             var name = Native.Bytes(module);
             Call(error => Native.muster_add(handle, name, count, error));
+        }
+
+        /// <summary>Counts 1 and returns true, unless the module's code was seen within the last 3 seconds.</summary>
+        public bool AddCode(string module, string code) => AddCode(module, Encoding.UTF8.GetBytes(code));
+
+        /// <summary>Counts 1 and returns true, unless the module's code was seen within the last 3 seconds.</summary>
+        public bool AddCode(string module, byte[] code)
+        {
+            var counted = 0;
+            var size = (UIntPtr)(code ?? throw new ArgumentNullException(nameof(code))).Length;
+            Call(error => Native.muster_add_code(handle, Native.Bytes(module), code, size, out counted, error));
+            return counted != 0;
+        }
+
+        /// <summary>Makes an adder, which counts in memory and writes each interval: a second by default.</summary>
+        public Adder CreateAdder(TimeSpan? interval = null)
+        {
+            ulong adder = 0;
+            Call(error => Native.muster_adder_open(handle, Milliseconds(interval), out adder, error));
+            FinishAtExit();
+            return new Adder(adder, this);
         }
 
         /// <summary>Sends what was added. Not needed after Start.</summary>
@@ -160,10 +213,19 @@ namespace Muster
             }
         }
 
+#if NET
+        /// <summary>The same as Dispose, on the thread pool.</summary>
+        public ValueTask DisposeAsync() => new ValueTask(Task.Run(Dispose));
+#endif
+
         public Task<Grant> CheckInAsync(TimeSpan? timeout = null, CancellationToken cancellation = default(CancellationToken)) =>
             Wait(() => CheckIn(timeout), cancellation);
 
         public Task AddAsync(string module, long count = 1) => Task.Run(() => Add(module, count));
+
+        public Task<bool> AddCodeAsync(string module, string code) => Task.Run(() => AddCode(module, code));
+
+        public Task<bool> AddCodeAsync(string module, byte[] code) => Task.Run(() => AddCode(module, code));
 
         public Task SendAsync(TimeSpan? timeout = null, CancellationToken cancellation = default(CancellationToken)) =>
             Wait(() => { Send(timeout); return true; }, cancellation);
@@ -203,19 +265,23 @@ namespace Muster
         /// <summary>The version of the native library.</summary>
         public static string LibraryVersion => Native.Text(Native.muster_version());
 
-        private static void Call(Func<byte[], int> function)
+        internal static void Call(Func<byte[], int> function)
+        {
+            var error = ErrorOf(function);
+            if (error != null) throw error;
+        }
+
+        internal static MusterException ErrorOf(Func<byte[], int> function)
         {
             var error = Native.NewError();
-            int code;
             try
             {
-                code = function(error);
+                return function(error) == 0 ? null : Native.Exception(error);
             }
             catch (ObjectDisposedException)
             {
-                throw new MusterException(Code.CLOSED, "this client was closed", "open a new client", "");
+                return new MusterException(Code.CLOSED, "this client was closed", "open a new client", "");
             }
-            if (code != 0) throw Native.Exception(error);
         }
 
         private static long Milliseconds(TimeSpan? timeout) => timeout.HasValue ? (long)timeout.Value.TotalMilliseconds : 0;

@@ -22,6 +22,9 @@ namespace Muster
         /// <summary>If the server refused, why.</summary>
         public Code Code { get; }
 
+        /// <summary>The same as Code.</summary>
+        public MusterError Error => (MusterError)Code;
+
         /// <summary>What helps with that step.</summary>
         public string Remedy { get; }
 

@@ -17,6 +17,9 @@ namespace Muster
             ActiveUntil = DateTimeOffset.FromUnixTimeSeconds(g.ActiveUntil);
             Instances = g.Instances;
             InGrace = g.InGrace != 0;
+            Expires = g.Expires == 0 ? (DateTimeOffset?)null : DateTimeOffset.FromUnixTimeSeconds(g.Expires);
+            GraceUntil = g.Expires == 0 ? (DateTimeOffset?)null : DateTimeOffset.FromUnixTimeSeconds(g.GraceUntil);
+            Quota = g.Quota;
         }
 
         public string Project { get; }
@@ -33,6 +36,15 @@ namespace Muster
 
         /// <summary>The license has expired, and serves its days of grace.</summary>
         public bool InGrace { get; }
+
+        /// <summary>The license ends here, and its grace begins; null: it has no end.</summary>
+        public DateTimeOffset? Expires { get; }
+
+        /// <summary>Its grace ends here; null: it has no end.</summary>
+        public DateTimeOffset? GraceUntil { get; }
+
+        /// <summary>Of the license item, for all devices.</summary>
+        public ulong Quota { get; }
     }
 
     /// <summary>What is known without asking the server.</summary>
@@ -46,6 +58,7 @@ namespace Muster
             Unsent = s.Unsent;
             Dropped = s.Dropped;
             Damaged = Native.Text(s.Damaged);
+            Left = s.Limited == 0 ? (long?)null : (long)s.Left;
         }
 
         /// <summary>What the operator's list of devices shows.</summary>
@@ -65,5 +78,8 @@ namespace Muster
 
         /// <summary>Files that were found damaged and set aside; "" is the rule.</summary>
         public string Damaged { get; }
+
+        /// <summary>See <see cref="Client.Left"/>.</summary>
+        public long? Left { get; }
     }
 }

@@ -16,6 +16,9 @@ namespace Muster
         /// <summary>To test for, such as <see cref="Muster.Code.LIMIT_EXCEEDED"/>.</summary>
         public Code Code { get; }
 
+        /// <summary>The same as Code, such as <see cref="MusterError.LimitExceeded"/>.</summary>
+        public MusterError Error => (MusterError)Code;
+
         /// <summary>What happened.</summary>
         public string Text { get; }
 

@@ -28,6 +28,18 @@ namespace Muster
         [DllImport(Library)] internal static extern int muster_get_grant(ClientHandle client, ref GrantStruct grant, byte[] error);
         [DllImport(Library)] internal static extern int muster_module(ClientHandle client, uint index, byte[] name, UIntPtr size, byte[] error);
         [DllImport(Library)] internal static extern int muster_get_state(ClientHandle client, ref StateStruct state, byte[] error);
+        [DllImport(Library)] internal static extern int muster_next_event(
+            IntPtr client, long timeout, ref EventStruct next, byte[] error);
+        [DllImport(Library)] internal static extern int muster_add_code(
+            ClientHandle client, byte[] module, byte[] code, UIntPtr size, out int counted, byte[] error);
+        [DllImport(Library)] internal static extern int muster_adder_open(
+            ClientHandle client, long interval, out ulong adder, byte[] error);
+        [DllImport(Library)] internal static extern int muster_adder_add(
+            ulong adder, byte[] module, long count, byte[] error);
+        [DllImport(Library)] internal static extern int muster_adder_add_code(
+            ulong adder, byte[] module, byte[] code, UIntPtr size, out int counted, byte[] error);
+        [DllImport(Library)] internal static extern int muster_adder_flush(ulong adder, byte[] error);
+        [DllImport(Library)] internal static extern int muster_adder_close(ulong adder, byte[] error);
         [DllImport(Library)] internal static extern IntPtr muster_version();
         [DllImport(Library)] internal static extern IntPtr muster_code_name(int code);
 
@@ -39,6 +51,7 @@ namespace Muster
             internal int Instances, Copied;
             internal IntPtr Label;
             internal int NoLabel, Quiet;
+            internal long StartTimeout;
         }
 
         [StructLayout(LayoutKind.Sequential)]
@@ -49,6 +62,8 @@ namespace Muster
             internal int Instances, InGrace;
             [MarshalAs(UnmanagedType.ByValArray, SizeConst = 256)] internal byte[] Project, LicenseId, ItemId;
             [MarshalAs(UnmanagedType.ByValArray, SizeConst = 64)] internal byte[] ChargeWay;
+            internal long Expires, GraceUntil;
+            internal ulong Quota;
         }
 
         [StructLayout(LayoutKind.Sequential)]
@@ -59,6 +74,15 @@ namespace Muster
             internal ulong Unsent, Dropped;
             [MarshalAs(UnmanagedType.ByValArray, SizeConst = 40)] internal byte[] ClientUuid;
             [MarshalAs(UnmanagedType.ByValArray, SizeConst = 1024)] internal byte[] Damaged;
+            internal ulong Limited, Left;
+        }
+
+        [StructLayout(LayoutKind.Sequential)]
+        internal struct EventStruct
+        {
+            internal int Size, Kind;
+            [MarshalAs(UnmanagedType.ByValArray, SizeConst = 16)] internal byte[] Name;
+            [MarshalAs(UnmanagedType.ByValArray, SizeConst = 256)] internal byte[] Text;
         }
 
         [StructLayout(LayoutKind.Sequential)]

@@ -64,5 +64,8 @@ namespace Muster
 
         /// <summary>Whether a client that is started in one call keeps its problems off the standard error.</summary>
         public bool Quiet { get; set; }
+
+        /// <summary>How long Client.Start tries to get a grant: 10 seconds by default and at most.</summary>
+        public TimeSpan? StartTimeout { get; set; }
     }
 }

@@ -236,12 +236,77 @@ namespace Muster.Tests
         }
 
         [Test]
+        public void ReasonAndEvents()
+        {
+            var options = server.Reader(home);
+            options.LicenseKey = server.Ask("credit 2");
+            using (var client = new Client(options))
+            {
+                Assert.AreEqual(MusterError.NoGrant, client.Reason.Error);
+                var grant = client.CheckIn();
+                Assert.IsTrue(client.Reason == null && client.Left == 2 && grant.Quota == 1000);
+                Assert.IsTrue(grant.Expires.Value.Year == 2100 && grant.GraceUntil > grant.Expires);
+                var told = new TaskCompletionSource<LicenseEventArgs>();
+                EventHandler<LicenseEventArgs> removed = (sender, e) => told.SetCanceled();
+                client.LicenseChanged += (sender, e) => throw new InvalidOperationException();
+                client.LicenseChanged += removed;
+                client.LicenseChanged += (sender, e) => told.SetResult(sender == client ? e : null);
+                client.LicenseChanged -= removed;
+                client.Add("", 2);
+                Assert.IsTrue(told.Task.Wait(60000));
+                Assert.AreEqual(LicenseEventKind.UsedUp, told.Task.Result.Kind);
+                Assert.AreEqual(MusterError.CreditUsed, client.Reason.Error);
+            }
+        }
+
+        [Test]
+        public void AdderOfManyThreads()
+        {
+            Adder adder;
+            using (var client = new Client(server.Reader(home)))
+            {
+                client.CheckIn();
+                adder = client.CreateAdder(TimeSpan.FromMilliseconds(1));
+                Parallel.For(0, 200000, i => adder.Add(i % 2 == 0 ? "QR" : "1D"));
+                Assert.IsTrue(adder.AddCode("QR", "a") && !client.AddCode("QR", new byte[] { 97 }));
+                Refused(Code.BAD_COUNT, () => adder.Add("QR", 0));
+                adder.Flush();
+                Assert.AreEqual(200001, client.State.Unsent);
+            }
+            Refused(Code.CLOSED, () => adder.Add("QR"));
+            adder.Dispose();
+            Assert.AreEqual(200001, server.Uses);
+        }
+
+        [Test]
+        public void CameraExample()
+        {
+            Directory.CreateDirectory(home);
+            File.WriteAllText(Path.Combine(home, "vendor.key.pub"), server.VendorKey);
+            var program = Path.Combine(Path.GetDirectoryName(Server.Program), "camera.exe");
+            var start = new ProcessStartInfo("mono", program + " a a b")
+                { UseShellExecute = false, RedirectStandardOutput = true, WorkingDirectory = home };
+            start.EnvironmentVariables["LICENSE_KEY"] = server.LicenseKey;
+            start.EnvironmentVariables["XDG_STATE_HOME"] = home;
+            using (var camera = Process.Start(start))
+            {
+                var ended = camera.WaitForExit(60000);
+                if (!ended) camera.Kill();
+                Assert.IsTrue(ended, "the thread for events keeps the program from ending");
+                Assert.AreEqual("new: a\nnew: b\n", camera.StandardOutput.ReadToEnd());
+            }
+            Assert.AreEqual(3 + 2, server.Uses);
+        }
+
+        [Test]
         public void CodesHaveTheNamesOfTheLibrary()
         {
             for (var number = 0; number < 300; number++)
             {
                 var name = Native.Text(Native.muster_code_name(number));
                 Assert.AreEqual(name, Enum.IsDefined(typeof(Code), number) ? ((Code)number).ToString() : "UNKNOWN");
+                var pascal = Enum.GetName(typeof(MusterError), number) ?? "Unknown";
+                Assert.AreEqual(name.Replace("_", ""), pascal.ToUpperInvariant());
             }
         }
     }

@@ -1,4 +1,5 @@
 using System;
+using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Diagnostics;
 using System.IO;
@@ -11,6 +12,7 @@ namespace Muster.Tests
     internal static class Driver
     {
         private static Client client;
+        private static readonly ConcurrentQueue<string> Kinds = new ConcurrentQueue<string>();
 
         private static void Main()
         {
@@ -36,8 +38,24 @@ namespace Muster.Tests
             Func<string, int> number = name => q.ContainsKey(name) ? int.Parse(q[name]) : 0;
             switch (q["op"])
             {
-                case "sdk": return "{\"name\": \"C#\", \"processes\": 0}";
-                case "valid": return client.IsValid ? "{\"valid\": 1}" : "{\"valid\": 0}";
+                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 2}";
+                case "valid":
+                    if (client.IsValid) return "{\"valid\": 1}";
+                    return "{\"valid\": 0, \"reason\": \"" + client.Reason?.Code + "\"}";
+                case "start":
+                    client.LicenseChanged += (sender, e) =>
+                        Kinds.Enqueue(Regex.Replace(e.Kind.ToString(), "(?<=.)[A-Z]", "-$0").ToLowerInvariant());
+                    client.Start();
+                    break;
+                case "events":
+                    var kinds = new List<string>();
+                    while (Kinds.TryDequeue(out var kind)) kinds.Add(kind);
+                    return "{\"events\": \"" + string.Join(",", kinds) + "\"}";
+                case "addCode": return "{\"counted\": " + (client.AddCode(text("module"), text("code")) ? 1 : 0) + "}";
+                case "adder":
+                    using (var adder = client.CreateAdder())
+                        for (var left = number("count"); left > 0; left--) adder.Add(text("module"));
+                    break;
                 case "open":
                     client = new Client(new Options
                     {

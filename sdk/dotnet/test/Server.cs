@@ -7,12 +7,13 @@ namespace Muster.Tests
     /// <summary>A real license server: sdk/testserver, as a child process. MUSTER_TEST_SERVER is its program.</summary>
     internal sealed class Server : IDisposable
     {
+        internal static readonly string Program = Environment.GetEnvironmentVariable("MUSTER_TEST_SERVER");
         internal readonly string LicenseKey, VendorKey;
         private readonly Process process;
 
         internal Server()
         {
-            process = Process.Start(new ProcessStartInfo(Environment.GetEnvironmentVariable("MUSTER_TEST_SERVER"))
+            process = Process.Start(new ProcessStartInfo(Program)
                 { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true });
             var keys = process.StandardOutput.ReadLine();
             LicenseKey = Regex.Match(keys, "\"licenseKey\":\"([^\"]*)").Groups[1].Value;
