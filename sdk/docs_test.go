@@ -13,11 +13,12 @@ import (
 // sources have the code of each language.
 var sources = map[string][]string{
 	"c":   {"c/examples/reader.c"},
-	"cpp": {"c/examples/reader.cpp"},
+	"cpp": {"c/examples/reader.cpp", "c/examples/camera.cpp"},
 	"python": {"python/examples/reader.py", "python/examples/service.py", "python/examples/pool.py",
-		"python/examples/web.py", "python/examples/tasks.py", "python/examples/library.py"},
+		"python/examples/web.py", "python/examples/tasks.py", "python/examples/library.py",
+		"python/examples/api.py", "python/examples/camera.py"},
 	"java":   {"java/src/test/java/example/Reader.java"},
-	"csharp": {"dotnet/examples/Reader.cs"},
+	"csharp": {"dotnet/examples/Reader.cs", "dotnet/examples/Camera.cs", "dotnet/examples/Service.cs"},
 }
 
 var block = regexp.MustCompile("(?s)```(c|cpp|python|java|csharp)\n(.*?)```")

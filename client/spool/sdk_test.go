@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -83,27 +82,28 @@ func run(ctx context.Context, dir, licenseKey string, vendorKey []byte, work fun
 }
 
 func work(s *spool.Spool) error {
-	if !s.Valid() {
-		return errors.New("there is no license to work under")
+	if reason := s.Reason(); reason != nil { // nil while s.Valid()
+		return reason
 	}
 	// … scan …
 	return s.Add("QR", 1)
 }
 
 // batch counts in memory, and on disk once a second.
-func batch(ctx context.Context, s *spool.Spool, scans *atomic.Uint32) error {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return s.Add("QR", scans.Swap(0)) // nothing is lost at the end
-		case <-tick.C:
-			n := scans.Swap(0)
-			if err := s.Add("QR", n); err != nil { // a full disk, say
-				scans.Add(n) // the next second will do
-			}
+func batch(s *spool.Spool, codes []string) error {
+	adder := s.Adder(time.Second)
+	for _, code := range codes {
+		if _, err := adder.AddCode("QR", code); err != nil { // or adder.Add("QR", 1)
+			return err
 		}
+	}
+	return adder.Close()
+}
+
+// show logs events.
+func show(s *spool.Spool) {
+	for event := range s.Events() { // until the spool is closed
+		log.Print(event.Kind, ": ", event.Text)
 	}
 }
 
@@ -154,9 +154,8 @@ func TestApplication(t *testing.T) {
 	check(run(context.Background(), dir, s.Key, key, func(sp *spool.Spool) error {
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
-		var scans atomic.Uint32
-		scans.Store(5)
-		return batch(ctx, sp, &scans)
+		go show(sp)
+		return batch(sp, []string{"a", "b", "c", "d", "e"})
 	}))
 	if s.uses(1) != 7 {
 		t.Errorf("%d scans counted, want 7", s.uses(1))
