@@ -152,8 +152,6 @@ func TestApplication(t *testing.T) {
 		check(run(context.Background(), dir, s.Key, key, work))
 	}
 	check(run(context.Background(), dir, s.Key, key, func(sp *spool.Spool) error {
-		ctx, cancel := context.WithCancel(context.Background())
-		cancel()
 		go show(sp)
 		return batch(sp, []string{"a", "b", "c", "d", "e"})
 	}))
