@@ -157,7 +157,7 @@ func (c *Client) shareGrant(from *State) (err error) {
 	s.Grant, s.Proof, s.Credit, s.Position, s.DeviceKey = from.Grant, from.Proof, from.Credit, from.Position, from.DeviceKey
 	s.LabelMark, s.Labelled = from.LabelMark, from.Labelled
 	c.grant, c.renewAt, c.unkept, c.labelSent, c.machineSent = nil, time.Time{}, true, true, true
-	if g != nil {
+	if c.freed = false; g != nil {
 		c.holdGrant(g)
 	}
 	return nil

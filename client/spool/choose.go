@@ -165,7 +165,10 @@ func (f *folder) heard() uint64 { return f.kept.State.Clock }
 // turn waits until this process may talk to the server. One process does at a time where there are more of them than a
 // device has live streams, and for a check-in that may bring a credit. Close what it returns. It does not wait for ever,
 // for the other process may be stopped or offline, and in a hurry not at all.
-func (s *Spool) turn(ctx context.Context) io.Closer {
+func (s *Spool) turn(ctx context.Context) io.Closer { return s.waitForTurn(ctx, false) }
+
+// waitForTurn is turn. With crowded it also waits in a hurry: the server answers, and others are in the way.
+func (s *Spool) waitForTurn(ctx context.Context, crowded bool) io.Closer {
 	o, most := &s.options, gateMax
 	if _, err := o.Disk.List(o.folderPath(foldersLive + 1)); err != nil {
 		if most = creditMax; !s.mayGetCredit() {
@@ -177,7 +180,8 @@ func (s *Spool) turn(ctx context.Context) io.Closer {
 		if err == nil {
 			return lock
 		}
-		if !errors.Is(err, files.ErrLocked) || s.hurries.Load() || ctx.Err() != nil || time.Since(began) > most {
+		if !errors.Is(err, files.ErrLocked) || ctx.Err() != nil || time.Since(began) > most ||
+			s.hurries.Load() && !crowded {
 			return free{}
 		}
 	}

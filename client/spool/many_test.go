@@ -63,3 +63,27 @@ func TestSendWaitsForOthers(t *testing.T) {
 		wait.Wait()
 	}
 }
+
+// TestManyEndTogether: more processes than a device has live streams send in a hurry, and none fails.
+func TestManyEndTogether(t *testing.T) {
+	s := startServer()
+	defer s.Close()
+	dir := t.TempDir()
+	all := make([]*spool.Spool, 24)
+	for i := range all {
+		all[i] = granted(t, s, dir)
+		mustAdd(t, all[i], 1)
+	}
+	var ending sync.WaitGroup
+	for _, sp := range all {
+		ending.Go(func() {
+			if err := sp.Finish(t.Context()); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	ending.Wait()
+	if s.uses(1) != uint64(len(all)) {
+		t.Errorf("%d scans counted, want %d", s.uses(1), len(all))
+	}
+}

@@ -367,16 +367,10 @@ func (s *Spool) count(g *license.Grant, module string, count uint32) error {
 // was counted and the application has to check in. With 113 it was not counted, because the server never granted
 // the item, as after a restore; then the rest waits for the next check-in.
 func (s *Spool) Send(ctx context.Context) error {
-	defer s.turn(ctx).Close()
-	s.talking.RLock()
-	defer s.talking.RUnlock()
-	unseen := s.unseen.Load()
-	refusals, err := s.own().send(ctx)
-	if err == nil {
-		err = s.adopt(ctx)
-	}
-	if err == nil {
-		s.unseen.Add(-unseen)
+	refusals, err := s.sendInTurn(ctx, false)
+	for try := 0; try < crowdedMax && errors.Is(err, client.ErrCrowded); try++ {
+		s.tell(refusals)
+		refusals, err = s.sendInTurn(ctx, true)
 	}
 	s.noteCredit()
 	s.mu.Lock()
@@ -384,6 +378,24 @@ func (s *Spool) Send(ctx context.Context) error {
 	told := append(s.refused, refusals...)
 	s.refused = nil
 	return errors.Join(append(told, err)...)
+}
+
+// crowdedMax is how often Send tries again after others took its stream's place. That happens when many
+// processes end together: in a hurry, they send without waiting for their turn.
+const crowdedMax = 3
+
+func (s *Spool) sendInTurn(ctx context.Context, crowded bool) (refusals []error, err error) {
+	defer s.waitForTurn(ctx, crowded).Close()
+	s.talking.RLock()
+	defer s.talking.RUnlock()
+	unseen := s.unseen.Load()
+	if refusals, err = s.own().send(ctx); err == nil {
+		err = s.adopt(ctx)
+	}
+	if err == nil {
+		s.unseen.Add(-unseen)
+	}
+	return refusals, err
 }
 
 // Hurry makes [Spool.Send] fail at once where no server answers, instead of trying again. It is for

@@ -134,7 +134,7 @@ func graceAndEnd(w *world) {
 	d.reason("")
 	d.end()
 
-	const before = 4 * time.Second // the end of the grace
+	const before = 2 * time.Second // the end of the grace
 	d = w.later(time.Until(expiry)-time.Minute-before, "d", options...)
 	d.do("open")
 	d.do("start")
