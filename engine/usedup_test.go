@@ -27,7 +27,8 @@ func TestUsedUpIsTold(t *testing.T) {
 			r := d.reportRequest(step.count)
 			r.Kind = step.kind
 			if first, again := d.send(r), d.send(r); first.Flags != step.want || again.Flags != step.want {
-				t.Errorf("%s, at %d uses: flags %d and %d, want %d", name, b.uses(1), first.Flags, again.Flags, step.want)
+				t.Errorf("%s, at %d uses: flags %d and %d, want %d",
+					name, b.uses(1), first.Flags, again.Flags, step.want)
 			}
 			d.seq++
 		}

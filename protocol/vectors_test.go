@@ -139,8 +139,12 @@ func answerVectors(examples []example[Answer]) (vectors []object) {
 func TestFlagVectors(t *testing.T) {
 	receipt := bytes.Repeat([]byte{0xd4}, 40)
 	examples := []example[Answer]{
-		{"accepted, the quota is used up", Answer{Kind: KindAccepted, ID: 2, Seq: 7, Limited: true, Flags: QuotaUsedUp}},
-		{"accepted, a flag of a later version", Answer{Kind: KindAccepted, ID: 3, Seq: 8, Limited: true, Credit: 9, Flags: 256}},
+		{"accepted, the quota is used up", Answer{
+			Kind: KindAccepted, ID: 2, Seq: 7, Limited: true, Flags: QuotaUsedUp,
+		}},
+		{"accepted, a flag of a later version", Answer{
+			Kind: KindAccepted, ID: 3, Seq: 8, Limited: true, Credit: 9, Flags: 256,
+		}},
 		{"receipt, the quota is used up", Answer{
 			Kind: KindReceipt, ID: 4, Seq: 9, Receipt: receipt, Limited: true, Flags: QuotaUsedUp,
 		}},

@@ -82,7 +82,8 @@ func (d *device) quiet() {
 }
 
 func reasons(w *world) {
-	options := w.licensed("1002", testserver.Item("few", "Reader", "scan", "50", field("Credit", "5"), field("OfflineFor", "1d")))
+	options := w.licensed("1002", testserver.Item("few", "Reader", "scan", "50",
+		field("Credit", "5"), field("OfflineFor", "1d")))
 	d := w.device("d", options...)
 	d.do("open")
 	d.reason("NO_GRANT")
@@ -177,7 +178,8 @@ func quotaUsedUp(w *world) {
 
 // freedSeat: a device in contact does not go on beside the one that got its seat. [DEV-4]
 func freedSeat(w *world) {
-	options := w.licensed("1002", testserver.Item("one", "Till", "device-monthly", "1", field("Tolerance", "0"), field("FreeCap", "5")))
+	options := w.licensed("1002", testserver.Item("one", "Till", "device-monthly", "1",
+		field("Tolerance", "0"), field("FreeCap", "5")))
 	d := w.checkedIn("d", options...)
 	must(w.server.Edit(func(c *engine.Core) error {
 		found, _ := c.FindDevices(&engine.DeviceFilter{}, 0, 1)

@@ -163,7 +163,8 @@ int main() {
     try {
       std::cout << answer(question) << std::endl;
     } catch (const muster::Error& e) {
-      std::cout << R"({"error": ")" << e.name() << R"(", "item": )" << quote(e.item) << R"(, "text": )" << quote(e.what()) << "}" << std::endl;
+      std::cout << R"({"error": ")" << e.name() << R"(", "item": )" << quote(e.item)
+                << R"(, "text": )" << quote(e.what()) << "}" << std::endl;
     }
   }
 }

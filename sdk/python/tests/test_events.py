@@ -37,7 +37,8 @@ def test_adder(server, reader):
         adder = client.adder(3600)
         adder.add("QR", 2)
         adder.add("QR", 3)
-        assert [adder.add_code("QR", code) for code in ("ü", "ü".encode(), b"\0", b"\0\0")] == [True, False, True, True]
+        codes = "ü", "ü".encode(), b"\0", b"\0\0"
+        assert [adder.add_code("QR", code) for code in codes] == [True, False, True, True]
         for count in 0, 2**64 + 1:
             with pytest.raises(MusterError) as wrong:
                 adder.add("QR", count)

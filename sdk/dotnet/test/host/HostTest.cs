@@ -88,7 +88,8 @@ internal static class HostTest
     /// <summary>Keeps the first warning.</summary>
     private sealed class Log : ILoggerProvider, ILogger
     {
-        internal readonly TaskCompletionSource<string> Warning = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        internal readonly TaskCompletionSource<string> Warning =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public ILogger CreateLogger(string category) => this;
 
