@@ -130,9 +130,12 @@ sdk-react-native:
 	  else $(call skip,React Native: it needs amd64 with npm and the Debian package libjavascriptcoregtk-4.0-bin); fi
 
 sdk-tutorial: build # "License your first application" in every language, from the packages of a release
-	@if test "$$($(GO) env GOHOSTARCH) $$(command -v g++ javac mvn mcs nunit-console npm zip unzip | wc -l)" = 'amd64 8'; \
+	@if test "$$($(GO) env GOHOSTARCH) $$(command -v g++ javac mvn mcs nunit-console dotnet npm zip unzip | wc -l)" = 'amd64 9'; \
 	  then PYTHON=$(PYTHON) $(GO) test -count=1 -timeout 30m -tags packages ./sdk; \
 	  else $(call skip,the tutorial: it needs amd64 with zip and unzip and the tools of all SDKs); fi
+
+sdk-publish: # publishing, to registries on this machine; it takes minutes, and is no part of "make sdks"
+	PYTHON=$(PYTHON) $(GO) test -count=1 -timeout 30m -tags publish -run 'TestPublish|TestSourceDistribution' ./sdk
 
 LIVES ?= 20
 conformance: # every SDK against a real server: cases, and LIVES random lives of a device
@@ -166,3 +169,8 @@ release: build ## archives and packages of version RELEASE, the SDKs' packages, 
 	done
 	cd dist && sha256sum $$(ls | grep -v SHA256SUMS) >SHA256SUMS
 	@test -d internal/released/testdata/$(VERSION) || echo 'Next: run "make keep" and commit what it adds, so that later versions are tested against this one.'
+
+.PHONY: publish sdk-publish
+DRY ?=
+publish: ## upload the SDKs in dist/ to npm, PyPI, NuGet and Maven Central; DRY=yes only checks packages and credentials
+	PYTHON=$(PYTHON) sdk/publish.sh dist $(RELEASE) $(if $(DRY),--dry-run)

@@ -7,7 +7,7 @@ export VERSION=$1
 out=$(realpath "$2")
 cd "$(dirname "$0")"
 platforms=("${@:3}")
-[ $# -gt 2 ] || platforms=(linux/amd64 linux/arm64 windows/amd64)
+[ $# -gt 2 ] || mapfile -t platforms < <(awk '!/^#/ { print $1 }' ../cmd/libmuster/platforms.txt)
 
 other=$(grep -LF "$VERSION" python/pyproject.toml java/pom.xml dotnet/Muster.Client.nuspec typescript/package.json || true)
 if [ -n "$other" ]; then
@@ -29,18 +29,25 @@ else
   skip "the package for TypeScript: it needs Node 20 or newer with npm"
 fi
 
-declare -A compilers=(
+declare -A tools=(
   [linux/amd64]=x86_64-linux-gnu-gcc [linux/arm64]=aarch64-linux-gnu-gcc [windows/amd64]=x86_64-w64-mingw32-gcc
+  [musl/amd64]=musl-gcc [musl/arm64]=qemu-aarch64 [darwin/amd64]=gcc [darwin/arm64]=gcc
 )
 needed=()
-for platform in "${platforms[@]}"; do needed+=("${compilers[$platform]}"); done
-if ! have "${needed[@]}"; then
-  skip "the packages for C, C++, Python, Java and C#: they need the Debian packages gcc gcc-aarch64-linux-gnu libc6-dev-arm64-cross gcc-mingw-w64-x86-64"
-  exit
-fi
+for platform in "${platforms[@]}"; do needed+=("${tools[$platform]}"); done
 home=$(mktemp -d)
 trap 'rm -rf "$home"' EXIT
+if ! have "${needed[@]}" || ! "${PYTHON:-python3}" -m venv "$home" >/dev/null; then
+  skip "the packages for C, C++, Python and C#: they need the Debian packages gcc gcc-aarch64-linux-gnu \
+libc6-dev-arm64-cross gcc-mingw-w64-x86-64 musl-tools qemu-user python3-venv"
+  exit
+fi
 export LIBMUSTER_BUILDS=${LIBMUSTER_BUILDS:-$home}
+if [[ "${platforms[*]}" =~ musl|darwin ]]; then # CI does not build these, so they are tested here
+  [ -n "${ZIG-}" ] || "$home/bin/pip" install --quiet ziglang==0.17.1
+  export ZIG=${ZIG:-$home/bin/python-zig}
+  "${GO:-go}" test -count=1 -timeout 60m -tags platforms -run '^TestPlatform' ../cmd/libmuster
+fi
 for platform in "${platforms[@]}"; do
   name=$out/libmuster-$VERSION-${platform/\//-}
   c/install.sh "$name" "$platform"
@@ -48,13 +55,11 @@ for platform in "${platforms[@]}"; do
   rm -r "$name"
 done
 
-if "${PYTHON:-python3}" -m venv "$home" >/dev/null; then
-  for platform in "${platforms[@]}"; do
-    PLATFORM=$platform "$home/bin/pip" wheel --quiet --no-deps --wheel-dir "$out" ./python
-  done
-else
-  skip "the wheels for Python: they need the Debian package python3-venv"
-fi
+"$home/bin/pip" install --quiet hatchling==1.33.0
+(cd python && "$home/bin/hatchling" build --target sdist --directory "$out")
+for platform in "${platforms[@]}"; do
+  (cd python && PLATFORM=$platform "$home/bin/hatchling" build --target wheel --directory "$out")
+done
 
 if have javac mvn; then
   java/natives.sh "${platforms[@]}"
@@ -66,8 +71,8 @@ else
   skip "the jar for Java: it needs the Debian packages default-jdk-headless maven"
 fi
 
-if have mcs nunit-console pkg-config zip; then
+if have mcs nunit-console pkg-config dotnet; then
   dotnet/pack.sh "$out" "${platforms[@]}"
 else
-  skip "the package for C#: it needs the Debian packages mono-devel nunit-console pkg-config zip"
+  skip "the packages for C#: they need the .NET SDK 8, and the Debian packages mono-devel nunit-console pkg-config"
 fi

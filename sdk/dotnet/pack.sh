@@ -1,48 +1,34 @@
 #!/bin/sh
-# pack.sh OUT [PLATFORM...]: the NuGet package in OUT, with the native libraries of the platforms
-# (those of cmd/libmuster/build.sh; the default is this machine).
+# pack.sh OUT [PLATFORM...]: the NuGet packages Muster.Client and Muster.Hosting in OUT, with the native libraries of
+# the platforms (those of cmd/libmuster/platforms.txt; the default is this machine). It needs Mono and the .NET SDK.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
+library=$here/../../cmd/libmuster
 mkdir -p "$1"
 out=$(cd "$1" && pwd)
 shift
 home=$(mktemp -d)
 trap 'rm -rf "$home"' EXIT
-"$here/build.sh" "$home/build"
-package=$home/package
-mkdir -p "$package/lib/netstandard2.0" "$package/_rels"
-cp "$home/build/Muster.Client.dll" "$home/build/Muster.Client.xml" "$package/lib/netstandard2.0/"
-cp "$home/build/LICENSES.txt" "$here/Muster.Client.nuspec" "$package/"
+"$here/build.sh" "$home/netstandard2.0"
+"$here/build-net8.sh" "$home/net8.0" >&2
 for platform in "${@:-linux/$(${GO:-go} env GOHOSTARCH)}"; do
-  "$here/../../cmd/libmuster/build.sh" "$home/$platform" "$platform"
-  case $platform in # the names of .NET
-    linux/amd64) native=linux-x64/native/libmuster.so ;;
-    linux/arm64) native=linux-arm64/native/libmuster.so ;;
-    windows/amd64) native=win-x64/native/muster.dll ;;
-  esac
-  mkdir -p "$package/runtimes/$(dirname "$native")"
-  file=$home/$platform/muster.dll
-  if [ ! -f "$file" ]; then file=$home/$platform/libmuster.so.1; fi
-  cp "$file" "$package/runtimes/$native"
+  "$library/build.sh" "$home/$platform" "$platform"
+  grep "^$platform " "$library/platforms.txt" | while read -r _ file _ runtime; do
+    mkdir -p "$home/runtimes/$runtime/native"
+    # .NET tries the name without a version.
+    cp "$home/$platform/$file" "$home/runtimes/$runtime/native/$(echo "$file" | sed 's/\.1//')"
+  done
 done
-cat >"$package/_rels/.rels" <<'XML'
-<?xml version="1.0" encoding="utf-8"?>
-<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">
-  <Relationship Type="http://schemas.microsoft.com/packaging/2010/07/manifest" Target="/Muster.Client.nuspec" Id="manifest" />
-</Relationships>
-XML
-cat >"$package/[Content_Types].xml" <<'XML'
-<?xml version="1.0" encoding="utf-8"?>
-<Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types">
-  <Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml" />
-  <Default Extension="nuspec" ContentType="application/octet" />
-  <Default Extension="dll" ContentType="application/octet" />
-  <Default Extension="so" ContentType="application/octet" />
-  <Default Extension="xml" ContentType="application/octet" />
-  <Default Extension="txt" ContentType="application/octet" />
-</Types>
-XML
-name=Muster.Client.$(sed -n 's/.*<version>\(.*\)<.*/\1/p' "$here/Muster.Client.nuspec").nupkg
-rm -f "$out/$name"
-(cd "$package" && zip -q -X -r "$out/$name" '[Content_Types].xml' .)
-echo "$out/$name"
+cp -r "$here/README.md" "$here/src" "$here/hosting" "$home/"
+
+# "dotnet pack" wants a project, also where a nuspec says everything.
+mkdir "$home/project"
+cp "$here/Directory.Build.props" "$home/project/"
+echo '<Project Sdk="Microsoft.NET.Sdk" />' >"$home/project/Pack.csproj"
+version=$(sed -n 's/.*<version>\(.*\)<.*/\1/p' "$here/Muster.Client.nuspec")
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1
+for name in Muster.Client Muster.Hosting; do
+  dotnet pack "$home/project" --output "$out" --disable-build-servers --verbosity quiet -warnaserror \
+    -p:NuspecFile="$here/$name.nuspec" -p:NuspecBasePath="$home" -p:NuspecProperties="release=$version" >&2
+  echo "$out/$name.$version.nupkg"
+done

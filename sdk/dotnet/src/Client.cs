@@ -95,7 +95,15 @@ namespace Muster
                     NoLabel = o.Label == "" ? 1 : 0, Quiet = o.Quiet ? 1 : 0,
                     StartTimeout = Milliseconds(o.StartTimeout)
                 };
-                Call(error => function(options, error));
+                try
+                {
+                    Call(error => function(options, error));
+                }
+                catch (DllNotFoundException e) when (e.Message.Contains("initial-exec TLS"))
+                {
+                    throw new DllNotFoundException("musl can't load muster into a running program: " +
+                        "start the program with the path of libmuster.so in LD_PRELOAD", e);
+                }
             }
         }
 

@@ -93,11 +93,20 @@ FUNCTIONS: dict[str, list[Any]] = {
 }
 
 
+def load(path: str) -> ctypes.CDLL:
+    try:
+        return ctypes.CDLL(path)
+    except OSError as error:
+        if "initial-exec TLS" not in str(error):
+            raise
+        raise OSError(f"musl can't load muster into a running program: start Python with LD_PRELOAD={path}") from error
+
+
 @functools.lru_cache(maxsize=None)
 def library() -> ctypes.CDLL:
     """Load the library, once. It lies in this package; MUSTER_LIBRARY names another one."""
-    name = "muster.dll" if sys.platform == "win32" else "libmuster.so.1"
-    loaded = ctypes.CDLL(os.environ.get("MUSTER_LIBRARY") or os.path.join(os.path.dirname(__file__), name))
+    name = {"win32": "muster.dll", "darwin": "libmuster.1.dylib"}.get(sys.platform, "libmuster.so.1")
+    loaded = load(os.environ.get("MUSTER_LIBRARY") or os.path.join(os.path.dirname(__file__), name))
     for function, arguments in FUNCTIONS.items():
         getattr(loaded, function).argtypes = [*arguments, POINTER(Error)]
     loaded.muster_version.restype = c_char_p
