@@ -15,7 +15,7 @@ SHELL   := /bin/bash -o pipefail
 # What the next release is called: the newest version of the changelog.
 RELEASE  ?= $(shell sed -n 's/^## \[\([0-9][0-9.]*\)\].*/\1/p' CHANGELOG.md | head -1)
 
-.PHONY: compare outages faults help build demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native release keep cross sdk-c sdk-java sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
+.PHONY: compare outages faults help build demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native release keep cross sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
 
 help:
 	@grep -E '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 10
@@ -94,7 +94,7 @@ compare: build ## measure what requests cost the server, beside that of another 
 
 sdks: build ## build and test the SDKs that this machine has tools for
 	@builds=$$(mktemp -d) && trap 'rm -rf "$$builds"' EXIT && LIBMUSTER_BUILDS=$$builds \
-	  $(MAKE) --no-print-directory sdk-c sdk-python sdk-java sdk-dotnet sdk-dotnet8 sdk-typescript sdk-react-native sdk-tutorial conformance
+	  $(MAKE) --no-print-directory sdk-c sdk-python sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-typescript sdk-react-native sdk-tutorial conformance
 
 # What is missing is said; SDKS=required makes it a failure.
 SDKS ?=
@@ -109,8 +109,12 @@ sdk-python:
 	  then PYTHON=$(PYTHON) sdk/python/check.sh; else $(call skip,Python: it needs gcc and the Debian package python3-venv); fi
 
 sdk-java:
-	@if test "$$(command -v gcc javac mvn | wc -l)" = 3; \
-	  then cd sdk/java && ./natives.sh && mvn -q -B package; else $(call skip,Java: it needs gcc and the Debian packages default-jdk-headless maven); fi
+	@if test "$$(command -v javac mvn | wc -l)" = 2; \
+	  then cd sdk/java && mvn -q -B verify; else $(call skip,Java: it needs the Debian packages default-jdk-headless maven); fi
+
+sdk-android:
+	@if test "$$($(GO) env GOHOSTARCH) $$(command -v javac mvn unzip | wc -l)" = 'amd64 3'; \
+	  then sdk/android/check.sh; else $(call skip,Android: it needs amd64 and the Debian packages default-jdk-headless maven unzip); fi
 
 sdk-dotnet:
 	@if test "$$(command -v gcc mcs monodis nunit-console pkg-config | wc -l)" = 5; \

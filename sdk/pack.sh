@@ -9,7 +9,8 @@ cd "$(dirname "$0")"
 platforms=("${@:3}")
 [ $# -gt 2 ] || mapfile -t platforms < <(awk '!/^#/ { print $1 }' ../cmd/libmuster/platforms.txt)
 
-other=$(grep -LF "$VERSION" python/pyproject.toml java/pom.xml dotnet/Muster.Client.nuspec typescript/package.json || true)
+other=$(grep -LF "$VERSION" python/pyproject.toml java/pom.xml android/src/main/published.pom \
+  java/src/main/java/muster/client/Client.java dotnet/Muster.Client.nuspec typescript/package.json || true)
 if [ -n "$other" ]; then
   echo "the release is $VERSION, but these files in sdk/ name another version; correct them:" $other >&2
   exit 1
@@ -27,6 +28,13 @@ if have node npm; then
   (cd typescript && npm ci --silent --prefer-offline && npm pack --silent --pack-destination "$out")
 else
   skip "the package for TypeScript: it needs Node 20 or newer with npm"
+fi
+
+if have javac mvn unzip; then
+  java/pack.sh "$VERSION" "$out"
+  [ $# -gt 2 ] || android/pack.sh "$VERSION" "$out" # it is for none of the platforms that can be named
+else
+  skip "the packages for Java and Android: they need the Debian packages default-jdk-headless maven unzip"
 fi
 
 declare -A tools=(
@@ -60,16 +68,6 @@ done
 for platform in "${platforms[@]}"; do
   (cd python && PLATFORM=$platform "$home/bin/hatchling" build --target wheel --directory "$out")
 done
-
-if have javac mvn; then
-  java/natives.sh "${platforms[@]}"
-  # JNA lies beside the jar, for applications that are built without Maven.
-  mvn -q -B -f java/pom.xml package -Dmaven.test.skip dependency:copy-dependencies \
-    -DincludeScope=runtime -DoutputDirectory="$out"
-  cp "java/target/muster-client-$VERSION.jar" "$out/"
-else
-  skip "the jar for Java: it needs the Debian packages default-jdk-headless maven"
-fi
 
 if have mcs nunit-console pkg-config dotnet; then
   dotnet/pack.sh "$out" "${platforms[@]}"

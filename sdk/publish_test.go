@@ -1,6 +1,6 @@
 //go:build publish
 
-// "make sdk-publish" runs this file: it needs the tools of the SDKs for TypeScript, Python and C#.
+// "make sdk-publish" runs this file: it needs the tools of the SDKs for TypeScript, Python, Java and C#, and gpg.
 
 package sdk_test
 
@@ -65,13 +65,17 @@ func shell(t *testing.T, script string, env ...string) {
 	}
 }
 
-// release makes the packages for this machine, as "make release" does for all.
-func release(t *testing.T) (dist, version string) {
+func releaseVersion(t *testing.T) string {
 	changelog, err := os.ReadFile("../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	dist, version = t.TempDir(), string(regexp.MustCompile(`(?m)^## \[([0-9.]+)\]`).FindSubmatch(changelog)[1])
+	return string(regexp.MustCompile(`(?m)^## \[([0-9.]+)\]`).FindSubmatch(changelog)[1])
+}
+
+// release makes the packages for this machine, as "make release" does for all.
+func release(t *testing.T) (dist, version string) {
+	dist, version = t.TempDir(), releaseVersion(t)
 	shell(t, `./pack.sh $V $D linux/amd64; cd $D; sha256sum * >SHA256SUMS`, "SDKS=required", "V="+version, "D="+dist)
 	return dist, version
 }

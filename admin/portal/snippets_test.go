@@ -33,7 +33,8 @@ func TestSnippetsAreThoseOfTheTutorial(t *testing.T) {
 	}
 }
 
-// compilers read a program with other values than those of the tutorial. That of Java is missing: it needs JNA.
+// compilers read a program with other values than those of the tutorial. That of Java is missing: its SDK needs
+// Maven to build.
 var compilers = map[string]struct {
 	file    string
 	command []string

@@ -108,13 +108,15 @@ func fullDisk(w *world) {
 	d.do("checkIn")
 	d.do("add", "module", "QR", "count", 1)
 	filler, added := filepath.Join(small, "filler"), uint64(1)
-	for tries, code := 0, ""; code == ""; tries++ { // files that an SDK replaces leave some room
-		if tries == 10 {
-			fail("10 calls of add succeed on a full disk")
+	for tries, code := 0, ""; code == ""; tries++ {
+		// Files that an SDK replaces leave some room, and so does the last block of a file that it writes in place.
+		// Each of these counts needs a line of its own.
+		if tries == 500 {
+			fail("500 calls of add succeed on a full disk")
 		}
 		fill(filler)
-		if _, code = d.try("add", "module", "QR", "count", 2); code == "" {
-			added += 2
+		if _, code = d.try("add", "module", "QR", "count", 1<<30); code == "" {
+			added += 1 << 30
 		} else if code != "DISK_FAILED" {
 			fail("add gave %q on a full disk, want DISK_FAILED", code)
 		}

@@ -280,7 +280,7 @@ func (s *suite) table() string {
 // own are the SDKs of this repository. Each has a script driver.sh in its folder of sdk/
 // that builds its driver in a directory, and says on its last line how to start it. A
 // script that ends with 3 lacks a tool, and says which.
-var own = []string{"go", "c", "python", "java", "dotnet", "typescript", "react-native"}
+var own = []string{"go", "c", "python", "java", "android", "dotnet", "typescript", "react-native"}
 
 const exitMissing = 3
 

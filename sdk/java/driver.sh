@@ -1,12 +1,13 @@
 #!/bin/sh
-# driver.sh OUT: builds this SDK, and says how to start its driver for sdk/conformance.
+# driver.sh OUT: builds this SDK, and says how to start its driver for sdk/conformance. JAVA names another JVM for it.
 set -eu
 cd "$(dirname "$0")"
-for tool in javac mvn gcc; do
-  command -v $tool >/dev/null || { echo "Java: it needs a JDK from 11 on, Maven and gcc" >&2; exit 3; }
+for tool in javac mvn; do
+  command -v $tool >/dev/null || { echo "Java: it needs a JDK from 11 on, and Maven" >&2; exit 3; }
 done
-./natives.sh >&2
-mvn -q -B test-compile dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory="$1" >&2
-cp -r target/classes target/test-classes "$1/"
+mvn -q -B package -Dmaven.test.skip >&2
+mkdir -p "$1"
+cp target/muster-client-*[0-9].jar "$1/muster-client.jar"
+javac --release 8 -Xlint:-options -cp "$1/muster-client.jar" -d "$1" src/test/java/muster/client/Driver.java
 # A heap of its own for each of many processes has to be small.
-echo "java -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '$1/classes:$1/test-classes:$1/*' muster.client.Driver"
+echo "${JAVA:-java} -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '$1:$1/muster-client.jar' muster.client.Driver"

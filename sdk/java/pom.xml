@@ -6,7 +6,7 @@
   <artifactId>muster-client</artifactId>
   <version>0.2.0</version>
   <name>muster for Java</name>
-  <description>Licenses from a muster server. The jar holds the native libraries.</description>
+  <description>Licenses an application with a muster server, and counts each use once.</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -15,17 +15,19 @@
   </licenses>
 
   <properties>
-    <maven.compiler.release>11</maven.compiler.release>
+    <maven.compiler.release>8</maven.compiler.release>
+    <maven.compiler.testRelease>11</maven.compiler.testRelease>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- natives.sh puts the libraries here, each below JNA's name of its platform -->
-    <natives>${project.build.directory}/natives</natives>
+    <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
   </properties>
 
   <dependencies>
+    <!-- The few classes that are needed go into the jar, under another name. Applications do not get this dependency. -->
     <dependency>
-      <groupId>net.java.dev.jna</groupId>
-      <artifactId>jna</artifactId>
-      <version>5.17.0</version>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+      <version>1.87</version>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -33,12 +35,25 @@
       <version>5.13.4</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+      <version>2.13.1</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
     <resources>
       <resource>
-        <directory>${natives}</directory>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>../..</directory>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+        <targetPath>META-INF/muster</targetPath>
       </resource>
     </resources>
     <plugins>
@@ -47,7 +62,8 @@
         <version>3.14.0</version>
         <configuration>
           <compilerArgs>
-            <arg>-Xlint:all</arg>
+            <!-- New compilers warn that Java 8 is old. -->
+            <arg>-Xlint:all,-options</arg>
             <arg>-Werror</arg>
           </compilerArgs>
         </configuration>
@@ -59,10 +75,125 @@
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.4.2</version>
+        <configuration>
+          <forceCreation>true</forceCreation>
+          <archive>
+            <manifestEntries>
+              <Automatic-Module-Name>muster.client</Automatic-Module-Name>
+            </manifestEntries>
+          </archive>
+        </configuration>
       </plugin>
       <plugin>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <artifactId>maven-shade-plugin</artifactId>
+        <version>3.6.1</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>shade</goal>
+            </goals>
+          </execution>
+        </executions>
+        <configuration>
+          <createDependencyReducedPom>false</createDependencyReducedPom>
+          <relocations>
+            <relocation>
+              <pattern>org.bouncycastle</pattern>
+              <shadedPattern>muster.client.internal.bouncycastle</shadedPattern>
+            </relocation>
+          </relocations>
+          <filters>
+            <filter>
+              <artifact>org.bouncycastle:*</artifact>
+              <!-- JarIT shows that these are enough. -->
+              <includes>
+                <include>org/bouncycastle/math/ec/rfc7748/X25519*</include>
+                <include>org/bouncycastle/math/ec/rfc8032/*</include>
+                <include>org/bouncycastle/math/raw/Bits.class</include>
+                <include>org/bouncycastle/math/raw/Interleave.class</include>
+                <include>org/bouncycastle/math/raw/Mod.class</include>
+                <include>org/bouncycastle/math/raw/Nat.class</include>
+                <include>org/bouncycastle/math/raw/Nat256.class</include>
+                <include>org/bouncycastle/asn1/ASN1Encodable.class</include>
+                <include>org/bouncycastle/asn1/ASN1Object.class</include>
+                <include>org/bouncycastle/asn1/x9/X9ECParameters.class</include>
+                <include>org/bouncycastle/asn1/x9/X9ObjectIdentifiers.class</include>
+                <include>org/bouncycastle/crypto/CipherParameters.class</include>
+                <include>org/bouncycastle/crypto/CryptoService*</include>
+                <include>org/bouncycastle/crypto/*Digest.class</include>
+                <include>org/bouncycastle/crypto/EncodableService.class</include>
+                <include>org/bouncycastle/crypto/SecureRandomProvider.class</include>
+                <include>org/bouncycastle/crypto/constraints/*</include>
+                <include>org/bouncycastle/crypto/digests/EncodableDigest.class</include>
+                <include>org/bouncycastle/crypto/digests/LongDigest.class</include>
+                <include>org/bouncycastle/crypto/digests/SHA512Digest.class</include>
+                <include>org/bouncycastle/crypto/digests/Utils*</include>
+                <include>org/bouncycastle/crypto/params/D*ValidationParameters.class</include>
+                <include>org/bouncycastle/crypto/params/DHParameters.class</include>
+                <include>org/bouncycastle/crypto/params/DSAParameters.class</include>
+                <include>org/bouncycastle/util/Arrays*</include>
+                <include>org/bouncycastle/util/Encodable.class</include>
+                <include>org/bouncycastle/util/Integers.class</include>
+                <include>org/bouncycastle/util/Memoable.class</include>
+                <include>org/bouncycastle/util/Objects.class</include>
+                <include>org/bouncycastle/util/Pack.class</include>
+                <include>org/bouncycastle/util/Properties*</include>
+                <include>org/bouncycastle/util/String*</include>
+                <include>org/bouncycastle/util/encoders/*coder*</include>
+                <include>org/bouncycastle/util/encoders/Hex.class</include>
+              </includes>
+            </filter>
+          </filters>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <version>3.5.3</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+          </execution>
+        </executions>
+        <configuration>
+          <systemPropertyVariables>
+            <jar>${project.build.directory}/${project.build.finalName}.jar</jar>
+            <version>${project.version}</version>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-checkstyle-plugin</artifactId>
+        <version>3.6.0</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>check</goal>
+            </goals>
+          </execution>
+        </executions>
+        <configuration>
+          <configLocation>checkstyle.xml</configLocation>
+          <sourceDirectories>src,../android/src</sourceDirectories>
+          <excludes>**/Refusals.java</excludes>
+          <consoleOutput>true</consoleOutput>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>3.3.1</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <version>3.11.2</version>
+        <configuration>
+          <excludePackageNames>muster.client.internal:muster.client.internal.*</excludePackageNames>
+          <doclint>all,-missing</doclint>
+          <failOnWarnings>true</failOnWarnings>
+          <detectJavaApiLink>false</detectJavaApiLink>
+        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -1,4 +1,4 @@
-// Package native is what the SDKs for C, C++, Python, Java and C# have in common: the
+// Package native is what the SDKs for C, C++, Python and C# have in common: the
 // Go SDK behind numbers and plain values, so that a C interface can carry it.
 //
 //	id, err := native.Open(native.Options{Directory: dir, LicenseKey: key, VendorKey: vendor, Product: "Reader", Version: 3})

@@ -6,6 +6,9 @@
 //	suspend, resume  devices are answered 100 meanwhile: ok
 //	credit N         imports the item "few" of Reader, 1,000 scans with a Credit of N, into a project of its own:
 //	                 its license key
+//	app ID           imports an item of Reader for phones, into a project that allows only this application id:
+//	                 its license key
+//	step DURATION    moves the server's clock, such as by 744h: ok
 //
 // Package testserver says which items the license has.
 package main
@@ -16,7 +19,10 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
+	"muster/engine"
+	"muster/engine/catalog"
 	"muster/license"
 	"muster/sdk/testserver"
 )
@@ -58,6 +64,16 @@ func answer(s *testserver.Server, line string) error {
 		key.ProjectID, err = s.Import("1002", few)
 		fmt.Println(key.String())
 		return err
+	case "app":
+		return licenseApp(s, item)
+	case "step":
+		by, err := time.ParseDuration(item)
+		if err == nil {
+			err = s.Step(by)
+		}
+		if err != nil {
+			return err
+		}
 	case "suspend":
 		s.Suspend()
 	case "resume":
@@ -67,4 +83,19 @@ func answer(s *testserver.Server, line string) error {
 	}
 	fmt.Println("ok")
 	return nil
+}
+
+func licenseApp(s *testserver.Server, id string) (err error) {
+	key, mobile := s.Key(), license.Field{Name: "Deployment", Value: "mobile"}
+	item := testserver.Item("app", "Reader", "scan", "1000", mobile)
+	if key.ProjectID, err = s.Import(strings.ReplaceAll(id, ".", "-"), item); err != nil {
+		return err
+	}
+	err = s.Edit(func(c *engine.Core) error {
+		only := &catalog.Validation{Applications: []string{id}}
+		_, err := c.EditProject(key.ProjectID, catalog.ProjectEdit{Validation: only})
+		return err
+	})
+	fmt.Println(key.String())
+	return err
 }

@@ -1,4 +1,4 @@
-// Written by "go test ./client -run TypeScript -update" from client/errors.go. Do not edit.
+// Written by "go test ./client -run TextsOfSDKs -update" from client/errors.go. Do not edit.
 
 /** What each refusal means, and what a person can do next. */
 export const TEXTS: Record<number, [what: string, remedy: string]> = {

@@ -1,21 +1,23 @@
 package example;
 
 import java.nio.file.Files;
-import java.nio.file.Path;
+import java.nio.file.Paths;
 import muster.client.Client;
 import muster.client.Code;
 import muster.client.Grant;
 import muster.client.MusterException;
 import muster.client.Options;
 
-/** A small application with a license: it counts what it scans. It scans nothing; the number of scans is its argument. */
+/**
+ * A small application with a license: it counts what it scans. It scans nothing; the number of scans is its argument.
+ */
 public final class Reader {
   public static void main(String[] args) throws Exception {
     int scans = Integer.parseInt(args[0]);
-    String vendorKey = Files.readString(Path.of("vendor.key.pub")); // a real application has it built in
+    String vendorKey = new String(Files.readAllBytes(Paths.get("vendor.key.pub")), "UTF-8"); // better built in
 
     Options options = new Options()
-        .directory(Path.of("reader-data"))
+        .directory(Paths.get("reader-data"))
         .licenseKey(System.getenv("LICENSE_KEY"))
         .vendorKey(vendorKey)
         .product("Reader").version(3).modules("QR");

@@ -1,13 +1,29 @@
 package muster.client;
 
-import com.sun.jna.ptr.LongByReference;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.logging.Logger;
+import muster.client.internal.Background;
+import muster.client.internal.Check;
+import muster.client.internal.Events;
+import muster.client.internal.Faults;
+import muster.client.internal.Problems;
+import muster.client.internal.Repeats;
+import muster.client.internal.Session;
+import muster.client.internal.Setup;
+import muster.client.internal.Standing;
+import muster.client.internal.net.Call;
+import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.Line;
 
 /**
  * One application on one device.
@@ -19,18 +35,34 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>An application that wants to decide each step calls {@link #open} instead.
  *
- * <p>Every method may be called from every thread. Errors are {@link MusterException}s.
+ * <p>Every method may be called from every thread. Errors are {@link MusterException}s. A time-out of zero is the
+ * default of 10 seconds.
  */
 public final class Client implements AutoCloseable {
-  private static final System.Logger LOG = System.getLogger("muster");
-  /** For calls without a time-out: 10 seconds. */
-  private static final Duration DEFAULT = Duration.ZERO;
-  private static final AtomicBoolean HOOKED = new AtomicBoolean();
+  private static final String VERSION = "0.2.0";
+  private static final long DEFAULT_MILLIS = 10_000;
+  /** How long a start waits for a renewal while the stored grant is valid. */
+  private static final long RENEW_MILLIS = 2_000;
+  /** How long the end of a program waits for the server [SDK-7]. */
+  private static final Duration FAREWELL = Duration.ofSeconds(5);
 
-  private final AtomicLong id;
+  final Repeats repeats = new Repeats(System::nanoTime);
+  final List<Adder> adders = new CopyOnWriteArrayList<>();
+  private final Session session;
+  private final Events events;
+  private final Problems problems;
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private volatile Background background;
+  private volatile Thread shutdownHook;
+  /** The JVM is shutting down, and adders have written their sums for the last time. */
+  private volatile boolean finished;
+  private ScheduledExecutorService timer;
+  private Future<?> watch;
 
-  private Client(long id) {
-    this.id = new AtomicLong(id);
+  private Client(Setup setup, boolean printsProblems) {
+    session = new Session(setup);
+    events = new Events(session);
+    problems = new Problems(printsProblems);
   }
 
   /**
@@ -44,152 +76,370 @@ public final class Client implements AutoCloseable {
 
   /** Licenses an application in one call, with options. Their license key, vendor key and product are not read. */
   public static Client start(String licenseKey, String vendorKey, String product, Options options) {
-    LongByReference id = new LongByReference();
-    synchronized (options) { // it holds memory of the call
-      call(error -> Native.LIBRARY.muster_start_client(licenseKey, vendorKey, product, options.fields, id, error));
+    long wait = millis(options.startTimeout);
+    Client client = new Client(options.toStart(licenseKey, vendorKey, product), !options.quiet);
+    try {
+      client.getGrant(wait);
+    } catch (RuntimeException e) {
+      client.close(Duration.ZERO);
+      throw e;
     }
-    finishAtShutdown();
-    return new Client(id.getValue());
+    if (!client.session.damage().isEmpty()) {
+      client.problems.accept(new MusterException(Code.DISK_FAILED, client.session.damage(), "check the disk", ""));
+    }
+    client.start();
+    client.finishAtShutdown();
+    return client;
   }
 
-  private static void finishAtShutdown() {
-    if (HOOKED.getAndSet(true)) {
+  /** Checks in if the application can't work without that. A short program would never renew in the background. */
+  private void getGrant(long millis) {
+    Standing standing = standing();
+    if (standing.valid() && standing.now < session.renewAt(standing)) {
       return;
     }
+    Call call = standing.valid() ? new Call(RENEW_MILLIS, 0) : new Call(millis, millis);
     try {
-      Runtime.getRuntime().addShutdownHook(new Thread(Native.LIBRARY::muster_finish, "muster"));
-    } catch (IllegalStateException shuttingDown) {
-      // The client was started by another hook. The next run sends its usage.
+      if (standing.left == 0) {
+        session.send(call); // a report brings new credit
+      }
+      if (standing.left != 0 || !isValid()) {
+        session.checkIn(call, problems);
+      }
+    } catch (MusterException e) {
+      if (!isValid()) { // else the background work tries again, and reports what fails
+        throw e;
+      }
     }
+  }
+
+  /** The client stays open, so other shutdown hooks can still count. */
+  private synchronized void finishAtShutdown() {
+    if (shutdownHook != null) {
+      return;
+    }
+    shutdownHook = new Thread(() -> {
+      finished = true;
+      try {
+        adders.forEach(Adder::flush);
+        sendLast(FAREWELL.toMillis());
+      } catch (MusterException e) {
+        problems.accept(new MusterException(e.number(), keptOnDisk(e.text()), e.remedy(), e.item()));
+      }
+    }, "muster exit");
+    try {
+      Runtime.getRuntime().addShutdownHook(shutdownHook);
+    } catch (IllegalStateException shuttingDown) {
+      finished = true; // the client was started by another hook; the next run sends its usage
+    }
+  }
+
+  private static String keptOnDisk(String why) {
+    return "usage is kept on disk for the next run: " + why;
   }
 
   /** Tests each address of a license key step by step, for at most 10 seconds. It takes no seat and counts nothing. */
   public static Diagnosis check(String licenseKey) {
-    return check(licenseKey, new Options(), DEFAULT);
+    return check(licenseKey, new Options(), Duration.ZERO);
   }
 
   /** Tests a license key for an application. What the options leave out fits any license. A failed step is no error. */
   public static Diagnosis check(String licenseKey, Options options, Duration timeout) {
-    Native.Diagnosis found = new Native.Diagnosis();
-    synchronized (options) { // it holds memory of the call
-      call(error -> Native.LIBRARY.muster_check(licenseKey, options.fields, timeout.toMillis(), found, error));
-    }
-    return new Diagnosis(found);
+    return new Diagnosis(Check.all(options.toCheck(licenseKey), millis(timeout)));
   }
 
   /** Opens the directory. This does not connect. */
   public static Client open(Options options) {
-    LongByReference id = new LongByReference();
-    synchronized (options) { // it holds memory of the call
-      call(error -> Native.LIBRARY.muster_open(options.fields, id, error));
-    }
-    return new Client(id.getValue());
+    return new Client(options.toOpen(), false);
   }
 
   /** Asks the server for a grant, for at most 10 seconds. */
   public Grant checkIn() {
-    return checkIn(DEFAULT);
+    return checkIn(Duration.ZERO);
   }
 
   /** Asks the server for a grant. */
   public Grant checkIn(Duration timeout) {
-    call(error -> Native.LIBRARY.muster_check_in(id.get(), timeout.toMillis(), error));
+    talk(timeout, call -> session.checkIn(call, problems));
     return grant();
+  }
+
+  private void talk(Duration timeout, Consumer<Call> work) {
+    long millis = millis(timeout);
+    try {
+      work.accept(new Call(millis, millis));
+    } finally {
+      changed();
+    }
+  }
+
+  private static long millis(Duration timeout) {
+    if (timeout.isNegative() || timeout.compareTo(Duration.ofDays(1)) > 0) {
+      throw Faults.of(Code.BAD_TIMEOUT, "a time of " + timeout + " is out of range");
+    }
+    return timeout.toMillis() == 0 ? DEFAULT_MILLIS : timeout.toMillis();
+  }
+
+  /** Tells the listeners what is new. */
+  private void changed() {
+    try {
+      events.look();
+    } catch (MusterException closedMeanwhile) {
+      // A closed client has no events.
+    }
+  }
+
+  Standing standing() {
+    return session.standing();
+  }
+
+  boolean finished() {
+    return finished;
   }
 
   /** Whether the application may work now. It does not contact the server, and works offline. */
   public boolean isValid() {
-    return Native.LIBRARY.muster_valid(id.get(), null) == 0;
+    try {
+      return standing().valid();
+    } catch (MusterException closedOrUnreadable) {
+      return false;
+    }
+  }
+
+  /**
+   * Why the client is not valid: {@link Code#NO_GRANT}, {@link Code#GRANT_OVER}, {@link Code#CREDIT_USED},
+   * {@link Code#COPIED} or {@link Code#CLOSED}. Empty while it is valid.
+   */
+  public Optional<MusterException> reason() {
+    try {
+      return Optional.ofNullable(standing().reason());
+    } catch (MusterException closedOrUnreadable) {
+      return Optional.of(closedOrUnreadable);
+    }
+  }
+
+  /** How many uses are left until the device has to reach the server. Empty where the license does not limit that. */
+  public OptionalLong left() {
+    long left = standing().left;
+    return left < 0 ? OptionalLong.empty() : OptionalLong.of(left);
   }
 
   /** Counts usage of a module, "" for none in particular. It is on disk when this returns, and is counted once. */
   public void add(String module, long count) {
-    call(error -> Native.LIBRARY.muster_add(id.get(), module, count, error));
+    checkCount(count);
+    if (session.add(Options.text(module), count)) {
+      Background working = background;
+      if (working != null && !closed.get() && standing().runsLow()) {
+        working.hurry();
+      }
+      changed();
+    }
+  }
+
+  static void checkCount(long count) {
+    if (count < 1 || count > Line.COUNT_MAX) {
+      throw Faults.of(Code.BAD_COUNT, "a count of " + count);
+    }
+  }
+
+  /**
+   * Counts one use and returns true, unless the same code of this module was seen within the last three seconds. So a
+   * code that stays before a camera counts once. Codes go neither to the disk nor to the server.
+   */
+  public boolean addCode(String module, String code) {
+    return addCode(module, Bytes.utf8(code));
+  }
+
+  /** Counts one use unless the code is a repetition, see {@link #addCode(String, String)}. */
+  public boolean addCode(String module, byte[] code) {
+    return repeats.once(Options.text(module), code, () -> add(module, 1));
+  }
+
+  /** An adder that writes its sums once a second. */
+  public Adder adder() {
+    return adder(Duration.ofSeconds(1));
+  }
+
+  /** An adder that writes its sums once an interval. A process that is killed loses that much. */
+  public Adder adder(Duration interval) {
+    Adder adder = new Adder(this);
+    adder.flushedBy(every(interval.isZero() ? 1000 : millis(interval), adder::flush));
+    adders.add(adder);
+    finishAtShutdown();
+    return adder;
+  }
+
+  private synchronized Future<?> every(long millis, Runnable work) {
+    if (closed.get()) {
+      throw Faults.of(Code.CLOSED, "this client was closed");
+    } else if (timer == null) {
+      timer = new ScheduledThreadPoolExecutor(1, run -> {
+        Thread thread = new Thread(run, "muster timer");
+        thread.setDaemon(true);
+        return thread;
+      });
+    }
+    return timer.scheduleWithFixedDelay(() -> {
+      try {
+        work.run();
+      } catch (MusterException e) {
+        problems.accept(e);
+      }
+    }, millis, millis, TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Calls a listener at each {@link Event}, and at once for the conditions that hold already. It runs on a thread of
+   * the SDK or inside a call of yours, and should return soon.
+   */
+  public void addListener(Consumer<Event> listener) {
+    synchronized (this) {
+      watch = watch == null ? every(1000, this::changed) : watch;
+    }
+    events.listen(listener);
+  }
+
+  /** Ends the calls of a listener. */
+  public void removeListener(Consumer<Event> listener) {
+    events.remove(listener);
   }
 
   /** Sends what was added. Not needed after {@link #start()}. */
   public void send() {
-    send(DEFAULT);
+    send(Duration.ZERO);
   }
 
   /** Sends what was added. */
   public void send(Duration timeout) {
-    call(error -> Native.LIBRARY.muster_send(id.get(), timeout.toMillis(), error));
+    try {
+      talk(timeout, session::send);
+    } catch (MusterException e) {
+      Background working = background;
+      if (working != null && !Faults.isAway(e)) { // a refusal of a report calls for a check-in
+        working.hurry();
+      }
+      throw e;
+    }
   }
 
   /** Renews the grant and sends usage in the background from now on. {@link #problem} tells what fails. */
   public void start() {
-    call(error -> Native.LIBRARY.muster_start(id.get(), error));
+    standing(); // fails if the client is closed
+    synchronized (this) {
+      background = background == null ? new Background(session, problems, this::changed) : background;
+    }
+  }
+
+  /** Returns whether it was running. */
+  private synchronized boolean stopBackground() {
+    Background working = background;
+    background = null;
+    if (working != null) {
+      working.stop();
+    }
+    return working != null;
   }
 
   /** Takes the oldest problem of the background work that was not read yet. */
   public Optional<MusterException> problem() {
-    Native.Error error = new Native.Error();
-    return Native.LIBRARY.muster_problem(id.get(), error) == 0 ? Optional.empty() : Optional.of(error.exception());
+    return closed.get() ? reason() : problems.take();
   }
 
   /** Sends what was added, and gives the device's seat back. */
   public void release() {
-    release(DEFAULT);
+    release(Duration.ZERO);
   }
 
-  /** Sends what was added, and gives the device's seat back. */
+  /** Sends what was added, and gives the device's seat back. If that fails, the background work goes on. */
   public void release(Duration timeout) {
-    call(error -> Native.LIBRARY.muster_release(id.get(), timeout.toMillis(), error));
+    millis(timeout);
+    adders.forEach(Adder::flush);
+    boolean worked = stopBackground();
+    try {
+      talk(timeout, session::release);
+    } catch (MusterException e) {
+      if (worked && !closed.get() && standing().grant != null) { // without a grant, only the answer is missing
+        start();
+      }
+      throw e;
+    }
   }
 
   /** Sends for at most 5 seconds, and closes. What could not be sent goes out in the next run. */
   @Override
   public void close() {
     try {
-      close(Duration.ofSeconds(5));
+      close(FAREWELL);
     } catch (MusterException unsent) {
-      LOG.log(System.Logger.Level.WARNING, "usage is kept on disk for the next run: " + unsent.getMessage());
+      Logger.getLogger("muster").warning(keptOnDisk(unsent.getMessage()));
     }
   }
 
   /** Sends for at most this long, zero not at all, and closes. An exception says that usage waits for the next run. */
   public void close(Duration sending) {
-    long client = id.getAndSet(0);
-    if (client != 0) {
-      call(error -> Native.LIBRARY.muster_close(client, sending.toMillis(), error));
+    if (closed.getAndSet(true)) {
+      return;
+    }
+    try {
+      stopBackground();
+      adders.forEach(Adder::close);
+      if (!sending.isZero()) {
+        sendLast(millis(sending));
+      }
+    } finally {
+      session.close();
+      endThreads();
+    }
+  }
+
+  /** Asks each server once: a program should not end later because it is offline. */
+  private void sendLast(long millis) {
+    stopBackground();
+    try {
+      if (session.unsent() > 0) {
+        session.send(new Call(millis, 0));
+      }
+    } catch (MusterException e) {
+      if (session.unsent() > 0 || !Faults.isAway(e) && e.code() != Code.SEAT_FREED) {
+        throw e;
+      }
+    }
+  }
+
+  private synchronized void endThreads() {
+    if (timer != null) {
+      timer.shutdown();
+    }
+    try {
+      if (shutdownHook != null) {
+        Runtime.getRuntime().removeShutdownHook(shutdownHook);
+      }
+    } catch (IllegalStateException shuttingDown) {
+      // The hook runs already.
     }
   }
 
   /** The last grant, also one that is over. */
   public Grant grant() {
-    Native.Grant grant = new Native.Grant();
-    call(error -> Native.LIBRARY.muster_get_grant(id.get(), grant, error));
-    List<String> modules = new ArrayList<>();
-    byte[] name = new byte[256];
-    for (int i = 0; i < grant.modules; i++) {
-      int index = i;
-      call(error -> Native.LIBRARY.muster_module(id.get(), index, name, name.length, error));
-      modules.add(Native.text(name));
+    Standing standing = standing();
+    if (standing.grant == null) {
+      throw standing.reason();
     }
-    return new Grant(grant, Collections.unmodifiableList(modules));
+    return new Grant(standing.grant);
   }
 
   /** What is known without asking the server. */
   public State state() {
-    Native.State state = new Native.State();
-    call(error -> Native.LIBRARY.muster_get_state(id.get(), state, error));
-    return new State(state);
+    return new State(session);
   }
 
-  /** The version of the native library. */
+  /** The version of this SDK. */
   public static String version() {
-    return Native.LIBRARY.muster_version();
+    return VERSION;
   }
 
-  private interface Call {
-    int with(Native.Error error);
-  }
-
-  private static void call(Call function) {
-    Native.Error error = new Native.Error();
-    if (function.with(error) != 0) {
-      throw error.exception();
-    }
+  @Override
+  public String toString() {
+    return "Client[" + session.uuid() + ", " + reason().map(MusterException::text).orElse("valid") + "]";
   }
 }

@@ -1,6 +1,6 @@
 package muster.client;
 
-/** What is wrong. Codes from 100 on are answers of the license server; muster.h explains each. */
+/** What is wrong. Codes from 100 on are answers of the license server. All SDKs have the same codes. */
 public enum Code {
   OK(0),
   NULL_ARGUMENT(1),
@@ -58,7 +58,7 @@ public enum Code {
   /** Of a newer server; {@link MusterException#number()} tells it. */
   UNKNOWN(-1);
 
-  /** The number in muster.h. */
+  /** The number, which never changes its meaning. */
   public final int number;
 
   Code(int number) {

@@ -1,5 +1,11 @@
 package muster.client;
 
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import muster.client.internal.Check;
+
 /** The result of {@link Client#check}. It holds no password, so it can go to a help desk. */
 public final class Diagnosis {
   /** An application would be served. */
@@ -15,13 +21,30 @@ public final class Diagnosis {
   /** All steps of all addresses. */
   public final String report;
 
-  Diagnosis(Native.Diagnosis d) {
-    ok = d.ok != 0;
-    step = Native.text(d.step);
-    code = Code.of(d.code);
-    remedy = Native.text(d.remedy);
-    summary = Native.text(d.summary);
-    report = Native.text(d.report);
+  /** As for an application, the first address that decides counts. */
+  Diagnosis(List<Check> checks) {
+    Check deciding = checks.stream().filter(check -> check.decided).findFirst().orElse(null);
+    if (deciding != null) {
+      checks.forEach(Check::excuse);
+    }
+    List<Check> failures = checks.stream().filter(check -> check.failed != null).collect(Collectors.toList());
+    ok = deciding != null && deciding.failed == null;
+    Check furthest = ok ? deciding : Collections.max(failures, Comparator.comparing(check -> check.failed));
+    step = ok ? "" : Check.name(furthest.failed);
+    code = furthest.code;
+    remedy = furthest.remedy;
+    summary = summary(deciding, failures.size(), checks.size());
+    report = checks.stream().map(check -> check + "\n").collect(Collectors.joining()) + summary + "\n";
+  }
+
+  private static String summary(Check deciding, int failed, int addresses) {
+    if (deciding == null) {
+      return "No address of the license key leads to a server that serves.";
+    } else if (deciding.failed != null) {
+      return "The server is reached, but an application gets no license: " + deciding.what + ".";
+    }
+    return failed == 0 ? "Applications reach the server, and no step failed."
+        : "Applications reach the server, but " + failed + " of " + addresses + " addresses failed.";
   }
 
   /** The report. */

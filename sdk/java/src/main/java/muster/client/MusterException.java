@@ -9,7 +9,13 @@ public final class MusterException extends RuntimeException {
   private final String remedy;
   private final String item;
 
-  MusterException(int number, String text, String remedy, String item) {
+  /** Makes an error, as tests of an application may want to. */
+  public MusterException(Code code, String text, String remedy, String item) {
+    this(code.number, text, remedy, item);
+  }
+
+  /** Makes an error by the number of its code. */
+  public MusterException(int number, String text, String remedy, String item) {
     super(text + ": " + remedy);
     this.number = number;
     this.text = text;

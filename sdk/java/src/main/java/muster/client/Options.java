@@ -1,6 +1,16 @@
 package muster.client;
 
 import java.nio.file.Path;
+import java.nio.file.Paths;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import muster.client.internal.Faults;
+import muster.client.internal.Setup;
+import muster.client.internal.host.Host;
+import muster.client.internal.wire.Use;
 
 /**
  * What a client is opened with. {@link Client#open} needs directory, license key, vendor key and product.
@@ -8,80 +18,102 @@ import java.nio.file.Path;
  * license.
  */
 public final class Options {
-  final Native.Options fields = new Native.Options();
+  private Path directory;
+  private String licenseKey = "";
+  private String vendorKey = "";
+  private String product = "";
+  private int version;
+  private String edition = "";
+  private String deployment = "";
+  private String modules = "";
+  private String chargeWay = "";
+  private String validation = "";
+  private String clientUuid = "";
+  private int instances;
+  private Copied copied = Copied.CONTINUES;
+  private String label;
+  private Platform platform;
+  boolean quiet;
+  Duration startTimeout = Duration.ZERO;
+
+  /** Options with nothing set. */
+  public Options() {}
 
   /** A directory on a local disk, this application's own. Any number of processes share it. */
   public Options directory(Path directory) {
-    fields.directory = directory.toString();
+    this.directory = directory;
     return this;
   }
 
   /** The string that the operator gives: a setting of the application. */
   public Options licenseKey(String key) {
-    fields.licenseKey = key;
+    licenseKey = text(key);
     return this;
   }
 
   /** The text of the vendor's .key.pub file, built into the application. */
   public Options vendorKey(String text) {
-    fields.vendorKey = text;
+    vendorKey = text(text);
     return this;
   }
 
+  /** As in the license. */
   public Options product(String name) {
-    fields.product = name;
+    product = text(name);
     return this;
   }
 
   /** The product's major version. */
   public Options version(int major) {
-    fields.version = major;
+    version = major;
     return this;
   }
 
+  /** For licenses that name an edition. */
   public Options edition(String name) {
-    fields.edition = name;
+    edition = text(name);
     return this;
   }
 
   /** browser, mobile, server, desktop or embedded. */
   public Options deployment(String kind) {
-    fields.deployment = kind;
+    deployment = text(kind);
     return this;
   }
 
+  /** The modules that the license has to have. */
   public Options modules(String... names) {
-    fields.modules = String.join(",", names);
+    modules = String.join(",", names);
     return this;
   }
 
   /** As in the license, such as "scan"; without it: any. */
   public Options chargeWay(String name) {
-    fields.chargeWay = name;
+    chargeWay = text(name);
     return this;
   }
 
   /** An application id or process name, if the project asks for one. */
   public Options validation(String name) {
-    fields.validation = name;
+    validation = text(name);
     return this;
   }
 
   /** A UUID, or "hard-bound" to derive it from this machine; without it: one that is kept in the directory. */
   public Options clientUuid(String uuid) {
-    fields.clientUuid = uuid;
+    clientUuid = text(uuid);
     return this;
   }
 
   /** Instances that this device runs, for licenses by instance. */
   public Options instances(int count) {
-    fields.instances = count;
+    instances = count;
     return this;
   }
 
   /** What to do with a directory that comes from another machine. */
   public Options copied(Copied choice) {
-    fields.copied = choice.ordinal();
+    copied = Objects.requireNonNull(choice);
     return this;
   }
 
@@ -90,15 +122,121 @@ public final class Options {
    * that is started in one call sends the host name; "" is none.
    */
   public Options label(String text) {
-    fields.label = text;
-    fields.noLabel = "".equals(text) ? 1 : 0;
+    label = text;
     return this;
   }
 
   /** Whether a client that is started in one call keeps its problems off the standard error. */
   public Options quiet(boolean quiet) {
-    fields.quiet = quiet ? 1 : 0;
+    this.quiet = quiet;
     return this;
+  }
+
+  /**
+   * How long a start in one call tries to get a grant, such as 2 seconds for a command-line tool. The default is 10.
+   */
+  public Options startTimeout(Duration longest) {
+    startTimeout = Objects.requireNonNull(longest);
+    return this;
+  }
+
+  /** The system's clock, ids and folders, where the SDK does not know them itself. */
+  public Options platform(Platform system) {
+    platform = system;
+    return this;
+  }
+
+  /** The options as texts, to open a client with later, as background work on a phone does. It has the license key. */
+  public Map<String, String> toMap() {
+    Map<String, String> map = new TreeMap<>();
+    map.put("directory", hasDirectory() ? directory.toString() : "");
+    map.put("licenseKey", licenseKey);
+    map.put("vendorKey", vendorKey);
+    map.put("product", product);
+    map.put("version", String.valueOf(version));
+    map.put("edition", edition);
+    map.put("deployment", deployment);
+    map.put("modules", modules);
+    map.put("chargeWay", chargeWay);
+    map.put("validation", validation);
+    map.put("clientUuid", clientUuid);
+    map.put("instances", String.valueOf(instances));
+    map.put("copied", copied.name());
+    map.put("label", startLabel());
+    return map;
+  }
+
+  /** The options of {@link #toMap}. The platform is not among them. */
+  public static Options fromMap(Map<String, String> map) {
+    return new Options().directory(Paths.get(map.get("directory"))).licenseKey(map.get("licenseKey"))
+        .vendorKey(map.get("vendorKey")).product(map.get("product")).version(Integer.parseInt(map.get("version")))
+        .edition(map.get("edition")).deployment(map.get("deployment")).modules(map.get("modules"))
+        .chargeWay(map.get("chargeWay")).validation(map.get("validation")).clientUuid(map.get("clientUuid"))
+        .instances(Integer.parseInt(map.get("instances"))).copied(Copied.valueOf(map.get("copied")))
+        .label(map.get("label"));
+  }
+
+  /** Null is a text that is left out. */
+  static String text(String given) {
+    return given == null ? "" : given;
+  }
+
+  Setup toCheck(String key) {
+    return new Setup(text(key), vendorKey, use(product), clientUuid, platform());
+  }
+
+  Setup toOpen() {
+    if (!hasDirectory()) {
+      throw Faults.missing("directory");
+    }
+    return toCheck(licenseKey).forClient(directory, text(label), copied);
+  }
+
+  Setup toStart(String key, String vendor, String productName) {
+    return new Setup(text(key), text(vendor), use(text(productName)), clientUuid, platform())
+        .forClient(hasDirectory() ? directory : null, startLabel(), copied);
+  }
+
+  private String startLabel() {
+    String name = label == null ? platform().name() : label;
+    return label != null || Setup.isLabel(name) ? name : "";
+  }
+
+  private boolean hasDirectory() {
+    return directory != null && !directory.toString().isEmpty();
+  }
+
+  private Platform platform() {
+    return platform == null ? Host.HERE : platform;
+  }
+
+  private Use use(String name) {
+    Use use = new Use();
+    use.product = name;
+    use.version = Integer.toUnsignedLong(version);
+    use.edition = edition;
+    use.deployment = deployment;
+    use.modules = new ArrayList<>();
+    for (String module : modules.split(",")) {
+      if (!module.trim().isEmpty()) {
+        use.modules.add(module.trim());
+      }
+    }
+    use.chargeWay = Use.CHARGE_WAYS.indexOf(chargeWay);
+    if (use.chargeWay < 0) {
+      throw Faults.of(Code.BAD_OPTION, '"' + chargeWay + "\" is none of the charge ways "
+          + String.join(", ", Use.CHARGE_WAYS.subList(1, Use.CHARGE_WAYS.size())));
+    }
+    use.validation = validation;
+    use.instances = Integer.toUnsignedLong(instances);
+    return use;
+  }
+
+  /** It leaves out the license key, which holds a password. */
+  @Override
+  public String toString() {
+    return "Options[product " + product + ", version " + version + ", modules " + modules + ", directory " + directory
+        + "]";
   }
 
   /** The choices for a directory that comes from another machine. */

@@ -1,6 +1,8 @@
 package muster.client;
 
 import java.time.Instant;
+import muster.client.internal.Session;
+import muster.client.internal.Standing;
 
 /** What is known without asking the server. */
 public final class State {
@@ -12,17 +14,25 @@ public final class State {
   public final Instant renewAt;
   /** Uses that the server has not acknowledged yet. */
   public final long unsent;
-  /** Uses that reached no server within 30 days. */
+  /** Always 0: this SDK sends usage of any age. */
   public final long dropped;
-  /** Files that were found damaged and set aside; "" is the rule. */
+  /** Files that were found damaged; "" is the rule. */
   public final String damaged;
 
-  State(Native.State s) {
-    clientUuid = Native.text(s.clientUuid);
-    now = Instant.ofEpochMilli(s.now);
-    renewAt = s.renewAt == 0 ? null : Instant.ofEpochMilli(s.renewAt);
-    unsent = s.unsent;
-    dropped = s.dropped;
-    damaged = Native.text(s.damaged);
+  State(Session session) {
+    Standing standing = session.standing();
+    long renewal = session.renewAt(standing);
+    clientUuid = session.uuid();
+    now = Instant.ofEpochMilli(standing.now);
+    renewAt = renewal == 0 ? null : Instant.ofEpochMilli(renewal);
+    unsent = session.unsent();
+    dropped = 0;
+    damaged = session.damage();
+  }
+
+  @Override
+  public String toString() {
+    return "State[" + clientUuid + ", " + unsent + " unsent, renews " + (renewAt == null ? "now" : "at " + renewAt)
+        + (damaged.isEmpty() ? "]" : ", damaged: " + damaged + "]");
   }
 }

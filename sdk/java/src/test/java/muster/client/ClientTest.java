@@ -1,21 +1,28 @@
 package muster.client;
 
+import static java.util.stream.Collectors.toList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import muster.client.internal.host.Host;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -24,6 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The client with a real server. */
 class ClientTest {
+  private static final int THREADS = 16;
+  private static final int ROUNDS = 10;
+
   @TempDir Path home;
   private Server server;
 
@@ -37,7 +47,7 @@ class ClientTest {
     server.close();
   }
 
-  private static MusterException refused(Code code, Executable call) {
+  static MusterException refused(Code code, Executable call) {
     MusterException error = assertThrows(MusterException.class, call);
     assertEquals(code, error.code(), error.getMessage());
     assertFalse(error.text().isEmpty() || error.remedy().isEmpty());
@@ -110,29 +120,27 @@ class ClientTest {
   }
 
   @Test
-  void codesHaveTheNamesOfTheLibrary() {
-    for (int number = 0; number < 300; number++) {
-      assertEquals(Native.LIBRARY.muster_code_name(number), Code.of(number).name());
-    }
+  void codesAreThoseOfTheOtherSdks() throws Exception {
+    String header = Files.readString(Path.of("../../cmd/libmuster/muster.h"))
+        .split("enum muster_code")[1].split("};")[0];
+    List<String> theirs = Pattern.compile("MUSTER_(\\w+ = \\d+)").matcher(header).results().map(m -> m.group(1))
+        .collect(toList());
+    assertEquals(theirs, Stream.of(Code.values()).filter(c -> c != Code.UNKNOWN).map(c -> c + " = " + c.number)
+        .collect(toList()));
   }
 
-  /** The JVM works by signals: null checks, safepoints and stack guards fault. The library must not mind. */
+  /** An interrupt closes a channel that its thread uses, and with it the lock of all other threads. */
   @Test
-  void besideTheSignalsOfTheJvm() throws Exception {
-    AtomicInteger faults = new AtomicInteger();
+  void threadsThatCountSendAndAreInterrupted() throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-    try (Client client = Client.open(server.reader(home))) {
-      client.checkIn();
+    try (Client client = server.checkedIn(home); Client second = server.checkedIn(home)) {
       client.start();
       Callable<Void> work = () -> {
         for (int i = 0; i < ROUNDS; i++) {
-          client.add("QR", 1);
-          for (int k = 0; k < 20_000; k++) {
-            faults.addAndGet(lengthOf(k % 100 == 0 ? null : "text"));
-          }
-          assertThrows(StackOverflowError.class, () -> deep(1));
-          System.gc();
-          assertTrue(client.isValid());
+          Thread.currentThread().interrupt();
+          (i % 2 == 0 ? client : second).add("QR", 1);
+          assertTrue(client.isValid() && Thread.interrupted());
+          (i % 3 == 0 ? client : second).send(Duration.ofMinutes(1));
         }
         return null;
       };
@@ -141,22 +149,119 @@ class ClientTest {
       }
     }
     threads.shutdown();
-    assertEquals(THREADS * ROUNDS * 200, faults.get());
     assertEquals(THREADS * ROUNDS, server.uses());
   }
 
-  private static int lengthOf(String text) {
-    try {
-      return text.length() * 0;
-    } catch (NullPointerException e) {
-      return 1;
+  @Test
+  void closingEndsACallThatWaits() throws Exception {
+    Client client = server.checkedIn(home);
+    server.ask("suspend");
+    Future<?> waiting = CompletableFuture.runAsync(() -> refused(Code.CLOSED,
+        () -> client.checkIn(Duration.ofHours(1))));
+    client.add("QR", 2);
+    refused(Code.NOT_SERVING, () -> server.checkedIn(home.resolve("other"), Duration.ofMillis(500)));
+    client.close(Duration.ZERO);
+    waiting.get();
+  }
+
+  @Test
+  void saysWhyItIsNotValid() {
+    Options few = server.reader(home).licenseKey(server.ask("credit 5"));
+    try (Client client = Client.open(few)) {
+      List<Event> events = new CopyOnWriteArrayList<>();
+      client.addListener(event -> {
+        throw new IllegalStateException("a listener's own fault");
+      });
+      client.addListener(events::add);
+      assertEquals(Code.NO_GRANT, client.reason().get().code());
+      assertEquals(1000, client.checkIn().quota);
+      assertEquals(Instant.parse("2100-01-01T00:00:00Z"), client.grant().expires);
+      client.adder().add("", 5);
+      assertEquals(0, client.left().getAsLong());
+      server.close();
+      MusterException away = refused(Code.UNREACHABLE, () -> client.checkIn(Duration.ofMillis(200)));
+      assertTrue(away.text().startsWith(
+          "the device has used all that was set aside for it, and no license server answered (tcp:"));
+      assertFalse(away.remedy().contains("goes on"));
+      assertEquals("[USED_UP: the device has used all that was set aside for it]", events.toString());
     }
   }
 
-  private static final int THREADS = 16;
-  private static final int ROUNDS = 10;
+  @Test
+  void addersWriteBeforeTheClientCloses() {
+    Adder adder;
+    try (Client client = server.checkedIn(home)) {
+      adder = client.adder(Duration.ofDays(1));
+      IntStream.range(0, 100_000).parallel().forEach(i -> adder.add(i % 2 == 0 ? "QR" : "1D", 30_000));
+      refused(Code.NO_SUCH_MODULE, () -> adder.add("Aztec"));
+      assertEquals(0, client.state().unsent);
+      assertEquals(List.of(true, false), List.of(adder.addCode("QR", "4711"), client.addCode("QR", "4711")));
+    }
+    refused(Code.CLOSED, () -> adder.add("QR"));
+    assertEquals(3_000_000_001L, server.uses());
+  }
 
-  private static int deep(int n) {
-    return deep(n + 1) + 1;
+  @Test
+  void copies() {
+    Options options = server.reader(home).platform(new Machine("first"));
+    String first;
+    try (Client client = Client.open(options)) {
+      first = client.state().clientUuid;
+    }
+    options.platform(new Machine("second"));
+    refused(Code.COPIED, () -> Client.open(options.copied(Options.Copied.FAILS)));
+    String second = uuidOf(options.copied(Options.Copied.IS_NEW));
+    assertNotEquals(first, second);
+    assertEquals(second, uuidOf(options));
+    assertEquals(first, uuidOf(options.copied(Options.Copied.CONTINUES)));
+  }
+
+  @Test
+  void aCloneThatTheServerFindsBecomesANewDevice() throws Exception {
+    Path original = home.resolve("original");
+    server.checkedIn(original).close();
+    assertEquals(0, new ProcessBuilder("cp", "-r", original.toString(), home.resolve("copy").toString()).start()
+        .waitFor());
+    try (Client client = server.checkedIn(original);
+        Client copy = Client.open(server.reader(home.resolve("copy")).copied(Options.Copied.IS_NEW))) {
+      copy.checkIn(); // forgiven once, as after a restore
+      refused(Code.CLONE, client::checkIn);
+      copy.add("QR", 3);
+      copy.checkIn();
+      assertNotEquals(client.state().clientUuid, copy.state().clientUuid);
+      assertEquals(3, server.uses());
+    }
+  }
+
+  private static String uuidOf(Options options) {
+    try (Client client = Client.open(options)) {
+      return client.state().clientUuid;
+    }
+  }
+
+  @Test
+  void textsHaveNoPassword() {
+    Options options = server.reader(home);
+    try (Client client = server.checkedIn(home)) {
+      String all = List.of(options, client, client.grant(), client.state()).toString();
+      assertTrue(all.contains("Grant[1001/scans") && all.contains(", valid]") && !all.contains("muster1"), all);
+    }
+    assertEquals(options.toMap(), Options.fromMap(options.toMap()).toMap());
+  }
+
+  /** Another machine, whose facts all differ. */
+  private static final class Machine implements Platform {
+    private final String name;
+
+    Machine(String name) {
+      this.name = name;
+    }
+
+    @Override public long bootMillis() { return Host.HERE.bootMillis(); }
+    @Override public boolean countsSleep() { return false; }
+    @Override public String bootId() { return name; }
+    @Override public List<String> facts() { return Collections.nCopies(4, name); }
+    @Override public String name() { return name; }
+    @Override public Path stateHome() { throw new AssertionError(); }
   }
 }

@@ -6,18 +6,19 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A real license server: sdk/testserver, as a child process. */
-final class Server implements AutoCloseable {
-  final String licenseKey;
-  final String vendorKey;
+public final class Server implements AutoCloseable {
+  public final String licenseKey;
+  public final String vendorKey;
   private final Process process;
   private final PrintStream in;
   private final BufferedReader out;
 
-  Server() throws IOException {
+  public Server() throws IOException {
     process = new ProcessBuilder("go", "run", "./sdk/testserver/serve").directory(Path.of("../..").toFile())
         .redirectError(ProcessBuilder.Redirect.INHERIT).start();
     in = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
@@ -35,7 +36,7 @@ final class Server implements AutoCloseable {
     return m.group(1);
   }
 
-  String ask(String line) {
+  public String ask(String line) {
     in.println(line);
     try {
       return out.readLine();
@@ -44,13 +45,24 @@ final class Server implements AutoCloseable {
     }
   }
 
-  long uses() {
+  public long uses() {
     return Long.parseLong(ask("uses scans"));
   }
 
   /** What the reader application opens its client with. */
   Options reader(Path directory) {
-    return new Options().directory(directory).licenseKey(licenseKey).vendorKey(vendorKey).product("Reader").version(3).modules("QR");
+    return new Options().directory(directory).licenseKey(licenseKey).vendorKey(vendorKey).product("Reader").version(3)
+        .modules("QR");
+  }
+
+  Client checkedIn(Path directory) {
+    return checkedIn(directory, Duration.ofMinutes(1));
+  }
+
+  Client checkedIn(Path directory, Duration timeout) {
+    Client client = Client.open(reader(directory));
+    client.checkIn(timeout);
+    return client;
   }
 
   @Override

@@ -7,6 +7,7 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,13 +19,13 @@ class StartTest {
     public static void main(String[] keys) throws Exception {
       Client.start(keys[0], keys[1], "Reader", new Options().version(3)).add("QR", 1);
       Client client = Client.start(keys[0], keys[1], "Reader", new Options().version(3));
-      client.add("QR", 2);
+      client.adder(Duration.ofDays(1)).add("QR", 2);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> waitUntilSent(client)));
       System.out.println("counted");
       Thread.currentThread().join();
     }
 
-    /** Windows has no exit handler of the library, so the JVM has to send before that one runs. */
+    /** The clients stay open for other hooks. */
     private static void waitUntilSent(Client client) {
       Instant end = Instant.now().plusSeconds(60);
       while (client.state().unsent > 0 && Instant.now().isBefore(end)) {

@@ -1,0 +1,83 @@
+package muster.android;
+
+import android.content.Context;
+import android.util.Log;
+import androidx.work.Data;
+import androidx.work.ExistingPeriodicWorkPolicy;
+import androidx.work.PeriodicWorkRequest;
+import androidx.work.WorkManager;
+import androidx.work.Worker;
+import androidx.work.WorkerParameters;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import muster.client.Client;
+import muster.client.Code;
+import muster.client.MusterException;
+import muster.client.Options;
+import muster.client.State;
+
+/**
+ * Sends usage about once an hour while the app does not run. After that it renews a grant that is due, so a phone that
+ * works offline and charges in reach of the server stays licensed. An app that was not used makes no contact, and
+ * takes no seat.
+ */
+public final class LicenseWorker extends Worker {
+  /** The tag of this work, as for {@link WorkManager#cancelAllWorkByTag}. */
+  public static final String TAG = "muster";
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  /** WorkManager calls this. */
+  public LicenseWorker(Context context, WorkerParameters parameters) {
+    super(context, parameters);
+  }
+
+  /**
+   * Schedules the work for a client that was opened with these options, in place of earlier work for its product.
+   * {@link Muster#start} does that. WorkManager keeps the options in the app's private storage, outside of backups.
+   */
+  public static void schedule(Context context, Options options) {
+    Map<String, Object> texts = new HashMap<>(options.toMap());
+    // No constraint: for WorkManager a network has to reach the internet, and that of a license server may not.
+    PeriodicWorkRequest work = new PeriodicWorkRequest.Builder(LicenseWorker.class, 1, TimeUnit.HOURS)
+        .setInitialDelay(15, TimeUnit.MINUTES).setInputData(new Data.Builder().putAll(texts).build())
+        .addTag(TAG).build();
+    WorkManager.getInstance(context)
+        .enqueueUniquePeriodicWork(TAG + " " + texts.get("product"), ExistingPeriodicWorkPolicy.UPDATE, work);
+  }
+
+  @Override
+  public Result doWork() {
+    Map<String, String> texts = new HashMap<>();
+    getInputData().getKeyValueMap().forEach((name, value) -> texts.put(name, (String) value));
+    try {
+      work(Client.open(Options.fromMap(texts).platform(new Phone(getApplicationContext()))));
+      return Result.success();
+    } catch (MusterException e) {
+      Log.i(TAG, e.getMessage());
+      return Result.failure(); // periodic work runs again after its period
+    }
+  }
+
+  private static void work(Client client) {
+    try {
+      if (client.state().unsent > 0) {
+        client.send(TIMEOUT);
+        if (isDue(client)) {
+          client.checkIn(TIMEOUT);
+        }
+      }
+    } finally {
+      client.close(Duration.ZERO);
+    }
+  }
+
+  /** A concurrent seat is for an app that runs, and one that the app has given back stays so. */
+  private static boolean isDue(Client client) {
+    State state = client.state();
+    boolean granted = client.reason().map(MusterException::code).orElse(Code.OK) != Code.NO_GRANT;
+    return granted && !client.grant().chargeWay.startsWith("concurrent")
+        && (state.renewAt == null || !state.renewAt.isAfter(state.now));
+  }
+}

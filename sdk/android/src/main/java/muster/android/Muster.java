@@ -1,0 +1,66 @@
+package muster.android;
+
+import android.content.Context;
+import java.util.concurrent.CompletableFuture;
+import muster.client.Client;
+import muster.client.Options;
+
+/**
+ * Licenses an app in one call.
+ *
+ * <pre>{@code
+ * Muster.start(context, licenseKey, VENDOR_KEY, "Reader").thenAccept(client -> client.add("QR", 1));
+ * }</pre>
+ */
+public final class Muster {
+  private Muster() {}
+
+  /**
+   * The defaults of an app: a directory that backups leave out, deployment "mobile", the application id for projects
+   * that ask for one, and a client UUID that stays when the app is installed again.
+   */
+  public static Options options(Context context) {
+    Phone phone = new Phone(context);
+    return new Options().platform(phone).directory(phone.stateHome().resolve("muster"))
+        .deployment("mobile").validation(context.getPackageName()).clientUuid(phone.hasId() ? "hard-bound" : "");
+  }
+
+  /** Starts with the defaults, see {@link #start(Context, String, String, String, Options)}. */
+  public static CompletableFuture<Client> start(Context context, String licenseKey, String vendorKey, String product) {
+    return start(context, licenseKey, vendorKey, product, options(context));
+  }
+
+  /**
+   * Does {@link Client#start(String, String, String, Options)} on another thread, so the main thread may call it. It
+   * also schedules {@link LicenseWorker}, which sends usage while the app does not run. Without a license, the future
+   * fails with a {@link muster.client.MusterException}.
+   *
+   * @param options from {@link #options}, with your changes
+   */
+  public static CompletableFuture<Client> start(
+      Context context, String licenseKey, String vendorKey, String product, Options options) {
+    Context app = context.getApplicationContext();
+    CompletableFuture<Client> started = new CompletableFuture<>();
+    new Thread(() -> {
+      try {
+        started.complete(startAndSchedule(app, licenseKey, vendorKey, product, options));
+      } catch (RuntimeException e) {
+        started.completeExceptionally(e);
+      }
+    }, "muster start").start();
+    return started;
+  }
+
+  private static Client startAndSchedule(
+      Context app, String licenseKey, String vendorKey, String product, Options options) {
+    Client client = Client.start(licenseKey, vendorKey, product, options);
+    try {
+      Options copy = Options.fromMap(options.toMap());
+      LicenseWorker.schedule(app, copy.licenseKey(licenseKey).vendorKey(vendorKey).product(product));
+      return client;
+    } catch (RuntimeException e) {
+      client.close();
+      throw e;
+    }
+  }
+}

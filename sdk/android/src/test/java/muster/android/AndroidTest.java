@@ -1,0 +1,167 @@
+package muster.android;
+
+import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertFalse;
+import static org.junit.Assert.assertNotEquals;
+import static org.junit.Assert.assertThrows;
+import static org.junit.Assert.assertTrue;
+
+import android.app.Activity;
+import android.content.Context;
+import android.content.Intent;
+import android.provider.Settings;
+import android.view.ViewGroup;
+import android.widget.Button;
+import androidx.work.Configuration;
+import androidx.work.WorkInfo;
+import androidx.work.WorkManager;
+import androidx.work.testing.SynchronousExecutor;
+import androidx.work.testing.TestDriver;
+import androidx.work.testing.WorkManagerTestInitHelper;
+import com.example.scanner.MainActivity;
+import java.io.File;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import muster.client.Client;
+import muster.client.Code;
+import muster.client.MusterException;
+import muster.client.Options;
+import muster.client.Server;
+import org.junit.After;
+import org.junit.Before;
+import org.junit.Test;
+import org.junit.runner.RunWith;
+import org.robolectric.Robolectric;
+import org.robolectric.RobolectricTestRunner;
+import org.robolectric.RuntimeEnvironment;
+import org.robolectric.annotation.Config;
+import org.robolectric.shadow.api.Shadow;
+import org.robolectric.shadows.ShadowActivity;
+import org.robolectric.shadows.ShadowLooper;
+import org.robolectric.shadows.ShadowSystemClock;
+
+/** The library on Android's real framework classes and WorkManager, with a real server. */
+@RunWith(RobolectricTestRunner.class)
+@Config(sdk = {26, 35})
+public class AndroidTest {
+  private Context app;
+  private Server server;
+
+  @Before
+  public void start() throws Exception {
+    app = RuntimeEnvironment.getApplication();
+    WorkManagerTestInitHelper.initializeTestWorkManager(app, new Configuration.Builder()
+        .setExecutor(new SynchronousExecutor()).build());
+    becomePhone("9774d56d682e549c");
+    server = new Server();
+  }
+
+  @After
+  public void stop() {
+    server.close();
+    WorkManagerTestInitHelper.closeWorkDatabase();
+  }
+
+  private void becomePhone(String id) {
+    Settings.Secure.putString(app.getContentResolver(), Settings.Secure.ANDROID_ID, id);
+  }
+
+  private Options reader() {
+    return Muster.options(app).version(3).licenseKey(server.licenseKey).vendorKey(server.vendorKey).product("Reader");
+  }
+
+  private Client started() throws Exception {
+    return Muster.start(app, server.licenseKey, server.vendorKey, "Reader", Muster.options(app).version(3)).get();
+  }
+
+  /** Lets an hour pass for WorkManager. */
+  private void runWork() throws Exception {
+    List<WorkInfo> work = WorkManager.getInstance(app).getWorkInfosByTag(LicenseWorker.TAG).get();
+    assertEquals(1, work.size());
+    TestDriver driver = WorkManagerTestInitHelper.getTestDriver(app);
+    driver.setInitialDelayMet(work.get(0).getId());
+    driver.setPeriodDelayMet(work.get(0).getId());
+    ShadowLooper.idleMainLooper();
+  }
+
+  @Test
+  public void theWorkerSendsWhatTheAppHasLeft() throws Exception {
+    started().close();
+    Client client = Client.open(reader());
+    client.add("QR", 3);
+    client.close(Duration.ZERO);
+    assertEquals(0, server.uses());
+    runWork();
+    assertEquals(3, server.uses());
+  }
+
+  @Test
+  public void theWorkerRenewsOnlyForAnAppThatWasUsed() throws Exception {
+    started().close();
+    started().close();
+    ShadowSystemClock.advanceBy(Duration.ofDays(31)); // the wall clock stays, as if somebody had set it back
+    runWork();
+    Client client = Client.open(reader());
+    assertEquals(Code.GRANT_OVER, client.reason().get().code());
+    client.add("QR", 1);
+    client.close(Duration.ZERO);
+    server.ask("step 744h");
+    runWork();
+    try (Client next = Client.open(reader())) {
+      assertTrue(next.isValid());
+    }
+    assertEquals(1, server.uses());
+  }
+
+  @Test
+  public void aPhoneIsOneDevice() throws Exception {
+    String uuid;
+    try (Client client = started()) {
+      uuid = client.state().clientUuid;
+    }
+    File files = new File(app.getNoBackupFilesDir(), "muster");
+    becomePhone("0123456789abcdef"); // with the same files
+    try (Client copy = Client.open(reader())) {
+      assertNotEquals(uuid, copy.state().clientUuid);
+      assertFalse(copy.isValid());
+    }
+    becomePhone("9774d56d682e549c");
+    assertTrue(files.renameTo(new File(files + "-uninstalled")));
+    try (Client again = started()) {
+      assertEquals(uuid, again.state().clientUuid);
+    }
+  }
+
+  @Test
+  public void aLicenseForOneMobileApp() throws Exception {
+    Muster.start(app, server.ask("app com.example.scanner"), server.vendorKey, "Reader", Muster.options(app).version(3))
+        .get().close();
+    String other = server.ask("app com.example.other");
+    ExecutionException refused = assertThrows(ExecutionException.class,
+        () -> Muster.start(app, other, server.vendorKey, "Reader", Muster.options(app).version(3)).get());
+    assertEquals(Code.VALIDATION_MISMATCH, ((MusterException) refused.getCause()).code());
+  }
+
+  /** The app of the guide. The camera's activity is not run: the test gives its result. */
+  @Test
+  public void theAppOfTheGuideCountsItsScans() throws Exception {
+    System.setProperty("LICENSE_KEY", server.licenseKey);
+    System.setProperty("VENDOR_KEY", server.vendorKey);
+    Activity activity = Robolectric.buildActivity(MainActivity.class).setup().get();
+    ShadowActivity screen = Shadow.extract(activity);
+    Button button = (Button) ((ViewGroup) activity.findViewById(android.R.id.content)).getChildAt(0);
+    for (String code : List.of("4711", "4712")) {
+      button.performClick();
+      Intent camera = screen.getNextStartedActivityForResult().intent;
+      String before = button.getText().toString();
+      screen.receiveResult(camera, Activity.RESULT_OK, new Intent().putExtra("SCAN_RESULT", code));
+      while (button.getText().toString().equals(before)) {
+        ShadowLooper.idleMainLooper();
+      }
+      assertEquals(code, button.getText().toString());
+    }
+    runWork();
+    assertEquals(2, server.uses());
+  }
+}

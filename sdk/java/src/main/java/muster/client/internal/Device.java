@@ -1,0 +1,146 @@
+package muster.client.internal;
+
+import java.util.Arrays;
+import java.util.function.Function;
+import muster.client.Code;
+import muster.client.MusterException;
+import muster.client.internal.store.DeviceState;
+import muster.client.internal.store.DeviceState.License;
+import muster.client.internal.store.Facts;
+import muster.client.internal.store.Store;
+import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.Line;
+import muster.client.internal.wire.Malformed;
+import muster.client.internal.wire.Proof;
+import muster.client.internal.wire.VerifiedGrant;
+
+/** What a device does without a server: it verifies its grant, tells whether it is valid, and counts. */
+final class Device {
+  /** How long counting waits for another process, before it leaves its usage in the inbox. */
+  private static final long ADD_WAIT_MILLIS = 1000;
+
+  final Setup setup;
+  final Store store;
+  final byte[] uuid;
+  /** Encoded. */
+  final byte[] use;
+  final ServerClock clock;
+  final long machine;
+
+  /** The bytes that were verified last, and their grant; null if they are none. */
+  private byte[] checked = Bytes.NONE;
+  private VerifiedGrant grant;
+  /** The last add has found the lock held for long. */
+  private volatile boolean stalled;
+
+  Device(Setup setup, Store store, byte[] uuid, ServerClock clock) {
+    this.setup = setup;
+    this.store = store;
+    this.uuid = uuid;
+    this.clock = clock;
+    use = setup.use.encode();
+    machine = setup.machine.mark(uuid);
+  }
+
+  /** Changes the state, and keeps the time with it. */
+  <T> T update(long waitMillis, Function<DeviceState, T> change) {
+    return store.update(waitMillis, state -> {
+      clock.store(state.times);
+      return change.apply(state);
+    });
+  }
+
+  /** Verifies a grant for this device and application. It throws {@link Malformed} or {@link MusterException}. */
+  synchronized VerifiedGrant verify(byte[] signed, byte[] proof) {
+    VerifiedGrant verified = new VerifiedGrant(signed, new Proof(proof, setup.vendor), uuid, setup.use);
+    clock.notBefore(verified.issued * 1000, verified.bootClock);
+    checked = signed;
+    grant = verified;
+    return verified;
+  }
+
+  /** The stored grant. One that does not verify, as after the vendor's key was replaced, is none. */
+  private synchronized VerifiedGrant grantOf(License license) {
+    if (!Arrays.equals(license.grant, checked)) {
+      checked = license.grant;
+      grant = null;
+      try {
+        verify(license.grant, license.proof);
+      } catch (Malformed | MusterException e) {
+        // The next check-in brings another one, or says what is wrong.
+      }
+    }
+    return grant;
+  }
+
+  /** How things stand now. */
+  Standing standing() {
+    Standing standing = store.read(state -> {
+      clock.load(state.times);
+      License license = state.license(use);
+      VerifiedGrant held = grantOf(license);
+      return new Standing(held, state, license, clock.now(), held == null || Facts.sameMachine(held.machine, machine));
+    });
+    if (standing.grant != null && standing.now > standing.keptTime + Line.SLOT_MILLIS) {
+      keepTime();
+    }
+    return standing;
+  }
+
+  /** Stores the time, so that the next run does not go back behind it. A full disk is no reason to stop. */
+  void keepTime() {
+    try {
+      update(0, state -> null);
+    } catch (MusterException e) {
+      // The next call tries again.
+    }
+  }
+
+  /** Counts durably, and returns whether the license limits unreported use. */
+  boolean add(String module, long count) {
+    try {
+      boolean limited = update(stalled ? 0 : ADD_WAIT_MILLIS, state -> count(state, module, count));
+      stalled = false;
+      return limited;
+    } catch (MusterException held) {
+      if (held.code() != Code.TOO_MANY_PROCESSES) {
+        throw held;
+      }
+    }
+    VerifiedGrant known = standing().grant;
+    if (known != null && known.credit > 0) { // the limit holds only under the lock
+      return update(Store.WAIT_MILLIS, state -> count(state, module, count));
+    }
+    stalled = true;
+    store.leave(line(known, module, count));
+    return false;
+  }
+
+  private boolean count(DeviceState state, String module, long count) {
+    License license = state.license(use);
+    VerifiedGrant held = grantOf(license);
+    Line line = line(held, module, count);
+    if (held.credit > 0 && state.left(license) < count) {
+      throw Standing.creditUsed(held, state.left(license));
+    }
+    state.count(line);
+    return held.credit > 0;
+  }
+
+  private Line line(VerifiedGrant under, String module, long count) {
+    int ordinal = ordinal(under, module);
+    return new Line(under.item, clock.now() / Line.SLOT_MILLIS, ordinal, count);
+  }
+
+  /** The number of a module in reports. It throws if there is no grant, or no such module in it. */
+  static int ordinal(VerifiedGrant under, String module) {
+    if (under == null) {
+      throw Standing.noGrant();
+    }
+    Integer ordinal = module.isEmpty() || under.modules.isEmpty() ? Integer.valueOf(0) : under.modules.get(module);
+    if (ordinal == null) {
+      throw Faults.about(under.itemName(), Code.NO_SUCH_MODULE, "the grant has no module \"" + module + '"');
+    }
+    return ordinal;
+  }
+}

@@ -1,0 +1,69 @@
+package muster.client.internal;
+
+import muster.client.Code;
+import muster.client.MusterException;
+
+/** Makes the errors that applications get: what happened, and what to do next. */
+public final class Faults {
+  private Faults() {}
+
+  /** An error of the SDK itself. */
+  public static MusterException of(Code code, String text) {
+    return new MusterException(code, text, remedy(code), "");
+  }
+
+  public static MusterException of(Code code, String text, Exception cause) {
+    MusterException fault = of(code, text + ": " + cause.getMessage());
+    fault.initCause(cause);
+    return fault;
+  }
+
+  public static MusterException missing(String option) {
+    return of(Code.BAD_OPTION, "the " + option + " is missing");
+  }
+
+  /** An error about a license item, "LicenseId/ItemId". */
+  static MusterException about(String item, Code code, String text) {
+    return new MusterException(code, text, remedy(code), item);
+  }
+
+  /** What a server has answered. */
+  public static MusterException refusal(int code, String item) {
+    String[] texts = Refusals.of(code);
+    return new MusterException(code, texts[0], texts[1], item);
+  }
+
+  /** Whether an error says that no server was there that serves. */
+  public static boolean isAway(MusterException error) {
+    return error.code() == Code.UNREACHABLE || error.code() == Code.SERVER_BUSY || error.code() == Code.NOT_SERVING;
+  }
+
+  private static String remedy(Code code) {
+    switch (code) {
+      case BAD_OPTION: return "correct the option";
+      case BAD_COUNT: return "count from 1 to 1073741824 at once";
+      case BAD_TIMEOUT: return "give a time from 0 to one day; 0 is the default of 10 seconds";
+      case BAD_LICENSE_KEY: return "copy the license key again as a whole, or ask the operator for a new one";
+      case NEWER_LICENSE_KEY: return "update the application";
+      case BAD_VENDOR_KEY:
+        return "build the application with the vendor's public key file, whose name ends in .key.pub";
+      case UNKNOWN_VENDOR_KEY: return "build the application with the vendor key that signed the license";
+      case NOT_GENUINE: return "ask the vendor; the license server may have been tampered with";
+      case BAD_DIRECTORY: return "give a directory on a local disk that this user may write to, or set XDG_STATE_HOME";
+      case DISK_FAILED: return "free some space or repair the disk, and call again";
+      case SPOOL_FULL: case CREDIT_USED: return "connect to the license server, and send the waiting usage";
+      case NEWER_FILES: return "update the application, or give it another directory";
+      case TOO_MANY_PROCESSES: return "continue or end the stopped process";
+      case COPIED:
+        return "ask a person whether the other machine goes on, then open again with another choice for copies";
+      case CLOSED: return "open a new client";
+      case NO_GRANT: return "check in first";
+      case GRANT_OVER: return "check in again";
+      case NO_SUCH_MODULE: return "name a module of the grant, and ask for it when the client is opened";
+      case UNREACHABLE: return "check the network and the addresses of the license key";
+      case SERVER_BUSY: return "try again later";
+      case SERVER_CLOCK: return "have the operator set the license server's clock right";
+      default: return "report this to the maker of the application";
+    }
+  }
+}

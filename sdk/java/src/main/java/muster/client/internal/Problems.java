@@ -1,0 +1,41 @@
+package muster.client.internal;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import muster.client.MusterException;
+
+/** The errors that no call has thrown. The last 16 wait to be read. */
+public final class Problems implements Consumer<MusterException> {
+  private static final int KEPT = 16;
+
+  private final Deque<MusterException> unread = new ArrayDeque<>();
+  private final Map<Integer, Long> printed = new HashMap<>();
+  private final boolean prints;
+
+  /** With prints, each kind also goes to the standard error, at most once an hour. */
+  public Problems(boolean prints) {
+    this.prints = prints;
+  }
+
+  @Override
+  public synchronized void accept(MusterException problem) {
+    if (unread.size() == KEPT) {
+      unread.removeFirst();
+    }
+    unread.add(problem);
+    Long last = printed.get(problem.number());
+    if (prints && (last == null || System.nanoTime() - last >= TimeUnit.HOURS.toNanos(1))) {
+      printed.put(problem.number(), System.nanoTime());
+      System.err.println("muster: " + problem.getMessage()); // loggers are closed while the JVM shuts down
+    }
+  }
+
+  public synchronized Optional<MusterException> take() {
+    return Optional.ofNullable(unread.poll());
+  }
+}

@@ -1,0 +1,250 @@
+package muster.client.internal;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+import muster.client.Code;
+import muster.client.MusterException;
+import muster.client.internal.net.Call;
+import muster.client.internal.net.Link;
+import muster.client.internal.store.Change;
+import muster.client.internal.store.DeviceState;
+import muster.client.internal.store.Facts;
+import muster.client.internal.store.Stream;
+import muster.client.internal.wire.Answer;
+import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.Malformed;
+import muster.client.internal.wire.Proof;
+import muster.client.internal.wire.Request;
+import muster.client.internal.wire.Use;
+
+/** Sends the changes of one stream in order, and stores what the server answers. One thread uses it at a time. */
+final class Sender {
+  /** Answers in a row that decide nothing. Other processes of the device cause some. */
+  private static final int VAIN_MAX = 32;
+  private static final int TERM_CREDIT = 1;
+
+  private final Device device;
+  private final Link link;
+  private final Stream stream;
+  /** Refusals of reports, and of check-ins that no caller waits for. */
+  private final List<MusterException> refusals = new ArrayList<>();
+  /** The proof that the last request named. */
+  private byte[] knownProof;
+  /** A check-in of this run has brought the label, and the mark of the machine. */
+  volatile boolean labelSent;
+  volatile boolean machineSent;
+  /** What the newest answers said. */
+  volatile boolean quotaUsedUp;
+
+  Sender(Device device, Link link) {
+    this.device = device;
+    this.link = link;
+    stream = new Stream(device.use);
+  }
+
+  /** Asks for a grant, behind the changes that wait. */
+  void checkIn(Call call) {
+    byte[] before = device.store.read(state -> state.license(device.use).grant);
+    boolean greeted = false;
+    for (int tries = 0; tries < VAIN_MAX; tries++) {
+      long tag = device.update(call.remaining(), stream::checkIn);
+      Answer answer = drain(call, state -> { }, tag);
+      if (answer != null && answer.type == Answer.REFUSED) {
+        if (answer.code != Code.WRONG_PASSWORD.number || greeted) {
+          throw refusal(answer);
+        }
+        link.forgetTicket(); // it may be of an earlier password than the license key has
+        greeted = true;
+      } else if (answer != null && answer.type == Answer.GRANTED ? hasGrant(Bytes.NONE) : hasGrant(before)) {
+        return; // the second: another process has sent it
+      }
+    }
+    throw inVain();
+  }
+
+  private boolean hasGrant(byte[] otherThan) {
+    Standing standing = device.standing();
+    return standing.grant != null && !Arrays.equals(standing.grant.signed, otherThan);
+  }
+
+  /** Sends all that was counted up to now. It ends although other threads count on. */
+  void send(Call call) {
+    device.store.collect(call.remaining());
+    if (device.store.read(DeviceState::idle)) {
+      return;
+    }
+    int[] reports = {device.store.read(Stream::lines) + 1};
+    drain(call, state -> {
+      if (reports[0] > 0 && stream.report(state)) {
+        reports[0] = Stream.lines(state) == 0 ? 0 : reports[0] - 1;
+      }
+    }, -1);
+  }
+
+  /** Gives the seat back. While no server answers it fails, and the grant stays. */
+  void release(Call call) {
+    if (device.standing().grant != null) {
+      link.exchange(call, new Request(Request.PING));
+      device.update(call.remaining(), stream::release);
+      drain(call, state -> { }, -1);
+    }
+  }
+
+  /** The refusals since the last call. */
+  List<MusterException> takeRefusals() {
+    List<MusterException> taken = new ArrayList<>(refusals);
+    refusals.clear();
+    return taken;
+  }
+
+  /**
+   * Sends until no change waits. Before each one, refill may queue another. It returns the answer that decided the
+   * change with the tag, or null if another process got that.
+   */
+  private Answer drain(Call call, Consumer<DeviceState> refill, long tag) {
+    Request last = null;
+    Answer answer = null;
+    for (int vain = 0; vain < VAIN_MAX; vain++) {
+      Request request = device.update(call.remaining(), state -> {
+        refill.accept(state);
+        return request(state, stream.next(state));
+      });
+      if (request == null) {
+        return null;
+      }
+      request.challenge = last != null && samePlace(last, request) ? answer.challenge : 0;
+      last = request;
+      answer = link.exchange(call, request);
+      if (answer.challenge != 0 && answer.challenge != request.challenge || !settle(call, request, answer)) {
+        continue;
+      }
+      vain = 0;
+      if (request.tag == tag || answer.type == Answer.REFUSED && noteRefusal(request, answer)) {
+        return answer;
+      }
+    }
+    throw inVain();
+  }
+
+  private static boolean samePlace(Request a, Request b) {
+    return a.tag == b.tag && a.sequence == b.sequence && a.stream == b.stream;
+  }
+
+  /** Returns whether sending has to end: a device without a stream or a known item keeps its usage. */
+  private boolean noteRefusal(Request request, Answer answer) {
+    refusals.add(refusal(answer));
+    return request.type == Request.CHECK_IN && (answer.stream == 0 || device.store.read(DeviceState::waitsForGrant));
+  }
+
+  private Request request(DeviceState state, Change change) {
+    if (change == null) {
+      return null;
+    }
+    Request request = new Request(change.type);
+    request.uuid = device.uuid;
+    request.stream = state.stream;
+    request.token = state.token;
+    request.sequence = change.number;
+    request.tag = change.tag;
+    request.item = change.item;
+    request.lines = change.lines;
+    request.position = state.position;
+    if (change.type == Request.CHECK_IN) {
+      knownProof = state.license(change.use).proof;
+      request.use = Use.decode(change.use);
+      request.bootClock = device.clock.boot();
+      request.knownProof = Proof.nameOf(knownProof);
+      request.deviceKey = state.deviceKey;
+      request.label = labelDue(state.labelMark, state.labelled) ? device.setup.label : null;
+      request.terms = TERM_CREDIT;
+      request.machine = Facts.toBind(device.machine);
+    }
+    return request;
+  }
+
+  /** Whether the server wants a label, and has another one than this application's. */
+  boolean labelDue(long known, boolean labelled) {
+    return known != 0 && known != labelMark() && (labelled || !device.setup.label.isEmpty());
+  }
+
+  private long labelMark() {
+    byte[] label = Bytes.utf8(device.setup.label);
+    return Math.max(1, Bytes.crc32(label, 0, label.length));
+  }
+
+  /** Stores an answer, and returns whether it has decided the change. */
+  private boolean settle(Call call, Request request, Answer answer) {
+    boolean own = request.use != null && Arrays.equals(request.use.encode(), device.use);
+    byte[] proof = answer.proof.length > 0 ? answer.proof : knownProof;
+    MusterException forged = own && answer.type == Answer.GRANTED ? faultOf(answer.grant, proof) : null;
+    boolean decided = device.update(call.remaining(), state -> {
+      if (stream.settle(state, request, answer) && request.type == Request.CHECK_IN) {
+        keepNews(state, answer);
+        if (own && answer.type == Answer.GRANTED && forged == null) {
+          state.keepGrant(device.use, answer.grant, proof, answer.item);
+        }
+        state.keepCredit(answer.item, answer.credit);
+      }
+      return !state.waits(request.tag);
+    });
+    noteSent(request, answer, own);
+    if (forged != null) {
+      throw forged;
+    }
+    return decided;
+  }
+
+  private MusterException faultOf(byte[] grant, byte[] proof) {
+    try {
+      device.verify(grant, proof);
+      return null;
+    } catch (Malformed e) {
+      return Faults.of(Code.NOT_GENUINE, "the server's grant does not verify", e);
+    } catch (MusterException otherVendor) {
+      return otherVendor;
+    }
+  }
+
+  private void keepNews(DeviceState state, Answer answer) {
+    state.deviceKey = answer.deviceKey == 0 ? state.deviceKey : answer.deviceKey;
+    state.position = answer.position.length == 0 ? state.position : answer.position;
+    if (answer.type == Answer.GRANTED || answer.labelMark != 0) {
+      state.labelMark = answer.labelMark;
+      state.labelled = answer.labelMark == labelMark() ? !device.setup.label.isEmpty() : state.labelled;
+    }
+  }
+
+  private void noteSent(Request request, Answer answer, boolean own) {
+    if (own && (answer.type == Answer.GRANTED || answer.type == Answer.REFUSED)) {
+      labelSent = answer.type == Answer.GRANTED && (labelSent || request.label != null);
+      machineSent = true;
+      quotaUsedUp = answer.code == Code.LIMIT_EXCEEDED.number;
+    } else if (request.type == Request.REPORT && answer.type == Answer.ACCEPTED) {
+      quotaUsedUp = answer.quotaUsedUp;
+    }
+  }
+
+  /** A code may have several causes. Where the device knows which one holds, the text names only that one. */
+  private MusterException refusal(Answer answer) {
+    MusterException general = Faults.refusal(answer.code, answer.itemName);
+    Standing standing = device.standing();
+    boolean known = standing.grant != null && standing.grant.itemName().equals(answer.itemName);
+    int way = known ? standing.grant.chargeWay : device.setup.use.chargeWay;
+    if (general.code() == Code.PRODUCT_MISMATCH) {
+      String text = "the project has no license for \"" + device.setup.use.product + '"';
+      return new MusterException(general.code(), text, general.remedy(), "");
+    } else if (general.code() == Code.LIMIT_EXCEEDED && Use.metered(way)) {
+      return new MusterException(general.code(), general.text(), "get a larger quota from the vendor", general.item());
+    } else if (general.code() == Code.EXPIRED && known && standing.licenseOver()) {
+      return new MusterException(general.code(), "the license has expired", standing.reason().remedy(), general.item());
+    }
+    return general;
+  }
+
+  private static MusterException inVain() {
+    return new MusterException(Code.UNREACHABLE, "the license server's answers lead nowhere",
+        "try again later, and tell the operator if this stays", "");
+  }
+}

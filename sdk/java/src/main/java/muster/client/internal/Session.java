@@ -1,0 +1,260 @@
+package muster.client.internal;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import muster.client.Code;
+import muster.client.MusterException;
+import muster.client.Options.Copied;
+import muster.client.internal.net.Call;
+import muster.client.internal.net.Link;
+import muster.client.internal.store.Directory;
+import muster.client.internal.store.Facts;
+import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.Crypto;
+import muster.client.internal.wire.Reader;
+import muster.client.internal.wire.Request;
+import muster.client.internal.wire.VerifiedGrant;
+
+/** An open directory with its way to the server. Calls that talk to the server take turns; no other waits for them. */
+public final class Session {
+  /** The time of an exchange, which a renewal needs before the grant ends. */
+  private static final long EXCHANGE_MILLIS = 10_000;
+
+  private final Setup setup;
+  private final Directory directory;
+  private final ServerClock clock;
+  private final ReentrantLock turn = new ReentrantLock(true);
+  private final Set<Call> calls = Collections.newSetFromMap(new ConcurrentHashMap<>());
+  /** Guards the device, which a clone replaces, and the end. */
+  private final ReadWriteLock identity = new ReentrantReadWriteLock();
+  private Device device;
+  private Link link;
+  private volatile Sender sender;
+  private volatile boolean closed;
+
+  /** Opens the directory. It does not connect. */
+  public Session(Setup setup) {
+    this.setup = setup;
+    clock = new ServerClock(setup.platform);
+    try {
+      Copied choice = setup.uuid == null ? setup.copied : null;
+      directory = new Directory(setup.directory, setup.key.servers(), setup.machine, choice);
+      become(setup.uuid == null ? directory.uuid() : setup.uuid);
+    } catch (IOException e) {
+      throw Faults.of(Code.BAD_DIRECTORY, "the directory " + setup.directory + " can't be used", e);
+    }
+    standing(); // verifies the stored grant, and keeps the time: the program may be killed
+  }
+
+  private void become(byte[] uuid) throws IOException {
+    Device former = device;
+    device = new Device(setup, directory.open(uuid), uuid, clock);
+    link = new Link(setup.key, uuid, clock::hear);
+    sender = new Sender(device, link);
+    if (former != null) {
+      former.store.close();
+    }
+  }
+
+  private <T> T withDevice(Function<Device, T> work) {
+    identity.readLock().lock();
+    try {
+      return work.apply(device);
+    } finally {
+      identity.readLock().unlock();
+    }
+  }
+
+  public Standing standing() {
+    return withDevice(Device::standing);
+  }
+
+  /** Counts durably, and returns whether the license limits unreported use. */
+  public boolean add(String module, long count) {
+    return withDevice(d -> d.add(module, count));
+  }
+
+  public String uuid() {
+    return withDevice(d -> Bytes.uuid(d.uuid));
+  }
+
+  /** Uses of this device that no server has acknowledged, also those of processes that have ended. */
+  public long unsent() {
+    return withDevice(d -> d.store.unsent() + directory.unsentElsewhere(d.store, d.uuid));
+  }
+
+  public String damage() {
+    return directory.damage();
+  }
+
+  boolean quotaUsedUp() {
+    return sender.quotaUsedUp;
+  }
+
+  /** When to check in again, by the server's clock; 0 for now. Each device has another moment [GRANT-1]. */
+  public long renewAt(Standing standing) {
+    VerifiedGrant grant = standing.grant;
+    if (grant == null || standing.outdated || !standing.thisMachine || hasNews(standing)) {
+      return 0;
+    }
+    long life = (grant.activeUntil - grant.issued) * 1000;
+    long room = Math.max(1, life / 2 - Math.min(EXCHANGE_MILLIS, life / 4));
+    return grant.issued * 1000 + life / 2 + (new Reader(Crypto.sha256(grant.signed)).u64() >>> 1) % room;
+  }
+
+  /** Whether a check-in would tell the server something. Grants may last for months. */
+  private boolean hasNews(Standing standing) {
+    VerifiedGrant grant = standing.grant;
+    long machine = withDevice(d -> Facts.toBind(d.machine));
+    return !setup.key.project.isEmpty() && !setup.key.project.equals(grant.project)
+        || !sender.machineSent && grant.machine != 0 && machine != 0 && grant.machine != machine
+        || !sender.labelSent && sender.labelDue(standing.labelMark, standing.labelled);
+  }
+
+  /** Asks for a grant. Refusals of earlier changes that it meets on the way go to the consumer. */
+  public void checkIn(Call call, Consumer<MusterException> problems) {
+    List<MusterException> refusals = new ArrayList<>();
+    try {
+      talk(call, refusals, () -> {
+        try {
+          sender.checkIn(call);
+        } catch (MusterException e) {
+          if (e.code() != Code.CLONE || setup.copied != Copied.IS_NEW || setup.uuid != null) {
+            throw e;
+          }
+          startOver(call);
+          sender.checkIn(call);
+        }
+      });
+    } finally {
+      refusals.forEach(problems);
+    }
+  }
+
+  /** Becomes another device after a refusal as a clone. Reports of a clone count, so they go out first [CLI-5]. */
+  private void startOver(Call call) {
+    for (boolean done = false; !done; ) {
+      sender.send(call);
+      List<MusterException> refusals = sender.takeRefusals();
+      identity.writeLock().lock();
+      try {
+        done = device.store.unsent() == 0;
+        if (done) {
+          link.hangUp();
+          become(directory.uuidAfter(device.uuid));
+        } else if (!refusals.isEmpty()) {
+          throw refusals.get(0);
+        }
+      } catch (IOException e) {
+        throw Faults.of(Code.DISK_FAILED, "the directory " + setup.directory + " can't be written", e);
+      } finally {
+        identity.writeLock().unlock();
+      }
+    }
+  }
+
+  /** Sends all usage. A refusal is thrown when all was sent that can be. */
+  public void send(Call call) {
+    List<MusterException> refusals = new ArrayList<>();
+    talk(call, refusals, () -> sendAll(call, refusals));
+    if (!refusals.isEmpty()) {
+      throw refusals.get(0);
+    }
+  }
+
+  private void sendAll(Call call, List<MusterException> refusals) {
+    sender.send(call);
+    if (directory.unsentElsewhere(device.store, device.uuid) > 0) {
+      link.exchange(call, new Request(Request.PING));
+      directory.sendElsewhere(device.store, device.uuid, store -> {
+        Sender other = new Sender(new Device(setup, store, device.uuid, clock), link);
+        other.send(call);
+        refusals.addAll(other.takeRefusals());
+      });
+    }
+  }
+
+  /** Sends all usage, and gives the seat back [CLI-6]. */
+  public void release(Call call) {
+    List<MusterException> refusals = new ArrayList<>();
+    talk(call, refusals, () -> {
+      sendAll(call, refusals);
+      sender.release(call);
+    });
+    refusals.removeIf(refusal -> refusal.code() == Code.SEAT_FREED); // the seat is gone either way
+    if (!refusals.isEmpty()) {
+      throw refusals.get(0);
+    }
+  }
+
+  private void talk(Call call, List<MusterException> refusals, Runnable work) {
+    calls.add(call);
+    try {
+      takeTurn(call);
+      try {
+        work.run();
+      } finally {
+        refusals.addAll(sender.takeRefusals());
+        link.hangUp();
+        turn.unlock();
+      }
+    } catch (MusterException e) {
+      throw e.code() == Code.UNREACHABLE && !closed ? withStanding(e) : e;
+    } finally {
+      calls.remove(call);
+    }
+  }
+
+  private void takeTurn(Call call) {
+    boolean interrupted = Thread.interrupted();
+    try {
+      while (!closed && call.remaining() > 0) {
+        call.checkCanceled();
+        try {
+          if (turn.tryLock(Math.min(50, call.remaining()), TimeUnit.MILLISECONDS)) {
+            return;
+          }
+        } catch (InterruptedException e) {
+          interrupted = true;
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    throw closed ? Faults.of(Code.CLOSED, "this client was closed")
+        : Faults.of(Code.UNREACHABLE, "no license server has answered an earlier call yet");
+  }
+
+  /** Says what a server that is away means for the application. */
+  private MusterException withStanding(MusterException away) {
+    Standing standing = standing();
+    String text = standing.valid() || standing.grant == null ? "" : standing.reason().text() + ", and ";
+    String remedy = standing.valid() ? "; work goes on while the grant is valid" : "";
+    MusterException told = new MusterException(away.code(), text + away.text(), away.remedy() + remedy, away.item());
+    told.initCause(away.getCause());
+    return told;
+  }
+
+  /** Ends the calls that talk to the server, and gives the files back. */
+  public void close() {
+    closed = true;
+    calls.forEach(Call::cancel);
+    withDevice(d -> {
+      d.keepTime();
+      d.store.close();
+      return null;
+    });
+  }
+}

@@ -1,0 +1,102 @@
+package muster.client.internal;
+
+import java.nio.file.Path;
+import java.util.Arrays;
+import muster.client.Code;
+import muster.client.Options.Copied;
+import muster.client.Platform;
+import muster.client.internal.store.Facts;
+import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.Crypto;
+import muster.client.internal.wire.LicenseKey;
+import muster.client.internal.wire.Malformed;
+import muster.client.internal.wire.Use;
+import muster.client.internal.wire.VendorKeys;
+
+/** The options of an application, checked and converted. */
+public final class Setup {
+  private static final int TEXT_MAX = 255;
+  private static final int MODULES_MAX = 64;
+  private static final int LABEL_MAX = 100;
+
+  final LicenseKey key;
+  /** Null where none was given. */
+  final VendorKeys vendor;
+  final Use use;
+  final Platform platform;
+  final Facts machine;
+  /** Null: the one of the directory. */
+  final byte[] uuid;
+  Path directory;
+  String label = "";
+  Copied copied;
+
+  /** Reads what is needed to ask a server. Texts that are left out are empty. */
+  public Setup(String licenseKey, String vendorKey, Use use, String clientUuid, Platform platform) {
+    if (licenseKey.isEmpty()) {
+      throw Faults.missing("license key");
+    }
+    key = LicenseKey.parse(licenseKey);
+    if (key.addresses.stream().noneMatch(LicenseKey.Address::usable)) {
+      throw Faults.of(Code.BAD_LICENSE_KEY, "the license key has no tcp, https or http address");
+    }
+    vendor = vendorKey.isEmpty() ? null : new VendorKeys(vendorKey);
+    this.use = checked(use);
+    this.platform = platform;
+    machine = Facts.of(platform.facts());
+    uuid = uuidOf(clientUuid);
+  }
+
+  /** Adds what a client needs beyond that. A directory that is null is the default one. */
+  public Setup forClient(Path path, String text, Copied choice) {
+    if (vendor == null || use.product.isEmpty()) {
+      throw Faults.missing(vendor == null ? "vendor key" : "product");
+    }
+    if (!isLabel(text)) {
+      throw Faults.of(Code.BAD_OPTION, "a label has at most " + LABEL_MAX + " bytes, on one line");
+    }
+    directory = path == null ? defaultDirectory() : path;
+    label = text;
+    copied = choice;
+    return this;
+  }
+
+  public static boolean isLabel(String text) {
+    return Bytes.utf8(text).length <= LABEL_MAX && text.chars().noneMatch(Character::isISOControl);
+  }
+
+  private static Use checked(Use use) {
+    if (use.modules.size() > MODULES_MAX) {
+      throw Faults.of(Code.BAD_OPTION, use.modules.size() + " modules, at most " + MODULES_MAX + " are allowed");
+    }
+    Arrays.asList(use.product, use.edition, use.deployment, use.validation).forEach(Setup::checkLength);
+    use.modules.forEach(Setup::checkLength);
+    return use;
+  }
+
+  private static void checkLength(String text) {
+    if (Bytes.utf8(text).length > TEXT_MAX) {
+      throw Faults.of(Code.BAD_OPTION, '"' + text.substring(0, 20) + "…\" is longer than " + TEXT_MAX + " bytes");
+    }
+  }
+
+  private byte[] uuidOf(String text) {
+    try {
+      byte[] given = text.isEmpty() ? null : text.equals("hard-bound") ? machine.hardBound() : Bytes.fromUuid(text);
+      return Arrays.equals(given, new byte[16]) ? null : given;
+    } catch (Malformed e) {
+      throw Faults.of(Code.BAD_OPTION, '"' + text + "\" is neither a UUID nor \"hard-bound\"");
+    }
+  }
+
+  /**
+   * A directory for this product and project, named as in the other SDKs. The name does not depend on addresses,
+   * passwords or vendor keys, so the device stays the same when they change.
+   */
+  private Path defaultDirectory() {
+    byte[] hash = Crypto.sha256(Bytes.utf8(use.product + "\0" + key.organization + "\0" + key.project));
+    String name = use.product.replaceAll("[^A-Za-z0-9]+", "_");
+    name = name.substring(0, Math.min(32, name.length())) + "-" + Bytes.hex(Arrays.copyOf(hash, 8));
+    return platform.stateHome().resolve("muster").resolve(name);
+  }
+}

@@ -1,0 +1,107 @@
+package muster.client.internal.host;
+
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.nio.file.Paths;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import muster.client.Code;
+import muster.client.Platform;
+import muster.client.internal.Faults;
+
+/** A computer with a JVM. What needs the operating system is in {@link LinuxHost} and {@link WindowsHost}. */
+public class Host implements Platform {
+  private static final String SYSTEM = System.getProperty("os.name", "");
+  public static final Platform HERE =
+      SYSTEM.equals("Linux") ? new LinuxHost() : SYSTEM.startsWith("Windows") ? new WindowsHost() : new Host();
+  /** The list of internal/machine. */
+  private static final List<String> PLACEHOLDERS = Arrays.asList("none", "n/a", "na", "not specified", "not applicable",
+      "not available", "not settable", "unknown", "invalid", "to be filled by o.e.m.", "default string",
+      "system serial number", "board serial number", "base board serial number", "serial number", "123456789",
+      "0123456789", "1234567890", "oem", "o.e.m.", "empty", "03000200040005000006000700080009",
+      "00020003000400050006000700080009");
+
+  Host() {}
+
+  /** OpenJDK counts this from the start of the machine. */
+  @Override
+  public long bootMillis() {
+    return Math.max(0, System.nanoTime() / 1_000_000);
+  }
+
+  @Override
+  public boolean countsSleep() {
+    return false;
+  }
+
+  @Override
+  public String bootId() {
+    return "";
+  }
+
+  @Override
+  public List<String> facts() {
+    return Collections.emptyList();
+  }
+
+  @Override
+  public String name() {
+    return output("hostname").trim();
+  }
+
+  @Override
+  public Path stateHome() {
+    String given = System.getenv().getOrDefault("XDG_STATE_HOME", "");
+    String home = new File(given).isAbsolute() ? given : defaultStateHome();
+    if (!new File(home).isAbsolute()) {
+      throw Faults.of(Code.BAD_DIRECTORY, "there is no directory for the license state: the user has no home");
+    }
+    return Paths.get(home);
+  }
+
+  String defaultStateHome() {
+    String home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
+    return home.isEmpty() ? "" : home + (SYSTEM.startsWith("Mac") ? "/Library/Application Support" : "/.local/state");
+  }
+
+  /** What a program of the system prints; empty if it fails. */
+  static String output(String... command) {
+    try {
+      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+      String output = readAll(process.getInputStream());
+      return process.waitFor() == 0 ? output : "";
+    } catch (IOException e) {
+      return "";
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return "";
+    }
+  }
+
+  static String readAll(InputStream stream) throws IOException {
+    try (InputStream in = stream) {
+      ByteArrayOutputStream all = new ByteArrayOutputStream();
+      byte[] block = new byte[8192];
+      for (int size = in.read(block); size >= 0; size = in.read(block)) {
+        all.write(block, 0, size);
+      }
+      return all.toString("UTF-8");
+    }
+  }
+
+  /** Whether a maker has left the serial number of a board or disk unset. */
+  static boolean isPlaceholder(String serial) {
+    String plain = serial.trim().replace("-", "").toLowerCase(Locale.ROOT);
+    return plain.chars().distinct().count() <= 1 || PLACEHOLDERS.contains(plain);
+  }
+
+  /** The first of several serial numbers that belongs to this machine alone. */
+  static String serial(List<String> candidates) {
+    return candidates.stream().filter(serial -> !isPlaceholder(serial)).findFirst().orElse("");
+  }
+}

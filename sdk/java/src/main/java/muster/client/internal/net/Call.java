@@ -1,0 +1,77 @@
+package muster.client.internal.net;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import muster.client.Code;
+import muster.client.internal.Faults;
+
+/** The time that one call of the application has. Another thread may cancel it. */
+public final class Call {
+  private final long began = System.nanoTime();
+  private final long millis;
+  private final long retryMillis;
+  private boolean canceled;
+  private Closeable socket;
+
+  /** A call that ends after so many milliseconds. Servers that fail are asked again during the first retryMillis. */
+  public Call(long millis, long retryMillis) {
+    this.millis = millis;
+    this.retryMillis = retryMillis;
+  }
+
+  private long passed() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+  }
+
+  /** In milliseconds. */
+  public long remaining() {
+    return Math.max(0, millis - passed());
+  }
+
+  /** Ends what the call waits for. It then fails with {@link Code#CLOSED}. */
+  public synchronized void cancel() {
+    canceled = true;
+    closeQuietly(socket);
+    notifyAll();
+  }
+
+  public synchronized void checkCanceled() {
+    if (canceled) {
+      throw Faults.of(Code.CLOSED, "the client was closed during the call");
+    }
+  }
+
+  /** Names the socket that {@link #cancel} closes. */
+  synchronized void waitsFor(Closeable next) {
+    socket = next;
+    if (canceled) {
+      closeQuietly(socket);
+    }
+  }
+
+  /** Waits before another try. False: there is no time for one, or the thread was interrupted. */
+  synchronized boolean pause(long pause) {
+    long end = passed() + pause;
+    try {
+      while (end < retryMillis && !canceled && passed() < end) {
+        wait(Math.max(1, end - passed()));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+    checkCanceled();
+    return end < retryMillis;
+  }
+
+  static void closeQuietly(Closeable socket) {
+    try {
+      if (socket != null) {
+        socket.close();
+      }
+    } catch (IOException e) {
+      // Unanswered changes are sent again in any case.
+    }
+  }
+}

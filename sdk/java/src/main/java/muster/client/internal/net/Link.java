@@ -1,0 +1,187 @@
+package muster.client.internal.net;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import muster.client.Code;
+import muster.client.MusterException;
+import muster.client.internal.Faults;
+import muster.client.internal.wire.Answer;
+import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.Handshake;
+import muster.client.internal.wire.LicenseKey;
+import muster.client.internal.wire.LicenseKey.Address;
+import muster.client.internal.wire.Request;
+import muster.client.internal.wire.Ticket;
+
+/** Brings requests to whichever server of a license key answers. One thread uses it at a time. */
+public final class Link {
+  /** For one try at all addresses together. */
+  private static final long ROUND_MILLIS = 10_000;
+  private static final long PAUSE_MAX_MILLIS = 15_000;
+  /** On a standby, before the mains are tried again [CLI-7]. */
+  private static final long STANDBY_NANOS = TimeUnit.MINUTES.toNanos(5);
+  /** For a node that the license key lacks: devices may have no way to it. */
+  private static final long OTHER_NODE_MILLIS = 2_000;
+
+  private final LicenseKey key;
+  private final byte[] uuid;
+  private final LongConsumer heard;
+  private final List<Address> addresses = new ArrayList<>();
+  private Address answered;
+  private long mainsTried;
+  private Route route;
+  private Ticket ticket;
+  /** When to replace the ticket, by {@link System#nanoTime}. */
+  private long ticketRenewal;
+  private long id = Bytes.random32();
+
+  /** The consumer gets the server's clock, and throws if that can't be right. */
+  public Link(LicenseKey key, byte[] uuid, LongConsumer heard) {
+    this.key = key;
+    this.uuid = uuid;
+    this.heard = heard;
+    for (Address address : key.addresses) {
+      if (address.usable()) {
+        addresses.add(address);
+      }
+    }
+  }
+
+  /** Sends a request, perhaps several times, until a server decides it or the call has no time left. */
+  public Answer exchange(Call call, Request request) {
+    id = id + 1 & 0xffffffffL;
+    for (long pause = 0; ; ) {
+      List<Setback> setbacks = new ArrayList<>();
+      Answer answer = askEach(call, request, setbacks);
+      if (answer != null) {
+        if (answer.time != 0) {
+          heard.accept(answer.time);
+        }
+        return answer;
+      }
+      call.checkCanceled();
+      Setback worst = mostTelling(setbacks);
+      boolean electing = worst.notServing() && addresses.size() > 1; // a cluster needs only a moment for that
+      pause = Math.min(PAUSE_MAX_MILLIS, Math.max(2 * pause, electing ? 50 : 1000));
+      long least = Math.max(pause, worst.retryAfter);
+      if (!call.pause(least + ThreadLocalRandom.current().nextLong(least / 2))) {
+        throw gaveUp(worst);
+      }
+    }
+  }
+
+  private Answer askEach(Call call, Request request, List<Setback> setbacks) {
+    Call round = new Call(Math.min(ROUND_MILLIS, call.remaining()), 0);
+    List<Address> order = order();
+    for (int i = 0; i < order.size(); i++) {
+      try {
+        Answer answer = ask(call, order.get(i), round.remaining() / (order.size() - i), request);
+        answered = order.get(i);
+        return answer;
+      } catch (Setback setback) {
+        hangUp();
+        setbacks.add(setback);
+      }
+    }
+    return askOtherNode(call, request, mostTelling(setbacks).servedAt);
+  }
+
+  /** The server that answered last comes first. From a standby, the mains are tried again after a while. */
+  private List<Address> order() {
+    List<Address> order = new ArrayList<>(addresses);
+    boolean onStandby = answered != null && answered.standby;
+    boolean back = onStandby && System.nanoTime() - mainsTried > STANDBY_NANOS;
+    if (!onStandby || back) {
+      mainsTried = System.nanoTime();
+    }
+    if (!back && order.remove(answered)) {
+      order.add(0, answered);
+    }
+    return order;
+  }
+
+  private Answer ask(Call call, Address address, long millis, Request request) throws Setback {
+    if (route == null || route.address != address) {
+      hangUp();
+      route = new Route(address, call);
+    }
+    route.limit(millis);
+    if (ticket != null && System.nanoTime() - ticketRenewal > 0) {
+      renewTicket();
+    }
+    Answer answer = ticket == null ? null : route.ask(ticket, request, id);
+    if (answer == null) {
+      greet(null);
+      answer = route.ask(ticket, request, id);
+    }
+    if (answer == null) {
+      throw new Setback(Setback.Step.HANDSHAKE, "the server does not take the ticket that it gave", "try again", null);
+    }
+    return answer;
+  }
+
+  /** All nodes of a cluster know each other's tickets, so one that joined later needs no handshake. */
+  private Answer askOtherNode(Call call, Request request, String hostPort) {
+    if (ticket == null || hostPort.isEmpty() || addresses.stream().anyMatch(a -> a.hostPort.equals(hostPort))) {
+      return null;
+    }
+    try (Route other = new Route(new Address("tcp", false, Bytes.NONE, hostPort), call)) {
+      other.limit(OTHER_NODE_MILLIS);
+      return other.ask(ticket, request, id);
+    } catch (Setback unreached) {
+      return null;
+    }
+  }
+
+  private void renewTicket() throws Setback {
+    ticketRenewal = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+    try {
+      greet(ticket);
+    } catch (MusterException refused) {
+      // The old ticket serves until its end.
+    }
+  }
+
+  private void greet(Ticket former) throws Setback {
+    Handshake.Welcome welcome = route.greet(key, uuid, former);
+    heard.accept(welcome.time);
+    ticket = welcome.ticket;
+    long life = Math.max(0, ticket.end() - welcome.time);
+    long early = Math.max(TimeUnit.MINUTES.toMillis(5), ThreadLocalRandom.current().nextLong(life / 8 + 1));
+    ticketRenewal = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(life - early);
+  }
+
+  /** Makes the next exchange begin with a handshake. */
+  public void forgetTicket() {
+    ticket = null;
+  }
+
+  /** Closes the connection. Each call ends with this: a device that is silent for minutes needs none. */
+  public void hangUp() {
+    Call.closeQuietly(route);
+    route = null;
+  }
+
+  /** The setback of the address that came furthest. */
+  private static Setback mostTelling(List<Setback> setbacks) {
+    Setback most = setbacks.get(0);
+    for (Setback setback : setbacks) {
+      if (setback.step.compareTo(most.step) > 0 || setback.step == most.step && setback.code != Code.UNREACHABLE) {
+        most = setback;
+      }
+    }
+    return most;
+  }
+
+  private MusterException gaveUp(Setback setback) {
+    String all = addresses.toString();
+    MusterException fault = setback.code == Code.UNREACHABLE
+        ? Faults.of(Code.UNREACHABLE, "no license server answered (" + all.substring(1, all.length() - 1) + ")")
+        : new MusterException(setback.code, setback.getMessage(), setback.remedy, "");
+    fault.initCause(setback);
+    return fault;
+  }
+}

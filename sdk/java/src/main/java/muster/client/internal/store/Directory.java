@@ -1,0 +1,222 @@
+package muster.client.internal.store;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import muster.client.Code;
+import muster.client.Options.Copied;
+import muster.client.internal.Faults;
+import muster.client.internal.store.DeviceState.License;
+import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.Crypto;
+
+/** An application's directory: finds the state of this device for a license key, and usage that others have left. */
+public final class Directory {
+  private static final String ADOPTED = "native-";
+  private static final int SERVERS_MAX = 64;
+
+  private final Path home;
+  private final Path states;
+  private final Facts machine;
+  private final List<String> servers;
+  private final Set<String> damage = Collections.synchronizedSet(new LinkedHashSet<>());
+
+  /** Makes the directory if it is missing. The choice for copies is null where the application gives a client UUID. */
+  public Directory(Path path, List<String> servers, Facts machine, Copied choice) throws IOException {
+    this.servers = servers;
+    this.machine = machine;
+    home = choice == null ? path.toAbsolutePath() : Identity.home(path.toAbsolutePath(), machine, choice);
+    states = home.resolve("java");
+    Disk.makeFolder(states);
+  }
+
+  /** Files that were found damaged, each on a line. */
+  public String damage() {
+    return String.join("\n", damage.toArray(new String[0]));
+  }
+
+  /** The client UUID that is kept here. If its file is gone, the states have it too. */
+  public byte[] uuid() throws IOException {
+    return Identity.uuid(home, machine, null, () -> {
+      List<DeviceState> known = new ArrayList<>();
+      Disk.list(states, "").forEach(folder -> known.add(peek(folder)));
+      NativeFolder.all(home, damage::add).forEach(folder -> known.add(folder.state));
+      return known.stream().filter(s -> !s.blank()).max(Comparator.comparingLong(s -> s.times.heard))
+          .map(s -> s.uuid).orElseGet(() -> Bytes.random(16));
+    }, damage::add);
+  }
+
+  /** The client UUID to go on with after one was refused as a clone. The first process draws it. */
+  public byte[] uuidAfter(byte[] refused) throws IOException {
+    return Identity.uuid(home, machine, refused, () -> Bytes.random(16), damage::add);
+  }
+
+  /** Opens the state of a device. A new one begins with what the native SDKs know of it. */
+  public Store open(byte[] uuid) throws IOException {
+    Path folder = ownFolder(uuid);
+    if (!Files.exists(folder)) {
+      for (NativeFolder former : natives(uuid)) {
+        if (former.credited() && former.moveTo(folder)) {
+          break;
+        }
+      }
+      Disk.makeFolder(folder);
+    }
+    return open(folder, uuid);
+  }
+
+  /** The name depends on the first server, so processes agree on it. A license key may get another first one. */
+  private Path ownFolder(byte[] uuid) {
+    Path named = states.resolve(Bytes.hex(Arrays.copyOf(Crypto.sha256(uuid, Bytes.utf8(servers.get(0))), 8)));
+    for (Path folder : Files.exists(named) ? Collections.<Path>emptyList() : Disk.list(states, "")) {
+      if (!isAdopted(folder) && peek(folder).belongsTo(uuid, servers)) {
+        return folder;
+      }
+    }
+    return named;
+  }
+
+  private static boolean isAdopted(Path folder) {
+    return folder.getFileName().toString().startsWith(ADOPTED);
+  }
+
+  private Store open(Path folder, byte[] uuid) throws IOException {
+    Store store = new Store(folder, state -> withServers(state.blank() ? firstState(folder, uuid) : state),
+        damage::add);
+    try {
+      store.read(state -> state);
+      if (NativeFolder.isIn(folder)) {
+        store.update(Store.WAIT_MILLIS, state -> state);
+        NativeFolder.clear(folder);
+      }
+      return store;
+    } catch (IOException | RuntimeException e) {
+      store.close();
+      throw e;
+    }
+  }
+
+  private DeviceState withServers(DeviceState state) {
+    state.servers.removeAll(servers);
+    state.servers.addAll(0, servers);
+    state.servers.subList(Math.min(SERVERS_MAX, state.servers.size()), state.servers.size()).clear();
+    return state;
+  }
+
+  /** A folder that was taken over goes on with its stream, any other starts a new one. Both get the known grants. */
+  private DeviceState firstState(Path folder, byte[] uuid) {
+    NativeFolder taken = converted(folder);
+    DeviceState state = taken == null ? new DeviceState() : taken.state;
+    state.uuid = uuid;
+    for (NativeFolder former : natives(uuid)) {
+      for (License license : former.state.licenses) {
+        if (state.license(license.use).grant.length == 0) {
+          state.keepGrant(license.use, license.grant, license.proof, license.item);
+        }
+      }
+      state.deviceKey = state.deviceKey == 0 ? former.state.deviceKey : state.deviceKey;
+      if (former.state.times.heard > state.times.heard) {
+        state.position = former.state.position;
+        state.labelMark = former.state.labelMark;
+        state.labelled = former.state.labelled;
+        state.times = former.state.times;
+      }
+    }
+    return state;
+  }
+
+  private NativeFolder converted(Path folder) {
+    try {
+      return NativeFolder.read(folder, damage::add);
+    } catch (IOException e) {
+      throw Faults.of(Code.DISK_FAILED, "the files in " + folder + " can't be read", e);
+    }
+  }
+
+  /** The native folders of a device, the one that heard a server last in front. */
+  private List<NativeFolder> natives(byte[] uuid) {
+    List<NativeFolder> folders = NativeFolder.all(home, damage::add);
+    folders.removeIf(folder -> !folder.state.belongsTo(uuid, servers));
+    folders.sort(Comparator.comparingLong(folder -> -folder.state.times.heard));
+    return folders;
+  }
+
+  /** A state as it is now; a blank one where there is none. */
+  private DeviceState peek(Path folder) {
+    if (!Files.exists(folder.resolve(StateFile.FIRST)) && !NativeFolder.isIn(folder)) {
+      return new DeviceState();
+    }
+    try (Store store = new Store(folder, state -> state, damage::add)) {
+      DeviceState state = store.read(s -> s);
+      NativeFolder taken = state.blank() ? converted(folder) : null;
+      return taken == null ? state : taken.state;
+    } catch (IOException e) {
+      return new DeviceState(); // another process has sent it and removed it
+    }
+  }
+
+  /** Uses of this device that wait outside of its own state: in native folders, and in those that were taken over. */
+  public long unsentElsewhere(Store own, byte[] uuid) {
+    long uses = 0;
+    for (NativeFolder folder : abandoned(uuid)) {
+      uses += folder.state.unsent();
+    }
+    for (Path folder : others(own, uuid)) {
+      uses += peek(folder).unsent();
+    }
+    return uses;
+  }
+
+  /** Native folders with usage and without a process. One with a credit may belong to processes that share it. */
+  private List<NativeFolder> abandoned(byte[] uuid) {
+    List<NativeFolder> folders = natives(uuid);
+    folders.removeIf(folder -> folder.state.unsent() == 0 || folder.credited() || folder.held());
+    return folders;
+  }
+
+  private List<Path> others(Store own, byte[] uuid) {
+    List<Path> folders = Disk.list(states, "");
+    folders.removeIf(folder -> folder.equals(own.folder) || !peek(folder).belongsTo(uuid, servers));
+    return folders;
+  }
+
+  /**
+   * Lets the sender send each of those in its own stream. Call it only while a server answers: a native application
+   * that shares the directory loses its stored grant with its folder.
+   */
+  public void sendElsewhere(Store own, byte[] uuid, Consumer<Store> sender) {
+    for (NativeFolder folder : abandoned(uuid)) {
+      folder.moveTo(states.resolve(ADOPTED + Bytes.hex(Bytes.random(8))));
+    }
+    for (Path folder : others(own, uuid)) {
+      try {
+        sendFrom(folder, uuid, sender);
+      } catch (IOException e) {
+        if (peek(folder).unsent() > 0) { // else another process has sent it and removed it
+          throw Faults.of(Code.DISK_FAILED, "the files in " + folder + " can't be used", e);
+        }
+      }
+    }
+  }
+
+  private void sendFrom(Path folder, byte[] uuid, Consumer<Store> sender) throws IOException {
+    try (Store store = open(folder, uuid)) {
+      sender.accept(store);
+      if (!isAdopted(folder) || store.unsent() > 0) {
+        return;
+      }
+    }
+    for (Path file : Disk.list(folder, "")) {
+      Files.deleteIfExists(file);
+    }
+    Files.deleteIfExists(folder);
+  }
+}

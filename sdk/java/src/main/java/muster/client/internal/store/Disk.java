@@ -1,0 +1,128 @@
+package muster.client.internal.store;
+
+import java.io.File;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import muster.client.internal.wire.Malformed;
+
+/** Durable files. Channels are avoided where possible: interrupting a thread closes the channel that it uses. */
+final class Disk {
+  static final boolean WINDOWS = File.separatorChar == '\\';
+  private static final int FILE_MAX = 64 << 20;
+
+  private Disk() {}
+
+  static byte[] read(Path path) throws IOException {
+    try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "r")) {
+      return read(file);
+    }
+  }
+
+  static byte[] read(RandomAccessFile file) throws IOException {
+    long length = file.length();
+    Malformed.unless(length <= FILE_MAX, "it is too large");
+    byte[] bytes = new byte[(int) length];
+    file.seek(0);
+    file.readFully(bytes);
+    return bytes;
+  }
+
+  /** Replaces a file in one step. */
+  static void replace(Path path, byte[] content) throws IOException {
+    Path beside = path.resolveSibling("new-" + path.getFileName());
+    try {
+      try (FileOutputStream out = new FileOutputStream(beside.toFile())) {
+        out.write(content);
+        out.getFD().sync();
+      }
+      move(beside, path);
+    } finally {
+      Files.deleteIfExists(beside);
+    }
+  }
+
+  static void move(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    syncFolder(to.getParent());
+    if (!from.getParent().equals(to.getParent())) {
+      syncFolder(from.getParent());
+    }
+  }
+
+  /** Makes a folder that only this user can read, and its parents. */
+  static void makeFolder(Path folder) throws IOException {
+    if (Files.isDirectory(folder)) {
+      return;
+    }
+    makeFolder(folder.getParent());
+    if (WINDOWS) {
+      Files.createDirectories(folder);
+    } else {
+      Files.createDirectories(folder,
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    }
+    syncFolder(folder.getParent());
+  }
+
+  static void syncFolder(Path folder) throws IOException {
+    if (WINDOWS) { // Java can't open a folder there
+      return;
+    }
+    boolean interrupted = Thread.interrupted();
+    try (FileChannel channel = FileChannel.open(folder)) {
+      channel.force(true);
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** The entries of a folder whose names begin with a prefix; none if it is missing. */
+  static List<Path> list(Path folder, String prefix) {
+    List<Path> found = new ArrayList<>();
+    String[] names = folder.toFile().list();
+    for (String name : names == null ? new String[0] : names) {
+      if (name.startsWith(prefix)) {
+        found.add(folder.resolve(name));
+      }
+    }
+    found.sort(null);
+    return found;
+  }
+
+  /**
+   * What threads hold while they lock or close a file. The system's locks belong to the process, and closing any
+   * descriptor of the file ends them. An interned string is the same object for all class loaders.
+   */
+  static Object monitor(Path realPath) {
+    return ("muster " + realPath).intern();
+  }
+
+  /** Null if somebody else has the lock. */
+  static FileLock tryLock(RandomAccessFile file) throws IOException {
+    try {
+      // Windows refuses to read a locked range, so this one lies behind the content.
+      return file.getChannel().tryLock(FILE_MAX, 1, false);
+    } catch (OverlappingFileLockException e) {
+      return null;
+    }
+  }
+
+  /** Comes between two tries to get a lock. */
+  static void pause() {
+    LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(100_000, 2_000_000));
+  }
+}

@@ -1,0 +1,230 @@
+package muster.client.internal.store;
+
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Arrays;
+import java.util.Objects;
+import muster.client.Code;
+import muster.client.internal.Faults;
+import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.Malformed;
+import muster.client.internal.wire.Reader;
+import muster.client.internal.wire.Writer;
+
+/**
+ * Bytes that survive a kill, a power cut and a damaged file. They stand in two files, which are written and synced
+ * one after the other, so one is always whole. The first whole one counts. That takes two syncs, as replacing a file
+ * does, and fewer system calls. The lock is on the first file itself: there is no lock file that somebody could delete.
+ *
+ * <pre>
+ * "muster java state\n" | CRC-32 of the rest u32 | format u8 | generation u64 | length u32 | content
+ * </pre>
+ *
+ * <p>One thread uses it at a time, see {@link Disk#monitor}.
+ */
+final class StateFile implements Closeable {
+  static final String FIRST = "copy-1";
+  private static final String SECOND = "copy-2";
+  private static final byte[] MAGIC = Bytes.utf8("muster java state\n");
+  private static final int FORMAT = 1;
+  private static final int CHECKED_FROM = MAGIC.length + 4;
+  private static final int HEADER_BYTES = CHECKED_FROM + 1 + 8 + 4;
+  private static final int BLOCK_BYTES = 4096;
+
+  private final Path folder;
+  private final Path firstPath;
+  private RandomAccessFile first;
+  private RandomAccessFile second;
+  private Object identity;
+  /** The header and the content, as they were read or written last. */
+  private byte[] image = Bytes.NONE;
+  /** Both files are known to hold the image durably. */
+  private boolean sound;
+
+  StateFile(Path folder) throws IOException {
+    this.folder = folder;
+    firstPath = folder.resolve(FIRST);
+    open();
+  }
+
+  private void open() throws IOException {
+    first = new RandomAccessFile(firstPath.toFile(), "rw");
+    try {
+      second = new RandomAccessFile(folder.resolve(SECOND).toFile(), "rw");
+      identity = identity();
+      Disk.syncFolder(folder);
+    } catch (IOException e) {
+      close();
+      throw e;
+    }
+    sound = false;
+  }
+
+  private Object identity() throws IOException {
+    try {
+      return Files.readAttributes(firstPath, BasicFileAttributes.class).fileKey();
+    } catch (NoSuchFileException deleted) {
+      return deleted;
+    }
+  }
+
+  /** Null if another process has the lock. */
+  FileLock tryLock() throws IOException {
+    if (!first.getChannel().isOpen() || !Objects.equals(identity, identity())) { // somebody deleted or replaced it
+      close();
+      Disk.makeFolder(folder);
+      open();
+    }
+    return Disk.tryLock(first);
+  }
+
+  byte[] content() {
+    return image.length == 0 ? image : Arrays.copyOfRange(image, HEADER_BYTES, image.length);
+  }
+
+  private boolean unchanged() throws IOException {
+    byte[] header = new byte[HEADER_BYTES];
+    first.seek(0);
+    return first.read(header) == HEADER_BYTES && Arrays.equals(header, Arrays.copyOf(image, HEADER_BYTES));
+  }
+
+  /**
+   * Reads without the lock, and returns whether the content may have changed. A file that is being written is left out.
+   */
+  boolean look() throws IOException {
+    if (unchanged()) {
+      return false;
+    }
+    byte[] found = imageOf(first);
+    found = found == null ? imageOf(second) : found;
+    image = found == null ? image : found;
+    sound = false;
+    return found != null;
+  }
+
+  /**
+   * Reads under the lock, completes what a killed process has left, and returns whether the content may have changed.
+   * If both files are damaged it throws {@link Malformed}.
+   */
+  boolean load() throws IOException {
+    if (sound && unchanged()) {
+      return false;
+    }
+    sound = false;
+    byte[] one = imageOf(first);
+    byte[] two = imageOf(second);
+    Malformed.unless(one != null || two != null || second.length() == 0, "both of its files are damaged");
+    image = one != null ? one : two != null ? two : Bytes.NONE;
+    if (one == null) {
+      second.getFD().sync();
+      write(first, Bytes.NONE, image);
+    } else {
+      first.getFD().sync();
+      write(second, two == null ? Bytes.NONE : two, image);
+    }
+    sound = true;
+    return true;
+  }
+
+  /** Keeps a damaged file for a person to look at, and begins again with no content. */
+  void setAside(Path to) throws IOException {
+    Disk.makeFolder(to.getParent());
+    Disk.replace(to, Disk.read(first));
+    second.setLength(0);
+    first.setLength(0);
+  }
+
+  /** Null unless the file is whole. */
+  private static byte[] imageOf(RandomAccessFile file) throws IOException {
+    try {
+      byte[] bytes = Disk.read(file);
+      Reader in = new Reader(bytes);
+      Malformed.unless(Arrays.equals(in.bytes(MAGIC.length), MAGIC), "it is another file");
+      long checksum = in.u32();
+      int format = in.u8();
+      in.u64();
+      long length = in.u32();
+      Malformed.unless(length <= in.remaining(), "it is cut short");
+      int end = HEADER_BYTES + (int) length;
+      Malformed.unless(checksum == Bytes.crc32(bytes, CHECKED_FROM, end), "its checksum is wrong");
+      if (format != FORMAT) {
+        throw Faults.of(Code.NEWER_FILES, "the directory was written by a later version of this application");
+      }
+      return Arrays.copyOf(bytes, end);
+    } catch (Malformed | EOFException e) {
+      return null;
+    }
+  }
+
+  /** Stores new content, under the lock and after {@link #load}. After an error the old content holds. */
+  void store(byte[] content) throws IOException {
+    long generation = image.length == 0 ? 1 : ByteBuffer.wrap(image).getLong(CHECKED_FROM + 1) + 1;
+    byte[] next = new Writer(HEADER_BYTES + content.length)
+        .bytes(MAGIC).u32(0).u8(FORMAT).u64(generation).u32(content.length).bytes(content).done();
+    ByteBuffer.wrap(next).putInt(MAGIC.length, (int) Bytes.crc32(next, CHECKED_FROM, next.length));
+    sound = false;
+    try {
+      write(first, image, next);
+      if (next.length > image.length) { // a full disk has to show while the second file is whole
+        second.seek(image.length);
+        second.write(next, image.length, next.length - image.length);
+      }
+    } catch (IOException e) {
+      undo(e);
+      throw e;
+    }
+    try {
+      write(second, image, next);
+      sound = true;
+    } catch (IOException e) {
+      // The first file has the content durably, and counts. The next load repairs the second one, or fails.
+    }
+    image = next;
+  }
+
+  private void undo(IOException cause) {
+    try {
+      if (image.length == 0) {
+        second.setLength(0);
+        first.setLength(0);
+      }
+      write(first, Bytes.NONE, image);
+    } catch (IOException e) {
+      cause.addSuppressed(e);
+    }
+  }
+
+  /** Writes the blocks that differ, and syncs. The header goes first, so other processes notice any change. */
+  private static void write(RandomAccessFile file, byte[] old, byte[] next) throws IOException {
+    for (int at = 0; at < next.length; at += BLOCK_BYTES) {
+      int size = Math.min(BLOCK_BYTES, next.length - at);
+      if (at + size > old.length || !ByteBuffer.wrap(old, at, size).equals(ByteBuffer.wrap(next, at, size))) {
+        file.seek(at);
+        file.write(next, at, size);
+      }
+    }
+    if (old.length / BLOCK_BYTES > next.length / BLOCK_BYTES) {
+      file.setLength(next.length);
+    }
+    file.getFD().sync();
+  }
+
+  @Override
+  public void close() throws IOException {
+    try {
+      first.close();
+    } finally {
+      if (second != null) {
+        second.close();
+      }
+    }
+  }
+}

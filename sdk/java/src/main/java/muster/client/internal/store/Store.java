@@ -1,0 +1,196 @@
+package muster.client.internal.store;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import muster.client.Code;
+import muster.client.MusterException;
+import muster.client.internal.Faults;
+import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.Line;
+import muster.client.internal.wire.Malformed;
+import muster.client.internal.wire.Reader;
+import muster.client.internal.wire.Writer;
+
+/** A {@link DeviceState} on disk, which any number of threads and processes read and change. */
+public final class Store implements Closeable {
+  /** How long a change usually waits for other processes. */
+  public static final long WAIT_MILLIS = 10_000;
+  private static final String INBOX = "left-";
+  /** Files of the inbox that are collected in one change. */
+  private static final int COLLECT_MAX = 1000;
+
+  final Path folder;
+  private final Object monitor;
+  private final StateFile file;
+  private final UnaryOperator<DeviceState> prepare;
+  private final Consumer<String> damage;
+  /** Null: decode it again. */
+  private DeviceState state;
+  private boolean closed;
+
+  /** Prepare gets each state that was read from the disk, and fills in a blank one. */
+  Store(Path folder, UnaryOperator<DeviceState> prepare, Consumer<String> damage) throws IOException {
+    this.folder = folder;
+    this.prepare = prepare;
+    this.damage = damage;
+    monitor = Disk.monitor(folder.toRealPath());
+    synchronized (monitor) {
+      file = new StateFile(folder);
+    }
+  }
+
+  /** Reads the newest state. It does not wait for other processes. */
+  public <T> T read(Function<DeviceState, T> reader) {
+    synchronized (monitor) {
+      checkOpen();
+      try {
+        state = file.look() ? null : state;
+      } catch (IOException e) {
+        // The last known state serves; the next change reports the disk.
+      }
+      return reader.apply(state());
+    }
+  }
+
+  private DeviceState state() {
+    if (state == null) {
+      state = prepare.apply(DeviceState.decode(file.content()));
+    }
+    return state;
+  }
+
+  private void checkOpen() {
+    if (closed) {
+      throw Faults.of(Code.CLOSED, "this client was closed");
+    }
+  }
+
+  /**
+   * Changes the newest state and stores it durably. After an error nothing has changed. If another process holds the
+   * lock for longer than waitMillis, the code is {@link Code#TOO_MANY_PROCESSES}.
+   */
+  public <T> T update(long waitMillis, Function<DeviceState, T> change) {
+    for (long began = System.nanoTime(); ; Disk.pause()) {
+      synchronized (monitor) {
+        checkOpen();
+        try (FileLock lock = file.tryLock()) {
+          if (lock != null) {
+            return change(change);
+          }
+        } catch (IOException e) {
+          throw failed(e);
+        }
+      }
+      if (System.nanoTime() - began >= TimeUnit.MILLISECONDS.toNanos(waitMillis)) {
+        throw Faults.of(Code.TOO_MANY_PROCESSES, "another process holds " + folder + ", and seems to be stopped");
+      }
+    }
+  }
+
+  private <T> T change(Function<DeviceState, T> change) throws IOException {
+    try {
+      state = file.load() ? null : state;
+    } catch (Malformed e) {
+      file.setAside(folder.getParent().resolveSibling("damaged").resolve(folder.getFileName()));
+      damage.accept(folder + ": " + e.getMessage() + "; usage that was not sent yet is not counted");
+      file.load();
+      state = null;
+    }
+    DeviceState next = state();
+    state = null; // unless it gets stored
+    T result = change.apply(next);
+    file.store(next.encode());
+    state = next;
+    return result;
+  }
+
+  private MusterException failed(IOException cause) {
+    return Faults.of(Code.DISK_FAILED, "the files in " + folder + " can't be written", cause);
+  }
+
+  /** Stores usage without the lock, in a file of its own. A process that stands still holds up no others [SDK-4]. */
+  public void leave(Line line) {
+    Path path = folder.resolve(INBOX + Bytes.hex(Bytes.random(16)));
+    byte[] bytes = line.write(new Writer()).done();
+    try {
+      Disk.replace(path, new Writer().bytes(bytes).u32(Bytes.crc32(bytes, 0, bytes.length)).done());
+    } catch (IOException e) {
+      throw failed(e);
+    }
+  }
+
+  /** Uses that wait in the state and in the inbox. */
+  public long unsent() {
+    return read(s -> s.unsent() + DeviceState.sum(readInbox(s, Disk.list(folder, INBOX)), -1));
+  }
+
+  /** Moves usage from the inbox into the state. The state names the files until they are gone for sure. */
+  public void collect(long waitMillis) {
+    for (List<Path> left = Disk.list(folder, INBOX); !left.isEmpty(); ) {
+      List<Path> some = left.subList(0, Math.min(left.size(), COLLECT_MAX));
+      left = left.subList(some.size(), left.size());
+      update(waitMillis, s -> {
+        readInbox(s, some).forEach(s::count);
+        some.forEach(path -> s.collected.add(path.getFileName().toString()));
+        return null;
+      });
+      update(waitMillis, this::removeCollected);
+    }
+  }
+
+  private Void removeCollected(DeviceState s) {
+    try {
+      for (String name : s.collected) {
+        Files.deleteIfExists(folder.resolve(name));
+      }
+      Disk.syncFolder(folder);
+    } catch (IOException e) {
+      throw failed(e);
+    }
+    s.collected.clear();
+    return null;
+  }
+
+  private List<Line> readInbox(DeviceState s, List<Path> paths) {
+    List<Line> lines = new ArrayList<>();
+    for (Path path : paths) {
+      try {
+        if (!s.collected.contains(path.getFileName().toString()) && Files.exists(path)) {
+          byte[] bytes = Disk.read(path);
+          Reader in = new Reader(bytes);
+          Line line = Line.read(in);
+          Malformed.unless(in.u32() == Bytes.crc32(bytes, 0, bytes.length - 4), "its checksum is wrong");
+          lines.add(line);
+        }
+      } catch (Malformed e) {
+        damage.accept(path + ": " + e.getMessage() + "; its usage is not counted");
+      } catch (IOException e) {
+        if (Files.exists(path)) { // else another process has just collected it
+          throw failed(e);
+        }
+      }
+    }
+    return lines;
+  }
+
+  @Override
+  public void close() {
+    synchronized (monitor) {
+      closed = true;
+      try {
+        file.close();
+      } catch (IOException e) {
+        // Each change was synced when it was made.
+      }
+    }
+  }
+}

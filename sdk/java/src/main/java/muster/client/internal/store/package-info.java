@@ -1,0 +1,18 @@
+/**
+ * What a device keeps on disk. Applications do not use this package; it may change in any version.
+ *
+ * <pre>
+ * device             the client UUID and digests of the machine's facts, shared with the native SDKs
+ * 1/ … 28/           folders of the native SDKs, which earlier versions of this SDK used too
+ * java/lock          held while the device file is written
+ * java/0123abcd…/    the state for one client UUID and one license server
+ *   copy-1, copy-2   the same bytes twice, see StateFile
+ *   left-…           usage that a process counted while another one stood still with the lock
+ * java/native-…/     a folder of a native SDK that was taken over to send its usage
+ * machine-1/ …       the same for other machines, to which the directory was copied
+ * </pre>
+ *
+ * <p>All Java processes of a directory are one stream (docs/PROTOCOL.md, section 7, "Several programs on one state").
+ * They do not share the folders of the native SDKs, since Java can't take the kind of lock that those use.
+ */
+package muster.client.internal.store;

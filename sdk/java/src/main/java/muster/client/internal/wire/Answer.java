@@ -1,0 +1,99 @@
+package muster.client.internal.wire;
+
+/** A message of the server (docs/PROTOCOL.md, section 6). Fields that its type lacks are 0 or empty. */
+public final class Answer {
+  public static final int GRANTED = 33;
+  public static final int ACCEPTED = 34;
+  public static final int REFUSED = 35;
+  public static final int OUT_OF_STEP = 36;
+  public static final int PONG = 37;
+  public static final int BUSY = 38;
+  public static final int NO_STREAM = 39;
+  public static final int VERDICT = 42;
+
+  public final int type;
+  public final long id;
+  public long sequence;
+  public long stream;
+  public long token;
+  /** The server's clock, in unix milliseconds. */
+  public long time;
+  public long item;
+  public String itemName = "";
+  public int code;
+  public byte[] grant = Bytes.NONE;
+  public byte[] proof = Bytes.NONE;
+  public long deviceKey;
+  public byte[] position = Bytes.NONE;
+  public long labelMark;
+  /** Uses that are set aside for the stream; -1 where the answer does not say. */
+  public long credit = -1;
+  public boolean quotaUsedUp;
+  public long challenge;
+  /** Milliseconds. */
+  public long retryAfter;
+
+  Answer(Msgpack fields) {
+    type = (int) fields.number(0);
+    id = fields.number(1);
+    switch (type) {
+      case GRANTED:
+        readGranted(fields);
+        break;
+      case REFUSED:
+        readRefused(fields);
+        break;
+      case ACCEPTED:
+        sequence = fields.number(2);
+        credit = fields.has(3) ? fields.number(3) : -1;
+        quotaUsedUp = fields.has(4) && (fields.number(4) & 1) != 0;
+        break;
+      case OUT_OF_STEP:
+        sequence = fields.number(2);
+        break;
+      case PONG:
+        time = fields.number(2);
+        break;
+      case BUSY:
+        retryAfter = fields.number(2);
+        break;
+      case NO_STREAM:
+        challenge = fields.number(2);
+        break;
+      case VERDICT:
+        code = (int) fields.number(2);
+        itemName = Bytes.text(fields.bytes(3));
+        proof = fields.bytes(4);
+        break;
+      default: // this SDK sends no request that has another answer
+        break;
+    }
+  }
+
+  private void readPlace(Msgpack fields) {
+    sequence = fields.number(2);
+    stream = fields.number(3);
+    token = fields.number(4);
+  }
+
+  private void readGranted(Msgpack fields) {
+    readPlace(fields);
+    time = fields.number(5);
+    item = fields.number(6);
+    grant = fields.bytes(7);
+    proof = fields.bytes(8);
+    deviceKey = fields.has(9) ? fields.number(9) : 0;
+    position = fields.has(10) ? fields.bytes(10) : Bytes.NONE;
+    Malformed.unless(position.length <= 255, "a ledger position is too long");
+    labelMark = fields.has(11) ? fields.number(11) : 0;
+    credit = fields.has(12) ? fields.number(12) : -1;
+  }
+
+  private void readRefused(Msgpack fields) {
+    readPlace(fields);
+    code = (int) fields.number(5);
+    item = fields.number(6);
+    itemName = Bytes.text(fields.bytes(7));
+    labelMark = fields.has(8) ? fields.number(8) : 0;
+  }
+}

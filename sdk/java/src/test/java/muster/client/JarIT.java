@@ -1,0 +1,70 @@
+package muster.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The jar as it is shipped. */
+class JarIT {
+  private static final String JAR = System.getProperty("jar");
+  private static final String CLASSES = JAR + File.pathSeparator + Path.of("target/test-classes").toAbsolutePath();
+  private static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
+  /** The example of the manual runs with the jar alone, also where the platform has no curves, as Java 8 has none. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", "security.provider.3=SunEC"})
+  void theExampleCounts(String curves, @TempDir Path home) throws Exception {
+    Path providers = Files.writeString(home.resolve("security"),
+        "security.provider.1=SUN\nsecurity.provider.2=SunJCE\n" + curves);
+    try (Server server = new Server()) {
+      Files.writeString(home.resolve("vendor.key.pub"), server.vendorKey);
+      ProcessBuilder reader = new ProcessBuilder(JAVA,
+          "-Djava.security.properties==" + providers, "-Xlog:class+load:file=classes",
+          "-cp", CLASSES, "example.Reader", "4");
+      reader.directory(home.toFile()).redirectErrorStream(true).environment().put("LICENSE_KEY", server.licenseKey);
+      assertEquals("licensed by 1001/scans\n4 scans counted\n",
+          new String(reader.start().getInputStream().readAllBytes(), UTF_8));
+      assertEquals(4, server.uses());
+      boolean platform = !curves.isEmpty() && Runtime.version().feature() >= 15;
+      assertEquals(!platform, Files.readString(home.resolve("classes")).contains("bouncycastle"));
+    }
+  }
+
+  @Test
+  void theCameraCountsEachCodeOnce(@TempDir Path home) throws Exception {
+    try (Server server = new Server()) {
+      ProcessBuilder camera = new ProcessBuilder(JAVA, "-cp", CLASSES, "example.Camera", server.licenseKey,
+          server.vendorKey, "a", "a", "b");
+      camera.redirectErrorStream(true).environment().put("XDG_STATE_HOME", home.toString());
+      assertEquals("", new String(camera.start().getInputStream().readAllBytes(), UTF_8));
+      assertEquals(2, server.uses());
+    }
+  }
+
+  @Test
+  void hasSmallClassesOfJava8AndNothingElse() throws Exception {
+    long own = new File(JAR).length();
+    try (JarFile jar = new JarFile(JAR)) {
+      for (JarEntry entry : Collections.list(jar.entries())) {
+        String name = entry.getName();
+        assertTrue(entry.isDirectory() || name.matches("META-INF/.*|muster/client/.*\\.class"), name);
+        assertTrue(!name.endsWith(".class") || jar.getInputStream(entry).readAllBytes()[7] <= 52, name);
+        own -= name.contains("/bouncycastle/") ? entry.getCompressedSize() : 0;
+      }
+    }
+    System.out.printf("The jar has %d kB, %d kB without Bouncy Castle.%n", new File(JAR).length() / 1000, own / 1000);
+    assertTrue(own <= 400_000);
+    assertEquals(System.getProperty("version"), Client.version());
+  }
+}
