@@ -4,9 +4,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Future;
 import muster.client.internal.Faults;
+import muster.client.internal.Session;
 import muster.client.internal.Standing;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Line;
+import muster.client.internal.wire.VerifiedGrant;
 
 /**
  * Counts in memory, for programs that count thousands of times a second. The sums go to the disk once an interval,
@@ -17,14 +19,29 @@ import muster.client.internal.wire.Line;
  */
 public final class Adder implements AutoCloseable {
   private final Client client;
-  /** Held while sums are on their way to the disk. Counting does not wait for it. */
-  private final Object writing = new Object();
-  private Map<String, long[]> sums = new HashMap<>();
+  private final Session session;
+  /** The sums of this interval, by module. */
+  private final Map<String, Sum> sums = new HashMap<>();
+  /** Sums on their way to the disk. Its lock is held while they are written; counting does not wait for that. */
+  private final Map<String, Sum> unwritten = new HashMap<>();
   private boolean closed;
   private Future<?> timer;
 
-  Adder(Client client) {
+  /** Uses of a module, and the grant under which they happened. */
+  private static final class Sum {
+    final VerifiedGrant grant;
+    final String module;
+    long count;
+
+    Sum(VerifiedGrant grant, String module) {
+      this.grant = grant;
+      this.module = module;
+    }
+  }
+
+  Adder(Client client, Session session) {
     this.client = client;
+    this.session = session;
   }
 
   synchronized void flushedBy(Future<?> periodic) {
@@ -40,25 +57,26 @@ public final class Adder implements AutoCloseable {
   public void add(String module, long count) {
     String name = Options.text(module);
     Client.checkCount(count);
-    if (addTo(name, count, false)) {
+    if (addTo(name, count, null)) {
       return;
     }
-    Standing standing = client.standing(); // once for each module and interval
+    Standing standing = session.standing(); // once for each module and interval
     standing.checkModule(name);
     if (standing.left >= 0 || client.finished()) {
       client.add(name, count);
     } else {
-      addTo(name, count, true);
+      addTo(name, count, standing.grant);
     }
   }
 
-  private synchronized boolean addTo(String module, long count, boolean mayBeNew) {
+  /** Without a grant, it adds only to a sum that is there. */
+  private synchronized boolean addTo(String module, long count, VerifiedGrant grant) {
     if (closed) {
       throw Faults.of(Code.CLOSED, "this adder was closed");
     }
-    long[] sum = mayBeNew ? sums.computeIfAbsent(module, name -> new long[1]) : sums.get(module);
+    Sum sum = grant == null ? sums.get(module) : sums.computeIfAbsent(module, name -> new Sum(grant, name));
     if (sum != null) {
-      sum[0] += count;
+      sum.count += count;
     }
     return sum != null;
   }
@@ -75,36 +93,25 @@ public final class Adder implements AutoCloseable {
 
   /** Writes the sums to the disk now. After an error they are kept for the next try. */
   public void flush() {
-    synchronized (writing) {
-      Map<String, long[]> taken = take();
-      try {
-        taken.forEach(this::write);
-      } finally {
-        keep(taken);
+    synchronized (unwritten) {
+      takeSums();
+      for (Sum sum : unwritten.values()) {
+        while (sum.count > 0) {
+          long part = Math.min(sum.count, Line.COUNT_MAX);
+          session.addUnder(sum.grant, sum.module, part);
+          sum.count -= part;
+        }
       }
+      unwritten.clear();
     }
   }
 
-  private void write(String module, long[] sum) {
-    while (sum[0] > 0) {
-      long part = Math.min(sum[0], Line.COUNT_MAX);
-      client.add(module, part);
-      sum[0] -= part;
+  private synchronized void takeSums() {
+    for (Sum sum : sums.values()) {
+      unwritten.computeIfAbsent(sum.grant.item + " " + sum.module, key -> new Sum(sum.grant, sum.module)).count +=
+          sum.count;
     }
-  }
-
-  private synchronized Map<String, long[]> take() {
-    Map<String, long[]> taken = sums;
-    sums = new HashMap<>();
-    return taken;
-  }
-
-  private synchronized void keep(Map<String, long[]> unwritten) {
-    unwritten.forEach((module, sum) -> {
-      if (sum[0] > 0) {
-        sums.computeIfAbsent(module, name -> new long[1])[0] += sum[0];
-      }
-    });
+    sums.clear();
   }
 
   /** Writes the sums, and takes no more counts. After an error, closing the client tries again. */

@@ -121,10 +121,9 @@ public final class Client implements AutoCloseable {
     shutdownHook = new Thread(() -> {
       finished = true;
       try {
-        adders.forEach(Adder::flush);
-        sendLast(FAREWELL.toMillis());
+        finish(Adder::flush, FAREWELL);
       } catch (MusterException e) {
-        problems.accept(new MusterException(e.number(), keptOnDisk(e.text()), e.remedy(), e.item()));
+        problems.accept(e);
       }
     }, "muster exit");
     try {
@@ -132,10 +131,6 @@ public final class Client implements AutoCloseable {
     } catch (IllegalStateException shuttingDown) {
       finished = true; // the client was started by another hook; the next run sends its usage
     }
-  }
-
-  private static String keptOnDisk(String why) {
-    return "usage is kept on disk for the next run: " + why;
   }
 
   /** Tests each address of a license key step by step, for at most 10 seconds. It takes no seat and counts nothing. */
@@ -189,7 +184,7 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  Standing standing() {
+  private Standing standing() {
     return session.standing();
   }
 
@@ -262,7 +257,7 @@ public final class Client implements AutoCloseable {
 
   /** An adder that writes its sums once an interval. A process that is killed loses that much. */
   public Adder adder(Duration interval) {
-    Adder adder = new Adder(this);
+    Adder adder = new Adder(this, session);
     adder.flushedBy(every(interval.isZero() ? 1000 : millis(interval), adder::flush));
     adders.add(adder);
     finishAtShutdown();
@@ -371,7 +366,7 @@ public final class Client implements AutoCloseable {
     try {
       close(FAREWELL);
     } catch (MusterException unsent) {
-      Logger.getLogger("muster").warning(keptOnDisk(unsent.getMessage()));
+      Logger.getLogger("muster").warning(unsent.getMessage());
     }
   }
 
@@ -381,26 +376,50 @@ public final class Client implements AutoCloseable {
       return;
     }
     try {
-      stopBackground();
-      adders.forEach(Adder::close);
-      if (!sending.isZero()) {
-        sendLast(millis(sending));
-      }
+      finish(Adder::close, sending);
     } finally {
       session.close();
       endThreads();
     }
   }
 
+  /** Ends the background work, has the adders write, and sends. An adder that fails holds up nothing else. */
+  private void finish(Consumer<Adder> write, Duration sending) {
+    stopBackground();
+    MusterException lost = null;
+    for (Adder adder : adders) {
+      try {
+        write.accept(adder);
+      } catch (MusterException e) {
+        lost = prefixed("the sums of an adder are lost: ", e);
+      }
+    }
+    try {
+      if (!sending.isZero()) {
+        sendLast(millis(sending));
+      }
+    } catch (MusterException e) {
+      throw lost == null ? e : lost;
+    }
+    if (lost != null) {
+      throw lost;
+    }
+  }
+
+  private static MusterException prefixed(String prefix, MusterException e) {
+    return new MusterException(e.number(), prefix + e.text(), e.remedy(), e.item());
+  }
+
   /** Asks each server once: a program should not end later because it is offline. */
   private void sendLast(long millis) {
-    stopBackground();
     try {
       if (session.unsent() > 0) {
         session.send(new Call(millis, 0));
       }
     } catch (MusterException e) {
-      if (session.unsent() > 0 || !Faults.isAway(e) && e.code() != Code.SEAT_FREED) {
+      if (session.unsent() > 0) {
+        throw prefixed("usage is kept on disk for the next run: ", e);
+      } else if (!Faults.isAway(e) && e.code() != Code.SEAT_FREED) { // the next run asks for another seat
         throw e;
       }
     }

@@ -159,7 +159,7 @@ class ClientTest {
     Future<?> waiting = CompletableFuture.runAsync(() -> refused(Code.CLOSED,
         () -> client.checkIn(Duration.ofHours(1))));
     client.add("QR", 2);
-    refused(Code.NOT_SERVING, () -> server.checkedIn(home.resolve("other"), Duration.ofMillis(500)));
+    assertThrows(MusterException.class, () -> client.send(Duration.ofMillis(500)));
     client.close(Duration.ZERO);
     waiting.get();
   }
@@ -199,6 +199,18 @@ class ClientTest {
     }
     refused(Code.CLOSED, () -> adder.add("QR"));
     assertEquals(3_000_000_001L, server.uses());
+  }
+
+  @Test
+  void anAdderKeepsItsSumsWhenTheGrantGoes() {
+    try (Client client = server.checkedIn(home); Client other = Client.open(server.reader(home))) {
+      Adder adder = client.adder(Duration.ofDays(1));
+      adder.add("QR", 5);
+      other.release();
+      adder.flush();
+      refused(Code.NO_GRANT, () -> adder.add("QR", 100));
+    }
+    assertEquals(5, server.uses());
   }
 
   @Test

@@ -165,6 +165,32 @@ class DirectoryTest {
   }
 
   @Test
+  void aRestoredDirectoryWhoseFirstRunIsOffline() throws Exception {
+    server.checkedIn(home).close();
+    byte[] backup = Files.readAllBytes(file("copy-1"));
+    for (int run = 0; run < 3; run++) {
+      addAndEnd(1);
+      Client.open(server.reader(home)).close();
+    }
+    Files.write(file("copy-1"), backup);
+    Files.write(file("copy-2"), backup);
+    addAndEnd(70);
+    server.ask("suspend");
+    Client.open(server.reader(home)).close();
+    server.ask("resume");
+    Client.open(server.reader(home)).close();
+    assertEquals(73, server.uses());
+  }
+
+  @Test
+  void usageOfAnEarlierClientUuidGoesOut() {
+    server.checkedIn(home).close();
+    addAndEnd(9);
+    Client.open(server.reader(home).clientUuid("00000000-0000-0000-0000-000000000001")).close();
+    assertEquals(9, server.uses());
+  }
+
+  @Test
   void usageWaitsForItsOwnServer() throws Exception {
     server.checkedIn(home).close();
     addAndEnd(3);

@@ -56,12 +56,8 @@ public final class Server implements AutoCloseable {
   }
 
   Client checkedIn(Path directory) {
-    return checkedIn(directory, Duration.ofMinutes(1));
-  }
-
-  Client checkedIn(Path directory, Duration timeout) {
     Client client = Client.open(reader(directory));
-    client.checkIn(timeout);
+    client.checkIn(Duration.ofMinutes(1));
     return client;
   }
 

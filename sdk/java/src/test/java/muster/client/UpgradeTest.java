@@ -102,6 +102,16 @@ class UpgradeTest {
   }
 
   @Test
+  void aProcessThatStillRunsKeepsItsCredit() throws Exception {
+    Options few = server.reader(home).licenseKey(server.ask("credit 20"));
+    try (Application old = Application.ofGo(few); Client client = Client.open(few)) {
+      client.checkIn();
+      client.add("QR", 20);
+      old.add(20);
+    }
+  }
+
+  @Test
   void aHardBoundUuidStays() throws Exception {
     Path program = Files.writeString(home.resolve("main.go"), "package main\nimport (\"fmt\"; \"muster/client\")\n"
         + "func main() { uuid, _ := client.HardBound(); fmt.Print(uuid) }");

@@ -96,10 +96,15 @@ final class Device {
     }
   }
 
-  /** Counts durably, and returns whether the license limits unreported use. */
-  boolean add(String module, long count) {
+  /**
+   * Counts durably, and returns whether the license limits unreported use. The uses are those of an earlier grant
+   * without such a limit, or with null those of the present one.
+   */
+  boolean add(VerifiedGrant earlier, String module, long count) {
+    Function<DeviceState, Boolean> counting =
+        state -> count(state, earlier == null ? grantOf(state.license(use)) : earlier, module, count);
     try {
-      boolean limited = update(stalled ? 0 : ADD_WAIT_MILLIS, state -> count(state, module, count));
+      boolean limited = update(stalled ? 0 : ADD_WAIT_MILLIS, counting);
       stalled = false;
       return limited;
     } catch (MusterException held) {
@@ -107,24 +112,22 @@ final class Device {
         throw held;
       }
     }
-    VerifiedGrant known = standing().grant;
-    if (known != null && known.credit > 0) { // the limit holds only under the lock
-      return update(Store.WAIT_MILLIS, state -> count(state, module, count));
+    VerifiedGrant under = earlier == null ? standing().grant : earlier;
+    if (under != null && under.credit > 0) { // the limit holds only under the lock
+      return update(Store.WAIT_MILLIS, counting);
     }
     stalled = true;
-    store.leave(line(known, module, count));
+    store.leave(line(under, module, count));
     return false;
   }
 
-  private boolean count(DeviceState state, String module, long count) {
-    License license = state.license(use);
-    VerifiedGrant held = grantOf(license);
-    Line line = line(held, module, count);
-    if (held.credit > 0 && state.left(license) < count) {
-      throw Standing.creditUsed(held, state.left(license));
+  private boolean count(DeviceState state, VerifiedGrant under, String module, long count) {
+    Line line = line(under, module, count);
+    if (under.credit > 0 && state.left(state.license(use)) < count) {
+      throw Standing.creditUsed(under, state.left(state.license(use)));
     }
     state.count(line);
-    return held.credit > 0;
+    return under.credit > 0;
   }
 
   private Line line(VerifiedGrant under, String module, long count) {

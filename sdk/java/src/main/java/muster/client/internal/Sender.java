@@ -75,6 +75,8 @@ final class Sender {
     if (device.store.read(DeviceState::idle)) {
       return;
     }
+    // The state may come from a backup. The next run would take a report that is numbered now for one from before it.
+    link.reach(call);
     int[] reports = {device.store.read(Stream::lines) + 1};
     drain(call, state -> {
       if (reports[0] > 0 && stream.report(state)) {

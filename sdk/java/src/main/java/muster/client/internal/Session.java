@@ -81,7 +81,12 @@ public final class Session {
 
   /** Counts durably, and returns whether the license limits unreported use. */
   public boolean add(String module, long count) {
-    return withDevice(d -> d.add(module, count));
+    return withDevice(d -> d.add(null, module, count));
+  }
+
+  /** Counts uses that an adder has taken under a grant, which may be gone by now. */
+  public void addUnder(VerifiedGrant grant, String module, long count) {
+    withDevice(d -> d.add(grant, module, count));
   }
 
   public String uuid() {
@@ -90,7 +95,7 @@ public final class Session {
 
   /** Uses of this device that no server has acknowledged, also those of processes that have ended. */
   public long unsent() {
-    return withDevice(d -> d.store.unsent() + directory.unsentElsewhere(d.store, d.uuid));
+    return withDevice(d -> d.store.unsent() + directory.unsentElsewhere(d.store));
   }
 
   public String damage() {
@@ -126,6 +131,9 @@ public final class Session {
     List<MusterException> refusals = new ArrayList<>();
     try {
       talk(call, refusals, () -> {
+        if (setup.use.instances > 0) { // usage counts with the instances of the newest check-in [INST-2]
+          sendAll(call, refusals);
+        }
         try {
           sender.checkIn(call);
         } catch (MusterException e) {
@@ -174,14 +182,20 @@ public final class Session {
 
   private void sendAll(Call call, List<MusterException> refusals) {
     sender.send(call);
-    if (directory.unsentElsewhere(device.store, device.uuid) > 0) {
-      link.exchange(call, new Request(Request.PING));
-      directory.sendElsewhere(device.store, device.uuid, store -> {
-        Sender other = new Sender(new Device(setup, store, device.uuid, clock), link);
-        other.send(call);
-        refusals.addAll(other.takeRefusals());
-      });
+    if (directory.unsentElsewhere(device.store) == 0) {
+      return;
     }
+    link.exchange(call, new Request(Request.PING));
+    directory.sendElsewhere(device.store, (store, uuid) -> {
+      Link ownLink = new Link(setup.key, uuid, clock::hear);
+      Sender other = new Sender(new Device(setup, store, uuid, clock), ownLink);
+      try {
+        other.send(call);
+      } finally {
+        refusals.addAll(other.takeRefusals());
+        ownLink.hangUp();
+      }
+    });
   }
 
   /** Sends all usage, and gives the seat back [CLI-6]. */
@@ -216,21 +230,10 @@ public final class Session {
   }
 
   private void takeTurn(Call call) {
-    boolean interrupted = Thread.interrupted();
-    try {
-      while (!closed && call.remaining() > 0) {
-        call.checkCanceled();
-        try {
-          if (turn.tryLock(Math.min(50, call.remaining()), TimeUnit.MILLISECONDS)) {
-            return;
-          }
-        } catch (InterruptedException e) {
-          interrupted = true;
-        }
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
+    for (boolean first = true; !closed && (first || call.remaining() > 0); first = false) {
+      call.checkCanceled();
+      if (Waits.despiteInterrupts(() -> turn.tryLock(Math.min(50, call.remaining()), TimeUnit.MILLISECONDS))) {
+        return;
       }
     }
     throw closed ? Faults.of(Code.CLOSED, "this client was closed")

@@ -13,6 +13,7 @@ import java.util.Locale;
 import muster.client.Code;
 import muster.client.Platform;
 import muster.client.internal.Faults;
+import muster.client.internal.Waits;
 
 /** A computer with a JVM. What needs the operating system is in {@link LinuxHost} and {@link WindowsHost}. */
 public class Host implements Platform {
@@ -74,11 +75,8 @@ public class Host implements Platform {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
       String output = readAll(process.getInputStream());
-      return process.waitFor() == 0 ? output : "";
+      return Waits.despiteInterrupts(process::waitFor) == 0 ? output : "";
     } catch (IOException e) {
-      return "";
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
       return "";
     }
   }

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import muster.client.Code;
 import muster.client.internal.Faults;
+import muster.client.internal.Waits;
 
 /** The time that one call of the application has. Another thread may cancel it. */
 public final class Call {
@@ -50,17 +51,15 @@ public final class Call {
     }
   }
 
-  /** Waits before another try. False: there is no time for one, or the thread was interrupted. */
+  /** Waits before another try. False: there is no time for one. */
   synchronized boolean pause(long pause) {
     long end = passed() + pause;
-    try {
+    Waits.despiteInterrupts(() -> {
       while (end < retryMillis && !canceled && passed() < end) {
         wait(Math.max(1, end - passed()));
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
+      return null;
+    });
     checkCanceled();
     return end < retryMillis;
   }

@@ -9,10 +9,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import muster.client.internal.Waits;
 import muster.client.internal.net.Setback.Step;
 
 /** A TCP connection on which nothing takes longer than a given time, however slowly bytes arrive. */
@@ -46,17 +45,12 @@ final class Connection implements Closeable {
     Thread thread = new Thread(lookup, "muster lookup");
     thread.setDaemon(true);
     thread.start();
-    boolean interrupted = Thread.interrupted();
     try {
-      return lookup.get(time.remaining(), TimeUnit.MILLISECONDS);
-    } catch (ExecutionException | TimeoutException | InterruptedException e) {
-      interrupted |= e instanceof InterruptedException;
+      return Waits.<InetAddress[], Exception>despiteInterrupts(
+          () -> lookup.get(time.remaining(), TimeUnit.MILLISECONDS));
+    } catch (Exception failedOrLate) {
       throw new Setback(Step.NAME, "the name " + host + " can't be looked up",
-          "connect to the server's network or VPN, and check this machine's DNS", e);
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
+          "connect to the server's network or VPN, and check this machine's DNS", failedOrLate);
     }
   }
 

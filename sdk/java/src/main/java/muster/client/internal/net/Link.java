@@ -154,6 +154,13 @@ public final class Link {
     ticketRenewal = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(life - early);
   }
 
+  /** Fails unless a server has answered this process, or answers now. */
+  public void reach(Call call) {
+    if (answered == null) {
+      exchange(call, new Request(Request.PING));
+    }
+  }
+
   /** Makes the next exchange begin with a handshake. */
   public void forgetTicket() {
     ticket = null;

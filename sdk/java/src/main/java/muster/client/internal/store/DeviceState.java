@@ -83,7 +83,11 @@ public final class DeviceState {
   }
 
   boolean belongsTo(byte[] client, List<String> anyOfServers) {
-    return Arrays.equals(uuid, client) && !Collections.disjoint(servers, anyOfServers);
+    return Arrays.equals(uuid, client) && servedBy(anyOfServers);
+  }
+
+  boolean servedBy(List<String> anyOfServers) {
+    return !Collections.disjoint(servers, anyOfServers);
   }
 
   /** The license for an encoded use; an empty one if there is none. */

@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import muster.client.Code;
 import muster.client.Options.Copied;
@@ -63,14 +64,19 @@ public final class Directory {
   public Store open(byte[] uuid) throws IOException {
     Path folder = ownFolder(uuid);
     if (!Files.exists(folder)) {
-      for (NativeFolder former : natives(uuid)) {
-        if (former.credited() && former.moveTo(folder)) {
-          break;
-        }
-      }
+      takeCredit(uuid, folder);
       Disk.makeFolder(folder);
     }
     return open(folder, uuid);
+  }
+
+  /** Native processes lock the folder of their credit only for moments, so it stays while any of them runs. */
+  private void takeCredit(byte[] uuid, Path own) {
+    for (NativeFolder folder : natives(uuid)) {
+      if (folder.credited() && NativeFolder.paths(home).stream().noneMatch(NativeFolder::held) && folder.moveTo(own)) {
+        return;
+      }
+    }
   }
 
   /** The name depends on the first server, so processes agree on it. A license key may get another first one. */
@@ -163,42 +169,45 @@ public final class Directory {
     }
   }
 
-  /** Uses of this device that wait outside of its own state: in native folders, and in those that were taken over. */
-  public long unsentElsewhere(Store own, byte[] uuid) {
+  /** Uses for these servers outside of the own state: in native folders, and under other client UUIDs. */
+  public long unsentElsewhere(Store own) {
     long uses = 0;
-    for (NativeFolder folder : abandoned(uuid)) {
+    for (NativeFolder folder : abandoned()) {
       uses += folder.state.unsent();
     }
-    for (Path folder : others(own, uuid)) {
+    for (Path folder : others(own)) {
       uses += peek(folder).unsent();
     }
     return uses;
   }
 
-  /** Native folders with usage and without a process. One with a credit may belong to processes that share it. */
-  private List<NativeFolder> abandoned(byte[] uuid) {
-    List<NativeFolder> folders = natives(uuid);
-    folders.removeIf(folder -> folder.state.unsent() == 0 || folder.credited() || folder.held());
+  /**
+   * Native folders with usage and without a process. One with a credit is left to the native SDKs: a report from it
+   * would bring a new credit that nobody uses, and that is charged.
+   */
+  private List<NativeFolder> abandoned() {
+    List<NativeFolder> folders = NativeFolder.all(home, damage::add);
+    folders.removeIf(f -> !f.state.servedBy(servers) || f.state.unsent() == 0 || f.credited() || NativeFolder.held(f.path));
     return folders;
   }
 
-  private List<Path> others(Store own, byte[] uuid) {
+  private List<Path> others(Store own) {
     List<Path> folders = Disk.list(states, "");
-    folders.removeIf(folder -> folder.equals(own.folder) || !peek(folder).belongsTo(uuid, servers));
+    folders.removeIf(folder -> folder.equals(own.folder) || !peek(folder).servedBy(servers));
     return folders;
   }
 
   /**
-   * Lets the sender send each of those in its own stream. Call it only while a server answers: a native application
-   * that shares the directory loses its stored grant with its folder.
+   * Lets the sender send each of those, with its client UUID. Call it only while a server answers: a native
+   * application that shares the directory loses its stored grant with its folder.
    */
-  public void sendElsewhere(Store own, byte[] uuid, Consumer<Store> sender) {
-    for (NativeFolder folder : abandoned(uuid)) {
+  public void sendElsewhere(Store own, BiConsumer<Store, byte[]> sender) {
+    for (NativeFolder folder : abandoned()) {
       folder.moveTo(states.resolve(ADOPTED + Bytes.hex(Bytes.random(8))));
     }
-    for (Path folder : others(own, uuid)) {
+    for (Path folder : others(own)) {
       try {
-        sendFrom(folder, uuid, sender);
+        sendFrom(folder, peek(folder), sender);
       } catch (IOException e) {
         if (peek(folder).unsent() > 0) { // else another process has sent it and removed it
           throw Faults.of(Code.DISK_FAILED, "the files in " + folder + " can't be used", e);
@@ -207,9 +216,12 @@ public final class Directory {
     }
   }
 
-  private void sendFrom(Path folder, byte[] uuid, Consumer<Store> sender) throws IOException {
-    try (Store store = open(folder, uuid)) {
-      sender.accept(store);
+  private void sendFrom(Path folder, DeviceState seen, BiConsumer<Store, byte[]> sender) throws IOException {
+    if (seen.unsent() == 0) {
+      return;
+    }
+    try (Store store = open(folder, seen.uuid)) {
+      sender.accept(store, seen.uuid);
       if (!isAdopted(folder) || store.unsent() > 0) {
         return;
       }

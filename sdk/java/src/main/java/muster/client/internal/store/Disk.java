@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
+import muster.client.internal.Waits;
 import muster.client.internal.wire.Malformed;
 
 /** Durable files. Channels are avoided where possible: interrupting a thread closes the channel that it uses. */
@@ -80,14 +82,14 @@ final class Disk {
     if (WINDOWS) { // Java can't open a folder there
       return;
     }
-    boolean interrupted = Thread.interrupted();
-    try (FileChannel channel = FileChannel.open(folder)) {
-      channel.force(true);
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
+    Waits.despiteInterrupts(() -> {
+      try (FileChannel channel = FileChannel.open(folder)) {
+        channel.force(true);
+        return null;
+      } catch (ClosedByInterruptException e) {
+        throw new InterruptedException();
       }
-    }
+    });
   }
 
   /** The entries of a folder whose names begin with a prefix; none if it is missing. */
@@ -123,6 +125,9 @@ final class Disk {
 
   /** Comes between two tries to get a lock. */
   static void pause() {
-    LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(100_000, 2_000_000));
+    Waits.despiteInterrupts(() -> {
+      LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(100_000, 2_000_000));
+      return null;
+    });
   }
 }

@@ -23,7 +23,6 @@ import muster.client.internal.wire.Use;
 final class NativeFolder {
   private static final String STATE = "state";
   private static final String SHEET = "sheet-";
-  private static final int FOLDERS = 28;
 
   final Path path;
   final DeviceState state = new DeviceState();
@@ -59,12 +58,22 @@ final class NativeFolder {
     }
   }
 
+  static List<Path> paths(Path directory) {
+    List<Path> paths = new ArrayList<>();
+    for (Path path : Disk.list(directory, "")) {
+      if (path.getFileName().toString().matches("[0-9]{1,2}")) {
+        paths.add(path);
+      }
+    }
+    return paths;
+  }
+
   /** The folders of a directory that can be read now. Their processes may be changing them. */
   static List<NativeFolder> all(Path directory, Consumer<String> damage) {
     List<NativeFolder> folders = new ArrayList<>();
-    for (int number = 1; number <= FOLDERS; number++) {
+    for (Path path : paths(directory)) {
       try {
-        NativeFolder folder = read(directory.resolve(String.valueOf(number)), damage);
+        NativeFolder folder = read(path, damage);
         if (folder != null) {
           folders.add(folder);
         }
@@ -153,7 +162,7 @@ final class NativeFolder {
   /** Renames the folder, unless a process holds it. */
   boolean moveTo(Path target) {
     try {
-      if (held()) {
+      if (held(path)) {
         return false;
       }
       Disk.move(path, target);
@@ -163,16 +172,16 @@ final class NativeFolder {
     }
   }
 
-  boolean held() {
+  static boolean held(Path folder) {
     try {
-      return held(path) || held(path.resolve("lock")) || held(path.resolve("sending"));
+      return locked(folder) || locked(folder.resolve("lock")) || locked(folder.resolve("sending"));
     } catch (IOException e) {
       return true;
     }
   }
 
   /** Native processes use flock. Java's locks do not see that on Linux, but the kernel lists it. */
-  private static boolean held(Path file) throws IOException {
+  private static boolean locked(Path file) throws IOException {
     Path locks = Paths.get("/proc/locks");
     if (!Files.exists(file)) {
       return false;

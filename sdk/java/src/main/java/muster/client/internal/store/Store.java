@@ -124,6 +124,9 @@ public final class Store implements Closeable {
     try {
       Disk.replace(path, new Writer().bytes(bytes).u32(Bytes.crc32(bytes, 0, bytes.length)).done());
     } catch (IOException e) {
+      if (Files.exists(path) && !path.toFile().delete()) { // it stays, and will be counted
+        return;
+      }
       throw failed(e);
     }
   }
