@@ -26,7 +26,7 @@ class JarIT {
   @ValueSource(strings = {"", "security.provider.3=SunEC"})
   void theExampleCounts(String curves, @TempDir Path home) throws Exception {
     Path providers = Files.writeString(home.resolve("security"),
-        "security.provider.1=SUN\nsecurity.provider.2=SunJCE\n" + curves);
+        "securerandom.source=file:/dev/urandom\nsecurity.provider.1=SUN\nsecurity.provider.2=SunJCE\n" + curves);
     try (Server server = new Server()) {
       Files.writeString(home.resolve("vendor.key.pub"), server.vendorKey);
       ProcessBuilder reader = new ProcessBuilder(JAVA,

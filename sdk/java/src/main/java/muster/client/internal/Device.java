@@ -117,12 +117,12 @@ final class Device {
       return update(Store.WAIT_MILLIS, counting);
     }
     stalled = true;
-    store.leave(line(under, module, count));
+    store.leave(line(under, module, count, clock.now()));
     return false;
   }
 
   private boolean count(DeviceState state, VerifiedGrant under, String module, long count) {
-    Line line = line(under, module, count);
+    Line line = line(under, module, count, state.times.seen);
     if (under.credit > 0 && state.left(state.license(use)) < count) {
       throw Standing.creditUsed(under, state.left(state.license(use)));
     }
@@ -130,9 +130,9 @@ final class Device {
     return under.credit > 0;
   }
 
-  private Line line(VerifiedGrant under, String module, long count) {
+  private static Line line(VerifiedGrant under, String module, long count, long now) {
     int ordinal = ordinal(under, module);
-    return new Line(under.item, clock.now() / Line.SLOT_MILLIS, ordinal, count);
+    return new Line(under.item, now / Line.SLOT_MILLIS, ordinal, count);
   }
 
   /** The number of a module in reports. It throws if there is no grant, or no such module in it. */

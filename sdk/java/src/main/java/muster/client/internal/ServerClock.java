@@ -36,7 +36,11 @@ final class ServerClock {
 
   /** In unix milliseconds. */
   synchronized long now() {
-    long sure = boot() + offset;
+    return at(boot());
+  }
+
+  private long at(long boot) {
+    long sure = boot + offset;
     return told && platform.countsSleep() ? sure : Math.max(sure, System.currentTimeMillis() + skew);
   }
 
@@ -82,8 +86,8 @@ final class ServerClock {
     if (latest == 0) { // without a server's word there is no grant, and a wrong wall clock must not stick
       return;
     }
-    kept.seen = now();
     kept.seenBoot = boot();
+    kept.seen = at(kept.seenBoot);
     kept.seenStart = start;
     if (told) {
       kept.heard = kept.seenBoot + offset;

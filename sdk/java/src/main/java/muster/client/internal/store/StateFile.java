@@ -166,10 +166,10 @@ final class StateFile implements Closeable {
 
   /** Stores new content, under the lock and after {@link #load}. After an error the old content holds. */
   void store(byte[] content) throws IOException {
-    long generation = image.length == 0 ? 1 : ByteBuffer.wrap(image).getLong(CHECKED_FROM + 1) + 1;
+    byte[] checked = new Writer(HEADER_BYTES + content.length)
+        .u8(FORMAT).u64(generation() + 1).u32(content.length).bytes(content).done();
     byte[] next = new Writer(HEADER_BYTES + content.length)
-        .bytes(MAGIC).u32(0).u8(FORMAT).u64(generation).u32(content.length).bytes(content).done();
-    ByteBuffer.wrap(next).putInt(MAGIC.length, (int) Bytes.crc32(next, CHECKED_FROM, next.length));
+        .bytes(MAGIC).u32(Bytes.crc32(checked, 0, checked.length)).bytes(checked).done();
     sound = false;
     try {
       write(first, image, next);
@@ -190,6 +190,10 @@ final class StateFile implements Closeable {
     image = next;
   }
 
+  private long generation() {
+    return image.length == 0 ? 0 : new Reader(Arrays.copyOfRange(image, CHECKED_FROM + 1, HEADER_BYTES)).u64();
+  }
+
   private void undo(IOException cause) {
     try {
       if (image.length == 0) {
@@ -206,7 +210,7 @@ final class StateFile implements Closeable {
   private static void write(RandomAccessFile file, byte[] old, byte[] next) throws IOException {
     for (int at = 0; at < next.length; at += BLOCK_BYTES) {
       int size = Math.min(BLOCK_BYTES, next.length - at);
-      if (at + size > old.length || !ByteBuffer.wrap(old, at, size).equals(ByteBuffer.wrap(next, at, size))) {
+      if (at == 0 || at + size > old.length || !ByteBuffer.wrap(old, at, size).equals(ByteBuffer.wrap(next, at, size))) {
         file.seek(at);
         file.write(next, at, size);
       }
