@@ -383,7 +383,7 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  /** Ends the background work, has the adders write, and sends. An adder that fails holds up nothing else. */
+  /** Ends the background work, writes the adders' sums, and sends. An adder that fails holds up nothing else. */
   private void finish(Consumer<Adder> write, Duration sending) {
     stopBackground();
     MusterException lost = null;

@@ -19,7 +19,7 @@ public final class DeviceState {
   private static final int LINES_SEARCHED = 512;
   private static final int LICENSES_MAX = 64;
 
-  /** Empty in a state that nobody has used yet. */
+  /** Empty in a new state. */
   byte[] uuid = Bytes.NONE;
   /** Keys of the servers, in hexadecimal. */
   List<String> servers = new ArrayList<>();

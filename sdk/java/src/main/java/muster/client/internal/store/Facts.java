@@ -64,7 +64,7 @@ public final class Facts {
     return ofDigests(merged);
   }
 
-  /** Whether two readings are of different machines. One fact alone changes when a network card is replaced. */
+  /** Whether two readings come from different machines. A new network card changes only one fact. */
   boolean other(Facts reading) {
     int differ = 0;
     for (int i = 0; i < digests.length; i++) {

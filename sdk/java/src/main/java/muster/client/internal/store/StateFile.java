@@ -20,7 +20,7 @@ import muster.client.internal.wire.Reader;
 import muster.client.internal.wire.Writer;
 
 /**
- * Bytes that survive a kill, a power cut and a damaged file. They stand in two files, which are written and synced
+ * Bytes that survive a kill, a power cut and a damaged file. They are kept in two files, which are written and synced
  * one after the other, so one is always whole. The first whole one counts. That takes two syncs, as replacing a file
  * does, and fewer system calls. The lock is on the first file itself: there is no lock file that somebody could delete.
  *
