@@ -105,7 +105,7 @@ var arrows = map[string][]string{
 	"sdk/react-native":         {},
 	"sdk/react-native/host":    {"internal/machine"},
 	"sdk/testserver":           {"engine", "engine/catalog", "license", "server/sim"},
-	"sdk/testserver/serve":     {"license", "sdk/testserver"},
+	"sdk/testserver/serve":     {"engine", "engine/catalog", "license", "sdk/testserver"},
 	"sdk/typescript/test/peer": {"protocol"},
 	"bench":                    {"bench/pace", "client", "internal/freeport", "internal/remote", "license", "protocol"},
 	"bench/pace":               {},

@@ -54,7 +54,7 @@ func TestLedger(t *testing.T) {
 
 func TestTable(t *testing.T) {
 	page := t.TempDir() + "/page.md"
-	if err := os.WriteFile(page, []byte("before\n"+tableBegin+"old\n"+tableEnd+"after\n"), 0o600); err != nil {
+	if err := os.WriteFile(page, []byte("before\n"+tableBegin+"outdated\n"+tableEnd+"after\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	s := &suite{columns: []column{{sdk: sdk{name: "Go"}, results: map[string]string{livesRow: "5 of 5"}, notes: []string{"Go, a case: no root"}}}}
@@ -64,7 +64,7 @@ func TestTable(t *testing.T) {
 	got, err := os.ReadFile(page)
 	text := string(got)
 	if err != nil || !strings.HasPrefix(text, "before\n"+tableBegin+"| case | Go |\n") || !strings.HasSuffix(text, tableEnd+"after\n") ||
-		!strings.Contains(text, "| 5 of 5 |") || !strings.Contains(text, "no root.") || strings.Contains(text, "old") {
+		!strings.Contains(text, "| 5 of 5 |") || !strings.Contains(text, "no root.") || strings.Contains(text, "outdated") {
 		t.Errorf("the page is now, with %v:\n%s", err, text)
 	}
 }
