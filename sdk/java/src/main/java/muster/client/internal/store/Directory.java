@@ -11,7 +11,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import muster.client.Code;
 import muster.client.Options.Copied;
 import muster.client.internal.Faults;
@@ -187,7 +186,8 @@ public final class Directory {
    */
   private List<NativeFolder> abandoned() {
     List<NativeFolder> folders = NativeFolder.all(home, damage::add);
-    folders.removeIf(f -> !f.state.servedBy(servers) || f.state.unsent() == 0 || f.credited() || NativeFolder.held(f.path));
+    folders.removeIf(f -> !f.state.servedBy(servers) || f.state.unsent() == 0 || f.credited());
+    folders.removeIf(f -> NativeFolder.held(f.path));
     return folders;
   }
 

@@ -210,7 +210,8 @@ final class StateFile implements Closeable {
   private static void write(RandomAccessFile file, byte[] old, byte[] next) throws IOException {
     for (int at = 0; at < next.length; at += BLOCK_BYTES) {
       int size = Math.min(BLOCK_BYTES, next.length - at);
-      if (at == 0 || at + size > old.length || !ByteBuffer.wrap(old, at, size).equals(ByteBuffer.wrap(next, at, size))) {
+      boolean differs = at == 0 || at + size > old.length;
+      if (differs || !ByteBuffer.wrap(old, at, size).equals(ByteBuffer.wrap(next, at, size))) {
         file.seek(at);
         file.write(next, at, size);
       }
