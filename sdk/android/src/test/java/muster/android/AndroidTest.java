@@ -72,7 +72,11 @@ public class AndroidTest {
   }
 
   private Client started() throws Exception {
-    return Muster.start(app, server.licenseKey, server.vendorKey, "Reader", Muster.options(app).version(3)).get();
+    return started(server.licenseKey);
+  }
+
+  private Client started(String licenseKey) throws Exception {
+    return Muster.start(app, licenseKey, server.vendorKey, "Reader", Muster.options(app).version(3)).get();
   }
 
   /** Lets an hour pass for WorkManager. */
@@ -135,12 +139,12 @@ public class AndroidTest {
 
   @Test
   public void aLicenseForOneMobileApp() throws Exception {
-    Muster.start(app, server.ask("app com.example.scanner"), server.vendorKey, "Reader", Muster.options(app).version(3))
-        .get().close();
     String other = server.ask("app com.example.other");
-    ExecutionException refused = assertThrows(ExecutionException.class,
-        () -> Muster.start(app, other, server.vendorKey, "Reader", Muster.options(app).version(3)).get());
+    ExecutionException refused = assertThrows(ExecutionException.class, () -> started(other));
     assertEquals(Code.VALIDATION_MISMATCH, ((MusterException) refused.getCause()).code());
+    try (Client client = started(server.ask("app com.example.scanner"))) {
+      assertEquals("app", client.grant().itemId);
+    }
   }
 
   /** The app of the guide. The camera's activity is not run: the test gives its result. */
