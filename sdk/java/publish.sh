@@ -52,7 +52,7 @@ stage() {
   cp "$dist/$name"{".$2",-sources.jar,-javadoc.jar,.pom} "$folder/" || fail "$dist lacks files of $1: run \"make release\""
   complete "$dist/$name.pom" >"$folder/$name.pom"
   sed '/<packaging>aar/d' "$folder/$name.pom" >"$home/pom.xml" # Maven knows no such packaging
-  mvn -q -B -f "$home/pom.xml" org.kordamp.maven:pomchecker-maven-plugin:1.9.0:check-maven-central ||
+  mvn -q -B -f "$home/pom.xml" org.kordamp.maven:pomchecker-maven-plugin:1.7.0:check-maven-central ||
     fail "the POM of $1 breaks a rule"
   for file in "$folder"/*; do
     gpg --quiet --armor --detach-sign "$file" || fail "gpg can't sign: make a key, or import yours"
