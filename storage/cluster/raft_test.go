@@ -11,6 +11,9 @@ import (
 	"testing"
 	"testing/cryptotest"
 
+	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
 	"muster/storage/cluster"
 	"muster/storage/journal"
 	"muster/storage/journal/simdisk"
@@ -76,12 +79,27 @@ func (m *machine) start() {
 	}
 	m.raft, err = cluster.NewRaft(cluster.RaftConfig{
 		ID: m.id, Log: m.log, Applied: uint64(len(m.values)), Group: m.group, Logger: slog.New(slog.DiscardHandler),
-		Send:      func(to uint64, _ bool, body []byte) { m.net.post(m.id, to, body) },
+		Send:      m.send,
 		SendState: func(to uint64) { m.needs = append(m.needs, to) },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// send also checks that a vote is in the log before it goes out. A second vote in one term would take a crash
+// at the right moment, which few seeds have.
+func (m *machine) send(to uint64, _ bool, body []byte) {
+	message := &pb.Message{}
+	if err := proto.Unmarshal(body, message); err != nil {
+		m.net.t.Fatal(err)
+	}
+	kept, term := m.log.State(), message.GetTerm()
+	written := kept.Term > term || kept.Term == term && kept.Vote == to
+	if message.GetType() == pb.MsgVoteResp && !message.GetReject() && !written {
+		m.net.t.Fatalf("node %d votes for %d in term %d, and its log has %+v", m.id, to, term, kept)
+	}
+	m.net.post(m.id, to, body)
 }
 
 // apply takes over a final entry.
