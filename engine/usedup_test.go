@@ -6,7 +6,7 @@ import (
 	"muster/protocol"
 )
 
-// TestUsedUpIsTold: a report is told as soon as a new device would be refused, also when it is sent again
+// TestUsedUpIsTold: a report gets the flag as soon as a new device would be refused, also when it is sent again
 // or asks for a receipt. [SCAN-2]
 func TestUsedUpIsTold(t *testing.T) {
 	for name, terms := range map[string][]string{"plain": nil, "credit": {"Credit", "6"}} {

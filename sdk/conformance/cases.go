@@ -51,7 +51,7 @@ var cases = []namedCase{
 	{"the reason why a client is not valid", second(reasons)},
 	{"events: renewed, and a credit that is used up", second(renewedAndUsedUp)},
 	{"events: grace and end of a license, offline", second(graceAndEnd)},
-	{"a used-up quota is told", second(quotaUsedUp)},
+	{"a used-up quota is reported", second(quotaUsedUp)},
 	{"a freed seat that another device has taken", second(freedSeat)},
 	{"an adder", second(adder)},
 	{"repeated codes count once", second(repeatedCodes)},

@@ -149,7 +149,7 @@ func graceAndEnd(w *world) {
 	d.end()
 }
 
-// quotaUsedUp: a running device is told by the answer to its report, and goes on. [SCAN-2]
+// quotaUsedUp: a running device is notified by the answer to its report, and goes on. [SCAN-2]
 func quotaUsedUp(w *world) {
 	options := w.licensed("1002", testserver.Item("pages", "Paper", "page", "10", field("Tolerance", "0")))
 	d := w.checkedIn("d", options...)

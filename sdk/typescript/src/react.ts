@@ -75,7 +75,7 @@ function stateOf(source: Source): LicenseState {
   return { client, starting: false, valid: !reason, reason, grant, left, unsent, problem };
 }
 
-/** A client makes its reason anew each time, so the text is compared. */
+/** A client makes a new reason each time, so the text is compared. */
 const same = (a: LicenseState, b: LicenseState): boolean =>
   a.reason?.message === b.reason?.message &&
   (["client", "starting", "grant", "left", "unsent", "problem"] as const).every((field) => a[field] === b[field]);

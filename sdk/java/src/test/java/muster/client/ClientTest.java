@@ -23,29 +23,13 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import muster.client.internal.host.Host;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.io.TempDir;
 
 /** The client with a real server. */
-class ClientTest {
+class ClientTest extends WithServer {
   private static final int THREADS = 16;
   private static final int ROUNDS = 10;
-
-  @TempDir Path home;
-  private Server server;
-
-  @BeforeEach
-  void start() throws Exception {
-    server = new Server();
-  }
-
-  @AfterEach
-  void stop() {
-    server.close();
-  }
 
   static MusterException refused(Code code, Executable call) {
     MusterException error = assertThrows(MusterException.class, call);

@@ -16,26 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** What happens to a directory: power cuts, damage, people who delete files, processes that stand still. */
-class DirectoryTest {
-  @TempDir Path home;
-  private Server server;
-
-  @BeforeEach
-  void start() throws Exception {
-    server = new Server();
-  }
-
-  @AfterEach
-  void stop() {
-    server.close();
-  }
-
+class DirectoryTest extends WithServer {
   private Path file(String name) throws IOException {
     try (Stream<Path> all = Files.walk(home)) {
       return all.filter(path -> path.getFileName().toString().startsWith(name)).findFirst().orElseThrow();

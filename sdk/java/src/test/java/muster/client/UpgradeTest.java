@@ -9,26 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Directories that the native SDKs have written, as did earlier versions of this one. */
-class UpgradeTest {
-  @TempDir Path home;
-  private Server server;
-
-  @BeforeEach
-  void start() throws Exception {
-    server = new Server();
-  }
-
-  @AfterEach
-  void stop() {
-    server.close();
-  }
-
+class UpgradeTest extends WithServer {
   @Test
   void grantAndUsageOfAllProcessesGoOn() throws Exception {
     try (Application first = Application.ofGo(server.reader(home)); Application second =

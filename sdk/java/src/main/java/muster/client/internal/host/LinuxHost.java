@@ -70,7 +70,7 @@ final class LinuxHost extends Host {
     return String.join(";", entries);
   }
 
-  /** Applications usually may not read the board's serial number: then that of a disk stands in. */
+  /** Applications usually may not read the board's serial number: then a disk's is used. */
   private static String board() {
     List<String> serials = new ArrayList<>(Arrays.asList(first("/sys/class/dmi/id/board_serial"),
         first("/sys/class/dmi/id/product_uuid"), first("/proc/device-tree/serial-number")));

@@ -182,7 +182,7 @@ public final class Directory {
 
   /**
    * Native folders with usage and without a process. One with a credit is left to the native SDKs: a report from it
-   * would bring a new credit that nobody uses, and that is charged.
+   * would bring a new credit, which would stay unused and be charged.
    */
   private List<NativeFolder> abandoned() {
     List<NativeFolder> folders = NativeFolder.all(home, damage::add);
