@@ -33,7 +33,29 @@
 //	{"op": "addCode", "module": "QR", "code": "4711"}    {"counted": 1}
 //	{"op": "adder", "module": "QR", "count": 1000}       adds 1 so often through an adder, and closes it
 //
-// Each case of cases.go, codes.go and features.go is one life of a device, against a server that was
+// A driver of "version": 3 also knows the terms of a license, waiting, borrowing and device licenses. For other
+// drivers, the cases of terms.go, seats.go and alone.go are absent. Its "open" may have "released", a day such as
+// "2027-03-01". Times are unix seconds.
+//
+//	{"op": "grant"}                      {"item": "1002/cad", "edition": "pro", "values": "MaxCores=16,Region=EU",
+//	                                      "activeUntil": 1798761600, "updatesUntil": 0, "borrowFor": 1209600,
+//	                                      "every": "month", "borrowed": 0, "deviceLicense": 0}
+//	{"op": "remaining"}                  {"remaining": 93, "left": 5}: each is -1 where the SDK has no figure
+//	{"op": "borrow", "until": 1798761600}
+//	{"op": "wait", "seconds": 60}        {} at once: a check-in that waits for a seat begins in the background
+//	{"op": "waiting"}                    {"positions": "2,1", "granted": 0}, or the error with which it has ended
+//	{"op": "deviceCode", "directory": …, "product": …}    {"code": "…"}, without a client
+//	{"op": "ownCode"}                    {"code": "…"}, of the open client
+//
+// "values" are sorted by name. A term that the license lacks is 0 or "". "updatesUntil" is the first second after
+// the last day, and "borrowFor" is in seconds. Without a grant, "grant" answers the error NO_GRANT. "positions"
+// are all that the callback got since "wait". "close" ends the wait.
+//
+// "licenseKey" may be a device license. "open" fails only if its text can't be read, with BAD_LICENSE_KEY. If the
+// license does not hold, "checkIn" fails and "valid" has the same reason: COPIED, GRANT_OVER, UPDATES_ENDED, or
+// NOT_GENUINE. "send" does nothing. "release" and "borrow" fail with BAD_OPTION.
+//
+// Each case is one life of a device, against a server that was
 // started for it. Lives (lives.go) are random ones, each made from its seed: a bad network,
 // processes that are killed, and at the end a count that has to be exact.
 package main

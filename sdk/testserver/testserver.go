@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -32,11 +33,14 @@ type Server struct {
 	// VendorKey is the text of the vendor's public key file.
 	VendorKey string
 
-	sim     *sim.Server
+	running atomic.Pointer[sim.Server]
+	options sim.Options
 	vendor  sim.Vendor
 	dir     string
 	project string
 	ahead   atomic.Int64 // of the wall clock, nanoseconds
+
+	licenses atomic.Int32 // made by License
 }
 
 // LicenseID is the id of the license.
@@ -88,11 +92,29 @@ func (s *Server) start() (err error) {
 	}
 	s.VendorKey = string(text)
 	now := func() int64 { return time.Now().UnixNano() + s.ahead.Load() }
-	if s.sim, err = sim.Start(sim.Options{Dir: s.dir, Trusted: ring, Now: now, HTTP: true}); err != nil {
+	s.options = sim.Options{Dir: s.dir, Trusted: ring, Now: now, HTTP: true}
+	if err = s.run(); err != nil {
 		return err
 	}
 	s.project, err = s.Import(LicenseID, items...)
 	return err
+}
+
+func (s *Server) run() error {
+	running, err := sim.Start(s.options)
+	s.running.Store(running)
+	return err
+}
+
+func (s *Server) sim() *sim.Server { return s.running.Load() }
+
+// Restart stops the server and starts it again, with the same data and ports. No other method may run meanwhile.
+func (s *Server) Restart() error {
+	s.options.Listen, s.options.ListenHTTP = s.sim().Main.Addr().String(), s.sim().HTTPAddr().String()
+	if err := s.running.Swap(nil).Close(); err != nil {
+		return err
+	}
+	return s.run()
 }
 
 // Import imports a license with items of its own into a new project, and returns the
@@ -101,7 +123,7 @@ func (s *Server) Import(licenseID string, items ...[]license.Field) (project str
 	text, err := s.vendor.Issue(sim.Terms{
 		Header:  []license.Field{{Name: "LicenseId", Value: licenseID}, {Name: "OrganizationID", Value: "2001"}, {Name: "Bindings", Value: "key"}},
 		Items:   items,
-		Servers: []license.UUID{s.sim.Identity.UUID()}, Issued: time.Now().Unix(),
+		Servers: []license.UUID{s.sim().Identity.UUID()}, Issued: time.Now().Unix(),
 	})
 	if err != nil {
 		return "", err
@@ -116,6 +138,13 @@ func (s *Server) Import(licenseID string, items ...[]license.Field) (project str
 	return project, err
 }
 
+// License imports one item as a license of its own, into a new project. It returns that project's license key.
+func (s *Server) License(item []license.Field) (key license.LicenseKey, err error) {
+	key = s.Key()
+	key.ProjectID, err = s.Import(strconv.Itoa(3000+int(s.licenses.Add(1))), item)
+	return key, err
+}
+
 // Item makes the fields of an item. It has version 3 and is served from 2026 to 2099, unless
 // more says something else.
 func Item(id, product, way, quota string, more ...license.Field) []license.Field {
@@ -123,16 +152,16 @@ func Item(id, product, way, quota string, more ...license.Field) []license.Field
 }
 
 // Edit changes the server's state as an operator does.
-func (s *Server) Edit(f func(*engine.Core) error) error { return s.sim.Do(f) }
+func (s *Server) Edit(f func(*engine.Core) error) error { return s.sim().Do(f) }
 
 // Project is the id of the project of the license.
 func (s *Server) Project() string { return s.project }
 
 // Key is what the project's license key holds: the device port and the one for HTTP.
 func (s *Server) Key() license.LicenseKey {
-	web := s.sim.Address(s.sim.Main)
-	web.Transport, web.HostPort = "http", s.sim.HTTPAddr().String()
-	return license.LicenseKey{ProjectID: s.project, OrganizationID: "2001", Addresses: []license.Address{s.sim.Address(s.sim.Main), web}}
+	web := s.sim().Address(s.sim().Main)
+	web.Transport, web.HostPort = "http", s.sim().HTTPAddr().String()
+	return license.LicenseKey{ProjectID: s.project, OrganizationID: "2001", Addresses: []license.Address{s.sim().Address(s.sim().Main), web}}
 }
 
 // LicenseKey is the project's license key.
@@ -140,7 +169,7 @@ func (s *Server) LicenseKey() string { return s.Key().String() }
 
 // Uses is what the server has counted of an item of the license.
 func (s *Server) Uses(id string) (uses uint64, err error) {
-	for _, it := range s.sim.Core.Catalog().Items {
+	for _, it := range s.sim().Core.Catalog().Items {
 		if it != nil && it.Terms.ID == id {
 			return it.Usage.Uses.Load(), nil
 		}
@@ -152,12 +181,12 @@ func (s *Server) Uses(id string) (uses uint64, err error) {
 // license keys. By TCP it has ticket keys of its own, as another server would; the state is
 // the same.
 func (s *Server) Standby() ([]license.Address, error) {
-	port, err := s.sim.Front()
+	port, err := s.sim().Front()
 	if err != nil {
 		return nil, err
 	}
-	s.sim.Serve(port)
-	addresses := []license.Address{s.sim.Address(port), s.Key().Addresses[1]}
+	s.sim().Serve(port)
+	addresses := []license.Address{s.sim().Address(port), s.Key().Addresses[1]}
 	for i := range addresses {
 		addresses[i].Standby = true
 	}
@@ -166,7 +195,7 @@ func (s *Server) Standby() ([]license.Address, error) {
 
 // EndTickets ends all tickets: devices need a new handshake.
 func (s *Server) EndTickets() error {
-	_, err := s.sim.Tickets.Rotate(time.Now().Add(time.Duration(s.ahead.Load())), true)
+	_, err := s.sim().Tickets.Rotate(time.Now().Add(time.Duration(s.ahead.Load())), true)
 	return err
 }
 
@@ -177,15 +206,15 @@ func (s *Server) Step(by time.Duration) error {
 }
 
 // Suspend makes the server answer devices with 100, until Resume.
-func (s *Server) Suspend() { s.sim.Main.Suspend() }
+func (s *Server) Suspend() { s.sim().Main.Suspend() }
 
 // Resume serves again.
-func (s *Server) Resume() { s.sim.Main.Resume() }
+func (s *Server) Resume() { s.sim().Main.Resume() }
 
 // Close ends the server and removes its data.
 func (s *Server) Close() (err error) {
-	if s.sim != nil {
-		err = s.sim.Close()
+	if s.sim() != nil {
+		err = s.sim().Close()
 	}
 	return errors.Join(err, os.RemoveAll(s.dir))
 }

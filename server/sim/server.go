@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -31,6 +32,8 @@ type Options struct {
 	DevicesMax uint32
 	// HTTP opens a port where devices post their records, too.
 	HTTP bool
+	// Listen and ListenHTTP are the addresses of an earlier start; "" is a free port of 127.0.0.1.
+	Listen, ListenHTTP string
 }
 
 // Server is a real server in this process, with more device ports than one.
@@ -89,13 +92,14 @@ func Listen(o Options) (*Server, error) {
 	}
 	web := ""
 	if o.HTTP {
-		web = "127.0.0.1:0"
+		web = cmp.Or(o.ListenHTTP, "127.0.0.1:0")
 	}
 	n, err := server.Listen(server.Config{
 		Data: o.Dir, Trusted: o.Trusted, Binding: license.BindKey, DevicesMax: o.DevicesMax,
 		// The time since boot goes with the clock: however far it is set, it is followed.
 		Now: o.Now, Boot: func() time.Duration { return time.Duration(o.Now()) },
-		Listen: "127.0.0.1:0", HTTP: web, Loops: 1, UDPLoops: 1, Fronts: portsMax, SegmentBytes: segmentBytes,
+		Listen: cmp.Or(o.Listen, "127.0.0.1:0"), HTTP: web,
+		Loops: 1, UDPLoops: 1, Fronts: portsMax, SegmentBytes: segmentBytes,
 	})
 	if err != nil {
 		return nil, err

@@ -9,6 +9,12 @@
 //	app ID           imports an item of Reader for phones, into a project that allows only this application id:
 //	                 its license key
 //	step DURATION    moves the server's clock, such as by 744h: ok
+//	restart          stops the server and starts it again, with the same data and ports: ok
+//	item ID PRODUCT WAY QUOTA; NAME: VALUE; …
+//	                 imports an item with any further terms, into a project of its own: its license key. Example:
+//	                 item cad Cad concurrent-device 2; OveruseBudget: 0; Borrow: 14d; Values: MaxCores=16, Region=EU
+//	device ITEM CODE [USES [DURATION [SERIAL]]]
+//	                 a device license of an item for a device code. The defaults: 0 uses (for seats), 720h, serial 1
 //
 // Package testserver says which items the license has.
 package main
@@ -66,6 +72,12 @@ func answer(s *testserver.Server, line string) error {
 		return err
 	case "app":
 		return licenseApp(s, item)
+	case "item":
+		return licenseItem(s, item)
+	case "restart":
+		if err := s.Restart(); err != nil {
+			return err
+		}
 	case "step":
 		by, err := time.ParseDuration(item)
 		if err == nil {
@@ -96,6 +108,22 @@ func licenseApp(s *testserver.Server, id string) (err error) {
 		_, err := c.EditProject(key.ProjectID, catalog.ProjectEdit{Validation: only})
 		return err
 	})
+	fmt.Println(key.String())
+	return err
+}
+
+func licenseItem(s *testserver.Server, text string) error {
+	parts := strings.Split(text, ";")
+	words := strings.Fields(parts[0])
+	if len(words) != 4 {
+		return fmt.Errorf("an item begins with ID PRODUCT WAY QUOTA, not with %q", parts[0])
+	}
+	var terms []license.Field
+	for _, term := range parts[1:] {
+		name, value, _ := strings.Cut(term, ":")
+		terms = append(terms, license.Field{Name: strings.TrimSpace(name), Value: strings.TrimSpace(value)})
+	}
+	key, err := s.License(testserver.Item(words[0], words[1], words[2], words[3], terms...))
 	fmt.Println(key.String())
 	return err
 }
