@@ -118,9 +118,13 @@ var texts = map[protocol.Code]text{
 	protocol.ProjectOfOther:     {"the project belongs to another organization", "copy the license key again, whole"},
 	protocol.NoProjectGiven:     {"neither project nor organization was given", "copy the license key again, whole"},
 	protocol.RequirementMissing: {"the license needs another one that is missing", "have the operator import the item it depends on"},
+	protocol.UpdatesEnded:       {"this release of the application is newer than the license's updates", "use an earlier release, or ask the vendor to extend the updates"},
+	protocol.BorrowNotLicensed:  {"the license does not allow borrowing a seat", "stay in reach of the license server, or ask the vendor for a license that allows it"},
+	protocol.BorrowTooLong:      {"the license does not allow borrowing a seat for so long", "choose an earlier day"},
 	protocol.MoreThanQuota:      {"more was asked for than the quota", "ask for fewer instances, or raise the quota with the vendor"},
 	protocol.Clone:              {"this device was copied: another one presents the same identity", "reset one copy's client state, then have the operator clear the device"},
 	protocol.SeatFreed:          {"the operator freed this device's seat", "check in again"},
 	protocol.ClientBlocked:      {"this device is blocked", "ask the operator of the license server"},
 	protocol.ProjectDisabled:    {"the project is disabled", "ask the operator of the license server"},
+	protocol.BorrowForbidden:    {"the operator does not allow borrowing seats in this project", "ask the operator of the license server"},
 }

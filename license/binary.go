@@ -92,12 +92,14 @@ func (d *decoder) array32(field string) (a [32]byte) {
 	return a
 }
 
-// version takes the first byte, the version of the encoding.
-func (d *decoder) version(want uint8) {
-	if got := d.u8("version"); d.fault == nil && got != want {
-		d.fail("version", "the encoding has version %d; this version of muster reads %d, so update muster", got, want)
+// version takes the first byte, the version of the encoding: from 1 to newest.
+func (d *decoder) version(newest uint8) uint8 {
+	got := d.u8("version")
+	if d.fault == nil && (got == 0 || got > newest) {
+		d.fail("version", "the encoding has version %d; this version of muster reads %d, so update muster", got, newest)
 		d.fault.Kind = UnsupportedVersion
 	}
+	return got
 }
 
 // end is the fault met on the way, if there was one; bytes that are left over are one too.
@@ -118,6 +120,7 @@ const (
 	tagCertificate = "muster license certificate 1\x00"
 	tagVendorKeyID = "muster vendor key id 1\x00"
 	tagServerUUID  = "muster server uuid 1\x00"
+	tagDeviceCode  = "muster device code 1\x00"
 )
 
 func tagged(tag string, parts ...[]byte) []byte {

@@ -6,7 +6,7 @@ import (
 )
 
 // Extends reports whether a revision permits all that an earlier one does [LINK-3]. It may add items, servers, time,
-// quota, modules and versions. Any other change of a term counts as a restriction, even if it may be harmless.
+// quota, modules, versions, updates and days to borrow. Any other change of a term counts as a restriction, even if it may be harmless.
 func (f *File) Extends(before *File) bool {
 	if f.Standby != before.Standby || !containsAll(f.ServerUUIDs, before.ServerUUIDs) ||
 		!containsAll(f.Bindings, before.Bindings) {
@@ -25,7 +25,9 @@ func (f *File) Extends(before *File) bool {
 func (it Item) extends(was Item) bool {
 	wider := it.Quota >= was.Quota && it.Start <= was.Start && it.Expiry >= was.Expiry && it.End() >= was.End() &&
 		(it.FreeCap == was.FreeCap || was.FreeCap >= 0 && it.FreeCap > was.FreeCap) &&
-		permitsAll(it.Modules, was.Modules) && permitsAll(it.Versions, was.Versions)
+		permitsAll(it.Modules, was.Modules) && permitsAll(it.Versions, was.Versions) && it.Borrow >= was.Borrow &&
+		(it.UpdatesUntil == 0 || was.UpdatesUntil != 0 && it.UpdatesUntil >= was.UpdatesUntil)
+	it.Borrow, it.UpdatesUntil = was.Borrow, was.UpdatesUntil
 	it.Quota, it.Start, it.Expiry, it.Grace, it.FreeCap = was.Quota, was.Start, was.Expiry, was.Grace, was.FreeCap
 	it.Modules, it.Versions, it.Description = was.Modules, was.Versions, was.Description
 	return wider && reflect.DeepEqual(it, was)

@@ -263,6 +263,9 @@ func LastDay(expiry int64) string {
 	return time.Unix(expiry-1, 0).UTC().Format("2006-01-02 UTC")
 }
 
+// DayBefore is the day of the last second before end, in the form 2027-12-31.
+func DayBefore(end int64) string { return time.Unix(end-1, 0).UTC().Format(time.DateOnly) }
+
 var durationUnits = []struct {
 	letter  string
 	seconds int64

@@ -34,6 +34,12 @@ type Grant struct {
 	Expires    int64 // unix seconds; 0: the license has no end
 	GraceUntil int64 // unix seconds; the days of grace end here. 0 as Expires
 	Quota      uint64
+	Edition    string // "": any
+	Values     Values // the vendor's own [VAL-1]
+	// UpdatesUntil is the unix second from which releases of the application are not covered; 0: all are [OWN-1].
+	UpdatesUntil int64
+	BorrowFor    int64 // seconds for which the seat can be borrowed; 0: it can't [BORROW-1]
+	Every        Every // how often the quota starts again [PER-1]
 }
 
 // GrantModule is a module that the device may use, with the ordinal that its
@@ -64,6 +70,10 @@ const (
 	GrantInGrace GrantFlags = 1 << iota // the item has expired and serves its grace [EXH-3]
 	GrantFirstUse
 	GrantClockBack // the server's operator has accepted an earlier clock at some time
+	GrantBorrowed  // the seat is borrowed until the grant ends [BORROW-1]
+	// GrantDeviceLicense marks the grant of a [DeviceLicense]. Its Item is a serial number, and its Credit all the uses
+	// that it has [ALONE-3].
+	GrantDeviceLicense
 )
 
 // Leaves of the second version have terms that devices of the first release do not know: only those get one that say so.
@@ -107,6 +117,14 @@ func (g *Grant) AppendBinary(b []byte) []byte {
 
 // ErrGrant is wrapped by every reason for which a grant does not verify.
 var ErrGrant = errors.New("grant does not verify")
+
+// Two of these reasons can come with an update of the application, for a grant that it has stored.
+var (
+	// ErrUpdatesEnded means that the application was released after the last day of updates [OWN-1].
+	ErrUpdatesEnded = fmt.Errorf("%w: the license does not cover this release of the application", ErrGrant)
+	// ErrTermsHidden means that the proof is the one for older SDKs, which lacks terms of the license.
+	ErrTermsHidden = fmt.Errorf("%w: its proof leaves out terms of the license", ErrGrant)
+)
 
 func grantError(format string, a ...any) error {
 	return fmt.Errorf("%w: %s", ErrGrant, fmt.Sprintf(format, a...))
@@ -227,6 +245,7 @@ type Wanted struct {
 	Deployment string
 	ChargeWay  ChargeWay // 0: any
 	Modules    []string
+	Released   uint32 // day of the application's release, since 1970; 0: not stated [OWN-1]
 }
 
 // Verify checks the whole chain for one device: vendor key → license (names the
@@ -262,10 +281,20 @@ func (p *Proof) Verify(signed []byte, client [16]byte, wanted *Wanted, ring *Key
 	if err := wanted.fits(g, item); err != nil {
 		return nil, err
 	}
-	if g.Quota = item.Quota; item.Expiry != timeMax {
+	if terms.Extended && !item.Extended {
+		return nil, ErrTermsHidden
+	}
+	g.takeTerms(item)
+	return g, nil
+}
+
+// takeTerms fills in the fields that the vendor has signed.
+func (g *Grant) takeTerms(item ItemTerms) {
+	if item.Expiry != timeMax {
 		g.Expires, g.GraceUntil = item.Expiry, min(item.Expiry+item.Grace, timeMax)
 	}
-	return g, nil
+	g.Quota, g.Edition, g.Values = item.Quota, item.Edition, item.Values
+	g.UpdatesUntil, g.BorrowFor, g.Every = item.UpdatesUntil, item.Borrow, item.Every
 }
 
 // fits says what of a grant is not what was asked for.
@@ -281,6 +310,8 @@ func (w *Wanted) fits(g *Grant, item ItemTerms) error {
 		return grantError("for deployment %q, not for %q", item.Deployment, w.Deployment)
 	case w.ChargeWay != 0 && item.ChargeWay != w.ChargeWay:
 		return grantError("charged by %v, not by %v", item.ChargeWay, w.ChargeWay)
+	case !coversRelease(item.UpdatesUntil, w.Released):
+		return fmt.Errorf("%w; its updates ended on %s", ErrUpdatesEnded, DayBefore(item.UpdatesUntil))
 	}
 	for _, name := range w.Modules {
 		if len(item.Modules) > 0 && !slices.ContainsFunc(g.Modules, func(m GrantModule) bool { return m.Name == name }) {

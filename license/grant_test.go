@@ -127,6 +127,7 @@ func TestVerifyGrant(t *testing.T) {
 			}
 			want := w.grants[n]
 			want.Expires, want.GraceUntil, want.Quota = 1798761600, 1799366400, 100000 // of the item
+			want.Edition = "mobile"
 			if diff := cmp.Diff(&want, got); diff != "" {
 				t.Errorf("grant %d of %d (-granted +verified):\n%s", n, size, diff)
 			}

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"time"
 )
 
 // Limits of an item. Relations between them are asserted in TestLimits.
@@ -72,6 +73,11 @@ type Item struct {
 	// MachineBound: a grant holds only on the machine that it was given to, where the platform tells machines apart; a
 	// process on another one is a copy [CLI-13]. "Machine: bound" in the text.
 	MachineBound bool
+
+	Values       Values `json:",omitempty"` // the vendor's own [VAL-1]
+	UpdatesUntil int64  `json:",omitempty"` // releases of the application from this unix second on are refused; 0: none is [OWN-1]
+	Borrow       int64  `json:",omitempty"` // server and concurrent ways: seconds for which a seat can be borrowed, whole days [BORROW-1]
+	Every        Every  `json:",omitempty"` // scan and page: how often the quota starts again [PER-1]
 
 	Revoked bool // withdrawn by the vendor: 113
 }
@@ -168,6 +174,18 @@ func (it Item) OveruseSlots() uint64 {
 	return 1000 * min(it.Quota, QuotaMax)
 }
 
+// CoversRelease reports whether the item is for a release of the application, by its day since 1970. An application that
+// states no day, 0, is older than the term UpdatesUntil, and is covered [OWN-1].
+func (it Item) CoversRelease(released uint32) bool { return coversRelease(it.UpdatesUntil, released) }
+
+func coversRelease(updatesUntil int64, released uint32) bool {
+	return updatesUntil == 0 || int64(released)*day < updatesUntil
+}
+
+// BorrowEnd is the unix second until which a seat can be borrowed at another one: the end of the last day that the term
+// Borrow reaches [BORROW-1].
+func (it Item) BorrowEnd(at int64) int64 { return ((at+it.Borrow)/day + 1) * day }
+
 func always(*Item) bool { return true }
 
 func parseText(s string) (string, error) { return s, nil }
@@ -231,6 +249,23 @@ var itemFields = []fieldRule[Item]{
 			return nil
 		},
 		write: func(it *Item) []string { return one("bound", it.MachineBound) },
+	},
+	listField("Values", func(it *Item) *[]Value { return (*[]Value)(&it.Values) }, parseValue),
+	{
+		name: "UpdatesUntil",
+		read: func(it *Item, s string) (err error) {
+			if it.UpdatesUntil, err = ParseTime(s, true); err != nil || len(s) != len(time.DateOnly) || it.UpdatesUntil <= 0 {
+				return fmt.Errorf("%q is not a day from 1970 on; write the last day of updates as 2027-12-31", s)
+			}
+			return nil
+		},
+		write: func(it *Item) []string { return one(DayBefore(it.UpdatesUntil), it.UpdatesUntil != 0) },
+	},
+	durationField("Borrow", func(it *Item) *int64 { return &it.Borrow }, func(it *Item) bool { return it.Borrow != 0 }),
+	{
+		name:  "Every",
+		read:  func(it *Item, s string) (err error) { it.Every, err = ParseEvery(s); return err },
+		write: func(it *Item) []string { return one(it.Every.String(), it.Every != 0) },
 	},
 	boolField("Revoked", func(it *Item) *bool { return &it.Revoked }),
 }

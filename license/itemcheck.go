@@ -40,6 +40,7 @@ func (it Item) check() []*Error {
 	c.permits()
 	c.amounts()
 	c.validity()
+	c.values()
 	if it.ChargeWay == 0 {
 		c.missing("ChargeWay", "say how use is counted, such as scan or device-monthly")
 		return c.faults
@@ -49,6 +50,7 @@ func (it Item) check() []*Error {
 		return c.faults
 	}
 	c.chargeWayTerms()
+	c.borrowAndPeriod()
 	c.domainTerms()
 	return c.faults
 }
@@ -144,6 +146,9 @@ func (c *itemCheck) validity() {
 	case c.Expiry > timeMax:
 		c.bad("Expiry", "lies outside the years 1970 to 9999")
 	}
+	if u := c.UpdatesUntil; u < 0 || u > timeMax || u%day != 0 && u != timeMax {
+		c.bad("UpdatesUntil", "is the end of a day in the years 1970 to 9999")
+	}
 }
 
 // chargeWayTerms refuses terms that mean nothing for the item's charge way: they would not be enforced.
@@ -186,6 +191,22 @@ func (c *itemCheck) chargeWayTerms() {
 		c.duration("ActiveTime", c.ActiveTime, activeTimeMin)
 	} else if c.ActiveTime != 0 {
 		c.bad("ActiveTime", "is for charge way server only, not for %s", way)
+	}
+}
+
+func (c *itemCheck) borrowAndPeriod() {
+	way := c.ChargeWay
+	switch {
+	case c.Borrow != 0 && way != Server && !way.BySlot():
+		c.bad("Borrow", "is for charge way server and the concurrent ways only, not for %s", way)
+	case c.Borrow < 0 || c.Borrow > durationMax || c.Borrow%day != 0:
+		c.bad("Borrow", "is a number of whole days up to %s, such as 14d", FormatDuration(durationMax))
+	}
+	switch {
+	case c.Every != 0 && !way.Metered():
+		c.bad("Every", "is for scan and page only, not for %s", way)
+	case c.Every > EveryYear:
+		c.bad("Every", "is month or year")
 	}
 }
 

@@ -112,7 +112,7 @@ func FuzzParseLicenseKey(f *testing.F) {
 				}
 				continue
 			}
-			if plain, bad := plainKey(s); bad != nil || k.String() != plain {
+			if plain, bad := plainWord(s, "license key", licenseKeyMax); bad != nil || k.String() != plain {
 				t.Fatalf("%q is written %q", s, k.String())
 			}
 		}

@@ -184,7 +184,7 @@ func (k LicenseKey) appendBinary(dst []byte) []byte {
 // kinds of error: Syntax (no license key), UnsupportedVersion, BadChecksum (a typing error), BadValue, TooLarge. None holds
 // the password.
 func ParseLicenseKey(s string) (LicenseKey, error) {
-	s, bad := plainKey(s)
+	s, bad := plainWord(s, "license key", licenseKeyMax)
 	if bad != nil {
 		return LicenseKey{}, bad
 	}
@@ -216,19 +216,19 @@ func ParseLicenseKey(s string) (LicenseKey, error) {
 	return k, nil
 }
 
-// plainKey is the letters and digits of a key, in lower case. A letter of another script is not skipped: it has
-// replaced a letter of the key.
-func plainKey(s string) (string, *Error) {
-	plain := make([]byte, 0, min(len(s), licenseKeyMax))
+// plainWord is the letters and digits of a license key or a device license, in lower case. A letter of another script
+// is not skipped: it has replaced a letter of the word.
+func plainWord(s, what string, most int) (string, *Error) {
+	plain := make([]byte, 0, min(len(s), most))
 	for _, r := range s {
 		switch {
 		case r < utf8.RuneSelf && token(string(r), 1, ""):
 			plain = append(plain, byte(unicode.ToLower(r)))
 		case unicode.IsLetter(r), unicode.IsDigit(r):
-			return "", fault(BadChecksum, "license key", "it holds the letter %c, and no license key does; copy it again as a whole", r)
+			return "", fault(BadChecksum, what, "it holds the letter %c, and no %s does; copy it again as a whole", r, what)
 		}
-		if len(plain) > licenseKeyMax {
-			return "", fault(TooLarge, "license key", "it has more than %d characters, which is the limit; copy the key alone", licenseKeyMax)
+		if len(plain) > most {
+			return "", fault(TooLarge, what, "it has more than %d characters, which is the limit; copy it alone", most)
 		}
 	}
 	return string(plain), nil

@@ -28,7 +28,7 @@ var releases = []struct {
 	Release1: {"0.2.0", "ec3f8f0", nil}, // all other fields
 	Release2: {"0.3.0-pre", "ee6f649", []string{"Standby", "SlotCeiling"}},
 	Release3: {"0.3.0-pre2", "e7f8a17", []string{"Credit", "Machine"}},
-	Today:    {},
+	Today:    {fields: []string{"Values", "UpdatesUntil", "Borrow", "Every"}},
 }
 
 // String names a release as its programs do, for people.

@@ -26,7 +26,7 @@ type Answer struct {
 	// Certificate is empty when the device said that it holds it already.
 	Grant       []byte
 	Certificate []byte
-	// RetryAfter is in milliseconds (Busy).
+	// RetryAfter is in milliseconds (Busy, Waiting, and Refused with a Place).
 	RetryAfter uint32
 	// Challenge is what the check-in that is answered has to show when it is sent
 	// again (NoStream), 0 if that would not help.
@@ -46,6 +46,14 @@ type Answer struct {
 	Credit  uint32
 	// Flags follow the credit (Accepted, Receipt). So with flags a credit is read, 0 where the license has none.
 	Flags ReportFlags
+	// Remaining are the uses that are left of the quota, if HasRemaining (Granted, Accepted, Receipt). They
+	// follow the flags, and only a request with [TermRemaining] gets them [VAL-1].
+	HasRemaining bool
+	Remaining    uint64
+	// QueuePosition is the device's position in the queue for a seat, from 1, and Place what it has to show to keep
+	// it (Refused, Waiting). Position 0 in Waiting means: check in now [WAIT-1].
+	QueuePosition uint32
+	Place         []byte
 }
 
 // ReportFlags tell a device more about the item of its report. It ignores those that it does not know.
@@ -67,23 +75,11 @@ func AppendAnswer(dst []byte, a *Answer) []byte {
 		dst = appendBin(appendUint(appendAnswerHead(dst, 4+a.creditFields(), a), uint64(a.Seq)), a.Receipt)
 		return appendCredit(dst, a)
 	case KindGranted:
-		dst = appendStream(appendAnswerHead(dst, 12+a.creditFields(), a), a)
-		dst = appendUint(dst, a.Time)
-		dst = appendUint(dst, uint64(a.Item))
-		dst = appendUint(appendBin(appendBin(dst, a.Grant), a.Certificate), a.DeviceKey)
-		return appendCredit(appendUint(appendBin(dst, a.Position), uint64(a.LabelMark)), a)
+		return appendGranted(dst, a)
 	case KindRefused:
-		fields := byte(8)
-		if a.LabelMark != 0 {
-			fields++
-		}
-		dst = appendStream(appendAnswerHead(dst, fields, a), a)
-		dst = appendUint(dst, uint64(a.Code))
-		dst = appendUint(dst, uint64(a.Item))
-		if dst = appendString(dst, a.ItemName); a.LabelMark != 0 {
-			dst = appendUint(dst, uint64(a.LabelMark))
-		}
-		return dst
+		return appendRefused(dst, a)
+	case KindWaiting:
+		return appendPlace(appendAnswerHead(dst, 5, a), a)
 	case KindPong:
 		return appendUint(appendAnswerHead(dst, 3, a), a.Time)
 	case KindBusy:
@@ -97,9 +93,57 @@ func AppendAnswer(dst []byte, a *Answer) []byte {
 	return appendAnswerHead(dst, 2, a)
 }
 
-// creditFields is how many fields say what is set aside: none, the credit, or the credit and the flags.
+func appendGranted(dst []byte, a *Answer) []byte {
+	fields := byte(12)
+	switch {
+	case a.HasRemaining:
+		fields = 14
+	case a.Limited:
+		fields = 13
+	}
+	dst = appendStream(appendAnswerHead(dst, fields, a), a)
+	dst = appendUint(appendUint(dst, a.Time), uint64(a.Item))
+	dst = appendUint(appendBin(appendBin(dst, a.Grant), a.Certificate), a.DeviceKey)
+	dst = appendUint(appendBin(dst, a.Position), uint64(a.LabelMark))
+	if a.Limited {
+		dst = appendUint(dst, uint64(a.Credit))
+	} else if a.HasRemaining {
+		dst = append(dst, msgpackNil)
+	}
+	if a.HasRemaining {
+		dst = appendUint(dst, a.Remaining)
+	}
+	return dst
+}
+
+func appendRefused(dst []byte, a *Answer) []byte {
+	fields := byte(8)
+	switch {
+	case len(a.Place) > 0:
+		fields = 12
+	case a.LabelMark != 0:
+		fields = 9
+	}
+	dst = appendStream(appendAnswerHead(dst, fields, a), a)
+	dst = appendUint(appendUint(dst, uint64(a.Code)), uint64(a.Item))
+	if dst = appendString(dst, a.ItemName); fields > 8 {
+		dst = appendUint(dst, uint64(a.LabelMark))
+	}
+	if fields > 9 {
+		dst = appendPlace(dst, a)
+	}
+	return dst
+}
+
+func appendPlace(dst []byte, a *Answer) []byte {
+	return appendBin(appendUint(appendUint(dst, uint64(a.QueuePosition)), uint64(a.RetryAfter)), a.Place)
+}
+
+// creditFields is how many of credit, flags and remaining uses an Accepted or a Receipt has.
 func (a *Answer) creditFields() byte {
 	switch {
+	case a.HasRemaining:
+		return 3
 	case a.Flags != 0:
 		return 2
 	case a.Limited:
@@ -109,11 +153,15 @@ func (a *Answer) creditFields() byte {
 }
 
 func appendCredit(dst []byte, a *Answer) []byte {
-	switch {
-	case a.Flags != 0:
-		return appendUint(appendUint(dst, uint64(a.Credit)), uint64(a.Flags))
-	case a.Limited:
-		return appendUint(dst, uint64(a.Credit))
+	fields := a.creditFields()
+	if fields > 0 {
+		dst = appendUint(dst, uint64(a.Credit))
+	}
+	if fields > 1 {
+		dst = appendUint(dst, uint64(a.Flags))
+	}
+	if fields > 2 {
+		dst = appendUint(dst, a.Remaining)
 	}
 	return dst
 }
@@ -137,40 +185,21 @@ func DecodeAnswer(b []byte, a *Answer) (rest []byte, err error) {
 	switch a.Kind {
 	case KindAccepted:
 		a.Seq = c.uint32("sequence")
-		known = c.flags(a, fields, c.credit(a, fields, 3))
+		known = c.remaining(a, fields, c.flags(a, fields, c.credit(a, fields, 3)))
 	case KindOutOfStep:
 		known = 3
 		a.Seq = c.uint32("sequence")
 	case KindReceipt:
 		a.Seq = c.uint32("sequence")
 		a.Receipt = c.blob(MaxRecord, "receipt")
-		known = c.flags(a, fields, c.credit(a, fields, 4))
+		known = c.remaining(a, fields, c.flags(a, fields, c.credit(a, fields, 4)))
 	case KindGranted:
-		known = 9
-		c.stream(a)
-		a.Time = c.uint("time")
-		a.Item = c.uint32("item")
-		a.Grant = c.blob(MaxRecord, "grant")
-		a.Certificate = c.blob(MaxRecord, "certificate")
-		if fields > 9 { // an older server sends none
-			known, a.DeviceKey = 10, c.uint("device key")
-		}
-		if fields > 10 {
-			known, a.Position = 11, c.blob(MaxString, "ledger position")
-		}
-		if fields > 11 {
-			a.LabelMark = c.uint32("label mark")
-			known = c.credit(a, fields, 12)
-		}
+		known = c.granted(a, fields)
 	case KindRefused:
-		known = 8
-		c.stream(a)
-		a.Code = Code(c.uint16("code"))
-		a.Item = c.uint32("item")
-		a.ItemName = c.blob(MaxString, "item name")
-		if fields > 8 {
-			known, a.LabelMark = 9, c.uint32("label mark")
-		}
+		known = c.refused(a, fields)
+	case KindWaiting:
+		known = 5
+		c.place(a)
 	case KindPong:
 		known = 3
 		a.Time = c.uint("time")
@@ -197,6 +226,49 @@ func DecodeAnswer(b []byte, a *Answer) (rest []byte, err error) {
 		return nil, &MalformedError{a.Kind, c.fault}
 	}
 	return b[c.at:], nil
+}
+
+// granted returns how many of a message's fields it knows.
+func (c *cursor) granted(a *Answer, fields int) (known int) {
+	c.stream(a)
+	a.Time = c.uint("time")
+	a.Item = c.uint32("item")
+	a.Grant = c.blob(MaxRecord, "grant")
+	a.Certificate = c.blob(MaxRecord, "certificate")
+	if known = 9; fields > 9 { // an older server sends none
+		known, a.DeviceKey = 10, c.uint("device key")
+	}
+	if fields > 10 {
+		known, a.Position = 11, c.blob(MaxString, "ledger position")
+	}
+	if fields <= 11 {
+		return known
+	}
+	if a.LabelMark = c.uint32("label mark"); fields > 13 && c.null() { // no credit
+		return c.remaining(a, fields, 13)
+	}
+	return c.remaining(a, fields, c.credit(a, fields, 12))
+}
+
+// refused returns how many of a message's fields it knows.
+func (c *cursor) refused(a *Answer, fields int) (known int) {
+	c.stream(a)
+	a.Code = Code(c.uint16("code"))
+	a.Item = c.uint32("item")
+	a.ItemName = c.blob(MaxString, "item name")
+	if known = 8; fields > 8 {
+		known, a.LabelMark = 9, c.uint32("label mark")
+	}
+	if fields > 11 {
+		known = 12
+		c.place(a)
+	}
+	return known
+}
+
+func (c *cursor) place(a *Answer) {
+	a.QueuePosition, a.RetryAfter = c.uint32("queue position"), c.uint32("ask again")
+	a.Place = c.blob(MaxString, "place")
 }
 
 // VisitAnswers decodes all messages of an opened Reply record into a, one after
@@ -226,6 +298,15 @@ func (c *cursor) flags(a *Answer, fields, before int) (known int) {
 		return before
 	}
 	a.Flags = ReportFlags(c.uint32("flags"))
+	return before + 1
+}
+
+// remaining reads the remaining uses, if a message has them behind so many fields, and returns how many are known then.
+func (c *cursor) remaining(a *Answer, fields, before int) (known int) {
+	if fields <= before {
+		return before
+	}
+	a.HasRemaining, a.Remaining = true, c.uint("remaining")
 	return before + 1
 }
 

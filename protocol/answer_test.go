@@ -42,12 +42,10 @@ func TestSeveralAnswers(t *testing.T) {
 func TestAnswerTrailingFieldsIgnored(t *testing.T) {
 	for _, e := range exampleAnswers() {
 		switch e.message.Kind {
-		case KindGranted: // the credit is the last known field
-			e.message.Limited = true
-		case KindAccepted: // or the flags
-			e.message.Limited, e.message.Flags = true, QuotaUsedUp
-		case KindRefused: // and the label mark
-			e.message.LabelMark = 7
+		case KindGranted, KindAccepted: // each gets its last known field
+			e.message.Limited, e.message.HasRemaining = true, true
+		case KindRefused:
+			e.message.Place = []byte{7}
 		}
 		fields := append(values(t, AppendAnswer(nil, &e.message)), newer...)
 		if diff := cmp.Diff(e.message, decodeAnswer(t, encode(t, fields)), sameText); diff != "" {

@@ -29,11 +29,15 @@ const (
 	ProjectOfOther     Code = 122
 	NoProjectGiven     Code = 123
 	RequirementMissing Code = 124
+	UpdatesEnded       Code = 125
+	BorrowNotLicensed  Code = 126
+	BorrowTooLong      Code = 127
 	MoreThanQuota      Code = 130
 	Clone              Code = 151
 	SeatFreed          Code = 160
 	ClientBlocked      Code = 161
 	ProjectDisabled    Code = 162
+	BorrowForbidden    Code = 163
 )
 
 // codeNames are short names for logs, metrics and tools. The SDK renders the
@@ -60,11 +64,15 @@ var codeNames = map[Code]string{
 	ProjectOfOther:     "project and organization disagree",
 	NoProjectGiven:     "neither project nor organization given",
 	RequirementMissing: "required item missing",
+	UpdatesEnded:       "release after the end of updates",
+	BorrowNotLicensed:  "borrowing not licensed",
+	BorrowTooLong:      "borrowed for too long",
 	MoreThanQuota:      "more asked than the quota",
 	Clone:              "clone detected",
 	SeatFreed:          "seat freed by the operator",
 	ClientBlocked:      "client blocked",
 	ProjectDisabled:    "project disabled",
+	BorrowForbidden:    "borrowing forbidden",
 }
 
 // String returns the code's short name with its number.

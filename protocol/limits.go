@@ -48,6 +48,8 @@ const (
 	KindReportReceipt uint8 = 5
 	// KindProbe asks how a check-in would be decided, and changes nothing.
 	KindProbe uint8 = 6
+	// KindWait keeps a place in the queue for a seat, and asks whose turn it is [WAIT-1].
+	KindWait uint8 = 7
 
 	KindGranted   uint8 = 33
 	KindAccepted  uint8 = 34
@@ -59,6 +61,7 @@ const (
 	KindTooLarge  uint8 = 40
 	KindReceipt   uint8 = 41 // accepted, with the receipt that was asked for
 	KindVerdict   uint8 = 42 // to a probe
+	KindWaiting   uint8 = 43 // to a Wait
 )
 
 // Limits a peer may rely on. Larger input is malformed.

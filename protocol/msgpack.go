@@ -2,6 +2,8 @@ package protocol
 
 import "encoding/binary"
 
+const msgpackNil = 0xc0
+
 // cursor reads msgpack from a borrowed buffer. It never allocates. The first
 // fault sticks in fault, and every later read returns zero values, so a decoder
 // reads all its fields and looks at fault once.
@@ -26,6 +28,15 @@ func (c *cursor) take(n int, field string) []byte {
 	}
 	c.at += n
 	return c.b[c.at-n : c.at : c.at]
+}
+
+// null passes a nil, if that comes next.
+func (c *cursor) null() bool {
+	if c.at < len(c.b) && c.b[c.at] == msgpackNil {
+		c.at++
+		return true
+	}
+	return false
 }
 
 // uint reads an unsigned integer of any msgpack width.
@@ -92,7 +103,7 @@ func (c *cursor) blob(limit int, field string) []byte {
 		n = c.length(1, field)
 	case first == 0xc5, first == 0xda:
 		n = c.length(2, field)
-	case first == 0xc0: // nil stands for absent
+	case first == msgpackNil: // it stands for absent
 		return nil
 	}
 	if n < 0 || n > limit {

@@ -70,7 +70,15 @@ func oracleRequest(t *testing.T, data []byte) (r Request, left int) {
 		partial := o.uint() != 0
 		r.CheckIn = o.use()
 		r.CheckIn.Partial = partial
-		return r, o.left(fields - 12)
+		if fields > 12 {
+			r.CheckIn.Released = uint32(o.uint())
+		}
+		return r, o.left(max(fields-13, 0))
+	}
+	if r.Kind == KindWait {
+		copy(r.UUID[:], o.blob())
+		r.Position = o.blob()
+		return r, o.left(fields - 4)
 	}
 	if r.Kind != KindPing {
 		copy(r.UUID[:], o.blob())
@@ -86,6 +94,13 @@ func oracleRequest(t *testing.T, data []byte) (r Request, left int) {
 			r.Lines = append(r.Lines, Line{uint32(o.uint()), uint16(o.uint()), uint32(o.uint())})
 			o.skip(known)
 		}
+		if fields > 9 {
+			r.Position = o.blob()
+		}
+		if fields > 10 {
+			r.Terms = Terms(o.uint())
+		}
+		return r, o.left(max(fields-11, 0))
 	case KindRelease:
 		r.Item = uint32(o.uint())
 	}
@@ -103,9 +118,21 @@ func oracleRequest(t *testing.T, data []byte) (r Request, left int) {
 		if fields > 23 {
 			r.CheckIn.Machine = o.uint()
 		}
-		return r, o.left(max(fields-24, 0))
+		if fields > 24 {
+			r.CheckIn.Released = uint32(o.uint())
+		}
+		if fields > 25 {
+			r.CheckIn.BorrowUntil = o.uint()
+		}
+		if fields > 26 {
+			r.CheckIn.Wait = uint32(o.uint())
+		}
+		if fields > 27 {
+			r.CheckIn.Place = o.blob()
+		}
+		return r, o.left(max(fields-28, 0))
 	}
-	o.skip(fields - map[uint8]int{KindCheckIn: 18, KindReport: 9, KindReportReceipt: 9, KindRelease: 8, KindPing: 2}[r.Kind])
+	o.skip(fields - map[uint8]int{KindCheckIn: 18, KindRelease: 8, KindPing: 2}[r.Kind])
 	return r, o.reader.Len()
 }
 
@@ -157,7 +184,14 @@ func oracleAnswer(t *testing.T, data []byte) (a Answer, left int) {
 		if fields > 8 {
 			a.LabelMark = uint32(o.uint())
 		}
+		if fields > 11 {
+			a.QueuePosition, a.RetryAfter, a.Place = uint32(o.uint()), uint32(o.uint()), o.blob()
+			fields -= 3
+		}
 		return a, o.left(max(fields-9, 0))
+	case KindWaiting:
+		a.QueuePosition, a.RetryAfter, a.Place = uint32(o.uint()), uint32(o.uint()), o.blob()
+		return a, o.left(fields - 5)
 	case KindPong:
 		a.Time = o.uint()
 	case KindBusy:
@@ -174,11 +208,17 @@ func oracleAnswer(t *testing.T, data []byte) (a Answer, left int) {
 
 // credit reads the credit, if so many fields are left.
 func (o *oracle) credit(a *Answer, fields int) (left int) {
-	if fields > 0 {
+	if code, _ := o.d.PeekCode(); fields > 1 && a.Kind == KindGranted && code == msgpackNil {
+		o.skip(1)
+	} else if fields > 0 {
 		a.Limited, a.Credit = true, uint32(o.uint())
 	}
 	if fields > 1 && a.Kind != KindGranted {
 		a.Flags = ReportFlags(o.uint())
+		fields--
+	}
+	if fields > 1 {
+		a.HasRemaining, a.Remaining = true, o.uint()
 		fields--
 	}
 	return o.left(max(fields-1, 0))

@@ -15,10 +15,7 @@ func TestReportShowsPosition(t *testing.T) {
 		t.Errorf("a report without a position has %d fields", n)
 	}
 	r.Position = bytes.Repeat([]byte{0xc3}, 44)
-	message := AppendRequest(nil, &r)
-	for _, m := range [][]byte{message, encode(t, append(values(t, message), newer...))} {
-		if diff := cmp.Diff(r, decodeRequest(t, m), sameText); diff != "" {
-			t.Errorf("(-sent +read):\n%s", diff)
-		}
+	if diff := cmp.Diff(r, decodeRequest(t, AppendRequest(nil, &r)), sameText); diff != "" {
+		t.Errorf("(-sent +read):\n%s", diff)
 	}
 }

@@ -30,12 +30,15 @@ type Request struct {
 	// Tag is a random number drawn when the change was made and kept through
 	// every resend. It tells a resend from a clone [CLI-5].
 	Tag uint32
+	// Terms of a report say whether it asks for the remaining uses. A check-in has its terms in CheckIn.
+	Terms Terms
 	// Item is the ordinal of the item that a report or release is about.
 	Item uint32
 	// Lines are what a report counts.
 	Lines []Line
 	// Position is a position in the server's ledger, from the last grant. The first report on a
 	// connection shows it, for check-ins may be rare [HA-10]. A check-in has its position in CheckIn.
+	// Of a Wait, it is the place in the queue.
 	Position []byte
 	// CheckIn is set for a check-in and a probe only.
 	CheckIn *CheckIn
@@ -54,32 +57,40 @@ type Line struct {
 
 // CheckIn is what a device asks for [CLI-1].
 type CheckIn struct {
-	Product    []byte
-	Version    uint32 // major version
-	Edition    []byte
-	Deployment []byte
-	Modules    [][]byte // names, at most MaxModules
-	ChargeWay  uint8    // 0: any
-	Validation []byte   // domain, application id or process name [PRJ-5]
-	Instances  uint32   // for concurrent-instance, else 0
-	BootClock  uint64   // milliseconds since the device started
-	KnownCert  uint64   // first 8 bytes of the SHA-256 of the proof that the device holds, 0: none
-	Challenge  uint64   // the one of a NoStream that this check-in was answered with before, else 0
-	DeviceKey  uint64   // proves a new stream to be of the device [CLI-10], 0: none
-	Position   []byte   // of the server's ledger, as the last grant came with it [LEDG-3]
-	Terms      Terms    // of licenses, that the application holds to by itself
-	Machine    uint64   // mark of the application's machine, 0: it does not tell [CLI-13]
-	Label      []byte   // what people call the device, see [LabelMark]; nil: as before, empty: none any more
-	Origin     []byte   // host of the page that asks, as its browser tells; not in the message, nil: no page [WEB-2]
-	Partial    bool     // of a probe only: an empty product, version, edition, deployment or validation value fits any
+	Product     []byte
+	Version     uint32 // major version
+	Edition     []byte
+	Deployment  []byte
+	Modules     [][]byte // names, at most MaxModules
+	ChargeWay   uint8    // 0: any
+	Validation  []byte   // domain, application id or process name [PRJ-5]
+	Instances   uint32   // for concurrent-instance, else 0
+	BootClock   uint64   // milliseconds since the device started
+	KnownCert   uint64   // first 8 bytes of the SHA-256 of the proof that the device holds, 0: none
+	Challenge   uint64   // the one of a NoStream that this check-in was answered with before, else 0
+	DeviceKey   uint64   // proves a new stream to be of the device [CLI-10], 0: none
+	Position    []byte   // of the server's ledger, as the last grant came with it [LEDG-3]
+	Terms       Terms    // of licenses, that the application holds to by itself
+	Machine     uint64   // mark of the application's machine, 0: it does not tell [CLI-13]
+	Label       []byte   // what people call the device, see [LabelMark]; nil: as before, empty: none any more
+	Released    uint32   // day of the application's release, since 1970; 0: not stated [OWN-1]
+	BorrowUntil uint64   // unix seconds; 0: the seat is not to be borrowed [BORROW-1]
+	Wait        uint32   // seconds that the application will still wait for a seat [WAIT-1]
+	Place       []byte   // in the queue, as the server last gave it
+	Origin      []byte   // host of the page that asks, as its browser tells; not in the message, nil: no page [WEB-2]
+	Partial     bool     // of a probe only: an empty product, version, edition, deployment or validation value fits any
 }
 
 // Terms are terms of licenses that a server can't enforce alone. An application says which
 // of them it knows.
 type Terms uint32
 
-// TermCredit says that the application uses no more than was set aside for it [SCAN-4].
-const TermCredit Terms = 1 << 0
+// The terms, frozen.
+const (
+	TermCredit    Terms = 1 << iota // the application uses no more than was set aside for it [SCAN-4]
+	TermExtended                    // it reads the second version of an item's terms
+	TermRemaining                   // it wants to know the remaining uses [VAL-1]
+)
 
 // Domain is that of the page that asks: what it says of itself counts only where its browser
 // tells nothing [WEB-2].
@@ -154,6 +165,9 @@ func (d *Decoder) Request(b []byte, r *Request) (rest []byte, err error) {
 		if fields > 9 {
 			known, r.Position = 10, c.blob(MaxString, "ledger position")
 		}
+		if fields > 10 {
+			known, r.Terms = 11, Terms(c.uint32("terms"))
+		}
 	case KindCheckIn:
 		c.change(r)
 		known = d.checkIn(&c, r, fields)
@@ -163,8 +177,11 @@ func (d *Decoder) Request(b []byte, r *Request) (rest []byte, err error) {
 		r.Item = c.uint32("item")
 	case KindPing:
 	case KindProbe:
-		known = 12
-		d.probe(&c, r)
+		known = d.probe(&c, r, fields)
+	case KindWait:
+		known = 4
+		c.uuid(r)
+		r.Position = c.blob(MaxString, "place")
 	default:
 		c.fail("type")
 	}
@@ -178,13 +195,17 @@ func (d *Decoder) Request(b []byte, r *Request) (rest []byte, err error) {
 	return b[c.at:], nil
 }
 
-// change reads the five fields that every change begins with.
-func (c *cursor) change(r *Request) {
+func (c *cursor) uuid(r *Request) {
 	if id := c.blob(16, "client uuid"); len(id) == 16 {
 		r.UUID = UUID(id)
 	} else {
 		c.fail("client uuid")
 	}
+}
+
+// change reads the five fields that every change begins with.
+func (c *cursor) change(r *Request) {
+	c.uuid(r)
 	r.Stream = c.uint32("stream")
 	r.Token = c.uint("token")
 	r.Seq = c.uint32("sequence")
@@ -237,14 +258,17 @@ func (d *Decoder) use(c *cursor, in *CheckIn) {
 	in.Instances = c.uint32("instances")
 }
 
-func (d *Decoder) probe(c *cursor, r *Request) {
-	if copy(r.UUID[:], c.blob(16, "client uuid")) != 16 {
-		c.fail("client uuid")
-	}
+// probe returns how many of a message's fields it knows.
+func (d *Decoder) probe(c *cursor, r *Request, fields int) (known int) {
+	c.uuid(r)
 	in := CheckIn{Partial: c.uint("partial") != 0}
 	d.use(c, &in)
+	if known = 12; fields > 12 {
+		known, in.Released = 13, c.uint32("released")
+	}
 	d.checkIns = append(d.checkIns, in)
 	r.CheckIn = &d.checkIns[len(d.checkIns)-1]
+	return known
 }
 
 // checkIn returns how many of a message's fields it knows.
@@ -271,6 +295,18 @@ func (d *Decoder) checkIn(c *cursor, r *Request, fields int) (known int) {
 	if fields > 23 {
 		known, in.Machine = 24, c.uint("machine")
 	}
+	if fields > 24 {
+		known, in.Released = 25, c.uint32("released")
+	}
+	if fields > 25 {
+		known, in.BorrowUntil = 26, c.uint("borrow until")
+	}
+	if fields > 26 {
+		known, in.Wait = 27, c.uint32("wait")
+	}
+	if fields > 27 {
+		known, in.Place = 28, c.blob(MaxString, "place")
+	}
 	d.checkIns = append(d.checkIns, in)
 	r.CheckIn = &d.checkIns[len(d.checkIns)-1]
 	return known
@@ -281,39 +317,41 @@ func (d *Decoder) checkIn(c *cursor, r *Request, fields int) (known int) {
 func AppendRequest(dst []byte, r *Request) []byte {
 	switch r.Kind {
 	case KindReport, KindReportReceipt:
-		fields := 9
-		if len(r.Position) > 0 {
-			fields = 10
-		}
-		dst = appendChange(appendArray(dst, fields), r)
-		dst = appendUint(dst, uint64(r.Item))
-		dst = appendArray(dst, len(r.Lines))
-		for _, l := range r.Lines {
-			dst = appendUint(append(dst, 0x93), uint64(l.Slot))
-			dst = appendUint(dst, uint64(l.Module))
-			dst = appendUint(dst, uint64(l.Count))
-		}
-		if fields > 9 {
-			dst = appendBin(dst, r.Position)
-		}
+		return appendReport(dst, r)
 	case KindCheckIn:
-		dst = appendCheckIn(appendChange(appendArray(dst, 24), r), r.CheckIn)
-		dst = appendBin(dst, make([]byte, r.Padding))
-		dst = appendUint(dst, r.CheckIn.DeviceKey)
-		dst = appendBin(dst, r.CheckIn.Position)
-		if r.CheckIn.Label == nil {
-			dst = append(dst, 0xc0) // nil: nothing new
-		} else {
-			dst = appendString(dst, r.CheckIn.Label)
-		}
-		return appendUint(appendUint(dst, uint64(r.CheckIn.Terms)), r.CheckIn.Machine)
+		return appendCheckIn(dst, r)
 	case KindRelease:
-		dst = appendChange(appendArray(dst, 8), r)
-		dst = appendUint(dst, uint64(r.Item))
+		return appendUint(appendChange(appendArray(dst, 8), r), uint64(r.Item))
 	case KindProbe:
-		dst = appendProbe(appendArray(dst, 12), r)
-	default:
-		dst = appendUint(append(dst, 0x92, r.Kind), uint64(r.ID))
+		return appendProbe(dst, r)
+	case KindWait:
+		dst = appendUint(append(appendArray(dst, 4), r.Kind), uint64(r.ID))
+		return appendBin(appendBin(dst, r.UUID[:]), r.Position)
+	}
+	return appendUint(append(dst, 0x92, r.Kind), uint64(r.ID))
+}
+
+func appendReport(dst []byte, r *Request) []byte {
+	fields := 9
+	switch {
+	case r.Terms != 0:
+		fields = 11
+	case len(r.Position) > 0:
+		fields = 10
+	}
+	dst = appendChange(appendArray(dst, fields), r)
+	dst = appendUint(dst, uint64(r.Item))
+	dst = appendArray(dst, len(r.Lines))
+	for _, l := range r.Lines {
+		dst = appendUint(append(dst, 0x93), uint64(l.Slot))
+		dst = appendUint(dst, uint64(l.Module))
+		dst = appendUint(dst, uint64(l.Count))
+	}
+	if fields > 9 {
+		dst = appendBin(dst, r.Position)
+	}
+	if fields > 10 {
+		dst = appendUint(dst, uint64(r.Terms))
 	}
 	return dst
 }
@@ -332,8 +370,15 @@ func appendProbe(dst []byte, r *Request) []byte {
 	if r.CheckIn.Partial {
 		partial = 1
 	}
-	dst = appendBin(appendUint(append(dst, r.Kind), uint64(r.ID)), r.UUID[:])
-	return appendUse(appendUint(dst, partial), r.CheckIn)
+	fields := 12
+	if r.CheckIn.Released != 0 {
+		fields++
+	}
+	dst = appendBin(appendUint(append(appendArray(dst, fields), r.Kind), uint64(r.ID)), r.UUID[:])
+	if dst = appendUse(appendUint(dst, partial), r.CheckIn); fields > 12 {
+		dst = appendUint(dst, uint64(r.CheckIn.Released))
+	}
+	return dst
 }
 
 func appendUse(dst []byte, in *CheckIn) []byte {
@@ -350,10 +395,25 @@ func appendUse(dst []byte, in *CheckIn) []byte {
 	return appendUint(dst, uint64(in.Instances))
 }
 
-func appendCheckIn(dst []byte, in *CheckIn) []byte {
-	dst = appendUint(appendUse(dst, in), in.BootClock)
-	dst = appendUint(dst, in.KnownCert)
-	return appendUint(dst, in.Challenge)
+func appendCheckIn(dst []byte, r *Request) []byte {
+	in, fields := r.CheckIn, 24
+	if in.Released != 0 || in.BorrowUntil != 0 || in.Wait != 0 || len(in.Place) > 0 {
+		fields = 28
+	}
+	dst = appendUse(appendChange(appendArray(dst, fields), r), in)
+	dst = appendUint(appendUint(appendUint(dst, in.BootClock), in.KnownCert), in.Challenge)
+	dst = appendBin(dst, make([]byte, r.Padding))
+	dst = appendBin(appendUint(dst, in.DeviceKey), in.Position)
+	if in.Label == nil { // nothing new
+		dst = append(dst, msgpackNil)
+	} else {
+		dst = appendString(dst, in.Label)
+	}
+	if dst = appendUint(appendUint(dst, uint64(in.Terms)), in.Machine); fields == 24 {
+		return dst
+	}
+	dst = appendUint(appendUint(dst, uint64(in.Released)), in.BorrowUntil)
+	return appendBin(appendUint(dst, uint64(in.Wait)), in.Place)
 }
 
 // usualMax is the length of the longest usual report, and of what uint32At looks at behind it.
@@ -393,7 +453,7 @@ func (d *Decoder) usualReport(b []byte, r *Request) (n int) {
 	d.lines = append(d.lines, Line{slot, uint16(module), count})
 	r.Kind, r.ID, r.Stream, r.Token, r.Seq, r.Tag = KindReport, id, stream, token, seq, tag
 	r.Item, r.Lines = item, d.lines[len(d.lines)-1:len(d.lines):len(d.lines)]
-	r.Position, r.CheckIn, r.Padding = nil, nil, 0
+	r.Terms, r.Position, r.CheckIn, r.Padding = 0, nil, nil, 0
 	return at
 }
 

@@ -91,6 +91,12 @@ var newer = []any{nil, true, -5, int64(-1) << 40, 1.5, float32(2), "text", strin
 // What a newer device appends is passed over.
 func TestRequestTrailingFieldsIgnored(t *testing.T) {
 	for _, e := range exampleRequests() {
+		switch e.message.Kind {
+		case KindCheckIn: // each gets its last known field
+			e.message.CheckIn.Wait = 1
+		case KindReport:
+			e.message.Terms = TermRemaining
+		}
 		fields := append(values(t, AppendRequest(nil, &e.message)), newer...)
 		if diff := cmp.Diff(e.message, decodeRequest(t, encode(t, fields)), sameText); diff != "" {
 			t.Errorf("%s (-sent +read):\n%s", e.name, diff)

@@ -84,7 +84,11 @@ func requestVector(r *Request) object {
 	if r.Kind == KindPing {
 		return fields
 	}
-	if fields["client_uuid"] = octets(r.UUID[:]); r.Kind == KindProbe {
+	if fields["client_uuid"] = octets(r.UUID[:]); r.Kind == KindWait {
+		fields["place"] = octets(r.Position)
+		return fields
+	}
+	if r.Kind == KindProbe {
 		fields["partial"] = r.CheckIn.Partial
 		addUse(fields, r.CheckIn)
 		return fields
@@ -98,6 +102,9 @@ func requestVector(r *Request) object {
 			lines = append(lines, object{"slot": l.Slot, "module": l.Module, "count": l.Count})
 		}
 		fields["item"], fields["lines"] = r.Item, lines
+		if r.Terms != 0 {
+			fields["terms"] = r.Terms
+		}
 	case KindRelease:
 		fields["item"] = r.Item
 	case KindCheckIn:
@@ -110,6 +117,9 @@ func requestVector(r *Request) object {
 			fields["label"] = string(in.Label)
 		}
 		fields["terms"], fields["machine"] = in.Terms, octets64(in.Machine)
+		if in.BorrowUntil != 0 || in.Wait != 0 {
+			fields["borrow_until"], fields["wait"], fields["place"] = in.BorrowUntil, in.Wait, octets(in.Place)
+		}
 	}
 	return fields
 }
@@ -122,6 +132,9 @@ func addUse(fields object, in *CheckIn) {
 	fields["product"], fields["version"], fields["edition"] = string(in.Product), in.Version, string(in.Edition)
 	fields["deployment"], fields["modules"], fields["charge_way"] = string(in.Deployment), modules, in.ChargeWay
 	fields["validation_value"], fields["instances"] = string(in.Validation), in.Instances
+	if in.Released != 0 {
+		fields["released"] = in.Released
+	}
 }
 
 func TestAnswerVectors(t *testing.T) { goldenVectors(t, "answers", answerVectors(exampleAnswers())) }
@@ -184,6 +197,12 @@ func answerVector(a *Answer) object {
 	fields := object{"type": a.Kind, "request_id": a.ID}
 	if a.Limited {
 		fields["credit"] = a.Credit
+	}
+	if a.HasRemaining {
+		fields["remaining"] = a.Remaining
+	}
+	if a.Kind == KindWaiting || len(a.Place) > 0 {
+		fields["queue_position"], fields["ask_again"], fields["place"] = a.QueuePosition, a.RetryAfter, octets(a.Place)
 	}
 	if a.Flags != 0 {
 		fields["flags"] = a.Flags

@@ -46,6 +46,10 @@ var itemFlags = []fieldFlag{
 	{"machine", "Machine", "bound or any: whether a grant holds only on the machine that it was given to (default: any)"},
 	{"overuse-budget", "OveruseBudget", "slots above the quota (default: 1000 times the quota)"},
 	{"active-time", "ActiveTime", "lease, for charge way server (default: 15m)"},
+	{"values", "Values", "your own terms, which the application reads, such as MaxCores=16,Region=EU"},
+	{"updates-until", "UpdatesUntil", "last day of updates: later releases of the application are refused (default: all run)"},
+	{"borrow", "Borrow", "for how many days a seat of a server or concurrent item can be borrowed, such as 14d (default: none)"},
+	{"every", "Every", "month or year: how often the quota of scans or pages starts again (default: never)"},
 }
 
 func addFieldFlags(c *cobra.Command, flags []fieldFlag) {

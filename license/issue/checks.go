@@ -53,7 +53,7 @@ func Spelled(terms []license.Field) []license.Field {
 	terms = slices.Clone(terms)
 	for i, f := range terms {
 		switch f.Name {
-		case "Start", "Expiry":
+		case "Start", "Expiry", "UpdatesUntil":
 			terms[i].Value = SpelledTime(f.Value)
 		case "Quota", "Tolerance", "FreeCap", "OveruseBudget", "SlotCeiling", "Credit":
 			if n, err := input.Whole(f.Value); err == nil {

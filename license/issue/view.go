@@ -56,6 +56,10 @@ type ItemView struct {
 	Credit            uint32            `json:"credit,omitempty"`
 	MachineBound      bool              `json:"machine_bound,omitempty"`
 	ActiveTimeSeconds int64             `json:"active_time_seconds,omitempty"`
+	Values            map[string]string `json:"values,omitempty"`
+	UpdatesUntil      string            `json:"updates_until,omitempty"` // the last day
+	BorrowSeconds     int64             `json:"borrow_seconds,omitempty"`
+	Every             string            `json:"every,omitempty"`
 	Revoked           bool              `json:"revoked"`
 }
 
@@ -84,6 +88,10 @@ func viewOfItem(it license.Item) ItemView {
 		OfflineForSeconds: it.OfflineLimit(), FromFirstUse: it.FromFirstUse, DependsOn: it.DependsOn,
 		Networks: it.Networks, Domains: it.Domains, ExtraSuffixes: it.ExtraSuffixes,
 		ActiveTimeSeconds: it.ActiveTime, Revoked: it.Revoked, Credit: it.Credit, MachineBound: it.MachineBound,
+		Values: it.Values.Map(), BorrowSeconds: it.Borrow, Every: it.Every.String(),
+	}
+	if it.UpdatesUntil != 0 {
+		v.UpdatesUntil = license.DayBefore(it.UpdatesUntil)
 	}
 	if it.ChargeWay.Period() > 0 {
 		v.FreeCapSeats = it.FreeCapSeats()
@@ -147,6 +155,9 @@ func writeItem(line func(name, format string, args ...any), it license.Item) {
 	optional("Deployment", it.Deployment)
 	optional("Modules", join(it.Modules))
 	line("  Quota", "%d, %s; served up to %d", it.Quota, it.ChargeWay, it.Limit())
+	if it.Every != 0 {
+		line("  Period", "the quota starts again every %s", it.Every)
+	}
 	line("  First day", "%s", license.FirstDay(it.Start))
 	if last := license.LastDay(it.Expiry); last == "never" {
 		line("  Last day", "never")
@@ -159,6 +170,13 @@ func writeItem(line func(name, format string, args ...any), it license.Item) {
 	if it.MachineBound {
 		line("  Machine", "grants hold on the machine that they were given to")
 	}
+	if it.UpdatesUntil != 0 {
+		line("  Updates", "releases up to %s", license.DayBefore(it.UpdatesUntil))
+	}
+	if it.Borrow != 0 {
+		line("  Borrow", "a seat for up to %s", license.FormatDuration(it.Borrow))
+	}
+	optional("Values", join(it.Values))
 	optional("Depends on", it.DependsOn)
 	optional("Networks", join(it.Networks))
 	optional("Domains", join(it.Domains))

@@ -22,11 +22,15 @@ export const TEXTS: Record<number, [what: string, remedy: string]> = {
   122: ["the project belongs to another organization", "copy the license key again, whole"],
   123: ["neither project nor organization was given", "copy the license key again, whole"],
   124: ["the license needs another one that is missing", "have the operator import the item it depends on"],
+  125: ["this release of the application is newer than the license's updates", "use an earlier release, or ask the vendor to extend the updates"],
+  126: ["the license does not allow borrowing a seat", "stay in reach of the license server, or ask the vendor for a license that allows it"],
+  127: ["the license does not allow borrowing a seat for so long", "choose an earlier day"],
   130: ["more was asked for than the quota", "ask for fewer instances, or raise the quota with the vendor"],
   151: ["this device was copied: another one presents the same identity", "reset one copy's client state, then have the operator clear the device"],
   160: ["the operator freed this device's seat", "check in again"],
   161: ["this device is blocked", "ask the operator of the license server"],
   162: ["the project is disabled", "ask the operator of the license server"],
+  163: ["the operator does not allow borrowing seats in this project", "ask the operator of the license server"],
 };
 
 export const UNKNOWN: [what: string, remedy: string] = ["the server refused", "ask the operator of the license server"];

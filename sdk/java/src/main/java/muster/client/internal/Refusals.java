@@ -47,6 +47,12 @@ final class Refusals {
         "copy the license key again, whole"};
       case 124: return new String[] {"the license needs another one that is missing",
         "have the operator import the item it depends on"};
+      case 125: return new String[] {"this release of the application is newer than the license's updates",
+        "use an earlier release, or ask the vendor to extend the updates"};
+      case 126: return new String[] {"the license does not allow borrowing a seat",
+        "stay in reach of the license server, or ask the vendor for a license that allows it"};
+      case 127: return new String[] {"the license does not allow borrowing a seat for so long",
+        "choose an earlier day"};
       case 130: return new String[] {"more was asked for than the quota",
         "ask for fewer instances, or raise the quota with the vendor"};
       case 151: return new String[] {"this device was copied: another one presents the same identity",
@@ -56,6 +62,8 @@ final class Refusals {
       case 161: return new String[] {"this device is blocked",
         "ask the operator of the license server"};
       case 162: return new String[] {"the project is disabled",
+        "ask the operator of the license server"};
+      case 163: return new String[] {"the operator does not allow borrowing seats in this project",
         "ask the operator of the license server"};
       default: return new String[] {"the server refused", "ask the operator of the license server"};
     }
