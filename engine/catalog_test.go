@@ -26,7 +26,7 @@ func plain(c *catalog.Catalog) (lines []string) {
 		found, _ := c.ItemByName(i.Name())
 		line("item %d %s, found %v, of license %d, removed %v, terms %s, modules %v", i.Ordinal, i.Name(), found == i, i.License.Ordinal, i.Removed, terms(i), i.GrantModules)
 		if !i.Removed {
-			line("item %d proof %x, span %d", i.Ordinal, i.ProofID, i.Span)
+			line("item %d proof %x, span %d", i.Ordinal, i.ProofFor(0).ID, i.Span)
 		}
 		reserved := slices.SortedFunc(slices.Values(c.Reserves(i)), func(a, b catalog.Reserve) int { return int(a.Project) - int(b.Project) })
 		line("item %d serves %v, reserved %v", i.Ordinal, c.ItemProjects(i), reserved)

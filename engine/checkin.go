@@ -28,7 +28,7 @@ func (c *Core) checkIn(d *Decision) {
 	seats := c.clientSeats(&d.Request.UUID)
 	m := c.find(p, d, &seats, stream)
 	if m.code != protocol.OK {
-		c.refuseCheckIn(d, m.code, m.item, stream)
+		c.refuseOrQueue(d, m, stream)
 		return
 	}
 	if m.item.MachineBound {
@@ -38,7 +38,28 @@ func (c *Core) checkIn(d *Decision) {
 			return
 		}
 	}
+	m.loan = c.borrowing(d, m.item)
 	c.authorize(d, p, m, stream)
+}
+
+// refuseOrQueue refuses a check-in for which no item has room. One that will wait for a seat gets a place in the queue, and
+// counts as a denial only the first time [WAIT-1].
+func (c *Core) refuseOrQueue(d *Decision, m match, stream uint32) {
+	var w *waiter
+	known := false
+	if in := d.Request.CheckIn; in.Wait > 0 && in.BorrowUntil == 0 && len(m.full) > 0 && c.Agreed() == license.Today {
+		if w, known = c.enqueue(d, m.full); w != nil {
+			m.code, m.item = protocol.LimitExceeded, m.full[0]
+		}
+	}
+	if known {
+		c.answerCheckIn(d, m.code, m.item, stream)
+	} else {
+		c.refuseCheckIn(d, m.code, m.item, stream)
+	}
+	if w != nil {
+		c.tellPlace(d.Reply.Detail, w)
+	}
 }
 
 // probe answers how the first check-in of a stream would be decided. It has no effect, and is
@@ -55,7 +76,7 @@ func (c *Core) probe(d *Decision) {
 		a.ItemName = []byte(m.item.Name())
 	}
 	if m.code == protocol.OK {
-		a.Certificate = m.item.Proof
+		a.Certificate = m.item.ProofFor(0).Bytes
 	}
 }
 
@@ -82,15 +103,21 @@ func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.C
 	return protocol.OK
 }
 
-// refuseCheckIn takes the number of a sequenced check-in and refuses it. A
-// device without a stream gets none: a refused device costs no row.
+// refuseCheckIn refuses a check-in, and records the denial [STAT-4].
 func (c *Core) refuseCheckIn(d *Decision, code protocol.Code, item *catalog.Item, stream uint32) {
+	c.answerCheckIn(d, code, item, stream)
+	c.Deny(d.Project, code, d.Reply.Detail.Item, d.Request.UUID)
+}
+
+// answerCheckIn takes the number of a sequenced check-in and answers it with a code. A
+// device without a stream gets none: a refused device costs no row.
+func (c *Core) answerCheckIn(d *Decision, code protocol.Code, item *catalog.Item, stream uint32) {
 	if stream != 0 && d.Request.Seq != 0 {
 		c.step(d, stream-1)
 	} else {
 		*c.refusedAsk(&d.Request.UUID) = refusal{c.index, uint64(d.Request.Tag) + 1}
 	}
-	c.refuse(d, code, item, stream)
+	c.answerRefused(d, code, item, stream)
 	if stream == 0 {
 		c.keepRefusedLabel(d)
 	}
@@ -124,12 +151,19 @@ func (c *Core) authorize(d *Decision, p *catalog.Project, m match, stream uint32
 		cl, _ := c.client(&d.Request.UUID)
 		c.takeLabel(cl.primary, p, label)
 	}
+	st := c.seatDevice(d, p, m, n, proven)
+	c.grantCredit(d, p, m.item, n, st.activeUntil)
+	c.grant(d, p, m.item, n, st)
+}
+
+// seatDevice gives a client its seat, and counts the authorization for the stream in a row.
+func (c *Core) seatDevice(d *Decision, p *catalog.Project, m match, row uint32, proven bool) seat {
 	if m.item.MachineBound {
 		c.noteMachine(d, proven)
 	}
+	c.dequeue(d, m)
 	st, new := c.takeSeat(d, p, m, proven)
-	c.grantCredit(d, p, m.item, n, st.activeUntil)
-	e := authorizedEffect{row: n, project: p.Ordinal, item: m.item.Ordinal, instances: st.instances(), scope: new}
+	e := authorizedEffect{row: row, project: p.Ordinal, item: m.item.Ordinal, instances: st.instances(), scope: new}
 	e.find(c)
 	e.record = c.records.nextRecord(AuthorizationRecords, p.Ordinal)
 	c.body = e.append(c.body)
@@ -137,7 +171,7 @@ func (c *Core) authorize(d *Decision, p *catalog.Project, m match, stream uint32
 	c.shares.touch(c.shares.items[m.item.Ordinal])
 	c.tally.add(p.Ordinal, protocol.OK)
 	c.raisePeaks(m.item, uint32(st.project))
-	c.grant(d, p, m.item, n, st)
+	return st
 }
 
 // prove says whether a stream is known to belong to its client's device. That holds for the first
@@ -168,14 +202,20 @@ func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (
 		st = *before
 	}
 	st.flags &^= seatReleased | seatFreed | seatBeside | seatLeaving
+	lent := c.loanOf(&d.Request.UUID, m.item.Ordinal)
+	heldAt, held := seats.held(m.item.Ordinal)
 	if m.item.ChargeWay == license.ConcurrentInstance {
 		st.flags &^= seatSingle
-		st.detail = uint16(max(1, d.Request.CheckIn.Instances))
+		if st.detail = uint16(max(1, d.Request.CheckIn.Instances)); lent != (loan{}) { // its grant may still be in use
+			st.detail = max(st.detail, held.detail)
+		}
 		c.shareInstances(&seats, at, &st)
 	}
-	until := c.activeUntil(m.item)
-	if heldAt, held := seats.held(m.item.Ordinal); m.holds {
-		until = max(until, c.keptUntil(m.item, held))
+	until := cmp.Or(m.loan.until(), c.activeUntil(m.item))
+	if m.holds {
+		if until = max(until, c.keptUntil(m.item, held), lent.licensed); m.loan.borrowed != 0 && lent.licensed == 0 {
+			m.loan.borrowed = until
+		}
 		if held != before {
 			st.activeUntil, st.flags = until, st.flags|seatBeside
 			c.setSeat(at, st)
@@ -192,7 +232,9 @@ func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (
 	if m.item.ChargeWay.Period() > 0 {
 		st.noteGrant(c.grantUntil(m.item, &st))
 	}
-	c.setSeat(at, st)
+	if c.setSeat(at, st); m.loan != (loan{}) {
+		c.lend(at, m.loan)
+	}
 	return st, new
 }
 
@@ -232,6 +274,9 @@ func (c *Core) grant(d *Decision, p *catalog.Project, item *catalog.Item, row ui
 	if item.MachineBound {
 		g.Machine = d.Request.CheckIn.Machine
 	}
+	if l := c.loanOf(&d.Request.UUID, item.Ordinal); l != (loan{}) {
+		l.fitGrant(&g, c.activeUntil(item))
+	}
 	if c.now >= item.Expiry {
 		g.Flags |= license.GrantInGrace
 	}
@@ -251,6 +296,9 @@ func (c *Core) grant(d *Decision, p *catalog.Project, item *catalog.Item, row ui
 	if limited {
 		a.Limited, a.Credit = true, credit.uses
 	}
+	if d.Request.CheckIn.Terms&protocol.TermRemaining != 0 && item.ChargeWay.Metered() {
+		a.HasRemaining, a.Remaining = true, c.remaining(item, p)+uint64(c.creditLeft(row+1, item))
+	}
 	if device.flags&flagUnproven == 0 {
 		a.DeviceKey = c.deviceKey(&device.uuid)
 		if p.DeviceLabels {
@@ -258,10 +306,10 @@ func (c *Core) grant(d *Decision, p *catalog.Project, item *catalog.Item, row ui
 			a.LabelMark = c.ownMark(cl.primary)
 		}
 	}
-	if d.Request.CheckIn.KnownCert != item.ProofID {
-		a.Certificate = item.Proof
+	if proof := item.ProofFor(d.Request.CheckIn.Terms); d.Request.CheckIn.KnownCert != proof.ID {
+		a.Certificate = proof.Bytes
 	}
-	c.grants.add(d, &g)
+	c.grants.add(signedAnswer{&a.Grant, d.Memory}, &g)
 }
 
 // regrant answers a check-in that was decided before: it repeats the answer without effect, or says
@@ -284,9 +332,9 @@ func (c *Core) repeatAnswer(d *Decision, n uint32) bool {
 	}
 	var now, late, last *catalog.Item // as in find
 	for _, item := range p.Items {
-		at, code := p.Permits(item, d.Request.CheckIn, d.Client, c.now)
+		_, code := p.Permits(item, d.Request.CheckIn, d.Client, c.now)
 		_, st := seats.held(item.Ordinal)
-		if st == nil || at != catalog.StageDependency || code != protocol.OK || uint64(st.instances()) > item.Quota {
+		if st == nil || code != protocol.OK || uint64(st.instances()) > item.Quota {
 			continue
 		}
 		room, _ := c.room(p, item, 1, st)
@@ -305,6 +353,9 @@ func (c *Core) repeatAnswer(d *Decision, n uint32) bool {
 		return false
 	}
 	if _, credit := c.creditOf(n, held.Ordinal); held.Credit > 0 && credit == nil && c.reads(effCredit) { // the term Credit is newer than the grant
+		return false
+	}
+	if c.loanOf(&d.Request.UUID, held.Ordinal).borrowed < c.borrowing(d, held).borrowed { // the loan was refused
 		return false
 	}
 	if held.MachineBound && held.TakesSeats() && c.elsewhere(d, &seats) {

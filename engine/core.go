@@ -43,6 +43,7 @@ type Core struct {
 	grants        grantBatch    // grants.go: the grants of the current batch
 	tokens        tokenKey      // streams.go
 	refusedLabels refusedLabels // labels.go
+	queues        queues        // queue.go: who waits for a seat
 	tally         tallies       // statistics.go
 	cluster       clusterState  // cluster.go: the epoch, and the release that all nodes run
 
@@ -58,6 +59,9 @@ type Core struct {
 	hour      uint32            // whose peaks are begun
 	waiting   []place           // see releaseWaiting
 	starts    []serverStart     // see starts.go
+	periodsOf periodsMark       // see period.go
+	loanSlot  uint32            // for which loansDue was made
+	loansDue  []place           // see passLoans
 
 	// For check-ins that ask for a stream.
 	reuseAt     uint32 // row that was last given to a new device
@@ -67,6 +71,7 @@ type Core struct {
 	// Caches and buffers, which keep requests free of allocations.
 	recent      client // found last: a check-in asks for its client several times
 	renewal     renewal
+	full        []*catalog.Item // of the check-in being decided, see match
 	replayLines []protocol.Line
 	cells       []lineCells // of the report being decided or replayed
 	above       []dayCount  // what the ceiling took out of that report
@@ -108,6 +113,7 @@ func (c *Core) Replay(index uint64, time int64, body []byte) error {
 	c.begin(index, time)
 	if c.derived {
 		c.shares.pass()
+		c.followPeriods()
 	}
 	c.applyTime(time)
 	r := &reader{b: body}
@@ -151,7 +157,7 @@ func (c *Core) Follow(last uint64) error {
 }
 
 // StopLeading says that entries are replayed again from now on, and no more decided.
-func (c *Core) StopLeading() { c.making, c.body = false, nil }
+func (c *Core) StopLeading() { c.making, c.body, c.queues = false, nil, queues{} }
 
 // ErrFollows is what a method that changes a core panics with while the core follows: edits
 // and questions of operators come by the same way, and only a change can tell them apart.
@@ -194,6 +200,8 @@ func (c *Core) derive() {
 	c.indexDevices()
 	c.indexShares()
 	c.indexCredits()
+	c.turnPeriods()
+	c.queues, c.loanSlot = queues{}, 0
 }
 
 func (c *Core) indexSlots() {
@@ -245,11 +253,14 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 	c.closeMinute()
 	c.shares.pass()
 	c.turnHour()
+	c.followPeriods()
 	if len(c.waiting) > 0 && c.making {
 		c.releaseWaiting()
 	}
 	if c.making {
 		c.endCredits()
+		c.sweepQueues()
+		c.passLoans()
 	}
 }
 
@@ -269,13 +280,16 @@ func (c *Core) Close() []byte {
 // Publish shows what the last batch changed to readers. Call it once the
 // batch's entry is durable.
 func (c *Core) Publish() {
+	c.seeEdits()
 	for _, st := range c.shares.touched {
-		st.publish()
-		key := counterKey{item: st.ordinal}
-		st.usage.Uses.Store(c.counters.value(key, valueUses))
-		st.usage.Authorizations.Store(c.counters.value(key, valueAuthorizations))
-		st.usage.Reports.Store(c.counters.value(key, valueReports))
-		st.usage.Overuse.Store(c.counters.value(key, valueOveruse))
+		totals := c.counters.valuesOf(counterKey{item: st.ordinal})
+		st.publish(totals[valueUses])
+		st.usage.Authorizations.Store(totals[valueAuthorizations])
+		st.usage.Reports.Store(totals[valueReports])
+		st.usage.Overuse.Store(totals[valueOveruse])
+		if st.queued {
+			c.publishQueue(st)
+		}
 		if st.settled {
 			st.usage.Unlimited.Store(c.counters.value(creditKey(0, st.ordinal), creditUnlimited))
 		}
@@ -283,7 +297,6 @@ func (c *Core) Publish() {
 	}
 	c.shares.touched = c.shares.touched[:0]
 	c.tally.publish()
-	c.seeEdits()
 	if c.published.Load() != c.catalog {
 		c.published.Store(c.catalog)
 	}
@@ -305,6 +318,7 @@ func (c *Core) seeEdits() {
 	if now := c.Edit.Current(); now != c.catalog {
 		c.catalog = now
 		c.tally.grow(len(now.Projects))
+		c.turnPeriods()
 	}
 }
 

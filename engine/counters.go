@@ -19,6 +19,7 @@ const (
 	spanCredit   = 4 // what is set aside for devices: see credit.go
 	spanShared   = 5 // totals that are shared with another part of the cluster: see uncounted.go
 	spanFirst    = 6 // a first report after a separation: see uncounted.go
+	spanQueue    = 7 // waiting for an item's seats: see queue.go
 	spanSeries   = 256
 )
 
@@ -245,6 +246,12 @@ const (
 	NewDevices                    // client UUIDs authorized for the first time, likewise
 	Concurrency                   // devices or instances in a slot; in an hour or a day the most at a time
 	Denials                       // refused check-ins and reports, by project and code
+	Waits                         // devices that began to wait for a seat, by item and day
+	WaitsGivenUp                  // those that stopped without one, likewise
+	WaitSeconds                   // that those waited who stopped on the day, with a seat or without, likewise
+	QueuePeak                     // the most that waited at a time, likewise
+	notReported                   // uses of grants that ended on a day, by project and item, if it has periods [PER-1]
+	withdrawn                     // uses of a day that the operator rejected, likewise
 	Measures
 )
 
@@ -273,6 +280,9 @@ func (g Grain) At(second int64) uint32 { return uint32(second / g.Seconds()) }
 func (k *counterKey) grain() (g Grain, ok bool) {
 	return Grain(k.span % 16), k.span >= spanSeries
 }
+
+// measure is that of a series' key.
+func (k *counterKey) measure() Measure { return Measure((k.span - spanSeries) >> 4) }
 
 // over says that the time of a series' row has passed: no report can name it.
 func (k *counterKey) over(now int64) bool {

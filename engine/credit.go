@@ -42,6 +42,9 @@ func (r *creditRow) charges() (setAside, notReported uint64) {
 	return uint64(r.uses), 0
 }
 
+// lastDay is that of the credit's grant.
+func (r *creditRow) lastDay() uint32 { return (r.until - 1) / 86400 }
+
 // creditOf finds what is set aside of an item for a stream; nil if nothing ever was.
 func (c *Core) creditOf(stream, item uint32) (row uint32, r *creditRow) {
 	for next := c.creditIndex.first[stream]; next != 0; next = c.creditIndex.next[next-1] {
@@ -70,6 +73,8 @@ func (c *Core) setCredit(row uint32, to creditRow) {
 	}
 	aside, late := before.charges()
 	e.setAside, e.notReported = to.charges()
+	c.countOnDay(e.project, e.item, notReported, before.lastDay(), -int64(late))
+	c.countOnDay(e.project, e.item, notReported, to.lastDay(), int64(e.notReported))
 	e.setAside, e.notReported = e.setAside-aside, e.notReported-late
 	c.putCredit(e)
 }
@@ -88,6 +93,7 @@ func (c *Core) forgetCredits(stream uint32) {
 	for next := c.creditIndex.first[stream]; next != 0; next = c.creditIndex.first[stream] {
 		r := c.credit(next - 1)
 		aside, _ := r.charges()
+		c.countOnDay(r.project, r.item, notReported, c.day(), int64(aside))
 		c.putCredit(creditEffect{row: next - 1, project: r.project, item: r.item, setAside: -aside, notReported: aside})
 	}
 }
@@ -95,6 +101,11 @@ func (c *Core) forgetCredits(stream uint32) {
 // quotaLeft is how much a project can still have of an item that is charged by use.
 func (c *Core) quotaLeft(item *catalog.Item, p *catalog.Project) uint64 {
 	return min(above(item.Limit(), c.used(item)+c.reserved(item, p)), above(p.CapOf(item), c.shareUsed(item, p)))
+}
+
+// remaining is the same without the tolerance: what was bought and is not used [VAL-1].
+func (c *Core) remaining(item *catalog.Item, p *catalog.Project) uint64 {
+	return min(above(item.Quota, c.used(item)+c.reserved(item, p)), c.quotaLeft(item, p))
 }
 
 // grantCredit sets uses aside for a stream that is granted an item until a second. A revision

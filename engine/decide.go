@@ -136,6 +136,8 @@ func (c *Core) decide(d *Decision) {
 		c.release(d)
 	case protocol.KindProbe:
 		c.probe(d)
+	case protocol.KindWait:
+		c.wait(d)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"muster/engine/catalog"
+	"muster/license"
 )
 
 // The operator's views and edits of single devices. They run in the decider.
@@ -46,6 +47,8 @@ type SeatView struct {
 	Instances       uint32 // concurrent-instance, else 0
 	Held            bool
 	Released, Freed bool
+	// Until when the seat is borrowed, and until when it has a device license: unix seconds, 0 if it is not.
+	Borrowed, Licensed int64
 	// Scans or pages that are set aside for the client's streams, and those whose grants are over [SCAN-4].
 	SetAside, NotReported uint64
 }
@@ -60,6 +63,7 @@ type DeviceFilter struct {
 	Held    bool   // whose place holds a seat now
 	Blocked bool
 	Clone   bool
+	Lent    bool // whose seat is borrowed or has a device license
 }
 
 // deviceScanRows is how many rows of the device table a step looks at: some
@@ -126,14 +130,16 @@ func (c *Core) fits(f *DeviceFilter, cl client) bool {
 			return false
 		}
 	}
-	if f.Item == 0 && f.Project == 0 && !f.Held {
+	if f.Item == 0 && f.Project == 0 && !f.Held && !f.Lent {
 		return true
 	}
-	seats := clientSeats{c, cl, true}
-	_, seat := seats.find(func(s *seat) bool {
-		return s.item != 0 && (f.Item == 0 || s.item == f.Item) && (f.Project == 0 || uint32(s.project) == f.Project) && (!f.Held || s.held(c.second))
+	seats, found := clientSeats{c, cl, true}, false
+	seats.each(func(at place, s *seat) bool {
+		found = s.item != 0 && (f.Item == 0 || s.item == f.Item) && (f.Project == 0 || uint32(s.project) == f.Project) &&
+			(!f.Held || s.held(c.second)) && (!f.Lent || c.loanAt(at) != loan{})
+		return !found
 	})
-	return seat != nil
+	return found
 }
 
 // called says whether a client is called what is looked for.
@@ -192,14 +198,15 @@ func (c *Core) Device(uuid [16]byte) (*DeviceView, error) {
 		return true
 	})
 	seats := c.clientSeats(&uuid)
-	seats.each(func(_ place, s *seat) bool {
+	seats.each(func(at place, s *seat) bool {
 		if s.item != 0 {
 			setAside, notReported := c.creditsOf(cl, s)
+			l := c.loanAt(at)
 			v.Seats = append(v.Seats, SeatView{
 				Item: s.item, Project: uint32(s.project), ActiveUntil: int64(s.activeUntil),
 				LastUse: int64(s.lastDay) * 86400, Instances: s.instances(), Held: s.held(c.second),
 				Released: s.flags&(seatReleased|seatLeaving) != 0, Freed: s.flags&seatFreed != 0,
-				SetAside: setAside, NotReported: notReported,
+				SetAside: setAside, NotReported: notReported, Borrowed: int64(l.borrowed), Licensed: int64(l.licensed),
 			})
 		}
 		return true
@@ -252,10 +259,13 @@ func (c *Core) FreeSeat(uuid [16]byte, item uint32) error {
 		return catalog.Refuse(catalog.ErrNotFound, "item", "no item %d", item)
 	}
 	seats := c.clientSeats(&uuid)
-	_, held := seats.held(item)
+	heldAt, held := seats.held(item)
 	switch {
 	case held == nil:
 		return catalog.Refuse(catalog.ErrConflict, "item", "device %s holds no seat on item %s now", uuidText(uuid), i.Name())
+	case c.loanAt(heldAt).licensed != 0:
+		return catalog.Refuse(catalog.ErrConflict, "item", "device %s has a device license for item %s, which can't be taken back: its seat is free after %s",
+			uuidText(uuid), i.Name(), license.LastDay(int64(c.loanAt(heldAt).licensed)))
 	case i.Removed:
 		return catalog.Refuse(catalog.ErrInvalid, "item", "item %s is no longer in its license file: its seats serve nobody", i.Name())
 	case !i.TakesSeats():
@@ -265,6 +275,7 @@ func (c *Core) FreeSeat(uuid [16]byte, item uint32) error {
 		return catalog.Refuse(catalog.ErrConflict, "item", "item %s: %d seats were freed or given back in %d days, its license allows %d; wait, or ask the vendor for a higher FreeCap", i.Name(), n, freeDays, most)
 	}
 	c.countFreed(item)
+	c.endLoan(heldAt)
 	seats.each(func(at place, st *seat) bool { // for every application of the device
 		if st.item == item {
 			freed := *st
@@ -337,6 +348,7 @@ type Holder struct {
 	FirstSeen int64 // unix seconds, the day's first
 	LastSeen  int64 // unix seconds, by any of its applications
 	LastUse   int64 // unix seconds, begin of the newest day that a report counted for the item, 0: none
+	Lent      bool  // the seat is borrowed or has a device license, so silence says nothing
 }
 
 // Holders visits the devices that hold a seat on an item, from a row of the device table
@@ -350,10 +362,11 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 			continue
 		}
 		seats := clientSeats{c, client{n, d}, true}
-		if _, held := seats.held(item); held == nil {
+		at, held := seats.held(item)
+		if held == nil {
 			continue
 		}
-		h := Holder{UUID: d.uuid}
+		h := Holder{UUID: d.uuid, Lent: c.loanAt(at) != loan{}}
 		c.streams(seats.cl, func(_ uint32, d *deviceRow) bool {
 			if first := int64(d.firstSeen) * 86400; h.FirstSeen == 0 || first < h.FirstSeen {
 				h.FirstSeen = first

@@ -53,6 +53,7 @@
 //   - seat: a client's place on one item through one project; held until it ends.
 //   - share: what is used of an item through one project [PRJ-7].
 //   - credit: uses of an item that are set aside for a stream before they happen [SCAN-4].
+//   - loan: why a seat is held without contact: it is borrowed, or has a device license.
 //   - slot: three minutes of the UTC day; hour and day have their usual meaning.
 //   - series: a measure by slot, hour or day [STAT-1]; total: since the beginning.
 //   - detail: one of the latest reports, authorizations or denials.
@@ -66,6 +67,8 @@
 //   - report.go, counters.go: a report, and where it counts
 //   - seats.go, shares.go, slots.go: who holds seats, and what counts against the quota
 //   - credit.go, pace.go, withdraw.go: uses that are set aside, above the ceiling, or rejected afterwards
+//   - queue.go, period.go: waiting for a seat, and quotas that start again
+//   - loans.go, devicelicenses.go: seats that are held without contact, and licenses for machines without a network
 //   - effect*.go: what the journal holds
 //   - ledger.go, statement.go, starts.go: the ledger, usage statements, other copies of the server's data
 //   - cluster.go, uncounted.go: epochs, upgrades node by node, counts of a part that was cut off

@@ -100,7 +100,7 @@ func (c *Core) SetBack(to int64) error {
 		return nil
 	}
 	c.MustLead()
-	ahead := c.now
+	ahead, loans := c.now, c.loansByPlace()
 	step := (c.time - to + 1e9 - 1) / 1e9
 	if before := c.ClockSteps(); step > int64((SetBackMax-before.Back)/time.Second) {
 		return catalog.Refuse(catalog.ErrConflict, "", "the clock would go back by %v; %d steps of %v together were accepted before, and %v are the most in all: set the machine's clock right, or restore a backup from before it was wrong",
@@ -117,6 +117,7 @@ func (c *Core) SetBack(to int64) error {
 	}
 	c.body = e.append(c.body)
 	e.apply(c)
+	c.keepLoans(loans)
 	c.notBefore(ahead)
 	return nil
 }

@@ -83,6 +83,16 @@ func (e *countEffect) apply(c *Core) {
 	case k.span == spanDisputed && k.project == 0 && e.value == disputedOpen:
 		c.shares.itemState(k.item).disputed += e.delta
 		c.shares.touch(c.shares.itemState(k.item))
+	case k.span == spanQueue:
+		st := c.shares.itemState(k.item)
+		st.queued = true
+		c.shares.touch(st)
+	case k.span >= spanSeries && k.project != 0:
+		if g, _ := k.grain(); g == Day && new(spent).of(k.measure()) != nil {
+			sh := c.shares.share(k.item, k.project)
+			sh.addToPeriod(k.measure(), k.bucket*counterValues+uint32(e.value), e.delta)
+			c.shares.touch(sh.of)
+		}
 	}
 }
 

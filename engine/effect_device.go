@@ -270,7 +270,7 @@ func (e *creditEffect) apply(c *Core) {
 	if c.derived {
 		c.creditIndex.change(e.row, r, &e.credit)
 		sh := c.shares.share(e.item, e.project)
-		sh.credit += e.setAside + e.notReported
+		sh.credit, sh.setAside = sh.credit+e.setAside+e.notReported, sh.setAside+e.setAside
 		sh.of.setAside, sh.of.notReported = sh.of.setAside+e.setAside, sh.of.notReported+e.notReported
 		sh.of.settled = true
 		c.shares.touch(sh.of)

@@ -27,10 +27,10 @@ func (g *grantBatch) reset() {
 	g.answers, g.leaves, g.ends = g.answers[:0], g.leaves[:0], g.ends[:0]
 }
 
-func (g *grantBatch) add(d *Decision, grant *license.Grant) {
+func (g *grantBatch) add(to signedAnswer, grant *license.Grant) {
 	start := len(g.leaves)
 	g.leaves = grant.AppendBinary(g.leaves)
-	g.sign(start, signedAnswer{&d.Reply.Detail.Grant, d.Memory})
+	g.sign(start, to)
 }
 
 func (g *grantBatch) addReceipt(d *Decision, receipt *license.Receipt) {

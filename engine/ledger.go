@@ -32,7 +32,7 @@ func (l *ledgerState) forget() {
 // noteUse notes an item of which more was counted than readers were shown before.
 func (c *Core) noteUse(st *itemState) {
 	u := st.usage
-	counted := u.Uses.Load() + u.Authorizations.Load() + u.Reports.Load() + u.Overuse.Load() + st.disputed
+	counted := u.AllUses.Load() + u.Authorizations.Load() + u.Reports.Load() + u.Overuse.Load() + st.disputed
 	if counted == st.counted && !st.settled {
 		return
 	}

@@ -26,6 +26,10 @@ const (
 	// DetailPagesMax bounds the pages of the latest reports, authorizations and
 	// denials, 256 MiB. Beyond it the oldest are used again before their 35 days.
 	DetailPagesMax = 1 << 16
+	// QueueMax bounds the waiters of one item, and QueuesMax those of all. Beyond them a check-in is refused at once.
+	QueueMax, QueuesMax = 10_000, 100_000
+	// DeviceLicensesMax bounds the device licenses that a server keeps. Those that have ended make room.
+	DeviceLicensesMax = 10_000
 	// BatchBytesMax closes a batch early, well below the largest journal entry.
 	BatchBytesMax = 4 << 20
 	// instancesMax bounds the instances of one device; a seat has 16 bits for them.

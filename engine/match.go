@@ -15,6 +15,8 @@ type match struct {
 	code  protocol.Code
 	// moving are the items whose seats come along from another machine, see isCopy.
 	moving []uint32
+	full   []*catalog.Item // that would serve but for their seats; valid until the next check-in
+	loan   loan            // with which the seat is taken
 }
 
 // found are the items that could serve a check-in: the first of each kind.
@@ -44,16 +46,15 @@ func (f *found) best() match {
 func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream uint32) match {
 	var inForce, inGrace found
 	best, furthest := match{code: protocol.NothingFits}, catalog.Stage(-1)
+	c.full = c.full[:0]
 	for _, item := range p.Items {
 		at, code := p.Permits(item, d.Request.CheckIn, d.Client, c.now)
 		if code == protocol.OK {
 			_, own := seats.held(item.Ordinal)
 			var room room
-			room, code = c.room(p, item, d.Request.CheckIn.Instances, own)
-			if credit := c.creditLeft(stream, item); credit > 0 && room != roomFree {
-				if room, code = roomFree, protocol.OK; hardlyAny(credit, item) {
-					room = roomTolerated
-				}
+			room, code = c.roomFor(d, p, item, own, stream)
+			if code == protocol.LimitExceeded && item.TakesSeats() && own == nil {
+				c.full = append(c.full, item)
 			}
 			if room != roomNone {
 				to := &inForce
@@ -70,10 +71,26 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 	}
 	for _, f := range []*found{&inForce, &inGrace} {
 		if m := f.best(); m.item != nil {
-			return m
+			best = m
+			break
 		}
 	}
+	best.full = c.full
 	return best
+}
+
+// roomFor is room for one check-in: its stream may have a credit, and waiters or loans may have the seats.
+func (c *Core) roomFor(d *Decision, p *catalog.Project, item *catalog.Item, own *seat, stream uint32) (room, protocol.Code) {
+	room, code := c.room(p, item, d.Request.CheckIn.Instances, own)
+	switch credit := c.creditLeft(stream, item); {
+	case credit > 0 && room != roomFree && hardlyAny(credit, item):
+		return roomTolerated, protocol.OK
+	case credit > 0:
+		return roomFree, protocol.OK
+	case room != roomNone && !(c.mayPass(p, item, d, own) && c.mayBorrow(item, d, own)):
+		return roomNone, protocol.LimitExceeded
+	}
+	return room, code
 }
 
 // hardlyAny says that so little of a credit is left that a device is better off with an item that has more.
@@ -197,7 +214,8 @@ func (c *Core) isCopy(d *Decision, seats *clientSeats, stream uint32) (moving []
 			return false
 		}
 		moving = append(moving, st.item)
-		return !proven || !item.ProtectsSeats() || c.counters.freedEarly(st.item) >= item.FreeCapSeats()
+		return !proven || !item.ProtectsSeats() || c.counters.freedEarly(st.item) >= item.FreeCapSeats() ||
+			c.loanOf(&d.Request.UUID, st.item).licensed != 0
 	})
 	return moving, stays != nil
 }

@@ -39,6 +39,9 @@ func (c *Core) report(d *Decision) {
 	if item != nil && item.ChargeWay.Metered() && c.mayBeUsedUp(item, project, uses) {
 		c.tellUsedUp(d, project)
 	}
+	if r.Terms&protocol.TermRemaining != 0 {
+		c.tellRemaining(d, project)
+	}
 	if r.Kind == protocol.KindReportReceipt {
 		c.receipt(d, project)
 	}
@@ -65,6 +68,20 @@ func (c *Core) tellUsedUp(d *Decision, project uint32) {
 	}
 }
 
+// tellRemaining adds the remaining uses to an accepted report [VAL-1].
+func (c *Core) tellRemaining(d *Decision, project uint32) {
+	item, p := c.catalog.ItemAt(d.Request.Item), c.catalog.ProjectAt(project)
+	if item == nil || p == nil || !item.ChargeWay.Metered() {
+		return
+	}
+	a := d.Reply.Detail
+	if a == nil {
+		a = d.detail(protocol.KindAccepted)
+		a.Seq = d.Reply.Seq
+	}
+	a.HasRemaining, a.Remaining = true, c.remaining(item, p)+uint64(a.Credit)
+}
+
 // receipt answers a report that was counted with a signed receipt [LEDG-4]. A report that is
 // sent again gets none: its first receipt is no longer known.
 func (c *Core) receipt(d *Decision, project uint32) {
@@ -83,6 +100,7 @@ func (c *Core) receipt(d *Decision, project uint32) {
 	accepted := d.Answer()
 	a := d.detail(protocol.KindReceipt)
 	a.Seq, a.Limited, a.Credit, a.Flags = r.Seq, accepted.Limited, accepted.Credit, accepted.Flags
+	a.HasRemaining, a.Remaining = accepted.HasRemaining, accepted.Remaining
 	c.grants.addReceipt(d, &receipt)
 }
 
@@ -369,7 +387,11 @@ func (e *reportEffect) apply(c *Core) {
 	e.itemUses = quota[valueUses]
 	if c.derived {
 		sh := c.shares.share(e.item, e.project)
-		sh.uses += sum
+		if sh.uses += sum; sh.of.period.next != 0 {
+			for _, l := range e.lines {
+				sh.addToPeriod(Uses, l.Slot/slotsPerDay, uint64(l.Count))
+			}
+		}
 		c.shares.touch(sh.of)
 	}
 	// Field by field: a copy of what was just written would wait for every store

@@ -138,6 +138,10 @@ func (c *Core) release(d *Decision) {
 }
 
 func (c *Core) giveBack(at place, st seat) {
+	if c.loanAt(at).licensed != 0 { // its device license goes on [ALONE-4]
+		return
+	}
+	c.endLoan(at)
 	if c.freeAtOnce(&st) {
 		st.flags |= seatReleased
 	} else {

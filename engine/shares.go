@@ -15,6 +15,10 @@ type itemState struct {
 	withdrawn             uint64 // counted, and then rejected by the operator
 	settled               bool   // one of them has changed since readers were shown the item last
 
+	period   days // in which the quota counts, if it starts again [PER-1]
+	inPeriod spent
+	queued   bool // devices have waited for it at some time [WAIT-1]
+
 	usage   *catalog.Usage
 	touched bool
 	counted uint64 // of all that its totals count, when readers were shown it last
@@ -24,11 +28,13 @@ type itemState struct {
 // share is what is used of an item through one project [PRJ-7].
 type share struct {
 	expiries
-	of     *itemState
-	uses   uint64 // scans or pages
-	credit uint64 // scans or pages that are set aside, or were not reported, less those that were rejected
-	peak   uint64 // most held at a time in the hour under way
-	among  int    // place in holding.held + 1, 0: no seats are held
+	of       *itemState
+	uses     uint64 // scans or pages
+	credit   uint64 // scans or pages that are set aside, or were not reported, less those that were rejected
+	setAside uint64 // its first part
+	inPeriod spent  // see itemState
+	peak     uint64 // most held at a time in the hour under way
+	among    int    // place in holding.held + 1, 0: no seats are held
 
 	usage *catalog.ShareUsage
 }
@@ -101,20 +107,32 @@ func (st *itemState) showShares() {
 	st.usage.ShowShares(shown)
 }
 
-// publish copies the numbers to where readers see them.
-func (st *itemState) publish() {
+// publish copies the numbers to where readers see them. uses are those of the item's whole life.
+func (st *itemState) publish(uses uint64) {
 	st.touched = false
+	periodic, now := st.period.next != 0, spent{uses, st.notReported, st.withdrawn}
+	if periodic {
+		now = st.inPeriod
+	}
+	st.usage.AllUses.Store(uses)
+	st.usage.PeriodFrom.Store(int64(st.period.first) * 86400)
+	st.usage.Uses.Store(now.uses)
+	st.usage.NotReported.Store(now.notReported)
+	st.usage.Withdrawn.Store(now.withdrawn)
 	st.usage.Held.Store(st.held)
 	st.usage.Disputed.Store(st.disputed)
 	st.usage.SetAside.Store(st.setAside)
-	st.usage.NotReported.Store(st.notReported)
-	st.usage.Withdrawn.Store(st.withdrawn)
 	for _, sh := range st.shares {
-		if sh != nil {
-			sh.usage.Uses.Store(sh.uses)
-			sh.usage.Credit.Store(sh.credit)
-			sh.usage.Held.Store(sh.held)
+		if sh == nil {
+			continue
 		}
+		uses, credit := sh.uses, sh.credit
+		if periodic {
+			uses, credit = sh.inPeriod.uses, sh.setAside+sh.inPeriod.total()-sh.inPeriod.uses
+		}
+		sh.usage.Uses.Store(uses)
+		sh.usage.Credit.Store(credit)
+		sh.usage.Held.Store(sh.held)
 	}
 }
 
@@ -184,8 +202,12 @@ func (c *Core) indexShares() {
 			c.shares.share(k.item, k.project).uses += r.values[valueUses]
 		case k.span == spanDisputed && k.project == 0:
 			c.shares.itemState(k.item).disputed = r.values[disputedOpen]
+		case k.span == spanQueue:
+			c.shares.itemState(k.item).queued = true
 		case k.span == spanCredit && k.project != 0:
-			c.shares.share(k.item, k.project).credit = r.values[creditSetAside] + r.values[creditNotReported] - r.values[creditWithdrawn]
+			sh := c.shares.share(k.item, k.project)
+			sh.setAside = r.values[creditSetAside]
+			sh.credit = sh.setAside + r.values[creditNotReported] - r.values[creditWithdrawn]
 		case k.span == spanCredit:
 			st := c.shares.itemState(k.item)
 			st.setAside, st.notReported, st.withdrawn, st.settled = r.values[creditSetAside], r.values[creditNotReported], r.values[creditWithdrawn], true
@@ -201,6 +223,8 @@ func (sh *share) used(i *catalog.Item) uint64 {
 		return 0
 	case i.TakesSeats():
 		return sh.held
+	case sh.of.period.next != 0:
+		return sh.inPeriod.total() + sh.setAside
 	}
 	return sh.uses + sh.credit
 }
@@ -211,6 +235,9 @@ func (c *Core) used(i *catalog.Item) uint64 {
 		return c.shares.itemState(i.Ordinal).held
 	}
 	st := c.shares.itemState(i.Ordinal)
+	if st.period.next != 0 {
+		return st.inPeriod.total() + st.setAside
+	}
 	return c.counters.value(counterKey{item: i.Ordinal}, valueUses) + st.setAside + st.notReported - st.withdrawn
 }
 

@@ -70,6 +70,9 @@ func (c *Core) next(d *Decision) *deviceRow {
 		if d.Request.Kind != protocol.KindRelease {
 			c.tellUsedUp(d, d.Project)
 		}
+		if d.Request.Terms&protocol.TermRemaining != 0 {
+			c.tellRemaining(d, d.Project)
+		}
 	}
 	return nil
 }

@@ -66,12 +66,13 @@ func (c *Core) withdrawDay(list []Withdrawn, k ringKey, uuid *[16]byte, item uin
 			d := c.Disputes(Scope{k.project, uint32(rec.item)})
 			counted = max(min(counted, of.Ceiling), above(counted, d.Open+d.Rejected))
 		}
-		withdrawn := c.counters.value(creditKey(k.project, uint32(rec.item)), creditWithdrawn)
-		counted = min(counted, above(c.shares.share(uint32(rec.item), k.project).uses, withdrawn)) // nor do records say that all of it was disputed
+		before := c.counters.value(creditKey(k.project, uint32(rec.item)), creditWithdrawn)
+		counted = min(counted, above(c.shares.share(uint32(rec.item), k.project).uses, before)) // nor do records say that all of it was disputed
 		e := withdrawEffect{
 			record: (r.pages[n/recordsPerPage]-1)*recordsPerPage + n%recordsPerPage, slot: rec.slot | recordWithdrawn,
 			project: k.project, item: uint32(rec.item), n: counted,
 		}
+		c.countOnDay(e.project, e.item, withdrawn, rec.slot/slotsPerDay, int64(counted))
 		e.find(c)
 		c.write(&e)
 		list = addWithdrawn(list, Withdrawn{e.project, e.item, e.n})

@@ -49,6 +49,7 @@ const (
 	ShownKey   = catalog.ObjectAdmin + 14 // with which addresses the license key of a project was shown
 	Agreement  = catalog.ObjectAdmin + 15 // of a cluster's nodes on what all of them read; one, id 1
 	Activation = catalog.ObjectAdmin + 16 // of a license by code
+	// ObjectAdmin + 17 and 18 have the engine's loans and device licenses.
 )
 
 // Decider runs changes in the decider.

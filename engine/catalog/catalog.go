@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/license"
+	"muster/protocol"
 )
 
 // Catalog is an immutable snapshot of what may be granted: license files, items,
@@ -69,9 +70,7 @@ func (c *Catalog) Unverified() (n int) {
 // that for its grants. They never change: another revision has terms of its own.
 type Terms struct {
 	license.Item
-	// Proof is what a device needs to verify a grant, ProofID its short name.
-	Proof   []byte
-	ProofID uint64
+	proof, extendedProof Proof // the second one only if the license has extended terms
 
 	// registrable are the domains of a domain item, reduced [DOM-1].
 	registrable []string
@@ -79,6 +78,20 @@ type Terms struct {
 	// Ceiling is what one device may count in a slot, 0: anything [SCAN-3].
 	// SlotShare is the part of a slot that one use takes of it, in 2^-48.
 	Ceiling, SlotShare uint64
+}
+
+// Proof is what a device needs to verify a grant, with its short name.
+type Proof struct {
+	Bytes []byte
+	ID    uint64
+}
+
+// ProofFor is the item's proof for a device that knows some terms.
+func (t *Terms) ProofFor(known protocol.Terms) *Proof {
+	if known&protocol.TermExtended != 0 && t.extendedProof.Bytes != nil {
+		return &t.extendedProof
+	}
+	return &t.proof
 }
 
 // Item is a license item on this server.
@@ -155,10 +168,13 @@ func (i *Item) State(now int64) string {
 }
 
 // Usage is an item's shard of counters: written by the decider once a batch,
-// read by anyone, alone on its cache lines.
+// read by anyone, alone on its cache lines. Of a quota that starts again, Uses, NotReported, Withdrawn and
+// the shares are those of its period [PER-1].
 type Usage struct {
 	_              [64]byte
-	Uses           atomic.Uint64 // scans or pages in the item's life
+	Uses           atomic.Uint64 // scans or pages
+	AllUses        atomic.Uint64 // the same in the item's whole life
+	PeriodFrom     atomic.Int64  // unix second at which the period began, 0: the quota has none
 	Held           atomic.Uint64 // seats held now
 	Authorizations atomic.Uint64
 	Reports        atomic.Uint64
@@ -168,6 +184,10 @@ type Usage struct {
 	Withdrawn      atomic.Uint64                 // counted, and then rejected by the operator
 	Unlimited      atomic.Uint64                 // grants of applications that do not hold to what is set aside
 	Overuse        atomic.Uint64                 // drawn from the budget, of items that count by slot [CDEV-2]
+	Waiting        atomic.Uint64                 // devices in the queue for a seat [WAIT-1]
+	Waits          atomic.Uint64                 // that ever joined it
+	WaitsGivenUp   atomic.Uint64                 // that left it without a seat
+	WaitSeconds    atomic.Uint64                 // that all have waited who left it
 	shares         atomic.Pointer[[]*ShareUsage] // by project ordinal
 	_              [64]byte
 }
@@ -215,6 +235,7 @@ type Project struct {
 	// day of UTC, 0: any number.
 	NewDevicesMax uint64
 	DeviceLabels  bool // devices may send their labels
+	NoBorrowing   bool // the operator has forbidden it [BORROW-1]
 	Disabled      bool
 	Archived      bool // disabled, and not to be listed
 	Default       bool // of its organization

@@ -21,6 +21,7 @@ type ProjectEdit struct {
 	Archived      *bool
 	NewDevicesMax *uint64 // a day, 0: any number
 	DeviceLabels  *bool
+	Borrowing     *bool
 	Default       *bool
 	// Items sets the items and their usage order by ordinal [PRJ-6]; an empty
 	// Order with DefaultOrder set goes back to the default.
@@ -126,6 +127,9 @@ func (e *Edit) applyEdit(p *Project, o *projectObject, change ProjectEdit) error
 	}
 	if change.NewDevicesMax != nil {
 		o.NewDevices = *change.NewDevicesMax
+	}
+	if change.Borrowing != nil {
+		o.NoBorrowing = !*change.Borrowing
 	}
 	if change.DeviceLabels != nil {
 		o.DeviceLabels = *change.DeviceLabels
@@ -249,7 +253,7 @@ func (p *Project) object() *projectObject {
 	o := &projectObject{
 		ID: p.ID, Name: p.Name, Organization: p.Organization, Custom: p.Custom,
 		Password: p.Password, Generation: p.Generation, Old: p.Old, Validation: p.Validation, Shares: p.Shares,
-		Disabled: p.Disabled, Archived: p.Archived, NewDevices: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, Default: p.Default, Created: p.Created,
+		Disabled: p.Disabled, Archived: p.Archived, NewDevices: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, NoBorrowing: p.NoBorrowing, Default: p.Default, Created: p.Created,
 	}
 	for _, item := range p.Items {
 		o.Items = append(o.Items, item.Ordinal)

@@ -369,19 +369,26 @@ func licenseOf(file *license.File, server license.ServerIdentity) (*ParsedLicens
 		return nil, err
 	}
 	p := &ParsedLicense{Text: text, File: file, terms: make(map[string]*Terms, len(file.Items))}
+	extended := file.ExtendedCertificates()
 	for i, certificate := range file.Certificates() {
 		t := newTerms(&file.Items[i])
-		proof := license.Proof{Server: server, Certificate: certificate}
-		if t.Proof, err = proof.AppendBinary(nil); err != nil {
-			panic("engine: a parsed license has no certificate: " + err.Error())
+		if t.proof = proofOf(server, certificate); extended != nil {
+			t.extendedProof = proofOf(server, extended[i])
 		}
-		t.ProofID = license.ProofID(t.Proof)
 		for _, d := range t.Domains {
 			t.registrable = append(t.registrable, registrable(d, t.ExtraSuffixes))
 		}
 		p.terms[t.ID] = t
 	}
 	return p, nil
+}
+
+func proofOf(server license.ServerIdentity, certificate license.Certificate) Proof {
+	b, err := (&license.Proof{Server: server, Certificate: certificate}).AppendBinary(nil)
+	if err != nil {
+		panic("engine: a parsed license has no certificate: " + err.Error())
+	}
+	return Proof{b, license.ProofID(b)}
 }
 
 // Items are the file's items as an import would show them, without use.

@@ -19,6 +19,7 @@ type Stage int
 const (
 	StageProduct Stage = iota
 	StageVersion
+	StageUpdates
 	StageEdition
 	StageDeployment
 	StageChargeWay
@@ -27,6 +28,7 @@ const (
 	StageNetwork
 	StageValidity
 	StageDependency
+	StageBorrow
 	StageQuota
 )
 
@@ -46,10 +48,25 @@ func (p *Project) Permits(i *Item, in *protocol.CheckIn, client netip.Addr, now 
 	if code := i.Validity(now); code != protocol.OK {
 		return StageValidity, code
 	}
-	if !p.hasRequirement(i, now) {
+	if !p.HasRequirement(i, now) {
 		return StageDependency, protocol.RequirementMissing
 	}
-	return StageDependency, protocol.OK
+	return StageBorrow, p.lends(i, in.BorrowUntil, now)
+}
+
+// lends checks a wish to borrow a seat until a unix second; 0 is none [BORROW-1].
+func (p *Project) lends(i *Item, until uint64, now int64) protocol.Code {
+	switch {
+	case until == 0:
+		return protocol.OK
+	case i.Borrow == 0:
+		return protocol.BorrowNotLicensed
+	case p.NoBorrowing:
+		return protocol.BorrowForbidden
+	case until > uint64(i.BorrowEnd(now)):
+		return protocol.BorrowTooLong
+	}
+	return protocol.OK
 }
 
 // complete fills in what a partial probe leaves open, with values that the item permits.
@@ -78,6 +95,8 @@ func (i *Item) permits(in *protocol.CheckIn) (Stage, protocol.Code) {
 		return StageProduct, protocol.ProductMismatch
 	case len(i.Versions) > 0 && !slices.Contains(i.Versions, uint16(min(in.Version, 1<<16-1))):
 		return StageVersion, protocol.VersionMismatch
+	case !i.CoversRelease(in.Released):
+		return StageUpdates, protocol.UpdatesEnded
 	case i.Edition != "" && i.Edition != string(in.Edition):
 		return StageEdition, protocol.EditionMismatch
 	case i.Deployment != "" && i.Deployment != string(in.Deployment):
@@ -99,9 +118,9 @@ func (i *Item) reaches(client netip.Addr) bool {
 	return len(i.Networks) == 0 || slices.ContainsFunc(i.Networks, func(n netip.Prefix) bool { return n.Contains(client.Unmap()) })
 }
 
-// hasRequirement says whether the item that this one depends on is in force in the
+// HasRequirement says whether the item that this one depends on is in force in the
 // same project.
-func (p *Project) hasRequirement(i *Item, now int64) bool {
+func (p *Project) HasRequirement(i *Item, now int64) bool {
 	if i.DependsOn == "" {
 		return true
 	}

@@ -168,6 +168,7 @@ type (
 		Shares       []Share       `json:"shares,omitempty"`
 		NewDevices   uint64        `json:"newDevicesMax,omitempty"`
 		DeviceLabels bool          `json:"deviceLabels,omitempty"`
+		NoBorrowing  bool          `json:"noBorrowing,omitempty"`
 		Disabled     bool          `json:"disabled,omitempty"`
 		Archived     bool          `json:"archived,omitempty"`
 		Default      bool          `json:"default,omitempty"`

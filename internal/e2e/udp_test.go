@@ -114,7 +114,7 @@ func TestDatagrams(t *testing.T) { // [CLI-3]
 	if a.Kind != protocol.KindTooLarge {
 		t.Fatalf("a grant to a short check-in: type %d", a.Kind)
 	}
-	in.Padding, in.CheckIn.KnownCert = 900, w.p.Store.Core.Catalog().Items[1].ProofID
+	in.Padding, in.CheckIn.KnownCert = 900, w.p.Store.Core.Catalog().Items[1].ProofFor(0).ID
 	if a = d.exchange(in)[0]; a.Kind != protocol.KindGranted { // the same check-in again
 		t.Fatalf("type %d %v, want a grant", a.Kind, a.Code)
 	}

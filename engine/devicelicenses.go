@@ -1,0 +1,229 @@
+package engine
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"muster/engine/catalog"
+	"muster/license"
+	"muster/protocol"
+)
+
+// Device licenses that the operator issues [ALONE-2]. One takes a seat until its end, or takes its uses from the quota at
+// once: the device will never report them [ALONE-4].
+
+// objectDeviceLicense has the device licenses, by their serial numbers.
+const objectDeviceLicense = catalog.ObjectAdmin + 18
+
+// deviceLicenseDays is how long a device license lasts unless the operator says otherwise, and deviceLicenseDaysMax at most.
+const deviceLicenseDays, deviceLicenseDaysMax = 365, 3650
+
+// DeviceLicense is what the server keeps of a device license.
+type DeviceLicense struct {
+	Serial    uint32             `json:"serial"`
+	Code      license.DeviceCode `json:"code"`
+	Project   uint32             `json:"project"` // ordinal
+	Item      uint32             `json:"item"`    // ordinal
+	Uses      uint64             `json:"uses,omitempty"`
+	Instances uint32             `json:"instances,omitempty"`
+	Issued    int64              `json:"issued"` // unix seconds
+	Until     int64              `json:"until"`  // unix seconds
+}
+
+// DeviceLicenseEnd is the unix second at which a device license for an item ends at the latest, if it is issued at another
+// one. It is 0 if the item can't have one. Seats of servers and concurrent items leave the server only as far as they can be
+// borrowed.
+func DeviceLicenseEnd(item *catalog.Item, now int64) int64 {
+	end := min(item.DeviceEnd(now), (now/86400+deviceLicenseDaysMax)*86400)
+	switch {
+	case item.Validity(now) != protocol.OK || !item.BindsMachines():
+		return 0
+	case item.ChargeWay.Metered():
+		return end
+	case item.ChargeWay.Period() == 0 && item.Borrow == 0:
+		return 0
+	case item.ChargeWay.Period() == 0:
+		return min(end, item.BorrowEnd(now))
+	case item.OfflineLimit() > 0:
+		return min(end, now+item.OfflineLimit())
+	}
+	return end
+}
+
+// PlanDeviceLicense checks a device license and fills in what was left open: Until 0 is a year, or as long as the item
+// allows. It changes nothing.
+func (c *Core) PlanDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
+	c.seeEdits()
+	p, item := c.catalog.ProjectAt(l.Project), c.catalog.ItemAt(l.Item)
+	if p == nil || item == nil || !slices.Contains(p.Items, item) {
+		return l, catalog.Refuse(catalog.ErrInvalid, "item", "the item is not in the project: add it there first")
+	}
+	if err := c.checkDeviceTerms(&l, p, item); err != nil {
+		return l, err
+	}
+	if err := c.checkDevice(&l, item); err != nil {
+		return l, err
+	}
+	return l, c.checkDeviceRoom(&l, p, item)
+}
+
+func (c *Core) checkDeviceTerms(l *DeviceLicense, p *catalog.Project, item *catalog.Item) error {
+	if err := item.FitsDevice(l.Code, l.Uses, c.now); err != nil {
+		return catalog.Refuse(catalog.ErrInvalid, "", "%v", err)
+	}
+	end, borrows := DeviceLicenseEnd(item, c.now), item.TakesSeats() && item.ChargeWay.Period() == 0
+	switch {
+	case c.Agreed() < license.Today:
+		return catalog.Refuse(catalog.ErrConflict, "", "a node of the cluster runs an older release, which does not know device licenses: upgrade all nodes first")
+	case p.Disabled:
+		return catalog.Refuse(catalog.ErrConflict, "project", "project %s is disabled: enable it, or choose another", p.ID)
+	case item.Validity(c.now) != protocol.OK:
+		return catalog.Refuse(catalog.ErrConflict, "item", "item %s is %s: choose another", item.Name(), item.State(c.now))
+	case !p.HasRequirement(item, c.now):
+		return catalog.Refuse(catalog.ErrConflict, "item", "item %s needs item %s in the same project: add it there first", item.Name(), item.DependsOn)
+	case end == 0:
+		return catalog.Refuse(catalog.ErrInvalid, "item", "the seats of item %s can't leave the server: ask the vendor for the term Borrow, or for a device license", item.Name())
+	case borrows && p.NoBorrowing:
+		return catalog.Refuse(catalog.ErrConflict, "project", "project %s does not allow borrowing, and a device license borrows a seat of item %s: allow it first", p.ID, item.Name())
+	case l.Until != 0 && (l.Until <= c.now || l.Until > end):
+		return catalog.Refuse(catalog.ErrInvalid, "lastDay", "item %s allows a last day from today to %s: choose one of these", item.Name(), license.LastDay(end))
+	case l.Instances > 1 && item.ChargeWay != license.ConcurrentInstance:
+		return catalog.Refuse(catalog.ErrInvalid, "instances", "item %s does not count instances: leave them out", item.Name())
+	}
+	l.Issued, l.Until = c.now, cmp.Or(l.Until, min(end, (c.now/86400+deviceLicenseDays+1)*86400))
+	if l.Instances = max(1, l.Instances); item.ChargeWay != license.ConcurrentInstance {
+		l.Instances = 0
+	}
+	return nil
+}
+
+// checkDevice refuses a second machine for one seat: the directory of an application can be copied with its client UUID.
+func (c *Core) checkDevice(l *DeviceLicense, item *catalog.Item) error {
+	d := l.decision()
+	seats := c.clientSeats(&d.Request.UUID)
+	if seats.known && seats.cl.row.flags&flagBlocked != 0 {
+		return catalog.Refuse(catalog.ErrConflict, "code", "device %s is blocked: unblock it first", l.Code.Client)
+	}
+	_, held := seats.held(item.Ordinal)
+	if held == nil || !item.TakesSeats() {
+		return nil
+	}
+	before := c.loanOf(&d.Request.UUID, item.Ordinal)
+	if before.licensed != 0 && !sameMachine(before.machine, l.Code.Machine) || item.MachineBound && c.elsewhere(d, &seats) {
+		return catalog.Refuse(catalog.ErrConflict, "code",
+			"another machine has the same client UUID, %s, and holds a seat on item %s: delete the application's copied directory on the new machine, and get its code again",
+			l.Code.Client, item.Name())
+	}
+	if before.licensed != 0 { // so that a series of small changes does not lead to another machine
+		l.Code.Machine = before.machine
+		l.Instances = max(l.Instances, held.instances())
+	}
+	return nil
+}
+
+// sameMachine is that of the protocol, but an unknown machine is only the same as an unknown one.
+func sameMachine(known, now uint64) bool {
+	return (known == 0) == (now == 0) && protocol.SameMachine(known, now)
+}
+
+func (c *Core) checkDeviceRoom(l *DeviceLicense, p *catalog.Project, item *catalog.Item) error {
+	d := l.decision()
+	seats := c.clientSeats(&d.Request.UUID)
+	if item.ChargeWay.Metered() {
+		if left := c.remaining(item, p); l.Uses > left {
+			return catalog.Refuse(catalog.ErrConflict, "uses", "item %s has %d %ss left for project %s: choose fewer", item.Name(), left, item.ChargeWay, p.ID)
+		}
+		return nil
+	}
+	_, own := seats.held(item.Ordinal)
+	room, _ := c.room(p, item, l.Instances, own)
+	if room != roomFree || !c.mayPass(p, item, d, own) || !c.mayLend(item, &d.Request.UUID, uint64(max(1, l.Instances))) {
+		return catalog.Refuse(catalog.ErrConflict, "item", "item %s has no free seat for project %s: free one, or get a larger quota from the vendor", item.Name(), p.ID)
+	}
+	return nil
+}
+
+// decision is the check-in that the device would have made.
+func (l *DeviceLicense) decision() *Decision {
+	in := &protocol.CheckIn{Instances: l.Instances, Machine: l.Code.Machine}
+	return &Decision{Project: l.Project, Request: protocol.Request{UUID: l.Code.Client, CheckIn: in}}
+}
+
+// IssueDeviceLicense plans a device license, takes its seat or its uses, and keeps it under a new serial number.
+func (c *Core) IssueDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
+	c.MustLead()
+	l, err := c.PlanDeviceLicense(l)
+	if err != nil {
+		return l, err
+	}
+	p, item, d := c.catalog.ProjectAt(l.Project), c.catalog.ItemAt(l.Item), l.decision()
+	if !c.roomForDeviceLicense() {
+		return l, catalog.Refuse(catalog.ErrConflict, "", "this server has %d device licenses that have not ended, which is the limit: use a second server", DeviceLicensesMax)
+	}
+	seats := c.clientSeats(&d.Request.UUID)
+	row, full := seats.cl.primary, seats.full(l.Item, l.Project)
+	if !seats.known {
+		d.Request.Tag = uint32(c.deviceKey(&d.Request.UUID)) // secret, so that no check-in passes for this one
+		row, full = c.newStream(&d.Request, l.Project)
+	}
+	if full {
+		return l, catalog.Refuse(catalog.ErrConflict, "", "the server or the project takes no more new devices today: raise its limit, or remove old devices")
+	}
+	m := match{item: item}
+	if _, held := seats.held(l.Item); item.TakesSeats() {
+		m.holds, m.loan = held != nil, loan{uuid: d.Request.UUID, item: l.Item, licensed: uint32(l.Until), machine: l.Code.Machine}
+	}
+	c.seatDevice(d, p, m, row, true)
+	c.countAccepted(l.Project, l.Item, c.slot(), l.Uses)
+	l.Serial = c.objects.NextID(objectDeviceLicense)
+	data, _ := json.Marshal(l) // numbers and a text
+	c.PutObject(catalog.ObjectKey{Kind: objectDeviceLicense, ID: l.Serial}, data)
+	return l, nil
+}
+
+// roomForDeviceLicense forgets the oldest device license that has ended, if there are as many as there may be.
+func (c *Core) roomForDeviceLicense() bool {
+	serials := c.objects.IDs(objectDeviceLicense)
+	if len(serials) < DeviceLicensesMax {
+		return true
+	}
+	for _, serial := range serials {
+		if l, _ := c.DeviceLicense(serial); l.Until <= c.now {
+			c.PutObject(catalog.ObjectKey{Kind: objectDeviceLicense, ID: serial}, nil)
+			return true
+		}
+	}
+	return false
+}
+
+// DeviceLicense finds a device license by its serial number.
+func (c *Core) DeviceLicense(serial uint32) (l DeviceLicense, err error) {
+	data := c.Object(catalog.ObjectKey{Kind: objectDeviceLicense, ID: serial})
+	if len(data) == 0 {
+		return l, catalog.Refuse(catalog.ErrNotFound, "", "there is no device license %d", serial)
+	}
+	return l, json.Unmarshal(data, &l)
+}
+
+// DeviceLicenses are the serial numbers of all device licenses, ascending.
+func (c *Core) DeviceLicenses() []uint32 { return c.objects.IDs(objectDeviceLicense) }
+
+// SignDeviceLicense signs a device license with the grants of the batch: its Grant is there when the batch is durable. It
+// can be signed again at any time. The device knows it by its serial number, and gains nothing from a second copy.
+func (c *Core) SignDeviceLicense(l DeviceLicense) (*license.DeviceLicense, error) {
+	c.MustLead()
+	c.seeEdits()
+	item := c.catalog.ItemAt(l.Item)
+	if item.Validity(c.now) != protocol.OK || l.Until <= c.now || l.Issued < item.Start {
+		return nil, catalog.Refuse(catalog.ErrConflict, "", "device license %d or its item %s is no longer in force: issue a new one", l.Serial, item.Name())
+	}
+	signed := &license.DeviceLicense{Proof: item.ProofFor(protocol.TermExtended).Bytes}
+	c.grants.add(signedAnswer{signed: &signed.Grant}, &license.Grant{
+		Client: l.Code.Client, Machine: l.Code.Machine, Flags: license.GrantDeviceLicense,
+		LicenseID: item.License.File.LicenseID, ItemID: item.ID, Revision: item.License.File.Revision,
+		Item: l.Serial, ChargeWay: item.ChargeWay, Instances: l.Instances, Modules: item.GrantModules,
+		Issued: l.Issued, ActiveUntil: min(l.Until, item.End()), Credit: uint32(l.Uses),
+	})
+	return signed, nil
+}

@@ -1,0 +1,171 @@
+package engine
+
+import (
+	"muster/engine/catalog"
+	"muster/license"
+	"muster/protocol"
+)
+
+// Seats that are held without contact: borrowed by an application [BORROW-1], or taken by a device license [ALONE-2]. Such
+// a seat is an ordinary one that ends late. Its loan says why, and is kept beside it as an object, since few seats have one.
+
+// objectLoan has the loans. An object has the number of its seat's place, plus one.
+const objectLoan = catalog.ObjectAdmin + 17
+
+// loan is why a seat is held without contact. The zero value is none.
+type loan struct {
+	uuid     [16]byte
+	item     uint32
+	borrowed uint32 // until this unix second
+	licensed uint32 // by a device license, until this unix second; before it, nobody can free the seat [ALONE-4]
+	machine  uint64 // mark of the machine that has the device license
+}
+
+func (l *loan) until() uint32 { return max(l.borrowed, l.licensed) }
+
+func loanKey(at place) catalog.ObjectKey {
+	return catalog.ObjectKey{Kind: objectLoan, ID: uint32(at) + 1}
+}
+
+// loanAt is the loan of a seat, as far as it lasts now.
+func (c *Core) loanAt(at place) (l loan) {
+	data := c.Object(loanKey(at))
+	if len(data) == 0 {
+		return l
+	}
+	r := reader{b: data}
+	l = loan{[16]byte(r.take(16)), r.u32(), r.u32(), r.u32(), r.u64()}
+	if st := c.seatAt(at); st.item != l.item || !st.held(c.second) || l.until() <= c.second {
+		return loan{}
+	}
+	if l.borrowed <= c.second {
+		l.borrowed = 0
+	}
+	if l.licensed <= c.second {
+		l.licensed, l.machine = 0, 0
+	}
+	return l
+}
+
+// loanOf is the loan of a client's seat on an item.
+func (c *Core) loanOf(uuid *[16]byte, item uint32) loan {
+	if c.objects.NextID(objectLoan) == 1 { // there never was one
+		return loan{}
+	}
+	seats := c.clientSeats(uuid)
+	if at, st := seats.held(item); st != nil {
+		return c.loanAt(at)
+	}
+	return loan{}
+}
+
+// lend adds a loan to that of a seat. A grant that was given before may still be in use, so no loan gets shorter.
+func (c *Core) lend(at place, l loan) {
+	before := c.loanAt(at)
+	if before.licensed != 0 {
+		l.machine = before.machine
+	}
+	l.borrowed, l.licensed = max(l.borrowed, before.borrowed), max(l.licensed, before.licensed)
+	b := le.AppendUint32(le.AppendUint32(le.AppendUint32(l.uuid[:], l.item), l.borrowed), l.licensed)
+	c.PutObject(loanKey(at), le.AppendUint64(b, l.machine))
+	if c.catalog.ItemAt(l.item).ChargeWay.BySlot() {
+		c.countLoan(at)
+	}
+}
+
+func (c *Core) endLoan(at place) {
+	if len(c.Object(loanKey(at))) > 0 {
+		c.PutObject(loanKey(at), nil)
+	}
+}
+
+// loans are the places of all seats that have a loan, or had one at the beginning of the slot.
+func (c *Core) loans() []place {
+	ids := c.objects.IDs(objectLoan)
+	places := make([]place, len(ids))
+	for i, id := range ids {
+		places[i] = place(id - 1)
+	}
+	return places
+}
+
+// borrowing is the loan that a check-in asks for.
+func (c *Core) borrowing(d *Decision, item *catalog.Item) loan {
+	until := int64(d.Request.CheckIn.BorrowUntil) // Project.Permits has bounded it
+	if until <= c.now {
+		return loan{}
+	}
+	return loan{uuid: d.Request.UUID, item: item.Ordinal, borrowed: uint32(min(until, item.GrantsEnd(c.now)))}
+}
+
+// mayLend says whether a client can hold so many seats of an item without contact. Concurrent items serve any number of
+// devices while their budget lasts, but lend no more than their quota.
+func (c *Core) mayLend(item *catalog.Item, uuid *[16]byte, seats uint64) bool {
+	if !item.ChargeWay.BySlot() {
+		return true
+	}
+	for _, at := range c.loans() {
+		if l := c.loanAt(at); l.item == item.Ordinal && l.uuid != *uuid {
+			seats += uint64(c.seatAt(at).weight())
+		}
+	}
+	return seats <= item.Quota
+}
+
+// mayBorrow is mayLend for a check-in that borrows, or that wants more instances on a seat with a loan.
+func (c *Core) mayBorrow(item *catalog.Item, d *Decision, own *seat) bool {
+	in, uuid := d.Request.CheckIn, &d.Request.UUID
+	seats := seatsAsked(item, in)
+	grows := own != nil && seats > uint64(own.weight()) && c.loanOf(uuid, item.Ordinal) != loan{}
+	return in.BorrowUntil == 0 && !grows || c.mayLend(item, uuid, seats)
+}
+
+// fitGrant marks the grant of a borrowed seat. A device license does not make the grants of check-ins longer.
+func (l *loan) fitGrant(g *license.Grant, ordinary uint32) {
+	if l.licensed != 0 {
+		g.ActiveUntil = min(g.ActiveUntil, int64(max(ordinary, l.borrowed)))
+	}
+	if g.ActiveUntil <= int64(l.borrowed) {
+		g.Flags |= license.GrantBorrowed
+	}
+}
+
+// passLoans goes through the loans once in each slot: those that are over go, and those of concurrent items count as used.
+// With many, it takes several batches.
+func (c *Core) passLoans() {
+	if c.loanSlot != c.slot() {
+		c.loanSlot, c.loansDue = c.slot(), c.loans()
+	}
+	for ; len(c.loansDue) > 0 && !c.Full(); c.loansDue = c.loansDue[1:] {
+		at := c.loansDue[0]
+		if l := c.loanAt(at); l == (loan{}) {
+			c.endLoan(at)
+		} else if c.catalog.ItemAt(l.item).ChargeWay.BySlot() {
+			c.countLoan(at)
+		}
+	}
+}
+
+// countLoan counts a seat in the present slot, as a report would. A later report of that slot does not count it again.
+func (c *Core) countLoan(at place) {
+	l := c.loanAt(at)
+	c.countSlots(c.catalog.ItemAt(l.item), at, c.seatAt(at), &l.uuid, []protocol.Line{{Slot: c.slot()}})
+}
+
+// keepLoans gives seats with a loan their ends back, after the clock was set back: their grants last.
+func (c *Core) keepLoans(loans map[place]loan) {
+	for _, at := range c.loans() {
+		if st, l := *c.seatAt(at), loans[at]; st.activeUntil < l.until() {
+			st.activeUntil = l.until()
+			c.setSeat(at, st)
+		}
+	}
+}
+
+func (c *Core) loansByPlace() map[place]loan {
+	loans := map[place]loan{}
+	for _, at := range c.loans() {
+		loans[at] = c.loanAt(at)
+	}
+	return loans
+}

@@ -1,0 +1,106 @@
+package engine
+
+import (
+	"muster/engine/catalog"
+	"muster/license"
+)
+
+// Quotas that start again [PER-1]. What counts against such a quota is the sum of the days of its period, and what is set
+// aside. So a late report counts in the period of its use, and a new period needs no effect: the sums are derived.
+
+// spent is what has been taken from a quota of scans or pages for good.
+type spent struct{ uses, notReported, withdrawn uint64 }
+
+func (s *spent) total() uint64 { return above(s.uses+s.notReported, s.withdrawn) }
+
+// of is the sum that a measure adds to; nil if it is none of them.
+func (s *spent) of(m Measure) *uint64 {
+	switch m {
+	case Uses:
+		return &s.uses
+	case notReported:
+		return &s.notReported
+	case withdrawn:
+		return &s.withdrawn
+	}
+	return nil
+}
+
+// days is a period in days since 1970: from the first one up to, but without, the next. The zero value is no period.
+type days struct{ first, next uint32 }
+
+func daysOf(p license.QuotaPeriod) days { return days{Day.At(p.From), Day.At(p.To)} }
+
+func (d days) has(day uint32) bool { return d.first <= day && day < d.next }
+
+// addToPeriod follows a series of a share, to which n is added on a day.
+func (sh *share) addToPeriod(m Measure, day uint32, n uint64) {
+	if sh.of.period.has(day) {
+		*sh.inPeriod.of(m) += n
+		*sh.of.inPeriod.of(m) += n
+	}
+}
+
+// turnPeriods sums up the items whose period has changed: by a new day, or by a revision of their license.
+func (c *Core) turnPeriods() {
+	c.periodsOf = periodsMark{c.catalog, c.day()}
+	turned := map[uint32]*itemState{}
+	for item := range catalog.All(c.catalog.Items) {
+		st, period := c.shares.itemState(item.Ordinal), daysOf(item.PeriodAt(c.now))
+		if period == st.period {
+			continue
+		}
+		st.period, st.inPeriod, turned[item.Ordinal] = period, spent{}, st
+		for sh := range catalog.All(st.shares) {
+			sh.inPeriod = spent{}
+		}
+		c.shares.touch(st)
+	}
+	if len(turned) == 0 {
+		return
+	}
+	for _, k := range c.counters.keys.totals {
+		switch st := turned[k.item]; {
+		case st == nil || k.project == 0:
+		case k.span == spanTotal:
+			c.sumPeriod(k, Uses)
+		case k.span == spanCredit:
+			c.sumPeriod(k, notReported)
+			c.sumPeriod(k, withdrawn)
+		}
+	}
+}
+
+// periodsMark is what the periods of items depend on.
+type periodsMark struct {
+	catalog *catalog.Catalog
+	day     uint32
+}
+
+// followPeriods calls turnPeriods if a period may have changed.
+func (c *Core) followPeriods() {
+	if c.periodsOf != (periodsMark{c.catalog, c.day()}) {
+		c.turnPeriods()
+	}
+}
+
+// sumPeriod adds the days of a measure that belong to a total's key.
+func (c *Core) sumPeriod(total counterKey, m Measure) {
+	sh := c.shares.share(total.item, total.project)
+	for day := sh.of.period.first; day < sh.of.period.next; day++ {
+		k, at := seriesKey(total.project, total.item, total.module, m, Day, day)
+		sh.addToPeriod(m, day, c.counters.value(k, int(at)))
+	}
+}
+
+// countOnDay dates uses that were not reported or were withdrawn, if their item has periods. A negative n takes some back,
+// but no more than the day has: the term may be newer than they are.
+func (c *Core) countOnDay(project, item uint32, m Measure, day uint32, n int64) {
+	if i := c.Edit.Current().ItemAt(item); n == 0 || i == nil || i.Every == 0 {
+		return
+	}
+	k, at := seriesKey(project, item, 0, m, Day, day)
+	if n = max(n, -int64(c.counters.value(k, int(at)))); n != 0 {
+		c.count(k, at, uint64(n))
+	}
+}

@@ -1,0 +1,440 @@
+package engine
+
+import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"math"
+	"slices"
+
+	"muster/engine/catalog"
+	"muster/license"
+	"muster/protocol"
+)
+
+// Waiting for a seat [WAIT-1]. A check-in that names a time to wait, and finds all seats taken, joins the queue of each item
+// that could serve it. Free seats are offered to the waiters in the order in which they came, and nobody else gets them.
+//
+// No request stays open: a waiter asks again every few seconds, and that has no effect. The queues are memory of the node
+// that leads; only their lengths are in the journal. A waiter carries its place, which says when it came. After a restart
+// or a failover, an item gives out no seat until its waiters have brought their places back, or have lost them.
+
+const (
+	// placeSeconds is how long a waiter keeps its place without asking.
+	placeSeconds = 15
+	// A waiter asks again after askMin milliseconds, and askStep more for each one before it, up to askMax.
+	askMin, askStep, askMax = 1000, 50, 5000
+)
+
+// Values of a row of spanQueue, of an item.
+const (
+	queueLength  = iota
+	queueJoined  // waiters since the beginning
+	queueGaveUp  // of these, those that left without a seat
+	queueSeconds // that all have waited who left
+)
+
+func queueKey(item uint32) counterKey { return counterKey{item: item, span: spanQueue} }
+
+// waiter is a client that waits for a seat on one of some items.
+type waiter struct {
+	uuid     [16]byte
+	project  uint32
+	seats    uint64           // that it needs: its instances, or one
+	since    int64            // unix nanoseconds; no two waiters have the same
+	deadline int64            // unix seconds
+	asked    int64            // last, unix seconds
+	catalog  *catalog.Catalog // by which its queues were chosen
+	returned bool             // from a queue of the former leader
+	queues   []*queue
+	offered  *queue // whose seat is kept for it
+}
+
+func (w *waiter) gone(now int64) bool { return now >= min(w.deadline, w.asked+placeSeconds) }
+
+// queue has the waiters of one item.
+type queue struct {
+	item    uint32
+	waiters []*waiter // in the order in which they came
+	byUUID  map[[16]byte]*waiter
+	missing uint64 // waiters of the former leader that have not come back yet
+
+	kept    uint64            // seats, for the first waiters
+	keptFor map[uint32]uint64 // the same by project
+}
+
+// position is where a waiter stands, or would stand, from 0.
+func (q *queue) position(w *waiter) int {
+	i, _ := slices.BinarySearchFunc(q.waiters, w.since, func(w *waiter, since int64) int { return cmp.Compare(w.since, since) })
+	return i
+}
+
+// queues are all that have waiters.
+type queues struct {
+	list    []*queue // by item
+	places  int      // in all of them
+	newest  int64    // since of the waiter that came last
+	swept   int64    // unix second
+	led     int64    // unix second at which this node began to lead, 0: not yet
+	former  int64    // unix second of the last entry before that
+	offers  []*waiter
+	offerOf stateMark // for which the offers hold
+}
+
+// stateMark changes whenever the state or the second does.
+type stateMark struct {
+	index uint64
+	body  int
+	now   int64
+}
+
+func (s *queues) search(item uint32) (int, bool) {
+	return slices.BinarySearchFunc(s.list, item, func(q *queue, item uint32) int { return cmp.Compare(q.item, item) })
+}
+
+// of is an item's queue, nil if nobody waits for it.
+func (s *queues) of(item uint32) *queue {
+	if i, ok := s.search(item); ok {
+		return s.list[i]
+	}
+	return nil
+}
+
+func (s *queues) open(item uint32) *queue {
+	i, ok := s.search(item)
+	if !ok {
+		s.list = slices.Insert(s.list, i, &queue{item: item, byUUID: map[[16]byte]*waiter{}, keptFor: map[uint32]uint64{}})
+	}
+	return s.list[i]
+}
+
+// waiter finds a client in the queue of one of some items.
+func (s *queues) waiter(uuid [16]byte, items ...*catalog.Item) *waiter {
+	for _, item := range items {
+		if q := s.of(item.Ordinal); q != nil && q.byUUID[uuid] != nil {
+			return q.byUUID[uuid]
+		}
+	}
+	return nil
+}
+
+// mayPass says whether a check-in can have the seats that an item has room for, or has to leave them to waiters. own is
+// its held seat on the item, nil if it has none.
+func (c *Core) mayPass(p *catalog.Project, item *catalog.Item, d *Decision, own *seat) bool {
+	q := c.queues.of(item.Ordinal)
+	if q == nil {
+		return true
+	}
+	needed := seatsAsked(item, d.Request.CheckIn)
+	if own != nil {
+		needed = above(needed, uint64(own.weight()))
+	}
+	if needed == 0 {
+		return true
+	}
+	c.offerSeats()
+	if w := q.byUUID[d.Request.UUID]; w != nil && w.offered == q && w.project == p.Ordinal {
+		needed = above(needed, w.seats)
+	}
+	return needed <= c.seatsLeft(q, item, p)
+}
+
+func seatsAsked(item *catalog.Item, in *protocol.CheckIn) uint64 {
+	if item.ChargeWay == license.ConcurrentInstance {
+		return uint64(max(1, in.Instances))
+	}
+	return 1
+}
+
+// seatLimit is how many seats of an item can be held at a time.
+func (c *Core) seatLimit(item *catalog.Item) uint64 {
+	switch {
+	case !item.ChargeWay.BySlot():
+		return item.Limit()
+	case c.strict(item):
+		return item.Quota
+	}
+	return math.MaxUint64
+}
+
+// seatsLeft is how many seats a project can have of an item, beside those that are kept for waiters.
+func (c *Core) seatsLeft(q *queue, item *catalog.Item, p *catalog.Project) uint64 {
+	if q.missing > 0 {
+		return 0
+	}
+	inProject := above(p.CapOf(item), c.shareUsed(item, p)+q.keptFor[p.Ordinal])
+	if inProject == 0 {
+		return 0
+	}
+	return min(inProject, above(c.seatLimit(item), c.used(item)+c.reserved(item, p)+q.kept))
+}
+
+// offerSeats divides the free seats among the waiters. One that needs more instances than are free keeps those, so that
+// smaller ones do not pass it for ever.
+func (c *Core) offerSeats() {
+	s := &c.queues
+	mark := stateMark{c.index, len(c.body), c.now}
+	if s.offerOf == mark {
+		return
+	}
+	for _, w := range s.offers {
+		w.offered = nil
+	}
+	s.offerOf, s.offers = mark, s.offers[:0]
+	for _, q := range s.list {
+		c.offerSeatsOf(q)
+	}
+}
+
+func (c *Core) offerSeatsOf(q *queue) {
+	q.kept = 0
+	clear(q.keptFor)
+	item := c.catalog.ItemAt(q.item)
+	free := above(c.seatLimit(item), c.used(item))
+	for _, w := range q.waiters {
+		if q.kept >= free || q.missing > 0 {
+			return
+		}
+		p := c.catalog.ProjectAt(w.project)
+		if w.offered != nil || p == nil {
+			continue
+		}
+		if n := min(w.seats, c.seatsLeft(q, item, p)); n > 0 {
+			q.kept += n
+			if q.keptFor[w.project] += n; n == w.seats {
+				w.offered = q
+				c.queues.offers = append(c.queues.offers, w)
+			}
+		}
+	}
+}
+
+// enqueue keeps or gives a place to a check-in for which some items have no seat. It returns nil if the queue is full. known
+// says that the client was waiting before, so that this is no new denial.
+func (c *Core) enqueue(d *Decision, full []*catalog.Item) (w *waiter, known bool) {
+	in := d.Request.CheckIn
+	if w = c.queues.waiter(d.Request.UUID, full...); w == nil {
+		w = &waiter{uuid: d.Request.UUID}
+		if w.since, w.returned = c.formerPlace(d, full); !w.returned {
+			w.since = max(c.time, c.queues.newest+1)
+		}
+	}
+	known = w.returned || len(w.queues) > 0
+	w.project, w.seats, w.catalog, w.asked = d.Project, 1, c.catalog, c.now
+	w.deadline = max(w.deadline, c.now+int64(in.Wait)+1)
+	for _, q := range slices.Clone(w.queues) {
+		if !slices.ContainsFunc(full, func(item *catalog.Item) bool { return item.Ordinal == q.item }) {
+			c.leave(w, q)
+		}
+	}
+	for _, item := range full {
+		w.seats = max(w.seats, seatsAsked(item, in))
+		c.join(w, item.Ordinal)
+	}
+	if c.queues.offerOf = (stateMark{}); len(w.queues) == 0 {
+		return nil, false
+	}
+	return w, known
+}
+
+// formerPlace is when a client came that was still waiting when the former leader ended.
+func (c *Core) formerPlace(d *Decision, full []*catalog.Item) (since int64, ok bool) {
+	missed := slices.ContainsFunc(full, func(item *catalog.Item) bool {
+		q := c.queues.of(item.Ordinal)
+		return q != nil && q.missing > 0
+	})
+	if !missed {
+		return 0, false
+	}
+	at, ok := c.readPlace(d.Request.UUID, d.Request.CheckIn.Place)
+	return at.since, ok && int64(at.asked)+2*placeSeconds >= c.queues.former // the last answer may have been lost
+}
+
+func (c *Core) join(w *waiter, item uint32) {
+	s := &c.queues
+	q := s.open(item)
+	if q.byUUID[w.uuid] != nil || len(q.waiters) >= QueueMax || s.places >= QueuesMax {
+		return
+	}
+	q.waiters = slices.Insert(q.waiters, q.position(w), w)
+	q.byUUID[w.uuid], w.queues = w, append(w.queues, q)
+	s.places, s.newest = s.places+1, max(s.newest, w.since)
+	if q.missing > 0 && w.returned {
+		q.missing--
+		return
+	}
+	c.count(queueKey(item), queueLength, 1)
+	c.count(queueKey(item), queueJoined, 1)
+	c.countCell(c.counters.series(0, item, 0, Waits, Day, c.day()), 1)
+	peak := c.counters.series(0, item, 0, QueuePeak, Day, c.day())
+	if length := c.counters.value(queueKey(item), queueLength); c.below(peak, length) {
+		c.countCell(peak, length-c.counter(peak.row).values[peak.at])
+	}
+}
+
+// leave takes a waiter out of one queue.
+func (c *Core) leave(w *waiter, q *queue) {
+	q.waiters = slices.DeleteFunc(q.waiters, func(other *waiter) bool { return other == w })
+	w.queues = slices.DeleteFunc(w.queues, func(other *queue) bool { return other == q })
+	delete(q.byUUID, w.uuid)
+	c.queues.places--
+	c.countLeft(q.item, 1, w.waited(c.now))
+}
+
+func (w *waiter) waited(until int64) uint64 { return uint64(max(0, until-w.since/1e9)) }
+
+// dequeue ends the wait of a client that has got a seat.
+func (c *Core) dequeue(d *Decision, m match) {
+	if len(c.queues.list) == 0 {
+		return
+	}
+	if w := c.queues.waiter(d.Request.UUID, append(m.full, m.item)...); w != nil {
+		for len(w.queues) > 0 {
+			c.leave(w, w.queues[0])
+		}
+	}
+}
+
+// countLeft counts waiters that have left a queue, after so many seconds together.
+func (c *Core) countLeft(item uint32, n, seconds uint64) {
+	c.count(queueKey(item), queueLength, -n)
+	c.count(queueKey(item), queueSeconds, seconds)
+	c.countCell(c.counters.series(0, item, 0, WaitSeconds, Day, c.day()), seconds)
+}
+
+// sweepQueues drops the waiters that have stopped asking, once a second.
+func (c *Core) sweepQueues() {
+	s := &c.queues
+	if s.led == 0 {
+		c.expectWaiters()
+	}
+	if len(s.list) == 0 || s.swept == c.now {
+		return
+	}
+	s.swept = c.now
+	for _, q := range s.list {
+		c.sweep(q)
+	}
+	s.list = slices.DeleteFunc(s.list, func(q *queue) bool { return len(q.waiters) == 0 && q.missing == 0 })
+}
+
+func (c *Core) sweep(q *queue) {
+	var n, seconds uint64
+	q.waiters = slices.DeleteFunc(q.waiters, func(w *waiter) bool {
+		if w.gone(c.now) {
+			n, seconds = n+1, seconds+w.waited(min(w.deadline, w.asked+askMax/1000, c.now))
+			delete(q.byUUID, w.uuid)
+		}
+		return w.gone(c.now)
+	})
+	if c.queues.places -= int(n); c.now >= c.queues.led+placeSeconds {
+		n, q.missing = n+q.missing, 0
+	}
+	if n > 0 {
+		c.countLeft(q.item, n, seconds)
+		c.count(queueKey(q.item), queueGaveUp, n)
+		c.countCell(c.counters.series(0, q.item, 0, WaitsGivenUp, Day, c.day()), n)
+	}
+}
+
+// expectWaiters opens the queues that had waiters when this node began to lead.
+func (c *Core) expectWaiters() {
+	s := &c.queues
+	s.led, s.former = c.now, min(c.now, (*metaRow)(c.metaTable.At(0)).time/1e9)
+	for item := range catalog.All(c.catalog.Items) {
+		if n := c.counters.value(queueKey(item.Ordinal), queueLength); n > 0 {
+			s.open(item.Ordinal).missing = n
+		}
+	}
+}
+
+// wait answers a Wait. Position 0 sends the client to a check-in: a seat is kept for it, the catalog has changed, or this
+// node does not know it.
+func (c *Core) wait(d *Decision) {
+	a := d.detail(protocol.KindWaiting)
+	at, ok := c.readPlace(d.Request.UUID, d.Request.Position)
+	q := c.queues.of(at.item)
+	if !ok || q == nil || q.byUUID[d.Request.UUID] == nil {
+		return
+	}
+	w := q.byUUID[d.Request.UUID]
+	w.asked = c.now
+	if c.offerSeats(); w.offered == nil && w.catalog == c.catalog {
+		c.tellPlace(a, w)
+	}
+}
+
+func (c *Core) tellPlace(a *protocol.Answer, w *waiter) {
+	before := QueueMax
+	for _, q := range w.queues {
+		before = min(before, q.position(w))
+	}
+	a.QueuePosition, a.RetryAfter = uint32(before+1), uint32(min(askMin+before*askStep, askMax))
+	a.Place = c.appendPlace(make([]byte, 0, placeBytes), w.uuid, queuePlace{w.queues[0].item, c.second, w.since})
+}
+
+// queuePlace is what a waiter carries, with a MAC over it and its client UUID.
+type queuePlace struct {
+	item  uint32 // of one of its queues
+	asked uint32 // unix seconds
+	since int64
+}
+
+const placeBytes = 4 + 4 + 8 + 8
+
+func (c *Core) appendPlace(b []byte, uuid [16]byte, at queuePlace) []byte {
+	b = le.AppendUint64(le.AppendUint32(le.AppendUint32(b, at.item), at.asked), uint64(at.since))
+	mac := hmac.New(sha256.New, c.config.TokenKey[:])
+	mac.Write(slices.Concat([]byte("muster place v1\x00"), uuid[:], b))
+	return append(b, mac.Sum(nil)[:8]...)
+}
+
+func (c *Core) readPlace(uuid [16]byte, b []byte) (at queuePlace, ok bool) {
+	if len(b) != placeBytes {
+		return at, false
+	}
+	at = queuePlace{le.Uint32(b), le.Uint32(b[4:]), int64(le.Uint64(b[8:]))}
+	return at, hmac.Equal(b, c.appendPlace(nil, uuid, at))
+}
+
+func (c *Core) publishQueue(st *itemState) {
+	v := c.counters.valuesOf(queueKey(st.ordinal))
+	st.usage.Waiting.Store(v[queueLength])
+	st.usage.Waits.Store(v[queueJoined])
+	st.usage.WaitsGivenUp.Store(v[queueGaveUp])
+	st.usage.WaitSeconds.Store(v[queueSeconds])
+}
+
+// Waiter is a device in an item's queue.
+type Waiter struct {
+	UUID         [16]byte
+	Label        string // "" if it has none
+	Project      uint32 // ordinal
+	Seats        uint64
+	Since, Until int64 // unix seconds: when it came, and when it will give up
+}
+
+// Waiters are the first devices in an item's queue. Only the node that leads knows them.
+func (c *Core) Waiters(item uint32, limit int) (list []Waiter) {
+	c.MustLead()
+	q := c.queues.of(item)
+	if q == nil {
+		return nil
+	}
+	for _, w := range q.waiters[:min(limit, len(q.waiters))] {
+		label := c.RefusedLabel(w.uuid)
+		if cl, ok := c.client(&w.uuid); ok {
+			label = cmp.Or(c.label(cl.primary), c.ownLabel(cl.primary))
+		}
+		list = append(list, Waiter{w.uuid, label, w.project, w.seats, w.since / 1e9, w.deadline})
+	}
+	return list
+}
+
+// QueuePosition is where a device waits for an item, from 1; 0 if it does not, or if another node leads.
+func (c *Core) QueuePosition(uuid [16]byte, item uint32) int {
+	if q := c.queues.of(item); q != nil && q.byUUID[uuid] != nil {
+		return q.position(q.byUUID[uuid]) + 1
+	}
+	return 0
+}
