@@ -38,11 +38,22 @@ type CheckOptions struct {
 
 // Check tests each address of a license key step by step, and says which step fails and what helps.
 // It takes no seat, counts no use and leaves no device on the server. A server of an earlier
-// release can't tell about licenses and their quota: that step is skipped.
+// release can't tell about licenses and their quota: that step is skipped. A device license has one step,
+// without a network.
 //
 // A failed step is no error. Errors are options that can't be read, and a ctx that was canceled.
 func Check(ctx context.Context, o CheckOptions) (*Diagnosis, error) {
-	checks, err := newChecks(&o)
+	key, alone, err := parseKey(o.LicenseKey)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.Use.Check(); err != nil {
+		return nil, fmt.Errorf("client: %w", err)
+	}
+	if alone != nil {
+		return checkAlone(alone, &o), nil
+	}
+	checks, err := newChecks(key, &o)
 	if err != nil {
 		return nil, err
 	}
@@ -76,17 +87,10 @@ type addressCheck struct {
 	decided bool   // the server said yes or no, so an application would ask no further address
 }
 
-func newChecks(o *CheckOptions) (checks []*addressCheck, err error) {
-	key, err := license.ParseLicenseKey(o.LicenseKey)
-	if err != nil {
-		return nil, err
-	}
+func newChecks(key license.LicenseKey, o *CheckOptions) (checks []*addressCheck, err error) {
 	addresses, err := addressesOf(key)
 	if err != nil {
 		return nil, err
-	}
-	if err := o.Use.Check(); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
 	}
 	if o.UUID == (license.UUID{}) {
 		rand.Read(o.UUID[:])

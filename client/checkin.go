@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"muster/internal/machine"
@@ -24,6 +25,18 @@ type Use struct {
 	ChargeWay  license.ChargeWay `json:"chargeWay,omitempty"`  // 0: any
 	Validation string            `json:"validation,omitempty"` // domain, application id or process name [PRJ-5]
 	Instances  uint32            `json:"instances,omitempty"`  // concurrent-instance only
+	// Released is the day of the application's release, such as "2027-03-01". A license with updates until an
+	// earlier day refuses it [OWN-1].
+	Released string `json:"released,omitempty"`
+}
+
+// releasedDay is Released in days since 1970; 0: it is not stated, or no such day.
+func (u *Use) releasedDay() uint32 {
+	day, err := time.Parse(time.DateOnly, u.Released)
+	if err != nil {
+		return 0
+	}
+	return uint32(max(0, day.Unix()/86400))
 }
 
 // ErrUse means that what an application asks for can't be asked: a text is too long, or there
@@ -41,17 +54,35 @@ func (u *Use) Check() error {
 	if len(u.Modules) > protocol.MaxModules {
 		return fmt.Errorf("%w: %d modules, at most %d are allowed", ErrUse, len(u.Modules), protocol.MaxModules)
 	}
+	if u.Released != "" && u.releasedDay() == 0 {
+		return fmt.Errorf("%w: released is %.20q, and no day such as 2027-03-01", ErrUse, u.Released)
+	}
 	return nil
 }
 
 // CheckIn asks for a grant and verifies it. A refusal is an *Error.
 func (c *Client) CheckIn(ctx context.Context, use Use) (*license.Grant, error) {
+	return c.CheckInWith(ctx, use, Extras{})
+}
+
+// CheckInWith is [Client.CheckIn] with the extras of [Client.Await] or [Client.BorrowBy].
+func (c *Client) CheckInWith(ctx context.Context, use Use, extras Extras) (*license.Grant, error) {
 	if err := use.Check(); err != nil {
 		return nil, fmt.Errorf("client: %w", err)
 	}
 	c.turn.Lock()
 	defer c.turn.Unlock()
-	if err := c.do(ctx, Change{Kind: protocol.KindCheckIn, Use: &use}); err != nil {
+	if c.alone != nil {
+		return c.checkInAlone(&use)
+	}
+	c.extras = extras
+	defer func() { c.extras = Extras{} }()
+	inDoubt := slices.ContainsFunc(c.state.Queue, func(ch Change) bool { return ch.Use != nil && ch.Sent })
+	err := c.do(ctx, Change{Kind: protocol.KindCheckIn, Use: &use})
+	if inDoubt && !extras.borrowUntil.IsZero() && len(c.state.Queue) == 0 { // the answer may be that to the earlier one
+		err = c.do(ctx, Change{Kind: protocol.KindCheckIn, Use: &use})
+	}
+	if err != nil {
 		return nil, err
 	}
 	return c.grant, nil
@@ -62,7 +93,7 @@ func (u *Use) message() *protocol.CheckIn {
 	in := &protocol.CheckIn{
 		Product: []byte(u.Product), Version: u.Version, Edition: []byte(u.Edition),
 		Deployment: []byte(u.Deployment), ChargeWay: uint8(u.ChargeWay),
-		Validation: []byte(u.Validation), Instances: u.Instances,
+		Validation: []byte(u.Validation), Instances: u.Instances, Released: u.releasedDay(),
 	}
 	for _, m := range u.Modules {
 		in.Modules = append(in.Modules, []byte(m))
@@ -74,6 +105,8 @@ func (c *Client) checkIn(use *Use) *protocol.CheckIn {
 	in := use.message()
 	in.BootClock = uint64(machine.BootClock().Milliseconds())
 	in.DeviceKey, in.Position, in.Terms = c.state.DeviceKey, c.state.Position, c.options.Terms
+	in.Terms |= protocol.TermExtended | protocol.TermRemaining
+	c.extras.addTo(in)
 	in.Machine, c.machineSent = protocol.MachineToBind(c.machine), true
 	if c.labelDue() {
 		in.Label, c.labelSent = []byte(c.options.Label), true
@@ -107,18 +140,26 @@ func (c *Client) labelDue() bool {
 // verify checks a grant against the embedded vendor keys alone, and that it is
 // for what the application asked for [CLI-2].
 func (c *Client) verify(proof, signed []byte) (*license.Grant, error) {
+	if c.state.Use == nil {
+		return nil, errors.New("client: a grant without a check-in that asked for it")
+	}
+	return verifyFor(proof, signed, c.state.UUID, c.state.Use, c.options.Vendor)
+}
+
+// verifyFor verifies a grant. An error for a release after the license's updates also has the code 125.
+func verifyFor(proof, signed []byte, uuid license.UUID, use *Use, ring *license.KeyRing) (*license.Grant, error) {
 	p, err := license.ParseProof(proof)
 	if err != nil {
 		return nil, err
 	}
-	use := c.state.Use
-	if use == nil {
-		return nil, errors.New("client: a grant without a check-in that asked for it")
-	}
-	return p.Verify(signed, [16]byte(c.state.UUID), &license.Wanted{
+	g, err := p.Verify(signed, [16]byte(uuid), &license.Wanted{
 		Product: use.Product, Version: use.Version, Edition: use.Edition, Deployment: use.Deployment,
-		ChargeWay: use.ChargeWay, Modules: use.Modules,
-	}, c.options.Vendor)
+		ChargeWay: use.ChargeWay, Modules: use.Modules, Released: use.releasedDay(),
+	}, ring)
+	if errors.Is(err, license.ErrUpdatesEnded) {
+		err = &Error{Code: protocol.UpdatesEnded, cause: err}
+	}
+	return g, err
 }
 
 // ShareDeviceKey takes over the device key that another application of this device was
@@ -159,6 +200,7 @@ func (c *Client) shareGrant(from *State) (err error) {
 	c.grant, c.renewAt, c.unkept, c.labelSent, c.machineSent = nil, time.Time{}, true, true, true
 	if c.freed = false; g != nil {
 		c.holdGrant(g)
+		c.time.atLeast(uint64(g.Issued) * 1000)
 	}
 	return nil
 }
@@ -252,6 +294,9 @@ func (c *Client) Flush(ctx context.Context) error {
 func (c *Client) Release(ctx context.Context) error {
 	c.turn.Lock()
 	defer c.turn.Unlock()
+	if c.alone != nil {
+		return fmt.Errorf("client: there is no seat to give back: %w", ErrNoServer)
+	}
 	if c.grant == nil {
 		return nil
 	}
@@ -282,7 +327,7 @@ func (c *Client) forgetGrant() {
 // RenewAt says when to check in again, by the clock of [Client.Now]: a moment in
 // the second half of the grant, another one on every device, so that a fleet does
 // not come all at once [GRANT-1]. It stays the same until the next grant, over
-// runs of the application too. It is the zero time, so at once:
+// runs of the application too. For a borrowed grant it is in the last 5 minutes. It is the zero time, so at once:
 //   - when there is no grant, or it belongs to another project than the license key, or for
 //     another machine;
 //   - when a report was told that the operator freed the seat [DEV-4];
@@ -292,7 +337,7 @@ func (c *Client) forgetGrant() {
 func (c *Client) RenewAt() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.elsewhere() || c.grant != nil && c.grant.Credit > 0 && c.state.Credit.Uses == 0 {
+	if c.elsewhere() || c.alone == nil && c.grant != nil && c.grant.Credit > 0 && c.state.Credit.Uses == 0 {
 		return time.Time{}
 	}
 	return c.renewAt
@@ -305,12 +350,22 @@ func (c *Client) Credit() Credit {
 	return c.state.Credit
 }
 
+// Remaining is that of the state.
+func (c *Client) Remaining() Remaining {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.state.Remaining
+}
+
 // renewal draws the moment between half of the grant and its end, less the time
 // of an exchange, but no more than a quarter: a strict grant lasts minutes only.
 // The draw is a hash of the signed grant, which no two devices have in common
 // and which is kept with the grant.
 func renewal(g *license.Grant, signed []byte, exchange time.Duration) time.Time {
 	issued, end := time.Unix(g.Issued, 0), time.Unix(g.ActiveUntil, 0)
+	if last := end.Add(-2 * borrowedRenewal); g.Flags&license.GrantBorrowed != 0 && last.After(issued) {
+		issued = last
+	}
 	life := end.Sub(issued)
 	room := life/2 - min(exchange, life/4)
 	if room <= 0 {
@@ -327,7 +382,7 @@ func (c *Client) holdGrant(g *license.Grant) {
 	moved := c.key.ProjectID != "" && c.key.ProjectID != g.Project
 	known := protocol.MachineToBind(c.machine)
 	changed := g.Machine != 0 && known != 0 && g.Machine != known && !c.machineSent // a new network card: the next one must not make two
-	if moved || changed || c.labelDue() && !c.labelSent {
+	if moved || g.Flags&license.GrantBorrowed == 0 && (changed || c.labelDue() && !c.labelSent) {
 		c.renewAt = time.Time{}
 	}
 }

@@ -19,7 +19,8 @@ import (
 
 // Options are what a client is made with.
 type Options struct {
-	// LicenseKey is the string the operator gave [PRJ-3].
+	// LicenseKey is the string the operator gave [PRJ-3], or a device license [ALONE-1]. With that, the client
+	// contacts no server: CheckIn verifies it, and reports go nowhere.
 	LicenseKey string
 	// Vendor are the vendor's public keys, embedded in the application: grants
 	// are verified against nothing else [CLI-2].
@@ -76,12 +77,14 @@ type State struct {
 	// it wants none. See [protocol.LabelMark].
 	LabelMark uint32 `json:"labelMark,omitempty"`
 	// Labelled says that the server has the label of this application.
-	Labelled bool     `json:"labelled,omitempty"`
-	Use      *Use     `json:"use,omitempty"`
-	Credit   Credit   `json:"credit,omitzero"`
-	Proof    []byte   `json:"proof,omitempty"`
-	Grant    []byte   `json:"grant,omitempty"` // signed; see Client.Grant
-	Queue    []Change `json:"queue,omitempty"` // not answered yet
+	Labelled bool   `json:"labelled,omitempty"`
+	Use      *Use   `json:"use,omitempty"`
+	Credit   Credit `json:"credit,omitzero"`
+	// Remaining is what the server said last of the quota.
+	Remaining Remaining `json:"remaining,omitzero"`
+	Proof     []byte    `json:"proof,omitempty"`
+	Grant     []byte    `json:"grant,omitempty"` // signed; see Client.Grant
+	Queue     []Change  `json:"queue,omitempty"` // not answered yet
 	// Clock is the latest time that the server ever said, unix milliseconds: the device's
 	// clock does not go back behind it. Times say how much has passed since.
 	Clock uint64 `json:"clock,omitempty"`
@@ -99,12 +102,21 @@ type Credit struct {
 	Uses uint32 `json:"uses"`
 }
 
+// Remaining is how many uses of an item's quota were left at the server's newest answer [VAL-1]. Changes in
+// State.Queue are not taken from it yet. It is zero for seats, and with a server of an earlier release.
+type Remaining struct {
+	Item uint32 `json:"item"`
+	Uses uint64 `json:"uses"`
+	At   int64  `json:"at"` // unix milliseconds
+}
+
 // Client is one application on one device. Its methods may be called from any
 // goroutine. Those that talk to the server take turns; Valid, Grant, Now, RenewAt
 // and State never wait for the network.
 type Client struct {
 	options Options
 	key     license.LicenseKey
+	alone   *license.DeviceLicense // in the place of key
 	// addresses of the key, in the order in which they are tried
 	addresses []license.Address
 	time      *deviceClock
@@ -136,6 +148,7 @@ type Client struct {
 	receipt       []byte // of the report that was counted last, if it asked for one
 	labelSent     bool   // in this run
 	machineSent   bool   // the same
+	extras        Extras // of the check-in under way
 
 	// Tests put their own in their place.
 	clock func() time.Time
@@ -145,12 +158,12 @@ type Client struct {
 // New makes a client. It does not connect yet. A State without UUID gets a
 // random one [CLI-4]; read it back with State and keep it.
 func New(o Options) (*Client, error) {
-	key, err := license.ParseLicenseKey(o.LicenseKey)
+	key, alone, err := parseKey(o.LicenseKey)
 	if err != nil {
 		return nil, err
 	}
 	addresses, err := addressesOf(key)
-	if err != nil {
+	if err != nil && alone == nil {
 		return nil, err
 	}
 	if o.Vendor == nil || len(o.Vendor.List()) == 0 {
@@ -163,7 +176,7 @@ func New(o Options) (*Client, error) {
 		o.Timeout = 10 * time.Second
 	}
 	c := &Client{
-		options: o, key: key, addresses: addresses, state: o.State, nextID: random32(),
+		options: o, key: key, alone: alone, addresses: addresses, state: o.State, nextID: random32(),
 		clock: time.Now, sleep: sleep, time: newDeviceClock(o.State.times(), time.Now, machine.BootClock, machine.Start()),
 	}
 	if c.state.UUID == (license.UUID{}) {
@@ -173,7 +186,7 @@ func New(o Options) (*Client, error) {
 		c.options.Machine = machine.Device()
 	}
 	c.markMachine()
-	if len(c.state.Grant) > 0 {
+	if len(c.state.Grant) > 0 && alone == nil {
 		if err := c.restoreGrant(); err != nil {
 			return nil, fmt.Errorf("client: the grant in the kept state: %w", err)
 		}
@@ -287,12 +300,14 @@ func (c *Client) Ping(ctx context.Context) (time.Time, error) {
 }
 
 // markMachine makes the mark of this machine, which depends on the client UUID [CLI-13].
-func (c *Client) markMachine() {
+func (c *Client) markMachine() { c.machine = markOf(c.state.UUID, c.options.Machine) }
+
+func markOf(uuid license.UUID, of machine.Facts) uint64 {
 	var facts [protocol.MachineFacts][32]byte
 	for i := range facts {
-		facts[i] = c.options.Machine[i]
+		facts[i] = of[i]
 	}
-	c.machine = protocol.MachineMark(protocol.UUID(c.state.UUID), facts)
+	return protocol.MachineMark(protocol.UUID(uuid), facts)
 }
 
 // Elsewhere says that the grant was given to another machine, and does not hold on this one: the

@@ -204,6 +204,7 @@ func keptAnswer(a *protocol.Answer) *protocol.Answer {
 	kept := *a
 	kept.Grant, kept.Certificate = slices.Clone(a.Grant), slices.Clone(a.Certificate)
 	kept.ItemName, kept.Receipt, kept.Position = slices.Clone(a.ItemName), slices.Clone(a.Receipt), slices.Clone(a.Position)
+	kept.Place = slices.Clone(a.Place)
 	return &kept
 }
 

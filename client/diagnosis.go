@@ -49,6 +49,7 @@ const (
 	StepHandshake   StepName = "handshake"   // it is the server of the license key
 	StepProject     StepName = "project"     // the project admits the key, and has a license for the application
 	StepQuota       StepName = "quota"       // that license has room
+	StepLicense     StepName = "license"     // a device license holds on this machine
 )
 
 // Outcome is how a step ended. The values are stable.

@@ -40,6 +40,9 @@
 // standbys, and again after a second, two, four, as far as [Options].Timeout
 // allows. A client on a standby comes back to a main after some minutes.
 //
+// [Client.WaitForSeat] and [Client.Borrow] are check-ins that wait for a seat, or keep one without contact. With a
+// device license in the place of the license key, a client contacts no server.
+//
 // Every change has a number in the device's stream. A change whose answer was
 // lost is sent again with the same number, over a new connection if need be, and
 // counts once. Refusals have the type [*Error], with a code that stays stable and

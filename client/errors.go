@@ -18,14 +18,19 @@ type Error struct {
 	servedAt string // of code 100: where another node serves devices, host:port
 	product  string // of code 106: what was asked for
 	narrowed text   // in the place of the code's text, where the client knows more
+	queued   queued // of code 120, for a check-in that waits
+	cause    error  // of code 125, where the client found it
 }
+
+// Unwrap returns why the client itself has refused a grant; nil for the refusal of a server.
+func (e *Error) Unwrap() error { return e.cause }
 
 // refusalOf is what a server answered to a check-in, or without use to another change.
 func refusalOf(a *protocol.Answer, use *Use) *Error {
 	if a.Code == protocol.ProductMismatch && use != nil {
 		return &Error{Code: a.Code, product: use.Product} // the item belongs to another product
 	}
-	return &Error{Code: a.Code, Item: string(a.ItemName)}
+	return &Error{Code: a.Code, Item: string(a.ItemName), queued: queuedOf(a)}
 }
 
 // narrow picks the text that fits a code with several causes, by the use and the last grant; both may be nil.

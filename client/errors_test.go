@@ -14,11 +14,13 @@ import (
 // codes are all that reach a device.
 var codes = []protocol.Code{
 	100, 101, 102, 103, 104, 105, 106, 107, 108, 109, 111, 112, 113, 114, 115,
-	120, 121, 122, 123, 124, 130, 151, 160, 161, 162,
+	120, 121, 122, 123, 124, 125, 126, 127, 130, 151, 160, 161, 162, 163,
 }
 
 // remedies name a person to ask, or a step to take.
-var remedies = []string{"operator", "vendor", "try again", "check in again", "copy the license key again"}
+var remedies = []string{
+	"operator", "vendor", "try again", "check in again", "copy the license key again", "choose an earlier day",
+}
 
 // TestEveryCodeHasItsText: what happened, the code, the item if there is one, and
 // what to do. [ERR-1]

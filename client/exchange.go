@@ -27,6 +27,9 @@ const (
 // it is answered: to every address in turn, round after round. A wait that would
 // end after Options.Timeout or after ctx is not begun: the call fails at once.
 func (c *Client) exchange(ctx context.Context, r *protocol.Request) (*protocol.Answer, error) {
+	if c.alone != nil {
+		return nil, fmt.Errorf("client: %w", ErrNoServer)
+	}
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
 	c.nextID++
@@ -67,7 +70,7 @@ func (c *Client) exchange(ctx context.Context, r *protocol.Request) (*protocol.A
 		if before != nil && ctx.Err() != nil { // the time ended in the middle of a round: the one before tells more
 			err = before
 		}
-		if before = err; !c.pause(ctx, jittered(wait)) {
+		if before = err; keepsPlace(r) || !c.pause(ctx, jittered(wait)) {
 			return nil, serverError(err)
 		}
 	}
@@ -213,6 +216,9 @@ func (c *Client) askOn(ctx context.Context, conn *Conn, r *protocol.Request) (*p
 // show adds the newest position of the server's ledger to the first report on a connection, as check-ins do. A
 // server that was put back to an older copy, or that its cluster goes on without, learns of that here.
 func (c *Client) show(r *protocol.Request, shown *bool) *protocol.Request {
+	if r.Kind == protocol.KindWait { // its Position is the place in the queue
+		return r
+	}
 	if r.Position = nil; !*shown && len(r.Lines) > 0 {
 		r.Position = c.state.Position
 	}

@@ -57,6 +57,9 @@ var ErrCrowded = errors.New("license server: no agreement on this device's place
 // do queues a change and sends the queue. After an error that is no refusal the
 // change stays queued, and the next call sends it first.
 func (c *Client) do(ctx context.Context, ch Change) error {
+	if c.alone != nil { // no server takes reports
+		return nil
+	}
 	c.enqueue(ch)
 	return c.flush(ctx)
 }
@@ -79,6 +82,9 @@ func (c *Client) enqueue(ch Change) {
 // flush sends the queue in order until it is empty or an error stops it, and stores
 // the state before anything rests on it and at the end.
 func (c *Client) flush(ctx context.Context) error {
+	if c.alone != nil { // what waits is for the server of an earlier license key
+		return nil
+	}
 	err := c.drain(ctx)
 	if errors.Is(err, ErrNotKept) {
 		return err
@@ -176,6 +182,9 @@ func (c *Client) request(ch *Change) *protocol.Request {
 		ch.receipt = false
 		c.mu.Unlock()
 	}
+	if g := c.grant; ch.Kind == protocol.KindReport && g != nil && g.Item == ch.Item && g.ChargeWay.Metered() {
+		r.Terms = protocol.TermRemaining
+	}
 	if ch.Use != nil {
 		r.CheckIn = c.checkIn(ch.Use)
 		r.CheckIn.Challenge = ch.challenge
@@ -231,7 +240,15 @@ func (c *Client) granted(a *protocol.Answer) error {
 	if a.Limited {
 		c.state.Credit = Credit{a.Item, a.Credit}
 	}
+	c.noteRemaining(a.Item, a)
 	return c.takeGrant(a)
+}
+
+// noteRemaining keeps what an answer says of an item's quota, or that it says nothing.
+func (c *Client) noteRemaining(item uint32, a *protocol.Answer) {
+	if c.state.Remaining = (Remaining{}); a.HasRemaining {
+		c.state.Remaining = Remaining{item, a.Remaining, c.time.now().UnixMilli()}
+	}
 }
 
 func (c *Client) refused(ch *Change, a *protocol.Answer) error {
@@ -280,6 +297,9 @@ func (c *Client) accepted(ch *Change, a *protocol.Answer) error {
 	}
 	if ch.Kind == protocol.KindRelease && c.grant != nil && c.grant.Item == ch.Item { // of a check-in that had to ask for a place first
 		c.grant, c.state.Grant, c.renewAt = nil, nil, time.Time{}
+	}
+	if a.HasRemaining && ch.Kind == protocol.KindReport {
+		c.noteRemaining(ch.Item, a)
 	}
 	if a.Limited && ch.Item == c.state.Credit.Item {
 		c.state.Credit.Uses = a.Credit

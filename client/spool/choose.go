@@ -44,7 +44,7 @@ const asideName = "damaged"
 // gate is held during the search for a folder, so that no other process finds one busy that
 // is only looked at. The end of ctx ends the wait for another process.
 func (o *Options) gate(ctx context.Context) (io.Closer, error) {
-	path := filepath.Join(o.Dir, "lock")
+	path := o.gatePath()
 	for began := time.Now(); ; pause(began) {
 		gate, err := o.Disk.Lock(path)
 		switch {
@@ -57,6 +57,8 @@ func (o *Options) gate(ctx context.Context) (io.Closer, error) {
 		}
 	}
 }
+
+func (o *Options) gatePath() string { return filepath.Join(o.Dir, "lock") }
 
 // A process holds the gate for some milliseconds, unless it was stopped meanwhile.
 const gateMax = 10 * time.Second
@@ -152,9 +154,14 @@ func (o *Options) fit(f *folder) fit {
 	return fitsNot
 }
 
-// equal compares uses as they are kept.
+// equal compares uses as they are kept. The day of the release does not count: a new release goes on with the grant.
 func equal(a, b *client.Use) bool {
-	x, errX := json.Marshal(a)
+	if a == nil {
+		return false
+	}
+	same := *a
+	same.Released = b.Released
+	x, errX := json.Marshal(&same)
 	y, errY := json.Marshal(b)
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }

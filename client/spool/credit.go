@@ -39,12 +39,15 @@ func (f *folder) limit(g *license.Grant) *client.Credit {
 
 // Left is how many scans or pages may be used before they are reported. It is false where the
 // license does not limit that. With nothing left [Spool.Valid] is false, and Add returns
-// [client.ErrCredit].
+// [client.ErrCredit]. Under a device license, these are its uses.
 func (s *Spool) Left() (uses uint64, limited bool) {
 	own := s.own()
 	g := own.client.Grant()
 	if g == nil || g.Credit == 0 {
 		return 0, false
+	}
+	if s.alone != nil {
+		return s.alone.left(), true
 	}
 	if limit := own.limit(g); limit != nil {
 		own.mu.Lock()

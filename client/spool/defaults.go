@@ -67,10 +67,16 @@ var ErrNoHome = errors.New("there is no directory for the license state")
 // makeDefaultDir makes the directory of a product and a project. Its name does not depend on addresses,
 // passwords or vendor keys, so the device stays the same when they change.
 func makeDefaultDir(licenseKey, product string) (string, error) {
-	key, err := license.ParseLicenseKey(licenseKey)
-	if err != nil {
+	if err := client.CheckKey(licenseKey); err != nil {
 		return "", err
 	}
+	if key, err := license.ParseLicenseKey(licenseKey); err == nil {
+		return makeProjectDir(key, product)
+	}
+	return makeAloneDir(licenseKey, product)
+}
+
+func makeProjectDir(key license.LicenseKey, product string) (string, error) {
 	home, err := stateHome()
 	dir := filepath.Join(home, "muster", dirName(product, key))
 	if err == nil {

@@ -41,6 +41,8 @@ type device struct {
 	UUID license.UUID `json:"uuid"`
 	// Machine is where it was used last. What this process can't read is kept.
 	Machine machine.Facts `json:"machine"`
+	// Tally says that the directory has the file of tally.go: removing that gives no uses back.
+	Tally bool `json:"tally,omitempty"`
 }
 
 const deviceName = "device"

@@ -43,6 +43,8 @@
 //	  sending         held while a process sends from a shared folder, whose lock is free meanwhile
 //	  state           client.State, and how many sheets were taken
 //	  sheet-7         usage: at most 64 lines of one item, one report
+//	borrowed-…        the newest borrowed grant of an application, for its other processes
+//	uses              under a device license: what was used of it, and the latest time
 //	damaged/          what was set aside
 //	machine-1/ …      the same for other machines, to which the directory was copied
 //

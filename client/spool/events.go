@@ -50,6 +50,7 @@ type events struct {
 	holds  map[EventKind]bool // conditions that were told
 	// The causes of UsedUp.
 	noCredit bool
+	alone    bool   // that credit is one of a device license
 	refused  bool   // the last check-in, with 120
 	flagged  uint32 // the item of which a report was told so
 
@@ -87,6 +88,8 @@ func (e *events) set(kind EventKind, holds bool, text string) {
 func (e *events) setUsedUp() {
 	if e.refused || e.flagged != 0 {
 		e.set(UsedUp, true, "the license's quota is used up")
+	} else if e.alone {
+		e.set(UsedUp, e.noCredit, usesUsedUp)
 	} else {
 		e.set(UsedUp, e.noCredit, creditUsed(nil).What)
 	}
@@ -169,15 +172,22 @@ func (s *Spool) noteCredit() {
 func (s *Spool) noteTime() time.Duration {
 	checkIns := s.events.checkIns.Load()
 	g, now := s.Grant(), s.Now()
+	if g == nil {
+		return lookEvery
+	}
+	over := grantOver(g, now.Unix())
+	if s.alone != nil {
+		over = s.aloneOver(g)
+	}
 	s.events.mu.Lock()
 	defer s.events.mu.Unlock()
-	if g == nil || s.events.checkIns.Load() != checkIns { // the grant may be the one before a check-in
+	if s.events.checkIns.Load() != checkIns { // the grant may be the one before a check-in
 		return lookEvery
 	}
 	second, wait := now.Unix(), lookEvery
 	grace := "the license expired on " + lastDay(g.Expires) + "; its last day of grace is " + lastDay(g.GraceUntil)
 	s.events.set(InGrace, g.Expires <= second && second < g.GraceUntil, grace)
-	s.events.set(Ended, second >= g.ActiveUntil, grantOver(g, second).What)
+	s.events.set(Ended, second >= g.ActiveUntil, over.What)
 	for _, change := range []int64{g.Expires, g.ActiveUntil} {
 		if change > second {
 			wait = min(wait, time.Unix(change, 0).Sub(now))
@@ -190,6 +200,7 @@ func (s *Spool) noteTime() time.Duration {
 func (s *Spool) watch(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	look := func() time.Duration {
+		s.followLoan()
 		s.noteCredit() // other processes use it too
 		return s.noteTime()
 	}

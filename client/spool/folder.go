@@ -301,7 +301,9 @@ func (f *folder) keep(state client.State) error {
 	defer f.release()
 	next := f.kept
 	next.State = state
-	if len(state.Grant) == 0 && len(f.grant) > 0 {
+	if len(state.Grant) > 0 {
+		f.grant, f.proof = nil, nil
+	} else if len(f.grant) > 0 {
 		next.State.Grant, next.State.Proof = f.grant, f.proof
 	}
 	if err := f.writeState(&next); err != nil {

@@ -17,7 +17,8 @@ var (
 )
 
 // NotValid is why an application may not work. [errors.Is] finds its cause: [client.ErrNoGrant],
-// [ErrGrantOver], [client.ErrCredit] or [ErrElsewhere].
+// [ErrGrantOver], [client.ErrCredit] or [ErrElsewhere]. A device license may also not verify, which is
+// [license.ErrGrant]. [client.CodeOf] finds 125 where the license's updates have ended before this release.
 type NotValid struct {
 	Item   string // "LicenseId/ItemId" of the grant, or empty
 	What   string // what happened
@@ -43,8 +44,13 @@ func (s *Spool) Reason() error {
 }
 
 func (s *Spool) reason() *NotValid {
-	g, now := s.Grant(), s.Now().Unix()
+	if s.alone != nil {
+		return s.reasonAlone()
+	}
+	g, now, unfit := s.Grant(), s.Now().Unix(), s.own().unfit
 	switch {
+	case g == nil && unfit != nil && s.events.checkIns.Load() == 0:
+		return dropped(unfit)
 	case g == nil && s.events.isDropped():
 		return &NotValid{"", seatLost, "ask the operator for a seat, and check in again", client.ErrNoGrant}
 	case g == nil:
@@ -59,6 +65,14 @@ func (s *Spool) reason() *NotValid {
 		return creditUsed(g)
 	}
 	return nil
+}
+
+// dropped is why the grant of an earlier run is of no use.
+func dropped(unfit error) *NotValid {
+	if refusal := (*client.Error)(nil); errors.As(unfit, &refusal) {
+		return &NotValid{"", refusal.What(), refusal.Remedy(), refusal}
+	}
+	return &NotValid{"", "the stored " + errors.Unwrap(unfit).Error(), "check in again", client.ErrNoGrant}
 }
 
 const seatLost = "the operator freed this device's seat, and the license server gave it no new one"

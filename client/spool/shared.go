@@ -41,6 +41,9 @@ func (o *Options) firstState() client.State {
 		}
 	}
 	state := withoutStream(newest.kept.State)
+	if state.Use != nil {
+		state.Use = &o.Use // with the day of this release
+	}
 	if state.UUID = o.UUID; o.sharedCredit().Item != 0 {
 		state.Credit = creditElsewhere
 	}

@@ -20,7 +20,7 @@ type Options struct {
 	// Dir is a directory of the application on a local file system; Open makes it.
 	// Processes of one application share it, several applications may.
 	Dir string
-	// LicenseKey and Vendor are those of [client.Options].
+	// LicenseKey and Vendor are those of [client.Options]. The key may be a device license.
 	LicenseKey string
 	Vendor     *license.KeyRing
 	// Use is what the application asks for at check-in.
@@ -59,6 +59,10 @@ type Spool struct {
 	low     chan struct{}          // little is left of what was set aside, see sendEarly
 	unseen  atomic.Uint64          // without a folder of its own: uses that it has left in shared folders and not sent since
 	closed  atomic.Bool            // by Close
+	life    context.Context        // ends with Close
+	end     context.CancelFunc
+	waiting atomic.Int32 // calls that wait for a seat
+	alone   *tally       // under a device license
 
 	held   [foldersAll + 1]atomic.Bool // shared folders that a stopped process has locked
 	passes atomic.Bool                 // over a process that has stopped while it sends
@@ -91,10 +95,27 @@ type Spool struct {
 // Errors: [ErrVersion], [ErrCopied], those of [client.New], and those of the disk.
 // Damage is none, see [Spool.Damaged].
 func Open(o Options) (s *Spool, err error) {
-	if o.key, err = license.ParseLicenseKey(o.LicenseKey); err != nil {
+	if err := client.CheckKey(o.LicenseKey); err != nil {
 		return nil, err
 	}
+	o.key, _ = license.ParseLicenseKey(o.LicenseKey) // a device license has none
 	o.servers = servers(o.key)
+	if s, err = newSpool(o); err != nil {
+		return nil, err
+	}
+	enter := s.enter
+	if license.IsDeviceLicense(o.LicenseKey) {
+		enter = s.enterAlone
+	}
+	if err := s.open(enter); err != nil {
+		return nil, err
+	}
+	s.followLoan()
+	return s, nil
+}
+
+// newSpool checks the options and makes the directory.
+func newSpool(o Options) (s *Spool, err error) {
 	if o.Dir == "" {
 		return nil, errors.New("spool: no directory")
 	}
@@ -116,14 +137,12 @@ func Open(o Options) (s *Spool, err error) {
 	s.events.init()
 	s.adders.problems = make(chan error, 1)
 	s.options.answered = s.events.answered
-	if err := s.open(); err != nil {
-		return nil, err
-	}
+	s.life, s.end = context.WithCancel(context.Background())
 	return s, nil
 }
 
-// open takes a folder, alone among the processes that look for one.
-func (s *Spool) open() error {
+// open finds the client UUID and calls enter, alone among the processes that look for a folder.
+func (s *Spool) open(enter func(*Options) error) error {
 	gate, err := s.options.gate(context.Background())
 	if err != nil {
 		return fmt.Errorf("spool: %w", err)
@@ -137,7 +156,7 @@ func (s *Spool) open() error {
 		}
 		s.options.UUID, s.drawn = uuid, true
 	}
-	return s.enter(&s.options)
+	return enter(&s.options)
 }
 
 // enter takes a folder for this process. The caller holds the gate.
@@ -209,7 +228,12 @@ func (s *Spool) UUID() license.UUID { return s.own().client.State().UUID }
 // Once a slot it also keeps the time on disk, so that the next run does not go back
 // behind it [CLI-11].
 func (s *Spool) Valid() bool {
-	s.own().mark(s.own().client.Times(), protocol.SlotSeconds*time.Second)
+	s.followLoan()
+	if s.alone != nil {
+		s.alone.mark(slot)
+	} else {
+		s.own().mark(s.own().client.Times(), slot)
+	}
 	left, limited := s.Left()
 	return s.own().client.Valid() && (!limited || left > 0)
 }
@@ -220,6 +244,9 @@ func (s *Spool) Grant() *license.Grant { return s.own().client.Grant() }
 // RenewAt says when to check in again, see [client.Client.RenewAt].
 func (s *Spool) RenewAt() time.Time {
 	own := s.own()
+	if s.alone != nil {
+		return own.client.RenewAt()
+	}
 	if s.seatFreed() {
 		return time.Time{}
 	}
@@ -235,7 +262,17 @@ func (s *Spool) RenewAt() time.Time {
 func (s *Spool) Now() time.Time { return s.own().client.Now() }
 
 // CheckIn asks for a grant for Options.Use and verifies it. A refusal is a [*client.Error].
+// Under a device license it returns that license's grant, or [Spool.Reason].
 func (s *Spool) CheckIn(ctx context.Context) (*license.Grant, error) {
+	return s.checkInAnew(ctx, client.Extras{})
+}
+
+// checkInAnew is a check-in that the application has asked for.
+func (s *Spool) checkInAnew(ctx context.Context, extras client.Extras) (*license.Grant, error) {
+	if s.alone != nil {
+		return s.checkInAlone()
+	}
+	s.followLoan()
 	s.released.Store(false)
 	if s.options.Use.Instances > 0 { // earlier use counts by the number that was granted before [INST-2]
 		if err := s.Send(ctx); refused(err) {
@@ -244,24 +281,33 @@ func (s *Spool) CheckIn(ctx context.Context) (*license.Grant, error) {
 			return nil, err
 		}
 	}
-	return s.checkIn(ctx)
+	return s.checkIn(ctx, extras)
 }
 
-func (s *Spool) checkIn(ctx context.Context) (*license.Grant, error) {
+func (s *Spool) checkIn(ctx context.Context, extras client.Extras) (*license.Grant, error) {
 	defer s.turn(ctx).Close()
 	if s.seatFreed() {
 		_ = s.FlushAdders() // while there is a grant to count under; the adders report what fails
 	}
 	before := s.Grant()
-	g, err := s.askForGrant(ctx)
+	g, err := s.askForGrant(ctx, extras)
+	if err == nil || s.Grant() == nil {
+		if unshared := s.shareLoan(before); unshared != nil {
+			s.tell([]error{unshared})
+		}
+	}
 	if err == nil {
 		if err := s.shareCredit(ctx); err != nil {
 			s.tell([]error{err})
 		}
 	}
 	s.noteCheckIn(before, err)
-	if reason := s.reason(); reason != nil && s.Grant() != nil && errors.Is(err, client.ErrNoAnswer) {
-		err = fmt.Errorf("%s, and %w", reason.What, err)
+	if reason := s.reason(); reason != nil && errors.Is(err, client.ErrNoAnswer) {
+		if client.CodeOf(reason) == protocol.UpdatesEnded {
+			err = fmt.Errorf("%w, and %w", reason, err)
+		} else if s.Grant() != nil {
+			err = fmt.Errorf("%s, and %w", reason.What, err)
+		}
 	}
 	return g, err
 }
@@ -272,7 +318,7 @@ func (s *Spool) seatFreed() bool {
 	return g != nil && s.events.isFreed(g.Item)
 }
 
-func (s *Spool) askForGrant(ctx context.Context) (*license.Grant, error) {
+func (s *Spool) askForGrant(ctx context.Context, extras client.Extras) (*license.Grant, error) {
 	s.talking.RLock()
 	defer s.talking.RUnlock()
 	if !s.asked.Swap(true) && s.Grant() == nil && s.takeSharedGrant() {
@@ -283,7 +329,7 @@ func (s *Spool) askForGrant(ctx context.Context) (*license.Grant, error) {
 		if s.seatFreed() { // the report may have been one of another folder
 			in.client.MarkSeatFreed()
 		}
-		return in.checkIn(ctx, s.options.Use)
+		return in.checkIn(ctx, s.options.Use, extras)
 	}
 	refusals, err := s.with(ctx, checkIn)
 	if client.CodeOf(err) == protocol.Clone && s.options.Copied == CopyIsNew && s.drawn {
@@ -317,6 +363,9 @@ func (s *Spool) tell(refusals []error) {
 // before the result is used: with [client.ErrCredit] nothing is counted, and it can't be
 // used. Counts from 1 to [protocol.MaxLineCount]; 0 does nothing.
 func (s *Spool) Add(module string, count uint32) error {
+	if s.alone != nil {
+		return s.countAlone(module, count)
+	}
 	s.adding.RLock()
 	defer s.adding.RUnlock()
 	for {
@@ -367,6 +416,9 @@ func (s *Spool) count(g *license.Grant, module string, count uint32) error {
 // was counted and the application has to check in. With 113 it was not counted, because the server never granted
 // the item, as after a restore; then the rest waits for the next check-in.
 func (s *Spool) Send(ctx context.Context) error {
+	if s.alone != nil {
+		return nil
+	}
 	refusals, err := s.sendInTurn(ctx, false)
 	for try := 0; try < crowdedMax && errors.Is(err, client.ErrCrowded); try++ {
 		s.tell(refusals)
@@ -492,8 +544,12 @@ func missing(err error) bool { return errors.Is(err, os.ErrNotExist) }
 
 // Release sends all usage and gives the seat back [CLI-6]. The grant ends then, and
 // nothing can be added before the next CheckIn, which Run leaves to the application. While no
-// server answers, Release fails and the grant stays.
+// server answers, Release fails and the grant stays. Under a device license it returns [client.ErrNoServer].
 func (s *Spool) Release(ctx context.Context) error {
+	if s.alone != nil {
+		return s.own().client.Release(ctx)
+	}
+	s.followLoan()
 	if err := s.FlushAdders(); err != nil && s.Grant() != nil {
 		return err
 	}
@@ -510,7 +566,7 @@ func (s *Spool) Release(ctx context.Context) error {
 		}
 		in.turn.Lock()
 		defer in.turn.Unlock()
-		return refusals, in.client.Release(ctx)
+		return refusals, s.giveBack(ctx, in)
 	})
 	if s.Grant() == nil && (granted || err == nil) { // with an error only the answer was lost: the release is sent again
 		s.released.Store(true)
@@ -523,7 +579,10 @@ func (s *Spool) Release(ctx context.Context) error {
 // after the next Open.
 func (s *Spool) Close() error {
 	unwritten := s.adders.close()
-	s.closed.Store(true)
+	if !s.closed.Swap(true) && s.alone != nil {
+		s.alone.mark(0)
+	}
+	s.end()
 	s.events.close()
 	s.closeSender()
 	s.adding.RLock() // shareCredit may be changing the folder

@@ -25,6 +25,10 @@ type StartOptions struct {
 	// Wait is how long Start tries to get a grant when it has none that is valid. 0: as long as one
 	// exchange may take, Options.Timeout.
 	Wait time.Duration
+	// Seat is how Start waits for a seat once a server has answered, see [Spool.WaitForSeat].
+	Seat client.Wait
+	// Context, if set, ends Start early. The application that Start returns does not depend on it.
+	Context context.Context
 }
 
 // Option changes the defaults of [Start]. Any function of this type is one.
@@ -38,6 +42,14 @@ func WithModules(names ...string) Option { return func(o *StartOptions) { o.Use.
 
 // WithWait sets how long Start tries to get a grant, such as 2 seconds for a command-line tool.
 func WithWait(d time.Duration) Option { return func(o *StartOptions) { o.Wait = d } }
+
+// WithReleased states the day of the application's release, such as "2027-03-01" [OWN-1].
+func WithReleased(day string) Option { return func(o *StartOptions) { o.Use.Released = day } }
+
+// WithWaitForSeat makes Start wait for a seat, for at most a time. position may be nil, see [client.Wait].
+func WithWaitForSeat(d time.Duration, position func(int)) Option {
+	return func(o *StartOptions) { o.Seat = client.Wait{For: d, Position: position} }
+}
 
 // App is a spool that [Start] has opened. It renews its grant and sends usage until it is closed.
 type App struct {
@@ -58,8 +70,8 @@ const (
 // Start licenses an application in one call [SDK-9]. It opens the directory, checks in unless a stored
 // grant is valid, and begins the background work. Defer [App.Close].
 //
-// vendorKey is what [VendorKeys] reads. Several starts for one product and project, in one process or in
-// many, are one device.
+// licenseKey may be a device license, see [DeviceCode]. vendorKey is what [VendorKeys] reads.
+// Several starts for one product and project, in one process or in many, are one device.
 func Start(licenseKey, vendorKey, product string, options ...Option) (*App, error) {
 	o, err := startOptions(licenseKey, vendorKey, product, options)
 	if err != nil {
@@ -72,7 +84,7 @@ func Start(licenseKey, vendorKey, product string, options ...Option) (*App, erro
 	if err := s.Damaged(); err != nil {
 		o.Problem(err)
 	}
-	if err := s.getGrant(o.Wait); err != nil {
+	if err := s.getGrant(o); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	ctx, stop := context.WithCancel(context.Background())
@@ -83,9 +95,11 @@ func Start(licenseKey, vendorKey, product string, options ...Option) (*App, erro
 	return a, nil
 }
 
+var errNoProduct = errors.New("spool: the product is missing: name it as the license does")
+
 func startOptions(licenseKey, vendorKey, product string, options []Option) (*StartOptions, error) {
 	if product == "" {
-		return nil, errors.New("spool: the product is missing: name it as the license does")
+		return nil, errNoProduct
 	}
 	vendor, err := VendorKeys(vendorKey)
 	if err != nil {
@@ -97,6 +111,9 @@ func startOptions(licenseKey, vendorKey, product string, options []Option) (*Sta
 	}
 	for _, option := range options {
 		option(o)
+	}
+	if o.Context == nil {
+		o.Context = context.Background()
 	}
 	if o.Problem == nil {
 		o.Problem = func(error) {}
@@ -116,19 +133,15 @@ func (o *StartOptions) open() (s *Spool, err error) {
 
 // getGrant checks in if the application can't work without that. It also gives a renewal that is due a
 // moment: a program that runs for less than a second would never renew in the background.
-func (s *Spool) getGrant(wait time.Duration) error {
+func (s *Spool) getGrant(o *StartOptions) error {
 	if s.Valid() {
-		ctx, cancel := context.WithTimeout(context.Background(), renewMax)
+		ctx, cancel := context.WithTimeout(o.Context, renewMax)
 		defer cancel()
 		_ = s.renew(ctx) // the background work tries again, and reports what fails
 		return nil
 	}
-	ctx := context.Background() // Options.Timeout ends each exchange
-	if wait > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, wait)
-		defer cancel()
-	}
+	ctx, cancel := within(o.Context, o.Wait) // Options.Timeout ends each exchange
+	defer cancel()
 	if left, limited := s.Left(); limited && left == 0 && s.Unsent() > 0 {
 		if err := s.Send(ctx); err != nil && !refused(err) {
 			return fmt.Errorf("%w, and %w", creditUsed(s.Grant()), err)
@@ -136,6 +149,10 @@ func (s *Spool) getGrant(wait time.Duration) error {
 		if s.Valid() { // the report has brought more
 			return nil
 		}
+	}
+	if o.Seat.For > 0 {
+		_, err := s.WaitWithin(o.Context, o.Seat, o.Wait)
+		return err
 	}
 	_, err := s.CheckIn(ctx)
 	return err
@@ -161,7 +178,7 @@ var ErrUnsent = errors.New("usage is kept on disk for the next run")
 func (a *App) sendLast() error {
 	ctx, cancel := context.WithTimeout(context.Background(), farewellMax)
 	defer cancel()
-	if err := a.Finish(ctx); err != nil && a.Unsent() > 0 {
+	if err := a.Finish(ctx); err != nil && a.Unsent() > 0 && !a.expected(err) {
 		return fmt.Errorf("%w: %w", ErrUnsent, err)
 	} else if refused(err) {
 		return err

@@ -31,15 +31,25 @@ type stream struct {
 	heard  bool          // the server's time, in this run
 	known  uint32        // the slot when that was first needed
 	behind uint32        // slots that the device's clock was behind when it was opened
+	unfit  error         // why the stored grant or the device license is of no use
+	loan   []byte        // the file of loan.go as it was read last; turn guards it
 }
 
 // newStream makes the client of a folder. A grant that does not verify any more,
-// because the application was given other vendor keys, is forgotten.
+// because the application was given other vendor keys, is forgotten. One whose updates have ended
+// before this release stays on disk, for the earlier release.
 func newStream(o *Options, f *folder) (*stream, error) {
 	f.kept.Servers = o.servers
+	if equal(f.kept.State.Use, &o.Use) {
+		f.kept.State.Use = &o.Use // with the day of this release
+	}
 	co := client.Options{LicenseKey: o.LicenseKey, Vendor: o.Vendor, Label: o.Label, Timeout: o.Timeout, Exchange: o.Exchange, Terms: protocol.TermCredit, Machine: readMachine(), State: f.kept.State, Keep: f.keep}
 	co.Answered = o.answered
 	c, err := client.New(co)
+	unfit := err
+	if errors.Is(err, license.ErrUpdatesEnded) {
+		f.grant, f.proof = co.State.Grant, co.State.Proof
+	}
 	if errors.Is(err, license.ErrGrant) {
 		co.State.Grant, co.State.Proof = nil, nil
 		c, err = client.New(co)
@@ -52,7 +62,10 @@ func newStream(o *Options, f *folder) (*stream, error) {
 			c.NotBefore(time.Unix(int64(line.Slot)*protocol.SlotSeconds, 0))
 		}
 	}
-	return &stream{folder: f, client: c, others: o.deviceKey, before: f.newest(), opened: c.Now(), since: machine.BootClock()}, nil
+	return &stream{
+		folder: f, client: c, others: o.deviceKey, before: f.newest(), opened: c.Now(), since: machine.BootClock(),
+		unfit: unfit,
+	}, nil
 }
 
 func slotOf(t time.Time) uint32 { return uint32(t.Unix() / protocol.SlotSeconds) }
@@ -154,11 +167,11 @@ func (s *stream) standing() standing {
 // settle goes on with the client's queue after a change of it was refused, until it
 // is empty or nothing moves, because the server refuses the device or has no place for it.
 // before is how far the client was with the change, before it was sent. The last
-// error is returned apart.
-func (s *stream) settle(ctx context.Context, before standing, err error) (refusals []error, last error) {
+// error is returned apart. goOn sends the rest of the queue.
+func (s *stream) settle(before standing, err error, goOn func() error) (refusals []error, last error) {
 	for now := s.standing(); refused(err) && now.waiting > 0 && now != before; now = s.standing() {
 		refusals, before = append(refusals, err), now
-		err = s.client.Flush(ctx)
+		err = goOn()
 	}
 	return refusals, err
 }
@@ -166,7 +179,7 @@ func (s *stream) settle(ctx context.Context, before standing, err error) (refusa
 // settleAll is settle where no change's refusal is more than the others': err is
 // why something is left.
 func (s *stream) settleAll(ctx context.Context, before standing, first error) (refusals []error, err error) {
-	refusals, err = s.settle(ctx, before, first)
+	refusals, err = s.settle(before, first, func() error { return s.client.Flush(ctx) })
 	if refused(err) && s.standing().waiting == 0 {
 		return append(refusals, err), nil
 	}
@@ -175,7 +188,7 @@ func (s *stream) settleAll(ctx context.Context, before standing, first error) (r
 
 // checkIn asks for a grant behind what is in the queue. A check-in in doubt is asked
 // again instead of another one.
-func (s *stream) checkIn(ctx context.Context, use client.Use) (refusals []error, err error) {
+func (s *stream) checkIn(ctx context.Context, use client.Use, extras client.Extras) (refusals []error, err error) {
 	s.turn.Lock()
 	defer s.turn.Unlock()
 	if state := s.client.State(); state.DeviceKey == 0 {
@@ -185,8 +198,16 @@ func (s *stream) checkIn(ctx context.Context, use client.Use) (refusals []error,
 	if n := len(queue); n == 0 || queue[n-1].Kind != protocol.KindCheckIn {
 		before.waiting++
 	}
-	_, err = s.client.CheckIn(ctx, use)
-	return s.settle(ctx, before, err)
+	ask := func() error {
+		_, err := s.client.CheckInWith(ctx, use, extras)
+		return err
+	}
+	return s.settle(before, ask(), func() error {
+		if queue := s.client.State().Queue; queue[len(queue)-1].Kind == protocol.KindCheckIn {
+			return ask() // the same one, with its extras
+		}
+		return s.client.Flush(ctx)
+	})
 }
 
 // refused says whether an error is the server's decision on one change, which is
@@ -214,11 +235,17 @@ const slot = protocol.SlotSeconds * time.Second
 func (s *Spool) Run(ctx context.Context, failed func(error)) {
 	s.released.Store(false)
 	defer s.watch(ctx)()
+	if s.alone != nil {
+		s.runAlone(ctx, failed)
+		return
+	}
 	for away := 0; ctx.Err() == nil && !s.closed.Load(); {
 		low, answered := s.low, true
 		problem := func(err error) {
 			if err != nil && ctx.Err() == nil { // a call that the application has ended is no problem
-				failed(err)
+				if !s.expected(err) {
+					failed(err)
+				}
 				low, answered = nil, answered && refused(err)
 			}
 		}
@@ -235,10 +262,11 @@ func (s *Spool) Run(ctx context.Context, failed func(error)) {
 func (s *Spool) renew(ctx context.Context) error {
 	s.seat.Lock()
 	defer s.seat.Unlock()
-	if s.released.Load() && s.Grant() == nil || s.Now().Before(s.RenewAt()) {
+	s.followLoan()
+	if s.alone != nil || s.waiting.Load() > 0 || s.released.Load() && s.Grant() == nil || s.Now().Before(s.RenewAt()) {
 		return nil
 	}
-	_, err := s.checkIn(ctx)
+	_, err := s.checkIn(ctx, client.Extras{})
 	return err
 }
 

@@ -5,7 +5,8 @@ go=${GO:-go}
 module=$(cd "$2" && pwd)/muster-go-$1
 cd "$(dirname "$0")/../.."
 own='{{with .Module}}{{if .Main}}{{$.ImportPath}}{{end}}{{end}}'
-packages=$(for system in linux darwin windows; do GOOS=$system $go list -deps -f "$own" ./client/spool; done | sort -u)
+public="./client/spool ./client/deviceqr"
+packages=$(for system in linux darwin windows; do GOOS=$system $go list -deps -f "$own" $public; done | sort -u)
 for package in $packages; do
   mkdir -p "$module/${package#muster/}"
   find "${package#muster/}" -maxdepth 1 -type f ! -name '*_test.go' -exec cp -t "$module/${package#muster/}" {} +

@@ -1,0 +1,49 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"muster/license"
+	"muster/protocol"
+)
+
+// borrowedRenewal is how long before its end a borrowed grant may be renewed.
+const borrowedRenewal = 5 * time.Minute
+
+// Borrow checks in for a seat that the device keeps without contact until a time [BORROW-1]. Only
+// [Client.Release] returns it earlier. A refusal leaves the grant that the client has.
+func (c *Client) Borrow(ctx context.Context, use Use, until time.Time) (g *license.Grant, err error) {
+	err = c.BorrowBy(until, func(extras Extras) (*license.Grant, error) {
+		g, err = c.CheckInWith(ctx, use, extras)
+		return g, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return g, nil
+}
+
+// BorrowBy is [Client.Borrow] for a caller that makes the check-in itself, as client/spool does. checkIn has to
+// pass its extras to [Client.CheckInWith].
+func (c *Client) BorrowBy(until time.Time, checkIn func(Extras) (*license.Grant, error)) error {
+	switch {
+	case c.alone != nil:
+		return fmt.Errorf("client: a seat can't be borrowed: %w", ErrNoServer)
+	case !until.After(c.Now()):
+		return fmt.Errorf("client: %w: a seat until %s UTC, which is over", ErrUse, until.UTC().Format(time.DateTime))
+	}
+	g, err := checkIn(Extras{borrowUntil: until})
+	if err == nil && g.Flags&license.GrantBorrowed == 0 {
+		older := text{"the license server does not lend this seat", "have the operator upgrade the license server"}
+		return &Error{Code: protocol.BorrowNotLicensed, Item: g.LicenseID + "/" + g.ItemID, narrowed: older}
+	}
+	return err
+}
+
+// Borrowed says whether the device works under a borrowed grant now.
+func (c *Client) Borrowed() bool {
+	g := c.Grant()
+	return g != nil && g.Flags&license.GrantBorrowed != 0 && c.Valid()
+}

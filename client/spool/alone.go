@@ -1,0 +1,174 @@
+package spool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"muster/client"
+	"muster/internal/files"
+	"muster/license"
+)
+
+// Under a device license a process needs no folder: it has no stream, and keeps no usage for a server. Its client is
+// in memory, and all processes share the file of tally.go [ALONE-3].
+
+// aloneKey stands for the project in the name of the default directory.
+var aloneKey = license.LicenseKey{ProjectID: "device license"}
+
+// DeviceCode is what a person enters to get a device license for this machine [ALONE-1]. It needs no key and no
+// network. It makes the directory and its client UUID if they are missing. Of the options it reads Dir, UUID and
+// Copied: give those that [Start] gets. Package client/deviceqr draws the code.
+func DeviceCode(product string, options ...Option) (code license.DeviceCode, err error) {
+	o := &StartOptions{}
+	for _, option := range options {
+		option(o)
+	}
+	if o.Dir == "" && product == "" {
+		return code, errNoProduct
+	}
+	if o.Dir == "" {
+		if o.Dir, err = makeProjectDir(aloneKey, product); err != nil {
+			return code, err
+		}
+	}
+	s, err := newSpool(o.Options)
+	if err != nil {
+		return code, err
+	}
+	defer s.end()
+	if err := s.open(func(*Options) error { return nil }); err != nil {
+		return code, err
+	}
+	return client.DeviceCode(s.options.UUID, readMachine()), nil
+}
+
+// DeviceCode is the code of this spool's client UUID, on this machine.
+func (s *Spool) DeviceCode() license.DeviceCode { return s.own().client.DeviceCode() }
+
+// makeAloneDir makes the default directory for a device license. The code may have come from a client with a
+// license key: then it is the product's directory that has this client UUID.
+func makeAloneDir(text, product string) (string, error) {
+	parsed, err := license.ParseDeviceLicense(text)
+	if err != nil {
+		return "", err
+	}
+	dir, err := makeProjectDir(aloneKey, product)
+	named, unreadable := parsed.Peek()
+	if err != nil || unreadable != nil {
+		return dir, err
+	}
+	ofProduct := dir[:strings.LastIndex(dir, "-")+1]
+	all, _ := os.ReadDir(filepath.Dir(dir)) // without a list, it is the usual directory
+	for _, entry := range all {
+		other, known := filepath.Join(filepath.Dir(dir), entry.Name()), device{}
+		if strings.HasPrefix(other, ofProduct) &&
+			read(files.OS{}, filepath.Join(other, deviceName), deviceName, &known) == nil && known.UUID == named.Client {
+			return other, nil
+		}
+	}
+	return dir, nil
+}
+
+// enterAlone makes the client of a device license, and verifies it. The caller holds the gate.
+func (s *Spool) enterAlone(o *Options) error {
+	s.alone, s.events.alone = &tally{options: o, drawn: s.drawn}, true
+	counts, damage := s.alone.read()
+	if damage != nil && !errors.Is(damage, ErrDamaged) {
+		return fmt.Errorf("spool: %w", damage)
+	}
+	s.damaged(damage)
+	state := client.State{UUID: o.UUID, Times: counts.Times}
+	own, err := newStream(o, &folder{disk: o.Disk, lock: free{}, sending: free{}, kept: kept{State: state}})
+	if err != nil {
+		return err
+	}
+	s.working.Store(own)
+	if _, err := own.client.CheckIn(context.Background(), o.Use); own.client.Grant() == nil {
+		own.unfit = err
+		return nil
+	}
+	s.alone.client = own.client
+	_ = s.alone.change(nil) // the time, for the next run; an application also starts on a full disk
+	return nil
+}
+
+// checkInAlone returns the grant of the device license, or why it does not hold.
+func (s *Spool) checkInAlone() (*license.Grant, error) {
+	if s.closed.Load() {
+		return nil, ErrClosed
+	}
+	if reason := s.Reason(); reason != nil {
+		return nil, reason
+	}
+	return s.Grant(), nil
+}
+
+const (
+	getLicense = "give that code to the vendor or the operator, and enter the new device license"
+	usesUsedUp = "the device license has no uses left"
+)
+
+// reasonAlone is [Spool.reason] under a device license.
+func (s *Spool) reasonAlone() *NotValid {
+	g, unfit := s.Grant(), s.own().unfit
+	switch {
+	case errors.Is(unfit, client.ErrOtherDevice):
+		return &NotValid{"", unfit.Error(), getLicense, ErrElsewhere}
+	case unfit != nil:
+		return &NotValid{"", unfit.Error(), "get a device license for this application", unfit}
+	case s.Now().Unix() >= g.ActiveUntil:
+		return s.aloneOver(g)
+	}
+	if left, limited := s.Left(); limited && left == 0 {
+		return s.needsNew(g, usesUsedUp, client.ErrCredit)
+	}
+	return nil
+}
+
+func (s *Spool) aloneOver(g *license.Grant) *NotValid {
+	return s.needsNew(g, "the device license ended on "+lastDay(g.ActiveUntil), ErrGrantOver)
+}
+
+func (s *Spool) needsNew(g *license.Grant, what string, cause error) *NotValid {
+	what = fmt.Sprintf("%s; get a new one for this device's code, %v", what, s.DeviceCode())
+	return &NotValid{itemName(g), what, getLicense, cause}
+}
+
+// countAlone is [Spool.Add] under a device license. Only one with a number of uses counts.
+func (s *Spool) countAlone(module string, count uint32) error {
+	g := s.Grant()
+	if g == nil {
+		return s.reasonAlone()
+	}
+	switch _, err := checkCount(g, module, count); {
+	case s.closed.Load():
+		return ErrClosed
+	case err != nil || count == 0 || g.Credit == 0:
+		return err
+	}
+	defer s.noteCredit()
+	err := s.alone.add(count)
+	if errors.Is(err, client.ErrCredit) {
+		left, _ := s.Left()
+		return s.needsNew(g, fmt.Sprintf("the device license has %d uses left, too few for %d", left, count), err)
+	}
+	return err
+}
+
+// runAlone is [Spool.Run] under a device license, beside the watch for events.
+func (s *Spool) runAlone(ctx context.Context, failed func(error)) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.life.Done():
+			return
+		case err := <-s.adders.problems:
+			failed(err)
+		}
+	}
+}

@@ -1,0 +1,179 @@
+package spool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"muster/client"
+	"muster/internal/files"
+	"muster/license"
+)
+
+// tally is the file in which a directory counts the uses of its device licenses, and keeps the latest time that it
+// has seen [ALONE-3] [CLI-11]. A process changes it while it holds the gate.
+type tally struct {
+	options *Options
+	drawn   bool           // the directory has a device file
+	client  *client.Client // nil: the license does not hold here
+
+	mu     sync.Mutex // threads wait here, and not at the gate
+	marked uint64     // the time that was written last, unix milliseconds
+}
+
+// counts is what the file holds.
+type counts struct {
+	Times    client.Times `json:"times"`
+	Licenses []counted    `json:"licenses,omitempty"`
+	// Lost is when the file was found damaged, in unix seconds. Licenses that were issued until then have no uses left.
+	Lost int64 `json:"lost,omitempty"`
+}
+
+// counted is what was used of one device license.
+type counted struct {
+	licenseName
+	Until int64  `json:"until"`
+	Used  uint64 `json:"used"`
+}
+
+type licenseName struct {
+	License string `json:"license"`
+	Item    string `json:"item"`
+	Serial  uint32 `json:"serial"`
+	Issued  int64  `json:"issued"`
+}
+
+func nameOf(g *license.Grant) licenseName {
+	return licenseName{g.LicenseID, g.ItemID, g.Item, g.Issued}
+}
+
+const tallyName = "uses"
+
+func (t *tally) path() string { return filepath.Join(t.options.Dir, tallyName) }
+
+// read reads the file. A missing one is damage if the device file says that there was one.
+func (t *tally) read() (c counts, err error) {
+	err = read(t.options.Disk, t.path(), tallyName, &c)
+	if missing(err) {
+		if known, _ := t.device(); !known.Tally {
+			return c, nil
+		}
+		err = fmt.Errorf("%s: %w: it is missing", t.path(), ErrDamaged)
+	}
+	if errors.Is(err, ErrDamaged) {
+		return counts{}, fmt.Errorf("%w; device licenses that were issued until now have no uses left", err)
+	}
+	return c, err
+}
+
+func (t *tally) device() (known device, ok bool) {
+	ok = t.drawn && read(t.options.Disk, t.options.devicePath(), deviceName, &known) == nil
+	return known, ok
+}
+
+// of is the entry of a license, which is made if it is missing.
+func (c *counts) of(g *license.Grant) *counted {
+	i := slices.IndexFunc(c.Licenses, func(l counted) bool { return l.licenseName == nameOf(g) })
+	if i < 0 {
+		i, c.Licenses = len(c.Licenses), append(c.Licenses, counted{nameOf(g), g.ActiveUntil, 0})
+	}
+	return &c.Licenses[i]
+}
+
+func (c *counts) left(g *license.Grant) uint64 {
+	if g.Issued <= c.Lost {
+		return 0
+	}
+	return uint64(g.Credit) - min(c.of(g).Used, uint64(g.Credit))
+}
+
+// left is how many uses the license has left; 0 while the file can't be read.
+func (t *tally) left() uint64 {
+	c, err := t.read()
+	if err != nil {
+		return 0
+	}
+	t.client.NotBefore(time.UnixMilli(int64(c.Times.Seen))) // another process may have dropped the counts since
+	return c.left(t.client.Grant())
+}
+
+// add counts uses durably, or returns [client.ErrCredit].
+func (t *tally) add(count uint32) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	gate, err := t.options.gate(context.Background())
+	if err != nil {
+		return fmt.Errorf("spool: %w", err)
+	}
+	defer gate.Close()
+	return t.change(func(c *counts) error {
+		g := t.client.Grant()
+		if uint64(count) > c.left(g) {
+			return client.ErrCredit
+		}
+		c.of(g).Used += uint64(count)
+		return nil
+	})
+}
+
+// mark keeps the time, if the one that is kept lies further back than step. It does not wait for other threads
+// and processes, which keep the time too.
+func (t *tally) mark(step time.Duration) {
+	if t.client == nil || !t.mu.TryLock() {
+		return
+	}
+	defer t.mu.Unlock()
+	if t.client.Times().Seen <= t.marked+uint64(step.Milliseconds()) {
+		return
+	}
+	if gate, err := t.options.Disk.Lock(t.options.gatePath()); err == nil {
+		defer gate.Close()
+		_ = t.change(nil) // nothing else depends on it
+	}
+}
+
+// change writes the file with the time and with an edit, which may be nil. The caller holds the gate.
+func (t *tally) change(edit func(*counts) error) error {
+	c, err := t.read()
+	switch {
+	case errors.Is(err, ErrDamaged):
+		c.Lost = t.client.Now().Unix()
+	case err != nil:
+		return fmt.Errorf("spool: %w", err)
+	}
+	if edit != nil {
+		if err := edit(&c); err != nil {
+			return err
+		}
+	}
+	if now := t.client.Times(); now.Seen > c.Times.Seen {
+		c.Times = now
+	}
+	own := nameOf(t.client.Grant())
+	c.Licenses = slices.DeleteFunc(c.Licenses, func(l counted) bool {
+		return l.licenseName != own && l.Until <= int64(c.Times.Seen/1000)
+	})
+	return t.write(&c)
+}
+
+func (t *tally) write(c *counts) error {
+	data, err := encode(tallyName, c)
+	if err == nil {
+		err = files.Replace(t.options.Disk, t.path(), data)
+	}
+	if err != nil {
+		return fmt.Errorf("spool: %w", err)
+	}
+	if t.marked == 0 {
+		if known, ok := t.device(); ok && !known.Tally {
+			known.Tally = true
+			_ = t.options.writeDevice(&known) // else the next run does it
+		}
+	}
+	t.marked = c.Times.Seen
+	return nil
+}
