@@ -9,7 +9,10 @@
 /* The sizes of the structures in version 1 of the interface. They may grow, and applications
  * that were built before go on. */
 enum { OPTIONS_FIRST = 96, ERROR_FIRST = 1416, GRANT_FIRST = 864, STATE_FIRST = 1104, DIAGNOSIS_FIRST = 17952 };
-enum { EVENT_FIRST = 280, COUNT_MAX = 1 << 30 };
+enum { EVENT_FIRST = 280, PROGRESS_FIRST = 24, VALUE_FIRST = 520, DEVICE_CODE_FIRST = 45640, COUNT_MAX = 1 << 30 };
+_Static_assert(sizeof(muster_progress) >= PROGRESS_FIRST, "a structure has shrunk");
+_Static_assert(sizeof(muster_value) >= VALUE_FIRST, "a structure has shrunk");
+_Static_assert(sizeof(muster_device_code) >= DEVICE_CODE_FIRST, "a structure has shrunk");
 _Static_assert(sizeof(muster_event) >= EVENT_FIRST, "a structure has shrunk");
 _Static_assert(sizeof(muster_diagnosis) >= DIAGNOSIS_FIRST, "a structure has shrunk");
 _Static_assert(sizeof(muster_options) >= OPTIONS_FIRST && sizeof(muster_error) >= ERROR_FIRST, "a structure has shrunk");
@@ -148,17 +151,28 @@ static void finish_at_exit(void) {
 #endif
 }
 
-int32_t muster_start_client(const char *license_key, const char *vendor_key, const char *product,
-                            const muster_options *options, muster_client *client, muster_error *error) {
+/* start makes a client in one call, or a wait for that. */
+static int32_t start(int32_t operation, const char *license_key, const char *vendor_key, const char *product,
+                     const muster_options *options, muster_client *client, muster_error *error) {
   struct muster_request r;
   muster_options full = {0};
-  int32_t code = prepare(&r, OP_START_CLIENT, options ? options : &no_options, &full, client, error);
+  int32_t code = prepare(&r, operation, options ? options : &no_options, &full, client, error);
   if (code) return code;
   full.license_key = license_key;
   full.vendor_key = vendor_key;
   full.product = product;
   if ((code = make_client(&r, client, error)) == MUSTER_OK) finish_at_exit();
   return code;
+}
+
+int32_t muster_start_client(const char *license_key, const char *vendor_key, const char *product,
+                            const muster_options *options, muster_client *client, muster_error *error) {
+  return start(OP_START_CLIENT, license_key, vendor_key, product, options, client, error);
+}
+
+int32_t muster_wait_start(const char *license_key, const char *vendor_key, const char *product,
+                          const muster_options *options, muster_wait *wait, muster_error *error) {
+  return start(OP_WAIT_START, license_key, vendor_key, product, options, wait, error);
 }
 
 int32_t muster_check(const char *license_key, const muster_options *options, int64_t timeout_ms,
@@ -205,12 +219,14 @@ int32_t muster_module(muster_client client, uint32_t index, char *name, size_t s
   return ask(&r, client, error);
 }
 
-/* read has the Go side fill a structure of the caller's. full has room for the longest. */
-static int32_t read_into(int32_t operation, muster_client client, void *to, size_t first, void *full, size_t known, const char *name, muster_error *error) {
+/* read_into has the Go side fill a structure of the caller's. full has room for the longest. */
+static int32_t read_into(int32_t operation, muster_client client, int64_t number, void *to, size_t first, void *full,
+                         size_t known, const char *name, muster_error *error) {
   struct muster_request r;
   int32_t code = begin(&r, operation, error);
   if (code) return code;
   if ((code = fits(to, first, known, name, &r.error))) return end(&r, code, error);
+  r.number = number;
   r.structure = full;
   if ((code = ask(&r, client, error)) == MUSTER_OK) give(to, full);
   return code;
@@ -218,24 +234,98 @@ static int32_t read_into(int32_t operation, muster_client client, void *to, size
 
 int32_t muster_get_grant(muster_client client, muster_grant *grant, muster_error *error) {
   muster_grant full = {0};
-  return read_into(OP_GRANT, client, grant, GRANT_FIRST, &full, sizeof full, "muster_grant", error);
+  return read_into(OP_GRANT, client, 0, grant, GRANT_FIRST, &full, sizeof full, "muster_grant", error);
 }
 
 int32_t muster_get_state(muster_client client, muster_state *state, muster_error *error) {
   muster_state full = {0};
-  return read_into(OP_STATE, client, state, STATE_FIRST, &full, sizeof full, "muster_state", error);
+  return read_into(OP_STATE, client, 0, state, STATE_FIRST, &full, sizeof full, "muster_state", error);
 }
 
 int32_t muster_next_event(muster_client client, int64_t timeout_ms, muster_event *event, muster_error *error) {
-  struct muster_request r;
   muster_event full = {0};
-  int32_t code = begin(&r, OP_EVENT, error);
+  return read_into(OP_EVENT, client, timeout_ms, event, EVENT_FIRST, &full, sizeof full, "muster_event", error);
+}
+
+int32_t muster_get_value(muster_client client, uint32_t index, muster_value *value, muster_error *error) {
+  muster_value full = {0};
+  return read_into(OP_VALUE, client, index, value, VALUE_FIRST, &full, sizeof full, "muster_value", error);
+}
+
+/* no_room answers a call whose pointer to its result is NULL. */
+static int32_t no_room(struct muster_request *r, muster_error *error) {
+  const char *text = "the pointer to the result is NULL";
+  return end(r, fail(&r->error, MUSTER_NULL_ARGUMENT, text, "pass the address of one"), error);
+}
+
+int32_t muster_get_remaining(muster_client client, int64_t *remaining, muster_error *error) {
+  struct muster_request r;
+  int32_t code = begin(&r, OP_REMAINING, error);
   if (code) return code;
-  if ((code = fits(event, EVENT_FIRST, sizeof full, "muster_event", &r.error))) return end(&r, code, error);
-  r.number = timeout_ms;
-  r.structure = &full;
-  if ((code = ask(&r, client, error)) == MUSTER_OK) give(event, &full);
+  if (!remaining) return no_room(&r, error);
+  code = ask(&r, client, error);
+  *remaining = code ? -1 : r.number;
   return code;
+}
+
+int32_t muster_wait_check_in(muster_client client, int64_t wait_ms, int64_t timeout_ms, muster_wait *wait,
+                             muster_error *error) {
+  struct muster_request r;
+  if (wait) *wait = 0;
+  int32_t code = begin(&r, OP_WAIT_CHECK_IN, error);
+  if (code) return code;
+  if (!wait) return no_room(&r, error);
+  r.time = wait_ms;
+  r.number = timeout_ms;
+  if ((code = ask(&r, client, error)) == MUSTER_OK) *wait = (uint64_t)muster_forks() << 32 | r.client;
+  return code;
+}
+
+int32_t muster_wait_next(muster_wait wait, int64_t timeout_ms, muster_progress *progress, muster_error *error) {
+  muster_progress full = {0};
+  int32_t code =
+      read_into(OP_WAIT_NEXT, wait, timeout_ms, progress, PROGRESS_FIRST, &full, sizeof full, "muster_progress", error);
+  if (!code && full.client) progress->client |= (uint64_t)muster_forks() << 32;
+  return code;
+}
+
+int32_t muster_wait_close(muster_wait wait, muster_error *error) { return simple(OP_WAIT_CLOSE, wait, 0, NULL, error); }
+
+int32_t muster_borrow(muster_client client, int64_t until, int64_t timeout_ms, muster_error *error) {
+  struct muster_request r;
+  int32_t code = begin(&r, OP_BORROW, error);
+  r.time = until;
+  r.number = timeout_ms;
+  return code ? code : ask(&r, client, error);
+}
+
+/* device_code reads the code of a client, or of the options of the request. */
+static int32_t device_code(struct muster_request *r, muster_client client, const char *portal, muster_device_code *to,
+                           muster_error *error) {
+  muster_device_code full = {0};
+  int32_t code = fits(to, DEVICE_CODE_FIRST, sizeof full, "muster_device_code", &r->error);
+  if (code) return end(r, code, error);
+  r->module = portal;
+  r->device_code = &full;
+  if ((code = r->structure ? ask_anew(r, error) : ask(r, client, error)) == MUSTER_OK) give(to, &full);
+  r->device_code = NULL;
+  return code;
+}
+
+int32_t muster_make_device_code(const char *product, const muster_options *options, const char *portal,
+                                muster_device_code *code, muster_error *error) {
+  struct muster_request r;
+  muster_options full = {0};
+  int32_t bad = with_options(&r, OP_MAKE_DEVICE_CODE, options ? options : &no_options, &full, error);
+  full.product = product;
+  return bad ? bad : device_code(&r, 0, portal, code, error);
+}
+
+int32_t muster_get_device_code(muster_client client, const char *portal, muster_device_code *code,
+                               muster_error *error) {
+  struct muster_request r;
+  int32_t bad = begin(&r, OP_DEVICE_CODE, error);
+  return bad ? bad : device_code(&r, client, portal, code, error);
 }
 
 /* add_code counts a code for a client or an adder. */
@@ -329,6 +419,7 @@ const char *muster_code_name(int32_t code) {
     NAME(EDITION_MISMATCH) NAME(EXPIRED) NAME(NOT_YET_EFFECTIVE) NAME(INVALID_ITEM) NAME(VALIDATION_MISMATCH)
     NAME(CHARGE_WAY_MISMATCH) NAME(LIMIT_EXCEEDED) NAME(NO_DEFAULT_PROJECT) NAME(PROJECT_OF_OTHER) NAME(NO_PROJECT_GIVEN)
     NAME(REQUIREMENT_MISSING) NAME(MORE_THAN_QUOTA) NAME(CLONE) NAME(SEAT_FREED) NAME(CLIENT_BLOCKED) NAME(PROJECT_DISABLED)
+    NAME(UPDATES_ENDED) NAME(BORROW_NOT_LICENSED) NAME(BORROW_TOO_LONG) NAME(BORROW_FORBIDDEN)
   }
   return "UNKNOWN";
 }

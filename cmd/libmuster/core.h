@@ -7,7 +7,8 @@
 enum muster_operation {
   OP_VERSION, OP_OPEN, OP_CHECK_IN, OP_VALID, OP_ADD, OP_SEND, OP_START, OP_PROBLEM, OP_RELEASE, OP_CLOSE, OP_GRANT,
   OP_MODULE, OP_STATE, OP_START_CLIENT, OP_FINISH, OP_CHECK, OP_EVENT, OP_ADD_CODE, OP_ADDER_OPEN, OP_ADDER_ADD,
-  OP_ADDER_ADD_CODE, OP_ADDER_FLUSH, OP_ADDER_CLOSE
+  OP_ADDER_ADD_CODE, OP_ADDER_FLUSH, OP_ADDER_CLOSE, OP_WAIT_CHECK_IN, OP_WAIT_START, OP_WAIT_NEXT, OP_WAIT_CLOSE,
+  OP_BORROW, OP_MAKE_DEVICE_CODE, OP_DEVICE_CODE, OP_VALUE, OP_REMAINING
 };
 
 /* A request lives on the stack of the thread that waits for it. Structures have their full
@@ -17,12 +18,14 @@ struct muster_request {
   int32_t code;         /* the answer */
   uint64_t client;      /* the Go side's number, also of an adder; what opens one answers it */
   int64_t number;       /* time-out, count or index */
-  const char *module;   /* OP_ADD */
+  int64_t time;         /* how long to wait for a seat, or until when to borrow one */
+  const char *module;   /* OP_ADD; or the address of a portal */
   char *text;           /* room for an answer */
   size_t size;          /* of text, or of a code */
   void *structure;      /* one of muster.h, a muster_counter, or a code */
   uint32_t yes;         /* the answer: a code was counted, or a counter attached */
   muster_diagnosis *diagnosis; /* OP_CHECK */
+  muster_device_code *device_code;
   muster_error error;
 
   struct muster_request *next; /* of those that wait for the Go side */

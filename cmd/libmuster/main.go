@@ -81,7 +81,8 @@ func waits(r *C.struct_muster_request) bool {
 	switch r.operation {
 	case C.OP_OPEN, C.OP_STATE, C.OP_VALID, C.OP_CHECK_IN, C.OP_SEND, C.OP_RELEASE, C.OP_CLOSE,
 		C.OP_START_CLIENT, C.OP_FINISH, C.OP_CHECK, C.OP_EVENT, C.OP_ADD_CODE,
-		C.OP_ADDER_ADD, C.OP_ADDER_ADD_CODE, C.OP_ADDER_FLUSH, C.OP_ADDER_CLOSE:
+		C.OP_ADDER_ADD, C.OP_ADDER_ADD_CODE, C.OP_ADDER_FLUSH, C.OP_ADDER_CLOSE,
+		C.OP_WAIT_NEXT, C.OP_WAIT_CLOSE, C.OP_BORROW, C.OP_MAKE_DEVICE_CODE, C.OP_REMAINING:
 		return true
 	}
 	return false
@@ -131,12 +132,17 @@ func serve(r *C.struct_muster_request) *native.Fault {
 		r.client = C.uint64_t(id)
 		return bad
 	case C.OP_START_CLIENT:
-		o := (*C.muster_options)(r.structure)
-		id, bad := native.Start(native.StartOptions{
-			Options: options(o), NoLabel: o.no_label != 0, Quiet: o.quiet != 0,
-			Wait: native.Milliseconds(int64(o.start_timeout_ms)),
-		})
+		id, bad := native.Start(startOptions((*C.muster_options)(r.structure)))
 		r.client = C.uint64_t(id)
+		return bad
+	case C.OP_WAIT_START:
+		r.client = C.uint64_t(native.StartWaiting(startOptions((*C.muster_options)(r.structure))))
+		return nil
+	case C.OP_WAIT_NEXT, C.OP_WAIT_CLOSE:
+		return serveWait(r)
+	case C.OP_MAKE_DEVICE_CODE:
+		code, bad := native.MakeDeviceCode(options((*C.muster_options)(r.structure)), C.GoString(r.module))
+		putCode(r.device_code, code)
 		return bad
 	case C.OP_CHECK:
 		return check(r)
@@ -192,7 +198,14 @@ func serveClient(c *native.Client, r *C.struct_muster_request) *native.Fault {
 		state(c, (*C.muster_state)(r.structure))
 		return nil
 	}
-	return native.Panicked(fmt.Sprintf("operation %d", r.operation))
+	return serveTerms(c, r)
+}
+
+func startOptions(o *C.muster_options) native.StartOptions {
+	return native.StartOptions{
+		Options: options(o), NoLabel: o.no_label != 0, Quiet: o.quiet != 0,
+		Wait: native.Milliseconds(int64(o.start_timeout_ms)), Seat: native.Milliseconds(int64(o.wait_for_seat_ms)),
+	}
 }
 
 func options(o *C.muster_options) native.Options {
@@ -201,7 +214,7 @@ func options(o *C.muster_options) native.Options {
 		Product: C.GoString(o.product), Version: uint32(o.version), Edition: C.GoString(o.edition),
 		Deployment: C.GoString(o.deployment), Modules: C.GoString(o.modules), ChargeWay: C.GoString(o.charge_way),
 		Validation: C.GoString(o.validation), Instances: uint32(o.instances), UUID: C.GoString(o.client_uuid), Copied: uint32(o.copied),
-		Label: C.GoString(o.label),
+		Label: C.GoString(o.label), Released: C.GoString(o.released),
 	}
 }
 
@@ -211,7 +224,7 @@ func grant(c *native.Client, to *C.muster_grant) *native.Fault {
 		return bad
 	}
 	to.modules, to.instances = C.uint32_t(len(g.Modules)), C.uint32_t(g.Instances)
-	to.issued, to.active_until = C.int64_t(g.Issued), C.int64_t(g.ActiveUntil)
+	to.issued, to.active_until = C.int64_t(g.Issued), C.int64_t(min(g.ActiveUntil, native.LastSecond))
 	to.expires, to.grace_until, to.quota = C.int64_t(g.Expires), C.int64_t(g.GraceUntil), C.uint64_t(g.Quota)
 	if g.Flags&license.GrantInGrace != 0 {
 		to.in_grace = 1
@@ -220,6 +233,7 @@ func grant(c *native.Client, to *C.muster_grant) *native.Fault {
 	put(&to.license_id[0], len(to.license_id), g.LicenseID)
 	put(&to.item_id[0], len(to.item_id), g.ItemID)
 	put(&to.charge_way[0], len(to.charge_way), g.ChargeWay.String())
+	putTerms(g, to)
 	return nil
 }
 
@@ -228,7 +242,7 @@ func state(c *native.Client, to *C.muster_state) {
 	to.now_ms, to.unsent, to.dropped = C.int64_t(s.Now.UnixMilli()), C.uint64_t(s.Unsent), C.uint64_t(s.Dropped)
 	to.limited, to.left = C.uint64_t(flag(s.Limited)), C.uint64_t(s.Left)
 	if !s.RenewAt.IsZero() {
-		to.renew_at_ms = C.int64_t(s.RenewAt.UnixMilli())
+		to.renew_at_ms = C.int64_t(min(s.RenewAt.UnixMilli(), native.LastSecond*1000))
 	}
 	put(&to.client_uuid[0], len(to.client_uuid), s.UUID.String())
 	put(&to.damaged[0], len(to.damaged), s.Damaged)

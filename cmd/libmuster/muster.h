@@ -134,11 +134,15 @@ enum muster_code {
   MUSTER_PROJECT_OF_OTHER = 122,    /* the project belongs to another organization */
   MUSTER_NO_PROJECT_GIVEN = 123,    /* the license key names neither */
   MUSTER_REQUIREMENT_MISSING = 124, /* the license needs another one */
+  MUSTER_UPDATES_ENDED = 125,       /* the application was released after the license's last day of updates */
+  MUSTER_BORROW_NOT_LICENSED = 126, /* the license does not allow borrowing a seat */
+  MUSTER_BORROW_TOO_LONG = 127,     /* the license does not allow borrowing for so long */
   MUSTER_MORE_THAN_QUOTA = 130,     /* more instances than the quota has */
   MUSTER_CLONE = 151,               /* the directory was copied to another device */
   MUSTER_SEAT_FREED = 160,          /* the operator freed this device's seat: check in again */
   MUSTER_CLIENT_BLOCKED = 161,      /* the operator blocked this device */
-  MUSTER_PROJECT_DISABLED = 162     /* the operator disabled the project */
+  MUSTER_PROJECT_DISABLED = 162,    /* the operator disabled the project */
+  MUSTER_BORROW_FORBIDDEN = 163     /* the operator does not allow borrowing in the project */
 };
 
 /* muster_code_name returns a code's name without MUSTER_, such as "LIMIT_EXCEEDED", and
@@ -169,7 +173,7 @@ typedef struct muster_options {
   const char *directory;   /* required: a directory on a local disk, for the grant and for usage that
                               is not sent yet. It is made if it is missing. Any number of processes of
                               the application share it. Keep it out of backups and disk images */
-  const char *license_key; /* required: the string that the operator gives, a setting */
+  const char *license_key; /* required: the string that the operator gives, or a device license; a setting */
   const char *vendor_key;  /* required: the text of the vendor's .key.pub file, built into the
                               application. Several such texts one after the other are fine, and so is
                               the one word that follows "PublicKey:" in the file */
@@ -192,6 +196,10 @@ typedef struct muster_options {
   uint32_t quiet;          /* for muster_start_client. 1: do not write problems to the standard error */
   int64_t start_timeout_ms; /* for muster_start_client: how long it tries to get a grant when it has none that
                               is valid, such as 2000 for a command-line tool. More than the default changes nothing */
+  const char *released;    /* the day of this application's release, such as "2027-03-01", for licenses with
+                              updates until a day */
+  int64_t wait_for_seat_ms; /* for muster_start_client and muster_wait_start: how long to wait in the server's queue
+                              while all seats are taken, at most a day. 0: a refusal comes at once */
 } muster_options;
 
 /* muster_start_client licenses an application in one call. It opens a client, checks in unless a stored
@@ -221,7 +229,8 @@ MUSTER_API int32_t muster_check_in(muster_client client, int64_t timeout_ms, mus
 
 /* muster_valid returns MUSTER_OK if the application may work now. It does not contact the server, and works
  * offline. Otherwise it returns the reason:
- * MUSTER_NO_GRANT, MUSTER_GRANT_OVER, MUSTER_CREDIT_USED or MUSTER_COPIED. */
+ * MUSTER_NO_GRANT, MUSTER_GRANT_OVER, MUSTER_CREDIT_USED, MUSTER_COPIED or MUSTER_UPDATES_ENDED. A device license
+ * may also be MUSTER_NOT_GENUINE, or have MUSTER_UNKNOWN_VENDOR_KEY. */
 MUSTER_API int32_t muster_valid(muster_client client, muster_error *error);
 
 /* muster_add counts usage of a module of the grant, now; NULL or "" is no module in
@@ -262,6 +271,69 @@ MUSTER_API int32_t muster_release(muster_client client, int64_t timeout_ms, must
  * the client, also if it returns an error. What was not sent goes out in the next run. Calls of
  * other threads that wait for the server end with MUSTER_CLOSED. */
 MUSTER_API int32_t muster_close(muster_client client, int64_t timeout_ms, muster_error *error);
+
+/* ---- Waiting for a seat, and borrowing one -------------------------------------- */
+
+/* A wait is a check-in or a start that waits in the server's queue, on a thread of the library. Call
+ * muster_wait_next until it is granted or fails, and then muster_wait_close. It is a number, as a client is. */
+typedef uint64_t muster_wait;
+
+/* muster_wait_check_in begins a check-in that waits for a seat for at most wait_ms, up to a day. timeout_ms is the
+ * time to reach a server at first. muster_close of the client ends the wait with MUSTER_CLOSED. */
+MUSTER_API int32_t muster_wait_check_in(muster_client client, int64_t wait_ms, int64_t timeout_ms, muster_wait *wait,
+                                        muster_error *error);
+
+/* muster_wait_start begins muster_start_client, which waits for the options' wait_for_seat_ms. Use it to show the
+ * position, or to end the wait early. */
+MUSTER_API int32_t muster_wait_start(const char *license_key, const char *vendor_key, const char *product,
+                                     const muster_options *options, muster_wait *wait, muster_error *error);
+
+typedef struct muster_progress {
+  uint32_t struct_size; /* sizeof(muster_progress), set by you */
+  uint32_t position;    /* the new position in the queue, from 1. 0: it has not changed */
+  uint32_t granted;     /* 1: the device has its seat */
+  uint32_t reserved;
+  muster_client client; /* then, after muster_wait_start: the new client */
+} muster_progress;
+
+/* muster_wait_next returns when the position changes, when the wait has ended, or after the time-out. An error is
+ * that of the check-in or the start: MUSTER_LIMIT_EXCEEDED when the time to wait is over. */
+MUSTER_API int32_t muster_wait_next(muster_wait wait, int64_t timeout_ms, muster_progress *progress,
+                                    muster_error *error);
+
+/* muster_wait_close frees a wait, and ends it if it still waits. Any thread may call it. A client that
+ * muster_wait_next has returned stays open. */
+MUSTER_API int32_t muster_wait_close(muster_wait wait, muster_error *error);
+
+/* muster_borrow checks in for a seat that the device keeps without contact until a time, in seconds since 1970 UTC.
+ * The next run and other processes of the directory work under it too. Only muster_release returns it earlier.
+ * A refusal leaves the grant that the client has. */
+MUSTER_API int32_t muster_borrow(muster_client client, int64_t until, int64_t timeout_ms, muster_error *error);
+
+/* ---- Machines without a server -------------------------------------------------- */
+
+/* A person enters or scans a device code, and gets a device license for it. Pass that as the license key. The
+ * library then opens no socket: muster_check_in only verifies, and muster_send does nothing. muster_release and
+ * muster_borrow give MUSTER_BAD_OPTION. */
+typedef struct muster_device_code {
+  uint32_t struct_size; /* sizeof(muster_device_code), set by you */
+  uint32_t reserved;
+  char text[64];        /* the code, in nine groups of five */
+  char content[512];    /* what the QR code holds */
+  char svg[32768];      /* the QR code as a picture */
+  char terminal[12288]; /* the QR code in lines, for light text on a dark background */
+} muster_device_code;
+
+/* muster_make_device_code needs no key and no network. It makes the directory and its client UUID if they are
+ * missing. options may be NULL. It reads their directory, client_uuid and copied: give the same as to
+ * muster_start_client. With portal, the address of the vendor's portal of at most 200 bytes, the QR code is a link
+ * to the page that issues the license. With NULL, it holds the code alone. */
+MUSTER_API int32_t muster_make_device_code(const char *product, const muster_options *options, const char *portal,
+                                           muster_device_code *code, muster_error *error);
+
+/* muster_get_device_code reads the code of an open client. */
+MUSTER_API int32_t muster_get_device_code(muster_client client, const char *portal, muster_device_code *code,
+                                          muster_error *error);
 
 /* ---- Counting thousands of times a second --------------------------------------- */
 
@@ -330,6 +402,14 @@ typedef struct muster_grant {
   int64_t expires;      /* the license ends here, and its grace begins. 0: it has no end */
   int64_t grace_until;  /* its grace ends here. 0: it has no end */
   uint64_t quota;       /* of the license item, for all devices */
+  char edition[256];    /* of the license item; "": any */
+  char every[8];        /* "month" or "year" if the quota starts again, else "" */
+  int64_t updates_until;   /* releases of the application from this time on are not covered. 0: all are */
+  int64_t borrow_seconds;  /* for how long a seat can be borrowed. 0: it can't */
+  uint32_t values;         /* how many values of the vendor the license has, see muster_get_value */
+  uint32_t borrowed;       /* 1: the seat is borrowed until active_until */
+  uint32_t device_license; /* 1: this is the grant of a device license */
+  uint32_t reserved;
 } muster_grant;
 
 /* muster_get_grant reads the last grant, also one that is over. MUSTER_NO_GRANT: there is none. */
@@ -338,6 +418,22 @@ MUSTER_API int32_t muster_get_grant(muster_client client, muster_grant *grant, m
 /* muster_module writes the name of the grant's module number index, from 0, to name, which has
  * size bytes; 256 hold every name. MUSTER_NO_SUCH_MODULE: there are fewer modules. */
 MUSTER_API int32_t muster_module(muster_client client, uint32_t index, char *name, size_t size, muster_error *error);
+
+/* One of the vendor's own values in a license, such as MaxCores=16. */
+typedef struct muster_value {
+  uint32_t struct_size; /* sizeof(muster_value), set by you */
+  uint32_t reserved;
+  char name[256];
+  char text[256];
+} muster_value;
+
+/* muster_get_value reads the value number index, from 0. MUSTER_BAD_OPTION: there are fewer values. */
+MUSTER_API int32_t muster_get_value(muster_client client, uint32_t index, muster_value *value, muster_error *error);
+
+/* muster_get_remaining stores how many scans or pages are left of the quota: the server's newest figure, less the
+ * usage on disk that it has not taken yet. Under a device license, these are its uses. It is -1 for seats, and with
+ * a server of an earlier release. It does not contact the server. */
+MUSTER_API int32_t muster_get_remaining(muster_client client, int64_t *remaining, muster_error *error);
 
 /* The state of a client. */
 typedef struct muster_state {
@@ -365,7 +461,7 @@ typedef struct muster_diagnosis {
   uint32_t ok;          /* 1: an application would be served; single addresses may have failed all the same */
   int32_t code;         /* if the server refused: why, such as MUSTER_LIMIT_EXCEEDED */
   char step[20];        /* unless ok, the step that fails at the address that came furthest: name, tcp, udp,
-                           certificate, http, handshake, project or quota */
+                           certificate, http, handshake, project or quota; of a device license: license */
   char remedy[512];     /* what helps with that step */
   char summary[1024];   /* the result in one sentence */
   char report[16384];   /* all steps of all addresses, in lines, as "muster check" prints them */

@@ -45,7 +45,7 @@ func Check(o Options, timeout time.Duration) (Diagnosis, *Fault) {
 // stepOrder has the steps by how far an address has come when one fails.
 var stepOrder = []client.StepName{
 	client.StepUDP, client.StepLookup, client.StepTCP, client.StepCertificate, client.StepHTTP,
-	client.StepHandshake, client.StepProject, client.StepQuota,
+	client.StepHandshake, client.StepProject, client.StepQuota, client.StepLicense,
 }
 
 func furthestFailure(addresses []client.AddressResult) (furthest client.Step) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -51,8 +52,8 @@ func Milliseconds(n int64) time.Duration {
 // When f can't end, because another call is in its way or the disk hangs, it is left to
 // itself: its context is over, so it does nothing more.
 func (c *Client) call(timeout time.Duration, f func(context.Context) error) *Fault {
-	if timeout < 0 || timeout > timeoutMax {
-		return fault(BadTimeout, "a time-out that is out of range")
+	if bad := checkTimes(timeout); bad != nil {
+		return bad
 	}
 	if timeout == 0 {
 		timeout = timeoutDefault
@@ -132,8 +133,8 @@ func (c *Client) Valid() *Fault { return faultOf(c.spool.Reason(), Internal) }
 
 // NextEvent waits for the next event, for at most a time; 0 is the default. Without one, its kind is empty.
 func (c *Client) NextEvent(timeout time.Duration) (spool.Event, *Fault) {
-	if timeout < 0 || timeout > timeoutMax {
-		return spool.Event{}, fault(BadTimeout, "a time-out that is out of range")
+	if bad := checkTimes(timeout); bad != nil {
+		return spool.Event{}, bad
 	}
 	select {
 	case event, open := <-c.spool.Events():
@@ -165,6 +166,26 @@ func (c *Client) Module(index uint32) (string, *Fault) {
 		return "", fault(NoSuchModule, fmt.Sprintf("the grant has %d modules", len(grant.Modules)))
 	}
 	return grant.Modules[index].Name, nil
+}
+
+// Value is the license's value number index, from 0 [VAL-1].
+func (c *Client) Value(index uint32) (license.Value, *Fault) {
+	grant, bad := c.Grant()
+	switch {
+	case bad != nil:
+		return license.Value{}, bad
+	case uint64(index) >= uint64(len(grant.Values)):
+		return license.Value{}, fault(BadOption, fmt.Sprintf("the license has %d values", len(grant.Values)))
+	}
+	return grant.Values[index], nil
+}
+
+// Remaining is how many uses are left of the quota, or -1 where that is not known. See [spool.Spool.Remaining].
+func (c *Client) Remaining() int64 {
+	if uses, known := c.spool.Remaining(); known {
+		return int64(min(uses, math.MaxInt64))
+	}
+	return -1
 }
 
 // Add counts usage of a module, "" for none in particular. When it returns nil, the
@@ -340,13 +361,14 @@ func (b *background) stop() bool {
 	return cancel != nil
 }
 
-// clients are all open ones and their adders, by their number. Numbers are not given again.
+// clients are all open ones, their adders and waits, by their number. Numbers are not given again.
 var clients = struct {
 	sync.RWMutex
 	byID   map[uint64]*Client
 	adders map[uint64]*Adder
+	waits  map[uint64]*Wait
 	last   uint64
-}{byID: map[uint64]*Client{}, adders: map[uint64]*Adder{}}
+}{byID: map[uint64]*Client{}, adders: map[uint64]*Adder{}, waits: map[uint64]*Wait{}}
 
 // Open opens a client on a directory and returns its number. It does not connect.
 func Open(o Options) (uint64, *Fault) {
@@ -408,6 +430,9 @@ func (c *Client) sendLast(timeout time.Duration) *Fault {
 	})
 	if bad != nil && c.spool.Unsent() == 0 && (bad.away() || bad.Code == Code(protocol.SeatFreed)) {
 		return nil // nothing waits for the next run
+	}
+	if bad != nil && bad.away() && c.spool.Borrowed() {
+		return nil // the device is expected to be away
 	}
 	return bad
 }

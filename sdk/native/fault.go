@@ -84,6 +84,7 @@ var kinds = []struct {
 	{client.ErrCount, BadCount},
 	{client.ErrCredit, CreditUsed},
 	{client.ErrUse, BadOption},
+	{client.ErrNoServer, BadOption},
 	{client.ErrServerClock, ServerClock},
 	{client.ErrServerBusy, ServerBusy},
 	{client.ErrCrowded, ServerBusy},
@@ -121,6 +122,9 @@ func faultOf(err error, otherwise Code) *Fault {
 	if reason := (*spool.NotValid)(nil); errors.As(err, &reason) {
 		return &Fault{code, reason.Item, plain(err), reason.Remedy}
 	}
+	if errors.Is(err, client.ErrNoServer) {
+		return &Fault{Code: code, What: plain(err), Remedy: "leave this call out under a device license"}
+	}
 	return fault(code, withoutRemedy(plain(err)))
 }
 
@@ -147,6 +151,8 @@ func plain(err error) string {
 // printable is a text in UTF-8: a proxy's page may be quoted in it.
 func printable(text string) string { return strings.ToValidUTF8(text, "\ufffd") }
 
+var keyFields = []string{"license key", "device license"}
+
 // keyFault is why a license key can't be read.
 func keyFault(err error) *Fault {
 	if license.KindOf(err) == license.UnsupportedVersion {
@@ -160,7 +166,7 @@ func Explain(err error) *Fault {
 	if f := (*Fault)(nil); errors.As(err, &f) {
 		return f
 	}
-	if bad := (*license.Error)(nil); errors.As(err, &bad) && bad.Field == "license key" {
+	if bad := (*license.Error)(nil); errors.As(err, &bad) && slices.Contains(keyFields, bad.Field) {
 		return keyFault(err)
 	}
 	return faultOf(err, Unreachable)
@@ -232,11 +238,15 @@ var names = map[Code]string{
 	Code(protocol.ProjectOfOther):     "PROJECT_OF_OTHER",
 	Code(protocol.NoProjectGiven):     "NO_PROJECT_GIVEN",
 	Code(protocol.RequirementMissing): "REQUIREMENT_MISSING",
+	Code(protocol.UpdatesEnded):       "UPDATES_ENDED",
+	Code(protocol.BorrowNotLicensed):  "BORROW_NOT_LICENSED",
+	Code(protocol.BorrowTooLong):      "BORROW_TOO_LONG",
 	Code(protocol.MoreThanQuota):      "MORE_THAN_QUOTA",
 	Code(protocol.Clone):              "CLONE",
 	Code(protocol.SeatFreed):          "SEAT_FREED",
 	Code(protocol.ClientBlocked):      "CLIENT_BLOCKED",
 	Code(protocol.ProjectDisabled):    "PROJECT_DISABLED",
+	Code(protocol.BorrowForbidden):    "BORROW_FORBIDDEN",
 }
 
 // Name is the code's name, such as "LIMIT_EXCEEDED"; "UNKNOWN" for one that a newer

@@ -29,6 +29,8 @@ type Options struct {
 	UUID   string
 	Copied uint32 // a spool.CopyChoice
 	Label  string
+	// Released is the day of the application's release, such as "2027-03-01".
+	Released string
 }
 
 // HardBound as a UUID derives it from the machine, see [client.HardBound].
@@ -47,17 +49,24 @@ func (o *Options) spool() (so spool.Options, bad *Fault) {
 	if err := protocol.CheckLabel(o.Label); err != nil {
 		return so, fault(BadOption, err.Error())
 	}
-	if o.Copied > uint32(spool.CopyIsNew) {
-		return so, fault(BadOption, fmt.Sprintf("copied is %d, and the choices are 0 to %d", o.Copied, spool.CopyIsNew))
+	if bad := o.checkCopied(); bad != nil {
+		return so, bad
 	}
 	so.Dir, so.LicenseKey, so.Copied = o.Directory, o.LicenseKey, spool.CopyChoice(o.Copied)
 	so.Label = o.Label
 	return so, nil
 }
 
+func (o *Options) checkCopied() *Fault {
+	if o.Copied > uint32(spool.CopyIsNew) {
+		return fault(BadOption, fmt.Sprintf("copied is %d, and the choices are 0 to %d", o.Copied, spool.CopyIsNew))
+	}
+	return nil
+}
+
 // asks converts the keys, and what the application asks for.
 func (o *Options) asks() (co client.CheckOptions, bad *Fault) {
-	if _, err := license.ParseLicenseKey(o.LicenseKey); err != nil {
+	if err := client.CheckKey(o.LicenseKey); err != nil {
 		return co, keyFault(err)
 	}
 	co.LicenseKey = o.LicenseKey
@@ -78,7 +87,7 @@ func (o *Options) asks() (co client.CheckOptions, bad *Fault) {
 func (o *Options) use() (client.Use, *Fault) {
 	use := client.Use{
 		Product: o.Product, Version: o.Version, Edition: o.Edition, Deployment: o.Deployment,
-		Modules: list(o.Modules), Validation: o.Validation, Instances: o.Instances,
+		Modules: list(o.Modules), Validation: o.Validation, Instances: o.Instances, Released: o.Released,
 	}
 	if o.ChargeWay != "" {
 		way, err := license.ParseChargeWay(o.ChargeWay)
@@ -96,11 +105,14 @@ func (o *Options) checkTexts(needed ...string) *Fault {
 		{"directory", o.Directory}, {"license key", o.LicenseKey}, {"vendor key", o.VendorKey},
 		{"product", o.Product}, {"edition", o.Edition}, {"deployment", o.Deployment},
 		{"modules", o.Modules}, {"charge way", o.ChargeWay}, {"validation", o.Validation},
-		{"client UUID", o.UUID}, {"label", o.Label},
+		{"client UUID", o.UUID}, {"label", o.Label}, {"day of the release", o.Released},
 	} {
 		switch {
 		case !utf8.ValidString(t.text):
 			return fault(NotUTF8, "the "+t.name+" is not UTF-8")
+		case t.text == "" && t.name == "license key" && slices.Contains(needed, t.name):
+			return &Fault{Code: BadOption, What: "the license key is missing",
+				Remedy: "give the license key of a server, or a device license"}
 		case t.text == "" && slices.Contains(needed, t.name):
 			return fault(BadOption, "the "+t.name+" is missing")
 		}

@@ -1,6 +1,7 @@
 package native
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"muster/client"
 	"muster/client/spool"
 )
 
@@ -18,17 +20,20 @@ type StartOptions struct {
 	NoLabel bool          // not even the host name
 	Quiet   bool          // problems are not logged; [Client.Problem] has them in any case
 	Wait    time.Duration // see [spool.StartOptions]
+	Seat    time.Duration // how long it waits for a seat
 }
 
 // Start opens a client, checks in unless a stored grant is valid, and begins the background work
 // [SDK-9]. It returns the client's number. Call [Finish] at the end of the program.
-func Start(o StartOptions) (uint64, *Fault) {
+func Start(o StartOptions) (uint64, *Fault) { return start(context.Background(), o, nil) }
+
+func start(ctx context.Context, o StartOptions, moved func(position int)) (uint64, *Fault) {
 	options, bad := o.spool()
 	if bad != nil {
 		return 0, bad
 	}
-	if o.Wait < 0 || o.Wait > timeoutMax {
-		return 0, fault(BadTimeout, "a time-out that is out of range")
+	if bad := checkTimes(o.Wait, o.Seat); bad != nil {
+		return 0, bad
 	}
 	var report func(error)
 	app, err := spool.Start(o.LicenseKey, o.VendorKey, o.Product, func(so *spool.StartOptions) {
@@ -38,7 +43,7 @@ func Start(o StartOptions) (uint64, *Fault) {
 		if o.Quiet {
 			so.Problem = func(error) {}
 		}
-		so.Wait = o.Wait
+		so.Wait, so.Seat, so.Context = o.Wait, client.Wait{For: o.Seat, Position: moved}, ctx
 		so.Options, so.Manual, report = options, true, so.Problem // a Client's background work survives a panic
 	})
 	if err != nil {

@@ -16,6 +16,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -114,6 +115,15 @@ struct Text : std::string {
   Text(std::string text) : std::string(std::move(text)) {}
 };
 
+/// How an application waits in the server's queue while all seats are taken.
+struct SeatWait {
+  Milliseconds time{};  ///< at most a day; 0: a refusal comes at once
+  /// Gets the position in the queue, from 1, when it changes. It runs on the thread that waits.
+  std::function<void(std::uint32_t)> onPosition = {};
+  /// Is asked ten times a second. With true, the wait ends with MUSTER_CLOSED.
+  std::function<bool()> cancelled = {};
+};
+
 /// What a client is opened with. Empty is left out. See muster_options in muster.h.
 struct Options {
   std::string directory, vendorKey, product;  ///< required
@@ -129,6 +139,8 @@ struct Options {
   bool noLabel = false;         ///< for start: do not send the host name in the place of a label
   bool quiet = false;           ///< for start: do not write problems to the standard error
   Milliseconds startTimeout{};  ///< for start: how long it tries to get a grant; 0 is 10 seconds
+  std::string released = {};    ///< the day of this application's release, such as "2027-03-01"
+  SeatWait waitForSeat = {};    ///< for start
 
 #ifdef MUSTER_FILESYSTEM
   /// Sets the directory in UTF-8, also on Windows.
@@ -147,6 +159,21 @@ struct Grant {
   bool inGrace;  ///< the license has expired, and serves its days of grace
   std::optional<Time> expires = {}, graceUntil = {};  ///< of the license; none if it has no end
   std::uint64_t quota = 0;                            ///< of the license item, for all devices
+  std::string edition = {};                           ///< of the license item; "": any
+  std::map<std::string, std::string> values = {};     ///< the vendor's own
+  std::optional<Time> updatesUntil = {};              ///< releases from this time on are not covered
+  std::chrono::seconds borrowFor = {};                ///< for how long a seat can be borrowed; 0: it can't
+  std::string every = {};                             ///< "month" or "year" if the quota starts again
+  bool borrowed = false;                              ///< the seat is borrowed until activeUntil
+  bool deviceLicense = false;
+};
+
+/// What a person enters or scans to get a device license. See muster_device_code in muster.h.
+struct DeviceCode {
+  std::string text;      ///< the code
+  std::string content;   ///< what the QR code holds
+  std::string svg;       ///< the QR code as a picture
+  std::string terminal;  ///< the QR code in lines, for light text on a dark background
 };
 
 struct State {
@@ -186,6 +213,31 @@ Result<bool> addCode(Call add, std::uint64_t owner, const std::string& module, s
   muster_error e = fresh();
   if (add(owner, module.c_str(), code.data(), code.size(), &counted, &e)) return Error(e);
   return counted != 0;
+}
+
+template <class Call>
+Result<DeviceCode> deviceCode(Call&& read) {
+  const auto code = std::make_unique<muster_device_code>();
+  code->struct_size = sizeof *code;
+  if (const Result<void> done = read(code.get()); !done) return done.error();
+  return DeviceCode{code->text, code->content, code->svg, code->terminal};
+}
+
+/// Follows a wait to its end, and returns the client of a start.
+inline Result<muster_client> follow(muster_wait wait, const SeatWait& seat) {
+  struct Closer {
+    muster_wait wait;
+    ~Closer() { muster_wait_close(wait, nullptr); }
+  } closer{wait};
+  muster_progress progress{};
+  progress.struct_size = sizeof progress;
+  while (!progress.granted) {
+    if (seat.cancelled && seat.cancelled()) muster_wait_close(wait, nullptr);  // the next call tells it
+    muster_error e = fresh();
+    if (muster_wait_next(wait, 100, &progress, &e)) return Error(e);
+    if (progress.position && seat.onPosition) seat.onPosition(progress.position);
+  }
+  return progress.client;
 }
 
 #ifdef MUSTER_THREADS
@@ -267,6 +319,13 @@ inline Diagnosis check(const Text& licenseKey, const Options& options = {}, Mill
 /// The same as check, without exceptions.
 inline Result<Diagnosis> tryCheck(const Text& licenseKey, const Options& options = {}, Milliseconds timeout = {});
 
+/// The code for a device license of this machine. It needs no key and no network. Give the options of start. With
+/// the address of the vendor's portal, the QR code is a link to the page that issues the license.
+inline DeviceCode deviceCode(const std::string& product, const Options& options = {}, const std::string& portal = "");
+/// The same as deviceCode, without exceptions.
+inline Result<DeviceCode> tryDeviceCode(const std::string& product, const Options& options = {},
+                                        const std::string& portal = "");
+
 class Client;
 
 /// Licenses an application in one call: opens a client, checks in unless a stored grant is valid, and starts
@@ -331,9 +390,21 @@ class Client {
 
   /// Asks the server for a grant. A time-out of 0 is the default of 10 seconds.
   void checkIn(Milliseconds timeout = {}) { tryCheckIn(timeout).value(); }
+  /// Checks in, and waits for a seat. MUSTER_LIMIT_EXCEEDED: the time to wait is over.
+  void waitForSeat(const SeatWait& seat, Milliseconds timeout = {}) { tryWaitForSeat(seat, timeout).value(); }
+  /// Checks in for a seat that the device keeps without contact until a time. Only release returns it earlier.
+  Grant borrow(Time until, Milliseconds timeout = {}) { return tryBorrow(until, timeout).value(); }
+  /// Scans or pages that are left of the quota, or of a device license; none where that is not known.
+  std::optional<std::uint64_t> remaining() const noexcept {
+    std::int64_t uses = -1;
+    muster_get_remaining(client_, &uses, nullptr);
+    return uses < 0 ? std::nullopt : std::optional(static_cast<std::uint64_t>(uses));
+  }
+  /// The code for a device license of this client's device.
+  DeviceCode deviceCode(const std::string& portal = "") const { return tryDeviceCode(portal).value(); }
   /// Whether the application may work now. It does not contact the server, and works offline.
   bool valid() const noexcept { return muster_valid(client_, nullptr) == MUSTER_OK; }
-  /// Why it is not valid: MUSTER_NO_GRANT, MUSTER_GRANT_OVER, MUSTER_CREDIT_USED or MUSTER_COPIED.
+  /// Why it is not valid: MUSTER_NO_GRANT, MUSTER_GRANT_OVER, MUSTER_CREDIT_USED and others, see muster_valid.
   std::optional<Error> reason() const {
     muster_error e = detail::fresh();
     return muster_valid(client_, &e) == MUSTER_OK ? std::nullopt : std::optional(Error(e));
@@ -382,6 +453,24 @@ class Client {
   Result<void> tryCheckIn(Milliseconds timeout = {}) {
     return detail::call([&](muster_error* e) { return muster_check_in(client_, timeout.count(), e); });
   }
+  Result<void> tryWaitForSeat(const SeatWait& seat, Milliseconds timeout = {}) {
+    muster_wait wait = 0;
+    muster_error e = detail::fresh();
+    if (muster_wait_check_in(client_, seat.time.count(), timeout.count(), &wait, &e)) return Error(e);
+    if (const auto ended = detail::follow(wait, seat); !ended) return ended.error();
+    return {};
+  }
+  Result<Grant> tryBorrow(Time until, Milliseconds timeout = {}) {
+    const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(until.time_since_epoch());
+    muster_error e = detail::fresh();
+    if (muster_borrow(client_, seconds.count(), timeout.count(), &e)) return Error(e);
+    return tryGrant();
+  }
+  Result<DeviceCode> tryDeviceCode(const std::string& portal = "") const {
+    return detail::deviceCode([&](muster_device_code* code) {
+      return detail::call([&](muster_error* e) { return muster_get_device_code(client_, portal.c_str(), code, e); });
+    });
+  }
   Result<void> tryAdd(const std::string& module, std::int64_t count = 1) {
     return detail::call([&](muster_error* e) { return muster_add(client_, module.c_str(), count, e); });
   }
@@ -417,6 +506,7 @@ class Client {
     char name[256];
     for (std::uint32_t i = 0; i < g.modules && muster_module(client_, i, name, sizeof name, nullptr) == MUSTER_OK; i++)
       grant.modules.emplace_back(name);
+    readTerms(g, grant);
     return grant;
   }
   Result<State> tryState() const {
@@ -431,6 +521,21 @@ class Client {
  private:
   friend Result<Client> tryStart(Text licenseKey, std::string vendorKey, std::string product, Options options);
   friend Result<Diagnosis> tryCheck(const Text& licenseKey, const Options& options, Milliseconds timeout);
+  friend Result<DeviceCode> tryDeviceCode(const std::string& product, const Options& options,
+                                          const std::string& portal);
+
+  void readTerms(const muster_grant& g, Grant& grant) const {
+    grant.edition = g.edition;
+    grant.updatesUntil = unlessZero(g.updates_until * 1000);
+    grant.borrowFor = std::chrono::seconds(g.borrow_seconds);
+    grant.every = g.every;
+    grant.borrowed = g.borrowed != 0;
+    grant.deviceLicense = g.device_license != 0;
+    muster_value value{};
+    value.struct_size = sizeof value;
+    for (std::uint32_t i = 0; i < g.values && muster_get_value(client_, i, &value, nullptr) == MUSTER_OK; i++)
+      grant.values[value.name] = value.text;
+  }
 
   Client(muster_client client, Milliseconds farewell) : client_(client), farewell_(farewell) {}
 
@@ -472,6 +577,8 @@ class Client {
     options.no_label = o.noLabel;
     options.quiet = o.quiet;
     options.start_timeout_ms = o.startTimeout.count();
+    options.released = o.released.c_str();
+    options.wait_for_seat_ms = o.waitForSeat.time.count();
     return detail::call([&](muster_error* e) { return f(&options, e); });
   }
 
@@ -489,11 +596,28 @@ class Client {
 };
 
 inline Result<Client> tryStart(Text licenseKey, std::string vendorKey, std::string product, Options options) {
-  auto client = Client::make(options, [&](const muster_options* o, muster_client* made, muster_error* e) {
-    return muster_start_client(licenseKey.c_str(), vendorKey.c_str(), product.c_str(), o, made, e);
+  muster_wait wait = 0;
+  const auto begun = Client::callWith(options, [&](const muster_options* o, muster_error* e) {
+    return muster_wait_start(licenseKey.c_str(), vendorKey.c_str(), product.c_str(), o, &wait, e);
   });
-  if (client) client->reports_ = !options.quiet;
-  return client;
+  if (!begun) return begun.error();
+  auto started = detail::follow(wait, options.waitForSeat);
+  if (!started) return started.error();
+  Client client(*started, options.farewell);
+  client.reports_ = !options.quiet;
+  return Result<Client>(std::move(client));
+}
+
+inline Result<DeviceCode> tryDeviceCode(const std::string& product, const Options& options, const std::string& portal) {
+  return detail::deviceCode([&](muster_device_code* code) {
+    return Client::callWith(options, [&](const muster_options* o, muster_error* e) {
+      return muster_make_device_code(product.c_str(), o, portal.c_str(), code, e);
+    });
+  });
+}
+
+inline DeviceCode deviceCode(const std::string& product, const Options& options, const std::string& portal) {
+  return tryDeviceCode(product, options, portal).value();
 }
 
 inline Client start(Text licenseKey, std::string vendorKey, std::string product, Options options) {

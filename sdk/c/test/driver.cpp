@@ -4,11 +4,13 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <iostream>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <thread>
 
 #include <muster.hpp>
 
@@ -105,9 +107,72 @@ static void open(Object& q) {
   o.chargeWay = q["chargeWay"];
   o.validation = q["validation"];
   o.label = q["label"];
+  o.released = q["released"];
   o.instances = q.count("instances") ? std::stoul(q["instances"]) : 0;
   client = std::make_unique<muster::Client>(o);
 }
+
+static std::string failure(const muster::Error& e) {
+  return R"({"error": ")" + std::string(e.name()) + R"(", "item": )" + quote(e.item) + R"(, "text": )" +
+         quote(e.what()) + "}";
+}
+
+static std::string seconds(muster::Time time) { return std::to_string(std::chrono::system_clock::to_time_t(time)); }
+
+static std::string grant() {
+  const auto g = client->grant();
+  std::string values;
+  for (const auto& [name, text] : g.values) values += (values.empty() ? "" : ",") + name + "=" + text;
+  return R"({"item": )" + quote(g.licenseId + "/" + g.itemId) + R"(, "edition": )" + quote(g.edition) +
+         R"(, "values": )" + quote(values) + R"(, "activeUntil": )" + seconds(g.activeUntil) +
+         R"(, "updatesUntil": )" + seconds(g.updatesUntil.value_or(muster::Time())) +
+         R"(, "borrowFor": )" + std::to_string(g.borrowFor.count()) + R"(, "every": )" + quote(g.every) +
+         R"(, "borrowed": )" + std::to_string(g.borrowed) +
+         R"(, "deviceLicense": )" + std::to_string(g.deviceLicense) + "}";
+}
+
+static std::string figure(std::optional<std::uint64_t> uses) { return uses ? std::to_string(*uses) : "-1"; }
+
+static std::string deviceCode(Object& q) {
+  muster::Options o;
+  o.directory = q["directory"];
+  return R"({"code": )" + quote(muster::deviceCode(q["product"], o).text) + "}";
+}
+
+// A check-in that waits for a seat, on a thread.
+class Waiter {
+ public:
+  explicit Waiter(std::chrono::seconds time) : thread_([this, time] { run(time); }) {}
+  ~Waiter() {
+    cancelled_ = true;
+    thread_.join();
+  }
+  std::string answer() {
+    const std::lock_guard<std::mutex> lock(guard_);
+    if (!failed_.empty()) return failed_;
+    return R"({"positions": )" + quote(positions_) + R"(, "granted": )" + std::to_string(granted_) + "}";
+  }
+
+ private:
+  void run(std::chrono::seconds time) {
+    const auto moved = [this](std::uint32_t position) {
+      const std::lock_guard<std::mutex> lock(guard_);
+      positions_ += (positions_.empty() ? "" : ",") + std::to_string(position);
+    };
+    const auto result = client->tryWaitForSeat({time, moved, [this] { return cancelled_.load(); }});
+    const std::lock_guard<std::mutex> lock(guard_);
+    granted_ = bool(result);
+    if (!result) failed_ = failure(result.error());
+  }
+
+  std::mutex guard_;
+  std::string positions_, failed_;
+  bool granted_ = false;
+  std::atomic<bool> cancelled_{false};
+  std::thread thread_;
+};
+
+static std::unique_ptr<Waiter> waiter;
 
 using Clock = std::chrono::steady_clock;
 
@@ -140,8 +205,16 @@ static std::string time(Object& q) {
 
 static std::string answer(Object& q) {
   const std::string& op = q["op"];
-  if (op == "sdk") return R"({"name": "C and C++", "processes": 0, "version": 2})";
+  if (op == "sdk") return R"({"name": "C and C++", "processes": 0, "version": 3})";
   if (op == "valid") return valid();
+  if (op == "grant") return grant();
+  if (op == "remaining")
+    return R"({"remaining": )" + figure(client->remaining()) + R"(, "left": )" + figure(client->left()) + "}";
+  if (op == "borrow") client->borrow(muster::Time(std::chrono::seconds(std::stoll(q["until"]))));
+  if (op == "wait") waiter = std::make_unique<Waiter>(std::chrono::seconds(std::stoll(q["seconds"])));
+  if (op == "waiting") return waiter->answer();
+  if (op == "deviceCode") return deviceCode(q);
+  if (op == "ownCode") return R"({"code": )" + quote(client->deviceCode().text) + "}";
   if (op == "events") return events();
   if (op == "addCode") return R"({"counted": )" + std::to_string(client->addCode(q["module"], q["code"])) + "}";
   if (op == "adder") addOften(q);
@@ -153,7 +226,7 @@ static std::string answer(Object& q) {
   if (op == "add") client->add(q["module"], std::stoll(q["count"]));
   if (op == "send") client->send();
   if (op == "release") client->release();
-  if (op == "close") client->close(muster::Milliseconds(0));
+  if (op == "close") waiter.reset(), client->close(muster::Milliseconds(0));
   return "{}";
 }
 
@@ -163,8 +236,7 @@ int main() {
     try {
       std::cout << answer(question) << std::endl;
     } catch (const muster::Error& e) {
-      std::cout << R"({"error": ")" << e.name() << R"(", "item": )" << quote(e.item)
-                << R"(, "text": )" << quote(e.what()) << "}" << std::endl;
+      std::cout << failure(e) << std::endl;
     }
   }
 }
