@@ -2,7 +2,9 @@
 
 import json
 import sys
+import threading
 import time
+from datetime import datetime, timezone
 
 import muster
 
@@ -47,10 +49,51 @@ def add_often(module, count):
             adder.add(module)
 
 
+def grant():
+    g = client.grant
+    return {
+        "item": f"{g.license_id}/{g.item_id}", "edition": g.edition, "every": g.every,
+        "values": ",".join(f"{name}={text}" for name, text in sorted(g.values.items())),
+        "activeUntil": int(g.active_until.timestamp()),
+        "updatesUntil": int(g.updates_until.timestamp()) if g.updates_until else 0,
+        "borrowFor": int(g.borrow_for.total_seconds()) if g.borrow_for else 0,
+        "borrowed": int(g.borrowed), "deviceLicense": int(g.device_license),
+    }
+
+
+def figure(uses):
+    return -1 if uses is None else uses
+
+
+def failure(error):
+    return {"error": error.code.name, "item": error.item, "text": str(error)}
+
+
+def wait(seconds):
+    global positions, waited
+    positions, waited = [], {}
+
+    def run(client, positions, waited):
+        try:
+            client.check_in(wait_for_seat=seconds, on_position=positions.append)
+            waited.update(granted=1)
+        except muster.MusterError as error:
+            waited.update(failure(error))
+
+    threading.Thread(target=run, args=(client, positions, waited)).start()
+
+
 operations = {
+    "grant": grant,
+    "remaining": lambda: {"remaining": figure(client.remaining), "left": figure(client.left)},
+    "borrow": lambda until: client.borrow(datetime.fromtimestamp(until, timezone.utc)) and None,
+    "wait": wait,
+    "waiting": lambda: {"granted": 0, **waited, "positions": ",".join(map(str, positions))},
+    "deviceCode": lambda directory, product: {"code": muster.device_code(product, directory=directory).text},
+    "ownCode": lambda: {"code": client.device_code().text},
     "load": load,
     "time": time_adds,
-    "sdk": lambda: {"name": "Python", "processes": 0, "version": 2},
+    "sdk": lambda: {"name": "Python", "processes": 0, "version": 3},
     "open": open_client,
     "checkIn": lambda: client.check_in() and None,
     "valid": valid,
@@ -69,5 +112,5 @@ for line in sys.stdin:
     try:
         answer = operations[question.pop("op")](**question) or {}
     except muster.MusterError as error:
-        answer = {"error": error.code.name, "item": error.item, "text": str(error)}
+        answer = failure(error)
     print(json.dumps(answer), flush=True)

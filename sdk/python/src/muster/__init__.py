@@ -17,12 +17,14 @@ module costs its children nothing.
 from ._adder import Adder
 from ._aio import AsyncAdder, AsyncClient, start_async
 from ._check import Diagnosis, check
-from ._client import Client, Copied, Grant, State, start, version
+from ._client import Client, Copied, Grant, State, device_code, start, version
+from ._code import DeviceCode
 from ._errors import Code, MusterError
 from ._events import Event, EventKind
 from ._options import ClientOptions, StartOptions
 
 __all__ = [
-    "Adder", "AsyncAdder", "AsyncClient", "Client", "ClientOptions", "Code", "Copied", "Diagnosis", "Event",
-    "EventKind", "Grant", "MusterError", "StartOptions", "State", "check", "start", "start_async", "version",
+    "Adder", "AsyncAdder", "AsyncClient", "Client", "ClientOptions", "Code", "Copied", "DeviceCode", "Diagnosis",
+    "Event", "EventKind", "Grant", "MusterError", "StartOptions", "State", "check", "device_code", "start",
+    "start_async", "version",
 ]

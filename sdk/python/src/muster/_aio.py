@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+from datetime import date, datetime
 from types import TracebackType
 from typing import TYPE_CHECKING, AsyncGenerator, Optional, Type, Union
 
 from ._adder import Adder
-from ._client import Client, Grant, State, start
+from ._client import Client, Grant, State, _begin_start, _started, start
+from ._code import DeviceCode
 from ._errors import MusterError
 from ._events import Event
 from ._options import ClientOptions, StartOptions
+from ._wait import Duration, OnPosition
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -59,8 +62,28 @@ class AsyncClient:
             raise RuntimeError("open the client first: async with muster.AsyncClient(...) as client")
         return self._client
 
-    async def check_in(self, timeout: Optional[float] = None) -> Grant:
-        return await asyncio.to_thread(self._opened.check_in, timeout)
+    async def check_in(
+        self,
+        timeout: Optional[float] = None,
+        *,
+        wait_for_seat: Optional[Duration] = None,
+        on_position: OnPosition = None,
+    ) -> Grant:
+        """``on_position`` runs in the event loop. Cancelling the task ends a wait for a seat."""
+        if not wait_for_seat:
+            return await asyncio.to_thread(self._opened.check_in, timeout)
+        await self._opened._begin_wait(timeout, wait_for_seat, on_position).follow_async()
+        return self.grant
+
+    async def borrow(self, until: Union[datetime, date], timeout: Optional[float] = None) -> Grant:
+        return await asyncio.to_thread(self._opened.borrow, until, timeout)
+
+    def device_code(self, portal: str = "") -> DeviceCode:
+        return self._opened.device_code(portal)
+
+    @property
+    def remaining(self) -> Optional[int]:
+        return self._opened.remaining
 
     async def add(self, module: str = "", count: int = 1) -> None:
         await asyncio.to_thread(self._opened.add, module, count)
@@ -158,5 +181,8 @@ class AsyncAdder:
 
 
 async def start_async(license_key: str, vendor_key: str, product: str, **options: Unpack[StartOptions]) -> AsyncClient:
-    """License an application in one call, as `start` does."""
+    """License an application in one call, as `start` does. Cancelling the task ends a wait for a seat."""
+    if options.get("wait_for_seat"):
+        wait = _begin_start(license_key, vendor_key, product, **options)
+        return AsyncClient._of(_started(await wait.follow_async()))
     return AsyncClient._of(await asyncio.to_thread(lambda: start(license_key, vendor_key, product, **options)))

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Iterable, Optional
+from datetime import date
+from typing import Iterable, Optional, Union
 
 from . import _native
 from ._client import _options
@@ -39,6 +40,7 @@ def check(
     client_uuid: str = "",
     instances: int = 0,
     timeout: Optional[float] = None,
+    released: Union[str, date] = "",
 ) -> Diagnosis:
     """Test each address of a license key step by step. It takes no seat and counts nothing.
 
@@ -46,7 +48,7 @@ def check(
     """
     options = _options(
         modules, vendor_key=vendor_key, product=product, version=version, edition=edition, deployment=deployment,
-        charge_way=charge_way, validation=validation, client_uuid=client_uuid, instances=instances,
+        charge_way=charge_way, validation=validation, client_uuid=client_uuid, instances=instances, released=released,
     )
     d = _native.Diagnosis()
     _native.call("muster_check", _native.text(license_key), options, _native.milliseconds(timeout), d)

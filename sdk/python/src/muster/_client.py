@@ -5,16 +5,18 @@ from __future__ import annotations
 import ctypes
 import logging
 import os
-from dataclasses import dataclass
-from datetime import datetime, timezone
+from dataclasses import dataclass, field
+from datetime import date, datetime, time, timedelta, timezone
 from enum import IntEnum
 from types import TracebackType
-from typing import Any, Callable, Iterable, NoReturn, Optional, Type, Union
+from typing import Any, Callable, Iterable, Mapping, NoReturn, Optional, Type, Union
 
-from . import _native
+from . import _code, _native, _wait
 from ._adder import Adder
+from ._code import DeviceCode
 from ._errors import Code, MusterError
 from ._events import Event, _Readers
+from ._wait import Duration, OnPosition
 
 log = logging.getLogger("muster")
 
@@ -43,6 +45,13 @@ class Grant:
     expires: Optional[datetime] = None  #: the license ends here, and its grace begins; None: it has no end
     grace_until: Optional[datetime] = None
     quota: int = 0  #: of the license item, for all devices
+    edition: str = ""  #: of the license item; "": any
+    values: Mapping[str, str] = field(default_factory=dict, hash=False)  #: the vendor's own
+    updates_until: Optional[datetime] = None  #: releases of the application from this time on are not covered
+    borrow_for: Optional[timedelta] = None  #: for how long a seat can be borrowed; None: it can't
+    every: str = ""  #: "month" or "year" if the quota starts again
+    borrowed: bool = False  #: the seat is borrowed until active_until
+    device_license: bool = False
 
 
 @dataclass(frozen=True)
@@ -65,7 +74,8 @@ class Client:
     Product, version, edition, deployment, modules and charge way have to match an item of
     the license. ``client_uuid="hard-bound"`` derives the device's identity from its hardware.
     ``label`` is what people call the device, such as ``socket.gethostname()``. It goes only to a
-    server whose operator has allowed that.
+    server whose operator has allowed that. ``released`` is the day of the application's release, for
+    licenses with updates until a day. The license key may be a device license, see `device_code`.
     """
 
     _id = 0
@@ -88,12 +98,13 @@ class Client:
         instances: int = 0,
         copied: Copied = Copied.CONTINUES,
         label: str = "",
+        released: Union[str, date] = "",
     ) -> None:
         """Open the directory. This does not connect."""
         options = _options(
             modules, version=version, directory=os.fspath(directory), license_key=license_key, vendor_key=vendor_key,
             product=product, edition=edition, deployment=deployment, charge_way=charge_way, validation=validation,
-            client_uuid=client_uuid, instances=instances, copied=copied, label=label,
+            client_uuid=client_uuid, instances=instances, copied=copied, label=label, released=released,
         )
         client = ctypes.c_uint64()
         _native.call("muster_open", options, client)
@@ -119,10 +130,50 @@ class Client:
         if self._id and not self._started:
             _native.problem("muster_close", self._id, 0)
 
-    def check_in(self, timeout: Optional[float] = None) -> Grant:
-        """Ask the server for a grant. Time-outs are in seconds; the default is 10."""
-        _native.call("muster_check_in", self._id, _native.milliseconds(timeout))
+    def check_in(
+        self,
+        timeout: Optional[float] = None,
+        *,
+        wait_for_seat: Optional[Duration] = None,
+        on_position: OnPosition = None,
+    ) -> Grant:
+        """Ask the server for a grant. Time-outs are in seconds; the default is 10.
+
+        While all seats are taken, it waits in the server's queue for at most ``wait_for_seat``, up to a day.
+        ``on_position`` gets the position, from 1, when it changes. Ctrl-C and `close` end the wait.
+        """
+        if wait_for_seat:
+            self._begin_wait(timeout, wait_for_seat, on_position).follow()
+        else:
+            _native.call("muster_check_in", self._id, _native.milliseconds(timeout))
         return self.grant
+
+    def _begin_wait(self, timeout: Optional[float], wait_for_seat: Duration, on_position: OnPosition) -> _wait.Wait:
+        times = _wait.milliseconds(wait_for_seat), _native.milliseconds(timeout)
+        return _wait.Wait(on_position, "muster_wait_check_in", self._id, *times)
+
+    def borrow(self, until: Union[datetime, date], timeout: Optional[float] = None) -> Grant:
+        """Check in for a seat that the device keeps without contact. A date means the end of that day in UTC.
+
+        Only `release` returns the seat earlier. A refusal leaves the grant that the client has.
+        """
+        if isinstance(until, datetime):
+            second = int(until.timestamp())
+        else:
+            second = int(datetime.combine(until, time(), timezone.utc).timestamp()) + 86400
+        _native.call("muster_borrow", self._id, second, _native.milliseconds(timeout))
+        return self.grant
+
+    @property
+    def remaining(self) -> Optional[int]:
+        """Scans or pages that are left of the quota, or of a device license. None where that is not known."""
+        uses = ctypes.c_int64()
+        _native.call("muster_get_remaining", self._id, uses)
+        return None if uses.value < 0 else uses.value
+
+    def device_code(self, portal: str = "") -> DeviceCode:
+        """The code for a device license of this client's device. See the function `device_code`."""
+        return _code._read("muster_get_device_code", self._id, _native.text(portal))
 
     @property
     def valid(self) -> bool:
@@ -131,7 +182,7 @@ class Client:
 
     @property
     def reason(self) -> Optional[MusterError]:
-        """Why the client is not valid: NO_GRANT, GRANT_OVER, CREDIT_USED or COPIED. None while it is valid."""
+        """Why the client is not valid: NO_GRANT, GRANT_OVER, CREDIT_USED and others. None while it is valid."""
         return _native.problem("muster_valid", self._id)
 
     @property
@@ -196,6 +247,9 @@ class Client:
             tuple(self._module(i) for i in range(g.modules)), _time(g.issued * 1000), _time(g.active_until * 1000),
             g.instances, bool(g.in_grace), _time(g.expires * 1000) if g.expires else None,
             _time(g.grace_until * 1000) if g.grace_until else None, g.quota,
+            g.text("edition"), dict(self._value(i) for i in range(g.values)),
+            _time(g.updates_until * 1000) if g.updates_until else None, timedelta(seconds=g.borrow_seconds) or None,
+            g.text("every"), bool(g.borrowed), bool(g.device_license),
         )
 
     @property
@@ -207,6 +261,11 @@ class Client:
             if error.code is not Code.NO_GRANT:
                 raise
             return None
+
+    def _value(self, index: int) -> tuple[str, str]:
+        value = _native.Value()
+        _native.call("muster_get_value", self._id, index, value)
+        return value.text("name"), value.text("text_")
 
     def _module(self, index: int) -> str:
         name = ctypes.create_string_buffer(256)
@@ -241,6 +300,9 @@ def start(
     instances: int = 0,
     copied: Copied = Copied.CONTINUES,
     timeout: Optional[float] = None,
+    released: Union[str, date] = "",
+    wait_for_seat: Optional[Duration] = None,
+    on_position: OnPosition = None,
 ) -> Client:
     """License an application in one call.
 
@@ -248,27 +310,66 @@ def start(
     when the program ends. The options are those of `Client`, with these defaults: a directory of the user
     for this product and project, and the host name as the label ("" is none). Problems of the background
     work go to the standard error unless ``quiet`` is set, and to `Client.problem`. Without a valid grant it tries
-    for ``timeout`` seconds, 10 by default and at most.
+    for ``timeout`` seconds, 10 by default and at most. Then it waits for a seat as `Client.check_in` does.
     """
-    options = _options(
-        modules, version=version, directory=os.fspath(directory), edition=edition, deployment=deployment,
-        charge_way=charge_way, validation=validation, client_uuid=client_uuid, instances=instances, copied=copied,
-        label=label or "", no_label=label == "", quiet=quiet,
+    wait = _begin_start(
+        license_key, vendor_key, product, version=version, modules=modules, directory=directory, label=label,
+        quiet=quiet, edition=edition, deployment=deployment, charge_way=charge_way, validation=validation,
+        client_uuid=client_uuid, instances=instances, copied=copied, timeout=timeout, released=released,
+        wait_for_seat=wait_for_seat, on_position=on_position,
     )
+    return _started(wait.follow())
+
+
+def _begin_start(
+    *keys_and_product: str,
+    modules: Iterable[str] = (),
+    directory: Union[str, "os.PathLike[str]"] = "",
+    label: Optional[str] = None,
+    timeout: Optional[float] = None,
+    wait_for_seat: Optional[Duration] = None,
+    on_position: OnPosition = None,
+    **fields: Any,
+) -> _wait.Wait:
+    options = _options(modules, directory=os.fspath(directory), label=label or "", no_label=label == "", **fields)
     options.start_timeout_ms = _native.milliseconds(timeout)
-    number = ctypes.c_uint64()
-    _native.call("muster_start_client", *map(_native.text, (license_key, vendor_key, product)), options, number)
+    options.wait_for_seat_ms = _wait.milliseconds(wait_for_seat)
+    return _wait.Wait(on_position, "muster_wait_start", *map(_native.text, keys_and_product), options)
+
+
+def _started(number: int) -> Client:
     client = Client.__new__(Client)
-    client._id, client._started, client._readers = number.value, True, _Readers(number.value)
+    client._id, client._started, client._readers = number, True, _Readers(number)
     return client
+
+
+def device_code(
+    product: str,
+    *,
+    portal: str = "",
+    directory: Union[str, "os.PathLike[str]"] = "",
+    client_uuid: str = "",
+    copied: Copied = Copied.CONTINUES,
+) -> DeviceCode:
+    """The code for a device license of this machine. It needs no key and no network.
+
+    Give the same directory and client UUID as to `start`. With the address of the vendor's portal, the QR code is
+    a link to the page that issues the license. Pass that license to `start` as the license key.
+    """
+    options = _options((), directory=os.fspath(directory), client_uuid=client_uuid, copied=copied)
+    return _code._read("muster_make_device_code", _native.text(product), options, _native.text(portal))
 
 
 def _options(modules: Iterable[str], **fields: Any) -> _native.Options:
     """Check the fields of muster_options, and convert them."""
     if isinstance(modules, str):
         raise TypeError("modules is a list of names")
-    types = {field[0]: field[1] for field in _native.Options._fields_}
+    types = {entry[0]: entry[1] for entry in _native.Options._fields_}
+    if isinstance(fields.get("released"), date):
+        fields["released"] = date.isoformat(fields["released"])
     for name, value in fields.items():
+        if name not in types:
+            raise TypeError(f"there is no option {name}")
         if types[name] is ctypes.c_char_p:
             fields[name] = _native.text(value)
         elif not 0 <= value < 2**32:

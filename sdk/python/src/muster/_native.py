@@ -35,7 +35,7 @@ class Options(Struct):
         ("vendor_key", c_char_p), ("product", c_char_p), ("edition", c_char_p), ("deployment", c_char_p),
         ("modules", c_char_p), ("charge_way", c_char_p), ("validation", c_char_p), ("client_uuid", c_char_p),
         ("instances", c_uint32), ("copied", c_uint32), ("label", c_char_p), ("no_label", c_uint32), ("quiet", c_uint32),
-        ("start_timeout_ms", c_int64),
+        ("start_timeout_ms", c_int64), ("released", c_char_p), ("wait_for_seat_ms", c_int64),
     ]
 
 
@@ -44,7 +44,27 @@ class Grant(Struct):
         ("struct_size", c_uint32), ("modules", c_uint32), ("issued", c_int64), ("active_until", c_int64),
         ("instances", c_uint32), ("in_grace", c_uint32), ("project", c_char * 256), ("license_id", c_char * 256),
         ("item_id", c_char * 256), ("charge_way", c_char * 64), ("expires", c_int64), ("grace_until", c_int64),
-        ("quota", c_uint64),
+        ("quota", c_uint64), ("edition", c_char * 256), ("every", c_char * 8), ("updates_until", c_int64),
+        ("borrow_seconds", c_int64), ("values", c_uint32), ("borrowed", c_uint32), ("device_license", c_uint32),
+        ("reserved", c_uint32),
+    ]
+
+
+class Value(Struct):
+    _fields_ = [("struct_size", c_uint32), ("reserved", c_uint32), ("name", c_char * 256), ("text_", c_char * 256)]
+
+
+class Progress(Struct):
+    _fields_ = [
+        ("struct_size", c_uint32), ("position", c_uint32), ("granted", c_uint32), ("reserved", c_uint32),
+        ("client", c_uint64),
+    ]
+
+
+class DeviceCode(Struct):
+    _fields_ = [
+        ("struct_size", c_uint32), ("reserved", c_uint32), ("text_", c_char * 64), ("content", c_char * 512),
+        ("svg", c_char * 32768), ("terminal", c_char * 12288),
     ]
 
 
@@ -90,6 +110,15 @@ FUNCTIONS: dict[str, list[Any]] = {
     "muster_adder_add_code": [c_uint64, c_char_p, c_char_p, c_size_t, POINTER(c_uint32)],
     "muster_adder_flush": [c_uint64],
     "muster_adder_close": [c_uint64],
+    "muster_wait_check_in": [c_uint64, c_int64, c_int64, POINTER(c_uint64)],
+    "muster_wait_start": [c_char_p, c_char_p, c_char_p, POINTER(Options), POINTER(c_uint64)],
+    "muster_wait_next": [c_uint64, c_int64, POINTER(Progress)],
+    "muster_wait_close": [c_uint64],
+    "muster_borrow": [c_uint64, c_int64, c_int64],
+    "muster_make_device_code": [c_char_p, POINTER(Options), c_char_p, POINTER(DeviceCode)],
+    "muster_get_device_code": [c_uint64, c_char_p, POINTER(DeviceCode)],
+    "muster_get_value": [c_uint64, c_uint32, POINTER(Value)],
+    "muster_get_remaining": [c_uint64, POINTER(c_int64)],
 }
 
 

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import os
+from datetime import date
 from typing import Iterable, Optional, TypedDict, Union
 
 from ._client import Copied
+from ._wait import Duration, OnPosition
 
 
 class _Asked(TypedDict, total=False):
@@ -18,6 +20,7 @@ class _Asked(TypedDict, total=False):
     client_uuid: str
     instances: int
     copied: Copied
+    released: Union[str, date]
 
 
 class _Required(TypedDict):
@@ -40,3 +43,5 @@ class StartOptions(_Asked, total=False):
     label: Optional[str]
     quiet: bool
     timeout: Optional[float]
+    wait_for_seat: Optional[Duration]
+    on_position: OnPosition
