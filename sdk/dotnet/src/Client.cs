@@ -1,5 +1,7 @@
 using System;
+using System.Collections.Generic;
 using System.Diagnostics;
+using System.Globalization;
 using System.Text;
 using System.Threading;
 using System.Threading.Tasks;
@@ -40,19 +42,41 @@ namespace Muster
         /// product and project. Problems of the background work go to the standard error, and to Problem.
         /// </summary>
         /// <remarks>LicenseKey, VendorKey and Product of the options are not read.</remarks>
-        public static Client Start(string licenseKey, string vendorKey, string product, Options options = null)
+        public static Client Start(string licenseKey, string vendorKey, string product, Options options = null) =>
+            Start(licenseKey, vendorKey, product, options, CancellationToken.None);
+
+        /// <summary>The same as Start. A cancellation ends it, also while it waits for a seat.</summary>
+        public static Client Start(
+            string licenseKey, string vendorKey, string product, Options options, CancellationToken cancellation)
         {
-            Opener start = (ref Native.OptionsStruct o, out IntPtr made, byte[] error) => Native.muster_start_client(
+            Opener start = (ref Native.OptionsStruct o, out IntPtr made, byte[] error) => Native.muster_wait_start(
                 Native.Bytes(licenseKey), Native.Bytes(vendorKey), Native.Bytes(product), ref o, out made, error);
-            var client = new Client(new ClientHandle(Open(options ?? new Options(), start), owns: false));
+            var started = SeatWait.Follow(Open(options ?? new Options(), start), options?.OnPosition, cancellation);
             FinishAtExit();
-            return client;
+            return new Client(new ClientHandle(started, owns: false));
         }
 
-        /// <summary>The same as Start, on the thread pool. Options.StartTimeout bounds it.</summary>
+        /// <summary>The same as Start, on another thread.</summary>
         public static Task<Client> StartAsync(
             string licenseKey, string vendorKey, string product, Options options = null) =>
-            Task.Run(() => Start(licenseKey, vendorKey, product, options));
+            StartAsync(licenseKey, vendorKey, product, options, CancellationToken.None);
+
+        /// <summary>The same as Start, on another thread. A cancellation ends it.</summary>
+        public static Task<Client> StartAsync(
+            string licenseKey, string vendorKey, string product, Options options, CancellationToken cancellation) =>
+            SeatWait.OnOwnThread(() => Start(licenseKey, vendorKey, product, options, cancellation), cancellation);
+
+        /// <summary>
+        /// The code for a device license of this machine. It needs no key and no network. Give the options of Start.
+        /// With the address of the vendor's portal, the QR code is a link to the page that issues the license.
+        /// </summary>
+        public static DeviceCode MakeDeviceCode(string product, Options options = null, string portal = null) =>
+            new DeviceCode(code => CallWith(options ?? new Options(), (o, error) =>
+                Native.muster_make_device_code(Native.Bytes(product), ref o, Native.Bytes(portal), code, error)));
+
+        /// <summary>The code for a device license of this client's device.</summary>
+        public DeviceCode GetDeviceCode(string portal = null) => new DeviceCode(code =>
+            Call(error => Native.muster_get_device_code(handle, Native.Bytes(portal), code, error)));
 
         private static void FinishAtExit()
         {
@@ -93,7 +117,8 @@ namespace Muster
                     Validation = texts.Add(o.Validation), ClientUuid = texts.Add(o.ClientUuid),
                     Instances = o.Instances, Copied = (int)o.Copied, Label = texts.Add(o.Label),
                     NoLabel = o.Label == "" ? 1 : 0, Quiet = o.Quiet ? 1 : 0,
-                    StartTimeout = Milliseconds(o.StartTimeout)
+                    StartTimeout = Milliseconds(o.StartTimeout), WaitForSeat = Milliseconds(o.WaitForSeat),
+                    Released = texts.Add(o.Released?.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture))
                 };
                 try
                 {
@@ -114,6 +139,47 @@ namespace Muster
             return Grant;
         }
 
+        /// <summary>
+        /// Checks in, and waits in the server's queue while all seats are taken, up to a day. onPosition gets the
+        /// position, from 1, when it changes. A cancellation or closing the client ends the wait.
+        /// </summary>
+        public Grant WaitForSeat(TimeSpan time, Action<int> onPosition = null, TimeSpan? timeout = null,
+            CancellationToken cancellation = default(CancellationToken))
+        {
+            var wait = IntPtr.Zero;
+            long waits = Milliseconds(time), reaches = Milliseconds(timeout);
+            Call(error => Native.muster_wait_check_in(handle, waits, reaches, out wait, error));
+            SeatWait.Follow(wait, onPosition, cancellation);
+            return Grant;
+        }
+
+        /// <summary>
+        /// Checks in for a seat that the device keeps without contact until a time. Only Release returns it earlier.
+        /// A refusal leaves the grant that the client has.
+        /// </summary>
+        public Grant Borrow(DateTimeOffset until, TimeSpan? timeout = null)
+        {
+            Call(error => Native.muster_borrow(handle, until.ToUnixTimeSeconds(), Milliseconds(timeout), error));
+            return Grant;
+        }
+
+#if NET
+        /// <summary>Borrows a seat until the end of a day, in UTC.</summary>
+        public Grant Borrow(DateOnly lastDay, TimeSpan? timeout = null) =>
+            Borrow(new DateTimeOffset(lastDay.AddDays(1), TimeOnly.MinValue, TimeSpan.Zero), timeout);
+#endif
+
+        /// <summary>Scans or pages that are left of the quota, or of a device license; null: not known.</summary>
+        public long? Remaining
+        {
+            get
+            {
+                long uses = -1;
+                Call(error => Native.muster_get_remaining(handle, out uses, error));
+                return uses < 0 ? (long?)null : uses;
+            }
+        }
+
         /// <summary>Whether the application may work now. It does not contact the server, and works offline.</summary>
         public bool IsValid
         {
@@ -130,7 +196,7 @@ namespace Muster
             }
         }
 
-        /// <summary>Why it is not valid: NoGrant, GrantOver, CreditUsed or Copied. Null while it is valid.</summary>
+        /// <summary>Why it is not valid: NoGrant, GrantOver, CreditUsed and others. Null while it is valid.</summary>
         public MusterException Reason => ErrorOf(error => Native.muster_valid(handle, error));
 
         /// <summary>Uses until the device has to reach the server; null where the license has no such limit.</summary>
@@ -229,6 +295,14 @@ namespace Muster
         public Task<Grant> CheckInAsync(TimeSpan? timeout = null, CancellationToken cancellation = default(CancellationToken)) =>
             Wait(() => CheckIn(timeout), cancellation);
 
+        public Task<Grant> WaitForSeatAsync(TimeSpan time, Action<int> onPosition = null, TimeSpan? timeout = null,
+            CancellationToken cancellation = default(CancellationToken)) =>
+            SeatWait.OnOwnThread(() => WaitForSeat(time, onPosition, timeout, cancellation), cancellation);
+
+        public Task<Grant> BorrowAsync(DateTimeOffset until, TimeSpan? timeout = null,
+            CancellationToken cancellation = default(CancellationToken)) =>
+            Wait(() => Borrow(until, timeout), cancellation);
+
         public Task AddAsync(string module, long count = 1) => Task.Run(() => Add(module, count));
 
         public Task<bool> AddCodeAsync(string module, string code) => Task.Run(() => AddCode(module, code));
@@ -255,8 +329,21 @@ namespace Muster
                     Call(error => Native.muster_module(handle, i, name, (UIntPtr)name.Length, error));
                     modules[i] = Native.Text(name);
                 }
-                return new Grant(grant, modules);
+                return new Grant(grant, modules, ReadValues(grant.Values));
             }
+        }
+
+        private Dictionary<string, string> ReadValues(int count)
+        {
+            var values = new Dictionary<string, string>();
+            var value = new Native.ValueStruct();
+            value.Size = System.Runtime.InteropServices.Marshal.SizeOf<Native.ValueStruct>();
+            for (uint i = 0; i < count; i++)
+            {
+                Call(error => Native.muster_get_value(handle, i, ref value, error));
+                values[Native.Text(value.Name)] = Native.Text(value.Text);
+            }
+            return values;
         }
 
         /// <summary>What is known without asking the server.</summary>

@@ -51,10 +51,14 @@ namespace Muster
         PROJECT_OF_OTHER = 122,
         NO_PROJECT_GIVEN = 123,
         REQUIREMENT_MISSING = 124,
+        UPDATES_ENDED = 125,
+        BORROW_NOT_LICENSED = 126,
+        BORROW_TOO_LONG = 127,
         MORE_THAN_QUOTA = 130,
         CLONE = 151,
         SEAT_FREED = 160,
         CLIENT_BLOCKED = 161,
-        PROJECT_DISABLED = 162
+        PROJECT_DISABLED = 162,
+        BORROW_FORBIDDEN = 163
     }
 }

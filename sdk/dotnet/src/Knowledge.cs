@@ -6,7 +6,7 @@ namespace Muster
     /// <summary>What the application was granted. Times are those of the server's clock.</summary>
     public sealed class Grant
     {
-        internal Grant(Native.GrantStruct g, IReadOnlyList<string> modules)
+        internal Grant(Native.GrantStruct g, IReadOnlyList<string> modules, IReadOnlyDictionary<string, string> values)
         {
             Project = Native.Text(g.Project);
             LicenseId = Native.Text(g.LicenseId);
@@ -20,6 +20,13 @@ namespace Muster
             Expires = g.Expires == 0 ? (DateTimeOffset?)null : DateTimeOffset.FromUnixTimeSeconds(g.Expires);
             GraceUntil = g.Expires == 0 ? (DateTimeOffset?)null : DateTimeOffset.FromUnixTimeSeconds(g.GraceUntil);
             Quota = g.Quota;
+            Edition = Native.Text(g.Edition);
+            Values = values;
+            if (g.UpdatesUntil != 0) UpdatesUntil = DateTimeOffset.FromUnixTimeSeconds(g.UpdatesUntil);
+            if (g.BorrowSeconds != 0) BorrowFor = TimeSpan.FromSeconds(g.BorrowSeconds);
+            Every = Native.Text(g.Every);
+            Borrowed = g.Borrowed != 0;
+            DeviceLicense = g.DeviceLicense != 0;
         }
 
         public string Project { get; }
@@ -45,6 +52,27 @@ namespace Muster
 
         /// <summary>Of the license item, for all devices.</summary>
         public ulong Quota { get; }
+
+        /// <summary>Of the license item; "": any.</summary>
+        public string Edition { get; }
+
+        /// <summary>The vendor's own values, such as MaxCores=16.</summary>
+        public IReadOnlyDictionary<string, string> Values { get; }
+
+        /// <summary>Releases of the application from this time on are not covered; null: all are.</summary>
+        public DateTimeOffset? UpdatesUntil { get; }
+
+        /// <summary>For how long a seat can be borrowed; null: it can't.</summary>
+        public TimeSpan? BorrowFor { get; }
+
+        /// <summary>"month" or "year" if the quota starts again, else "".</summary>
+        public string Every { get; }
+
+        /// <summary>The seat is borrowed until ActiveUntil.</summary>
+        public bool Borrowed { get; }
+
+        /// <summary>This is the grant of a device license.</summary>
+        public bool DeviceLicense { get; }
     }
 
     /// <summary>What is known without asking the server.</summary>

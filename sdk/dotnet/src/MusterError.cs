@@ -52,10 +52,14 @@ namespace Muster
         ProjectOfOther = Code.PROJECT_OF_OTHER,
         NoProjectGiven = Code.NO_PROJECT_GIVEN,
         RequirementMissing = Code.REQUIREMENT_MISSING,
+        UpdatesEnded = Code.UPDATES_ENDED,
+        BorrowNotLicensed = Code.BORROW_NOT_LICENSED,
+        BorrowTooLong = Code.BORROW_TOO_LONG,
         MoreThanQuota = Code.MORE_THAN_QUOTA,
         Clone = Code.CLONE,
         SeatFreed = Code.SEAT_FREED,
         ClientBlocked = Code.CLIENT_BLOCKED,
-        ProjectDisabled = Code.PROJECT_DISABLED
+        ProjectDisabled = Code.PROJECT_DISABLED,
+        BorrowForbidden = Code.BORROW_FORBIDDEN
     }
 }

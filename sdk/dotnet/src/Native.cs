@@ -11,9 +11,6 @@ namespace Muster
         private const string Library = "muster";
 
         [DllImport(Library)] internal static extern int muster_open(ref OptionsStruct options, out IntPtr client, byte[] error);
-        [DllImport(Library)] internal static extern int muster_start_client(
-            byte[] licenseKey, byte[] vendorKey, byte[] product, ref OptionsStruct options,
-            out IntPtr client, byte[] error);
         [DllImport(Library)] internal static extern void muster_finish();
         [DllImport(Library)] internal static extern int muster_check(
             byte[] licenseKey, ref OptionsStruct options, long timeout, ref DiagnosisStruct diagnosis, byte[] error);
@@ -40,6 +37,24 @@ namespace Muster
             ulong adder, byte[] module, byte[] code, UIntPtr size, out int counted, byte[] error);
         [DllImport(Library)] internal static extern int muster_adder_flush(ulong adder, byte[] error);
         [DllImport(Library)] internal static extern int muster_adder_close(ulong adder, byte[] error);
+        [DllImport(Library)] internal static extern int muster_wait_check_in(
+            ClientHandle client, long time, long timeout, out IntPtr wait, byte[] error);
+        [DllImport(Library)] internal static extern int muster_wait_start(
+            byte[] licenseKey, byte[] vendorKey, byte[] product, ref OptionsStruct options,
+            out IntPtr wait, byte[] error);
+        [DllImport(Library)] internal static extern int muster_wait_next(
+            IntPtr wait, long timeout, ref ProgressStruct progress, byte[] error);
+        [DllImport(Library)] internal static extern int muster_wait_close(IntPtr wait, byte[] error);
+        [DllImport(Library)] internal static extern int muster_borrow(
+            ClientHandle client, long until, long timeout, byte[] error);
+        [DllImport(Library)] internal static extern int muster_make_device_code(
+            byte[] product, ref OptionsStruct options, byte[] portal, byte[] code, byte[] error);
+        [DllImport(Library)] internal static extern int muster_get_device_code(
+            ClientHandle client, byte[] portal, byte[] code, byte[] error);
+        [DllImport(Library)] internal static extern int muster_get_value(
+            ClientHandle client, uint index, ref ValueStruct value, byte[] error);
+        [DllImport(Library)] internal static extern int muster_get_remaining(
+            ClientHandle client, out long remaining, byte[] error);
         [DllImport(Library)] internal static extern IntPtr muster_version();
         [DllImport(Library)] internal static extern IntPtr muster_code_name(int code);
 
@@ -52,6 +67,8 @@ namespace Muster
             internal IntPtr Label;
             internal int NoLabel, Quiet;
             internal long StartTimeout;
+            internal IntPtr Released;
+            internal long WaitForSeat;
         }
 
         [StructLayout(LayoutKind.Sequential)]
@@ -64,6 +81,24 @@ namespace Muster
             [MarshalAs(UnmanagedType.ByValArray, SizeConst = 64)] internal byte[] ChargeWay;
             internal long Expires, GraceUntil;
             internal ulong Quota;
+            [MarshalAs(UnmanagedType.ByValArray, SizeConst = 256)] internal byte[] Edition;
+            [MarshalAs(UnmanagedType.ByValArray, SizeConst = 8)] internal byte[] Every;
+            internal long UpdatesUntil, BorrowSeconds;
+            internal int Values, Borrowed, DeviceLicense, Reserved;
+        }
+
+        [StructLayout(LayoutKind.Sequential)]
+        internal struct ValueStruct
+        {
+            internal int Size, Reserved;
+            [MarshalAs(UnmanagedType.ByValArray, SizeConst = 256)] internal byte[] Name, Text;
+        }
+
+        [StructLayout(LayoutKind.Sequential)]
+        internal struct ProgressStruct
+        {
+            internal int Size, Position, Granted, Reserved;
+            internal IntPtr Client;
         }
 
         [StructLayout(LayoutKind.Sequential)]

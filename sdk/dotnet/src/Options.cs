@@ -24,7 +24,7 @@ namespace Muster
         /// <summary>A directory on a local disk, this application's own. Any number of processes share it.</summary>
         public string Directory { get; set; }
 
-        /// <summary>The string that the operator gives: a setting of the application.</summary>
+        /// <summary>The string that the operator gives, or a device license: a setting of the application.</summary>
         public string LicenseKey { get; set; }
 
         /// <summary>The text of the vendor's .key.pub file, built into the application.</summary>
@@ -67,5 +67,14 @@ namespace Muster
 
         /// <summary>How long Client.Start tries to get a grant: 10 seconds by default and at most.</summary>
         public TimeSpan? StartTimeout { get; set; }
+
+        /// <summary>The day of the application's release, for licenses with updates until a day.</summary>
+        public DateTime? Released { get; set; }
+
+        /// <summary>How long Client.Start waits in the server's queue while all seats are taken, up to a day.</summary>
+        public TimeSpan? WaitForSeat { get; set; }
+
+        /// <summary>Gets the position in that queue, from 1, when it changes, on the thread that waits.</summary>
+        public Action<int> OnPosition { get; set; }
     }
 }

@@ -2,9 +2,12 @@ using System;
 using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Diagnostics;
+using System.Globalization;
 using System.IO;
+using System.Linq;
 using System.Text;
 using System.Text.RegularExpressions;
+using System.Threading.Tasks;
 
 namespace Muster.Tests
 {
@@ -13,6 +16,8 @@ namespace Muster.Tests
     {
         private static Client client;
         private static readonly ConcurrentQueue<string> Kinds = new ConcurrentQueue<string>();
+        private static ConcurrentQueue<int> positions;
+        private static Task<Grant> waiting;
 
         private static void Main()
         {
@@ -27,7 +32,7 @@ namespace Muster.Tests
                 }
                 catch (MusterException e)
                 {
-                    output.WriteLine("{{\"error\": \"{0}\", \"item\": \"{1}\", \"text\": \"{2}\"}}", e.Code, e.Item, Regex.Replace(e.Message, "[\"\\\\\n]", "'"));
+                    output.WriteLine(Json("error", e.Code.ToString(), "item", e.Item, "text", e.Message));
                 }
             }
         }
@@ -38,7 +43,7 @@ namespace Muster.Tests
             Func<string, int> number = name => q.ContainsKey(name) ? int.Parse(q[name]) : 0;
             switch (q["op"])
             {
-                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 2}";
+                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 3}";
                 case "valid":
                     if (client.IsValid) return "{\"valid\": 1}";
                     return "{\"valid\": 0, \"reason\": \"" + client.Reason?.Code + "\"}";
@@ -62,9 +67,25 @@ namespace Muster.Tests
                         Directory = text("directory"), LicenseKey = text("licenseKey"), VendorKey = text("vendorKey"),
                         Product = text("product"), Version = number("version"), Modules = text("modules").Split(','),
                         ChargeWay = text("chargeWay"), Edition = text("edition"), Deployment = text("deployment"),
-                        Validation = text("validation"), Instances = number("instances"), Label = text("label")
+                        Validation = text("validation"), Instances = number("instances"), Label = text("label"),
+                        Released = text("released") == ""
+                            ? (DateTime?)null : DateTime.Parse(text("released"), CultureInfo.InvariantCulture)
                     });
                     break;
+                case "grant": return Describe(client.Grant);
+                case "remaining": return Json("remaining", client.Remaining ?? -1, "left", client.Left ?? -1);
+                case "borrow": client.Borrow(DateTimeOffset.FromUnixTimeSeconds(long.Parse(q["until"]))); break;
+                case "wait":
+                    positions = new ConcurrentQueue<int>();
+                    waiting = client.WaitForSeatAsync(TimeSpan.FromSeconds(number("seconds")), positions.Enqueue);
+                    break;
+                case "waiting":
+                    var granted = waiting.IsCompleted && waiting.GetAwaiter().GetResult() != null;
+                    return Json("granted", granted ? 1 : 0, "positions", string.Join(",", positions));
+                case "deviceCode":
+                    var where = new Options { Directory = text("directory") };
+                    return Json("code", Client.MakeDeviceCode(text("product"), where).Text);
+                case "ownCode": return Json("code", client.GetDeviceCode().Text);
                 case "checkIn": client.CheckIn(); break;
                 case "add": client.Add(text("module"), long.Parse(q["count"])); break;
                 case "send": client.Send(); break;
@@ -87,6 +108,24 @@ namespace Muster.Tests
             }
             return "{}";
         }
+
+        private static string Describe(Grant g) => Json(
+            "item", g.LicenseId + "/" + g.ItemId, "edition", g.Edition, "every", g.Every,
+            "values", string.Join(",", g.Values.OrderBy(v => v.Key, StringComparer.Ordinal)
+                .Select(v => v.Key + "=" + v.Value)),
+            "activeUntil", g.ActiveUntil.ToUnixTimeSeconds(), "updatesUntil", g.UpdatesUntil?.ToUnixTimeSeconds() ?? 0,
+            "borrowFor", (long)(g.BorrowFor?.TotalSeconds ?? 0), "borrowed", g.Borrowed ? 1 : 0,
+            "deviceLicense", g.DeviceLicense ? 1 : 0);
+
+        /// <summary>An object of names, each followed by its text or number.</summary>
+        private static string Json(params object[] fields)
+        {
+            var words = fields.Select(f => f is string text ? Quote(text) : f.ToString()).ToArray();
+            var pairs = Enumerable.Range(0, words.Length / 2).Select(i => words[2 * i] + ": " + words[2 * i + 1]);
+            return "{" + string.Join(", ", pairs) + "}";
+        }
+
+        private static string Quote(string text) => "\"" + Regex.Replace(text, "[\"\\\\\n]", "'") + "\"";
 
         private static Dictionary<string, string> Parse(string line)
         {
