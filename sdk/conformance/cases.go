@@ -55,6 +55,17 @@ var cases = []namedCase{
 	{"a freed seat that another device has taken", second(freedSeat)},
 	{"an adder", second(adder)},
 	{"repeated codes count once", second(repeatedCodes)},
+	{"terms: values and remaining uses", third(readLicense)},
+	{"terms: updates until a day", third(updatesUntil)},
+	{"terms: a proof that leaves them out", third(downgradedProof)},
+	{"terms: a quota that starts again each month", third(period)},
+	{"seats: waiting in order, with a killed waiter and a restart of the server", third(waitInOrder)},
+	{"seats: a wait that ends without a seat", third(waitEnds)},
+	{"seats: borrow, work offline, return", third(borrow)},
+	{"device license: valid without a server; damaged text", third(aloneValid)},
+	{"device license: uses, over kill -9 and in two processes", third(aloneUses)},
+	{"device license: a copy on another machine", third(aloneCopied)},
+	{"device license: a clock that is set back", third(aloneClock)},
 }
 
 const week = 7 * 24 * time.Hour

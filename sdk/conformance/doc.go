@@ -55,7 +55,6 @@
 // license does not hold, "checkIn" fails and "valid" has the same reason: COPIED, GRANT_OVER, UPDATES_ENDED, or
 // NOT_GENUINE. "send" does nothing. "release" and "borrow" fail with BAD_OPTION.
 //
-// Each case is one life of a device, against a server that was
-// started for it. Lives (lives.go) are random ones, each made from its seed: a bad network,
-// processes that are killed, and at the end a count that has to be exact.
+// Each case is one life of a device, against a server that was started for it. Lives (lives.go) are random ones,
+// each made from its seed: a bad network, processes that are killed, and at the end a count that has to be exact.
 package main

@@ -19,12 +19,15 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/license"
+	"muster/license/issue"
+	"muster/protocol"
 	"muster/server/sim"
 )
 
@@ -41,6 +44,7 @@ type Server struct {
 	ahead   atomic.Int64 // of the wall clock, nanoseconds
 
 	licenses atomic.Int32 // made by License
+	files    sync.Map     // the text of the newest license with an item, by the item's id
 }
 
 // LicenseID is the id of the license.
@@ -135,6 +139,11 @@ func (s *Server) Import(licenseID string, items ...[]license.Field) (project str
 		}
 		return err
 	})
+	for _, fields := range items {
+		if i := slices.IndexFunc(fields, func(f license.Field) bool { return f.Name == "ItemId" }); i >= 0 {
+			s.files.Store(fields[i].Value, text)
+		}
+	}
 	return project, err
 }
 
@@ -143,6 +152,26 @@ func (s *Server) License(item []license.Field) (key license.LicenseKey, err erro
 	key = s.Key()
 	key.ProjectID, err = s.Import(strconv.Itoa(3000+int(s.licenses.Add(1))), item)
 	return key, err
+}
+
+// Now is the server's clock.
+func (s *Server) Now() time.Time { return time.Unix(0, s.options.Now()) }
+
+// DeviceLicense issues a device license as the vendor does, by the server's clock. The item is one that was imported.
+func (s *Server) DeviceLicense(d issue.Device) (license.DeviceLicense, error) {
+	text, ok := s.files.Load(d.Item)
+	if !ok {
+		return license.DeviceLicense{}, fmt.Errorf("the test server has no item %q", d.Item)
+	}
+	signer, err := issue.NewSigner(s.vendor.Key)
+	if err != nil {
+		return license.DeviceLicense{}, err
+	}
+	file, err := signer.Open(text.([]byte))
+	if err != nil {
+		return license.DeviceLicense{}, err
+	}
+	return signer.DeviceLicense(file, d, s.Now().Unix())
 }
 
 // Item makes the fields of an item. It has version 3 and is served from 2026 to 2099, unless
@@ -169,12 +198,46 @@ func (s *Server) LicenseKey() string { return s.Key().String() }
 
 // Uses is what the server has counted of an item of the license.
 func (s *Server) Uses(id string) (uses uint64, err error) {
+	it, err := s.find(id)
+	if err != nil {
+		return 0, err
+	}
+	return it.Usage.Uses.Load(), nil
+}
+
+func (s *Server) find(id string) (*catalog.Item, error) {
 	for _, it := range s.sim().Core.Catalog().Items {
 		if it != nil && it.Terms.ID == id {
-			return it.Usage.Uses.Load(), nil
+			return it, nil
 		}
 	}
-	return 0, fmt.Errorf("the test server has no item %q", id)
+	return nil, fmt.Errorf("the test server has no item %q", id)
+}
+
+// Waiters is how many devices the server knows in the queue of an item.
+func (s *Server) Waiters(id string) (n int, err error) {
+	it, err := s.find(id)
+	if err != nil {
+		return 0, err
+	}
+	err = s.Edit(func(c *engine.Core) error {
+		n = len(c.Waiters(it.Ordinal, engine.QueueMax))
+		return nil
+	})
+	return n, err
+}
+
+// HideTerms makes the server send the proof for older SDKs to all devices of an item, as an operator could who
+// wants to hide its terms.
+func (s *Server) HideTerms(id string) error {
+	it, err := s.find(id)
+	if err != nil {
+		return err
+	}
+	return s.Edit(func(*engine.Core) error {
+		*it.ProofFor(protocol.TermExtended) = *it.ProofFor(0)
+		return nil
+	})
 }
 
 // Standby opens another device port, and returns its addresses as those of a standby in

@@ -20,10 +20,10 @@ import (
 type question struct {
 	Op, Directory, LicenseKey, VendorKey, Product, Modules, ChargeWay, Edition, Deployment, Validation, Label, Module string
 
-	Code string
+	Code, Released string
 
-	Version, Instances uint32
-	Count              int64
+	Version, Instances    uint32
+	Count, Until, Seconds int64
 }
 
 func main() {
@@ -48,7 +48,7 @@ func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 	defer cancel()
 	switch q.Op {
 	case "sdk":
-		answer["name"], answer["processes"], answer["version"] = "Go", 0, 2
+		answer["name"], answer["processes"], answer["version"] = "Go", 0, 3
 	case "open":
 		*s, err = open(q)
 	case "checkIn":
@@ -94,7 +94,7 @@ func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 		slices.Sort(times)
 		answer["nanoseconds"] = times[len(times)/2]
 	default:
-		err = errors.New("unknown op " + q.Op)
+		err = doTerms(ctx, *s, q, answer)
 	}
 	return err
 }
@@ -148,6 +148,7 @@ func open(q *question) (*spool.Spool, error) {
 	}
 	use := client.Use{
 		Product: q.Product, Version: q.Version, Edition: q.Edition, Deployment: q.Deployment, Validation: q.Validation, Instances: q.Instances,
+		Released: q.Released,
 	}
 	if q.Modules != "" {
 		use.Modules = strings.Split(q.Modules, ",")

@@ -22,6 +22,7 @@ package main
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -30,6 +31,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/license"
+	"muster/license/issue"
 	"muster/sdk/testserver"
 )
 
@@ -74,6 +76,8 @@ func answer(s *testserver.Server, line string) error {
 		return licenseApp(s, item)
 	case "item":
 		return licenseItem(s, item)
+	case "device":
+		return licenseDevice(s, item)
 	case "restart":
 		if err := s.Restart(); err != nil {
 			return err
@@ -125,5 +129,20 @@ func licenseItem(s *testserver.Server, text string) error {
 	}
 	key, err := s.License(testserver.Item(words[0], words[1], words[2], words[3], terms...))
 	fmt.Println(key.String())
+	return err
+}
+
+func licenseDevice(s *testserver.Server, text string) error {
+	words := []string{"", "", "0", "720h", "1"}
+	copy(words, strings.Fields(text))
+	d := issue.Device{Item: words[0]}
+	_, badNumber := fmt.Sscan(words[2]+" "+words[4], &d.Uses, &d.Serial)
+	lasts, badTime := time.ParseDuration(words[3])
+	if err := errors.Join(badNumber, badTime, d.Code.UnmarshalText([]byte(words[1]))); err != nil {
+		return err
+	}
+	d.Until = s.Now().Add(lasts).Unix()
+	issued, err := s.DeviceLicense(d)
+	fmt.Println(issued)
 	return err
 }

@@ -1,0 +1,154 @@
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"time"
+
+	"muster/license"
+	"muster/sdk/testserver"
+)
+
+// oneSeat imports an item with one floating seat, and returns the options of a device for it.
+func (w *world) oneSeat(more ...license.Field) []any {
+	more = append(more, field("OveruseBudget", "0"), field("Tolerance", "0"))
+	return w.licensed("1002", testserver.Item("cad", "Cad", "concurrent-device", "1", more...))
+}
+
+// until waits for something to happen.
+func until(what string, happened func() bool) {
+	for began := time.Now(); !happened(); time.Sleep(20 * time.Millisecond) {
+		if time.Since(began) > eventsMax {
+			fail("this did not happen within %v: %s", eventsMax, what)
+		}
+	}
+}
+
+// queued opens a client that waits for a seat, and returns when it is at a position.
+func (w *world) queued(directory string, position int, options ...any) *device {
+	d := w.device(directory, options...)
+	d.do("open")
+	d.do("wait", "seconds", 600)
+	d.awaitPosition(position)
+	return d
+}
+
+func (d *device) awaitPosition(position int) {
+	until(fmt.Sprint("a waiter is told position ", position), func() bool {
+		return strings.HasSuffix(fmt.Sprint(",", d.do("waiting")["positions"]), fmt.Sprint(",", position))
+	})
+}
+
+func (d *device) awaitSeat() {
+	until("a waiter gets the seat", func() bool { return d.do("waiting")["granted"] == 1.0 })
+	d.reason("")
+}
+
+func (d *device) signal(s syscall.Signal) { must(syscall.Kill(-d.command.Process.Pid, s)) }
+
+func (w *world) awaitWaiters(n int) {
+	until(fmt.Sprint("the server knows ", n, " waiters"), func() bool {
+		known, err := w.server.Waiters("cad")
+		must(err)
+		return known == n
+	})
+}
+
+// waitInOrder: first come, first served, although one waiter is killed, and the last one is the first to find the
+// server again after its restart. [WAIT-1]
+func waitInOrder(w *world) {
+	options := w.oneSeat()
+	holder := w.checkedIn("holder", options...)
+	first, killed := w.queued("first", 1, options...), w.queued("killed", 2, options...)
+	last := w.queued("last", 3, options...)
+	killed.kill()
+	killed.wait()
+	first.signal(syscall.SIGSTOP)
+	w.network.set(0, true)
+	must(w.server.Restart())
+	w.awaitWaiters(0)
+	must(w.server.Step(7 * time.Second)) // in two steps, so that only the killed one is silent for 15 seconds
+	w.network.set(0, false)
+	w.awaitWaiters(1)
+	first.signal(syscall.SIGCONT)
+	w.awaitWaiters(2)
+	must(w.server.Step(8 * time.Second))
+	holder.do("release")
+	first.awaitSeat()
+	first.answers("waiting", "positions", "1")
+	last.answers("waiting", "granted", 0)
+	first.do("release")
+	last.awaitSeat()
+	for _, d := range []*device{holder, first, last} {
+		d.end()
+	}
+}
+
+// waitEnds: a wait ends with its time, and with its client.
+func waitEnds(w *world) {
+	options := w.oneSeat()
+	w.checkedIn("holder", options...).rest()
+	d := w.device("d", options...)
+	d.do("open")
+	d.refused("LIMIT_EXCEEDED", "checkIn")
+	d.do("wait", "seconds", 1)
+	until("the time to wait is over", func() bool { _, code := d.try("waiting"); return code != "" })
+	d.refusedSaying("LIMIT_EXCEEDED", "position 1", "waiting")
+	d.do("wait", "seconds", 600)
+	d.awaitPosition(1)
+	d.reason("NO_GRANT") // other calls go on meanwhile
+	d.end()
+}
+
+// borrow: a seat lasts offline, for all processes of the directory, until it is returned. [BORROW-1]
+func borrow(w *world) {
+	const day = 24 * time.Hour
+	options, end := w.oneSeat(field("Borrow", "14d")), time.Now().Add(week).Unix()
+	d := w.checkedIn("d", options...)
+	d.answers("grant", "borrowFor", int64(2*week/time.Second), "borrowed", 0)
+	beside := d
+	if w.sdk.processes != 1 {
+		beside = w.checkedIn("d", options...)
+	}
+	d.do("borrow", "until", end)
+	d.refused("BORROW_TOO_LONG", "borrow", "until", time.Now().Add(20*day).Unix())
+	d.answers("grant", "borrowed", 1, "activeUntil", end)
+	beside.awaitBorrowed(true)
+	d.rest()
+
+	w.network.set(0, true)
+	d = w.later(6*day, "d", options...)
+	d.do("open")
+	d.reason("")
+	d.end()
+	w.network.set(0, false)
+	must(w.server.Step(6 * day))
+	other := w.device("other", options...)
+	other.do("open")
+	other.refused("LIMIT_EXCEEDED", "checkIn")
+	d = w.later(6*day+time.Minute, "d", options...)
+	d.do("open")
+	d.do("release")
+	d.reopen()
+	d.reason("NO_GRANT")
+	if w.sdk.processes != 1 {
+		beside.awaitBorrowed(false)
+	}
+	other.do("checkIn")
+	other.reopen("licenseKey", w.key(), "product", "Kiosk", "directory", w.home+"/kiosk")
+	other.refused("BORROW_NOT_LICENSED", "borrow", "until", time.Now().Add(week).Unix())
+	other.end()
+	d.end()
+}
+
+// awaitBorrowed waits until a process has seen what another one of its directory did.
+func (d *device) awaitBorrowed(want bool) {
+	until(fmt.Sprint("another process of the directory sees borrowed = ", want), func() bool {
+		valid := d.valid()
+		answer, _ := d.try("grant")
+		return (valid && answer["borrowed"] == 1.0) == want
+	})
+}
