@@ -227,9 +227,14 @@ func (s *Spool) takeSharedGrant() bool {
 // sendEarly makes Run send at once if less than half of the credit is left.
 func (s *Spool) sendEarly(g *license.Grant) {
 	if left, limited := s.Left(); limited && left < uint64(g.Credit+1)/2 {
-		select {
-		case s.low <- struct{}{}:
-		default: // it knows
-		}
+		s.wake()
+	}
+}
+
+// wake ends the rest of Run.
+func (s *Spool) wake() {
+	select {
+	case s.low <- struct{}{}:
+	default: // it knows
 	}
 }

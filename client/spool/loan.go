@@ -29,7 +29,11 @@ type loan struct {
 	Until  int64 `json:"until,omitempty"`
 }
 
-const loanKind = "borrowed"
+const (
+	loanKind = "borrowed"
+	// lastSeconds is the end of a borrowed grant, in which it is renewed.
+	lastSeconds = 5 * 60
+)
 
 // Borrow checks in for a seat that the device keeps without contact until a time [BORROW-1]. The next run and other
 // processes of the directory work under it too. Only [Spool.Release] returns it earlier. A refusal leaves the grant
@@ -62,12 +66,13 @@ func (s *Spool) loanPath() string {
 }
 
 // shareLoan tells other processes what a call has changed of a borrowed seat. before is the grant before it.
-func (s *Spool) shareLoan(before *license.Grant) error {
-	switch g := s.Grant(); {
+// A renewal at the end of a loan leaves them their grant, which they are about to renew too.
+func (s *Spool) shareLoan(c *client.Client, before *license.Grant) error {
+	switch g := c.Grant(); {
 	case isBorrowed(g):
-		state := s.own().client.State()
+		state := c.State()
 		return s.writeLoan(loan{Proof: state.Proof, Grant: state.Grant, Issued: g.Issued, Until: g.ActiveUntil})
-	case isBorrowed(before):
+	case isBorrowed(before) && (g == nil || before.ActiveUntil > g.Issued+lastSeconds):
 		return s.endLoan(before)
 	}
 	return nil
@@ -99,7 +104,7 @@ func (s *Spool) writeLoan(l loan) error {
 // and get it back if the release fails. The caller has the stream's turn.
 func (s *Spool) giveBack(ctx context.Context, in *stream) error {
 	g := in.client.Grant()
-	if !isBorrowed(g) {
+	if g == nil || !isBorrowed(g) && !s.loanLasts(g) {
 		return in.client.Release(ctx)
 	}
 	if _, err := in.client.Ping(ctx); err != nil {
@@ -110,9 +115,15 @@ func (s *Spool) giveBack(ctx context.Context, in *stream) error {
 	}
 	err := in.client.Release(ctx)
 	if in.client.Grant() != nil {
-		err = errors.Join(err, s.shareLoan(g))
+		err = errors.Join(err, s.shareLoan(in.client, g))
 	}
 	return err
+}
+
+// loanLasts says whether the file has a grant that a process without one would take over.
+func (s *Spool) loanLasts(g *license.Grant) bool {
+	l := loan{}
+	return g.BorrowFor > 0 && read(s.options.Disk, s.loanPath(), loanKind, &l) == nil && s.Now().Unix() < l.Until
 }
 
 // followLoan takes over a grant that another process has borrowed, and drops one that it has returned. It never
@@ -136,6 +147,7 @@ func (s *Spool) followLoan() {
 	case len(l.Grant) == 0 && isBorrowed(g):
 		state.Grant = nil
 		_ = own.client.ShareGrant(state) // it holds in memory, also if the disk refuses
+		s.wake()                         // an application that runs needs another grant
 	case s.Now().Unix() < l.Until:
 		state.Use, state.Proof, state.Grant = &s.options.Use, l.Proof, l.Grant
 		_ = own.client.ShareGrant(state) // one that does not verify changes nothing

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log"
 	"net"
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/client/deviceqr"
 	"muster/client/spool"
 	"muster/internal/files"
 	"muster/license"
@@ -117,6 +119,41 @@ func explain(err error) string {
 		return "no connection to the license server; work goes on while the grant is valid"
 	}
 	return err.Error()
+}
+
+// limitCores reads a value of the vendor.
+func limitCores(s *spool.Spool) (cores string) {
+	if text, ok := s.Grant().Values.Lookup("MaxCores"); ok {
+		cores = text
+	}
+	if uses, known := s.Remaining(); known {
+		log.Print(uses, " scans are left")
+	}
+	return cores
+}
+
+// travel waits for a seat, and then keeps it for a week.
+func travel(ctx context.Context, s *spool.Spool) error {
+	show := func(position int) { log.Print("position ", position, " in the queue") }
+	if _, err := s.WaitForSeat(ctx, client.Wait{For: 10 * time.Minute, Position: show}); err != nil {
+		return err
+	}
+	_, err := s.Borrow(ctx, time.Now().AddDate(0, 0, 7))
+	return err
+}
+
+// showCode is for a machine without a server.
+func showCode(screen io.Writer) error {
+	code, err := spool.DeviceCode("Reader")
+	if err != nil {
+		return err
+	}
+	picture, err := deviceqr.New(code, "https://licenses.example")
+	if err != nil {
+		return err
+	}
+	fmt.Fprint(screen, code, "\n", picture.Terminal())
+	return nil
 }
 
 // keeping is a client that keeps its state by itself.

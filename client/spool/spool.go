@@ -292,7 +292,7 @@ func (s *Spool) checkIn(ctx context.Context, extras client.Extras) (*license.Gra
 	before := s.Grant()
 	g, err := s.askForGrant(ctx, extras)
 	if err == nil || s.Grant() == nil {
-		if unshared := s.shareLoan(before); unshared != nil {
+		if unshared := s.shareLoan(s.own().client, before); unshared != nil {
 			s.tell([]error{unshared})
 		}
 	}

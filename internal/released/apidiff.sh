@@ -5,12 +5,13 @@
 #   apidiff.sh write TREE INTO  writes what the packages of a source tree export
 set -euo pipefail
 apidiff=golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f
-packages="client client/spool license"
+packages="client client/spool client/deviceqr license"
 here=$(cd "$(dirname "$0")" && pwd)
 
 if [ "${1-}" = write ]; then
   cd "$2"
   for package in $packages; do
+    [ -d "$package" ] || continue
     go run "$apidiff" -w "$3/${package//\//-}.api" "./$package"
   done
   exit
@@ -20,6 +21,7 @@ cd "$here/../.."
 failed=
 for surface in "$here"/testdata/[0-9]*/surface; do
   for package in $packages; do
+    [ -f "$surface/${package//\//-}.api" ] || continue # that release did not have it
     changes=$(go run "$apidiff" -incompatible "$surface/${package//\//-}.api" "./$package")
     if gone=$(grep '^- ' <<<"$changes" | grep -vxFf "$surface/accepted"); then
       echo "package $package breaks programs that were written for $(basename "$(dirname "$surface")"):"
