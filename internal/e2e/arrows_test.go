@@ -97,6 +97,7 @@ var arrows = map[string][]string{
 	"activation/portal":        {"activation/access", "activation/api", "activation/outbox", "activation/outlook", "activation/signer", "internal/chain", "internal/input", "internal/accounts/forms", "internal/outbound", "internal/web", "internal/web/pages", "license", "license/issue"},
 	"activation/signer":        {"activation/store", "internal/chain", "internal/web", "license", "license/issue"},
 	"activation/store":         {"internal/chain", "internal/files"},
+	"examples/runner":          {"client/spool"},
 	"examples/scanner":         {"client", "client/spool", "license"},
 	"sdk":                      {},
 	"sdk/c":                    {},
