@@ -12,14 +12,15 @@ import (
 
 // sources have the code of each language.
 var sources = map[string][]string{
-	"c":   {"c/examples/reader.c"},
-	"cpp": {"c/examples/reader.cpp", "c/examples/camera.cpp"},
+	"c":   {"c/examples/reader.c", "c/examples/travel.c"},
+	"cpp": {"c/examples/reader.cpp", "c/examples/camera.cpp", "c/examples/travel.cpp"},
 	"python": {"python/examples/reader.py", "python/examples/service.py", "python/examples/pool.py",
 		"python/examples/web.py", "python/examples/tasks.py", "python/examples/library.py",
-		"python/examples/api.py", "python/examples/camera.py"},
+		"python/examples/api.py", "python/examples/camera.py", "python/examples/travel.py"},
 	"java":   {"java/src/test/java/example/Reader.java", "java/src/test/java/example/Camera.java"},
 	"kotlin": {"android/src/example/MainActivity.kt"},
-	"csharp": {"dotnet/examples/Reader.cs", "dotnet/examples/Camera.cs", "dotnet/examples/Service.cs"},
+	"csharp": {"dotnet/examples/Reader.cs", "dotnet/examples/Camera.cs", "dotnet/examples/Service.cs",
+		"dotnet/examples/Travel.cs"},
 }
 
 var block = regexp.MustCompile("(?s)```(c|cpp|python|java|kotlin|csharp)\n(.*?)```")

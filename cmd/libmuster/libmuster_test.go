@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"muster/internal/testing/proof"
+	"muster/license"
 	"muster/sdk/native"
 	"muster/sdk/testserver"
 )
@@ -156,6 +157,17 @@ func TestAdders(t *testing.T) {
 	if uses, err := s.Uses("scans"); err != nil || uses != 8*500_000+300+2+7+1 {
 		t.Errorf("the server has counted %d; %v", uses, err)
 	}
+}
+
+// TestWaits: a wait for a seat ends by another thread, with its client, and with its time.
+func TestWaits(t *testing.T) {
+	s, strict := startServer(t), license.Field{Name: "OveruseBudget", Value: "0"}
+	key, err := s.License(testserver.Item("one", "Kiosk", "concurrent-device", "1", strict))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("KIOSK_KEY", key.String())
+	play(t, s, program(t, "waits"), directory(t), directory(t))
 }
 
 // TestDeath: a host without handlers ends by its signals, as it would without the library.

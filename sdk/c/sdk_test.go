@@ -52,6 +52,8 @@ func TestExamples(t *testing.T) {
 	run(t, "test", "g++", append(append(strict, examples+"/check", "-std=c++17", "check.cpp"), flags...)...)
 	camera := append(strict, examples+"/camera", "-std=c++17", "-fno-exceptions", "-pthread", sources+"/camera.cpp")
 	run(t, examples, "g++", append(camera, flags...)...)
+	run(t, examples, "gcc", append(append(strict, "travel", sources+"/travel.c"), flags...)...)
+	run(t, examples, "g++", append(append(strict, "travel-cpp", "-std=c++17", sources+"/travel.cpp"), flags...)...)
 	run(t, examples, "cmake", "-S", sources, "-B", "by-cmake", "-DCMAKE_PREFIX_PATH="+prefix)
 	run(t, examples, "cmake", "--build", "by-cmake")
 
@@ -82,4 +84,6 @@ func TestExamples(t *testing.T) {
 	if uses, err := s.Uses("scans"); err != nil || uses != 1+2+3+4+5+3+2 {
 		t.Errorf("the server has counted %d; %v", uses, err)
 	}
+	travel(t, examples+"/travel")
+	travel(t, examples+"/travel-cpp")
 }

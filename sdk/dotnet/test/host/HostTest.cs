@@ -15,7 +15,7 @@ internal static class HostTest
 {
     private static async Task Main()
     {
-        foreach (var test in new[] { WebService, EventsAreLogged, NoGrantNoStart, AwaitUsing })
+        foreach (var test in new[] { WebService, EventsAreLogged, NoGrantNoStart, AwaitUsing, BorrowADay })
         {
             using var server = new Server();
             await test(server).WaitAsync(TimeSpan.FromMinutes(2));
@@ -33,6 +33,7 @@ internal static class HostTest
         File.WriteAllText("vendor.key.pub", server.VendorKey);
         await using (var app = Service.Build([
             "--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning", "--Muster:Directory=web",
+            "--Muster:Released=2026-03-01", "--Muster:WaitForSeat=00:10:00",
             "--Muster:LicenseKey=" + server.LicenseKey, "--Muster:VendorKey=is not read"]))
         {
             await app.StartAsync();
@@ -42,6 +43,15 @@ internal static class HostTest
             await app.StopAsync();
         }
         Check(server.Uses == 10);
+    }
+
+    private static async Task BorrowADay(Server server)
+    {
+        var key = server.Ask("item cad Cad concurrent-device 1; Borrow: 14d");
+        await using var client = await Client.StartAsync(
+            key, server.VendorKey, "Cad", new Options { Version = 3, Directory = "laptop" });
+        var day = DateTime.UtcNow.Date.AddDays(3);
+        Check(client.Borrow(DateOnly.FromDateTime(day)).ActiveUntil == day.AddDays(1));
     }
 
     private static IHost HostOf(Server server, string licenseKey, string product, Log log)
