@@ -8,7 +8,8 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { type Bytes, hex, random, utf8 } from "./bytes.js";
 import { type CheckOptions, checkBy, type Way } from "./check.js";
-import { Client, type Options as CommonOptions } from "./client.js";
+import { Client, checkProduct, type Options as CommonOptions } from "./client.js";
+import { deviceCodeOf, isDeviceLicense } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { MusterError } from "./errors.js";
 import { parseLicenseKey } from "./licensekey.js";
@@ -60,17 +61,39 @@ const pageWay: Way = {
 export const check = (licenseKey: string, options: CheckOptions = {}): Promise<Diagnosis> =>
   checkBy(pageWay, licenseKey, options);
 
+/** Stands for the servers in the state of device licenses. */
+const NO_SERVERS = ["device-license"];
+
+const serversOf = (licenseKey: string): string[] =>
+  parseLicenseKey(licenseKey).addresses.map(({ handshakeKey }) => hex(handshakeKey).slice(0, 16));
+
+function storeOf(servers: string[], product: string, user: string | undefined): Promise<SharedStore> {
+  const uuid = user ? (sha256(utf8(`muster user v1\0${user}`)).slice(0, 16) as Bytes) : random(16);
+  return openStore(servers, user ? `${product} ${hex(uuid)}` : product, uuid);
+}
+
+/**
+ * The code for which a device license is issued. It needs no key and no network. Give it the same `user` as `start`.
+ * Without one, the code holds for as long as the browser keeps what this site has stored.
+ */
+export async function deviceCode(product: string, { user }: Pick<Options, "user"> = {}): Promise<string> {
+  checkProduct(product);
+  const store = await storeOf(NO_SERVERS, product, user);
+  const { uuid } = await store.load().finally(() => store.close());
+  if (store.keeps || user) return deviceCodeOf(uuid, []);
+  throw new MusterError("not-kept", "this window can't store a device's identity", "use an ordinary window");
+}
+
 /** Opens the license state of this origin, or of a user. It does not wait for a server. */
 export async function open(options: Options): Promise<Client> {
   const { licenseKey, use, user } = options;
-  const servers = parseLicenseKey(licenseKey).addresses.map(({ handshakeKey }) => hex(handshakeKey).slice(0, 16));
-  const uuid = user ? (sha256(utf8(`muster user v1\0${user}`)).slice(0, 16) as Bytes) : random(16);
-  const store = await openStore(servers, user ? `${use.product} ${hex(uuid)}` : use.product, uuid);
+  const servers = isDeviceLicense(licenseKey) ? NO_SERVERS : serversOf(licenseKey);
+  const store = await storeOf(servers, use.product, user);
   const client = await Client.start(options, platform(store)).catch(async (error) => {
     await store.close();
     throw error;
   });
-  void sendOthers(options, servers, store.name).catch(() => undefined); // their time comes again
+  if (servers !== NO_SERVERS) void sendOthers(options, servers, store.name).catch(() => undefined);
   const others = store.keeps && globalThis.BroadcastChannel ? new BroadcastChannel(`muster ${store.name}`) : undefined;
   if (others) {
     others.onmessage = () => void client.refresh().catch(() => undefined);

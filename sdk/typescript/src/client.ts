@@ -5,22 +5,27 @@ import { Adder } from "./adder.js";
 import { hex, utf8 } from "./bytes.js";
 import { ServerClock, SLOT_MS } from "./clock.js";
 import { Counter, type Uses } from "./counter.js";
+import { DAY_MS, releaseDay, startOfDay } from "./days.js";
 import { Device } from "./device.js";
+import { isDeviceLicense, parseDeviceLicense } from "./devicelicense.js";
 import { MusterError } from "./errors.js";
 import { callSafely, type EventKind, Events, type Listener, type Situation } from "./events.js";
 import { type Grant, parseVendorKeys } from "./grant.js";
+import type { Holder } from "./holder.js";
 import { parseLicenseKey } from "./licensekey.js";
 import { Link } from "./link.js";
 import { machineMark } from "./machine.js";
-import type { Use } from "./messages.js";
+import type { Use, Wish } from "./messages.js";
 import type { Platform } from "./platform.js";
-import { explain, reasonOf } from "./reason.js";
+import { explain, isAway, reasonOf } from "./reason.js";
 import { Sightings } from "./sightings.js";
-import { freeze, left, unsent } from "./state.js";
-import { later, type Timer, within } from "./timers.js";
+import { needsServer, Standalone } from "./standalone.js";
+import { freeze, type State, unsent } from "./state.js";
+import { later, pause, type Timer, within } from "./timers.js";
+import { type CheckInOptions, type Queued, type Requests, timeToWait, Waiter } from "./waiting.js";
 
 export interface Options {
-  /** The string that the operator gave. */
+  /** The string that the operator gave, or a device license. */
   licenseKey: string;
   /** The text of the vendor's .key.pub, built into the application; several while keys change. Trust comes from it alone. */
   vendorKey: string | string[];
@@ -44,6 +49,7 @@ const RENEW_MS = 2_000; // that a start waits for a renewal while its grant is v
 const PAUSE_MS = 300; // without a further use, before usage gets its number
 const FROZEN_MAX = 8; // changes that wait; usage behind them is added up
 const RETRY_MAX_MS = 5 * 60_000;
+const WAITING_MS = 5_000; // for a request of a client that must not lose its place in a queue
 
 /** Whether servers keep a text as a label. */
 export const isLabel = (text: string): boolean => utf8(text).length <= 100 && !/[^ -~\u00a0-\uffff]/.test(text);
@@ -53,18 +59,39 @@ function labelOf({ label = "" }: Options): string {
   return label;
 }
 
-/** What an application needs has to fit into a request. */
-function checkUse({ modules = [], product, edition = "", deployment = "", validation = "" }: Use): void {
-  const long = [product, edition, deployment, validation, ...modules].find((text) => utf8(text).length > 255);
+export function checkProduct(product: string): void {
   if (!product) throw new RangeError("the product is missing");
+}
+
+/** What an application needs has to fit into a request. */
+function checkUse({ modules = [], product, edition = "", deployment = "", validation = "", released }: Use): void {
+  releaseDay({ released });
+  const long = [product, edition, deployment, validation, ...modules].find((text) => utf8(text).length > 255);
+  checkProduct(product);
   if (long !== undefined) throw new RangeError(`${long.slice(0, 20)}… is longer than 255 bytes`);
   if (modules.length > 64) throw new RangeError(`${modules.length} modules, at most 64 are allowed`);
+}
+
+/** A device license makes a device that has no link to any server. */
+function holderOf(options: Options, platform: Platform, state: State): Holder {
+  const { licenseKey, vendorKey, fetch } = options;
+  const clock = new ServerClock(platform.bootClock);
+  const setup = () => ({
+    store: platform.store, state, clock, vendorKeys: [vendorKey].flat().flatMap(parseVendorKeys),
+    use: { deployment: platform.deployment, ...options.use }, machine: machineMark(state.uuid, platform.machine),
+  });
+  if (isDeviceLicense(licenseKey)) return new Standalone(setup(), parseDeviceLicense(licenseKey));
+  const heard = (time: number) => clock.hear(time);
+  const link = new Link({ licenseKey: parseLicenseKey(licenseKey), uuid: state.uuid, heard, fetch });
+  return new Device(setup(), link, labelOf(options));
 }
 
 const closed = (): MusterError => new MusterError("closed", "the client is closed", "open a new one");
 
 export class Client {
-  readonly #device: Device;
+  readonly #device: Holder;
+  /** The same device if it has a license server; undefined under a device license. */
+  readonly #served: Device | undefined;
   readonly #platform: Platform;
   readonly #counter: Counter;
   readonly #events: Events;
@@ -74,6 +101,7 @@ export class Client {
   readonly #onProblem: Options["onProblem"];
   #problem: MusterError | undefined;
   #wanted = false; // there was a check-in: renew the grant
+  #waiters = 0; // calls that wait for a seat
   #failures = 0;
   #timer: Timer | undefined;
   #due = Infinity;
@@ -86,22 +114,19 @@ export class Client {
     const client = new Client(options, platform, await platform.store.load());
     await client.#device.adopt(client.#device.state);
     await client.#device.keepTime(SLOT_MS); // the program may be killed
-    client.#wanted = client.#device.license.grant.length > 0 || client.#device.license.lost === true;
+    const license = client.#served?.license;
+    client.#wanted = license !== undefined && (license.grant.length > 0 || license.lost === true);
     client.#events.look();
     client.#plan(client.unsent > 0 || client.#isDue() ? 0 : SLOT_MS);
     return client;
   }
 
-  private constructor(options: Options, platform: Platform, state: Device["state"]) {
+  private constructor(options: Options, platform: Platform, state: State) {
     checkUse(options.use);
-    const clock = new ServerClock(platform.bootClock);
-    const link = new Link({
-      licenseKey: parseLicenseKey(options.licenseKey), uuid: state.uuid, heard: (time) => clock.hear(time), fetch: options.fetch,
-    });
-    const use = { deployment: platform.deployment, ...options.use };
-    this.#device = new Device(platform.store, state, clock, link, [options.vendorKey].flat().flatMap(parseVendorKeys), use, labelOf(options), machineMark(state.uuid, platform.machine));
+    this.#device = holderOf(options, platform, state);
+    this.#served = this.#device instanceof Device ? this.#device : undefined;
     this.#platform = platform;
-    this.#counter = new Counter(this.#device, () => this.#onChange());
+    this.#counter = new Counter(this.#device, () => this.#onChange(), () => this.reason);
     this.#events = new Events(() => this.#situation(), () => this.#onChange());
     if (options.onChange) this.subscribe(() => options.onChange?.(this));
     const { onProblem } = options;
@@ -112,18 +137,25 @@ export class Client {
   get uuid(): string {
     return hex(this.#device.state.uuid).toUpperCase().replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
   }
+  /** The code for which a device license is issued. */
+  get deviceCode(): string {
+    return this.#device.deviceCode;
+  }
   /** Whether the application may work now. It does not contact the server. */
   get valid(): boolean {
     return this.reason === undefined;
   }
-  /** Why the application may not work: "no-license", "grant-over", "credit" or "copied". Undefined while it may. */
+  /** Why the application may not work, such as "no-license", "grant-over" or "credit". Undefined while it may. */
   get reason(): MusterError | undefined {
     return reasonOf(this.#situation());
   }
   /** How much may be used before it is reported; Infinity where the license does not limit that. */
   get left(): number {
-    const { grant, license, state } = this.#device;
-    return grant?.credit === 0 ? Infinity : left(state, license.item);
+    return this.#device.left;
+  }
+  /** Uses that are left of the quota, or of a device license. Undefined where that is not known, as for seats. */
+  get remaining(): number | undefined {
+    return this.#device.remaining;
   }
   /** The last grant; `valid` says whether it still counts. */
   get grant(): Grant | undefined {
@@ -135,7 +167,7 @@ export class Client {
   }
   /** Uses that are counted and not yet acknowledged by the server. */
   get unsent(): number {
-    return unsent(this.#device.state);
+    return this.#served ? unsent(this.#served.state) : 0;
   }
   /** False where nothing can be stored, as in some private windows: what is not sent ends with the window. */
   get keeps(): boolean {
@@ -165,19 +197,62 @@ export class Client {
    * Asks the server for a grant, and verifies it. A refusal is a MusterError with the server's code. After a failure
    * or an abort, the background work goes on asking.
    */
-  checkIn({ signal }: CallOptions = {}): Promise<Grant> {
+  async checkIn(options: CheckInOptions = {}): Promise<Grant> {
+    const { signal } = options;
+    const waits = timeToWait(options) > 0;
+    if (!this.#served) return this.#verified();
     this.#wanted ||= !signal?.aborted;
-    return this.#contact(() => this.#device.checkIn(), signal);
+    if (!waits) return this.#contact((device) => device.checkIn(), signal);
+    this.#waiters++;
+    return new Waiter(this.#requests(signal), options).run().finally(() => this.#waiters--);
+  }
+
+  /** Under a device license, a check-in only says whether the license holds. */
+  async #verified(): Promise<Grant> {
+    if (this.#closed) throw closed();
+    await this.refresh();
+    const { grant, reason } = this;
+    if (reason || !grant) throw reason;
+    return grant;
+  }
+
+  #requests(signal: AbortSignal | undefined): Requests {
+    const briefly = <T>(work: (device: Device) => Promise<T>): Promise<T> =>
+      this.#contact((device) => device.link.once(() => work(device), WAITING_MS), signal);
+    const queue = (wish: Wish) => (device: Device): Promise<Grant | Queued> =>
+      device.checkIn(wish).catch((refusal) => (device.spot ? { ...device.spot, refusal } : Promise.reject(refusal)));
+    return {
+      checkIn: (wish, brief) => (brief ? briefly(queue(wish)) : this.#contact(queue(wish), signal)),
+      ask: (place) => briefly((device) => device.askPosition(place)),
+      pause: async (milliseconds) => {
+        await pause(milliseconds, [signal, this.#leaving.signal]);
+        throwIfAborted(signal);
+        if (this.#closed) throw closed();
+      },
+    };
+  }
+
+  /**
+   * Keeps the seat without a server until a moment, or until the end of a day in UTC, such as "2027-03-01". The license
+   * has to allow that. After a refusal the client keeps the grant that it has. `release` returns the seat earlier.
+   */
+  async borrow(until: Date | string, { signal }: CallOptions = {}): Promise<Grant> {
+    if (!this.#served) throw needsServer("borrow");
+    const end = typeof until === "string" ? startOfDay(until, "until") + DAY_MS : Number(until);
+    if (!(end >= 1000)) throw new RangeError(`until is ${until}: give a Date, or a day such as "2027-03-01"`);
+    const grant = await this.#contact((device) => device.borrow(Math.floor(end / 1000)), signal);
+    this.#wanted = true;
+    return grant;
   }
 
   /**
    * Checks in if the application can't work without that. It also gives a renewal that is due a moment: a short program
    * would never renew in the background.
    */
-  async getGrant({ signal }: CallOptions = {}): Promise<void> {
-    if (!this.valid) await this.checkIn({ signal });
-    else if (this.#isDue()) await within(RENEW_MS, this.#work(signal));
-    throwIfAborted(signal);
+  async getGrant(options: CheckInOptions = {}): Promise<void> {
+    if (!this.valid) await this.checkIn(options);
+    else if (this.#isDue()) await within(RENEW_MS, this.#work(options.signal));
+    throwIfAborted(options.signal);
   }
 
   /**
@@ -218,6 +293,7 @@ export class Client {
   }
 
   async #store(uses: Uses): Promise<void> {
+    if (!this.#served) return uses.limited ? this.#counter.store(uses) : undefined;
     try {
       await this.#counter.store(uses);
     } finally {
@@ -244,8 +320,8 @@ export class Client {
    */
   async #soon(): Promise<void> {
     if (this.#closed) return;
-    if (!this.keeps) return void (await this.#contact(() => this.#device.settle()).catch(() => undefined));
-    if (!this.#device.inStep) return this.#failures > 0 ? undefined : this.#plan(PAUSE_MS); // a retry is planned already
+    if (!this.keeps) return void (await this.#contact((device) => device.settle()).catch(() => undefined));
+    if (!this.#served?.inStep) return this.#failures > 0 ? undefined : this.#plan(PAUSE_MS); // a retry is planned already
     clearTimeout(this.#pause);
     this.#pause = setTimeout(() => void this.#device.update((s) => s.changes.length < FROZEN_MAX && freeze(s)).catch(() => undefined), PAUSE_MS);
   }
@@ -253,14 +329,15 @@ export class Client {
   /** Sends what is counted, also by adders. It happens by itself once a slot of three minutes. */
   async send({ signal }: CallOptions = {}): Promise<void> {
     if (this.#adders.size > 0) await this.#flush();
-    await this.#contact(() => this.#device.settle(), signal);
+    if (this.#served) await this.#contact((device) => device.settle(), signal);
   }
 
   /** Sends what is counted and gives the device's seat back. The grant ends then. When it fails before, the seat is kept, and renewed. */
   release({ signal }: CallOptions = {}): Promise<void> {
+    if (!this.#served) return Promise.reject(needsServer("release"));
     const wanted = this.#wanted;
     this.#wanted = false;
-    const release = () => this.#device.release();
+    const release = (device: Device) => device.release();
     return this.#flush().then(() => this.#contact(release, signal)).catch((error: unknown) => {
       if (this.grant) this.#wanted ||= wanted;
       throw error;
@@ -269,7 +346,7 @@ export class Client {
 
   /** Sends what it can without waiting: the page is closing. */
   farewell(): void {
-    this.#device.farewell();
+    this.#served?.farewell();
   }
 
   /** Goes by what another tab has changed. */
@@ -297,28 +374,34 @@ export class Client {
     this.#events.close();
     await this.#flush((adder) => adder.close());
     await this.#counter.idle();
-    if (this.unsent > 0 && wait > 0) await this.#last(wait);
+    if (this.#served && this.unsent > 0 && wait > 0) await this.#last(this.#served, wait);
     await this.#device.keepTime(1000); // sending has just kept it
-    this.#device.link.close();
+    this.#served?.link.close();
     await this.#turn(() => this.#platform.store.close());
   }
 
   /** Sends once more, without trying again where no server answers. */
-  async #last(wait: number): Promise<void> {
-    this.#device.link.hurry();
-    await within(wait, this.#turn(() => this.#device.settle()));
-    if (this.unsent === 0) return;
+  async #last(device: Device, wait: number): Promise<void> {
+    device.link.hurry();
+    await within(wait, this.#turn(() => device.settle()));
+    if (this.unsent === 0 || this.#borrows()) return;
     const remedy = "it is sent when a license server answers";
     this.#onProblem?.(new MusterError("unsent", "usage is kept on disk for the next run", remedy));
   }
 
   #turn = <T>(work: () => Promise<T>): Promise<T> => this.#platform.turn(work, this.#leaving.signal);
 
-  #isDue = (): boolean => this.#wanted && (!this.valid || this.now >= this.#device.renewAt);
+  /** Whether the background work should check in. It leaves that to a call that waits for a seat. */
+  #isDue = (): boolean =>
+    this.#wanted && this.#waiters === 0 && (!this.valid || this.now >= (this.#served?.renewAt ?? Infinity));
+
+  /** While a borrowed grant lasts, a server that is away is no problem. */
+  #borrows = (): boolean => this.grant?.borrowed === true && this.valid;
 
   #situation(): Situation {
-    const { grant, license, machine, signed, quotaUsed } = this.#device;
-    return { grant, signed, machine, quotaUsed, seatLost: license.lost === true, now: this.now, left: this.left };
+    const { grant, machine, signed, left, deviceCode, fault } = this.#device;
+    const [quotaUsed, seatLost] = [this.#served?.quotaUsed === true, this.#served?.license.lost === true];
+    return { grant, signed, machine, deviceCode, fault, quotaUsed, seatLost, left, now: this.now };
   }
 
   #onChange(): void {
@@ -327,11 +410,12 @@ export class Client {
   }
 
   /** Has one contact at a time, tells what comes of it, and plans the next. An abort is no problem. */
-  async #contact<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  async #contact<T>(work: (device: Device) => Promise<T>, signal?: AbortSignal): Promise<T> {
     if (this.#closed) throw closed();
+    const device = this.#served as Device; // a client with a device license makes no contact
     const { grant } = this; // a refusal may take it away
     try {
-      const result = await unlessAborted<T>(signal, this.#turn, () => this.#device.link.until(signal, work));
+      const result = await unlessAborted<T>(signal, this.#turn, () => device.link.until(signal, () => work(device)));
       [this.#problem, this.#failures] = [undefined, 0];
       return result;
     } catch (error) {
@@ -350,7 +434,8 @@ export class Client {
     if (typeof this.#problem?.code === "number") return RETRY_MAX_MS * (1 + Math.random() / 2); // until somebody changed something
     if (this.#failures > 0) return Math.min(RETRY_MAX_MS, 1000 * 2 ** this.#failures) * (1 + Math.random() / 2);
     const slot = SLOT_MS * (0.75 + Math.random() / 2);
-    return this.#wanted ? Math.min(slot, Math.max(1000, this.#device.renewAt - this.now)) : slot;
+    const renewAt = this.#wanted && this.#served ? this.#served.renewAt : Infinity;
+    return Math.min(slot, Math.max(1000, renewAt - this.now));
   }
 
   /** Has the timer run out after so many milliseconds, or before. */
@@ -365,12 +450,23 @@ export class Client {
   async #work(signal?: AbortSignal): Promise<void> {
     clearTimeout(this.#timer);
     this.#due = Infinity;
-    const work = async () => {
-      await this.#device.settle(); // reads what other tabs have done, too
-      if (this.#isDue()) await this.#device.checkIn();
+    if (!this.#served) return this.#watch();
+    if (this.#waiters > 0) return this.#plan(WAITING_MS); // a long contact would cost the place in the queue
+    const work = async (device: Device) => {
+      await device.settle(); // reads what other tabs have done, too
+      if (this.#isDue()) await device.checkIn();
     };
-    await this.#contact(this.#onProblem ? () => this.#device.link.once(work) : work, signal).catch((error: unknown) => {
-      if (error instanceof MusterError && !this.#closed) this.#onProblem?.(error); // it is `problem` in any case
+    const once = (device: Device) => device.link.once(() => work(device));
+    await this.#contact(this.#onProblem ? once : work, signal).catch((error: unknown) => {
+      if (!(error instanceof MusterError) || this.#closed || (isAway(error) && this.#borrows())) return;
+      this.#onProblem?.(error); // it is `problem` in any case
     });
+  }
+
+  /** The background work under a device license: it keeps the time, and sees what other processes have used. */
+  async #watch(): Promise<void> {
+    await this.#device.keepTime(1000);
+    await this.refresh().catch(() => undefined);
+    this.#plan(SLOT_MS);
   }
 }

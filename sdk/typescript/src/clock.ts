@@ -1,10 +1,10 @@
 /** The server's clock, as far as a device can tell, with bounds that hold whatever happens to its own [CLI-11]. */
 
+import { DAY_MS } from "./days.js";
 import type { Times } from "./state.js";
 
 /** A slot lasts three minutes. */
 export const SLOT_MS = 180_000;
-const DAY_MS = 86_400_000;
 const BOOT_STEP_MS = 2000; // some systems tell whole seconds since the start
 
 const latestOf = (times: Times): number => Math.max(times.latest ?? 0, times.heard);
@@ -63,6 +63,11 @@ export class ServerClock {
     this.#told = this.boot() > 0;
     this.#set({ heard: time, wall: this.wall(), boot: this.boot(), seen: time, words, latest: Math.max(time, latest) }, time);
     return true;
+  }
+
+  /** For a device that hears no server: the time is not before `issued`, nor before what earlier runs have seen. */
+  resume(kept: Times, issued: number): void {
+    this.#set(this.#times, Math.max(this.now(), issued, sinceSeen(kept, this.boot()) - BOOT_STEP_MS));
   }
 
   #set(times: Times, floor: number): void {

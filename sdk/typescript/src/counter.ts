@@ -1,9 +1,9 @@
 /** Checks uses against the grant, and writes them into the state. */
 
-import type { Device } from "./device.js";
 import { MusterError } from "./errors.js";
-import { creditUsed, noGrant } from "./reason.js";
-import { COUNT_MAX, count, freeze, left } from "./state.js";
+import type { Holder } from "./holder.js";
+import { creditUsed } from "./reason.js";
+import { COUNT_MAX } from "./state.js";
 
 /** Uses of one module of an item, by their numbers in reports. */
 export interface Uses {
@@ -19,20 +19,20 @@ export class Counter {
   #batch: Promise<void> | undefined;
   #written: Promise<void> = Promise.resolve();
 
-  constructor(readonly device: Device, readonly changed: () => void) {}
+  constructor(readonly device: Holder, readonly changed: () => void, readonly noGrant: () => unknown) {}
 
   /** Throws if the uses can't be counted under the grant. */
   check(module: string, uses: number): Uses {
-    const { grant, license } = this.device;
+    const { grant, item } = this.device;
     if (!Number.isInteger(uses) || uses < 1 || uses > COUNT_MAX) {
       throw new RangeError(`${uses} uses: it is a whole number from 1 on`);
     }
-    if (!grant) throw noGrant(license.lost === true);
+    if (!grant) throw this.noGrant();
     const ordinal = module === "" || Object.keys(grant.modules).length === 0 ? 0 : grant.modules[module];
     if (typeof ordinal !== "number") {
       throw new MusterError("module", `the grant has no module ${module}`, "name one of its modules", grant.item);
     }
-    return { item: license.item, module: ordinal, count: uses, limited: grant.credit > 0 };
+    return { item, module: ordinal, count: uses, limited: grant.credit > 0 };
   }
 
   /** Stores uses durably. What is added while the disk is busy is written together. */
@@ -41,7 +41,7 @@ export class Counter {
     this.#waiting.push(entry);
     this.#batch ??= this.#written = this.idle().then(() => this.#write());
     await this.#batch;
-    if (!entry.counted) throw creditUsed(this.device.grant?.item ?? "");
+    if (!entry.counted) throw creditUsed(this.device.grant, this.device.deviceCode);
   }
 
   /** Waits for the writes that have begun. */
@@ -52,15 +52,8 @@ export class Counter {
   async #write(): Promise<void> {
     const entries = this.#waiting;
     [this.#waiting, this.#batch] = [[], undefined];
-    const slot = this.device.clock.slot();
-    await this.device.update((s) => {
-      for (const entry of entries) {
-        const { uses } = entry;
-        entry.counted = !uses.limited || uses.count <= left(s, uses.item);
-        if (entry.counted) count(s, uses.item, slot, uses.module, uses.count);
-      }
-      if (this.device.inStep && s.changes.length === 0) freeze(s); // a page may leave right after its first use
-    });
+    const counted = await this.device.update((s) => this.device.count(s, entries.map(({ uses }) => uses)));
+    for (const [i, entry] of entries.entries()) entry.counted = counted[i] === true;
     this.changed();
   }
 }

@@ -15,8 +15,9 @@ export type Code =
   | "closed" // the client was closed
   | "in-use" // another process has the folder
   | "no-license" // there is no grant to count under: check in first
-  | "grant-over" // only as `reason`: the grant's time is over
-  | "copied" // only as `reason`: the grant was given to another machine
+  | "grant-over" // the grant's time is over
+  | "copied" // the grant or the device license was given to another machine
+  | "device-license" // the call needs a license server, and the client has a device license
   | "credit" // the license limits unreported usage: connect, and it goes on
   | "module"; // the grant does not have this module
 

@@ -37,14 +37,15 @@ function inGrace({ grant, now }: Situation): string | undefined {
   return `the license expired on ${lastDay(expires)}, and its grace ends on ${lastDay(graceUntil)}`;
 }
 
-function ended({ grant, now, seatLost }: Situation): string | undefined {
+function ended(situation: Situation): string | undefined {
+  const { grant, now, seatLost } = situation;
   if (!grant) return seatLost ? noGrant(true).what : undefined;
-  return now >= grant.activeUntil.getTime() ? grantOver(grant, now).what : undefined;
+  return now >= grant.activeUntil.getTime() ? grantOver(grant, situation).what : undefined;
 }
 
-function usedUp({ grant, left, quotaUsed }: Situation): string | undefined {
+function usedUp({ grant, left, quotaUsed, deviceCode }: Situation): string | undefined {
   if (quotaUsed) return "the license's quota is used up";
-  return grant && left === 0 ? creditUsed(grant.item).what : undefined;
+  return grant && left === 0 ? creditUsed(grant, deviceCode).what : undefined;
 }
 
 /** Calls a function of the application later. What it throws is logged: in Node, it would end the program. */

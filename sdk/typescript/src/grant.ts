@@ -3,6 +3,8 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { type Bytes, concat, equal, number, Reader, utf8 } from "./bytes.js";
 import { signedBy } from "./curve.js";
+import { DAY_MS, releaseDay } from "./days.js";
+import { MusterError, refusal } from "./errors.js";
 import { CHARGE_WAYS, type ChargeWay, type Use } from "./messages.js";
 
 /** What the application may do, and until when. */
@@ -31,7 +33,35 @@ export interface Grant {
   machine: bigint;
   /** Ordinals by name. An item without modules allows every one and has none here. */
   modules: Record<string, number>;
+  /** The item's edition; empty if it allows any. */
+  edition: string;
+  /** The vendor's own values of the item, such as `{ MaxCores: "16" }`. */
+  values: Record<string, string>;
+  /** Releases from this moment on are not licensed; undefined if all are. */
+  updatesUntil: Date | undefined;
+  /** For how many milliseconds a seat may be borrowed; 0 if it may not. */
+  borrowFor: number;
+  /** The quota starts again each month or year; undefined if it never does. */
+  every: "month" | "year" | undefined;
+  /** The seat is borrowed: it needs no server until `activeUntil`. */
+  borrowed: boolean;
+  /** It comes from a device license. `credit` is then the license's number of uses. */
+  deviceLicense: boolean;
 }
+
+/** A verified grant, and the device that it is for. */
+export interface Licensed {
+  grant: Grant;
+  uuid: Bytes;
+  /** Of a device license. */
+  serial: number;
+}
+
+const [IN_GRACE, BORROWED, DEVICE_LICENSE] = [1, 8, 16];
+const PERIODS = [undefined, "month", "year"] as const;
+const UPDATES_ENDED = 125;
+/** Among the servers of a license, this says that its items have terms of version 2. */
+const LEAVES_V2 = utf8("muster leaves v2");
 
 /** The expiry of a license without an end: the last second of the year 9999. */
 const NO_END = 253_402_300_799;
@@ -58,16 +88,34 @@ export const proofName = (proof: Uint8Array): bigint => (proof.length > 0 ? new 
 
 /** Verifies a grant for this device and this use. After any failure there is no grant: it throws. */
 export async function verifyGrant(signed: Bytes, proof: Bytes, vendorKeys: Bytes[], uuid: Bytes, use: Use): Promise<Grant> {
+  const licensed = await verifyForAnyDevice(signed, proof, vendorKeys, use);
+  check(equal(licensed.uuid, uuid), "the grant is for another device");
+  check(!licensed.grant.deviceLicense, "the grant belongs to a device license");
+  return licensed.grant;
+}
+
+/** Verifies all of a grant but its device. The error is a MusterError where a person can act on it. */
+export async function verifyForAnyDevice(
+  signed: Bytes,
+  proof: Bytes,
+  vendorKeys: Bytes[],
+  use: Use,
+): Promise<Licensed> {
   const { identity, license, item } = await verifyProof(proof, vendorKeys);
   const leaf = await openGrant(signed, identity);
-  check(equal(leaf.uuid, uuid), "the grant is for another device");
   checkTerms(leaf, license, item);
   checkUse(leaf, item, use);
+  const grant = grantOf(leaf, item);
+  checkNewerTerms(grant, license, item, use);
+  return { grant, uuid: leaf.uuid, serial: leaf.number };
+}
+
+function grantOf(leaf: Leaf, item: Item): Grant {
   return {
     project: leaf.project,
     item: `${leaf.license}/${leaf.item}`,
     chargeWay: CHARGE_WAYS[leaf.chargeWay - 1] as ChargeWay,
-    inGrace: (leaf.flags & 1) === 1,
+    inGrace: (leaf.flags & IN_GRACE) !== 0,
     instances: leaf.instances,
     issued: new Date(leaf.issued * 1000),
     activeUntil: new Date(leaf.activeUntil * 1000),
@@ -77,6 +125,13 @@ export async function verifyGrant(signed: Bytes, proof: Bytes, vendorKeys: Bytes
     credit: leaf.credit,
     machine: leaf.machine,
     modules: Object.fromEntries(leaf.modules.map((m) => [m.name, m.ordinal])),
+    edition: item.edition,
+    values: Object.fromEntries(item.values),
+    updatesUntil: item.updatesUntil > 0 ? new Date(item.updatesUntil * 1000) : undefined,
+    borrowFor: item.borrow * 1000,
+    every: PERIODS[item.every],
+    borrowed: (leaf.flags & BORROWED) !== 0,
+    deviceLicense: (leaf.flags & DEVICE_LICENSE) !== 0,
   };
 }
 
@@ -160,14 +215,20 @@ function readLicense(bytes: Uint8Array) {
 
 function readItem(bytes: Uint8Array) {
   const r = new Reader(bytes);
-  check(r.u8() === 1, "the item's terms are of a later version");
+  const version = r.u8();
+  check(version === 1 || version === 2, "the item's terms are of a later version");
   const terms = {
     id: r.string8(), product: r.string8(), versions: r.list8(r.u16), edition: r.string8(), deployment: r.string8(), modules: r.list8(r.string8),
     chargeWay: r.u8(), start: r.u64(), expiry: r.u64(), grace: r.u64(), quota: r.big(8), flags: r.u8(),
   };
+  const value = (): [string, string] => [r.string8(), r.string8()];
+  const newer = version === 2
+    ? { updatesUntil: r.u64(), borrow: r.u64(), every: r.u8(), values: r.list8(value) }
+    : { updatesUntil: 0, borrow: 0, every: 0, values: [] };
   r.end();
-  check(terms.flags <= 1 && terms.chargeWay >= 1 && terms.chargeWay <= CHARGE_WAYS.length, "the item's terms are not known here");
-  return terms;
+  const known = terms.flags <= 1 && CHARGE_WAYS[terms.chargeWay - 1] !== undefined && newer.every < PERIODS.length;
+  check(known, "the item's terms are not known here");
+  return { version, ...terms, ...newer };
 }
 
 /** Opens one grant of the batch that the server signed. */
@@ -208,6 +269,19 @@ function checkTerms(leaf: Leaf, license: License, item: Item): void {
   const inTime = leaf.issued >= item.start && leaf.activeUntil <= item.expiry + item.grace;
   check(inTime && BigInt(leaf.instances) <= item.quota, "the grant is for more than the vendor licensed");
   check(item.modules.length === 0 || leaf.modules.every((m) => item.modules.includes(m.name)), "the grant has modules that the vendor did not license");
+}
+
+/** A server may not hide the terms of version 2, and they have to allow this release [OWN-1]. */
+function checkNewerTerms(grant: Grant, license: License, item: Item, use: Use): void {
+  if (item.version === 1 && license.servers.some((server) => equal(server, LEAVES_V2))) {
+    const what = "the grant leaves out terms of its license";
+    throw new MusterError("not-genuine", what, "check in again, and tell the operator if this stays", grant.item);
+  }
+  if (grant.updatesUntil && releaseDay(use) * DAY_MS >= grant.updatesUntil.getTime()) {
+    const lastDay = new Date(grant.updatesUntil.getTime() - 1).toISOString().slice(0, 10);
+    const what = `the license covers releases until ${lastDay}, and this one is of ${use.released}`;
+    throw new MusterError(UPDATES_ENDED, what, refusal(UPDATES_ENDED).remedy, grant.item);
+  }
 }
 
 /** The item is for what the application is: not another, cheaper product of the vendor. */

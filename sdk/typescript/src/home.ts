@@ -4,15 +4,14 @@ import { createHash } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { homedir } from "node:os";
 import { isAbsolute, join } from "node:path";
+import type { Owner } from "./devicelicense.js";
 import { MusterError } from "./errors.js";
-import { parseLicenseKey } from "./licensekey.js";
 
 /**
  * Makes the folder of a product and a project. Its name does not depend on addresses, passwords or vendor keys, so the
  * device stays the same when they change.
  */
-export async function makeDefaultFolder(licenseKey: string, product: string): Promise<string> {
-  const { organization, project } = parseLicenseKey(licenseKey);
+export async function makeDefaultFolder({ organization, project }: Owner, product: string): Promise<string> {
   const hash = createHash("sha256").update(`${product}\0${organization}\0${project}`).digest("hex").slice(0, 16);
   try {
     const dir = join(stateHome(), "muster", `${product.replace(/[^A-Za-z0-9]+/g, "_").slice(0, 32)}-${hash}-node`);

@@ -25,22 +25,33 @@ const TRANSPORTS = ["unknown", "tcp", "udp", "https", "http"] as const;
 
 /** Takes a license key apart, however it was copied. Errors never hold the password. */
 export function parseLicenseKey(word: string): LicenseKey {
-  if (!word) throw broken("the license key is missing", "ask the operator of the license server for one"); // a setting that is not there
-  const letters = word.toLowerCase().replace(/[^a-z0-9]/g, "");
+  if (!word) { // a setting that is not there
+    const remedy = "ask the operator of the license server for a license key, or the vendor for a device license";
+    throw broken("the license key or device license is missing", remedy);
+  }
+  const letters = lettersOf(word);
   if (!letters.startsWith(HEAD)) {
     throw /^muster[0-9]/.test(letters)
       ? broken("the license key is of a later version", "update the application")
       : broken("this is no license key");
   }
   try {
-    const bytes = base32(letters.slice(HEAD.length));
-    const body = bytes.subarray(0, -4);
-    if (new Reader(bytes.subarray(-4)).u32() !== crc32(body)) throw new Error("checksum");
-    return readKey(new Reader(body));
+    return readKey(new Reader(checkedBytes(letters.slice(HEAD.length))));
   } catch (cause) {
     if (cause instanceof MusterError) throw cause;
     throw broken("the license key is damaged");
   }
+}
+
+/** A word without what copying may have added to it. */
+export const lettersOf = (word: string): string => word.toLowerCase().replace(/[^a-z0-9]/g, "");
+
+/** Decodes base32 that ends with a checksum, and returns the bytes before that. */
+export function checkedBytes(letters: string): Bytes {
+  const bytes = base32(letters);
+  const body = bytes.subarray(0, -4);
+  if (new Reader(bytes.subarray(-4)).u32() !== crc32(body)) throw new Error("the checksum is wrong");
+  return body;
 }
 
 function broken(what: string, remedy = "copy the license key again, whole"): MusterError {

@@ -27,6 +27,9 @@ class Silent extends Later {}
 /** The server at an address can't read what was sent: it has another key than the license key says. */
 class Unreadable extends Later {}
 
+/** The server at an address can't read a request, as happens with one that is newer than the server. */
+export class Rejected extends Later {}
+
 /** The server at an address starts, stops, or is a standby. */
 export class NotServing extends Later {
   constructor() {
@@ -57,6 +60,7 @@ export class Link {
   #closed = false;
   #hurries = false;
   #asksOnce = false;
+  #timeout = TIMEOUT_MS; // of an exchange
   #signal: AbortSignal | undefined; // of the call that is under way
 
   constructor(options: LinkOptions) {
@@ -85,7 +89,7 @@ export class Link {
    * `again` says that it may have arrived more than once.
    */
   async exchange(message: (id: number, connection: number) => Bytes): Promise<{ answer: Answer; again: boolean }> {
-    const end = performance.now() + TIMEOUT_MS;
+    const end = performance.now() + this.#timeout;
     const id = this.#nextId();
     let again = false;
     for (let pause = 1000; ; pause *= 2) {
@@ -102,7 +106,7 @@ export class Link {
         } catch (error) {
           this.#connected = undefined;
           if (!(error instanceof Later)) throw error;
-          if (!problem.milliseconds) problem = error;
+          if (!problem.milliseconds && !(problem instanceof Rejected)) problem = error;
           failures.set(this.#addresses[at] as Address, error);
           again = true;
         }
@@ -123,13 +127,13 @@ export class Link {
     this.#hurries = true;
   }
 
-  /** Runs work in which each server is asked once. */
-  async once(work: () => Promise<void>): Promise<void> {
-    this.#asksOnce = true;
+  /** Runs work in which each server is asked once. An exchange has so many milliseconds for all of them. */
+  async once<T>(work: () => Promise<T>, timeout = TIMEOUT_MS): Promise<T> {
+    [this.#asksOnce, this.#timeout] = [true, timeout];
     try {
-      await work();
+      return await work();
     } finally {
-      this.#asksOnce = false;
+      [this.#asksOnce, this.#timeout] = [false, TIMEOUT_MS];
     }
   }
 
@@ -252,7 +256,8 @@ export class Link {
       const [first] = records.split(bytes);
       if (first) return first;
     } catch (cause) {
-      throw new Later("this is no license server, or a proxy is in the way", 0, { cause });
+      const Failure = answer.status === 400 ? Rejected : Later;
+      throw new Failure("this is no license server, or a proxy is in the way", 0, { cause });
     }
     throw new Later("the answer is empty");
   }

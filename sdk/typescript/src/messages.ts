@@ -1,6 +1,7 @@
 /** Messages, in wire order (docs/PROTOCOL.md, section 6). */
 
 import type { Bytes } from "./bytes.js";
+import { releaseDay } from "./days.js";
 import { bigAt, bytesAt, type Field, listOf, pack, textAt, unpack, wholeAt } from "./msgpack.js";
 
 /** What an application asks a license for. */
@@ -9,6 +10,8 @@ export interface Use {
   product: string;
   /** Major version. */
   version?: number;
+  /** The day of this release, such as "2027-03-01". A license with `UpdatesUntil` refuses later releases with 125. */
+  released?: string;
   /** `javascript`, `mobile`, `desktop`, `server`, … */
   edition?: string;
   /** `browser`, `mobile`, `server`, `desktop` or `embedded`; left out: that of the platform. */
@@ -28,6 +31,9 @@ export const CHARGE_WAYS = [
   "concurrent-device", "server", "domain", "concurrent-instance",
 ] as const;
 export type ChargeWay = (typeof CHARGE_WAYS)[number];
+
+/** Whether a charge way counts scans or pages, not seats. */
+export const isMetered = (way: ChargeWay): boolean => way === "scan" || way === "page";
 
 /** One line of a report: a number of uses in one slot. */
 export interface Line {
@@ -64,10 +70,37 @@ export interface CheckIn {
   /** Mark of this machine, 0 where it is not known. */
   machine: bigint;
 }
-export type Body = CheckIn | { kind: "report"; item: number; lines: Line[] } | { kind: "release"; item: number };
+
+/** What one call asks for beyond a grant. It is not stored: a check-in that outlasts its call is an ordinary one. */
+export interface Wish {
+  /** Unix seconds. */
+  borrowUntil?: number;
+  /** Seconds that the application will still wait for a seat. */
+  wait?: number;
+  /** In the server's queue, as the server last gave it. */
+  place?: Bytes;
+}
+
+/** Where a client stands in the server's queue. */
+export interface Spot {
+  /** From 1; 0: check in again now. */
+  position: number;
+  /** Milliseconds. */
+  askAgain: number;
+  place: Bytes;
+}
+
+export type Body =
+  | (CheckIn & Wish)
+  | { kind: "report"; item: number; lines: Line[]; terms?: number }
+  | { kind: "release"; item: number };
 
 /** It uses no more than was set aside for it [SCAN-4]. */
 export const TERM_CREDIT = 1;
+/** It reads item terms of version 2. */
+export const TERM_ITEM_V2 = 2;
+/** It wants to know the remaining uses. */
+export const TERM_REMAINING = 4;
 
 /** A flag of Accepted: the quota of the report's item is used up. */
 export const QUOTA_USED = 1;
@@ -79,16 +112,22 @@ export const QUOTA_USED = 1;
 export function encodeChange(id: number, at: Place, body: Body, challenge = 0n, position?: Bytes): Bytes {
   const type = { "check-in": 1, report: 2, release: 3 }[body.kind];
   const head = [type, id, at.uuid, at.stream, at.token, at.sequence, at.tag];
-  if (body.kind === "check-in") return pack([...head, ...checkInFields(body, challenge)]);
+  if (body.kind === "check-in") return pack([...head, ...checkInFields(body, challenge), ...wishFields(body)]);
   if (body.kind === "release") return pack([...head, body.item]);
-  return pack([...head, body.item, body.lines.map((l) => [l.slot, l.module, l.count]), ...(position?.length ? [position] : [])]);
+  const shown = position?.length ? position : null;
+  const appended = body.terms ? [shown, body.terms] : shown ? [shown] : [];
+  return pack([...head, body.item, body.lines.map((l) => [l.slot, l.module, l.count]), ...appended]);
 }
+
+/** The bytes of the question where a client stands in the queue. */
+export const encodeWait = (id: number, uuid: Bytes, place: Bytes): Bytes => pack([7, id, uuid, place]);
 
 /** The bytes of a question that changes nothing. */
 export const encodePing = (id: number): Bytes => pack([4, id]);
 
 /** The bytes of the question how a check-in would be decided. What the use leaves out fits any license. */
-export const encodeProbe = (id: number, uuid: Bytes, use: Use): Bytes => pack([6, id, uuid, 1, ...fieldsOfUse(use)]);
+export const encodeProbe = (id: number, uuid: Bytes, use: Use): Bytes =>
+  pack([6, id, uuid, 1, ...fieldsOfUse(use), ...(use.released ? [releaseDay(use)] : [])]);
 
 const fieldsOfUse = (use: Use): Field[] => [
   use.product,
@@ -114,10 +153,23 @@ const checkInFields = ({ use, bootClock, knownProof, deviceKey, position, label,
   machine,
 ];
 
+/** These are sent only if one of them is set. */
+function wishFields({ use, borrowUntil = 0, wait = 0, place }: CheckIn & Wish): Field[] {
+  const fields = [releaseDay(use), borrowUntil, wait, place?.length ? place : null];
+  return fields.some(Boolean) ? fields : [];
+}
+
 export type Answer = { id: number } & (
-  | { kind: "granted"; sequence: number; stream: number; token: bigint; time: number; item: number; grant: Bytes; proof: Bytes; deviceKey: bigint; position: Bytes; labelMark: number; credit?: number }
-  | { kind: "accepted"; sequence: number; credit?: number; flags?: number }
-  | { kind: "refused"; sequence: number; stream: number; token: bigint; code: number; item: number; itemName: string; labelMark?: number }
+  | {
+    kind: "granted"; sequence: number; stream: number; token: bigint; time: number; item: number; grant: Bytes;
+    proof: Bytes; deviceKey: bigint; position: Bytes; labelMark: number; credit?: number; remaining?: number;
+  }
+  | { kind: "accepted"; sequence: number; credit?: number; flags?: number; remaining?: number }
+  | {
+    kind: "refused"; sequence: number; stream: number; token: bigint; code: number; item: number; itemName: string;
+    labelMark?: number; spot?: Spot;
+  }
+  | { kind: "waiting"; spot: Spot }
   | { kind: "out-of-step"; sequence: number }
   | { kind: "pong"; time: number }
   | { kind: "busy"; milliseconds: number }
@@ -132,21 +184,23 @@ export const decodeAnswers = (bytes: Uint8Array): Answer[] => unpack(bytes).map(
 function decodeAnswer(m: unknown[]): Answer {
   const [type, id] = [wholeAt(m, 0), wholeAt(m, 1)];
   const whole = (at: number): number => wholeAt(m, at);
+  const optional = (at: number): number | undefined => ((m[at] ?? null) === null ? undefined : Number(bigAt(m, at)));
+  const spot = (at: number): Spot => ({ position: whole(at), askAgain: whole(at + 1), place: bytesAt(m, at + 2) });
   switch (type) {
     case 33:
       return {
         kind: "granted", id, sequence: whole(2), stream: whole(3), token: bigAt(m, 4), time: whole(5), item: whole(6),
         grant: bytesAt(m, 7), proof: bytesAt(m, 8), deviceKey: m.length > 9 ? bigAt(m, 9) : 0n, position: m.length > 10 ? bytesAt(m, 10) : new Uint8Array(0),
-        labelMark: m.length > 11 ? whole(11) : 0, credit: m.length > 12 ? whole(12) : undefined,
+        labelMark: m.length > 11 ? whole(11) : 0, credit: optional(12), remaining: optional(13),
       };
     case 34:
       return {
-        kind: "accepted", id, sequence: whole(2), credit: m.length > 3 ? whole(3) : undefined,
-        flags: m.length > 4 ? whole(4) : undefined,
+        kind: "accepted", id, sequence: whole(2), credit: optional(3), flags: optional(4), remaining: optional(5),
       };
     case 35:
       return {
-        kind: "refused", id, sequence: whole(2), stream: whole(3), token: bigAt(m, 4), code: whole(5), item: whole(6), itemName: textAt(m, 7), labelMark: m.length > 8 ? whole(8) : 0,
+        kind: "refused", id, sequence: whole(2), stream: whole(3), token: bigAt(m, 4), code: whole(5), item: whole(6),
+        itemName: textAt(m, 7), labelMark: optional(8) ?? 0, spot: m.length > 11 ? spot(9) : undefined,
       };
     case 36:
       return { kind: "out-of-step", id, sequence: whole(2) };
@@ -160,6 +214,8 @@ function decodeAnswer(m: unknown[]): Answer {
       return { kind: "too-large", id };
     case 42:
       return { kind: "verdict", id, code: whole(2), itemName: textAt(m, 3), proof: bytesAt(m, 4) };
+    case 43:
+      return { kind: "waiting", id, spot: spot(2) };
   }
   throw new Error(`an answer of type ${type}`);
 }

@@ -6,7 +6,8 @@
 
 import { hostname, uptime } from "node:os";
 import { type CheckOptions, checkBy } from "./check.js";
-import { Client, isLabel, type Options as CommonOptions } from "./client.js";
+import { Client, checkProduct, isLabel, type Options as CommonOptions } from "./client.js";
+import { deviceCodeOf, NO_PROJECT, ownerOf } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { machineFacts } from "./facts.js";
 import { openFolder } from "./folder.js";
@@ -66,10 +67,21 @@ export async function start(
   { dir, label = isLabel(hostname()) ? hostname() : "", ...options }: StartOptions = {},
 ): Promise<Client> {
   const opener = async (common: CommonOptions) =>
-    open({ ...common, dir: dir ?? (await makeDefaultFolder(licenseKey, product)) });
+    open({ ...common, dir: dir ?? (await makeDefaultFolder(ownerOf(licenseKey), product)) });
   const client = await startWith(opener, licenseKey, vendorKey, product, { label, ...options });
   atExit(() => void client.close());
   return client;
+}
+
+/**
+ * The code for which a device license is issued. It needs no key and no network. Give it the same `dir` as `start`: the
+ * folder holds the device's identity, and is made if it is missing.
+ */
+export async function deviceCode(product: string, { dir }: Pick<StartOptions, "dir"> = {}): Promise<string> {
+  checkProduct(product);
+  const store = await openFolder(dir ?? (await makeDefaultFolder(NO_PROJECT, product)));
+  const { uuid } = await store.load().finally(() => store.close());
+  return deviceCodeOf(uuid, machineFacts());
 }
 
 /**

@@ -7,9 +7,9 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { AppState } from "react-native";
 import { type Bytes, hex, utf8 } from "./bytes.js";
 import { type CheckOptions as CommonCheckOptions, checkBy, type Way } from "./check.js";
-import { Client, type Options as CommonOptions } from "./client.js";
+import { Client, checkProduct, type Options as CommonOptions } from "./client.js";
+import { deviceCodeOf, NO_PROJECT, type Owner, ownerOf } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
-import { parseLicenseKey } from "./licensekey.js";
 import { checkGlobals } from "./mobile/globals.js";
 import { type KeyValueStorage, KeyValueStore } from "./mobile/storage.js";
 import { inTurn } from "./platform.js";
@@ -63,7 +63,8 @@ export async function open(options: Options): Promise<Client> {
     throw new TypeError(`bootClock returned ${booted}: it has to return a number of milliseconds, without a promise`);
   }
   const use = { validation: applicationId, ...options.use };
-  const platform = { store: storeOf(options), deployment: "mobile", bootClock, machine: [], turn: inTurn() };
+  const store = storeOf(ownerOf(options.licenseKey), use.product, options);
+  const platform = { store, deployment: "mobile", bootClock, machine: [], turn: inTurn() };
   const client = await Client.start({ ...options, use }, platform);
   const subscription = AppState.addEventListener("change", (state) => {
     // In the background, timers may stand still at once.
@@ -78,11 +79,20 @@ export async function open(options: Options): Promise<Client> {
   return client;
 }
 
+/**
+ * The code for which a device license is issued. It needs no key and no network. Give it the same `storage` and
+ * `deviceId` as `start`.
+ */
+export async function deviceCode(product: string, options: AppOptions): Promise<string> {
+  checkGlobals();
+  checkProduct(product);
+  return deviceCodeOf((await storeOf(NO_PROJECT, product, { ...options }).load()).uuid, []);
+}
+
 /** The key does not depend on addresses or passwords, so the device stays the same when they change. */
-function storeOf({ storage, licenseKey, use, deviceId }: Options): KeyValueStore {
-  const { organization, project } = parseLicenseKey(licenseKey);
+function storeOf({ organization, project }: Owner, product: string, { storage, deviceId }: AppOptions): KeyValueStore {
   const uuid = deviceId ? (sha256(utf8(`muster device v1\0${deviceId}`)).slice(0, 16) as Bytes) : undefined;
-  const owner = [use.product, organization, project, uuid ? hex(uuid) : ""].join("\0");
+  const owner = [product, organization, project, uuid ? hex(uuid) : ""].join("\0");
   return new KeyValueStore(storage, `muster-${hex(sha256(utf8(owner))).slice(0, 16)}`, uuid);
 }
 

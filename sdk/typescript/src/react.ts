@@ -16,6 +16,7 @@ export interface LicenseState {
   reason: Error | undefined;
   grant: Grant | undefined;
   left: number;
+  remaining: number | undefined;
   unsent: number;
   problem: MusterError | undefined;
 }
@@ -24,7 +25,7 @@ type Source = Client | Promise<Client> | undefined;
 
 const STARTING: LicenseState = {
   client: undefined, starting: true, valid: false, reason: undefined, grant: undefined, left: 0, unsent: 0,
-  problem: undefined,
+  remaining: undefined, problem: undefined,
 };
 
 /** The outcomes of starts, so that a component which mounts later has its state in the first render. */
@@ -71,11 +72,11 @@ function follow(source: Source, changed: () => void): () => void {
 function stateOf(source: Source): LicenseState {
   const { client, error } = source && "then" in source ? (outcomes.get(source) ?? {}) : { client: source };
   if (!client) return error ? { ...STARTING, starting: false, reason: error } : STARTING;
-  const { reason, grant, left, unsent, problem } = client;
-  return { client, starting: false, valid: !reason, reason, grant, left, unsent, problem };
+  const { reason, grant, left, remaining, unsent, problem } = client;
+  return { client, starting: false, valid: !reason, reason, grant, left, remaining, unsent, problem };
 }
 
 /** A client makes a new reason each time, so the text is compared. */
 const same = (a: LicenseState, b: LicenseState): boolean =>
   a.reason?.message === b.reason?.message &&
-  (["client", "starting", "grant", "left", "unsent", "problem"] as const).every((field) => a[field] === b[field]);
+  (["client", "starting", "grant", "left", "remaining", "unsent", "problem"] as const).every((f) => a[f] === b[f]);

@@ -1,5 +1,6 @@
 /** Why a client is not valid, and errors worded for the situation of the device. */
 
+import { DAY_MS } from "./days.js";
 import { MusterError } from "./errors.js";
 import type { Grant } from "./grant.js";
 import { sameMachine } from "./machine.js";
@@ -15,10 +16,12 @@ export interface Standing {
   left: number;
   /** Mark of this machine. */
   machine: bigint;
+  deviceCode: string;
+  /** Why there is no grant, where the device has one that it can't use. */
+  fault: MusterError | undefined;
 }
 
 export const [EXPIRED, LIMIT_EXCEEDED] = [111, 120];
-const DAY_MS = 86_400_000;
 const CONNECT = "connect to the license server";
 const RENEW = "have the operator import a renewed license file";
 
@@ -38,24 +41,37 @@ export const noGrant = (seatLost: boolean): MusterError =>
     ? new MusterError("no-license", "the operator freed this device's seat", "ask the operator for another seat")
     : new MusterError("no-license", "this device has no grant", "check in first");
 
-export const creditUsed = (item: string): MusterError =>
-  new MusterError("credit", "the device has used all that was set aside for it", CONNECT, item);
+const newLicense = (deviceCode: string): string => `get a new device license for the code ${deviceCode}`;
 
-export function grantOver(grant: Grant, now: number): MusterError {
+export function creditUsed(grant: Grant | undefined, deviceCode: string): MusterError {
+  return grant?.deviceLicense
+    ? new MusterError("credit", "the device license has too few uses left", newLicense(deviceCode), grant.item)
+    : new MusterError("credit", "the device has used all that was set aside for it", CONNECT, grant?.item);
+}
+
+export function grantOver(grant: Grant, { now, deviceCode }: Standing): MusterError {
+  if (grant.deviceLicense) {
+    const what = `the device license ended on ${lastDay(grant.activeUntil)}`;
+    return new MusterError("grant-over", what, newLicense(deviceCode), grant.item);
+  }
   const ended = licenseEnd(grant, now);
   if (ended) return new MusterError("grant-over", ended, RENEW, grant.item);
   return new MusterError("grant-over", `the grant ended on ${lastDay(grant.activeUntil)}`, CONNECT, grant.item);
 }
 
 /** Undefined while the application may work. */
-export function reasonOf({ grant, seatLost, now, left, machine }: Standing): MusterError | undefined {
-  if (!grant) return noGrant(seatLost);
+export function reasonOf(standing: Standing): MusterError | undefined {
+  const { grant, seatLost, now, left, machine, deviceCode, fault } = standing;
+  if (!grant) return fault ?? noGrant(seatLost);
   if (!sameMachine(grant.machine, machine)) {
     return new MusterError("copied", "the grant was given to another machine", CONNECT, grant.item);
   }
-  if (now >= grant.activeUntil.getTime()) return grantOver(grant, now);
-  return left > 0 ? undefined : creditUsed(grant.item);
+  if (now >= grant.activeUntil.getTime()) return grantOver(grant, standing);
+  return left > 0 ? undefined : creditUsed(grant, deviceCode);
 }
+
+/** Whether an error says that no server was there that serves. */
+export const isAway = ({ code }: MusterError): boolean => code === "unreachable" || code === "busy";
 
 /** Rewords the error of a contact by what the device knows. `asked` is the charge way that it asked for. */
 export function explain(error: MusterError, standing: Standing, asked?: ChargeWay): MusterError {
@@ -67,7 +83,7 @@ export function explain(error: MusterError, standing: Standing, asked?: ChargeWa
   if (code === LIMIT_EXCEEDED && way) return worded(what, moreRoom(way));
   const ended = known && licenseEnd(known, now);
   if (code === EXPIRED && ended) return worded(ended, RENEW);
-  if ((code !== "unreachable" && code !== "busy") || !grant) return error;
+  if (!isAway(error) || !(grant || standing.fault)) return error;
   const reason = reasonOf(standing);
   if (reason) return worded(`${reason.what}, and ${what}`, remedy);
   return worded(what, `${remedy}; work goes on while the grant is valid`);

@@ -1,11 +1,13 @@
 /** What `start` does on every platform [SDK-9]. */
 
-import { type CallOptions, throwIfAborted } from "./abort.js";
+import { throwIfAborted } from "./abort.js";
 import type { Client, Options } from "./client.js";
 import type { MusterError } from "./errors.js";
 import type { Use } from "./messages.js";
+import { type CheckInOptions, timeToWait } from "./waiting.js";
 
-export interface StartOptions extends CallOptions, Omit<Use, "product">, Pick<Options, "label" | "onChange" | "fetch"> {
+export interface StartOptions
+  extends CheckInOptions, Omit<Use, "product">, Pick<Options, "label" | "onChange" | "fetch"> {
   /**
    * Receives the errors that no call throws: those of the background work, and usage that stays stored at the end.
    * The default writes to `console.warn`, each kind at most once an hour.
@@ -21,12 +23,13 @@ export async function startWith(
   licenseKey: string,
   vendorKey: string | string[],
   product: string,
-  { label, onChange, fetch, signal, onProblem = warnSeldom(), ...use }: StartOptions,
+  { label, onChange, fetch, signal, waitForSeat, onPosition, onProblem = warnSeldom(), ...use }: StartOptions,
 ): Promise<Client> {
   throwIfAborted(signal);
+  timeToWait({ waitForSeat });
   const client = await open({ licenseKey, vendorKey, use: { product, ...use }, label, onChange, fetch, onProblem });
   try {
-    await client.getGrant({ signal });
+    await client.getGrant({ signal, waitForSeat, onPosition });
     return client;
   } catch (error) {
     await client.close(0);

@@ -62,6 +62,10 @@ export interface State {
   licenses?: License[];
   /** What the server has set aside of items, as of its newest answers. Changes that wait are not taken from it yet. */
   credits?: { item: number; uses: number }[];
+  /** What is left of the quotas of items, as of the server's newest answers. */
+  quotas?: { item: number; uses: number }[];
+  /** What was used under device licenses, each until its end in milliseconds. */
+  spent?: { name: string; uses: number; until: number }[];
   clock: Times;
 }
 
@@ -116,6 +120,19 @@ export function keepCredit(s: State, item: number, uses: number | undefined): vo
 /** How much of an item may be used before it is reported, where that is limited [SCAN-4]. */
 export const left = (s: State, item: number): number =>
   Math.max(0, (s.credits?.find((c) => c.item === item)?.uses ?? 0) - unsent(s, item));
+
+/** Notes what the server says is left of an item's quota; undefined: it does not tell. */
+export function keepRemaining(s: State, item: number, uses: number | undefined): void {
+  const others = (s.quotas ?? []).filter((q) => q.item !== item);
+  if (uses !== undefined || s.quotas) s.quotas = uses === undefined ? others : [{ item, uses }, ...others];
+  s.quotas?.splice(LICENSES_MAX);
+}
+
+/** What is left of an item's quota once the server has all that was counted here [VAL-1]. */
+export function remaining(s: State, item: number): number | undefined {
+  const known = s.quotas?.find((q) => q.item === item);
+  return known && Math.max(0, known.uses - unsent(s, item));
+}
 
 /** Stands for a label in the server's answers. */
 const markOf = (label: string): number => Math.max(1, crc32(utf8(label)));

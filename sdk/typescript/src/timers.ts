@@ -12,6 +12,20 @@ export function later(wait: number, work: () => void): Timer {
   return timer;
 }
 
+/** Waits so many milliseconds, or until one of the signals aborts. It keeps Node running meanwhile. */
+export function pause(wait: number, signals: (AbortSignal | undefined)[]): Promise<void> {
+  return new Promise((done) => {
+    const end = () => {
+      clearTimeout(timer);
+      for (const signal of signals) signal?.removeEventListener("abort", end);
+      done();
+    };
+    const timer = setTimeout(end, wait);
+    for (const signal of signals) signal?.addEventListener("abort", end);
+    if (signals.some((signal) => signal?.aborted)) end();
+  });
+}
+
 /** Waits for work, however it ends, for so many milliseconds at most. */
 export async function within(wait: number, work: Promise<unknown>): Promise<void> {
   let timer: Timer | undefined;

@@ -1,0 +1,62 @@
+/** The two texts of a device without a server: its code, and the license that is issued for the code [ALONE-1]. */
+
+import { type Bytes, concat, crc32, number, Reader, utf8 } from "./bytes.js";
+import { MusterError } from "./errors.js";
+import { checkedBytes, lettersOf, parseLicenseKey } from "./licensekey.js";
+import { machineMark, machineToBind } from "./machine.js";
+
+const HEAD = "musterdevice1";
+const CHARACTERS_MAX = 16_384;
+const CROCKFORD = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+
+/** Whose state it is. Folders and stored states are named by this. */
+export interface Owner {
+  organization: string;
+  project: string;
+}
+
+/** The owner of all device licenses. No project has this id. */
+export const NO_PROJECT: Owner = { organization: "", project: "device license" };
+
+/** The owner that a license key or a device license names. */
+export const ownerOf = (key: string): Owner => (isDeviceLicense(key) ? NO_PROJECT : parseLicenseKey(key));
+
+export interface DeviceLicense {
+  proof: Bytes;
+  /** As it was signed. */
+  grant: Bytes;
+}
+
+/** Whether a text is meant as a device license. It may be damaged, or of a later version. */
+export const isDeviceLicense = (text: string): boolean => lettersOf(text ?? "").startsWith("musterdevice");
+
+/** Takes a device license apart, however it was copied. It verifies nothing but the checksum. */
+export function parseDeviceLicense(text: string): DeviceLicense {
+  const letters = lettersOf(text);
+  if (/^musterdevice[2-9]/.test(letters)) {
+    throw new MusterError("license-key", "the device license is of a later version", "update the application");
+  }
+  try {
+    if (!letters.startsWith(HEAD) || letters.length > CHARACTERS_MAX) throw new Error("it has another form");
+    const r = new Reader(checkedBytes(letters.slice(HEAD.length)));
+    const license = { proof: r.bytes(r.u16()), grant: r.bytes(r.u16()) };
+    r.end();
+    return license;
+  } catch (cause) {
+    const remedy = "copy the device license again, whole";
+    throw new MusterError("license-key", "the device license is damaged", remedy, "", { cause });
+  }
+}
+
+/** The code of a client UUID and a machine's mark: nine groups of five characters. */
+export function encodeDeviceCode(uuid: Bytes, mark: bigint): string {
+  const body = concat(uuid, number(mark, 8));
+  const checksum = number(crc32(concat(utf8("muster device code 1\0"), body)));
+  const bits = new Reader(concat(body, checksum)).big(28) << 1n;
+  const digits = Array.from({ length: 45 }, (_, i) => CROCKFORD[Number((bits >> BigInt(5 * (44 - i))) & 31n)]);
+  return digits.join("").replace(/.{5}(?=.)/g, "$&-");
+}
+
+/** The code of a device, from the facts of its machine. */
+export const deviceCodeOf = (uuid: Bytes, facts: string[]): string =>
+  encodeDeviceCode(uuid, machineToBind(machineMark(uuid, facts)));

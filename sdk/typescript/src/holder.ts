@@ -1,0 +1,77 @@
+/** What a device with a license key and one with a device license have in common: a state, a clock and a grant. */
+
+import type { Bytes } from "./bytes.js";
+import type { ServerClock } from "./clock.js";
+import type { Uses } from "./counter.js";
+import { encodeDeviceCode } from "./devicelicense.js";
+import type { MusterError } from "./errors.js";
+import type { Grant } from "./grant.js";
+import { machineToBind } from "./machine.js";
+import type { Use } from "./messages.js";
+import type { Store } from "./platform.js";
+import type { State } from "./state.js";
+
+export interface Setup {
+  store: Store;
+  state: State;
+  clock: ServerClock;
+  vendorKeys: Bytes[];
+  use: Use;
+  /** Mark of this machine. */
+  machine: bigint;
+}
+
+export abstract class Holder {
+  readonly store: Store;
+  readonly clock: ServerClock;
+  readonly vendorKeys: Bytes[];
+  readonly use: Use;
+  readonly machine: bigint;
+  readonly deviceCode: string;
+  /** As this program saw it last. */
+  state: State;
+  /** Verified. */
+  grant: Grant | undefined;
+  /** Why there is no grant, where the device has one that it can't use. */
+  fault: MusterError | undefined;
+
+  constructor({ store, state, clock, vendorKeys, use, machine }: Setup) {
+    [this.store, this.state, this.clock, this.vendorKeys] = [store, state, clock, vendorKeys];
+    [this.use, this.machine] = [use, machine];
+    this.deviceCode = encodeDeviceCode(state.uuid, machineToBind(machine));
+    clock.sync(state.clock);
+  }
+
+  /** The grant as it was signed; empty if there is none. */
+  abstract get signed(): Bytes;
+  /** The number of the grant's item. */
+  abstract get item(): number;
+  /** How much may be counted now; Infinity where the license does not limit that. */
+  abstract get left(): number;
+  /** Uses that are left of the quota, where that is known. */
+  abstract get remaining(): number | undefined;
+
+  /** Goes by a state, and verifies the grant if that is another one. */
+  abstract adopt(state: State): Promise<void>;
+  /** Counts in a state, and says of each entry whether it was within the limit. */
+  abstract count(state: State, entries: Uses[]): boolean[];
+
+  /** Changes the stored state, in step with all other tabs, and uses it from then on. */
+  async update<T>(change: (state: State) => T, lax = false): Promise<T> {
+    const [result, state] = await this.store.update((s) => {
+      s.clock = this.clock.sync(s.clock);
+      return [change(s), s] as const;
+    }, lax);
+    await this.adopt(state);
+    return result;
+  }
+
+  /**
+   * Keeps the time, so that the next run does not go back behind it [CLI-11], if the kept one is at least so many
+   * milliseconds behind. Without a grant it does not matter, and a full disk is no reason to stop.
+   */
+  async keepTime(step: number): Promise<void> {
+    if (this.signed.length === 0 || this.clock.now() < this.state.clock.seen + step) return;
+    await this.update(() => undefined, true).catch(() => undefined);
+  }
+}

@@ -1,0 +1,100 @@
+/** A device under a device license. It verifies the license and counts its uses, without any server [ALONE-3]. */
+
+import { type Bytes, equal } from "./bytes.js";
+import type { Uses } from "./counter.js";
+import type { DeviceLicense } from "./devicelicense.js";
+import { MusterError } from "./errors.js";
+import { type Licensed, verifyForAnyDevice } from "./grant.js";
+import { Holder, type Setup } from "./holder.js";
+import { machineToBind, sameMachine } from "./machine.js";
+import type { Use } from "./messages.js";
+import type { State } from "./state.js";
+
+/** Verifies a device license for an application, on whichever device. It throws a MusterError. */
+export async function verifyDeviceLicense(license: DeviceLicense, vendorKeys: Bytes[], use: Use): Promise<Licensed> {
+  try {
+    const licensed = await verifyForAnyDevice(license.grant, license.proof, vendorKeys, use);
+    if (!licensed.grant.deviceLicense) throw new Error("it holds the grant of a license server");
+    return licensed;
+  } catch (cause) {
+    if (cause instanceof MusterError) throw cause;
+    const what = `the device license is not valid for this application: ${(cause as Error).message}`;
+    throw new MusterError("not-genuine", what, "ask the vendor for a device license for it", "", { cause });
+  }
+}
+
+export class Standalone extends Holder {
+  readonly #license: DeviceLicense;
+  #serial = 0;
+
+  constructor(setup: Setup, license: DeviceLicense) {
+    super(setup);
+    this.#license = license;
+  }
+
+  get signed(): Bytes {
+    return this.grant ? this.#license.grant : new Uint8Array(0);
+  }
+
+  get item(): number {
+    return this.#serial;
+  }
+
+  get left(): number {
+    return this.#leftIn(this.state);
+  }
+
+  get remaining(): number | undefined {
+    return this.grant?.credit ? this.left : undefined;
+  }
+
+  async adopt(state: State): Promise<void> {
+    this.state = state;
+    if (this.grant || this.fault) return;
+    try {
+      this.#accept(await verifyDeviceLicense(this.#license, this.vendorKeys, this.use));
+    } catch (error) {
+      this.fault = error as MusterError;
+    }
+  }
+
+  /** A license without a mark would hold on every copy of the state, so a machine that has a mark refuses it. */
+  #accept({ grant, uuid, serial }: Licensed): void {
+    const here = grant.machine === 0n ? machineToBind(this.machine) === 0n : sameMachine(grant.machine, this.machine);
+    if (!here || !equal(uuid, this.state.uuid)) {
+      const what = `the device license is for another device; this one has the code ${this.deviceCode}`;
+      throw new MusterError("copied", what, "get a device license for this code", grant.item);
+    }
+    [this.grant, this.#serial] = [grant, serial];
+    this.clock.resume(this.state.clock, grant.issued.getTime());
+  }
+
+  /** Tells this license from all others that the device has had. */
+  get #name(): string {
+    return `${this.grant?.item} ${this.#serial} ${this.grant?.issued.getTime()}`;
+  }
+
+  #leftIn({ spent = [] }: State): number {
+    if (this.grant?.credit === 0) return Infinity;
+    if (!this.grant || !this.store.keeps) return 0; // without a store, each visit would have all uses again
+    return Math.max(0, this.grant.credit - (spent.find(({ name }) => name === this.#name)?.uses ?? 0));
+  }
+
+  count(s: State, entries: Uses[]): boolean[] {
+    return entries.map(({ count }) => count <= this.#leftIn(s) && this.#spend(s, count));
+  }
+
+  /** The counts of other licenses stay until those end: going back to one gains nothing. */
+  #spend(s: State, count: number): true {
+    const [name, all] = [this.#name, s.spent ?? []];
+    const uses = count + (all.find((spent) => spent.name === name)?.uses ?? 0);
+    const others = all.filter((spent) => spent.name !== name && spent.until > s.clock.seen);
+    s.spent = [...others, { name, uses, until: this.grant?.activeUntil.getTime() ?? 0 }];
+    return true;
+  }
+}
+
+/** The error of a call that needs a license server. */
+export const needsServer = (call: string): MusterError =>
+  new MusterError("device-license", `a device license has no seat to ${call}: it holds until its end`,
+    "use a license key of a license server for that");

@@ -1,0 +1,108 @@
+/** Waiting for a seat: the client takes a place in the server's queue, and asks until it is its turn [WAIT-1]. */
+
+import { type CallOptions, throwIfAborted } from "./abort.js";
+import { MusterError } from "./errors.js";
+import { callSafely } from "./events.js";
+import type { Grant } from "./grant.js";
+import { Rejected } from "./link.js";
+import type { Spot, Wish } from "./messages.js";
+import { isAway, LIMIT_EXCEEDED } from "./reason.js";
+
+export interface CheckInOptions extends CallOptions {
+  /**
+   * Milliseconds to wait in the server's queue if all seats are taken. After that the call fails with code 120. The
+   * default is 0: a refusal comes at once.
+   */
+  waitForSeat?: number;
+  /** Called with the position in the queue, from 1, whenever it changes. */
+  onPosition?: (position: number) => void;
+}
+
+/** What waiting needs of its client. Each request takes its own turn, so that others can talk in between. */
+export interface Requests {
+  /** With `brief`, each server is asked once, for a short time. A refusal with a place is returned, and not thrown. */
+  checkIn(wish: Wish, brief: boolean): Promise<Grant | Queued>;
+  ask(place: Spot["place"]): Promise<Spot>;
+  /** It throws if the client closes or the call is aborted. */
+  pause(milliseconds: number): Promise<void>;
+}
+
+/** A refusal that came with a place in the queue. */
+export interface Queued extends Spot {
+  refusal: MusterError;
+}
+
+/** A place is lost after 15 seconds without a request. */
+const [PAUSE_MIN_MS, PAUSE_MAX_MS, RETRY_MS] = [50, 10_000, 1_000];
+const SECONDS_MAX = 2 ** 32 - 1;
+
+/** Returns the milliseconds that options say to wait. */
+export function timeToWait({ waitForSeat = 0 }: CheckInOptions): number {
+  if (typeof waitForSeat === "number" && waitForSeat >= 0) return waitForSeat;
+  throw new RangeError(`waitForSeat is ${waitForSeat}: it is a number of milliseconds, from 0 on`);
+}
+
+/** One call that waits. */
+export class Waiter {
+  readonly #began = performance.now();
+  #place: Spot["place"] = new Uint8Array(0);
+  #position = 0;
+  #checksIn = false; // the next request is a check-in
+  #pause = 0; // before the next request
+
+  constructor(readonly requests: Requests, readonly options: CheckInOptions) {}
+
+  /** The first check-in fails like any other. Only a client with a place waits for a server that is away. */
+  async run(): Promise<Grant> {
+    const first = await this.requests.checkIn(this.#wish(), false);
+    if (!("refusal" in first)) return first;
+    this.#note(first);
+    while (this.#left() > 0) {
+      await this.requests.pause(Math.min(this.#pause, this.#left()));
+      const grant = await this.#step().catch((error: unknown) => this.#failed(error));
+      if (grant) return grant;
+    }
+    throw this.#gaveUp(first.refusal);
+  }
+
+  #left(): number {
+    return Math.max(0, this.#began + timeToWait(this.options) - performance.now());
+  }
+
+  #wish(): Wish {
+    return { wait: Math.min(SECONDS_MAX, Math.max(1, Math.ceil(this.#left() / 1000))), place: this.#place };
+  }
+
+  async #step(): Promise<Grant | undefined> {
+    if (!this.#checksIn) this.#note(await this.requests.ask(this.#place));
+    if (!this.#checksIn) return undefined;
+    const outcome = await this.requests.checkIn(this.#wish(), true);
+    if (!("refusal" in outcome)) return outcome;
+    this.#note(outcome);
+    return undefined;
+  }
+
+  #note({ position, askAgain, place }: Spot): void {
+    if (place.length > 0) this.#place = place;
+    this.#checksIn = position === 0;
+    this.#pause = Math.min(PAUSE_MAX_MS, Math.max(PAUSE_MIN_MS, askAgain));
+    if (position === 0 || position === this.#position) return;
+    this.#position = position;
+    callSafely(() => this.options.onPosition?.(position));
+  }
+
+  /** A server that is away is asked again soon. One that does not know the question gets a check-in. */
+  #failed(error: unknown): undefined {
+    throwIfAborted(this.options.signal);
+    if (!(error instanceof MusterError) || !isAway(error)) throw error;
+    this.#checksIn ||= error.cause instanceof Rejected;
+    this.#pause = RETRY_MS * (1 + Math.random() / 2);
+    return undefined;
+  }
+
+  #gaveUp({ item }: MusterError): MusterError {
+    const seconds = Math.round(timeToWait(this.options) / 100) / 10;
+    const what = `no seat came free: waited ${seconds} s, at position ${this.#position} of the queue`;
+    return new MusterError(LIMIT_EXCEEDED, what, "wait longer, or get a larger quota from the vendor", item);
+  }
+}
