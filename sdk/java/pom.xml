@@ -22,7 +22,7 @@
   </properties>
 
   <dependencies>
-    <!-- The few classes that are needed go into the jar, under another name. Applications do not get this dependency. -->
+    <!-- The few classes that are needed go into the jar, under another name. Applications get neither dependency. -->
     <dependency>
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcprov-jdk18on</artifactId>
@@ -30,9 +30,21 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>io.nayuki</groupId>
+      <artifactId>qrcodegen</artifactId>
+      <version>1.8.0</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <version>5.13.4</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.google.zxing</groupId>
+      <artifactId>core</artifactId>
+      <version>3.4.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -101,8 +113,21 @@
               <pattern>org.bouncycastle</pattern>
               <shadedPattern>muster.client.internal.bouncycastle</shadedPattern>
             </relocation>
+            <relocation>
+              <pattern>io.nayuki.qrcodegen</pattern>
+              <shadedPattern>muster.client.internal.qrcodegen</shadedPattern>
+            </relocation>
           </relocations>
           <filters>
+            <filter>
+              <artifact>io.nayuki:*</artifact>
+              <includes>
+                <include>io/nayuki/qrcodegen/*.class</include>
+              </includes>
+              <excludes>
+                <exclude>io/nayuki/qrcodegen/QrSegmentAdvanced*</exclude>
+              </excludes>
+            </filter>
             <filter>
               <artifact>org.bouncycastle:*</artifact>
               <!-- JarIT shows that these are enough. -->

@@ -17,6 +17,7 @@ import muster.client.Code;
 import muster.client.MusterException;
 import muster.client.Options;
 import muster.client.State;
+import muster.client.internal.wire.DeviceLicense;
 
 /**
  * Sends usage about once an hour while the app does not run. After that it renews a grant that is due, so a phone that
@@ -36,9 +37,13 @@ public final class LicenseWorker extends Worker {
   /**
    * Schedules the work for a client that was opened with these options, in place of earlier work for its product.
    * {@link Muster#start} does that. WorkManager keeps the options in the app's private storage, outside of backups.
+   * A device license needs no such work, and gets none.
    */
   public static void schedule(Context context, Options options) {
     Map<String, Object> texts = new HashMap<>(options.toMap());
+    if (DeviceLicense.is((String) texts.get("licenseKey"))) {
+      return;
+    }
     // No constraint: for WorkManager a network has to reach the internet, and that of a license server may not.
     PeriodicWorkRequest work = new PeriodicWorkRequest.Builder(LicenseWorker.class, 1, TimeUnit.HOURS)
         .setInitialDelay(15, TimeUnit.MINUTES).setInputData(new Data.Builder().putAll(texts).build())

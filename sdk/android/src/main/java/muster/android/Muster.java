@@ -33,7 +33,7 @@ public final class Muster {
   /**
    * Does {@link Client#start(String, String, String, Options)} on another thread, so the main thread may call it. It
    * also schedules {@link LicenseWorker}, which sends usage while the app does not run. Without a license, the future
-   * fails with a {@link muster.client.MusterException}.
+   * fails with a {@link muster.client.MusterException}. Canceling it ends a wait for a seat.
    *
    * @param options from {@link #options}, with your changes
    */
@@ -41,13 +41,19 @@ public final class Muster {
       Context context, String licenseKey, String vendorKey, String product, Options options) {
     Context app = context.getApplicationContext();
     CompletableFuture<Client> started = new CompletableFuture<>();
-    new Thread(() -> {
+    Thread thread = new Thread(() -> {
       try {
         started.complete(startAndSchedule(app, licenseKey, vendorKey, product, options));
       } catch (RuntimeException e) {
         started.completeExceptionally(e);
       }
-    }, "muster start").start();
+    }, "muster start");
+    thread.start();
+    started.whenComplete((client, error) -> {
+      if (started.isCancelled()) {
+        thread.interrupt();
+      }
+    });
     return started;
   }
 

@@ -1,6 +1,9 @@
 package muster.client;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -11,6 +14,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.logging.Logger;
 import muster.client.internal.Background;
 import muster.client.internal.Check;
@@ -21,6 +25,7 @@ import muster.client.internal.Repeats;
 import muster.client.internal.Session;
 import muster.client.internal.Setup;
 import muster.client.internal.Standing;
+import muster.client.internal.Waiter;
 import muster.client.internal.net.Call;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Line;
@@ -79,7 +84,7 @@ public final class Client implements AutoCloseable {
     long wait = millis(options.startTimeout);
     Client client = new Client(options.toStart(licenseKey, vendorKey, product), !options.quiet);
     try {
-      client.getGrant(wait);
+      client.getGrant(wait, options);
     } catch (RuntimeException e) {
       client.close(Duration.ZERO);
       throw e;
@@ -93,8 +98,10 @@ public final class Client implements AutoCloseable {
   }
 
   /** Checks in if the application can't work without that. A short program would never renew in the background. */
-  private void getGrant(long millis) {
+  private void getGrant(long millis, Options options) {
     Standing standing = standing();
+    Waiter waiter =
+        new Waiter(session, standing.valid() ? Duration.ZERO : options.waitForSeat, options.onPosition, problems);
     if (standing.valid() && standing.now < session.renewAt(standing)) {
       return;
     }
@@ -104,7 +111,7 @@ public final class Client implements AutoCloseable {
         session.send(call); // a report brings new credit
       }
       if (standing.left != 0 || !isValid()) {
-        session.checkIn(call, problems);
+        waiter.checkIn(call);
       }
     } catch (MusterException e) {
       if (!isValid()) { // else the background work tries again, and reports what fails
@@ -123,7 +130,9 @@ public final class Client implements AutoCloseable {
       try {
         finish(Adder::flush, FAREWELL);
       } catch (MusterException e) {
-        problems.accept(e);
+        if (!borrows() || !Faults.isAway(e)) {
+          problems.accept(e);
+        }
       }
     }, "muster exit");
     try {
@@ -133,6 +142,35 @@ public final class Client implements AutoCloseable {
     }
   }
 
+  /** While a borrowed grant lasts, a server that is away is no problem. */
+  private boolean borrows() {
+    try {
+      return standing().borrows();
+    } catch (MusterException closedOrUnreadable) {
+      return false;
+    }
+  }
+
+  /** The code for which a device license is issued, with the default directory. It needs no key and no network. */
+  public static DeviceCode deviceCode(String product) {
+    return deviceCode(product, new Options());
+  }
+
+  /**
+   * The code for which a device license is issued. Give it the same directory and client UUID as the start: the
+   * directory holds the device's identity, and is made if it is missing.
+   */
+  public static DeviceCode deviceCode(String product, Options options) {
+    String code = options.toDeviceCode(product).deviceCode();
+    return new DeviceCode(code, code);
+  }
+
+  /** The code of this client's device. */
+  public DeviceCode deviceCode() {
+    String code = session.deviceCode();
+    return new DeviceCode(code, code);
+  }
+
   /** Tests each address of a license key step by step, for at most 10 seconds. It takes no seat and counts nothing. */
   public static Diagnosis check(String licenseKey) {
     return check(licenseKey, new Options(), Duration.ZERO);
@@ -140,7 +178,9 @@ public final class Client implements AutoCloseable {
 
   /** Tests a license key for an application. What the options leave out fits any license. A failed step is no error. */
   public static Diagnosis check(String licenseKey, Options options, Duration timeout) {
-    return new Diagnosis(Check.all(options.toCheck(licenseKey), millis(timeout)));
+    Setup setup = options.toCheck(licenseKey);
+    long millis = millis(timeout);
+    return setup.hasDeviceLicense() ? DeviceCheck.of(setup, options) : new Diagnosis(Check.all(setup, millis));
   }
 
   /** Opens the directory. This does not connect. */
@@ -155,7 +195,40 @@ public final class Client implements AutoCloseable {
 
   /** Asks the server for a grant. */
   public Grant checkIn(Duration timeout) {
-    talk(timeout, call -> session.checkIn(call, problems));
+    return checkIn(timeout, Duration.ZERO, null);
+  }
+
+  /**
+   * Asks the server for a grant, and waits in its queue if all seats are taken. When that time is over, the code is
+   * {@link Code#LIMIT_EXCEEDED}. Closing the client or interrupting the thread ends the wait with {@link Code#CLOSED}.
+   *
+   * @param timeout for reaching a server at first
+   * @param onPosition gets the position in the queue, from 1, whenever it changes; it may be null
+   */
+  public Grant checkIn(Duration timeout, Duration waitForSeat, IntConsumer onPosition) {
+    talk(timeout, new Waiter(session, waitForSeat, onPosition, problems)::checkIn);
+    return grant();
+  }
+
+  /** Borrows the seat until the end of a day in UTC, see {@link #borrow(Instant, Duration)}. */
+  public Grant borrow(LocalDate lastDay) {
+    return borrow(lastDay.plusDays(1).atStartOfDay(ZoneOffset.UTC).toInstant());
+  }
+
+  /** Borrows the seat until a moment, see {@link #borrow(Instant, Duration)}. */
+  public Grant borrow(Instant until) {
+    return borrow(until, Duration.ZERO);
+  }
+
+  /**
+   * Keeps the seat without a server until a moment. The license has to allow that. After a refusal the client keeps the
+   * grant that it has. {@link #release()} returns the seat earlier.
+   */
+  public Grant borrow(Instant until, Duration timeout) {
+    if (until.getEpochSecond() < 1) {
+      throw Faults.of(Code.BAD_OPTION, "a seat can't be borrowed until " + until);
+    }
+    talk(timeout, call -> session.borrow(call, until.getEpochSecond(), problems));
     return grant();
   }
 
@@ -203,7 +276,8 @@ public final class Client implements AutoCloseable {
 
   /**
    * Why the client is not valid: {@link Code#NO_GRANT}, {@link Code#GRANT_OVER}, {@link Code#CREDIT_USED},
-   * {@link Code#COPIED} or {@link Code#CLOSED}. Empty while it is valid.
+   * {@link Code#COPIED}, {@link Code#UPDATES_ENDED} or {@link Code#CLOSED}; for a device license also why it does not
+   * verify. Empty while it is valid.
    */
   public Optional<MusterException> reason() {
     try {
@@ -217,6 +291,12 @@ public final class Client implements AutoCloseable {
   public OptionalLong left() {
     long left = standing().left;
     return left < 0 ? OptionalLong.empty() : OptionalLong.of(left);
+  }
+
+  /** How many uses are left of the quota, or of a device license. Empty where that is not known, as for seats. */
+  public OptionalLong remaining() {
+    long remaining = standing().remaining;
+    return remaining < 0 ? OptionalLong.empty() : OptionalLong.of(remaining);
   }
 
   /** Counts usage of a module, "" for none in particular. It is on disk when this returns, and is counted once. */
@@ -348,6 +428,7 @@ public final class Client implements AutoCloseable {
   /** Sends what was added, and gives the device's seat back. If that fails, the background work goes on. */
   public void release(Duration timeout) {
     millis(timeout);
+    session.needServer("release");
     adders.forEach(Adder::flush);
     boolean worked = stopBackground();
     try {
@@ -363,10 +444,13 @@ public final class Client implements AutoCloseable {
   /** Sends for at most 5 seconds, and closes. What could not be sent goes out in the next run. */
   @Override
   public void close() {
+    boolean borrows = borrows();
     try {
       close(FAREWELL);
     } catch (MusterException unsent) {
-      Logger.getLogger("muster").warning(unsent.getMessage());
+      if (!borrows || !Faults.isAway(unsent)) {
+        Logger.getLogger("muster").warning(unsent.getMessage());
+      }
     }
   }
 

@@ -10,7 +10,7 @@ import muster.client.internal.Check;
 public final class Diagnosis {
   /** An application would be served. */
   public final boolean ok;
-  /** If not, the step that fails, such as "tcp" or "quota". */
+  /** If not, the step that fails, such as "tcp" or "quota". For a device license it is "license". */
   public final String step;
   /** If the server refused, why. */
   public final Code code;
@@ -35,6 +35,16 @@ public final class Diagnosis {
     remedy = furthest.remedy;
     summary = summary(deciding, failures.size(), checks.size());
     report = checks.stream().map(check -> check + "\n").collect(Collectors.joining()) + summary + "\n";
+  }
+
+  /** Of a device license. The fault is null if it holds. */
+  Diagnosis(String sentence, MusterException fault) {
+    ok = fault == null;
+    step = ok ? "" : "license";
+    code = ok ? Code.OK : fault.code();
+    remedy = ok ? "" : fault.remedy();
+    summary = sentence;
+    report = summary + (ok ? "" : "\nWhat helps: " + remedy) + "\n";
   }
 
   private static String summary(Check deciding, int failed, int addresses) {

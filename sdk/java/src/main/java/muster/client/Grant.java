@@ -1,9 +1,11 @@
 package muster.client;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import muster.client.internal.wire.Use;
 import muster.client.internal.wire.VerifiedGrant;
 
@@ -36,6 +38,20 @@ public final class Grant {
   public final Instant graceUntil;
   /** How many scans, pages or seats the vendor has licensed. */
   public final long quota;
+  /** The item's edition; "" if it allows any. */
+  public final String edition;
+  /** The vendor's own values of the item, such as MaxCores=16; empty if it has none. */
+  public final Map<String, String> values;
+  /** Releases from this moment on are not licensed; null if all are. */
+  public final Instant updatesUntil;
+  /** For how long a seat may be borrowed; zero if it may not. */
+  public final Duration borrowFor;
+  /** "month" or "year" if the quota starts again so often; otherwise "". */
+  public final String every;
+  /** The seat is borrowed: it needs no server until {@link #activeUntil}. */
+  public final boolean borrowed;
+  /** It comes from a device license. */
+  public final boolean deviceLicense;
 
   Grant(VerifiedGrant grant) {
     project = grant.project;
@@ -50,6 +66,13 @@ public final class Grant {
     expires = grant.proof.expiry >= NO_END ? null : Instant.ofEpochSecond(grant.proof.expiry);
     graceUntil = expires == null ? null : expires.plusSeconds(grant.proof.grace);
     quota = grant.proof.quota;
+    edition = grant.proof.edition;
+    values = Collections.unmodifiableMap(grant.proof.values);
+    updatesUntil = grant.proof.updatesUntil == 0 ? null : Instant.ofEpochSecond(grant.proof.updatesUntil);
+    borrowFor = Duration.ofSeconds(grant.proof.borrow);
+    every = grant.proof.every;
+    borrowed = grant.borrowed;
+    deviceLicense = grant.deviceLicense;
   }
 
   @Override

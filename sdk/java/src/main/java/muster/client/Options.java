@@ -3,10 +3,13 @@ package muster.client;
 import java.nio.file.Path;
 import java.nio.file.Paths;
 import java.time.Duration;
+import java.time.LocalDate;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.IntConsumer;
 import muster.client.internal.Faults;
 import muster.client.internal.Setup;
 import muster.client.internal.host.Host;
@@ -23,6 +26,7 @@ public final class Options {
   private String vendorKey = "";
   private String product = "";
   private int version;
+  private String released = "";
   private String edition = "";
   private String deployment = "";
   private String modules = "";
@@ -35,6 +39,8 @@ public final class Options {
   private Platform platform;
   boolean quiet;
   Duration startTimeout = Duration.ZERO;
+  Duration waitForSeat = Duration.ZERO;
+  IntConsumer onPosition;
 
   /** Options with nothing set. */
   public Options() {}
@@ -45,7 +51,7 @@ public final class Options {
     return this;
   }
 
-  /** The string that the operator gives: a setting of the application. */
+  /** The string that the operator gives, or a device license: a setting of the application. */
   public Options licenseKey(String key) {
     licenseKey = text(key);
     return this;
@@ -66,6 +72,12 @@ public final class Options {
   /** The product's major version. */
   public Options version(int major) {
     version = major;
+    return this;
+  }
+
+  /** The day of this release, such as "2027-03-01". A license with UpdatesUntil refuses later releases. */
+  public Options released(String day) {
+    released = text(day);
     return this;
   }
 
@@ -140,6 +152,21 @@ public final class Options {
     return this;
   }
 
+  /** How long a start in one call waits in the server's queue if all seats are taken. The default is not at all. */
+  public Options waitForSeat(Duration longest) {
+    return waitForSeat(longest, null);
+  }
+
+  /**
+   * As {@link #waitForSeat(Duration)}. The callback gets the position in the queue, from 1, whenever it changes.
+   * Interrupting the thread ends the wait with {@link Code#CLOSED}.
+   */
+  public Options waitForSeat(Duration longest, IntConsumer position) {
+    waitForSeat = Objects.requireNonNull(longest);
+    onPosition = position;
+    return this;
+  }
+
   /** The system's clock, ids and folders, where the SDK does not know them itself. */
   public Options platform(Platform system) {
     platform = system;
@@ -154,6 +181,7 @@ public final class Options {
     map.put("vendorKey", vendorKey);
     map.put("product", product);
     map.put("version", String.valueOf(version));
+    map.put("released", released);
     map.put("edition", edition);
     map.put("deployment", deployment);
     map.put("modules", modules);
@@ -173,7 +201,7 @@ public final class Options {
         .edition(map.get("edition")).deployment(map.get("deployment")).modules(map.get("modules"))
         .chargeWay(map.get("chargeWay")).validation(map.get("validation")).clientUuid(map.get("clientUuid"))
         .instances(Integer.parseInt(map.get("instances"))).copied(Copied.valueOf(map.get("copied")))
-        .label(map.get("label"));
+        .label(map.get("label")).released(map.get("released"));
   }
 
   /** Null is a text that is left out. */
@@ -197,6 +225,15 @@ public final class Options {
         .forClient(hasDirectory() ? directory : null, startLabel(), copied);
   }
 
+  Setup toDeviceCode(String productName) {
+    return inDirectory(new Setup(null, "", use(text(productName)), clientUuid, platform()));
+  }
+
+  /** Gives a setup the directory that a start would use. */
+  Setup inDirectory(Setup setup) {
+    return setup.in(hasDirectory() ? directory : null, copied);
+  }
+
   private String startLabel() {
     String name = label == null ? platform().name() : label;
     return label != null || Setup.isLabel(name) ? name : "";
@@ -214,6 +251,7 @@ public final class Options {
     Use use = new Use();
     use.product = name;
     use.version = Integer.toUnsignedLong(version);
+    use.released = released.isEmpty() ? 0 : releaseDay();
     use.edition = edition;
     use.deployment = deployment;
     use.modules = new ArrayList<>();
@@ -230,6 +268,18 @@ public final class Options {
     use.validation = validation;
     use.instances = Integer.toUnsignedLong(instances);
     return use;
+  }
+
+  private long releaseDay() {
+    try {
+      long day = LocalDate.parse(released).toEpochDay();
+      if (day > 0 && released.length() == "2027-03-01".length()) {
+        return day;
+      }
+    } catch (DateTimeParseException e) {
+      // The error below shows the form.
+    }
+    throw Faults.of(Code.BAD_OPTION, "the day of release \"" + released + "\" is no day such as 2027-03-01");
   }
 
   /** It leaves out the license key, which holds a password. */

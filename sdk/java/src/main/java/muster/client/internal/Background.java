@@ -71,7 +71,7 @@ public final class Background {
   /** Checks in if that is due. */
   private void renew(Call round) {
     Standing standing = session.standing();
-    if (standing.now >= session.renewAt(standing)) {
+    if (session.renews() && standing.now >= session.renewAt(standing)) {
       session.checkIn(round, problems);
     }
   }
@@ -83,7 +83,9 @@ public final class Background {
       return true;
     } catch (MusterException e) {
       round.checkCanceled();
-      problems.accept(e);
+      if (!Faults.isAway(e) || !session.standing().borrows()) {
+        problems.accept(e);
+      }
       return !Faults.isAway(e);
     } catch (RuntimeException e) {
       problems.accept(Faults.of(Code.INTERNAL, "a fault in the license library", e));

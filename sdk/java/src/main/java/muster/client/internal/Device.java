@@ -9,13 +9,14 @@ import muster.client.internal.store.DeviceState.License;
 import muster.client.internal.store.Facts;
 import muster.client.internal.store.Store;
 import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.DeviceLicense;
 import muster.client.internal.wire.Line;
 import muster.client.internal.wire.Malformed;
 import muster.client.internal.wire.Proof;
 import muster.client.internal.wire.VerifiedGrant;
 
 /** What a device does without a server: it verifies its grant, tells whether it is valid, and counts. */
-final class Device {
+class Device {
   /** How long counting waits for another process, before it leaves its usage in the inbox. */
   private static final long ADD_WAIT_MILLIS = 1000;
 
@@ -26,10 +27,14 @@ final class Device {
   final byte[] use;
   final ServerClock clock;
   final long machine;
+  /** The device code. */
+  final String code;
 
   /** The bytes that were verified last, and their grant; null if they are none. */
   private byte[] checked = Bytes.NONE;
   private VerifiedGrant grant;
+  /** Why those bytes are no grant, where a person can act on that. */
+  private MusterException fault;
   /** The last add has found the lock held for long. */
   private volatile boolean stalled;
 
@@ -40,6 +45,7 @@ final class Device {
     this.clock = clock;
     use = setup.use.encode();
     machine = setup.machine.mark(uuid);
+    code = DeviceLicense.code(uuid, Facts.toBind(machine));
   }
 
   /** Changes the state, and keeps the time with it. */
@@ -53,9 +59,11 @@ final class Device {
   /** Verifies a grant for this device and application. It throws {@link Malformed} or {@link MusterException}. */
   synchronized VerifiedGrant verify(byte[] signed, byte[] proof) {
     VerifiedGrant verified = new VerifiedGrant(signed, new Proof(proof, setup.vendor), uuid, setup.use);
+    Malformed.unless(!verified.deviceLicense, "the grant belongs to a device license");
     clock.notBefore(verified.issued * 1000, verified.bootClock);
     checked = signed;
     grant = verified;
+    fault = null;
     return verified;
   }
 
@@ -64,22 +72,29 @@ final class Device {
     if (!Arrays.equals(license.grant, checked)) {
       checked = license.grant;
       grant = null;
+      fault = null;
       try {
         verify(license.grant, license.proof);
-      } catch (Malformed | MusterException e) {
+      } catch (Malformed e) {
         // The next check-in brings another one, or says what is wrong.
+      } catch (MusterException e) {
+        fault = e.code() == Code.UPDATES_ENDED ? e : new MusterException(Code.NO_GRANT, e.text(), e.remedy(), e.item());
       }
     }
     return grant;
+  }
+
+  synchronized Standing standingIn(DeviceState state) {
+    License license = state.license(use);
+    VerifiedGrant held = grantOf(license);
+    return new Standing(this, held, fault, state, held == null || held.credit == 0 ? -1 : state.left(license));
   }
 
   /** How things stand now. */
   Standing standing() {
     Standing standing = store.read(state -> {
       clock.load(state.times);
-      License license = state.license(use);
-      VerifiedGrant held = grantOf(license);
-      return new Standing(held, state, license, clock.now(), held == null || Facts.sameMachine(held.machine, machine));
+      return standingIn(state);
     });
     if (standing.grant != null && standing.now > standing.keptTime + Line.SLOT_MILLIS) {
       keepTime();

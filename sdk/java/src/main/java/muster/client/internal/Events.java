@@ -78,7 +78,7 @@ public final class Events {
     if (session.quotaUsedUp()) {
       put(conditions, Kind.USED_UP, "the license's quota is used up");
     } else if (standing.left == 0) {
-      put(conditions, Kind.USED_UP, Standing.creditUsed(standing.grant, 0).text());
+      put(conditions, Kind.USED_UP, standing.usedUp().text());
     }
     return conditions;
   }

@@ -18,12 +18,13 @@ import muster.client.internal.wire.Malformed;
 import muster.client.internal.wire.Proof;
 import muster.client.internal.wire.Request;
 import muster.client.internal.wire.Use;
+import muster.client.internal.wire.VerifiedGrant;
 
 /** Sends the changes of one stream in order, and stores what the server answers. One thread uses it at a time. */
 final class Sender {
   /** Answers in a row that decide nothing. Other processes of the device cause some. */
   private static final int VAIN_MAX = 32;
-  private static final int TERM_CREDIT = 1;
+  private static final int BORROW_TRIES = 3;
 
   private final Device device;
   private final Link link;
@@ -45,13 +46,14 @@ final class Sender {
   }
 
   /** Asks for a grant, behind the changes that wait. */
-  void checkIn(Call call) {
+  void checkIn(Call call, Wish wish) {
     byte[] before = device.store.read(state -> state.license(device.use).grant);
     boolean greeted = false;
     for (int tries = 0; tries < VAIN_MAX; tries++) {
       long tag = device.update(call.remaining(), stream::checkIn);
-      Answer answer = drain(call, state -> { }, tag);
+      Answer answer = drain(call, state -> { }, tag, wish);
       if (answer != null && answer.type == Answer.REFUSED) {
+        wish.note(answer);
         if (answer.code != Code.WRONG_PASSWORD.number || greeted) {
           throw refusal(answer);
         }
@@ -62,6 +64,39 @@ final class Sender {
       }
     }
     throw inVain();
+  }
+
+  /**
+   * Asks for a grant that lasts until a unix second [BORROW-1]. Another process may send the stored check-in first, as
+   * an ordinary one. So only several ordinary grants show that the server knows no borrowing.
+   */
+  void borrow(Call call, long until) {
+    drain(call, state -> { }); // a check-in that waits may have been decided already
+    Wish wish = new Wish();
+    wish.borrowUntil = until;
+    for (int tries = 1; ; tries++) {
+      checkIn(call, wish);
+      VerifiedGrant grant = device.standing().grant;
+      boolean borrowed = grant != null && grant.borrowed;
+      if (borrowed && (grant.activeUntil >= Math.min(until, grant.proof.expiry) || tries == BORROW_TRIES)) {
+        return;
+      } else if (tries == BORROW_TRIES) {
+        throw Faults.refusal(Code.BORROW_NOT_LICENSED.number, grant == null ? "" : grant.itemName());
+      }
+    }
+  }
+
+  /** Asks where a place in the server's queue stands now. A server that does not tell gets a check-in next. */
+  void askPosition(Call call, Wish wish) {
+    Request request = new Request(Request.WAIT);
+    request.uuid = device.uuid;
+    request.place = wish.place;
+    Answer answer = link.exchange(call, request);
+    if (answer == null) {
+      wish.position = 0;
+    } else {
+      wish.note(answer);
+    }
   }
 
   private boolean hasGrant(byte[] otherThan) {
@@ -82,7 +117,7 @@ final class Sender {
       if (reports[0] > 0 && stream.report(state)) {
         reports[0] = Stream.lines(state) == 0 ? 0 : reports[0] - 1;
       }
-    }, -1);
+    });
   }
 
   /** Gives the seat back. While no server answers it fails, and the grant stays. */
@@ -90,7 +125,7 @@ final class Sender {
     if (device.standing().grant != null) {
       link.exchange(call, new Request(Request.PING));
       device.update(call.remaining(), stream::release);
-      drain(call, state -> { }, -1);
+      drain(call, state -> { });
     }
   }
 
@@ -101,11 +136,15 @@ final class Sender {
     return taken;
   }
 
+  private void drain(Call call, Consumer<DeviceState> refill) {
+    drain(call, refill, -1, null);
+  }
+
   /**
    * Sends until no change waits. Before each one, refill may queue another. It returns the answer that decided the
-   * change with the tag, or null if another process got that.
+   * change with the tag, or null if another process got that. The wish goes with that change.
    */
-  private Answer drain(Call call, Consumer<DeviceState> refill, long tag) {
+  private Answer drain(Call call, Consumer<DeviceState> refill, long tag, Wish wish) {
     Request last = null;
     Answer answer = null;
     for (int vain = 0; vain < VAIN_MAX; vain++) {
@@ -115,6 +154,11 @@ final class Sender {
       });
       if (request == null) {
         return null;
+      }
+      if (request.tag == tag) {
+        request.borrowUntil = wish.borrowUntil;
+        request.wait = wish.wait;
+        request.place = wish.place;
       }
       request.challenge = last != null && samePlace(last, request) ? answer.challenge : 0;
       last = request;
@@ -156,14 +200,22 @@ final class Sender {
     if (change.type == Request.CHECK_IN) {
       knownProof = state.license(change.use).proof;
       request.use = Use.decode(change.use);
+      request.use.released = Arrays.equals(change.use, device.use) ? device.setup.use.released : 0;
       request.bootClock = device.clock.boot();
       request.knownProof = Proof.nameOf(knownProof);
       request.deviceKey = state.deviceKey;
       request.label = labelDue(state.labelMark, state.labelled) ? device.setup.label : null;
-      request.terms = TERM_CREDIT;
+      request.terms = Request.TERM_CREDIT | Request.TERM_ITEM_V2 | Request.TERM_REMAINING;
       request.machine = Facts.toBind(device.machine);
+    } else if (change.type == Request.REPORT && isMetered(state, change.item)) {
+      request.terms = Request.TERM_REMAINING;
     }
     return request;
+  }
+
+  private boolean isMetered(DeviceState state, long item) {
+    VerifiedGrant grant = device.standingIn(state).grant;
+    return state.knowsRemaining(item) || grant != null && grant.item == item && Use.metered(grant.chargeWay);
   }
 
   /** Whether the server wants a label, and has another one than this application's. */
@@ -188,6 +240,9 @@ final class Sender {
           state.keepGrant(device.use, answer.grant, proof, answer.item);
         }
         state.keepCredit(answer.item, answer.credit);
+        if (answer.type == Answer.GRANTED) {
+          state.keepRemaining(answer.item, answer.remaining);
+        }
       }
       return !state.waits(request.tag);
     });
@@ -204,8 +259,8 @@ final class Sender {
       return null;
     } catch (Malformed e) {
       return Faults.of(Code.NOT_GENUINE, "the server's grant does not verify", e);
-    } catch (MusterException otherVendor) {
-      return otherVendor;
+    } catch (MusterException explained) {
+      return explained;
     }
   }
 

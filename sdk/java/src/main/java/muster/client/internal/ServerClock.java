@@ -79,6 +79,12 @@ final class ServerClock {
     }
   }
 
+  /** A device license shows that a time has come. From then on the time is kept, as after a server's word. */
+  synchronized void vouchFor(long time) {
+    latest = Math.max(latest, time);
+    notBefore(time, 0);
+  }
+
   /** Writes what the next run has to know. */
   synchronized void store(Times kept) {
     load(kept);

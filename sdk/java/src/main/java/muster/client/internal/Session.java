@@ -6,7 +6,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -25,11 +27,19 @@ import muster.client.internal.wire.Reader;
 import muster.client.internal.wire.Request;
 import muster.client.internal.wire.VerifiedGrant;
 
-/** An open directory with its way to the server. Calls that talk to the server take turns; no other waits for them. */
+/**
+ * An open directory with its way to the server. Calls that talk to the server take turns; no other waits for them.
+ * Under a device license there is no link and no sender.
+ */
 public final class Session {
   /** The time of an exchange, which a renewal needs before the grant ends. */
   private static final long EXCHANGE_MILLIS = 10_000;
+  /** A borrowed grant is renewed only so long before its end. */
+  private static final long BORROW_RENEWAL_MILLIS = 5 * 60_000;
 
+  /** Calls that are about to wait for a seat, or do. */
+  final AtomicInteger waiters = new AtomicInteger();
+  private final CountDownLatch closing = new CountDownLatch(1);
   private final Setup setup;
   private final Directory directory;
   private final ServerClock clock;
@@ -47,16 +57,19 @@ public final class Session {
     this.setup = setup;
     clock = new ServerClock(setup.platform);
     try {
-      Copied choice = setup.uuid == null ? setup.copied : null;
-      directory = new Directory(setup.directory, setup.key.servers(), setup.machine, choice);
+      directory = setup.openDirectory();
       become(setup.uuid == null ? directory.uuid() : setup.uuid);
     } catch (IOException e) {
-      throw Faults.of(Code.BAD_DIRECTORY, "the directory " + setup.directory + " can't be used", e);
+      throw setup.unusable(e);
     }
     standing(); // verifies the stored grant, and keeps the time: the program may be killed
   }
 
   private void become(byte[] uuid) throws IOException {
+    if (setup.hasDeviceLicense()) {
+      device = new Standalone(setup, directory.open(uuid), uuid, clock);
+      return;
+    }
     Device former = device;
     device = new Device(setup, directory.open(uuid), uuid, clock);
     link = new Link(setup.key, uuid, clock::hear);
@@ -93,6 +106,10 @@ public final class Session {
     return withDevice(d -> Bytes.uuid(d.uuid));
   }
 
+  public String deviceCode() {
+    return withDevice(d -> d.code);
+  }
+
   /** Uses of this device that no server has acknowledged, also those of processes that have ended. */
   public long unsent() {
     return withDevice(d -> d.store.unsent() + directory.unsentElsewhere(d.store));
@@ -103,31 +120,84 @@ public final class Session {
   }
 
   boolean quotaUsedUp() {
-    return sender.quotaUsedUp;
+    return !setup.hasDeviceLicense() && sender.quotaUsedUp;
+  }
+
+  /** Whether the background work checks in. It leaves that to a call that waits for a seat. */
+  boolean renews() {
+    return !setup.hasDeviceLicense() && waiters.get() == 0;
   }
 
   /** When to check in again, by the server's clock; 0 for now. Each device has another moment [GRANT-1]. */
   public long renewAt(Standing standing) {
     VerifiedGrant grant = standing.grant;
-    if (grant == null || standing.outdated || !standing.thisMachine || hasNews(standing)) {
+    if (grant != null && grant.deviceLicense) {
+      return grant.activeUntil * 1000;
+    } else if (grant == null || standing.outdated || !standing.thisMachine || hasNews(standing)) {
       return 0;
     }
     long life = (grant.activeUntil - grant.issued) * 1000;
     long room = Math.max(1, life / 2 - Math.min(EXCHANGE_MILLIS, life / 4));
-    return grant.issued * 1000 + life / 2 + (new Reader(Crypto.sha256(grant.signed)).u64() >>> 1) % room;
+    long moment = grant.issued * 1000 + life / 2 + (new Reader(Crypto.sha256(grant.signed)).u64() >>> 1) % room;
+    return grant.borrowed ? Math.max(moment, grant.activeUntil * 1000 - BORROW_RENEWAL_MILLIS) : moment;
   }
 
   /** Whether a check-in would tell the server something. Grants may last for months. */
   private boolean hasNews(Standing standing) {
     VerifiedGrant grant = standing.grant;
     long machine = withDevice(d -> Facts.toBind(d.machine));
-    return !setup.key.project.isEmpty() && !setup.key.project.equals(grant.project)
-        || !sender.machineSent && grant.machine != 0 && machine != 0 && grant.machine != machine
+    boolean details = !sender.machineSent && grant.machine != 0 && machine != 0 && grant.machine != machine
         || !sender.labelSent && sender.labelDue(standing.labelMark, standing.labelled);
+    return !setup.key.project.isEmpty() && !setup.key.project.equals(grant.project) || details && !grant.borrowed;
   }
 
   /** Asks for a grant. Refusals of earlier changes that it meets on the way go to the consumer. */
-  public void checkIn(Call call, Consumer<MusterException> problems) {
+  void checkIn(Call call, Consumer<MusterException> problems) {
+    checkIn(call, new Wish(), problems);
+  }
+
+  /** Under a device license, it only says whether the license holds. */
+  void checkIn(Call call, Wish wish, Consumer<MusterException> problems) {
+    if (!setup.hasDeviceLicense()) {
+      askForGrant(call, problems, () -> sender.checkIn(call, wish));
+      return;
+    }
+    MusterException reason = standing().reason();
+    if (reason != null) {
+      throw reason;
+    }
+  }
+
+  /** Asks for a grant that needs no server until a unix second. */
+  public void borrow(Call call, long until, Consumer<MusterException> problems) {
+    needServer("borrow");
+    askForGrant(call, problems, () -> sender.borrow(call, until));
+  }
+
+  /** Fails under a device license. The verb says what the application wants to do with its seat. */
+  public void needServer(String verb) {
+    if (setup.hasDeviceLicense()) {
+      throw Standalone.needsServer(verb);
+    }
+  }
+
+  void askPosition(Call call, Wish wish) {
+    talk(call, new ArrayList<>(), () -> sender.askPosition(call, wish));
+  }
+
+  /** Waits between two requests for a seat. An interrupt ends it too: during a start there is no client to close. */
+  void pause(long millis) {
+    try {
+      if (closing.await(millis, TimeUnit.MILLISECONDS)) {
+        throw Faults.of(Code.CLOSED, "the client was closed while it waited for a seat");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new MusterException(Code.CLOSED, "the wait for a seat was interrupted", "ask for a seat again", "");
+    }
+  }
+
+  private void askForGrant(Call call, Consumer<MusterException> problems, Runnable checkIn) {
     List<MusterException> refusals = new ArrayList<>();
     try {
       talk(call, refusals, () -> {
@@ -135,13 +205,13 @@ public final class Session {
           sendAll(call, refusals);
         }
         try {
-          sender.checkIn(call);
+          checkIn.run();
         } catch (MusterException e) {
           if (e.code() != Code.CLONE || setup.copied != Copied.IS_NEW || setup.uuid != null) {
             throw e;
           }
           startOver(call);
-          sender.checkIn(call);
+          checkIn.run();
         }
       });
     } finally {
@@ -173,6 +243,10 @@ public final class Session {
 
   /** Sends all usage. A refusal is thrown when all was sent that can be. */
   public void send(Call call) {
+    if (setup.hasDeviceLicense()) {
+      standing(); // fails if the client is closed
+      return;
+    }
     List<MusterException> refusals = new ArrayList<>();
     talk(call, refusals, () -> sendAll(call, refusals));
     if (!refusals.isEmpty()) {
@@ -243,7 +317,7 @@ public final class Session {
   /** Says what a server that is away means for the application. */
   private MusterException withStanding(MusterException away) {
     Standing standing = standing();
-    String text = standing.valid() || standing.grant == null ? "" : standing.reason().text() + ", and ";
+    String text = standing.valid() || !standing.knowsGrant() ? "" : standing.reason().text() + ", and ";
     String remedy = standing.valid() ? "; work goes on while the grant is valid" : "";
     MusterException told = new MusterException(away.code(), text + away.text(), away.remedy() + remedy, away.item());
     told.initCause(away.getCause());
@@ -253,6 +327,7 @@ public final class Session {
   /** Ends the calls that talk to the server, and gives the files back. */
   public void close() {
     closed = true;
+    closing.countDown();
     calls.forEach(Call::cancel);
     withDevice(d -> {
       d.keepTime();

@@ -1,15 +1,22 @@
 package muster.client.internal;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
 import muster.client.Code;
+import muster.client.MusterException;
 import muster.client.Options.Copied;
 import muster.client.Platform;
+import muster.client.internal.store.Directory;
 import muster.client.internal.store.Facts;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Crypto;
+import muster.client.internal.wire.DeviceLicense;
 import muster.client.internal.wire.LicenseKey;
 import muster.client.internal.wire.Malformed;
+import muster.client.internal.wire.Proof;
 import muster.client.internal.wire.Use;
 import muster.client.internal.wire.VendorKeys;
 
@@ -18,8 +25,12 @@ public final class Setup {
   private static final int TEXT_MAX = 255;
   private static final int MODULES_MAX = 64;
   private static final int LABEL_MAX = 100;
+  /** Stands for the project and the servers of device licenses. No project has this id. */
+  private static final String NO_PROJECT = "device license";
 
+  /** At most one of these two is not null. */
   final LicenseKey key;
+  final DeviceLicense deviceLicense;
   /** Null where none was given. */
   final VendorKeys vendor;
   final Use use;
@@ -31,13 +42,15 @@ public final class Setup {
   String label = "";
   Copied copied;
 
-  /** Reads what is needed to ask a server. Texts that are left out are empty. */
+  /** Reads what is needed to ask a server. Texts that are left out are empty. For a device code, the key is null. */
   public Setup(String licenseKey, String vendorKey, Use use, String clientUuid, Platform platform) {
-    if (licenseKey.isEmpty()) {
-      throw Faults.missing("license key");
+    if ("".equals(licenseKey)) {
+      throw new MusterException(Code.BAD_OPTION, "the license key or device license is missing",
+          "ask the operator of the license server for a license key, or the vendor for a device license", "");
     }
-    key = LicenseKey.parse(licenseKey);
-    if (key.addresses.stream().noneMatch(LicenseKey.Address::usable)) {
+    deviceLicense = licenseKey != null && DeviceLicense.is(licenseKey) ? DeviceLicense.parse(licenseKey) : null;
+    key = licenseKey == null || deviceLicense != null ? null : LicenseKey.parse(licenseKey);
+    if (key != null && key.addresses.stream().noneMatch(LicenseKey.Address::usable)) {
       throw Faults.of(Code.BAD_LICENSE_KEY, "the license key has no tcp, https or http address");
     }
     vendor = vendorKey.isEmpty() ? null : new VendorKeys(vendorKey);
@@ -49,16 +62,60 @@ public final class Setup {
 
   /** Adds what a client needs beyond that. A directory that is null is the default one. */
   public Setup forClient(Path path, String text, Copied choice) {
-    if (vendor == null || use.product.isEmpty()) {
-      throw Faults.missing(vendor == null ? "vendor key" : "product");
+    if (vendor == null) {
+      throw Faults.missing("vendor key");
     }
     if (!isLabel(text)) {
       throw Faults.of(Code.BAD_OPTION, "a label has at most " + LABEL_MAX + " bytes, on one line");
     }
-    directory = path == null ? defaultDirectory() : path;
     label = text;
+    return in(path, choice);
+  }
+
+  /** Adds the directory. One that is null is the default one. */
+  public Setup in(Path path, Copied choice) {
+    if (use.product.isEmpty()) {
+      throw Faults.missing("product");
+    }
+    directory = path == null ? defaultDirectory() : path;
     copied = choice;
     return this;
+  }
+
+  public boolean hasDeviceLicense() {
+    return deviceLicense != null;
+  }
+
+  /** Fills in what the use leaves out from the device license. False: there is no vendor key to read that with. */
+  public boolean completeUse() {
+    try {
+      if (vendor != null) {
+        new Proof(deviceLicense.proof, vendor).complete(use);
+      }
+      return vendor != null;
+    } catch (Malformed e) {
+      throw Standalone.notGenuine(e);
+    }
+  }
+
+  /** Opens the directory, and makes it if it is missing. */
+  Directory openDirectory() throws IOException {
+    List<String> servers = key == null ? Collections.singletonList(NO_PROJECT) : key.servers();
+    return new Directory(directory, servers, machine, uuid == null ? copied : null);
+  }
+
+  MusterException unusable(IOException cause) {
+    return Faults.of(Code.BAD_DIRECTORY, "the directory " + directory + " can't be used", cause);
+  }
+
+  /** The device code. It makes the directory and its client UUID if they are missing. */
+  public String deviceCode() {
+    try {
+      byte[] client = uuid == null ? openDirectory().uuid() : uuid;
+      return DeviceLicense.code(client, Facts.toBind(machine.mark(client)));
+    } catch (IOException e) {
+      throw unusable(e);
+    }
   }
 
   public static boolean isLabel(String text) {
@@ -94,7 +151,8 @@ public final class Setup {
    * passwords or vendor keys, so the device stays the same when they change.
    */
   private Path defaultDirectory() {
-    byte[] hash = Crypto.sha256(Bytes.utf8(use.product + "\0" + key.organization + "\0" + key.project));
+    String owner = key == null ? "\0" + NO_PROJECT : key.organization + "\0" + key.project;
+    byte[] hash = Crypto.sha256(Bytes.utf8(use.product + "\0" + owner));
     String name = use.product.replaceAll("[^A-Za-z0-9]+", "_");
     name = name.substring(0, Math.min(32, name.length())) + "-" + Bytes.hex(Arrays.copyOf(hash, 8));
     return platform.stateHome().resolve("muster").resolve(name);

@@ -6,6 +6,7 @@ import muster.client.Code;
 import muster.client.MusterException;
 import muster.client.internal.store.DeviceState;
 import muster.client.internal.store.DeviceState.License;
+import muster.client.internal.store.Facts;
 import muster.client.internal.wire.VerifiedGrant;
 
 /** A device's grant and credit at one moment, and what follows from them. */
@@ -18,6 +19,8 @@ public final class Standing {
   public final long now;
   /** Uses until the next contact; -1 where the license does not limit them. */
   public final long left;
+  /** Uses that are left of the quota or the device license; -1 where that is not known. */
+  public final long remaining;
   /** The time that is stored for the next run. */
   final long keptTime;
   final boolean thisMachine;
@@ -27,12 +30,19 @@ public final class Standing {
   final boolean outdated;
   final long labelMark;
   final boolean labelled;
+  private final String deviceCode;
+  /** Why there is no grant, where the device has one that it can't use; else null. */
+  private final MusterException fault;
 
-  Standing(VerifiedGrant grant, DeviceState state, License license, long now, boolean thisMachine) {
+  Standing(Device device, VerifiedGrant grant, MusterException fault, DeviceState state, long left) {
+    License license = state.license(device.use);
     this.grant = grant;
-    this.now = now;
-    this.thisMachine = thisMachine;
-    left = grant == null || grant.credit == 0 ? -1 : state.left(license);
+    this.fault = fault;
+    this.left = left;
+    now = device.clock.now();
+    deviceCode = device.code;
+    thisMachine = grant == null || Facts.sameMachine(grant.machine, device.machine);
+    remaining = grant == null ? -1 : grant.deviceLicense ? left : state.remaining(license);
     keptTime = state.times.seen;
     seatLost = grant == null && license.freed;
     outdated = state.outdated(license) || left == 0 && license.credit == 0;
@@ -46,11 +56,24 @@ public final class Standing {
 
   /** Whether less than half of the credit is left. A report brings more. */
   public boolean runsLow() {
-    return left >= 0 && left < (grant.credit + 1) / 2;
+    return left >= 0 && !grant.deviceLicense && left < (grant.credit + 1) / 2;
+  }
+
+  /** Whether a borrowed grant lasts. A server that is away is no problem then. */
+  public boolean borrows() {
+    return valid() && grant.borrowed;
+  }
+
+  /** Whether the device has a grant, or knows why its grant does not serve. */
+  boolean knowsGrant() {
+    return grant != null || fault != null;
   }
 
   /** Throws what counting would throw for a module. */
   public void checkModule(String module) {
+    if (grant == null && fault != null) {
+      throw reason();
+    }
     Device.ordinal(grant, module);
   }
 
@@ -73,10 +96,14 @@ public final class Standing {
     } else if (seatLost) {
       return new MusterException(Code.NO_GRANT, SEAT_LOST, "ask the operator for a seat, and check in again", "");
     } else if (grant == null) {
-      return noGrant();
+      return fault == null ? noGrant()
+          : new MusterException(fault.number(), fault.text(), fault.remedy(), fault.item());
     } else if (!thisMachine) {
       return new MusterException(Code.COPIED, "the grant was given to another machine",
           "check in: this machine needs a grant of its own", grant.itemName());
+    } else if (over() && grant.deviceLicense) {
+      return new MusterException(Code.GRANT_OVER, "the device license ended on " + lastDay(grant.activeUntil),
+          newLicense(deviceCode), grant.itemName());
     } else if (licenseOver()) {
       return new MusterException(Code.GRANT_OVER, "the license ended on " + lastDay(grant.proof.expiry),
           "have the operator import a renewed license file", grant.itemName());
@@ -84,7 +111,21 @@ public final class Standing {
       return Faults.about(grant.itemName(), Code.GRANT_OVER, "the grant ended at "
           + Instant.ofEpochSecond(grant.activeUntil));
     }
-    return creditUsed(grant, 0);
+    return usedUp();
+  }
+
+  /** The error for a device that has no uses left. */
+  MusterException usedUp() {
+    return grant.deviceLicense ? usesSpent(grant, 0, deviceCode) : creditUsed(grant, 0);
+  }
+
+  static MusterException usesSpent(VerifiedGrant license, long left, String deviceCode) {
+    String text = "the device license has " + (left == 0 ? "no" : "only " + left) + " uses left";
+    return new MusterException(Code.CREDIT_USED, text, newLicense(deviceCode), license.itemName());
+  }
+
+  private static String newLicense(String deviceCode) {
+    return "get a new device license for the code " + deviceCode;
   }
 
   public static MusterException noGrant() {

@@ -50,7 +50,10 @@ public final class Link {
     }
   }
 
-  /** Sends a request, perhaps several times, until a server decides it or the call has no time left. */
+  /**
+   * Sends a request, perhaps several times, until a server decides it or the call has no time left. Null: it is a
+   * question about the queue, and the server does not know those.
+   */
   public Answer exchange(Call call, Request request) {
     id = id + 1 & 0xffffffffL;
     for (long pause = 0; ; ) {
@@ -63,6 +66,9 @@ public final class Link {
         return answer;
       }
       call.checkCanceled();
+      if (request.type == Request.WAIT && setbacks.stream().anyMatch(Setback::unreadable)) {
+        return null;
+      }
       Setback worst = mostTelling(setbacks);
       boolean electing = worst.notServing() && addresses.size() > 1; // a cluster needs only a moment for that
       pause = Math.min(PAUSE_MAX_MILLIS, Math.max(2 * pause, electing ? 50 : 1000));

@@ -46,6 +46,8 @@ public final class DeviceState {
   List<Line> lines = new ArrayList<>();
   /** Names of the inbox's files whose usage is counted here already. */
   List<String> collected = new ArrayList<>();
+  /** Only the state of device licenses has any. */
+  public Spent spent = new Spent();
 
   /** The newest grant for one use. Applications that share a directory may need different things. */
   public static final class License {
@@ -58,6 +60,8 @@ public final class DeviceState {
     public long credit;
     /** The operator has freed the seat, and the device has not asked for another one yet. */
     public boolean freed;
+    /** Uses that are left of the quota, as of the server's newest answer; -1 if it does not tell. */
+    long remaining = -1;
 
     License(byte[] use, byte[] grant, byte[] proof, long item) {
       this.use = use;
@@ -115,6 +119,25 @@ public final class DeviceState {
         license.credit = uses;
       }
     }
+  }
+
+  /** Notes what the server says is left of an item's quota; -1 if it does not tell. */
+  public void keepRemaining(long item, long uses) {
+    for (License license : licenses) {
+      if (license.item == item) {
+        license.remaining = uses;
+      }
+    }
+  }
+
+  /** What is left of the quota once the server has all that was counted here; -1 if that is not known [VAL-1]. */
+  public long remaining(License license) {
+    return license.remaining < 0 ? -1 : Math.max(0, license.remaining - unsent(license.item));
+  }
+
+  /** Whether the server has told what is left of an item. */
+  public boolean knowsRemaining(long item) {
+    return licenses.stream().anyMatch(license -> license.item == item && license.remaining >= 0);
   }
 
   void loseSeat(long item) {
@@ -207,6 +230,10 @@ public final class DeviceState {
     state.labelled = in.flag();
     state.itemUnknown = in.flag();
     state.times = Times.read(in);
+    if (in.remaining() > 0) { // format 1 ends here
+      state.licenses.forEach(license -> license.remaining = in.u64());
+      state.spent = Spent.read(in);
+    }
     in.end();
     return state;
   }
@@ -234,6 +261,8 @@ public final class DeviceState {
       out.string8(server);
     }
     out.bytes16(uuid).u32(stream).u64(token).u32(taken).u64(deviceKey).bytes16(position);
-    return times.write(out.u32(labelMark).flag(labelled).flag(itemUnknown)).done();
+    times.write(out.u32(labelMark).flag(labelled).flag(itemUnknown));
+    licenses.forEach(license -> out.u64(license.remaining));
+    return spent.write(out).done();
   }
 }

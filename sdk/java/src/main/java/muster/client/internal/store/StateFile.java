@@ -34,7 +34,8 @@ final class StateFile implements Closeable {
   static final String FIRST = "copy-1";
   private static final String SECOND = "copy-2";
   private static final byte[] MAGIC = Bytes.utf8("muster java state\n");
-  private static final int FORMAT = 1;
+  /** The content of format 1 ends earlier, see {@link DeviceState#decode}. */
+  private static final int FORMAT = 2;
   private static final int CHECKED_FROM = MAGIC.length + 4;
   private static final int HEADER_BYTES = CHECKED_FROM + 1 + 8 + 4;
   private static final int BLOCK_BYTES = 4096;
@@ -155,7 +156,7 @@ final class StateFile implements Closeable {
       Malformed.unless(length <= in.remaining(), "it is cut short");
       int end = HEADER_BYTES + (int) length;
       Malformed.unless(checksum == Bytes.crc32(bytes, CHECKED_FROM, end), "its checksum is wrong");
-      if (format != FORMAT) {
+      if (format < 1 || format > FORMAT) {
         throw Faults.of(Code.NEWER_FILES, "the directory was written by a later version of this application");
       }
       return Arrays.copyOf(bytes, end);

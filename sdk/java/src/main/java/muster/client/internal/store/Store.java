@@ -100,7 +100,7 @@ public final class Store implements Closeable {
     try {
       state = file.load() ? null : state;
     } catch (Malformed e) {
-      file.setAside(folder.getParent().resolveSibling("damaged").resolve(folder.getFileName()));
+      file.setAside(damagedCopy());
       damage.accept(folder + ": " + e.getMessage() + "; usage that was not sent yet is not counted");
       file.load();
       state = null;
@@ -111,6 +111,15 @@ public final class Store implements Closeable {
     file.store(next.encode());
     state = next;
     return result;
+  }
+
+  private Path damagedCopy() {
+    return folder.getParent().resolveSibling("damaged").resolve(folder.getFileName());
+  }
+
+  /** Whether a damaged state was ever set aside for this one. */
+  public boolean wasDamaged() {
+    return Files.exists(damagedCopy());
   }
 
   private MusterException failed(IOException cause) {

@@ -142,6 +142,9 @@ public final class Stream {
     if (answer.type == Answer.ACCEPTED) {
       state.taken = Math.max(state.taken, answer.sequence);
       state.keepCredit(change.item, answer.credit);
+      if (change.type == Request.REPORT) {
+        state.keepRemaining(change.item, answer.remaining);
+      }
     } else if (answer.stream != 0) {
       takePlace(state, answer);
     } else if (state.stream == 0 && !KEEP_SEATS.contains(answer.code)) {

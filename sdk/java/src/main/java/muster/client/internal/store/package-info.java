@@ -5,7 +5,7 @@
  * device             the client UUID and digests of the machine's facts, shared with the native SDKs
  * 1/ … 28/           folders of the native SDKs, which earlier versions of this SDK used too
  * java/lock          held while the device file is written
- * java/0123abcd…/    the state for one client UUID and one license server
+ * java/0123abcd…/    the state for one client UUID and one license server, or for its device licenses
  *   copy-1, copy-2   the same bytes twice, see StateFile
  *   left-…           usage that a process counted while another one stood still with the lock
  * java/native-…/     a folder of a native SDK that was taken over to send its usage

@@ -10,6 +10,7 @@ public final class Answer {
   public static final int BUSY = 38;
   public static final int NO_STREAM = 39;
   public static final int VERDICT = 42;
+  public static final int WAITING = 43;
 
   public final int type;
   public final long id;
@@ -28,10 +29,17 @@ public final class Answer {
   public long labelMark;
   /** Uses that are set aside for the stream; -1 where the answer does not say. */
   public long credit = -1;
+  /** Uses that are left of the quota; -1 where the answer does not say. */
+  public long remaining = -1;
   public boolean quotaUsedUp;
   public long challenge;
   /** Milliseconds. */
   public long retryAfter;
+  /** In the queue for a seat, from 1; 0 says to check in now. */
+  public long queuePosition;
+  /** Milliseconds. */
+  public long askAgain;
+  public byte[] place = Bytes.NONE;
 
   Answer(Msgpack fields) {
     type = (int) fields.number(0);
@@ -45,8 +53,9 @@ public final class Answer {
         break;
       case ACCEPTED:
         sequence = fields.number(2);
-        credit = fields.has(3) ? fields.number(3) : -1;
+        credit = fields.optional(3);
         quotaUsedUp = fields.has(4) && (fields.number(4) & 1) != 0;
+        remaining = fields.optional(5);
         break;
       case OUT_OF_STEP:
         sequence = fields.number(2);
@@ -64,6 +73,9 @@ public final class Answer {
         code = (int) fields.number(2);
         itemName = Bytes.text(fields.bytes(3));
         proof = fields.bytes(4);
+        break;
+      case WAITING:
+        readQueue(fields, 2);
         break;
       default: // this SDK sends no request that has another answer
         break;
@@ -86,7 +98,8 @@ public final class Answer {
     position = fields.has(10) ? fields.bytes(10) : Bytes.NONE;
     Malformed.unless(position.length <= 255, "a ledger position is too long");
     labelMark = fields.has(11) ? fields.number(11) : 0;
-    credit = fields.has(12) ? fields.number(12) : -1;
+    credit = fields.optional(12);
+    remaining = fields.optional(13);
   }
 
   private void readRefused(Msgpack fields) {
@@ -95,5 +108,15 @@ public final class Answer {
     item = fields.number(6);
     itemName = Bytes.text(fields.bytes(7));
     labelMark = fields.has(8) ? fields.number(8) : 0;
+    if (fields.has(11)) {
+      readQueue(fields, 9);
+    }
+  }
+
+  private void readQueue(Msgpack fields, int first) {
+    queuePosition = fields.number(first);
+    askAgain = fields.number(first + 1);
+    place = fields.bytes(first + 2);
+    Malformed.unless(place.length <= 255, "a place in the queue is too long");
   }
 }

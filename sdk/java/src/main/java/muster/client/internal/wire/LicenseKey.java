@@ -1,6 +1,7 @@
 package muster.client.internal.wire;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import muster.client.Code;
@@ -66,25 +67,23 @@ public final class LicenseKey {
     List<byte[]> keys = in.blocks8(32);
     addresses.addAll(in.list8(r -> Address.read(r, keys)));
     addresses.sort((a, b) -> Boolean.compare(a.standby, b.standby));
-    in.u32();
     in.end();
   }
 
   public static LicenseKey parse(String text) {
     try {
       Malformed.unless(text.length() <= CHARACTERS_MAX, "it is too long");
-      byte[] bytes = decode(lettersAndDigits(text));
-      Malformed.unless(bytes.length > 4, "it is cut short");
-      Reader checksum = new Reader(bytes);
-      checksum.bytes(bytes.length - 4);
-      Malformed.unless(checksum.u32() == Bytes.crc32(bytes, 0, bytes.length - 4), "it is cut short or mistyped");
-      return new LicenseKey(new Reader(bytes));
+      String word = lettersAndDigits(text);
+      if (word.matches("muster[2-9].*")) {
+        throw newer();
+      }
+      return new LicenseKey(new Reader(checkedBytes(word, PREFIX)));
     } catch (Malformed e) {
       throw Faults.of(Code.BAD_LICENSE_KEY, "the license key can't be read: " + e.getMessage());
     }
   }
 
-  private static String lettersAndDigits(String text) {
+  static String lettersAndDigits(String text) {
     StringBuilder word = new StringBuilder();
     for (char c : text.toLowerCase(Locale.ROOT).toCharArray()) {
       if (Character.isLetterOrDigit(c)) {
@@ -94,14 +93,22 @@ public final class LicenseKey {
     return word.toString();
   }
 
-  private static byte[] decode(String word) {
-    if (!word.startsWith(PREFIX)) {
-      throw word.matches("muster[2-9].*") ? newer() : new Malformed("it does not begin with " + PREFIX);
-    }
+  /** Decodes the base32 behind a prefix, and returns the bytes before their checksum. */
+  static byte[] checkedBytes(String word, String prefix) {
+    Malformed.unless(word.startsWith(prefix), "it does not begin with " + prefix);
+    byte[] bytes = decode(word.substring(prefix.length()));
+    int size = bytes.length - 4;
+    Malformed.unless(size > 0, "it is cut short");
+    long checksum = new Reader(Arrays.copyOfRange(bytes, size, bytes.length)).u32();
+    Malformed.unless(checksum == Bytes.crc32(bytes, 0, size), "it is cut short or mistyped");
+    return Arrays.copyOf(bytes, size);
+  }
+
+  private static byte[] decode(String digits) {
     Writer bytes = new Writer();
     int pending = 0;
     int bits = 0;
-    for (char c : word.substring(PREFIX.length()).toCharArray()) {
+    for (char c : digits.toCharArray()) {
       Malformed.unless(BASE32.indexOf(c) >= 0, "it is mistyped");
       pending = pending << 5 | BASE32.indexOf(c);
       bits += 5;

@@ -28,6 +28,11 @@ final class Msgpack {
     return (Long) fields.get(index);
   }
 
+  /** A number that may be absent or nil, and is -1 then. */
+  long optional(int index) {
+    return !has(index) || fields.get(index) == Bytes.NONE ? -1 : number(index);
+  }
+
   byte[] bytes(int index) {
     Malformed.unless(has(index) && fields.get(index) instanceof byte[], "a text is missing");
     return (byte[]) fields.get(index);

@@ -4,22 +4,29 @@ import static muster.client.internal.wire.Malformed.unless;
 
 import java.util.Arrays;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /** The vendor's verified statement that a server may grant an item (docs/PROTOCOL.md, section 10, steps 1 to 3). */
 public final class Proof {
   private static final int IDENTITY_BYTES = 97;
+  /** Among the servers of a license, this says that its items have terms of version 2. */
+  private static final String LEAVES_V2 = Bytes.hex(Bytes.utf8("muster leaves v2"));
+  /** How often a quota starts again, by the number in the item's terms. */
+  private static final List<String> PERIODS = Arrays.asList("", "month", "year");
 
   final byte[] serverUuid;
   final byte[] signingKey;
 
   String licenseId;
   long revision;
+  private boolean hasVersion2;
 
   String itemId;
   String product;
   List<Integer> versions;
-  String edition;
+  public String edition;
   String deployment;
   List<String> modules;
   int chargeWay;
@@ -31,6 +38,14 @@ public final class Proof {
   /** In seconds. */
   public long grace;
   public long quota;
+  /** In unix seconds; 0 if all releases are covered. */
+  public long updatesUntil;
+  /** In seconds. */
+  public long borrow;
+  public String every = "";
+  public final Map<String, String> values = new LinkedHashMap<>();
+  /** The item's terms are those of version 1, although the license has more. */
+  boolean lacksTerms;
 
   /** Verifies a proof. It throws {@link Malformed}, or says that the vendor's key is another one. */
   public Proof(byte[] bytes, VendorKeys vendor) {
@@ -87,12 +102,15 @@ public final class Proof {
     in.string8(); // the organization
     List<String> servers = in.list8(r -> Bytes.hex(r.bytes(16)));
     unless(servers.contains(Bytes.hex(serverUuid)), "the license is for another server");
+    hasVersion2 = servers.contains(LEAVES_V2);
     unless(in.list8(Reader::u8).contains(mode), "the license does not allow how this server is bound");
     in.end();
   }
 
   private void readItem(Reader in) {
-    unless(in.u8() == 1, "the item's terms are of a later version");
+    int version = in.u8();
+    unless(version == 1 || version == 2, "the item's terms are of a later version");
+    lacksTerms = version == 1 && hasVersion2;
     itemId = in.string8();
     product = in.string8();
     versions = in.list8(Reader::u16);
@@ -106,8 +124,31 @@ public final class Proof {
     quota = in.u64();
     int flags = in.u8();
     revoked = flags == 1;
+    if (version == 2) {
+      readNewerTerms(in);
+    }
     in.end();
     boolean known = flags <= 1 && chargeWay >= 1 && chargeWay < Use.CHARGE_WAYS.size();
-    unless(known && (start | expiry | grace) >>> 61 == 0, "the item's terms are of a later version");
+    unless(known && (start | expiry | grace | updatesUntil | borrow) >>> 61 == 0,
+        "the item's terms are of a later version");
+  }
+
+  private void readNewerTerms(Reader in) {
+    updatesUntil = in.u64();
+    borrow = in.u64();
+    int period = in.u8();
+    unless(period < PERIODS.size(), "the item's terms are of a later version");
+    every = PERIODS.get(period);
+    for (int count = in.u8(); count > 0; count--) {
+      values.put(in.string8(), in.string8());
+    }
+  }
+
+  /** Fills in what a use leaves out, so that it fits the item there. */
+  public void complete(Use use) {
+    use.product = use.product.isEmpty() ? product : use.product;
+    use.version = use.version == 0 && !versions.isEmpty() ? versions.get(0) : use.version;
+    use.edition = use.edition.isEmpty() ? edition : use.edition;
+    use.deployment = use.deployment.isEmpty() ? deployment : use.deployment;
   }
 }

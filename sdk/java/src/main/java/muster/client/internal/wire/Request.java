@@ -12,6 +12,14 @@ public final class Request {
   public static final int RELEASE = 3;
   public static final int PING = 4;
   public static final int PROBE = 6;
+  public static final int WAIT = 7;
+
+  /** Bits of the terms: the application uses no more than its credit. */
+  public static final int TERM_CREDIT = 1;
+  /** It reads item terms of version 2. */
+  public static final int TERM_ITEM_V2 = 2;
+  /** It wants to know the remaining uses. */
+  public static final int TERM_REMAINING = 4;
 
   public final int type;
   public byte[] uuid;
@@ -30,32 +38,80 @@ public final class Request {
   public long deviceKey;
   /** Null leaves the server's label as it is. */
   public String label;
-  /** Bit 0: the application uses no more than its credit. */
   public long terms;
   public long machine;
+  /** In unix seconds. */
+  public long borrowUntil;
+  /** Seconds that the application will still wait for a seat. */
+  public long wait;
+  public byte[] place = Bytes.NONE;
 
   public Request(int type) {
     this.type = type;
   }
 
   public byte[] encode(long id) {
+    List<Object> fields = new ArrayList<>();
+    Collections.addAll(fields, type, id);
+    if (type <= RELEASE) {
+      Collections.addAll(fields, uuid, stream, token, sequence, tag);
+    }
     switch (type) {
       case CHECK_IN:
-        return Msgpack.pack(type, id, uuid, stream, token, sequence, tag, use.product, use.version, use.edition,
-            use.deployment, use.modules, use.chargeWay, use.validation, use.instances, bootClock, knownProof, challenge,
-            Bytes.NONE, deviceKey, position.length == 0 ? null : position, label, terms, machine);
+        addCheckIn(fields);
+        break;
       case REPORT:
-        return position.length == 0
-            ? Msgpack.pack(type, id, uuid, stream, token, sequence, tag, item, lineFields())
-            : Msgpack.pack(type, id, uuid, stream, token, sequence, tag, item, lineFields(), position);
+        addReport(fields);
+        break;
       case RELEASE:
-        return Msgpack.pack(type, id, uuid, stream, token, sequence, tag, item);
-      case PROBE: // partial: what the use leaves out fits any license
-        return Msgpack.pack(type, id, uuid, 1, use.product, use.version, use.edition, use.deployment, use.modules,
-            use.chargeWay, use.validation, use.instances);
-      default:
-        return Msgpack.pack(type, id);
+        fields.add(item);
+        break;
+      case PROBE:
+        addProbe(fields);
+        break;
+      case WAIT:
+        Collections.addAll(fields, uuid, place);
+        break;
+      default: // a ping has no further field
+        break;
     }
+    return Msgpack.pack(fields.toArray());
+  }
+
+  private void addUse(List<Object> fields) {
+    Collections.addAll(fields, use.product, use.version, use.edition, use.deployment, use.modules, use.chargeWay,
+        use.validation, use.instances);
+  }
+
+  private void addCheckIn(List<Object> fields) {
+    addUse(fields);
+    Collections.addAll(fields, bootClock, knownProof, challenge, Bytes.NONE, deviceKey, orNil(position), label, terms,
+        machine);
+    if ((use.released | borrowUntil | wait | place.length) != 0) {
+      Collections.addAll(fields, use.released, borrowUntil, wait, orNil(place));
+    }
+  }
+
+  private void addReport(List<Object> fields) {
+    Collections.addAll(fields, item, lineFields());
+    if (terms != 0) {
+      Collections.addAll(fields, orNil(position), terms);
+    } else if (position.length > 0) {
+      fields.add(position);
+    }
+  }
+
+  /** It is partial: what the use leaves out fits any license. */
+  private void addProbe(List<Object> fields) {
+    Collections.addAll(fields, uuid, 1);
+    addUse(fields);
+    if (use.released != 0) {
+      fields.add(use.released);
+    }
+  }
+
+  private static byte[] orNil(byte[] bytes) {
+    return bytes.length == 0 ? null : bytes;
   }
 
   private List<Object> lineFields() {

@@ -19,6 +19,8 @@ public final class Use {
   public int chargeWay;
   public String validation = "";
   public long instances;
+  /** The day of the release in days since 1970, or 0. It is not stored, so an update keeps its grant. */
+  public long released;
 
   /** Whether a charge way counts scans or pages, not seats. */
   public static boolean metered(int chargeWay) {

@@ -1,0 +1,119 @@
+package muster.client.internal;
+
+import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import muster.client.Code;
+import muster.client.MusterException;
+import muster.client.internal.net.Call;
+
+/**
+ * A check-in that waits for a seat: it takes a place in the server's queue, and asks until it is its turn [WAIT-1].
+ * Between two requests it holds no lock.
+ */
+public final class Waiter {
+  /** A place is lost after 15 seconds without a request, so neither a request nor a pause may take long. */
+  private static final long REQUEST_MILLIS = 5_000;
+  private static final long PAUSE_MIN = 50;
+  private static final long PAUSE_MAX = 10_000;
+  private static final long RETRY_MILLIS = 1_000;
+  /** What a check-in can say. */
+  private static final Duration LONGEST = Duration.ofSeconds(0xffffffffL);
+
+  private final Session session;
+  private final long millis;
+  private final IntConsumer onPosition;
+  private final Consumer<MusterException> problems;
+  private final Wish wish = new Wish();
+  private long began;
+  private long position;
+  private String item = "";
+
+  /** The callback may be null. A time of zero makes an ordinary check-in. */
+  public Waiter(Session session, Duration time, IntConsumer onPosition, Consumer<MusterException> problems) {
+    if (time.isNegative()) {
+      throw new MusterException(Code.BAD_TIMEOUT, "a time to wait of " + time, "give a time from 0 on", "");
+    }
+    this.session = session;
+    this.onPosition = onPosition;
+    this.problems = problems;
+    millis = (time.compareTo(LONGEST) > 0 ? LONGEST : time).toMillis();
+  }
+
+  /** The first check-in fails like any other. Only a client with a place waits for a server that is away. */
+  public void checkIn(Call first) {
+    began = System.nanoTime();
+    session.waiters.incrementAndGet();
+    try {
+      if (!granted(first)) {
+        waitInQueue();
+      }
+    } finally {
+      session.waiters.decrementAndGet();
+    }
+  }
+
+  private void waitInQueue() {
+    for (long pause = askAgain(); left() > 0; ) {
+      session.pause(Math.min(pause, left()));
+      try {
+        if (isTurn() && granted(new Call(REQUEST_MILLIS, 0))) {
+          return;
+        }
+        pause = askAgain();
+      } catch (MusterException e) {
+        if (!Faults.isAway(e)) {
+          throw e;
+        }
+        pause = RETRY_MILLIS + ThreadLocalRandom.current().nextLong(RETRY_MILLIS / 2);
+      }
+    }
+    String waited = String.valueOf(Math.round(millis / 100.0) / 10.0).replaceFirst("\\.0$", "");
+    throw new MusterException(Code.LIMIT_EXCEEDED, "no seat came free: waited " + waited + " s, at position "
+        + position + " of the queue", "wait longer, or get a larger quota from the vendor", item);
+  }
+
+  private long left() {
+    return Math.max(0, millis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
+  }
+
+  private long askAgain() {
+    return Math.min(PAUSE_MAX, Math.max(PAUSE_MIN, wish.askAgain));
+  }
+
+  private boolean isTurn() {
+    if (wish.position != 0) {
+      session.askPosition(new Call(REQUEST_MILLIS, 0), wish);
+      tellPosition();
+    }
+    return wish.position == 0;
+  }
+
+  /** False after a refusal with a place. */
+  private boolean granted(Call call) {
+    wish.wait = millis == 0 ? 0 : Math.max(1, (left() + 999) / 1000);
+    wish.queued = false;
+    try {
+      session.checkIn(call, wish, problems);
+      return true;
+    } catch (MusterException e) {
+      if (e.code() != Code.LIMIT_EXCEEDED || !wish.queued || millis == 0) {
+        throw e;
+      }
+      item = e.item();
+      tellPosition();
+      return false;
+    }
+  }
+
+  private void tellPosition() {
+    if (wish.position != 0 && wish.position != position) {
+      position = wish.position;
+      if (onPosition != null) {
+        onPosition.accept((int) position);
+      }
+    }
+  }
+}

@@ -1,0 +1,59 @@
+package muster.client.internal.wire;
+
+import java.math.BigInteger;
+import muster.client.Code;
+import muster.client.MusterException;
+
+/** The text that licenses one device without a server, and the code for which it is issued [ALONE-1]. */
+public final class DeviceLicense {
+  private static final String KIND = "musterdevice";
+  private static final String PREFIX = KIND + "1";
+  private static final int CHARACTERS_MAX = 16_384;
+  private static final String CROCKFORD = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+  private static final int CODE_DIGITS = 45;
+
+  public final byte[] proof;
+  /** As it was signed. */
+  public final byte[] grant;
+
+  private DeviceLicense(Reader in) {
+    proof = in.bytes16();
+    grant = in.bytes16();
+    in.end();
+  }
+
+  /** Whether a text is meant as a device license. It may be damaged, or of a later version. */
+  public static boolean is(String text) {
+    return LicenseKey.lettersAndDigits(text).startsWith(KIND);
+  }
+
+  /** Takes a device license apart, however it was copied. It verifies nothing but the checksum. */
+  public static DeviceLicense parse(String text) {
+    String word = LicenseKey.lettersAndDigits(text);
+    if (word.matches(KIND + "[2-9].*")) {
+      throw new MusterException(Code.NEWER_LICENSE_KEY, "the device license was made by a newer version of muster",
+          "update the application", "");
+    }
+    try {
+      Malformed.unless(word.length() <= CHARACTERS_MAX, "it is too long");
+      return new DeviceLicense(new Reader(LicenseKey.checkedBytes(word, PREFIX)));
+    } catch (Malformed e) {
+      throw new MusterException(Code.BAD_LICENSE_KEY, "the device license can't be read: " + e.getMessage(),
+          "copy the device license again as a whole", "");
+    }
+  }
+
+  /** The device code of a client UUID and a machine's mark: nine groups of five characters. */
+  public static String code(byte[] uuid, long mark) {
+    byte[] body = new Writer().bytes(uuid).u64(mark).done();
+    byte[] checked = Bytes.concat(Bytes.utf8("muster device code 1\0"), body);
+    byte[] all = new Writer().bytes(body).u32(Bytes.crc32(checked, 0, checked.length)).done();
+    BigInteger bits = new BigInteger(1, all).shiftLeft(1);
+    StringBuilder code = new StringBuilder();
+    for (int i = 0; i < CODE_DIGITS; i++) {
+      int digit = bits.shiftRight(5 * (CODE_DIGITS - 1 - i)).intValue() & 31;
+      code.append(i > 0 && i % 5 == 0 ? "-" : "").append(CROCKFORD.charAt(digit));
+    }
+    return code.toString();
+  }
+}
