@@ -6,10 +6,10 @@
  */
 
 import { sha256 } from "@noble/hashes/sha2.js";
-import { type Bytes, hex, random, utf8 } from "./bytes.js";
+import { type Bytes, equal, hex, random, utf8 } from "./bytes.js";
 import { type CheckOptions, checkBy, type Way } from "./check.js";
 import { Client, checkProduct, type Options as CommonOptions } from "./client.js";
-import { deviceCodeOf, isDeviceLicense } from "./devicelicense.js";
+import { deviceCodeOf, namedDevice } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { MusterError } from "./errors.js";
 import { parseLicenseKey } from "./licensekey.js";
@@ -57,9 +57,12 @@ const pageWay: Way = {
 
 /**
  * Tests each address of a license key step by step. It takes no seat and counts nothing. A failed step is no error.
+ * A device license is tested against this browser, or the `user`.
  */
-export const check = (licenseKey: string, options: CheckOptions = {}): Promise<Diagnosis> =>
-  checkBy(pageWay, licenseKey, options);
+export const check = (
+  licenseKey: string,
+  { user, ...options }: CheckOptions & Pick<Options, "user"> = {},
+): Promise<Diagnosis> => checkBy(pageWay, (common) => open({ ...common, user }), licenseKey, options);
 
 /** Stands for the servers in the state of device licenses. */
 const NO_SERVERS = ["device-license"];
@@ -67,9 +70,9 @@ const NO_SERVERS = ["device-license"];
 const serversOf = (licenseKey: string): string[] =>
   parseLicenseKey(licenseKey).addresses.map(({ handshakeKey }) => hex(handshakeKey).slice(0, 16));
 
-function storeOf(servers: string[], product: string, user: string | undefined): Promise<SharedStore> {
+function storeOf(servers: string[], product: string, user?: string, named?: Bytes): Promise<SharedStore> {
   const uuid = user ? (sha256(utf8(`muster user v1\0${user}`)).slice(0, 16) as Bytes) : random(16);
-  return openStore(servers, user ? `${product} ${hex(uuid)}` : product, uuid);
+  return openStore(servers, user ? `${product} ${hex(uuid)}` : product, uuid, named);
 }
 
 /**
@@ -87,13 +90,14 @@ export async function deviceCode(product: string, { user }: Pick<Options, "user"
 /** Opens the license state of this origin, or of a user. It does not wait for a server. */
 export async function open(options: Options): Promise<Client> {
   const { licenseKey, use, user } = options;
-  const servers = isDeviceLicense(licenseKey) ? NO_SERVERS : serversOf(licenseKey);
-  const store = await storeOf(servers, use.product, user);
+  const named = namedDevice(licenseKey);
+  const servers = named ? NO_SERVERS : serversOf(licenseKey);
+  const store = await storeOf(servers, use.product, user, user ? undefined : named);
   const client = await Client.start(options, platform(store)).catch(async (error) => {
     await store.close();
     throw error;
   });
-  if (servers !== NO_SERVERS) void sendOthers(options, servers, store.name).catch(() => undefined);
+  if (!named) void sendOthers(options, servers, store.name).catch(() => undefined); // their time comes again
   const others = store.keeps && globalThis.BroadcastChannel ? new BroadcastChannel(`muster ${store.name}`) : undefined;
   if (others) {
     others.onmessage = () => void client.refresh().catch(() => undefined);
@@ -185,15 +189,19 @@ function keepStorage(): void {
   if (!navigator.userAgent.includes("Firefox/")) void navigator.storage?.persist?.().catch(() => undefined);
 }
 
-async function openStore(servers: string[], owner: string, uuid: Bytes): Promise<SharedStore> {
+/** `named` is the client UUID of a device license: its code may have come from a page with a license key. */
+async function openStore(servers: string[], owner: string, uuid: Bytes, named?: Bytes): Promise<SharedStore> {
   try {
     keepStorage();
     const database = await openDatabase();
+    const all = named ? await statesOf(database) : [];
+    const found = all.find((kept) => kept.owner === owner && named && equal(kept.state.uuid, named));
+    if (found) return new PageStore(database, found.name, found.state.uuid);
     const store = new PageStore(database, await stateName(database, servers, owner), uuid);
     const { servers: known = [] } = await store.load();
     if (servers.some((server) => !known.includes(server))) {
-      const all = [...new Set([...servers, ...known])].slice(0, SERVERS_MAX);
-      await store.update((s) => void (s.servers = all), true).catch(() => undefined); // a full disk
+      const newest = [...new Set([...servers, ...known])].slice(0, SERVERS_MAX);
+      await store.update((s) => void (s.servers = newest), true).catch(() => undefined); // a full disk
     }
     return store;
   } catch {
@@ -211,11 +219,18 @@ async function stateName(database: IDBDatabase, servers: string[], owner: string
   return known?.name ?? `${servers[0]} ${owner}`;
 }
 
-async function statesOf(database: IDBDatabase, servers: string[]): Promise<{ name: string; owner: string; state: State }[]> {
+interface Kept {
+  name: string;
+  owner: string;
+  state: State;
+}
+
+/** The states of some servers, or all. */
+async function statesOf(database: IDBDatabase, servers?: string[]): Promise<Kept[]> {
   const states = database.transaction(STATES).objectStore(STATES);
   const [names, all] = await Promise.all([result(states.getAllKeys()), result(states.getAll() as IDBRequest<State[]>)]);
   return all.map((state, i) => ({ name: String(names[i]), owner: String(names[i]).replace(/^\S+ /, ""), state }))
-    .filter(({ state }) => state.servers?.some((server) => servers.includes(server)));
+    .filter(({ state }) => !servers || state.servers?.some((server) => servers.includes(server)));
 }
 
 const result = <T>(request: IDBRequest<T>): Promise<T> =>

@@ -2,6 +2,9 @@
 
 import { type CallOptions, throwIfAborted } from "./abort.js";
 import { random } from "./bytes.js";
+import { checkLicense, type Opener } from "./checklicense.js";
+import { releaseDay } from "./days.js";
+import { isDeviceLicense } from "./devicelicense.js";
 import type { AddressResult, Diagnosis, Fault, Step, StepName } from "./diagnosis.js";
 import { diagnose } from "./diagnosis.js";
 import { MusterError, refusal } from "./errors.js";
@@ -31,7 +34,9 @@ export interface Way {
 const [LIMIT_EXCEEDED, MORE_THAN_QUOTA] = [120, 130];
 
 /** Tests all addresses at once, so that a silent one takes no time from the others. */
-export async function checkBy(way: Way, licenseKey: string, options: CheckOptions): Promise<Diagnosis> {
+export async function checkBy(way: Way, open: Opener, licenseKey: string, options: CheckOptions): Promise<Diagnosis> {
+  if (isDeviceLicense(licenseKey)) return checkLicense(open, licenseKey, options);
+  releaseDay(options);
   const key = parseLicenseKey(licenseKey);
   const addresses = [...key.addresses.filter((a) => !a.standby), ...key.addresses.filter((a) => a.standby)];
   return diagnose(await Promise.all(addresses.map((address) => new AddressCheck(way, key, address, options).run())));

@@ -239,7 +239,8 @@ export class Device extends Holder {
     await this.settle(); // a check-in that waits may have been decided already
     for (let tries = 1; ; tries++) {
       const grant = await this.checkIn({ borrowUntil });
-      if (grant.borrowed) return grant;
+      const end = Math.min(borrowUntil * 1000, grant.expires?.getTime() ?? Infinity);
+      if (grant.borrowed && (grant.activeUntil.getTime() >= end || tries === BORROW_TRIES)) return grant;
       if (tries === BORROW_TRIES) throw refusal(BORROW_NOT_LICENSED, grant.item);
     }
   }

@@ -48,6 +48,10 @@ export function parseDeviceLicense(text: string): DeviceLicense {
   }
 }
 
+/** The client UUID that a device license names, unverified; undefined for a license key. */
+export const namedDevice = (key: string): Bytes | undefined =>
+  isDeviceLicense(key) ? parseDeviceLicense(key).grant.slice(3, 19) : undefined; // behind a length and a version
+
 /** The code of a client UUID and a machine's mark: nine groups of five characters. */
 export function encodeDeviceCode(uuid: Bytes, mark: bigint): string {
   const body = concat(uuid, number(mark, 8));

@@ -1,6 +1,7 @@
 /** The result of `check`. It has the fields of `muster check --json`, and a report. */
 
-export type StepName = "name" | "tcp" | "udp" | "certificate" | "http" | "handshake" | "project" | "quota";
+export type StepName = "name" | "tcp" | "udp" | "certificate" | "http" | "handshake" | "project" | "quota"
+  | "license"; // the only step of a device license
 
 export interface Step {
   name: StepName;
@@ -54,6 +55,14 @@ export function diagnose(addresses: AddressResult[]): Diagnosis {
   const summary = summaryOf(addresses, first);
   const report = `${addresses.map(lines).join("\n")}\n${summary}\n`;
   return { ok: first !== undefined && !failureOf(first), summary, addresses, report };
+}
+
+/** The result for a device license. */
+export function diagnoseLicense(step: Step): Diagnosis {
+  const ok = step.outcome === "passed";
+  const summary = ok ? "A device license needs no server." : `An application gets no license: ${step.what}.`;
+  const result = { address: "device license", standby: false, steps: [step] };
+  return { ok, summary, addresses: [result], report: `${lines(result)}\n${summary}\n` };
 }
 
 function summaryOf(addresses: AddressResult[], first?: AddressResult): string {

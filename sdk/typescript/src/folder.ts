@@ -20,6 +20,11 @@ export async function openFolder(dir: string): Promise<Store> {
   return store;
 }
 
+/** The client UUID in a folder; undefined if there is none to read. */
+export async function uuidIn(dir: string): Promise<Uint8Array | undefined> {
+  return readFile(join(dir, FILE)).then((bytes) => decodeState(bytes)?.uuid, () => undefined);
+}
+
 async function readBytes(path: string): Promise<Uint8Array | undefined> {
   return readFile(path).catch((error) => (error.code === "ENOENT" ? undefined : Promise.reject(error)));
 }

@@ -1,11 +1,30 @@
 /** The default folder of `start` in Node. It is named as the other SDKs name theirs, with "-node" at its end. */
 
 import { createHash } from "node:crypto";
-import { mkdir } from "node:fs/promises";
+import { mkdir, readdir } from "node:fs/promises";
 import { homedir } from "node:os";
-import { isAbsolute, join } from "node:path";
-import type { Owner } from "./devicelicense.js";
+import { basename, dirname, isAbsolute, join } from "node:path";
+import { equal } from "./bytes.js";
+import { namedDevice, type Owner, ownerOf } from "./devicelicense.js";
 import { MusterError } from "./errors.js";
+import { uuidIn } from "./folder.js";
+
+/**
+ * The default folder for a license key or a device license. The device code may have come from a client with a license
+ * key: then it is the product's folder with that client UUID.
+ */
+export async function defaultFolder(licenseKey: string, product: string): Promise<string> {
+  const uuid = namedDevice(licenseKey);
+  const usual = await makeDefaultFolder(ownerOf(licenseKey), product);
+  if (!uuid) return usual;
+  const prefix = basename(usual).replace(/[^-]+-node$/, "");
+  for (const name of await readdir(dirname(usual)).catch(() => [])) {
+    const dir = join(dirname(usual), name);
+    const found = name.startsWith(prefix) && (await uuidIn(dir));
+    if (found && equal(found, uuid)) return dir;
+  }
+  return usual;
+}
 
 /**
  * Makes the folder of a product and a project. Its name does not depend on addresses, passwords or vendor keys, so the

@@ -7,11 +7,11 @@
 import { hostname, uptime } from "node:os";
 import { type CheckOptions, checkBy } from "./check.js";
 import { Client, checkProduct, isLabel, type Options as CommonOptions } from "./client.js";
-import { deviceCodeOf, NO_PROJECT, ownerOf } from "./devicelicense.js";
+import { deviceCodeOf, NO_PROJECT } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { machineFacts } from "./facts.js";
 import { openFolder } from "./folder.js";
-import { makeDefaultFolder } from "./home.js";
+import { defaultFolder, makeDefaultFolder } from "./home.js";
 import { inTurn } from "./platform.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 import { nodeWay } from "./way.js";
@@ -41,6 +41,9 @@ export interface StartOptions extends CommonStartOptions {
   dir?: string;
 }
 
+const openIn = (dir: string | undefined) => async (options: CommonOptions): Promise<Client> =>
+  open({ ...options, dir: dir ?? (await defaultFolder(options.licenseKey, options.use.product)) });
+
 const exitWork = new Set<() => void>();
 
 function atExit(work: () => void): () => void {
@@ -66,9 +69,7 @@ export async function start(
   product: string,
   { dir, label = isLabel(hostname()) ? hostname() : "", ...options }: StartOptions = {},
 ): Promise<Client> {
-  const opener = async (common: CommonOptions) =>
-    open({ ...common, dir: dir ?? (await makeDefaultFolder(ownerOf(licenseKey), product)) });
-  const client = await startWith(opener, licenseKey, vendorKey, product, { label, ...options });
+  const client = await startWith(openIn(dir), licenseKey, vendorKey, product, { label, ...options });
   atExit(() => void client.close());
   return client;
 }
@@ -86,6 +87,9 @@ export async function deviceCode(product: string, { dir }: Pick<StartOptions, "d
 
 /**
  * Tests each address of a license key step by step. It takes no seat and counts nothing. A failed step is no error.
+ * A device license is tested against the device in `dir`.
  */
-export const check = (licenseKey: string, options: CheckOptions = {}): Promise<Diagnosis> =>
-  checkBy(nodeWay, licenseKey, options);
+export const check = (
+  licenseKey: string,
+  { dir, ...options }: CheckOptions & Pick<StartOptions, "dir"> = {},
+): Promise<Diagnosis> => checkBy(nodeWay, openIn(dir), licenseKey, options);

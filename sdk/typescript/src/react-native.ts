@@ -8,10 +8,10 @@ import { AppState } from "react-native";
 import { type Bytes, hex, utf8 } from "./bytes.js";
 import { type CheckOptions as CommonCheckOptions, checkBy, type Way } from "./check.js";
 import { Client, checkProduct, type Options as CommonOptions } from "./client.js";
-import { deviceCodeOf, NO_PROJECT, type Owner, ownerOf } from "./devicelicense.js";
+import { deviceCodeOf, namedDevice, NO_PROJECT, type Owner, ownerOf } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { checkGlobals } from "./mobile/globals.js";
-import { type KeyValueStorage, KeyValueStore } from "./mobile/storage.js";
+import { type KeyValueStorage, KeyValueStore, notePlace, placeOf } from "./mobile/storage.js";
 import { inTurn } from "./platform.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 
@@ -37,7 +37,7 @@ export interface AppOptions {
 
 export interface Options extends CommonOptions, AppOptions {}
 export interface StartOptions extends CommonStartOptions, AppOptions {}
-export interface CheckOptions extends CommonCheckOptions, Pick<AppOptions, "applicationId"> {}
+export interface CheckOptions extends CommonCheckOptions, Partial<AppOptions> {}
 
 /**
  * Licenses an app in one call. It checks in unless a stored grant is valid, renews and sends while the app runs, and
@@ -63,8 +63,7 @@ export async function open(options: Options): Promise<Client> {
     throw new TypeError(`bootClock returned ${booted}: it has to return a number of milliseconds, without a promise`);
   }
   const use = { validation: applicationId, ...options.use };
-  const store = storeOf(ownerOf(options.licenseKey), use.product, options);
-  const platform = { store, deployment: "mobile", bootClock, machine: [], turn: inTurn() };
+  const platform = { store: await findStore(options), deployment: "mobile", bootClock, machine: [], turn: inTurn() };
   const client = await Client.start({ ...options, use }, platform);
   const subscription = AppState.addEventListener("change", (state) => {
     // In the background, timers may stand still at once.
@@ -77,6 +76,16 @@ export async function open(options: Options): Promise<Client> {
     return close(wait);
   };
   return client;
+}
+
+/** With a `deviceId`, all states of a phone have the same client UUID. */
+async function findStore(options: Options): Promise<KeyValueStore> {
+  const usual = storeOf(ownerOf(options.licenseKey), options.use.product, options);
+  if (options.deviceId) return usual;
+  const named = namedDevice(options.licenseKey);
+  if (named) return placeOf(usual, named);
+  await notePlace(usual, (await usual.load()).uuid);
+  return usual;
 }
 
 /**
@@ -110,8 +119,12 @@ const appWay: Way = {
 
 /**
  * Tests each address of a license key step by step. It takes no seat and counts nothing. A failed step is no error.
+ * A device license is tested against the device in `storage`.
  */
-export async function check(licenseKey: string, { applicationId, ...options }: CheckOptions = {}): Promise<Diagnosis> {
+export async function check(licenseKey: string, options: CheckOptions = {}): Promise<Diagnosis> {
   checkGlobals();
-  return checkBy(appWay, licenseKey, { deployment: "mobile", validation: applicationId, ...options });
+  const { storage, applicationId, deviceId, bootClock, ...common } = options;
+  const opener = (opened: CommonOptions) =>
+    open({ ...opened, storage: storage as KeyValueStorage, deviceId, bootClock }); // it says if that is missing
+  return checkBy(appWay, opener, licenseKey, { deployment: "mobile", validation: applicationId, ...common });
 }

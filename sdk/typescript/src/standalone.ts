@@ -11,16 +11,19 @@ import type { Use } from "./messages.js";
 import type { State } from "./state.js";
 
 /** Verifies a device license for an application, on whichever device. It throws a MusterError. */
-export async function verifyDeviceLicense(license: DeviceLicense, vendorKeys: Bytes[], use: Use): Promise<Licensed> {
+async function verifyDeviceLicense(license: DeviceLicense, vendorKeys: Bytes[], use: Use): Promise<Licensed> {
   try {
     const licensed = await verifyForAnyDevice(license.grant, license.proof, vendorKeys, use);
     if (!licensed.grant.deviceLicense) throw new Error("it holds the grant of a license server");
     return licensed;
   } catch (cause) {
-    if (cause instanceof MusterError) throw cause;
-    const what = `the device license is not valid for this application: ${(cause as Error).message}`;
-    throw new MusterError("not-genuine", what, "ask the vendor for a device license for it", "", { cause });
+    throw cause instanceof MusterError ? cause : notGenuine(cause as Error);
   }
+}
+
+export function notGenuine(cause: Error): MusterError {
+  const what = `the device license is not valid for this application: ${cause.message}`;
+  return new MusterError("not-genuine", what, "ask the vendor for a device license for it", "", { cause });
 }
 
 export class Standalone extends Holder {

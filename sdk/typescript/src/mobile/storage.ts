@@ -49,8 +49,13 @@ export class KeyValueStore implements Store {
     return turn(async () => undefined);
   }
 
+  /** Reads any text of the storage. */
+  get(key: string): Promise<string | null | undefined> {
+    return this.#ask("read", () => this.storage.getItem(key));
+  }
+
   async #read(): Promise<State | undefined> {
-    const text = (await this.#ask("read", () => this.storage.getItem(this.key))) ?? this.#last;
+    const text = (await this.get(this.key)) ?? this.#last;
     if (text === undefined) return undefined;
     const state = parse(text);
     if (!state) {
@@ -69,6 +74,23 @@ export class KeyValueStore implements Store {
       throw new MusterError("not-kept", `the app could not ${verb} the license state`, remedy, "", { cause });
     }
   }
+}
+
+const pointerOf = (uuid: Bytes): string => `muster-device-${hex(uuid)}`;
+
+/** Notes under which key a device is kept: its code may get a device license, and a storage can't be searched. */
+export async function notePlace({ storage, key }: KeyValueStore, uuid: Bytes): Promise<void> {
+  try {
+    if (!(await storage.getItem(pointerOf(uuid)))) await storage.setItem(pointerOf(uuid), key);
+  } catch {
+    // A full storage is no reason to stop: the next start tries again.
+  }
+}
+
+/** The store of a device that `notePlace` has noted; otherwise the usual one. */
+export async function placeOf(usual: KeyValueStore, uuid: Bytes): Promise<KeyValueStore> {
+  const key = await usual.get(pointerOf(uuid));
+  return key ? new KeyValueStore(usual.storage, key) : usual;
 }
 
 function parse(text: string): State | undefined {

@@ -77,7 +77,7 @@ public final class Setup {
     if (use.product.isEmpty()) {
       throw Faults.missing("product");
     }
-    directory = path == null ? defaultDirectory() : path;
+    directory = path != null ? path : deviceLicense == null ? defaultDirectory() : namedDirectory();
     copied = choice;
     return this;
   }
@@ -144,6 +144,16 @@ public final class Setup {
     } catch (Malformed e) {
       throw Faults.of(Code.BAD_OPTION, '"' + text + "\" is neither a UUID nor \"hard-bound\"");
     }
+  }
+
+  /**
+   * The default directory of a device license. The code may have come from a client with a license key: then it is the
+   * product's directory with that client UUID.
+   */
+  private Path namedDirectory() {
+    Path usual = defaultDirectory();
+    String prefix = usual.getFileName().toString().replaceFirst("[^-]+$", "");
+    return Directory.withUuid(usual.getParent(), prefix, deviceLicense.namedDevice()).orElse(usual);
   }
 
   /**

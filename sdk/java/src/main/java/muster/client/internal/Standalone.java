@@ -26,7 +26,7 @@ final class Standalone extends Device {
       return;
     }
     clock.vouchFor(license.issued * 1000);
-    if (!store.read(state -> state.spent.begun())) {
+    if (!store.read(state -> state.spent.begun()) || !store.hasCounted()) {
       begin();
     }
   }
@@ -57,10 +57,14 @@ final class Standalone extends Device {
         "get a device license for this code", grant.itemName());
   }
 
-  /** Only a change notices that the state is damaged. */
+  /** The state is stored before the note of it: a kill in between must not look like lost counts. */
   private void begin() {
     try {
       update(Store.WAIT_MILLIS, this::spent);
+      update(Store.WAIT_MILLIS, state -> {
+        store.noteCounted();
+        return null;
+      });
     } catch (MusterException fullDisk) {
       // Counting tries again, and reports the disk.
     }
@@ -68,7 +72,7 @@ final class Standalone extends Device {
 
   private Spent spent(DeviceState state) {
     if (!state.spent.begun()) {
-      state.spent.begin(license, store.wasDamaged());
+      state.spent.begin(store.hasCounted() ? clock.now() / 1000 : 0);
     }
     return state.spent;
   }
@@ -76,7 +80,7 @@ final class Standalone extends Device {
   @Override
   Standing standingIn(DeviceState state) {
     boolean limited = license != null && license.credit > 0;
-    long left = !limited ? -1 : !state.spent.begun() && store.wasDamaged() ? 0 : state.spent.left(license);
+    long left = !limited ? -1 : !state.spent.begun() && store.hasCounted() ? 0 : state.spent.left(license);
     return new Standing(this, license, fault, state, left);
   }
 

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import muster.client.Code;
@@ -36,6 +37,11 @@ public final class Directory {
     home = choice == null ? path.toAbsolutePath() : Identity.home(path.toAbsolutePath(), machine, choice);
     states = home.resolve("java");
     Disk.makeFolder(states);
+  }
+
+  /** The directory with a client UUID, among those in a folder whose names begin with a prefix. */
+  public static Optional<Path> withUuid(Path parent, String prefix, byte[] uuid) {
+    return Disk.list(parent, prefix).stream().filter(home -> Identity.has(home, uuid)).findFirst();
   }
 
   /** Files that were found damaged, each on a line. */

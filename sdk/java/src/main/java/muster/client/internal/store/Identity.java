@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import muster.client.Code;
+import muster.client.MusterException;
 import muster.client.Options.Copied;
 import muster.client.internal.Faults;
 import muster.client.internal.wire.Bytes;
@@ -35,6 +36,15 @@ final class Identity {
       }
     } catch (Malformed e) {
       damage.accept(path + ": " + e.getMessage());
+    }
+  }
+
+  /** Whether a directory has this client UUID. */
+  static boolean has(Path directory, byte[] uuid) {
+    try {
+      return Arrays.equals(new Identity(directory, damage -> { }).uuid, uuid);
+    } catch (IOException | MusterException unreadable) {
+      return false;
     }
   }
 

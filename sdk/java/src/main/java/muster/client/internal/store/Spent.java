@@ -13,7 +13,7 @@ public final class Spent {
   private List<Count> counts = new ArrayList<>();
   /** A device license has used this state. */
   private boolean begun;
-  /** The counts of licenses that were issued up to this unix second were lost with a damaged state. */
+  /** The counts of licenses that were issued up to this unix second were lost with a damaged or deleted state. */
   private long lostUntil;
 
   private static final class Count {
@@ -33,10 +33,10 @@ public final class Spent {
     return begun;
   }
 
-  /** Begins to count. If an earlier state was damaged, this license and all older ones have no uses left. */
-  public void begin(VerifiedGrant license, boolean afterDamage) {
+  /** Begins to count. Licenses that were issued up to a unix second have no uses left; 0 for none. */
+  public void begin(long countsLostUntil) {
     begun = true;
-    lostUntil = afterDamage ? license.issued : 0;
+    lostUntil = countsLostUntil;
   }
 
   public long left(VerifiedGrant license) {

@@ -100,7 +100,7 @@ public final class Store implements Closeable {
     try {
       state = file.load() ? null : state;
     } catch (Malformed e) {
-      file.setAside(damagedCopy());
+      file.setAside(folder.getParent().resolveSibling("damaged").resolve(folder.getFileName()));
       damage.accept(folder + ": " + e.getMessage() + "; usage that was not sent yet is not counted");
       file.load();
       state = null;
@@ -113,13 +113,23 @@ public final class Store implements Closeable {
     return result;
   }
 
-  private Path damagedCopy() {
-    return folder.getParent().resolveSibling("damaged").resolve(folder.getFileName());
+  /** It lies beside the device file, so it outlasts the folder of the state. */
+  private Path witness() {
+    return folder.getParent().resolveSibling("counted-" + folder.getFileName());
   }
 
-  /** Whether a damaged state was ever set aside for this one. */
-  public boolean wasDamaged() {
-    return Files.exists(damagedCopy());
+  /** Whether this state has ever held the counts of a device license. */
+  public boolean hasCounted() {
+    return Files.exists(witness());
+  }
+
+  /** Notes that it does. Call it within a change of a state that holds them already. */
+  public void noteCounted() {
+    try {
+      Disk.replace(witness(), Bytes.NONE);
+    } catch (IOException e) {
+      throw failed(e);
+    }
   }
 
   private MusterException failed(IOException cause) {

@@ -9,6 +9,7 @@
  *   copy-1, copy-2   the same bytes twice, see StateFile
  *   left-…           usage that a process counted while another one stood still with the lock
  * java/native-…/     a folder of a native SDK that was taken over to send its usage
+ * counted-0123abcd…  an empty file: if the state of this name is blank, its counts of device licenses were lost
  * machine-1/ …       the same for other machines, to which the directory was copied
  * </pre>
  *

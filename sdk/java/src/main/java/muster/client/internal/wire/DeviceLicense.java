@@ -1,6 +1,7 @@
 package muster.client.internal.wire;
 
 import java.math.BigInteger;
+import java.util.Arrays;
 import muster.client.Code;
 import muster.client.MusterException;
 
@@ -41,6 +42,11 @@ public final class DeviceLicense {
       throw new MusterException(Code.BAD_LICENSE_KEY, "the device license can't be read: " + e.getMessage(),
           "copy the device license again as a whole", "");
     }
+  }
+
+  /** The client UUID in the grant, behind a length and a version. It is not verified. */
+  public byte[] namedDevice() {
+    return Arrays.copyOfRange(Arrays.copyOf(grant, 19), 3, 19);
   }
 
   /** The device code of a client UUID and a machine's mark: nine groups of five characters. */
