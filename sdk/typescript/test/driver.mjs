@@ -5,7 +5,8 @@ import { answerer, microseconds } from "./operations.mjs";
 
 const sdk = () => import("../dist/node.js");
 const answer = answerer(async (dir, options) => (await sdk()).open({ dir, ...options }), {
-  sdk: () => ({ name: "TypeScript", processes: 0, version: 2 }),
+  sdk: () => ({ name: "TypeScript", processes: 0, version: 3 }),
+  deviceCode: async ({ directory, product }) => ({ code: await (await sdk()).deviceCode(product, { dir: directory }) }),
   load: async () => ({ microseconds: await microseconds(sdk) }),
 });
 

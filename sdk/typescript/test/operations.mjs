@@ -15,6 +15,7 @@ const NAMES = {
   credit: "CREDIT_USED",
   "grant-over": "GRANT_OVER",
   copied: "COPIED",
+  "device-license": "BAD_OPTION",
 };
 
 export async function microseconds(work) {
@@ -25,6 +26,9 @@ export async function microseconds(work) {
 
 let client;
 const events = [];
+let waiting;
+
+const seconds = (date) => (date?.getTime() ?? 0) / 1000;
 
 /** Returns a function that answers a line. `open` opens a client in a directory; `more` are further operations. */
 export function answerer(open, more) {
@@ -58,7 +62,7 @@ const operations = {
   checkIn: async () => void (await client.checkIn()),
   valid() {
     const { reason } = client;
-    return reason ? { valid: 0, reason: NAMES[reason.code] } : { valid: 1 };
+    return reason ? { valid: 0, reason: codeOf(reason) } : { valid: 1 };
   },
   start() { // the background work runs by itself once there was a check-in
     for (const kind of ["renewed", "in-grace", "ended", "used-up"]) client.on(kind, () => events.push(kind));
@@ -78,4 +82,26 @@ const operations = {
   send: () => client.send(),
   release: () => client.release(),
   close: () => client.close(),
+  grant() {
+    const { grant } = client;
+    if (!grant) throw Object.assign(new Error("there is no grant"), { code: "no-license" });
+    const values = Object.keys(grant.values).sort().map((name) => `${name}=${grant.values[name]}`).join(",");
+    return {
+      item: grant.item, edition: grant.edition, values, activeUntil: seconds(grant.activeUntil),
+      updatesUntil: seconds(grant.updatesUntil), borrowFor: grant.borrowFor / 1000, every: grant.every ?? "",
+      borrowed: Number(grant.borrowed), deviceLicense: Number(grant.deviceLicense),
+    };
+  },
+  remaining: () => ({ remaining: client.remaining ?? -1, left: client.left === Infinity ? -1 : client.left }),
+  borrow: async ({ until }) => void (await client.borrow(new Date(until * 1000))),
+  wait(question) {
+    const mine = (waiting = { positions: [], granted: 0 });
+    client.checkIn({ waitForSeat: question.seconds * 1000, onPosition: (position) => mine.positions.push(position) })
+      .then(() => (mine.granted = 1), (error) => (mine.error = error));
+  },
+  waiting() {
+    if (waiting.error) throw waiting.error;
+    return { positions: waiting.positions.join(","), granted: waiting.granted };
+  },
+  ownCode: () => ({ code: client.deviceCode }),
 };

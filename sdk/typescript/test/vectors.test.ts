@@ -5,9 +5,10 @@ import { gcm } from "@noble/ciphers/aes.js";
 import { describe, expect, test } from "vitest";
 import { type Bytes, hex } from "../src/bytes.js";
 import { agreeWith } from "../src/curve.js";
-import { verifyGrant } from "../src/grant.js";
+import { encodeDeviceCode, isDeviceLicense, parseDeviceLicense } from "../src/devicelicense.js";
+import { verifyForAnyDevice, verifyGrant } from "../src/grant.js";
 import { parseLicenseKey } from "../src/licensekey.js";
-import { type Body, CHARGE_WAYS, decodeAnswers, encodeChange } from "../src/messages.js";
+import { type Body, CHARGE_WAYS, decodeAnswers, encodeChange, encodeProbe, encodeWait } from "../src/messages.js";
 import { pack } from "../src/msgpack.js";
 import * as records from "../src/records.js";
 
@@ -48,19 +49,28 @@ test("records", () => {
 });
 
 describe("requests", () => {
-  for (const { name, fields: f, message } of vector("requests")) {
+  for (const { name, fields: f, message } of [...vector("requests"), ...vector("terms").requests]) {
     test(name, () => {
       if (f.type === 4) return expect(hex(pack([4, f.request_id]))).toBe(message);
+      if (f.type === 7) {
+        return expect(hex(encodeWait(f.request_id, bytes(f.client_uuid), bytes(f.place)))).toBe(message);
+      }
+      const released = f.released && new Date(f.released * 86_400_000).toISOString().slice(0, 10);
+      if (f.type === 6) { // this SDK's probes are partial
+        const probe = hex(encodeProbe(f.request_id, bytes(f.client_uuid), { product: "", released }));
+        return expect(probe).toBe(message.replace(`${f.client_uuid}00`, `${f.client_uuid}01`));
+      }
       const place = { uuid: bytes(f.client_uuid), stream: f.stream, token: big(f.token), sequence: f.sequence, tag: f.tag };
       const bodies: Record<number, () => Body> = {
         1: () => ({
           kind: "check-in", bootClock: f.boot_clock, knownProof: big(f.known_proof), deviceKey: big(f.device_key), position: bytes(f.position), label: f.label, terms: f.terms, machine: big(f.machine),
+          borrowUntil: f.borrow_until, wait: f.wait, place: bytes(f.place ?? ""),
           use: {
             product: f.product, version: f.version, edition: f.edition, deployment: f.deployment, modules: f.modules,
-            chargeWay: CHARGE_WAYS[f.charge_way - 1], validation: f.validation_value, instances: f.instances,
+            chargeWay: CHARGE_WAYS[f.charge_way - 1], validation: f.validation_value, instances: f.instances, released,
           },
         }),
-        2: () => ({ kind: "report", item: f.item, lines: f.lines }),
+        2: () => ({ kind: "report", item: f.item, lines: f.lines, terms: f.terms }),
         3: () => ({ kind: "release", item: f.item }),
       };
       const body = bodies[f.type]?.() as Body;
@@ -71,10 +81,13 @@ describe("requests", () => {
 
 describe("answers", () => {
   const flagged = vector("flags").filter(({ fields }: any) => fields.type === 34); // this SDK asks for no receipts
-  for (const { name, fields, message } of [...vector("answers"), ...flagged]) {
+  const newer = vector("terms").answers.filter(({ fields }: any) => fields.type !== 41);
+  for (const { name, fields, message } of [...vector("answers"), ...flagged, ...newer]) {
     test(name, () => {
-      const [answer] = decodeAnswers(bytes(message));
-      const read = Object.fromEntries(Object.entries(answer ?? {}).map(([k, v]) => [
+      const { spot, ...answer }: any = decodeAnswers(bytes(message))[0];
+      Object.assign(answer, spot && { queue_position: spot.position, ask_again: spot.askAgain, place: spot.place });
+      if (answer.flags === 0) delete answer.flags;
+      const read = Object.fromEntries(Object.entries(answer).map(([k, v]) => [
         { id: "request_id", deviceKey: "device_key", labelMark: "label_mark", itemName: "item_name", milliseconds: "retry_after" }[k] ?? k,
         typeof v === "bigint" ? v.toString(16).padStart(16, "0") : v instanceof Uint8Array ? hex(v) : v,
       ]));
@@ -105,5 +118,37 @@ describe("a grant", () => {
     await expect(verifyGrant(signed, proof, [vendor], new Uint8Array(16), use)).rejects.toThrow("another device");
     await expect(verifyGrant(signed, proof, [vendor], uuid, { ...use, product: "cheaper" })).rejects.toThrow("another product");
     await expect(verifyGrant(signed, proof, [signed.subarray(0, 32)], uuid, use)).rejects.toThrow("another vendor");
+  });
+});
+
+describe("a device license", () => {
+  const v = vector("terms_license");
+  const use = { product: "barcode-reader", version: 10, edition: "mobile", deployment: "mobile" };
+  const [signed, proof, vendor] = [bytes(v.signed), bytes(v.proof), [bytes(v.vendor.public_key)]];
+
+  test("and its device code are read and written", () => {
+    expect(encodeDeviceCode(bytes(v.client_uuid), big(v.machine))).toBe(v.device_code);
+    const copied = ` "${v.device_license.toUpperCase().replace(/.{60}/g, "$&\r\n")}"`;
+    expect([isDeviceLicense(copied), isDeviceLicense(vector("license_key").string)]).toEqual([true, false]);
+    expect(parseDeviceLicense(copied)).toEqual({ proof, grant: signed });
+    for (const bad of [v.device_license.slice(0, -9), `${v.device_license}aa`, "musterdevice1", "musterdevice"]) {
+      expect(() => parseDeviceLicense(bad)).toThrow("damaged");
+    }
+    expect(() => parseDeviceLicense("musterdevice2abc")).toThrow("later version");
+  });
+
+  test("has terms of version 2", async () => {
+    expect((await verifyForAnyDevice(signed, proof, vendor, use)).grant).toMatchObject({
+      deviceLicense: true, borrowed: false, credit: v.credit, machine: big(v.machine), every: "month", borrowFor: 0,
+      values: v.terms.values, updatesUntil: new Date(v.terms.updates_until * 1000), edition: "mobile",
+    });
+  });
+
+  test("is refused without those terms, for a later release, and as the grant of a check-in", async () => {
+    await expect(verifyForAnyDevice(signed, bytes(v.proof_of_version_1), vendor, use)).rejects.toThrow("leaves out");
+    await verifyForAnyDevice(signed, proof, vendor, { ...use, released: "2027-12-31" });
+    await expect(verifyForAnyDevice(signed, proof, vendor, { ...use, released: "2028-01-01" }))
+      .rejects.toMatchObject({ code: 125, what: expect.stringContaining("until 2027-12-31") });
+    await expect(verifyGrant(signed, proof, vendor, bytes(v.client_uuid), use)).rejects.toThrow("device license");
   });
 });

@@ -11,13 +11,18 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.file.Paths;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -31,7 +36,9 @@ public final class Driver {
   private final String name;
   private final UnaryOperator<Options> defaults;
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
+  private final List<String> positions = new CopyOnWriteArrayList<>();
   private Client client;
+  private CompletableFuture<Grant> waiting;
 
   /** The operator sets the defaults of a platform. */
   public Driver(String name, UnaryOperator<Options> defaults) {
@@ -61,7 +68,7 @@ public final class Driver {
   private String answer(Map<String, String> q) {
     switch (q.get("op")) {
       case "sdk":
-        return object("name", name, "processes", 0, "version", 2);
+        return object("name", name, "processes", 0, "version", 3);
       case "valid":
         return client.isValid()
             ? object("valid", 1) : object("valid", 0, "reason", client.reason().get().code().name());
@@ -78,8 +85,61 @@ public final class Driver {
       case "time":
         return object("nanoseconds", medianAdd(q.get("module"), number(q, "count")));
       default:
+        return answerOfTerms(q);
+    }
+  }
+
+  private String answerOfTerms(Map<String, String> q) {
+    switch (q.get("op")) {
+      case "grant":
+        return describe(client.grant());
+      case "remaining":
+        return object("remaining", client.remaining().orElse(-1), "left", client.left().orElse(-1));
+      case "borrow":
+        client.borrow(Instant.ofEpochSecond(Long.parseLong(q.get("until"))));
+        return object();
+      case "wait":
+        beginToWait(client, Duration.ofSeconds(number(q, "seconds")));
+        return object();
+      case "waiting":
+        int granted = isGranted() ? 1 : 0;
+        return object("positions", String.join(",", positions), "granted", granted);
+      case "deviceCode":
+        Options options = defaults.apply(new Options()).directory(Paths.get(q.get("directory")));
+        return object("code", Client.deviceCode(q.get("product"), options).text);
+      case "ownCode":
+        return object("code", client.deviceCode().text);
+      default:
         act(q);
         return object();
+    }
+  }
+
+  private static String describe(Grant grant) {
+    List<String> values = new ArrayList<>();
+    new TreeMap<>(grant.values).forEach((key, value) -> values.add(key + "=" + value));
+    return object("item", grant.licenseId + "/" + grant.itemId, "edition", grant.edition,
+        "values", String.join(",", values), "activeUntil", grant.activeUntil.getEpochSecond(),
+        "updatesUntil", grant.updatesUntil == null ? 0 : grant.updatesUntil.getEpochSecond(),
+        "borrowFor", grant.borrowFor.getSeconds(), "every", grant.every, "borrowed", grant.borrowed ? 1 : 0,
+        "deviceLicense", grant.deviceLicense ? 1 : 0);
+  }
+
+  private void beginToWait(Client waiter, Duration longest) {
+    positions.clear();
+    waiting = CompletableFuture.supplyAsync(
+        () -> waiter.checkIn(Duration.ZERO, longest, position -> positions.add(String.valueOf(position))), work -> {
+          Thread thread = new Thread(work);
+          thread.setDaemon(true);
+          thread.start();
+        });
+  }
+
+  private boolean isGranted() {
+    try {
+      return waiting.getNow(null) != null;
+    } catch (CompletionException e) {
+      throw (RuntimeException) e.getCause();
     }
   }
 
@@ -123,7 +183,7 @@ public final class Driver {
     Options options = defaults.apply(new Options()).directory(Paths.get(q.get("directory")))
         .licenseKey(q.get("licenseKey")).vendorKey(q.get("vendorKey")).product(q.get("product"))
         .version(number(q, "version")).modules(q.get("modules")).chargeWay(q.get("chargeWay")).edition(q.get("edition"))
-        .instances(number(q, "instances")).label(q.get("label"));
+        .instances(number(q, "instances")).label(q.get("label")).released(q.get("released"));
     if (q.containsKey("deployment")) {
       options.deployment(q.get("deployment"));
     }

@@ -52,6 +52,29 @@ class JarIT {
     }
   }
 
+  /** With the default directories, in which a device license finds the client UUID that it names. */
+  @Test
+  void theWorkstationTakesBothKindsOfKeys(@TempDir Path home) throws Exception {
+    try (Server server = new Server()) {
+      String key = server.ask("item cad Cad concurrent-device 1; Borrow: 14d; Values: MaxCores=16");
+      String shown = workstation(home, "", server);
+      assertTrue(shown.lines().count() > 20, shown);
+      assertEquals("cores: 16\n", workstation(home, server.ask("device cad " + shown.split("\\s")[5]), server));
+
+      Path other = home.resolve("other");
+      assertEquals("cores: 16\n", workstation(other, key, server));
+      Options options = new Options().directory(other.resolve("muster").toFile().listFiles()[0].toPath());
+      String license = server.ask("device cad " + Client.deviceCode("Cad", options));
+      assertEquals("cores: 16\n", workstation(other, license, server));
+    }
+  }
+
+  private static String workstation(Path home, String key, Server server) throws Exception {
+    ProcessBuilder program = new ProcessBuilder(JAVA, "-cp", CLASSES, "example.Workstation", key, server.vendorKey);
+    program.redirectErrorStream(true).environment().put("XDG_STATE_HOME", home.toString());
+    return new String(program.start().getInputStream().readAllBytes(), UTF_8);
+  }
+
   @Test
   void hasSmallClassesOfJava8AndNothingElse() throws Exception {
     long own = new File(JAR).length();

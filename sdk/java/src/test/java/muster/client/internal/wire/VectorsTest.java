@@ -114,6 +114,7 @@ class VectorsTest {
   void requests() throws Exception {
     List<JsonElement> all = new ArrayList<>(vectors("requests").getAsJsonArray().asList());
     all.addAll(vectors("probe").getAsJsonObject().getAsJsonArray("requests").asList());
+    all.addAll(vectors("terms").getAsJsonObject().getAsJsonArray("requests").asList());
     for (JsonElement v : all) {
       JsonObject fields = v.getAsJsonObject().getAsJsonObject("fields");
       Request request = new Request(fields.remove("type").getAsInt());
@@ -139,6 +140,7 @@ class VectorsTest {
     List<JsonElement> all = new ArrayList<>(vectors("answers").getAsJsonArray().asList());
     all.addAll(vectors("flags").getAsJsonArray().asList());
     all.addAll(vectors("probe").getAsJsonObject().getAsJsonArray("answers").asList());
+    all.addAll(vectors("terms").getAsJsonObject().getAsJsonArray("answers").asList());
     all.removeIf(v -> text(v, "fields.type").equals("41"));
     for (JsonElement v : all) {
       Answer answer = new Answer(new Msgpack(new Reader(bytes(v, "message"))));
@@ -173,6 +175,38 @@ class VectorsTest {
     }
     assertThrows(Malformed.class, () -> new Msgpack(new Reader(Bytes.fromHex("91".repeat(60_000)))));
     assertThrows(Malformed.class, () -> new Msgpack(new Reader(Bytes.fromHex("ddffffffff00"))));
+  }
+
+  @Test
+  void deviceLicense() throws Exception {
+    JsonElement v = vectors("terms_license");
+    byte[] uuid = bytes(v, "client_uuid");
+    assertEquals(text(v, "device_code"), DeviceLicense.code(uuid, Long.parseUnsignedLong(text(v, "machine"), 16)));
+    String word = text(v, "device_license");
+    DeviceLicense license = DeviceLicense.parse(" '" + word.toUpperCase().replaceAll(".{60}", "$0\r\n") + "'");
+    assertArrayEquals(bytes(v, "signed"), license.grant);
+    assertArrayEquals(uuid, license.namedDevice());
+    for (String bad : List.of(word.substring(0, 99), word + "aa", "musterdevice1", "musterdevice")) {
+      assertEquals(Code.BAD_LICENSE_KEY, codeOf(() -> DeviceLicense.parse(bad)));
+    }
+    assertEquals(Code.NEWER_LICENSE_KEY, codeOf(() -> DeviceLicense.parse("musterdevice2abc")));
+
+    VendorKeys vendor = new VendorKeys(Base64.getEncoder().encodeToString(bytes(v, "vendor.public_key")));
+    Proof proof = new Proof(license.proof, vendor);
+    Use use = new Use();
+    proof.complete(use);
+    use.released = proof.updatesUntil / 86_400 - 1;
+    VerifiedGrant grant = new VerifiedGrant(license.grant, proof, uuid, use);
+    assertEquals(List.of(true, 500L, "month", text(v, "terms.updates_until"), text(v, "terms.values.Region")), List.of(
+        grant.deviceLicense, grant.credit, proof.every, "" + proof.updatesUntil, proof.values.get("Region")));
+    Proof older = new Proof(bytes(v, "proof_of_version_1"), vendor);
+    assertEquals(Code.NOT_GENUINE, codeOf(() -> new VerifiedGrant(license.grant, older, uuid, use)));
+    use.released++;
+    assertEquals(Code.UPDATES_ENDED, codeOf(() -> new VerifiedGrant(license.grant, proof, uuid, use)));
+  }
+
+  private static Code codeOf(Runnable failing) {
+    return assertThrows(MusterException.class, failing::run).code();
   }
 
   @Test

@@ -1,0 +1,35 @@
+// sdk/testserver as a child process: a real server that also imports any item, and issues device licenses.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { ROOT } from "./chromium.js";
+
+export class TestServer {
+  vendorKey = "";
+  readonly #process = spawn("go", ["run", "./sdk/testserver/serve"], { cwd: ROOT, stdio: ["pipe", "pipe", "inherit"] });
+  readonly #lines = createInterface({ input: this.#process.stdout })[Symbol.asyncIterator]();
+
+  static async start(): Promise<TestServer> {
+    const server = new TestServer();
+    server.vendorKey = JSON.parse(await server.#read()).vendorKey;
+    return server;
+  }
+
+  /** `go doc muster/sdk/testserver/serve` lists the commands. */
+  ask(command: string): Promise<string> {
+    this.#process.stdin.write(`${command}\n`);
+    return this.#read();
+  }
+
+  async #read(): Promise<string> {
+    const { value, done } = await this.#lines.next();
+    if (done) throw new Error("the test server has ended");
+    return value;
+  }
+
+  async close(): Promise<void> {
+    this.#process.stdin.end();
+    await once(this.#process, "exit");
+  }
+}
