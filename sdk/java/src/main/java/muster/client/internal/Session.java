@@ -37,7 +37,7 @@ public final class Session {
   /** A borrowed grant is renewed only so long before its end. */
   private static final long BORROW_RENEWAL_MILLIS = 5 * 60_000;
 
-  /** Calls that are about to wait for a seat, or do. */
+  /** Calls that wait for a seat. */
   final AtomicInteger waiters = new AtomicInteger();
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Setup setup;

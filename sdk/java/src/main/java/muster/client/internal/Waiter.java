@@ -44,6 +44,10 @@ public final class Waiter {
 
   /** The first check-in fails like any other. Only a client with a place waits for a server that is away. */
   public void checkIn(Call first) {
+    if (millis == 0) {
+      session.checkIn(first, problems);
+      return;
+    }
     began = System.nanoTime();
     session.waiters.incrementAndGet();
     try {
@@ -93,13 +97,13 @@ public final class Waiter {
 
   /** False after a refusal with a place. */
   private boolean granted(Call call) {
-    wish.wait = millis == 0 ? 0 : Math.max(1, (left() + 999) / 1000);
+    wish.wait = Math.max(1, (left() + 999) / 1000);
     wish.queued = false;
     try {
       session.checkIn(call, wish, problems);
       return true;
     } catch (MusterException e) {
-      if (e.code() != Code.LIMIT_EXCEEDED || !wish.queued || millis == 0) {
+      if (e.code() != Code.LIMIT_EXCEEDED || !wish.queued) {
         throw e;
       }
       item = e.item();
