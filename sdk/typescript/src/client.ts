@@ -321,7 +321,7 @@ export class Client {
   async #soon(): Promise<void> {
     if (this.#closed) return;
     if (!this.keeps) return void (await this.#contact((device) => device.settle()).catch(() => undefined));
-    if (!this.#served?.inStep) return this.#failures > 0 ? undefined : this.#plan(PAUSE_MS); // a retry is planned already
+    if (!this.#served?.inStep) return this.#failures > 0 ? undefined : this.#plan(PAUSE_MS); // a retry is planned
     clearTimeout(this.#pause);
     this.#pause = setTimeout(() => void this.#device.update((s) => s.changes.length < FROZEN_MAX && freeze(s)).catch(() => undefined), PAUSE_MS);
   }

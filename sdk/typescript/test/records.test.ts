@@ -56,14 +56,17 @@ test("every answer is read as Go meant it", async () => {
   const answer = fc.record({
     Kind: fc.integer({ min: 33, max: 40 }), ID: u32, Seq: u32, Stream: u32, Token: u64, Time: fc.maxSafeNat(), Code: fc.integer({ min: 0, max: 65_535 }),
     Item: u32, ItemName: bytes(0, 40).map((b) => b.map((x) => x % 128) as Bytes), Grant: bytes(0, 900), Certificate: bytes(0, 900), RetryAfter: u32, Challenge: u64, DeviceKey: u64, Position: bytes(0, 40), LabelMark: u32,
-    Limited: fc.boolean(), Credit: u32,
+    Limited: fc.boolean(), Credit: u32, HasRemaining: fc.boolean(), Remaining: fc.maxSafeNat(),
+    QueuePosition: u32, Place: bytes(0, 40),
   });
   await fc.assert(fc.asyncProperty(keys, answer, async (k, a) => {
     const [reply] = split(Uint8Array.from(Buffer.from(await ask({ Keys: keysOf(k), Answer: a }), "hex")));
     const all = {
       id: a.ID, sequence: a.Seq, stream: a.Stream, token: a.Token, time: a.Time, code: a.Code, item: a.Item, itemName: Buffer.from(a.ItemName).toString(),
       grant: a.Grant, proof: a.Certificate, milliseconds: a.RetryAfter, challenge: a.Challenge, deviceKey: a.DeviceKey, position: a.Position, labelMark: a.LabelMark,
-      credit: a.Limited ? a.Credit : undefined, flags: undefined,
+      credit: a.Limited ? a.Credit : undefined, flags: undefined, remaining: a.HasRemaining ? a.Remaining : undefined,
+      spot: a.Place.length > 0 ? { position: a.QueuePosition, askAgain: a.RetryAfter, place: a.Place } : undefined,
+      ...(a.Kind === 34 && a.HasRemaining && { credit: a.Credit, flags: 0 }),
     };
     const [{ kind, ...read } = { kind: "none" }] = decodeAnswers(openAnswers(sessionOf(k), reply!));
     expect([KINDS[a.Kind - 33], all]).toMatchObject([kind, read]);

@@ -56,9 +56,10 @@ test("check reports on a device license", async () => {
   await server.ask("item checked Scan scan 100");
   const [dir, other, { vendorKey }] = [newDir(), newDir(), server];
   const license = await server.ask(`device checked ${await deviceCode("Scan", { dir })} 5`);
-  expect(await check(license, { vendorKey, dir })).toMatchObject({ ok: true, report: expect.stringContaining("5 uses") });
-  const elsewhere = await check(license, { vendorKey, dir: other });
-  expect([elsewhere.ok, elsewhere.summary]).toEqual([false, expect.stringContaining(await deviceCode("Scan", { dir: other }))]);
+  expect(await check(license, { vendorKey, dir }))
+    .toMatchObject({ ok: true, report: expect.stringContaining("5 uses left") });
+  expect(await check(license, { vendorKey, dir: other }))
+    .toMatchObject({ ok: false, summary: expect.stringContaining(await deviceCode("Scan", { dir: other })) });
   expect((await check(license, { vendorKey, dir, product: "Other" })).ok).toBe(false);
   expect((await check(license)).report).toContain("give the vendor key");
 });
@@ -72,8 +73,8 @@ test("start waits for a seat, until it is aborted, the time is over or it has on
     holder.release();
   };
   const [dir, stop] = [newDir(), new AbortController()]; // one device, which keeps its place
-  await expect(started(key, "Cad", { dir, waitForSeat: 60_000, signal: stop.signal, onPosition: () => stop.abort("no") }))
-    .rejects.toBe("no");
+  const aborted = { signal: stop.signal, onPosition: () => stop.abort("no") };
+  await expect(started(key, "Cad", { dir, waitForSeat: 60_000, ...aborted })).rejects.toBe("no");
   await expect(started(key, "Cad", { dir, waitForSeat: 300 }))
     .rejects.toMatchObject({ code: 120, what: "no seat came free: waited 0.3 s, at position 1 of the queue" });
   expect((await started(key, "Cad", { dir, waitForSeat: 60_000, onPosition })).valid).toBe(true);
@@ -110,7 +111,8 @@ test("a seat is borrowed until the end of a day, and a server that is away is no
 test("the QR code as text has the modules of the image", () => {
   const [code, portal] = ["208H4-4RM2M-B1E60-S38DH-R78Y3-W8H28-H26CS-M8H5Z-T5GZM", "https://example.com/"];
   expect([qrContent(code), qrContent(code, portal)]).toEqual([code, `https://example.com/device?code=${code}`]);
-  const drawn = [...qrSvg(code, portal).matchAll(/M(\d+),(\d+)h/g)].map(([, x, y]) => `${Number(x) / 10},${Number(y) / 10}`);
+  const drawn = [...qrSvg(code, portal).matchAll(/M(\d+),(\d+)h/g)]
+    .map(([, x, y]) => `${Number(x) / 10},${Number(y) / 10}`);
   const written = qrText(code, portal).split("\n").flatMap((line, y) =>
     [...line.replace(/[^ ▀▄█]/g, "")].flatMap((block, x) =>
       [..."▀▄"].flatMap((half, below) => (block === half || block === "█" ? `${x},${2 * y + below}` : []))));
