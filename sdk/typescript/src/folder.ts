@@ -1,8 +1,10 @@
 /** Keeps the state in a folder, in one file that is replaced as a whole. Any number of processes share it [SDK-4]. */
 
+import { unwatchFile, watchFile } from "node:fs";
 import { mkdir, open, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { equal } from "./bytes.js";
 import { decodeState, encodeState } from "./encoding.js";
 import { MusterError } from "./errors.js";
 import { draftName, holds, type Lock, release, takeLock } from "./lock.js";
@@ -11,9 +13,15 @@ import { newState, type State } from "./state.js";
 
 const FILE = "state.muster";
 const OVERTAKEN_MAX = 8;
+const WATCH_MS = 2_000;
+
+export interface Folder extends Store {
+  /** Calls a function within seconds after another process has changed the state, until the folder is closed. */
+  watch(changed: () => void): void;
+}
 
 /** Opens a folder, and makes it a device if it is none yet. */
-export async function openFolder(dir: string): Promise<Store> {
+export async function openFolder(dir: string): Promise<Folder> {
   await mkdir(dir, { recursive: true, mode: 0o700 });
   const store = new FolderStore(dir);
   await store.load();
@@ -35,11 +43,12 @@ function parse(path: string, bytes: Uint8Array): State {
   throw new MusterError("not-kept", `${path} is damaged, or of a later version`, "move it away to start as a new device; usage in it that was not sent is lost");
 }
 
-class FolderStore implements Store {
+class FolderStore implements Folder {
   readonly keeps = true;
   readonly #path: string;
   readonly #turn = inTurn(); // within this process
   #closed = false;
+  #watcher: (() => void) | undefined;
   /** What this process read or wrote last, and under which lock: it comes back when somebody deletes the file. */
   #last?: { bytes: Uint8Array; lock: number };
 
@@ -64,7 +73,16 @@ class FolderStore implements Store {
   async load(): Promise<State> {
     return (await this.#alone((lock) => this.#read(lock))) ?? this.update((state) => state);
   }
+  watch(changed: () => void): void {
+    const look = async () => {
+      const bytes = await readBytes(this.#path); // the file is replaced as a whole, so this needs no lock
+      if (bytes && this.#last && !equal(bytes, this.#last.bytes)) changed();
+    };
+    this.#watcher = () => void look().catch(() => undefined); // the next change reports the disk
+    watchFile(this.#path, { persistent: false, interval: WATCH_MS }, this.#watcher);
+  }
   async close(): Promise<void> {
+    if (this.#watcher) unwatchFile(this.#path, this.#watcher);
     await this.#turn(async () => void (this.#closed = true));
   }
 

@@ -27,9 +27,11 @@ export interface Options extends CommonOptions {
 export async function open(options: Options): Promise<Client> {
   const store = await openFolder(options.dir);
   try {
-    return await Client.start(options, {
+    const client = await Client.start(options, {
       store, deployment: "server", bootClock: () => uptime() * 1000, machine: machineFacts(), turn: inTurn(), atExit,
     });
+    store.watch(() => void client.refresh().catch(() => undefined)); // such as a seat that another process borrows
+    return client;
   } catch (error) {
     await store.close();
     throw error;
