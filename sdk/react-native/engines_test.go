@@ -18,6 +18,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/testing/proof"
 	"muster/license"
+	"muster/license/issue"
 	"muster/sdk/testserver"
 )
 
@@ -48,7 +49,7 @@ func TestEngines(t *testing.T) {
 	for _, shell := range []string{hermes, "jsc"} {
 		for name, test := range map[string]func(*phone){
 			"a killed app loses nothing": killed, "an app that leaves the screen sends": background,
-			"a device id": deviceID, "what goes wrong": faults,
+			"a device id": deviceID, "a device license": deviceLicense, "what goes wrong": faults,
 		} {
 			t.Run(filepath.Base(shell)+"/"+name, func(t *testing.T) { test(newPhone(t, built, shell)) })
 		}
@@ -90,6 +91,23 @@ func deviceID(p *phone) {
 	check(p.T, os.RemoveAll(filepath.Join(p.home, "storage")))
 	p.restart()
 	p.expect(uuid, "open", p.key, p.server.VendorKey, "one")
+}
+
+// deviceLicense has one license for the code that needs no key, and one for the code of a client with a license key.
+func deviceLicense(p *phone) {
+	p.do("start", p.key, p.server.VendorKey)
+	for _, code := range []string{p.do("code"), p.do("ownCode")} {
+		device := issue.Device{Item: "app", Serial: 1, Uses: 3, Until: p.server.Now().Unix() + 3600}
+		check(p.T, device.Code.UnmarshalText([]byte(code)))
+		issued, err := p.server.DeviceLicense(device)
+		check(p.T, err)
+		for _, left := range []string{"2", "1"} {
+			p.restart()
+			p.do("start", issued.String(), p.server.VendorKey)
+			p.expect("true", "scan", "a")
+			p.expect(left, "remaining")
+		}
+	}
 }
 
 func faults(p *phone) {

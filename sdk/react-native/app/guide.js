@@ -2,7 +2,7 @@
 // it returns, or its error.
 
 import { onCode, startLicense } from "../../../examples/react-native/license.js";
-import { check, open } from "@muster/client";
+import { check, deviceCode, open } from "@muster/client";
 import { bootClock, changeAppState, serve } from "./native.js";
 import storage from "./storage.js";
 
@@ -28,6 +28,9 @@ const commands = {
   check: async (licenseKey, applicationId) => (await check(licenseKey, { applicationId })).summary,
   scan: (code) => onCode(client, code),
   adder: (count) => client.adder(86_400_000).add("QR", Number(count)),
+  code: () => deviceCode("Reader", { storage }),
+  ownCode: () => client.deviceCode,
+  remaining: () => client.remaining,
   unsent: () => client.unsent,
   notices: () => notices.join(),
   state: changeAppState,

@@ -79,7 +79,8 @@ class FolderStore implements Folder {
       if (bytes && this.#last && !equal(bytes, this.#last.bytes)) changed();
     };
     this.#watcher = () => void look().catch(() => undefined); // the next change reports the disk
-    watchFile(this.#path, { persistent: false, interval: WATCH_MS }, this.#watcher);
+    watchFile(this.#path, { persistent: false, interval: WATCH_MS }, this.#watcher)
+      .setMaxListeners(0); // all clients of a folder share one watcher
   }
   async close(): Promise<void> {
     if (this.#watcher) unwatchFile(this.#path, this.#watcher);

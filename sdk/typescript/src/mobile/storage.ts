@@ -76,7 +76,7 @@ export class KeyValueStore implements Store {
   }
 }
 
-const pointerOf = (uuid: Bytes): string => `muster-device-${hex(uuid)}`;
+const pointerOf = (uuid: Bytes): string => `muster.${hex(uuid)}`;
 
 /** Notes under which key a device is kept: its code may get a device license, and a storage can't be searched. */
 export async function notePlace({ storage, key }: KeyValueStore, uuid: Bytes): Promise<void> {

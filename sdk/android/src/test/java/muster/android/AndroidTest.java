@@ -22,9 +22,12 @@ import com.example.scanner.MainActivity;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import muster.client.Client;
 import muster.client.Code;
+import muster.client.DeviceCode;
 import muster.client.MusterException;
 import muster.client.Options;
 import muster.client.Server;
@@ -144,6 +147,38 @@ public class AndroidTest {
     assertEquals(Code.VALIDATION_MISMATCH, ((MusterException) refused.getCause()).code());
     try (Client client = started(server.ask("app com.example.scanner"))) {
       assertEquals("app", client.grant().itemId);
+    }
+  }
+
+  @Test
+  public void aDeviceLicenseHoldsOnOnePhoneAndNeedsNoWorker() throws Exception {
+    DeviceCode code = Client.deviceCode("Reader", Muster.options(app));
+    assertTrue(code.qrModules()[4][4]);
+    String license = server.ask("device scans " + code + " 5");
+    try (Client client = started(license)) {
+      client.add("QR", 2);
+      assertEquals(3, client.remaining().getAsLong());
+    }
+    assertEquals(List.of(), WorkManager.getInstance(app).getWorkInfosByTag(LicenseWorker.TAG).get());
+    becomePhone("0123456789abcdef");
+    ExecutionException refused = assertThrows(ExecutionException.class, () -> started(license));
+    assertEquals(Code.COPIED, ((MusterException) refused.getCause()).code());
+  }
+
+  @Test
+  public void cancelingEndsAWaitForASeat() throws Exception {
+    String key = server.ask("item seat Reader concurrent-device 1; OveruseBudget: 0");
+    try (Client holder = started(key)) {
+      assertTrue(holder.isValid());
+      becomePhone("0123456789abcdef");
+      CompletableFuture<Thread> waiter = new CompletableFuture<>();
+      Options options = Muster.options(app).version(3)
+          .waitForSeat(Duration.ofDays(1), position -> waiter.complete(Thread.currentThread()));
+      CompletableFuture<Client> waiting = Muster.start(app, key, server.vendorKey, "Reader", options);
+      Thread thread = waiter.get(1, TimeUnit.MINUTES);
+      waiting.cancel(true);
+      thread.join(60_000);
+      assertFalse(thread.isAlive());
     }
   }
 
