@@ -121,7 +121,7 @@ export class Client {
     return client;
   }
 
-  private constructor(options: Options, platform: Platform, state: State) {
+  private constructor(options: Options, platform: Platform, state: Holder["state"]) {
     checkUse(options.use);
     this.#device = holderOf(options, platform, state);
     this.#served = this.#device instanceof Device ? this.#device : undefined;
@@ -197,14 +197,19 @@ export class Client {
    * Asks the server for a grant, and verifies it. A refusal is a MusterError with the server's code. After a failure
    * or an abort, the background work goes on asking.
    */
-  async checkIn(options: CheckInOptions = {}): Promise<Grant> {
-    const { signal } = options;
-    const waits = timeToWait(options) > 0;
+  checkIn(options: CheckInOptions = {}): Promise<Grant> {
+    const { signal, waitForSeat = 0 } = options;
     if (!this.#served) return this.#verified();
+    if (waitForSeat !== 0) return this.#waitForSeat(options);
     this.#wanted ||= !signal?.aborted;
-    if (!waits) return this.#contact((device) => device.checkIn(), signal);
+    return this.#contact((device) => device.checkIn(), signal);
+  }
+
+  async #waitForSeat(options: CheckInOptions): Promise<Grant> {
+    timeToWait(options); // throws if it is none
+    this.#wanted ||= !options.signal?.aborted;
     this.#waiters++;
-    return new Waiter(this.#requests(signal), options).run().finally(() => this.#waiters--);
+    return new Waiter(this.#requests(options.signal), options).run().finally(() => this.#waiters--);
   }
 
   /** Under a device license, a check-in only says whether the license holds. */
