@@ -122,7 +122,7 @@ test("the QR code as text has the modules of the image", () => {
 
 test.skipIf(!chromiumPath())("the page of the guide shows its code, and works with a device license", async () => {
   build();
-  await server.ask("item page Reader scan 100");
+  const licenseKey = await server.ask("item page Reader scan 100");
   const guide = readFileSync(join(ROOT, "docs/guides/browsers.md"), "utf8");
   const program = /## Without a server.*?```js\n(.*?)```/s.exec(guide)![1]!
     .replace("@muster/client/qr", "/qr.min.js").replace("@muster/client", "/muster.min.js");
@@ -141,9 +141,12 @@ test.skipIf(!chromiumPath())("the page of the guide shows its code, and works wi
     };
     const code = await visit("guide.showCode(document.body)");
     expect(await page.locator("svg").count()).toBe(1);
-    const keys = JSON.stringify([await server.ask(`device page ${code} 5`), server.vendorKey]);
-    const scan = `guide.startWith(...${keys}).then((c) => c.add("", 2).then(() => c.remaining, (e) => e.code))`;
-    expect([await visit(scan), await visit(scan), await visit(scan)]).toEqual([3, 1, "credit"]);
+    const begin = (key: string) => `guide.startWith(...${JSON.stringify([key, server.vendorKey])})`;
+    for (const own of [code, await visit(`${begin(licenseKey)}.then((c) => c.deviceCode)`)]) {
+      const license = await server.ask(`device page ${own} 5`);
+      const scan = `${begin(license)}.then((c) => c.add("", 2).then(() => c.remaining, (e) => e.code))`;
+      expect([await visit(scan), await visit(scan), await visit(scan)]).toEqual([3, 1, "credit"]);
+    }
   } finally {
     await browser.close();
     files.close();
