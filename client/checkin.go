@@ -7,7 +7,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"muster/internal/machine"
@@ -77,12 +76,7 @@ func (c *Client) CheckInWith(ctx context.Context, use Use, extras Extras) (*lice
 	}
 	c.extras = extras
 	defer func() { c.extras = Extras{} }()
-	inDoubt := slices.ContainsFunc(c.state.Queue, func(ch Change) bool { return ch.Use != nil && ch.Sent })
-	err := c.do(ctx, Change{Kind: protocol.KindCheckIn, Use: &use})
-	if inDoubt && !extras.borrowUntil.IsZero() && len(c.state.Queue) == 0 { // the answer may be that to the earlier one
-		err = c.do(ctx, Change{Kind: protocol.KindCheckIn, Use: &use})
-	}
-	if err != nil {
+	if err := c.do(ctx, Change{Kind: protocol.KindCheckIn, Use: &use}); err != nil {
 		return nil, err
 	}
 	return c.grant, nil
