@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"sync/atomic"
 
+	"muster/engine/catalog"
 	"muster/license"
 )
 
@@ -79,6 +80,18 @@ func (c *Core) readPosition(told []byte) (position []byte) {
 
 // ReadBy is the first release that reads all that this one writes.
 const ReadBy = license.Release3
+
+// Needs is the oldest release that serves this state as it is meant: with the terms of its licenses, and its loans.
+func (c *Core) Needs() license.Release {
+	if c.hadLoans() || c.objects.NextID(objectDeviceLicense) > 1 {
+		return license.Today
+	}
+	needs := license.Release1
+	for l := range catalog.All(c.Edit.Current().Licenses) {
+		needs = max(needs, l.File.Needs())
+	}
+	return needs
+}
 
 // newerEffect is one that not every release with clusters knows. Core.write alone writes it.
 type newerEffect interface {

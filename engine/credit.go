@@ -121,7 +121,7 @@ func (c *Core) grantCredit(d *Decision, p *catalog.Project, item *catalog.Item, 
 	case before == nil:
 		row, before = c.creditIndex.free(c.creditTable.Rows()), &creditRow{}
 	}
-	to := creditRow{stream: stream, item: item.Ordinal, project: p.Ordinal, until: until, uses: before.uses}
+	to := creditRow{stream: stream, item: item.Ordinal, project: p.Ordinal, until: until, uses: c.carried(before)}
 	to.uses += c.more(item, p, to.uses)
 	c.setCredit(row, to)
 	if d.Request.CheckIn.Terms&protocol.TermCredit == 0 {
@@ -199,9 +199,20 @@ func (c *Core) creditLeft(stream uint32, item *catalog.Item) uint32 {
 		return 0
 	}
 	if _, credit := c.creditOf(stream-1, item.Ordinal); credit != nil {
-		return credit.uses
+		return c.carried(credit)
 	}
 	return 0
+}
+
+// carried is how much of a credit a new grant goes on with. What was charged to an earlier period has expired [PER-1].
+func (c *Core) carried(r *creditRow) uint32 {
+	if r.over == 0 {
+		return r.uses
+	}
+	if period := c.shares.itemState(r.item).period; period.next != 0 && !period.has(r.lastDay()) {
+		return 0
+	}
+	return r.uses
 }
 
 // creditsOf sums up what is set aside of a place's item for the streams of its client, and what

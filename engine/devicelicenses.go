@@ -37,7 +37,7 @@ type DeviceLicense struct {
 func DeviceLicenseEnd(item *catalog.Item, now int64) int64 {
 	end := min(item.DeviceEnd(now), (now/86400+deviceLicenseDaysMax)*86400)
 	switch {
-	case item.Validity(now) != protocol.OK || !item.BindsMachines():
+	case item.Validity(now) != protocol.OK || !item.HasDeviceLicenses():
 		return 0
 	case item.ChargeWay.Metered():
 		return end
@@ -69,10 +69,16 @@ func (c *Core) PlanDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
 }
 
 func (c *Core) checkDeviceTerms(l *DeviceLicense, p *catalog.Project, item *catalog.Item) error {
-	if err := item.FitsDevice(l.Code, l.Uses, c.now); err != nil {
-		return catalog.Refuse(catalog.ErrInvalid, "", "%v", err)
+	if err := item.FitsDevice(l.Code, c.now); err != nil {
+		return catalog.Refuse(catalog.ErrInvalid, "item", "item %s: %v", item.Name(), err)
+	}
+	if err := item.FitsDeviceUses(l.Uses); err != nil {
+		return catalog.Refuse(catalog.ErrInvalid, "uses", "item %s: %v", item.Name(), err)
 	}
 	end, borrows := DeviceLicenseEnd(item, c.now), item.TakesSeats() && item.ChargeWay.Period() == 0
+	if required := p.Required(item, c.now); required != nil {
+		end = min(end, required.End())
+	}
 	switch {
 	case c.Agreed() < license.Today:
 		return catalog.Refuse(catalog.ErrConflict, "", "a node of the cluster runs an older release, which does not know device licenses: upgrade all nodes first")
@@ -110,7 +116,7 @@ func (c *Core) checkDevice(l *DeviceLicense, item *catalog.Item) error {
 		return nil
 	}
 	before := c.loanOf(&d.Request.UUID, item.Ordinal)
-	if before.licensed != 0 && !sameMachine(before.machine, l.Code.Machine) || item.MachineBound && c.elsewhere(d, &seats) {
+	if before.licensed != 0 && !protocol.SameDevice(before.machine, l.Code.Machine) || item.MachineBound && c.elsewhere(d, &seats) {
 		return catalog.Refuse(catalog.ErrConflict, "code",
 			"another machine has the same client UUID, %s, and holds a seat on item %s: delete the application's copied directory on the new machine, and get its code again",
 			l.Code.Client, item.Name())
@@ -120,11 +126,6 @@ func (c *Core) checkDevice(l *DeviceLicense, item *catalog.Item) error {
 		l.Instances = max(l.Instances, held.instances())
 	}
 	return nil
-}
-
-// sameMachine is that of the protocol, but an unknown machine is only the same as an unknown one.
-func sameMachine(known, now uint64) bool {
-	return (known == 0) == (now == 0) && protocol.SameMachine(known, now)
 }
 
 func (c *Core) checkDeviceRoom(l *DeviceLicense, p *catalog.Project, item *catalog.Item) error {
@@ -153,6 +154,9 @@ func (l *DeviceLicense) decision() *Decision {
 // IssueDeviceLicense plans a device license, takes its seat or its uses, and keeps it under a new serial number.
 func (c *Core) IssueDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
 	c.MustLead()
+	if before, ok := c.repeated(l); ok {
+		return before, nil
+	}
 	l, err := c.PlanDeviceLicense(l)
 	if err != nil {
 		return l, err
@@ -180,6 +184,20 @@ func (c *Core) IssueDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
 	data, _ := json.Marshal(l) // numbers and a text
 	c.PutObject(catalog.ObjectKey{Kind: objectDeviceLicense, ID: l.Serial}, data)
 	return l, nil
+}
+
+// repeated finds a device license that has just got the same uses, see [license.DeviceRepeatSeconds].
+func (c *Core) repeated(l DeviceLicense) (DeviceLicense, bool) {
+	for serial := c.objects.NextID(objectDeviceLicense) - 1; serial > 0 && l.Uses > 0; serial-- {
+		before, err := c.DeviceLicense(serial)
+		if err != nil || before.Issued <= c.now-license.DeviceRepeatSeconds {
+			break
+		}
+		if before.Code == l.Code && before.Item == l.Item && before.Uses == l.Uses {
+			return before, true
+		}
+	}
+	return l, false
 }
 
 // roomForDeviceLicense forgets the oldest device license that has ended, if there are as many as there may be.

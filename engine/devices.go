@@ -89,12 +89,12 @@ func (c *Core) FindDevices(f *DeviceFilter, from uint32, limit int) (found []Dev
 }
 
 // DeviceCounts says how many client UUIDs there are, and how many of them in which state.
-type DeviceCounts struct{ All, Held, Blocked, Clones uint64 }
+type DeviceCounts struct{ All, Held, Blocked, Clones, Lent uint64 }
 
 // CountDevices adds up those that fit a filter, from a row on, in steps like [Core.FindDevices].
 func (c *Core) CountDevices(f *DeviceFilter, from uint32, counts *DeviceCounts) (next uint32) {
-	held, blocked, clones := *f, *f, *f
-	held.Held, blocked.Blocked, clones.Clone = true, true, true
+	held, blocked, clones, lent := *f, *f, *f, *f
+	held.Held, blocked.Blocked, clones.Clone, lent.Lent = true, true, true, true
 	for n := from; n < c.deviceTable.Rows(); n++ {
 		if n-from == deviceScanRows {
 			return n
@@ -107,7 +107,7 @@ func (c *Core) CountDevices(f *DeviceFilter, from uint32, counts *DeviceCounts) 
 		for _, state := range [...]struct {
 			filter *DeviceFilter
 			count  *uint64
-		}{{&held, &counts.Held}, {&blocked, &counts.Blocked}, {&clones, &counts.Clones}} {
+		}{{&held, &counts.Held}, {&blocked, &counts.Blocked}, {&clones, &counts.Clones}, {&lent, &counts.Lent}} {
 			if c.fits(state.filter, cl) {
 				*state.count++
 			}
@@ -117,7 +117,7 @@ func (c *Core) CountDevices(f *DeviceFilter, from uint32, counts *DeviceCounts) 
 }
 
 func (c *Core) fits(f *DeviceFilter, cl client) bool {
-	if f.Blocked && cl.row.flags&flagBlocked == 0 || !c.called(f, cl) {
+	if f.Lent && !c.hadLoans() || f.Blocked && cl.row.flags&flagBlocked == 0 || !c.called(f, cl) {
 		return false
 	}
 	if f.Clone {

@@ -47,9 +47,12 @@ func (c *Core) loanAt(at place) (l loan) {
 	return l
 }
 
+// hadLoans spares the search for loans on a server that never had one.
+func (c *Core) hadLoans() bool { return c.objects.NextID(objectLoan) > 1 }
+
 // loanOf is the loan of a client's seat on an item.
 func (c *Core) loanOf(uuid *[16]byte, item uint32) loan {
-	if c.objects.NextID(objectLoan) == 1 { // there never was one
+	if !c.hadLoans() {
 		return loan{}
 	}
 	seats := c.clientSeats(uuid)
@@ -101,7 +104,7 @@ func (c *Core) borrowing(d *Decision, item *catalog.Item) loan {
 // mayLend says whether a client can hold so many seats of an item without contact. Concurrent items serve any number of
 // devices while their budget lasts, but lend no more than their quota.
 func (c *Core) mayLend(item *catalog.Item, uuid *[16]byte, seats uint64) bool {
-	if !item.ChargeWay.BySlot() {
+	if !item.ChargeWay.BySlot() || c.used(item)+seats <= item.Quota { // every loan has a held seat
 		return true
 	}
 	for _, at := range c.loans() {

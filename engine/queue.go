@@ -41,7 +41,8 @@ type waiter struct {
 	uuid     [16]byte
 	project  uint32
 	seats    uint64           // that it needs: its instances, or one
-	since    int64            // unix nanoseconds; no two waiters have the same
+	turn     uint64           // where in the journal it joined: so no clock decides the order
+	since    int64            // unix seconds
 	deadline int64            // unix seconds
 	asked    int64            // last, unix seconds
 	catalog  *catalog.Catalog // by which its queues were chosen
@@ -65,7 +66,7 @@ type queue struct {
 
 // position is where a waiter stands, or would stand, from 0.
 func (q *queue) position(w *waiter) int {
-	i, _ := slices.BinarySearchFunc(q.waiters, w.since, func(w *waiter, since int64) int { return cmp.Compare(w.since, since) })
+	i, _ := slices.BinarySearchFunc(q.waiters, w.turn, func(w *waiter, turn uint64) int { return cmp.Compare(w.turn, turn) })
 	return i
 }
 
@@ -73,20 +74,21 @@ func (q *queue) position(w *waiter) int {
 type queues struct {
 	list    []*queue // by item
 	places  int      // in all of them
-	newest  int64    // since of the waiter that came last
 	swept   int64    // unix second
 	led     int64    // unix second at which this node began to lead, 0: not yet
 	former  int64    // unix second of the last entry before that
 	offers  []*waiter
-	offerOf stateMark // for which the offers hold
+	offerOf offerMark // for which the offers hold
 }
 
-// stateMark changes whenever the state or the second does.
-type stateMark struct {
-	index uint64
-	body  int
-	now   int64
+// offerMark changes with the seats, the catalog and the second.
+type offerMark struct {
+	moved   uint64
+	catalog *catalog.Catalog
+	now     int64
 }
+
+func (c *Core) offerMark() offerMark { return offerMark{c.shares.moved, c.catalog, c.now} }
 
 func (s *queues) search(item uint32) (int, bool) {
 	return slices.BinarySearchFunc(s.list, item, func(q *queue, item uint32) int { return cmp.Compare(q.item, item) })
@@ -173,7 +175,7 @@ func (c *Core) seatsLeft(q *queue, item *catalog.Item, p *catalog.Project) uint6
 // smaller ones do not pass it for ever.
 func (c *Core) offerSeats() {
 	s := &c.queues
-	mark := stateMark{c.index, len(c.body), c.now}
+	mark := c.offerMark()
 	if s.offerOf == mark {
 		return
 	}
@@ -214,9 +216,9 @@ func (c *Core) offerSeatsOf(q *queue) {
 func (c *Core) enqueue(d *Decision, full []*catalog.Item) (w *waiter, known bool) {
 	in := d.Request.CheckIn
 	if w = c.queues.waiter(d.Request.UUID, full...); w == nil {
-		w = &waiter{uuid: d.Request.UUID}
-		if w.since, w.returned = c.formerPlace(d, full); !w.returned {
-			w.since = max(c.time, c.queues.newest+1)
+		w = &waiter{uuid: d.Request.UUID, turn: c.index<<24 | uint64(len(c.body)), since: c.now} // an entry is below 16 MiB
+		if at, ok := c.formerPlace(d, full); ok {
+			w.turn, w.since, w.returned = at.turn, int64(at.since), true
 		}
 	}
 	known = w.returned || len(w.queues) > 0
@@ -231,23 +233,23 @@ func (c *Core) enqueue(d *Decision, full []*catalog.Item) (w *waiter, known bool
 		w.seats = max(w.seats, seatsAsked(item, in))
 		c.join(w, item.Ordinal)
 	}
-	if c.queues.offerOf = (stateMark{}); len(w.queues) == 0 {
+	if c.queues.offerOf = (offerMark{}); len(w.queues) == 0 {
 		return nil, false
 	}
 	return w, known
 }
 
-// formerPlace is when a client came that was still waiting when the former leader ended.
-func (c *Core) formerPlace(d *Decision, full []*catalog.Item) (since int64, ok bool) {
+// formerPlace is the place of a client that was still waiting when the former leader ended.
+func (c *Core) formerPlace(d *Decision, full []*catalog.Item) (at queuePlace, ok bool) {
 	missed := slices.ContainsFunc(full, func(item *catalog.Item) bool {
 		q := c.queues.of(item.Ordinal)
 		return q != nil && q.missing > 0
 	})
 	if !missed {
-		return 0, false
+		return at, false
 	}
-	at, ok := c.readPlace(d.Request.UUID, d.Request.CheckIn.Place)
-	return at.since, ok && int64(at.asked)+2*placeSeconds >= c.queues.former // the last answer may have been lost
+	at, ok = c.readPlace(d.Request.UUID, d.Request.CheckIn.Place)
+	return at, ok && int64(at.asked)+2*placeSeconds >= c.queues.former // the last answer may have been lost
 }
 
 func (c *Core) join(w *waiter, item uint32) {
@@ -258,7 +260,7 @@ func (c *Core) join(w *waiter, item uint32) {
 	}
 	q.waiters = slices.Insert(q.waiters, q.position(w), w)
 	q.byUUID[w.uuid], w.queues = w, append(w.queues, q)
-	s.places, s.newest = s.places+1, max(s.newest, w.since)
+	s.places++
 	if q.missing > 0 && w.returned {
 		q.missing--
 		return
@@ -267,21 +269,22 @@ func (c *Core) join(w *waiter, item uint32) {
 	c.count(queueKey(item), queueJoined, 1)
 	c.countCell(c.counters.series(0, item, 0, Waits, Day, c.day()), 1)
 	peak := c.counters.series(0, item, 0, QueuePeak, Day, c.day())
-	if length := c.counters.value(queueKey(item), queueLength); c.below(peak, length) {
+	if length := c.QueueLength(item); c.below(peak, length) {
 		c.countCell(peak, length-c.counter(peak.row).values[peak.at])
 	}
 }
 
 // leave takes a waiter out of one queue.
 func (c *Core) leave(w *waiter, q *queue) {
-	q.waiters = slices.DeleteFunc(q.waiters, func(other *waiter) bool { return other == w })
+	at := slices.Index(q.waiters, w)
+	q.waiters = slices.Delete(q.waiters, at, at+1)
 	w.queues = slices.DeleteFunc(w.queues, func(other *queue) bool { return other == q })
 	delete(q.byUUID, w.uuid)
 	c.queues.places--
 	c.countLeft(q.item, 1, w.waited(c.now))
 }
 
-func (w *waiter) waited(until int64) uint64 { return uint64(max(0, until-w.since/1e9)) }
+func (w *waiter) waited(until int64) uint64 { return uint64(max(0, until-w.since)) }
 
 // dequeue ends the wait of a client that has got a seat.
 func (c *Core) dequeue(d *Decision, m match) {
@@ -289,10 +292,25 @@ func (c *Core) dequeue(d *Decision, m match) {
 		return
 	}
 	if w := c.queues.waiter(d.Request.UUID, append(m.full, m.item)...); w != nil {
+		c.takeOffer(w, d.Project, m.item)
 		for len(w.queues) > 0 {
 			c.leave(w, w.queues[0])
 		}
 	}
+}
+
+// takeOffer keeps the other offers valid if a waiter is about to take just the seats that were kept for it. So a long
+// queue drains without a new division after each grant.
+func (c *Core) takeOffer(w *waiter, project uint32, item *catalog.Item) {
+	s, q := &c.queues, w.offered
+	if s.offerOf != c.offerMark() || q == nil || q.item != item.Ordinal || len(w.queues) > 1 || w.project != project ||
+		len(c.catalog.Reserves(item)) > 0 {
+		s.offerOf = offerMark{}
+		return
+	}
+	q.kept -= w.seats
+	q.keptFor[project] -= w.seats
+	s.offerOf.moved += w.seats
 }
 
 // countLeft counts waiters that have left a queue, after so many seconds together.
@@ -342,7 +360,7 @@ func (c *Core) expectWaiters() {
 	s := &c.queues
 	s.led, s.former = c.now, min(c.now, (*metaRow)(c.metaTable.At(0)).time/1e9)
 	for item := range catalog.All(c.catalog.Items) {
-		if n := c.counters.value(queueKey(item.Ordinal), queueLength); n > 0 {
+		if n := c.QueueLength(item.Ordinal); n > 0 {
 			s.open(item.Ordinal).missing = n
 		}
 	}
@@ -370,20 +388,21 @@ func (c *Core) tellPlace(a *protocol.Answer, w *waiter) {
 		before = min(before, q.position(w))
 	}
 	a.QueuePosition, a.RetryAfter = uint32(before+1), uint32(min(askMin+before*askStep, askMax))
-	a.Place = c.appendPlace(make([]byte, 0, placeBytes), w.uuid, queuePlace{w.queues[0].item, c.second, w.since})
+	a.Place = c.appendPlace(make([]byte, 0, placeBytes), w.uuid, queuePlace{w.queues[0].item, c.second, uint32(w.since), w.turn})
 }
 
 // queuePlace is what a waiter carries, with a MAC over it and its client UUID.
 type queuePlace struct {
 	item  uint32 // of one of its queues
 	asked uint32 // unix seconds
-	since int64
+	since uint32 // unix seconds
+	turn  uint64
 }
 
-const placeBytes = 4 + 4 + 8 + 8
+const placeBytes = 4 + 4 + 4 + 8 + 8
 
 func (c *Core) appendPlace(b []byte, uuid [16]byte, at queuePlace) []byte {
-	b = le.AppendUint64(le.AppendUint32(le.AppendUint32(b, at.item), at.asked), uint64(at.since))
+	b = le.AppendUint64(le.AppendUint32(le.AppendUint32(le.AppendUint32(b, at.item), at.asked), at.since), at.turn)
 	mac := hmac.New(sha256.New, c.config.TokenKey[:])
 	mac.Write(slices.Concat([]byte("muster place v1\x00"), uuid[:], b))
 	return append(b, mac.Sum(nil)[:8]...)
@@ -393,7 +412,7 @@ func (c *Core) readPlace(uuid [16]byte, b []byte) (at queuePlace, ok bool) {
 	if len(b) != placeBytes {
 		return at, false
 	}
-	at = queuePlace{le.Uint32(b), le.Uint32(b[4:]), int64(le.Uint64(b[8:]))}
+	at = queuePlace{le.Uint32(b), le.Uint32(b[4:]), le.Uint32(b[8:]), le.Uint64(b[12:])}
 	return at, hmac.Equal(b, c.appendPlace(nil, uuid, at))
 }
 
@@ -405,10 +424,12 @@ func (c *Core) publishQueue(st *itemState) {
 	st.usage.WaitSeconds.Store(v[queueSeconds])
 }
 
+// QueueLength is how many devices wait for an item.
+func (c *Core) QueueLength(item uint32) uint64 { return c.counters.value(queueKey(item), queueLength) }
+
 // Waiter is a device in an item's queue.
 type Waiter struct {
 	UUID         [16]byte
-	Label        string // "" if it has none
 	Project      uint32 // ordinal
 	Seats        uint64
 	Since, Until int64 // unix seconds: when it came, and when it will give up
@@ -422,11 +443,7 @@ func (c *Core) Waiters(item uint32, limit int) (list []Waiter) {
 		return nil
 	}
 	for _, w := range q.waiters[:min(limit, len(q.waiters))] {
-		label := c.RefusedLabel(w.uuid)
-		if cl, ok := c.client(&w.uuid); ok {
-			label = cmp.Or(c.label(cl.primary), c.ownLabel(cl.primary))
-		}
-		list = append(list, Waiter{w.uuid, label, w.project, w.seats, w.since / 1e9, w.deadline})
+		list = append(list, Waiter{w.uuid, w.project, w.seats, w.since, w.deadline})
 	}
 	return list
 }

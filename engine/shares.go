@@ -46,6 +46,7 @@ type shares struct {
 	touched []*itemState // those that readers have not been shown yet
 	held    []*share     // those of which seats are held
 	passed  uint32       // second that time has passed up to, for seats
+	moved   uint64       // seats that were taken or became free
 }
 
 func (h *shares) itemState(ordinal uint32) *itemState {
@@ -160,6 +161,7 @@ func (h *shares) changeHeld(sh *share, before uint64) {
 		return
 	}
 	sh.of.held += sh.held - before
+	h.moved += max(sh.held, before) - min(sh.held, before)
 	h.touch(sh.of)
 	switch {
 	case before == 0:

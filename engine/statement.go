@@ -79,7 +79,10 @@ func (q *StatementQuery) begin(c *Core) error {
 		totals := c.ledgerTotals(item.Ordinal)
 		m.Items = append(m.Items, totals.Hash())
 		if item.License.File.Vendor == q.Vendor {
-			s.Items = append(s.Items, ledger.Item{ItemTotals: totals, Name: item.Name(), ChargeWay: item.ChargeWay, Quota: item.Quota})
+			s.Items = append(s.Items, ledger.Item{
+				ItemTotals: totals, Name: item.Name(), ChargeWay: item.ChargeWay, Quota: item.Quota,
+				Every: item.Every, Period: item.PeriodAt(c.now).From,
+			})
 		} else {
 			s.Items = append(s.Items, ledger.Item{Hidden: totals.Hash()})
 		}

@@ -152,7 +152,7 @@ func TestCertificateAppendFaults(t *testing.T) {
 func TestTermsFaults(t *testing.T) {
 	f := exampleFile(t)
 	item := f.Items[0].terms().appendBinary(nil)
-	newer := append([]byte{2}, item[1:]...)
+	newer := append([]byte{termsVersionExtended + 1}, item[1:]...)
 	if _, err := parseItemTerms(newer); KindOf(err) != UnsupportedVersion {
 		t.Errorf("%v, want an unsupported version", err)
 	}

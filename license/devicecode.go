@@ -73,7 +73,20 @@ func ParseDeviceCode(text string) (DeviceCode, error) {
 	if c.digits() != digits {
 		return DeviceCode{}, fault(BadChecksum, field, "a character of it is wrong; compare it with the device")
 	}
+	if c.Machine != 0 && c.unknownFacts() > 1 { // such a mark would fit many machines, see protocol.MachineToBind
+		return DeviceCode{}, fault(Syntax, field, "no application has made it; enter the code that the device shows")
+	}
 	return c, nil
+}
+
+// unknownFacts counts the parts of the mark, of 16 bits each, that are 0.
+func (c DeviceCode) unknownFacts() (n int) {
+	for shift := 0; shift < 64; shift += 16 {
+		if uint16(c.Machine>>shift) == 0 {
+			n++
+		}
+	}
+	return n
 }
 
 // upperAlphanumeric is for [strings.Map]: it drops all but letters and digits.

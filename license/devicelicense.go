@@ -3,6 +3,8 @@ package license
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"hash/crc32"
 	"strings"
 )
@@ -61,30 +63,38 @@ func ParseDeviceLicense(text string) (DeviceLicense, error) {
 	return l, d.end()
 }
 
-// FitsDevice refuses a device license that an item can't have, at a unix second: uses are for scan and page items, and
-// all of these need some. The kind of error is BadValue.
-func (it Item) FitsDevice(code DeviceCode, uses uint64, at int64) error {
-	refuse := func(field, format string, args ...any) error {
-		e := fault(BadValue, field, format, args...)
-		e.Item = it.ID
-		return e
-	}
+// DeviceRepeatSeconds is the time in which a second order for the same uses on the same machine is the first one again,
+// as after a double click or a lost answer.
+const DeviceRepeatSeconds = 60
+
+// HasDeviceLicenses is false for items that are for web pages, or for certain networks.
+func (it Item) HasDeviceLicenses() bool { return it.BindsMachines() && len(it.Networks) == 0 }
+
+// FitsDevice refuses a device license that an item can't have, at a unix second.
+func (it Item) FitsDevice(code DeviceCode, at int64) error {
 	switch {
-	case !it.BindsMachines():
-		return refuse("item", "is for web pages, which can't have a device license; choose another item")
+	case !it.HasDeviceLicenses():
+		return errors.New("it is for web pages or for certain networks, so it has no device licenses; choose another item")
 	case it.Revoked:
-		return refuse("item", "is revoked; choose another item")
+		return errors.New("it is revoked; choose another item")
 	case at < it.Start:
-		return refuse("item", "begins on %s; issue the device license then", FirstDay(it.Start))
+		return fmt.Errorf("it begins on %s; issue the device license then", FirstDay(it.Start))
 	case at >= it.End():
-		return refuse("item", "has ended on %s; renew the license first", LastDay(it.Expiry))
+		return fmt.Errorf("its last day was %s; renew the license first", LastDay(it.Expiry))
 	case it.MachineBound && code.Machine == 0:
-		return refuse("device code", "does not identify its machine, which the license demands (Machine: bound); "+
-			"get the code outside of a container, or use an item without that term")
-	case it.ChargeWay.Metered() && (uses == 0 || uses > min(it.Quota, CreditMax)):
-		return refuse("uses", "say how many %ss the device gets, from 1 to %d", it.ChargeWay, min(it.Quota, CreditMax))
+		return errors.New("it is bound to machines, and this device code does not identify one, as in a container; " +
+			"use an item without the term Machine")
+	}
+	return nil
+}
+
+// FitsDeviceUses refuses the uses of a device license: they are for scan and page items, and all of these need some.
+func (it Item) FitsDeviceUses(uses uint64) error {
+	switch most := min(it.Quota, CreditMax); {
+	case it.ChargeWay.Metered() && (uses == 0 || uses > most):
+		return fmt.Errorf("say how many %ss the device gets, from 1 to %d", it.ChargeWay, most)
 	case !it.ChargeWay.Metered() && uses != 0:
-		return refuse("uses", "are for scan and page items only, not for %s; leave them out", it.ChargeWay)
+		return fmt.Errorf("it is charged by %s and has no uses; leave them out", it.ChargeWay)
 	}
 	return nil
 }

@@ -192,6 +192,16 @@ func (f *File) checkItemInFile(i int, ordinals map[string]int) []*Error {
 	}
 }
 
+// Required is the item that another one depends on, if that is in this file.
+func (f *File) Required(it Item) (required Item, here bool) {
+	id, here := f.dependsHere(it)
+	at := slices.IndexFunc(f.Items, func(other Item) bool { return other.ID == id })
+	if !here || at < 0 {
+		return Item{}, false
+	}
+	return f.Items[at], true
+}
+
 // dependsHere is the item of this same file that it depends on, if it does.
 func (f *File) dependsHere(it Item) (id string, here bool) {
 	license, item, slash := strings.Cut(it.DependsOn, "/")

@@ -83,3 +83,6 @@ func SameMachine(known, now uint64) bool {
 	}
 	return same >= facts-1
 }
+
+// SameDevice is [SameMachine] for device licenses, where an unknown machine is only the same as an unknown one [ALONE-3].
+func SameDevice(known, now uint64) bool { return (known == 0) == (now == 0) && SameMachine(known, now) }

@@ -19,12 +19,12 @@ type Stage int
 const (
 	StageProduct Stage = iota
 	StageVersion
-	StageUpdates
 	StageEdition
 	StageDeployment
 	StageChargeWay
 	StageModules
 	StageDomain
+	StageUpdates
 	StageNetwork
 	StageValidity
 	StageDependency
@@ -41,6 +41,9 @@ func (p *Project) Permits(i *Item, in *protocol.CheckIn, client netip.Addr, now 
 	}
 	if at, code := i.permits(in); code != protocol.OK {
 		return at, code
+	}
+	if !i.CoversRelease(in.Released) {
+		return StageUpdates, protocol.UpdatesEnded
 	}
 	if !i.reaches(client) {
 		return StageNetwork, protocol.Expired
@@ -95,8 +98,6 @@ func (i *Item) permits(in *protocol.CheckIn) (Stage, protocol.Code) {
 		return StageProduct, protocol.ProductMismatch
 	case len(i.Versions) > 0 && !slices.Contains(i.Versions, uint16(min(in.Version, 1<<16-1))):
 		return StageVersion, protocol.VersionMismatch
-	case !i.CoversRelease(in.Released):
-		return StageUpdates, protocol.UpdatesEnded
 	case i.Edition != "" && i.Edition != string(in.Edition):
 		return StageEdition, protocol.EditionMismatch
 	case i.Deployment != "" && i.Deployment != string(in.Deployment):
@@ -121,16 +122,21 @@ func (i *Item) reaches(client netip.Addr) bool {
 // HasRequirement says whether the item that this one depends on is in force in the
 // same project.
 func (p *Project) HasRequirement(i *Item, now int64) bool {
-	if i.DependsOn == "" {
-		return true
-	}
+	return i.DependsOn == "" || p.Required(i, now) != nil
+}
+
+// Required is the item that this one depends on, if it is in force in the project.
+func (p *Project) Required(i *Item, now int64) *Item {
 	name := i.DependsOn
 	if !strings.Contains(name, "/") {
 		name = i.License.File.LicenseID + "/" + name
 	}
-	return slices.ContainsFunc(p.Items, func(other *Item) bool {
-		return other.Name() == name && other.Validity(now) == protocol.OK
-	})
+	for _, other := range p.Items {
+		if other.Name() == name && other.Validity(now) == protocol.OK {
+			return other
+		}
+	}
+	return nil
 }
 
 // Validity checks the item's own state: suspended or revoked, its time, its grace [EXH-3].

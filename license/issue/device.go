@@ -34,13 +34,20 @@ func (d Device) ItemOf(f *license.File) (license.Item, error) {
 
 // End is the unix second at which the license ends if it is issued at another one. It refuses what the item does not
 // permit.
-func (d Device) End(it license.Item, at int64) (int64, error) {
-	if err := it.FitsDevice(d.Code, uint64(d.Uses), at); err != nil {
-		return 0, err
+func (d Device) End(f *license.File, it license.Item, at int64) (int64, error) {
+	if err := cmp.Or(it.FitsDevice(d.Code, at), it.FitsDeviceUses(uint64(d.Uses))); err != nil {
+		return 0, fault(0, "", "item %s: %v", it.ID, err)
 	}
 	last := it.DeviceEnd(at)
+	if it.DependsOn != "" {
+		required, here := f.Required(it)
+		if !here || required.Revoked || at < required.Start || at >= required.End() {
+			return 0, fault(0, "", "item %s needs item %s, which is not in force in this license; add or renew that one", it.ID, it.DependsOn)
+		}
+		last = min(last, required.End())
+	}
 	if d.Until != 0 && (d.Until <= at || d.Until > last) {
-		return 0, fault(0, "Until", "choose a last day from today to %s", license.LastDay(last))
+		return 0, fault(0, "", "item %s allows a last day from today to %s; choose one of these", it.ID, license.LastDay(last))
 	}
 	return cmp.Or(d.Until, last), nil
 }
@@ -63,7 +70,7 @@ func DeviceLicense(f *license.File, d Device, at int64, sign func(*license.File)
 	if err != nil {
 		return license.DeviceLicense{}, err
 	}
-	until, err := d.End(it, at)
+	until, err := d.End(f, it, at)
 	if err != nil {
 		return license.DeviceLicense{}, err
 	}

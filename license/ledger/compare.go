@@ -147,10 +147,7 @@ func (s *Statement) Notes() (list []Finding) {
 		if item.Withdrawn > 0 {
 			list = append(list, Finding{KindWithdrawn, true, fmt.Sprintf("Item %s: the operator rejected %d after they were counted. They draw no quota: ask for the reason.", item.Name, item.Withdrawn)})
 		}
-		list = append(list, item.credits()...)
-		if used := item.Used(); used > item.Quota {
-			list = append(list, Finding{KindAboveQuota, false, fmt.Sprintf("Item %s: %d used, %d licensed.", item.Name, used, item.Quota)})
-		}
+		list = append(append(list, item.credits()...), item.aboveQuota()...)
 	}
 	return list
 }
@@ -212,8 +209,12 @@ func (s *Statement) Explain(r *Rewind) Finding {
 }
 
 // Used is what counts against the quota: scans and pages of the whole life, also those that were
-// not reported, or the most seats in use at a time in the days that the statement has.
+// not reported, or the most seats in use at a time in the days that the statement has. Of a quota that
+// starts again, it is the uses that were reported in its present period.
 func (i *Item) Used() (used uint64) {
+	if i.Every != 0 {
+		return i.usesIn(i.Every.PeriodAt(i.Period, i.Period))
+	}
 	if i.ChargeWay.Metered() {
 		return i.Totals.Uses + i.NotReported - min(i.Withdrawn, i.Totals.Uses)
 	}

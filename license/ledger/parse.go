@@ -315,6 +315,14 @@ func (a *assembly) takeMore(l *line) {
 		l.fail("field", "belongs to no item")
 		return
 	}
+	if l.name == "Every" {
+		var err error
+		if item.Every, err = license.ParseEvery(l.word("period")); err != nil {
+			l.fail("period", "is not known")
+		}
+		item.Period = l.time("time")
+		return
+	}
 	for _, f := range item.fields() {
 		if f.name == l.name {
 			*f.at = l.count("number")

@@ -63,7 +63,10 @@ type Item struct {
 	Name      string // "LicenseId/ItemId"
 	ChargeWay license.ChargeWay
 	Quota     uint64
-	Uses      []Use
+	// Every says how often the quota starts again, and Period when it last did, in unix seconds [PER-1].
+	Every  license.Every
+	Period int64
+	Uses   []Use
 }
 
 // Use is what was used of an item through a project, of one module.
@@ -126,9 +129,18 @@ type ItemView struct {
 	Name      string    `json:"name"` // "LicenseId/ItemId"
 	ChargeWay string    `json:"chargeWay"`
 	Quota     uint64    `json:"quota"`
-	Used      uint64    `json:"used"` // what counts against the quota, see [Item.Used]
+	Every     string    `json:"every,omitempty"` // month or year: the quota starts again
+	Used      uint64    `json:"used"`            // what counts against the quota, see [Item.Used]
 	Totals    Totals    `json:"totals"`
 	Uses      []UseView `json:"uses"`
+}
+
+// Licensed is the quota in words: "500", or "500 a month".
+func (i ItemView) Licensed() string {
+	if i.Every == "" {
+		return fmt.Sprint(i.Quota)
+	}
+	return fmt.Sprint(i.Quota, " a ", i.Every)
 }
 
 // UseView is what was used through a project.
@@ -150,7 +162,7 @@ func (s *Statement) View(last *Statement) *View {
 	}
 	v.Findings = append(append(v.Findings, s.restoresSince(since)...), s.Notes()...)
 	for i := range s.Own() {
-		item := ItemView{Name: i.Name, ChargeWay: i.ChargeWay.String(), Quota: i.Quota, Used: i.Used(), Totals: i.Totals, Uses: []UseView{}}
+		item := ItemView{Name: i.Name, ChargeWay: i.ChargeWay.String(), Quota: i.Quota, Every: i.Every.String(), Used: i.Used(), Totals: i.Totals, Uses: []UseView{}}
 		for _, u := range i.Uses {
 			item.Uses = append(item.Uses, UseView{u.Project, u.Module, u.Peak, u.Total, time.Unix(u.First*daySeconds, 0).UTC(), u.Days})
 		}

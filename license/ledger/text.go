@@ -172,6 +172,9 @@ func (i *Item) write(w *writer) {
 		return
 	}
 	w.line("Item", i.Item, i.ChargeWay, i.Quota, i.Name)
+	if i.Every != 0 {
+		w.line("Every", i.Every, license.FormatTime(i.Period))
+	}
 	for _, f := range i.fields() {
 		if *f.at != 0 {
 			w.line(f.name, *f.at)

@@ -106,10 +106,14 @@ func (r *Replica) Older(ctx context.Context, than license.Release) (names []stri
 	return names
 }
 
-// mayJoin refuses a new node that would end at what the others write. Releases up to Release3 do not say what they are, so
+// mayJoin refuses a new node that would end at what the others write, or not keep the terms of a license. Releases up to Release3 do not say what they are, so
 // that is for later ones.
 func (r *Replica) mayJoin(ask joinAsk) error {
-	if needed := min(r.agreed.Load().reads, engine.ReadBy); cmp.Or(ask.Release, license.Release3) < needed {
+	needed := min(r.agreed.Load().reads, engine.ReadBy)
+	if err := r.edit(func(core *engine.Core) error { needed = max(needed, core.Needs()); return nil }); err != nil {
+		return err
+	}
+	if cmp.Or(ask.Release, license.Release3) < needed {
 		return fmt.Errorf("node %s runs an older muster, which can't read what this cluster writes: install version %s on it first", ask.Name, build.Version())
 	}
 	return nil

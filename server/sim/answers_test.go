@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -24,17 +25,7 @@ func (r *runner) verify(d *device, through string, a *protocol.Answer) (*license
 	if a.Kind != protocol.KindGranted {
 		return nil, nil
 	}
-	proof, err := license.ParseProof(a.Certificate)
-	if err != nil {
-		return nil, err
-	}
-	ring := &license.KeyRing{}
-	for _, v := range r.vendors {
-		if err := ring.Add(v.Key.Public()); err != nil {
-			return nil, err
-		}
-	}
-	g, err := proof.Verify(a.Grant, d.uuid, wanted(&d.asks), ring)
+	g, err := r.verifyGrant(a.Certificate, a.Grant, d.uuid, wanted(&d.asks))
 	switch {
 	case err != nil:
 		return nil, err
@@ -45,10 +36,25 @@ func (r *runner) verify(d *device, through string, a *protocol.Answer) (*license
 	return g, nil
 }
 
+func (r *runner) verifyGrant(proof, signed []byte, client protocol.UUID, w *license.Wanted) (*license.Grant, error) {
+	p, err := license.ParseProof(proof)
+	if err != nil {
+		return nil, err
+	}
+	ring := &license.KeyRing{}
+	for _, v := range r.vendors {
+		if err := ring.Add(v.Key.Public()); err != nil {
+			return nil, err
+		}
+	}
+	return p.Verify(signed, client, w, ring)
+}
+
 // wanted is what a check-in asks for, as its device verifies the grant.
 func wanted(in *protocol.CheckIn) *license.Wanted {
 	w := &license.Wanted{
 		Product: string(in.Product), Version: in.Version, Edition: string(in.Edition), Deployment: string(in.Deployment), ChargeWay: license.ChargeWay(in.ChargeWay),
+		Released: in.Released,
 	}
 	for _, m := range in.Modules {
 		w.Modules = append(w.Modules, string(m))
@@ -95,6 +101,11 @@ func (r *runner) compareGrant(want string, a *answer) error {
 		}),
 		says(`N instances?`, func(m []string) error { return same("instances", strconv.Itoa(int(g.Instances)), m[1]) }),
 		says(`credit (any|\d+)`, func(m []string) error { return same("credit", creditText(a), m[1]) }),
+		says(`remaining N`, func(m []string) error { return same("remaining", fmt.Sprint(a.Remaining), m[1]) }),
+		says(`values (.+)`, func(m []string) error {
+			return same("values", fmt.Sprint(g.Values), "["+strings.ReplaceAll(m[1], ",", "")+"]")
+		}),
+		says(`borrowed`, func([]string) error { flags |= license.GrantBorrowed; return nil }),
 		says(`in grace`, func([]string) error { flags |= license.GrantInGrace; return nil }),
 		says(`from first use`, func([]string) error { flags |= license.GrantFirstUse; return nil }),
 		says(`through WORD`, func(m []string) error {
@@ -118,8 +129,9 @@ func creditText(a *answer) string {
 }
 
 func compareRefusal(want string, a *answer) error {
+	want, position, _ := strings.Cut(want, ", position ")
 	code, item, named := strings.Cut(want, " ")
-	err := same("code", strconv.Itoa(int(a.Code)), code)
+	err := errors.Join(same("code", strconv.Itoa(int(a.Code)), code), same("position", fmt.Sprint(a.QueuePosition), cmp.Or(position, "0")))
 	if named {
 		err = errors.Join(err, sameItem(item, string(a.ItemName)))
 	}
@@ -158,6 +170,11 @@ func (a *answer) String() string {
 		return a.grantText()
 	case protocol.KindRefused:
 		return strings.TrimSpace(fmt.Sprintf("refused %d %s", a.Code, a.ItemName))
+	case protocol.KindWaiting:
+		if a.QueuePosition == 0 {
+			return "check in"
+		}
+		return fmt.Sprint("position ", a.QueuePosition)
 	case protocol.KindBusy:
 		return "busy"
 	case protocol.KindNoStream:
@@ -165,6 +182,9 @@ func (a *answer) String() string {
 	case protocol.KindOutOfStep:
 		return fmt.Sprintf("out of step, %d is next", a.Seq)
 	case protocol.KindAccepted:
+		if a.Seq == a.request.Seq && a.HasRemaining {
+			return fmt.Sprint("accepted, remaining ", a.Remaining)
+		}
 		if a.Seq == a.request.Seq && a.Limited {
 			return "accepted, credit " + creditText(a)
 		}

@@ -46,7 +46,7 @@ func collectRefusals(list []statement, into map[string]bool) {
 // rules are the names of the licensing rules, with how many each family has.
 var rules = map[string]int{
 	"SRV": 2, "FILE": 5, "IMP": 1, "PRJ": 7, "SCAN": 2, "PAGE": 1, "DEV": 5, "CDEV": 3, "SRVR": 1, "DOM": 1, "INST": 3,
-	"EXH": 3, "GRANT": 1, "SLOT": 1, "CLI": 9, "ERR": 1,
+	"EXH": 3, "GRANT": 1, "SLOT": 1, "CLI": 9, "ERR": 1, "ALONE": 4, "WAIT": 1, "BORROW": 1, "VAL": 1, "OWN": 1, "PER": 1,
 }
 
 var ruleName = regexp.MustCompile(`\[([A-Z]+-\d+)\]`)

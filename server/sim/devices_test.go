@@ -24,6 +24,7 @@ type device struct {
 	item    uint32
 	modules []license.GrantModule
 	asks    protocol.CheckIn // what it asked for last
+	place   []byte           // in a queue
 	last    sent
 	shares  *uint64                       // device key, of all its applications
 	keys    map[string]license.LicenseKey // by project
@@ -189,6 +190,9 @@ func (d *device) take(request *protocol.Request, a *protocol.Answer) {
 		d.stream, d.token, d.seq = a.Stream, a.Token, a.Seq
 	case a.Kind == protocol.KindAccepted && a.Seq == request.Seq:
 		d.seq = a.Seq
+	}
+	if len(a.Place) > 0 || a.Kind == protocol.KindGranted {
+		d.place = a.Place
 	}
 	if a.Kind == protocol.KindGranted {
 		*d.shares = max(*d.shares, a.DeviceKey)

@@ -51,11 +51,12 @@
 //	  items a, b                         default order
 //	  domains a, *.b.com                 applications a        processes a        no validation
 //	  reserve 4 of a                     cap 3 of a            no shares
-//	  disabled    enabled    the default
+//	  disabled    enabled    the default    borrowing    no borrowing
 //	addresses tcp://host:port, …
 //	accept what is disputed of ITEM    reject what is disputed of ITEM
 //	reject what A reported in 1h
 //	free the seat of A on ITEM    block A    unblock A    clear A
+//	license device A for ITEM [until TIME] [80 uses] [on another machine]
 //	restart the server [for at most 3 devices]
 //	on the real server          and below it what the core alone can't do:
 //	  the server is stopping    the server is starting    the server serves
@@ -67,6 +68,8 @@
 //
 //	device A checks in for DBR [version 3] [edition E] [on browser] [charged by scan] [as VALUE]
 //	         [asking 4 instances] [ignoring its credit] [through P | through organization O] [with MODULE, …]
+//	         [released TIME] [borrowing until TIME] [waiting 1h] [wanting the remaining uses]
+//	device A asks the queue     -> position 3 | check in
 //	device A reports 5, 3 of QR 20 slots ago, 1 2 slots ahead [for ITEM] [through P]
 //	device A releases [for ITEM] [through P]
 //	device A sends again        the last change once more, with its number and tag
@@ -79,6 +82,8 @@
 // and is answered
 //
 //	granted ITEM [for 7d | until TIME] [10 instances] [credit 20] [in grace] [from first use] [through P] [with MODULE, …]
+//	        [borrowed] [remaining 30] [values NAME=TEXT, …]
+//	refused 120 ITEM, position 2    accepted, remaining 30
 //	refused 120 [ITEM]    busy    accepted    accepted, credit 20    accepted up to 3    out of step, 4 is next    no stream
 //	lost                        whatever the answer is, it does not arrive
 //
@@ -88,7 +93,7 @@
 // Expectations, of now, or of a slot, an hour or a day ("20 slots ago", "this
 // hour", "yesterday", "on 2028-02-29"):
 //
-//	expect item ITEM [through P] held 3, uses 5 of QR, overuse 90, state in grace, undated 1, disputed 9, set aside 20, not reported 3, rejected 0, authorizations 2, devices 2
+//	expect item ITEM [through P] held 3, waiting 2, uses 5 of QR, overuse 90, state in grace, undated 1, disputed 9, set aside 20, not reported 3, rejected 0, authorizations 2, devices 2
 //	expect item ITEM [through P] today uses 5, devices 2, new-devices 1, authorizations 2, peak 3
 //	expect item ITEM this slot concurrency 3
 //	expect project P [today] denials 2 with 120, uses 5, devices 2, authorizations 2

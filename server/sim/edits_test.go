@@ -90,12 +90,12 @@ func (m *naive) setShares(project string, shares []naiveShare) {
 	}
 }
 
-// changeTerms changes one item of a license for its next revision.
-func changeTerms(r *rand.Rand, terms map[string]map[string]string, now int64) {
-	ids := sortedKeys(modelTerms())
+// changeTerms changes one item of a license for its next revision. first makes those of the first one.
+func changeTerms(r *rand.Rand, first func() map[string]map[string]string, terms map[string]map[string]string, now int64) {
+	ids := sortedKeys(first())
 	id := ids[r.IntN(len(ids))]
 	if terms[id] == nil { // it was dropped before
-		terms[id] = modelTerms()[id]
+		terms[id] = first()[id]
 	}
 	switch f := terms[id]; r.IntN(6) {
 	case 0:
@@ -105,7 +105,7 @@ func changeTerms(r *rand.Rand, terms map[string]map[string]string, now int64) {
 	case 2:
 		delete(f, "Revoked")
 	case 3:
-		quota := must(strconv.Atoi(modelTerms()[id]["Quota"]))
+		quota := must(strconv.Atoi(first()[id]["Quota"]))
 		f["Quota"] = fmt.Sprint(r.IntN(2 * quota))
 	case 4:
 		f["Expiry"] = time.Unix(now, 0).UTC().AddDate(0, 0, r.IntN(200)-2).Format(time.DateOnly)

@@ -45,7 +45,7 @@ func (r *runner) expectItem(_ *statement, m []string) error {
 		if m[3] != "" {
 			return r.expectSeries(s, m[3], m[4])
 		}
-		return phrases(m[4], number("held|uses|overuse|undated|disputed|set aside|not reported|rejected|authorizations|devices|reports", s.now),
+		return phrases(m[4], number("held|waiting|uses|overuse|undated|disputed|set aside|not reported|rejected|authorizations|devices|reports", s.now),
 			says(`state (active|not yet effective|in grace|expired|revoked|suspended)`, func(m []string) error {
 				return same("state", s.item.State(r.now.Unix()), m[1])
 			}))
@@ -74,6 +74,8 @@ func (s scope) now(name, module, code string) (uint64, error) {
 		return s.item.Usage.Of(s.Project).Held.Load(), nil
 	case name == "held":
 		return s.item.Usage.Held.Load(), nil
+	case name == "waiting":
+		return s.item.Usage.Waiting.Load(), nil
 	case name == "rejected":
 		return s.item.Usage.Withdrawn.Load(), nil
 	case name == "set aside":
@@ -112,6 +114,9 @@ func (s scope) uses() (uint64, error) {
 	shown := uint64(0)
 	for _, n := range s.core.Totals(s.Scope).Uses {
 		shown += n
+	}
+	if s.item.Every != 0 { // the statistics have all periods
+		return billed, same("all uses", s.item.Usage.AllUses.Load(), shown)
 	}
 	return billed, same("uses billed", billed, shown)
 }

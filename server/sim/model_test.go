@@ -60,6 +60,11 @@ type model struct {
 	reporting uint32 // stream of the last report
 	jumps     bool   // time goes on by weeks
 	step      int
+
+	extended   bool // see modelterms_test.go
+	firstTerms func() map[string]map[string]string
+	rushing    string                            // the product of a rush
+	catalogs   map[*naiveWaiter]*catalog.Catalog // under which each has checked in last
 }
 
 type modelEntry struct {
@@ -77,17 +82,19 @@ type checkpoint struct {
 
 // modelDevice is one application on a device, under one license key.
 type modelDevice struct {
-	client  int
-	uuid    [16]byte
-	project string
-	stream  uint32
-	token   uint64
-	seq     uint32
-	granted map[string]int64 // until when, by item
-	last    *protocol.Request
-	answer  protocol.Answer // to last
-	machine uint64          // where it runs
-	strange bool            // did not prove to be of the client's device
+	client      int
+	uuid        [16]byte
+	project     string
+	stream      uint32
+	token       uint64
+	seq         uint32
+	granted     map[string]int64 // until when, by item
+	last        *protocol.Request
+	answer      protocol.Answer // to last
+	machine     uint64          // where it runs
+	strange     bool            // did not prove to be of the client's device
+	place       []byte          // in a queue
+	told, asked naivePlace      // the same in the model, and as of the last check-in
 }
 
 var modelStart = time.Date(2027, 11, 23, 12, 1, 0, 0, time.UTC).Unix()
@@ -96,9 +103,14 @@ func newModel(t *testing.T, seed uint64) *model {
 	m := &model{
 		keys: map[int]uint64{},
 		t:    t, r: rand.New(rand.NewPCG(seed, 7)), naive: newNaive(), ring: &license.KeyRing{},
-		wall: modelStart, jumps: seed%2 == 1, terms: modelTerms(),
-		saved: checkpoint{pages: map[table.PageID]table.Page{}, objects: map[catalog.ObjectKey]catalog.Object{}},
+		wall: modelStart, jumps: seed%2 == 1, extended: seed%4 >= 2, firstTerms: modelTerms,
+		catalogs: map[*naiveWaiter]*catalog.Catalog{},
+		saved:    checkpoint{pages: map[table.PageID]table.Page{}, objects: map[catalog.ObjectKey]catalog.Object{}},
 	}
+	if m.extended {
+		m.firstTerms = extendedTerms
+	}
+	m.terms = m.firstTerms()
 	source := rand.NewChaCha8([32]byte{byte(seed)})
 	m.vendor = must(license.GenerateKey("Acme Inc", source))
 	m.signing = ed25519.NewKeyFromSeed(make([]byte, 32))
@@ -187,6 +199,7 @@ func (m *naive) revise(file *license.File) {
 		m.items["1/"+it.ID] = &naiveItem{
 			name: "1/" + it.ID, product: it.Product, way: it.ChargeWay, quota: it.Quota, tolerance: it.TolerancePercent(),
 			start: it.Start, expiry: it.Expiry, over: it.Expiry + it.Grace, offline: it.OfflineFor, lease: it.ActiveTime, freed: it.FreeCap, credit: uint64(it.Credit), bound: it.MachineBound,
+			borrowDays: it.Borrow / 86400, updates: it.UpdatesUntil / 86400, monthly: it.Every == license.EveryMonth,
 			budget: it.OveruseSlots(), revoked: it.Revoked, versions: min(1, len(it.Versions)) + min(1, len(it.Deployment)),
 		}
 		i := m.items["1/"+it.ID]
@@ -252,6 +265,8 @@ func (m *model) restart() {
 	if err := m.core.Start(last); err != nil {
 		m.t.Fatal(err)
 	}
+	m.naive.now = m.core.Unix() // batches without effects leave no trace of their time
+	m.naive.forgetWaiters()
 }
 
 // checkpoint copies all pages while traffic goes on.
@@ -288,7 +303,9 @@ func (m *model) run(steps int) {
 			m.checkpoint()
 		default:
 			m.restart()
-			m.naive.now = m.core.Unix() // batches without effects leave no trace of their time
+		}
+		if m.extended && m.step%400 == 100 {
+			m.rush()
 		}
 		if m.step%500 == 0 {
 			m.compare()
@@ -298,7 +315,6 @@ func (m *model) run(steps int) {
 		}
 	}
 	m.restart()
-	m.naive.now = m.core.Unix()
 	m.compare()
 }
 
@@ -427,6 +443,10 @@ func (m *model) checkIn(d *modelDevice) {
 	if m.r.IntN(20) == 0 { // its files are copied, or moved
 		r.CheckIn.Machine = uint64(m.r.IntN(3)) * 0x0001_0001_0001_0001
 	}
+	if m.extended {
+		m.extend(d, r.CheckIn)
+	}
+	d.asked = d.told
 	a := m.send(d, r)
 	m.checkVerdict(d, &a)
 }
@@ -453,14 +473,26 @@ func (m *model) checkVerdict(d *modelDevice, a *protocol.Answer) {
 		return
 	}
 	in, before := d.last.CheckIn, d.last.Stream
+	m.naive.ask = naiveAsk{released: int64(in.Released), wait: int64(in.Wait)}
+	if m.naive.ask.borrow = int64(in.BorrowUntil); in.Place != nil {
+		m.naive.ask.place = d.asked
+	}
 	want := m.naive.checkIn(d.client, before, in.Machine, d.strange, d.project, string(in.Product), license.ChargeWay(in.ChargeWay), uint64(in.Instances))
-	got := naiveVerdict{code: a.Code, item: string(a.ItemName)}
+	got := naiveVerdict{code: a.Code, item: string(a.ItemName), position: a.QueuePosition}
+	if d.place = a.Place; want.position != 0 {
+		w := m.naive.waiterOf(d.client, want.item)
+		d.told, m.catalogs[w] = w.naivePlace, m.core.Catalog()
+	}
 	if a.Kind == protocol.KindGranted {
 		g := m.grantOf(a)
 		got.item, got.until = "1/"+g.ItemID, g.ActiveUntil
+		got.borrowed = g.Flags&license.GrantBorrowed != 0
 		d.granted[got.item] = g.ActiveUntil
 		m.naive.grantCredit(got.item, d.project, before, a.Stream, g.ActiveUntil)
 		m.checkCredit(a, got.item, in.Terms&protocol.TermCredit != 0)
+		if m.extended {
+			m.checkRemaining(d, a, got.item)
+		}
 		if in.Label != nil {
 			m.naive.label(d.client, d.strange, d.project, string(in.Label))
 		}
@@ -547,6 +579,9 @@ func (m *model) release(d *modelDevice) {
 
 // resend sends the last change again: nothing is counted, nothing is taken.
 func (m *model) resend(d *modelDevice) {
+	if in := d.last.CheckIn; in != nil && in.BorrowUntil != 0 && int64(in.BorrowUntil) <= max(m.wall, m.naive.now) {
+		return // no application borrows for the past
+	}
 	before := d.answer
 	a := m.send(d, d.last)
 	// Other applications have pushed it out; the number of its stream may be another one's.
@@ -574,7 +609,15 @@ func (m *model) operator() {
 	if d.stream == 0 {
 		return
 	}
-	switch m.r.IntN(5) {
+	kinds := 5
+	if m.extended {
+		kinds = 8
+	}
+	switch m.r.IntN(kinds) {
+	case 5:
+		m.allowBorrowing(d.project)
+	case 6, 7:
+		m.licenseDevice(d.project)
 	case 0:
 		block := m.r.IntN(3) == 0
 		m.edit(func(c *engine.Core) error { return c.BlockDevice(d.uuid, block) })
@@ -628,7 +671,7 @@ func (m *model) setShares(project string) {
 
 // change has the vendor issue a newer revision.
 func (m *model) change() {
-	changeTerms(m.r, m.terms, m.naive.now)
+	changeTerms(m.r, m.firstTerms, m.terms, m.naive.now)
 	m.revise()
 }
 
@@ -639,7 +682,9 @@ func (m *model) compare() {
 	for name, i := range m.naive.items {
 		item, _ := cat.ItemByName(name)
 		totals := m.core.Totals(engine.Scope{Item: item.Ordinal})
-		m.same(name+" uses", item.Usage.Uses.Load(), m.naive.uses[name])
+		m.same(name+" uses", item.Usage.Uses.Load(), m.naive.usesOf(i, ""))
+		m.same(name+" all uses", item.Usage.AllUses.Load(), m.naive.uses[name])
+		m.same(name+" waiting", item.Usage.Waiting.Load(), m.naive.queueLength(name))
 		m.same(name+" overuse", totals.Overuse, m.naive.overuse[name])
 		setAside, notReported := m.naive.creditOf(name, "")
 		m.same(name+" set aside", item.Usage.SetAside.Load(), setAside)
@@ -651,7 +696,7 @@ func (m *model) compare() {
 				m.same(name+" held in "+p.id, item.Usage.Of(project.Ordinal).Held.Load(), m.naive.held(i, id))
 			}
 			m.same(name+" charged in "+p.id, item.Usage.Of(project.Ordinal).Credit.Load(), m.naive.charged(name, id))
-			m.same(name+" uses in "+p.id, item.Usage.Of(project.Ordinal).Uses.Load(), m.naive.usesIn[naiveKey{item: name, project: id}])
+			m.same(name+" uses in "+p.id, item.Usage.Of(project.Ordinal).Uses.Load(), m.naive.usesOf(i, id))
 		}
 		if i.seated() {
 			m.same(name+" held", item.Usage.Held.Load(), m.naive.held(i, ""))

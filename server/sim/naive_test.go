@@ -36,6 +36,8 @@ type naive struct {
 	lost     []*naiveCredit // of streams that no device has any more
 	machines map[int]uint64 // by client
 	revision uint32
+	ask      naiveAsk // of the check-in being decided
+	naiveQueues
 }
 
 type naiveItem struct {
@@ -48,8 +50,10 @@ type naiveItem struct {
 	freed               int64 // FreeCap, -1: not named [DEV-6]
 	budget              uint64
 	credit              uint64
-	unlimited           bool // a revision named no credit
-	bound               bool // to a machine
+	unlimited           bool  // a revision named no credit
+	bound               bool  // to a machine
+	borrowDays, updates int64 // updates: the first day without them, 0: there is none
+	monthly             bool
 	revoked             bool
 	versions            int    // pinned fields, for the default order
 	highest             uint64 // limit of all revisions
@@ -66,6 +70,7 @@ type naiveProject struct {
 	name, password string
 	passwords      int // how often it was changed
 	labels         bool
+	noBorrowing    bool
 }
 
 // naiveLabel is what a client calls itself, and the project through which it said so.
@@ -83,6 +88,9 @@ type naiveSeat struct {
 	grant   int64  // day on which the newest grant ends
 	leaving bool   // given back, and held until then
 	strange bool   // taken by an application that did not prove to be of the device
+
+	borrowed, licensed int64  // until when it is held without contact
+	machine            uint64 // that has the device license
 }
 
 type naiveGrant struct {
@@ -116,6 +124,8 @@ func newNaive() *naive {
 func (m *naive) at(second int64) {
 	m.now = max(m.now, second)
 	m.endCredits()
+	m.dropWaiters()
+	m.countLent()
 	if hour := m.now / 3600; hour != m.hour { // held seats stay held
 		m.hour = hour
 		for _, i := range m.items {
@@ -168,13 +178,10 @@ func (m *naive) held(i *naiveItem, project string) (n uint64) {
 
 // used is what counts against the quota.
 func (m *naive) used(i *naiveItem, project string) uint64 {
-	switch {
-	case i.seated():
+	if i.seated() {
 		return m.held(i, project)
-	case project == "":
-		return m.uses[i.name] + m.charged(i.name, "")
 	}
-	return m.usesIn[naiveKey{item: i.name, project: project}] + m.charged(i.name, project)
+	return m.usesOf(i, project) + m.charged(i.name, project)
 }
 
 // reserved is what others have reserved and do not use, as far as the quota has it beside the project's own part.
@@ -252,50 +259,84 @@ type naiveVerdict struct {
 	code  protocol.Code
 	item  string
 	until int64
+
+	borrowed bool
+	position uint32 // in the queue
 }
 
 func (m *naive) checkIn(client int, stream uint32, machine uint64, strange bool, project, product string, way license.ChargeWay, n uint64) naiveVerdict {
 	p := m.projects[project]
-	v := m.decide(client, stream, p, product, way, n)
+	v, full := m.decide(client, stream, p, product, way, n)
+	known := false
+	if v.code != protocol.OK && m.ask.wait > 0 && len(full) > 0 {
+		var w *naiveWaiter
+		w, known = m.wait(client, project, n, full)
+		v = naiveVerdict{code: protocol.LimitExceeded, item: full[0], position: m.position(w)}
+	}
 	if v.code == protocol.OK && m.items[v.item].bound && m.isCopy(client, machine) {
 		v.code = protocol.Clone
 	}
 	if v.code != protocol.OK {
-		m.by[naiveCount{"denials", project, "", m.now / 86400}]++
+		if !known {
+			m.by[naiveCount{"denials", project, "", m.now / 86400}]++
+		}
 		return v
 	}
 	i := m.items[v.item]
-	if i.way != license.ConcurrentInstance {
-		n = 1
+	until := m.until(i)
+	if m.ask.borrow != 0 {
+		until = min(m.ask.borrow, m.end(i))
 	}
+	m.served(client, append(full, i.name)...)
+	v.until = m.take(client, machine, strange, project, i, n, until)
+	if s := m.seatOf(client, i.name); s != nil {
+		if m.ask.borrow != 0 && s.licensed <= m.now {
+			until = s.until
+		}
+		if m.ask.borrow != 0 {
+			s.borrowed = max(s.borrowed, until)
+			m.countLent()
+		}
+		if s.licensed > m.now { // that is no reason for a longer grant
+			v.until = min(v.until, max(m.until(i), s.borrowed))
+		}
+		v.borrowed = v.until <= s.borrowed
+	}
+	return v
+}
+
+// take gives a client an item until a second at least, and says when its grant ends.
+func (m *naive) take(client int, machine uint64, strange bool, project string, i *naiveItem, n uint64, until int64) int64 {
 	if i.bound && machine != 0 && !strange {
 		m.machines[client] = machine
 	}
-	v.until = m.until(i)
-	if i.seated() {
+	if n = i.seats(n); i.seated() {
 		k := naiveKey{client, i.name, ""}
 		s := m.seats[k]
 		if s == nil || s.until <= m.now {
 			s = &naiveSeat{project: project, strange: strange}
 			m.seats[k] = s
 		}
-		s.strange = s.strange && strange
-		s.until = max(min(s.until, m.end(i)), v.until)
-		s.n, v.until, s.leaving = n, s.until, false
-		if i.offline > 0 {
-			v.until = min(v.until, m.now+i.offline)
+		if m.lent(s) {
+			n = max(n, s.n)
 		}
-		s.grant = (v.until - 1) / 86400
+		s.strange = s.strange && strange
+		s.until = max(min(s.until, m.end(i)), until, s.licensed)
+		s.n, until, s.leaving = n, s.until, false
+		if i.offline > 0 && i.period() > 0 {
+			until = min(until, m.now+i.offline)
+		}
+		s.grant = (until - 1) / 86400
 	}
 	g := naiveKey{client, i.name, project}
-	m.grants[g] = &naiveGrant{until: v.until}
+	m.grants[g] = &naiveGrant{until: until}
 	m.endWithSeat(client, i.name)
 	m.by[naiveCount{"authorizations", project, i.name, m.now / 86400}]++
 	m.peak(i, "")
 	if i.seated() {
 		m.peak(i, m.seats[naiveKey{client, i.name, ""}].project)
 	}
-	return v
+	return until
 }
 
 func (m *naive) peak(i *naiveItem, project string) {
@@ -306,21 +347,30 @@ func (m *naive) peak(i *naiveItem, project string) {
 	m.peaks[k] = max(m.peaks[k], m.held(i, project))
 }
 
-func (m *naive) decide(client int, stream uint32, p *naiveProject, product string, way license.ChargeWay, n uint64) naiveVerdict {
+func (m *naive) decide(client int, stream uint32, p *naiveProject, product string, way license.ChargeWay, n uint64) (v naiveVerdict, full []string) {
 	switch {
 	case p.disabled:
-		return naiveVerdict{code: protocol.ProjectDisabled}
+		return naiveVerdict{code: protocol.ProjectDisabled}, nil
 	case m.blocked[client]:
-		return naiveVerdict{code: protocol.ClientBlocked}
+		return naiveVerdict{code: protocol.ClientBlocked}, nil
 	}
 	furthest, best := -1, naiveVerdict{code: protocol.NothingFits}
 	found := map[string]string{} // by how well they fit
 	for _, i := range m.order(p) {
 		stage, code := m.check(i, product, way)
 		if code == protocol.OK {
+			stage, code = 9, m.checkTerms(i, p)
+		}
+		if code == protocol.OK {
 			var room string
 			room, code = m.room(i, client, p, n)
-			if c := m.credits[naiveCredits{stream, i.name}]; c != nil && c.uses > 0 && i.credit > 0 {
+			if room != "" && !(m.passes(i, client, p.id, n) && m.borrows(i, client, n)) {
+				room, code = "", protocol.LimitExceeded
+			}
+			if code == protocol.LimitExceeded && i.seated() && m.seatOf(client, i.name) == nil {
+				full = append(full, i.name)
+			}
+			if c := m.credits[naiveCredits{stream, i.name}]; m.carried(c) > 0 && i.credit > 0 {
 				if code = protocol.OK; room != "free" && 4*c.uses < i.credit { // hardly any: it is better off where there is more
 					room = "tolerated"
 				} else {
@@ -341,10 +391,10 @@ func (m *naive) decide(client int, stream uint32, p *naiveProject, product strin
 	}
 	for _, room := range []string{"own", "free", "tolerated", "own in grace", "free in grace", "tolerated in grace"} {
 		if found[room] != "" {
-			return naiveVerdict{item: found[room]}
+			return naiveVerdict{item: found[room]}, full
 		}
 	}
-	return best
+	return best, full
 }
 
 func (m *naive) check(i *naiveItem, product string, way license.ChargeWay) (stage int, code protocol.Code) {
@@ -353,6 +403,8 @@ func (m *naive) check(i *naiveItem, product string, way license.ChargeWay) (stag
 		return 0, protocol.ProductMismatch
 	case way != 0 && i.way != way:
 		return 4, protocol.ChargeWayMismatch
+	case i.updates != 0 && m.ask.released >= i.updates:
+		return 7, protocol.UpdatesEnded
 	}
 	return 8, m.state(i)
 }
@@ -454,9 +506,12 @@ func (m *naive) line(i *naiveItem, client int, project string, s *naiveSeat, l p
 		}
 		m.days[k][client] = true
 	}
-	if !i.bySlot() {
-		return
+	if i.bySlot() {
+		m.countSlot(i, client, project, s, slot)
 	}
+}
+
+func (m *naive) countSlot(i *naiveItem, client int, project string, s *naiveSeat, slot int64) {
 	for _, scope := range []string{project, ""} {
 		k := naiveSlot{i.name, scope, slot}
 		if m.slots[k] == nil {
@@ -470,7 +525,7 @@ func (m *naive) line(i *naiveItem, client int, project string, s *naiveSeat, l p
 		if after := before + s.n; scope == "" {
 			m.overuse[i.name] += max(after, i.quota) - max(before, i.quota)
 		}
-		peak := naiveCount{"peak", scope, i.name, day}
+		peak := naiveCount{"peak", scope, i.name, slot / 480}
 		m.peaks[peak] = max(m.peaks[peak], sum(m.slots[k]))
 	}
 }
@@ -484,7 +539,7 @@ func sum(m map[int]uint64) (n uint64) {
 
 func (m *naive) release(client int, strange bool, item string) {
 	i, s := m.items[item], m.seats[naiveKey{client, item, ""}]
-	if s == nil || s.until <= m.now || s.leaving || strange && !s.strange {
+	if s == nil || s.until <= m.now || s.leaving || strange && !s.strange || s.licensed > m.now {
 		return
 	}
 	runs := min(s.until, (s.grant+1)*86400)
@@ -548,7 +603,7 @@ func (m *naive) freedEarly(item string) (n uint64) {
 // free frees a seat by hand; it says whether that is allowed [DEV-4].
 func (m *naive) free(client int, item string) bool {
 	i, s := m.items[item], m.seats[naiveKey{client, item, ""}]
-	if s == nil || s.until <= m.now || !i.seated() || m.replaced[item] || m.freedEarly(item) >= i.freeCap() {
+	if s == nil || s.until <= m.now || !i.seated() || s.licensed > m.now || m.replaced[item] || m.freedEarly(item) >= i.freeCap() {
 		return false
 	}
 	m.freed[item] = append(m.freed[item], m.now/86400)

@@ -21,10 +21,10 @@ func (m *naive) creditOf(item, project string) (setAside, notReported uint64) {
 	add := func(c *naiveCredit) {
 		switch {
 		case c.item != item || project != "" && c.project != project:
-		case c.over:
-			notReported += c.uses
-		default:
+		case !c.over:
 			setAside += c.uses
+		case m.inPeriod(m.items[item], (c.until-1)/86400):
+			notReported += c.uses
 		}
 	}
 	for _, c := range m.credits {
@@ -69,7 +69,7 @@ func (m *naive) grantCredit(item, project string, before, stream uint32, until i
 	if before != stream { // who had it before is forgotten
 		for k, c := range m.credits {
 			if k.stream == stream {
-				c.over = true
+				c.over, c.until = true, min(c.until, m.now+1)
 				m.lost = append(m.lost, c)
 				delete(m.credits, k)
 			}
@@ -84,8 +84,17 @@ func (m *naive) grantCredit(item, project string, before, stream uint32, until i
 		m.credits[k] = &naiveCredit{item: item}
 	}
 	c := m.credits[k]
+	c.uses = m.carried(c)
 	c.project, c.until, c.over = project, until, false
 	m.more(c)
+}
+
+// carried is what a new grant goes on with: the rest of an earlier period has expired.
+func (m *naive) carried(c *naiveCredit) uint64 {
+	if c == nil || c.over && !m.inPeriod(m.items[c.item], (c.until-1)/86400) {
+		return 0
+	}
+	return c.uses
 }
 
 // settleCredit is a report that was counted, also of an item that has no such term any more.

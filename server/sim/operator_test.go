@@ -94,6 +94,8 @@ func (e *projectEdit) line(text string) error {
 	return phrases(text,
 		says(`disabled`, func([]string) error { e.Disabled = &yes; return nil }),
 		says(`enabled`, func([]string) error { e.Disabled = &no; return nil }),
+		says(`borrowing`, func([]string) error { e.Borrowing = &yes; return nil }),
+		says(`no borrowing`, func([]string) error { e.Borrowing = &no; return nil }),
 		says(`the default`, func([]string) error { e.Default = &yes; return nil }),
 		says(`not the default`, func([]string) error { e.Default = &no; return nil }),
 		says(`password WORD`, func(m []string) error { e.Password = &m[1]; return nil }),

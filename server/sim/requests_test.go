@@ -41,9 +41,9 @@ func (r *runner) greet(s *statement, m []string) error {
 
 // asked reads what a check-in asks for. The default is version 11 of the
 // edition desktop on a desktop.
-func asked(text string, before protocol.CheckIn) (in protocol.CheckIn, through string, err error) {
-	in = protocol.CheckIn{Version: 11, Edition: []byte("desktop"), Deployment: []byte("desktop"), BootClock: 60_000, Terms: protocol.TermCredit}
-	err = phrases(text,
+func (r *runner) asked(text string, before protocol.CheckIn) (in protocol.CheckIn, through string, err error) {
+	in = protocol.CheckIn{Version: 11, Edition: []byte("desktop"), Deployment: []byte("desktop"), BootClock: 60_000, Terms: protocol.TermCredit | protocol.TermExtended}
+	err = phrases(text, append(r.termPhrases(&in),
 		says(`for WORD`, func(m []string) error { in.Product = []byte(m[1]); return nil }),
 		says(`as before`, func([]string) error { in = before; return nil }),
 		says(`version N`, func(m []string) error { return setNumber(&in.Version, m[1]) }),
@@ -51,7 +51,7 @@ func asked(text string, before protocol.CheckIn) (in protocol.CheckIn, through s
 		says(`on WORD`, func(m []string) error { in.Deployment = []byte(m[1]); return nil }),
 		says(`as WORD`, func(m []string) error { in.Validation = []byte(m[1]); return nil }),
 		says(`asking N instances?`, func(m []string) error { return setNumber(&in.Instances, m[1]) }),
-		says(`ignoring its credit`, func([]string) error { in.Terms = 0; return nil }),
+		says(`ignoring its credit`, func([]string) error { in.Terms &^= protocol.TermCredit; return nil }),
 		says(`charged by WORD`, func(m []string) error {
 			way, err := license.ParseChargeWay(m[1])
 			in.ChargeWay = uint8(way)
@@ -64,7 +64,7 @@ func asked(text string, before protocol.CheckIn) (in protocol.CheckIn, through s
 			return nil
 		}),
 		says(`through (organization \S+|\S+)`, func(m []string) error { through = m[1]; return nil }),
-	)
+	)...)
 	return in, through, err
 }
 
@@ -76,11 +76,11 @@ func setNumber(to *uint32, digits string) error {
 
 func (r *runner) checkIn(s *statement, m []string) error {
 	d := r.device(m[1])
-	in, through, err := asked(m[2], d.asks)
+	in, through, err := r.asked(m[2], d.asks)
 	if err != nil {
 		return err
 	}
-	d.asks = in
+	d.asks, in.Place = in, d.place
 	request := r.change(d, protocol.KindCheckIn)
 	request.CheckIn = &in
 	return r.send(s, d, through, request)
@@ -96,7 +96,7 @@ func (r *runner) askPlace(s *statement, m []string) error {
 	if m[3] == "" {
 		m[3] = "as before"
 	}
-	in, through, err := asked(m[3], d.asks)
+	in, through, err := r.asked(m[3], d.asks)
 	if err != nil {
 		return err
 	}
@@ -112,6 +112,7 @@ var usage = regexp.MustCompile(`^(\d+)(?: of (\S+))?(?: (\d+) slots? (ago|ahead)
 func (r *runner) report(s *statement, m []string) error {
 	d := r.device(m[1])
 	request := r.change(d, protocol.KindReport)
+	request.Terms = d.asks.Terms & protocol.TermRemaining
 	text, through, err := r.toItem(d, m[2], &request)
 	if err != nil {
 		return err

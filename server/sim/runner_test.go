@@ -47,6 +47,7 @@ func init() { // not above: repeat would refer to itself
 		statementOf(`the server is (stopping|starting)`, (*runner).phase),
 		statementOf(`the server (serves)`, (*runner).phase),
 
+		statementOf(`license device WORD for WORD(?: (.+))?`, (*runner).licenseDevice),
 		statementOf(`license WORD(?: revision N)?`, (*runner).license),
 		statementOf(`import WORD(?: revision N)?(?: to (new )?project WORD)?`, (*runner).importLicense),
 		statementOf(`trust vendor WORD`, (*runner).trust),
@@ -69,6 +70,7 @@ func init() { // not above: repeat would refer to itself
 		statementOf(`device WORD (asks for its place|starts anew)(?: (.+))?`, (*runner).askPlace),
 		statementOf(`device WORD reports (.+)`, (*runner).report),
 		statementOf(`device WORD releases(?: (.+))?`, (*runner).release),
+		statementOf(`device WORD asks the queue`, (*runner).askQueue),
 		statementOf(`device WORD sends again`, (*runner).sendAgain),
 		statementOf(`device WORD skips a number`, (*runner).skipNumber),
 		statementOf(`devices ([A-Za-z]+)N to [A-Za-z]+N (check in|report|release)( .+)?`, (*runner).each),

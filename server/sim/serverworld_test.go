@@ -90,6 +90,7 @@ func ask(conn *client.Conn, r *protocol.Request) (answer protocol.Answer, err er
 	err = conn.Read(func(a *protocol.Answer) {
 		n, answer = n+1, *a
 		answer.Grant, answer.Certificate, answer.ItemName = bytes.Clone(a.Grant), bytes.Clone(a.Certificate), bytes.Clone(a.ItemName)
+		answer.Place = bytes.Clone(a.Place)
 	})
 	if err == nil && (n != 1 || answer.ID != r.ID) {
 		err = errors.New("expected one answer to one request")

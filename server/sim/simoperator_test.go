@@ -127,7 +127,7 @@ func (s *simulation) freeSeat(c *engine.Core, d *simDevice) error {
 }
 
 func (s *simulation) importRevision(c *engine.Core) error {
-	changeTerms(s.r, s.terms, s.naive.now)
+	changeTerms(s.r, modelTerms, s.terms, s.naive.now)
 	return s.importTerms(c)
 }
 
