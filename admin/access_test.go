@@ -35,6 +35,7 @@ func (b *bed) accessTable(project string) []accessRow {
 		b.t.Fatal(err)
 	}
 	device := "/api/v1/devices/" + b.seated(project, 7)
+	byHand := jsonBody(`{"code": %q, "item": "1001/scan", "uses": 1}`, deviceCode(8))
 	return []accessRow{
 		{"GET", "/api/v1/openapi.json", noBody, ok, ok, ok, ok, 0},
 		{"GET", "/healthz", noBody, ok, ok, ok, ok, 0},
@@ -80,6 +81,7 @@ func (b *bed) accessTable(project string) []accessRow {
 		{"GET", "/api/v1/items", noBody, who, not, ok, ok, 0},
 		{"GET", "/api/v1/items/1001/scan", noBody, who, not, ok, ok, 0},
 		{"GET", "/api/v1/items/1001/device-yearly/seats", noBody, who, not, ok, ok, 0},
+		{"GET", "/api/v1/items/1001/device-yearly/queue", noBody, who, not, ok, ok, 0},
 		{"POST", "/api/v1/items/1001/device-yearly/free-seats", jsonBody(`{"unusedDays": 30}`), who, not, not, ok, 0},
 		{"POST", "/api/v1/items/1001/scan/disputed", jsonBody(`{"accept": true}`), who, not, not, 409, 0}, // nothing is
 		{"GET", "/api/v1/statements", noBody, who, not, ok, ok, 0},
@@ -102,6 +104,10 @@ func (b *bed) accessTable(project string) []accessRow {
 		{"POST", device + "/free-seat", jsonBody(`{"item": "1001/device-yearly"}`), who, not, not, ok, 0},
 		{"GET", "/api/v1/devices", noBody, who, not, ok, ok, 0},
 		{"GET", "/api/v1/device-counts", noBody, who, not, ok, ok, 0},
+		{"POST", "/api/v1/device-license-preview", byHand, who, not, not, ok, 0},
+		{"POST", "/api/v1/device-licenses", byHand, who, not, not, created, 0},
+		{"GET", "/api/v1/device-licenses", noBody, who, not, ok, ok, 0},
+		{"GET", "/api/v1/device-licenses/1", noBody, who, not, not, ok, 0},
 		{"GET", "/api/v1/refused-devices", noBody, who, not, ok, ok, 0},
 		{"GET", device + "/history", noBody, who, not, ok, ok, 0},
 		{"GET", "/api/v1/statistics", noBody, who, not, ok, ok, 0},

@@ -117,7 +117,7 @@ func New(c Config) *Admin {
 		&vendorKeyAPI{p}, &licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets},
 		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &auditAPI{p.audit}, &undoAPI{p, a.api}, &statisticAPI{p},
 		&reportAPI{p}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},
-		a.activations, &remoteAPI{p},
+		a.activations, &remoteAPI{p}, &deviceLicenseAPI{p},
 	}
 	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{Catalog: c.Catalog, Tallies: c.Tallies, Alerts: a.alerting.alertMetrics}))
 	return a

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -149,7 +150,7 @@ func (l *alerting) runsOut(ctx context.Context, i *catalog.Item) (alerts.Measure
 	now := l.now()
 	_, left := spentOf(i)
 	m := itemMeasures(i, now)[0]
-	m.Watched, m.Rule, m.Expiry = m.Rule, alerts.RunsOut, i.Expiry
+	m.Watched, m.Rule, m.Expiry = m.Rule, alerts.RunsOut, cmp.Or(m.Again, i.Expiry)
 	m.Paused = left == 0 || i.License.Suspended != "" || now < i.Start || now >= i.Expiry
 	if m.Paused {
 		return m, nil
@@ -192,7 +193,7 @@ func itemMeasures(i *catalog.Item, now int64) []alerts.Measure {
 	case license.DeviceDaily:
 		m.Rule = alerts.DailySeats
 	case license.Scan, license.Page:
-		m.Rule = alerts.Uses
+		m.Rule, m.Again = alerts.Uses, startsAgain(i, now)
 		m.Value, _ = spentOf(i)
 	case license.ConcurrentDevice, license.ConcurrentInstance:
 		m.Rule, m.Of, m.Value = alerts.Overuse, i.OveruseSlots(), i.Usage.Overuse.Load()

@@ -244,6 +244,12 @@ func (r *Report) message(month time.Time) *alerts.Report {
 		if i.ChargeWay != "domain" {
 			text = fmt.Sprintf("%s: %s of %s used", i.Item, web.Number(i.Used), web.Number(i.Quota))
 		}
+		if i.Every == "year" {
+			text = fmt.Sprintf("%s: %s of %s used this year, %s in this month", i.Item, web.Number(i.MostInPeriod), web.Number(i.Quota), web.Number(i.Used))
+		}
+		if i.Queue != nil {
+			text += fmt.Sprintf(", devices waited %s", web.Plural(i.Queue.Waits, "time", "times"))
+		}
 		if i.Before != nil {
 			text += fmt.Sprintf(", %s the month before", web.Number(*i.Before))
 		}

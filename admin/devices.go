@@ -97,6 +97,9 @@ type Seat struct {
 	NotReported uint64    `json:"notReported,omitempty"` // those that it had not reported when its grants ended
 	Released    bool      `json:"released"`              // given back by the device [CLI-6]
 	Freed       bool      `json:"freed"`                 // by hand [DEV-4]
+	// Until when the seat is borrowed [BORROW-1], and until when it has a device license [ALONE-2].
+	BorrowedUntil time.Time `json:"borrowedUntil,omitzero"`
+	LicensedUntil time.Time `json:"licensedUntil,omitzero"`
 }
 
 // ClearedClones says how many devices are served again.
@@ -219,6 +222,7 @@ func deviceView(cat *catalog.Catalog, d *engine.DeviceView) Device {
 			Held: s.Held, ActiveUntil: web.UnixTime(s.ActiveUntil),
 			LastUse: web.UnixTime(s.LastUse), Instances: s.Instances, Released: s.Released, Freed: s.Freed,
 			SetAside: s.SetAside, NotReported: s.NotReported,
+			BorrowedUntil: web.UnixTime(s.Borrowed), LicensedUntil: web.UnixTime(s.Licensed),
 		}
 		if p := numbered(cat.Projects, s.Project); p != nil {
 			seat.Project = p.ID

@@ -86,6 +86,7 @@ type DeviceCounts struct {
 	Held    uint64 `json:"held"`
 	Blocked uint64 `json:"blocked"`
 	Clones  uint64 `json:"clones"`
+	Offline uint64 `json:"offline"` // with a borrowed seat or a device license
 }
 
 func (a *deviceAPI) countDevices(r *http.Request) (DeviceCounts, error) {
@@ -100,7 +101,7 @@ func (a *deviceAPI) countDevices(r *http.Request) (DeviceCounts, error) {
 			return DeviceCounts{}, err
 		}
 		if next == 0 {
-			return DeviceCounts{counts.All, counts.Held, counts.Blocked, counts.Clones}, nil
+			return DeviceCounts{counts.All, counts.Held, counts.Blocked, counts.Clones, counts.Lent}, nil
 		}
 	}
 }
@@ -174,8 +175,10 @@ func deviceFilter(cat *catalog.Catalog, r *http.Request) (*engine.DeviceFilter, 
 		f.Blocked = true
 	case "clone":
 		f.Clone = true
+	case "offline":
+		f.Lent = true
 	default:
-		return nil, web.BadParameter("state", state, "held, blocked or clone")
+		return nil, web.BadParameter("state", state, "held, offline, blocked or clone")
 	}
 	return f, nil
 }

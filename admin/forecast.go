@@ -22,7 +22,7 @@ type Forecast struct {
 	Day          string `json:"day,omitempty"`
 	Early        string `json:"early,omitempty"`
 	Late         string `json:"late,omitempty"`
-	BeforeExpiry bool   `json:"beforeExpiry"` // the quota ends first
+	BeforeExpiry bool   `json:"beforeExpiry"` // the quota ends before the license does, or before it starts again
 }
 
 // forecastOf is nil for items of which nothing runs out, or that are over.
@@ -32,7 +32,7 @@ func (a *shared) forecastOf(ctx context.Context, i *catalog.Item) (*Forecast, er
 		return nil, nil
 	}
 	if _, left := spentOf(i); left == 0 {
-		return &Forecast{Text: usedUp(i), BeforeExpiry: true}, nil
+		return &Forecast{Text: usedUp(i, now), BeforeExpiry: true}, nil
 	}
 	o, enough, err := a.outlookOf(ctx, i)
 	if err != nil {
@@ -49,9 +49,11 @@ func (a *shared) forecastOf(ctx context.Context, i *catalog.Item) (*Forecast, er
 }
 
 // usedUp says what is used up of an item, and what follows.
-func usedUp(i *catalog.Item) string {
+func usedUp(i *catalog.Item, now int64) string {
 	held := i.Usage.Held.Load()
 	switch {
+	case startsAgain(i, now) != 0:
+		return "the quota is used up; it starts again on " + FirstDay(web.UnixTime(startsAgain(i, now)))
 	case i.ChargeWay.Metered():
 		return "the quota is used up"
 	case i.ChargeWay.BySlot() && i.OveruseSlots() == 0:
@@ -64,6 +66,14 @@ func usedUp(i *catalog.Item) string {
 	return "all seats are held"
 }
 
+// startsAgain is the unix second at which an item's quota starts again; 0 if it does not before the license ends [PER-1].
+func startsAgain(i *catalog.Item, now int64) int64 {
+	if to := i.PeriodAt(now).To; to < i.Expiry {
+		return to
+	}
+	return 0
+}
+
 // words are those of a forecast.
 type words struct{ method, lasts, barely, ends string }
 
@@ -73,15 +83,15 @@ const atMost = "no more than %s can be used at a time, and further devices are r
 var (
 	quotaWords = words{
 		"this follows from what was used on each day before, by weekday, trend and season; in four of five cases, the day lies within the range",
-		"the quota lasts", "the quota just lasts until the license ends; it may be used up from %s on", "the quota is used up",
+		"the quota lasts", "the quota just lasts until %s; it may be used up from %s on", "the quota is used up",
 	}
 	seatWords = words{
 		"this follows from the most seats that were held in each week before; in four of five cases, the day lies within the range",
-		"there are seats left", "there are just seats left until the license ends; all may be held from %s on", "all seats are held",
+		"there are seats left", "there are just seats left until %s; all may be held from %s on", "all seats are held",
 	}
 	overuseWords = words{
 		fmt.Sprintf("this follows from what was in use above the quota on each of the last %d days; that is a short time, so the range is wide", overuseDays),
-		"the overuse budget lasts", "the overuse budget just lasts until the license ends; it may be spent from %s on", "the overuse budget is spent",
+		"the overuse budget lasts", "the overuse budget just lasts until %s; it may be spent from %s on", "the overuse budget is spent",
 	}
 )
 
@@ -100,21 +110,25 @@ func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
 	w := wordsOf(i)
 	f := &Forecast{Method: w.method}
 	day := func(days int) string { return web.UnixTime(now + int64(days)*86400).Format(time.DateOnly) }
-	switch end := int((i.Expiry - now) / 86400); {
+	until, event := i.Expiry, "the license ends"
+	if again := startsAgain(i, now); again != 0 {
+		until, event = again, "it starts again on "+FirstDay(web.UnixTime(again))
+	}
+	switch end := int((until - now) / 86400); {
 	case fullAtPeaks(i, o):
 		f.Text, f.BeforeExpiry = "at the busiest times, all seats are held already", true
 		return f
 	case o.Early >= end:
-		f.Text = "at this pace, " + w.lasts + " until the license ends"
+		f.Text = "at this pace, " + w.lasts + " until " + event
 		return f
 	case o.Days >= forecast.DaysMax: // it looks no further
 		f.Text = "at this pace, " + w.lasts + " for three years at least"
 		return f
 	case o.Days >= end:
-		f.Text = "at this pace, " + fmt.Sprintf(w.barely, day(o.Early))
+		f.Text = "at this pace, " + fmt.Sprintf(w.barely, event, day(o.Early))
 	default:
 		f.BeforeExpiry = true
-		f.Text = fmt.Sprintf("at this pace, %s on %s (%s to %s), before the license ends", w.ends, day(o.Days), day(o.Early), day(o.Late))
+		f.Text = fmt.Sprintf("at this pace, %s on %s (%s to %s), before %s", w.ends, day(o.Days), day(o.Early), day(o.Late), event)
 	}
 	if w == &overuseWords {
 		f.Text += "; from then on, " + fmt.Sprintf(atMost, web.Number(i.Quota))
@@ -140,7 +154,7 @@ func (a *shared) lastForecast(i *catalog.Item) *Forecast {
 		return nil
 	}
 	o := last.(outlook)
-	if _, left := spentOf(i); left == 0 || a.now()-o.at > outlookSeconds {
+	if _, left := spentOf(i); left == 0 || a.now()-o.at > outlookSeconds || o.at < i.PeriodAt(a.now()).From {
 		return nil
 	}
 	return forecastView(i, o.Outlook, o.at)

@@ -78,7 +78,9 @@ func (a *itemAPI) holdersOf(r *http.Request, item *catalog.Item, days []int, mos
 				if h.byUse {
 					s.unusedSince = max(e.LastUse, e.FirstSeen, item.Start) // no seat of it is older
 				}
-				h.held++
+				if h.held++; e.Lent { // it works without contact
+					s.unusedSince = now
+				}
 				for i := range days {
 					if s.unusedSince <= now-int64(days[i])*86400 {
 						h.unused[i]++

@@ -28,6 +28,9 @@ func (a *itemAPI) routes() []route {
 		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}/seats", Needs: access.ScopeRead,
 			Handler: rest.Gives(a.showHolders), Query: []string{"limit"},
 			Summary: "Show who holds the seats of an item, unused the longest first"},
+		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}/queue", Needs: access.ScopeRead,
+			Handler: rest.Gives(a.showQueue), Query: []string{"limit"}, OnLeader: true,
+			Summary: "Show who waits for a seat of an item"},
 		{Method: "POST", Path: "/api/v1/items/{licenseId}/{itemId}/free-seats", Needs: access.ScopeWrite,
 			Handler: rest.Reads(a.freeUnused),
 			Summary: "Free the seats that were not used for some days, as many as the license allows"},
@@ -37,48 +40,53 @@ func (a *itemAPI) routes() []route {
 // Item is a license item with its terms and its use; empty lists and words
 // among the terms mean that the item permits any.
 type Item struct {
-	Name                string       `json:"name"` // LicenseId/ItemId
-	LicenseID           string       `json:"licenseId"`
-	ItemID              string       `json:"itemId"`
-	OrganizationID      string       `json:"organizationId"`
-	Description         string       `json:"description"`
-	State               string       `json:"state"`               // active, not yet effective, in grace, expired, revoked, suspended
-	Suspended           string       `json:"suspended,omitempty"` // why
-	Removed             bool         `json:"removed,omitempty"`   // the newest revision no longer has it; the terms are those it had
-	Product             string       `json:"product"`
-	Versions            []uint16     `json:"versions"`
-	Edition             string       `json:"edition"`
-	Deployment          string       `json:"deployment"`
-	Modules             []string     `json:"modules"`
-	ChargeWay           string       `json:"chargeWay"`
-	Quota               uint64       `json:"quota"`
-	TolerancePercent    uint64       `json:"tolerancePercent"`
-	Start               time.Time    `json:"start,omitzero"`
-	Expiry              time.Time    `json:"expiry,omitzero"`
-	End                 time.Time    `json:"end,omitzero"` // of the grace
-	GraceSeconds        int64        `json:"graceSeconds"`
-	OfflineForSeconds   int64        `json:"offlineForSeconds"`
-	ActiveTimeSeconds   int64        `json:"activeTimeSeconds"`
-	ActiveFromFirstUse  bool         `json:"activeFromFirstUse"`
-	DependsOn           string       `json:"dependsOn"`
-	Networks            []string     `json:"networks"`
-	Domains             []string     `json:"domains"`
-	ExtraSuffixes       []string     `json:"extraSuffixes"`
-	SeatsFreedByHandMax uint64       `json:"seatsFreedByHandMax"`     // in 30 days [DEV-4]
-	SlotCeiling         uint64       `json:"slotCeiling,omitempty"`   // scans or pages that one device counts in a slot; more is disputed [SCAN-3]
-	Credit              uint32       `json:"credit,omitempty"`        // scans or pages that are set aside for a device; it uses no more before it reports [SCAN-4]
-	MachineBound        bool         `json:"machineBound,omitempty"`  // a grant holds only on the machine that it was given to [CLI-13]
-	OveruseBudget       uint64       `json:"overuseBudget,omitempty"` // device-slots or instance-slots, of items that count by slot [CDEV-2]
-	Revoked             bool         `json:"revoked"`
-	Projects            []string     `json:"projects"`
-	Usage               Usage        `json:"usage"`
-	Forecast            *Forecast    `json:"forecast,omitempty"` // of items that can run out; in lists as of the last evaluation of alerts
-	QuotaNeeded         *QuotaNeeded `json:"enough,omitempty"`   // of one item with seats that is shown alone
+	Name                string            `json:"name"` // LicenseId/ItemId
+	LicenseID           string            `json:"licenseId"`
+	ItemID              string            `json:"itemId"`
+	OrganizationID      string            `json:"organizationId"`
+	Description         string            `json:"description"`
+	State               string            `json:"state"`               // active, not yet effective, in grace, expired, revoked, suspended
+	Suspended           string            `json:"suspended,omitempty"` // why
+	Removed             bool              `json:"removed,omitempty"`   // the newest revision no longer has it; the terms are those it had
+	Product             string            `json:"product"`
+	Versions            []uint16          `json:"versions"`
+	Edition             string            `json:"edition"`
+	Deployment          string            `json:"deployment"`
+	Modules             []string          `json:"modules"`
+	ChargeWay           string            `json:"chargeWay"`
+	Quota               uint64            `json:"quota"`
+	TolerancePercent    uint64            `json:"tolerancePercent"`
+	Start               time.Time         `json:"start,omitzero"`
+	Expiry              time.Time         `json:"expiry,omitzero"`
+	End                 time.Time         `json:"end,omitzero"` // of the grace
+	GraceSeconds        int64             `json:"graceSeconds"`
+	OfflineForSeconds   int64             `json:"offlineForSeconds"`
+	ActiveTimeSeconds   int64             `json:"activeTimeSeconds"`
+	ActiveFromFirstUse  bool              `json:"activeFromFirstUse"`
+	DependsOn           string            `json:"dependsOn"`
+	Networks            []string          `json:"networks"`
+	Domains             []string          `json:"domains"`
+	ExtraSuffixes       []string          `json:"extraSuffixes"`
+	SeatsFreedByHandMax uint64            `json:"seatsFreedByHandMax"`      // in 30 days [DEV-4]
+	SlotCeiling         uint64            `json:"slotCeiling,omitempty"`    // scans or pages that one device counts in a slot; more is disputed [SCAN-3]
+	Credit              uint32            `json:"credit,omitempty"`         // scans or pages that are set aside for a device; it uses no more before it reports [SCAN-4]
+	MachineBound        bool              `json:"machineBound,omitempty"`   // a grant holds only on the machine that it was given to [CLI-13]
+	OveruseBudget       uint64            `json:"overuseBudget,omitempty"`  // device-slots or instance-slots, of items that count by slot [CDEV-2]
+	Values              map[string]string `json:"values,omitempty"`         // the vendor's own [VAL-1]
+	UpdatesUntil        string            `json:"updatesUntil,omitempty"`   // last day; later releases of the application are refused [OWN-1]
+	BorrowSeconds       int64             `json:"borrowSeconds,omitempty"`  // for how long a seat can be borrowed [BORROW-1]
+	Every               string            `json:"every,omitempty"`          // month or year: the quota starts again [PER-1]
+	DeviceLicenses      bool              `json:"deviceLicenses,omitempty"` // can be issued for it now [ALONE-2]
+	Revoked             bool              `json:"revoked"`
+	Projects            []string          `json:"projects"`
+	Usage               Usage             `json:"usage"`
+	Forecast            *Forecast         `json:"forecast,omitempty"` // of items that can run out; in lists as of the last evaluation of alerts
+	QuotaNeeded         *QuotaNeeded      `json:"enough,omitempty"`   // of one item with seats that is shown alone
 }
 
 // Usage is what was counted of an item.
 type Usage struct {
-	Uses           uint64 `json:"uses"` // scans or pages in the item's life
+	Uses           uint64 `json:"uses"` // scans or pages in the item's life, or in the period of its quota
 	Held           uint64 `json:"held"` // devices with a seat; of scan and page with a grant that still lasts
 	Authorizations uint64 `json:"authorizations"`
 	Reports        uint64 `json:"reports"`
@@ -90,6 +98,12 @@ type Usage struct {
 	Unlimited      uint64 `json:"unlimited,omitempty"`   // grants of applications that do not hold to what is set aside
 	Overuse        uint64 `json:"overuse"`               // device-slots or instance-slots drawn from the budget [CDEV-2]
 	Limit          uint64 `json:"limit"`                 // quota with tolerance: from there on devices get 120 [SCAN-2], [DEV-3]
+	Waiting        uint64 `json:"waiting,omitempty"`     // devices in the queue for a seat [WAIT-1]
+
+	// Of a quota that starts again: its period, the end excluded, and the uses of all periods [PER-1].
+	PeriodFrom time.Time `json:"periodFrom,omitzero"`
+	PeriodTo   time.Time `json:"periodTo,omitzero"`
+	AllUses    uint64    `json:"allUses,omitempty"`
 }
 
 // ItemList is the answer to GET items, in the order in which they first came.
@@ -201,6 +215,7 @@ func itemView(cat *catalog.Catalog, i *catalog.Item, now int64) Item {
 	}
 	if i.Product != "" { // else its license file can't be read, see Suspended
 		view.setTerms(i)
+		view.DeviceLicenses = engine.DeviceLicenseEnd(i, now) != 0
 	}
 	return view
 }
@@ -219,6 +234,10 @@ func (v *Item) setTerms(i *catalog.Item) {
 	v.Domains, v.ExtraSuffixes = append(v.Domains, i.Domains...), append(v.ExtraSuffixes, i.ExtraSuffixes...)
 	v.SeatsFreedByHandMax = i.FreeCapSeats()
 	v.SlotCeiling, v.Credit, v.MachineBound = i.Ceiling, i.Credit, i.MachineBound
+	v.Values, v.BorrowSeconds, v.Every = i.Values.Map(), i.Borrow, i.Every.String()
+	if i.UpdatesUntil != 0 {
+		v.UpdatesUntil = license.DayBefore(i.UpdatesUntil)
+	}
 	if i.ChargeWay.BySlot() {
 		v.OveruseBudget = i.OveruseSlots()
 	}
@@ -230,6 +249,10 @@ func usageView(i *catalog.Item) Usage {
 		Authorizations: i.Usage.Authorizations.Load(), Reports: i.Usage.Reports.Load(),
 		Overuse: i.Usage.Overuse.Load(), Disputed: i.Usage.Disputed.Load(),
 		SetAside: i.Usage.SetAside.Load(), NotReported: i.Usage.NotReported.Load(), Unlimited: i.Usage.Unlimited.Load(), Withdrawn: i.Usage.Withdrawn.Load(),
+		Waiting: i.Usage.Waiting.Load(),
+	}
+	if from := i.Usage.PeriodFrom.Load(); from != 0 {
+		u.PeriodFrom, u.PeriodTo, u.AllUses = web.UnixTime(from), web.UnixTime(i.PeriodAt(from).To), i.Usage.AllUses.Load()
 	}
 	if i.Credit > 0 || u.NotReported+u.Withdrawn > 0 {
 		u.Charged = u.Uses + u.NotReported - u.Withdrawn

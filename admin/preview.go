@@ -122,7 +122,7 @@ func previewItem(cat *catalog.Catalog, item *catalog.Item, now int64) (PreviewIt
 	view.New, view.Projects = false, before.Projects
 	termsBefore, termsAfter := before.Terms(), view.Terms()
 	view.Usage.Uses, view.Usage.Held, view.Usage.Authorizations, view.Usage.Reports = before.Usage.Uses, before.Usage.Held, before.Usage.Authorizations, before.Usage.Reports
-	before.Usage = view.Usage // that the limit moves follows from the quota
+	before.Usage, before.DeviceLicenses = view.Usage, view.DeviceLicenses // their changes follow from the terms
 	was, is, err := chain.Changes(before, view.Item)
 	fields := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(is))
 	slices.Sort(fields)
@@ -200,11 +200,23 @@ func (i *Item) FurtherTerms() []Term {
 	add("slotCeiling", "One device, in three minutes", "up to "+web.Number(i.SlotCeiling), i.SlotCeiling > 0)
 	add("credit", "One device, before it reports", "up to "+web.Number(uint64(i.Credit)), i.Credit > 0)
 	add("machineBound", "Grants hold", "on the machine that they were given to", i.MachineBound)
+	add("every", "The quota starts again", "every "+i.Every, i.Every != "")
+	add("borrowSeconds", "A seat can be borrowed", "for up to "+web.Length(i.BorrowSeconds), i.BorrowSeconds > 0)
+	add("updatesUntil", "Last day of updates", i.UpdatesUntil, i.UpdatesUntil != "")
+	add("values", "The vendor's values", valuesText(i.Values), len(i.Values) > 0)
 	add("dependsOn", "Depends on", i.DependsOn, i.DependsOn != "")
 	add("networks", "Networks", strings.Join(i.Networks, ", "), len(i.Networks) > 0)
 	add("domains", "Domains", strings.Join(i.Domains, ", "), len(i.Domains) > 0)
 	add("extraSuffixes", "Multi-tenant suffixes", strings.Join(i.ExtraSuffixes, ", "), len(i.ExtraSuffixes) > 0)
 	return list
+}
+
+func valuesText(values map[string]string) string {
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		pairs = append(pairs, name+"="+values[name])
+	}
+	return strings.Join(pairs, ", ")
 }
 
 // termNamed is the term of a field; one that the item does not have is "none".

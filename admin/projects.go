@@ -53,6 +53,7 @@ type Project struct {
 	Archived         bool       `json:"archived,omitempty"`      // disabled, and only in the list of the archive
 	NewDevicesMax    uint64     `json:"newDevicesMax,omitempty"` // devices that were never here, a day; 0: any number
 	DeviceLabels     bool       `json:"deviceLabels"`            // applications may send a label of their device
+	Borrowing        bool       `json:"borrowing"`               // applications may borrow seats, where their license allows it [BORROW-1]
 	Default          bool       `json:"default"`                 // of its organization
 	Created          time.Time  `json:"created"`
 	Warnings         []string   `json:"warnings,omitempty"` // in the answer to a change
@@ -82,6 +83,7 @@ type ProjectChange struct {
 	Archived             *bool       `json:"archived,omitempty"`
 	NewDevicesMax        *uint64     `json:"newDevicesMax,omitempty"` // a day; 0: any number
 	DeviceLabels         *bool       `json:"deviceLabels,omitempty"`  // false deletes the labels that came through the project
+	Borrowing            *bool       `json:"borrowing,omitempty"`     // false forbids it; seats that are borrowed stay so
 	Default              *bool       `json:"default,omitempty"`       // only true: another project stops being it
 	Items                *[]string   `json:"items,omitempty"`         // names, all of them, in usage order [PRJ-6]
 	DefaultOrder         *bool       `json:"defaultOrder,omitempty"`  // only true: back to the default usage order
@@ -113,7 +115,7 @@ func (a *shared) project(r *http.Request) (*catalog.Catalog, *catalog.Project, e
 func (a *projectAPI) projectView(p *catalog.Project) Project {
 	view := Project{
 		ID: p.ID, Name: p.Name, OrganizationID: p.Organization, Items: []string{}, DefaultOrder: !p.Custom,
-		PasswordSet: p.Password != "", Validation: validationView(p.Validation), Disabled: p.Disabled, Archived: p.Archived, NewDevicesMax: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, Default: p.Default, Created: web.UnixTime(p.Created),
+		PasswordSet: p.Password != "", Validation: validationView(p.Validation), Disabled: p.Disabled, Archived: p.Archived, NewDevicesMax: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, Borrowing: !p.NoBorrowing, Default: p.Default, Created: web.UnixTime(p.Created),
 	}
 	for _, item := range p.Items {
 		view.Items = append(view.Items, item.Name())
@@ -300,7 +302,7 @@ func (in *ProjectChange) check() error {
 
 // edit is the change as the engine takes it; item names become ordinals.
 func (in *ProjectChange) edit(cat *catalog.Catalog) (catalog.ProjectEdit, error) {
-	edit := catalog.ProjectEdit{Name: in.Name, Password: in.Password, Disabled: in.Disabled, Archived: in.Archived, NewDevicesMax: in.NewDevicesMax, DeviceLabels: in.DeviceLabels, Default: in.Default}
+	edit := catalog.ProjectEdit{Name: in.Name, Password: in.Password, Disabled: in.Disabled, Archived: in.Archived, NewDevicesMax: in.NewDevicesMax, DeviceLabels: in.DeviceLabels, Borrowing: in.Borrowing, Default: in.Default}
 	if in.PasswordGraceSeconds != nil {
 		edit.PasswordGrace = *in.PasswordGraceSeconds
 	}

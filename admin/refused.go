@@ -25,6 +25,8 @@ type RefusedDevice struct {
 	Record           // the newest refusal
 	Since  time.Time `json:"since"` // for the same reason
 	Times  int       `json:"times"`
+	// QueuePosition is where it waits for a seat of the item now, from 1 [WAIT-1].
+	QueuePosition int `json:"queuePosition,omitempty"`
 }
 
 // refusedDays is how far back devices are listed that are refused.
@@ -157,6 +159,9 @@ func (a *deviceAPI) addLabels(ctx context.Context, list []RefusedDevice) error {
 				return err
 			}
 			list[i].Label = deviceLabel(c, uuid)
+			if item, ok := c.Edit.Current().ItemByName(list[i].Item); ok {
+				list[i].QueuePosition = c.QueuePosition(uuid, item.Ordinal)
+			}
 		}
 		return nil
 	})

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -53,6 +54,12 @@ type ItemReport struct {
 	Advice      string  `json:"advice"`            // what to do next
 	// RefusedSince is the first day of which Refused is known; missing: it is known of the whole period.
 	RefusedSince string `json:"refusedSince,omitempty"`
+
+	// Every is month or year if the quota starts again. MostInPeriod is then the use of the busiest such period that the
+	// report touches, also on days outside of the report [PER-1].
+	Every        string `json:"every,omitempty"`
+	MostInPeriod uint64 `json:"mostInPeriod,omitempty"`
+	Queue        *Waits `json:"queue,omitempty"` // missing if no device waited for a seat [WAIT-1]
 
 	runsOut bool // before the license ends
 }
@@ -139,13 +146,15 @@ func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period strin
 }
 
 func (r *Report) rows(row func(...string)) {
-	row("item", "description", "product", "charge way", "quota", "used", "before", "refused", "last day", "outlook", "advice")
+	row("item", "description", "product", "charge way", "quota", "used", "before", "refused", "last day", "outlook", "advice",
+		"quota per", "most in a period", "waits", "seconds waited")
 	for _, i := range r.Items {
-		before := ""
+		before, queue := "", cmp.Or(i.Queue, &Waits{})
 		if i.Before != nil {
 			before = strconv.FormatUint(*i.Before, 10)
 		}
-		row(i.Item, i.Description, i.Product, i.ChargeWay, strconv.FormatUint(i.Quota, 10), strconv.FormatUint(i.Used, 10), before, i.RefusedText(), i.LastDay, i.Outlook, i.Advice)
+		row(i.Item, i.Description, i.Product, i.ChargeWay, strconv.FormatUint(i.Quota, 10), strconv.FormatUint(i.Used, 10), before, i.RefusedText(), i.LastDay, i.Outlook, i.Advice,
+			i.Every, strconv.FormatUint(i.MostInPeriod, 10), strconv.FormatUint(queue.Waits, 10), strconv.FormatUint(queue.Seconds, 10))
 	}
 }
 
@@ -193,6 +202,14 @@ func (a *reportAPI) itemReport(ctx context.Context, i *catalog.Item, from, to ti
 		}
 		row.Before = &used
 	}
+	if row.Queue, err = a.waitsIn(ctx, i, from, to); err != nil {
+		return row, err
+	}
+	if row.Every = i.Every.String(); row.Every != "" {
+		if row.MostInPeriod, err = a.mostInPeriod(ctx, i, from, to); err != nil {
+			return row, err
+		}
+	}
 	forecast, err := a.forecastOf(ctx, i)
 	if forecast != nil && (forecast.Method != "" || forecast.BeforeExpiry) { // else there is not enough history
 		row.Outlook = forecast.Text
@@ -200,6 +217,18 @@ func (a *reportAPI) itemReport(ctx context.Context, i *catalog.Item, from, to ti
 		row.runsOut = forecast.BeforeExpiry && (i.ChargeWay.Metered() || forecast.Day > web.UnixTime(a.now()).Format(time.DateOnly))
 	}
 	return row, err
+}
+
+// mostInPeriod is the use of the busiest period of an item's quota between two days.
+func (a *reportAPI) mostInPeriod(ctx context.Context, i *catalog.Item, from, to time.Time) (most uint64, err error) {
+	for p := i.PeriodAt(max(from.Unix(), i.Start)); p.From < to.Unix(); p = i.PeriodAt(p.To) {
+		used, err := a.usedIn(ctx, i, web.UnixTime(p.From), web.UnixTime(p.To))
+		if err != nil {
+			return 0, err
+		}
+		most = max(most, used)
+	}
+	return most, nil
 }
 
 // usedIn is what was used of an item between two days, or the most at a time.
@@ -265,6 +294,8 @@ func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 		return "the vendor has revoked it: ask why, or archive its license"
 	case left <= 0:
 		return "it has expired: renew it, or archive its license"
+	case metered && unused == 0 && startsAgain(i, now.Unix()) != 0:
+		return "it is used up for this " + r.Every + ": wait until it starts again, or ask the vendor for a larger quota"
 	case metered && unused == 0:
 		return "it is used up: ask the vendor for a larger quota"
 	case r.Refused > 0:

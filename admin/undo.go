@@ -220,6 +220,8 @@ func projectBefore(e *chain.Entry) *ProjectChange {
 			in.Disabled = &was.Disabled
 		case "archived":
 			in.Archived = &was.Archived
+		case "borrowing":
+			in.Borrowing = &was.Borrowing
 		case "newDevicesMax":
 			in.NewDevicesMax = &was.NewDevicesMax
 		case "items":

@@ -155,10 +155,11 @@ func (a *Alert) Text() string {
 
 // Now says how it stands, without what it is about.
 func (a *Alert) Now() string {
+	day := func(at int64) string { return time.Unix(at, 0).UTC().Format(time.DateOnly) }
 	share := fmt.Sprintf("%d %%", a.Value*100/max(a.Of, 1))
 	switch a.Rule {
 	case Seats, DailySeats, Uses, Overuse:
-		return fmt.Sprintf("%s (%s)", a.spent(a.Rule), share)
+		return fmt.Sprintf("%s (%s)%s", a.spent(a.Rule), share, pick(a.Again != 0, "; the quota starts again on "+day(a.Again), ""))
 	case Failures:
 		return fmt.Sprintf("%s of %s authorizations failed in 24 hours (%s), of %s devices", number(a.Value), number(a.Of), share, number(a.Devices))
 	case Disputed:
@@ -173,8 +174,8 @@ func (a *Alert) Now() string {
 	case Expiry:
 		return a.expiryText()
 	case RunsOut:
-		day := func(at int64) string { return time.Unix(at, 0).UTC().Format(time.DateOnly) }
-		return fmt.Sprintf("%s; at this pace, it runs out around %s (%s to %s), before it expires", a.spent(a.Watched), day(a.UsedUp), day(a.Early), day(a.Late))
+		return fmt.Sprintf("%s; at this pace, it runs out around %s (%s to %s), before it %s", a.spent(a.Watched), day(a.UsedUp), day(a.Early), day(a.Late),
+			pick(a.Again != 0, "starts again on "+day(a.Again), "expires"))
 	}
 	return ""
 }

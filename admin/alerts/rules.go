@@ -110,7 +110,8 @@ type Measure struct {
 	UsedUp  int64  `json:"usedUp,omitempty"`
 	Early   int64  `json:"early,omitempty"`
 	Late    int64  `json:"late,omitempty"`
-	Note    string `json:"note,omitempty"` // of Revision: what it changes
+	Again   int64  `json:"again,omitempty"` // unix second at which the quota starts again, of Uses and RunsOut [PER-1]
+	Note    string `json:"note,omitempty"`  // of Revision: what it changes
 	// Paused: devices cannot use it at present, so alerts neither begin nor end.
 	Paused bool `json:"-"`
 }

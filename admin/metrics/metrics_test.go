@@ -119,7 +119,7 @@ muster_alerts_evaluated_timestamp_seconds 1234
 muster_decisions_total{code="0",project="2001-1001"} 5
 muster_decisions_total{code="101",project=""} 3
 muster_decisions_total{code="120",project="2001-1001"} 0
-# HELP muster_item_uses Scans or pages counted in the item's life.
+# HELP muster_item_uses Scans or pages counted in the item's life; if its quota starts again, in the present period.
 # TYPE muster_item_uses gauge
 muster_item_uses{item="1001/concurrent-device"} 62
 muster_item_uses{item="1001/scan"} 62

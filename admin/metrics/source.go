@@ -37,7 +37,7 @@ var (
 
 	descItem = prometheus.NewDesc("muster_item_info", "Always 1: the item's product and charge way.", []string{"item", "product", "charge_way"}, nil)
 
-	descUses        = itemDesc("muster_item_uses", "Scans or pages counted in the item's life.")
+	descUses        = itemDesc("muster_item_uses", "Scans or pages counted in the item's life; if its quota starts again, in the present period.")
 	descQuota       = itemDesc("muster_item_quota", "Quota of the item, in the unit of its charge way.")
 	descLimit       = itemDesc("muster_item_limit", "Quota with tolerance; from there on devices get error 120.")
 	descSeats       = itemDesc("muster_item_seats", "Devices that hold a seat; of scan and page items, a grant that still lasts.")
@@ -45,6 +45,11 @@ var (
 	descDisputed    = itemDesc("muster_item_disputed", "Scans or pages above the ceiling of a device, until the operator decides; of scan and page items.")
 	descSetAside    = itemDesc("muster_item_set_aside", "Scans or pages that devices may have used and not reported yet; of items that name a Credit.")
 	descNotReported = itemDesc("muster_item_not_reported", "Scans or pages that were set aside when grants ended; they count as used; of items that name a Credit.")
+	descPeriodEnd   = itemDesc("muster_item_period_end_timestamp_seconds", "When the quota starts again; of items that name Every.")
+	descWaiting     = itemDesc("muster_item_waiting", "Devices in the queue for a seat; of items that devices have waited for.")
+	descWaits       = itemDesc("muster_item_waits_total", "How often a device began to wait for a seat.")
+	descGivenUp     = itemDesc("muster_item_waits_given_up_total", "How often a device stopped waiting without a seat.")
+	descWaited      = itemDesc("muster_item_wait_seconds_total", "How long the devices have waited that left the queue.")
 	descBudget      = itemDesc("muster_item_overuse_budget_slots", "The overuse budget; of items that count by slot.")
 	descExpiry      = itemDesc("muster_item_expiry_timestamp_seconds", "When the item expires, before its grace.")
 	descEnd         = itemDesc("muster_item_end_timestamp_seconds", "When the item's grace ends: from then on devices get error 111.")
@@ -104,6 +109,7 @@ type collector struct{ Source }
 func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descDecisions, descItem, descUses, descQuota, descLimit, descSeats, descSpent, descBudget, descDisputed, descSetAside, descNotReported, descExpiry, descEnd,
+		descPeriodEnd, descWaiting, descWaits, descGivenUp, descWaited,
 		descProjectUses, descProjectSeats, descMet, descEvaluated, descDeliveries, descUndelivered,
 	} {
 		ch <- d
@@ -177,6 +183,16 @@ func (c *collector) collectDecisions(cat *catalog.Catalog, ch chan<- prometheus.
 	}
 }
 
+func collectQueue(i *catalog.Item, ch chan<- prometheus.Metric) {
+	counter := func(d *prometheus.Desc, n uint64) {
+		ch <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n), i.Name())
+	}
+	ch <- prometheus.MustNewConstMetric(descWaiting, prometheus.GaugeValue, float64(i.Usage.Waiting.Load()), i.Name())
+	counter(descWaits, i.Usage.Waits.Load())
+	counter(descGivenUp, i.Usage.WaitsGivenUp.Load())
+	counter(descWaited, i.Usage.WaitSeconds.Load())
+}
+
 func collectItem(i *catalog.Item, ch chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, i.Name())
@@ -196,6 +212,12 @@ func collectItem(i *catalog.Item, ch chan<- prometheus.Metric) {
 	if i.Credit > 0 {
 		gauge(descSetAside, float64(i.Usage.SetAside.Load()))
 		gauge(descNotReported, float64(i.Usage.NotReported.Load()))
+	}
+	if from := i.Usage.PeriodFrom.Load(); from != 0 {
+		gauge(descPeriodEnd, float64(i.PeriodAt(from).To))
+	}
+	if i.Usage.Waits.Load() > 0 {
+		collectQueue(i, ch)
 	}
 	gauge(descExpiry, float64(i.Expiry))
 	gauge(descEnd, float64(i.End()))

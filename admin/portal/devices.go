@@ -359,7 +359,8 @@ type tab struct {
 
 // Tabs lead to the same search in all states.
 func (s *deviceSearch) Tabs() []tab {
-	tabs := []tab{{State: "", Title: "All"}, {State: "held", Title: "Hold a seat"}, {State: "refused", Title: "Refused"}, {State: "blocked", Title: "Blocked"}, {State: "clone", Title: "Copies"}}
+	tabs := []tab{{State: "", Title: "All"}, {State: "held", Title: "Hold a seat"}, {State: "refused", Title: "Refused"}, {State: "blocked", Title: "Blocked"}, {State: "clone", Title: "Copies"},
+		{State: "offline", Title: "Borrowed or by hand"}}
 	for i := range tabs {
 		tabs[i].Query, tabs[i].Here = s.query(tabs[i].State), tabs[i].State == s.State
 	}
@@ -395,7 +396,7 @@ func showDeviceTabs(x *pageRequest) error {
 		return err
 	}
 	tabs := search.Tabs()
-	for i, n := range []uint64{counts.Devices, counts.Held, uint64(len(refused.Devices)), counts.Blocked, counts.Clones} {
+	for i, n := range []uint64{counts.Devices, counts.Held, uint64(len(refused.Devices)), counts.Blocked, counts.Clones, counts.Offline} {
 		tabs[i].Count = web.Number(n)
 	}
 	if len(refused.Devices) == refusedMax {

@@ -129,6 +129,14 @@ type itemPage struct {
 	Projects []admin.Project
 	Terms    []admin.Term
 	Chart    *pages.Chart // nil: nothing was used
+	Queue    admin.Queue
+}
+
+// PeriodStatistics is the query of the statistics for the present period of the item's quota.
+func (p *itemPage) PeriodStatistics() string {
+	u := &p.Item.Usage
+	return pages.Query("item", p.Item.Name, "zone", "UTC",
+		"from", u.PeriodFrom.Format(time.DateOnly), "to", u.PeriodTo.AddDate(0, 0, -1).Format(time.DateOnly))
 }
 
 func showItem(x *pageRequest) error {
@@ -147,6 +155,11 @@ func showItem(x *pageRequest) error {
 	for _, p := range projects.Projects {
 		if slices.Contains(item.Projects, p.ID) {
 			data.Projects = append(data.Projects, p)
+		}
+	}
+	if item.Usage.Waiting > 0 {
+		if err := x.api.Get(itemPath(item.Name)+"/queue", &data.Queue); err != nil {
+			return err
 		}
 	}
 	data.Item, data.Terms = rowOf(item), item.FurtherTerms()

@@ -96,7 +96,7 @@ func (p *Portal) routes() []route {
 	return slices.Concat(
 		p.enterRoutes(), p.homeRoutes(), p.itemRoutes(), p.importRoutes(), p.activationRoutes(),
 		p.vendorRoutes(), p.projectRoutes(), p.statisticRoutes(), p.reportRoutes(),
-		p.deviceRoutes(), p.alertRoutes(), p.statementRoutes(), p.clusterRoutes(), p.auditRoutes(), p.securityRoutes(), p.helpRoutes(), p.searchRoutes(),
+		p.deviceRoutes(), p.deviceLicenseRoutes(), p.alertRoutes(), p.statementRoutes(), p.clusterRoutes(), p.auditRoutes(), p.securityRoutes(), p.helpRoutes(), p.searchRoutes(),
 	)
 }
 

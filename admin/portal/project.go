@@ -109,7 +109,7 @@ const (
 // tabOfForm is the part in which a form stands, by the last part of the address that it is sent to.
 var tabOfForm = map[string]string{
 	"password": tabKey, "items": tabItems, "default-order": tabItems, "shares": tabItems, "validation": tabAccess,
-	"name": tabSettings, "device-labels": tabSettings,
+	"name": tabSettings, "device-labels": tabSettings, "borrowing": tabSettings,
 }
 
 // projectTab is the part of a project that is asked for, or that has the form which was sent. Only who may change the

@@ -101,6 +101,18 @@ func allowLabels(x *pageRequest) error {
 	})
 }
 
+func allowBorrowing(x *pageRequest) error {
+	return x.editProject("borrowing", func() (admin.ProjectChange, error) {
+		allowed := x.R.PostForm.Get("allowed") == "yes"
+		return admin.ProjectChange{Borrowing: &allowed}, nil
+	}, func(after *admin.Project) string {
+		if after.Borrowing {
+			return "Applications may borrow seats."
+		}
+		return "Borrowing is forbidden. Seats that are borrowed stay so until their last day."
+	})
+}
+
 // deleteProject deletes a project that no device has used.
 func deleteProject(x *pageRequest) error {
 	return x.submit("delete", showProject, func() error {

@@ -27,6 +27,7 @@ func (p *Portal) projectRoutes() []route {
 		{pattern: "POST /projects/{id}/shares", handle: setShares},
 		{pattern: "POST /projects/{id}/validation", handle: setValidation},
 		{pattern: "POST /projects/{id}/device-labels", handle: allowLabels},
+		{pattern: "POST /projects/{id}/borrowing", handle: allowBorrowing},
 		{pattern: "POST /projects/{id}/password", handle: setPassword},
 	}
 }

@@ -48,6 +48,9 @@ func gaugeOf(i *admin.Item) gauge {
 		g.Counter, g.Used, g.Quota, g.Unit = "overuse", i.Usage.Overuse, i.OveruseBudget, "of overuse spent"
 		g.Note = fmt.Sprintf("%s at the same time, %s authorized now", web.Number(i.Quota), web.Number(i.Usage.Held))
 	}
+	if i.Every != "" {
+		g.Unit += " this " + i.Every
+	}
 	if i.Credit > 0 || i.Usage.NotReported+i.Usage.Withdrawn > 0 {
 		g.Counter, g.Used = "charged", i.Usage.Charged
 	}
@@ -121,6 +124,8 @@ func (r *itemRow) Now() string {
 		return "This item serves no devices: it is " + r.State + "."
 	case g.Unlimited:
 		return "Any number of devices may use this item under its domains."
+	case isConcurrent(r.ChargeWay) && r.Usage.Waiting > 0:
+		return web.Number(r.Quota) + " can be used at a time, and " + web.Plural(r.Usage.Waiting, "device waits", "devices wait") + "."
 	case isConcurrent(r.ChargeWay) && g.Quota == 0:
 		return web.Number(r.Quota) + " can be used at a time."
 	case isConcurrent(r.ChargeWay) && g.Used >= g.Quota:
@@ -128,11 +133,16 @@ func (r *itemRow) Now() string {
 	case isConcurrent(r.ChargeWay):
 		return fmt.Sprintf("%s can be used at a time, and more while the budget for it lasts.", web.Number(r.Quota))
 	}
-	used := fmt.Sprintf("%s of %s %s are used", web.Number(g.Used), web.Number(g.Quota), g.Unit)
+	used := fmt.Sprintf("%s of %s %ss are used", web.Number(g.Used), web.Number(g.Quota), r.ChargeWay)
+	if r.Every != "" {
+		used += " this " + r.Every
+	}
 	if !metered(r.ChargeWay) {
 		used = fmt.Sprintf("%s of %s", web.Number(g.Used), web.Plural(g.Quota, "seat is held", "seats are held"))
 	}
 	switch {
+	case r.Usage.Waiting > 0:
+		return used + ", and " + web.Plural(r.Usage.Waiting, "device waits", "devices wait") + "."
 	case g.Used >= max(r.Usage.Limit, g.Quota):
 		return used + ", so new devices are refused."
 	case g.Used >= g.Quota:

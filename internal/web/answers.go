@@ -113,3 +113,9 @@ func CursorOf(r *http.Request) (uint32, error) {
 	}
 	return uint32(after), nil
 }
+
+// WriteDeviceLicense answers with a device license, which browsers save.
+func WriteDeviceLicense(w http.ResponseWriter, serial uint32, text string) error {
+	w.Header().Set("Content-Disposition", `attachment; filename="device-license-`+strconv.Itoa(int(serial))+`.txt"`)
+	return WriteText(w, http.StatusOK, []byte(text+"\n"))
+}

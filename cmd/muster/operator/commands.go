@@ -35,7 +35,7 @@ func AddCommands(root *cobra.Command) {
 	f.StringVar(&a.Data, "data", server.DataDefault, "data directory of a server on this machine (MUSTER_DATA; without a server in the default, that of the installed service)")
 	f.BoolVar(&a.json, "json", false, "print the API's answer as JSON")
 	root.AddCommand(
-		a.importCommand(), a.activateCommand(), a.activationCommands(), a.licenseCommands(), a.itemCommands(), a.projectCommands(), a.deviceCommands(), a.keyCommand(),
+		a.importCommand(), a.activateCommand(), a.activationCommands(), a.licenseCommands(), a.itemCommands(), a.projectCommands(), a.deviceCommands(), a.deviceLicenseCommands(), a.keyCommand(),
 		a.statusCommand(), a.tokenCommands(), a.vendorKeyCommands(), a.addressCommands(), a.portalCommands(), a.ticketCommands(), a.clockCommands(), a.backupCommand(), a.clusterCommands(),
 		a.accountCommands(), a.sessionCommands(), a.resetAdminCommand(), a.loginLinkCommand(), a.auditCommands(),
 		a.statisticsCommand(), a.reportCommand(), a.recordsCommand(), a.alertCommands(), a.signOnCommands(), a.statementCommands(),

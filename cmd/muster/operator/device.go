@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"fmt"
 	"net/http"
 	"time"
 
@@ -114,6 +115,10 @@ func streamState(s *admin.Stream) []string {
 
 func seatState(s *admin.Seat) string {
 	switch {
+	case !s.LicensedUntil.IsZero():
+		return "device license"
+	case !s.BorrowedUntil.IsZero():
+		return "borrowed"
 	case s.Held:
 		return "held"
 	case s.Freed:
@@ -158,7 +163,7 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 	f.String("search", "", "a part of the label, or the first characters of the client UUID")
 	f.String("project", "", "only devices that used this project")
 	f.String("item", "", "only devices that have or had a seat on this item, LicenseId/ItemId")
-	f.String("state", "", "held (has a seat now), blocked or clone")
+	f.String("state", "", "held (has a seat now), offline (has borrowed it, or has a device license), blocked or clone")
 	f.Uint32("after", 0, "continue after this number, from the end of the previous list")
 	f.Uint64("limit", 50, "maximum number of devices")
 	return cmd
@@ -170,6 +175,9 @@ func (a *connection) refusedDevicesCommand() *cobra.Command {
 		return showAnswer(s, http.MethodGet, remote.Path("refused-devices")+remote.Query(s.cmd.Flags(), "project", "item", "limit"), nil, func(t *table, list *admin.RefusedDevices) {
 			t.row("DEVICE", "LABEL", "CODE", "WHY", "ITEM", "PROJECT", "SINCE", "LAST")
 			for _, d := range list.Devices {
+				if d.QueuePosition > 0 {
+					d.Text += fmt.Sprintf("; waits at position %d", d.QueuePosition)
+				}
 				t.row(d.Device, d.Label, d.Code, d.Text, d.Item, d.Project, d.Since, d.Time)
 			}
 		})

@@ -33,7 +33,7 @@ func (a *connection) itemCommands() *cobra.Command {
 		}
 		return showAnswer(s, http.MethodGet, path, nil, func(t *table, i *admin.Item) { showTerms(t, i); showUse(t, i) })
 	})
-	return group("item", "Show license items and who holds their seats, and settle disputed usage", list, show, a.seatsCommand(), a.freeUnusedCommand(),
+	return group("item", "Show license items and who holds their seats, and settle disputed usage", list, show, a.seatsCommand(), a.queueCommand(), a.freeUnusedCommand(),
 		a.disputeCommand("accept-disputed", "Accept disputed usage: it counts against the quota", true),
 		a.disputeCommand("reject-disputed", "Reject disputed usage: it does not count", false))
 }
@@ -63,6 +63,25 @@ func (a *connection) seatsCommand() *cobra.Command {
 			t.row("DEVICE", "LABEL", "LAST USE", "LAST CONTACT")
 			for _, h := range seats.Longest {
 				t.row(h.Device, h.Label, h.LastUse, h.LastSeen)
+			}
+		})
+	})
+	cmd.Flags().Uint64("limit", 20, "maximum number of devices")
+	return cmd
+}
+
+func (a *connection) queueCommand() *cobra.Command {
+	cmd := a.command("queue LICENSE/ITEM", "Show who waits for a seat of an item", cobra.ExactArgs(1), func(s *session, args []string) error {
+		path, err := itemPath(args[0], "queue")
+		if err != nil {
+			return err
+		}
+		return showAnswer(s, http.MethodGet, path+remote.Query(s.cmd.Flags(), "limit"), nil, func(t *table, queue *admin.Queue) {
+			t.row("waiting", queue.Waiting)
+			t.line("")
+			t.row("POSITION", "DEVICE", "LABEL", "PROJECT", "SEATS", "SINCE", "GIVES UP")
+			for _, w := range queue.Devices {
+				t.row(w.Position, w.Device, w.Label, w.Project, w.Seats, w.Since, w.Until)
 			}
 		})
 	})
@@ -146,6 +165,13 @@ func showUse(t *table, i *admin.Item) {
 	t.row("quota", i.Quota)
 	t.row("limit", i.Usage.Limit)
 	t.row("uses", i.Usage.Uses)
+	if !i.Usage.PeriodTo.IsZero() {
+		t.row("quota starts again", admin.FirstDay(i.Usage.PeriodTo))
+		t.row("uses of all periods", i.Usage.AllUses)
+	}
+	if i.Usage.Waiting > 0 {
+		t.row("waiting", i.Usage.Waiting)
+	}
 	if i.Usage.Disputed > 0 {
 		t.row("disputed", i.Usage.Disputed)
 	}

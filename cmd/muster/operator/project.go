@@ -54,6 +54,7 @@ func showProject(t *table, p *admin.Project) {
 	t.row("disabled", p.Disabled)
 	t.row("archived", p.Archived)
 	t.row("device labels", p.DeviceLabels)
+	t.row("borrowing", p.Borrowing)
 	t.row("password", map[bool]string{true: "set", false: "none"}[p.PasswordSet])
 	t.row("old password until", p.OldPasswordUntil)
 	t.row("created", p.Created)
@@ -68,7 +69,7 @@ type projectFlags struct {
 	name, password, grace    string
 	disable, enable, archive bool
 	isDefault, defaultWay    bool
-	deviceLabels             bool
+	deviceLabels, borrowing  bool
 	items                    []string
 	newDevices               uint64
 	validation               validationFlags
@@ -85,6 +86,7 @@ func (f *projectFlags) bind(cmd *cobra.Command) {
 	flags.BoolVar(&f.archive, "archive", false, "disable this project and take it out of the lists; its statistics stay")
 	flags.Uint64Var(&f.newDevices, "new-devices", 0, "largest number of new devices in a day; 0: no limit")
 	flags.BoolVar(&f.deviceLabels, "device-labels", false, "let applications send a label of their device, such as its host name; =false deletes what they sent")
+	flags.BoolVar(&f.borrowing, "borrowing", false, "let applications borrow seats where the license allows it, as new projects do; =false forbids it")
 	flags.BoolVar(&f.isDefault, "default", false, "make this the default project of its organization")
 	flags.StringSliceVar(&f.items, "items", nil, "all items of the project, LICENSE/ITEM, in usage order; \"\" removes all")
 	flags.BoolVar(&f.defaultWay, "default-order", false, "restore the default usage order")
@@ -127,6 +129,9 @@ func (f *projectFlags) change(s *session, id string) (in admin.ProjectChange, er
 	}
 	if changed("device-labels") {
 		in.DeviceLabels = &f.deviceLabels
+	}
+	if changed("borrowing") {
+		in.Borrowing = &f.borrowing
 	}
 	if changed("default") {
 		in.Default = &f.isDefault

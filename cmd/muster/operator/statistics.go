@@ -143,6 +143,14 @@ func (a *connection) reportCommand() *cobra.Command {
 				}
 				t.row(i.Item, i.ChargeWay, i.Quota, i.Used, before, i.RefusedText(), i.LastDay, i.Advice)
 			}
+			for _, i := range r.Items {
+				if i.Every != "" {
+					t.line("%s: the quota is for a %s; up to %d were used in one", i.Item, i.Every, i.MostInPeriod)
+				}
+				if i.Queue != nil {
+					t.line("%s: %s", i.Item, i.Queue)
+				}
+			}
 		})
 	})
 	cmd.Flags().String("period", "", "2026-11, 2026-Q4, 2026, or term: since the start of each license (default: the last whole month)")

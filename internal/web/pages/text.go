@@ -135,6 +135,13 @@ func (c *Chart) JSON() (string, error) {
 	return string(data), err
 }
 
+// WordQR is QR for a long word in which case does not matter: capitals need a third less room. It is empty if no QR code
+// holds the word.
+func WordQR(word string) template.URL {
+	picture, _ := QR(strings.ToUpper(word))
+	return picture
+}
+
 // QR is a text as a QR code, in a picture inside the page.
 func QR(text string) (template.URL, error) {
 	code, err := qr.Encode(text, qr.L, qr.Auto)

@@ -1,0 +1,89 @@
+package operator
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"muster/admin"
+	"muster/internal/remote"
+)
+
+func (a *connection) deviceLicenseCommands() *cobra.Command {
+	list := a.command("list", "List the device licenses, newest first", cobra.NoArgs, func(s *session, _ []string) error {
+		path := remote.Path("device-licenses") + remote.Query(s.cmd.Flags(), "before", "limit")
+		return showAnswer(s, http.MethodGet, path, nil, showDeviceLicenses)
+	})
+	list.Flags().Uint32("before", 0, "continue before this number, from the end of the previous list")
+	list.Flags().Uint64("limit", 50, "maximum number of licenses")
+	show := a.command("show NUMBER", "Print a device license again", cobra.ExactArgs(1), func(s *session, args []string) error {
+		return showAnswer(s, http.MethodGet, remote.Path("device-licenses", args[0]), nil, printDeviceLicense)
+	})
+	return group("device-license", "License machines that can't reach this server", a.issueDeviceLicenseCommand(), list, show)
+}
+
+func (a *connection) issueDeviceLicenseCommand() *cobra.Command {
+	var in admin.NewDeviceLicense
+	var yes bool
+	const short = "Print a license for the machine that shows this device code; it can't be taken back"
+	cmd := a.command("issue CODE", short, cobra.MinimumNArgs(1), func(s *session, args []string) error {
+		in.Code = strings.Join(args, " ")
+		if !yes {
+			if err := s.confirmDeviceLicense(&in); err != nil {
+				return err
+			}
+		}
+		return showAnswer(s, http.MethodPost, remote.Path("device-licenses"), &in, func(t *table, l *admin.DeviceLicense) {
+			if printDeviceLicense(t, l); yes {
+				s.warnOfUnknownMachine(l)
+			}
+		})
+	})
+	f := cmd.Flags()
+	f.StringVar(&in.Item, "item", "", "LICENSE/ITEM (default: the only item that can have device licenses)")
+	f.StringVar(&in.Project, "project", "", "project that it counts for (default: the first one with the item)")
+	f.StringVar(&in.LastDay, "last-day", "", "such as 2027-12-31 (default: in a year, or the last day that the item allows)")
+	f.Uint64Var(&in.Uses, "uses", 0, "scans or pages that the device gets")
+	f.Uint32Var(&in.Instances, "instances", 0, "of a concurrent-instance item (default: 1)")
+	f.StringVar(&in.Label, "label", "", "what people call the device")
+	f.BoolVar(&yes, "yes", false, "do not ask")
+	return cmd
+}
+
+func (s *session) confirmDeviceLicense(in *admin.NewDeviceLicense) error {
+	var l admin.DeviceLicense
+	if err := s.call(http.MethodPost, remote.Path("device-license-preview"), in, &l); err != nil {
+		return err
+	}
+	takes := fmt.Sprintf("holds a seat of %s until %s", l.Item, admin.LastDay(l.Until))
+	if l.Uses > 0 {
+		takes = fmt.Sprintf("takes %d uses of %s, for use until %s", l.Uses, l.Item, admin.LastDay(l.Until))
+	}
+	takes = "license " + takes + ", and can't be taken back"
+	s.warnOfUnknownMachine(&l)
+	if !s.canAsk() {
+		return fmt.Errorf("nothing was issued: the %s; add --yes to agree", takes)
+	}
+	return s.agree("The "+takes+". Issue it?", "nothing was issued")
+}
+
+func (s *session) warnOfUnknownMachine(l *admin.DeviceLicense) {
+	if !l.MachineKnown {
+		s.notices([]string{"this code does not identify a machine, so a copy of the application's files could use the license too"})
+	}
+}
+
+// printDeviceLicense prints the text alone, so that it can go into a file.
+func printDeviceLicense(t *table, l *admin.DeviceLicense) { t.line("%s", l.Text) }
+
+func showDeviceLicenses(t *table, list *admin.DeviceLicenseList) {
+	t.row("NUMBER", "DEVICE", "LABEL", "ITEM", "USES", "ISSUED", "LAST DAY")
+	for _, l := range list.Licenses {
+		t.row(l.Serial, l.Device, l.Label, l.Item, l.Uses, l.Issued, admin.LastDay(l.Until))
+	}
+	if list.Next > 0 {
+		t.line("more: --before %d", list.Next)
+	}
+}
