@@ -37,6 +37,7 @@ func accessTable(license string) []accessRow {
 		{"GET", "products", nil, access.Auditor}, {"GET", "templates", nil, access.Auditor}, {"GET", "customers", nil, access.Auditor}, {"GET", "customers/200001", nil, access.Auditor},
 		{"GET", "entitlements", nil, access.Auditor}, {"GET", e, nil, access.Auditor}, {"GET", e + "/files", nil, access.Auditor},
 		{"GET", e + "/statements", nil, access.Auditor}, {"POST", e + "/statements", "", access.Support}, {"GET", e + "/files/newest", nil, access.Support}, {"GET", e + "/code", nil, access.Support}, {"POST", e + "/code", nil, access.Support},
+		{"GET", e + "/device-licenses", nil, access.Auditor}, {"GET", e + "/device-licenses/1", nil, access.Support}, {"POST", e + "/device-licenses", NewDeviceLicense{}, access.Issuer},
 		{"PUT", "customers/200001", Customer{Name: "n"}, access.Support}, {"POST", e + "/activation-preview", `{"servers": "` + one + `"}`, access.Support},
 		{"PUT", "products/DBR", Product{}, access.Issuer}, {"DELETE", "products/x", nil, access.Issuer},
 		{"PUT", "templates/x", Template{}, access.Issuer}, {"DELETE", "templates/x", nil, access.Issuer}, {"DELETE", "customers/x", nil, access.Issuer},
@@ -116,22 +117,32 @@ func (b *bed) covers(routes []route, table []accessRow) {
 // with a code or a browser that opened it. [VEND-6]
 func TestCustomersAccess(t *testing.T) {
 	b := newBed(t)
-	mine, other := b.sold("200001", ""), b.sold("200002", "")
-	cookies := map[string]*http.Cookie{}
+	server := ledgertest.New(t, 1)
+	uuid, statement := server.Identity.UUID().String(), server.Sign(server.Statement())
+	forServers := []accessRow{
+		{"GET", "", nil, ""}, {"POST", "/activation-preview", `{"servers": "` + uuid + `"}`, ""}, {"POST", "/activation", `{"servers": "` + uuid + `"}`, ""},
+		{"GET", "/files/newest", nil, ""}, {"GET", "/files/1", nil, ""},
+		{"POST", "/statements", statement, ""},
+		{"POST", "/server-contacts", ServerContact{Server: server.Identity.UUID()}, ""},
+	}
+	forDevices := []accessRow{
+		{"POST", "/device-licenses", NewDeviceLicense{Code: deviceCode(1)}, ""}, {"GET", "/device-licenses", nil, ""}, {"GET", "/device-licenses/1", nil, ""},
+	}
+	b.onlyTheirOwn(b.sold("200001", ""), b.sold("200002", ""), forServers)
+	b.onlyTheirOwn(b.sold("200001", `, "devices": true`), b.sold("200002", ""), forDevices)
+	table := []accessRow{{"POST", "visit", nil, ""}, {"DELETE", "visit", nil, ""}, {"POST", "lost-code", LostCode{}, ""}, {"GET", "licenses", nil, ""}, {"GET", "openapi.json", nil, ""}}
+	for _, row := range append(forServers, forDevices...) {
+		table = append(table, accessRow{method: row.method, path: "licenses/x" + row.path})
+	}
+	b.covers(b.customerRoutes(), table)
+}
+
+// onlyTheirOwn makes requests below the path of one license, as its customer and as others.
+func (b *bed) onlyTheirOwn(mine, other Entitlement, rows []accessRow) {
+	t, cookies := b.t, map[string]*http.Cookie{}
 	for _, e := range []Entitlement{mine, other} {
 		w := b.send(b.customers, request("POST", "visit", Opening{e.Code}))
 		cookies[e.License] = w.Result().Cookies()[0]
-	}
-	server := ledgertest.New(t, 1)
-	uuid, statement := server.Identity.UUID().String(), server.Sign(server.Statement())
-	of := func(license string) []accessRow {
-		l := "licenses/" + license
-		return []accessRow{
-			{"GET", l, nil, ""}, {"POST", l + "/activation-preview", `{"servers": "` + uuid + `"}`, ""}, {"POST", l + "/activation", `{"servers": "` + uuid + `"}`, ""},
-			{"GET", l + "/files/newest", nil, ""}, {"GET", l + "/files/1", nil, ""},
-			{"POST", l + "/statements", statement, ""},
-			{"POST", l + "/server-contacts", ServerContact{Server: server.Identity.UUID()}, ""},
-		}
 	}
 	type caller struct {
 		name  string
@@ -148,8 +159,8 @@ func TestCustomersAccess(t *testing.T) {
 		{"his browser", func(r *http.Request) { r.AddCookie(cookies[mine.License]) }, 200},
 	}
 	for _, c := range callers {
-		for _, row := range of(mine.License) {
-			r := request(row.method, row.path, row.in)
+		for _, row := range rows {
+			r := request(row.method, "licenses/"+mine.License+row.path, row.in)
 			c.enter(r)
 			if w := b.send(b.customers, r); w.Code != c.want {
 				t.Errorf("%s: %s %s: %d %s, want %d", c.name, row.method, row.path, w.Code, w.Body, c.want)
@@ -161,8 +172,6 @@ func TestCustomersAccess(t *testing.T) {
 	if w := b.send(b.customers, list); strings.Contains(w.Body.String(), mine.License) || !strings.Contains(w.Body.String(), other.License) {
 		t.Errorf("%s", w.Body)
 	}
-	more := []accessRow{{"POST", "visit", nil, ""}, {"DELETE", "visit", nil, ""}, {"POST", "lost-code", LostCode{}, ""}, {"GET", "licenses", nil, ""}, {"GET", "openapi.json", nil, ""}}
-	b.covers(b.customerRoutes(), append(of("x"), more...))
 	end := request("DELETE", "visit", nil)
 	end.AddCookie(cookies[mine.License])
 	b.send(b.customers, end)

@@ -153,6 +153,9 @@ func (e *entitlement) bind(text Servers) (*Binding, error) {
 	default:
 		return nil, conflict("license %s is %s, so it can't be activated or moved; ask your vendor", e.License, e.State)
 	}
+	if e.Devices {
+		return nil, conflict("license %s is for single devices, not for a server; open its link in a browser, or ask your vendor to change it", e.License)
+	}
 	servers, err := issue.ParseServers(string(text))
 	if err != nil {
 		return nil, err
@@ -245,14 +248,24 @@ func (e *entitlement) summary() ([]ItemSummary, error) {
 	}
 	var list []ItemSummary
 	for _, it := range f.Items {
-		text := fmt.Sprintf("%s: %s %s", it.Product, web.Number(it.Quota), it.ChargeWay)
-		if len(it.Modules) > 0 {
-			text += ", " + strings.Join(it.Modules, ", ")
-		}
-		if it.Description != "" {
-			text = it.Description + " (" + text + ")"
-		}
-		list = append(list, ItemSummary{it.ID, text, license.LastDay(it.Expiry)})
+		list = append(list, summaryOf(it))
 	}
 	return list, nil
+}
+
+func summaryOf(it license.Item) ItemSummary {
+	text := fmt.Sprintf("%s: %s %s", it.Product, web.Number(it.Quota), it.ChargeWay)
+	if it.Every != 0 {
+		text += " a " + it.Every.String()
+	}
+	if len(it.Modules) > 0 {
+		text += ", " + strings.Join(it.Modules, ", ")
+	}
+	if it.UpdatesUntil != 0 {
+		text += ", updates until " + license.DayBefore(it.UpdatesUntil)
+	}
+	if it.Description != "" {
+		text = it.Description + " (" + text + ")"
+	}
+	return ItemSummary{it.ID, text, license.LastDay(it.Expiry)}
 }

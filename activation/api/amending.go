@@ -22,6 +22,7 @@ type Amendment struct {
 	Days        int            `json:"days,omitempty"`        // the same in days
 	ExtendTrial bool           `json:"extendTrial,omitempty"` // by 15 days, once
 	ServersMax  *int           `json:"serversMax,omitempty"`
+	Devices     *bool          `json:"devices,omitempty"` // for single devices, or for servers; only while it is not in use
 	MovesMax    *int           `json:"movesMax,omitempty"`
 	SupportEnd  *string        `json:"supportEnd,omitempty"` // last day; "" for no support
 	// ServerVersion is that of the customer's server, as its "muster --version" says; "" for any. Terms that it does not know
@@ -101,7 +102,12 @@ func (x *apiRequest) amend(
 	if e.Expires != expires || before.State == Draft {
 		e.Warned = warnedAt(e.Expires, x.unix())
 	}
-	if len(answer.Changes) > 0 && e.Revision > 0 {
+	switch {
+	case len(answer.Changes) == 0 || e.Revision == 0:
+	case e.Devices: // each machine gets the new terms when it asks again
+		e.Revision = e.nextRevision()
+		answer.Entitlement = e.view(before.Customer)
+	default:
 		file, err := x.sign(tx, e, e.Servers, a.Reason, answer.Changes)
 		if err != nil {
 			return nil, err
@@ -133,15 +139,19 @@ func renamed(before, after []signer.Terms) (list []signer.Terms) {
 }
 
 func (x *apiRequest) tellAmended(tx *store.Tx, e *entitlement, was State, answer *Amended) error {
-	if answer.File != nil {
-		if err := x.tell(tx, outbox.Issued, e, "has a new license file"); err != nil {
+	issued, what := answer.File != nil, "has a new license file"
+	if e.Devices {
+		issued, what = e.Revision > 0 && len(answer.Changes) > 0 && e.State == Active, "has new terms for its devices"
+	}
+	if issued {
+		if err := x.tell(tx, outbox.Issued, e, what); err != nil {
 			return err
 		}
 	}
 	switch {
 	case was == Draft && e.State == Active:
 		return x.tell(tx, outbox.Created, e, "may be activated")
-	case was != e.State || answer.File == nil && len(answer.Changes) > 0:
+	case was != e.State || !issued && len(answer.Changes) > 0:
 		return x.tell(tx, outbox.Changed, e, "was changed, and is "+string(e.State))
 	}
 	return nil
@@ -156,6 +166,11 @@ func (e *entitlement) allow(a *Amendment) (err error) {
 	}
 	if err := checkAllowance(e.ServersMax, e.MovesMax); err != nil {
 		return err
+	}
+	if a.Devices != nil {
+		if err := e.setDevices(*a.Devices); err != nil {
+			return err
+		}
 	}
 	if len(e.Servers) > e.ServersMax {
 		return conflict("license %s is activated for %d servers; move it to fewer servers first", e.License, len(e.Servers))

@@ -32,6 +32,7 @@ type entitlement struct {
 	Template       string          `json:"template,omitempty"`
 	Order          string          `json:"order,omitempty"` // in the vendor's shop
 	Note           string          `json:"note,omitempty"`
+	Devices        bool            `json:"devices,omitempty"` // it is for device licenses; Revision then counts the changes of its terms
 	ServersMax     int             `json:"serversMax"`
 	MovesMax       int             `json:"movesMax"`
 	Moves          int             `json:"moves"`
@@ -71,7 +72,8 @@ type Entitlement struct {
 	Note         string         `json:"note,omitempty"`
 	Trial        string         `json:"trial,omitempty"` // first, or extended; missing for no trial
 	Bindings     string         `json:"bindings,omitempty"`
-	Items        []signer.Terms `json:"items"` // terms under the names of the license text
+	Items        []signer.Terms `json:"items"`             // terms under the names of the license text
+	Devices      bool           `json:"devices,omitempty"` // it is for single devices, not for servers
 	ServersMax   int            `json:"serversMax"`
 	MovesMax     int            `json:"movesMax"`
 	Moves        int            `json:"moves"` // to other servers, so far
@@ -108,7 +110,10 @@ func (e *entitlement) view(customer string) Entitlement {
 		Trial: e.Trial, Bindings: e.Bindings, Items: e.Items, ServersMax: e.ServersMax, MovesMax: e.MovesMax, Moves: e.Moves,
 		Servers: e.Servers, Revision: e.Revision, Activated: web.UnixTime(e.Activated), Created: web.UnixTime(e.Created), LastDay: lastDay(e.Expires),
 		Needs: issue.NeedsFor(newerTerms(e.Items, license.Release1)), ServerVersion: e.ServerVersion, LeftOut: e.leftOut,
-		ServerContacts: e.ServerContacts,
+		ServerContacts: e.ServerContacts, Devices: e.Devices,
+	}
+	if e.Devices {
+		v.Needs = nil
 	}
 	if v.Servers == nil {
 		v.Servers = []license.UUID{}

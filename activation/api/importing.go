@@ -73,7 +73,7 @@ type tableKind struct {
 
 var (
 	customerTable    = tableKind{columns: customerColumns, check: checkCustomerRow, write: writeCustomerRow}
-	entitlementTable = tableKind{columns: entitlementColumns, check: checkEntitlementRow, write: writeEntitlementRow}
+	entitlementTable = tableKind{columns: append(slices.Clip(entitlementColumns), forColumn), check: checkEntitlementRow, write: writeEntitlementRow}
 )
 
 const (
@@ -177,7 +177,7 @@ func (t *tableKind) read(body []byte) (rows []input.Row, unused []string, err er
 	for _, name := range table.Columns {
 		switch {
 		case name == "" || slices.Contains(t.columns, name):
-		case slices.Contains(entitlementColumns, name):
+		case slices.Contains(entitlementColumns, name) || name == forColumn:
 			return nil, nil, invalid("columns", "the column %q belongs to a table of entitlements; the columns of customers are %s", name, strings.Join(t.columns, ", "))
 		case !slices.Contains(resultColumns, name):
 			unused = append(unused, name)
@@ -320,6 +320,9 @@ func orderOf(row *input.Row) (*Order, error) {
 	in := &Order{
 		Customer: Customer{Organization: cell("organization")}, Template: cell("template"), FirstDay: dayOf(cell("first day")), LastDay: dayOf(cell("last day")),
 		Order: cell("order"), License: cell("license"), Note: cell("note"),
+	}
+	if in.Devices = strings.EqualFold(cell(forColumn), forDevices); !in.Devices && cell(forColumn) != "" {
+		return nil, invalid(forColumn, "for: %q is not known; write devices, or leave it empty", cell(forColumn))
 	}
 	if quota := cell("quota"); quota != "" {
 		n, err := input.Whole(quota)

@@ -71,6 +71,9 @@ func (s *Server) letter(tx *store.Tx, e *outbox.Event, _ string) (*outbound.Lett
 		}
 	}
 	text, _ := own.of(e.Type)
+	if variant, ok := originalText("devices/" + e.Type); ok && row.V.Devices && !text.Own {
+		text = variant
+	}
 	return data.fill(&text), nil
 }
 

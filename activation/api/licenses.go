@@ -25,6 +25,7 @@ type License struct {
 	State        State          `json:"state"` // active, suspended, revoked or ended
 	Trial        string         `json:"trial,omitempty"`
 	Items        []ItemSummary  `json:"items"`
+	Devices      bool           `json:"devices,omitempty"` // it is for single devices, not for servers
 	ServersMax   int            `json:"serversMax"`
 	MovesLeft    int            `json:"movesLeft"`
 	Servers      []license.UUID `json:"servers"`
@@ -43,7 +44,8 @@ type LicenseList struct {
 }
 
 func (s *Server) customerRoutes() []route {
-	return []route{
+	devices := deviceLicenseRoutes("licenses", (*apiRequest).openedEntitlement, codeHolder, codeHolder, codeHolder)
+	return append(devices, []route{
 		{Method: "POST", Path: "/api/v1/visit", Handler: rest.JSON(beginVisit), Status: 201,
 			Summary: "Open a license with its activation code, for a browser"},
 		{Method: "DELETE", Path: "/api/v1/visit", Handler: rest.Does(endVisit),
@@ -67,7 +69,7 @@ func (s *Server) customerRoutes() []route {
 			Handler: plain(downloadLicense, plainText),
 			Summary: "Download a license file; \"newest\" is a revision too"},
 		s.description(s.customerRoutes, "muster activation API for customers"),
-	}
+	}...)
 }
 
 // licenseView is an entitlement as its customer sees it: without the names of those who
@@ -85,7 +87,7 @@ func (s *Server) licenseView(tx *store.Tx, row *store.Row[entitlement]) (v Licen
 	all := e.view("")
 	v = License{
 		License: e.License, Vendor: key.Vendor, Organization: e.Organization, Customer: customer.Name, State: e.State, Trial: e.Trial,
-		ServersMax: e.ServersMax, MovesLeft: max(e.MovesMax-e.Moves, 0), Servers: all.Servers, Revision: e.Revision, Activated: web.UnixTime(e.Activated),
+		Devices: e.Devices, ServersMax: e.ServersMax, MovesLeft: max(e.MovesMax-e.Moves, 0), Servers: all.Servers, Revision: e.Revision, Activated: web.UnixTime(e.Activated),
 		LastDay: all.LastDay, SupportEnd: all.SupportEnd, Needs: all.Needs, VendorKey: key.Public,
 	}
 	if v.Items, err = e.summary(); err != nil {

@@ -29,6 +29,7 @@ type Order struct {
 	SupportEnd string         `json:"supportEnd,omitempty"` // last day of support; "": the template's days later
 	ServersMax int            `json:"serversMax,omitempty"` // 0: as the template has it, or 1
 	MovesMax   *int           `json:"movesMax,omitempty"`   // missing: as the template has it
+	Devices    bool           `json:"devices,omitempty"`    // for single devices without a server, also if the template is not
 	Order      string         `json:"order,omitempty"`      // number of the order in your shop
 	// ServerVersion is that of the customer's server, as its "muster --version" says; "": any. Terms of the template that it
 	// does not know are left out.
@@ -128,7 +129,7 @@ func (e *entitlement) begin(tx *store.Tx, in *Order) error {
 		t = row.V
 	}
 	e.ServersMax, e.MovesMax = cmp.Or(in.ServersMax, t.ServersMax, 1), t.MovesMax
-	if in.MovesMax != nil {
+	if e.Devices = in.Devices || t.Devices; in.MovesMax != nil {
 		e.MovesMax = *in.MovesMax
 	}
 	if err := checkAllowance(e.ServersMax, e.MovesMax); err != nil {

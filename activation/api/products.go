@@ -144,9 +144,10 @@ type Template struct {
 	SupportMonths int `json:"supportMonths,omitempty"`
 	SupportDays   int `json:"supportDays,omitempty"`
 
-	ServersMax int  `json:"serversMax"`      // 1 to 5
-	MovesMax   int  `json:"movesMax"`        // to other servers
-	Trial      bool `json:"trial,omitempty"` // at most 30 days [FILE-4]
+	ServersMax int  `json:"serversMax"`        // 1 to 5
+	MovesMax   int  `json:"movesMax"`          // to other servers
+	Trial      bool `json:"trial,omitempty"`   // at most 30 days [FILE-4]
+	Devices    bool `json:"devices,omitempty"` // for single devices without a server: device licenses [ALONE-2]
 }
 
 // TemplateList is the answer to GET templates.

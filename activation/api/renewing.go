@@ -78,7 +78,7 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 		return nil, err
 	}
 	for i := range rows {
-		if rows[i].V.Revision > 0 {
+		if rows[i].V.Revision > 0 && !rows[i].V.Devices {
 			answer.Signatures++
 		}
 	}
@@ -104,7 +104,7 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 func quotaNote(items []signer.Terms) string {
 	var kept []string
 	for _, t := range items {
-		if way, err := license.ParseChargeWay(t["ChargeWay"]); err == nil && way.Metered() && t["Revoked"] == "" {
+		if way, err := license.ParseChargeWay(t["ChargeWay"]); err == nil && way.Metered() && t["Revoked"] == "" && t["Every"] == "" {
 			kept = append(kept, t["ItemId"]+" "+t["Quota"])
 		}
 	}

@@ -71,7 +71,7 @@ func view[Out any](f func(*apiRequest, *store.Tx) (Out, error)) rest.Handler {
 func (s *Server) staffRoutes() []route {
 	routes := slices.Concat(
 		s.enterRoutes(), s.accountRoutes(), s.productRoutes(), s.templateRoutes(), s.customerListRoutes(),
-		s.entitlementRoutes(), s.activationRoutes(), s.fileRoutes(), s.renewalRoutes(), s.statementRoutes(),
+		s.entitlementRoutes(), s.activationRoutes(), s.fileRoutes(), s.deviceLicenseRoutes(), s.renewalRoutes(), s.statementRoutes(),
 		s.usageRoutes(), s.importRoutes(), s.summaryRoutes(), s.auditRoutes(), s.signerRoutes(), s.messageRoutes(),
 		s.mailTextRoutes(), s.backupRoutes(),
 	)

@@ -183,6 +183,9 @@ func CheckFiles(tx *store.Tx) error {
 	if err != nil {
 		return err
 	}
+	if err := checkDeviceLicenses(tx, ring); err != nil {
+		return err
+	}
 	for after := int64(0); ; {
 		rows, err := files.All(tx, "id > ? ORDER BY id LIMIT ?", after, pageRowsMax)
 		if err != nil || len(rows) == 0 {

@@ -84,14 +84,15 @@ func (x *apiRequest) sign(
 		return nil, err
 	}
 	view := f.view()
-	limit, err := signer.LimitOf(tx, now)
-	if err == nil && limit.Stopped {
-		err = x.tellStopped(tx, limit)
-	}
-	return &view, err
+	return &view, x.tellIfStopped(tx)
 }
 
-func (x *apiRequest) tellStopped(tx *store.Tx, limit signer.Limit) error {
+// tellIfStopped tells the vendor if the last signature has stopped the signer.
+func (x *apiRequest) tellIfStopped(tx *store.Tx) error {
+	limit, err := signer.LimitOf(tx, x.unix())
+	if err != nil || !limit.Stopped {
+		return err
+	}
 	var to []string
 	if mail, err := outbox.MailOf(tx); err != nil {
 		return err

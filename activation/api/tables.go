@@ -19,6 +19,9 @@ var (
 	resultColumns = []string{"state", "servers", "revision"}
 )
 
+// forColumn says "devices" for an entitlement of single devices. It is the last one, so that the others keep their places.
+const forColumn, forDevices = "for", "devices"
+
 // csvOf answers with all rows of a list, page by page.
 func csvOf[T any](
 	x *apiRequest, name string, columns []string, read func(before, limit uint64) ([]store.Row[T], error),
@@ -49,11 +52,11 @@ func (x *apiRequest) exportEntitlements(search string, f filter) error {
 		})
 		return rows, err
 	}
-	return csvOf(x, "entitlements", slices.Concat(entitlementColumns, resultColumns), read, func(e *entitlement) []string {
+	return csvOf(x, "entitlements", slices.Concat(entitlementColumns, resultColumns, []string{forColumn}), read, func(e *entitlement) []string {
 		first := e.Items[0]
 		return []string{
 			e.Organization, e.Template, first["Quota"], first["Start"], lastDay(e.Expires), e.Order, e.License, e.Note,
-			string(e.State), joinServers(e.Servers), fmt.Sprint(e.Revision),
+			string(e.State), joinServers(e.Servers), fmt.Sprint(e.Revision), map[bool]string{true: forDevices}[e.Devices],
 		}
 	})
 }

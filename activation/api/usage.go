@@ -276,6 +276,9 @@ func (j *judged) why() string {
 	switch {
 	case j.Unlimited():
 		return "its use is unlimited"
+	case j.Every != "" && j.fit != outlook.Unknown:
+		return fmt.Sprintf("up to %s of %s a %s were used in the last 90 days; at this pace, a %[3]s needs %s",
+			web.Number(j.Used), quota, j.Every, web.Number(j.InPeriod()))
 	case j.fit == outlook.Full && j.Metered:
 		return "all " + quota + " are used"
 	case j.fit == outlook.Full:

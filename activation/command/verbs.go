@@ -58,6 +58,7 @@ var groups = []group{
 				{"servers", "serversMax", number, "how many servers it may be activated for, 1 to 5"},
 				{"moves", "movesMax", number, "how often it may move to other servers"},
 				{"trial", "trial", truth, "it is a trial"},
+				devices,
 			}},
 		{use: "remove NAME", short: "Remove a template", method: "DELETE", path: "templates/%s"},
 	}},
@@ -93,6 +94,7 @@ var groups = []group{
 				{"order", "order", text, "number of the order in your shop"},
 				{"license", "license", text, "id of the license (default: made of date and chance)"},
 				{"draft", "draft", truth, "don't hand it out yet"},
+				devices,
 			}},
 		{use: "usage", short: "Show who outgrows a license and who hardly uses it, by usage statements",
 			method: "GET", path: "usage", query: []string{"fit", "limit"}, rows: "usage",
@@ -106,6 +108,7 @@ var groups = []group{
 				lastDay,
 				{"extend-trial", "extendTrial", truth, "15 days more, once"},
 				{"servers", "serversMax", number, "how many servers it may be activated for"},
+				devices,
 				{"moves", "movesMax", number, "how often it may move, in total"},
 				{"preview", "preview", truth, "only say what would change"},
 				reason,
@@ -124,6 +127,21 @@ var groups = []group{
 				reason,
 				{"shared", "shared", truth, "the server has licenses of another customer too"},
 			}},
+		{use: "license-device LICENSE", short: "License a machine that has no server; it can't be taken back",
+			method: "POST", path: "entitlements/%s/device-licenses", fields: []field{
+				{"code", "code", text, "device code that the application shows (required)"},
+				{"item", "item", text, "item id (default: the only item)"},
+				{"uses", "uses", number, "scans or pages that the device gets"},
+				{"last-day", "lastDay", text, "last day (default: that of the item's grace)"},
+				{"label", "label", text, "what people call the machine"},
+				{"replaces", "replaces", number, "number of a device license whose seat it takes over: a move"},
+				reason,
+			}},
+		{use: "device-licenses LICENSE", short: "List the device licenses",
+			method: "GET", path: "entitlements/%s/device-licenses", query: []string{"before", "limit"},
+			rows: "licenses", columns: []string{"serial", "item", "device", "label", "uses", "lastDay", "holds", "replaces"}},
+		{use: "device-license LICENSE NUMBER", short: "Show a device license with its text",
+			method: "GET", path: "entitlements/%s/device-licenses/%s"},
 		{use: "files LICENSE", short: "List the license files",
 			method: "GET", path: "entitlements/%s/files",
 			rows: "files", columns: []string{"revision", "issued", "by", "reason", "servers", "keyId"}},
@@ -268,3 +286,5 @@ func otherServer(before, object map[string]any) {
 		delete(before, "port")
 	}
 }
+
+var devices = field{"devices", "devices", truth, "it is for single devices without a server: device licenses"}

@@ -16,6 +16,7 @@ type licensePage struct {
 	api.License
 	Binding *api.Binding // in a preview
 	Typed   string       // what was pasted for it
+	Issued  api.DeviceLicenseList
 }
 
 // Leaving are the servers that the license moves away from.
@@ -45,6 +46,12 @@ func showLicense(x *pageRequest) error {
 	p, err := x.license()
 	if err != nil {
 		return err
+	}
+	if p.Devices {
+		path := pages.At("licenses", p.License.License, "device-licenses") + pages.Query("before", x.R.URL.Query().Get("before"))
+		if err := x.api.Get(path, &p.Issued); err != nil {
+			return err
+		}
 	}
 	return x.Show("license", "License "+p.License.License, p)
 }

@@ -53,18 +53,24 @@ func New(c Config) *Portal {
 	})}
 	p.site.AddTo(p.mux)
 	for pattern, handle := range map[string]func(*pageRequest) error{
-		"GET /{$}":                                 showStart,
-		"POST /open":                               openLicense,
-		"POST /lost-code":                          loseCode,
-		"GET /c/{code}":                            followLink,
-		"GET /c/{code}/{fingerprint}":              followLink,
-		"POST /close":                              closeLicenses,
-		"GET /licenses/{license}":                  showLicense,
-		"POST /licenses/{license}":                 previewActivation,
-		"POST /licenses/{license}/activate":        activate,
-		"POST /licenses/{license}/statements":      giveStatement,
-		"GET /licenses/{license}/files/{revision}": downloadFile,
-		"GET /licenses/{license}/print":            printLicense,
+		"GET /{$}":                                              showStart,
+		"POST /open":                                            openLicense,
+		"POST /lost-code":                                       loseCode,
+		"GET /c/{code}":                                         followLink,
+		"GET /c/{code}/{fingerprint}":                           followLink,
+		"POST /close":                                           closeLicenses,
+		"GET /licenses/{license}":                               showLicense,
+		"POST /licenses/{license}":                              previewActivation,
+		"POST /licenses/{license}/activate":                     activate,
+		"POST /licenses/{license}/statements":                   giveStatement,
+		"GET /licenses/{license}/files/{revision}":              downloadFile,
+		"GET /licenses/{license}/print":                         printLicense,
+		"GET /device":                                           showDevice,
+		"POST /device":                                          openForDevice,
+		"POST /licenses/{license}/device-code":                  takeDeviceCode,
+		"POST /licenses/{license}/device-licenses":              licenseDevice,
+		"GET /licenses/{license}/device-licenses/{serial}":      showDeviceLicense,
+		"GET /licenses/{license}/device-licenses/{serial}/file": downloadDeviceLicense,
 	} {
 		p.mux.HandleFunc(pattern, p.serve(handle))
 	}
@@ -121,16 +127,22 @@ func (x *pageRequest) entrance() error {
 // startPage is where customers type in their code, beside the licenses that are open.
 type startPage struct{ Licenses []api.License }
 
-func showStart(x *pageRequest) error {
+// openLicenses are those that this browser has opened.
+func (x *pageRequest) openLicenses() ([]api.License, error) {
 	var open api.LicenseList
 	err := x.api.Get("licenses", &open)
 	if p := (*web.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusUnauthorized {
 		err = nil
 	}
+	return open.Licenses, err
+}
+
+func showStart(x *pageRequest) error {
+	open, err := x.openLicenses()
 	if err != nil {
 		return err
 	}
-	return x.Show("start", "Activate your license", startPage{open.Licenses})
+	return x.Show("start", "Activate your license", startPage{open})
 }
 
 func openLicense(x *pageRequest) error {

@@ -17,20 +17,21 @@ type Type string
 
 // The types.
 const (
-	Created   Type = "entitlement.created"
-	Changed   Type = "entitlement.changed" // its state, or what it allows
-	Activated Type = "license.activated"
-	Moved     Type = "license.moved"    // to other servers
-	Issued    Type = "license.issued"   // the next revision, with other terms
-	Expiring  Type = "license.expiring" // in 30, 7 or 1 days
-	Requested Type = "code.requested"   // by a customer who has lost it
-	Stated    Type = "statement.received"
-	Stopped   Type = "signer.stopped" // after an unusual number of signatures
-	Test      Type = "test"
+	Created        Type = "entitlement.created"
+	Changed        Type = "entitlement.changed" // its state, or what it allows
+	Activated      Type = "license.activated"
+	Moved          Type = "license.moved"    // to other servers
+	Issued         Type = "license.issued"   // the next revision, with other terms
+	DeviceLicensed Type = "license.device"   // a device license was issued
+	Expiring       Type = "license.expiring" // in 30, 7 or 1 days
+	Requested      Type = "code.requested"   // by a customer who has lost it
+	Stated         Type = "statement.received"
+	Stopped        Type = "signer.stopped" // after an unusual number of signatures
+	Test           Type = "test"
 )
 
 // Types are all of them.
-var Types = []Type{Created, Changed, Activated, Moved, Issued, Expiring, Requested, Stated, Stopped, Test}
+var Types = []Type{Created, Changed, Activated, Moved, Issued, DeviceLicensed, Expiring, Requested, Stated, Stopped, Test}
 
 // Event is something that happened, as it is stored.
 type Event struct {

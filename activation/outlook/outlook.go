@@ -31,8 +31,10 @@ type Item struct {
 	Metered   bool   `json:"metered,omitempty"` // scans or pages, which are used up; else seats
 	Quota     uint64 `json:"quota"`
 	Used      uint64 `json:"used"` // of seats, the most at a time in the last 90 days
-	Made      int64  `json:"made"` // the statement, unix seconds
-	Known     bool   `json:"known,omitempty"`
+	// Every is month or year if the quota starts again. Used is then that of its busiest period in the last 90 days.
+	Every string `json:"every,omitempty"`
+	Made  int64  `json:"made"` // the statement, unix seconds
+	Known bool   `json:"known,omitempty"`
 	// Year is what a year from Made will need, and Days when the quota is reached, between Early and
 	// Late. They are there if Known: there is enough history.
 	Year  uint64 `json:"year,omitempty"`
@@ -58,6 +60,12 @@ func Read(s *ledger.Statement) []Item {
 			left -= min(left, i.Used)
 		} else {
 			i.Used = highest(days[max(0, len(days)-recently):])
+		}
+		i.Every = of.Every.String()
+		for _, p := range of.Periods() {
+			if p.To > s.Made-recently*daySeconds {
+				i.Used = max(i.Used, p.Uses)
+			}
 		}
 		var o forecast.Outlook
 		if o, i.Known = look(left); i.Known {
@@ -130,7 +138,10 @@ var AllFits = []Fit{Full, Outgrows, Unused, Fits, Unknown}
 func (i *Item) Judge(activated, end int64) Fit {
 	days := max(0, (end-i.Made)/daySeconds)
 	most := i.Year // until the end, at this pace
-	if i.Metered {
+	outgrows := int64(i.Days) < days && i.Days < forecast.DaysMax
+	if i.Every != "" {
+		most, outgrows = i.InPeriod(), i.InPeriod() > i.Quota
+	} else if i.Metered {
 		most = i.Used + i.until(end)
 	}
 	switch {
@@ -142,7 +153,7 @@ func (i *Item) Judge(activated, end int64) Fit {
 		return Unused
 	case !i.Known:
 		return Unknown
-	case int64(i.Days) < days && i.Days < forecast.DaysMax:
+	case outgrows:
 		return Outgrows
 	case most < i.Quota/hardly:
 		return Unused
@@ -176,6 +187,8 @@ func (i *Item) Renewal(until int64) uint64 {
 	switch {
 	case i.Unlimited() || need == 0:
 		return 0
+	case i.Every != "":
+		need = i.InPeriod()
 	case i.Metered: // earlier uses count in the new quota too
 		need = i.Used + i.until(until)
 	}
@@ -184,6 +197,14 @@ func (i *Item) Renewal(until int64) uint64 {
 		step *= 10
 	}
 	return (need + step - 1) / step * step
+}
+
+// InPeriod is what one period of a quota that starts again needs, at this pace.
+func (i *Item) InPeriod() uint64 {
+	if i.Every == license.EveryMonth.String() {
+		return max(i.Used, i.Year*31/year)
+	}
+	return max(i.Used, i.Year)
 }
 
 // until is how much is used from the statement to a time, in unix seconds, at this pace.

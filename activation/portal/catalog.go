@@ -179,6 +179,9 @@ func (x *pageRequest) fillTemplate(t *api.Template) (err error) {
 	if form.Has("description") {
 		t.Description = form.Get("description")
 	}
+	if form.Has("for") {
+		t.Devices = form.Get("for") == "devices"
+	}
 	if form.Has("trial") {
 		t.Trial = slices.Contains(form["trial"], "yes")
 	}

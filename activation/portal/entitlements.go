@@ -19,7 +19,10 @@ var entitlementRoutes = map[string]handler{
 	"GET /entitlements":           listEntitlements,
 	"GET /entitlements/{license}": showEntitlement, "POST /entitlements/{license}": changeEntitlement, "POST /entitlements/{license}/state": setState,
 	"POST /entitlements/{license}/activation": activate, "POST /entitlements/{license}/code": showCode, "POST /entitlements/{license}/new-code": replaceCode,
-	"POST /entitlements/{license}/statements": takeStatement,
+	"POST /entitlements/{license}/statements":                   takeStatement,
+	"POST /entitlements/{license}/device-licenses":              licenseDevice,
+	"GET /entitlements/{license}/device-licenses/{serial}":      showDeviceLicense,
+	"GET /entitlements/{license}/device-licenses/{serial}/file": downloadDeviceLicense,
 	"GET /renewals": showRenewals, "POST /renewals": renew,
 }
 
@@ -70,6 +73,7 @@ type entitlementPage struct {
 	api.Entitlement
 	Files   []api.File
 	Stated  []api.Statement
+	Issued  api.DeviceLicenseList
 	Code    *api.ActivationCode
 	Preview *api.Amended
 	Sent    map[string]string // what a preview was made of
@@ -94,6 +98,11 @@ func (x *pageRequest) entitlement(code *api.ActivationCode, preview *api.Amended
 	var stated api.StatementList
 	if err := x.api.Get(path+"/statements", &stated); err != nil {
 		return err
+	}
+	if data.Devices {
+		if err := x.api.Get(path+"/device-licenses"+pages.Query("before", x.R.URL.Query().Get("before")), &data.Issued); err != nil {
+			return err
+		}
 	}
 	data.Files, data.Stated = files.Files, stated.Statements
 	if data.Draft = x.R.URL.Query(); preview != nil { // the form goes on from what it was
@@ -153,12 +162,15 @@ func replaceCode(x *pageRequest) error {
 
 // amendmentFields are the fields of the form that changes an entitlement.
 // Those of the quotas come to them.
-var amendmentFields = []string{"lastDay", "terms", "serversMax", "movesMax", "reason", "extendTrial", "serverVersion"}
+var amendmentFields = []string{"lastDay", "terms", "serversMax", "movesMax", "reason", "extendTrial", "serverVersion", "for"}
 
 func amendmentOf(form url.Values) (a api.Amendment, err error) {
 	a = api.Amendment{LastDay: form.Get("lastDay"), Reason: form.Get("reason"), ExtendTrial: form.Get("extendTrial") != ""}
 	if a.Terms, err = termsOf(form.Get("terms")); err != nil {
 		return a, err
+	}
+	if form.Get("for") != "" {
+		a.Devices = new(form.Get("for") == "devices")
 	}
 	for name, to := range map[string]**int{"serversMax": &a.ServersMax, "movesMax": &a.MovesMax} {
 		n, given, err := pages.WholeIn(form, name)

@@ -165,8 +165,14 @@ var (
 )
 
 // nextStates are the states that an entitlement can be given.
-func nextStates(s api.State) []step {
-	return map[api.State][]step{api.Draft: {handOut, end}, api.Active: {suspend, revoke, end}, api.Suspended: {resume, revoke, end}, api.Revoked: {resume}}[s]
+func nextStates(s api.State, devices bool) []step {
+	steps := map[api.State][]step{api.Draft: {handOut, end}, api.Active: {suspend, revoke, end}, api.Suspended: {resume, revoke, end}, api.Revoked: {resume}}[s]
+	for i := range steps {
+		if devices && steps[i].State != api.Active {
+			steps[i].Effect = "No more device licenses are issued. Those that were issued work until their last day."
+		}
+	}
+	return steps
 }
 
 // deeds describe the kinds of audit entries in words.
@@ -174,7 +180,7 @@ var deeds = map[string]string{
 	"product.set": "set the product", "product.remove": "removed the product", "template.set": "set the template", "template.remove": "removed the template",
 	"customer.set": "set the customer", "customer.remove": "removed the customer",
 	"entitlement.create": "made the entitlement", "entitlement.change": "changed the entitlement", "entitlement.code": "looked at or replaced the code of",
-	"license.activated": "activated the license", "license.moved": "moved the license", "license.added": "added a server to the license",
+	"license.activated": "activated the license", "license.moved": "moved the license", "license.added": "added a server to the license", "license.device": "issued a device license of",
 	"account.set": "set the account", "account.remove": "removed the account", "account.password": "changed the password of", "account.login": "changed how to log in as",
 	"session.end": "ended a session of", "token.create": "made the token", "token.revoke": "revoked the token",
 	"signer.unlock": "unlocked the", "signer.limit": "set the limit of the", "server.backup": "downloaded a backup of the",
@@ -187,7 +193,7 @@ func showAudit(x *pageRequest) error {
 		switch e.What {
 		case "customer.set":
 			return pages.At("customers", e.Target)
-		case "entitlement.create", "entitlement.change", "entitlement.code", "license.activated", "license.moved", "license.added":
+		case "entitlement.create", "entitlement.change", "entitlement.code", "license.activated", "license.moved", "license.added", "license.device":
 			return pages.At("entitlements", e.Target)
 		}
 		return ""

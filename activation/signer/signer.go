@@ -38,29 +38,53 @@ type signature struct {
 	Revision     uint32         `json:"revision"`
 	Servers      []license.UUID `json:"servers"`
 	KeyID        string         `json:"keyId"`
-	SHA256       string         `json:"sha256"` // of the file, hexadecimal
+	SHA256       string         `json:"sha256"`           // of the file, hexadecimal
+	Device       *license.UUID  `json:"device,omitempty"` // of a device license
 }
 
 // Sign makes and signs a license file, as part of a change that keeps it.
 func (s *Signer) Sign(tx *store.Tx, o *Order) (*license.File, []byte, error) {
-	key, err := s.open()
-	if err != nil {
+	if _, err := s.open(); err != nil {
 		return nil, nil, err
 	}
 	f, err := o.file()
 	if err != nil {
 		return nil, nil, err
 	}
+	text, err := s.sign(tx, o, f, nil)
+	return f, text, err
+}
+
+// SignDevice makes and signs a device license, as part of a change that keeps it. The order names no servers.
+func (s *Signer) SignDevice(tx *store.Tx, o *Order, d issue.Device) (license.DeviceLicense, error) {
+	f, err := o.Draft(o.At)
+	if err != nil {
+		return license.DeviceLicense{}, err
+	}
+	f.Revision = o.Revision
+	return issue.DeviceLicense(f, d, o.At, func(f *license.File) error {
+		_, err := s.sign(tx, o, f, &d.Code.Client)
+		return err
+	})
+}
+
+// sign signs a file within the limit, and writes that into the log. device is nil for the file of a server.
+func (s *Signer) sign(tx *store.Tx, o *Order, f *license.File, device *license.UUID) ([]byte, error) {
+	key, err := s.open()
+	if err != nil {
+		return nil, err
+	}
 	if err := draw(tx, o.At); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	text, err := f.Sign(key)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	sum := sha256.Sum256(text)
 	entry := chain.Entry{Time: web.UnixTime(o.At), Who: o.By, What: "license.sign", Target: f.LicenseID}
-	return f, text, store.Signatures.Record(tx, entry, nil, signature{f.OrganizationID, f.Revision, f.ServerUUIDs, f.KeyID, hex.EncodeToString(sum[:])})
+	return text, store.Signatures.Record(tx, entry, nil,
+		signature{f.OrganizationID, f.Revision, f.ServerUUIDs, f.KeyID, hex.EncodeToString(sum[:]), device})
 }
 
 // file is the license file that is ordered, unsigned.

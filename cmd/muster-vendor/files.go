@@ -25,12 +25,17 @@ type signing struct {
 }
 
 func (s *signing) addFlags(c *cobra.Command) {
+	s.addKeyFlags(c)
+	c.Flags().Var(&s.server, "for", "version of the customer's server, as its \"muster --version\" says: write no file that it would refuse (default: any newer one)")
+}
+
+// addKeyFlags adds the flags that are not about the customer's server.
+func (s *signing) addKeyFlags(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&s.keyFile, "key", "", "file with the vendor's private key (required)")
 	f.StringVar(&s.passphraseFile, "passphrase-file", "", "file whose first line is the passphrase of the private key; - for standard input")
 	f.StringVarP(&s.out, "output", "o", "", "file to write; it must not exist (default: standard output)")
 	f.StringVar(&s.at, "at", "", "date to write into the file, such as 2026-01-31T12:00:00Z (default: now)")
-	f.Var(&s.server, "for", "version of the customer's server, as its \"muster --version\" says: write no file that it would refuse (default: any newer one)")
 	if err := c.MarkFlagRequired("key"); err != nil {
 		panic(err) // the flag is defined above
 	}
@@ -189,7 +194,7 @@ func (p *program) warn(f *license.File) {
 func writeNew(path string, text []byte, mode fs.FileMode) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%s exists already and is left as it is; choose another name or move it away", path)
+		return errExists(path)
 	}
 	if err != nil {
 		return err
@@ -199,6 +204,10 @@ func writeNew(path string, text []byte, mode fs.FileMode) error {
 		return errors.Join(err, os.Remove(path))
 	}
 	return nil
+}
+
+func errExists(path string) error {
+	return fmt.Errorf("%s exists already and is left as it is; choose another name or move it away", path)
 }
 
 func timeFlag(name, value string, endOfDay bool) (int64, error) {

@@ -53,6 +53,9 @@ func (p *program) readFile(path string, vendorKeys []string) (*license.File, err
 	if err != nil {
 		return nil, err
 	}
+	if license.IsDeviceLicense(string(text)) {
+		return nil, fmt.Errorf("%s is a device license, not a license file; \"muster-vendor device-license --key FILE DRAFT\" lists them", path)
+	}
 	var f *license.File
 	if len(vendorKeys) > 0 {
 		f, err = license.Parse(text, ring)
@@ -206,7 +209,7 @@ func writeStatement(out io.Writer, path string, v *ledger.View) error {
 	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "ITEM\tCHARGE WAY\tUSED\tLICENSED")
 	for _, i := range v.Items {
-		fmt.Fprintf(t, "%s\t%s\t%d\t%d\n", i.Name, i.ChargeWay, i.Used, i.Quota)
+		fmt.Fprintf(t, "%s\t%s\t%d\t%s\n", i.Name, i.ChargeWay, i.Used, i.Licensed())
 	}
 	if err := t.Flush(); err != nil {
 		return err

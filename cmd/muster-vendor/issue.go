@@ -45,6 +45,9 @@ func (p *program) activateFile(s signing, uuids []string, in string) error {
 	if err != nil {
 		return err
 	}
+	if err := checkNoDevices(in, f); err != nil {
+		return err
+	}
 	f, err = license.Activate(f, servers, at)
 	if err != nil {
 		return fmt.Errorf("%s: %w", in, err)

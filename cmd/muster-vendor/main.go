@@ -103,7 +103,7 @@ From nothing to a license that a customer can import:
 	root.Version = build.Version()
 	root.SetVersionTemplate(build.Text("muster-vendor"))
 	root.CompletionOptions.DisableDefaultCmd = true
-	root.AddCommand(p.keygen(), p.draft(), p.activate(), p.revise(), p.trial(), p.inspect(), p.verify(), p.statement(), p.serve(), p.backup(), p.restore())
+	root.AddCommand(p.keygen(), p.draft(), p.activate(), p.deviceLicense(), p.revise(), p.trial(), p.inspect(), p.verify(), p.statement(), p.serve(), p.backup(), p.restore())
 	command.Add(root, func() { p.started = true })
 	remote.ExplainArgs(root)
 	return input.Commands(root)

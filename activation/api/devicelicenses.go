@@ -1,0 +1,353 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"muster/activation/access"
+	"muster/activation/outbox"
+	"muster/activation/signer"
+	"muster/activation/store"
+	"muster/internal/web"
+	"muster/internal/web/rest"
+	"muster/license"
+	"muster/license/issue"
+)
+
+// An entitlement is either for servers or for single devices [ALONE-2]. A server that has the quota can't learn of
+// device licenses, so both together would hand the quota out twice.
+
+// deviceLicense is a device license as it is stored.
+type deviceLicense struct {
+	issue.Registered
+	License string `json:"license"`
+	By      string `json:"by"`
+	Reason  string `json:"reason,omitempty"`
+}
+
+var deviceLicenses = store.Kind[deviceLicense]{Table: "device_licenses"}
+
+// NewDeviceLicense asks for a device license. A machine that has one gets it again, or a new one if the terms have changed.
+type NewDeviceLicense struct {
+	Code     string `json:"code"`               // that the application shows
+	Item     string `json:"item,omitempty"`     // ItemId; left out: the only item
+	Uses     uint32 `json:"uses,omitempty"`     // of scan and page items
+	LastDay  string `json:"lastDay,omitempty"`  // left out: that of the item's grace
+	Label    string `json:"label,omitempty"`    // what people call the machine
+	Replaces uint32 `json:"replaces,omitempty"` // number of a device license whose seat this machine takes over: a move
+	Reason   string `json:"reason,omitempty"`   // why it moves; required then
+}
+
+// DeviceLicense licenses one machine that has no server. It can't be revoked [ALONE-4].
+type DeviceLicense struct {
+	Serial   uint32       `json:"serial"`
+	Item     string       `json:"item"`
+	Device   license.UUID `json:"device"`
+	Label    string       `json:"label,omitempty"`
+	Uses     uint32       `json:"uses,omitempty"`
+	Issued   time.Time    `json:"issued"`
+	LastDay  string       `json:"lastDay"`
+	Holds    bool         `json:"holds"` // a seat, and is the newest license of its machine
+	Replaces uint32       `json:"replaces,omitempty"`
+	Reason   string       `json:"reason,omitempty"`
+	Text     string       `json:"text,omitempty"` // for the application, in place of a license key; missing in lists
+}
+
+// DeviceLicenseList is the answer to GET device-licenses.
+type DeviceLicenseList struct {
+	Items    []DeviceItem    `json:"items"`
+	Licenses []DeviceLicense `json:"licenses"`       // newest first
+	Next     uint32          `json:"next,omitempty"` // give it as "before" for the next page
+}
+
+// DeviceItem is an item that can have device licenses.
+type DeviceItem struct {
+	ItemSummary
+	Metered bool   `json:"metered"`         // it has uses, not seats
+	Left    uint64 `json:"left"`            // seats or uses that can be issued
+	Holds   bool   `json:"holds,omitempty"` // the device that the parameter "code" names has a seat
+}
+
+// finder finds the entitlement of a request: any one for the staff, an open one for a customer.
+type finder func(*apiRequest, *store.Tx) (store.Row[entitlement], error)
+
+func namedEntitlement(x *apiRequest, tx *store.Tx) (store.Row[entitlement], error) {
+	return entitlementOf(tx, x.r.PathValue("license"))
+}
+
+func (s *Server) deviceLicenseRoutes() []route {
+	return deviceLicenseRoutes("entitlements", namedEntitlement, access.Auditor, access.Support, access.Issuer)
+}
+
+func deviceLicenseRoutes(resource string, find finder, lists, reads, issues access.Role) []route {
+	path := "/api/v1/" + resource + "/{license}/device-licenses"
+	return []route{
+		{Method: "GET", Path: path, Needs: lists, Handler: view(find.list), Query: []string{"code", "before", "limit"},
+			Summary: "List the device licenses, and what is left for more"},
+		{Method: "POST", Path: path, Needs: issues, Handler: changeReading(find.issue),
+			Summary: "License a machine that has no server; it can't be taken back"},
+		{Method: "GET", Path: path + "/{serial}", Needs: reads, Handler: view(find.show),
+			Summary: "Show a device license with its text"},
+	}
+}
+
+// register is all device licenses of an entitlement, by their serial numbers.
+type register struct {
+	issue.Register
+	rows []store.Row[deviceLicense]
+}
+
+func registerOf(tx *store.Tx, license string) (r register, err error) {
+	r.rows, err = deviceLicenses.All(tx, "license = ? ORDER BY serial", license)
+	for _, row := range r.rows {
+		r.Register = append(r.Register, row.V.Registered)
+	}
+	if damage := r.Check(); damage != nil {
+		return r, fmt.Errorf("the device licenses of %s are damaged: %w", license, damage)
+	}
+	return r, err
+}
+
+func (l *deviceLicense) view(holders []issue.Registered) DeviceLicense {
+	return DeviceLicense{
+		Serial: l.Serial, Item: l.Item, Device: l.Code.Client, Label: l.Label, Uses: l.Uses, Issued: web.UnixTime(l.Issued),
+		LastDay: license.LastDay(l.Until), Replaces: l.Replaces, Reason: l.Reason,
+		Holds: l.Uses == 0 && slices.ContainsFunc(holders, func(h issue.Registered) bool { return h.Serial == l.Serial }),
+	}
+}
+
+// whole is a device license with its text.
+func (r *register) whole(tx *store.Tx, serial uint32, now int64) (v DeviceLicense, err error) {
+	row := &r.rows[serial-1]
+	v = row.V.view(r.Holders(row.V.Item, now))
+	v.Text, err = deviceText(tx, row.ID)
+	return v, err
+}
+
+func deviceText(tx *store.Tx, id int64) (string, error) {
+	text, _, err := store.Value[string](tx, "SELECT text FROM device_license_texts WHERE id = ?", id)
+	return text, err
+}
+
+func (find finder) register(x *apiRequest, tx *store.Tx) (row store.Row[entitlement], r register, err error) {
+	if row, err = find(x, tx); err == nil {
+		r, err = registerOf(tx, row.V.License)
+	}
+	return row, r, err
+}
+
+func (find finder) list(x *apiRequest, tx *store.Tx) (DeviceLicenseList, error) {
+	answer := DeviceLicenseList{Licenses: []DeviceLicense{}}
+	row, r, err := find.register(x, tx)
+	if err != nil {
+		return answer, err
+	}
+	before, limit, err := web.PageOf(x.r, 100, 1000)
+	if err != nil {
+		return answer, err
+	}
+	if answer.Items, err = r.items(&row.V, x.r.URL.Query().Get("code"), x.unix()); err != nil {
+		return answer, err
+	}
+	var holders []issue.Registered
+	for _, item := range row.V.Items {
+		holders = append(holders, r.Holders(item["ItemId"], x.unix())...)
+	}
+	rows := r.rows[:min(uint64(len(r.rows)), before-1)] // 0 wraps: all
+	for _, l := range slices.Backward(rows[len(rows)-min(len(rows), int(limit)):]) {
+		answer.Licenses = append(answer.Licenses, l.V.view(holders))
+	}
+	if len(rows) > int(limit) {
+		answer.Next = answer.Licenses[limit-1].Serial
+	}
+	return answer, nil
+}
+
+// items are those of an entitlement that machines can get. code may be empty.
+func (r *register) items(e *entitlement, code string, now int64) (list []DeviceItem, err error) {
+	var device license.DeviceCode
+	if code != "" {
+		if device, err = license.ParseDeviceCode(code); err != nil {
+			return nil, invalid("code", "%v", err)
+		}
+	}
+	f, err := e.Draft(e.Created)
+	if err != nil {
+		return nil, err
+	}
+	list = []DeviceItem{}
+	for _, it := range f.Items {
+		if metered := it.ChargeWay.Metered(); e.Devices && it.HasDeviceLicenses() && !it.Revoked && now < it.End() {
+			list = append(list, DeviceItem{summaryOf(it), metered, r.Left(it, now), !metered && r.Holds(it.ID, device, now)})
+		}
+	}
+	return list, nil
+}
+
+func (find finder) show(x *apiRequest, tx *store.Tx) (DeviceLicense, error) {
+	row, r, err := find.register(x, tx)
+	if err != nil {
+		return DeviceLicense{}, err
+	}
+	serial, err := strconv.Atoi(x.r.PathValue("serial"))
+	if err != nil || serial < 1 || serial > len(r.rows) {
+		return DeviceLicense{}, notFound("license %s has no device license %q", row.V.License, x.r.PathValue("serial"))
+	}
+	return r.whole(tx, uint32(serial), x.unix())
+}
+
+func (find finder) issue(x *apiRequest, tx *store.Tx, read rest.Reader[NewDeviceLicense]) (DeviceLicense, error) {
+	row, r, err := find.register(x, tx)
+	if err != nil {
+		return DeviceLicense{}, err
+	}
+	var in NewDeviceLicense
+	if err := read(&in); err != nil {
+		return DeviceLicense{}, err
+	}
+	next, known, err := r.plan(&row.V, &in, x.unix())
+	if err == nil && !known {
+		err = x.addDeviceLicense(tx, &row, &r, deviceLicense{next, row.V.License, x.who.Who(), in.Reason})
+	}
+	if err != nil {
+		return DeviceLicense{}, err
+	}
+	return r.whole(tx, next.Serial, x.unix())
+}
+
+func (r *register) plan(e *entitlement, in *NewDeviceLicense, now int64) (next issue.Registered, known bool, err error) {
+	switch {
+	case e.State != Active:
+		return next, false, conflict("license %s is %s, so it gets no device licenses; ask your vendor", e.License, e.State)
+	case !e.Devices:
+		return next, false, conflict("license %s is for a license server, which issues its device licenses; "+
+			"the vendor can change that while it is not activated", e.License)
+	}
+	order := issue.DeviceOrder{
+		Device: issue.Device{Item: in.Item, Uses: in.Uses}, Label: strings.TrimSpace(in.Label),
+		Replaces: in.Replaces, MovesLeft: e.MovesMax - e.Moves,
+	}
+	if order.Code, err = license.ParseDeviceCode(in.Code); err != nil {
+		return next, false, invalid("code", "%v", err)
+	}
+	if in.LastDay != "" {
+		if order.Until, err = license.ParseTime(dayOf(in.LastDay), true); err != nil {
+			return next, false, invalid("lastDay", "lastDay: %v", err)
+		}
+	}
+	f, err := e.Draft(now)
+	if err != nil {
+		return next, false, err
+	}
+	next, known, err = r.Plan(f, order, now)
+	in.Reason = strings.TrimSpace(in.Reason)
+	if err == nil && !known && (next.Replaces != 0 && len(in.Reason) < 3 || len(in.Reason) > noteMax) {
+		err = invalid("reason", "say in a few words why the license moves, such as \"new hardware\"")
+	}
+	return next, known, err
+}
+
+// addDeviceLicense signs a device license that was planned, and enters it.
+func (x *apiRequest) addDeviceLicense(tx *store.Tx, row *store.Row[entitlement], r *register, l deviceLicense) error {
+	e := &row.V
+	if err := x.checkPace(tx, r); err != nil {
+		return err
+	}
+	if e.Revision == 0 {
+		e.Revision, e.Activated = e.nextRevision(), l.Issued
+	}
+	text, err := x.Signer.SignDevice(tx, &signer.Order{Entitlement: e.Entitlement, Revision: e.Revision, At: l.Issued, By: l.By}, l.Device())
+	if err != nil {
+		return err
+	}
+	id, err := deviceLicenses.Add(tx, &l)
+	if err != nil {
+		return err
+	}
+	if l.Replaces != 0 {
+		e.Moves++
+	}
+	r.Register, r.rows = append(r.Register, l.Registered), append(r.rows, store.Row[deviceLicense]{ID: id, V: l})
+	return cmp.Or(
+		tx.Run("INSERT INTO device_license_texts (id, text) VALUES (?, ?)", id, text.String()),
+		entitlements.Put(tx, row),
+		x.record(tx, "license.device", e.License, nil, l.view(nil)),
+		x.tell(tx, outbox.DeviceLicensed, e, "has a new device license"),
+		x.tellIfStopped(tx),
+	)
+}
+
+// checkDeviceLicenses is [CheckFiles] for device licenses: none is missing, and each is genuine and for its device.
+func checkDeviceLicenses(tx *store.Tx, ring *license.KeyRing) error {
+	serials := map[string]uint32{}
+	for after := int64(0); ; {
+		rows, err := deviceLicenses.All(tx, "id > ? ORDER BY id LIMIT ?", after, pageRowsMax)
+		if err != nil || len(rows) == 0 {
+			return err
+		}
+		for _, row := range rows {
+			after = row.ID
+			if serials[row.V.License]++; serials[row.V.License] != row.V.Serial {
+				return fmt.Errorf("device license %d of license %s is missing", serials[row.V.License], row.V.License)
+			}
+			if err := checkDeviceText(tx, &row, ring); err != nil {
+				return fmt.Errorf("device license %d of license %s: %w", row.V.Serial, row.V.License, err)
+			}
+		}
+	}
+}
+
+func checkDeviceText(tx *store.Tx, row *store.Row[deviceLicense], ring *license.KeyRing) error {
+	text, err := deviceText(tx, row.ID)
+	if err != nil {
+		return err
+	}
+	l, err := license.ParseDeviceLicense(text)
+	if err != nil {
+		return err
+	}
+	proof, err := license.ParseProof(l.Proof)
+	if err != nil {
+		return err
+	}
+	_, item, err := proof.Certificate.Verify(ring)
+	if err == nil {
+		wanted := license.Wanted{Product: item.Product, Edition: item.Edition, Deployment: item.Deployment}
+		if len(item.Versions) > 0 {
+			wanted.Version = uint32(item.Versions[0])
+		}
+		_, err = proof.Verify(l.Grant, row.V.Code.Client, &wanted, ring)
+	}
+	return err
+}
+
+// customerShare is the part of the signer's hourly signatures that one license can take: a fourth.
+const customerShare = 4
+
+// checkPace keeps one customer from stopping the signer for all [VEND-5].
+func (x *apiRequest) checkPace(tx *store.Tx, r *register) error {
+	if len(x.opened) == 0 { // the vendor's staff
+		return nil
+	}
+	limit, err := signer.LimitOf(tx, x.unix())
+	most := int(max(1, limit.Hourly/customerShare))
+	if err == nil && len(r.rows) >= most && r.rows[len(r.rows)-most].V.Issued > x.unix()-3600 {
+		err = web.Refuse(http.StatusTooManyRequests, "too-many",
+			"this license got %d device licenses within an hour, which is the limit; try again later, or ask your vendor", most)
+	}
+	return err
+}
+
+// setDevices changes whether an entitlement is for devices or for servers.
+func (e *entitlement) setDevices(devices bool) error {
+	if devices != e.Devices && e.Revision > 0 {
+		return conflict("license %s is in use, so it can't change between servers and single devices; make another entitlement", e.License)
+	}
+	e.Devices = devices
+	return nil
+}

@@ -1,0 +1,216 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"muster/internal/files"
+	"muster/internal/input"
+	"muster/license"
+	"muster/license/issue"
+)
+
+// deviceFlags are those of the command device-license.
+type deviceFlags struct {
+	signing
+	order    issue.DeviceOrder
+	lastDay  string
+	register string
+	moves    int
+	again    uint32
+}
+
+func (p *program) deviceLicense() *cobra.Command {
+	var d deviceFlags
+	c := &cobra.Command{
+		Use:   "device-license --key FILE DRAFT [DEVICE-CODE]",
+		Short: "License one machine that has no server; without a code, list the machines",
+		Long: `device-license issues a license for the machine that shows a device code. The application takes it in place of a
+license key, and needs no network. You can't take a device license back.
+
+DRAFT is what the customer bought, as "muster-vendor draft" makes it. The device licenses of a draft are kept in a register
+beside it, and together they never get more than its quota. Keep the register with the draft.`,
+		Args: cobra.MinimumNArgs(1),
+		RunE: p.operation(func(args []string) error { return p.licenseDevice(d, args[0], args[1:]) }),
+	}
+	d.addKeyFlags(c)
+	d.addTrustFlag(c)
+	f := c.Flags()
+	f.StringVar(&d.order.Item, "item", "", "item id (default: the only item)")
+	f.Uint32Var(&d.order.Uses, "uses", 0, "scans or pages that the device gets, for an item that counts them")
+	f.StringVar(&d.lastDay, "last-day", "", "such as 2027-12-31 (default: the last day of the item's grace)")
+	f.StringVar(&d.order.Label, "label", "", "what people call the machine")
+	f.Uint32Var(&d.order.Replaces, "replaces", 0, "number of a device license whose seat this machine takes over: a move")
+	f.IntVar(&d.moves, "moves", 1, "how many moves the license allows in all")
+	f.Uint32Var(&d.again, "again", 0, "print the device license with this number again, in place of issuing one")
+	f.StringVar(&d.register, "register", "", "file with the device licenses so far (default: LICENSE-ID.devices.json beside DRAFT)")
+	return c
+}
+
+// registerOf is where the device licenses of a license file are kept by default.
+func registerOf(path string, f *license.File) string {
+	return filepath.Join(filepath.Dir(path), f.LicenseID+".devices.json")
+}
+
+func (p *program) licenseDevice(d deviceFlags, in string, code []string) error {
+	at, err := clock(d.at)
+	if err != nil {
+		return err
+	}
+	signer, f, err := p.readOwn(d.signing, in)
+	if err != nil {
+		return err
+	}
+	if f.Status != license.New {
+		return fmt.Errorf("%s is activated, so a server has its quota: issue the device license there "+
+			"(\"muster device-license issue\"), or make a draft for the devices", in)
+	}
+	d.register = cmp.Or(d.register, registerOf(in, f))
+	lock, err := files.OS{}.Lock(d.register + ".lock")
+	if err != nil {
+		return fmt.Errorf("register %s: %w", d.register, err)
+	}
+	defer lock.Close()
+	register, err := readRegister(d.register)
+	if err != nil {
+		return err
+	}
+	switch {
+	case int(d.again) > len(register):
+		return fmt.Errorf("register %s has no device license %d; leave out --again to list them", d.register, d.again)
+	case d.again > 0:
+		return p.issueDevice(d, signer, f, register, at)
+	case len(code) == 0:
+		return p.listDevices(f, register, at)
+	}
+	if err := d.complete(strings.Join(code, " "), register); err != nil {
+		return err
+	}
+	return p.issueDevice(d, signer, f, register, at)
+}
+
+// complete fills in the order.
+func (d *deviceFlags) complete(code string, register issue.Register) (err error) {
+	if d.order.Code, err = license.ParseDeviceCode(code); err != nil {
+		return err
+	}
+	if d.lastDay != "" {
+		d.order.Until, err = timeFlag("last-day", d.lastDay, true)
+	}
+	d.order.MovesLeft = d.moves - register.Moves()
+	return err
+}
+
+// plan is the register's entry for the license. known says that it is there already.
+func (d *deviceFlags) plan(f *license.File, register issue.Register, at int64) (entry issue.Registered, known bool, err error) {
+	if d.again > 0 {
+		return register[d.again-1], true, nil
+	}
+	return register.Plan(f, d.order, at)
+}
+
+// issueDevice enters the license into the register before anybody gets it.
+func (p *program) issueDevice(d deviceFlags, signer *issue.Signer, f *license.File, register issue.Register, at int64) error {
+	toFile := d.out != "" && d.out != "-"
+	if _, err := os.Lstat(d.out); toFile && err == nil {
+		return errExists(d.out)
+	}
+	entry, known, err := d.plan(f, register, at)
+	if err != nil {
+		return fmt.Errorf("nothing was issued: %w", err)
+	}
+	text, err := signer.DeviceLicense(f, entry.Device(), entry.Issued)
+	if err != nil {
+		return err
+	}
+	if !known {
+		register = append(register, entry)
+		if err := writeRegister(d.register, register); err != nil {
+			return fmt.Errorf("nothing was issued: register %s: %w", d.register, err)
+		}
+	}
+	if toFile {
+		err = writeNew(d.out, []byte(text.String()+"\n"), 0o644)
+	} else {
+		_, err = fmt.Fprintln(p.stdout, text)
+	}
+	if err != nil {
+		return fmt.Errorf("device license %d is in the register, but: %w; print it with --again %[1]d", entry.Serial, err)
+	}
+	it, _ := entry.Device().ItemOf(f)
+	fmt.Fprintf(p.stderr, "Device license %d of %s/%s, last day %s; %d of %d left. It can't be taken back.\n",
+		entry.Serial, f.LicenseID, it.ID, license.LastDay(entry.Until), register.Left(it, at), it.Quota)
+	if known {
+		fmt.Fprintln(p.stderr, "It was issued before, so it takes nothing more.")
+	} else if entry.Serial == 1 {
+		fmt.Fprintf(p.stderr, "It is the first one in %s. Keep that file beside the draft and its revisions.\n", d.register)
+	}
+	if entry.Code.Machine == 0 {
+		fmt.Fprintln(p.stderr, "Warning: this code does not identify a machine, so a copy of the application's files could use the license too.")
+	}
+	fmt.Fprintln(p.stderr, "Next: give it to the application on that machine, in place of a license key.")
+	return nil
+}
+
+func (p *program) listDevices(f *license.File, register issue.Register, at int64) error {
+	t := tabwriter.NewWriter(p.stdout, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "NUMBER\tITEM\tDEVICE\tLABEL\tUSES\tLAST DAY\tREPLACES")
+	for _, l := range register {
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\t%s\n", l.Serial, l.Item, l.Code.Client, cmp.Or(l.Label, "-"),
+			numberOrNone(l.Uses), license.LastDay(l.Until), numberOrNone(l.Replaces))
+	}
+	fmt.Fprintln(t)
+	for _, it := range f.Items {
+		fmt.Fprintf(t, "Item %s: %d of %d left.\n", it.ID, register.Left(it, at), it.Quota)
+	}
+	return t.Flush()
+}
+
+func numberOrNone(n uint32) string {
+	if n == 0 {
+		return "-"
+	}
+	return fmt.Sprint(n)
+}
+
+// readRegister is empty if there is no such file yet.
+func readRegister(path string) (register issue.Register, err error) {
+	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	text, err := input.File(path, inputMax)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(json.Unmarshal(text, &register), register.Check()); err != nil {
+		return nil, fmt.Errorf("register %s is damaged: %w; put back a copy of it", path, err)
+	}
+	return register, nil
+}
+
+func writeRegister(path string, register issue.Register) error {
+	text, err := json.MarshalIndent(register, "", "  ")
+	if err != nil {
+		return err
+	}
+	return files.Replace(files.OS{}, path, append(text, '\n'))
+}
+
+// checkNoDevices refuses to give a server the quota of a draft that has device licenses.
+func checkNoDevices(path string, f *license.File) error {
+	register, err := readRegister(registerOf(path, f))
+	if err == nil && len(register) > 0 {
+		err = fmt.Errorf("%s has device licenses (%s), so a server would get its quota a second time; make another draft for the server",
+			path, registerOf(path, f))
+	}
+	return err
+}
