@@ -13,7 +13,7 @@ import (
 func (s *showcase) pages() []string {
 	return []string{
 		"", "items", "items/100001/readers", "projects", "projects/" + s.projects[0], "projects/" + s.projects[0] + "?tab=items", "projects/" + s.projects[0] + "?tab=access", "projects/" + s.projects[0] + "?tab=settings", "statistics", "statistics?measure=concurrency&item=100001/floor",
-		"statistics/day?project=" + s.projects[0], "devices", "devices/" + s.device1, "alerts", "statements", "items/vendors", "audit", "security",
+		"statistics/day?project=" + s.projects[0], "devices", "device-licenses", "devices/" + s.device1, "alerts", "statements", "items/vendors", "audit", "security",
 	}
 }
 

@@ -33,6 +33,10 @@ var files = []struct {
 	{license.Release3, "--charge-way scan --slot-ceiling 500"},
 	{license.Release3, "--charge-way scan --standby quorum"},
 	{license.Release3, "--charge-way scan --credit 5"},
+	{license.Today, "--charge-way scan --every month"},
+	{license.Today, "--charge-way device-yearly --values MaxCores=16"},
+	{license.Today, "--charge-way device-yearly --updates-until 2027-12-31"},
+	{license.Today, "--charge-way concurrent-device --borrow 14d"},
 }
 
 // TestLicensesOnServers imports license files of every release's tools on the server of every release, and shows as a table
@@ -124,7 +128,7 @@ func (s *server) meaning(t *testing.T, id, terms string, text []byte) string {
 		t.Fatalf("%s", text)
 	}
 	s.Key = key.LicenseKey
-	in := protocol.CheckIn{Product: []byte("reader"), Deployment: []byte("desktop"), Instances: 1, Machine: 0x0001_0002_0003_0004, Terms: protocol.TermCredit}
+	in := protocol.CheckIn{Product: []byte("reader"), Deployment: []byte("desktop"), Instances: 1, Machine: 0x0001_0002_0003_0004, Terms: protocol.TermCredit | protocol.TermExtended}
 	uuid := protocol.UUID{0xfd, id[0], id[1], id[2]}
 	checkIn := func(d *device, in protocol.CheckIn, tag uint32) (message []byte, a protocol.Answer) {
 		message = protocol.AppendRequest(nil, &protocol.Request{Kind: protocol.KindCheckIn, UUID: uuid, Tag: tag, CheckIn: &in})

@@ -13,7 +13,8 @@ import (
 )
 
 // TestSDKsInOneDirectory has applications with the SDK of each release and with today's work in one directory, as while
-// the programs of a machine are updated one by one. Each scan counts once.
+// the programs of a machine are updated one by one. Each scan counts once. The license has terms that the older SDKs
+// don't know.
 func TestSDKsInOneDirectory(t *testing.T) {
 	proof.Long(t)
 	newer := programs{t.TempDir()}
@@ -32,6 +33,7 @@ func TestSDKsInOneDirectory(t *testing.T) {
 			o.Items = [][]license.Field{{
 				{Name: "ItemId", Value: "scan"}, {Name: "Product", Value: "scan"}, {Name: "Modules", Value: "QR"}, {Name: "ChargeWay", Value: "scan"}, {Name: "Quota", Value: "10000"},
 				{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+				{Name: "Values", Value: "MaxCores=16"}, {Name: "UpdatesUntil", Value: "2026-06-30"}, {Name: "Every", Value: "year"},
 			}}
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			defer cancel()
