@@ -284,6 +284,10 @@ func (x *apiRequest) addDeviceLicense(tx *store.Tx, row *store.Row[entitlement],
 
 // checkDeviceLicenses is [CheckFiles] for device licenses: none is missing, and each is genuine and for its device.
 func checkDeviceLicenses(tx *store.Tx, ring *license.KeyRing) error {
+	_, found, err := store.Value[string](tx, "SELECT name FROM sqlite_schema WHERE name = ?", deviceLicenses.Table)
+	if err != nil || !found { // a backup of an earlier format
+		return err
+	}
 	serials := map[string]uint32{}
 	for after := int64(0); ; {
 		rows, err := deviceLicenses.All(tx, "id > ? ORDER BY id LIMIT ?", after, pageRowsMax)

@@ -1,14 +1,12 @@
 package customer
 
 import (
-	"html/template"
 	"math"
 	"net/http"
 	"slices"
 	"strconv"
 
 	"muster/activation/api"
-	"muster/internal/web"
 	"muster/internal/web/pages"
 	"muster/license"
 )
@@ -144,30 +142,8 @@ func licenseDevice(x *pageRequest) error {
 	})
 }
 
-// deviceLicensePage is one device license, to take to its machine.
-type deviceLicensePage struct {
-	api.DeviceLicense
-	License string
-	QR      template.URL
-}
-
-func (x *pageRequest) deviceLicense() (l api.DeviceLicense, err error) {
-	err = x.api.Get(pages.At("licenses", x.R.PathValue("license"), "device-licenses", x.R.PathValue("serial")), &l)
-	return l, err
-}
-
 func showDeviceLicense(x *pageRequest) error {
-	l, err := x.deviceLicense()
-	if err != nil {
-		return err
-	}
-	return x.Show("device-license", "Your device license", &deviceLicensePage{l, x.R.PathValue("license"), pages.WordQR(l.Text)})
+	return x.ShowDeviceLicense(&x.api, "licenses", "Your device license")
 }
 
-func downloadDeviceLicense(x *pageRequest) error {
-	l, err := x.deviceLicense()
-	if err != nil {
-		return err
-	}
-	return web.WriteDeviceLicense(x.W, l.Serial, l.Text)
-}
+func downloadDeviceLicense(x *pageRequest) error { return x.DownloadDeviceLicense(&x.api, "licenses") }

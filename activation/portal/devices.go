@@ -1,13 +1,11 @@
 package portal
 
 import (
-	"html/template"
 	"math"
 	"net/http"
 	"strconv"
 
 	"muster/activation/api"
-	"muster/internal/web"
 	"muster/internal/web/pages"
 )
 
@@ -34,30 +32,10 @@ func licenseDevice(x *pageRequest) error {
 	})
 }
 
-// deviceLicensePage is one device license, for the customer.
-type deviceLicensePage struct {
-	api.DeviceLicense
-	License string
-	QR      template.URL
-}
-
-func (x *pageRequest) deviceLicense() (l api.DeviceLicense, err error) {
-	err = x.api.Get(pages.At("entitlements", x.R.PathValue("license"), "device-licenses", x.R.PathValue("serial")), &l)
-	return l, err
-}
-
 func showDeviceLicense(x *pageRequest) error {
-	l, err := x.deviceLicense()
-	if err != nil {
-		return err
-	}
-	return x.Show("device-license", "Device license", &deviceLicensePage{l, x.R.PathValue("license"), pages.WordQR(l.Text)})
+	return x.ShowDeviceLicense(&x.api, "entitlements", "Device license")
 }
 
 func downloadDeviceLicense(x *pageRequest) error {
-	l, err := x.deviceLicense()
-	if err != nil {
-		return err
-	}
-	return web.WriteDeviceLicense(x.W, l.Serial, l.Text)
+	return x.DownloadDeviceLicense(&x.api, "entitlements")
 }
