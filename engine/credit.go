@@ -103,7 +103,7 @@ func (c *Core) quotaLeft(item *catalog.Item, p *catalog.Project) uint64 {
 	return min(above(item.Limit(), c.used(item)+c.reserved(item, p)), above(p.CapOf(item), c.shareUsed(item, p)))
 }
 
-// remaining is the same without the tolerance: what was bought and is not used [VAL-1].
+// remaining is the same without the tolerance: the unused part of the quota [VAL-1].
 func (c *Core) remaining(item *catalog.Item, p *catalog.Project) uint64 {
 	return min(above(item.Quota, c.used(item)+c.reserved(item, p)), c.quotaLeft(item, p))
 }

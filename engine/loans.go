@@ -17,7 +17,7 @@ type loan struct {
 	uuid     [16]byte
 	item     uint32
 	borrowed uint32 // until this unix second
-	licensed uint32 // by a device license, until this unix second; before it, nobody can free the seat [ALONE-4]
+	licensed uint32 // by a device license, until this unix second; the seat can't be freed earlier [ALONE-4]
 	machine  uint64 // mark of the machine that has the device license
 }
 

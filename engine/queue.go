@@ -13,7 +13,7 @@ import (
 )
 
 // Waiting for a seat [WAIT-1]. A check-in that names a time to wait, and finds all seats taken, joins the queue of each item
-// that could serve it. Free seats are offered to the waiters in the order in which they came, and nobody else gets them.
+// that could serve it. Free seats are offered to the waiters in the order in which they came; others get only the rest.
 //
 // No request stays open: a waiter asks again every few seconds, and that has no effect. The queues are memory of the node
 // that leads; only their lengths are in the journal. A waiter carries its place, which says when it came. After a restart
@@ -94,7 +94,7 @@ func (s *queues) search(item uint32) (int, bool) {
 	return slices.BinarySearchFunc(s.list, item, func(q *queue, item uint32) int { return cmp.Compare(q.item, item) })
 }
 
-// of is an item's queue, nil if nobody waits for it.
+// of is an item's queue, nil if it has no waiters.
 func (s *queues) of(item uint32) *queue {
 	if i, ok := s.search(item); ok {
 		return s.list[i]

@@ -78,7 +78,7 @@ func (s *Spool) shareLoan(c *client.Client, before *license.Grant) error {
 	return nil
 }
 
-// endLoan tells other processes that a borrowed grant is of no use any more.
+// endLoan tells other processes that a borrowed grant is no longer valid.
 func (s *Spool) endLoan(g *license.Grant) error {
 	return s.writeLoan(loan{Issued: max(g.Issued, s.Now().Unix())})
 }

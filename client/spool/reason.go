@@ -67,7 +67,7 @@ func (s *Spool) reason() *NotValid {
 	return nil
 }
 
-// dropped is why the grant of an earlier run is of no use.
+// dropped is why the grant of an earlier run is not valid.
 func dropped(unfit error) *NotValid {
 	if refusal := (*client.Error)(nil); errors.As(unfit, &refusal) {
 		return &NotValid{"", refusal.What(), refusal.Remedy(), refusal}

@@ -31,7 +31,7 @@ type stream struct {
 	heard  bool          // the server's time, in this run
 	known  uint32        // the slot when that was first needed
 	behind uint32        // slots that the device's clock was behind when it was opened
-	unfit  error         // why the stored grant or the device license is of no use
+	unfit  error         // why the stored grant or the device license is not valid
 	loan   []byte        // the file of loan.go as it was read last; turn guards it
 }
 

@@ -75,7 +75,7 @@ type line struct {
 	served  int
 }
 
-// grant checks that a waiter has passed nobody. Those who are offered the ten seats at once may take them in any order.
+// grant checks that a waiter is served in its turn. Those who are offered the ten seats at once may take them in any order.
 func (l *line) grant(t *testing.T, n int) {
 	l.Lock()
 	defer l.Unlock()
@@ -99,7 +99,7 @@ func (l *line) change(f func()) {
 	f()
 }
 
-// Applications wait for ten seats. Every 25th ends without a word, and the leader is killed while half of the others still
+// Applications wait for ten seats. Every 25th stops asking, and the leader is killed while half of the others still
 // wait. With -waiters 1000 -v, it prints what waiting costs the server. [WAIT-1] [HA-1]
 func TestQueueThroughFailover(t *testing.T) {
 	proof.Long(t)
