@@ -2,9 +2,11 @@ package program
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -15,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/admin/access"
 	"muster/bench"
 	"muster/client"
 	"muster/internal/input"
@@ -184,7 +187,8 @@ func (d *demo) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(d.out, "server UUID   %s\nadmin API     %s\nlicense key   %s\ndata          %s\nprocess       %d\n\n", server.UUID, server.URL, server.Key, server.DataDir(), server.PID())
+	fmt.Fprintf(d.out, "server UUID   %s\nadmin API     %s\nlicense key   %s\ndata          %s\nprocess       %d\n", server.UUID, server.URL, server.Key, server.DataDir(), server.PID())
+	d.offerLogin(ctx, server)
 	fleet, err := d.drive(ctx, server)
 	if d.stoppedEarly(ctx) {
 		server.Kill()
@@ -202,6 +206,29 @@ func (d *demo) run(ctx context.Context) error {
 		err = errors.New("the server counts something else than it told the devices")
 	}
 	return err
+}
+
+// offerLogin prints a link into the portal. The demo is of use without one, so a failure is only reported.
+func (d *demo) offerLogin(ctx context.Context, server *bench.Server) {
+	link, err := loginLink(ctx, server)
+	if err == nil {
+		fmt.Fprintf(d.out, "portal        %s\n", link)
+	} else if ctx.Err() == nil {
+		fmt.Fprintln(d.err, "muster: no link to the portal:", err)
+	}
+	fmt.Fprintln(d.out)
+}
+
+// loginLink creates an account with a random password, and returns a link that logs it in once.
+func loginLink(ctx context.Context, server *bench.Server) (string, error) {
+	const path = "/api/v1/accounts/demo"
+	account := fmt.Appendf(nil, `{"role": %q, "password": %q}`, access.RoleAdmin, rand.Text())
+	if _, err := server.Send(ctx, http.MethodPut, path, "application/json", account); err != nil {
+		return "", err
+	}
+	var link access.LoginLink
+	err := server.Admin().Send(ctx, http.MethodPost, path+"/login-link", "", nil, &link)
+	return server.URL + "/" + link.Path, err
 }
 
 // drive runs the fleet with a live line of progress.
