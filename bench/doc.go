@@ -22,5 +22,5 @@
 // Package lab measures servers with it, package pace says when requests are due, and package attack
 // measures what honest devices notice of hostile traffic.
 //
-// docs/BENCH.md explains the loads, docs/PERFORMANCE.md has the results.
+// docs/internals/BENCH.md explains the loads, docs/internals/PERFORMANCE.md has the results.
 package bench

@@ -258,7 +258,7 @@ func newTicket(r *protocol.HelloReply) Ticket {
 }
 
 // Session seals and opens records under the ticket, for applications with their own transport. What
-// is sealed with it is not counted: see docs/PROTOCOL.md section 5.
+// is sealed with it is not counted: see docs/internals/PROTOCOL.md section 5.
 func (t Ticket) Session() *protocol.Session { return t.session }
 
 // Valid says whether there is a ticket that has not expired yet and may seal

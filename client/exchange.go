@@ -14,7 +14,7 @@ import (
 )
 
 // How long to wait between rounds over all addresses: at first, and at most
-// after doubling (docs/PROTOCOL.md section 11).
+// after doubling (docs/internals/PROTOCOL.md section 11).
 const (
 	waitFirst = time.Second
 	waitMax   = 5 * time.Minute

@@ -14,7 +14,7 @@ import (
 	"muster/protocol"
 )
 
-// The rules of this file are those of docs/PROTOCOL.md section 11.
+// The rules of this file are those of docs/internals/PROTOCOL.md section 11.
 
 // waits collects what a client would wait, and ends the call after so many.
 func waits(c *client.Client, most int) *[]time.Duration {
@@ -127,7 +127,7 @@ func TestNoWaitBeyondTheTimeout(t *testing.T) {
 }
 
 // TestUnreadableIsNotRepeated: to a Reject 2 the same bytes are no answer
-// (docs/PROTOCOL.md section 2).
+// (docs/internals/PROTOCOL.md section 2).
 func TestUnreadableIsNotRepeated(t *testing.T) {
 	s := noServer()
 	c := clientWith(t, s, client.Options{Timeout: time.Hour}, stubPort(t, rejecting(protocol.RejectMalformed)))

@@ -30,7 +30,7 @@ func mustShake(t *testing.T, s *testServer, want uint64) {
 }
 
 // TestTicketIsReplacedInTime: not before the moment that was drawn, once, and
-// before it expires (docs/PROTOCOL.md section 4).
+// before it expires (docs/internals/PROTOCOL.md section 4).
 func TestTicketIsReplacedInTime(t *testing.T) {
 	s := startServer()
 	defer s.Close()
@@ -93,7 +93,7 @@ func TestOldTicketServesWhileItMay(t *testing.T) {
 }
 
 // TestTicketIsSpent: after the last record that may be sealed under a ticket a new
-// handshake is made, over TCP and under datagrams (docs/PROTOCOL.md section 5).
+// handshake is made, over TCP and under datagrams (docs/internals/PROTOCOL.md section 5).
 func TestTicketIsSpent(t *testing.T) {
 	for _, transport := range []string{"tcp", "udp"} {
 		t.Run(transport, func(t *testing.T) {

@@ -74,5 +74,5 @@
 //   - cluster.go, uncounted.go: epochs, upgrades node by node, counts of a part that was cut off
 //   - statistics.go, details.go, devices.go, labels.go, edits.go: what operators read and change
 //
-// docs/ARCHITECTURE.md says what other packages do.
+// docs/internals/ARCHITECTURE.md says what other packages do.
 package engine

@@ -1,6 +1,6 @@
 // Package protocol is the wire of muster: records, sealing, tickets, the
 // handshake, messages and reply codes. It opens no socket and knows nothing of
-// licensing; docs/PROTOCOL.md says the same for readers without this code.
+// licensing; docs/internals/PROTOCOL.md says the same for readers without this code.
 //
 // # Record
 //

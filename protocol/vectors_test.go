@@ -16,7 +16,7 @@ import (
 )
 
 // The golden vectors let a client in another language be tested without a
-// server; docs/PROTOCOL.md says how to use them. They are frozen: a difference
+// server; docs/internals/PROTOCOL.md says how to use them. They are frozen: a difference
 // means that devices in the field no longer understand this version.
 var update = flag.Bool("update", false, "write the golden vectors and fuzz seeds anew")
 

@@ -131,7 +131,7 @@ func TestHostileRows(t *testing.T) {
 	server := must((&Dir{Path: path}).readIdentity())
 	identity := must(server.identity([32]byte{}, false))
 	opt.Core.Server, opt.Core.TokenKey = identity.Public, identity.TokenKey
-	const itemOfSeat = table.RowBytes + 36 // of the first device, table 1: see docs/ARCHITECTURE.md
+	const itemOfSeat = table.RowBytes + 36 // of the first device, table 1: see docs/internals/ARCHITECTURE.md
 	for item, says := range map[uint32]string{1: "", 0x3d3d3d3d: "beyond all limits"} {
 		h := &hostile{disk: simdisk.New(), log: simdisk.New()}
 		err := eachPair(bufio.NewReader(bytes.NewReader(stateOf(t, path))), func(kv *pb.KV) error {

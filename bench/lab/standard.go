@@ -38,7 +38,7 @@ const (
 // udpPeak is as many reports by UDP as a server takes.
 var udpPeak = bench.Load{Conns: 50, Depth: 16, PerRecord: 1, UDP: true}
 
-// Standard measures what docs/PERFORMANCE.md reports: a durable, sealed server
+// Standard measures what docs/internals/PERFORMANCE.md reports: a durable, sealed server
 // beside bare echoes of the same record sizes.
 func (l *Lab) Standard(ctx context.Context) (*Report, error) {
 	server, err := l.server(ctx, "--profile", l.Profile)

@@ -72,7 +72,7 @@ func (p *program) loadCommand() *cobra.Command {
 
 func (l *loadFlags) flags(f *pflag.FlagSet) {
 	g := &l.given
-	f.StringVar(&l.file, "file", "", "workload file (YAML, see docs/BENCH.md); flags override it")
+	f.StringVar(&l.file, "file", "", "workload file (YAML, see docs/internals/BENCH.md); flags override it")
 	f.IntVar(&g.Devices, "devices", g.Devices, "number of devices")
 	f.IntVar(&g.Conns, "connections", g.Conns, "number of TCP connections or UDP sockets that the devices share")
 	f.BoolVar(&g.UDP, "udp", false, "report by UDP")

@@ -1,5 +1,5 @@
 // Command muster-bench measures a muster server. Without arguments it measures the
-// standard loads of docs/PERFORMANCE.md; "load" drives a server, its own or another one,
+// standard loads of docs/internals/PERFORMANCE.md; "load" drives a server, its own or another one,
 // "attack" does what hostile peers do, "diff" compares two reports, and the others
 // measure one thing each.
 //

@@ -17,7 +17,7 @@ func (p *program) standardCommand() *cobra.Command {
 		Short: "Measure a muster server",
 		Long: `Measure what a request costs a muster server. The command starts its own server on one
 CPU, with its data on the real disk, and runs the load on another CPU. For comparison, it
-measures bare echo servers with the same record sizes. docs/PERFORMANCE.md shows results.`,
+measures bare echo servers with the same record sizes. docs/internals/PERFORMANCE.md shows results.`,
 		PreRunE: func(*cobra.Command, []string) error { return l.check() },
 		RunE:    p.inLab(&l, (*lab.Lab).Standard),
 	}

@@ -3,8 +3,8 @@
 //
 // [Open] reads the pages once. [Manual.HTML] renders one, [Manual.Search] finds sections
 // by words, and [Manual.Topic] is the section, or the row of a table, that a topic names:
-// "backup", "113", "MusterDiskLow". Every heading and every row of a table can be linked
-// to: its anchor is what it begins with, see [Anchor].
+// "backup", "113", "MusterDiskLow", or a whole error message. Every heading and every row
+// of a table has an anchor, see [Anchor].
 package manual
 
 import (
@@ -43,6 +43,9 @@ type Page struct {
 	source []byte
 	tree   ast.Node
 }
+
+// moved says that the page only keeps an old address alive. It opens by its name, and is neither listed nor searched.
+func (p *Page) moved() bool { return bytes.HasPrefix(p.source, []byte("# Moved: ")) }
 
 // Section is a heading with its text, up to the next heading.
 type Section struct {
@@ -103,6 +106,9 @@ func (m *Manual) add(name string, source []byte) {
 			s := m.sections[last]
 			s.nodes = append(s.nodes, node)
 		}
+	}
+	if p.moved() {
+		m.sections = slices.DeleteFunc(m.sections, func(s *Section) bool { return s.Page == p })
 	}
 	p.link(m.files)
 }
@@ -212,7 +218,7 @@ func (p *Page) link(files fs.FS) {
 	}
 }
 
-// indexPath is the page that lists the others. What would lead nowhere is left out there.
+// indexPath is the page that lists the others. Its entries without a link are left out.
 const indexPath = "README"
 
 // blockOf is the table row, or the paragraph, that contains a node.

@@ -15,6 +15,7 @@ var (
 	sameThing = strings.NewReplacer(
 		"log in ", "login ", "logs in ", "login ", "sign in ", "login ", "forgotten ", "lost ", "forgot ", "lost ",
 		"can't ", "cannot ", "can’t ", "cannot ", "licence", "license",
+		"renewed ", "renew ", "renewal ", "renew ", "replaced ", "replace ", "exhausted ", "used up ",
 	)
 	// fillers say nothing about a topic.
 	fillers = wordsOf("a an and do how i is my of the to what")
@@ -102,9 +103,9 @@ func rankOf(path string) int {
 	switch folder, _, _ := strings.Cut(path, "/"); folder {
 	case "OPERATING", "LICENSING":
 		return rankReference
-	case "sdk", "SDK", "PROTOCOL", "BENCH":
+	case "sdk", "SDK":
 		return rankDeveloper
-	case "tutorials":
+	case "tutorials", "GLOSSARY":
 		return rankTutorial
 	case indexPath:
 		return rankIndex

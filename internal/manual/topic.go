@@ -19,13 +19,14 @@ type place struct {
 	nodes  []ast.Node
 }
 
-// find looks for a topic among the names of pages, then in the pages for operators, then in those for developers.
-// A step of a tutorial is found only by its whole title.
+// find looks for a topic among the names of pages, then among errors, then in the pages for operators, then in those for
+// developers. A step of a tutorial is found only by its whole title.
 func (m *Manual) find(topic string) (place, bool) {
-	for _, p := range m.pages {
-		if strings.EqualFold(p.Path, topic) || strings.EqualFold(path.Base(p.Path), topic) {
-			return place{page: p, nodes: []ast.Node{p.tree}}, true
-		}
+	if p := m.pageCalled(topic); p != nil {
+		return p.place(), true
+	}
+	if row, ok := m.errorRow(topic); ok {
+		return row, true
 	}
 	for _, rank := range []int{rankGuide, rankDeveloper} {
 		sections := slices.DeleteFunc(slices.Clone(m.sections), func(s *Section) bool { return rankOf(s.Page.Path) > rank })
@@ -39,7 +40,46 @@ func (m *Manual) find(topic string) (place, bool) {
 	return place{}, false
 }
 
-func (s *Section) place() place { return place{s.Page, s.Anchor, s.nodes} }
+// pageCalled finds a page by its path, or else by the last part of it.
+func (m *Manual) pageCalled(name string) *Page {
+	if p := m.Page(name); p != nil {
+		return p
+	}
+	if i := slices.IndexFunc(m.pages, func(p *Page) bool { return strings.EqualFold(path.Base(p.Path), name) }); i >= 0 {
+		return m.pages[i]
+	}
+	return nil
+}
+
+func (p *Page) place() place { return place{page: p, nodes: []ast.Node{p.tree}} }
+
+// place of the first section is its whole page, because its heading is the page's title.
+func (s *Section) place() place {
+	if s.nodes[0] == s.Page.tree.FirstChild() {
+		return s.Page.place()
+	}
+	return place{s.Page, s.Anchor, s.nodes}
+}
+
+// rows are those of the section's tables, without their headers.
+func (s *Section) rows() (rows []ast.Node) {
+	for _, node := range s.nodes {
+		for row := node.FirstChild(); row != nil; row = row.NextSibling() {
+			if row.Kind() == tables.KindTableRow {
+				rows = append(rows, row)
+			}
+		}
+	}
+	return rows
+}
+
+func (s *Section) anchorsOf(row ast.Node) []string {
+	return rowAnchors(plain(row.FirstChild(), s.Page.source))
+}
+
+func (s *Section) placeOf(row ast.Node) place {
+	return place{s.Page, s.anchorsOf(row)[0], []ast.Node{row}}
+}
 
 // findIn looks among headings, then among rows such as error codes and alarms, then among headings that hold the
 // topic's words. A row of a guide gives way to such a heading of the reference.
@@ -64,14 +104,9 @@ func findIn(sections []*Section, topic string) (place, bool) {
 
 // row finds a row of the section's tables by one of its anchors.
 func (s *Section) row(anchor string) (place, bool) {
-	for _, node := range s.nodes {
-		if node.Kind() != tables.KindTable {
-			continue
-		}
-		for row := node.FirstChild().NextSibling(); row != nil; row = row.NextSibling() {
-			if anchors := rowAnchors(plain(row.FirstChild(), s.Page.source)); slices.Contains(anchors, anchor) {
-				return place{s.Page, anchors[0], []ast.Node{row}}, true
-			}
+	for _, row := range s.rows() {
+		if slices.Contains(s.anchorsOf(row), anchor) {
+			return s.placeOf(row), true
 		}
 	}
 	return place{}, false
@@ -116,7 +151,7 @@ func (m *Manual) Topic(w io.Writer, topic string) bool {
 	}
 	hits := m.Search(topic)
 	if len(hits) > 0 {
-		fmt.Fprintf(w, "No topic is called %q. These sections speak of it; read one with \"muster help SECTION\":\n\n", topic)
+		fmt.Fprintf(w, "No topic is called %q. These sections mention it; read one with \"muster help SECTION\":\n\n", topic)
 	}
 	for _, h := range hits {
 		fmt.Fprintf(w, "%-40s %s\n", h.Title, h.PageTitle)
@@ -124,11 +159,11 @@ func (m *Manual) Topic(w io.Writer, topic string) bool {
 	return len(hits) > 0
 }
 
-// Topics writes the pages of the manual.
+// Topics lists the pages by their paths, which no command and no other page shares.
 func (m *Manual) Topics(w io.Writer) {
 	for _, p := range m.pages {
-		if p.Path != "README" {
-			fmt.Fprintf(w, "  %-32s %s\n", strings.ToLower(path.Base(p.Path)), p.Title)
+		if p.Path != indexPath && !p.moved() {
+			fmt.Fprintf(w, "  %-32s %s\n", p.Path, p.Title)
 		}
 	}
 }

@@ -25,7 +25,7 @@ type namedCase struct {
 	run  func(*world)
 }
 
-// cases are the rows of the table in docs/sdk/conformance.md.
+// cases are the rows of the table in docs/internals/CONFORMANCE.md.
 var cases = []namedCase{
 	{"grants are verified and used offline", offline},
 	{"lost, doubled and delayed messages, cut connections", badNetwork},

@@ -1,4 +1,4 @@
-/** Bytes in and out of the layouts of docs/PROTOCOL.md: big-endian, lengths before what they measure. */
+/** Bytes in and out of the layouts of docs/internals/PROTOCOL.md: big-endian, lengths before what they measure. */
 
 export type Bytes = Uint8Array<ArrayBuffer>;
 

@@ -2,7 +2,7 @@
 
 import { TEXTS, UNKNOWN } from "./texts.js";
 
-/** A refusal has the number of docs/PROTOCOL.md, section 8; other faults have a word. */
+/** A refusal has the number of docs/internals/PROTOCOL.md, section 8; other faults have a word. */
 export type Code =
   | number
   | "license-key" // the license key can't be read, or names no address that a page can reach

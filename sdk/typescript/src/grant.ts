@@ -1,4 +1,7 @@
-/** Grants, and how a device proves them with nothing but the vendor's public key (docs/PROTOCOL.md, section 10) [CLI-2]. */
+/**
+ * Grants, and how a device proves them with nothing but the vendor's public key (docs/internals/PROTOCOL.md, section
+ * 10) [CLI-2].
+ */
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { type Bytes, concat, equal, number, Reader, utf8 } from "./bytes.js";

@@ -1,4 +1,4 @@
-/** The license key: one word that names project, password and servers (docs/PROTOCOL.md, section 3). */
+/** The license key: one word that names project, password and servers (docs/internals/PROTOCOL.md, section 3). */
 
 import { type Bytes, crc32, Reader } from "./bytes.js";
 import { MusterError } from "./errors.js";

@@ -1,4 +1,7 @@
-/** The way to the server: records by HTTP, tickets, other addresses, and patience (docs/PROTOCOL.md, sections 2, 4 and 11). */
+/**
+ * The way to the server: records by HTTP, tickets, other addresses, and patience (docs/internals/PROTOCOL.md, sections
+ * 2, 4 and 11).
+ */
 
 import { stoppable, throwIfAborted } from "./abort.js";
 import { type Bytes, concat, random32 } from "./bytes.js";

@@ -1,4 +1,4 @@
-/** Messages, in wire order (docs/PROTOCOL.md, section 6). */
+/** Messages, in wire order (docs/internals/PROTOCOL.md, section 6). */
 
 import type { Bytes } from "./bytes.js";
 import { releaseDay } from "./days.js";

@@ -1,4 +1,4 @@
-/** Records: what travels (docs/PROTOCOL.md, sections 2, 4 and 5). */
+/** Records: what travels (docs/internals/PROTOCOL.md, sections 2, 4 and 5). */
 
 import { gcm } from "@noble/ciphers/aes.js";
 import { expand, extract } from "@noble/hashes/hkdf.js";

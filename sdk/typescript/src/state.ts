@@ -1,5 +1,5 @@
 /**
- * What a device keeps, and how answers change it (docs/PROTOCOL.md, section 7). All of it is pure: a store runs these
+ * What a device keeps, and how answers change it (PROTOCOL.md, section 7). All of it is pure: a store runs these
  * functions on the newest state and writes the result in one piece, so that tabs which do so at the same time agree.
  *
  * Usage waits in `lines` until it gets a number in the stream; then it is a change, and stays as it is: the same number,

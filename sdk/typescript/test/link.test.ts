@@ -1,4 +1,4 @@
-// What a client does when servers are busy, away or wrong (docs/PROTOCOL.md, section 11). Time is the test's own.
+// What a client does when servers are busy, away or wrong (PROTOCOL.md, section 11). Time is the test's own.
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { type Bytes, random } from "../src/bytes.js";

@@ -1,4 +1,4 @@
-// The stream's rules, one by one (docs/PROTOCOL.md, section 7).
+// The stream's rules, one by one (docs/internals/PROTOCOL.md, section 7).
 
 import { beforeEach, expect, test } from "vitest";
 import type { Answer, CheckIn } from "../src/messages.js";

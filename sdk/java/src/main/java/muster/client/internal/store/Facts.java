@@ -87,7 +87,7 @@ public final class Facts {
     return uuid;
   }
 
-  /** The machine's mark (docs/PROTOCOL.md, "Machines") [CLI-13]. */
+  /** The machine's mark (docs/internals/PROTOCOL.md, "Machines") [CLI-13]. */
   public long mark(byte[] uuid) {
     long mark = 0;
     for (int i = 0; i < MARKED; i++) {

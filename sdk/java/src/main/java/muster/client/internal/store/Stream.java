@@ -14,7 +14,7 @@ import muster.client.internal.wire.Line;
 import muster.client.internal.wire.Request;
 
 /**
- * Numbers changes, and applies answers to them (docs/PROTOCOL.md, section 7). Each method works on the newest state,
+ * Numbers changes, and applies answers to them (PROTOCOL.md, section 7). Each method works on the newest state,
  * which is then stored in one piece, so processes that do this at the same time agree.
  */
 public final class Stream {

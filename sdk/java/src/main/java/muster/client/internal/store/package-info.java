@@ -13,7 +13,7 @@
  * machine-1/ …       the same for other machines, to which the directory was copied
  * </pre>
  *
- * <p>All Java processes of a directory are one stream (docs/PROTOCOL.md, section 7, "Several programs on one state").
+ * <p>All Java processes of a directory are one stream (PROTOCOL.md, section 7, "Several programs on one state").
  * They do not share the folders of the native SDKs, since Java can't take the kind of lock that those use.
  */
 package muster.client.internal.store;

@@ -1,6 +1,6 @@
 package muster.client.internal.wire;
 
-/** A message of the server (docs/PROTOCOL.md, section 6). Fields that its type lacks are 0 or empty. */
+/** A message of the server (docs/internals/PROTOCOL.md, section 6). Fields that its type lacks are 0 or empty. */
 public final class Answer {
   public static final int GRANTED = 33;
   public static final int ACCEPTED = 34;

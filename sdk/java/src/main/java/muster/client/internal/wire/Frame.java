@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 
-/** A record of the protocol (docs/PROTOCOL.md, section 2). {@code Record} is a class of the Java language. */
+/** A record of the protocol (docs/internals/PROTOCOL.md, section 2). {@code Record} is a class of the Java language. */
 public final class Frame {
   static final int HELLO = 1;
   static final int HELLO_REPLY = 2;

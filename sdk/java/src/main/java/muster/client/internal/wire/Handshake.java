@@ -6,7 +6,7 @@ import static muster.client.internal.wire.Bytes.utf8;
 
 import java.util.Arrays;
 
-/** One Hello and its reply (docs/PROTOCOL.md, section 4): HPKE of RFC 9180 in base mode, for one message. */
+/** One Hello and its reply (docs/internals/PROTOCOL.md, section 4): HPKE of RFC 9180 in base mode, for one message. */
 public final class Handshake {
   private static final byte[] KEM = utf8("KEM\0\40");
   private static final byte[] SUITE = utf8("HPKE\0\40\0\1\0\1");

@@ -7,7 +7,7 @@ import java.util.Locale;
 import muster.client.Code;
 import muster.client.internal.Faults;
 
-/** The string that an operator gives (docs/PROTOCOL.md, section 3). It holds a password: never log it. */
+/** The string that an operator gives (docs/internals/PROTOCOL.md, section 3). It holds a password: never log it. */
 public final class LicenseKey {
   private static final String PREFIX = "muster1";
   private static final String BASE32 = "abcdefghijklmnopqrstuvwxyz234567";

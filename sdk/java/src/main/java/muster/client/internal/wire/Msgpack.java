@@ -3,7 +3,7 @@ package muster.client.internal.wire;
 import java.util.Arrays;
 import java.util.List;
 
-/** An array of msgpack, in the subset that messages use (docs/PROTOCOL.md, section 6). */
+/** An array of msgpack, in the subset that messages use (docs/internals/PROTOCOL.md, section 6). */
 final class Msgpack {
   private static final int DEPTH_MAX = 32;
   /** Stands for a value of a type that no known field has. */

@@ -8,7 +8,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The vendor's verified statement that a server may grant an item (docs/PROTOCOL.md, section 10, steps 1 to 3). */
+/**
+ * The vendor's verified statement that a server may grant an item (docs/internals/PROTOCOL.md, section 10, steps 1 to
+ * 3).
+ */
 public final class Proof {
   private static final int IDENTITY_BYTES = 97;
   /** Among the servers of a license, this says that its items have terms of version 2. */

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 
-/** A message to the server (docs/PROTOCOL.md, section 6). Its type says which fields count. */
+/** A message to the server (docs/internals/PROTOCOL.md, section 6). Its type says which fields count. */
 public final class Request {
   public static final int CHECK_IN = 1;
   public static final int REPORT = 2;

@@ -3,7 +3,7 @@ package muster.client.internal.wire;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a handshake brings: it seals requests and opens replies (docs/PROTOCOL.md, section 5). */
+/** What a handshake brings: it seals requests and opens replies (docs/internals/PROTOCOL.md, section 5). */
 public final class Ticket {
   private static final int NONCE_BYTES = 12;
 

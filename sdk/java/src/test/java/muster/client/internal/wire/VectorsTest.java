@@ -25,7 +25,7 @@ import muster.client.Code;
 import muster.client.MusterException;
 import org.junit.jupiter.api.Test;
 
-/** The test vectors of docs/PROTOCOL.md, section 13. */
+/** The test vectors of docs/internals/PROTOCOL.md, section 13. */
 class VectorsTest {
   private static JsonElement vectors(String name) throws IOException {
     return JsonParser.parseString(Files.readString(Path.of("../../protocol/testdata/vectors", name + ".json")));
