@@ -6,11 +6,41 @@ import (
 	"bufio"
 	"errors"
 	"io"
+	"net/http"
+	"net/url"
 	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
 )
+
+// The link that the demo prints logs in to its portal.
+func TestDemoPrintsLoginLink(t *testing.T) {
+	cmd := exec.Command(built(t), "demo", "--devices", "20", "--rate", "100")
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _, _ = out.Close(), cmd.Wait() }() // the demo ends with its reader
+	lines := bufio.NewScanner(out)
+	for lines.Scan() && lines.Text() != "" && !strings.HasPrefix(lines.Text(), "portal") {
+	}
+	page, link, found := strings.Cut(strings.TrimSpace(strings.TrimPrefix(lines.Text(), "portal")), "?link=")
+	if !found {
+		t.Fatal("the demo prints no link")
+	}
+	answer, err := noRedirects.PostForm(page, url.Values{"link": {link}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusSeeOther || len(answer.Cookies()) == 0 {
+		t.Errorf("the link gives status %d and %d cookies", answer.StatusCode, len(answer.Cookies()))
+	}
+}
 
 // The demo goes on while connections to killed nodes break, which also raises SIGPIPE. It ends
 // when its reader stops, with the server that it has started.

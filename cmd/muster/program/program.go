@@ -12,14 +12,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"muster/cmd/muster/operator"
-	"muster/docs"
 	"muster/internal/build"
-	"muster/internal/manual"
 	"muster/internal/remote"
 	"muster/server/parts"
 	"muster/server/replica"
@@ -106,68 +103,4 @@ func Root() *cobra.Command {
 	root.AddCommand(serviceCommands()...)
 	operator.AddCommands(root)
 	return root
-}
-
-// helpCommand explains commands, and every topic of the manual [PKG-4].
-func helpCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "help [COMMAND | TOPIC]",
-		Short: "Show help for a command, an error code, an alarm or any other topic of the manual",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			root := cmd.Root()
-			handbook, err := manual.Open(docs.Files)
-			if err != nil {
-				return err
-			}
-			out := cmd.OutOrStdout()
-			if found, rest, err := root.Find(args); err == nil && len(rest) == 0 {
-				found.InitDefaultHelpFlag()
-				if err := found.Help(); err != nil {
-					return err
-				}
-				if len(args) > 0 {
-					if guide := handbook.Page("guides/" + strings.Join(args, "-")); guide != nil {
-						fmt.Fprintf(out, "\nThe guide %q explains it: muster help %s\n", guide.Title, guide.Path)
-					}
-					return nil
-				}
-			}
-			if len(args) == 0 {
-				fmt.Fprint(out, "\nTopics for \"muster help TOPIC\"; error codes and alarms are topics too:\n\n")
-				handbook.Topics(out)
-				return nil
-			}
-			return explain(out, handbook, root, strings.Join(args, " "))
-		},
-	}
-}
-
-// explain writes what the manual says of a topic, and the commands that have to do with it.
-func explain(out io.Writer, handbook *manual.Manual, root *cobra.Command, topic string) error {
-	inManual, commands := handbook.Topic(out, topic), commandsAbout(root, topic)
-	if len(commands) == 0 && !inManual {
-		return fmt.Errorf("the manual says nothing about %q; \"muster help\" lists its topics", topic)
-	}
-	if len(commands) == 0 {
-		return nil
-	}
-	if inManual {
-		fmt.Fprintln(out)
-	}
-	fmt.Fprintln(out, "Commands:")
-	for _, c := range commands {
-		fmt.Fprintf(out, "  %-28s %s\n", c.CommandPath(), c.Short)
-	}
-	return nil
-}
-
-// commandsAbout finds the commands whose name and description hold the words of a topic.
-func commandsAbout(parent *cobra.Command, topic string) (found []*cobra.Command) {
-	for _, c := range parent.Commands() {
-		if c.IsAvailableCommand() && manual.Holds(c.Name()+" "+c.Short, topic) {
-			found = append(found, c)
-		}
-		found = append(found, commandsAbout(c, topic)...)
-	}
-	return found
 }
