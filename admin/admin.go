@@ -13,6 +13,7 @@ import (
 
 	"muster/admin/access"
 	"muster/admin/audit"
+	"muster/admin/backups"
 	"muster/admin/metrics"
 	"muster/admin/objects"
 	"muster/engine"
@@ -45,6 +46,7 @@ type Config struct {
 	// Cluster is the way to the cluster's nodes. That of a single server returns [ErrNoCluster].
 	Cluster Cluster
 	Remote  RemotePort
+	Backups *backups.Folder // into which the server writes its own backups
 	// Clustered says that the server is a node of one, whose nodes share the logins of browsers.
 	Clustered bool
 
@@ -82,6 +84,7 @@ type Admin struct {
 	resources   []resource
 	alerting    *alerting
 	activations *activations
+	backups     *backupAPI
 	keys        *shownKeys
 	events      *listeners
 	api         func() http.Handler // without the checks before it
@@ -110,10 +113,11 @@ func New(c Config) *Admin {
 	a.api = sync.OnceValue(a.mux)
 	a.activations = &activations{shared: p, kind: objects.NewKind[activation](store, objects.Activation)}
 	a.alerting.offers = a.activations.measures
+	a.backups = &backupAPI{shared: p, kind: objects.NewKind[backupState](store, objects.Backups), zones: zones}
 	signOn := newSignOn(a.alerting, store)
 	a.alerting.first = signOn.warnOfMail
 	a.resources = []resource{
-		&healthAPI{p}, &accountAPI{p.access, zones}, &serverAPI{p, keys}, zones, &backupAPI{p},
+		&healthAPI{p}, &accountAPI{p.access, zones}, &serverAPI{p, keys, a.backups}, zones, a.backups,
 		&vendorKeyAPI{p}, &licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets},
 		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &auditAPI{p.audit}, &undoAPI{p, a.api}, &statisticAPI{p},
 		&reportAPI{p}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},
@@ -192,6 +196,9 @@ func (a *Admin) RunAlerts(ctx context.Context) { a.alerting.run(ctx) }
 
 // RunUpdates asks the vendors of licenses that were activated by code for newer revisions, until ctx ends.
 func (a *Admin) RunUpdates(ctx context.Context) { a.activations.run(ctx) }
+
+// RunBackups makes the scheduled backups, until ctx ends.
+func (a *Admin) RunBackups(ctx context.Context) { a.backups.run(ctx) }
 
 // EndEvents ends the streams of events, for they don't end by themselves when an
 // http.Server shuts down.

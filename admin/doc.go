@@ -1,8 +1,8 @@
 // Package admin is the HTTP API through which a server is operated.
 //
 // The caller makes an [Admin] with [New], serves [Admin.Handler], puts
-// [Admin.Guarded] before other pages of the same origin, runs [Admin.RunAlerts] and
-// [Admin.RunUpdates] beside it, and calls [Admin.EndEvents] when it stops.
+// [Admin.Guarded] before other pages of the same origin, runs [Admin.RunAlerts],
+// [Admin.RunUpdates] and [Admin.RunBackups] beside it, and calls [Admin.EndEvents] when it stops.
 //
 // Everything under /api/v1 speaks JSON, except license files and vendor keys,
 // which are the texts that people send to each other. A refusal is a problem
@@ -21,7 +21,7 @@
 //
 // These have packages of their own: who may do what (access), what was done (audit),
 // alert rules and messages (alerts), metrics (metrics), the client of a vendor's activation
-// server (vendorapi), and the objects that these keep in the engine (objects).
+// server (vendorapi), the folder of backups (backups), and the objects that these keep in the engine (objects).
 //
 // # Before a route
 //

@@ -18,6 +18,7 @@ import (
 
 	"muster/admin/access"
 	"muster/admin/admintest"
+	"muster/admin/backups"
 	"muster/engine"
 	"muster/internal/accounts"
 	"muster/internal/hashcost"
@@ -66,6 +67,7 @@ func (b *bed) Condition() Condition {
 func (b *bed) config() Config {
 	return Config{
 		LicenseServer: b, Cluster: noCluster{}, Remote: closedPort{}, Version: "test", Started: admintest.Noon,
+		Backups:      &backups.Folder{Path: b.t.TempDir(), Server: "AB12"},
 		HandshakeKey: b.Identity.HandshakeKey, ID: b.Identity.UUID(), Mode: b.Identity.Mode,
 		Hosts: []string{"licenses.example.com"}, LocalToken: localToken, URL: "http://10.0.0.5:48080", Log: slog.New(slog.NewTextHandler(b.log, nil)),
 	}
@@ -315,7 +317,9 @@ func (b *bed) report(project string, last protocol.Request, count uint32) {
 // closedPort is a remote port that stays closed. The real one is tested with a real server.
 type closedPort struct{}
 
-func (closedPort) Access() RemoteAccess     { return RemoteAccess{} }
-func (closedPort) Name() string             { return "" }
-func (closedPort) Open(RemoteSetting) error { return nil }
-func (closedPort) Close() error             { return nil }
+func (closedPort) Access() RemoteAccess        { return RemoteAccess{} }
+func (closedPort) Name() string                { return "" }
+func (closedPort) Open(RemoteSetting) error    { return nil }
+func (closedPort) SetCertificate([]byte) error { return nil }
+func (closedPort) RemoveCertificate() error    { return nil }
+func (closedPort) Close() error                { return nil }

@@ -11,6 +11,7 @@ import (
 
 	"muster/admin/access"
 	"muster/engine"
+	"muster/internal/certificate"
 	"muster/internal/input"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -23,6 +24,9 @@ type RemotePort interface {
 	// Open opens the port or changes it, also for later starts.
 	Open(RemoteSetting) error
 	Close() error
+	// SetCertificate checks a certificate and its key, in PEM form, and uses them for new connections.
+	SetCertificate(text []byte) error
+	RemoveCertificate() error // the one of SetCertificate
 }
 
 // RemotePortDefault is used unless the name or the address has a port.
@@ -34,15 +38,46 @@ type RemoteSetting struct {
 	Listen string `json:"listen,omitempty"` // host:port; missing: all addresses of the machine
 }
 
-// RemoteAccess says how other computers reach the portal. All fields are empty while they do not.
+// RemoteAccess says how other computers reach the portal. While they do not, it has only the admin address.
 type RemoteAccess struct {
 	RemoteSetting
 	URL         string `json:"url,omitempty"`
 	Fingerprint string `json:"fingerprint,omitempty"` // SHA-256 of the certificate, as browsers show it
-	Certificate string `json:"certificate,omitempty"` // its file on the server
+	Certificate string `json:"certificate,omitempty"` // its file on the server, unless it was uploaded
 	SelfSigned  bool   `json:"selfSigned,omitempty"`  // the server made it, so browsers warn
 	Error       string `json:"error,omitempty"`       // why the port could not be opened at the start
+
+	Uploaded bool               `json:"uploaded,omitempty"` // the certificate came through the API
+	Facts    *certificate.Facts `json:"facts,omitempty"`    // of the certificate
+
+	AdminURL   string             `json:"adminUrl,omitempty"`   // the address from the server's settings, which is always open
+	AdminFacts *certificate.Facts `json:"adminFacts,omitempty"` // of its certificate; missing without TLS
 }
+
+// Typed is the name as people type it: with the port, unless that is the default.
+func (s RemoteSetting) Typed() string {
+	if port, all := strings.CutPrefix(s.Listen, ":"); all && port != RemotePortDefault {
+		return net.JoinHostPort(s.Name, port)
+	}
+	return s.Name
+}
+
+// OnlyAt is Listen if that names one address of the machine, else "".
+func (s RemoteSetting) OnlyAt() string {
+	if strings.HasPrefix(s.Listen, ":") {
+		return ""
+	}
+	return s.Listen
+}
+
+// NewCertificate is a certificate for the remote port, in PEM form.
+type NewCertificate struct {
+	Certificate string `json:"certificate"`   // with the chain of its issuers
+	Key         string `json:"key,omitempty"` // the private key, unless it is in the certificate's text
+}
+
+// CertificateMax bounds the file of a certificate or of its key, in bytes.
+const CertificateMax = 1 << 20
 
 // remoteAPI is the remote port.
 type remoteAPI struct{ *shared }
@@ -56,6 +91,10 @@ func (a *remoteAPI) routes() []route {
 			Summary: "Open the portal and the API of this node to other computers, under TLS"},
 		{Method: "DELETE", Path: path, Needs: access.ScopeWrite, Handler: rest.Does(a.close), Local: true,
 			Summary: "Close that port again"},
+		{Method: "PUT", Path: path + "/certificate", Needs: access.ScopeWrite, Handler: rest.JSON(a.setCertificate),
+			Local: true, BodyMax: 3 * CertificateMax, Summary: "Check a certificate and its key, and use them at that port"},
+		{Method: "DELETE", Path: path + "/certificate", Needs: access.ScopeWrite,
+			Handler: rest.Does(a.removeCertificate), Local: true, Summary: "Go back to the server's certificate"},
 	}
 }
 
@@ -64,22 +103,40 @@ func (a *remoteAPI) show(*http.Request) (RemoteAccess, error) { return a.Remote.
 func (a *remoteAPI) open(r *http.Request, in RemoteSetting) (RemoteAccess, error) {
 	setting, err := in.complete()
 	if err == nil {
-		err = a.change(r, func() error { return a.Remote.Open(setting) })
+		err = a.changeAddress(r, func() error { return a.Remote.Open(setting) })
 	}
 	return a.Remote.Access(), err
 }
 
-func (a *remoteAPI) close(r *http.Request) error { return a.change(r, a.Remote.Close) }
+func (a *remoteAPI) close(r *http.Request) error { return a.changeAddress(r, a.Remote.Close) }
 
-// change writes a change into the audit. A node that follows can't, so only its log has it.
-func (a *remoteAPI) change(r *http.Request, change func() error) error {
-	before := a.Remote.Access().RemoteSetting
+func (a *remoteAPI) setCertificate(r *http.Request, in NewCertificate) (RemoteAccess, error) {
+	err := a.changeCertificate(r, func() error { return a.Remote.SetCertificate([]byte(in.Certificate + "\n" + in.Key)) })
+	return a.Remote.Access(), err
+}
+
+func (a *remoteAPI) removeCertificate(r *http.Request) error {
+	return a.changeCertificate(r, a.Remote.RemoveCertificate)
+}
+
+func (a *remoteAPI) changeAddress(r *http.Request, change func() error) error {
+	return a.change(r, "server.portal", change, func(v RemoteAccess) any { return v.RemoteSetting })
+}
+
+func (a *remoteAPI) changeCertificate(r *http.Request, change func() error) error {
+	return a.change(r, "server.certificate", change, func(v RemoteAccess) any {
+		return map[string]any{"fingerprint": v.Fingerprint, "uploaded": v.Uploaded}
+	})
+}
+
+// change writes a change into the audit, as view shows it. A node that follows can't, so only its log has it.
+func (a *remoteAPI) change(r *http.Request, what string, change func() error, view func(RemoteAccess) any) error {
+	before := view(a.Remote.Access())
 	if err := change(); err != nil || a.Leader() != nil {
 		return err
 	}
-	return a.Do(r.Context(), func(c *engine.Core) error {
-		return a.record(c, r, "server.portal", "server", before, a.Remote.Access().RemoteSetting)
-	})
+	after := view(a.Remote.Access())
+	return a.Do(r.Context(), func(c *engine.Core) error { return a.record(c, r, what, "server", before, after) })
 }
 
 // complete reads the name as people type it, also as an address with https://, and moves its port to Listen.

@@ -16,7 +16,8 @@ import (
 // serverAPI is the server itself.
 type serverAPI struct {
 	*shared
-	keys *shownKeys
+	keys    *shownKeys
+	backups *backupAPI
 }
 
 func (a *serverAPI) routes() []route {
@@ -47,10 +48,11 @@ type Server struct {
 	DiskLow       bool      `json:"diskLow"`       // the disk is nearly full: devices are not served
 	// CheckpointFails says that the last checkpoint could not be written: the journal keeps
 	// everything, and grows.
-	CheckpointFails bool      `json:"checkpointFails"`
-	Clock           Clock     `json:"clock"`
-	Addresses       Addresses `json:"addresses"`
-	Counts          *Counts   `json:"counts,omitempty"` // missing while the server does not serve
+	CheckpointFails bool          `json:"checkpointFails"`
+	Clock           Clock         `json:"clock"`
+	Addresses       Addresses     `json:"addresses"`
+	Counts          *Counts       `json:"counts,omitempty"` // missing while the server does not serve
+	Backup          *BackupStatus `json:"backup,omitempty"` // missing while the server starts or stops
 }
 
 // Clock is the time that everything is decided by.
@@ -81,6 +83,7 @@ func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 	cat := a.Catalog()
 	answer.Addresses = a.addressesOf(cat, r)
 	answer.Addresses.Warnings = append(answer.Addresses.Warnings, a.keys.stale(r.Context())...)
+	answer.Backup = a.backups.status(r.Context())
 	if cat != nil && answer.Ready { // at a stop the rest is still answered
 		counts, err := a.counts(r.Context(), cat)
 		if err != nil {
@@ -206,47 +209,4 @@ func (a *healthAPI) metrics() func(http.ResponseWriter, *http.Request) error {
 		handler.ServeHTTP(w, r)
 		return nil
 	}
-}
-
-// backupAPI is backups.
-type backupAPI struct{ *shared }
-
-func (a *backupAPI) routes() []route {
-	return []route{
-		{Method: "GET", Path: "/api/v1/backup", Needs: access.ScopeWrite, Handler: rest.Plain(a.sendBackup, zstdFile),
-			Leaderless: true,
-			Summary:    "Back the data directory up while it is served; the backup holds the server's private keys"},
-	}
-}
-
-// sendBackup streams a backup [OPS-5]. One that fails on the way breaks the
-// connection off, so that the client notices that the file is incomplete.
-func (a *backupAPI) sendBackup(w http.ResponseWriter, r *http.Request) error {
-	if err := a.recordBackup(r); err != nil {
-		return err
-	}
-	w.Header().Set("Content-Type", "application/zstd")
-	w.Header().Set("Content-Disposition", `attachment; filename="muster-backup.tar.zst"`)
-	if err := a.Backup(web.Patient(w)); err != nil {
-		a.Log.Error("a backup broke off; what came of it is not whole, take another", "error", err)
-		panic(http.ErrAbortHandler)
-	}
-	return nil
-}
-
-// electionTime is how long a majority of nodes may take to agree on a leader.
-const electionTime = 5 * time.Second
-
-// recordBackup writes into the audit that a backup is taken. Without a leader the server's log gets
-// a line instead: the last node that is left needs backups most. Shortly after the loss of a leader it refuses, since the
-// others may elect one that has newer changes.
-func (a *backupAPI) recordBackup(r *http.Request) error {
-	if !a.leaderless() {
-		return a.Do(r.Context(), func(c *engine.Core) error { return a.record(c, r, "server.backup", "server", nil, read{true}) })
-	}
-	if at := a.Cluster.AsOf(); at.IsZero() || a.Now()-at.UnixNano() < int64(electionTime) {
-		return noLeader()
-	}
-	a.Log.Warn("a backup is sent without an entry in the audit, since this node sees no leader", "by", callerName(r))
-	return nil
 }

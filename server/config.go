@@ -56,6 +56,7 @@ type Config struct {
 	DiskFloor      uint64        // bytes that must be free to serve devices, 0: no floor; Default: 1 GiB
 	SegmentBytes   int64         // size of a journal segment, 0: 64 MiB
 	UpgradeBackup  bool          // back up before the data directory's format changes; Default: true
+	BackupDir      string        // folder of the backups that the server writes itself, "": "backups" in Data
 	// Fronts is how many more pieces of work may wait for the decider than those of
 	// the port's loops.
 	Fronts int

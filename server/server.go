@@ -116,7 +116,7 @@ func (s *Server) openPlane() error {
 	s.Plane, err = adminserver.Open(&s.Parts, adminserver.Config{
 		Replica: s.Replica, Cluster: s.Cluster(),
 		Ports: c.AdminPorts, Listen: c.Admin, TLS: secure, Cert: c.AdminCert, Key: c.AdminKey, Hosts: c.AdminHosts, Proxies: c.AdminProxies, Metrics: c.Metrics, MetricsToken: c.MetricsToken,
-		AlertInterval: c.AlertInterval, AlertLinkLocal: c.AlertLinkLocal, Offline: c.Offline,
+		AlertInterval: c.AlertInterval, AlertLinkLocal: c.AlertLinkLocal, Offline: c.Offline, Backups: s.backupFolder(),
 	})
 	if err == nil && s.Replica != nil {
 		s.Replica.Admin = s.Plane.API

@@ -50,6 +50,7 @@ const (
 	Agreement  = catalog.ObjectAdmin + 15 // of a cluster's nodes on what all of them read; one, id 1
 	Activation = catalog.ObjectAdmin + 16 // of a license by code
 	// ObjectAdmin + 17 and 18 have the engine's loans and device licenses.
+	Backups = catalog.ObjectAdmin + 19 // the schedule and the last results; one, id 1
 )
 
 // Decider runs changes in the decider.

@@ -18,6 +18,7 @@ import (
 	"muster/admin"
 	"muster/admin/access"
 	"muster/admin/admintest"
+	"muster/admin/backups"
 	"muster/engine"
 	"muster/internal/accounts"
 	"muster/internal/hashcost"
@@ -57,6 +58,7 @@ func newBed(t *testing.T) *bed {
 	log := slog.New(slog.NewTextHandler(b.log, nil))
 	a := admin.New(admin.Config{
 		LicenseServer: b, Cluster: &b.cluster, Remote: closedPort{}, Version: "test", Started: admintest.Noon.Add(-2 * time.Hour),
+		Backups:      &backups.Folder{Path: t.TempDir(), Server: "AB12"},
 		HandshakeKey: b.Identity.HandshakeKey, ID: b.Identity.UUID(), Mode: b.Identity.Mode, LocalToken: localToken, Log: log,
 	})
 	b.api = a.Handler()
@@ -338,4 +340,6 @@ type closedPort struct{}
 func (closedPort) Access() admin.RemoteAccess     { return admin.RemoteAccess{} }
 func (closedPort) Name() string                   { return "" }
 func (closedPort) Open(admin.RemoteSetting) error { return nil }
+func (closedPort) SetCertificate([]byte) error    { return nil }
+func (closedPort) RemoveCertificate() error       { return nil }
 func (closedPort) Close() error                   { return nil }

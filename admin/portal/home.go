@@ -66,6 +66,7 @@ func showHome(x *pageRequest) error {
 		return err
 	}
 	data.Attention = attentions(&data.Server, rows, denials, stated.Rewinds, x.Now())
+	data.Attention = slices.Concat(data.Attention, backupNews(data.Server.Backup), certificateNews(x))
 	data.Attention = worstFirst(append(data.Attention, vendorNews(activated.Activations, x.Now())...))
 	data.Ahead = aheadOf(rows, x.Now())
 	if err := data.guide(x, len(rows)); err != nil {

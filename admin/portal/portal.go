@@ -95,6 +95,7 @@ type route struct {
 func (p *Portal) routes() []route {
 	return slices.Concat(
 		p.enterRoutes(), p.homeRoutes(), p.itemRoutes(), p.importRoutes(), p.activationRoutes(),
+		p.backupRoutes(), p.remoteRoutes(),
 		p.vendorRoutes(), p.projectRoutes(), p.statisticRoutes(), p.reportRoutes(),
 		p.deviceRoutes(), p.deviceLicenseRoutes(), p.alertRoutes(), p.statementRoutes(), p.clusterRoutes(), p.auditRoutes(), p.securityRoutes(), p.helpRoutes(), p.searchRoutes(),
 	)

@@ -18,6 +18,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"strings"
 )
 
 // File reads a file of at most max bytes.
@@ -76,6 +77,19 @@ func Certificates(text []byte) (list []*x509.Certificate, err error) {
 		list = append(list, cert)
 	}
 	return list, nil
+}
+
+// PEM is the text of a file with certificates or keys. A single certificate may be in binary form too.
+func PEM(data []byte) (string, error) {
+	if _, err := x509.ParseCertificate(data); err == nil {
+		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: data})), nil
+	}
+	text, err := Prose(data)
+	if err != nil || !strings.Contains(text, "-----BEGIN ") {
+		return "", errors.New("the file is no certificate or key in PEM form; " +
+			"convert a .pfx or .p12 file with: openssl pkcs12 -in FILE.pfx -noenc -out FILE.pem")
+	}
+	return text, nil
 }
 
 // FileOrStdin is [File], but the path "-" stands for stdin.

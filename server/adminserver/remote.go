@@ -26,6 +26,7 @@ const (
 	remoteFile     = "portal.json"
 	remoteCertFile = "portal.crt"
 	remoteKeyFile  = "portal.key"
+	uploadedFile   = "portal-uploaded.key" // the private key and the certificate that came through the API
 )
 
 // remotePort serves the portal and the API to other computers, under TLS. It is a second port, so it opens without a
@@ -59,6 +60,9 @@ func (p *remotePort) Access() admin.RemoteAccess {
 	state := p.current.Load()
 	access := state.RemoteAccess
 	access.Fingerprint = certificate.Fingerprint(state.tls)
+	now := p.plane.server.Now()
+	access.Facts = certificate.FactsOf(state.tls, state.Name, now)
+	access.AdminURL, access.AdminFacts = p.plane.URL, certificate.FactsOf(p.plane.config.TLS, "", now)
 	return access
 }
 
@@ -121,22 +125,14 @@ func (p *remotePort) listen(setting admin.RemoteSetting, store bool) (*remoteSta
 	return state, l, nil
 }
 
-// prepare gets the certificate: the operator's for the admin port, or else one that the server makes for the name.
+// prepare gets the certificate, and with store it keeps the setting for later starts.
 func (p *remotePort) prepare(setting admin.RemoteSetting, store bool) (*remoteState, error) {
-	server, config := p.plane.server, &p.plane.config
+	server := p.plane.server
 	_, port, _ := net.SplitHostPort(setting.Listen) // the port is open at it
 	address := net.JoinHostPort(setting.Name, port)
-	c := certificate.Config{
-		Cert: config.Cert, Key: config.Key, Hosts: []string{setting.Name}, Listen: address,
-		Port:  "the portal's remote port",
-		Renew: `run "muster portal close" and "muster portal open"`, Log: server.Log, Notices: server.Notices,
-		Now: func() int64 { return server.Now().UnixNano() },
-	}
-	if c.Own = c.Cert == ""; c.Own {
-		c.Cert, c.Key = server.Path(remoteCertFile), server.Path(remoteKeyFile)
-	}
-	if c.Own && store && setting.Name != p.Name() {
-		if err := removeIfThere(c.Cert); err != nil {
+	c := p.certificateOf(setting.Name, address)
+	if store && setting.Name != p.Name() {
+		if err := removeIfThere(server.Path(remoteCertFile)); err != nil {
 			return nil, err
 		}
 	}
@@ -150,12 +146,15 @@ func (p *remotePort) prepare(setting admin.RemoteSetting, store bool) (*remoteSt
 	}
 	access := admin.RemoteAccess{RemoteSetting: setting, URL: "https://" + address, Certificate: c.Cert,
 		SelfSigned: c.Own}
+	if access.Uploaded = c.Cert == server.Path(uploadedFile); access.Uploaded {
+		access.Certificate = "" // people give that file to clients, and this one holds the key
+	}
 	return &remoteState{access, secure}, nil
 }
 
 func (p *remotePort) serve(l net.Listener, secure *tls.Config) {
 	port := web.Port{
-		Name: "the portal's remote port", TLS: secure, Trust: "muster --ca", Notices: p.plane.server.Notices,
+		Name: "the portal's remote port", TLS: p.secure(secure), Trust: "muster --ca", Notices: p.plane.server.Notices,
 		Connections: &web.Connections{Max: remoteConnectionsMax, Known: p.plane.config.Proxies},
 		Failed: func(err error) {
 			if !errors.Is(err, net.ErrClosed) {
@@ -196,7 +195,7 @@ func (p *remotePort) Close() error {
 	p.stop()
 	p.current.Store(&remoteState{})
 	return errors.Join(removeIfThere(server.Path(remoteCertFile)), removeIfThere(server.Path(remoteKeyFile)),
-		files.OS{}.SyncDir(server.Path("")))
+		removeIfThere(server.Path(uploadedFile)), files.OS{}.SyncDir(server.Path("")))
 }
 
 // pause closes the port until the next start.

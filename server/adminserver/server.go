@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"muster/admin"
+	"muster/admin/backups"
 	"muster/admin/metrics"
 	"muster/admin/portal"
 	"muster/engine/front"
@@ -48,6 +49,7 @@ type Config struct {
 	// AlertLinkLocal lets mails and webhooks go to link-local and metadata addresses.
 	AlertLinkLocal bool
 	Offline        bool // no vendor is contacted
+	Backups        *backups.Folder
 }
 
 // Server is the admin plane of a license server: its API, portal and metrics.
@@ -152,6 +154,7 @@ func (a *Server) open() error {
 	}
 	go a.API.RunAlerts(ctx)
 	go a.API.RunUpdates(ctx)
+	go a.API.RunBackups(ctx)
 	if a.config.Metrics == "" {
 		return nil
 	}
@@ -168,7 +171,7 @@ func (a *Server) apiConfig(token string) admin.Config {
 	return admin.Config{
 		LicenseServer: licenseServer{a}, Cluster: a.config.Cluster, Remote: a.remote, Clustered: a.config.Replica != nil, Version: build.Version(), Started: a.server.Started,
 		HandshakeKey: public.HandshakeKey, ID: public.UUID(), Mode: public.Mode, Moved: a.server.Identity.Moved,
-		Hosts: a.config.Hosts, ProxiedFrom: a.config.Proxies, LocalToken: token, URL: a.URL,
+		Hosts: a.config.Hosts, ProxiedFrom: a.config.Proxies, LocalToken: token, URL: a.URL, Backups: a.config.Backups,
 		AlertInterval: a.config.AlertInterval, AlertReach: outbound.Reach{LinkLocal: a.config.AlertLinkLocal, Flag: "--alert-link-local"},
 		Offline: a.config.Offline, MetricsToken: a.config.MetricsToken, Metrics: metrics.NewRegistry(build.Version()), Log: a.server.Log,
 	}

@@ -1,11 +1,14 @@
 package operator
 
 import (
+	"cmp"
+	"fmt"
 	"net/http"
 
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/input"
 	"muster/internal/remote"
 )
 
@@ -29,7 +32,32 @@ It makes a certificate for the name, unless it has one by --admin-cert. The admi
 		cobra.NoArgs, func(s *session, _ []string) error {
 			return s.remove(path, "the portal is only at its admin address now")
 		})
-	return group("portal", "Let other computers reach the portal", open, show, shut)
+	return group("portal", "Let other computers reach the portal", open, show, shut, a.portalCertificateCommands())
+}
+
+func (a *connection) portalCertificateCommands() *cobra.Command {
+	path := remote.Path("server", "portal", "certificate")
+	set := a.command("set CERTIFICATE [KEY]", "Use your own certificate, from files in PEM form",
+		cobra.RangeArgs(1, 2), func(s *session, args []string) error {
+			var in admin.NewCertificate
+			for _, file := range args {
+				data, err := s.readInput(file, admin.CertificateMax)
+				if err != nil {
+					return err
+				}
+				text, err := input.PEM(data)
+				if err != nil {
+					return fmt.Errorf("%s: %w", file, err)
+				}
+				in.Certificate += text + "\n"
+			}
+			return showAnswer(s, http.MethodPut, path, &in, showRemoteAccess)
+		})
+	remove := a.command("remove", "Go back to the server's certificate",
+		cobra.NoArgs, func(s *session, _ []string) error {
+			return s.remove(path, "the portal uses the server's certificate again")
+		})
+	return group("certificate", "Change the certificate that other computers see, without a restart", set, remove)
 }
 
 func showRemoteAccess(t *table, v *admin.RemoteAccess) {
@@ -42,8 +70,15 @@ func showRemoteAccess(t *table, v *admin.RemoteAccess) {
 		return
 	}
 	t.row("portal", v.URL)
-	t.row("certificate", v.Certificate)
+	t.row("certificate", cmp.Or(v.Certificate, "uploaded"))
 	t.row("fingerprint", v.Fingerprint)
+	if f := v.Facts; f != nil {
+		t.row("valid for", f.Names)
+		t.row("ends", f.Expiry)
+		if f.Warning != "" {
+			t.line("browsers may warn: %s", f.Warning)
+		}
+	}
 	if v.SelfSigned {
 		t.line("the browser warns about this certificate: compare its SHA-256 with the fingerprint, then accept it")
 	}

@@ -62,6 +62,8 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.IntVar(&c.ConnectionsMax, "connections-max", c.ConnectionsMax, "maximum number of open device connections")
 	f.Uint32Var(&c.DevicesMax, "devices-max", c.DevicesMax, "maximum number of devices that the server remembers")
 	f.BoolVar(&c.UpgradeBackup, "upgrade-backup", c.UpgradeBackup, "when a new version changes the format of the data directory, write a backup for the old version into it first")
+	f.StringVar(&c.BackupDir, "backup-dir", "",
+		"folder for the backups that the server writes itself (default: backups in the data directory)")
 	f.Uint64Var(&c.DiskFloor, "disk-floor", c.DiskFloor, "bytes that must stay free on the disk of the data directory; with less, devices are not served (default: 1 GiB, on smaller volumes an eighth)")
 	f.Lookup("disk-floor").DefValue = "" // the usage says it
 	f.DurationVar(&c.Guards.RecordTime, "record-time", c.Guards.RecordTime, "close a device connection if a record is not complete after this time, or if no valid record has come")

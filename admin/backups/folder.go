@@ -1,0 +1,185 @@
+// Package backups is the folder into which a server writes its own backups, and their schedule.
+//
+// The caller names a [Folder], asks [Schedule.Next] from time to time, writes with [Folder.Write], and then calls
+// [Folder.Prune]. The settings of the machine name the folder, and this package names the files. So a caller of the API
+// can't choose a path to write, read or delete.
+package backups
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"muster/internal/files"
+)
+
+// Folder holds the backups of one server. Other files in it are ignored, also the backups of other servers.
+type Folder struct {
+	Path   string
+	Server string       // the beginning of the server's UUID, which is a part of each file's name
+	Room   func() error // fails when the disk is too full to go on writing; nil for no check
+}
+
+// File is a complete backup in the folder.
+type File struct {
+	Name      string    `json:"name"`
+	Time      time.Time `json:"time"`
+	Bytes     int64     `json:"bytes"`
+	Scheduled bool      `json:"scheduled"` // false: somebody asked for it
+}
+
+const (
+	timeLayout      = "2006-01-02-150405Z"
+	scheduledSuffix = ".tar.zst"
+	manualSuffix    = "-manual.tar.zst"
+	partialSuffix   = ".partial"
+)
+
+func (f *Folder) prefix() string { return "muster-" + f.Server + "-" }
+
+func (f *Folder) nameOf(at time.Time, scheduled bool) string {
+	if scheduled {
+		return f.prefix() + at.UTC().Format(timeLayout) + scheduledSuffix
+	}
+	return f.prefix() + at.UTC().Format(timeLayout) + manualSuffix
+}
+
+// parse reads a name that nameOf has made.
+func (f *Folder) parse(name string) (file File, ok bool) {
+	stamp, manual := strings.CutSuffix(strings.TrimPrefix(name, f.prefix()), manualSuffix)
+	at, err := time.Parse(timeLayout, strings.TrimSuffix(stamp, scheduledSuffix))
+	return File{Name: name, Time: at, Scheduled: !manual}, err == nil && name == f.nameOf(at, !manual)
+}
+
+// List returns the backups, newest first. A folder that does not exist yet has none.
+func (f *Folder) List() ([]File, error) {
+	list := []File{}
+	entries, err := os.ReadDir(f.Path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return list, withRemedy(err)
+	}
+	for _, e := range entries {
+		file, ok := f.parse(e.Name())
+		if info, err := e.Info(); ok && err == nil && info.Mode().IsRegular() {
+			file.Bytes = info.Size()
+			list = append(list, file)
+		}
+	}
+	slices.SortStableFunc(list, func(a, b File) int { return b.Time.Compare(a.Time) })
+	return list, nil
+}
+
+// Open opens a backup of the list. Any other name is [fs.ErrNotExist].
+func (f *Folder) Open(name string) (*os.File, error) {
+	list, err := f.List()
+	if err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(list, func(file File) bool { return file.Name == name }) {
+		return nil, fs.ErrNotExist
+	}
+	return os.Open(filepath.Join(f.Path, name))
+}
+
+// Write adds a backup. The file gets its name only when it is complete and durable. Only one Write may run at a time.
+func (f *Folder) Write(ctx context.Context, at time.Time, scheduled bool, backup func(io.Writer) error) (File, error) {
+	file, _ := f.parse(f.nameOf(at, scheduled))
+	path := filepath.Join(f.Path, file.Name)
+	if err := files.MakeDir(files.OS{}, f.Path); err != nil {
+		return File{}, withRemedy(err)
+	}
+	f.RemovePartial()
+	n, err := f.write(ctx, path+partialSuffix, backup)
+	if err == nil {
+		err = files.OS{}.Rename(path+partialSuffix, path)
+	}
+	if err != nil {
+		f.RemovePartial()
+		return File{}, withRemedy(err)
+	}
+	file.Bytes = n
+	return file, files.OS{}.SyncDir(f.Path)
+}
+
+func (f *Folder) write(ctx context.Context, path string, backup func(io.Writer) error) (int64, error) {
+	out, err := files.OS{}.Create(path)
+	if err != nil {
+		return 0, err
+	}
+	checked := &checkedWriter{ctx: ctx, to: out, room: f.Room}
+	buffered := bufio.NewWriterSize(checked, 1<<20)
+	if err = backup(buffered); err == nil {
+		err = buffered.Flush()
+	}
+	if err == nil {
+		err = out.Sync()
+	}
+	return checked.written, errors.Join(err, out.Close())
+}
+
+// checkedWriter stops when its context ends, and before the disk gets too full.
+type checkedWriter struct {
+	ctx     context.Context
+	to      io.Writer
+	room    func() error
+	written int64
+}
+
+func (w *checkedWriter) Write(p []byte) (n int, err error) {
+	if err = w.ctx.Err(); err == nil && w.room != nil {
+		err = w.room()
+	}
+	if err == nil {
+		n, err = w.to.Write(p)
+	}
+	w.written += int64(n)
+	return n, err
+}
+
+// RemovePartial removes incomplete backups, such as that of a server that was killed. No Write may run meanwhile.
+func (f *Folder) RemovePartial() {
+	entries, _ := os.ReadDir(f.Path) // the next Write reports a folder that can't be used
+	for _, e := range entries {
+		name, partial := strings.CutSuffix(e.Name(), partialSuffix)
+		if _, ours := f.parse(name); partial && ours {
+			_ = os.Remove(filepath.Join(f.Path, e.Name()))
+		}
+	}
+}
+
+// Prune removes the oldest backups of the same kind as the new one, until keep are left. Manual backups are counted
+// apart, so they don't push the scheduled ones out. The new one always stays, also if the clock was set back.
+func (f *Folder) Prune(added File, keep int) error {
+	list, err := f.List()
+	list = slices.DeleteFunc(list, func(file File) bool {
+		return file.Scheduled != added.Scheduled || file.Name == added.Name
+	})
+	for _, file := range list[min(len(list), max(keep-1, 0)):] {
+		err = errors.Join(err, os.Remove(filepath.Join(f.Path, file.Name)))
+	}
+	return err
+}
+
+// withRemedy adds what to do about the usual faults of a folder.
+func withRemedy(err error) error {
+	switch {
+	case errors.Is(err, syscall.EROFS):
+		return fmt.Errorf("%w; under systemd, add the folder to ReadWritePaths of the service", err)
+	case errors.Is(err, fs.ErrPermission):
+		return fmt.Errorf("%w; give the folder to the user that runs the server", err)
+	case errors.Is(err, syscall.ENOSPC):
+		return fmt.Errorf("%w; free space on that disk", err)
+	case errors.Is(err, syscall.ENOTDIR):
+		return fmt.Errorf("%w; name a folder in the setting backup-dir", err)
+	}
+	return err
+}

@@ -1,0 +1,47 @@
+package backups
+
+import "time"
+
+// Schedule says how often the server backs itself up.
+type Schedule struct {
+	Every string `json:"every"` // off, daily or weekly
+	Keep  int    `json:"keep"`  // how many scheduled backups stay in the folder, and how many manual ones
+}
+
+// Values of [Schedule.Every].
+const (
+	Off    = "off"
+	Daily  = "daily"
+	Weekly = "weekly"
+)
+
+// Bounds of [Schedule.Keep].
+const (
+	KeepDefault = 7
+	KeepMax     = 365
+)
+
+// hour is when a backup is due, each day or each Sunday. Most zones change to summer time at another hour.
+const hour = 4
+
+// Next is when the backup after the last scheduled one is due, in the zone of now. It is now for a backup that was
+// missed or never made, and zero if the schedule is off.
+func (s Schedule) Next(last, now time.Time) time.Time {
+	if s.Every != Daily && s.Every != Weekly {
+		return time.Time{}
+	}
+	if last.IsZero() || last.After(now) { // after: the clock was set back
+		return now
+	}
+	year, month, day := last.In(now.Location()).Date()
+	for ; ; day++ {
+		next := time.Date(year, month, day, hour, 0, 0, 0, now.Location())
+		if !next.After(last) || s.Every == Weekly && next.Weekday() != time.Sunday {
+			continue
+		}
+		if next.Before(now) {
+			return now
+		}
+		return next
+	}
+}

@@ -1,0 +1,54 @@
+package operator
+
+import (
+	"net/http"
+
+	"github.com/spf13/cobra"
+
+	"muster/admin"
+	"muster/admin/backups"
+	"muster/internal/remote"
+)
+
+// backupsCommands are about the backups that the server writes into its own folder.
+func (a *connection) backupsCommands() *cobra.Command {
+	list := a.command("list", "Show the schedule, and the backups in the server's folder",
+		cobra.NoArgs, func(s *session, _ []string) error {
+			return showAnswer(s, http.MethodGet, remote.Path("backups"), nil, showBackups)
+		})
+	now := a.command("now", "Write a backup into the server's folder",
+		cobra.NoArgs, func(s *session, _ []string) error {
+			return showAnswer(s, http.MethodPost, remote.Path("backups"), nil, func(t *table, f *backups.File) {
+				t.line("%s: %s", f.Name, sizeOf(f.Bytes))
+			})
+		})
+	var in backups.Schedule
+	schedule := a.command("schedule off|daily|weekly", "Set how often the server backs itself up",
+		cobra.ExactArgs(1), func(s *session, args []string) error {
+			in.Every = args[0]
+			return showAnswer(s, http.MethodPut, remote.Path("backup-schedule"), &in, showSchedule)
+		})
+	schedule.Long = `schedule makes the server back itself up at 04:00 in its time zone, each day or each Sunday.
+The first backup is made within a minute. "muster serve --backup-dir" names the folder.`
+	schedule.Flags().IntVar(&in.Keep, "keep", 0, "how many backups stay in the folder (default: unchanged, at first 7)")
+	return group("backups", "Let the server back itself up, by schedule or now", list, now, schedule)
+}
+
+func showSchedule(t *table, s *backups.Schedule) {
+	t.row("schedule", s.Every)
+	t.row("keep", s.Keep)
+}
+
+func showBackups(t *table, list *admin.BackupList) {
+	showSchedule(t, &list.Schedule)
+	t.row("last backup", list.Last)
+	t.row("next backup", list.Next)
+	t.row("folder", list.Folder)
+	if f := list.Failure; f != nil {
+		t.line("the scheduled backup of %s failed: %s", cellText(f.Time), f.Error)
+	}
+	t.line("%s", list.Error)
+	for _, f := range list.Files {
+		t.row(f.Name, sizeOf(f.Bytes))
+	}
+}
