@@ -38,7 +38,7 @@ func TestStaffImport(t *testing.T) {
 	b.Sees(`name: "Röntgen & Söhne GmbH" becomes "Röntgen AG"`)
 	b.Check("preview")
 	shoot(b, "staff-import", 1280)
-	b.Click("#preview button")
+	b.Click("#import")
 	b.Sees("2 rows are imported.")
 	b.Sees("Käse")
 

@@ -28,6 +28,11 @@ type Imported struct {
 	Refused   int           `json:"refused,omitempty"` // with dryRun; otherwise nothing is imported then
 	Unused    []string      `json:"unused,omitempty"`  // columns that mean nothing here
 	List      []ImportedRow `json:"list,omitempty"`    // with dryRun
+
+	// How the table was read, with dryRun. The parameters header and columns choose otherwise.
+	Header  int              `json:"header,omitempty"` // line of the titles; missing: there is none
+	Top     []TableLine      `json:"top,omitempty"`
+	Columns []ImportedColumn `json:"columns,omitempty"`
 }
 
 // RowState is what an import does with a row.
@@ -43,10 +48,14 @@ const (
 
 // ImportedRow is a row of a table.
 type ImportedRow struct {
-	Line    int      `json:"line"` // in the file
-	Name    string   `json:"name"` // of the customer
-	State   RowState `json:"state"`
-	Detail  string   `json:"detail,omitempty"` // what changes, or why the row is refused
+	Line   int      `json:"line"` // in the file
+	Name   string   `json:"name"` // of the customer
+	State  RowState `json:"state"`
+	Detail string   `json:"detail,omitempty"` // what changes, or why the row is refused
+
+	Organization string   `json:"organization,omitempty"` // missing: the import makes one
+	Contacts     []string `json:"contacts,omitempty"`     // of the customer
+
 	problem *web.Problem
 }
 
@@ -54,8 +63,10 @@ func (s *Server) importRoutes() []route {
 	importing := func(path, summary string, t *tableKind) route {
 		h := plain(func(x *apiRequest) error { return x.importTable(t) }, Imported{}).Taking(csvText)
 		h.Repeatable = true
-		return route{Method: "POST", Path: path, Needs: access.Issuer, Handler: h, Query: []string{"dryRun"},
-			BodyMax: ImportMax, Summary: summary + ": all rows, or none. dryRun=yes says what would happen, row by row"}
+		return route{Method: "POST", Path: path, Needs: access.Issuer, Handler: h, BodyMax: ImportMax,
+			Query: []string{"dryRun", "header", "columns"},
+			Summary: summary + ": all rows, or none. dryRun=yes says what would happen, row by row. " +
+				"header is the line of the titles, or none; columns has the field of each column, with commas between"}
 	}
 	return []route{
 		importing("/api/v1/customer-import", "Make or change customers from a table", &customerTable),
@@ -66,19 +77,20 @@ func (s *Server) importRoutes() []route {
 // tableKind is what rows become. check says what is to be done with one, and writes nothing;
 // write does it.
 type tableKind struct {
-	columns []string
-	check   func(x *apiRequest, tx *store.Tx, known spreadsheetIDs, row *input.Row) (ImportedRow, error)
-	write   func(x *apiRequest, tx *store.Tx, row *input.Row) error
+	fields []input.Field
+	order  func([]input.Row) []input.Row // in which they are written
+	check  func(x *apiRequest, tx *store.Tx, known *knownIDs, row *input.Row) (ImportedRow, error)
+	write  func(x *apiRequest, tx *store.Tx, names nameIndex, row *input.Row) error
 }
 
 var (
-	customerTable    = tableKind{columns: customerColumns, check: checkCustomerRow, write: writeCustomerRow}
-	entitlementTable = tableKind{columns: append(slices.Clip(entitlementColumns), forColumn), check: checkEntitlementRow, write: writeEntitlementRow}
+	customerTable    = tableKind{CustomerFields, numberedFirst, checkCustomerRow, writeCustomerRow}
+	entitlementTable = tableKind{OrderFields, slices.Clone[[]input.Row], checkEntitlementRow, writeEntitlementRow}
 )
 
 const (
-	// importRowsMax bounds a table, and with it the time for which other changes wait.
-	importRowsMax = 10_000
+	// ImportRowsMax bounds a table, and with it the time for which other changes wait.
+	ImportRowsMax = 10_000
 	// importTimeMax replaces the server's time limit for an answer.
 	importTimeMax = 10 * time.Minute
 )
@@ -95,7 +107,7 @@ func (x *apiRequest) importTable(t *tableKind) (err error) {
 	if x.body, err = io.ReadAll(x.r.Body); err != nil {
 		return err
 	}
-	rows, unused, err := t.read(x.body)
+	table, err := t.read(x.body, x.r.URL.Query())
 	if err != nil {
 		return err
 	}
@@ -108,12 +120,13 @@ func (x *apiRequest) importTable(t *tableKind) (err error) {
 			return err
 		}
 	}
-	answer, err := x.check(t, rows)
+	answer, err := x.check(t, table.Rows)
 	if err != nil {
 		return err
 	}
-	answer.Unused = unused
+	answer.Unused = unusedOf(table)
 	if dry {
+		answer.describe(table)
 		return web.WriteJSON(x.w, http.StatusOK, answer)
 	}
 	if i := slices.IndexFunc(answer.List, func(r ImportedRow) bool { return r.State == RowRefused }); i >= 0 {
@@ -121,7 +134,7 @@ func (x *apiRequest) importTable(t *tableKind) (err error) {
 	}
 	answer.List = nil
 	_ = http.NewResponseController(x.w).SetWriteDeadline(time.Now().Add(importTimeMax)) // not every writer has one
-	return x.commit(key, func(tx *store.Tx) (any, error) { return answer, x.write(tx, t, rows) })
+	return x.commit(key, func(tx *store.Tx) (any, error) { return answer, x.write(tx, t, t.order(table.Rows)) })
 }
 
 // repeatImport answers an import that was made before under this key. It precedes the check of the rows,
@@ -162,30 +175,6 @@ func (x *apiRequest) dryRun() (bool, error) {
 	}
 }
 
-func (t *tableKind) read(body []byte) (rows []input.Row, unused []string, err error) {
-	table, err := input.ReadTable(body, importRowsMax)
-	var fault *input.TableError
-	if errors.As(err, &fault) {
-		return nil, nil, (&ImportedRow{Line: fault.Line, problem: invalid("rows", "%v", fault.Err).(*web.Problem)}).refusal("nothing was imported")
-	}
-	if err != nil {
-		return nil, nil, invalid("rows", "%v; nothing was imported", err)
-	}
-	if len(table.Columns) == 0 {
-		return nil, nil, invalid("columns", "the table is empty; its first line has the names of the columns: %s", strings.Join(t.columns, ", "))
-	}
-	for _, name := range table.Columns {
-		switch {
-		case name == "" || slices.Contains(t.columns, name):
-		case slices.Contains(entitlementColumns, name) || name == forColumn:
-			return nil, nil, invalid("columns", "the column %q belongs to a table of entitlements; the columns of customers are %s", name, strings.Join(t.columns, ", "))
-		case !slices.Contains(resultColumns, name):
-			unused = append(unused, name)
-		}
-	}
-	return table.Rows, unused, nil
-}
-
 // refusal is the answer to an import that one row makes impossible.
 func (r *ImportedRow) refusal(outcome string) *web.Problem {
 	refused := *r.problem
@@ -198,7 +187,7 @@ func (x *apiRequest) check(t *tableKind, rows []input.Row) (*Imported, error) {
 	answer := &Imported{Rows: len(rows), List: []ImportedRow{}}
 	count := map[RowState]*int{RowNew: &answer.New, RowChanged: &answer.Changed, RowUnchanged: &answer.Unchanged, RowRefused: &answer.Refused}
 	err := x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
-		known, err := spreadsheetIDsOf(tx)
+		known, err := knownIDsOf(tx, rows)
 		if err != nil {
 			return err
 		}
@@ -229,8 +218,12 @@ func (x *apiRequest) check(t *tableKind, rows []input.Row) (*Imported, error) {
 
 // write writes all rows. One can fail although it was checked: the store may have changed since.
 func (x *apiRequest) write(tx *store.Tx, t *tableKind, rows []input.Row) error {
+	names, err := nameIndexOf(tx, rows)
+	if err != nil {
+		return err
+	}
 	for i := range rows {
-		if err := t.write(x, tx, &rows[i]); err != nil {
+		if err := t.write(x, tx, names, &rows[i]); err != nil {
 			failed := ImportedRow{Line: rows[i].Line, problem: problemOf(err)}
 			refusal := failed.refusal("no row was imported; mend this one, and send the table again")
 			return errors.Join(refusal, err) // the log has the cause
@@ -240,85 +233,24 @@ func (x *apiRequest) write(tx *store.Tx, t *tableKind, rows []input.Row) error {
 	return nil
 }
 
-func checkCustomerRow(_ *apiRequest, tx *store.Tx, known spreadsheetIDs, row *input.Row) (ImportedRow, error) {
-	organization, _ := row.Cell("organization")
-	shown := ImportedRow{Name: organization}
-	old, found, err := customers.One(tx, "organization = ?", organization)
-	if err == nil && !found {
-		err = known.checkOrganization(organization)
-	}
-	if err != nil {
-		return shown, err
-	}
-	c := customerIn(row, old.V)
-	if err := c.check(); err != nil {
-		return shown, err
-	}
-	shown.State = RowNew
-	if found {
-		shown.Detail = difference(&old.V, &c)
-		shown.State = RowChanged
-		if shown.Detail == "" {
-			shown.State = RowUnchanged
-		}
-	}
-	shown.Name = c.Name
-	return shown, nil
-}
-
-// difference says what changes of a customer.
-func difference(old, c *Customer) string {
-	var changes []string
-	for _, f := range [][3]string{{"name", old.Name, c.Name}, {"contacts", strings.Join(old.Contacts, "; "), strings.Join(c.Contacts, "; ")}, {"note", old.Note, c.Note}} {
-		if f[1] != f[2] {
-			changes = append(changes, fmt.Sprintf("%s: %q becomes %q", f[0], f[1], f[2]))
-		}
-	}
-	return strings.Join(changes, ", ")
-}
-
-// customerIn is a customer with the values of a row. A column that the table does not have changes
-// nothing.
-func customerIn(row *input.Row, c Customer) Customer {
-	c.Organization, _ = row.Cell("organization")
-	for name, to := range map[string]*string{"name": &c.Name, "note": &c.Note} {
-		if text, given := row.Cell(name); given {
-			*to = text
-		}
-	}
-	if contacts, given := row.Cell("contacts"); given {
-		c.Contacts = nil
-		for contact := range strings.SplitSeq(contacts, ";") {
-			if contact = strings.TrimSpace(contact); contact != "" {
-				c.Contacts = append(c.Contacts, contact)
-			}
-		}
-	}
-	return c
-}
-
-func writeCustomerRow(x *apiRequest, tx *store.Tx, row *input.Row) error {
-	organization, _ := row.Cell("organization")
-	old, found, err := customers.One(tx, "organization = ?", organization)
-	if err != nil {
-		return err
-	}
-	c := customerIn(row, old.V)
-	if found && difference(&old.V, &c) == "" {
-		return nil
-	}
-	_, err = x.putCustomer(tx, c)
-	return err
-}
-
 // orderOf is the order that a row stands for.
-func orderOf(row *input.Row) (*Order, error) {
+func orderOf(names nameIndex, row *input.Row) (*Order, error) {
 	cell := func(name string) string {
 		text, _ := row.Cell(name)
 		return text
 	}
+	number, err := names.numberIn(row, "customer")
+	if err != nil {
+		return nil, err
+	}
+	if number == "" && cell("customer") == "" {
+		return nil, invalid("organization", "the row has no customer; give a customer number or a name")
+	}
+	if number == "" {
+		return nil, invalid("organization", "no customer is called %q; import the customers first", cell("customer"))
+	}
 	in := &Order{
-		Customer: Customer{Organization: cell("organization")}, Template: cell("template"), FirstDay: dayOf(cell("first day")), LastDay: dayOf(cell("last day")),
+		Customer: Customer{Organization: number}, Template: cell("template"), FirstDay: dayOf(cell("first day")), LastDay: dayOf(cell("last day")),
 		Order: cell("order"), License: cell("license"), Note: cell("note"),
 	}
 	if in.Devices = strings.EqualFold(cell(forColumn), forDevices); !in.Devices && cell(forColumn) != "" {
@@ -334,10 +266,11 @@ func orderOf(row *input.Row) (*Order, error) {
 	return in, nil
 }
 
-func checkEntitlementRow(x *apiRequest, tx *store.Tx, known spreadsheetIDs, row *input.Row) (ImportedRow, error) {
-	in, err := orderOf(row)
+func checkEntitlementRow(x *apiRequest, tx *store.Tx, known *knownIDs, row *input.Row) (ImportedRow, error) {
+	in, err := orderOf(known.names, row)
 	if err != nil {
-		return ImportedRow{}, err
+		name, _ := row.Cell("customer")
+		return ImportedRow{Name: name}, err
 	}
 	shown := ImportedRow{Name: in.Customer.Organization, State: RowNew}
 	customer, found, err := customers.One(tx, "organization = ?", in.Customer.Organization)
@@ -350,7 +283,7 @@ func checkEntitlementRow(x *apiRequest, tx *store.Tx, known spreadsheetIDs, row 
 		}
 		return shown, invalid("organization", "there is no customer %q; import the customers first", in.Customer.Organization)
 	}
-	shown.Name = customer.V.Name
+	shown.Name, shown.Organization, shown.Contacts = customer.V.Name, customer.V.Organization, customer.V.Contacts
 	same, err := isThere(tx, in)
 	if same {
 		shown.State = RowUnchanged
@@ -391,8 +324,8 @@ func isThere(tx *store.Tx, in *Order) (bool, error) {
 		e.Template == in.Template && e.Order == in.Order && e.Note == in.Note, nil
 }
 
-func writeEntitlementRow(x *apiRequest, tx *store.Tx, row *input.Row) error {
-	in, err := orderOf(row)
+func writeEntitlementRow(x *apiRequest, tx *store.Tx, names nameIndex, row *input.Row) error {
+	in, err := orderOf(names, row)
 	if err != nil {
 		return err
 	}

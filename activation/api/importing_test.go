@@ -119,7 +119,7 @@ func TestTablesComeBack(t *testing.T) {
 			}
 		}
 	}
-	if w := b.table("customer-import", b.exported("entitlements", "csv")); w.Code != 422 || !strings.Contains(w.Body.String(), "belongs to a table of entitlements") {
+	if w := b.table("customer-import", b.exported("entitlements", "csv")); w.Code != 422 || !strings.Contains(w.Body.String(), "belongs to a table of licenses") {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 	wide := []byte{0xff, 0xfe}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"muster/activation/store"
+	"muster/internal/input"
 	"muster/internal/web"
 )
 
@@ -67,15 +68,16 @@ func (x *apiRequest) asTable() bool {
 	return format == "csv" || format == "spreadsheet"
 }
 
-// spreadsheetIDs are the ids that a spreadsheet takes for numbers, by what it writes in their place:
-// 123 for 00123, and 100000 for 1E5.
-type spreadsheetIDs struct {
+// knownIDs are what the rows of a table are checked against.
+type knownIDs struct {
+	names nameIndex
+	// The ids that a spreadsheet takes for numbers, by what it writes in their place: 123 for 00123, and 100000 for 1E5.
 	organizations, licenses map[string]string
 	orders                  map[string]map[string]string // by organization; see soldAs
 }
 
 // soldAs is the newest license that a customer bought with an order number, "" for none.
-func (t *spreadsheetIDs) soldAs(tx *store.Tx, organization, order string) (string, error) {
+func (t *knownIDs) soldAs(tx *store.Tx, organization, order string) (string, error) {
 	orders, known := t.orders[organization]
 	if known {
 		return orders[order], nil
@@ -91,8 +93,11 @@ func (t *spreadsheetIDs) soldAs(tx *store.Tx, organization, order string) (strin
 	return orders[order], err
 }
 
-func spreadsheetIDsOf(tx *store.Tx) (t spreadsheetIDs, err error) {
-	t.orders = map[string]map[string]string{}
+func knownIDsOf(tx *store.Tx, rows []input.Row) (t *knownIDs, err error) {
+	t = &knownIDs{orders: map[string]map[string]string{}}
+	if t.names, err = nameIndexOf(tx, rows); err != nil {
+		return t, err
+	}
 	if t.organizations, err = numbersIn(tx, "SELECT organization FROM customers WHERE organization GLOB '[-0-9]*'"); err != nil {
 		return t, err
 	}
@@ -133,7 +138,7 @@ func twinOf(known map[string]string, id string) string {
 }
 
 // checkOrganization refuses a new customer whose id a spreadsheet made of another one.
-func (t spreadsheetIDs) checkOrganization(id string) error {
+func (t *knownIDs) checkOrganization(id string) error {
 	twin := twinOf(t.organizations, id)
 	if twin == "" {
 		return nil
@@ -142,7 +147,7 @@ func (t spreadsheetIDs) checkOrganization(id string) error {
 }
 
 // checkLicense refuses a new license whose id a spreadsheet made of another one: it would be sold twice.
-func (t spreadsheetIDs) checkLicense(id string) error {
+func (t *knownIDs) checkLicense(id string) error {
 	twin := twinOf(t.licenses, id)
 	if twin == "" {
 		return nil

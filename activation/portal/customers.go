@@ -1,10 +1,7 @@
 package portal
 
 import (
-	"bytes"
-	"crypto/rand"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -12,15 +9,12 @@ import (
 	"strings"
 
 	"muster/activation/api"
-	"muster/internal/input"
-	"muster/internal/web"
 	"muster/internal/web/pages"
 )
 
 var customerRoutes = map[string]handler{
 	"GET /customers": listCustomers, "POST /customers": setCustomer, "GET /customers/{organization}": showCustomer,
 	"POST /customers/{organization}": setCustomer, "POST /customers/{organization}/remove": removeCustomer,
-	"GET /tables": showTables, "POST /tables": importTable, "GET /tables/{table}": exportTable,
 }
 
 type customerList struct {
@@ -114,98 +108,6 @@ func removeCustomer(x *pageRequest) error {
 		}
 		return x.Done("customers", "The customer is removed.")
 	})
-}
-
-func showTables(x *pageRequest) error { return x.Show("tables", "Import and export", nil) }
-
-// chosenFile is the file of a form, or the text that was pasted instead.
-func chosenFile(x *pageRequest) ([]byte, error) {
-	data, chosen, err := web.FormFile(x.R, api.ImportMax)
-	if err == nil && !chosen {
-		data = []byte(x.R.PostFormValue("text"))
-	}
-	return data, err
-}
-
-// importPage is a table that can be imported, and what that would do.
-type importPage struct {
-	api.Imported
-	Table string // customers or entitlements
-	Text  string
-	Key   string // of the import: sent twice, it counts once
-	More  int    // rows that are not shown
-}
-
-// previewRows is how many rows of each kind a preview shows.
-const previewRows = 100
-
-// importTable shows what a table would change, and imports it when that was seen.
-func importTable(x *pageRequest) error {
-	file, err := chosenFile(x)
-	if x.Refuse("table", err) {
-		return showTables(x)
-	}
-	if err != nil {
-		return err
-	}
-	page := importPage{Table: "customers", Key: x.R.PostFormValue("key")}
-	path := "customer-import"
-	if x.R.PostFormValue("table") == "entitlements" {
-		path, page.Table = "entitlement-import", "entitlements"
-	}
-	message := pages.Message{Method: http.MethodPost, Path: path, ContentType: "text/csv", Body: file, Key: page.Key}
-	preview := page.Key == ""
-	if preview {
-		message.Path += "?dryRun=yes"
-	}
-	_, err = x.api.Send(message, &page.Imported)
-	if x.Refuse("table", err) {
-		return showTables(x)
-	}
-	if err != nil {
-		return err
-	}
-	if !preview {
-		return x.Done(page.Table, web.Plural(page.Rows, "row is", "rows are")+" imported.")
-	}
-	if page.Text, err = input.Prose(file); err != nil {
-		return err
-	}
-	page.Key = rand.Text()
-	page.shorten()
-	return x.Show("tables", "Import and export", &page)
-}
-
-// shorten leaves out rows that do not change, and puts those first that are refused.
-func (p *importPage) shorten() {
-	var list []api.ImportedRow
-	for _, state := range []api.RowState{api.RowRefused, api.RowChanged, api.RowNew} {
-		shown := 0
-		for _, row := range p.List {
-			switch {
-			case row.State != state:
-			case shown == previewRows:
-				p.More++
-			default:
-				list, shown = append(list, row), shown+1
-			}
-		}
-	}
-	p.List = list
-}
-
-func exportTable(x *pageRequest) error {
-	table := x.R.PathValue("table")
-	answer, err := x.api.Send(pages.Message{Method: http.MethodGet, Path: pages.At(table) + "?format=spreadsheet"}, nil)
-	if err != nil {
-		return err
-	}
-	for _, name := range []string{"Content-Type", "Content-Disposition"} {
-		x.W.Header().Set(name, answer.Header().Get(name))
-	}
-	part := struct{ io.Reader }{bytes.NewReader(answer.Body())} // by part, as [web.Patient] wants it
-	_, _ = io.Copy(web.Patient(x.W), part)                      // an error: the reader went away
-	return nil
 }
 
 // column is the head of a column.

@@ -63,7 +63,7 @@ func New(c Config) *Portal {
 		},
 	})}
 	p.site.AddTo(p.mux)
-	for _, routes := range []map[string]handler{homeRoutes, entitlementRoutes, sellingRoutes, customerRoutes, catalogRoutes, messageRoutes, signerRoutes, securityRoutes, searchRoutes, usageRoutes} {
+	for _, routes := range []map[string]handler{homeRoutes, entitlementRoutes, sellingRoutes, customerRoutes, catalogRoutes, messageRoutes, signerRoutes, securityRoutes, searchRoutes, usageRoutes, tableRoutes} {
 		for pattern, handle := range maps.All(routes) {
 			p.mux.HandleFunc(pattern, p.serve(false, handle))
 		}
@@ -82,6 +82,7 @@ type handler func(*pageRequest) error
 var functions = template.FuncMap{
 	"holds": func(role, wanted string) bool { return access.Role(role).Holds(access.Role(wanted)) },
 	"badge": badgeOf, "fit": fitBadge, "nextStates": nextStates, "mailValue": mailValue, "otherTerms": otherTerms, "chargeWays": chargeWays, "soldQuota": soldQuota, "changedQuota": changedQuota, "renewalDraft": renewalDraft, "lasting": lasting, "itemSentence": itemSentence, "entitlementColumns": entitlementColumns, "machineNeeds": machineNeeds, "leftOutSentence": leftOutSentence,
+	"inc":    func(n int) int { return n + 1 },
 	"models": models, "modelOf": modelOf,
 	"nextRevision": func(revision uint32) uint32 { return revision + 1 },
 	"sessionOf":    func(number uint32) int64 { return int64(number) },

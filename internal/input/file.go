@@ -5,7 +5,7 @@
 //   - [File] and [All] read up to a limit, and refuse what is longer.
 //   - [Text] takes UTF-8 and UTF-16, [Prose] also Windows-1252, [Secret] a password.
 //   - [Whole], [Day] and [List] read values of forms and flags.
-//   - [ReadTable] reads CSV with any separator.
+//   - [ReadTable] reads CSV with any separator, and finds its header and the meaning of its columns.
 //   - [Settings] reads a YAML file of settings.
 //   - [AskSecret] asks a person at a terminal.
 package input

@@ -183,6 +183,14 @@ func TestFlags(t *testing.T) {
 	}
 }
 
+func layoutOf(rowsMax int, names ...string) input.Layout {
+	l := input.Layout{RowsMax: rowsMax}
+	for _, name := range names {
+		l.Fields = append(l.Fields, input.Field{Name: name})
+	}
+	return l
+}
+
 func TestReadTable(t *testing.T) {
 	const plain = "Name,Note\nKäse,\"Weber, Groß\"\n"
 	for name, text := range map[string]string{
@@ -193,9 +201,12 @@ func TestReadTable(t *testing.T) {
 		"line ends of a Mac":  strings.ReplaceAll(plain, "\n", "\r"),
 		"Excel's first line":  "sep=;\r\nName;Note\r\nKäse;Weber, Groß\r\n",
 		"empty rows, columns": "Name,Note,,\nKäse,\"Weber, Groß\",,\n,,,\n,,,\n",
+		"title rows":          "Our \"best\" customers, by region, 2026\nAs of;1.12.\n\nName;Note\nKäse;Weber, Groß\n",
+		"the header again":    plain + "Name,Note\n",
+		"numbered rows":       ";Name;Note\n1;Käse;Weber, Groß\n",
 		"Windows-1252":        "Name;Note\r\nK\xe4se;Weber, Gro\xdf\r\n",
 	} {
-		table, err := input.ReadTable([]byte(text), 10)
+		table, err := input.ReadTable([]byte(text), layoutOf(10, "name", "note"))
 		if err != nil || len(table.Rows) != 1 {
 			t.Errorf("%s: %+v, %v", name, table, err)
 			continue
@@ -210,7 +221,7 @@ func TestReadTable(t *testing.T) {
 		"name\na\nb\nc\n": "line 4: there are more than 2 rows", "name\na,b\n": `line 2: "b" stands in a column without a name`,
 		"name\n\"a\n": "a quote is missing", "name\nMÃ¼ller\n": "line 2: \"MÃ¼ller\" was opened in another encoding", "PK\x03\x04": "save the table as CSV",
 	} {
-		if table, err := input.ReadTable([]byte(text), 2); err == nil || !strings.Contains(err.Error(), want) {
+		if table, err := input.ReadTable([]byte(text), layoutOf(2, "name")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %+v, %v, want %q", text, table, err, want)
 		}
 	}
@@ -230,7 +241,7 @@ func TestGuard(t *testing.T) { // [STAT-2]
 		if guarded != "" && strings.ContainsRune("=+-@", rune(guarded[0])) {
 			t.Fatalf("%q is a formula", guarded)
 		}
-		table, err := input.ReadTable([]byte("a,b\n\""+guarded+"\",x\n"), 1)
+		table, err := input.ReadTable([]byte("a,b\n\""+guarded+"\",x\n"), layoutOf(1, "a"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -293,7 +304,7 @@ func TestSheetThroughLibreOffice(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, data := range map[string][]byte{"as it was written": out.Bytes(), "from LibreOffice": data} {
-		table, err := input.ReadTable(data, 100)
+		table, err := input.ReadTable(data, layoutOf(100, "text"))
 		if err != nil || len(table.Rows) != len(cells) {
 			t.Fatalf("%s: %v\n%s", name, err, data)
 		}

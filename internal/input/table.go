@@ -14,10 +14,28 @@ import (
 	wide "golang.org/x/text/encoding/unicode"
 )
 
-// Table is a table whose first line has the names of its columns.
+// Table is a table with the meaning of its columns.
 type Table struct {
-	Columns []string // in lower case
+	Header  int    // line of the titles, 0 for none
+	Exact   bool   // the titles are names of fields, and nobody has chosen others; see [Layout.Fields]
+	Top     []Line // the first rows: each of them could be the header
+	Columns []Column
 	Rows    []Row
+
+	layout *Layout
+}
+
+// Line is the beginning of a row, to show to people.
+type Line struct {
+	Line int
+	Text string
+}
+
+// Column is a column of a table.
+type Column struct {
+	Title   string
+	Example string // the beginning of its first value
+	Field   string // "": it is not used
 }
 
 // Row is a row of a table.
@@ -27,13 +45,19 @@ type Row struct {
 	cells []string
 }
 
-// Cell is the text in a column. given is false where the table lacks the column.
-func (r *Row) Cell(column string) (text string, given bool) {
-	i := slices.Index(r.table.Columns, column)
-	if i < 0 {
-		return "", false
+// Cell is the text of a field. given is false where the table has no column for it.
+func (r *Row) Cell(field string) (text string, given bool) {
+	var parts []string
+	for i, c := range r.table.Columns {
+		given = given || c.Field == field
+		if c.Field == field && i < len(r.cells) && r.cells[i] != "" {
+			parts = append(parts, r.cells[i])
+		}
 	}
-	return r.cells[i], true
+	if slices.ContainsFunc(r.table.layout.Fields, func(f Field) bool { return f.Name == field && f.List }) {
+		return strings.Join(parts, "; "), given
+	}
+	return strings.Join(parts, " "), given
 }
 
 // TableError is a fault in a line of a table.
@@ -47,76 +71,111 @@ func (e *TableError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, 
 // Unwrap is for package errors.
 func (e *TableError) Unwrap() error { return e.Err }
 
-// ReadTable reads CSV with commas, semicolons or tabs, of at most rowsMax rows. Empty rows and
-// columns count for nothing.
-func ReadTable(data []byte, rowsMax int) (*Table, error) {
+// columnsMax bounds the width of a table.
+const columnsMax = 1000
+
+// ReadTable reads CSV with commas, semicolons, tabs or bars. It skips the lines above the header, empty rows, and
+// repetitions of the header.
+func ReadTable(data []byte, l Layout) (*Table, error) {
 	text, err := Prose(data)
 	if err != nil {
 		return nil, err
 	}
-	in := csv.NewReader(strings.NewReader(text))
-	in.Comma, in.FieldsPerRecord = separator(text), -1
-	t := &Table{}
-	for {
+	t, h := &Table{layout: &l}, l.headOf(text)
+	if err := t.takeHeader(&h); err != nil {
+		return nil, err
+	}
+	skipped := max(t.Header-1, 0)
+	for range skipped {
+		_, text, _ = strings.Cut(text, "\n")
+	}
+	for in := newCSV(text, h.separator); ; {
 		cells, err := in.Read()
-		if errors.Is(err, io.EOF) {
+		if syntax := (*csv.ParseError)(nil); errors.As(err, &syntax) {
+			return nil, &TableError{skipped + syntax.Line, errQuote}
+		} else if err != nil { // the end of the text
 			return t, nil
 		}
-		if syntax := (*csv.ParseError)(nil); errors.As(err, &syntax) {
-			return nil, &TableError{syntax.Line, errors.New("a quote is missing or stands alone; write a quote inside a text twice")}
-		}
-		if err != nil {
-			return nil, err
-		}
 		line, _ := in.FieldPos(0)
-		if !slices.ContainsFunc(cells, func(c string) bool { return strings.TrimSpace(c) != "" }) || line == 1 && strings.HasPrefix(cells[0], "sep=") {
-			continue
-		}
-		if len(t.Rows) == rowsMax {
-			return nil, &TableError{line, fmt.Errorf("there are more than %d rows; split the table", rowsMax)}
-		}
-		if err := t.add(line, cells); err != nil {
-			return nil, &TableError{line, err}
+		if r := recordOf(skipped+line, cells); len(r.cells) > 0 && !slices.Equal(r.cells, h.header.cells) {
+			if err := t.add(r); err != nil {
+				return nil, &TableError{r.line, err}
+			}
 		}
 	}
 }
 
-// add takes the names of the columns, or a row.
-func (t *Table) add(line int, cells []string) error {
-	if t.Columns == nil {
-		for _, name := range cells {
-			t.Columns = append(t.Columns, strings.ToLower(strings.TrimSpace(name)))
-		}
-		return nil
-	}
-	row := Row{Line: line, table: t, cells: make([]string, len(t.Columns))}
-	for i, cell := range cells {
-		cell = strings.TrimSpace(cell)
-		if cell != "" && (i >= len(t.Columns) || t.Columns[i] == "") {
-			return fmt.Errorf("%q stands in a column without a name; name the column in the first line", cell)
-		}
-		if garbled(cell) {
-			return fmt.Errorf("%q was opened in another encoding than it has; open the original as UTF-8 (in Excel: Data, From Text/CSV) and save it again", cell)
-		}
-		if i < len(row.cells) {
-			row.cells[i] = unguarded(cell)
+var errQuote = errors.New("a quote is missing or stands alone; write a quote inside a text twice")
+
+// takeHeader makes the columns, from the header that was found or from the one that a person has chosen.
+func (t *Table) takeHeader(h *head) error {
+	l := t.layout
+	if l.Header != 0 && l.Header != h.header.line {
+		i := slices.IndexFunc(h.rows, func(r record) bool { return r.line == l.Header })
+		if h.header, h.sure = (record{}), false; i >= 0 {
+			h.header = h.rows[i]
+		} else if l.Header != NoHeader {
+			return &TableError{l.Header, fmt.Errorf("the titles have to be in one of the first %d rows with text", headRows)}
 		}
 	}
-	t.Rows = append(t.Rows, row)
+	width := len(h.header.cells)
+	for _, r := range h.rows {
+		t.Top = append(t.Top, Line{r.line, beginning(strings.Join(r.cells, ", "))})
+		if !h.sure && r.line > h.header.line { // no title may be missing in a header that is sure
+			width = max(width, len(r.cells))
+		}
+	}
+	if width > columnsMax {
+		return fmt.Errorf("the table has more than %d columns; remove those that are not needed", columnsMax)
+	}
+	t.Header, t.Exact = h.header.line, l.Chosen == nil && l.isExact(h.header.cells)
+	return t.makeColumns(h.header.cells, width)
+}
+
+func (t *Table) makeColumns(titles []string, width int) error {
+	fields := t.layout.Chosen
+	if fields == nil {
+		fields = t.layout.fieldsOf(titles)
+	} else if len(fields) > width {
+		return fmt.Errorf("%d columns are chosen, and the table has %d", len(fields), width)
+	}
+	t.Columns = make([]Column, width)
+	for i, title := range titles {
+		t.Columns[i].Title = title
+	}
+	for i, field := range fields {
+		t.Columns[i].Field = field
+	}
 	return nil
 }
 
-// separator is the one that is there most often in the first line: a spreadsheet writes
-// semicolons where the comma is for decimals.
-func separator(text string) rune {
-	head, _, _ := strings.Cut(text, "\n")
-	best := ','
-	for _, c := range ";\t" {
-		if strings.Count(head, string(c)) > strings.Count(head, string(best)) {
-			best = c
+func (t *Table) add(r record) error {
+	if len(t.Rows) == t.layout.RowsMax {
+		return fmt.Errorf("there are more than %d rows; split the table", t.layout.RowsMax)
+	}
+	if len(r.cells) > len(t.Columns) {
+		return fmt.Errorf("%q stands in a column without a name; give the column a title", r.cells[len(r.cells)-1])
+	}
+	for i, cell := range r.cells {
+		c := &t.Columns[i]
+		if c.Field != "" && garbled(cell) {
+			return fmt.Errorf("%q was opened in another encoding than it has; "+
+				"open the original as UTF-8 (in Excel: Data, From Text/CSV) and save it again", cell)
+		}
+		if r.cells[i] = unguarded(cell); c.Example == "" {
+			c.Example = beginning(r.cells[i])
 		}
 	}
-	return best
+	t.Rows = append(t.Rows, Row{r.line, t, r.cells})
+	return nil
+}
+
+// beginning cuts a text to the length of a hint.
+func beginning(text string) string {
+	if short := fmt.Sprintf("%.60s", text); short != text {
+		return short + "…"
+	}
+	return text
 }
 
 // garbled reports whether a text in UTF-8 was taken for Windows-1252 and saved so: MÃ¼ller.

@@ -75,7 +75,7 @@ func Day(text string) (string, error) {
 	case "never", "perpetual", "unlimited":
 		return lastOfAll, nil
 	}
-	for _, layout := range []string{time.DateOnly, time.RFC3339, "2.1.2006"} {
+	for _, layout := range []string{time.DateOnly, time.RFC3339, "2.1.2006", "2006/1/2", "2 Jan 2006"} {
 		if t, err := time.Parse(layout, text); err == nil && t.Equal(t.UTC().Truncate(24*time.Hour)) {
 			return t.UTC().Format(time.DateOnly), nil
 		}

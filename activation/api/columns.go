@@ -1,0 +1,145 @@
+package api
+
+import (
+	"errors"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"muster/internal/input"
+	"muster/internal/web"
+)
+
+// titles splits a list with commas. Case, accents and punctuation don't matter in a title.
+func titles(list string) []string { return strings.Split(list, ", ") }
+
+// companyTitles come before "name", which is often that of a person in a table that has both.
+var companyTitles = titles("company, company name, customer name, account name, Firma, Firmenname, Unternehmen, " +
+	"Kundenname, Organisation, société, entreprise, raison sociale, empresa, razón social, azienda, ragione sociale, " +
+	"bedrijf, bedrijfsnaam, 会社名, 顧客名, 公司名称, 客户名称, name, nom, nombre, nome, naam, customer, Kunde, client, " +
+	"cliente, klant")
+
+var (
+	numberField = input.Field{Name: "organization", Label: "Customer number", Titles: titles("customer no, " +
+		"customer id, organization id, account number, Kundennummer, Kundennr, Kdnr, Debitor, numéro client, " +
+		"n° client, code client, número de cliente, código cliente, codice cliente, klantnummer, 顧客番号, " +
+		"顧客コード, 客户编号")}
+	noteField = input.Field{Name: "note", Label: "Note", Titles: titles("notes, comment, comments, remarks, Notiz, " +
+		"Notizen, Bemerkung, Bemerkungen, Kommentar, remarque, commentaire, nota, notas, observaciones, opmerking, " +
+		"備考, 备注")}
+)
+
+// CustomerFields are the columns of a table of customers.
+var CustomerFields = []input.Field{
+	numberField,
+	{Name: "name", Label: "Name", Titles: companyTitles},
+	{Name: "contacts", Label: "Mail addresses", List: true, Titles: titles("email, email address, mail, " +
+		"mail address, E-Mail-Adresse, Mailadresse, courriel, adresse e-mail, correo, correo electrónico, " +
+		"e-mailadres, メール, メールアドレス, 邮箱, 电子邮件")},
+	noteField,
+}
+
+// OrderFields are the columns of a table of entitlements.
+var OrderFields = []input.Field{
+	numberField,
+	{Name: "customer", Label: "Customer name", Titles: companyTitles},
+	{Name: "template", Label: "Article", Titles: titles("Artikel, artículo, articolo, artigo, SKU, 商品名, 商品")},
+	{Name: "quota", Label: "Quantity", Titles: titles("qty, seats, Menge, Anzahl, quantité, cantidad, quantità, " +
+		"quantidade, aantal, 数量")},
+	{Name: "first day", Label: "First day", Titles: titles("start, start date, valid from, Beginn, gültig ab, " +
+		"début, date de début, inicio, inizio, startdatum, 開始日, 开始日期")},
+	{Name: "last day", Label: "Last day", Titles: titles("end, end date, expiry, valid until, Ende, gültig bis, " +
+		"Ablauf, fin, date de fin, vencimiento, scadenza, einddatum, 終了日, 有効期限, 结束日期")},
+	{Name: "order", Label: "Order number", Titles: titles("order no, order id, Bestellnummer, Bestellnr, " +
+		"Auftragsnummer, Auftragsnr, commande, pedido, ordine, ordernummer, 注文番号, 订单号")},
+	{Name: "license", Label: "License number", Titles: titles("license id, Lizenznummer, Lizenznr")},
+	noteField,
+	{Name: forColumn, Label: "For devices"},
+}
+
+// ImportedColumn is a column of a table, and how it was read.
+type ImportedColumn struct {
+	Title   string `json:"title"`
+	Example string `json:"example,omitempty"` // its first value
+	Field   string `json:"field,omitempty"`   // missing: it is not used
+}
+
+// TableLine is one of the first lines of a table.
+type TableLine struct {
+	Line int    `json:"line"`
+	Text string `json:"text"`
+}
+
+// layoutOf reads the parameters with which a caller chooses the header and the columns.
+func (t *tableKind) layoutOf(query url.Values) (l input.Layout, err error) {
+	l = input.Layout{Fields: t.fields, RowsMax: ImportRowsMax}
+	if header := query.Get("header"); header == "none" {
+		l.Header = input.NoHeader
+	} else if l.Header, err = strconv.Atoi(header); header != "" && (err != nil || l.Header < 1) {
+		return l, web.BadParameter("header", header, "the number of the line with the titles, or none")
+	}
+	if query.Has("columns") {
+		l.Chosen = strings.Split(query.Get("columns"), ",")
+	}
+	for _, name := range l.Chosen {
+		if name != "" && !slices.Contains(t.names(), name) {
+			return l, web.BadParameter("columns", name, "for each column nothing, or "+web.Joined(t.names(), "or"))
+		}
+	}
+	return l, nil
+}
+
+func (t *tableKind) names() (names []string) {
+	for _, f := range t.fields {
+		names = append(names, f.Name)
+	}
+	return names
+}
+
+func (t *tableKind) read(body []byte, query url.Values) (*input.Table, error) {
+	layout, err := t.layoutOf(query)
+	if err != nil {
+		return nil, err
+	}
+	table, err := input.ReadTable(body, layout)
+	if fault := (*input.TableError)(nil); errors.As(err, &fault) {
+		row := ImportedRow{Line: fault.Line, problem: problemOf(invalid("rows", "%v", fault.Err))}
+		return nil, row.refusal("nothing was imported")
+	} else if err != nil {
+		return nil, invalid("rows", "%v; nothing was imported", err)
+	}
+	names := strings.Join(t.names(), ", ")
+	if len(table.Columns) == 0 {
+		return nil, invalid("columns", "the table is empty; its first line has the names of the columns: %s", names)
+	}
+	for _, name := range unusedOf(table) {
+		ofOrders := slices.Contains(entitlementColumns, name) || name == forColumn
+		if table.Exact && ofOrders && !slices.Contains(t.names(), name) {
+			return nil, invalid("columns", "the column %q belongs to a table of licenses; "+
+				"the columns of customers are %s", name, names)
+		}
+	}
+	return table, nil
+}
+
+// unusedOf are the titles of the columns that mean nothing here, in lower case.
+func unusedOf(table *input.Table) (unused []string) {
+	for _, c := range table.Columns {
+		if title := strings.ToLower(c.Title); c.Field == "" && title != "" && !slices.Contains(resultColumns, title) {
+			unused = append(unused, title)
+		}
+	}
+	return unused
+}
+
+// describe adds to a preview how the table was read.
+func (answer *Imported) describe(table *input.Table) {
+	answer.Header = table.Header
+	for _, c := range table.Columns {
+		answer.Columns = append(answer.Columns, ImportedColumn(c))
+	}
+	for _, line := range table.Top {
+		answer.Top = append(answer.Top, TableLine(line))
+	}
+}

@@ -1,0 +1,190 @@
+package portal
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"muster/activation/api"
+	"muster/internal/input"
+	"muster/internal/web"
+	"muster/internal/web/pages"
+)
+
+var tableRoutes = map[string]handler{
+	"GET /tables": showTables, "POST /tables": importTable, "GET /tables/{table}": exportTable,
+	"GET /tables/{table}/empty": downloadEmptyTable,
+}
+
+// tableKind is what a table can hold.
+type tableKind struct {
+	Name, Title string // in addresses, and for people
+	Fields      []input.Field
+	path        string // of its import in the API
+}
+
+var tableKinds = []tableKind{
+	{"customers", "Customers", api.CustomerFields, "customer-import"},
+	{"entitlements", "Licenses", api.OrderFields, "entitlement-import"},
+}
+
+func tableKindOf(name string) *tableKind {
+	if name == tableKinds[1].Name {
+		return &tableKinds[1]
+	}
+	return &tableKinds[0]
+}
+
+// tablesPage has the forms for import and export, or what an import would do.
+type tablesPage struct {
+	Kinds   []tableKind
+	Chosen  *tableKind
+	Preview *importPreview
+}
+
+// Limits says how large a table may be.
+func (tablesPage) Limits() string {
+	return web.Number(api.ImportRowsMax) + " rows and " + web.Number(api.ImportMax>>20) + " MB"
+}
+
+// importPreview is a table that can be imported, and what that would do.
+type importPreview struct {
+	api.Imported
+	Text string
+	Seen string // the header and the columns that it was made with, as a query
+	Key  string // of the import: sent twice, it counts once
+	More int    // rows that are not shown
+}
+
+func showTables(x *pageRequest) error { return x.tables(nil) }
+
+func (x *pageRequest) tables(preview *importPreview) error {
+	kind := tableKindOf(cmp.Or(x.R.PostForm.Get("table"), x.R.URL.Query().Get("table")))
+	return x.Show("tables", "Import and export", &tablesPage{tableKinds, kind, preview})
+}
+
+// chosenFile is the file of a form, or the text that was pasted instead.
+func chosenFile(x *pageRequest) ([]byte, error) {
+	data, chosen, err := web.FormFile(x.R, api.ImportMax)
+	if err == nil && !chosen {
+		data = []byte(x.R.PostFormValue("text"))
+	}
+	return data, err
+}
+
+// choiceIn is the header and the columns that a preview's form chooses. Another header finds its own columns.
+func choiceIn(form url.Values) url.Values {
+	choice := url.Values{}
+	if form.Has("header") {
+		choice.Set("header", form.Get("header"))
+	}
+	if seen, _ := url.ParseQuery(form.Get("seen")); form.Has("column") && seen.Get("header") == form.Get("header") {
+		choice.Set("columns", strings.Join(form["column"], ","))
+	}
+	return choice
+}
+
+// importTable shows what a table would change, and imports it when that was seen.
+func importTable(x *pageRequest) error {
+	file, err := chosenFile(x)
+	if err == nil {
+		err = x.sendTable(file)
+	}
+	if x.Refuse("table", err) {
+		return showTables(x)
+	}
+	return err
+}
+
+func (x *pageRequest) sendTable(file []byte) (err error) {
+	form, preview := x.R.PostForm, &importPreview{Key: rand.Text()}
+	kind, choice := tableKindOf(form.Get("table")), choiceIn(form)
+	message := pages.Message{Method: http.MethodPost, ContentType: "text/csv", Body: file}
+	if choice.Encode() == form.Get("seen") {
+		message.Key = form.Get("key")
+	}
+	if message.Key == "" {
+		choice.Set("dryRun", "yes")
+	}
+	message.Path = kind.path + "?" + choice.Encode()
+	if _, err := x.api.Send(message, &preview.Imported); err != nil {
+		return err
+	}
+	if message.Key != "" {
+		return x.Done(kind.Name, web.Plural(preview.Rows, "row is", "rows are")+" imported.")
+	}
+	if preview.Text, err = input.Prose(file); err != nil {
+		return err
+	}
+	preview.Seen = preview.choice().Encode()
+	preview.shorten()
+	return x.tables(preview)
+}
+
+// choice is what choiceIn reads from the form of this preview, if nobody changes it.
+func (p *importPreview) choice() url.Values {
+	fields := make([]string, len(p.Columns))
+	for i, c := range p.Columns {
+		fields[i] = c.Field
+	}
+	header := "none"
+	if p.Header > 0 {
+		header = strconv.Itoa(p.Header)
+	}
+	return url.Values{"header": {header}, "columns": {strings.Join(fields, ",")}}
+}
+
+// previewRows is how many rows of each kind a preview shows.
+const previewRows = 100
+
+// downloadEmptyTable answers with the titles alone, to fill in.
+func downloadEmptyTable(x *pageRequest) error {
+	kind := tableKindOf(x.R.PathValue("table"))
+	x.W.Header().Set("Content-Type", "text/csv; charset=utf-16")
+	x.W.Header().Set("Content-Disposition", `attachment; filename="new-`+strings.ToLower(kind.Title)+`.csv"`)
+	var titles []string
+	for _, f := range kind.Fields {
+		titles = append(titles, f.Label)
+	}
+	sheet := input.NewSheetWriter(x.W, false)
+	sheet.Row(titles...)
+	_ = sheet.Flush() // an error: the reader went away
+	return nil
+}
+
+// shorten leaves out rows that do not change, and puts those first that are refused.
+func (p *importPreview) shorten() {
+	var list []api.ImportedRow
+	for _, state := range []api.RowState{api.RowRefused, api.RowChanged, api.RowNew} {
+		shown := 0
+		for _, row := range p.List {
+			switch {
+			case row.State != state:
+			case shown == previewRows:
+				p.More++
+			default:
+				list, shown = append(list, row), shown+1
+			}
+		}
+	}
+	p.List = list
+}
+
+func exportTable(x *pageRequest) error {
+	table := x.R.PathValue("table")
+	answer, err := x.api.Send(pages.Message{Method: http.MethodGet, Path: pages.At(table) + "?format=spreadsheet"}, nil)
+	if err != nil {
+		return err
+	}
+	for _, name := range []string{"Content-Type", "Content-Disposition"} {
+		x.W.Header().Set(name, answer.Header().Get(name))
+	}
+	part := struct{ io.Reader }{bytes.NewReader(answer.Body())} // by part, as [web.Patient] wants it
+	_, _ = io.Copy(web.Patient(x.W), part)                      // an error: the reader went away
+	return nil
+}
