@@ -1,6 +1,7 @@
 package activation
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -80,4 +81,19 @@ func TestStaffLicensesADevice(t *testing.T) { // [ALONE-2]
 	b.Click("#confirm-yes")
 	b.Sees("Take it to the device")
 	b.Check("the device license")
+}
+
+// The staff is asked before it licenses a code that identifies no machine.
+func TestCodeWithoutAMachine(t *testing.T) {
+	b := newBed(t)
+	v, path := b.owner(), "entitlements/"+b.soldForOneDevice().License+"/device-licenses"
+	code := license.DeviceCode{Client: license.UUID{7}}.String()
+	page := v.sends(path, 422, "code", code)
+	var list api.DeviceLicenseList
+	b.call("GET", path, "", &list)
+	if !strings.Contains(page, "does not identify a machine") || !strings.Contains(page, `name="anyMachine"`) ||
+		len(list.Licenses) > 0 {
+		t.Errorf("%d licenses are issued, and the page is\n%s", len(list.Licenses), page)
+	}
+	v.sends(path, 200, "code", code, "anyMachine", "yes")
 }

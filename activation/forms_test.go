@@ -79,7 +79,7 @@ func TestCustomerForm(t *testing.T) {
 	b := newBed(t)
 	v := b.owner()
 	b.call("PUT", "customers/200001", `{"name": "Acme", "contacts": ["ann@acme.example"], "note": "from the fair"}`, nil)
-	if page := v.sends("customers", 409, "organization", "200001", "name", "Acme Ltd", "contacts", ""); !strings.Contains(page, "Acme has this id already") {
+	if page := v.sends("customers", 409, "organization", "200001", "name", "Acme Ltd", "contacts", ""); !strings.Contains(page, "Acme has this number already") {
 		t.Errorf("a new customer with the id of another one:\n%s", page)
 	}
 	var c api.Customer
@@ -107,7 +107,7 @@ func TestCatalogForms(t *testing.T) {
 	product, template := catalog()
 	for _, path := range []string{"catalog/products", "catalog/templates"} {
 		name := map[string]string{"catalog/products": "DBR", "catalog/templates": "reader-pro"}[path]
-		if page := v.sends(path, 409, "code", name, "name", name, "modules", "", "items", "- ItemId: x"); !strings.Contains(page, "already") {
+		if page := v.sends(path, 409, "code", name, "name", name, "modules", ""); !strings.Contains(page, "already") {
 			t.Errorf("%s takes a second %s", path, name)
 		}
 		v.sends(path+"/"+name, 200)
@@ -129,7 +129,7 @@ func TestCatalogForms(t *testing.T) {
 	}
 }
 
-// An article with one item needs no YAML, and keeps the terms that have no field.
+// An article keeps the terms that have no field.
 func TestTemplateFields(t *testing.T) {
 	b := newBed(t)
 	v := b.owner()
@@ -143,7 +143,7 @@ func TestTemplateFields(t *testing.T) {
 		}
 		return list.Templates[i].Items[0]
 	}
-	fields := []string{"name", "scans", "serversMax", "1", "lasts", "12", "product", "DBR", "chargeWay", "scan", "items", ""}
+	fields := []string{"name", "scans", "serversMax", "1", "lasts", "12", "product", "DBR", "chargeWay", "scan"}
 	if page := v.sends("catalog/templates", 422, append(fields, "quota", "many")...); !strings.Contains(page, "not a whole number") {
 		t.Errorf("a quota of many:\n%s", page)
 	}
@@ -151,7 +151,7 @@ func TestTemplateFields(t *testing.T) {
 	if got, want := item(), (signer.Terms{"ItemId": "scan", "Product": "DBR", "ChargeWay": "scan", "Quota": "1000"}); !maps.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	v.sends("catalog/templates/scans", 200, "product", "DBR", "chargeWay", "scan", "quota", "", "items", "- ItemId: scan\n  Grace: 7d")
+	v.sends("catalog/templates/scans", 200, "product", "DBR", "chargeWay", "scan", "quota", "", "terms", "Grace: 7d")
 	v.sends("catalog/templates/scans", 200, v.filled("catalog?template=scans", "catalog/templates/scans")...)
 	if got, want := item(), (signer.Terms{"ItemId": "scan", "Product": "DBR", "ChargeWay": "scan", "Grace": "7d"}); !maps.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)

@@ -50,7 +50,7 @@ func TestStaffImport(t *testing.T) {
 	b.Click("form[action=entitlements] button.btn-primary")
 	b.Sees("is sold to Käse.")
 	b.Click("a[href='customers/5']")
-	b.Sees("Id 5")
+	b.Sees("Customer number 5")
 
 	b.Open("entitlements/" + e.License)
 	b.Fill("#change-serversMax", "4 Server")

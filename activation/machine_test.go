@@ -37,7 +37,7 @@ func TestMachineTick(t *testing.T) {
 
 	v.sends("catalog/templates", 200, with("catalog", "catalog/templates", "name", "tick", "product", "DBR", "quota", "5")...)
 	v.sends("catalog/templates", 200, with("catalog", "catalog/templates", "name", "none", "product", "DBR", "quota", "5", "machine", "any")...)
-	v.sends("catalog/templates", 200, with("catalog", "catalog/templates", "name", "site", "product", "DBR", "chargeWay", "domain", "items", "- ItemId: site\n  Domains: example.com", "quota", "1")...)
+	v.sends("catalog/templates", 200, with("catalog", "catalog/templates", "name", "site", "product", "DBR", "chargeWay", "domain", "terms", "ItemId: site\nDomains: example.com", "quota", "1")...)
 	for name, want := range map[string]string{"tick": "bound", "none": "any", "site": ""} {
 		if got := item(name)["Machine"]; got != want {
 			t.Errorf("the article %s has Machine %q, want %q", name, got, want)

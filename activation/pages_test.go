@@ -127,7 +127,7 @@ func TestStaffTour(t *testing.T) { // [VEND-1] [VEND-6]
 	b.Do(chromedp.Evaluate[chromedp.Void](`document.querySelector("#template-unit").value = "days"`))
 	b.Click("input[name=trial]")
 	b.Click("form[action='catalog/templates'] button")
-	b.Sees("The template is saved.")
+	b.Sees("The article is saved.")
 
 	b.Open("new-entitlement")
 	b.Fill("#new-customer", "Röntgen & Söhne GmbH")
@@ -182,7 +182,7 @@ func TestStaffPages(t *testing.T) {
 	e := bed.sold("Röntgen & Söhne GmbH")
 	server := ledgertest.New(t, 1)
 	bed.call("POST", "entitlements/"+e.License+"/activation", `{"servers": "`+server.Identity.UUID().String()+`"}`, nil)
-	server.Item.Name, server.Item.Quota = e.License+"/reader", 10_000
+	server.Item.Name, server.Item.Quota = e.License+"/readers", 10_000
 	server.Worked(60, 100)
 	old := server.Copy()
 	old.Now += 3600
@@ -190,7 +190,8 @@ func TestStaffPages(t *testing.T) {
 		bed.call("POST", "entitlements/"+e.License+"/statements", string(s.Sign(s.Statement())), nil)
 	}
 	bed.call("PUT", "webhooks/shop", `{"url": "https://127.0.0.1:9/muster", "secret": "a secret of sixteen", "events": ["license.moved"]}`, nil)
-	pages := []string{"", "entitlements?search=gen", "entitlements/" + e.License, "new-entitlement", "customers", "customers/C000001", "tables", "catalog", "catalog?product=DBR", "catalog?template=reader-pro", "renewals", "usage", "messages?webhook=shop", "signer", "audit", "security"}
+	bed.endsIn(bed.sold("Soon Ltd"), 20)
+	pages := []string{"", "search?q=mail", "entitlements?search=gen", "entitlements/" + e.License, "new-entitlement", "customers", "customers/C000001", "tables", "catalog", "catalog?product=DBR", "catalog?template=reader-pro", "renewals", "usage", "messages?webhook=shop", "signer", "audit", "security"}
 	for _, theme := range []string{"light", "dark"} {
 		b := browsertest.New(t, "", bed.StaffURL)
 		if theme == "light" {
@@ -210,6 +211,8 @@ func TestStaffPages(t *testing.T) {
 			if over := browsertest.Eval[int](b, `document.documentElement.scrollWidth - innerWidth`); over > 0 {
 				t.Errorf("%q is %d pixels wider than a phone", path, over)
 			}
+			shoot(b, "phone-"+strings.NewReplacer("/", "-", "?", "-").Replace(path)+"-"+theme, 390)
+			b.Do(chromedp.EmulateViewport(390, 844))
 		}
 	}
 }

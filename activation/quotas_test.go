@@ -31,7 +31,7 @@ func TestQuotaOfEachItem(t *testing.T) {
 	v := b.owner()
 	b.call("PUT", "templates/demo", demoTemplate, nil)
 	page := v.opens(b.StaffURL + "/new-entitlement?template=demo&customer=Acme")
-	for _, want := range []string{`name="quota-seats" type="text" value="300"`, `name="quota-scans" type="text" value="1000000000"`, "Barcode Reader, device-monthly", `value="Acme"`} {
+	for _, want := range []string{`name="quota-seats" type="text" value="300"`, `name="quota-scans" type="text" value="1000000000"`, "devices in 30 days", `value="Acme"`} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the form lacks %s", want)
 		}
@@ -40,7 +40,7 @@ func TestQuotaOfEachItem(t *testing.T) {
 		t.Error("the form asks for a quota that no item has")
 	}
 	order := []string{"customer", "Acme", "template", "demo"}
-	if page := v.sends("entitlements", 422, append(order, "quota", "50")...); !strings.Contains(page, "seats (Barcode Reader, device-monthly) and scans (Barcode Reader, scan)") || !strings.Contains(page, `value="300"`) {
+	if page := v.sends("entitlements", 422, append(order, "quota", "50")...); !strings.Contains(page, "Barcode Reader (seats) and Barcode Reader (scans)") || !strings.Contains(page, `value="300"`) {
 		t.Errorf("one quantity for all items:\n%s", page)
 	}
 	if page := v.sends("entitlements", 422, append(order, "quotasOf", "reader-pro", "quota", "7")...); !strings.Contains(page, "another article") || !strings.Contains(page, `value="300"`) {
@@ -86,7 +86,7 @@ func TestRenewalDraft(t *testing.T) {
 		t.Fatalf("%+v; the page:\n%s", usage, page)
 	}
 	for _, u := range usage.Usage {
-		if button := "Draft a renewal with " + web.Number(u.Renewal); !strings.Contains(page, button) {
+		if button := "with " + web.Number(u.Renewal) + ` until <span class="nowrap">` + u.RenewedUntil; !strings.Contains(page, button) {
 			t.Errorf("the page lacks %q:\n%s", button, page)
 		}
 	}

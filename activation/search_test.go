@@ -61,7 +61,10 @@ func TestStaffFinds(t *testing.T) {
 	for path, want := range map[string]string{
 		"search?q=rontgen":      `href="customers/C000001"`,
 		"search?q=" + e.License: `href="entitlements/` + e.License + `"`,
-		"search?q=readers":      `href="catalog"`,
+		"search?q=readers":      `href="catalog#templates-title"`,
+		"search?q=import":       `href="tables"`,
+		"search?q=password":     `href="security#own-title"`,
+		"search?q=mail":         `href="messages#texts-title"`,
 		"usage?fit=outgrows":    `quota=` + quota + `#change-title`,
 		"usage":                 `href="api/v1/usage?format=spreadsheet"`,
 		"entitlements/" + e.License + "?lastDay=2028-12-31&quota=" + quota: `value="` + quota + `"`,

@@ -37,6 +37,7 @@ func accessTable(license string) []accessRow {
 		{"GET", "products", nil, access.Auditor}, {"GET", "templates", nil, access.Auditor}, {"GET", "customers", nil, access.Auditor}, {"GET", "customers/200001", nil, access.Auditor},
 		{"GET", "entitlements", nil, access.Auditor}, {"GET", e, nil, access.Auditor}, {"GET", e + "/files", nil, access.Auditor},
 		{"GET", e + "/statements", nil, access.Auditor}, {"POST", e + "/statements", "", access.Support}, {"GET", e + "/files/newest", nil, access.Support}, {"GET", e + "/code", nil, access.Support}, {"POST", e + "/code", nil, access.Support},
+		{"POST", e + "/code-mail", nil, access.Support},
 		{"GET", e + "/device-licenses", nil, access.Auditor}, {"GET", e + "/device-licenses/1", nil, access.Support}, {"POST", e + "/device-licenses", NewDeviceLicense{}, access.Issuer},
 		{"PUT", "customers/200001", Customer{Name: "n"}, access.Support}, {"POST", e + "/activation-preview", `{"servers": "` + one + `"}`, access.Support},
 		{"PUT", "products/DBR", Product{}, access.Issuer}, {"DELETE", "products/x", nil, access.Issuer},

@@ -52,13 +52,6 @@ type Binding struct {
 	Items    []ItemSummary  `json:"items,omitempty"` // in a preview: what the servers may serve
 }
 
-// ItemSummary is an item in words.
-type ItemSummary struct {
-	ID      string `json:"id"`
-	Text    string `json:"text"`    // such as "DBR: 25 device-yearly"
-	LastDay string `json:"lastDay"` // such as 2027-12-31
-}
-
 // Outcomes of an activation.
 const (
 	outcomeActivated = "activated"
@@ -109,7 +102,7 @@ func (x *apiRequest) activate(
 	}
 	b.Warnings = append(b.Warnings, e.warnings(x.unix())...)
 	if preview {
-		b.Items, err = e.summary()
+		b.Items, err = e.summary(tx)
 		return b, err
 	}
 	if b.Outcome == outcomeUnchanged { // the same file again
@@ -238,34 +231,4 @@ func (x *apiRequest) othersServers(
 		}
 	}
 	return nil
-}
-
-// summary is what an entitlement allows, in words.
-func (e *entitlement) summary() ([]ItemSummary, error) {
-	f, err := e.Draft(e.Created)
-	if err != nil {
-		return nil, err
-	}
-	var list []ItemSummary
-	for _, it := range f.Items {
-		list = append(list, summaryOf(it))
-	}
-	return list, nil
-}
-
-func summaryOf(it license.Item) ItemSummary {
-	text := fmt.Sprintf("%s: %s %s", it.Product, web.Number(it.Quota), it.ChargeWay)
-	if it.Every != 0 {
-		text += " a " + it.Every.String()
-	}
-	if len(it.Modules) > 0 {
-		text += ", " + strings.Join(it.Modules, ", ")
-	}
-	if it.UpdatesUntil != 0 {
-		text += ", updates until " + license.DayBefore(it.UpdatesUntil)
-	}
-	if it.Description != "" {
-		text = it.Description + " (" + text + ")"
-	}
-	return ItemSummary{it.ID, text, license.LastDay(it.Expiry)}
 }

@@ -117,7 +117,11 @@ func (x *apiRequest) amend(
 	if err := entitlements.Put(tx, row); err != nil {
 		return nil, err
 	}
-	if err := x.record(tx, "entitlement.change", e.License, before, answer.Entitlement); err != nil {
+	after := struct {
+		Entitlement
+		Reason string `json:"reason,omitempty"`
+	}{answer.Entitlement, a.Reason}
+	if err := x.record(tx, "entitlement.change", e.License, before, after); err != nil {
 		return nil, err
 	}
 	answer.Entitlement.Warnings = e.warnings(x.unix())

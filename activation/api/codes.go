@@ -65,6 +65,8 @@ func (s *Server) codeRoutes() []route {
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/code", Needs: access.Support,
 			Handler: changeGiving(replaceCode),
 			Summary: "Replace the activation code: the old one opens nothing any more"},
+		{Method: "POST", Path: "/api/v1/entitlements/{license}/code-mail", Needs: access.Support,
+			Handler: changeGiving(mailCode), Summary: "Mail the activation code to the customer's contacts again"},
 	}
 }
 
@@ -108,6 +110,46 @@ func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
 		return ActivationCode{}, err
 	}
 	return x.withLinks(tx, made)
+}
+
+// CodeMail says who gets an activation code by mail.
+type CodeMail struct {
+	To []string `json:"to"`
+}
+
+func mailCode(x *apiRequest, tx *store.Tx) (sent CodeMail, err error) {
+	row, err := entitlementOf(tx, x.r.PathValue("license"))
+	if err != nil {
+		return sent, err
+	}
+	e := &row.V
+	customer, err := customerOf(tx, e.Organization)
+	if err == nil {
+		err = x.checkCodeMail(tx, e, &customer)
+	}
+	if err == nil {
+		err = x.record(tx, "entitlement.code", e.License, nil, map[string][]string{"mailed": customer.Contacts})
+	}
+	if err != nil {
+		return sent, err
+	}
+	sent.To = customer.Contacts
+	return sent, x.tellTo(tx, outbox.Requested, e, customer.Name, "has its activation code mailed again", sent.To...)
+}
+
+func (x *apiRequest) checkCodeMail(tx *store.Tx, e *entitlement, customer *Customer) error {
+	switch mail, err := outbox.MailOf(tx); {
+	case err != nil:
+		return err
+	case e.State == Draft:
+		return conflict("license %s is a draft, so its code opens nothing; hand it out first", e.License)
+	case mail == nil:
+		return conflict("no mail server is set; set one on the page Messages, or send the link yourself")
+	case len(customer.Contacts) == 0:
+		return conflict("%s has no mail address; add one to the customer first", customer.Name)
+	}
+	_, err := x.codeOf(tx, e)
+	return err
 }
 
 // LostCode asks for the activation codes of a customer.

@@ -156,7 +156,7 @@ func removeCustomer(x *apiRequest, tx *store.Tx) error {
 		return err
 	}
 	if n > 0 {
-		return conflict("customer %s has %s, whose history is kept; end them instead", organization, web.Plural(n, "entitlement", "entitlements"))
+		return conflict("customer %s has %s, whose history is kept; end them instead", organization, web.Plural(n, "license", "licenses"))
 	}
 	return remove(x, tx, customers, "organization = ?", organization, "customer")
 }

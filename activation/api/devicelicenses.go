@@ -151,7 +151,7 @@ func (find finder) list(x *apiRequest, tx *store.Tx) (DeviceLicenseList, error) 
 	if err != nil {
 		return answer, err
 	}
-	if answer.Items, err = r.items(&row.V, x.r.URL.Query().Get("code"), x.unix()); err != nil {
+	if answer.Items, err = r.items(tx, &row.V, x.r.URL.Query().Get("code"), x.unix()); err != nil {
 		return answer, err
 	}
 	var holders []issue.Registered
@@ -169,7 +169,7 @@ func (find finder) list(x *apiRequest, tx *store.Tx) (DeviceLicenseList, error) 
 }
 
 // items are those of an entitlement that machines can get. code may be empty.
-func (r *register) items(e *entitlement, code string, now int64) (list []DeviceItem, err error) {
+func (r *register) items(tx *store.Tx, e *entitlement, code string, now int64) (list []DeviceItem, err error) {
 	var device license.DeviceCode
 	if code != "" {
 		if device, err = license.ParseDeviceCode(code); err != nil {
@@ -183,7 +183,11 @@ func (r *register) items(e *entitlement, code string, now int64) (list []DeviceI
 	list = []DeviceItem{}
 	for _, it := range f.Items {
 		if metered := it.ChargeWay.Metered(); e.Devices && it.HasDeviceLicenses() && !it.Revoked && now < it.End() {
-			list = append(list, DeviceItem{summaryOf(it), metered, r.Left(it, now), !metered && r.Holds(it.ID, device, now)})
+			summary, err := summaryOf(tx, it)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, DeviceItem{summary, metered, r.Left(it, now), !metered && r.Holds(it.ID, device, now)})
 		}
 	}
 	return list, nil
@@ -350,7 +354,7 @@ func (x *apiRequest) checkPace(tx *store.Tx, r *register) error {
 // setDevices changes whether an entitlement is for devices or for servers.
 func (e *entitlement) setDevices(devices bool) error {
 	if devices != e.Devices && e.Revision > 0 {
-		return conflict("license %s is in use, so it can't change between servers and single devices; make another entitlement", e.License)
+		return conflict("license %s is in use, so it can't change between servers and single devices; sell another license", e.License)
 	}
 	e.Devices = devices
 	return nil

@@ -173,7 +173,7 @@ func bullets(lines []string) string {
 var exampleLetter = letterData{
 	License: License{
 		License: "100001", Vendor: "Example Software", Customer: "Acme", LastDay: "2027-12-31", Revision: 2,
-		Items: []ItemSummary{{Text: "readers: 50 device-yearly", LastDay: "2027-12-31"}},
+		Items: []ItemSummary{{Text: "Barcode Reader: 50 devices in 365 days", LastDay: "2027-12-31"}},
 	},
 	Changes:        []string{"readers Quota: 50 instead of 25"},
 	ActivationCode: ActivationCode{Code: "ABCDE-FGHJK-MNPQR-STVWX-YZ234", KeyLink: "https://activate.example.com/open"},
@@ -185,6 +185,7 @@ func (d *letterData) fill(t *MailText) *outbound.Letter {
 	for _, p := range placeholders {
 		pairs = append(pairs, p.Name, p.value(d))
 	}
+	pairs = append(pairs, "{last day}", d.License.LastDay) // earlier versions stored texts with this mistake
 	values := strings.NewReplacer(pairs...)
 	var paragraphs []string
 	for paragraph := range strings.SplitSeq(strings.ReplaceAll(t.Text, "\r\n", "\n"), "\n\n") {
@@ -269,8 +270,8 @@ func checkLength(field, text string, most int) error {
 	return nil
 }
 
-// inBraces is what seems to be a placeholder.
-var inBraces = regexp.MustCompile(`\{[^{}\s]*\}`)
+// inBraces is what seems to be a placeholder: a word in braces, or several words.
+var inBraces = regexp.MustCompile(`\{([^{}\s]*|[\pL\pN\p{Pd}\p{Zs}_]+)\}`)
 
 func (t *NewMailText) check() error {
 	if err := checkLength("subject", t.Subject, subjectMax); err != nil {

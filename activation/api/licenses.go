@@ -90,7 +90,7 @@ func (s *Server) licenseView(tx *store.Tx, row *store.Row[entitlement]) (v Licen
 		Devices: e.Devices, ServersMax: e.ServersMax, MovesLeft: max(e.MovesMax-e.Moves, 0), Servers: all.Servers, Revision: e.Revision, Activated: web.UnixTime(e.Activated),
 		LastDay: all.LastDay, SupportEnd: all.SupportEnd, Needs: all.Needs, VendorKey: key.Public,
 	}
-	if v.Items, err = e.summary(); err != nil {
+	if v.Items, err = e.summary(tx); err != nil {
 		return v, err
 	}
 	v.Files, err = filesOf(tx, e.License)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -29,7 +30,7 @@ func TestLife(t *testing.T) {
 	}
 	var binding Binding
 	customer("activation-preview", `{"servers": "my server: `+strings.ToLower(one)+`"}`, 200, &binding)
-	if binding.Outcome != outcomeActivated || binding.File != nil || binding.Items[0].Text != "DBR: 25 device-yearly, 1D, QR" {
+	if binding.Outcome != outcomeActivated || binding.File != nil || binding.Items[0].Text != "Barcode Reader with 1D, QR: 25 devices in 365 days" {
 		t.Errorf("%+v", binding)
 	}
 	customer("activation", `{"servers": ["`+one+`"]}`, 200, &binding)
@@ -134,7 +135,7 @@ func TestRenewals(t *testing.T) {
 	b.callAs(b.customers, first.Code, "POST", "licenses/"+first.License+"/activation", `{"servers": "`+one+`"}`, 200, nil)
 	var renewed Renewed
 	b.call("POST", "renewals", `{"until": "2027-01-31", "days": 365, "preview": true}`, 200, &renewed)
-	want := RenewedEntitlement{first.License, "Customer 200001", "2027-01-10", "2028-01-10", ""}
+	want := RenewedEntitlement{first.License, "Customer 200001", "reader", "2027-01-10", "2028-01-10", ""}
 	if len(renewed.Entitlements) != 2 || renewed.Signatures != 1 || renewed.Entitlements[0] != want {
 		t.Errorf("%+v", renewed)
 	}
@@ -142,6 +143,12 @@ func TestRenewals(t *testing.T) {
 	if second.LastDay != "2027-01-20" {
 		t.Errorf("a preview renewed: %s", second.LastDay)
 	}
+	const chosen = `{"until": "2027-01-31", "days": 365, "preview": true, "licenses": [%s]}`
+	b.call("POST", "renewals", fmt.Sprintf(chosen, `"`+second.License+`"`), 200, &renewed)
+	if len(renewed.Entitlements) != 1 || renewed.Entitlements[0].License != second.License {
+		t.Errorf("one was chosen: %+v", renewed)
+	}
+	b.refused(b.staff, localToken, "POST", "renewals", fmt.Sprintf(chosen, ""), "invalid")
 	b.call("POST", "renewals", `{"until": "2027-01-31", "days": 365}`, 200, &renewed)
 	b.call("GET", "entitlements/"+second.License, nil, 200, &second)
 	if f := b.file(&first, "newest"); f.Revision != 2 || second.LastDay != "2028-01-20" {
@@ -156,7 +163,7 @@ func TestRenewalsByMonths(t *testing.T) {
 	b.call("POST", "entitlements/"+second.License+"/state", `{"state": "suspended"}`, 200, nil)
 	var renewed Renewed
 	b.call("POST", "renewals", `{"until": "2027-02-28", "months": 12}`, 200, &renewed)
-	if want := (RenewedEntitlement{first.License, "Customer 200001", "2027-02-28", "2028-02-29", ""}); len(renewed.Entitlements) != 1 || renewed.Entitlements[0] != want {
+	if want := (RenewedEntitlement{first.License, "Customer 200001", "reader", "2027-02-28", "2028-02-29", ""}); len(renewed.Entitlements) != 1 || renewed.Entitlements[0] != want {
 		t.Errorf("renewed %+v", renewed.Entitlements)
 	}
 	if want := (NotRenewed{second.License, "Customer 200002", "2027-01-31", "it is suspended"}); len(renewed.LeftOut) != 1 || renewed.LeftOut[0] != want {

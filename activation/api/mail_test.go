@@ -98,7 +98,7 @@ func TestLetters(t *testing.T) { // [VEND-3] [VEND-4]
 	b.call("POST", "messages/test", nil, 204, nil)
 	deliver()
 	for i, want := range [][]string{
-		{"Subject: Activate your license " + e.License, e.Code, e.Link, "Acme &lt;GmbH&gt;", "device-yearly, 1D, QR, until 2027-12-16 UTC"},
+		{"Subject: Activate your license " + e.License, e.Code, e.Link, "Acme &lt;GmbH&gt;", "devices in 365 days, until 2027-12-16 UTC"},
 		{"Subject: A new license file", "readers Quota: 30 instead of 25", `<a href="` + e.KeyLink + `">`},
 		{"is 2027-12-16", e.Link},
 		{"Subject: muster-vendor: this is a test"},
@@ -321,5 +321,41 @@ func TestLostCode(t *testing.T) {
 	b.now = b.now.Add(time.Hour)
 	if ask("ann@acme.example", ""); len(box.mails) != 4 {
 		t.Errorf("%d mails after an hour", len(box.mails))
+	}
+}
+
+func TestStaffMailsTheCodeAgain(t *testing.T) {
+	b := newBed(t)
+	box, mail := openPostbox(t)
+	e, draft := b.sold("200001", ""), b.sold("200001", `, "draft": true`)
+	refused := func(e Entitlement, reason string) {
+		t.Helper()
+		got := b.refused(b.staff, localToken, "POST", "entitlements/"+e.License+"/code-mail", nil, "conflict")
+		if !strings.Contains(got, reason) {
+			t.Errorf("%q, want %q", got, reason)
+		}
+	}
+	refused(e, "no mail server")
+	b.call("PUT", "mail", mail, 200, nil)
+	b.call("PUT", "customers/200001", `{"contacts": []}`, 200, nil)
+	refused(e, "has no mail address")
+	b.call("PUT", "customers/200001", `{"contacts": ["ann@acme.example"]}`, 200, nil)
+	refused(draft, "is a draft")
+	b.call("POST", "entitlements/"+e.License+"/code-mail", nil, 200, nil)
+	if err := b.outbox.Deliver(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if len(box.mails) != 1 || box.to[0] != "ann@acme.example" || !strings.Contains(box.mails[0], e.Code) {
+		t.Errorf("to %v: %s", box.to, box.mails)
+	}
+}
+
+func TestPlaceholderWithABlank(t *testing.T) {
+	b := newBed(t)
+	for text, status := range map[string]int{"{last day}": 422, "{ license }": 422, "{last-day}, {a: 1}": 200} {
+		b.call("PUT", "mail-texts/license.issued", NewMailText{"Subject", text}, status, nil)
+	}
+	if letter := exampleLetter.fill(&MailText{Text: "{last day}"}); letter.Plain != "2027-12-31\n" {
+		t.Errorf("a text that an earlier version stored is mailed as %q", letter.Plain)
 	}
 }

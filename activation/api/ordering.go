@@ -144,7 +144,7 @@ func (e *entitlement) begin(tx *store.Tx, in *Order) error {
 	}
 	for _, item := range e.Items {
 		if item["Quota"] == "" {
-			return invalid("Quota", "the template has no quota for item %s, so the order needs the term Quota, such as 50", item["ItemId"])
+			return invalid("Quota", "the article has no quota for item %s; give a quantity (the term Quota), such as 50", item["ItemId"])
 		}
 	}
 	for i, item := range e.Items {
@@ -228,7 +228,7 @@ func (e *entitlement) date(in *Order, t *Template) error {
 			item["Expiry"] = last
 		}
 		if item["Expiry"] == "" {
-			return invalid("lastDay", "item %s has no last day; give one, such as 2027-12-31, or take a template that says how long it lasts", item["ItemId"])
+			return invalid("lastDay", "item %s has no last day; give one, such as 2027-12-31, or take an article that says how long it lasts", item["ItemId"])
 		}
 	}
 	support := dayOf(in.SupportEnd)

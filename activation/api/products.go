@@ -212,7 +212,7 @@ func (t *Template) applyModel() error {
 func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 	in.Name = x.r.PathValue("name")
 	if !productCode.MatchString(in.Name) && !templateName.MatchString(in.Name) {
-		return Template{}, invalid("name", "template name %q: use up to 64 letters, digits, blanks and . _ - + & ( ), "+
+		return Template{}, invalid("name", "name %q: use up to 64 letters, digits, blanks and . _ - + & ( ), "+
 			"and begin with a letter or a digit", in.Name)
 	}
 	if err := in.applyModel(); err != nil {
@@ -264,7 +264,7 @@ func checkTemplateItem(item signer.Terms) error {
 	whole := signer.Terms{"Quota": "1", "Start": "2026-01-01", "Expiry": "2026-01-02"}
 	for name, value := range item {
 		if name == "Start" || name == "Expiry" {
-			return invalid(name, "item %s: %s follows from the order; give the template a number of days", item["ItemId"], name)
+			return invalid(name, "item %s: %s follows from the order; say how long the article lasts instead", item["ItemId"], name)
 		}
 		if strings.TrimSpace(value) != "" {
 			whole[name] = value

@@ -105,7 +105,7 @@ func TestOrdersFaults(t *testing.T) {
 		}
 	}
 	acme := `"customer": {"organization": "200009", "name": "Acme"}, `
-	order(`{`+acme+`"template": "reader"}`, "invalid", "so the order needs the term Quota")
+	order(`{`+acme+`"template": "reader"}`, "invalid", "give a quantity (the term Quota)")
 	order(`{`+acme+`"template": "none"}`, "invalid", `no template "none"`)
 	order(`{`+acme+`"template": "reader", "terms": {"Quota": {"amount": 5}}}`, "bad-json", "Quota")
 	order(`{`+acme+`"template": "reader", "terms": {"Quota": 5, "Colour": "red"}}`, "unknown-field", "Colour")

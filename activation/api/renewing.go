@@ -1,6 +1,8 @@
 package api
 
 import (
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -14,13 +16,14 @@ import (
 
 // Renewal renews many entitlements at once: all of them, or none.
 type Renewal struct {
-	Until        string `json:"until"`                  // active ones whose last day is not after this one
-	Organization string `json:"organization,omitempty"` // of this customer alone
-	Template     string `json:"template,omitempty"`     // made of this template alone
-	Months       int    `json:"months,omitempty"`       // how much longer they last
-	Days         int    `json:"days,omitempty"`         // the same in days
-	Reason       string `json:"reason,omitempty"`
-	Preview      bool   `json:"preview,omitempty"`
+	Until        string   `json:"until"`                  // active ones whose last day is not after this one
+	Organization string   `json:"organization,omitempty"` // of this customer alone
+	Template     string   `json:"template,omitempty"`     // made of this template alone
+	Licenses     []string `json:"licenses,omitzero"`      // only these among them; left out: all
+	Months       int      `json:"months,omitempty"`       // how much longer they last
+	Days         int      `json:"days,omitempty"`         // the same in days
+	Reason       string   `json:"reason,omitempty"`
+	Preview      bool     `json:"preview,omitempty"`
 }
 
 // Renewed is what a renewal did, or would do.
@@ -35,6 +38,7 @@ type Renewed struct {
 type RenewedEntitlement struct {
 	License  string `json:"license"`
 	Customer string `json:"customer"`
+	Template string `json:"template,omitempty"`
 	Before   string `json:"before"` // last day
 	After    string `json:"after"`
 	Note     string `json:"note,omitempty"` // what a later last day does not renew
@@ -64,6 +68,9 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 	}
 	if in.Months+in.Days == 0 {
 		return nil, invalid("months", "say how much longer they last, such as 12 months")
+	}
+	if in.Licenses != nil && len(in.Licenses) == 0 {
+		return nil, invalid("licenses", "no license is chosen; choose at least one")
 	}
 	rows, err := in.due(x, tx)
 	if err != nil {
@@ -95,7 +102,10 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 		if err != nil {
 			return nil, problemOfLicense(before.License, err)
 		}
-		answer.Entitlements = append(answer.Entitlements, RenewedEntitlement{before.License, before.Customer, before.LastDay, after.Entitlement.LastDay, quotaNote(after.Entitlement.Items)})
+		answer.Entitlements = append(answer.Entitlements, RenewedEntitlement{
+			before.License, before.Customer, before.Template, before.LastDay, after.Entitlement.LastDay,
+			quotaNote(after.Entitlement.Items),
+		})
 	}
 	return answer, nil
 }
@@ -105,7 +115,7 @@ func quotaNote(items []signer.Terms) string {
 	var kept []string
 	for _, t := range items {
 		if way, err := license.ParseChargeWay(t["ChargeWay"]); err == nil && way.Metered() && t["Revoked"] == "" && t["Every"] == "" {
-			kept = append(kept, t["ItemId"]+" "+t["Quota"])
+			kept = append(kept, cmp.Or(t["Description"], t["ItemId"])+" "+t["Quota"])
 		}
 	}
 	if len(kept) == 0 {
@@ -133,15 +143,19 @@ func (in *Renewal) due(x *apiRequest, tx *store.Tx) ([]store.Row[entitlement], e
 	f.and("coalesce(doc ->> '$.trial', '') = ''")
 	rows, err := entitlements.All(tx, f.String()+" ORDER BY expires, id LIMIT ?", append(f.args, renewalsMax+1)...)
 	if len(rows) > renewalsMax {
-		return nil, conflict("more than %d entitlements expire until then; choose an earlier day, or one customer or template", renewalsMax)
+		return nil, conflict("more than %d licenses expire until then; choose an earlier day, or one customer or article", renewalsMax)
 	}
 	return rows, err
 }
 
-// choose narrows a search down to the customer and the template that a renewal is for.
+// choose narrows a search down to the customer, the licenses and the template that a renewal is for.
 func (in *Renewal) choose(f *filter) {
 	if in.Organization != "" {
 		f.and("organization = ?", in.Organization)
+	}
+	if in.Licenses != nil {
+		list, _ := json.Marshal(in.Licenses) // can't fail for texts
+		f.and("license IN (SELECT value FROM json_each(?))", string(list))
 	}
 	if in.Template != "" {
 		f.and("doc ->> '$.template' = ?", in.Template)

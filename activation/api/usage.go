@@ -33,7 +33,8 @@ type Usage struct {
 	Organization string      `json:"organization"`
 	Customer     string      `json:"customer"`
 	Item         string      `json:"item"`
-	Product      string      `json:"product,omitempty"` // code
+	Description  string      `json:"description,omitempty"` // of the item
+	Product      string      `json:"product,omitempty"`     // code
 	ChargeWay    string      `json:"chargeWay"`
 	Quota        uint64      `json:"quota"`
 	Used         uint64      `json:"used"` // of seats, the most at a time in the last 90 days
@@ -259,12 +260,13 @@ func (j *judged) view(tx *store.Tx) (Usage, error) {
 		return Usage{}, err
 	}
 	customer, err := customerOf(tx, row.V.Organization)
-	product := ""
+	var item signer.Terms
 	if i := slices.IndexFunc(row.V.Items, func(t signer.Terms) bool { return t["ItemId"] == j.Item.Item }); i >= 0 {
-		product = row.V.Items[i]["Product"]
+		item = row.V.Items[i]
 	}
 	return Usage{
-		License: j.License, Organization: row.V.Organization, Customer: customer.Name, Item: j.Item.Item, Product: product, ChargeWay: j.ChargeWay, Quota: j.Quota, Used: j.Used,
+		License: j.License, Organization: row.V.Organization, Customer: customer.Name,
+		Item: j.Item.Item, Description: item["Description"], Product: item["Product"], ChargeWay: j.ChargeWay, Quota: j.Quota, Used: j.Used,
 		Fit: j.fit, Why: j.why(), Made: web.UnixTime(j.Made), LastDay: lastDay(j.end), Renewal: j.renewal(), RenewedUntil: lastDay(j.renewed()), Sole: len(row.V.Items) == 1,
 	}, err
 }

@@ -62,14 +62,14 @@ var groups = []group{
 			}},
 		{use: "remove NAME", short: "Remove a template", method: "DELETE", path: "templates/%s"},
 	}},
-	{"customer", "Customers", []verb{
+	{"customer", "List, add, change and remove customers", []verb{
 		{use: "list", short: "List or search customers, newest first",
 			method: "GET", path: "customers", query: []string{"search", "before", "limit"},
 			rows: "customers", columns: []string{"organization", "name", "contacts"}},
 		{use: "set ORGANIZATION", short: "Make or change a customer",
 			method: "PUT", path: "customers/%s", fields: []field{
 				{"name", "name", text, "name for people (required)"},
-				{"contact", "contacts", list, "mail address that is told of licenses (repeatable)"},
+				{"contact", "contacts", list, "mail address that gets the mails about licenses (repeatable)"},
 				{"note", "note", text, "for your staff"},
 			}},
 		{use: "remove ORGANIZATION", short: "Remove a customer who has no entitlements",
@@ -121,6 +121,8 @@ var groups = []group{
 		{use: "code LICENSE", short: "Show the activation code, and the link for the customer",
 			method: "GET", path: "entitlements/%s/code"},
 		{use: "new-code LICENSE", short: "Replace the activation code", method: "POST", path: "entitlements/%s/code"},
+		{use: "mail-code LICENSE", short: "Mail the activation code to the customer again",
+			method: "POST", path: "entitlements/%s/code-mail"},
 		{use: "activate LICENSE", short: "Activate for servers, or move to others",
 			method: "POST", path: "entitlements/%s/activation", fields: []field{
 				{"uuid", "servers", list, "server UUID (repeatable, up to 5; required)"},
@@ -171,7 +173,7 @@ var groups = []group{
 		}},
 		{use: "revoke ID", short: "Revoke a token", method: "DELETE", path: "tokens/%s"},
 	}},
-	{"signer", "The signing key", []verb{
+	{"signer", "Show, unlock and limit the signing key", []verb{
 		{use: "show", short: "Show the signer and its keys", method: "GET", path: "signer"},
 		{use: "key", short: "Print the public key file, for applications and customers' servers",
 			method: "GET", path: "signer/key", text: true},
@@ -237,6 +239,7 @@ var single = []verb{
 			{"days", "days", number, "the same in days"},
 			{"organization", "organization", text, "of this customer alone"},
 			{"template", "template", text, "made of this template alone"},
+			{"license", "licenses", list, "only this one among them (repeatable)"},
 			{"preview", "preview", truth, "only say which"},
 			reason,
 		}},

@@ -29,6 +29,14 @@ func (p *licensePage) Leaving() (list []string) {
 	return list
 }
 
+// Title names an item for people, given its id.
+func (p *licensePage) Title(id string) string {
+	if i := slices.IndexFunc(p.Items, func(item api.ItemSummary) bool { return item.ID == id }); i >= 0 {
+		return p.Items[i].Title
+	}
+	return id
+}
+
 type badge struct{ Tone, Text string }
 
 // states in words.

@@ -59,7 +59,7 @@ func Read(s *ledger.Statement) []Item {
 			look = func(amount uint64) (forecast.Outlook, bool) { return forecast.RunOut(days, amount) }
 			left -= min(left, i.Used)
 		} else {
-			i.Used = highest(days[max(0, len(days)-recently):])
+			i.Used = peakSince(of, s.Made/daySeconds-recently)
 		}
 		i.Every = of.Every.String()
 		for _, p := range of.Periods() {
@@ -111,9 +111,14 @@ func daily(of *ledger.Item, today int64) []uint64 {
 	return days
 }
 
-func highest(days []uint64) (most uint64) {
-	for _, n := range days {
-		most = max(most, n)
+// peakSince is the most seats at a time from a day on, also on the day of the statement.
+func peakSince(of *ledger.Item, first int64) (most uint64) {
+	for _, u := range of.Uses {
+		for i, n := range u.Days {
+			if u.Peak && u.First+int64(i) >= first {
+				most = max(most, n)
+			}
+		}
 	}
 	return most
 }

@@ -70,3 +70,12 @@ func TestDailyLeavesOutToday(t *testing.T) {
 		t.Errorf("%v", got)
 	}
 }
+
+// Seats that were first used on the day of the statement count too.
+func TestSeatsOfToday(t *testing.T) {
+	s := item(license.DeviceYearly, 25, 0, steady(0))
+	s.Items[0].Uses[0].Days[0] = 28
+	if got := Read(s)[0]; got.Used != 28 || got.Judge(s.Made, s.Made+year*daySeconds) != Full {
+		t.Errorf("%+v", got)
+	}
+}

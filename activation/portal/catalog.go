@@ -2,19 +2,13 @@ package portal
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
-	"net/url"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"muster/activation/api"
 	"muster/activation/signer"
-	"muster/internal/input"
 	"muster/internal/web/pages"
 	"muster/license"
 	"muster/license/issue"
@@ -157,9 +151,9 @@ func setTemplate(x *pageRequest) error {
 		in, name := data.Template, x.R.PathValue("name")
 		switch {
 		case name != "" && in.Name == "":
-			return isGone("template", name)
+			return isGone("article", name)
 		case name == "":
-			if name, err = x.newName("template", "name", func(name string) bool { return data.template(name) >= 0 }); err != nil {
+			if name, err = x.newName("article", "name", func(name string) bool { return data.template(name) >= 0 }); err != nil {
 				return err
 			}
 		}
@@ -169,7 +163,7 @@ func setTemplate(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPut, pages.At("templates", name), in, nil); err != nil {
 			return err
 		}
-		return x.Done("catalog", "The template is saved.")
+		return x.Done("catalog", "The article is saved.")
 	})
 }
 
@@ -211,28 +205,8 @@ func (x *pageRequest) fillTemplate(t *api.Template) (err error) {
 	if t.Model == issue.Perpetual { // the form says that it ignores the length then
 		t.Months, t.Days = 0, 0
 	}
-	if form.Has("items") {
+	if form.Has("product") {
 		err = fillItems(t, form)
-	}
-	return err
-}
-
-// fillItems takes over the items of a form. A model that binds machines does so without the tick.
-func fillItems(t *api.Template, form url.Values) (err error) {
-	model, err := issue.ParseModel(t.Model)
-	if err != nil {
-		return pages.Problem(http.StatusUnprocessableEntity, "invalid", "model", err.Error())
-	}
-	if form.Has("chargeWay") && form.Get("chargeWay") == "" {
-		if model.Name == "" {
-			return pages.Problem(http.StatusUnprocessableEntity, "invalid", "model", "Choose a model or a charge way.")
-		}
-		form = maps.Clone(form)
-		form.Set("chargeWay", model.ChargeWay.String())
-	}
-	before := t.Items
-	if t.Items, err = itemsOfForm(form); !model.Gives(machineTerm, bound) {
-		fillMachine(form, t.Items, before)
 	}
 	return err
 }
@@ -248,64 +222,6 @@ func models() []issue.Model {
 	return slices.DeleteFunc(slices.Clone(issue.Models), func(m issue.Model) bool { return m.Name == issue.TrialModel })
 }
 
-// ownFields are the terms of a template's first item that have a field of their own, by its name.
-var ownFields = map[string]string{"product": "Product", "chargeWay": "ChargeWay", "quota": "Quota"}
-
-// itemsOfForm are the items as text. The first one, or the only one if there is no text, takes from the fields what it
-// leaves out.
-func itemsOfForm(form url.Values) ([]signer.Terms, error) {
-	text := form.Get("items")
-	if strings.TrimSpace(text) == "" && form.Has("chargeWay") {
-		text = "- ItemId: " + form.Get("chargeWay")
-	}
-	items, err := itemsIn(text)
-	if err != nil || len(items) == 0 {
-		return items, err
-	}
-	for field, name := range ownFields {
-		value := strings.TrimSpace(form.Get(field))
-		if value == "" || items[0][name] != "" {
-			continue
-		}
-		if name == "Quota" {
-			n, err := input.Whole(value)
-			if err != nil {
-				return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", name, err.Error())
-			}
-			value = strconv.FormatUint(n, 10)
-		}
-		items[0][name] = value
-	}
-	return items, nil
-}
-
-// otherTerms are the items of a template as text, without what the fields and the model say of a sole one.
-func otherTerms(t api.Template) string {
-	items := t.Items
-	if len(items) != 1 {
-		return itemsText(items)
-	}
-	rest := maps.Clone(items[0])
-	maps.DeleteFunc(rest, func(name, value string) bool {
-		return name == machineTerm && bindsMachines(items[0]) || modelOf(t).Gives(name, value) ||
-			slices.Contains(slices.Collect(maps.Values(ownFields)), name)
-	})
-	if len(rest) == 0 || len(rest) == 1 && rest["ItemId"] == items[0]["ChargeWay"] {
-		return "" // as the form makes it
-	}
-	return itemsText([]signer.Terms{rest})
-}
-
-// chargeWay is a choice in the form.
-type chargeWay struct{ Name, Counts string }
-
-func chargeWays() (list []chargeWay) {
-	for w := license.Scan; w <= license.ConcurrentInstance; w++ {
-		list = append(list, chargeWay{w.String(), cmp.Or(units[w.String()][1], "any use under a domain")})
-	}
-	return list
-}
-
 // lasting is the length in a form, in months or else in days.
 func (x *pageRequest) lasting() (months, days int, err error) {
 	n, err := x.Whole("lasts")
@@ -313,42 +229,4 @@ func (x *pageRequest) lasting() (months, days int, err error) {
 		return 0, n, err
 	}
 	return n, 0, err
-}
-
-// itemsIn reads items as people type them, see [itemsText].
-func itemsIn(text string) (items []signer.Terms, err error) {
-	d, err := issue.ParseDescription([]byte("Items:\n" + strings.ReplaceAll(text, "\r\n", "\n")))
-	if err != nil {
-		return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", "items", err.Error())
-	}
-	return signer.ItemsOf(d), nil
-}
-
-var (
-	// firstTerms begin an item, in this order; the others follow by name.
-	firstTerms = []string{"ItemId", "Description", "Product", "Versions", "Edition", "Modules", "ChargeWay", "Quota"}
-	// bare are values that mean the same in YAML without quotes.
-	bare = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9 ,._/-]*[A-Za-z0-9])?$`)
-)
-
-// itemsText writes items in YAML.
-func itemsText(items []signer.Terms) string {
-	var out strings.Builder
-	for _, item := range items {
-		others := slices.DeleteFunc(slices.Sorted(maps.Keys(item)), func(name string) bool { return slices.Contains(firstTerms, name) })
-		begin := "- "
-		for _, name := range slices.Concat(firstTerms, others) {
-			value, there := item[name]
-			if !there {
-				continue
-			}
-			if !bare.MatchString(value) || strings.EqualFold(value, "null") {
-				quoted, _ := json.Marshal(value) // can't fail for a text
-				value = string(quoted)
-			}
-			out.WriteString(begin + name + ": " + value + "\n")
-			begin = "  "
-		}
-	}
-	return strings.TrimSuffix(out.String(), "\n")
 }

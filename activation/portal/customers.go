@@ -82,13 +82,13 @@ func setCustomer(x *pageRequest) error {
 			}
 		}
 		if organization == "" {
-			return pages.Problem(http.StatusUnprocessableEntity, "invalid", "organization", "Give the customer an id. It stands in the license files.")
+			return pages.Problem(http.StatusUnprocessableEntity, "invalid", "organization", "Give the customer a number. It stands in the license files.")
 		}
 		if x.R.PathValue("organization") == "" {
 			var known api.Customer
 			err := x.api.Get(pages.At("customers", organization), &known)
 			if err == nil {
-				return pages.Problem(http.StatusConflict, "conflict", "organization", fmt.Sprintf("%s has this id already. Change that customer on its page, or choose another id.", known.Name))
+				return pages.Problem(http.StatusConflict, "conflict", "organization", fmt.Sprintf("%s has this number already. Change that customer on its page, or choose another number.", known.Name))
 			}
 			if p := pages.ProblemIn(err); p == nil || p.Status != http.StatusNotFound {
 				return err
@@ -130,7 +130,7 @@ func sortableColumn(list, title, name string, query url.Values) column {
 }
 
 func customerColumns(query url.Values) []column {
-	return []column{sortableColumn("customers", "Customer", "name", query), sortableColumn("customers", "Id", "organization", query), {Title: "Contacts"}}
+	return []column{sortableColumn("customers", "Customer", "name", query), sortableColumn("customers", "Number", "organization", query), {Title: "Mail addresses"}}
 }
 
 // entitlementColumns are the columns of a list of entitlements; nil: it can't be sorted.

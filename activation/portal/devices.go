@@ -7,6 +7,7 @@ import (
 
 	"muster/activation/api"
 	"muster/internal/web/pages"
+	"muster/license"
 )
 
 // licenseDevice issues a device license for a customer [ALONE-2].
@@ -23,6 +24,10 @@ func licenseDevice(x *pageRequest) error {
 				return err
 			}
 			*to = uint32(min(uint64(n), math.MaxUint32))
+		}
+		if code, err := license.ParseDeviceCode(in.Code); err == nil && code.Machine == 0 && !form.Has("anyMachine") {
+			return invalidField("anyMachine", "This code does not identify a machine, so a copy of the "+
+				"application’s files could use the license too. Nothing is issued yet.")
 		}
 		var issued api.DeviceLicense
 		if err := x.api.Change(http.MethodPost, path, in, &issued); err != nil {

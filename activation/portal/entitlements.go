@@ -1,7 +1,6 @@
 package portal
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -23,7 +22,7 @@ var entitlementRoutes = map[string]handler{
 	"POST /entitlements/{license}/device-licenses":              licenseDevice,
 	"GET /entitlements/{license}/device-licenses/{serial}":      showDeviceLicense,
 	"GET /entitlements/{license}/device-licenses/{serial}/file": downloadDeviceLicense,
-	"GET /renewals": showRenewals, "POST /renewals": renew,
+	"POST /entitlements/{license}/code-mail":                    mailCode,
 }
 
 // entitlementList is a page of the list, with what it was asked for by.
@@ -49,20 +48,20 @@ func listEntitlements(x *pageRequest) error {
 	if data.Next != 0 {
 		data.More = query(strconv.FormatInt(data.Next, 10))
 	}
-	return x.Show("entitlements", "Entitlements", &data)
+	return x.Show("entitlements", "Licenses", &data)
 }
 
-// termsOf are terms as people type them: "Name: value" or, as on the command line,
+// termsIn are the terms in a field, as people type them: "Name: value" or, as on the command line,
 // "Name=value", one a line.
-func termsOf(text string) (signer.Terms, error) {
+func termsIn(form url.Values, field string) (signer.Terms, error) {
 	terms := signer.Terms{}
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(form.Get(field)) {
 		i := strings.IndexAny(line, ":=")
 		switch {
 		case i > 0:
 			terms[strings.TrimSpace(line[:i])] = strings.TrimSpace(line[i+1:])
 		case strings.TrimSpace(line) != "":
-			return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", "terms", fmt.Sprintf("%q is no term. Write a name and a value, such as Tolerance: 0.", strings.TrimSpace(line)))
+			return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", field, fmt.Sprintf("%q is no term. Write a name and a value, such as Tolerance: 0.", strings.TrimSpace(line)))
 		}
 	}
 	return terms, nil
@@ -82,6 +81,11 @@ type entitlementPage struct {
 	Products map[string]string
 	Draft    url.Values // fields of the form at first: a renewal that the page Usage proposes, or what the preview shows
 	Sold     *handOver  // while it was just sold
+}
+
+// Title names an item for people, given its id or "license/id".
+func (p *entitlementPage) Title(id string) string {
+	return titleIn(p.Products, p.Items, strings.TrimPrefix(id, p.License+"/"))
 }
 
 func showEntitlement(x *pageRequest) error { return x.entitlement(nil, nil, nil) }
@@ -166,7 +170,7 @@ var amendmentFields = []string{"lastDay", "terms", "serversMax", "movesMax", "re
 
 func amendmentOf(form url.Values) (a api.Amendment, err error) {
 	a = api.Amendment{LastDay: form.Get("lastDay"), Reason: form.Get("reason"), ExtendTrial: form.Get("extendTrial") != ""}
-	if a.Terms, err = termsOf(form.Get("terms")); err != nil {
+	if a.Terms, err = termsIn(form, "terms"); err != nil {
 		return a, err
 	}
 	if form.Get("for") != "" {
@@ -228,13 +232,13 @@ func changeEntitlement(x *pageRequest) error {
 	})
 }
 
-func setState(x *pageRequest) error {
-	return x.submit("state", showEntitlement, func() error {
-		license, in := x.R.PathValue("license"), api.NewState{State: api.State(x.R.PostForm.Get("state")), Reason: x.R.PostForm.Get("reason")}
-		if err := x.api.Change(http.MethodPost, pages.At("entitlements", license, "state"), in, nil); err != nil {
+func mailCode(x *pageRequest) error {
+	return x.submit("code", showEntitlement, func() error {
+		path, sent := pages.At("entitlements", x.R.PathValue("license")), api.CodeMail{}
+		if err := x.api.Change(http.MethodPost, path+"/code-mail", nil, &sent); err != nil {
 			return err
 		}
-		return x.Done(pages.At("entitlements", license), "License "+license+" is "+string(in.State)+" now.")
+		return x.Done(path, "The code is being mailed to "+web.Joined(sent.To, "and")+".")
 	})
 }
 
@@ -257,50 +261,5 @@ func activate(x *pageRequest) error {
 		}
 		others := slices.DeleteFunc(done.Warnings, func(w string) bool { return slices.Contains(e.Warnings, w) }) // those stay on the page
 		return x.Done(pages.At("entitlements", license), "License "+license+" "+outcomes[done.Outcome]+".", others...)
-	})
-}
-
-// renewalPage is a renewal, and what it would do or did.
-type renewalPage struct {
-	Renewed  *api.Renewed
-	Sent     api.Renewal
-	Customer string // as it was typed
-	api.TemplateList
-}
-
-// lasting is the number of months or days in the form for renewals: what was sent, or else 12.
-func lasting(r api.Renewal) string { return strconv.Itoa(cmp.Or(r.Months, r.Days, 12)) }
-
-func showRenewals(x *pageRequest) error { return x.renewals(nil, api.Renewal{}) }
-
-func (x *pageRequest) renewals(preview *api.Renewed, sent api.Renewal) error {
-	data := renewalPage{Renewed: preview, Sent: sent, Customer: x.R.PostForm.Get("customer")}
-	if err := x.api.Get("templates", &data.TemplateList); err != nil {
-		return err
-	}
-	return x.Show("renewals", "Renewals", &data)
-}
-
-func renew(x *pageRequest) error {
-	return x.submit("renewal", showRenewals, func() error {
-		form := x.R.PostForm
-		months, days, err := x.lasting() // 0 is refused
-		if err != nil {
-			return err
-		}
-		in := api.Renewal{Until: form.Get("until"), Months: months, Days: days, Organization: form.Get("organization"), Template: form.Get("template"), Reason: form.Get("reason"), Preview: form.Get("seen") == ""}
-		if strings.TrimSpace(form.Get("customer")) != "" {
-			if in.Organization, err = x.knownCustomer(form); err != nil {
-				return err
-			}
-		}
-		var done api.Renewed
-		if err := x.api.Change(http.MethodPost, "renewals", in, &done); err != nil {
-			return err
-		}
-		if in.Preview {
-			return x.renewals(&done, in)
-		}
-		return x.Done("renewals", web.Plural(len(done.Entitlements), "entitlement is", "entitlements are")+" renewed.")
 	})
 }

@@ -48,12 +48,31 @@ func showMessages(x *pageRequest) error {
 	return x.Show("messages", "Messages", &data)
 }
 
+// occasion says when customers get the mail of an event.
+func occasion(event outbox.Type) string {
+	return map[outbox.Type]string{
+		outbox.Created: "When a license is sold", outbox.Issued: "When a license is renewed or changed",
+		outbox.Expiring: "Before a license ends", outbox.Requested: "When the code is mailed again",
+	}[event]
+}
+
 // mailValue is a setting of a mail server that may not be there.
 func mailValue(m *outbound.Mail, name string) string {
 	if m == nil {
 		return ""
 	}
-	return map[string]string{"host": m.Host, "port": strconv.Itoa(m.Port), "tls": string(m.TLS), "from": m.From, "to": m.To, "user": m.User, "oauthTokenUrl": m.OAuth.TokenURL, "oauthClientId": m.OAuth.ClientID, "oauthScope": m.OAuth.Scope}[name]
+	return map[string]string{"host": m.Host, "port": unusualPort(m), "tls": string(m.TLS), "from": m.From, "to": m.To, "user": m.User, "oauthTokenUrl": m.OAuth.TokenURL, "oauthClientId": m.OAuth.ClientID, "oauthScope": m.OAuth.Scope}[name]
+}
+
+// usualPorts are those of mail servers by their transport.
+var usualPorts = map[outbound.TLSMode]int{"starttls": 587, "tls": 465, "none": 25}
+
+// unusualPort is empty for the usual port, so that the port follows another transport.
+func unusualPort(m *outbound.Mail) string {
+	if m.Port == usualPorts[m.TLS] {
+		return ""
+	}
+	return strconv.Itoa(m.Port)
 }
 
 func setMail(x *pageRequest) error {

@@ -14,7 +14,6 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
-	"strings"
 	"time"
 
 	"muster/activation/access"
@@ -51,7 +50,7 @@ func New(c Config) *Portal {
 		Name: "muster-vendor", Foot: "muster-vendor, an activation server for muster", Templates: templates, Functions: functions, Now: c.Now, Log: c.Log,
 		Nav: []pages.Section{
 			{Path: "", Title: "Home", Icon: "home"},
-			{Path: "entitlements", Title: "Entitlements", Icon: "certificate"},
+			{Path: "entitlements", Title: "Licenses", Icon: "certificate"},
 			{Path: "customers", Title: "Customers", Icon: "user"},
 			{Path: "catalog", Title: "Products", Icon: "folders"},
 			{Path: "renewals", Title: "Renewals", Icon: "refresh"},
@@ -63,7 +62,8 @@ func New(c Config) *Portal {
 		},
 	})}
 	p.site.AddTo(p.mux)
-	for _, routes := range []map[string]handler{homeRoutes, entitlementRoutes, sellingRoutes, customerRoutes, catalogRoutes, messageRoutes, signerRoutes, securityRoutes, searchRoutes, usageRoutes, tableRoutes} {
+	for _, routes := range []map[string]handler{homeRoutes, entitlementRoutes, sellingRoutes, customerRoutes, catalogRoutes, messageRoutes, signerRoutes, securityRoutes, searchRoutes,
+		usageRoutes, tableRoutes, renewalRoutes} {
 		for pattern, handle := range maps.All(routes) {
 			p.mux.HandleFunc(pattern, p.serve(false, handle))
 		}
@@ -81,8 +81,9 @@ type handler func(*pageRequest) error
 
 var functions = template.FuncMap{
 	"holds": func(role, wanted string) bool { return access.Role(role).Holds(access.Role(wanted)) },
-	"badge": badgeOf, "fit": fitBadge, "nextStates": nextStates, "mailValue": mailValue, "otherTerms": otherTerms, "chargeWays": chargeWays, "soldQuota": soldQuota, "changedQuota": changedQuota, "renewalDraft": renewalDraft, "lasting": lasting, "itemSentence": itemSentence, "entitlementColumns": entitlementColumns, "machineNeeds": machineNeeds, "leftOutSentence": leftOutSentence,
-	"inc":    func(n int) int { return n + 1 },
+	"badge": badgeOf, "fit": fitBadge, "nextStates": nextStates, "mailValue": mailValue, "itemRows": itemRows, "chargeWays": chargeWays, "soldQuota": soldQuota, "changedQuota": changedQuota, "renewalDraft": renewalDraft, "lasting": lasting, "itemSentence": itemSentence, "entitlementColumns": entitlementColumns, "machineNeeds": machineNeeds, "leftOutSentence": leftOutSentence,
+	"inc":     func(n int) int { return n + 1 },
+	"counted": api.Counted, "articleItem": articleItem, "anyBound": anyBound, "occasion": occasion,
 	"models": models, "modelOf": modelOf,
 	"nextRevision": func(revision uint32) uint32 { return revision + 1 },
 	"sessionOf":    func(number uint32) int64 { return int64(number) },
@@ -142,45 +143,11 @@ func showHome(x *pageRequest) error {
 	return x.Show("home", "Home", &data)
 }
 
-// badge is a state in words.
-type badge struct{ Tone, Text string }
-
-func badgeOf(s api.State) badge {
-	tones := map[api.State]string{api.Draft: "idle", api.Active: "good", api.Suspended: "near", api.Revoked: "bad", api.Ended: "idle"}
-	return badge{tones[s], string(s)}
-}
-
-// step is a state that an entitlement can be given, as a button says it.
-type step struct {
-	State            api.State
-	Yes, Ask, Effect string
-	Danger           bool
-}
-
-var (
-	handOut = step{api.Active, "Hand it out", "Hand this license out?", "From now on its code opens it.", false}
-	resume  = step{api.Active, "Make it active again", "Make this license active again?", "If it was revoked, its next license file is in force again.", false}
-	suspend = step{api.Suspended, "Suspend", "Suspend this license?", "The customer can’t activate or move it meanwhile. A server that has it goes on.", false}
-	revoke  = step{api.Revoked, "Revoke", "Revoke this license?", "If it is activated, its next license file revokes all items. The customer’s server learns that when the file is imported.", true}
-	end     = step{api.Ended, "End", "End this license today?", "If it is activated, its next license file ends today.", true}
-)
-
-// nextStates are the states that an entitlement can be given.
-func nextStates(s api.State, devices bool) []step {
-	steps := map[api.State][]step{api.Draft: {handOut, end}, api.Active: {suspend, revoke, end}, api.Suspended: {resume, revoke, end}, api.Revoked: {resume}}[s]
-	for i := range steps {
-		if devices && steps[i].State != api.Active {
-			steps[i].Effect = "No more device licenses are issued. Those that were issued work until their last day."
-		}
-	}
-	return steps
-}
-
 // deeds describe the kinds of audit entries in words.
 var deeds = map[string]string{
-	"product.set": "set the product", "product.remove": "removed the product", "template.set": "set the template", "template.remove": "removed the template",
+	"product.set": "set the product", "product.remove": "removed the product", "template.set": "set the article", "template.remove": "removed the article",
 	"customer.set": "set the customer", "customer.remove": "removed the customer",
-	"entitlement.create": "made the entitlement", "entitlement.change": "changed the entitlement", "entitlement.code": "looked at or replaced the code of",
+	"entitlement.create": "sold the license", "entitlement.change": "changed the license", "entitlement.code": "looked at, mailed or replaced the code of",
 	"license.activated": "activated the license", "license.moved": "moved the license", "license.added": "added a server to the license", "license.device": "issued a device license of",
 	"account.set": "set the account", "account.remove": "removed the account", "account.password": "changed the password of", "account.login": "changed how to log in as",
 	"session.end": "ended a session of", "token.create": "made the token", "token.revoke": "revoked the token",
@@ -199,38 +166,4 @@ func showAudit(x *pageRequest) error {
 		}
 		return ""
 	}, nil)
-}
-
-var searchRoutes = map[string]handler{"GET /search": search}
-
-// search finds customers, entitlements, and what is in the catalog.
-func search(x *pageRequest) error {
-	text := strings.TrimSpace(x.R.URL.Query().Get("q"))
-	if text == "" {
-		return x.ShowFound("")
-	}
-	var customers api.CustomerList
-	var entitlements api.EntitlementList
-	var templates api.TemplateList
-	for path, into := range map[string]any{"customers": &customers, "entitlements": &entitlements} {
-		if err := x.api.Get(path+pages.Query("search", text, "limit", "6"), into); err != nil {
-			return err
-		}
-	}
-	if err := x.api.Get("templates", &templates); err != nil {
-		return err
-	}
-	found := []pages.Found{{Title: "Customers"}, {Title: "Entitlements"}, {Title: "Products"}}
-	for _, c := range customers.Customers {
-		found[0].List = append(found[0].List, pages.Finding{Name: c.Name, More: c.Organization, Path: pages.At("customers", c.Organization)})
-	}
-	for _, e := range entitlements.Entitlements {
-		found[1].List = append(found[1].List, pages.Finding{Name: e.License, More: e.Customer, Path: pages.At("entitlements", e.License)})
-	}
-	for _, t := range templates.Templates {
-		if len(found[2].List) < 6 && pages.Holds(text, t.Name, t.Description) {
-			found[2].List = append(found[2].List, pages.Finding{Name: t.Name, More: t.Description, Path: "catalog"})
-		}
-	}
-	return x.ShowFound(text, found...)
 }

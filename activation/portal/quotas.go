@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,7 +23,7 @@ type quota struct {
 	Item  string // id
 	Sole  bool   // nothing else in the license has a quota
 	Title string // of the item, for people
-	What  string // its product and charge way
+	What  string // what it counts
 	Value string
 }
 
@@ -35,8 +36,8 @@ func quotasOf(products map[string]string, items []signer.Terms) (list []quota) {
 		if !unlimited(item) {
 			id := item["ItemId"]
 			list = append(list, quota{
-				Name: "quota-" + id, Item: id, Title: cmp.Or(item["Description"], id),
-				What: cmp.Or(products[item["Product"]], item["Product"]) + ", " + item["ChargeWay"], Value: item["Quota"],
+				Name: "quota-" + id, Item: id, Title: titleIn(products, items, id),
+				What: api.Counted(item["ChargeWay"]), Value: item["Quota"],
 			})
 		}
 	}
@@ -88,11 +89,11 @@ func soldQuota(f *pages.Form, q quota) pages.Field {
 // changedQuota is the field where a license is changed; empty, the quota stays.
 func changedQuota(f *pages.Form, q quota, draft url.Values) pages.Field {
 	value := cmp.Or(draft.Get(q.Name), draft.Get("quota-"+q.Item))
-	now := q.What + "; now " + web.Number(q.Value)
+	now := "Now " + web.Number(q.Value) + " " + q.What
 	if q.Sole {
-		return q.field(f, "Quota", value, now)
+		return q.field(f, "Quantity", value, now)
 	}
-	return q.field(f, "Quota of "+q.Title, value, now)
+	return q.field(f, q.Title, value, now)
 }
 
 // quotasIn are the changes of items that the quota fields of a form ask for.
@@ -123,22 +124,38 @@ func severalItems(fields []quota) error {
 	}
 	names := make([]string, len(fields))
 	for i, q := range fields {
-		names[i] = q.Title + " (" + q.What + ")"
+		names[i] = q.Title
 	}
 	return pages.Problem(http.StatusUnprocessableEntity, "invalid", "quota", "One quantity can’t be for several items. Give each its own: "+web.Joined(names, "and")+".")
 }
 
-// units are what quotas count, one and several, by charge way.
-var units = map[string][2]string{
-	license.Scan.String():               {"scan", "scans"},
-	license.Page.String():               {"page", "pages"},
-	license.DeviceYearly.String():       {"device in 365 days", "devices in 365 days"},
-	license.DeviceQuarterly.String():    {"device in 90 days", "devices in 90 days"},
-	license.DeviceMonthly.String():      {"device in 30 days", "devices in 30 days"},
-	license.DeviceDaily.String():        {"device in 24 hours", "devices in 24 hours"},
-	license.ConcurrentDevice.String():   {"device at a time", "devices at a time"},
-	license.Server.String():             {"server", "servers"},
-	license.ConcurrentInstance.String(): {"instance at a time", "instances at a time"},
+// titleIn names an item for people: by its description, or else by its product. The id tells equal ones apart.
+func titleIn(products map[string]string, items []signer.Terms, id string) string {
+	titleOf := func(item signer.Terms) string {
+		return cmp.Or(item["Description"], products[item["Product"]], item["Product"])
+	}
+	i := slices.IndexFunc(items, func(item signer.Terms) bool { return item["ItemId"] == id })
+	if i < 0 {
+		return id
+	}
+	title := titleOf(items[i])
+	if slices.ContainsFunc(items, func(item signer.Terms) bool { return item["ItemId"] != id && titleOf(item) == title }) {
+		return title + " (" + id + ")"
+	}
+	return title
+}
+
+// articleItem says what an item of an article is, which may leave its quota to the order.
+func articleItem(products []api.Product, item signer.Terms) string {
+	text := item["Product"]
+	if i := slices.IndexFunc(products, func(p api.Product) bool { return p.Code == text }); i >= 0 {
+		text = products[i].Name
+	}
+	text = cmp.Or(item["Description"], text)
+	if item["Quota"] == "" && !unlimited(item) {
+		return text + ": " + api.Counted(item["ChargeWay"]) + ", as ordered"
+	}
+	return text + ": " + api.Quantity(item["ChargeWay"], item["Quota"], item["Every"])
 }
 
 // itemSentence says what an item allows, given the names of products by their code.
@@ -147,13 +164,13 @@ func itemSentence(products map[string]string, item signer.Terms) string {
 	if modules := item["Modules"]; modules != "" {
 		text += " with " + modules
 	}
-	switch unit, counted := units[item["ChargeWay"]]; {
+	switch {
 	case item["Revoked"] == "true":
 		return text + ": revoked."
-	case counted:
-		text += ": " + web.Plural(item["Quota"], unit[0], unit[1])
 	case unlimited(item):
 		text += ": any use under " + cmp.Or(strings.TrimSpace(item["Domains"]), "its domains")
+	default:
+		text += ": " + api.Quantity(item["ChargeWay"], item["Quota"], item["Every"])
 	}
 	return text + ", until " + item["Expiry"] + "."
 }

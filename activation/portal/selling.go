@@ -90,7 +90,7 @@ func showCustomerChoices(x *pageRequest) error {
 func makeEntitlement(x *pageRequest) error {
 	return x.submit("new", newEntitlement, func() error {
 		form := x.R.PostForm
-		terms, err := termsOf(form.Get("terms"))
+		terms, err := termsIn(form, "terms")
 		if err != nil {
 			return err
 		}

@@ -126,6 +126,7 @@ func TestValues(t *testing.T) {
 		{whole, "2525 ", uint64(2525)}, {whole, "\u00a07", uint64(7)}, {whole, "0365", uint64(365)},
 		{whole, "1,000", uint64(1000)}, {whole, "1.000.000", uint64(1000000)}, {whole, "10\u202f000", uint64(10000)}, {whole, "1,000.000", nil}, {whole, "10,5", nil}, {whole, "4 Server", nil}, {whole, "-1", nil}, {whole, "1e3", nil}, {whole, "", nil},
 		{day, "2027-12-31", "2027-12-31"}, {day, " 2027-12-31 ", "2027-12-31"}, {day, "2027-12-31T00:00:00Z", "2027-12-31"}, {day, "2027-12-31T00:00:00.000Z", "2027-12-31"}, {day, "2027-12-31T00:00:00+02:00", nil},
+		{day, "2027/12/31", "2027-12-31"}, {day, "31 Dec 2027", "2027-12-31"},
 		{day, "31.12.2027", "2027-12-31"}, {day, "12/31/2027", "2027-12-31"}, {day, "31/12/2027", "2027-12-31"}, {day, "5/5/2027", "2027-05-05"},
 		{day, "Never", "9999-12-31"}, {day, "01/02/2027", nil}, {day, "2027-02-30", nil}, {day, "tomorrow", nil}, {day, "2027-12-31T10:00:00Z", nil},
 		{domain, "Müller.example", "xn--mller-kva.example"}, {domain, "*.müller.example", "*.xn--mller-kva.example"}, {domain, "example.com", "example.com"}, {domain, "a b.example", "a b.example"},

@@ -1,0 +1,72 @@
+package portal
+
+import (
+	"net/http"
+
+	"muster/activation/api"
+	"muster/internal/web/pages"
+)
+
+// badge is a state in words.
+type badge struct{ Tone, Text string }
+
+func badgeOf(s api.State) badge {
+	tones := map[api.State]string{
+		api.Draft: "idle", api.Active: "good", api.Suspended: "near", api.Revoked: "bad", api.Ended: "idle",
+	}
+	return badge{tones[s], string(s)}
+}
+
+// step is a state that a license can be given, as a button says it.
+type step struct {
+	State    api.State
+	Yes, Ask string
+	For      string // when to choose it
+	Effect   string
+	Danger   bool
+}
+
+var (
+	handOut = step{State: api.Active, Yes: "Hand it out", Ask: "Hand this license out?",
+		Effect: "From now on its code opens it."}
+	resume = step{State: api.Active, Yes: "Make it active again", Ask: "Make this license active again?",
+		Effect: "If it was revoked, its next license file is in force again."}
+	suspend = step{State: api.Suspended, Yes: "Suspend", Ask: "Suspend this license?",
+		For:    "A pause, such as for an open invoice. You can make it active again.",
+		Effect: "The customer can’t activate or move it. A server that has it goes on working."}
+	revoke = step{State: api.Revoked, Yes: "Revoke", Ask: "Revoke this license?", Danger: true,
+		For:    "After a refund or misuse. You can make it active again.",
+		Effect: "Devices are refused as soon as the customer’s server imports the next license file."}
+	end = step{State: api.Ended, Yes: "End", Ask: "End this license today?", Danger: true,
+		For:    "The contract is over. A renewal starts it again.",
+		Effect: "Today becomes its last day when the customer’s server imports the next license file."}
+)
+
+// nextStates are the states that a license can be given.
+func nextStates(e api.Entitlement) []step {
+	steps := map[api.State][]step{
+		api.Draft: {handOut, end}, api.Active: {suspend, revoke, end}, api.Suspended: {resume, revoke, end},
+		api.Revoked: {resume},
+	}[e.State]
+	for i := range steps {
+		switch {
+		case steps[i].State == api.Active:
+		case e.Devices:
+			steps[i].Effect = "No more device licenses are issued. Those that were issued work until their last day."
+		case e.Revision == 0:
+			steps[i].Effect = "The customer can’t activate it."
+		}
+	}
+	return steps
+}
+
+func setState(x *pageRequest) error {
+	return x.submit("state", showEntitlement, func() error {
+		license, form := x.R.PathValue("license"), x.R.PostForm
+		in := api.NewState{State: api.State(form.Get("state")), Reason: form.Get("reason")}
+		if err := x.api.Change(http.MethodPost, pages.At("entitlements", license, "state"), in, nil); err != nil {
+			return err
+		}
+		return x.Done(pages.At("entitlements", license), "License "+license+" is "+string(in.State)+" now.")
+	})
+}
