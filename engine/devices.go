@@ -267,7 +267,7 @@ func (c *Core) FreeSeat(uuid [16]byte, item uint32) error {
 		return catalog.Refuse(catalog.ErrConflict, "item", "device %s has a device license for item %s, which can't be taken back: its seat is free after %s",
 			uuidText(uuid), i.Name(), license.LastDay(int64(c.loanAt(heldAt).licensed)))
 	case i.Removed:
-		return catalog.Refuse(catalog.ErrInvalid, "item", "item %s is no longer in its license file: its seats serve nobody", i.Name())
+		return catalog.Refuse(catalog.ErrInvalid, "item", "item %s is no longer in its license file: its seats are not in use", i.Name())
 	case !i.TakesSeats():
 		return catalog.Refuse(catalog.ErrInvalid, "item", "item %s has no seats: it is charged by %v", i.Name(), i.ChargeWay)
 	}

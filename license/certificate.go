@@ -190,7 +190,7 @@ func (c Certificate) verifySignature(ring *KeyRing) error {
 		return err
 	}
 	if itemRoot != root || !ed25519.Verify(key.Key, certificateMessage(root, c.Size), c.Signature) {
-		return fault(BadCertificate, "", "the certificate does not stand under the signature of %s; the server that sent it serves an altered license", key.Vendor)
+		return fault(BadCertificate, "", "the certificate is not signed by %s; the server that sent it serves an altered license", key.Vendor)
 	}
 	return nil
 }

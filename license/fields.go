@@ -72,7 +72,7 @@ func readFields[T any](rules []fieldRule[T], into *T, from section) (faults []*E
 			report(UnknownField, f, "is not a field that this version of muster knows and would enforce; check the spelling or update muster")
 			continue
 		case seen[f.Name] && !rules[i].many:
-			report(DuplicateField, f, "stands twice; keep one of the lines")
+			report(DuplicateField, f, "appears twice; keep one of the lines")
 			continue
 		}
 		seen[f.Name] = true

@@ -107,7 +107,7 @@ func (f *File) checkBindings() []*Error {
 	}
 	known := !slices.ContainsFunc(f.Bindings, func(b Binding) bool { return b != BindKey && b != BindHardware })
 	if !known || len(f.Bindings) > 2 || len(f.Bindings) == 2 && f.Bindings[0] == f.Bindings[1] {
-		return []*Error{fault(BadValue, "Bindings", "a mode is unknown or stands twice; %s", choose)}
+		return []*Error{fault(BadValue, "Bindings", "a mode is unknown or appears twice; %s", choose)}
 	}
 	return nil
 }
@@ -119,10 +119,10 @@ func (f *File) checkActivation() (faults []*Error) {
 	switch f.Status {
 	case New:
 		if f.Activated != 0 {
-			add(fault(BadValue, "Activated", "stands in a file whose status is New"))
+			add(fault(BadValue, "Activated", "is not allowed in a file whose status is New"))
 		}
 		if servers > 0 {
-			add(fault(BadValue, "ServerUUID", "stands in a file whose status is New"))
+			add(fault(BadValue, "ServerUUID", "is not allowed in a file whose status is New"))
 		}
 	case Activated:
 		if f.Alias == "" {
@@ -141,7 +141,7 @@ func (f *File) checkActivation() (faults []*Error) {
 	}
 	for i, u := range f.ServerUUIDs[:min(servers, ServersMax)] {
 		if slices.Contains(f.ServerUUIDs[:i], u) {
-			add(fault(BadValue, "ServerUUID", "%s stands twice", u))
+			add(fault(BadValue, "ServerUUID", "%s appears twice", u))
 		}
 	}
 	return faults
@@ -172,7 +172,7 @@ func (f *File) checkTrial(it Item) (faults []*Error) {
 // there, without going round in a circle.
 func (f *File) checkItemInFile(i int, ordinals map[string]int) []*Error {
 	if it := f.Items[i]; it.ID != "" && ordinals[it.ID] != i {
-		return []*Error{fault(DuplicateItem, "ItemId", "stands twice in this file; item ids are unique")}
+		return []*Error{fault(DuplicateItem, "ItemId", "appears twice in this file; item ids are unique")}
 	}
 	for at, steps := i, 0; ; steps++ {
 		wanted, here := f.dependsHere(f.Items[at])

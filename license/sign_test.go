@@ -33,7 +33,7 @@ func TestDraftFaults(t *testing.T) {
 		{{Name: "ItemId", Value: "a"}, {Name: "Quota", Value: "x"}},
 		{{Name: "ItemId", Value: "a"}, {Name: "Product", Value: "p"}, {Name: "ChargeWay", Value: "scan"}, {Name: "Quota", Value: "1"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2025-01-01"}},
 	}, newYear2026)
-	for _, want := range []string{"LicenseId: ", "OrganizationID: ", "Bindings: ", "item a: Quota: ", "item a: Product: ", "item a: ChargeWay: ", "item a: ItemId: stands twice", "item a: Expiry: "} {
+	for _, want := range []string{"LicenseId: ", "OrganizationID: ", "Bindings: ", "item a: Quota: ", "item a: Product: ", "item a: ChargeWay: ", "item a: ItemId: appears twice", "item a: Expiry: "} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v\ndoes not tell of %q", err, want)
 		}

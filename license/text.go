@@ -109,7 +109,7 @@ func splitText(text string) (layout, *Error) {
 				return l, &Error{Kind: Syntax, Line: number, Text: "an item begins with \"- ItemId: …\""}
 			}
 		case (line[0] == ' ') != inItems || inItems && len(l.items) == 0:
-			return l, &Error{Kind: Syntax, Line: number, Text: "the line stands where it does not belong: the header has no indentation, items stand below \"LicenseItems:\" and begin with \"- ItemId: …\""}
+			return l, &Error{Kind: Syntax, Line: number, Text: "the line is in the wrong place: the header has no indentation, items are below \"LicenseItems:\" and begin with \"- ItemId: …\""}
 		}
 		field, err := splitField(bare, number)
 		if err != nil {
@@ -153,7 +153,7 @@ func (l *layout) splitBlock(text string) *Error {
 			name := blockFields[n-1]
 			value, ok := strings.CutPrefix(line, name+": ")
 			if !ok {
-				return bad("the signature block is damaged: here stands \"" + name + ": …\"")
+				return bad("the signature block is damaged: expected \"" + name + ": …\"")
 			}
 			l.block.fields = append(l.block.fields, Field{Name: name, Value: value, Line: number})
 		case n == len(blockFields)+1:

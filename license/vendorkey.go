@@ -149,7 +149,7 @@ func keyFields(text string, names []string) (fields []Field, bad *Error) {
 				return nil, bad
 			}
 			if name := names[len(fields)]; field.Name != name {
-				return nil, &Error{Kind: Syntax, Line: number, Text: "here stands \"" + name + ": …\" in a key file"}
+				return nil, &Error{Kind: Syntax, Line: number, Text: "expected \"" + name + ": …\" in a key file"}
 			}
 			fields = append(fields, field)
 		}

@@ -83,5 +83,5 @@ func (s *Server) lookAtDecided(project uint32, code engine.Code, times uint64) {
 	if code == protocol.SeatFreed || code == protocol.ClientBlocked || code == protocol.ProjectDisabled {
 		level = slog.LevelInfo // as the operator wanted it
 	}
-	s.Notices.Tell(level, "refused "+id+" "+code.String(), more, "devices were refused; \"muster records PROJECT denials\" has the latest, docs/OPERATING.md what to do about the code", "project", id, "code", code.String())
+	s.Notices.Tell(level, "refused "+id+" "+code.String(), more, "devices were refused; \"muster records PROJECT denials\" lists them, and \"muster help CODE\" has the remedy", "project", id, "code", code.String())
 }

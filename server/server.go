@@ -75,7 +75,7 @@ func (s *Server) listen() (err error) {
 	}
 	s.Fresh = s.Dir.Fresh
 	if s.Dir.WasOpen && !s.Fresh {
-		s.Log.Warn("other users of this machine could read the data directory, with the server's keys; now only its owner can: if somebody may have copied it, see docs/THREATS.md", "data", s.config.Data)
+		s.Log.Warn("other users of this machine could read the data directory, with the server's keys; now only its owner can: if somebody may have copied it, see \"muster help after a leak\"", "data", s.config.Data)
 	}
 	if s.Identity, err = s.Dir.LoadIdentity(s.config.Binding, s.config.Facts); err != nil {
 		return err
@@ -208,7 +208,7 @@ func (s *Server) Run(ctx context.Context) error {
 			s.Log.Info("this node begins again with what the cluster has agreed on", "cause", restart.error)
 			return errors.Join(restart, s.end(restart.error))
 		}
-		s.Log.Error("the server stops: what it has not acknowledged may be lost, nothing that it has", "error", err)
+		s.Log.Error("the server stops: only unconfirmed requests may be lost", "error", err)
 		s.abandon()
 		return parts.BrokenError{Cause: err}
 	}

@@ -115,7 +115,7 @@ func (d *Dir) AcceptLoss(now time.Time) error {
 	case f.New:
 		return fmt.Errorf("data directory %s: its server has not begun yet, nothing is lost", d.Path)
 	case d.Replicated:
-		return fmt.Errorf("data directory %s is that of a cluster's node: the other nodes have everything; remove this one (\"muster cluster remove\") and have it join again with an empty directory", d.Path)
+		return fmt.Errorf("data directory %s is that of a cluster's node: the other nodes have everything; remove this one (\"muster cluster remove\") and join it again with an empty directory", d.Path)
 	}
 	if err := d.setAside(); err != nil {
 		return err

@@ -118,7 +118,7 @@ func vacant(path string, replace bool) (*Dir, error) {
 	case err != nil:
 		return nil, err
 	case !replace:
-		return nil, fmt.Errorf("%s is not empty: name a new directory, or say --replace; then what is there is kept beside it", path)
+		return nil, fmt.Errorf("%s is not empty: name a new directory, or say --replace; the old content is then kept beside it", path)
 	}
 	if before := beforeRestore(path); exists(before) {
 		return nil, fmt.Errorf("%s has what an earlier restore replaced: remove it or move it away, then restore again", before)

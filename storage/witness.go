@@ -57,7 +57,7 @@ func RecoverWitness(m Media, opt Options) (*Witness, error) {
 		err = json.Unmarshal(b, &base)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s in %s: %w; remove this witness from the cluster, and have it join again", witnessFile, m.Manifest, err)
+		return nil, fmt.Errorf("%s in %s: %w; remove this witness from the cluster, and join it again", witnessFile, m.Manifest, err)
 	}
 	if base.Anew != nil {
 		return w, w.begin(base)

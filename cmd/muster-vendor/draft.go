@@ -13,7 +13,7 @@ import (
 type fieldFlag struct{ flag, field, usage string }
 
 var headerFlags = []fieldFlag{
-	{"license-id", "LicenseId", "license id (default: made of date and chance)"},
+	{"license-id", "LicenseId", "license id (default: the date and a random part)"},
 	{"alias", "Alias", "name by which the operator sees the license (default: made at activation)"},
 	{"organization", "OrganizationID", "id of the customer's organization"},
 	{"bindings", "Bindings", "binding modes that are accepted (default: key, hardware)"},
@@ -74,7 +74,7 @@ func (p *program) draft() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "draft --key FILE {--from DESCRIPTION | item flags}",
 		Short: "Create a draft: a signed license file with status New",
-		Long: `draft creates a license file with status New. It is signed, so nobody can alter it, but a server cannot import it yet.
+		Long: `draft creates a license file with status New. It is signed against changes, but a server cannot import it yet.
 
 A model fills in the charge way and other terms:
 

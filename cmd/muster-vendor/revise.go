@@ -33,7 +33,7 @@ func (p *program) revise() *cobra.Command {
 		Short: "Create the next revision of a license: change terms or servers, revoke or add items",
 		Long: `revise creates the next revision of a license. A server that imports it updates the items in place and keeps their usage.
 You can change every term of an item except its id and its charge way. An empty value, as in --tolerance '', restores the default.
-Terms that the license does not name keep the meaning that they had when it was issued. --preview also shows which terms you could add.
+If the license leaves out a term, the default from its day of issue applies. --preview also shows which terms you could add.
 
   muster-vendor revise --key acme.key --item readers --quota 80 --expiry 2028-12-31 license.lic -o license-2.lic
   muster-vendor revise --key acme.key --modules 1D,QR,PDF417 --offline-for 30d license.lic -o license-3.lic

@@ -44,7 +44,7 @@ func (p *program) serve() *cobra.Command {
 
 The key is sealed with a passphrase: it is asked for, or read from --passphrase-file, or from the systemd credential "passphrase". Without one the server starts, and signs nothing until an owner unlocks the key.
 
-The staff's port belongs inside your network. The customers' port has their portal alone; put it behind a name that they can reach, and say so with --url.`,
+The staff's port belongs inside your network. The customers' port has their portal alone; put it behind a name that they can reach, and give that address with --url.`,
 		Args: cobra.NoArgs,
 	}
 	f := c.Flags()
@@ -58,12 +58,12 @@ The staff's port belongs inside your network. The customers' port has their port
 	f.StringVar(&s.Data, "data", command.DataDefault, "directory for everything that the server keeps")
 	f.StringVar(&s.Listen, "listen", "127.0.0.1:48090", "address of the staff's portal and API")
 	f.StringVar(&s.Customers, "customers", "127.0.0.1:48091", "address of the customers' portal and API")
-	f.StringVar(&s.URL, "url", "", "address by which customers reach their portal, such as https://activate.example.com; it stands in the links that they get")
+	f.StringVar(&s.URL, "url", "", "address by which customers reach their portal, such as https://activate.example.com; their links begin with it")
 	f.BoolVar(&s.TLS, "tls", false, "serve both ports under TLS, with a certificate that the server makes")
 	f.StringVar(&s.Cert, "tls-cert", "", "certificate for both ports, a file in PEM form")
 	f.StringVar(&s.Key, "tls-key", "", "its private key")
 	f.StringArrayVar(&s.Hosts, "host", nil, "name by which the server is reached, such as activate.example.com (repeatable)")
-	f.StringArrayVar(&s.proxies, "proxied-from", nil, "network of reverse proxies whose X-Forwarded-For is believed (repeatable)")
+	f.StringArrayVar(&s.proxies, "proxied-from", nil, "network of reverse proxies whose X-Forwarded-For is trusted (repeatable)")
 	f.StringVar(&s.Vendor, "vendor", "", "name of your company, which creates a signing key on a new directory")
 	f.StringVar(&s.importKey, "import-key", "", "take this private key of \"muster-vendor keygen\", from now on")
 	f.StringVar(&s.passphraseFile, "passphrase-file", "", "file with the passphrase of the signing key, or the PIN of its token, in its first line")
@@ -188,7 +188,7 @@ func (p *program) backup() *cobra.Command {
 		Short: "Back up an activation server, also while it runs",
 		Long: `backup writes everything that the server of a data directory keeps into one file, and checks it. The signing key in it stays sealed with its passphrase.
 
-To encrypt the file for its way, use a tool such as age.`,
+To encrypt the file for transport, use a tool such as age.`,
 		Args: cobra.ExactArgs(1),
 		RunE: p.operation(func(args []string) error {
 			if err := store.Backup(context.Background(), data, args[0]); err != nil {
@@ -209,7 +209,7 @@ func (p *program) restore() *cobra.Command {
 		Short: "Restore an activation server from a backup, after checking it",
 		Long: `restore checks a backup: its pages, the chains of its logs, and the signature of every license file. If nothing is wrong, it becomes the data of a new directory.
 
-Your customers' activation codes go on working. They can't be shown again after a restore, unless you put a copy of secrets.key from the old directory into the new one; you can replace them one by one.`,
+Your customers' activation codes keep working. They can't be shown again after a restore, unless you put a copy of secrets.key from the old directory into the new one; you can replace them one by one.`,
 		Args: cobra.ExactArgs(1),
 		RunE: p.operation(func(args []string) error {
 			if err := store.Restore(context.Background(), args[0], data, api.CheckFiles, api.Restored); err != nil {

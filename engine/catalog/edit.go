@@ -186,7 +186,7 @@ func (e *Edit) editItems(p *Project, o *projectObject, change ProjectEdit) error
 		case item == nil:
 			return Refuse(ErrNotFound, "items", "no item %d", ordinal)
 		case seen[ordinal]:
-			return Refuse(ErrInvalid, "items", "item %s stands twice in the list", item.Name())
+			return Refuse(ErrInvalid, "items", "item %s appears twice in the list", item.Name())
 		case item.License.File.OrganizationID != p.Organization:
 			return Refuse(ErrInvalid, "items", "item %s belongs to organization %s, project %s to %s", item.Name(), item.License.File.OrganizationID, p.ID, p.Organization)
 		}

@@ -69,7 +69,7 @@ func PlainFlags(f *pflag.FlagSet, chosen ...string) error {
 		}
 		text = Plain(text)
 		if i := strings.IndexFunc(text, unicode.IsControl); i >= 0 {
-			faults = append(faults, fmt.Errorf("--%s %q: no value has a %q in it; write it anew", name, text, text[i]))
+			faults = append(faults, fmt.Errorf("--%s %q: no value has a %q in it; type it again", name, text, text[i]))
 		}
 		return text
 	}

@@ -77,7 +77,7 @@ func Settings(data []byte) (all []Setting, err error) {
 	for i := 0; i+1 < len(root.Content); i += 2 {
 		key, value := root.Content[i], root.Content[i+1]
 		if first := seen[key.Value]; first > 0 {
-			return nil, fmt.Errorf("line %d: %s stands in line %d already", key.Line, key.Value, first)
+			return nil, fmt.Errorf("line %d: %s is in line %d already", key.Line, key.Value, first)
 		}
 		seen[key.Value] = key.Line
 		s := Setting{Name: key.Value, Line: key.Line, IsList: value.Kind == yaml.SequenceNode}

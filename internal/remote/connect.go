@@ -251,5 +251,5 @@ func (p *Program) service(data string) string {
 	if data != p.ServiceData || !Exists(systemd) {
 		return ""
 	}
-	return "the service does not run, or is starting still: \"systemctl status " + p.Name + "\" says how it stands, and \"journalctl -u " + p.Name + "\" why"
+	return "the service does not run, or is starting still: \"systemctl status " + p.Name + "\" shows its state, and \"journalctl -u " + p.Name + "\" why"
 }

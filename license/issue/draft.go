@@ -89,7 +89,7 @@ func ParseDescription(text []byte) (d Description, err error) {
 			continue
 		}
 		if value.Kind != yaml.SequenceNode || d.Items != nil {
-			return d, fault(value.Line, "Items", "Items stands once and is a list of items, each beginning with a hyphen")
+			return d, fault(value.Line, "Items", "Items appears once and is a list of items, each beginning with a hyphen")
 		}
 		for _, node := range value.Content {
 			fields, err := itemOf(node)

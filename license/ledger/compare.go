@@ -115,7 +115,7 @@ func (s *Statement) less(last *Statement) (list []Finding) {
 	for before := range last.Own() {
 		item := items[before.Item]
 		if item == nil || item.Name != before.Name {
-			list = append(list, Finding{KindLess, true, fmt.Sprintf("Item %s stands in the last statement and not in this one.", before.Name)})
+			list = append(list, Finding{KindLess, true, fmt.Sprintf("Item %s is in the last statement and not in this one.", before.Name)})
 			continue
 		}
 		now, was := item.fields(), before.fields()

@@ -74,7 +74,7 @@ func readClusterFile(data string) (f clusterFile, err error) {
 		return f, fmt.Errorf("%s: %w", path, err)
 	}
 	if f.Removed {
-		return f, EndedError{fmt.Errorf("node %s was removed from its cluster, and no longer serves devices; to use the machine again, remove %s and have it join again", f.Name, data)}
+		return f, EndedError{fmt.Errorf("node %s was removed from its cluster, and no longer serves devices; to use the machine again, remove %s and join it again", f.Name, data)}
 	}
 	return f, nil
 }

@@ -80,7 +80,7 @@ func (r *Replica) renewStart() {
 
 // runsAt says that another process takes part as this node.
 func (f *clusterFile) runsAt(at, data string) error {
-	return fmt.Errorf("node %s runs already, at %s: %s is a copy of its data directory, or that one is. End the process that is not wanted; to use its machine as well, remove its data directory and have it join as a node of its own", f.Name, at, data)
+	return fmt.Errorf("node %s runs already, at %s: %s is a copy of its data directory, or that one is. End the process that is not wanted; to use its machine as well, remove its data directory and join it as a node of its own", f.Name, at, data)
 }
 
 // readMet reads the starts of other nodes. Without them, fewer copies are found.
@@ -90,7 +90,7 @@ func readMet(data string, log *slog.Logger) (met map[cluster.Key]int64) {
 		err = json.Unmarshal(text, &met)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		log.Warn("the starts of other nodes can't be read: they are noted anew", "error", err)
+		log.Warn("the starts of other nodes can't be read: they are recorded again", "error", err)
 	}
 	return met
 }

@@ -45,7 +45,7 @@ func (r *Replica) Remove(edit admin.Edit, name string) error {
 		r.with(func(m *cluster.Member) { m.Await(cluster.Await{}) })
 		defer r.with(func(m *cluster.Member) { m.Await(r.members.Load().Await(r.file.ID)) })
 	} else if ok && !r.spares(name) {
-		return fmt.Errorf("%w: node %s is needed, since others do not answer: without it no majority would be left, and nobody served; start the others, or remove those first that are gone for good", cluster.ErrMembers, name)
+		return fmt.Errorf("%w: node %s is needed, since others do not answer: without it no majority would be left, and no device served; start the others, or remove those first that are gone for good", cluster.ErrMembers, name)
 	}
 	if n, ok := r.members.Load().Node(name); ok && n.ID == r.file.ID {
 		return r.retire(name)
@@ -122,7 +122,7 @@ func (r *Replica) Transfer(name string) error {
 	}
 	if n.Kind == cluster.Standby {
 		if member := r.member.Load(); !answers || member == nil || member.Alone() {
-			return fmt.Errorf("node %s is away, or not in step: nobody would be served until it is back; see \"muster cluster status\"", name)
+			return fmt.Errorf("node %s is away, or not in step: no device would be served until it is back; see \"muster cluster status\"", name)
 		}
 		if err := r.change(r.edit, func(m *cluster.Members, _ time.Time) ([]byte, error) { return m.Switch() }); err != nil {
 			return err

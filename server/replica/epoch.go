@@ -61,7 +61,7 @@ func (s replacement) String() string {
 	if s.Name == "" {
 		who = "devices were served by nodes that go on"
 	}
-	return fmt.Sprintf("%s without this one, in epoch %d: this node no longer serves devices. What only it has counted stays here, and \"muster cluster export\" carries it over. To use the machine again, stop it, remove its data directory and have it join again. If this node is the one that should count, run \"muster cluster recover --force\" on it", who, s.Epoch)
+	return fmt.Sprintf("%s without this one, in epoch %d: this node no longer serves devices. What only it has counted stays here, and \"muster cluster export\" carries it over. To use the machine again, stop it, remove its data directory and join it again. If this node is the one that should count, run \"muster cluster recover --force\" on it", who, s.Epoch)
 }
 
 // self is this node, as it is reported to the nodes that it left behind.
@@ -172,7 +172,7 @@ func (r *Replica) tellOne(ctx context.Context, peer cluster.Peer, body []byte) (
 		_ = r.yield(by) // it is tried again
 		return false
 	}
-	r.server.Notices.Tell(slog.LevelError, "left", 1, "a node that this one goes on without serves devices too, and does not give way: two clusters count apart; stop one of them, and have its machines join the other one again", "address", peer.Address)
+	r.server.Notices.Tell(slog.LevelError, "left", 1, "a node that this one goes on without serves devices too, and does not give way: two clusters count apart; stop one of them, and join its machines to the other one", "address", peer.Address)
 	return false
 }
 

@@ -113,11 +113,11 @@ func (v view) problems() (list []string) {
 		switch {
 		case n.Connected:
 		case !n.Reachable && v.Leader == "":
-			say("node %s at %s does not answer: start it, or see the network. If so many nodes are lost for good that no majority is left, \"muster cluster recover\" has one node go on without them", n.Name, n.Address)
+			say("node %s at %s does not answer: start it, or check the network. If so many nodes are lost for good that no majority is left, \"muster cluster recover\" lets one node continue without them", n.Name, n.Address)
 		case !n.Reachable:
-			say("node %s at %s does not answer: start it, or see the network; if it is gone for good, \"muster cluster remove %s\" and have another one join", n.Name, n.Address, n.Name)
+			say("node %s at %s does not answer: start it, or check the network; if it is gone for good, \"muster cluster remove %s\" and add another one", n.Name, n.Address, n.Name)
 		case v.outdated(i) && v.Leader == "":
-			say("node %s lacks changes that it had acknowledged, as after an older state of its machine was put back: it does not vote until another node leads and sends them. If the nodes that have them are lost for good, \"muster cluster recover\" has one node go on with what it has", n.Name)
+			say("node %s lacks changes that it had acknowledged, as after an older state of its machine was put back: it does not vote until another node leads and sends them. If the nodes that have them are lost for good, \"muster cluster recover\" lets one node continue with what it has", n.Name)
 		case v.outdated(i):
 			say("node %s lacks changes that it had acknowledged, as after an older state of its machine was put back: it does not vote until it has them again, which takes some seconds", n.Name)
 		case n.DiskLow && n.Name != v.Leader && v.Leader != "":
@@ -160,7 +160,7 @@ func (v view) cantReach(id uint64) (names []string) {
 func (v view) copies() (list []string) {
 	for i := range v.infos {
 		for _, c := range v.infos[i].Copies {
-			text := fmt.Sprintf("node %s runs at %s, and another process with its key was refused, from %s: the data directory of one of them is a copy. End the process that is not wanted; to use its machine as well, remove its data directory and have it join as a node of its own", v.members.Name(c.Node), c.Runs, c.From)
+			text := fmt.Sprintf("node %s runs at %s, and another process with its key was refused, from %s: the data directory of one of them is a copy. End the process that is not wanted; to use its machine as well, remove its data directory and join it as a node of its own", v.members.Name(c.Node), c.Runs, c.From)
 			if !slices.Contains(list, text) {
 				list = append(list, text)
 			}
@@ -219,7 +219,7 @@ func (v view) clocks() (off []float64, apart string) {
 }
 
 // CarryOver says what to do with nodes that a cluster went on without.
-const CarryOver = "Before you remove their data directories, carry over the uses that only they have counted, with \"muster cluster export\" on each of them and \"muster cluster import\" here. Then have them join again"
+const CarryOver = "Before you remove their data directories, carry over the uses that only they have counted, with \"muster cluster export\" on each of them and \"muster cluster import\" here. Then join them again"
 
 // notes says what is as it should be, and may surprise.
 func (v view) notes() (list []string) {

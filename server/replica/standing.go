@@ -136,7 +136,7 @@ func (f clusterFile) mayRecover(ctx context.Context) error {
 func (f clusterFile) refuseRecovery(ctx context.Context, peer cluster.Peer, run *atomic.Int32) error {
 	info, gone := isGone(ctx, toAddress(peer, f.Seed))
 	if !gone && info.Leads {
-		return fmt.Errorf("node %d at %s leads the cluster, and nothing is lost: remove this node there and have it join again; --force has this node count instead, and the others stop serving when they hear of it", peer.ID, peer.Address)
+		return fmt.Errorf("node %d at %s leads the cluster, and nothing is lost: remove this node there and join it again; with --force this node takes over, and the others stop serving when they hear of it", peer.ID, peer.Address)
 	}
 	if !gone {
 		run.Add(1)
@@ -146,13 +146,13 @@ func (f clusterFile) refuseRecovery(ctx context.Context, peer cluster.Peer, run 
 	refused := refusal{}
 	switch {
 	case errors.As(err, &refused): // it may be starting, or of an older version
-		return fmt.Errorf("the node at %s runs, and does not say yet how this one stands (%w): wait until it is ready, for with it the cluster may go on; --force has this node count instead, and the others stop serving when they hear of it", peer.Address, refused)
+		return fmt.Errorf("the node at %s runs, and has not reported the state of this one yet (%w): wait until it is ready, for with it the cluster may go on; with --force this node takes over, and the others stop serving when they hear of it", peer.Address, refused)
 	case err != nil:
 		return nil // nothing answers there
 	case a.Standing == standsMember:
 		return errors.New("the cluster has a leader, and this node is a member: start it with \"muster serve\"")
 	}
-	return fmt.Errorf("the node at %s runs, and this one is no member of its cluster any more: remove the data directory, and have this machine join again; --force has this node count instead, and the others stop serving when they hear of it", peer.Address)
+	return fmt.Errorf("the node at %s runs, and this one is no member of its cluster any more: remove the data directory, and join this machine again; with --force this node takes over, and the others stop serving when they hear of it", peer.Address)
 }
 
 // reignsOfOthers are those of the node that leads the others. It asks again while they may be electing it.

@@ -197,7 +197,7 @@ func (r *Replica) Condition() admin.Condition {
 	case r.server.Disk.Low.Load():
 		return not("the disks of this node and of all others that could lead are nearly full: devices are not served until there is room again")
 	case isPair:
-		return not("this node waits for the other one, and does not serve by itself; if that one is lost, \"muster cluster promote\" has this node go on")
+		return not("this node waits for the other one, and does not serve by itself; if that one is lost, \"muster cluster promote\" lets this node continue")
 	case ok:
 		return not("this node is about to lead, or to hand over")
 	}

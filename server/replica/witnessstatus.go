@@ -21,13 +21,13 @@ import (
 
 // endedWitness says why a witness does not vote any more.
 func (f clusterFile) endedWitness() error {
-	return EndedError{errors.New("this witness votes no more: a part of its cluster goes on without it; remove its data directory and have it join again")}
+	return EndedError{errors.New("this witness votes no more: a part of its cluster goes on without it; remove its data directory and join it again")}
 }
 
 // broken says why a witness can't go on with its log.
 func broken(err error) error {
 	if errors.Is(err, cluster.ErrLacks) {
-		return EndedError{errors.New("this witness has changes that its cluster lacks, as after an older copy of another node was put back. The node that led before has them too: start it, and do what its message says. Then remove the witness's data directory and have it join again")}
+		return EndedError{errors.New("this witness has changes that its cluster lacks, as after an older copy of another node was put back. The node that led before has them too: start it, and do what its message says. Then remove the witness's data directory and join it again")}
 	}
 	return parts.BrokenError{Cause: err}
 }

@@ -49,7 +49,7 @@ func (a *connection) resetAdminCommand() *cobra.Command {
 		}
 		return s.setAccount(access.AdminAccount, &access.AccountChange{Role: access.RoleAdmin, Password: password})
 	})
-	cmd.Long = "Set a new password for a lost one. Run this on the server's machine, as the user that runs the server. The command asks for the password, or reads it from standard input if that is not a terminal. It creates the account if it does not exist, and ends its sessions."
+	cmd.Long = "Replace a lost password. Run this on the server's machine, as the user that runs the server. The command asks for the password, or reads it from standard input if that is not a terminal. It creates the account if it does not exist, and ends its sessions."
 	return cmd
 }
 
@@ -74,7 +74,7 @@ func (a *connection) loginLinkCommand() *cobra.Command {
 		fmt.Fprintf(s.notice, "open this within %d minutes; from another machine, with the name under which the portal is reached there:\n", access.LinkMinutes)
 		return s.show(func(t *table) { t.line("%s/%s", s.Base, v.Path) })
 	})
-	cmd.Long = "Make a link that logs an account in once, without its password (default: admin). Its sessions go on. It also works while passwords are guessed and the server makes new browsers wait."
+	cmd.Long = "Make a link that logs an account in once, without its password (default: admin). Its sessions continue. It also works while passwords are guessed and the server makes new browsers wait."
 	return cmd
 }
 

@@ -136,7 +136,7 @@ func (a *connection) activationCommands() *cobra.Command {
 		cobra.ExactArgs(1), func(s *session, args []string) error {
 			return s.remove(remote.Path("activations", args[0]), "the vendor of license %s is no longer contacted", args[0])
 		})
-	return group("activation", "Keep licenses current that were activated by code",
+	return group("activation", "Update licenses that were activated by code",
 		list, check, a.activationImportCommand(), a.activationSetCommand(), stop)
 }
 
@@ -163,7 +163,7 @@ func (a *connection) activationImportCommand() *cobra.Command {
 func (a *connection) activationSetCommand() *cobra.Command {
 	var updates string
 	var statements bool
-	cmd := a.command("set LICENSE", "Choose what is imported and sent without a question",
+	cmd := a.command("set LICENSE", "Choose automatic imports and usage statements",
 		cobra.ExactArgs(1), func(s *session, args []string) error {
 			in := admin.ActivationChange{Updates: admin.Updates(updates)}
 			if s.cmd.Flags().Changed("statements") {

@@ -26,7 +26,7 @@ func (a *connection) alertCommands() *cobra.Command {
 				t.line("nothing is newly met")
 				return
 			case v.Message == 0:
-				t.line("newly met, and nobody to tell: set a mail server (muster alerts mail) or a webhook (muster alerts webhook)")
+				t.line("newly met, but there is no recipient: set a mail server (muster alerts mail) or a webhook (muster alerts webhook)")
 			default:
 				t.line("newly met, told with message %d (muster alerts log):", v.Message)
 			}
@@ -139,7 +139,7 @@ func messageText(m *admin.AlertMessage) string {
 func (a *connection) alertThresholds() *cobra.Command {
 	in := admin.AlertThresholds{}
 	var seats, daily, uses, overuse, failures, expiry, runsOut []uint
-	cmd := a.command("thresholds", "Set thresholds as lists such as 60,80,100; lists that you leave out stay", cobra.NoArgs, func(s *session, _ []string) error {
+	cmd := a.command("thresholds", "Set thresholds as lists such as 60,80,100; other lists stay", cobra.NoArgs, func(s *session, _ []string) error {
 		var now admin.Alerts
 		if err := s.call(http.MethodGet, remote.Path("alerts"), nil, &now); err != nil {
 			return err
@@ -183,7 +183,7 @@ func (a *connection) alertThresholds() *cobra.Command {
 
 // alertMonthly turns the monthly reports by mail on or off.
 func (a *connection) alertMonthly() *cobra.Command {
-	return a.command("monthly on|off", "Send the report of each month to those who get alerts by mail", cobra.ExactArgs(1), func(s *session, args []string) error {
+	return a.command("monthly on|off", "Mail the monthly report to the recipients of alerts", cobra.ExactArgs(1), func(s *session, args []string) error {
 		if args[0] != "on" && args[0] != "off" {
 			return remote.Usage("%q: give on or off", args[0])
 		}
@@ -195,7 +195,7 @@ func (a *connection) alertMail() *cobra.Command {
 	var in admin.NewAlertMail
 	var tls, passwordFile string
 	var trust remote.TrustFlags
-	set := a.command("set", "Set the mail server and the recipients; what you leave out stays", cobra.NoArgs, func(s *session, _ []string) (err error) {
+	set := a.command("set", "Set the mail server and the recipients; other settings stay", cobra.NoArgs, func(s *session, _ []string) (err error) {
 		if in.Trust, err = trust.Read(s.in); err != nil {
 			return err
 		}
@@ -253,7 +253,7 @@ func (a *connection) alertWebhook() *cobra.Command {
 	var in admin.NewAlertWebhook
 	var secretFile string
 	var trust remote.TrustFlags
-	set := a.command("set URL", "Set the URL and the secret of the webhook; what you leave out stays", cobra.ExactArgs(1), func(s *session, args []string) (err error) {
+	set := a.command("set URL", "Set the URL and the secret of the webhook; other settings stay", cobra.ExactArgs(1), func(s *session, args []string) (err error) {
 		in.URL = args[0]
 		if in.Trust, err = trust.Read(s.in); err != nil {
 			return err
@@ -285,7 +285,7 @@ func (a *connection) alertWebhook() *cobra.Command {
 
 func (a *connection) removeAlertChannel(channel string) *cobra.Command {
 	return a.command("remove", "Turn off "+channel+" notifications", cobra.NoArgs, func(s *session, _ []string) error {
-		return s.remove(remote.Path("alerts", channel), "nobody is told by %s any more", channel)
+		return s.remove(remote.Path("alerts", channel), "alerts by %s are turned off", channel)
 	})
 }
 

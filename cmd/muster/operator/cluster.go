@@ -27,7 +27,7 @@ import (
 )
 
 func (a *connection) clusterCommands() *cobra.Command {
-	return group("cluster", "Manage a cluster: several servers that are one",
+	return group("cluster", "Manage a cluster of servers",
 		a.clusterInitCommand(), a.clusterInviteCommand(), a.clusterJoinCommand(), a.clusterStatusCommand(),
 		a.clusterTransferCommand(), a.clusterPromoteCommand(), a.clusterWaitCommand(), a.clusterRemoveCommand(), a.clusterAddressCommand(), a.clusterRecoverCommand(),
 		a.clusterExportCommand(), a.clusterImportCommand())
@@ -120,7 +120,7 @@ func (a *connection) clusterJoinCommand() *cobra.Command {
 	var from unattended
 	var witness, standby bool
 	cmd := &cobra.Command{
-		Use: "join [INVITATION]", Short: "Make an empty data directory that of a new node; then start it with \"muster serve\"",
+		Use: "join [INVITATION]", Short: "Join a cluster with an empty data directory; then start it with \"muster serve\"",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := completeNode(&in); err != nil {
@@ -149,7 +149,7 @@ func (a *connection) clusterJoinCommand() *cobra.Command {
 		},
 	}
 	nodeFlags(cmd, &in)
-	cmd.Flags().BoolVar(&witness, "witness", false, "this node votes, and serves nobody: the third one for two servers, on any small machine")
+	cmd.Flags().BoolVar(&witness, "witness", false, "join as a witness: a small third machine that votes and serves no devices")
 	cmd.Flags().BoolVar(&standby, "standby", false, "this node is the standby of a single main, and serves when it is promoted")
 	cmd.MarkFlagsMutuallyExclusive("witness", "standby")
 	cmd.Flags().StringVar(&from.file, "invitation-file", "", "file with the invitation, for starts without an operator: a data directory that belongs to a node already stays as it is")
@@ -249,7 +249,7 @@ func (a *connection) clusterTransferCommand() *cobra.Command {
 func (a *connection) clusterPromoteCommand() *cobra.Command {
 	var yes bool
 	var loss time.Duration
-	cmd := a.command("promote", "Have this node of a main and its standby go on without the other one, which is lost", cobra.NoArgs, func(s *session, _ []string) error {
+	cmd := a.command("promote", "Make the standby the main, or let the main continue without its lost standby", cobra.NoArgs, func(s *session, _ []string) error {
 		if !yes {
 			var v admin.ClusterStatus
 			if err := s.call(http.MethodGet, remote.Path("cluster"), nil, &v); err != nil {
@@ -270,13 +270,13 @@ func (a *connection) clusterPromoteCommand() *cobra.Command {
 		fmt.Fprintln(s.notice, "this node serves devices now; run \"muster cluster invite\" for a new standby")
 		return nil
 	})
-	cmd.Flags().BoolVar(&yes, "yes", false, "do it: you know what it may cost, and that the other node is off")
-	cmd.Flags().DurationVar(&loss, "loss", admin.LossDefault, "refuse if changes of more time are lost that the other node acknowledged alone")
+	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that the other node is off, and accept the possible loss")
+	cmd.Flags().DurationVar(&loss, "loss", admin.LossDefault, "refuse if changes from a longer time than this could be lost")
 	return cmd
 }
 
 func (a *connection) clusterWaitCommand() *cobra.Command {
-	return a.command("wait DURATION|forever", "Set how long a main waits for its standby before it goes on alone", cobra.ExactArgs(1), func(s *session, args []string) error {
+	return a.command("wait DURATION|forever", "Set how long a main waits for its standby before it continues alone", cobra.ExactArgs(1), func(s *session, args []string) error {
 		wait := admin.Wait{}
 		if args[0] != "forever" {
 			d, err := time.ParseDuration(args[0])
@@ -312,7 +312,7 @@ func (a *connection) clusterRecoverCommand() *cobra.Command {
 	var in admin.NewNode
 	var force, yes bool
 	cmd := &cobra.Command{
-		Use: "recover", Short: "Go on with this node alone, when the others are lost for good or a backup was restored",
+		Use: "recover", Short: "Continue with this node alone, after the others were lost or a backup was restored",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !yes && input.IsTerminal(cmd.InOrStdin()) { // scripts of earlier releases don't know the flag
@@ -331,14 +331,14 @@ func (a *connection) clusterRecoverCommand() *cobra.Command {
 	}
 	nodeFlags(cmd, &in)
 	cmd.Flags().BoolVar(&force, "force", false, "do it although another node answers")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do it: you know what it may cost, and that the other nodes are lost")
+	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that the other nodes are lost, and accept the possible loss")
 	return cmd
 }
 
 // Counts that an old main has and the promoted node lacks are carried over in a file. [HA-10]
 
 func (a *connection) clusterExportCommand() *cobra.Command {
-	return a.command("export FILE", "Write what a node has counted that the others went on without", cobra.ExactArgs(1), func(s *session, args []string) error {
+	return a.command("export FILE", "Export usage that only this node has", cobra.ExactArgs(1), func(s *session, args []string) error {
 		f, err := os.OpenFile(args[0], os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if errors.Is(err, fs.ErrExist) {
 			return remote.Usage("%s is there already: name a new file", args[0])
@@ -356,7 +356,7 @@ func (a *connection) clusterExportCommand() *cobra.Command {
 }
 
 func (a *connection) clusterImportCommand() *cobra.Command {
-	return a.command("import FILE", "Count what \"muster cluster export\" has written. Each report counts once, however often you do it", cobra.ExactArgs(1), func(s *session, args []string) error {
+	return a.command("import FILE", "Import the usage from \"muster cluster export\"; no report counts twice", cobra.ExactArgs(1), func(s *session, args []string) error {
 		text, err := s.readInput(args[0], admin.UncountedMax)
 		if err != nil {
 			return err

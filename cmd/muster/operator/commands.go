@@ -32,7 +32,7 @@ func AddCommands(root *cobra.Command) {
 	f.StringVar(&a.URL, "url", "", "admin API of the server (MUSTER_URL; default: the address in the data directory)")
 	f.StringVar(&a.Token, "token", "", "token for the admin API (MUSTER_TOKEN; default: the machine's own token in the data directory)")
 	f.StringVar(&a.CA, "ca", "", "PEM file with the certificate to trust for the admin API (MUSTER_CA; default: the system's, and the one in the data directory)")
-	f.StringVar(&a.Data, "data", server.DataDefault, "data directory of a server on this machine (MUSTER_DATA; without a server in the default, that of the installed service)")
+	f.StringVar(&a.Data, "data", server.DataDefault, "data directory of a server on this machine (MUSTER_DATA; if the default has no server, the installed service's directory)")
 	f.BoolVar(&a.json, "json", false, "print the API's answer as JSON")
 	root.AddCommand(
 		a.importCommand(), a.activateCommand(), a.activationCommands(), a.licenseCommands(), a.itemCommands(), a.projectCommands(), a.deviceCommands(), a.deviceLicenseCommands(), a.keyCommand(),

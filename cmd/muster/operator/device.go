@@ -19,7 +19,7 @@ func (a *connection) deviceCommands() *cobra.Command {
 	free := a.command("free-seat UUID LICENSE/ITEM", "Free a device's seat, as often as the item allows", cobra.ExactArgs(2), func(s *session, args []string) error {
 		return s.device(http.MethodPost, args[0], "free-seat", &admin.SeatToFree{Item: args[1]})
 	})
-	label := a.command("label UUID TEXT", "Give a device a label that people know it by; an empty text takes it away", cobra.ExactArgs(2), func(s *session, args []string) error {
+	label := a.command("label UUID TEXT", "Set a device's label; an empty text removes it", cobra.ExactArgs(2), func(s *session, args []string) error {
 		return s.device(http.MethodPut, args[0], "label", &admin.DeviceLabel{Label: args[1]})
 	})
 	history := a.command("history UUID", "Show the latest records of a device", cobra.ExactArgs(1), func(s *session, args []string) error {

@@ -214,7 +214,7 @@ func (a *connection) disputeCommand(name, short string, accept bool) *cobra.Comm
 func (a *connection) rejectUseCommand() *cobra.Command {
 	var from, to string
 	in := admin.UseToReject{}
-	cmd := a.command("reject-use UUID --from TIME", "Reject what a device reported: it draws no quota any more", cobra.ExactArgs(1), func(s *session, args []string) error {
+	cmd := a.command("reject-use UUID --from TIME", "Reject a device's reported usage, so that it no longer counts against the quota", cobra.ExactArgs(1), func(s *session, args []string) error {
 		uuid, err := license.PastedUUID(args[0])
 		if err != nil {
 			return remote.Usage("client UUID %w", err)
@@ -247,6 +247,6 @@ func (a *connection) rejectUseCommand() *cobra.Command {
 	f.StringVar(&from, "from", "", "first day or moment at which the reports came, UTC, such as 2026-12-21 or 2026-12-21T08:00:00Z")
 	f.StringVar(&to, "to", "", "last day, or the moment until which they came (default: now)")
 	f.StringVar(&in.Item, "item", "", "only of this item, LICENSE/ITEM")
-	f.StringVar(&in.Reason, "reason", "", "why; the audit has it")
+	f.StringVar(&in.Reason, "reason", "", "reason, for the audit")
 	return cmd
 }

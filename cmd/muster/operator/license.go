@@ -35,7 +35,7 @@ func (a *connection) licenseCommands() *cobra.Command {
 	})
 	show.Flags().BoolVar(&text, "text", false, "print the file as it was imported")
 	list.Flags().Bool("archived", false, "the license files in the archive")
-	archive := a.command("archive LICENSE", "Take a license file that serves nobody any more out of the lists, with its items", cobra.ExactArgs(1), func(s *session, args []string) error {
+	archive := a.command("archive LICENSE", "Hide an unused license file and its items from the lists", cobra.ExactArgs(1), func(s *session, args []string) error {
 		undo, err := s.cmd.Flags().GetBool("undo")
 		if err != nil {
 			return err

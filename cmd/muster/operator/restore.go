@@ -69,7 +69,7 @@ func restore(cmd *cobra.Command, file, identity, data string, replace bool, opt 
 		return fmt.Errorf("nothing was restored: %s: %w", file, err)
 	}
 	if before != "" {
-		fmt.Fprintf(out, "what was in %s is in %s now\n", data, before)
+		fmt.Fprintf(out, "the old content of %s is in %s now\n", data, before)
 	}
 	start := "muster serve --data " + data
 	if data == server.ServiceData && remote.Exists("/run/systemd/system") {
@@ -84,7 +84,7 @@ func recoverCommand() *cobra.Command {
 	var data string
 	var accept bool
 	cmd := &cobra.Command{
-		Use: "recover", Short: "Let a server begin again at zero that has lost its journal, when there is no backup",
+		Use: "recover", Short: "Start again with empty counts after the journal was lost, if there is no backup",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !accept {
@@ -106,7 +106,7 @@ func recoverCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", server.DataDefault, "data directory (MUSTER_DATA)")
-	cmd.Flags().BoolVar(&accept, "accept-loss", false, "accept that all that was counted is lost")
+	cmd.Flags().BoolVar(&accept, "accept-loss", false, "accept the loss of all counts")
 	return cmd
 }
 

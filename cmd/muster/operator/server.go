@@ -141,7 +141,7 @@ func certificateCommands() *cobra.Command {
 		Use: "renew", Short: "Replace the certificate that the server made for itself before it ends",
 		Long: `renew replaces the certificate that the server made for itself, with the same key. The server uses the new one within
 seconds. Clients that trust a copy of admin.crt need a copy of the new one; "muster" on other machines checks the key and
-goes on working.`,
+keeps working.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := dataDir(cmd, data)
@@ -157,6 +157,6 @@ goes on working.`,
 			return nil
 		},
 	}
-	renew.Flags().StringVar(&data, "data", server.DataDefault, "data directory (MUSTER_DATA; without a server in the default, that of the installed service)")
+	renew.Flags().StringVar(&data, "data", server.DataDefault, "data directory (MUSTER_DATA; if the default has no server, the installed service's directory)")
 	return group("certificate", "Manage the certificate that the server made for itself", renew)
 }

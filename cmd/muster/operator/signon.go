@@ -29,7 +29,7 @@ func (a *connection) setSignOnCommand() *cobra.Command {
 	var in admin.NewSignOn
 	var secretFile string
 	var trust remote.TrustFlags
-	cmd := a.command("set ISSUER", "Set the provider, and which of its groups may log in; what you leave out stays", cobra.ExactArgs(1), func(s *session, args []string) (err error) {
+	cmd := a.command("set ISSUER", "Set the provider, and which of its groups may log in; other settings stay", cobra.ExactArgs(1), func(s *session, args []string) (err error) {
 		if in.Trust, err = trust.Read(s.in); err != nil {
 			return err
 		}

@@ -127,7 +127,7 @@ func (s *session) records(path string) error {
 
 // reportCommand prints what was used in a period, and what follows from it [PLAN-4].
 func (a *connection) reportCommand() *cobra.Command {
-	cmd := a.command("report", "Report what was used in a month, quarter or year, and what follows from it", cobra.NoArgs, func(s *session, _ []string) error {
+	cmd := a.command("report", "Report the usage of a month, quarter or year, with recommendations", cobra.NoArgs, func(s *session, _ []string) error {
 		path := remote.Path("report") + remote.Query(s.cmd.Flags(), "period", "format")
 		if format, _ := s.cmd.Flags().GetString("format"); format != "" {
 			return s.printed(path)
@@ -163,7 +163,7 @@ func (a *connection) statementCommands() *cobra.Command {
 	export := a.command("export FILE", "Write a usage statement for the vendor, signed by the server", cobra.ExactArgs(1), func(s *session, args []string) error {
 		return s.exportStatement(args[0])
 	})
-	export.Flags().String("vendor", "", "whom it is for, if the server has licenses of several vendors")
+	export.Flags().String("vendor", "", "name of the vendor, if the server has licenses of several vendors")
 	list := a.command("list", "List the usage statements that were made", cobra.NoArgs, func(s *session, _ []string) error {
 		var list admin.StatementList
 		if err := s.call(http.MethodGet, remote.Path("statements"), nil, &list); err != nil {
@@ -179,7 +179,7 @@ func (a *connection) statementCommands() *cobra.Command {
 			}
 		})
 	})
-	preview := a.command("preview", "Show what a usage statement would say now", cobra.NoArgs, func(s *session, _ []string) error {
+	preview := a.command("preview", "Preview a usage statement", cobra.NoArgs, func(s *session, _ []string) error {
 		if err := s.call(http.MethodPost, remote.Path("statement-preview")+remote.Query(s.cmd.Flags(), "vendor"), nil, nil); err != nil {
 			return err
 		}

@@ -49,8 +49,8 @@ func demoCommand() *cobra.Command {
 	f.IntVar(&d.devices, "devices", 2000, "simulated devices")
 	f.Float64Var(&d.rate, "rate", 20_000, "check-ins and reports a second, in total; by default at most 10 a device")
 	f.DurationVar(&d.duration, "duration", 0, "how long to run; 0 means until Ctrl-C")
-	f.BoolVar(&d.http, "http", false, "the devices are web pages: they post by HTTP, each as soon as it was answered (--rate does not count)")
-	f.IntVar(&d.nodes, "nodes", 1, "servers; several are a cluster, and the one that leads is killed every few seconds")
+	f.BoolVar(&d.http, "http", false, "simulate web pages: each posts by HTTP again as soon as it has an answer (ignores --rate)")
+	f.IntVar(&d.nodes, "nodes", 1, "number of servers; several form a cluster, whose leader is killed every few seconds")
 	f.BoolVar(&d.vendor, "vendor", false, "start the vendor's activation server too: the license comes from there, as a customer gets it")
 	f.StringVar(&d.dir, "dir", "", "directory for the server's data (default: a temporary directory, removed at the end)")
 	return cmd
@@ -203,12 +203,12 @@ func (d *demo) run(ctx context.Context) error {
 		err = shop.report(context.Background(), server) // ctx may have ended
 	}
 	if err = errors.Join(err, server.Stop(10*time.Second)); err == nil && !equal {
-		err = errors.New("the server counts something else than it told the devices")
+		err = errors.New("the server's counts differ from those of the devices")
 	}
 	return err
 }
 
-// offerLogin prints a link into the portal. The demo is of use without one, so a failure is only reported.
+// offerLogin prints a link into the portal. The demo works without one, so a failure is only reported.
 func (d *demo) offerLogin(ctx context.Context, server *bench.Server) {
 	link, err := loginLink(ctx, server)
 	if err == nil {
@@ -396,7 +396,7 @@ func (d *demo) runNodes(ctx context.Context) error {
 	}
 	equal, err := d.compare(fleet, c)
 	if err == nil && !equal {
-		err = errors.New("the cluster counts something else than it told the devices")
+		err = errors.New("the cluster's counts differ from those of the devices")
 	}
 	return err
 }
