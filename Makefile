@@ -160,8 +160,8 @@ release: build ## archives and packages of version RELEASE, the SDKs' packages, 
 	@rm -rf dist && mkdir dist
 	@for platform in $(PLATFORMS); do \
 	  name=muster-$(VERSION)-$${platform%/*}-$${platform#*/}; \
-	  mkdir dist/$$name && cp -r README.md CHANGELOG.md LICENSE docs deploy dist/$$name/ && \
-	  rm -r dist/$$name/{docs/docs.go,deploy/{packages,windows,Dockerfile,*.sh}} && \
+	  mkdir dist/$$name && deploy/manual.sh dist/$$name && cp -r deploy dist/$$name/ && \
+	  rm -r dist/$$name/deploy/{packages,windows,Dockerfile,*.sh} && \
 	  deploy/links.sh dist/$$name && deploy/notices.sh >dist/$$name/third-party.txt && \
 	  GOOS=$${platform%/*} GOARCH=$${platform#*/} $(BUILD) -o dist/$$name/ ./cmd/... && \
 	  deploy/pack.sh $(VERSION) $$platform dist/$$name && \

@@ -27,7 +27,7 @@ var (
 	manyEntitlements = flag.Int("entitlements", 10_000, "entitlements that TestNumbers measures with")
 )
 
-// TestNumbers measures what docs/ACTIVATION.md says of speed:
+// TestNumbers measures what docs/internals/PERFORMANCE.md says of speed:
 // go test ./activation -run '^TestNumbers$' -customers 100000 -entitlements 300000 -v -timeout 30m
 func TestNumbers(t *testing.T) {
 	proof.Long(t)

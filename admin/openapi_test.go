@@ -12,44 +12,21 @@ import (
 	"testing"
 )
 
-// The table in docs/API.md has every route, and no others.
-func TestRoutesAreDocumented(t *testing.T) {
-	documented := documentedRoutes(t)
-	documented["GET /openapi.json"] = true // named above the table
-	for _, rt := range newBed(t).admin.routes() {
-		name := rt.Method + " " + strings.TrimPrefix(rt.Path, "/api/v1")
-		if !documented[name] {
-			t.Errorf("docs/API.md lacks %s", name)
-		}
-		delete(documented, name)
-	}
-	for name := range documented {
-		t.Errorf("docs/API.md has %s, which is no route", name)
-	}
-}
-
-// routesText matches "`GET`, `PUT /a`, `/b`": each of the methods applies to each of the paths.
-var routesText = regexp.MustCompile("((?:`[A-Z]+`, )*`[A-Z]+) (/[^`]*`(?:, `/[^`]*`)*)")
-
-// documentedRoutes reads the first column of the tables in docs/API.md.
-func documentedRoutes(t *testing.T) map[string]bool {
+// Every route that docs/API.md names exists. openapi.json has all of them, see TestOpenAPI.
+func TestDocumentedRoutesExist(t *testing.T) {
 	page, err := os.ReadFile("../docs/API.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	list := func(text string) []string { return strings.Split(strings.ReplaceAll(text, "`", ""), ", ") }
-	routes := map[string]bool{}
-	for _, cell := range regexp.MustCompile(`(?m)^\|[^|]*`).FindAllString(string(page), -1) {
-		for _, m := range routesText.FindAllStringSubmatch(cell, -1) {
-			for _, method := range list(m[1]) {
-				for _, path := range list(m[2]) {
-					path, _, _ = strings.Cut(path, "?")
-					routes[method+" "+path] = true
-				}
-			}
+	routes, named := newBed(t).admin.routes(), regexp.MustCompile("`([A-Z]+ /[^`]*)`").FindAllSubmatch(page, -1)
+	for _, name := range named {
+		if !slices.ContainsFunc(routes, func(rt route) bool { return rt.Method+" "+rt.Path == string(name[1]) }) {
+			t.Errorf("docs/API.md has %s, which is no route", name[1])
 		}
 	}
-	return routes
+	if len(named) < 5 {
+		t.Errorf("docs/API.md names %d routes", len(named))
+	}
 }
 
 // asDescribed holds an answer against the description of its route: its status,

@@ -8,7 +8,7 @@
 // scrape costs devices nothing.
 //
 // Labels are bounded by what the operator and the vendor made: projects, items, the
-// codes of the protocol, and thresholds. docs/METRICS.md lists every metric.
+// codes of the protocol, and thresholds. docs/METRICS.md names the main metrics.
 package metrics
 
 import (

@@ -111,7 +111,7 @@ func TestHelp(t *testing.T) {
 	v := b.as(access.RoleViewer)
 	v.page("/statistics/day?project=" + project).has(`href="help/OPERATING#115"`)
 	v.page("/help/OPERATING").has(`id="115"`, "the application asks for a charge way")
-	v.page("/help?search=disk+floor").has("Settings")
+	v.page("/help?search=disk+floor").has("When the disk is nearly full")
 	if g := v.get("/help/img/home-light.png"); g.status != http.StatusOK || g.header.Get("Content-Type") != "image/png" {
 		t.Errorf("a picture: %d", g.status)
 	}

@@ -1,5 +1,5 @@
 // Package attack does to a muster server what hostile peers do, and measures what
-// honest devices notice of it (docs/SECURITY.md).
+// honest devices notice of it (docs/internals/SECURITY.md).
 //
 // Server, honest devices and attackers are processes in network namespaces of their
 // own, so that an attacker has real addresses and can forge others; that needs Linux

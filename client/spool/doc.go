@@ -9,7 +9,7 @@
 //	err = app.Add("QR", 1) // on disk when it returns
 //
 // An application that wants to decide each step calls [Open], [Spool.CheckIn], [Spool.Run] and
-// [Spool.Send] instead. docs/SDK.md shows both ways.
+// [Spool.Send] instead. examples/scanner decides each step.
 //
 // # Why a folder for each process
 //

@@ -24,7 +24,7 @@ import (
 	"muster/protocol"
 )
 
-// The code of docs/SDK.md, as it stands there.
+// An application that decides each step. docs/SDK.md shows parts of it.
 
 // started is an application that leaves everything to the SDK.
 func started(licenseKey, vendorKey string) error {

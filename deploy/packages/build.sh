@@ -18,9 +18,7 @@ SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)
 export SOURCE_DATE_EPOCH
 env -u GOOS -u GOARCH go run -tags packaging ../../cmd/muster "$share"
 gzip -9n "$share"/man/man1/*
-cp -r ../../docs/*.md ../../docs/*/ ../prometheus ../grafana "$doc/"
-sed -i 's,](\.\./deploy/,](,g' "$doc"/*.md # here, prometheus and grafana are beside the pages
-../links.sh "$doc"
+./manual.sh "$doc"
 cp copyright "$doc/"
 ../notices.sh | gzip -9nc >"$doc/third-party.gz"
 gzip -9nc ../../CHANGELOG.md >"$doc/changelog.gz"

@@ -185,7 +185,7 @@ func TestFailedJournal(t *testing.T) {
 			if err := f.fleet.Run(ctx); err == nil {
 				t.Fatal("the fleet did not notice that the server ended")
 			}
-			f.mustEnd("journal", "what it has not acknowledged may be lost, nothing that it has")
+			f.mustEnd("journal", "only unconfirmed requests may be lost")
 		})
 	}
 }

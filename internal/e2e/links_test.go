@@ -17,17 +17,28 @@ var linkText = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 // TestLinks follows every link between our own documents.
 func TestLinks(t *testing.T) { followLinks(t, filepath.Join("..", "..")) }
 
-// In a release, links to sources are plain text, and all others lead somewhere. [PKG-4]
+// Archives and packages have every page, picture and example that the pages for users link to. Only the links of
+// contributors' pages to sources become plain text. [PKG-4]
 func TestLinksOfRelease(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("releases are made on Linux, with the tools of GNU")
 	}
-	release := t.TempDir()
-	script := `cd ../.. && cp -r README.md CHANGELOG.md LICENSE docs deploy "$0" && deploy/links.sh "$0"`
-	if out, err := exec.Command("sh", "-c", script, release).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	for pages, script := range map[string]string{
+		"docs": `deploy/manual.sh "$0" && cp -r deploy "$0" && deploy/links.sh "$0"`,
+		".":    `deploy/packages/manual.sh "$0"`,
+	} {
+		release := t.TempDir()
+		if out, err := exec.Command("sh", "-c", "cd ../.. && "+script, release).CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		followLinks(t, release)
+		for name, text := range userPages(t) {
+			packed := readFile(t, filepath.Join(release, pages, name))
+			if lost := strings.Count(text, "](") - strings.Count(packed, "]("); lost > 0 {
+				t.Errorf("%s: %s has lost %d links", script, name, lost)
+			}
+		}
 	}
-	followLinks(t, release)
 }
 
 // followLinks follows links to the heading.

@@ -328,10 +328,7 @@ func (p *prometheusServer) checkRules() {
 	if !p.api("rules", nil, &data) || len(data.Groups) != 1 {
 		p.t.Fatalf("rules: %+v", data)
 	}
-	text, err := os.ReadFile("../../docs/METRICS.md")
-	if err != nil {
-		p.t.Fatal(err)
-	}
+	helps := metricHelps(p.t)
 	operating, err := os.ReadFile("../../docs/OPERATING.md")
 	if err != nil {
 		p.t.Fatal(err)
@@ -341,7 +338,7 @@ func (p *prometheusServer) checkRules() {
 			p.t.Errorf("rule %s: %s %s", r.Name, r.Health, r.LastError)
 		}
 		for _, name := range regexp.MustCompile(`muster_[a-z_]+`).FindAllString(r.Query, -1) {
-			if !strings.Contains(string(text), "`"+strings.TrimSuffix(name, "_bucket")+"`") {
+			if helps[strings.TrimSuffix(name, "_bucket")] == "" {
 				p.t.Errorf("rule %s asks for %s, which there is not", r.Name, name)
 			}
 		}

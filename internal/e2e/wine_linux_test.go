@@ -172,7 +172,8 @@ func (w *wine) settings(dir, data string) {
 // testInstaller installs, upgrades and removes without questions.
 func (w *wine) testInstaller(t *testing.T) {
 	source, setup := t.TempDir(), filepath.Join(t.TempDir(), "muster-setup.exe")
-	w.must("cp", "-r", "../../LICENSE", "../../CHANGELOG.md", "../../docs", w.exe, source)
+	w.must("../../deploy/manual.sh", source)
+	w.must("cp", w.exe, source)
 	w.must("makensis", "-V2", "-WX", "-DVERSION=1.0.0", "-DSOURCE="+source, "-DOUT="+setup, "../../deploy/windows/muster.nsi")
 	w.settings("ProgramData/muster", `C:\ProgramData\muster\data`)
 	var uuids []string

@@ -1,6 +1,10 @@
 package manual_test
 
 import (
+	"bytes"
+	"io"
+	"os"
+	"path"
 	"regexp"
 	"strings"
 	"testing"
@@ -37,8 +41,8 @@ func TestTopics(t *testing.T) {
 	m := open(t)
 	for topic, want := range map[string][]string{
 		"113": {"cause: the item was revoked", "remedy: "}, "107": {"106, 107, 108, 109"}, "MusterDiskLow": {"free space"},
-		"backup": {"muster backup"}, "operating": {"SETTINGS", "EXIT CODES"}, "exhausted-quota": {"A QUOTA IS EXHAUSTED"},
-		"flipped bit": {"No topic is called \"flipped bit\"", "Reliability"}, "devices": {"(Licensing rules"},
+		"backup": {"muster backup"}, "operating": {"SETTINGS", "EXIT CODES"}, "exhausted-quota": {"THE QUOTA IS USED UP"},
+		"mirrored": {"No topic is called \"mirrored\"", "Reliability"}, "grants": {"(Licensing rules"},
 	} {
 		var out strings.Builder
 		if !m.Topic(&out, topic) {
@@ -65,8 +69,8 @@ func TestTopics(t *testing.T) {
 func TestSearch(t *testing.T) {
 	m := open(t)
 	for query, want := range map[string]string{
-		"port": "OPERATING", "How do I reset my password?": "OPERATING#lost-password", "exit codes": "OPERATING#exit-codes",
-		"seats": "LICENSING#seats", "firew": "OPERATING#ports-and-firewalls", "license key": "LICENSING#projects",
+		"port": "guides/ports", "How do I reset my password?": "OPERATING#lost-password", "exit codes": "OPERATING#exit-codes",
+		"seats": "LICENSING#seats", "firew": "guides/ports", "license key": "LICENSING#projects",
 	} {
 		if hits := m.Search(query); len(hits) == 0 || !strings.HasPrefix(hits[0].Page+"#"+hits[0].Anchor, want) {
 			t.Errorf("%s: %v, want first %s", query, hits, want)
@@ -80,6 +84,39 @@ func TestSearch(t *testing.T) {
 	}
 }
 
+// Pages of earlier releases open by their old names. Searches don't lead there.
+func TestOldNames(t *testing.T) {
+	m := open(t)
+	for name := range strings.FieldsSeq(`ACTIVATION ALERTS API BENCH INSTALL LICENSING MEASUREMENTS METRICS OPERATING
+		PERFORMANCE PORTAL PROTOCOL PROXY RELIABILITY SDK SECURITY THREATS guides/browsers guides/cluster
+		guides/connecting-a-shop guides/containers guides/exhausted-quota guides/imaging-machines
+		guides/license-files-by-mail guides/licensing-your-application guides/scale guides/single-sign-on
+		guides/usage-statements guides/windows sdk/c sdk/common sdk/conformance sdk/csharp sdk/java sdk/python
+		tutorials/activation tutorials/developer tutorials/operator tutorials/vendor`) {
+		if m.Page(name) == nil || !m.Topic(io.Discard, strings.ToLower(path.Base(name))) {
+			t.Errorf("%s leads nowhere", name)
+		}
+	}
+	if hits := m.Search("docs/internals"); len(hits) > 0 || m.Page("internals/PROTOCOL") != nil {
+		t.Errorf("pages for contributors are found: %v", hits)
+	}
+}
+
+// Every code of the native library has a row. A refusal's name leads to the row of its number.
+func TestNamesOfCodes(t *testing.T) {
+	header, err := os.ReadFile("../../cmd/libmuster/muster.h")
+	if err != nil {
+		t.Fatal(err)
+	}
+	codes, _, _ := strings.Cut(string(header[bytes.Index(header, []byte("MUSTER_NULL_ARGUMENT =")):]), "};")
+	m := open(t)
+	for _, code := range regexp.MustCompile(`(MUSTER_\w+) = (\d+)`).FindAllStringSubmatch(codes, -1) {
+		if link := m.Link(code[1]); link == "" || len(code[2]) == 3 && link != m.Link(code[2]) {
+			t.Errorf("%s leads to %q", code[0], link)
+		}
+	}
+}
+
 var links = regexp.MustCompile(`(?:href|src)="([^"]+)"`)
 
 // Pages link to each other, to headings that are there, and load nothing from elsewhere.
@@ -89,7 +126,7 @@ func TestPages(t *testing.T) {
 	if index == nil {
 		t.Fatal("there is no index")
 	}
-	if html, err := m.HTML(index); err != nil || strings.Contains(string(html), "ARCHITECTURE") || !strings.Contains(string(html), "METRICS") {
+	if html, err := m.HTML(index); err != nil || strings.Contains(string(html), "contributors") || !strings.Contains(string(html), "METRICS") {
 		t.Errorf("the index lists pages for developers, or not those for users: %v", err)
 	}
 	seen, rest := map[string]string{}, []string{index.Path}

@@ -13,9 +13,10 @@ type words []string
 var (
 	// sameThing gives one spelling to what people say in several ways.
 	sameThing = strings.NewReplacer(
+		"can't connect ", "cannot reach ", "cannot connect ", "cannot reach ", "expired", "expire",
 		"log in ", "login ", "logs in ", "login ", "sign in ", "login ", "forgotten ", "lost ", "forgot ", "lost ",
 		"can't ", "cannot ", "can’t ", "cannot ", "licence", "license",
-		"renewed ", "renew ", "renewal ", "renew ", "replaced ", "replace ", "exhausted ", "used up ",
+		"renewed", "renew", "renewal", "renew", "replaced", "replace", "exhausted", "used up",
 	)
 	// fillers say nothing about a topic.
 	fillers = wordsOf("a an and do how i is my of the to what")
@@ -103,9 +104,9 @@ func rankOf(path string) int {
 	switch folder, _, _ := strings.Cut(path, "/"); folder {
 	case "OPERATING", "LICENSING":
 		return rankReference
-	case "sdk", "SDK":
+	case "sdk", "SDK", "GLOSSARY":
 		return rankDeveloper
-	case "tutorials", "GLOSSARY":
+	case "tutorials":
 		return rankTutorial
 	case indexPath:
 		return rankIndex

@@ -68,15 +68,19 @@ func (h help) topic(topic string) error {
 	return nil
 }
 
+// codesEnd is above the codes of all refusals.
+const codesEnd = 200
+
 // refusalIn is the code of the refusal that a message describes, or "". Some SDKs print a refusal without its number.
-func refusalIn(message string) string {
-	for code := protocol.NotServing; code <= protocol.BorrowForbidden; code++ {
+func refusalIn(message string) (number string) {
+	unknown, longest := (&client.Error{}).What(), 0
+	for code := protocol.NotServing; code < codesEnd && !strings.Contains(message, "(error "); code++ {
 		what := (&client.Error{Code: code}).What()
-		if what != (&client.Error{}).What() && strings.Contains(message, what) && !strings.Contains(message, "(error ") {
-			return strconv.Itoa(int(code))
+		if what != unknown && len(what) > longest && strings.Contains(message, what) {
+			number, longest = strconv.Itoa(int(code)), len(what)
 		}
 	}
-	return ""
+	return number
 }
 
 // setting describes the setting of "muster serve" with that name, if there is one.

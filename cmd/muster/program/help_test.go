@@ -1,13 +1,22 @@
 package program
 
 import (
+	"context"
+	"io/fs"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"muster/client"
+	"muster/docs"
+	"muster/protocol"
 )
 
 // Everyday questions get the section, or the command, that answers them.
 func TestHelpAnswers(t *testing.T) {
 	password := []string{"LOST PASSWORD", "muster reset-admin", "muster login-link"}
+	quota := []string{"120", "the quota is used up"}
 	for question, want := range map[string][]string{
 		"password": password, "lost password": password, "forgot password": password, "reset": password,
 		"cannot log in":             password,
@@ -16,7 +25,7 @@ func TestHelpAnswers(t *testing.T) {
 		"exit codes":                {"EXIT CODES", "wrong settings", "(Operating a server)"},
 		"seats":                     {"SEATS", "muster item seats"},
 		"license key":               {"PROJECTS AND LICENSE KEYS", "muster key "},
-		"move to another machine":   {"MOVE TO ANOTHER MACHINE", "muster restore", "new UUID"},
+		"move to another machine":   {"THE MACHINE IS REPLACED", "muster restore", "new UUID"},
 		"uuid":                      {"WHICH SERVER"},
 		"floating":                  {"floating", "concurrent-device"},
 		"can't reach the server":    {"THE APPLICATION CAN'T REACH THE SERVER", "muster check"},
@@ -24,11 +33,29 @@ func TestHelpAnswers(t *testing.T) {
 		"settings":                  {"SETTINGS", "(Operating a server)"},
 		"151":                       {"151", "remedy"},
 		"disk full":                 {"WHEN THE DISK IS NEARLY FULL"},
-		"tls":                       {"TLS ON THE ADMIN PORT", "(Operating a server)"},
+		"tls":                       {"TLS FOR THE PORTAL", "(Operating a server)"},
 		"the server does not start": {"THE SERVER DOES NOT START"},
 		"upgrade":                   {"UPGRADE", "(Operating a server)"},
 		"listen":                    {"listen", "address for devices"},
-		"autocompletion":            {"Commands", "muster completion"},
+		"busy":                      {"busy", "overloaded", "(Operating a server)"},
+		"license refused":           {"THE LICENSE FILE IS REFUSED", "ask your vendor"},
+		"renewal":                   {"A LICENSE EXPIRES", "muster import"},
+		"license expired":           {"A LICENSE EXPIRES"},
+		"cannot connect":            {"THE APPLICATION CAN'T REACH THE SERVER"},
+		"machine replaced":          {"THE MACHINE IS REPLACED"},
+		"quota exhausted":           {"THE QUOTA IS USED UP"},
+		"another pc":                {"OPEN THE PORTAL FROM ANOTHER PC", "48443"},
+		"machine size":              {"MACHINE SIZE"},
+		"after a leak":              {"AFTER A LEAK"},
+		"slot":                      {"slot", "3 minutes"},
+		"idle-time":                 {"", "Setting:", "15m"},
+		"ACTIVATION":                {"THE ACTIVATION SERVER"},
+		"portal":                    {"Let other computers", "muster help PORTAL"},
+		"MusterClusterNodeAway":     {"MusterClusterNodeAway", "muster cluster remove"},
+		"error 120":                 quota, "LIMIT_EXCEEDED": quota, "MUSTER_LIMIT_EXCEEDED": quota, "MusterError.LimitExceeded": quota,
+		"no license server answered (tcp://a:4808): check the network": {"UNREACHABLE", "connection-problems"},
+		"listen tcp :4808: bind: address already in use":               {"address already in use", "stop the program"},
+		"autocompletion": {"Commands", "muster completion"},
 	} {
 		var out strings.Builder
 		code := Run(t.Context(), append([]string{"help"}, strings.Fields(question)...), &out, &out)
@@ -42,6 +69,103 @@ func TestHelpAnswers(t *testing.T) {
 			}
 		}
 	}
+}
+
+func ask(question string) string {
+	var out strings.Builder
+	Run(context.Background(), append([]string{"help"}, strings.Fields(question)...), &out, &out)
+	return out.String()
+}
+
+// A refusal leads to its row as the SDKs print it, with and without its number.
+func TestHelpOfRefusals(t *testing.T) {
+	for code := protocol.Code(1); code < 200; code++ {
+		number, text, _ := strings.Cut(code.String(), " ")
+		if text == "unknown code" {
+			continue
+		}
+		refusal := &client.Error{Code: code, Item: "1001/seats"}
+		for _, printed := range []string{refusal.Error(), refusal.What() + ": " + refusal.Remedy()} {
+			if row, _, _ := strings.Cut(ask(printed), "\n"); !slices.Contains(strings.Split(row, ", "), number) {
+				t.Errorf("%q leads to %q", printed, row)
+			}
+		}
+	}
+}
+
+// Each topic of the list opens its own page, also if a command has a similar name.
+func TestListedTopicsOpen(t *testing.T) {
+	_, list, _ := strings.Cut(ask(""), "topics too:\n\n")
+	for line := range strings.Lines(list) {
+		name, title, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if answer := ask(name); !strings.HasPrefix(answer, strings.ToUpper(strings.TrimSpace(title))) {
+			t.Errorf("%s opens %.60q", name, answer)
+		}
+	}
+	if strings.Count(list, "\n") < 30 || strings.Contains(list, "Moved") || strings.Contains(list, "internals") {
+		t.Errorf("the topics are:\n%s", list)
+	}
+}
+
+// settingRow is a row of the table of settings: names and defaults.
+var settingRow = regexp.MustCompile("(?m)^\\| `(.+?)` \\| (?:–|`(.+?)`) \\|")
+
+// The table of settings has the defaults of the flags.
+func TestSettingsOfManual(t *testing.T) {
+	page, err := fs.ReadFile(docs.Files, "OPERATING.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	table, _, _ := strings.Cut(string(page), "\n### ")
+	flags, rows := serveCommand().Flags(), settingRow.FindAllStringSubmatch(table, -1)
+	for _, row := range rows {
+		defaults := strings.Split(row[2], "`, `")
+		for i, name := range strings.Split(row[1], "`, `") {
+			want := defaults[min(i, len(defaults)-1)]
+			if flag := flags.Lookup(name); flag == nil || strings.Trim(flag.DefValue, "[]") != want {
+				t.Errorf("the manual gives %s the default %q; the flag is %+v", name, want, flag)
+			}
+		}
+	}
+	if len(rows) < 10 {
+		t.Errorf("%d rows", len(rows))
+	}
+}
+
+var commandText = regexp.MustCompile("(?m)(?:`|^[$#] )muster ([a-z][^`\n|&>]*)")
+
+// Every command of muster that a page names exists, with its flags.
+func TestCommandsOfManual(t *testing.T) {
+	top, _ := fs.Glob(docs.Files, "*.md")
+	below, _ := fs.Glob(docs.Files, "*/*.md")
+	for _, name := range slices.DeleteFunc(append(top, below...), func(n string) bool { return n == "guides/windows.md" }) {
+		page, _ := fs.ReadFile(docs.Files, name)
+		for _, m := range commandText.FindAllStringSubmatch(string(page), -1) {
+			if fault := faultOfCommand(strings.Fields(m[1])); fault != "" {
+				t.Errorf("%s: muster %s: %s", name, m[1], fault)
+			}
+		}
+	}
+}
+
+func faultOfCommand(words []string) string {
+	if words[0] == "help" {
+		if answer := ask(strings.Join(words[1:], " ")); strings.Contains(answer, "says nothing") {
+			return answer
+		}
+		return ""
+	}
+	c, rest, err := Root().Find(words)
+	if err != nil || c.HasSubCommands() && len(rest) > 0 {
+		return "there is no such command"
+	}
+	for _, word := range rest {
+		name, _, _ := strings.Cut(word, "=")
+		if name, isFlag := strings.CutPrefix(name, "--"); isFlag && name != "help" && c.Flag(name) == nil {
+			return "there is no flag --" + name
+		}
+	}
+	return ""
 }
 
 func TestMisspelledFlag(t *testing.T) {

@@ -37,7 +37,7 @@ test("the guide for pages and services", async () => {
   const [pages, service] = [await freePort(), await freePort()];
   const places: Record<string, string> = {
     "127.0.0.1:4808": server.cli("status").deviceAddress, "127.0.0.1:4880": `127.0.0.1:${server.port}`,
-    "http.server 8000": `http.server ${pages}`, "127.0.0.1:8001": `127.0.0.1:${service}`, "100001/item-1": "100001/scans",
+    "http.server 8000": `http.server ${pages}`, "127.0.0.1:8001": `127.0.0.1:${service}`, "5001/item-1": "100001/scans",
     VERSION: JSON.parse(readFileSync(join(ROOT, "sdk/typescript/package.json"), "utf8")).version,
   };
   const here = (text: string) => Object.entries(places).reduce((t, [from, to]) => t.replaceAll(from, to), text);
