@@ -107,8 +107,8 @@ func (a *accountAPI) showSession(r *http.Request) (accounts.Session, error) {
 	if session.Zone != "" {
 		return session, nil
 	}
-	server, err := a.zones.zone(r.Context())
-	session.Zone = server.Zone
+	server, chosen, err := a.zones.chosenZone(r.Context())
+	session.Zone, session.DefaultZone = server.Zone, !chosen
 	return session, err
 }
 

@@ -126,6 +126,9 @@ func (a *serverAPI) setAddresses(r *http.Request, in NewAddresses) (Addresses, e
 	if in.Addresses == nil {
 		return Addresses{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "addresses", "addresses: give a list, such as [\"tcp://licenses.example.com:4808\"]; an empty one goes back to the default")
 	}
+	for i, typed := range in.Addresses {
+		in.Addresses[i] = a.completed(typed)
+	}
 	if err := checkAddresses(in.Addresses); err != nil {
 		return Addresses{}, err
 	}
@@ -148,6 +151,23 @@ func (a *serverAPI) setAddresses(r *http.Request, in NewAddresses) (Addresses, e
 		answer.Warnings = append(answer.Warnings, keysChanged("every license key"))
 	}
 	return answer, nil
+}
+
+// completed adds tcp:// to an address without a transport, and the port of devices to one of TCP or UDP without a
+// port. What would still be wrong stays as it was typed, for the refusal.
+func (a *shared) completed(typed string) string {
+	transport, place, given := strings.Cut(typed, "://")
+	if !given {
+		transport, place = "tcp", typed
+	}
+	if _, _, err := net.SplitHostPort(place); err != nil && (transport == "tcp" || transport == "udp") {
+		_, port, _ := net.SplitHostPort(a.DeviceAddr())
+		place = net.JoinHostPort(strings.Trim(place, "[]"), port)
+	}
+	if whole := transport + "://" + place; addressFault(whole) == "" {
+		return whole
+	}
+	return typed
 }
 
 // keysChanged reminds of what the operator must do [PRJ-3].

@@ -175,11 +175,17 @@ type Zone struct {
 const zoneID = 1
 
 func (a *zoneAPI) zone(ctx context.Context) (Zone, error) {
+	zone, _, err := a.chosenZone(ctx)
+	return zone, err
+}
+
+// chosenZone also says whether somebody has set the zone.
+func (a *zoneAPI) chosenZone(ctx context.Context) (zone Zone, chosen bool, err error) {
 	list, err := a.display.All(ctx)
 	if err != nil || len(list) == 0 {
-		return Zone{"UTC"}, err
+		return Zone{"UTC"}, false, err
 	}
-	return list[0].V, nil
+	return list[0].V, true, nil
 }
 
 func (a *zoneAPI) showZone(r *http.Request) (Zone, error) {

@@ -40,6 +40,7 @@ func (x *pageRequest) forms() *forms.Request {
 		Request: &x.Request, API: &x.api,
 		Login:    func(next string) error { return x.Show("login", "Log in", struct{ Next string }{next}) },
 		Security: func(app forms.AppSetup) error { return x.security(&securityPage{AppSetup: app}) },
+		Accounts: func() error { return x.security(&securityPage{}) }, AccountsPath: "security",
 	}
 }
 

@@ -61,8 +61,9 @@ var policy = accounts.Policy{
 type Login struct {
 	Name     string `json:"name"`
 	Password string `json:"password"`
-	Code     string `json:"code,omitempty"` // of the authenticator app, for an account that has one
-	Link     string `json:"link,omitempty"` // the secret of a login link, instead of all the others
+	Code     string `json:"code,omitempty"`   // of the authenticator app, for an account that has one
+	Ticket   string `json:"ticket,omitempty"` // of a login that lacked only the code, instead of the password
+	Link     string `json:"link,omitempty"`   // the secret of a login link, instead of all the others
 }
 
 // AccountChange is [accounts.AccountChange] as this API has it.
@@ -142,7 +143,7 @@ func (c *Control) LogIn(r *http.Request, in Login) (accounts.NewSession, error) 
 	if in.Link != "" {
 		return c.followLink(r.Context(), in.Link)
 	}
-	return c.logins().LogIn(r, accounts.Login{Name: in.Name, Password: in.Password, Code: in.Code})
+	return c.logins().LogIn(r, accounts.Login{Name: in.Name, Password: in.Password, Code: in.Code, Ticket: in.Ticket})
 }
 
 // PasskeyLogin begins a session for a passkey, also without a leader.

@@ -80,7 +80,7 @@ func (d *devicesPage) ProjectName(id string) string {
 func (d *devicesPage) ItemTitle(name string) string {
 	for i := range d.Items {
 		if d.Items[i].Name == name {
-			return d.Items[i].Title()
+			return d.Items[i].Title
 		}
 	}
 	return name

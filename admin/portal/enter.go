@@ -16,6 +16,8 @@ type pageRequest struct {
 	pages.Request
 	api pages.API
 	who accounts.Session // no account: not logged in
+
+	names map[string]string // by id, as far as they were read
 }
 
 // Done says what a change did and, where that is possible, offers to undo it; the browser
@@ -33,12 +35,8 @@ func (x *pageRequest) enter(open bool) error {
 	if err != nil {
 		return err
 	}
-	zone, err := time.LoadLocation(x.who.Zone)
-	if err != nil { // the server knew it when it was set
-		zone = time.UTC
-	}
-	x.Zone = zone
-	if age := web.AsOf(answer.Header(), zone); age != "" {
+	x.Zone, x.Names = x.visitorsZone(), x.nameOf
+	if age := web.AsOf(answer.Header(), x.Zone); age != "" {
 		x.Lasts = []string{pages.Sentence(age)}
 	}
 	x.Who = pages.Visitor{Account: x.who.Account, Role: string(access.RoleViewer), Session: x.who.ID}
@@ -46,6 +44,22 @@ func (x *pageRequest) enter(open bool) error {
 		x.Who.Role = string(access.RoleAdmin)
 	}
 	return nil
+}
+
+// zoneCookie has the time zone of the browser. The script of the pages sets it.
+const zoneCookie = "muster_zone"
+
+// visitorsZone is the time zone of the account or the server, and that of the browser if neither has one.
+func (x *pageRequest) visitorsZone() *time.Location {
+	name := x.who.Zone
+	if cookie, err := x.R.Cookie(zoneCookie); err == nil && x.who.DefaultZone {
+		name = cookie.Value
+	}
+	zone, err := time.LoadLocation(name)
+	if err != nil || zone == time.Local {
+		return time.UTC
+	}
+	return zone
 }
 
 // submit makes the change of a form. When the API refuses it, the page is shown
@@ -70,7 +84,7 @@ func (x *pageRequest) forms() *forms.Request {
 		Login: func(next string) error {
 			return x.Show("login", "Log in", loginPage{Next: next, SignOn: x.offersSignOn()})
 		},
-		Security: x.showSecurity,
+		Security: x.showSecurity, Accounts: func() error { return showAccounts(x) }, AccountsPath: accountsPath,
 	}
 }
 

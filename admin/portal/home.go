@@ -77,22 +77,6 @@ func showHome(x *pageRequest) error {
 	return x.Show("home", "Home", &data)
 }
 
-// items are all items with what is used of them.
-func (x *pageRequest) items() ([]itemRow, error) { return x.itemsBy("") }
-
-// itemsBy reads the items that a query of the API selects.
-func (x *pageRequest) itemsBy(query string) ([]itemRow, error) {
-	var list admin.ItemList
-	if err := x.api.Get("items"+query, &list); err != nil {
-		return nil, err
-	}
-	rows := make([]itemRow, 0, len(list.Items))
-	for _, i := range list.Items {
-		rows = append(rows, rowOf(i))
-	}
-	return rows, nil
-}
-
 // fullest are the items in force of which most is used.
 func fullest(rows []itemRow) []itemRow {
 	var list []itemRow
@@ -180,6 +164,8 @@ type attention struct {
 func (a attention) Do() string {
 	page, below, _ := strings.Cut(a.Link, "/")
 	switch {
+	case a.Link == addressesPath:
+		return "Set the address"
 	case strings.HasSuffix(a.Link, "#disputed"):
 		return "Decide"
 	case page == "items" && strings.Count(below, "/") == 2: // license, item, seats
@@ -187,7 +173,7 @@ func (a attention) Do() string {
 	case strings.HasPrefix(page, "devices?"):
 		return "See which devices"
 	}
-	return cmp.Or(map[string]string{"help": "What to do", "cluster": "Cluster", "projects": "License keys", "statements": "Statements"}[page], "Open")
+	return cmp.Or(map[string]string{"help": "What to do", "cluster": "Cluster", "statements": "Statements"}[page], "Open")
 }
 
 // Times before an expiry at which it is worth saying, as for alerts [ALRT-5].
@@ -225,11 +211,11 @@ func attentions(server *admin.Server, rows []itemRow, denials admin.Statistics, 
 		list = append(list, validity(r, now)...)
 		list = append(list, fullness(r)...)
 		if n := r.Usage.Disputed; n > 0 {
-			list = append(list, attention{"near", fmt.Sprintf("%s: %s for your decision", r.Title(), web.Plural(n, "disputed use waits", "disputed uses wait")), "Devices reported more than one machine can do. These uses don’t count until you accept them.", itemPath(r.Name) + "#disputed"})
+			list = append(list, attention{"near", fmt.Sprintf("%s: %s for your decision", r.Title, web.Plural(n, "disputed use waits", "disputed uses wait")), "Devices reported more than one machine can do. These uses don’t count until you accept them.", itemPath(r.Name) + "#disputed"})
 		}
 	}
 	for _, warning := range forPortal(server.Addresses.Warnings) {
-		list = append(list, attention{"near", "Devices may not reach this server", warning, "projects"})
+		list = append(list, attention{"near", "Devices may not reach this server", warning, addressesPath})
 	}
 	list = append(list, denied(denials)...)
 	for _, r := range rewinds {
@@ -251,24 +237,24 @@ func worstFirst(list []attention) []attention {
 // validity is what is to be said of an item's time.
 func validity(r *itemRow, now time.Time) []attention {
 	say := func(tone, format string, args ...any) []attention {
-		return []attention{{tone, fmt.Sprintf(format, args...), r.More(), itemPath(r.Name)}}
+		return []attention{{tone, fmt.Sprintf(format, args...), r.Permits(), itemPath(r.Name)}}
 	}
 	left := r.Expiry.Sub(now)
 	switch {
 	case r.Removed:
 		return nil
 	case r.State == "suspended":
-		a := say("bad", "%s: suspended", r.Title())
+		a := say("bad", "%s: suspended", r.Title)
 		a[0].Detail = r.Suspended
 		return a
 	case r.State == "in grace":
-		return say("bad", "%s: expired, and %s is the last day of its grace", r.Title(), admin.LastDay(r.End))
+		return say("bad", "%s: expired, and %s is the last day of its grace", r.Title, admin.LastDay(r.End))
 	case r.State == "expired" && now.Sub(r.End) < expirySoon && len(r.Projects) > 0:
-		return say("near", "%s: expired, the last day was %s; devices get error 111", r.Title(), admin.LastDay(r.Expiry))
+		return say("near", "%s: expired, the last day was %s; devices get error 111", r.Title, admin.LastDay(r.Expiry))
 	case r.State == "active" && left < expiryUrgent:
-		return say("bad", "%s: expires in %s", r.Title(), pages.Rough(int64(left/time.Second)))
+		return say("bad", "%s: expires in %s", r.Title, pages.Rough(int64(left/time.Second)))
 	case r.State == "active" && left < expirySoon:
-		return say("near", "%s: expires in %s", r.Title(), pages.Rough(int64(left/time.Second)))
+		return say("near", "%s: expires in %s", r.Title, pages.Rough(int64(left/time.Second)))
 	}
 	return nil
 }
@@ -277,22 +263,22 @@ func validity(r *itemRow, now time.Time) []attention {
 func fullness(r *itemRow) []attention {
 	g := &r.Gauge
 	if f := r.Forecast; inForce(&r.Item) && g.Tone == "good" && f != nil && f.BeforeExpiry && f.Early != "" {
-		return []attention{{"near", r.Title() + ": will be used up before it expires", pages.Sentence(f.Text), itemPath(r.Name)}}
+		return []attention{{"near", r.Title + ": will be used up before it expires", pages.Sentence(f.Text), itemPath(r.Name)}}
 	}
 	if !inForce(&r.Item) || g.Tone == "good" {
 		return nil
 	}
-	a := attention{"near", fmt.Sprintf("%s: %d %% used", r.Title(), g.Percent), fmt.Sprintf("%s of %s %s", web.Number(g.Used), web.Number(g.Quota), g.Unit), itemPath(r.Name)}
+	a := attention{"near", fmt.Sprintf("%s: %d %% used", r.Title, g.Percent), fmt.Sprintf("%s of %s %s", web.Number(g.Used), web.Number(g.Quota), g.Unit), itemPath(r.Name)}
 	switch {
 	case isConcurrent(r.ChargeWay) && g.Used >= g.Quota:
-		a.Tone, a.Text = "bad", r.Title()+": the budget of overuse is spent"
+		a.Tone, a.Text = "bad", r.Title+": the budget of overuse is spent"
 		a.Detail = fmt.Sprintf("Only %s can be used at a time now. Further devices get error 120.", web.Number(r.Quota))
 	case g.Used >= r.Usage.Limit && g.Used >= g.Quota && !metered(r.ChargeWay):
-		a.Tone, a.Text, a.Link = "bad", r.Title()+": all seats are held, and new devices are refused", itemPath(r.Name)+"/seats"
+		a.Tone, a.Text, a.Link = "bad", r.Title+": all seats are held, and new devices are refused", itemPath(r.Name)+"/seats"
 	case g.Used >= r.Usage.Limit && g.Used >= g.Quota:
-		a.Tone, a.Text = "bad", r.Title()+": used up, and new devices are refused"
+		a.Tone, a.Text = "bad", r.Title+": used up, and new devices are refused"
 	case g.Used >= g.Quota:
-		a.Text = r.Title() + ": used up, and serves its tolerance"
+		a.Text = r.Title + ": used up, and serves its tolerance"
 	}
 	return []attention{a}
 }

@@ -166,7 +166,7 @@ func showItem(x *pageRequest) error {
 	if err := data.draw(x); err != nil {
 		return err
 	}
-	return x.Show("item", data.Item.Title(), &data)
+	return x.Show("item", data.Item.Title, &data)
 }
 
 // draw reads the use of a month, beside the quota where that is for what is in use at a time.
@@ -228,7 +228,7 @@ type ahead struct {
 func aheadOf(rows []itemRow, now time.Time) (list []ahead) {
 	add := func(at time.Time, r *itemRow, tone, text string) {
 		if days := int(at.Sub(now).Hours()) / 24; !at.Before(now) && days <= aheadDays {
-			list = append(list, ahead{at.Format(time.DateOnly), text, days, 900 * days / aheadDays, r.Name, r.Title(), tone})
+			list = append(list, ahead{at.Format(time.DateOnly), text, days, 900 * days / aheadDays, r.Name, r.Title, tone})
 		}
 	}
 	for i := range rows {

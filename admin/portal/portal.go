@@ -63,20 +63,7 @@ func siteOf(c Config, handbook *manual.Manual) pages.SiteConfig {
 	}
 	return pages.SiteConfig{
 		Name: "muster", Foot: "muster, a self-hosted license server", Templates: templates, Now: c.Now, Log: c.Log,
-		Nav: []pages.Section{
-			{Path: "", Title: "Home", Icon: "home"},
-			{Path: "items", Title: "Items", Icon: "certificate"},
-			{Path: "projects", Title: "Projects", Icon: "folders"},
-			{Path: "statistics", Title: "Statistics", Icon: "chart-bar"},
-			{Path: "report", Title: "Report", Icon: "file-text"},
-			{Path: "devices", Title: "Devices", Icon: "device-desktop"},
-			{Path: "alerts", Title: "Usage Alerts", Icon: "bell"},
-			{Path: "statements", Title: "Statements", Icon: "file-text"},
-			{Path: "cluster", Title: "Cluster", Icon: "server-2"},
-			{Path: "audit", Title: "Audit", Icon: "history"},
-			{Path: "security", Title: "Security", Icon: "shield-lock"},
-			{Path: "help", Title: "Help", Icon: "help-circle"},
-		},
+		Nav: menu, NavFoot: []pages.Section{settings, {Path: "help", Title: "Help", Icon: "help-circle"}},
 		Functions: template.FuncMap{
 			"itemPath": itemPath, "gigabytes": gigabytes, "helpOn": handbook.Link, "firstDay": admin.FirstDay, "lastDay": admin.LastDay, "recordsOf": recordsOf,
 			"statisticsOf": func(project, item string) string { return pages.Query("project", project, "item", item) },
@@ -98,11 +85,12 @@ func (p *Portal) routes() []route {
 		p.backupRoutes(), p.remoteRoutes(),
 		p.vendorRoutes(), p.projectRoutes(), p.statisticRoutes(), p.reportRoutes(),
 		p.deviceRoutes(), p.deviceLicenseRoutes(), p.alertRoutes(), p.statementRoutes(), p.clusterRoutes(), p.auditRoutes(), p.securityRoutes(), p.helpRoutes(), p.searchRoutes(),
+		p.settingRoutes(),
 	)
 }
 
 // listsOldKeys are the pages that say by themselves which license keys are old.
-var listsOldKeys = map[string]bool{"/": true, "/cluster": true, "/projects": true}
+var listsOldKeys = map[string]bool{"/": true, "/cluster": true, "/" + addressesPath: true}
 
 // Limits of what a form may hold, in bytes.
 const formMax = 256 << 10

@@ -15,7 +15,6 @@ func (p *Portal) projectRoutes() []route {
 	return []route{
 		{pattern: "GET /projects", handle: showProjects},
 		{pattern: "POST /projects", handle: createProject},
-		{pattern: "POST /projects/addresses", handle: setAddresses},
 		{pattern: "GET /projects/{id}", handle: showProject},
 		{pattern: "POST /projects/{id}/name", handle: renameProject},
 		{pattern: "POST /projects/{id}/default", handle: makeDefault},
@@ -32,7 +31,7 @@ func (p *Portal) projectRoutes() []route {
 	}
 }
 
-// projectsPage is the list of projects, and the addresses that all keys have.
+// projectsPage is the list of projects.
 type projectsPage struct {
 	Rows          []projectRow
 	Search        string
@@ -40,9 +39,6 @@ type projectsPage struct {
 	Pages         pages.Pager
 	Any           bool
 	Organizations []string // for a new project
-	Addresses     admin.Addresses
-	Warnings      []string // of the addresses
-	Set           string   // the addresses that were set, one a line
 }
 
 // projectRow is a project with what is to be said of its items.
@@ -63,15 +59,7 @@ func showProjects(x *pageRequest) error {
 	if err != nil {
 		return err
 	}
-	var server admin.Server
-	if err := x.api.Get("server", &server); err != nil {
-		return err
-	}
-	data := projectsPage{Search: strings.TrimSpace(x.R.URL.Query().Get("search")), Archive: archive, Any: archive || len(list.Projects) > 0, Addresses: server.Addresses}
-	data.Warnings = forPortal(server.Addresses.Warnings)
-	if !server.Addresses.Default {
-		data.Set = strings.Join(server.Addresses.Addresses, "\n")
-	}
+	data := projectsPage{Search: strings.TrimSpace(x.R.URL.Query().Get("search")), Archive: archive, Any: archive || len(list.Projects) > 0}
 	for _, item := range items {
 		if id := item.OrganizationID; id != "" && !slices.Contains(data.Organizations, id) {
 			data.Organizations = append(data.Organizations, id)
@@ -132,18 +120,6 @@ func createProject(x *pageRequest) error {
 			return err
 		}
 		return x.Done(pages.At("projects", made.ID)+"?tab="+tabItems, "The project "+made.Name+" is created. Add its items now.")
-	})
-}
-
-// setAddresses sets where devices find the server, for all license keys [PRJ-4].
-func setAddresses(x *pageRequest) error {
-	return x.submit("addresses", showProjects, func() error {
-		in := admin.NewAddresses{Addresses: partsOf(x.R.PostForm.Get("addresses"), betweenLines)}
-		var after admin.Addresses
-		if err := x.api.Change(http.MethodPut, "server/addresses", in, &after); err != nil {
-			return err
-		}
-		return x.Done("projects", "The addresses in license keys are set.", forPortal(after.Warnings)...)
 	})
 }
 

@@ -23,49 +23,53 @@ func (p *Portal) securityRoutes() []route {
 	}
 }
 
-// securityPage shows accounts, sessions, tokens and sign-on. A viewer sees only their own account.
+// securityPage is the visitor's own account.
 type securityPage struct {
 	forms.AppSetup
-	accounts.AccountList
-	accounts.SessionList
-	accounts.TokenList
-	SignOn admin.SignOn // without an issuer: there is none
-	Remote admin.RemoteAccess
-	Own    accounts.Account
-	Made   *accounts.Token // just now: its secret is shown once
+	Own accounts.Account
 }
 
 func showSecurity(x *pageRequest) error { return x.showSecurity(forms.AppSetup{}) }
 
 func (x *pageRequest) showSecurity(app forms.AppSetup) error {
-	data, err := x.security()
-	if err != nil {
+	data := securityPage{AppSetup: app}
+	if err := x.api.Get("session/account", &data.Own); err != nil {
 		return err
 	}
-	data.AppSetup = app
-	return x.Show("security", "Security", data)
+	return x.Show("security", "Your account", &data)
 }
 
-func (x *pageRequest) security() (*securityPage, error) {
-	data := &securityPage{}
-	parts := map[string]any{"session/account": &data.Own, "server/portal": &data.Remote}
-	if x.Admin {
-		parts["accounts"], parts["sessions"], parts["tokens"] = &data.AccountList, &data.SessionList, &data.TokenList
-		if err := x.api.Get("sign-on", &data.SignOn); err != nil && pages.ProblemIn(err) == nil {
-			return nil, err
-		}
-	}
+// accountsPage has all who may log in or call the API.
+type accountsPage struct {
+	accounts.AccountList
+	accounts.SessionList
+	accounts.TokenList
+	SignOn admin.SignOn    // without an issuer: there is none
+	Made   *accounts.Token // just now: its secret is shown once
+}
+
+func showAccounts(x *pageRequest) error { return x.showAccounts(nil) }
+
+func (x *pageRequest) showAccounts(made *accounts.Token) error {
+	data := &accountsPage{Made: made}
+	parts := map[string]any{"accounts": &data.AccountList, "sessions": &data.SessionList, "tokens": &data.TokenList}
 	for path, into := range parts {
 		if err := x.api.Get(path, into); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return data, nil
+	if err := x.api.Get("sign-on", &data.SignOn); err != nil && pages.ProblemIn(err) == nil {
+		return err
+	}
+	if x.Place = accountsPath; made != nil {
+		return x.ShowStatus(http.StatusCreated, "accounts", "Accounts", data)
+	}
+	return x.Show("accounts", "Accounts", data)
 }
 
 // makeToken shows the token on the page that answers: no other place may hold it.
 func makeToken(x *pageRequest) error {
-	return x.submit("token", showSecurity, func() error {
+	return x.submit("token", showAccounts, func() error {
 		form := x.R.PostForm
 		in := accounts.NewToken{
 			Name: form.Get("name"), Scope: access.Scope(form.Get("scope")), ExpiresIn: form.Get("expires"),
@@ -74,12 +78,7 @@ func makeToken(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, "tokens", in, &made); err != nil {
 			return err
 		}
-		data, err := x.security()
-		if err != nil {
-			return err
-		}
-		data.Made = &made
-		return x.ShowStatus(http.StatusCreated, "security", "Security", data)
+		return x.showAccounts(&made)
 	})
 }
 
@@ -104,14 +103,14 @@ func closePortal(x *pageRequest) error {
 }
 
 func rotateTickets(x *pageRequest) error {
-	return x.submit("tickets", showSecurity, func() error {
+	return x.submit("tickets", showAccounts, func() error {
 		in := admin.TicketRotation{EndSessions: x.R.PostForm.Get("end") == "yes"}
 		if err := x.api.Change(http.MethodPost, "server/ticket-keys", in, nil); err != nil {
 			return err
 		}
 		if in.EndSessions {
-			return x.Done("security", "There is a new ticket key, and all sessions of devices have ended: they make new handshakes.")
+			return x.Done(accountsPath, "There is a new ticket key, and all sessions of devices have ended: they make new handshakes.")
 		}
-		return x.Done("security", "There is a new ticket key.")
+		return x.Done(accountsPath, "There is a new ticket key.")
 	})
 }

@@ -65,7 +65,7 @@ func finishSignOn(x *pageRequest) error {
 
 // setSignOn sets which provider people log in with.
 func setSignOn(x *pageRequest) error {
-	return x.submit("sign-on", showSecurity, func() error {
+	return x.submit("sign-on", showAccounts, func() error {
 		form := x.R.PostForm
 		in := admin.NewSignOn{Secret: given(form.Get("secret")), Settings: signon.Settings{
 			Issuer: strings.TrimSpace(form.Get("issuer")), ClientID: strings.TrimSpace(form.Get("client")), Trust: trustOf(x),
@@ -78,21 +78,21 @@ func setSignOn(x *pageRequest) error {
 			return err
 		}
 		if set.Problem != "" {
-			return x.Done("security", "The single sign-on is set.", "Nobody can log in by it yet: "+set.Problem)
+			return x.Done(accountsPath, "The single sign-on is set.", "Nobody can log in by it yet: "+set.Problem)
 		}
 		if before.SecretSet && !set.SecretSet {
-			return x.Done("security", "The single sign-on is set.", "No client secret is set any more. The one that was set is for its provider and certificate: type it again.")
+			return x.Done(accountsPath, "The single sign-on is set.", "No client secret is set any more. The one that was set is for its provider and certificate: type it again.")
 		}
-		return x.Done("security", "The single sign-on is set. Try it in another browser before you log out here.")
+		return x.Done(accountsPath, "The single sign-on is set. Try it in another browser before you log out here.")
 	})
 }
 
 func removeSignOn(x *pageRequest) error {
-	return x.submit("sign-on", showSecurity, func() error {
+	return x.submit("sign-on", showAccounts, func() error {
 		if err := x.api.Change(http.MethodDelete, "sign-on", nil, nil); err != nil {
 			return err
 		}
-		return x.Done("security", "The single sign-on is removed. People log in with accounts of this server.")
+		return x.Done(accountsPath, "The single sign-on is removed. People log in with accounts of this server.")
 	})
 }
 

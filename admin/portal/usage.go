@@ -93,27 +93,17 @@ func inForce(i *admin.Item) bool { return i.State == "active" || i.State == "in 
 // itemRow is an item as lists show it.
 type itemRow struct {
 	admin.Item
+	Title string // what people call it: its description, or its id
 	Gauge gauge
 	Badge badge
 }
 
 func rowOf(i admin.Item) itemRow {
-	row := itemRow{Item: i, Gauge: gaugeOf(&i), Badge: stateBadge(i.State)}
+	row := itemRow{Item: i, Title: cmp.Or(i.Description, i.Name), Gauge: gaugeOf(&i), Badge: stateBadge(i.State)}
 	if i.Removed {
 		row.Badge = badge{"idle", "removed"}
 	}
 	return row
-}
-
-// Title is what people call the item: its description, or its name.
-func (r *itemRow) Title() string { return cmp.Or(r.Description, r.Name) }
-
-// More is the line below the title: the name, if that is not the title, and what the item permits.
-func (r *itemRow) More() string {
-	if r.Description == "" {
-		return r.Permits()
-	}
-	return r.Name + " · " + r.Permits()
 }
 
 // Now says in a sentence how the item stands.

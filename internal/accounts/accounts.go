@@ -3,10 +3,16 @@ package accounts
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
+	"unicode"
+
+	"golang.org/x/text/cases"
+	"golang.org/x/text/unicode/norm"
 
 	"muster/internal/web"
 )
@@ -67,10 +73,29 @@ func (c *Control) Accounts(r *http.Request) (AccountList, error) {
 
 var accountName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,62}$`)
 
+// NameLike makes an account's name of a person's: "Zoë Miller" becomes "zoe.miller". It is "" if that fails.
+func NameLike(person string) string {
+	withoutAccents := strings.Map(func(r rune) rune {
+		if unicode.Is(unicode.Mn, r) {
+			return -1
+		}
+		return r
+	}, norm.NFD.String(cases.Fold().String(person)))
+	if name := strings.Join(strings.Fields(withoutAccents), "."); accountName.MatchString(name) {
+		return name
+	}
+	return ""
+}
+
 // CheckName refuses a name that a new account may not have.
 func (c *Control) CheckName(name string) error {
 	if !accountName.MatchString(name) {
-		return invalid("name", "account name %q: expected 1 to 63 of a to z, 0 to 9, point, hyphen and underline", name)
+		proposal := ""
+		if like := NameLike(name); like != "" {
+			proposal = fmt.Sprintf("; take %q", like)
+		}
+		return invalid("name", "account name %q: expected 1 to 63 of a to z, 0 to 9, point, hyphen and underline%s",
+			name, proposal)
 	}
 	if name == Local || name == Anonymous || slices.Contains(c.policy.Reserved, name) {
 		return invalid("name", "account name %q: in the audit that is the server itself; take another", name)

@@ -57,6 +57,7 @@ type Control struct {
 	hashing    hashing
 	guesses    *guesses
 	challenges *challenges
+	ticketKey  string // see [Control.ticket]
 }
 
 // New makes a control.
@@ -65,6 +66,7 @@ func New(policy Policy, store Store, config Config) *Control {
 		Config: config, policy: policy, store: store, hashing: make(hashing, hashingMax),
 		guesses:    &guesses{accounts: web.Backoff{Free: AccountFree, WaitMax: AccountWaitMax}},
 		challenges: &challenges{open: map[string]challenge{}},
+		ticketKey:  NewSecret(""),
 	}
 }
 

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pquerna/otp/totp"
-
 	"muster/internal/web"
 )
 
@@ -20,6 +18,8 @@ type Login struct {
 	Name     string `json:"name"`
 	Password string `json:"password"`
 	Code     string `json:"code,omitempty"` // of the authenticator app, for an account that has one
+	// Ticket replaces the password, for 5 minutes after a login that lacked only the code.
+	Ticket string `json:"ticket,omitempty"`
 }
 
 // PasswordChange changes the caller's own password.
@@ -30,7 +30,11 @@ type PasswordChange struct {
 
 // LogIn begins a session for an account's password and the code of its app.
 func (c *Control) LogIn(r *http.Request, in Login) (NewSession, error) {
-	account, passed, err := c.checkPassword(r, strings.TrimSpace(in.Name), in.Password)
+	check, secret := c.checkPassword, in.Password
+	if in.Ticket != "" {
+		check, secret = c.checkTicket, in.Ticket
+	}
+	account, passed, err := check(r, strings.TrimSpace(in.Name), secret)
 	switch {
 	case err != nil:
 		return NewSession{}, err
@@ -39,8 +43,7 @@ func (c *Control) LogIn(r *http.Request, in Login) (NewSession, error) {
 			"of an account; %q on the server's machine sets a new password", c.policy.ResetCommand)
 	case account.App != "" && in.Code == "":
 		passed()
-		return NewSession{}, web.RefuseField(http.StatusForbidden, "code-needed", "code",
-			"give the code that your authenticator app shows now")
+		return NewSession{}, c.askForCode(account, in.Ticket)
 	case account.App == "" && len(account.Passkeys) > 0 && c.policy.PasskeyOnly:
 		passed()
 		return NewSession{}, web.Refuse(http.StatusForbidden, "passkey-needed", `this account logs in with its `+
@@ -108,15 +111,17 @@ func (c *Control) beginSession(
 	})
 }
 
+// readAccount returns the account with a name, nil if there is none.
+func (c *Control) readAccount(ctx context.Context, name string) (*StoredAccount, error) {
+	return within(ctx, c.store.Read, func(tx Tx) (*StoredAccount, error) { return tx.Accounts.Find([]byte(name)) })
+}
+
 // checkPassword returns the account with a name and password, nil if there is none. The attempt is charged
 // before the password is compared; passed gives it back.
 func (c *Control) checkPassword(
 	r *http.Request, name, password string,
 ) (account *StoredAccount, passed func(), err error) {
-	account, err = within(r.Context(), c.store.Read, func(tx Tx) (*StoredAccount, error) {
-		return tx.Accounts.Find([]byte(name))
-	})
-	if err != nil {
+	if account, err = c.readAccount(r.Context(), name); err != nil {
 		return nil, nil, err
 	}
 	hash, hasPassword := noPassword(), account != nil && account.Subject == ""
@@ -198,65 +203,6 @@ func browserMAC(hash, random string) string {
 	mac := hmac.New(sha256.New, []byte(hash))
 	mac.Write([]byte("browser " + random))
 	return hex.EncodeToString(mac.Sum(nil))
-}
-
-// App is what an authenticator app is set up with. It counts once it is confirmed.
-type App struct {
-	Secret string `json:"secret"` // base32, to type in
-	URL    string `json:"url"`    // otpauth://…, to scan
-}
-
-// AppConfirmation shows that an authenticator app works.
-type AppConfirmation struct {
-	Secret string `json:"secret"`
-	Code   string `json:"code"`
-}
-
-// NewApp makes a secret for the caller's authenticator app.
-func (c *Control) NewApp(r *http.Request) (App, error) {
-	session, err := c.ownSession(r.Context())
-	if err != nil {
-		return App{}, err
-	}
-	key, err := totp.Generate(totp.GenerateOpts{Issuer: c.policy.Program, AccountName: session.Account, SecretSize: 20})
-	if err != nil {
-		return App{}, err
-	}
-	return App{Secret: key.Secret(), URL: key.URL()}, nil
-}
-
-// ConfirmApp makes the app's code part of every login with the caller's password [PKG-5].
-func (c *Control) ConfirmApp(r *http.Request, in AppConfirmation) error {
-	return c.changeOwn(r.Context(), func(account *StoredAccount) error {
-		if err := account.checkLocal(); err != nil {
-			return err
-		}
-		account.App, account.AppStep = in.Secret, 0
-		return account.useCode(in.Code, c.Unix())
-	})
-}
-
-// RemoveApp removes the caller's app.
-func (c *Control) RemoveApp(r *http.Request) error {
-	return c.changeOwn(r.Context(), func(account *StoredAccount) error {
-		account.App = ""
-		return account.checkLocal()
-	})
-}
-
-// useCode checks a code of the account's app, and notes its time step: a code works once.
-func (a *StoredAccount) useCode(code string, now int64) error {
-	const period = 30 // seconds, as in all apps
-	for _, offset := range []int64{0, -1, 1} {
-		step := now/period + offset
-		want, err := totp.GenerateCode(a.App, time.Unix(step*period, 0))
-		if err == nil && want == code && step > a.AppStep {
-			a.AppStep = step
-			return nil
-		}
-	}
-	return web.RefuseField(http.StatusForbidden, "wrong-code", "code", "that is not the code that the authenticator "+
-		"app shows now, or it was used already; wait for the next one, and see that the clocks are right")
 }
 
 // checkLocal refuses an app or a passkey for an account of the single sign-on.

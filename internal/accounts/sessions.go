@@ -27,6 +27,8 @@ type Session struct {
 	Created time.Time `json:"created,omitzero"`
 	Expires time.Time `json:"expires,omitzero"`
 	Zone    string    `json:"zone,omitempty"` // in which this person sees times
+	// DefaultZone says that nobody has chosen Zone, so a portal may use that of the browser.
+	DefaultZone bool `json:"defaultZone,omitempty"`
 }
 
 // SessionList is the answer to GET sessions.

@@ -23,6 +23,8 @@ type Problem struct {
 	Line  int    `json:"line,omitempty"`
 	Item  string `json:"item,omitempty"`
 	Field string `json:"field,omitempty"` // of an object in the request: outer.inner
+	// Ticket comes with the kind "code-needed". The next login may send it instead of the password.
+	Ticket string `json:"ticket,omitempty"`
 
 	// RetryAfter is in how many seconds the request may succeed, a header of the
 	// answer; 0: nothing is said, or 1 when the server is not available.

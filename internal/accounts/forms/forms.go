@@ -1,4 +1,4 @@
-// Package forms answers the forms that both portals have: the first visit, logging in and out, and on the page
+// Package forms answers the forms that both portals have: the first visit, logging in and out, on the page
 // "security" one's own password, app and passkeys, and the lists of accounts, sessions and tokens.
 //
 // A portal serves [Routes], makes a [Request] for each of them, and has the templates "setup", "login" and
@@ -6,21 +6,27 @@
 package forms
 
 import (
+	"cmp"
+	"errors"
 	"html/template"
 	"net/http"
 	"slices"
 	"strings"
 
 	"muster/internal/accounts"
+	"muster/internal/web"
 	"muster/internal/web/pages"
 )
 
-// Request is a request of a browser, with the two pages that each portal shows in its own way.
+// Request is a request of a browser, with the pages that each portal shows in its own way.
 type Request struct {
 	*pages.Request
 	API      *pages.API
 	Login    func(next string) error // next is the page after the login
 	Security func(AppSetup) error
+	// Accounts shows the lists of accounts, sessions and tokens, and AccountsPath is the address of that page.
+	Accounts     func() error
+	AccountsPath string
 }
 
 // AppSetup is an authenticator app that is being set up, for the page "security". The zero value is none.
@@ -123,14 +129,29 @@ func showLogin(x *Request) error {
 	return x.Login(pages.NextPage(next))
 }
 
+// codePage asks for the code of the authenticator app, after the right password.
+type codePage struct{ Name, Ticket, Next string }
+
+// logIn takes the password, and in a second step the code of an account that has an app.
 func logIn(x *Request) error {
-	return x.submit("login", showLogin, func() error {
-		in := accounts.Login{Name: x.field("name"), Password: x.field("password"), Code: x.appCode()}
-		if err := x.API.Change(http.MethodPost, "session", in, nil); err != nil {
-			return err
-		}
-		return x.Redirect(pages.NextPage(x.field("next")))
-	})
+	if err := x.Parse(); err != nil {
+		return err
+	}
+	in := accounts.Login{Name: x.field("name"), Password: x.field("password"), Code: x.appCode(), Ticket: x.field("ticket")}
+	next := pages.NextPage(x.field("next"))
+	err := x.API.Change(http.MethodPost, "session", in, nil)
+	var p *web.Problem
+	switch {
+	case err == nil:
+		return x.Redirect(next)
+	case errors.As(err, &p) && p.Ticket != "":
+		in.Ticket = p.Ticket
+	case !x.Refuse("login", err):
+		return err
+	case in.Ticket == "" || pages.KindOf(err) == "login-expired":
+		return showLogin(x)
+	}
+	return x.Show("login-code", "Log in", codePage{in.Name, in.Ticket, next})
 }
 
 func logOut(x *Request) error {
@@ -142,17 +163,26 @@ func logOut(x *Request) error {
 
 func showSecurity(x *Request) error { return x.Security(AppSetup{}) }
 
-// change makes a change, and goes back to the page "security" with a notice.
-func (x *Request) change(method, path string, in any, notice string) error {
+func showAccounts(x *Request) error { return x.Accounts() }
+
+// change makes a change, and goes back to a page with a notice.
+func (x *Request) change(page, method, path string, in any, notice string) error {
 	if err := x.API.Change(method, path, in, nil); err != nil {
 		return err
 	}
-	return x.Done("security", notice)
+	return x.Done(page, notice)
 }
 
-// remove answers a form that removes what is at a path of the API.
+// removeOwn answers a form that removes a way of the visitor to log in, by its path in the API.
+func (x *Request) removeOwn(path, notice string) error {
+	return x.submit("own", showSecurity, func() error { return x.change("security", http.MethodDelete, path, nil, notice) })
+}
+
+// remove answers a form that removes an account, a session or a token, by its path in the API.
 func (x *Request) remove(form, path, notice string) error {
-	return x.submit(form, showSecurity, func() error { return x.change(http.MethodDelete, path, nil, notice) })
+	return x.submit(form, showAccounts, func() error {
+		return x.change(x.AccountsPath, http.MethodDelete, path, nil, notice)
+	})
 }
 
 func changePassword(x *Request) error {
@@ -161,7 +191,7 @@ func changePassword(x *Request) error {
 		if err := pages.Repeated(in.New, x.field("again"), "again"); err != nil {
 			return err
 		}
-		return x.change(http.MethodPut, "session/password", in,
+		return x.change("security", http.MethodPut, "session/password", in,
 			"Your password is changed. Your other sessions have ended.")
 	})
 }
@@ -186,22 +216,23 @@ func confirmApp(x *Request) error {
 	again := func(x *Request) error { return x.showApp(accounts.App{Secret: x.field("secret"), URL: x.field("url")}) }
 	return x.submit("app", again, func() error {
 		in := accounts.AppConfirmation{Secret: x.field("secret"), Code: x.appCode()}
-		return x.change(http.MethodPut, "session/app", in, "Your authenticator app is asked for at every login.")
+		return x.change("security", http.MethodPut, "session/app", in, "Your authenticator app is asked for at every login.")
 	})
 }
 
 func removeApp(x *Request) error {
-	return x.remove("own", "session/app", "The authenticator app is not asked for any more.")
+	return x.removeOwn("session/app", "The authenticator app is not asked for any more.")
 }
 
 func removePasskey(x *Request) error {
-	return x.remove("own", pages.At("passkeys", x.R.PathValue("number")), "The passkey is removed.")
+	return x.removeOwn(pages.At("passkeys", x.R.PathValue("number")), "The passkey is removed.")
 }
 
 // addAccount refuses a name that is taken: the API would give that account a new password.
 func addAccount(x *Request) error {
-	return x.submit("account", showSecurity, func() error {
-		name := strings.TrimSpace(x.field("name"))
+	return x.submit("account", showAccounts, func() error {
+		typed := strings.TrimSpace(x.field("name"))
+		name := cmp.Or(accounts.NameLike(typed), typed)
 		if name == "" {
 			return pages.Problem(http.StatusUnprocessableEntity, "invalid", "name", "Give the account a name.")
 		}
@@ -213,13 +244,17 @@ func addAccount(x *Request) error {
 			return pages.Problem(http.StatusConflict, "conflict", "name",
 				"The account "+name+" is there already. Change it in the list.")
 		}
-		return x.putAccount(name, "The account "+name+" is set.")
+		notice := "The account " + name + " is set."
+		if name != typed {
+			notice += " " + typed + " logs in with this name."
+		}
+		return x.putAccount(name, notice)
 	})
 }
 
 func changeAccount(x *Request) error {
 	name := x.R.PathValue("name")
-	return x.submit("account-"+name, showSecurity, func() error {
+	return x.submit("account-"+name, showAccounts, func() error {
 		return x.putAccount(name, "The account "+name+" is changed. Its sessions have ended.")
 	})
 }
@@ -228,7 +263,7 @@ func (x *Request) putAccount(name, notice string) error {
 	in := accounts.AccountChange{
 		Role: accounts.Role(x.field("role")), Password: x.field("password"), Reset: x.field("reset") != "",
 	}
-	return x.change(http.MethodPut, pages.At("accounts", name), in, notice)
+	return x.change(x.AccountsPath, http.MethodPut, pages.At("accounts", name), in, notice)
 }
 
 func removeAccount(x *Request) error {

@@ -60,6 +60,7 @@ func (f *Form) Problem() *web.Problem {
 // Field is an input with its label, its hint, and what was wrong with it.
 type Field struct {
 	ID, Name, Label, Value, Error string
+	Kept                          bool // a password of a refused form: a browser with scripts keeps what was typed
 	more                          map[string]string
 }
 
@@ -77,6 +78,7 @@ func (f *Form) Field(name, label, value string, more ...string) Field {
 	if f.problem != nil && in.isMeant(f.problem) {
 		in.Error, f.shown = f.problem.Detail, true
 	}
+	in.Kept = in.more["type"] == "password" && f.problem != nil && in.Error == ""
 	return in
 }
 

@@ -75,9 +75,14 @@ type searchPage struct {
 // ShowFound shows what a search for a text has found, after the site's own sections.
 func (x *Request) ShowFound(text string, found ...Found) error {
 	sections := Found{Title: "Pages"}
-	for _, s := range x.Site.Nav {
+	for _, s := range x.sections() {
 		if Holds(text, s.Title) {
 			sections.List = append(sections.List, Finding{Name: s.Title, Path: cmp.Or(s.Path, "./")})
+		}
+		for _, tab := range s.TabsFor(x.Admin) {
+			if tab.Path != s.Path && Holds(text, tab.Title) {
+				sections.List = append(sections.List, Finding{Name: tab.Title, More: s.Title, Path: tab.Path})
+			}
 		}
 	}
 	data := searchPage{Text: text}

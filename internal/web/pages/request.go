@@ -27,6 +27,10 @@ type Request struct {
 	Zone    *time.Location // in which the visitor sees times; nil: UTC
 	Lasts   []string       // see [Page]
 	Refused *Form          // the form that was sent and not accepted
+	// Place is the path by which the menu knows the page, if a form has another one; "" for the request's own.
+	Place string
+	// Names finds what people call the thing with an id, and returns the id if it has no name; may be nil.
+	Names func(id string) string
 }
 
 // Root is the address of the portal's root, as seen from the page.
@@ -163,8 +167,9 @@ func (x *Request) Show(name, title string, data any) error {
 // ShowStatus answers with a page and a status.
 func (x *Request) ShowStatus(status int, name, title string, data any) error {
 	p := &Page{
-		Site: x.Site, Title: title, Root: x.Root(), Path: strings.TrimPrefix(x.R.URL.Path, "/"), Here: strings.TrimPrefix(x.R.URL.RequestURI(), "/"), Who: x.Who, Admin: x.Admin,
-		Data: data, refused: x.Refused, now: x.Now(), zone: cmp.Or(x.Zone, time.UTC),
+		Site: x.Site, Title: title, Root: x.Root(), Path: cmp.Or(x.Place, strings.TrimPrefix(x.R.URL.Path, "/")),
+		Here: strings.TrimPrefix(x.R.URL.RequestURI(), "/"), Who: x.Who, Admin: x.Admin,
+		Data: data, refused: x.Refused, now: x.Now(), zone: cmp.Or(x.Zone, time.UTC), names: x.Names,
 	}
 	frame := cmp.Or(x.Frame, "frame")
 	if x.Frame == "" && (bare[name] || x.Who.Account == "") {

@@ -10,10 +10,11 @@ import (
 	"time"
 )
 
-// SiteConfig is what a site is made of; all fields but Functions and Frame are required.
+// SiteConfig is what a site is made of; all fields but NavFoot, Functions and Frame are required.
 type SiteConfig struct {
 	Name, Foot string // name and purpose of the program, in a line
 	Nav        []Section
+	NavFoot    []Section // at the foot of the menu: what people need now and then
 	// Templates holds the pages, *.html, each with a template "content", and in
 	// parts/*.html what is for all of them.
 	Templates fs.FS
@@ -25,15 +26,11 @@ type SiteConfig struct {
 	Log   *slog.Logger
 }
 
-// Section is a part of a site that the navigation leads to.
-type Section struct {
-	Path, Title, Icon string // Path is the first part of its pages' addresses; "" is the home page
-}
-
 // Site is what the pages of a portal have in common.
 type Site struct {
 	Name, Foot string
 	Nav        []Section
+	NavFoot    []Section
 	Frame      string
 	Log        *slog.Logger
 
@@ -43,7 +40,10 @@ type Site struct {
 
 // NewSite makes a site. What is wrong with a template shows here, at the start.
 func NewSite(c SiteConfig) *Site {
-	return &Site{Name: c.Name, Foot: c.Foot, Nav: c.Nav, Frame: c.Frame, Log: c.Log, now: c.Now, templates: parseTemplates(c)}
+	return &Site{
+		Name: c.Name, Foot: c.Foot, Nav: c.Nav, NavFoot: c.NavFoot, Frame: c.Frame, Log: c.Log,
+		now: c.Now, templates: parseTemplates(c),
+	}
 }
 
 // AddTo adds the assets to the routes of a portal.
@@ -57,7 +57,7 @@ const Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 	"connect-src 'self'; form-action 'self'; base-uri 'self'; frame-ancestors 'none'"
 
 // bare are the pages without navigation, for those who are not inside.
-var bare = map[string]bool{"login": true, "setup": true, "starting": true, "again": true}
+var bare = map[string]bool{"login": true, "login-code": true, "setup": true, "starting": true, "again": true}
 
 // parseTemplates reads the pages of this package and of the site, by their names.
 func parseTemplates(c SiteConfig) map[string]*template.Template {
@@ -105,7 +105,7 @@ type Page struct {
 	*Site
 	Title  string
 	Root   string // address of the portal's root, relative to the page
-	Path   string // of the page, from the root
+	Path   string // of the page, from the root; see [Request.Place]
 	Here   string // the same with its query: a link to a place in the page
 	Who    Visitor
 	Admin  bool // may change things
@@ -116,6 +116,15 @@ type Page struct {
 	refused *Form
 	now     time.Time
 	zone    *time.Location
+	names   func(id string) string
+}
+
+// Called is what people call the thing with an id; see [Request.Names].
+func (p *Page) Called(id string) string {
+	if p.names == nil {
+		return id
+	}
+	return p.names(id)
 }
 
 // Zone names the time zone in which the page shows times.
@@ -133,12 +142,6 @@ type Notice struct {
 	Text     string   `json:"text"`
 	Warnings []string `json:"warnings,omitempty"`
 	Undo     string   `json:"undo,omitempty"` // number of the change's entry in the audit, if it can be undone
-}
-
-// Section is the part of the portal that the page belongs to.
-func (p *Page) Section() string {
-	section, _, _ := strings.Cut(p.Path, "/")
-	return section
 }
 
 // Form is a form of the page: empty, or as it was refused.

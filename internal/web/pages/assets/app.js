@@ -21,6 +21,10 @@
     showTheme();
   };
 
+  // Times are those of the browser's zone, until somebody chooses one.
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  document.cookie = `muster_zone=${zone}; Path=${new URL(document.baseURI).pathname}; Max-Age=31536000; SameSite=Strict`;
+
   // say tells something to screen readers.
   const say = (text) => {
     const said = document.getElementById("said");
@@ -209,8 +213,7 @@
   document.addEventListener("focusin", ({ target }) => {
     const list = target.list;
     if (list?.id !== "zones" || list.children.length) return;
-    const here = Intl.DateTimeFormat().resolvedOptions().timeZone;
-    list.append(...["UTC", here, ...Intl.supportedValuesOf("timeZone").filter((name) => name !== here)].map((name) => new Option(name)));
+    list.append(...["UTC", zone, ...Intl.supportedValuesOf("timeZone").filter((name) => name !== zone)].map((name) => new Option(name)));
   });
 
   // Charts. Bars stand on each other: they are drawn from the highest sum down.
