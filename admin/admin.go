@@ -119,7 +119,7 @@ func New(c Config) *Admin {
 	a.resources = []resource{
 		&healthAPI{p}, &accountAPI{p.access, zones}, &serverAPI{p, keys, a.backups}, zones, a.backups,
 		&vendorKeyAPI{p}, &licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets},
-		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &auditAPI{p.audit}, &undoAPI{p, a.api}, &statisticAPI{p},
+		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &auditAPI{p}, &undoAPI{p, a.api}, &statisticAPI{p},
 		&reportAPI{p}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},
 		a.activations, &remoteAPI{p}, &deviceLicenseAPI{p},
 	}

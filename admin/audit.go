@@ -21,12 +21,12 @@ const (
 )
 
 // auditAPI serves the audit: who changed what.
-type auditAPI struct{ log *audit.Log }
+type auditAPI struct{ *shared }
 
 func (a *auditAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/audit", Needs: access.ScopeRead, Handler: rest.Gives(a.listAudit),
-			Query: []string{"before", "limit"}, Summary: "Show who changed what, newest first"},
+			Query: web.AuditQuery, Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.exportAudit, jsonLines),
 			Summary: "Export the audit as it was written, oldest first, an entry a line"},
@@ -38,13 +38,31 @@ func (a *auditAPI) listAudit(r *http.Request) (chain.Page, error) {
 	if err != nil {
 		return chain.Page{}, err
 	}
-	return a.log.Page(r.Context(), below, limit)
+	filter, err := web.AuditFilterOf(r)
+	if err != nil {
+		return chain.Page{}, err
+	}
+	cat, err := a.catalog()
+	if err != nil {
+		return chain.Page{}, err
+	}
+	filter.Describe = func(e *chain.Entry) string {
+		if p, ok := cat.Project(e.Target); ok {
+			return audit.Sentence(e) + " " + p.Name
+		}
+		return audit.Sentence(e) + " " + descriptionIn(cat)(e.Target)
+	}
+	page, err := a.audit.Search(r.Context(), &filter, below, limit)
+	if err == nil {
+		page.Undoable, err = a.undoable(r.Context(), page.Entries)
+	}
+	return page, err
 }
 
 // exportAudit answers with the entries as they were written, oldest first, one a
 // line: what [chain.Verify] reads.
 func (a *auditAPI) exportAudit(w http.ResponseWriter, r *http.Request) error {
-	parts, err := a.log.Export(r.Context())
+	parts, err := a.audit.Export(r.Context())
 	if err != nil {
 		return err
 	}

@@ -115,6 +115,8 @@ type DeviceLabel struct {
 // SeatToFree says which seat of a device is freed by hand.
 type SeatToFree struct {
 	Item string `json:"item"` // LicenseId/ItemId
+	// Block also blocks the device, in the same step, so that it can't take the seat again.
+	Block bool `json:"block,omitempty"`
 }
 
 func block(c *engine.Core, uuid [16]byte) error   { return c.BlockDevice(uuid, true) }
@@ -134,8 +136,12 @@ func (a *deviceAPI) labelDevice(r *http.Request, in DeviceLabel) (Device, error)
 	})
 }
 
-func (a *deviceAPI) freeSeat(r *http.Request, in SeatToFree) (Device, error) {
-	return a.answerDevice(r, "device.free-seat", func(c *engine.Core, uuid [16]byte) error {
+func (a *deviceAPI) freeSeat(r *http.Request, in SeatToFree) (view Device, err error) {
+	uuid, err := clientUUID(r)
+	if err != nil {
+		return view, err
+	}
+	free := func(c *engine.Core, uuid [16]byte) error {
 		if _, err := c.Device(uuid); err != nil { // what the path names comes first
 			return err
 		}
@@ -144,7 +150,14 @@ func (a *deviceAPI) freeSeat(r *http.Request, in SeatToFree) (Device, error) {
 			return err
 		}
 		return c.FreeSeat(uuid, item.Ordinal)
+	}
+	err = a.Do(r.Context(), func(c *engine.Core) (err error) {
+		if view, err = a.changed(c, r, uuid, "device.free-seat", free); err == nil && in.Block {
+			view, err = a.changed(c, r, uuid, "device.block", block)
+		}
+		return err
 	})
+	return view, err
 }
 
 // answerDevice changes a device, under a name for the audit, and answers with

@@ -183,7 +183,7 @@ func (a *shared) outlookOf(ctx context.Context, i *catalog.Item) (o forecast.Out
 	_, left := spentOf(i)
 	switch {
 	case i.ChargeWay.Metered():
-		daily, err := a.daily(ctx, i, engine.Uses, forecast.DaysMax)
+		daily, err := a.dailyUses(ctx, i, forecast.DaysMax)
 		o, enough = forecast.RunOut(daily, left)
 		return o, enough, err
 	case i.ChargeWay.BySlot():
@@ -202,16 +202,47 @@ func fullAtPeaks(i *catalog.Item, o forecast.Outlook) bool {
 }
 
 // daily is a measure of an item on each of so many days until yesterday.
-func (a *shared) daily(ctx context.Context, i *catalog.Item, measure engine.Measure, days uint32) ([]uint64, error) {
-	today := engine.Day.At(a.now())
-	lines, err := a.series(ctx, span{measure: measure, grain: engine.Day, scope: engine.Scope{Item: i.Ordinal}, first: today - days, last: today - 1})
-	daily := make([]uint64, days)
+func (a *shared) daily(ctx context.Context, i *catalog.Item, measure engine.Measure, days int) ([]uint64, error) {
+	today := web.UnixTime(a.now())
+	return a.dailyIn(ctx, i, measure, today.AddDate(0, 0, -days), today)
+}
+
+// dailyIn is a measure of an item on each day from one moment's until the day before another's.
+func (a *shared) dailyIn(ctx context.Context, i *catalog.Item, measure engine.Measure, from, to time.Time) ([]uint64, error) {
+	first, end := engine.Day.At(max(from.Unix(), 0)), engine.Day.At(to.Unix())
+	if first >= end {
+		return nil, nil
+	}
+	lines, err := a.series(ctx, span{measure: measure, grain: engine.Day, scope: engine.Scope{Item: i.Ordinal}, first: first, last: end - 1})
+	daily := make([]uint64, end-first)
 	for _, line := range lines { // uses have one for each module
 		for day, n := range line.Values {
 			daily[day] += n
 		}
 	}
 	return daily, err
+}
+
+// dailyUses are the scans or pages of so many days until yesterday, without rejected ones.
+func (a *shared) dailyUses(ctx context.Context, i *catalog.Item, days int) ([]uint64, error) {
+	uses, err := a.daily(ctx, i, engine.Uses, days)
+	if err != nil {
+		return nil, err
+	}
+	rejected, err := a.daily(ctx, i, engine.Rejected, days)
+	rest := uint64(0) // a report is rejected on its first day, and may have uses of later ones
+	for day, n := range rejected {
+		taken := min(rest+n, uses[day])
+		uses[day], rest = uses[day]-taken, rest+n-taken
+	}
+	return uses, err
+}
+
+func sum(values []uint64) (total uint64) {
+	for _, v := range values {
+		total += v
+	}
+	return total
 }
 
 // overuseDays is for how many whole days single slots are known.

@@ -19,12 +19,23 @@ type SeatHolders struct {
 	Held int `json:"held"`
 	// ByUse: a seat is unused when no use was reported for the item. Else, where applications
 	// report none, when the device was not in contact.
-	ByUse    bool          `json:"byUse"`
-	Unused   []UnusedSeats `json:"unused"`   // for 30, 60 and 90 days
-	Longest  []SeatHolder  `json:"longest"`  // unused, the longest first
-	FreeMax  uint64        `json:"freeMax"`  // seats that may be freed or given back early in 30 days [DEV-4]
-	FreeLeft uint64        `json:"freeLeft"` // of them
-	FreeNext time.Time     `json:"freeNext"` // when there is one more; missing: none counts now
+	ByUse   bool          `json:"byUse"`
+	Unused  []UnusedSeats `json:"unused"`  // for 30, 60 and 90 days
+	Longest []SeatHolder  `json:"longest"` // unused, the longest first
+	Freeing
+}
+
+// Freeing is how many seats of an item may be freed or given back early [DEV-4].
+type Freeing struct {
+	FreeMax  uint64    `json:"freeMax"`  // in 30 days
+	FreeLeft uint64    `json:"freeLeft"` // of them
+	FreeNext time.Time `json:"freeNext"` // when there is one more; missing: none counts now
+}
+
+func freeingOf(c *engine.Core, item *catalog.Item) Freeing {
+	freed, again := c.FreedSeats(item.Ordinal)
+	most := item.FreeCapSeats()
+	return Freeing{most, most - min(freed, most), web.UnixTime(again)}
 }
 
 // UnusedSeats is how many seats were not used for some days.
@@ -133,7 +144,7 @@ func (a *itemAPI) showHolders(r *http.Request) (SeatHolders, error) {
 	if err != nil {
 		return SeatHolders{}, err
 	}
-	answer := SeatHolders{Held: holders.held, ByUse: holders.byUse, Longest: append([]SeatHolder{}, holders.longest...), FreeMax: item.FreeCapSeats()}
+	answer := SeatHolders{Held: holders.held, ByUse: holders.byUse, Longest: append([]SeatHolder{}, holders.longest...)}
 	for i, days := range unusedDays {
 		answer.Unused = append(answer.Unused, UnusedSeats{days, holders.unused[i]})
 	}
@@ -143,8 +154,7 @@ func (a *itemAPI) showHolders(r *http.Request) (SeatHolders, error) {
 				answer.Longest[i].Label = d.Name()
 			}
 		}
-		freed, again := c.FreedSeats(item.Ordinal)
-		answer.FreeLeft, answer.FreeNext = answer.FreeMax-min(freed, answer.FreeMax), web.UnixTime(again)
+		answer.Freeing = freeingOf(c, item)
 		return nil
 	})
 	if err != nil {

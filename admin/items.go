@@ -80,8 +80,10 @@ type Item struct {
 	Revoked             bool              `json:"revoked"`
 	Projects            []string          `json:"projects"`
 	Usage               Usage             `json:"usage"`
-	Forecast            *Forecast         `json:"forecast,omitempty"` // of items that can run out; in lists as of the last evaluation of alerts
-	QuotaNeeded         *QuotaNeeded      `json:"enough,omitempty"`   // of one item with seats that is shown alone
+	Forecast            *Forecast         `json:"forecast,omitempty"`      // of items that can run out; in lists as of the last evaluation of alerts
+	QuotaNeeded         *QuotaNeeded      `json:"enough,omitempty"`        // of one item with seats that is shown alone
+	Freeing             *Freeing          `json:"freeing,omitempty"`       // likewise
+	UsedByProject       *uint64           `json:"usedByProject,omitempty"` // in the list of a project's items: seats held, or scans and pages
 }
 
 // Usage is what was counted of an item.
@@ -132,6 +134,9 @@ func (a *itemAPI) listItems(r *http.Request) (ItemList, error) {
 	for _, item := range page {
 		view := itemView(cat, item, a.now())
 		view.Forecast = a.lastForecast(item)
+		if p, given := cat.Project(r.URL.Query().Get("project")); given {
+			view.UsedByProject = new(item.UsedBy(p))
+		}
 		answer.Items = append(answer.Items, view)
 	}
 	return answer, nil
@@ -183,7 +188,13 @@ func (a *itemAPI) showItem(r *http.Request) (Item, error) {
 	if view.QuotaNeeded, err = a.quotaNeeded(r.Context(), cat, item); err != nil {
 		return Item{}, err
 	}
-	return view, nil
+	if item.Product != "" && item.TakesSeats() {
+		err = a.Do(r.Context(), func(c *engine.Core) error {
+			view.Freeing = new(freeingOf(c, item))
+			return nil
+		})
+	}
+	return view, err
 }
 
 // itemOf is the item that a path names.
@@ -298,133 +309,4 @@ func (in *ProjectChange) editShares(cat *catalog.Catalog, edit *catalog.ProjectE
 		edit.Shares = append(edit.Shares, catalog.Share{Item: item.Ordinal, Reserve: s.Reserve, Cap: s.Cap})
 	}
 	return nil
-}
-
-// disputeAPI is what devices reported above an item's ceiling [SCAN-3].
-type disputeAPI struct{ *shared }
-
-func (a *disputeAPI) routes() []route {
-	return []route{
-		{Method: "POST", Path: "/api/v1/items/{licenseId}/{itemId}/disputed", Needs: access.ScopeWrite,
-			Handler: rest.JSON(a.settle).Taking(Decision{}),
-			Summary: "Accept or reject what is disputed of an item: accepted, it counts as used, on the days " +
-				"that it was reported for"},
-	}
-}
-
-// Decision settles all that is disputed of an item.
-type Decision struct {
-	Accept bool `json:"accept"` // false: it never counts
-}
-
-// givenDecision is a [Decision] as it is read: a missing field is refused, not taken for false.
-type givenDecision struct {
-	Accept *bool `json:"accept"`
-}
-
-// Disputes are scans or pages that devices reported above an item's ceiling.
-type Disputes struct {
-	Disputed uint64 `json:"disputed"` // not decided yet
-	Accepted uint64 `json:"accepted"`
-	Rejected uint64 `json:"rejected"`
-}
-
-func (a *disputeAPI) settle(r *http.Request, in givenDecision) (Disputes, error) {
-	if in.Accept == nil {
-		return Disputes{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "accept", "say true to count what is disputed, or false to leave it out")
-	}
-	var view Disputes
-	name := r.PathValue("licenseId") + "/" + r.PathValue("itemId")
-	err := a.Do(r.Context(), func(c *engine.Core) error {
-		item, ok := c.Edit.Current().ItemByName(name)
-		if !ok {
-			return catalog.Refuse(catalog.ErrNotFound, "", "no item %q: an item is named LicenseId/ItemId, see the list of items", name)
-		}
-		before := disputesOf(c, item)
-		if _, err := c.SettleDisputed(item.Ordinal, *in.Accept); err != nil {
-			return err
-		}
-		view = disputesOf(c, item)
-		return a.record(c, r, "item.disputed", name, before, view)
-	})
-	if err != nil {
-		return Disputes{}, err
-	}
-	return view, nil
-}
-
-func disputesOf(c *engine.Core, i *catalog.Item) Disputes {
-	d := c.Disputes(engine.Scope{Item: i.Ordinal})
-	return Disputes{Disputed: d.Open, Accepted: d.Accepted, Rejected: d.Rejected}
-}
-
-// UseToReject says what of a device's reports is rejected after it was counted.
-type UseToReject struct {
-	From   time.Time `json:"from"`           // when the reports came
-	To     time.Time `json:"to,omitzero"`    // left out: now
-	Item   string    `json:"item,omitempty"` // LicenseId/ItemId; left out: all items
-	Reason string    `json:"reason,omitempty"`
-}
-
-// RejectedUse is what was rejected. It draws no quota any more; the statistics keep it.
-type RejectedUse struct {
-	Items []RejectedItem `json:"items"`
-}
-
-// RejectedItem is what was rejected of an item that a device used through a project.
-type RejectedItem struct {
-	Item    string `json:"item"`    // LicenseId/ItemId
-	Project string `json:"project"` // id
-	Uses    uint64 `json:"uses"`    // scans or pages
-}
-
-// rejectUse rejects what a device has reported in a time.
-func (a *deviceAPI) rejectUse(r *http.Request, read rest.Reader[UseToReject]) (RejectedUse, error) {
-	uuid, err := clientUUID(r)
-	if err != nil {
-		return RejectedUse{}, err
-	}
-	var in UseToReject
-	if err := read(&in); err != nil {
-		return RejectedUse{}, err
-	}
-	if in.To.IsZero() {
-		in.To = time.Unix(a.now()+1, 0).UTC()
-	}
-	if in.From.IsZero() || !in.From.Before(in.To) {
-		return RejectedUse{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "from", "say from when on the reports are rejected, before the time until which they are")
-	}
-	if err := a.allKnow(r.Context(), license.Release3, "rejected use"); err != nil {
-		return RejectedUse{}, err
-	}
-	answer := RejectedUse{Items: []RejectedItem{}}
-	err = a.Do(r.Context(), func(c *engine.Core) error {
-		ordinal := uint32(0)
-		if in.Item != "" {
-			item, err := itemNamed(c.Edit.Current(), in.Item, "item")
-			if err != nil {
-				return err
-			}
-			ordinal = item.Ordinal
-		}
-		list, err := c.Withdraw(uuid, ordinal, in.From.Unix(), in.To.Unix())
-		if err != nil {
-			return err
-		}
-		for _, w := range list {
-			rejected := RejectedItem{Uses: w.Uses}
-			if item := numbered(c.Edit.Current().Items, w.Item); item != nil {
-				rejected.Item = item.Name()
-			}
-			if p := numbered(c.Edit.Current().Projects, w.Project); p != nil {
-				rejected.Project = p.ID
-			}
-			answer.Items = append(answer.Items, rejected)
-		}
-		return a.record(c, r, "device.reject-use", uuid.String(), in, answer)
-	})
-	if err != nil {
-		return RejectedUse{}, err
-	}
-	return answer, nil
 }

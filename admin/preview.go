@@ -29,6 +29,8 @@ type ImportPreview struct {
 	Removed []string `json:"removed"`
 	// Projects are those that the file's items may be added to.
 	Projects []string `json:"projects"`
+	// Losses say in sentences what devices lose by the import: an item that ends early, or a quota below its use.
+	Losses []string `json:"losses,omitempty"`
 	// NewKey is the key of the file, if the import has to trust it first.
 	NewKey *NewKey `json:"newKey,omitempty"`
 }
@@ -37,7 +39,8 @@ type ImportPreview struct {
 type PreviewItem struct {
 	Item
 	New     bool         `json:"new"`
-	Changes []TermChange `json:"changes"` // against the revision that is here
+	Changes []TermChange `json:"changes"`        // against the revision that is here
+	Loss    string       `json:"loss,omitempty"` // its sentence among the losses
 }
 
 // TermChange is a term that a newer revision changes. Name, Was and Is say it in
@@ -91,11 +94,14 @@ func previewView(cat *catalog.Catalog, file *catalog.ParsedLicense, p *catalog.I
 		if err != nil {
 			return view, err
 		}
-		view.Items = append(view.Items, item)
+		if view.Items = append(view.Items, item); item.Loss != "" {
+			view.Losses = append(view.Losses, item.Loss)
+		}
 	}
 	for _, old := range cat.Items {
 		if old != nil && old.License == p.Before && p.Before != nil && !old.Removed && !slices.Contains(view.LicenseFile.Items, old.Name()) {
 			view.Removed = append(view.Removed, old.Name())
+			view.Losses = append(view.Losses, ended(new(itemView(cat, old, now)), "no longer in the license"))
 		}
 	}
 	return view, nil
@@ -120,6 +126,7 @@ func previewItem(cat *catalog.Catalog, item *catalog.Item, now int64) (PreviewIt
 	}
 	before := itemView(cat, old, now)
 	view.New, view.Projects = false, before.Projects
+	view.Loss = lossOf(old, &before, &view.Item)
 	termsBefore, termsAfter := before.Terms(), view.Terms()
 	view.Usage.Uses, view.Usage.Held, view.Usage.Authorizations, view.Usage.Reports = before.Usage.Uses, before.Usage.Held, before.Usage.Authorizations, before.Usage.Reports
 	before.Usage, before.DeviceLicenses = view.Usage, view.DeviceLicenses // their changes follow from the terms

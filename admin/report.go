@@ -46,14 +46,20 @@ type ItemReport struct {
 	Product     string  `json:"product"`
 	ChargeWay   string  `json:"chargeWay"`
 	Quota       uint64  `json:"quota"`
-	Used        uint64  `json:"used"`             // scans or pages; of other items the most in use at a time
+	Used        uint64  `json:"used"`             // scans or pages, without Rejected; of other items the most in use at a time
 	Before      *uint64 `json:"before,omitempty"` // the same of the period before
 	Refused     int     `json:"refused"`          // devices that found no room, as far as it is known
 	LastDay     string  `json:"lastDay"`
-	Outlook     string  `json:"outlook,omitempty"` // when it runs out
+	Outlook     string  `json:"outlook,omitempty"` // when it runs out, as it looks today
 	Advice      string  `json:"advice"`            // what to do next
 	// RefusedSince is the first day of which Refused is known; missing: it is known of the whole period.
 	RefusedSince string `json:"refusedSince,omitempty"`
+	// Rejected are the scans or pages of the period that an operator has rejected. RejectedUndated were rejected with an older
+	// release, which kept no day: only the report "term" leaves them out of Used.
+	Rejected        uint64 `json:"rejected,omitempty"`
+	RejectedUndated uint64 `json:"rejectedUndated,omitempty"`
+	// Suggested is the quota to order next, by recent use, whatever the period; missing if that is not known.
+	Suggested uint64 `json:"suggested,omitempty"`
 
 	// Every is month or year if the quota starts again. MostInPeriod is then the use of the busiest such period that the
 	// report touches, also on days outside of the report [PER-1].
@@ -107,7 +113,7 @@ func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period strin
 	}
 	report := &Report{
 		Period: period, From: from, To: to.AddDate(0, 0, -1), Made: now, Items: []ItemReport{},
-		Method: fmt.Sprintf("Days are those of UTC, as for quotas. Scans and pages are added up; of other items it is the most that was in use at the same time. Which devices were refused is known for %d days", historyDays),
+		Method: fmt.Sprintf("Days are those of UTC, as for quotas. Scans and pages are added up, without rejected ones; of other items it is the most that was in use at the same time. Which devices were refused is known for %d days. %s", historyDays, suggestedMethod),
 	}
 	if period == "" {
 		report.Period = from.Format("2006-01")
@@ -116,7 +122,12 @@ func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period strin
 	if err != nil {
 		return nil, err
 	}
-	since := now.Truncate(24*time.Hour).AddDate(0, 0, -historyDays)
+	today := now.Truncate(24 * time.Hour)
+	refusedLately, err := a.refusedIn(ctx, cat, today.AddDate(0, 0, -quotaNeededDays), today.AddDate(0, 0, 1))
+	if err != nil {
+		return nil, err
+	}
+	since := today.AddDate(0, 0, -historyDays)
 	forgotten, err := a.forgottenIn(ctx, cat, from, web.UnixTime(min(to.Unix(), since.Unix())))
 	if err != nil {
 		return nil, err
@@ -138,6 +149,9 @@ func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period strin
 			row.RefusedSince = since.Format(time.DateOnly)
 		}
 		if !gone {
+			if row.Suggested, err = a.suggested(ctx, cat, item, len(refusedLately[item.Ordinal]) > 0); err != nil {
+				return nil, err
+			}
 			row.Advice = row.advice(item, now)
 		}
 		report.Items = append(report.Items, row)
@@ -147,14 +161,18 @@ func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period strin
 
 func (r *Report) rows(row func(...string)) {
 	row("item", "description", "product", "charge way", "quota", "used", "before", "refused", "last day", "outlook", "advice",
-		"quota per", "most in a period", "waits", "seconds waited")
+		"quota per", "most in a period", "waits", "seconds waited", "rejected", "suggested quota")
 	for _, i := range r.Items {
-		before, queue := "", cmp.Or(i.Queue, &Waits{})
+		before, suggested, queue := "", "", cmp.Or(i.Queue, &Waits{})
+		if i.Suggested > 0 {
+			suggested = strconv.FormatUint(i.Suggested, 10)
+		}
 		if i.Before != nil {
 			before = strconv.FormatUint(*i.Before, 10)
 		}
 		row(i.Item, i.Description, i.Product, i.ChargeWay, strconv.FormatUint(i.Quota, 10), strconv.FormatUint(i.Used, 10), before, i.RefusedText(), i.LastDay, i.Outlook, i.Advice,
-			i.Every, strconv.FormatUint(i.MostInPeriod, 10), strconv.FormatUint(queue.Waits, 10), strconv.FormatUint(queue.Seconds, 10))
+			i.Every, strconv.FormatUint(i.MostInPeriod, 10), strconv.FormatUint(queue.Waits, 10), strconv.FormatUint(queue.Seconds, 10),
+			strconv.FormatUint(i.Rejected, 10), suggested)
 	}
 }
 
@@ -195,6 +213,9 @@ func (a *reportAPI) itemReport(ctx context.Context, i *catalog.Item, from, to ti
 	if row.Used, err = a.usedIn(ctx, i, from, to); err != nil {
 		return row, err
 	}
+	if err := a.addRejected(ctx, &row, i, from, to, months == 0); err != nil {
+		return row, err
+	}
 	if months > 0 && web.UnixTime(i.Start).Before(from) {
 		used, err := a.usedIn(ctx, i, from.AddDate(0, -months, 0), from)
 		if err != nil {
@@ -231,24 +252,46 @@ func (a *reportAPI) mostInPeriod(ctx context.Context, i *catalog.Item, from, to 
 	return most, nil
 }
 
-// usedIn is what was used of an item between two days, or the most at a time.
-func (a *reportAPI) usedIn(ctx context.Context, i *catalog.Item, from, to time.Time) (used uint64, err error) {
-	s := span{measure: engine.Concurrency, grain: engine.Day, scope: engine.Scope{Item: i.Ordinal}, first: engine.Day.At(from.Unix()), last: engine.Day.At(to.Unix()) - 1}
-	metered := i.ChargeWay.Metered()
-	if metered {
-		s.measure = engine.Uses
+// usedIn is what was used of an item between two days and not rejected, or the most at a time.
+func (a *reportAPI) usedIn(ctx context.Context, i *catalog.Item, from, to time.Time) (uint64, error) {
+	if !i.ChargeWay.Metered() {
+		daily, err := a.dailyIn(ctx, i, engine.Concurrency, from, to)
+		return slices.Max(append(daily, 0)), err
 	}
-	lines, err := a.series(ctx, s)
-	for _, line := range lines {
-		for _, n := range line.Values {
-			if metered {
-				used += n
-			} else {
-				used = max(used, n)
-			}
-		}
+	used, err := a.sumIn(ctx, i, engine.Uses, from, to)
+	if err != nil {
+		return 0, err
 	}
-	return used, err
+	rejected, err := a.sumIn(ctx, i, engine.Rejected, from, to)
+	return used - min(rejected, used), err
+}
+
+func (a *reportAPI) sumIn(ctx context.Context, i *catalog.Item, m engine.Measure, from, to time.Time) (uint64, error) {
+	daily, err := a.dailyIn(ctx, i, m, from, to)
+	return sum(daily), err
+}
+
+// addRejected says in a row what was rejected. wholeTerm: its period has all days of the item.
+func (a *reportAPI) addRejected(ctx context.Context, row *ItemReport, i *catalog.Item, from, to time.Time, wholeTerm bool) error {
+	var ever uint64
+	err := a.Do(ctx, func(c *engine.Core) error {
+		ever = c.RejectedUses(i.Ordinal)
+		return nil
+	})
+	if err != nil || ever == 0 {
+		return err
+	}
+	if row.Rejected, err = a.sumIn(ctx, i, engine.Rejected, from, to); err != nil {
+		return err
+	}
+	dated, err := a.sumIn(ctx, i, engine.Rejected, web.UnixTime(i.Start), web.UnixTime(a.now()).AddDate(0, 0, 2))
+	undated := ever - min(dated, ever)
+	if wholeTerm {
+		row.Used, row.Rejected = row.Used-min(undated, row.Used), row.Rejected+undated
+	} else {
+		row.RejectedUndated = undated
+	}
+	return err
 }
 
 // refusedIn are the devices that found no room on items between two days.
@@ -306,12 +349,14 @@ func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 		return "order more before it is used up"
 	case i.ChargeWay.BySlot() && r.Used > i.Quota:
 		return fmt.Sprintf("up to %s were in use at a time: the item's budget of overuse pays for what is above the quota; see how much is left", web.Number(r.Used))
+	case i.TakesSeats() && r.Suggested > i.Quota:
+		return fmt.Sprintf("%s were needed in the last %d days: free seats that are not used, or ask for a larger quota", web.Number(r.Suggested), quotaNeededDays)
 	case left < renewSoon:
 		return "renew it before " + r.LastDay
 	case r.RefusedSince != "":
 		return fmt.Sprintf("devices found no room before %s, but it is no longer known whether on this item: ask its users before you order", r.RefusedSince)
-	case i.TakesSeats() && r.Used > 0 && r.Used*10 < i.Quota*7:
-		return fmt.Sprintf("at most %s of %s were needed: a smaller quota may do at the next renewal", web.Number(r.Used), web.Number(i.Quota))
+	case i.TakesSeats() && r.Used > 0 && max(r.Used, r.Suggested)*10 < i.Quota*7:
+		return fmt.Sprintf("at most %s of %s were needed: a smaller quota may do at the next renewal", web.Number(max(r.Used, r.Suggested)), web.Number(i.Quota))
 	}
 	return "nothing to do"
 }

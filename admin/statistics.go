@@ -44,6 +44,8 @@ type Statistics struct {
 	Accumulated bool       `json:"accumulated"`
 	Times       []int64    `json:"times"` // begin of each interval, unix seconds
 	Series      []DataLine `json:"series"`
+	// Unmetered are those of the uses that came on items which are not charged by use.
+	Unmetered uint64 `json:"unmetered,omitempty"`
 }
 
 // DataLine is one line of a statistic.
@@ -55,12 +57,15 @@ type DataLine struct {
 	Values []uint64 `json:"values"`
 	// Total is the sum of the values; of peaks, which add up to nothing, the highest.
 	Total uint64 `json:"total"`
+	// Number belongs to the module, code or item for good, so that all charts can give it the same color.
+	Number uint32 `json:"number,omitempty"`
 }
 
 // measures by the names that the API has for them.
 var measures = map[string]engine.Measure{
 	"uses": engine.Uses, "devices": engine.Devices, "new-devices": engine.NewDevices,
 	"concurrency": engine.Concurrency, "authorizations": engine.Authorizations, "denials": engine.Denials,
+	"rejected": engine.Rejected,
 }
 
 var grains = map[string]engine.Grain{"slot": engine.Slot, "hour": engine.Hour, "day": engine.Day}
@@ -73,7 +78,8 @@ type span struct {
 	measure     engine.Measure
 	grain       engine.Grain // of the counters that are read
 	scope       engine.Scope
-	first, last uint32 // intervals that are read
+	items       func(ordinal uint32) bool // narrows the scope; may be nil
+	first, last uint32                    // intervals that are read
 	zone        *time.Location
 	times       []int64 // begin of each interval that is answered, unix seconds
 }
@@ -105,14 +111,32 @@ func (a *statisticAPI) showStatistics(w http.ResponseWriter, r *http.Request) er
 		Project: q.Get("project"), Item: q.Get("item"), Zone: s.zone.String(), Accumulated: accumulated,
 		Times: s.times, Series: []DataLine{},
 	}
+	if answer.Unmetered, err = a.unmetered(r.Context(), cat, s); err != nil {
+		return err
+	}
 	for _, line := range lines {
 		shown := dataLine(cat, answer.Measure, s.measure, &line, accumulated)
 		if shown.Total > 0 || !split(s.measure) {
 			answer.Series = append(answer.Series, shown)
 		}
 	}
-	slices.SortFunc(answer.Series, func(a, b DataLine) int { return cmp.Or(-cmp.Compare(a.Total, b.Total), cmp.Compare(a.Name, b.Name)) })
-	return web.WriteTable(w, r, &answer, "muster-"+answer.Measure, true, func(row func(...string)) { answer.rows(row) })
+	return answer.write(w, r, cat)
+}
+
+// unmetered is the sum of a span's uses on items that are not charged by use.
+func (a *statisticAPI) unmetered(ctx context.Context, cat *catalog.Catalog, s span) (total uint64, err error) {
+	if s.measure != engine.Uses {
+		return 0, nil
+	}
+	s.items = func(ordinal uint32) bool {
+		item := cat.ItemAt(ordinal)
+		return item != nil && !item.ChargeWay.Metered()
+	}
+	lines, err := a.series(ctx, s)
+	for _, line := range lines {
+		total += sum(line.Values)
+	}
+	return total, err
 }
 
 // showPeaks answers with the concurrent use of each of a project's items: what
@@ -133,14 +157,14 @@ func (a *statisticAPI) showPeaks(w http.ResponseWriter, r *http.Request, cat *ca
 		}
 		s.fold(lines)
 		if line := dataLine(cat, item.Name(), s.measure, &lines[0], false); line.Total > 0 {
+			line.Number = item.Ordinal
 			answer.Series = append(answer.Series, line)
 		}
 	}
 	if len(answer.Series) == 0 { // there always was one
 		answer.Series = append(answer.Series, DataLine{Name: answer.Measure, Values: make([]uint64, len(s.times))})
 	}
-	slices.SortFunc(answer.Series, func(a, b DataLine) int { return cmp.Or(-cmp.Compare(a.Total, b.Total), cmp.Compare(a.Name, b.Name)) })
-	return web.WriteTable(w, r, &answer, "muster-concurrency", true, func(row func(...string)) { answer.rows(row) })
+	return answer.write(w, r, cat)
 }
 
 // spanOf reads what is asked for.
@@ -148,7 +172,7 @@ func (a *statisticAPI) spanOf(cat *catalog.Catalog, r *http.Request) (s span, er
 	q := r.URL.Query()
 	var ok bool
 	if s.measure, ok = measures[cmp.Or(q.Get("measure"), "uses")]; !ok {
-		return s, web.BadParameter("measure", q.Get("measure"), "uses, devices, new-devices, concurrency, authorizations or denials")
+		return s, web.BadParameter("measure", q.Get("measure"), "uses, devices, new-devices, concurrency, authorizations, denials or rejected")
 	}
 	if s.grain, ok = grains[cmp.Or(q.Get("grain"), "day")]; !ok {
 		return s, web.BadParameter("grain", q.Get("grain"), "day, hour or slot")
@@ -161,6 +185,8 @@ func (a *statisticAPI) spanOf(cat *catalog.Catalog, r *http.Request) (s span, er
 	}
 	daily := s.measure == engine.Devices || s.measure == engine.NewDevices
 	switch {
+	case s.measure == engine.Rejected && (s.zone != time.UTC || s.grain != engine.Day):
+		return s, web.BadParameter("measure", "rejected", "with days of UTC: rejected use is counted by these")
 	case daily && s.zone != time.UTC:
 		return s, web.BadParameter("zone", q.Get("zone"), "UTC: distinct devices are counted by days of UTC")
 	case daily && s.grain != engine.Day:
@@ -211,6 +237,7 @@ func boolOf(text, name string) (bool, error) {
 // series reads a statistic from the decider, in steps.
 func (a *shared) series(ctx context.Context, s span) ([]engine.Series, error) {
 	q := engine.NewSeriesQuery(s.scope, s.measure, s.grain, s.first, s.last)
+	q.Items = s.items
 	for done := false; !done; {
 		err := a.Do(ctx, func(c *engine.Core) error {
 			done = q.Step(c)
@@ -227,9 +254,9 @@ func dataLine(cat *catalog.Catalog, name string, m engine.Measure, s *engine.Ser
 	line := DataLine{Name: name, Values: s.Values}
 	switch m {
 	case engine.Uses:
-		line.Name = moduleName(cat, s.Module)
+		line.Name, line.Number = moduleName(cat, s.Module), uint32(s.Module)
 	case engine.Denials:
-		line.Name, line.Text = strconv.Itoa(int(s.Code)), codeText(s.Code)
+		line.Name, line.Text, line.Number = strconv.Itoa(int(s.Code)), codeText(s.Code), uint32(s.Code)
 	}
 	for i, v := range line.Values {
 		if m == engine.Concurrency {
@@ -261,26 +288,6 @@ func moduleName(cat *catalog.Catalog, ordinal uint16) string {
 		return noModule
 	}
 	return cat.Modules[ordinal]
-}
-
-// rows are the statistic as a table: a row an interval, a column a series.
-func (s *Statistics) rows(row func(...string)) {
-	zone, err := locationOf(s.Zone)
-	if err != nil {
-		zone = time.UTC
-	}
-	head := []string{"time"}
-	for _, line := range s.Series {
-		head = append(head, line.Name)
-	}
-	row(head...)
-	for i, t := range s.Times {
-		cells := []string{time.Unix(t, 0).In(zone).Format(time.RFC3339)}
-		for _, line := range s.Series {
-			cells = append(cells, strconv.FormatUint(line.Values[i], 10))
-		}
-		row(cells...)
-	}
 }
 
 // Totals are the sums of all history [STAT-1].

@@ -41,7 +41,7 @@ func (a *undoAPI) undo(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return web.Refuse(http.StatusNotFound, "not-found", "no entry %q: entries of the audit are named by their numbers", r.PathValue("number"))
 	}
-	entry, later, err := a.audit.Find(r.Context(), number, sameFields)
+	entry, err := a.audit.Entry(r.Context(), number)
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,11 @@ func (a *undoAPI) undo(w http.ResponseWriter, r *http.Request) error {
 	if back == nil {
 		return web.Refuse(http.StatusConflict, "not-undoable", "entry %d (%s) can't be undone: the audit does not have all that it takes", number, entry.What)
 	}
-	if later != nil {
+	changedBy, err := a.audit.Later(r.Context(), []chain.Entry{*entry}, sameFields)
+	if err != nil {
+		return err
+	}
+	if later := changedBy[number]; later != nil {
 		return web.Refuse(http.StatusConflict, "changed-meanwhile", "%s was changed again by %s, see entry %d: undo that first, or make the change by hand", entry.Target, later.Who, later.Number)
 	}
 	state, err := a.leftAs(entry)
@@ -256,16 +260,26 @@ func fieldsOf(e *chain.Entry) (names []string) {
 
 // sameFields says whether a later entry changed what an earlier one did.
 func sameFields(earlier, later *chain.Entry) bool {
-	kind, _, _ := strings.Cut(earlier.What, ".")
-	if other, _, _ := strings.Cut(later.What, "."); other != kind || later.Target != earlier.Target {
+	kind := func(e *chain.Entry) string { kind, _, _ := strings.Cut(e.What, "."); return kind }
+	if later.Target != earlier.Target || kind(later) != kind(earlier) {
 		return false
 	}
 	fields := fieldsOf(earlier)
 	return slices.ContainsFunc(fieldsOf(later), func(name string) bool { return slices.Contains(fields, name) })
 }
 
-// CanUndo says whether the audit has all that it takes to undo a change.
-func CanUndo(e *chain.Entry) bool { return opposite(e) != nil }
+// undoable are the numbers of the entries that can be undone now: the audit has all that it takes, and no later entry
+// has changed the same fields.
+func (a *shared) undoable(ctx context.Context, entries []chain.Entry) (numbers []uint64, err error) {
+	known := slices.DeleteFunc(slices.Clone(entries), func(e chain.Entry) bool { return opposite(&e) == nil })
+	changedBy, err := a.audit.Later(ctx, known, sameFields)
+	for _, e := range known {
+		if changedBy[e.Number] == nil {
+			numbers = append(numbers, e.Number)
+		}
+	}
+	return numbers, err
+}
 
 // undoKey is that of the context in which [shared.record] leaves the number of an entry.
 type undoKey struct{}
@@ -299,7 +313,7 @@ func (a *shared) record(c *engine.Core, r *http.Request, what, target string, be
 	if err != nil || entry == nil {
 		return err
 	}
-	if made, ok := r.Context().Value(undoKey{}).(*atomic.Uint64); ok && CanUndo(entry) {
+	if made, ok := r.Context().Value(undoKey{}).(*atomic.Uint64); ok && opposite(entry) != nil {
 		made.Store(entry.Number)
 	}
 	return nil

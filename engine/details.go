@@ -250,6 +250,16 @@ type Record struct {
 	Disputed, Withdrawn bool
 }
 
+func (r *record) view(kind RecordKind) Record {
+	v := Record{UUID: r.uuid, Time: int64(r.time), Item: uint32(r.item), Slot: r.slot & recordSlot, Count: r.count}
+	if kind == DenialRecords {
+		v.Code = Code(r.detail)
+		return v
+	}
+	v.Module, v.Disputed, v.Withdrawn = r.detail, r.slot&recordDisputed != 0, r.slot&recordWithdrawn != 0
+	return v
+}
+
 // Records returns the latest records of a project on a day (days since 1970),
 // newest first. It runs in the decider.
 func (c *Core) Records(kind RecordKind, project, day uint32) []Record {
@@ -263,14 +273,7 @@ func (c *Core) Records(kind RecordKind, project, day uint32) []Record {
 		if rec == nil {
 			continue // not written yet, or its page went to another day
 		}
-		v := Record{UUID: rec.uuid, Time: int64(rec.time), Item: uint32(rec.item), Slot: rec.slot & recordSlot, Count: rec.count}
-		if kind == DenialRecords {
-			v.Code = Code(rec.detail)
-		} else {
-			v.Module = rec.detail
-			v.Disputed, v.Withdrawn = rec.slot&recordDisputed != 0, rec.slot&recordWithdrawn != 0
-		}
-		out = append(out, v)
+		out = append(out, rec.view(kind))
 	}
 	slices.SortStableFunc(out, func(a, b Record) int { return cmp.Compare(b.Time, a.Time) }) // some are kept longer
 	return out

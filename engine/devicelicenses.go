@@ -179,7 +179,7 @@ func (c *Core) IssueDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
 		m.holds, m.loan = held != nil, loan{uuid: d.Request.UUID, item: l.Item, licensed: uint32(l.Until), machine: l.Code.Machine}
 	}
 	c.seatDevice(d, p, m, row, true)
-	c.countAccepted(l.Project, l.Item, c.slot(), l.Uses)
+	c.countAccepted(lineKey{project: l.Project, item: l.Item, slot: c.slot()}, l.Uses)
 	l.Serial = c.objects.NextID(objectDeviceLicense)
 	data, _ := json.Marshal(l) // numbers and a text
 	c.PutObject(catalog.ObjectKey{Kind: objectDeviceLicense, ID: l.Serial}, data)

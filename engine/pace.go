@@ -160,7 +160,7 @@ func (c *Core) SettleDisputed(item uint32, accept bool) (n uint64, err error) {
 }
 
 func (c *Core) settle(project, item uint32, n uint64, accept bool) {
-	to, left := uint8(disputedRejected), n
+	to, left, reports := uint8(disputedRejected), n, c.DisputedReports(project, item)
 	for _, k := range slices.Clone(c.counters.keys.totals) {
 		if k != disputedOnKey(project, item, k.bucket) || k.bucket == 0 {
 			continue
@@ -173,12 +173,12 @@ func (c *Core) settle(project, item uint32, n uint64, accept bool) {
 		c.count(k, disputedOpen, -open)
 		left -= part
 		if accept {
-			c.countAccepted(project, item, min(k.bucket*slotsPerDay+slotsPerDay/2, c.slot()), part)
+			c.acceptDay(project, item, k.bucket, part, reports)
 		}
 	}
 	if accept {
 		to = disputedAccepted
-		c.countAccepted(project, item, c.slot(), left) // older servers did not keep the days
+		c.countAccepted(lineKey{project: project, item: item, slot: c.slot()}, left) // older servers did not keep the days
 	}
 	for _, k := range []counterKey{disputedKey(0, item), disputedKey(project, item)} {
 		c.count(k, disputedOpen, -n)
@@ -186,12 +186,39 @@ func (c *Core) settle(project, item uint32, n uint64, accept bool) {
 	}
 }
 
-// countAccepted counts what was disputed as used in a slot.
-func (c *Core) countAccepted(project, item, slot uint32, n uint64) {
+// DisputedReports are the reports of a project whose disputes on an item are undecided, newest first, as far as the
+// latest records have them. Records stay as they are after a decision, so these are the newest up to the open sum.
+func (c *Core) DisputedReports(project, item uint32) (list []Record) {
+	open := c.Disputes(Scope{project, item}).Open
+	for back := uint32(0); back <= detailDays && open > 0; back++ {
+		for _, rec := range c.Records(ReportRecords, project, c.day()-back) {
+			if rec.Disputed && rec.Item == item && open > 0 {
+				list, open = append(list, rec), above(open, uint64(rec.Count))
+			}
+		}
+	}
+	return list
+}
+
+// acceptDay counts the disputed uses of a day at its noon: for the modules of their reports, and the rest for none.
+func (c *Core) acceptDay(project, item, day uint32, n uint64, reports []Record) {
+	line := lineKey{project: project, item: item, slot: min(day*slotsPerDay+slotsPerDay/2, c.slot())}
+	for _, rec := range reports {
+		if rec.Slot/slotsPerDay == day {
+			part := min(uint64(rec.Count), n)
+			c.countAccepted(lineKey{project, item, line.slot, uint32(rec.Module)}, part)
+			n -= part
+		}
+	}
+	c.countAccepted(line, n)
+}
+
+// countAccepted counts what was disputed as used.
+func (c *Core) countAccepted(line lineKey, n uint64) {
 	if n == 0 {
 		return
 	}
-	cells := c.counters.lineCells(lineKey{project: project, item: item, slot: slot})[0]
+	cells := c.counters.lineCells(line)[0]
 	for _, x := range []cell{{cells.quota, valueUses}, {cells.total, valueUses}, cells.slot, cells.hour, cells.day} {
 		c.countCell(x, n)
 	}

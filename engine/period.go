@@ -20,7 +20,7 @@ func (s *spent) of(m Measure) *uint64 {
 		return &s.uses
 	case notReported:
 		return &s.notReported
-	case withdrawn:
+	case Rejected:
 		return &s.withdrawn
 	}
 	return nil
@@ -66,7 +66,7 @@ func (c *Core) turnPeriods() {
 			c.sumPeriod(k, Uses)
 		case k.span == spanCredit:
 			c.sumPeriod(k, notReported)
-			c.sumPeriod(k, withdrawn)
+			c.sumPeriod(k, Rejected)
 		}
 	}
 }
@@ -93,10 +93,10 @@ func (c *Core) sumPeriod(total counterKey, m Measure) {
 	}
 }
 
-// countOnDay dates uses that were not reported or were withdrawn, if their item has periods. A negative n takes some back,
+// countOnDay dates uses that were rejected, or that were not reported of an item with periods. A negative n takes some back,
 // but no more than the day has: the term may be newer than they are.
 func (c *Core) countOnDay(project, item uint32, m Measure, day uint32, n int64) {
-	if i := c.Edit.Current().ItemAt(item); n == 0 || i == nil || i.Every == 0 {
+	if i := c.Edit.Current().ItemAt(item); n == 0 || i == nil || i.Every == 0 && m != Rejected {
 		return
 	}
 	k, at := seriesKey(project, item, 0, m, Day, day)

@@ -42,6 +42,7 @@ func (c *Core) Series(s Scope, m Measure, g Grain, first, last uint32) []Series 
 // kept are empty.
 type SeriesQuery struct {
 	Lines []Series
+	Items func(ordinal uint32) bool // narrows the scope of a sum; may be nil
 
 	scope       Scope
 	measure     Measure
@@ -71,7 +72,7 @@ func (q *SeriesQuery) Step(c *Core) (done bool) {
 	for budget > 0 && q.key < len(totals) {
 		k := totals[q.key]
 		budget--
-		if c.counters.counts(k, q.measure) && q.scope.covers(k) {
+		if c.counters.counts(k, q.measure) && q.scope.covers(k) && (q.Items == nil || q.Items(k.item)) {
 			budget -= q.add(c, q.line(k.module), k.project, k.item, k.module, budget)
 		}
 		if q.at == 0 {
@@ -82,7 +83,9 @@ func (q *SeriesQuery) Step(c *Core) (done bool) {
 }
 
 // summed says whether a measure is counted for projects, items and modules apart.
-func (m Measure) summed() bool { return m == Uses || m == Authorizations || m == Denials }
+func (m Measure) summed() bool {
+	return m == Uses || m == Authorizations || m == Denials || m == Rejected
+}
 
 // line finds the series that a key's module or code adds to.
 func (q *SeriesQuery) line(module uint16) []uint64 {

@@ -19,11 +19,11 @@ type Withdrawn struct {
 	Uses          uint64
 }
 
-// Withdraw rejects the scans and pages that a device has reported in a time, of one item or, with
-// item 0, of all. They draw no quota from then on; the statistics keep them. It finds what the
+// Withdraw rejects the scans and pages that a device has reported in a time: the reports that
+// chosen accepts, or with nil all. They draw no quota from then on; the statistics keep them. It finds what the
 // latest records have: they are kept for 35 days, about 1,000 a project and day, and
 // each that took a tenth of the quota. Times are unix seconds, those at which the reports came.
-func (c *Core) Withdraw(uuid [16]byte, item uint32, from, to int64) (list []Withdrawn, err error) {
+func (c *Core) Withdraw(uuid [16]byte, from, to int64, chosen func(Record) bool) (list []Withdrawn, err error) {
 	if _, err := c.knownClient(uuid); err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func (c *Core) Withdraw(uuid [16]byte, item uint32, from, to int64) (list []With
 		if s.item != 0 && !done[s.project] {
 			done[s.project] = true
 			for day := max(from/86400, c.now/86400-detailDays); day <= min(to, c.now)/86400; day++ {
-				list = c.withdrawDay(list, ringKey{uint32(s.project), uint16(day), ReportRecords}, &uuid, item, from, to)
+				list = c.withdrawDay(list, ringKey{uint32(s.project), uint16(day), ReportRecords}, &uuid, from, to, chosen)
 			}
 		}
 		return true
@@ -47,18 +47,18 @@ func (c *Core) Withdraw(uuid [16]byte, item uint32, from, to int64) (list []With
 	return list, nil
 }
 
-func (c *Core) withdrawDay(list []Withdrawn, k ringKey, uuid *[16]byte, item uint32, from, to int64) []Withdrawn {
+func (c *Core) withdrawDay(list []Withdrawn, k ringKey, uuid *[16]byte, from, to int64, chosen func(Record) bool) []Withdrawn {
 	r := c.records.rings.all[k]
 	if r == nil {
 		return list
 	}
 	for n := range uint32(ringRecords) {
 		rec := c.records.recordAt(r, n)
-		if rec == nil || rec.uuid != *uuid || int64(rec.time) < from || int64(rec.time) >= to || rec.slot&^recordSlot != 0 || rec.count == 0 || item != 0 && uint32(rec.item) != item {
+		if rec == nil || rec.uuid != *uuid || int64(rec.time) < from || int64(rec.time) >= to || rec.slot&^recordSlot != 0 || rec.count == 0 {
 			continue
 		}
 		of := c.Edit.Current().ItemAt(uint32(rec.item))
-		if of == nil || !of.ChargeWay.Metered() {
+		if of == nil || !of.ChargeWay.Metered() || chosen != nil && !chosen(rec.view(ReportRecords)) {
 			continue
 		}
 		counted := uint64(rec.count)
@@ -72,12 +72,17 @@ func (c *Core) withdrawDay(list []Withdrawn, k ringKey, uuid *[16]byte, item uin
 			record: (r.pages[n/recordsPerPage]-1)*recordsPerPage + n%recordsPerPage, slot: rec.slot | recordWithdrawn,
 			project: k.project, item: uint32(rec.item), n: counted,
 		}
-		c.countOnDay(e.project, e.item, withdrawn, rec.slot/slotsPerDay, int64(counted))
+		c.countOnDay(e.project, e.item, Rejected, rec.slot/slotsPerDay, int64(counted))
 		e.find(c)
 		c.write(&e)
 		list = addWithdrawn(list, Withdrawn{e.project, e.item, e.n})
 	}
 	return list
+}
+
+// RejectedUses is what was ever rejected of an item after it was counted.
+func (c *Core) RejectedUses(item uint32) uint64 {
+	return c.counters.value(creditKey(0, item), creditWithdrawn)
 }
 
 // exact says whether a record has what was counted alone. Those of older releases have what was disputed too: in a

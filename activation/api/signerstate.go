@@ -46,7 +46,7 @@ func (s *Server) signerRoutes() []route {
 func (s *Server) auditRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/audit", Needs: access.Auditor, Handler: showLog(store.Audit),
-			Query: []string{"before", "limit"}, Summary: "Show who changed what, newest first"},
+			Query: web.AuditQuery, Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.Auditor,
 			Handler: plain(exportLog(store.Audit), jsonLines),
 			Summary: "Export the audit as it was written, oldest first"},
@@ -59,7 +59,11 @@ func showLog(log store.Log) rest.Handler {
 		if err != nil {
 			return chain.Page{}, err
 		}
-		return log.Page(tx, before, limit)
+		filter, err := web.AuditFilterOf(x.r)
+		if err != nil {
+			return chain.Page{}, err
+		}
+		return log.Search(tx, &filter, before, limit)
 	})
 }
 

@@ -13,6 +13,9 @@ var queryUsage = map[string]string{
 	"show":         "expiring or unactivated",
 	"fit":          "full, outgrows, unused, fits or unknown",
 	"organization": "of this customer alone",
+	"who":          "only changes by this account or token",
+	"from":         "first day, such as 2026-11-24 (UTC)",
+	"to":           "last day (UTC)",
 	"before":       "go on before this number",
 	"limit":        "how many at most",
 	"format":       "csv for a table",
@@ -249,7 +252,7 @@ var single = []verb{
 	{use: "test-messages", short: "Send a test to every webhook and to the staff's mail address",
 		method: "POST", path: "messages/test"},
 	{use: "audit", short: "List who changed what, newest first",
-		method: "GET", path: "audit", query: []string{"before", "limit"},
+		method: "GET", path: "audit", query: []string{"who", "from", "to", "search", "before", "limit"},
 		rows: "entries", columns: []string{"number", "time", "who", "what", "target"}},
 }
 

@@ -165,5 +165,5 @@ func showAudit(x *pageRequest) error {
 			return pages.At("entitlements", e.Target)
 		}
 		return ""
-	}, nil)
+	})
 }

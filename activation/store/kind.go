@@ -1,7 +1,9 @@
 package store
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"muster/internal/chain"
@@ -131,22 +133,33 @@ func (l Log) head(tx *Tx) (chain.Head, error) {
 }
 
 // Page reads at most limit entries, newest first, below a number; 0: from the newest on.
-func (l Log) Page(tx *Tx, below, limit uint64) (page chain.Page, err error) {
+func (l Log) Page(tx *Tx, below, limit uint64) (chain.Page, error) {
+	return l.Search(tx, &chain.Filter{}, below, limit)
+}
+
+// errPageFull ends the walk through a log.
+var errPageFull = errors.New("the page is full")
+
+// Search is Page for the entries that a filter chooses.
+func (l Log) Search(tx *Tx, f *chain.Filter, below, limit uint64) (chain.Page, error) {
 	head, err := l.head(tx)
+	page := chain.Page{Entries: []chain.Entry{}, Head: fmt.Sprintf("%x", head.Hash)}
 	if err != nil {
 		return page, err
 	}
-	page.Head = fmt.Sprintf("%x", head.Hash)
-	if below == 0 {
-		below = head.Number + 1
-	}
-	lines, err := Values[string](tx, "SELECT line FROM "+string(l)+" WHERE number < ? ORDER BY number DESC LIMIT ?", below, limit)
-	if err != nil {
-		return page, err
-	}
-	page.Entries, err = chain.Read(lines)
-	if n := len(page.Entries); n > 0 && page.Entries[n-1].Number > 1 && uint64(n) == limit {
-		page.Next = page.Entries[n-1].Number
+	query := "SELECT line FROM " + string(l) + " WHERE number < ? ORDER BY number DESC"
+	err = tx.Each(query, []any{cmp.Or(below, head.Number+1)}, func(scan func(...any) error) error {
+		var line []byte
+		if err := scan(&line); err != nil {
+			return err
+		}
+		if more, err := page.Take(line, f, limit); !more {
+			return cmp.Or(err, errPageFull)
+		}
+		return nil
+	})
+	if errors.Is(err, errPageFull) {
+		return page, nil
 	}
 	return page, err
 }

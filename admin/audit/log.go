@@ -19,8 +19,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
+	"iter"
+	"slices"
 
 	"muster/admin/objects"
 	"muster/engine"
@@ -69,7 +70,7 @@ func (l *Log) Write(c *engine.Core, who, what, target string, before, after any)
 	if line == nil {
 		return nil, nil
 	}
-	entry, err := readEntry(line)
+	entry, err := chain.ReadLine(line)
 	if err != nil {
 		return nil, err
 	}
@@ -111,113 +112,101 @@ func (l *Log) find(c *engine.Core) error {
 	return nil
 }
 
-// backwards visits the entries from newest to oldest, starting below a number (0: at
-// the newest), until visit returns false.
-func (l *Log) backwards(c *engine.Core, below uint64, visit func(number uint64, line []byte) bool) error {
-	if err := l.find(c); err != nil || l.head.Number == 0 {
+// backwards yields the number and the line of each entry, newest first. The decider is needed only at the start.
+func (l *Log) backwards(ctx context.Context) (entries iter.Seq2[uint64, []byte], head chain.Head, err error) {
+	var parts [][]byte
+	err = l.ledger.Do(ctx, func(c *engine.Core) error {
+		err := l.find(c)
+		head, parts = l.head, partsIn(c)
 		return err
-	}
-	if below == 0 || below > l.head.Number {
-		below = l.head.Number + 1
-	}
-	for number := below - 1; number > 0; {
-		lines := chain.Lines(c.Object(keyOf(number)))
-		for i := (number - 1) % perObject; ; i-- {
-			if i >= uint64(len(lines)) || len(lines[i]) == 0 {
-				return nil // older ones are not kept
-			}
-			if !visit(number, lines[i]) {
-				return nil
-			}
-			number--
-			if i == 0 {
-				break
+	})
+	return func(yield func(uint64, []byte) bool) {
+		number := head.Number
+		for _, part := range slices.Backward(parts) {
+			for _, line := range slices.Backward(chain.Lines(part)) {
+				if !yield(number, line) {
+					return
+				}
+				number--
 			}
 		}
-	}
-	return nil
+	}, head, err
 }
 
 // Page reads a page of at most limit entries, newest first, below a number; 0: from
 // the newest on.
 func (l *Log) Page(ctx context.Context, below, limit uint64) (chain.Page, error) {
-	page := chain.Page{Entries: []chain.Entry{}}
-	var lines [][]byte
-	err := l.ledger.Do(ctx, func(c *engine.Core) error {
-		err := l.backwards(c, below, func(number uint64, line []byte) bool {
-			if uint64(len(lines)) == limit {
-				page.Next = number + 1
-				return false
-			}
-			lines = append(lines, line)
-			return true
-		})
-		page.Head = hex.EncodeToString(l.head.Hash[:])
-		return err
-	})
+	return l.Search(ctx, &chain.Filter{}, below, limit)
+}
+
+// Search is Page for the entries that a filter chooses.
+func (l *Log) Search(ctx context.Context, f *chain.Filter, below, limit uint64) (chain.Page, error) {
+	entries, head, err := l.backwards(ctx)
+	page := chain.Page{Entries: []chain.Entry{}, Head: hex.EncodeToString(head.Hash[:])}
 	if err != nil {
 		return page, err
 	}
-	for _, line := range lines {
-		entry, err := readEntry(line)
-		if err != nil {
+	for number, line := range entries {
+		if below != 0 && number >= below {
+			continue
+		}
+		if more, err := page.Take(line, f, limit); !more {
 			return page, err
 		}
-		page.Entries = append(page.Entries, *entry)
 	}
 	return page, nil
 }
 
-func readEntry(line []byte) (*chain.Entry, error) {
-	entry := &chain.Entry{}
-	if err := json.Unmarshal(line, entry); err != nil {
-		return nil, fmt.Errorf("audit: an entry does not read: %w", err)
+// Entry returns the entry with a number, nil if there is none.
+func (l *Log) Entry(ctx context.Context, number uint64) (*chain.Entry, error) {
+	page, err := l.Page(ctx, number+1, 1)
+	if err != nil || len(page.Entries) == 0 || page.Entries[0].Number != number {
+		return nil, err
 	}
-	return entry, nil
+	return &page.Entries[0], nil
 }
 
-// Find returns an entry, and the newest later one that is related to it. Both are nil
-// if there are none.
-func (l *Log) Find(ctx context.Context, number uint64, related func(earlier, later *chain.Entry) bool) (entry, later *chain.Entry, err error) {
-	var newer [][]byte
-	err = l.ledger.Do(ctx, func(c *engine.Core) error {
-		if err := l.find(c); err != nil || number > l.head.Number {
-			return err
+// Later finds for some entries, given newest first, the newest later entry that is related to each, by its number.
+func (l *Log) Later(
+	ctx context.Context, earlier []chain.Entry, related func(earlier, later *chain.Entry) bool,
+) (map[uint64]*chain.Entry, error) {
+	entries, _, err := l.backwards(ctx)
+	if err != nil || len(earlier) == 0 {
+		return nil, err
+	}
+	found := map[uint64]*chain.Entry{}
+	for number, line := range entries {
+		if number <= earlier[len(earlier)-1].Number {
+			break
 		}
-		return l.backwards(c, 0, func(_ uint64, line []byte) bool {
-			newer = append(newer, line)
-			return uint64(len(newer)) <= l.head.Number-number
-		})
-	})
-	if err != nil || len(newer) == 0 {
-		return nil, nil, err
-	}
-	last := len(newer) - 1
-	if entry, err = readEntry(newer[last]); err != nil || entry.Number != number {
-		return nil, nil, err
-	}
-	for _, line := range newer[:last] {
-		other, err := readEntry(line)
+		later, err := chain.ReadLine(line)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		if related(entry, other) {
-			return entry, other, nil
+		for i := range earlier {
+			if e := &earlier[i]; e.Number < number && found[e.Number] == nil && related(e, later) {
+				found[e.Number] = later
+			}
 		}
 	}
-	return entry, nil, nil
+	return found, nil
 }
 
 // Export is the entries as they were written, oldest first, one a line, in several
 // parts: what chain.Verify reads.
 func (l *Log) Export(ctx context.Context) (parts [][]byte, err error) {
 	err = l.ledger.Do(ctx, func(c *engine.Core) error {
-		for _, id := range c.ObjectIDs(objects.Audit) {
-			parts = append(parts, c.Object(catalog.ObjectKey{Kind: objects.Audit, ID: id}))
-		}
+		parts = partsIn(c)
 		return nil
 	})
 	return parts, err
+}
+
+func partsIn(c *engine.Core) (parts [][]byte) {
+	for _, id := range c.ObjectIDs(objects.Audit) {
+		parts = append(parts, c.Object(catalog.ObjectKey{Kind: objects.Audit, ID: id}))
+	}
+	return parts
 }
 
 // Deeds describe the kinds of entries in words.

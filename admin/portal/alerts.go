@@ -36,6 +36,7 @@ type alertsPage struct {
 	Rows     []metRow
 	Rules    []thresholdField
 	Messages []admin.AlertMessage
+	SetsMail bool // the form of the mail server is open
 }
 
 // MailOr is the mail server that is set, or an empty one for the form.
@@ -75,7 +76,7 @@ type thresholdField struct{ Name, Of, Label, Value string }
 const messagesShown = 30
 
 func showAlerts(x *pageRequest) error {
-	data := &alertsPage{}
+	data := &alertsPage{SetsMail: x.R.URL.Query().Get("set") == "mail"}
 	if err := x.api.Get("alerts", &data.Alerts); err != nil {
 		return err
 	}
@@ -86,7 +87,7 @@ func showAlerts(x *pageRequest) error {
 	data.Messages = list.Messages[:min(len(list.Messages), messagesShown)]
 	data.Rows = metRows(data.Met)
 	data.Rules = thresholdFields(&data.Thresholds)
-	return x.Show("alerts", "Usage Alerts", data)
+	return x.Show("alerts", "Alerts", data)
 }
 
 // metRows has one row for each rule and subject.

@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"strings"
 
-	"muster/admin"
 	"muster/admin/audit"
 	"muster/internal/chain"
 	"muster/internal/web/pages"
@@ -18,7 +17,7 @@ func (p *Portal) auditRoutes() []route {
 }
 
 func showAudit(x *pageRequest) error {
-	return x.ShowAudit(&x.api, audit.Deeds, auditLink, admin.CanUndo)
+	return x.ShowAudit(&x.api, audit.Deeds, auditLink)
 }
 
 // undo undoes a change, and comes back to the page that offered it.
@@ -46,6 +45,8 @@ func auditLink(e *chain.Entry) string {
 		return pages.At("projects", e.Target)
 	case "device":
 		return pages.At("devices", e.Target)
+	case "item":
+		return itemPath(e.Target)
 	case "alerts":
 		return "alerts"
 	case "license-file":

@@ -81,9 +81,9 @@ func (d *dayPage) hours(x *pageRequest) error {
 	if err := ask("uses", "hour", &uses); err != nil {
 		return err
 	}
-	d.Uses = chartOf(&uses)
+	d.Uses = x.chartOf(&uses)
 	for i := range uses.Series {
-		d.Columns = append(d.Columns, lineName("uses", &uses.Series[i]))
+		d.Columns = append(d.Columns, uses.Label(&uses.Series[i], x.nameOf))
 	}
 	for t := range uses.Times {
 		row := hourRow{Hour: time.Unix(uses.Times[t], 0).In(d.From.Location()).Format("15:04")}
@@ -100,7 +100,7 @@ func (d *dayPage) hours(x *pageRequest) error {
 	if err := ask("concurrency", "hour", &concurrency); err != nil {
 		return err
 	}
-	d.Concurrency = chartOf(&concurrency)
+	d.Concurrency = x.chartOf(&concurrency)
 	return nil
 }
 

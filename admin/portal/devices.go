@@ -26,8 +26,6 @@ func (p *Portal) deviceRoutes() []route {
 		{pattern: "POST /devices/{uuid}/unblock", handle: changeDevice("unblock", "The device is served again.")},
 		{pattern: "POST /devices/{uuid}/clear-clone", handle: changeDevice("clear-clone", "The clone is cleared: the device is served again.")},
 		{pattern: "POST /clear-clones", handle: clearClones},
-		{pattern: "POST /devices/{uuid}/free-seat", handle: freeSeat},
-		{pattern: "POST /devices/{uuid}/reject-use", handle: rejectUse},
 		{pattern: "POST /devices/{uuid}/label", handle: labelDevice},
 	}
 }
@@ -66,26 +64,6 @@ type devicesPage struct {
 	Refused  *admin.RefusedDevices // of the tab Refused
 }
 
-// ProjectName is the name of a project, or its id.
-func (d *devicesPage) ProjectName(id string) string {
-	for i := range d.Projects {
-		if d.Projects[i].ID == id {
-			return d.Projects[i].Name
-		}
-	}
-	return id
-}
-
-// ItemTitle is what people call an item.
-func (d *devicesPage) ItemTitle(name string) string {
-	for i := range d.Items {
-		if d.Items[i].Name == name {
-			return d.Items[i].Title
-		}
-	}
-	return name
-}
-
 // deviceRow is a device in a line.
 type deviceRow struct {
 	admin.Device
@@ -111,12 +89,10 @@ func (p *devicesPage) from(after string) string {
 func showDevices(x *pageRequest) error {
 	q := x.R.URL.Query()
 	data := devicesPage{deviceSearch: deviceSearchOf(q), After: q.Get("after")}
-	var projects admin.ProjectList
-	if err := x.api.Get("projects", &projects); err != nil {
+	var err error
+	if data.Projects, err = x.projects(); err != nil {
 		return err
 	}
-	data.Projects = projects.Projects
-	var err error
 	if data.Items, err = x.items(); err != nil {
 		return err
 	}
@@ -141,11 +117,25 @@ func showDevices(x *pageRequest) error {
 	for _, d := range found.Devices {
 		data.Rows = append(data.Rows, deviceRowOf(d))
 	}
+	if err == nil && len(data.Rows) == 0 && data.Search != "" && data.State == "" && data.After == "" {
+		if err := data.turnToRefused(x); err != nil {
+			return err
+		}
+	}
 	data.Cut = len(found.Devices) == sortedMax
 	if found.Next != 0 {
 		data.Next = pages.Query(append(filter, "after", strconv.FormatUint(uint64(found.Next), 10))...)
 	}
 	return x.Show("devices", "Devices", &data)
+}
+
+// turnToRefused opens the tab of refused devices if the search finds some there: one that never got in is in no other.
+func (p *devicesPage) turnToRefused(x *pageRequest) error {
+	refused, err := p.refused(x)
+	if len(refused.Devices) > 0 {
+		p.State, p.Refused = "refused", refused
+	}
+	return err
 }
 
 func deviceRowOf(d admin.Device) deviceRow {
@@ -182,11 +172,12 @@ func deviceRowOf(d admin.Device) deviceRow {
 
 // devicePage is one device.
 type devicePage struct {
-	Row     deviceRow
-	Clone   bool
-	History []admin.Record
-	More    int // records that are not shown
-	Refused *refusal
+	Row      deviceRow
+	Clone    bool
+	Reported bool // uses, as far as the history goes
+	History  []admin.Record
+	More     int // records that are not shown
+	Refused  *refusal
 }
 
 // refusal is why a device is not served now, and what helps.
@@ -220,7 +211,7 @@ func helpFor(rec *admin.Record) *pages.Finding {
 	switch rec.Code {
 	case 151, 160, 161:
 		return nil
-	case 120:
+	case noRoom:
 		return &pages.Finding{Name: "Open the item", Path: itemPath(rec.Item)}
 	case 102, 121, 122, 123:
 		project.Name, project.Path = "Get the current license key", project.Path+"?tab="+tabKey
@@ -254,6 +245,7 @@ func showDevice(x *pageRequest) error {
 	}
 	data.History = history.Records[:min(len(history.Records), 100)]
 	data.More = len(history.Records) - len(data.History)
+	data.Reported = slices.ContainsFunc(history.Records, func(r admin.Record) bool { return r.Kind == "report" })
 	data.Refused = refusalIn(history.Records)
 	return x.Show("device", "Device "+cmp.Or(d.Name(), d.UUID.String()), &data)
 }
@@ -336,17 +328,6 @@ func labelDevice(x *pageRequest) error {
 			return err
 		}
 		return x.Done(path, "The label is saved.")
-	})
-}
-
-// freeSeat takes a seat from a device by hand [DEV-4].
-func freeSeat(x *pageRequest) error {
-	return x.submit("free-seat", showDevice, func() error {
-		path, item := pages.At("devices", x.R.PathValue("uuid")), x.R.PostForm.Get("item")
-		if err := x.api.Change(http.MethodPost, path+"/free-seat", admin.SeatToFree{Item: item}, nil); err != nil {
-			return err
-		}
-		return x.Done(cmp.Or(pages.NextPage(x.R.PostForm.Get("to")), path), "The seat on "+item+" is free. The device has to check in again, but may run on its grant while it is offline.")
 	})
 }
 

@@ -81,7 +81,7 @@ func showHome(x *pageRequest) error {
 func fullest(rows []itemRow) []itemRow {
 	var list []itemRow
 	for _, r := range rows {
-		if inForce(&r.Item) {
+		if r.InForce() {
 			list = append(list, r)
 		}
 	}
@@ -102,7 +102,7 @@ func (d *homePage) count(x *pageRequest) (denials admin.Statistics, err error) {
 	if err = x.api.Get("statistics?measure=denials&grain=hour&days=2", &denials); err != nil {
 		return denials, err
 	}
-	d.Chart = chartOf(&uses)
+	d.Chart = x.chartOf(&uses)
 	d.Today = today{Uses: lastOf(uses.Series, 1), Authorizations: lastOf(authorizations.Series, 1)}
 	hours := 24 + x.Now().Hour() + 1 // two days are asked for; of today's hours some are to come
 	for i := range denials.Series {
@@ -243,6 +243,10 @@ func validity(r *itemRow, now time.Time) []attention {
 	switch {
 	case r.Removed:
 		return nil
+	case r.State == "revoked" && len(r.Projects) > 0 && left > 0:
+		a := say("bad", "%s: revoked by the vendor, so devices get error 113", r.Title)
+		a[0].Detail = "Ask your vendor why. This notice goes when you archive the license, or remove the item from its projects."
+		return a
 	case r.State == "suspended":
 		a := say("bad", "%s: suspended", r.Title)
 		a[0].Detail = r.Suspended
@@ -262,23 +266,23 @@ func validity(r *itemRow, now time.Time) []attention {
 // fullness is what is to be said of an item's quota.
 func fullness(r *itemRow) []attention {
 	g := &r.Gauge
-	if f := r.Forecast; inForce(&r.Item) && g.Tone == "good" && f != nil && f.BeforeExpiry && f.Early != "" {
+	if f := r.Forecast; r.InForce() && g.Tone == "good" && f != nil && f.BeforeExpiry && f.Early != "" {
 		return []attention{{"near", r.Title + ": will be used up before it expires", pages.Sentence(f.Text), itemPath(r.Name)}}
 	}
-	if !inForce(&r.Item) || g.Tone == "good" {
+	if !r.InForce() || g.Tone == "good" {
 		return nil
 	}
 	a := attention{"near", fmt.Sprintf("%s: %d %% used", r.Title, g.Percent), fmt.Sprintf("%s of %s %s", web.Number(g.Used), web.Number(g.Quota), g.Unit), itemPath(r.Name)}
 	switch {
 	case isConcurrent(r.ChargeWay) && g.Used >= g.Quota:
-		a.Tone, a.Text = "bad", r.Title+": the budget of overuse is spent"
+		a.Tone, a.Text = "bad", r.Title+": the overuse budget is spent"
 		a.Detail = fmt.Sprintf("Only %s can be used at a time now. Further devices get error 120.", web.Number(r.Quota))
-	case g.Used >= r.Usage.Limit && g.Used >= g.Quota && !metered(r.ChargeWay):
+	case g.Full && !metered(r.ChargeWay):
 		a.Tone, a.Text, a.Link = "bad", r.Title+": all seats are held, and new devices are refused", itemPath(r.Name)+"/seats"
-	case g.Used >= r.Usage.Limit && g.Used >= g.Quota:
+	case g.Full:
 		a.Tone, a.Text = "bad", r.Title+": used up, and new devices are refused"
 	case g.Used >= g.Quota:
-		a.Text = r.Title + ": used up, and serves its tolerance"
+		a.Text = r.Title + ": above the quota, within the tolerance"
 	}
 	return []attention{a}
 }

@@ -128,6 +128,7 @@ type previewPage struct {
 type previewRow struct {
 	itemRow
 	New     bool
+	Loss    string // what its devices lose
 	Changes []pages.DiffLine
 }
 
@@ -176,7 +177,7 @@ func (x *pageRequest) showPreview(files admin.ImportFiles) (err error) {
 }
 
 func (p *previewPage) add(item *admin.PreviewItem) {
-	row := previewRow{itemRow: rowOf(item.Item), New: item.New}
+	row := previewRow{itemRow: rowOf(item.Item), New: item.New, Loss: item.Loss}
 	if item.New {
 		p.New++
 	} else if len(item.Projects) > 0 {
@@ -229,7 +230,7 @@ func (x *pageRequest) imported(result *admin.ImportResult) error {
 	case result.Outcome == "unchanged":
 		return x.Done("items", "License "+file+" was already imported; nothing changed.", doubts...)
 	case result.Outcome == "updated" && len(result.Added) == 0:
-		return x.Done("items?search="+result.LicenseFile.LicenseID, "License "+file+" was updated to revision "+web.Number(result.LicenseFile.Revision)+".", doubts...)
+		return x.Done("items?show=all&search="+result.LicenseFile.LicenseID, "License "+file+" was updated to revision "+web.Number(result.LicenseFile.Revision)+"."+lastDayOf(result.Items), doubts...)
 	}
 	to := pages.At("projects", result.Project)
 	if x.R.PostForm.Get("target") != "new" { // it may have given its key to applications before
@@ -242,6 +243,20 @@ func (x *pageRequest) imported(result *admin.ImportResult) error {
 	return x.Done(to, "License "+file+" is imported."+next, doubts...)
 }
 
+// lastDayOf says when the first of the items in force ends; "" if none is in force.
+func lastDayOf(items []admin.Item) string {
+	items = slices.DeleteFunc(slices.Clone(items), func(i admin.Item) bool { return !i.InForce() })
+	if len(items) == 0 {
+		return ""
+	}
+	byEnd := func(a, b admin.Item) int { return a.Expiry.Compare(b.Expiry) }
+	first, last := admin.LastDay(slices.MinFunc(items, byEnd).Expiry), admin.LastDay(slices.MaxFunc(items, byEnd).Expiry)
+	if first == last {
+		return " Its last day is " + last + "."
+	}
+	return " Its items end between " + first + " and " + last + "."
+}
+
 // doubtsMax is how many a notice lists: a browser stores no long ones.
 const doubtsMax = 4
 
@@ -249,10 +264,12 @@ const doubtsMax = 4
 func doubtsOf(items []admin.Item) (doubts []string) {
 	for _, i := range items {
 		switch {
+		case i.Revoked:
+			doubts = append(doubts, "Item "+i.Title()+" is revoked: its devices get error 113. Ask your vendor why.")
 		case i.State == "expired":
-			doubts = append(doubts, "Item "+i.Name+" has ended: its last day was "+admin.LastDay(i.Expiry)+". Ask your vendor for a newer license.")
-		case i.Quota == 0 && !i.Revoked:
-			doubts = append(doubts, "Item "+i.Name+" has a quota of 0, so nobody can use it. Ask your vendor for another license.")
+			doubts = append(doubts, "Item "+i.Title()+" has ended: its last day was "+admin.LastDay(i.Expiry)+". Ask your vendor for a newer license.")
+		case i.Quota == 0:
+			doubts = append(doubts, "Item "+i.Title()+" has a quota of 0, so nobody can use it. Ask your vendor for another license.")
 		}
 	}
 	return doubts

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"muster/admin"
-	"muster/internal/input"
 	"muster/internal/web"
 	"muster/internal/web/pages"
 )
@@ -18,8 +17,6 @@ func (p *Portal) itemRoutes() []route {
 	return []route{
 		{pattern: "GET /items", handle: showItems},
 		{pattern: "GET /items/{licenseId}/{itemId}", handle: showItem},
-		{pattern: "GET /items/{licenseId}/{itemId}/seats", handle: showSeats},
-		{pattern: "POST /items/{licenseId}/{itemId}/free-seats", handle: freeUnused},
 		{pattern: "POST /items/{licenseId}/{itemId}/disputed", handle: settleDisputed},
 		{pattern: "POST /items/{licenseId}/{itemId}/archive", handle: archiveLicense},
 	}
@@ -32,28 +29,12 @@ type itemsPage struct {
 	Rows               []itemRow
 	Pages              pages.Pager
 	Any                bool
-	Projects           projectNames
-}
-
-// projectNames are names of projects by their ids.
-type projectNames map[string]string
-
-// Of is the name of a project, or its id.
-func (n projectNames) Of(id string) string { return cmp.Or(n[id], id) }
-
-func (x *pageRequest) projectNames() (projectNames, error) {
-	var list admin.ProjectList
-	names := projectNames{}
-	err := x.api.Get("projects", &list)
-	for _, p := range list.Projects {
-		names[p.ID] = p.Name
-	}
-	return names, err
+	Revoked            int // items of projects that the list hides, though devices may ask for them
 }
 
 // itemFilters are what the list can be narrowed to [OPS-1].
 var itemFilters = map[string]func(*itemRow) bool{
-	"active":  func(r *itemRow) bool { return !r.Removed && (inForce(&r.Item) || r.State == "not yet effective") },
+	"active":  func(r *itemRow) bool { return !r.Removed && (r.InForce() || r.State == "not yet effective") },
 	"expired": func(r *itemRow) bool { return !r.Removed && r.State == "expired" },
 	"revoked": func(r *itemRow) bool { return r.Removed || r.State == "revoked" || r.State == "suspended" },
 	"all":     func(*itemRow) bool { return true },
@@ -79,18 +60,15 @@ func showItems(x *pageRequest) error {
 		return err
 	}
 	data := itemsPage{Search: strings.TrimSpace(q.Get("search")), Show: q.Get("show"), Sort: q.Get("sort"), Counts: map[string]int{}, Any: len(rows) > 0 || query != ""}
-	if data.Projects, err = x.projectNames(); err != nil {
-		return err
-	}
 	if itemFilters[data.Show] == nil {
 		data.Show = "active"
 	}
 	order := itemSorts[data.Sort]
 	if order == nil {
-		data.Sort, order = "name", itemSorts["name"]
+		data.Sort, order = "used", itemSorts["used"]
 	}
 	for i := range rows {
-		if !rows[i].matches(data.Search, data.Projects) {
+		if !rows[i].matches(data.Search, x.nameOf) {
 			continue
 		}
 		for name, filter := range itemFilters {
@@ -100,18 +78,22 @@ func showItems(x *pageRequest) error {
 		}
 		if itemFilters[data.Show](&rows[i]) {
 			data.Rows = append(data.Rows, rows[i])
+		} else if data.Show == "active" && rows[i].State == "revoked" && len(rows[i].Projects) > 0 {
+			data.Revoked++
 		}
 	}
-	slices.SortStableFunc(data.Rows, func(a, b itemRow) int { return cmp.Or(order(&a, &b), strings.Compare(a.Name, b.Name)) })
+	slices.SortStableFunc(data.Rows, func(a, b itemRow) int {
+		return cmp.Or(order(&a, &b), strings.Compare(strings.ToLower(a.Title), strings.ToLower(b.Title)))
+	})
 	data.Rows, data.Pages = pages.Paged("items", q, data.Rows)
 	return x.Show("items", "Items", &data)
 }
 
 // matches says whether every word of a search stands somewhere in the item.
-func (r *itemRow) matches(search string, projects projectNames) bool {
+func (r *itemRow) matches(search string, nameOf func(id string) string) bool {
 	words := slices.Concat([]string{r.Name, r.Description, r.Product, r.Edition, r.Deployment, r.ChargeWay, r.OrganizationID, r.State}, r.Modules, r.Projects)
 	for _, id := range r.Projects {
-		words = append(words, projects.Of(id))
+		words = append(words, nameOf(id))
 	}
 	text := strings.ToLower(strings.Join(words, " "))
 	for _, word := range strings.Fields(strings.ToLower(search)) {
@@ -126,10 +108,10 @@ func (r *itemRow) matches(search string, projects projectNames) bool {
 type itemPage struct {
 	Item     itemRow
 	File     admin.LicenseFile
-	Projects []admin.Project
 	Terms    []admin.Term
 	Chart    *pages.Chart // nil: nothing was used
 	Queue    admin.Queue
+	Disputed admin.RecordList
 }
 
 // PeriodStatistics is the query of the statistics for the present period of the item's quota.
@@ -148,17 +130,13 @@ func showItem(x *pageRequest) error {
 	if err := x.api.Get(pages.At("license-files", item.LicenseID), &data.File); err != nil {
 		return err
 	}
-	var projects admin.ProjectList
-	if err := x.api.Get("projects", &projects); err != nil {
-		return err
-	}
-	for _, p := range projects.Projects {
-		if slices.Contains(item.Projects, p.ID) {
-			data.Projects = append(data.Projects, p)
-		}
-	}
 	if item.Usage.Waiting > 0 {
 		if err := x.api.Get(itemPath(item.Name)+"/queue", &data.Queue); err != nil {
+			return err
+		}
+	}
+	if item.Usage.Disputed > 0 {
+		if err := x.api.Get(itemPath(item.Name)+"/disputed", &data.Disputed); err != nil {
 			return err
 		}
 	}
@@ -179,7 +157,7 @@ func (p *itemPage) draw(x *pageRequest) error {
 	if err := x.api.Get("statistics"+pages.Query("measure", measure, "item", p.Item.Name, "days", "30", "zone", x.Zone.String()), &s); err != nil {
 		return err
 	}
-	if p.Chart = chartOf(&s); p.Chart != nil && p.HasSeats() {
+	if p.Chart = x.chartOf(&s); p.Chart != nil && p.HasSeats() {
 		p.Chart.Quota = p.Item.Quota
 	}
 	return nil
@@ -200,8 +178,31 @@ func archiveLicense(x *pageRequest) error {
 	})
 }
 
+// Disputes are the newest of the disputed reports.
+func (p *itemPage) Disputes() []admin.Record {
+	return p.Disputed.Records[:min(len(p.Disputed.Records), 10)]
+}
+
+// Outlook is the forecast, nil if the quota is used already: the sentence below the title says that.
+func (p *itemPage) Outlook() *admin.Forecast {
+	if p.Item.Gauge.Tone == "full" {
+		return nil
+	}
+	return p.Item.Forecast
+}
+
+// Concurrent says whether the item counts what is in use at a time.
+func (p *itemPage) Concurrent() bool { return isConcurrent(p.Item.ChargeWay) }
+
+// Bar is the item's gauge without its note: the sentence below the title says the same.
+func (p *itemPage) Bar() gauge {
+	bar := p.Item.Gauge
+	bar.Note = ""
+	return bar
+}
+
 // Ended says that the item no longer serves devices, so its license may go to the archive.
-func (p *itemPage) Ended() bool { return !inForce(&p.Item.Item) && p.Item.State != "not yet effective" }
+func (p *itemPage) Ended() bool { return !p.Item.InForce() && p.Item.State != "not yet effective" }
 
 // HasSeats says whether devices hold seats on the item.
 func (p *itemPage) HasSeats() bool { return !metered(p.Item.ChargeWay) && p.Item.ChargeWay != "domain" }
@@ -233,7 +234,7 @@ func aheadOf(rows []itemRow, now time.Time) (list []ahead) {
 	}
 	for i := range rows {
 		r := &rows[i]
-		if !inForce(&r.Item) {
+		if !r.InForce() {
 			continue
 		}
 		add(r.Expiry.Add(-time.Second), r, "near", "ends") // on its last day
@@ -273,79 +274,5 @@ func settleDisputed(x *pageRequest) error {
 			return x.Done(path, "What was disputed counts as used, on the days that it was reported for.")
 		}
 		return x.Done(path, "What was disputed does not count.")
-	})
-}
-
-// rejectUse rejects what a device has reported since a day, after it was counted.
-func rejectUse(x *pageRequest) error {
-	return x.submit("reject-use", showDevice, func() error {
-		path, form := pages.At("devices", x.R.PathValue("uuid")), x.R.PostForm
-		in := admin.UseToReject{Reason: strings.TrimSpace(form.Get("reason"))}
-		if err := cmp.Or(readDay(form.Get("from"), "from", &in.From), readDay(form.Get("to"), "to", &in.To)); err != nil {
-			return err
-		}
-		if !in.To.IsZero() {
-			in.To = in.To.AddDate(0, 0, 1)
-		}
-		var rejected admin.RejectedUse
-		if err := x.api.Change(http.MethodPost, path+"/reject-use", in, &rejected); err != nil {
-			return err
-		}
-		uses := uint64(0)
-		for _, i := range rejected.Items {
-			uses += i.Uses
-		}
-		return x.Done(path, web.Number(uses)+" scans or pages are rejected. They draw no quota any more.")
-	})
-}
-
-// readDay reads a day that somebody typed; none is the zero time.
-func readDay(text, field string, day *time.Time) error {
-	if text = strings.TrimSpace(text); text == "" {
-		return nil
-	}
-	written, err := input.Day(text)
-	if err != nil {
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", field, "%v", err)
-	}
-	*day, err = time.Parse(time.DateOnly, written)
-	return err
-}
-
-// seatsPage shows the holders of the seats of an item.
-type seatsPage struct {
-	Item string
-	admin.SeatHolders
-}
-
-// Free says how many seats may be freed of so many.
-func (p *seatsPage) Free(seats int) int { return int(min(uint64(seats), p.FreeLeft)) }
-
-func showSeats(x *pageRequest) error {
-	license, item := x.R.PathValue("licenseId"), x.R.PathValue("itemId")
-	data := seatsPage{Item: license + "/" + item}
-	if err := x.api.Get(pages.At("items", license, item, "seats")+pages.Query("limit", cmp.Or(x.R.URL.Query().Get("limit"), "20")), &data.SeatHolders); err != nil {
-		return err
-	}
-	return x.Show("seats", "Seats of "+data.Item, &data)
-}
-
-// freeUnused frees the seats of an item that were not used for some days.
-func freeUnused(x *pageRequest) error {
-	return x.submit("free-seats", showSeats, func() error {
-		days, err := x.Whole("days")
-		if err != nil {
-			return err
-		}
-		path := pages.At("items", x.R.PathValue("licenseId"), x.R.PathValue("itemId"))
-		var freed admin.FreedSeats
-		if err := x.api.Change(http.MethodPost, path+"/free-seats", admin.UnusedSeatsToFree{UnusedDays: days}, &freed); err != nil {
-			return err
-		}
-		var more []string
-		if freed.Left > 0 {
-			more = append(more, web.Plural(freed.Left, "seat", "seats")+" more could be freed, but the license allows no more in 30 days.")
-		}
-		return x.Done(path, web.Plural(freed.Freed, "seat is", "seats are")+" free.", more...)
 	})
 }

@@ -85,7 +85,7 @@ func (p *Portal) routes() []route {
 		p.backupRoutes(), p.remoteRoutes(),
 		p.vendorRoutes(), p.projectRoutes(), p.statisticRoutes(), p.reportRoutes(),
 		p.deviceRoutes(), p.deviceLicenseRoutes(), p.alertRoutes(), p.statementRoutes(), p.clusterRoutes(), p.auditRoutes(), p.securityRoutes(), p.helpRoutes(), p.searchRoutes(),
-		p.settingRoutes(),
+		p.settingRoutes(), p.seatRoutes(), p.rejectRoutes(),
 	)
 }
 

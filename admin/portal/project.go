@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"muster/admin"
-	"muster/internal/web"
 	"muster/internal/web/pages"
 )
 
@@ -45,7 +44,7 @@ type orderedItem struct {
 // shareRow is a project's part of an item [PRJ-7].
 type shareRow struct {
 	Name, Unit   string
-	Used         string // through the project; "" without a share
+	Used         uint64 // through the project
 	Reserve, Cap string // numbers; "" for none
 	Quota        uint64
 }
@@ -152,7 +151,7 @@ const itemsShown = 50
 func (d *projectPage) order(items map[string]*itemRow, q url.Values) {
 	d.Search = strings.TrimSpace(q.Get("search"))
 	for i, name := range d.Project.Items {
-		if item := items[name]; item == nil || item.matches(d.Search, nil) {
+		if item := items[name]; item == nil || item.matches(d.Search, func(id string) string { return id }) {
 			d.Items = append(d.Items, orderedItem{item, name, i + 1, i == len(d.Project.Items)-1})
 		}
 	}
@@ -193,7 +192,7 @@ func (d *projectPage) shares() {
 		if item == nil || item.ChargeWay == "domain" || len(item.Projects) < 2 && i < 0 {
 			continue
 		}
-		row := shareRow{Name: name, Unit: item.Gauge.Unit, Quota: item.Quota}
+		row := shareRow{Name: name, Unit: item.Gauge.Unit, Quota: item.Quota, Used: *item.UsedByProject}
 		if isConcurrent(item.ChargeWay) {
 			row.Unit = "at a time"
 		}
@@ -205,7 +204,6 @@ func (d *projectPage) shares() {
 }
 
 func (r *shareRow) set(s *admin.Share) {
-	r.Used = web.Number(s.Used)
 	if s.Reserve > 0 {
 		r.Reserve = fmt.Sprint(s.Reserve)
 	}

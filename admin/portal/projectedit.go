@@ -133,7 +133,7 @@ func orderItems(x *pageRequest) error {
 		if err != nil {
 			return in, err
 		}
-		items, said, err := reordered(p.Items, x.R.PostForm)
+		items, said, err := reordered(p.Items, x.R.PostForm, x.nameOf)
 		in.Items, notice = &items, said
 		return in, err
 	}, func(*admin.Project) string { return notice })
@@ -143,7 +143,7 @@ func orderItems(x *pageRequest) error {
 // an item: up, down, remove, or add with the item in a field of its own; move with the
 // places from and to. Without it "items" are those that were shown, in their new order:
 // they take each other's places.
-func reordered(items []string, form url.Values) (after []string, said string, err error) {
+func reordered(items []string, form url.Values, nameOf func(string) string) (after []string, said string, err error) {
 	do, item, _ := strings.Cut(form.Get("do"), " ")
 	i := slices.Index(items, item)
 	place := i
@@ -152,7 +152,7 @@ func reordered(items []string, form url.Values) (after []string, said string, er
 		return rearranged(items, form["items"]), "The usage order is set.", nil
 	case "add":
 		item = strings.TrimSpace(form.Get("add"))
-		return append(items, item), item + " is added, at the end of the usage order.", nil
+		return append(items, item), nameOf(item) + " is added, at the end of the usage order.", nil
 	case "move":
 		from, to := numberIn(form, "from"), numberIn(form, "to")
 		if from < 1 || to < 1 || from > len(items) || to > len(items) {
@@ -172,9 +172,9 @@ func reordered(items []string, form url.Values) (after []string, said string, er
 	}
 	after = slices.Delete(items, i, i+1)
 	if do == "remove" {
-		return after, item + " is no longer in the project. Its statistics stay.", nil
+		return after, nameOf(item) + " is no longer in the project. Its statistics stay.", nil
 	}
-	return slices.Insert(after, place, item), fmt.Sprintf("%s is number %s of %s now.", item, web.Number(place+1), web.Number(len(items))), nil
+	return slices.Insert(after, place, item), fmt.Sprintf("%s is number %s of %s now.", nameOf(item), web.Number(place+1), web.Number(len(items))), nil
 }
 
 // rearranged puts the items that were shown into their new order, each in a place that

@@ -92,7 +92,7 @@ func projectRowOf(p admin.Project, items map[string]*itemRow) projectRow {
 	row := projectRow{Project: p, Badge: badge{"good", "in use"}}
 	for _, name := range p.Items {
 		item := items[name]
-		if item == nil || !inForce(&item.Item) {
+		if item == nil || !item.InForce() {
 			continue
 		}
 		row.InForce++

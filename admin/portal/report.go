@@ -85,15 +85,6 @@ func setZone(x *pageRequest) error {
 	})
 }
 
-// zoneOf is whose days a statistic has.
-func zoneOf(s *admin.Statistics) *time.Location {
-	zone, err := time.LoadLocation(s.Zone)
-	if err != nil {
-		return time.UTC
-	}
-	return zone
-}
-
 // dayIn is the day of a moment in a zone.
 func dayIn(zone *time.Location, unix int64) string {
 	return time.Unix(unix, 0).In(zone).Format(time.DateOnly)

@@ -90,25 +90,27 @@ func (a *statisticsQuery) query(measure string) string {
 func showStatistics(x *pageRequest) error {
 	data := statisticsPage{Asked: statisticsQueryOf(x.R.URL.Query())}
 	data.Asked.Zone = x.Zone.String()
-	var projects admin.ProjectList
-	if err := x.api.Get("projects", &projects); err != nil {
+	var err error
+	if data.Projects, err = x.projects(); err != nil {
 		return err
 	}
-	var err error
 	if data.Items, err = x.items(); err != nil {
 		return err
 	}
-	data.Projects = projects.Projects
+	data.scope()
 	if data.Asked.Item == "" && data.Asked.Project == "" {
 		if data.Uses, err = itemUses(x, data.Items); err != nil {
 			return err
 		}
 	}
-	data.scope()
 	if len(data.Projects) == 0 {
 		return x.Show("statistics", "Statistics", &data)
 	}
 	s, err := data.read(x)
+	if p := pages.ProblemIn(err); p != nil && p.Field == "zone" { // so far back, only the days of UTC are kept
+		data.Asked.Zone = "UTC"
+		s, err = data.read(x)
+	}
 	if p := pages.ProblemIn(err); p != nil { // what was asked for in the address can't be had
 		data.Problem = p.Detail
 		return x.Show("statistics", "Statistics", &data)
@@ -116,7 +118,7 @@ func showStatistics(x *pageRequest) error {
 	if err != nil {
 		return err
 	}
-	data.fill(s)
+	data.fill(x, s)
 	if err := data.tiles(x, s); err != nil {
 		return err
 	}
@@ -161,9 +163,9 @@ func (d *statisticsPage) read(x *pageRequest) (*admin.Statistics, error) {
 }
 
 // fill makes the chart and the table of the same numbers.
-func (d *statisticsPage) fill(s *admin.Statistics) {
-	zone := zoneOf(s)
-	d.Chart = chartOf(s)
+func (d *statisticsPage) fill(x *pageRequest, s *admin.Statistics) {
+	zone := s.Location()
+	d.Chart = x.chartOf(s)
 	if d.Chart != nil && s.Measure == "devices" {
 		d.Chart.Kind = "line"
 	}
@@ -172,7 +174,7 @@ func (d *statisticsPage) fill(s *admin.Statistics) {
 	}
 	adds := (s.Measure == "uses" || s.Measure == "authorizations" || s.Measure == "denials") && !s.Accumulated
 	for i := range s.Series {
-		d.Columns = append(d.Columns, lineName(s.Measure, &s.Series[i]))
+		d.Columns = append(d.Columns, s.Label(&s.Series[i], x.nameOf))
 		if adds {
 			d.Totals = append(d.Totals, s.Series[i].Total)
 		}
@@ -230,6 +232,7 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 		add("In this period", web.Number(d.total(s)), "")
 		add("Busiest day", web.Number(most), when)
 		add("All time", web.Number(allOf(ever.Uses)), "since the first import")
+		return d.notCharged(x, s)
 	case "devices":
 		name := "Busiest day"
 		if d.Asked.Accumulated {
@@ -255,6 +258,24 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 	return nil
 }
 
+// notCharged adds tiles for the uses of the period that draw no quota: rejected ones, and those of items that are
+// charged otherwise.
+func (d *statisticsPage) notCharged(x *pageRequest, s *admin.Statistics) error {
+	asked := d.Asked
+	asked.Zone, asked.Accumulated = "UTC", false
+	var rejected admin.Statistics
+	if err := x.api.Get(asked.query("rejected"), &rejected); err != nil {
+		return err
+	}
+	if n := d.total(&rejected); n > 0 {
+		d.Tiles = append(d.Tiles, tile{"Of these, rejected", web.Number(n), "the report leaves them out"})
+	}
+	if n := s.Unmetered; n > 0 {
+		d.Tiles = append(d.Tiles, tile{"Of these, on seats", web.Number(n), "they count against no quota"})
+	}
+	return nil
+}
+
 // total is the sum over the period.
 func (d *statisticsPage) total(s *admin.Statistics) (n uint64) {
 	for i := range s.Series {
@@ -266,7 +287,7 @@ func (d *statisticsPage) total(s *admin.Statistics) (n uint64) {
 // peak is the highest sum of an interval, and its day; of concurrent use the highest of one item. Accumulated numbers are
 // taken apart again.
 func peak(s *admin.Statistics) (most uint64, when string) {
-	zone := zoneOf(s)
+	zone := s.Location()
 	for t := range s.Times {
 		var n uint64
 		for i := range s.Series {
@@ -289,37 +310,20 @@ func peak(s *admin.Statistics) (most uint64, when string) {
 	return most, when
 }
 
-// chartOf draws a statistic, nil if there is nothing to draw.
-func chartOf(s *admin.Statistics) *pages.Chart {
+// chartOf draws a statistic, nil if there is nothing to draw. Its lines stand in the same order on all pages.
+func (x *pageRequest) chartOf(s *admin.Statistics) *pages.Chart {
 	c := &pages.Chart{Kind: "bars", Grain: s.Grain, Zone: s.Zone, Times: s.Times}
 	if s.Accumulated || s.Measure == "concurrency" {
 		c.Kind = "line"
 	}
-	for i := range s.Series {
-		if line := &s.Series[i]; line.Total > 0 {
-			c.Series = append(c.Series, pages.ChartLine{Name: lineName(s.Measure, line), Values: line.Values})
+	byNumber := func(a, b admin.DataLine) int { return cmp.Compare(a.Number, b.Number) }
+	for _, line := range slices.SortedStableFunc(slices.Values(s.Series), byNumber) {
+		if line.Total > 0 {
+			c.Add(s.Label(&line, x.nameOf), line.Number, line.Values)
 		}
 	}
 	if len(c.Series) == 0 {
 		return nil
 	}
 	return c
-}
-
-// measureNames are the measures that are not split.
-var measureNames = map[string]string{
-	"devices": "Devices", "new-devices": "New devices", "concurrency": "Concurrent use", "authorizations": "Authorizations",
-}
-
-// lineName is a series' name as people read it.
-func lineName(measure string, line *admin.DataLine) string {
-	switch {
-	case measure == "denials":
-		return line.Name + " " + line.Text
-	case measure == "uses" && line.Name == "(none)":
-		return "no module"
-	case measure == "uses":
-		return line.Name
-	}
-	return cmp.Or(measureNames[line.Name], line.Name)
 }

@@ -1,7 +1,6 @@
 package portal
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 // gauge is how much of an item's quota is used, in the unit of its charge way.
 type gauge struct {
 	Item      string // LicenseId/ItemId
+	Title     string // of the item
 	Counter   string // which counter of the item it shows, as events name it
 	Used      uint64
 	Quota     uint64
@@ -19,6 +19,7 @@ type gauge struct {
 	Unit      string
 	Tone      string // good, near, full
 	Unlimited bool
+	Full      bool   // also the tolerance is used, so new devices are refused
 	Note      string // what happens beyond the quota
 }
 
@@ -34,7 +35,7 @@ func metered(chargeWay string) bool { return chargeWay == "scan" || chargeWay ==
 // gaugeOf is an item's gauge: scans and pages that were counted, seats that are
 // held; of concurrent items what is spent of their budget [CDEV-2].
 func gaugeOf(i *admin.Item) gauge {
-	g := gauge{Item: i.Name, Counter: "held", Used: i.Usage.Held, Quota: i.Quota, Unit: "devices"}
+	g := gauge{Item: i.Name, Title: i.Title(), Counter: "held", Used: i.Usage.Held, Quota: i.Quota, Unit: "devices"}
 	switch {
 	case i.ChargeWay == "scan":
 		g.Counter, g.Used, g.Unit = "uses", i.Usage.Uses, "scans"
@@ -45,8 +46,8 @@ func gaugeOf(i *admin.Item) gauge {
 	case i.ChargeWay == "domain":
 		g.Unlimited, g.Note = true, "unlimited under its domains"
 	case isConcurrent(i.ChargeWay):
-		g.Counter, g.Used, g.Quota, g.Unit = "overuse", i.Usage.Overuse, i.OveruseBudget, "of overuse spent"
-		g.Note = fmt.Sprintf("%s at the same time, %s authorized now", web.Number(i.Quota), web.Number(i.Usage.Held))
+		g.Counter, g.Used, g.Quota, g.Unit = "overuse", i.Usage.Overuse, i.OveruseBudget, "overuse units used"
+		g.Note = web.Number(i.Quota) + " licensed at a time"
 	}
 	if i.Every != "" {
 		g.Unit += " this " + i.Every
@@ -58,11 +59,12 @@ func gaugeOf(i *admin.Item) gauge {
 		g.Percent = g.Used * 100 / g.Quota
 	}
 	g.Tone = g.tone()
-	if !g.Unlimited && !isConcurrent(i.ChargeWay) && g.Used >= g.Quota && i.Usage.Limit > i.Quota {
-		g.Note = "on tolerance, up to " + web.Number(i.Usage.Limit)
-		if g.Used >= i.Usage.Limit {
-			g.Note = "exhausted: more is answered with error 120"
-		}
+	switch {
+	case g.Unlimited || isConcurrent(i.ChargeWay) || !i.InForce():
+	case g.Used >= max(i.Usage.Limit, g.Quota):
+		g.Full, g.Note = true, "Full: new devices are refused."
+	case g.Used >= g.Quota:
+		g.Note = "The license tolerates up to " + web.Number(i.Usage.Limit) + "."
 	}
 	return g
 }
@@ -87,9 +89,6 @@ func stateBadge(state string) badge {
 	return badge{tones[state], state}
 }
 
-// inForce says whether an item serves devices.
-func inForce(i *admin.Item) bool { return i.State == "active" || i.State == "in grace" }
-
 // itemRow is an item as lists show it.
 type itemRow struct {
 	admin.Item
@@ -99,18 +98,31 @@ type itemRow struct {
 }
 
 func rowOf(i admin.Item) itemRow {
-	row := itemRow{Item: i, Title: cmp.Or(i.Description, i.Name), Gauge: gaugeOf(&i), Badge: stateBadge(i.State)}
-	if i.Removed {
+	row := itemRow{Item: i, Title: i.Title(), Gauge: gaugeOf(&i), Badge: stateBadge(i.State)}
+	switch g := &row.Gauge; {
+	case i.Removed:
 		row.Badge = badge{"idle", "removed"}
+	case g.Full:
+		row.Badge = badge{"bad", "full"}
+	case i.State == "active" && g.Tone == "full" && !isConcurrent(i.ChargeWay):
+		row.Badge = badge{"near", "on tolerance"}
 	}
 	return row
+}
+
+// SeatsOfProject is how many seats a project holds, in the list of its items.
+func (r *itemRow) SeatsOfProject() uint64 {
+	if r.UsedByProject == nil || metered(r.ChargeWay) {
+		return 0
+	}
+	return *r.UsedByProject
 }
 
 // Now says in a sentence how the item stands.
 func (r *itemRow) Now() string {
 	g := &r.Gauge
 	switch {
-	case !inForce(&r.Item):
+	case !r.InForce():
 		return "This item serves no devices: it is " + r.State + "."
 	case g.Unlimited:
 		return "Any number of devices may use this item under its domains."
@@ -133,7 +145,7 @@ func (r *itemRow) Now() string {
 	switch {
 	case r.Usage.Waiting > 0:
 		return used + ", and " + web.Plural(r.Usage.Waiting, "device waits", "devices wait") + "."
-	case g.Used >= max(r.Usage.Limit, g.Quota):
+	case g.Full:
 		return used + ", so new devices are refused."
 	case g.Used >= g.Quota:
 		return used + ". The license tolerates up to " + web.Number(r.Usage.Limit) + "."

@@ -37,6 +37,8 @@ type Page struct {
 	Entries []Entry `json:"entries"`
 	Next    uint64  `json:"next,omitempty"` // give it as "before" for older ones
 	Head    string  `json:"head"`           // hash of the newest entry
+	// Undoable are the numbers of the entries that can be undone now.
+	Undoable []uint64 `json:"undoable,omitempty"`
 }
 
 // Head is where a chain ends; the zero value is that of an empty one.
@@ -79,9 +81,11 @@ func Lines(data []byte) [][]byte {
 func Read(lines []string) ([]Entry, error) {
 	list := make([]Entry, len(lines))
 	for i, line := range lines {
-		if err := json.Unmarshal([]byte(line), &list[i]); err != nil {
-			return nil, fmt.Errorf("an entry does not read: %w", err)
+		e, err := ReadLine([]byte(line))
+		if err != nil {
+			return nil, err
 		}
+		list[i] = *e
 	}
 	return list, nil
 }

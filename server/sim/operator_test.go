@@ -202,7 +202,7 @@ func (r *runner) rejectUse(s *statement, m []string) error {
 		return err
 	}
 	return r.operator(s, func(c *engine.Core) error {
-		_, err := c.Withdraw(uuid, 0, r.now.Add(-d).Unix(), r.now.Unix()+1)
+		_, err := c.Withdraw(uuid, r.now.Add(-d).Unix(), r.now.Unix()+1, nil)
 		return err
 	})
 }

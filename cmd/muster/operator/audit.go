@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/internal/remote"
+	"muster/internal/web"
 )
 
 // auditMax bounds an exported audit that is read for verification, bytes.
@@ -18,7 +19,7 @@ const auditMax = 1 << 30
 
 func (a *connection) auditCommands() *cobra.Command {
 	list := a.command("list", "Show who changed what, newest first", cobra.NoArgs, func(s *session, _ []string) error {
-		return showAnswer(s, http.MethodGet, remote.Path("audit")+remote.Query(s.cmd.Flags(), "before", "limit"), nil, func(t *table, page *chain.Page) {
+		return showAnswer(s, http.MethodGet, remote.Path("audit")+remote.Query(s.cmd.Flags(), web.AuditQuery...), nil, func(t *table, page *chain.Page) {
 			t.row("NUMBER", "TIME", "WHO", "WHAT", "TARGET", "CHANGE")
 			for _, e := range page.Entries {
 				t.row(e.Number, e.Time, e.Who, e.What, e.Target, auditChange(&e))
@@ -28,6 +29,10 @@ func (a *connection) auditCommands() *cobra.Command {
 			}
 		})
 	})
+	list.Flags().String("who", "", "only changes by this account or token")
+	list.Flags().String("from", "", "first day, such as 2026-11-24 (UTC)")
+	list.Flags().String("to", "", "last day (UTC)")
+	list.Flags().String("search", "", "only entries with these words, such as a project's name")
 	list.Flags().Uint64("before", 0, "only entries below this number")
 	list.Flags().Uint64("limit", 100, "maximum number of entries")
 	export := a.command("export", "Print the whole audit, oldest first, one entry a line", cobra.NoArgs, func(s *session, _ []string) error {

@@ -16,9 +16,11 @@ func (a *connection) deviceCommands() *cobra.Command {
 	show := a.command("show UUID", "Show a device: its applications and seats", cobra.ExactArgs(1), func(s *session, args []string) error {
 		return s.device(http.MethodGet, args[0], "", nil)
 	})
+	var block bool
 	free := a.command("free-seat UUID LICENSE/ITEM", "Free a device's seat, as often as the item allows", cobra.ExactArgs(2), func(s *session, args []string) error {
-		return s.device(http.MethodPost, args[0], "free-seat", &admin.SeatToFree{Item: args[1]})
+		return s.device(http.MethodPost, args[0], "free-seat", &admin.SeatToFree{Item: args[1], Block: block})
 	})
+	free.Flags().BoolVar(&block, "block", false, "also block the device, so that it can't take the seat again")
 	label := a.command("label UUID TEXT", "Set a device's label; an empty text removes it", cobra.ExactArgs(2), func(s *session, args []string) error {
 		return s.device(http.MethodPut, args[0], "label", &admin.DeviceLabel{Label: args[1]})
 	})

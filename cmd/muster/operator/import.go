@@ -182,6 +182,9 @@ func (s *session) showPreview(files admin.ImportFiles) error {
 		for _, name := range p.Removed {
 			t.row(name, "removed: devices get 113")
 		}
+		for _, loss := range p.Losses {
+			t.line("warning: %s", loss)
+		}
 		if p.NewKey != nil {
 			t.line("its key, fingerprint %s, is not trusted yet", p.NewKey.Fingerprint)
 		}

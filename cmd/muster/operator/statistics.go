@@ -144,6 +144,12 @@ func (a *connection) reportCommand() *cobra.Command {
 				t.row(i.Item, i.ChargeWay, i.Quota, i.Used, before, i.RefusedText(), i.LastDay, i.Advice)
 			}
 			for _, i := range r.Items {
+				if i.Rejected > 0 {
+					t.line("%s: %d more were reported and rejected", i.Item, i.Rejected)
+				}
+				if i.Suggested > 0 {
+					t.line("%s: suggested quota %d", i.Item, i.Suggested)
+				}
 				if i.Every != "" {
 					t.line("%s: the quota is for a %s; up to %d were used in one", i.Item, i.Every, i.MostInPeriod)
 				}

@@ -9,6 +9,7 @@ import (
 	"html/template"
 	"image/png"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -127,6 +128,20 @@ type Chart struct {
 type ChartLine struct {
 	Name   string   `json:"name"`
 	Values []uint64 `json:"values"`
+	Color  int      `json:"color"` // of the palette; see [Chart.Add]
+}
+
+// chartColors is how many the palette of the script has.
+const chartColors = 12
+
+// Add adds a line. The same number gives the same color in all charts, unless another line of this chart has it.
+func (c *Chart) Add(name string, number uint32, values []uint64) {
+	color := int(number % chartColors)
+	taken := func(l ChartLine) bool { return l.Color == color }
+	for len(c.Series) < chartColors && slices.ContainsFunc(c.Series, taken) {
+		color = (color + 1) % chartColors
+	}
+	c.Series = append(c.Series, ChartLine{name, values, color})
 }
 
 // JSON is the chart as the script reads it.

@@ -220,8 +220,8 @@
   const drawn = new Map(); // element -> uPlot
   const color = (name) => getComputedStyle(root).getPropertyValue(name).trim();
   const palette = () => (root.dataset.bsTheme === "dark"
-    ? ["#4bb5a9", "#e3a94f", "#7f9cf0", "#d77fb0", "#9ac65a", "#c09be8", "#e58a63", "#8fa3ab"]
-    : ["#2f8f86", "#d3902c", "#4b6cc9", "#b8558b", "#6f9a2f", "#8a62c0", "#c4633b", "#6b7d85"]);
+    ? ["#4bb5a9", "#e3a94f", "#7f9cf0", "#d77fb0", "#9ac65a", "#c09be8", "#e58a63", "#8fa3ab", "#63c3ea", "#cfc75e", "#b99a7b", "#f0a3a3"]
+    : ["#2f8f86", "#d3902c", "#4b6cc9", "#b8558b", "#6f9a2f", "#8a62c0", "#c4633b", "#6b7d85", "#2a93c2", "#948c1d", "#85603f", "#d1697a"]);
   const counted = (n) => (n == null ? "–" : n.toLocaleString("en-US"));
   const short = (n) => (n >= 1e6 ? n / 1e6 + " M" : n >= 1e4 ? n / 1e3 + " k" : counted(n));
 
@@ -232,8 +232,8 @@
     const step = chart.times.length > 1 ? chart.times[1] - chart.times[0] : 86400;
     const axis = { stroke: color("--quiet"), grid: { stroke: color("--line"), width: 1 }, ticks: { show: false }, font: "12px Inter, sans-serif" };
     const colors = palette();
-    const series = chart.series.map((line, i) => ({
-      label: line.name, stroke: colors[i % colors.length], width: bars ? 0 : 2, fill: bars ? colors[i % colors.length] : colors[i % colors.length] + "22",
+    const series = chart.series.map((line) => ({
+      label: line.name, stroke: colors[line.color], width: bars ? 0 : 2, fill: bars ? colors[line.color] : colors[line.color] + "22",
       paths: bars ? uPlot.paths.bars({ size: [0.7, 44], radius: chart.series.length > 1 ? 0 : 0.15 }) : uPlot.paths.linear(),
       points: { show: !bars && chart.times.length < 40, size: 5 }, value: (_, __, ___, at) => (at == null ? "" : counted(line.values[at])),
     }));

@@ -1,0 +1,207 @@
+package admin
+
+import (
+	"net/http"
+	"slices"
+	"time"
+
+	"muster/admin/access"
+	"muster/engine"
+	"muster/engine/catalog"
+	"muster/internal/web"
+	"muster/internal/web/rest"
+	"muster/license"
+)
+
+// disputeAPI is what devices reported above an item's ceiling [SCAN-3].
+type disputeAPI struct{ *shared }
+
+func (a *disputeAPI) routes() []route {
+	return []route{
+		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}/disputed", Needs: access.ScopeRead,
+			Handler: rest.Gives(a.listDisputed), Summary: "List the reports of an item whose disputes are undecided"},
+		{Method: "POST", Path: "/api/v1/items/{licenseId}/{itemId}/disputed", Needs: access.ScopeWrite,
+			Handler: rest.JSON(a.settle).Taking(Decision{}),
+			Summary: "Accept or reject what is disputed of an item: accepted, it counts as used, on the days " +
+				"that it was reported for"},
+	}
+}
+
+// Decision settles all that is disputed of an item.
+type Decision struct {
+	Accept bool `json:"accept"` // false: it never counts
+}
+
+// givenDecision is a [Decision] as it is read: a missing field is refused, not taken for false.
+type givenDecision struct {
+	Accept *bool `json:"accept"`
+}
+
+// Disputes are scans or pages that devices reported above an item's ceiling.
+type Disputes struct {
+	Disputed uint64 `json:"disputed"` // not decided yet
+	Accepted uint64 `json:"accepted"`
+	Rejected uint64 `json:"rejected"`
+}
+
+// listDisputed answers with as many of the reports as the latest records have, newest first.
+func (a *disputeAPI) listDisputed(r *http.Request) (RecordList, error) {
+	cat, err := a.catalog()
+	if err != nil {
+		return RecordList{}, err
+	}
+	item, err := itemOf(cat, r)
+	if err != nil {
+		return RecordList{}, err
+	}
+	answer := RecordList{Records: []Record{}}
+	for p := range catalog.All(cat.Projects) {
+		err := a.Do(r.Context(), func(c *engine.Core) error { // a project at a time: decisions go on
+			for _, rec := range c.DisputedReports(p.Ordinal, item.Ordinal) {
+				view := recordView(cat, p.ID, engine.ReportRecords, &rec)
+				view.Label = deviceLabel(c, rec.UUID)
+				answer.Records = append(answer.Records, view)
+			}
+			return nil
+		})
+		if err != nil {
+			return RecordList{}, err
+		}
+	}
+	slices.SortStableFunc(answer.Records, func(a, b Record) int { return b.Time.Compare(a.Time) })
+	return answer, nil
+}
+
+func (a *disputeAPI) settle(r *http.Request, in givenDecision) (Disputes, error) {
+	if in.Accept == nil {
+		return Disputes{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "accept", "say true to count what is disputed, or false to leave it out")
+	}
+	var view Disputes
+	name := r.PathValue("licenseId") + "/" + r.PathValue("itemId")
+	err := a.Do(r.Context(), func(c *engine.Core) error {
+		item, ok := c.Edit.Current().ItemByName(name)
+		if !ok {
+			return catalog.Refuse(catalog.ErrNotFound, "", "no item %q: an item is named LicenseId/ItemId, see the list of items", name)
+		}
+		before := disputesOf(c, item)
+		if _, err := c.SettleDisputed(item.Ordinal, *in.Accept); err != nil {
+			return err
+		}
+		view = disputesOf(c, item)
+		return a.record(c, r, "item.disputed", name, before, view)
+	})
+	if err != nil {
+		return Disputes{}, err
+	}
+	return view, nil
+}
+
+func disputesOf(c *engine.Core, i *catalog.Item) Disputes {
+	d := c.Disputes(engine.Scope{Item: i.Ordinal})
+	return Disputes{Disputed: d.Open, Accepted: d.Accepted, Rejected: d.Rejected}
+}
+
+// UseToReject says what of a device's reports is rejected after it was counted.
+type UseToReject struct {
+	From   time.Time `json:"from"`           // when the reports came
+	To     time.Time `json:"to,omitzero"`    // left out: now
+	Item   string    `json:"item,omitempty"` // LicenseId/ItemId; left out: all items
+	Reason string    `json:"reason,omitempty"`
+	// Reports narrows it to single reports of that time; left out: all.
+	Reports []ChosenReport `json:"reports,omitempty"`
+}
+
+// ChosenReport names one report by the fields that the device's history shows.
+type ChosenReport struct {
+	Time   time.Time `json:"time"`
+	Item   string    `json:"item"` // LicenseId/ItemId
+	Slot   time.Time `json:"slot"`
+	Count  uint32    `json:"count"`
+	Module string    `json:"module"`
+}
+
+// Choice names the report of a record.
+func (r *Record) Choice() ChosenReport {
+	return ChosenReport{r.Time, r.Item, r.Slot, r.Count, r.Module}
+}
+
+// chooser says which reports are meant. A chosen report stands for one record, also if several are alike.
+func (in *UseToReject) chooser(cat *catalog.Catalog) (func(engine.Record) bool, error) {
+	var only *catalog.Item
+	if in.Item != "" {
+		var err error
+		if only, err = itemNamed(cat, in.Item, "item"); err != nil {
+			return nil, err
+		}
+	}
+	left := map[ChosenReport]int{}
+	for _, report := range in.Reports {
+		report.Time, report.Slot = web.UnixTime(report.Time.Unix()), web.UnixTime(report.Slot.Unix())
+		left[report]++
+	}
+	return func(rec engine.Record) bool {
+		view := recordView(cat, "", engine.ReportRecords, &rec)
+		left[view.Choice()]--
+		return (only == nil || rec.Item == only.Ordinal) && (in.Reports == nil || left[view.Choice()] >= 0)
+	}, nil
+}
+
+// RejectedUse is what was rejected. It draws no quota any more; the statistics keep it, and the report leaves it out.
+type RejectedUse struct {
+	Items []RejectedItem `json:"items"`
+}
+
+// RejectedItem is what was rejected of an item that a device used through a project.
+type RejectedItem struct {
+	Item    string `json:"item"`    // LicenseId/ItemId
+	Project string `json:"project"` // id
+	Uses    uint64 `json:"uses"`    // scans or pages
+}
+
+// rejectUse rejects what a device has reported in a time.
+func (a *deviceAPI) rejectUse(r *http.Request, read rest.Reader[UseToReject]) (RejectedUse, error) {
+	uuid, err := clientUUID(r)
+	if err != nil {
+		return RejectedUse{}, err
+	}
+	var in UseToReject
+	if err := read(&in); err != nil {
+		return RejectedUse{}, err
+	}
+	if in.To.IsZero() {
+		in.To = time.Unix(a.now()+1, 0).UTC()
+	}
+	if in.From.IsZero() || !in.From.Before(in.To) {
+		return RejectedUse{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "from", "say from when on the reports are rejected, before the time until which they are")
+	}
+	if err := a.allKnow(r.Context(), license.Release3, "rejected use"); err != nil {
+		return RejectedUse{}, err
+	}
+	answer := RejectedUse{Items: []RejectedItem{}}
+	err = a.Do(r.Context(), func(c *engine.Core) error {
+		chosen, err := in.chooser(c.Edit.Current())
+		if err != nil {
+			return err
+		}
+		list, err := c.Withdraw(uuid, in.From.Unix(), in.To.Unix(), chosen)
+		if err != nil {
+			return err
+		}
+		for _, w := range list {
+			rejected := RejectedItem{Uses: w.Uses}
+			if item := numbered(c.Edit.Current().Items, w.Item); item != nil {
+				rejected.Item = item.Name()
+			}
+			if p := numbered(c.Edit.Current().Projects, w.Project); p != nil {
+				rejected.Project = p.ID
+			}
+			answer.Items = append(answer.Items, rejected)
+		}
+		in.Reports = nil // the audit keeps no long lists
+		return a.record(c, r, "device.reject-use", uuid.String(), in, answer)
+	})
+	if err != nil {
+		return RejectedUse{}, err
+	}
+	return answer, nil
+}

@@ -1,0 +1,56 @@
+package admin
+
+import (
+	"context"
+	"slices"
+
+	"muster/engine"
+	"muster/engine/catalog"
+	"muster/internal/forecast"
+	"muster/internal/web"
+)
+
+const suggestedMethod = "The suggested quota covers the seats that were needed in the last 30 days, or the scans and " +
+	"pages of a year: as many as in the last year, or more if the last 90 days were busier"
+
+// paceDays is how many days show the present pace of scans and pages.
+const paceDays = 90
+
+// suggested is the quota to order next for an item, 0 if that is not known. refused says that devices found no room
+// lately: only then are their records read.
+func (a *shared) suggested(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, refused bool) (uint64, error) {
+	switch {
+	case i.ChargeWay.Metered():
+		daily, err := a.dailyUses(ctx, i, 365)
+		if i.Every.String() == "month" {
+			return usesFor(31, daily), err
+		}
+		return usesFor(365, daily), err
+	case !i.TakesSeats():
+		return 0, nil
+	case refused:
+		needed, err := a.quotaNeeded(ctx, cat, i)
+		if needed == nil {
+			return 0, err
+		}
+		return needed.Steps[0].Quota, err
+	}
+	now := web.UnixTime(a.now())
+	daily, err := a.dailyIn(ctx, i, engine.Concurrency, now.AddDate(0, 0, -quotaNeededDays), now.AddDate(0, 0, 1))
+	return slices.Max(daily), err
+}
+
+// usesFor is what so many days will need, rounded up to two digits; 0 with too little history.
+func usesFor(days int, daily []uint64) uint64 {
+	first := slices.IndexFunc(daily, func(n uint64) bool { return n > 0 })
+	if first < 0 || len(daily)-first < forecast.HistoryMin {
+		return 0
+	}
+	lately := daily[max(first, len(daily)-paceDays):]
+	need := max(sum(daily[len(daily)-days:]), sum(lately)*uint64(days)/uint64(len(lately)))
+	unit := uint64(1)
+	for need/unit >= 100 {
+		unit *= 10
+	}
+	return (need + unit - 1) / unit * unit
+}
