@@ -89,6 +89,7 @@ func (b *bed) accessTable(project string) []accessRow {
 		{"GET", "/api/v1/items/1001/device-yearly/seats", noBody, who, not, ok, ok, 0},
 		{"GET", "/api/v1/items/1001/device-yearly/queue", noBody, who, not, ok, ok, 0},
 		{"POST", "/api/v1/items/1001/device-yearly/free-seats", jsonBody(`{"unusedDays": 30}`), who, not, not, ok, 0},
+		{"GET", "/api/v1/items/1001/scan/disputed", noBody, who, not, ok, ok, 0},
 		{"POST", "/api/v1/items/1001/scan/disputed", jsonBody(`{"accept": true}`), who, not, not, 409, 0}, // nothing is
 		{"GET", "/api/v1/statements", noBody, who, not, ok, ok, 0},
 		{"POST", "/api/v1/statements", noBody, who, not, not, ok, 0},

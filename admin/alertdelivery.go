@@ -45,6 +45,7 @@ type AlertLine struct {
 	Subject   string      `json:"subject"`
 	Threshold uint64      `json:"threshold"`
 	Text      string      `json:"text"`
+	Now       string      `json:"now"` // Text without the subject
 }
 
 // AlertDelivery is the way of a message to one channel.
@@ -130,7 +131,7 @@ func (m *alertMessage) view(number uint32) AlertMessage {
 	}
 	for i := range m.Alerts {
 		at := &m.Alerts[i]
-		v.Alerts = append(v.Alerts, AlertLine{at.Rule, at.Subject, at.Threshold, at.Text()})
+		v.Alerts = append(v.Alerts, AlertLine{at.Rule, at.Subject, at.Threshold, at.Text(), at.Now()})
 	}
 	for _, d := range m.Deliveries {
 		v.Deliveries = append(v.Deliveries, AlertDelivery{d.Channel, d.State, d.Attempts, web.UnixTime(d.Last), web.UnixTime(d.Next), d.Error})

@@ -190,11 +190,20 @@ func TestAddresses(t *testing.T) { // [PRJ-4]
 	}
 }
 
+func TestAddressesAreCompleted(t *testing.T) {
+	b := newBed(t)
+	var a Addresses
+	b.call(localToken, "PUT", addresses, jsonBody(`{"addresses": ["a.example", "b.example:1", "udp://c.example", "2001:db8::1", "https://d.example"]}`), ok, &a)
+	if want := []string{"tcp://a.example:4808", "tcp://b.example:1", "udp://c.example:4808", "tcp://[2001:db8::1]:4808", "https://d.example"}; !slices.Equal(a.Addresses, want) {
+		t.Errorf("%q, want %q", a.Addresses, want)
+	}
+}
+
 func TestAddressesRefused(t *testing.T) {
 	b := newBed(t)
 	b.refused(localToken, "PUT", addresses, jsonBody(`{}`), 422, "invalid")
 	for _, address := range []string{
-		"", "a.example:4808", "udp://a.example:4808", "ftp://a.example", "https://a.example:0", "https://a.example/a b", "tcp://", "tcp://:4808", "tcp://a.example", "tcp://a.example:0",
+		"", "a b", "udp://a.example:4808", "ftp://a.example", "https://a.example:0", "https://a.example/a b", "tcp://", "tcp://:4808", "tcp://a.example:0",
 		"tcp://a.example:65536", "tcp://a.example:port", "tcp://a.example:4808/", "tcp://a b:4808", "tcp://2001:db8::1:4808",
 		"tcp://0.0.0.0:4808", "tcp://[::]:4808", "tcp://user@a.example:4808", "tcp://" + strings.Repeat("a", 254) + ":1",
 	} {

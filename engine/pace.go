@@ -75,7 +75,7 @@ func (c *Core) applyCeiling(item *catalog.Item, e *reportEffect, undated bool) (
 		left -= n
 		if above := uint64(l.Count) - n; above > 0 {
 			disputed += above
-			c.above = append(c.above, dayCount{l.Slot / slotsPerDay, above})
+			c.above = append(c.above, dayCount{l.Slot / slotsPerDay, l.Module, above})
 		}
 		l.Count = uint32(n)
 	}
@@ -98,10 +98,11 @@ func disputedKey(project, item uint32) counterKey {
 	return counterKey{project: project, item: item, span: spanDisputed}
 }
 
-// dayCount is a count of a day.
+// dayCount is a count of a day and a module.
 type dayCount struct {
-	day uint32
-	n   uint64
+	day    uint32
+	module uint16
+	n      uint64
 }
 
 // disputedOnKey names the undecided disputes of an item in a project and on a day.
@@ -112,8 +113,12 @@ func disputedOnKey(project, item, day uint32) counterKey {
 // dispute keeps what lies above the ceiling apart: it draws no quota until the
 // operator accepts it.
 func (c *Core) dispute(project uint32, r *protocol.Request, n uint64, report uint32) {
+	module := c.above[0].module // of the record; none if the uses have several
 	for _, above := range c.above {
 		c.count(disputedOnKey(project, r.Item, above.day), disputedOpen, above.n)
+		if above.module != module {
+			module = 0
+		}
 	}
 	c.above = c.above[:0]
 	if !c.reads(effDisputed) {
@@ -123,7 +128,7 @@ func (c *Core) dispute(project uint32, r *protocol.Request, n uint64, report uin
 		e.apply(c)
 		return
 	}
-	e := disputedEffect{uuid: r.UUID, slot: r.Lines[0].Slot, module: r.Lines[0].Module}
+	e := disputedEffect{uuid: r.UUID, slot: r.Lines[0].Slot, module: module}
 	e.project, e.item, e.n = project, r.Item, n
 	e.find(c)
 	e.record = c.nextReport(project)

@@ -98,7 +98,7 @@ func TestChain(t *testing.T) {
 	b := newBed(t)
 	b.changes(0, 2*perObject+1)
 	b.Log = New(b.Server)
-	if e, _, err := b.Find(t.Context(), 1, func(_, _ *chain.Entry) bool { return false }); err != nil || e == nil {
+	if e, err := b.Entry(t.Context(), 1); err != nil || e == nil {
 		t.Errorf("the first entry is not found after a restart: %v", err)
 	}
 	b.changes(2*perObject+1, perObject)

@@ -11,7 +11,7 @@ import (
 func TestAlertsPage(t *testing.T) { // [OPS-1] [ALRT-6]
 	b := newBed(t)
 	v := b.as(access.RoleAdmin)
-	v.page("/alerts").has("Met thresholds", "No message was sent yet", `value="60, 80, 100, 110"`)
+	v.page("/alerts").has("Thresholds that are reached", "No message was sent yet", `value="60, 80, 100, 110"`)
 	v.post("/alerts/test").has("There is nobody to tell")
 	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer hook.Close()

@@ -5,7 +5,9 @@ import (
 	"html"
 	"net/http"
 	"regexp"
+	"strings"
 	"testing"
+	"time"
 
 	"muster/admin/access"
 )
@@ -58,4 +60,33 @@ func TestUndo(t *testing.T) { // [OPS-1]
 		g.has("was changed again by admin")
 	}
 	b.as(access.RoleViewer).page("/audit").lacks("/undo")
+}
+
+func TestAuditFilter(t *testing.T) {
+	b, project := stocked(t) // on November 23
+	b.Time = time.Date(2026, 11, 24, 23, 30, 0, 0, time.UTC)
+	v := b.as(access.RoleAdmin)
+	v.done("/projects/"+project+"/name", "name", "Readers")
+	v.done("/devices/" + deviceName(1) + "/block")
+	for query, want := range map[string]int{
+		"who=ADMIN": 2, "who=admin&search=blocked+device": 1, "who=admin&search=readers": 1, "who=bob": 0,
+		"who=admin&from=2026-11-24&to=2026-11-24": 2, "who=admin&to=2026-11-23": 0, "who=admin&from=2026-11-25": 0,
+	} {
+		if got := strings.Count(v.page("/audit?"+query).body, "<td><strong>"); got != want {
+			t.Errorf("%s: %d entries, want %d", query, got, want)
+		}
+	}
+	v.page("/audit?from=soon").has("a day such as")
+	v.cookies[zoneCookie] = "Europe/Berlin" // there it is the 25th
+	v.page("/audit?who=admin&from=2026-11-25").has("2026-11-25 00:30:00")
+	v.cookies[zoneCookie] = "../x"
+	v.page("/audit").has("Time, UTC")
+
+	v.done("/devices/" + deviceName(1) + "/unblock")
+	v.page("/audit?search=device.block").lacks("/undo")
+	v.page("/audit?search=device.unblock").has("/undo")
+	for device := range byte(60) {
+		b.call("POST", "devices/"+deviceName(100+device)+"/block", nil, nil)
+	}
+	v.page("/audit").has("59 more like this", "imported the license")
 }

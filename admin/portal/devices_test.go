@@ -74,28 +74,11 @@ func TestOwnLabel(t *testing.T) {
 		Product: []byte("DBR"), Version: 11, ChargeWay: uint8(license.Scan), Label: []byte("gate-3"),
 	}})
 	path := "/devices/" + license.UUID{77}.String()
-	v.page("/devices?search=gate").has("gate-3", "sent by the device")
+	v.page("/devices?search=gate").has("gate-3")
 	v.page(path).has("<h1>gate-3</h1>", "The device sent this label")
 	v.done(path+"/label", "label", "Yard").has("<h1>Yard</h1>", "The device sent the label “gate-3”")
-	v.page("/devices?search=gate").lacks("sent by the device")
 	v.done("/projects/"+project+"/device-labels", "allowed", "no").has("are deleted", "Allow labels")
 	v.page(path).lacks("gate-3")
-}
-
-// [SCAN-3] What a device reported is rejected after it was counted.
-func TestRejectUse(t *testing.T) {
-	b, _ := stocked(t)
-	v := b.as(access.RoleAdmin)
-	path := "/devices/" + deviceName(1)
-	if g := v.post(path+"/reject-use", "from", "2031-01-01"); g.status != http.StatusUnprocessableEntity {
-		t.Errorf("a day to come: %d", g.status)
-	}
-	v.done(path+"/reject-use", "from", "2026-01-01", "reason", "a test").has("30 scans or pages are rejected", `state-near">rejected`)
-	v.page("/items/1001/scan").has("30 were counted and then rejected", ">0</strong>")
-	v.page("/audit").has("rejected what was reported by the device", "a test")
-	if g := v.post(path+"/reject-use", "from", "2026-01-01"); g.status != http.StatusConflict {
-		t.Errorf("rejected twice: %d", g.status)
-	}
 }
 
 func TestDevice(t *testing.T) { // [DEV-4] [DEV-5]

@@ -5,12 +5,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"html"
 	"io"
 	"log/slog"
 	"mime/multipart"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -258,7 +260,20 @@ func (v *visitor) done(path string, pairs ...string) *got {
 	if err != nil {
 		v.t.Fatal(err)
 	}
+	to.Fragment = "" // a browser keeps it to itself
 	return v.page(to.String())
+}
+
+// hidden are the values of a page's fields with a name.
+func hidden(t *testing.T, g *got, name string) (values []string) {
+	t.Helper()
+	for _, found := range regexp.MustCompile(`name="`+name+`" value="([^"]*)"`).FindAllStringSubmatch(g.body, -1) {
+		values = append(values, html.UnescapeString(found[1]))
+	}
+	if len(values) == 0 {
+		t.Fatalf("no field %s in\n%s", name, g.body)
+	}
+	return values
 }
 
 // has and lacks look at what a page says.

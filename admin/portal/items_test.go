@@ -57,7 +57,7 @@ func TestItemRunsOut(t *testing.T) {
 	v.post("/alerts/check")
 	v.page("/alerts").has("at this pace, it runs out around " + b.Time.AddDate(0, 0, 30).Format(time.DateOnly))
 	b.uses(project, license.Scan, 1, 30)
-	b.as(access.RoleViewer).page(path).has("The quota is used up.")
+	b.as(access.RoleViewer).page(path).has("100 of 100 scans are used. The license tolerates up to 110.")
 }
 
 // What one device can't have used waits for a decision [SCAN-3].
@@ -67,7 +67,7 @@ func TestDisputed(t *testing.T) {
 	path := "/items/1001/scan"
 	b.as(access.RoleViewer).page(path).has("are disputed")
 	v := b.as(access.RoleAdmin)
-	v.page(path).has("are disputed")
+	v.page(path).has("are disputed", `<li><a href="devices/`+deviceName(1))
 	v.done(path+"/disputed", "decision", "accept", "uses", "1").has("Nothing was decided")
 	var item admin.Item
 	b.call(http.MethodGet, "items/1001/scan", nil, &item)
@@ -82,7 +82,7 @@ func TestAttentions(t *testing.T) {
 	b.uses(project, license.Scan, 1, 55)
 	v.page("/").has("1001/scan: 85 % used")
 	b.uses(project, license.Scan, 1, 16)
-	v.page("/").has("1001/scan: used up, and serves its tolerance")
+	v.page("/").has("1001/scan: above the quota, within the tolerance")
 	b.uses(project, license.Scan, 1, 10)
 	v.page("/").has("1001/scan: used up, and new devices are refused")
 	b.Time = b.Time.AddDate(1, 0, 0)
@@ -119,7 +119,7 @@ func TestImport(t *testing.T) {
 	v.done("/items/import/now", "file", file, "target", "new", "name", "Dock <1>").has("Dock &lt;1&gt;", "is imported", "License key")
 
 	g = v.upload(b.licenseText("1002", 1, "7", "server"))
-	g.has("An existing project", "Dock &lt;1&gt; (2001-100001)")
+	g.has("An existing project", ">Dock &lt;1&gt;</option>")
 	g = v.done("/items/import/now", "file", fileOf(t, g), "target", "existing", "project", "2001-100001")
 	g.has("1001/scan", "1002/server")
 
@@ -130,7 +130,7 @@ func TestImport(t *testing.T) {
 	if g := v.page("/items/1001/scan"); !strings.Contains(g.body, "of 250") {
 		t.Error("the quota was not raised")
 	}
-	v.upload(b.licenseText("1001", 3, "250", "page")).has("no longer contains 1001/scan")
+	v.upload(b.licenseText("1001", 3, "250", "page")).has("1001/scan: no longer in the license")
 }
 
 // Items that permit nothing are named after the import.

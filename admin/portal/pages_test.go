@@ -29,14 +29,15 @@ func pagesOf(project string) []string {
 	return []string{
 		"/", "/items", "/items?show=all&sort=expiry&search=DBR", "/items/1001/scan", "/items/1001/device-yearly", "/items/1001/device-yearly/seats", "/report", "/projects", "/projects/" + project, "/projects/" + project + "?tab=items", "/projects/" + project + "?tab=access", "/projects/" + project + "?tab=settings", "/audit", "/audit?before=3", "/alerts", "/statements", "/devices", "/devices?search=01&state=held", "/devices?search=zz", "/devices/" + deviceName(1), "/security", "/items/vendors", "/help", "/help?search=backup", "/help/OPERATING",
 		"/settings/backup", "/settings/portal",
-		"/device-licenses", "/devices?state=offline",
+		"/device-licenses", "/devices?state=offline", "/settings", "/settings/addresses", "/audit?who=local&search=project",
+		"/devices/" + deviceName(1) + "/reject-use", "/devices/" + deviceName(2) + "/free-seat?item=1001/device-yearly",
 		"/statistics", "/statistics?measure=devices&days=7", "/statistics?measure=devices&accumulated=true", "/statistics?measure=concurrency&item=1001/server&days=all",
 		"/statistics?measure=denials", "/statistics?measure=authorizations&days=90", "/statistics/day", "/statistics/day?item=1001/scan", "/statistics/day?project=" + project,
 	}
 }
 
 // adminPages are for admins alone.
-var adminPages = []string{"/items/import"}
+var adminPages = []string{"/items/import", "/settings/accounts"}
 
 // Every page renders for every role; a viewer gets no control that changes
 // something, and no license key.

@@ -119,6 +119,9 @@ func (p *rejectPage) choose(keys []string, all bool, newest string) error {
 func rejectUse(x *pageRequest) error {
 	return x.submit("reject-use", showReports, func() error {
 		form := x.R.PostForm
+		if !x.Admin {
+			return pages.Problem(http.StatusForbidden, "forbidden", "", "Only an admin can reject reports.")
+		}
 		data, err := x.reports()
 		if err == nil {
 			err = data.choose(form["report"], form.Get("all") == "yes", form.Get("newest"))

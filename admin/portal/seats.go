@@ -69,6 +69,7 @@ func freeUnused(x *pageRequest) error {
 type freeSeatPage struct {
 	Device    deviceRow
 	Item      admin.Item
+	Holds     bool // the device still holds the seat
 	InContact bool
 	Next      string    // the device that is first in the queue
 	Refused   []string  // devices that found no room, if none waits: the first ones
@@ -87,9 +88,7 @@ func askToFree(x *pageRequest) error {
 	}
 	data := freeSeatPage{Device: deviceRowOf(device), Back: cmp.Or(pages.NextPage(x.R.FormValue("to")), path)}
 	name := x.R.FormValue("item")
-	if x.Refused == nil && !slices.ContainsFunc(data.Device.Held, func(s admin.Seat) bool { return s.Item == name }) {
-		return x.Done(data.Back, "This device holds no seat of "+x.nameOf(name)+" now.")
-	}
+	data.Holds = slices.ContainsFunc(data.Device.Held, func(s admin.Seat) bool { return s.Item == name })
 	if err := x.api.Get(itemPath(name), &data.Item); err != nil {
 		return err
 	}

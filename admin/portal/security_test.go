@@ -54,11 +54,12 @@ func TestTwoServersOnOneHost(t *testing.T) {
 func TestAccounts(t *testing.T) {
 	b := newBed(t)
 	v := b.as(access.RoleAdmin)
-	g := v.post("/security/accounts", "name", "No Good", "role", "viewer", "password", "correct horse")
+	g := v.post("/security/accounts", "name", "No Good!", "role", "viewer", "password", "correct horse")
 	if g.status != http.StatusUnprocessableEntity {
 		t.Errorf("a bad name: %d", g.status)
 	}
-	g.has(`value="No Good"`, `id="account-name-error"`)
+	g.has(`value="No Good!"`, `id="account-name-error"`, `hx-preserve="true"`)
+	v.done("/security/accounts", "name", "Zoë  Miller", "role", "viewer", "password", "correct horse").has("The account zoe.miller is set")
 	v.post("/security/accounts", "name", "", "role", "viewer", "password", "correct horse").has("Give the account a name")
 	v.done("/security/accounts", "name", "eyes", "role", "viewer", "password", "correct horse").has("The account eyes is set")
 	v.post("/security/accounts", "name", "eyes", "role", "viewer", "password", "another horse").has("The account eyes is there already")
@@ -97,14 +98,35 @@ func TestAuthenticatorApp(t *testing.T) { // [PKG-5]
 	v.page("/security").has("asked for at every login with your password")
 
 	other := b.visitor()
-	enter := func(code string) *got {
-		return other.post("/login", "name", "viewer", "password", password, "code", code)
+	ticket := func() string {
+		g := other.post("/login", "name", "viewer", "password", password, "next", "report")
+		g.has("Enter the code", `name="next" value="report"`)
+		g.lacks(password, `type="password"`, "field-error", "alert-danger")
+		return hidden(t, g, "ticket")[0]
 	}
-	enter("").has("Give the code", `id="login-code"`)
-	enter(code()).has("was used already")
+	enter := func(ticket, code string) *got {
+		return other.post("/login", "name", "viewer", "ticket", ticket, "code", code, "next", "report")
+	}
+	first := ticket()
+	enter(first, code()).has("was used already", first)
+	b.Time = b.Time.Add(6 * time.Minute)
+	enter(first, code()).has("This login has expired", `type="password"`)
+	second := ticket()
+	end, mac, _ := strings.Cut(second, ".")
+	enter(end+"0."+mac, code()).has("This login has expired")
+	other.post("/login", "name", "admin", "ticket", second, "code", code()).has("This login has expired")
+	if g := enter(second, code()); g.header.Get("Location") != "./report" {
+		t.Fatalf("ticket and code: %d %s", g.status, g.body)
+	}
 	b.Time = b.Time.Add(time.Minute)
-	if g := enter(code()); g.status != http.StatusSeeOther {
-		t.Fatalf("password and code: %d %s", g.status, g.body)
+	if g := other.post("/login", "name", "viewer", "password", password, "code", code()); g.status != http.StatusSeeOther {
+		t.Fatalf("password and code at once: %d %s", g.status, g.body)
+	}
+	guessed := ticket()
+	for n := 0; enter(guessed, "000000").status != http.StatusTooManyRequests; n++ {
+		if n == 30 {
+			t.Fatal("codes can be guessed without a delay")
+		}
 	}
 	v.done("/security/password", "old", password, "new", "battery staple", "again", "battery staple").has("asked for at every login with your password")
 	b.as(access.RoleViewer) // which sets the password
@@ -127,8 +149,10 @@ func TestSetSignOn(t *testing.T) { // [PKG-5]
 	v.post(path, fields...).has(`id="sign-on-issuer-error"`, `value="license admins; it"`)
 	fields[1] = "https://login.example.com"
 	v.done(path, fields...).has("People log in with https://login.example.com", "/login/return", `value="license admins; it"`)
-	v.page("/security").lacks("hunter2")
-	viewer.page("/security").lacks("login.example.com")
+	v.page("/settings/accounts").lacks("hunter2")
+	if g := viewer.get("/settings/accounts"); g.status != http.StatusForbidden {
+		t.Errorf("a viewer gets %d", g.status)
+	}
 	v.done(path + "/remove").has("People can log in with the OpenID Connect provider")
 }
 
@@ -137,7 +161,7 @@ func TestSessionsOfOthers(t *testing.T) {
 	other := b.as(access.RoleViewer)
 	v := b.as(access.RoleAdmin)
 	other.page("/").has("<small>viewer</small><small>session 1<")
-	g := v.page("/security")
+	g := v.page("/settings/accounts")
 	g.has("security/sessions/1/end", `<th scope="row">1</th><td>viewer</td><td>viewer</td>`, `<th scope="row">2</th><td>admin</td><td>admin</td>`, "<small>admin</small><small>session 2<")
 	if own := strings.Index(g.body, "this session"); own < strings.Index(g.body, `<th scope="row">2</th>`) {
 		t.Errorf("this session is not the second one: %d", own)
@@ -162,8 +186,8 @@ func TestTokens(t *testing.T) {
 	if g.status != http.StatusCreated || !strings.Contains(g.body, "mustertoken_") {
 		t.Fatalf("%d %s", g.status, g.body)
 	}
-	v.page("/security").has("monitor", "in 3 months")
-	v.page("/security").lacks("mustertoken_")
+	v.page("/settings/accounts").has("monitor", "in 3 months")
+	v.page("/settings/accounts").lacks("mustertoken_")
 	v.done("/security/tokens/1/revoke").has("The token is revoked")
 	if g := v.post("/security/tokens/1/revoke"); g.status != http.StatusNotFound {
 		t.Errorf("revoked twice: %d", g.status)

@@ -41,7 +41,7 @@ func TestStatisticsShowWhatWasCounted(t *testing.T) {
 	b.uses(project, license.DeviceYearly, 3, 4)
 	v := b.as(access.RoleViewer)
 	g := v.page("/statistics?days=7")
-	g.has("1,034", "1,004", `<a class="btn" download href="api/v1/statistics?days=7&amp;measure=uses&amp;zone=UTC&amp;format=csv">`)
+	g.has("1,034", "1,004", `<a download href="api/v1/statistics?days=7&amp;measure=uses&amp;zone=UTC&amp;format=csv">`)
 	c := chartOn(t, g)
 	if len(c.Series) != 1 || c.Series[0].Values[5] != 30 || c.Series[0].Values[6] != 1004 || c.Kind != "bars" {
 		t.Errorf("chart %+v", c)

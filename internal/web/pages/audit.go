@@ -37,7 +37,7 @@ type AuditRow struct {
 }
 
 // Long says whether the entry has many fields of a new object, or a long text: they are folded.
-func (r *AuditRow) Long() bool {
+func (r AuditRow) Long() bool {
 	size := 0
 	for _, l := range r.Lines {
 		size += len(l.Before) + len(l.After)
@@ -63,7 +63,7 @@ func (x *Request) ShowAudit(api *API, deeds map[string]string, link func(*chain.
 	var list chain.Page
 	err := api.Get("audit"+Query("who", q.Get("who"), "search", q.Get("search"), "from", x.midnight(q.Get("from"), 0),
 		"to", x.midnight(q.Get("to"), 1), "limit", strconv.Itoa(auditEntries), "before", q.Get("before")), &list)
-	if p := ProblemIn(err); p != nil {
+	if p := ProblemIn(err); p != nil && p.Field != "before" {
 		data.Problem = p.Detail
 	} else if err != nil {
 		return err
