@@ -160,9 +160,10 @@ func (a *shared) completed(typed string) string {
 	if !given {
 		transport, place = "tcp", typed
 	}
-	if _, _, err := net.SplitHostPort(place); err != nil && (transport == "tcp" || transport == "udp") {
+	lacksPort := !strings.Contains(place, ":") || strings.HasSuffix(place, "]")
+	if lacksPort && (transport == "tcp" || transport == "udp") {
 		_, port, _ := net.SplitHostPort(a.DeviceAddr())
-		place = net.JoinHostPort(strings.Trim(place, "[]"), port)
+		place += ":" + port
 	}
 	if whole := transport + "://" + place; addressFault(whole) == "" {
 		return whole

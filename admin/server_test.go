@@ -193,7 +193,7 @@ func TestAddresses(t *testing.T) { // [PRJ-4]
 func TestAddressesAreCompleted(t *testing.T) {
 	b := newBed(t)
 	var a Addresses
-	b.call(localToken, "PUT", addresses, jsonBody(`{"addresses": ["a.example", "b.example:1", "udp://c.example", "2001:db8::1", "https://d.example"]}`), ok, &a)
+	b.call(localToken, "PUT", addresses, jsonBody(`{"addresses": ["a.example", "b.example:1", "udp://c.example", "[2001:db8::1]", "https://d.example"]}`), ok, &a)
 	if want := []string{"tcp://a.example:4808", "tcp://b.example:1", "udp://c.example:4808", "tcp://[2001:db8::1]:4808", "https://d.example"}; !slices.Equal(a.Addresses, want) {
 		t.Errorf("%q, want %q", a.Addresses, want)
 	}

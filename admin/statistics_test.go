@@ -4,10 +4,14 @@ import (
 	"encoding/csv"
 	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/text/encoding/unicode"
 
 	"muster/protocol"
 )
@@ -232,5 +236,21 @@ func TestDeviceSearch(t *testing.T) { // [OPS-1]
 	}
 	for _, query := range []string{"state=lost", "after=x", "limit=501"} {
 		b.refused(localToken, "GET", "/api/v1/devices?"+query, noBody, 400, "bad-parameter")
+	}
+}
+
+// A spreadsheet is for people: it has days that a chart can use, and a name that says what is in it.
+func TestStatisticsAsSpreadsheet(t *testing.T) {
+	b := newBed(t)
+	b.scans(b.imported(), 10)
+	r := httptest.NewRequest(http.MethodGet, "http://10.0.0.5:48080/api/v1/statistics?days=2&item=1001/scan&format=spreadsheet", nil)
+	r.Header.Set("Authorization", "Bearer "+localToken)
+	answer := b.send(r)
+	text, err := io.ReadAll(unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder().Reader(answer.Body))
+	if want := "day\tQR\r\n2026-11-22\t0\r\n2026-11-23\t10\r\n"; err != nil || string(text) != want {
+		t.Errorf("%q, %v; want %q", text, err, want)
+	}
+	if name := answer.Header.Get("Content-Disposition"); !strings.Contains(name, "muster-uses-1001-scan-2026-11-22-to-2026-11-23.csv") {
+		t.Error(name)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"muster/admin/access"
+	"muster/license"
 )
 
 func TestAudit(t *testing.T) {
@@ -86,6 +87,7 @@ func TestAuditFilter(t *testing.T) {
 	v.page("/audit?search=device.block").lacks("/undo")
 	v.page("/audit?search=device.unblock").has("/undo")
 	for device := range byte(60) {
+		b.uses(project, license.Scan, 100+device, 0)
 		b.call("POST", "devices/"+deviceName(100+device)+"/block", nil, nil)
 	}
 	v.page("/audit").has("59 more like this", "imported the license")

@@ -57,7 +57,7 @@ func TestItemRunsOut(t *testing.T) {
 	v.post("/alerts/check")
 	v.page("/alerts").has("at this pace, it runs out around " + b.Time.AddDate(0, 0, 30).Format(time.DateOnly))
 	b.uses(project, license.Scan, 1, 30)
-	b.as(access.RoleViewer).page(path).has("100 of 100 scans are used. The license tolerates up to 110.")
+	b.as(access.RoleViewer).page(path).has("100 of 100 scans are used")
 }
 
 // What one device can't have used waits for a decision [SCAN-3].

@@ -81,6 +81,6 @@ func TestSearchFindsThePlace(t *testing.T) {
 			g.has(`id="` + anchor + `"`)
 		}
 	}
-	b.as(access.RoleViewer).page("/search?q=backup").lacks("settings/backup")
 	v.page("/devices?search=" + deviceName(5)[:8]).has("Devices that were refused in the last")
+	b.as(access.RoleViewer).page("/search?q=backup").lacks("settings/backup")
 }
