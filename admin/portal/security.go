@@ -15,8 +15,6 @@ func (p *Portal) securityRoutes() []route {
 		{pattern: "POST /security/zone", handle: setZone},
 		{pattern: "POST /statistics/zone", handle: setZone}, // its address until 0.3.0-pre
 		{pattern: "POST /security/tokens", handle: makeToken},
-		{pattern: "POST /security/portal", handle: openPortal},
-		{pattern: "POST /security/portal/close", handle: closePortal},
 		{pattern: "POST /security/ticket-keys", handle: rotateTickets},
 		{pattern: "POST /security/sign-on", handle: setSignOn},
 		{pattern: "POST /security/sign-on/remove", handle: removeSignOn},
@@ -79,26 +77,6 @@ func makeToken(x *pageRequest) error {
 			return err
 		}
 		return x.showAccounts(&made)
-	})
-}
-
-func openPortal(x *pageRequest) error {
-	return x.submit("portal", showSecurity, func() error {
-		in := admin.RemoteSetting{Name: x.R.PostForm.Get("name"), Listen: x.R.PostForm.Get("listen")}
-		var opened admin.RemoteAccess
-		if err := x.api.Change(http.MethodPut, "server/portal", in, &opened); err != nil {
-			return err
-		}
-		return x.Done("security#portal", "Other computers reach the portal at "+opened.URL+".")
-	})
-}
-
-func closePortal(x *pageRequest) error {
-	return x.submit("portal", showSecurity, func() error {
-		if err := x.api.Change(http.MethodDelete, "server/portal", nil, nil); err != nil {
-			return err
-		}
-		return x.Done("security#portal", "The portal is only at its admin address now.")
 	})
 }
 

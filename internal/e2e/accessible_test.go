@@ -14,11 +14,17 @@ func (s *showcase) pages() []string {
 	return []string{
 		"", "items", "items/100001/readers", "projects", "projects/" + s.projects[0], "projects/" + s.projects[0] + "?tab=items", "projects/" + s.projects[0] + "?tab=access", "projects/" + s.projects[0] + "?tab=settings", "statistics", "statistics?measure=concurrency&item=100001/floor",
 		"statistics/day?project=" + s.projects[0], "devices", "device-licenses", "devices/" + s.device1, "alerts", "statements", "items/vendors", "audit", "security",
+		"items/100001/floor", "items/100001/gates", "items/100001/gates/seats", "devices/" + s.uuid("gate-1") + "/free-seat?item=100001/gates", "devices?state=refused",
+		"devices/" + s.uuid("batch-1") + "/reject-use", "report?period=term", "settings", "settings/addresses", "cluster", "search?q=backup", "help",
 	}
 }
 
-// No page has a serious or critical violation of the rules of axe-core, light or
-// dark, on a large screen or a phone's.
+// allPages are those of an admin.
+func (s *showcase) allPages() []string {
+	return append(s.pages(), "items/import", "settings/accounts")
+}
+
+// No page violates a rule of axe-core, light or dark, and none is wider than a tablet or a phone.
 func TestPortalIsAccessible(t *testing.T) {
 	proof.Long(t)
 	t.Parallel() // it takes minutes
@@ -27,7 +33,7 @@ func TestPortalIsAccessible(t *testing.T) {
 	b.Open("login")
 	b.Check("login")
 	b.logIn("admin", showcasePassword)
-	pages := append(s.pages(), "items/import")
+	pages := s.allPages()
 	for _, theme := range []string{"light", "dark"} {
 		b.Theme(theme)
 		for _, path := range pages {
@@ -35,12 +41,14 @@ func TestPortalIsAccessible(t *testing.T) {
 			b.Check(path + " (" + theme + ")")
 		}
 	}
-	b.Do(chromedp.EmulateViewport(390, 844))
-	for _, path := range pages {
-		b.Open(path)
-		if over := browsertest.Eval[int](b.Browser, `document.documentElement.scrollWidth - innerWidth`); over > 0 {
-			t.Errorf("%s is %d pixels wider than a phone: %s", path, over, browsertest.Eval[string](b.Browser, `[...document.querySelectorAll("main *")].filter((e) =>
-				e.getBoundingClientRect().right > innerWidth && !e.closest(".table-responsive")).map((e) => e.outerHTML.slice(0, 80)).join("\n")`))
+	for _, width := range []int64{1024, 390} {
+		b.Do(chromedp.EmulateViewport(width, 844))
+		for _, path := range pages {
+			b.Open(path)
+			if over := browsertest.Eval[int](b.Browser, `document.documentElement.scrollWidth - innerWidth`); over > 0 {
+				t.Errorf("%s is %d pixels wider than %d: %s", path, over, width, browsertest.Eval[string](b.Browser, `[...document.querySelectorAll("main *")].filter((e) =>
+					e.getBoundingClientRect().right > innerWidth && !e.closest(".table-responsive")).map((e) => e.outerHTML.slice(0, 80)).join("\n")`))
+			}
 		}
 	}
 	b.Check("on a phone")

@@ -316,6 +316,7 @@ func pagesOf(projects []string) []string {
 	return []string{
 		"/", "/items", "/projects", "/projects/" + p, "/statistics", "/statistics?project=" + p + "&days=90", "/statistics?days=all", "/statistics?measure=devices&days=all", "/statistics?measure=concurrency&days=all",
 		"/statistics/day?day=" + today + "&project=" + p, "/devices", "/devices?project=" + p, "/devices?state=refused", "/devices?sort=oldest", "/device-tabs", "/items/100001/device-yearly", "/audit", "/security", "/alerts", "/statements",
+		"/report", "/search?q=backup", "/settings", "/settings/accounts",
 		"/api/v1/statistics?measure=uses&days=400", "/api/v1/statistics?measure=uses&grain=hour&days=30", "/api/v1/statistics?measure=concurrency&days=400&project=" + p,
 		"/api/v1/statistics?measure=denials&days=400", "/api/v1/devices?limit=100", "/api/v1/items", "/api/v1/projects", "/metrics",
 	}

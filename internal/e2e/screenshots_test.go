@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,6 +16,8 @@ import (
 )
 
 var screenshots = flag.String("screenshots", "", "directory for screenshots of every page of the portal; empty: none are made")
+
+var everyPage = flag.Bool("every-page", false, "with -screenshots: all pages at three widths, to look at, instead of the manual's pictures")
 
 // shots are the pages of docs/img, by file name.
 func (s *showcase) shots() map[string]string {
@@ -46,6 +49,10 @@ func TestScreenshots(t *testing.T) {
 		for !strings.Contains(browsertest.Eval[string](b.Browser, `document.body.innerText`), "delivered") { // by both channels, in the background
 			b.Open("alerts")
 		}
+		if *everyPage {
+			b.shootAll(s.allPages(), theme)
+			continue
+		}
 		for name, path := range s.shots() {
 			b.shoot(path, name+"-"+theme, 1280)
 		}
@@ -66,6 +73,15 @@ func (s *showcase) revised() [][]license.Field {
 	list := append(s.items(), terms("kiosks", "DBR", "device-monthly", "12", 365, license.Field{Name: "Description", Value: "Self-service kiosks"}))
 	list[0][3].Value = "40"
 	return list
+}
+
+// shootAll makes pictures of pages as a desktop, a tablet and a phone show them.
+func (b *browser) shootAll(paths []string, theme string) {
+	for i, path := range paths {
+		for _, width := range []int64{1440, 1024, 390} {
+			b.shoot(path, fmt.Sprintf("%s-%d-%02d", theme, width, i), width)
+		}
+	}
 }
 
 // shown stands for the page that is open.

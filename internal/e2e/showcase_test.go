@@ -23,13 +23,14 @@ import (
 type showcase struct {
 	*world
 	projects []string
-	device1  string // client UUID of the first device
+	device1  string                    // client UUID of the first device
+	named    map[string]*client.Client // devices by their labels
 }
 
 const showcasePassword = "muster the devices"
 
 func newShowcase(t *testing.T) *showcase {
-	s := &showcase{world: newWorld(t)}
+	s := &showcase{world: newWorld(t), named: map[string]*client.Client{}}
 	s.account("admin", access.RoleAdmin)
 	s.account("eyes", access.RoleViewer)
 	s.project("Warehouse", s.licenseFile("100001", "200001", 1, s.items()...))
@@ -135,6 +136,8 @@ func (s *showcase) key(project string) string {
 	return parsed.String()
 }
 
+func (s *showcase) uuid(label string) string { return s.named[label].State().UUID.String() }
+
 // devices lets devices work for four weeks.
 func (s *showcase) devices() {
 	warehouse := s.key(s.projects[0])
@@ -170,6 +173,12 @@ func (s *showcase) device(key string, use client.Use, way license.ChargeWay, num
 	}
 	if _, err := c.CheckIn(context.Background(), use); err != nil {
 		s.t.Fatal(fmt.Errorf("%s: %w", way, err))
+	}
+	kinds := map[license.ChargeWay]string{license.DeviceYearly: "reader", license.ConcurrentDevice: "terminal", license.Scan: "batch", license.Server: "gate"}
+	if kind := kinds[way]; kind != "" {
+		label := fmt.Sprintf("%s-%d", kind, number+1)
+		s.named[label] = c
+		s.call(http.MethodPut, "devices/"+s.uuid(label)+"/label", admin.DeviceLabel{Label: label}, nil)
 	}
 	if count == 0 {
 		return

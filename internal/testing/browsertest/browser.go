@@ -274,6 +274,14 @@ func (b *Browser) Theme(theme string) {
 //go:embed axe/axe.js
 var axeScript string
 
+// InZone puts the browser into a time zone.
+func (b *Browser) InZone(name string) {
+	b.T.Helper()
+	if _, err := chromedp.Call(b.Context, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: name}); err != nil {
+		b.T.Fatal(err)
+	}
+}
+
 // violation is what axe-core finds against a rule.
 type violation struct {
 	ID, Impact, Help string
@@ -291,10 +299,8 @@ func (b *Browser) Check(what string) {
 		b.T.Fatal(err)
 	}
 	for _, v := range found {
-		if v.Impact == "serious" || v.Impact == "critical" {
-			n := v.Nodes[0]
-			b.T.Errorf("%s: %s (%s), %d times, first at %s: %s", what, v.Help, v.ID, len(v.Nodes), n.HTML, strings.ReplaceAll(n.FailureSummary, "\n", " "))
-		}
+		n := v.Nodes[0]
+		b.T.Errorf("%s: %s (%s, %s), %d times, first at %s: %s", what, v.Help, v.ID, v.Impact, len(v.Nodes), n.HTML, strings.ReplaceAll(n.FailureSummary, "\n", " "))
 	}
 }
 
