@@ -114,7 +114,7 @@ func TestPortalImportAndProject(t *testing.T) {
 	order("1001/servers", "1001/seats", "1001/scans")
 
 	b.Click("button[value='remove 1001/seats']")
-	b.Sees("Take 1001/seats from this project?")
+	b.Sees("Remove 1001/seats from this project?")
 	order("1001/servers", "1001/seats", "1001/scans") // nothing happens before the answer
 	b.Click("#confirm-yes")
 	b.Sees("1001/seats is")

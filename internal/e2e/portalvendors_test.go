@@ -46,7 +46,7 @@ func TestPortalTakesKeyFile(t *testing.T) {
 			choose(question, key, file)
 		}
 		b.Click(`form[action="items/import/now"] button`)
-		b.Sees("is imported")
+		b.Sees("Applications can use its items")
 	}
 }
 
@@ -95,11 +95,11 @@ func TestPortalActivation(t *testing.T) {
 	b.Sees("no longer contacts")
 
 	b.Open("search?q=another+computer")
-	b.Click(`.main a[href="security#portal"]`)
+	b.Click(`.main a[href="settings/portal"]`)
 	b.Fill("#portal-name", "licenses.brandt.example")
 	b.Unfold("#portal details")
 	b.Fill("#portal-listen", freeport.Must(t))
-	b.Click(`form[action="security/portal"] button`)
+	b.Click(`form[action="settings/portal"] button`)
 	b.Sees("Other computers reach the portal at https://licenses.brandt.example:")
 	b.Sees("Fingerprint of the certificate")
 	b.Check("the portal for other PCs")

@@ -134,7 +134,7 @@ func TestTasks(t *testing.T) {
 	task("who changed that, take it back", 4, func(click func(string)) {
 		setting(click, "audit")
 		b.Fill("#audit-who", "admin")
-		b.Fill("#audit-search", "web shop")
+		b.Fill("#audit-search", "changed web shop")
 		b.Holds(`location.search.includes("shop") && document.querySelectorAll("#entries tr").length === 1`)
 		b.Sees("5,000")
 		click(`#entries tr:first-child form[action$="/undo"] button`)

@@ -247,7 +247,7 @@
       },
       axes: [{ ...axis, size: 34, grid: { show: false }, splits: ({ width }) => some(chart.times, width / 70), values: (_, at) => at.map((t) => stamp(t, chart, chart.times.length)) },
         { ...axis, size: 58, values: (_, at) => at.map((n) => (Number.isInteger(n) ? short(n) : "")) }],
-      series: [{ label: " ", value: (_, t) => (t == null ? "" : stamp(t, chart, 0)) }, ...(bars ? series.toReversed() : series)],
+      series: [{ label: chart.grain === "day" ? "Day" : "Time", value: (_, t) => (t == null ? "" : stamp(t, chart, 0)) }, ...(bars ? series.toReversed() : series)],
       hooks: { draw: [(u) => quotaLine(u, chart.quota)] },
     };
   };
