@@ -6,15 +6,14 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/forecast"
 	"muster/internal/web"
 )
 
 const suggestedMethod = "The suggested quota covers the seats that were needed in the last 30 days, or the scans and " +
 	"pages of a year: as many as in the last year, or more if the last 90 days were busier"
 
-// paceDays is how many days show the present pace of scans and pages.
-const paceDays = 90
+// The present pace of scans and pages is that of the last paceDays, or of at least paceDaysMin since the first use.
+const paceDays, paceDaysMin = 90, 14
 
 // suggested is the quota to order next for an item, 0 if that is not known. refused says that devices found no room
 // lately: only then are their records read.
@@ -43,7 +42,7 @@ func (a *shared) suggested(ctx context.Context, cat *catalog.Catalog, i *catalog
 // usesFor is what so many days will need, rounded up to two digits; 0 with too little history.
 func usesFor(days int, daily []uint64) uint64 {
 	first := slices.IndexFunc(daily, func(n uint64) bool { return n > 0 })
-	if first < 0 || len(daily)-first < forecast.HistoryMin {
+	if first < 0 || len(daily)-first < paceDaysMin {
 		return 0
 	}
 	lately := daily[max(first, len(daily)-paceDays):]

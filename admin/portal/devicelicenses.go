@@ -46,6 +46,7 @@ func (x *pageRequest) deviceLicenses(data *deviceLicensesPage) error {
 	if err := x.api.Get(path, &data.DeviceLicenseList); err != nil {
 		return err
 	}
+	x.Place = "devices"
 	return x.Show("device-licenses", "Add a device by hand", data)
 }
 
@@ -97,6 +98,7 @@ func showDeviceLicense(x *pageRequest) error {
 		return err
 	}
 	data.QR = pages.WordQR(data.Text)
+	x.Place = "devices"
 	return x.Show("device-license", "Device license", &data)
 }
 

@@ -172,12 +172,12 @@ func deviceRowOf(d admin.Device) deviceRow {
 
 // devicePage is one device.
 type devicePage struct {
-	Row      deviceRow
-	Clone    bool
-	Reported bool // uses, as far as the history goes
-	History  []admin.Record
-	More     int // records that are not shown
-	Refused  *refusal
+	Row     deviceRow
+	Clone   bool
+	Charged bool // it has reports that can be rejected
+	History []admin.Record
+	More    int // records that are not shown
+	Refused *refusal
 }
 
 // refusal is why a device is not served now, and what helps.
@@ -245,7 +245,11 @@ func showDevice(x *pageRequest) error {
 	}
 	data.History = history.Records[:min(len(history.Records), 100)]
 	data.More = len(history.Records) - len(data.History)
-	data.Reported = slices.ContainsFunc(history.Records, func(r admin.Record) bool { return r.Kind == "report" })
+	items, err := x.itemsByName("")
+	if err != nil {
+		return err
+	}
+	data.Charged = slices.ContainsFunc(history.Records, func(r admin.Record) bool { return charged(&r, items) })
 	data.Refused = refusalIn(history.Records)
 	return x.Show("device", "Device "+cmp.Or(d.Name(), d.UUID.String()), &data)
 }

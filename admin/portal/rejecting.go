@@ -62,6 +62,11 @@ func (*rejectPage) Key(r admin.Record) string {
 	return string(key)
 }
 
+// charged says whether a record is a report that counts against a quota.
+func charged(r *admin.Record, items map[string]*itemRow) bool {
+	return r.Kind == "report" && r.State == "" && r.Count > 0 && items[r.Item] != nil && metered(items[r.Item].ChargeWay)
+}
+
 // reports reads the device's reports of the form's days that count against a quota.
 func (x *pageRequest) reports() (*rejectPage, error) {
 	p := &rejectPage{UUID: x.R.PathValue("uuid"), From: x.R.FormValue("from"), To: x.R.FormValue("to")}
@@ -78,8 +83,7 @@ func (x *pageRequest) reports() (*rejectPage, error) {
 		return p, err
 	}
 	p.Reports = slices.DeleteFunc(history.Records, func(r admin.Record) bool {
-		counts := r.Kind == "report" && r.State == "" && r.Count > 0 && items[r.Item] != nil && metered(items[r.Item].ChargeWay)
-		return !counts || r.Time.Before(from) || !r.Time.Before(to.AddDate(0, 0, 1))
+		return !charged(&r, items) || r.Time.Before(from) || !r.Time.Before(to.AddDate(0, 0, 1))
 	})
 	return p, nil
 }

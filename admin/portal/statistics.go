@@ -230,9 +230,11 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 	switch d.Asked.Measure {
 	case "uses":
 		add("In this period", web.Number(d.total(s)), "")
+		if err := d.notCharged(x, s); err != nil {
+			return err
+		}
 		add("Busiest day", web.Number(most), when)
 		add("All time", web.Number(allOf(ever.Uses)), "since the first import")
-		return d.notCharged(x, s)
 	case "devices":
 		name := "Busiest day"
 		if d.Asked.Accumulated {
@@ -246,7 +248,7 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 			add("Quota", web.Number(quota), "")
 		}
 		if ever.OveruseSlots > 0 {
-			add("Overuse spent", web.Number(ever.OveruseSlots), "device-slots, ever")
+			add("Overuse units used", web.Number(ever.OveruseSlots), "all time")
 		}
 	case "authorizations":
 		add("In this period", web.Number(d.total(s)), "")
@@ -271,7 +273,7 @@ func (d *statisticsPage) notCharged(x *pageRequest, s *admin.Statistics) error {
 		d.Tiles = append(d.Tiles, tile{"Of these, rejected", web.Number(n), "the report leaves them out"})
 	}
 	if n := s.Unmetered; n > 0 {
-		d.Tiles = append(d.Tiles, tile{"Of these, on seats", web.Number(n), "they count against no quota"})
+		d.Tiles = append(d.Tiles, tile{"Of these, not charged", web.Number(n), "their items count no uses"})
 	}
 	return nil
 }

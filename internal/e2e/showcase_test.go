@@ -34,8 +34,8 @@ func newShowcase(t *testing.T) *showcase {
 	s.account("admin", access.RoleAdmin)
 	s.account("eyes", access.RoleViewer)
 	s.project("Warehouse", s.licenseFile("100001", "200001", 1, s.items()...))
-	s.project("Web shop", s.licenseFile("100002", "200001", 1, terms("shop", "DBR", "domain", "1", 300, license.Field{Name: "Domains", Value: "example.com"}),
-		terms("scanner-app", "DBR", "page", "20000", 12, license.Field{Name: "Modules", Value: "core, ocr"})))
+	s.project("Web shop", s.licenseFile("100002", "200001", 1, terms("shop", "DBR", "domain", "1", 300, license.Field{Name: "Domains", Value: "example.com"}, license.Field{Name: "Description", Value: "Shop website"}),
+		terms("scanner-app", "DBR", "page", "20000", 12, license.Field{Name: "Modules", Value: "core, ocr"}, license.Field{Name: "Description", Value: "Scanner app"})))
 	s.call(http.MethodPut, "server/addresses", admin.NewAddresses{Addresses: []string{"tcp://licenses.example.lan:4808", "udp://licenses.example.lan:4808"}}, nil)
 	shared := []string{"100001/readers", "100001/floor", "100001/scans", "100001/gates"}
 	s.call(http.MethodPatch, "projects/"+s.projects[0], admin.ProjectChange{Items: &shared}, nil)

@@ -88,12 +88,12 @@ func TestTasks(t *testing.T) {
 		b.Holds(fmt.Sprintf(`location.pathname === "/%s" && document.readyState === "complete"`, page))
 	}
 	task("what ends next", 0, func(func(string)) {
-		b.Sees("100002/scanner-app ends in 12 days")
+		b.Sees("Scanner app ends in 12 days")
 		b.Sees("Gate servers: expires in 25 days")
 	})
 	task("which item is full, and what to do", 1, func(click func(string)) {
 		click(`#ahead-title + a`)
-		b.Holds(`[...document.querySelectorAll(".main tr")].some((row) => row.innerText.includes("Gate servers") && row.cells[7].innerText.length > 20)`)
+		b.Holds(`[...document.querySelectorAll(".main tr")].some((row) => row.innerText.includes("Gate servers") && row.cells[6].innerText.length > 20)`)
 	})
 	task("how many terminals were in use at a time", 1, func(click func(string)) {
 		click(`.main a[href="items/100001/floor"]`)

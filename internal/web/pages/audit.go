@@ -43,7 +43,7 @@ func (r AuditRow) Long() bool {
 		size += len(l.Before) + len(l.After)
 	}
 	isNew := !slices.ContainsFunc(r.Lines, func(l DiffLine) bool { return l.Before != "" })
-	return size > 200 || len(r.Lines) > 5 && isNew
+	return size > 150 || len(r.Lines) > 5 && isNew
 }
 
 const (

@@ -116,6 +116,9 @@ func plainValue(v any) string {
 	case map[string]any:
 		var parts []string
 		for _, name := range slices.Sorted(maps.Keys(v)) {
+			if n, isNumber := v[name].(json.Number); isNumber && slices.Contains(names, name) {
+				v[name] = n.String()
+			}
 			if text := plainValue(v[name]); text != "" && text != "no" {
 				parts = append(parts, Words(name)+" "+text)
 			}
