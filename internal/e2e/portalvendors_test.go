@@ -101,6 +101,6 @@ func TestPortalActivation(t *testing.T) {
 	b.Fill("#portal-listen", freeport.Must(t))
 	b.Click(`form[action="settings/portal"] button`)
 	b.Sees("Other computers reach the portal at https://licenses.brandt.example:")
-	b.Sees("Fingerprint of the certificate")
+	b.Sees("Fingerprint, SHA-256")
 	b.Check("the portal for other PCs")
 }
