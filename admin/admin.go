@@ -248,6 +248,20 @@ func (a *shared) Do(ctx context.Context, f func(*engine.Core) error) error {
 	})
 }
 
+// poll calls f at an interval until ctx ends, or as often as alerts are evaluated if that is more often.
+func (a *shared) poll(ctx context.Context, interval time.Duration, f func(context.Context)) {
+	tick := time.NewTicker(min(interval, max(a.AlertInterval, time.Second)))
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			f(ctx)
+		}
+	}
+}
+
 // callerName names the caller of a request, for the audit.
 func callerName(r *http.Request) string {
 	who := accounts.CallerOf(r.Context())

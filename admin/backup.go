@@ -209,18 +209,7 @@ func (a *backupAPI) write(ctx context.Context, who string, scheduled bool) (back
 // backupsPoll is how often the schedule is looked at.
 const backupsPoll = time.Minute
 
-func (a *backupAPI) run(ctx context.Context) {
-	tick := time.NewTicker(min(backupsPoll, max(a.AlertInterval, time.Second)))
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			a.backUpIfDue(ctx)
-		}
-	}
-}
+func (a *backupAPI) run(ctx context.Context) { a.poll(ctx, backupsPoll, a.backUpIfDue) }
 
 func (a *backupAPI) backUpIfDue(ctx context.Context) {
 	if a.Catalog() == nil || a.Leader() != nil || !a.writing.TryLock() {
@@ -294,11 +283,13 @@ func (a *backupAPI) send(w http.ResponseWriter, r *http.Request, name string, ba
 const electionTime = 5 * time.Second
 
 // recordBackup writes into the audit that a backup is taken. Without a leader the server's log gets
-// a line instead: the last node that is left needs backups most. Shortly after the loss of a leader it refuses, since the
-// others may elect one that has newer changes.
+// a line instead: the last node that is left needs backups most. Shortly after the loss of a leader it refuses,
+// since the others may elect one that has newer changes.
 func (a *backupAPI) recordBackup(r *http.Request) error {
 	if !a.leaderless() {
-		return a.Do(r.Context(), func(c *engine.Core) error { return a.record(c, r, "server.backup", "server", nil, read{true}) })
+		return a.Do(r.Context(), func(c *engine.Core) error {
+			return a.record(c, r, "server.backup", "server", nil, read{true})
+		})
 	}
 	if at := a.Cluster.AsOf(); at.IsZero() || a.Now()-at.UnixNano() < int64(electionTime) {
 		return noLeader()

@@ -50,7 +50,7 @@ type RemoteAccess struct {
 	Uploaded bool               `json:"uploaded,omitempty"` // the certificate came through the API
 	Facts    *certificate.Facts `json:"facts,omitempty"`    // of the certificate
 
-	AdminURL   string             `json:"adminUrl,omitempty"`   // the address from the server's settings, which is always open
+	AdminURL   string             `json:"adminUrl,omitempty"`   // from the server's settings; always open
 	AdminFacts *certificate.Facts `json:"adminFacts,omitempty"` // of its certificate; missing without TLS
 }
 
@@ -92,7 +92,8 @@ func (a *remoteAPI) routes() []route {
 		{Method: "DELETE", Path: path, Needs: access.ScopeWrite, Handler: rest.Does(a.close), Local: true,
 			Summary: "Close that port again"},
 		{Method: "PUT", Path: path + "/certificate", Needs: access.ScopeWrite, Handler: rest.JSON(a.setCertificate),
-			Local: true, BodyMax: 3 * CertificateMax, Summary: "Check a certificate and its key, and use them at that port"},
+			Local: true, BodyMax: 3 * CertificateMax,
+			Summary: "Check a certificate and its key, and use them at that port"},
 		{Method: "DELETE", Path: path + "/certificate", Needs: access.ScopeWrite,
 			Handler: rest.Does(a.removeCertificate), Local: true, Summary: "Go back to the server's certificate"},
 	}
@@ -111,7 +112,8 @@ func (a *remoteAPI) open(r *http.Request, in RemoteSetting) (RemoteAccess, error
 func (a *remoteAPI) close(r *http.Request) error { return a.changeAddress(r, a.Remote.Close) }
 
 func (a *remoteAPI) setCertificate(r *http.Request, in NewCertificate) (RemoteAccess, error) {
-	err := a.changeCertificate(r, func() error { return a.Remote.SetCertificate([]byte(in.Certificate + "\n" + in.Key)) })
+	text := []byte(in.Certificate + "\n" + in.Key)
+	err := a.changeCertificate(r, func() error { return a.Remote.SetCertificate(text) })
 	return a.Remote.Access(), err
 }
 

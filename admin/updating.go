@@ -55,18 +55,11 @@ func (a *activations) nextContact(id string, now int64, failures int) int64 {
 
 // run makes the contacts that are due, until ctx ends.
 func (a *activations) run(ctx context.Context) {
-	tick := time.NewTicker(min(contactsPoll, max(a.AlertInterval, time.Second)))
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	a.poll(ctx, contactsPoll, func(ctx context.Context) {
 		if a.isReady() {
 			a.checkDue(ctx)
 		}
-	}
+	})
 }
 
 func (a *activations) checkDue(ctx context.Context) {

@@ -9,14 +9,14 @@ import (
 	"muster/storage"
 )
 
-// backupsDefault is the folder of backups in the data directory, where a service may write in any case.
-const backupsDefault = "backups"
+// BackupsFolder is the default folder of backups, in the data directory, where a service may write in any case.
+const BackupsFolder = "backups"
 
 // backupMargin is the room that a backup leaves above the disk's floor, in bytes: two segments of the journal.
 const backupMargin = 128 << 20
 
 func (s *Server) backupFolder() *backups.Folder {
-	path := cmp.Or(s.config.BackupDir, s.Path(backupsDefault))
+	path := cmp.Or(s.config.BackupDir, s.Path(BackupsFolder))
 	if whole, err := filepath.Abs(path); err == nil {
 		path = whole
 	}

@@ -16,9 +16,9 @@ func titles(list string) []string { return strings.Split(list, ", ") }
 
 // companyTitles come before "name", which is often that of a person in a table that has both.
 var companyTitles = titles("company, company name, customer name, account name, Firma, Firmenname, Unternehmen, " +
-	"Kundenname, Organisation, société, entreprise, raison sociale, empresa, razón social, azienda, ragione sociale, " +
-	"bedrijf, bedrijfsnaam, 会社名, 顧客名, 公司名称, 客户名称, name, nom, nombre, nome, naam, customer, Kunde, client, " +
-	"cliente, klant")
+	"Kundenname, Organisation, société, entreprise, raison sociale, empresa, razón social, azienda, " +
+	"ragione sociale, bedrijf, bedrijfsnaam, 会社名, 顧客名, 公司名称, 客户名称, name, nom, " +
+	"nombre, nome, naam, customer, Kunde, client, cliente, klant")
 
 var (
 	numberField = input.Field{Name: "organization", Label: "Customer number", Titles: titles("customer no, " +

@@ -22,15 +22,19 @@ func TestTablesAsPeopleHaveThem(t *testing.T) {
 		"German, with a title": {"", "Kundenliste 2026\r\nStand:;1.12.\r\n\r\nKunden-Nr.;Name;Firma;E-Mail\r\n" +
 			"17;Frau Weber;K\xe4se, Brot;a@example.com\r\n", numbered},
 		"French, without numbers": {"", "Société\tCourriel\nKäse, Brot\ta@example.com\n", unnumbered},
-		"Japanese":                {"", "顧客番号,会社名,メールアドレス\n17,\"Käse, Brot\",a@example.com\n", numbered},
-		"one column":              {"", "Firma\nKäse, Brot\n", "C000001 Käse, Brot []\n"},
-		"chosen columns":          {"?columns=,name,contacts", "Lista\nLp;Nazwa;Adres\n1;Käse, Brot;a@example.com\n", unnumbered},
-		"no header":               {"?header=none&columns=organization,name,contacts", "17;Käse, Brot;a@example.com\n", numbered},
+		"Japanese": {"",
+			"顧客番号,会社名,メールアドレス\n17,\"Käse, Brot\",a@example.com\n", numbered},
+		"one column": {"", "Firma\nKäse, Brot\n", "C000001 Käse, Brot []\n"},
+		"chosen columns": {"?columns=,name,contacts",
+			"Lista\nLp;Nazwa;Adres\n1;Käse, Brot;a@example.com\n", unnumbered},
+		"no header": {"?header=none&columns=organization,name,contacts",
+			"17;Käse, Brot;a@example.com\n", numbered},
 		"joined columns": {"?header=2&columns=name,name,contacts,contacts",
 			"a;b;c;d\ne;f;g;h\nAnn;Lee;a@example.com, b@example.com;c@example.com\n",
 			"C000001 Ann Lee [a@example.com b@example.com c@example.com]\n"},
-		"a new number is not that of a later row": {"", "Customer number,Name\n,A\nC000001,B\n", "C000001 B []\nC000002 A []\n"},
-		"other titles beside ours stay unused":    {"", "organization,name,email,company\n17,A,none,B\n", "17 A []\n"},
+		"a new number is not that of a later row": {"",
+			"Customer number,Name\n,A\nC000001,B\n", "C000001 B []\nC000002 A []\n"},
+		"other titles beside ours stay unused": {"", "organization,name,email,company\n17,A,none,B\n", "17 A []\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBed(t)

@@ -250,7 +250,8 @@ func orderOf(names nameIndex, row *input.Row) (*Order, error) {
 		return nil, invalid("organization", "no customer is called %q; import the customers first", cell("customer"))
 	}
 	in := &Order{
-		Customer: Customer{Organization: number}, Template: cell("template"), FirstDay: dayOf(cell("first day")), LastDay: dayOf(cell("last day")),
+		Customer: Customer{Organization: number}, Template: cell("template"),
+		FirstDay: dayOf(cell("first day")), LastDay: dayOf(cell("last day")),
 		Order: cell("order"), License: cell("license"), Note: cell("note"),
 	}
 	if in.Devices = strings.EqualFold(cell(forColumn), forDevices); !in.Devices && cell(forColumn) != "" {

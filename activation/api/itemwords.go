@@ -65,7 +65,9 @@ func (e *entitlement) summary(tx *store.Tx) (list []ItemSummary, err error) {
 func summaryOf(tx *store.Tx, it license.Item) (ItemSummary, error) {
 	row, _, err := products.One(tx, "code = ?", it.Product)
 	product := cmp.Or(row.V.Name, it.Product) // it may have been removed
-	s := ItemSummary{ID: it.ID, Title: cmp.Or(it.Description, product), Allows: product, LastDay: license.LastDay(it.Expiry)}
+	s := ItemSummary{
+		ID: it.ID, Title: cmp.Or(it.Description, product), Allows: product, LastDay: license.LastDay(it.Expiry),
+	}
 	if len(it.Modules) > 0 {
 		s.Allows += " with " + strings.Join(it.Modules, ", ")
 	}

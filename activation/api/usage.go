@@ -266,7 +266,8 @@ func (j *judged) view(tx *store.Tx) (Usage, error) {
 	}
 	return Usage{
 		License: j.License, Organization: row.V.Organization, Customer: customer.Name,
-		Item: j.Item.Item, Description: item["Description"], Product: item["Product"], ChargeWay: j.ChargeWay, Quota: j.Quota, Used: j.Used,
+		Item: j.Item.Item, Description: item["Description"], Product: item["Product"],
+		ChargeWay: j.ChargeWay, Quota: j.Quota, Used: j.Used,
 		Fit: j.fit, Why: j.why(), Made: web.UnixTime(j.Made), LastDay: lastDay(j.end), Renewal: j.renewal(), RenewedUntil: lastDay(j.renewed()), Sole: len(row.V.Items) == 1,
 	}, err
 }

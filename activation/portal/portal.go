@@ -62,8 +62,10 @@ func New(c Config) *Portal {
 		},
 	})}
 	p.site.AddTo(p.mux)
-	for _, routes := range []map[string]handler{homeRoutes, entitlementRoutes, sellingRoutes, customerRoutes, catalogRoutes, messageRoutes, signerRoutes, securityRoutes, searchRoutes,
-		usageRoutes, tableRoutes, renewalRoutes} {
+	for _, routes := range []map[string]handler{
+		homeRoutes, entitlementRoutes, sellingRoutes, customerRoutes, catalogRoutes, messageRoutes, signerRoutes,
+		securityRoutes, searchRoutes, usageRoutes, tableRoutes, renewalRoutes,
+	} {
 		for pattern, handle := range maps.All(routes) {
 			p.mux.HandleFunc(pattern, p.serve(false, handle))
 		}

@@ -139,7 +139,8 @@ func titleIn(products map[string]string, items []signer.Terms, id string) string
 		return id
 	}
 	title := titleOf(items[i])
-	if slices.ContainsFunc(items, func(item signer.Terms) bool { return item["ItemId"] != id && titleOf(item) == title }) {
+	twin := func(item signer.Terms) bool { return item["ItemId"] != id && titleOf(item) == title }
+	if slices.ContainsFunc(items, twin) {
 		return title + " (" + id + ")"
 	}
 	return title

@@ -126,7 +126,7 @@ func (x *pageRequest) sendTable(file []byte) (err error) {
 	return x.tables(preview)
 }
 
-// choice is what choiceIn reads from the form of this preview, if nobody changes it.
+// choice is the header and the columns of this preview, in the form of choiceIn.
 func (p *importPreview) choice() url.Values {
 	fields := make([]string, len(p.Columns))
 	for i, c := range p.Columns {

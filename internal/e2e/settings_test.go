@@ -2,10 +2,15 @@ package e2e
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
+	"net/http/cookiejar"
+	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -14,6 +19,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"muster/admin"
+	"muster/admin/backups"
+	"muster/bench"
 	"muster/cmd/muster/program"
 	"muster/internal/freeport"
 	"muster/internal/testing/browsertest"
@@ -34,6 +41,47 @@ func pairFor(t *testing.T, host string) (cert, key string) {
 	cert, key = filepath.Join(t.TempDir(), "own.crt"), filepath.Join(t.TempDir(), "own.key")
 	selfSigned(t, cert, key, host)
 	return cert, key
+}
+
+// home is the home page, as a new admin gets it.
+func (c *cli) home() string {
+	c.t.Helper()
+	c.okWith(showcasePassword+"\n", words("account set admin --role admin"))
+	jar, _ := cookiejar.New(nil) // it fails for no options
+	login := url.Values{"name": {"admin"}, "password": {showcasePassword}}
+	page, err := (&http.Client{Jar: jar}).PostForm(c.p.Plane.URL+"/login", login)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer page.Body.Close()
+	text, _ := io.ReadAll(page.Body) // the caller misses its words in a part
+	return string(text)
+}
+
+// The leader writes the backups, whichever node is asked. The other nodes know of them.
+func TestBackupsOfACluster(t *testing.T) { // [OPS-5]
+	proof.Long(t)
+	cluster, err := bench.StartCluster(t.Context(), crashServer(t, t.TempDir()), 3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(cluster.Kill)
+	for i, server := range cluster.Servers {
+		node := apiOf(t, server)
+		var file backups.File
+		var list admin.BackupList
+		var shown admin.Server
+		err := errors.Join(
+			node.led(t.Context(), http.MethodPut, "backup-schedule", backups.Schedule{Every: "off", Keep: 3 + i}, nil),
+			node.led(t.Context(), http.MethodPost, "backups", nil, &file),
+			node.led(t.Context(), http.MethodGet, "backups", nil, &list),
+			node.call(t.Context(), http.MethodGet, "server", nil, &shown),
+		)
+		if err != nil || !slices.Contains(list.Files, file) ||
+			!shown.Backup.Last.Equal(file.Time) || shown.Backup.Keep != 3+i {
+			t.Fatalf("node %d: %+v, %+v, %+v, %v", i, file, list, shown.Backup, err)
+		}
+	}
 }
 
 func TestServerBacksItselfUp(t *testing.T) { // [OPS-5]
@@ -59,6 +107,10 @@ func TestServerBacksItselfUp(t *testing.T) { // [OPS-5]
 	c.start()
 	proof.Until(t, "the scheduled backup", func() bool { return answer[admin.Server](c, "status").Backup.Failure != nil })
 	c.ok(words("backups list"), "weekly", "failed", "free space")
+	home := c.home()
+	if !strings.Contains(home, "The scheduled backup failed") || !strings.Contains(home, "free space") {
+		t.Errorf("the home page does not show the failure:\n%s", home)
+	}
 	if left, _ := os.ReadDir(list.Folder); len(left) != 1 || left[0].Name() != list.Files[0].Name {
 		t.Errorf("the folder holds %v", left)
 	}
@@ -70,9 +122,11 @@ func TestServerBacksItselfUp(t *testing.T) { // [OPS-5]
 		return len(list.Files) == 2
 	})
 	c.stop()
-	c.config.Data = filepath.Join(t.TempDir(), "restored")
-	t.Setenv("MUSTER_DATA", c.config.Data)
-	mustMuster(t, "restore", filepath.Join(list.Folder, list.Files[0].Name), "--data", c.config.Data)
+	newest := filepath.Join(list.Folder, list.Files[0].Name)
+	said := mustMuster(t, "restore", newest, "--data", c.config.Data, "--replace")
+	if !strings.Contains(said, "backups are in "+filepath.Join(c.config.Data+".before-restore", "backups")) {
+		t.Errorf("restore does not say where the backups went: %s", said)
+	}
 	c.config.AlertInterval = time.Hour
 	c.start()
 	c.ok(words("item list"), "1001/scans")

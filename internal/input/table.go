@@ -115,7 +115,7 @@ func (t *Table) takeHeader(h *head) error {
 		if h.header, h.sure = (record{}), false; i >= 0 {
 			h.header = h.rows[i]
 		} else if l.Header != NoHeader {
-			return &TableError{l.Header, fmt.Errorf("the titles have to be in one of the first %d rows with text", headRows)}
+			return &TableError{l.Header, fmt.Errorf("the titles have to be in one of the first %d rows", headRows)}
 		}
 	}
 	width := len(h.header.cells)

@@ -28,6 +28,7 @@ func TestParseServers(t *testing.T) {
 		strings.ReplaceAll(one, "-", "-\n"):    {one},
 		"IL24FOID-6IBD-9F64-7FA6-477D77F24A7D": {one},
 		"１１24F01D-61BD-9F64-7FA6-477D77F24A7D": {one},
+		"Server 2026\n\nName;Kennung\nmain;" + one + "\nstandby;" + two: {one, two},
 		one + two:                                                 nil,
 		one + ", " + two:                                          {one, two},
 		one + "\n" + two + "\n":                                   {one, two},

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -70,6 +71,9 @@ func restore(cmd *cobra.Command, file, identity, data string, replace bool, opt 
 	}
 	if before != "" {
 		fmt.Fprintf(out, "the old content of %s is in %s now\n", data, before)
+		if folder := filepath.Join(before, server.BackupsFolder); remote.Exists(folder) {
+			fmt.Fprintf(out, "the server's backups are in %s; move them before you remove that directory\n", folder)
+		}
 	}
 	start := "muster serve --data " + data
 	if data == server.ServiceData && remote.Exists("/run/systemd/system") {
