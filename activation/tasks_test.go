@@ -274,6 +274,7 @@ func TestTasksWithTables(t *testing.T) {
 		preview(empty + strings.Join([]string{"17", "Filled Ltd", "it@filled.example", ""}, "\t"))
 		p.Sees("Line 2, number 17")
 		p.click("#import")
+		p.Sees("1 row is imported.")
 		p.Sees("it@filled.example")
 	})
 	p.task("the list of customers, for a spreadsheet", 3, func() {

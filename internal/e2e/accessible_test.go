@@ -21,7 +21,7 @@ func (s *showcase) pages() []string {
 
 // allPages are those of an admin.
 func (s *showcase) allPages() []string {
-	return append(s.pages(), "items/import", "settings/accounts")
+	return append(s.pages(), "items/import", "settings/accounts", "settings/backup", "settings/portal")
 }
 
 // No page violates a rule of axe-core, light or dark, and none is wider than a tablet or a phone.
