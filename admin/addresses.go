@@ -188,7 +188,7 @@ func checkAddresses(addresses []string) error {
 			return invalid("address %q: %s", address, fault)
 		}
 		if slices.Contains(addresses[:i], address) {
-			return invalid("address %q stands twice in the list", address)
+			return invalid("address %q is in the list twice", address)
 		}
 	}
 	byUDP := func(address string) bool { return strings.HasPrefix(address, "udp://") }

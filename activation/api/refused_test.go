@@ -24,7 +24,7 @@ func TestCustomersFaults(t *testing.T) {
 	}
 	activate(`{"servers": "`+one[1:]+`"}`, "invalid", "has 31 digits")
 	activate(`{"servers": "`+one+one+`"}`, "invalid", "64 digits")
-	activate(`{"servers": ["`+one+`", "`+one+`"]}`, "invalid", "stands twice")
+	activate(`{"servers": ["`+one+`", "`+one+`"]}`, "invalid", "is named twice")
 	activate(`{"servers": ""}`, "invalid", "there is no server UUID")
 	activate(`{"servers": ["`+one+`", "`+two+`", "`+three+`"]}`, "invalid", "is for 2 servers")
 	activate(`{"servers": "`+three+`"}`, "conflict", "another organization")

@@ -85,7 +85,7 @@ func (t *Thresholds) Check() error {
 				return outbound.NewFault(l.field, "threshold %d: expected %d to %d", v, l.low, l.high)
 			}
 			if slices.Contains(l.list[:i], v) {
-				return outbound.NewFault(l.field, "threshold %d stands twice in the list", v)
+				return outbound.NewFault(l.field, "threshold %d is in the list twice", v)
 			}
 		}
 	}

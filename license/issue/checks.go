@@ -118,7 +118,7 @@ func ParseServers(text string) (servers []license.UUID, err error) {
 			return nil, serverFault("%v", err)
 		}
 		if slices.Contains(servers, u) {
-			return nil, serverFault("%s stands twice; each server of a cluster has a UUID of its own", u)
+			return nil, serverFault("%s is named twice; each server of a cluster has a UUID of its own", u)
 		}
 		servers = append(servers, u)
 		others.WriteString(rest[:m[2]] + "\n")

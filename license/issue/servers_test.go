@@ -59,7 +59,7 @@ func TestParseServersFaults(t *testing.T) {
 		one + "0":                               "has 33 digits",
 		"on 2026-12-17T12:00: " + one[:35]:      "has 31 digits",
 		"L20261217-AB12CD34":                    "L20261217-AB12CD34 has",
-		one + "\n" + one:                        "stands twice",
+		one + "\n" + one:                        "is named twice",
 		one + "\n" + two[:30]:                   two[:30] + " has 26 digits",
 		strings.Repeat(one+"\n", 1) + others(5): "these are more than 5 servers",
 	} {

@@ -149,6 +149,7 @@ func logIn(x *Request) error {
 	case !x.Refuse("login", err):
 		return err
 	case in.Ticket == "" || pages.KindOf(err) == "login-expired":
+		x.R.PostForm.Del("code") // it belongs to the other page
 		return showLogin(x)
 	}
 	return x.Show("login-code", "Log in", codePage{in.Name, in.Ticket, next})
