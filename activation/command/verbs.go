@@ -12,11 +12,8 @@ var queryUsage = map[string]string{
 	"state":        "draft, active, suspended, revoked or ended",
 	"show":         "expiring or unactivated",
 	"fit":          "full, outgrows, unused, fits or unknown",
-	"organization": "of this customer alone",
-	"who":          "only changes by this account or token",
-	"from":         "first day, such as 2026-11-24 (UTC)",
-	"to":           "last day (UTC)",
-	"before":       "go on before this number",
+	"organization": "only this customer's entitlements",
+	"before":       "continue before this number",
 	"limit":        "how many at most",
 	"format":       "csv for a table",
 }
@@ -26,16 +23,16 @@ var (
 	reason        = field{"reason", "reason", text, "why, for the customer and the history"}
 	quota         = field{"term", "terms", terms, "term of all items, such as Quota=50 (repeatable)"}
 	lastDay       = field{"last-day", "lastDay", text, "last day, such as 2027-12-31"}
-	serverVersion = field{"for", "serverVersion", text, "version of the customer's server, as its \"muster --version\" says: leave out what it does not know (default: any newer one)"}
+	serverVersion = field{"for", "serverVersion", text, "version of the customer's server, as its \"muster --version\" says: leave out terms that it does not know (default: any newer one)"}
 	password      = field{"password-file", "password", secret, "file with the password in its first line (default: asks)"}
 )
 
 var groups = []group{
-	{"product", "Products: what applications are called", []verb{
+	{"product", "Manage products, with their modules and editions", []verb{
 		{use: "list", short: "List the products",
 			method: "GET", path: "products",
 			rows: "products", columns: []string{"code", "name", "versions", "editions", "modules"}},
-		{use: "set CODE", short: "Make or change a product; what you do not name stays",
+		{use: "set CODE", short: "Make or change a product; other settings stay",
 			method: "PUT", path: "products/%s", changes: "products", key: "code", fields: []field{
 				{"name", "name", text, "name for people"},
 				{"module", "modules", list, "module that it has (repeatable; none: any)"},
@@ -44,20 +41,20 @@ var groups = []group{
 			}},
 		{use: "remove CODE", short: "Remove a product", method: "DELETE", path: "products/%s"},
 	}},
-	{"template", "Templates: what new entitlements begin as", []verb{
+	{"template", "Manage templates for new entitlements", []verb{
 		{use: "list", short: "List the templates",
 			method: "GET", path: "templates",
 			rows:    "templates",
 			columns: []string{"name", "description", "model", "months", "days", "serversMax", "movesMax", "trial"}},
-		{use: "set NAME", short: "Make or change a template; what you do not name stays",
+		{use: "set NAME", short: "Make or change a template; other settings stay",
 			method: "PUT", path: "templates/%s", changes: "templates", key: "name", outdated: otherModel, fields: []field{
 				{"model", "model", text, issue.ModelNames() + "; it fills in what the items leave out"},
 				{"items", "items", items, "YAML file with Items, as for \"muster-vendor draft\", without Start and Expiry (required for a new one)"},
 				{"description", "description", text, "for people"},
 				{"months", "months", number, "how long it lasts, such as 12"},
-				{"days", "days", number, "the same in days"},
+				{"days", "days", number, "the time in days instead of months"},
 				{"support-months", "supportMonths", number, "how long there is support"},
-				{"support-days", "supportDays", number, "the same in days"},
+				{"support-days", "supportDays", number, "the time in days instead of months"},
 				{"servers", "serversMax", number, "how many servers it may be activated for, 1 to 5"},
 				{"moves", "movesMax", number, "how often it may move to other servers"},
 				{"trial", "trial", truth, "it is a trial"},
@@ -78,7 +75,7 @@ var groups = []group{
 		{use: "remove ORGANIZATION", short: "Remove a customer who has no entitlements",
 			method: "DELETE", path: "customers/%s"},
 	}},
-	{"entitlement", "Entitlements: what customers bought", []verb{
+	{"entitlement", "Manage entitlements, the purchases of customers", []verb{
 		{use: "list", short: "List or search entitlements, newest first",
 			method: "GET", path: "entitlements", query: []string{"search", "state", "show", "organization", "before", "limit"},
 			rows:    "entitlements",
@@ -95,7 +92,7 @@ var groups = []group{
 				{"first-day", "firstDay", text, "first day (default: today)"},
 				lastDay,
 				{"order", "order", text, "number of the order in your shop"},
-				{"license", "license", text, "id of the license (default: made of date and chance)"},
+				{"license", "license", text, "id of the license (default: the date and a random part)"},
 				{"draft", "draft", truth, "don't hand it out yet"},
 				devices,
 			}},
@@ -153,7 +150,7 @@ var groups = []group{
 		{use: "file LICENSE REVISION", short: "Print a license file; \"newest\" is a revision too",
 			method: "GET", path: "entitlements/%s/files/%s", text: true},
 	}},
-	{"account", "Accounts of your staff", []verb{
+	{"account", "Manage the accounts of your staff", []verb{
 		{use: "list", short: "List the accounts",
 			method: "GET", path: "accounts",
 			rows: "accounts", columns: []string{"name", "role", "totp", "passkeys", "created"}},
@@ -165,7 +162,7 @@ var groups = []group{
 			}},
 		{use: "remove NAME", short: "Remove an account", method: "DELETE", path: "accounts/%s"},
 	}},
-	{"token", "API tokens", []verb{
+	{"token", "Manage API tokens", []verb{
 		{use: "list", short: "List the tokens",
 			method: "GET", path: "tokens",
 			rows: "tokens", columns: []string{"id", "name", "role", "created", "expires"}},
@@ -191,10 +188,10 @@ var groups = []group{
 			method: "GET", path: "signatures", query: []string{"before", "limit"},
 			rows: "entries", columns: []string{"number", "time", "who", "target", "after"}},
 	}},
-	{"webhook", "Webhooks: programs that are told what happens", []verb{
+	{"webhook", "Manage webhooks, which send events to your programs", []verb{
 		{use: "list", short: "List the webhooks",
 			method: "GET", path: "webhooks", rows: "webhooks", columns: []string{"name", "url", "events"}},
-		{use: "set NAME", short: "Make or change a webhook; what you do not name stays",
+		{use: "set NAME", short: "Make or change a webhook; other settings stay",
 			method: "PUT", path: "webhooks/%s", changes: "webhooks", key: "name", fields: []field{
 				{"to", "url", text, "address, such as https://shop.example.com/muster (required for a new one)"},
 				{"event", "events", list, "event that it wants, such as license.activated (repeatable; none: all)"},
@@ -246,13 +243,13 @@ var single = []verb{
 			{"preview", "preview", truth, "only say which"},
 			reason,
 		}},
-	{use: "messages", short: "List what customers, staff and webhooks were told, newest first",
+	{use: "messages", short: "List the messages to customers, staff and webhooks, newest first",
 		method: "GET", path: "messages", query: []string{"before", "limit"},
 		rows: "messages", columns: []string{"time", "text", "deliveries"}},
 	{use: "test-messages", short: "Send a test to every webhook and to the staff's mail address",
 		method: "POST", path: "messages/test"},
 	{use: "audit", short: "List who changed what, newest first",
-		method: "GET", path: "audit", query: []string{"who", "from", "to", "search", "before", "limit"},
+		method: "GET", path: "audit", query: []string{"before", "limit"},
 		rows: "entries", columns: []string{"number", "time", "who", "what", "target"}},
 }
 

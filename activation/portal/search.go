@@ -1,7 +1,6 @@
 package portal
 
 import (
-	"slices"
 	"strings"
 
 	"muster/activation/access"
@@ -11,46 +10,35 @@ import (
 
 var searchRoutes = map[string]handler{"GET /search": search}
 
-// place is where something is done, with the other words by which people look for it.
-type place struct {
-	name, path string
-	needs      access.Role
-	words      string
-}
-
-var places = []place{
-	{"Sell a license", "new-entitlement", access.Issuer, "new order sale"},
-	{"Renew licenses", "renewals", access.Issuer, "extend expire expiring prolong"},
-	{"Import a table", "tables", access.Issuer, "customers licenses orders csv excel spreadsheet upload"},
-	{"Export a table", "tables", access.Auditor, "customers licenses csv excel spreadsheet download"},
-	{"Articles of the price list", "catalog#templates-title", access.Auditor, "add templates"},
-	{"Set the mail server", "messages#mail-title", access.Owner, "e-mail email smtp sender"},
-	{"Mails to customers", "messages#texts-title", access.Auditor, "e-mail email texts letters placeholders"},
-	{"Webhooks", "messages#hooks-title", access.Auditor, "shop erp events"},
-	{"Change your password", "security#own-title", access.Auditor, "login"},
-	{"Passkeys and authenticator app", "security#factor-title", access.Auditor, "2fa mfa totp two-factor login"},
-	{"Accounts of your staff", "security#accounts-title", access.Owner, "add users colleagues roles reset password"},
-	{"API tokens", "security#tokens-title", access.Owner, "shop"},
-	{"Download a backup", "signer#backup-title", access.Owner, "back up restore"},
-	{"Public key", "signer#key-title", access.Auditor, "vendor fingerprint"},
-}
-
-func (x *pageRequest) placesFor(text string) pages.Found {
-	found := pages.Found{Title: "Places"}
-	for _, p := range places {
-		if access.Role(x.Who.Role).Holds(p.needs) && beginsWords(text, p.name+" "+p.words) {
-			found.List = append(found.List, pages.Finding{Name: p.name, Path: p.path})
-		}
-	}
-	return found
-}
-
-// beginsWords reports whether each word of a search is the beginning of a word in a text.
-func beginsWords(search, text string) bool {
-	text = " " + strings.ToLower(text)
-	return !slices.ContainsFunc(strings.Fields(strings.ToLower(search)), func(word string) bool {
-		return !strings.Contains(text, " "+word)
-	})
+var places = []pages.Place[access.Role]{
+	{Name: "Sell a license", Path: "new-entitlement", Needs: access.Issuer,
+		Words: "new order sale"},
+	{Name: "Renew licenses", Path: "renewals", Needs: access.Issuer,
+		Words: "extend expire expiring prolong"},
+	{Name: "Import a table", Path: "tables", Needs: access.Issuer,
+		Words: "customers licenses orders csv excel spreadsheet upload"},
+	{Name: "Export a table", Path: "tables", Needs: access.Auditor,
+		Words: "customers licenses csv excel spreadsheet download"},
+	{Name: "Articles of the price list", Path: "catalog#templates-title", Needs: access.Auditor,
+		Words: "add templates"},
+	{Name: "Set the mail server", Path: "messages#mail-title", Needs: access.Owner,
+		Words: "e-mail email smtp sender"},
+	{Name: "Mails to customers", Path: "messages#texts-title", Needs: access.Auditor,
+		Words: "e-mail email texts letters placeholders"},
+	{Name: "Webhooks", Path: "messages#hooks-title", Needs: access.Auditor,
+		Words: "shop erp events"},
+	{Name: "Change your password", Path: "security#own-title", Needs: access.Auditor,
+		Words: "login"},
+	{Name: "Passkeys and authenticator app", Path: "security#factor-title", Needs: access.Auditor,
+		Words: "2fa mfa totp two-factor login"},
+	{Name: "Accounts of your staff", Path: "security#accounts-title", Needs: access.Owner,
+		Words: "add users colleagues roles reset password"},
+	{Name: "API tokens", Path: "security#tokens-title", Needs: access.Owner,
+		Words: "shop"},
+	{Name: "Download a backup", Path: "signer#backup-title", Needs: access.Owner,
+		Words: "back up restore"},
+	{Name: "Public key", Path: "signer#key-title", Needs: access.Auditor,
+		Words: "vendor fingerprint"},
 }
 
 // search finds places, customers, licenses and articles.
@@ -70,7 +58,8 @@ func search(x *pageRequest) error {
 			return err
 		}
 	}
-	found := []pages.Found{x.placesFor(text), {Title: "Customers"}, {Title: "Licenses"}, {Title: "Articles"}}
+	tasks := pages.Found{Title: "Tasks", List: pages.PlacesFor(text, places, access.Role(x.Who.Role).Holds)}
+	found := []pages.Found{tasks, {Title: "Customers"}, {Title: "Licenses"}, {Title: "Articles"}}
 	add := func(kind int, name, more, path string) {
 		found[kind].List = append(found[kind].List, pages.Finding{Name: name, More: more, Path: path})
 	}

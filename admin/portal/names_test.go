@@ -76,7 +76,7 @@ func TestSearchFindsThePlace(t *testing.T) {
 		}
 	}
 	for _, p := range places {
-		path, anchor, _ := strings.Cut(strings.TrimPrefix(p.path, "./"), "#")
+		path, anchor, _ := strings.Cut(strings.TrimPrefix(p.Path, "./"), "#")
 		if g := v.page("/" + path); anchor != "" {
 			g.has(`id="` + anchor + `"`)
 		}

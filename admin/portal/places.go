@@ -4,47 +4,63 @@ import (
 	"regexp"
 	"strconv"
 
+	"muster/admin/access"
+	"muster/internal/accounts"
 	"muster/internal/web/pages"
 )
 
-// place is where something is done, with further words that people may type for it.
-type place struct {
-	name, path, words string
-	forAll            bool // viewers too
+var places = []pages.Place[accounts.Role]{
+	{Name: "Change your password", Path: "security#own-title", Needs: access.RoleViewer,
+		Words: "forgot login"},
+	{Name: "Passkey or authenticator app", Path: "security#factor-title", Needs: access.RoleViewer,
+		Words: "passkeys second factor 2FA MFA TOTP"},
+	{Name: "Your time zone", Path: "security#zone", Needs: access.RoleViewer,
+		Words: "timezone UTC"},
+	{Name: "Import a license file", Path: "items/import", Needs: access.RoleAdmin,
+		Words: "add renew renewed renewal upload"},
+	{Name: "Activate with a code", Path: "items/import#activate-title", Needs: access.RoleAdmin,
+		Words: "activation link license"},
+	{Name: "Add a vendor key", Path: vendorsPath + "#vendor-title", Needs: access.RoleAdmin,
+		Words: "trust trusted keys fingerprint .pub pub"},
+	{Name: "Newer revisions from the vendor", Path: vendorsPath, Needs: access.RoleViewer,
+		Words: "updates renewal"},
+	{Name: "The server UUID, for your vendor", Path: "./#server-uuid", Needs: access.RoleViewer,
+		Words: "id machine"},
+	{Name: "Get a project’s license key", Path: "projects", Needs: access.RoleAdmin,
+		Words: "copy developer session password"},
+	{Name: "Back up now, or on a schedule", Path: "settings/backup", Needs: access.RoleAdmin,
+		Words: "backups download save restore"},
+	{Name: "Open the portal from another PC", Path: "settings/portal", Needs: access.RoleAdmin,
+		Words: "other computer desk remote access URL"},
+	{Name: "The portal’s certificate", Path: "settings/portal", Needs: access.RoleAdmin,
+		Words: "TLS SSL https"},
+	{Name: "Device addresses", Path: addressesPath, Needs: access.RoleViewer,
+		Words: "server URL host name port"},
+	{Name: "Mail server for alerts", Path: "alerts?set=mail#mail-title", Needs: access.RoleAdmin,
+		Words: "e-mail email SMTP notify notifications"},
+	{Name: "Webhook for alerts", Path: "alerts#webhook-title", Needs: access.RoleAdmin,
+		Words: "notify notifications"},
+	{Name: "Add an account for a colleague", Path: accountsPath + "#accounts-title", Needs: access.RoleAdmin,
+		Words: "new users people viewer read-only reset password"},
+	{Name: "Single sign-on", Path: accountsPath + "#sign-on-title", Needs: access.RoleAdmin,
+		Words: "SSO OpenID OIDC Entra Keycloak Okta"},
+	{Name: "API tokens", Path: accountsPath + "#tokens-title", Needs: access.RoleAdmin,
+		Words: "scripts metrics Prometheus"},
+	{Name: "Devices that are refused", Path: "devices?state=refused", Needs: access.RoleViewer,
+		Words: "denied denials errors"},
+	{Name: "Add a device without a network", Path: "device-licenses", Needs: access.RoleAdmin,
+		Words: "offline by hand license"},
+	{Name: "Who changed what", Path: "audit", Needs: access.RoleViewer,
+		Words: "undo history log changes"},
+	{Name: "What to order next", Path: "report", Needs: access.RoleViewer,
+		Words: "suggested quota renewal spreadsheet Excel export usage"},
 }
 
-var places = []place{
-	{"Change your password", "security#own-title", "forgot login", true},
-	{"Passkey or authenticator app", "security#factor-title", "passkeys second factor 2FA MFA TOTP", true},
-	{"Your time zone", "security#zone", "timezone UTC", true},
-	{"Import a license file", "items/import", "add renew renewed renewal upload", false},
-	{"Activate with a code", "items/import#activate-title", "activation link license", false},
-	{"Add a vendor key", vendorsPath + "#vendor-title", "trust trusted keys fingerprint .pub", false},
-	{"Newer revisions from the vendor", vendorsPath, "updates renewal", true},
-	{"The server UUID, for your vendor", "./#server-uuid", "id machine", true},
-	{"Get a project’s license key", "projects", "copy developer session password", false},
-	{"Back up now, or on a schedule", "settings/backup", "backups download save restore", false},
-	{"Open the portal from another PC", "settings/portal", "other computer desk remote access URL", false},
-	{"The portal’s certificate", "settings/portal", "TLS SSL https", false},
-	{"Device addresses", addressesPath, "server URL host name port", true},
-	{"Mail server for alerts", "alerts?set=mail#mail-title", "e-mail email SMTP notify notifications", false},
-	{"Webhook for alerts", "alerts#webhook-title", "notify notifications", false},
-	{"Add an account for a colleague", accountsPath + "#accounts-title", "new users people viewer read-only reset password", false},
-	{"Single sign-on", accountsPath + "#sign-on-title", "SSO OpenID OIDC Entra Keycloak Okta", false},
-	{"API tokens", accountsPath + "#tokens-title", "scripts metrics Prometheus", false},
-	{"Devices that are refused", "devices?state=refused", "denied denials errors", true},
-	{"Add a device without a network", "device-licenses", "offline by hand license", false},
-	{"Who changed what", "audit", "undo history log changes", true},
-	{"What to order next", "report", "suggested quota renewal spreadsheet Excel export usage", true},
-}
-
-func (x *pageRequest) placesFor(text string) (list []pages.Finding) {
-	for _, p := range places {
-		if len(text) >= 3 && (x.Admin || p.forAll) && pages.Holds(text, p.name, p.words) {
-			list = append(list, pages.Finding{Name: p.name, Path: p.path})
-		}
+func (x *pageRequest) placesFor(text string) []pages.Finding {
+	if len(text) < 3 { // it begins too many words
+		return nil
 	}
-	return list
+	return pages.PlacesFor(text, places, func(role accounts.Role) bool { return x.Admin || role == access.RoleViewer })
 }
 
 // errorNumber finds the error of a device in a search: "120", "error 120", or a whole message of an SDK.

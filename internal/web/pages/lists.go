@@ -1,10 +1,8 @@
 package pages
 
 import (
-	"cmp"
 	"net/url"
 	"strconv"
-	"strings"
 )
 
 // RowsShown is how many rows of a list are on a page.
@@ -51,53 +49,4 @@ func pageQuery(query url.Values, n int) string {
 		}
 	}
 	return "?" + to.Encode()
-}
-
-// Found is what a search has found of one kind.
-type Found struct {
-	Title string // of the kind, such as "Devices"
-	List  []Finding
-}
-
-// Finding leads to a page.
-type Finding struct{ Name, More, Path string }
-
-// searchPage is the page "search": the dialog of all other pages shows a part of it.
-type searchPage struct {
-	Text  string
-	Found []Found
-	Count int
-}
-
-// ShowFound shows what a search for a text has found, after the site's own sections.
-func (x *Request) ShowFound(text string, found ...Found) error {
-	sections := Found{Title: "Pages"}
-	for _, s := range x.sections() {
-		if Holds(text, s.Title) {
-			sections.List = append(sections.List, Finding{Name: s.Title, Path: cmp.Or(s.Path, "./")})
-		}
-		for _, tab := range s.TabsFor(x.Admin) {
-			if tab.Path != s.Path && Holds(text, tab.Title) {
-				sections.List = append(sections.List, Finding{Name: tab.Title, More: s.Title, Path: tab.Path})
-			}
-		}
-	}
-	data := searchPage{Text: text}
-	for _, f := range append([]Found{sections}, found...) {
-		if len(f.List) > 0 {
-			data.Found, data.Count = append(data.Found, f), data.Count+len(f.List)
-		}
-	}
-	return x.Show("search", "Search", &data)
-}
-
-// Holds says whether each word of a search occurs in one of some texts.
-func Holds(search string, texts ...string) bool {
-	whole := strings.ToLower(strings.Join(texts, "\n"))
-	for word := range strings.FieldsSeq(strings.ToLower(search)) {
-		if !strings.Contains(whole, word) {
-			return false
-		}
-	}
-	return true
 }
