@@ -55,7 +55,19 @@ func (a *disputeAPI) listDisputed(r *http.Request) (RecordList, error) {
 		return RecordList{}, err
 	}
 	answer := RecordList{Records: []Record{}}
-	for p := range catalog.All(cat.Projects) {
+	var disputing []*catalog.Project
+	err = a.Do(r.Context(), func(c *engine.Core) error {
+		for p := range catalog.All(cat.Projects) {
+			if c.Disputes(engine.Scope{Project: p.Ordinal, Item: item.Ordinal}).Open > 0 {
+				disputing = append(disputing, p)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return RecordList{}, err
+	}
+	for _, p := range disputing {
 		err := a.Do(r.Context(), func(c *engine.Core) error { // a project at a time: decisions go on
 			for _, rec := range c.DisputedReports(p.Ordinal, item.Ordinal) {
 				view := recordView(cat, p.ID, engine.ReportRecords, &rec)

@@ -230,10 +230,8 @@ func (a *shared) dailyUses(ctx context.Context, i *catalog.Item, days int) ([]ui
 		return nil, err
 	}
 	rejected, err := a.daily(ctx, i, engine.Rejected, days)
-	rest := uint64(0) // a report is rejected on its first day, and may have uses of later ones
 	for day, n := range rejected {
-		taken := min(rest+n, uses[day])
-		uses[day], rest = uses[day]-taken, rest+n-taken
+		uses[day] -= min(n, uses[day])
 	}
 	return uses, err
 }

@@ -67,7 +67,8 @@ type ItemReport struct {
 	MostInPeriod uint64 `json:"mostInPeriod,omitempty"`
 	Queue        *Waits `json:"queue,omitempty"` // missing if no device waited for a seat [WAIT-1]
 
-	runsOut bool // before the license ends
+	runsOut     bool // before the license ends
+	paceUnknown bool // the days have rejected use in them
 }
 
 // UsedBefore is Before, 0 if it is missing.
@@ -148,10 +149,12 @@ func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period strin
 		if slices.ContainsFunc(cat.ItemProjects(item), func(project uint32) bool { return forgotten[project] }) {
 			row.RefusedSince = since.Format(time.DateOnly)
 		}
-		if !gone {
+		if !gone && !row.paceUnknown {
 			if row.Suggested, err = a.suggested(ctx, cat, item, len(refusedLately[item.Ordinal]) > 0); err != nil {
 				return nil, err
 			}
+		}
+		if !gone {
 			row.Advice = row.advice(item, now)
 		}
 		report.Items = append(report.Items, row)
@@ -284,13 +287,14 @@ func (a *reportAPI) addRejected(ctx context.Context, row *ItemReport, i *catalog
 	if row.Rejected, err = a.sumIn(ctx, i, engine.Rejected, from, to); err != nil {
 		return err
 	}
-	dated, err := a.sumIn(ctx, i, engine.Rejected, web.UnixTime(i.Start), web.UnixTime(a.now()).AddDate(0, 0, 2))
+	dated, err := a.sumIn(ctx, i, engine.Rejected, time.Time{}, web.UnixTime(a.now()).AddDate(0, 0, 2))
 	undated := ever - min(dated, ever)
 	if wholeTerm {
 		row.Used, row.Rejected = row.Used-min(undated, row.Used), row.Rejected+undated
 	} else {
 		row.RejectedUndated = undated
 	}
+	row.paceUnknown = undated > 0
 	return err
 }
 

@@ -21,6 +21,11 @@ func (a *shared) suggested(ctx context.Context, cat *catalog.Catalog, i *catalog
 	switch {
 	case i.ChargeWay.Metered():
 		daily, err := a.dailyUses(ctx, i, 365)
+		if _, left := spentOf(i); left == 0 { // the days since then say nothing about the need
+			for len(daily) > 0 && daily[len(daily)-1] == 0 {
+				daily = daily[:len(daily)-1]
+			}
+		}
 		if i.Every.String() == "month" {
 			return usesFor(31, daily), err
 		}
@@ -46,7 +51,7 @@ func usesFor(days int, daily []uint64) uint64 {
 		return 0
 	}
 	lately := daily[max(first, len(daily)-paceDays):]
-	need := max(sum(daily[len(daily)-days:]), sum(lately)*uint64(days)/uint64(len(lately)))
+	need := max(sum(daily[max(len(daily)-days, 0):]), sum(lately)*uint64(days)/uint64(len(lately)))
 	unit := uint64(1)
 	for need/unit >= 100 {
 		unit *= 10

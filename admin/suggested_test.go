@@ -42,3 +42,18 @@ func TestSuggestedSeats(t *testing.T) {
 		t.Errorf("%+v", seats)
 	}
 }
+
+// The days on which a quota was used up don't lower the suggestion.
+func TestSuggestedAfterTheQuotaIsUsedUp(t *testing.T) {
+	b := newBed(t)
+	project := b.imported()
+	for range 20 {
+		b.scans(project, 5)
+		b.Time = b.Time.AddDate(0, 0, 1)
+	}
+	b.Time = b.Time.AddDate(0, 0, 100)
+	var r Report
+	if b.call(localToken, "GET", "/api/v1/report", noBody, ok, &r); r.Items[0].Suggested != 1900 {
+		t.Errorf("%+v", r.Items[0])
+	}
+}

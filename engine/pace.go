@@ -165,7 +165,10 @@ func (c *Core) SettleDisputed(item uint32, accept bool) (n uint64, err error) {
 }
 
 func (c *Core) settle(project, item uint32, n uint64, accept bool) {
-	to, left, reports := uint8(disputedRejected), n, c.DisputedReports(project, item)
+	to, left, reports := uint8(disputedRejected), n, []Record(nil)
+	if accept {
+		reports = c.DisputedReports(project, item)
+	}
 	for _, k := range slices.Clone(c.counters.keys.totals) {
 		if k != disputedOnKey(project, item, k.bucket) || k.bucket == 0 {
 			continue

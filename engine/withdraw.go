@@ -31,12 +31,12 @@ func (c *Core) Withdraw(uuid [16]byte, from, to int64, chosen func(Record) bool)
 		return nil, catalog.Refuse(catalog.ErrConflict, "", "a node of the cluster runs an older release, which does not know rejected use: upgrade all nodes first")
 	}
 	seats := c.clientSeats(&uuid)
-	done := map[uint16]bool{}
+	done, days := map[uint16]bool{}, chargedDays{}
 	seats.each(func(_ place, s *seat) bool {
 		if s.item != 0 && !done[s.project] {
 			done[s.project] = true
 			for day := max(from/86400, c.now/86400-detailDays); day <= min(to, c.now)/86400; day++ {
-				list = c.withdrawDay(list, ringKey{uint32(s.project), uint16(day), ReportRecords}, &uuid, from, to, chosen)
+				list = c.withdrawDay(list, ringKey{uint32(s.project), uint16(day), ReportRecords}, &uuid, from, to, chosen, days)
 			}
 		}
 		return true
@@ -47,7 +47,9 @@ func (c *Core) Withdraw(uuid [16]byte, from, to int64, chosen func(Record) bool)
 	return list, nil
 }
 
-func (c *Core) withdrawDay(list []Withdrawn, k ringKey, uuid *[16]byte, from, to int64, chosen func(Record) bool) []Withdrawn {
+func (c *Core) withdrawDay(
+	list []Withdrawn, k ringKey, uuid *[16]byte, from, to int64, chosen func(Record) bool, days chargedDays,
+) []Withdrawn {
 	r := c.records.rings.all[k]
 	if r == nil {
 		return list
@@ -72,12 +74,55 @@ func (c *Core) withdrawDay(list []Withdrawn, k ringKey, uuid *[16]byte, from, to
 			record: (r.pages[n/recordsPerPage]-1)*recordsPerPage + n%recordsPerPage, slot: rec.slot | recordWithdrawn,
 			project: k.project, item: uint32(rec.item), n: counted,
 		}
-		c.countOnDay(e.project, e.item, Rejected, rec.slot/slotsPerDay, int64(counted))
+		c.dateRejected(Scope{e.project, e.item}, days, rec.slot/slotsPerDay, counted)
 		e.find(c)
 		c.write(&e)
 		list = addWithdrawn(list, Withdrawn{e.project, e.item, e.n})
 	}
 	return list
+}
+
+// chargedDays are the uses that are not rejected, for each of the last rejectableDays, of an item in a project.
+type chargedDays map[Scope][]uint64
+
+// rejectableDays reach back to the oldest use that a record can stand for.
+const rejectableDays = detailDays + LateSeconds/86400 + 2
+
+func (c *Core) chargedSince(s Scope, first uint32) []uint64 {
+	days := make([]uint64, rejectableDays)
+	for _, line := range c.Series(s, Uses, Day, first, first+rejectableDays-1) {
+		for i, n := range line.Values {
+			days[i] += n
+		}
+	}
+	for _, line := range c.Series(s, Rejected, Day, first, first+rejectableDays-1) {
+		for i, n := range line.Values {
+			days[i] = above(days[i], n)
+		}
+	}
+	return days
+}
+
+// dateRejected counts the uses of a rejected report on their days. Its record has only the day of the first line. So
+// that day takes as many as it has, then the following days do, and then the earlier ones.
+func (c *Core) dateRejected(s Scope, known chargedDays, day uint32, n uint64) {
+	first := c.day() + 2 - rejectableDays // a device's clock may be in tomorrow
+	if known[s] == nil {
+		known[s] = c.chargedSince(s, first)
+	}
+	days, start := known[s], min(max(day, first)-first, rejectableDays-1)
+	take := func(i uint32) {
+		part := min(days[i], n)
+		c.countOnDay(s.Project, s.Item, Rejected, first+i, int64(part))
+		days[i], n = days[i]-part, n-part
+	}
+	for i := start; i < rejectableDays; i++ {
+		take(i)
+	}
+	for i := start; i > 0; i-- {
+		take(i - 1)
+	}
+	c.countOnDay(s.Project, s.Item, Rejected, day, int64(n)) // nothing, unless counters were lost
 }
 
 // RejectedUses is what was ever rejected of an item after it was counted.

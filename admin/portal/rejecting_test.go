@@ -8,6 +8,7 @@ import (
 	"muster/admin"
 	"muster/admin/access"
 	"muster/license"
+	"muster/protocol"
 )
 
 // One wrong report is rejected, and the good ones of its day stay, also one that looks the same.
@@ -46,12 +47,32 @@ func TestRejectAllReports(t *testing.T) {
 		t.Errorf("rejected twice: %d", g.status)
 	}
 	v.page("/report?period=2026-11").has(`<td class="num">5<div class="row-more">42 rejected`)
-	v.page("/statistics").has("Of these, rejected</dt><dd>42", "Of these, not charged</dt><dd>6")
+	v.page("/statistics").has("Rejected</dt><dd>42", "Not charged</dt><dd>6")
 	b.Time = b.Time.AddDate(0, 2, 0) // the records are gone
 	for period, want := range map[string]uint64{"2026-11": 5, "2026-12": 0, "term": 5} {
 		var r admin.Report
 		if b.call("GET", "report?period="+period, nil, &r); r.Items[0].Used != want || r.Items[0].RejectedUndated != 0 {
 			t.Errorf("%s: %+v, want %d used", period, r.Items[0], want)
+		}
+	}
+}
+
+// A device that was offline reports several days at once. Each month loses its own part of that report.
+func TestRejectedReportOfTwoMonths(t *testing.T) {
+	b, project := stocked(t) // 30 scans on November 23
+	b.Time = time.Date(2026, 12, 2, 12, 0, 0, 0, time.UTC)
+	a := b.uses(project, license.Scan, 9, 0)
+	daysAgo := func(days int) uint32 { return uint32(b.Time.AddDate(0, 0, -days).Unix() / protocol.SlotSeconds) }
+	b.device(project, protocol.Request{
+		Kind: protocol.KindReport, ID: 2, UUID: [16]byte{9}, Stream: a.Stream, Token: a.Token, Seq: a.Seq + 1, Tag: 999, Item: a.Item,
+		Lines: []protocol.Line{{Slot: daysAgo(2), Count: 1}, {Slot: daysAgo(1), Count: 60}},
+	})
+	b.uses(project, license.Scan, 1, 5)
+	b.call("POST", "devices/"+deviceName(9)+"/reject-use", admin.UseToReject{From: b.Time}, nil)
+	for period, want := range map[string][2]uint64{"2026-11": {30, 1}, "2026-12": {5, 60}} {
+		var r admin.Report
+		if b.call("GET", "report?period="+period, nil, &r); [2]uint64{r.Items[0].Used, r.Items[0].Rejected} != want {
+			t.Errorf("%s: %+v, want %d used and rejected", period, r.Items[0], want)
 		}
 	}
 }

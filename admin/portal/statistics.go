@@ -270,10 +270,10 @@ func (d *statisticsPage) notCharged(x *pageRequest, s *admin.Statistics) error {
 		return err
 	}
 	if n := d.total(&rejected); n > 0 {
-		d.Tiles = append(d.Tiles, tile{"Of these, rejected", web.Number(n), "the report leaves them out"})
+		d.Tiles = append(d.Tiles, tile{"Rejected", web.Number(n), "by days of UTC; the report leaves them out"})
 	}
 	if n := s.Unmetered; n > 0 {
-		d.Tiles = append(d.Tiles, tile{"Of these, not charged", web.Number(n), "their items count no uses"})
+		d.Tiles = append(d.Tiles, tile{"Not charged", web.Number(n), "their items count no uses"})
 	}
 	return nil
 }
