@@ -121,7 +121,7 @@ func vacant(path string, replace bool) (*Dir, error) {
 		return nil, fmt.Errorf("%s is not empty: name a new directory, or say --replace; the old content is then kept beside it", path)
 	}
 	if before := beforeRestore(path); exists(before) {
-		return nil, fmt.Errorf("%s has what an earlier restore replaced: remove it or move it away, then restore again", before)
+		return nil, fmt.Errorf("%s has what an earlier restore replaced, and any backups of that server: move it away, then restore again", before)
 	}
 	if isMount(path) {
 		return nil, errMount(path)

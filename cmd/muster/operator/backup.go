@@ -53,6 +53,8 @@ func (a *connection) backupCommand() *cobra.Command {
 		fmt.Fprintf(s.out, "%s: %s. %s\n", path, sizeOf(n), keep)
 		return nil
 	})
+	cmd.Long = cmd.Short + `.
+For backups on a schedule, see "muster backups". To bring one back, see "muster restore".`
 	e.flags(cmd.Flags())
 	return cmd
 }

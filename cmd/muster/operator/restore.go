@@ -140,6 +140,9 @@ func verifyCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
+				return fmt.Errorf(`%s is a file, not a data directory; to check a backup, run "muster restore FILE --data NEW-DIRECTORY"`, args[0])
+			}
 			return verify(cmd.OutOrStdout(), args[0], opt)
 		},
 	}
@@ -151,7 +154,7 @@ func verifyCommand() *cobra.Command {
 func verify(w io.Writer, path string, opt storage.Options) error {
 	found, err := storage.Verify(path, opt)
 	if errors.Is(err, storage.ErrLocked) {
-		return fmt.Errorf("%w; or take a backup of it and verify that", err)
+		return fmt.Errorf("%w; or take a backup, and restore it into a new directory: that checks it too", err)
 	}
 	if errors.Is(err, fs.ErrNotExist) && found.Journal.Segments == 0 && found.Pages == 0 {
 		return err

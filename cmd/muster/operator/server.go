@@ -158,5 +158,8 @@ keeps working.`,
 		},
 	}
 	renew.Flags().StringVar(&data, "data", server.DataDefault, "data directory (MUSTER_DATA; if the default has no server, the installed service's directory)")
-	return group("certificate", "Manage the certificate that the server made for itself", renew)
+	cmd := group("certificate", "Manage the certificate that the server made for its admin address", renew)
+	cmd.Long = cmd.Short + `.
+To use your own certificate for the portal on other PCs, see "muster portal certificate".`
+	return cmd
 }

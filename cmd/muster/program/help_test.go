@@ -22,7 +22,7 @@ func TestHelpAnswers(t *testing.T) {
 		"cannot log in":             password,
 		"port":                      {"PORTS AND FIREWALLS", "listen", "admin"},
 		"firewall":                  {"PORTS AND FIREWALLS", "4808"},
-		"exit codes":                {"EXIT CODES", "wrong settings", "(Operating a server)"},
+		"exit codes":                {"EXIT CODES", "wrong flags or settings", "(Operating a server)"},
 		"seats":                     {"SEATS", "muster item seats"},
 		"license key":               {"PROJECTS AND LICENSE KEYS", "muster key "},
 		"move to another machine":   {"THE MACHINE IS REPLACED", "muster restore", "new UUID"},
