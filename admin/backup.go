@@ -40,7 +40,7 @@ func (a *backupAPI) routes() []route {
 			Summary:    "Back the data directory up while it is served; the backup holds the server's private keys"},
 		{Method: "GET", Path: "/api/v1/backups", Needs: access.ScopeRead, Handler: rest.Gives(a.list),
 			OnLeader: true, Leaderless: true, Summary: "Show the schedule of backups, and those in the server's folder"},
-		{Method: "POST", Path: "/api/v1/backups", Needs: access.ScopeWrite, Handler: rest.Gives(a.backUpNow),
+		{Method: "POST", Path: "/api/v1/backups", Needs: access.ScopeWrite, Handler: rest.Plain(a.backUpNow, backups.File{}),
 			Status: 201, Summary: "Write a backup into the server's folder"},
 		{Method: "GET", Path: "/api/v1/backups/{name}", Needs: access.ScopeWrite,
 			Handler: rest.Plain(a.sendFile, zstdFile), Leaderless: true,
@@ -93,7 +93,7 @@ func backupStateOf(list []objects.Object[backupState]) (s backupState) {
 func (a *backupAPI) state(ctx context.Context) (backupState, error) {
 	list, err := a.kind.All(ctx)
 	s := backupStateOf(list)
-	if own := a.failure.Load(); own != nil && s.Every != backups.Off && a.Leader() == nil {
+	if own := a.failure.Load(); own != nil && !s.Last.After(own.Time) && s.Every != backups.Off && a.Leader() == nil {
 		s.Failure = own
 	}
 	return s, err
@@ -174,17 +174,30 @@ func (a *backupAPI) setSchedule(r *http.Request, in backups.Schedule) (backups.S
 	return in, err
 }
 
-func (a *backupAPI) backUpNow(r *http.Request) (backups.File, error) {
+// BackupTimeMax is how long a caller may have to wait for a backup into the folder.
+const BackupTimeMax = time.Hour
+
+func (a *backupAPI) backUpNow(w http.ResponseWriter, r *http.Request) error {
 	if !a.writing.TryLock() {
-		return backups.File{}, web.Refuse(http.StatusConflict, "conflict",
-			"another backup is being written; wait until it is in the list")
+		return web.Refuse(http.StatusConflict, "conflict", "another backup is being written; wait until it is in the list")
 	}
 	defer a.writing.Unlock()
-	return a.write(r.Context(), callerName(r), false)
+	web.AnswerWithin(w, BackupTimeMax)
+	file, err := a.write(r.Context(), callerName(r), false)
+	if err != nil {
+		return err
+	}
+	return web.WriteJSON(w, http.StatusCreated, file)
 }
 
-// write adds a backup to the folder. Older ones are removed only after that.
+// write adds a backup to the folder, and then removes the oldest. Before, it removes only those above the number to
+// keep: so an operator can make room on a full disk by lowering that number.
 func (a *backupAPI) write(ctx context.Context, who string, scheduled bool) (backups.File, error) {
+	s, err := a.state(ctx)
+	if err != nil {
+		return backups.File{}, err
+	}
+	_ = a.Backups.Trim(s.Keep) // Write reports a folder that can't be used
 	file, err := a.Backups.Write(ctx, web.UnixTime(a.now()), scheduled, a.Backup)
 	if err != nil {
 		return file, web.Refuse(http.StatusConflict, "conflict", "no backup was written to %s: %v", a.Backups.Path, err)

@@ -50,4 +50,15 @@ func TestScheduledBackups(t *testing.T) { // [OPS-5]
 	if list := after(backupRetry); list.Failure != nil || !list.Last.Equal(b.Time) {
 		t.Errorf("an hour later: %+v", list)
 	}
+
+	b.admin.Backups.Room = func() error {
+		if files, _ := b.admin.Backups.List(); len(files) > 1 {
+			return errors.New("the disk is full")
+		}
+		return nil
+	}
+	b.call(localToken, "PUT", "/api/v1/backup-schedule", jsonBody(`{"every": "daily", "keep": 1}`), ok, nil)
+	if list := after(24 * time.Hour); list.Failure != nil || !list.Last.Equal(b.Time) {
+		t.Errorf("keeping fewer makes no room: %+v", list)
+	}
 }

@@ -344,10 +344,10 @@ func TestReleasedNames(t *testing.T) {
 			t.Errorf("%s: %s, want %s", query, got, want)
 		}
 	}
-	entries, err := chain.Read(values("SELECT line FROM audit ORDER BY rowid"))
-	b.is(err, "")
 	var got []string
-	for _, e := range entries {
+	for _, line := range values("SELECT line FROM audit ORDER BY rowid") {
+		e, err := chain.ReadLine([]byte(line))
+		b.is(err, "")
 		got = append(got, fmt.Sprintf("%s: %s %s %s", e.Who, e.What, e.Target, e.After))
 	}
 	const created = `{"created":"2026-12-23T04:26:40Z",`

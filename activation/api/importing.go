@@ -133,7 +133,7 @@ func (x *apiRequest) importTable(t *tableKind) (err error) {
 		return answer.List[i].refusal("nothing was imported")
 	}
 	answer.List = nil
-	_ = http.NewResponseController(x.w).SetWriteDeadline(time.Now().Add(importTimeMax)) // not every writer has one
+	web.AnswerWithin(x.w, importTimeMax)
 	return x.commit(key, func(tx *store.Tx) (any, error) { return answer, x.write(tx, t, t.order(table.Rows)) })
 }
 

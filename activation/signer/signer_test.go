@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"muster/activation/store"
+	"muster/internal/chain"
 	"muster/internal/hashcost"
 	"muster/internal/web"
 	"muster/license"
@@ -82,7 +83,7 @@ func TestSign(t *testing.T) { // [VEND-5]
 		if err != nil || f.Revision != 3 || f.Items[0].Quota != 25 || f.Activated != at-86400 || f.Alias != license.DefaultAlias("L1", f.Activated) {
 			t.Errorf("%+v, %v", f, err)
 		}
-		page, err := store.Signatures.Page(tx, 0, 10)
+		page, err := store.Signatures.Search(tx, &chain.Filter{}, 0, 10)
 		if err != nil || len(page.Entries) != 1 || page.Entries[0].Who != "ann" || !strings.Contains(string(page.Entries[0].After), b.key.ID) {
 			t.Errorf("%+v, %v", page, err)
 		}

@@ -132,15 +132,10 @@ func (l Log) head(tx *Tx) (chain.Head, error) {
 	return head, nil
 }
 
-// Page reads at most limit entries, newest first, below a number; 0: from the newest on.
-func (l Log) Page(tx *Tx, below, limit uint64) (chain.Page, error) {
-	return l.Search(tx, &chain.Filter{}, below, limit)
-}
-
 // errPageFull ends the walk through a log.
 var errPageFull = errors.New("the page is full")
 
-// Search is Page for the entries that a filter chooses.
+// Search reads at most limit entries that a filter chooses, newest first, below a number; 0: from the newest on.
 func (l Log) Search(tx *Tx, f *chain.Filter, below, limit uint64) (chain.Page, error) {
 	head, err := l.head(tx)
 	page := chain.Page{Entries: []chain.Entry{}, Head: fmt.Sprintf("%x", head.Hash)}

@@ -19,6 +19,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"iter"
 	"slices"
@@ -166,7 +167,8 @@ func (l *Log) Entry(ctx context.Context, number uint64) (*chain.Entry, error) {
 	return &page.Entries[0], nil
 }
 
-// Later finds for some entries, given newest first, the newest later entry that is related to each, by its number.
+// Later finds for some entries, given newest first, the newest later entry with the same target that is
+// related to each, by its number.
 func (l *Log) Later(
 	ctx context.Context, earlier []chain.Entry, related func(earlier, later *chain.Entry) bool,
 ) (map[uint64]*chain.Entry, error) {
@@ -174,22 +176,46 @@ func (l *Log) Later(
 	if err != nil || len(earlier) == 0 {
 		return nil, err
 	}
-	found := map[uint64]*chain.Entry{}
+	found, open := map[uint64]*chain.Entry{}, map[string][]*chain.Entry{} // those without a later one, by target
+	for i := range earlier {
+		target, _ := json.Marshal(earlier[i].Target) // a text
+		open[string(target)] = append(open[string(target)], &earlier[i])
+	}
 	for number, line := range entries {
 		if number <= earlier[len(earlier)-1].Number {
 			break
+		}
+		target := targetIn(line)
+		if len(open[string(target)]) == 0 {
+			continue
 		}
 		later, err := chain.ReadLine(line)
 		if err != nil {
 			return nil, err
 		}
-		for i := range earlier {
-			if e := &earlier[i]; e.Number < number && found[e.Number] == nil && related(e, later) {
+		open[string(target)] = slices.DeleteFunc(open[string(target)], func(e *chain.Entry) bool {
+			if e.Number < number && related(e, later) {
 				found[e.Number] = later
 			}
-		}
+			return e.Number >= number || found[e.Number] != nil
+		})
 	}
 	return found, nil
+}
+
+// targetIn is the target of a line, as JSON: finding it is much quicker than reading the entry. Within the texts before
+// it and in itself, each quote has a backslash in front.
+func targetIn(line []byte) []byte {
+	_, rest, _ := bytes.Cut(line, []byte(`","target":`))
+	for i := 1; i < len(rest); i++ {
+		switch rest[i] {
+		case '\\':
+			i++
+		case '"':
+			return rest[:i+1]
+		}
+	}
+	return nil
 }
 
 // Export is the entries as they were written, oldest first, one a line, in several

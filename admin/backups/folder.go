@@ -169,6 +169,17 @@ func (f *Folder) Prune(added File, keep int) error {
 	return err
 }
 
+// Trim removes the oldest backups of both kinds, until keep of each are left.
+func (f *Folder) Trim(keep int) error {
+	list, err := f.List()
+	for _, scheduled := range []bool{true, false} {
+		if newest := slices.IndexFunc(list, func(file File) bool { return file.Scheduled == scheduled }); newest >= 0 {
+			err = errors.Join(err, f.Prune(list[newest], keep))
+		}
+	}
+	return err
+}
+
 // withRemedy adds what to do about the usual faults of a folder.
 func withRemedy(err error) error {
 	switch {

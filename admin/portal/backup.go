@@ -6,6 +6,7 @@ import (
 
 	"muster/admin"
 	"muster/admin/backups"
+	"muster/internal/web"
 	"muster/internal/web/pages"
 )
 
@@ -38,6 +39,7 @@ func showBackup(x *pageRequest) error {
 
 func backUpNow(x *pageRequest) error {
 	return x.submit("backup", showBackup, func() error {
+		web.AnswerWithin(x.W, admin.BackupTimeMax)
 		if err := x.api.Change(http.MethodPost, "backups", nil, nil); err != nil {
 			return err
 		}

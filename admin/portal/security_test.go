@@ -12,6 +12,7 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"muster/admin/access"
+	"muster/internal/web"
 )
 
 func TestOwnPassword(t *testing.T) { // [OPS-2]
@@ -214,4 +215,14 @@ func TestTicketKeys(t *testing.T) {
 	v := newBed(t).as(access.RoleAdmin)
 	v.done("/security/ticket-keys").has("There is a new ticket key.")
 	v.done("/security/ticket-keys", "end", "yes").has("all sessions of devices have ended")
+}
+
+// A cluster's leader of an older release gives no ticket. Then one page asks for the password and the code.
+func TestCodeWithoutTicket(t *testing.T) {
+	b := newBed(t)
+	older := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		web.RefuseField(http.StatusForbidden, "code-needed", "code", "give the code").Write(w)
+	})
+	b.portal = New(Config{API: older, Now: func() time.Time { return b.Time }})
+	b.visitor().post("/login", "name", "admin", "password", password).has(`name="password"`, `name="code"`)
 }

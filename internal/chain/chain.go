@@ -77,19 +77,6 @@ func Lines(data []byte) [][]byte {
 	return bytes.Split(bytes.TrimSuffix(data, []byte("\n")), []byte("\n"))
 }
 
-// Read are the entries of lines.
-func Read(lines []string) ([]Entry, error) {
-	list := make([]Entry, len(lines))
-	for i, line := range lines {
-		e, err := ReadLine([]byte(line))
-		if err != nil {
-			return nil, err
-		}
-		list[i] = *e
-	}
-	return list, nil
-}
-
 // Changes are those fields of two views that are not equal, as JSON has them.
 func Changes(before, after any) (was, is map[string]json.RawMessage, err error) {
 	if was, err = fieldsOf(before); err != nil {

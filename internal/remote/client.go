@@ -85,6 +85,13 @@ func (c *Client) Open(ctx context.Context, path string) (body io.ReadCloser, err
 	return body, err
 }
 
+// WaitFor sets how long each further request may take; 0 for no limit.
+func (c *Client) WaitFor(limit time.Duration) {
+	patient := *c.http
+	patient.Timeout = limit
+	c.http = &patient
+}
+
 // Call is [Client.Send] with in as a JSON body, or without a body if in is nil.
 func (c *Client) Call(ctx context.Context, method, path string, in, out any) error {
 	if in == nil {

@@ -47,9 +47,7 @@ func (p *Program) At(base, token, ca string) (c *Client, err error) {
 			return nil, err
 		}
 	}
-	patient := *c.http
-	patient.Timeout = 0
-	c.http = &patient
+	c.WaitFor(0)
 	return c, nil
 }
 

@@ -74,6 +74,11 @@ func Reachable(addr string) string {
 	return addr
 }
 
+// AnswerWithin gives a slow handler more time for its answer than the port's limit.
+func AnswerWithin(w http.ResponseWriter, limit time.Duration) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(limit)) // not every writer has a deadline
+}
+
 // Patient writes with as much time for every part as others have for a whole answer: for
 // downloads.
 func Patient(w http.ResponseWriter) http.ResponseWriter {

@@ -18,6 +18,7 @@ func (a *connection) backupsCommands() *cobra.Command {
 		})
 	now := a.command("now", "Write a backup into the server's folder",
 		cobra.NoArgs, func(s *session, _ []string) error {
+			s.WaitFor(admin.BackupTimeMax)
 			return showAnswer(s, http.MethodPost, remote.Path("backups"), nil, func(t *table, f *backups.File) {
 				t.line("%s: %s", f.Name, sizeOf(f.Bytes))
 			})
