@@ -347,6 +347,8 @@ func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 		return "it is used up: ask the vendor for a larger quota"
 	case r.Refused > 0:
 		return fmt.Sprintf("%s found no room: free seats that are not used, or ask for a larger quota", web.Plural(r.Refused, "device", "devices"))
+	case metered && r.Every == "" && r.Outlook == "" && float64(r.Suggested)*left.Hours()/(365*24) > float64(unused):
+		return "at the pace of the first weeks, the quota will not last until " + r.LastDay + ": plan to order more"
 	case r.runsOut && left < renewSoon:
 		return "order more before it is used up, and renew it before " + r.LastDay
 	case r.runsOut:

@@ -57,3 +57,17 @@ func TestSuggestedAfterTheQuotaIsUsedUp(t *testing.T) {
 		t.Errorf("%+v", r.Items[0])
 	}
 }
+
+// Before there is a forecast, the advice agrees with the suggestion.
+func TestAdviceOfTheFirstWeeks(t *testing.T) {
+	b := newBed(t)
+	project := b.imported()
+	for range 15 {
+		b.scans(project, 2)
+		b.Time = b.Time.AddDate(0, 0, 1)
+	}
+	var r Report
+	if b.call(localToken, "GET", "/api/v1/report", noBody, ok, &r); !strings.Contains(r.Items[0].Advice, "will not last") {
+		t.Errorf("%+v", r.Items[0])
+	}
+}

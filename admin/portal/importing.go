@@ -136,7 +136,7 @@ type previewRow struct {
 type projectChoice struct {
 	Projects []admin.Project
 	Name     string // proposed for a new project
-	Home     string // id of the project that serves the file's other items
+	Home     string // name of the project that serves the file's other items
 }
 
 func (x *pageRequest) projectChoice(ids []string, name string) (projectChoice, error) {
@@ -171,17 +171,17 @@ func (x *pageRequest) showPreview(files admin.ImportFiles) (err error) {
 		return err
 	}
 	for i := range data.Preview.Items {
-		data.add(&data.Preview.Items[i])
+		data.add(&data.Preview.Items[i], x.nameOf)
 	}
 	return x.Show("preview", "Look before you import", data)
 }
 
-func (p *previewPage) add(item *admin.PreviewItem) {
+func (p *previewPage) add(item *admin.PreviewItem, nameOf func(id string) string) {
 	row := previewRow{itemRow: rowOf(item.Item), New: item.New, Loss: item.Loss}
 	if item.New {
 		p.New++
 	} else if len(item.Projects) > 0 {
-		p.Target.Home = cmp.Or(p.Target.Home, item.Projects[0])
+		p.Target.Home = cmp.Or(p.Target.Home, nameOf(item.Projects[0]))
 	}
 	for _, c := range item.Changes {
 		if c.Name != "" {
