@@ -64,12 +64,13 @@ func TestModuleKeepsItsColor(t *testing.T) {
 func TestSearchFindsThePlace(t *testing.T) {
 	b, _ := gates(t)
 	v := b.as(access.RoleAdmin)
+	v.done("/projects", "name", "Gate") // a word of the item's name, too
 	first := regexp.MustCompile(`(?s)id="found".*?<a href="([^"]*)"`)
 	for text, want := range map[string]string{
 		"backup": "settings/backup", "password": "security#own-title", "mail": "alerts?set=mail#mail-title",
 		"another computer": "settings/portal", "certificate": "settings/portal", "time zone": "security#zone",
 		"error 120": "items/1001/gates/seats", "120": "items/1001/gates/seats", "limit exceeded (error 120, item 1001/gates)": "items/1001/gates/seats",
-		"audit": "audit", "statistics": "statistics", "warehouse": "projects/2001-100001",
+		"audit": "audit", "statistics": "statistics", "warehouse": "projects/2001-100001", "gate": "projects/2001-100002",
 	} {
 		if got := first.FindStringSubmatch(v.page("/search" + pages.Query("q", text)).body); got == nil || got[1] != want {
 			t.Errorf("%q leads to %q, want %s", text, got[1:], want)

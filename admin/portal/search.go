@@ -2,6 +2,7 @@ package portal
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -32,12 +33,25 @@ func (p *Portal) search(x *pageRequest) error {
 	if err != nil {
 		return err
 	}
-	return x.ShowFound(text,
-		pages.Found{Title: "Tasks", List: append(remedies(text, items), x.placesFor(text)...)},
+	things := []pages.Found{
 		someOf("Items", itemsLike(text, items), "items"+pages.Query("search", text, "show", "all")),
 		someOf("Projects", projectsLike(text, projects), "projects"+pages.Query("search", text)),
 		someOf("Devices", devices, "devices"+pages.Query("search", text)),
-		someOf("Help", p.helpOn(text), "help"+pages.Query("search", text)))
+	}
+	tasks := pages.Found{Title: "Tasks", List: append(remedies(text, items), x.placesFor(text)...)}
+	help := someOf("Help", p.helpOn(text), "help"+pages.Query("search", text))
+	return x.ShowFound(text, append(exactFirst(text, append([]pages.Found{tasks}, things...)), help)...)
+}
+
+// exactFirst puts the thing whose whole name was typed in front, since Enter opens the first one.
+func exactFirst(text string, found []pages.Found) []pages.Found {
+	for kind, f := range found {
+		if i := slices.IndexFunc(f.List, func(f pages.Finding) bool { return strings.EqualFold(f.Name, text) }); i >= 0 {
+			f.List[0], f.List[i] = f.List[i], f.List[0]
+			return append([]pages.Found{f}, slices.Delete(found, kind, kind+1)...)
+		}
+	}
+	return found
 }
 
 // someOf is the start of a list, and a link to all of it if it is longer.
