@@ -8,6 +8,7 @@ import (
 	"muster/admin"
 	"muster/admin/access"
 	"muster/internal/web/pages"
+	"muster/license"
 )
 
 var tags = regexp.MustCompile(`<[^>]*>`)
@@ -40,6 +41,30 @@ func TestItemsWithOneDescription(t *testing.T) {
 	b, _ := gates(t)
 	b.call("POST", "license-files?project=new&name=Yard", b.signed("1002", 1, gateItems("5")), nil)
 	b.as(access.RoleViewer).page("/items").has("Gate servers (1001/gates)", "Gate servers (1002/gates)")
+}
+
+func TestOrderOfItems(t *testing.T) {
+	b, _ := gates(t) // full
+	item := append(itemOf("z", "scan", "5"), license.Field{Name: "Description", Value: "archive scans"})
+	b.call("POST", "license-files?project=new&name=Yard", b.signed("1002", 1, [][]license.Field{item}), nil)
+	v := b.as(access.RoleViewer)
+	first := regexp.MustCompile(`class="row-name"[^>]*>([^<]*)`)
+	for query, want := range map[string]string{"": "Gate servers", "?sort=name": "archive scans"} {
+		if got := first.FindStringSubmatch(v.page("/items" + query).body)[1]; got != want {
+			t.Errorf("%q begins with %q, want %q", query, got, want)
+		}
+	}
+}
+
+// A page that shows one project's numbers lists no items of the others.
+func TestStatisticsOfOneProject(t *testing.T) {
+	b, _ := gates(t)
+	b.call("POST", "projects", admin.NewProject{Name: "Yard"}, nil)
+	v := b.as(access.RoleViewer)
+	v.page("/statistics").has(`id="by-item"`)
+	g := v.page("/statistics?measure=devices")
+	g.has(`id="narrowed"`)
+	g.lacks(`id="by-item"`)
 }
 
 func TestModuleKeepsItsColor(t *testing.T) {

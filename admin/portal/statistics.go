@@ -312,7 +312,7 @@ func peak(s *admin.Statistics) (most uint64, when string) {
 	return most, when
 }
 
-// chartOf draws a statistic, nil if there is nothing to draw. Its lines stand in the same order on all pages.
+// chartOf draws a statistic, nil if there is nothing to draw. All pages show its lines in the same order.
 func (x *pageRequest) chartOf(s *admin.Statistics) *pages.Chart {
 	c := &pages.Chart{Kind: "bars", Grain: s.Grain, Zone: s.Zone, Times: s.Times}
 	if s.Accumulated || s.Measure == "concurrency" {

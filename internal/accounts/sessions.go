@@ -27,7 +27,7 @@ type Session struct {
 	Created time.Time `json:"created,omitzero"`
 	Expires time.Time `json:"expires,omitzero"`
 	Zone    string    `json:"zone,omitempty"` // in which this person sees times
-	// DefaultZone says that nobody has chosen Zone, so a portal may use that of the browser.
+	// DefaultZone says that Zone is the default, so a portal may use the browser's instead.
 	DefaultZone bool `json:"defaultZone,omitempty"`
 }
 

@@ -33,7 +33,7 @@ const NoHeader = -1
 // headRows is how many rows at the top of a table may be its header.
 const headRows = 20
 
-// record is a row as it stands in the file.
+// record is a raw row of the file.
 type record struct {
 	line  int
 	cells []string // without empty ones at the end

@@ -17,7 +17,7 @@ import (
 // Table is a table with the meaning of its columns.
 type Table struct {
 	Header  int    // line of the titles, 0 for none
-	Exact   bool   // the titles are names of fields, and nobody has chosen others; see [Layout.Fields]
+	Exact   bool   // the titles are the exact names of fields, and the caller chose no columns; see [Layout.Fields]
 	Top     []Line // the first rows: each of them could be the header
 	Columns []Column
 	Rows    []Row
