@@ -119,7 +119,7 @@ cp "$here/muster.h" "$out/muster.h"
 
 # What an application has to ship beside it: the licenses of all code in the library.
 (cd "$here" && {
-  cat ../../LICENSE
+  cat ../../LICENSE.txt
   printf '\n\n==== Go ====\n\n'
   cat "$($go env GOROOT)/LICENSE"
   $go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Dir}}{{end}}{{end}}' . | sort -u | while read -r module dir; do

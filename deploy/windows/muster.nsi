@@ -13,7 +13,7 @@ InstallDir "$PROGRAMFILES64\muster"
 InstallDirRegKey HKLM "${UNINSTALL}" InstallLocation ; where it is already
 RequestExecutionLevel admin
 ShowInstDetails show
-LicenseData "${SOURCE}/LICENSE"
+LicenseData "${SOURCE}/LICENSE.txt"
 Page license
 Page directory
 Page instfiles
@@ -27,7 +27,7 @@ Section
     nsExec::ExecToLog '"$INSTDIR\muster.exe" service stop'
   SetOutPath "$INSTDIR"
   File "${SOURCE}/muster.exe"
-  File "${SOURCE}/LICENSE"
+  File "${SOURCE}/LICENSE.txt"
   File "${SOURCE}/CHANGELOG.md"
   SetOutPath "$INSTDIR\docs"
   File /r "${SOURCE}/docs/*"
@@ -66,7 +66,7 @@ Section Uninstall
   SetRegView 64
   nsExec::ExecToLog '"$INSTDIR\muster.exe" service remove'
   Delete "$INSTDIR\muster.exe"
-  Delete "$INSTDIR\LICENSE"
+  Delete "$INSTDIR\LICENSE*" ; up to 0.3.0 without .txt
   Delete "$INSTDIR\CHANGELOG.md"
   RMDir /r "$INSTDIR\docs"
   RMDir /r "$INSTDIR\examples"

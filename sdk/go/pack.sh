@@ -11,7 +11,7 @@ for package in $packages; do
   mkdir -p "$module/${package#muster/}"
   find "${package#muster/}" -maxdepth 1 -type f ! -name '*_test.go' -exec cp -t "$module/${package#muster/}" {} +
 done
-cp go.mod go.sum LICENSE "$module/"
+cp go.mod go.sum LICENSE.txt "$module/"
 $go -C "$module" mod tidy # leaves out what only the server needs
 deploy/archive.sh "$module"
 rm -r "$module"

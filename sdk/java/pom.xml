@@ -63,7 +63,7 @@
       <resource>
         <directory>../..</directory>
         <includes>
-          <include>LICENSE</include>
+          <include>LICENSE.txt</include>
         </includes>
         <targetPath>META-INF/muster</targetPath>
       </resource>

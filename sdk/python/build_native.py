@@ -45,7 +45,7 @@ def source_files(module: Path) -> list[Path]:
         command = ["go", "list", "-deps", "-f", own, "./cmd/libmuster"]
         folders.update(map(Path, subprocess.check_output(command, cwd=module, env=env, text=True).splitlines()))
     files = [f for folder in folders for f in folder.iterdir() if f.is_file() and not f.name.endswith("_test.go")]
-    return [module / "go.mod", module / "go.sum", module / "LICENSE", *files]
+    return [module / "go.mod", module / "go.sum", module / "LICENSE.txt", *files]
 
 
 class NativeLibrary(BuildHookInterface[Any]):

@@ -1,0 +1,30 @@
+package e2e
+
+import (
+	"os/exec"
+	"path"
+	"strings"
+	"testing"
+
+	gomodule "golang.org/x/mod/module"
+)
+
+// A clone is whole on macOS and Windows, whose disks ignore case, and Go accepts it as a module.
+func TestFileNamesFitEverySystem(t *testing.T) {
+	files, err := exec.Command("git", "-C", "../..", "ls-files", "-z", "--cached", "--others", "--exclude-standard").Output()
+	if err != nil {
+		t.Skipf("this is no checkout of git: %v", err)
+	}
+	spelled := map[string]string{} // by lower case
+	for file := range strings.SplitSeq(strings.TrimSuffix(string(files), "\x00"), "\x00") {
+		if err := gomodule.CheckFilePath(file); err != nil { // it knows the names that Windows reserves
+			t.Error(err)
+		}
+		for name := file; name != "."; name = path.Dir(name) {
+			if other, seen := spelled[strings.ToLower(name)]; seen && other != name {
+				t.Fatalf("%s and %s differ only by case: rename one", other, name)
+			}
+			spelled[strings.ToLower(name)] = name
+		}
+	}
+}
