@@ -45,6 +45,7 @@ func ParseRelease(s string) (Release, error) {
 	name := ""
 	if words := strings.Fields(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(s)), "muster ")); len(words) > 0 {
 		name = strings.TrimPrefix(words[0], "v") // the commit, Go and the platform follow
+		name, _, _ = strings.Cut(name, "+")      // the commit of a build that is no release
 	}
 	var known []string
 	for r := Release1; r < Today; r++ {

@@ -29,7 +29,7 @@ if [ "$platform" != "$($go env GOHOSTOS)/$($go env GOHOSTARCH)" ]; then
   export CC
 fi
 
-version=${VERSION:-$(git -C "$here" describe --tags --always --dirty 2>/dev/null || echo unknown)}
+version=${VERSION:-$(cat "$here/../../internal/build/VERSION")}
 
 # LIBMUSTER_BUILDS names a directory in which a caller that needs the library several times has it built once.
 if [ -n "${LIBMUSTER_BUILDS-}" ]; then

@@ -1,34 +1,64 @@
-// Package build says what was built: version, commit and platform. All programs of
-// the module print the same text; the Makefile sets the values through the linker.
+// Package build says what was built: version, commit and platform. All programs of the module print the same text.
+//
+// The file VERSION has the version of the sources. Between releases, that is the next release with the suffix -dev.
 package build
 
 import (
 	"cmp"
+	_ "embed"
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"strings"
 )
 
-// version and commit are set by the linker.
-var (
-	version = "development"
-	commit  = ""
-)
+//go:embed VERSION
+var sources string
 
-// Version is the release.
-func Version() string { return version }
+// The linker sets these. version replaces that of the sources, and commit ends with changed if files were changed.
+var version, commit string
 
-// Commit is the commit of the sources, "unknown" if it was not told.
-func Commit() string {
-	revision := commit
-	if info, ok := debug.ReadBuildInfo(); ok && revision == "" { // built by go itself, not by make
-		for _, s := range info.Settings {
-			if s.Key == "vcs.revision" {
-				revision = s.Value
-			}
+const changed = "-dirty"
+
+// Version is the release, such as 1.0.0. Other builds add their commit if it is known: 1.1.0-dev+235858ce.
+func Version() string { return cmp.Or(version, versionOf(strings.TrimSpace(sources), knownCommit())) }
+
+func versionOf(sources, commit string) string {
+	hash, isChanged := strings.CutSuffix(commit, changed)
+	switch short := hash[:min(len(hash), 8)]; {
+	case isChanged:
+		return sources + "+" + short + ".dirty"
+	case hash != "" && strings.HasSuffix(sources, "-dev"):
+		return sources + "+" + short
+	}
+	return sources
+}
+
+// Commit is the commit of the sources, or "unknown".
+func Commit() string { return cmp.Or(knownCommit(), "unknown") }
+
+func knownCommit() string {
+	if info, ok := debug.ReadBuildInfo(); ok && commit == "" { // built by go itself, not by make
+		return commitOf(info)
+	}
+	return commit
+}
+
+// commitOf reads the commit of a checkout, or of a module that Go has fetched from a git URL.
+func commitOf(info *debug.BuildInfo) string {
+	if from := info.Main.Replace; from != nil && strings.Count(from.Version, "-") >= 2 {
+		return from.Version[strings.LastIndex(from.Version, "-")+1:] // of v0.0.0-TIME-COMMIT
+	}
+	var revision, suffix string
+	for _, s := range info.Settings {
+		switch {
+		case s.Key == "vcs.revision":
+			revision = s.Value
+		case s.Key == "vcs.modified" && s.Value == "true":
+			suffix = changed
 		}
 	}
-	return cmp.Or(revision, "unknown")
+	return revision + suffix
 }
 
 // Text tells a person version, commit, Go and platform of a program.

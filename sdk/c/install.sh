@@ -4,8 +4,7 @@
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 root=$here/../..
-version=$(sed -n 's/^## \[\([0-9][0-9.]*\)\].*/\1/p' "$root/CHANGELOG.md" | head -1)
-export VERSION="${VERSION:-$version}"
+version=$(cat "$root/internal/build/VERSION")
 
 mkdir -p "$1/include" "$1/lib/pkgconfig" "$1/lib/cmake/muster" "$1/share/doc/muster/examples"
 "$root/cmd/libmuster/build.sh" "$1/lib" ${2:+"$2"}

@@ -7,7 +7,7 @@ for tool in javac mvn; do
 done
 mvn -q -B package -Dmaven.test.skip >&2
 mkdir -p "$1"
-cp target/muster-client-*[0-9].jar "$1/muster-client.jar"
+cp "target/muster-client-$(cat ../../internal/build/VERSION).jar" "$1/muster-client.jar"
 javac --release 8 -Xlint:-options -cp "$1/muster-client.jar" -d "$1" src/test/java/muster/client/Driver.java
 # A heap of its own for each of many processes has to be small.
 echo "${JAVA:-java} -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '$1:$1/muster-client.jar' muster.client.Driver"

@@ -68,8 +68,7 @@ class NativeLibrary(BuildHookInterface[Any]):
         target = os.environ.get("PLATFORM") or this_platform()
         file, tag = file_and_tag(module, target)
         self.out = tempfile.TemporaryDirectory()
-        env = {"VERSION": self.metadata.version, **os.environ} if module.name == SOURCES else None
-        subprocess.run([module / "cmd/libmuster/build.sh", self.out.name, target], check=True, env=env)
+        subprocess.run([module / "cmd/libmuster/build.sh", self.out.name, target], check=True)
         for name in file, "LICENSES.txt":
             build_data["force_include"][f"{self.out.name}/{name}"] = f"muster/{name}"
         build_data["pure_python"] = False

@@ -44,7 +44,7 @@ import muster.client.internal.wire.Line;
  * default of 10 seconds.
  */
 public final class Client implements AutoCloseable {
-  private static final String VERSION = "0.2.0";
+  private static final String VERSION = "0.4.0-dev";
   private static final long DEFAULT_MILLIS = 10_000;
   /** How long a start waits for a renewal while the stored grant is valid. */
   private static final long RENEW_MILLIS = 2_000;
