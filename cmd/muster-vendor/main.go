@@ -106,7 +106,17 @@ From nothing to a license that a customer can import:
 	root.AddCommand(p.keygen(), p.draft(), p.activate(), p.deviceLicense(), p.revise(), p.trial(), p.inspect(), p.verify(), p.statement(), p.serve(), p.backup(), p.restore())
 	command.Add(root, func() { p.started = true })
 	remote.ExplainArgs(root)
+	remote.GroupCommands(root, helpGroups)
 	return input.Commands(root)
+}
+
+var helpGroups = []remote.Group{
+	{Title: "First steps", Commands: []string{"keygen", "trial", "draft", "activate", "help"}},
+	{Title: "License files, without a server", Commands: []string{"revise", "inspect", "verify", "device-license", "statement"}},
+	{Title: "Activation server", Commands: []string{"serve", "status", "signer", "backup", "restore"}},
+	{Title: "Sales on the activation server", Commands: []string{"product", "template", "customer", "entitlement", "renew"}},
+	{Title: "Messages of the activation server", Commands: []string{"mail", "webhook", "messages", "test-messages"}},
+	{Title: "Access to the activation server", Commands: []string{"account", "login-link", "token", "audit"}},
 }
 
 // helpCommand explains commands. The manual is in the program muster.

@@ -18,20 +18,22 @@ func surfaceOf(t *testing.T, p programs, program string, commands ...string) (li
 	name := strings.Join(append([]string{program}, commands...), " ")
 	text, _ := p.run(t, p.dir, program, append(commands, "--help")...)
 	list = append(list, name)
-	section := ""
-	for line := range strings.Lines(string(text)) {
+	section := "Usage:"
+	_, usage, _ := strings.Cut(string(text), "Usage:\n")
+	for line := range strings.Lines(usage) {
 		words := strings.Fields(line)
 		switch {
 		case !strings.HasPrefix(line, " "):
 			section = strings.TrimSpace(line)
 		case section == "Usage:" && strings.HasPrefix(strings.Join(words, " "), name) && !strings.HasSuffix(line, "[command]\n"):
 			list = append(list, "usage: "+strings.TrimSuffix(strings.Join(words, " "), " [flags]"))
-		case section == "Available Commands:" && words[0] != "help" && words[0] != "completion":
-			list = append(list, surfaceOf(t, p, program, append(slices.Clone(commands), words[0])...)...)
 		case section == "Flags:" || section == "Global Flags:":
 			if i := slices.IndexFunc(words, func(w string) bool { return strings.HasPrefix(w, "--") }); i >= 0 {
 				list = append(list, name+" "+words[i])
 			}
+		case section == "Usage:" || section == "Aliases:" || section == "Examples:":
+		case words[0] != "help" && words[0] != "completion": // under "Available Commands:" or the title of a group
+			list = append(list, surfaceOf(t, p, program, append(slices.Clone(commands), words[0])...)...)
 		}
 	}
 	return list

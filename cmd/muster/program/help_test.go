@@ -175,3 +175,15 @@ func TestMisspelledFlag(t *testing.T) {
 		t.Error(&out)
 	}
 }
+
+// A newcomer finds five commands at the top, and every command has its group.
+func TestHelpHasGroups(t *testing.T) {
+	first := regexp.MustCompile(`\[command\]\n\nFirst steps:\n  demo .*\n  serve .*\n  status .*\n  import .*\n  key .*\n\n`)
+	for _, args := range [][]string{{}, {"--help"}, {"help"}} {
+		var out strings.Builder
+		Run(t.Context(), args, &out, &out)
+		if !first.MatchString(out.String()) || strings.Contains(out.String(), "Additional Commands") {
+			t.Errorf("muster %s does not begin with the first steps, or has a command without a group:\n%s", args, &out)
+		}
+	}
+}

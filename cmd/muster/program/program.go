@@ -102,5 +102,19 @@ func Root() *cobra.Command {
 	root.AddCommand(serveCommand(), demoCommand(), versionCommand())
 	root.AddCommand(serviceCommands()...)
 	operator.AddCommands(root)
+	remote.GroupCommands(root, helpGroups)
 	return root
+}
+
+var helpGroups = []remote.Group{
+	{Title: "First steps", Commands: []string{"demo", "serve", "status", "import", "key"}},
+	{Title: "Licenses and projects", Commands: []string{"activate", "activation", "license", "item", "project", "vendor-key"}},
+	{Title: "Devices", Commands: []string{"check", "device", "device-license", "address", "ticket"}},
+	{Title: "Reports and alerts", Commands: []string{"report", "statistics", "records", "alerts", "statement"}},
+	{Title: "Portal and access", Commands: []string{
+		"portal", "login-link", "account", "reset-admin", "sign-on", "session", "token", "audit",
+	}},
+	{Title: "Backup and repair", Commands: []string{"backup", "backups", "restore", "verify", "recover"}},
+	{Title: "The server's machine", Commands: []string{"service", "cluster", "certificate", "clock"}},
+	{Title: "This program", Commands: []string{"help", "version", "completion"}},
 }
