@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"encoding/hex"
+	"strings"
 
 	"muster/activation/store"
 	"muster/internal/accounts"
@@ -100,7 +101,7 @@ type account struct {
 // secret is a session or a token in the database.
 type secret struct {
 	Hash    hexBytes       `json:"hash"`
-	Account string         `json:"account,omitempty"` // of a session
+	Account string         `json:"account,omitempty"` // of a session; see linkMark
 	Name    string         `json:"name,omitempty"`    // of a token
 	Role    accounts.Scope `json:"role,omitempty"`    // of a token
 	Created int64          `json:"created"`
@@ -125,13 +126,24 @@ var accountTable = table[account, accounts.StoredAccount]{
 	save: func(a *accounts.StoredAccount) (*uint32, account) { return &a.ID, account(*a) },
 }
 
+// linkMark stands before the account of a login link. No account has such a name, so a release without login links
+// does not take one for a session.
+const linkMark = "link:"
+
 var sessionTable = table[secret, accounts.StoredSession]{
 	kind: store.Kind[secret]{Table: "sessions"}, byKey: "hash = lower(hex(?))", order: "id",
 	load: func(id uint32, s secret) accounts.StoredSession {
-		return accounts.StoredSession{ID: id, Hash: s.Hash, Account: s.Account, Created: s.Created, Expires: s.Expires}
+		account, link := strings.CutPrefix(s.Account, linkMark)
+		return accounts.StoredSession{
+			ID: id, Hash: s.Hash, Account: account, Created: s.Created, Expires: s.Expires, Link: link,
+		}
 	},
 	save: func(s *accounts.StoredSession) (*uint32, secret) {
-		return &s.ID, secret{Hash: s.Hash, Account: s.Account, Created: s.Created, Expires: s.Expires}
+		doc := secret{Hash: s.Hash, Account: s.Account, Created: s.Created, Expires: s.Expires}
+		if s.Link {
+			doc.Account = linkMark + s.Account
+		}
+		return &s.ID, doc
 	},
 }
 

@@ -50,7 +50,7 @@ func accessTable(license string) []accessRow {
 		{"PUT", "mail", `{}`, access.Owner}, {"DELETE", "mail", nil, access.Owner},
 		{"GET", "mail-texts", nil, access.Auditor}, {"PUT", "mail-texts/license.issued", NewMailText{}, access.Owner}, {"DELETE", "mail-texts/license.issued", nil, access.Owner},
 		{"GET", "accounts", nil, access.Owner}, {"PUT", "accounts/x", accounts.AccountChange{}, access.Owner}, {"DELETE", "accounts/x", nil, access.Owner},
-		{"GET", "sessions", nil, access.Owner}, {"DELETE", "sessions/99", nil, access.Owner},
+		{"POST", "accounts/x/login-link", nil, access.Owner}, {"GET", "sessions", nil, access.Owner}, {"DELETE", "sessions/99", nil, access.Owner},
 		{"GET", "tokens", nil, access.Owner}, {"POST", "tokens", access.NewToken{}, access.Owner}, {"DELETE", "tokens/99", nil, access.Owner},
 	}
 }

@@ -55,6 +55,8 @@ func (s *Server) accountRoutes() []route {
 			Summary: "Make or change an account; its sessions end"},
 		{Method: "DELETE", Path: "/api/v1/accounts/{name}", Needs: access.Owner, Handler: rest.Does(c.RemoveAccount),
 			Summary: "Remove an account; its sessions end"},
+		{Method: "POST", Path: "/api/v1/accounts/{name}/login-link", Needs: access.Owner, Handler: rest.Gives(c.NewLink),
+			Status: 201, Summary: "Make a link that logs in once, without a password"},
 		{Method: "GET", Path: "/api/v1/sessions", Needs: access.Owner, Handler: givesAs(c.Sessions, access.SessionsOf),
 			Summary: "List who is logged in"},
 		{Method: "DELETE", Path: "/api/v1/sessions/{id}", Needs: access.Owner, Handler: rest.Does(c.EndSession),

@@ -51,8 +51,9 @@ type verb struct {
 	columns      []string // fields that are shown of each row; of an object all are
 	others       string   // field with a second list, which is shown if it has rows
 	otherColumns []string
-	text         bool // the answer is no JSON
-	trust        bool // it has the flags of [remote.TrustFlags]
+	text         bool   // the answer is no JSON
+	portalPath   string // field of the answer with a path of the portal: its whole address is all that is printed
+	trust        bool   // it has the flags of [remote.TrustFlags]
 	// changes is where the object stands already: what no flag names stays as it is there. Of a list, key is
 	// the field with its name; "" is for a single object.
 	changes, key string
@@ -151,6 +152,9 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 	if a.json || v.text {
 		_, err := c.OutOrStdout().Write(client.Raw)
 		return err
+	}
+	if v.portalPath != "" {
+		return v.printAddress(c, client.Base, client.Raw)
 	}
 	return v.print(c, client.Raw)
 }

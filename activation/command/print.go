@@ -46,6 +46,16 @@ func (v *verb) print(c *cobra.Command, answer []byte) error {
 	return w.Flush()
 }
 
+// printAddress prints the address of the page that an answer names.
+func (v *verb) printAddress(c *cobra.Command, portal string, answer []byte) error {
+	var fields map[string]any
+	if err := json.Unmarshal(answer, &fields); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(c.OutOrStdout(), "%s/%s\n", portal, fields[v.portalPath])
+	return err
+}
+
 // printRows prints some fields of each object of a list.
 func printRows(w *tabwriter.Writer, list json.RawMessage, columns []string) error {
 	var rows []map[string]json.RawMessage

@@ -230,6 +230,8 @@ var groups = []group{
 
 var single = []verb{
 	{use: "status", short: "Show how the activation server stands", method: "GET", path: "summary"},
+	{use: "login-link ACCOUNT", short: "Make a link that logs in to the staff's portal once, without a password",
+		method: "POST", path: "accounts/%s/login-link", portalPath: "path"},
 	{use: "renew", short: "Renew many entitlements at once",
 		method: "POST", path: "renewals",
 		rows: "entitlements", columns: []string{"license", "customer", "before", "after", "note"},

@@ -57,15 +57,6 @@ var policy = accounts.Policy{
 	TokenPrefix: "mustertoken_", SessionCookie: SessionCookie, BrowserCookie: BrowserCookie,
 }
 
-// Login asks for a session.
-type Login struct {
-	Name     string `json:"name"`
-	Password string `json:"password"`
-	Code     string `json:"code,omitempty"`   // of the authenticator app, for an account that has one
-	Ticket   string `json:"ticket,omitempty"` // of a login that lacked only the code, instead of the password
-	Link     string `json:"link,omitempty"`   // the secret of a login link, instead of all the others
-}
-
 // AccountChange is [accounts.AccountChange] as this API has it.
 type AccountChange struct {
 	Role     accounts.Role `json:"role,omitempty"`
@@ -139,11 +130,11 @@ func (c *Control) Authorize(wanted Scope, r *http.Request) (accounts.Caller, err
 }
 
 // LogIn begins a session for a password or a login link.
-func (c *Control) LogIn(r *http.Request, in Login) (accounts.NewSession, error) {
-	if in.Link != "" {
-		return c.followLink(r.Context(), in.Link)
+func (c *Control) LogIn(r *http.Request, in accounts.Login) (accounts.NewSession, error) {
+	if in.Link != "" { // using it up needs a leader
+		return c.Control.LogIn(r, in)
 	}
-	return c.logins().LogIn(r, accounts.Login{Name: in.Name, Password: in.Password, Code: in.Code, Ticket: in.Ticket})
+	return c.logins().LogIn(r, in)
 }
 
 // PasskeyLogin begins a session for a passkey, also without a leader.

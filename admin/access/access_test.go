@@ -87,7 +87,7 @@ func (b *bed) account(name string, role accounts.Role) {
 
 func (b *bed) logIn(name string) accounts.NewSession {
 	b.t.Helper()
-	session, err := b.LogIn(b.request(), Login{Name: name, Password: password})
+	session, err := b.LogIn(b.request(), accounts.Login{Name: name, Password: password})
 	if err != nil {
 		b.t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ import (
 
 // enter tries a name and a password.
 func (b *bed) enter(r *http.Request, name, password string) error {
-	_, err := b.LogIn(r, Login{Name: name, Password: password})
+	_, err := b.LogIn(r, accounts.Login{Name: name, Password: password})
 	return err
 }
 
@@ -80,7 +80,7 @@ func TestAccountGuessedAtFromEverywhere(t *testing.T) {
 	}
 	_, secret, _ := strings.Cut(link.Path, "link=")
 	follow := func(secret string) error {
-		session, err := b.LogIn(b.request(), Login{Link: secret})
+		session, err := b.LogIn(b.request(), accounts.Login{Link: secret})
 		if err == nil && session.Session.Account != "admin" {
 			t.Errorf("the link logs %q in", session.Session.Account)
 		}
@@ -165,7 +165,7 @@ func TestSessionsWithoutALeader(t *testing.T) {
 	}
 
 	b.noLeader = true
-	runs, in := b.server.Runs, Login{Name: "ann", Password: password, Code: code()}
+	runs, in := b.server.Runs, accounts.Login{Name: "ann", Password: password, Code: code()}
 	first, err := b.LogIn(b.request(), in)
 	b.is(err, "")
 	_, err = b.LogIn(b.request(), in)

@@ -90,8 +90,6 @@ func (x *pageRequest) forms() *forms.Request {
 
 func (p *Portal) enterRoutes() []route {
 	routes := []route{
-		{pattern: "GET /login/link", open: true, handle: showLink},
-		{pattern: "POST /login/link", open: true, handle: followLink},
 		{pattern: "GET /login/sign-on", open: true, handle: beginSignOn},
 		{pattern: "GET /login/return", open: true, handle: finishSignOn},
 	}
@@ -107,20 +105,4 @@ type loginPage struct {
 	Next    string
 	SignOn  bool   // there is a single sign-on
 	Problem string // of the last one
-}
-
-// showLink asks before a login link is used: programs that look at links in mails would use
-// it up.
-func showLink(x *pageRequest) error {
-	return x.Show("link", "Log in", x.R.FormValue("link"))
-}
-
-func followLink(x *pageRequest) error {
-	return x.submit("link", showLink, func() error {
-		in := access.Login{Link: x.R.PostForm.Get("link")}
-		if err := x.api.Change(http.MethodPost, "session", in, nil); err != nil {
-			return err
-		}
-		return x.Redirect("")
-	})
 }

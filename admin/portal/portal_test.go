@@ -8,6 +8,7 @@ import (
 
 	"muster/admin"
 	"muster/admin/access"
+	"muster/internal/accounts"
 	"muster/internal/web/pages"
 )
 
@@ -59,7 +60,7 @@ func TestLogin(t *testing.T) {
 		t.Errorf("login leads to %q", g.header.Get("Location"))
 	}
 	v.page("/").has("admin")
-	var link access.LoginLink
+	var link accounts.LoginLink
 	b.call(http.MethodPost, "accounts/admin/login-link", nil, &link)
 	other := b.visitor()
 	other.page("/" + link.Path).has("lets you in once")

@@ -20,6 +20,7 @@ type Login struct {
 	Code     string `json:"code,omitempty"` // of the authenticator app, for an account that has one
 	// Ticket replaces the password, for 5 minutes after a login that lacked only the code.
 	Ticket string `json:"ticket,omitempty"`
+	Link   string `json:"link,omitempty"` // the secret of a login link, instead of all the others
 }
 
 // PasswordChange changes the caller's own password.
@@ -28,8 +29,11 @@ type PasswordChange struct {
 	New string `json:"new"`
 }
 
-// LogIn begins a session for an account's password and the code of its app.
+// LogIn begins a session for an account's password and the code of its app, or for a login link.
 func (c *Control) LogIn(r *http.Request, in Login) (NewSession, error) {
+	if in.Link != "" {
+		return c.followLink(r.Context(), in.Link)
+	}
 	check, secret := c.checkPassword, in.Password
 	if in.Ticket != "" {
 		check, secret = c.checkTicket, in.Ticket

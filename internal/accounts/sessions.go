@@ -15,6 +15,9 @@ import (
 const (
 	// SessionLife is how long a session lasts, used or not.
 	SessionLife = 12 * time.Hour
+	// SignedOnLife is how long a session of the single sign-on lasts. Then the person logs in at the provider
+	// again, which notices a change of the groups.
+	SignedOnLife = time.Hour
 	// SessionsMax bounds the list that every request of a browser is compared with.
 	SessionsMax = 500
 )

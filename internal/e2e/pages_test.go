@@ -28,6 +28,7 @@ import (
 	"muster/cmd/muster/program"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/accounts"
 	"muster/internal/machine"
 	"muster/internal/testing/proof"
 	"muster/license"
@@ -336,7 +337,7 @@ func (v *visitor) logIn(server *bench.Server) {
 	if r := runAPI(v.t, password+"\n", "account", "set", "visitor", "--role", "admin", "--data", server.DataDir()); r.code != program.ExitOK {
 		v.t.Fatal(r.stderr)
 	}
-	body, err := json.Marshal(access.Login{Name: "visitor", Password: password})
+	body, err := json.Marshal(accounts.Login{Name: "visitor", Password: password})
 	if err != nil {
 		v.t.Fatal(err)
 	}

@@ -67,11 +67,11 @@ func (a *connection) loginLinkCommand() *cobra.Command {
 		if len(args) > 0 {
 			account = args[0]
 		}
-		var v access.LoginLink
+		var v accounts.LoginLink
 		if err := s.call(http.MethodPost, remote.Path("accounts", account, "login-link"), nil, &v); err != nil {
 			return err
 		}
-		fmt.Fprintf(s.notice, "open this within %d minutes; from another machine, with the name under which the portal is reached there:\n", access.LinkMinutes)
+		fmt.Fprintf(s.notice, "open this within %d minutes; from another machine, with the name under which the portal is reached there:\n", accounts.LinkMinutes)
 		return s.show(func(t *table) { t.line("%s/%s", s.Base, v.Path) })
 	})
 	cmd.Long = "Make a link that logs an account in once, without its password (default: admin). Its sessions continue. It also works while passwords are guessed and the server makes new browsers wait."

@@ -20,6 +20,7 @@ import (
 	"muster/admin/access"
 	"muster/bench"
 	"muster/client"
+	"muster/internal/accounts"
 	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/license"
@@ -226,7 +227,7 @@ func loginLink(ctx context.Context, server *bench.Server) (string, error) {
 	if _, err := server.Send(ctx, http.MethodPut, path, "application/json", account); err != nil {
 		return "", err
 	}
-	var link access.LoginLink
+	var link accounts.LoginLink
 	err := server.Admin().Send(ctx, http.MethodPost, path+"/login-link", "", nil, &link)
 	return server.URL + "/" + link.Path, err
 }

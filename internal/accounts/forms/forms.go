@@ -48,6 +48,8 @@ var Routes = []Route{
 	{"POST /setup", true, setUp},
 	{"GET /login", true, showLogin},
 	{"POST /login", true, logIn},
+	{"GET /login/link", true, showLink},
+	{"POST /login/link", true, followLink},
 	{"POST /logout", false, logOut},
 	{"GET /security", false, showSecurity},
 	{"POST /security/password", false, changePassword},
@@ -153,6 +155,18 @@ func logIn(x *Request) error {
 		return showLogin(x)
 	}
 	return x.Show("login-code", "Log in", codePage{in.Name, in.Ticket, next})
+}
+
+// showLink asks before a login link is used: programs that look at links in mails would use it up.
+func showLink(x *Request) error { return x.Show("login-link", "Log in", x.R.FormValue("link")) }
+
+func followLink(x *Request) error {
+	return x.submit("link", showLink, func() error {
+		if err := x.API.Change(http.MethodPost, "session", accounts.Login{Link: x.field("link")}, nil); err != nil {
+			return err
+		}
+		return x.Redirect("")
+	})
 }
 
 func logOut(x *Request) error {
