@@ -274,7 +274,11 @@ func fullness(r *itemRow) []attention {
 	}
 	a := attention{"near", fmt.Sprintf("%s: %d %% used", r.Title, g.Percent), fmt.Sprintf("%s of %s %s", web.Number(g.Used), web.Number(g.Quota), g.Unit), itemPath(r.Name)}
 	switch {
-	case isConcurrent(r.ChargeWay) && g.Used >= g.Quota:
+	case g.Full && r.Usage.Waiting > 0:
+		a.Tone, a.Text, a.Link = "bad", r.Title+": full, and "+waiting(&r.Item), itemPath(r.Name)+"/seats"
+	case g.Full && isFloating(&r.Item):
+		a.Tone, a.Text, a.Link = "bad", r.Title+": all seats are in use", itemPath(r.Name)+"/seats"
+	case hasBudget(&r.Item) && g.Used >= g.Quota:
 		a.Tone, a.Text = "bad", r.Title+": the overuse budget is spent"
 		a.Detail = fmt.Sprintf("Only %s can be used at a time now. Further devices get error 120.", web.Number(r.Quota))
 	case g.Full && !metered(r.ChargeWay):

@@ -191,8 +191,8 @@ func (p *itemPage) Outlook() *admin.Forecast {
 	return p.Item.Forecast
 }
 
-// Concurrent says whether the item counts what is in use at a time.
-func (p *itemPage) Concurrent() bool { return isConcurrent(p.Item.ChargeWay) }
+// HasBudget says whether the item may be used above its quota.
+func (p *itemPage) HasBudget() bool { return hasBudget(&p.Item.Item) }
 
 // Bar is the item's gauge without its note: the sentence below the title says the same.
 func (p *itemPage) Bar() gauge {

@@ -93,6 +93,6 @@ func (r *itemRow) causes(code int) bool {
 	if len(r.Projects) == 0 {
 		return false
 	}
-	budgetSpent := r.InForce() && isConcurrent(r.ChargeWay) && r.Gauge.Used >= r.Gauge.Quota
+	budgetSpent := r.InForce() && hasBudget(&r.Item) && r.Gauge.Used >= r.Gauge.Quota
 	return code == states[r.State] || code == noRoom && (r.Gauge.Full || budgetSpent)
 }

@@ -29,13 +29,20 @@ const nearPercent = 80
 // isConcurrent says whether an item counts what is used at the same time.
 func isConcurrent(chargeWay string) bool { return strings.HasPrefix(chargeWay, "concurrent-") }
 
+// isFloating says whether an item counts what is used at the same time, and permits nothing above its quota.
+func isFloating(i *admin.Item) bool { return isConcurrent(i.ChargeWay) && i.OveruseBudget == 0 }
+
+// hasBudget says whether an item may be used above its quota, while its overuse budget lasts [CDEV-2].
+func hasBudget(i *admin.Item) bool { return isConcurrent(i.ChargeWay) && i.OveruseBudget > 0 }
+
 // metered says whether an item counts scans or pages, not seats.
 func metered(chargeWay string) bool { return chargeWay == "scan" || chargeWay == "page" }
 
 // gaugeOf is an item's gauge: scans and pages that were counted, seats that are
-// held; of concurrent items what is spent of their budget [CDEV-2].
+// held; of items with an overuse budget, what is spent of it.
 func gaugeOf(i *admin.Item) gauge {
 	g := gauge{Item: i.Name, Title: i.Title(), Counter: "held", Used: i.Usage.Held, Quota: i.Quota, Unit: "devices"}
+	limit := max(i.Usage.Limit, i.Quota)
 	switch {
 	case i.ChargeWay == "scan":
 		g.Counter, g.Used, g.Unit = "uses", i.Usage.Uses, "scans"
@@ -45,7 +52,9 @@ func gaugeOf(i *admin.Item) gauge {
 		g.Unit = "servers"
 	case i.ChargeWay == "domain":
 		g.Unlimited, g.Note = true, "unlimited under its domains"
-	case isConcurrent(i.ChargeWay):
+	case isFloating(i):
+		g.Unit, limit = "in use", i.Quota // no tolerance counts here
+	case hasBudget(i):
 		g.Counter, g.Used, g.Quota, g.Unit = "overuse", i.Usage.Overuse, i.OveruseBudget, "overuse units used"
 		g.Note = web.Number(i.Quota) + " licensed at a time"
 	}
@@ -60,13 +69,20 @@ func gaugeOf(i *admin.Item) gauge {
 	}
 	g.Tone = g.tone()
 	switch {
-	case g.Unlimited || isConcurrent(i.ChargeWay) || !i.InForce():
-	case g.Used >= max(i.Usage.Limit, g.Quota):
+	case g.Unlimited || hasBudget(i) || !i.InForce():
+	case g.Used >= limit && i.Usage.Waiting > 0:
+		g.Full, g.Note = true, "Full: "+waiting(i)+"."
+	case g.Used >= limit:
 		g.Full, g.Note = true, "Full: new devices are refused."
 	case g.Used >= g.Quota:
 		g.Note = "The license tolerates up to " + web.Number(i.Usage.Limit) + "."
 	}
 	return g
+}
+
+// waiting says how many devices are in the queue of an item.
+func waiting(i *admin.Item) string {
+	return web.Plural(i.Usage.Waiting, "device waits", "devices wait")
 }
 
 func (g *gauge) tone() string {
@@ -104,7 +120,7 @@ func rowOf(i admin.Item) itemRow {
 		row.Badge = badge{"idle", "removed"}
 	case g.Full:
 		row.Badge = badge{"bad", "full"}
-	case i.State == "active" && g.Tone == "full" && !isConcurrent(i.ChargeWay):
+	case i.State == "active" && g.Tone == "full" && !hasBudget(&i):
 		row.Badge = badge{"near", "on tolerance"}
 	}
 	return row
@@ -126,25 +142,26 @@ func (r *itemRow) Now() string {
 		return "This item serves no devices: it is " + r.State + "."
 	case g.Unlimited:
 		return "Any number of devices may use this item under its domains."
-	case isConcurrent(r.ChargeWay) && r.Usage.Waiting > 0:
-		return web.Number(r.Quota) + " can be used at a time, and " + web.Plural(r.Usage.Waiting, "device waits", "devices wait") + "."
-	case isConcurrent(r.ChargeWay) && g.Quota == 0:
-		return web.Number(r.Quota) + " can be used at a time."
-	case isConcurrent(r.ChargeWay) && g.Used >= g.Quota:
+	case hasBudget(&r.Item) && r.Usage.Waiting > 0:
+		return web.Number(r.Quota) + " can be used at a time, and " + waiting(&r.Item) + "."
+	case hasBudget(&r.Item) && g.Used >= g.Quota:
 		return fmt.Sprintf("%s can be used at a time, and the budget for more is spent.", web.Number(r.Quota))
-	case isConcurrent(r.ChargeWay):
+	case hasBudget(&r.Item):
 		return fmt.Sprintf("%s can be used at a time, and more while the budget for it lasts.", web.Number(r.Quota))
 	}
 	used := fmt.Sprintf("%s of %s %ss are used", web.Number(g.Used), web.Number(g.Quota), r.ChargeWay)
 	if r.Every != "" {
 		used += " this " + r.Every
 	}
-	if !metered(r.ChargeWay) {
+	switch {
+	case isFloating(&r.Item):
+		used = fmt.Sprintf("%s of %s", web.Number(g.Used), web.Plural(g.Quota, "seat is in use", "seats are in use"))
+	case !metered(r.ChargeWay):
 		used = fmt.Sprintf("%s of %s", web.Number(g.Used), web.Plural(g.Quota, "seat is held", "seats are held"))
 	}
 	switch {
 	case r.Usage.Waiting > 0:
-		return used + ", and " + web.Plural(r.Usage.Waiting, "device waits", "devices wait") + "."
+		return used + ", and " + waiting(&r.Item) + "."
 	case g.Full:
 		return used + ", so new devices are refused."
 	case g.Used >= g.Quota:
