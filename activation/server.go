@@ -349,7 +349,8 @@ func (s *Server) staff() http.Handler {
 	mux := http.NewServeMux()
 	api := s.api.Staff()
 	mux.Handle("/api/", api)
-	mux.Handle("/", s.api.Guarded(portal.New(portal.Config{API: api, Now: s.config.Now, Log: s.config.Log})))
+	pages := portal.Config{API: api, Now: s.config.Now, Log: s.config.Log, Demo: web.IsDemo(s.config.Data)}
+	mux.Handle("/", s.api.Guarded(portal.New(pages)))
 	return mux
 }
 
@@ -358,6 +359,7 @@ func (s *Server) customers() http.Handler {
 	mux := http.NewServeMux()
 	api := s.api.Customers()
 	mux.Handle("/api/", api)
-	mux.Handle("/", s.api.Guarded(customer.New(customer.Config{API: api, Now: s.config.Now, Log: s.config.Log})))
+	pages := customer.Config{API: api, Now: s.config.Now, Log: s.config.Log, Demo: web.IsDemo(s.config.Data)}
+	mux.Handle("/", s.api.Guarded(customer.New(pages)))
 	return mux
 }

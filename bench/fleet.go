@@ -105,7 +105,7 @@ func NewFleet(ctx context.Context, licenseKey string, load Load) (*Fleet, error)
 	for i := range f.latencies {
 		f.latencies[i] = NewHistogram()
 	}
-	devices := makeDevices(load.Devices)
+	devices, known := makeDevices(load.Devices), load.Known
 	for i := range load.Conns {
 		n := load.Devices / load.Conns
 		if i < load.Devices%load.Conns {
@@ -113,6 +113,10 @@ func NewFleet(ctx context.Context, licenseKey string, load Load) (*Fleet, error)
 		}
 		g := newGateway(f, i, devices[:n:n])
 		devices = devices[n:]
+		for j := range min(n, len(known)) {
+			g.devices[j] = resumed(&known[j])
+		}
+		known = known[min(n, len(known)):]
 		if g.conn, err = client.Dial(ctx, key, protocol.UUID{}, client.Ticket{}); err != nil {
 			f.Close()
 			return nil, fmt.Errorf("connection %d of %d: %w", i+1, load.Conns, err)
@@ -301,6 +305,11 @@ func newDevice(use int) (d device) {
 	rand.Read(d.uuid[:])
 	d.use = uint16(use)
 	return d
+}
+
+func resumed(k *KnownDevice) device {
+	s := &k.State
+	return device{uuid: protocol.UUID(s.UUID), stream: s.Stream, token: s.Token, seq: s.Seq, use: uint16(k.Use)}
 }
 
 // granted takes a first grant over. name is that of its item.

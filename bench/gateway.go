@@ -386,7 +386,7 @@ func (g *gateway) settle(a *protocol.Answer, now time.Time) {
 }
 
 func (g *gateway) granted(d *device, a *protocol.Answer) {
-	if d.stream == 0 {
+	if d.item == 0 {
 		name := d.granted(a, g.fleet.load.Module)
 		if len(a.Certificate) > 0 {
 			g.asks[d.use].KnownCert = license.ProofID(a.Certificate)

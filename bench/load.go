@@ -35,6 +35,14 @@ type Load struct {
 	Uses []client.Use `yaml:"-" json:"-"`
 	// Module is what their reports count.
 	Module string `yaml:"-" json:"-"`
+	// Known are the first devices, if the server knows them already. The others are new.
+	Known []KnownDevice `yaml:"-" json:"-"`
+}
+
+// KnownDevice is a device that goes on where a client of the SDK has stopped.
+type KnownDevice struct {
+	State client.State
+	Use   int // index in [Load.Uses]
 }
 
 // Mix is how often devices do what, in parts of the sum.

@@ -55,7 +55,6 @@ type ServerOptions struct {
 type Vendor struct {
 	Public license.PublicKey
 	Issue  func(ctx context.Context, server license.UUID) (text []byte, err error)
-	Link   string // activates the license instead, if Issue is nil
 }
 
 // StartServer starts a server, activates a license for it and imports that, by
@@ -75,6 +74,26 @@ func StartServer(ctx context.Context, o ServerOptions) (*Server, error) {
 		return nil, err
 	}
 	if err := s.importLicense(ctx, o.Vendor); err != nil {
+		s.Kill()
+		return nil, err
+	}
+	return s, nil
+}
+
+// StartPrepared starts a server whose data directory has licenses of a vendor already. Its Key is that of a project.
+func StartPrepared(ctx context.Context, o ServerOptions, vendor license.PublicKey, project string) (*Server, error) {
+	s := &Server{Dir: o.Dir}
+	if err := s.trust(vendor); err != nil {
+		return nil, err
+	}
+	err := s.Restart(o)
+	if err != nil {
+		return nil, err
+	}
+	if err = s.readUUID(ctx); err == nil {
+		s.Key, err = LicenseKey(ctx, s.Admin(), project)
+	}
+	if err != nil {
 		s.Kill()
 		return nil, err
 	}
@@ -172,31 +191,33 @@ func (s *Server) Restart(o ServerOptions) (err error) {
 }
 
 func (s *Server) importLicense(ctx context.Context, from *Vendor) error {
-	var server struct{ UUID license.UUID }
-	if err := s.api(ctx, "GET", "/api/v1/server", nil, &server); err != nil {
+	if err := s.readUUID(ctx); err != nil {
 		return err
 	}
-	s.UUID = server.UUID
 	project, err := s.getLicense(ctx, from)
-	if err != nil {
-		return err
+	if err == nil {
+		s.Key, err = LicenseKey(ctx, s.Admin(), project)
 	}
+	return err
+}
+
+func (s *Server) readUUID(ctx context.Context) error {
+	var server struct{ UUID license.UUID }
+	err := s.api(ctx, "GET", "/api/v1/server", nil, &server)
+	s.UUID = server.UUID
+	return err
+}
+
+// LicenseKey asks a server for the license key of a project.
+func LicenseKey(ctx context.Context, admin *remote.Client, project string) (string, error) {
 	var key struct{ LicenseKey string }
-	if err := s.api(ctx, "GET", "/api/v1/projects/"+project+"/key", nil, &key); err != nil {
-		return err
-	}
-	s.Key = key.LicenseKey
-	return nil
+	err := admin.Call(ctx, "GET", remote.Path("projects", project, "key"), nil, &key)
+	return key.LicenseKey, err
 }
 
 // getLicense imports the vendor's license into a new project, and returns the id of that.
 func (s *Server) getLicense(ctx context.Context, from *Vendor) (project string, err error) {
 	var imported struct{ Project string }
-	if from.Issue == nil {
-		in := map[string]string{"link": from.Link, "newProject": "Demo"}
-		err = s.admin.Call(ctx, "POST", "/api/v1/activations", in, &imported)
-		return imported.Project, err
-	}
 	text, err := from.Issue(ctx, s.UUID)
 	if err == nil {
 		err = s.api(ctx, "POST", "/api/v1/license-files?project=new&name=Demo", text, &imported)
@@ -241,6 +262,7 @@ type Counted struct {
 	Name  string `json:"name"`
 	Usage struct {
 		Uses           uint64 `json:"uses"`
+		AllUses        uint64 `json:"allUses"` // of all periods, if the quota starts again
 		Held           uint64 `json:"held"`
 		Authorizations uint64 `json:"authorizations"`
 		SetAside       uint64 `json:"setAside"`

@@ -57,6 +57,9 @@ type Config struct {
 	SegmentBytes   int64         // size of a journal segment, 0: 64 MiB
 	UpgradeBackup  bool          // back up before the data directory's format changes; Default: true
 	BackupDir      string        // folder of the backups that the server writes itself, "": "backups" in Data
+	// BulkLoad writes invented data quickly: changes are durable only after Close, and the passing of time begins no
+	// checkpoint. It is for the demo; no setting leads here.
+	BulkLoad bool
 	// Fronts is how many more pieces of work may wait for the decider than those of
 	// the port's loops.
 	Fronts int

@@ -129,7 +129,7 @@ func (s *Server) Recover() error {
 	began := time.Now()
 	store, err := s.Dir.Open(storage.Options{
 		Core: engine.Config{Server: s.Identity.Public, Trusted: s.config.Trusted, TokenKey: s.Identity.TokenKey, DevicesMax: s.config.DevicesMax},
-		Log:  s.Log, SegmentBytes: s.config.SegmentBytes, Alone: s.Replica != nil && s.Replica.Alone(),
+		Log:  s.Log, SegmentBytes: s.config.SegmentBytes, Unsynced: s.config.BulkLoad, Alone: s.Replica != nil && s.Replica.Alone(),
 	})
 	if err != nil {
 		return err
@@ -143,7 +143,7 @@ func (s *Server) Recover() error {
 	}
 	s.Clock.Start(store.Core.UnixNano())
 	cycle := decider.CycleConfig{
-		Core: store.Core, Journal: store.Journal, Checkpoint: store.Checkpoint, CheckpointIndex: store.CheckpointIndex,
+		Core: store.Core, Journal: store.Journal, Checkpoint: store.Checkpoint, CheckpointIndex: store.CheckpointIndex, Untimed: s.config.BulkLoad,
 		Sign: func(statement []byte) []byte { return ed25519.Sign(s.Identity.SigningKey, statement) }, Now: s.Clock.Now,
 	}
 	if s.Replica != nil {

@@ -33,6 +33,9 @@ type Options struct {
 	Reason string
 	// Alone says that no other node is asked: all entries of the log are final.
 	Alone bool
+	// Unsynced syncs the journal's files only when they are closed, so a crash of the machine may damage the directory.
+	// It is for invented data that has to be written quickly; [Dir.Open] alone reads it.
+	Unsynced bool
 }
 
 // Media is what a store is kept on: a data directory, or the disk of a simulation.
@@ -84,8 +87,12 @@ func (d *Dir) Open(opt Options) (*Store, error) {
 	if err := os.MkdirAll(d.file("journal"), 0o700); err != nil {
 		return nil, fmt.Errorf("journal: %w", err)
 	}
+	var disk journal.Disk = d.owned("journal")
+	if opt.Unsynced {
+		disk = unsyncedDisk{d.owned("journal")}
+	}
 	s, err := Recover(Media{
-		Journal: d.owned("journal"), Generations: newBadgerGenerations(d.file("state"), d.lock, opt.Log), Manifest: d.owned(""),
+		Journal: disk, Generations: newBadgerGenerations(d.file("state"), d.lock, opt.Log), Manifest: d.owned(""),
 		Writer: func(work <-chan func()) {
 			go func() {
 				for f := range work {

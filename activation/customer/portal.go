@@ -25,11 +25,12 @@ import (
 	"muster/internal/web/pages"
 )
 
-// Config is what a portal is made of; all fields are required.
+// Config is what a portal is made of; all fields but Demo are required.
 type Config struct {
-	API http.Handler // api.Server.Customers
-	Now func() time.Time
-	Log *slog.Logger
+	API  http.Handler // api.Server.Customers
+	Now  func() time.Time
+	Log  *slog.Logger
+	Demo bool // see [muster/internal/web.DemoFile]
 }
 
 // Portal serves the pages.
@@ -49,7 +50,7 @@ func New(c Config) *Portal {
 		panic("customer: " + err.Error())
 	}
 	p := &Portal{Config: c, mux: http.NewServeMux(), site: pages.NewSite(pages.SiteConfig{
-		Name: "License activation", Foot: "Licenses for muster, the self-hosted license server", Frame: "wide", Templates: templates, Functions: functions, Now: c.Now, Log: c.Log,
+		Name: "License activation", Foot: "Licenses for muster, the self-hosted license server", Frame: "wide", Templates: templates, Functions: functions, Now: c.Now, Log: c.Log, Demo: c.Demo,
 	})}
 	p.site.AddTo(p.mux)
 	for pattern, handle := range map[string]func(*pageRequest) error{

@@ -23,11 +23,12 @@ import (
 	"muster/internal/web/pages"
 )
 
-// Config is what a portal is made of; all fields are required.
+// Config is what a portal is made of; all fields but Demo are required.
 type Config struct {
-	API http.Handler // api.Server.Staff
-	Now func() time.Time
-	Log *slog.Logger
+	API  http.Handler // api.Server.Staff
+	Now  func() time.Time
+	Log  *slog.Logger
+	Demo bool // see [muster/internal/web.DemoFile]
 }
 
 // Portal serves the pages.
@@ -47,7 +48,7 @@ func New(c Config) *Portal {
 		panic("portal: " + err.Error())
 	}
 	p := &Portal{Config: c, mux: http.NewServeMux(), site: pages.NewSite(pages.SiteConfig{
-		Name: "muster-vendor", Foot: "muster-vendor, an activation server for muster", Templates: templates, Functions: functions, Now: c.Now, Log: c.Log,
+		Name: "muster-vendor", Foot: "muster-vendor, an activation server for muster", Templates: templates, Functions: functions, Now: c.Now, Log: c.Log, Demo: c.Demo,
 		Nav: []pages.Section{
 			{Path: "", Title: "Home", Icon: "home"},
 			{Path: "entitlements", Title: "Licenses", Icon: "certificate"},

@@ -65,6 +65,9 @@ func showHome(x *pageRequest) error {
 	if err := x.api.Get("activations", &activated); err != nil {
 		return err
 	}
+	if x.Demo { // it serves this machine alone, on purpose
+		data.Server.Addresses.Warnings = nil
+	}
 	data.Attention = attentions(&data.Server, rows, denials, stated.Rewinds, x.Now())
 	data.Attention = slices.Concat(data.Attention, backupNews(data.Server.Backup), certificateNews(x))
 	data.Attention = worstFirst(append(data.Attention, vendorNews(activated.Activations, x.Now())...))

@@ -19,12 +19,13 @@ import (
 	"muster/internal/web/pages"
 )
 
-// Config is what a portal is made of; all fields are required.
+// Config is what a portal is made of; all fields but Demo are required.
 type Config struct {
 	API     http.Handler                           // of package admin
 	OldKeys func(ctx context.Context) (w []string) // see [admin.Admin.OldKeys]
 	Now     func() time.Time
 	Log     *slog.Logger
+	Demo    bool // see [web.DemoFile]
 }
 
 // Portal serves the pages.
@@ -62,7 +63,7 @@ func siteOf(c Config, handbook *manual.Manual) pages.SiteConfig {
 		panic("portal: " + err.Error())
 	}
 	return pages.SiteConfig{
-		Name: "muster", Foot: "muster, a self-hosted license server", Templates: templates, Now: c.Now, Log: c.Log,
+		Name: "muster", Foot: "muster, a self-hosted license server", Templates: templates, Now: c.Now, Log: c.Log, Demo: c.Demo,
 		Nav: menu, NavFoot: []pages.Section{settings, {Path: "help", Title: "Help", Icon: "help-circle"}},
 		Functions: template.FuncMap{
 			"itemPath": itemPath, "gigabytes": gigabytes, "helpOn": handbook.Link, "firstDay": admin.FirstDay, "lastDay": admin.LastDay, "recordsOf": recordsOf,

@@ -34,6 +34,7 @@ type Cycle struct {
 	core       *engine.Core
 	journal    engine.Journal
 	checkpoint engine.Checkpointer
+	untimed    bool // see [CycleConfig]
 	sign       func(statement []byte) []byte
 	now        func() int64 // wall clock, unix nanoseconds
 
@@ -91,6 +92,8 @@ type CycleConfig struct {
 	Now        func() int64                  // wall clock, unix nanoseconds
 	// CheckpointIndex is where the last complete checkpoint began.
 	CheckpointIndex uint64
+	// Untimed begins checkpoints only by the size of the journal, for a clock that leaps.
+	Untimed bool
 	// Replicated says that the journal is a cluster's: the core follows it until Lead is
 	// called, and no answer leaves that others have not agreed to.
 	Replicated bool
@@ -100,7 +103,7 @@ type CycleConfig struct {
 func NewCycle(c CycleConfig) *Cycle {
 	y := &Cycle{
 		Stats: newStats(), follows: c.Replicated, confirm: c.Replicated,
-		core: c.Core, journal: c.Journal, checkpoint: c.Checkpoint, sign: c.Sign, now: c.Now,
+		core: c.Core, journal: c.Journal, checkpoint: c.Checkpoint, sign: c.Sign, now: c.Now, untimed: c.Untimed,
 		signing: make(chan func()), signed: make(chan struct{}),
 		finished: make(chan error, 1), lastPass: c.Now(),
 	}
@@ -270,7 +273,7 @@ func (y *Cycle) checkpointDue() bool {
 		return true
 	}
 	changed := y.written - y.lastBytes
-	return changed >= y.checkpointJournal() || changed > 0 && since >= checkpointInterval
+	return changed >= y.checkpointJournal() || changed > 0 && since >= checkpointInterval && !y.untimed
 }
 
 // checkpointJournal is how much journal goes before the next checkpoint.

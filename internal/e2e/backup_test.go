@@ -47,13 +47,13 @@ func TestBackupUnderLoad(t *testing.T) {
 	proof.Long(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	o := bench.ServerOptions{Binary: built(t), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: program.DemoItems(300)}
+	o := bench.ServerOptions{Binary: built(t), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: bench.SeatsAndScans(300)}
 	server, err := bench.StartServer(ctx, o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { server.Kill() }()
-	fleet, err := bench.NewFleet(ctx, server.Key, bench.Load{Devices: 300, Conns: 4, Depth: 16, PerRecord: 4, Mix: bench.Renewing(8), Uses: program.DemoUses("desktop"), Module: "QR"})
+	fleet, err := bench.NewFleet(ctx, server.Key, bench.Load{Devices: 300, Conns: 4, Depth: 16, PerRecord: 4, Mix: bench.Renewing(8), Uses: bench.SeatAndScanUses("desktop"), Module: "QR"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,13 +123,13 @@ func TestFormatOne(t *testing.T) { // [OPS-5]
 }
 
 func makeFixture(ctx context.Context, t *testing.T, fixture, vendor string) {
-	o := bench.ServerOptions{Binary: built(t), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: program.DemoItems(20)}
+	o := bench.ServerOptions{Binary: built(t), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: bench.SeatsAndScans(20)}
 	server, err := bench.StartServer(ctx, o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer server.Kill()
-	load := bench.Load{Devices: 20, Conns: 1, PerRecord: 1, Uses: program.DemoUses("desktop"), Module: "QR"}
+	load := bench.Load{Devices: 20, Conns: 1, PerRecord: 1, Uses: bench.SeatAndScanUses("desktop"), Module: "QR"}
 	fleet, err := bench.NewFleet(ctx, server.Key, load)
 	if err != nil {
 		t.Fatal(err)

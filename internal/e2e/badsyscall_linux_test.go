@@ -148,7 +148,7 @@ func TestOverload(t *testing.T) {
 	defer func() { server.Kill() }()
 	load := crashLoad()
 	load.Devices, load.Conns, load.Depth, load.PerRecord, load.Mix = 80_000, 40, 2000, 16, bench.Mix{}
-	load.Uses = program.DemoUses("desktop")[1:] // that are not limited to the number of seats
+	load.Uses = bench.SeatAndScanUses("desktop")[1:] // that are not limited to the number of seats
 	fleet, err := bench.NewFleet(ctx, server.Key, load)
 	if err != nil {
 		t.Fatal(err)

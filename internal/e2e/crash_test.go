@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"muster/bench"
-	"muster/cmd/muster/program"
 	"muster/internal/testing/proof"
 )
 
@@ -93,7 +92,7 @@ func builtWith(t *testing.T, tag string) string {
 }
 
 func crashServer(t *testing.T, dir string) bench.ServerOptions {
-	return bench.ServerOptions{Binary: built(t), Dir: dir, CPU: -1, Stderr: os.Stderr, Items: program.DemoItems(crashDevices)}
+	return bench.ServerOptions{Binary: built(t), Dir: dir, CPU: -1, Stderr: os.Stderr, Items: bench.SeatsAndScans(crashDevices)}
 }
 
 // startCrashCluster starts a cluster, and a fleet whose devices have all checked in. Both end
@@ -147,7 +146,7 @@ func mustAgree(ctx context.Context, t *testing.T, fleet *bench.Fleet, c *bench.C
 }
 
 func crashLoad() bench.Load {
-	return bench.Load{Devices: crashDevices, Conns: 4, Depth: 32, PerRecord: 4, Mix: bench.Renewing(8), Uses: program.DemoUses("desktop"), Module: "QR"}
+	return bench.Load{Devices: crashDevices, Conns: 4, Depth: 32, PerRecord: 4, Mix: bench.Renewing(8), Uses: bench.SeatAndScanUses("desktop"), Module: "QR"}
 }
 
 // crashLoop runs a server under load and has crash end it and start it again, so

@@ -6,41 +6,17 @@ import (
 	"bufio"
 	"errors"
 	"io"
-	"net/http"
-	"net/url"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
-)
 
-// The link that the demo prints logs in to its portal.
-func TestDemoPrintsLoginLink(t *testing.T) {
-	cmd := exec.Command(built(t), "demo", "--devices", "20", "--rate", "100")
-	out, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _, _ = out.Close(), cmd.Wait() }() // the demo ends with its reader
-	lines := bufio.NewScanner(out)
-	for lines.Scan() && lines.Text() != "" && !strings.HasPrefix(lines.Text(), "portal") {
-	}
-	page, link, found := strings.Cut(strings.TrimSpace(strings.TrimPrefix(lines.Text(), "portal")), "?link=")
-	if !found {
-		t.Fatal("the demo prints no link")
-	}
-	answer, err := noRedirects.PostForm(page, url.Values{"link": {link}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusSeeOther || len(answer.Cookies()) == 0 {
-		t.Errorf("the link gives status %d and %d cookies", answer.StatusCode, len(answer.Cookies()))
-	}
-}
+	"muster/admin"
+	"muster/client"
+	"muster/internal/testing/proof"
+	"muster/license"
+)
 
 // The demo goes on while connections to killed nodes break, which also raises SIGPIPE. It ends
 // when its reader stops, with the server that it has started.
@@ -114,3 +90,71 @@ func TestDemoStoppedEarly(t *testing.T) {
 		t.Errorf("%v: %s%s", err, rest, &faults)
 	}
 }
+
+// A visitor who frees a seat in the portal has done nothing wrong, although the counts differ then.
+func TestDemoAllowsChanges(t *testing.T) {
+	proof.Long(t)
+	d := startDemo(t, "--devices", "20", "--rate", "0.01")
+	var holders admin.SeatHolders
+	d.get("items/100001/seats/seats", &holders)
+	d.waitForStatus()
+	if r := runAPI(t, "", "device", "free-seat", holders.Longest[0].Device.String(), "100001/seats", "--data", d.facts["data"]); r.code != 0 {
+		t.Fatal(r.stderr)
+	}
+	if rest, err := d.interrupt(); err != nil || !strings.Contains(rest, "differs") || !strings.Contains(rest, "your changes") {
+		t.Errorf("got %v, want a difference that is explained:\n%s", err, rest)
+	}
+}
+
+// Use that the simulated devices don't know of is a difference, and the demo fails.
+func TestDemoFindsDifference(t *testing.T) {
+	proof.Long(t)
+	d := startDemo(t, "--devices", "20")
+	ring, key := &license.KeyRing{}, readFile(t, filepath.Join(filepath.Dir(d.facts["data"]), "vendor.pub"))
+	public, err := license.ParsePublicKey([]byte(key))
+	if err = errors.Join(err, ring.Add(public)); err != nil {
+		t.Fatal(err)
+	}
+	own, err := client.New(client.Options{LicenseKey: d.facts["license key"], Vendor: ring})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer own.Close()
+	if _, err := own.CheckIn(t.Context(), client.Use{Product: "DemoReader"}); err != nil {
+		t.Fatal(err)
+	}
+	d.waitForStatus()
+	if rest, err := d.interrupt(); err == nil || !strings.Contains(rest, "differs") || strings.Contains(rest, "both sides agree") {
+		t.Errorf("got %v, want a failure with a difference:\n%s", err, rest)
+	}
+}
+
+// The vendor has customers and a login link. Ctrl-C reaches all processes of the terminal, and the statement comes
+// all the same.
+func TestDemoWithVendor(t *testing.T) {
+	proof.Long(t)
+	build := exec.Command("go", "build", "-o", filepath.Dir(built(t))+"/", "muster/cmd/muster-vendor")
+	build.Env = proof.BuildEnv()
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	d := startDemo(t, "--vendor", "--devices", "20")
+	page := followLink(t, d.facts["vendor staff"])
+	wantAll(t, "the vendor's customers", page("customers"), "This is a demo", "Riverside Logistics", "Alpine Freight")
+	wantAll(t, "the vendor's usage", page("usage"), "Route Planner", "quota reached")
+	d.waitForStatus()
+	rest, err := d.interrupt()
+	if err != nil {
+		t.Error(err)
+	}
+	wantAll(t, "the end", rest, "both sides agree", "the vendor reads", "100005/pages     page")
+}
+
+// interrupt signals the demo's process group, as Ctrl-C does, and returns what the demo prints then.
+func (d *runningDemo) interrupt() (string, error) {
+	err := syscall.Kill(-d.cmd.Process.Pid, syscall.SIGINT)
+	rest, _ := io.ReadAll(d.out)
+	return string(rest), errors.Join(err, d.cmd.Wait())
+}
+
+func inOwnGroup(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }

@@ -12,7 +12,6 @@ import (
 	"muster/admin"
 	"muster/bench"
 	"muster/client"
-	"muster/cmd/muster/program"
 	"muster/internal/testing/proof"
 )
 
@@ -30,7 +29,7 @@ func scanner(t *testing.T, s *bench.Server) *client.Client {
 	return c
 }
 
-var scans = program.DemoUses("desktop")[1]
+var scans = bench.SeatAndScanUses("desktop")[1]
 
 // scanned is how many scans a server counts.
 func scanned(ctx context.Context, t *testing.T, s *bench.Server) (uses uint64) {

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"muster/bench"
-	"muster/cmd/muster/program"
 	"muster/internal/testing/proof"
 )
 
@@ -32,7 +31,7 @@ func TestCheckpointPause(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(*pausePasses)*10*time.Minute)
 	defer cancel()
-	server, err := bench.StartServer(ctx, bench.ServerOptions{Binary: built(t), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: program.DemoItems(*pauseDevices)})
+	server, err := bench.StartServer(ctx, bench.ServerOptions{Binary: built(t), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: bench.SeatsAndScans(*pauseDevices)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"muster/internal/testing/browsertest"
 	"muster/license"
 )
 
@@ -17,7 +18,7 @@ var screenshots = flag.String("screenshots", "", "directory for screenshots of e
 
 var everyPage = flag.Bool("every-page", false, "with -screenshots: all pages at three widths, to look at, instead of the manual's pictures")
 
-// TestScreenshots makes the pictures of docs/PORTAL.md: go test ./internal/e2e -run '^TestScreenshots$' -screenshots $PWD/docs/img
+// TestScreenshots makes the pictures of docs/PORTAL.md: go test ./internal/e2e -run '^TestScreenshot' -screenshots $PWD/docs/img
 func TestScreenshots(t *testing.T) {
 	if *screenshots == "" {
 		t.Skip("makes pictures only when -screenshots names a directory")
@@ -35,7 +36,7 @@ func TestScreenshots(t *testing.T) {
 	}
 	b.Theme("light")
 	for name, path := range map[string]string{
-		"home": "", "item": "items/100001/readers", "devices": "devices?item=100001/floor",
+		"item": "items/100001/readers", "devices": "devices?item=100001/floor",
 		"report": "report?period=" + time.Now().UTC().Format("2006-01"),
 	} {
 		b.shoot(path, name+"-light", 1280)
@@ -48,6 +49,20 @@ func TestScreenshots(t *testing.T) {
 	b.drop(file)
 	b.Sees("A newer revision")
 	b.shoot(shown, "preview-light", 1280)
+}
+
+// TestScreenshotOfDemo makes the picture of the README, in the same way.
+func TestScreenshotOfDemo(t *testing.T) {
+	if *screenshots == "" {
+		t.Skip("makes pictures only when -screenshots names a directory")
+	}
+	d := startDemo(t)
+	b := &browser{browsertest.New(t, "", d.facts["admin API"])}
+	b.Do(chromedp.Navigate(d.facts["portal"]))
+	b.Click("form button")
+	b.Sees("This is a demo")
+	b.Theme("light")
+	b.shoot("", "home-light", 1280)
 }
 
 // revised are the items of a revision that a vendor could send: more readers, an

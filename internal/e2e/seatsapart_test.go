@@ -9,7 +9,6 @@ import (
 	"muster/admin"
 	"muster/bench"
 	"muster/client"
-	"muster/cmd/muster/program"
 	"muster/internal/testing/proof"
 	"muster/license"
 )
@@ -17,7 +16,7 @@ import (
 // seatsQuota is how many seats the license of these tests has.
 const seatsQuota = 20
 
-var seats = program.DemoUses("desktop")[0]
+var seats = bench.SeatAndScanUses("desktop")[0]
 
 // deviceAt is a device whose license key has some nodes of a cluster.
 func deviceAt(t *testing.T, c *bench.Cluster, state client.State, nodes ...int) *client.Client {
@@ -67,7 +66,7 @@ func TestNoSeatsBeyondRecovery(t *testing.T) {
 		t.Run(contact, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
-			s := &clusterStory{T: t, ctx: ctx, options: bench.ServerOptions{Binary: built(t), Dir: t.TempDir(), CPU: -1, Items: program.DemoItems(seatsQuota)}}
+			s := &clusterStory{T: t, ctx: ctx, options: bench.ServerOptions{Binary: built(t), Dir: t.TempDir(), CPU: -1, Items: bench.SeatsAndScans(seatsQuota)}}
 			c, err := bench.StartCluster(ctx, s.options, 3)
 			s.do(err)
 			t.Cleanup(c.Kill)

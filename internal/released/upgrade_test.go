@@ -11,7 +11,6 @@ import (
 
 	"muster/bench"
 	"muster/client"
-	"muster/cmd/muster/program"
 	"muster/internal/testing/proof"
 	"muster/license"
 )
@@ -20,11 +19,11 @@ import (
 const upgradeDevices = 400
 
 func upgradeLoad() bench.Load {
-	return bench.Load{Devices: upgradeDevices, Conns: 4, Depth: 32, PerRecord: 4, Mix: bench.Renewing(8), Uses: program.DemoUses("desktop"), Module: "QR"}
+	return bench.Load{Devices: upgradeDevices, Conns: 4, Depth: 32, PerRecord: 4, Mix: bench.Renewing(8), Uses: bench.SeatAndScanUses("desktop"), Module: "QR"}
 }
 
 func upgradeServer(t *testing.T, p programs) bench.ServerOptions {
-	return bench.ServerOptions{Binary: p.path("muster"), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: program.DemoItems(upgradeDevices)}
+	return bench.ServerOptions{Binary: p.path("muster"), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: bench.SeatsAndScans(upgradeDevices)}
 }
 
 // TestUpgradeOfServer upgrades a server of each release under the same command line. Its devices are served on, each

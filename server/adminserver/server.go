@@ -266,7 +266,8 @@ func (a *Server) newHandler() http.Handler {
 	for _, path := range healthPaths {
 		mux.Handle(path, api)
 	}
-	mux.Handle("/", a.API.Guarded(portal.New(portal.Config{API: api, OldKeys: a.API.OldKeys, Now: a.server.Now, Log: a.server.Log})))
+	pages := portal.Config{API: api, OldKeys: a.API.OldKeys, Now: a.server.Now, Log: a.server.Log, Demo: web.IsDemo(a.server.Data)}
+	mux.Handle("/", a.API.Guarded(portal.New(pages)))
 	return mux
 }
 

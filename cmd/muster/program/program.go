@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/cmd/muster/demo"
 	"muster/cmd/muster/operator"
 	"muster/internal/build"
 	"muster/internal/remote"
@@ -99,7 +100,7 @@ func Root() *cobra.Command {
 		return remote.Usage("%w%s", err, cmp.Or(remote.SimilarFlag(cmd, err), "; see --help"))
 	})
 	root.SetVersionTemplate(build.Text("muster"))
-	root.AddCommand(serveCommand(), demoCommand(), versionCommand())
+	root.AddCommand(serveCommand(), demo.Command(), versionCommand())
 	root.AddCommand(serviceCommands()...)
 	operator.AddCommands(root)
 	remote.GroupCommands(root, helpGroups)

@@ -22,6 +22,7 @@ type SiteConfig struct {
 	// Frame is the template of the site's own in which all pages stand; "" for the one with
 	// a navigation, and a bare one for those who are not inside.
 	Frame string
+	Demo  bool // every page says that the data is invented
 	Now   func() time.Time
 	Log   *slog.Logger
 }
@@ -32,6 +33,7 @@ type Site struct {
 	Nav        []Section
 	NavFoot    []Section
 	Frame      string
+	Demo       bool
 	Log        *slog.Logger
 
 	now       func() time.Time
@@ -41,7 +43,7 @@ type Site struct {
 // NewSite makes a site. What is wrong with a template shows here, at the start.
 func NewSite(c SiteConfig) *Site {
 	return &Site{
-		Name: c.Name, Foot: c.Foot, Nav: c.Nav, NavFoot: c.NavFoot, Frame: c.Frame, Log: c.Log,
+		Name: c.Name, Foot: c.Foot, Nav: c.Nav, NavFoot: c.NavFoot, Frame: c.Frame, Demo: c.Demo, Log: c.Log,
 		now: c.Now, templates: parseTemplates(c),
 	}
 }
