@@ -41,10 +41,10 @@ const (
 
 // company is the invented customer.
 type company struct {
-	began     time.Time // the history
-	purchases []purchase
-	scanners  []*device // the load tool takes them over after the history
-	desks     []*device // they go on as they are
+	began, now time.Time // the history lies between them
+	purchases  []purchase
+	scanners   []*device // the load tool takes them over after the history
+	desks      []*device // they go on as they are
 }
 
 // purchase is a license, and the vendor's article for it.
@@ -61,7 +61,7 @@ type terms map[string]string
 
 // newCompany invents a company with so many scanners. Their quota has room for a day of liveRate scans a second.
 func newCompany(scanners int, liveRate float64, deployment string, now time.Time) *company {
-	c := &company{began: now.UTC().Truncate(day).AddDate(0, 0, -historyDays)}
+	c := &company{began: now.UTC().Truncate(day).AddDate(0, 0, -historyDays), now: now}
 	named, handhelds := min(scanners, namedScannersMax), (scanners+1)/2
 	seats := rounded(float64(handhelds + max(10, handhelds*3/10)))
 	scans := rounded(float64(named/2)*scansOfDock*quotaDays + liveRate*day.Seconds())
@@ -174,7 +174,7 @@ func (c *company) addDesks() {
 		if i >= 8 {
 			first = historyDays - 32
 		}
-		d := add(name+"-laptop", "100002/planner", "RoutePlanner", &planner{from: c.at(first, i), borrows: i == 0}, "routes")
+		d := add(name+"-laptop", "100002/planner", "RoutePlanner", &planner{from: c.at(first, i), until: c.now, borrows: i == 0}, "routes")
 		d.offline, d.waits = i == 0, first > 0
 	}
 	// The sixth PC came two days ago, and finds no seat.

@@ -76,8 +76,8 @@ func midnight(t time.Time) time.Time {
 
 // planner takes a floating seat on most mornings and afternoons of working days.
 type planner struct {
-	from    time.Time
-	borrows bool // at the end of the history
+	from, until time.Time // its sessions lie between them
+	borrows     bool      // at the end of the history
 
 	since time.Time // the start of the session under way; zero: none
 }
@@ -90,14 +90,14 @@ const (
 func beginsSession(hour time.Time) bool {
 	local := hour.Local()
 	weekend := local.Weekday() == time.Saturday || local.Weekday() == time.Sunday
-	return !weekend && (local.Hour() == 9 || local.Hour() == 14) && time.Since(hour) > sessionTime
+	return !weekend && (local.Hour() == 9 || local.Hour() == 14)
 }
 
 func (p *planner) due(hour time.Time) bool {
 	if !p.since.IsZero() {
 		return hour.Sub(p.since) >= sessionTime
 	}
-	return !hour.Before(p.from) && beginsSession(hour)
+	return !hour.Before(p.from) && p.until.Sub(hour) > sessionTime && beginsSession(hour)
 }
 
 func (p *planner) act(ctx context.Context, d *device, now time.Time, last bool) error {

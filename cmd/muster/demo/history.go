@@ -167,7 +167,7 @@ func (h *history) exchange(id string) func(context.Context, *protocol.Request) (
 func (h *history) pass(ctx context.Context) error {
 	devices := h.devices()
 	var due []*device
-	for hour := h.company.began; time.Since(hour) > 0; hour = hour.Add(time.Hour) {
+	for hour := h.company.began; hour.Before(h.company.now); hour = hour.Add(time.Hour) {
 		due = due[:0]
 		for _, d := range devices {
 			if d.habit.due(hour) {
@@ -178,7 +178,7 @@ func (h *history) pass(ctx context.Context) error {
 			return err
 		}
 	}
-	return h.step(ctx, time.Now(), devices, true)
+	return h.step(ctx, h.company.now, devices, true)
 }
 
 // step sets the clock, and lets devices act. They act together, so that they share journal entries.

@@ -129,7 +129,7 @@ func (s *shop) sellToOthers(ctx context.Context) error {
 		id := fmt.Sprint(100101 + i)
 		order := map[string]any{
 			"customer": customer(fmt.Sprint(200002+i), o.customer), "template": o.article, "license": id, "order": fmt.Sprint("A-", 901+i),
-			"firstDay": time.Now().UTC().AddDate(0, 0, -o.daysAgo).Format(time.DateOnly),
+			"firstDay": s.company.now.UTC().AddDate(0, 0, -o.daysAgo).Format(time.DateOnly),
 		}
 		if o.quota > 0 {
 			order["terms"] = map[string]int{"Quota": o.quota}
