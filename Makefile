@@ -1,35 +1,45 @@
 # muster: see README.md. "make" shows what there is.
 
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
-COMMIT  ?= $(shell git rev-parse HEAD 2>/dev/null)
+# The version of the sources. VERSION gives the programs another one.
+RELEASE ?= $(shell cat internal/build/VERSION)
+VERSION ?=
+COMMIT  ?= $(shell git describe --always --abbrev=40 --dirty --exclude='*' 2>/dev/null)
 LDFLAGS  = -s -w -X muster/internal/build.version=$(VERSION) -X muster/internal/build.commit=$(COMMIT)
 # Static, and the same bytes wherever it is built: no paths, no C compiler, no
 # stamp of Go's own beside version and commit.
-BUILD    = CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -ldflags '$(LDFLAGS)'
-PLATFORMS = linux/amd64 linux/arm64 darwin/arm64 windows/amd64
+BUILDFLAGS = -trimpath -buildvcs=false -ldflags '$(LDFLAGS)'
+BUILD    = CGO_ENABLED=0 $(GO) build $(BUILDFLAGS)
+BIN      = bin
+# Such as 'linux/amd64 windows/amd64', for release and cross. Each has its own default.
+PLATFORMS ?=
 GO      ?= go
 # Debian's own Python: that is the one which has its python3-… packages.
 PYTHON  ?= /usr/bin/python3
 SHELL   := /bin/bash -o pipefail
 
-# What the next release is called: the newest version of the changelog.
-RELEASE  ?= $(shell sed -n 's/^## \[\([0-9][0-9.]*\)\].*/\1/p' CHANGELOG.md | head -1)
-
-.PHONY: compare outages faults help build demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native release keep cross sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
+.PHONY: compare outages faults help build install demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
 
 help:
 	@grep -E '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 10
 
 build: ## build the programs into bin/
-	$(BUILD) -o bin/ ./cmd/...
+	$(BUILD) -o '$(BIN)/' ./cmd/...
+
+PREFIX =
+INTO   = $(if $(PREFIX),GOBIN='$(abspath $(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX)))/bin')
+install: ## install the programs in Go's folder for programs, or in PREFIX/bin
+	$(INTO) CGO_ENABLED=0 $(GO) install $(BUILDFLAGS) ./cmd/...
+	@muster=$$($(INTO) $(GO) list -f '{{.Target}}' ./cmd/muster) && \
+	  echo "muster, muster-vendor and muster-bench are in $$(dirname "$$muster")" && \
+	  { test "$$(command -v muster)" -ef "$$muster" || echo "to run them by name, put that folder first on your PATH"; }
 
 DURATION ?=
 DEVICES  ?= 2000
 VENDOR   ?=
-demo: ## a server, a license and DEVICES simulated devices, until Ctrl-C or DURATION=10s; VENDOR=yes: with the vendor
-	@test -x bin/muster || echo "building muster; the first time takes some minutes"
-	$(BUILD) -o bin/ ./cmd/muster $(if $(VENDOR),./cmd/muster-vendor)
-	bin/muster demo $(if $(VENDOR),--vendor) --devices $(DEVICES) $(if $(DURATION),--duration $(DURATION))
+demo: ## a server with a company's history and DEVICES live devices, until Ctrl-C or DURATION=10s; VENDOR=yes: with the vendor
+	@test -x bin/muster || echo "building muster; the first time takes a minute or two"
+	@$(BUILD) -o bin/ ./cmd/muster $(if $(VENDOR),./cmd/muster-vendor)
+	@bin/muster demo $(if $(VENDOR),--vendor) --devices $(DEVICES) $(if $(DURATION),--duration $(DURATION))
 
 # Most of the time goes into compiling. So the tag "quick" leaves out tests that need a large library or a second
 # build of everything, programs are linked without symbols, and go vet is left to "make lint". Each process is short,
@@ -133,7 +143,7 @@ sdk-react-native:
 	  then $(GO) test -count=1 -tags engines ./sdk/react-native; \
 	  else $(call skip,React Native: it needs amd64 with npm and the Debian package libjavascriptcoregtk-4.0-bin); fi
 
-sdk-tutorial: build # "License your first application" in every language, from the packages of a release
+sdk-tutorial: # "make release" for this machine, and "License your first application" with its files and from a git URL
 	@if test "$$($(GO) env GOHOSTARCH) $$(command -v g++ javac mvn mcs nunit-console dotnet npm zip unzip | wc -l)" = 'amd64 9'; \
 	  then PYTHON=$(PYTHON) $(GO) test -count=1 -timeout 30m -tags packages ./sdk; \
 	  else $(call skip,the tutorial: it needs amd64 with zip and unzip and the tools of all SDKs); fi
@@ -146,33 +156,20 @@ conformance: # every SDK against a real server: cases, and LIVES random lives of
 	SDKS=$(SDKS) PYTHON=$(PYTHON) $(GO) run ./sdk/conformance --lives $(LIVES)
 
 cross: # this platform is built by the tests
-	@for platform in $(filter-out $(shell $(GO) env GOOS)/$(shell $(GO) env GOARCH),$(PLATFORMS)); do \
+	@for platform in $(filter-out $(shell $(GO) env GOOS)/$(shell $(GO) env GOARCH),$(or $(PLATFORMS),linux/amd64 linux/arm64 darwin/arm64 windows/amd64)); do \
 	  echo "$$platform"; \
 	  GOOS=$${platform%/*} GOARCH=$${platform#*/} CGO_ENABLED=0 $(GO) build ./... || exit 1; \
 	done
 
-keep: ## keep what version RELEASE stores and offers, for the tests of all later ones
-	$(GO) test ./internal/released -count=1 -run '^TestReleases$$' -record $(RELEASE)
+version: ## write version RELEASE into the sources and the SDKs' package files
+	deploy/version.sh set '$(RELEASE)'
 
-CYCLONEDX = github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.9.0
-release: VERSION := $(RELEASE)
-release: build ## archives and packages of version RELEASE, the SDKs' packages, checksums and SBOMs, into dist/
-	@rm -rf dist && mkdir dist
-	@for platform in $(PLATFORMS); do \
-	  name=muster-$(VERSION)-$${platform%/*}-$${platform#*/}; \
-	  mkdir dist/$$name && deploy/manual.sh dist/$$name && cp -r deploy dist/$$name/ && \
-	  rm -r dist/$$name/deploy/{packages,windows,Dockerfile,*.sh} && \
-	  deploy/links.sh dist/$$name && deploy/notices.sh >dist/$$name/third-party.txt && \
-	  GOOS=$${platform%/*} GOARCH=$${platform#*/} $(BUILD) -o dist/$$name/ ./cmd/... && \
-	  deploy/pack.sh $(VERSION) $$platform dist/$$name && \
-	  rm -r dist/$$name || exit 1; \
-	done
-	PYTHON=$(PYTHON) sdk/pack.sh $(VERSION) dist
-	for program in bin/*; do \
-	  $(GO) run $(CYCLONEDX) bin -json -noserial -version $(VERSION) -output dist/$${program#bin/}-$(VERSION).cdx.json $$program || exit 1; \
-	done
-	cd dist && sha256sum $$(ls | grep -v SHA256SUMS) >SHA256SUMS
-	@test -d internal/released/testdata/$(VERSION) || echo 'Next: run "make keep" and commit what it adds, so that later versions are tested against this one.'
+release: ## archives, packages, SDKs, SBOMs and checksums into dist/, for all platforms or PLATFORMS=linux/amd64
+	@GO=$(GO) PYTHON=$(PYTHON) SDKS=$(SDKS) deploy/release.sh '$(or $(VERSION),$(RELEASE))' $(PLATFORMS)
+
+keep: ## keep what version RELEASE stores and offers, for the tests of all later ones
+	@[[ '$(RELEASE)' != *-dev ]] || { echo '$(RELEASE) is no release: see docs/internals/RELEASING.md'; exit 1; }
+	$(GO) test ./internal/released -count=1 -run '^TestReleases$$' -record $(RELEASE)
 
 .PHONY: publish sdk-publish
 DRY ?=

@@ -1,12 +1,12 @@
 # A static binary in an empty image, run by a user without rights:
-#   docker build -f deploy/Dockerfile --build-arg VERSION=$(git describe --tags --always) -t muster .
+#   docker build -f deploy/Dockerfile --build-arg COMMIT=$(git rev-parse HEAD) -t muster .
 #   docker run --restart unless-stopped -v muster:/data -v ./acme.key.pub:/etc/muster/vendor.pub:ro -p 4808:4808/tcp -p 4808:4808/udp -p 48080:48080 muster
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-ARG VERSION=unknown
+ARG VERSION=
 ARG COMMIT=
 RUN make build VERSION=$VERSION COMMIT=$COMMIT && mkdir /data && deploy/notices.sh >third-party.txt
 

@@ -9,8 +9,9 @@ notice() {
   cat "${@:3}"
 }
 notice "Go's library" "$(go env GOVERSION)" "$(go env GOROOT)/LICENSE"
-GOOS=linux GOARCH=amd64 CGO_ENABLED=0 go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/muster ./cmd/muster-vendor ./cmd/muster-bench |
-  LC_ALL=C sort -u | while read -r path version dir; do
+for system in linux darwin windows; do
+  GOOS=$system GOARCH=amd64 CGO_ENABLED=0 go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/muster ./cmd/muster-vendor ./cmd/muster-bench
+done | LC_ALL=C sort -u | while read -r path version dir; do
   mapfile -t files < <(find "$dir" -maxdepth 1 -type f \( -iname 'licen[sc]e*' -o -iname 'copying*' -o -iname 'notice*' \) | LC_ALL=C sort)
   [ ${#files[@]} -gt 0 ] || { echo "$path has no license file" >&2; exit 1; }
   notice "$path" "$version" "${files[@]}"

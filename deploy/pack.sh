@@ -8,10 +8,6 @@ cd "$(dirname "$0")"
 ./archive.sh "$source"
 if [ "$os" = linux ]; then
   packages/build.sh "$version" "$arch" "$source/muster" "$(dirname "$source")"
-elif [ "$os" = windows ]; then
-  if command -v makensis >/dev/null; then
-    makensis -V2 -DVERSION="$version" -DSOURCE="$source" -DOUT="$source.exe" windows/muster.nsi
-  else
-    echo "skipped: the installer for Windows needs the Debian package nsis" >&2
-  fi
+elif [ "$os" = windows ] && command -v makensis >/dev/null; then
+  makensis -V2 -DVERSION="$version" -DSOURCE="$source" -DOUT="$source.exe" windows/muster.nsi
 fi

@@ -27,14 +27,15 @@ check_npm() {
   need "$package"
   tar -tzf "$package" >"$home/files"
   for file in README.md LICENSE src/client.ts dist/client.js.map; do holds "$package" "package/$file"; done
-  npm publish --dry-run --offline --loglevel error "$package"
+  npm publish --dry-run --offline --tag latest --loglevel error "$package"
   npx --yes publint@0.3.25 run --strict "$package"
   npx --yes @arethetypeswrong/cli@0.18.5 --profile esm-only "$package" >"$home/types" || fail "$(cat "$home/types")"
 }
 
 check_pypi() {
-  local files=("$dist/muster_client-$version.tar.gz")
-  for tag in $(column 3); do files+=("$dist/muster_client-$version-py3-none-$tag.whl"); done
+  local name=$dist/muster_client-${version/%-dev/.dev0} # as PEP 440 writes it
+  local files=("$name.tar.gz")
+  for tag in $(column 3); do files+=("$name-py3-none-$tag.whl"); done
   for file in "${files[@]}"; do need "$file"; done
   "${PYTHON:-python3}" -m venv "$home/venv"
   "$home/venv/bin/pip" install --quiet twine==7.0.0

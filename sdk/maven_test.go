@@ -63,14 +63,14 @@ func TestPublishToMavenCentral(t *testing.T) {
 	dist, keys, c := t.TempDir(), t.TempDir(), &central{repository: t.TempDir()}
 	server := httptest.NewServer(c)
 	defer server.Close()
-	env := []string{"D=" + dist, "R=" + c.repository, "V=" + releaseVersion(t), "GNUPGHOME=" + keys,
+	env := []string{"D=" + dist, "R=" + c.repository, "V=" + sourceVersion(t), "GNUPGHOME=" + keys,
 		"MAVEN_PORTAL=" + server.URL, "MAVEN_TOKEN=name:right", "MAVEN_GROUP=com.example", "MAVEN_DEVELOPER=Ann & <Bob>",
 		"PROJECT_URL=https://example.com/muster"}
 	defer shell(t, "gpgconf --kill all", env...)
 	shell(t, `java/pack.sh $V $D; android/pack.sh $V $D
 		gpg -q --batch --passphrase '' --quick-generate-key test@example.com ed25519`, env...)
 
-	wrong := exec.Command("java/publish.sh", dist, releaseVersion(t))
+	wrong := exec.Command("java/publish.sh", dist, sourceVersion(t))
 	wrong.Env = append(append(os.Environ(), env...), "MAVEN_TOKEN=name:wrong")
 	if out, err := wrong.CombinedOutput(); err == nil || !strings.Contains(string(out), "MAVEN_TOKEN") {
 		t.Errorf("with a wrong token: %v\n%s", err, out)

@@ -1,16 +1,18 @@
 //go:build packages
 
-// "make sdk-tutorial" runs this file: it needs the programs in bin/, and the tools of all languages.
+// "make sdk-tutorial" runs this file: it needs the tools of all languages.
 
 package sdk_test
 
 import (
 	"bufio"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,15 +24,57 @@ import (
 	"muster/internal/testing/proof"
 )
 
-// TestTutorial follows the tutorial in each language: in a directory that holds the SDK packages of a release and
+// TestRelease makes a release for this machine in a fresh clone, and uses its files.
+func TestRelease(t *testing.T) {
+	t.Parallel()
+	clone := filepath.Join(t.TempDir(), "muster")
+	shell(t, `git clone -q "$R" "$C" && make -C "$C" release PLATFORMS=linux/amd64 SDKS=required`, "R="+repository(t), "C="+clone)
+	dist, version, unpacked := filepath.Join(clone, "dist"), sourceVersion(t), t.TempDir()
+	shell(t, `cd "$D" && sha256sum --check --quiet SHA256SUMS && tar xzf muster-$V-linux-amd64.tar.gz -C "$U" --strip-components=1`,
+		"D="+dist, "V="+version, "U="+unpacked)
+	t.Run("files", func(t *testing.T) { checkFiles(t, dist, version) })
+	t.Run("README", func(t *testing.T) { followReadme(t, unpacked) })
+	followTutorial(t, unpacked, dist, version)
+}
+
+// checkFiles wants the files for linux/amd64, and none for another platform.
+func checkFiles(t *testing.T, dist, version string) {
+	names := strings.NewReplacer("V", version, "DEB", strings.Replace(version, "-", "~", 1), "PY", strings.Replace(version, "-dev", ".dev0", 1))
+	want := strings.Fields(names.Replace(`SHA256SUMS muster-V-linux-amd64.tar.gz muster_DEB-1_amd64.deb muster-DEB-1.x86_64.rpm
+		muster-V.cdx.json muster-vendor-V.cdx.json muster-bench-V.cdx.json muster-go-V.tar.gz libmuster-V-linux-amd64.tar.gz
+		muster-client-V.tgz muster-client-V.jar muster-client-V-sources.jar muster-client-V-javadoc.jar muster-client-V.pom
+		muster-android-V.aar muster-android-V-sources.jar muster-android-V-javadoc.jar muster-android-V.pom
+		muster_client-PY.tar.gz muster_client-PY-py3-none-manylinux_2_17_x86_64.manylinux2014_x86_64.whl
+		Muster.Client.V.nupkg Muster.Hosting.V.nupkg`))
+	slices.Sort(want)
+	if got, err := fs.Glob(os.DirFS(dist), "*"); !slices.Equal(got, want) {
+		t.Errorf("the release has\n%v (%v), want\n%v", got, err, want)
+	}
+}
+
+// followReadme runs the commands of an archive's README.
+func followReadme(t *testing.T, archive string) {
+	readme := readText(t, filepath.Join(archive, "README.md"))
+	blocks := strings.Split(readme, "```")
+	if len(blocks) != 3 || strings.Contains(readme, "`make ") {
+		t.Fatalf("want one block of commands, and none that needs a Makefile:\n%s", readme)
+	}
+	demo := `cd "$A" && ` + strings.TrimSpace(blocks[1])
+	shell(t, demo+` --duration 1s | grep "both sides agree"`, "A="+archive)
+	shell(t, demo+` --duration 1s --vendor | grep "the vendor reads"`, "A="+archive)
+}
+
+// followTutorial follows the tutorial in each language: in a directory that holds the files of a release and
 // nothing else, with a server of its own, online and offline. [SDK-9]
-func TestTutorial(t *testing.T) {
+func followTutorial(t *testing.T, programs, dist, version string) {
 	page := readTutorial(t)
-	packages, version := pack(t)
 	for _, l := range page.languages {
 		t.Run(l.name, func(t *testing.T) {
 			t.Parallel()
-			d := newDeveloper(t, packages, version)
+			d := newDeveloper(t, programs, "VERSION", version)
+			if err := os.CopyFS(d.dir, os.DirFS(dist)); err != nil {
+				t.Fatal(err)
+			}
 			d.getKeys(commands(page.before))
 			run := d.build(l)
 			list := commands(page.after)[0]
@@ -56,21 +100,6 @@ func commands(text string) (all []string) {
 	return all
 }
 
-// pack makes the packages of the SDKs for this machine.
-func pack(t *testing.T) (dir, version string) {
-	changelog, err := os.ReadFile("../CHANGELOG.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir, version = t.TempDir(), string(regexp.MustCompile(`(?m)^## \[([0-9.]+)\]`).FindSubmatch(changelog)[1])
-	script := exec.Command("./pack.sh", version, dir, "linux/amd64")
-	script.Env = append(os.Environ(), "SDKS=required")
-	if out, err := script.CombinedOutput(); err != nil {
-		t.Fatalf("pack.sh: %v\n%s", err, out)
-	}
-	return dir, version
-}
-
 // developer is somebody who follows the tutorial.
 type developer struct {
 	t          *testing.T
@@ -82,21 +111,15 @@ type developer struct {
 	stopServer func()
 }
 
-func newDeveloper(t *testing.T, packages, version string) *developer {
-	bin, err := filepath.Abs("../bin")
-	if err != nil {
-		t.Fatal(err)
-	}
+// newDeveloper has the programs in a folder, and an empty directory. places are further pairs for the field.
+func newDeveloper(t *testing.T, bin string, places ...string) *developer {
 	d := &developer{t: t, dir: t.TempDir(), web: freeport.Must(t), pages: freeport.Must(t)}
-	if err := os.CopyFS(d.dir, os.DirFS(packages)); err != nil {
-		t.Fatal(err)
-	}
 	d.env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "XDG_STATE_HOME="+t.TempDir(),
 		"MUSTER_ADMIN="+freeport.Must(t), "PYTHONUNBUFFERED=1", "GOFLAGS=")
-	d.places = []string{
-		"VERSION", version, "127.0.0.1:4808", freeport.Must(t), "127.0.0.1:4880", d.web,
-		"http.server 8000", "http.server " + strings.TrimPrefix(d.pages, "127.0.0.1:"),
-	}
+	d.places = append(places,
+		"127.0.0.1:4808", freeport.Must(t), "127.0.0.1:4880", d.web,
+		"http.server 8000", "http.server "+strings.TrimPrefix(d.pages, "127.0.0.1:"),
+	)
 	if python := os.Getenv("PYTHON"); python != "" {
 		d.places = append(d.places, "python3 -m venv", python+" -m venv")
 	}

@@ -54,15 +54,16 @@ credentials_maven() {
 }
 
 upload_npm() {
-  local package=$dist/muster-client-$version.tgz known
+  local package=$dist/muster-client-$version.tgz known tag=latest
+  [[ $version != *-dev ]] || tag=next
   known=$(as_publisher view "@muster/client@$version" dist.shasum --prefer-online 2>/dev/null) || true
-  [ "$known" = "$(sha1sum <"$package" | cut -d' ' -f1)" ] || as_publisher publish "$package"
+  [ "$known" = "$(sha1sum <"$package" | cut -d' ' -f1)" ] || as_publisher publish --tag $tag "$package"
 }
 upload_pypi() { # PyPI accepts the same file twice
   "${PYTHON:-python3}" -m venv "$home/venv"
   "$home/venv/bin/pip" install --quiet twine==7.0.0
   TWINE_USERNAME=__token__ TWINE_PASSWORD=$PYPI_TOKEN "$home/venv/bin/twine" upload --non-interactive \
-    --disable-progress-bar ${PYPI_URL:+--repository-url "$PYPI_URL"} "$dist/muster_client-$version"{-*.whl,.tar.gz}
+    --disable-progress-bar ${PYPI_URL:+--repository-url "$PYPI_URL"} "$dist/muster_client-${version/%-dev/.dev0}"{-*.whl,.tar.gz}
 }
 upload_nuget() {
   for name in Muster.Client Muster.Hosting; do

@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -56,26 +55,9 @@ func (s *registries) taken() (uploads []string) {
 	return uploads
 }
 
-func shell(t *testing.T, script string, env ...string) {
-	t.Helper()
-	c := exec.Command("bash", "-ec", script)
-	c.Env = append(os.Environ(), env...)
-	if out, err := c.CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v\n%s", script, err, out)
-	}
-}
-
-func releaseVersion(t *testing.T) string {
-	changelog, err := os.ReadFile("../CHANGELOG.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(regexp.MustCompile(`(?m)^## \[([0-9.]+)\]`).FindSubmatch(changelog)[1])
-}
-
 // release makes the packages for this machine, as "make release" does for all.
 func release(t *testing.T) (dist, version string) {
-	dist, version = t.TempDir(), releaseVersion(t)
+	dist, version = t.TempDir(), sourceVersion(t)
 	shell(t, `./pack.sh $V $D linux/amd64; cd $D; sha256sum * >SHA256SUMS`, "SDKS=required", "V="+version, "D="+dist)
 	return dist, version
 }

@@ -16,14 +16,14 @@ sed 's,/usr/local/bin/,/usr/bin/,' ../muster.service >"$root/usr/lib/systemd/sys
 # Manual pages and completions, by the program for this machine.
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)
 export SOURCE_DATE_EPOCH
-env -u GOOS -u GOARCH go run -tags packaging ../../cmd/muster "$share"
+env -u GOOS -u GOARCH CGO_ENABLED=0 go run -trimpath -tags packaging ../../cmd/muster "$share"
 gzip -9n "$share"/man/man1/*
 ./manual.sh "$doc"
 cp copyright "$doc/"
 ../notices.sh | gzip -9nc >"$doc/third-party.gz"
 gzip -9nc ../../CHANGELOG.md >"$doc/changelog.gz"
 gzip -9nc >"$doc/changelog.Debian.gz" <<END
-muster ($version-1) stable; urgency=medium
+muster (${version/-/\~}-1) stable; urgency=medium
 
   * Version $version; changelog.gz says what is new.
 
