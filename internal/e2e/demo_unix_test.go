@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"errors"
 	"io"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -103,6 +104,25 @@ func TestDemoAllowsChanges(t *testing.T) {
 	}
 	if rest, err := d.interrupt(); err != nil || !strings.Contains(rest, "differs") || !strings.Contains(rest, "your changes") {
 		t.Errorf("got %v, want a difference that is explained:\n%s", err, rest)
+	}
+}
+
+// A new session password stops the scanners, and the demo goes on. A closed terminal ends it, with its server.
+func TestDemoOutlivesItsScanners(t *testing.T) {
+	proof.Long(t)
+	d := startDemo(t, "--devices", "20")
+	d.waitForStatus()
+	if r := runAPI(t, "", "project", "edit", "200001-100001", "--password", "a new one", "--data", d.facts["data"]); r.code != 0 {
+		t.Fatal(r.stderr)
+	}
+	for !strings.Contains(d.line(), "The portal stays open") {
+	}
+	followLink(t, d.facts["portal"])
+	if err := errors.Join(d.cmd.Process.Signal(syscall.SIGHUP), d.cmd.Wait()); err != nil {
+		t.Error(err)
+	}
+	if _, err := os.Stat(d.facts["data"]); err == nil || exec.Command("kill", "-0", d.facts["process"]).Run() == nil {
+		t.Errorf("the demo has left its server or its data: %v", d.facts)
 	}
 }
 

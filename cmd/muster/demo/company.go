@@ -3,6 +3,7 @@ package demo
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -46,6 +47,8 @@ type company struct {
 	scanners   []*device // the load tool takes them over after the history
 	desks      []*device // they go on as they are
 }
+
+func (c *company) devices() []*device { return slices.Concat(c.scanners, c.desks) }
 
 // purchase is a license, and the vendor's article for it.
 type purchase struct {

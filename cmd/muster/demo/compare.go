@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 
 	"muster/bench"
 	"muster/internal/chain"
@@ -17,7 +16,7 @@ func (l *live) told() map[string]bench.ToldItem {
 	if l.fleet != nil {
 		told = l.fleet.Told.Items()
 	}
-	for _, d := range slices.Concat(l.company.scanners, l.company.desks) {
+	for _, d := range l.company.devices() {
 		sum := told[d.item]
 		sum.Granted += d.told.Granted
 		sum.Uses += d.told.Uses
@@ -33,25 +32,32 @@ func (l *live) changes(ctx context.Context) (uint64, error) {
 	return uint64(audit.Entries[0].Number), err
 }
 
+// changedSince says whether the audit has grown, and so a visitor has changed something. A server that is gone says no.
+func (l *live) changedSince(ctx context.Context, changesAtStart uint64) bool {
+	changes, err := l.changes(ctx)
+	return err == nil && changes > changesAtStart
+}
+
 // finish compares both sides. A difference is no fault if the visitor has changed something since the start.
 func (l *live) finish(ctx context.Context, changesAtStart uint64) error {
 	counted, err := l.server.Counts(ctx)
 	if err != nil {
 		return err
 	}
-	if l.compare(l.told(), l.fleet.Told.Other.Load(), counted) {
+	outOfOrder := l.fleet.Told.Other.Load()
+	if l.compare(l.told(), outOfOrder, counted) {
 		return nil
 	}
-	changes, err := l.changes(ctx)
-	if err == nil && changes > changesAtStart {
+	if outOfOrder == 0 && l.changedSince(ctx, changesAtStart) {
 		l.screen.printf("\nThe simulated devices don't know of your changes, such as a freed seat or a device license.\n")
 		return nil
 	}
-	return errors.Join(err, errors.New("the server's counts differ from those of the simulated devices; "+
-		"that is expected if an application of your own has used this server"))
+	return errors.New("the server's counts differ from those of the simulated devices; " +
+		"that is expected if an application of your own has used this server")
 }
 
-// compare prints what the devices were told beside what the server counts. outOfOrder are answers that should not be.
+// compare prints what the devices were told beside what the server counts. Answers that were out of order
+// count as a difference.
 func (d *demo) compare(told map[string]bench.ToldItem, outOfOrder uint64, counted []bench.Counted) (equal bool) {
 	d.screen.printf("\n%-16s %-15s %15s %15s\n", "item", "", "devices told", "server counts")
 	equal = outOfOrder == 0

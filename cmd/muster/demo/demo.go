@@ -33,6 +33,7 @@ const (
 	connections = 20
 	// rateOfDevice is in requests a second. A device waits for each answer, so more would queue up as latency.
 	rateOfDevice = 10
+	rateMax      = 10_000_000
 )
 
 // demo is one run.
@@ -66,9 +67,10 @@ func Command() *cobra.Command {
 			"  muster demo --nodes 3      # a cluster that loses its leader again and again",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, stop := context.WithCancel(cmd.Context())
+			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGHUP) // the terminal was closed
 			defer stop()
-			signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // else the first write after that ends only this process
+			// A write to a closed pipe would kill this process, and leave its servers running.
+			signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 			d.screen, d.err = newScreen(cmd.OutOrStdout(), stop), cmd.ErrOrStderr()
 			if !cmd.Flags().Changed("rate") {
 				d.rate = min(d.rate, rateOfDevice*float64(d.devices))
@@ -123,19 +125,34 @@ func (d *demo) checkFlags() error {
 	switch {
 	case d.devices < 1 || !(d.rate > 0):
 		return remote.Usage("--devices and --rate must be above 0")
+	case d.rate > rateMax:
+		return remote.Usage("--rate %g is more than one machine can send; give at most %d", d.rate, rateMax)
 	case d.nodes < 1 || d.nodes > 1 && d.http:
 		return remote.Usage("--nodes must be above 0, and does not go with --http")
 	case d.nodes > 1 && d.vendor:
 		return remote.Usage("--vendor shows one server; leave --nodes out")
 	}
-	data := filepath.Join(d.dir, dataFolder)
-	if d.nodes > 1 {
-		data = filepath.Join(d.dir, bench.NodeName(0), dataFolder)
-	}
-	if entries, _ := os.ReadDir(data); d.dir != "" && len(entries) > 0 {
-		return remote.Usage("%s is not empty, and the demo starts with new data; name another directory with --dir", data)
+	for _, name := range d.folders() {
+		data := filepath.Join(d.dir, name)
+		if entries, _ := os.ReadDir(data); d.dir != "" && len(entries) > 0 {
+			return remote.Usage("%s is not empty, and the demo starts with new data; name another directory with --dir", data)
+		}
 	}
 	return nil
+}
+
+// folders are the data directories of this run, below its directory.
+func (d *demo) folders() (names []string) {
+	switch {
+	case d.vendor:
+		return []string{dataFolder, vendorFolder}
+	case d.nodes == 1:
+		return []string{dataFolder}
+	}
+	for i := range d.nodes {
+		names = append(names, filepath.Join(bench.NodeName(i), dataFolder))
+	}
+	return names
 }
 
 // The folders of the demo's directory.

@@ -127,8 +127,6 @@ func localClient(program, url, tokenFile string) (*remote.Client, error) {
 	return (&remote.Program{Name: program}).At(url, strings.TrimSpace(string(token)), "")
 }
 
-func (h *history) devices() []*device { return slices.Concat(h.company.scanners, h.company.desks) }
-
 // connect gives each device its client.
 func (h *history) connect(ctx context.Context, ring *license.KeyRing) error {
 	options := map[string]client.Options{}
@@ -139,7 +137,7 @@ func (h *history) connect(ctx context.Context, ring *license.KeyRing) error {
 		}
 		options[name] = client.Options{LicenseKey: key, Vendor: ring, Exchange: h.exchange(id)}
 	}
-	for _, d := range h.devices() {
+	for _, d := range h.company.devices() {
 		if err := d.connect(options[d.project]); err != nil {
 			return err
 		}
@@ -165,7 +163,7 @@ func (h *history) exchange(id string) func(context.Context, *protocol.Request) (
 
 // pass lets the hours pass until now.
 func (h *history) pass(ctx context.Context) error {
-	devices := h.devices()
+	devices := h.company.devices()
 	var due []*device
 	for hour := h.company.began; hour.Before(h.company.now); hour = hour.Add(time.Hour) {
 		due = due[:0]

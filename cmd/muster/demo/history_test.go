@@ -24,7 +24,7 @@ func TestHistoryAtAnyTime(t *testing.T) {
 			if _, err := makeHistory(t.Context(), t.TempDir(), c, from); err != nil {
 				t.Fatal(err)
 			}
-			for _, d := range append(c.scanners, c.desks...) {
+			for _, d := range c.devices() {
 				if served, want := d.told.Granted > 0, d.label != "print-room-pc-6"; served != want {
 					t.Errorf("%s: served is %v, want %v", d.label, served, want)
 				}

@@ -46,6 +46,7 @@ func (d *demo) runCompany(ctx context.Context) (err error) {
 		rate = httpRate
 	}
 	l := &live{demo: d, company: newCompany(d.devices, rate, d.deployment(), time.Now())}
+	d.screen.starting()
 	var from seller
 	if d.vendor {
 		if l.shop, err = d.openShop(ctx, l.company); err != nil {
@@ -94,14 +95,21 @@ func (l *live) show(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = l.runScanners(ctx)
+	err = l.checkInScanners(ctx)
+	if l.fleet != nil {
+		defer l.fleet.Close()
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
+	if err == nil {
+		l.running.Store(true)
+		err = l.runScanners(ctx, changes)
+	}
 	stopDesks()
-	if err != nil && !l.stoppedEarly(ctx) {
+	if err != nil {
 		l.explainLoss()
 		return fmt.Errorf("the devices lost the server: %w", err)
-	}
-	if l.stoppedEarly(ctx) {
-		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
@@ -209,8 +217,8 @@ func (d *device) work(ctx context.Context) {
 // refusedPause is how long a computer waits after a refusal.
 const refusedPause = protocol.SlotSeconds * time.Second
 
-// runScanners runs the scanners, with a status line, until the demo ends.
-func (l *live) runScanners(ctx context.Context) error {
+// checkInScanners hands the scanners of the history to the load tool, which adds the others.
+func (l *live) checkInScanners(ctx context.Context) error {
 	load := l.load()
 	for i, d := range l.company.scanners {
 		load.Known = append(load.Known, bench.KnownDevice{State: d.client.State(), Use: i % len(load.Uses)})
@@ -222,12 +230,25 @@ func (l *live) runScanners(ctx context.Context) error {
 	if l.fleet, err = bench.NewFleet(ctx, key, load); err != nil {
 		return err
 	}
-	defer l.fleet.Close()
-	if err := l.fleet.CheckIn(ctx); err != nil || ctx.Err() != nil {
+	return l.fleet.CheckIn(ctx)
+}
+
+// runScanners returns when the demo ends, or the scanners lose the server. If a visitor's change has stopped them, such
+// as a new session password, the portal stays open.
+func (l *live) runScanners(ctx context.Context, changesAtStart uint64) error {
+	ctx, cancel := l.forDuration(ctx)
+	defer cancel()
+	err := l.runWithStatus(ctx)
+	if err == nil || !l.changedSince(context.WithoutCancel(ctx), changesAtStart) {
 		return err
 	}
-	l.running.Store(true)
-	ctx, cancel := l.forDuration(ctx)
+	l.screen.printf("After your change, the server no longer accepts the scanners' license key. The portal stays open.\n")
+	<-ctx.Done()
+	return nil
+}
+
+func (l *live) runWithStatus(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer cancel()

@@ -43,6 +43,13 @@ func (s *screen) printf(format string, args ...any) {
 	}
 }
 
+// starting says on a terminal that the start takes a moment. The first fact is written over it.
+func (s *screen) starting() {
+	if s.width != nil {
+		s.printf("making three months of history ...\r")
+	}
+}
+
 // fact prints a line with a name and a value.
 func (s *screen) fact(name string, value any) { s.printf("%-13s %v\n", name, value) }
 
@@ -69,5 +76,6 @@ func (s *screen) status(elapsed time.Duration, text string) {
 func (s *screen) endStatus() {
 	if s.shown > 0 {
 		s.printf("\n")
+		s.shown = 0
 	}
 }
