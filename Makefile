@@ -26,11 +26,12 @@ build: ## build the programs into bin/
 	$(BUILD) -o '$(BIN)/' ./cmd/...
 
 PREFIX =
-INTO   = $(if $(PREFIX),GOBIN='$(abspath $(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX)))/bin')
 install: ## install the programs in Go's folder for programs, or in PREFIX/bin
-	$(INTO) CGO_ENABLED=0 $(GO) install $(BUILDFLAGS) ./cmd/...
-	@muster=$$($(INTO) $(GO) list -f '{{.Target}}' ./cmd/muster) && \
-	  echo "muster, muster-vendor and muster-bench are in $$(dirname "$$muster")" && \
+	@prefix='$(PREFIX)'; prefix='$(DESTDIR)'$${prefix/#\~/$$HOME}; \
+	  if test -n '$(PREFIX)'; then mkdir -p "$$prefix/bin" && GOBIN=$$(cd "$$prefix/bin" && pwd) && export GOBIN || exit 1; \
+	  elif test -n "$$prefix"; then echo 'DESTDIR needs a PREFIX, such as PREFIX=/usr/local'; exit 1; fi; \
+	  echo "building muster, muster-vendor and muster-bench" && CGO_ENABLED=0 $(GO) install $(BUILDFLAGS) ./cmd/... && \
+	  muster=$$($(GO) list -f '{{.Target}}' ./cmd/muster) && echo "they are in $$(dirname "$$muster")" && \
 	  { test "$$(command -v muster)" -ef "$$muster" || echo "to run them by name, put that folder first on your PATH"; }
 
 DURATION ?=

@@ -37,11 +37,12 @@ check() {
 
 # programs SYSTEM: their archive and packages. The SBOMs describe the programs of the first system.
 programs() {
-  local folder=$out/muster-$version-${1/\//-}
+  local folder=$out/muster-$version-${1/\//-} number=$version
+  [[ $version != *-dev ]] || number='' # then the programs add their commit
   echo "the programs for $1"
   mkdir "$folder"
   deploy/papers.sh "$folder" "$1"
-  GOOS=${1%/*} GOARCH=${1#*/} "${MAKE:-make}" --silent --no-print-directory build BIN="$folder" VERSION=
+  GOOS=${1%/*} GOARCH=${1#*/} "${MAKE:-make}" --silent --no-print-directory build BIN="$folder" VERSION="$number"
   deploy/pack.sh "$version" "$1" "$folder"
   if [ "$1" = "${systems[0]}" ]; then
     for program in "$folder"/muster*; do

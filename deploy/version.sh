@@ -40,8 +40,12 @@ check_release() {
   local commit
   [[ $(grep -m 1 '^## \[' CHANGELOG.md) = "## [$version]"* ]] ||
     fail "the first heading of CHANGELOG.md must name this version; see docs/internals/RELEASING.md"
-  git diff --quiet HEAD || fail "files have changed since the last commit; commit them first"
-  commit=$(git rev-parse --quiet --verify "refs/tags/v$version^{commit}" || git log -1 --format=%H -- $file)
+  [ -z "$(git status --porcelain)" ] || fail "files have changed since the last commit; commit them first"
+  if ! commit=$(git rev-parse --quiet --verify "refs/tags/v$version^{commit}"); then
+    [ "$(git rev-parse --is-shallow-repository)" = false ] ||
+      fail "a shallow clone can't tell which commit that is; run \"git fetch --unshallow --tags\""
+    commit=$(git log -1 --format=%H -- $file)
+  fi
   [ "$commit" = "$(git rev-parse HEAD)" ] ||
     fail "that is commit ${commit:0:8}; give later sources a later version with \"make version RELEASE=…-dev\""
 }

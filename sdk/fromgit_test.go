@@ -29,7 +29,7 @@ func TestInstallFromGit(t *testing.T) {
 		printed, _ = installer.types(command)
 	}
 	head, _ := installer.types("git -C muster rev-parse HEAD")
-	want := regexp.MustCompile(`^muster ` + regexp.QuoteMeta(sourceVersion(t)) + `(\+` + head[:8] + `)?\ncommit ` + head + `\n`)
+	want := regexp.MustCompile(`^muster ` + regexp.QuoteMeta(sourceVersion(t)) + `\+` + head[:8] + `\ncommit ` + head + `\n`)
 	if !want.MatchString(printed) {
 		t.Errorf("muster --version prints %q, want %s", printed, want)
 	}

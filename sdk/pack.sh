@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# pack.sh VERSION OUT PLATFORM...: the packages of the SDKs, in OUT, with the native library for these platforms.
-# pack.sh --check PLATFORM...: says what would be skipped for lack of tools. SDKS=required makes that a failure.
+# pack.sh VERSION OUT [PLATFORM...]: the packages of the SDKs, in OUT, with the native library for these platforms, or all.
+# pack.sh --check [PLATFORM...]: says what would be skipped for lack of tools. SDKS=required makes that a failure.
 set -euo pipefail
 if [ "$1" = --check ]; then
   asked=("${@:2}") out=''
@@ -9,7 +9,12 @@ else
   asked=("${@:3}") out=$(realpath "$2")
 fi
 cd "$(dirname "$0")"
-python=${PYTHON:-python3}
+python=${PYTHON:-python3} sources=$(cat ../internal/build/VERSION)
+[ ${#asked[@]} -gt 0 ] || mapfile -t asked < <(awk '!/^#/ { print $1 }' ../cmd/libmuster/platforms.txt)
+if [ -n "$out" ] && [ "$VERSION" != "$sources" ]; then
+  echo "the sources are $sources, not $VERSION; \"make version RELEASE=$VERSION\" changes that" >&2
+  exit 1
+fi
 
 # What the library of a platform needs: programs, and their Debian packages. Those for musl and macOS are built by zig.
 declare -A tools=(

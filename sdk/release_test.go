@@ -25,7 +25,7 @@ func TestReleaseChecksFirst(t *testing.T) {
 	in(`deploy/version.sh check ` + sourceVersion(t))
 	refused("RELEASE=98.0.0", "the sources are "+sourceVersion(t))
 	refused("PLATFORMS=linux/z80", "linux/z80 is no platform")
-	refused("PLATFORMS=linux/amd64 SDKS=required PYTHON=false", "skipped: the packages for Python")
+	refused("PLATFORMS=linux/amd64 SDKS=required PYTHON=false", "SDKS=required asks for all SDKs")
 
 	in(`make version RELEASE=98.0.0 && ` + commit)
 	refused("", "the first heading of CHANGELOG.md")

@@ -20,7 +20,7 @@ var version, commit string
 
 const changed = "-dirty"
 
-// Version is the release, such as 1.0.0. Other builds add their commit if it is known: 1.1.0-dev+235858ce.
+// Version is that of a release's programs, such as 1.0.0. Other builds add their commit if it is known: 1.1.0-dev+235858ce.
 func Version() string { return cmp.Or(version, versionOf(strings.TrimSpace(sources), knownCommit())) }
 
 func versionOf(sources, commit string) string {
@@ -28,7 +28,7 @@ func versionOf(sources, commit string) string {
 	switch short := hash[:min(len(hash), 8)]; {
 	case isChanged:
 		return sources + "+" + short + ".dirty"
-	case hash != "" && strings.HasSuffix(sources, "-dev"):
+	case hash != "":
 		return sources + "+" + short
 	}
 	return sources

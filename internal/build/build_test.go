@@ -10,9 +10,9 @@ import (
 
 const someCommit = "235858ce238fa531e91f50be59fe9d27126912c4"
 
-func TestOnlyReleasesHavePlainNumbers(t *testing.T) {
+func TestBuildsAddTheirCommit(t *testing.T) {
 	for _, c := range []struct{ sources, commit, want string }{
-		{"1.0.0", someCommit, "1.0.0"},
+		{"1.0.0", someCommit, "1.0.0+235858ce"},
 		{"1.0.0", someCommit + changed, "1.0.0+235858ce.dirty"},
 		{"1.1.0-dev", someCommit, "1.1.0-dev+235858ce"},
 		{"1.1.0-dev", someCommit + changed, "1.1.0-dev+235858ce.dirty"},
