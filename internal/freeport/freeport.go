@@ -30,22 +30,20 @@ var own struct {
 func Address() (string, error) {
 	own.Lock()
 	defer own.Unlock()
-	var errs error
+	var last error
 	for range 2 * block {
 		if own.next%block == 0 {
 			if err := begin(); err != nil {
-				return "", errors.Join(err, errs)
+				return "", errors.Join(err, last)
 			}
 		}
 		address := fmt.Sprintf("127.0.0.1:%d", own.next)
 		own.next++
-		err := try(address)
-		if err == nil {
+		if last = try(address); last == nil {
 			return address, nil
 		}
-		errs = errors.Join(errs, err)
 	}
-	return "", errs
+	return "", fmt.Errorf("no port of this machine is free for TCP and UDP: %w", last)
 }
 
 // begin takes another block.

@@ -185,7 +185,7 @@ func (c *company) addDesks() {
 		add(fmt.Sprintf("print-room-pc-%d", i+1), "100003/designer", "LabelDesigner",
 			&worker{from: c.at(first, i), every: 2 * day, checksIn: true, daily: 40}, "QR")
 	}
-	// Three screens hold seats that nobody uses.
+	// Three screens are unused, and keep their seats.
 	for i := range 12 {
 		w := &worker{from: c.at(0, i), every: 7 * day, checksIn: true, daily: 20}
 		d := add(fmt.Sprintf("dispatch-screen-%02d", i+1), "100004/board", "DispatchBoard", w, "routes")

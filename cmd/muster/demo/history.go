@@ -89,7 +89,8 @@ func makeHistory(ctx context.Context, data string, c *company, from seller) (pro
 func (h *history) open(data string, ring *license.KeyRing) (err error) {
 	config := server.Default()
 	config.Data, config.Trusted, config.Binding = data, ring, license.BindKey
-	config.Listen, config.Admin, config.DiskFloor, config.BulkLoad = "127.0.0.1:0", "127.0.0.1:0", 0, true
+	config.Listen, config.Admin = "127.0.0.1:0", "127.0.0.1:0"
+	config.UDPLoops, config.DiskFloor, config.BulkLoad = 0, 0, true
 	config.Now = h.now.Load
 	config.Boot = func() time.Duration { return time.Duration(h.now.Load()) } // it leaps too, so the clock is believed
 	h.server, err = server.Open(config)

@@ -293,8 +293,8 @@ func (l *live) status(ctx context.Context, rate float64) (string, error) {
 		}
 	}
 	_, latency := l.fleet.Latency().Quantiles(99)
-	return fmt.Sprintf("%s requests/s, p99 %v, %s seats held, %s scans counted",
-		web.Number(int(rate+0.5)), latency[0].Round(100*time.Microsecond), web.Number(seats), web.Number(scans)), err
+	return fmt.Sprintf("%s requests/s, p99 %v, %s held, %s scans counted",
+		web.Number(int(rate+0.5)), latency[0].Round(100*time.Microsecond), web.Plural(seats, "seat", "seats"), web.Number(scans)), err
 }
 
 // explainLoss says what is known when the server went away, and keeps its data.
