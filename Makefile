@@ -156,10 +156,11 @@ LIVES ?= 20
 conformance: # every SDK against a real server: cases, and LIVES random lives of a device
 	SDKS=$(SDKS) PYTHON=$(PYTHON) $(GO) run ./sdk/conformance --lives $(LIVES)
 
-cross: # this platform is built by the tests
+cross: # this platform is built by the tests; for other systems than Linux, the tests are compiled too
 	@for platform in $(filter-out $(shell $(GO) env GOOS)/$(shell $(GO) env GOARCH),$(or $(PLATFORMS),linux/amd64 linux/arm64 darwin/arm64 windows/amd64)); do \
 	  echo "$$platform"; \
-	  GOOS=$${platform%/*} GOARCH=$${platform#*/} CGO_ENABLED=0 $(GO) build ./... || exit 1; \
+	  export GOOS=$${platform%/*} GOARCH=$${platform#*/} CGO_ENABLED=0; \
+	  if test $$GOOS = linux; then $(GO) build ./...; else $(GO) list -export -test ./... >/dev/null; fi || exit 1; \
 	done
 
 version: ## write version RELEASE into the sources and the SDKs' package files

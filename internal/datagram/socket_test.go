@@ -75,6 +75,9 @@ func TestReplyComesFromWhereItWasSentTo(t *testing.T) {
 		{"127.0.0.1:0", "127.0.0.1"}, {"[::1]:0", "::1"}, {"0.0.0.0:0", "127.0.0.1"}, {":0", "::1"}, {":0", "127.0.0.1"}, {":0", "127.0.0.2"}, {"0.0.0.0:0", "127.0.0.3"},
 	} {
 		t.Run(row.bound+" "+row.sent, func(t *testing.T) {
+			if runtime.GOOS != "linux" && row.sent != "127.0.0.1" && row.sent != "::1" {
+				t.Skip("only Linux has further loopback addresses, and answers from each of them")
+			}
 			s := listen(t, row.bound)
 			go echo(s)
 			c := dial(t, netip.AddrPortFrom(netip.MustParseAddr(row.sent), s.Addr().Port()))

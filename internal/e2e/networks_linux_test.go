@@ -1,16 +1,12 @@
 package e2e
 
 import (
-	"context"
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"muster/bench"
 	"muster/internal/testing/proof"
@@ -69,35 +65,6 @@ func placesOf(nodes []string) (places []bench.Place) {
 		places = append(places, bench.Place{Under: []string{"ip", "netns", "exec", node}, Host: fmt.Sprintf("10.99.0.1%d", i), Lines: fmt.Sprintf("node-%d:4809", i)})
 	}
 	return places
-}
-
-// untilServed waits until one of the nodes serves devices, and says which and after how long.
-func untilServed(ctx context.Context, t *testing.T, nodes []*bench.Server) (node int, took time.Duration) {
-	t.Helper()
-	began := time.Now()
-	serves := func() bool {
-		node = slices.IndexFunc(nodes, func(s *bench.Server) bool { return isReady(ctx, s) })
-		return node >= 0
-	}
-	if !proof.Eventually(ctx, serves) {
-		t.Fatal("no node serves devices")
-	}
-	return node, time.Since(began)
-}
-
-func isReady(ctx context.Context, s *bench.Server) bool {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	q, err := http.NewRequestWithContext(ctx, http.MethodGet, s.URL+"/readyz", nil)
-	if err != nil {
-		return false
-	}
-	answer, err := noRedirects.Do(q)
-	if err != nil {
-		return false
-	}
-	_ = answer.Body.Close()
-	return answer.StatusCode == http.StatusOK
 }
 
 // networks are network namespaces that a bridge in a further one connects.

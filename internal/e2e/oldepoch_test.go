@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -127,4 +128,33 @@ func TestReportEndsOldEpoch(t *testing.T) {
 	if out, err := command(t, recovered, "cluster", "import", file); err != nil || !strings.HasPrefix(out, "no use of node b") {
 		t.Errorf("an old node has counted nothing alone, and the import says %q, %v", out, err)
 	}
+}
+
+// untilServed waits until one of the nodes serves devices, and says which and after how long.
+func untilServed(ctx context.Context, t *testing.T, nodes []*bench.Server) (node int, took time.Duration) {
+	t.Helper()
+	began := time.Now()
+	serves := func() bool {
+		node = slices.IndexFunc(nodes, func(s *bench.Server) bool { return isReady(ctx, s) })
+		return node >= 0
+	}
+	if !proof.Eventually(ctx, serves) {
+		t.Fatal("no node serves devices")
+	}
+	return node, time.Since(began)
+}
+
+func isReady(ctx context.Context, s *bench.Server) bool {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	q, err := http.NewRequestWithContext(ctx, http.MethodGet, s.URL+"/readyz", nil)
+	if err != nil {
+		return false
+	}
+	answer, err := noRedirects.Do(q)
+	if err != nil {
+		return false
+	}
+	_ = answer.Body.Close()
+	return answer.StatusCode == http.StatusOK
 }

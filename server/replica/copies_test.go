@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -54,6 +55,9 @@ func (m *member) change(f func(file map[string]any)) {
 
 // elsewhere has a node listen at another host of this machine.
 func (m *member) elsewhere() {
+	if runtime.GOOS == "darwin" {
+		m.t.Skip("macOS has no second loopback address")
+	}
 	m.change(func(file map[string]any) {
 		_, port, _ := net.SplitHostPort(file["listen"].(string))
 		file["listen"] = net.JoinHostPort("127.0.0.2", port)
