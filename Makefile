@@ -8,16 +8,21 @@ LDFLAGS  = -s -w -X muster/internal/build.version=$(VERSION) -X muster/internal/
 # Static, and the same bytes wherever it is built: no paths, no C compiler, no
 # stamp of Go's own beside version and commit.
 BUILDFLAGS = -trimpath -buildvcs=false -ldflags '$(LDFLAGS)'
-BUILD    = CGO_ENABLED=0 $(GO) build $(BUILDFLAGS)
+BUILD    = $(GO) build $(BUILDFLAGS)
 BIN      = bin
-# Such as 'linux/amd64 windows/amd64', for release and cross. Each has its own default.
+# Such as 'linux/amd64 windows/amd64', for release, lint and cross. Each has its own default.
 PLATFORMS ?=
 GO      ?= go
 # Debian's own Python: that is the one which has its python3-… packages.
 PYTHON  ?= /usr/bin/python3
 SHELL   := /bin/bash -o pipefail
 
-.PHONY: compare outages faults help build install demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
+# Other settings would make Go compile everything again. So tests, tools and the programs that tests build get those
+# of "make build". Linking is quicker without symbols.
+export CGO_ENABLED = 0
+export GOFLAGS := -trimpath -ldflags=-s $(shell $(GO) env GOFLAGS 2>/dev/null)
+
+.PHONY: compare outages faults help build install demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross typecheck sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
 
 help:
 	@grep -E '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 10
@@ -30,7 +35,7 @@ install: ## install the programs in Go's folder for programs, or in PREFIX/bin
 	@prefix='$(PREFIX)'; prefix='$(DESTDIR)'$${prefix/#\~/$$HOME}; \
 	  if test -n '$(PREFIX)'; then mkdir -p "$$prefix/bin" && GOBIN=$$(cd "$$prefix/bin" && pwd) && export GOBIN || exit 1; \
 	  elif test -n "$$prefix"; then echo 'DESTDIR needs a PREFIX, such as PREFIX=/usr/local'; exit 1; fi; \
-	  echo "building muster, muster-vendor and muster-bench" && CGO_ENABLED=0 $(GO) install $(BUILDFLAGS) ./cmd/... && \
+	  echo "building muster, muster-vendor and muster-bench" && $(GO) install $(BUILDFLAGS) ./cmd/... && \
 	  muster=$$($(GO) list -f '{{.Target}}' ./cmd/muster) && echo "they are in $$(dirname "$$muster")" && \
 	  { test "$$(command -v muster)" -ef "$$muster" || echo "to run them by name, put that folder first on your PATH"; }
 
@@ -43,25 +48,29 @@ demo: ## a server with a company's history and DEVICES live devices, until Ctrl-
 	@bin/muster demo $(if $(VENDOR),--vendor) --devices $(DEVICES) $(if $(DURATION),--duration $(DURATION))
 
 # Most of the time goes into compiling. So the tag "quick" leaves out tests that need a large library or a second
-# build of everything, programs are linked without symbols, and go vet is left to "make lint". Each process is short,
-# and need not collect its garbage often. Many tests wait for something, so twice as many run at a time as there are
-# processors. The first packages give a result soon; then come those that wait the longest.
+# build of everything, and go vet is left to "make lint". Each process is short, and need not collect its garbage often.
+QUICK = GOGC=400 $(GO) test -short -tags quick -vet=off -timeout 60m
+# Many tests wait for something, so twice as many run at a time as there are processors. The first packages give a
+# result soon; then come those that wait the longest.
 AT_ONCE = $$(( 2 * $$(getconf _NPROCESSORS_ONLN) ))
 test: ## the quick tests, in a few minutes; needs only Go
-	GOGC=400 GOFLAGS="$$GOFLAGS -ldflags=-s" $(GO) test -short -tags quick -vet=off -timeout 60m -p $(AT_ONCE) -parallel $(AT_ONCE) \
-	  ./protocol ./engine/table ./engine/catalog ./internal/e2e ./server/... ./...
+	$(QUICK) -p $(AT_ONCE) -parallel $(AT_ONCE) ./protocol ./engine/table ./engine/catalog ./internal/e2e ./server/... ./...
 
 proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
-	$(GO) test -timeout 60m ./internal/e2e ./... # the longest first
+	$(GO) test -vet=off -timeout 60m ./internal/e2e ./server/... ./... # the longest first
 
 # admin/portal is left out: its tests send one request at a time, and internal/e2e several.
+# The race detector needs cgo; the programs that tests build do not.
 race: ## the quick tests under the race detector, of packages that start goroutines; simulations for TIME=20s each
-	MUSTER_PROOF_TIME=$(or $(TIME),20s) $(GO) test -short -race -timeout 40m $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal)
+	MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) -race -exec 'env CGO_ENABLED=0' \
+	  $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal)
 
-lint: cross ## gofmt, go vet, staticcheck, the Go packages against each release, and builds for every platform
+STATICCHECK = $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
+lint: typecheck ## gofmt, go vet, staticcheck, the Go packages against each release, and the types for every platform
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "gofmt would change these files"; exit 1; }
 	$(GO) vet ./...
-	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
+	$(STATICCHECK) ./...
+	if command -v gcc >/dev/null; then export CGO_ENABLED=1; $(GO) vet ./cmd/libmuster && $(STATICCHECK) ./cmd/libmuster; fi
 	internal/released/apidiff.sh
 
 FUZZTIME ?= 60s
@@ -111,9 +120,9 @@ sdks: build ## build and test the SDKs that this machine has tools for
 SDKS ?=
 skip = { echo "skipped: $(1)"; test '$(SDKS)' != required; }
 
-sdk-c:
+sdk-c: # one package at a time, so that the library is built once
 	@if test "$$(command -v gcc g++ cmake pkg-config | wc -l)" = 4; \
-	  then $(GO) test -count=1 ./cmd/libmuster ./sdk/native ./sdk/c; else $(call skip,C and C++: they need gcc g++ cmake pkg-config); fi
+	  then $(GO) test -count=1 -p 1 ./cmd/libmuster ./sdk/native ./sdk/c; else $(call skip,C and C++: they need gcc g++ cmake pkg-config); fi
 
 sdk-python:
 	@if $(PYTHON) -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 9))' 2>/dev/null && command -v gcc >/dev/null; \
@@ -156,11 +165,17 @@ LIVES ?= 20
 conformance: # every SDK against a real server: cases, and LIVES random lives of a device
 	SDKS=$(SDKS) PYTHON=$(PYTHON) $(GO) run ./sdk/conformance --lives $(LIVES)
 
-cross: # this platform is built by the tests; for other systems than Linux, the tests are compiled too
-	@for platform in $(filter-out $(shell $(GO) env GOOS)/$(shell $(GO) env GOARCH),$(or $(PLATFORMS),linux/amd64 linux/arm64 darwin/arm64 windows/amd64)); do \
+OTHER_PLATFORMS = $(filter-out $(shell $(GO) env GOOS)/$(shell $(GO) env GOARCH),$(or $(PLATFORMS),linux/amd64 linux/arm64 darwin/arm64 windows/amd64))
+cross: # compile for the other platforms
+	@for platform in $(OTHER_PLATFORMS); do \
 	  echo "$$platform"; \
-	  export GOOS=$${platform%/*} GOARCH=$${platform#*/} CGO_ENABLED=0; \
-	  if test $$GOOS = linux; then $(GO) build ./...; else $(GO) list -export -test ./... >/dev/null; fi || exit 1; \
+	  GOOS=$${platform%/*} GOARCH=$${platform#*/} $(GO) build ./... || exit 1; \
+	done
+
+typecheck: # check the types for the other platforms, in tests too
+	@for platform in $(OTHER_PLATFORMS); do \
+	  echo "$$platform"; \
+	  $(GO) run -exec "env GOOS=$${platform%/*} GOARCH=$${platform#*/}" ./internal/testing/typecheck || exit 1; \
 	done
 
 version: ## write version RELEASE into the sources and the SDKs' package files

@@ -115,7 +115,7 @@ type developer struct {
 func newDeveloper(t *testing.T, bin string, places ...string) *developer {
 	d := &developer{t: t, dir: t.TempDir(), web: freeport.Must(t), pages: freeport.Must(t)}
 	d.env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "XDG_STATE_HOME="+t.TempDir(),
-		"MUSTER_ADMIN="+freeport.Must(t), "PYTHONUNBUFFERED=1", "GOFLAGS=")
+		"MUSTER_ADMIN="+freeport.Must(t), "PYTHONUNBUFFERED=1", "GOFLAGS=", "CGO_ENABLED=")
 	d.places = append(places,
 		"127.0.0.1:4808", freeport.Must(t), "127.0.0.1:4880", d.web,
 		"http.server 8000", "http.server "+strings.TrimPrefix(d.pages, "127.0.0.1:"),

@@ -28,6 +28,7 @@ func TestCodeForMacOS(t *testing.T) {
 	}
 	build := exec.Command("go", "build", "-overlay", overlay, "-trimpath", "-tags", "netgo,osusergo,nethttpomithttp2",
 		"-ldflags", "-s -w", "-buildmode", "c-shared", "-o", filepath.Join(library, "libmuster.so"))
+	build.Env = append(os.Environ(), "CGO_ENABLED=1")
 	if err := run(build); err != nil {
 		t.Fatal(err)
 	}

@@ -32,6 +32,7 @@ var arrows = map[string][]string{
 	"internal/hashcost":            {},
 	"internal/testing/proof":       {},
 	"internal/testing/tamper":      {},
+	"internal/testing/typecheck":   {},
 	"internal/uplot":               {},
 	"internal/errno":               {},
 	"internal/systemd":             {},
