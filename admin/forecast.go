@@ -178,6 +178,9 @@ func spentOf(i *catalog.Item) (spent, left uint64) {
 	return spent, of - min(of, spent)
 }
 
+// seatHistoryDays is the history that a forecast of seats reads.
+const seatHistoryDays = 400
+
 // outlookOf says when an item runs out; enough is false if there is too little history.
 func (a *shared) outlookOf(ctx context.Context, i *catalog.Item) (o forecast.Outlook, enough bool, err error) {
 	_, left := spentOf(i)
@@ -191,7 +194,7 @@ func (a *shared) outlookOf(ctx context.Context, i *catalog.Item) (o forecast.Out
 		o, enough = forecast.Spent(daily, left)
 		return o, enough, err
 	}
-	daily, err := a.daily(ctx, i, engine.Concurrency, 400)
+	daily, err := a.daily(ctx, i, engine.Concurrency, seatHistoryDays)
 	o, enough = forecast.Full(daily, i.Quota)
 	return o, enough, err
 }

@@ -150,7 +150,7 @@ func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period strin
 			row.RefusedSince = since.Format(time.DateOnly)
 		}
 		if !gone && !row.paceUnknown {
-			if row.Suggested, err = a.suggested(ctx, cat, item, len(refusedLately[item.Ordinal]) > 0); err != nil {
+			if row.Suggested, err = a.suggested(ctx, cat, item, len(refusedLately[item.Ordinal]) > 0, row.runsOut); err != nil {
 				return nil, err
 			}
 		}
@@ -361,7 +361,7 @@ func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 		return "renew it before " + r.LastDay
 	case r.RefusedSince != "":
 		return fmt.Sprintf("devices found no room before %s, but it is no longer known whether on this item: ask its users before you order", r.RefusedSince)
-	case i.TakesSeats() && r.Used > 0 && max(r.Used, r.Suggested)*10 < i.Quota*7:
+	case i.TakesSeats() && !i.Perpetual() && r.Used > 0 && max(r.Used, r.Suggested)*10 < i.Quota*7:
 		return fmt.Sprintf("at most %s of %s were needed: a smaller quota may do at the next renewal", web.Number(max(r.Used, r.Suggested)), web.Number(i.Quota))
 	}
 	return "nothing to do"

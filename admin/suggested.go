@@ -6,18 +6,30 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/forecast"
 	"muster/internal/web"
 )
 
 const suggestedMethod = "The suggested quota covers the seats that were needed in the last 30 days, or the scans and " +
-	"pages of a year: as many as in the last year, or more if the last 90 days were busier"
+	"pages of a year: as many as in the last year, or more if the last 90 days were busier. " +
+	"Seats that will run out get room for the growth of a year"
 
 // The present pace of scans and pages is that of the last paceDays, or of at least paceDaysMin since the first use.
 const paceDays, paceDaysMin = 90, 14
 
 // suggested is the quota to order next for an item, 0 if that is not known. refused says that devices found no room
-// lately: only then are their records read.
-func (a *shared) suggested(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, refused bool) (uint64, error) {
+// lately. runsOut says that the forecast ends before the license does.
+func (a *shared) suggested(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, refused, runsOut bool) (uint64, error) {
+	need, err := a.presentNeed(ctx, cat, i, refused)
+	if err != nil || !runsOut || !i.TakesSeats() || i.ChargeWay.BySlot() {
+		return need, err
+	}
+	daily, err := a.daily(ctx, i, engine.Concurrency, seatHistoryDays)
+	return max(need, i.Quota, forecast.Level(daily, 365)), err
+}
+
+// presentNeed is the quota that recent use needs. It reads the records of devices only if some were refused.
+func (a *shared) presentNeed(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, refused bool) (uint64, error) {
 	switch {
 	case i.ChargeWay.Metered():
 		daily, err := a.dailyUses(ctx, i, 365)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/license"
 )
 
 func TestUsesFor(t *testing.T) {
@@ -69,5 +71,33 @@ func TestAdviceOfTheFirstWeeks(t *testing.T) {
 	var r Report
 	if b.call(localToken, "GET", "/api/v1/report", noBody, ok, &r); !strings.Contains(r.Items[0].Advice, "will not last") {
 		t.Errorf("%+v", r.Items[0])
+	}
+}
+
+// Where the advice is to order more seats, the suggestion is above the quota.
+func TestSuggestedSeatsGrow(t *testing.T) {
+	b := newBed(t)
+	project := b.imported()
+	for n := range byte(70) { // the quota is 100
+		b.seated(project, n)
+		b.Time = b.Time.AddDate(0, 0, 1)
+	}
+	var r Report
+	b.call(localToken, "GET", "/api/v1/report", noBody, ok, &r)
+	if seats := r.Items[1]; !strings.HasPrefix(seats.Advice, "order more") || seats.Suggested < 430 || seats.Suggested > 440 {
+		t.Errorf("got %+v, want the advice to order about 70 + 365 seats", seats)
+	}
+}
+
+func TestPerpetualSeatsHaveNoRenewal(t *testing.T) {
+	b := newBed(t)
+	project := b.importedWith(func(_, seats *license.Item) {
+		seats.Expiry = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC).Unix()
+	})
+	b.seated(project, 1)
+	var r Report
+	b.call(localToken, "GET", "/api/v1/report?period=term", noBody, ok, &r)
+	if seats := r.Items[1]; seats.Used != 1 || seats.Advice != "nothing to do" {
+		t.Errorf("got %+v, want one seat and nothing to do", seats)
 	}
 }

@@ -107,6 +107,9 @@ func (it *Item) setChargeWay(way ChargeWay) {
 // End is the unix second from which the item serves no device [EXH-3].
 func (it Item) End() int64 { return min(it.Expiry+it.Grace, timeMax) }
 
+// Perpetual reports whether the item has no expiry.
+func (it Item) Perpetual() bool { return it.Expiry == timeMax }
+
 // TolerancePercent is the tolerance in force: the item's own, or else 5 for scan and page [SCAN-2], 10 for the device
 // ways [DEV-3], 0 for all others. With Credit it is 0: uses are taken from the quota before they happen [SCAN-4].
 func (it Item) TolerancePercent() uint64 {

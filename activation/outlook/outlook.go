@@ -70,23 +70,22 @@ func Read(s *ledger.Statement) []Item {
 		var o forecast.Outlook
 		if o, i.Known = look(left); i.Known {
 			i.Days, i.Early, i.Late = o.Days, o.Early, o.Late
-			i.Year = yearOf(&i, func(amount uint64) int {
-				o, _ := look(amount)
-				return o.Days
-			})
+			i.Year = yearOf(&i, days)
 		}
 		items = append(items, i)
 	}
 	return items
 }
 
-// yearOf is what a year will need, given for how many days an amount lasts. Seats are enough if no
-// more than these are in use, and those that were in use will be again.
-func yearOf(i *Item, lasts func(amount uint64) int) uint64 {
-	if i.Metered {
-		return forecast.Need(year, lasts)
+// yearOf is what a year will need, given the use of each day. Seats that were in use will be needed again.
+func yearOf(i *Item, days []uint64) uint64 {
+	if !i.Metered {
+		return max(i.Used, forecast.Level(days, year))
 	}
-	return max(i.Used, forecast.Need(year, func(seats uint64) int { return lasts(seats + 1) }))
+	return forecast.Need(year, func(amount uint64) int {
+		o, _ := forecast.RunOut(days, amount)
+		return o.Days
+	})
 }
 
 // daily returns the use of each whole day before today, a number of days since 1970-01-01.

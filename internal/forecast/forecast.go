@@ -346,6 +346,17 @@ func Need(days int, lasts func(amount uint64) int) uint64 {
 	return uint64(sort.Search(enough, func(amount int) bool { return lasts(uint64(amount)) >= days }))
 }
 
+// Level is the highest level within so many days, by [Full]; 0 with too little history.
+func Level(daily []uint64, days int) uint64 {
+	if _, enough := Full(daily, 0); !enough {
+		return 0
+	}
+	return Need(days, func(level uint64) int {
+		o, _ := Full(daily, level+1)
+		return o.Days
+	})
+}
+
 // Step says for how many intervals more was needed than a quota.
 type Step struct {
 	Quota uint64
