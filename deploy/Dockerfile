@@ -13,7 +13,8 @@ RUN make build VERSION=$VERSION COMMIT=$COMMIT && mkdir /data && deploy/notices.
 FROM scratch
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /src/bin/muster /muster
-COPY --from=build /src/LICENSE.txt /src/third-party.txt /licenses/
+COPY --from=build /src/LICENSE.txt /licenses/LICENSE
+COPY --from=build /src/third-party.txt /licenses/
 COPY --from=build --chown=65532:65532 --chmod=0700 /data /data
 USER 65532:65532
 # The key alone binds: a container has no machine. The admin API is reached from

@@ -32,6 +32,7 @@ func TestRelease(t *testing.T) {
 	dist, version, unpacked := filepath.Join(clone, "dist"), sourceVersion(t), t.TempDir()
 	shell(t, `cd "$D" && sha256sum --check --quiet SHA256SUMS && tar xzf muster-$V-linux-amd64.tar.gz -C "$U" --strip-components=1`,
 		"D="+dist, "V="+version, "U="+unpacked)
+	shell(t, `cmp ../LICENSE.txt "$U/LICENSE"`, "U="+unpacked)
 	t.Run("files", func(t *testing.T) { checkFiles(t, dist, version) })
 	t.Run("README", func(t *testing.T) { followReadme(t, unpacked) })
 	followTutorial(t, unpacked, dist, version)
