@@ -326,10 +326,10 @@ func StartChild(cmd *exec.Cmd, cpu int, line func(string) (up bool)) (*Child, er
 		return nil, err
 	}
 	ownGroup(cmd)
-	if err := Pinned(cpu, cmd.Start); err != nil {
+	c := &Child{cmd: cmd, ended: make(chan struct{})}
+	if err := c.start(cpu); err != nil {
 		return nil, fmt.Errorf("start %s: %w", cmd.Path, err)
 	}
-	c := &Child{cmd: cmd, ended: make(chan struct{})}
 	lines := bufio.NewScanner(out)
 	up := false
 	for !up && lines.Scan() {

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -85,7 +84,6 @@ func (s *bareSystem) startService() {
 	s.run("install -d -m 0700 -o muster -g muster /var/lib/muster", nil)
 	serve := s.command("muster:muster", `exec $(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/muster.service) `+
 		`--binding key --admin 127.0.0.1:0 --listen 127.0.0.1:0 --http 127.0.0.1:0`)
-	serve.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	child, err := bench.StartChild(serve, -1, func(line string) bool { return strings.TrimSpace(line) == "ready" })
 	if err != nil {
 		s.t.Fatal(err)
