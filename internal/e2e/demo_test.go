@@ -11,13 +11,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/admin"
 	"muster/cmd/muster/program"
 	"muster/internal/testing/proof"
 )
 
-// runningDemo is "muster demo", which has printed its link.
+// runningDemo is a process of "muster demo".
 type runningDemo struct {
 	t     *testing.T
 	cmd   *exec.Cmd
@@ -25,7 +26,7 @@ type runningDemo struct {
 	facts map[string]string // its lines, by their names
 }
 
-func startDemo(t *testing.T, flags ...string) *runningDemo {
+func launchDemo(t *testing.T, flags ...string) *runningDemo {
 	d := &runningDemo{t: t, cmd: exec.Command(built(t), append([]string{"demo"}, flags...)...), facts: map[string]string{}}
 	d.cmd.Stderr = os.Stderr
 	inOwnGroup(d.cmd)
@@ -39,11 +40,20 @@ func startDemo(t *testing.T, flags ...string) *runningDemo {
 	t.Cleanup(func() { // without signals, the demo ends with its reader
 		_, _, _ = d.cmd.Process.Signal(os.Interrupt), out.Close(), d.cmd.Wait()
 	})
-	for d.out = bufio.NewReader(out); d.facts["portal"] == ""; {
+	d.out = bufio.NewReader(out)
+	return d
+}
+
+// startDemo returns when the demo has printed its link.
+func startDemo(t *testing.T, flags ...string) *runningDemo {
+	d := launchDemo(t, flags...)
+	began := time.Now()
+	for d.facts["portal"] == "" {
 		const nameWidth = 14
 		line := d.line()
 		d.facts[strings.TrimSpace(line[:nameWidth])] = strings.TrimSpace(line[nameWidth:])
 	}
+	t.Logf("measured: the link came after %v", time.Since(began).Round(10*time.Millisecond))
 	return d
 }
 
@@ -157,5 +167,12 @@ func TestDemoInNamedDirectory(t *testing.T) {
 	out, err = exec.Command(built(t), "demo", "--dir", dir).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "is not empty") {
 		t.Errorf("a second demo in the directory is not refused: %v\n%s", err, out)
+	}
+}
+
+func TestDemoRefusesEvenCluster(t *testing.T) {
+	out, err := exec.Command(built(t), "demo", "--nodes", "2").CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "give 3 or 5") {
+		t.Errorf("got %v, want a refusal:\n%s", err, out)
 	}
 }

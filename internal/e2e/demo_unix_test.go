@@ -170,6 +170,23 @@ func TestDemoWithVendor(t *testing.T) {
 	wantAll(t, "the end", rest, "both sides agree", "the vendor reads", "100005/pages     page")
 }
 
+// The demo prints the processes of its nodes, so a visitor may kill the leader before the demo does.
+func TestDemoClusterLosesLeaderEarly(t *testing.T) {
+	proof.Long(t)
+	d := launchDemo(t, "--nodes", "3", "--devices", "20", "--duration", "3s") // it ends before its own first kill
+	d.line()
+	_, leader, _ := strings.Cut(strings.TrimSpace(d.line()), "process ")
+	for !strings.Contains(d.line(), "have checked in") {
+	}
+	if err := exec.Command("kill", "-9", leader).Run(); err != nil {
+		t.Fatal(err)
+	}
+	rest, _ := io.ReadAll(d.out)
+	if err := d.cmd.Wait(); err != nil || !strings.Contains(string(rest), "both sides agree") {
+		t.Errorf("got %v, want equal counts:\n%s", err, rest)
+	}
+}
+
 // interrupt signals the demo's process group, as Ctrl-C does, and returns what the demo prints then.
 func (d *runningDemo) interrupt() (string, error) {
 	err := syscall.Kill(-d.cmd.Process.Pid, syscall.SIGINT)

@@ -3,7 +3,6 @@ package demo
 import (
 	"context"
 	"errors"
-	"sync/atomic"
 	"time"
 
 	"muster/bench"
@@ -16,16 +15,10 @@ const (
 	nodesTime = time.Minute
 )
 
-// timeline has the moments from which the cluster's events are timed.
-type timeline struct {
-	began  time.Time
-	killed atomic.Pointer[time.Time] // the last leader
-}
-
 // runCluster shows a cluster: devices go on while the node that leads is killed every few
 // seconds, and at the end both sides have counted the same.
 func (d *demo) runCluster(ctx context.Context) error {
-	timeline := &timeline{began: time.Now()}
+	began := time.Now()
 	starting, cancel := context.WithTimeout(ctx, nodesTime)
 	defer cancel()
 	d.screen.printf("starting %d nodes …\n", d.nodes)
@@ -47,7 +40,7 @@ func (d *demo) runCluster(ctx context.Context) error {
 	}
 	d.running.Store(true)
 	d.screen.printf("%d devices have checked in; from now on the node that leads is killed every %v\n\n", d.devices, killEvery)
-	if err := d.survive(ctx, c, fleet, timeline); err != nil {
+	if err := d.survive(ctx, c, fleet, began); err != nil {
 		return err
 	}
 	counting, cancel := context.WithTimeout(context.WithoutCancel(ctx), nodesTime)
@@ -60,17 +53,18 @@ func (d *demo) runCluster(ctx context.Context) error {
 }
 
 // survive runs the devices while leaders are killed, until ctx or the demo's time ends.
-func (d *demo) survive(ctx context.Context, c *bench.Cluster, fleet *bench.Fleet, t *timeline) error {
+func (d *demo) survive(ctx context.Context, c *bench.Cluster, fleet *bench.Fleet, began time.Time) error {
 	load, cancel := d.forDuration(ctx)
 	defer cancel()
 	killed := make(chan error, 1)
-	go func() { killed <- d.killLeaders(load, c, t) }()
+	go func() { killed <- d.killLeaders(load, c, began) }()
 	var fault error
 	for {
 		err := fleet.RunAt(load, d.rate)
 		if err == nil {
 			break
 		}
+		lost := time.Now()
 		waiting, stop := context.WithTimeout(context.WithoutCancel(ctx), nodesTime)
 		fault = fleet.Failover(waiting)
 		stop()
@@ -78,7 +72,7 @@ func (d *demo) survive(ctx context.Context, c *bench.Cluster, fleet *bench.Fleet
 			break
 		}
 		d.screen.printf("%8.1fs   another node serves them, %v later   %d reports acknowledged\n",
-			time.Since(t.began).Seconds(), time.Since(*t.killed.Load()).Round(time.Millisecond), fleet.Told.Reports.Load())
+			time.Since(began).Seconds(), time.Since(lost).Round(time.Millisecond), fleet.Told.Reports.Load())
 		if load.Err() != nil { // open requests get their answers
 			waiting, stop := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 			fault = fleet.RunAt(waiting, 1)
@@ -86,12 +80,13 @@ func (d *demo) survive(ctx context.Context, c *bench.Cluster, fleet *bench.Fleet
 			break
 		}
 	}
+	cancel()
 	return errors.Join(fault, <-killed)
 }
 
 // killLeaders ends the node that leads as a power cut would, again and again, and starts
 // it again a moment later.
-func (d *demo) killLeaders(ctx context.Context, c *bench.Cluster, t *timeline) error {
+func (d *demo) killLeaders(ctx context.Context, c *bench.Cluster, began time.Time) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -103,9 +98,7 @@ func (d *demo) killLeaders(ctx context.Context, c *bench.Cluster, t *timeline) e
 			continue
 		}
 		c.Servers[i].Kill()
-		now := time.Now()
-		t.killed.Store(&now)
-		d.screen.printf("%8.1fs   node %s led and was killed\n", time.Since(t.began).Seconds(), bench.NodeName(i))
+		d.screen.printf("%8.1fs   node %s led and was killed\n", time.Since(began).Seconds(), bench.NodeName(i))
 		time.Sleep(killEvery / 4)
 		if err := c.Restart(i); err != nil {
 			return err

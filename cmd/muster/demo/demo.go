@@ -86,7 +86,7 @@ func Command() *cobra.Command {
 	f.Float64Var(&d.rate, "rate", 100, "check-ins and reports a second, in total; by default at most 10 a device")
 	f.DurationVar(&d.duration, "duration", 0, "how long to run; 0 means until Ctrl-C")
 	f.BoolVar(&d.http, "http", false, "simulate web pages: each posts by HTTP again as soon as it has an answer (ignores --rate)")
-	f.IntVar(&d.nodes, "nodes", 1, "number of servers; several form a cluster, whose leader is killed every few seconds")
+	f.IntVar(&d.nodes, "nodes", 1, "number of servers; 3 or 5 form a cluster, whose leader is killed every few seconds")
 	f.BoolVar(&d.vendor, "vendor", false, "start the vendor's activation server too: the licenses come from there, as a customer gets them")
 	f.StringVar(&d.dir, "dir", "", "directory for the server's data (default: a temporary directory, removed at the end)")
 	return cmd
@@ -129,6 +129,8 @@ func (d *demo) checkFlags() error {
 		return remote.Usage("--rate %g is more than one machine can send; give at most %d", d.rate, rateMax)
 	case d.nodes < 1 || d.nodes > 1 && d.http:
 		return remote.Usage("--nodes must be above 0, and does not go with --http")
+	case d.nodes%2 == 0:
+		return remote.Usage("--nodes %d is even, and a cluster has an odd number of voting nodes; give 3 or 5", d.nodes)
 	case d.nodes > 1 && d.vendor:
 		return remote.Usage("--vendor shows one server; leave --nodes out")
 	}
