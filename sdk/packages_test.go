@@ -27,7 +27,7 @@ import (
 // TestRelease makes a release for this machine in a fresh clone, and uses its files.
 func TestRelease(t *testing.T) {
 	t.Parallel()
-	clone := filepath.Join(t.TempDir(), "muster")
+	clone := filepath.Join(t.TempDir(), "my muster") // every script has to take the blank
 	shell(t, `git clone -q "$R" "$C" && make -C "$C" release PLATFORMS=linux/amd64 SDKS=required`, "R="+repository(t), "C="+clone)
 	dist, version, unpacked := filepath.Join(clone, "dist"), sourceVersion(t), t.TempDir()
 	shell(t, `cd "$D" && sha256sum --check --quiet SHA256SUMS && tar xzf muster-$V-linux-amd64.tar.gz -C "$U" --strip-components=1`,

@@ -46,9 +46,12 @@ fi
 # woken from their waits. Names come from DNS and /etc/hosts, without libresolv.
 flags="-s -w -X runtime.godebugDefault=asyncpreemptoff=1 -X muster/internal/build.version=$version"
 tags=netgo,osusergo,nethttpomithttp2
-build() { # MODE FILE EXTLDFLAGS
-  (cd "$here" && $go build -trimpath -buildvcs=false -tags "$tags" -buildmode="$1" \
-    -ldflags "$flags -extldflags '$3'" -o "$out/$2" .)
+build() { # MODE FILE [LINKER FLAG...]
+  mode=$1 file=$2 quoted=
+  shift 2
+  for flag; do quoted="$quoted \"$flag\""; done # Go splits them at blanks, which paths may have
+  (cd "$here" && $go build -trimpath -buildvcs=false -tags "$tags" -buildmode="$mode" \
+    -ldflags "$flags -extldflags '$quoted'" -o "$out/$file" .)
 }
 
 work=$(mktemp -d)
@@ -83,14 +86,14 @@ case $system in
     # Before glibc 2.34, threads and dlopen were libraries of their own.
     libraries=$("${CC:-gcc}" -print-file-name=libpthread.so.0)
     libraries="$libraries,$("${CC:-gcc}" -print-file-name=libdl.so.2)"
-    CGO_CFLAGS="-O2 -include $here/glibc.h" build c-shared libmuster.so.1 \
+    CGO_CFLAGS="-O2 -include '$here/glibc.h'" build c-shared libmuster.so.1 \
       "-Wl,--version-script=$here/muster.map,-soname,libmuster.so.1,--no-as-needed,$libraries"
     ln -sf libmuster.so.1 "$out/libmuster.so"
-    build c-archive whole.a ""
+    build c-archive whole.a
     archive "$out/whole.a"
     ;;
   musl)
-    build c-archive whole.a ""
+    build c-archive whole.a
     # musl/start.c starts the runtime, and says why.
     (cd "$work" && "${cross}ar" x "$out/whole.a" go.o &&
       "${cross}objcopy" --rename-section .init_array=muster_runtime go.o && "${cross}ar" r "$out/whole.a" go.o)
@@ -106,7 +109,7 @@ case $system in
     done
     stub libresolv.tbd /usr/lib/libresolv.9.dylib
     tags=osusergo,nethttpomithttp2 # only the system's resolver knows the names of a VPN
-    build c-shared libmuster.1.dylib "-F$work -L$work -Wl,-install_name,@rpath/libmuster.1.dylib"
+    build c-shared libmuster.1.dylib "-F$work" "-L$work" -Wl,-install_name,@rpath/libmuster.1.dylib
     ln -sf libmuster.1.dylib "$out/libmuster.dylib"
     ;;
   windows)
