@@ -22,7 +22,7 @@ SHELL   := /bin/bash -o pipefail
 export CGO_ENABLED = 0
 export GOFLAGS := -trimpath -ldflags=-s $(shell $(GO) env GOFLAGS 2>/dev/null)
 
-.PHONY: compare outages faults help build install demo test proofs race lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross typecheck sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
+.PHONY: compare outages faults help build install demo test proofs race race-compile lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross typecheck sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
 
 help:
 	@grep -E '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 10
@@ -60,10 +60,13 @@ proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
 	$(GO) test -vet=off -timeout 60m ./internal/e2e ./server/... ./... # the longest first
 
 # admin/portal is left out: its tests send one request at a time, and internal/e2e several.
+CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal)
 # The race detector needs cgo; the programs that tests build do not.
 race: ## the quick tests under the race detector, of packages that start goroutines; simulations for TIME=20s each
-	MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) -race -exec 'env CGO_ENABLED=0' \
-	  $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal)
+	MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) -race -exec 'env CGO_ENABLED=0' $(CONCURRENT)
+
+race-compile: # fill the build cache for "make race"
+	CGO_ENABLED=1 $(GO) list -race -tags quick -export -test $(CONCURRENT) >/dev/null
 
 STATICCHECK = $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 lint: typecheck ## gofmt, go vet, staticcheck, the Go packages against each release, and the types for every platform
