@@ -187,9 +187,9 @@ version: ## write version RELEASE into the sources and the SDKs' package files
 release: ## archives, packages, SDKs, SBOMs and checksums into dist/, for all platforms or PLATFORMS=linux/amd64
 	@GO=$(GO) PYTHON=$(PYTHON) SDKS=$(SDKS) deploy/release.sh '$(or $(VERSION),$(RELEASE))' $(PLATFORMS)
 
-keep: ## keep what version RELEASE stores and offers, for the tests of all later ones
+keep: ## keep what version RELEASE stores and offers, for the tests of all later ones; OF=COMMIT for an earlier commit
 	@[[ '$(RELEASE)' != *-dev ]] || { echo '$(RELEASE) is no release: see docs/internals/RELEASING.md'; exit 1; }
-	$(GO) test ./internal/released -count=1 -run '^TestReleases$$' -record $(RELEASE)
+	$(GO) test ./internal/released -count=1 -run '^TestReleases$$' -record $(RELEASE) $(if $(OF),-today $(OF))
 
 .PHONY: publish sdk-publish
 DRY ?=

@@ -1,6 +1,7 @@
 package released
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +16,15 @@ import (
 func commitOf(r license.Release) string {
 	_, commit, _ := strings.Cut(strings.TrimSuffix(r.String(), ")"), "(")
 	return commit
+}
+
+// export writes the sources of a commit into a directory.
+func export(commit, tree string) error {
+	const script = `mkdir -p "$0" && git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar -x -C "$0" && test -f "$0/go.mod"`
+	if out, err := exec.Command("sh", "-c", script, tree, commit).CombinedOutput(); err != nil {
+		return fmt.Errorf("git has no commit %s here: %w: %s", commit, err, out)
+	}
+	return nil
 }
 
 var building sync.Mutex
@@ -33,10 +43,8 @@ func programsOf(t *testing.T, r license.Release) (p programs, old bool) {
 		return p, true
 	}
 	tree := t.TempDir()
-	export := exec.Command("sh", "-c", `git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar -x -C "$0"`, tree, commitOf(r))
-	out, err := export.CombinedOutput()
-	if _, missing := os.Stat(filepath.Join(tree, "go.mod")); err != nil || missing != nil {
-		t.Logf("git has no commit %s here, so today's programs take its place: %v %s", commitOf(r), err, out)
+	if err := export(commitOf(r), tree); err != nil {
+		t.Logf("today's programs take the place of %s: %v", r, err)
 		return todays(t), false
 	}
 	if err := buildRecorder(p.dir, tree); err != nil {

@@ -23,7 +23,7 @@ import (
 
 var (
 	record = flag.String("record", "", "make the folder of this release")
-	source = flag.String("source", "../..", "the sources of the release to record")
+	commit = flag.String("today", "", "a commit whose programs take the place of this tree's: to record it, or to see a test fail")
 )
 
 // programs are those of a release, or today's.
@@ -69,10 +69,13 @@ func buildIn(dir, tree string, packages ...string) error {
 // todaysDir is where today's programs are.
 var todaysDir string
 
+// todaysTree has the sources of today's programs.
+var todaysTree = filepath.Join("..", "..")
+
 // today are the programs of this tree, built once.
 var today = sync.OnceValues(func() (p programs, err error) {
 	p.dir = todaysDir
-	return p, buildIn(p.dir, "../..", "./cmd/muster", "./cmd/muster-vendor")
+	return p, buildIn(p.dir, todaysTree, "./cmd/muster", "./cmd/muster-vendor")
 })
 
 func todays(t *testing.T) programs {
@@ -89,6 +92,12 @@ func TestMain(m *testing.M) {
 	var err error
 	if todaysDir, err = os.MkdirTemp("", "muster-released-"); err != nil {
 		panic(err)
+	}
+	if *commit != "" {
+		todaysTree = filepath.Join(todaysDir, "sources")
+		if err := export(*commit, todaysTree); err != nil {
+			panic(err)
+		}
 	}
 	code := m.Run()
 	os.RemoveAll(todaysDir)

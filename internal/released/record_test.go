@@ -15,7 +15,7 @@ import (
 // makeRelease makes the folder of a release, with programs that it builds of its sources.
 func makeRelease(t *testing.T, name string) {
 	t.Helper()
-	tree, err := filepath.Abs(*source)
+	tree, err := filepath.Abs(todaysTree)
 	if err != nil {
 		t.Fatal(err)
 	}
