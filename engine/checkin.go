@@ -47,7 +47,7 @@ func (c *Core) checkIn(d *Decision) {
 func (c *Core) refuseOrQueue(d *Decision, m match, stream uint32) {
 	var w *waiter
 	known := false
-	if in := d.Request.CheckIn; in.Wait > 0 && in.BorrowUntil == 0 && len(m.full) > 0 && c.Agreed() == license.Today {
+	if in := d.Request.CheckIn; in.Wait > 0 && in.BorrowUntil == 0 && len(m.full) > 0 && c.Agreed() >= queuesSince {
 		if w, known = c.enqueue(d, m.full); w != nil {
 			m.code, m.item = protocol.LimitExceeded, m.full[0]
 		}

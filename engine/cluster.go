@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"fmt"
 	"sync/atomic"
 
 	"muster/engine/catalog"
@@ -10,10 +11,10 @@ import (
 
 // clusterState is what the core knows of its cluster.
 type clusterState struct {
-	epoch       *Epoch                // nil: this is a single server
-	newerEpoch  atomic.Pointer[Epoch] // that a device has shown
-	agreed      license.Release       // that all nodes run at least
-	agreedSince int64                 // unix seconds
+	epoch      *Epoch                // nil: this is a single server
+	newerEpoch atomic.Pointer[Epoch] // that a device has shown
+	agreed     license.Release       // that all nodes run at least
+	exactSince int64                 // see ExactSince
 }
 
 // Epoch is raised when a part of a cluster goes on without the others. If several parts serve devices
@@ -78,13 +79,19 @@ func (c *Core) readPosition(told []byte) (position []byte) {
 // The nodes of a cluster are upgraded one by one, and a node ends at an effect that its release does not know. So an
 // effect of a newer kind is only written once all nodes have said that they read it.
 
+// The first releases with functions that wait until all nodes have them.
+const (
+	queuesSince         = license.Release4
+	DeviceLicensesSince = license.Release4 // and loans
+)
+
 // ReadBy is the first release that reads all that this one writes.
 const ReadBy = license.Release3
 
 // Needs is the oldest release that serves this state as it is meant: with the terms of its licenses, and its loans.
 func (c *Core) Needs() license.Release {
 	if c.hadLoans() || c.objects.NextID(objectDeviceLicense) > 1 {
-		return license.Today
+		return DeviceLicensesSince
 	}
 	needs := license.Release1
 	for l := range catalog.All(c.Edit.Current().Licenses) {
@@ -104,19 +111,28 @@ func releaseOf(kind uint8) license.Release {
 	switch kind {
 	case effCredit, effMachine, effWithdraw:
 		return license.Release3
-	case effDisputed: // Release3 reads it, and goes on to write the older one, which spoils what exact says
-		return license.Today
+	case effDisputed: // Release3 reads it, but writes effDisputedOld, whose records Core.exact would take for exact
+		return license.Release4
 	}
 	if kind <= effNoLabels {
 		return license.Release2 // the first one with clusters
 	}
-	return license.Today
+	panic(fmt.Sprintf("engine: effect %d has no first release", kind))
 }
 
-// Agree says which release all nodes of the cluster run at least, and since when they have, in unix seconds. 0 is for a
-// cluster whose nodes never said so. Without it, as on a single server, all is written.
-func (c *Core) Agree(r license.Release, since int64) {
-	c.cluster.agreed, c.cluster.agreedSince = max(r, license.Release2), since
+// Agree says which release all nodes of the cluster run at least; 0 is for a cluster whose nodes never said so. Without
+// it, as on a single server, all is written. exactSince is the value of [Core.ExactSince] when the nodes agreed.
+func (c *Core) Agree(r license.Release, exactSince int64) {
+	c.cluster.agreed, c.cluster.exactSince = max(r, license.Release2), exactSince
+}
+
+// ExactSince is the unix second from which a cluster's records hold counted uses without the disputed ones. Later
+// upgrades keep it. If the records are not exact yet, it is the next second.
+func (c *Core) ExactSince() int64 {
+	if c.reads(effDisputed) && c.cluster.exactSince > 0 {
+		return c.cluster.exactSince
+	}
+	return c.Unix() + 1
 }
 
 // Agreed is the release that all nodes run at least, as far as the state shows: Release3 wrote credits and machines without

@@ -80,7 +80,7 @@ func (c *Core) checkDeviceTerms(l *DeviceLicense, p *catalog.Project, item *cata
 		end = min(end, required.End())
 	}
 	switch {
-	case c.Agreed() < license.Today:
+	case c.Agreed() < DeviceLicensesSince:
 		return catalog.Refuse(catalog.ErrConflict, "", "a node of the cluster runs an older release, which does not know device licenses: upgrade all nodes first")
 	case p.Disabled:
 		return catalog.Refuse(catalog.ErrConflict, "project", "project %s is disabled: enable it, or choose another", p.ID)

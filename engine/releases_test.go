@@ -114,3 +114,43 @@ func TestWithdrawsFromBeforeTheAgreement(t *testing.T) {
 		return nil
 	})
 }
+
+// Records are exact from the first agreement on that, whichever upgrades follow.
+func TestLaterUpgradesKeepRecordsExact(t *testing.T) {
+	b := newBed(t)
+	b.core.InEpoch(Epoch{})
+	b.core.Agree(license.Release3, 1)
+	b.tick(time.Hour)
+	want := b.core.Unix() + 1
+	for _, release := range []license.Release{license.Release4, license.Release5} {
+		b.core.Agree(release, b.core.ExactSince())
+		b.tick(time.Hour)
+		if got := b.core.ExactSince(); got != want {
+			t.Errorf("%s: records are exact since %d, want %d", release, got, want)
+		}
+	}
+}
+
+// Devices queue in a cluster from the release on that has queues, and in every later one. [HA-7] [WAIT-1]
+func TestQueuesStayOnInLaterReleases(t *testing.T) {
+	for release := license.Release2; release <= license.Today+1; release++ {
+		b := newBed(t)
+		p := b.imported("1", []string{"ChargeWay", "server", "Quota", "1"})
+		b.core.Agree(release, 0)
+		b.device(p).mustCheckIn()
+		in := want("DBR")
+		in.Wait = 60
+		if got, want := b.device(p).checkIn(in).QueuePosition > 0, release >= license.Release4; got != want {
+			t.Errorf("release %d: a device waits: %v, want %v", release, got, want)
+		}
+	}
+}
+
+// releaseOf panics for a new kind of effect until it has a line there.
+func TestEveryEffectHasItsRelease(t *testing.T) {
+	for kind := range uint8(255) {
+		if newEffect(kind) != nil && releaseOf(kind) > license.Today {
+			t.Errorf("effect %d is of release %d, want at most %d", kind, releaseOf(kind), license.Today)
+		}
+	}
+}

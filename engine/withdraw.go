@@ -134,7 +134,7 @@ func (c *Core) RejectedUses(item uint32) uint64 {
 // cluster until all nodes had agreed on a newer one, on a server before the first start that it noted.
 func (c *Core) exact(r *record) bool {
 	if c.cluster.epoch != nil {
-		return c.reads(effDisputed) && int64(r.time) >= c.cluster.agreedSince
+		return c.reads(effDisputed) && int64(r.time) >= c.cluster.exactSince
 	}
 	return len(c.starts) > 0 && int64(r.time) >= c.starts[0].Time
 }

@@ -11,16 +11,21 @@ import (
 // with a term that it does not know, since it would not enforce it.
 type Release uint8
 
-// The releases. Today is what this source is.
+// The releases. Their numbers are stored, and never change.
 const (
 	Release1 Release = iota + 1
 	Release2
 	Release3
-	Today
+	Release4
+	Release5
 )
 
-// releases are their names, and the fields that each of them was the first one to know. The next release goes behind the
-// last one: with its version, its commit, and the fields of Today.
+// Today is the release that this source is, or will become. It moves on after each release, so a feature is tied to the
+// numbered constant of its first release, never to Today.
+const Today = Release5
+
+// releases are their names, and the fields that each of them was the first one to know. The last row gets its version
+// and commit when it is released.
 var releases = []struct {
 	version, commit string
 	fields          []string
@@ -28,7 +33,8 @@ var releases = []struct {
 	Release1: {"0.2.0", "ec3f8f0", nil}, // all other fields
 	Release2: {"0.3.0-pre", "ee6f649", []string{"Standby", "SlotCeiling"}},
 	Release3: {"0.3.0-pre2", "e7f8a17", []string{"Credit", "Machine"}},
-	Today:    {fields: []string{"Values", "UpdatesUntil", "Borrow", "Every"}},
+	Release4: {"0.3.0", "235858c", []string{"Values", "UpdatesUntil", "Borrow", "Every"}},
+	Release5: {},
 }
 
 // String names a release as its programs do, for people.

@@ -79,7 +79,7 @@ func TestExtendedTermsInTheText(t *testing.T) {
 		}
 		var written []string
 		for _, f := range it.Fields() {
-			if Since(f.Name) == Today {
+			if Since(f.Name) == Release4 {
 				written = append(written, f.Name+": "+f.Value)
 			}
 		}

@@ -23,7 +23,8 @@ for surface in "$here"/testdata/[0-9]*/surface; do
   for package in $packages; do
     [ -f "$surface/${package//\//-}.api" ] || continue # that release did not have it
     changes=$(go run "$apidiff" -incompatible "$surface/${package//\//-}.api" "./$package")
-    if gone=$(grep '^- ' <<<"$changes" | grep -vxFf "$surface/accepted"); then
+    # license.Today moves on with each release, as its comment says.
+    if gone=$(grep '^- ' <<<"$changes" | grep -v '^- Today: value changed' | grep -vxFf "$surface/accepted"); then
       echo "package $package breaks programs that were written for $(basename "$(dirname "$surface")"):"
       echo "$gone"
       failed=yes

@@ -33,10 +33,10 @@ var files = []struct {
 	{license.Release3, "--charge-way scan --slot-ceiling 500"},
 	{license.Release3, "--charge-way scan --standby quorum"},
 	{license.Release3, "--charge-way scan --credit 5"},
-	{license.Today, "--charge-way scan --every month"},
-	{license.Today, "--charge-way device-yearly --values MaxCores=16"},
-	{license.Today, "--charge-way device-yearly --updates-until 2027-12-31"},
-	{license.Today, "--charge-way concurrent-device --borrow 14d"},
+	{license.Release4, "--charge-way scan --every month"},
+	{license.Release4, "--charge-way device-yearly --values MaxCores=16"},
+	{license.Release4, "--charge-way device-yearly --updates-until 2027-12-31"},
+	{license.Release4, "--charge-way concurrent-device --borrow 14d"},
 }
 
 // TestLicensesOnServers imports license files of every release's tools on the server of every release, and shows as a table

@@ -59,9 +59,9 @@ func TestEveryReleaseIsKnown(t *testing.T) {
 	if len(folders) != int(license.Today)-1 {
 		t.Fatalf("%d releases are in testdata, and license/releases.go has %d", len(folders), license.Today-1)
 	}
-	for i, folder := range folders {
-		if r, err := license.ParseRelease(filepath.Base(folder)); r != license.Release(i+1) {
-			t.Errorf("%s is release %d, %v; want %d", folder, r, err, i+1)
+	for _, folder := range folders {
+		if r, err := license.ParseRelease(filepath.Base(folder)); err != nil || r == license.Today {
+			t.Errorf("%s is release %d, %v; want one that license/releases.go names", folder, r, err)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package released
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -35,10 +36,11 @@ func makeRelease(t *testing.T, name string) {
 	s := &server{started, p, "200001-100001"}
 
 	p.must(t, dir, "released-app", "leave", "spool", s.Key, s.VendorKey())
+	p.must(t, dir, "muster", "backup", "first.tar.zst", "--data", s.DataDir()) // so the data knows of a backup, as the answers do
 	p.must(t, dir, "muster", "backup", "backup.tar.zst", "--data", s.DataDir())
-	writeJSON(t, filepath.Join(into, "calls.json"), s.port(t).ask(t, s.port(t).calls(t)))
+	writeJSON(t, filepath.Join(into, "calls.json"), s.withoutPath(s.port(t).ask(t, s.port(t).calls(t))))
 	commands := surfaceOf(t, p, "muster")
-	writeJSON(t, filepath.Join(into, "commands.json"), s.runs(t, commandsOf(commands)))
+	writeJSON(t, filepath.Join(into, "commands.json"), s.withoutPath(s.runs(t, commandsOf(commands))))
 	writeJSON(t, filepath.Join(into, "settings.json"), settingsOf(t, p))
 	talk := append([]string{s.Key, s.VendorKey()}, ways(t)...)
 	write(t, filepath.Join(into, "messages.json"), []byte(p.must(t, dir, "released-talk", talk...)+"\n"))
@@ -57,6 +59,14 @@ func makeRelease(t *testing.T, name string) {
 	if slices.Contains(surfaceOf(t, p, "muster-vendor"), "muster-vendor serve") {
 		recordActivation(t, p, into)
 	}
+}
+
+// withoutPath keeps the path of the data directory out of recorded answers.
+func (s *server) withoutPath(calls []call) []call {
+	for i := range calls {
+		calls[i].Answer = bytes.ReplaceAll(calls[i].Answer, []byte(s.DataDir()), []byte("DATA"))
+	}
+	return calls
 }
 
 // recordCluster makes the server a cluster, whose data has a format of its own.

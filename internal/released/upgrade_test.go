@@ -83,7 +83,7 @@ func TestUpgradeOfServer(t *testing.T) {
 			run()
 			s.Kill()
 			backups, err := filepath.Glob(filepath.Join(s.DataDir(), "format-*.backup"))
-			stays := release == license.Release3 || !old
+			stays := release >= license.Release3 || !old
 			if err != nil || stays != (len(backups) == 0) {
 				t.Fatalf("the upgrade leaves the backups %v, %v", backups, err)
 			}

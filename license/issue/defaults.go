@@ -33,7 +33,7 @@ func (d Default) Version() string {
 // Newer lists the terms that have a better value than what the items of a license say or leave out.
 func Newer(items []license.Item) (list []Default) {
 	add := func(it license.Item, field, value, effect string) {
-		d := Default{Item: it.ID, Field: field, Value: value, Effect: effect, OnRequest: !isUsual(field, license.Today)}
+		d := Default{Item: it.ID, Field: field, Value: value, Effect: effect, OnRequest: !isUsual(field, license.Release4)}
 		if since := license.Since(field); since > license.Release1 {
 			d.Needs = since.String()
 		}

@@ -234,7 +234,7 @@ func TestNewItemsNameNewerDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if it := made.Items[0]; it.FreeCap != 3 || it.MachineBound != isUsual("Machine", license.Today) {
+	if it := made.Items[0]; it.FreeCap != 3 || it.MachineBound != isUsual("Machine", license.Release4) {
 		t.Errorf("a new item has FreeCap %d, and is bound to machines: %v", it.FreeCap, it.MachineBound)
 	}
 	old, err := license.Draft(fields("LicenseId", "L1", "OrganizationID", "100", "Bindings", "key"), [][]license.Field{append(seats, fields("ItemId", "seats", "Start", "2026-01-01")...)}, at)

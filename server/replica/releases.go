@@ -22,7 +22,7 @@ var agreementKey = catalog.ObjectKey{Kind: objects.Agreement, ID: 1}
 // imported, see [engine.Core.Agree].
 type agreement struct {
 	Release license.Release `json:"release"`
-	Since   int64           `json:"since"` // the first whole second, unix
+	Since   int64           `json:"since"` // see [engine.Core.ExactSince]
 
 	reads license.Release // at least that, as the state shows
 }
@@ -61,7 +61,7 @@ func (r *Replica) agree(members *cluster.Members, infos map[uint64]nodeInfo) err
 }
 
 func putAgreement(core *engine.Core, all license.Release) {
-	data, err := json.Marshal(agreement{Release: all, Since: core.Unix() + 1})
+	data, err := json.Marshal(agreement{Release: all, Since: core.ExactSince()})
 	if err != nil {
 		panic(err) // two numbers
 	}
