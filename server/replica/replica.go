@@ -224,7 +224,7 @@ func (r *Replica) Join(store *storage.Store) (journal engine.Journal, err error)
 		ID: r.file.ID, Log: store.Log, Applied: store.Core.Index(), Group: r.members.Load().Group,
 		Await: r.members.Load().Await(r.file.ID),
 		Send:  r.connections.Send, SendState: r.sendState, Led: r.led, Logger: r.server.Log,
-		Outdated: r.noteOutdated, WasOutdated: r.file.Outdated,
+		Outdated: r.noteOutdated, WasOutdated: r.file.Outdated, Peers: r.connections.Peers,
 	}, r)
 	return r.joined, err
 }

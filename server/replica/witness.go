@@ -131,6 +131,7 @@ func (w *Witness) takePart() error {
 	m, err := cluster.NewMember(cluster.RaftConfig{
 		ID: w.file.ID, Log: w.keeps.Log, Applied: applied, Group: members.Group, Witness: true,
 		Send: w.connections.Send, SendState: w.sendState, Logger: w.log, Outdated: w.noteOutdated, WasOutdated: w.file.Outdated,
+		Peers: w.connections.Peers,
 	}, w.keeps)
 	if err != nil {
 		return err

@@ -195,6 +195,13 @@ func (l *Connections) Know(others []Peer) {
 	}
 }
 
+// Peers lists the other nodes.
+func (l *Connections) Peers() []uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Sorted(maps.Keys(l.peers))
+}
+
 // Send queues a message for a node; when there is no room it is lost. Those with entries keep their
 // order.
 func (l *Connections) Send(to uint64, entries bool, message []byte) {

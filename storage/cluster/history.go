@@ -3,6 +3,7 @@ package cluster
 import (
 	"encoding/binary"
 	"errors"
+	"maps"
 	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -128,12 +129,19 @@ func (r *Raft) Undoes(reigns, known []Reign) bool {
 // outdated is set on a node that lacks what it had acknowledged, or promised in a vote: its data directory was put back
 // to an older state, or another process has taken part with a copy of it. With its vote, the cluster could go on without
 // final changes. So it does not vote until it has everything again that was final when it found a leader.
+//
+// It may also have forgotten an election, and would then give a majority to the leader that was replaced in it. So it
+// asks the other nodes for their terms before it follows a leader.
 type outdated struct {
 	is    bool
 	term  uint64 // of the leader that it has found
 	final uint64 // the last entry that was final then
 	stuck bool   // that leader counts on entries that the node has lost, and does not send them again
+
+	terms map[uint64]uint64 // answers of the other nodes, by node
 }
+
+func newOutdated(is bool) outdated { return outdated{is: is, terms: map[uint64]uint64{}} }
 
 // Outdate stops the node from voting until it is up to date again. config.Outdated is called for both changes.
 func (r *Raft) Outdate() {
@@ -163,14 +171,14 @@ func (r *Raft) Renew() {
 }
 
 func (r *Raft) setOutdated(is bool) {
-	r.outdated = outdated{is: is}
+	r.outdated = newOutdated(is)
 	if r.config.Outdated != nil {
 		r.config.Outdated(is)
 	}
 }
 
-// ignores says whether an outdated node takes no notice of a message: of votes, and of a leader that takes entries as
-// final which the node has lost. From a leader it notes what it needs.
+// ignores says whether an outdated node takes no notice of a message: of votes, of a leader that may have been
+// replaced, and of one that takes entries as final which the node has lost. From a leader it notes what it needs.
 func (r *Raft) ignores(m *pb.Message) bool {
 	lost := m.GetType() == pb.MsgHeartbeat && m.GetCommit() > r.config.Log.Last() // it had acknowledged more
 	if lost {
@@ -180,8 +188,15 @@ func (r *Raft) ignores(m *pb.Message) bool {
 	if !o.is {
 		return false
 	}
+	if m.GetType() == pb.MsgPreVoteResp && m.GetReject() {
+		o.terms[m.GetFrom()] = max(o.terms[m.GetFrom()], m.GetTerm())
+	}
+	latest, missing := r.latestTerm()
+	if len(missing) > 0 || m.GetTerm() < latest {
+		return true
+	}
 	if term := m.GetTerm(); term > o.term && (m.GetType() == pb.MsgApp || lost) {
-		*o = outdated{is: true, term: term, final: m.GetCommit()}
+		o.term, o.final, o.stuck = term, m.GetCommit(), false
 	}
 	o.stuck = o.stuck || lost
 	switch m.GetType() {
@@ -189,6 +204,43 @@ func (r *Raft) ignores(m *pb.Message) bool {
 		return true
 	}
 	return lost
+}
+
+// latestTerm is the highest term that the others have named to an outdated node. missing are the nodes that it
+// still has to ask. None are missing once every majority with this node has a member that has answered.
+func (r *Raft) latestTerm() (term uint64, missing []uint64) {
+	group := r.node.Status().Config
+	voters := group.Voters.IDs()
+	nodes := slices.Sorted(maps.Keys(voters))
+	if r.config.Peers != nil {
+		nodes = r.config.Peers()
+	}
+	answers := 0
+	for _, id := range nodes {
+		_, learns := group.Learners[id]
+		named, answered := r.outdated.terms[id]
+		switch {
+		case id == r.config.ID:
+		case !answered:
+			missing = append(missing, id)
+		case !learns:
+			answers++
+		}
+		term = max(term, named)
+	}
+	if 2*answers >= len(voters) {
+		return term, nil
+	}
+	return term, missing
+}
+
+// askForTerms asks other nodes for a trial vote in the first term. That changes nothing there, and every release
+// refuses it with its own term.
+func (r *Raft) askForTerms() {
+	_, missing := r.latestTerm()
+	for _, id := range missing {
+		r.post([]*pb.Message{{Type: pb.MsgPreVote.Enum(), From: new(r.config.ID), To: new(id), Term: new(uint64(1))}})
+	}
 }
 
 // lookOutdated finds out whether the node is up to date again: an entry of the leader's own term comes after

@@ -74,6 +74,8 @@ type RaftConfig struct {
 	Outdated func(bool)
 	// WasOutdated says that it did not vote when it ended.
 	WasOutdated bool
+	// Peers lists the other nodes for an outdated one, whose log may lack changes of members. nil: those of the log.
+	Peers func() []uint64
 	// Led is called with the node that leads from now on, 0: none. It must not wait. nil: not called.
 	Led    func(leader uint64)
 	Logger *slog.Logger
@@ -84,7 +86,8 @@ var ErrNotLeader = errors.New("this node does not lead the cluster")
 
 // NewRaft goes on where the log ends.
 func NewRaft(c RaftConfig) (*Raft, error) {
-	r := &Raft{config: c, state: c.Log.State(), heard: map[uint64]uint64{}, answered: map[uint64]int{}, outdated: outdated{is: c.WasOutdated}}
+	r := &Raft{config: c, state: c.Log.State(), heard: map[uint64]uint64{}, answered: map[uint64]int{}}
+	r.outdated = newOutdated(c.WasOutdated)
 	node, err := raft.NewRawNode(&raft.Config{
 		ID: c.ID, ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks,
 		Storage: &reader{log: c.Log, group: c.Group}, Applied: c.Applied,
@@ -101,7 +104,9 @@ func NewRaft(c RaftConfig) (*Raft, error) {
 
 // Tick lets time pass.
 func (r *Raft) Tick() {
-	if !r.outdated.is {
+	if r.outdated.is {
+		r.askForTerms()
+	} else {
 		r.node.Tick()
 	}
 	r.ticks++

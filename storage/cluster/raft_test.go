@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-	"testing/cryptotest"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
@@ -307,14 +306,7 @@ func TestNodesAgree(t *testing.T) {
 	}
 	for seed := range *raftSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			cryptotest.SetGlobalRandom(t, seed) // Raft's own chance
-			n := &network{t: t, r: rand.New(rand.NewPCG(seed, 4)), cut: map[[2]uint64]bool{}, leaders: map[uint64]uint64{}}
-			group := cluster.Group{Voters: []uint64{1, 2, 3}}
-			for id := range uint64(3) {
-				m := &machine{net: n, id: id + 1, disk: simdisk.New(), segment: 64 << 10, group: group}
-				n.nodes = append(n.nodes, m)
-				m.start()
-			}
+			n := threeVoters(t, seed)
 			for range 3000 {
 				n.step(true)
 			}
