@@ -315,33 +315,6 @@ func checkTextVersion(header section) *Error {
 	return nil
 }
 
-// offlineCounts is when the release came out with which OfflineFor counts for the device ways, 2026-12-20.
-const offlineCounts = 1_797_801_523
-
-// offlineAsMeant gives OfflineFor of the device ways the meaning that it had for the vendor [FILE-6]. With the first
-// release it had no effect there, and its tools wrote "7d" into every item; some vendors still use them. So a week only
-// counts in the form that newer tools write, or beside Machine, which the first release does not know.
-func (f *File) offlineAsMeant(it *Item, from section) {
-	unmeant := from.value("OfflineFor") == FormatDuration(defaultOfflineFor) && from.value("Machine") == ""
-	if it.ChargeWay.countsDevices() && (f.Issued < offlineCounts || unmeant) {
-		it.OfflineFor = it.ChargeWay.defaultOfflineFor()
-	}
-}
-
-// chosenWeek is an OfflineFor of a device way that is no default of the first release.
-const chosenWeek = "168h"
-
-// signedFields are the lines of an item in a text that is signed.
-func (it Item) signedFields() []Field {
-	fields := it.Fields()
-	for i, f := range fields {
-		if f.Name == "OfflineFor" && it.ChargeWay.countsDevices() && it.OfflineFor == defaultOfflineFor {
-			fields[i].Value = chosenWeek
-		}
-	}
-	return fields
-}
-
 // assemble makes a file of its sections and lists every fault, in the order of the text.
 func assemble(header section, items []section) (*File, []*Error) {
 	f := new(File)

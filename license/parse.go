@@ -113,13 +113,11 @@ func readParts(parts layout, check func(*File) *Error) (*File, *Error) {
 	if len(faults) > 0 {
 		return nil, slices.MinFunc(faults, byPlace)
 	}
-	for i := range f.Items {
-		f.offlineAsMeant(&f.Items[i], parts.items[i])
-	}
 	if bad := f.readBlock(parts.block); bad != nil {
 		return nil, bad
 	}
 	f.SignedText = []byte(strings.ReplaceAll(parts.signed, droppedLine+"\n", ""))
+	f.offlineAsMeant(parts.items)
 	return f, check(f)
 }
 

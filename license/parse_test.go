@@ -212,7 +212,7 @@ func TestParseMail(t *testing.T) {
 // What Sign writes, Parse reads back as the same file, and writing that gives the same bytes. [FILE-1]
 func TestSignParseRoundTrip(t *testing.T) {
 	rich := exampleFile(t)
-	rich.Issued = offlineCounts
+	rich.Issued = release2Time
 	for way := Scan; way <= ConcurrentInstance; way++ {
 		it := NewItem(way)
 		it.ID, it.Product, it.Quota, it.Start, it.Expiry = "way-"+way.String(), "p", QuotaMax, 0, timeMax
@@ -292,6 +292,7 @@ func TestParseManyItems(t *testing.T) {
 
 // OfflineFor of device items has the meaning that it had for the vendor who wrote it. [FILE-6]
 func TestOfflineForOfEachRelease(t *testing.T) {
+	key := strings.TrimSuffix(enclosed(acmeKey().Public()), "\n")
 	for _, c := range []struct {
 		what, terms string
 		issued      int64
@@ -300,7 +301,11 @@ func TestOfflineForOfEachRelease(t *testing.T) {
 		{"first release", "OfflineFor: 7d", newYear2026, 0},
 		{"first release, a choice that had no effect", "OfflineFor: 3d", newYear2026, 0},
 		{"first release, used today", "OfflineFor: 7d\n  FreeCap: 5", newYear2027, 0},
-		{"second release", "OfflineFor: 3d", newYear2027, 3},
+		{"second release", "OfflineFor: 3d", release2Time, 3},
+		{"second or third release", "OfflineFor: 3d", release3Time, 0},
+		{"third release, without FreeCap", "OfflineFor: 3d\n  Machine: bound", newYear2027, 0},
+		{"third release, a week without FreeCap", "OfflineFor: 7d\n  Machine: bound", newYear2027, 0},
+		{"fourth release, without FreeCap", "OfflineFor: 3d\n  Machine: bound\n" + key, newYear2027, 3},
 		{"second release, with FreeCap", "OfflineFor: 3d\n  FreeCap: 5", newYear2027, 3},
 		{"third release, a chosen week", "OfflineFor: 7d\n  FreeCap: 5\n  Machine: bound", newYear2027, 7},
 		{"today, a chosen week", "OfflineFor: 168h", newYear2027, 7},

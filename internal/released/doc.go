@@ -16,7 +16,8 @@
 //	settings.json            settings of the server
 //	surface                  what programs and SDKs offer, by name, and what the APIs require; the Go packages for apidiff
 //
-// licenses.txt says what license files of each release's tools mean on the servers of each release.
+// licenses.txt says what license files of each release's tools mean on the servers of each release, and why a few
+// mean something else today than on their own server.
 //
 // The tests restore the data, start today's server with the settings of the release and say
 // and ask the same again. "make keep" adds a release. Anything that a release had and that was

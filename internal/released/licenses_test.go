@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"text/tabwriter"
@@ -27,6 +28,10 @@ var files = []struct {
 	{license.Release1, "--charge-way device-yearly --offline-for 3d"},
 	{license.Release1, "--charge-way device-yearly --offline-for 3d --free-cap 5"},
 	{license.Release1, "--charge-way device-yearly --offline-for 7d --free-cap 5"},
+	{license.Release1, "--charge-way device-monthly --offline-for 7d"},
+	{license.Release2, "--charge-way device-yearly --offline-for 3d --at 2026-12-21"},
+	{license.Release3, "--charge-way device-yearly --offline-for 3d --machine any"},
+	{license.Release3, "--charge-way device-yearly --offline-for 7d --free-cap 5 --machine any"},
 	{license.Release3, "--charge-way device-yearly --machine bound"},
 	{license.Release3, "--charge-way device-yearly --machine any"},
 	{license.Release1, "--charge-way scan"},
@@ -39,9 +44,9 @@ var files = []struct {
 	{license.Release4, "--charge-way concurrent-device --borrow 14d"},
 }
 
-// TestLicensesOnServers imports license files of every release's tools on the server of every release, and shows as a table
-// whether it takes them and what they mean there. A cell that changes is a break of a promise, or the correction of one:
-// then testdata/licenses.txt changes with it. [FILE-6]
+// TestLicensesOnServers imports license files of every release's tools on the server of every release.
+// testdata/licenses.txt shows whether it takes them and what they mean there. On today's server, a file must mean what
+// it meant on the server of its own release, unless its row ends in a reason. [FILE-6]
 func TestLicensesOnServers(t *testing.T) {
 	proof.Long(t)
 	dir := t.TempDir()
@@ -50,27 +55,9 @@ func TestLicensesOnServers(t *testing.T) {
 		return // programsOf has said why
 	}
 	first.must(t, dir, "muster-vendor", "keygen", "--vendor", "Acme Inc", "--out", "vendor.key")
-	public, err := license.ParsePublicKey(read(t, filepath.Join(dir, "vendor.key.pub")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var servers []*server
-	var uuids []string
-	for r := license.Release1; r <= license.Today; r++ {
-		p, _ := programsOf(t, r)
-		s := &bench.Server{Dir: t.TempDir()}
-		write(t, s.VendorKey(), read(t, filepath.Join(dir, "vendor.key.pub")))
-		if err := s.Restart(bench.ServerOptions{Binary: p.path("muster"), CPU: -1, Stderr: os.Stderr, Vendor: &bench.Vendor{Public: public}}); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(s.Kill)
-		server := &server{s, p, ""}
-		var is struct{ UUID string }
-		if _, text := server.port(t).get(t, "/api/v1/server"); json.Unmarshal(text, &is) != nil {
-			t.Fatalf("%s", text)
-		}
-		servers, uuids = append(servers, server), append(uuids, "--uuid", is.UUID)
-	}
+	servers, uuids := serverOfEachRelease(t, read(t, filepath.Join(dir, "vendor.key.pub")))
+	want := string(read(t, filepath.Join("testdata", "licenses.txt")))
+	reasons := reasonsIn(want)
 
 	var table strings.Builder
 	out := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
@@ -87,12 +74,20 @@ func TestLicensesOnServers(t *testing.T) {
 			id := fmt.Sprintf("%d%02d", tool, i)
 			args := strings.Fields("draft --key vendor.key --organization 200001 --bindings key --product reader --quota 5000 --start 2026-01-01 --expiry 2099-12-31 -o draft.lic --license-id " + id + " " + f.terms)
 			os.Remove(filepath.Join(dir, "draft.lic"))
-			os.Remove(filepath.Join(dir, "license.lic"))
 			p.must(t, dir, "muster-vendor", args...)
-			p.must(t, dir, "muster-vendor", append(strings.Fields("activate --key vendor.key draft.lic -o license.lic"), uuids...)...)
-			fmt.Fprintf(out, "\n%d\t%s", tool, strings.TrimPrefix(f.terms, "--charge-way "))
-			for _, s := range servers {
-				fmt.Fprintf(out, "\t%s", s.meaning(t, id, f.terms, read(t, filepath.Join(dir, "license.lic"))))
+			var cells []string
+			for n, s := range servers {
+				os.Remove(filepath.Join(dir, "license.lic"))
+				p.must(t, dir, "muster-vendor", "activate", "--key", "vendor.key", "draft.lic", "-o", "license.lic", "--uuid", uuids[n])
+				cells = append(cells, s.meaning(t, id, f.terms, read(t, filepath.Join(dir, "license.lic"))))
+			}
+			row := fmt.Sprintf("%d\t%s", tool, strings.TrimPrefix(f.terms, "--charge-way "))
+			fmt.Fprintf(out, "\n%s\t%s", row, strings.Join(cells, "\t"))
+			if own, now := cells[tool-1], cells[license.Today-1]; own != now {
+				fmt.Fprint(out, reasonMark+reasons[row])
+				if reasons[row] == "" {
+					t.Errorf("tool %s means %q today, want %q as on its own server", row, now, own)
+				}
 			}
 		}
 	}
@@ -100,10 +95,42 @@ func TestLicensesOnServers(t *testing.T) {
 	if err := out.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	want := string(read(t, filepath.Join("testdata", "licenses.txt")))
 	if got := table.String(); got != want {
 		t.Errorf("licenses have another meaning:\n%s\nwant:\n%s", got, want)
 	}
+}
+
+// reasonMark stands before the reason at the end of a row.
+const reasonMark = "  # "
+
+// reasonsIn returns the reasons of a table, by the first two cells of their rows with a tab between them.
+func reasonsIn(table string) map[string]string {
+	reasons := map[string]string{}
+	for _, m := range regexp.MustCompile(`(?m)^(\d+) +(.+?)  .*`+reasonMark+`(.*)$`).FindAllStringSubmatch(table, -1) {
+		reasons[m[1]+"\t"+m[2]] = m[3]
+	}
+	return reasons
+}
+
+// serverOfEachRelease starts servers that trust a key.
+func serverOfEachRelease(t *testing.T, key []byte) (servers []*server, uuids []string) {
+	t.Helper()
+	for r := license.Release1; r <= license.Today; r++ {
+		p, _ := programsOf(t, r)
+		s := &bench.Server{Dir: t.TempDir()}
+		write(t, s.VendorKey(), key)
+		if err := s.Restart(bench.ServerOptions{Binary: p.path("muster"), CPU: -1, Stderr: os.Stderr}); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(s.Kill)
+		server := &server{s, p, ""}
+		var is struct{ UUID string }
+		if _, text := server.port(t).get(t, "/api/v1/server"); json.Unmarshal(text, &is) != nil {
+			t.Fatalf("%s", text)
+		}
+		servers, uuids = append(servers, server), append(uuids, is.UUID)
+	}
+	return servers, uuids
 }
 
 // meaning is what a license file is worth on a server: for how many days a device works offline, whether its seat is free
