@@ -1,13 +1,11 @@
 package storage
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -16,23 +14,6 @@ import (
 	"muster/internal/private"
 	"muster/storage/journal"
 )
-
-// Formats of the data directory. A newer one is refused before anything in the directory
-// is read. Whatever a released muster could not read gets a new number, so that the older
-// program reports a newer format instead of damage.
-//
-// The numbers differ in two bits at least, so a flipped bit is never another format.
-const (
-	formatFirst           = 1 // the state is one store, see [Generations]
-	formatFirstReplicated = 2 // and the journal holds the log of a cluster's node
-	formatSingle          = 4 // the state has generations
-	formatReplicated      = 7
-)
-
-// formatLine is the content of DATA/FORMAT.
-func formatLine(version int) []byte {
-	return fmt.Appendf(nil, "muster data directory, format %d\n", version)
-}
 
 // ErrLocked means that another process serves the directory.
 var ErrLocked = errors.New("the data directory is in use by another muster process; stop it, or serve another directory with --data")
@@ -142,73 +123,6 @@ func unusable(path string, err error) error {
 		remedy = "; make the directory above it, or name another with --data"
 	}
 	return fmt.Errorf("data directory %s: %w%s", path, err, remedy)
-}
-
-// gate checks the format version, or writes it into an empty directory.
-func (d *Dir) gate() error {
-	err := d.checkFormat()
-	if errors.Is(err, fs.ErrNotExist) {
-		return d.initialize()
-	}
-	return err
-}
-
-// checkFormat says whether this muster reads the directory. [fs.ErrNotExist]
-// means that it has no format.
-func (d *Dir) checkFormat() error {
-	got, err := os.ReadFile(d.file("FORMAT"))
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%s is no muster data directory: %w", d.Path, err)
-	case err != nil:
-		return unusable(d.Path, err)
-	}
-	var version int
-	fmt.Sscanf(string(got), "muster data directory, format %d", &version)
-	known := []int{formatFirst, formatFirstReplicated, formatSingle, formatReplicated}
-	switch {
-	case !bytes.Equal(got, formatLine(version)) || version <= formatReplicated && !slices.Contains(known, version):
-		return fmt.Errorf("data directory %s: its file FORMAT says %.60q, which no muster has written: it is damaged; check the disk and restore the data directory from a backup", d.Path, got)
-	case version > formatReplicated:
-		return fmt.Errorf("data directory %s is of format %d, this muster reads up to %d: start the version that wrote it, or a newer one", d.Path, version, formatReplicated)
-	}
-	d.format, d.Replicated = version, version == formatFirstReplicated || version == formatReplicated
-	return nil
-}
-
-// IsReplicated says whether a data directory belongs to a node of a cluster.
-func IsReplicated(path string) bool {
-	d := &Dir{Path: path}
-	return d.checkFormat() == nil && d.Replicated
-}
-
-func (d *Dir) initialize() error {
-	entries, err := os.ReadDir(d.Path)
-	if err != nil {
-		return unusable(d.Path, err)
-	}
-	for _, e := range entries {
-		if e.Name() != "lock" && e.Name() != "lost+found" {
-			return fmt.Errorf("data directory %s holds %q but no FORMAT file: it is not a muster data directory; name an empty or new one", d.Path, e.Name())
-		}
-	}
-	return d.setFormat()
-}
-
-// setFormat makes the directory one of the newest format.
-func (d *Dir) setFormat() error {
-	d.format = formatSingle
-	if d.Replicated {
-		d.format = formatReplicated
-	}
-	return WriteFile(d.file("FORMAT"), formatLine(d.format))
-}
-
-// Replicate makes the directory that of a cluster's node, for good: no muster before
-// clusters reads it any more.
-func (d *Dir) Replicate() error {
-	d.Replicated = true
-	return d.setFormat()
 }
 
 func (d *Dir) file(name string) string { return filepath.Join(d.Path, name) }

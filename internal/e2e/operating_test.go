@@ -182,7 +182,7 @@ var startFaults = map[string][]struct {
 		overwrite("thesis.txt", "")(t, nil, dir)
 		return []string{"--data", dir}
 	}, program.ExitFailed}},
-	"start the version that wrote it":          {{overwrite("FORMAT", "muster data directory, format 8\n"), program.ExitFailed}},
+	"start the version that wrote it":          {{overwrite("FORMAT", "muster data directory, format 99\n"), program.ExitFailed}},
 	"and not which node it is":                 {{overwrite("FORMAT", "muster data directory, format 7\n"), program.ExitFailed}},
 	"journal damaged":                          {{cut, program.ExitFailed}},
 	"restore the data directory from a backup": {{overwrite("manifest", "nothing"), program.ExitFailed}},
@@ -265,7 +265,7 @@ func TestStartFaultsAreDocumented(t *testing.T) {
 			}
 		}
 	}
-	for _, path := range []string{"storage/datadir.go", "storage/identity.go", "storage/store.go", "storage/badger.go", "storage/manifest.go", "server/server.go", "server/adminserver/server.go", "server/config.go", "cmd/muster/program/serve.go"} {
+	for _, path := range []string{"storage/datadir.go", "storage/format.go", "storage/identity.go", "storage/store.go", "storage/badger.go", "storage/manifest.go", "server/server.go", "server/adminserver/server.go", "server/config.go", "cmd/muster/program/serve.go"} {
 		for _, text := range errorTexts(t, "../../"+path) {
 			// An error that wraps another one leaves the remedy to that.
 			if !strings.Contains(text, "%w") && !slices.ContainsFunc(pieces, func(p string) bool { return strings.Contains(text, p) }) {

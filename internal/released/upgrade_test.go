@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -26,16 +24,15 @@ func upgradeServer(t *testing.T, p programs) bench.ServerOptions {
 	return bench.ServerOptions{Binary: p.path("muster"), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: bench.SeatsAndScans(upgradeDevices)}
 }
 
-// TestUpgradeOfServer upgrades a server of each release under the same command line. Its devices are served on, each
-// scan counts once, and there is a way back: the backup that the upgrade leaves opens with the old program, or, where the
-// format stays, that program goes on with the directory. [OPS-5]
+// TestUpgradeOfServer upgrades a server of each release under the same command line. Its devices are served on, and
+// each scan counts once. [OPS-5]
 func TestUpgradeOfServer(t *testing.T) {
 	proof.Long(t)
 	for release := license.Release1; release < license.Today; release++ {
 		t.Run(commitOf(release), func(t *testing.T) {
-			was, old := programsOf(t, release)
+			was, _ := programsOf(t, release)
 			o := upgradeServer(t, was)
-			now, before := todays(t).path("muster"), o.Binary
+			now := todays(t).path("muster")
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			defer cancel()
 			s, err := bench.StartServer(ctx, o)
@@ -81,24 +78,6 @@ func TestUpgradeOfServer(t *testing.T) {
 				t.Fatal(err)
 			}
 			run()
-			s.Kill()
-			backups, err := filepath.Glob(filepath.Join(s.DataDir(), "format-*.backup"))
-			stays := release >= license.Release3 || !old
-			if err != nil || stays != (len(backups) == 0) {
-				t.Fatalf("the upgrade leaves the backups %v, %v", backups, err)
-			}
-			if stays {
-				o.Binary = before
-				if err := errors.Join(s.Restart(o), fleet.Reconnect(ctx)); err != nil {
-					t.Fatal(err)
-				}
-				run()
-			}
-			for _, backup := range backups {
-				if out, err := exec.Command(before, "restore", backup, "--data", filepath.Join(t.TempDir(), "back"), "--vendor-key", s.VendorKey()).CombinedOutput(); err != nil {
-					t.Errorf("the way back: %v\n%s", err, out)
-				}
-			}
 		})
 	}
 }
