@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"muster/admin/access"
-	"muster/admin/objects"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/accounts"
@@ -251,7 +250,7 @@ func TestSecretsAreStoredHashed(t *testing.T) {
 	b.call(localToken, "PUT", accountsPath+"/admin", jsonBody(`{"role": "admin", "password": "correct horse"}`), created, nil)
 	cookie := b.session("admin", "correct horse")
 	err := b.Do(context.Background(), func(c *engine.Core) error {
-		for _, kind := range []catalog.ObjectKind{objects.Account, objects.Session, objects.Audit} {
+		for _, kind := range []catalog.ObjectKind{catalog.ObjectAccount, catalog.ObjectSession, catalog.ObjectAudit} {
 			ids := c.ObjectIDs(kind)
 			if len(ids) == 0 {
 				t.Errorf("nothing of kind %d is stored", kind)

@@ -152,7 +152,7 @@ func (a *activations) keep(
 	o, err := findActivation(list, f.LicenseID)
 	var before any = o.V.ActivationSettings
 	if err != nil {
-		o.ID, before = c.NextObjectID(objects.Activation), nil
+		o.ID, before = c.NextObjectID(catalog.ObjectActivation), nil
 	}
 	v := activation{
 		License: f.LicenseID, Code: from.Code, Certificate: from.Trust, Stated: o.V.Stated,

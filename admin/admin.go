@@ -107,13 +107,13 @@ func New(c Config) *Admin {
 			Notices: p.notices, Now: c.Now, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
 		},
 	})
-	zones := &zoneAPI{p, objects.NewKind[Zone](store, objects.Display)}
-	keys := &shownKeys{p, objects.NewKind[shownKey](store, objects.ShownKey)}
+	zones := &zoneAPI{p, objects.NewKind[Zone](store, catalog.ObjectDisplay)}
+	keys := &shownKeys{p, objects.NewKind[shownKey](store, catalog.ObjectShownKey)}
 	a := &Admin{shared: p, store: store, keys: keys, alerting: newAlerting(p, store), events: newListeners()}
 	a.api = sync.OnceValue(a.mux)
-	a.activations = &activations{shared: p, kind: objects.NewKind[activation](store, objects.Activation)}
+	a.activations = &activations{shared: p, kind: objects.NewKind[activation](store, catalog.ObjectActivation)}
 	a.alerting.offers = a.activations.measures
-	a.backups = &backupAPI{shared: p, kind: objects.NewKind[backupState](store, objects.Backups), zones: zones}
+	a.backups = &backupAPI{shared: p, kind: objects.NewKind[backupState](store, catalog.ObjectBackups), zones: zones}
 	signOn := newSignOn(a.alerting, store)
 	a.alerting.first = signOn.warnOfMail
 	a.resources = []resource{

@@ -17,7 +17,7 @@ import (
 	"muster/license"
 )
 
-var alertStateKey = catalog.ObjectKey{Kind: objects.AlertState, ID: 1}
+var alertStateKey = catalog.ObjectKey{Kind: catalog.ObjectAlertState, ID: 1}
 
 // alertsName is the name in the audit for the evaluation of alerts.
 const alertsName = "alerts"

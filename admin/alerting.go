@@ -17,6 +17,7 @@ import (
 	"muster/admin/audit"
 	"muster/admin/objects"
 	"muster/engine"
+	"muster/engine/catalog"
 	"muster/internal/chain"
 	"muster/internal/outbound"
 	"muster/internal/web"
@@ -43,11 +44,11 @@ func newAlerting(p *shared, store *objects.Store) *alerting {
 	l := &alerting{
 		shared:   p,
 		store:    store,
-		settings: objects.NewKind[alertSettings](store, objects.AlertSettings),
-		messages: objects.NewKind[alertMessage](store, objects.AlertMessage),
+		settings: objects.NewKind[alertSettings](store, catalog.ObjectAlertSettings),
+		messages: objects.NewKind[alertMessage](store, catalog.ObjectAlertMessage),
 		woken:    make(chan struct{}, 1),
 	}
-	l.feeder = auditFeeder{alerting: l, sent: objects.NewKind[auditFeed](store, objects.AuditFeed)}
+	l.feeder = auditFeeder{alerting: l, sent: objects.NewKind[auditFeed](store, catalog.ObjectAuditFeed)}
 	l.queue.Due, l.queue.Now = l.eachDue, p.Now
 	return l
 }

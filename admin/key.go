@@ -154,7 +154,7 @@ func (k *shownKeys) note(r *http.Request, p *catalog.Project, in Addresses) erro
 		}
 		id, _ := known(before)
 		if id == 0 {
-			id = c.NextObjectID(objects.ShownKey)
+			id = c.NextObjectID(catalog.ObjectShownKey)
 		}
 		return k.shown.Put(c, id, &next)
 	})

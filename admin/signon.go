@@ -9,6 +9,7 @@ import (
 	"muster/admin/objects"
 	"muster/admin/signon"
 	"muster/engine"
+	"muster/engine/catalog"
 	"muster/internal/accounts"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -22,7 +23,7 @@ type signOnAPI struct {
 }
 
 func newSignOn(l *alerting, store *objects.Store) *signOnAPI {
-	return &signOnAPI{l, objects.NewKind[signon.Settings](store, objects.SignOn), &signon.Provider{Now: l.Now, Reach: l.AlertReach}}
+	return &signOnAPI{l, objects.NewKind[signon.Settings](store, catalog.ObjectSignOn), &signon.Provider{Now: l.Now, Reach: l.AlertReach}}
 }
 
 func (a *signOnAPI) routes() []route {

@@ -90,7 +90,7 @@ const ReadBy = license.Release3
 
 // Needs is the oldest release that serves this state as it is meant: with the terms of its licenses, and its loans.
 func (c *Core) Needs() license.Release {
-	if c.hadLoans() || c.objects.NextID(objectDeviceLicense) > 1 {
+	if c.hadLoans() || c.objects.NextID(catalog.ObjectDeviceLicense) > 1 {
 		return DeviceLicensesSince
 	}
 	needs := license.Release1

@@ -13,9 +13,6 @@ import (
 // Device licenses that the operator issues [ALONE-2]. One takes a seat until its end, or takes its uses from the quota at
 // once: the device will never report them [ALONE-4].
 
-// objectDeviceLicense has the device licenses, by their serial numbers.
-const objectDeviceLicense = catalog.ObjectAdmin + 18
-
 // deviceLicenseDays is how long a device license lasts unless the operator says otherwise, and deviceLicenseDaysMax at most.
 const deviceLicenseDays, deviceLicenseDaysMax = 365, 3650
 
@@ -180,15 +177,15 @@ func (c *Core) IssueDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
 	}
 	c.seatDevice(d, p, m, row, true)
 	c.countAccepted(lineKey{project: l.Project, item: l.Item, slot: c.slot()}, l.Uses)
-	l.Serial = c.objects.NextID(objectDeviceLicense)
+	l.Serial = c.objects.NextID(catalog.ObjectDeviceLicense)
 	data, _ := json.Marshal(l) // numbers and a text
-	c.PutObject(catalog.ObjectKey{Kind: objectDeviceLicense, ID: l.Serial}, data)
+	c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectDeviceLicense, ID: l.Serial}, data)
 	return l, nil
 }
 
 // repeated finds a device license that has just got the same uses, see [license.DeviceRepeatSeconds].
 func (c *Core) repeated(l DeviceLicense) (DeviceLicense, bool) {
-	for serial := c.objects.NextID(objectDeviceLicense) - 1; serial > 0 && l.Uses > 0; serial-- {
+	for serial := c.objects.NextID(catalog.ObjectDeviceLicense) - 1; serial > 0 && l.Uses > 0; serial-- {
 		before, err := c.DeviceLicense(serial)
 		if err != nil || before.Issued <= c.now-license.DeviceRepeatSeconds {
 			break
@@ -202,13 +199,13 @@ func (c *Core) repeated(l DeviceLicense) (DeviceLicense, bool) {
 
 // roomForDeviceLicense forgets the oldest device license that has ended, if there are as many as there may be.
 func (c *Core) roomForDeviceLicense() bool {
-	serials := c.objects.IDs(objectDeviceLicense)
+	serials := c.objects.IDs(catalog.ObjectDeviceLicense)
 	if len(serials) < DeviceLicensesMax {
 		return true
 	}
 	for _, serial := range serials {
 		if l, _ := c.DeviceLicense(serial); l.Until <= c.now {
-			c.PutObject(catalog.ObjectKey{Kind: objectDeviceLicense, ID: serial}, nil)
+			c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectDeviceLicense, ID: serial}, nil)
 			return true
 		}
 	}
@@ -217,7 +214,7 @@ func (c *Core) roomForDeviceLicense() bool {
 
 // DeviceLicense finds a device license by its serial number.
 func (c *Core) DeviceLicense(serial uint32) (l DeviceLicense, err error) {
-	data := c.Object(catalog.ObjectKey{Kind: objectDeviceLicense, ID: serial})
+	data := c.Object(catalog.ObjectKey{Kind: catalog.ObjectDeviceLicense, ID: serial})
 	if len(data) == 0 {
 		return l, catalog.Refuse(catalog.ErrNotFound, "", "there is no device license %d", serial)
 	}
@@ -225,7 +222,7 @@ func (c *Core) DeviceLicense(serial uint32) (l DeviceLicense, err error) {
 }
 
 // DeviceLicenses are the serial numbers of all device licenses, ascending.
-func (c *Core) DeviceLicenses() []uint32 { return c.objects.IDs(objectDeviceLicense) }
+func (c *Core) DeviceLicenses() []uint32 { return c.objects.IDs(catalog.ObjectDeviceLicense) }
 
 // SignDeviceLicense signs a device license with the grants of the batch: its Grant is there when the batch is durable. It
 // can be signed again at any time. The device knows it by its serial number, and gains nothing from a second copy.

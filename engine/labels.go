@@ -11,10 +11,6 @@ import (
 // applications send their own, where the project wants that. Both are kept: the operator's is
 // shown if there is one.
 
-// objectLabel has the labels that operators gave to devices.
-// An object has the number of its device's primary row.
-const objectLabel = catalog.ObjectAdmin + 10
-
 // LabelDevice gives a client UUID an operator's label, or takes it away: "".
 func (c *Core) LabelDevice(uuid [16]byte, label string) error {
 	cl, err := c.knownClient(uuid)
@@ -25,14 +21,14 @@ func (c *Core) LabelDevice(uuid [16]byte, label string) error {
 		return catalog.Refuse(catalog.ErrInvalid, "label", "%v", err)
 	}
 	if label != c.label(cl.primary) {
-		c.PutObject(catalog.ObjectKey{Kind: objectLabel, ID: cl.primary}, []byte(label))
+		c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectLabel, ID: cl.primary}, []byte(label))
 	}
 	return nil
 }
 
 // label is the operator's for the client with a primary row, "" if it has none.
 func (c *Core) label(primary uint32) string {
-	return string(c.Object(catalog.ObjectKey{Kind: objectLabel, ID: primary}))
+	return string(c.Object(catalog.ObjectKey{Kind: catalog.ObjectLabel, ID: primary}))
 }
 
 // ownLabel is what the applications of the client with a primary row have sent, "" if nothing.
@@ -66,7 +62,7 @@ func (c *Core) takeLabel(primary uint32, p *catalog.Project, label []byte) {
 // forgetLabels takes both labels from the client with a primary row.
 func (c *Core) forgetLabels(primary uint32) {
 	if c.label(primary) != "" {
-		c.PutObject(catalog.ObjectKey{Kind: objectLabel, ID: primary}, nil)
+		c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectLabel, ID: primary}, nil)
 	}
 	if c.ownMark(primary) != protocol.LabelMark(nil) {
 		c.setOwnLabel(labelEffect{owner: primary})

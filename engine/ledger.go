@@ -187,9 +187,6 @@ func (c *Core) rewound(size, second int64) {
 	c.putMinute(&ledger.Minute{Time: c.now, Items: c.usedItems()})
 }
 
-// objectLedger has what the ledger's minutes repeat, and what statements are made from.
-const objectLedger = catalog.ObjectAdmin + 13
-
 // Its objects, by id.
 const (
 	ledgerRewinds    = 1
@@ -235,7 +232,7 @@ func (c *Core) Statements() (list []ledger.Earlier) {
 }
 
 func (c *Core) getLedger(id uint32, into any) {
-	if data := c.Object(catalog.ObjectKey{Kind: objectLedger, ID: id}); len(data) > 0 {
+	if data := c.Object(catalog.ObjectKey{Kind: catalog.ObjectLedger, ID: id}); len(data) > 0 {
 		if err := json.Unmarshal(data, into); err != nil {
 			panic("engine: an object of the ledger does not read: " + err.Error())
 		}
@@ -247,5 +244,5 @@ func (c *Core) putLedger(id uint32, v any) {
 	if err != nil {
 		panic("engine: an object of the ledger can't be written: " + err.Error())
 	}
-	c.PutObject(catalog.ObjectKey{Kind: objectLedger, ID: id}, data)
+	c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectLedger, ID: id}, data)
 }

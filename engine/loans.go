@@ -9,9 +9,6 @@ import (
 // Seats that are held without contact: borrowed by an application [BORROW-1], or taken by a device license [ALONE-2]. Such
 // a seat is an ordinary one that ends late. Its loan says why, and is kept beside it as an object, since few seats have one.
 
-// objectLoan has the loans. An object has the number of its seat's place, plus one.
-const objectLoan = catalog.ObjectAdmin + 17
-
 // loan is why a seat is held without contact. The zero value is none.
 type loan struct {
 	uuid     [16]byte
@@ -24,7 +21,7 @@ type loan struct {
 func (l *loan) until() uint32 { return max(l.borrowed, l.licensed) }
 
 func loanKey(at place) catalog.ObjectKey {
-	return catalog.ObjectKey{Kind: objectLoan, ID: uint32(at) + 1}
+	return catalog.ObjectKey{Kind: catalog.ObjectLoan, ID: uint32(at) + 1}
 }
 
 // loanAt is the loan of a seat, as far as it lasts now.
@@ -48,7 +45,7 @@ func (c *Core) loanAt(at place) (l loan) {
 }
 
 // hadLoans spares the search for loans on a server that never had one.
-func (c *Core) hadLoans() bool { return c.objects.NextID(objectLoan) > 1 }
+func (c *Core) hadLoans() bool { return c.objects.NextID(catalog.ObjectLoan) > 1 }
 
 // loanOf is the loan of a client's seat on an item.
 func (c *Core) loanOf(uuid *[16]byte, item uint32) loan {
@@ -84,7 +81,7 @@ func (c *Core) endLoan(at place) {
 
 // loans are the places of all seats that have a loan, or had one at the beginning of the slot.
 func (c *Core) loans() []place {
-	ids := c.objects.IDs(objectLoan)
+	ids := c.objects.IDs(catalog.ObjectLoan)
 	places := make([]place, len(ids))
 	for i, id := range ids {
 		places[i] = place(id - 1)

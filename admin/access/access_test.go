@@ -217,7 +217,7 @@ func TestSecretsAreStoredHashed(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = b.server.Do(t.Context(), func(c *engine.Core) error {
-		for _, kind := range []catalog.ObjectKind{objects.Account, objects.Session, objects.Token, objects.Audit} {
+		for _, kind := range []catalog.ObjectKind{catalog.ObjectAccount, catalog.ObjectSession, catalog.ObjectToken, catalog.ObjectAudit} {
 			ids := c.ObjectIDs(kind)
 			if len(ids) != 1 {
 				t.Errorf("%d objects of kind %d", len(ids), kind)
@@ -232,7 +232,7 @@ func TestSecretsAreStoredHashed(t *testing.T) {
 			}
 		}
 		var stored accounts.StoredToken
-		if err := json.Unmarshal(c.Object(catalog.ObjectKey{Kind: objects.Token, ID: token.ID}), &stored); err != nil {
+		if err := json.Unmarshal(c.Object(catalog.ObjectKey{Kind: catalog.ObjectToken, ID: token.ID}), &stored); err != nil {
 			return err
 		}
 		if hash := sha256.Sum256([]byte(token.Secret)); !bytes.Equal(stored.Hash, hash[:]) {

@@ -25,13 +25,13 @@ type objectStore struct {
 func newObjectStore(edits *objects.Store, log *audit.Log) *objectStore {
 	return &objectStore{
 		edits: edits, audit: log,
-		accounts: newTable(edits, objects.Account, func(a *accounts.StoredAccount) (*uint32, []byte) {
+		accounts: newTable(edits, catalog.ObjectAccount, func(a *accounts.StoredAccount) (*uint32, []byte) {
 			return &a.ID, []byte(a.Name)
 		}),
-		sessions: newTable(edits, objects.Session, func(s *accounts.StoredSession) (*uint32, []byte) {
+		sessions: newTable(edits, catalog.ObjectSession, func(s *accounts.StoredSession) (*uint32, []byte) {
 			return &s.ID, s.Hash
 		}),
-		tokens: newTable(edits, objects.Token, func(t *accounts.StoredToken) (*uint32, []byte) {
+		tokens: newTable(edits, catalog.ObjectToken, func(t *accounts.StoredToken) (*uint32, []byte) {
 			return &t.ID, t.Hash
 		}),
 	}
@@ -62,9 +62,9 @@ func (s *objectStore) tx(ctx context.Context, core *engine.Core) accounts.Tx {
 
 // CheckStill refuses, in an edit, a caller whose session or token has ended since the request was authorized.
 func CheckStill(core *engine.Core, who accounts.Caller) error {
-	key := catalog.ObjectKey{Kind: objects.Session, ID: who.Session.ID}
+	key := catalog.ObjectKey{Kind: catalog.ObjectSession, ID: who.Session.ID}
 	if who.Token != 0 {
-		key = catalog.ObjectKey{Kind: objects.Token, ID: who.Token}
+		key = catalog.ObjectKey{Kind: catalog.ObjectToken, ID: who.Token}
 	}
 	if key.ID == 0 || who.Session.ID > aloneID && !core.Leads() || core.Object(key) != nil {
 		return nil

@@ -79,7 +79,7 @@ func (l *Log) Write(c *engine.Core, who, what, target string, before, after any)
 	c.PutObject(key, append(bytes.Clone(c.Object(key)), append(line, '\n')...))
 	l.head = next
 	if key.ID-l.first >= l.kept {
-		c.PutObject(catalog.ObjectKey{Kind: objects.Audit, ID: l.first}, nil)
+		c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectAudit, ID: l.first}, nil)
 		l.first++
 	}
 	return entry, nil
@@ -90,7 +90,7 @@ func (l *Log) Write(c *engine.Core, who, what, target string, before, after any)
 func (l *Log) Forget() { l.read = false }
 
 func keyOf(number uint64) catalog.ObjectKey {
-	return catalog.ObjectKey{Kind: objects.Audit, ID: uint32(1 + (number-1)/perObject)}
+	return catalog.ObjectKey{Kind: catalog.ObjectAudit, ID: uint32(1 + (number-1)/perObject)}
 }
 
 // find reads where the chain ends, once, and after Forget.
@@ -98,11 +98,11 @@ func (l *Log) find(c *engine.Core) error {
 	if l.read {
 		return nil
 	}
-	ids := c.ObjectIDs(objects.Audit)
+	ids := c.ObjectIDs(catalog.ObjectAudit)
 	l.first, l.head = 1, chain.Head{}
 	if len(ids) > 0 {
 		l.first = ids[0]
-		lines := chain.Lines(c.Object(catalog.ObjectKey{Kind: objects.Audit, ID: ids[len(ids)-1]}))
+		lines := chain.Lines(c.Object(catalog.ObjectKey{Kind: catalog.ObjectAudit, ID: ids[len(ids)-1]}))
 		head, err := chain.HeadOf(lines[len(lines)-1])
 		if err != nil {
 			return fmt.Errorf("audit: %w", err)
@@ -229,8 +229,8 @@ func (l *Log) Export(ctx context.Context) (parts [][]byte, err error) {
 }
 
 func partsIn(c *engine.Core) (parts [][]byte) {
-	for _, id := range c.ObjectIDs(objects.Audit) {
-		parts = append(parts, c.Object(catalog.ObjectKey{Kind: objects.Audit, ID: id}))
+	for _, id := range c.ObjectIDs(catalog.ObjectAudit) {
+		parts = append(parts, c.Object(catalog.ObjectKey{Kind: catalog.ObjectAudit, ID: id}))
 	}
 	return parts
 }

@@ -30,29 +30,6 @@ import (
 	"muster/engine/catalog"
 )
 
-// Numbers of kinds; they are frozen.
-const (
-	Token         = catalog.ObjectAdmin + 0
-	Account       = catalog.ObjectAdmin + 1
-	Session       = catalog.ObjectAdmin + 2
-	Audit         = catalog.ObjectAdmin + 3
-	AlertSettings = catalog.ObjectAdmin + 4 // one, id 1
-	AlertState    = catalog.ObjectAdmin + 5 // one, id 1
-	AlertMessage  = catalog.ObjectAdmin + 6
-	Display       = catalog.ObjectAdmin + 7 // one, id 1
-	Members       = catalog.ObjectMembers   // of the cluster; one, id 1
-	TicketKeys    = catalog.ObjectAdmin + 9 // that all nodes of a cluster have; one, id 1
-	// ObjectAdmin + 10 has the engine's labels of devices.
-	AuditFeed = catalog.ObjectAdmin + 11 // one, id 1
-	SignOn    = catalog.ObjectAdmin + 12 // one, id 1
-	// ObjectAdmin + 13 has what the engine's ledger repeats.
-	ShownKey   = catalog.ObjectAdmin + 14 // with which addresses the license key of a project was shown
-	Agreement  = catalog.ObjectAdmin + 15 // of a cluster's nodes on what all of them read; one, id 1
-	Activation = catalog.ObjectAdmin + 16 // of a license by code
-	// ObjectAdmin + 17 and 18 have the engine's loans and device licenses.
-	Backups = catalog.ObjectAdmin + 19 // the schedule and the last results; one, id 1
-)
-
 // Decider runs changes in the decider.
 type Decider interface {
 	// Do runs f once, in order with all decisions, and returns when what it

@@ -23,7 +23,7 @@ type world struct {
 func newWorld(t *testing.T) *world {
 	l := admintest.New(t)
 	s := NewStore(l)
-	return &world{l, s, NewKind[pet](s, Token), NewKind[pet](s, Account)}
+	return &world{l, s, NewKind[pet](s, catalog.ObjectToken), NewKind[pet](s, catalog.ObjectAccount)}
 }
 
 // names are those of all objects of a kind, with their numbers.
@@ -136,7 +136,7 @@ func TestEditNamesItsKinds(t *testing.T) {
 func TestDamaged(t *testing.T) {
 	w := newWorld(t)
 	if err := w.Do(t.Context(), func(c *engine.Core) error {
-		c.PutObject(catalog.ObjectKey{Kind: Token, ID: 7}, []byte("{"))
+		c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectToken, ID: 7}, []byte("{"))
 		return nil
 	}); err != nil {
 		t.Fatal(err)
@@ -149,7 +149,7 @@ func TestDamaged(t *testing.T) {
 // While a cluster is upgraded, an older node may lead and change what a newer one has written. [HA-7]
 func TestNewerFieldsStay(t *testing.T) {
 	w := newWorld(t)
-	key := catalog.ObjectKey{Kind: Token, ID: 1}
+	key := catalog.ObjectKey{Kind: catalog.ObjectToken, ID: 1}
 	change := func(change func(c *engine.Core) error) {
 		t.Helper()
 		if err := w.cats.Edit(t.Context(), func(c *engine.Core, _ []Object[pet]) error { return change(c) }); err != nil {

@@ -20,9 +20,27 @@ const (
 	ObjectSettings  ObjectKind = 4 // one, id 0
 	ObjectVendorKey ObjectKind = 5
 	ObjectAdmin     ObjectKind = 128
-	// ObjectMembers has the nodes of a cluster (one, id 1). It is the cluster's; the catalog
-	// reads what licenses go by, see standing.
-	ObjectMembers = ObjectAdmin + 8
+
+	ObjectToken         = ObjectAdmin + 0
+	ObjectAccount       = ObjectAdmin + 1
+	ObjectSession       = ObjectAdmin + 2
+	ObjectAudit         = ObjectAdmin + 3
+	ObjectAlertSettings = ObjectAdmin + 4 // one, id 1
+	ObjectAlertState    = ObjectAdmin + 5 // one, id 1
+	ObjectAlertMessage  = ObjectAdmin + 6
+	ObjectDisplay       = ObjectAdmin + 7  // one, id 1
+	ObjectMembers       = ObjectAdmin + 8  // the nodes of a cluster, see standing; one, id 1
+	ObjectTicketKeys    = ObjectAdmin + 9  // that all nodes of a cluster have; one, id 1
+	ObjectLabel         = ObjectAdmin + 10 // that an operator gave to a device, by its primary row
+	ObjectAuditFeed     = ObjectAdmin + 11 // one, id 1
+	ObjectSignOn        = ObjectAdmin + 12 // one, id 1
+	ObjectLedger        = ObjectAdmin + 13 // facts that the ledger repeats
+	ObjectShownKey      = ObjectAdmin + 14 // the addresses with which the license key of a project was shown
+	ObjectAgreement     = ObjectAdmin + 15 // the release that all nodes of a cluster run at least; one, id 1
+	ObjectActivation    = ObjectAdmin + 16 // of a license by code
+	ObjectLoan          = ObjectAdmin + 17 // by the number of its seat's place, plus one
+	ObjectDeviceLicense = ObjectAdmin + 18 // by its serial number
+	ObjectBackups       = ObjectAdmin + 19 // the schedule and the last results; one, id 1
 )
 
 // ObjectKey names an object.

@@ -63,7 +63,7 @@ var arrows = map[string][]string{
 	"engine/front":                 {"internal/datagram", "engine", "engine/catalog", "engine/session", "internal/accept", "internal/errno", "internal/notices", "internal/web", "protocol"},
 	"server/parts":                 {"engine/decider", "engine/front", "engine/session", "internal/notices", "license/ledger", "storage"},
 	"server/replica": {
-		"admin", "admin/metrics", "admin/objects", "engine", "engine/catalog", "engine/decider", "engine/front", "engine/session", "internal/build", "internal/errno", "internal/machine", "internal/notices", "internal/web",
+		"admin", "admin/metrics", "engine", "engine/catalog", "engine/decider", "engine/front", "engine/session", "internal/build", "internal/errno", "internal/machine", "internal/notices", "internal/web",
 		"license", "license/ledger", "server/parts", "storage", "storage/cluster", "storage/raftlog",
 	},
 	"server/adminserver": {

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"muster/admin/objects"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/build"
@@ -16,7 +15,7 @@ import (
 
 // agreementKey is where the state has what all nodes read. It has an object of its own, since older nodes that lead
 // write the list of nodes again, with the fields that they know.
-var agreementKey = catalog.ObjectKey{Kind: objects.Agreement, ID: 1}
+var agreementKey = catalog.ObjectKey{Kind: catalog.ObjectAgreement, ID: 1}
 
 // agreement is the release that all nodes of the cluster run at least. What is newer is neither written to the log nor
 // imported, see [engine.Core.Agree].

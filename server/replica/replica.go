@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"muster/admin"
-	"muster/admin/objects"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/engine/decider"
@@ -27,8 +26,8 @@ import (
 
 // Where the state has what the nodes of a cluster have in common.
 var (
-	membersKey = catalog.ObjectKey{Kind: objects.Members, ID: 1}
-	ticketsKey = catalog.ObjectKey{Kind: objects.TicketKeys, ID: 1}
+	membersKey = catalog.ObjectKey{Kind: catalog.ObjectMembers, ID: 1}
+	ticketsKey = catalog.ObjectKey{Kind: catalog.ObjectTicketKeys, ID: 1}
 )
 
 // Replica is what a node of a cluster has beside the parts of a single server. Several goroutines
