@@ -136,7 +136,9 @@ func (a *serverAPI) setAddresses(r *http.Request, in NewAddresses) (Addresses, e
 	err := a.Do(r.Context(), func(c *engine.Core) error {
 		before := NewAddresses{c.Edit.Current().Addresses}
 		changed = !slices.Equal(before.Addresses, in.Addresses)
-		c.Edit.SetAddresses(in.Addresses)
+		if err := c.Edit.SetAddresses(in.Addresses); err != nil {
+			return err
+		}
 		return a.record(c, r, "server.addresses", "server", before, NewAddresses{c.Edit.Current().Addresses})
 	})
 	if err != nil {

@@ -157,7 +157,7 @@ func (a *Admin) serve(rt *route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		who, err := a.enter(rt, w, r)
 		if leader := a.leaderFor(rt); err == nil && leader != nil {
-			a.forward(w, r, who, leader)
+			a.forward(w, r, rt, who, leader)
 			return
 		}
 		if err == nil {
@@ -169,7 +169,7 @@ func (a *Admin) serve(rt *route) http.HandlerFunc {
 			err = rt.Serve(w, r)
 		}
 		if leader := a.leaderFor(rt); errors.Is(err, ErrHandedOver) && leader != nil {
-			a.forward(w, r, who, leader)
+			a.forward(w, r, rt, who, leader)
 			return
 		}
 		if err != nil {
@@ -240,7 +240,7 @@ func (a *shared) catalog() (*catalog.Catalog, error) {
 // Do implements [objects.Decider]. It refuses a caller who has lost access since the request was let in.
 func (a *shared) Do(ctx context.Context, f func(*engine.Core) error) error {
 	who := accounts.CallerOf(ctx)
-	return a.LicenseServer.Do(ctx, func(c *engine.Core) error {
+	return a.doIfAllKnow(ctx, func(c *engine.Core) error {
 		if err := access.CheckStill(c, who); err != nil {
 			return err
 		}

@@ -21,7 +21,6 @@ import (
 	"muster/internal/chain"
 	"muster/internal/outbound"
 	"muster/internal/web"
-	"muster/license"
 )
 
 // alerting evaluates alerts and delivers messages.
@@ -179,11 +178,6 @@ type MonthlyReport struct {
 }
 
 func (a *alertAPI) setMonthly(r *http.Request, in MonthlyReport) (MonthlyReport, error) {
-	if in.Mail {
-		if err := a.allKnow(r.Context(), license.Release3, "reports by mail"); err != nil {
-			return MonthlyReport{}, err
-		}
-	}
 	_, err := a.editAlerts(r, "alerts.monthly", func(s *alertSettings, _ int64) error {
 		if in.Mail && s.Mail == nil {
 			return web.RefuseField(http.StatusConflict, "no-mail", "mail", "no mail server is set: reports go to those who get alerts by mail")

@@ -14,7 +14,6 @@ import (
 	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/internal/web/rest"
-	"muster/license"
 )
 
 // What an operator sets and sees of usage alerts (docs/ALERTS.md). When they
@@ -174,6 +173,16 @@ func (s *alertSettings) thresholds() alerts.Thresholds {
 	return t
 }
 
+// setThresholds leaves RunsOutDays unset until it is changed, so the other thresholds can be set while older nodes are
+// in the cluster.
+func (s *alertSettings) setThresholds(t alerts.Thresholds) {
+	unset := s.Thresholds == nil || s.Thresholds.RunsOutDays == nil
+	if unset && slices.Equal(t.RunsOutDays, alerts.Defaults().RunsOutDays) {
+		t.RunsOutDays = nil
+	}
+	s.Thresholds = &t
+}
+
 // channels are the ways to tell the operator.
 func (s *alertSettings) channels() (list []string) {
 	if s.Mail != nil {
@@ -251,7 +260,10 @@ func (a *alertAPI) setThresholds(r *http.Request, read rest.Reader[AlertThreshol
 	if err := t.Check(); err != nil {
 		return AlertThresholds{}, err
 	}
-	s, err := a.editAlerts(r, "alerts.thresholds", func(s *alertSettings, _ int64) error { s.Thresholds = &t; return nil })
+	s, err := a.editAlerts(r, "alerts.thresholds", func(s *alertSettings, _ int64) error {
+		s.setThresholds(t)
+		return nil
+	})
 	if err != nil {
 		return AlertThresholds{}, err
 	}
@@ -259,11 +271,6 @@ func (a *alertAPI) setThresholds(r *http.Request, read rest.Reader[AlertThreshol
 }
 
 func (a *alertAPI) setMail(r *http.Request, in NewAlertMail) (*AlertMail, error) {
-	if in.OAuth != (outbound.OAuth{}) {
-		if err := a.allKnow(r.Context(), license.Release3, "mail servers with OAuth"); err != nil {
-			return nil, err
-		}
-	}
 	s, err := a.editAlerts(r, "alerts.mail", func(s *alertSettings, now int64) error {
 		m := &outbound.Mail{
 			Host: in.Host, Port: in.Port, TLS: in.TLS, Trust: in.Trust, From: in.From, To: in.To, CC: in.CC, BCC: in.BCC, User: in.User, OAuth: in.OAuth,

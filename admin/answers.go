@@ -51,6 +51,8 @@ func problemOf(err error) (p *web.Problem, ok bool) {
 		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", setting.Field, "%s", setting.Error()), true
 	case errors.As(err, &edit):
 		return problemOfEdit(edit), true
+	case errors.As(err, new(catalog.NewerField)):
+		return web.Refuse(http.StatusConflict, "conflict", "%s", err), true
 	case errors.Is(err, ErrUnavailable):
 		return web.Refuse(http.StatusServiceUnavailable, "not-ready", "the server is starting or stopping; try again in a moment"), true
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):

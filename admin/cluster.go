@@ -12,7 +12,6 @@ import (
 
 	"muster/admin/access"
 	"muster/engine"
-	"muster/engine/catalog"
 	"muster/internal/accounts"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -373,7 +372,7 @@ func (a *Admin) tellAge(w http.ResponseWriter, rt *route) {
 }
 
 // forward passes a request on to the node that leads.
-func (a *Admin) forward(w http.ResponseWriter, r *http.Request, who accounts.Caller, leader http.RoundTripper) {
+func (a *Admin) forward(w http.ResponseWriter, r *http.Request, rt *route, who accounts.Caller, leader http.RoundTripper) {
 	caller, err := json.Marshal(who)
 	if err != nil {
 		panic("admin: a caller does not marshal: " + err.Error())
@@ -388,7 +387,12 @@ func (a *Admin) forward(w http.ResponseWriter, r *http.Request, who accounts.Cal
 				p.Out.Header.Set("X-Forwarded-Proto", "https")
 			}
 		},
+		ModifyResponse: func(answer *http.Response) error { return explainOlderLeader(rt, answer) },
 		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
+			if problem, ok := errors.AsType[*web.Problem](err); ok {
+				problem.Write(w)
+				return
+			}
 			a.notices.Tell(slog.LevelWarn, "forward", 1, "a change could not be passed on to the node that leads the cluster", "error", err)
 			noLeader().Write(w)
 		},
@@ -412,27 +416,4 @@ func (a *Admin) Forwarded() http.Handler {
 		r.RemoteAddr = r.Header.Get(forwardedFrom)
 		a.api().ServeHTTP(w, r.WithContext(access.Vouch(web.ShareCookies(r.Context()), who)))
 	})
-}
-
-// allKnow refuses what nodes of the cluster do not know that are not upgraded yet: they would end at it, or lose it when
-// they lead.
-func (a *shared) allKnow(ctx context.Context, since license.Release, what string) error {
-	older := a.Cluster.Older(ctx, since)
-	if len(older) == 0 {
-		return nil
-	}
-	nodes := "node " + older[0] + " runs"
-	if len(older) > 1 {
-		nodes = "nodes " + web.Joined(older, "and") + " run"
-	}
-	return web.Refuse(http.StatusConflict, "conflict", "%s a muster that does not know %s, or can't be reached: upgrade all nodes first, or remove those that are gone; then try again", nodes, what)
-}
-
-// allKnowTerms refuses a license with terms that not all nodes know.
-func (a *shared) allKnowTerms(ctx context.Context, file *catalog.ParsedLicense) error {
-	needs := file.File.Needs()
-	if needs <= license.Release2 { // the first one with clusters
-		return nil
-	}
-	return a.allKnow(ctx, needs, file.File.NewerThan(needs - 1)[0].String())
 }

@@ -88,12 +88,12 @@ const (
 // ReadBy is the first release that reads all that this one writes.
 const ReadBy = license.Release3
 
-// Needs is the oldest release that serves this state as it is meant: with the terms of its licenses, and its loans.
+// Needs is the oldest release that serves this state as it is meant: with its settings, terms and loans.
 func (c *Core) Needs() license.Release {
+	needs := c.objects.Needs()
 	if c.hadLoans() || c.objects.NextID(catalog.ObjectDeviceLicense) > 1 {
-		return DeviceLicensesSince
+		needs = max(needs, DeviceLicensesSince)
 	}
-	needs := license.Release1
 	for l := range catalog.All(c.Edit.Current().Licenses) {
 		needs = max(needs, l.File.Needs())
 	}

@@ -305,7 +305,8 @@ func (c *Core) Publish() {
 // openCatalog makes the catalog of all objects.
 func (c *Core) openCatalog() (err error) {
 	c.Edit, err = catalog.NewEdit(catalog.Config{
-		Server: c.config.Server, Trusted: c.config.Trusted, Objects: &c.objects, Usage: c.shares.usage, Put: c.PutObject, Now: c.Unix,
+		Server: c.config.Server, Trusted: c.config.Trusted, Objects: &c.objects, Usage: c.shares.usage,
+		Check: c.CheckObject, Put: c.PutObject, Now: c.Unix,
 	})
 	if err == nil {
 		c.seeEdits()

@@ -15,6 +15,11 @@ func (c *Core) PutObject(key catalog.ObjectKey, data []byte) {
 	e.apply(c)
 }
 
+// CheckObject refuses data that an older node of the cluster would lose: see [catalog.NewerField].
+func (c *Core) CheckObject(key catalog.ObjectKey, data []byte) error {
+	return c.objects.Check(key, data, c.Agreed())
+}
+
 // Object returns an object's data, nil if there is none. Not to be changed.
 func (c *Core) Object(key catalog.ObjectKey) []byte {
 	o, _ := c.objects.Get(key)

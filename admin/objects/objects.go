@@ -44,6 +44,8 @@ var ErrUnavailable = errors.New("the server is starting or stopping")
 
 // Store runs edits of objects.
 type Store struct {
+	Types []reflect.Type // of the objects of its kinds
+
 	decider Decider
 	change  sync.Mutex    // held over an edit
 	age     atomic.Uint64 // counts up when objects changed without an edit of this store
@@ -126,6 +128,7 @@ type remembered[T any] struct {
 
 // NewKind makes the kind of a number.
 func NewKind[T any](s *Store, number catalog.ObjectKind) *Kind[T] {
+	s.Types = append(s.Types, reflect.TypeFor[T]())
 	return &Kind[T]{store: s, number: number}
 }
 
@@ -176,11 +179,16 @@ func (k *Kind[T]) Edit(ctx context.Context, change func(c *engine.Core, before [
 	}, k)
 }
 
-// Put writes an object, in an edit. Fields that a newer release has added to it stay.
+// Put writes an object, in an edit. Fields that a newer release has added to it stay. It refuses a
+// [catalog.NewerField] until all nodes of the cluster know it.
 func (k *Kind[T]) Put(c *engine.Core, id uint32, v *T) error {
+	key := catalog.ObjectKey{Kind: k.number, ID: id}
 	data, err := json.Marshal(v)
 	if err == nil {
-		data, err = withNewer(c.Object(catalog.ObjectKey{Kind: k.number, ID: id}), data, reflect.TypeFor[T]())
+		data, err = withNewer(c.Object(key), data, reflect.TypeFor[T]())
+	}
+	if err == nil {
+		err = c.CheckObject(key, data)
 	}
 	if err == nil {
 		k.write(c, id, data)

@@ -17,6 +17,8 @@ type Config struct {
 	Objects *Objects
 	// Usage is where readers see what is used of an item; one for each, for ever.
 	Usage func(item uint32) *Usage
+	// Check refuses data that an older node of the cluster would lose.
+	Check func(key ObjectKey, data []byte) error
 	// Put writes an object as part of the batch under way, and applies it.
 	Put func(key ObjectKey, data []byte)
 	// Now is the time of the batch under way, in unix seconds.

@@ -53,10 +53,13 @@ func (e *Edit) CreateProject(organization, suffix, name string) (*Project, error
 		return nil, err
 	}
 	_, hasDefault := e.Current().DefaultProject(organization)
-	e.put(ObjectKey{ObjectProject, ordinal}, &projectObject{
+	o := &projectObject{
 		ID: id, Name: name, Organization: organization, Generation: 1,
 		Default: !hasDefault, Created: e.config.Now(),
-	})
+	}
+	if err := e.put(encode(ObjectProject, ordinal, o)); err != nil {
+		return nil, err
+	}
 	return e.Current().Projects[ordinal], nil
 }
 
@@ -87,14 +90,18 @@ func (e *Edit) EditProject(id string, change ProjectEdit) (*Project, error) {
 	if err := e.applyEdit(p, o, change); err != nil {
 		return nil, err
 	}
+	var changed []Object
 	if change.Default != nil && *change.Default {
 		if before, ok := e.Current().DefaultProject(p.Organization); ok && before != p {
 			other := before.object()
 			other.Default = false
-			e.put(ObjectKey{ObjectProject, before.Ordinal}, other)
+			changed = append(changed, encode(ObjectProject, before.Ordinal, other))
 		}
 	}
-	e.put(ObjectKey{ObjectProject, p.Ordinal}, o)
+	changed = append(changed, encode(ObjectProject, p.Ordinal, o))
+	if err := e.put(changed...); err != nil {
+		return nil, err
+	}
 	return e.Current().Projects[p.Ordinal], nil
 }
 
@@ -266,10 +273,10 @@ func (l *License) object() *licenseObject {
 }
 
 // SetAddresses sets what goes into license keys [PRJ-4]. The caller checks their form.
-func (e *Edit) SetAddresses(addresses []string) {
+func (e *Edit) SetAddresses(addresses []string) error {
 	s := e.settings()
 	s.Addresses = addresses
-	e.put(ObjectKey{Kind: ObjectSettings}, s)
+	return e.put(encode(ObjectSettings, 0, s))
 }
 
 func (e *Edit) settings() *settingsObject {
@@ -294,7 +301,7 @@ func (e *Edit) storeVendorKey(key license.PublicKey) (added bool) {
 	if err != nil {
 		panic(fmt.Sprintf("catalog: the trusted vendor key %s does not marshal: %v", key.ID, err))
 	}
-	e.put(ObjectKey{ObjectVendorKey, e.config.Objects.NextID(ObjectVendorKey)}, &vendorKeyObject{Key: string(text)})
+	e.write(encode(ObjectVendorKey, e.config.Objects.NextID(ObjectVendorKey), &vendorKeyObject{Key: string(text)}))
 	return true
 }
 
@@ -317,8 +324,7 @@ func (e *Edit) RemoveVendorKey(id string, suspend bool) error {
 	case len(inUse) > 0 && !suspend:
 		return Refuse(ErrConflict, "suspend", "vendor key %s signed license files that are in use: %s. Import files that are signed with another key first, or remove the key with --suspend (API: suspend=true), which suspends these", id, strings.Join(inUse, ", "))
 	}
-	e.put(ObjectKey{ObjectVendorKey, object}, &vendorKeyObject{Removed: id})
-	return nil
+	return e.put(encode(ObjectVendorKey, object, &vendorKeyObject{Removed: id}))
 }
 
 // vendorKeyObject finds the object of a stored vendor key.
@@ -333,15 +339,31 @@ func (e *Edit) vendorKeyObject(id string) (ordinal uint32, found bool) {
 	return 0, false
 }
 
-// put marshals v and writes it as an object. It goes through the engine, which makes an effect of it and applies
-// that to the objects here: replay takes the same way, so both give the same catalog.
-func (e *Edit) put(key ObjectKey, v any) {
+// encode makes an object of its content.
+func encode(kind ObjectKind, id uint32, v any) Object {
 	data, err := json.Marshal(v)
 	if err != nil {
-		panic(fmt.Sprintf("catalog: object %v does not marshal: %v", key, err))
+		panic(fmt.Sprintf("catalog: object %d of kind %d does not marshal: %v", id, kind, err))
 	}
-	e.config.Put(key, data)
+	return Object{Key: ObjectKey{kind, id}, Data: data}
 }
+
+// put writes the objects of an edit: all, or none if one of them sets a [NewerField] too early.
+func (e *Edit) put(objects ...Object) error {
+	for _, o := range objects {
+		if err := e.config.Check(o.Key, o.Data); err != nil {
+			return err
+		}
+	}
+	for _, o := range objects {
+		e.write(o)
+	}
+	return nil
+}
+
+// write is put without the check, for the steps of an import: a license's terms are checked before the first step. The
+// engine makes an effect of the object and applies that here. Replay takes the same way, so both give the same catalog.
+func (e *Edit) write(o Object) { e.config.Put(o.Key, o.Data) }
 
 // Errors of edits, for callers that map them to a status.
 var (

@@ -147,7 +147,7 @@ func (e *Edit) takeOver(parsed *ParsedLicense, before *License, project *Project
 		e.storeVendorKey(key)
 	}
 	e.ready[string(parsed.Text)] = parsed
-	e.put(ObjectKey{ObjectLicense, ordinal}, &licenseObject{Text: string(parsed.Text), Imported: e.config.Now()})
+	e.write(encode(ObjectLicense, ordinal, &licenseObject{Text: string(parsed.Text), Imported: e.config.Now()}))
 	if before != nil {
 		e.dropItems(parsed, was, before)
 	}
@@ -265,7 +265,7 @@ func (e *Edit) addModules(file *license.File) {
 		}
 	}
 	if len(seen) > 0 {
-		e.put(ObjectKey{Kind: ObjectSettings}, s)
+		e.write(encode(ObjectSettings, 0, s))
 	}
 }
 
@@ -276,14 +276,14 @@ func (e *Edit) addItems(joining []joiner, license uint32, project *Project) (add
 	for _, j := range joining {
 		if j.ordinal == 0 {
 			j.ordinal = e.config.Objects.NextID(ObjectItem)
-			e.put(ObjectKey{ObjectItem, j.ordinal}, &itemObject{License: license, ID: j.id})
+			e.write(encode(ObjectItem, j.ordinal, &itemObject{License: license, ID: j.id}))
 			added[j.ordinal] = true
 		}
 		if !slices.Contains(o.Items, j.ordinal) {
 			o.Items = append(o.Items, j.ordinal)
 		}
 	}
-	e.put(ObjectKey{ObjectProject, project.Ordinal}, o)
+	e.write(encode(ObjectProject, project.Ordinal, o))
 	return added
 }
 
@@ -298,7 +298,7 @@ func (e *Edit) dropItems(file *ParsedLicense, was *Catalog, before *License) {
 			o.Dropped = &item.Item
 		}
 		if has == item.Removed {
-			e.put(ObjectKey{ObjectItem, ordinal}, o)
+			e.write(encode(ObjectItem, ordinal, o))
 		}
 	}
 }

@@ -24,7 +24,9 @@ func (e *Edit) ArchiveLicense(id string, archive bool) (*License, error) {
 	}
 	o := l.object()
 	o.Archived = archive
-	e.put(ObjectKey{ObjectLicense, l.Ordinal}, o)
+	if err := e.put(encode(ObjectLicense, l.Ordinal, o)); err != nil {
+		return nil, err
+	}
 	return e.Current().Licenses[l.Ordinal], nil
 }
 

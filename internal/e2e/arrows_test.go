@@ -31,6 +31,7 @@ var arrows = map[string][]string{
 	"internal/private":             {},
 	"internal/hashcost":            {},
 	"internal/testing/proof":       {},
+	"internal/testing/stored":      {},
 	"internal/testing/tamper":      {},
 	"internal/testing/typecheck":   {},
 	"internal/uplot":               {},

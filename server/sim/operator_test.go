@@ -169,8 +169,7 @@ func (e *projectEdit) share(m []string) error {
 
 func (r *runner) setAddresses(s *statement, m []string) error {
 	return r.operator(s, func(c *engine.Core) error {
-		c.Edit.SetAddresses(strings.Split(m[1], ", "))
-		return nil
+		return c.Edit.SetAddresses(strings.Split(m[1], ", "))
 	})
 }
 

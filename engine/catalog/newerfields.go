@@ -1,0 +1,73 @@
+package catalog
+
+import (
+	"encoding/json"
+	"strings"
+
+	"muster/license"
+)
+
+// A cluster is upgraded node by node. An older node ignores a field of an object that it does not know, and drops it
+// when it leads and writes the object. So a new field waits until all nodes know it [HA-7]. A new kind of object need not
+// wait: older nodes keep it untouched.
+
+// NewerField is a field that was added to a kind of object after the first release with clusters. As an error, it
+// refuses an edit that would set the field too early.
+type NewerField struct {
+	Kind     ObjectKind
+	Path     string          // its names in JSON, joined by dots; it is left out or null while it is not set
+	Since    license.Release // the first one that knows it
+	Function string          // its purpose, for people
+}
+
+var newerFields = []NewerField{
+	{ObjectAccount, "handle", license.Release3, "passkeys"},
+	{ObjectAccount, "passkeys", license.Release3, "passkeys"},
+	{ObjectAccount, "zone", license.Release3, "personal time zones"},
+	{ObjectSession, "link", license.Release3, "login links"},
+	{ObjectAlertSettings, "mail.oauth", license.Release3, "mail servers with OAuth"},
+	{ObjectAlertSettings, "monthly", license.Release3, "reports by mail"},
+	{ObjectAlertSettings, "thresholds.runsOutDays", license.Release3, "alerts before a quota runs out"},
+	{ObjectProject, "noBorrowing", license.Release4, "the setting for borrowing"},
+}
+
+func (f NewerField) Error() string {
+	return "a node of the cluster runs a muster that does not know " + f.Function + ": upgrade all nodes first"
+}
+
+// setIn reports whether the JSON of an object has a value in the field.
+func (f NewerField) setIn(data []byte) bool {
+	for name := range strings.SplitSeq(f.Path, ".") {
+		var fields map[string]json.RawMessage
+		if json.Unmarshal(data, &fields) != nil {
+			return false
+		}
+		data = fields[name]
+	}
+	return data != nil && string(data) != "null"
+}
+
+// Check refuses data for an object with a [NewerField] that it would set, and that the oldest release in the cluster
+// does not know. A field that is set already may stay.
+func (t *Objects) Check(key ObjectKey, data []byte, oldest license.Release) error {
+	before, _ := t.Get(key)
+	for _, f := range newerFields {
+		if f.Kind == key.Kind && f.Since > oldest && f.setIn(data) && !f.setIn(before.Data) {
+			return f
+		}
+	}
+	return nil
+}
+
+// Needs is the oldest release that knows all fields that are set.
+func (t *Objects) Needs() license.Release {
+	needs := license.Release1
+	for _, f := range newerFields {
+		for _, o := range t.kinds[f.Kind].byID {
+			if f.Since > needs && f.setIn(o.Data) {
+				needs = f.Since
+			}
+		}
+	}
+	return needs
+}

@@ -1,0 +1,48 @@
+package catalog
+
+import (
+	"reflect"
+	"testing"
+
+	"muster/internal/testing/stored"
+	"muster/license"
+)
+
+func TestStoredFieldsAreSettled(t *testing.T) {
+	stored.CheckFields(t, reflect.TypeFor[licenseObject](), reflect.TypeFor[itemObject](),
+		reflect.TypeFor[projectObject](), reflect.TypeFor[settingsObject](), reflect.TypeFor[vendorKeyObject]())
+}
+
+func TestNewerFieldsWait(t *testing.T) { // [HA-7]
+	const oauth = `{"mail":{"oauth":{"clientId":"a"}}}`
+	for _, c := range []struct {
+		before, after string
+		oldest        license.Release
+		refused       bool
+	}{
+		{``, oauth, license.Release2, true},
+		{`{"mail":{}}`, oauth, license.Release2, true},
+		{``, oauth, license.Release3, false},
+		{oauth, `{"mail":{"oauth":{"clientId":"b"}}}`, license.Release2, false},
+		{oauth, `{"mail":null}`, license.Release2, false},
+		{``, `{"oauth":1,"noBorrowing":true,"thresholds":{"runsOutDays":null}}`, license.Release2, false},
+		{``, `{"thresholds":{"runsOutDays":[]}}`, license.Release2, true},
+	} {
+		var objects Objects
+		key := ObjectKey{ObjectAlertSettings, 1}
+		objects.Load(Object{Key: key, Data: []byte(c.before)})
+		if err := objects.Check(key, []byte(c.after), c.oldest); (err != nil) != c.refused {
+			t.Errorf("%s after %s beside %s: %v, want a refusal: %v", c.after, c.before, c.oldest, err, c.refused)
+		}
+	}
+}
+
+func TestObjectsNeedTheReleaseOfTheirFields(t *testing.T) {
+	for forbidden, want := range map[bool]license.Release{false: license.Release1, true: license.Release4} {
+		var objects Objects
+		objects.Load(encode(ObjectProject, 1, projectObject{NoBorrowing: forbidden}))
+		if got := objects.Needs(); got != want {
+			t.Errorf("NoBorrowing %v needs %s, want %s", forbidden, got, want)
+		}
+	}
+}
