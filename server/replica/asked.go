@@ -90,8 +90,7 @@ func (l *nodeListener) end() {
 	_ = errors.Join(l.Close(), l.server.Shutdown(ctx), l.server.Close()) // nothing can be done about what is late
 }
 
-// routes is what other nodes ask this one, and pass on, once it takes part: some of its
-// parts are not there before.
+// routes is what other nodes ask this one, and pass on.
 func (r *Replica) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+infoPath, func(w http.ResponseWriter, _ *http.Request) {
@@ -107,6 +106,18 @@ func (r *Replica) routes() http.Handler {
 		}
 		r.Admin.Forwarded().ServeHTTP(&indexed{ResponseWriter: w, server: r.server}, q)
 	})
+	return r.whileTakingPart(mux)
+}
+
+// routesForLeft has the only request that is accepted from a node which this one went on without.
+func (r *Replica) routesForLeft() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST "+overPath, r.serveOver)
+	return r.whileTakingPart(mux)
+}
+
+// whileTakingPart refuses requests until the node takes part: some of its parts are not there before.
+func (r *Replica) whileTakingPart(mux *http.ServeMux) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		if r.member.Load() == nil {
 			http.Error(w, "this node starts or stops", http.StatusServiceUnavailable)

@@ -2,13 +2,13 @@ package replica
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -26,6 +26,9 @@ import (
 // power again, and have a majority of their own. They hear of the later epoch from the nodes that
 // went on, and from the first device that was served there. Then they no longer serve devices, run
 // on so that people can see why and read what only they have, and tell the nodes they know. [HA-10]
+//
+// Two parts may each have gone on without the other. One request settles that, in either direction: the
+// receiver yields, or it answers with its own epoch and the sender yields.
 
 // replacement is a part of the cluster that goes on in a later epoch.
 type replacement struct {
@@ -52,7 +55,7 @@ func toldOf(e engine.Epoch) replacement {
 
 // follows says whether the replacement counts, and the cluster with these members does not.
 func (s replacement) follows(m *cluster.Members) bool {
-	return cmp.Or(cmp.Compare(s.Epoch, m.Epoch), cmp.Compare(s.Cluster, m.Cluster)) > 0 && s.Epoch > 1
+	return m.YieldsTo(s.Epoch, s.Cluster)
 }
 
 // String says what has happened, to whom, and what can be done.
@@ -179,7 +182,7 @@ func (r *Replica) tellOne(ctx context.Context, peer cluster.Peer, body []byte) (
 // tellLeft tells the nodes that this one went on without.
 func (r *Replica) tellLeft(ctx context.Context) {
 	left := r.members.Load().Left
-	if len(left) == 0 {
+	if len(left) == 0 || r.replacedBy.Load() != nil {
 		return
 	}
 	told := r.tellReplaced(ctx, r.self(), left)
@@ -202,7 +205,7 @@ func (r *Replica) serveOver(w http.ResponseWriter, q *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	if !by.follows(r.members.Load()) {
+	if !by.follows(r.members.Load()) && r.replacedBy.Load() == nil { // a node that has yielded stops no other one
 		w.WriteHeader(http.StatusConflict)
 		_ = json.NewEncoder(w).Encode(r.self()) // a peer that misses it asks again
 		return
@@ -214,10 +217,19 @@ func (r *Replica) serveOver(w http.ResponseWriter, q *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
+// serveLeft implements [cluster.ConnectionsConfig].FormerAdmin.
+func (r *Replica) serveLeft(key cluster.Key, c net.Conn) bool {
+	if !r.members.Load().HasLeft(key) {
+		return false
+	}
+	r.askedByLeft.serve(c)
+	return true
+}
+
 // noticeRefused looks whether a node that was refused is one that this one went on without: it has power
 // again, and should learn that before it serves devices.
 func (r *Replica) noticeRefused(key cluster.Key) {
-	if slices.ContainsFunc(r.members.Load().Left, func(p cluster.Peer) bool { return p.Key == key }) {
+	if r.members.Load().HasLeft(key) {
 		select {
 		case r.leftNodeSeen <- struct{}{}:
 		default: // it will be told

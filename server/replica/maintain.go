@@ -25,6 +25,7 @@ func (r *Replica) maintain(ctx context.Context) {
 	defer tick.Stop()
 	renew := time.NewTicker(cluster.RenewEvery)
 	defer renew.Stop()
+	r.tellLeft(ctx) // before the first election: one of them may serve in place of this node
 	for looks := 0; ; looks++ {
 		select {
 		case <-ctx.Done():

@@ -40,6 +40,7 @@ type Replica struct {
 	connections *cluster.Connections
 	joined      *cluster.Member
 	asked       *nodeListener      // requests of other nodes
+	askedByLeft *nodeListener      // requests of nodes that this one went on without
 	quit        context.Context    // ends what the node does for the others
 	stop        context.CancelFunc // of quit
 
@@ -103,6 +104,7 @@ func Open(server *parts.Parts, config Config) (*Replica, error) {
 		return nil, err
 	}
 	r := &Replica{server: server, config: config, file: f, asked: newNodeListener(), leftNodeSeen: make(chan struct{}, 1), complete: make(chan struct{})}
+	r.askedByLeft = newNodeListener()
 	r.replacedBy.Store(f.Over)
 	r.replacedOnDisk.Store(f.Over)
 	r.outdated.Store(f.Outdated)
@@ -122,7 +124,7 @@ func Open(server *parts.Parts, config Config) (*Replica, error) {
 		Lost:    func(id uint64) { r.with(func(m *cluster.Member) { m.Lost(id) }) },
 		Ended:   r.takeOverFromEnded,
 		State:   r.takeState, Admin: func(_ cluster.Peer, c net.Conn) { r.asked.serve(c) }, Join: r.serveJoin, Refused: r.noticeRefused,
-		Outdated: r.hearOutdated, Copy: r.refuseCopy,
+		Outdated: r.hearOutdated, Copy: r.refuseCopy, FormerAdmin: r.serveLeft,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("the port for other nodes (\"listen\" in %s): %w", server.Path(File), err)
@@ -130,6 +132,7 @@ func Open(server *parts.Parts, config Config) (*Replica, error) {
 	r.others.Store(&f.others)
 	r.connections.Know(f.Peers)
 	r.asked.answer(r.routes())
+	r.askedByLeft.answer(r.routesForLeft())
 	return r, nil
 }
 
@@ -172,7 +175,7 @@ func (r *Replica) begin(store *storage.Store) error {
 	if self, is := members.Only(node); is && members.Epoch > r.file.Above { // it ended before the file said so
 		return r.begun(self, members.Epoch)
 	}
-	members.Rename()
+	members.Rename(node.Key)
 	members.Epoch, members.Since = max(members.Epoch, r.file.Above), core.Unix()
 	restored := slices.ContainsFunc(r.server.Identity.Restores, func(b storage.Restored) bool { return b.Time >= core.Unix() }) // that is noted
 	alone := ledger.Restore{Time: now / int64(time.Second), Backup: core.Unix(), Reason: "this node of a cluster went on without the others"}
@@ -462,6 +465,7 @@ func (r *Replica) Close() {
 	r.stop()
 	r.writeMainRecord()
 	r.asked.end()
+	r.askedByLeft.end()
 	if m := r.member.Swap(nil); m != nil {
 		m.Close()
 	}

@@ -88,9 +88,14 @@ func (r *Replica) promotion(ctx context.Context) (cost string, over time.Duratio
 	if info, gone := isGone(ctx, r.to(cluster.Peer{ID: other.ID, Address: other.Address, Key: other.Key})); !gone && !info.Outdated {
 		return "", 0, fmt.Errorf("node %s at %s answers, so nothing has to be lost: \"muster cluster transfer\" has the other node lead", other.Name, other.Address)
 	}
+	if over := r.replacedBy.Load(); over != nil { // the other node has said so while it was asked
+		return "", 0, errors.New(over.String())
+	}
 	sure := fmt.Sprintf("Make sure that node %s is off, or cut off from all devices: until it hears of this node, it may serve too, and both count apart.", other.Name)
 	if other.Kind == cluster.Standby {
-		return "This node has everything that it acknowledged. What node " + other.Name + " acknowledged, if it was promoted meanwhile, is lost. " + sure, 0, nil
+		cost = "This node has everything that it acknowledged. If node " + other.Name + " was promoted too, it wins: " +
+			"this node stops serving when it hears of that, and only its uses can be carried over. "
+		return cost + sure, 0, nil
 	}
 	heard := time.Unix(0, r.pair.heard.Load()).UTC().Truncate(time.Second)
 	if told := r.pair.told.Load(); told == nil || told.Alone {

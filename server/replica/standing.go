@@ -54,7 +54,7 @@ func (r *Replica) stands(key cluster.Key) (a joinAnswer) {
 		a = joinAnswer{Standing: standsLeft, Over: r.replacedBy.Load()}
 	case slices.ContainsFunc(members.Others(0), is): // this node too, which may ask itself after an election
 		a.Standing = standsMember
-	case slices.ContainsFunc(members.Left, is):
+	case members.HasLeft(key):
 		self := r.self()
 		a = joinAnswer{Standing: standsLeft, Over: &self}
 	default:

@@ -145,7 +145,10 @@ func (r *Replica) Status(ctx context.Context) admin.ClusterStatus {
 			answer.Leader, answer.Alone = answer.Nodes[i].Name, infos[i].Alone
 		}
 	}
-	if leader, ok := r.leader(); ok && answer.Leader == "" { // it may be too slow to answer, and leads
+	leader, elected := r.leader()
+	_, isPair := r.other()
+	waits := isPair && leader.ID == r.file.ID     // a main elects itself, and leads only once its standby has answered
+	if elected && !waits && answer.Leader == "" { // it may be too slow to answer, and leads
 		answer.Leader = members.Name(leader.ID)
 		for i := range answer.Nodes {
 			if answer.Nodes[i].Name == answer.Leader {
@@ -153,7 +156,7 @@ func (r *Replica) Status(ctx context.Context) admin.ClusterStatus {
 			}
 		}
 	}
-	if _, isPair := r.other(); isPair {
+	if isPair {
 		if answer.Wait = members.Patience; answer.Leader == "" {
 			short, cancel := context.WithTimeout(ctx, askTime) // only a real promotion waits until it is sure
 			cost, over, _ := r.promotion(short)                // none where it can't be

@@ -19,13 +19,18 @@ func (r *Replica) Uncounted(ctx context.Context) (u admin.Uncounted, err error) 
 	if over == nil {
 		return u, errors.New("what this node has counted, its cluster has too; only a node that the others went on without has uncounted reports")
 	}
-	u.Cluster, u.Node, u.Written = r.members.Load().Cluster, r.file.Name, r.server.Now().UTC().Truncate(time.Second)
+	members := r.members.Load()
+	u.Cluster, u.Node, u.Written = members.Cluster, r.file.Name, r.server.Now().UTC().Truncate(time.Second)
+	since := over.Since
+	if members.Epoch == over.Epoch { // both went on alone, and have only the cluster before that in common
+		u.Cluster, since = members.From, min(since, members.Since)
+	}
 	from, tail, err := r.tail()
 	if err != nil {
 		return u, err
 	}
 	err = r.server.Decider.Do(ctx, func(c *engine.Core) error {
-		u.Uncounted = c.Uncounted(over.Since)
+		u.Uncounted = c.Uncounted(since)
 		return u.AddTail(c, slices.Values(tail[min(c.Index()-from, uint64(len(tail))):]))
 	})
 	return u, err
@@ -52,6 +57,8 @@ func (r *Replica) Merge(edit admin.Edit, u *admin.Uncounted) (b admin.Brought, e
 	switch m := r.members.Load(); {
 	case u.Cluster == m.Cluster:
 		return b, errors.New("these reports were counted in this very cluster: nothing is missing")
+	case r.replacedBy.Load() != nil:
+		return b, errors.New("nothing was counted: this node no longer serves devices; import the file on one that does")
 	case u.Cluster != m.From || u.Cluster == "":
 		return b, fmt.Errorf("node %s belongs to another cluster than the one that this node went on from: only reports of that one can be brought in", u.Node)
 	}

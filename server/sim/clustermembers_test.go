@@ -214,7 +214,7 @@ func (n *clusterNode) begin() error {
 	if err != nil {
 		return err
 	}
-	members.Rename()
+	members.Rename(cluster.Key{byte(n.machine + 1)})
 	name := fmt.Sprint("machine ", n.machine)
 	self, err := members.Begin(cluster.Node{Name: name, Address: name, Key: cluster.Key{byte(n.machine + 1)}}, time.Unix(0, n.world.now))
 	if err != nil {

@@ -85,6 +85,9 @@ type ConnectionsConfig struct {
 	// State, Admin and Join take a connection of that purpose, and close it. A joining node is not
 	// known yet: its ID is 0.
 	State, Admin, Join func(from Peer, c net.Conn)
+	// FormerAdmin is offered an admin connection whose key belongs to no member. It serves and closes the connection,
+	// or returns false to refuse it. It may be nil.
+	FormerAdmin func(Key, net.Conn) bool
 	// Refused gets the key of a node that was refused. It may be nil.
 	Refused func(Key)
 	// Outdated says that another state of this node's data directory has taken part: the one with the start that this

@@ -86,13 +86,12 @@ func (l *Connections) greet(raw net.Conn, config *tls.Config) {
 	key, err := peerKey(c.ConnectionState())
 	from, known := l.who(e, key)
 	switch {
-	case purpose == ForJoin && err == nil:
+	case err != nil:
+		l.refuse(c, err)
+	case purpose == ForJoin:
 		l.config.Join(Peer{Key: key}, c)
-	case !known || err != nil:
-		l.refuse(c, errors.New("it has no key of a member"))
-		if err == nil && l.config.Refused != nil {
-			l.config.Refused(key)
-		}
+	case !known:
+		l.greetUnknown(c, key)
 	case purpose == ForRaft || purpose == forRaft2 || purpose == forRaft1:
 		if purpose == ForRaft {
 			if err := l.welcome(c, e, from); err == errAnswered {
@@ -114,6 +113,20 @@ func (l *Connections) greet(raw net.Conn, config *tls.Config) {
 		l.config.Admin(from, c)
 	default:
 		l.refuse(c, errors.New("it asks for nothing that this node has"))
+	}
+}
+
+// greetUnknown refuses a connection whose key belongs to no member, unless it is served as that of a former one.
+func (l *Connections) greetUnknown(c *tls.Conn, key Key) {
+	if c.ConnectionState().NegotiatedProtocol == ForAdmin && l.config.FormerAdmin != nil {
+		served := l.config.FormerAdmin(key, c)
+		if served {
+			return
+		}
+	}
+	l.refuse(c, errors.New("it has no key of a member"))
+	if l.config.Refused != nil {
+		l.config.Refused(key)
 	}
 }
 

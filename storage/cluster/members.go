@@ -146,10 +146,35 @@ func (m *Members) Await(self uint64) (a Await) {
 	return a
 }
 
-// Rename gives the cluster a new name, before a node goes on without the others.
-func (m *Members) Rename() {
+// Rename gives the cluster a new name, before the node with a key goes on without the others.
+func (m *Members) Rename(self Key) {
 	m.Origin = cmp.Or(m.Origin, m.Cluster)
-	m.From, m.Cluster = m.Cluster, NewID()
+	m.From, m.Cluster = m.Cluster, m.rank(self)+NewID()
+}
+
+// rank begins the new name in a pair, so that the standby wins if both nodes are promoted. The winner takes its own
+// counts at the promotion as common to both. That holds for the standby only: the main may have counted alone.
+// The two characters sort after and before those of [NewID], so earlier releases choose the same winner.
+func (m *Members) rank(self Key) string {
+	standby, isPair := m.Of(Standby)
+	switch {
+	case isPair && standby.Key == self:
+		return "~"
+	case isPair && slices.ContainsFunc(m.Nodes, func(n Node) bool { return n.Key == self }):
+		return "0"
+	}
+	return ""
+}
+
+// YieldsTo says whether another part of the cluster counts instead of this one: the one in the higher epoch, and in
+// the same epoch the one with the higher name. [HA-10]
+func (m *Members) YieldsTo(epoch uint64, name string) bool {
+	return epoch > 1 && cmp.Or(cmp.Compare(epoch, m.Epoch), cmp.Compare(name, m.Cluster)) > 0
+}
+
+// HasLeft says whether the node with a key is among Left.
+func (m *Members) HasLeft(key Key) bool {
+	return slices.ContainsFunc(m.Left, func(p Peer) bool { return p.Key == key })
 }
 
 // Family is a short name that all parts of a cluster have.

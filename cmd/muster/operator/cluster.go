@@ -246,6 +246,10 @@ func (a *connection) clusterTransferCommand() *cobra.Command {
 	})
 }
 
+// promoteCost is shown where the status names no cost of a promotion.
+const promoteCost = "A promotion is for a main or standby whose other node is lost: see \"muster cluster status\". " +
+	"Make sure that the other node is off, or both may serve and count apart."
+
 func (a *connection) clusterPromoteCommand() *cobra.Command {
 	var yes bool
 	var loss time.Duration
@@ -255,9 +259,8 @@ func (a *connection) clusterPromoteCommand() *cobra.Command {
 			if err := s.call(http.MethodGet, remote.Path("cluster"), nil, &v); err != nil {
 				return err
 			}
-			if v.Promotion != "" {
-				return fmt.Errorf("nothing was changed. %s To go on, run it again with --yes", v.Promotion)
-			}
+			cost := cmp.Or(v.Promotion, promoteCost)
+			return fmt.Errorf("nothing was changed. %s To go on, run it again with --yes", cost)
 		}
 		var done admin.Promotion
 		if err := s.call(http.MethodPost, remote.Path("cluster", "promotion"), &admin.AcceptedLoss{Seconds: new(int(loss.Seconds()))}, &done); err != nil {
