@@ -50,7 +50,12 @@ func TestOutdatedNodeDoesNotVote(t *testing.T) {
 	if !hears(vote(5, 0)) {
 		t.Error("a node does not vote")
 	}
-	hears(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(uint64(1)), Term: new(uint64(5)), Commit: new(uint64(2))})
+	beat := &pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(uint64(1)), Term: new(uint64(5)), Commit: new(uint64(2))}
+	hears(beat)
+	for _, other := range []uint64{1, 3} { // they name their terms
+		hears(&pb.Message{Type: pb.MsgPreVoteResp.Enum(), From: new(other), Term: new(uint64(5)), Reject: new(true)})
+	}
+	hears(beat)
 	if is, stuck := raft.Outdated(); !is || !stuck {
 		t.Errorf("the leader counts on two entries that are lost: outdated %v, stuck %v", is, stuck)
 	}
