@@ -134,3 +134,25 @@ func TestMixedArticle(t *testing.T) {
 		t.Errorf("sold %v", items)
 	}
 }
+
+// The tick shows a default of the article, and removing the tick overrides that default.
+func TestTickOfDefault(t *testing.T) {
+	b := newBed(t)
+	v := b.owner()
+	b.call("PUT", "templates/old", `{"defaults": ["machine-bound"], "days": 365,
+		"items": [{"ItemId": "a", "Product": "DBR", "ChargeWay": "device-yearly", "Quota": "5"}]}`, nil)
+	if form := v.filled("catalog?template=old", "catalog/templates/old"); !slices.Contains(form, "bound") {
+		t.Errorf("the article's form is %v, want the tick", form)
+	}
+	for tick, want := range map[string]string{"bound": "bound", "any": ""} {
+		form := v.filled("new-entitlement?template=old", "entitlements")
+		form[slices.Index(form, "customer")+1] = "Acme"
+		form[slices.Index(form, "machine")+1] = tick
+		v.sends("entitlements", 200, form...)
+		var list api.EntitlementList
+		b.call("GET", "entitlements?limit=1", "", &list)
+		if got := list.Entitlements[0].Items[0]["Machine"]; got != want {
+			t.Errorf("sold with the tick %s: Machine %q, want %q", tick, got, want)
+		}
+	}
+}

@@ -121,6 +121,10 @@ func (s *Server) noteUpgrade() {
 	}
 	log := s.config.Log
 	log.Warn("this muster-vendor has changed the format of the database: older ones can't open it any more", "data", s.config.Data, "from", u.From, "to", u.To)
+	if u.Rebound {
+		log.Warn("sales are bound to machines again, as in version 0.3.0-pre2, unless they say Machine: any; " +
+			"check the licenses that version 0.3.0 sold, which may lack Machine: bound")
+	}
 	if u.Err != nil {
 		log.Error("no backup was made before the change of the format: the only way back to the older muster-vendor is a backup of your own", "error", u.Err)
 		return

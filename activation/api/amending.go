@@ -78,7 +78,7 @@ func (x *apiRequest) amend(
 		return nil, err
 	}
 	expires := e.Expires
-	if err := e.revise(a, x.unix()); err != nil {
+	if err := e.revise(tx, a, x.unix()); err != nil {
 		return nil, err
 	}
 	if err := e.fitServer(a.Terms, a.Items, x.unix()); err != nil {
@@ -201,7 +201,7 @@ func (e *entitlement) allow(a *Amendment) (err error) {
 }
 
 // revise changes the terms by the rules that revisions of a license have [FILE-3].
-func (e *entitlement) revise(a *licenseEdit, at int64) error {
+func (e *entitlement) revise(tx *store.Tx, a *licenseEdit, at int64) error {
 	f, err := e.Draft(at)
 	if err == nil && a.ExtendTrial {
 		f, err = license.ExtendTrial(f, at)
@@ -209,7 +209,7 @@ func (e *entitlement) revise(a *licenseEdit, at int64) error {
 	if err != nil {
 		return err
 	}
-	added, err := e.addedItems(a, f.Items)
+	added, err := a.addedItems(tx, f.Items)
 	if err != nil {
 		return err
 	}
@@ -227,12 +227,16 @@ func (e *entitlement) revise(a *licenseEdit, at int64) error {
 }
 
 // addedItems are the items of an edit that the license does not have yet.
-func (e *entitlement) addedItems(a *licenseEdit, items []license.Item) (added []license.Item, err error) {
+func (a *licenseEdit) addedItems(tx *store.Tx, items []license.Item) (added []license.Item, err error) {
 	for _, t := range a.Items {
 		if slices.ContainsFunc(items, func(it license.Item) bool { return it.ID == t["ItemId"] }) {
 			continue
 		}
-		it, err := license.ParseItem(newItem(t, e.server()).Fields())
+		defaults, err := serverDefaults(tx)
+		if err != nil {
+			return nil, err
+		}
+		it, err := license.ParseItem(defaults.Apply(t.Fields()))
 		if err != nil {
 			return nil, err
 		}

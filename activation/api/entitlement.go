@@ -54,6 +54,7 @@ type entitlement struct {
 	// ServerVersion is the release of the customer's server; "" if it is not known.
 	ServerVersion string   `json:"serverVersion,omitempty"`
 	leftOut       []string // by this change, since the server does not know them
+	unbound       []string // items of this order, see issue.Unbound
 }
 
 var (
@@ -90,6 +91,8 @@ type Entitlement struct {
 	ServerVersion  string          `json:"serverVersion,omitempty"`
 	LeftOut        []string        `json:"leftOut,omitempty"`
 	ServerContacts []ServerContact `json:"serverContacts,omitempty"` // servers that asked for newer revisions, the latest first
+	// Unbound are, in the answer to an order, the items that are not bound to machines because nothing named Machine.
+	Unbound []string `json:"unbound,omitempty"`
 	// Code and the links are those of [ActivationCode]. They are there when an entitlement is made, and
 	// where its code is asked for.
 	Code    string `json:"code,omitempty"`

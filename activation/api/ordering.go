@@ -71,6 +71,7 @@ func (x *apiRequest) order(tx *store.Tx, in *Order) (made Entitlement, err error
 		err = x.tell(tx, outbox.Created, &e, "may be activated")
 	}
 	made.Code, made.Link, made.KeyLink, made.Warnings = code.Code, code.Link, code.KeyLink, e.warnings(x.unix())
+	made.Unbound = e.unbound
 	x.location = "/api/v1/entitlements/" + e.License
 	return made, err
 }
@@ -115,18 +116,24 @@ func (x *apiRequest) customerOfOrder(tx *store.Tx, in Customer) (Customer, error
 	return x.putCustomer(tx, in)
 }
 
+// templateOfOrder finds a template by its name. An order without one gets an empty template with the server's defaults.
+func templateOfOrder(tx *store.Tx, name string) (Template, error) {
+	if name == "" {
+		defaults, err := serverDefaults(tx)
+		return Template{Defaults: defaults}, err
+	}
+	row, found, err := templates.One(tx, "name = ?", name)
+	if err == nil && !found {
+		err = invalid("template", "there is no template %q; see the list of templates", name)
+	}
+	return row.V, err
+}
+
 // begin gives an entitlement the terms that were ordered.
 func (e *entitlement) begin(tx *store.Tx, in *Order) error {
-	var t Template
-	if in.Template != "" {
-		row, found, err := templates.One(tx, "name = ?", in.Template)
-		if err != nil {
-			return err
-		}
-		if !found {
-			return invalid("template", "there is no template %q; see the list of templates", in.Template)
-		}
-		t = row.V
+	t, err := templateOfOrder(tx, in.Template)
+	if err != nil {
+		return err
 	}
 	e.ServersMax, e.MovesMax = cmp.Or(in.ServersMax, t.ServersMax, 1), t.MovesMax
 	if e.Devices = in.Devices || t.Devices; in.MovesMax != nil {
@@ -147,13 +154,7 @@ func (e *entitlement) begin(tx *store.Tx, in *Order) error {
 			return invalid("Quota", "the article has no quota for item %s; give a quantity (the term Quota), such as 50", item["ItemId"])
 		}
 	}
-	for i, item := range e.Items {
-		if t.Trial && item["Grace"] == "" {
-			item["Grace"] = "0s" // its days are all that a trial has
-		}
-		e.Items[i] = newItem(item, e.server())
-	}
-	if err := e.settle(e.Created); err != nil {
+	if err := e.completeItems(&t); err != nil {
 		return err
 	}
 	if err := e.fitServer(in.Terms, in.Items, e.Created); err != nil {
@@ -162,13 +163,22 @@ func (e *entitlement) begin(tx *store.Tx, in *Order) error {
 	return checkProducts(tx, e.Items)
 }
 
-// newItem is an item with the terms that new ones have, see [issue.WithDefaults].
-func newItem(terms signer.Terms, server license.Release) signer.Terms {
-	with := signer.Terms{}
-	for _, f := range issue.WithDefaults(terms.Fields(), server) {
-		with[f.Name] = f.Value
+// completeItems adds the template's defaults to the ordered items, and checks their terms.
+func (e *entitlement) completeItems(t *Template) error {
+	var given [][]license.Field
+	for i, item := range e.Items {
+		given = append(given, item.Fields())
+		e.Items[i] = t.soldItem(item)
 	}
-	return with
+	f, err := e.Draft(e.Created)
+	if err != nil {
+		return err
+	}
+	e.adopt(f)
+	if !e.Devices { // a device license is made for one machine
+		e.unbound = issue.Unbound(f.Items, given, e.server())
+	}
+	return nil
 }
 
 // merged are items with changes by ItemId, further items, and terms for all.

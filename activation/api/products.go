@@ -137,6 +137,9 @@ type Template struct {
 	// Items have the terms of the license text, but for Start and Expiry, which follow from
 	// the order. What is left out there, such as Quota, the order has to give.
 	Items []signer.Terms `json:"items"`
+	// Defaults complete the items of each sale: free-cap, free-cap-unless-offline-for, machine-bound and
+	// trial-without-grace. If they are missing, an existing template keeps its own, and a new one gets the server's.
+	Defaults issue.Defaults `json:"defaults,omitzero"`
 	// How long it lasts, and for how long there is support, in months or days. Neither: the order
 	// says, and there is no support.
 	Months        int `json:"months,omitempty"`
@@ -240,6 +243,9 @@ func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 		}
 	}
 	if err := checkProducts(tx, in.Items); err != nil {
+		return Template{}, err
+	}
+	if err := in.fillDefaults(tx); err != nil {
 		return Template{}, err
 	}
 	return put(x, tx, templates, "name = ?", in.Name, "template", &in)

@@ -23,6 +23,7 @@ import (
 	"muster/internal/outbound"
 	"muster/internal/remote"
 	"muster/internal/web"
+	"muster/license/issue"
 )
 
 // server is the one that these commands talk to.
@@ -61,6 +62,8 @@ type verb struct {
 	outdated func(before, object map[string]any)
 	// check refuses what the server would do, and the person did not mean; nil checks nothing.
 	check func(ctx context.Context, client *remote.Client, object map[string]any) error
+	// note returns lines for the standard error about the answer to a request; nil has none.
+	note func(object map[string]any, answer []byte) string
 }
 
 // group is a command that only holds others.
@@ -149,6 +152,9 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 	for _, line := range append(v.doubts(c), kept...) {
 		fmt.Fprintln(c.ErrOrStderr(), line)
 	}
+	if v.note != nil {
+		fmt.Fprint(c.ErrOrStderr(), v.note(object, client.Raw))
+	}
 	if a.json || v.text {
 		_, err := c.OutOrStdout().Write(client.Raw)
 		return err
@@ -190,6 +196,15 @@ func sameCustomer(ctx context.Context, client *remote.Client, object map[string]
 		err = remote.Usage("the customer %s is called %q, not %q: leave --name out, or correct --organization; nothing was made", organization, known.Name, name)
 	}
 	return err
+}
+
+// noteUnbound names the items of a new entitlement that are not bound to machines.
+func noteUnbound(_ map[string]any, answer []byte) string {
+	var made api.Entitlement
+	if json.Unmarshal(answer, &made) != nil {
+		return ""
+	}
+	return issue.UnboundNote(made.Unbound, "--term Machine=")
 }
 
 // doubts warns of single names that look like several.

@@ -81,7 +81,7 @@ var groups = []group{
 			rows:    "entitlements",
 			columns: []string{"license", "customer", "state", "template", "revision", "lastDay", "order"}},
 		{use: "create", short: "Make an entitlement, and its customer if need be",
-			method: "POST", path: "entitlements", check: sameCustomer, fields: []field{
+			method: "POST", path: "entitlements", check: sameCustomer, note: noteUnbound, fields: []field{
 				{"organization", "customer.organization", text, "id of the customer's organization"},
 				{"name", "customer.name", text, "name of a new customer"},
 				{"contact", "customer.contacts", list, "mail address of a new customer (repeatable)"},

@@ -55,7 +55,7 @@ func choiceOf(c *api.Customer) string { return c.Name + " (" + c.Organization + 
 func newEntitlement(x *pageRequest) error {
 	data := newEntitlementPage{Sent: x.R.URL.Query()}
 	data.Buyer = data.Sent.Get("customer")
-	if err := x.api.Get("templates", &data.TemplateList); err != nil {
+	if err := x.readArticles(&data.TemplateList); err != nil {
 		return err
 	}
 	if err := data.choose(x); err != nil {
@@ -137,7 +137,7 @@ func leftOutSentence(terms []string) string {
 // soldItems are the quotas and the tick in the form, as changes of the article's items.
 func (x *pageRequest) soldItems(form url.Values) ([]signer.Terms, error) {
 	var catalog api.TemplateList
-	if err := x.api.Get("templates", &catalog); err != nil {
+	if err := x.readArticles(&catalog); err != nil {
 		return nil, err
 	}
 	i := slices.IndexFunc(catalog.Templates, func(t api.Template) bool { return t.Name == form.Get("template") })
@@ -294,6 +294,19 @@ const (
 	unbound      = "any"
 )
 
+// readArticles reads the templates for a form. Items that a template binds by default show the term.
+func (x *pageRequest) readArticles(list *api.TemplateList) error {
+	if err := x.api.Get("templates", list); err != nil {
+		return err
+	}
+	for _, t := range list.Templates {
+		if slices.Contains(t.Defaults, issue.MachineBound) {
+			setMissingMachine(t.Items, bound)
+		}
+	}
+	return nil
+}
+
 // machineAsked is the value that a form asks for, "" for none.
 func machineAsked(form url.Values) string {
 	switch {
@@ -348,9 +361,14 @@ func fillMachine(form url.Values, items, before []signer.Terms) {
 	if asked == "" || asked == unbound && len(before) == 1 && before[0][machineTerm] == "" {
 		return
 	}
+	setMissingMachine(items, asked)
+}
+
+// setMissingMachine gives the term to the items that can have it and leave it out.
+func setMissingMachine(items []signer.Terms, value string) {
 	for _, item := range items {
 		if item[machineTerm] == "" && bindsMachines(item) {
-			item[machineTerm] = asked
+			item[machineTerm] = value
 		}
 	}
 }

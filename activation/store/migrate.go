@@ -36,11 +36,11 @@ func migrate(db *sql.DB, dir string) (*Upgrade, error) {
 	if u.From > 0 {
 		u.Backup, u.Err = keepFormer(dir, u.From)
 	}
-	return u, apply(db, names[u.From:], u.To)
+	return u, u.apply(db, dir, names[u.From:])
 }
 
 // apply runs migrations in one transaction, with the number of the format that they make.
-func apply(db *sql.DB, names []string, format int) error {
+func (u *Upgrade) apply(db *sql.DB, dir string, names []string) error {
 	tx, err := db.Begin()
 	if err != nil {
 		return err
@@ -55,7 +55,12 @@ func apply(db *sql.DB, names []string, format int) error {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
-	if _, err := tx.Exec(fmt.Sprintf("PRAGMA user_version = %d", format)); err != nil {
+	if u.From == unbindingFormat {
+		if u.Rebound, err = rebind(tx, dir); err != nil {
+			return err
+		}
+	}
+	if _, err := tx.Exec(fmt.Sprintf("PRAGMA user_version = %d", u.To)); err != nil {
 		return err
 	}
 	return tx.Commit()
@@ -67,11 +72,18 @@ type Upgrade struct {
 	// Backup is a file in the directory with the database as it was. The older program restores it.
 	Backup string
 	Err    error // why there is no backup
+	// Rebound says that sales are bound to machines again, which version 0.3.0 had stopped.
+	Rebound bool
+}
+
+// formerPath is where an upgrade keeps the database in its former format.
+func formerPath(dir string, format int) string {
+	return filepath.Join(dir, fmt.Sprintf("format-%d.backup", format))
 }
 
 // keepFormer backs up a database in its format. The caller has the lock of the directory.
 func keepFormer(dir string, format int) (backup string, err error) {
-	backup = filepath.Join(dir, fmt.Sprintf("format-%d.backup", format))
+	backup = formerPath(dir, format)
 	fresh := backup + files.BesideSuffix
 	for _, beside := range []string{"", "-journal", "-wal", "-shm"} { // a start may have been cut off
 		if err := os.RemoveAll(fresh + beside); err != nil {

@@ -20,7 +20,7 @@ func older(t *testing.T) (dir string) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	if err := apply(db, names[:2], 2); err != nil {
+	if err := (&Upgrade{To: 2}).apply(db, dir, names[:2]); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := db.Exec(`INSERT INTO customers (doc) VALUES ('{"organization": "200001", "name": "Acme"}')`); err != nil {

@@ -132,7 +132,7 @@ func (p *program) makeDraft(s signing, header, item []license.Field, from string
 		description.Header = append(description.Header, header...)
 		s.terms = fromDescription
 	}
-	description.Server, description.Model = license.Release(s.server), s.model
+	description.Model = s.model
 	f, err := issue.Draft(description, at)
 	if err != nil {
 		return fmt.Errorf("nothing was written, since the license has faults:\n%w", err)
@@ -141,6 +141,7 @@ func (p *program) makeDraft(s signing, header, item []license.Field, from string
 	if err != nil {
 		return err
 	}
+	s.unbound = issue.Unbound(f.Items, description.Items, license.Release(s.server))
 	return p.write(s, signer, f, fmt.Sprintf("draft of license %s, %d item(s)", f.LicenseID, len(f.Items)),
 		"look at it with inspect, then activate it for the server UUID that the customer sends.")
 }

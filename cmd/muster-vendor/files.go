@@ -22,6 +22,7 @@ type signing struct {
 	out, at                 string
 	server                  release // of the customer
 	terms                   source
+	unbound                 []string // new items, see issue.Unbound
 }
 
 func (s *signing) addFlags(c *cobra.Command) {
@@ -168,6 +169,7 @@ func (p *program) write(s signing, signer *issue.Signer, f *license.File, done, 
 		return err
 	}
 	p.warn(f)
+	fmt.Fprint(p.stderr, issue.UnboundNote(s.unbound, s.terms.machineOption()))
 	done += "\n" + needsLine(f)
 	if s.out == "" || s.out == "-" {
 		if _, err := p.stdout.Write(text); err != nil {

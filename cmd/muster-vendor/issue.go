@@ -109,7 +109,7 @@ func (p *program) makeTrial(s signing, header, item []license.Field, uuids []str
 			}
 		}
 	}
-	f, err := issue.Trial(header, item, license.Release(s.server), at)
+	f, err := issue.Trial(header, item, at)
 	if err != nil {
 		return fmt.Errorf("nothing was written, since the trial has faults:\n%w", err)
 	}
@@ -124,6 +124,7 @@ func (p *program) makeTrial(s signing, header, item []license.Field, uuids []str
 	if err != nil {
 		return err
 	}
+	s.unbound = issue.Unbound(f.Items, [][]license.Field{item}, license.Release(s.server))
 	return p.write(s, signer, f, trialSummary(f), next)
 }
 
@@ -197,6 +198,14 @@ const (
 	fromAddition // and a description that adds to it
 	fromFile     // that is only activated or extended
 )
+
+// machineOption is how the term Machine of a new item is given, up to its value.
+func (from source) machineOption() string {
+	if from == fromFlags {
+		return "--machine "
+	}
+	return "Machine: "
+}
 
 // checkServer refuses a file that the customer's server would refuse.
 func (s signing) checkServer(f *license.File) error {

@@ -67,7 +67,7 @@ func (p *program) reviseFile(s signing, r revision, in string) error {
 	if err != nil {
 		return err
 	}
-	change, err := p.change(r, license.Release(s.server), at)
+	change, err := p.change(&s, r, at)
 	if err != nil {
 		return err
 	}
@@ -102,8 +102,8 @@ func nextAfterRevision(f *license.File) string {
 	return "send it to the customer, who imports it over the older revision."
 }
 
-// change is all but the items, which need the file.
-func (p *program) change(r revision, server license.Release, at int64) (change issue.Revision, err error) {
+// change is all but the items, which need the file. It notes in s which added items are unbound.
+func (p *program) change(s *signing, r revision, at int64) (change issue.Revision, err error) {
 	change.Alias, change.Items, change.Terms = r.alias, r.items, r.terms
 	if change.Servers, err = uuidFlags(r.uuids); err != nil {
 		return change, err
@@ -129,7 +129,6 @@ func (p *program) change(r revision, server license.Release, at int64) (change i
 	if err != nil {
 		return change, err
 	}
-	d.Server = server
 	change.Add, err = d.Additions(at)
 	if fault := (*issue.Fault)(nil); errors.As(err, &fault) {
 		return change, fmt.Errorf("%s: %w", r.addFrom, err)
@@ -137,6 +136,7 @@ func (p *program) change(r revision, server license.Release, at int64) (change i
 	if err != nil {
 		return change, fmt.Errorf("%s: nothing was written, since an item has faults:\n%w", r.addFrom, err)
 	}
+	s.unbound = issue.Unbound(change.Add, d.Items, license.Release(s.server))
 	return change, nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"muster/license"
 )
@@ -33,7 +32,7 @@ func (d Default) Version() string {
 // Newer lists the terms that have a better value than what the items of a license say or leave out.
 func Newer(items []license.Item) (list []Default) {
 	add := func(it license.Item, field, value, effect string) {
-		d := Default{Item: it.ID, Field: field, Value: value, Effect: effect, OnRequest: !isUsual(field, license.Release4)}
+		d := Default{Item: it.ID, Field: field, Value: value, Effect: effect, OnRequest: !Usual().add(field, it.Fields())}
 		if since := license.Since(field); since > license.Release1 {
 			d.Needs = since.String()
 		}
@@ -50,110 +49,87 @@ func Newer(items []license.Item) (list []Default) {
 	return list
 }
 
-// isUsual reports whether the tools of a release write a term into new items by default: two releases before it have to know the
-// term. Customers upgrade later than their vendor, and a server refuses the whole license for one term that it does not
-// know.
-func isUsual(field string, tools license.Release) bool { return license.Since(field)+1 < tools }
+// Defaults name the rules that complete a new item. They are rules and not plain terms, because the quota or the kind of
+// deployment may come with the order. Templates store the names, so the meaning of a name never changes: a better default
+// gets a new name.
+type Defaults []string
 
-// WithDefaults are the fields of a new item, [Spelled], with the usual ones of [Newer] that the customer's server knows. Fields
-// with faults stay as they are: license.Draft lists the faults.
-func WithDefaults(item []license.Field, server license.Release) []license.Field {
+// The names in [Defaults].
+const (
+	FreeCap           = "free-cap"            // FreeCap is a tenth of the quota, and at least 1
+	MachineBound      = "machine-bound"       // Machine is bound, where devices know their machine
+	TrialWithoutGrace = "trial-without-grace" // a template for trials sells Grace: 0s
+	// FreeCapUnlessOfflineFor is FreeCap as version 0.3.0-pre2 added it: only to items without OfflineFor.
+	FreeCapUnlessOfflineFor = "free-cap-unless-offline-for"
+)
+
+// Usual are the defaults of new licenses and templates. The servers of every release know their terms: customers upgrade
+// later than their vendor, and a server refuses the whole license for one unknown term.
+func Usual() Defaults { return Defaults{FreeCap, TrialWithoutGrace} }
+
+// Check refuses an unknown name.
+func (d Defaults) Check() error {
+	known := []string{FreeCap, FreeCapUnlessOfflineFor, MachineBound, TrialWithoutGrace}
+	for _, name := range d {
+		if !slices.Contains(known, name) {
+			return fmt.Errorf("%q is not a default; choose %s", name, listed(known, " or "))
+		}
+	}
+	return nil
+}
+
+// Apply returns the fields of a new item, [Spelled], with the defaults for the terms that it leaves out. Fields with
+// faults stay as they are: license.Draft lists the faults.
+func (d Defaults) Apply(item []license.Field) []license.Field {
 	item = Spelled(item)
 	parsed, err := license.ParseItem(item)
 	if err != nil {
 		return item
 	}
-	names := func(field string) bool {
-		return slices.ContainsFunc(item, func(f license.Field) bool { return f.Name == field })
-	}
-	item = slices.Clip(item)
-	for _, d := range Newer([]license.Item{parsed}) {
-		if !names(d.Field) && !d.OnRequest && license.Since(d.Field) <= server { // the vendor says nothing else
-			item = append(item, license.Field{Name: d.Field, Value: d.Value})
+	for _, term := range Newer([]license.Item{parsed}) {
+		if d.add(term.Field, item) {
+			item = withDefault(item, term.Field, term.Value)
 		}
 	}
 	return item
 }
 
-// Needs says which servers read a license: those of a release, and newer ones.
-type Needs struct {
-	Release string   `json:"release"` // such as "0.3.0-pre2 (e7f8a17)"
-	Terms   []string `json:"terms"`   // that older servers refuse, such as "Machine: bound of item seats"
+// add reports whether the defaults add a term of [Newer] to an item.
+func (d Defaults) add(field string, item []license.Field) bool {
+	switch field {
+	case "FreeCap":
+		limitsOffline := fieldNamed(item, "OfflineFor").Value != ""
+		return slices.Contains(d, FreeCap) || slices.Contains(d, FreeCapUnlessOfflineFor) && !limitsOffline
+	case "Machine":
+		return slices.Contains(d, MachineBound)
+	}
+	return false
 }
 
-// NeedsOf is nil for a license that the servers of all releases read.
-func NeedsOf(f *license.File) *Needs { return NeedsFor(f.NewerThan(license.Release1)) }
-
-// NeedsFor is what a license needs because of terms that the first release does not know.
-func NeedsFor(newer []license.NewerTerm) *Needs {
-	if len(newer) == 0 {
+// Unbound returns the ids of new items that are not bound to machines only because the vendor left the term out. given
+// has the vendor's fields for each of the items. server is the release of the customer's server, 0 for the newest.
+func Unbound(items []license.Item, given [][]license.Field, server license.Release) (ids []string) {
+	if server != 0 && server < license.Since("Machine") {
 		return nil
 	}
-	since := func(t license.NewerTerm) license.Release { return license.Since(t.Field.Name) }
-	last := license.Release1
-	for _, t := range newer {
-		last = max(last, since(t))
-	}
-	reasons := slices.DeleteFunc(slices.Clone(newer), func(t license.NewerTerm) bool { return since(t) < last })
-	return &Needs{last.String(), Named(reasons)}
-}
-
-// String is a sentence.
-func (n Needs) String() string {
-	return fmt.Sprintf("Servers need %s, because of %s.", n.Version(), joined(n.Terms))
-}
-
-// Version is "muster 0.3.0-pre2 (e7f8a17) or newer".
-func (n Needs) Version() string {
-	if n.Release == license.Today.String() {
-		return n.Release + " of muster"
-	}
-	return "muster " + n.Release + " or newer"
-}
-
-// CheckFor refuses a license that the servers of a release would refuse. Its error is a [*Fault] that says why; the caller
-// adds how to leave the terms out.
-func CheckFor(r license.Release, newer []license.NewerTerm) error {
-	if len(newer) == 0 {
-		return nil
-	}
-	return fault(0, newer[0].Field.Name, "muster %s does not know %s, and would refuse the whole license file", r, joined(Named(newer)))
-}
-
-// itemsNamed is how many items a sentence names.
-const itemsNamed = 3
-
-// Named are terms in words, each with the items that have it.
-func Named(terms []license.NewerTerm) (list []string) {
-	items := map[string][]string{}
-	for _, t := range terms {
-		term := t.Field.Name + ": " + t.Field.Value
-		if _, known := items[term]; !known {
-			list = append(list, term)
-		}
-		items[term] = append(items[term], t.Item)
-	}
-	for i, term := range list {
-		switch of := items[term]; {
-		case of[0] == "": // of the whole license
-		case len(of) == 1:
-			list[i] += " of item " + of[0]
-		case len(of) <= itemsNamed:
-			list[i] += " of items " + joined(of)
-		default:
-			list[i] += fmt.Sprintf(" of %d items", len(of))
+	for i, it := range items {
+		if it.BindsMachines() && !it.MachineBound && fieldNamed(given[i], "Machine").Value == "" {
+			ids = append(ids, it.ID)
 		}
 	}
-	return list
+	return ids
 }
 
-func joined(words []string) string { return listed(words, " and ") }
-
-// listed joins words with commas, and the last one with a conjunction.
-func listed(words []string, conjunction string) string {
-	last := len(words) - 1
-	if last < 1 {
-		return strings.Join(words, "")
+// UnboundNote is a line about the items of [Unbound], "" for none. option is how the command takes the term, up to its
+// value, such as "--machine ".
+func UnboundNote(ids []string, option string) string {
+	if len(ids) == 0 {
+		return ""
 	}
-	return strings.Join(words[:last], ", ") + conjunction + words[last]
+	subject := "item " + ids[0] + " is"
+	if len(ids) > 1 {
+		subject = "items " + joined(ids) + " are"
+	}
+	return fmt.Sprintf("Note: %s not bound to machines, so a copy of a device's files works elsewhere. "+
+		"Give %q to bind, or %q to hide this note.\n", subject, option+"bound", option+"any")
 }

@@ -1,7 +1,6 @@
 package issue
 
 import (
-	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"slices"
@@ -16,7 +15,7 @@ import (
 
 // Draft makes a license of status New and revision 1 from a description [FILE-4].
 // A header without LicenseId or Bindings gets an id made of date and chance, and
-// both bindings; items get the terms that new ones name, see [WithDefaults], and
+// both bindings; items get the terms that new ones name, see [Usual], and
 // start now if they don't say when. The error lists every fault of the description.
 func Draft(d Description, at int64) (f *license.File, err error) {
 	header := withDefault(d.Header, "Bindings", "key, hardware")
@@ -60,9 +59,6 @@ func NewLicenseID(at int64) string {
 type Description struct {
 	Header []license.Field
 	Items  [][]license.Field
-	// Server is the release of the customer's server: new items get no default that it does not know. 0 stands for the
-	// newest. What the description names itself is for [CheckFor].
-	Server license.Release
 	// Model fills in what the items leave out.
 	Model Model
 }
@@ -111,7 +107,7 @@ func (d Description) withDefaults(item []license.Field, at int64) ([]license.Fie
 	if item, err = d.Model.dated(item); err != nil {
 		return nil, err
 	}
-	return WithDefaults(item, cmp.Or(d.Server, license.Today)), nil
+	return Usual().Apply(item), nil
 }
 
 // pairs is the entries of a mapping in their order.
@@ -174,12 +170,12 @@ const dayInSeconds = 24 * 60 * 60
 // Trial makes a trial of one item, of status New and revision 1 [FILE-4]. It lasts
 // license.TrialDays from its Start, without grace. An item that leaves them out is
 // called trial, is charged by device-monthly, has the largest quota that a trial
-// may have, and starts now. server is as in [Description].
-func Trial(header, item []license.Field, server license.Release, at int64) (*license.File, error) {
+// may have, and starts now.
+func Trial(header, item []license.Field, at int64) (*license.File, error) {
 	model, err := ParseModel(TrialModel)
 	if err != nil {
 		return nil, err
 	}
 	item = withDefault(item, "ItemId", "trial")
-	return Draft(Description{Header: header, Items: [][]license.Field{item}, Server: server, Model: model}, at)
+	return Draft(Description{Header: header, Items: [][]license.Field{item}, Model: model}, at)
 }

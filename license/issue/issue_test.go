@@ -107,7 +107,7 @@ func TestSignerOpensItsOwn(t *testing.T) {
 // A trial that says nothing of itself has all that a trial may have. [FILE-4]
 func TestTrial(t *testing.T) {
 	header := append(make([]license.Field, 0, 8), fields("OrganizationID", "100")...)
-	f, err := Trial(header, fields("Product", "reader"), license.Today, at)
+	f, err := Trial(header, fields("Product", "reader"), at)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,11 +119,11 @@ func TestTrial(t *testing.T) {
 	if all := header[:cap(header)]; all[1] != (license.Field{}) {
 		t.Errorf("the caller's header became %v", all)
 	}
-	if f, err = Trial(header, fields("Product", "reader", "Start", "2026-05-01"), license.Today, at); err != nil || license.FormatTime(f.Items[0].Expiry) != "2026-05-31T00:00:00Z" {
+	if f, err = Trial(header, fields("Product", "reader", "Start", "2026-05-01"), at); err != nil || license.FormatTime(f.Items[0].Expiry) != "2026-05-31T00:00:00Z" {
 		t.Errorf("a trial that starts later: %v", err)
 	}
 	var bad *Fault
-	if _, err = Trial(header, fields("Product", "reader", "Start", "soon"), license.Today, at); !errors.As(err, &bad) || bad.Field != "Start" {
+	if _, err = Trial(header, fields("Product", "reader", "Start", "soon"), at); !errors.As(err, &bad) || bad.Field != "Start" {
 		t.Errorf("a start that is no time: %v", err)
 	}
 }
@@ -234,7 +234,7 @@ func TestNewItemsNameNewerDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if it := made.Items[0]; it.FreeCap != 3 || it.MachineBound != isUsual("Machine", license.Release4) {
+	if it := made.Items[0]; it.FreeCap != 3 || it.MachineBound {
 		t.Errorf("a new item has FreeCap %d, and is bound to machines: %v", it.FreeCap, it.MachineBound)
 	}
 	old, err := license.Draft(fields("LicenseId", "L1", "OrganizationID", "100", "Bindings", "key"), [][]license.Field{append(seats, fields("ItemId", "seats", "Start", "2026-01-01")...)}, at)
@@ -269,7 +269,7 @@ func TestSpelling(t *testing.T) {
 			t.Errorf("%s: %s, want %s; %+v", value, got, want, f.Items[0])
 		}
 	}
-	if f, err := Trial(fields("OrganizationID", "100"), fields("Product", "reader", "Start", "1.5.2026"), license.Today, at); err != nil || license.FormatTime(f.Items[0].Start) != "2026-05-01T00:00:00Z" {
+	if f, err := Trial(fields("OrganizationID", "100"), fields("Product", "reader", "Start", "1.5.2026"), at); err != nil || license.FormatTime(f.Items[0].Start) != "2026-05-01T00:00:00Z" {
 		t.Errorf("a trial that starts later: %v", err)
 	}
 }

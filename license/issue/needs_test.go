@@ -22,15 +22,3 @@ func TestNeedsSentence(t *testing.T) {
 		t.Error(got)
 	}
 }
-
-// A term becomes usual when two releases know it, and no server gets one that it does not know. [FILE-6]
-func TestUsualTerms(t *testing.T) {
-	first := license.Since("Machine")
-	if isUsual("Machine", first) || isUsual("Machine", first+1) || !isUsual("Machine", first+2) || !isUsual("FreeCap", license.Today) {
-		t.Error("Machine is written by default too early, too late or never")
-	}
-	seats := fields("ItemId", "a", "Product", "p", "ChargeWay", "device-yearly", "Quota", "30", "Start", "2026-01-01", "Expiry", "2026-12-31")
-	if with, without := WithDefaults(seats, license.Release1), WithDefaults(seats, 0); len(with) != len(seats)+1 || len(without) != len(seats) {
-		t.Errorf("defaults for the first release %v, and for an older one %v", with, without)
-	}
-}

@@ -1,0 +1,29 @@
+package api
+
+import (
+	"fmt"
+	"testing"
+)
+
+// A template sells by its stored defaults, also after a script has stored it again without them.
+func TestTemplateKeepsDefaults(t *testing.T) {
+	b := newBed(t)
+	const template = `{"items": [{"ItemId": "a", "Product": "DBR", "ChargeWay": "device-yearly"}], "days": 9%s}`
+	for _, c := range []struct{ defaults, want string }{
+		{``, `FreeCap "2", Machine "", unbound [a]`},
+		{`, "defaults": ["machine-bound"]`, `FreeCap "", Machine "bound", unbound []`},
+		{`, "defaults": []`, `FreeCap "", Machine "", unbound [a]`},
+	} {
+		b.call("PUT", "templates/reader", fmt.Sprintf(template, c.defaults), 200, nil)
+		b.call("PUT", "templates/reader", fmt.Sprintf(template, ""), 200, nil)
+		e := b.sold("200001", "")
+		got := fmt.Sprintf("FreeCap %q, Machine %q, unbound %v", e.Items[0]["FreeCap"], e.Items[0]["Machine"], e.Unbound)
+		if got != c.want {
+			t.Errorf("a template with %q sells %s, want %s", c.defaults, got, c.want)
+		}
+		if old := b.sold("200001", `, "serverVersion": "0.2.0"`); old.Needs != nil || old.Unbound != nil {
+			t.Errorf("for an old server: needs %v, unbound %v; want neither", old.Needs, old.Unbound)
+		}
+	}
+	b.refused(b.staff, localToken, "PUT", "templates/reader", fmt.Sprintf(template, `, "defaults": ["x"]`), "invalid")
+}

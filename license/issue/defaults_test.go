@@ -1,0 +1,33 @@
+package issue
+
+import (
+	"slices"
+	"testing"
+
+	"muster/license"
+)
+
+// Templates store these names, so each row holds for good. [FILE-6]
+func TestDefaults(t *testing.T) {
+	seats := fields("ItemId", "a", "Product", "p", "ChargeWay", "device-yearly", "Quota", "30",
+		"Start", "2026-01-01", "Expiry", "2026-12-31")
+	for _, c := range []struct {
+		defaults    Defaults
+		given, want []license.Field
+	}{
+		{Defaults{}, nil, nil},
+		{Usual(), nil, fields("FreeCap", "3")},
+		{Defaults{"free-cap"}, fields("OfflineFor", "3d"), fields("FreeCap", "3")},
+		{Defaults{"free-cap"}, fields("FreeCap", "9"), nil},
+		{Defaults{"free-cap-unless-offline-for"}, nil, fields("FreeCap", "3")},
+		{Defaults{"free-cap-unless-offline-for"}, fields("OfflineFor", "3d"), nil},
+		{Defaults{"machine-bound"}, nil, fields("Machine", "bound")},
+		{Defaults{"machine-bound"}, fields("Machine", "any"), nil},
+		{Defaults{"machine-bound"}, fields("Deployment", "browser"), nil},
+	} {
+		item := slices.Concat(seats, c.given)
+		if got := c.defaults.Apply(item)[len(item):]; !slices.Equal(got, c.want) {
+			t.Errorf("%v add %v to an item with %v, want %v", c.defaults, got, c.given, c.want)
+		}
+	}
+}
