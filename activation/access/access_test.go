@@ -213,10 +213,10 @@ func (b *bed) addApp(r *http.Request) (code func() string) {
 	return code
 }
 
-// An account with an authenticator app needs its code, and each code works once. A reset removes the app, and so
-// does a password that an owner sets.
+// An account with an authenticator app needs its code, and each code works once. A reset removes the app. A
+// password that an owner sets keeps it.
 func TestApp(t *testing.T) { // [VEND-6]
-	for _, change := range []accounts.AccountChange{{Reset: true}, {Password: password}} {
+	for _, change := range []accounts.AccountChange{{Reset: true}, {Password: password, Reset: true}} {
 		b := newBed(t)
 		code := b.addApp(b.setUp())
 		b.is(b.enter("ann", ""), "code-needed")
@@ -226,7 +226,7 @@ func TestApp(t *testing.T) { // [VEND-6]
 		b.is(b.enter("ann", used), "")
 		b.is(b.enter("ann", used), "wrong-code")
 		b.now = b.now.Add(time.Hour)
-		b.is(b.set("ann", accounts.AccountChange{Role: "owner"}), "")
+		b.is(b.set("ann", accounts.AccountChange{Role: "owner", Password: password}), "")
 		b.is(b.enter("ann", ""), "code-needed")
 		b.is(b.set("ann", change), "")
 		b.is(b.enter("ann", ""), "")
@@ -244,8 +244,8 @@ func (s slowStore) Write(ctx context.Context, f func(accounts.Tx) error) error {
 	return s.Store.Write(ctx, f)
 }
 
-// A passkey logs in alone, and then the password alone does not. A password that an owner sets removes it, also
-// during a login.
+// A passkey logs in alone, and then the password alone does not. Only a reset removes it, also during
+// a login.
 func TestPasskey(t *testing.T) { // [VEND-6]
 	b := newBed(t)
 	owner := b.setUp()
@@ -268,6 +268,7 @@ func TestPasskey(t *testing.T) { // [VEND-6]
 	if list, err := b.Accounts(owner); err != nil || len(list.Accounts[0].Passkeys) != 1 {
 		t.Fatal(list, err)
 	}
+	b.is(b.set("ann", accounts.AccountChange{Password: password}), "")
 	b.is(b.enter("ann", ""), "passkey-needed")
 
 	enter := func(c *accounts.Control, party virtualwebauthn.RelyingParty) (accounts.NewSession, error) {
@@ -290,8 +291,8 @@ func TestPasskey(t *testing.T) { // [VEND-6]
 	_, err = b.BeginPasskeyLogin(httptest.NewRequest("POST", "http://127.0.0.1:48090/", nil))
 	b.is(err, "no-passkeys-here")
 
-	newPassword := func() { b.is(b.set("ann", accounts.AccountChange{Password: password}), "") }
-	_, err = enter(b.Over(slowStore{b.store, newPassword}), party)
+	reset := func() { b.is(b.set("ann", accounts.AccountChange{Password: password, Reset: true}), "") }
+	_, err = enter(b.Over(slowStore{b.store, reset}), party)
 	b.is(err, "wrong-login")
 	_, err = enter(b.Control, party)
 	b.is(err, "wrong-passkey")

@@ -207,6 +207,22 @@ func noteUnbound(_ map[string]any, answer []byte) string {
 	return issue.UnboundNote(made.Unbound, "--term Machine=")
 }
 
+// noteKeptFactors says that a new password has left an account's app or passkeys in place.
+func noteKeptFactors(object map[string]any, answer []byte) string {
+	var account struct {
+		TOTP     bool
+		Passkeys []any
+	}
+	if json.Unmarshal(answer, &account) != nil {
+		return ""
+	}
+	if object["password"] == nil || !account.TOTP && len(account.Passkeys) == 0 {
+		return ""
+	}
+	return "Note: the account keeps its authenticator app and passkeys. " +
+		"If they are lost or the account was stolen, give --reset.\n"
+}
+
 // doubts warns of single names that look like several.
 func (v *verb) doubts(c *cobra.Command) (warnings []string) {
 	for _, f := range v.fields {

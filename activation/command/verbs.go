@@ -155,10 +155,10 @@ var groups = []group{
 			method: "GET", path: "accounts",
 			rows: "accounts", columns: []string{"name", "role", "totp", "passkeys", "created"}},
 		{use: "set NAME", short: "Make or change an account; its sessions end",
-			method: "PUT", path: "accounts/%s", fields: []field{
+			method: "PUT", path: "accounts/%s", note: noteKeptFactors, fields: []field{
 				{"role", "role", text, "auditor, support, issuer or owner"},
 				password,
-				{"reset", "reset", truth, "remove the authenticator app and all passkeys, as a new password does"},
+				{"reset", "reset", truth, "remove the authenticator app and all passkeys; a new password alone keeps them"},
 			}},
 		{use: "remove NAME", short: "Remove an account", method: "DELETE", path: "accounts/%s"},
 	}},

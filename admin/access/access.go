@@ -52,6 +52,8 @@ var policy = accounts.Policy{
 	// A passkey works for one host name, and the nodes of a cluster have several. On the others people
 	// need their password.
 	PasskeyOnly: false,
+	// This API has no other way to remove a lost app or passkey.
+	PasswordResets: true,
 
 	Program: "muster", ResetCommand: "muster reset-admin", ScopeWord: "scope", NoSessionKind: "no-session",
 	TokenPrefix: "mustertoken_", SessionCookie: SessionCookie, BrowserCookie: BrowserCookie,

@@ -40,10 +40,9 @@ type AccountList struct {
 // AccountChange makes or changes an account. Empty fields change nothing.
 type AccountChange struct {
 	Role Role `json:"role,omitempty"`
-	// Password is required for a new account. It also removes the app and all passkeys: they may be
-	// lost too, or belong to somebody who stole the old password.
+	// Password is required for a new account.
 	Password string `json:"password,omitempty"`
-	// Reset removes the app and all passkeys without a new password.
+	// Reset removes the app and all passkeys: they are lost, or may belong to somebody who stole the account.
 	Reset bool `json:"reset,omitempty"`
 }
 
@@ -147,7 +146,7 @@ func (c *Control) changed(tx Tx, name string, in AccountChange, hash string) (*S
 	if hash != "" {
 		account.Password, account.Changed = hash, c.Unix()
 	}
-	if hash != "" || in.Reset {
+	if in.Reset || hash != "" && c.policy.PasswordResets {
 		account.App, account.Passkeys = "", nil
 	}
 	if account.Role == c.policy.adminRole() {

@@ -28,6 +28,8 @@ type Policy struct {
 	Reserved []string
 	// PasskeyOnly refuses the password of an account that has a passkey and no app.
 	PasskeyOnly bool
+	// PasswordResets makes a password that an administrator sets remove the app and all passkeys.
+	PasswordResets bool
 	// AnyOrder lets accounts be made before the first administrator.
 	AnyOrder bool
 

@@ -3,6 +3,7 @@ package operator
 import (
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -29,7 +30,7 @@ func (a *connection) accountCommands() *cobra.Command {
 		return s.setAccount(args[0], &access.AccountChange{Role: accounts.Role(role), Password: password})
 	})
 	set.Flags().StringVar(&role, "role", "", "admin or viewer (default for a new account: viewer)")
-	set.Long = "Create or change an account. The command asks for the password, or reads it from standard input if that is not a terminal. A change ends the account's sessions."
+	set.Long = "Create or change an account. The command asks for the password, or reads it from standard input if that is not a terminal. A change ends the account's sessions." + passwordResets
 	remove := a.command("remove NAME", "Remove an account and end its sessions", cobra.ExactArgs(1), func(s *session, args []string) error {
 		return s.remove(remote.Path("accounts", args[0]), "account %s is removed", args[0])
 	})
@@ -49,13 +50,30 @@ func (a *connection) resetAdminCommand() *cobra.Command {
 		}
 		return s.setAccount(access.AdminAccount, &access.AccountChange{Role: access.RoleAdmin, Password: password})
 	})
-	cmd.Long = "Replace a lost password. Run this on the server's machine, as the user that runs the server. The command asks for the password, or reads it from standard input if that is not a terminal. It creates the account if it does not exist, and ends its sessions."
+	cmd.Long = "Replace a lost password. Run this on the server's machine, as the user that runs the server. The command asks for the password, or reads it from standard input if that is not a terminal. It creates the account if it does not exist, and ends its sessions." + passwordResets
 	return cmd
 }
 
+const passwordResets = " Setting a password removes the account's authenticator app and passkeys."
+
 func (s *session) setAccount(name string, in *access.AccountChange) error {
-	return showAnswer(s, http.MethodPut, remote.Path("accounts", name), in, func(t *table, v *accounts.Account) {
+	resets := in.Password != "" && s.hasSecondFactor(name)
+	err := showAnswer(s, http.MethodPut, remote.Path("accounts", name), in, func(t *table, v *accounts.Account) {
 		t.line("account %s, role %s; its former sessions are over", v.Name, v.Role)
+	})
+	if err == nil && resets {
+		fmt.Fprintf(s.notice, "warning: this removed the authenticator app and passkeys of %s; "+
+			"add them again in the portal\n", name)
+	}
+	return err
+}
+
+// hasSecondFactor reports whether an account has an app or a passkey. It only serves a warning, so an error means no.
+func (s *session) hasSecondFactor(name string) bool {
+	var list accounts.AccountList
+	err := s.call(http.MethodGet, remote.Path("accounts"), nil, &list)
+	return err == nil && slices.ContainsFunc(list.Accounts, func(a accounts.Account) bool {
+		return a.Name == name && (a.App || len(a.Passkeys) > 0)
 	})
 }
 
