@@ -43,6 +43,7 @@ var policy = accounts.Policy{
 	ScopeOf:     func(r accounts.Role) accounts.Scope { return accounts.Scope(r) },
 	Reserved:    []string{"customer", "server"},
 	PasskeyOnly: true,
+	Unlimited:   true,
 	AnyOrder:    true, // released scripts may make the owner last
 
 	Program: "muster-vendor", ResetCommand: "muster-vendor account set", ScopeWord: "role", NoSessionKind: "conflict",

@@ -166,7 +166,7 @@ func TestRolesAndEnds(t *testing.T) { // [VEND-6]
 	b.is(err, "unauthorized")
 }
 
-// Earlier releases had no limits. What they stored beyond them keeps working.
+// Accounts and tokens have no limit here. A login beyond the limit of sessions ends an old one.
 func TestLimits(t *testing.T) {
 	b := newBed(t)
 	owner := b.setUp()
@@ -186,10 +186,10 @@ func TestLimits(t *testing.T) {
 		return err
 	})
 	b.is(err, "")
-	b.is(b.set("bob", accounts.AccountChange{Password: password}), "too-many-accounts")
+	b.is(b.set("bob", accounts.AccountChange{Password: password}), "")
 	b.is(b.set("n1", accounts.AccountChange{Role: "support"}), "")
 	_, err = b.MakeToken(owner, accounts.NewToken{Name: "more", Scope: "owner"})
-	b.is(err, "too-many-tokens")
+	b.is(err, "")
 	_, err = b.as(Issuer, "", fmt.Sprint("n", accounts.TokensMax))
 	b.is(err, "")
 	b.is(b.enter("n0", ""), "")

@@ -248,6 +248,25 @@ func TestSecretsAreStoredHashed(t *testing.T) {
 	}
 }
 
+// A new token takes the place of an expired one when the list is full.
+func TestExpiredTokenMakesRoom(t *testing.T) {
+	b := newBed(t)
+	b.is(b.store.Write(t.Context(), func(tx accounts.Tx) error {
+		tokens := make([]accounts.StoredToken, accounts.TokensMax)
+		tokens[7].Expires = b.Unix()
+		for _, token := range tokens {
+			if err := tx.Tokens.Put(&token); err != nil {
+				return err
+			}
+		}
+		return nil
+	}), "")
+	for _, want := range []string{"", "too-many-tokens"} {
+		_, err := b.MakeToken(b.request(), accounts.NewToken{Name: "n", Scope: ScopeRead})
+		b.is(err, want)
+	}
+}
+
 // Lists that every request is compared with are bounded: of tokens further ones
 // are refused, of sessions the oldest goes.
 func TestBounds(t *testing.T) {

@@ -164,7 +164,7 @@ func (c *Control) NewAccount(tx Tx, name string) (*StoredAccount, error) {
 		return nil, err
 	}
 	all, err := tx.Accounts.All()
-	if err == nil && len(all) >= AccountsMax {
+	if err == nil && len(all) >= AccountsMax && !c.policy.Unlimited {
 		err = web.Refuse(http.StatusConflict, "too-many-accounts",
 			"there may be %d accounts at most; remove one that is not needed", AccountsMax)
 	}

@@ -30,6 +30,8 @@ type Policy struct {
 	PasskeyOnly bool
 	// PasswordResets makes a password that an administrator sets remove the app and all passkeys.
 	PasswordResets bool
+	// Unlimited lifts AccountsMax and TokensMax, for a store that finds its records by an index.
+	Unlimited bool
 	// AnyOrder lets accounts be made before the first administrator.
 	AnyOrder bool
 

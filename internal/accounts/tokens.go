@@ -95,15 +95,27 @@ func (c *Control) MakeToken(r *http.Request, in NewToken) (Token, error) {
 	return within(r.Context(), c.store.Write, func(tx Tx) (Token, error) { return c.addToken(tx, t, who) })
 }
 
+// makeRoomForToken removes the oldest expired token from a full list. It refuses if all tokens are valid.
+func (c *Control) makeRoomForToken(tx Tx, who string) error {
+	if c.policy.Unlimited {
+		return nil
+	}
+	all, err := tx.Tokens.All()
+	if err != nil || len(all) < TokensMax {
+		return err
+	}
+	i := slices.IndexFunc(all, func(t StoredToken) bool { return t.expired(c.Unix()) })
+	if i < 0 {
+		return web.Refuse(http.StatusConflict, "too-many-tokens",
+			"there may be %d valid tokens at most; revoke one that is not needed", TokensMax)
+	}
+	return c.removeToken(tx, &all[i], who)
+}
+
 // addToken gives a token its secret, and stores it.
 func (c *Control) addToken(tx Tx, t *StoredToken, who string) (Token, error) {
-	all, err := tx.Tokens.All()
-	if err != nil {
+	if err := c.makeRoomForToken(tx, who); err != nil {
 		return Token{}, err
-	}
-	if len(all) >= TokensMax {
-		return Token{}, web.Refuse(http.StatusConflict, "too-many-tokens",
-			"there may be %d tokens at most; revoke one that is not needed", TokensMax)
 	}
 	secret := NewSecret(c.policy.TokenPrefix)
 	t.Hash = HashOf(secret)
@@ -111,7 +123,7 @@ func (c *Control) addToken(tx Tx, t *StoredToken, who string) (Token, error) {
 		return Token{}, err
 	}
 	made := t.view(c.Unix())
-	err = tx.Record(Entry{Who: who, What: "token.create", Target: t.Name, After: made})
+	err := tx.Record(Entry{Who: who, What: "token.create", Target: t.Name, After: made})
 	made.Secret = secret
 	return made, err
 }
@@ -125,10 +137,13 @@ func (c *Control) RevokeToken(r *http.Request) error {
 		if err != nil || i < 0 {
 			return cmp.Or(err, notFound("no token %s: it was revoked, or never made; see the list of tokens", id))
 		}
-		if err := tx.Tokens.Remove(all[i].ID); err != nil {
-			return err
-		}
-		revoked := all[i].view(c.Unix())
-		return tx.Record(Entry{Who: who, What: "token.revoke", Target: revoked.Name, Before: revoked})
+		return c.removeToken(tx, &all[i], who)
 	})
+}
+
+func (c *Control) removeToken(tx Tx, t *StoredToken, who string) error {
+	if err := tx.Tokens.Remove(t.ID); err != nil {
+		return err
+	}
+	return tx.Record(Entry{Who: who, What: "token.revoke", Target: t.Name, Before: t.view(c.Unix())})
 }

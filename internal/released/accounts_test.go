@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/pquerna/otp/totp"
+
+	"muster/internal/testing/proof"
 )
 
 // A script that sets a password on the activation server leaves the second factor in place. [VEND-6]
@@ -50,4 +52,14 @@ func (c apiCaller) addApp(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.must(t, "PUT", "session/app", fmt.Sprintf(`{"secret": %q, "code": %q}`, app.Secret, code), nil)
+}
+
+// A build job makes a token for each run, and never revokes one.
+func TestTokenForEachRun(t *testing.T) {
+	proof.Long(t)
+	staff, _ := startActivation(t, todays(t), t.TempDir())
+	job := staff.asMachine(t)
+	for range 1001 {
+		job.must(t, "POST", "tokens", `{"name": "build", "role": "issuer", "expiresIn": "1s"}`, nil)
+	}
 }
