@@ -4,9 +4,13 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
+
+	"muster/bench"
+	"muster/license"
 )
 
 // apiCaller sends JSON to an API: with a token, or else with the cookies of its client.
@@ -69,4 +73,22 @@ func (p programs) stderrOf(t *testing.T, dir, line string) string {
 		t.Fatalf("%s: %v: %s", line, err, &stderr)
 	}
 	return stderr.String()
+}
+
+// scanServer starts a server with the item 100001/scan of the product "scan", which also has the given terms.
+func scanServer(t *testing.T, p programs, terms ...license.Field) *server {
+	t.Helper()
+	item := append([]license.Field{
+		{Name: "ItemId", Value: "scan"}, {Name: "Product", Value: "scan"}, {Name: "ChargeWay", Value: "scan"},
+		{Name: "Quota", Value: "5000"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+		{Name: "Modules", Value: "QR"},
+	}, terms...)
+	started, err := bench.StartServer(t.Context(), bench.ServerOptions{
+		Binary: p.path("muster"), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: [][]license.Field{item},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(started.Kill)
+	return &server{Server: started, programs: p}
 }

@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -93,6 +95,38 @@ class UpgradeTest extends WithServer {
       client.add("QR", 20);
       old.add(20);
     }
+  }
+
+  /** Earlier versions kept a credit in the folder of each process. */
+  @Test
+  void usageUnderTheCreditOfAProcessIsSent() throws Exception {
+    try (Client client = besideNativeCredit(4)) {
+      Files.move(home.resolve("25"), home.resolve("7"));
+      assertEquals(4, client.state().unsent);
+      client.send();
+      assertEquals(List.of(0L, "4"), List.of(client.state().unsent, server.ask("uses few")));
+    }
+  }
+
+  @Test
+  void aSharedCreditWaitsAMonthForItsProgram() throws Exception {
+    try (Client client = besideNativeCredit(4)) {
+      client.send();
+      assertEquals("0", server.ask("uses few"));
+      Files.setLastModifiedTime(home.resolve("25"), FileTime.from(Instant.now().minus(Duration.ofDays(31))));
+      client.send();
+      assertEquals("4", server.ask("uses few"));
+    }
+  }
+
+  /** A client in a directory where a native program has ended with unsent uses under its own credit. */
+  private Client besideNativeCredit(int uses) throws Exception {
+    Options few = server.reader(home).licenseKey(server.ask("credit 20"));
+    Client client = Client.open(few);
+    try (Application old = Application.ofGo(few)) {
+      old.add(uses);
+    }
+    return client;
   }
 
   @Test

@@ -78,7 +78,7 @@ public final class Directory {
   /** Native processes lock the folder of their credit only for moments, so it stays while any of them runs. */
   private void takeCredit(byte[] uuid, Path own) {
     for (NativeFolder folder : natives(uuid)) {
-      if (folder.credited() && NativeFolder.paths(home).stream().noneMatch(NativeFolder::held) && folder.moveTo(own)) {
+      if (folder.credited() && !nativeProcessRuns() && folder.moveTo(own)) {
         return;
       }
     }
@@ -187,14 +187,20 @@ public final class Directory {
   }
 
   /**
-   * Native folders with usage and without a process. One with a credit is left to the native SDKs: a report from it
-   * would bring a new credit, which would stay unused and be charged.
+   * Native folders with usage and without a process. Taking one over forfeits its credit, so the credit that native
+   * programs share stays while they may need it. The native library of earlier Java SDKs had a credit for each process.
+   * That library is gone after an upgrade, so nothing waits for it.
    */
   private List<NativeFolder> abandoned() {
     List<NativeFolder> folders = NativeFolder.all(home, damage::add);
-    folders.removeIf(f -> !f.state.servedBy(servers) || f.state.unsent() == 0 || f.credited());
-    folders.removeIf(f -> NativeFolder.held(f.path));
+    boolean earlierLibrary = folders.stream().anyMatch(f -> f.credited() && !f.shared());
+    folders.removeIf(f -> !f.state.servedBy(servers) || f.state.unsent() == 0 || NativeFolder.held(f.path));
+    folders.removeIf(f -> f.credited() && f.shared() && (!earlierLibrary && f.recentlyUsed() || nativeProcessRuns()));
     return folders;
+  }
+
+  private boolean nativeProcessRuns() {
+    return NativeFolder.paths(home).stream().anyMatch(NativeFolder::held);
   }
 
   private List<Path> others(Store own) {

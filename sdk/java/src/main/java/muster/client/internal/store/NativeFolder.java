@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.Paths;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import muster.client.internal.store.DeviceState.License;
 import muster.client.internal.wire.Bytes;
@@ -23,6 +24,9 @@ import muster.client.internal.wire.Use;
 final class NativeFolder {
   private static final String STATE = "state";
   private static final String SHEET = "sheet-";
+  /** Folders up to this number belong to one process each. */
+  private static final int LAST_OF_A_PROCESS = 24;
+  private static final long RECENT_MILLIS = TimeUnit.DAYS.toMillis(30);
 
   final Path path;
   final DeviceState state = new DeviceState();
@@ -157,6 +161,16 @@ final class NativeFolder {
   /** Whether the server sets uses aside for its stream. Such a stream has to go on, or they are charged [SCAN-4]. */
   boolean credited() {
     return state.stream != 0 && state.licenses.stream().anyMatch(license -> license.credit > 0);
+  }
+
+  /** Whether all native processes use it in turns. Only for the folders of {@link #all}. */
+  boolean shared() {
+    return Integer.parseInt(path.getFileName().toString()) > LAST_OF_A_PROCESS;
+  }
+
+  /** Native programs replace a file for each change, which sets the time of the folder. */
+  boolean recentlyUsed() {
+    return System.currentTimeMillis() - path.toFile().lastModified() < RECENT_MILLIS;
   }
 
   /** Renames the folder, unless a process holds it. */
