@@ -24,7 +24,7 @@ func (a *statisticAPI) routes() []route {
 		{Method: "GET", Path: "/api/v1/statistics", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.showStatistics, Statistics{}),
 			Query:   []string{"measure", "grain", "project", "item", "from", "to", "days", "zone", "accumulated", "format"},
-			Summary: "Show a measure over time"},
+			Summary: "Show a measure over time; format=spreadsheet-raw is a spreadsheet with the cells of csv"},
 		{Method: "GET", Path: "/api/v1/totals", Needs: access.ScopeRead, Handler: rest.Gives(a.showTotals),
 			Query: []string{"project", "item"}, Summary: "Show the sums of all history"},
 		{Method: "GET", Path: "/api/v1/projects/{id}/records/{kind}", Needs: access.ScopeRead,

@@ -239,6 +239,20 @@ func TestDeviceSearch(t *testing.T) { // [OPS-1]
 	}
 }
 
+// A raw spreadsheet has the column names and times of the API.
+func TestStatisticsAsRawSpreadsheet(t *testing.T) {
+	b := newBed(t)
+	b.scans(b.imported(), 10)
+	r := httptest.NewRequest(http.MethodGet,
+		"http://10.0.0.5:48080/api/v1/statistics?days=1&item=1001/scan&format=spreadsheet-raw", nil)
+	r.Header.Set("Authorization", "Bearer "+localToken)
+	text, err := io.ReadAll(unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder().Reader(b.send(r).Body))
+	const want = "time\tQR\r\n" + `"=""2026-11-23T00:00:00Z"""` + "\t10\r\n" // the time stays a text
+	if err != nil || string(text) != want {
+		t.Errorf("got %q, %v; want %q", text, err, want)
+	}
+}
+
 // A spreadsheet is for people: it has days that a chart can use, and a name that says what is in it.
 func TestStatisticsAsSpreadsheet(t *testing.T) {
 	b := newBed(t)

@@ -14,7 +14,7 @@ import (
 )
 
 // write answers with the statistic, its largest series first. CSV is for programs, and keeps the names and times of
-// the API. A spreadsheet is for people.
+// the API. A spreadsheet is for people. A raw spreadsheet has the cells of the CSV, for workbooks that name them.
 func (s *Statistics) write(w http.ResponseWriter, r *http.Request, cat *catalog.Catalog) error {
 	slices.SortFunc(s.Series, func(a, b DataLine) int { return cmp.Or(-cmp.Compare(a.Total, b.Total), cmp.Compare(a.Name, b.Name)) })
 	file, first, layout := "muster-"+s.Measure, "time", time.RFC3339

@@ -69,7 +69,7 @@ func WriteTable(w http.ResponseWriter, r *http.Request, v any, file string, date
 		})
 		out.Flush()
 		return nil
-	case "spreadsheet":
+	case "spreadsheet", "spreadsheet-raw": // they differ where the caller words its cells for people
 		w.Header().Set("Content-Type", "text/csv; charset=utf-16")
 		w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", file+".csv"))
 		out := input.NewSheetWriter(w, dates)
@@ -77,7 +77,7 @@ func WriteTable(w http.ResponseWriter, r *http.Request, v any, file string, date
 		_ = out.Flush() // an error: the reader went away
 		return nil
 	default:
-		return BadParameter("format", format, "json, csv or spreadsheet")
+		return BadParameter("format", format, "json, csv, spreadsheet or spreadsheet-raw")
 	}
 }
 

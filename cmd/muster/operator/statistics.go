@@ -50,7 +50,7 @@ func (a *connection) statisticsCommand() *cobra.Command {
 	f.String("to", "", "last day")
 	f.String("zone", "", "show days of this time zone, such as Europe/Berlin (default: see \"muster clock zone\")")
 	f.Bool("accumulated", false, "show cumulative values from the first day on")
-	f.String("format", "", formats)
+	f.String("format", "", formats+", spreadsheet-raw for those with the column names and times of csv")
 	return cmd
 }
 
