@@ -250,9 +250,9 @@ func (a *activations) fetchActivated(
 		return plan, file, err
 	}
 	if file.newKey != nil && file.newKey.Vendor != plan.Vendor { // the operator has agreed to a name too
-		return plan, file, file.newKey.confirm("")
+		return plan, file, file.newKey.Confirm("")
 	}
-	return plan, file, file.newKey.confirm(plan.Fingerprint)
+	return plan, file, file.newKey.Confirm(plan.Fingerprint)
 }
 
 // checkAhead refuses a request that lacks a confirmation, or whose import would fail.
@@ -261,7 +261,7 @@ func (a *activations) checkAhead(p *ActivationPreview, in NewActivation) error {
 	if in.Trust != "" { // a fingerprint that was given holds, whatever the link says
 		key = &NewKey{Vendor: p.Vendor, Fingerprint: p.Fingerprint}
 	}
-	if err := key.confirm(in.Trust); err != nil {
+	if err := key.Confirm(in.Trust); err != nil {
 		return err
 	}
 	if p.Outcome == vendorapi.Moved && strings.TrimSpace(in.Reason) == "" {

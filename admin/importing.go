@@ -54,8 +54,8 @@ func (k *NewKey) Doubt() string {
 		"). Ask your vendor whether the new one is theirs."
 }
 
-// confirm refuses a key unless the caller has given its fingerprint. A nil key needs no confirmation.
-func (k *NewKey) confirm(fingerprint string) error {
+// Confirm refuses a key unless the caller has given its fingerprint. A nil key needs no confirmation.
+func (k *NewKey) Confirm(fingerprint string) error {
 	if k == nil || strings.EqualFold(strings.TrimSpace(fingerprint), k.Fingerprint) {
 		return nil
 	}
@@ -150,7 +150,7 @@ func (a *licenseFileAPI) importLicenseFile(r *http.Request) (ImportResult, error
 		return ImportResult{}, err
 	}
 	in, err := a.requestedLicense(r)
-	if err := cmp.Or(err, in.newKey.confirm(r.URL.Query().Get("trust"))); err != nil {
+	if err := cmp.Or(err, in.newKey.Confirm(r.URL.Query().Get("trust"))); err != nil {
 		return ImportResult{}, err
 	}
 	var result *catalog.ImportResult

@@ -61,7 +61,7 @@ func (a *licenseFileAPI) previewLicenseFile(r *http.Request) (ImportPreview, err
 	}
 	in, err := a.requestedLicense(r)
 	if err == nil && !newKey {
-		err = in.newKey.confirm("")
+		err = in.newKey.Confirm("")
 	}
 	if err != nil {
 		return ImportPreview{}, err

@@ -52,7 +52,8 @@ func TestTrustAtImport(t *testing.T) {
 	otherKey := c.newVendor("Bolt AG")
 	c.newVendor("Northlight Software")
 	file, id := saved(t, "new.lic", c.license("1001", 1)), c.vendor.ID
-	c.ok(words("import --preview "+file), "of Northlight Software", id+", is not trusted yet")
+	c.fails(program.ExitUsage, "only for --preview", "import", "--any-key", file)
+	c.ok(words("import --preview --any-key "+file), "of Northlight Software", id+", is not trusted yet")
 	c.fails(program.ExitFailed, "Signed by Northlight Software, fingerprint "+id, "import", file)
 	c.fails(program.ExitFailed, "which one is right", "import", file, "--trust", "0123456789abcdef")
 	c.fails(program.ExitFailed, "no project", "import", file, "--trust", id, "--project", "2001-9")

@@ -20,6 +20,7 @@ type importFlags struct {
 	flags                      *pflag.FlagSet
 	project, newProject, trust string
 	preview                    bool
+	checkKey                   bool // a preview fails for a key that is not trusted
 }
 
 func (f *importFlags) bind(flags *pflag.FlagSet) {
@@ -67,23 +68,31 @@ func encoded(q url.Values) string {
 
 func (a *connection) importCommand() *cobra.Command {
 	var f importFlags
+	var anyKey bool
 	cmd := a.command("import FILE|- [KEY.pub]", "Import a license file, or a newer revision of one",
 		cobra.RangeArgs(1, 2),
 		func(s *session, args []string) error {
 			if err := f.check(); err != nil {
 				return err
 			}
+			if anyKey && !f.preview {
+				return remote.Usage("--any-key is only for --preview; to import, give --trust FINGERPRINT")
+			}
 			files, err := s.readImportFiles(args)
 			if err != nil {
 				return err
 			}
+			f.checkKey = !anyKey
 			return s.importFiles(files, &f)
 		})
 	cmd.Long = `import imports a license file, or a newer revision of one. At the first license of a vendor it shows
 the vendor's name and the fingerprint of the key, and asks whether to trust it. Scripts give --trust FINGERPRINT.
 
-License files of older tools do not contain the key. Name the vendor's key file behind such a file.`
+License files of older tools do not contain the key. Name the vendor's key file behind such a file.
+
+--preview exits with 1 if the key is not trusted yet, unless --trust or a key file names it.`
 	f.bind(cmd.Flags())
+	cmd.Flags().BoolVar(&anyKey, "any-key", false, "let --preview succeed also if the vendor's key is not trusted yet")
 	return cmd
 }
 
@@ -107,7 +116,7 @@ func (s *session) readImportFiles(paths []string) (files admin.ImportFiles, err 
 // importFiles imports a license. If its key is new here, it asks and tries again [LINK-0].
 func (s *session) importFiles(files admin.ImportFiles, f *importFlags) error {
 	if f.preview {
-		return s.showPreview(files)
+		return s.previewImport(files, f)
 	}
 	var r admin.ImportResult
 	send := func() error { return s.post(remote.Path("license-files")+f.query(files), files.License, &r) }
@@ -159,8 +168,9 @@ func (s *session) previewWithNewKey(files admin.ImportFiles) (p admin.ImportPrev
 	return p, err
 }
 
-// showPreview says what an import would do [IMP-1].
-func (s *session) showPreview(files admin.ImportFiles) error {
+// previewImport says what an import would do [IMP-1]. Anybody can sign a file, and scripts take success to mean that a
+// trusted vendor did.
+func (s *session) previewImport(files admin.ImportFiles, f *importFlags) error {
 	var p admin.ImportPreview
 	err := s.post(remote.Path("license-file-preview"), files.License, &p)
 	if isUnknownKey(err) {
@@ -169,6 +179,26 @@ func (s *session) showPreview(files admin.ImportFiles) error {
 	if err != nil {
 		return err
 	}
+	if err := s.showPreview(&p); err != nil {
+		return err
+	}
+	if f.trust != "" {
+		return p.NewKey.Confirm(f.trust)
+	}
+	if f.checkKey && p.NewKey != nil && !hasKeyFile(files, p.NewKey.Fingerprint) {
+		return fmt.Errorf("the license's key is not trusted here. If %s is your vendor's fingerprint, add --trust %[1]s; "+
+			"to only look at the file, add --any-key", p.NewKey.Fingerprint)
+	}
+	return nil
+}
+
+// hasKeyFile reports whether the caller has named the file of the key with a fingerprint.
+func hasKeyFile(files admin.ImportFiles, fingerprint string) bool {
+	key, err := license.ParsePublicKey([]byte(files.Key))
+	return err == nil && key.ID == fingerprint
+}
+
+func (s *session) showPreview(p *admin.ImportPreview) error {
 	return s.show(func(t *table) {
 		l := &p.LicenseFile
 		outcome := map[string]string{"imported": "is new here", "updated": "is a newer revision",
