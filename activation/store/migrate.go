@@ -55,10 +55,8 @@ func (u *Upgrade) apply(db *sql.DB, dir string, names []string) error {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
-	if u.From == unbindingFormat {
-		if u.Rebound, err = rebind(tx, dir); err != nil {
-			return err
-		}
+	if err := u.keepFormerSales(tx, dir); err != nil {
+		return err
 	}
 	if _, err := tx.Exec(fmt.Sprintf("PRAGMA user_version = %d", u.To)); err != nil {
 		return err

@@ -22,7 +22,7 @@ var shopTemplates = map[string]string{
 var shopOrders = []string{
 	`"template": "seats"`,
 	`"template": "seats", "terms": {"Quota": 500}`,
-	`"template": "seats", "terms": {"OfflineFor": "3d"}`,
+	`"template": "seats", "terms": {"OfflineFor": "3d", "FreeCap": 5}`,
 	`"template": "seats", "terms": {"Deployment": "browser"}`,
 	`"template": "seats", "items": [{"ItemId": "scans", "Product": "reader", "ChargeWay": "scan", "Quota": 9}]`,
 	`"template": "trial"`,
@@ -113,6 +113,38 @@ func TestTemplatesBindAgain(t *testing.T) {
 		s.checkBound(t, `"template": "changed"`, false)
 		s.checkBound(t, `"template": "new"`, false)
 	})
+}
+
+// OfflineFor without FreeCap had no effect in 0.3.0-pre2 alone. It gains none by a renewal or by the next sale, and keeps
+// its effect for the other releases. [FILE-6]
+func TestSoldOfflineTimeStays(t *testing.T) {
+	proof.Long(t)
+	const order = `"template": "seats", "terms": {"OfflineFor": "3d"},
+		"items": [{"ItemId": "scans", "Product": "reader", "ChargeWay": "scan", "Quota": 9}]`
+	for _, c := range []struct {
+		releases      []license.Release
+		renewed, sold int // items with the term; it always counts for the scans
+	}{
+		{[]license.Release{license.Release2}, 2, 2},
+		{[]license.Release{license.Release3}, 1, 1},
+		{[]license.Release{license.Release3, license.Release4}, 1, 2},
+	} {
+		dir := t.TempDir()
+		for i, release := range c.releases {
+			withShop(t, release, dir, func(t *testing.T, s shop) {
+				s.deploy(t)
+				s.sell(t, fmt.Sprintf(`"license": "L%d", %s`, i, order))
+			})
+		}
+		withShop(t, license.Today, dir, func(t *testing.T, s shop) {
+			_, renewal := s.try(t, "PATCH", "entitlements/L0", `{"months": 12}`)
+			renewed, sold := strings.Count(string(renewal), "OfflineFor"), strings.Count(s.sell(t, order), "OfflineFor")
+			if renewed != c.renewed || sold != c.sold {
+				t.Errorf("after %v: OfflineFor in %d renewed and %d sold items, want %d and %d",
+					c.releases, renewed, sold, c.renewed, c.sold)
+			}
+		})
+	}
 }
 
 // Commands that bound new items in 0.3.0-pre2 say when they leave one unbound, and how to bind it.

@@ -60,6 +60,7 @@ const (
 	MachineBound      = "machine-bound"       // Machine is bound, where devices know their machine
 	TrialWithoutGrace = "trial-without-grace" // a template for trials sells Grace: 0s
 	// FreeCapUnlessOfflineFor is FreeCap as version 0.3.0-pre2 added it: only to items without OfflineFor.
+	// OfflineFor had no effect without FreeCap. It would have one in a new file, so it is left out.
 	FreeCapUnlessOfflineFor = "free-cap-unless-offline-for"
 )
 
@@ -91,15 +92,19 @@ func (d Defaults) Apply(item []license.Field) []license.Field {
 			item = withDefault(item, term.Field, term.Value)
 		}
 	}
+	if slices.Contains(d, FreeCapUnlessOfflineFor) && parsed.ChargeWay.Period() > 0 && !names(item, "FreeCap") {
+		item = slices.DeleteFunc(item, func(f license.Field) bool { return f.Name == "OfflineFor" })
+	}
 	return item
 }
+
+func names(item []license.Field, field string) bool { return fieldNamed(item, field).Value != "" }
 
 // add reports whether the defaults add a term of [Newer] to an item.
 func (d Defaults) add(field string, item []license.Field) bool {
 	switch field {
 	case "FreeCap":
-		limitsOffline := fieldNamed(item, "OfflineFor").Value != ""
-		return slices.Contains(d, FreeCap) || slices.Contains(d, FreeCapUnlessOfflineFor) && !limitsOffline
+		return slices.Contains(d, FreeCap) || slices.Contains(d, FreeCapUnlessOfflineFor) && !names(item, "OfflineFor")
 	case "Machine":
 		return slices.Contains(d, MachineBound)
 	}
@@ -113,7 +118,7 @@ func Unbound(items []license.Item, given [][]license.Field, server license.Relea
 		return nil
 	}
 	for i, it := range items {
-		if it.BindsMachines() && !it.MachineBound && fieldNamed(given[i], "Machine").Value == "" {
+		if it.BindsMachines() && !it.MachineBound && !names(given[i], "Machine") {
 			ids = append(ids, it.ID)
 		}
 	}

@@ -17,17 +17,17 @@ func TestDefaults(t *testing.T) {
 	}{
 		{Defaults{}, nil, nil},
 		{Usual(), nil, fields("FreeCap", "3")},
-		{Defaults{"free-cap"}, fields("OfflineFor", "3d"), fields("FreeCap", "3")},
-		{Defaults{"free-cap"}, fields("FreeCap", "9"), nil},
+		{Defaults{"free-cap"}, fields("OfflineFor", "3d"), fields("OfflineFor", "3d", "FreeCap", "3")},
+		{Defaults{"free-cap"}, fields("FreeCap", "9"), fields("FreeCap", "9")},
 		{Defaults{"free-cap-unless-offline-for"}, nil, fields("FreeCap", "3")},
 		{Defaults{"free-cap-unless-offline-for"}, fields("OfflineFor", "3d"), nil},
 		{Defaults{"machine-bound"}, nil, fields("Machine", "bound")},
-		{Defaults{"machine-bound"}, fields("Machine", "any"), nil},
-		{Defaults{"machine-bound"}, fields("Deployment", "browser"), nil},
+		{Defaults{"machine-bound"}, fields("Machine", "any"), fields("Machine", "any")},
+		{Defaults{"machine-bound"}, fields("Deployment", "browser"), fields("Deployment", "browser")},
 	} {
 		item := slices.Concat(seats, c.given)
-		if got := c.defaults.Apply(item)[len(item):]; !slices.Equal(got, c.want) {
-			t.Errorf("%v add %v to an item with %v, want %v", c.defaults, got, c.given, c.want)
+		if got := c.defaults.Apply(item)[len(seats):]; !slices.Equal(got, c.want) {
+			t.Errorf("%v give %v for an item with %v, want %v", c.defaults, got, c.given, c.want)
 		}
 	}
 }
