@@ -22,11 +22,14 @@ func TestPreviewOfUntrustedLicense(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	mail := append(read(t, filepath.Join(dir, "new.lic")), read(t, filepath.Join(dir, "bolt.key.pub"))...)
+	write(t, filepath.Join(dir, "mail.txt"), mail)
 	for more, want := range map[string]int{
-		"": 1, "--json": 1, "--trust 0123456789abcdef": 1, "other.key.pub": 1,
-		"--trust " + key.ID: 0, "bolt.key.pub": 0, "--any-key": 0,
+		"new.lic": 1, "new.lic --json": 1, "mail.txt": 1,
+		"new.lic --trust 0123456789abcdef": 1, "new.lic other.key.pub": 1,
+		"new.lic --trust " + key.ID: 0, "new.lic bolt.key.pub": 0, "new.lic --any-key": 0,
 	} {
-		args := append(strings.Fields("import --preview new.lic "+more), "--data", s.DataDir())
+		args := append(strings.Fields("import --preview "+more), "--data", s.DataDir())
 		out, code := p.run(t, dir, "muster", args...)
 		if code != want || !strings.Contains(string(out), key.ID) {
 			t.Errorf("with %q: exit code %d, want %d and the fingerprint in:\n%s", more, code, want, out)

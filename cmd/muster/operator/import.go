@@ -20,7 +20,8 @@ type importFlags struct {
 	flags                      *pflag.FlagSet
 	project, newProject, trust string
 	preview                    bool
-	checkKey                   bool // a preview fails for a key that is not trusted
+	checkKey                   bool   // a preview fails for a key that is not trusted
+	keyOfFile                  string // fingerprint of the key file that the caller has named
 }
 
 func (f *importFlags) bind(flags *pflag.FlagSet) {
@@ -83,6 +84,9 @@ func (a *connection) importCommand() *cobra.Command {
 				return err
 			}
 			f.checkKey = !anyKey
+			if len(args) == 2 { // a key in the same file as the license proves nothing
+				f.keyOfFile = fingerprintOf(files.Key)
+			}
 			return s.importFiles(files, &f)
 		})
 	cmd.Long = `import imports a license file, or a newer revision of one. At the first license of a vendor it shows
@@ -111,6 +115,15 @@ func (s *session) readImportFiles(paths []string) (files admin.ImportFiles, err 
 			paths[0])
 	}
 	return files, nil
+}
+
+// fingerprintOf is "" for a text that is no key file.
+func fingerprintOf(keyFile string) string {
+	key, err := license.ParsePublicKey([]byte(keyFile))
+	if err != nil {
+		return ""
+	}
+	return key.ID
 }
 
 // importFiles imports a license. If its key is new here, it asks and tries again [LINK-0].
@@ -185,17 +198,11 @@ func (s *session) previewImport(files admin.ImportFiles, f *importFlags) error {
 	if f.trust != "" {
 		return p.NewKey.Confirm(f.trust)
 	}
-	if f.checkKey && p.NewKey != nil && !hasKeyFile(files, p.NewKey.Fingerprint) {
-		return fmt.Errorf("the license's key is not trusted here. If %s is your vendor's fingerprint, add --trust %[1]s; "+
-			"to only look at the file, add --any-key", p.NewKey.Fingerprint)
+	if f.checkKey && p.NewKey != nil && p.NewKey.Fingerprint != f.keyOfFile {
+		return fmt.Errorf("the license's key is not trusted here. If %s is your vendor's fingerprint, "+
+			"add --trust %[1]s; to only look at the file, add --any-key", p.NewKey.Fingerprint)
 	}
 	return nil
-}
-
-// hasKeyFile reports whether the caller has named the file of the key with a fingerprint.
-func hasKeyFile(files admin.ImportFiles, fingerprint string) bool {
-	key, err := license.ParsePublicKey([]byte(files.Key))
-	return err == nil && key.ID == fingerprint
 }
 
 func (s *session) showPreview(p *admin.ImportPreview) error {
