@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/cookiejar"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -22,8 +23,7 @@ func TestPasswordKeepsSecondFactor(t *testing.T) {
 		write(t, filepath.Join(dir, "pw"), []byte(password))
 		return p.stderrOf(t, dir, "muster-vendor account set anna --role owner --password-file pw --data vendor "+flags)
 	}
-	jar, _ := cookiejar.New(nil) // never fails
-	anna := apiCaller{url: staff.url, client: &http.Client{Jar: jar}}
+	anna := staff.asPerson()
 	const login = `{"name": "anna", "password": %q}`
 	set("the first password", "")
 	anna.must(t, "POST", "session", fmt.Sprintf(login, "the first password"), nil)
@@ -40,6 +40,31 @@ func TestPasswordKeepsSecondFactor(t *testing.T) {
 	}
 	set("another password", "--reset")
 	anna.must(t, "POST", "session", fmt.Sprintf(login, "another password"), nil)
+}
+
+// On the license server a password removes the second factor, as in all releases, and the command warns of it.
+func TestRemovedSecondFactorIsNamed(t *testing.T) {
+	s := scanServer(t, todays(t))
+	reset := func(wantWarning bool) {
+		cmd := exec.CommandContext(t.Context(), s.path("muster"), "reset-admin", "--data", s.DataDir())
+		cmd.Stdin = strings.NewReader("the first password\n")
+		got, err := cmd.CombinedOutput()
+		if err != nil || strings.Contains(string(got), "removed the authenticator app") != wantWarning {
+			t.Fatalf("got %q, %v; want a warning: %v", got, err, wantWarning)
+		}
+	}
+	reset(false)
+	admin := s.port(t).asPerson()
+	admin.must(t, "POST", "session", `{"name": "admin", "password": "the first password"}`, nil)
+	admin.addApp(t)
+	reset(true)
+	reset(false)
+}
+
+// asPerson calls an API with the session of its last login.
+func (p port) asPerson() apiCaller {
+	jar, _ := cookiejar.New(nil) // never fails
+	return apiCaller{url: p.url, client: &http.Client{Jar: jar}}
 }
 
 // addApp gives the account that is logged in an authenticator app.
