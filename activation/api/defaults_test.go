@@ -17,7 +17,8 @@ func TestTemplateKeepsDefaults(t *testing.T) {
 		b.call("PUT", "templates/reader", fmt.Sprintf(template, c.defaults), 200, nil)
 		b.call("PUT", "templates/reader", fmt.Sprintf(template, ""), 200, nil)
 		e := b.sold("200001", "")
-		got := fmt.Sprintf("FreeCap %q, Machine %q, unbound %v", e.Items[0]["FreeCap"], e.Items[0]["Machine"], e.Unbound)
+		got := fmt.Sprintf("FreeCap %q, Machine %q, unbound %v",
+			e.Items[0]["FreeCap"], e.Items[0]["Machine"], e.Unbound)
 		if got != c.want {
 			t.Errorf("a template with %q sells %s, want %s", c.defaults, got, c.want)
 		}

@@ -158,7 +158,7 @@ var groups = []group{
 			method: "PUT", path: "accounts/%s", note: noteKeptFactors, fields: []field{
 				{"role", "role", text, "auditor, support, issuer or owner"},
 				password,
-				{"reset", "reset", truth, "remove the authenticator app and all passkeys; a new password alone keeps them"},
+				{"reset", "reset", truth, "remove the authenticator app and all passkeys; a new password keeps them"},
 			}},
 		{use: "remove NAME", short: "Remove an account", method: "DELETE", path: "accounts/%s"},
 	}},

@@ -8,8 +8,9 @@ import (
 	"os"
 )
 
-// Version 0.3.0-pre2 bound every sale to machines, and ignored OfflineFor in device items without FreeCap. Version 0.3.0
-// upgraded its database and silently changed both. The backup of that upgrade is the only sign of such a database.
+// Version 0.3.0-pre2 bound every sale to machines, and ignored OfflineFor in device items without FreeCap. Version
+// 0.3.0 upgraded its database and silently changed both. The backup of that upgrade is the only sign of such a
+// database.
 const (
 	bindingFormat   = 4 // of 0.3.0-pre2
 	unbindingFormat = 5 // of 0.3.0

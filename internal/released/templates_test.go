@@ -94,7 +94,8 @@ func TestTemplatesSellTheSame(t *testing.T) {
 	}
 }
 
-// Templates of 0.3.0-pre2 bind again after an upgrade by way of 0.3.0. Those that were written under 0.3.0 stay unbound.
+// Templates of 0.3.0-pre2 bind again after an upgrade by way of 0.3.0. Those that were written under 0.3.0 stay
+// unbound.
 func TestTemplatesBindAgain(t *testing.T) {
 	proof.Long(t)
 	dir := t.TempDir()
@@ -115,8 +116,8 @@ func TestTemplatesBindAgain(t *testing.T) {
 	})
 }
 
-// OfflineFor without FreeCap had no effect in 0.3.0-pre2 alone. It gains none by a renewal or by the next sale, and keeps
-// its effect for the other releases. [FILE-6]
+// OfflineFor without FreeCap had no effect in 0.3.0-pre2 alone. It gains none by a renewal or by the next sale, and
+// keeps its effect for the other releases. [FILE-6]
 func TestSoldOfflineTimeStays(t *testing.T) {
 	proof.Long(t)
 	const order = `"template": "seats", "terms": {"OfflineFor": "3d"},

@@ -8,8 +8,8 @@ import (
 	"muster/license"
 )
 
-// Default is a term for which there is a better value than the default. Items that leave it out keep the meaning that they
-// were issued with: only a revision that names the term changes them [FILE-6].
+// Default is a term for which there is a better value than the default. Items that leave it out keep the meaning that
+// they were issued with: only a revision that names the term changes them [FILE-6].
 type Default struct {
 	Item   string `json:"item"`
 	Field  string `json:"field"`
@@ -32,7 +32,8 @@ func (d Default) Version() string {
 // Newer lists the terms that have a better value than what the items of a license say or leave out.
 func Newer(items []license.Item) (list []Default) {
 	add := func(it license.Item, field, value, effect string) {
-		d := Default{Item: it.ID, Field: field, Value: value, Effect: effect, OnRequest: !Usual().add(field, it.Fields())}
+		d := Default{Item: it.ID, Field: field, Value: value, Effect: effect}
+		d.OnRequest = !Usual().add(field, it.Fields())
 		if since := license.Since(field); since > license.Release1 {
 			d.Needs = since.String()
 		}
@@ -49,9 +50,9 @@ func Newer(items []license.Item) (list []Default) {
 	return list
 }
 
-// Defaults name the rules that complete a new item. They are rules and not plain terms, because the quota or the kind of
-// deployment may come with the order. Templates store the names, so the meaning of a name never changes: a better default
-// gets a new name.
+// Defaults name the rules that complete a new item. They are rules and not plain terms, because the quota or the kind
+// of deployment may come with the order. Templates store the names, so the meaning of a name never changes: a better
+// default gets a new name.
 type Defaults []string
 
 // The names in [Defaults].
@@ -64,8 +65,8 @@ const (
 	FreeCapUnlessOfflineFor = "free-cap-unless-offline-for"
 )
 
-// Usual are the defaults of new licenses and templates. The servers of every release know their terms: customers upgrade
-// later than their vendor, and a server refuses the whole license for one unknown term.
+// Usual are the defaults of new licenses and templates. The servers of every release know their terms: customers
+// upgrade later than their vendor, and a server refuses the whole license for one unknown term.
 func Usual() Defaults { return Defaults{FreeCap, TrialWithoutGrace} }
 
 // Check refuses an unknown name.

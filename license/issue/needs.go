@@ -44,13 +44,14 @@ func (n Needs) Version() string {
 	return "muster " + n.Release + " or newer"
 }
 
-// CheckFor refuses a license that the servers of a release would refuse. Its error is a [*Fault] that says why; the caller
-// adds how to leave the terms out.
+// CheckFor refuses a license that the servers of a release would refuse. Its error is a [*Fault] that says why; the
+// caller adds how to leave the terms out.
 func CheckFor(r license.Release, newer []license.NewerTerm) error {
 	if len(newer) == 0 {
 		return nil
 	}
-	return fault(0, newer[0].Field.Name, "muster %s does not know %s, and would refuse the whole license file", r, joined(Named(newer)))
+	return fault(0, newer[0].Field.Name, "muster %s does not know %s, and would refuse the whole license file",
+		r, joined(Named(newer)))
 }
 
 // itemsNamed is how many items a sentence names.

@@ -30,7 +30,8 @@ func (a *connection) accountCommands() *cobra.Command {
 		return s.setAccount(args[0], &access.AccountChange{Role: accounts.Role(role), Password: password})
 	})
 	set.Flags().StringVar(&role, "role", "", "admin or viewer (default for a new account: viewer)")
-	set.Long = "Create or change an account. The command asks for the password, or reads it from standard input if that is not a terminal. A change ends the account's sessions." + passwordResets
+	set.Long = "Create or change an account. The command asks for the password, or reads it from standard " +
+		"input if that is not a terminal. A change ends the account's sessions." + passwordResets
 	remove := a.command("remove NAME", "Remove an account and end its sessions", cobra.ExactArgs(1), func(s *session, args []string) error {
 		return s.remove(remote.Path("accounts", args[0]), "account %s is removed", args[0])
 	})
@@ -50,7 +51,9 @@ func (a *connection) resetAdminCommand() *cobra.Command {
 		}
 		return s.setAccount(access.AdminAccount, &access.AccountChange{Role: access.RoleAdmin, Password: password})
 	})
-	cmd.Long = "Replace a lost password. Run this on the server's machine, as the user that runs the server. The command asks for the password, or reads it from standard input if that is not a terminal. It creates the account if it does not exist, and ends its sessions." + passwordResets
+	cmd.Long = "Replace a lost password. Run this on the server's machine, as the user that runs the server. " +
+		"The command asks for the password, or reads it from standard input if that is not a terminal. " +
+		"It creates the account if it does not exist, and ends its sessions." + passwordResets
 	return cmd
 }
 
