@@ -1,6 +1,10 @@
 package released
 
 import (
+	"crypto/hmac"
+	"crypto/sha1"
+	"encoding/base32"
+	"encoding/binary"
 	"fmt"
 	"net/http"
 	"net/http/cookiejar"
@@ -9,8 +13,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/pquerna/otp/totp"
 
 	"muster/internal/testing/proof"
 )
@@ -72,11 +74,20 @@ func (c apiCaller) addApp(t *testing.T) {
 	t.Helper()
 	var app struct{ Secret string }
 	c.must(t, "POST", "session/app", "", &app)
-	code, err := totp.GenerateCode(app.Secret, time.Now())
+	secret, err := base32.StdEncoding.DecodeString(app.Secret)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.must(t, "PUT", "session/app", fmt.Sprintf(`{"secret": %q, "code": %q}`, app.Secret, code), nil)
+	c.must(t, "PUT", "session/app", fmt.Sprintf(`{"secret": %q, "code": %q}`, app.Secret, appCode(secret)), nil)
+}
+
+// appCode is what an authenticator app shows now (RFC 6238).
+func appCode(secret []byte) string {
+	mac := hmac.New(sha1.New, secret)
+	mac.Write(binary.BigEndian.AppendUint64(nil, uint64(time.Now().Unix()/30)))
+	sum := mac.Sum(nil)
+	number := binary.BigEndian.Uint32(sum[sum[len(sum)-1]&0xf:]) & 0x7fff_ffff
+	return fmt.Sprintf("%06d", number%1_000_000)
 }
 
 // A build job makes a token for each run, and never revokes one.
