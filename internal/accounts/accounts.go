@@ -168,7 +168,7 @@ func (c *Control) NewAccount(tx Tx, name string) (*StoredAccount, error) {
 		err = web.Refuse(http.StatusConflict, "too-many-accounts",
 			"there may be %d accounts at most; remove one that is not needed", AccountsMax)
 	}
-	return &StoredAccount{Name: name, Role: c.policy.Roles[0], Created: c.Unix(), Handle: []byte(NewSecret(""))}, err
+	return &StoredAccount{Name: name, Role: c.policy.Roles[0], Created: c.Unix()}, err
 }
 
 // checkOtherAdmin refuses unless an account with another name is an administrator. One of the single

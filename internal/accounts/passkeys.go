@@ -76,7 +76,7 @@ func (c *Control) BeginPasskey(r *http.Request) (PasskeyRequest, error) {
 	return c.challenges.add(options.Response, asked, c.Unix())
 }
 
-// ownWithHandle returns the caller's account. One that an earlier release made gets its handle here.
+// ownWithHandle returns the caller's account, which gets its handle with the first passkey.
 func (c *Control) ownWithHandle(ctx context.Context) (*StoredAccount, error) {
 	return within(ctx, c.store.Write, func(tx Tx) (*StoredAccount, error) {
 		account, err := c.own(ctx, tx)
