@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -27,4 +28,13 @@ func TestTemplateKeepsDefaults(t *testing.T) {
 		}
 	}
 	b.refused(b.staff, localToken, "PUT", "templates/reader", fmt.Sprintf(template, `, "defaults": ["x"]`), "invalid")
+}
+
+func TestOrderWarnsOfIgnoredOfflineFor(t *testing.T) {
+	b := newBed(t)
+	b.call("PUT", "templates/reader", `{"days": 9, "defaults": ["free-cap-unless-offline-for"],
+		"items": [{"ItemId": "a", "Product": "DBR", "ChargeWay": "device-yearly", "OfflineFor": "3d"}]}`, 200, nil)
+	if got := fmt.Sprint(b.sold("200001", "").Warnings); !strings.Contains(got, "item a names OfflineFor") {
+		t.Errorf("the order warns %s, want it to name OfflineFor", got)
+	}
 }

@@ -55,6 +55,7 @@ type entitlement struct {
 	ServerVersion string   `json:"serverVersion,omitempty"`
 	leftOut       []string // by this change, since the server does not know them
 	unbound       []string // items of this order, see issue.Unbound
+	ignored       []string // warnings about terms of this order that its template left out
 }
 
 var (

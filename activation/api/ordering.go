@@ -71,7 +71,7 @@ func (x *apiRequest) order(tx *store.Tx, in *Order) (made Entitlement, err error
 		err = x.tell(tx, outbox.Created, &e, "may be activated")
 	}
 	made.Code, made.Link, made.KeyLink, made.Warnings = code.Code, code.Link, code.KeyLink, e.warnings(x.unix())
-	made.Unbound = e.unbound
+	made.Unbound, made.Warnings = e.unbound, append(made.Warnings, e.ignored...)
 	x.location = "/api/v1/entitlements/" + e.License
 	return made, err
 }
@@ -169,6 +169,10 @@ func (e *entitlement) completeItems(t *Template) error {
 	for i, item := range e.Items {
 		given = append(given, item.Fields())
 		e.Items[i] = t.soldItem(item)
+		if item["OfflineFor"] != "" && e.Items[i]["OfflineFor"] == "" {
+			e.ignored = append(e.ignored,
+				"item "+item["ItemId"]+" names OfflineFor, which this template sells only with FreeCap; give both")
+		}
 	}
 	f, err := e.Draft(e.Created)
 	if err != nil {
