@@ -100,7 +100,7 @@ func TestSlowFollower(t *testing.T) {
 // names that port, and two nodes go on when the leader dies. [HA-9]
 func TestClosedPort(t *testing.T) {
 	inNetworksOfTheirOwn(t, 3, func(s *networkStory) {
-		leader, closed, _ := s.roles()
+		leader, closed, other := s.roles()
 		dropOn(t, s.networks[closed], "tcp dport 4809 tcp flags & (syn|ack) == syn")
 		s.c.Servers[closed].Kill()
 		s.do(s.c.Restart(closed))
@@ -108,6 +108,9 @@ func TestClosedPort(t *testing.T) {
 		s.untilWhole(s.c.Servers[leader])
 		s.c.Servers[leader].Kill()
 		s.untilReported()
+		s.until("the node with the open port leads", s.c.Servers[other], func(v *admin.ClusterStatus) bool {
+			return v.Leader == bench.NodeName(other)
+		})
 	})
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -47,16 +46,19 @@ func (f *clusterFile) begin(data string, log *slog.Logger) error {
 	if err == nil { // else the address is free until this node listens
 		_ = c.Close()
 	}
-	if runs := (cluster.RunsError{}); errors.As(<-asked, &runs) {
-		at, err = runs.At, nil
+	runs, refused := err == nil, err == nil
+	if other := (cluster.RunsError{}); errors.As(<-asked, &other) {
+		at, runs = other.At, true
+		if !refused {
+			refused = !cluster.Claim(context.Background(), f.Listen, f.Seed, f.Starts, f.Peers)
+		}
 	}
-	runs := err == nil
 	err = nil
 	if len(lacks) > 0 || runs && len(f.Peers) > 0 { // the process that runs gets further changes
 		f.Outdated, f.Starts = true, f.Starts.With(lacks...)
 		err = f.write(data)
 	}
-	if runs {
+	if refused {
 		err = errors.Join(f.runsAt(at, data), err)
 	}
 	return err
@@ -149,8 +151,7 @@ func (r *Replica) noteOutdated(is bool) {
 func (r *Replica) tendOutdated(infos map[uint64]nodeInfo) error {
 	for _, info := range infos {
 		if info.Stuck {
-			r.GiveWay()
-			r.with(func(m *cluster.Member) { m.Ask((*cluster.Raft).Renew) })
+			r.endTerm()
 			return nil
 		}
 		if info.Outdated {
@@ -160,18 +161,27 @@ func (r *Replica) tendOutdated(infos map[uint64]nodeInfo) error {
 	return nil
 }
 
+// endTerm hands the lead over. If no other node can lead, as beside a witness or standby, this one is elected again.
+func (r *Replica) endTerm() {
+	_, found := r.findSuccessor(anyNode)
+	if found {
+		r.GiveWay()
+		return
+	}
+	r.with(func(m *cluster.Member) { m.Ask((*cluster.Raft).Renew) })
+}
+
 // refusedCopy is a process that had the key of a node and was refused.
 type refusedCopy struct {
-	Node uint64    `json:"node"`
-	From string    `json:"from"` // host
-	Runs string    `json:"runs"` // where the node runs
+	cluster.Copy
 	Time time.Time `json:"time"`
 }
 
-// copiesShown is for how long the status shows a refused copy.
-const copiesShown = time.Hour
+// copiesShown is for how long the status shows a refused copy. A service that starts the copy again and again
+// renews the warning. The log keeps it.
+const copiesShown = 15 * time.Second
 
-// refusedCopies are the newest ones.
+// refusedCopies has the newest one of each node.
 type refusedCopies struct {
 	mu   sync.Mutex
 	list []refusedCopy
@@ -180,7 +190,7 @@ type refusedCopies struct {
 func (l *refusedCopies) add(c refusedCopy) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.list = append(slices.DeleteFunc(l.list, func(o refusedCopy) bool { return o.Node == c.Node && o.From == c.From }), c)
+	l.list = append(slices.DeleteFunc(l.list, func(o refusedCopy) bool { return o.Node == c.Node }), c)
 }
 
 func (l *refusedCopies) at(now time.Time) []refusedCopy {
@@ -191,12 +201,18 @@ func (l *refusedCopies) at(now time.Time) []refusedCopy {
 }
 
 // refuseCopy notes that this node has refused another process with the key of a node.
-func (r *Replica) refuseCopy(of cluster.Peer, from, runs string) {
-	host, _, _ := net.SplitHostPort(from)
-	r.copies.add(refusedCopy{of.ID, host, runs, r.server.Now().UTC().Truncate(time.Second)})
-	tellCopy(r.server.Notices, r.members.Load().Name(of.ID), host, runs)
+func (r *Replica) refuseCopy(c cluster.Copy) {
+	r.copies.add(refusedCopy{c, r.server.Now().UTC().Truncate(time.Second)})
+	tellCopy(r.server.Notices, r.members.Load().Name(c.Node), c)
 }
 
-func tellCopy(n *notices.Log, node, from, runs string) {
-	n.Tell(slog.LevelError, "copy", 1, "a second process with the key of a node was refused: the data directory of one of them is a copy", "node", node, "from", from, "runs", runs)
+// needs implements [cluster.ConnectionsConfig].Needs. A node that is starting changes nothing yet.
+func (r *Replica) needs(id uint64, connected []uint64) bool {
+	return r.member.Load() == nil || r.members.Load().Needs(id, append(connected, r.file.ID))
+}
+
+func tellCopy(n *notices.Log, node string, c cluster.Copy) {
+	n.Tell(slog.LevelError, "copy", 1,
+		"a second process with the key of a node was refused: the data directory of one of them is a copy",
+		"node", node, "from", c.From, "runs", c.Runs)
 }

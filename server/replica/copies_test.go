@@ -83,12 +83,10 @@ func TestCloneTakesNode(t *testing.T) {
 	tell(t, []*member{leader}, "seen by the clone")
 	proof.Until(t, "the clone takes part", func() bool { return noted1(clone) == "seen by the clone" })
 
-	if _, err := server.Open(node.config); err == nil || !strings.Contains(err.Error(), "runs already, at 127.0.0.1:") {
-		t.Errorf("the node starts beside its clone: %v", err)
-	}
-	if said := problems(t, leader); !strings.Contains(said, "node "+node.name+" runs at 127.0.0.1,") {
-		t.Errorf("the status says %q", said)
-	}
+	node.start()
+	proof.Until(t, "the node waits", func() bool { return strings.Contains(problems(t, leader), "no majority without") })
+	tell(t, []*member{leader}, "served with the clone")
+	node.end()
 	clone.end()
 	leader.end()
 	third.start()
@@ -101,6 +99,71 @@ func TestCloneTakesNode(t *testing.T) {
 	})
 	leader.end()
 	tell(t, []*member{node, third}, "two are enough")
+}
+
+// A clone has the newest changes when the leader ends, so only it can be elected. It hands the lead over. The original
+// waits while the clone is needed, and takes its place when the former leader is back. [HA-1]
+func TestCloneHandsOver(t *testing.T) {
+	t.Parallel()
+	all := startThree(t)
+	leader := leaderOf(t, all)
+	node, third := without(all, leader)[0], without(all, leader)[1]
+	clone := copyOf(t, node)
+	clone.elsewhere()
+	clone.start()
+	third.end()
+	tell(t, []*member{leader}, "seen by the clone")
+	leader.end()
+	third.start()
+	tell(t, []*member{third}, "handed over")
+	node.start()
+	proof.Until(t, "the node waits", func() bool { return strings.Contains(problems(t, third), "no majority without it") })
+	leader.start()
+	if err := clone.ends(); err == nil || !strings.Contains(err.Error(), "runs already") {
+		t.Errorf("the clone ends with %v, want that the node runs already", err)
+	}
+	proof.Until(t, "the node has all changes", func() bool { return noted1(node) == "handed over" })
+}
+
+// The original takes its place back beside a witness too, where no third node can lead. [HA-2]
+func TestCloneBesideWitness(t *testing.T) {
+	t.Parallel()
+	a, b := startTwo(t, cluster.Full)
+	w := newMember(t, "w")
+	w.cluster.Kind = cluster.Witness
+	join(t, a, w)
+	startWitness(t, w)
+	whole := func() bool { return plane(a).Status(t.Context()).Survives == 1 }
+	proof.Until(t, "all nodes vote", whole)
+	clone := copyOf(t, b)
+	clone.elsewhere()
+	clone.start()
+	tell(t, []*member{a}, "seen by the clone")
+	proof.Until(t, "the clone takes part", func() bool { return noted1(clone) == "seen by the clone" })
+	b.start()
+	if err := clone.ends(); err == nil {
+		t.Error("the clone ends without an error, want that the node runs already")
+	}
+	proof.Until(t, "the original votes again", func() bool { return noted1(b) == "seen by the clone" && whole() })
+}
+
+// Neither of two processes answers at the node's address. The first one keeps its place. [HA-1]
+func TestCloneBesideMisplacedNode(t *testing.T) {
+	t.Parallel()
+	all := startThree(t)
+	node := without(all, leaderOf(t, all))[0]
+	clone := copyOf(t, node)
+	clone.change(func(file map[string]any) { file["listen"] = "127.0.0.1:0" })
+	node.elsewhere()
+	node.start()
+	proof.Until(t, "both others know the node", func() bool {
+		return strings.Contains(problems(t, node), " and node ")
+	})
+	if _, err := server.Open(clone.config); err == nil || !strings.Contains(err.Error(), "runs already") {
+		t.Errorf("the clone starts with %v, want that the node runs already", err)
+	}
+	tell(t, all, "served")
+	proof.Until(t, "the node goes on", func() bool { return noted1(node) == "served" })
 }
 
 // A clone of a node that runs is refused, also if it can't reach the node, and does not disturb it. [HA-1]

@@ -116,7 +116,11 @@ func (r *Replica) Transfer(name string) error {
 	if n.ID == r.file.ID {
 		return nil
 	}
-	_, answers := r.ask(context.Background(), cluster.Peer{ID: n.ID, Address: n.Address, Key: n.Key})
+	info, answers := r.ask(context.Background(), cluster.Peer{ID: n.ID, Address: n.Address, Key: n.Key})
+	if info.Misplaced && !r.connections.Misplaced() {
+		return fmt.Errorf("node %s does not answer at its address %s, so devices may not find it, and this one goes on; "+
+			"see \"muster cluster status\"", name, n.Address)
+	}
 	if n.Kind == cluster.Full && !answers {
 		return fmt.Errorf("node %s does not answer, so this one goes on; see \"muster cluster status\"", name)
 	}
@@ -179,21 +183,49 @@ func (r *Replica) goOn() {
 }
 
 // GiveWay passes the lead to another node that votes and whose disk has room. Without such a node this one leads on.
-func (r *Replica) GiveWay() {
+func (r *Replica) GiveWay() { r.giveWayTo(anyNode) }
+
+func anyNode(nodeInfo) bool { return true }
+
+// giveWayIfMisplaced passes the lead to a node that is reached at its listed address, if this one is not: devices look
+// for the leader there.
+func (r *Replica) giveWayIfMisplaced() {
+	if r.connections.Misplaced() {
+		r.giveWayTo(func(next nodeInfo) bool { return !next.Misplaced })
+	}
+}
+
+// giveWayTo is GiveWay for nodes that also meet a condition. It does not wait.
+func (r *Replica) giveWayTo(suits func(nodeInfo) bool) {
 	go func() {
-		members := r.members.Load()
-		for _, p := range members.Others(r.file.ID) {
-			if !r.leads.Load() || !members.Votes(p.ID) || members.IsWitness(p.ID) {
-				continue
-			}
-			if info, ok := r.ask(r.quit, p); ok && !info.DiskLow && !info.Outdated {
-				if !r.HandOver(p.ID) {
-					r.goOn()
-				}
-				return
-			}
+		next, found := r.findSuccessor(suits)
+		if !found {
+			return
+		}
+		busy := r.givesWay.Swap(true)
+		if busy {
+			return
+		}
+		defer r.givesWay.Store(false)
+		if !r.HandOver(next) {
+			r.goOn()
 		}
 	}()
+}
+
+// findSuccessor asks the other voters for one that can lead, and meets a condition.
+func (r *Replica) findSuccessor(suits func(nodeInfo) bool) (id uint64, found bool) {
+	members := r.members.Load()
+	for _, p := range members.Others(r.file.ID) {
+		if !r.leads.Load() || !members.Votes(p.ID) || members.IsWitness(p.ID) {
+			continue
+		}
+		info, ok := r.ask(r.quit, p)
+		if ok && !info.DiskLow && !info.Outdated && suits(info) {
+			return p.ID, true
+		}
+	}
+	return 0, false
 }
 
 // stopDeciding stops the decider from deciding, once all its decisions are final.

@@ -67,11 +67,15 @@ func (r *Replica) maintainLeader(ctx context.Context, ask bool) error {
 	if ask && r.server.Disk.Low.Load() {
 		r.GiveWay()
 	}
+	if ask {
+		r.giveWayIfMisplaced()
+	}
 	err := r.promote()
 	if err == nil && !r.members.Load().Reigned(r.term.Load()) {
 		err = r.change(r.edit, func(*cluster.Members, time.Time) ([]byte, error) { return nil, nil }) // notes it
 	}
-	if err == nil && (ask || len(r.withoutDevices()) > 0) {
+	copied := len(r.copies.at(r.server.Now())) > 0 // a node that has replaced its copy needs help to vote again
+	if err == nil && (ask || copied || len(r.withoutDevices()) > 0) {
 		var infos map[uint64]nodeInfo
 		if infos, err = r.findDevices(ctx); err == nil {
 			err = r.tendOutdated(infos)

@@ -161,6 +161,10 @@ func (v view) copies() (list []string) {
 	for i := range v.infos {
 		for _, c := range v.infos[i].Copies {
 			text := fmt.Sprintf("node %s runs at %s, and another process with its key was refused, from %s: the data directory of one of them is a copy. End the process that is not wanted; to use its machine as well, remove its data directory and join it as a node of its own", v.members.Name(c.Node), c.Runs, c.From)
+			if c.Waits {
+				text = fmt.Sprintf("a copy of node %s runs at %s, and there is no majority without it: start the nodes "+
+					"that are away. Then the process at %s takes its place", v.members.Name(c.Node), c.Runs, c.From)
+			}
 			if !slices.Contains(list, text) {
 				list = append(list, text)
 			}
@@ -228,6 +232,11 @@ func (v view) notes() (list []string) {
 		n := &v.Nodes[j]
 		if i >= 0 && n.Reachable && n.Version != v.Nodes[i].Version {
 			list = append(list, fmt.Sprintf("node %s runs version %s, and the leader %s: go on with the upgrade, one node after the other; nodes understand each other from one release to the next", n.Name, n.Version, v.Nodes[i].Version))
+		}
+		if j < len(v.infos) && v.infos[j].Misplaced {
+			list = append(list, fmt.Sprintf("node %s takes part, but does not answer at %s, so it leads only if no other "+
+				"node can. If it is a copy, start the original; if it has moved, run \"muster cluster address\"",
+				n.Name, n.Address))
 		}
 		if n.Role == admin.NodeLearns && n.Reachable && i >= 0 {
 			list = append(list, fmt.Sprintf("node %s is a learner: it gets all changes and does not vote. It will when it has caught up and the number of voters stays odd: a fourth node alone would let no further one fail", n.Name))

@@ -76,10 +76,11 @@ type Replica struct {
 	isRemoved      atomic.Bool                 // it is no member any more
 
 	// Parts that are synchronized by themselves.
-	sending transfers
-	copies  refusedCopies
-	health  health
-	pair    pair
+	givesWay atomic.Bool // the lead is being handed over
+	sending  transfers
+	copies   refusedCopies
+	health   health
+	pair     pair
 }
 
 // ErrReceived is the cause where a state was sent.
@@ -124,7 +125,7 @@ func Open(server *parts.Parts, config Config) (*Replica, error) {
 		Lost:    func(id uint64) { r.with(func(m *cluster.Member) { m.Lost(id) }) },
 		Ended:   r.takeOverFromEnded,
 		State:   r.takeState, Admin: func(_ cluster.Peer, c net.Conn) { r.asked.serve(c) }, Join: r.serveJoin, Refused: r.noticeRefused,
-		Outdated: r.hearOutdated, Copy: r.refuseCopy, FormerAdmin: r.serveLeft,
+		Outdated: r.hearOutdated, Copy: r.refuseCopy, FormerAdmin: r.serveLeft, Needs: r.needs,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("the port for other nodes (\"listen\" in %s): %w", server.Path(File), err)
@@ -227,6 +228,7 @@ func (r *Replica) Join(store *storage.Store) (journal engine.Journal, err error)
 		Await: r.members.Load().Await(r.file.ID),
 		Send:  r.connections.Send, SendState: r.sendState, Led: r.led, Logger: r.server.Log,
 		Outdated: r.noteOutdated, WasOutdated: r.file.Outdated, Peers: r.connections.Peers,
+		Misplaced: r.connections.Misplaced,
 	}, r)
 	return r.joined, err
 }
@@ -378,6 +380,7 @@ func (r *Replica) Lead(term uint64) {
 		if r.server.Disk.Low.Load() {
 			r.GiveWay()
 		}
+		r.giveWayIfMisplaced()
 		return nil
 	})
 }

@@ -39,6 +39,8 @@ type nodeInfo struct {
 	// Unreached are nodes that have connected to it, while it can't connect to them.
 	Unreached []uint64      `json:"unreached,omitempty"`
 	Copies    []refusedCopy `json:"copies,omitempty"`
+	// Misplaced says that no other node reaches it at its listed address.
+	Misplaced bool `json:"misplaced,omitempty"`
 	// Outdated says that it does not vote, and Stuck that another node has to lead before it gets what it lacks.
 	Outdated bool `json:"outdated,omitempty"`
 	Stuck    bool `json:"stuck,omitempty"`
@@ -72,7 +74,7 @@ func (r *Replica) info() (i nodeInfo, ok bool) {
 	self := cluster.Peer{ID: r.file.ID, Address: *r.address.Load(), Key: cluster.KeyOf(r.file.Seed)}
 	licensed := n.Store.Core.Catalog()
 	return nodeInfo{
-		Server: licensed.Server.String(), Foreign: foreignLicenses(licensed),
+		Server: licensed.Server.String(), Foreign: foreignLicenses(licensed), Misplaced: r.connections.Misplaced(),
 		Outdated: outdated, Stuck: stuck, Reigns: members.Reigns, Unreached: r.connections.Unreached(), Copies: r.copies.at(n.Now()), Refusing: refusing(n.Secure),
 		others: others{append(slices.Clone(known.Peers), self), known.At}, Posts: posts, Devices: devicesAt(r.config.Listen, *r.address.Load(), n.Port.Addr()), Handshake: n.Identity.Public.HandshakeKey,
 		Version: build.Version(), Release: license.Today, Started: n.Started, Time: n.Clock.Now(), Leads: r.leads.Load(), Alone: member.Alone(), Index: n.Decider.Stats.Index.Load(),

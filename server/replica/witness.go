@@ -100,7 +100,8 @@ func OpenWitness(config WitnessConfig) (*Witness, error) {
 		Admin:    func(_ cluster.Peer, c net.Conn) { w.asked.serve(c) },
 		Join:     w.refuseJoin,
 		Outdated: w.hearOutdated,
-		Copy:     func(of cluster.Peer, from, runs string) { tellCopy(w.notices, fmt.Sprint(of.ID), from, runs) },
+		Copy:     func(c cluster.Copy) { tellCopy(w.notices, fmt.Sprint(c.Node), c) },
+		Needs:    w.needs,
 	})
 	if err == nil {
 		w.connections.Know(w.file.Peers)
@@ -160,6 +161,12 @@ func (w *Witness) known() (*cluster.Members, uint64) {
 		return &cluster.Members{}, index
 	}
 	return members, index
+}
+
+// needs implements [cluster.ConnectionsConfig].Needs.
+func (w *Witness) needs(id uint64, connected []uint64) bool {
+	members, _ := w.known()
+	return members.Needs(id, append(connected, w.file.ID))
 }
 
 // sendState is asked for when a node misses entries that the witness does not keep any more.

@@ -43,6 +43,7 @@ func TestCluster(t *testing.T) {
 	t.Logf("%d seeds: %v", seeds, total)
 	common := total.crashes > 0 && total.leaders >= seeds && total.doubts > 0 && total.compared > 0 && total.minutes > 0 && total.recovered > 0 && total.joined > 0
 	rare := total.states > 0 && total.promoted > 0 && total.removed > 0 && total.met > 0 && total.clones > 0 && total.restored > 0 && total.kept > 0 // the rarest comes once in 13 seeds
+	rare = rare && total.displaced > 0 && total.promotedTwice > 0
 	if seeds >= 20 && !common || seeds >= 150 && !rare {
 		t.Error("the simulation has lost its edge")
 	}
@@ -52,7 +53,7 @@ func TestCluster(t *testing.T) {
 type clusterTally struct {
 	crashes, leaders, answers, doubts, states, compared, minutes int
 	changes, removed, joined, promoted, recovered, met           int
-	clones, restored, kept                                       int
+	clones, restored, kept, displaced, promotedTwice             int
 }
 
 func (a *clusterTally) add(b clusterTally) {
@@ -61,11 +62,13 @@ func (a *clusterTally) add(b clusterTally) {
 	a.changes, a.removed, a.joined = a.changes+b.changes, a.removed+b.removed, a.joined+b.joined
 	a.promoted, a.recovered, a.met = a.promoted+b.promoted, a.recovered+b.recovered, a.met+b.met
 	a.clones, a.restored, a.kept = a.clones+b.clones, a.restored+b.restored, a.kept+b.kept
+	a.displaced, a.promotedTwice = a.displaced+b.displaced, a.promotedTwice+b.promotedTwice
 }
 
 func (a clusterTally) String() string {
 	return fmt.Sprintf("%d crashes, %d leaders, %d answers, %d batches in doubt, %d whole states sent, %d states compared, %d minutes closed, %d changes of members, %d nodes removed, %d joined, %d promotions, %d recoveries, %d old nodes met by a device, %d clones, %d nodes put back, %d nodes that kept what the others lost",
-		a.crashes, a.leaders, a.answers, a.doubts, a.states, a.compared, a.minutes, a.changes, a.removed, a.joined, a.promoted, a.recovered, a.met, a.clones, a.restored, a.kept)
+		a.crashes, a.leaders, a.answers, a.doubts, a.states, a.compared, a.minutes, a.changes, a.removed, a.joined, a.promoted, a.recovered, a.met, a.clones, a.restored, a.kept) +
+		fmt.Sprintf(", %d clones displaced, %d promotions on both sides", a.displaced, a.promotedTwice)
 }
 
 // clusterWorld is a seed's world.
@@ -157,7 +160,7 @@ func (w *clusterWorld) step() {
 		n.live()
 	}
 	w.deliver()
-	if w.story == nil && w.r.IntN(150) == 0 || w.calm && w.r.IntN(15) == 0 {
+	if w.story == nil && (w.r.IntN(150) == 0 || w.calm && w.r.IntN(15) == 0) {
 		w.operate()
 	}
 	for _, d := range w.devices {
@@ -171,8 +174,11 @@ func (w *clusterWorld) step() {
 		w.misfortune(w.nodes[w.r.IntN(len(w.nodes))])
 	case w.due != nil:
 		w.beginStory()
-	case w.form == threeNodes && w.r.IntN(1000) == 0:
-		w.due = []func(story, *clusterNode, *clusterNode, *clusterNode){w.cloneNode, w.restoreNode, w.restoreBlindly}[w.r.IntN(3)]
+	case w.form == threeNodes && w.r.IntN(750) == 0:
+		stories := []func(story, *clusterNode, *clusterNode, *clusterNode){
+			w.cloneNode, w.cloneFirst, w.restoreNode, w.restoreBlindly,
+		}
+		w.due = stories[w.r.IntN(len(stories))]
 	}
 }
 
@@ -250,5 +256,8 @@ func (w *clusterWorld) run() {
 		if uses != uint64(made) {
 			w.t.Errorf("node %d counts %d reports, %d were made", n.id, uses, made)
 		}
+	}
+	if w.form == mainStandby && w.promoted == 0 {
+		w.promoteBoth(w.nodes[0], w.nodes[1], made)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"testing"
 	"time"
 
 	"muster/engine"
@@ -41,14 +42,14 @@ func (n *clusterNode) putBack(snapshot *clusterNode) {
 	n.disks, n.members, n.file, n.seen = snapshot.disks, snapshot.members, snapshot.file, 0
 }
 
-// introduce notes a start, unless another process runs as the node.
+// introduce notes a start, and says whether another process runs as the node and keeps its place.
 func (n *clusterNode) introduce() (runs bool) {
 	n.file.starts = n.file.starts.Next(time.Unix(0, n.world.now))
 	for _, other := range n.world.nodes {
 		if other.part == nil || other.id == n.id || n.world.network.isCut(n, other) {
 			continue
 		}
-		runs = runs || other.speaksWithAnother(n)
+		runs = runs || other.speaksWithAnother(n) && n.misplaced()
 		n.file.outdated = n.file.outdated || n.file.starts.Lack(other.file.met[n.id])
 	}
 	return runs
@@ -62,18 +63,56 @@ func (n *clusterNode) speaksWithAnother(from *clusterNode) bool {
 
 // accepts says whether a node takes a message. Who sends it may have to end, or hear that it is outdated.
 func (n *clusterNode) accepts(from *clusterNode) bool {
-	if n.speaksWithAnother(from) {
+	switch {
+	case !n.speaksWithAnother(from):
+	case from.misplaced():
 		from.stop()
 		from.file.outdated = true
 		return false
+	case n.members.Needs(from.id, n.present()):
+		n.tellOutdated(from)
+		return false
+	default:
+		n.world.displaced++
 	}
 	n.peers[from.id] = from
+	n.tellOutdated(from)
+	n.file.met[from.id] = from.file.starts.Latest()
+	return true
+}
+
+// tellOutdated outdates a process that lacks the latest start of its node.
+func (n *clusterNode) tellOutdated(from *clusterNode) {
 	if met := n.file.met[from.id]; from.file.starts.Lack(met) {
 		from.file.starts = from.file.starts.With(met)
 		from.part.Outdate()
 	}
-	n.file.met[from.id] = from.file.starts.Latest()
-	return true
+}
+
+// misplaced says whether the others can't reach a process at the address of its node.
+func (n *clusterNode) misplaced() bool { return n.clone || n.world.network.closed[n.machine] > 0 }
+
+// present are this node and those that it has connections with.
+func (n *clusterNode) present() []uint64 {
+	ids := []uint64{n.id}
+	for id, other := range n.peers {
+		if other.part != nil {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// giveWay hands the lead of a misplaced node to one that is not.
+func (n *clusterNode) giveWay() {
+	for _, next := range n.world.nodes {
+		canLead := next.part != nil && !next.isWitness() && !next.file.outdated && n.members.Votes(next.id)
+		if canLead && next.id != n.id && !next.misplaced() {
+			n.part.Transfer(next.id, 0)
+			n.work()
+			return
+		}
+	}
 }
 
 // connect has another node hear of this one, which may have nothing to say.
@@ -103,7 +142,10 @@ func (n *clusterNode) tendOutdated() (any bool) {
 }
 
 // story lets the world go on while something happens to its machines.
-type story struct{ step func() }
+type story struct {
+	t    *testing.T
+	step func()
+}
 
 func (s story) wait(steps int) {
 	for range steps {
@@ -112,9 +154,10 @@ func (s story) wait(steps int) {
 }
 
 func (s story) until(ready func() bool) {
+	s.t.Helper()
 	for n := 0; !ready(); n++ {
 		if s.step(); n == 5000 {
-			panic("a story of copies does not go on")
+			s.t.Fatalf("the story still waits after %d steps, want it to go on", n)
 		}
 	}
 }
@@ -136,7 +179,7 @@ func (w *clusterWorld) beginStory() {
 	k, tell := w.r.IntN(2), w.due
 	w.due = nil
 	next, stop := iter.Pull(func(yield func(struct{}) bool) {
-		tell(story{func() { yield(struct{}{}) }}, leader, others[k], others[1-k])
+		tell(story{w.t, func() { yield(struct{}{}) }}, leader, others[k], others[1-k])
 	})
 	w.endStory = stop
 	w.story = func() {
@@ -157,6 +200,7 @@ func (w *clusterWorld) cloneNode(s story, _, node, third *clusterNode) {
 	third.off = never
 	node.stop()
 	copied := node.copy()
+	copied.clone = true
 	node.off, copied.off = w.r.IntN(100), w.r.IntN(100)
 	w.nodes = append(w.nodes, copied)
 	s.until(func() bool { return node.file.outdated || copied.file.outdated })
@@ -172,6 +216,34 @@ func (w *clusterWorld) cloneNode(s story, _, node, third *clusterNode) {
 	}
 	third.off = 0
 	s.wait(500)
+}
+
+// cloneFirst starts a copy of a node's machine before the original, and the leader loses power. Devices are served by
+// the third node. The original takes its place back once the former leader runs again.
+func (w *clusterWorld) cloneFirst(s story, leader, node, third *clusterNode) {
+	w.clones++
+	for _, n := range w.nodes {
+		n.disks.journal.PowerOffAt(0) // no further fault
+	}
+	s.until(func() bool { return leader.knowsThreeVoters() && node.knowsThreeVoters() && third.knowsThreeVoters() })
+	node.stop()
+	copied := node.copy()
+	copied.clone, node.off = true, never
+	w.nodes = append(w.nodes, copied)
+	s.until(func() bool { return leader.peers[node.id] == copied && third.peers[node.id] == copied })
+	s.wait(w.r.IntN(200))
+	s.until(func() bool { return leader.part != nil && copied.knowsThreeVoters() && !copied.file.outdated })
+	leader.crash()
+	leader.off = never
+	s.until(func() bool { return third.part != nil && third.leads > 0 })
+	node.off, leader.off = w.r.IntN(200), w.r.IntN(200)
+	s.until(func() bool { return copied.part == nil && node.part != nil && !node.file.outdated })
+	w.nodes = w.nodes[:copied.machine]
+}
+
+// knowsThreeVoters says whether a node runs, and any two nodes are a majority to it.
+func (n *clusterNode) knowsThreeVoters() bool {
+	return n.part != nil && len(n.members.Group.Voters) == 3 && len(n.members.Group.Before) == 0
 }
 
 // restoreNode puts a node back to a snapshot while the others run. Then the leader loses power.

@@ -43,7 +43,7 @@ func (d *clusterDevice) next() {
 		d.open = r
 	}
 	to := d.world.nodes[d.world.r.IntN(len(d.world.nodes))]
-	if to.part != nil && !to.isWitness() && d.reaches(to) && (d.world.calm || d.world.r.IntN(8) > 0) {
+	if to.part != nil && !to.isWitness() && !to.clone && d.reaches(to) && (d.world.calm || d.world.r.IntN(8) > 0) {
 		to.inbox = append(to.inbox, clusterAsk{d, protocol.AppendRequest(nil, d.open)})
 	}
 }

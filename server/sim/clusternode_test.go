@@ -48,6 +48,7 @@ type clusterNode struct {
 	removed bool             // it has heard that it is no member any more
 	ended   bool             // for good
 
+	clone bool // the node's address leads to another machine
 	file  nodeFile
 	peers map[uint64]*clusterNode // the processes that it has connections with, by node
 
@@ -95,7 +96,7 @@ func (n *clusterNode) start() {
 	n.part, err = cluster.NewParticipant(cluster.RaftConfig{
 		ID: n.id, Log: n.store.Log, Applied: n.store.Core.Index(), Group: n.group(), Logger: slog.New(slog.DiscardHandler),
 		Await: n.members.Await(n.id), Send: n.send, SendState: func(to uint64) { n.needs = append(n.needs, to) },
-		Outdated: func(is bool) { n.file.outdated = is }, WasOutdated: n.file.outdated,
+		Outdated: func(is bool) { n.file.outdated = is }, WasOutdated: n.file.outdated, Misplaced: n.misplaced,
 	}, n)
 	if err != nil {
 		w.t.Fatal(err)
@@ -226,6 +227,9 @@ func (n *clusterNode) live() {
 	}
 	if n.part != nil && r.IntN(20) == 0 {
 		n.connect()
+	}
+	if n.part != nil && n.leads > 0 && n.misplaced() && r.IntN(50) == 0 {
+		n.giveWay()
 	}
 	if r.IntN(300) == 0 {
 		n.file.starts = n.file.starts.Next(time.Unix(0, n.world.now))

@@ -141,6 +141,10 @@ var formPlants = []plant{
 		"	return (s.Standby == 0 || s.heard) && ", "	return s != nil && ",
 	},
 	{
+		"the main wins against its promoted standby", "storage/cluster/members.go",
+		`		return "~"`, `		return "!"`,
+	},
+	{
 		"a witness keeps leading", "storage/cluster/raft.go",
 		"	if r.config.Witness && r.leads {\n", "	if r.config.Witness && r.leads && r.config.ID == 0 {\n",
 	},

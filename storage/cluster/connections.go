@@ -94,9 +94,10 @@ type ConnectionsConfig struct {
 	// one lacks. The node must note both on disk, see [Starts.With], before it may take part. runs is where a process
 	// runs with the other state, if it does: then this node must end.
 	Outdated func(lacks int64, runs string) error
-	// Copy says that a process was refused that had the key of a node, from which address it has connected, and where
-	// the node runs.
-	Copy func(of Peer, from, runs string)
+	// Copy says that a process was refused that had the key of a node.
+	Copy func(Copy)
+	// Needs is [Members.Needs], where this node and the connected ones are present.
+	Needs func(id uint64, connected []uint64) bool
 }
 
 // peer is a node that messages are sent to, over two connections: when packets are lost, heartbeats
@@ -127,6 +128,14 @@ type end struct {
 	probe chan struct{} // a signal here asks it whether it is there
 	asked chan struct{} // it asks the same
 	there atomic.Int64  // when it answered, Unix nanoseconds
+
+	direct atomic.Bool // it has connected to this node's listed address, for Raft
+}
+
+// host is where the other end is. Its port may be any.
+func (e *end) host() string {
+	host, _, _ := net.SplitHostPort(e.RemoteAddr().String())
+	return host
 }
 
 func newEnd(c net.Conn, key Key) *end {

@@ -12,10 +12,10 @@ import (
 )
 
 // echoing are connections whose admin purpose says what it hears.
-func echoing(t *testing.T, seed []byte) *Connections {
+func echoing(t *testing.T, seed []byte, starts ...int64) *Connections {
 	t.Helper()
 	l, err := Listen(ConnectionsConfig{
-		Listen: "127.0.0.1:0", Seed: seed, Log: slog.New(slog.DiscardHandler),
+		Listen: "127.0.0.1:0", Seed: seed, Starts: starts, Log: slog.New(slog.DiscardHandler),
 		Receive: func([]byte) {}, Lost: func(uint64) {}, Ended: func(uint64) {}, Meet: func(map[Key]int64) {},
 		Admin: func(_ Peer, c net.Conn) { defer c.Close(); _, _ = io.Copy(c, c) },
 	})

@@ -36,6 +36,8 @@
 // node goes on with its state. If another entry took its place, or nothing is known after 2 s, it
 // drops its state and reads it again from the log, where only the final entries count.
 //
+// A node that the others don't reach at its listed address is misplaced, and lets them be elected first.
+//
 // # Members
 //
 // The list of nodes ([Members]) is a part of the state, and changes by entries like all else.

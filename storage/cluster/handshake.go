@@ -54,11 +54,15 @@ func readPreamble(r io.Reader, own Key) error {
 	return nil
 }
 
-func (l *Connections) accept() {
-	config := &tls.Config{
-		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{l.cert}, ClientAuth: tls.RequireAnyClientCert,
+func serverConfig(cert tls.Certificate) *tls.Config {
+	return &tls.Config{
+		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{cert}, ClientAuth: tls.RequireAnyClientCert,
 		NextProtos: []string{ForRaft, forRaft2, forRaft1, ForState, ForAdmin, ForJoin},
 	}
+}
+
+func (l *Connections) accept() {
+	config := serverConfig(l.cert)
 	listener := accept.Patiently(l.listener, func(err error) {
 		l.Failed.Add(1)
 		l.notices.Tell(slog.LevelError, "accept", 1, "another node could not connect; it tries again, and so does this one", "error", err)
@@ -77,7 +81,7 @@ func (l *Connections) greet(raw net.Conn, config *tls.Config) {
 	limitSilence(raw)
 	e := l.enter(raw)
 	defer l.leave(e)
-	c, err := l.agree(raw, config)
+	c, err := agree(l.quit, raw, l.key, config)
 	if err != nil {
 		l.refuse(raw, err)
 		return
@@ -101,9 +105,10 @@ func (l *Connections) greet(raw net.Conn, config *tls.Config) {
 				l.refuse(c, err)
 				return
 			}
+		} else {
+			e.direct.Store(true)
 		}
-		host, _, _ := net.SplitHostPort(raw.RemoteAddr().String()) // "": by its name alone
-		l.isBack(from.ID, host)
+		l.isBack(from.ID, e.host())
 		l.read(c, e, from.ID)
 		l.leave(e) // the node may start again while its old address is looked at
 		l.lookFor(from)
@@ -131,10 +136,12 @@ func (l *Connections) greetUnknown(c *tls.Conn, key Key) {
 }
 
 // agree checks the preamble of a connection, and makes the TLS handshake.
-func (l *Connections) agree(raw net.Conn, config *tls.Config) (*tls.Conn, error) {
-	ctx, cancel := context.WithTimeout(l.quit, dialTime)
+func agree(ctx context.Context, raw net.Conn, own Key, config *tls.Config) (*tls.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTime)
 	defer cancel()
-	if err := errors.Join(raw.SetReadDeadline(time.Now().Add(dialTime)), readPreamble(raw, l.key), raw.SetReadDeadline(time.Time{})); err != nil {
+	deadline := time.Now().Add(dialTime)
+	err := errors.Join(raw.SetReadDeadline(deadline), readPreamble(raw, own), raw.SetReadDeadline(time.Time{}))
+	if err != nil {
 		return nil, err
 	}
 	c := tls.Server(raw, config)
@@ -237,7 +244,8 @@ const (
 
 // Dial connects to a node for a purpose, also at the host that it has connected from.
 func (l *Connections) Dial(ctx context.Context, to Peer, purpose string) (net.Conn, error) {
-	return dial(ctx, to, l.placesOf(to), l.cert, purpose)
+	c, _, err := dial(ctx, to, l.placesOf(to), l.cert, purpose)
+	return c, err
 }
 
 // Dial connects to a node for a purpose, as the node whose key a seed makes.
@@ -246,27 +254,32 @@ func Dial(ctx context.Context, to Peer, purpose string, seed []byte) (net.Conn, 
 	if err != nil {
 		return nil, err
 	}
-	return dial(ctx, to, nil, cert, purpose)
+	c, _, err := dial(ctx, to, nil, cert, purpose)
+	return c, err
 }
 
 // dial looks the name of a node up and tries all its addresses, and then those in also, each a moment after the one
 // before. The first one where the node answers is taken: its machine may have left the others. [HA-9]
-// It agrees on one of the purposes: on the one that the node likes best.
-func dial(ctx context.Context, to Peer, also []string, cert tls.Certificate, purposes ...string) (*tls.Conn, error) {
+// It agrees on one of the purposes: on the one that the node likes best. detour says that an address of also was taken.
+func dial(
+	ctx context.Context, to Peer, also []string, cert tls.Certificate, purposes ...string,
+) (c *tls.Conn, detour bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTime)
 	defer cancel()
 	places, err := resolve(ctx, to.Address)
+	listed := len(places)
 	for _, place := range also {
 		if !slices.Contains(places, place) {
 			places = append(places, place)
 		}
 	}
 	if len(places) == 0 {
-		return nil, err
+		return nil, false, err
 	}
 	type outcome struct {
 		*tls.Conn
-		err error
+		detour bool
+		err    error
 	}
 	tried := make(chan outcome, len(places))
 	for i, place := range places {
@@ -276,7 +289,7 @@ func dial(ctx context.Context, to Peer, also []string, cert tls.Certificate, pur
 			case <-ctx.Done():
 			}
 			c, err := connect(ctx, place, to.Key, cert, purposes)
-			tried <- outcome{c, err}
+			tried <- outcome{c, i >= listed, err}
 		}()
 	}
 	for left := len(places) - 1; left >= 0; left-- {
@@ -291,9 +304,9 @@ func dial(ctx context.Context, to Peer, also []string, cert tls.Certificate, pur
 				}
 			}
 		}()
-		return o.Conn, nil
+		return o.Conn, o.detour, nil
 	}
-	return nil, err
+	return nil, false, err
 }
 
 // resolve looks the addresses of a name up.

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"maps"
 	"math/rand/v2"
-	"net"
 	"slices"
 	"sync"
 	"time"
@@ -22,6 +21,10 @@ type hello struct {
 	Asks bool `json:"asks,omitempty"`
 	// Runs is where another process takes part as the node at the other end, which is refused. "": nowhere.
 	Runs string `json:"runs,omitempty"`
+	// Detour says that this connection was opened to another address than the listed one.
+	Detour bool `json:"detour,omitempty"`
+	// Identify adds to Asks that only Run is wanted. The other end checks nothing, or two nodes could ask in a circle.
+	Identify bool `json:"identify,omitempty"`
 	// Lacks is the latest start of the other end's node, if its data directory does not have it: another state of the
 	// directory has taken part. 0: it has it. The other end connects again once it has noted that.
 	Lacks int64 `json:"lacks,omitempty"`
@@ -88,7 +91,7 @@ func askAll(ctx context.Context, cert tls.Certificate, own hello, others []Peer)
 	var asking sync.WaitGroup
 	for i, to := range others {
 		asking.Go(func() {
-			if c, err := dial(ctx, to, nil, cert, ForRaft); err == nil {
+			if c, _, err := dial(ctx, to, nil, cert, ForRaft); err == nil {
 				answers[i], _ = introduce(c, own)
 				_ = c.Close()
 			}
@@ -112,18 +115,20 @@ func (l *Connections) Renew(starts Starts) {
 }
 
 // present says hello to a node that this one has connected to. A node of an earlier release knows none.
-func (l *Connections) present(c *tls.Conn, e *end) error {
+func (l *Connections) present(c *tls.Conn, e *end, to Peer, detour bool) error {
 	if c.ConnectionState().NegotiatedProtocol != ForRaft {
 		return nil
 	}
-	answer, err := introduce(c, l.hello())
+	own := l.hello()
+	own.Detour = detour
+	answer, err := introduce(c, own)
 	if err != nil {
 		return err
 	}
 	if answer.Lacks != 0 || answer.Runs != "" {
 		return errors.Join(errOutdated, l.hearOutdated(answer))
 	}
-	lacks, err := l.meet(e, answer)
+	lacks, err := l.meet(e, to, answer)
 	if lacks != 0 { // it hears that when it connects
 		return errOutdated
 	}
@@ -152,7 +157,7 @@ func (l *Connections) hello() hello {
 
 // welcome answers the hello of a node that has connected.
 func (l *Connections) welcome(c *tls.Conn, e *end, from Peer) error {
-	if err := c.SetDeadline(time.Now().Add(dialTime)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(helloTime)); err != nil {
 		return err
 	}
 	h, err := hearHello(c)
@@ -160,17 +165,19 @@ func (l *Connections) welcome(c *tls.Conn, e *end, from Peer) error {
 		return err
 	}
 	answer := l.hello()
-	answer.Lacks, err = l.meet(e, h)
+	if !h.Identify {
+		answer.Lacks, err = l.meet(e, from, h)
+	}
 	if runs := (RunsError{}); errors.As(err, &runs) {
 		answer.Runs = runs.At
-		l.config.Copy(from, c.RemoteAddr().String(), runs.At)
-	} else if err != nil {
+	} else if err != nil && answer.Lacks == 0 { // a process that has to wait still learns that it is outdated
 		return err
 	}
 	err = errors.Join(err, sayHello(c, answer), c.SetDeadline(time.Time{}))
 	if err == nil && (h.Asks || answer.Lacks != 0) {
 		err = errAnswered
 	}
+	e.direct.Store(err == nil && !h.Detour)
 	return err
 }
 
@@ -178,17 +185,19 @@ func (l *Connections) welcome(c *tls.Conn, e *end, from Peer) error {
 var errAnswered = errors.New("it was answered")
 
 // meet takes note of the start of a node, unless its data directory lacks the latest one, which it returns then. If
-// another process takes part as the node, that is a [RunsError]. The connections of a process that has ended, or
-// whose machine is gone, are closed soon.
-func (l *Connections) meet(e *end, h hello) (lacks int64, err error) {
+// another process takes part as the node and keeps its place, that is a [RunsError]. The connections of a process that
+// has ended, or whose machine is gone, are closed soon.
+func (l *Connections) meet(e *end, node Peer, h hello) (lacks int64, err error) {
 	for began := time.Now(); time.Since(began) < dialTime && l.quit.Err() == nil; time.Sleep(lookTime) {
 		other, lacks := l.note(e, h)
 		if other == nil {
 			return lacks, nil
 		}
 		if other.there.Load() > began.UnixNano() {
-			host, _, _ := net.SplitHostPort(other.RemoteAddr().String()) // the port may be any
-			return lacks, RunsError{host}
+			err := l.choose(node, other, e, h)
+			if err != nil || h.Asks {
+				return lacks, err
+			}
 		}
 		signal(other.probe)
 	}
@@ -233,7 +242,8 @@ func (l *Connections) note(e *end, h hello) (other *end, lacks int64) {
 // A copied data directory, such as that of a cloned machine, has the key of its node and would vote beside it.
 // One that was put back to an older state lacks what the node had acknowledged. So each start is noted in the
 // directory, and the other nodes remember the latest start that they have met. Another process with the key is
-// refused while the node runs. A node whose directory lacks the latest start is outdated: see [Raft.Outdate].
+// refused while the node runs, unless it is the one at the node's address. A node whose directory lacks the latest
+// start is outdated: see [Raft.Outdate].
 //
 // A node that runs notes further starts, one every [RenewEvery]. Otherwise a snapshot of its running machine would have
 // the latest one.

@@ -3,10 +3,14 @@ package cluster
 import (
 	"errors"
 	"log/slog"
+	"net"
 	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"muster/internal/freeport"
+	"muster/internal/testing/proof"
 )
 
 // A node whose data directory was put back to an older state takes no part until it has noted that, also when the other
@@ -56,4 +60,33 @@ func TestOutdatedNodeNotesThatFirst(t *testing.T) {
 	if starts := node.hello().Starts; !slices.Equal(starts, Starts{1, 5, 9}) {
 		t.Errorf("it has the starts %v", starts)
 	}
+}
+
+// A node that is reached at another address than its listed one is misplaced, until that address leads to it. [HA-9]
+func TestDetourEnds(t *testing.T) {
+	t.Parallel()
+	seeds := [2][]byte{NewSeed(), NewSeed()}
+	node, other := echoing(t, seeds[0], 1), echoing(t, seeds[1], 2)
+	listed := freeport.Must(t)
+	other.Know([]Peer{{ID: 1, Address: node.Addr().String(), Key: KeyOf(seeds[0])}})
+	other.Know([]Peer{{ID: 1, Address: listed, Key: KeyOf(seeds[0])}})
+	node.Know([]Peer{{ID: 2, Address: freeport.Must(t), Key: KeyOf(seeds[1])}})
+	proof.Until(t, "the node is misplaced", node.Misplaced)
+	port, err := net.Listen("tcp", listed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer port.Close()
+	go func() {
+		for {
+			c, err := port.Accept()
+			if err != nil {
+				return
+			}
+			go node.greet(c, serverConfig(node.cert))
+		}
+	}()
+	proof.Until(t, "the node is reached at its address", func() bool {
+		return len(node.connected()) > 0 && !node.Misplaced()
+	})
 }

@@ -154,10 +154,10 @@ func (r *Raft) Outdate() {
 // what it lacks.
 func (r *Raft) Outdated() (is, stuck bool) { return r.outdated.is, r.outdated.stuck }
 
-// Renew begins a new term on a leader that alone votes. The leader then asks the other nodes again what they have, one
-// of which is stuck. Where others vote, one of them can lead.
+// Renew begins a new term on a leader. The leader then asks the other nodes again what they have, one
+// of which is stuck. Where another node can lead, a transfer is quicker.
 func (r *Raft) Renew() {
-	if !r.leads || !r.sole() {
+	if !r.leads {
 		return
 	}
 	self, next := r.config.ID, r.state.Term+1
@@ -203,7 +203,7 @@ func (r *Raft) ignores(m *pb.Message) bool {
 	case pb.MsgVote, pb.MsgPreVote, pb.MsgVoteResp, pb.MsgPreVoteResp, pb.MsgTimeoutNow:
 		return true
 	}
-	return lost
+	return o.stuck && m.GetTerm() == o.term // that leader answers each refusal with the same entries
 }
 
 // latestTerm is the highest term that the others have named to an outdated node. missing are the nodes that it

@@ -223,6 +223,18 @@ func (m *Members) Others(self uint64) (list []Peer) {
 // Votes says whether a node is a voter.
 func (m *Members) Votes(id uint64) bool { return slices.Contains(m.Group.Voters, id) }
 
+// Needs says whether the nodes that are present lack a majority without one of them. The only voter is never needed in
+// this sense: its standby can be promoted.
+func (m *Members) Needs(id uint64, present []uint64) bool {
+	rest := 0
+	for _, voter := range m.Group.Voters {
+		if voter != id && slices.Contains(present, voter) {
+			rest++
+		}
+	}
+	return m.Votes(id) && len(m.Group.Voters) > 1 && 2*rest <= len(m.Group.Voters)
+}
+
 // ParseMembers reads what Encode has written.
 func ParseMembers(data []byte) (*Members, error) {
 	m := &Members{}

@@ -44,7 +44,7 @@ var errSilent = errors.New("the node has a new connection, and did not answer on
 // talk sends what is queued for a node, over one connection after the other.
 func (l *Connections) talk(ctx context.Context, p *peer, by *way) {
 	for ctx.Err() == nil {
-		c, err := dial(ctx, p.Peer, l.placesOf(p.Peer), l.cert, ForRaft, forRaft2, forRaft1)
+		c, detour, err := dial(ctx, p.Peer, l.placesOf(p.Peer), l.cert, ForRaft, forRaft2, forRaft1)
 		wait, old := dialAgain, err == nil && c.ConnectionState().NegotiatedProtocol == forRaft1
 		switch {
 		case err != nil:
@@ -55,7 +55,7 @@ func (l *Connections) talk(ctx context.Context, p *peer, by *way) {
 			if by == p.others {
 				p.old.Store(old)
 			}
-			err = l.converse(ctx, c, p.Key, by)
+			err = l.converse(ctx, c, p.Peer, by, detour)
 		}
 		if ctx.Err() != nil {
 			return
@@ -86,12 +86,17 @@ func (l *Connections) lost(id uint64) {
 }
 
 // converse sends messages and heartbeats until the connection ends, or its other end is silent.
-func (l *Connections) converse(ctx context.Context, c *tls.Conn, to Key, by *way) error {
+func (l *Connections) converse(ctx context.Context, c *tls.Conn, to Peer, by *way, detour bool) error {
 	defer c.Close()
-	e := l.enterOwn(c, to)
+	e := l.enterOwn(c, to.Key)
 	defer l.leave(e)
-	if err := l.present(c, e); err != nil {
+	if err := l.present(c, e, to, detour); err != nil {
 		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if detour && e.run != 0 {
+		l.running.Go(func() { l.endDetour(ctx, c, to, e.run) })
 	}
 	by.up.Store(true)
 	defer by.up.Store(false)

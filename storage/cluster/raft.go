@@ -76,6 +76,8 @@ type RaftConfig struct {
 	WasOutdated bool
 	// Peers lists the other nodes for an outdated one, whose log may lack changes of members. nil: those of the log.
 	Peers func() []uint64
+	// Misplaced is [Connections.Misplaced]: other nodes should be elected first. It must not wait. nil: never.
+	Misplaced func() bool
 	// Led is called with the node that leads from now on, 0: none. It must not wait. nil: not called.
 	Led    func(leader uint64)
 	Logger *slog.Logger
@@ -162,9 +164,9 @@ func (r *Raft) StateSent(to uint64, err error) {
 }
 
 // TakeOver makes this node ask for votes because the leader's process has ended.
-// It does nothing where that one leads no more, or this one has no vote.
+// It does nothing where that one leads no more, or this one has no vote or is misplaced.
 func (r *Raft) TakeOver(from uint64) {
-	if s := r.node.BasicStatus(); s.Lead == from && s.Lead != r.config.ID && !r.outdated.is {
+	if s := r.node.BasicStatus(); s.Lead == from && s.Lead != r.config.ID && !r.outdated.is && !r.misplaced() {
 		_ = r.node.Step(&pb.Message{Type: pb.MsgTimeoutNow.Enum(), From: new(from), To: new(r.config.ID), Term: new(s.GetTerm())}) // refused: nothing is lost
 	}
 }
@@ -400,6 +402,9 @@ func (r *Raft) canWait(m *pb.Message) (can bool) {
 // post sends messages. What would be a snapshot is a whole state, which the owner sends.
 func (r *Raft) post(messages []*pb.Message) {
 	for _, m := range messages {
+		if r.holdsBack(m) {
+			continue
+		}
 		if m.GetType() == pb.MsgSnap {
 			r.config.SendState(m.GetTo())
 			continue

@@ -33,6 +33,8 @@ type network struct {
 	told    []uint64           // values that were acknowledged
 	next    uint64
 	states  []*state
+
+	misplaced uint64 // a node that the others don't reach at its address, 0: none
 }
 
 // state is a whole state on its way to a node.
@@ -79,6 +81,7 @@ func (m *machine) start() {
 	m.raft, err = cluster.NewRaft(cluster.RaftConfig{
 		ID: m.id, Log: m.log, Applied: uint64(len(m.values)), Group: m.group, Logger: slog.New(slog.DiscardHandler),
 		Send:      m.send,
+		Misplaced: func() bool { return m.id == m.net.misplaced },
 		SendState: func(to uint64) { m.needs = append(m.needs, to) },
 	})
 	if err != nil {
