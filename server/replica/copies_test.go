@@ -454,6 +454,9 @@ func TestOlderStateOfMajority(t *testing.T) {
 		said := problems(t, newest)
 		return strings.Count(said, "lacks changes that it had acknowledged") == 2 && strings.Contains(said, "muster cluster recover")
 	})
+	if err := removeFrom(t, newest, rest[0].name); err == nil || !strings.Contains(err.Error(), "is needed") {
+		t.Errorf("a removal that leaves an outdated node in the majority: %v, want that the node is needed", err)
+	}
 	stays(t, "no node serves", func() bool { return !serves(all[0])() && !serves(all[1])() && !serves(all[2])() })
 	newest.end()
 	if err := replica.Recover(t.Context(), newest.config.Data, newest.cluster, false); err != nil {

@@ -45,7 +45,9 @@ func (r *Replica) Remove(edit admin.Edit, name string) error {
 		r.with(func(m *cluster.Member) { m.Await(cluster.Await{}) })
 		defer r.with(func(m *cluster.Member) { m.Await(r.members.Load().Await(r.file.ID)) })
 	} else if ok && !r.spares(name) {
-		return fmt.Errorf("%w: node %s is needed, since others do not answer: without it no majority would be left, and no device served; start the others, or remove those first that are gone for good", cluster.ErrMembers, name)
+		return fmt.Errorf("%w: node %s is needed, since others do not answer or lack changes: "+
+			"without it no majority would be left, and no device served; "+
+			"start the others, or remove those first that are gone for good", cluster.ErrMembers, name)
 	}
 	if n, ok := r.members.Load().Node(name); ok && n.ID == r.file.ID {
 		return r.retire(name)
@@ -93,13 +95,14 @@ func (r *Replica) Move(ctx context.Context, edit admin.Edit, name, address strin
 	return r.change(edit, func(m *cluster.Members, _ time.Time) ([]byte, error) { return nil, m.Move(n.ID, address) })
 }
 
-// spares says whether a majority of the voters answers that are left without a node.
+// spares says whether a majority of the voters answers that are left without a node. Outdated ones don't count.
 func (r *Replica) spares(without string) bool {
 	voters, answer := 0, 0
-	for _, n := range r.Status(context.Background()).Nodes {
+	v := r.view(context.Background())
+	for i, n := range v.Nodes {
 		if n.Name != without && n.Role != admin.NodeLearns {
 			voters++
-			if n.Reachable {
+			if n.Reachable && !v.outdated(i) {
 				answer++
 			}
 		}

@@ -103,7 +103,10 @@ func foreignLicenses(c *catalog.Catalog) (ids []string) {
 }
 
 // Status implements [admin.Cluster].
-func (r *Replica) Status(ctx context.Context) admin.ClusterStatus {
+func (r *Replica) Status(ctx context.Context) admin.ClusterStatus { return *r.view(ctx).ClusterStatus }
+
+// view asks all nodes how they are.
+func (r *Replica) view(ctx context.Context) view {
 	members := r.members.Load()
 	infos := make([]nodeInfo, len(members.Nodes))
 	answer := admin.ClusterStatus{Clustered: true, Epoch: members.Epoch, Nodes: make([]admin.NodeStatus, len(members.Nodes))}
@@ -177,7 +180,7 @@ func (r *Replica) Status(ctx context.Context) admin.ClusterStatus {
 	if len(members.Nodes) == 0 { // it has joined, and was not sent the state yet
 		answer.Problems = []string{fmt.Sprintf("this node has not heard from its cluster yet; if that lasts, see whether the other nodes reach it at %s", *r.address.Load())}
 	}
-	return answer
+	return v
 }
 
 // Condition is that of a node which does not serve devices: /readyz, the API, the portal and the commands

@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"muster/engine"
@@ -111,12 +112,17 @@ func (w *clusterWorld) operate() {
 		w.promote(w.nodes[0], w.nodes[1])
 	case w.r.IntN(4) == 0:
 		w.recover(n)
-	case leader != nil && leader != n && len(leader.members.Group.Voters) == 3:
+	case leader != nil && leader != n && len(leader.members.Group.Voters) == 3 && w.spares(n):
 		leader.edit = &clusterChange{
 			node: leader, make: func(m *cluster.Members) ([]byte, error) { return m.Remove(n.id) },
 			done: func(*cluster.Members) { w.removed++ },
 		}
 	}
+}
+
+// spares says whether the other nodes can elect a leader without one: outdated nodes don't vote.
+func (w *clusterWorld) spares(n *clusterNode) bool {
+	return !slices.ContainsFunc(w.nodes, func(other *clusterNode) bool { return other != n && other.file.outdated })
 }
 
 // leader is the node that serves devices, nil if there is none.
