@@ -41,7 +41,18 @@ func StartCluster(ctx context.Context, o ServerOptions, nodes int) (*Cluster, er
 
 // StartClusterAt is StartCluster with nodes at places of their own.
 func StartClusterAt(ctx context.Context, o ServerOptions, places []Place) (*Cluster, error) {
-	c, nodes := &Cluster{options: o, places: places}, len(places)
+	c := &Cluster{options: o, places: places}
+	return c.start(ctx)
+}
+
+// ClusterAround is StartCluster with a first server that runs already.
+func ClusterAround(ctx context.Context, first *Server, o ServerOptions, nodes int) (*Cluster, error) {
+	c := &Cluster{Servers: []*Server{first}, options: o, places: make([]Place, nodes)}
+	return c.start(ctx)
+}
+
+func (c *Cluster) start(ctx context.Context) (*Cluster, error) {
+	nodes := len(c.places)
 	for i := range nodes {
 		if err := c.add(ctx, i); err != nil {
 			c.Kill()
@@ -105,12 +116,15 @@ func (c *Cluster) add(ctx context.Context, i int, flags ...string) error {
 	if err != nil {
 		return err
 	}
-	if i == 0 {
+	if len(c.Servers) == 0 {
 		first, err := StartServer(ctx, o)
 		if err != nil {
 			return err
 		}
 		c.Servers = append(c.Servers, first)
+	}
+	first := c.Servers[0]
+	if i == 0 {
 		self, err := json.Marshal(map[string]string{"name": NodeName(i), "address": address, "listen": address})
 		if err != nil {
 			return err
@@ -120,7 +134,6 @@ func (c *Cluster) add(ctx context.Context, i int, flags ...string) error {
 		}
 		return c.Until(ctx, func(s *ClusterStatus) bool { return s.Leader != "" })
 	}
-	first := c.Servers[0]
 	var invited struct{ Invitation string }
 	if err := led(ctx, func() error { return first.api(ctx, "POST", "/api/v1/cluster/invitations", nil, &invited) }); err != nil {
 		return err

@@ -134,7 +134,7 @@ var homes = map[string][]string{
 	"github.com/wneessen/go-mail":         {"internal/outbound"},
 	"modernc.org/sqlite":                  {"activation/store"},
 	"github.com/go-webauthn/webauthn":     {"internal/accounts"},
-	"github.com/pquerna/otp":              {"internal/accounts", "activation/access", "admin/access", "admin/portal"}, // the others in tests alone
+	"github.com/pquerna/otp":              {"internal/accounts", "activation/access", "admin/access", "admin/portal", "internal/released"}, // the others in tests alone
 	"github.com/boombuler/barcode":        {"internal/web/pages", "client/deviceqr"},
 	"github.com/yuin/goldmark":            {"internal/manual"},
 	"filippo.io/age":                      {"cmd/muster/operator"},

@@ -1,9 +1,14 @@
 package released
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,16 +29,16 @@ func upgradeServer(t *testing.T, p programs) bench.ServerOptions {
 	return bench.ServerOptions{Binary: p.path("muster"), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: bench.SeatsAndScans(upgradeDevices)}
 }
 
-// TestUpgradeOfServer upgrades a server of each release under the same command line. Its devices are served on, and
-// each scan counts once. [OPS-5]
+// TestUpgradeOfServer upgrades a server of each release under the same command line. Its devices are served on, each
+// scan counts once, and there is a way back. [OPS-5]
 func TestUpgradeOfServer(t *testing.T) {
 	proof.Long(t)
 	for release := license.Release1; release < license.Today; release++ {
 		t.Run(commitOf(release), func(t *testing.T) {
-			was, _ := programsOf(t, release)
+			was, old := programsOf(t, release)
 			o := upgradeServer(t, was)
 			now := todays(t).path("muster")
-			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 			defer cancel()
 			s, err := bench.StartServer(ctx, o)
 			if err != nil {
@@ -78,6 +83,53 @@ func TestUpgradeOfServer(t *testing.T) {
 				t.Fatal(err)
 			}
 			run()
+			if old {
+				u := newUpgrade(ctx, t, &bench.Cluster{Servers: []*bench.Server{s}})
+				u.useEverything(0, "300")
+				u.goesBack(was)
+			}
 		})
 	}
+}
+
+// goesBack stops all nodes, and starts the older program on the first one's directory, in which every function was used.
+// The program must refuse the format, or show the same items and changes. After a refusal, it restores the backup that the
+// upgrade has left.
+func (u *upgrade) goesBack(older programs) {
+	u.t.Helper()
+	s := u.Servers[0]
+	before := u.itemStates(0)
+	u.Kill()
+	var log bytes.Buffer
+	if err := s.Restart(bench.ServerOptions{Binary: older.path("muster"), CPU: -1, Stderr: &log}); err == nil {
+		defer s.Kill()
+		if after := u.itemStates(0); !slices.Equal(after, before) {
+			u.t.Fatalf("the older program opens the directory and shows the items\n%v, want\n%v", after, before)
+		}
+		u.keepsChanges()
+		return
+	}
+	if !strings.Contains(log.String(), "start the version that wrote it") {
+		u.t.Errorf("the older program ends with %q, want it to name the newer format", log.String())
+	}
+	backups, err := filepath.Glob(filepath.Join(s.DataDir(), "format-*.backup"))
+	if len(backups) != 1 {
+		u.t.Fatalf("the upgrade has left the backups %v, %v; want one", backups, err)
+	}
+	said := older.must(u.t, u.t.TempDir(), "muster", "restore", backups[0], "--data", "back", "--vendor-key", s.VendorKey())
+	if !strings.Contains(said, "100001/seats") {
+		u.t.Errorf("the older program restores\n%s\nwant the license from before the upgrade", said)
+	}
+}
+
+type itemState struct{ Name, State string }
+
+func (u *upgrade) itemStates(node int) []itemState {
+	u.t.Helper()
+	var list struct{ Items []itemState }
+	text, err := u.call(node, "GET", "/api/v1/items", "")
+	if err := errors.Join(err, json.Unmarshal(text, &list)); err != nil {
+		u.t.Fatal(err)
+	}
+	return list.Items
 }

@@ -2,7 +2,6 @@ package released
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,31 +10,25 @@ import (
 	"time"
 
 	"muster/bench"
-	"muster/client"
 	"muster/internal/testing/proof"
 	"muster/license"
-	"muster/protocol"
 )
 
-// TestUpgrade upgrades a cluster node by node, from each release that has them, while devices use it. After each node,
-// operators change things and import licenses, and devices use every charge way. [HA-7]
+// TestUpgrade upgrades a cluster node by node, from each release, while devices use it. After each node, operators and
+// devices use every function, under a new leader and under an old one. [HA-7]
 func TestUpgrade(t *testing.T) {
 	proof.Long(t)
-	for release := license.Release2; release < license.Today; release++ { // the first one with clusters
+	for release := license.Release1; release < license.Today; release++ {
 		t.Run(commitOf(release), func(t *testing.T) {
 			p, old := programsOf(t, release)
-			oldest := release
-			if !old {
-				oldest = license.Today
-			}
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 			defer cancel()
-			c, err := bench.StartCluster(ctx, upgradeServer(t, p), 3)
-			if err != nil {
-				t.Fatal(err)
-			}
+			c := clusterOf(ctx, t, p, release)
 			defer c.Kill()
-			u := &upgrade{Cluster: c, t: t, ctx: ctx, oldest: oldest, reported: map[string]uint64{}}
+			u := newUpgrade(ctx, t, c)
+			if old && release > license.Release1 {
+				u.oldest, u.upgraded = release, 0
+			}
 			var fleet *bench.Fleet
 			u.until("the fleet", func() (err error) { // a busy machine may cost the first leader its place
 				fleet, err = bench.NewFleet(ctx, c.Servers[0].Key, upgradeLoad())
@@ -51,13 +44,16 @@ func TestUpgrade(t *testing.T) {
 			})
 			c.Upgrade(todays(t).path("muster"))
 			last := len(c.Servers) - 1
-			for node := range c.Servers {
+			for node := u.upgraded; node <= last; node++ {
 				u.upgradeNode(node, fleet)
+				u.upgraded++
 				if node == last {
 					u.oldest = license.Today
 				}
 				u.work(node, fleet)
-				u.work(last, fleet) // the old program, but at the end
+				if node < last {
+					u.work(last, fleet) // the old program
+				}
 				u.agrees(fleet)
 			}
 			leader := max(c.Leader(ctx), 0)
@@ -69,8 +65,34 @@ func TestUpgrade(t *testing.T) {
 			}
 			u.work(leader, fleet) // with a state that it has read from its disk alone
 			u.agrees(fleet)
+			if old {
+				u.joinsOnlyIfItKnowsAll(p, release)
+				u.goesBack(p)
+			}
 		})
 	}
+}
+
+// clusterOf starts three nodes of a release. The first release had no clusters, so its server is upgraded first.
+func clusterOf(ctx context.Context, t *testing.T, p programs, r license.Release) *bench.Cluster {
+	t.Helper()
+	o := upgradeServer(t, p)
+	first, err := bench.StartServer(ctx, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { first.Kill() })
+	if r == license.Release1 {
+		o.Binary = todays(t).path("muster")
+		if err := errors.Join(first.Stop(30*time.Second), first.Restart(o)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c, err := bench.ClusterAround(ctx, first, o, 3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
 }
 
 // upgrade is a cluster whose nodes are upgraded one by one.
@@ -82,7 +104,19 @@ type upgrade struct {
 	reported map[string]uint64
 	alone    []string // licenses that a single server alone may serve
 	steps    int
-	devices  byte
+	devices  int
+
+	upgraded   int // the nodes before this one run today's program
+	neighbours *neighbours
+	changes    map[function]string // what the path of each function has to show
+}
+
+// newUpgrade begins with all nodes upgraded.
+func newUpgrade(ctx context.Context, t *testing.T, c *bench.Cluster) *upgrade {
+	return &upgrade{
+		Cluster: c, t: t, ctx: ctx, oldest: license.Today, upgraded: len(c.Servers), neighbours: startNeighbours(t),
+		reported: map[string]uint64{}, changes: map[function]string{},
+	}
 }
 
 // upgradeNode has a node run today's program, under load.
@@ -123,6 +157,15 @@ func (u *upgrade) upgradeNode(node int, fleet *bench.Fleet) {
 	})
 }
 
+// joinsOnlyIfItKnowsAll adds a node of a release to the upgraded cluster, which has loans and device licenses.
+func (u *upgrade) joinsOnlyIfItKnowsAll(p programs, r license.Release) {
+	u.t.Helper()
+	u.Upgrade(p.path("muster"))
+	if err := u.Join(u.ctx); (err == nil) != (r >= license.Release4) {
+		u.t.Errorf("a node of %s joins with the error %v; want it to join from %s on", r, err, license.Release4)
+	}
+}
+
 // until repeats f until it succeeds.
 func (u *upgrade) until(what string, f func() error) {
 	u.t.Helper()
@@ -141,7 +184,7 @@ func (u *upgrade) call(node int, method, path, body string) (answer []byte, err 
 			kind = "text/plain"
 		}
 		answer, err = u.Servers[node].Send(u.ctx, method, path, kind, []byte(body))
-		if err != nil && strings.Contains(err.Error(), "leader") {
+		if err != nil && strings.Contains(err.Error(), "leader") && !strings.Contains(err.Error(), "older muster") {
 			return err
 		}
 		return nil
@@ -164,53 +207,16 @@ func (u *upgrade) work(leader int, fleet *bench.Fleet) {
 	u.steps++
 	for node := range u.Servers {
 		name := fmt.Sprintf("step-%d-node-%d", u.steps, node)
-		if _, err := u.call(node, "POST", "/api/v1/projects", `{"name":"`+name+`"}`); err != nil {
+		if _, err := u.call(node, "POST", "/api/v1/projects", `{"organizationId":"200001","name":"`+name+`"}`); err != nil {
 			u.t.Errorf("%s: no project can be made: %v", name, err)
 		}
 	}
 	id, by := fmt.Sprint(300+u.steps), u.steps%len(u.Servers)
-	u.imports(by, id, nil)
-	u.imports(by, id+"1", []license.Field{{Name: "Machine", Value: "bound"}, {Name: "Credit", Value: "5"}})
+	u.useEverything(by, id)
 	u.mustNotServe(by, id+"2")
 	projects, err := u.call(leader, "GET", "/api/v1/projects", "")
 	if n := strings.Count(string(projects), `"step-`); err != nil || n != u.steps*len(u.Servers) {
 		u.t.Errorf("step %d: there are %d projects, %v", u.steps, n, err)
-	}
-}
-
-// imports imports a license of every charge way, with terms that its items can have, and uses it.
-func (u *upgrade) imports(node int, id string, terms []license.Field) {
-	u.t.Helper()
-	text, err := u.Servers[0].License(id, 1, everyWay(terms))
-	if err != nil {
-		u.t.Fatal(err)
-	}
-	known := terms == nil || u.oldest >= license.Release3
-	var answer []byte
-	u.until("the import of license "+id, func() error {
-		answer, err = u.call(node, "POST", "/api/v1/license-files?project=new&name="+id, string(text))
-		if known && err != nil && strings.Contains(err.Error(), "can't be reached") { // on a busy machine
-			return err
-		}
-		return nil
-	})
-	if known != (err == nil) {
-		u.t.Errorf("license %s with %v, while the oldest node runs %s: %v", id, terms, u.oldest, err)
-	}
-	if err != nil {
-		return
-	}
-	var imported struct{ Project string }
-	if err := json.Unmarshal(answer, &imported); err != nil {
-		u.t.Fatal(err)
-	}
-	key := struct{ LicenseKey string }{}
-	text, err = u.call(node, "GET", "/api/v1/projects/"+imported.Project+"/key", "")
-	if err := errors.Join(err, json.Unmarshal(text, &key)); err != nil {
-		u.t.Fatal(err)
-	}
-	for way := license.Scan; way <= license.ConcurrentInstance; way++ {
-		u.uses(key.LicenseKey, id, way)
 	}
 }
 
@@ -225,98 +231,11 @@ func (u *upgrade) mustNotServe(node int, id string) {
 		u.t.Errorf("license %s: %v", id, err)
 	}
 	u.alone = append(u.alone, id)
-	var list struct {
-		Items []struct{ Name, State string }
-	}
-	text, err = u.call(node, "GET", "/api/v1/items", "")
-	if err := errors.Join(err, json.Unmarshal(text, &list)); err != nil {
-		u.t.Fatal(err)
-	}
-	for _, i := range list.Items {
+	for _, i := range u.itemStates(node) {
 		if of, _, _ := strings.Cut(i.Name, "/"); slices.Contains(u.alone, of) != (i.State == "suspended") {
 			u.t.Errorf("step %d: item %s is %s", u.steps, i.Name, i.State)
 		}
 	}
-}
-
-// known are terms that every release with clusters knows.
-var known = []license.Field{
-	{Name: "Description", Value: "every term"}, {Name: "Versions", Value: "3"}, {Name: "Edition", Value: "pro"}, {Name: "Deployment", Value: "server"},
-	{Name: "Modules", Value: "core"}, {Name: "Grace", Value: "1d"}, {Name: "OfflineFor", Value: "2d"}, {Name: "Tolerance", Value: "3"},
-	{Name: "FromFirstUse", Value: "true"}, {Name: "Networks", Value: "127.0.0.0/8"}, {Name: "Domains", Value: "example.com"},
-	{Name: "ExtraSuffixes", Value: "force.com"}, {Name: "FreeCap", Value: "5"}, {Name: "OveruseBudget", Value: "100"},
-	{Name: "SlotCeiling", Value: "500"}, {Name: "ActiveTime", Value: "20m"}, {Name: "Revoked", Value: "false"},
-}
-
-// everyWay has an item of every charge way, with all terms that it can have.
-func everyWay(terms []license.Field) (items [][]license.Field) {
-	for way := license.Scan; way <= license.ConcurrentInstance; way++ {
-		item := []license.Field{
-			{Name: "ItemId", Value: way.String()}, {Name: "Product", Value: way.String()}, {Name: "ChargeWay", Value: way.String()}, {Name: "Quota", Value: "30"},
-			{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
-		}
-		if way == license.Domain { // it can't do without
-			item = append(item, license.Field{Name: "Domains", Value: "example.com"})
-		}
-		for _, term := range append(slices.Clip(known), terms...) {
-			if with := append(slices.Clip(item), term); valid(with) {
-				item = with
-			}
-		}
-		items = append(items, item)
-	}
-	return items
-}
-
-func valid(item []license.Field) bool {
-	_, err := license.ParseItem(item)
-	return err == nil
-}
-
-// uses checks a device in and has it report 7 uses, each message until it is answered.
-func (u *upgrade) uses(key, id string, way license.ChargeWay) {
-	u.t.Helper()
-	parsed, err := license.ParseLicenseKey(key)
-	if err != nil {
-		u.t.Fatal(err)
-	}
-	u.devices++
-	uuid := protocol.UUID{0xfe, u.devices, byte(u.oldest)}
-	say := func(r protocol.Request) (a protocol.Answer) {
-		u.until("an answer to a device", func() error {
-			conn, err := client.Dial(u.ctx, parsed, uuid, client.Ticket{})
-			if err != nil {
-				return err
-			}
-			defer conn.Close()
-			if err := errors.Join(conn.SetDeadline(time.Now().Add(5*time.Second)), conn.Write(&r), conn.Read(func(got *protocol.Answer) { a = *got })); err != nil {
-				return err
-			}
-			if a.Kind == protocol.KindBusy || a.Kind == protocol.KindRefused && a.Code == protocol.NotServing {
-				return fmt.Errorf("answered %+v", a)
-			}
-			return nil
-		})
-		return a
-	}
-	in := &protocol.CheckIn{Product: []byte(way.String()), Version: 3, Edition: []byte("pro"), Modules: [][]byte{[]byte("core")}, Deployment: []byte("server"), Validation: []byte("www.example.com"), Instances: 1, Machine: 0x0001_0002_0003_0004, Terms: protocol.TermCredit}
-	a := say(protocol.Request{Kind: protocol.KindCheckIn, UUID: uuid, Tag: 1, CheckIn: in})
-	if a.Challenge != 0 {
-		in.Challenge = a.Challenge
-		a = say(protocol.Request{Kind: protocol.KindCheckIn, UUID: uuid, Tag: 1, CheckIn: in})
-	}
-	if a.Kind != protocol.KindGranted {
-		u.t.Errorf("license %s, %s: a device is answered %+v", id, way, a)
-		return
-	}
-	if !way.Metered() {
-		return
-	}
-	report := protocol.Request{Kind: protocol.KindReport, UUID: uuid, Stream: a.Stream, Token: a.Token, Item: a.Item, Seq: a.Seq + 1, Tag: 1, Lines: []protocol.Line{{Slot: uint32(a.Time / 1000 / protocol.SlotSeconds), Count: 7}}}
-	if a = say(report); a.Kind != protocol.KindAccepted {
-		u.t.Errorf("license %s, %s: a report is answered %+v", id, way, a)
-	}
-	u.reported[id+"/"+way.String()] += 7
 }
 
 // agrees compares what the cluster counts with what devices were told.
