@@ -59,11 +59,10 @@ func (r *Replica) info() (i nodeInfo, ok bool) {
 	}
 	n := r.server
 	outdated, stuck := false, false
-	members := cluster.Members{Reigns: slices.Clone(r.members.Load().Reigns)}
+	reigns := r.members.Load().Reigns
 	member.Ask(func(x *cluster.Raft) {
-		if outdated, stuck = x.Outdated(); x.Leading() != 0 { // its reign may not be noted yet
-			members.Reign(x.Reign())
-		}
+		outdated, stuck = x.Outdated()
+		reigns = x.Reigns(reigns)
 	})
 	posts := ""
 	if n.HTTP != nil {
@@ -75,7 +74,8 @@ func (r *Replica) info() (i nodeInfo, ok bool) {
 	licensed := n.Store.Core.Catalog()
 	return nodeInfo{
 		Server: licensed.Server.String(), Foreign: foreignLicenses(licensed), Misplaced: r.connections.Misplaced(),
-		Outdated: outdated, Stuck: stuck, Reigns: members.Reigns, Unreached: r.connections.Unreached(), Copies: r.copies.at(n.Now()), Refusing: refusing(n.Secure),
+		Outdated: outdated, Stuck: stuck, Reigns: reigns,
+		Unreached: r.connections.Unreached(), Copies: r.copies.at(n.Now()), Refusing: refusing(n.Secure),
 		others: others{append(slices.Clone(known.Peers), self), known.At}, Posts: posts, Devices: devicesAt(r.config.Listen, *r.address.Load(), n.Port.Addr()), Handshake: n.Identity.Public.HandshakeKey,
 		Version: build.Version(), Release: license.Today, Started: n.Started, Time: n.Clock.Now(), Leads: r.leads.Load(), Alone: member.Alone(), Index: n.Decider.Stats.Index.Load(),
 		DiskFree: n.Disk.Free.Load(), DiskLow: n.Disk.Low.Load(),

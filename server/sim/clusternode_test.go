@@ -319,7 +319,7 @@ func (n *clusterNode) sendState(id uint64) {
 		n.part.StateSent(id, errors.New("it does not take it"))
 		return
 	}
-	if to.part.Undoes(n.members.Reigns, to.members.Reigns) {
+	if to.part.Undoes(n.part.Reigns(n.members.Reigns), to.members.Reigns) {
 		n.world.keeps(to)
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -84,6 +85,19 @@ func (r *Raft) Reign() Reign {
 	return reign
 }
 
+// Reigns adds this node's reign to the noted ones, if it is elected. It may send its state before that is noted.
+func (r *Raft) Reigns(noted []Reign) []Reign {
+	m := Members{Reigns: slices.Clone(noted)}
+	if r.leads {
+		reign := r.Reign()
+		if reign.Index == 0 {
+			reign.Index = math.MaxUint64 // still to come, so it is behind all that another node has
+		}
+		m.Reign(reign)
+	}
+	return m.Reigns
+}
+
 // Reigned says whether the reign of a term is noted.
 func (m *Members) Reigned(term uint64) bool {
 	return len(m.Reigns) > 0 && m.Reigns[len(m.Reigns)-1].Term == term
@@ -110,8 +124,11 @@ func Common(log *raftlog.Log, reigns []Reign) uint64 {
 // Undoes says whether a whole state, whose leader has had these reigns, lacks final changes of this node, which knows
 // of the others.
 func (r *Raft) Undoes(reigns, known []Reign) bool {
-	final := r.state.Commit
+	final, term := r.Final()
 	for _, reign := range slices.Backward(reigns) {
+		if reign.Began <= final && reign.Term > term { // this needs no entry that may have been released
+			return true
+		}
 		if reign.Index > final {
 			if r.hasOther(reign.Began, reign.Term, 0) {
 				return true

@@ -72,3 +72,24 @@ func TestOutdatedNodeIgnoresReplacedLeader(t *testing.T) {
 		t.Error("the node is outdated after all nodes are back, want it to vote again")
 	}
 }
+
+// A leader sends its whole state right after its election, before its reign is noted. A node that is only behind
+// takes it. One with other final entries refuses it. [HA-1]
+func TestStateOfNewLeader(t *testing.T) {
+	n := threeVoters(t, 1)
+	keeper, rest := n.runOnly(n.nodes...)
+	snapshot := rest[0].disk.Clone()
+	n.propose()
+	n.runOnly(keeper, rest[0])
+	rest[0].disk = snapshot
+	rest[0].start()
+	n.final = n.final[:1] // the two go on without the last entry
+	leader, behind := n.runOnly(rest...)
+	reigns := leader.raft.Reigns(nil)
+	if !keeper.raft.Undoes(reigns, nil) {
+		t.Errorf("a node gives up a final entry for a state with the reigns %v, want a refusal", reigns)
+	}
+	if behind[0].raft.Undoes(reigns, nil) {
+		t.Errorf("a follower refuses a state with the reigns %v, want it taken", reigns)
+	}
+}
