@@ -121,11 +121,13 @@ func (d *Dir) Upgrade(s *Store, keep bool, now time.Time, log *slog.Logger) erro
 
 // backupInto writes a backup to a file in the directory, if there is room for it.
 func (d *Dir) backupInto(name string, s *Store, now time.Time) error {
-	size, err := treeBytes(d.Path)
-	if err != nil {
+	state, stateErr := treeBytes(d.file("state"))
+	journal, journalErr := treeBytes(d.file("journal"))
+	if err := errors.Join(stateErr, journalErr); err != nil {
 		return err
 	}
-	if free, err := d.Free(); err != nil || free < 2*size {
+	size := 2 * (state + journal) // the server needs room too
+	if free, err := d.Free(); err != nil || free < size {
 		return errors.Join(err, fmt.Errorf("%s needs up to %d MB, and the disk has %d MB left", name, size/1e6, free/1e6))
 	}
 	f, err := os.OpenFile(name+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -21,6 +22,14 @@ func TestUpgrade(t *testing.T) {
 		path, opt := fixture(t)
 		want := numbers(must(Verify(path, opt)).Core)
 		backup := filepath.Join(path, "format-1.backup")
+		// Other backups in the directory need no room. This one is a hole as large as the free space.
+		other := must(os.Create(filepath.Join(path, "other.backup")))
+		if runtime.GOOS == "linux" {
+			if err := other.Truncate(int64(must((&Dir{Path: path}).Free()))); err != nil {
+				t.Fatal(err)
+			}
+		}
+		other.Close()
 		for start := range 2 {
 			d := must(OpenDir(path))
 			identity := must(d.LoadIdentity(license.BindKey, machine.Facts{}))
