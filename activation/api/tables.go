@@ -65,7 +65,7 @@ func (x *apiRequest) exportEntitlements(search string, f filter) error {
 // asTable reports whether a list is asked for as a table, see [web.WriteTable].
 func (x *apiRequest) asTable() bool {
 	format := x.r.URL.Query().Get("format")
-	return format == "csv" || format == "spreadsheet"
+	return format == "csv" || format == "spreadsheet" || format == "spreadsheet-raw"
 }
 
 // knownIDs are what the rows of a table are checked against.

@@ -105,16 +105,25 @@ func makeEntitlement(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, "entitlements", in, &made); err != nil {
 			return err
 		}
-		leftOut := leftOutOf(form, &made)
+		warnings := append(leftOutOf(form, &made), x.warningsOfOrder(&made)...)
 		if in.Draft {
-			return x.Done(pages.At("entitlements", made.License), "License "+made.License+" is a draft: its code opens nothing until you hand it out.", leftOut...)
+			return x.Done(pages.At("entitlements", made.License), "License "+made.License+" is a draft: its code opens nothing until you hand it out.", warnings...)
 		}
 		x.setSold(made.License, 60)
-		if leftOut != nil {
-			return x.Done(pages.At("entitlements", made.License), "License "+made.License+" is sold.", leftOut...)
+		if warnings != nil {
+			return x.Done(pages.At("entitlements", made.License), "License "+made.License+" is sold.", warnings...)
 		}
 		return x.Redirect(pages.At("entitlements", made.License))
 	})
+}
+
+// warningsOfOrder are those warnings of a sale that the license's page does not show by itself.
+func (x *pageRequest) warningsOfOrder(made *api.Entitlement) []string {
+	var shown api.Entitlement
+	if len(made.Warnings) == 0 || x.api.Get(pages.At("entitlements", made.License), &shown) != nil {
+		return made.Warnings
+	}
+	return slices.DeleteFunc(made.Warnings, func(w string) bool { return slices.Contains(shown.Warnings, w) })
 }
 
 // leftOutOf says what a sale left out since the customer's server does not know it: terms of the article, and that of the tick.

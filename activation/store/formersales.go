@@ -72,9 +72,10 @@ func (s *formerSales) readFile(path string) error {
 	return s.scan(db.QueryRow(formerSalesQuery))
 }
 
-// rebind restores the default "Machine: bound" for the server, and for each template whose items are unchanged.
+// rebind restores the default "Machine: bound" for the server, and all defaults of each template with unchanged items.
 func (s *formerSales) rebind(tx *sql.Tx) error {
-	_, err := tx.Exec(`UPDATE templates SET doc = json_insert(doc, '$.defaults[#]', 'machine-bound')
+	_, err := tx.Exec(`UPDATE templates SET doc = json_set(doc, '$.defaults',
+			json('["free-cap-unless-offline-for", "trial-without-grace", "machine-bound"]'))
 		WHERE (name, doc -> 'items') IN (SELECT value ->> 'name', value -> 'items' FROM json_each(?))`, s.templates)
 	if err != nil {
 		return err

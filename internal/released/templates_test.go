@@ -128,7 +128,7 @@ func TestSoldOfflineTimeStays(t *testing.T) {
 	}{
 		{[]license.Release{license.Release2}, 2, 2},
 		{[]license.Release{license.Release3}, 1, 1},
-		{[]license.Release{license.Release3, license.Release4}, 1, 2},
+		{[]license.Release{license.Release3, license.Release4}, 1, 1},
 	} {
 		dir := t.TempDir()
 		for i, release := range c.releases {
