@@ -372,7 +372,9 @@ func (a *Admin) tellAge(w http.ResponseWriter, rt *route) {
 }
 
 // forward passes a request on to the node that leads.
-func (a *Admin) forward(w http.ResponseWriter, r *http.Request, rt *route, who accounts.Caller, leader http.RoundTripper) {
+func (a *Admin) forward(
+	w http.ResponseWriter, r *http.Request, rt *route, who accounts.Caller, leader http.RoundTripper,
+) {
 	caller, err := json.Marshal(who)
 	if err != nil {
 		panic("admin: a caller does not marshal: " + err.Error())

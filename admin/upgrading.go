@@ -31,7 +31,8 @@ func (a *shared) allKnow(ctx context.Context, since license.Release, what string
 	if len(older) > 1 {
 		nodes = "nodes " + web.Joined(older, "and") + " run"
 	}
-	return web.Refuse(http.StatusConflict, "conflict", "%s a muster that does not know %s, or can't be reached: upgrade all nodes first, or remove those that are gone; then try again", nodes, what)
+	return web.Refuse(http.StatusConflict, "conflict", "%s a muster that does not know %s, or can't be reached: "+
+		"upgrade all nodes first, or remove those that are gone; then try again", nodes, what)
 }
 
 // allKnowTerms refuses a license with terms that not all nodes know.
@@ -50,10 +51,12 @@ func (a *shared) doIfAllKnow(ctx context.Context, edit func(*engine.Core) error)
 	if !tooNew {
 		return err
 	}
-	if err := a.allKnow(ctx, field.Since, field.Function); err != nil {
-		return err
+	refusal := a.allKnow(ctx, field.Since, field.Function) // it asks the nodes, whose answers may allow the edit
+	err = a.LicenseServer.Do(ctx, edit)
+	if refusal != nil && errors.Is(err, field) {
+		return refusal
 	}
-	return a.LicenseServer.Do(ctx, edit) // the last node was upgraded a moment ago
+	return err
 }
 
 // explainOlderLeader returns a [web.Problem] in the place of the leader's answer if the leader does not know a route or a

@@ -15,6 +15,7 @@ type clusterState struct {
 	newerEpoch atomic.Pointer[Epoch] // that a device has shown
 	agreed     license.Release       // that all nodes run at least
 	exactSince int64                 // see ExactSince
+	presumed   license.Release       // see Presume
 }
 
 // Epoch is raised when a part of a cluster goes on without the others. If several parts serve devices
@@ -124,7 +125,12 @@ func releaseOf(kind uint8) license.Release {
 // it, as on a single server, all is written. exactSince is the value of [Core.ExactSince] when the nodes agreed.
 func (c *Core) Agree(r license.Release, exactSince int64) {
 	c.cluster.agreed, c.cluster.exactSince = max(r, license.Release2), exactSince
+	c.cluster.presumed = 0
 }
+
+// Presume allows the fields of a release in objects until the nodes agree. Effects still wait: an older node would end
+// at one of those.
+func (c *Core) Presume(r license.Release) { c.cluster.presumed = r }
 
 // ExactSince is the unix second from which a cluster's records hold counted uses without the disputed ones. Later
 // upgrades keep it. If the records are not exact yet, it is the next second.

@@ -17,7 +17,7 @@ func (c *Core) PutObject(key catalog.ObjectKey, data []byte) {
 
 // CheckObject refuses data that an older node of the cluster would lose: see [catalog.NewerField].
 func (c *Core) CheckObject(key catalog.ObjectKey, data []byte) error {
-	return c.objects.Check(key, data, c.Agreed())
+	return c.objects.Check(key, data, max(c.Agreed(), c.cluster.presumed))
 }
 
 // Object returns an object's data, nil if there is none. Not to be changed.

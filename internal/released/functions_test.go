@@ -16,7 +16,7 @@ type function struct {
 	route, body string
 	leader      license.Release // the leader must run at least this release
 	all         license.Release // all nodes must
-	session     bool            // a person who is logged in does it
+	session     bool            // it needs a login instead of a token
 	gives       string          // a field of the answer that later functions name as {given}
 	path, shows string          // from then on, the answer at this path contains this text, without its blanks
 }

@@ -117,8 +117,10 @@ func (r *round) use(f function) {
 	r.t.Helper()
 	var status int
 	var answer []byte
+	inDoubt := false // a request may have taken effect without an answer
 	r.until("an answer to "+f.route, func() error {
 		status, answer = r.send(f)
+		inDoubt = inDoubt || status == http.StatusServiceUnavailable
 		lags := status == http.StatusUnauthorized // this node does not have the session yet
 		unreachable := r.oldest >= f.all && strings.Contains(string(answer), "or can't be reached")
 		if status == http.StatusServiceUnavailable || lags || unreachable {
@@ -134,7 +136,7 @@ func (r *round) use(f function) {
 	case works && f.path != "":
 		f.path = r.fill(f.path)
 		r.changes[f] = r.fill(f.shows)
-	case works:
+	case works, inDoubt:
 	case r.oldest >= f.all && r.leaderRuns(f.leader):
 		r.t.Errorf("%s %s beside a node of %s: %s, want success", f.route, f.body, r.oldest, answer)
 	case !strings.Contains(string(answer), "upgrade all"):
@@ -196,7 +198,7 @@ func (u *upgrade) keepsChanges() {
 	}
 }
 
-// waitsAndBorrows has a device take the only seat of an item, by a loan where the nodes know loans. Another one waits.
+// waitsAndBorrows takes an item's only seat, as a loan if the nodes know loans. A second device asks to wait.
 func (u *upgrade) waitsAndBorrows(id string) {
 	u.t.Helper()
 	item := append(itemOf(license.Server, "1"), license.Field{Name: "Tolerance", Value: "0"})

@@ -73,6 +73,25 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
+// A cluster of 0.3.0-pre2 keeps that release's functions if a node is down during the whole upgrade.
+func TestUpgradeWithNodeDown(t *testing.T) {
+	proof.Long(t)
+	p, _ := programsOf(t, license.Release3)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	u := &upgrade{Cluster: clusterOf(ctx, t, p, license.Release3), t: t, ctx: ctx}
+	defer u.Kill()
+	u.Kill()
+	u.Upgrade(todays(t).path("muster"))
+	if err := errors.Join(u.Restart(0), u.Restart(1)); err != nil {
+		t.Fatal(err)
+	}
+	u.until("a setting of the older release", func() error {
+		_, err := u.call(0, "PUT", "/api/v1/alerts/thresholds", `{"runsOutDays":[]}`)
+		return err
+	})
+}
+
 // clusterOf starts three nodes of a release. The first release had no clusters, so its server is upgraded first.
 func clusterOf(ctx context.Context, t *testing.T, p programs, r license.Release) *bench.Cluster {
 	t.Helper()

@@ -42,12 +42,20 @@ func (i *nodeInfo) releaseOf() license.Release {
 // agree notes which release all nodes run at least. One that does not answer may run the oldest one that there was.
 func (r *Replica) agree(members *cluster.Members, infos map[uint64]nodeInfo) error {
 	all, before := license.Today, r.agreed.Load().Release
+	presumed := license.Release3
 	for _, n := range members.Nodes {
 		if info, ok := infos[n.ID]; ok {
-			all = min(all, info.releaseOf())
+			all, presumed = min(all, info.releaseOf()), min(presumed, info.releaseOf())
 		} else {
 			all = min(all, before)
 		}
+	}
+	if all == 0 && r.leads.Load() {
+		// Release3 stored no agreement. Its clusters keep their login links and passkeys while a node is down.
+		return r.edit(func(core *engine.Core) error {
+			core.Presume(presumed)
+			return nil
+		})
 	}
 	if all == before || !r.leads.Load() {
 		return nil
