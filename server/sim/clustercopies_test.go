@@ -178,6 +178,9 @@ func (w *clusterWorld) beginStory() {
 			return
 		}
 	}
+	for _, n := range others {
+		n.edit = nil // from an earlier lead: it may remove a node that the story needs
+	}
 	w.network.heal()
 	k, tell := w.r.IntN(2), w.due
 	w.due = nil

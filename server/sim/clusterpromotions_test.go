@@ -63,8 +63,8 @@ func (n *clusterNode) switchOff() {
 // serveNewDevices lets new devices report for a while, and returns their uses when all are answered.
 func (w *clusterWorld) serveNewDevices(s story, first int) (uses int) {
 	w.devices, w.calm = w.newDevices(first), false
-	answers := w.answers + 30 + w.r.IntN(100)
-	s.until(func() bool { return w.answers >= answers })
+	reports := 1 + w.r.IntN(4)
+	s.until(func() bool { return w.devices[0].acked >= reports })
 	w.calm = true
 	s.until(func() bool {
 		return !slices.ContainsFunc(w.devices, func(d *clusterDevice) bool { return d.open != nil })

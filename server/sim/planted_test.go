@@ -171,6 +171,7 @@ var copyPlants = []plant{
 	{
 		"a node votes that lacks what it had acknowledged", "storage/cluster/history.go",
 		"pb.MsgTimeoutNow:\n		return true\n", "pb.MsgTimeoutNow:\n		return lost\n",
+		"	if len(missing) > 0 || ", "	if len(missing) > 9 || ",
 	},
 	{
 		"a node gives up final changes for the entries of a leader", "storage/cluster/history.go",
