@@ -207,7 +207,7 @@ func (w *clusterWorld) cloneNode(s story, _, node, third *clusterNode) {
 	node.stop()
 	copied := node.copy()
 	copied.clone = true
-	node.off, copied.off = w.r.IntN(100), w.r.IntN(100)
+	node.off, copied.off = w.r.IntN(500), w.r.IntN(100) // the copy needs longer, since no node connects to it
 	w.nodes = append(w.nodes, copied)
 	s.until(func() bool { return node.file.outdated || copied.file.outdated })
 	s.wait(100 + w.r.IntN(300))
@@ -314,7 +314,7 @@ func (w *clusterWorld) leadsWithout(n *clusterNode) {
 
 // fork has other devices go on, with a cluster that has only the entries up to last of what was acknowledged.
 func (w *clusterWorld) fork(last uint64) {
-	w.acked = acked{}
+	w.acked, w.term = acked{}, 0 // the cluster has lost the later terms too, and may use them again
 	if w.forked > 0 {
 		return
 	}
