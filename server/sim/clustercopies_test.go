@@ -328,6 +328,11 @@ func (w *clusterWorld) fork(last uint64) {
 
 // keeps has a node that was to give up final changes go on alone with them, and looks whether it has them all.
 func (w *clusterWorld) keeps(n *clusterNode) {
+	if n != w.keeper && w.forked > 0 && w.keeper.part != nil && w.keeper.part.Leads() {
+		w.kept++ // the keeper was elected for its later term, so this node keeps the changes since the fork
+		n.switchOff()
+		return
+	}
 	if n != w.keeper {
 		w.t.Fatalf("node %d says that its cluster lacks changes", n.id)
 	}

@@ -114,7 +114,15 @@ func (w *clusterWorld) operate() {
 		w.recover(n)
 	case leader != nil && leader != n && len(leader.members.Group.Voters) == 3 && w.spares(n):
 		leader.edit = &clusterChange{
-			node: leader, make: func(m *cluster.Members) ([]byte, error) { return m.Remove(n.id) },
+			node: leader,
+			make: func(m *cluster.Members) ([]byte, error) {
+				// Another removal came first. Of two voters, the removed one may end before the other one knows that
+				// this is final, and an operator has to recover that one.
+				if len(m.Group.Voters) < 3 {
+					return nil, cluster.ErrMembers
+				}
+				return m.Remove(n.id)
+			},
 			done: func(*cluster.Members) { w.removed++ },
 		}
 	}
