@@ -174,6 +174,9 @@ func (w *clusterWorld) beginStory() {
 		if n.part == nil || n.file.outdated || n.left || n.removed || n.frozen > 0 || !leader.knows(n.id) {
 			return
 		}
+		if !n.knows(others[0].id) || !n.knows(others[1].id) { // a real node would ask for newer members
+			return
+		}
 		if n.part.Term() > leader.part.Leading() { // it was replaced, and may not know of a change of members
 			return
 		}
