@@ -238,7 +238,7 @@ func (n *clusterNode) begin() error {
 	if err != nil {
 		return err
 	}
-	n.id, n.begins = self, false
+	n.id, n.begins, n.file.outdated = self, false, false
 	return nil
 }
 
