@@ -167,6 +167,25 @@ func TestNoChangeWhileHandingOver(t *testing.T) {
 	}
 }
 
+// "muster cluster init" ends when the status names a leader, so the next command of a script must find one.
+func TestElectedNodeIsNoLeaderYet(t *testing.T) {
+	t.Parallel()
+	a := newMember(t, "a")
+	a.start()
+	proof.Until(t, "the single server serves", serves(a))
+	if err := a.begin(); err != nil {
+		t.Fatal(err)
+	}
+	proof.Until(t, "it serves as a cluster of one", func() bool { return a.node().Replica != nil && serves(a)() })
+	r := a.node().Replica
+	r.WhileOnlyElected(func() {
+		if leader := r.Status(t.Context()).Leader; leader != "" {
+			t.Errorf("the status names the leader %q, while changes are refused", leader)
+		}
+	})
+	proof.Until(t, "the status names the leader", func() bool { return r.Status(t.Context()).Leader == "a" })
+}
+
 // A running server becomes a cluster in place, others join it, and any of them goes on with
 // what was acknowledged. [HA-1] [HA-7]
 func TestServerBecomesCluster(t *testing.T) {

@@ -22,6 +22,13 @@ func (r *Replica) WhileHandingOver(f func()) {
 	r.goOn()
 }
 
+// WhileOnlyElected calls f while the node is elected and does not lead yet.
+func (r *Replica) WhileOnlyElected(f func()) {
+	r.StopLeading()
+	f()
+	r.goOn()
+}
+
 // Others says whether Raft knows of nodes that are away or behind.
 func (r *Replica) Others() (some bool) {
 	r.with(func(m *cluster.Member) {

@@ -151,9 +151,9 @@ func (r *Replica) view(ctx context.Context) view {
 		}
 	}
 	leader, elected := r.leader()
-	_, isPair := r.other()
-	waits := isPair && leader.ID == r.file.ID     // a main elects itself, and leads only once its standby has answered
-	if elected && !waits && answer.Leader == "" { // it may be too slow to answer, and leads
+	// Another node may be too slow to answer, and leads. This one knows whether it does: it is elected a moment
+	// before it takes changes, and a main also waits for its standby.
+	if elected && leader.ID != r.file.ID && answer.Leader == "" {
 		answer.Leader = members.Name(leader.ID)
 		for i := range answer.Nodes {
 			if answer.Nodes[i].Name == answer.Leader {
@@ -161,6 +161,7 @@ func (r *Replica) view(ctx context.Context) view {
 			}
 		}
 	}
+	_, isPair := r.other()
 	if isPair {
 		if answer.Wait = members.Patience; answer.Leader == "" {
 			short, cancel := context.WithTimeout(ctx, askTime) // only a real promotion waits until it is sure
