@@ -16,6 +16,7 @@ import (
 
 	"muster/client"
 	"muster/internal/freeport"
+	"muster/internal/web"
 	"muster/protocol"
 )
 
@@ -166,11 +167,19 @@ func (c *Cluster) add(ctx context.Context, i int, flags ...string) error {
 func led(ctx context.Context, f func() error) error {
 	for {
 		err := f()
-		if err == nil || ctx.Err() != nil || !strings.Contains(err.Error(), "no leader") && !strings.Contains(err.Error(), "no-leader") {
+		if err == nil || ctx.Err() != nil || !lacksLeader(err) {
 			return err
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
+}
+
+// lacksLeader says whether the API, or "muster cluster join", was refused for want of a leader.
+func lacksLeader(err error) bool {
+	if problem, ok := errors.AsType[*web.Problem](err); ok {
+		return problem.Kind() == "no-leader"
+	}
+	return strings.Contains(err.Error(), "no leader")
 }
 
 // TakeKey waits until license keys have the addresses of all nodes.
