@@ -48,7 +48,7 @@ func run(s *suite, line, only, table string) error {
 	if !strings.Contains("lives", s.only) && !slices.ContainsFunc(cases, func(one namedCase) bool { return strings.Contains(one.name, s.only) }) {
 		return fmt.Errorf("no case has %q in its name", s.only)
 	}
-	var failed []string
+	var failed []error
 	if s.measure {
 		return s.measureAll(lines)
 	}
@@ -58,19 +58,14 @@ func run(s *suite, line, only, table string) error {
 			return err
 		}
 		s.columns = append(s.columns, column)
-		if column.failures > 0 {
-			failed = append(failed, fmt.Sprintf("%s: %d failures", column.sdk.name, column.failures))
-		}
+		failed = append(failed, column.failures...)
 	}
 	if table != "" {
 		if err := s.write(table); err != nil {
 			return err
 		}
 	}
-	if len(failed) > 0 {
-		return errors.New(strings.Join(failed, "; "))
-	}
-	return nil
+	return errors.Join(failed...) // once more at the end, where one looks first
 }
 
 // suite is one run over some SDKs.
@@ -89,7 +84,7 @@ type column struct {
 	sdk      sdk
 	results  map[string]string
 	notes    []string
-	failures int
+	failures []error
 }
 
 const (
@@ -119,7 +114,7 @@ func (s *suite) test(line string) (column, error) {
 			c.notes = append(c.notes, fmt.Sprintf("%s, %s: %v", c.sdk.name, one.name, err))
 		case err != nil:
 			result = bad
-			c.failures++
+			c.failures = append(c.failures, fmt.Errorf("%s, %s: %w", c.sdk.name, one.name, err))
 		}
 		c.results[one.name] = result
 		fmt.Printf("  %s %s (%.1f s)\n", result, one.name, time.Since(began).Seconds())
@@ -205,6 +200,7 @@ func (s *suite) allLives(c *column) error {
 			if err := w.life(seed); err != nil {
 				mu.Lock()
 				failed++
+				c.failures = append(c.failures, fmt.Errorf("%s, the life of seed %d: %w", c.sdk.name, seed, err))
 				fmt.Printf("      seed %d: %v\n", seed, err)
 				mu.Unlock()
 			}
@@ -220,7 +216,6 @@ func (s *suite) allLives(c *column) error {
 		})
 	}
 	worlds.Wait()
-	c.failures += failed
 	c.results[livesRow] = fmt.Sprintf("%d of %d", s.lives-failed, s.lives)
 	fmt.Printf("  %s %s: %s (%.0f s)\n", map[bool]string{true: good, false: bad}[failed == 0], livesRow, c.results[livesRow], time.Since(started).Seconds())
 	return errors.Join(errs...)
