@@ -114,7 +114,7 @@ var arrows = map[string][]string{
 	"sdk/testserver":           {"engine", "engine/catalog", "license", "license/issue", "protocol", "server/sim"},
 	"sdk/testserver/serve":     {"engine", "engine/catalog", "license", "license/issue", "sdk/testserver"},
 	"sdk/typescript/test/peer": {"protocol"},
-	"bench":                    {"bench/pace", "client", "internal/freeport", "internal/remote", "license", "protocol"},
+	"bench":                    {"bench/pace", "client", "internal/freeport", "internal/remote", "internal/web", "license", "protocol"},
 	"bench/pace":               {},
 	"bench/lab":                {"bench", "bench/pace", "client", "internal/build", "internal/input", "internal/uplot", "license", "protocol", "storage/journal"},
 	"bench/peer":               {"internal/datagram", "storage/journal"},
