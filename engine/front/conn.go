@@ -1,6 +1,7 @@
 package front
 
 import (
+	"container/list"
 	"context"
 	"net/netip"
 
@@ -30,6 +31,7 @@ type conn struct {
 	heard   int64 // when the last bytes came
 	partial int64 // since when a record is incomplete, 0: none is
 
+	place   *list.Element   // in the closing order
 	greeted protocol.Ticket // given out on this connection
 }
 
@@ -106,7 +108,11 @@ func (c *conn) request(rec []byte) bool {
 		c.reject(protocol.RejectTicket)
 		return false
 	}
-	b.Plain, c.known = plain, true
+	b.Plain = plain
+	if !c.known {
+		s.ReturnConnection(c.addr, ticket)
+	}
+	c.loop.connections.order.authenticate(c)
 	if err := c.messages(end); err != nil {
 		c.loop.port.log.Debug("malformed message", "error", err)
 		c.malformed()
@@ -210,7 +216,10 @@ func (list greetings) Run(context.Context) error {
 		g := &list[i]
 		c := g.Conn.(*conn)
 		c.hello = false
-		c.known, c.greeted, c.session = c.known || g.Granted, g.Ticket, nil
+		c.greeted, c.session = g.Ticket, nil
+		if g.Granted && c.open {
+			c.loop.connections.order.authenticate(c)
+		}
 		if g.Reply == nil {
 			c.reject(protocol.RejectMalformed)
 			c.close()

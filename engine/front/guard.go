@@ -48,16 +48,19 @@ func (g Guards) withDefaults() Guards {
 // connections are the open ones of a loop, in no order. A sweep looks at some of
 // them at a time, so that no pause shows.
 type connections struct {
-	list []*conn
-	next int // of the sweep
+	list  []*conn
+	next  int // of the sweep
+	order closingOrder
 }
 
 func (cs *connections) add(c *conn) {
 	c.index = len(cs.list)
 	cs.list = append(cs.list, c)
+	cs.order.add(c)
 }
 
 func (cs *connections) remove(c *conn) {
+	cs.order.remove(c)
 	last := cs.list[len(cs.list)-1]
 	cs.list[c.index] = last
 	last.index = c.index
@@ -134,39 +137,6 @@ func (c *conn) outbound() bool {
 	total := p.Stats.Outbound.Add(int64(n - c.unread))
 	c.unread = n
 	return !grew || n <= outboundMax && total <= int64(p.config.Guards.UnreadMax)
-}
-
-// admit decides about a new connection: the limit of all, and that of its
-// source. When all are taken, the oldest one without a valid record is closed.
-func (c *conn) admit() bool {
-	p := c.loop.port
-	if !c.proxied && !p.service.AllowConnection(c.addr) {
-		return false
-	}
-	if p.Stats.Connections.Load() <= int64(p.config.ConnectionsMax) {
-		return true
-	}
-	if victim := c.loop.oldestUnauthenticated(c); victim != nil {
-		p.Stats.Refused.Add(1)
-		victim.close()
-		return true
-	}
-	p.Stats.Refused.Add(1)
-	return false
-}
-
-// oldestUnauthenticated is a connection other than c that has shown no valid record yet, the
-// oldest of a few that are looked at.
-func (l *loop) oldestUnauthenticated(c *conn) (oldest *conn) {
-	const looks = 64
-	list := l.connections.list
-	for i := range min(looks, len(list)) {
-		other := list[(l.connections.next+i)%len(list)]
-		if other != c && !other.known && !other.hello && (oldest == nil || other.opened < oldest.opened) {
-			oldest = other
-		}
-	}
-	return oldest
 }
 
 // sweeper sweeps a loop's connections on its loop.

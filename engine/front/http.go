@@ -94,7 +94,9 @@ func (h *HTTP) Start() error {
 		return ListenError("--http", h.config.Listen, err)
 	}
 	h.addr = l.Addr()
-	connections := &web.Connections{Max: h.config.ConnectionsMax, Known: h.config.Guards.ProxiedFrom, Brief: true}
+	connections := &web.Connections{
+		Max: h.config.ConnectionsMax, Known: h.config.Guards.ProxiedFrom, Brief: true, Grace: firstRecordSeconds * time.Second,
+	}
 	l = accept.Patiently(l, func(err error) {
 		h.Stats.AcceptErrors.Add(1)
 		h.service.Notices.Tell(slog.LevelError, "accept", 1, "a client could not connect to the --http address; it tries again, and so does the server", "error", err)

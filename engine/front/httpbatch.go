@@ -65,8 +65,8 @@ func (h *HTTP) work(x *httpBatch, w http.ResponseWriter, r *http.Request, body [
 			return http.StatusBadRequest, "A record can't be read: is the application newer than this server?"
 		}
 		x.parts = append(x.parts, p)
-		if p.session != nil {
-			web.KnowCaller(ctx) // its connection is authenticated
+		if p.session != nil && web.KnowCaller(ctx) {
+			h.service.ReturnConnection(source, &p.session.Ticket)
 		}
 	}
 	if len(x.Decisions) > 0 && !h.decide(x) {

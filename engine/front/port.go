@@ -58,6 +58,7 @@ type Stats struct {
 	Inbound      atomic.Int64  // bytes of incomplete records
 	Outbound     atomic.Int64  // bytes of answers that wait for their peers to read
 	Refused      atomic.Uint64 // over the limit of connections or of bytes of incomplete records
+	Replaced     atomic.Uint64 // idle connections of devices that were closed to make room
 	Overdue      atomic.Uint64 // connections closed because their time was over
 	SlowReaders  atomic.Uint64
 }
@@ -311,8 +312,8 @@ const (
 	// udpBatch is how many requests by datagram make a batch that is handed over
 	// although more have come.
 	udpBatch = 4 << 10
-	// ConnectionsMax is the default limit of open connections; more are closed
-	// on arrival, before they can exhaust the file descriptors that the journal needs.
+	// ConnectionsMax is the default limit of open connections, which leaves the journal
+	// the file descriptors that it needs. Beyond it, a new connection replaces an idle one.
 	ConnectionsMax = 50_000
 )
 

@@ -30,9 +30,9 @@ const (
 // One goroutine uses it.
 type Limiter struct {
 	seed      maphash.Seed
-	perMinute uint64 // tokens that come back
-	burst     uint64 // tokens at most
-	buckets   [limiterBuckets]bucket
+	perMinute uint64   // tokens that come back
+	burst     uint64   // tokens at most
+	buckets   []bucket // a power of two
 }
 
 type bucket struct {
@@ -44,13 +44,19 @@ const limiterBuckets = 4096
 
 // Init sets what comes back in a minute and what there is at most.
 func (l *Limiter) Init(perMinute, burst uint64) {
-	l.seed, l.perMinute, l.burst = maphash.MakeSeed(), perMinute, burst
+	*l = Limiter{seed: maphash.MakeSeed(), perMinute: perMinute, burst: burst, buckets: make([]bucket, limiterBuckets)}
 }
 
 // Allow takes a token of a source network at a second of uptime; false when there
 // is none.
 func (l *Limiter) Allow(source netip.Addr, now int64) bool {
 	return l.take(maphash.Comparable(l.seed, network(source)), now)
+}
+
+// giveBack returns a token that a source network has taken.
+func (l *Limiter) giveBack(source netip.Addr, now int64) {
+	b := l.bucket(maphash.Comparable(l.seed, network(source)), now)
+	b.spent -= min(b.spent, 60)
 }
 
 // take takes a token of what has a hash.
@@ -65,7 +71,7 @@ func (l *Limiter) take(hash uint64, now int64) bool {
 
 // bucket is that of a hash, up to date.
 func (l *Limiter) bucket(hash uint64, now int64) *bucket {
-	b := &l.buckets[hash%limiterBuckets]
+	b := &l.buckets[hash&uint64(len(l.buckets)-1)]
 	b.refill(now, l.perMinute)
 	return b
 }
@@ -97,7 +103,7 @@ func network(a netip.Addr) (n [8]byte) {
 // fronts together; the zero value of a field is its default.
 type Rates struct {
 	// ConnectionRate and ConnectionBurst bound new connections of a source, in a
-	// second and at once; more are turned away.
+	// second and at once; more are turned away. Once a minute, a connection under each ticket is free.
 	ConnectionRate, ConnectionBurst uint32
 	// HandshakeRate and HandshakeBurst bound the handshakes of a source likewise.
 	HandshakeRate, HandshakeBurst uint32
@@ -130,6 +136,7 @@ func (r Rates) withDefaults() Rates {
 type sources struct {
 	mu                  sync.Mutex
 	connections, hellos Limiter
+	returned            [1 << 16]uint32 // hashes of a ticket and the minute in which it had a free connection
 }
 
 func (s *sources) init(r Rates) {
@@ -141,6 +148,22 @@ func (s *sources) allow(l *Limiter, source netip.Addr, now int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return l.Allow(source, now)
+}
+
+// returnConnection is [Service.ReturnConnection].
+func (s *sources) returnConnection(source netip.Addr, t *protocol.Ticket, now int64) {
+	type use struct {
+		ticket protocol.Ticket
+		minute int64
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	h := maphash.Comparable(s.connections.seed, use{*t, now / 60})
+	seen := &s.returned[h%uint64(len(s.returned))]
+	if *seen != uint32(h>>32) {
+		*seen = uint32(h >> 32)
+		s.connections.giveBack(source, now)
+	}
 }
 
 // Peers bounds to how many addresses the answers under one ticket go. A datagram that was
@@ -159,10 +182,16 @@ const (
 	// at once.
 	peersRate  = 10
 	peersBurst = 100
+	// peersBuckets is how many counts all tickets share. In a large fleet every report comes from
+	// a new address, so peersRate times this, 650,000 a second, bounds the reports of a socket.
+	peersBuckets = 1 << 16
 )
 
 // Init makes it ready.
-func (p *Peers) Init() { p.tickets.Init(60*peersRate, peersBurst) }
+func (p *Peers) Init() {
+	p.tickets.Init(60*peersRate, peersBurst)
+	p.tickets.buckets = make([]bucket, peersBuckets)
+}
 
 // Allow says whether an address may be answered under a ticket, at a second of uptime.
 func (p *Peers) Allow(t *protocol.Ticket, address netip.Addr, now int64) bool {

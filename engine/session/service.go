@@ -130,6 +130,13 @@ func (s *Service) AllowConnection(source netip.Addr) bool {
 	return s.allowed(s.sources.allow(&s.sources.connections, source, s.uptime.Load()))
 }
 
+// ReturnConnection takes a new connection off the count of its source, after a record has opened on it under a
+// ticket. So the limit holds up no site with many devices behind one address [FLEET-4]. A ticket can do that
+// once a minute, because anybody can send a recorded record again.
+func (s *Service) ReturnConnection(source netip.Addr, ticket *protocol.Ticket) {
+	s.sources.returnConnection(source, ticket, s.uptime.Load())
+}
+
 // allowHello says whether a source network may make one more handshake now.
 func (s *Service) allowHello(source netip.Addr) bool {
 	return s.allowed(s.sources.allow(&s.sources.hellos, source, s.uptime.Load()))

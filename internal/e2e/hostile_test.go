@@ -161,7 +161,7 @@ func TestAlteredRecordIsRejected(t *testing.T) {
 }
 
 // TestConnectionLimit: of a full house the strangers make room; among devices
-// that have shown themselves, a newcomer is turned away.
+// that have shown themselves, the one that has been idle longest does. [FLEET-2]
 func TestConnectionLimit(t *testing.T) {
 	w := newWorld(t)
 	key := w.importItems(item("scans", "scan", "1000"))
@@ -185,20 +185,34 @@ func TestConnectionLimit(t *testing.T) {
 	dial := func() (*client.Conn, error) {
 		return client.Dial(t.Context(), parsed, protocol.UUID{}, client.Ticket{})
 	}
-	for i := range 3 {
+	var devices []*client.Conn
+	ping := func(device int) error {
+		if err := devices[device].Write(&protocol.Request{Kind: protocol.KindPing}); err != nil {
+			return err
+		}
+		return devices[device].Read(func(*protocol.Answer) {})
+	}
+	silentSince := w.p.Service.Uptime()
+	proof.Until(t, "the strangers count as silent", func() bool { return w.p.Service.Uptime() >= silentSince+2 })
+	for i := range 4 {
 		c, err := dial()
 		if err != nil {
-			t.Fatalf("device %d of 3: %v", i+1, err)
+			t.Fatalf("device %d of 4: %v", i+1, err)
 		}
 		defer c.Close()
-	}
-	if c, err := dial(); !errors.Is(err, client.ErrServerBusy) {
-		if err == nil {
-			c.Close()
+		devices = append(devices, c)
+		if err := ping(0); err != nil {
+			t.Fatalf("the first device, after device %d has come: %v", i+1, err)
 		}
-		t.Errorf("a fourth device: %v, want busy", err)
 	}
-	// The fourth gets an answer before it is closed.
+	for i := range devices {
+		if err := ping(i); (err != nil) != (i == 1) {
+			t.Errorf("device %d: %v, want only the second one closed", i+1, err)
+		}
+	}
+	if n := w.p.Port.Stats.Replaced.Load(); n != 1 {
+		t.Errorf("%d connections of devices were replaced, want 1", n)
+	}
 	proof.Until(t, "three connections are left", func() bool { return w.p.Port.Stats.Connections.Load() == 3 })
 }
 

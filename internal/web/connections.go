@@ -21,12 +21,16 @@ type Connections struct {
 	Max   int
 	Known []netip.Prefix // networks of proxies, whose connections count as logged in: they speak for many
 	Brief bool           // requests take milliseconds: their contexts don't end when the client goes
+	// Grace is how long a new connection may take to log in. Until then idle connections with a login go before it,
+	// unless those without one are the majority. It is for ports that are full in normal operation.
+	Grace time.Duration
 
 	turns turns
 
 	mu              sync.Mutex // of what follows
 	open            map[*conn]struct{}
 	unauthenticated map[netip.Prefix]int // connections from each network
+	known           int                  // connections with a login
 	count           uint64
 }
 
@@ -35,7 +39,7 @@ type conn struct {
 	net.Conn
 	of     *Connections
 	source netip.Prefix
-	number uint64 // counts up
+	number uint64 // counts up with each new connection, and each request with a login
 	known  bool   // it showed a valid token or session
 	active bool   // a request is under way
 	asked  bool   // there was a request
@@ -76,13 +80,19 @@ func connOf(c net.Conn) *conn {
 }
 
 // KnowCaller says that the caller whose request has this context has shown a valid
-// token or session: the connection counts as authenticated from now on.
-func KnowCaller(ctx context.Context) {
-	if c, ok := ctx.Value(connKey{}).(*conn); ok {
-		c.of.mu.Lock()
-		defer c.of.mu.Unlock()
-		c.of.markKnown(c)
+// token or session: the connection counts as authenticated from now on. It returns whether that is new.
+func KnowCaller(ctx context.Context) (first bool) {
+	c, ok := ctx.Value(connKey{}).(*conn)
+	if !ok {
+		return false
 	}
+	c.of.mu.Lock()
+	defer c.of.mu.Unlock()
+	first = !c.known
+	c.of.markKnown(c)
+	c.of.count++
+	c.number = c.of.count
+	return first
 }
 
 // faultsMax is how many refused requests an unauthenticated connection gets: HTTP/2 makes them
@@ -155,8 +165,12 @@ const looks = 64
 // first is the connection that has to go first of those that are looked at, nil if none may.
 func (cs *Connections) first() (first *conn) {
 	seen := 0
+	spared := time.Now() // connections without a login that were opened after this
+	if 2*cs.known >= len(cs.open) {
+		spared = spared.Add(-cs.Grace)
+	}
 	for c := range cs.open {
-		if !(c.known && c.active) && (first == nil || cs.before(c, first) < 0) {
+		if !(c.known && c.active) && (first == nil || cs.before(c, first, spared) < 0) {
 			first = c
 		}
 		if seen++; seen >= looks && first != nil {
@@ -166,8 +180,9 @@ func (cs *Connections) first() (first *conn) {
 	return first
 }
 
-func (cs *Connections) before(a, b *conn) int {
+func (cs *Connections) before(a, b *conn, spared time.Time) int {
 	return cmp.Or(
+		falseFirst(!a.known && a.since.After(spared), !b.known && b.since.After(spared)),
 		falseFirst(a.known, b.known), cmp.Compare(cs.unauthenticated[b.source], cs.unauthenticated[a.source]),
 		falseFirst(a.active, b.active), cmp.Compare(a.number, b.number),
 	)
@@ -186,6 +201,7 @@ func falseFirst(a, b bool) int {
 func (cs *Connections) remove(c *conn) {
 	if _, ok := cs.open[c]; ok {
 		cs.markKnown(c) // takes it out of the count
+		cs.known--
 		delete(cs.open, c)
 	}
 }
@@ -195,6 +211,7 @@ func (cs *Connections) markKnown(c *conn) {
 		return
 	}
 	c.known = true
+	cs.known++
 	if cs.unauthenticated[c.source]--; cs.unauthenticated[c.source] == 0 {
 		delete(cs.unauthenticated, c.source)
 	}

@@ -153,3 +153,31 @@ func TestBriefRequestsInPieces(t *testing.T) {
 		}
 	}
 }
+
+// On a port that is always full, a client that has just connected gets the time to log in.
+func TestNewConnectionsHaveGrace(t *testing.T) { // [FLEET-2]
+	cs := &Connections{Max: 4, Grace: time.Hour}
+	server := &http.Server{}
+	cs.Listen(server, nil)
+	var conns []*fakeConn
+	var admitted []net.Conn
+	come := func() {
+		conns = append(conns, &fakeConn{from: "10.0.0.1"})
+		admitted = append(admitted, cs.admit(conns[len(conns)-1]))
+	}
+	for range 4 {
+		come()
+	}
+	for _, i := range []int{0, 1, 2, 3, 0} {
+		KnowCaller(server.ConnContext(t.Context(), admitted[i]))
+	}
+	for _, want := range []int{1, 2, 3, 4, 5} { // idle longest, until the new ones are the majority
+		come()
+		for i, c := range conns {
+			if c.closed != (i == want) {
+				t.Errorf("connection %d closed: %v, want only %d", i, c.closed, want)
+			}
+			c.closed = false
+		}
+	}
+}

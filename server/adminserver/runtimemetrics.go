@@ -60,6 +60,7 @@ func (a *Server) runtimeSource() metrics.RuntimeSource {
 			count("muster_connections_accepted_total", "Device connections accepted.", &f.Accepted),
 			count("muster_connections_failed_total", "Device connections that the system could not open for the server, such as for want of files or memory.", &f.AcceptErrors),
 			count("muster_connections_refused_total", "Device connections closed for the limit of connections, or of bytes of incomplete records.", &f.Refused),
+			count("muster_connections_replaced_total", "Idle device connections closed to make room for new ones. Their devices connect again.", &f.Replaced),
 			count("muster_connections_limited_total", "Device connections and handshakes turned away because their source address made too many.", &s.Limited),
 			count("muster_connections_overdue_total", "Device connections closed because their time was over: for a record, or idle.", &f.Overdue),
 			count("muster_connections_slow_total", "Device connections closed because their answers were not read.", &f.SlowReaders),
