@@ -1,8 +1,10 @@
 package muster.client.internal.net;
 
 import java.io.Closeable;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.MalformedURLException;
+import java.net.SocketException;
 import java.net.URL;
 import muster.client.Code;
 import muster.client.MusterException;
@@ -95,9 +97,19 @@ public final class Route implements Closeable {
     if (!address.transport.equals("tcp")) {
       return new HttpPost(call, time, url).send(record);
     }
-    if (connection == null) {
-      connection = new Connection(call, time, url.getHost(), url.getPort());
+    if (connection != null) {
+      try {
+        return exchangeOnConnection(record);
+      } catch (EOFException | SocketException closed) { // a full server closes idle connections [FLEET-2]
+        call.checkCanceled();
+        close();
+      }
     }
+    connection = new Connection(call, time, url.getHost(), url.getPort());
+    return exchangeOnConnection(record);
+  }
+
+  private Frame exchangeOnConnection(Frame record) throws IOException {
     connection.limit(time);
     connection.write(record.encode());
     return receive();
