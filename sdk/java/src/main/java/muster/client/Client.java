@@ -469,6 +469,7 @@ public final class Client implements AutoCloseable {
 
   /** Ends the background work, writes the adders' sums, and sends. An adder that fails holds up nothing else. */
   private void finish(Consumer<Adder> write, Duration sending) {
+    session.prepareClose();
     stopBackground();
     MusterException lost = null;
     for (Adder adder : adders) {

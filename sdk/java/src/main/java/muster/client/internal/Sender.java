@@ -196,7 +196,7 @@ final class Sender {
     request.tag = change.tag;
     request.item = change.item;
     request.lines = change.lines;
-    request.position = state.position;
+    request.position = state.position; // in each report: datagrams do not show that the server has restarted [LEDG-3]
     if (change.type == Request.CHECK_IN) {
       knownProof = state.license(change.use).proof;
       request.use = Use.decode(change.use);

@@ -228,6 +228,7 @@ public final class Session {
       try {
         done = device.store.unsent() == 0;
         if (done) {
+          link.close();
           link.hangUp();
           become(directory.uuidAfter(device.uuid));
         } else if (!refusals.isEmpty()) {
@@ -267,6 +268,7 @@ public final class Session {
         other.send(call);
       } finally {
         refusals.addAll(other.takeRefusals());
+        ownLink.close();
         ownLink.hangUp();
       }
     });
@@ -324,11 +326,26 @@ public final class Session {
     return told;
   }
 
-  /** Ends the calls that talk to the server, and gives the files back. */
+  /** Says that only the last usage remains to be sent. */
+  public void prepareClose() {
+    withLink(Link::prepareClose);
+  }
+
+  private void withLink(Consumer<Link> work) {
+    withDevice(d -> {
+      if (link != null) {
+        work.accept(link);
+      }
+      return null;
+    });
+  }
+
+  /** Ends the calls that talk to the server, and gives the socket and the files back. */
   public void close() {
     closed = true;
     closing.countDown();
     calls.forEach(Call::cancel);
+    withLink(Link::close);
     withDevice(d -> {
       d.keepTime();
       d.store.close();

@@ -43,7 +43,7 @@ public final class Call {
     }
   }
 
-  /** Names the socket that {@link #cancel} closes. */
+  /** Names the socket that {@link #cancel} closes; null for none. */
   synchronized void waitsFor(Closeable next) {
     socket = next;
     if (canceled) {

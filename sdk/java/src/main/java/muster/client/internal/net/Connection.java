@@ -107,6 +107,11 @@ final class Connection implements Closeable {
     });
   }
 
+  /** Null once the connection was closed on this side. */
+  InetSocketAddress peer() {
+    return socket.isClosed() ? null : (InetSocketAddress) socket.getRemoteSocketAddress();
+  }
+
   InputStream in() {
     return in;
   }

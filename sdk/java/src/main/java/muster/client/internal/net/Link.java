@@ -1,5 +1,6 @@
 package muster.client.internal.net;
 
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -25,18 +26,25 @@ public final class Link {
   private static final long STANDBY_NANOS = TimeUnit.MINUTES.toNanos(5);
   /** For a node that the license key lacks: devices may have no way to it. */
   private static final long OTHER_NODE_MILLIS = 2_000;
+  /** How long a report is tried by datagram before TCP, and how long while the client closes. */
+  private static final long DATAGRAM_MILLIS = 2_000;
+  private static final long LAST_DATAGRAM_MILLIS = 200;
 
   private final LicenseKey key;
   private final byte[] uuid;
   private final LongConsumer heard;
   private final List<Address> addresses = new ArrayList<>();
+  private final Datagrams datagrams = new Datagrams();
   private Address answered;
   private long mainsTried;
   private Route route;
+  /** Whether the route has brought the answer to its last request. */
+  private boolean routeWorks;
   private Ticket ticket;
   /** When to replace the ticket, by {@link System#nanoTime}. */
   private long ticketRenewal;
   private long id = Bytes.random32();
+  private volatile boolean closing;
 
   /** The consumer gets the server's clock, and throws if that can't be right. */
   public Link(LicenseKey key, byte[] uuid, LongConsumer heard) {
@@ -55,8 +63,8 @@ public final class Link {
    * question about the queue, and the server does not know those.
    */
   public Answer exchange(Call call, Request request) {
-    id = id + 1 & 0xffffffffL;
     for (long pause = 0; ; ) {
+      nextId(); // a late datagram of the previous round must not pass for the answer to this one
       List<Setback> setbacks = new ArrayList<>();
       Answer answer = askEach(call, request, setbacks);
       if (answer != null) {
@@ -79,6 +87,11 @@ public final class Link {
     }
   }
 
+  private long nextId() {
+    id = id + 1 & 0xffffffffL;
+    return id;
+  }
+
   private Answer askEach(Call call, Request request, List<Setback> setbacks) {
     Call round = new Call(Math.min(ROUND_MILLIS, call.remaining()), 0);
     List<Address> order = order();
@@ -88,7 +101,7 @@ public final class Link {
         answered = order.get(i);
         return answer;
       } catch (Setback setback) {
-        hangUp();
+        disconnect();
         setbacks.add(setback);
       }
     }
@@ -111,11 +124,35 @@ public final class Link {
 
   private Answer ask(Call call, Address address, long millis, Request request) throws Setback {
     if (route == null || route.address != address) {
-      hangUp();
+      disconnect();
       route = new Route(address, call);
     }
     route.limit(millis);
-    if (ticket != null && System.nanoTime() - ticketRenewal > 0) {
+    boolean plain = request.type == Request.REPORT && ticket != null && !renewalDue() && route.peer() == null;
+    return plain && datagrams.reach(address) ? askByDatagram(call, millis, request) : askOnRoute(request);
+  }
+
+  /** Falls back to TCP, for which it leaves most of the time. */
+  private Answer askByDatagram(Call call, long millis, Request request) throws Setback {
+    byte[] message = request.encode(id);
+    if (!Datagrams.fits(message)) {
+      return askOnRoute(request);
+    }
+    long limit = Math.min(millis * 2 / 5, closing ? LAST_DATAGRAM_MILLIS : DATAGRAM_MILLIS);
+    Answer answer = datagrams.ask(call, ticket, message, id, limit);
+    if (answer != null) {
+      return answer.type == Answer.TOO_LARGE ? askOnRoute(request) : Route.decided(answer);
+    }
+    call.checkCanceled();
+    answer = askOnRoute(request);
+    // Only now are datagrams at fault. If the server was down, its devices must not all come back by TCP.
+    datagrams.giveUp();
+    return answer;
+  }
+
+  private Answer askOnRoute(Request request) throws Setback {
+    routeWorks = false;
+    if (ticket != null && renewalDue()) {
       renewTicket();
     }
     Answer answer = ticket == null ? null : route.ask(ticket, request, id);
@@ -126,6 +163,7 @@ public final class Link {
     if (answer == null) {
       throw new Setback(Setback.Step.HANDSHAKE, "the server does not take the ticket that it gave", "try again", null);
     }
+    routeWorks = true;
     return answer;
   }
 
@@ -140,6 +178,10 @@ public final class Link {
     } catch (Setback unreached) {
       return null;
     }
+  }
+
+  private boolean renewalDue() {
+    return System.nanoTime() - ticketRenewal > 0;
   }
 
   private void renewTicket() throws Setback {
@@ -172,10 +214,33 @@ public final class Link {
     ticket = null;
   }
 
-  /** Closes the connection. Each call ends with this: a device that is silent for minutes needs none. */
+  /**
+   * Closes the connection, and tries whether datagrams reach its server. Each call ends with this: a device that is
+   * silent for minutes needs no connection.
+   */
   public void hangUp() {
+    InetSocketAddress peer = routeWorks ? route.peer() : null;
+    if (peer != null && ticket != null && !closing) {
+      datagrams.probe(route.address, peer, ticket, nextId());
+    }
+    disconnect();
+  }
+
+  private void disconnect() {
     Call.closeQuietly(route);
     route = null;
+    routeWorks = false;
+  }
+
+  /** From now on it sends no Ping, and waits only briefly for a datagram. Any thread may call this. */
+  public void prepareClose() {
+    closing = true;
+  }
+
+  /** Closes the socket for datagrams. Any thread may call this; the thread of a call still has to hang up. */
+  public void close() {
+    prepareClose();
+    datagrams.close();
   }
 
   /** The setback of the address that came furthest. */

@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.MalformedURLException;
 import java.net.Proxy;
 import java.net.ProxySelector;
+import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URL;
 import java.net.UnknownHostException;
@@ -44,6 +45,18 @@ final class Proxies {
     }
     InetSocketAddress address = (InetSocketAddress) proxy.address();
     return new URL("http", address.getHostString(), address.getPort(), "");
+  }
+
+  /** Whether Java sends connections to a peer through a SOCKS proxy. In doubt it does. */
+  static boolean usesSocks(InetSocketAddress peer) {
+    String host = peer.getHostString();
+    try {
+      URI uri = new URI("socket://" + (host.contains(":") ? "[" + host + "]" : host) + ":" + peer.getPort());
+      ProxySelector selector = ProxySelector.getDefault();
+      return selector != null && selector.select(uri).stream().anyMatch(proxy -> proxy.type() == Proxy.Type.SOCKS);
+    } catch (URISyntaxException | RuntimeException e) {
+      return true;
+    }
   }
 
   private static boolean exempt(URL server, String list) {

@@ -3,6 +3,7 @@ package muster.client.internal.net;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.MalformedURLException;
 import java.net.SocketException;
 import java.net.URL;
@@ -34,6 +35,11 @@ public final class Route implements Closeable {
   /** Gives what follows so many milliseconds. */
   void limit(long millis) {
     time = new Call(Math.min(millis, call.remaining()), 0);
+  }
+
+  /** The IP address and port of the open TCP connection; null without one. */
+  InetSocketAddress peer() {
+    return connection == null ? null : connection.peer();
   }
 
   /** Makes a handshake. A refusal other than "not serving" is a {@link MusterException}. */
@@ -83,7 +89,8 @@ public final class Route implements Closeable {
     }
   }
 
-  private Answer decided(Answer answer) throws Setback {
+  /** Passes an answer on, unless it says that the server has decided nothing. */
+  static Answer decided(Answer answer) throws Setback {
     if (answer.type == Answer.BUSY) {
       throw busy(answer.retryAfter);
     } else if (answer.code == Code.NOT_SERVING.number) {

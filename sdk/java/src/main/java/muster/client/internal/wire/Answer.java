@@ -9,6 +9,7 @@ public final class Answer {
   public static final int PONG = 37;
   public static final int BUSY = 38;
   public static final int NO_STREAM = 39;
+  public static final int TOO_LARGE = 40;
   public static final int VERDICT = 42;
   public static final int WAITING = 43;
 
@@ -77,7 +78,7 @@ public final class Answer {
       case WAITING:
         readQueue(fields, 2);
         break;
-      default: // this SDK sends no request that has another answer
+      default: // TooLarge has no further field, and this SDK sends no request that has another answer
         break;
     }
   }

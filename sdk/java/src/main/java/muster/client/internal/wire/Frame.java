@@ -20,7 +20,7 @@ public final class Frame {
   public static final int BUSY = 3;
 
   private static final byte[] MAGIC = {'M', 's', 1};
-  private static final int HEADER_BYTES = 8;
+  static final int HEADER_BYTES = 8;
   private static final int BODY_MAX = 65_536 - HEADER_BYTES;
 
   final int type;

@@ -45,7 +45,7 @@ public final class LicenseKey {
       return new Address(transport, kind >= 0x80, keys.get(key), in.string8());
     }
 
-    /** Whether this SDK uses it. Datagrams would only spare a connection every three minutes. */
+    /** Whether this SDK uses it. Datagrams go to the port of a TCP address, so they need no address of their own. */
     public boolean usable() {
       return transport.equals("tcp") || transport.startsWith("http");
     }

@@ -5,6 +5,7 @@ import java.util.List;
 
 /** What a handshake brings: it seals requests and opens replies (docs/internals/PROTOCOL.md, section 5). */
 public final class Ticket {
+  private static final int TICKET_BYTES = 24;
   private static final int NONCE_BYTES = 12;
 
   final byte[] ticket;
@@ -12,7 +13,8 @@ public final class Ticket {
   private final byte[] downKey;
 
   Ticket(byte[] ticket, byte[] upKey, byte[] downKey) {
-    Malformed.unless(ticket.length == 24 && upKey.length == 16 && downKey.length == 16, "a ticket is malformed");
+    Malformed.unless(ticket.length == TICKET_BYTES && upKey.length == 16 && downKey.length == 16,
+        "a ticket is malformed");
     this.ticket = ticket;
     this.upKey = upKey;
     this.downKey = downKey;
@@ -23,6 +25,11 @@ public final class Ticket {
     Reader fields = new Reader(ticket);
     fields.u32();
     return fields.u32() * 1000;
+  }
+
+  /** The size of the whole record for messages of so many bytes. */
+  public static int sealedBytes(int messageBytes) {
+    return Frame.HEADER_BYTES + TICKET_BYTES + NONCE_BYTES + messageBytes + Crypto.TAG_BYTES;
   }
 
   public Frame seal(byte[] messages) {

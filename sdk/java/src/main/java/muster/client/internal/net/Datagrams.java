@@ -1,0 +1,190 @@
+package muster.client.internal.net;
+
+import java.io.ByteArrayInputStream;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import muster.client.internal.wire.Answer;
+import muster.client.internal.wire.Frame;
+import muster.client.internal.wire.LicenseKey.Address;
+import muster.client.internal.wire.Malformed;
+import muster.client.internal.wire.Request;
+import muster.client.internal.wire.Ticket;
+
+/**
+ * Sends reports as datagrams, which cost the server a tenth of a connection [FLEET-3].
+ *
+ * <p>After a connection has worked, {@link #probe} sends a Ping to the same IP address and port. Nobody waits for the
+ * Pong, so a network that drops datagrams causes no delay. Reports go by datagram once the Pong is in the socket.
+ *
+ * <p>A failure of the socket is never an error: the caller uses TCP. One thread uses this class at a time, and any
+ * thread may close it.
+ */
+final class Datagrams implements Closeable {
+  private static final int RECORD_MAX_BYTES = 1200;
+  private static final long FIRST_RESEND_MILLIS = 400;
+  /** After so many unanswered Pings in a row, none is sent for a while. */
+  private static final int PINGS_MAX = 3;
+  private static final long PING_PAUSE_NANOS = TimeUnit.HOURS.toNanos(6);
+
+  /** The address of the license key that was probed last, and its IP address and port. */
+  private Address address;
+  private InetSocketAddress peer;
+  /** Whether that peer has answered a Ping. */
+  private boolean working;
+  /** The ticket of the Ping that is still unanswered; null for none. */
+  private Ticket pingTicket;
+  private long pingId;
+  private int lostPings;
+  /** By {@link System#nanoTime}. */
+  private long nextPing = System.nanoTime();
+  /** Unlike a channel, a plain socket stays open when its thread is interrupted. */
+  private DatagramSocket socket;
+  private boolean closed;
+
+  /** Sends a Ping to the peer of a connection that has worked, unless datagrams are known to reach it. */
+  void probe(Address to, InetSocketAddress connected, Ticket ticket, long id) {
+    collectPong();
+    boolean direct = !Proxies.usesSocks(connected);
+    if (working && direct && to == address && connected.equals(peer)) {
+      return;
+    }
+    if (pingTicket != null) {
+      countLostPing();
+    }
+    giveUp();
+    if (direct && System.nanoTime() - nextPing >= 0) {
+      address = to;
+      peer = connected;
+      ping(ticket, id);
+    }
+  }
+
+  private void ping(Ticket ticket, long id) {
+    pingTicket = ticket;
+    pingId = id;
+    try {
+      send(open(), ticket.seal(new Request(Request.PING).encode(id)));
+    } catch (IOException | RuntimeException e) {
+      closeSocket(); // the Ping counts as lost
+    }
+  }
+
+  private void countLostPing() {
+    lostPings++;
+    if (lostPings == PINGS_MAX) {
+      lostPings = 0;
+      nextPing = System.nanoTime() + PING_PAUSE_NANOS;
+    }
+  }
+
+  /** The Pong may have waited for minutes, so its clock is of no use. */
+  private void collectPong() {
+    try {
+      if (pingTicket != null && receive(open(), pingTicket, pingId, 0) != null) {
+        working = true;
+        pingTicket = null;
+        lostPings = 0;
+      }
+    } catch (IOException | RuntimeException e) {
+      closeSocket(); // the Ping counts as lost
+    }
+  }
+
+  /** Whether datagrams get through to an address. */
+  boolean reach(Address to) {
+    collectPong();
+    return working && to == address;
+  }
+
+  static boolean fits(byte[] message) {
+    return Ticket.sealedBytes(message.length) <= RECORD_MAX_BYTES;
+  }
+
+  /** Sends a message, again and again with a new nonce, for so many milliseconds. Null: no answer came. */
+  Answer ask(Call call, Ticket ticket, byte[] message, long id, long millis) {
+    Call time = new Call(millis, 0);
+    try {
+      DatagramSocket open = open();
+      call.waitsFor(open);
+      Answer answer = null;
+      for (long wait = FIRST_RESEND_MILLIS; answer == null && time.remaining() > 0; wait *= 2) {
+        send(open, ticket.seal(message));
+        long spread = ThreadLocalRandom.current().nextLong(wait / 4);
+        answer = receive(open, ticket, id, Math.min(wait + spread, time.remaining()));
+      }
+      return answer;
+    } catch (IOException | RuntimeException e) {
+      closeSocket(); // the network may have changed, so the next report gets a new one
+      return null;
+    } finally {
+      call.waitsFor(null); // the socket outlives the call
+    }
+  }
+
+  private static void send(DatagramSocket open, Frame record) throws IOException {
+    byte[] bytes = record.encode();
+    open.send(new DatagramPacket(bytes, bytes.length));
+  }
+
+  /** Waits for the answer to a request, for at least the millisecond that a socket needs. Null: none came. */
+  private static Answer receive(DatagramSocket open, Ticket ticket, long id, long millis) throws IOException {
+    Call time = new Call(millis, 0);
+    Answer answer;
+    do {
+      DatagramPacket packet = new DatagramPacket(new byte[RECORD_MAX_BYTES], RECORD_MAX_BYTES);
+      open.setSoTimeout((int) Math.max(1, time.remaining()));
+      try {
+        open.receive(packet);
+      } catch (SocketTimeoutException e) {
+        return null;
+      }
+      answer = answerIn(packet, ticket, id);
+    } while (answer == null && time.remaining() > 0);
+    return answer;
+  }
+
+  private static Answer answerIn(DatagramPacket packet, Ticket ticket, long id) {
+    try {
+      Frame reply = Frame.read(new ByteArrayInputStream(packet.getData(), 0, packet.getLength()));
+      return ticket.open(reply).stream().filter(answer -> answer.id == id).findFirst().orElse(null);
+    } catch (IOException | Malformed e) {
+      return null; // anyone can send a datagram
+    }
+  }
+
+  /** Makes reports go by TCP until another Ping is answered. */
+  void giveUp() {
+    working = false;
+    pingTicket = null;
+    closeSocket();
+  }
+
+  private synchronized DatagramSocket open() throws IOException {
+    if (closed) {
+      throw new SocketException("the client was closed");
+    }
+    if (socket == null || socket.isClosed()) {
+      socket = new DatagramSocket();
+      socket.connect(peer);
+    }
+    return socket;
+  }
+
+  private synchronized void closeSocket() {
+    Call.closeQuietly(socket);
+    socket = null;
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    closeSocket();
+  }
+}

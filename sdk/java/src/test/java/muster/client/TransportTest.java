@@ -1,0 +1,185 @@
+package muster.client;
+
+import static muster.client.ClientTest.refused;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.time.Duration;
+import java.util.Arrays;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Reports take the cheapest way that works, and count once on each [FLEET-3]. */
+class TransportTest extends WithServer {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  /** Too short for a second round, which follows after a second. */
+  private static final Duration ONE_ROUND = Duration.ofMillis(900);
+
+  private Network network;
+  private Client client;
+
+  @BeforeEach
+  void open() throws IOException {
+    network = new Network(server.licenseKey);
+    client = open(network);
+  }
+
+  private Client open(Network... networks) {
+    return Client.open(server.reader(home).licenseKey(Network.licenseKey(networks)));
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    client.close(Duration.ZERO);
+    network.close();
+  }
+
+  private void checkInAndAwaitPong() throws InterruptedException {
+    client.checkIn(PATIENCE);
+    network.awaitAnswer();
+    network.connections.set(0);
+  }
+
+  private void report(int times) {
+    for (int i = 0; i < times; i++) {
+      client.add("QR", 1);
+      client.send(PATIENCE);
+    }
+  }
+
+  private void assertCounts(long uses, int connections, int pings) throws Exception {
+    network.settle();
+    assertEquals(uses, server.uses(), "uses");
+    assertEquals(connections, network.connections.get(), "connections");
+    assertEquals(pings, network.pings.get(), "pings");
+  }
+
+  @Test
+  void reportsGoByDatagramAndCheckInsByTcp() throws Exception {
+    checkInAndAwaitPong();
+    report(5);
+    assertCounts(5, 0, 1);
+    client.checkIn(PATIENCE);
+    report(1);
+    assertCounts(6, 1, 1);
+  }
+
+  @Test
+  void aNetworkThatDropsDatagramsGetsThreePingsAndNoReport() throws Exception {
+    network.dropsDatagrams = true;
+    client.checkIn(PATIENCE);
+    report(6);
+    assertCounts(6, 7, 3);
+    assertEquals(0, network.reports.size());
+  }
+
+  @Test
+  void aClosedUdpPortIsNoError() throws Exception {
+    checkInAndAwaitPong();
+    network.closeUdpPort();
+    report(5);
+    assertEquals(5, server.uses());
+    assertEquals(5, network.connections.get());
+  }
+
+  @Test
+  void aReportIsSentAgainUntilItsOwnAnswerComes() throws Exception {
+    checkInAndAwaitPong();
+    report(1);
+    network.reports.clear();
+    network.answersToSpoil.set(1);
+    report(1);
+    assertCounts(2, 0, 1);
+    assertFalse(Arrays.equals(network.reports.get(0), network.reports.get(1)), "a resend has a new nonce");
+  }
+
+  @Test
+  void datagramsStopAndComeBack() throws Exception {
+    checkInAndAwaitPong();
+    network.dropsDatagrams = true;
+    report(1);
+    assertCounts(1, 1, 2);
+    network.reports.clear();
+    network.dropsDatagrams = false;
+    report(1);
+    network.awaitAnswer();
+    assertEquals(0, network.reports.size(), "reports by datagram before a Ping was answered");
+    report(3);
+    assertCounts(5, 2, 3);
+  }
+
+  @Test
+  void afterAnOutageTheDeviceComesBackByDatagram() throws Exception {
+    checkInAndAwaitPong();
+    network.dropsDatagrams = true;
+    network.dropsConnections = true;
+    client.add("QR", 1);
+    refused(Code.UNREACHABLE, () -> client.send(ONE_ROUND));
+    server.ask("restart");
+    network.dropsDatagrams = false;
+    network.dropsConnections = false;
+    network.connections.set(0);
+    report(1);
+    assertCounts(2, 0, 1);
+  }
+
+  @Test
+  void aServerThatDoesNotServeLeadsToTheNextAddress() throws Exception {
+    try (Network second = new Network(server.licenseKey)) {
+      client.close();
+      client = open(network, second);
+      checkInAndAwaitPong();
+      server.ask("suspend");
+      client.add("QR", 1);
+      refused(Code.NOT_SERVING, () -> client.send(Duration.ofSeconds(3)));
+      assertTrue(second.connections.get() > 0);
+      assertEquals(0, network.connections.get());
+      server.ask("resume");
+      client.send(PATIENCE);
+      assertEquals(1, server.uses());
+    }
+  }
+
+  @Test
+  void anInterruptedThreadReportsByDatagram() throws Exception {
+    checkInAndAwaitPong();
+    Thread.currentThread().interrupt();
+    report(2);
+    assertTrue(Thread.interrupted());
+    assertCounts(2, 0, 1);
+  }
+
+  @Test
+  void closingTriesOneDatagramAndLeavesNoSocket() throws Exception {
+    checkInAndAwaitPong();
+    network.dropsDatagrams = true;
+    client.add("QR", 1);
+    client.close(PATIENCE);
+    assertCounts(1, 1, 1);
+    assertEquals(1, network.reports.size());
+    new DatagramSocket(network.device).close();
+  }
+
+  @Test
+  void closingFreesThePortOfWorkingDatagrams() throws Exception {
+    checkInAndAwaitPong();
+    client.close();
+    new DatagramSocket(network.device).close();
+  }
+
+  /** The last send has no second round, so it fails unless the connection is replaced at once [FLEET-2]. */
+  @Test
+  void aConnectionThatTheServerClosedIsReplaced() throws Exception {
+    client.checkIn(PATIENCE);
+    client.close();
+    network.closesAfterEachAnswer = true;
+    client = open(network);
+    client.add("QR", 1);
+    client.close(PATIENCE);
+    assertEquals(1, server.uses());
+  }
+}
