@@ -282,7 +282,7 @@ func (c *addressCheck) byDatagram(ctx context.Context, ticket Ticket) {
 		c.note(StepUDP, Skipped, text{what: "UDP can be tested only after this server has accepted the license key"})
 		return
 	}
-	p := &packets{net: n, address: c.address, ticket: ticket}
+	p := &packets{net: n, ticket: ticket}
 	_, err = p.ask(ctx, &protocol.Request{Kind: protocol.KindPing, ID: random32()})
 	if err != nil {
 		c.stopped(way, err)

@@ -135,10 +135,14 @@ type Client struct {
 	turn      sync.Mutex
 	unkept    bool // the state has changed since Options.Keep had it
 	conn      *Conn
-	packets   *packets
+	home      license.Address // of conn, also after it was hung up; zero after a failure there
+	idle      *time.Timer     // hangs up conn
+	linger    time.Duration   // how long conn stays open after an exchange
+	path      *path           // of datagrams, or nil
+	pings     int             // unanswered in a row
+	pingedAt  time.Time       // for the last time
 	at        license.Address // the server that answered last
 	mainTried time.Time       // for the last time
-	udpFailed time.Time       // datagrams were not answered
 	hidden    string          // host:port of a leader that did not answer, see askLeader
 	hiddenAt  time.Time       // when
 	ticket    Ticket
@@ -176,7 +180,7 @@ func New(o Options) (*Client, error) {
 		o.Timeout = 10 * time.Second
 	}
 	c := &Client{
-		options: o, key: key, alone: alone, addresses: addresses, state: o.State, nextID: random32(),
+		options: o, key: key, alone: alone, addresses: addresses, state: o.State, nextID: random32(), linger: linger,
 		clock: time.Now, sleep: sleep, time: newDeviceClock(o.State.times(), time.Now, machine.BootClock, machine.Start()),
 	}
 	if c.state.UUID == (license.UUID{}) {
@@ -249,11 +253,18 @@ func (c *Client) Times() Times { return c.time.state() }
 // recorded: its clock does not go back behind it [CLI-11].
 func (c *Client) NotBefore(t time.Time) { c.time.atLeast(uint64(max(0, t.UnixMilli()))) }
 
-// Close closes the connection. The grant stays of use.
+// Close closes the connection and the socket for datagrams. The grant stays of use.
 func (c *Client) Close() error {
 	c.turn.Lock()
 	defer c.turn.Unlock()
-	c.closePackets()
+	return c.disconnect()
+}
+
+// disconnect closes all sockets. The next request begins at the first address.
+func (c *Client) disconnect() error {
+	c.cancelHangUp()
+	c.closePath()
+	c.home = license.Address{}
 	return c.drop()
 }
 
@@ -278,8 +289,7 @@ func (c *Client) StartOver(uuid license.UUID) error {
 	if len(c.state.Queue) > 0 {
 		return ErrWaits
 	}
-	c.closePackets()
-	err := c.drop()
+	err := c.disconnect()
 	c.mu.Lock()
 	c.state, c.grant, c.renewAt, c.unkept = State{UUID: uuid}, nil, time.Time{}, true
 	c.markMachine()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/client"
 	"muster/license"
@@ -17,6 +18,7 @@ func newClient(t *testing.T, s *testServer, state client.State) *client.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.SetLinger(time.Hour) // tests hang up when they mean to
 	t.Cleanup(func() { c.Close() })
 	return c
 }

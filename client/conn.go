@@ -52,7 +52,12 @@ func Dial(ctx context.Context, key license.LicenseKey, uuid protocol.UUID, resum
 		return nil, err
 	}
 	with := contact{key: key, uuid: uuid, resume: resume, held: resume}
-	return with.dialFirst(ctx, addresses)
+	conn, err = with.dialFirst(ctx, addresses)
+	if err != nil {
+		return nil, err
+	}
+	conn.in = bufio.NewReaderSize(conn.in, protocol.MaxRecord) // its caller may have many requests under way
+	return conn, nil
 }
 
 // contact is what a connection is made with.
@@ -94,8 +99,11 @@ func (k *contact) dial(ctx context.Context, a license.Address) (*Conn, error) {
 	return c, nil
 }
 
+// readAhead is the read buffer of a connection that has one request under way. Longer records bypass it.
+const readAhead = 512
+
 func newConn(n net.Conn, a license.Address, resume Ticket) *Conn {
-	return &Conn{net: n, address: a, in: bufio.NewReaderSize(n, 64<<10), ticket: resume}
+	return &Conn{net: n, address: a, in: bufio.NewReaderSize(n, readAhead), ticket: resume}
 }
 
 func connect(ctx context.Context, poster *http.Client, a license.Address) (net.Conn, error) {
@@ -301,7 +309,7 @@ func (c *Client) renewTicket(ctx context.Context, list []license.Address) {
 	if !c.ticket.Valid(now) || now.Before(c.ticketRenewal) {
 		return
 	}
-	err := attempt(ctx, len(list)+1, withHandshake(list)[0], func(ctx context.Context, a license.Address) error {
+	err := attempt(ctx, len(list)+1, list[0], func(ctx context.Context, a license.Address) error {
 		conn, err := c.contact(Ticket{}).dial(ctx, a)
 		if err != nil {
 			return err

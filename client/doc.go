@@ -40,6 +40,9 @@
 // standbys, and again after a second, two, four, as far as [Options].Timeout
 // allows. A client on a standby comes back to a main after some minutes.
 //
+// A client closes its connection a few seconds after the last call. Reports then travel as
+// datagrams where the network lets them through, and otherwise on a new connection.
+//
 // [Client.WaitForSeat] and [Client.Borrow] are check-ins that wait for a seat, or keep one without contact. With a
 // device license in the place of the license key, a client contacts no server.
 //

@@ -44,6 +44,14 @@ func (c *Client) exchange(ctx context.Context, r *protocol.Request) (*protocol.A
 		}
 		return a, nil
 	}
+	c.cancelHangUp()
+	answer, err := c.rounds(ctx, r)
+	c.hangUpLater(answer)
+	return answer, err
+}
+
+// rounds repeats the round over all addresses, with growing waits in between.
+func (c *Client) rounds(ctx context.Context, r *protocol.Request) (*protocol.Answer, error) {
 	var before error
 	for next := time.Duration(0); ; {
 		a, err := c.round(ctx, r)
@@ -110,7 +118,7 @@ func (c *Client) round(ctx context.Context, r *protocol.Request) (answer *protoc
 	err = walk(ctx, list, func(ctx context.Context, a license.Address) (err error) {
 		answer, err = c.askAt(ctx, a, r)
 		if errors.Is(err, ErrTicket) { // another server's, or too old, or spent: a new handshake, once
-			c.ticket = Ticket{}
+			c.forgetTicket(a)
 			answer, err = c.askAt(ctx, a, r)
 		}
 		leader = cmp.Or(leaderOf(a, err), leader)
@@ -124,21 +132,25 @@ func (c *Client) round(ctx context.Context, r *protocol.Request) (answer *protoc
 	return answer, err
 }
 
-// plan is the order of a round: the side where the client is, main or standby,
-// and there datagrams if the license key has an address for them, then the open
-// connection. When that has died, a new one is made as if there had been none,
-// main first. A program that begins asks first where the one before had its last answer.
+// forgetTicket drops the ticket that the server at an address has rejected. Datagrams under it would get no answer.
+func (c *Client) forgetTicket(a license.Address) {
+	c.ticket = Ticket{}
+	if c.path.leadsTo(a) {
+		c.closePath()
+	}
+}
+
+// plan is the order of a round: the side where the client is, main or standby, and there the
+// server that answered last, whether or not its connection is still open. After a failure there,
+// the main comes first. A program that begins asks first where the one before had its last answer.
 // After a while on a standby the main comes first again [CLI-7].
 func (c *Client) plan() []license.Address {
-	all := c.addresses
-	if c.conn != nil && !slices.Contains(all, c.conn.address) { // see askLeader
-		all = append(slices.Clone(all), c.conn.address)
+	all := withHandshake(c.addresses)
+	connected := c.home != license.Address{}
+	if connected && !slices.Contains(all, c.home) { // see askLeader
+		all = append(all, c.home)
 	}
-	if c.udpOut() {
-		all = withHandshake(all)
-	}
-	connected := c.conn != nil || c.packets != nil
-	side := connected && c.at.Standby && c.clock().Sub(c.mainTried) < mainRetry
+	side := c.home.Standby && c.clock().Sub(c.mainTried) < mainRetry
 	if !side {
 		c.mainTried = c.clock()
 	}
@@ -146,12 +158,10 @@ func (c *Client) plan() []license.Address {
 	rank := func(a license.Address) int {
 		switch {
 		case begins && !a.Standby && addressName(a) == c.state.Reached:
-			return -1
+			return 0
 		case a.Standby != side:
 			return 3
-		case a.Transport == "udp":
-			return 0
-		case c.conn != nil && a == c.conn.address:
+		case a == c.home:
 			return 1
 		}
 		return 2
@@ -159,13 +169,24 @@ func (c *Client) plan() []license.Address {
 	return slices.SortedStableFunc(slices.Values(all), func(a, b license.Address) int { return rank(a) - rank(b) })
 }
 
-// askAt asks at one address, on the open connection if it leads there. A
-// connection on which a request failed is closed, one that works is kept in
-// place of the former one.
+// askAt asks the server at one address, by datagram if it can.
 func (c *Client) askAt(ctx context.Context, a license.Address, r *protocol.Request) (*protocol.Answer, error) {
-	if a.Transport == "udp" {
-		return c.askByUDP(ctx, a, r)
+	answer, err := c.askByDatagram(ctx, a, r)
+	if errors.Is(err, errByTCP) {
+		answer, err = c.askByConn(ctx, a, r)
 	}
+	switch {
+	case err == nil:
+		c.home = a
+	case a == c.home:
+		c.home = license.Address{}
+	}
+	return answer, err
+}
+
+// askByConn asks on the open connection if it leads to the address, else on a new one. A
+// connection on which a request failed is closed, one that works is kept in place of the former one.
+func (c *Client) askByConn(ctx context.Context, a license.Address, r *protocol.Request) (*protocol.Answer, error) {
 	if c.conn != nil && c.conn.address == a {
 		answer, err := c.askKept(ctx, r)
 		if refusal := (*Error)(nil); err == nil || errors.As(err, &refusal) || ctx.Err() != nil {
@@ -249,12 +270,52 @@ func (c *Client) keep(conn *Conn) {
 		_ = c.drop()
 		c.conn = conn
 	}
-	c.at = conn.address
+	c.at, c.home = conn.address, conn.address
+	c.reviewPath()
 	if reached := addressName(conn.address); reached != c.state.Reached {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.state.Reached, c.unkept = reached, true
 	}
+}
+
+// linger is how long a connection stays open after its last exchange [FLEET-3]. It covers the requests that
+// follow each other at once, such as a check-in and the reports that waited for it.
+const linger = 3 * time.Second
+
+// hangUpLater starts the timer that closes the open connection. If the last answer names a time to ask again, as
+// in the queue for a seat, the connection stays open for that request.
+func (c *Client) hangUpLater(last *protocol.Answer) {
+	if c.conn == nil {
+		return
+	}
+	wait := c.linger
+	if last != nil {
+		wait += min(time.Duration(last.RetryAfter)*time.Millisecond, askAgainMost)
+	}
+	var timer *time.Timer
+	timer = time.AfterFunc(wait, func() {
+		c.turn.Lock()
+		defer c.turn.Unlock()
+		if c.idle == timer { // else a call took the turn first
+			c.hangUp()
+		}
+	})
+	c.idle = timer
+}
+
+func (c *Client) cancelHangUp() {
+	if c.idle != nil {
+		c.idle.Stop()
+		c.idle = nil
+	}
+}
+
+// hangUp closes the open connection, and tests whether datagrams reach its server.
+func (c *Client) hangUp() {
+	c.cancelHangUp()
+	c.openPath(context.Background())
+	_ = c.drop()
 }
 
 func addressName(a license.Address) string { return a.Transport + " " + a.HostPort }

@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"time"
+
+	"muster/protocol"
 )
 
 // What tests of the package see beside its exported names.
@@ -11,7 +13,11 @@ const (
 	MainRetry = mainRetry
 	WaitFirst = waitFirst
 	WaitMax   = waitMax
-	UDPRest   = udpRest
+
+	PingsMax     = pingsMax
+	PingRest     = pingRest
+	ShowEvery    = showEvery
+	RefusalDoubt = refusalDoubt
 
 	TicketMargin = ticketMargin
 	TicketRetry  = ticketRetry
@@ -22,8 +28,8 @@ var (
 	TicketRenewal = ticketRenewal
 )
 
-// SpendTicket counts n records under the client's ticket without sending them.
-func (c *Client) SpendTicket(n uint64) { c.ticket.records.Add(n) }
+// LeaveRecords spends all but n records of the client's ticket without sending them.
+func (c *Client) LeaveRecords(n uint64) { c.ticket.records.Store(protocol.MaxTicketRecords - n) }
 
 // TicketRenewal is when the client replaces its ticket.
 func (c *Client) TicketRenewal() time.Time { return c.ticketRenewal }
@@ -40,15 +46,28 @@ func (c *Client) Address() string { return c.at.HostPort }
 // Transport is how the last answer came.
 func (c *Client) Transport() string { return c.at.Transport }
 
-// SetUDPAddress moves the address for datagrams, as a network does that begins to
-// let them through.
-func (c *Client) SetUDPAddress(hostPort string) {
-	for i := range c.addresses {
-		if c.addresses[i].Transport == "udp" {
-			c.addresses[i].HostPort = hostPort
-		}
+// SetLinger sets how long a connection stays open after an exchange.
+func (c *Client) SetLinger(d time.Duration) { c.linger = d }
+
+// HangUp does now what the timer would do.
+func (c *Client) HangUp() {
+	c.turn.Lock()
+	defer c.turn.Unlock()
+	if c.conn != nil {
+		c.hangUp()
 	}
+}
+
+// AwaitPong waits for the answer to the Ping of the last hang-up, and says whether datagrams get through.
+func (c *Client) AwaitPong(wait time.Duration) bool {
+	c.turn.Lock()
+	defer c.turn.Unlock()
+	c.readPong(context.Background(), wait)
+	return c.path != nil && c.path.works
 }
 
 // Spend counts n records under the connection's ticket without sending them.
 func (c *Conn) Spend(n uint64) { c.ticket.records.Add(n) }
+
+// HangsUpLater says whether the timer for hanging up runs.
+func (c *Client) HangsUpLater() bool { return c.idle != nil }

@@ -148,7 +148,7 @@ func (f fault) silent() bool {
 		return false
 	}
 	return errors.As(f.err, new(net.Error)) || errors.Is(f.err, io.EOF) || errors.Is(f.err, io.ErrUnexpectedEOF) ||
-		errors.Is(f.err, context.Canceled) || errors.Is(f.err, errByTCP)
+		errors.Is(f.err, context.Canceled)
 }
 
 // serverError is the error of an exchange for the application.

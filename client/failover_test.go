@@ -29,6 +29,7 @@ func clientWith(t *testing.T, s *testServer, o client.Options, addresses ...lice
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.SetLinger(time.Hour) // tests hang up when they mean to
 	t.Cleanup(func() { c.Close() })
 	return c
 }

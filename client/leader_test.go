@@ -50,6 +50,7 @@ func TestLeaderThatTheKeyLacks(t *testing.T) {
 	known.follow(joined.Address)
 	mustPing(t, c)
 	before := known.asked.Load()
+	c.HangUp()
 	mustPing(t, c)
 	if c.Address() != joined.HostPort || known.asked.Load() != before {
 		t.Errorf("served at %s, want %s; %d further connections to the other node", c.Address(), joined.HostPort, known.asked.Load()-before)

@@ -134,6 +134,8 @@ func (c *Client) drain(ctx context.Context) error {
 func (c *Client) askAnew(ctx context.Context, use *Use) error {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
+	c.cancelHangUp()
+	defer c.hangUpLater(nil)
 	conn, err := c.contact(Ticket{}).dialFirst(ctx, c.addresses)
 	switch {
 	case final(err):

@@ -104,8 +104,8 @@ func TestTicketIsSpent(t *testing.T) {
 			addr.Transport = transport
 			c := clientFor(t, s, main, addr)
 			agedClient(t, s, c)
-			c.SpendTicket(protocol.MaxTicketRecords - 3) // two are sent
-			mustReport(t, c)                             // the last one
+			c.LeaveRecords(1)
+			mustReport(t, c)
 			mustShake(t, s, 1)
 			mustReport(t, c)
 			mustReport(t, c)

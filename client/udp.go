@@ -17,67 +17,21 @@ const (
 	// then twice as long each time, up to udpLongest.
 	udpFirst   = 400 * time.Millisecond
 	udpLongest = 2 * time.Second
-	// udpRest is how long datagrams are left alone after they were not answered:
-	// as a rule something on the way does not let them through.
-	udpRest = 5 * time.Minute
 )
 
-// errByTCP sends a request on to a TCP address: there is no ticket yet, or what
-// is asked does not fit a datagram.
+// errByTCP means that a request needs a connection: datagrams do not get through, or it does not fit one.
 var errByTCP = errors.New("has to be asked over TCP")
 
 // packets exchanges records as datagrams with one address, under a ticket that
 // was had over TCP.
 type packets struct {
-	net     net.Conn
-	address license.Address
-	ticket  Ticket
-	nonces  protocol.Nonces
-	out     []byte
-	in      [protocol.MaxDatagram + 1]byte
-	shown   bool // the ledger's position, see [Client.show]
-	plain   []byte
-}
-
-// askByUDP asks at a datagram address. The TCP connection is not needed then.
-func (c *Client) askByUDP(ctx context.Context, a license.Address, r *protocol.Request) (*protocol.Answer, error) {
-	if !c.ticket.Valid(c.clock()) || r.Kind == protocol.KindReportReceipt || r.Kind == protocol.KindCheckIn && len(c.state.Proof) == 0 {
-		return nil, errByTCP
-	}
-	if p := c.packets; p == nil || p.address != a || p.ticket != c.ticket {
-		if err := c.openPackets(ctx, a); err != nil {
-			return nil, err
-		}
-	}
-	answer, err := c.packets.ask(ctx, c.show(r, &c.packets.shown))
-	switch {
-	case err == nil:
-		_ = c.drop()
-		c.at = a
-		if err := c.time.tell(answer.Time); err != nil {
-			return nil, err
-		}
-	case !errors.Is(err, errByTCP) && !notServing(err):
-		c.udpFailed = c.clock()
-	}
-	return answer, err
-}
-
-func (c *Client) openPackets(ctx context.Context, a license.Address) error {
-	c.closePackets()
-	conn, err := new(net.Dialer).DialContext(ctx, "udp", a.HostPort)
-	if err != nil {
-		return err
-	}
-	c.packets = &packets{net: conn, address: a, ticket: c.ticket}
-	return nil
-}
-
-func (c *Client) closePackets() {
-	if c.packets != nil {
-		_ = c.packets.net.Close()
-		c.packets = nil
-	}
+	net    net.Conn
+	ticket Ticket
+	nonces protocol.Nonces
+	out    []byte
+	in     [protocol.MaxDatagram + 1]byte
+	resent bool // the last request was sent more than once
+	plain  []byte
 }
 
 // ask sends a request until it is answered: the same number and tag each time,
@@ -86,6 +40,7 @@ func (p *packets) ask(ctx context.Context, r *protocol.Request) (*protocol.Answe
 	stop := context.AfterFunc(ctx, func() { _ = p.net.SetReadDeadline(time.Unix(1, 0)) })
 	defer stop()
 	for wait := udpFirst; ; wait = min(2*wait, udpLongest) {
+		p.resent = wait > udpFirst
 		if err := p.send(r); err != nil {
 			return nil, err
 		}
@@ -154,16 +109,6 @@ func (p *packets) await(ctx context.Context, id uint32, until time.Time) (answer
 		}
 	}
 	return nil, ctx.Err()
-}
-
-// udpOut says that datagrams are not tried now.
-func (c *Client) udpOut() bool {
-	return !c.ticket.Valid(c.clock()) || !c.udpFailed.IsZero() && c.clock().Sub(c.udpFailed) < udpRest
-}
-
-func notServing(err error) bool {
-	refusal := (*Error)(nil)
-	return errors.As(err, &refusal) && refusal.Code == protocol.NotServing
 }
 
 // hostOf names an address in errors.

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -47,7 +48,7 @@ func TestReportsByUDP(t *testing.T) {
 }
 
 // TestUDPFallsBack: where datagrams do not get through, the same call is answered
-// over TCP; after a while they are tried again.
+// over TCP.
 func TestUDPFallsBack(t *testing.T) {
 	for name, open := range map[string]func() (string, func()){
 		"refused": func() (string, func()) {
@@ -67,23 +68,10 @@ func TestUDPFallsBack(t *testing.T) {
 			defer end()
 			main := s.Address(s.Main)
 			c := clientWith(t, s, client.Options{Timeout: 10 * time.Second}, main, byUDP(main, addr))
-			now := time.Now()
-			c.SetClock(func() time.Time { return now })
 			neverWaits(t, c)
 			mustWork(t, c)
 			if c.Transport() != "tcp" || s.uses(2) != 1 {
 				t.Errorf("answered by %s, %d scans; want tcp and 1", c.Transport(), s.uses(2))
-			}
-			proxy := newLossyProxy(t, s.Main.Addr().String(), lossless)
-			c.SetUDPAddress(proxy.addr())
-			mustReport(t, c)
-			if c.Transport() != "tcp" {
-				t.Error("datagrams were tried again at once")
-			}
-			now = now.Add(client.UDPRest)
-			mustReport(t, c)
-			if c.Transport() != "udp" || s.uses(2) != 3 {
-				t.Errorf("after a while answered by %s, %d scans; want udp and 3", c.Transport(), s.uses(2))
 			}
 		})
 	}
@@ -95,10 +83,7 @@ type weather struct {
 	delayMax                      time.Duration
 }
 
-var (
-	lossless = weather{}
-	storm    = weather{loss: 0.3, duplication: 0.1, reordering: 0.25, delayMax: 500 * time.Millisecond}
-)
+var storm = weather{loss: 0.3, duplication: 0.1, reordering: 0.25, delayMax: 500 * time.Millisecond}
 
 // lossyProxy forwards datagrams between clients and a server as a bad network does.
 type lossyProxy struct {
@@ -214,6 +199,7 @@ func TestLedgerInAStorm(t *testing.T) {
 		reports = 2
 	}
 	var wg sync.WaitGroup
+	var byDatagram atomic.Int32
 	for range devices {
 		c := clientWith(t, s, client.Options{Timeout: 2 * time.Minute}, main, byUDP(main, proxy.addr()))
 		wg.Go(func() {
@@ -221,8 +207,13 @@ func TestLedgerInAStorm(t *testing.T) {
 				t.Error(err)
 			}
 			for i := range reports {
+				c.HangUp() // the storm makes it give datagrams up now and then
+				c.AwaitPong(time.Second)
 				if err := c.Report(context.Background(), client.Count{Count: uint32(i)}); err != nil {
 					t.Error(err)
+				}
+				if c.Transport() == "udp" {
+					byDatagram.Add(1)
 				}
 			}
 			if _, err := c.CheckIn(context.Background(), scan); err != nil { // a renewal by datagram
@@ -240,7 +231,7 @@ func TestLedgerInAStorm(t *testing.T) {
 	if n := s.Core.Streams(); n != devices {
 		t.Errorf("%d streams, want %d: no device was taken for a clone or a second one", n, devices)
 	}
-	if n := s.Main.UDP.Received.Load(); n < uint64(devices*reports) {
-		t.Errorf("%d datagrams: the storm was not used", n)
+	if n := byDatagram.Load(); n < devices/8 {
+		t.Errorf("%d reports were answered by datagram: the storm was not used", n)
 	}
 }

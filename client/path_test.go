@@ -1,0 +1,294 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"net"
+	"testing"
+	"time"
+
+	"muster/client"
+	"muster/internal/testing/proof"
+	"muster/license"
+	"muster/protocol"
+	"muster/server/sim"
+)
+
+// hangUp hangs up, and waits until the client knows that datagrams get through.
+func hangUp(t *testing.T, c *client.Client) {
+	t.Helper()
+	c.HangUp()
+	if !c.AwaitPong(time.Minute) {
+		t.Fatal("no Pong came")
+	}
+}
+
+func mustReportBy(t *testing.T, c *client.Client, transport string) {
+	t.Helper()
+	mustReport(t, c)
+	if got := c.Transport(); got != transport {
+		t.Fatalf("a report went by %s, want %s", got, transport)
+	}
+}
+
+func mustCount(t *testing.T, s *testServer, want uint64) {
+	t.Helper()
+	if got := s.uses(2); got != want {
+		t.Errorf("%d scans counted, want %d", got, want)
+	}
+}
+
+// stoppedClock gives a client a clock that the test sets.
+func stoppedClock(c *client.Client) *time.Time {
+	now := time.Now()
+	c.SetClock(func() time.Time { return now })
+	return &now
+}
+
+// With a license key that has a TCP address only, a client hangs up by itself and reports by datagram. Check-ins and
+// releases take a connection. [FLEET-3]
+func TestFindsDatagrams(t *testing.T) {
+	t.Parallel()
+	s := startServer()
+	defer s.Close()
+	c := must(client.New(client.Options{LicenseKey: s.Key, Vendor: s.Ring}))
+	defer c.Close()
+	mustWork(t, c)
+	proof.Until(t, "it has hung up, and its Ping is answered", func() bool {
+		return s.Main.Stats.Connections.Load() == 0 && s.Main.UDP.Sent.Load() > 0
+	})
+	connections := s.Main.Stats.Accepted.Load()
+	for range 3 {
+		mustReportBy(t, c, "udp")
+	}
+	if n := s.Main.Stats.Accepted.Load() - connections; n != 0 || s.Main.UDP.TooLarge.Load() != 0 {
+		t.Errorf("%d connections for reports, %d answers too large; want none", n, s.Main.UDP.TooLarge.Load())
+	}
+	c.SetLinger(time.Hour)
+	if _, err := c.CheckIn(t.Context(), scan); err != nil || c.Transport() != "tcp" {
+		t.Errorf("a renewal by %s: %v; want tcp", c.Transport(), err)
+	}
+	mustReportBy(t, c, "tcp") // the connection is open
+	hangUp(t, c)
+	if err := c.Release(t.Context()); err != nil || c.Transport() != "tcp" {
+		t.Errorf("a release by %s: %v; want tcp", c.Transport(), err)
+	}
+	mustCount(t, s, 5)
+	mustShake(t, s, 1)
+}
+
+// A network that drops datagrams gets a few Pings and no report. [FLEET-3]
+func TestNetworkDropsDatagrams(t *testing.T) {
+	for name, named := range map[string]bool{"TCP address": false, "UDP address": true} {
+		t.Run(name, func(t *testing.T) {
+			s := startServer()
+			defer s.Close()
+			n := newNetwork(t, s.Address(s.Main))
+			n.drops.Store(true)
+			addresses := []license.Address{n.Address}
+			if named {
+				addresses = append(addresses, byUDP(n.Address, n.HostPort))
+			}
+			c := clientFor(t, s, addresses...)
+			now := stoppedClock(c)
+			neverWaits(t, c)
+			mustWork(t, c)
+			for range 2 * client.PingsMax {
+				c.HangUp()
+				mustReportBy(t, c, "tcp")
+			}
+			proof.Until(t, "the Pings have come", func() bool { return len(n.datagrams()) >= client.PingsMax })
+			n.drops.Store(false)
+			*now = now.Add(client.PingRest)
+			hangUp(t, c)
+			if got := len(n.datagrams()); got != client.PingsMax+1 {
+				t.Errorf("%d datagrams, want %d Pings and one after the rest", got, client.PingsMax)
+			}
+			mustReportBy(t, c, "udp")
+			mustCount(t, s, 2*client.PingsMax+2)
+		})
+	}
+}
+
+// When datagrams stop getting through, the same call goes on by TCP. Later ones do not try them until a Ping is
+// answered again. [FLEET-3] [CLI-3]
+func TestDatagramsStop(t *testing.T) {
+	t.Parallel()
+	s := startServer()
+	defer s.Close()
+	n := newNetwork(t, s.Address(s.Main))
+	c := clientFor(t, s, n.Address)
+	neverWaits(t, c)
+	mustWork(t, c)
+	hangUp(t, c)
+	mustReportBy(t, c, "udp")
+	n.drops.Store(true)
+	mustReportBy(t, c, "tcp")
+	sent := len(n.datagrams())
+	c.HangUp()
+	mustReportBy(t, c, "tcp")
+	proof.Until(t, "the Ping has come", func() bool { return len(n.datagrams()) > sent })
+	n.drops.Store(false)
+	hangUp(t, c)
+	if got := len(n.datagrams()) - sent; got != 2 {
+		t.Errorf("%d datagrams after they were given up, want 2 Pings", got)
+	}
+	mustReportBy(t, c, "udp")
+	mustCount(t, s, 5)
+}
+
+// listenAgain opens the port of a server that was stopped. It answers 100 until Recover.
+func (s *testServer) listenAgain() {
+	s.Server = must(sim.Listen(sim.Options{Dir: s.path, Trusted: s.Ring, Listen: s.key.Addresses[0].HostPort}))
+}
+
+// Devices come back to a restarted server without a connection. [FLEET-3] [CLI-3]
+func TestRestartUnderDatagrams(t *testing.T) {
+	s := startServer()
+	defer s.Close()
+	c := clientWith(t, s, client.Options{Timeout: time.Minute}, s.Address(s.Main))
+	mustWork(t, c)
+	hangUp(t, c)
+	check(s.Server.Close())
+	steps := []func(){func() {}, s.listenAgain, func() { check(s.Recover()) }}
+	c.SetSleep(func(context.Context, time.Duration) error {
+		steps[0]()
+		steps = steps[1:]
+		return nil
+	})
+	mustReportBy(t, c, "udp")
+	if n := s.Main.Stats.Accepted.Load(); n != 0 {
+		t.Errorf("%d connections to the restarted server, want none", n)
+	}
+	mustCount(t, s, 2)
+}
+
+// A server that answers 100 for long is asked on a connection too, but not in each round.
+func TestLongRefusalByDatagram(t *testing.T) {
+	s := startServer()
+	defer s.Close()
+	c := clientFor(t, s, s.Address(s.Main))
+	now := stoppedClock(c)
+	c.SetSleep(func(context.Context, time.Duration) error { return errors.New("no wait") })
+	mustWork(t, c)
+	hangUp(t, c)
+	s.Main.Suspend()
+	for _, want := range []uint64{1, 1, 2, 2, 3} {
+		err := c.Report(t.Context(), client.Count{Count: 1})
+		if n := s.Main.Stats.Accepted.Load(); client.CodeOf(err) != protocol.NotServing || n != want {
+			t.Fatalf("error %v after %d connections, want 100 after %d", err, n, want)
+		}
+		*now = now.Add(client.RefusalDoubt / 2)
+	}
+	s.Main.Resume()
+	mustReportBy(t, c, "udp")
+	mustCount(t, s, 7)
+}
+
+// A ticket that the server does not know gets silence. The client learns the reason by TCP.
+func TestUnknownTicketByDatagram(t *testing.T) {
+	t.Parallel()
+	s := startServer()
+	defer s.Close()
+	c := clientFor(t, s, s.Address(s.Main))
+	neverWaits(t, c)
+	mustWork(t, c)
+	hangUp(t, c)
+	other := s.front()
+	check(s.StopFront(s.Main))
+	s.Serve(other)
+	newNetworkAt(t, s.key.Addresses[0].HostPort, s.Address(other))
+	mustReportBy(t, c, "tcp")
+	hangUp(t, c)
+	mustReportBy(t, c, "udp")
+	mustCount(t, s, 3)
+}
+
+// Hanging up does not change where a client asks first: it stays on the standby for its time. [CLI-7]
+func TestStandbyByDatagram(t *testing.T) {
+	s := startServer()
+	defer s.Close()
+	second := s.front()
+	s.Serve(second)
+	c := clientFor(t, s, s.Address(s.Main), standby(s.Address(second)))
+	now := stoppedClock(c)
+	neverWaits(t, c)
+	mustWork(t, c)
+	hangUp(t, c)
+	s.Main.Suspend()
+	mustReportBy(t, c, "tcp")
+	s.Main.Resume()
+	hangUp(t, c)
+	mustReportBy(t, c, "udp")
+	if n := s.Main.Stats.Accepted.Load(); n != 1 || c.Address() != second.Addr().String() {
+		t.Errorf("served at %s after %d connections to the main, want the standby and 1", c.Address(), n)
+	}
+	*now = now.Add(client.MainRetry)
+	mustReport(t, c)
+	if c.Address() != s.Main.Addr().String() {
+		t.Errorf("served at %s, want the main", c.Address())
+	}
+	mustCount(t, s, 4)
+}
+
+// Reports by datagram show the ledger's position at first, and then once an hour. [LEDG-3]
+func TestDatagramsShowPosition(t *testing.T) {
+	s := startServer()
+	defer s.Close()
+	first := newClient(t, s, client.State{})
+	mustWork(t, first)
+	state := first.State()
+	state.Position = make([]byte, 24)
+	n := newNetwork(t, s.Address(s.Main))
+	c := clientWith(t, s, client.Options{State: state}, n.Address)
+	now := stoppedClock(c)
+	mustReport(t, c)
+	hangUp(t, c)
+	size := func() int {
+		mustReportBy(t, c, "udp")
+		sizes := n.datagrams()
+		return sizes[len(sizes)-1]
+	}
+	const slack = 12 // random numbers differ in length
+	atFirst, later := size(), size()
+	*now = now.Add(client.ShowEvery)
+	inAnHour := size()
+	s.Main.Suspend()
+	c.SetSleep(func(context.Context, time.Duration) error {
+		s.Main.Resume()
+		return nil
+	})
+	afterFailure := size()
+	if min(atFirst, inAnHour, afterFailure) < later+slack {
+		t.Errorf("reports of %d bytes at first, %d in an hour and %d after a failure; want each above the usual %d",
+			atFirst, inAnHour, afterFailure, later)
+	}
+}
+
+// A device that is told to ask again keeps its connection for that.
+func TestWaitKeepsConnection(t *testing.T) {
+	open := make(chan struct{}, 1)
+	waiting := answering(func(*protocol.Request) protocol.Answer {
+		return protocol.Answer{Kind: protocol.KindWaiting, QueuePosition: 1, RetryAfter: 10_000}
+	})
+	c := clientFor(t, noServer(), stubPort(t, func(n net.Conn) {
+		open <- struct{}{}
+		waiting(n)
+		<-open
+	}))
+	c.SetLinger(0)
+	mustPing(t, c)
+	proof.Stays(t, "the connection is open", 100*time.Millisecond, func() bool { return len(open) == 1 })
+}
+
+// A closed client sends nothing.
+func TestCloseStopsTheTimer(t *testing.T) {
+	s := startServer()
+	defer s.Close()
+	c := clientFor(t, s, s.Address(s.Main))
+	mustWork(t, c)
+	check(c.Close())
+	if c.HangsUpLater() {
+		t.Error("the timer runs after Close")
+	}
+}
