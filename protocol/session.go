@@ -8,26 +8,52 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"muster/internal/gcm"
 )
 
 // Session seals and opens the records of one ticket. Nonces are random and come
 // from the caller, safety against replay comes from the device's sequence. A
 // Session may be used by several goroutines, but for OpenRequest: it counts.
+// A copy of a Session works as the original does.
 type Session struct {
-	Ticket   Ticket
-	seal     cipher.AEAD
-	open     cipher.AEAD
-	requests uint32 // opened
+	Ticket     Ticket
+	seal, open direction
+	requests   uint32 // opened
 }
+
+// direction is the key of one direction. Without a cipher, each record sets the key up anew.
+type direction struct {
+	key    [16]byte
+	cipher cipher.AEAD
+}
+
+// requestsWithoutCipher is after how many requests a server's session gets ciphers. They make
+// each record cheaper, but most tickets bring one report and then nothing for minutes.
+const requestsWithoutCipher = 8
 
 // NewClientSession makes the device's end of a ticket.
 func NewClientSession(t Ticket, k Keys) *Session {
-	return &Session{Ticket: t, seal: newGCM(k.Up), open: newGCM(k.Down)}
+	return &Session{Ticket: t, seal: direction{cipher: newGCM(k.Up)}, open: direction{cipher: newGCM(k.Down)}}
 }
 
 // NewServerSession makes the server's end of a ticket.
 func NewServerSession(t Ticket, k Keys) *Session {
-	return &Session{Ticket: t, seal: newGCM(k.Down), open: newGCM(k.Up)}
+	s := new(Session)
+	s.InitServer(t, k)
+	return s
+}
+
+// InitServer is [NewServerSession] in the place of another session. On most processors it allocates nothing.
+func (s *Session) InitServer(t Ticket, k Keys) {
+	*s = Session{Ticket: t, seal: direction{key: k.Down}, open: direction{key: k.Up}}
+	if !gcm.Available {
+		s.makeCiphers()
+	}
+}
+
+func (s *Session) makeCiphers() {
+	s.seal.cipher, s.open.cipher = newGCM(s.seal.key), newGCM(s.open.key)
 }
 
 func newGCM(key [16]byte) cipher.AEAD {
@@ -35,11 +61,11 @@ func newGCM(key [16]byte) cipher.AEAD {
 	if err != nil {
 		panic("protocol: AES-128 refuses a 16-byte key: " + err.Error())
 	}
-	gcm, err := cipher.NewGCM(block)
+	aead, err := cipher.NewGCM(block)
 	if err != nil {
 		panic("protocol: GCM refuses AES: " + err.Error())
 	}
-	return gcm
+	return aead
 }
 
 // BeginRequest appends room for the clear part of a Request record. Append the
@@ -53,7 +79,7 @@ func BeginRequest(dst []byte) []byte {
 func (s *Session) FinishRequest(rec []byte, start int, nonce *[NonceBytes]byte) []byte {
 	const clear = HeaderBytes + TicketBytes
 	copy(rec[start+HeaderBytes:], s.Ticket[:])
-	return finish(s.seal, rec, start, TypeRequest, clear, nonce)
+	return s.seal.finish(rec, start, TypeRequest, clear, nonce)
 }
 
 // BeginReply appends room for the clear part of a Reply record.
@@ -63,16 +89,20 @@ func BeginReply(dst []byte) []byte {
 
 // FinishReply seals the messages behind BeginReply's room at rec[start:], in place.
 func (s *Session) FinishReply(rec []byte, start int, nonce *[NonceBytes]byte) []byte {
-	return finish(s.seal, rec, start, TypeReply, HeaderBytes, nonce)
+	return s.seal.finish(rec, start, TypeReply, HeaderBytes, nonce)
 }
 
-func finish(aead cipher.AEAD, rec []byte, start int, kind byte, clear int, nonce *[NonceBytes]byte) []byte {
+func (d *direction) finish(rec []byte, start int, kind byte, clear int, nonce *[NonceBytes]byte) []byte {
 	body := start + clear + NonceBytes
 	putHeader(rec[start:], kind, len(rec)-start-HeaderBytes+TagBytes)
 	copy(rec[start+clear:], nonce[:])
 	rec = slices.Grow(rec, TagBytes) // so it is sealed in place
-	sealed := aead.Seal(rec[body:body], rec[start+clear:body], rec[body:], rec[start:start+clear])
-	return rec[:body+len(sealed)]
+	if d.cipher == nil {
+		gcm.Seal(rec[body:body], &d.key, nonce, rec[body:], rec[start:start+clear])
+	} else {
+		d.cipher.Seal(rec[body:body], rec[start+clear:body], rec[body:], rec[start:start+clear])
+	}
+	return rec[:len(rec)+TagBytes]
 }
 
 // OpenRequest opens a whole Request record and appends its messages to dst.
@@ -83,7 +113,10 @@ func (s *Session) OpenRequest(dst, rec []byte) ([]byte, error) {
 	if s.requests >= MaxTicketRecords {
 		return dst, ErrTicketSpent
 	}
-	opened, err := open(s.open, dst, rec, clear)
+	if s.open.cipher == nil && (s.requests >= requestsWithoutCipher || len(rec) > MaxDatagram) {
+		s.makeCiphers()
+	}
+	opened, err := s.open.open(dst, rec, clear)
 	if err == nil {
 		s.requests++
 	}
@@ -92,14 +125,22 @@ func (s *Session) OpenRequest(dst, rec []byte) ([]byte, error) {
 
 // OpenReply opens a whole Reply record and appends its messages to dst.
 func (s *Session) OpenReply(dst, rec []byte) ([]byte, error) {
-	return open(s.open, dst, rec, HeaderBytes)
+	return s.open.open(dst, rec, HeaderBytes)
 }
 
-func open(aead cipher.AEAD, dst, rec []byte, clear int) ([]byte, error) {
+func (d *direction) open(dst, rec []byte, clear int) ([]byte, error) {
 	// Open itself would make room for this record alone, and copy all of dst for
 	// the next one again.
 	dst = slices.Grow(dst, len(rec)-clear-NonceBytes-TagBytes)
-	out, err := aead.Open(dst, rec[clear:clear+NonceBytes], rec[clear+NonceBytes:], rec[:clear])
+	nonce, sealed := rec[clear:clear+NonceBytes], rec[clear+NonceBytes:]
+	if d.cipher == nil {
+		out, ok := gcm.Open(dst, &d.key, (*[NonceBytes]byte)(nonce), sealed, rec[:clear])
+		if !ok {
+			return dst, ErrSealed
+		}
+		return out, nil
+	}
+	out, err := d.cipher.Open(dst, nonce, sealed, rec[:clear])
 	if err != nil {
 		return dst, ErrSealed
 	}

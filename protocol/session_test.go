@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"testing"
+
+	"muster/internal/gcm"
 )
 
 // exampleTicketKey is the ticket key of the examples, exampleTicket a ticket under it.
@@ -146,5 +148,37 @@ func TestTicketIsSpent(t *testing.T) {
 		if plain, err := server.OpenRequest(nil, rec); !errors.Is(err, want) || (err == nil) != (len(plain) > 0) {
 			t.Errorf("record %d: %v, want %v", i, err, want)
 		}
+	}
+}
+
+// A report under a ticket that the server has not seen for minutes leaves no garbage, and a
+// session gives the same bytes before and after it has got its ciphers.
+func TestColdSession(t *testing.T) {
+	client, _ := exampleSessions()
+	record := sealRequest(client, AppendRequest(nil, &Request{Kind: KindPing, ID: 1}))
+	var server Session
+	plain, out, nonce := make([]byte, 0, 256), make([]byte, 0, 256), exampleNonce
+	exchange := func() []byte {
+		opened, err := server.OpenRequest(plain, record)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return server.FinishReply(append(BeginReply(out), opened...), 0, &nonce)
+	}
+	allocations := testing.AllocsPerRun(10, func() {
+		server.InitServer(exampleTicket, DeriveKeys(&exampleTicketKey, &exampleTicket))
+		exchange()
+	})
+	if allocations != 0 && gcm.Available {
+		t.Errorf("%v allocations, want none", allocations)
+	}
+	first := string(exchange())
+	for i := range 2 * requestsWithoutCipher {
+		if got := string(exchange()); got != first {
+			t.Fatalf("reply %d is %x, want %x", i, got, first)
+		}
+	}
+	if server.seal.cipher == nil {
+		t.Error("a session of many requests has no ciphers")
 	}
 }

@@ -28,7 +28,8 @@ const httpBatchRequests = 16
 // decisions.
 type part struct {
 	ready   []byte
-	session *protocol.Session
+	session protocol.Session
+	opened  bool // a request, under session
 	n       int
 }
 
@@ -65,7 +66,7 @@ func (h *HTTP) work(x *httpBatch, w http.ResponseWriter, r *http.Request, body [
 			return http.StatusBadRequest, "A record can't be read: is the application newer than this server?"
 		}
 		x.parts = append(x.parts, p)
-		if p.session != nil && web.KnowCaller(ctx) {
+		if p.opened && web.KnowCaller(ctx) {
 			h.service.ReturnConnection(source, &p.session.Ticket)
 		}
 	}
@@ -125,21 +126,22 @@ func (h *HTTP) open(x *httpBatch, record []byte, source netip.Addr, origin strin
 	defer h.mu.Unlock()
 	h.nonces.Freshen(h.service.Seconds())
 	ticket := protocol.RequestTicket(record)
-	if p.session = h.sessions.Find(ticket); p.session == nil || !h.service.Live(p.session) {
-		if p.session = h.service.Session(ticket); p.session == nil {
+	session := h.sessions.Find(ticket)
+	if session == nil || !h.service.Live(session) {
+		if session = h.service.Session(ticket); session == nil {
 			h.service.Stats.UnknownTickets.Add(1)
 			return part{ready: protocol.AppendReject(nil, protocol.RejectTicket)}, false
 		}
 	}
 	start := x.End()
-	plain, err := p.session.OpenRequest(x.Plain, record)
+	plain, err := session.OpenRequest(x.Plain, record)
 	if err != nil {
 		h.service.Stats.Unsealed.Add(1)
 		return part{ready: protocol.AppendReject(nil, protocol.RejectTicket)}, false
 	}
-	h.sessions.Add(p.session)
-	x.Plain = plain
-	taken, now, err := h.service.Gather(&x.Batch, start, &p.session.Ticket, source, protocol.MaxMessages, nil)
+	h.sessions.Add(session)
+	x.Plain, p.session, p.opened = plain, *session, true
+	taken, now, err := h.service.Gather(&x.Batch, start, ticket, source, protocol.MaxMessages, nil)
 	if err != nil {
 		return p, true
 	}
@@ -188,10 +190,11 @@ func (h *HTTP) seal(x *httpBatch) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	first := 0
-	for _, p := range x.parts {
+	for i := range x.parts {
+		p := &x.parts[i]
 		x.out = append(x.out, p.ready...)
 		if p.n > 0 {
-			x.out = appendReplies(x.out, p.session, x.Decisions[first:][:p.n], &h.nonces)
+			x.out = appendReplies(x.out, &p.session, x.Decisions[first:][:p.n], &h.nonces)
 		}
 		first += p.n
 	}

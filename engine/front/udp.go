@@ -37,6 +37,7 @@ type udpLoop struct {
 	// Of its goroutine alone, but for the batch while the decider has it.
 	batch    datagramBatch
 	sessions session.Cache
+	derived  protocol.Session // of the last ticket that was not in the cache
 	backoff  session.Backoff
 	sources  session.Limiter // of tickets that are not in the cache
 	peers    session.Peers
@@ -62,7 +63,7 @@ func (b *datagramBatch) Answer() {
 // datagramRecord is a record of consecutive decisions and where its answer goes.
 type datagramRecord struct {
 	peer    datagram.Peer
-	session *protocol.Session
+	session protocol.Session
 	n       int // decisions
 	bytes   int // of the request, less what was answered at once: the answer is no longer
 }
@@ -212,7 +213,7 @@ func (l *udpLoop) record(d *datagram.Packet) {
 		l.post(at, d.Peer)
 	}
 	if taken > 0 {
-		b.records = append(b.records, datagramRecord{peer: d.Peer, session: session, n: taken, bytes: room})
+		b.records = append(b.records, datagramRecord{peer: d.Peer, session: *session, n: taken, bytes: room})
 	}
 }
 
@@ -228,11 +229,13 @@ func (l *udpLoop) session(d *datagram.Packet) *protocol.Session {
 		p.UDP.Limited.Add(1)
 		return nil
 	}
-	session := p.service.Session(ticket)
-	if session == nil {
+	keys, ok := p.service.Keys(ticket)
+	if !ok {
 		p.UDP.UnknownTickets.Add(1)
+		return nil
 	}
-	return session
+	l.derived.InitServer(*ticket, keys)
+	return &l.derived
 }
 
 // reply sends the answers of the batch, a datagram for each of its records.

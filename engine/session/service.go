@@ -182,11 +182,17 @@ func (s *Service) TellPanic(what string, r any) {
 // Session finds the keys of a ticket that this server made and that still holds;
 // nil if it is none. It costs a derivation.
 func (s *Service) Session(ticket *protocol.Ticket) *protocol.Session {
-	keys, ok := s.tickets.open(s.seconds.Load(), ticket)
-	if !ok || !s.admitted(ticket) {
+	keys, ok := s.Keys(ticket)
+	if !ok {
 		return nil
 	}
 	return protocol.NewServerSession(*ticket, keys)
+}
+
+// Keys is [Service.Session] for a front that has its own memory for the session.
+func (s *Service) Keys(ticket *protocol.Ticket) (keys protocol.Keys, ok bool) {
+	keys, ok = s.tickets.open(s.seconds.Load(), ticket)
+	return keys, ok && s.admitted(ticket)
 }
 
 // Live says that a session that was kept still holds.

@@ -13,7 +13,8 @@ import (
 
 // arrows says which packages of this module each package may import.
 var arrows = map[string][]string{
-	"protocol":                     {},
+	"protocol":                     {"internal/gcm"},
+	"internal/gcm":                 {},
 	"license":                      {"internal/hashcost"},
 	"internal/machine":             {},
 	"license/ledger":               {"license"},
@@ -114,7 +115,7 @@ var arrows = map[string][]string{
 	"sdk/testserver":           {"engine", "engine/catalog", "license", "license/issue", "protocol", "server/sim"},
 	"sdk/testserver/serve":     {"engine", "engine/catalog", "license", "license/issue", "sdk/testserver"},
 	"sdk/typescript/test/peer": {"protocol"},
-	"bench":                    {"bench/pace", "client", "internal/freeport", "internal/remote", "internal/web", "license", "protocol"},
+	"bench":                    {"bench/pace", "client", "internal/datagram", "internal/freeport", "internal/remote", "internal/web", "license", "protocol"},
 	"bench/pace":               {},
 	"bench/lab":                {"bench", "bench/pace", "client", "internal/build", "internal/input", "internal/uplot", "license", "protocol", "storage/journal"},
 	"bench/peer":               {"internal/datagram", "storage/journal"},

@@ -1,0 +1,50 @@
+package session
+
+import (
+	"encoding/binary"
+
+	"muster/protocol"
+)
+
+// Cache keeps the sessions of the tickets seen last, for senders of many records. A ticket has one of four
+// places. Only sessions under which a record opened are kept, so an unauthenticated peer pushes none out.
+type Cache struct {
+	tags     [sessionSets][4]uint32 // of the tickets: most searches find nothing, and read only these
+	sessions [sessionSets][4]protocol.Session
+	hand     uint32
+}
+
+// sessionSets times 4 sessions are 1 MiB, and 21 MiB if all have ciphers.
+const sessionSets = 2048
+
+// placeOf takes the set and the tag from the random bytes of a ticket.
+func placeOf(t *protocol.Ticket) (set, tag uint32) {
+	return binary.LittleEndian.Uint32(t[12:]) % sessionSets, binary.LittleEndian.Uint32(t[16:]) | 1
+}
+
+// Find returns the session of a ticket, nil if it is not kept. It is valid until the next Add.
+func (c *Cache) Find(t *protocol.Ticket) *protocol.Session {
+	set, tag := placeOf(t)
+	for i, kept := range c.tags[set] {
+		if kept == tag && c.sessions[set][i].Ticket == *t {
+			return &c.sessions[set][i]
+		}
+	}
+	return nil
+}
+
+// Add keeps a copy of a session, unless its ticket has one. The places of a full set take turns.
+func (c *Cache) Add(s *protocol.Session) {
+	if c.Find(&s.Ticket) != nil {
+		return
+	}
+	set, tag := placeOf(&s.Ticket)
+	c.hand++
+	place := c.hand % 4
+	for i, kept := range c.tags[set] {
+		if kept == 0 {
+			place = uint32(i)
+		}
+	}
+	c.tags[set][place], c.sessions[set][place] = tag, *s
+}
