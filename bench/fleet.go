@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
+	"net/netip"
 	"runtime"
 	"slices"
 	"sync"
@@ -28,6 +30,7 @@ type Told struct {
 	Uses     atomic.Uint64 // that were in them
 	Released atomic.Uint64 // releases acknowledged
 	Busy     atomic.Uint64 // answers that asked to come back later; the request is sent again
+	Failed   atomic.Uint64 // connections of separate devices that brought no answer; the request is sent again
 	Missed   atomic.Uint64 // requests of an open loop that were never sent: no device was free
 	Other    atomic.Uint64 // answers that should not be: out of step, no stream
 	// Items are sums by item ordinal, codes how often each was refused with.
@@ -174,6 +177,9 @@ func (f *Fleet) Outstanding() (n int) {
 // datagrams then.
 func (f *Fleet) CheckIn(ctx context.Context) error {
 	defer f.Latency()
+	if f.load.Way.Separate() {
+		return f.checkInSeparate(ctx)
+	}
 	return f.each(func(g *gateway) (err error) {
 		if err = g.closedLoop(ctx, len(g.devices), func() act { return actCheckIn }); err == nil && f.load.UDP {
 			address := 0
@@ -184,6 +190,58 @@ func (f *Fleet) CheckIn(ctx context.Context) error {
 		}
 		return err
 	})
+}
+
+// checkInSeparate checks devices in that share nothing afterwards.
+func (f *Fleet) checkInSeparate(ctx context.Context) error {
+	checkIn := func(g *gateway) error { return g.closedLoop(ctx, len(g.devices), func() act { return actCheckIn }) }
+	if f.load.NewTicket == nil {
+		if err := f.separate(); err != nil {
+			return err
+		}
+		return f.each(checkIn)
+	}
+	if err := f.each(checkIn); err != nil {
+		return err
+	}
+	return f.separate()
+}
+
+// separate replaces the shared connections.
+func (f *Fleet) separate() error {
+	server, err := f.serverAddress()
+	if err != nil {
+		return err
+	}
+	first := 0
+	for _, g := range f.conns {
+		link, err := newSeparate(g, first, server)
+		if err != nil {
+			return err
+		}
+		_ = g.conn.Close()
+		g.conn, first = link, first+len(g.devices)
+	}
+	return nil
+}
+
+// serverAddress is where separate devices send to: the license key's first address, or the echo.
+func (f *Fleet) serverAddress() (netip.AddrPort, error) {
+	if f.load.Echo.IsValid() {
+		return f.load.Echo, nil
+	}
+	first, want := f.key.Addresses[0], "tcp"
+	if f.load.Way == HTTP {
+		want = "http"
+	}
+	if first.Transport != want {
+		return netip.AddrPort{}, fmt.Errorf("way %s: the license key's first address is %s, expected %s", f.load.Way, first, want)
+	}
+	address, err := net.ResolveTCPAddr("tcp", first.HostPort)
+	if err != nil {
+		return netip.AddrPort{}, err
+	}
+	return netip.AddrPortFrom(address.AddrPort().Addr().Unmap(), address.AddrPort().Port()), nil
 }
 
 // Report lets every device report once, all at the same time: what a device's

@@ -228,10 +228,12 @@ func (g *gateway) request(due, now time.Time, draw func() act) *protocol.Request
 // resend puts every request without an answer up for sending again.
 func (g *gateway) resend() { g.sentBefore(time.Now()) }
 
-// findLost does that by datagram, where each of them may be lost, with those that
+// findLost does that by datagram and for separate devices, where each of them may be lost, with those that
 // were sent a while ago.
 func (g *gateway) findLost(now time.Time) {
-	if _, udp := g.conn.(*datagrams); udp && now.Sub(g.looked) > LossTime/4 {
+	_, udp := g.conn.(*datagrams)
+	_, apart := g.conn.(*separate)
+	if (udp || apart) && now.Sub(g.looked) > LossTime/4 {
 		g.looked = now
 		g.sentBefore(now.Add(-LossTime))
 	}
@@ -293,6 +295,9 @@ func (g *gateway) compose(f *flight, id uint32, a act) {
 			f.lines = append(f.lines, protocol.Line{Slot: slot - uint32(lines-1-i), Module: d.module, Count: 1})
 		}
 		r.Lines = f.lines
+		if g.fleet.load.Way.Separate() {
+			r.Terms = protocol.TermRemaining
+		}
 	}
 	f.request, f.awaits = r, id
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	mathrand "math/rand/v2"
+	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -16,8 +18,17 @@ import (
 // Load is the shape of a fleet's traffic. The keys are those of a workload file,
 // docs/internals/BENCH.md describes them.
 type Load struct {
+	Way Way `yaml:"way" json:"way,omitempty"`
+	// OneAddress puts separate devices behind one address, as a site is behind a NAT.
+	OneAddress bool `yaml:"one-address" json:"oneAddress,omitempty"`
+	// NewTicket lets separate devices check in on shared connections, and gives each its ticket
+	// afterwards. Without it, each makes its first contact as in the field.
+	NewTicket func(like client.Ticket) Ticket `yaml:"-" json:"-"`
+	// Echo, if valid, is a bare echo that gets the reports of separate devices instead of the server.
+	Echo netip.AddrPort `yaml:"-" json:"-"`
+
 	Devices   int  `yaml:"devices" json:"devices"`         // in all, spread over the connections
-	Conns     int  `yaml:"connections" json:"connections"` // TCP connections, or UDP sockets
+	Conns     int  `yaml:"connections" json:"connections"` // TCP connections or UDP sockets; of separate devices, senders
 	UDP       bool `yaml:"udp" json:"udp"`                 // each record is a datagram
 	HTTP      bool `yaml:"-" json:"http,omitempty"`        // each record is posted, by HTTP/1.1
 	PerRecord int  `yaml:"per-record" json:"perRecord"`    // messages in a sealed record, at most
@@ -101,6 +112,10 @@ func (l *Load) Check() error {
 			faults = append(faults, fmt.Errorf(format, a...))
 		}
 	}
+	fault(l.Way.Separate() && !slices.Contains([]Way{Datagram, Connection, HTTP, Released}, l.Way),
+		"way %q: expected datagram, connection, http, released or shared", l.Way)
+	fault(l.Way.Separate() && (l.UDP || l.PerRecord > 1), "way %s: --udp and --per-record are for --way shared", l.Way)
+	fault(!l.Way.Separate() && l.OneAddress, "--one-address is for every --way but shared")
 	fault(l.Conns < 1 || l.Conns > 60_000, "%d connections: expected 1 to 60000", l.Conns)
 	fault(l.Depth < 0 || l.Depth > openFlights, "depth %d: expected at most %d", l.Depth, openFlights)
 	fault(l.PerRecord < 1 || l.PerRecord > 256, "%d messages a record: expected 1 to 256", l.PerRecord)

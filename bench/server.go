@@ -243,7 +243,7 @@ func (s *Server) License(id string, revision uint32, items [][]license.Field, mo
 
 // KeyFor is the license key by which a load reaches the server.
 func (s *Server) KeyFor(load Load) (string, error) {
-	if !load.HTTP {
+	if !load.HTTP && load.Way != HTTP {
 		return s.Key, nil
 	}
 	key, err := license.ParseLicenseKey(s.Key)
@@ -252,6 +252,9 @@ func (s *Server) KeyFor(load Load) (string, error) {
 	}
 	if err != nil {
 		return "", err
+	}
+	if load.Way == HTTP { // the fleet is set up by TCP
+		key.Addresses = append(key.Addresses, key.Addresses[0])
 	}
 	key.Addresses[0].Transport, key.Addresses[0].HostPort = "http", s.HTTP
 	return key.String(), nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,8 @@ import (
 type Run struct {
 	Plan Plan
 	Site Site
+	// FirstContact lets each separate device make its own handshake, as on a server that runs already.
+	FirstContact bool
 	// Of a server that runs already.
 	Key     string // license key of a project
 	Admin   string // address of its admin API, for the audit; empty: none
@@ -57,6 +60,17 @@ var benchUse = client.Use{Product: benchProduct, Version: 1}
 func (s *Site) start(ctx context.Context, out io.Writer, args ...string) (*bench.Server, error) {
 	return bench.StartServer(ctx, s.options(out, args...))
 }
+
+// startDefault starts the server with its default limits by address.
+func (s *Site) startDefault(ctx context.Context, out io.Writer, args ...string) (*bench.Server, error) {
+	o := s.options(out)
+	o.Args = append(args, s.Args...)
+	runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), SeparateSenders+2)) // each sender has a thread that waits for datagrams
+	return bench.StartServer(ctx, o)
+}
+
+// SeparateSenders is how many senders carry the requests of separate devices.
+const SeparateSenders = 2
 
 // options are how servers are started that are measured.
 func (s *Site) options(out io.Writer, args ...string) bench.ServerOptions {
@@ -101,15 +115,26 @@ func (r *Run) Do(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	fmt.Fprintf(r.Out, "connecting %d times, checking %d devices in\n", load.Conns, load.Devices)
+	if load.Way.Separate() {
+		fmt.Fprintf(r.Out, "checking %d devices in, each with its own ticket; way: %s\n", load.Devices, load.Way)
+	} else {
+		fmt.Fprintf(r.Out, "connecting %d times, checking %d devices in\n", load.Conns, load.Devices)
+	}
+	if load.Way.Separate() && child != nil && !r.FirstContact {
+		if load.NewTicket, err = server.TicketMaker(); err != nil {
+			return nil, err
+		}
+	}
 	fleet, err := bench.NewFleet(ctx, r.Key, load)
 	if err != nil {
 		return nil, err
 	}
 	defer fleet.Close()
+	began := time.Now()
 	if err := fleet.CheckIn(ctx); err != nil {
 		return nil, err
 	}
+	checkedIn := time.Since(began).Round(time.Second)
 	if n := fleet.Told.Refused.Load(); n > 0 {
 		return nil, fmt.Errorf("of %d devices the server refused %d: %s", load.Devices, n, refusals(fleet.Told.Codes()))
 	}
@@ -120,6 +145,10 @@ func (r *Run) Do(ctx context.Context) (*Report, error) {
 	}
 	report.Series = c.series
 	report.note("%s", capacity(report))
+	if load.Way.Separate() {
+		report.note("all devices were checked in after %v; %d requests were turned away as busy, and %d connections failed",
+			checkedIn, fleet.Told.Busy.Load(), fleet.Told.Failed.Load())
+	}
 	if server == nil {
 		report.note("not audited: --admin and --token-file say where the server's own counters are")
 		return report, nil
@@ -149,11 +178,22 @@ func (r *Run) server(ctx context.Context) (server *bench.Server, child *bench.Ch
 		}
 		return server, nil, err
 	}
-	server, err = r.Site.start(ctx, r.Out)
+	switch way := r.Plan.Way; {
+	case way == bench.HTTP:
+		server, err = r.Site.startDefault(ctx, r.Out, "--http", "127.0.0.1:0")
+	case way.Separate():
+		server, err = r.Site.startDefault(ctx, r.Out)
+	default:
+		server, err = r.Site.start(ctx, r.Out)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
-	r.Key, r.Use, r.Module = server.Key, benchUse, benchModule
+	r.Use, r.Module = benchUse, benchModule
+	if r.Key, err = server.KeyFor(r.Plan.Load); err != nil {
+		server.Kill()
+		return nil, nil, err
+	}
 	return server, server.Child, nil
 }
 

@@ -39,14 +39,19 @@ const (
 var udpPeak = bench.Load{Conns: 50, Depth: 16, PerRecord: 1, UDP: true}
 
 // Standard measures what docs/internals/PERFORMANCE.md reports: a durable, sealed server
-// beside bare echoes of the same record sizes.
+// beside bare echoes of the same record sizes. Devices that behave as the SDKs do come first, then shared connections.
 func (l *Lab) Standard(ctx context.Context) (*Report, error) {
+	r := l.report("standard")
+	threads := runtime.GOMAXPROCS(0)
+	if err := l.ways(ctx, r); err != nil {
+		return nil, err
+	}
+	runtime.GOMAXPROCS(threads)
 	server, err := l.server(ctx, "--profile", l.Profile)
 	if err != nil {
 		return nil, err
 	}
 	defer server.Kill()
-	r := l.report("standard")
 	err = l.run(ctx, r, []step{
 		{still, l.pauses},
 		{syncing, l.syncPauses},

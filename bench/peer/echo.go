@@ -132,6 +132,9 @@ type UDPEcho struct {
 	Reply   int
 	Library bool      // with golang.org/x/net instead of muster's own socket
 	Up      io.Writer // told "ready ADDR" once it listens
+	// Journal and Entry are as of an [Echo], on muster's own socket.
+	Journal string
+	Entry   int
 }
 
 // Run listens on a free port of 127.0.0.1 and serves until the process ends.
@@ -145,6 +148,9 @@ func (e *UDPEcho) Run() error {
 	}
 	fmt.Fprintln(e.Up, "ready", socket.Addr())
 	reply := make([]byte, e.Reply)
+	if e.Journal != "" {
+		return e.runDurable(socket, reply)
+	}
 	for {
 		packets, err := socket.Read()
 		if err != nil {
@@ -156,6 +162,37 @@ func (e *UDPEcho) Run() error {
 		if err := socket.Write(packets); err != nil {
 			return err
 		}
+	}
+}
+
+// runDurable reads all that has come, writes one entry for it, and answers.
+func (e *UDPEcho) runDurable(socket *datagram.Socket, reply []byte) error {
+	j, err := journal.Open(journal.Options{Disk: journal.Dir(e.Journal)}, 0, nil)
+	if err != nil {
+		return err
+	}
+	defer j.Close()
+	var replies []datagram.Packet
+	for read := socket.Read; ; {
+		packets, err := read()
+		if err != nil {
+			return err
+		}
+		for i := range packets {
+			replies = append(replies, datagram.Packet{Data: reply, Peer: packets[i].Peer})
+		}
+		if len(packets) == datagram.Max {
+			read = socket.ReadNow
+			continue
+		}
+		body := append(j.Buffer(), make([]byte, len(replies)*e.Entry)...)
+		if _, err := j.Append(1, 0, time.Now().UnixNano(), body); err != nil {
+			return err
+		}
+		if err := socket.Write(replies); err != nil {
+			return err
+		}
+		read, replies = socket.Read, replies[:0]
 	}
 }
 

@@ -95,7 +95,7 @@ func (p *program) echoCommand() *cobra.Command {
 }
 
 func (p *program) udpEchoCommand() *cobra.Command {
-	var library bool
+	echo := &peer.UDPEcho{Up: p.out}
 	cmd := &cobra.Command{
 		Use: "udp-echo REPLY", Hidden: true, Args: cobra.ExactArgs(1),
 		RunE: p.does(func(_ context.Context, args []string) error {
@@ -103,10 +103,13 @@ func (p *program) udpEchoCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return (&peer.UDPEcho{Reply: sizes[0], Library: library, Up: p.out}).Run()
+			echo.Reply = sizes[0]
+			return echo.Run()
 		}),
 	}
-	cmd.Flags().BoolVar(&library, "library", false, "use golang.org/x/net instead of muster's own socket")
+	cmd.Flags().StringVar(&echo.Journal, "journal", "", "directory for a journal (default: no journal)")
+	cmd.Flags().IntVar(&echo.Entry, "entry", 0, "bytes to write to the journal for each request")
+	cmd.Flags().BoolVar(&echo.Library, "library", false, "use golang.org/x/net instead of muster's own socket")
 	return cmd
 }
 

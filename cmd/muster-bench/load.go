@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"muster/bench"
 	"muster/bench/lab"
 	"muster/bench/pace"
 	"muster/client"
@@ -39,6 +41,7 @@ func (p *program) loadCommand() *cobra.Command {
 		Use: "load", Args: cobra.NoArgs,
 		Short: "Put a server under load: a fleet of devices, a fixed rate, a fixed depth, or the highest rate it can serve",
 		Example: `  muster-bench load --devices 1000000
+  muster-bench load --devices 100000 --way connection --one-address --first-contact
   muster-bench load --rate 50000 --ramp 10s --hold 60s --html report.html
   muster-bench load --depth 128 --connections 50 --per-record 16
   muster-bench load --find-p99 10ms
@@ -74,6 +77,11 @@ func (l *loadFlags) flags(f *pflag.FlagSet) {
 	g := &l.given
 	f.StringVar(&l.file, "file", "", "workload file (YAML, see docs/internals/BENCH.md); flags override it")
 	f.IntVar(&g.Devices, "devices", g.Devices, "number of devices")
+	f.StringVar((*string)(&g.Way), "way", string(g.Way),
+		"how devices reach the server: datagram, connection, http, released or shared (default: datagram, "+
+			"but shared with --connections, --udp, --per-record, --depth, --file or --key)")
+	f.BoolVar(&g.OneAddress, "one-address", g.OneAddress, "put all devices behind one address")
+	f.BoolVar(&l.run.FirstContact, "first-contact", false, "let each device make its own handshake at the start")
 	f.IntVar(&g.Conns, "connections", g.Conns, "number of TCP connections or UDP sockets that the devices share")
 	f.BoolVar(&g.UDP, "udp", false, "report by UDP")
 	f.IntVar(&g.PerRecord, "per-record", g.PerRecord, "maximum number of messages in one encrypted record")
@@ -101,6 +109,9 @@ func (l *loadFlags) flags(f *pflag.FlagSet) {
 	f.StringVar(&l.run.Module, "module", "", "with --key: module that the reports count")
 }
 
+// sharedFlags mean shared connections, unless a way is given.
+var sharedFlags = []string{"connections", "udp", "per-record", "depth", "file", "key"}
+
 // plan makes the plan of file and flags.
 func (l *loadFlags) plan(f *pflag.FlagSet) error {
 	plan := l.given
@@ -110,6 +121,12 @@ func (l *loadFlags) plan(f *pflag.FlagSet) error {
 			return err
 		}
 		l.over(&plan, f)
+	}
+	if plan.Way == "" && !slices.ContainsFunc(sharedFlags, f.Changed) {
+		plan.Way = bench.Datagram
+	}
+	if plan.Way.Separate() && !f.Changed("connections") {
+		plan.Conns = min(lab.SeparateSenders, plan.Devices)
 	}
 	switch {
 	case f.Changed("find-p99"):

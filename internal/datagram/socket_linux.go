@@ -256,6 +256,20 @@ func putLocal(b *[controlBytes]byte, p *Peer) int {
 	return unix.CmsgSpace(unix.SizeofInet6Pktinfo)
 }
 
+// NewPeer is a peer to send to. Datagrams leave from the local address if that is valid.
+func NewPeer(remote netip.AddrPort, local netip.Addr) (p Peer) {
+	p.name = unix.RawSockaddrInet6{Family: unix.AF_INET6, Addr: remote.Addr().As16()}
+	if remote.Addr().Is4() {
+		v4 := (*unix.RawSockaddrInet4)(unsafe.Pointer(&p.name))
+		*v4 = unix.RawSockaddrInet4{Family: unix.AF_INET, Addr: remote.Addr().As4()}
+	}
+	binary.BigEndian.PutUint16((*[2]byte)(unsafe.Pointer(&p.name.Port))[:], remote.Port())
+	if local.IsValid() {
+		p.local = local.As16()
+	}
+	return p
+}
+
 func (p *Peer) addr() netip.AddrPort {
 	port := (*[2]byte)(unsafe.Pointer(&p.name.Port))
 	if p.name.Family == unix.AF_INET {

@@ -56,6 +56,9 @@ func (s *Socket) Write(packets []Packet) error {
 	return nil
 }
 
+// NewPeer is a peer to send to. The system chooses the local address here.
+func NewPeer(remote netip.AddrPort, _ netip.Addr) Peer { return Peer{remote} }
+
 func (p *Peer) addr() netip.AddrPort {
 	return netip.AddrPortFrom(p.from.Addr().Unmap(), p.from.Port())
 }

@@ -1,0 +1,205 @@
+package bench
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"time"
+
+	"muster/client"
+	"muster/protocol"
+)
+
+// call is the connection of one device, by TCP or by HTTP.
+type call struct {
+	link   *separate
+	device int
+	ticket Ticket
+	conn   net.Conn
+	in     *bufio.Reader
+}
+
+// callTime bounds the first exchange on a connection, as the SDKs do.
+const callTime = 10 * time.Second
+
+// call sends a request on the connection that its device has kept, or on a new one. The caller holds s.mu.
+func (s *separate) call(device int, r *protocol.Request) {
+	message := protocol.AppendRequest(nil, r)
+	c := &call{link: s, device: device, ticket: s.tickets[device]}
+	switch kept, open := s.conns[device]; {
+	case !open:
+		s.conns[device] = nil
+		go c.run(message, r.ID, r.UUID)
+	case kept != nil && c.ticket == Ticket{}: // a new device has taken the place of the one that kept it
+		_ = kept.Close()
+	case kept != nil:
+		_, _ = kept.Write(c.seal(message)) // an error: the server has closed it, and the request is sent again
+	}
+}
+
+// run makes the first exchange of a new connection, and closes that when the way says so.
+func (c *call) run(message []byte, id uint32, uuid protocol.UUID) {
+	s := c.link
+	s.turns <- struct{}{}
+	plain, err := c.first(message, id, uuid)
+	<-s.turns
+	switch told := &s.gateway.fleet.Told; {
+	case errors.Is(err, client.ErrServerBusy):
+		told.Busy.Add(1)
+	case err != nil:
+		told.Failed.Add(1)
+	case s.gateway.fleet.load.Way == Released:
+		c.keep(plain)
+		plain = nil
+	}
+	if c.conn != nil {
+		_ = c.conn.Close()
+	}
+	s.mu.Lock()
+	delete(s.conns, c.device)
+	s.mu.Unlock()
+	s.deliver(plain)
+}
+
+// first connects, makes a handshake if the device has no ticket, and returns the answer to a message.
+func (c *call) first(message []byte, id uint32, uuid protocol.UUID) (plain []byte, err error) {
+	s := c.link
+	dialer := net.Dialer{Timeout: callTime, KeepAlive: -1}
+	if from := s.addressOf(c.device); from.IsValid() {
+		dialer.LocalAddr, dialer.Control = net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0)), choosePortLate
+	}
+	if c.conn, err = dialer.DialContext(s.ctx, "tcp", s.server.String()); err != nil {
+		return nil, err
+	}
+	c.in = bufio.NewReaderSize(c.conn, 512)
+	if err := c.conn.SetDeadline(time.Now().Add(callTime)); err != nil {
+		return nil, err
+	}
+	if c.ticket == (Ticket{}) {
+		if err := c.handshake(uuid); err != nil {
+			return nil, err
+		}
+	}
+	reply, err := c.exchange(c.seal(message))
+	if err != nil {
+		return nil, err
+	}
+	return s.open(nil, reply, &c.ticket, id)
+}
+
+func (c *call) handshake(uuid protocol.UUID) error {
+	key := &c.link.gateway.fleet.key
+	hello, pending, err := protocol.AppendHello(nil, key.Addresses[0].HandshakeKey,
+		&protocol.Hello{Project: key.ProjectID, Organization: key.OrganizationID, Password: key.Password, UUID: uuid[:]})
+	if err != nil {
+		return err
+	}
+	record, err := c.exchange(hello)
+	if cookie, ok := protocol.CookieOf(record); ok {
+		record, err = c.exchange(protocol.HelloAgain(hello, cookie))
+	}
+	if err != nil {
+		return err
+	}
+	reply, err := pending.OpenReply(record)
+	if err != nil {
+		return err
+	}
+	if reply.Code != protocol.OK {
+		return &client.Error{Code: reply.Code}
+	}
+	c.ticket = Ticket{protocol.Ticket(reply.Ticket), protocol.Keys{Up: [16]byte(reply.Up), Down: [16]byte(reply.Down)}}
+	c.link.mu.Lock()
+	defer c.link.mu.Unlock()
+	c.link.tickets[c.device] = c.ticket
+	return nil
+}
+
+// keep delivers the first answer, and all further ones until the server closes the connection.
+func (c *call) keep(plain []byte) {
+	s := c.link
+	defer context.AfterFunc(s.ctx, func() { _ = c.conn.Close() })()
+	s.mu.Lock()
+	s.conns[c.device] = c.conn
+	s.mu.Unlock()
+	for err := c.conn.SetDeadline(time.Time{}); err == nil; {
+		s.deliver(plain)
+		var record []byte
+		if record, err = readRecord(c.in); err == nil {
+			plain, err = s.open(nil, record, &c.ticket, 0)
+		}
+	}
+}
+
+func (c *call) seal(message []byte) []byte {
+	session := c.ticket.session()
+	return session.FinishRequest(append(protocol.BeginRequest(nil), message...), 0, randomNonce())
+}
+
+// exchange sends a record and returns the one that answers it. A Reject comes with an error.
+func (c *call) exchange(record []byte) ([]byte, error) {
+	if c.link.gateway.fleet.load.Way == HTTP {
+		return c.post(record)
+	}
+	if _, err := c.conn.Write(record); err != nil {
+		return nil, err
+	}
+	if c.link.echo {
+		_, err := c.in.Peek(1)
+		return nil, err
+	}
+	return readRecord(c.in)
+}
+
+func (c *call) post(record []byte) ([]byte, error) {
+	url := c.link.gateway.fleet.key.Addresses[0].String() + "/"
+	request, err := http.NewRequest(http.MethodPost, url, bytes.NewReader(record))
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Content-Type", "application/octet-stream")
+	if err := request.Write(c.conn); err != nil {
+		return nil, err
+	}
+	response, err := http.ReadResponse(c.in, request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	return readRecord(response.Body)
+}
+
+// readRecord reads a record. A Reject comes with an error.
+func readRecord(in io.Reader) ([]byte, error) {
+	record := make([]byte, protocol.HeaderBytes)
+	if _, err := io.ReadFull(in, record); err != nil {
+		return nil, err
+	}
+	kind, size, err := protocol.Header(record)
+	if err != nil {
+		return nil, err
+	}
+	record = append(record, make([]byte, size-len(record))...)
+	switch _, err := io.ReadFull(in, record[protocol.HeaderBytes:]); {
+	case err != nil:
+		return nil, err
+	case kind != protocol.TypeReject:
+		return record, nil
+	case record[protocol.HeaderBytes] == protocol.RejectBusy:
+		return record, client.ErrServerBusy
+	}
+	return record, fmt.Errorf("rejected with reason %d", record[protocol.HeaderBytes])
+}
+
+func randomNonce() *[protocol.NonceBytes]byte {
+	var nonce [protocol.NonceBytes]byte
+	rand.Read(nonce[:])
+	return &nonce
+}

@@ -1,0 +1,186 @@
+package lab
+
+import (
+	"context"
+	"crypto/ecdh"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"time"
+
+	"muster/bench"
+	"muster/client"
+	"muster/protocol"
+)
+
+// Names of the measurements with devices that behave as the SDKs do [FLEET-1].
+const (
+	byDatagram      = "device: report by datagram"
+	datagramEcho    = "device: bare recvmmsg echo"
+	datagramJournal = "device: recvmmsg echo with muster's journal"
+	byConnection    = "device: report on a new connection"
+	connectionEcho  = "device: bare gnet echo on a new connection"
+	asReleased      = "device: report as the Go SDK up to 0.3.0"
+	byPost          = "device: report by HTTP on a new connection"
+	firstContact    = "device: first contact and check-in"
+	twoX25519       = "device: two X25519 of the standard library"
+	redisConnection = "device: Redis, a connection for each report"
+)
+
+const (
+	// separateDevices times the lab's devices report on each way, so that no ticket is in a cache.
+	separateDevices = 20
+	// datagramRate and connectionRate are requests a second for each of the lab's devices. With 10,000,
+	// they are the traffic of ten million devices and of 720,000.
+	datagramRate, connectionRate = 1000.0 / protocol.SlotSeconds, 0.4
+)
+
+// Ways measures what a report costs on each way that the SDKs take, beside bare echoes and Redis.
+func (l *Lab) Ways(ctx context.Context) (*Report, error) {
+	r := l.report("ways")
+	return r, l.ways(ctx, r, step{redisConnection, l.redisByConnection})
+}
+
+// ways adds these measurements to a report. The server has its default limits.
+func (l *Lab) ways(ctx context.Context, r *Report, more ...step) error {
+	server, err := l.Site.startDefault(ctx, l.Out, "--http", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	defer server.Kill()
+	request, reply := recordSizes(1)
+	shortest := fmt.Sprint(request * 3 / 4) // the echo counts requests by their bytes, and these vary
+	err = l.run(ctx, r, append([]step{
+		l.way(byDatagram, server, bench.Datagram),
+		l.echoWay(datagramEcho, server, bench.Datagram, "udp-echo", fmt.Sprint(reply)),
+		l.echoWay(datagramJournal, server, bench.Datagram, "udp-echo", fmt.Sprint(reply), "--entry", fmt.Sprint(reportBytes)),
+		l.way(byConnection, server, bench.Connection),
+		l.echoWay(connectionEcho, server, bench.Connection, "echo", shortest, fmt.Sprint(reply)),
+		l.way(asReleased, server, bench.Released),
+		l.way(byPost, server, bench.HTTP),
+		{firstContact, func(ctx context.Context) (Figures, error) { return l.firstContacts(ctx, server) }},
+		{twoX25519, x25519s},
+	}, more...))
+	if err != nil {
+		return err
+	}
+	r.compare(byDatagram, datagramEcho)
+	r.compare(byDatagram, datagramJournal)
+	r.compare(byConnection, connectionEcho)
+	r.compare(redisConnection, byDatagram)
+	for _, name := range []string{byDatagram, byConnection, asReleased, byPost, redisConnection} {
+		if m := r.measure(name); m != nil && m.Median((*Figures).PerRequest) > 0 {
+			r.note("%s: %.1f million devices fill one CPU", name, protocol.SlotSeconds/m.Median((*Figures).PerRequest))
+		}
+	}
+	return server.Stop(20 * time.Second)
+}
+
+// separateLoad is devices that report on a way, and their rate.
+func (l *Lab) separateLoad(server *bench.Server, way bench.Way) (load bench.Load, rate float64, err error) {
+	load = bench.Load{
+		Way: way, Devices: separateDevices * l.Devices, Conns: SeparateSenders, PerRecord: 1,
+		Uses: []client.Use{benchUse}, Module: benchModule,
+	}
+	load.NewTicket, err = server.TicketMaker()
+	if way == bench.Datagram {
+		return load, datagramRate * float64(l.Devices), err
+	}
+	return load, connectionRate * float64(l.Devices), err
+}
+
+func (l *Lab) way(name string, server *bench.Server, way bench.Way) step {
+	return step{name, func(ctx context.Context) (Figures, error) {
+		load, rate, err := l.separateLoad(server, way)
+		if err != nil {
+			return Figures{}, err
+		}
+		return l.onFleet(ctx, server, load, func(ctx context.Context, c *course) (Figures, error) {
+			return l.atRate(ctx, c, rate)
+		})
+	}}
+}
+
+// echoWay sends the same traffic to a bare echo, which is a command of this program.
+func (l *Lab) echoWay(name string, server *bench.Server, way bench.Way, command ...string) step {
+	return step{name, func(ctx context.Context) (f Figures, err error) {
+		dir, err := os.MkdirTemp(l.Site.Dir, "echo-")
+		if err != nil {
+			return f, err
+		}
+		defer os.RemoveAll(dir)
+		words := append([]string{l.Self}, command...)
+		if name == datagramJournal {
+			words = append(words, "--journal", dir)
+		}
+		echo, address, err := bench.StartReady(serverCPU, words...)
+		if err != nil {
+			return f, err
+		}
+		defer echo.Kill()
+		load, rate, err := l.separateLoad(server, way)
+		if err != nil {
+			return f, err
+		}
+		if load.Echo, err = netip.ParseAddrPort(address); err != nil {
+			return f, err
+		}
+		fleet, err := bench.NewFleet(ctx, server.Key, load)
+		if err != nil {
+			return f, err
+		}
+		defer fleet.Close()
+		if err := fleet.CheckIn(ctx); err != nil {
+			return f, err
+		}
+		return l.atRate(ctx, newCourse(fleet, echo, nil), rate)
+	}}
+}
+
+// firstContacts lets new devices connect, make a handshake and check in.
+func (l *Lab) firstContacts(ctx context.Context, server *bench.Server) (Figures, error) {
+	load, rate, err := l.separateLoad(server, bench.Connection)
+	if err != nil {
+		return Figures{}, err
+	}
+	load.Devices, load.Mix = l.Devices, bench.Mix{New: 1}
+	return l.onFleet(ctx, server, load, func(ctx context.Context, c *course) (Figures, error) {
+		return l.atRate(ctx, c, rate/4) // a handshake costs the load more than the server
+	})
+}
+
+// x25519s measures two key agreements in this process.
+func x25519s(context.Context) (f Figures, err error) {
+	key, err := ecdh.X25519().GenerateKey(rand.Reader)
+	began := time.Now()
+	for ; err == nil && f.Requests < 2000; f.Requests++ {
+		_, first := key.ECDH(key.PublicKey())
+		_, second := key.ECDH(key.PublicKey())
+		err = errors.Join(first, second)
+	}
+	f.Seconds = time.Since(began).Seconds()
+	f.CPUSeconds = f.Seconds
+	return f, err
+}
+
+// redisByConnection lets devices report to Redis, each time on a new connection.
+func (l *Lab) redisByConnection(ctx context.Context) (Figures, error) {
+	r, err := startRedis(ctx, l.Site.Dir, "always")
+	if err != nil {
+		return Figures{}, err
+	}
+	defer r.Kill()
+	return l.clock(ctx, r.Child, atOnce, func(run context.Context, i int, h *bench.Histogram) (n uint64, err error) {
+		devices := newRedisPipe(r.sha, i, max(1, separateDevices*l.Devices/atOnce))
+		for ; run.Err() == nil; n++ {
+			began := time.Now()
+			if err := connectOnce(r.addr, devices.append(nil), devices.read); err != nil {
+				return n, err
+			}
+			h.Observe(time.Since(began), 1)
+		}
+		return n, nil
+	})
+}
