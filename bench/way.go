@@ -65,7 +65,7 @@ func (s *Server) TicketMaker() (func(like client.Ticket) Ticket, error) {
 	if len(keys) == 0 || len(keys[0].Key) != 32 {
 		return nil, errors.New("the server's ticket keys are of another format: use the muster-bench of its release")
 	}
-	key, expires := (*[32]byte)(keys[0].Key), uint32(time.Now().Add(24*time.Hour).Unix())
+	key, expires := protocol.NewTicketKey((*[32]byte)(keys[0].Key)), uint32(time.Now().Add(24*time.Hour).Unix())
 	return func(like client.Ticket) (t Ticket) {
 		var random [8]byte
 		rand.Read(random[:])

@@ -11,12 +11,13 @@ import (
 // exampleTicketKey is the ticket key of the examples, exampleTicket a ticket under it.
 var (
 	exampleTicketKey = [32]byte([]byte("ticket key of 32 bytes, epoch 3."))
-	exampleTicket    = MakeTicket(&exampleTicketKey, 3, 1_767_916_800, 2, 5, [8]byte{0xf0, 0xf1, 0xf2, 0xf3, 0xf4, 0xf5, 0xf6, 0xf7})
+	examplePrepared  = NewTicketKey(&exampleTicketKey)
+	exampleTicket    = MakeTicket(examplePrepared, 3, 1_767_916_800, 2, 5, [8]byte{0xf0, 0xf1, 0xf2, 0xf3, 0xf4, 0xf5, 0xf6, 0xf7})
 	exampleNonce     = [NonceBytes]byte{0xe0, 0xe1, 0xe2, 0xe3, 0xe4, 0xe5, 0xe6, 0xe7, 0xe8, 0xe9, 0xea, 0xeb}
 )
 
 func exampleSessions() (client, server *Session) {
-	keys := DeriveKeys(&exampleTicketKey, &exampleTicket)
+	keys := DeriveKeys(examplePrepared, &exampleTicket)
 	return NewClientSession(exampleTicket, keys), NewServerSession(exampleTicket, keys)
 }
 
@@ -117,8 +118,8 @@ func TestOtherKeysDoNotOpen(t *testing.T) {
 	otherKey := exampleTicketKey
 	otherKey[0]++
 	for name, other := range map[string]*Session{
-		"another ticket's keys": NewServerSession(exampleTicket, DeriveKeys(&exampleTicketKey, &otherTicket)),
-		"another epoch's keys":  NewServerSession(exampleTicket, DeriveKeys(&otherKey, &exampleTicket)),
+		"another ticket's keys": NewServerSession(exampleTicket, DeriveKeys(examplePrepared, &otherTicket)),
+		"another epoch's keys":  NewServerSession(exampleTicket, DeriveKeys(NewTicketKey(&otherKey), &exampleTicket)),
 		"the other direction":   client,
 	} {
 		if _, err := other.OpenRequest(nil, record); !errors.Is(err, ErrSealed) {
@@ -166,7 +167,7 @@ func TestColdSession(t *testing.T) {
 		return server.FinishReply(append(BeginReply(out), opened...), 0, &nonce)
 	}
 	allocations := testing.AllocsPerRun(10, func() {
-		server.InitServer(exampleTicket, DeriveKeys(&exampleTicketKey, &exampleTicket))
+		server.InitServer(exampleTicket, DeriveKeys(examplePrepared, &exampleTicket))
 		exchange()
 	})
 	if allocations != 0 && gcm.Available {

@@ -40,7 +40,7 @@ const (
 // Ways measures what a report costs on each way that the SDKs take, beside bare echoes and Redis.
 func (l *Lab) Ways(ctx context.Context) (*Report, error) {
 	r := l.report("ways")
-	return r, l.ways(ctx, r, step{redisConnection, l.redisByConnection})
+	return r, l.ways(ctx, r, step{twoX25519, x25519s}, step{redisConnection, l.redisByConnection})
 }
 
 // ways adds these measurements to a report. The server has its default limits.
@@ -61,7 +61,6 @@ func (l *Lab) ways(ctx context.Context, r *Report, more ...step) error {
 		l.way(asReleased, server, bench.Released),
 		l.way(byPost, server, bench.HTTP),
 		{firstContact, func(ctx context.Context) (Figures, error) { return l.firstContacts(ctx, server) }},
-		{twoX25519, x25519s},
 	}, more...))
 	if err != nil {
 		return err
@@ -154,14 +153,16 @@ func (l *Lab) firstContacts(ctx context.Context, server *bench.Server) (Figures,
 // x25519s measures two key agreements in this process.
 func x25519s(context.Context) (f Figures, err error) {
 	key, err := ecdh.X25519().GenerateKey(rand.Reader)
-	began := time.Now()
+	h := bench.NewHistogram()
 	for ; err == nil && f.Requests < 2000; f.Requests++ {
+		began := time.Now()
 		_, first := key.ECDH(key.PublicKey())
 		_, second := key.ECDH(key.PublicKey())
-		err = errors.Join(first, second)
+		took := time.Since(began)
+		h.Observe(took, 1)
+		f.Seconds, err = f.Seconds+took.Seconds(), errors.Join(first, second)
 	}
-	f.Seconds = time.Since(began).Seconds()
-	f.CPUSeconds = f.Seconds
+	f.CPUSeconds, f.Latency = f.Seconds, latencyOf(h)
 	return f, err
 }
 

@@ -188,6 +188,10 @@ func (l *udpLoop) record(d *datagram.Packet) {
 		return
 	}
 	opened, err := session.OpenRequest(b.Plain, d.Data)
+	if err != nil && !p.service.Issued(&session.Ticket) {
+		p.UDP.UnknownTickets.Add(1)
+		return
+	}
 	if err != nil {
 		p.UDP.Unsealed.Add(1)
 		return
@@ -218,7 +222,7 @@ func (l *udpLoop) record(d *datagram.Packet) {
 }
 
 // session finds the keys of a datagram's ticket: kept ones, or derived ones if
-// the server made the ticket and its source does not bring too many of them.
+// the ticket has not expired and its source does not bring too many of them.
 func (l *udpLoop) session(d *datagram.Packet) *protocol.Session {
 	p := l.port
 	ticket := protocol.RequestTicket(d.Data)

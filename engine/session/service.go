@@ -182,17 +182,27 @@ func (s *Service) TellPanic(what string, r any) {
 // Session finds the keys of a ticket that this server made and that still holds;
 // nil if it is none. It costs a derivation.
 func (s *Service) Session(ticket *protocol.Ticket) *protocol.Session {
-	keys, ok := s.Keys(ticket)
-	if !ok {
+	keys, ok := s.tickets.open(s.seconds.Load(), ticket)
+	if !ok || !s.admitted(ticket) {
 		return nil
 	}
 	return protocol.NewServerSession(*ticket, keys)
 }
 
-// Keys is [Service.Session] for a front that has its own memory for the session.
+// Keys derives the keys of a ticket that would still hold, and saves the check of its tag. A record that opens
+// under them proves the ticket too: they depend on all its bytes, and only a handshake gives them out.
 func (s *Service) Keys(ticket *protocol.Ticket) (keys protocol.Keys, ok bool) {
-	keys, ok = s.tickets.open(s.seconds.Load(), ticket)
-	return keys, ok && s.admitted(ticket)
+	key := s.tickets.keyOf(s.seconds.Load(), ticket)
+	if key == nil || !s.admitted(ticket) {
+		return keys, false
+	}
+	return protocol.DeriveKeys(key, ticket), true
+}
+
+// Issued says whether this server made a ticket that has not expired.
+func (s *Service) Issued(ticket *protocol.Ticket) bool {
+	key := s.tickets.keyOf(s.seconds.Load(), ticket)
+	return key != nil && ticket.Genuine(key)
 }
 
 // Live says that a session that was kept still holds.

@@ -24,7 +24,11 @@ type ticketKey struct {
 	Epoch   uint32 `json:"epoch"`
 	Created int64  `json:"created"` // unix seconds
 	Key     []byte `json:"key"`     // 32 bytes
+
+	prepared *protocol.TicketKey
 }
+
+func (k *ticketKey) prepare() { k.prepared = protocol.NewTicketKey((*[32]byte)(k.Key)) }
 
 // TicketKeys are the keys of the present epoch and of those whose tickets still
 // live. They survive a restart in a file, so that tickets do.
@@ -64,6 +68,9 @@ func (t *TicketKeys) load(data []byte) error {
 	}
 	if slices.ContainsFunc(keys, func(k ticketKey) bool { return len(k.Key) != 32 }) {
 		return errors.New("a key is not 32 bytes long")
+	}
+	for i := range keys {
+		keys[i].prepare()
 	}
 	t.keys.Store(&keys)
 	return nil
@@ -113,6 +120,7 @@ func (t *TicketKeys) Rotate(now time.Time, endSessions bool) (epoch uint32, err 
 		next.Epoch = old[n-1].Epoch + 1
 	}
 	rand.Read(next.Key)
+	next.prepare()
 	oldest := now.Add(-TicketLife - ticketEpoch).Unix()
 	keys := slices.DeleteFunc(slices.Clone(old), func(k ticketKey) bool { return endSessions || k.Created < oldest })
 	keys = append(keys, next)
@@ -139,7 +147,7 @@ func (t *TicketKeys) issue(now time.Time, project, generation uint32) (protocol.
 	newest := &keys[len(keys)-1]
 	var random [8]byte
 	rand.Read(random[:])
-	key := (*[32]byte)(newest.Key)
+	key := newest.prepared
 	ticket := protocol.MakeTicket(key, newest.Epoch, uint32(now.Add(TicketLife).Unix()), uint16(project), uint16(generation), random)
 	return ticket, protocol.DeriveKeys(key, &ticket)
 }
@@ -154,19 +162,24 @@ func (t *TicketKeys) live(now int64, ticket *protocol.Ticket) bool {
 // has expired, its key is gone, or no server with that key made it: then it
 // cost one derivation, and nothing was allocated.
 func (t *TicketKeys) open(now int64, ticket *protocol.Ticket) (k protocol.Keys, ok bool) {
-	if int64(ticket.Expires()) <= now {
+	key := t.keyOf(now, ticket)
+	if key == nil || !ticket.Genuine(key) {
 		return k, false
 	}
-	keys := *t.keys.Load()
-	for i := range keys {
-		if key := (*[32]byte)(keys[i].Key); keys[i].Epoch == ticket.Epoch() {
-			if !ticket.Genuine(key) {
-				return k, false
-			}
-			return protocol.DeriveKeys(key, ticket), true
+	return protocol.DeriveKeys(key, ticket), true
+}
+
+// keyOf is the key of a ticket's epoch; nil when that is gone, or the ticket has expired.
+func (t *TicketKeys) keyOf(now int64, ticket *protocol.Ticket) *protocol.TicketKey {
+	if int64(ticket.Expires()) <= now {
+		return nil
+	}
+	for _, key := range slices.Backward(*t.keys.Load()) {
+		if key.Epoch == ticket.Epoch() {
+			return key.prepared
 		}
 	}
-	return k, false
+	return nil
 }
 
 // newest is the key that makes new tickets.

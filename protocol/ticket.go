@@ -1,0 +1,116 @@
+package protocol
+
+import (
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding"
+	"encoding/binary"
+)
+
+// Ticket names a session in clear, so that nothing is stored for it and any
+// event loop, a restarted server or a standby can serve it: the keys are a KDF
+// of these bytes under a server-side ticket key. Layout, big-endian: key epoch 4,
+// expiry in unix seconds 4, project ordinal 2, password generation 2, random 8,
+// tag 4. The tag is a MAC of the bytes before it under the ticket key, so that a
+// made-up ticket is recognized without setting up a cipher.
+type Ticket [TicketBytes]byte
+
+const ticketTagAt = TicketBytes - 4
+
+// MakeTicket packs a ticket under its epoch's key. random must be fresh for every
+// ticket.
+func MakeTicket(ticketKey *TicketKey, epoch, expires uint32, project, passwordGeneration uint16, random [8]byte) (t Ticket) {
+	binary.BigEndian.PutUint32(t[0:], epoch)
+	binary.BigEndian.PutUint32(t[4:], expires)
+	binary.BigEndian.PutUint16(t[8:], project)
+	binary.BigEndian.PutUint16(t[10:], passwordGeneration)
+	copy(t[12:], random[:])
+	copy(t[ticketTagAt:], t.tag(ticketKey))
+	return t
+}
+
+// Genuine says whether a server with this ticket key made the ticket. An attacker
+// has 1 chance in 2^32, and no keys then either.
+func (t *Ticket) Genuine(ticketKey *TicketKey) bool {
+	return subtle.ConstantTimeCompare(t.tag(ticketKey), t[ticketTagAt:]) == 1
+}
+
+func (t *Ticket) tag(ticketKey *TicketKey) []byte {
+	sum := ticketKey.expand(ticketTagInfo, t[:ticketTagAt])
+	return sum[:TicketBytes-ticketTagAt]
+}
+
+// Epoch is the number of the ticket key that the session keys derive from.
+func (t Ticket) Epoch() uint32 { return binary.BigEndian.Uint32(t[0:]) }
+
+// Expires is the unix second from which the server refuses the ticket.
+func (t Ticket) Expires() uint32 { return binary.BigEndian.Uint32(t[4:]) }
+
+// Project is the ordinal of the project that the handshake was made for.
+func (t Ticket) Project() uint32 { return uint32(binary.BigEndian.Uint16(t[8:])) }
+
+// PasswordGeneration is the generation of the session password it was given for [PRJ-3].
+func (t Ticket) PasswordGeneration() uint32 { return uint32(binary.BigEndian.Uint16(t[10:])) }
+
+// Keys are the AES-128 keys of a ticket, one a direction.
+type Keys struct {
+	Up   [16]byte // client to server
+	Down [16]byte // server to client
+}
+
+// Labels of the two derivations from a ticket key, of the same length.
+const (
+	ticketKeysInfo = "muster ticket keys v1"
+	ticketTagInfo  = "muster ticket tag  v1"
+)
+
+// DeriveKeys computes a ticket's keys from the ticket key of its epoch.
+func DeriveKeys(ticketKey *TicketKey, t *Ticket) (k Keys) {
+	sum := ticketKey.expand(ticketKeysInfo, t[:])
+	copy(k.Up[:], sum[:16])
+	copy(k.Down[:], sum[16:])
+	return k
+}
+
+// TicketKey is the ticket key of an epoch, prepared for many derivations: the states of SHA-256
+// after the two padded keys of HMAC (RFC 2104, section 4). They save half of each derivation.
+type TicketKey struct{ inner, outer []byte }
+
+// NewTicketKey prepares a key.
+func NewTicketKey(key *[32]byte) *TicketKey {
+	return &TicketKey{inner: stateAfter(key, 0x36), outer: stateAfter(key, 0x5c)}
+}
+
+func stateAfter(key *[32]byte, pad byte) []byte {
+	var block [sha256.BlockSize]byte
+	copy(block[:], key[:])
+	for i := range block {
+		block[i] ^= pad
+	}
+	h := sha256.New()
+	h.Write(block[:])
+	state, err := h.(encoding.BinaryMarshaler).MarshalBinary()
+	if err != nil {
+		panic("protocol: SHA-256 does not give its state: " + err.Error())
+	}
+	return state
+}
+
+// expand is HKDF-Expand with SHA-256 (RFC 5869 §2.3), one block. Written out on
+// the stack because an unauthenticated datagram may cost a derivation but no allocation.
+func (k *TicketKey) expand(label string, data []byte) [sha256.Size]byte {
+	var info [len(ticketKeysInfo) + TicketBytes + 1]byte
+	inner := sumFrom(k.inner, append(append(append(info[:0], label...), data...), 1))
+	return sumFrom(k.outer, inner[:])
+}
+
+// sumFrom ends a SHA-256 that has reached a state.
+func sumFrom(state, rest []byte) (sum [sha256.Size]byte) {
+	h := sha256.New()
+	if err := h.(encoding.BinaryUnmarshaler).UnmarshalBinary(state); err != nil {
+		panic("protocol: SHA-256 refuses its own state: " + err.Error())
+	}
+	h.Write(rest)
+	h.Sum(sum[:0])
+	return sum
+}
