@@ -221,7 +221,7 @@ func (g *gateway) request(due, now time.Time, draw func() act) *protocol.Request
 	f := &g.flights[id]
 	f.device, f.due, f.sent = d, due, now
 	g.sent++
-	g.compose(f, id|g.sent<<flightBits, draw())
+	g.compose(f, (id|g.sent<<flightBits)&(landed>>1), draw()) // no request has the id landed
 	return &f.request
 }
 
