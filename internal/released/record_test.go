@@ -83,7 +83,7 @@ func (s *server) recordCluster(t *testing.T, into string) {
 // buildRecorder builds the programs of a source tree, and those that record within it.
 func buildRecorder(dir, tree string) error {
 	packages := []string{"-trimpath", "./cmd/muster", "./cmd/muster-vendor"}
-	for _, name := range []string{"app", "talk"} {
+	for _, name := range []string{"app", "talk", "crowd"} {
 		at := filepath.Join(tree, "cmd", "released-"+name)
 		defer os.RemoveAll(at)
 		text, err := os.ReadFile(filepath.Join("testdata", "recorder", name, "main.go"))
