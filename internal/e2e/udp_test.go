@@ -6,9 +6,12 @@ import (
 	"errors"
 	"net"
 	"os"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"muster/engine/session"
+	"muster/internal/testing/proof"
 	"muster/protocol"
 )
 
@@ -228,6 +231,24 @@ func TestStrangersMeetSilence(t *testing.T) {
 	if u := &w.p.Port.UDP; u.Malformed.Load() == 0 || u.UnknownTickets.Load() == 0 || u.Unsealed.Load() == 0 {
 		t.Errorf("malformed %d, strangers %d, unsealed %d: not counted", u.Malformed.Load(), u.UnknownTickets.Load(), u.Unsealed.Load())
 	}
+}
+
+func TestExpiredTicketMeetsSilence(t *testing.T) {
+	w := newWorld(t)
+	key := w.importItems(item("scans", "scan", "1000"))
+	w.stop()
+	var ahead atomic.Int64
+	w.config.Now = func() int64 { return time.Now().UnixNano() + ahead.Load() }
+	w.config.Boot = func() time.Duration { return time.Duration(w.config.Now()) }
+	w.start()
+	d := w.udp(key)
+	ping := &protocol.Request{Kind: protocol.KindPing, ID: 1}
+	d.exchange(ping)
+	ahead.Store(int64(session.TicketLife + time.Hour))
+	expires := int64(d.session.Ticket.Expires())
+	proof.Until(t, "the server's clock has passed the ticket", func() bool { return w.p.Service.Seconds() > expires })
+	d.send(d.seal(ping))
+	proof.Until(t, "the datagram is dropped", func() bool { return w.p.Port.UDP.UnknownTickets.Load() == 1 })
 }
 
 // TestDatagramsAfterRestart: the ticket outlives the server, and while the server
