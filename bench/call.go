@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/datagram"
 	"muster/protocol"
 )
 
@@ -58,6 +59,8 @@ func (c *call) run(message []byte, id uint32, uuid protocol.UUID) {
 	case s.gateway.fleet.load.Way == Released:
 		c.keep(plain)
 		plain = nil
+	case s.gateway.fleet.load.Way == Datagram:
+		c.ping()
 	}
 	if c.conn != nil {
 		_ = c.conn.Close()
@@ -136,6 +139,17 @@ func (c *call) keep(plain []byte) {
 			plain, err = s.open(nil, record, &c.ticket, 0)
 		}
 	}
+}
+
+// ping sends the datagram with which an SDK finds out whether datagrams get through.
+func (c *call) ping() {
+	s := c.link
+	record := c.seal(protocol.AppendRequest(nil, &protocol.Request{Kind: protocol.KindPing, ID: landed}))
+	s.mu.Lock()
+	s.sent = append(s.sent, sentDatagram{c.device, landed, time.Now()})
+	s.mu.Unlock()
+	peer := datagram.NewPeer(s.server, s.addressOf(c.device))
+	_ = s.socket.Write([]datagram.Packet{{Data: record, Peer: peer}}) // an error: the load is over
 }
 
 func (c *call) seal(message []byte) []byte {

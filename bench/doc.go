@@ -16,6 +16,7 @@
 //
 //   - A load says how many devices there are, on how many connections, with how many
 //     requests in a record and under way, and what they ask for.
+//   - A way says how devices reach the server: each by itself, as the SDKs do, or on shared connections.
 //   - A latency is counted from the moment at which a request was due, so that a
 //     server that stalls cannot hide it.
 //

@@ -84,6 +84,44 @@ func TestLoad(t *testing.T) {
 	}
 }
 
+// Devices with their own tickets, on each way, with the whole mix, and more of them than the server has connections.
+func TestWays(t *testing.T) { // [FLEET-1] [FLEET-2]
+	proof.Long(t)
+	server := muster(t)
+	for way, args := range map[string][]string{
+		"datagram":   nil,
+		"connection": {"--way", "connection", "--one-address", "--first-contact"},
+		"http":       {"--way", "http"},
+		"released":   {"--way", "released"},
+	} {
+		t.Run(way, func(t *testing.T) {
+			code, out, errs := call(t, append([]string{
+				"load", "--muster", server, "--unpinned", "--devices", "1000", "--serve-flag=--connections-max=300",
+				"--rate", "400", "--hold", "2s", "--mix-new", "5", "--mix-release", "5", "--mix-late", "5",
+			}, args...)...)
+			for _, want := range []string{"way: " + way, "; 0 requests were turned away", "both sides agree to the last use"} {
+				if code != exitOK || !strings.Contains(out, want) {
+					t.Fatalf("code %d, want %q in %s%s", code, want, out, errs)
+				}
+			}
+		})
+	}
+}
+
+func TestMorning(t *testing.T) { // [FLEET-4]
+	proof.Long(t)
+	if runtime.GOOS != "linux" {
+		t.Skip("the CPU times of the lab are Linux's")
+	}
+	tool := filepath.Join(filepath.Dir(muster(t)), "muster-bench")
+	out, err := exec.Command(tool, "morning", "--devices", "1000", "--time", "1s").CombinedOutput()
+	for _, want := range []string{"1000 new devices were in", "all 2000 devices had reported", "both sides agree"} {
+		if err != nil || !strings.Contains(string(out), want) {
+			t.Fatalf("%v, want %q in %s", err, want, out)
+		}
+	}
+}
+
 // TestLoadFile: flags go over the file, the file over the defaults.
 func TestLoadFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "load.yaml")
@@ -124,6 +162,8 @@ func TestLoadRefusesNonsense(t *testing.T) {
 		args []string
 	}{
 		{"exclude each other", []string{"load", "--depth", "8", "--rate", "100"}},
+		{"expected datagram, connection", []string{"load", "--way", "pigeon"}},
+		{"are for --way shared", []string{"load", "--way", "http", "--udp"}},
 		{"expected 1 to 60000", []string{"load", "--connections", "0"}},
 		{"at least as many as its depth", []string{"load", "--devices", "10", "--connections", "5", "--depth", "8"}},
 		{"datagram has room", []string{"load", "--udp", "--per-record", "16"}},
