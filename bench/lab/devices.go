@@ -45,7 +45,13 @@ func (l *Lab) Ways(ctx context.Context) (*Report, error) {
 
 // ways adds these measurements to a report. The server has its default limits.
 func (l *Lab) ways(ctx context.Context, r *Report, more ...step) error {
-	server, err := l.Site.startDefault(ctx, l.Out, "--http", "127.0.0.1:0")
+	site := l.Site
+	var err error
+	if site.Dir, err = os.MkdirTemp(site.Dir, "ways-"); err != nil { // the standard run has a second server
+		return err
+	}
+	defer os.RemoveAll(site.Dir)
+	server, err := site.startDefault(ctx, l.Out, "--http", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
