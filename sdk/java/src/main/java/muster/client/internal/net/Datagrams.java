@@ -10,6 +10,7 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import muster.client.Code;
 import muster.client.internal.wire.Answer;
 import muster.client.internal.wire.Frame;
 import muster.client.internal.wire.LicenseKey.Address;
@@ -32,6 +33,7 @@ final class Datagrams implements Closeable {
   /** After so many unanswered Pings in a row, none is sent for a while. */
   private static final int PINGS_MAX = 3;
   private static final long PING_PAUSE_NANOS = TimeUnit.HOURS.toNanos(6);
+  private static final long REFUSAL_DOUBT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** The address of the license key that was probed last, and its IP address and port. */
   private Address address;
@@ -44,6 +46,9 @@ final class Datagrams implements Closeable {
   private int lostPings;
   /** By {@link System#nanoTime}. */
   private long nextPing = System.nanoTime();
+  /** Whether the last answer was "not serving", and since when that has not been doubted. */
+  private boolean refused;
+  private long refusedSince;
   /** Unlike a channel, a plain socket stays open when its thread is interrupted. */
   private DatagramSocket socket;
   private boolean closed;
@@ -126,6 +131,24 @@ final class Datagrams implements Closeable {
     } finally {
       call.waitsFor(null); // the socket outlives the call
     }
+  }
+
+  /**
+   * Whether an answer stands, at a time of {@link System#nanoTime}. If not, the same address is asked on a connection:
+   * behind a load balancer or a changed name, only that finds the server that serves now. This happens when "not
+   * serving" names another node, and once a minute while it goes on.
+   */
+  boolean trusts(int code, String servedAt, long now) {
+    boolean refusedBefore = refused;
+    refused = code == Code.NOT_SERVING.number;
+    if (!refused) {
+      return true;
+    }
+    boolean lasts = refusedBefore && now - refusedSince >= REFUSAL_DOUBT_NANOS;
+    if (!refusedBefore || lasts) {
+      refusedSince = now;
+    }
+    return !lasts && servedAt.isEmpty();
   }
 
   private static void send(DatagramSocket open, Frame record) throws IOException {

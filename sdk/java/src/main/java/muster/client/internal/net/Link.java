@@ -140,8 +140,11 @@ public final class Link {
     }
     long limit = Math.min(millis * 2 / 5, closing ? LAST_DATAGRAM_MILLIS : DATAGRAM_MILLIS);
     Answer answer = datagrams.ask(call, ticket, message, id, limit);
-    if (answer != null) {
-      return answer.type == Answer.TOO_LARGE ? askOnRoute(request) : Route.decided(answer);
+    if (answer != null && answer.type == Answer.TOO_LARGE) {
+      return askOnRoute(request);
+    }
+    if (answer != null && datagrams.trusts(answer.code, answer.itemName, System.nanoTime())) {
+      return Route.decided(answer);
     }
     call.checkCanceled();
     answer = askOnRoute(request);

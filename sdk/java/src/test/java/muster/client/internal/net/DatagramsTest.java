@@ -39,6 +39,21 @@ class DatagramsTest {
   }
 
   @Test
+  void aLastingRefusalIsDoubtedOnceAMinute() {
+    final int notServing = 100;
+    final long minute = TimeUnit.MINUTES.toNanos(1);
+    try (Datagrams datagrams = new Datagrams()) {
+      assertTrue(datagrams.trusts(notServing, "", 0));
+      assertTrue(datagrams.trusts(notServing, "", minute - 1));
+      assertFalse(datagrams.trusts(notServing, "", minute));
+      assertTrue(datagrams.trusts(notServing, "", minute + 1));
+      assertTrue(datagrams.trusts(0, "", 5 * minute));
+      assertTrue(datagrams.trusts(notServing, "", 6 * minute));
+      assertFalse(datagrams.trusts(notServing, "leader.example:4808", 6 * minute));
+    }
+  }
+
+  @Test
   void aRecordHasAtMost1200Bytes() {
     assertTrue(Datagrams.fits(new byte[1140]));
     assertFalse(Datagrams.fits(new byte[1141]));
