@@ -31,9 +31,13 @@ func TestMoreApplicationsThanConnections(t *testing.T) {
 
 func serveCrowd(t *testing.T, sdk programs, by bench.Load) {
 	const applications, rounds = 60, 2
+	args := []string{"--connections-max", "20"}
+	if by.HTTP { // the first release can't read a license key with an HTTP address
+		args = append(args, "--http", "127.0.0.1:0")
+	}
 	s, err := bench.StartServer(t.Context(), bench.ServerOptions{
 		Binary: todays(t).path("muster"), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr,
-		Args: []string{"--connections-max", "20", "--http", "127.0.0.1:0"},
+		Args: args,
 		Items: [][]license.Field{{
 			{Name: "ItemId", Value: "scan"}, {Name: "Product", Value: "scan"}, {Name: "Modules", Value: "QR"},
 			{Name: "ChargeWay", Value: "scan"}, {Name: "Quota", Value: "10000"},

@@ -3,7 +3,8 @@
 //	crowd COUNT ROUNDS DIR LICENSE-KEY VENDOR-KEY-FILE
 //
 // Each is a device of its own. They start one after the other and keep running. Then each reports one scan in
-// each round. The first error of any of them ends the program.
+// each round. The reports overlap: the first release waits a second when it finds its connection closed. The
+// first error of any of them ends the program.
 package main
 
 import (
@@ -14,6 +15,8 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"sync"
+	"time"
 
 	"muster/client"
 	"muster/client/spool"
@@ -33,9 +36,13 @@ func main() {
 		})
 	}
 	for range rounds {
+		var reports sync.WaitGroup
 		for _, a := range apps {
-			a.report()
+			a.takeTurn()
+			reports.Go(a.report)
+			time.Sleep(50 * time.Millisecond)
 		}
+		reports.Wait()
 	}
 }
 
@@ -60,7 +67,6 @@ func (a *app) takeTurn() { http.DefaultClient.Transport = a.transport }
 
 // report does what Spool.Run does once in three minutes.
 func (a *app) report() {
-	a.takeTurn()
 	must(a.Add("QR", 1))
 	must(a.Send(context.Background()))
 }
