@@ -170,15 +170,27 @@ func connections(ctx context.Context, a *attacker) error {
 }
 
 func handshakes(ctx context.Context, a *attacker) error {
-	return pace(ctx, 2000, func(i int) error {
-		go a.hello(ctx, i, a.key.Password)
-		return nil
-	})
+	return a.hellos(ctx, func(int) string { return a.key.Password })
 }
 
 func passwords(ctx context.Context, a *attacker) error {
+	return a.hellos(ctx, func(i int) string { return fmt.Sprint("guess ", i) })
+}
+
+// hellos begins 2,000 handshakes a second, while fewer than a thousand are under way. A slow processor
+// can't compute so many, and their backlog would take all open files of the echo beside the server.
+func (a *attacker) hellos(ctx context.Context, password func(i int) string) error {
+	underWay := make(chan struct{}, 1000)
 	return pace(ctx, 2000, func(i int) error {
-		go a.hello(ctx, i, fmt.Sprint("guess ", i))
+		select {
+		case underWay <- struct{}{}:
+			go func() {
+				a.hello(ctx, i, password(i))
+				<-underWay
+			}()
+		default:
+			a.failed.Add(1)
+		}
 		return nil
 	})
 }
