@@ -22,7 +22,7 @@ type Session struct {
 	requests   uint32 // opened
 }
 
-// direction is the key of one direction. Without a cipher, each record sets the key up anew.
+// direction is the key of one direction. Without a cipher, the key is set up for each record.
 type direction struct {
 	key    [16]byte
 	cipher cipher.AEAD

@@ -89,7 +89,7 @@ final class Datagrams implements Closeable {
     }
   }
 
-  /** The Pong may have waited for minutes, so its clock is of no use. */
+  /** The Pong may have waited for minutes, so its time is out of date. */
   private void collectPong() {
     try {
       if (pingTicket != null && receive(open(), pingTicket, pingId, 0) != null) {
