@@ -45,7 +45,7 @@ func (s *separate) call(device int, r *protocol.Request) {
 	}
 }
 
-// run makes the first exchange of a new connection, and closes that when the way says so.
+// run makes the first exchange of a new connection. It then closes the connection, unless the way is [Released].
 func (c *call) run(message []byte, id uint32, uuid protocol.UUID) {
 	s := c.link
 	s.turns <- struct{}{}

@@ -12,7 +12,7 @@ import (
 )
 
 // network stands between one client and a server, with TCP and UDP on one port. It forwards connections, and
-// datagrams unless it is told to drop them.
+// datagrams unless drops is set.
 type network struct {
 	license.Address
 	drops atomic.Bool

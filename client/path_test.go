@@ -265,7 +265,7 @@ func TestDatagramsShowPosition(t *testing.T) {
 	}
 }
 
-// A device that is told to ask again keeps its connection for that.
+// After an answer with a retry time, the device keeps its connection for the retry.
 func TestWaitKeepsConnection(t *testing.T) {
 	open := make(chan struct{}, 1)
 	waiting := answering(func(*protocol.Request) protocol.Answer {
