@@ -9,6 +9,7 @@
 	next
 }
 /^ *--- / { failed = 0; next }
+/^\t\tTest.* \([0-9hms]+\)$/ { print; next } # those that ran when the time was over
 /^(ok|FAIL|panic:|fatal error:|WARNING: DATA RACE|\?)/ {
 	if (!/^(ok|\?|FAIL$)/) print
 	if (/^(ok|FAIL)\t/) { delete said; test = "" }

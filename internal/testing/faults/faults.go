@@ -6,6 +6,7 @@ package faults
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -17,6 +18,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // errors are system calls with the errors that their manual pages list for a disk, a
@@ -104,16 +106,23 @@ func (c Call) options() []string {
 // Attach makes the call fail once in a running process. detach ends that, and reports
 // whether a call has failed.
 func (c Call) Attach(pid int) (detach func() bool, err error) {
-	strace := exec.Command("strace", append([]string{"-f", "-p", fmt.Sprint(pid)}, c.options()...)...)
+	attached, end := context.WithCancel(context.Background())
+	strace := exec.CommandContext(attached, "strace", append([]string{"-f", "-p", fmt.Sprint(pid)}, c.options()...)...)
+	// strace 6.1 can wait forever when it detaches from a process that is just ending, and nobody can reap that
+	// process meanwhile. The kernel detaches a tracer that was killed (ptrace(2)).
+	strace.Cancel = func() error { return strace.Process.Signal(syscall.SIGTERM) }
+	strace.WaitDelay = 5 * time.Second
 	says, err := strace.StderrPipe()
 	if err == nil {
 		err = strace.Start()
 	}
 	if err != nil {
+		end()
 		return nil, err
 	}
 	said := bufio.NewReader(says)
 	if line, err := said.ReadString('\n'); err != nil || !strings.Contains(line, "attached") {
+		end()
 		return nil, fmt.Errorf("strace: %s %w", line, err)
 	}
 	ended := make(chan bool)
@@ -123,7 +132,7 @@ func (c Call) Attach(pid int) (detach func() bool, err error) {
 			line, err := said.ReadString('\n')
 			if strings.Contains(line, "(INJECTED)") && !failed {
 				failed = true
-				_ = strace.Process.Signal(syscall.SIGTERM) // before another thread comes to its own
+				end() // before another thread comes to its own
 			}
 			if err != nil {
 				_, _ = io.Copy(io.Discard, said)
@@ -134,7 +143,7 @@ func (c Call) Attach(pid int) (detach func() bool, err error) {
 		}
 	}()
 	return func() bool {
-		_ = strace.Process.Signal(syscall.SIGTERM)
+		end()
 		return <-ended
 	}, nil
 }
