@@ -187,7 +187,7 @@ func (c *conn) leave() {
 	c.waiting, c.unread = 0, 0
 }
 
-// handshake passes a Hello to a worker: it costs scalar multiplications.
+// handshake passes a Hello to a worker: it costs a scalar multiplication.
 func (c *conn) handshake(rec []byte) bool {
 	if c.hello || len(rec) > protocol.HeaderBytes+protocol.CookieBytes+protocol.MaxHello {
 		c.malformed()

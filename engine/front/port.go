@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"net/netip"
 	"runtime"
 	"slices"
 	"sync"
@@ -14,7 +15,6 @@ import (
 	"time"
 
 	"muster/engine/session"
-	"muster/internal/accept"
 	"muster/internal/errno"
 	"muster/protocol"
 )
@@ -187,13 +187,10 @@ func (p *Port) tick() time.Duration {
 }
 
 // opened takes a new connection in, on its loop. A refusal is the last that is sent on it.
-func (p *Port) opened(w wire, events executor, peer net.Addr) (c *conn, refusal []byte) {
+func (p *Port) opened(w wire, events executor, peer netip.Addr) (c *conn, refusal []byte) {
 	p.Stats.Accepted.Add(1)
 	now := p.service.Uptime()
-	c = &conn{wire: w, fd: w.Fd(), loop: p.loopOf(events), open: true, opened: now, heard: now}
-	if a, ok := peer.(*net.TCPAddr); ok {
-		c.addr = a.AddrPort().Addr().Unmap()
-	}
+	c = &conn{wire: w, fd: w.Fd(), addr: peer, loop: p.loopOf(events), open: true, opened: now, heard: now}
 	c.proxied = p.config.Guards.isProxy(c.addr)
 	c.loop.connections.add(c)
 	p.Stats.Connections.Add(1)
@@ -269,21 +266,11 @@ func ListenError(setting, address string, err error) error {
 
 // listenTCP opens the port. Package net makes a socket for all addresses one for IPv4 too,
 // whatever net.ipv6.bindv6only says. Keep-alive probes are off: idle connections have a
-// time limit of their own.
+// time limit of their own. So is Multipath TCP, which no SDK uses and which makes accepting dearer.
 func listenTCP(address string) (net.Listener, error) {
-	return (&net.ListenConfig{KeepAlive: -1}).Listen(context.Background(), "tcp", address)
-}
-
-// accept hands connections over until the listener is closed.
-func (p *Port) accept(l net.Listener, take func(net.Conn)) {
-	l = accept.Patiently(l, p.notOpened)
-	for {
-		c, err := l.Accept()
-		if err != nil {
-			return
-		}
-		take(c)
-	}
+	config := net.ListenConfig{KeepAlive: -1}
+	config.SetMultipathTCP(false)
+	return config.Listen(context.Background(), "tcp", address)
 }
 
 // notOpened notes why a device could not connect.

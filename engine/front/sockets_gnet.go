@@ -3,6 +3,7 @@
 package front
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -20,24 +21,29 @@ import (
 
 	"github.com/panjf2000/gnet/v2"
 	"github.com/panjf2000/gnet/v2/pkg/logging"
+
+	"muster/engine/session"
 )
 
-// gnetSockets are those of gnet's event loops. Connections are accepted here and handed
-// over: gnet ends the whole engine for nearly every error of accept (v2.10.0,
-// acceptor_unix.go).
+// gnetSockets are those of gnet's event loops. Connections are accepted by the entrance and handed
+// over: gnet ends the whole engine for nearly every error of accept (v2.10.0, acceptor_unix.go).
 type gnetSockets struct {
 	gnet.BuiltinEventEngine
 	port     *Port
 	listener net.Listener
+	entrance entrance
 	engine   gnet.Engine
-	// accepting begins when the loops can take connections.
-	accepting sync.Once
-	taking    sync.WaitGroup // connections that gnet takes over
-	turns     chan struct{}  // has an element for each of them
+	// opening begins when the loops can take connections.
+	opening sync.Once
+	openErr error
+	turns   chan struct{} // has an element for each connection on its way to a loop
+	// closing ends when no more connections are accepted, and ending when the loops end.
+	closing, ending context.Context
+	close, end      context.CancelFunc
 }
 
-// takingMax bounds the connections that gnet takes over at the same time. Each has two open files until then, and does
-// not count against the limit of connections yet. Further ones wait in the kernel, so that the journal has free files.
+// takingMax bounds the connections that are on their way to a loop. Each has up to two open files that do not count
+// against the limit of connections. Further ones wait in the kernel, so that the journal has free files.
 const takingMax = 64
 
 func newSockets() sockets { return &gnetSockets{turns: make(chan struct{}, takingMax)} }
@@ -49,13 +55,18 @@ func (s *gnetSockets) serve(p *Port, address string) error {
 		return err
 	}
 	defer s.listener.Close()
+	s.ending, s.end = context.WithCancel(context.Background())
+	s.closing, s.close = context.WithCancel(s.ending)
 	unused := "unix://" + unusedSocket()
 	// gnet keeps every engine until this is called, and an engine has all of its server (v2.10.0).
 	defer func() { _ = gnet.Stop(context.Background(), unused) }() //lint:ignore SA1019 nothing else forgets an engine
-	return gnet.Run(s, unused,
+	err = gnet.Run(s, unused,
 		gnet.WithNumEventLoop(p.config.Loops), gnet.WithTicker(true),
 		gnet.WithLoadBalancing(gnet.LeastConnections),
 		gnet.WithLogger(gnetLog{p}), gnet.WithLogLevel(logging.WarnLevel))
+	s.end()
+	s.entrance.close()
+	return cmp.Or(s.openErr, err)
 }
 
 // unusedSocket is an address for the listener that gnet insists on. Linux has names for
@@ -68,34 +79,62 @@ func unusedSocket() string {
 	return filepath.Join(os.TempDir(), name)
 }
 
-// take hands a connection over to the event loop that has the fewest, once it has a turn.
-func (s *gnetSockets) take(c net.Conn) {
+// takeTurn waits until another connection may be on its way to a loop. False means that the port closes.
+func (s *gnetSockets) takeTurn() bool {
+	if s.closing.Err() != nil {
+		return false
+	}
 	select {
 	case s.turns <- struct{}{}:
-	case <-s.port.gone: // the engine has ended
-		_ = c.Close()
-		return
+		return true
+	case <-s.closing.Done():
+		return false
 	}
-	opened := new(atomic.Bool) // by OnOpen
-	taken, err := s.engine.Register(gnet.NewContext(gnet.NewNetConnContext(context.Background(), c), opened))
-	if err != nil {
-		_ = c.Close() // the engine stops, or is out of goroutines
-		<-s.turns
-		return
-	}
-	s.taking.Go(func() {
-		t := <-taken
-		<-taken // closed by gnet after the first of the two files
-		<-s.turns
-		if t.Err == nil && !opened.Load() {
-			t.Err = errNotWatched
-		}
-		if t.Err != nil {
-			s.port.notOpened(t.Err)
-			s.port.noteAsleep(t.Err)
-		}
-	})
 }
+
+// opener runs on the event loop that has got a connection, in the place of gnet's OnOpen. It makes a [reader] the
+// context of the connection.
+type opener func(gnet.Conn) ([]byte, gnet.Action)
+
+// reader takes what comes on a connection of gnet.
+type reader interface {
+	traffic(data []byte) (used int, closing bool)
+	leave()
+}
+
+// give hands a connection over to an event loop, or with nil to the one that has the fewest, and waits until it is
+// there.
+func (s *gnetSockets) give(c net.Conn, to gnet.EventLoop, opened opener) (err error) {
+	var arrived atomic.Bool
+	ctx := gnet.NewContext(context.Background(), opener(func(g gnet.Conn) ([]byte, gnet.Action) {
+		arrived.Store(true)
+		return opened(g)
+	}))
+	var taken <-chan gnet.RegisteredResult
+	if to == nil {
+		taken, err = s.engine.Register(gnet.NewNetConnContext(ctx, c))
+	} else {
+		taken, err = to.Enroll(ctx, c)
+	}
+	if err != nil { // the engine stops, or is out of goroutines
+		_ = c.Close()
+		return err
+	}
+	select {
+	case result := <-taken:
+		<-taken // closed by gnet after the first of the two files
+		if result.Err == nil && !arrived.Load() {
+			return errNotWatched
+		}
+		s.port.noteAsleep(result.Err)
+		return result.Err
+	case <-s.ending.Done():
+		_ = c.Close()
+		return net.ErrClosed
+	}
+}
+
+func (s *gnetSockets) loopOf(g gnet.Conn) gnetLoop { return gnetLoop{g.EventLoop(), s.port} }
 
 // errNotWatched is why gnet gives a connection up without an error of its own (v2.10.0,
 // eventloop.register0).
@@ -105,17 +144,16 @@ var errNotWatched = errors.New("the system could not watch the connection (epoll
 const takingTime = time.Second
 
 func (s *gnetSockets) stop(ctx context.Context) {
-	_ = s.listener.Close()
-	taken, late := make(chan struct{}), time.NewTimer(takingTime)
-	defer late.Stop()
-	go func() {
-		s.taking.Wait()
-		close(taken)
-	}()
-	select {
-	case <-taken: // gnet never closes a connection that it takes over while it stops
-	case <-late.C: // a loop sleeps, see noteAsleep, or the engine has ended by itself
-	case <-ctx.Done():
+	s.close()
+	s.entrance.shut()
+	// gnet never closes a connection that it takes over while it stops. With all turns taken, none is on its way.
+	taking, late := context.WithTimeout(ctx, takingTime)
+	defer late()
+	for range takingMax {
+		select {
+		case s.turns <- struct{}{}:
+		case <-taking.Done(): // a loop sleeps, see noteAsleep, or the engine has ended by itself
+		}
 	}
 	told, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -169,36 +207,36 @@ func (s *gnetSockets) OnBoot(e gnet.Engine) gnet.Action {
 	return gnet.None
 }
 
+// OnShutdown implements gnet.EventHandler.
+func (s *gnetSockets) OnShutdown(gnet.Engine) { s.end() }
+
 // OnTick implements gnet.EventHandler; it runs beside the loops. They are all there at the
 // first call, and not before.
 func (s *gnetSockets) OnTick() (time.Duration, gnet.Action) {
-	s.accepting.Do(func() {
-		s.taking.Go(func() { s.port.accept(s.listener, s.take) })
-		s.port.listens()
+	s.opening.Do(func() {
+		if s.openErr = s.entrance.open(s); s.openErr == nil {
+			s.port.listens()
+		}
 	})
+	if s.openErr != nil {
+		return session.ClockTick, gnet.Shutdown
+	}
 	return s.port.tick(), gnet.None
 }
 
 // OnOpen implements gnet.EventHandler.
 func (s *gnetSockets) OnOpen(g gnet.Conn) ([]byte, gnet.Action) {
-	if _, device := g.RemoteAddr().(*net.TCPAddr); !device { // something on this machine has found the unused socket
+	opened, ok := g.Context().(opener)
+	if !ok { // something on this machine has found the unused socket
 		return nil, gnet.Close
 	}
-	if opened, ok := g.Context().(*atomic.Bool); ok {
-		opened.Store(true)
-	}
-	c, refusal := s.port.opened(gnetWire{g, s.port}, gnetLoop{g.EventLoop(), s.port}, g.RemoteAddr())
-	g.SetContext(c)
-	if refusal != nil {
-		return refusal, gnet.Close
-	}
-	return nil, gnet.None
+	return opened(g)
 }
 
 // OnClose implements gnet.EventHandler.
 func (s *gnetSockets) OnClose(g gnet.Conn, _ error) gnet.Action {
-	if c, ok := g.Context().(*conn); ok {
-		c.leave()
+	if r, ok := g.Context().(reader); ok {
+		r.leave()
 	}
 	return gnet.None
 }
@@ -209,13 +247,12 @@ func (s *gnetSockets) OnTraffic(g gnet.Conn) gnet.Action {
 	if err != nil {
 		return gnet.Close
 	}
-	c := g.Context().(*conn)
-	used, closing := c.traffic(data)
-	if used > 0 && c.open {
-		_, _ = g.Discard(used)
-	}
+	used, closing := g.Context().(reader).traffic(data)
 	if closing {
 		return gnet.Close
+	}
+	if used > 0 {
+		_, _ = g.Discard(used)
 	}
 	return gnet.None
 }

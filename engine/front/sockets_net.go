@@ -208,7 +208,7 @@ func (c *netConn) read() {
 func (c *netConn) event() {
 	if c.conn == nil {
 		var refusal []byte
-		if c.conn, refusal = c.loop.port.opened(c, c.loop, c.RemoteAddr()); refusal != nil {
+		if c.conn, refusal = c.loop.port.opened(c, c.loop, addrOf(c.RemoteAddr())); refusal != nil {
 			_, _ = c.Write(refusal)
 			c.conn.close()
 		}

@@ -110,7 +110,11 @@ func (s *Service) Resume() { s.ready.Store(true) }
 func (s *Service) Submit(w decider.Work) bool { return s.decider.Submit(w) }
 
 // WaitForNextBatch is [decider.Decider.WaitForNextBatch], for a front that has answered and is about to read on.
-func (s *Service) WaitForNextBatch() { s.decider.WaitForNextBatch() }
+func (s *Service) WaitForNextBatch() {
+	if s.ready.Load() { // otherwise there may be no decider yet
+		s.decider.WaitForNextBatch()
+	}
+}
 
 // DeciderEnded is closed when the decider has ended. Like Submit it is for work
 // that was taken.

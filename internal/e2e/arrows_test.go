@@ -14,6 +14,7 @@ import (
 // arrows says which packages of this module each package may import.
 var arrows = map[string][]string{
 	"protocol":                     {"internal/gcm"},
+	"internal/socket":              {},
 	"internal/gcm":                 {},
 	"license":                      {"internal/hashcost"},
 	"internal/machine":             {},
@@ -62,7 +63,7 @@ var arrows = map[string][]string{
 	"engine":                       {"engine/catalog", "engine/table", "license/ledger", "protocol", "license"},
 	"engine/decider":               {"engine", "engine/catalog", "engine/table", "protocol"},
 	"engine/session":               {"engine", "engine/catalog", "engine/decider", "internal/notices", "protocol"},
-	"engine/front":                 {"internal/datagram", "engine", "engine/catalog", "engine/session", "internal/accept", "internal/errno", "internal/notices", "internal/web", "protocol"},
+	"engine/front":                 {"internal/datagram", "engine", "engine/catalog", "engine/session", "internal/accept", "internal/errno", "internal/notices", "internal/socket", "internal/web", "protocol"},
 	"server/parts":                 {"engine/decider", "engine/front", "engine/session", "internal/notices", "license/ledger", "storage"},
 	"server/replica": {
 		"admin", "admin/metrics", "engine", "engine/catalog", "engine/decider", "engine/front", "engine/session", "internal/build", "internal/errno", "internal/machine", "internal/notices", "internal/web",
@@ -138,6 +139,7 @@ var homes = map[string][]string{
 	"github.com/pquerna/otp":              {"internal/accounts", "activation/access", "admin/access", "admin/portal", "internal/released"}, // the others in tests alone
 	"github.com/boombuler/barcode":        {"internal/web/pages", "client/deviceqr"},
 	"github.com/yuin/goldmark":            {"internal/manual"},
+	"github.com/cloudflare/circl":         {"engine/session"},
 	"filippo.io/age":                      {"cmd/muster/operator"},
 	"github.com/google/go-tpm":            {"internal/machine/tpm"},
 	"go.etcd.io/raft/v3":                  {"storage/cluster"},
