@@ -79,6 +79,11 @@ func NewHandshakeKey(private []byte) (*HandshakeKey, error) {
 	if err != nil {
 		return nil, fmt.Errorf("handshake key: %w", err)
 	}
+	return HandshakeKeyOf(key)
+}
+
+// HandshakeKeyOf makes the pair from any implementation of an X25519 key.
+func HandshakeKeyOf(key ecdh.KeyExchanger) (*HandshakeKey, error) {
 	p, err := hpke.NewDHKEMPrivateKey(key)
 	if err != nil {
 		return nil, fmt.Errorf("handshake key: %w", err)
@@ -147,7 +152,7 @@ type AnsweredHello struct {
 	enc       []byte
 }
 
-// OpenHello opens a whole Hello record. It costs two scalar multiplications:
+// OpenHello opens a whole Hello record. It costs a scalar multiplication:
 // call it on a worker, never on an event loop.
 func OpenHello(key *HandshakeKey, rec []byte) (*AnsweredHello, error) {
 	body := rec[HeaderBytes:]

@@ -14,7 +14,6 @@ import (
 	"muster/engine/front"
 	"muster/engine/session"
 	"muster/internal/notices"
-	"muster/protocol"
 	"muster/server/adminserver"
 	"muster/server/parts"
 	"muster/server/replica"
@@ -229,7 +228,7 @@ func (s *Server) openPort() error {
 		return err
 	}
 	s.Tickets = tickets
-	key, err := protocol.NewHandshakeKey(s.Identity.HandshakeKey[:])
+	key, err := session.NewHandshakeKey(&s.Identity.HandshakeKey)
 	if err != nil {
 		return err
 	}

@@ -105,7 +105,7 @@ func Listen(o Options) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{Identity: n.Identity.Public, Main: &Port{n.Port, n.Service}, Tickets: n.Tickets, options: o, node: n}
-	if s.key, err = protocol.NewHandshakeKey(n.Identity.HandshakeKey[:]); err != nil {
+	if s.key, err = session.NewHandshakeKey(&n.Identity.HandshakeKey); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
