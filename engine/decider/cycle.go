@@ -289,7 +289,16 @@ func (y *Cycle) ahead() bool {
 	}
 	passed, of := y.core.Tables().Progress()
 	journal := float64(y.written-y.lastBytes) / float64(y.checkpointJournal()/2)
-	return float64(passed) > max(journal, float64(spent)/float64(checkpointSpread))*float64(of)
+	return float64(passed) > max(journal, float64(spent)/float64(spreadOf(y.core.StateBytes())))*float64(of)
+}
+
+// spreadBytes is how much state a pass writes in checkpointSpread. That takes about a twentieth of a slow CPU.
+const spreadBytes = 160 << 20
+
+// spreadOf is how long a pass over so many bytes takes. It ends in time for the next one.
+func spreadOf(stateBytes int64) time.Duration {
+	spread := time.Duration(float64(checkpointSpread) * float64(stateBytes) / spreadBytes)
+	return max(min(spread, checkpointInterval/2), checkpointSpread)
 }
 
 func (y *Cycle) beginCheckpoint() {

@@ -5,7 +5,7 @@ package decider
 import "time"
 
 const (
-	// checkpointSpread is how long a pass with many pages takes, if not half of the
+	// checkpointSpread is how long a pass with many pages takes at least, if not half of the
 	// journal until the next one is written before: all at once it would take CPU
 	// and disk from the devices.
 	checkpointSpread = 30 * time.Second
