@@ -63,9 +63,10 @@ func (c *Client) openPath(ctx context.Context) {
 	if !p.named {
 		target = c.conn.RemoteAddr().String() // the name may have other IP addresses too
 	}
-	if !p.named && p.server.ByHTTP() || !c.countPing() {
+	if !p.named && p.server.ByHTTP() || c.pingsRest() {
 		return
 	}
+	c.pings, c.pingedAt = c.pings%pingsMax+1, c.clock() // unanswered until its Pong is read
 	ctx, cancel := context.WithTimeout(ctx, lookupTime)
 	defer cancel()
 	socket, err := new(net.Dialer).DialContext(ctx, "udp", target)
@@ -112,14 +113,8 @@ func closeness(a, b license.Address) int {
 	return 0
 }
 
-// countPing counts a Ping as unanswered until its Pong is read. False means that none may be sent now.
-func (c *Client) countPing() bool {
-	if c.pings == pingsMax && c.clock().Sub(c.pingedAt) < pingRest {
-		return false
-	}
-	c.pings, c.pingedAt = c.pings%pingsMax+1, c.clock()
-	return true
-}
+// pingsRest says that no Ping is sent now, because the last ones got no answer.
+func (c *Client) pingsRest() bool { return c.pings == pingsMax && c.clock().Sub(c.pingedAt) < pingRest }
 
 // readPong looks for the answer to the path's Ping, at most for the time given.
 func (c *Client) readPong(ctx context.Context, wait time.Duration) {
@@ -164,7 +159,8 @@ func (c *Client) goesByDatagram(ctx context.Context, server license.Address, r *
 	if !p.leadsTo(server) || !p.ticket.Valid(c.clock()) {
 		return false
 	}
-	if !p.named && (connected || r.Kind != protocol.KindReport) { // people wait for the other requests
+	background := r.Kind == protocol.KindReport || r.Kind == protocol.KindPing // people wait for the other requests
+	if !p.named && (connected || !background) {
 		return false
 	}
 	if !connected {
