@@ -37,6 +37,7 @@ var cases = []namedCase{
 	{"a directory restored from a backup", restored},
 	{"a new password, with grace", password},
 	{"new ticket keys", tickets},
+	{"reports by datagram, also when their ticket ends", datagrams},
 	{"fail-over to a standby", standby},
 	{"clock steps of the server, a restart of the device", clocks},
 	{"a seat is given back", release},

@@ -25,6 +25,8 @@
 // A driver for phones answers "phone": 1 and "processes": 1 to "sdk". It gets no second process in a directory, and
 // the case of another machine is absent.
 //
+// A driver that answers "datagrams": 1 to "sdk" has to send its reports as datagrams where they get through.
+//
 // A driver that answers "version": 2 to "sdk" knows more. For other drivers, the cases of features.go are absent.
 //
 //	{"op": "valid"}                      {"valid": 0, "reason": "CREDIT_USED"}

@@ -148,7 +148,7 @@ func introduce(line string) (sdk, error) {
 		return sdk{}, fmt.Errorf("the driver %q: %w\n%s", line, err, d.stderr.String())
 	}
 	version, _ := answer["version"].(float64)
-	return sdk{name, line, int(processes), int(version), answer["phone"] == 1.0}, d.quit()
+	return sdk{name, line, int(processes), int(version), answer["phone"] == 1.0, answer["datagrams"] == 1.0}, d.quit()
 }
 
 func runCase(of sdk, f func(*world)) (err error) {

@@ -35,6 +35,7 @@ type sdk struct {
 	processes int    // that may share a directory; 0: any number
 	version   int    // of its driver, see doc.go
 	phone     bool   // an app is one process, and knows nothing of the machine
+	datagrams bool   // it sends reports as datagrams
 }
 
 // failure ends a case: the SDK does something else than it should.

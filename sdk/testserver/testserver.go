@@ -227,6 +227,18 @@ func (s *Server) Waiters(id string) (n int, err error) {
 	return n, err
 }
 
+// Traffic is what the device port has seen since the last start.
+type Traffic struct {
+	Connections        uint64
+	Datagrams, Answers uint64 // that came, and that were sent
+}
+
+// Traffic counts what the device port has seen.
+func (s *Server) Traffic() Traffic {
+	p := s.sim().Main
+	return Traffic{p.Stats.Accepted.Load(), p.UDP.Received.Load(), p.UDP.Sent.Load()}
+}
+
 // HideTerms makes the server send the proof for older SDKs to all devices of an item, as an operator could who
 // wants to hide its terms.
 func (s *Server) HideTerms(id string) error {

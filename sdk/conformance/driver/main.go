@@ -48,7 +48,7 @@ func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 	defer cancel()
 	switch q.Op {
 	case "sdk":
-		answer["name"], answer["processes"], answer["version"] = "Go", 0, 3
+		answer["name"], answer["processes"], answer["version"], answer["datagrams"] = "Go", 0, 3, 1
 	case "open":
 		*s, err = open(q)
 	case "checkIn":

@@ -43,7 +43,7 @@ namespace Muster.Tests
             Func<string, int> number = name => q.ContainsKey(name) ? int.Parse(q[name]) : 0;
             switch (q["op"])
             {
-                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 3}";
+                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 3, \"datagrams\": 1}";
                 case "valid":
                     if (client.IsValid) return "{\"valid\": 1}";
                     return "{\"valid\": 0, \"reason\": \"" + client.Reason?.Code + "\"}";

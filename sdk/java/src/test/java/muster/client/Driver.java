@@ -68,7 +68,7 @@ public final class Driver {
   private String answer(Map<String, String> q) {
     switch (q.get("op")) {
       case "sdk":
-        return object("name", name, "processes", 0, "version", 3);
+        return object("name", name, "processes", 0, "version", 3, "datagrams", 1);
       case "valid":
         return client.isValid()
             ? object("valid", 1) : object("valid", 0, "reason", client.reason().get().code().name());
