@@ -15,6 +15,7 @@ import (
 
 	"muster/client"
 	"muster/internal/datagram"
+	"muster/license"
 	"muster/protocol"
 )
 
@@ -37,7 +38,7 @@ func (s *separate) call(device int, r *protocol.Request) {
 	switch kept, open := s.conns[device]; {
 	case !open:
 		s.conns[device] = nil
-		go c.run(message, r.ID, r.UUID)
+		go c.run(message, r.ID)
 	case kept != nil && c.ticket == Ticket{}: // a new device has taken the place of the one that kept it
 		_ = kept.Close()
 	case kept != nil:
@@ -46,10 +47,10 @@ func (s *separate) call(device int, r *protocol.Request) {
 }
 
 // run makes the first exchange of a new connection. It then closes the connection, unless the way is [Released].
-func (c *call) run(message []byte, id uint32, uuid protocol.UUID) {
+func (c *call) run(message []byte, id uint32) {
 	s := c.link
 	s.turns <- struct{}{}
-	plain, err := c.first(message, id, uuid)
+	plain, err := c.first(message, id)
 	<-s.turns
 	switch told := &s.gateway.fleet.Told; {
 	case errors.Is(err, client.ErrServerBusy):
@@ -72,7 +73,7 @@ func (c *call) run(message []byte, id uint32, uuid protocol.UUID) {
 }
 
 // first connects, makes a handshake if the device has no ticket, and returns the answer to a message.
-func (c *call) first(message []byte, id uint32, uuid protocol.UUID) (plain []byte, err error) {
+func (c *call) first(message []byte, id uint32) (plain []byte, err error) {
 	s := c.link
 	dialer := net.Dialer{Timeout: callTime, KeepAlive: -1}
 	if from := s.addressOf(c.device); from.IsValid() {
@@ -86,7 +87,7 @@ func (c *call) first(message []byte, id uint32, uuid protocol.UUID) (plain []byt
 		return nil, err
 	}
 	if c.ticket == (Ticket{}) {
-		if err := c.handshake(uuid); err != nil {
+		if err := c.handshake(); err != nil {
 			return nil, err
 		}
 	}
@@ -97,13 +98,22 @@ func (c *call) first(message []byte, id uint32, uuid protocol.UUID) (plain []byt
 	return s.open(nil, reply, &c.ticket, id)
 }
 
-func (c *call) handshake(uuid protocol.UUID) error {
-	key := &c.link.gateway.fleet.key
-	hello, pending, err := protocol.AppendHello(nil, key.Addresses[0].HandshakeKey,
+// greeting is a Hello that all devices of a link send. The server's work is the same as for a new one each
+// time, and making a new one would cost the load more than the whole first contact costs the server.
+type greeting struct {
+	record  []byte
+	pending *protocol.PendingHello
+}
+
+func newGreeting(key *license.LicenseKey) (g greeting, err error) {
+	var uuid protocol.UUID // the server reads it only when it refuses
+	g.record, g.pending, err = protocol.AppendHello(nil, key.Addresses[0].HandshakeKey,
 		&protocol.Hello{Project: key.ProjectID, Organization: key.OrganizationID, Password: key.Password, UUID: uuid[:]})
-	if err != nil {
-		return err
-	}
+	return g, err
+}
+
+func (c *call) handshake() error {
+	hello, pending := c.link.greeting.record, c.link.greeting.pending
 	record, err := c.exchange(hello)
 	if cookie, ok := protocol.CookieOf(record); ok {
 		record, err = c.exchange(protocol.HelloAgain(hello, cookie))

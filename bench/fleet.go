@@ -225,6 +225,23 @@ func (f *Fleet) separate() error {
 	return nil
 }
 
+// TurnTo makes separate devices send to another node of their cluster, under the tickets that they have. The fleet
+// must not be running.
+func (f *Fleet) TurnTo(node *Server) error {
+	address, err := netip.ParseAddrPort(node.addr)
+	if err != nil {
+		return err
+	}
+	for _, g := range f.conns {
+		link, ok := g.conn.(*separate)
+		if !ok {
+			return errors.New("devices on shared connections fail over by Failover")
+		}
+		link.server = address
+	}
+	return nil
+}
+
 // serverAddress is where separate devices send to: the license key's first address, or the echo.
 func (f *Fleet) serverAddress() (netip.AddrPort, error) {
 	if f.load.Echo.IsValid() {

@@ -18,17 +18,18 @@ import (
 // separate is the link of devices that share nothing: each request leaves under the ticket and from
 // the address of its device. A request without an answer is sent again by the gateway.
 type separate struct {
-	gateway *gateway
-	first   int // number of the gateway's first device in the fleet
-	server  netip.AddrPort
-	echo    bool // the server is a bare echo: any reply counts as an acceptance
-	setup   client.Ticket
-	ctx     context.Context // ends with Close
-	cancel  context.CancelFunc
-	answers chan []byte   // opened replies
-	turns   chan struct{} // has an element for each connection that waits for its first answer
-	overdue atomic.Int64  // unix nanoseconds, of SetDeadline; 0: none
-	answer  protocol.Answer
+	gateway  *gateway
+	first    int // number of the gateway's first device in the fleet
+	server   netip.AddrPort
+	echo     bool // the server is a bare echo: any reply counts as an acceptance
+	setup    client.Ticket
+	greeting greeting
+	ctx      context.Context // ends with Close
+	cancel   context.CancelFunc
+	answers  chan []byte   // opened replies
+	turns    chan struct{} // has an element for each connection that waits for its first answer
+	overdue  atomic.Int64  // unix nanoseconds, of SetDeadline; 0: none
+	answer   protocol.Answer
 
 	// Of the gateway's writing half.
 	socket  *datagram.Socket
@@ -61,6 +62,9 @@ func newSeparate(g *gateway, first int, server netip.AddrPort) (*separate, error
 		answers: make(chan []byte, openFlights), turns: make(chan struct{}, connectsMax), conns: map[int]net.Conn{},
 	}
 	var err error
+	if s.greeting, err = newGreeting(&g.fleet.key); err != nil {
+		return nil, err
+	}
 	if s.socket, err = datagram.Listen(":0", false); err != nil {
 		return nil, err
 	}

@@ -152,7 +152,7 @@ func (l *Lab) firstContacts(ctx context.Context, server *bench.Server) (Figures,
 	}
 	load.Devices, load.Mix = l.Devices, bench.Mix{New: 1}
 	return l.onFleet(ctx, server, load, func(ctx context.Context, c *course) (Figures, error) {
-		return l.atRate(ctx, c, rate/4) // a handshake costs the load more than the server
+		return l.atRate(ctx, c, rate/4) // at the whole rate, the server would be full
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path/filepath"
 	"time"
 
 	"muster/bench"
@@ -16,10 +17,12 @@ const (
 	knownBeside = "known devices report, while new ones come"
 	newcomers   = "new devices make first contact"
 	allBack     = "all report at once, after kill -9 and a start"
+	failedOver  = "all report at once, after kill -9 of a cluster's leader"
 )
 
 // Morning lets the lab's devices report by datagram while as many new ones make first contact. Then the server is
-// killed and started, and all of them report. It has its default limits, and there is one round. [FLEET-4]
+// killed and started, and all of them report. They do that again after it has become the leader of three nodes and
+// was killed. The servers have their default limits, and there is one round. [FLEET-4]
 func (l *Lab) Morning(ctx context.Context) (*Report, error) {
 	server, err := l.Site.startDefault(ctx, l.Out)
 	if err != nil {
@@ -31,7 +34,7 @@ func (l *Lab) Morning(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	load.Devices = l.Devices
-	m := morning{Lab: l, server: server, report: l.report("morning")}
+	m := morning{Lab: l, server: server, cluster: &bench.Cluster{}, report: l.report("morning")}
 	if m.known, err = bench.NewFleet(ctx, server.Key, load); err != nil {
 		return nil, err
 	}
@@ -41,18 +44,21 @@ func (l *Lab) Morning(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	defer m.new.Close()
-	for _, part := range []func(context.Context) error{m.known.CheckIn, m.alone, m.arrive, m.restart, m.audit} {
+	defer func() { m.cluster.Kill() }()
+	parts := []func(context.Context) error{m.known.CheckIn, m.alone, m.arrive, m.restart, m.grow, m.failOver, m.audit}
+	for _, part := range parts {
 		if err := part(ctx); err != nil {
 			return nil, err
 		}
 	}
-	return m.report, server.Stop(time.Minute)
+	return m.report, m.server.Stop(time.Minute)
 }
 
 // morning is the state of [Lab.Morning].
 type morning struct {
 	*Lab
-	server     *bench.Server
+	server     *bench.Server // that serves
+	cluster    *bench.Cluster
 	known, new *bench.Fleet
 	report     *Report
 }
@@ -92,12 +98,51 @@ func (m *morning) restart(ctx context.Context) error {
 	if err := m.server.Restart(m.server.Options()); err != nil {
 		return err
 	}
+	return m.comeBack(ctx, allBack, began, 0)
+}
+
+// grow makes the server one of three nodes.
+func (m *morning) grow(ctx context.Context) error {
+	o := m.server.Options()
+	o.Dir = filepath.Join(o.Dir, "nodes")
+	cluster, err := bench.ClusterAround(ctx, m.server, o, clusterNodes)
+	if err == nil {
+		m.cluster = cluster
+	}
+	return err
+}
+
+func (m *morning) failOver(ctx context.Context) error {
+	killed := m.cluster.Leader(ctx)
+	if killed < 0 {
+		return errors.New("no node leads")
+	}
+	m.cluster.Servers[killed].Kill()
+	began := time.Now()
+	leader := killed
+	for ; leader < 0 || leader == killed; time.Sleep(50 * time.Millisecond) {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		leader = m.cluster.Leader(ctx)
+	}
+	m.server = m.cluster.Servers[leader]
+	if err := errors.Join(m.known.TurnTo(m.server), m.new.TurnTo(m.server)); err != nil {
+		return err
+	}
+	return m.comeBack(ctx, failedOver, began, m.server.CPU())
+}
+
+// comeBack lets all devices report once. Their server went away at a time, and this one had used some CPU by then.
+func (m *morning) comeBack(ctx context.Context, name string, away time.Time, used time.Duration) error {
 	if err := errors.Join(m.known.Report(ctx), m.new.Report(ctx)); err != nil {
 		return err
 	}
-	f := Figures{Requests: 2 * uint64(m.Devices), Seconds: time.Since(began).Seconds(), CPUSeconds: m.server.CPU().Seconds()}
-	m.tell(m.report, 0, allBack, f)
-	m.report.note("all %d devices had reported %.0f s after kill -9", f.Requests, f.Seconds)
+	f := Figures{
+		Requests: 2 * uint64(m.Devices), Seconds: time.Since(away).Seconds(), CPUSeconds: (m.server.CPU() - used).Seconds(),
+	}
+	m.tell(m.report, 0, name, f)
+	m.report.note("%s: %d devices were back after %.0f s", name, f.Requests, f.Seconds)
 	return nil
 }
 

@@ -115,7 +115,7 @@ func TestMorning(t *testing.T) { // [FLEET-4]
 	}
 	tool := filepath.Join(filepath.Dir(muster(t)), "muster-bench")
 	out, err := exec.Command(tool, "morning", "--devices", "1000", "--time", "1s").CombinedOutput()
-	for _, want := range []string{"1000 new devices were in", "all 2000 devices had reported", "both sides agree"} {
+	for _, want := range []string{"1000 new devices were in", "a start: 2000 devices were back", "leader: 2000 devices were back", "both sides agree"} {
 		if err != nil || !strings.Contains(string(out), want) {
 			t.Fatalf("%v, want %q in %s", err, want, out)
 		}
