@@ -4,7 +4,6 @@ package front
 
 import (
 	"context"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -25,20 +24,31 @@ func TestLoopCantBeWoken(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer full.Close()
+	// A wake-up that is under way would be lost with the descriptor. So ticks wait, and the loop comes to rest.
+	p.mu.Lock()
+	for events := range p.loops {
+		passed := make(barrier)
+		if err := events.Execute(passed); err != nil {
+			t.Fatal(err)
+		}
+		<-passed
+	}
+	time.Sleep(100 * time.Millisecond)
 	for fd := range eventFDs(t) {
 		if !before[fd] {
 			if err := unix.Dup3(int(full.Fd()), fd, unix.O_CLOEXEC); err != nil {
-				t.Fatal(err)
+				t.Error(err)
 			}
 		}
 	}
-	c, err := net.Dial("tcp", p.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	if err := <-p.Ended(); !strings.Contains(err.Error(), "can't be woken: write: no space left on device") {
-		t.Errorf("the port ends with %v", err)
+	p.mu.Unlock()
+	select {
+	case err := <-p.Ended(): // at the next tick
+		if !strings.Contains(err.Error(), "can't be woken: write: no space left on device") {
+			t.Errorf("the port ends with %v", err)
+		}
+	case <-time.After(time.Minute):
+		t.Fatal("the port does not end")
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
