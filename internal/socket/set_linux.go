@@ -16,7 +16,7 @@ import (
 type Set struct {
 	fd int
 	// alarm is a second instance that has only the first one in it, and only during a Wait. The Go runtime
-	// watches the alarm. If it watched the set itself, each event would wake a thread, also while nobody waits.
+	// watches the alarm. If it watched the set itself, each event would wake a thread, also outside a Wait.
 	alarm *os.File
 	raw   syscall.RawConn // of alarm
 }
@@ -102,7 +102,7 @@ func (s *Set) Wait() (err error) {
 // Interrupt ends this and every later Wait. Any goroutine may call it.
 func (s *Set) Interrupt() { _ = s.alarm.Close() }
 
-// Close frees a set that nobody uses any more. Its sockets stay open.
+// Close frees a set after its last use. Its sockets stay open.
 func (s *Set) Close() {
 	s.Interrupt()
 	Close(s.fd)

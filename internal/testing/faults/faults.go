@@ -108,8 +108,8 @@ func (c Call) options() []string {
 func (c Call) Attach(pid int) (detach func() bool, err error) {
 	attached, end := context.WithCancel(context.Background())
 	strace := exec.CommandContext(attached, "strace", append([]string{"-f", "-p", fmt.Sprint(pid)}, c.options()...)...)
-	// strace 6.1 can wait forever when it detaches from a process that is just ending, and nobody can reap that
-	// process meanwhile. The kernel detaches a tracer that was killed (ptrace(2)).
+	// strace 6.1 can wait forever when it detaches from a process that is just ending, and that process stays
+	// a zombie meanwhile. The kernel detaches a tracer that was killed (ptrace(2)).
 	strace.Cancel = func() error { return strace.Process.Signal(syscall.SIGTERM) }
 	strace.WaitDelay = 5 * time.Second
 	says, err := strace.StderrPipe()
