@@ -225,12 +225,25 @@ func (f *Fleet) separate() error {
 	return nil
 }
 
-// TurnTo makes separate devices send to another node of their cluster, under the tickets that they have. The fleet
-// must not be running.
-func (f *Fleet) TurnTo(node *Server) error {
+// TurnTo makes separate devices send to another node of their cluster, under the tickets that they have. It waits
+// until that node serves. The fleet must not be running.
+func (f *Fleet) TurnTo(ctx context.Context, node *Server) error {
 	address, err := netip.ParseAddrPort(node.addr)
 	if err != nil {
 		return err
+	}
+	key := f.key
+	key.Addresses = []license.Address{key.Addresses[0]}
+	key.Addresses[0].HostPort = node.addr
+	for ; ; time.Sleep(20 * time.Millisecond) {
+		conn, err := client.Dial(ctx, key, protocol.UUID{}, client.Ticket{})
+		if err == nil {
+			_ = conn.Close()
+			break
+		}
+		if client.CodeOf(err) != protocol.NotServing {
+			return err
+		}
 	}
 	for _, g := range f.conns {
 		link, ok := g.conn.(*separate)

@@ -127,7 +127,7 @@ func (m *morning) failOver(ctx context.Context) error {
 		leader = m.cluster.Leader(ctx)
 	}
 	m.server = m.cluster.Servers[leader]
-	if err := errors.Join(m.known.TurnTo(m.server), m.new.TurnTo(m.server)); err != nil {
+	if err := errors.Join(m.known.TurnTo(ctx, m.server), m.new.TurnTo(ctx, m.server)); err != nil {
 		return err
 	}
 	return m.comeBack(ctx, failedOver, began, m.server.CPU())
