@@ -5,6 +5,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -159,4 +160,26 @@ func aloneClock(w *world) {
 	d.reason("GRANT_OVER")
 	d.refusedSaying("GRANT_OVER", code.String(), "checkIn")
 	d.end()
+}
+
+// aloneBootClocks: a process whose boot clock is a little behind that of another sees no restart in that. Each
+// restart would cost the license a day. [CLI-11]
+func aloneBootClocks(w *world) {
+	if w.sdk.processes == 1 {
+		panic(cannot{errors.New("one process uses a directory")})
+	}
+	const turns, day = 10, 24 * time.Hour
+	behind := w.later(day, "d")
+	text := w.issue(behind.code(), 1, 100)
+	both := []*device{behind, w.later(day+time.Second, "d")}
+	for _, d := range both {
+		d.do("open", "licenseKey", text)
+	}
+	for _, d := range slices.Repeat(both, turns) {
+		d.do("add", "module", "QR", "count", 1)
+	}
+	for _, d := range both {
+		d.reason("")
+		d.end()
+	}
 }

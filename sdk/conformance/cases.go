@@ -67,6 +67,7 @@ var cases = []namedCase{
 	{"device license: uses, over kill -9 and in two processes", third(aloneUses)},
 	{"device license: a copy on another machine", third(aloneCopied)},
 	{"device license: a clock that is set back", third(aloneClock)},
+	{"device license: processes that read the boot clock differently", third(aloneBootClocks)},
 }
 
 const week = 7 * 24 * time.Hour

@@ -16,7 +16,8 @@ const latestOf = (times: Times): number => Math.max(times.latest ?? 0, times.hea
  */
 const sinceSeen = ({ seen, seenBoot }: Times, boot: number): number => {
   if (seen === 0 || !seenBoot) return seen;
-  return seen + (seenBoot <= boot ? boot - seenBoot : Math.min(boot, DAY_MS));
+  const restarted = seenBoot > boot + BOOT_STEP_MS;
+  return seen + (restarted ? Math.min(boot, DAY_MS) : Math.max(0, boot - seenBoot));
 };
 
 export class ServerClock {

@@ -145,3 +145,14 @@ test("the device sleeps for a night while the program runs, and its clock is set
   }
   expect(kept.seen - START).toBeLessThanOrEqual(8 * HOUR + 500_000); // rounded seconds do not add up
 });
+
+test("a run that reads the boot clock a little lower than the last one does not take that for a restart", () => {
+  const start = (up: number) => new ServerClock(() => up, () => 0, () => START);
+  const first = start(5 * HOUR);
+  first.hear(START);
+  const kept = first.sync({ heard: 0, wall: 0, boot: 0, seen: 0 });
+  expect(start(5 * HOUR - 900).sync(kept).seen).toBe(START);
+  const alone = start(5 * HOUR - 900);
+  alone.resume(kept, START);
+  expect(alone.now()).toBe(START);
+});

@@ -15,6 +15,8 @@ final class ServerClock {
   private static final long BACK_MAX = TimeUnit.DAYS.toMillis(1);
   /** How much of the time since a restart counts: the directory may have moved to a machine that runs for long. */
   private static final long RESTART_MAX = TimeUnit.DAYS.toMillis(1);
+  /** How far the boot clocks of two processes may differ. On Linux, each estimates it from a rounded figure. */
+  private static final long BOOT_TOLERANCE = TimeUnit.SECONDS.toMillis(2);
 
   private final Platform platform;
   private final String start;
@@ -63,7 +65,7 @@ final class ServerClock {
       long boot = boot();
       notBefore(kept.heard, kept.heardBoot);
       boolean sameStart = kept.seenStart.equals(start) || kept.seenStart.isEmpty() || start.isEmpty();
-      if (kept.seenBoot == 0 || sameStart && kept.seenBoot <= boot) {
+      if (kept.seenBoot == 0 || sameStart && !restarted(kept.seenBoot, boot)) {
         notBefore(kept.seen, kept.seenBoot);
       } else {
         notBefore(kept.seen + Math.min(boot, RESTART_MAX), 0);
@@ -75,8 +77,12 @@ final class ServerClock {
   synchronized void notBefore(long time, long bootThen) {
     if (!told && time != 0) {
       long boot = boot();
-      offset = Math.max(offset, time - (bootThen == 0 || bootThen > boot ? boot : bootThen));
+      offset = Math.max(offset, time - (bootThen == 0 || restarted(bootThen, boot) ? boot : bootThen));
     }
+  }
+
+  private static boolean restarted(long bootThen, long bootNow) {
+    return bootThen > bootNow + BOOT_TOLERANCE;
   }
 
   /** A device license shows that a time has come. From then on the time is kept, as after a server's word. */

@@ -29,9 +29,10 @@ final class LinuxHost extends Host {
     long wall = System.currentTimeMillis();
     if (awake - readAt > TRUSTED_MILLIS || Math.abs(wall - readAtWall) > TRUSTED_MILLIS) {
       String seconds = first("/proc/uptime").split(" ")[0];
-      asleep = seconds.isEmpty() ? 0 : Math.max(asleep, (long) (Double.parseDouble(seconds) * 1000) - awake);
       readAt = awake;
       readAtWall = wall;
+      awake = super.bootMillis(); // else a pause before the read would count as sleep, and the maximum would keep it
+      asleep = seconds.isEmpty() ? 0 : Math.max(asleep, (long) (Double.parseDouble(seconds) * 1000) - awake);
     }
     return awake + asleep;
   }
