@@ -42,6 +42,8 @@ type Cycle struct {
 	confirm bool // answers without effects wait for an entry too
 	decided int  // requests that were decided since the batch under way began
 
+	occasional int // of the decided requests, see [Cycle.CountOccasional]
+
 	signing chan func()
 	signed  chan struct{}
 
@@ -155,7 +157,7 @@ func (y *Cycle) Run(work []Work) error {
 }
 
 func (y *Cycle) begin() {
-	y.decided = 0
+	y.decided, y.occasional = 0, 0
 	y.core.Begin(y.now(), y.journal.Buffer())
 }
 
@@ -185,6 +187,9 @@ func (y *Cycle) DecideRequests(requests []engine.Decision) {
 	}
 	y.Stats.BatchSize.Observe(float64(len(requests)))
 }
+
+// CountOccasional notes that n requests of this batch come from devices that send one only now and then.
+func (y *Cycle) CountOccasional(n int) { y.occasional += n }
 
 // commit makes the batch durable and signs its grants meanwhile. An error is
 // final: the journal is in doubt, and so is everything decided since.

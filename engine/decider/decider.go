@@ -164,7 +164,7 @@ func (d *Decider) Run() {
 		passing := d.cycle.checkpointing
 		select {
 		case w := <-d.waiting:
-			d.pace.begin(time.Since(d.begun), d.cycle.decided)
+			d.pace.begin(time.Since(d.begun), d.cycle.decided, d.cycle.occasional)
 			d.runCycle(w)
 		case e := <-d.edits.waiting:
 			d.edits.first = e

@@ -8,7 +8,8 @@ import (
 // A commit costs the same for one request as for twenty: a sync, and some switching between
 // threads. A fleet on a working day sends its requests one by one, thousands a second. So
 // while commits are small, fronts read on at the next beat only, all at the same moment, and
-// what came meanwhile goes into one commit.
+// what came meanwhile goes into one commit. Occasional requests never make a commit large: their
+// senders have no next request that a wait would hold up.
 const (
 	paceTime = 2 * time.Millisecond // from beat to beat
 	// paceShared is the same in a cluster, where a commit also costs messages to the other nodes and
@@ -32,8 +33,8 @@ type pace struct {
 	rests int           // remaining commits without a wait
 }
 
-// begin notes that a commit begins, and uses the number of requests in the last one.
-func (p *pace) begin(now time.Duration, decided int) {
+// begin notes that a commit begins. It uses the number of requests in the last one, and how many were occasional.
+func (p *pace) begin(now time.Duration, decided, occasional int) {
 	next := now.Truncate(p.beat) + p.beat
 	switch {
 	case p.rests > 0:
@@ -41,7 +42,7 @@ func (p *pace) begin(now time.Duration, decided int) {
 			p.rests -= paceCompany
 		}
 		next = 0
-	case decided > paceSmall:
+	case decided-occasional > paceSmall:
 		next = 0
 	case decided > 1:
 		p.alone = 0

@@ -16,7 +16,7 @@ func TestPace(t *testing.T) {
 	begin := func(n, requests int) {
 		for range n {
 			now += paceTime
-			p.begin(now, requests)
+			p.begin(now, requests, 0)
 		}
 	}
 	begin(100, 3)
@@ -43,5 +43,17 @@ func TestPace(t *testing.T) {
 	}
 	if begin(paceRests/paceCompany, 2); p.left(now) <= 0 {
 		t.Error("many clients have come after a quiet time, and nobody waits")
+	}
+}
+
+// The reports of a large fleet wait for the beat however many they are, unless a busy sender is among them.
+func TestPaceOfOccasionalRequests(t *testing.T) {
+	const fleet = 1000
+	for others, waits := range map[int]bool{0: true, paceSmall: true, paceSmall + 1: false} {
+		p := pace{beat: paceTime}
+		p.begin(time.Hour, fleet+others, fleet)
+		if got := p.left(time.Hour) > 0; got != waits {
+			t.Errorf("with %d other requests, waiting is %v, want %v", others, got, waits)
+		}
 	}
 }

@@ -218,6 +218,9 @@ func (l *udpLoop) record(d *datagram.Packet) {
 	}
 	if taken > 0 {
 		b.records = append(b.records, datagramRecord{peer: d.Peer, session: *session, n: taken, bytes: room})
+		if session == &l.derived { // its ticket was not used lately
+			b.Occasional++
+		}
 	}
 }
 

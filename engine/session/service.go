@@ -230,6 +230,8 @@ func (s *Service) admitted(ticket *protocol.Ticket) bool {
 type Batch struct {
 	Decisions []engine.Decision
 	Plain     []byte // opened records; requests borrow from it
+	// Occasional is how many requests come from devices that send one only now and then.
+	Occasional int
 
 	backoff *Backoff // of the front
 	decoder protocol.Decoder
@@ -260,14 +262,17 @@ func Touched[T any](n int) []T {
 }
 
 // Decide implements [decider.Work].
-func (b *Batch) Decide(y *decider.Cycle) { y.DecideRequests(b.Decisions) }
+func (b *Batch) Decide(y *decider.Cycle) {
+	y.DecideRequests(b.Decisions)
+	y.CountOccasional(b.Occasional)
+}
 
 // Refuse implements [decider.Work].
 func (b *Batch) Refuse() { decider.Refuse(b.Decisions) }
 
 // Reset empties the batch and keeps its memory.
 func (b *Batch) Reset() {
-	b.Decisions, b.Plain = b.Decisions[:0], b.Plain[:0]
+	b.Decisions, b.Plain, b.Occasional = b.Decisions[:0], b.Plain[:0], 0
 	b.decoder.Reset()
 	b.answers.Reset()
 }
