@@ -75,12 +75,24 @@ func (l *Lab) ways(ctx context.Context, r *Report, more ...step) error {
 	r.compare(byDatagram, datagramJournal)
 	r.compare(byConnection, connectionEcho)
 	r.compare(redisConnection, byDatagram)
+	r.compareFirstContact()
 	for _, name := range []string{byDatagram, byConnection, asReleased, byPost, redisConnection} {
 		if m := r.measure(name); m != nil && m.Median((*Figures).PerRequest) > 0 {
 			r.note("%s: %.1f million devices fill one CPU", name, protocol.SlotSeconds/m.Median((*Figures).PerRequest))
 		}
 	}
 	return server.Stop(20 * time.Second)
+}
+
+// compareFirstContact notes what a first contact costs beside a bare connection and two key agreements.
+func (r *Report) compareFirstContact() {
+	contact, echo, keys := r.measure(firstContact), r.measure(connectionEcho), r.measure(twoX25519)
+	if contact == nil || echo == nil || keys == nil {
+		return
+	}
+	cpu := (*Figures).PerRequest
+	r.note("%s against the echo on a new connection plus two X25519: %.2f × the CPU of each",
+		firstContact, contact.Median(cpu)/(echo.Median(cpu)+keys.Median(cpu)))
 }
 
 // separateLoad is devices that report on a way, and their rate.

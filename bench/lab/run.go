@@ -149,6 +149,9 @@ func (r *Run) Do(ctx context.Context) (*Report, error) {
 		report.note("all devices were checked in after %v; %d requests were turned away as busy, and %d connections failed",
 			checkedIn, fleet.Told.Busy.Load(), fleet.Told.Failed.Load())
 	}
+	if most := peakMemory(c.series); most > 0 {
+		report.note("the server held at most %d MiB", most>>20)
+	}
 	if server == nil {
 		report.note("not audited: --admin and --token-file say where the server's own counters are")
 		return report, nil
@@ -286,6 +289,14 @@ func capacity(r *Report) string {
 		best = max(best, m.Median((*Figures).Rate))
 	}
 	return fmt.Sprintf("%.0f requests a second are those of %.0f devices that report once a slot, %d s", best, best*protocol.SlotSeconds, protocol.SlotSeconds)
+}
+
+// peakMemory is the most that the server held at the end of an interval; 0 if that is not known.
+func peakMemory(series []Interval) (most int64) {
+	for _, i := range series {
+		most = max(most, i.Memory)
+	}
+	return most
 }
 
 // refusals lists codes and how often each came.
