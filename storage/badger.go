@@ -237,26 +237,6 @@ func (db *badgerPages) Put(list []KeyValue) (version uint64, err error) {
 	return opened.MaxVersion(), db.failed(err)
 }
 
-// Scan implements [Pages].
-func (db *badgerPages) Scan(prefix byte, visit func(Item) error) error {
-	db.using.RLock()
-	defer db.using.RUnlock()
-	opened, err := db.use()
-	if err != nil {
-		return err
-	}
-	var visited error // has its own words
-	err = opened.View(func(txn *badger.Txn) error {
-		it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefix}})
-		defer it.Close()
-		for it.Rewind(); it.Valid() && visited == nil; it.Next() {
-			visited = visit(it.Item())
-		}
-		return nil
-	})
-	return errors.Join(visited, db.failed(err))
-}
-
 // Size implements [Pages].
 func (db *badgerPages) Size() (bytes int64, files int, err error) {
 	values, err := filesWith(db.path, ".vlog")

@@ -248,7 +248,7 @@ func (c *checkpointer) readBack() error {
 			return err
 		})
 	}
-	err := c.pages.Scan(pagePrefix, func(i Item) error {
+	err := c.pages.ScanInBackground(pagePrefix, func(i Item) error {
 		id := pageID(i.Key())
 		if marks := c.manifest.pages[id.Table]; id.Number < uint32(len(marks)) {
 			return check(i, marks[id.Number], func(value []byte) (uint32, error) { return checkPage(id, value) })
@@ -256,7 +256,7 @@ func (c *checkpointer) readBack() error {
 		return nil // of a pass that did not finish before a start
 	})
 	if err == nil {
-		err = c.pages.Scan(objectPrefix, func(i Item) error {
+		err = c.pages.ScanInBackground(objectPrefix, func(i Item) error {
 			if mark, ok := c.manifest.objects[objectID(i.Key())]; ok {
 				return check(i, mark, func(value []byte) (uint32, error) { return crc32.Checksum(value, castagnoli), nil })
 			}

@@ -129,6 +129,9 @@ type Pages interface {
 	// Scan visits the newest version of every key of a prefix. The item is valid
 	// during the call only.
 	Scan(prefix byte, visit func(Item) error) error
+	// ScanInBackground is Scan for a server that is serving: it takes longer, but holds little
+	// memory and yields the CPU. No Put may run beside it.
+	ScanInBackground(prefix byte, visit func(Item) error) error
 	// Unload makes sure that all is where the next Scan reads it, and gives back the
 	// memory that reading and writing took. Put and Scan may follow.
 	Unload() error

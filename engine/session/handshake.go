@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"muster/engine/catalog"
+	"muster/internal/priority"
 	"muster/protocol"
 )
 
@@ -54,7 +55,7 @@ const handshakesTogether = 16
 
 // worker answers handshakes until Close: it answers the waiting ones in turn, then gives the replies to their fronts.
 func (s *Service) worker() {
-	yieldToOthers()
+	priority.Set(priority.Lowest) // handshakes get the CPU that event loops and decider leave
 	for {
 		var h *Hello
 		select {

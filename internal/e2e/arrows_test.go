@@ -15,6 +15,7 @@ import (
 var arrows = map[string][]string{
 	"protocol":                     {"internal/gcm"},
 	"internal/socket":              {},
+	"internal/priority":            {},
 	"internal/gcm":                 {},
 	"license":                      {"internal/hashcost"},
 	"internal/machine":             {},
@@ -62,7 +63,7 @@ var arrows = map[string][]string{
 	"engine/catalog":               {"protocol", "license"},
 	"engine":                       {"engine/catalog", "engine/table", "license/ledger", "protocol", "license"},
 	"engine/decider":               {"engine", "engine/catalog", "engine/table", "protocol"},
-	"engine/session":               {"engine", "engine/catalog", "engine/decider", "internal/notices", "protocol"},
+	"engine/session":               {"engine", "engine/catalog", "engine/decider", "internal/notices", "internal/priority", "protocol"},
 	"engine/front":                 {"internal/datagram", "engine", "engine/catalog", "engine/session", "internal/accept", "internal/errno", "internal/notices", "internal/socket", "internal/web", "protocol"},
 	"server/parts":                 {"engine/decider", "engine/front", "engine/session", "internal/notices", "license/ledger", "storage"},
 	"server/replica": {
@@ -74,7 +75,7 @@ var arrows = map[string][]string{
 		"license", "license/ledger", "server/parts", "server/replica", "storage",
 	},
 	"server":                   {"admin", "admin/backups", "engine", "engine/decider", "engine/front", "engine/session", "internal/certificate", "internal/machine", "internal/notices", "license", "protocol", "server/adminserver", "server/parts", "server/replica", "storage", "storage/cluster"},
-	"storage":                  {"engine", "engine/catalog", "engine/table", "internal/files", "internal/private", "license", "internal/machine", "storage/journal", "storage/raftlog"},
+	"storage":                  {"engine", "engine/catalog", "engine/table", "internal/files", "internal/priority", "internal/private", "license", "internal/machine", "storage/journal", "storage/raftlog"},
 	"client":                   {"protocol", "license", "internal/errno", "internal/machine"},
 	"client/spool":             {"client", "internal/files", "protocol", "license", "internal/machine"},
 	"client/deviceqr":          {"license"},

@@ -131,6 +131,11 @@ func (p *simPages) Put(list []storage.KeyValue) (uint64, error) {
 	return p.next, errors.Join(err, f.Close())
 }
 
+// ScanInBackground implements storage.Pages.
+func (p *simPages) ScanInBackground(prefix byte, visit func(storage.Item) error) error {
+	return p.Scan(prefix, visit)
+}
+
 // Scan implements storage.Pages.
 func (p *simPages) Scan(prefix byte, visit func(storage.Item) error) error {
 	if p.values == nil {

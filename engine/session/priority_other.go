@@ -1,6 +1,0 @@
-//go:build !linux
-
-package session
-
-// yieldToOthers does nothing here.
-func yieldToOthers() {}

@@ -1,0 +1,6 @@
+//go:build !linux
+
+package priority
+
+// Set does nothing here.
+func Set(int) {}
