@@ -25,6 +25,7 @@ const (
 	asReleased      = "device: report as the Go SDK up to 0.3.0"
 	byPost          = "device: report by HTTP on a new connection"
 	firstContact    = "device: first contact and check-in"
+	contactEcho     = "device: bare gnet echo at the rate of first contacts"
 	twoX25519       = "device: two X25519 of the standard library"
 	redisConnection = "device: Redis, a connection for each report"
 )
@@ -35,6 +36,9 @@ const (
 	// datagramRate and connectionRate are requests a second for each of the lab's devices. With 10,000,
 	// they are the traffic of ten million devices and of 720,000.
 	datagramRate, connectionRate = 1000.0 / protocol.SlotSeconds, 0.4
+	// contactRate is that of first contacts: at connectionRate, they would fill the server. They have an echo of
+	// their own, because a connection costs more where fewer arrive together.
+	contactRate = connectionRate / 4
 )
 
 // Ways measures what a report costs on each way that the SDKs take, beside bare echoes and Redis.
@@ -59,14 +63,15 @@ func (l *Lab) ways(ctx context.Context, r *Report, more ...step) error {
 	request, reply := recordSizes(1)
 	shortest := fmt.Sprint(request * 3 / 4) // the echo counts requests by their bytes, and these vary
 	err = l.run(ctx, r, append([]step{
-		l.way(byDatagram, server, bench.Datagram),
-		l.echoWay(datagramEcho, server, bench.Datagram, "udp-echo", fmt.Sprint(reply)),
-		l.echoWay(datagramJournal, server, bench.Datagram, "udp-echo", fmt.Sprint(reply), "--entry", fmt.Sprint(reportBytes)),
-		l.way(byConnection, server, bench.Connection),
-		l.echoWay(connectionEcho, server, bench.Connection, "echo", shortest, fmt.Sprint(reply)),
-		l.way(asReleased, server, bench.Released),
-		l.way(byPost, server, bench.HTTP),
+		l.way(byDatagram, server, bench.Datagram, datagramRate),
+		l.echoWay(datagramEcho, server, bench.Datagram, datagramRate, "udp-echo", fmt.Sprint(reply)),
+		l.echoWay(datagramJournal, server, bench.Datagram, datagramRate, "udp-echo", fmt.Sprint(reply), "--entry", fmt.Sprint(reportBytes)),
+		l.way(byConnection, server, bench.Connection, connectionRate),
+		l.echoWay(connectionEcho, server, bench.Connection, connectionRate, "echo", shortest, fmt.Sprint(reply)),
+		l.way(asReleased, server, bench.Released, connectionRate),
+		l.way(byPost, server, bench.HTTP, connectionRate),
 		{firstContact, func(ctx context.Context) (Figures, error) { return l.firstContacts(ctx, server) }},
+		l.echoWay(contactEcho, server, bench.Connection, contactRate, "echo", shortest, fmt.Sprint(reply)),
 	}, more...))
 	if err != nil {
 		return err
@@ -86,42 +91,39 @@ func (l *Lab) ways(ctx context.Context, r *Report, more ...step) error {
 
 // compareFirstContact notes what a first contact costs beside a bare connection and two key agreements.
 func (r *Report) compareFirstContact() {
-	contact, echo, keys := r.measure(firstContact), r.measure(connectionEcho), r.measure(twoX25519)
+	contact, echo, keys := r.measure(firstContact), r.measure(contactEcho), r.measure(twoX25519)
 	if contact == nil || echo == nil || keys == nil {
 		return
 	}
 	cpu := (*Figures).PerRequest
-	r.note("%s against the echo on a new connection plus two X25519: %.2f × the CPU of each",
+	r.note("%s against the echo at that rate plus two X25519: %.2f × the CPU of each",
 		firstContact, contact.Median(cpu)/(echo.Median(cpu)+keys.Median(cpu)))
 }
 
-// separateLoad is devices that report on a way, and their rate.
-func (l *Lab) separateLoad(server *bench.Server, way bench.Way) (load bench.Load, rate float64, err error) {
+// separateLoad is devices that report on a way.
+func (l *Lab) separateLoad(server *bench.Server, way bench.Way) (load bench.Load, err error) {
 	load = bench.Load{
 		Way: way, Devices: separateDevices * l.Devices, Conns: SeparateSenders, PerRecord: 1,
 		Uses: []client.Use{benchUse}, Module: benchModule,
 	}
 	load.NewTicket, err = server.TicketMaker()
-	if way == bench.Datagram {
-		return load, datagramRate * float64(l.Devices), err
-	}
-	return load, connectionRate * float64(l.Devices), err
+	return load, err
 }
 
-func (l *Lab) way(name string, server *bench.Server, way bench.Way) step {
+func (l *Lab) way(name string, server *bench.Server, way bench.Way, rate float64) step {
 	return step{name, func(ctx context.Context) (Figures, error) {
-		load, rate, err := l.separateLoad(server, way)
+		load, err := l.separateLoad(server, way)
 		if err != nil {
 			return Figures{}, err
 		}
 		return l.onFleet(ctx, server, load, func(ctx context.Context, c *course) (Figures, error) {
-			return l.atRate(ctx, c, rate)
+			return l.atRate(ctx, c, rate*float64(l.Devices))
 		})
 	}}
 }
 
 // echoWay sends the same traffic to a bare echo, which is a command of this program.
-func (l *Lab) echoWay(name string, server *bench.Server, way bench.Way, command ...string) step {
+func (l *Lab) echoWay(name string, server *bench.Server, way bench.Way, rate float64, command ...string) step {
 	return step{name, func(ctx context.Context) (f Figures, err error) {
 		dir, err := os.MkdirTemp(l.Site.Dir, "echo-")
 		if err != nil {
@@ -137,7 +139,7 @@ func (l *Lab) echoWay(name string, server *bench.Server, way bench.Way, command 
 			return f, err
 		}
 		defer echo.Kill()
-		load, rate, err := l.separateLoad(server, way)
+		load, err := l.separateLoad(server, way)
 		if err != nil {
 			return f, err
 		}
@@ -152,19 +154,19 @@ func (l *Lab) echoWay(name string, server *bench.Server, way bench.Way, command 
 		if err := fleet.CheckIn(ctx); err != nil {
 			return f, err
 		}
-		return l.atRate(ctx, newCourse(fleet, echo, nil), rate)
+		return l.atRate(ctx, newCourse(fleet, echo, nil), rate*float64(l.Devices))
 	}}
 }
 
 // firstContacts lets new devices connect, make a handshake and check in.
 func (l *Lab) firstContacts(ctx context.Context, server *bench.Server) (Figures, error) {
-	load, rate, err := l.separateLoad(server, bench.Connection)
+	load, err := l.separateLoad(server, bench.Connection)
 	if err != nil {
 		return Figures{}, err
 	}
 	load.Devices, load.Mix = l.Devices, bench.Mix{New: 1}
 	return l.onFleet(ctx, server, load, func(ctx context.Context, c *course) (Figures, error) {
-		return l.atRate(ctx, c, rate/4) // at the whole rate, the server would be full
+		return l.atRate(ctx, c, contactRate*float64(l.Devices))
 	})
 }
 

@@ -29,7 +29,7 @@ func (l *Lab) Morning(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	defer func() { server.Kill() }() // it is another process after the restart
-	load, _, err := l.separateLoad(server, bench.Datagram)
+	load, err := l.separateLoad(server, bench.Datagram)
 	if err != nil {
 		return nil, err
 	}
