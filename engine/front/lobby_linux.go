@@ -204,7 +204,8 @@ func (g *guest) serve() {
 	if used > 0 || len(g.partial) == 0 {
 		g.partial = append([]byte(nil), data[used:]...) // an idle connection keeps no buffer
 	}
-	if g.reads++; g.reads >= guestReads && len(g.partial) == 0 {
+	g.reads++
+	if g.reads >= guestReads && len(g.partial) == 0 {
 		g.move()
 	}
 }
