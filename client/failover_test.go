@@ -167,7 +167,7 @@ func TestReturnsToMain(t *testing.T) {
 
 	first.Suspend()
 	mustReport(t, c)
-	s.Serve(first)
+	first.Resume()
 	check(c.Close())
 	mustReport(t, c)
 	if c.Address() != first.Addr().String() || s.uses(2) != 5 {

@@ -85,8 +85,8 @@ func (s *Service) Close() {
 	s.ends.Wait()
 }
 
-// Attach brings the state that devices are served with. Until Resume, and after Suspend,
-// they are answered 100.
+// Attach brings the state that devices are served with. Call it once, before the first Resume.
+// Until Resume, and after Suspend, devices are answered 100.
 func (s *Service) Attach(core *engine.Core, decider *decider.Decider) {
 	s.core, s.decider = core, decider
 }

@@ -146,7 +146,7 @@ func (s *Server) Front() (*Port, error) {
 // HTTPAddr is the port of Options.HTTP.
 func (s *Server) HTTPAddr() net.Addr { return s.node.HTTP.Addr() }
 
-// Serve lets a device port serve.
+// Serve lets a new device port serve. After [Port.Suspend], call [Port.Resume] instead.
 func (s *Server) Serve(p *Port) {
 	p.service.Attach(s.Core, s.node.Decider)
 	p.service.Resume()
