@@ -157,6 +157,9 @@ func TestStopWhileDevicesConnect(t *testing.T) {
 		connecting.Wait()
 		close(conns)
 		for c := range conns {
+			// A device sends first. Linux may drop a connection silently if the listener closes during the TCP
+			// handshake, and resets it only when data comes.
+			_, _ = c.Write([]byte{0})
 			_ = c.SetReadDeadline(time.Now().Add(10 * time.Second))
 			if _, err := c.Read(make([]byte, 1)); errors.Is(err, os.ErrDeadlineExceeded) {
 				t.Fatal("a connection stays open")
