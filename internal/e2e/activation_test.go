@@ -408,6 +408,7 @@ func TestActivationIsCutOff(t *testing.T) {
 				t.Fatalf("%s, kill %v: %v", step, kill, err)
 			}
 			if v.disturb(nil); kill {
+				<-child.Ended() // its connections close before it releases the data directory
 				start()
 			}
 			r := runAPI(t, "", "activate", sold.KeyLink, "--new-project", sold.License, "--data", s.DataDir())
