@@ -48,7 +48,8 @@ func newWine(t *testing.T) *wine {
 		t.Setenv(name, value)
 	}
 	t.Cleanup(func() { _ = exec.Command("wineserver", "-k", "-w").Run() })
-	w.must("wineboot", "--init")
+	w.fixAddresses()
+	w.must("wine", "wineboot", "--init")
 	w.must("wineserver", "-w") // until all of that is written
 	w.stayOn()
 	source := filepath.Join(t.TempDir(), "prng.c")
@@ -63,6 +64,22 @@ func newWine(t *testing.T) *wine {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	return w
+}
+
+// fixAddresses makes the command "wine" run without address space randomization, if the system allows that.
+// Debian's Wine has no preloader: a process fails to start when its heap covers the shared user data of Windows.
+func (w *wine) fixAddresses() {
+	w.t.Helper()
+	if exec.Command("setarch", "-R", "true").Run() != nil {
+		return
+	}
+	dir := w.t.TempDir()
+	const script = "#!/bin/sh\nPATH=$PATH_OF_WINE exec setarch -R wine \"$@\"\n"
+	if err := os.WriteFile(filepath.Join(dir, "wine"), []byte(script), 0o700); err != nil {
+		w.t.Fatal(err)
+	}
+	w.t.Setenv("PATH_OF_WINE", os.Getenv("PATH"))
+	w.t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 }
 
 func (w *wine) must(name string, args ...string) string {
