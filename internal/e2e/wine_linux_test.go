@@ -82,6 +82,9 @@ func (w *wine) fixAddresses() {
 	w.t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 }
 
+// in returns the same Wine for a subtest, so that a failure ends only that subtest.
+func (w *wine) in(t *testing.T) *wine { return &wine{t: t, prefix: w.prefix, exe: w.exe} }
+
 func (w *wine) must(name string, args ...string) string {
 	w.t.Helper()
 	// A file, not a pipe: the service that an installer starts keeps it open.
@@ -148,6 +151,7 @@ func (w *wine) testKillNine(t *testing.T) {
 
 // testService lives the life of the service, on the machine that it is bound to.
 func (w *wine) testService(t *testing.T) {
+	w = w.in(t)
 	settings, data := `C:\muster\muster.yaml`, filepath.Join(w.prefix, "drive_c/muster/data")
 	w.settings("muster", `C:\muster\data`)
 	w.muster("is installed", "service", "install", "--config", settings)
@@ -188,6 +192,7 @@ func (w *wine) settings(dir, data string) {
 
 // testInstaller installs, upgrades and removes without questions.
 func (w *wine) testInstaller(t *testing.T) {
+	w = w.in(t)
 	source, setup := t.TempDir(), filepath.Join(t.TempDir(), "muster-setup.exe")
 	w.must("../../deploy/manual.sh", source)
 	w.must("cp", w.exe, source)
