@@ -71,8 +71,8 @@ func (s *Server) TicketMaker() (func(like client.Ticket) Ticket, error) {
 		rand.Read(random[:])
 		given := &like.Session().Ticket
 		project, generation := uint16(given.Project()), uint16(given.PasswordGeneration())
-		t.Ticket = protocol.MakeTicket(key, keys[0].Epoch, expires, project, generation, random)
-		t.Keys = protocol.DeriveKeys(key, &t.Ticket)
+		t.Ticket = key.MakeTicket(keys[0].Epoch, expires, project, generation, random)
+		t.Keys = key.DeriveKeys(&t.Ticket)
 		return t
 	}, nil
 }

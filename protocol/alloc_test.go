@@ -91,7 +91,7 @@ func TestStrangersCostNoMemory(t *testing.T) {
 		if _, _, err := Header(record); err != nil {
 			t.Fatal(err)
 		}
-		keys = DeriveKeys(examplePrepared, RequestTicket(record))
+		keys = examplePrepared.DeriveKeys(RequestTicket(record))
 		if _, err := server.OpenRequest(plain, record); err == nil {
 			t.Fatal("an altered record opens")
 		}

@@ -220,19 +220,19 @@ func FuzzTicket(f *testing.F) {
 			return
 		}
 		key, ticket := [32]byte(data), Ticket(data[32:])
-		again := MakeTicket(NewTicketKey(&key), ticket.Epoch(), ticket.Expires(), uint16(ticket.Project()), uint16(ticket.PasswordGeneration()), [8]byte(ticket[12:]))
-		if [ticketTagAt]byte(again[:]) != [ticketTagAt]byte(ticket[:]) || !again.Genuine(NewTicketKey(&key)) {
+		again := MakeTicket(&key, ticket.Epoch(), ticket.Expires(), uint16(ticket.Project()), uint16(ticket.PasswordGeneration()), [8]byte(ticket[12:]))
+		if [ticketTagAt]byte(again[:]) != [ticketTagAt]byte(ticket[:]) || !again.Genuine(&key) {
 			t.Fatalf("%x is taken apart and put together as %x", ticket, again)
 		}
 		tag, err := hkdf.Expand(sha256.New, key[:], ticketTagInfo+string(ticket[:ticketTagAt]), 32)
-		if err != nil || ticket.Genuine(NewTicketKey(&key)) != bytes.Equal(tag[:4], ticket[ticketTagAt:]) {
-			t.Fatalf("%x: genuine %v, its tag is %x", ticket, ticket.Genuine(NewTicketKey(&key)), tag[:4])
+		if err != nil || ticket.Genuine(&key) != bytes.Equal(tag[:4], ticket[ticketTagAt:]) {
+			t.Fatalf("%x: genuine %v, its tag is %x", ticket, ticket.Genuine(&key), tag[:4])
 		}
 		want, err := hkdf.Expand(sha256.New, key[:], ticketKeysInfo+string(ticket[:]), 32)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := DeriveKeys(NewTicketKey(&key), &ticket); !bytes.Equal(append(got.Up[:], got.Down[:]...), want) {
+		if got := DeriveKeys(&key, &ticket); !bytes.Equal(append(got.Up[:], got.Down[:]...), want) {
 			t.Fatalf("keys %x, HKDF-Expand gives %x", got, want)
 		}
 	})

@@ -25,7 +25,7 @@ func exampleHello() *Hello {
 }
 
 func exampleHelloReply() *HelloReply {
-	keys := DeriveKeys(examplePrepared, &exampleTicket)
+	keys := DeriveKeys(&exampleTicketKey, &exampleTicket)
 	return &HelloReply{Ticket: exampleTicket[:], Up: keys.Up[:], Down: keys.Down[:], Time: 1_767_312_000_123}
 }
 
@@ -268,11 +268,11 @@ func BenchmarkResume(b *testing.B) {
 	var plain []byte
 	b.ReportAllocs()
 	for b.Loop() {
-		if !exampleTicket.Genuine(examplePrepared) {
+		if !examplePrepared.Genuine(&exampleTicket) {
 			b.Fatal("not genuine")
 		}
 		var err error
-		server := NewServerSession(exampleTicket, DeriveKeys(examplePrepared, &exampleTicket))
+		server := NewServerSession(exampleTicket, examplePrepared.DeriveKeys(&exampleTicket))
 		if plain, err = server.OpenRequest(plain[:0], record); err != nil {
 			b.Fatal(err)
 		}

@@ -12,12 +12,12 @@ import (
 var (
 	exampleTicketKey = [32]byte([]byte("ticket key of 32 bytes, epoch 3."))
 	examplePrepared  = NewTicketKey(&exampleTicketKey)
-	exampleTicket    = MakeTicket(examplePrepared, 3, 1_767_916_800, 2, 5, [8]byte{0xf0, 0xf1, 0xf2, 0xf3, 0xf4, 0xf5, 0xf6, 0xf7})
+	exampleTicket    = examplePrepared.MakeTicket(3, 1_767_916_800, 2, 5, [8]byte{0xf0, 0xf1, 0xf2, 0xf3, 0xf4, 0xf5, 0xf6, 0xf7})
 	exampleNonce     = [NonceBytes]byte{0xe0, 0xe1, 0xe2, 0xe3, 0xe4, 0xe5, 0xe6, 0xe7, 0xe8, 0xe9, 0xea, 0xeb}
 )
 
 func exampleSessions() (client, server *Session) {
-	keys := DeriveKeys(examplePrepared, &exampleTicket)
+	keys := examplePrepared.DeriveKeys(&exampleTicket)
 	return NewClientSession(exampleTicket, keys), NewServerSession(exampleTicket, keys)
 }
 
@@ -118,8 +118,8 @@ func TestOtherKeysDoNotOpen(t *testing.T) {
 	otherKey := exampleTicketKey
 	otherKey[0]++
 	for name, other := range map[string]*Session{
-		"another ticket's keys": NewServerSession(exampleTicket, DeriveKeys(examplePrepared, &otherTicket)),
-		"another epoch's keys":  NewServerSession(exampleTicket, DeriveKeys(NewTicketKey(&otherKey), &exampleTicket)),
+		"another ticket's keys": NewServerSession(exampleTicket, examplePrepared.DeriveKeys(&otherTicket)),
+		"another epoch's keys":  NewServerSession(exampleTicket, DeriveKeys(&otherKey, &exampleTicket)),
 		"the other direction":   client,
 	} {
 		if _, err := other.OpenRequest(nil, record); !errors.Is(err, ErrSealed) {
@@ -167,7 +167,7 @@ func TestColdSession(t *testing.T) {
 		return server.FinishReply(append(BeginReply(out), opened...), 0, &nonce)
 	}
 	allocations := testing.AllocsPerRun(10, func() {
-		server.InitServer(exampleTicket, DeriveKeys(examplePrepared, &exampleTicket))
+		server.InitServer(exampleTicket, examplePrepared.DeriveKeys(&exampleTicket))
 		exchange()
 	})
 	if allocations != 0 && gcm.Available {

@@ -19,20 +19,28 @@ const ticketTagAt = TicketBytes - 4
 
 // MakeTicket packs a ticket under its epoch's key. random must be fresh for every
 // ticket.
-func MakeTicket(ticketKey *TicketKey, epoch, expires uint32, project, passwordGeneration uint16, random [8]byte) (t Ticket) {
+func MakeTicket(ticketKey *[32]byte, epoch, expires uint32, project, passwordGeneration uint16, random [8]byte) Ticket {
+	return NewTicketKey(ticketKey).MakeTicket(epoch, expires, project, passwordGeneration, random)
+}
+
+// MakeTicket is [MakeTicket] with a prepared key.
+func (k *TicketKey) MakeTicket(epoch, expires uint32, project, passwordGeneration uint16, random [8]byte) (t Ticket) {
 	binary.BigEndian.PutUint32(t[0:], epoch)
 	binary.BigEndian.PutUint32(t[4:], expires)
 	binary.BigEndian.PutUint16(t[8:], project)
 	binary.BigEndian.PutUint16(t[10:], passwordGeneration)
 	copy(t[12:], random[:])
-	copy(t[ticketTagAt:], t.tag(ticketKey))
+	copy(t[ticketTagAt:], t.tag(k))
 	return t
 }
 
 // Genuine says whether a server with this ticket key made the ticket. An attacker
 // has 1 chance in 2^32, and no keys then either.
-func (t *Ticket) Genuine(ticketKey *TicketKey) bool {
-	return subtle.ConstantTimeCompare(t.tag(ticketKey), t[ticketTagAt:]) == 1
+func (t *Ticket) Genuine(ticketKey *[32]byte) bool { return NewTicketKey(ticketKey).Genuine(t) }
+
+// Genuine is [Ticket.Genuine] with a prepared key.
+func (k *TicketKey) Genuine(t *Ticket) bool {
+	return subtle.ConstantTimeCompare(t.tag(k), t[ticketTagAt:]) == 1
 }
 
 func (t *Ticket) tag(ticketKey *TicketKey) []byte {
@@ -65,11 +73,14 @@ const (
 )
 
 // DeriveKeys computes a ticket's keys from the ticket key of its epoch.
-func DeriveKeys(ticketKey *TicketKey, t *Ticket) (k Keys) {
-	sum := ticketKey.expand(ticketKeysInfo, t[:])
-	copy(k.Up[:], sum[:16])
-	copy(k.Down[:], sum[16:])
-	return k
+func DeriveKeys(ticketKey *[32]byte, t *Ticket) Keys { return NewTicketKey(ticketKey).DeriveKeys(t) }
+
+// DeriveKeys is [DeriveKeys] with a prepared key.
+func (k *TicketKey) DeriveKeys(t *Ticket) (keys Keys) {
+	sum := k.expand(ticketKeysInfo, t[:])
+	copy(keys.Up[:], sum[:16])
+	copy(keys.Down[:], sum[16:])
+	return keys
 }
 
 // TicketKey is the ticket key of an epoch, prepared for many derivations: the states of SHA-256

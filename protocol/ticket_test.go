@@ -11,7 +11,7 @@ import (
 )
 
 func TestTicketFields(t *testing.T) {
-	ticket := MakeTicket(examplePrepared, 0x01020304, 0x05060708, 0x090a, 0x0b0c, [8]byte{0x11, 0x12, 0x13, 0x14, 0x15, 0x16, 0x17, 0x18})
+	ticket := MakeTicket(&exampleTicketKey, 0x01020304, 0x05060708, 0x090a, 0x0b0c, [8]byte{0x11, 0x12, 0x13, 0x14, 0x15, 0x16, 0x17, 0x18})
 	if got := hex.EncodeToString(ticket[:20]); got != "0102030405060708090a0b0c1112131415161718" {
 		t.Errorf("the ticket begins with %s", got)
 	}
@@ -22,16 +22,16 @@ func TestTicketFields(t *testing.T) {
 
 // A ticket that was altered in any bit, or made under another key, is not genuine.
 func TestTicketTag(t *testing.T) {
-	if !exampleTicket.Genuine(examplePrepared) {
+	if !exampleTicket.Genuine(&exampleTicketKey) {
 		t.Error("the genuine one is refused")
 	}
-	if exampleTicket.Genuine(NewTicketKey(&[32]byte{1})) {
+	if exampleTicket.Genuine(&[32]byte{1}) {
 		t.Error("it is genuine under another key")
 	}
 	for bit := range TicketBytes * 8 {
 		altered := exampleTicket
 		altered[bit/8] ^= 1 << (bit % 8)
-		if altered.Genuine(examplePrepared) {
+		if altered.Genuine(&exampleTicketKey) {
 			t.Errorf("bit %d altered, and it is genuine", bit)
 		}
 	}
@@ -53,7 +53,7 @@ func TestDeriveKeysIsHKDF(t *testing.T) { // RFC 5869 §2.3
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := DeriveKeys(NewTicketKey(&key), &ticket)
+		got := DeriveKeys(&key, &ticket)
 		if !bytes.Equal(got.Up[:], want[:16]) || !bytes.Equal(got.Down[:], want[16:]) {
 			t.Fatalf("ticket %x under %x: %x and %x, want %x", ticket, key, got.Up, got.Down, want)
 		}

@@ -59,7 +59,7 @@ func goldenVectors(t *testing.T, name string, vectors any) {
 }
 
 func TestTicketVectors(t *testing.T) {
-	keys := DeriveKeys(examplePrepared, &exampleTicket)
+	keys := DeriveKeys(&exampleTicketKey, &exampleTicket)
 	goldenVectors(t, "ticket", object{
 		"ticket_key": octets(exampleTicketKey[:]), "ticket": octets(exampleTicket[:]), "keys_info": ticketKeysInfo, "tag_info": ticketTagInfo,
 		"epoch": exampleTicket.Epoch(), "expires": exampleTicket.Expires(), "project": exampleTicket.Project(),
@@ -233,7 +233,7 @@ func answerVector(a *Answer) object {
 
 func TestRecordVectors(t *testing.T) {
 	client, server := exampleSessions()
-	keys := DeriveKeys(examplePrepared, &exampleTicket)
+	keys := DeriveKeys(&exampleTicketKey, &exampleTicket)
 	requests := exampleRequests()
 	messages := AppendRequest(AppendRequest(nil, &requests[2].message), &requests[5].message)
 	answers := exampleAnswers()

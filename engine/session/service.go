@@ -200,13 +200,13 @@ func (s *Service) Keys(ticket *protocol.Ticket) (keys protocol.Keys, ok bool) {
 	if key == nil || !s.admitted(ticket) {
 		return keys, false
 	}
-	return protocol.DeriveKeys(key, ticket), true
+	return key.DeriveKeys(ticket), true
 }
 
 // Issued says whether this server made a ticket that has not expired.
 func (s *Service) Issued(ticket *protocol.Ticket) bool {
 	key := s.tickets.keyOf(s.seconds.Load(), ticket)
-	return key != nil && ticket.Genuine(key)
+	return key != nil && key.Genuine(ticket)
 }
 
 // Live says that a session that was kept still holds.

@@ -148,8 +148,8 @@ func (t *TicketKeys) issue(now time.Time, project, generation uint32) (protocol.
 	var random [8]byte
 	rand.Read(random[:])
 	key := newest.prepared
-	ticket := protocol.MakeTicket(key, newest.Epoch, uint32(now.Add(TicketLife).Unix()), uint16(project), uint16(generation), random)
-	return ticket, protocol.DeriveKeys(key, &ticket)
+	ticket := key.MakeTicket(newest.Epoch, uint32(now.Add(TicketLife).Unix()), uint16(project), uint16(generation), random)
+	return ticket, key.DeriveKeys(&ticket)
 }
 
 // live says that a ticket whose session is kept still counts: it has not expired,
@@ -163,10 +163,10 @@ func (t *TicketKeys) live(now int64, ticket *protocol.Ticket) bool {
 // cost one derivation, and nothing was allocated.
 func (t *TicketKeys) open(now int64, ticket *protocol.Ticket) (k protocol.Keys, ok bool) {
 	key := t.keyOf(now, ticket)
-	if key == nil || !ticket.Genuine(key) {
+	if key == nil || !key.Genuine(ticket) {
 		return k, false
 	}
-	return protocol.DeriveKeys(key, ticket), true
+	return key.DeriveKeys(ticket), true
 }
 
 // keyOf is the key of a ticket's epoch; nil when that is gone, or the ticket has expired.
