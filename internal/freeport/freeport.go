@@ -11,9 +11,10 @@ import (
 )
 
 // Ports from first on that systems do not give to outgoing connections: Linux begins at
-// 32768 (net.ipv4.ip_local_port_range), others later.
+// 32768 (net.ipv4.ip_local_port_range), others later. Browsers block some ports up to 10080
+// (the "bad ports" of the Fetch standard).
 const (
-	first  = 10_000
+	first  = 10_100
 	blocks = 220
 	block  = 100
 )

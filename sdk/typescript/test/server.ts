@@ -20,9 +20,9 @@ Items:
 - {ItemId: site, Product: SITE, ChargeWay: domain, Quota: 1, Domains: example.com, ${TERM}}
 `;
 
-/** A port that is free now, and that no outgoing connection gets. */
+/** A port that is free now, that no outgoing connection gets, and that is no "bad port" of the Fetch standard. */
 export async function freePort(): Promise<number> {
-  const port = 5000 + Math.floor(5000 * Math.random());
+  const port = 6700 + Math.floor(3300 * Math.random());
   const server = createServer().listen(port, "127.0.0.1");
   const free = await new Promise<boolean>((done) => server.once("listening", () => done(true)).once("error", () => done(false)));
   await new Promise((done) => server.close(done));
