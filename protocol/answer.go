@@ -54,6 +54,10 @@ type Answer struct {
 	// it (Refused, Waiting). Position 0 in Waiting means: check in now [WAIT-1].
 	QueuePosition uint32
 	Place         []byte
+	// Reason is why a request was refused (Refused, Verdict), and Ended are the grants that end with the refusal of a
+	// check-in. A check-in gets them only with [TermReasons].
+	Reason Reason
+	Ended  []EndedGrant
 }
 
 // ReportFlags tell a device more about the item of its report. It ignores those that it does not know.
@@ -87,8 +91,7 @@ func AppendAnswer(dst []byte, a *Answer) []byte {
 	case KindNoStream:
 		return appendUint(appendAnswerHead(dst, 3, a), a.Challenge)
 	case KindVerdict:
-		dst = appendUint(appendAnswerHead(dst, 5, a), uint64(a.Code))
-		return appendBin(appendString(dst, a.ItemName), a.Certificate)
+		return appendVerdict(dst, a)
 	}
 	return appendAnswerHead(dst, 2, a)
 }
@@ -116,21 +119,44 @@ func appendGranted(dst []byte, a *Answer) []byte {
 	return dst
 }
 
+func appendVerdict(dst []byte, a *Answer) []byte {
+	fields := byte(5)
+	if a.Reason != (Reason{}) {
+		fields = 8
+	}
+	dst = appendUint(appendAnswerHead(dst, fields, a), uint64(a.Code))
+	dst = appendBin(appendString(dst, a.ItemName), a.Certificate)
+	if fields > 5 {
+		dst = appendReason(dst, &a.Reason)
+	}
+	return dst
+}
+
 func appendRefused(dst []byte, a *Answer) []byte {
-	fields := byte(8)
+	fields := 8
 	switch {
+	case len(a.Ended) > 0:
+		fields = 16
+	case a.Reason != (Reason{}):
+		fields = 15
 	case len(a.Place) > 0:
 		fields = 12
 	case a.LabelMark != 0:
 		fields = 9
 	}
-	dst = appendStream(appendAnswerHead(dst, fields, a), a)
+	dst = appendStream(appendUint(append(appendArray(dst, fields), a.Kind), uint64(a.ID)), a)
 	dst = appendUint(appendUint(dst, uint64(a.Code)), uint64(a.Item))
 	if dst = appendString(dst, a.ItemName); fields > 8 {
 		dst = appendUint(dst, uint64(a.LabelMark))
 	}
 	if fields > 9 {
 		dst = appendPlace(dst, a)
+	}
+	if fields > 12 {
+		dst = appendReason(dst, &a.Reason)
+	}
+	if fields > 15 {
+		dst = appendEnded(dst, a.Ended)
 	}
 	return dst
 }
@@ -214,6 +240,9 @@ func DecodeAnswer(b []byte, a *Answer) (rest []byte, err error) {
 		a.Code = Code(c.uint16("code"))
 		a.ItemName = c.blob(MaxString, "item name")
 		a.Certificate = c.blob(MaxRecord, "certificate")
+		if fields > 7 {
+			known, a.Reason = 8, c.reason()
+		}
 	case KindTooLarge:
 	default:
 		c.fail("type")
@@ -262,6 +291,12 @@ func (c *cursor) refused(a *Answer, fields int) (known int) {
 	if fields > 11 {
 		known = 12
 		c.place(a)
+	}
+	if fields > 14 {
+		known, a.Reason = 15, c.reason()
+	}
+	if fields > 15 {
+		known, a.Ended = 16, c.ended()
 	}
 	return known
 }

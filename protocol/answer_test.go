@@ -45,7 +45,10 @@ func TestAnswerTrailingFieldsIgnored(t *testing.T) {
 		case KindGranted, KindAccepted: // each gets its last known field
 			e.message.Limited, e.message.HasRemaining = true, true
 		case KindRefused:
-			e.message.Place = []byte{7}
+			e.message.Place, e.message.Ended = []byte{7}, []EndedGrant{{3, 2}, {70_000, 9}}
+			fallthrough
+		case KindVerdict:
+			e.message.Reason = Reason{CauseCap, 3, 1_798_761_600}
 		}
 		fields := append(values(t, AppendAnswer(nil, &e.message)), newer...)
 		if diff := cmp.Diff(e.message, decodeAnswer(t, encode(t, fields)), sameText); diff != "" {

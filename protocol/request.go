@@ -30,7 +30,7 @@ type Request struct {
 	// Tag is a random number drawn when the change was made and kept through
 	// every resend. It tells a resend from a clone [CLI-5].
 	Tag uint32
-	// Terms of a report say whether it asks for the remaining uses. A check-in has its terms in CheckIn.
+	// Terms are those of a report or a release. A check-in has its terms in CheckIn.
 	Terms Terms
 	// Item is the ordinal of the item that a report or release is about.
 	Item uint32
@@ -90,6 +90,8 @@ const (
 	TermCredit    Terms = 1 << iota // the application uses no more than was set aside for it [SCAN-4]
 	TermExtended                    // it reads the second version of an item's terms
 	TermRemaining                   // it wants to know the remaining uses [VAL-1]
+	TermReasons                     // it reads the reason and the ended grants of a refusal [SOLD-2], [SOLD-4]
+	TermWholeSeat                   // of a release: all programs of the device have lost their grants for the seat [SOLD-6]
 )
 
 // Domain is that of the page that asks: what it says of itself counts only where its browser
@@ -175,6 +177,9 @@ func (d *Decoder) Request(b []byte, r *Request) (rest []byte, err error) {
 		known = 8
 		c.change(r)
 		r.Item = c.uint32("item")
+		if fields > 8 {
+			known, r.Terms = 9, Terms(c.uint32("terms"))
+		}
 	case KindPing:
 	case KindProbe:
 		known = d.probe(&c, r, fields)
@@ -321,7 +326,7 @@ func AppendRequest(dst []byte, r *Request) []byte {
 	case KindCheckIn:
 		return appendCheckIn(dst, r)
 	case KindRelease:
-		return appendUint(appendChange(appendArray(dst, 8), r), uint64(r.Item))
+		return appendRelease(dst, r)
 	case KindProbe:
 		return appendProbe(dst, r)
 	case KindWait:
@@ -329,6 +334,13 @@ func AppendRequest(dst []byte, r *Request) []byte {
 		return appendBin(appendBin(dst, r.UUID[:]), r.Position)
 	}
 	return appendUint(append(dst, 0x92, r.Kind), uint64(r.ID))
+}
+
+func appendRelease(dst []byte, r *Request) []byte {
+	if r.Terms == 0 {
+		return appendUint(appendChange(appendArray(dst, 8), r), uint64(r.Item))
+	}
+	return appendUint(appendUint(appendChange(appendArray(dst, 9), r), uint64(r.Item)), uint64(r.Terms))
 }
 
 func appendReport(dst []byte, r *Request) []byte {

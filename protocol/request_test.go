@@ -96,6 +96,8 @@ func TestRequestTrailingFieldsIgnored(t *testing.T) {
 			e.message.CheckIn.Wait = 1
 		case KindReport:
 			e.message.Terms = TermRemaining
+		case KindRelease:
+			e.message.Terms = TermWholeSeat
 		}
 		fields := append(values(t, AppendRequest(nil, &e.message)), newer...)
 		if diff := cmp.Diff(e.message, decodeRequest(t, encode(t, fields)), sameText); diff != "" {
