@@ -250,7 +250,7 @@ const (
 	WaitsGivenUp                  // those that stopped without one, likewise
 	WaitSeconds                   // that those waited who stopped on the day, with a seat or without, likewise
 	QueuePeak                     // the most that waited at a time, likewise
-	notReported                   // uses of grants that ended on a day, by project and item, if it has periods [PER-1]
+	NotReported                   // uses of credits that ended on a day, by project and item; older releases kept few days
 	Rejected                      // uses of a day that the operator rejected, by project and item; older releases kept no day
 	Measures
 )

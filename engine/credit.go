@@ -73,8 +73,8 @@ func (c *Core) setCredit(row uint32, to creditRow) {
 	}
 	aside, late := before.charges()
 	e.setAside, e.notReported = to.charges()
-	c.countOnDay(e.project, e.item, notReported, before.lastDay(), -int64(late))
-	c.countOnDay(e.project, e.item, notReported, to.lastDay(), int64(e.notReported))
+	c.countOnDay(e.project, e.item, NotReported, before.lastDay(), -int64(late))
+	c.countOnDay(e.project, e.item, NotReported, to.lastDay(), int64(e.notReported))
 	e.setAside, e.notReported = e.setAside-aside, e.notReported-late
 	c.putCredit(e)
 }
@@ -93,7 +93,7 @@ func (c *Core) forgetCredits(stream uint32) {
 	for next := c.creditIndex.first[stream]; next != 0; next = c.creditIndex.first[stream] {
 		r := c.credit(next - 1)
 		aside, _ := r.charges()
-		c.countOnDay(r.project, r.item, notReported, c.day(), int64(aside))
+		c.countOnDay(r.project, r.item, NotReported, c.day(), int64(aside))
 		c.putCredit(creditEffect{row: next - 1, project: r.project, item: r.item, setAside: -aside, notReported: aside})
 	}
 }

@@ -220,5 +220,8 @@ func (a *arena[T]) take(n int) []T {
 // of the wire.
 type Code = protocol.Code
 
+// Cause tells the reasons behind one code apart.
+type Cause = protocol.Cause
+
 // NoRoom is the code that a device gets when an item's quota is used up.
 const NoRoom = protocol.LimitExceeded

@@ -246,6 +246,7 @@ type Record struct {
 	Count  uint32 // scans or pages of a report, instances of an authorization
 	Module uint16 // ordinal of a report's module, 0: none in particular
 	Code   Code   // of a denial
+	Cause  Cause  // of a denial; older releases kept none
 	// Of a report: above the ceiling, or rejected after it was counted.
 	Disputed, Withdrawn bool
 }
@@ -253,7 +254,7 @@ type Record struct {
 func (r *record) view(kind RecordKind) Record {
 	v := Record{UUID: r.uuid, Time: int64(r.time), Item: uint32(r.item), Slot: r.slot & recordSlot, Count: r.count}
 	if kind == DenialRecords {
-		v.Code = Code(r.detail)
+		v.Code, v.Cause, v.Count = Code(r.detail), Cause(r.count), 0
 		return v
 	}
 	v.Module, v.Disputed, v.Withdrawn = r.detail, r.slot&recordDisputed != 0, r.slot&recordWithdrawn != 0

@@ -18,7 +18,7 @@ func (s *spent) of(m Measure) *uint64 {
 	switch m {
 	case Uses:
 		return &s.uses
-	case notReported:
+	case NotReported:
 		return &s.notReported
 	case Rejected:
 		return &s.withdrawn
@@ -65,7 +65,7 @@ func (c *Core) turnPeriods() {
 		case k.span == spanTotal:
 			c.sumPeriod(k, Uses)
 		case k.span == spanCredit:
-			c.sumPeriod(k, notReported)
+			c.sumPeriod(k, NotReported)
 			c.sumPeriod(k, Rejected)
 		}
 	}
@@ -93,10 +93,10 @@ func (c *Core) sumPeriod(total counterKey, m Measure) {
 	}
 }
 
-// countOnDay dates uses that were rejected, or that were not reported of an item with periods. A negative n takes some back,
-// but no more than the day has: the term may be newer than they are.
+// countOnDay dates uses that were rejected, or not reported. A negative n takes some back, but no more than the day
+// has: older releases did not date them all.
 func (c *Core) countOnDay(project, item uint32, m Measure, day uint32, n int64) {
-	if i := c.Edit.Current().ItemAt(item); n == 0 || i == nil || i.Every == 0 && m != Rejected {
+	if n == 0 {
 		return
 	}
 	k, at := seriesKey(project, item, 0, m, Day, day)

@@ -84,7 +84,7 @@ func (q *SeriesQuery) Step(c *Core) (done bool) {
 
 // summed says whether a measure is counted for projects, items and modules apart.
 func (m Measure) summed() bool {
-	return m == Uses || m == Authorizations || m == Denials || m == Rejected
+	return m == Uses || m == Authorizations || m == Denials || m == Rejected || m == NotReported
 }
 
 // line finds the series that a key's module or code adds to.

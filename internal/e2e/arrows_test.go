@@ -14,6 +14,7 @@ import (
 // arrows says which packages of this module each package may import.
 var arrows = map[string][]string{
 	"protocol":                     {"internal/gcm"},
+	"internal/quota":               {"protocol"},
 	"internal/socket":              {},
 	"internal/priority":            {},
 	"internal/gcm":                 {},
