@@ -193,7 +193,7 @@ func itemMeasures(i *catalog.Item, now int64) []alerts.Measure {
 	case license.DeviceDaily:
 		m.Rule = alerts.DailySeats
 	case license.Scan, license.Page:
-		m.Rule, m.Again = alerts.Uses, startsAgain(i, now)
+		m.Rule, m.Again = alerts.Uses, i.NextPeriod(now)
 		m.Value, _ = spentOf(i)
 	case license.ConcurrentDevice, license.ConcurrentInstance:
 		m.Rule, m.Of, m.Value = alerts.Overuse, i.OveruseSlots(), i.Usage.Overuse.Load()

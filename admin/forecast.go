@@ -52,8 +52,8 @@ func (a *shared) forecastOf(ctx context.Context, i *catalog.Item) (*Forecast, er
 func usedUp(i *catalog.Item, now int64) string {
 	held := i.Usage.Held.Load()
 	switch {
-	case startsAgain(i, now) != 0:
-		return "the quota is used up; it starts again on " + FirstDay(web.UnixTime(startsAgain(i, now)))
+	case i.NextPeriod(now) != 0:
+		return "the quota is used up; it starts again on " + FirstDay(web.UnixTime(i.NextPeriod(now)))
 	case i.ChargeWay.Metered():
 		return "the quota is used up"
 	case i.ChargeWay.BySlot() && i.OveruseSlots() == 0:
@@ -64,14 +64,6 @@ func usedUp(i *catalog.Item, now int64) string {
 		return fmt.Sprintf("the quota is held, and the license tolerates %s more", web.Plural(int(i.Limit()-held), "seat", "seats"))
 	}
 	return "all seats are held"
-}
-
-// startsAgain is the unix second at which an item's quota starts again; 0 if it does not before the license ends [PER-1].
-func startsAgain(i *catalog.Item, now int64) int64 {
-	if to := i.PeriodAt(now).To; to < i.Expiry {
-		return to
-	}
-	return 0
 }
 
 // words are those of a forecast.
@@ -111,7 +103,7 @@ func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
 	f := &Forecast{Method: w.method}
 	day := func(days int) string { return web.UnixTime(now + int64(days)*86400).Format(time.DateOnly) }
 	until, event := i.Expiry, "the license ends"
-	if again := startsAgain(i, now); again != 0 {
+	if again := i.NextPeriod(now); again != 0 {
 		until, event = again, "it starts again on "+FirstDay(web.UnixTime(again))
 	}
 	switch end := int((until - now) / 86400); {

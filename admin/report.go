@@ -245,7 +245,8 @@ func (a *reportAPI) itemReport(ctx context.Context, i *catalog.Item, from, to ti
 
 // mostInPeriod is the use of the busiest period of an item's quota between two days.
 func (a *reportAPI) mostInPeriod(ctx context.Context, i *catalog.Item, from, to time.Time) (most uint64, err error) {
-	for p := i.PeriodAt(max(from.Unix(), i.Start)); p.From < to.Unix(); p = i.PeriodAt(p.To) {
+	for at := max(from.Unix(), i.Start, 1); at != 0 && at < to.Unix(); at = i.NextPeriod(at) {
+		p := i.PeriodAt(at)
 		used, err := a.usedIn(ctx, i, web.UnixTime(p.From), web.UnixTime(p.To))
 		if err != nil {
 			return 0, err
@@ -341,7 +342,7 @@ func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 		return "the vendor has revoked it: ask why, or archive its license"
 	case left <= 0:
 		return "it has expired: renew it, or archive its license"
-	case metered && unused == 0 && startsAgain(i, now.Unix()) != 0:
+	case metered && unused == 0 && i.NextPeriod(now.Unix()) != 0:
 		return "it is used up for this " + r.Every + ": wait until it starts again, or ask the vendor for a larger quota"
 	case metered && unused == 0:
 		return "it is used up: ask the vendor for a larger quota"

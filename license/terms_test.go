@@ -129,6 +129,32 @@ func TestQuotaPeriods(t *testing.T) { // [PER-1]
 	}
 }
 
+func TestLastPeriod(t *testing.T) { // [PER-2]
+	for _, c := range []struct {
+		every                   Every
+		start, expiry, from, to string
+	}{
+		{EveryYear, "2027-01-01", "2028-01-01", "2027-01-01", "2028-01-08"},
+		{EveryYear, "2027-03-10", "2028-03-10T12:00:00Z", "2027-03-01", "2028-03-18"},
+		{EveryYear, "2027-03-31", "2028-04-01", "2027-03-01", "2028-04-08"},
+		{EveryYear, "2027-03-01", "2028-04-01", "2028-03-01", "2029-03-01"},
+		{EveryYear, "2027-03-10", "2027-03-20", "2027-03-01", "2028-03-01"},
+		{EveryMonth, "2027-01-01", "2027-04-01", "2027-03-01", "2027-04-08"},
+		{EveryMonth, "2027-01-10", "2027-04-10", "2027-04-01", "2027-05-01"},
+	} {
+		it := Item{Every: c.every, Start: dayOf(t, c.start), Expiry: dayOf(t, c.expiry), Grace: defaultGrace}
+		want := QuotaPeriod{dayOf(t, c.from), dayOf(t, c.to)}
+		for _, at := range []int64{want.From, it.Expiry - 1, it.Expiry, it.End() + 999*day} {
+			if got, next := it.PeriodAt(at), it.NextPeriod(at); got != want || next != 0 {
+				t.Errorf("%v at %s: period %v and next %d, want %v and none", c, FormatTime(at), got, next, want)
+			}
+		}
+		if next := it.NextPeriod(want.From - 1); next != want.From {
+			t.Errorf("%v: the last period follows at %s", c, FormatTime(next))
+		}
+	}
+}
+
 func TestDeviceCode(t *testing.T) { // [ALONE-1]
 	code := DeviceCode{grantClient, 0x1111_2222_3333_4444}
 	text := code.String()

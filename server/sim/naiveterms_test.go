@@ -66,8 +66,8 @@ func (m *naive) countLent() {
 
 // inPeriod says whether a day counts against the item's quota now [PER-1].
 func (m *naive) inPeriod(i *naiveItem, day int64) bool {
-	const month = "2006-01"
-	return !i.monthly || time.Unix(day*86400, 0).UTC().Format(month) == time.Unix(m.now, 0).UTC().Format(month)
+	month := func(unix int64) string { return time.Unix(min(unix, i.expiry-1), 0).UTC().Format("2006-01") }
+	return !i.monthly || month(day*86400) == month(m.now)
 }
 
 // usesOf are the uses that count against the quota, through one project or through all.
@@ -78,7 +78,7 @@ func (m *naive) usesOf(i *naiveItem, project string) (n uint64) {
 	case !i.monthly:
 		return m.usesIn[naiveKey{item: i.name, project: project}]
 	}
-	for day := m.now/86400 - 31; day <= m.now/86400+1; day++ {
+	for day := min(m.now, i.expiry-1)/86400 - 31; day <= m.now/86400+1; day++ {
 		for id := range m.projects {
 			if (project == "" || project == id) && m.inPeriod(i, day) {
 				n += m.by[naiveCount{"uses", id, i.name, day}]
