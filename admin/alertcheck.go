@@ -148,7 +148,7 @@ func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) (lis
 // runsOut is when an item will run out [PLAN-1]. Without a forecast, no alert begins or ends.
 func (l *alerting) runsOut(ctx context.Context, i *catalog.Item) (alerts.Measure, error) {
 	now := l.now()
-	_, left := spentOf(i)
+	left := leftOf(i)
 	m := itemMeasures(i, now)[0]
 	m.Watched, m.Rule, m.Expiry = m.Rule, alerts.RunsOut, cmp.Or(m.Again, i.Expiry)
 	m.Paused = left == 0 || i.License.Suspended != "" || now < i.Start || now >= i.Expiry
@@ -194,7 +194,7 @@ func itemMeasures(i *catalog.Item, now int64) []alerts.Measure {
 		m.Rule = alerts.DailySeats
 	case license.Scan, license.Page:
 		m.Rule, m.Again = alerts.Uses, i.NextPeriod(now)
-		m.Value, _ = spentOf(i)
+		m.Value, m.SetAside = i.Usage.Use().Used(), i.Usage.SetAside.Load()
 	case license.ConcurrentDevice, license.ConcurrentInstance:
 		m.Rule, m.Of, m.Value = alerts.Overuse, i.OveruseSlots(), i.Usage.Overuse.Load()
 	}

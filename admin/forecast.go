@@ -9,6 +9,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/forecast"
+	"muster/internal/quota"
 	"muster/internal/web"
 )
 
@@ -31,7 +32,7 @@ func (a *shared) forecastOf(ctx context.Context, i *catalog.Item) (*Forecast, er
 	if !canRunOut(i) || now < i.Start || now >= i.Expiry || i.Removed || i.Revoked {
 		return nil, nil
 	}
-	if _, left := spentOf(i); left == 0 {
+	if leftOf(i) == 0 {
 		return &Forecast{Text: usedUp(i, now), BeforeExpiry: true}, nil
 	}
 	o, enough, err := a.outlookOf(ctx, i)
@@ -52,6 +53,8 @@ func (a *shared) forecastOf(ctx context.Context, i *catalog.Item) (*Forecast, er
 func usedUp(i *catalog.Item, now int64) string {
 	held := i.Usage.Held.Load()
 	switch {
+	case restIsSetAside(i):
+		return "the rest of the quota is set aside for devices"
 	case i.NextPeriod(now) != 0:
 		return "the quota is used up; it starts again on " + FirstDay(web.UnixTime(i.NextPeriod(now)))
 	case i.ChargeWay.Metered():
@@ -146,7 +149,7 @@ func (a *shared) lastForecast(i *catalog.Item) *Forecast {
 		return nil
 	}
 	o := last.(outlook)
-	if _, left := spentOf(i); left == 0 || a.now()-o.at > outlookSeconds || o.at < i.PeriodAt(a.now()).From {
+	if leftOf(i) == 0 || a.now()-o.at > outlookSeconds || o.at < i.PeriodAt(a.now()).From {
 		return nil
 	}
 	return forecastView(i, o.Outlook, o.at)
@@ -155,19 +158,21 @@ func (a *shared) lastForecast(i *catalog.Item) *Forecast {
 // canRunOut says whether something of an item can run out.
 func canRunOut(i *catalog.Item) bool { return i.ChargeWay.Metered() || i.TakesSeats() }
 
-// spentOf is what runs out of an item, as far as it is spent, and what is left of it without tolerance: uses, seats, or
-// slots of the overuse budget.
-func spentOf(i *catalog.Item) (spent, left uint64) {
-	of := i.Quota
+// leftOf is what is left of an item without tolerance: uses that are not set aside, seats, or slots of the overuse
+// budget.
+func leftOf(i *catalog.Item) uint64 {
 	switch {
 	case i.ChargeWay.Metered():
-		spent = i.Usage.Uses.Load() + i.Usage.SetAside.Load() + i.Usage.NotReported.Load() - i.Usage.Withdrawn.Load()
+		return quota.Above(i.Quota, i.Usage.Use().Used()+i.Usage.SetAside.Load())
 	case i.ChargeWay.BySlot():
-		spent, of = i.Usage.Overuse.Load(), i.OveruseSlots()
-	default:
-		spent = i.Usage.Held.Load()
+		return quota.Above(i.OveruseSlots(), i.Usage.Overuse.Load())
 	}
-	return spent, of - min(of, spent)
+	return quota.Above(i.Quota, i.Usage.Held.Load())
+}
+
+// restIsSetAside reports whether a quota is not used up yet, but devices hold all of its remaining uses [SCAN-4].
+func restIsSetAside(i *catalog.Item) bool {
+	return i.ChargeWay.Metered() && leftOf(i) == 0 && i.Usage.Use().Used() < i.Quota
 }
 
 // seatHistoryDays is the history that a forecast of seats reads.
@@ -175,7 +180,7 @@ const seatHistoryDays = 400
 
 // outlookOf says when an item runs out; enough is false if there is too little history.
 func (a *shared) outlookOf(ctx context.Context, i *catalog.Item) (o forecast.Outlook, enough bool, err error) {
-	_, left := spentOf(i)
+	left := leftOf(i)
 	switch {
 	case i.ChargeWay.Metered():
 		daily, err := a.dailyUses(ctx, i, forecast.DaysMax)
@@ -216,19 +221,6 @@ func (a *shared) dailyIn(ctx context.Context, i *catalog.Item, measure engine.Me
 		}
 	}
 	return daily, err
-}
-
-// dailyUses are the scans or pages of so many days until yesterday, without rejected ones.
-func (a *shared) dailyUses(ctx context.Context, i *catalog.Item, days int) ([]uint64, error) {
-	uses, err := a.daily(ctx, i, engine.Uses, days)
-	if err != nil {
-		return nil, err
-	}
-	rejected, err := a.daily(ctx, i, engine.Rejected, days)
-	for day, n := range rejected {
-		uses[day] -= min(n, uses[day])
-	}
-	return uses, err
 }
 
 func sum(values []uint64) (total uint64) {

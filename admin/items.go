@@ -10,6 +10,7 @@ import (
 	"muster/admin/access"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/quota"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
@@ -106,6 +107,7 @@ type Usage struct {
 	PeriodFrom time.Time `json:"periodFrom,omitzero"`
 	PeriodTo   time.Time `json:"periodTo,omitzero"`
 	AllUses    uint64    `json:"allUses,omitempty"`
+	NextPeriod time.Time `json:"nextPeriod,omitzero"` // when the quota starts again; missing in the last period [PER-2]
 }
 
 // ItemList is the answer to GET items, in the order in which they first came.
@@ -256,22 +258,33 @@ func (v *Item) setTerms(i *catalog.Item) {
 
 func usageView(i *catalog.Item) Usage {
 	u := Usage{
-		Uses: i.Usage.Uses.Load(), Held: i.Usage.Held.Load(),
+		Held:           i.Usage.Held.Load(),
 		Authorizations: i.Usage.Authorizations.Load(), Reports: i.Usage.Reports.Load(),
 		Overuse: i.Usage.Overuse.Load(), Disputed: i.Usage.Disputed.Load(),
-		SetAside: i.Usage.SetAside.Load(), NotReported: i.Usage.NotReported.Load(), Unlimited: i.Usage.Unlimited.Load(), Withdrawn: i.Usage.Withdrawn.Load(),
+		SetAside: i.Usage.SetAside.Load(), Unlimited: i.Usage.Unlimited.Load(),
 		Waiting: i.Usage.Waiting.Load(),
 	}
 	if from := i.Usage.PeriodFrom.Load(); from != 0 {
 		u.PeriodFrom, u.PeriodTo, u.AllUses = web.UnixTime(from), web.UnixTime(i.PeriodAt(from).To), i.Usage.AllUses.Load()
+		u.NextPeriod = web.UnixTime(i.NextPeriod(from))
 	}
-	if i.Credit > 0 || u.NotReported+u.Withdrawn > 0 {
-		u.Charged = u.Uses + u.NotReported - u.Withdrawn
-	}
+	u.setUse(i, i.Usage.Use())
 	if i.Product != "" {
 		u.Limit = i.Limit()
 	}
 	return u
+}
+
+func (u *Usage) setUse(i *catalog.Item, use quota.Use) {
+	u.Uses, u.NotReported, u.Withdrawn = use.Counted, use.NotReported, use.Rejected
+	if i.ChargeWay.Metered() {
+		u.Charged = use.Used()
+	}
+}
+
+// Used is Charged, also for servers up to 0.3.0, which leave it out where it equals Uses.
+func (u Usage) Used() uint64 {
+	return quota.Use{Counted: u.Uses, NotReported: u.NotReported, Rejected: u.Withdrawn}.Used()
 }
 
 // Share is a project's part of an item that serves other projects too [PRJ-7],

@@ -281,7 +281,7 @@ func TestItemViews(t *testing.T) {
 		Start: admintest.Noon.AddDate(0, -10, -22).Add(-12 * 3600e9), Expiry: web.UnixTime(1830297600), End: web.UnixTime(1830297600 + 7*86400),
 		GraceSeconds: 7 * 86400, OfflineForSeconds: 7 * 86400, Networks: []string{}, Domains: []string{}, ExtraSuffixes: []string{},
 		SeatsFreedByHandMax: 10, SlotCeiling: 1_800_000, DeviceLicenses: true, Projects: []string{project},
-		Usage:    Usage{Uses: 7, Held: 1, Authorizations: 1, Reports: 1, Limit: 105}, // [SCAN-2]
+		Usage:    Usage{Uses: 7, Charged: 7, Held: 1, Authorizations: 1, Reports: 1, Limit: 105}, // [SCAN-2]
 		Forecast: &Forecast{Text: "there is no forecast yet: it needs 28 days of use"},
 	}
 	if diff := cmp.Diff(want, i); diff != "" {

@@ -27,7 +27,7 @@ func lossOf(old *catalog.Item, before, after *Item) string {
 	}
 	used, unit := before.Usage.Held, "seats are held"
 	if old.ChargeWay.Metered() {
-		used, _ = spentOf(old)
+		used = old.Usage.Use().Used()
 		unit = "are used"
 	}
 	if after.Quota < before.Quota && used >= after.Quota && canRunOut(old) {

@@ -57,6 +57,9 @@ muster_item_quota{item="1001/scan"} 100
 # TYPE muster_item_seats gauge
 muster_item_seats{item="1001/device-yearly"} 0
 muster_item_seats{item="1001/scan"} 1
+# HELP muster_item_used Scans or pages that are charged: uses + not reported - rejected.
+# TYPE muster_item_used gauge
+muster_item_used{item="1001/scan"} 62
 # HELP muster_item_uses Scans or pages counted in the item's life; if its quota starts again, in the present period.
 # TYPE muster_item_uses gauge
 muster_item_uses{item="1001/device-yearly"} 0

@@ -2,13 +2,11 @@ package admin
 
 import (
 	"fmt"
-	"io"
 	"strings"
 	"testing"
 	"time"
 
 	"muster/license"
-	"muster/license/ledger"
 )
 
 // Items, forecasts, alerts, metrics, reports and statements hold each month against a monthly quota.
@@ -51,11 +49,7 @@ func TestMonthlyQuota(t *testing.T) { // [PER-1]
 	if r := report.Items[0]; r.Used != 107 || r.MostInPeriod != 104 || r.Every != "month" {
 		t.Errorf("the report has %+v", r)
 	}
-	signed, _ := io.ReadAll(b.send(request(localToken, "POST", "/api/v1/statements", noBody)).Body)
-	statement, err := ledger.Parse(signed)
-	if err != nil {
-		t.Fatal(err)
-	}
+	statement := b.statement()
 	if notes := fmt.Sprint(statement.Notes()); !strings.Contains(notes, "104 used in the month from 2026-11-01, 100 licensed") || strings.Contains(notes, "107") {
 		t.Errorf("the statement's notes are %s", notes)
 	}

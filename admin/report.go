@@ -13,6 +13,7 @@ import (
 	"muster/admin/access"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/quota"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 )
@@ -46,7 +47,7 @@ type ItemReport struct {
 	Product     string  `json:"product"`
 	ChargeWay   string  `json:"chargeWay"`
 	Quota       uint64  `json:"quota"`
-	Used        uint64  `json:"used"`             // scans or pages, without Rejected; of other items the most in use at a time
+	Used        uint64  `json:"used"`             // scans or pages that are charged; of other items the most in use at a time
 	Before      *uint64 `json:"before,omitempty"` // the same of the period before
 	Refused     int     `json:"refused"`          // devices that found no room, as far as it is known
 	LastDay     string  `json:"lastDay"`
@@ -58,6 +59,8 @@ type ItemReport struct {
 	// release, which kept no day: only the report "term" leaves them out of Used.
 	Rejected        uint64 `json:"rejected,omitempty"`
 	RejectedUndated uint64 `json:"rejectedUndated,omitempty"`
+	// NotReported is the part of Used that was set aside for devices and never reported [SCAN-4].
+	NotReported uint64 `json:"notReported,omitempty"`
 	// Suggested is the quota to order next, by recent use, whatever the period; missing if that is not known.
 	Suggested uint64 `json:"suggested,omitempty"`
 
@@ -114,7 +117,7 @@ func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period strin
 	}
 	report := &Report{
 		Period: period, From: from, To: to.AddDate(0, 0, -1), Made: now, Items: []ItemReport{},
-		Method: fmt.Sprintf("Days are those of UTC, as for quotas. Scans and pages are added up, without rejected ones; of other items it is the most that was in use at the same time. Which devices were refused is known for %d days. %s", historyDays, suggestedMethod),
+		Method: fmt.Sprintf("Days are those of UTC, as for quotas. Scans and pages are added up, with those that were not reported and without rejected ones; of other items it is the most that was in use at the same time. Which devices were refused is known for %d days. %s", historyDays, suggestedMethod),
 	}
 	if period == "" {
 		report.Period = from.Format("2006-01")
@@ -216,7 +219,7 @@ func (a *reportAPI) itemReport(ctx context.Context, i *catalog.Item, from, to ti
 	if row.Used, err = a.usedIn(ctx, i, from, to); err != nil {
 		return row, err
 	}
-	if err := a.addRejected(ctx, &row, i, from, to, months == 0); err != nil {
+	if err := a.addParts(ctx, &row, i, from, to, months == 0); err != nil {
 		return row, err
 	}
 	if months > 0 && web.UnixTime(i.Start).Before(from) {
@@ -256,18 +259,14 @@ func (a *reportAPI) mostInPeriod(ctx context.Context, i *catalog.Item, from, to 
 	return most, nil
 }
 
-// usedIn is what was used of an item between two days and not rejected, or the most at a time.
+// usedIn is what is charged to an item between two days, or the most at a time.
 func (a *reportAPI) usedIn(ctx context.Context, i *catalog.Item, from, to time.Time) (uint64, error) {
 	if !i.ChargeWay.Metered() {
 		daily, err := a.dailyIn(ctx, i, engine.Concurrency, from, to)
 		return slices.Max(append(daily, 0)), err
 	}
-	used, err := a.sumIn(ctx, i, engine.Uses, from, to)
-	if err != nil {
-		return 0, err
-	}
-	rejected, err := a.sumIn(ctx, i, engine.Rejected, from, to)
-	return used - min(rejected, used), err
+	use, err := a.useIn(ctx, i, from, to)
+	return use.Used(), err
 }
 
 func (a *reportAPI) sumIn(ctx context.Context, i *catalog.Item, m engine.Measure, from, to time.Time) (uint64, error) {
@@ -275,27 +274,27 @@ func (a *reportAPI) sumIn(ctx context.Context, i *catalog.Item, m engine.Measure
 	return sum(daily), err
 }
 
-// addRejected says in a row what was rejected. wholeTerm: its period has all days of the item.
-func (a *reportAPI) addRejected(ctx context.Context, row *ItemReport, i *catalog.Item, from, to time.Time, wholeTerm bool) error {
-	var ever uint64
-	err := a.Do(ctx, func(c *engine.Core) error {
-		ever = c.RejectedUses(i.Ordinal)
-		return nil
-	})
-	if err != nil || ever == 0 {
+// addParts says in a row what was rejected or not reported. wholeTerm: its period has all days of the item.
+func (a *reportAPI) addParts(
+	ctx context.Context, row *ItemReport, i *catalog.Item, from, to time.Time, wholeTerm bool,
+) error {
+	ever, err := a.useEver(ctx, i)
+	if err != nil {
 		return err
 	}
-	if row.Rejected, err = a.sumIn(ctx, i, engine.Rejected, from, to); err != nil {
-		return err
+	if wholeTerm && i.ChargeWay.Metered() {
+		row.Used, row.NotReported, row.Rejected = ever.Used(), ever.NotReported, ever.Rejected
+	}
+	if ever.NotReported+ever.Rejected == 0 {
+		return nil
 	}
 	dated, err := a.sumIn(ctx, i, engine.Rejected, time.Time{}, web.UnixTime(a.now()).AddDate(0, 0, 2))
-	undated := ever - min(dated, ever)
-	if wholeTerm {
-		row.Used, row.Rejected = row.Used-min(undated, row.Used), row.Rejected+undated
-	} else {
-		row.RejectedUndated = undated
+	row.paceUnknown = ever.Rejected > dated
+	if err != nil || wholeTerm {
+		return err
 	}
-	row.paceUnknown = undated > 0
+	use, err := a.useIn(ctx, i, from, to)
+	row.NotReported, row.Rejected, row.RejectedUndated = use.NotReported, use.Rejected, quota.Above(ever.Rejected, dated)
 	return err
 }
 
@@ -336,12 +335,14 @@ func (a *shared) forgottenIn(ctx context.Context, cat *catalog.Catalog, from, to
 func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 	left := web.UnixTime(i.Expiry).Sub(now)
 	metered := i.ChargeWay.Metered()
-	_, unused := spentOf(i)
+	unused := leftOf(i)
 	switch {
 	case i.Revoked:
 		return "the vendor has revoked it: ask why, or archive its license"
 	case left <= 0:
 		return "it has expired: renew it, or archive its license"
+	case restIsSetAside(i):
+		return "the rest is set aside for devices: wait for their reports, or ask the vendor for a larger quota"
 	case metered && unused == 0 && i.NextPeriod(now.Unix()) != 0:
 		return "it is used up for this " + r.Every + ": wait until it starts again, or ask the vendor for a larger quota"
 	case metered && unused == 0:

@@ -65,7 +65,7 @@ type DataLine struct {
 var measures = map[string]engine.Measure{
 	"uses": engine.Uses, "devices": engine.Devices, "new-devices": engine.NewDevices,
 	"concurrency": engine.Concurrency, "authorizations": engine.Authorizations, "denials": engine.Denials,
-	"rejected": engine.Rejected,
+	"rejected": engine.Rejected, "not-reported": engine.NotReported,
 }
 
 var grains = map[string]engine.Grain{"slot": engine.Slot, "hour": engine.Hour, "day": engine.Day}
@@ -172,7 +172,8 @@ func (a *statisticAPI) spanOf(cat *catalog.Catalog, r *http.Request) (s span, er
 	q := r.URL.Query()
 	var ok bool
 	if s.measure, ok = measures[cmp.Or(q.Get("measure"), "uses")]; !ok {
-		return s, web.BadParameter("measure", q.Get("measure"), "uses, devices, new-devices, concurrency, authorizations, denials or rejected")
+		return s, web.BadParameter("measure", q.Get("measure"),
+			"uses, devices, new-devices, concurrency, authorizations, denials, rejected or not-reported")
 	}
 	if s.grain, ok = grains[cmp.Or(q.Get("grain"), "day")]; !ok {
 		return s, web.BadParameter("grain", q.Get("grain"), "day, hour or slot")
@@ -185,8 +186,8 @@ func (a *statisticAPI) spanOf(cat *catalog.Catalog, r *http.Request) (s span, er
 	}
 	daily := s.measure == engine.Devices || s.measure == engine.NewDevices
 	switch {
-	case s.measure == engine.Rejected && (s.zone != time.UTC || s.grain != engine.Day):
-		return s, web.BadParameter("measure", "rejected", "with days of UTC: rejected use is counted by these")
+	case (s.measure == engine.Rejected || s.measure == engine.NotReported) && (s.zone != time.UTC || s.grain != engine.Day):
+		return s, web.BadParameter("measure", q.Get("measure"), "with days of UTC: such use is counted by these")
 	case daily && s.zone != time.UTC:
 		return s, web.BadParameter("zone", q.Get("zone"), "UTC: distinct devices are counted by days of UTC")
 	case daily && s.grain != engine.Day:

@@ -59,7 +59,7 @@ func (s *Statistics) Location() *time.Location {
 // measureLabels are for the measures that are not split.
 var measureLabels = map[string]string{
 	"devices": "Devices", "new-devices": "New devices", "concurrency": "Concurrent use", "authorizations": "Authorizations",
-	"rejected": "Rejected",
+	"rejected": "Rejected", "not-reported": "Not reported",
 }
 
 // Label is the name of a series as people read it; itemTitle gives that of an item.

@@ -33,7 +33,7 @@ func (a *shared) presentNeed(ctx context.Context, cat *catalog.Catalog, i *catal
 	switch {
 	case i.ChargeWay.Metered():
 		daily, err := a.dailyUses(ctx, i, 365)
-		if _, left := spentOf(i); left == 0 { // the days since then say nothing about the need
+		if leftOf(i) == 0 { // the days since then say nothing about the need
 			for len(daily) > 0 && daily[len(daily)-1] == 0 {
 				daily = daily[:len(daily)-1]
 			}

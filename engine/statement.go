@@ -25,7 +25,17 @@ type StatementQuery struct {
 	proven int // of Earlier
 	uses   []*useQuery
 	next   int
+	dated  []datedQuery // that are not read yet
 }
+
+// datedQuery reads the days of the uses that were not reported, or were rejected.
+type datedQuery struct {
+	*SeriesQuery
+	days *[]ledger.DayCount
+}
+
+// datedSize is how many uses take as much room in a statement as the days of one datedQuery.
+const datedSize = 3
 
 // useQuery reads the days of one use.
 type useQuery struct {
@@ -44,6 +54,9 @@ func (q *StatementQuery) Step(c *Core) (done bool, err error) {
 		return false, q.begin(c)
 	case q.Root == (ledger.Hash{}) || q.proven < len(q.Earlier):
 		return false, q.prove(c)
+	case len(q.dated) > 0:
+		q.readDated(c)
+		return false, nil
 	}
 	for budget := seriesStep; budget > 0 && q.next < len(q.uses); {
 		u := q.uses[q.next]
@@ -58,6 +71,22 @@ func (q *StatementQuery) Step(c *Core) (done bool, err error) {
 	}
 	return q.next == len(q.uses), nil
 }
+
+func (q *StatementQuery) readDated(c *Core) {
+	d := q.dated[0]
+	if !d.Step(c) {
+		return
+	}
+	for i, n := range d.line(0) {
+		if n != 0 {
+			*d.days = append(*d.days, ledger.DayCount{Day: int64(d.first) + int64(i), Count: n})
+		}
+	}
+	q.dated = q.dated[1:]
+}
+
+// Ever returns the totals of an item's whole life, as a statement has them.
+func (c *Core) Ever(item uint32) ledger.Totals { return c.ledgerTotals(item).Totals }
 
 // close gives a peak its total.
 func (u *useQuery) close() {
@@ -81,7 +110,7 @@ func (q *StatementQuery) begin(c *Core) error {
 		if item.License.File.Vendor == q.Vendor {
 			s.Items = append(s.Items, ledger.Item{
 				ItemTotals: totals, Name: item.Name(), ChargeWay: item.ChargeWay, Quota: item.Quota,
-				Every: item.Every, Period: item.PeriodAt(c.now).From,
+				Every: item.Every, Period: item.PeriodAt(c.now).From, PeriodEnd: item.PeriodAt(c.now).To,
 			})
 		} else {
 			s.Items = append(s.Items, ledger.Item{Hidden: totals.Hash()})
@@ -95,6 +124,8 @@ func (q *StatementQuery) begin(c *Core) error {
 		c.putLedger(ledgerStatements, all[max(0, len(all)-ledger.EarlierMax):])
 	}
 	q.findUses(c)
+	q.findDated(c)
+	q.setFirstDay(c)
 	return nil
 }
 
@@ -160,9 +191,34 @@ func (q *StatementQuery) findUses(c *Core) {
 			put(k, ledger.Use{Peak: true}, Concurrency)
 		}
 	}
-	first := max(0, int64(Day.At(c.now))-ledger.DaysFor(len(q.uses))+1)
+}
+
+// findDated finds the items with uses that were not reported, or were rejected.
+func (q *StatementQuery) findDated(c *Core) {
+	add := func(item *ledger.Item, m Measure, days *[]ledger.DayCount) {
+		q.dated = append(q.dated, datedQuery{NewSeriesQuery(Scope{Item: item.Item}, m, Day, 0, c.day()), days})
+	}
+	for item := range q.Own() {
+		if item.NotReported > 0 {
+			add(item, NotReported, &item.NotReportedDays)
+		}
+		if item.Withdrawn > 0 {
+			add(item, Rejected, &item.WithdrawnDays)
+		}
+	}
+}
+
+// setFirstDay lets all queries go back as far as the size of a statement permits.
+func (q *StatementQuery) setFirstDay(c *Core) {
+	first := max(0, int64(Day.At(c.now))-ledger.DaysFor(len(q.uses)+datedSize*len(q.dated))+1)
+	for _, d := range q.dated {
+		d.first = uint32(first)
+	}
 	n := 0
 	for item := range q.Own() { // where they stand now that no list grows any more
+		if item.Every != 0 && item.Period < first*86400 {
+			item.PeriodUsed = c.Edit.Current().ItemAt(item.Item).Usage.Use().Used()
+		}
 		for i := range item.Uses {
 			u := q.uses[n]
 			u.use, u.days.first, item.Uses[i].First = &item.Uses[i], uint32(first), first

@@ -7,6 +7,7 @@ import (
 	"muster/activation/store"
 	"muster/internal/web"
 	"muster/license"
+	"muster/license/issue"
 )
 
 // ItemSummary is an item in words.
@@ -72,6 +73,9 @@ func summaryOf(tx *store.Tx, it license.Item) (ItemSummary, error) {
 		s.Allows += " with " + strings.Join(it.Modules, ", ")
 	}
 	s.Allows += ": " + Quantity(it.ChargeWay.String(), it.Quota, it.Every.String())
+	if quotas := issue.Quotas(it); quotas != "" {
+		s.Allows += ", " + quotas
+	}
 	if it.UpdatesUntil != 0 {
 		s.Allows += ", updates until " + license.DayBefore(it.UpdatesUntil)
 	}

@@ -59,7 +59,7 @@ func Read(s *ledger.Statement) []Item {
 			look = func(amount uint64) (forecast.Outlook, bool) { return forecast.RunOut(days, amount) }
 			left -= min(left, i.Used)
 		} else {
-			i.Used = peakSince(of, s.Made/daySeconds-recently)
+			i.Used = peakIn(of, s.Made/daySeconds-recently, s.Made/daySeconds+1)
 		}
 		i.Every = of.Every.String()
 		for _, p := range of.Periods() {
@@ -89,34 +89,29 @@ func yearOf(i *Item, days []uint64) uint64 {
 }
 
 // daily returns the use of each whole day before today, a number of days since 1970-01-01.
-func daily(of *ledger.Item, today int64) []uint64 {
+func daily(of *ledger.Item, today int64) (days []uint64) {
 	first := today
 	for _, u := range of.Uses {
 		first = min(first, u.First)
 	}
-	days := make([]uint64, max(0, min(today-first, ledger.DaysMax)))
-	for _, u := range of.Uses {
-		for i, n := range u.Days {
-			at := u.First + int64(i) - (today - int64(len(days)))
-			switch {
-			case at < 0 || at >= int64(len(days)) || u.Peak == of.ChargeWay.Metered():
-			case u.Peak:
-				days[at] = max(days[at], n)
-			default:
-				days[at] += n
-			}
+	for _, d := range of.NotReportedDays {
+		first = min(first, d.Day)
+	}
+	for day := max(first, today-ledger.DaysMax); day < today; day++ {
+		if of.ChargeWay.Metered() {
+			days = append(days, of.UsedIn(day, day+1))
+		} else {
+			days = append(days, peakIn(of, day, day+1))
 		}
 	}
 	return days
 }
 
-// peakSince is the most seats at a time from a day on, also on the day of the statement.
-func peakSince(of *ledger.Item, first int64) (most uint64) {
+// peakIn is the most seats at a time from one day until the day before another.
+func peakIn(of *ledger.Item, first, end int64) (most uint64) {
 	for _, u := range of.Uses {
-		for i, n := range u.Days {
-			if u.Peak && u.First+int64(i) >= first {
-				most = max(most, n)
-			}
+		for day := max(u.First, first); day < min(u.First+int64(len(u.Days)), end) && u.Peak; day++ {
+			most = max(most, u.Days[day-u.First])
 		}
 	}
 	return most

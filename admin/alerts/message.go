@@ -157,6 +157,9 @@ func (a *Alert) Text() string {
 func (a *Alert) Now() string {
 	day := func(at int64) string { return time.Unix(at, 0).UTC().Format(time.DateOnly) }
 	share := fmt.Sprintf("%d %%", a.Value*100/max(a.Of, 1))
+	if a.Rule == Uses && a.Value < percent(a.Of, a.Threshold) {
+		share += fmt.Sprintf("; at least %d %% with those that are set aside for devices", a.Threshold)
+	}
 	switch a.Rule {
 	case Seats, DailySeats, Uses, Overuse:
 		return fmt.Sprintf("%s (%s)%s", a.spent(a.Rule), share, pick(a.Again != 0, "; the quota starts again on "+day(a.Again), ""))

@@ -112,6 +112,8 @@ type Measure struct {
 	Late    int64  `json:"late,omitempty"`
 	Again   int64  `json:"again,omitempty"` // unix second at which the quota starts again, of Uses and RunsOut [PER-1]
 	Note    string `json:"note,omitempty"`  // of Revision: what it changes
+	// SetAside are uses that other devices cannot get. They count for thresholds, but are not used yet [SCAN-4].
+	SetAside uint64 `json:"-"`
 	// Paused: devices cannot use it at present, so alerts neither begin nor end.
 	Paused bool `json:"-"`
 }
@@ -183,7 +185,7 @@ func (m *Measure) meets(threshold uint64, now int64, t *Thresholds) bool {
 	case m.Rule == Failures && m.Devices < t.FailureDevicesMin:
 		return false
 	}
-	return m.Of > 0 && m.Value >= percent(m.Of, threshold)
+	return m.Of > 0 && m.Value+m.SetAside >= percent(m.Of, threshold)
 }
 
 // rearms says whether a threshold that was met may be told again: the value is
@@ -197,7 +199,8 @@ func (m *Measure) rearms(threshold uint64, now int64, t *Thresholds) bool {
 		return now < m.UsedUp-int64(threshold)*daySeconds*3/2
 	}
 	low := percent(m.Of, threshold-min(threshold, rearmPoints))
-	return m.Value <= low && (m.Value < percent(m.Of, threshold) || m.Of == 0)
+	taken := m.Value + m.SetAside
+	return taken <= low && (taken < percent(m.Of, threshold) || m.Of == 0)
 }
 
 // percent of a quota in integers, rounded half up, as everywhere in licensing.

@@ -38,6 +38,7 @@ var (
 	descItem = prometheus.NewDesc("muster_item_info", "Always 1: the item's product and charge way.", []string{"item", "product", "charge_way"}, nil)
 
 	descUses        = itemDesc("muster_item_uses", "Scans or pages counted in the item's life; if its quota starts again, in the present period.")
+	descUsed        = itemDesc("muster_item_used", "Scans or pages that are charged: uses + not reported - rejected.")
 	descQuota       = itemDesc("muster_item_quota", "Quota of the item, in the unit of its charge way.")
 	descLimit       = itemDesc("muster_item_limit", "Quota with tolerance; from there on devices get error 120.")
 	descSeats       = itemDesc("muster_item_seats", "Devices that hold a seat; of scan and page items, a grant that still lasts.")
@@ -45,7 +46,7 @@ var (
 	descDisputed    = itemDesc("muster_item_disputed", "Scans or pages above the ceiling of a device, until the operator decides; of scan and page items.")
 	descSetAside    = itemDesc("muster_item_set_aside", "Scans or pages that devices may have used and not reported yet; of items that name a Credit.")
 	descNotReported = itemDesc("muster_item_not_reported", "Scans or pages that were set aside when grants ended; they count as used; of items that name a Credit.")
-	descPeriodEnd   = itemDesc("muster_item_period_end_timestamp_seconds", "When the quota starts again; of items that name Every.")
+	descPeriodEnd   = itemDesc("muster_item_period_end_timestamp_seconds", "When the quota starts again; of items that have a next period.")
 	descWaiting     = itemDesc("muster_item_waiting", "Devices in the queue for a seat; of items that devices have waited for.")
 	descWaits       = itemDesc("muster_item_waits_total", "How often a device began to wait for a seat.")
 	descGivenUp     = itemDesc("muster_item_waits_given_up_total", "How often a device stopped waiting without a seat.")
@@ -109,7 +110,7 @@ type collector struct{ Source }
 func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descDecisions, descItem, descUses, descQuota, descLimit, descSeats, descSpent, descBudget, descDisputed, descSetAside, descNotReported, descExpiry, descEnd,
-		descPeriodEnd, descWaiting, descWaits, descGivenUp, descWaited,
+		descUsed, descPeriodEnd, descWaiting, descWaits, descGivenUp, descWaited,
 		descProjectUses, descProjectSeats, descMet, descEvaluated, descDeliveries, descUndelivered,
 	} {
 		ch <- d
@@ -206,15 +207,18 @@ func collectItem(i *catalog.Item, ch chan<- prometheus.Metric) {
 		gauge(descSpent, float64(i.Usage.Overuse.Load()))
 		gauge(descBudget, float64(i.OveruseSlots()))
 	}
+	if i.ChargeWay.Metered() {
+		gauge(descUsed, float64(i.Usage.Use().Used()))
+	}
 	if i.Ceiling > 0 {
 		gauge(descDisputed, float64(i.Usage.Disputed.Load()))
 	}
-	if i.Credit > 0 {
+	if i.Credit > 0 || i.Usage.NotReported.Load() > 0 {
 		gauge(descSetAside, float64(i.Usage.SetAside.Load()))
 		gauge(descNotReported, float64(i.Usage.NotReported.Load()))
 	}
-	if from := i.Usage.PeriodFrom.Load(); from != 0 {
-		gauge(descPeriodEnd, float64(i.PeriodAt(from).To))
+	if from := i.Usage.PeriodFrom.Load(); from != 0 && i.NextPeriod(from) != 0 {
+		gauge(descPeriodEnd, float64(i.NextPeriod(from)))
 	}
 	if i.Usage.Waits.Load() > 0 {
 		collectQueue(i, ch)

@@ -261,16 +261,21 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 }
 
 // notCharged adds tiles for the uses of the period that draw no quota: rejected ones, and those of items that are
-// charged otherwise.
+// charged otherwise. Uses that were not reported get a tile too.
 func (d *statisticsPage) notCharged(x *pageRequest, s *admin.Statistics) error {
 	asked := d.Asked
 	asked.Zone, asked.Accumulated = "UTC", false
-	var rejected admin.Statistics
-	if err := x.api.Get(asked.query("rejected"), &rejected); err != nil {
-		return err
-	}
-	if n := d.total(&rejected); n > 0 {
-		d.Tiles = append(d.Tiles, tile{"Rejected", web.Number(n), "by days of UTC; the report leaves them out"})
+	for _, part := range []struct{ measure, name, more string }{
+		{"rejected", "Rejected", "by days of UTC; the report leaves them out"},
+		{"not-reported", "Not reported", "by days of UTC; the report adds them"},
+	} {
+		var days admin.Statistics
+		if err := x.api.Get(asked.query(part.measure), &days); err != nil {
+			return err
+		}
+		if n := d.total(&days); n > 0 {
+			d.Tiles = append(d.Tiles, tile{part.name, web.Number(n), part.more})
+		}
 	}
 	if n := s.Unmetered; n > 0 {
 		d.Tiles = append(d.Tiles, tile{"Not charged", web.Number(n), "their items count no uses"})

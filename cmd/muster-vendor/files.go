@@ -170,7 +170,7 @@ func (p *program) write(s signing, signer *issue.Signer, f *license.File, done, 
 	}
 	p.warn(f)
 	fmt.Fprint(p.stderr, issue.UnboundNote(s.unbound, s.terms.machineOption()))
-	done += "\n" + needsLine(f)
+	done += "\n" + quotaLines(f) + needsLine(f)
 	if s.out == "" || s.out == "-" {
 		if _, err := p.stdout.Write(text); err != nil {
 			return err
@@ -183,6 +183,16 @@ func (p *program) write(s signing, signer *issue.Signer, f *license.File, done, 
 	}
 	fmt.Fprintf(p.stdout, "%s: %sNext: %s\n", s.out, done, next)
 	return nil
+}
+
+// quotaLines say how many quotas each item with the term Every holds [PER-2].
+func quotaLines(f *license.File) (lines string) {
+	for _, it := range f.Items {
+		if quotas := issue.Quotas(it); quotas != "" && !it.Revoked {
+			lines += fmt.Sprintf("Item %s has %d a %s, and holds %s.\n", it.ID, it.Quota, it.Every, quotas)
+		}
+	}
+	return lines
 }
 
 // warn says what is odd about a license.

@@ -173,7 +173,7 @@ func (p *program) previewRevision(before, after *license.File, server license.Re
 		}
 	}
 	p.warn(after)
-	fmt.Fprint(p.stdout, needsLine(after))
+	fmt.Fprint(p.stdout, quotaLines(after), needsLine(after))
 	for _, d := range issue.Newer(after.Items) {
 		if server == 0 || license.Since(d.Field) <= server {
 			p.previewDefault(d)

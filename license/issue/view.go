@@ -60,6 +60,7 @@ type ItemView struct {
 	UpdatesUntil      string            `json:"updates_until,omitempty"` // the last day
 	BorrowSeconds     int64             `json:"borrow_seconds,omitempty"`
 	Every             string            `json:"every,omitempty"`
+	Quotas            int               `json:"quotas,omitempty"` // how many periods it has; missing without an expiry
 	Revoked           bool              `json:"revoked"`
 }
 
@@ -88,7 +89,7 @@ func viewOfItem(it license.Item) ItemView {
 		OfflineForSeconds: it.OfflineLimit(), FromFirstUse: it.FromFirstUse, DependsOn: it.DependsOn,
 		Networks: it.Networks, Domains: it.Domains, ExtraSuffixes: it.ExtraSuffixes,
 		ActiveTimeSeconds: it.ActiveTime, Revoked: it.Revoked, Credit: it.Credit, MachineBound: it.MachineBound,
-		Values: it.Values.Map(), BorrowSeconds: it.Borrow, Every: it.Every.String(),
+		Values: it.Values.Map(), BorrowSeconds: it.Borrow, Every: it.Every.String(), Quotas: quotas(it),
 	}
 	if it.UpdatesUntil != 0 {
 		v.UpdatesUntil = license.DayBefore(it.UpdatesUntil)
@@ -158,6 +159,7 @@ func writeItem(line func(name, format string, args ...any), it license.Item) {
 	if it.Every != 0 {
 		line("  Period", "the quota starts again every %s", it.Every)
 	}
+	optional("Holds", Quotas(it))
 	line("  First day", "%s", license.FirstDay(it.Start))
 	if last := license.LastDay(it.Expiry); last == "never" {
 		line("  Last day", "never")

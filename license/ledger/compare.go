@@ -210,13 +210,13 @@ func (s *Statement) Explain(r *Rewind) Finding {
 
 // Used is what counts against the quota: scans and pages of the whole life, also those that were
 // not reported, or the most seats in use at a time in the days that the statement has. Of a quota that
-// starts again, it is the uses that were reported in its present period.
+// starts again, it is the use of its present period.
 func (i *Item) Used() (used uint64) {
 	if i.Every != 0 {
-		return i.usesIn(i.Every.PeriodAt(i.Period, i.Period))
+		return i.presentPeriod().Uses
 	}
 	if i.ChargeWay.Metered() {
-		return i.Totals.Uses + i.NotReported - min(i.Withdrawn, i.Totals.Uses)
+		return i.Totals.Use().Used()
 	}
 	for _, u := range i.Uses {
 		if u.Peak {

@@ -43,7 +43,7 @@ var lineBegins = regexp.MustCompile(`\s*(-+(?:BEGIN|END) STATEMENT SIGNATURE-+)\
 func lineNames() []string {
 	names := []string{
 		"UsageStatement", "Server", "Identity", "Made", "Position", "Chain", "Minutes", "Root", "Proof", "Clock", "Rewind", "Restore",
-		"Reason", "Copy", "Earlier", "Item", "Hidden", "Use", "Week", "Next", "Signature",
+		"Reason", "Copy", "Earlier", "Item", "Hidden", "Every", "Use", "Week", "Next", "Signature",
 	}
 	for _, f := range new(Item).fields() {
 		names = append(names, f.name)
@@ -316,16 +316,13 @@ func (a *assembly) takeMore(l *line) {
 		return
 	}
 	if l.name == "Every" {
-		var err error
-		if item.Every, err = license.ParseEvery(l.word("period")); err != nil {
-			l.fail("period", "is not known")
-		}
-		item.Period = l.time("time")
+		l.period(item)
 		return
 	}
 	for _, f := range item.fields() {
 		if f.name == l.name {
 			*f.at = l.count("number")
+			l.dayCounts(item.daysOf(f.name))
 			return
 		}
 	}
@@ -338,6 +335,30 @@ func (a *assembly) takeMore(l *line) {
 		l.days(&item.Uses[len(item.Uses)-1])
 	default:
 		l.fail("field", "is not known")
+	}
+}
+
+func (l *line) period(item *Item) {
+	var err error
+	if item.Every, err = license.ParseEvery(l.word("period")); err != nil {
+		l.fail("period", "is not known")
+	}
+	item.Period = l.time("time")
+	if len(l.words) > 0 {
+		item.PeriodEnd = l.time("time")
+	}
+	if len(l.words) > 0 {
+		item.PeriodUsed = l.count("number")
+	}
+}
+
+// dayCounts adds the rest of the line to the days of a total, unless they are nil.
+func (l *line) dayCounts(days *[]DayCount) {
+	for days != nil && len(l.words) > 0 && l.fault == nil {
+		*days = append(*days, DayCount{l.time("day") / daySeconds, l.count("number")})
+		if len(*days) > DaysMax {
+			l.fail("day", "is one too many")
+		}
 	}
 }
 

@@ -1,13 +1,15 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
+	"muster/internal/quota"
 	"muster/license"
 )
 
-// PeriodUse is what was reported in one period of a quota that starts again [PER-1].
+// PeriodUse is what was used in one period of a quota that starts again [PER-1].
 type PeriodUse struct {
 	license.QuotaPeriod
 	Uses uint64
@@ -23,19 +25,47 @@ func (i *Item) Periods() (list []PeriodUse) {
 	for _, u := range i.Uses {
 		first = max(i.Period/daySeconds-DaysMax, min(first, u.First))
 	}
-	for p := i.Every.PeriodAt(i.Period, i.Period); p.To > first*daySeconds; p = i.Every.PeriodAt(i.Period, p.From-1) {
-		list = append(list, PeriodUse{p, i.usesIn(p)})
+	for _, d := range i.NotReportedDays {
+		first = max(i.Period/daySeconds-DaysMax, min(first, d.Day))
+	}
+	list = append(list, i.presentPeriod())
+	for p := list[0].QuotaPeriod; p.From > first*daySeconds; {
+		p = i.Every.PeriodAt(i.Period, p.From-1)
+		list = append(list, PeriodUse{p, i.UsedIn(p.From/daySeconds, p.To/daySeconds)})
 	}
 	return list
 }
 
-func (i *Item) usesIn(p license.QuotaPeriod) (uses uint64) {
+func (i *Item) presentPeriod() PeriodUse {
+	p := i.Every.PeriodAt(i.Period, i.Period)
+	p.To = max(p.To, i.PeriodEnd)
+	return PeriodUse{p, cmp.Or(i.PeriodUsed, i.UsedIn(p.From/daySeconds, p.To/daySeconds))}
+}
+
+// UsedIn returns the scans or pages that are charged from one day until the day before another [SOLD-3]. Days are
+// counted from 1970-01-01.
+func (i *Item) UsedIn(first, end int64) uint64 {
+	use := quota.Use{NotReported: sumIn(i.NotReportedDays, first, end), Rejected: sumIn(i.WithdrawnDays, first, end)}
 	for _, u := range i.Uses {
-		for day := max(u.First, p.From/daySeconds); day < min(u.First+int64(len(u.Days)), p.To/daySeconds) && !u.Peak; day++ {
-			uses += u.Days[day-u.First]
+		for day := max(u.First, first); day < min(u.First+int64(len(u.Days)), end) && !u.Peak; day++ {
+			use.Counted += u.Days[day-u.First]
 		}
 	}
-	return uses
+	return use.Used()
+}
+
+func sumIn(days []DayCount, first, end int64) (sum uint64) {
+	for _, d := range days {
+		if first <= d.Day && d.Day < end {
+			sum += d.Count
+		}
+	}
+	return sum
+}
+
+// Use is what was taken from a quota of scans or pages in the item's whole life.
+func (t Totals) Use() quota.Use {
+	return quota.Use{Counted: t.Uses, NotReported: t.NotReported, Rejected: t.Withdrawn}
 }
 
 // aboveQuota names the use above the quota: of each period, if it starts again.

@@ -66,7 +66,30 @@ type Item struct {
 	// Every says how often the quota starts again, and Period when it last did, in unix seconds [PER-1].
 	Every  license.Every
 	Period int64
-	Uses   []Use
+	// PeriodEnd is the end of that period [PER-2]. PeriodUsed is its use, if it began before the days of the statement.
+	// Servers up to 0.3.0 state neither.
+	PeriodEnd  int64
+	PeriodUsed uint64
+	Uses       []Use
+	// The days of the totals NotReported and Withdrawn, as far as the server knows them.
+	NotReportedDays, WithdrawnDays []DayCount
+}
+
+// DayCount is the part of a total that belongs to one day.
+type DayCount struct {
+	Day   int64 // counted from 1970-01-01
+	Count uint64
+}
+
+// daysOf returns the days of a total, by its name in the text; nil if it has none.
+func (i *Item) daysOf(total string) *[]DayCount {
+	switch total {
+	case "NotReported":
+		return &i.NotReportedDays
+	case "Withdrawn":
+		return &i.WithdrawnDays
+	}
+	return nil
 }
 
 // Use is what was used of an item through a project, of one module.

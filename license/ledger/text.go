@@ -3,6 +3,7 @@ package ledger
 import (
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -31,12 +32,16 @@ import (
 //	Item: 1 scan 5000 LICENSE/ITEM         number, charge way, quota, name
 //	Hidden: base64                         in the place of an item of another vendor
 //	Uses: 120                              totals of the item; those that are 0 are left out
+//	Withdrawn: 9 2026-12-28 4 2026-12-30 5 this total and NotReported have days; for more days, the line is repeated
+//	Every: month FROM TO USED              the present period, see [Item]; USED or both last words may be missing
 //	Use: 100-1 uses 120 QR                 project, "uses" or "peak", total, module
 //	Week: 2026-12-28 0 3 5 0 0 0 0         weeks from this Monday on; those without use are left out
 //	Next: 7 0 4 2 0 0 0                    the weeks after that
 //
 // and then the signature between two lines of their own. No line that a server writes is longer
 // than mail leaves alone. What is signed are the words, so blanks and blank lines don't matter.
+//
+// Released readers refuse a line that they don't know, but skip further words. So additions go to the end of a line.
 const (
 	version    = "1"
 	beginLine  = "-----BEGIN STATEMENT SIGNATURE-----"
@@ -173,11 +178,11 @@ func (i *Item) write(w *writer) {
 	}
 	w.line("Item", i.Item, i.ChargeWay, i.Quota, i.Name)
 	if i.Every != 0 {
-		w.line("Every", i.Every, license.FormatTime(i.Period))
+		i.writePeriod(w)
 	}
 	for _, f := range i.fields() {
 		if *f.at != 0 {
-			w.line(f.name, *f.at)
+			w.total(f.name, *f.at, i.daysOf(f.name))
 		}
 	}
 	for _, u := range i.Uses {
@@ -191,6 +196,32 @@ func (i *Item) write(w *writer) {
 			w.line("Use", u.Project, measure, u.Total, u.Module)
 		}
 		u.weeks(w)
+	}
+}
+
+func (i *Item) writePeriod(w *writer) {
+	words := []any{i.Every, license.FormatTime(i.Period)}
+	if i.PeriodEnd != 0 || i.PeriodUsed != 0 {
+		words = append(words, license.FormatTime(i.PeriodEnd))
+	}
+	if i.PeriodUsed != 0 {
+		words = append(words, i.PeriodUsed)
+	}
+	w.line("Every", words...)
+}
+
+// total writes a total with its days, which may be nil.
+func (w *writer) total(name string, total uint64, days *[]DayCount) {
+	if days == nil || len(*days) == 0 {
+		w.line(name, total)
+		return
+	}
+	for some := range slices.Chunk(*days, 2) {
+		words := []any{total}
+		for _, d := range some {
+			words = append(words, time.Unix(d.Day*daySeconds, 0).UTC().Format(time.DateOnly), d.Count)
+		}
+		w.line(name, words...)
 	}
 }
 

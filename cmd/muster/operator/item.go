@@ -108,7 +108,7 @@ func (a *connection) freeUnusedCommand() *cobra.Command {
 func showItems(t *table, items []admin.Item) {
 	t.row("ITEM", "STATE", "PRODUCT", "CHARGE WAY", "QUOTA", "USES", "HELD", "LAST DAY", "PROJECTS")
 	for _, i := range items {
-		t.row(i.Name, i.State, i.Product, i.ChargeWay, i.Quota, i.Usage.Uses, i.Usage.Held, admin.LastDay(i.Expiry), few(i.Projects))
+		t.row(i.Name, i.State, i.Product, i.ChargeWay, i.Quota, i.Usage.Used(), i.Usage.Held, admin.LastDay(i.Expiry), few(i.Projects))
 	}
 }
 
@@ -165,8 +165,13 @@ func showUse(t *table, i *admin.Item) {
 	t.row("quota", i.Quota)
 	t.row("limit", i.Usage.Limit)
 	t.row("uses", i.Usage.Uses)
+	if i.Usage.Used() != i.Usage.Uses {
+		t.row("used of the quota", i.Usage.Used())
+	}
+	if !i.Usage.NextPeriod.IsZero() {
+		t.row("quota starts again", admin.FirstDay(i.Usage.NextPeriod))
+	}
 	if !i.Usage.PeriodTo.IsZero() {
-		t.row("quota starts again", admin.FirstDay(i.Usage.PeriodTo))
 		t.row("uses of all periods", i.Usage.AllUses)
 	}
 	if i.Usage.Waiting > 0 {

@@ -144,6 +144,9 @@ func (a *connection) reportCommand() *cobra.Command {
 				t.row(i.Item, i.ChargeWay, i.Quota, i.Used, before, i.RefusedText(), i.LastDay, i.Advice)
 			}
 			for _, i := range r.Items {
+				if i.NotReported > 0 {
+					t.line("%s: %d of the uses were set aside and not reported", i.Item, i.NotReported)
+				}
 				if i.Rejected > 0 {
 					t.line("%s: %d more were reported and rejected", i.Item, i.Rejected)
 				}
