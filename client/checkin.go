@@ -99,7 +99,7 @@ func (c *Client) checkIn(use *Use) *protocol.CheckIn {
 	in := use.message()
 	in.BootClock = uint64(machine.BootClock().Milliseconds())
 	in.DeviceKey, in.Position, in.Terms = c.state.DeviceKey, c.state.Position, c.options.Terms
-	in.Terms |= protocol.TermExtended | protocol.TermRemaining
+	in.Terms |= protocol.TermExtended | protocol.TermRemaining | protocol.TermReasons
 	c.extras.addTo(in)
 	in.Machine, c.machineSent = protocol.MachineToBind(c.machine), true
 	if c.labelDue() {
@@ -190,7 +190,7 @@ func (c *Client) shareGrant(from *State) (err error) {
 	}
 	s := &c.state
 	s.Grant, s.Proof, s.Credit, s.Position, s.DeviceKey = from.Grant, from.Proof, from.Credit, from.Position, from.DeviceKey
-	s.LabelMark, s.Labelled = from.LabelMark, from.Labelled
+	s.LabelMark, s.Labelled, s.Revoked = from.LabelMark, from.Labelled, from.Revoked && g == nil
 	c.grant, c.renewAt, c.unkept, c.labelSent, c.machineSent = nil, time.Time{}, true, true, true
 	if c.freed = false; g != nil {
 		c.holdGrant(g)
@@ -297,9 +297,24 @@ func (c *Client) Release(ctx context.Context) error {
 	if _, err := c.exchange(ctx, &protocol.Request{Kind: protocol.KindPing}); err != nil {
 		return err
 	}
+	return c.release(ctx, 0)
+}
+
+// ReleaseWith is [Client.Release] with terms, for a caller that has just reached the server, as client/spool does.
+// The grant ends also if no server answers: the release then waits in the queue.
+func (c *Client) ReleaseWith(ctx context.Context, terms protocol.Terms) error {
+	c.turn.Lock()
+	defer c.turn.Unlock()
+	if c.grant == nil || c.alone != nil {
+		return nil
+	}
+	return c.release(ctx, terms)
+}
+
+func (c *Client) release(ctx context.Context, terms protocol.Terms) error {
 	item := c.grant.Item
 	c.forgetGrant()
-	return c.do(ctx, Change{Kind: protocol.KindRelease, Item: item})
+	return c.do(ctx, Change{Kind: protocol.KindRelease, Item: item, Terms: terms})
 }
 
 // MarkSeatFreed tells the client that the operator has freed the seat of its grant, as another client of
@@ -321,7 +336,8 @@ func (c *Client) forgetGrant() {
 // RenewAt says when to check in again, by the clock of [Client.Now]: a moment in
 // the second half of the grant, another one on every device, so that a fleet does
 // not come all at once [GRANT-1]. It stays the same until the next grant, over
-// runs of the application too. For a borrowed grant it is in the last 5 minutes. It is the zero time, so at once:
+// runs of the application too. For a borrowed grant it is in the last 5 minutes. Where the quota starts again, it
+// is in the first 10 minutes of the next month at the latest. It is the zero time, so at once:
 //   - when there is no grant, or it belongs to another project than the license key, or for
 //     another machine;
 //   - when a report was told that the operator freed the seat [DEV-4];
@@ -344,12 +360,32 @@ func (c *Client) Credit() Credit {
 	return c.state.Credit
 }
 
-// Remaining is that of the state.
+// Remaining is that of the state, or zero if it is outdated.
 func (c *Client) Remaining() Remaining {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.grant != nil && c.state.Remaining.Outdated(c.grant, c.Now()) {
+		return Remaining{}
+	}
 	return c.state.Remaining
 }
+
+// Outdated says whether the quota of a grant may have started again since the server gave this figure [PER-1].
+func (r Remaining) Outdated(g *license.Grant, now time.Time) bool {
+	first, ok := nextStart(g, time.UnixMilli(r.At))
+	return ok && !now.Before(first)
+}
+
+// nextStart is the first moment after a time at which the quota of a grant may start again. A grant does not name
+// the month in which a year begins, so that is the first of any month before the expiry [PER-2].
+func nextStart(g *license.Grant, after time.Time) (first time.Time, ok bool) {
+	year, month, _ := after.UTC().Date()
+	first = time.Date(year, month+1, 1, 0, 0, 0, 0, time.UTC)
+	return first, g.Every != 0 && (g.Expires == 0 || first.Unix() < g.Expires)
+}
+
+// periodSpread is the time over which a fleet asks for the quota of a new period.
+const periodSpread = 10 * time.Minute
 
 // renewal draws the moment between half of the grant and its end, less the time
 // of an exchange, but no more than a quarter: a strict grant lasts minutes only.
@@ -366,8 +402,14 @@ func renewal(g *license.Grant, signed []byte, exchange time.Duration) time.Time 
 		return end
 	}
 	sum := sha256.Sum256(signed)
-	draw := binary.BigEndian.Uint64(sum[:]) % uint64(room)
-	return issued.Add(life/2 + time.Duration(draw))
+	draw := binary.BigEndian.Uint64(sum[:])
+	at := issued.Add(life/2 + time.Duration(draw%uint64(room)))
+	first, ok := nextStart(g, issued)
+	early := first.Add(time.Duration(draw % uint64(periodSpread)))
+	if ok && early.Before(at) {
+		return early
+	}
+	return at
 }
 
 // holdGrant goes by a verified grant, that of the state.

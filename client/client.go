@@ -57,6 +57,8 @@ type Options struct {
 	// Answered, if set, is called with each answer to a report, and with the report's item. It must not
 	// call the client.
 	Answered func(item uint32, a *protocol.Answer)
+	// Decided is like Answered, for all kinds of changes.
+	Decided func(ch Change, a *protocol.Answer)
 }
 
 // State is what a device must keep between runs: losing it makes it a second
@@ -85,6 +87,8 @@ type State struct {
 	Proof     []byte    `json:"proof,omitempty"`
 	Grant     []byte    `json:"grant,omitempty"` // signed; see Client.Grant
 	Queue     []Change  `json:"queue,omitempty"` // not answered yet
+	// Revoked says that a new revision of the license has ended the last grant.
+	Revoked bool `json:"revoked,omitempty"`
 	// Clock is the latest time that the server ever said, unix milliseconds: the device's
 	// clock does not go back behind it. Times say how much has passed since.
 	Clock uint64 `json:"clock,omitempty"`

@@ -19,7 +19,8 @@ type Error struct {
 	product  string // of code 106: what was asked for
 	narrowed text   // in the place of the code's text, where the client knows more
 	queued   queued // of code 120, for a check-in that waits
-	cause    error  // of code 125, where the client found it
+	reason   protocol.Reason
+	cause    error // of code 125, where the client found it
 }
 
 // Unwrap returns why the client itself has refused a grant; nil for the refusal of a server.
@@ -30,7 +31,7 @@ func refusalOf(a *protocol.Answer, use *Use) *Error {
 	if a.Code == protocol.ProductMismatch && use != nil {
 		return &Error{Code: a.Code, product: use.Product} // the item belongs to another product
 	}
-	return &Error{Code: a.Code, Item: string(a.ItemName), queued: queuedOf(a)}
+	return &Error{Code: a.Code, Item: string(a.ItemName), queued: queuedOf(a), reason: a.Reason}
 }
 
 // narrow picks the text that fits a code with several causes, by the use and the last grant; both may be nil.
@@ -45,7 +46,7 @@ func (e *Error) narrow(use *Use, g *license.Grant, now int64) {
 	}
 	switch {
 	case e.Code == protocol.LimitExceeded && way.Metered():
-		e.narrowed = text{texts[e.Code].what, "get a larger quota from the vendor"}
+		e.narrowed = text{texts[e.Code].what, largerQuota}
 	case e.Code == protocol.Expired && known && g.Expires != 0 && now >= g.GraceUntil:
 		e.narrowed = text{"the license has expired", "have the operator import a renewed license file"}
 	}
@@ -63,7 +64,9 @@ var (
 	ErrCount = fmt.Errorf("at most %d can be counted at once", protocol.MaxLineCount)
 )
 
-func (e *Error) text() text {
+func (e *Error) text() text { return explain(e.Code, e.reason, e.textOfCode()) }
+
+func (e *Error) textOfCode() text {
 	if e.narrowed != (text{}) {
 		return e.narrowed
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/license"
 	"muster/protocol"
 )
 
@@ -18,7 +19,8 @@ type Change struct {
 	Kind  uint8           `json:"kind"`
 	Item  uint32          `json:"item,omitempty"`
 	Lines []protocol.Line `json:"lines,omitempty"`
-	Use   *Use            `json:"use,omitempty"` // check-in
+	Use   *Use            `json:"use,omitempty"`   // check-in
+	Terms protocol.Terms  `json:"terms,omitempty"` // release
 	Tag   uint32          `json:"tag"`
 	Seq   uint32          `json:"seq"`
 	Sent  bool            `json:"sent"` // Seq is final
@@ -176,7 +178,7 @@ func (c *Client) number(ch *Change) {
 func (c *Client) request(ch *Change) *protocol.Request {
 	r := &protocol.Request{
 		Kind: ch.Kind, UUID: protocol.UUID(c.state.UUID), Stream: c.state.Stream, Token: c.state.Token,
-		Seq: ch.Seq, Tag: ch.Tag, Item: ch.Item, Lines: ch.Lines,
+		Seq: ch.Seq, Tag: ch.Tag, Item: ch.Item, Lines: ch.Lines, Terms: ch.Terms,
 	}
 	if ch.receipt {
 		r.Kind = protocol.KindReportReceipt
@@ -201,6 +203,9 @@ func (c *Client) settle(ch *Change, a *protocol.Answer) error {
 	c.unkept = true
 	if ch.Kind == protocol.KindReport && c.options.Answered != nil {
 		c.options.Answered(ch.Item, a)
+	}
+	if c.options.Decided != nil {
+		c.options.Decided(*ch, a)
 	}
 	switch a.Kind {
 	case protocol.KindGranted:
@@ -228,7 +233,7 @@ func (c *Client) settle(ch *Change, a *protocol.Answer) error {
 func (c *Client) granted(a *protocol.Answer) error {
 	c.pop()
 	c.takeStream(a)
-	c.freed = false
+	c.freed, c.state.Revoked = false, false
 	if a.DeviceKey != 0 {
 		c.state.DeviceKey = a.DeviceKey
 	}
@@ -243,6 +248,10 @@ func (c *Client) granted(a *protocol.Answer) error {
 		c.state.Credit = Credit{a.Item, a.Credit}
 	}
 	c.noteRemaining(a.Item, a)
+	releases := func(ch Change) bool { return ch.Kind == protocol.KindRelease && ch.Item == a.Item }
+	if slices.ContainsFunc(c.state.Queue, releases) { // the check-in has only asked for the place of that release
+		return nil
+	}
 	return c.takeGrant(a)
 }
 
@@ -267,12 +276,20 @@ func (c *Client) refused(ch *Change, a *protocol.Answer) error {
 	refusal := refusalOf(a, ch.Use)
 	refusal.narrow(ch.Use, c.grant, c.time.now().Unix())
 	switch {
+	case c.grant != nil && ends(a, ch, c.grant):
+		c.grant, c.state.Grant, c.renewAt, c.state.Revoked = nil, nil, time.Time{}, true
 	case a.Code == protocol.SeatFreed && c.grant != nil && c.grant.Item == ch.Item:
 		c.freed = true
 	case c.freed && ch.Use != nil && a.Code != protocol.NotServing: // another device may have the seat [DEV-4]
 		c.grant, c.state.Grant, c.renewAt = nil, nil, time.Time{}
 	}
 	return refusal
+}
+
+// ends says whether the refusal of a change ends a grant, because the license has a new revision [SOLD-4].
+func ends(a *protocol.Answer, ch *Change, g *license.Grant) bool {
+	older := func(e protocol.EndedGrant) bool { return e.Item == g.Item && g.Revision < e.Revision }
+	return a.Reason.Cause == protocol.CauseRevoked && ch.Item == g.Item || slices.ContainsFunc(a.Ended, older)
 }
 
 // keepSeats are refusals after which a device may still have a seat.

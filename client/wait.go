@@ -170,6 +170,9 @@ func (w *waiter) timeOver(last error) error {
 		what += ", and its last request failed: " + last.Error()
 	}
 	remedy := "wait longer, have the operator free seats, or get a larger quota from the vendor"
+	if limitsProject(w.refusal.reason) {
+		what, remedy = what+"; "+w.refusal.What(), "wait longer, or "+w.refusal.Remedy()
+	}
 	return &Error{Code: protocol.LimitExceeded, Item: w.refusal.Item, narrowed: text{what, remedy}}
 }
 

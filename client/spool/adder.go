@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"muster/client"
+	"muster/license"
 	"muster/protocol"
 )
 
@@ -22,6 +24,7 @@ type Adder struct {
 	closed   bool
 	sums     map[string]uint64 // by module
 	counters []counter
+	grants   map[string]*license.Grant // by module: the last one that it was counted under
 }
 
 // counter is one outside of the adder, see [Adder.Attach].
@@ -37,6 +40,7 @@ func (s *Spool) Adder(interval time.Duration) *Adder {
 		interval = time.Second
 	}
 	a := &Adder{spool: s, done: make(chan struct{}), sums: map[string]uint64{}}
+	a.grants = map[string]*license.Grant{}
 	if a.closed = !s.adders.add(a); !a.closed {
 		go a.run(interval)
 	}
@@ -72,6 +76,7 @@ func (a *Adder) Add(module string, count uint32) error {
 	closed := a.closed
 	if !closed && g.Credit == 0 {
 		a.sums[module] += uint64(count)
+		a.grants[module] = g
 	}
 	a.mu.Unlock()
 	switch {
@@ -99,6 +104,7 @@ func (a *Adder) Attach(module string, take func() uint64) bool {
 	defer a.mu.Unlock()
 	if !a.closed {
 		a.counters = append(a.counters, counter{module, take})
+		a.grants[module] = g
 	}
 	return !a.closed
 }
@@ -139,12 +145,28 @@ func (a *Adder) write(module string, sum uint64) (rest uint64, err error) {
 		if left, limited := a.spool.Left(); limited && left > 0 { // a renewal has brought a credit
 			part = min(part, left)
 		}
-		if err := a.spool.Add(module, uint32(part)); err != nil {
+		if err := a.store(module, uint32(part)); err != nil {
 			return sum, err
 		}
 		sum -= part
 	}
 	return 0, nil
+}
+
+// store counts under the present grant. If a revision has ended that or taken the module away, it counts under the
+// grant that allowed the use.
+func (a *Adder) store(module string, count uint32) error {
+	s := a.spool
+	err := s.Add(module, count)
+	if s.alone != nil || !errors.Is(err, client.ErrNoGrant) && !errors.Is(err, client.ErrNoModule) {
+		return err
+	}
+	a.mu.Lock()
+	g := a.grants[module]
+	a.mu.Unlock()
+	s.adding.RLock()
+	defer s.adding.RUnlock()
+	return s.count(g, module, count)
 }
 
 // Close writes the sums, and ends the adder: Add returns [ErrClosed] then. If the write fails, the spool

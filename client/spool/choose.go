@@ -176,11 +176,25 @@ func (s *Spool) turn(ctx context.Context) io.Closer { return s.waitForTurn(ctx, 
 
 // waitForTurn is turn. With crowded it also waits in a hurry: the server answers, and others are in the way.
 func (s *Spool) waitForTurn(ctx context.Context, crowded bool) io.Closer {
-	o, most := &s.options, gateMax
-	if _, err := o.Disk.List(o.folderPath(foldersLive + 1)); err != nil {
-		if most = creditMax; !s.mayGetCredit() {
-			return free{}
-		}
+	if !s.options.hasMany() && !s.mayGetCredit() {
+		return free{}
+	}
+	return s.lockTurn(ctx, crowded)
+}
+
+// turnForSeat is turn for a call that takes or gives back the seat, so that these do not cross on their way.
+func (s *Spool) turnForSeat(ctx context.Context) io.Closer { return s.lockTurn(ctx, false) }
+
+// hasMany says whether the directory has more folders than the device has live streams.
+func (o *Options) hasMany() bool {
+	_, err := o.Disk.List(o.folderPath(foldersLive + 1))
+	return err == nil
+}
+
+func (s *Spool) lockTurn(ctx context.Context, crowded bool) io.Closer {
+	o, most := &s.options, creditMax
+	if o.hasMany() {
+		most = gateMax
 	}
 	for began := time.Now(); ; pause(began) {
 		lock, err := o.Disk.Lock(filepath.Join(o.Dir, "turn"))

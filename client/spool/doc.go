@@ -37,13 +37,16 @@
 //	lock              held while a process looks for a folder
 //	device            the client UUID, if the application does not give one [CLI-4],
 //	                  and digests of the machine's facts
-//	turn              held while a process talks to the server, where they are more than 8, and for a first check-in
+//	turn              held while a process talks to the server, where they are more than 8, for a first check-in
+//	                  and for a release
 //	1/ … 24/          folders, and 25/ … 28/ those that are shared
 //	  lock            held while a process has the folder; the folder itself is locked too
 //	  sending         held while a process sends from a shared folder, whose lock is free meanwhile
 //	  state           client.State, and how many sheets were taken
 //	  sheet-7         usage: at most 64 lines of one item, one report
 //	borrowed-…        the newest borrowed grant of an application, for its other processes
+//	ended-…           which grants a release or a revision has ended, and which uses have borrowed
+//	running-…         held by a process without a folder while it has a grant
 //	uses              under a device license: what was used of it, and the latest time
 //	damaged/          what was set aside
 //	machine-1/ …      the same for other machines, to which the directory was copied

@@ -2,6 +2,7 @@ package spool
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,7 +21,8 @@ const (
 	Renewed EventKind = "renewed"
 	// InGrace means that the license has expired, and serves its days of grace.
 	InGrace EventKind = "in-grace"
-	// Ended means that the grant's time is over, or that the device has lost a seat which the operator freed.
+	// Ended means that the grant's time is over, that a revision has ended it, or that the device has lost a seat
+	// which the operator freed.
 	Ended EventKind = "ended"
 	// UsedUp means that the device's credit or the license's quota is used up.
 	UsedUp EventKind = "used-up"
@@ -51,11 +53,12 @@ type events struct {
 	// The causes of UsedUp.
 	noCredit bool
 	alone    bool   // that credit is one of a device license
-	refused  bool   // the last check-in, with 120
+	refused  string // why the last check-in got 120
 	flagged  uint32 // the item of which a report was told so
 
-	freed   uint32 // the item whose seat the operator has freed
-	dropped bool   // its grant, after a refused check-in
+	reported uint32 // the item of the last accepted report
+	freed    uint32 // the item whose seat the operator has freed
+	dropped  bool   // its grant, after a refused check-in
 }
 
 func (e *events) init() {
@@ -86,7 +89,9 @@ func (e *events) set(kind EventKind, holds bool, text string) {
 }
 
 func (e *events) setUsedUp() {
-	if e.refused || e.flagged != 0 {
+	if e.refused != "" {
+		e.set(UsedUp, true, e.refused)
+	} else if e.flagged != 0 {
 		e.set(UsedUp, true, "the license's quota is used up")
 	} else if e.alone {
 		e.set(UsedUp, e.noCredit, usesUsedUp)
@@ -99,7 +104,11 @@ func (e *events) setUsedUp() {
 func (e *events) answered(item uint32, a *protocol.Answer) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if a.Kind == protocol.KindAccepted {
+		e.reported = item
+	}
 	switch {
+	case a.Reason.Cause == protocol.CauseRevoked: // see revoked
 	case a.Code == protocol.SeatFreed:
 		e.freed = item
 	case a.Flags&protocol.QuotaUsedUp != 0:
@@ -108,6 +117,22 @@ func (e *events) answered(item uint32, a *protocol.Answer) {
 		e.flagged = 0
 	}
 	e.setUsedUp()
+}
+
+// takeReported says whether a report of an item was accepted since the last call.
+func (e *events) takeReported(item uint32) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	last := e.reported
+	e.reported = 0
+	return last == item
+}
+
+// revoked notes that a revision has ended the grant.
+func (e *events) revoked(text string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.set(Ended, true, text)
 }
 
 func (e *events) isFreed(item uint32) bool {
@@ -139,7 +164,7 @@ func (s *Spool) noteCheckIn(before *license.Grant, err error) {
 	defer e.mu.Unlock()
 	switch {
 	case err == nil:
-		e.freed, e.dropped, e.refused, e.flagged, e.holds[Ended] = 0, false, false, 0, false
+		e.freed, e.dropped, e.refused, e.flagged, e.holds[Ended] = 0, false, "", 0, false
 		e.checkIns.Add(1)
 		if before != nil {
 			e.emit(Renewed, "the grant was renewed")
@@ -149,7 +174,10 @@ func (s *Spool) noteCheckIn(before *license.Grant, err error) {
 		default:
 		}
 	case refused(err):
-		e.refused = client.CodeOf(err) == protocol.LimitExceeded
+		e.refused = ""
+		if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Code == protocol.LimitExceeded {
+			e.refused = refusal.What()
+		}
 		if before != nil && g == nil && e.freed == before.Item {
 			e.dropped = true
 			e.set(Ended, true, seatLost)
@@ -200,7 +228,7 @@ func (s *Spool) noteTime() time.Duration {
 func (s *Spool) watch(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	look := func() time.Duration {
-		s.followLoan()
+		s.follow()
 		s.noteCredit() // other processes use it too
 		return s.noteTime()
 	}

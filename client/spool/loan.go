@@ -3,17 +3,16 @@ package spool
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"muster/client"
-	"muster/internal/files"
 	"muster/license"
+	"muster/protocol"
 )
 
 // A borrowed seat belongs to the device, and each process has a grant of its own. So the process that borrows or
@@ -27,6 +26,13 @@ type loan struct {
 	// Issued is when the grant was issued, in unix seconds. Without a grant, it is when the seat was returned or lost.
 	Issued int64 `json:"issued"`
 	Until  int64 `json:"until,omitempty"`
+}
+
+// borrower is a use that has called Borrow. Other uses only get the borrowed grant with their check-in.
+type borrower struct {
+	File  string `json:"file"` // of its loan
+	Item  uint32 `json:"item"`
+	Until int64  `json:"until"`
 }
 
 const (
@@ -43,7 +49,12 @@ func (s *Spool) Borrow(ctx context.Context, until time.Time) (*license.Grant, er
 	if err := s.own().client.BorrowBy(until, checkIn); err != nil {
 		return nil, err
 	}
-	return s.Grant(), nil
+	g := s.Grant()
+	if g == nil { // another process has returned it already
+		return nil, fmt.Errorf("spool: %w", client.ErrNoGrant)
+	}
+	b := borrower{filepath.Base(s.loanPath()), g.Item, g.ActiveUntil}
+	return g, s.here().editEndings(func(all *endings) { all.Borrowers = appendBounded(all.Borrowers, b) })
 }
 
 // Borrowed says whether the device works under a borrowed grant now.
@@ -58,11 +69,9 @@ func isBorrowed(g *license.Grant) bool { return g != nil && g.Flags&license.Gran
 
 // loanPath depends on the device, the project and the use: applications may share a directory.
 func (s *Spool) loanPath() string {
-	use := s.options.Use
-	use.Released = ""
-	name, _ := json.Marshal([]any{s.UUID(), s.options.key.OrganizationID, s.options.key.ProjectID, use})
-	sum := sha256.Sum256(name)
-	return filepath.Join(s.options.Dir, fmt.Sprintf("%s-%x", loanKind, sum[:8]))
+	o := &s.options
+	name := digest([]any{s.UUID(), o.key.OrganizationID, o.key.ProjectID, anyRelease(o.Use)})
+	return filepath.Join(o.Dir, loanKind+"-"+name)
 }
 
 // shareLoan tells other processes what a call has changed of a borrowed seat. before is the grant before it.
@@ -85,70 +94,74 @@ func (s *Spool) endLoan(g *license.Grant) error {
 
 func (s *Spool) writeLoan(l loan) error {
 	l.Servers = s.options.servers
-	data, err := encode(loanKind, &l)
-	if err != nil {
-		return err
-	}
 	gate, err := s.options.gate(context.Background())
-	if err == nil {
-		defer gate.Close()
-		err = files.Replace(s.options.Disk, s.loanPath(), data)
-	}
 	if err != nil {
 		return fmt.Errorf("spool: the borrowed seat: %w: %w", client.ErrNotKept, err)
 	}
-	return nil
+	defer gate.Close()
+	return s.options.replace(s.loanPath(), loanKind, &l)
 }
 
-// giveBack releases the seat of a stream. Other processes lose a borrowed grant before the server frees the seat,
-// and get it back if the release fails. The caller has the stream's turn.
-func (s *Spool) giveBack(ctx context.Context, in *stream) error {
-	g := in.client.Grant()
-	if g == nil || !isBorrowed(g) && !s.loanLasts(g) {
-		return in.client.Release(ctx)
+// loans are the paths of the files with a valid borrowed grant of an item, of any use.
+func (o *Options) loans(all *endings, item uint32, now int64) (paths []string) {
+	names, _ := o.Disk.List(o.Dir)
+	for _, name := range names {
+		path, l := filepath.Join(o.Dir, name), loan{}
+		if !strings.HasPrefix(name, loanKind) || filepath.Ext(name) != "" || read(o.Disk, path, loanKind, &l) != nil {
+			continue
+		}
+		g := peek(l.Grant)
+		ours := g != nil && g.Client == o.UUID && g.Item == item && o.knows(l.Servers)
+		if ours && now < l.Until && all.of(o, nil, l.Grant) == nil {
+			paths = append(paths, path)
+		}
 	}
-	if _, err := in.client.Ping(ctx); err != nil {
-		return err
-	}
-	if err := s.endLoan(g); err != nil {
-		return err
-	}
-	err := in.client.Release(ctx)
-	if in.client.Grant() != nil {
-		err = errors.Join(err, s.shareLoan(in.client, g))
-	}
-	return err
+	return paths
 }
 
-// loanLasts says whether the file has a grant that a process without one would take over.
-func (s *Spool) loanLasts(g *license.Grant) bool {
-	l := loan{}
-	return g.BorrowFor > 0 && read(s.options.Disk, s.loanPath(), loanKind, &l) == nil && s.Now().Unix() < l.Until
+// leaveLoan is leaveSeat for a borrowed seat. A borrower ends the grants of all uses, and another use only its own.
+// Earlier versions read only the files of loans, so those end too.
+func (s *Spool) leaveLoan(all *endings, item uint32, now int64) (terms protocol.Terms, err error) {
+	o, own := s.here(), s.loanPath()
+	e, paths := ending{Item: item, Use: digest(anyRelease(o.Use)), At: now}, []string{own}
+	borrowed := func(b borrower) bool { return b.File == filepath.Base(own) && b.Item == item && now < b.Until }
+	if slices.ContainsFunc(all.Borrowers, borrowed) {
+		e.Use, paths = "", o.loans(all, item, now)
+		all.Borrowers = slices.DeleteFunc(all.Borrowers, func(b borrower) bool { return b.Item == item })
+		if s.drawn { // else other directories may have the same client UUID
+			terms = protocol.TermWholeSeat
+		}
+	}
+	for _, path := range paths {
+		if err := o.replace(path, loanKind, &loan{Servers: o.servers, Issued: now}); err != nil {
+			return 0, err
+		}
+	}
+	all.add(o, e)
+	return terms, o.replace(o.endingsPath(), endingsKind, all)
 }
 
-// followLoan takes over a grant that another process has borrowed, and drops one that it has returned. It never
-// waits for the network: while this process talks to the server, a later call follows.
-func (s *Spool) followLoan() {
-	own := s.own()
-	if g := own.client.Grant(); s.alone != nil || g != nil && g.BorrowFor == 0 || !own.turn.TryLock() {
+// followLoan takes over a grant that another process has borrowed, and drops one that it has returned. The caller has
+// the stream's turn.
+func (s *Spool) followLoan(own *stream) {
+	if g := own.client.Grant(); g != nil && g.BorrowFor == 0 && !isBorrowed(g) {
 		return
 	}
-	defer own.turn.Unlock()
 	data, err := s.options.Disk.Read(s.loanPath())
 	if err != nil || bytes.Equal(data, own.loan) || s.waiting.Load() > 0 {
 		return
 	}
 	own.loan = data
 	l, g, state := loan{}, own.client.Grant(), own.client.State()
-	ofServer := func(key string) bool { return slices.Contains(s.options.servers, key) }
+	o := s.here()
 	switch {
-	case decode(loanKind, data, &l) != nil || !slices.ContainsFunc(l.Servers, ofServer):
+	case decode(loanKind, data, &l) != nil || !o.knows(l.Servers):
 	case g != nil && g.Issued > l.Issued || bytes.Equal(l.Grant, state.Grant):
+	case peek(l.Grant) != nil && replaces(g, peek(l.Grant), s.Now()):
 	case len(l.Grant) == 0 && isBorrowed(g):
-		state.Grant = nil
-		_ = own.client.ShareGrant(state) // it holds in memory, also if the disk refuses
-		s.wake()                         // an application that runs needs another grant
-	case s.Now().Unix() < l.Until:
+		_ = own.dropGrant(false) // it holds in memory, also if the disk refuses
+		s.wake()                 // an application that runs needs another grant
+	case s.Now().Unix() < l.Until && o.endings().of(o, &o.Use, l.Grant) == nil:
 		state.Use, state.Proof, state.Grant = &s.options.Use, l.Proof, l.Grant
 		_ = own.client.ShareGrant(state) // one that does not verify changes nothing
 	}

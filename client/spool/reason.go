@@ -48,7 +48,10 @@ func (s *Spool) reason() *NotValid {
 		return s.reasonAlone()
 	}
 	g, now, unfit := s.Grant(), s.Now().Unix(), s.own().unfit
+	revoked := s.own().client.Revoked()
 	switch {
+	case revoked != nil:
+		return &NotValid{"", revoked.What(), revoked.Remedy(), client.ErrNoGrant}
 	case g == nil && unfit != nil && s.events.checkIns.Load() == 0:
 		return dropped(unfit)
 	case g == nil && s.events.isDropped():

@@ -32,11 +32,12 @@ func (o *Options) memoryFolder() *folder {
 // firstState is what a process begins with that has no stream yet: the newest grant that the
 // directory has for the same use. Nothing is set aside for its own stream [SCAN-4].
 func (o *Options) firstState() client.State {
-	newest := folder{}
+	newest, ended := folder{}, o.endings()
 	for n := 1; n <= foldersAll; n++ {
 		known := folder{}
 		if read(o.Disk, filepath.Join(o.folderPath(n), stateName), stateName, &known.kept) == nil &&
-			o.fit(&known) == fitsWell && len(known.kept.State.Grant) > 0 && known.heard() >= newest.heard() {
+			o.fit(&known) == fitsWell && len(known.kept.State.Grant) > 0 && known.heard() >= newest.heard() &&
+			ended.of(o, &o.Use, known.kept.State.Grant) == nil {
 			newest.kept = known.kept
 		}
 	}
@@ -88,7 +89,9 @@ func (s *Spool) withShared(ctx context.Context, fits func(*folder) fit, call fun
 		return nil, fmt.Errorf("spool: %w", err)
 	}
 	own, same := s.own(), s.here().fit(f) == fitsWell
-	if state, mine := &f.kept.State, own.client.State(); !same || s.hasNoFolder() && len(mine.Grant) > 0 {
+	state, mine := &f.kept.State, own.client.State()
+	lends := len(mine.Grant) > 0 && (s.hasNoFolder() || len(state.Grant) == 0) // as after the release of another process
+	if !same || lends {
 		if !same {
 			state.Credit = client.Credit{}
 		}

@@ -79,6 +79,10 @@ type Spool struct {
 	seat     sync.Mutex
 	released atomic.Bool // until the application checks in
 
+	glanced   atomic.Int64 // unix second of the device, see glance
+	refreshed atomic.Int64 // unix second of the server, see refresh
+	presence  presence
+
 	events events
 	adders adders
 	codes  codes
@@ -110,7 +114,8 @@ func Open(o Options) (s *Spool, err error) {
 	if err := s.open(enter); err != nil {
 		return nil, err
 	}
-	s.followLoan()
+	s.followRevision()
+	s.follow()
 	return s, nil
 }
 
@@ -177,6 +182,12 @@ func (s *Spool) enter(o *Options) error {
 		return errors.Join(err, f.close())
 	}
 	s.working.Store(own)
+	if s.hasNoFolder() {
+		s.othersPresent(0, 0) // cleans up, also where no program ever releases
+		s.showPresence()
+	} else if !f.begun && own.client.Grant() != nil {
+		_ = f.keep(own.client.State()) // a release by another process has to see the grant; a full disk stops no start
+	}
 	return nil
 }
 
@@ -228,7 +239,7 @@ func (s *Spool) UUID() license.UUID { return s.own().client.State().UUID }
 // Once a slot it also keeps the time on disk, so that the next run does not go back
 // behind it [CLI-11].
 func (s *Spool) Valid() bool {
-	s.followLoan()
+	s.glance()
 	if s.alone != nil {
 		s.alone.mark(slot)
 	} else {
@@ -272,7 +283,7 @@ func (s *Spool) checkInAnew(ctx context.Context, extras client.Extras) (*license
 	if s.alone != nil {
 		return s.checkInAlone()
 	}
-	s.followLoan()
+	s.follow()
 	s.released.Store(false)
 	if s.options.Use.Instances > 0 { // earlier use counts by the number that was granted before [INST-2]
 		if err := s.Send(ctx); refused(err) {
@@ -285,22 +296,23 @@ func (s *Spool) checkInAnew(ctx context.Context, extras client.Extras) (*license
 }
 
 func (s *Spool) checkIn(ctx context.Context, extras client.Extras) (*license.Grant, error) {
-	defer s.turn(ctx).Close()
+	turn := s.turn
+	if !s.own().client.Valid() {
+		turn = s.turnForSeat
+	}
+	defer turn(ctx).Close()
 	if s.seatFreed() {
 		_ = s.FlushAdders() // while there is a grant to count under; the adders report what fails
 	}
 	before := s.Grant()
 	g, err := s.askForGrant(ctx, extras)
+	if o := s.here(); err == nil && o.endings().of(o, &o.Use, s.own().client.State().Grant) != nil {
+		g, err = s.askForGrant(ctx, extras) // another process has given the seat back meanwhile
+	}
 	if err == nil || s.Grant() == nil {
-		if unshared := s.shareLoan(s.own().client, before); unshared != nil {
-			s.tell([]error{unshared})
-		}
+		s.share(ctx, before)
 	}
-	if err == nil {
-		if err := s.shareCredit(ctx); err != nil {
-			s.tell([]error{err})
-		}
-	}
+	defer s.follow()
 	s.noteCheckIn(before, err)
 	if reason := s.reason(); reason != nil && errors.Is(err, client.ErrNoAnswer) {
 		if client.CodeOf(reason) == protocol.UpdatesEnded {
@@ -419,11 +431,13 @@ func (s *Spool) Send(ctx context.Context) error {
 	if s.alone != nil {
 		return nil
 	}
+	before := s.Grant()
 	refusals, err := s.sendInTurn(ctx, false)
 	for try := 0; try < crowdedMax && errors.Is(err, client.ErrCrowded); try++ {
 		s.tell(refusals)
 		refusals, err = s.sendInTurn(ctx, true)
 	}
+	s.noteReports(ctx, before)
 	s.noteCredit()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -461,12 +475,13 @@ func (s *Spool) Hurry() {
 }
 
 // Finish is the last Send of a program. It writes the sums of all adders, and sends in a [Spool.Hurry]. If the
-// operator has freed the seat, it checks in: a short program would never do that in the background.
+// operator has freed the seat or a revision has ended the grant, it checks in: a short program would never do that
+// in the background.
 func (s *Spool) Finish(ctx context.Context) error {
-	unwritten := s.FlushAdders()
+	unwritten, had := s.FlushAdders(), s.Grant() != nil
 	s.Hurry()
 	err := s.Send(ctx)
-	if s.seatFreed() {
+	if s.seatFreed() || had && s.own().client.Revoked() != nil {
 		_ = s.renew(ctx) // a refusal ends the grant, and the next run tells why
 	}
 	return errors.Join(unwritten, err)
@@ -542,38 +557,6 @@ func (s *Spool) abandoned(ctx context.Context, number int) (*folder, error) {
 
 func missing(err error) bool { return errors.Is(err, os.ErrNotExist) }
 
-// Release sends all usage and gives the seat back [CLI-6]. The grant ends then, and
-// nothing can be added before the next CheckIn, which Run leaves to the application. While no
-// server answers, Release fails and the grant stays. Under a device license it returns [client.ErrNoServer].
-func (s *Spool) Release(ctx context.Context) error {
-	if s.alone != nil {
-		return s.own().client.Release(ctx)
-	}
-	s.followLoan()
-	if err := s.FlushAdders(); err != nil && s.Grant() != nil {
-		return err
-	}
-	s.seat.Lock()
-	defer s.seat.Unlock()
-	defer s.turn(ctx).Close()
-	s.talking.RLock()
-	defer s.talking.RUnlock()
-	granted := s.Grant() != nil
-	refusals, err := s.with(ctx, func(in *stream) ([]error, error) {
-		refusals, err := in.send(ctx)
-		if err != nil {
-			return refusals, err
-		}
-		in.turn.Lock()
-		defer in.turn.Unlock()
-		return refusals, s.giveBack(ctx, in)
-	})
-	if s.Grant() == nil && (granted || err == nil) { // with an error only the answer was lost: the release is sent again
-		s.released.Store(true)
-	}
-	return errors.Join(append(refusals, err)...)
-}
-
 // Close closes the adders, and gives the folder back to the next process. It does not send: call Send
 // before, with as much time as the application has. What is not sent then goes out
 // after the next Open.
@@ -583,6 +566,7 @@ func (s *Spool) Close() error {
 		s.alone.mark(0)
 	}
 	s.end()
+	s.showPresence()
 	s.events.close()
 	s.closeSender()
 	s.adding.RLock() // shareCredit may be changing the folder

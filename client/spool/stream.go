@@ -21,18 +21,21 @@ const lateSeconds = 30 * 86400
 // stream is a folder and the client that goes on from its state.
 type stream struct {
 	*folder
-	client *client.Client
-	others func(license.UUID) uint64 // device key that another folder has
+	client  *client.Client
+	options Options
 	// turn is held by calls that talk to the server.
-	turn   sync.Mutex
-	before uint64        // the newest sheet of earlier runs
-	opened time.Time     // by the device's clock
-	since  time.Duration // the same moment, by the clock since boot
-	heard  bool          // the server's time, in this run
-	known  uint32        // the slot when that was first needed
-	behind uint32        // slots that the device's clock was behind when it was opened
-	unfit  error         // why the stored grant or the device license is not valid
-	loan   []byte        // the file of loan.go as it was read last; turn guards it
+	turn    sync.Mutex
+	before  uint64         // the newest sheet of earlier runs
+	opened  time.Time      // by the device's clock
+	since   time.Duration  // the same moment, by the clock since boot
+	heard   bool           // the server's time, in this run
+	known   uint32         // the slot when that was first needed
+	behind  uint32         // slots that the device's clock was behind when it was opened
+	unfit   error          // why the stored grant or the device license is not valid
+	loan    []byte         // the file of loan.go as it was read last; turn guards it and all that follows
+	endings []byte         // the same of ended.go
+	checked *license.Grant // against that
+	news    *news
 }
 
 // newStream makes the client of a folder. A grant that does not verify any more,
@@ -44,7 +47,8 @@ func newStream(o *Options, f *folder) (*stream, error) {
 		f.kept.State.Use = &o.Use // with the day of this release
 	}
 	co := client.Options{LicenseKey: o.LicenseKey, Vendor: o.Vendor, Label: o.Label, Timeout: o.Timeout, Exchange: o.Exchange, Terms: protocol.TermCredit, Machine: readMachine(), State: f.kept.State, Keep: f.keep}
-	co.Answered = o.answered
+	heard := &news{}
+	co.Answered, co.Decided = o.answered, heard.decided
 	c, err := client.New(co)
 	unfit := err
 	if errors.Is(err, license.ErrUpdatesEnded) {
@@ -63,8 +67,8 @@ func newStream(o *Options, f *folder) (*stream, error) {
 		}
 	}
 	return &stream{
-		folder: f, client: c, others: o.deviceKey, before: f.newest(), opened: c.Now(), since: machine.BootClock(),
-		unfit: unfit,
+		folder: f, client: c, options: *o, before: f.newest(), opened: c.Now(), since: machine.BootClock(),
+		unfit: unfit, news: heard,
 	}, nil
 }
 
@@ -74,8 +78,7 @@ func slotOf(t time.Time) uint32 { return uint32(t.Unix() / protocol.SlotSeconds)
 // then one sheet after the other. What is refused is settled too, and does not end
 // it; err is why not all was sent.
 func (s *stream) send(ctx context.Context) (refusals []error, err error) {
-	s.turn.Lock()
-	defer s.turn.Unlock()
+	defer s.talk()()
 	refusals, err = s.settleAll(ctx, s.standing(), s.client.Flush(ctx))
 	for err == nil && s.pending() {
 		if err = s.hear(ctx); err != nil {
@@ -189,10 +192,9 @@ func (s *stream) settleAll(ctx context.Context, before standing, first error) (r
 // checkIn asks for a grant behind what is in the queue. A check-in in doubt is asked
 // again instead of another one.
 func (s *stream) checkIn(ctx context.Context, use client.Use, extras client.Extras) (refusals []error, err error) {
-	s.turn.Lock()
-	defer s.turn.Unlock()
+	defer s.talk()()
 	if state := s.client.State(); state.DeviceKey == 0 {
-		s.client.ShareDeviceKey(s.others(state.UUID))
+		s.client.ShareDeviceKey(s.options.deviceKey(state.UUID))
 	}
 	before, queue := s.standing(), s.client.State().Queue
 	if n := len(queue); n == 0 || queue[n-1].Kind != protocol.KindCheckIn {
@@ -231,7 +233,8 @@ const slot = protocol.SlotSeconds * time.Second
 // when RenewAt has come, until ctx ends or the spool is closed. After a Release meanwhile it checks in no more before the
 // application has. It passes errors to failed, and tries again in the next slot: the work goes on
 // while Valid. Where no server answers and the work would have to stop before that, it tries again after a
-// second, two, four, and so on. It also watches the clock for [Spool.Events].
+// second, two, four, and so on. It also watches the clock for [Spool.Events], and asks for a new revision after a
+// day without contact.
 func (s *Spool) Run(ctx context.Context, failed func(error)) {
 	s.released.Store(false)
 	defer s.watch(ctx)()
@@ -251,7 +254,9 @@ func (s *Spool) Run(ctx context.Context, failed func(error)) {
 		}
 		problem(s.Send(ctx))
 		problem(s.renew(ctx)) // also when Send was told that the seat is free
-		if away++; answered {
+		away++
+		if answered {
+			s.refresh(ctx)
 			away = 0
 		}
 		s.rest(ctx, low, away, failed)
@@ -262,7 +267,7 @@ func (s *Spool) Run(ctx context.Context, failed func(error)) {
 func (s *Spool) renew(ctx context.Context) error {
 	s.seat.Lock()
 	defer s.seat.Unlock()
-	s.followLoan()
+	s.follow()
 	if s.alone != nil || s.waiting.Load() > 0 || s.released.Load() && s.Grant() == nil || s.Now().Before(s.RenewAt()) {
 		return nil
 	}

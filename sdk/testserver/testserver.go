@@ -124,17 +124,29 @@ func (s *Server) Restart() error {
 // Import imports a license with items of its own into a new project, and returns the
 // project's id.
 func (s *Server) Import(licenseID string, items ...[]license.Field) (project string, err error) {
+	return s.issue(licenseID, 1, catalog.ImportTarget{NewProject: "Project of " + licenseID}, items)
+}
+
+// Revise imports a later revision of a license.
+func (s *Server) Revise(licenseID string, revision uint32, items ...[]license.Field) error {
+	_, err := s.issue(licenseID, revision, catalog.ImportTarget{}, items)
+	return err
+}
+
+func (s *Server) issue(
+	licenseID string, revision uint32, target catalog.ImportTarget, items [][]license.Field,
+) (project string, err error) {
 	text, err := s.vendor.Issue(sim.Terms{
-		Header:  []license.Field{{Name: "LicenseId", Value: licenseID}, {Name: "OrganizationID", Value: "2001"}, {Name: "Bindings", Value: "key"}},
-		Items:   items,
+		Header: []license.Field{{Name: "LicenseId", Value: licenseID}, {Name: "OrganizationID", Value: "2001"}, {Name: "Bindings", Value: "key"}},
+		Items:  items, Revision: revision,
 		Servers: []license.UUID{s.sim().Identity.UUID()}, Issued: time.Now().Unix(),
 	})
 	if err != nil {
 		return "", err
 	}
 	err = s.Edit(func(c *engine.Core) error {
-		r, err := sim.Import(c, text, catalog.ImportTarget{NewProject: "Project of " + licenseID})
-		if err == nil {
+		r, err := sim.Import(c, text, target)
+		if err == nil && r.Project != nil {
 			project = r.Project.ID
 		}
 		return err
@@ -212,6 +224,18 @@ func (s *Server) find(id string) (*catalog.Item, error) {
 		}
 	}
 	return nil, fmt.Errorf("the test server has no item %q", id)
+}
+
+// Cap limits how much of an item a project gets.
+func (s *Server) Cap(project, id string, most uint64) error {
+	it, err := s.find(id)
+	if err != nil {
+		return err
+	}
+	return s.Edit(func(c *engine.Core) error {
+		_, err := c.EditProject(project, catalog.ProjectEdit{Shares: []catalog.Share{{Item: it.Ordinal, Cap: &most}}})
+		return err
+	})
 }
 
 // Waiters is how many devices the server knows in the queue of an item.

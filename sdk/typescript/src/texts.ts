@@ -1,6 +1,6 @@
 // Written by "go test ./client -run TextsOfSDKs -update" from client/errors.go. Do not edit.
 
-/** What each refusal means, and what a person can do next. */
+/** What each refusal means, and what a person can do next. The key is the code, plus 100,000 times the cause. */
 export const TEXTS: Record<number, [what: string, remedy: string]> = {
   100: ["the license server is not serving now", "it is starting, stopping, a standby or out of disk space; try again in a minute, then ask the operator"],
   101: ["the server has no such project", "ask the operator for a current license key"],
@@ -31,6 +31,15 @@ export const TEXTS: Record<number, [what: string, remedy: string]> = {
   161: ["this device is blocked", "ask the operator of the license server"],
   162: ["the project is disabled", "ask the operator of the license server"],
   163: ["the operator does not allow borrowing seats in this project", "ask the operator of the license server"],
+  200120: ["the project has reached its cap of {amount}", "ask the operator to raise the cap"],
+  200130: ["more was asked for than the project's cap of {amount}", "ask for fewer instances, or ask the operator to raise the cap"],
+  300120: ["the rest of the quota is reserved for other projects", "ask the operator to lower their unused reserve of {amount}"],
+  300130: ["more was asked for than the reserves of other projects leave", "ask for fewer instances, or ask the operator to lower their unused reserve of {amount}"],
+  400120: ["the free seats are kept for devices that wait", "wait for a seat, or try again later"],
+  500120: ["no more seats can be borrowed from the quota of {amount}", "work without borrowing, or try again when a borrowed seat is returned"],
+  600120: ["the rest of the quota, {amount}, is set aside for other devices", "try again later, or get a larger quota from the vendor"],
+  700160: ["a new revision of the license has ended this grant", "check in again, or ask the operator for another license"],
 };
 
 export const UNKNOWN: [what: string, remedy: string] = ["the server refused", "ask the operator of the license server"];
+export const NEXT_PERIOD: [what: string, remedy: string] = ["; the quota starts again on ", "wait until then, or "];

@@ -1,12 +1,12 @@
 // Written by "go test ./client -run TextsOfSDKs -update" from client/errors.go. Do not edit.
 package muster.client.internal;
 
-/** What each refusal means, and what a person can do next. */
+/** What each refusal means, and what a person can do next. The key is the code, plus 100,000 times the cause. */
 final class Refusals {
   private Refusals() {}
 
-  static String[] of(int code) {
-    switch (code) {
+  static String[] of(int key) {
+    switch (key) {
       case 100: return new String[] {"the license server is not serving now",
         "it is starting, stopping, a standby or out of disk space; try again in a minute, then ask the operator"};
       case 101: return new String[] {"the server has no such project",
@@ -65,7 +65,26 @@ final class Refusals {
         "ask the operator of the license server"};
       case 163: return new String[] {"the operator does not allow borrowing seats in this project",
         "ask the operator of the license server"};
-      default: return new String[] {"the server refused", "ask the operator of the license server"};
+      case 200120: return new String[] {"the project has reached its cap of {amount}",
+        "ask the operator to raise the cap"};
+      case 200130: return new String[] {"more was asked for than the project's cap of {amount}",
+        "ask for fewer instances, or ask the operator to raise the cap"};
+      case 300120: return new String[] {"the rest of the quota is reserved for other projects",
+        "ask the operator to lower their unused reserve of {amount}"};
+      case 300130: return new String[] {"more was asked for than the reserves of other projects leave",
+        "ask for fewer instances, or ask the operator to lower their unused reserve of {amount}"};
+      case 400120: return new String[] {"the free seats are kept for devices that wait",
+        "wait for a seat, or try again later"};
+      case 500120: return new String[] {"no more seats can be borrowed from the quota of {amount}",
+        "work without borrowing, or try again when a borrowed seat is returned"};
+      case 600120: return new String[] {"the rest of the quota, {amount}, is set aside for other devices",
+        "try again later, or get a larger quota from the vendor"};
+      case 700160: return new String[] {"a new revision of the license has ended this grant",
+        "check in again, or ask the operator for another license"};
+      default: return UNKNOWN;
     }
   }
+
+  static final String[] UNKNOWN = {"the server refused", "ask the operator of the license server"};
+  static final String[] NEXT_PERIOD = {"; the quota starts again on ", "wait until then, or "};
 }

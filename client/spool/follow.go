@@ -1,0 +1,163 @@
+package spool
+
+import (
+	"bytes"
+	"context"
+	"path/filepath"
+	"time"
+
+	"muster/client"
+	"muster/license"
+)
+
+// A process follows what other processes of the directory have learned: loans, endings and new revisions.
+
+// glance is follow for [Spool.Valid]. Only a loan can take the seat from a running program, so without one a look
+// each second is enough.
+func (s *Spool) glance() {
+	g, second := s.Grant(), time.Now().Unix()
+	if g == nil || g.BorrowFor > 0 || isBorrowed(g) || s.glanced.Swap(second) != second {
+		s.follow()
+	}
+}
+
+// follow takes over a borrowed grant, and drops a grant that has ended. It never waits for the network: while
+// this process talks to the server, a later call follows.
+func (s *Spool) follow() {
+	own := s.own()
+	if s.alone != nil || !own.turn.TryLock() {
+		return
+	}
+	defer own.turn.Unlock()
+	s.followEndings(own)
+	s.followLoan(own)
+	s.showPresence()
+	if reason := own.client.Revoked(); reason != nil {
+		s.events.revoked(reason.What())
+	}
+}
+
+func (s *Spool) followEndings(own *stream) {
+	o, g := s.here(), own.client.Grant()
+	if g == nil {
+		return
+	}
+	data, err := o.Disk.Read(o.endingsPath())
+	if err != nil || g == own.checked && bytes.Equal(data, own.endings) {
+		return
+	}
+	own.checked, own.endings = g, data
+	if e := o.endings().of(o, &o.Use, own.client.State().Grant); e != nil {
+		_ = own.dropGrant(e.Revoked) // it holds in memory, also if the disk refuses
+		s.wake()                     // an application that runs needs another grant
+	}
+}
+
+func (s *stream) dropGrant(revoked bool) error {
+	state := s.client.State()
+	state.Grant, state.Revoked = nil, revoked
+	return s.client.ShareGrant(state)
+}
+
+// stored reads the state of a folder without its lock. It is nil unless the folder is one of this device.
+func (o *Options) stored(number int) *client.State {
+	f := folder{}
+	err := read(o.Disk, filepath.Join(o.folderPath(number), stateName), stateName, &f.kept)
+	if err != nil || !f.serves(o.key) || f.kept.State.UUID != o.UUID {
+		return nil
+	}
+	return &f.kept.State
+}
+
+// followRevision takes over a grant of a newer revision from another folder of the same use [SOLD-4].
+func (s *Spool) followRevision() {
+	own := s.own()
+	if s.alone != nil || !own.turn.TryLock() {
+		return
+	}
+	defer own.turn.Unlock()
+	o := s.here()
+	for n := 1; n <= foldersAll; n++ {
+		g := own.client.Grant()
+		if g == nil || own.limit(g) != nil { // its own reports bring the grant, with the credit
+			return
+		}
+		other := o.stored(n)
+		if other == nil || !equal(other.Use, &o.Use) || !replaces(peek(other.Grant), g, s.Now()) {
+			continue
+		}
+		limited := other.Credit.Item != 0
+		if limited && n <= foldersMax || o.endings().of(o, &o.Use, other.Grant) != nil {
+			continue
+		}
+		other.Use = &s.options.Use
+		if o.sharedCredit().Item != 0 {
+			other.Credit = creditElsewhere
+		}
+		_ = own.client.ShareGrant(*other) // one that does not verify changes nothing
+	}
+}
+
+// replaces says whether a grant, which may be nil, is of a newer revision than another. A loan that lasts is kept.
+func replaces(g, old *license.Grant, now time.Time) bool {
+	return g != nil && g.LicenseID == old.LicenseID && g.Project == old.Project && g.Revision > old.Revision &&
+		(isBorrowed(g) || !isBorrowed(old) || now.Unix() >= old.ActiveUntil)
+}
+
+// noteReports follows a Send. The server answers a report after a revision so that the stream checks in, and the
+// new grant is then the application's. before is the grant before the Send.
+func (s *Spool) noteReports(ctx context.Context, before *license.Grant) {
+	s.followRevision()
+	s.follow()
+	g := s.Grant()
+	if g == nil || before == nil || g.Item == before.Item && g.Revision == before.Revision {
+		return
+	}
+	s.share(ctx, before)
+	s.noteCheckIn(before, nil)
+}
+
+// share passes the loan or the credit of a new grant on to the other processes.
+func (s *Spool) share(ctx context.Context, before *license.Grant) {
+	if err := s.shareLoan(s.own().client, before); err != nil {
+		s.tell([]error{err})
+	}
+	if s.Grant() == nil {
+		return
+	}
+	if err := s.shareCredit(ctx); err != nil {
+		s.tell([]error{err})
+	}
+}
+
+// refreshSeconds is how long a running application goes without an exchange that could bring a revision.
+const refreshSeconds = 86400
+
+// refresh checks in after that time [SOLD-4]. The grant is still valid, so a failure is no problem. It pings first:
+// a check-in without an answer would wait in the queue, and delay the end of an offline program.
+func (s *Spool) refresh(ctx context.Context) {
+	g, now := s.Grant(), s.Now().Unix()
+	if g == nil || isBorrowed(g) || now >= s.RenewAt().Unix() {
+		return
+	}
+	reported := s.events.takeReported(g.Item)
+	if reported && g.Credit == 0 && !s.hasNoFolder() { // a shared folder may check in for another use
+		s.refreshed.Store(now)
+	}
+	if now < max(g.Issued, s.refreshed.Load())+refreshSeconds {
+		return
+	}
+	briefly, cancel := context.WithTimeout(ctx, renewMax)
+	defer cancel()
+	if s.own().reach(briefly) != nil {
+		return
+	}
+	s.seat.Lock()
+	defer s.seat.Unlock()
+	if s.Grant() != g || s.waiting.Load() > 0 {
+		return
+	}
+	if _, err := s.checkIn(ctx, client.Extras{}); refused(err) {
+		s.refreshed.Store(now)
+	}
+}

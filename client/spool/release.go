@@ -1,0 +1,180 @@
+package spool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"path/filepath"
+	"sync"
+
+	"muster/internal/files"
+	"muster/license"
+	"muster/protocol"
+)
+
+// Release sends all usage and gives the seat back [CLI-6]. The grant ends then, and
+// nothing can be added before the next CheckIn, which Run leaves to the application. While no
+// server answers, Release fails and the grant stays. Under a device license it returns [client.ErrNoServer].
+//
+// The seat stays with other programs of the directory that still run under it: the last one gives it back. A borrowed
+// seat is returned for all programs, but only by the use that has called [Spool.Borrow] [SOLD-6].
+func (s *Spool) Release(ctx context.Context) error {
+	if s.alone != nil {
+		return s.own().client.Release(ctx)
+	}
+	s.follow()
+	if err := s.FlushAdders(); err != nil && s.Grant() != nil {
+		return err
+	}
+	s.seat.Lock()
+	defer s.seat.Unlock()
+	defer s.turnForSeat(ctx).Close()
+	s.talking.RLock()
+	defer s.talking.RUnlock()
+	s.adopting.Lock() // a folder that Run has adopted would look like a running program
+	defer s.adopting.Unlock()
+	granted := s.Grant() != nil
+	refusals, err := s.with(ctx, func(in *stream) ([]error, error) {
+		refusals, err := in.send(ctx)
+		if err != nil {
+			return refusals, err
+		}
+		defer in.talk()()
+		return refusals, s.giveBack(ctx, in)
+	})
+	if s.Grant() == nil && (granted || err == nil) { // with an error only the answer was lost: it is sent again
+		s.released.Store(true)
+	}
+	s.follow()
+	return errors.Join(append(refusals, err)...)
+}
+
+// giveBack releases the seat of a stream. Other processes lose their grants before the server frees the seat.
+// The caller has the stream's turn.
+func (s *Spool) giveBack(ctx context.Context, in *stream) error {
+	g := in.client.Grant()
+	if g == nil {
+		return nil
+	}
+	now, err := in.client.Ping(ctx)
+	if err != nil {
+		return err
+	}
+	terms, err := s.leaveSeat(ctx, in, g, max(now.Unix(), g.Issued))
+	if err != nil {
+		return err
+	}
+	return in.client.ReleaseWith(ctx, terms)
+}
+
+// leaveSeat ends the grants that a release ends, and returns its terms. If the seat stays with other programs, the
+// stream has no grant afterwards, and so nothing to release. All this happens under the gate: of two programs
+// that release together, the second sees that the first has left.
+func (s *Spool) leaveSeat(ctx context.Context, in *stream, g *license.Grant, now int64) (protocol.Terms, error) {
+	o := s.here()
+	gate, err := o.gate(ctx)
+	if err != nil {
+		return 0, fmt.Errorf("spool: %w", err)
+	}
+	defer gate.Close()
+	all := o.endings()
+	if isBorrowed(g) || len(o.loans(all, g.Item, now)) > 0 {
+		return s.leaveLoan(all, g.Item, now)
+	}
+	if s.othersRun(all, g.Item, now) {
+		defer s.showPresence()
+		if in != s.own() {
+			err = s.own().dropGrant(false)
+		}
+		return 0, errors.Join(err, in.dropGrant(false))
+	}
+	all.add(o, ending{Item: g.Item, At: now})
+	return 0, o.replace(o.endingsPath(), endingsKind, all)
+}
+
+// othersRun says whether another process works under a valid grant of an item. Its lock shows that it runs.
+// The caller holds the gate.
+func (s *Spool) othersRun(all *endings, item uint32, now int64) bool {
+	o := s.here()
+	for n := 1; n <= foldersMax; n++ {
+		state := o.stored(n)
+		if state == nil || o.folderPath(n) == s.own().path {
+			continue
+		}
+		g := peek(state.Grant)
+		valid := g != nil && g.Item == item && now < g.ActiveUntil && all.of(o, state.Use, state.Grant) == nil
+		if valid && held(o.Disk.LockDir(o.folderPath(n))) {
+			return true
+		}
+	}
+	return s.othersPresent(item, now)
+}
+
+// held takes the result of a try to lock, and says whether another process has the lock.
+func held(lock io.Closer, err error) bool {
+	if err == nil {
+		_ = lock.Close()
+	}
+	return errors.Is(err, files.ErrLocked)
+}
+
+// presence shows the grant of a process without a folder to others: it locks a file that is named after the grant.
+type presence struct {
+	mu    sync.Mutex
+	grant *license.Grant
+	path  string
+	lock  io.Closer
+}
+
+// presenceName has the device, the item, the end of the grant and a random number.
+const presenceName = "running-%16s-%d-%d-%x"
+
+func (s *Spool) showPresence() {
+	if !s.hasNoFolder() {
+		return
+	}
+	p := &s.presence
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	g, o := s.Grant(), s.here()
+	if s.closed.Load() {
+		g = nil
+	}
+	if g == p.grant {
+		return
+	}
+	oldPath, oldLock := p.path, p.lock
+	p.grant, p.path, p.lock = g, "", nil
+	if g != nil {
+		path := filepath.Join(o.Dir, fmt.Sprintf(presenceName, digest(o.UUID), g.Item, g.ActiveUntil, rand.Uint64()))
+		if lock, err := o.Disk.Lock(path); err == nil { // else it checks in again after the release of another process
+			p.path, p.lock = path, lock
+		}
+	}
+	if oldLock != nil {
+		_ = oldLock.Close()
+		_ = o.Disk.Remove(oldPath)
+	}
+}
+
+// othersPresent is othersRun for processes without a folder. It removes the files of those that were killed.
+func (s *Spool) othersPresent(item uint32, now int64) (found bool) {
+	s.presence.mu.Lock()
+	defer s.presence.mu.Unlock()
+	o := s.here()
+	names, _ := o.Disk.List(o.Dir)
+	for _, name := range names {
+		path, device, g := filepath.Join(o.Dir, name), "", license.Grant{}
+		_, err := fmt.Sscanf(name, presenceName, &device, &g.Item, &g.ActiveUntil, new(uint64))
+		switch {
+		case err != nil || path == s.presence.path:
+		case !held(o.Disk.Lock(path)):
+			_ = o.Disk.Remove(path)
+		case device == digest(o.UUID) && g.Item == item && now < g.ActiveUntil:
+			found = true
+		}
+	}
+	return found
+}
