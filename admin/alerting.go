@@ -21,6 +21,7 @@ import (
 	"muster/internal/chain"
 	"muster/internal/outbound"
 	"muster/internal/web"
+	"muster/license"
 )
 
 // alerting evaluates alerts and delivers messages.
@@ -236,7 +237,7 @@ func (r *Report) message(month time.Time) *alerts.Report {
 	m := &alerts.Report{Period: r.Period, Title: month.Format("January 2006")}
 	for _, i := range r.Items[:min(len(r.Items), alerts.AlertsMax)] {
 		text := fmt.Sprintf("%s: %s used", i.Item, web.Number(i.Used))
-		if i.ChargeWay != "domain" {
+		if i.ChargeWay != license.Domain.String() {
 			text = fmt.Sprintf("%s: %s of %s used", i.Item, web.Number(i.Used), web.Number(i.Quota))
 		}
 		if i.Every == "year" {

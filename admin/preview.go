@@ -2,18 +2,15 @@ package admin
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"muster/engine/catalog"
 	"muster/internal/chain"
-	"muster/internal/web"
 	"muster/license"
 )
 
@@ -74,13 +71,15 @@ func (a *licenseFileAPI) previewLicenseFile(r *http.Request) (ImportPreview, err
 	if err != nil {
 		return ImportPreview{}, err
 	}
-	view, err := previewView(cat, in.ParsedLicense, preview, a.now())
+	view, err := a.previewView(r.Context(), cat, in.ParsedLicense, preview)
 	view.NewKey = in.newKey
 	return view, err
 }
 
-func previewView(cat *catalog.Catalog, file *catalog.ParsedLicense, p *catalog.ImportPreview, now int64) (ImportPreview, error) {
-	items := file.Items()
+func (a *shared) previewView(
+	ctx context.Context, cat *catalog.Catalog, file *catalog.ParsedLicense, p *catalog.ImportPreview,
+) (ImportPreview, error) {
+	items, now := file.Items(), a.now()
 	view := ImportPreview{
 		Outcome: string(p.Outcome), LicenseFile: licenseFileView(items[0].License), Items: []PreviewItem{}, Removed: []string{},
 		Projects: projectIDs(cat, file.File.OrganizationID),
@@ -90,11 +89,12 @@ func previewView(cat *catalog.Catalog, file *catalog.ParsedLicense, p *catalog.I
 		view.Before = &before
 	}
 	for _, item := range items {
-		item, err := previewItem(cat, item, now)
+		item, err := a.previewItem(ctx, cat, item)
 		if err != nil {
 			return view, err
 		}
-		if view.Items = append(view.Items, item); item.Loss != "" {
+		view.Items = append(view.Items, item)
+		if item.Loss != "" {
 			view.Losses = append(view.Losses, item.Loss)
 		}
 	}
@@ -118,7 +118,8 @@ func projectIDs(cat *catalog.Catalog, organization string) []string {
 	return ids
 }
 
-func previewItem(cat *catalog.Catalog, item *catalog.Item, now int64) (PreviewItem, error) {
+func (a *shared) previewItem(ctx context.Context, cat *catalog.Catalog, item *catalog.Item) (PreviewItem, error) {
+	now := a.now()
 	view := PreviewItem{Item: itemView(cat, item, now), New: true, Changes: []TermChange{}}
 	old, known := cat.ItemByName(item.Name())
 	if !known {
@@ -126,9 +127,14 @@ func previewItem(cat *catalog.Catalog, item *catalog.Item, now int64) (PreviewIt
 	}
 	before := itemView(cat, old, now)
 	view.New, view.Projects = false, before.Projects
-	view.Loss = lossOf(old, &before, &view.Item)
+	use, err := a.useUnder(ctx, old, item.PeriodAt(now))
+	if err != nil {
+		return view, err
+	}
+	view.Usage.setUse(item, use)
+	view.Loss = lossOf(old, item, &before, &view.Item)
 	termsBefore, termsAfter := before.Terms(), view.Terms()
-	view.Usage.Uses, view.Usage.Held, view.Usage.Authorizations, view.Usage.Reports = before.Usage.Uses, before.Usage.Held, before.Usage.Authorizations, before.Usage.Reports
+	view.Usage.Held, view.Usage.Authorizations, view.Usage.Reports = before.Usage.Held, before.Usage.Authorizations, before.Usage.Reports
 	before.Usage, before.DeviceLicenses = view.Usage, view.DeviceLicenses // their changes follow from the terms
 	was, is, err := chain.Changes(before, view.Item)
 	fields := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(is))
@@ -147,83 +153,6 @@ func (c TermChange) inWords(before, after []Term) TermChange {
 		c.Was, c.Is = was.Value, is.Value
 	}
 	return c
-}
-
-// Term is a term of an item in words: the same in the portal, in the CLI and in
-// what an import would change.
-type Term struct {
-	Field string // of Item
-	Name  string // "Last day"
-	Value string // "2027-12-31"
-}
-
-// Terms are the terms that an item has, in the order in which people read them.
-func (i *Item) Terms() []Term {
-	var list []Term
-	add := func(field, name, value string, there bool) {
-		if there {
-			list = append(list, Term{field, name, value})
-		}
-	}
-	add("state", "State", i.State, true)
-	add("suspended", "Suspended", i.Suspended, i.Suspended != "")
-	add("description", "Description", i.Description, i.Description != "")
-	add("chargeWay", "Charge way", i.ChargeWay, true)
-	add("quota", "Quota", web.Number(i.Quota), true)
-	add("start", "First day", FirstDay(i.Start), true)
-	add("expiry", "Last day", LastDay(i.Expiry), true)
-	add("revoked", "Revoked", "yes", i.Revoked)
-	add("removed", "Removed from its license file", "yes", i.Removed)
-	return append(list, i.FurtherTerms()...)
-}
-
-// FurtherTerms are the terms that an item has beyond quota and time.
-func (i *Item) FurtherTerms() []Term {
-	any := func(words []string) string { return cmp.Or(strings.Join(words, ", "), "any") }
-	var versions []string
-	for _, v := range i.Versions {
-		versions = append(versions, strconv.Itoa(int(v)))
-	}
-	list := []Term{
-		{"product", "Product", i.Product}, {"versions", "Versions", any(versions)}, {"edition", "Edition", cmp.Or(i.Edition, "any")},
-		{"deployment", "Deployment", cmp.Or(i.Deployment, "any")}, {"modules", "Modules", any(i.Modules)},
-	}
-	add := func(field, name, value string, there bool) {
-		if there {
-			list = append(list, Term{field, name, value})
-		}
-	}
-	tolerance := fmt.Sprintf("%d %%", i.TolerancePercent)
-	if i.Usage.Limit > 0 {
-		tolerance += ", up to " + web.Number(i.Usage.Limit)
-	}
-	add("tolerancePercent", "Tolerance", tolerance, i.TolerancePercent > 0)
-	add("activeTimeSeconds", "Active time", web.Length(i.ActiveTimeSeconds), i.ActiveTimeSeconds > 0)
-	add("activeFromFirstUse", "Active time starts", "at first use", i.ActiveFromFirstUse)
-	add("offlineForSeconds", "Offline use", web.Length(i.OfflineForSeconds), strings.Contains(" scan page domain ", " "+i.ChargeWay+" ") || strings.HasPrefix(i.ChargeWay, "device-") && i.OfflineForSeconds > 0)
-	add("graceSeconds", "Grace after expiry", cmp.Or(web.Length(i.GraceSeconds), "none"), true)
-	add("overuseBudget", "Overuse budget", web.Number(i.OveruseBudget)+" device-slots", strings.HasPrefix(i.ChargeWay, "concurrent-"))
-	add("seatsFreedByHandMax", "Seats freed early", web.Number(i.SeatsFreedByHandMax)+" in 30 days", i.SeatsFreedByHandMax > 0)
-	add("slotCeiling", "One device, in three minutes", "up to "+web.Number(i.SlotCeiling), i.SlotCeiling > 0)
-	add("credit", "One device, before it reports", "up to "+web.Number(uint64(i.Credit)), i.Credit > 0)
-	add("machineBound", "Grants hold", "on the machine that they were given to", i.MachineBound)
-	add("every", "The quota starts again", "every "+i.Every, i.Every != "")
-	add("borrowSeconds", "A seat can be borrowed", "for up to "+web.Length(i.BorrowSeconds), i.BorrowSeconds > 0)
-	add("updatesUntil", "Last day of updates", i.UpdatesUntil, i.UpdatesUntil != "")
-	add("values", "The vendor's values", valuesText(i.Values), len(i.Values) > 0)
-	add("dependsOn", "Depends on", i.DependsOn, i.DependsOn != "")
-	add("networks", "Networks", strings.Join(i.Networks, ", "), len(i.Networks) > 0)
-	add("domains", "Domains", strings.Join(i.Domains, ", "), len(i.Domains) > 0)
-	add("extraSuffixes", "Multi-tenant suffixes", strings.Join(i.ExtraSuffixes, ", "), len(i.ExtraSuffixes) > 0)
-	return list
-}
-
-func valuesText(values map[string]string) string {
-	var pairs []string
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		pairs = append(pairs, name+"="+values[name])
-	}
-	return strings.Join(pairs, ", ")
 }
 
 // termNamed is the term of a field; one that the item does not have is "none".

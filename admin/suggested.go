@@ -8,6 +8,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/forecast"
 	"muster/internal/web"
+	"muster/license"
 )
 
 const suggestedMethod = "The suggested quota covers the seats that were needed in the last 30 days, or the scans and " +
@@ -38,7 +39,7 @@ func (a *shared) presentNeed(ctx context.Context, cat *catalog.Catalog, i *catal
 				daily = daily[:len(daily)-1]
 			}
 		}
-		if i.Every.String() == "month" {
+		if i.Every == license.EveryMonth {
 			return usesFor(31, daily), err
 		}
 		return usesFor(365, daily), err

@@ -8,6 +8,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/quota"
 	"muster/internal/web"
+	"muster/license"
 )
 
 // The scans and pages of the past. The present ones come from catalog.Usage.Use [SOLD-3].
@@ -46,6 +47,17 @@ func (a *shared) useEver(ctx context.Context, i *catalog.Item) (use quota.Use, e
 		return nil
 	})
 	return use, err
+}
+
+// useUnder is what would count against an item's quota if a revision gave it another period.
+func (a *shared) useUnder(ctx context.Context, i *catalog.Item, period license.QuotaPeriod) (quota.Use, error) {
+	switch period {
+	case i.PeriodAt(a.now()):
+		return i.Usage.Use(), nil
+	case license.QuotaPeriod{}:
+		return a.useEver(ctx, i)
+	}
+	return a.useIn(ctx, i, web.UnixTime(period.From), web.UnixTime(period.To))
 }
 
 // dailyUses are the scans or pages that are charged on each of so many days until yesterday.

@@ -1,12 +1,13 @@
 package license
 
 import (
-	"reflect"
+	"cmp"
 	"slices"
+	"strings"
 )
 
-// Extends reports whether a revision permits all that an earlier one does [LINK-3]. It may add items, servers, time,
-// quota, modules, versions, updates and days to borrow. Any other change of a term counts as a restriction, even if it may be harmless.
+// Extends reports whether a revision permits all that an earlier one does [LINK-3]. It may add items and servers,
+// and change terms in ways that [Item.Compare] finds no loss in.
 func (f *File) Extends(before *File) bool {
 	if f.Standby != before.Standby || !containsAll(f.ServerUUIDs, before.ServerUUIDs) ||
 		!containsAll(f.Bindings, before.Bindings) {
@@ -23,15 +24,43 @@ func (f *File) Extends(before *File) bool {
 }
 
 func (it Item) extends(was Item) bool {
-	wider := it.Quota >= was.Quota && it.Start <= was.Start && it.Expiry >= was.Expiry && it.End() >= was.End() &&
-		(it.FreeCap == was.FreeCap || was.FreeCap >= 0 && it.FreeCap > was.FreeCap) &&
-		permitsAll(it.Modules, was.Modules) && permitsAll(it.Versions, was.Versions) && it.Borrow >= was.Borrow &&
-		(it.UpdatesUntil == 0 || was.UpdatesUntil != 0 && it.UpdatesUntil >= was.UpdatesUntil)
-	it.Borrow, it.UpdatesUntil = was.Borrow, was.UpdatesUntil
-	it.Quota, it.Start, it.Expiry, it.Grace, it.FreeCap = was.Quota, was.Start, was.Expiry, was.Grace, was.FreeCap
-	it.Modules, it.Versions, it.Description = was.Modules, was.Versions, was.Description
-	return wider && reflect.DeepEqual(it, was)
+	return !slices.ContainsFunc(it.Compare(was), func(c TermChange) bool { return c.Loss != "" })
 }
+
+// TermChange is a term that differs between two revisions of an item. It is for muster's own tools.
+type TermChange struct {
+	Field         string // as in the license text
+	Before, After string // likewise; "" if the term is not named
+	Loss          string // what the change takes away, for people; "" if it permits no less
+}
+
+// Compare lists the terms that differ from an earlier revision, in the order of the license text. A change counts as a
+// loss unless it is known to be harmless. A revoked item has nothing to lose. It is for muster's own tools.
+func (it Item) Compare(was Item) (changes []TermChange) {
+	for _, rule := range itemFields {
+		c := TermChange{Field: rule.name, Before: commas(rule.write(&was)), After: commas(rule.write(&it))}
+		if c.Before == c.After {
+			continue
+		}
+		if !was.Revoked {
+			c.Loss = termRowOf(c.Field).lossOf(&was, &it)
+		}
+		changes = append(changes, c)
+	}
+	return changes
+}
+
+// lossOf says what a changed term takes away; "" if nothing.
+func (row termRow) lossOf(was, is *Item) string {
+	if row.less != nil && !row.less(was, is) {
+		return ""
+	}
+	values := strings.NewReplacer("{was}", cmp.Or(row.words(was), "none"), "{is}", cmp.Or(row.words(is), "none"))
+	return values.Replace(cmp.Or(row.loss, `"`+row.name+`" changes from {was} to {is}`))
+}
+
+// text is the value of a field in the license text.
+func (it Item) text(field string) string { return section{fields: it.Fields()}.value(field) }
 
 // permitsAll compares two lists of which an empty one permits everything.
 func permitsAll[T comparable](list, before []T) bool {

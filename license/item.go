@@ -64,7 +64,7 @@ type Item struct {
 	Domains       []string       // domain way: the domains licensed, lower case [DOM-1]
 	ExtraSuffixes []string       // domain way: multi-tenant suffixes beside the public list, lower case [DOM-1]
 
-	FreeCap       int64  // device ways: seats freed before their grants end, in 30 days; -1 = not named: see ProtectsSeats [DEV-4]
+	FreeCap       int64  // device ways, and with Borrow: seats freed early in 30 days; -1 = not named [DEV-4]
 	OveruseBudget int64  // concurrent ways: device-slots or instance-slots; -1 = default: see OveruseSlots [CDEV-2]
 	SlotCeiling   int64  // scan and page: what one device counts in a slot; -1 = default: see SlotCeilingUses [SCAN-3]
 	Credit        uint32 // scan and page: uses that the server sets aside for a device; 0 = not named, any number is used before it is reported [SCAN-4]

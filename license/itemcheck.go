@@ -164,8 +164,8 @@ func (c *itemCheck) chargeWayTerms() {
 		c.bad("Deployment", "is server for charge way %s, and nothing else", way)
 	}
 	switch {
-	case c.FreeCap != ownDefault && !way.countsDevices():
-		c.bad("FreeCap", "is for the device ways only, not for %s", way)
+	case c.FreeCap != ownDefault && !way.countsDevices() && c.Borrow == 0:
+		c.bad("FreeCap", "is for the device ways only, and for items with Borrow; leave it out of this %s item", way)
 	case c.FreeCap < ownDefault || c.FreeCap > QuotaMax:
 		c.bad("FreeCap", "%d is not a number of seats from 0 to %d", c.FreeCap, uint64(QuotaMax))
 	}
@@ -197,7 +197,7 @@ func (c *itemCheck) chargeWayTerms() {
 func (c *itemCheck) borrowAndPeriod() {
 	way := c.ChargeWay
 	switch {
-	case c.Borrow != 0 && way != Server && !way.BySlot():
+	case c.Borrow != 0 && !way.lends():
 		c.bad("Borrow", "is for charge way server and the concurrent ways only, not for %s", way)
 	case c.Borrow < 0 || c.Borrow > durationMax || c.Borrow%day != 0:
 		c.bad("Borrow", "is a number of whole days up to %s, such as 14d", FormatDuration(durationMax))

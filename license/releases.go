@@ -24,16 +24,16 @@ const (
 // numbered constant of its first release, never to Today.
 const Today = Release5
 
-// releases are their names, and the fields that each of them was the first one to know. The last row gets its version
-// and commit when it is released.
+// releases are their names, and the header fields that each of them was the first one to know; termTable has the
+// fields of items. The last row gets its version and commit when it is released.
 var releases = []struct {
 	version, commit string
 	fields          []string
 }{
 	Release1: {"0.2.0", "ec3f8f0", nil}, // all other fields
-	Release2: {"0.3.0-pre", "ee6f649", []string{"Standby", "SlotCeiling"}},
-	Release3: {"0.3.0-pre2", "e7f8a17", []string{"Credit", "Machine"}},
-	Release4: {"0.3.0", "235858c", []string{"Values", "UpdatesUntil", "Borrow", "Every"}},
+	Release2: {"0.3.0-pre", "ee6f649", []string{"Standby"}},
+	Release3: {"0.3.0-pre2", "e7f8a17", nil},
+	Release4: {"0.3.0", "235858c", nil},
 	Release5: {},
 }
 
@@ -98,13 +98,22 @@ func Since(field string) Release {
 			return r
 		}
 	}
-	return Release1
+	return termRowOf(field).since
 }
 
 // NewerTerm is a term that an older release does not know.
 type NewerTerm struct {
-	Item  string // "" for one of the whole license
-	Field Field
+	Item      string // "" for one of the whole license
+	Field     Field
+	ChargeWay ChargeWay // of the item
+}
+
+// Since is the first release that knows the term for the item's charge way.
+func (n NewerTerm) Since() Release {
+	if n.Field.Name == "FreeCap" && n.ChargeWay.lends() {
+		return Release5
+	}
+	return Since(n.Field.Name)
 }
 
 // String names the term for people.
@@ -118,16 +127,17 @@ func (n NewerTerm) String() string {
 
 // NewerThan are the terms of the file that a release does not know. Its servers refuse the file unless there are none.
 func (f *File) NewerThan(r Release) (list []NewerTerm) {
-	add := func(item string, fields []Field) {
+	add := func(item string, way ChargeWay, fields []Field) {
 		for _, field := range fields {
-			if Since(field.Name) > r {
-				list = append(list, NewerTerm{item, field})
+			term := NewerTerm{item, field, way}
+			if term.Since() > r {
+				list = append(list, term)
 			}
 		}
 	}
-	add("", writeFields(headerFields, f))
+	add("", 0, writeFields(headerFields, f))
 	for _, it := range f.Items {
-		add(it.ID, it.Fields())
+		add(it.ID, it.ChargeWay, it.Fields())
 	}
 	return list
 }
@@ -136,7 +146,7 @@ func (f *File) NewerThan(r Release) (list []NewerTerm) {
 func (f *File) Needs() Release {
 	r := Release1
 	for _, n := range f.NewerThan(r) {
-		r = max(r, Since(n.Field.Name))
+		r = max(r, n.Since())
 	}
 	return r
 }

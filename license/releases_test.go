@@ -22,7 +22,7 @@ func TestEveryFieldHasItsRelease(t *testing.T) {
 	}
 	for _, name := range names {
 		if (Since(name) == Release1) != slices.Contains(first, name) {
-			t.Errorf("%s: the first release that knows it is %s; say so in releases.go", name, Since(name))
+			t.Errorf("%s: the first release that knows it is %s; say so in termtable.go", name, Since(name))
 		}
 	}
 }
@@ -34,10 +34,15 @@ func TestReleasesInManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	for r := Release2; r < Today; r++ {
-		if of := releases[r]; len(of.fields) > 0 {
-			if row := "| `" + strings.Join(of.fields, "`, `") + "` | " + r.String() + " |\n"; !strings.Contains(string(manual), row) {
-				t.Errorf("docs/LICENSING.md lacks the row %s", row)
+		fields := slices.Clone(releases[r].fields)
+		for _, rule := range itemFields {
+			if Since(rule.name) == r {
+				fields = append(fields, rule.name)
 			}
+		}
+		row := "| `" + strings.Join(fields, "`, `") + "` | " + r.String() + " |\n"
+		if len(fields) > 0 && !strings.Contains(string(manual), row) {
+			t.Errorf("docs/LICENSING.md lacks the row %s", row)
 		}
 	}
 }

@@ -92,12 +92,7 @@ func (x *apiRequest) amend(
 	}
 	answer := &Amended{Entitlement: e.view(before.Customer), Changes: termChanges(before.Items, e.Items)}
 	if a.Preview {
-		answer.Entitlement.Warnings = e.warnings(x.unix())
-		f, err := e.Draft(x.unix())
-		if err == nil {
-			answer.Newer = slices.DeleteFunc(issue.Newer(f.Items), func(d issue.Default) bool { return license.Since(d.Field) > e.server() })
-		}
-		return answer, err
+		return answer, e.addAdvice(answer, before.Items, x.unix())
 	}
 	if e.Expires != expires || before.State == Draft {
 		e.Warned = warnedAt(e.Expires, x.unix())
@@ -126,6 +121,23 @@ func (x *apiRequest) amend(
 	}
 	answer.Entitlement.Warnings = e.warnings(x.unix())
 	return answer, x.tellAmended(tx, e, before.State, answer)
+}
+
+// addAdvice completes a preview: warnings, losses against the items before, and further terms.
+func (e *entitlement) addAdvice(preview *Amended, before []signer.Terms, at int64) error {
+	f, err := e.Draft(at)
+	if err != nil {
+		return err
+	}
+	was := make([]license.Item, len(before))
+	for i := range before {
+		if was[i], err = license.ParseItem(before[i].Fields()); err != nil {
+			return err
+		}
+	}
+	preview.Entitlement.Warnings, preview.Losses = e.warnings(at), issue.Losses(was, f.Items)
+	preview.Newer = slices.DeleteFunc(issue.Newer(f.Items), func(d issue.Default) bool { return !d.KnownTo(e.server()) })
+	return nil
 }
 
 // renamed are the items that are new, or name something else of a product than before. The

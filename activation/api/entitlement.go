@@ -330,8 +330,10 @@ func (e *entitlement) fitServer(all signer.Terms, items []signer.Terms, at int64
 func newerTerms(items []signer.Terms, than license.Release) (list []license.NewerTerm) {
 	for _, item := range items {
 		for name, value := range item {
-			if license.Since(name) > than {
-				list = append(list, license.NewerTerm{Item: item["ItemId"], Field: license.Field{Name: name, Value: value}})
+			term := license.NewerTerm{Item: item["ItemId"], Field: license.Field{Name: name, Value: value}}
+			term.ChargeWay, _ = license.ParseChargeWay(item["ChargeWay"]) // the items were checked
+			if term.Since() > than {
+				list = append(list, term)
 			}
 		}
 	}

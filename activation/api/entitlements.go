@@ -147,6 +147,8 @@ type Amended struct {
 	Entitlement Entitlement  `json:"entitlement"`
 	Changes     []TermChange `json:"changes"`        // of the terms
 	File        *File        `json:"file,omitempty"` // the license file that the change made
+	// Losses say, in a preview, what the change takes away from the customer.
+	Losses []string `json:"losses,omitempty"`
 	// Newer are, in a preview, terms that the license could have, and a new one would have unless they are on request. It goes
 	// on without them unless a change names them.
 	Newer []issue.Default `json:"newer,omitempty"`

@@ -31,7 +31,7 @@ type deviceLicensesPage struct {
 
 // Metered says whether the form needs a number of uses.
 func (p *deviceLicensesPage) Metered() bool {
-	return slices.ContainsFunc(p.Items, func(r itemRow) bool { return metered(r.ChargeWay) })
+	return slices.ContainsFunc(p.Items, func(r itemRow) bool { return r.Way().Metered() })
 }
 
 func showDeviceLicenses(x *pageRequest) error { return x.deviceLicenses(&deviceLicensesPage{}) }

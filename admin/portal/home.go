@@ -284,7 +284,7 @@ func fullness(r *itemRow) []attention {
 	case hasBudget(&r.Item) && g.Used >= g.Quota:
 		a.Tone, a.Text = "bad", r.Title+": the overuse budget is spent"
 		a.Detail = fmt.Sprintf("Only %s can be used at a time now. Further devices get error 120.", web.Number(r.Quota))
-	case g.Full && !metered(r.ChargeWay):
+	case g.Full && !r.Way().Metered():
 		a.Tone, a.Text, a.Link = "bad", r.Title+": all seats are held, and new devices are refused", itemPath(r.Name)+"/seats"
 	case g.Full:
 		a.Tone, a.Text = "bad", r.Title+": used up, and new devices are refused"

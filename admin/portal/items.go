@@ -11,6 +11,7 @@ import (
 	"muster/admin"
 	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/license"
 )
 
 func (p *Portal) itemRoutes() []route {
@@ -205,7 +206,7 @@ func (p *itemPage) Bar() gauge {
 func (p *itemPage) Ended() bool { return !p.Item.InForce() && p.Item.State != "not yet effective" }
 
 // HasSeats says whether devices hold seats on the item.
-func (p *itemPage) HasSeats() bool { return !metered(p.Item.ChargeWay) && p.Item.ChargeWay != "domain" }
+func (p *itemPage) HasSeats() bool { return !p.Item.Way().Metered() && p.Item.Way() != license.Domain }
 
 // itemPath is the path of an item, whose name holds a slash.
 func itemPath(name string) string {

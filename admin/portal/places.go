@@ -79,7 +79,7 @@ func remedies(text string, items []itemRow) (list []pages.Finding) {
 			continue
 		}
 		remedy := pages.Finding{Name: r.Title, More: r.Now(), Path: itemPath(r.Name)}
-		if code == noRoom && !metered(r.ChargeWay) {
+		if code == noRoom && !r.Way().Metered() {
 			remedy.Path += "/seats"
 		}
 		list = append(list, remedy)

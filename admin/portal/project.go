@@ -11,6 +11,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/web/pages"
+	"muster/license"
 )
 
 // projectPage is a part of what can be seen and set of a project.
@@ -189,11 +190,11 @@ func (d *projectPage) shares() {
 	for _, at := range d.Items {
 		name, item := at.Name, at.Row
 		i := slices.IndexFunc(d.Project.Shares, func(s admin.Share) bool { return s.Item == name })
-		if item == nil || item.ChargeWay == "domain" || len(item.Projects) < 2 && i < 0 {
+		if item == nil || item.Way() == license.Domain || len(item.Projects) < 2 && i < 0 {
 			continue
 		}
 		row := shareRow{Name: name, Unit: item.Gauge.Unit, Quota: item.Quota, Used: *item.UsedByProject}
-		if isConcurrent(item.ChargeWay) {
+		if item.Way().BySlot() {
 			row.Unit = "at a time"
 		}
 		if i >= 0 {
@@ -257,11 +258,11 @@ func itemUses(x *pageRequest, rows []itemRow) (list []itemUse, err error) {
 	now, before := byName(&month), byName(&last)
 	for _, row := range rows {
 		this, known := now[row.Name]
-		if !known || row.ChargeWay == "domain" { // nothing counts its use
+		if !known || row.Way() == license.Domain { // nothing counts its use
 			continue
 		}
 		measure := "concurrency"
-		if metered(row.ChargeWay) {
+		if row.Way().Metered() {
 			measure = "uses"
 		}
 		list = append(list, itemUse{row, this, before[row.Name], "statistics" + pages.Query("measure", measure, "item", row.Name, "days", "90")})

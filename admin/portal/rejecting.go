@@ -64,7 +64,7 @@ func (*rejectPage) Key(r admin.Record) string {
 
 // charged says whether a record is a report that counts against a quota.
 func charged(r *admin.Record, items map[string]*itemRow) bool {
-	return r.Kind == "report" && r.State == "" && r.Count > 0 && items[r.Item] != nil && metered(items[r.Item].ChargeWay)
+	return r.Kind == "report" && r.State == "" && r.Count > 0 && items[r.Item] != nil && items[r.Item].Way().Metered()
 }
 
 // reports reads the device's reports of the form's days that count against a quota.

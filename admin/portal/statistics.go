@@ -8,6 +8,7 @@ import (
 	"muster/admin"
 	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/license"
 )
 
 func (p *Portal) statisticRoutes() []route {
@@ -206,7 +207,7 @@ func (d *statisticsPage) DaysOf() string {
 // quota is that of the item that is asked about, 0 if it has none to compare with.
 func (d *statisticsPage) quota() uint64 {
 	for i := range d.Items {
-		if item := &d.Items[i]; item.Name == d.Asked.Item && !metered(item.ChargeWay) && item.ChargeWay != "domain" {
+		if item := &d.Items[i]; item.Name == d.Asked.Item && !item.Way().Metered() && item.Way() != license.Domain {
 			return item.Quota
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/web"
+	"muster/license"
 )
 
 // gauge is how much of an item's quota is used, in the unit of its charge way.
@@ -26,17 +27,11 @@ type gauge struct {
 // nearPercent is from where on an item is worth a look.
 const nearPercent = 80
 
-// isConcurrent says whether an item counts what is used at the same time.
-func isConcurrent(chargeWay string) bool { return strings.HasPrefix(chargeWay, "concurrent-") }
-
 // isFloating says whether an item counts what is used at the same time, and permits nothing above its quota.
-func isFloating(i *admin.Item) bool { return isConcurrent(i.ChargeWay) && i.OveruseBudget == 0 }
+func isFloating(i *admin.Item) bool { return i.Way().BySlot() && i.OveruseBudget == 0 }
 
 // hasBudget says whether an item may be used above its quota, while its overuse budget lasts [CDEV-2].
-func hasBudget(i *admin.Item) bool { return isConcurrent(i.ChargeWay) && i.OveruseBudget > 0 }
-
-// metered says whether an item counts scans or pages, not seats.
-func metered(chargeWay string) bool { return chargeWay == "scan" || chargeWay == "page" }
+func hasBudget(i *admin.Item) bool { return i.Way().BySlot() && i.OveruseBudget > 0 }
 
 // gaugeOf is an item's gauge: scans and pages that were counted, seats that are
 // held; of items with an overuse budget, what is spent of it.
@@ -44,13 +39,13 @@ func gaugeOf(i *admin.Item) gauge {
 	g := gauge{Item: i.Name, Title: i.Title(), Counter: "held", Used: i.Usage.Held, Quota: i.Quota, Unit: "devices"}
 	limit := max(i.Usage.Limit, i.Quota)
 	switch {
-	case i.ChargeWay == "scan":
+	case i.Way() == license.Scan:
 		g.Counter, g.Used, g.Unit = "uses", i.Usage.Uses, "scans"
-	case i.ChargeWay == "page":
+	case i.Way() == license.Page:
 		g.Counter, g.Used, g.Unit = "uses", i.Usage.Uses, "pages"
-	case i.ChargeWay == "server":
+	case i.Way() == license.Server:
 		g.Unit = "servers"
-	case i.ChargeWay == "domain":
+	case i.Way() == license.Domain:
 		g.Unlimited, g.Note = true, "unlimited under its domains"
 	case isFloating(i):
 		g.Unit, limit = "in use", i.Quota // no tolerance counts here
@@ -128,7 +123,7 @@ func rowOf(i admin.Item) itemRow {
 
 // SeatsOfProject is how many seats a project holds, in the list of its items.
 func (r *itemRow) SeatsOfProject() uint64 {
-	if r.UsedByProject == nil || metered(r.ChargeWay) {
+	if r.UsedByProject == nil || r.Way().Metered() {
 		return 0
 	}
 	return *r.UsedByProject
@@ -156,7 +151,7 @@ func (r *itemRow) Now() string {
 	switch {
 	case isFloating(&r.Item):
 		used = fmt.Sprintf("%s of %s", web.Number(g.Used), web.Plural(g.Quota, "seat is in use", "seats are in use"))
-	case !metered(r.ChargeWay):
+	case !r.Way().Metered():
 		used = fmt.Sprintf("%s of %s", web.Number(g.Used), web.Plural(g.Quota, "seat is held", "seats are held"))
 	}
 	switch {

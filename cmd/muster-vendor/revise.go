@@ -165,17 +165,17 @@ func (p *program) previewRevision(before, after *license.File, server license.Re
 			fmt.Fprintf(p.stdout, "  new item %s\n", it.ID)
 			continue
 		}
-		was, is := valuesOf(before.Items[i]), valuesOf(it)
-		for _, f := range slices.Concat(before.Items[i].Fields(), it.Fields()) {
-			p.previewChange(it.ID+" ", f.Name, was[f.Name], is[f.Name])
-			delete(was, f.Name)
-			delete(is, f.Name)
+		for _, c := range it.Compare(before.Items[i]) {
+			p.previewChange(it.ID+" ", c.Field, c.Before, c.After)
 		}
+	}
+	for _, loss := range issue.Losses(before.Items, after.Items) {
+		fmt.Fprintf(p.stdout, "The customer is warned about %s.\n", loss)
 	}
 	p.warn(after)
 	fmt.Fprint(p.stdout, quotaLines(after), needsLine(after))
 	for _, d := range issue.Newer(after.Items) {
-		if server == 0 || license.Since(d.Field) <= server {
+		if server == 0 || d.KnownTo(server) {
 			p.previewDefault(d)
 		}
 	}
@@ -205,14 +205,6 @@ func orDefault(value string) string {
 		return "(not named)"
 	}
 	return value
-}
-
-func valuesOf(it license.Item) map[string]string {
-	values := map[string]string{}
-	for _, f := range it.Fields() {
-		values[f.Name] = f.Value
-	}
-	return values
 }
 
 func flagOf(field string) string {

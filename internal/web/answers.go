@@ -5,50 +5,19 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"strings"
 
 	"muster/internal/input"
+	"muster/internal/words"
 )
 
-// Number formats n with commas between its thousands.
-func Number(n any) string {
-	digits, negative := strings.CutPrefix(fmt.Sprint(n), "-")
-	for i := len(digits) - 3; i > 0; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	if negative {
-		return "-" + digits
-	}
-	return digits
-}
+// Number is [words.Number].
+func Number(n any) string { return words.Number(n) }
 
-// Length is a time that passes, in its largest unit or two; "" for none.
-func Length(seconds int64) string {
-	units := []struct {
-		seconds   int64
-		one, more string
-	}{{86400, "day", "days"}, {3600, "hour", "hours"}, {60, "minute", "minutes"}, {1, "second", "seconds"}}
-	for i, u := range units {
-		n := seconds / u.seconds
-		if n == 0 {
-			continue
-		}
-		text := Plural(n, u.one, u.more)
-		if rest := seconds % u.seconds; n < 3 && i < 2 && rest >= units[i+1].seconds {
-			text += " " + Plural(rest/units[i+1].seconds, units[i+1].one, units[i+1].more)
-		}
-		return text
-	}
-	return ""
-}
+// Length is [words.Length].
+func Length(seconds int64) string { return words.Length(seconds) }
 
-// Plural is a number with its word: "1 device", "2 devices".
-func Plural(n any, one, more string) string {
-	if fmt.Sprint(n) == "1" {
-		return "1 " + one
-	}
-	return Number(n) + " " + more
-}
+// Plural is [words.Plural].
+func Plural(n any, one, more string) string { return words.Plural(n, one, more) }
 
 // WriteTable answers with JSON; with CSV for format=csv, which programs read; or with a table
 // for Excel and LibreOffice for format=spreadsheet. dates says that these may take dates for

@@ -201,3 +201,19 @@ func Alike(a, b license.UUID) bool {
 	}
 	return different == 1 || different == 2
 }
+
+// Losses say what a revision takes away from the customer, in a sentence for each term.
+func Losses(before, after []license.Item) (losses []string) {
+	for _, was := range before {
+		i := slices.IndexFunc(after, func(it license.Item) bool { return it.ID == was.ID })
+		if i < 0 {
+			continue // revisions revoke items, and never remove them
+		}
+		for _, c := range after[i].Compare(was) {
+			if c.Loss != "" {
+				losses = append(losses, "item "+was.ID+": "+c.Loss)
+			}
+		}
+	}
+	return losses
+}

@@ -19,7 +19,12 @@ type Default struct {
 	Needs string `json:"needs,omitempty"`
 	// OnRequest: new items have the term only if somebody asks for it.
 	OnRequest bool `json:"onRequest,omitempty"`
+
+	since license.Release
 }
+
+// KnownTo reports whether the servers of a release read the term.
+func (d Default) KnownTo(server license.Release) bool { return d.since <= server }
 
 // Version is what the customer's server then needs, such as "muster 0.3.0-pre2 (e7f8a17) or newer"; "" for any.
 func (d Default) Version() string {
@@ -33,15 +38,20 @@ func (d Default) Version() string {
 func Newer(items []license.Item) (list []Default) {
 	add := func(it license.Item, field, value, effect string) {
 		d := Default{Item: it.ID, Field: field, Value: value, Effect: effect}
-		d.OnRequest = !Usual().add(field, it.Fields())
-		if since := license.Since(field); since > license.Release1 {
-			d.Needs = since.String()
+		d.OnRequest = !Usual().add(field, it.ChargeWay, it.Fields())
+		d.since = license.NewerTerm{Field: license.Field{Name: field}, ChargeWay: it.ChargeWay}.Since()
+		if d.since > license.Release1 {
+			d.Needs = d.since.String()
 		}
 		list = append(list, d)
 	}
 	for _, it := range items {
 		if it.ChargeWay.Period() > 0 && !it.ProtectsSeats() {
 			add(it, "FreeCap", strconv.FormatUint(it.FreeCapSeats(), 10), "of the seats that devices give back in 30 days, so many are free at once, and later ones when their grants end")
+		}
+		if it.Borrow != 0 && it.FreeCap < 0 {
+			add(it, "FreeCap", strconv.FormatUint(it.FreeCapSeats(), 10), "of the borrowed seats that are returned "+
+				"early in 30 days, so many are free at once, and later ones when their loans end")
 		}
 		if it.BindsMachines() && !it.MachineBound {
 			add(it, "Machine", "bound", "a grant holds only on the machine that it was given to: copies of its files need a seat of their own")
@@ -89,7 +99,7 @@ func (d Defaults) Apply(item []license.Field) []license.Field {
 		return item
 	}
 	for _, term := range Newer([]license.Item{parsed}) {
-		if d.add(term.Field, item) {
+		if d.add(term.Field, parsed.ChargeWay, item) {
 			item = withDefault(item, term.Field, term.Value)
 		}
 	}
@@ -102,11 +112,11 @@ func (d Defaults) Apply(item []license.Field) []license.Field {
 func names(item []license.Field, field string) bool { return fieldNamed(item, field).Value != "" }
 
 // add reports whether the defaults add a term of [Newer] to an item.
-func (d Defaults) add(field string, item []license.Field) bool {
-	switch field {
-	case "FreeCap":
+func (d Defaults) add(field string, way license.ChargeWay, item []license.Field) bool {
+	switch {
+	case field == "FreeCap" && way.Period() > 0:
 		return slices.Contains(d, FreeCap) || slices.Contains(d, FreeCapUnlessOfflineFor) && !names(item, "OfflineFor")
-	case "Machine":
+	case field == "Machine":
 		return slices.Contains(d, MachineBound)
 	}
 	return false

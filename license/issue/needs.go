@@ -22,12 +22,11 @@ func NeedsFor(newer []license.NewerTerm) *Needs {
 	if len(newer) == 0 {
 		return nil
 	}
-	since := func(t license.NewerTerm) license.Release { return license.Since(t.Field.Name) }
 	last := license.Release1
 	for _, t := range newer {
-		last = max(last, since(t))
+		last = max(last, t.Since())
 	}
-	reasons := slices.DeleteFunc(slices.Clone(newer), func(t license.NewerTerm) bool { return since(t) < last })
+	reasons := slices.DeleteFunc(slices.Clone(newer), func(t license.NewerTerm) bool { return t.Since() < last })
 	return &Needs{last.String(), Named(reasons)}
 }
 

@@ -94,7 +94,7 @@ func viewOfItem(it license.Item) ItemView {
 	if it.UpdatesUntil != 0 {
 		v.UpdatesUntil = license.DayBefore(it.UpdatesUntil)
 	}
-	if it.ChargeWay.Period() > 0 {
+	if it.ChargeWay.Period() > 0 || it.FreeCap >= 0 {
 		v.FreeCapSeats = it.FreeCapSeats()
 	}
 	if it.ChargeWay.BySlot() {
