@@ -22,19 +22,19 @@ func (c *Core) checkIn(d *Decision) {
 	}
 	stream := found.stream
 	if code := c.admit(p, d, found.row); code != protocol.OK {
-		c.refuseCheckIn(d, code, nil, stream)
+		c.refuseCheckIn(d, refusing(code, nil), stream)
 		return
 	}
 	seats := c.clientSeats(&d.Request.UUID)
 	m := c.find(p, d, &seats, stream)
 	if m.code != protocol.OK {
-		c.refuseOrQueue(d, m, stream)
+		c.refuseOrQueue(d, p, m, stream)
 		return
 	}
 	if m.item.MachineBound {
 		var isCopy bool
 		if m.moving, isCopy = c.isCopy(d, &seats, stream); isCopy {
-			c.refuseCheckIn(d, protocol.Clone, m.item, stream)
+			c.refuseCheckIn(d, refusing(protocol.Clone, m.item), stream)
 			return
 		}
 	}
@@ -44,21 +44,25 @@ func (c *Core) checkIn(d *Decision) {
 
 // refuseOrQueue refuses a check-in for which no item has room. One that will wait for a seat gets a place in the queue, and
 // counts as a denial only the first time [WAIT-1].
-func (c *Core) refuseOrQueue(d *Decision, m match, stream uint32) {
+func (c *Core) refuseOrQueue(d *Decision, p *catalog.Project, m match, stream uint32) {
 	var w *waiter
 	known := false
 	if in := d.Request.CheckIn; in.Wait > 0 && in.BorrowUntil == 0 && len(m.full) > 0 && c.Agreed() >= queuesSince {
-		if w, known = c.enqueue(d, m.full); w != nil {
-			m.code, m.item = protocol.LimitExceeded, m.full[0]
-		}
+		w, known = c.enqueue(d, p, m.full)
+	}
+	if w != nil && m.item != m.full[0] {
+		m = refusing(protocol.LimitExceeded, m.full[0])
 	}
 	if known {
-		c.answerCheckIn(d, m.code, m.item, stream)
+		c.answerCheckIn(d, m, stream)
 	} else {
-		c.refuseCheckIn(d, m.code, m.item, stream)
+		c.refuseCheckIn(d, m, stream)
 	}
 	if w != nil {
 		c.tellPlace(d.Reply.Detail, w)
+	}
+	if d.Request.CheckIn.Terms&protocol.TermReasons != 0 {
+		d.Reply.Detail.Reason, d.Reply.Detail.Ended = c.reason(m), c.endedGrants(d, p)
 	}
 }
 
@@ -66,13 +70,14 @@ func (c *Core) refuseOrQueue(d *Decision, m match, stream uint32) {
 // not counted as a denial.
 func (c *Core) probe(d *Decision) {
 	p := c.catalog.ProjectAt(d.Project)
-	m := match{code: c.admit(p, d, nil)}
+	m := refusing(c.admit(p, d, nil), nil)
 	if m.code == protocol.OK {
 		seats := c.clientSeats(&d.Request.UUID)
 		m = c.find(p, d, &seats, 0)
 	}
 	a := d.detail(protocol.KindVerdict)
-	if a.Code = m.code; m.item != nil {
+	a.Code, a.Reason = m.code, c.reason(m)
+	if m.item != nil {
 		a.ItemName = []byte(m.item.Name())
 	}
 	if m.code == protocol.OK {
@@ -104,20 +109,20 @@ func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.C
 }
 
 // refuseCheckIn refuses a check-in, and records the denial [STAT-4].
-func (c *Core) refuseCheckIn(d *Decision, code protocol.Code, item *catalog.Item, stream uint32) {
-	c.answerCheckIn(d, code, item, stream)
-	c.Deny(d.Project, code, d.Reply.Detail.Item, d.Request.UUID)
+func (c *Core) refuseCheckIn(d *Decision, m match, stream uint32) {
+	c.answerCheckIn(d, m, stream)
+	c.deny(d.Project, m.shortage, d.Reply.Detail.Item, d.Request.UUID)
 }
 
 // answerCheckIn takes the number of a sequenced check-in and answers it with a code. A
 // device without a stream gets none: a refused device costs no row.
-func (c *Core) answerCheckIn(d *Decision, code protocol.Code, item *catalog.Item, stream uint32) {
+func (c *Core) answerCheckIn(d *Decision, m match, stream uint32) {
 	if stream != 0 && d.Request.Seq != 0 {
 		c.step(d, stream-1)
 	} else {
 		*c.refusedAsk(&d.Request.UUID) = refusal{c.index, uint64(d.Request.Tag) + 1}
 	}
-	c.answerRefused(d, code, item, stream)
+	c.answerRefused(d, m.code, m.item, stream)
 	if stream == 0 {
 		c.keepRefusedLabel(d)
 	}
@@ -146,6 +151,7 @@ func (c *Core) authorize(d *Decision, p *catalog.Project, m match, stream uint32
 	for _, item := range m.moving {
 		c.countFreed(item)
 	}
+	c.noteRevisions(n, p)
 	proven := c.prove(d, n)
 	if label := d.Request.CheckIn.Label; label != nil && p.DeviceLabels && proven {
 		cl, _ := c.client(&d.Request.UUID)
@@ -276,6 +282,9 @@ func (c *Core) grant(d *Decision, p *catalog.Project, item *catalog.Item, row ui
 	}
 	if l := c.loanOf(&d.Request.UUID, item.Ordinal); l != (loan{}) {
 		l.fitGrant(&g, c.activeUntil(item))
+		if l.borrowed != 0 {
+			c.noteBorrower(d, item.Ordinal, row+1)
+		}
 	}
 	if c.now >= item.Expiry {
 		g.Flags |= license.GrantInGrace
@@ -330,7 +339,8 @@ func (c *Core) repeatAnswer(d *Decision, n uint32) bool {
 		c.answerRefused(d, code, nil, n+1)
 		return true
 	}
-	var now, late, last *catalog.Item // as in find
+	var best candidate
+	var last *catalog.Item
 	for _, item := range p.Items {
 		_, code := p.Permits(item, d.Request.CheckIn, d.Client, c.now)
 		_, st := seats.held(item.Ordinal)
@@ -342,13 +352,11 @@ func (c *Core) repeatAnswer(d *Decision, n uint32) bool {
 		case item.ChargeWay.Metered() && room == roomNone && left == 0: // used up since then: another one may have served
 		case item.ChargeWay.Metered() && room == roomNone && hardlyAny(left, item):
 			last = cmp.Or(last, item)
-		case c.now < item.Expiry:
-			now = cmp.Or(now, item)
 		default:
-			late = cmp.Or(late, item)
+			best.consider(c.candidate(d, item, nil, roomFree))
 		}
 	}
-	held := cmp.Or(now, late, last)
+	held := cmp.Or(best.item, last)
 	if held == nil {
 		return false
 	}

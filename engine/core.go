@@ -59,6 +59,7 @@ type Core struct {
 	hour      uint32            // whose peaks are begun
 	waiting   []place           // see releaseWaiting
 	starts    []serverStart     // see starts.go
+	recalls   recalls           // see revisions.go
 	periodsOf periodsMark       // see period.go
 	loanSlot  uint32            // for which loansDue was made
 	loansDue  []place           // see passLoans

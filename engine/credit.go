@@ -4,6 +4,7 @@ import (
 	"container/heap"
 
 	"muster/engine/catalog"
+	"muster/internal/quota"
 	"muster/protocol"
 )
 
@@ -42,7 +43,7 @@ func (r *creditRow) charges() (setAside, notReported uint64) {
 	return uint64(r.uses), 0
 }
 
-// lastDay is that of the credit's grant.
+// lastDay is the day to which the credit is charged if it is not reported.
 func (r *creditRow) lastDay() uint32 { return (r.until - 1) / 86400 }
 
 // creditOf finds what is set aside of an item for a stream; nil if nothing ever was.
@@ -98,16 +99,6 @@ func (c *Core) forgetCredits(stream uint32) {
 	}
 }
 
-// quotaLeft is how much a project can still have of an item that is charged by use.
-func (c *Core) quotaLeft(item *catalog.Item, p *catalog.Project) uint64 {
-	return min(above(item.Limit(), c.used(item)+c.reserved(item, p)), above(p.CapOf(item), c.shareUsed(item, p)))
-}
-
-// remaining is the same without the tolerance: the unused part of the quota [VAL-1].
-func (c *Core) remaining(item *catalog.Item, p *catalog.Project) uint64 {
-	return min(above(item.Quota, c.used(item)+c.reserved(item, p)), c.quotaLeft(item, p))
-}
-
 // grantCredit sets uses aside for a stream that is granted an item until a second. A revision
 // without the term gives back what was set aside.
 func (c *Core) grantCredit(d *Decision, p *catalog.Project, item *catalog.Item, stream, until uint32) {
@@ -120,8 +111,11 @@ func (c *Core) grantCredit(d *Decision, p *catalog.Project, item *catalog.Item, 
 		return
 	case before == nil:
 		row, before = c.creditIndex.free(c.creditTable.Rows()), &creditRow{}
+	case c.lapsed(before) && !c.moveCredit(row, item, p, until):
+		return
 	}
-	to := creditRow{stream: stream, item: item.Ordinal, project: p.Ordinal, until: until, uses: c.carried(before)}
+	to := creditRow{stream: stream, item: item.Ordinal, project: p.Ordinal, uses: before.uses}
+	to.until = c.creditEnd(item, until)
 	to.uses += c.more(item, p, to.uses)
 	c.setCredit(row, to)
 	if d.Request.CheckIn.Terms&protocol.TermCredit == 0 {
@@ -132,7 +126,7 @@ func (c *Core) grantCredit(d *Decision, p *catalog.Project, item *catalog.Item, 
 
 // more is how much is set aside beside what already is, as far as there is something left.
 func (c *Core) more(item *catalog.Item, p *catalog.Project, uses uint32) uint32 {
-	return uint32(min(above(uint64(item.Credit), uint64(uses)), c.quotaLeft(item, p)))
+	return uint32(min(quota.Above(uint64(item.Credit), uint64(uses)), c.quotaLeft(item, p)))
 }
 
 // settleCredit takes reported uses out of what is set aside for a stream, and sets as many aside
@@ -147,12 +141,16 @@ func (c *Core) settleCredit(d *Decision, item *catalog.Item, reported uint64) {
 	to.uses -= uint32(min(uint64(to.uses), reported))
 	c.setCredit(row, to)
 	p := c.catalog.ProjectAt(to.project)
-	cl, known := c.client(&d.Request.UUID)
-	if to.over != 0 || to.until <= c.second || item.Validity(c.now) != protocol.OK || p == nil || p.Disabled ||
-		!known || cl.row.flags&flagBlocked != 0 || c.device(stream).flags&flagClone != 0 {
+	if item.Validity(c.now) != protocol.OK || p == nil || p.Disabled || c.blocked(d) || c.device(stream).flags&flagClone != 0 {
 		return
 	}
-	if more := c.more(item, p, to.uses); more > 0 {
+	if c.lapsed(&to) {
+		seats := c.clientSeats(&d.Request.UUID)
+		if _, own := seats.held(item.Ordinal); own != nil && c.moveCredit(row, item, p, own.activeUntil) {
+			to = *c.credit(row)
+		}
+	}
+	if more := c.more(item, p, to.uses); more > 0 && to.over == 0 && to.until > c.second {
 		to.uses += more
 		c.setCredit(row, to)
 	}
@@ -198,21 +196,10 @@ func (c *Core) creditLeft(stream uint32, item *catalog.Item) uint32 {
 	if stream == 0 || item.Credit == 0 {
 		return 0
 	}
-	if _, credit := c.creditOf(stream-1, item.Ordinal); credit != nil {
-		return c.carried(credit)
+	if _, credit := c.creditOf(stream-1, item.Ordinal); credit != nil && !c.lapsed(credit) {
+		return credit.uses
 	}
 	return 0
-}
-
-// carried is how much of a credit a new grant goes on with. What was charged to an earlier period has expired [PER-1].
-func (c *Core) carried(r *creditRow) uint32 {
-	if r.over == 0 {
-		return r.uses
-	}
-	if period := c.shares.itemState(r.item).period; period.next != 0 && !period.has(r.lastDay()) {
-		return 0
-	}
-	return r.uses
 }
 
 // creditsOf sums up what is set aside of a place's item for the streams of its client, and what

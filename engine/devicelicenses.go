@@ -126,17 +126,13 @@ func (c *Core) checkDevice(l *DeviceLicense, item *catalog.Item) error {
 }
 
 func (c *Core) checkDeviceRoom(l *DeviceLicense, p *catalog.Project, item *catalog.Item) error {
-	d := l.decision()
-	seats := c.clientSeats(&d.Request.UUID)
 	if item.ChargeWay.Metered() {
 		if left := c.remaining(item, p); l.Uses > left {
 			return catalog.Refuse(catalog.ErrConflict, "uses", "item %s has %d %ss left for project %s: choose fewer", item.Name(), left, item.ChargeWay, p.ID)
 		}
 		return nil
 	}
-	_, own := seats.held(item.Ordinal)
-	room, _ := c.room(p, item, l.Instances, own)
-	if room != roomFree || !c.mayPass(p, item, d, own) || !c.mayLend(item, &d.Request.UUID, uint64(max(1, l.Instances))) {
+	if !c.hasLicenseSeat(l.decision(), p, item, uint32(l.Until)) {
 		return catalog.Refuse(catalog.ErrConflict, "item", "item %s has no free seat for project %s: free one, or get a larger quota from the vendor", item.Name(), p.ID)
 	}
 	return nil

@@ -64,11 +64,12 @@
 //   - core.go, state.go, rows.go: the core and its parts, the tables, and the layout of their rows
 //   - decide.go: where a request begins; streams.go and placement.go: which stream it continues
 //   - checkin.go, match.go, grants.go: a check-in, the item that it gets, and its signed grant
+//   - room.go: whether an item has room, and why not; revisions.go: how a revision reaches devices
 //   - report.go, counters.go: a report, and where it counts
 //   - seats.go, shares.go, slots.go: who holds seats, and what counts against the quota
 //   - credit.go, pace.go, withdraw.go: uses that are set aside, above the ceiling, or rejected afterwards
-//   - queue.go, period.go: waiting for a seat, and quotas that start again
-//   - loans.go, devicelicenses.go: seats that are held without contact, and licenses for machines without a network
+//   - queue.go, period.go, creditperiod.go: waiting for a seat, and quotas that start again
+//   - loans.go, borrowers.go, devicelicenses.go: seats that are held without contact, and device licenses
 //   - effect*.go: what the journal holds
 //   - ledger.go, statement.go, starts.go: the ledger, usage statements, other copies of the server's data
 //   - cluster.go, uncounted.go: epochs, upgrades node by node, counts of a part that was cut off

@@ -105,7 +105,7 @@ func (c *Core) SetBack(to int64) error {
 		return nil
 	}
 	c.MustLead()
-	ahead, loans := c.now, c.loansByPlace()
+	ahead := c.now
 	step := (c.time - to + 1e9 - 1) / 1e9
 	if before := c.ClockSteps(); step > int64((SetBackMax-before.Back)/time.Second) {
 		return catalog.Refuse(catalog.ErrConflict, "", "the clock would go back by %v; %d steps of %v together were accepted before, and %v are the most in all: set the machine's clock right, or restore a backup from before it was wrong",
@@ -122,7 +122,7 @@ func (c *Core) SetBack(to int64) error {
 	}
 	c.body = e.append(c.body)
 	e.apply(c)
-	c.keepLoans(loans)
+	c.keepLoans()
 	c.notBefore(ahead)
 	return nil
 }

@@ -1,5 +1,7 @@
 package engine
 
+import "muster/internal/quota"
+
 // scope says for which of a seat's counters something is new: another of the
 // client's seats may have counted there already.
 type scope uint8
@@ -78,7 +80,7 @@ func (e *countEffect) apply(c *Core) {
 	switch k := c.counter(e.row).key; {
 	case k.span == spanTotal && k.project != 0 && k.item != 0 && e.value == valueUses:
 		sh := c.shares.share(k.item, k.project)
-		sh.uses += e.delta
+		sh.life.Counted += e.delta
 		c.shares.touch(sh.of)
 	case k.span == spanDisputed && k.project == 0 && e.value == disputedOpen:
 		c.shares.itemState(k.item).disputed += e.delta
@@ -88,7 +90,7 @@ func (e *countEffect) apply(c *Core) {
 		st.queued = true
 		c.shares.touch(st)
 	case k.span >= spanSeries && k.project != 0:
-		if g, _ := k.grain(); g == Day && new(spent).of(k.measure()) != nil {
+		if g, _ := k.grain(); g == Day && sumFor(&quota.Use{}, k.measure()) != nil {
 			sh := c.shares.share(k.item, k.project)
 			sh.addToPeriod(k.measure(), k.bucket*counterValues+uint32(e.value), e.delta)
 			c.shares.touch(sh.of)

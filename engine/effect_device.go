@@ -270,8 +270,10 @@ func (e *creditEffect) apply(c *Core) {
 	if c.derived {
 		c.creditIndex.change(e.row, r, &e.credit)
 		sh := c.shares.share(e.item, e.project)
-		sh.credit, sh.setAside = sh.credit+e.setAside+e.notReported, sh.setAside+e.setAside
-		sh.of.setAside, sh.of.notReported = sh.of.setAside+e.setAside, sh.of.notReported+e.notReported
+		for _, a := range [...]*account{&sh.account, &sh.of.account} {
+			a.setAside += e.setAside
+			a.life.NotReported += e.notReported
+		}
 		sh.of.settled = true
 		c.shares.touch(sh.of)
 	}

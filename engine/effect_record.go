@@ -34,7 +34,8 @@ func (e *detailPageEffect) applyTo(l *records) {
 type deniedEffect struct {
 	project uint32
 	code    uint16
-	item    uint32
+	item    uint16
+	cause   uint16 // older releases read it as the upper half of item, which they drop
 	uuid    [16]byte
 	record  uint32 // place among the latest denials
 
@@ -45,13 +46,15 @@ type deniedEffect struct {
 func (e *deniedEffect) append(b []byte) []byte {
 	b = le.AppendUint32(append(b, effDenied), e.project)
 	b = le.AppendUint16(b, e.code)
-	b = le.AppendUint32(b, e.item)
+	b = le.AppendUint16(le.AppendUint16(b, e.item), e.cause)
 	b = append(b, e.uuid[:]...)
 	return le.AppendUint32(b, e.record)
 }
 
 func (e *deniedEffect) read(r *reader) {
-	*e = deniedEffect{project: r.u32(), code: r.u16(), item: r.u32(), uuid: [16]byte(r.take(16)), record: r.u32()}
+	*e = deniedEffect{
+		project: r.u32(), code: r.u16(), item: r.u16(), cause: r.u16(), uuid: [16]byte(r.take(16)), record: r.u32(),
+	}
 }
 
 func (e *deniedEffect) find(c *Core) {
@@ -64,7 +67,9 @@ func (e *deniedEffect) apply(c *Core) {
 	for _, x := range [...]cell{e.total, e.hour, e.day} {
 		c.add(x, 1)
 	}
-	*c.records.editRecord(e.record) = record{uuid: e.uuid, time: c.second, item: uint16(e.item), detail: e.code}
+	*c.records.editRecord(e.record) = record{
+		uuid: e.uuid, time: c.second, item: e.item, detail: e.code, count: uint32(e.cause),
+	}
 }
 
 // disputedOldEffect says that a report had counts above the ceiling, which are shown with the
@@ -167,8 +172,8 @@ func (e *withdrawEffect) apply(c *Core) {
 	c.add(e.inProject, e.n)
 	if c.derived {
 		sh := c.shares.share(e.item, e.project)
-		sh.credit -= e.n
-		sh.of.withdrawn += e.n
+		sh.life.Rejected += e.n
+		sh.of.life.Rejected += e.n
 		sh.of.settled = true
 		c.shares.touch(sh.of)
 	}

@@ -63,10 +63,10 @@ func (c *Core) followed(t *testing.T) followed {
 	for _, st := range c.shares.items {
 		item := followedItem{}
 		if st != nil {
-			item = followedItem{held: st.held, disputed: st.disputed, setAside: st.setAside, notReported: st.notReported}
+			item = followedItem{held: st.held, disputed: st.disputed, setAside: st.setAside, notReported: st.life.NotReported}
 			for _, sh := range st.shares {
 				if sh != nil {
-					item.shares = append(item.shares, followedShare{sh.held, sh.uses})
+					item.shares = append(item.shares, followedShare{sh.held, sh.life.Counted})
 				}
 			}
 		}

@@ -24,15 +24,35 @@ func loanKey(at place) catalog.ObjectKey {
 	return catalog.ObjectKey{Kind: catalog.ObjectLoan, ID: uint32(at) + 1}
 }
 
-// loanAt is the loan of a seat, as far as it lasts now.
-func (c *Core) loanAt(at place) (l loan) {
-	data := c.Object(loanKey(at))
-	if len(data) == 0 {
-		return l
+// loanBytes is the size of a loan in its object.
+const loanBytes = 16 + 4 + 4 + 4 + 8
+
+func (c *Core) putLoan(at place, l loan, list []borrower) {
+	b := le.AppendUint32(le.AppendUint32(le.AppendUint32(l.uuid[:], l.item), l.borrowed), l.licensed)
+	b = le.AppendUint64(b, l.machine)
+	for _, by := range list {
+		b = le.AppendUint64(le.AppendUint32(b, by.stream), by.use)
 	}
-	r := reader{b: data}
-	l = loan{[16]byte(r.take(16)), r.u32(), r.u32(), r.u32(), r.u64()}
-	if st := c.seatAt(at); st.item != l.item || !st.held(c.second) || l.until() <= c.second {
+	c.PutObject(loanKey(at), b)
+}
+
+// storedLoan is the last loan of a seat, also after its end.
+func (c *Core) storedLoan(at place) loan {
+	r := reader{b: c.Object(loanKey(at))}
+	if len(r.b) < loanBytes {
+		return loan{}
+	}
+	l := loan{[16]byte(r.take(16)), r.u32(), r.u32(), r.u32(), r.u64()}
+	if st := c.seatAt(at); st.item != l.item || st.flags&seatEnded != 0 {
+		return loan{}
+	}
+	return l
+}
+
+// loanAt is the loan of a seat, as far as it lasts now.
+func (c *Core) loanAt(at place) loan {
+	l := c.storedLoan(at)
+	if l.until() <= c.second || !c.seatAt(at).held(c.second) {
 		return loan{}
 	}
 	if l.borrowed <= c.second {
@@ -66,8 +86,7 @@ func (c *Core) lend(at place, l loan) {
 		l.machine = before.machine
 	}
 	l.borrowed, l.licensed = max(l.borrowed, before.borrowed), max(l.licensed, before.licensed)
-	b := le.AppendUint32(le.AppendUint32(le.AppendUint32(l.uuid[:], l.item), l.borrowed), l.licensed)
-	c.PutObject(loanKey(at), le.AppendUint64(b, l.machine))
+	c.putLoan(at, l, c.borrowers(at))
 	if c.catalog.ItemAt(l.item).ChargeWay.BySlot() {
 		c.countLoan(at)
 	}
@@ -79,7 +98,7 @@ func (c *Core) endLoan(at place) {
 	}
 }
 
-// loans are the places of all seats that have a loan, or had one at the beginning of the slot.
+// loans are the places of all seats that have a loan, or an ended one that is still kept.
 func (c *Core) loans() []place {
 	ids := c.objects.IDs(catalog.ObjectLoan)
 	places := make([]place, len(ids))
@@ -98,28 +117,6 @@ func (c *Core) borrowing(d *Decision, item *catalog.Item) loan {
 	return loan{uuid: d.Request.UUID, item: item.Ordinal, borrowed: uint32(min(until, item.GrantsEnd(c.now)))}
 }
 
-// mayLend says whether a client can hold so many seats of an item without contact. Concurrent items serve any number of
-// devices while their budget lasts, but lend no more than their quota.
-func (c *Core) mayLend(item *catalog.Item, uuid *[16]byte, seats uint64) bool {
-	if !item.ChargeWay.BySlot() || c.used(item)+seats <= item.Quota { // every loan has a held seat
-		return true
-	}
-	for _, at := range c.loans() {
-		if l := c.loanAt(at); l.item == item.Ordinal && l.uuid != *uuid {
-			seats += uint64(c.seatAt(at).weight())
-		}
-	}
-	return seats <= item.Quota
-}
-
-// mayBorrow is mayLend for a check-in that borrows, or that wants more instances on a seat with a loan.
-func (c *Core) mayBorrow(item *catalog.Item, d *Decision, own *seat) bool {
-	in, uuid := d.Request.CheckIn, &d.Request.UUID
-	seats := seatsAsked(item, in)
-	grows := own != nil && seats > uint64(own.weight()) && c.loanOf(uuid, item.Ordinal) != loan{}
-	return in.BorrowUntil == 0 && !grows || c.mayLend(item, uuid, seats)
-}
-
 // fitGrant marks the grant of a borrowed seat. A device license does not make the grants of check-ins longer.
 func (l *loan) fitGrant(g *license.Grant, ordinary uint32) {
 	if l.licensed != 0 {
@@ -130,7 +127,7 @@ func (l *loan) fitGrant(g *license.Grant, ordinary uint32) {
 	}
 }
 
-// passLoans goes through the loans once in each slot: those that are over go, and those of concurrent items count as used.
+// passLoans goes through the loans once in each slot: obsolete ones go, and those of concurrent items count as used.
 // With many, it takes several batches.
 func (c *Core) passLoans() {
 	if c.loanSlot != c.slot() {
@@ -138,12 +135,18 @@ func (c *Core) passLoans() {
 	}
 	for ; len(c.loansDue) > 0 && !c.Full(); c.loansDue = c.loansDue[1:] {
 		at := c.loansDue[0]
-		if l := c.loanAt(at); l == (loan{}) {
+		switch l := c.loanAt(at); {
+		case l == loan{} && !c.mayRevive(c.storedLoan(at)):
 			c.endLoan(at)
-		} else if c.catalog.ItemAt(l.item).ChargeWay.BySlot() {
+		case l != loan{} && c.catalog.ItemAt(l.item).ChargeWay.BySlot():
 			c.countLoan(at)
 		}
 	}
+}
+
+// mayRevive says whether a loan has ended by a clock that the operator can still take back.
+func (c *Core) mayRevive(l loan) bool {
+	return l.until() <= c.second && int64(l.until())+int64(SetBackMax.Seconds()) > c.now
 }
 
 // countLoan counts a seat in the present slot, as a report would. A later report of that slot does not count it again.
@@ -153,19 +156,11 @@ func (c *Core) countLoan(at place) {
 }
 
 // keepLoans gives seats with a loan their ends back, after the clock was set back: their grants last.
-func (c *Core) keepLoans(loans map[place]loan) {
+func (c *Core) keepLoans() {
 	for _, at := range c.loans() {
-		if st, l := *c.seatAt(at), loans[at]; st.activeUntil < l.until() {
+		if st, l := *c.seatAt(at), c.storedLoan(at); max(st.activeUntil, c.second) < l.until() {
 			st.activeUntil = l.until()
 			c.setSeat(at, st)
 		}
 	}
-}
-
-func (c *Core) loansByPlace() map[place]loan {
-	loans := map[place]loan{}
-	for _, at := range c.loans() {
-		loans[at] = c.loanAt(at)
-	}
-	return loans
 }

@@ -1,10 +1,7 @@
 package engine
 
 import (
-	"cmp"
-
 	"muster/engine/catalog"
-	"muster/license"
 	"muster/protocol"
 )
 
@@ -12,150 +9,86 @@ import (
 type match struct {
 	item  *catalog.Item
 	holds bool // the client holds an active seat on it
-	code  protocol.Code
+	shortage
 	// moving are the items whose seats come along from another machine, see isCopy.
 	moving []uint32
 	full   []*catalog.Item // that would serve but for their seats; valid until the next check-in
 	loan   loan            // with which the seat is taken
 }
 
-// found are the items that could serve a check-in: the first of each kind.
-type found struct{ held, free, tolerated *catalog.Item }
+// refusing is the match of a check-in that is refused. item may be nil.
+func refusing(code protocol.Code, item *catalog.Item) match {
+	return match{item: item, shortage: shortage{code: code}}
+}
 
-func (f *found) add(item *catalog.Item, holds bool, room room) {
-	to := &f.free
+// candidate is an item that could serve a check-in. Its fields are in the order in which they decide.
+type candidate struct {
+	item *catalog.Item
+	// borrowed is until when the client would work without contact, by its loan or by the one that it asks for.
+	borrowed uint32
+	inForce  bool // not in its grace: the license that follows may be there, also for a device that holds a seat
+	holds    bool
+	room     room
+}
+
+func (c *Core) candidate(d *Decision, item *catalog.Item, own *seat, room room) candidate {
+	borrowed := max(c.loanOf(&d.Request.UUID, item.Ordinal).borrowed, c.borrowing(d, item).borrowed)
+	return candidate{item, borrowed, c.now < item.Expiry, own != nil && item.TakesSeats(), room}
+}
+
+// consider takes another candidate if it is better. Of equal ones, the first in the usage order stays.
+func (best *candidate) consider(other candidate) {
+	better := other.room > best.room
 	switch {
-	case holds:
-		to = &f.held
-	case room == roomTolerated:
-		to = &f.tolerated
+	case other.room == roomNone || best.item == nil:
+	case other.borrowed != best.borrowed:
+		better = other.borrowed > best.borrowed
+	case other.inForce != best.inForce:
+		better = other.inForce
+	case other.holds != best.holds:
+		better = other.holds
 	}
-	if *to == nil {
-		*to = item
+	if better {
+		*best = other
 	}
 }
 
-// best is the one the device already sits on, else the first with use below its quota, else the first within its
-// tolerance.
-func (f *found) best() match {
-	return match{item: cmp.Or(f.held, f.free, f.tolerated), holds: f.held != nil}
-}
-
-// find looks for the item that serves a check-in [PRJ-6], [EXH-1]. One that has expired and serves its grace comes last, also
-// for a device that sits on it: the license that follows may be there. Without one it says why, by the item that got furthest.
+// find looks for the item that serves a check-in [PRJ-6], [EXH-1]. Without one it says why, by the item that got
+// furthest.
 func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream uint32) match {
-	var inForce, inGrace found
-	best, furthest := match{code: protocol.NothingFits}, catalog.Stage(-1)
+	var best candidate
+	m, furthest := refusing(protocol.NothingFits, nil), catalog.Stage(-1)
 	c.full = c.full[:0]
 	for _, item := range p.Items {
 		at, code := p.Permits(item, d.Request.CheckIn, d.Client, c.now)
+		why := shortage{code: code}
 		if code == protocol.OK {
 			_, own := seats.held(item.Ordinal)
 			var room room
-			room, code = c.roomFor(d, p, item, own, stream)
-			if code == protocol.LimitExceeded && item.TakesSeats() && own == nil {
+			room, why = c.roomFor(d, p, item, own, stream)
+			if why.queues(item) {
 				c.full = append(c.full, item)
 			}
-			if room != roomNone {
-				to := &inForce
-				if c.now >= item.Expiry {
-					to = &inGrace
-				}
-				to.add(item, own != nil && item.TakesSeats(), room)
-			}
+			best.consider(c.candidate(d, item, own, room))
 			at = catalog.StageQuota
 		}
-		if code != protocol.OK && at > furthest {
-			best, furthest = match{item: item, code: code}, at
+		if why.code != protocol.OK && at > furthest {
+			m, furthest = match{item: item, shortage: why}, at
 		}
 	}
-	for _, f := range []*found{&inForce, &inGrace} {
-		if m := f.best(); m.item != nil {
-			best = m
-			break
-		}
+	if best.item != nil {
+		m = match{item: best.item, holds: best.holds}
 	}
-	best.full = c.full
-	return best
+	m.full = c.full
+	return m
 }
 
-// roomFor is room for one check-in: its stream may have a credit, and waiters or loans may have the seats.
-func (c *Core) roomFor(d *Decision, p *catalog.Project, item *catalog.Item, own *seat, stream uint32) (room, protocol.Code) {
-	room, code := c.room(p, item, d.Request.CheckIn.Instances, own)
-	switch credit := c.creditLeft(stream, item); {
-	case credit > 0 && room != roomFree && hardlyAny(credit, item):
-		return roomTolerated, protocol.OK
-	case credit > 0:
-		return roomFree, protocol.OK
-	case room != roomNone && !(c.mayPass(p, item, d, own) && c.mayBorrow(item, d, own)):
-		return roomNone, protocol.LimitExceeded
+// reason is what a device is told of a refusal [SOLD-2].
+func (c *Core) reason(m match) protocol.Reason {
+	if m.cause == 0 {
+		return protocol.Reason{}
 	}
-	return room, code
-}
-
-// hardlyAny says that so little of a credit is left that a device is better off with an item that has more.
-func hardlyAny(left uint32, item *catalog.Item) bool { return 4*left < item.Credit }
-
-// room is what an item has left for one more.
-type room int
-
-const (
-	roomNone      room = iota
-	roomTolerated      // within the tolerance: when nothing else is left
-	roomFree           // below the quota
-)
-
-// room checks the quota, and the project's share of it, for a client that asks
-// for so many instances; own is its held seat on the item, nil if it has none.
-func (c *Core) room(p *catalog.Project, item *catalog.Item, instances uint32, own *seat) (room, protocol.Code) {
-	switch {
-	case item.ChargeWay == license.Domain:
-		return roomFree, protocol.OK
-	case item.ChargeWay.BySlot():
-		return c.roomBySlot(p, item, instances, own)
-	case own != nil && item.TakesSeats():
-		return roomFree, protocol.OK
-	case c.shareUsed(item, p) >= p.CapOf(item):
-		return roomNone, protocol.LimitExceeded
-	}
-	switch used := c.used(item) + c.reserved(item, p); {
-	case used < item.Quota:
-		return roomFree, protocol.OK
-	case used < item.Limit():
-		return roomTolerated, protocol.OK
-	}
-	return roomNone, protocol.LimitExceeded
-}
-
-// roomBySlot: any number may be authorized until the overuse budget is spent,
-// then at most the quota is reserved at a time [CDEV-1], [CDEV-3], [INST-1], [INST-3].
-// A project's cap holds before and after.
-func (c *Core) roomBySlot(p *catalog.Project, item *catalog.Item, instances uint32, own *seat) (room, protocol.Code) {
-	asked, most := uint64(1), p.CapOf(item)
-	if item.ChargeWay == license.ConcurrentInstance {
-		asked = max(1, uint64(instances))
-		if asked > min(item.Quota, most, instancesMax) {
-			return roomNone, protocol.MoreThanQuota
-		}
-	}
-	others, inProject := c.shares.itemState(item.Ordinal).held, c.shareUsed(item, p)
-	if own != nil {
-		others -= uint64(own.weight())
-		if uint32(own.project) == p.Ordinal {
-			inProject -= uint64(own.weight())
-		}
-	}
-	switch {
-	case inProject+asked > most:
-		return roomNone, protocol.LimitExceeded
-	case c.strict(item) && others+asked+c.reserved(item, p) > item.Quota:
-		return roomNone, protocol.LimitExceeded
-	}
-	return roomFree, protocol.OK
-}
-
-func (c *Core) shareUsed(item *catalog.Item, p *catalog.Project) uint64 {
-	return c.shares.itemState(item.Ordinal).shareOf(p.Ordinal).used(item)
+	return protocol.Reason{Cause: m.cause, Amount: m.amount, NextPeriod: m.item.NextPeriod(c.now)}
 }
 
 // Which machine a client is on [CLI-13]. Where a license says "Machine: bound", its grants hold on

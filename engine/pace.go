@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"muster/engine/catalog"
+	"muster/internal/quota"
 	"muster/protocol"
 )
 
@@ -201,7 +202,7 @@ func (c *Core) DisputedReports(project, item uint32) (list []Record) {
 	for back := uint32(0); back <= detailDays && open > 0; back++ {
 		for _, rec := range c.Records(ReportRecords, project, c.day()-back) {
 			if rec.Disputed && rec.Item == item && open > 0 {
-				list, open = append(list, rec), above(open, uint64(rec.Count))
+				list, open = append(list, rec), quota.Above(open, uint64(rec.Count))
 			}
 		}
 	}

@@ -2,26 +2,43 @@ package engine
 
 import (
 	"muster/engine/catalog"
+	"muster/internal/quota"
 	"muster/license"
 )
 
 // Quotas that start again [PER-1]. What counts against such a quota is the sum of the days of its period, and what is set
 // aside. So a late report counts in the period of its use, and a new period needs no effect: the sums are derived.
 
-// spent is what has been taken from a quota of scans or pages for good.
-type spent struct{ uses, notReported, withdrawn uint64 }
+// account is what is taken from a quota of scans or pages, in all projects or through one.
+type account struct {
+	life, inPeriod quota.Use
+	setAside       uint64 // for devices [SCAN-4]
+}
 
-func (s *spent) total() uint64 { return above(s.uses+s.notReported, s.withdrawn) }
+// use is what counts in a period; the zero value is the item's life.
+func (a *account) use(period days) quota.Use {
+	if period.next != 0 {
+		return a.inPeriod
+	}
+	return a.life
+}
 
-// of is the sum that a measure adds to; nil if it is none of them.
-func (s *spent) of(m Measure) *uint64 {
+func (a *account) taken(period days) uint64 { return a.use(period).Used() + a.setAside }
+
+// loadCredits takes over a row of spanCredit.
+func (a *account) loadCredits(v *[counterValues]uint64) {
+	a.setAside, a.life.NotReported, a.life.Rejected = v[creditSetAside], v[creditNotReported], v[creditWithdrawn]
+}
+
+// sumFor is the sum that a measure adds to; nil if it is none of them.
+func sumFor(u *quota.Use, m Measure) *uint64 {
 	switch m {
 	case Uses:
-		return &s.uses
+		return &u.Counted
 	case NotReported:
-		return &s.notReported
+		return &u.NotReported
 	case Rejected:
-		return &s.withdrawn
+		return &u.Rejected
 	}
 	return nil
 }
@@ -36,8 +53,8 @@ func (d days) has(day uint32) bool { return d.first <= day && day < d.next }
 // addToPeriod follows a series of a share, to which n is added on a day.
 func (sh *share) addToPeriod(m Measure, day uint32, n uint64) {
 	if sh.of.period.has(day) {
-		*sh.inPeriod.of(m) += n
-		*sh.of.inPeriod.of(m) += n
+		*sumFor(&sh.inPeriod, m) += n
+		*sumFor(&sh.of.inPeriod, m) += n
 	}
 }
 
@@ -50,9 +67,9 @@ func (c *Core) turnPeriods() {
 		if period == st.period {
 			continue
 		}
-		st.period, st.inPeriod, turned[item.Ordinal] = period, spent{}, st
+		st.period, st.inPeriod, turned[item.Ordinal] = period, quota.Use{}, st
 		for sh := range catalog.All(st.shares) {
-			sh.inPeriod = spent{}
+			sh.inPeriod = quota.Use{}
 		}
 		c.shares.touch(st)
 	}

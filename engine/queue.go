@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
-	"math"
 	"slices"
 
 	"muster/engine/catalog"
-	"muster/license"
+	"muster/internal/quota"
 	"muster/protocol"
 )
 
@@ -46,9 +45,14 @@ type waiter struct {
 	deadline int64            // unix seconds
 	asked    int64            // last, unix seconds
 	catalog  *catalog.Catalog // by which its queues were chosen
+	fits     []*catalog.Item  // that permit its use, now or at another time
+	use      uint64           // see useMark
+	mixed    bool             // programs with different uses share the place
+	holds    bool             // it had a seat on one of its items when it checked in
 	returned bool             // from a queue of the former leader
 	queues   []*queue
 	offered  *queue // whose seat is kept for it
+	kept     uint64 // seats of that offer
 }
 
 func (w *waiter) gone(now int64) bool { return now >= min(w.deadline, w.asked+placeSeconds) }
@@ -127,36 +131,18 @@ func (c *Core) mayPass(p *catalog.Project, item *catalog.Item, d *Decision, own 
 	if q == nil {
 		return true
 	}
-	needed := seatsAsked(item, d.Request.CheckIn)
+	needed := seatsAsked(item, d.Request.CheckIn.Instances)
 	if own != nil {
-		needed = above(needed, uint64(own.weight()))
+		needed = quota.Above(needed, uint64(own.weight()))
 	}
 	if needed == 0 {
 		return true
 	}
 	c.offerSeats()
 	if w := q.byUUID[d.Request.UUID]; w != nil && w.offered == q && w.project == p.Ordinal {
-		needed = above(needed, w.seats)
+		needed = quota.Above(needed, w.kept)
 	}
 	return needed <= c.seatsLeft(q, item, p)
-}
-
-func seatsAsked(item *catalog.Item, in *protocol.CheckIn) uint64 {
-	if item.ChargeWay == license.ConcurrentInstance {
-		return uint64(max(1, in.Instances))
-	}
-	return 1
-}
-
-// seatLimit is how many seats of an item can be held at a time.
-func (c *Core) seatLimit(item *catalog.Item) uint64 {
-	switch {
-	case !item.ChargeWay.BySlot():
-		return item.Limit()
-	case c.strict(item):
-		return item.Quota
-	}
-	return math.MaxUint64
 }
 
 // seatsLeft is how many seats a project can have of an item, beside those that are kept for waiters.
@@ -164,11 +150,27 @@ func (c *Core) seatsLeft(q *queue, item *catalog.Item, p *catalog.Project) uint6
 	if q.missing > 0 {
 		return 0
 	}
-	inProject := above(p.CapOf(item), c.shareUsed(item, p)+q.keptFor[p.Ordinal])
-	if inProject == 0 {
-		return 0
+	s := c.stock(item, p, nil)
+	s.Taken, s.Own = s.Taken+q.kept, s.Own+q.keptFor[p.Ordinal]
+	return s.Left()
+}
+
+// queues says whether a device can wait for the end of a shortage.
+func (why shortage) queues(item *catalog.Item) bool {
+	return why.code == protocol.LimitExceeded && item.TakesSeats()
+}
+
+// needs is how many seats of an item a waiter lacks.
+func (c *Core) needs(w *waiter, item *catalog.Item) uint64 {
+	asked := seatsAsked(item, uint32(w.seats))
+	if !w.holds {
+		return asked
 	}
-	return min(inProject, above(c.seatLimit(item), c.used(item)+c.reserved(item, p)+q.kept))
+	seats := c.clientSeats(&w.uuid)
+	if _, own := seats.held(item.Ordinal); own != nil {
+		return quota.Above(asked, uint64(own.weight()))
+	}
+	return asked
 }
 
 // offerSeats divides the free seats among the waiters. One that needs more instances than are free keeps those, so that
@@ -192,7 +194,7 @@ func (c *Core) offerSeatsOf(q *queue) {
 	q.kept = 0
 	clear(q.keptFor)
 	item := c.catalog.ItemAt(q.item)
-	free := above(c.seatLimit(item), c.used(item))
+	free := quota.Above(c.limit(item), c.used(item))
 	for _, w := range q.waiters {
 		if q.kept >= free || q.missing > 0 {
 			return
@@ -201,10 +203,12 @@ func (c *Core) offerSeatsOf(q *queue) {
 		if w.offered != nil || p == nil {
 			continue
 		}
-		if n := min(w.seats, c.seatsLeft(q, item, p)); n > 0 {
+		needs := c.needs(w, item)
+		if n := min(needs, c.seatsLeft(q, item, p)); n > 0 {
 			q.kept += n
-			if q.keptFor[w.project] += n; n == w.seats {
-				w.offered = q
+			q.keptFor[w.project] += n
+			if n == needs {
+				w.offered, w.kept = q, n
 				c.queues.offers = append(c.queues.offers, w)
 			}
 		}
@@ -213,7 +217,7 @@ func (c *Core) offerSeatsOf(q *queue) {
 
 // enqueue keeps or gives a place to a check-in for which some items have no seat. It returns nil if the queue is full. known
 // says that the client was waiting before, so that this is no new denial.
-func (c *Core) enqueue(d *Decision, full []*catalog.Item) (w *waiter, known bool) {
+func (c *Core) enqueue(d *Decision, p *catalog.Project, full []*catalog.Item) (w *waiter, known bool) {
 	in := d.Request.CheckIn
 	if w = c.queues.waiter(d.Request.UUID, full...); w == nil {
 		w = &waiter{uuid: d.Request.UUID, turn: c.index<<24 | uint64(len(c.body)), since: c.now} // an entry is below 16 MiB
@@ -222,7 +226,7 @@ func (c *Core) enqueue(d *Decision, full []*catalog.Item) (w *waiter, known bool
 		}
 	}
 	known = w.returned || len(w.queues) > 0
-	w.project, w.seats, w.catalog, w.asked = d.Project, 1, c.catalog, c.now
+	c.noteUseOf(w, d, p)
 	w.deadline = max(w.deadline, c.now+int64(in.Wait)+1)
 	for _, q := range slices.Clone(w.queues) {
 		if !slices.ContainsFunc(full, func(item *catalog.Item) bool { return item.Ordinal == q.item }) {
@@ -230,13 +234,27 @@ func (c *Core) enqueue(d *Decision, full []*catalog.Item) (w *waiter, known bool
 		}
 	}
 	for _, item := range full {
-		w.seats = max(w.seats, seatsAsked(item, in))
 		c.join(w, item.Ordinal)
 	}
 	if c.queues.offerOf = (offerMark{}); len(w.queues) == 0 {
 		return nil, false
 	}
 	return w, known
+}
+
+// noteUseOf keeps what the queue has to know of a waiter's check-in.
+func (c *Core) noteUseOf(w *waiter, d *Decision, p *catalog.Project) {
+	use, seats := useMark(d), c.clientSeats(&w.uuid)
+	w.mixed = w.mixed || w.use != 0 && w.use != use
+	w.project, w.use, w.catalog, w.asked = d.Project, use, c.catalog, c.now
+	w.fits, w.seats, w.holds = w.fits[:0], 1, false
+	for _, item := range p.Items {
+		if at, _ := p.Permits(item, d.Request.CheckIn, d.Client, c.now); at >= catalog.StageValidity {
+			_, own := seats.held(item.Ordinal)
+			w.fits, w.holds = append(w.fits, item), w.holds || own != nil
+			w.seats = max(w.seats, seatsAsked(item, d.Request.CheckIn.Instances))
+		}
+	}
 }
 
 // formerPlace is the place of a client that was still waiting when the former leader ended.
@@ -286,12 +304,13 @@ func (c *Core) leave(w *waiter, q *queue) {
 
 func (w *waiter) waited(until int64) uint64 { return uint64(max(0, until-w.since)) }
 
-// dequeue ends the wait of a client that has got a seat.
+// dequeue ends the wait of a client that has got a seat. One that renews fewer instances than it waits for stays.
 func (c *Core) dequeue(d *Decision, m match) {
 	if len(c.queues.list) == 0 {
 		return
 	}
-	if w := c.queues.waiter(d.Request.UUID, append(m.full, m.item)...); w != nil {
+	w := c.queues.waiter(d.Request.UUID, append(m.full, m.item)...)
+	if w != nil && !(m.holds && seatsAsked(m.item, d.Request.CheckIn.Instances) < seatsAsked(m.item, uint32(w.seats))) {
 		c.takeOffer(w, d.Project, m.item)
 		for len(w.queues) > 0 {
 			c.leave(w, w.queues[0])
@@ -304,13 +323,13 @@ func (c *Core) dequeue(d *Decision, m match) {
 func (c *Core) takeOffer(w *waiter, project uint32, item *catalog.Item) {
 	s, q := &c.queues, w.offered
 	if s.offerOf != c.offerMark() || q == nil || q.item != item.Ordinal || len(w.queues) > 1 || w.project != project ||
-		len(c.catalog.Reserves(item)) > 0 {
+		len(c.catalog.Reserves(item)) > 0 || w.holds {
 		s.offerOf = offerMark{}
 		return
 	}
-	q.kept -= w.seats
-	q.keptFor[project] -= w.seats
-	s.offerOf.moved += w.seats
+	q.kept -= w.kept
+	q.keptFor[project] -= w.kept
+	s.offerOf.moved += w.kept
 }
 
 // countLeft counts waiters that have left a queue, after so many seconds together.
@@ -366,7 +385,7 @@ func (c *Core) expectWaiters() {
 	}
 }
 
-// wait answers a Wait. Position 0 sends the client to a check-in: a seat is kept for it, the catalog has changed, or this
+// wait answers a Wait. Position 0 sends the client to a check-in: that may end otherwise than its last one, or this
 // node does not know it.
 func (c *Core) wait(d *Decision) {
 	a := d.detail(protocol.KindWaiting)
@@ -377,9 +396,31 @@ func (c *Core) wait(d *Decision) {
 	}
 	w := q.byUUID[d.Request.UUID]
 	w.asked = c.now
-	if c.offerSeats(); w.offered == nil && w.catalog == c.catalog {
+	if w.catalog == c.catalog && !w.mixed && c.staysQueued(w) {
 		c.tellPlace(a, w)
 	}
+}
+
+// staysQueued says whether a waiter's check-in would find no room, and the same queues. Time alone can change that: an
+// item or a period begins, or a budget is spent.
+func (c *Core) staysQueued(w *waiter) bool {
+	p, seats, full := c.catalog.ProjectAt(w.project), c.clientSeats(&w.uuid), 0
+	d := Decision{Request: protocol.Request{UUID: w.uuid, CheckIn: &protocol.CheckIn{Instances: uint32(w.seats)}}}
+	for _, item := range w.fits {
+		if item.Validity(c.now) != protocol.OK || !p.HasRequirement(item, c.now) {
+			continue
+		}
+		_, own := seats.held(item.Ordinal)
+		room, why := c.roomFor(&d, p, item, own, 0)
+		queued := c.queues.waiter(w.uuid, item) == w
+		if room != roomNone || queued != why.queues(item) {
+			return false
+		}
+		if queued {
+			full++
+		}
+	}
+	return full == len(w.queues)
 }
 
 func (c *Core) tellPlace(a *protocol.Answer, w *waiter) {

@@ -15,6 +15,11 @@ func (c *Core) report(d *Decision) {
 	if row == nil {
 		return
 	}
+	p := c.catalog.ProjectAt(d.Project)
+	outdated := row.outdated(p)
+	if outdated && c.recallOutdated(d, row, p) {
+		return
+	}
 	first := c.isFirst(row)
 	if first && c.countedElsewhere(r) {
 		c.step(d, r.Stream-1)
@@ -35,6 +40,9 @@ func (c *Core) report(d *Decision) {
 		c.refuse(d, protocol.SeatFreed, c.catalog.ItemAt(r.Item), r.Stream)
 		return
 	}
+	if outdated && c.tellRevoked(d) {
+		return
+	}
 	c.accept(d, r.Seq)
 	if item != nil && item.ChargeWay.Metered() && c.mayBeUsedUp(item, project, uses) {
 		c.tellUsedUp(d, project)
@@ -51,7 +59,7 @@ func (c *Core) report(d *Decision) {
 func (c *Core) mayBeUsedUp(item *catalog.Item, project uint32, uses uint64) bool {
 	p := c.catalog.ProjectAt(project)
 	st := c.shares.items[item.Ordinal]
-	return uses+st.setAside+st.notReported >= item.Quota ||
+	return uses+st.setAside+st.life.NotReported >= item.Quota ||
 		p != nil && len(p.Shares) > 0 || len(c.catalog.Reserves(item)) > 0
 }
 
@@ -163,6 +171,9 @@ func (c *Core) countReport(d *Decision, at place, st *seat) (*catalog.Item, uint
 	}
 	if item != nil && item.Ceiling != 0 {
 		disputed = c.applyCeiling(item, &e, undated > 0)
+	}
+	if credits {
+		c.dateByCredit(r, item, c.catalog.ProjectAt(project))
 	}
 	e.find(c)
 	e.record = c.nextReport(project)
@@ -387,7 +398,8 @@ func (e *reportEffect) apply(c *Core) {
 	e.itemUses = quota[valueUses]
 	if c.derived {
 		sh := c.shares.share(e.item, e.project)
-		if sh.uses += sum; sh.of.period.next != 0 {
+		sh.life.Counted += sum
+		if sh.of.period.next != 0 {
 			for _, l := range e.lines {
 				sh.addToPeriod(Uses, l.Slot/slotsPerDay, uint64(l.Count))
 			}

@@ -30,10 +30,12 @@ const (
 	flagClone                // presented in an interleaved way: 151 until cleared [CLI-5]
 	flagBlocked              // blocked by the operator [DEV-5]
 	flagSecondary
-	flagRetired  // the stream made room for another; its token is dormant [CLI-9]
+	flagRetired  // the stream made room for another, or was recalled; its token is dormant [CLI-9]
 	flagResumed  // with flagRetired: it asked for its place and may go on
 	flagUnproven // the stream has not proved to be of the device that first had the UUID [CLI-10]
 	flagRemoved  // the operator has removed the client; set in its primary row
+
+	markShift = 8 // the upper byte is the mark of revisions, see revisions.go
 )
 
 // seat is a client UUID's place on one item through one project. A client holds
@@ -116,7 +118,7 @@ type record struct {
 	uuid   [16]byte
 	time   uint32 // unix seconds, 0: free place
 	slot   uint32 // that a report's first line names
-	count  uint32 // scans or pages of a report, instances of an authorization
+	count  uint32 // scans or pages of a report, instances of an authorization, cause of a denial
 	item   uint16 // ordinal, 0: none
 	detail uint16 // module ordinal of a report, code of a denial
 }
@@ -156,7 +158,7 @@ type creditRow struct {
 	stream  uint32 // device row
 	item    uint32 // ordinal, 0: the row has no owner
 	project uint32 // ordinal
-	until   uint32 // unix seconds, end of the newest grant
+	until   uint32 // unix seconds, end of the newest grant, or of its period
 	uses    uint32 // that the device may have without having reported them
 	over    uint32 // 1: the grant is over, and the uses are charged
 	_       [40]byte

@@ -119,26 +119,37 @@ func (c *Core) setSeat(p place, st seat) {
 // A seat that is given back is not always free at once. The device's files may have been copied
 // before, and a copy goes on until the grant in them ends. Where a license limits how
 // many seats of devices are free before that (FreeCap), later ones wait for that end
-// [DEV-6]. Grants of servers and concurrent items last minutes: their seats never wait.
+// [DEV-6]. Of servers and concurrent items, only borrowed seats can wait: other grants last minutes.
 
 // release gives a seat back [CLI-6]. A stream that has not proved to be of the device
 // gives back only what such streams have taken [CLI-10].
 func (c *Core) release(d *Decision) {
 	r := &d.Request
+	before, known, _ := c.stream(r)
+	recalled := known && before.flags&flagResumed != 0
 	row := c.next(d)
 	if row == nil {
 		return
 	}
-	c.step(d, r.Stream-1)
 	seats := c.clientSeats(&r.UUID)
-	if at, st := seats.held(r.Item); st != nil && st.flags&seatLeaving == 0 && (row.flags&flagUnproven == 0 || st.flags&seatUnproven != 0) {
+	at, st := seats.held(r.Item)
+	gives := st != nil && st.flags&seatLeaving == 0 && (row.flags&flagUnproven == 0 || st.flags&seatUnproven != 0)
+	if gives && !recalled && c.needsUse(r, at) {
+		c.recall(d, row)
+		return
+	}
+	c.step(d, r.Stream-1)
+	if gives && !c.leaveLoan(r, at) {
 		c.giveBack(at, *st)
 	}
 	d.Reply = Reply{Kind: protocol.KindAccepted, Seq: r.Seq}
 }
 
 func (c *Core) giveBack(at place, st seat) {
-	if c.loanAt(at).licensed != 0 { // its device license goes on [ALONE-4]
+	switch l, item := c.loanAt(at), c.catalog.ItemAt(st.item); {
+	case l.licensed != 0: // its device license goes on [ALONE-4]
+		return
+	case l.borrowed != 0 && item.FreeCap >= 0 && !c.freeEarly(item):
 		return
 	}
 	c.endLoan(at)
@@ -155,13 +166,15 @@ func (c *Core) giveBack(at place, st seat) {
 // its grant ends, and counts it.
 func (c *Core) freeAtOnce(st *seat) bool {
 	item := c.catalog.ItemAt(st.item)
-	switch {
-	case item == nil || !item.ProtectsSeats() || st.grantEnd() <= c.second:
-		return true
-	case c.counters.freedEarly(st.item) >= item.FreeCapSeats():
+	return item == nil || !item.ProtectsSeats() || st.grantEnd() <= c.second || c.freeEarly(item)
+}
+
+// freeEarly counts a seat that is free before its grant ends, if the item's cap allows one more.
+func (c *Core) freeEarly(item *catalog.Item) bool {
+	if c.counters.freedEarly(item.Ordinal) >= item.FreeCapSeats() {
 		return false
 	}
-	c.countFreed(st.item)
+	c.countFreed(item.Ordinal)
 	return true
 }
 

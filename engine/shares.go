@@ -10,14 +10,11 @@ type itemState struct {
 	held     uint64   // seats, by weight, of all shares
 	peak     uint64   // most held at a time in the hour under way
 	disputed uint64   // scans or pages that are not decided yet [SCAN-3]
-	// Scans or pages that are set aside for devices, and those that were when grants ended [SCAN-4].
-	setAside, notReported uint64
-	withdrawn             uint64 // counted, and then rejected by the operator
-	settled               bool   // one of them has changed since readers were shown the item last
+	account           // its life.Counted is a copy of the item's counter, made before each reading
+	settled  bool     // a credit or a rejection has changed it since readers were shown the item last
 
-	period   days // in which the quota counts, if it starts again [PER-1]
-	inPeriod spent
-	queued   bool // devices have waited for it at some time [WAIT-1]
+	period days // in which the quota counts, if it starts again [PER-1]
+	queued bool // devices have waited for it at some time [WAIT-1]
 
 	usage   *catalog.Usage
 	touched bool
@@ -28,13 +25,10 @@ type itemState struct {
 // share is what is used of an item through one project [PRJ-7].
 type share struct {
 	expiries
-	of       *itemState
-	uses     uint64 // scans or pages
-	credit   uint64 // scans or pages that are set aside, or were not reported, less those that were rejected
-	setAside uint64 // its first part
-	inPeriod spent  // see itemState
-	peak     uint64 // most held at a time in the hour under way
-	among    int    // place in holding.held + 1, 0: no seats are held
+	of *itemState
+	account
+	peak  uint64 // most held at a time in the hour under way
+	among int    // place in holding.held + 1, 0: no seats are held
 
 	usage *catalog.ShareUsage
 }
@@ -111,15 +105,13 @@ func (st *itemState) showShares() {
 // publish copies the numbers to where readers see them. uses are those of the item's whole life.
 func (st *itemState) publish(uses uint64) {
 	st.touched = false
-	periodic, now := st.period.next != 0, spent{uses, st.notReported, st.withdrawn}
-	if periodic {
-		now = st.inPeriod
-	}
+	st.life.Counted = uses
+	now := st.use(st.period)
 	st.usage.AllUses.Store(uses)
 	st.usage.PeriodFrom.Store(int64(st.period.first) * 86400)
-	st.usage.Uses.Store(now.uses)
-	st.usage.NotReported.Store(now.notReported)
-	st.usage.Withdrawn.Store(now.withdrawn)
+	st.usage.Uses.Store(now.Counted)
+	st.usage.NotReported.Store(now.NotReported)
+	st.usage.Withdrawn.Store(now.Rejected)
 	st.usage.Held.Store(st.held)
 	st.usage.Disputed.Store(st.disputed)
 	st.usage.SetAside.Store(st.setAside)
@@ -127,12 +119,9 @@ func (st *itemState) publish(uses uint64) {
 		if sh == nil {
 			continue
 		}
-		uses, credit := sh.uses, sh.credit
-		if periodic {
-			uses, credit = sh.inPeriod.uses, sh.setAside+sh.inPeriod.total()-sh.inPeriod.uses
-		}
-		sh.usage.Uses.Store(uses)
-		sh.usage.Credit.Store(credit)
+		counted := sh.use(st.period).Counted
+		sh.usage.Uses.Store(counted)
+		sh.usage.Credit.Store(sh.taken(st.period) - counted)
 		sh.usage.Held.Store(sh.held)
 	}
 }
@@ -201,18 +190,17 @@ func (c *Core) indexShares() {
 		r := c.counter(n)
 		switch k := r.key; {
 		case k.span == spanTotal && k.project != 0 && k.item != 0:
-			c.shares.share(k.item, k.project).uses += r.values[valueUses]
+			c.shares.share(k.item, k.project).life.Counted += r.values[valueUses]
 		case k.span == spanDisputed && k.project == 0:
 			c.shares.itemState(k.item).disputed = r.values[disputedOpen]
 		case k.span == spanQueue:
 			c.shares.itemState(k.item).queued = true
 		case k.span == spanCredit && k.project != 0:
-			sh := c.shares.share(k.item, k.project)
-			sh.setAside = r.values[creditSetAside]
-			sh.credit = sh.setAside + r.values[creditNotReported] - r.values[creditWithdrawn]
+			c.shares.share(k.item, k.project).loadCredits(&r.values)
 		case k.span == spanCredit:
 			st := c.shares.itemState(k.item)
-			st.setAside, st.notReported, st.withdrawn, st.settled = r.values[creditSetAside], r.values[creditNotReported], r.values[creditWithdrawn], true
+			st.loadCredits(&r.values)
+			st.settled = true
 		}
 	}
 }
@@ -225,10 +213,8 @@ func (sh *share) used(i *catalog.Item) uint64 {
 		return 0
 	case i.TakesSeats():
 		return sh.held
-	case sh.of.period.next != 0:
-		return sh.inPeriod.total() + sh.setAside
 	}
-	return sh.uses + sh.credit
+	return sh.taken(sh.of.period)
 }
 
 // used is what counts against the item's quota.
@@ -237,30 +223,13 @@ func (c *Core) used(i *catalog.Item) uint64 {
 		return c.shares.itemState(i.Ordinal).held
 	}
 	st := c.shares.itemState(i.Ordinal)
-	if st.period.next != 0 {
-		return st.inPeriod.total() + st.setAside
-	}
-	return c.counters.value(counterKey{item: i.Ordinal}, valueUses) + st.setAside + st.notReported - st.withdrawn
+	st.life.Counted = c.counters.value(counterKey{item: i.Ordinal}, valueUses)
+	return st.taken(st.period)
 }
 
-// reserved is what other projects than p have reserved of the item and do not
-// use yet: p can't have it [PRJ-7]. After a revision with a lower quota, more may be reserved than there is: each project can
-// still use its own part then.
-func (c *Core) reserved(i *catalog.Item, p *catalog.Project) (n uint64) {
-	own := uint64(0)
-	for _, r := range c.catalog.Reserves(i) {
-		if r.Project == p.Ordinal {
-			own = r.Amount
-		} else {
-			n += above(r.Amount, c.shares.items[i.Ordinal].shareOf(r.Project).used(i))
-		}
-	}
-	return min(n, above(i.Quota, own))
-}
-
-// raisePeaks notes how many seats are held of an item that counts seats [STAT-1].
+// raisePeaks notes how many seats are held of an item whose use is its held seats [STAT-1].
 func (c *Core) raisePeaks(item *catalog.Item, project uint32) {
-	if item.ChargeWay.BySlot() || !item.TakesSeats() {
+	if !item.TakesSeats() || c.countsBySlot(item) {
 		return
 	}
 	st, sh := c.shares.itemState(item.Ordinal), c.shares.share(item.Ordinal, project)

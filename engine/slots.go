@@ -2,6 +2,7 @@ package engine
 
 import (
 	"muster/engine/catalog"
+	"muster/internal/quota"
 	"muster/protocol"
 )
 
@@ -34,6 +35,12 @@ func (s *seat) occupies() int32 {
 // strict says whether the item's overuse budget is spent [CDEV-3], [INST-3].
 func (c *Core) strict(i *catalog.Item) bool {
 	return i.ChargeWay.BySlot() && c.counters.overuse(i.Ordinal) >= i.OveruseSlots()
+}
+
+// countsBySlot says whether an item's use is the devices of a slot. Once it is strict and the grants from before are
+// over, its use is the seats that are held at one moment: jobs that take turns in a slot are no overuse [SOLD-3].
+func (c *Core) countsBySlot(i *catalog.Item) bool {
+	return i.ChargeWay.BySlot() && (!c.strict(i) || i.OveruseSlots() > 0 && c.used(i) > i.Quota)
 }
 
 func (c *counters) overuse(item uint32) uint64 { return c.value(counterKey{item: item}, valueOveruse) }
@@ -69,9 +76,13 @@ func (c *Core) countSlots(item *catalog.Item, at place, st *seat, uuid *[16]byte
 			project: uint32(st.project), item: st.item, weight: st.weight(),
 		}
 		e.scope = c.firstIn(uuid, st, func(p place, other *seat) bool { return c.usedInSlot(p, st.item, slot) })
+		before := c.counters.inSlot(0, st.item, slot)
+		if overused := before > item.Quota && item.OveruseSlots() > 0; !overused && !c.countsBySlot(item) {
+			c.countStrictSlot(item, e)
+			continue
+		}
 		if e.scope&ofItem != 0 {
-			before := c.counters.inSlot(0, st.item, slot)
-			e.overuse = uint32(above(before+uint64(e.weight), item.Quota) - above(before, item.Quota))
+			e.overuse = uint32(quota.Above(before+uint64(e.weight), item.Quota) - quota.Above(before, item.Quota))
 		}
 		e.find(c)
 		c.body = e.append(c.body)
@@ -80,6 +91,28 @@ func (c *Core) countSlots(item *catalog.Item, at place, st *seat, uuid *[16]byte
 		c.raise(0, st.item, hour, c.counters.inSlot(0, st.item, slot))
 		c.raise(uint32(st.project), st.item, hour, c.counters.inSlot(uint32(st.project), st.item, slot))
 	}
+}
+
+// countStrictSlot counts a seat in a slot, up to the most seats that were held at a time in its hour.
+func (c *Core) countStrictSlot(item *catalog.Item, e slotUseEffect) {
+	c.raisePeaks(item, e.project)
+	count := func(project uint32) {
+		hour := Hour.At(int64(e.slot) * protocol.SlotSeconds)
+		c.raise(project, e.item, hour, uint64(e.weight))
+		k, at := seriesKey(project, e.item, 0, Concurrency, Hour, hour)
+		left := quota.Above(c.counters.value(k, int(at)), c.counters.inSlot(project, e.item, e.slot))
+		if left > 0 {
+			c.countCell(c.counters.series(project, e.item, 0, Concurrency, Slot, e.slot), min(left, uint64(e.weight)))
+		}
+	}
+	count(e.project)
+	if e.scope&ofItem != 0 {
+		count(0)
+	}
+	e.scope = 0 // the effect only marks the seat as counted
+	e.find(c)
+	c.body = e.append(c.body)
+	e.apply(c)
 }
 
 // inSlot is how many devices or instances were counted in a slot, project 0
@@ -98,8 +131,6 @@ func (c *Core) usedInSlot(at place, item, slot uint32) bool {
 	r, bit := c.slotRow(row), slot%slotsPerRow
 	return r.item == item && r.bucket == slot/slotsPerRow && r.bits[bit/64]>>(bit%64)&1 != 0
 }
-
-func above(n, quota uint64) uint64 { return max(n, quota) - quota }
 
 // slotsOf finds the row that remembers a bucket of a seat's slots, or begins it.
 func (c *Core) slotsOf(owner place, item, bucket uint32) uint32 {

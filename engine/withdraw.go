@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster/engine/catalog"
+	"muster/internal/quota"
 )
 
 // Flags of a report among the latest records, in the upper bits of its slot: no slot needs them.
@@ -66,10 +67,10 @@ func (c *Core) withdrawDay(
 		counted := uint64(rec.count)
 		if !c.exact(rec) {
 			d := c.Disputes(Scope{k.project, uint32(rec.item)})
-			counted = max(min(counted, of.Ceiling), above(counted, d.Open+d.Rejected))
+			counted = max(min(counted, of.Ceiling), quota.Above(counted, d.Open+d.Rejected))
 		}
 		before := c.counters.value(creditKey(k.project, uint32(rec.item)), creditWithdrawn)
-		counted = min(counted, above(c.shares.share(uint32(rec.item), k.project).uses, before)) // nor do records say that all of it was disputed
+		counted = min(counted, quota.Above(c.shares.share(uint32(rec.item), k.project).life.Counted, before)) // nor do records say that all of it was disputed
 		e := withdrawEffect{
 			record: (r.pages[n/recordsPerPage]-1)*recordsPerPage + n%recordsPerPage, slot: rec.slot | recordWithdrawn,
 			project: k.project, item: uint32(rec.item), n: counted,
@@ -97,7 +98,7 @@ func (c *Core) chargedSince(s Scope, first uint32) []uint64 {
 	}
 	for _, line := range c.Series(s, Rejected, Day, first, first+rejectableDays-1) {
 		for i, n := range line.Values {
-			days[i] = above(days[i], n)
+			days[i] = quota.Above(days[i], n)
 		}
 	}
 	return days

@@ -241,6 +241,19 @@ type Project struct {
 	Default       bool // of its organization
 	Created       int64
 	Revision      uint64 // index of the journal entry that last wrote it
+	// RevisionMark changes with each revision of one of its licenses. It is 0 while none was revised.
+	RevisionMark uint8
+}
+
+func revisionMark(items []*Item) (mark uint8) {
+	counted := map[uint32]bool{}
+	for _, item := range items {
+		if l := item.License; l.File.Revision > 1 && !counted[l.Ordinal] {
+			counted[l.Ordinal] = true
+			mark += uint8(l.File.Revision - 1)
+		}
+	}
+	return mark
 }
 
 // Share is a project's part of an item that serves others too [PRJ-7], in the

@@ -14,7 +14,7 @@ import (
 // arrows says which packages of this module each package may import.
 var arrows = map[string][]string{
 	"protocol":                     {"internal/gcm"},
-	"internal/quota":               {"protocol"},
+	"internal/quota":               {},
 	"internal/socket":              {},
 	"internal/priority":            {},
 	"internal/gcm":                 {},
@@ -63,7 +63,7 @@ var arrows = map[string][]string{
 	"storage/cluster":              {"internal/accept", "internal/errno", "internal/notices", "storage/raftlog"},
 	"engine/table":                 {},
 	"engine/catalog":               {"protocol", "license", "internal/quota"},
-	"engine":                       {"engine/catalog", "engine/table", "license/ledger", "protocol", "license"},
+	"engine":                       {"engine/catalog", "engine/table", "internal/quota", "license/ledger", "protocol", "license"},
 	"engine/decider":               {"engine", "engine/catalog", "engine/table", "protocol"},
 	"engine/session":               {"engine", "engine/catalog", "engine/decider", "internal/notices", "internal/priority", "protocol"},
 	"engine/front":                 {"internal/datagram", "engine", "engine/catalog", "engine/session", "internal/accept", "internal/errno", "internal/notices", "internal/socket", "internal/web", "protocol"},

@@ -488,6 +488,7 @@ func (m *model) checkVerdict(d *modelDevice, a *protocol.Answer) {
 		got.item, got.until = "1/"+g.ItemID, g.ActiveUntil
 		got.borrowed = g.Flags&license.GrantBorrowed != 0
 		d.granted[got.item] = g.ActiveUntil
+		m.noteBorrower(d, a)
 		m.naive.grantCredit(got.item, d.project, before, a.Stream, g.ActiveUntil)
 		m.checkCredit(a, got.item, in.Terms&protocol.TermCredit != 0)
 		if m.extended {
@@ -499,6 +500,12 @@ func (m *model) checkVerdict(d *modelDevice, a *protocol.Answer) {
 	}
 	if got != want {
 		m.t.Errorf("client %d in %s asks for %s: %+v, want %+v", d.client, d.project, in.Product, got, want)
+	}
+}
+
+func (m *model) noteBorrower(d *modelDevice, granted *protocol.Answer) {
+	if s, in := m.naive.seatOf(d.client, "1/"+m.grantOf(granted).ItemID), d.last.CheckIn; s != nil && s.borrowed > m.naive.now {
+		s.borrowers = append(s.borrowers, naiveBorrower{d.stream, fmt.Sprint(d.project, " ", in.ChargeWay, in.Instances)})
 	}
 }
 
@@ -538,7 +545,7 @@ func (m *model) report(d *modelDevice) {
 		d.stream, d.token, d.seq = 0, 0, 0
 		return
 	}
-	if want := m.naive.report(d.client, d.project, name, lines); a.Code != want {
+	if want := m.naive.report(d.client, d.stream, d.project, name, lines); !m.naive.agrees(&a, name, want) {
 		m.t.Errorf("client %d in %s reports for %s: type %d %v, want %v", d.client, d.project, name, a.Kind, a.Code, want)
 	}
 	m.reporting = d.stream
@@ -571,7 +578,7 @@ func (m *model) release(d *modelDevice) {
 	r := m.request(d, protocol.KindRelease)
 	r.Item = item.Ordinal
 	if a := m.send(d, r); a.Kind == protocol.KindAccepted {
-		m.naive.release(d.client, d.strange, name)
+		m.naive.release(d.client, d.stream, d.strange, name)
 	} else {
 		d.stream, d.token, d.seq = 0, 0, 0
 	}
@@ -591,6 +598,9 @@ func (m *model) resend(d *modelDevice) {
 		return
 	}
 	d.answer = before
+	if a.Kind == protocol.KindGranted {
+		m.noteBorrower(d, &a)
+	}
 	switch {
 	case a.Kind == before.Kind, a.Kind == protocol.KindAccepted, a.Kind == protocol.KindNoStream:
 	case before.Kind == protocol.KindRefused && a.Kind == protocol.KindGranted: // what it holds by now

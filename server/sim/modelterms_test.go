@@ -73,7 +73,7 @@ func (m *model) stillWaits(d *modelDevice) bool {
 	m.batch(func() { m.core.Decide(ds) })
 	a, want := ds[0].Answer(), uint32(0)
 	if w := m.naive.waiterOf(d.client, d.told.item); w != nil {
-		if w.asked = m.naive.now; m.naive.offers().to[w] == "" && m.catalogs[w] == m.core.Catalog() {
+		if w.asked = m.naive.now; m.naive.stays(w) && m.catalogs[w] == m.core.Catalog() {
 			want, d.place, d.told = m.naive.position(w), a.Place, w.naivePlace
 		}
 	}
@@ -87,7 +87,7 @@ func (m *model) stillWaits(d *modelDevice) bool {
 func (m *model) checkRemaining(d *modelDevice, a *protocol.Answer, item string) {
 	i, want := m.naive.items[item], uint64(0)
 	if c := m.naive.credits[naiveCredits{d.stream, item}]; c != nil && i.credit > 0 {
-		want = c.uses
+		want = m.naive.carried(c)
 	}
 	if i.seated() {
 		want = 0

@@ -38,6 +38,8 @@ type naive struct {
 	revision uint32
 	ask      naiveAsk // of the check-in being decided
 	naiveQueues
+
+	hourPeaks map[naiveSlot]uint64
 }
 
 type naiveItem struct {
@@ -91,6 +93,7 @@ type naiveSeat struct {
 
 	borrowed, licensed int64  // until when it is held without contact
 	machine            uint64 // that has the device license
+	borrowers          []naiveBorrower
 }
 
 type naiveGrant struct {
@@ -116,7 +119,7 @@ func newNaive() *naive {
 		by: map[naiveCount]uint64{}, days: map[naiveCount]map[int]bool{}, slots: map[naiveSlot]map[int]uint64{},
 		overuse: map[string]uint64{}, peaks: map[naiveCount]uint64{}, freed: map[string][]int64{},
 		undated: map[string]uint64{}, replaced: map[string]bool{}, labels: map[int]naiveLabel{},
-		credits: map[naiveCredits]*naiveCredit{}, machines: map[int]uint64{},
+		credits: map[naiveCredits]*naiveCredit{}, machines: map[int]uint64{}, hourPeaks: map[naiveSlot]uint64{},
 	}
 }
 
@@ -125,7 +128,6 @@ func (m *naive) at(second int64) {
 	m.now = max(m.now, second)
 	m.endCredits()
 	m.dropWaiters()
-	m.countLent()
 	if hour := m.now / 3600; hour != m.hour { // held seats stay held
 		m.hour = hour
 		for _, i := range m.items {
@@ -135,6 +137,7 @@ func (m *naive) at(second int64) {
 			}
 		}
 	}
+	m.countLent()
 }
 
 func (i *naiveItem) seated() bool {
@@ -270,7 +273,8 @@ func (m *naive) checkIn(client int, stream uint32, machine uint64, strange bool,
 	known := false
 	if v.code != protocol.OK && m.ask.wait > 0 && len(full) > 0 {
 		var w *naiveWaiter
-		w, known = m.wait(client, project, n, full)
+		w, known = m.wait(client, project, full)
+		m.noteUse(w, product, way, n)
 		v = naiveVerdict{code: protocol.LimitExceeded, item: full[0], position: m.position(w)}
 	}
 	if v.code == protocol.OK && m.items[v.item].bound && m.isCopy(client, machine) {
@@ -287,13 +291,16 @@ func (m *naive) checkIn(client int, stream uint32, machine uint64, strange bool,
 	if m.ask.borrow != 0 {
 		until = min(m.ask.borrow, m.end(i))
 	}
-	m.served(client, append(full, i.name)...)
+	m.served(client, i, n, append(full, i.name)...)
 	v.until = m.take(client, machine, strange, project, i, n, until)
 	if s := m.seatOf(client, i.name); s != nil {
 		if m.ask.borrow != 0 && s.licensed <= m.now {
 			until = s.until
 		}
 		if m.ask.borrow != 0 {
+			if s.borrowed <= m.now {
+				s.borrowers = nil
+			}
 			s.borrowed = max(s.borrowed, until)
 			m.countLent()
 		}
@@ -340,11 +347,21 @@ func (m *naive) take(client int, machine uint64, strange bool, project string, i
 }
 
 func (m *naive) peak(i *naiveItem, project string) {
-	if !i.seated() || i.bySlot() {
-		return
+	if i.seated() && !m.overusing(i) {
+		m.raise(i, project, m.now, m.held(i, project))
 	}
-	k := naiveCount{"peak", project, i.name, m.now / 86400}
-	m.peaks[k] = max(m.peaks[k], m.held(i, project))
+}
+
+// raise raises the peaks of a second's day and hour, and returns that of the hour.
+func (m *naive) raise(i *naiveItem, project string, second int64, n uint64) uint64 {
+	day, hour := naiveCount{"peak", project, i.name, second / 86400}, naiveSlot{i.name, project, second / 3600}
+	m.peaks[day], m.hourPeaks[hour] = max(m.peaks[day], n), max(m.hourPeaks[hour], n)
+	return m.hourPeaks[hour]
+}
+
+// overusing says that an item has a budget left, or grants from that time beyond its quota.
+func (m *naive) overusing(i *naiveItem) bool {
+	return i.bySlot() && (!m.strict(i) || i.budget > 0 && m.held(i, "") > i.quota)
 }
 
 func (m *naive) decide(client int, stream uint32, p *naiveProject, product string, way license.ChargeWay, n uint64) (v naiveVerdict, full []string) {
@@ -356,6 +373,7 @@ func (m *naive) decide(client int, stream uint32, p *naiveProject, product strin
 	}
 	furthest, best := -1, naiveVerdict{code: protocol.NothingFits}
 	found := map[string]string{} // by how well they fit
+	longest := int64(0)          // loan; only items with it are found
 	for _, i := range m.order(p) {
 		stage, code := m.check(i, product, way)
 		if code == protocol.OK {
@@ -363,11 +381,8 @@ func (m *naive) decide(client int, stream uint32, p *naiveProject, product strin
 		}
 		if code == protocol.OK {
 			var room string
-			room, code = m.room(i, client, p, n)
-			if room != "" && !(m.passes(i, client, p.id, n) && m.borrows(i, client, n)) {
-				room, code = "", protocol.LimitExceeded
-			}
-			if code == protocol.LimitExceeded && i.seated() && m.seatOf(client, i.name) == nil {
+			room, code = m.roomBesideOthers(i, client, p, n)
+			if code == protocol.LimitExceeded && i.seated() {
 				full = append(full, i.name)
 			}
 			if c := m.credits[naiveCredits{stream, i.name}]; m.carried(c) > 0 && i.credit > 0 {
@@ -376,6 +391,11 @@ func (m *naive) decide(client int, stream uint32, p *naiveProject, product strin
 				} else {
 					room = "free"
 				}
+			}
+			if until := m.borrowedUntil(i, client); room == "" || until < longest {
+				room = ""
+			} else if until > longest {
+				longest, found = until, map[string]string{}
 			}
 			if m.now >= i.expiry {
 				room += " in grace"
@@ -437,7 +457,7 @@ func (m *naive) room(i *naiveItem, client int, p *naiveProject, n uint64) (strin
 func (m *naive) roomBySlot(i *naiveItem, p *naiveProject, own *naiveSeat, n uint64) (string, protocol.Code) {
 	most, capped := p.most[i.name]
 	if i.way == license.ConcurrentInstance {
-		if n > i.quota || capped && n > most {
+		if n > i.quota || capped && n > most || n > 1 && m.strict(i) && n > m.reach(i, p) {
 			return "", protocol.MoreThanQuota
 		}
 	} else {
@@ -462,7 +482,7 @@ func (m *naive) roomBySlot(i *naiveItem, p *naiveProject, own *naiveSeat, n uint
 }
 
 // report counts and says which code it is answered with.
-func (m *naive) report(client int, project, item string, lines []protocol.Line) protocol.Code {
+func (m *naive) report(client int, stream uint32, project, item string, lines []protocol.Line) protocol.Code {
 	i, g, session := m.items[item], m.grants[naiveKey{client, item, project}], project
 	if g == nil { // of a license key before the present one
 		for other := range m.projects {
@@ -480,7 +500,7 @@ func (m *naive) report(client int, project, item string, lines []protocol.Line) 
 	if s != nil && s.until > m.now && !s.leaving && i.period() > 0 && m.state(i) == protocol.OK && !m.blocked[client] && !m.projects[s.project].disabled {
 		s.until = max(s.until, m.until(i))
 	}
-	for _, l := range lines {
+	for _, l := range m.dated(i, stream, project, lines) {
 		m.line(i, client, project, s, l)
 	}
 	if g.freed {
@@ -490,12 +510,26 @@ func (m *naive) report(client int, project, item string, lines []protocol.Line) 
 	return protocol.OK
 }
 
-func (m *naive) line(i *naiveItem, client int, project string, s *naiveSeat, l protocol.Line) {
+// agrees compares an answer with a code. A counted report may also be told that its item was revoked [SOLD-4].
+func (m *naive) agrees(a *protocol.Answer, item string, code protocol.Code) bool {
+	if a.Reason.Cause == protocol.CauseRevoked {
+		return code == protocol.OK && m.state(m.items[item]) != protocol.OK
+	}
+	return a.Code == code
+}
+
+// slotOf is the slot in which a line counts [SLOT-1].
+func (m *naive) slotOf(i *naiveItem, l protocol.Line) int64 {
 	slot := int64(l.Slot)
 	if slot*180 < m.now-m.now%180-30*86400 || slot*180 > m.now+300 {
-		slot = m.now / 180
 		m.undated[i.name]++
+		return m.now / 180
 	}
+	return slot
+}
+
+func (m *naive) line(i *naiveItem, client int, project string, s *naiveSeat, l protocol.Line) {
+	slot := int64(l.Slot)
 	day := slot / 480
 	m.uses[i.name] += uint64(l.Count)
 	m.usesIn[naiveKey{item: i.name, project: project}] += uint64(l.Count)
@@ -512,6 +546,7 @@ func (m *naive) line(i *naiveItem, client int, project string, s *naiveSeat, l p
 }
 
 func (m *naive) countSlot(i *naiveItem, client int, project string, s *naiveSeat, slot int64) {
+	overused := sum(m.slots[naiveSlot{i.name, "", slot}]) > i.quota && i.budget > 0
 	for _, scope := range []string{project, ""} {
 		k := naiveSlot{i.name, scope, slot}
 		if m.slots[k] == nil {
@@ -521,12 +556,17 @@ func (m *naive) countSlot(i *naiveItem, client int, project string, s *naiveSeat
 			continue
 		}
 		before := sum(m.slots[k])
+		if !overused && !m.overusing(i) {
+			m.peak(i, "")
+			m.peak(i, project)
+			m.slots[k][client] = min(s.n, m.raise(i, scope, slot*180, s.n)-before)
+			continue
+		}
 		m.slots[k][client] = s.n
 		if after := before + s.n; scope == "" {
 			m.overuse[i.name] += max(after, i.quota) - max(before, i.quota)
 		}
-		peak := naiveCount{"peak", scope, i.name, slot / 480}
-		m.peaks[peak] = max(m.peaks[peak], sum(m.slots[k]))
+		m.raise(i, scope, slot*180, sum(m.slots[k]))
 	}
 }
 
@@ -537,9 +577,9 @@ func sum(m map[int]uint64) (n uint64) {
 	return n
 }
 
-func (m *naive) release(client int, strange bool, item string) {
+func (m *naive) release(client int, stream uint32, strange bool, item string) {
 	i, s := m.items[item], m.seats[naiveKey{client, item, ""}]
-	if s == nil || s.until <= m.now || s.leaving || strange && !s.strange || s.licensed > m.now {
+	if s == nil || s.until <= m.now || s.leaving || strange && !s.strange || m.othersBorrow(s, stream) || s.licensed > m.now {
 		return
 	}
 	runs := min(s.until, (s.grant+1)*86400)

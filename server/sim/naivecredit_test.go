@@ -55,12 +55,16 @@ func (m *naive) endCredits() {
 
 // more sets aside what the item and the project have left, up to the term.
 func (m *naive) more(c *naiveCredit) {
-	i, p := m.items[c.item], m.projects[c.project]
+	i := m.items[c.item]
+	c.uses += min(m.left(i, m.projects[c.project]), i.credit-min(i.credit, c.uses))
+}
+
+func (m *naive) left(i *naiveItem, p *naiveProject) uint64 {
 	left := int64(i.limit()) - int64(m.used(i, "")+m.reserved(i, p.id))
 	if most, capped := p.most[i.name]; capped {
 		left = min(left, int64(most)-int64(m.used(i, p.id)))
 	}
-	c.uses += uint64(max(0, min(left, int64(i.credit)-int64(c.uses))))
+	return uint64(max(0, left))
 }
 
 // grantCredit is a check-in that was granted, of an application that had one stream before
@@ -83,18 +87,53 @@ func (m *naive) grantCredit(item, project string, before, stream uint32, until i
 	if m.credits[k] == nil {
 		m.credits[k] = &naiveCredit{item: item}
 	}
-	c := m.credits[k]
-	c.uses = m.carried(c)
-	c.project, c.until, c.over = project, until, false
-	m.more(c)
+	if c := m.credits[k]; m.setAside(c, project, until) {
+		m.more(c)
+	}
 }
 
-// carried is what a new grant goes on with: the rest of an earlier period has expired.
+// setAside gives a credit a new end, within the month. One of an earlier month needs room in this one.
+func (m *naive) setAside(c *naiveCredit, project string, until int64) bool {
+	i := m.items[c.item]
+	if m.lapsed(c) && c.uses > m.left(i, m.projects[project]) {
+		return false
+	}
+	for !m.inPeriod(i, (until-1)/86400) {
+		until = (until - 1) / 86400 * 86400
+	}
+	c.project, c.until, c.over = project, until, false
+	return true
+}
+
+func (m *naive) lapsed(c *naiveCredit) bool {
+	return c != nil && c.over && !m.inPeriod(m.items[c.item], (c.until-1)/86400)
+}
+
+// carried is how much of a credit belongs to the present period.
 func (m *naive) carried(c *naiveCredit) uint64 {
-	if c == nil || c.over && !m.inPeriod(m.items[c.item], (c.until-1)/86400) {
+	if c == nil || m.lapsed(c) {
 		return 0
 	}
 	return c.uses
+}
+
+// dated are lines with the slots in which they count. An earlier month pays for uses of its credit, unless this one
+// has room.
+func (m *naive) dated(i *naiveItem, stream uint32, project string, lines []protocol.Line) (list []protocol.Line) {
+	c, left, all := m.credits[naiveCredits{stream, i.name}], m.left(i, m.projects[project]), uint64(0)
+	for _, l := range lines {
+		slot, n := m.slotOf(i, l), uint64(l.Count)
+		all += n
+		switch {
+		case !m.lapsed(c) || all > c.uses:
+		case m.inPeriod(i, slot/480) && n <= left:
+			left -= n
+		case slot/480 > (c.until-1)/86400:
+			slot = (c.until - 1) / 180
+		}
+		list = append(list, protocol.Line{Slot: uint32(slot), Count: l.Count})
+	}
+	return list
 }
 
 // settleCredit is a report that was counted, also of an item that has no such term any more.
@@ -108,7 +147,13 @@ func (m *naive) settleCredit(client int, stream uint32, item string, lines []pro
 	}
 	i := m.items[item]
 	c.uses -= min(c.uses, reported)
-	if !c.over && c.until > m.now && m.state(i) == protocol.OK && !m.projects[c.project].disabled && !m.blocked[client] {
+	if m.state(i) != protocol.OK || m.projects[c.project].disabled || m.blocked[client] {
+		return
+	}
+	if g := m.grants[naiveKey{client, item, c.project}]; m.lapsed(c) && g.until > m.now {
+		m.setAside(c, c.project, g.until)
+	}
+	if !c.over && c.until > m.now {
 		m.more(c)
 	}
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"fmt"
 	"slices"
 
 	"muster/license"
@@ -15,6 +16,12 @@ type naiveWaiter struct {
 	deadline int64
 	items    []string
 	returned bool
+
+	product      string
+	way          license.ChargeWay
+	released     int64
+	use          string
+	mixed, holds bool
 }
 
 // naivePlace is what a waiter was told last.
@@ -83,9 +90,10 @@ func (m *naive) offers() naiveOffers {
 			if o.to[w] != "" {
 				continue
 			}
-			n := min(w.n, m.seatsLeft(o, m.items[name], w.project))
+			needs := m.needs(w, m.items[name])
+			n := min(needs, m.seatsLeft(o, m.items[name], w.project))
 			o.kept[naiveKey{item: name}] += n
-			if o.kept[naiveKey{item: name, project: w.project}] += n; n == w.n {
+			if o.kept[naiveKey{item: name, project: w.project}] += n; n == needs && n > 0 {
 				o.to[w] = name
 			}
 		}
@@ -117,7 +125,7 @@ func (m *naive) passes(i *naiveItem, client int, project string, n uint64) bool 
 		needed -= int64(own.n)
 	}
 	if w := m.waiterOf(client, i.name); w != nil && o.to[w] == i.name && w.project == project {
-		needed -= int64(w.n)
+		needed -= int64(m.needs(w, i))
 	}
 	return needed <= int64(m.seatsLeft(o, i, project))
 }
@@ -131,7 +139,7 @@ func (i *naiveItem) seats(n uint64) uint64 {
 }
 
 // wait gives a client a place for the items that are full. known: it had one before.
-func (m *naive) wait(client int, project string, n uint64, full []string) (w *naiveWaiter, known bool) {
+func (m *naive) wait(client int, project string, full []string) (w *naiveWaiter, known bool) {
 	if w = m.waiterOf(client, full...); w == nil {
 		place := m.ask.place
 		w = &naiveWaiter{client: client, naivePlace: place}
@@ -147,7 +155,7 @@ func (m *naive) wait(client int, project string, n uint64, full []string) (w *na
 	w.project, w.n, w.asked, w.deadline = project, 1, m.now, max(w.deadline, m.now+m.ask.wait+1)
 	w.items = slices.DeleteFunc(w.items, func(item string) bool { return !slices.Contains(full, item) })
 	for _, item := range full {
-		if w.n = max(w.n, m.items[item].seats(n)); m.waiterOf(client, item) == nil {
+		if m.waiterOf(client, item) == nil {
 			if w.items = append(w.items, item); w.returned && m.missing[item] > 0 {
 				m.missing[item]--
 			}
@@ -155,6 +163,35 @@ func (m *naive) wait(client int, project string, n uint64, full []string) (w *na
 	}
 	w.item = w.items[0]
 	return w, known
+}
+
+func (m *naive) noteUse(w *naiveWaiter, product string, way license.ChargeWay, n uint64) {
+	use := fmt.Sprint(w.project, product, way, n)
+	w.mixed = w.mixed || w.use != "" && w.use != use
+	w.product, w.way, w.released, w.use, w.holds = product, way, m.ask.released, use, false
+	for _, i := range m.order(m.projects[w.project]) {
+		if stage, _ := m.check(i, product, way); stage == 8 {
+			w.n, w.holds = max(w.n, i.seats(n)), w.holds || m.seatOf(w.client, i.name) != nil
+		}
+	}
+}
+
+// needs is how many seats of an item a waiter lacks.
+func (m *naive) needs(w *naiveWaiter, i *naiveItem) uint64 {
+	if own := m.seatOf(w.client, i.name); own != nil && w.holds {
+		return i.seats(w.n) - min(i.seats(w.n), own.n)
+	}
+	return i.seats(w.n)
+}
+
+// stays says that a waiter's check-in would bring it into the same queues again.
+func (m *naive) stays(w *naiveWaiter) bool {
+	m.ask = naiveAsk{released: w.released}
+	defer func(was bool) { m.blocked[w.client] = was }(m.blocked[w.client])
+	m.blocked[w.client] = false // it learns of that at its next check-in
+	v, full := m.decide(w.client, 0, m.projects[w.project], w.product, w.way, w.n)
+	elsewhere := slices.ContainsFunc(full, func(item string) bool { return !slices.Contains(w.items, item) })
+	return !w.mixed && v.code != 0 && len(full) == len(w.items) && !elsewhere
 }
 
 func (m *naive) position(w *naiveWaiter) (position uint32) {
@@ -166,7 +203,10 @@ func (m *naive) position(w *naiveWaiter) (position uint32) {
 }
 
 // served takes a client that has got a seat out of the queues.
-func (m *naive) served(client int, items ...string) {
+func (m *naive) served(client int, i *naiveItem, n uint64, items ...string) {
 	w := m.waiterOf(client, items...)
+	if w != nil && m.seatOf(client, i.name) != nil && i.seats(n) < i.seats(w.n) {
+		return
+	}
 	m.waiters = slices.DeleteFunc(m.waiters, func(other *naiveWaiter) bool { return other == w })
 }

@@ -1,8 +1,10 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
+	"muster/license"
 	"muster/protocol"
 )
 
@@ -40,19 +42,96 @@ func (m *naive) lent(s *naiveSeat) bool {
 	return s != nil && s.until > m.now && max(s.borrowed, s.licensed) > m.now
 }
 
-// lends says whether the quota has n more seats to hold without contact.
-func (m *naive) lends(i *naiveItem, client int, n uint64) bool {
+// lends says whether a limit has n more seats to hold without contact, beside the loans that last beyond a second.
+func (m *naive) lends(i *naiveItem, client int, p *naiveProject, n, limit uint64, after int64) bool {
+	all, by, reserved := n, map[string]uint64{p.id: n}, uint64(0)
 	for k, s := range m.seats {
-		if k.item == i.name && k.client != client && m.lent(s) {
-			n += s.n
+		if k.item == i.name && k.client != client && m.lent(s) && max(s.borrowed, s.licensed) > after {
+			all += s.n
+			by[s.project] += s.n
 		}
 	}
-	return !i.bySlot() || n <= i.quota
+	for id, other := range m.projects {
+		if id != p.id && other.reserve[i.name] > by[id] {
+			reserved += other.reserve[i.name] - by[id]
+		}
+	}
+	most, capped := p.most[i.name]
+	return (!capped || by[p.id] <= most) && all+min(reserved, i.quota-min(i.quota, p.reserve[i.name])) <= limit
 }
 
-func (m *naive) borrows(i *naiveItem, client int, n uint64) bool {
+// reach is how many seats a project can have when all are free.
+func (m *naive) reach(i *naiveItem, p *naiveProject) uint64 {
+	left := i.quota
+	for id, other := range m.projects {
+		if id != p.id {
+			left -= min(left, other.reserve[i.name])
+		}
+	}
+	return max(left, p.reserve[i.name])
+}
+
+// roomBesideOthers is room with waiters and loans.
+func (m *naive) roomBesideOthers(i *naiveItem, client int, p *naiveProject, n uint64) (string, protocol.Code) {
 	own := m.seatOf(client, i.name)
-	return m.ask.borrow == 0 && !(m.lent(own) && i.seats(n) > own.n) || m.lends(i, client, i.seats(n))
+	room, code := m.room(i, client, p, n)
+	lends := m.ask.borrow != 0 || m.lent(own) && i.seats(n) > own.n
+	switch {
+	case m.lent(own) && i.way == license.ConcurrentInstance && own.n > i.quota:
+		return "", protocol.MoreThanQuota
+	case own != nil && own.borrowed > m.now && i.seats(n) <= own.n && m.ask.borrow <= own.borrowed:
+		return "own", protocol.OK
+	case room != "" && (!m.passes(i, client, p.id, n) || lends && !m.lends(i, client, p, i.seats(n), i.limit(), m.now)):
+		return "", protocol.LimitExceeded
+	}
+	return room, code
+}
+
+// borrowedUntil is the end of the loan that a client would have on an item, 0 for none.
+func (m *naive) borrowedUntil(i *naiveItem, client int) int64 {
+	until := min(m.ask.borrow, m.end(i))
+	if s := m.seatOf(client, i.name); s != nil && s.borrowed > m.now {
+		return max(until, s.borrowed)
+	}
+	return until
+}
+
+// naiveBorrower is a stream that got a borrowed grant for a use [SOLD-6].
+type naiveBorrower struct {
+	stream uint32
+	use    string
+}
+
+// othersBorrow ends the loan for the last use of a stream, and says whether other uses have it.
+func (m *naive) othersBorrow(s *naiveSeat, stream uint32) bool {
+	use := ""
+	for _, b := range s.borrowers {
+		if b.stream == stream {
+			use = b.use
+		}
+	}
+	rest := slices.DeleteFunc(slices.Clone(s.borrowers), func(b naiveBorrower) bool { return b.use == use })
+	if len(rest) == 0 || s.borrowed <= m.now {
+		return false
+	}
+	s.borrowers = rest
+	return true
+}
+
+// licenses says whether the quota has the seats of a device license.
+func (m *naive) licenses(l naiveLicense, own *naiveSeat) bool {
+	i, p := m.items[l.item], m.projects[l.project]
+	switch most, capped := p.most[i.name]; {
+	case own != nil && own.licensed > m.now && l.n <= own.n:
+		return l.until <= own.licensed || m.lends(i, l.client, p, l.n, i.quota, own.licensed)
+	case i.bySlot():
+		return m.lends(i, l.client, p, l.n, i.quota, m.now)
+	case own == nil:
+		return true
+	case capped && (m.held(i, p.id) > most || m.held(i, p.id) == most && own.project != p.id):
+		return false
+	}
+	return m.held(i, "")+m.reserved(i, p.id) <= i.quota
 }
 
 // countLent counts the seats that are held without contact as used in this slot.
@@ -133,11 +212,11 @@ func (m *naive) license(l naiveLicense) bool {
 		l.n = max(l.n, own.n)
 	}
 	if room, _ := m.room(i, l.client, m.projects[l.project], l.n); i.seated() &&
-		(room != "own" && room != "free" || !m.passes(i, l.client, l.project, l.n) || !m.lends(i, l.client, i.seats(l.n))) {
+		(room != "own" && room != "free" || !m.passes(i, l.client, l.project, l.n) || !m.licenses(l, own)) {
 		return false
 	}
 	if i.seated() {
-		m.served(l.client, l.item)
+		m.served(l.client, i, l.n, l.item)
 		m.take(l.client, l.machine, false, l.project, i, l.n, l.until)
 		s := m.seatOf(l.client, l.item)
 		s.licensed, s.machine = max(s.licensed, l.until), l.machine

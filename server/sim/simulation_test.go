@@ -487,13 +487,13 @@ func (s *simulation) judge(d *simDevice, r *protocol.Request, a *protocol.Answer
 				m.label(d.number, strange, project, string(request.CheckIn.Label))
 			}
 		case protocol.KindReport:
-			want = m.report(d.number, project, item, request.Lines)
+			want = m.report(d.number, request.Stream, project, item, request.Lines)
 			m.settleCredit(d.number, request.Stream, item, request.Lines)
 		case protocol.KindRelease:
-			m.release(d.number, strange, item)
+			m.release(d.number, request.Stream, strange, item)
 		}
 	})
-	if a.Code != want {
+	if !s.naive.agrees(a, item, want) {
 		s.fail("client %d, kind %d: answered %v, the model says %v", d.number, r.Kind, a.Code, want)
 	}
 }

@@ -1,0 +1,89 @@
+package engine
+
+import (
+	"hash/fnv"
+	"slices"
+
+	"muster/protocol"
+)
+
+// Every program of a device gets the borrowed grant, and the loan ends when the last one has given it back [SOLD-6].
+// Programs are told apart by what they ask for: in SDKs of all releases, the processes of one use lose a returned grant
+// together. A loan of an older release has no list, and ends with the first release.
+
+// borrower is a stream that got a borrowed grant, with the mark of its use. The list follows the loan in its object.
+type borrower struct {
+	stream uint32
+	use    uint64
+}
+
+// borrowersMax bounds the list. Beyond it, the loan lasts until its end, or until the whole seat is given back.
+const borrowersMax = 64
+
+// unknownBorrowers stands for all those beyond the bound.
+var unknownBorrowers = borrower{}
+
+func useMark(d *Decision) uint64 {
+	in := d.Request.CheckIn
+	b := append(le.AppendUint32(le.AppendUint32(le.AppendUint32(nil, d.Project), in.Version), in.Instances), in.ChargeWay)
+	for _, text := range append([][]byte{in.Product, in.Edition, in.Deployment, in.Validation}, in.Modules...) {
+		b = append(le.AppendUint32(b, uint32(len(text))), text...)
+	}
+	h := fnv.New64a()
+	h.Write(b)
+	return h.Sum64()
+}
+
+// borrowers are those of a seat, the newest first.
+func (c *Core) borrowers(at place) (list []borrower) {
+	if c.loanAt(at).borrowed == 0 {
+		return nil
+	}
+	for r := (reader{b: c.Object(loanKey(at))[loanBytes:]}); len(r.b) > 0 && !r.short; {
+		list = append(list, borrower{r.u32(), r.u64()})
+	}
+	return list
+}
+
+// useOf is the mark of the use for which a stream got the grant last.
+func useOf(list []borrower, stream uint32) (use uint64, known bool) {
+	if i := slices.IndexFunc(list, func(b borrower) bool { return b.stream == stream }); i >= 0 {
+		return list[i].use, true
+	}
+	return 0, false
+}
+
+// noteBorrower remembers that a stream gets the borrowed grant of an item.
+func (c *Core) noteBorrower(d *Decision, item, stream uint32) {
+	seats := c.clientSeats(&d.Request.UUID)
+	at, _ := seats.held(item)
+	list, next := c.borrowers(at), borrower{stream, useMark(d)}
+	if use, _ := useOf(list, stream); use == next.use || len(list) == 0 && d.Request.CheckIn.BorrowUntil == 0 {
+		return
+	}
+	list = slices.Insert(slices.DeleteFunc(list, func(b borrower) bool { return b == next }), 0, next)
+	if len(list) > borrowersMax {
+		list = append(list[:borrowersMax-1], unknownBorrowers)
+	}
+	c.putLoan(at, c.loanAt(at), list)
+}
+
+// needsUse says whether a release comes from a stream whose use the loan does not know. It may have taken the borrowed
+// grant from its directory, or have an ordinary one from before the loan.
+func (c *Core) needsUse(r *protocol.Request, at place) bool {
+	list := c.borrowers(at)
+	_, known := useOf(list, r.Stream)
+	return len(list) > 0 && !known && r.Terms&protocol.TermWholeSeat == 0
+}
+
+// leaveLoan takes the use of a release off the list, and says whether others keep the loan.
+func (c *Core) leaveLoan(r *protocol.Request, at place) (kept bool) {
+	list := c.borrowers(at)
+	use, known := useOf(list, r.Stream)
+	list = slices.DeleteFunc(list, func(b borrower) bool { return known && b.use == use })
+	if len(list) == 0 || r.Terms&protocol.TermWholeSeat != 0 {
+		return false
+	}
+	c.putLoan(at, c.loanAt(at), list)
+	return true
+}

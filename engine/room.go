@@ -1,0 +1,222 @@
+package engine
+
+import (
+	"math"
+
+	"muster/engine/catalog"
+	"muster/internal/quota"
+	"muster/license"
+	"muster/protocol"
+)
+
+// Whether an item has room, and why not [SOLD-1], [SOLD-2]. Check-ins, credits, queues, loans and device licenses all
+// ask a [quota.Stock] that is made here.
+
+// room is what an item has left for one more.
+type room int
+
+const (
+	roomNone      room = iota
+	roomTolerated      // within the tolerance: when nothing else is left
+	roomFree           // below the quota
+)
+
+// shortage is why an item has no room. The zero value is none.
+type shortage struct {
+	code   protocol.Code
+	cause  protocol.Cause
+	amount uint64 // see [protocol.Reason]
+}
+
+// limit is how much of an item can be taken. A concurrent item has no limit until its overuse budget is spent
+// [CDEV-1], [CDEV-3], [INST-1], [INST-3].
+func (c *Core) limit(item *catalog.Item) uint64 {
+	switch {
+	case !item.ChargeWay.BySlot():
+		return item.Limit()
+	case c.strict(item):
+		return item.Quota
+	}
+	return math.MaxUint64
+}
+
+// stock is an item's stock for a project, as if a client had given back its own seat. own may be nil.
+func (c *Core) stock(item *catalog.Item, p *catalog.Project, own *seat) quota.Stock {
+	st, held := c.shares.itemState(item.Ordinal), uint64(0)
+	if own != nil && item.TakesSeats() {
+		held = uint64(own.weight())
+	}
+	s := c.stockOf(item, p, c.used(item)-held, func(project uint32) uint64 { return st.shareOf(project).used(item) })
+	if held > 0 && uint32(own.project) == p.Ordinal {
+		s.Own -= held
+	}
+	return s
+}
+
+// stockOf is the stock with some amount taken in all, and by each project. After a revision with a lower quota, more
+// may be reserved than there is: each project can still use its own part then.
+func (c *Core) stockOf(item *catalog.Item, p *catalog.Project, all uint64, by func(project uint32) uint64) quota.Stock {
+	s := quota.Stock{Limit: c.limit(item), Taken: all, Capped: true, Cap: p.CapOf(item), Own: by(p.Ordinal)}
+	ownReserve := uint64(0)
+	for _, r := range c.catalog.Reserves(item) {
+		if r.Project == p.Ordinal {
+			ownReserve = r.Amount
+		} else {
+			s.Reserved += quota.Above(r.Amount, by(r.Project))
+		}
+	}
+	s.Reserved = min(s.Reserved, quota.Above(item.Quota, ownReserve))
+	return s
+}
+
+// quotaLeft is how much a project can still have of an item that is charged by use.
+func (c *Core) quotaLeft(item *catalog.Item, p *catalog.Project) uint64 {
+	return c.stock(item, p, nil).Left()
+}
+
+// remaining is the same without the tolerance: the unused part of the quota [VAL-1].
+func (c *Core) remaining(item *catalog.Item, p *catalog.Project) uint64 {
+	return c.stock(item, p, nil).Within(item.Quota).Left()
+}
+
+// seatsAsked is how many seats of an item a device needs for its instances.
+func seatsAsked(item *catalog.Item, instances uint32) uint64 {
+	if item.ChargeWay == license.ConcurrentInstance {
+		return uint64(max(1, instances))
+	}
+	return 1
+}
+
+// room checks the quota, and the project's share of it, for a client that asks for so many instances. own is its held
+// seat on the item, nil if it has none.
+func (c *Core) room(p *catalog.Project, item *catalog.Item, instances uint32, own *seat) (room, shortage) {
+	bySlot, asked := item.ChargeWay.BySlot(), seatsAsked(item, instances)
+	if item.ChargeWay == license.Domain || own != nil && item.TakesSeats() && !bySlot {
+		return roomFree, shortage{}
+	}
+	if item.ChargeWay == license.ConcurrentInstance {
+		if why := c.beyondReach(item, p, asked); why.code != protocol.OK {
+			return roomNone, why
+		}
+	}
+	switch s := c.stock(item, p, own); {
+	case !s.Has(asked):
+		return roomNone, c.shortageOf(item, s, asked)
+	case bySlot || s.Within(item.Quota).Has(asked):
+		return roomFree, shortage{}
+	}
+	return roomTolerated, shortage{}
+}
+
+// beyondReach refuses more instances than a project could have if all were free. Waiting for them would only keep
+// seats from others.
+func (c *Core) beyondReach(item *catalog.Item, p *catalog.Project, asked uint64) (why shortage) {
+	switch empty := c.stockOf(item, p, 0, func(uint32) uint64 { return 0 }); {
+	case asked > min(item.Quota, instancesMax):
+	case asked > empty.Cap:
+		why = shortage{cause: protocol.CauseCap, amount: empty.Cap}
+	case asked > 1 && !empty.Has(asked):
+		why = shortage{cause: protocol.CauseReserve, amount: empty.Reserved}
+	default:
+		return shortage{}
+	}
+	why.code = protocol.MoreThanQuota
+	return why
+}
+
+// shortageOf names the cause of a stock that has too little. A cap comes first, since a larger quota would not help.
+func (c *Core) shortageOf(item *catalog.Item, s quota.Stock, asked uint64) shortage {
+	switch setAside := c.shares.itemState(item.Ordinal).setAside; {
+	case s.Own+asked > s.Cap && s.Cap < s.Limit:
+		return shortage{protocol.LimitExceeded, protocol.CauseCap, s.Cap}
+	case s.Taken+asked <= s.Limit:
+		return shortage{protocol.LimitExceeded, protocol.CauseReserve, s.Reserved}
+	case s.Taken+asked <= s.Limit+setAside:
+		return shortage{protocol.LimitExceeded, protocol.CauseSetAside, setAside}
+	}
+	return shortage{protocol.LimitExceeded, protocol.CauseQuota, item.Quota}
+}
+
+// roomFor is room for one check-in: its stream may have a credit, and waiters or loans may have the seats. A borrowed
+// seat stays the device's, whatever happens to the quota.
+func (c *Core) roomFor(d *Decision, p *catalog.Project, item *catalog.Item, own *seat, stream uint32) (room, shortage) {
+	in := d.Request.CheckIn
+	asked, lent := seatsAsked(item, in.Instances), c.loanOf(&d.Request.UUID, item.Ordinal)
+	grows := own == nil || asked > uint64(own.weight())
+	room, why := c.room(p, item, in.Instances, own)
+	switch credit := c.creditLeft(stream, item); {
+	case credit > 0 && room != roomFree && hardlyAny(credit, item):
+		return roomTolerated, shortage{}
+	case credit > 0:
+		return roomFree, shortage{}
+	case lent.until() != 0 && uint64(own.instances()) > item.Quota: // no device would verify the grant
+		return roomNone, shortage{code: protocol.MoreThanQuota}
+	case lent.borrowed != 0 && !grows && in.BorrowUntil <= uint64(lent.borrowed):
+		return roomFree, shortage{}
+	case room == roomNone:
+		return room, why
+	case !c.mayPass(p, item, d, own):
+		return roomNone, shortage{code: protocol.LimitExceeded, cause: protocol.CauseWaiters}
+	case in.BorrowUntil != 0 || lent.until() != 0 && grows:
+		return c.roomToLend(d, p, item, room)
+	}
+	return room, why
+}
+
+// hardlyAny says that so little of a credit is left that a device is better off with an item that has more.
+func hardlyAny(left uint32, item *catalog.Item) bool { return 4*left < item.Credit }
+
+// roomToLend narrows the room of an ordinary check-in to that of a loan. Concurrent items serve any number of devices
+// while their budget lasts, but lend as if they were strict.
+func (c *Core) roomToLend(d *Decision, p *catalog.Project, item *catalog.Item, ordinary room) (room, shortage) {
+	most := item.Limit()
+	if item.ChargeWay.BySlot() {
+		most = item.Quota
+	}
+	asked := seatsAsked(item, d.Request.CheckIn.Instances)
+	if why := c.lendable(item, p, &d.Request.UUID, asked, most, c.second); why.code != protocol.OK {
+		return roomNone, why
+	}
+	return ordinary, shortage{}
+}
+
+// lendable checks that a client's seats, and the loans of others that last beyond a second, stay within a limit.
+func (c *Core) lendable(item *catalog.Item, p *catalog.Project, uuid *[16]byte, asked, most uint64, after uint32) shortage {
+	if c.stock(item, p, nil).Within(most).Has(asked) { // every loan has a held seat
+		return shortage{}
+	}
+	all, by := uint64(0), map[uint32]uint64{}
+	for _, at := range c.loans() {
+		if l, st := c.loanAt(at), c.seatAt(at); l.item == item.Ordinal && l.uuid != *uuid && l.until() > after {
+			all += uint64(st.weight())
+			by[uint32(st.project)] += uint64(st.weight())
+		}
+	}
+	s := c.stockOf(item, p, all, func(project uint32) uint64 { return by[project] }).Within(most)
+	if s.Has(asked) {
+		return shortage{}
+	}
+	why := c.shortageOf(item, s, asked)
+	if why.cause == protocol.CauseQuota {
+		why.cause = protocol.CauseLoans
+	}
+	return why
+}
+
+// hasLicenseSeat says whether a device can have a device license until a second. These get nothing of the tolerance,
+// and one is extended only if the quota has room in the added time [ALONE-4].
+func (c *Core) hasLicenseSeat(d *Decision, p *catalog.Project, item *catalog.Item, until uint32) bool {
+	uuid, instances := &d.Request.UUID, d.Request.CheckIn.Instances
+	seats, asked := c.clientSeats(uuid), seatsAsked(item, instances)
+	_, own := seats.held(item.Ordinal)
+	if room, _ := c.room(p, item, instances, own); room != roomFree || !c.mayPass(p, item, d, own) {
+		return false
+	}
+	switch licensed := c.loanOf(uuid, item.Ordinal).licensed; {
+	case licensed != 0 && asked <= uint64(own.weight()):
+		return until <= licensed || c.lendable(item, p, uuid, asked, item.Quota, licensed).code == protocol.OK
+	case item.ChargeWay.BySlot():
+		return c.lendable(item, p, uuid, asked, item.Quota, c.second).code == protocol.OK
+	}
+	return c.stock(item, p, own).Within(item.Quota).Has(asked)
+}
