@@ -94,6 +94,7 @@ func (k *counterKey) isNote() bool { return k.span == spanShared || k.span == sp
 
 func (r *counterRows) add(k counterKey, row uint32) {
 	r.rows[k] = row
+	r.cache[mix(k.words())>>58].key = counterKey{} // after a clock was set back, a replay may have a former row there
 	switch g, series := k.grain(); {
 	case k.isNote(): // there may be many
 		r.notes++
@@ -147,17 +148,20 @@ var errNoRow = errors.New("something is counted in a row that no entry made")
 // rowOf returns the row of a key. In life it makes one when there is none; in
 // replay an entry before has made it, or its time is over and another key has it.
 func (c *counters) rowOf(k counterKey) uint32 {
+	_, series := k.grain()
+	if series && k.over(c.now) { // before the lookup: a replay still finds the keys of rows that were used again
+		return noRow
+	}
 	if row, ok := c.keys.lookup(k); ok {
 		return row
 	}
-	_, series := k.grain()
 	switch {
 	case !c.making:
 		if !series {
 			c.fault = errNoRow
 		}
 		return noRow
-	case series && (k.over(c.now) || c.counterTable.Rows()-c.keys.notes >= CounterRowsMax):
+	case series && c.counterTable.Rows()-c.keys.notes >= CounterRowsMax:
 		return noRow
 	}
 	e := counterEffect{row: c.nextCounter(), key: k}

@@ -172,6 +172,7 @@ func (c *Core) accept(d *Decision, seq uint32) {
 // endCredits charges credits whose grants have ended. With many, it takes
 // several batches.
 func (c *Core) endCredits() {
+	c.reviveCredits()
 	for !c.Full() {
 		row, until, ok := c.creditIndex.ended(c.second)
 		if !ok {
@@ -187,6 +188,16 @@ func (c *Core) endCredits() {
 			to.over = 1
 		}
 		c.setCredit(row, to)
+	}
+}
+
+// reviveCredits sets credits aside again that were charged by a clock that was ahead.
+func (c *Core) reviveCredits() {
+	for x := &c.creditIndex; len(x.early) > 0 && !c.Full(); x.early = x.early[1:] {
+		if to := *c.credit(x.early[0]); to.item != 0 && to.over != 0 {
+			to.over = 0
+			c.setCredit(x.early[0], to)
+		}
 	}
 }
 
@@ -221,6 +232,7 @@ type creditIndex struct {
 	first  map[uint32]uint32 // row + 1 of a stream's first credit
 	next   []uint32          // by row: row + 1 of the stream's next one
 	unused []uint32          // rows without an owner
+	early  []uint32          // rows that were charged before their end
 	ends   creditEnds
 	effect creditEffect // being written: it needs no memory of its own
 }
@@ -273,6 +285,8 @@ func (c *Core) indexCredits() {
 		c.creditIndex.change(n, &creditRow{}, c.credit(n))
 		if c.credit(n).item == 0 {
 			c.creditIndex.unused = append(c.creditIndex.unused, n)
+		} else if c.credit(n).over != 0 && c.credit(n).until > c.second {
+			c.creditIndex.early = append(c.creditIndex.early, n)
 		}
 	}
 }

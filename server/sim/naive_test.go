@@ -538,7 +538,9 @@ func (m *naive) line(i *naiveItem, client int, project string, s *naiveSeat, l p
 		if m.days[k] == nil {
 			m.days[k] = map[int]bool{}
 		}
-		m.days[k][client] = true
+		if day+30 >= m.now/86400 {
+			m.days[k][client] = true
+		}
 	}
 	if i.bySlot() {
 		m.countSlot(i, client, project, s, slot)
