@@ -38,7 +38,7 @@ type NewDeviceLicense struct {
 	Code      string `json:"code"`                // that the application shows
 	Item      string `json:"item,omitempty"`      // LicenseId/ItemId; may be left out if only one item can have device licenses
 	Project   string `json:"project,omitempty"`   // id; left out: the first one that has the item
-	LastDay   string `json:"lastDay,omitempty"`   // left out: in a year, or the last one that the item allows
+	LastDay   string `json:"lastDay,omitempty"`   // left out: in a year, or when the item or its period ends
 	Uses      uint64 `json:"uses,omitempty"`      // of scan and page items
 	Instances uint32 `json:"instances,omitempty"` // of concurrent-instance items; default 1
 	Label     string `json:"label,omitempty"`     // what people call the device
@@ -60,6 +60,10 @@ type DeviceLicense struct {
 	// application's files are copied.
 	MachineKnown bool   `json:"machineKnown"`
 	Text         string `json:"text,omitempty"` // for the application, in place of a license key; missing in lists
+
+	// Only in the answer to an order or its preview:
+	CountsFrom   time.Time `json:"countsFrom,omitzero"`    // the next period: a last day in it takes the uses from its quota
+	IssuedBefore bool      `json:"issuedBefore,omitempty"` // for the same order, within a minute; it takes nothing more
 }
 
 // DeviceLicenseList is the answer to GET device-licenses.
@@ -74,6 +78,7 @@ func deviceLicenseView(c *engine.Core, l engine.DeviceLicense) DeviceLicense {
 		Serial: l.Serial, Device: l.Code.Client, Label: deviceLabel(c, l.Code.Client), MachineKnown: l.Code.Machine != 0,
 		Item: cat.ItemAt(l.Item).Name(), Project: cat.ProjectAt(l.Project).ID, Uses: l.Uses, Instances: l.Instances,
 		Issued: web.UnixTime(l.Issued), Until: web.UnixTime(l.Until), Ended: l.Until <= c.Unix(),
+		CountsFrom: web.UnixTime(l.Ahead), IssuedBefore: l.Repeated,
 	}
 }
 
@@ -126,7 +131,7 @@ func (a *deviceLicenseAPI) issue(r *http.Request, in NewDeviceLicense) (DeviceLi
 		if err != nil {
 			return l, err
 		}
-		if l, err = c.IssueDeviceLicense(l); err != nil {
+		if l, err = c.IssueDeviceLicense(l); err != nil || l.Repeated {
 			return l, err
 		}
 		if label := strings.TrimSpace(in.Label); label != "" {

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -108,4 +109,47 @@ func TestDeviceLicensesInPages(t *testing.T) {
 	if b.call(localToken, "GET", "/api/v1/items/1001/scan", noBody, ok, &item); item.Usage.Uses != 90 {
 		t.Errorf("usage %+v", item.Usage)
 	}
+}
+
+func TestSecondOrderForUses(t *testing.T) { // [ALONE-4]
+	b := newBed(t)
+	first := b.imported()
+	var other Project
+	b.call(localToken, "POST", "/api/v1/projects", jsonBody(`{"name": "Lab", "items": ["1001/scan"]}`), created, &other)
+	for i, c := range []struct {
+		project, lastDay string
+		serial           uint32
+	}{{first, "2027-03-31", 1}, {other.ID, "2027-03-31", 2}, {first, "", 3}, {first, "", 3}, {first, "2027-03-31", 1}} {
+		var l DeviceLicense
+		const order = `{"code": %q, "item": "1001/scan", "uses": 30, "project": %q, "lastDay": %q}`
+		b.call(localToken, "POST", deviceLicenses, jsonBody(order, deviceCode(1), c.project, c.lastDay), created, &l)
+		if l.Serial != c.serial || l.IssuedBefore != (i >= 3) {
+			t.Errorf("order %d got license %d, issued before: %v; want %d", i, l.Serial, l.IssuedBefore, c.serial)
+		}
+	}
+	if n := strings.Count(string(b.export()), `"device.license"`); n != 3 {
+		t.Errorf("the audit has %d device licenses, want 3", n)
+	}
+}
+
+func TestDeviceLicenseForTheNextPeriod(t *testing.T) { // [ALONE-4] [PER-1]
+	b := newBed(t) // on November 23
+	project := b.importedWith(func(scans, _ *license.Item) { scans.Every = license.EveryMonth })
+	order := func(uses int, lastDay string) body {
+		return jsonBody(`{"code": %q, "item": "1001/scan", "uses": %d, "lastDay": %q}`, deviceCode(1), uses, lastDay)
+	}
+	var l DeviceLicense
+	b.call(localToken, "POST", deviceLicenses, order(100, ""), created, nil)
+	b.call(localToken, "POST", deviceLicenses, order(70, "2026-12-31"), created, &l)
+	if FirstDay(l.CountsFrom) != "2026-12-01 UTC" || !l.Issued.Equal(b.Time) {
+		t.Errorf("it is valid from %v and counts from %v, want today and December", l.Issued, l.CountsFrom)
+	}
+	b.refused(localToken, "POST", deviceLicenses, order(31, "2026-12-01"), http.StatusConflict, "conflict")
+	b.refused(localToken, "POST", deviceLicenses, order(1, "2027-01-01"), http.StatusUnprocessableEntity, "invalid")
+	b.usedEverywhere("2026-11", 100)
+	capped := jsonBody(`{"shares": [{"item": "1001/scan", "cap": 80}]}`)
+	b.call(localToken, "PATCH", "/api/v1/projects/"+project, capped, ok, nil)
+	b.refused(localToken, "POST", deviceLicenses, order(11, "2026-12-31"), http.StatusConflict, "conflict")
+	b.Time = b.Time.AddDate(0, 0, 8)
+	b.usedEverywhere("2026-12", 70)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"muster/engine/catalog"
+	"muster/internal/deviceuses"
 	"muster/license"
 	"muster/protocol"
 )
@@ -26,13 +27,17 @@ type DeviceLicense struct {
 	Instances uint32             `json:"instances,omitempty"`
 	Issued    int64              `json:"issued"` // unix seconds
 	Until     int64              `json:"until"`  // unix seconds
+
+	// Only in the result of planning or issuing:
+	Ahead    int64 `json:"-"` // the start of the next period, if the uses count there
+	Repeated bool  `json:"-"` // the same order was issued just before, and this is that license
 }
 
 // DeviceLicenseEnd is the unix second at which a device license for an item ends at the latest, if it is issued at another
 // one. It is 0 if the item can't have one. Seats of servers and concurrent items leave the server only as far as they can be
 // borrowed.
 func DeviceLicenseEnd(item *catalog.Item, now int64) int64 {
-	end := min(item.DeviceEnd(now), (now/86400+deviceLicenseDaysMax)*86400)
+	end := min(deviceuses.LatestEnd(item.Item, now), (now/86400+deviceLicenseDaysMax)*86400)
 	switch {
 	case item.Validity(now) != protocol.OK || !item.HasDeviceLicenses():
 		return 0
@@ -48,6 +53,19 @@ func DeviceLicenseEnd(item *catalog.Item, now int64) int64 {
 	return end
 }
 
+// latestDeviceEnd is [DeviceLicenseEnd] in a project, where the item may depend on another one.
+func latestDeviceEnd(p *catalog.Project, item *catalog.Item, now int64) int64 {
+	if required := p.Required(item, now); required != nil {
+		return min(DeviceLicenseEnd(item, now), required.End())
+	}
+	return DeviceLicenseEnd(item, now)
+}
+
+// usualDeviceEnd is the end of a device license whose order names no last day.
+func usualDeviceEnd(p *catalog.Project, item *catalog.Item, now int64) int64 {
+	return min(latestDeviceEnd(p, item, now), item.DeviceEnd(now), (now/86400+deviceLicenseDays+1)*86400)
+}
+
 // PlanDeviceLicense checks a device license and fills in what was left open: Until 0 is a year, or as long as the item
 // allows. It changes nothing.
 func (c *Core) PlanDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
@@ -56,11 +74,17 @@ func (c *Core) PlanDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
 	if p == nil || item == nil || !slices.Contains(p.Items, item) {
 		return l, catalog.Refuse(catalog.ErrInvalid, "item", "the item is not in the project: add it there first")
 	}
+	if before, ok := c.repeated(l, p, item); ok {
+		return before, nil
+	}
 	if err := c.checkDeviceTerms(&l, p, item); err != nil {
 		return l, err
 	}
 	if err := c.checkDevice(&l, item); err != nil {
 		return l, err
+	}
+	if l.Ahead != 0 {
+		return l, c.checkUsesAhead(&l, p, item)
 	}
 	return l, c.checkDeviceRoom(&l, p, item)
 }
@@ -72,10 +96,7 @@ func (c *Core) checkDeviceTerms(l *DeviceLicense, p *catalog.Project, item *cata
 	if err := item.FitsDeviceUses(l.Uses); err != nil {
 		return catalog.Refuse(catalog.ErrInvalid, "uses", "item %s: %v", item.Name(), err)
 	}
-	end, borrows := DeviceLicenseEnd(item, c.now), item.TakesSeats() && item.ChargeWay.Period() == 0
-	if required := p.Required(item, c.now); required != nil {
-		end = min(end, required.End())
-	}
+	end, borrows := latestDeviceEnd(p, item, c.now), item.TakesSeats() && item.ChargeWay.Period() == 0
 	switch {
 	case c.Agreed() < DeviceLicensesSince:
 		return catalog.Refuse(catalog.ErrConflict, "", "a node of the cluster runs an older release, which does not know device licenses: upgrade all nodes first")
@@ -94,7 +115,8 @@ func (c *Core) checkDeviceTerms(l *DeviceLicense, p *catalog.Project, item *cata
 	case l.Instances > 1 && item.ChargeWay != license.ConcurrentInstance:
 		return catalog.Refuse(catalog.ErrInvalid, "instances", "item %s does not count instances: leave them out", item.Name())
 	}
-	l.Issued, l.Until = c.now, cmp.Or(l.Until, min(end, (c.now/86400+deviceLicenseDays+1)*86400))
+	l.Issued, l.Until = c.now, cmp.Or(l.Until, usualDeviceEnd(p, item, c.now))
+	l.Ahead = deviceuses.Ahead(item.Item, l.Issued, l.Until)
 	if l.Instances = max(1, l.Instances); item.ChargeWay != license.ConcurrentInstance {
 		l.Instances = 0
 	}
@@ -144,14 +166,27 @@ func (l *DeviceLicense) decision() *Decision {
 	return &Decision{Project: l.Project, Request: protocol.Request{UUID: l.Code.Client, CheckIn: in}}
 }
 
+// checkUsesAhead refuses more uses than the next period has left for a project.
+func (c *Core) checkUsesAhead(l *DeviceLicense, p *catalog.Project, item *catalog.Item) error {
+	used := func(project uint32) (n uint64) {
+		for _, line := range c.Series(Scope{project, item.Ordinal}, Uses, Day, Day.At(l.Ahead), Day.At(l.Ahead)) {
+			n += line.Values[0]
+		}
+		return n
+	}
+	left := c.stockOf(item, p, used(0), used).Within(item.Quota).Left()
+	if l.Uses > left {
+		return catalog.Refuse(catalog.ErrConflict, "uses", "item %s has %d %ss left for project %s from %s: choose fewer",
+			item.Name(), left, item.ChargeWay, p.ID, license.FirstDay(l.Ahead))
+	}
+	return nil
+}
+
 // IssueDeviceLicense plans a device license, takes its seat or its uses, and keeps it under a new serial number.
 func (c *Core) IssueDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
 	c.MustLead()
-	if before, ok := c.repeated(l); ok {
-		return before, nil
-	}
 	l, err := c.PlanDeviceLicense(l)
-	if err != nil {
+	if err != nil || l.Repeated {
 		return l, err
 	}
 	p, item, d := c.catalog.ProjectAt(l.Project), c.catalog.ItemAt(l.Item), l.decision()
@@ -172,25 +207,33 @@ func (c *Core) IssueDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
 		m.holds, m.loan = held != nil, loan{uuid: d.Request.UUID, item: l.Item, licensed: uint32(l.Until), machine: l.Code.Machine}
 	}
 	c.seatDevice(d, p, m, row, true)
-	c.countAccepted(lineKey{project: l.Project, item: l.Item, slot: c.slot()}, l.Uses)
+	c.countAccepted(lineKey{project: l.Project, item: l.Item, slot: max(c.slot(), Slot.At(l.Ahead))}, l.Uses)
 	l.Serial = c.objects.NextID(catalog.ObjectDeviceLicense)
 	data, _ := json.Marshal(l) // numbers and a text
 	c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectDeviceLicense, ID: l.Serial}, data)
 	return l, nil
 }
 
-// repeated finds a device license that has just got the same uses, see [license.DeviceRepeatSeconds].
-func (c *Core) repeated(l DeviceLicense) (DeviceLicense, bool) {
+// repeated finds the device license that the same order has just got.
+func (c *Core) repeated(l DeviceLicense, p *catalog.Project, item *catalog.Item) (DeviceLicense, bool) {
+	order := c.orderOf(l)
 	for serial := c.objects.NextID(catalog.ObjectDeviceLicense) - 1; serial > 0 && l.Uses > 0; serial-- {
 		before, err := c.DeviceLicense(serial)
 		if err != nil || before.Issued <= c.now-license.DeviceRepeatSeconds {
 			break
 		}
-		if before.Code == l.Code && before.Item == l.Item && before.Uses == l.Uses {
+		order.Issued, order.Until = c.now, cmp.Or(l.Until, usualDeviceEnd(p, item, before.Issued))
+		if before.Until > c.now && order.Repeats(c.orderOf(before)) {
+			before.Repeated, before.Ahead = true, deviceuses.Ahead(item.Item, before.Issued, before.Until)
 			return before, true
 		}
 	}
 	return l, false
+}
+
+func (c *Core) orderOf(l DeviceLicense) deviceuses.Order {
+	name := c.catalog.ItemAt(l.Item).Name()
+	return deviceuses.Order{Code: l.Code, Item: name, Project: l.Project, Uses: l.Uses, Issued: l.Issued, Until: l.Until}
 }
 
 // roomForDeviceLicense forgets the oldest device license that has ended, if there are as many as there may be.

@@ -99,8 +99,8 @@ func (it Item) FitsDeviceUses(uses uint64) error {
 	return nil
 }
 
-// DeviceEnd is the unix second at which a device license that is issued at another one ends at the latest: with the
-// item's grace, or with the period whose uses it has [PER-1].
+// DeviceEnd is the unix second at which a device license that is issued at another one ends, unless it names a last
+// day: with the item's grace, or with the present period [PER-1].
 func (it Item) DeviceEnd(at int64) int64 {
 	if it.Every != 0 {
 		return min(it.End(), it.PeriodAt(at).To)

@@ -32,12 +32,13 @@ type deviceLicense struct {
 
 var deviceLicenses = store.Kind[deviceLicense]{Table: "device_licenses"}
 
-// NewDeviceLicense asks for a device license. A machine that has one gets it again, or a new one if the terms have changed.
+// NewDeviceLicense asks for a device license. A machine that has one gets it again, or a new one for other terms or
+// another last day.
 type NewDeviceLicense struct {
 	Code     string `json:"code"`               // that the application shows
 	Item     string `json:"item,omitempty"`     // ItemId; left out: the only item
 	Uses     uint32 `json:"uses,omitempty"`     // of scan and page items
-	LastDay  string `json:"lastDay,omitempty"`  // left out: that of the item's grace
+	LastDay  string `json:"lastDay,omitempty"`  // left out: that of the item's grace or period
 	Label    string `json:"label,omitempty"`    // what people call the machine
 	Replaces uint32 `json:"replaces,omitempty"` // number of a device license whose seat this machine takes over: a move
 	Reason   string `json:"reason,omitempty"`   // why it moves; required then
@@ -56,6 +57,10 @@ type DeviceLicense struct {
 	Replaces uint32       `json:"replaces,omitempty"`
 	Reason   string       `json:"reason,omitempty"`
 	Text     string       `json:"text,omitempty"` // for the application, in place of a license key; missing in lists
+	// IssuedBefore says that an order got an existing license, and took nothing more.
+	IssuedBefore bool `json:"issuedBefore,omitempty"`
+	// CountsFrom is the start of the period that has its uses, if it was issued ahead.
+	CountsFrom time.Time `json:"countsFrom,omitzero"`
 }
 
 // DeviceLicenseList is the answer to GET device-licenses.
@@ -71,6 +76,11 @@ type DeviceItem struct {
 	Metered bool   `json:"metered"`         // it has uses, not seats
 	Left    uint64 `json:"left"`            // seats or uses that can be issued
 	Holds   bool   `json:"holds,omitempty"` // the device that the parameter "code" names has a seat
+	// EarlyLastDay is that of this device's license, if it has the present terms and could last longer.
+	EarlyLastDay string `json:"earlyLastDay,omitempty"`
+	// NextPeriod is the day on which the quota starts again. A license with a last day from then on takes from LeftNext.
+	NextPeriod string `json:"nextPeriod,omitempty"`
+	LeftNext   uint64 `json:"leftNext,omitempty"`
 }
 
 // finder finds the entitlement of a request: any one for the staff, an open one for a customer.
@@ -116,7 +126,7 @@ func registerOf(tx *store.Tx, license string) (r register, err error) {
 func (l *deviceLicense) view(holders []issue.Registered) DeviceLicense {
 	return DeviceLicense{
 		Serial: l.Serial, Item: l.Item, Device: l.Code.Client, Label: l.Label, Uses: l.Uses, Issued: web.UnixTime(l.Issued),
-		LastDay: license.LastDay(l.Until), Replaces: l.Replaces, Reason: l.Reason,
+		LastDay: license.LastDay(l.Until), Replaces: l.Replaces, Reason: l.Reason, CountsFrom: web.UnixTime(l.Ahead),
 		Holds: l.Uses == 0 && slices.ContainsFunc(holders, func(h issue.Registered) bool { return h.Serial == l.Serial }),
 	}
 }
@@ -182,15 +192,27 @@ func (r *register) items(tx *store.Tx, e *entitlement, code string, now int64) (
 	}
 	list = []DeviceItem{}
 	for _, it := range f.Items {
-		if metered := it.ChargeWay.Metered(); e.Devices && it.HasDeviceLicenses() && !it.Revoked && now < it.End() {
-			summary, err := summaryOf(tx, it)
-			if err != nil {
+		if e.Devices && it.HasDeviceLicenses() && !it.Revoked && now < it.End() {
+			item := r.item(f, it, device, now)
+			if item.ItemSummary, err = summaryOf(tx, it); err != nil {
 				return nil, err
 			}
-			list = append(list, DeviceItem{summary, metered, r.Left(it, now), !metered && r.Holds(it.ID, device, now)})
+			list = append(list, item)
 		}
 	}
 	return list, nil
+}
+
+func (r *register) item(f *license.File, it license.Item, device license.DeviceCode, now int64) DeviceItem {
+	item := DeviceItem{Metered: it.ChargeWay.Metered(), Left: r.Left(it, now)}
+	item.Holds = !item.Metered && r.Holds(it.ID, device, now)
+	if next := it.NextPeriod(now); next != 0 {
+		item.NextPeriod, item.LeftNext = license.FirstDay(next), r.Left(it, next)
+	}
+	if end := r.EarlyEnd(f, it, device, now); end != 0 {
+		item.EarlyLastDay = license.DayBefore(end)
+	}
+	return item
 }
 
 func (find finder) show(x *apiRequest, tx *store.Tx) (DeviceLicense, error) {
@@ -221,7 +243,9 @@ func (find finder) issue(x *apiRequest, tx *store.Tx, read rest.Reader[NewDevice
 	if err != nil {
 		return DeviceLicense{}, err
 	}
-	return r.whole(tx, next.Serial, x.unix())
+	issued, err := r.whole(tx, next.Serial, x.unix())
+	issued.IssuedBefore = known
+	return issued, err
 }
 
 func (r *register) plan(e *entitlement, in *NewDeviceLicense, now int64) (next issue.Registered, known bool, err error) {

@@ -134,7 +134,8 @@ var groups = []group{
 				{"code", "code", text, "device code that the application shows (required)"},
 				{"item", "item", text, "item id (default: the only item)"},
 				{"uses", "uses", number, "scans or pages that the device gets"},
-				{"last-day", "lastDay", text, "last day (default: that of the item's grace)"},
+				{"last-day", "lastDay", text, "last day (default: that of the item's grace or period); " +
+					"a day in the next period takes the uses from that period"},
 				{"label", "label", text, "what people call the machine"},
 				{"replaces", "replaces", number, "number of a device license whose seat it takes over: a move"},
 				reason,

@@ -82,7 +82,11 @@ func issueDeviceLicense(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, "device-licenses", in, &issued); err != nil {
 			return err
 		}
-		return x.Done(pages.At("device-licenses", strconv.Itoa(int(issued.Serial))), "The device license is ready.")
+		done := "The device license is ready."
+		if issued.IssuedBefore {
+			done = "This license was issued before for the same order, so it takes nothing more."
+		}
+		return x.Done(pages.At("device-licenses", strconv.Itoa(int(issued.Serial))), done)
 	})
 }
 

@@ -2,19 +2,14 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"muster/internal/files"
-	"muster/internal/input"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -27,6 +22,7 @@ type deviceFlags struct {
 	register string
 	moves    int
 	again    uint32
+	note     draftNote
 }
 
 func (p *program) deviceLicense() *cobra.Command {
@@ -47,18 +43,14 @@ beside it, and together they never get more than its quota. Keep the register wi
 	f := c.Flags()
 	f.StringVar(&d.order.Item, "item", "", "item id (default: the only item)")
 	f.Uint32Var(&d.order.Uses, "uses", 0, "scans or pages that the device gets, for an item that counts them")
-	f.StringVar(&d.lastDay, "last-day", "", "such as 2027-12-31 (default: the last day of the item's grace)")
+	f.StringVar(&d.lastDay, "last-day", "", "such as 2027-12-31 (default: the last day of the item's grace or period); "+
+		"a day in the next period takes the uses from that period")
 	f.StringVar(&d.order.Label, "label", "", "what people call the machine")
 	f.Uint32Var(&d.order.Replaces, "replaces", 0, "number of a device license whose seat this machine takes over: a move")
 	f.IntVar(&d.moves, "moves", 1, "how many moves the license allows in all")
 	f.Uint32Var(&d.again, "again", 0, "print the device license with this number again, in place of issuing one")
 	f.StringVar(&d.register, "register", "", "file with the device licenses so far (default: LICENSE-ID.devices.json beside DRAFT)")
 	return c
-}
-
-// registerOf is where the device licenses of a license file are kept by default.
-func registerOf(path string, f *license.File) string {
-	return filepath.Join(filepath.Dir(path), f.LicenseID+".devices.json")
 }
 
 func (p *program) licenseDevice(d deviceFlags, in string, code []string) error {
@@ -74,7 +66,10 @@ func (p *program) licenseDevice(d deviceFlags, in string, code []string) error {
 		return fmt.Errorf("%s is activated, so a server has its quota: issue the device license there "+
 			"(\"muster device-license issue\"), or make a draft for the devices", in)
 	}
-	d.register = cmp.Or(d.register, registerOf(in, f))
+	if d.note, err = readNote(in, f); err != nil {
+		return err
+	}
+	d.register = cmp.Or(d.register, d.note.register())
 	lock, err := files.OS{}.Lock(d.register + ".lock")
 	if err != nil {
 		return fmt.Errorf("register %s: %w", d.register, err)
@@ -87,6 +82,9 @@ func (p *program) licenseDevice(d deviceFlags, in string, code []string) error {
 	switch {
 	case int(d.again) > len(register):
 		return fmt.Errorf("register %s has no device license %d; leave out --again to list them", d.register, d.again)
+	case d.again > 0 && !register[d.again-1].HasTermsOf(f):
+		return fmt.Errorf("device license %d was issued with other terms than %s has; give the revision of that time, "+
+			"or the device code for a new license", d.again, in)
 	case d.again > 0:
 		return p.issueDevice(d, signer, f, register, at)
 	case len(code) == 0:
@@ -115,7 +113,11 @@ func (d *deviceFlags) plan(f *license.File, register issue.Register, at int64) (
 	if d.again > 0 {
 		return register[d.again-1], true, nil
 	}
-	return register.Plan(f, d.order, at)
+	entry, known, err = register.Plan(f, d.order, at)
+	if err == nil && !known {
+		err = d.note.checkRegister(register)
+	}
+	return entry, known, err
 }
 
 // issueDevice enters the license into the register before anybody gets it.
@@ -134,9 +136,10 @@ func (p *program) issueDevice(d deviceFlags, signer *issue.Signer, f *license.Fi
 	}
 	if !known {
 		register = append(register, entry)
-		if err := writeRegister(d.register, register); err != nil {
+		if err := writeKept(d.register, register); err != nil {
 			return fmt.Errorf("nothing was issued: register %s: %w", d.register, err)
 		}
+		p.noteRegister(d.note, d.register)
 	}
 	if toFile {
 		err = writeNew(d.out, []byte(text.String()+"\n"), 0o644)
@@ -148,7 +151,10 @@ func (p *program) issueDevice(d deviceFlags, signer *issue.Signer, f *license.Fi
 	}
 	it, _ := entry.Device().ItemOf(f)
 	fmt.Fprintf(p.stderr, "Device license %d of %s/%s, last day %s; %d of %d left. It can't be taken back.\n",
-		entry.Serial, f.LicenseID, it.ID, license.LastDay(entry.Until), register.Left(it, at), it.Quota)
+		entry.Serial, f.LicenseID, it.ID, license.LastDay(entry.Until), register.Left(it, max(at, entry.Ahead)), it.Quota)
+	if entry.Ahead != 0 {
+		fmt.Fprintf(p.stderr, "It works at once. Its uses count in the period from %s.\n", license.FirstDay(entry.Ahead))
+	}
 	if known {
 		fmt.Fprintln(p.stderr, "It was issued before, so it takes nothing more.")
 	} else if entry.Serial == 1 {
@@ -180,37 +186,4 @@ func numberOrNone(n uint32) string {
 		return "-"
 	}
 	return fmt.Sprint(n)
-}
-
-// readRegister is empty if there is no such file yet.
-func readRegister(path string) (register issue.Register, err error) {
-	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	text, err := input.File(path, inputMax)
-	if err != nil {
-		return nil, err
-	}
-	if err := cmp.Or(json.Unmarshal(text, &register), register.Check()); err != nil {
-		return nil, fmt.Errorf("register %s is damaged: %w; put back a copy of it", path, err)
-	}
-	return register, nil
-}
-
-func writeRegister(path string, register issue.Register) error {
-	text, err := json.MarshalIndent(register, "", "  ")
-	if err != nil {
-		return err
-	}
-	return files.Replace(files.OS{}, path, append(text, '\n'))
-}
-
-// checkNoDevices refuses to give a server the quota of a draft that has device licenses.
-func checkNoDevices(path string, f *license.File) error {
-	register, err := readRegister(registerOf(path, f))
-	if err == nil && len(register) > 0 {
-		err = fmt.Errorf("%s has device licenses (%s), so a server would get its quota a second time; make another draft for the server",
-			path, registerOf(path, f))
-	}
-	return err
 }

@@ -45,15 +45,24 @@ func (p *program) activateFile(s signing, uuids []string, in string) error {
 	if err != nil {
 		return err
 	}
-	if err := checkNoDevices(in, f); err != nil {
+	note, err := readNote(in, f)
+	if err != nil {
+		return err
+	}
+	if err := note.checkNoDevices(in); err != nil {
 		return err
 	}
 	f, err = license.Activate(f, servers, at)
 	if err != nil {
 		return fmt.Errorf("%s: %w", in, err)
 	}
-	return p.write(s, signer, f, fmt.Sprintf("license %s, activated for %d server(s) as %s", f.LicenseID, len(servers), f.Alias),
-		"send it to the customer, who imports it in the portal of the server.")
+	done := fmt.Sprintf("license %s, activated for %d server(s) as %s", f.LicenseID, len(servers), f.Alias)
+	err = p.write(s, signer, f, done, "send it to the customer, who imports it in the portal of the server.")
+	if err == nil {
+		note.Activated = true
+		p.keepNote(note)
+	}
+	return err
 }
 
 func (p *program) trial() *cobra.Command {

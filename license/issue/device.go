@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 
+	"muster/internal/deviceuses"
 	"muster/license"
 )
 
@@ -38,7 +39,7 @@ func (d Device) End(f *license.File, it license.Item, at int64) (int64, error) {
 	if err := cmp.Or(it.FitsDevice(d.Code, at), it.FitsDeviceUses(uint64(d.Uses))); err != nil {
 		return 0, fault(0, "", "item %s: %v", it.ID, err)
 	}
-	last := it.DeviceEnd(at)
+	last := deviceuses.LatestEnd(it, at)
 	if it.DependsOn != "" {
 		required, here := f.Required(it)
 		if !here || required.Revoked || at < required.Start || at >= required.End() {
@@ -49,7 +50,7 @@ func (d Device) End(f *license.File, it license.Item, at int64) (int64, error) {
 	if d.Until != 0 && (d.Until <= at || d.Until > last) {
 		return 0, fault(0, "", "item %s allows a last day from today to %s; choose one of these", it.ID, license.LastDay(last))
 	}
-	return cmp.Or(d.Until, last), nil
+	return cmp.Or(d.Until, min(last, it.DeviceEnd(at))), nil
 }
 
 // DeviceLicense issues a device license for an item of a license, at a unix second. It counts nothing: the caller keeps

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"muster/internal/deviceuses"
 	"muster/license"
 	"muster/protocol"
 )
@@ -18,7 +19,8 @@ const RegisterMax = 20_000
 // bought [ALONE-4]:
 //
 //   - A machine holds a seat until its last device license ends, or until another machine replaces it, which is a move.
-//   - Uses count from their issue, for good or for the period of the quota.
+//   - Uses count from their issue, for good or for the period of the quota. A last day in the next period takes them
+//     from that period.
 //
 // A device license can't be revoked. So a machine that was replaced could go on: that is what the limit on moves is for.
 type Register []Registered
@@ -34,11 +36,25 @@ type Registered struct {
 	Until    int64              `json:"until"`
 	Terms    string             `json:"terms"`              // fingerprint of the item at that time
 	Replaces uint32             `json:"replaces,omitempty"` // serial number of a license of the machine before
+	Ahead    int64              `json:"ahead,omitempty"`    // start of the period in which its uses count, if issued before it
 }
 
 // Device is what [Signer.DeviceLicense] needs to sign it.
 func (r *Registered) Device() Device {
 	return Device{Item: r.Item, Code: r.Code, Serial: r.Serial, Uses: r.Uses, Until: r.Until}
+}
+
+// HasTermsOf reports whether the license was issued with the terms that its item has in a file.
+func (r *Registered) HasTermsOf(f *license.File) bool {
+	it, err := r.Device().ItemOf(f)
+	return err == nil && r.Terms == fingerprint(f, it)
+}
+
+// counted is the unix second at which its uses count.
+func (r *Registered) counted() int64 { return cmp.Or(r.Ahead, r.Issued) }
+
+func (r *Registered) order() deviceuses.Order {
+	return deviceuses.Order{Code: r.Code, Item: r.Item, Uses: uint64(r.Uses), Issued: r.Issued, Until: r.Until}
 }
 
 // on reports whether the license is for an item on the machine of a code. A copy of an application's files has the
@@ -95,12 +111,13 @@ func (r Register) planUses(it license.Item, next *Registered) (known bool, err e
 		return false, fault(0, "replaces", "uses can't move to another machine; issue new ones")
 	}
 	for _, before := range slices.Backward(r) {
-		if before.Issued > next.Issued-license.DeviceRepeatSeconds && before.on(it.ID, next.Code) && before.Uses == next.Uses {
+		if before.Terms == next.Terms && next.order().Repeats(before.order()) {
 			*next = before
 			return true, nil
 		}
 	}
-	if left := r.Left(it, next.Issued); uint64(next.Uses) > left {
+	next.Ahead = deviceuses.Ahead(it, next.Issued, next.Until)
+	if left := r.Left(it, next.counted()); uint64(next.Uses) > left {
 		return false, fault(0, "uses", "item %s has %d %ss left; choose fewer, or buy more", it.ID, left, it.ChargeWay)
 	}
 	return false, nil
@@ -110,7 +127,7 @@ func (r Register) planSeat(it license.Item, next *Registered, o DeviceOrder) (kn
 	holders, from := r.Holders(it.ID, next.Issued), next.Issued
 	if i := slices.IndexFunc(holders, func(h Registered) bool { return h.on(it.ID, next.Code) }); i >= 0 {
 		own := holders[i]
-		if newest := r[own.Serial-1]; newest.Terms == next.Terms && cmp.Or(o.Until, own.Until) == newest.Until {
+		if newest := r[own.Serial-1]; newest.Terms == next.Terms && next.Until == newest.Until {
 			*next = newest
 			return true, nil
 		}
@@ -182,14 +199,25 @@ func (r Register) Holds(item string, code license.DeviceCode, at int64) bool {
 	return slices.ContainsFunc(r.Holders(item, at), func(h Registered) bool { return h.on(item, code) })
 }
 
+// EarlyEnd is the end of a machine's seat if its license has the present terms and could last longer, and else 0.
+func (r Register) EarlyEnd(f *license.File, it license.Item, code license.DeviceCode, at int64) int64 {
+	last, _ := Device{Code: code}.End(f, it, at) // 0 if the machine can get no seat
+	for _, h := range r.Holders(it.ID, at) {
+		if h.on(it.ID, code) && h.Until < last && h.HasTermsOf(f) {
+			return h.Until
+		}
+	}
+	return 0
+}
+
 // Left is how many seats or uses of an item can still be issued at a unix second.
 func (r Register) Left(it license.Item, at int64) uint64 {
 	if !it.ChargeWay.Metered() {
 		return it.Quota - min(it.Quota, uint64(len(r.Holders(it.ID, at))))
 	}
-	used, from := uint64(0), it.PeriodAt(at).From
+	used, period := uint64(0), it.PeriodAt(at)
 	for _, l := range r {
-		if l.Item == it.ID && l.Until > from {
+		if l.Item == it.ID && it.PeriodAt(l.counted()) == period {
 			used += uint64(l.Uses)
 		}
 	}

@@ -109,8 +109,8 @@ func TestEndOfDeviceLicenses(t *testing.T) { // [ALONE-3]
 	f := draftOf(t, "ChargeWay", "device-yearly", "Quota", "3")
 	var register Register
 	short, err := register.enter(f, Device{Code: codeOf(1), Until: at + 30*day})
-	if again, _ := register.enter(f, Device{Code: codeOf(1)}); err != nil || again != short {
-		t.Errorf("asked again, %+v became %+v: %v", short, again, err)
+	if again, _ := register.enter(f, Device{Code: codeOf(1)}); err != nil || again.Until != f.Items[0].End() {
+		t.Errorf("asked again without a last day, %+v became %+v: %v", short, again, err)
 	}
 	addOn := f.Items[0]
 	addOn.ID, addOn.DependsOn, f.Items[0].Expiry = "add-on", f.Items[0].ID, at+100*day

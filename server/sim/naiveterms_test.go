@@ -191,12 +191,41 @@ func (m *naive) allows(l naiveLicense) bool {
 	switch {
 	case m.state(i) != protocol.OK || m.blocked[l.client] || l.until > i.over || i.bound && l.machine == 0:
 		return false
+	case m.dayOfUses(l) != m.now/86400:
+		return l.uses <= m.remainingAhead(l)
 	case !i.seated():
-		return m.inPeriod(i, (l.until-1)/86400) && l.uses <= m.remaining(i, l.project)
+		return l.uses <= m.remaining(i, l.project)
 	case i.period() > 0:
 		return i.offline == 0 || l.until <= m.now+i.offline
 	}
 	return !p.noBorrowing && i.borrowDays > 0 && (l.until-1)/86400 <= m.now/86400+i.borrowDays
+}
+
+// dayOfUses is today, or the first of the next month if a device license ends in that period [PER-1].
+func (m *naive) dayOfUses(l naiveLicense) int64 {
+	last := (l.until - 1) / 86400
+	if m.inPeriod(m.items[l.item], last) {
+		return m.now / 86400
+	}
+	return last + 1 - int64(time.Unix(l.until-1, 0).UTC().Day())
+}
+
+// remainingAhead is what the next month has left for a device license.
+func (m *naive) remainingAhead(l naiveLicense) uint64 {
+	i, own := m.items[l.item], m.projects[l.project]
+	used := func(project string) int64 { return int64(m.by[naiveCount{"uses", project, i.name, m.dayOfUses(l)}]) }
+	left, reserved := int64(i.quota), int64(0)
+	for id, p := range m.projects {
+		left -= used(id)
+		if p != own {
+			reserved += max(0, int64(p.reserve[i.name])-used(id))
+		}
+	}
+	left -= min(reserved, max(0, int64(i.quota)-int64(own.reserve[i.name])))
+	if most, capped := own.most[i.name]; capped {
+		left = min(left, int64(most)-used(l.project))
+	}
+	return uint64(max(0, left))
 }
 
 // license issues a device license; it says whether that is allowed [ALONE-4].
@@ -226,6 +255,6 @@ func (m *naive) license(l naiveLicense) bool {
 	m.take(l.client, l.machine, false, l.project, i, l.n, m.until(i))
 	m.uses[i.name] += l.uses
 	m.usesIn[naiveKey{item: i.name, project: l.project}] += l.uses
-	m.by[naiveCount{"uses", l.project, i.name, m.now / 86400}] += l.uses
+	m.by[naiveCount{"uses", l.project, i.name, m.dayOfUses(l)}] += l.uses
 	return true
 }

@@ -36,7 +36,11 @@ func (a *connection) issueDeviceLicenseCommand() *cobra.Command {
 			}
 		}
 		return showAnswer(s, http.MethodPost, remote.Path("device-licenses"), &in, func(t *table, l *admin.DeviceLicense) {
-			if printDeviceLicense(t, l); yes {
+			printDeviceLicense(t, l)
+			if l.IssuedBefore {
+				s.notices([]string{"this license was issued before for the same order, so it takes nothing more"})
+			}
+			if yes {
 				s.warnOfUnknownMachine(l)
 			}
 		})
@@ -44,7 +48,8 @@ func (a *connection) issueDeviceLicenseCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&in.Item, "item", "", "LICENSE/ITEM (default: the only item that can have device licenses)")
 	f.StringVar(&in.Project, "project", "", "project that it counts for (default: the first one with the item)")
-	f.StringVar(&in.LastDay, "last-day", "", "such as 2027-12-31 (default: in a year, or the last day that the item allows)")
+	f.StringVar(&in.LastDay, "last-day", "", "such as 2027-12-31 (default: in a year, or when the item or its period ends); "+
+		"a day in the next period takes the uses from that period")
 	f.Uint64Var(&in.Uses, "uses", 0, "scans or pages that the device gets")
 	f.Uint32Var(&in.Instances, "instances", 0, "of a concurrent-instance item (default: 1)")
 	f.StringVar(&in.Label, "label", "", "what people call the device")
@@ -60,6 +65,9 @@ func (s *session) confirmDeviceLicense(in *admin.NewDeviceLicense) error {
 	takes := fmt.Sprintf("holds a seat of %s until %s", l.Item, admin.LastDay(l.Until))
 	if l.Uses > 0 {
 		takes = fmt.Sprintf("takes %d uses of %s, for use until %s", l.Uses, l.Item, admin.LastDay(l.Until))
+	}
+	if !l.CountsFrom.IsZero() {
+		takes += ", counts in the period from " + admin.FirstDay(l.CountsFrom)
 	}
 	takes = "license " + takes + ", and can't be taken back"
 	s.warnOfUnknownMachine(&l)
