@@ -25,6 +25,7 @@ type activations struct {
 	*shared
 	kind     *objects.Kind[activation]
 	checking sync.Mutex // one contact at a time
+	uploads  uploads    // guarded by checking
 }
 
 func (a *activations) routes() []route {

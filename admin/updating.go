@@ -13,7 +13,6 @@ import (
 	"muster/admin/vendorapi"
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/web"
 	"muster/license"
 )
 
@@ -37,8 +36,6 @@ const (
 	contactEvery = 24 * 60 * 60 // seconds
 	retryFirst   = 10 * 60      // seconds after a failure; it doubles with each further one
 	contactsPoll = time.Minute  // how often due contacts are looked for
-	// statementTimeout bounds the upload of a statement, which may have megabytes.
-	statementTimeout = 2 * time.Minute
 )
 
 // nextContact is the license's own time of day, so that a vendor's customers do not all ask at once. After a failure
@@ -192,39 +189,6 @@ func (a *activations) tellVendor(ctx context.Context, client *vendorapi.Client, 
 	if err := client.Tell(ctx, id, contact); err != nil {
 		a.Log.Debug("the vendor did not take the number of the revision", "license", id, "error", err)
 	}
-}
-
-// hasConsent reads the operator's choice again: it may have changed while the vendor was asked.
-func (a *activations) hasConsent(ctx context.Context, v *activation) bool {
-	now, err := a.find(ctx, v.License)
-	return err == nil && now.Statements && now.Address == v.Address
-}
-
-// sendStatement makes a statement and sends it, if the operator agrees. Its audit entry is durable first, so no
-// statement leaves without one.
-func (a *activations) sendStatement(ctx context.Context, v *activation) error {
-	cat, err := a.catalog()
-	if err != nil || !a.hasConsent(ctx, v) {
-		return err
-	}
-	q := engine.StatementQuery{Vendor: a.view(cat, *v).Vendor}
-	text, err := a.statement(ctx, &q, func(c *engine.Core) error {
-		sent := struct {
-			Statement
-			To string `json:"to"`
-		}{Statement{web.UnixTime(q.Made), q.Minutes}, v.Address}
-		return a.audit.Record(c, updatesName, "statement.send", v.License, nil, sent)
-	})
-	if err != nil || !a.hasConsent(ctx, v) {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
-	defer cancel()
-	if err := a.clientOf(v).SendStatement(ctx, v.License, text); err != nil {
-		return err
-	}
-	v.Stated = q.Made
-	return nil
 }
 
 // measures are the revisions that wait, for alerts. Each revision is a subject of its own, so each one is reported.

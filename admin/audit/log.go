@@ -250,6 +250,7 @@ var Deeds = map[string]string{
 	"server.recover": "accepted the loss of all counts of the", "server.ticket-keys": "rotated the ticket keys of the",
 	"activation.add": "used the activation code of the license", "activation.edit": "set the updates of the license",
 	"activation.remove": "ended the contact with the vendor of the license", "statement.send": "sent a usage statement for the license",
+	"statement.fail":         "could not deliver, and will send again, the usage statement for the license",
 	"server.backup-schedule": "set the schedule of backups of the",
 	"server.certificate":     "changed the portal's certificate of the",
 	"server.portal":          "set the remote access to the portal of the",
