@@ -76,7 +76,7 @@ type NewProject struct {
 type ProjectChange struct {
 	Name                 *string     `json:"name,omitempty"`
 	Password             *string     `json:"password,omitempty"`             // the session password; "" for none
-	PasswordGraceSeconds *int64      `json:"passwordGraceSeconds,omitempty"` // for which the old one stays valid [PRJ-3]
+	PasswordGraceSeconds *int64      `json:"passwordGraceSeconds,omitempty"` // of the old one; 0 ends all graces [PRJ-3]
 	Validation           *Validation `json:"validation,omitempty"`           // all of it: a missing list is an empty one
 	Shares               *[]Share    `json:"shares,omitempty"`               // all of them [PRJ-7]
 	Disabled             *bool       `json:"disabled,omitempty"`             // false takes it out of the archive, too
@@ -288,8 +288,9 @@ func (in *ProjectChange) check() error {
 	switch {
 	case *in == ProjectChange{}:
 		return invalid("", "the request changes nothing; give at least one field")
-	case in.PasswordGraceSeconds != nil && in.Password == nil:
-		return invalid("passwordGraceSeconds", "a grace is for the password that is replaced; give the new password too")
+	case in.PasswordGraceSeconds != nil && *in.PasswordGraceSeconds != 0 && in.Password == nil:
+		return invalid("passwordGraceSeconds",
+			"a grace is for the password that is replaced; give the new password too, or 0 to end all graces")
 	case in.PasswordGraceSeconds != nil && (*in.PasswordGraceSeconds < 0 || *in.PasswordGraceSeconds > int64(web.DurationMax/time.Second)):
 		return invalid("passwordGraceSeconds", "a grace of %d seconds: expected 0 up to 100 years", *in.PasswordGraceSeconds)
 	case in.Default != nil && !*in.Default:
@@ -304,7 +305,7 @@ func (in *ProjectChange) check() error {
 func (in *ProjectChange) edit(cat *catalog.Catalog) (catalog.ProjectEdit, error) {
 	edit := catalog.ProjectEdit{Name: in.Name, Password: in.Password, Disabled: in.Disabled, Archived: in.Archived, NewDevicesMax: in.NewDevicesMax, DeviceLabels: in.DeviceLabels, Borrowing: in.Borrowing, Default: in.Default}
 	if in.PasswordGraceSeconds != nil {
-		edit.PasswordGrace = *in.PasswordGraceSeconds
+		edit.PasswordGrace, edit.EndGraces = *in.PasswordGraceSeconds, *in.PasswordGraceSeconds == 0
 	}
 	edit.Validation = (*catalog.Validation)(in.Validation)
 	if in.Validation != nil {

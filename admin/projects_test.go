@@ -256,3 +256,22 @@ func TestConcurrentEdits(t *testing.T) { // [OPS-3]
 		}
 	}
 }
+
+func TestGraceOfPasswordsEnds(t *testing.T) { // [PRJ-3]
+	for change, ends := range map[string]bool{
+		`{"password": "third"}`:                             true,
+		`{"passwordGraceSeconds": 0}`:                       true,
+		`{"password": "second", "passwordGraceSeconds": 0}`: true,
+		`{"password": "second"}`:                            false,
+		`{"password": "third", "passwordGraceSeconds": 5}`:  false,
+	} {
+		b := newBed(t)
+		id := b.imported()
+		for _, edit := range []string{`{"password": "leaked"}`, `{"password": "second", "passwordGraceSeconds": 60}`, change} {
+			b.call(localToken, "PATCH", projects+"/"+id, jsonBody("%s", edit), ok, nil)
+		}
+		if code := b.Catalog().Admit(id, "2001", "leaked", b.Time.Unix()).Code; (code != 0) != ends {
+			t.Errorf("after %s, the leaked password gets %v; want it refused: %v", change, code, ends)
+		}
+	}
+}

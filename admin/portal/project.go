@@ -108,7 +108,8 @@ const (
 
 // tabOfForm is the part in which a form stands, by the last part of the address that it is sent to.
 var tabOfForm = map[string]string{
-	"password": tabKey, "items": tabItems, "default-order": tabItems, "shares": tabItems, "validation": tabAccess,
+	"password": tabKey, "end-grace": tabKey,
+	"items": tabItems, "default-order": tabItems, "shares": tabItems, "validation": tabAccess,
 	"name": tabSettings, "device-labels": tabSettings, "borrowing": tabSettings,
 }
 

@@ -277,3 +277,10 @@ func setPassword(x *pageRequest) error {
 		return "The project has no session password now."
 	})
 }
+
+// endGrace makes all earlier session passwords invalid [PRJ-3].
+func endGrace(x *pageRequest) error {
+	return x.editProject("password", func() (admin.ProjectChange, error) {
+		return admin.ProjectChange{PasswordGraceSeconds: new(int64)}, nil
+	}, func(*admin.Project) string { return "Only the present license key works now." })
+}

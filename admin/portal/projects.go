@@ -28,6 +28,7 @@ func (p *Portal) projectRoutes() []route {
 		{pattern: "POST /projects/{id}/device-labels", handle: allowLabels},
 		{pattern: "POST /projects/{id}/borrowing", handle: allowBorrowing},
 		{pattern: "POST /projects/{id}/password", handle: setPassword},
+		{pattern: "POST /projects/{id}/end-grace", handle: endGrace},
 	}
 }
 

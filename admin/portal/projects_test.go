@@ -214,6 +214,8 @@ func TestSessionPassword(t *testing.T) { // [PRJ-3]
 	g := v.done(path, "password", "quiet now", "grace", "86400")
 	g.has("The old password is valid until 2026-11-24 12:00:00")
 	g.lacks("hush hush", "quiet now")
+	g.has("End it now")
+	v.done("/projects/"+project+"/end-grace").lacks("The old password is valid until", "End it now")
 	v.done(path, "do", "remove", "grace", "0").has("has no session password now")
 	if p := b.projectView(project); p.PasswordSet {
 		t.Error("the password is still set")

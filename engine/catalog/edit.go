@@ -16,6 +16,8 @@ type ProjectEdit struct {
 	Password *string
 	// PasswordGrace keeps the old password valid for so many seconds [PRJ-3].
 	PasswordGrace int64
+	// EndGraces makes all earlier passwords invalid at once. So does a new password without a grace.
+	EndGraces     bool
 	Validation    *Validation
 	Disabled      *bool // false takes it out of the archive, too
 	Archived      *bool
@@ -113,6 +115,9 @@ func (e *Edit) applyEdit(p *Project, o *projectObject, change ProjectEdit) error
 		}
 		o.Name = *change.Name
 	}
+	if change.EndGraces {
+		o.Old = nil
+	}
 	if change.Password != nil && *change.Password != o.Password {
 		if err := e.changePassword(o, *change.Password, change.PasswordGrace); err != nil {
 			return err
@@ -165,7 +170,7 @@ func (e *Edit) changePassword(o *projectObject, password string, grace int64) er
 	}
 	kept := o.Old[:0:0]
 	for _, old := range o.Old {
-		if e.config.Now() < old.Until {
+		if grace > 0 && e.config.Now() < old.Until {
 			kept = append(kept, old)
 		}
 	}

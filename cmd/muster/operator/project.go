@@ -80,7 +80,8 @@ func (f *projectFlags) bind(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.name, "name", "", "name of the project")
 	flags.StringVar(&f.password, "password", "", "session password; \"-\" reads it from standard input, \"\" removes it")
-	flags.StringVar(&f.grace, "password-grace", "", "how long the old password stays valid, such as 7d or 12h")
+	flags.StringVar(&f.grace, "password-grace", "",
+		"how long the old password stays valid, such as 7d or 12h; 0s alone ends all old passwords now")
 	flags.BoolVar(&f.disable, "disable", false, "refuse devices of this project (error 162)")
 	flags.BoolVar(&f.enable, "enable", false, "serve devices of this project, also if it was archived")
 	flags.BoolVar(&f.archive, "archive", false, "disable this project and take it out of the lists; its statistics stay")
