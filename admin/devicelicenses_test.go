@@ -115,7 +115,8 @@ func TestSecondOrderForUses(t *testing.T) { // [ALONE-4]
 	b := newBed(t)
 	first := b.imported()
 	var other Project
-	b.call(localToken, "POST", "/api/v1/projects", jsonBody(`{"name": "Lab", "items": ["1001/scan"]}`), created, &other)
+	b.call(localToken, "POST", "/api/v1/projects", jsonBody(`{"name": "Lab"}`), created, &other)
+	b.call(localToken, "PATCH", "/api/v1/projects/"+other.ID, jsonBody(`{"items": ["1001/scan"]}`), ok, nil)
 	for i, c := range []struct {
 		project, lastDay string
 		serial           uint32

@@ -61,6 +61,7 @@ func TestDeviceLicensesAndMoves(t *testing.T) { // [ALONE-2] [ALONE-3] [ALONE-4]
 		t.Errorf("the grant is %+v", g)
 	}
 	b.now = b.now.Add(time.Hour)
+	first.IssuedBefore = true
 	if again := b.licensed(&e, NewDeviceLicense{Code: deviceCode(1)}); again != first {
 		t.Errorf("the same machine got %+v, and then %+v", first, again)
 	}
@@ -142,4 +143,31 @@ func TestDeviceLicensesOfAnHour(t *testing.T) {
 	b.call("POST", "entitlements/"+e.License+"/device-licenses", NewDeviceLicense{Code: deviceCode(4)}, 200, nil)
 	b.now = b.now.Add(time.Hour)
 	b.licensed(&e, NewDeviceLicense{Code: deviceCode(5)})
+}
+
+func TestDeviceLicenseAheadAndLonger(t *testing.T) { // [ALONE-4] [PER-1]
+	b := newBed(t) // on December 17
+	e := b.sold("200001", `, "devices": true,
+		"items": [{"ItemId": "monthly", "Product": "DBR", "ChargeWay": "scan", "Quota": 100, "Every": "month"}]`)
+	b.licensed(&e, NewDeviceLicense{Code: deviceCode(1), Item: "readers", LastDay: "2027-01-31"})
+	ahead := b.licensed(&e, NewDeviceLicense{Code: deviceCode(1), Item: "monthly", Uses: 7, LastDay: "2027-01-31"})
+	if g := b.grantOf(ahead); g.Issued != b.now.Unix() || license.DayBefore(g.ActiveUntil) != "2027-01-31" {
+		t.Errorf("the grant lasts from %d to %d, want from now to the end of January", g.Issued, g.ActiveUntil)
+	}
+	var list DeviceLicenseList
+	b.call("GET", "entitlements/"+e.License+"/device-licenses?code="+deviceCode(1), "", 200, &list)
+	if m := list.Items[1]; m.Left-m.LeftNext != 7 || !strings.Contains(m.Allows, "13 quotas in all") {
+		t.Errorf("%+v, want 7 uses taken from the next of 13 quotas", m)
+	}
+	if day := list.Items[0].EarlyLastDay; day != "2027-01-31" {
+		t.Errorf("the form offers the last day %q, want that of the machine's license", day)
+	}
+	if l := b.licensed(&e, NewDeviceLicense{Code: deviceCode(1), Item: "readers"}); l.LastDay != "2027-12-23 UTC" {
+		t.Errorf("without a last day, it lasts until %s, want the end of the grace", l.LastDay)
+	}
+	var preview Amended
+	b.call("PATCH", "entitlements/"+e.License, `{"terms": {"UpdatesUntil": "2027-01-31"}, "preview": true}`, 200, &preview)
+	if len(preview.Losses) != 2 {
+		t.Errorf("the losses are %q, want the updates of both items", preview.Losses)
+	}
 }
