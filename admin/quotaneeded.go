@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -43,7 +44,7 @@ func (a *shared) quotaNeededIn(
 	}
 	grain, refused := engine.Hour, "each from its first refusal until it was served or had not asked for "+lasting(int(patience(i)/60))
 	if i.ChargeWay.BySlot() {
-		grain, refused = engine.Slot, "each in the three minutes in which it asked"
+		grain, refused = engine.Slot, "each in the three minutes in which it asked, until it was served"
 	}
 	first, last := grain.At(a.now()-int64(days)*86400), grain.At(a.now())
 	lines, err := a.series(ctx, span{measure: engine.Concurrency, grain: grain, scope: engine.Scope{Item: i.Ordinal}, first: first, last: last})
@@ -64,7 +65,7 @@ func (a *shared) quotaNeededIn(
 	if steps == nil {
 		return nil, nil
 	}
-	e := &QuotaNeeded{Method: fmt.Sprintf("this is what was in use at the same time in the last %d days, and devices that were refused for lack of room, %s", days, refused)}
+	e := &QuotaNeeded{Method: fmt.Sprintf("this is what was in use at the same time in the last %d days, and devices that were refused for lack of quota, %s", days, refused)}
 	var parts []string
 	for n, s := range steps {
 		e.Steps = append(e.Steps, QuotaStep{s.Quota, s.Over * each})
@@ -150,7 +151,7 @@ func (a *shared) addWaits(
 func (a *shared) askedFor(ctx context.Context, cat *catalog.Catalog, i *catalog.Item) (map[[16]byte][]asked, error) {
 	devices, today := map[[16]byte][]asked{}, uint32(a.now()/86400)
 	err := a.noRoom(ctx, cat.ItemProjects(i), today-historyDays, today, func(rec *engine.Record) {
-		if rec.Item == i.Ordinal {
+		if rec.Item == i.Ordinal && !byShare(rec) {
 			devices[rec.UUID] = append(devices[rec.UUID], asked{at: rec.Time})
 		}
 	})
@@ -203,18 +204,66 @@ func (a *shared) addHolders(ctx context.Context, i *catalog.Item, devices map[[1
 func (a *shared) addAttempts(
 	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, slots []uint64, first uint32,
 ) error {
-	refused, today := devicesBy{}, uint32(a.now()/86400)
-	err := a.noRoom(ctx, cat.ItemProjects(i), today-historyDays, today, func(rec *engine.Record) {
-		if rec.Item == i.Ordinal {
-			refused.add(engine.Slot.At(rec.Time), rec.UUID)
-		}
+	devices, err := a.askedFor(ctx, cat, i)
+	if err != nil || len(devices) == 0 {
+		return err
+	}
+	// A slot has only the devices that reported use. The hours of a strict item have all seats that were held.
+	hourOf := func(slot uint32) uint32 { return engine.Hour.At(int64(slot) * engine.Slot.Seconds()) }
+	hours, err := a.series(ctx, span{
+		measure: engine.Concurrency, grain: engine.Hour, scope: engine.Scope{Item: i.Ordinal},
+		first: hourOf(first), last: hourOf(first + uint32(len(slots))),
 	})
-	for slot, devices := range refused {
-		if at := int(slot) - int(first); at >= 0 && at < len(slots) {
-			slots[at] += uint64(len(devices))
+	if err != nil {
+		return err
+	}
+	waits := map[uint32][]wait{}
+	for _, all := range devices {
+		for slot, w := range waitsBySlot(all) {
+			waits[slot] = append(waits[slot], w)
 		}
 	}
-	return err
+	for slot, list := range waits {
+		if at := int(slot) - int(first); at >= 0 && at < len(slots) {
+			held := min(hours[0].Values[hourOf(slot)-hourOf(first)], i.Quota)
+			slots[at] = neededInSlot(slots[at], held, list)
+		}
+	}
+	return nil
+}
+
+// waitsBySlot has one wait for each slot in which a device was refused. It ends with the slot at the latest.
+func waitsBySlot(all []asked) map[uint32]wait {
+	waits := map[uint32]wait{}
+	for _, ask := range all {
+		slot := engine.Slot.At(ask.at)
+		switch w, waiting := waits[slot]; {
+		case !ask.served:
+			waits[slot] = wait{from: cmp.Or(w.from, ask.at), to: int64(slot+1) * engine.Slot.Seconds()}
+		case waiting && !w.served:
+			waits[slot] = wait{from: w.from, to: ask.at, served: true}
+		}
+	}
+	return waits
+}
+
+// neededInSlot counts each device once. A waiter that was served is part of inUse, so it adds to the need only
+// while it waited, beside the seats that were held then.
+func neededInSlot(inUse, held uint64, waits []wait) uint64 {
+	steps := map[int64]int{} // of the number of waiters, by second
+	var unserved, waiting, most int
+	for _, w := range waits {
+		steps[w.from]++
+		steps[w.to+1]--
+		if !w.served {
+			unserved++
+		}
+	}
+	for _, second := range slices.Sorted(maps.Keys(steps)) {
+		waiting += steps[second]
+		most = max(most, waiting)
+	}
+	return max(inUse+uint64(unserved), held+uint64(most))
 }
 
 // devicesBy are sets of devices.

@@ -83,9 +83,10 @@ func (a *deviceAPI) allRefused(ctx context.Context, cat *catalog.Catalog, scope 
 }
 
 func (d *RefusedDevices) rows(row func(...string)) {
-	row("device", "label", "project", "item", "code", "text", "since", "last", "times")
+	row("device", "label", "project", "item", "code", "text", "since", "last", "times", "cause")
 	for _, x := range d.Devices {
-		row(x.Device, x.Label, x.Project, x.Item, strconv.Itoa(x.Code), x.Text, x.Since.Format(time.RFC3339), x.Time.Format(time.RFC3339), strconv.Itoa(x.Times))
+		row(x.Device, x.Label, x.Project, x.Item, strconv.Itoa(x.Code), x.Text,
+			x.Since.Format(time.RFC3339), x.Time.Format(time.RFC3339), strconv.Itoa(x.Times), x.Cause)
 	}
 }
 
@@ -190,6 +191,10 @@ type Record struct {
 	Code    int       `json:"code,omitempty"`   // of a denial
 	State   string    `json:"state,omitempty"`  // of a report: disputed, or rejected after it was counted
 	Text    string    `json:"text,omitempty"`   // what the code means
+
+	// Cause tells the reasons behind a code apart: quota, cap, reserve, waiters, loans, set-aside or revoked [SOLD-2].
+	Cause     string `json:"cause,omitempty"`
+	CauseText string `json:"causeText,omitempty"` // such as "Lab has reached its cap of 3"
 }
 
 // RecordList is the answer to GET records, newest first.
@@ -266,12 +271,13 @@ func recordView(cat *catalog.Catalog, project string, kind engine.RecordKind, re
 	}
 	if rec.Code != 0 {
 		view.Code, view.Text = int(rec.Code), codeText(rec.Code)
+		view.Cause, view.CauseText = rec.Cause.String(), causeText(cat, project, rec)
 	}
 	return view
 }
 
 func (l *RecordList) rows(row func(...string)) {
-	row("time", "kind", "project", "device", "item", "slot", "count", "module", "code", "text", "label")
+	row("time", "kind", "project", "device", "item", "slot", "count", "module", "code", "text", "label", "cause")
 	for _, rec := range l.Records {
 		slot, code := "", ""
 		if !rec.Slot.IsZero() {
@@ -280,6 +286,7 @@ func (l *RecordList) rows(row func(...string)) {
 		if rec.Code != 0 {
 			code = strconv.Itoa(rec.Code)
 		}
-		row(rec.Time.Format(time.RFC3339), rec.Kind, rec.Project, rec.Device, rec.Item, slot, strconv.FormatUint(uint64(rec.Count), 10), rec.Module, code, rec.Text, rec.Label)
+		row(rec.Time.Format(time.RFC3339), rec.Kind, rec.Project, rec.Device, rec.Item, slot,
+			strconv.FormatUint(uint64(rec.Count), 10), rec.Module, code, rec.Text, rec.Label, rec.Cause)
 	}
 }

@@ -70,6 +70,7 @@ type ItemReport struct {
 	MostInPeriod uint64 `json:"mostInPeriod,omitempty"`
 	Queue        *Waits `json:"queue,omitempty"` // missing if no device waited for a seat [WAIT-1]
 
+	short       int  // those of Refused for which the quota was too small
 	runsOut     bool // before the license ends
 	paceUnknown bool // the days have rejected use in them
 }
@@ -122,12 +123,12 @@ func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period strin
 	if period == "" {
 		report.Period = from.Format("2006-01")
 	}
-	refused, err := a.refusedIn(ctx, cat, from, to)
+	refused, short, err := a.refusedIn(ctx, cat, from, to)
 	if err != nil {
 		return nil, err
 	}
 	today := now.Truncate(24 * time.Hour)
-	refusedLately, err := a.refusedIn(ctx, cat, today.AddDate(0, 0, -quotaNeededDays), today.AddDate(0, 0, 1))
+	_, refusedLately, err := a.refusedIn(ctx, cat, today.AddDate(0, 0, -quotaNeededDays), today.AddDate(0, 0, 1))
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +145,7 @@ func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period strin
 		if err != nil {
 			return nil, err
 		}
-		row.Refused = len(refused[item.Ordinal])
+		row.Refused, row.short = len(refused[item.Ordinal]), len(short[item.Ordinal])
 		gone := item.Removed || item.License.Archived
 		if gone && row.Used == 0 && row.Refused == 0 {
 			continue
@@ -298,15 +299,24 @@ func (a *reportAPI) addParts(
 	return err
 }
 
-// refusedIn are the devices that found no room on items between two days.
-func (a *shared) refusedIn(ctx context.Context, cat *catalog.Catalog, from, to time.Time) (devicesBy, error) {
-	refused, projects := devicesBy{}, []uint32(nil)
+// refusedIn are the devices that found no room on items between two days. short leaves out those that only a cap or
+// a reserve refused.
+func (a *shared) refusedIn(
+	ctx context.Context, cat *catalog.Catalog, from, to time.Time,
+) (refused, short devicesBy, err error) {
+	refused, short = devicesBy{}, devicesBy{}
+	var projects []uint32
 	first := uint32(max(from.Unix(), a.now()-historyDays*86400) / 86400)
 	for project := range catalog.All(cat.Projects) {
 		projects = append(projects, project.Ordinal)
 	}
-	err := a.noRoom(ctx, projects, first, uint32(to.Unix()/86400)-1, func(rec *engine.Record) { refused.add(rec.Item, rec.UUID) })
-	return refused, err
+	err = a.noRoom(ctx, projects, first, uint32(to.Unix()/86400)-1, func(rec *engine.Record) {
+		refused.add(rec.Item, rec.UUID)
+		if !byShare(rec) {
+			short.add(rec.Item, rec.UUID)
+		}
+	})
+	return refused, short, err
 }
 
 // forgottenIn are the projects that refused devices for lack of room between two days, by counters: they last longer
@@ -347,15 +357,17 @@ func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 		return "it is used up for this " + r.Every + ": wait until it starts again, or ask the vendor for a larger quota"
 	case metered && unused == 0:
 		return "it is used up: ask the vendor for a larger quota"
-	case r.Refused > 0:
-		return fmt.Sprintf("%s found no room: free seats that are not used, or ask for a larger quota", web.Plural(r.Refused, "device", "devices"))
+	case r.short > 0:
+		return fmt.Sprintf("%s found no room: free seats that are not used, or ask for a larger quota", web.Plural(r.short, "device", "devices"))
 	case metered && r.Every == "" && r.Outlook == "" && float64(r.Suggested)*left.Hours()/(365*24) > float64(unused):
 		return "at the pace of the first weeks, the quota will not last until " + r.LastDay + ": plan to order more"
 	case r.runsOut && left < renewSoon:
 		return "order more before it is used up, and renew it before " + r.LastDay
 	case r.runsOut:
 		return "order more before it is used up"
-	case i.ChargeWay.BySlot() && r.Used > i.Quota:
+	case r.Refused > 0:
+		return "a project's cap or reserve refused " + web.Plural(r.Refused, "device", "devices") + ": check the shares"
+	case i.ChargeWay.BySlot() && i.OveruseSlots() > 0 && r.Used > i.Quota:
 		return fmt.Sprintf("up to %s were in use at a time: the item's budget of overuse pays for what is above the quota; see how much is left", web.Number(r.Used))
 	case i.TakesSeats() && r.Suggested > i.Quota:
 		return fmt.Sprintf("%s were needed in the last %d days: free seats that are not used, or ask for a larger quota", web.Number(r.Suggested), quotaNeededDays)

@@ -208,6 +208,9 @@ func refusalIn(history []admin.Record) (r *refusal) {
 // helpFor is where an operator mends what a device is refused for.
 func helpFor(rec *admin.Record) *pages.Finding {
 	project := &pages.Finding{Name: "Open the project", Path: pages.At("projects", rec.Project)}
+	if rec.Capped() {
+		return &pages.Finding{Name: "Open the project’s cap", Path: project.Path + "?tab=" + tabItems + "#shares-title"}
+	}
 	switch rec.Code {
 	case 151, 160, 161:
 		return nil

@@ -84,3 +84,19 @@ func TestImportSaysWhatIsLost(t *testing.T) { // [IMP-1]
 	v.page("/items").has("The vendor has revoked 1 item.")
 	v.page("/search?q=error+113").has(`href="items/1001/gates"><strong>Gate servers`)
 }
+
+func TestRefusalNamesTheCap(t *testing.T) { // [SOLD-2]
+	b := newBed(t)
+	var r admin.ImportResult
+	b.call("POST", "license-files?project=new&name=Lab", b.gateLicense(1, "10"), &r)
+	shares := []admin.Share{{Item: "1001/gates", Cap: new(uint64(3))}}
+	b.call("PATCH", "projects/"+r.Project, admin.ProjectChange{Shares: &shares}, nil)
+	for device := range byte(4) {
+		b.uses(r.Project, license.DeviceYearly, device+1, 0)
+	}
+	v, link := b.as(access.RoleAdmin), "projects/"+r.Project+"?tab=items"
+	for _, path := range []string{"/devices?state=refused", "/devices/" + deviceName(4) + "?project=" + r.Project} {
+		v.page(path).has("Lab has reached its cap of 3", link+"#shares-title")
+	}
+	v.page("/" + link).has(`id="shares-title"`)
+}

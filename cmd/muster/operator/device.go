@@ -180,7 +180,7 @@ func (a *connection) refusedDevicesCommand() *cobra.Command {
 				if d.QueuePosition > 0 {
 					d.Text += fmt.Sprintf("; waits at position %d", d.QueuePosition)
 				}
-				t.row(d.Device, d.Label, d.Code, d.Text, d.Item, d.Project, d.Since, d.Time)
+				t.row(d.Device, d.Label, d.Code, d.Reason(), d.Item, d.Project, d.Since, d.Time)
 			}
 		})
 	})

@@ -118,7 +118,7 @@ func (s *session) records(path string) error {
 		for _, r := range list.Records {
 			code := ""
 			if r.Code != 0 {
-				code = strconv.Itoa(r.Code) + " " + r.Text
+				code = strconv.Itoa(r.Code) + " " + r.Reason()
 			}
 			t.row(r.Time, r.Kind, r.Project, r.Device, r.Item, r.Count, r.Module, code)
 		}

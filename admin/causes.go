@@ -1,0 +1,58 @@
+package admin
+
+import (
+	"fmt"
+
+	"muster/engine"
+	"muster/engine/catalog"
+	"muster/internal/web"
+	"muster/protocol"
+)
+
+// The causes of refusals, for the operator [SOLD-2].
+
+// causeText says why a project refused a device; "" if the record has no cause.
+func causeText(cat *catalog.Catalog, project string, rec *engine.Record) string {
+	switch rec.Cause {
+	case protocol.CauseQuota:
+		return "the item's quota leaves no room"
+	case protocol.CauseCap:
+		return capText(cat, project, cat.ItemAt(rec.Item))
+	case protocol.CauseReserve:
+		return "the rest of the quota is reserved for other projects"
+	case protocol.CauseWaiters:
+		return "the free seats are kept for devices that wait"
+	case protocol.CauseLoans:
+		return "no more seats can be borrowed"
+	case protocol.CauseSetAside:
+		return "the rest of the quota is set aside for other devices"
+	case protocol.CauseRevoked:
+		return "the vendor has revoked the item"
+	}
+	return ""
+}
+
+// capText names the cap only while it is reached: it may have been raised since the refusal.
+func capText(cat *catalog.Catalog, project string, item *catalog.Item) string {
+	p, err := projectOf(cat, project)
+	if err != nil || item == nil || item.UsedBy(p) < p.CapOf(item) {
+		return "the project's cap left no room"
+	}
+	return fmt.Sprintf("%s has reached its cap of %s", p.Name, web.Number(p.CapOf(item)))
+}
+
+// byShare reports whether the operator's own cap or reserve refused a device. That is no reason to buy more.
+func byShare(rec *engine.Record) bool {
+	return rec.Cause == protocol.CauseCap || rec.Cause == protocol.CauseReserve
+}
+
+// Capped reports whether the cap of its project refused the device.
+func (r Record) Capped() bool { return r.Cause == protocol.CauseCap.String() }
+
+// Reason is the text of a denial, with its cause if that is known.
+func (r Record) Reason() string {
+	if r.CauseText == "" {
+		return r.Text
+	}
+	return r.Text + " (" + r.CauseText + ")"
+}
