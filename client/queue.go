@@ -186,7 +186,8 @@ func (c *Client) request(ch *Change) *protocol.Request {
 		ch.receipt = false
 		c.mu.Unlock()
 	}
-	if g := c.grant; ch.Kind == protocol.KindReport && g != nil && g.Item == ch.Item && g.ChargeWay.Metered() {
+	metered := c.grant != nil && c.grant.Item == ch.Item && c.grant.ChargeWay.Metered()
+	if ch.Kind == protocol.KindReport && (metered || c.state.Remaining.Item == ch.Item) {
 		r.Terms = protocol.TermRemaining
 	}
 	if ch.Use != nil {

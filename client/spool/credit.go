@@ -1,6 +1,7 @@
 package spool
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"path/filepath"
@@ -173,13 +174,22 @@ func (s *Spool) shareCredit(ctx context.Context) error {
 	}
 	o, closed := s.here(), own.close()
 	if err = s.enter(o); err == nil {
-		return closed
+		return errors.Join(closed, s.own().takeOver(own.client.State()))
 	}
 	inMemory, failed := newStream(o, o.memoryFolder()) // the disk refuses: work goes on in memory
 	if failed == nil {
 		s.working.Store(inMemory)
 	}
 	return errors.Join(err, failed)
+}
+
+// takeOver goes on with the grant of a folder that has just become a shared one. This folder may have an older grant.
+func (s *stream) takeOver(state client.State) error {
+	if mine := s.client.State(); mine.Credit != creditElsewhere || bytes.Equal(mine.Grant, state.Grant) {
+		return nil
+	}
+	state.Credit = creditElsewhere
+	return s.client.ShareGrant(state)
 }
 
 // unusedShared is a place for one more shared folder, "" if there is none.

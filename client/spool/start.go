@@ -137,8 +137,11 @@ func (s *Spool) getGrant(o *StartOptions) error {
 	if s.Valid() {
 		ctx, cancel := context.WithTimeout(o.Context, renewMax)
 		defer cancel()
-		_ = s.renew(ctx) // the background work tries again, and reports what fails
-		return nil
+		err := s.renew(ctx)
+		if s.own().client.Revoked() != nil {
+			return err
+		}
+		return nil // the background work tries again, and reports what fails
 	}
 	ctx, cancel := within(o.Context, o.Wait) // Options.Timeout ends each exchange
 	defer cancel()
