@@ -103,6 +103,10 @@ func oracleRequest(t *testing.T, data []byte) (r Request, left int) {
 		return r, o.left(max(fields-11, 0))
 	case KindRelease:
 		r.Item = uint32(o.uint())
+		if fields > 8 {
+			r.Terms = Terms(o.uint())
+			fields--
+		}
 	}
 	if r.Kind == KindCheckIn && fields > 19 {
 		o.skip(1)
@@ -186,7 +190,7 @@ func oracleAnswer(t *testing.T, data []byte) (a Answer, left int) {
 		}
 		if fields > 11 {
 			a.QueuePosition, a.RetryAfter, a.Place = uint32(o.uint()), uint32(o.uint()), o.blob()
-			fields -= 3
+			return a, o.reason(&a, fields-12)
 		}
 		return a, o.left(max(fields-9, 0))
 	case KindWaiting:
@@ -200,7 +204,7 @@ func oracleAnswer(t *testing.T, data []byte) (a Answer, left int) {
 		a.Challenge = o.uint()
 	case KindVerdict:
 		a.Code, a.ItemName, a.Certificate = Code(o.uint()), o.blob(), o.blob()
-		return a, o.left(fields - 5)
+		return a, o.reason(&a, fields-5)
 	}
 	o.skip(fields - len(answerFields[a.Kind]))
 	return a, o.reader.Len()
@@ -242,4 +246,19 @@ func oracleHelloReply(t *testing.T, data []byte) *HelloReply {
 	r := &HelloReply{Code(o.uint()), o.blob(), o.blob(), o.blob(), o.uint()}
 	o.skip(fields - 5)
 	return r
+}
+
+// reason reads the last fields of a refusal or a verdict.
+func (o *oracle) reason(a *Answer, fields int) (left int) {
+	if fields < 3 {
+		return o.left(fields)
+	}
+	a.Reason = Reason{Cause(min(o.uint(), 255)), o.uint(), int64(o.uint())}
+	if fields == 3 || a.Kind == KindVerdict {
+		return o.left(fields - 3)
+	}
+	for range o.array() / 2 {
+		a.Ended = append(a.Ended, EndedGrant{uint32(o.uint()), uint32(o.uint())})
+	}
+	return o.left(fields - 4)
 }

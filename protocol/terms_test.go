@@ -23,6 +23,10 @@ func TestTermsVectors(t *testing.T) {
 			Kind: KindReport, ID: 3, UUID: exampleUUID, Stream: 1, Token: 2, Seq: 3, Tag: 4, Item: 5,
 			Lines: []Line{{9_800_000, 1, 7}}, Terms: TermRemaining,
 		}},
+		{"release of the whole seat", Request{
+			Kind: KindRelease, ID: 5, UUID: exampleUUID, Stream: 1, Token: 2, Seq: 4, Tag: 6, Item: 5,
+			Terms: TermWholeSeat,
+		}},
 		{"wait", Request{Kind: KindWait, ID: 4, UUID: exampleUUID, Position: place}},
 	} {
 		message := AppendRequest(nil, &e.message)
@@ -45,6 +49,15 @@ func TestTermsVectors(t *testing.T) {
 		{"refused, with a place", Answer{
 			Kind: KindRefused, ID: 1, Code: LimitExceeded, Item: 5, ItemName: []byte("1001/seats"),
 			QueuePosition: 300, RetryAfter: 5000, Place: place,
+		}},
+		{"refused, with a reason", Answer{
+			Kind: KindRefused, ID: 1, Code: LimitExceeded, Item: 5, Reason: Reason{CauseCap, 3, 1_806_537_600},
+		}},
+		{"refused, with ended grants", Answer{
+			Kind: KindRefused, ID: 1, Code: InvalidItem, Item: 5, Ended: []EndedGrant{{5, 2}, {70_000, 9}},
+		}},
+		{"verdict, with a reason", Answer{
+			Kind: KindVerdict, ID: 2, Code: LimitExceeded, Reason: Reason{CauseQuota, 5_000_000_000, 0},
 		}},
 		{"waiting", Answer{Kind: KindWaiting, ID: 4, QueuePosition: 2, RetryAfter: 1000, Place: place}},
 		{"waiting, check in now", Answer{Kind: KindWaiting, ID: 4}},

@@ -107,6 +107,9 @@ func requestVector(r *Request) object {
 		}
 	case KindRelease:
 		fields["item"] = r.Item
+		if r.Terms != 0 {
+			fields["terms"] = r.Terms
+		}
 	case KindCheckIn:
 		in := r.CheckIn
 		addUse(fields, in)
@@ -193,6 +196,15 @@ func TestProbeVectors(t *testing.T) {
 	})})
 }
 
+func addReason(fields object, a *Answer) {
+	fields["cause"], fields["amount"], fields["next_period"] = a.Reason.Cause, a.Reason.Amount, a.Reason.NextPeriod
+	var pairs []uint32
+	for _, e := range a.Ended {
+		pairs = append(pairs, e.Item, e.Revision)
+		fields["ended"] = pairs
+	}
+}
+
 func answerVector(a *Answer) object {
 	fields := object{"type": a.Kind, "request_id": a.ID}
 	if a.Limited {
@@ -201,7 +213,11 @@ func answerVector(a *Answer) object {
 	if a.HasRemaining {
 		fields["remaining"] = a.Remaining
 	}
-	if a.Kind == KindWaiting || len(a.Place) > 0 {
+	explained := a.Reason != Reason{} || len(a.Ended) > 0
+	if explained {
+		addReason(fields, a)
+	}
+	if a.Kind == KindWaiting || len(a.Place) > 0 || explained && a.Kind == KindRefused {
 		fields["queue_position"], fields["ask_again"], fields["place"] = a.QueuePosition, a.RetryAfter, octets(a.Place)
 	}
 	if a.Flags != 0 {
