@@ -420,7 +420,7 @@ public final class Client implements AutoCloseable {
     return closed.get() ? reason() : problems.take();
   }
 
-  /** Sends what was added, and gives the device's seat back. */
+  /** Sends what was added, and gives the device's seat back, unless other programs still use it. */
   public void release() {
     release(Duration.ZERO);
   }

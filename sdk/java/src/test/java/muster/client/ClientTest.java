@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -187,14 +188,16 @@ class ClientTest extends WithServer {
 
   @Test
   void anAdderKeepsItsSumsWhenTheGrantGoes() {
-    try (Client client = server.checkedIn(home); Client other = Client.open(server.reader(home))) {
+    Options options = server.reader(home).licenseKey(server.ask("item lent Reader concurrent-device 1; Borrow: 14d"));
+    try (Client client = Client.open(options); Client other = Client.open(options)) {
+      other.borrow(Instant.now().plusSeconds(86_400));
       Adder adder = client.adder(Duration.ofDays(1));
       adder.add("QR", 5);
       other.release();
       adder.flush();
       refused(Code.NO_GRANT, () -> adder.add("QR", 100));
+      assertEquals(5, client.state().unsent);
     }
-    assertEquals(5, server.uses());
   }
 
   @Test

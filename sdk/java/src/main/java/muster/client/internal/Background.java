@@ -73,6 +73,8 @@ public final class Background {
     Standing standing = session.standing();
     if (session.renews() && standing.now >= session.renewAt(standing)) {
       session.checkIn(round, problems);
+    } else if (session.renews()) {
+      session.refresh(round, problems);
     }
   }
 

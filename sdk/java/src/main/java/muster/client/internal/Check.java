@@ -83,7 +83,7 @@ public final class Check {
     decided = true;
     project = "the project has the license item " + verdict.itemName;
     if (verdict.code != 0) {
-      throw Faults.refusal(verdict.code, verdict.itemName);
+      throw Faults.refusal(verdict);
     }
     try {
       if (setup.vendor != null) {

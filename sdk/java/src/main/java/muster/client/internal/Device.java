@@ -7,6 +7,7 @@ import muster.client.MusterException;
 import muster.client.internal.store.DeviceState;
 import muster.client.internal.store.DeviceState.License;
 import muster.client.internal.store.Facts;
+import muster.client.internal.store.Programs;
 import muster.client.internal.store.Store;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.DeviceLicense;
@@ -29,6 +30,11 @@ class Device {
   final long machine;
   /** The device code. */
   final String code;
+  final Programs programs;
+  /** When the server last told this program the remaining uses, in unix seconds. */
+  volatile long remainingAt;
+  /** This program has released the seat. The stored grant may still serve others. */
+  private volatile boolean released;
 
   /** The bytes that were verified last, and their grant; null if they are none. */
   private byte[] checked = Bytes.NONE;
@@ -46,6 +52,23 @@ class Device {
     use = setup.use.encode();
     machine = setup.machine.mark(uuid);
     code = DeviceLicense.code(uuid, Facts.toBind(machine));
+    programs = new Programs(store, use);
+  }
+
+  /** This program uses the device's seat from now on. */
+  void join() {
+    programs.join();
+    released = false;
+  }
+
+  void leave() {
+    released = true;
+    programs.leave();
+  }
+
+  void close() {
+    programs.leave();
+    store.close();
   }
 
   /** Changes the state, and keeps the time with it. */
@@ -81,7 +104,7 @@ class Device {
         fault = e.code() == Code.UPDATES_ENDED ? e : new MusterException(Code.NO_GRANT, e.text(), e.remedy(), e.item());
       }
     }
-    return grant;
+    return released ? null : grant;
   }
 
   synchronized Standing standingIn(DeviceState state) {

@@ -75,8 +75,9 @@ public final class Events {
     if (standing.over() || standing.seatLost) {
       put(conditions, Kind.ENDED, standing.reason().text());
     }
-    if (session.quotaUsedUp()) {
-      put(conditions, Kind.USED_UP, "the license's quota is used up");
+    String noRoom = session.noRoom();
+    if (noRoom != null) {
+      put(conditions, Kind.USED_UP, noRoom);
     } else if (standing.left == 0) {
       put(conditions, Kind.USED_UP, standing.usedUp().text());
     }

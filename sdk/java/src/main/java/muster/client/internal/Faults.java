@@ -1,10 +1,14 @@
 package muster.client.internal;
 
+import java.util.Arrays;
 import muster.client.Code;
 import muster.client.MusterException;
+import muster.client.internal.wire.Answer;
 
 /** Makes the errors that applications get: what happened, and what to do next. */
 public final class Faults {
+  static final String LARGER_QUOTA = "get a larger quota from the vendor";
+
   private Faults() {}
 
   /** An error of the SDK itself. */
@@ -31,6 +35,30 @@ public final class Faults {
   public static MusterException refusal(int code, String item) {
     String[] texts = Refusals.of(code);
     return new MusterException(code, texts[0], texts[1], item);
+  }
+
+  /** The same, worded by the cause that the server names [SOLD-2]. */
+  static MusterException refusal(Answer answer) {
+    String[] ofCause = texts(answer.code, answer.cause);
+    boolean known = answer.cause != 0 && !Arrays.equals(ofCause, Refusals.UNKNOWN);
+    String[] texts = known ? ofCause : Refusals.of(answer.code);
+    String text = texts[0].replace("{amount}", Long.toString(answer.amount));
+    String remedy = texts[1].replace("{amount}", Long.toString(answer.amount));
+    if (answer.nextPeriod != 0) {
+      text += Refusals.NEXT_PERIOD[0] + Standing.lastDay(answer.nextPeriod + 1);
+      remedy = Refusals.NEXT_PERIOD[1] + (known ? remedy : LARGER_QUOTA);
+    }
+    return new MusterException(answer.code, text, remedy, answer.itemName);
+  }
+
+  /** Why there is no grant after a revision has ended it. */
+  static MusterException revoked() {
+    String[] texts = texts(Code.SEAT_FREED.number, Answer.CAUSE_REVOKED);
+    return new MusterException(Code.NO_GRANT, texts[0], texts[1], "");
+  }
+
+  private static String[] texts(int code, int cause) {
+    return Refusals.of(100_000 * cause + code);
   }
 
   /** Whether an error says that no server was there that serves. */

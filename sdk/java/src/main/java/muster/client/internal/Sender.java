@@ -14,6 +14,7 @@ import muster.client.internal.store.Facts;
 import muster.client.internal.store.Stream;
 import muster.client.internal.wire.Answer;
 import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.GrantSummary;
 import muster.client.internal.wire.Malformed;
 import muster.client.internal.wire.Proof;
 import muster.client.internal.wire.Request;
@@ -25,6 +26,8 @@ final class Sender {
   /** Answers in a row that decide nothing. Other processes of the device cause some. */
   private static final int VAIN_MAX = 32;
   private static final int BORROW_TRIES = 3;
+  /** How long a running application goes without an exchange that could bring a revision. */
+  private static final long REFRESH_MILLIS = 86_400_000;
 
   private final Device device;
   private final Link link;
@@ -36,8 +39,11 @@ final class Sender {
   /** A check-in of this run has brought the label, and the mark of the machine. */
   volatile boolean labelSent;
   volatile boolean machineSent;
-  /** What the newest answers said. */
-  volatile boolean quotaUsedUp;
+  /** Why the server has no room, by its newest answers; null while it has. */
+  volatile String noRoom;
+  /** The last exchange of this run that could bring a revision, and the newest revision that it has asked for. */
+  private long refreshed;
+  private long revisionAsked;
 
   Sender(Device device, Link link) {
     this.device = device;
@@ -48,6 +54,7 @@ final class Sender {
   /** Asks for a grant, behind the changes that wait. */
   void checkIn(Call call, Wish wish) {
     byte[] before = device.store.read(state -> state.license(device.use).grant);
+    device.join();
     boolean greeted = false;
     for (int tries = 0; tries < VAIN_MAX; tries++) {
       long tag = device.update(call.remaining(), stream::checkIn);
@@ -79,10 +86,38 @@ final class Sender {
       VerifiedGrant grant = device.standing().grant;
       boolean borrowed = grant != null && grant.borrowed;
       if (borrowed && (grant.activeUntil >= Math.min(until, grant.proof.expiry) || tries == BORROW_TRIES)) {
+        change(call, state -> device.programs.noteBorrowed(grant.item, grant.activeUntil));
         return;
       } else if (tries == BORROW_TRIES) {
         throw Faults.refusal(Code.BORROW_NOT_LICENSED.number, grant == null ? "" : grant.itemName());
       }
+    }
+  }
+
+  private void change(Call call, Consumer<DeviceState> change) {
+    device.update(call.remaining(), state -> {
+      change.accept(state);
+      return null;
+    });
+  }
+
+  /**
+   * Checks in after a day without contact, or when another use has got a newer revision. It pings first: a check-in
+   * without an answer would wait in the queue.
+   */
+  void refresh(Call call) {
+    Standing standing = device.standing();
+    VerifiedGrant grant = standing.grant;
+    if (grant == null || grant.borrowed) {
+      return;
+    }
+    long newest = device.store.read(state -> state.revisionOf(grant.item));
+    boolean revised = newest > Math.max(revisionAsked, new GrantSummary(grant.signed).revision);
+    if (revised || standing.now >= Math.max(grant.issued * 1000, refreshed) + REFRESH_MILLIS) {
+      link.exchange(call, new Request(Request.PING));
+      refreshed = standing.now;
+      revisionAsked = newest;
+      checkIn(call, new Wish());
     }
   }
 
@@ -122,11 +157,21 @@ final class Sender {
 
   /** Gives the seat back. While no server answers it fails, and the grant stays. */
   void release(Call call) {
-    if (device.standing().grant != null) {
-      link.exchange(call, new Request(Request.PING));
-      device.update(call.remaining(), stream::release);
-      drain(call, state -> { });
+    VerifiedGrant grant = device.standing().grant;
+    if (grant == null) {
+      device.leave();
+      return;
     }
+    link.exchange(call, new Request(Request.PING));
+    device.leave(); // first, so that one of two programs that release together finds no other
+    try {
+      change(call, state -> stream.release(state, device.programs, device.setup.uuid != null));
+    } catch (MusterException e) {
+      device.join();
+      throw e;
+    }
+    change(call, state -> device.programs.forgetBorrowers(state, grant.item));
+    drain(call, state -> { });
   }
 
   /** The refusals since the last call. */
@@ -196,6 +241,7 @@ final class Sender {
     request.tag = change.tag;
     request.item = change.item;
     request.lines = change.lines;
+    request.terms = change.terms;
     request.position = state.position; // in each report: datagrams do not show that the server has restarted [LEDG-3]
     if (change.type == Request.CHECK_IN) {
       knownProof = state.license(change.use).proof;
@@ -205,7 +251,7 @@ final class Sender {
       request.knownProof = Proof.nameOf(knownProof);
       request.deviceKey = state.deviceKey;
       request.label = labelDue(state.labelMark, state.labelled) ? device.setup.label : null;
-      request.terms = Request.TERM_CREDIT | Request.TERM_ITEM_V2 | Request.TERM_REMAINING;
+      request.terms = Request.TERM_CREDIT | Request.TERM_ITEM_V2 | Request.TERM_REMAINING | Request.TERM_REASONS;
       request.machine = Facts.toBind(device.machine);
     } else if (change.type == Request.REPORT && isMetered(state, change.item)) {
       request.terms = Request.TERM_REMAINING;
@@ -236,7 +282,7 @@ final class Sender {
     boolean decided = device.update(call.remaining(), state -> {
       if (stream.settle(state, request, answer) && request.type == Request.CHECK_IN) {
         keepNews(state, answer);
-        if (own && answer.type == Answer.GRANTED && forged == null) {
+        if (own && answer.type == Answer.GRANTED && forged == null && !state.releases(answer.item)) {
           state.keepGrant(device.use, answer.grant, proof, answer.item);
         }
         state.keepCredit(answer.item, answer.credit);
@@ -277,23 +323,36 @@ final class Sender {
     if (own && (answer.type == Answer.GRANTED || answer.type == Answer.REFUSED)) {
       labelSent = answer.type == Answer.GRANTED && (labelSent || request.label != null);
       machineSent = true;
-      quotaUsedUp = answer.code == Code.LIMIT_EXCEEDED.number;
+      noRoom = answer.code == Code.LIMIT_EXCEEDED.number ? Faults.refusal(answer).text() : null;
     } else if (request.type == Request.REPORT && answer.type == Answer.ACCEPTED) {
-      quotaUsedUp = answer.quotaUsedUp;
+      noRoom = answer.quotaUsedUp ? Refusals.of(Code.LIMIT_EXCEEDED.number)[0] : null;
+      noteReport(request.item);
+    }
+  }
+
+  private void noteReport(long item) {
+    Standing standing = device.standing();
+    if (standing.grant == null || standing.grant.item != item) {
+      return;
+    }
+    device.remainingAt = standing.now / 1000;
+    if (device.store.read(state -> state.grantedLast(device.use))) { // a revision comes once for the whole stream
+      refreshed = standing.now;
     }
   }
 
   /** A code may have several causes. Where the device knows which one holds, the text names only that one. */
   private MusterException refusal(Answer answer) {
-    MusterException general = Faults.refusal(answer.code, answer.itemName);
+    MusterException general = Faults.refusal(answer);
+    boolean explained = !general.remedy().equals(Refusals.of(answer.code)[1]);
     Standing standing = device.standing();
     boolean known = standing.grant != null && standing.grant.itemName().equals(answer.itemName);
     int way = known ? standing.grant.chargeWay : device.setup.use.chargeWay;
     if (general.code() == Code.PRODUCT_MISMATCH) {
       String text = "the project has no license for \"" + device.setup.use.product + '"';
       return new MusterException(general.code(), text, general.remedy(), "");
-    } else if (general.code() == Code.LIMIT_EXCEEDED && Use.metered(way)) {
-      return new MusterException(general.code(), general.text(), "get a larger quota from the vendor", general.item());
+    } else if (general.code() == Code.LIMIT_EXCEEDED && Use.metered(way) && !explained) {
+      return new MusterException(general.code(), general.text(), Faults.LARGER_QUOTA, general.item());
     } else if (general.code() == Code.EXPIRED && known && standing.licenseOver()) {
       return new MusterException(general.code(), "the license has expired", standing.reason().remedy(), general.item());
     }

@@ -36,6 +36,8 @@ public final class Session {
   private static final long EXCHANGE_MILLIS = 10_000;
   /** A borrowed grant is renewed only so long before its end. */
   private static final long BORROW_RENEWAL_MILLIS = 5 * 60_000;
+  /** The time over which a fleet asks for the quota of a new period. */
+  private static final long PERIOD_SPREAD_MILLIS = 10 * 60_000;
 
   /** Calls that wait for a seat. */
   final AtomicInteger waiters = new AtomicInteger();
@@ -72,10 +74,11 @@ public final class Session {
     }
     Device former = device;
     device = new Device(setup, directory.open(uuid), uuid, clock);
+    device.join();
     link = new Link(setup.key, uuid, clock::hear);
     sender = new Sender(device, link);
     if (former != null) {
-      former.store.close();
+      former.close();
     }
   }
 
@@ -119,8 +122,20 @@ public final class Session {
     return directory.damage();
   }
 
-  boolean quotaUsedUp() {
-    return !setup.hasDeviceLicense() && sender.quotaUsedUp;
+  /** Why the server has no room; null while it has. */
+  String noRoom() {
+    return setup.hasDeviceLicense() ? null : sender.noRoom;
+  }
+
+  /** Asks for a new revision if that is due [SOLD-4]. The grant is still valid, so a failure is no problem. */
+  void refresh(Call call, Consumer<MusterException> problems) {
+    List<MusterException> refusals = new ArrayList<>();
+    try {
+      talk(call, refusals, () -> sender.refresh(call));
+    } catch (MusterException e) {
+      call.checkCanceled();
+    }
+    refusals.forEach(problems);
   }
 
   /** Whether the background work checks in. It leaves that to a call that waits for a seat. */
@@ -138,7 +153,12 @@ public final class Session {
     }
     long life = (grant.activeUntil - grant.issued) * 1000;
     long room = Math.max(1, life / 2 - Math.min(EXCHANGE_MILLIS, life / 4));
-    long moment = grant.issued * 1000 + life / 2 + (new Reader(Crypto.sha256(grant.signed)).u64() >>> 1) % room;
+    long draw = new Reader(Crypto.sha256(grant.signed)).u64() >>> 1;
+    long moment = grant.issued * 1000 + life / 2 + draw % room;
+    long first = standing.nextStart(grant.issued);
+    if (first < moment) {
+      moment = Math.min(moment, first + draw % PERIOD_SPREAD_MILLIS);
+    }
     return grant.borrowed ? Math.max(moment, grant.activeUntil * 1000 - BORROW_RENEWAL_MILLIS) : moment;
   }
 
@@ -348,7 +368,7 @@ public final class Session {
     withLink(Link::close);
     withDevice(d -> {
       d.keepTime();
-      d.store.close();
+      d.close();
       return null;
     });
   }

@@ -26,6 +26,8 @@ public final class Standing {
   final boolean thisMachine;
   /** The grant was dropped, since the operator had freed its seat. */
   final boolean seatLost;
+  /** A new revision of the license was the cause of that. */
+  private final boolean revoked;
   /** A check-in would bring something that the grant lacks. */
   final boolean outdated;
   final long labelMark;
@@ -42,12 +44,27 @@ public final class Standing {
     now = device.clock.now();
     deviceCode = device.code;
     thisMachine = grant == null || Facts.sameMachine(grant.machine, device.machine);
-    remaining = grant == null ? -1 : grant.deviceLicense ? left : state.remaining(license);
+    boolean current = grant != null && now < nextStart(Math.max(grant.issued, device.remainingAt));
+    remaining = grant != null && grant.deviceLicense ? left : current ? state.remaining(license) : -1;
     keptTime = state.times.seen;
     seatLost = grant == null && license.freed;
+    revoked = license.revoked();
     outdated = state.outdated(license) || left == 0 && license.credit == 0;
     labelMark = state.labelMark;
     labelled = state.labelled;
+  }
+
+  /**
+   * When the quota may start again after a unix second, in milliseconds [PER-2]. That is the first of any month before
+   * the expiry, as in the other SDKs.
+   */
+  long nextStart(long after) {
+    if (grant.proof.every.isEmpty()) {
+      return Long.MAX_VALUE;
+    }
+    long first = Instant.ofEpochSecond(after).atOffset(ZoneOffset.UTC).toLocalDate().withDayOfMonth(1).plusMonths(1)
+        .atStartOfDay(ZoneOffset.UTC).toEpochSecond();
+    return first < grant.proof.expiry ? first * 1000 : Long.MAX_VALUE;
   }
 
   public boolean valid() {
@@ -93,6 +110,8 @@ public final class Standing {
   public MusterException reason() {
     if (valid()) {
       return null;
+    } else if (revoked) {
+      return Faults.revoked();
     } else if (seatLost) {
       return new MusterException(Code.NO_GRANT, SEAT_LOST, "ask the operator for a seat, and check in again", "");
     } else if (grant == null) {

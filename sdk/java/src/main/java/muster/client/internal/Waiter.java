@@ -29,7 +29,8 @@ public final class Waiter {
   private final Wish wish = new Wish();
   private long began;
   private long position;
-  private String item = "";
+  /** The last one with a place. */
+  private MusterException refusal;
 
   /** The callback may be null. A time of zero makes an ordinary check-in. */
   public Waiter(Session session, Duration time, IntConsumer onPosition, Consumer<MusterException> problems) {
@@ -75,8 +76,10 @@ public final class Waiter {
       }
     }
     String waited = String.valueOf(Math.round(millis / 100.0) / 10.0).replaceFirst("\\.0$", "");
+    String cause = wish.limitsProject ? "; " + refusal.text() : "";
+    String remedy = wish.limitsProject ? refusal.remedy() : Faults.LARGER_QUOTA;
     throw new MusterException(Code.LIMIT_EXCEEDED, "no seat came free: waited " + waited + " s, at position "
-        + position + " of the queue", "wait longer, or get a larger quota from the vendor", item);
+        + position + " of the queue" + cause, "wait longer, or " + remedy, refusal.item());
   }
 
   private long left() {
@@ -106,7 +109,7 @@ public final class Waiter {
       if (e.code() != Code.LIMIT_EXCEEDED || !wish.queued) {
         throw e;
       }
-      item = e.item();
+      refusal = e;
       tellPosition();
       return false;
     }

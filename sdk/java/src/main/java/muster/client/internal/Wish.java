@@ -16,12 +16,17 @@ final class Wish {
   byte[] place = Bytes.NONE;
   /** The last answer came with a place, or was one to a question about the queue. */
   boolean queued;
+  /** A cap or a reserve has caused the last refusal, so a larger quota may not help. */
+  boolean limitsProject;
   /** From 1; 0 says to check in now. */
   long position;
   /** In milliseconds. */
   long askAgain;
 
   void note(Answer answer) {
+    if (answer.type == Answer.REFUSED) {
+      limitsProject = answer.cause == Answer.CAUSE_CAP || answer.cause == Answer.CAUSE_RESERVE;
+    }
     queued = answer.type == Answer.WAITING || answer.place.length > 0;
     place = answer.place.length > 0 ? answer.place : place;
     position = answer.queuePosition;

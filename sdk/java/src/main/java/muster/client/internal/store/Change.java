@@ -19,6 +19,8 @@ public final class Change {
   public List<Line> lines = Collections.emptyList();
   /** Of a check-in, encoded. */
   public byte[] use = Bytes.NONE;
+  /** Of a release. They are stored in the place of a use, so that earlier versions still read the state. */
+  public int terms;
   /** It has its number, and may have reached the server. A check-in with number 0 asks for a place in a stream. */
   boolean numbered;
   public long number;
@@ -35,6 +37,7 @@ public final class Change {
     change.item = in.u32();
     change.lines = in.list8(Line::read);
     change.use = in.bytes16();
+    change.terms = change.type == Request.RELEASE && change.use.length == 1 ? change.use[0] : 0;
     change.numbered = in.flag();
     change.number = in.u32();
     change.collided = in.flag();
@@ -46,6 +49,6 @@ public final class Change {
     for (Line line : lines) {
       line.write(out);
     }
-    out.bytes16(use).flag(numbered).u32(number).flag(collided);
+    out.bytes16(terms == 0 ? use : new byte[] {(byte) terms}).flag(numbered).u32(number).flag(collided);
   }
 }

@@ -7,8 +7,10 @@ import java.util.List;
 import muster.client.Code;
 import muster.client.internal.Faults;
 import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.GrantSummary;
 import muster.client.internal.wire.Line;
 import muster.client.internal.wire.Reader;
+import muster.client.internal.wire.Request;
 import muster.client.internal.wire.Writer;
 
 /** All that a device keeps for one license server. It is stored in one piece. */
@@ -68,6 +70,19 @@ public final class DeviceState {
       this.grant = grant;
       this.proof = proof;
       this.item = item;
+    }
+
+    /** A revision ends the grant. It is stored as a lost seat without a proof, which earlier versions read too. */
+    void revoke() {
+      if (grant.length > 0) {
+        grant = Bytes.NONE;
+        proof = Bytes.NONE;
+        freed = true;
+      }
+    }
+
+    public boolean revoked() {
+      return freed && proof.length == 0;
     }
 
     static License read(Reader in) {
@@ -138,6 +153,32 @@ public final class DeviceState {
   /** Whether the server has told what is left of an item. */
   public boolean knowsRemaining(long item) {
     return licenses.stream().anyMatch(license -> license.item == item && license.remaining >= 0);
+  }
+
+  /** The licenses with a grant for an item that lasts now. */
+  List<License> holding(long item) {
+    List<License> found = new ArrayList<>(licenses);
+    found.removeIf(license -> license.item != item || new GrantSummary(license.grant).activeUntil <= times.seen / 1000);
+    return found;
+  }
+
+  boolean hasLoan(long item) {
+    return holding(item).stream().anyMatch(license -> new GrantSummary(license.grant).borrowed);
+  }
+
+  /** Whether a release of an item waits. */
+  public boolean releases(long item) {
+    return queue.stream().anyMatch(change -> change.type == Request.RELEASE && change.item == item);
+  }
+
+  /** Whether the newest grant is that of a use. */
+  public boolean grantedLast(byte[] use) {
+    return !licenses.isEmpty() && Arrays.equals(licenses.get(licenses.size() - 1).use, use);
+  }
+
+  /** The newest revision among the grants of an item. */
+  public long revisionOf(long item) {
+    return holding(item).stream().mapToLong(license -> new GrantSummary(license.grant).revision).max().orElse(0);
   }
 
   void loseSeat(long item) {

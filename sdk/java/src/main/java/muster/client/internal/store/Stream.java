@@ -10,6 +10,7 @@ import muster.client.Code;
 import muster.client.internal.store.DeviceState.License;
 import muster.client.internal.wire.Answer;
 import muster.client.internal.wire.Bytes;
+import muster.client.internal.wire.GrantSummary;
 import muster.client.internal.wire.Line;
 import muster.client.internal.wire.Request;
 
@@ -50,17 +51,47 @@ public final class Stream {
     return change;
   }
 
-  /** Gives up the grant, and queues the release of its seat [CLI-6]. False: there is none. */
-  public boolean release(DeviceState state) {
+  /**
+   * Gives up the grant, and queues the release of its seat, unless other programs still use that [CLI-6], [SOLD-6].
+   * With sharedUuid, other directories may have the same seat.
+   */
+  public void release(DeviceState state, Programs programs, boolean sharedUuid) {
     License license = state.license(use);
     if (license.grant.length == 0) {
-      return false;
+      return;
     }
-    Change change = new Change(Request.RELEASE, Bytes.random32());
-    change.item = license.item;
+    if (state.hasLoan(license.item)) {
+      leaveLoan(state, programs, sharedUuid);
+    } else if (state.holding(license.item).stream().noneMatch(programs::runs)) {
+      license.freed = false;
+      state.loseSeat(license.item);
+      queueRelease(state, 0);
+    }
+  }
+
+  /** The use that has borrowed the seat ends all grants. Another use ends only its own. */
+  private void leaveLoan(DeviceState state, Programs programs, boolean sharedUuid) {
+    License license = state.license(use);
+    long now = state.times.seen / 1000;
+    boolean borrower = programs.hasBorrowed(license, now);
     license.freed = false;
-    state.loseSeat(license.item);
-    return state.queue.add(change);
+    license.grant = Bytes.NONE;
+    if (borrower) {
+      state.loseSeat(license.item);
+    }
+    if (borrower && !sharedUuid) {
+      queueRelease(state, Request.TERM_WHOLE_SEAT);
+    } else if (sharedUuid || state.holding(license.item).stream().noneMatch(l -> programs.hasBorrowed(l, now))) {
+      state.queue.add(newCheckIn()); // all uses share the stream, and the server releases that of its last check-in
+      queueRelease(state, 0);
+    }
+  }
+
+  private void queueRelease(DeviceState state, int terms) {
+    Change change = new Change(Request.RELEASE, Bytes.random32());
+    change.item = state.license(use).item;
+    change.terms = terms;
+    state.queue.add(change);
   }
 
   /** Lines of usage that are in no report yet. */
@@ -151,7 +182,11 @@ public final class Stream {
       state.queue.removeIf(c -> c.type == Request.RELEASE); // it has no seat, and each try would ask for one
     }
     if (change.type == Request.RELEASE) {
-      state.loseSeat(change.item); // asking for the place may have brought a grant again
+      if (change.terms != 0 || !state.hasLoan(change.item)) {
+        state.loseSeat(change.item); // an earlier version keeps the grant that asking for the place has brought
+      }
+    } else if (change.type == Request.REPORT && answer.cause == Answer.CAUSE_REVOKED) {
+      state.licenses.stream().filter(license -> license.item == change.item).forEach(License::revoke);
     } else if (change.type == Request.REPORT) {
       state.itemUnknown |= answer.code == Code.INVALID_ITEM.number;
       for (License license : state.licenses) {
@@ -159,8 +194,16 @@ public final class Stream {
       }
     } else if (answer.type == Answer.GRANTED) {
       state.itemUnknown = false;
-    } else if (answer.type == Answer.REFUSED && state.license(change.use).freed) {
-      state.loseSeat(state.license(change.use).item);
+    } else if (answer.type == Answer.REFUSED) {
+      refused(state, state.license(change.use), answer);
+    }
+  }
+
+  private static void refused(DeviceState state, License license, Answer answer) {
+    if (answer.ends(license.item, new GrantSummary(license.grant).revision)) {
+      license.revoke();
+    } else if (license.freed && !license.revoked()) {
+      state.loseSeat(license.item);
     }
   }
 

@@ -8,6 +8,8 @@
  * java/0123abcd…/    the state for one client UUID and one license server, or for its device licenses
  *   copy-1, copy-2   the same bytes twice, see StateFile
  *   left-…           usage that a process counted while another one stood still with the lock
+ *   running-…        locked by a program that runs, see Programs
+ *   borrower-…       a use that has borrowed a seat
  * java/native-…/     a folder of a native SDK that was taken over to send its usage
  * counted-0123abcd…  an empty file: if the state of this name is blank, its counts of device licenses were lost
  * machine-1/ …       the same for other machines, to which the directory was copied

@@ -13,6 +13,10 @@ public final class Answer {
   public static final int VERDICT = 42;
   public static final int WAITING = 43;
 
+  public static final int CAUSE_CAP = 2;
+  public static final int CAUSE_RESERVE = 3;
+  public static final int CAUSE_REVOKED = 7;
+
   public final int type;
   public final long id;
   public long sequence;
@@ -41,6 +45,13 @@ public final class Answer {
   /** Milliseconds. */
   public long askAgain;
   public byte[] place = Bytes.NONE;
+  /** Why it is a refusal, and the figure for that [SOLD-2]. */
+  public int cause;
+  public long amount;
+  /** When the quota starts again, in unix seconds. */
+  public long nextPeriod;
+  /** Items, each followed by its revision. */
+  public long[] ended = {};
 
   Answer(Msgpack fields) {
     type = (int) fields.number(0);
@@ -74,6 +85,7 @@ public final class Answer {
         code = (int) fields.number(2);
         itemName = Bytes.text(fields.bytes(3));
         proof = fields.bytes(4);
+        readReason(fields, 5);
         break;
       case WAITING:
         readQueue(fields, 2);
@@ -112,6 +124,26 @@ public final class Answer {
     if (fields.has(11)) {
       readQueue(fields, 9);
     }
+    readReason(fields, 12);
+    ended = fields.has(15) ? fields.numbers(15) : ended;
+  }
+
+  private void readReason(Msgpack fields, int first) {
+    if (fields.has(first + 2)) {
+      cause = (int) Math.min(fields.number(first), 255);
+      amount = fields.number(first + 1);
+      nextPeriod = fields.number(first + 2);
+    }
+  }
+
+  /** Whether this refusal of a check-in ends a grant for the same use [SOLD-4]. */
+  public boolean ends(long grantedItem, long revision) {
+    for (int i = 0; i + 1 < ended.length; i += 2) {
+      if (ended[i] == grantedItem && revision < ended[i + 1]) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void readQueue(Msgpack fields, int first) {

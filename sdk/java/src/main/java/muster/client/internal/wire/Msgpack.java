@@ -33,6 +33,13 @@ final class Msgpack {
     return !has(index) || fields.get(index) == Bytes.NONE ? -1 : number(index);
   }
 
+  long[] numbers(int index) {
+    Malformed.unless(has(index) && fields.get(index) instanceof List, "a list is missing");
+    List<?> list = (List<?>) fields.get(index);
+    Malformed.unless(list.stream().allMatch(Long.class::isInstance), "a number is missing");
+    return list.stream().mapToLong(Long.class::cast).toArray();
+  }
+
   byte[] bytes(int index) {
     Malformed.unless(has(index) && fields.get(index) instanceof byte[], "a text is missing");
     return (byte[]) fields.get(index);

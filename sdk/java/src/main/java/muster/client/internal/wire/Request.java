@@ -20,6 +20,10 @@ public final class Request {
   public static final int TERM_ITEM_V2 = 2;
   /** It wants to know the remaining uses. */
   public static final int TERM_REMAINING = 4;
+  /** It reads the cause and the ended grants of a refusal. */
+  public static final int TERM_REASONS = 8;
+  /** Of a release: all programs of the device have lost their grants for the seat. */
+  public static final int TERM_WHOLE_SEAT = 16;
 
   public final int type;
   public byte[] uuid;
@@ -65,6 +69,9 @@ public final class Request {
         break;
       case RELEASE:
         fields.add(item);
+        if (terms != 0) {
+          fields.add(terms);
+        }
         break;
       case PROBE:
         addProbe(fields);

@@ -13,7 +13,7 @@ import muster.client.internal.Faults;
 /** A grant that is proved to come from the vendor (docs/internals/PROTOCOL.md, section 10, steps 4 to 8) [CLI-2]. */
 public final class VerifiedGrant {
   private static final int IN_GRACE = 1;
-  private static final int BORROWED = 8;
+  static final int BORROWED = 8;
   private static final int DEVICE_LICENSE = 16;
   private static final long DAY_SECONDS = 86_400;
 

@@ -1,0 +1,26 @@
+package muster.client.internal.wire;
+
+/** Some fields of a stored grant, without verifying it. They show what other applications of the device hold. */
+public final class GrantSummary {
+  public long revision;
+  public boolean borrowed;
+  /** In unix seconds; 0 for bytes that are no grant. */
+  public long activeUntil;
+
+  public GrantSummary(byte[] signed) {
+    try {
+      Reader leaf = new Reader(new Reader(signed).bytes16());
+      leaf.bytes(1 + 16); // version and device
+      leaf.string8(); // project
+      leaf.string8(); // license
+      leaf.string8(); // item
+      revision = leaf.u32();
+      leaf.bytes(4 + 1); // the item's number and charge way
+      borrowed = (leaf.u8() & VerifiedGrant.BORROWED) != 0;
+      leaf.bytes(4 + 8); // instances and time of issue
+      activeUntil = leaf.u64();
+    } catch (Malformed e) {
+      activeUntil = 0;
+    }
+  }
+}
