@@ -14,6 +14,7 @@ import type { Diagnosis } from "./diagnosis.js";
 import { MusterError } from "./errors.js";
 import { parseLicenseKey } from "./licensekey.js";
 import { inTurn, MemoryStore, type Platform, type Store } from "./platform.js";
+import { lockBoard } from "./presence.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 import { newState, type State, unsent } from "./state.js";
 
@@ -93,7 +94,8 @@ export async function open(options: Options): Promise<Client> {
   const named = namedDevice(licenseKey);
   const servers = named ? NO_SERVERS : serversOf(licenseKey);
   const store = await storeOf(servers, use.product, user, user ? undefined : named);
-  const client = await Client.start(options, platform(store)).catch(async (error) => {
+  const page = { ...platform(store), board: lockBoard(), sharedUuid: Boolean(user) };
+  const client = await Client.start(options, page).catch(async (error) => {
     await store.close();
     throw error;
   });
@@ -106,6 +108,7 @@ export async function open(options: Options): Promise<Client> {
   const leaving = new AbortController();
   const { signal } = leaving;
   addEventListener("pagehide", () => client.farewell(), { signal });
+  addEventListener("pageshow", () => void client.refresh().catch(() => undefined), { signal });
   addEventListener("online", () => client.wake(), { signal });
   globalThis.document?.addEventListener("visibilitychange", () => client.wake(), { signal }); // hidden: send the counts while that is possible
   const close = client.close.bind(client);

@@ -79,6 +79,7 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
   const setup = () => ({
     store: platform.store, state, clock, vendorKeys: [vendorKey].flat().flatMap(parseVendorKeys),
     use: { deployment: platform.deployment, ...options.use }, machine: machineMark(state.uuid, platform.machine),
+    board: platform.board, sharedUuid: platform.sharedUuid,
   });
   if (isDeviceLicense(licenseKey)) return new Standalone(setup(), parseDeviceLicense(licenseKey));
   const heard = (time: number) => clock.hear(time);
@@ -117,7 +118,7 @@ export class Client {
     const license = client.#served?.license;
     client.#wanted = license !== undefined && (license.grant.length > 0 || license.lost === true);
     client.#events.look();
-    client.#plan(client.unsent > 0 || client.#isDue() ? 0 : SLOT_MS);
+    client.#plan(client.unsent > 0 || client.#isDue() || client.#served?.stale ? 0 : SLOT_MS);
     return client;
   }
 
@@ -258,6 +259,7 @@ export class Client {
     if (!this.valid) await this.checkIn(options);
     else if (this.#isDue()) await within(RENEW_MS, this.#work(options.signal));
     throwIfAborted(options.signal);
+    if (this.#served?.license.revoked) throw this.#problem ?? this.reason;
   }
 
   /**
@@ -337,7 +339,10 @@ export class Client {
     if (this.#served) await this.#contact((device) => device.settle(), signal);
   }
 
-  /** Sends what is counted and gives the device's seat back. The grant ends then. When it fails before, the seat is kept, and renewed. */
+  /**
+   * Sends what is counted and gives the device's seat back, unless other programs still use it. The grant ends then.
+   * When it fails before, the seat is kept, and renewed.
+   */
   release({ signal }: CallOptions = {}): Promise<void> {
     if (!this.#served) return Promise.reject(needsServer("release"));
     const wanted = this.#wanted;
@@ -381,7 +386,7 @@ export class Client {
     await this.#counter.idle();
     if (this.#served && this.unsent > 0 && wait > 0) await this.#last(this.#served, wait);
     await this.#device.keepTime(1000); // sending has just kept it
-    this.#served?.link.close();
+    await this.#served?.close();
     await this.#turn(() => this.#platform.store.close());
   }
 
@@ -405,8 +410,9 @@ export class Client {
 
   #situation(): Situation {
     const { grant, machine, signed, left, deviceCode, fault } = this.#device;
-    const [quotaUsed, seatLost] = [this.#served?.quotaUsed === true, this.#served?.license.lost === true];
-    return { grant, signed, machine, deviceCode, fault, quotaUsed, seatLost, left, now: this.now };
+    const [quotaUsed, seatLost] = [this.#served?.quotaUsed, this.#served?.license.lost === true];
+    const revoked = this.#served?.license.revoked === true;
+    return { grant, signed, machine, deviceCode, fault, quotaUsed, seatLost, revoked, left, now: this.now };
   }
 
   #onChange(): void {
@@ -460,6 +466,7 @@ export class Client {
     const work = async (device: Device) => {
       await device.settle(); // reads what other tabs have done, too
       if (this.#isDue()) await device.checkIn();
+      else if (this.#wanted && device.stale) await device.refresh();
     };
     const once = (device: Device) => device.link.once(() => work(device));
     await this.#contact(this.#onProblem ? once : work, signal).catch((error: unknown) => {

@@ -12,3 +12,13 @@ export function startOfDay(day: string, name: string): number {
 /** The day of the application's release as days since 1970; 0 if it is not stated. */
 export const releaseDay = ({ released }: { released?: string }): number =>
   released ? startOfDay(released, "released") / DAY_MS : 0;
+
+/**
+ * When the quota of a grant may start again after a moment [PER-2]: on the first of any month before the expiry, as in
+ * the other SDKs.
+ */
+export function nextStart({ every, expires }: { every?: string; expires?: Date }, after: number): number {
+  const day = new Date(after);
+  const first = Date.UTC(day.getUTCFullYear(), day.getUTCMonth() + 1);
+  return every && first < (expires?.getTime() ?? Infinity) ? first : Infinity;
+}

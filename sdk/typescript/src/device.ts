@@ -3,28 +3,34 @@
 import type { Bytes } from "./bytes.js";
 import { equal } from "./bytes.js";
 import type { Uses } from "./counter.js";
-import { MusterError, refusal } from "./errors.js";
-import { type Grant, proofName, verifyGrant } from "./grant.js";
+import { DAY_MS, nextStart } from "./days.js";
+import { MusterError, refusal, textsOf } from "./errors.js";
+import { type Grant, peek, proofName, verifyGrant } from "./grant.js";
 import { Holder, type Setup } from "./holder.js";
 import { type Link, serverClock } from "./link.js";
 import { machineToBind } from "./machine.js";
 import {
-  type Answer, type Body, type CheckIn, encodeChange, encodePing, encodeWait, isMetered, QUOTA_USED, type Spot,
-  TERM_CREDIT, TERM_ITEM_V2, TERM_REMAINING, type Wish,
+  type Answer, type Body, CAUSE_REVOKED, type CheckIn, encodeChange, encodePing, encodeWait, isMetered, QUOTA_USED,
+  type Spot, TERM_CREDIT, TERM_ITEM_V2, TERM_REASONS, TERM_REMAINING, type Wish,
 } from "./messages.js";
-import { LIMIT_EXCEEDED } from "./reason.js";
+import { Presence } from "./presence.js";
+import { LIMIT_EXCEEDED, SEAT_FREED } from "./reason.js";
+import * as seat from "./seat.js";
 import type { License } from "./state.js";
 import * as stream from "./state.js";
 
 const VAIN_MAX = 8; // answers in a row that settle no change
-const SEAT_FREED = 160;
 const WRONG_PASSWORD = 102;
 
 const BORROW_NOT_LICENSED = 126;
 const BORROW_TRIES = 3;
 /** A borrowed grant is renewed only so long before its end. */
 const BORROW_RENEWAL_MS = 5 * 60_000;
-const TERMS = TERM_CREDIT | TERM_ITEM_V2 | TERM_REMAINING;
+const TERMS = TERM_CREDIT | TERM_ITEM_V2 | TERM_REMAINING | TERM_REASONS;
+/** The time over which a fleet asks for the quota of a new period. */
+const PERIOD_SPREAD_MS = 10 * 60_000;
+/** How long a check-in that the application does not need waits for a server. */
+const REFRESH_MS = 2_000;
 
 /** What became of a change. A grant that does not verify may have a fault that says why. */
 interface Outcome {
@@ -35,11 +41,17 @@ interface Outcome {
 
 export class Device extends Holder {
   /** The place in the server's queue that came with the last check-in's refusal. */
-  spot: Spot | undefined;
+  spot: (Spot & { cause?: number }) | undefined;
   /** The server has answered this program: the state kept here is as new as the server's. */
   inStep = false;
   #quotaFull = false; // by the last report
-  #noRoom = false; // by the last check-in
+  #noRoom: string | undefined; // by the last check-in
+  #released = false; // by this program; the stored grant may still serve others
+  #closed = false;
+  #refreshed = 0; // the last exchange of this program that could bring a revision
+  #revisionAsked = 0;
+  readonly #presence: Presence;
+  readonly #sharedUuid: boolean;
   readonly #of: string; // whose license it goes by
   #verified: Bytes = new Uint8Array(0); // what grant was read from
   #news: { grant: Grant; from: Bytes } | undefined; // verified, and on its way into the state
@@ -48,21 +60,24 @@ export class Device extends Holder {
 
   constructor(setup: Setup, readonly link: Link, readonly label: string) {
     super(setup);
+    this.#presence = new Presence(setup.state.uuid, setup.board);
+    this.#sharedUuid = setup.sharedUuid === true;
     this.#of = JSON.stringify([link.project, { ...setup.use, released: undefined }]); // an update keeps the grant
   }
 
   /** What it goes by, as it is kept. */
   get license(): License {
-    return stream.licenseOf(this.state, this.#of);
+    const license = stream.licenseOf(this.state, this.#of);
+    return this.#released ? { ...license, grant: stream.NO_LICENSE.grant } : license;
   }
 
   get signed(): Bytes {
     return this.#verified;
   }
 
-  /** The server has told this program that the quota is used up. */
-  get quotaUsed(): boolean {
-    return this.#quotaFull || this.#noRoom;
+  /** Why the server has no room, as it has told this program. */
+  get quotaUsed(): string | undefined {
+    return this.#noRoom ?? (this.#quotaFull ? textsOf(LIMIT_EXCEEDED)[0] : undefined);
   }
 
   get item(): number {
@@ -74,7 +89,9 @@ export class Device extends Holder {
   }
 
   get remaining(): number | undefined {
-    return this.grant && stream.remaining(this.state, this.item);
+    if (!this.grant) return undefined;
+    const told = this.state.quotas?.find((q) => q.item === this.item)?.at ?? this.grant.issued.getTime();
+    return this.clock.now() < nextStart(this.grant, told) ? stream.remaining(this.state, this.item) : undefined;
   }
 
   count(s: stream.State, entries: Uses[]): boolean[] {
@@ -90,6 +107,17 @@ export class Device extends Holder {
 
   async adopt(state: stream.State): Promise<void> {
     this.state = state;
+    await this.#takeGrant();
+    if (!this.#closed) await this.#presence.show(this.item, this.grant?.activeUntil.getTime());
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    this.link.close();
+    await this.#presence.show();
+  }
+
+  async #takeGrant(): Promise<void> {
     const { license } = this;
     if (equal(license.grant, this.#verified)) return;
     const news = this.#news;
@@ -122,13 +150,15 @@ export class Device extends Holder {
       const { found, fault } = answer.kind === "granted" ? await this.#genuine(answer) : {};
       if (answer.kind === "accepted" && change.body.kind === "report") {
         this.#quotaFull = ((answer.flags ?? 0) & QUOTA_USED) !== 0;
+        this.#noteReport(change.body.item);
       }
       more = await this.update((s) => {
         if (this.#apply(s, sending, answer) && found) {
           Object.assign(s, found.news);
           stream.keepCredit(s, found.license.item, found.credit);
           stream.keepRemaining(s, found.license.item, found.remaining);
-          if (this.#asks(change)) stream.keepLicense(s, found.license); // else it was for another page's needs
+          const own = this.#asks(change); // else it was for another page's needs
+          if (own && !seat.releases(s, found.license.item)) stream.keepLicense(s, found.license);
         }
         if (answer.kind === "refused" && answer.labelMark) { // the next check-in sends the label if the server has another one
           Object.assign(s, stream.heardLabel(s, this.label, answer.labelMark));
@@ -140,11 +170,39 @@ export class Device extends Holder {
       if (vain === VAIN_MAX) throw lost ?? inVain();
       const homeless = answer.kind === "refused" && answer.stream === 0; // the device has no place in a stream, and gets none
       if (change.tag === tag) result = { answer, grant: found?.verified, fault };
-      else if (answer.kind === "refused" && (homeless || (change.body.kind === "report" && answer.code !== SEAT_FREED))) lost = refusal(answer.code, answer.itemName);
+      else if (answer.kind === "refused" && (homeless || (change.body.kind === "report" && answer.code !== SEAT_FREED))) {
+        lost = refusal(answer.code, answer.itemName, "", answer.reason);
+      }
       if (homeless) break; // what waits is kept for the next check-in
     }
     if (lost) throw lost;
     return result;
+  }
+
+  /** A revision comes once for the whole stream, so reports bring it only while no other application checks in. */
+  #noteReport(item: number): void {
+    const [newest] = this.state.licenses?.slice(-1) ?? [];
+    if (item === this.item && newest?.of === this.#of) this.#refreshed = this.clock.now();
+  }
+
+  /** Whether to ask for a revision: after a day without contact, or when another application has a newer one. */
+  get stale(): boolean {
+    if (!this.grant || this.grant.borrowed) return false;
+    const revised = seat.revisionOf(this.state, this.item) > Math.max(this.#revisionAsked, peek(this.signed).revision);
+    return revised || this.clock.now() >= Math.max(this.grant.issued.getTime(), this.#refreshed) + DAY_MS;
+  }
+
+  /**
+   * Asks for a revision [SOLD-4]. The grant is still valid, so a failure is no problem. It pings first: a check-in
+   * without an answer would wait in the state.
+   */
+  async refresh(): Promise<void> {
+    const ask = async () => {
+      await this.link.exchange(encodePing);
+      [this.#refreshed, this.#revisionAsked] = [this.clock.now(), seat.revisionOf(this.state, this.item)];
+      await this.checkIn();
+    };
+    await this.link.once(ask, REFRESH_MS).catch(() => undefined);
   }
 
   #asks = ({ body }: stream.Change): boolean => body.kind === "check-in" && JSON.stringify(body.use) === JSON.stringify(this.use);
@@ -212,20 +270,28 @@ export class Device extends Holder {
       stream.keepRemaining(s, body.item, answer.remaining);
     }
     if (freed && body.kind === "report") stream.seatFreed(s, body.item);
-    if ((freed || answer.kind === "accepted") && body.kind === "release") stream.loseSeat(s, body.item);
+    const released = applied && (freed || answer.kind === "accepted") && body.kind === "release";
+    if (released && (body.terms || !seat.hasLoan(s, body.item))) stream.loseSeat(s, body.item);
+    if (answer.kind === "refused") this.#endGrants(s, sending.change, answer);
     return applied;
+  }
+
+  #endGrants(s: stream.State, change: stream.Change, { reason, ended }: Answer & { kind: "refused" }): void {
+    if (reason?.cause === CAUSE_REVOKED && change.body.kind === "report") seat.revoke(s, change.body.item);
+    if (ended && this.#asks(change)) seat.endOlder(s, this.#of, ended);
   }
 
   /** Asks for a grant, behind all that waits. A refusal ends a grant whose seat was freed. */
   async checkIn(wish: Wish = {}): Promise<Grant> {
     try {
-      this.spot = undefined;
+      [this.spot, this.#released] = [undefined, false];
       const grant = await this.#askForGrant(wish);
-      this.#noRoom = false;
+      this.#noRoom = undefined;
+      if (this.remaining) this.#quotaFull = false; // a revision or a new period has brought room
       return grant;
     } catch (error) {
       if (!(error instanceof MusterError) || typeof error.code !== "number") throw error;
-      this.#noRoom = error.code === LIMIT_EXCEEDED;
+      this.#noRoom = error.code === LIMIT_EXCEEDED ? error.what : undefined;
       if (this.license.freed) await this.update((s) => this.#dropFreed(s));
       throw error;
     }
@@ -240,7 +306,10 @@ export class Device extends Holder {
     for (let tries = 1; ; tries++) {
       const grant = await this.checkIn({ borrowUntil });
       const end = Math.min(borrowUntil * 1000, grant.expires?.getTime() ?? Infinity);
-      if (grant.borrowed && (grant.activeUntil.getTime() >= end || tries === BORROW_TRIES)) return grant;
+      if (grant.borrowed && (grant.activeUntil.getTime() >= end || tries === BORROW_TRIES)) {
+        await this.update((s) => seat.noteBorrowed(s, this.#of, grant.activeUntil.getTime()));
+        return grant;
+      }
       if (tries === BORROW_TRIES) throw refusal(BORROW_NOT_LICENSED, grant.item);
     }
   }
@@ -265,8 +334,12 @@ export class Device extends Holder {
         throw new MusterError("not-genuine", "the server's grant does not prove to come from the vendor", "ask the operator which license the server has, and whether it is for this application");
       }
       if (answer?.kind !== "refused") continue; // it was decided before, and has no grant now
-      if (answer.code === LIMIT_EXCEEDED && answer.spot?.place.length) this.spot = answer.spot;
-      if (answer.code !== WRONG_PASSWORD || greeted) throw refusal(answer.code, answer.itemName, this.use.product);
+      if (answer.code === LIMIT_EXCEEDED && answer.spot?.place.length) {
+        this.spot = { ...answer.spot, cause: answer.reason?.cause };
+      }
+      if (answer.code !== WRONG_PASSWORD || greeted) {
+        throw refusal(answer.code, answer.itemName, this.use.product, answer.reason);
+      }
       this.link.forgetTicket();
       greeted = true;
     }
@@ -277,16 +350,28 @@ export class Device extends Holder {
   async release(): Promise<void> {
     await this.settle();
     await this.link.exchange(encodePing);
-    await this.update((s) => {
-      const { grant, item } = stream.licenseOf(s, this.#of);
-      if (grant.length > 0) stream.push(s, { kind: "release", item });
-      stream.loseSeat(s, item);
-    });
+    if (this.#released) return;
+    this.#released = true;
+    try {
+      await this.#leave();
+    } catch (error) {
+      this.#released = false;
+      await this.adopt(this.state);
+      throw error;
+    }
     await this.settle();
+  }
+
+  async #leave(): Promise<void> {
+    await this.adopt(this.state); // first, so that one of two programs that release together finds no other
+    const othersRun = await this.#presence.anyRuns(this.item, this.clock.now());
+    const leaver = { of: this.#of, othersRun, sharedUuid: this.#sharedUuid };
+    await this.update((s) => seat.release(s, { ...leaver, ask: () => this.#ask(s) }));
   }
 
   /** Sends what has its number, without waiting for answers: the page is closing. The next visit settles it. */
   farewell(): void {
+    void this.#presence.show(); // a page with a lock is not kept for the Back button
     const { changes } = this.state;
     if (!this.inStep || changes.length === 0 || changes[0]?.number === 0) return;
     this.link.farewell(changes.map((c) => (id) => encodeChange(id, stream.placeOf(this.state, c), c.body)));
@@ -304,7 +389,9 @@ export class Device extends Holder {
     if (!stream.hasLicense(this.state, this.#of) || (labelDue && !borrowed)) return 0;
     const [from, to] = [this.grant.issued.getTime(), this.grant.activeUntil.getTime()];
     const part = ((from / 1000) * 40503 + new DataView(this.state.uuid.buffer, this.state.uuid.byteOffset).getUint32(0)) % 65536;
-    return Math.max(from + (to - from) * (0.5 + part / 131072), borrowed ? to - BORROW_RENEWAL_MS : 0);
+    const newPeriod = nextStart(this.grant, from) + (PERIOD_SPREAD_MS * part) / 65536;
+    const moment = Math.min(from + (to - from) * (0.5 + part / 131072), newPeriod);
+    return Math.max(moment, borrowed ? to - BORROW_RENEWAL_MS : 0);
   }
 }
 

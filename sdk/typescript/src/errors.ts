@@ -1,6 +1,7 @@
 /** Every error that an application gets: a code to test for, and a text that says what to do. */
 
-import { TEXTS, UNKNOWN } from "./texts.js";
+import type { Reason } from "./messages.js";
+import { NEXT_PERIOD, TEXTS, UNKNOWN } from "./texts.js";
 
 /** A refusal has the number of docs/internals/PROTOCOL.md, section 8; other faults have a word. */
 export type Code =
@@ -41,9 +42,22 @@ export class MusterError extends Error {
   }
 }
 
+export const LARGER_QUOTA = "get a larger quota from the vendor";
+
+/** The texts of a refusal, by the cause that the server names [SOLD-2]. */
+export function textsOf(code: number, reason: Partial<Reason> = {}): [what: string, remedy: string] {
+  const { cause, amount, nextPeriod } = reason;
+  const known = cause ? TEXTS[100_000 * cause + code] : undefined;
+  const fill = (text: string) => text.replace("{amount}", `${amount}`);
+  const [what, remedy] = known ?? TEXTS[code] ?? UNKNOWN;
+  if (!nextPeriod) return [fill(what), fill(remedy)];
+  const day = new Date(nextPeriod * 1000).toISOString().slice(0, 10);
+  return [fill(what) + NEXT_PERIOD[0] + day, NEXT_PERIOD[1] + (known ? fill(remedy) : LARGER_QUOTA)];
+}
+
 /** The refusal that a server answered. */
-export function refusal(code: number, item = "", product = ""): MusterError {
-  const [what, remedy] = TEXTS[code] ?? UNKNOWN;
+export function refusal(code: number, item = "", product = "", reason?: Reason): MusterError {
+  const [what, remedy] = textsOf(code, reason);
   // The item belongs to another product.
   if (code === 106 && product) return new MusterError(code, `the project has no license for “${product}”`, remedy);
   return new MusterError(code, what, remedy, item);

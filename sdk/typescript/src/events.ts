@@ -8,7 +8,7 @@ import { later, type Timer } from "./timers.js";
 /**
  * - `renewed`: a check-in has replaced an earlier grant.
  * - `in-grace`: the license has expired, and serves a few days longer.
- * - `ended`: the grant's time is over, or the seat is lost. It does not follow `release`.
+ * - `ended`: the grant's time is over, a revision has ended it, or the seat is lost. It does not follow `release`.
  * - `used-up`: the device's credit or the license's quota is used up.
  */
 export type EventKind = "renewed" | "in-grace" | "ended" | "used-up";
@@ -25,8 +25,8 @@ export type Listener = (event: LicenseEvent) => void;
 export interface Situation extends Standing {
   /** The grant as the server signed it. */
   signed: Bytes;
-  /** The server has said that the quota is used up. */
-  quotaUsed: boolean;
+  /** Why the server has no room; undefined while it has. */
+  quotaUsed: string | undefined;
 }
 
 const KINDS: EventKind[] = ["renewed", "in-grace", "ended", "used-up"];
@@ -39,12 +39,12 @@ function inGrace({ grant, now }: Situation): string | undefined {
 
 function ended(situation: Situation): string | undefined {
   const { grant, now, seatLost } = situation;
-  if (!grant) return seatLost ? noGrant(true).what : undefined;
+  if (!grant) return seatLost ? noGrant(situation).what : undefined;
   return now >= grant.activeUntil.getTime() ? grantOver(grant, situation).what : undefined;
 }
 
 function usedUp({ grant, left, quotaUsed, deviceCode }: Situation): string | undefined {
-  if (quotaUsed) return "the license's quota is used up";
+  if (quotaUsed) return quotaUsed;
   return grant && left === 0 ? creditUsed(grant, deviceCode).what : undefined;
 }
 

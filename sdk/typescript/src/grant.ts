@@ -249,6 +249,17 @@ async function openGrant(signed: Uint8Array, server: Identity): Promise<Leaf> {
   return readLeaf(leaf);
 }
 
+/** Reads a stored grant without verifying it, to see what other applications of the device hold. */
+export function peek(signed: Uint8Array): { revision: number; borrowedUntil: number } {
+  try {
+    const r = new Reader(signed);
+    const { revision, flags, activeUntil } = readLeaf(r.bytes(r.u16()));
+    return { revision, borrowedUntil: flags & BORROWED ? activeUntil * 1000 : 0 };
+  } catch {
+    return { revision: 0, borrowedUntil: 0 };
+  }
+}
+
 function readLeaf(bytes: Uint8Array) {
   const r = new Reader(bytes);
   const version = r.u8();

@@ -8,10 +8,10 @@ import type { MusterError } from "./errors.js";
 import type { Grant } from "./grant.js";
 import { machineToBind } from "./machine.js";
 import type { Use } from "./messages.js";
-import type { Store } from "./platform.js";
+import type { Platform, Store } from "./platform.js";
 import type { State } from "./state.js";
 
-export interface Setup {
+export interface Setup extends Pick<Platform, "board" | "sharedUuid"> {
   store: Store;
   state: State;
   clock: ServerClock;

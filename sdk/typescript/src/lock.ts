@@ -3,7 +3,9 @@
 import { link, readdir, readFile, readlink, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { DAY_MS } from "./days.js";
 import { MusterError } from "./errors.js";
+import { type Board, RUNNING } from "./presence.js";
 
 export interface Lock {
   dir: string;
@@ -104,6 +106,35 @@ async function dropDrafts(dir: string): Promise<void> {
     const left = name.startsWith("lock.") && (await stat(path).then((file) => file.mtimeMs < Date.now() - STALE_MS, () => false));
     if (left || DRAFT.test(name)) await rm(path, { force: true });
   }
+}
+
+/** Names as files that name their process. Those of processes that have ended are removed. */
+export function fileBoard(dir: string): Board {
+  const names = async () => {
+    const all = (await readdir(dir)).filter((name) => name.startsWith(RUNNING));
+    const alive = await Promise.all(all.map((name) => keepIfAlive(join(dir, name))));
+    return all.filter((_, i) => alive[i]);
+  };
+  const show = async (name: string) => {
+    await writeFile(join(dir, name), await me());
+    await names(); // cleans up, also where no program ever releases
+    return () => rm(join(dir, name), { force: true });
+  };
+  return { show, names };
+}
+
+/** A process in another container can't be seen. It does not count, and its file stays for two days. */
+async function keepIfAlive(path: string): Promise<boolean> {
+  const owner = await readFile(path, "utf8").catch(() => "");
+  const [pid, , space] = owner.split(" ");
+  if (space === (await processSpace())) {
+    const { name, state } = await processOf(Number(pid));
+    if (name === owner && state !== "Z" && state !== "X") return true;
+  } else if (await stat(path).then((file) => file.mtimeMs > Date.now() - 2 * DAY_MS, () => true)) {
+    return false;
+  }
+  await rm(path, { force: true }).catch(() => undefined);
+  return false;
 }
 
 /** Numbers of processes mean something in here alone. */

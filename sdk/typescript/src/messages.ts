@@ -93,7 +93,7 @@ export interface Spot {
 export type Body =
   | (CheckIn & Wish)
   | { kind: "report"; item: number; lines: Line[]; terms?: number }
-  | { kind: "release"; item: number };
+  | { kind: "release"; item: number; terms?: number };
 
 /** It uses no more than was set aside for it [SCAN-4]. */
 export const TERM_CREDIT = 1;
@@ -101,6 +101,26 @@ export const TERM_CREDIT = 1;
 export const TERM_ITEM_V2 = 2;
 /** It wants to know the remaining uses. */
 export const TERM_REMAINING = 4;
+/** It reads the cause and the ended grants of a refusal. */
+export const TERM_REASONS = 8;
+/** Of a release: all programs of the device have lost their grants for the seat. */
+export const TERM_WHOLE_SEAT = 16;
+
+export const [CAUSE_CAP, CAUSE_RESERVE, CAUSE_REVOKED] = [2, 3, 7];
+
+/** Why a server refuses, with its figures [SOLD-2]. */
+export interface Reason {
+  cause: number;
+  amount: number;
+  /** Unix seconds at which the quota starts again; 0: never. */
+  nextPeriod: number;
+}
+
+/** A grant for this item from an earlier revision ends [SOLD-4]. */
+export interface EndedGrant {
+  item: number;
+  revision: number;
+}
 
 /** A flag of Accepted: the quota of the report's item is used up. */
 export const QUOTA_USED = 1;
@@ -113,7 +133,7 @@ export function encodeChange(id: number, at: Place, body: Body, challenge = 0n, 
   const type = { "check-in": 1, report: 2, release: 3 }[body.kind];
   const head = [type, id, at.uuid, at.stream, at.token, at.sequence, at.tag];
   if (body.kind === "check-in") return pack([...head, ...checkInFields(body, challenge), ...wishFields(body)]);
-  if (body.kind === "release") return pack([...head, body.item]);
+  if (body.kind === "release") return pack([...head, body.item, ...(body.terms ? [body.terms] : [])]);
   const shown = position?.length ? position : null;
   const appended = body.terms ? [shown, body.terms] : shown ? [shown] : [];
   return pack([...head, body.item, body.lines.map((l) => [l.slot, l.module, l.count]), ...appended]);
@@ -167,7 +187,7 @@ export type Answer = { id: number } & (
   | { kind: "accepted"; sequence: number; credit?: number; flags?: number; remaining?: number }
   | {
     kind: "refused"; sequence: number; stream: number; token: bigint; code: number; item: number; itemName: string;
-    labelMark?: number; spot?: Spot;
+    labelMark?: number; spot?: Spot; reason?: Reason; ended?: EndedGrant[];
   }
   | { kind: "waiting"; spot: Spot }
   | { kind: "out-of-step"; sequence: number }
@@ -175,11 +195,19 @@ export type Answer = { id: number } & (
   | { kind: "busy"; milliseconds: number }
   | { kind: "no-stream"; challenge: bigint }
   | { kind: "too-large" }
-  | { kind: "verdict"; code: number; itemName: string; proof: Bytes }
+  | { kind: "verdict"; code: number; itemName: string; proof: Bytes; reason?: Reason }
 );
 
 /** Reads the messages of a Reply. */
 export const decodeAnswers = (bytes: Uint8Array): Answer[] => unpack(bytes).map((message) => decodeAnswer(listOf(message)));
+
+function reasonAt(m: unknown[], at: number): Reason | undefined {
+  if (m.length < at + 3) return undefined;
+  return { cause: wholeAt(m, at), amount: Number(bigAt(m, at + 1)), nextPeriod: wholeAt(m, at + 2) };
+}
+
+const endedOf = (pairs: unknown[]): EndedGrant[] =>
+  pairs.flatMap((_, i) => (i % 2 === 0 ? [{ item: wholeAt(pairs, i), revision: wholeAt(pairs, i + 1) }] : []));
 
 function decodeAnswer(m: unknown[]): Answer {
   const [type, id] = [wholeAt(m, 0), wholeAt(m, 1)];
@@ -201,6 +229,7 @@ function decodeAnswer(m: unknown[]): Answer {
       return {
         kind: "refused", id, sequence: whole(2), stream: whole(3), token: bigAt(m, 4), code: whole(5), item: whole(6),
         itemName: textAt(m, 7), labelMark: optional(8) ?? 0, spot: m.length > 11 ? spot(9) : undefined,
+        reason: reasonAt(m, 12), ended: m.length > 15 ? endedOf(listOf(m[15])) : undefined,
       };
     case 36:
       return { kind: "out-of-step", id, sequence: whole(2) };
@@ -213,7 +242,9 @@ function decodeAnswer(m: unknown[]): Answer {
     case 40:
       return { kind: "too-large", id };
     case 42:
-      return { kind: "verdict", id, code: whole(2), itemName: textAt(m, 3), proof: bytesAt(m, 4) };
+      return {
+        kind: "verdict", id, code: whole(2), itemName: textAt(m, 3), proof: bytesAt(m, 4), reason: reasonAt(m, 5),
+      };
     case 43:
       return { kind: "waiting", id, spot: spot(2) };
   }

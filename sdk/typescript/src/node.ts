@@ -12,6 +12,7 @@ import type { Diagnosis } from "./diagnosis.js";
 import { machineFacts } from "./facts.js";
 import { openFolder } from "./folder.js";
 import { defaultFolder, makeDefaultFolder } from "./home.js";
+import { fileBoard } from "./lock.js";
 import { inTurn } from "./platform.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 import { nodeWay } from "./way.js";
@@ -29,6 +30,7 @@ export async function open(options: Options): Promise<Client> {
   try {
     const client = await Client.start(options, {
       store, deployment: "server", bootClock: () => uptime() * 1000, machine: machineFacts(), turn: inTurn(), atExit,
+      board: fileBoard(options.dir),
     });
     store.watch(() => void client.refresh().catch(() => undefined)); // such as a seat that another process borrows
     return client;

@@ -1,6 +1,7 @@
 /** What differs between pages, Node and React Native. */
 
 import type { Bytes } from "./bytes.js";
+import type { Board } from "./presence.js";
 import { newState, type State } from "./state.js";
 
 /** Where a device keeps its state. */
@@ -29,6 +30,10 @@ export interface Platform {
   machine: string[];
   /** Runs work while no other tab does. Who is leaving waits for no other tab. */
   turn<T>(work: () => Promise<T>, leaving: AbortSignal): Promise<T>;
+  /** Where the programs of a device see each other; missing where there is one. */
+  board?: Board;
+  /** The application has chosen the client UUID, so other stores may have it too. */
+  sharedUuid?: boolean;
   /** Has work done when the program has nothing more to do, and returns a function that cancels it. */
   atExit?: (work: () => void) => () => void;
 }

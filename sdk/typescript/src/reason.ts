@@ -1,16 +1,18 @@
 /** Why a client is not valid, and errors worded for the situation of the device. */
 
 import { DAY_MS } from "./days.js";
-import { MusterError } from "./errors.js";
+import { LARGER_QUOTA, MusterError, textsOf } from "./errors.js";
 import type { Grant } from "./grant.js";
 import { sameMachine } from "./machine.js";
-import type { ChargeWay } from "./messages.js";
+import { CAUSE_REVOKED, type ChargeWay } from "./messages.js";
 
 /** What decides whether an application may work. */
 export interface Standing {
   grant: Grant | undefined;
   /** The operator freed the seat, and the server gave no other. */
   seatLost: boolean;
+  /** A new revision of the license was the cause of that. */
+  revoked: boolean;
   /** Milliseconds by the server's clock. */
   now: number;
   left: number;
@@ -21,7 +23,7 @@ export interface Standing {
   fault: MusterError | undefined;
 }
 
-export const [EXPIRED, LIMIT_EXCEEDED] = [111, 120];
+export const [EXPIRED, LIMIT_EXCEEDED, SEAT_FREED] = [111, 120, 160];
 const CONNECT = "connect to the license server";
 const RENEW = "have the operator import a renewed license file";
 
@@ -36,10 +38,12 @@ function licenseEnd({ expires, graceUntil }: Grant, now: number): string | undef
   return expires && graceUntil && now >= graceUntil.getTime() ? `the license ended on ${lastDay(expires)}` : undefined;
 }
 
-export const noGrant = (seatLost: boolean): MusterError =>
-  seatLost
+export function noGrant({ seatLost, revoked }: Standing): MusterError {
+  if (revoked) return new MusterError("no-license", ...textsOf(SEAT_FREED, { cause: CAUSE_REVOKED }));
+  return seatLost
     ? new MusterError("no-license", "the operator freed this device's seat", "ask the operator for another seat")
     : new MusterError("no-license", "this device has no grant", "check in first");
+}
 
 const newLicense = (deviceCode: string): string => `get a new device license for the code ${deviceCode}`;
 
@@ -61,8 +65,8 @@ export function grantOver(grant: Grant, { now, deviceCode }: Standing): MusterEr
 
 /** Undefined while the application may work. */
 export function reasonOf(standing: Standing): MusterError | undefined {
-  const { grant, seatLost, now, left, machine, deviceCode, fault } = standing;
-  if (!grant) return fault ?? noGrant(seatLost);
+  const { grant, now, left, machine, deviceCode, fault } = standing;
+  if (!grant) return fault ?? noGrant(standing);
   if (!sameMachine(grant.machine, machine)) {
     return new MusterError("copied", "the grant was given to another machine", CONNECT, grant.item);
   }
@@ -80,7 +84,7 @@ export function explain(error: MusterError, standing: Standing, asked?: ChargeWa
   const { grant, now } = standing;
   const known = grant?.item === item ? grant : undefined;
   const way = known?.chargeWay ?? asked;
-  if (code === LIMIT_EXCEEDED && way) return worded(what, moreRoom(way));
+  if (code === LIMIT_EXCEEDED && way && remedy === textsOf(code)[1]) return worded(what, moreRoom(way));
   const ended = known && licenseEnd(known, now);
   if (code === EXPIRED && ended) return worded(ended, RENEW);
   if (!isAway(error) || !(grant || standing.fault)) return error;
@@ -90,8 +94,7 @@ export function explain(error: MusterError, standing: Standing, asked?: ChargeWa
 }
 
 function moreRoom(way: ChargeWay): string {
-  const larger = "get a larger quota from the vendor";
-  if (way === "scan" || way === "page" || way === "domain") return larger;
-  if (way.startsWith("concurrent-")) return `try again when fewer are at work, or ${larger}`;
-  return `have the operator free seats, or ${larger}`;
+  if (way === "scan" || way === "page" || way === "domain") return LARGER_QUOTA;
+  if (way.startsWith("concurrent-")) return `try again when fewer are at work, or ${LARGER_QUOTA}`;
+  return `have the operator free seats, or ${LARGER_QUOTA}`;
 }

@@ -35,6 +35,8 @@ export interface License {
   freed?: boolean;
   /** The seat was freed, and the server refused another one. */
   lost?: boolean;
+  /** It was lost by a new revision of the license. */
+  revoked?: boolean;
 }
 
 export interface State {
@@ -62,8 +64,10 @@ export interface State {
   licenses?: License[];
   /** What the server has set aside of items, as of its newest answers. Changes that wait are not taken from it yet. */
   credits?: { item: number; uses: number }[];
-  /** What is left of the quotas of items, as of the server's newest answers. */
-  quotas?: { item: number; uses: number }[];
+  /** What is left of the quotas of items, as of the server's newest answers, with their times in milliseconds. */
+  quotas?: { item: number; uses: number; at?: number }[];
+  /** The applications that have borrowed a seat, each until a time in milliseconds. */
+  borrowers?: { of: string; item: number; until: number }[];
   /** What was used under device licenses, each until its end in milliseconds. */
   spent?: { name: string; uses: number; until: number }[];
   clock: Times;
@@ -89,7 +93,7 @@ export const newState = (uuid = random(16)): State => ({
   format: 1, uuid, stream: 0, token: 0n, taken: 0, deviceKey: 0n, changes: [], lines: [], clock: { heard: 0, wall: 0, boot: 0, seen: 0 },
 });
 
-const NO_LICENSE: License = { of: "", grant: new Uint8Array(0), proof: new Uint8Array(0), item: 0 };
+export const NO_LICENSE: License = { of: "", grant: new Uint8Array(0), proof: new Uint8Array(0), item: 0 };
 const LICENSES_MAX = 16;
 
 /** The license of an application. One that has none yet works on under the newest of this device, if that allows it. */
@@ -124,7 +128,7 @@ export const left = (s: State, item: number): number =>
 /** Notes what the server says is left of an item's quota; undefined: it does not tell. */
 export function keepRemaining(s: State, item: number, uses: number | undefined): void {
   const others = (s.quotas ?? []).filter((q) => q.item !== item);
-  if (uses !== undefined || s.quotas) s.quotas = uses === undefined ? others : [{ item, uses }, ...others];
+  if (uses !== undefined || s.quotas) s.quotas = uses === undefined ? others : [{ item, uses, at: s.clock.seen }, ...others];
   s.quotas?.splice(LICENSES_MAX);
 }
 

@@ -1,11 +1,11 @@
 /** Waiting for a seat: the client takes a place in the server's queue, and asks until it is its turn [WAIT-1]. */
 
 import { type CallOptions, throwIfAborted } from "./abort.js";
-import { MusterError } from "./errors.js";
+import { LARGER_QUOTA, MusterError } from "./errors.js";
 import { callSafely } from "./events.js";
 import type { Grant } from "./grant.js";
 import { Rejected } from "./link.js";
-import type { Spot, Wish } from "./messages.js";
+import { CAUSE_CAP, CAUSE_RESERVE, type Spot, type Wish } from "./messages.js";
 import { isAway, LIMIT_EXCEEDED } from "./reason.js";
 
 export interface CheckInOptions extends CallOptions {
@@ -30,6 +30,7 @@ export interface Requests {
 /** A refusal that came with a place in the queue. */
 export interface Queued extends Spot {
   refusal: MusterError;
+  cause?: number;
 }
 
 /** A place is lost after 15 seconds without a request. */
@@ -47,6 +48,7 @@ export class Waiter {
   readonly #began = performance.now();
   #place: Spot["place"] = new Uint8Array(0);
   #position = 0;
+  #refused: Queued | undefined; // the last check-in after the first
   #checksIn = false; // the next request is a check-in
   #pause = 0; // before the next request
 
@@ -62,7 +64,7 @@ export class Waiter {
       const grant = await this.#step().catch((error: unknown) => this.#failed(error));
       if (grant) return grant;
     }
-    throw this.#gaveUp(first.refusal);
+    throw this.#gaveUp(this.#refused ?? first);
   }
 
   #left(): number {
@@ -78,6 +80,7 @@ export class Waiter {
     if (!this.#checksIn) return undefined;
     const outcome = await this.requests.checkIn(this.#wish(), true);
     if (!("refusal" in outcome)) return outcome;
+    this.#refused = outcome;
     this.#note(outcome);
     return undefined;
   }
@@ -100,9 +103,11 @@ export class Waiter {
     return undefined;
   }
 
-  #gaveUp({ item }: MusterError): MusterError {
+  #gaveUp({ refusal, cause }: Queued): MusterError {
     const seconds = Math.round(timeToWait(this.options) / 100) / 10;
     const what = `no seat came free: waited ${seconds} s, at position ${this.#position} of the queue`;
-    return new MusterError(LIMIT_EXCEEDED, what, "wait longer, or get a larger quota from the vendor", item);
+    const limitsProject = cause === CAUSE_CAP || cause === CAUSE_RESERVE; // a larger quota may not help
+    const [why, remedy] = limitsProject ? [`; ${refusal.what}`, refusal.remedy] : ["", LARGER_QUOTA];
+    return new MusterError(LIMIT_EXCEEDED, what + why, `wait longer, or ${remedy}`, refusal.item);
   }
 }

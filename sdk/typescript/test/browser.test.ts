@@ -21,8 +21,8 @@ const BLANK = `<!doctype html><script type="module">import * as muster from "/mu
 
 beforeAll(build);
 
-test("the bundle has at most 52 kB", () => {
-  expect(gzipSync(readFileSync(new URL("../dist/muster.min.js", import.meta.url))).length).toBeLessThanOrEqual(52_000);
+test("the bundle has at most 54 kB", () => {
+  expect(gzipSync(readFileSync(new URL("../dist/muster.min.js", import.meta.url))).length).toBeLessThanOrEqual(54_000);
 });
 
 describe.skipIf(!chromiumPath() && process.env["MUSTER_BROWSER"] !== "required")("in Chromium", () => {
@@ -132,9 +132,15 @@ describe.skipIf(!chromiumPath() && process.env["MUSTER_BROWSER"] !== "required")
     const both = (what: (page: Page) => unknown) => expect.poll(() => Promise.all(pages.map(what)));
     await both((page) => page.evaluate(() => window.client.unsent)).toEqual([0, 0]);
     await pages[0]!.evaluate(() => window.client.release());
+    await send(pages[1]!);
+    await both(valid).toEqual([false, true]); // the seat stays with the other tab
+    await pages[1]!.evaluate(() => window.client.release());
     await both(valid).toEqual([false, false]);
+    const later = await visit();
+    expect(await valid(later)).toBe(false);
     await checkIn(pages[1]!);
-    await both(valid).toEqual([true, true]);
+    await expect.poll(() => valid(later)).toBe(true);
+    await later.close();
     await Promise.all(pages.map((page) => page.close()));
   });
 

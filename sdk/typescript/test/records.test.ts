@@ -66,6 +66,7 @@ test("every answer is read as Go meant it", async () => {
       grant: a.Grant, proof: a.Certificate, milliseconds: a.RetryAfter, challenge: a.Challenge, deviceKey: a.DeviceKey, position: a.Position, labelMark: a.LabelMark,
       credit: a.Limited ? a.Credit : undefined, flags: undefined, remaining: a.HasRemaining ? a.Remaining : undefined,
       spot: a.Place.length > 0 ? { position: a.QueuePosition, askAgain: a.RetryAfter, place: a.Place } : undefined,
+      reason: undefined, ended: undefined,
       ...(a.Kind === 34 && a.HasRemaining && { credit: a.Credit, flags: 0 }),
     };
     const [{ kind, ...read } = { kind: "none" }] = decodeAnswers(openAnswers(sessionOf(k), reply!));

@@ -71,7 +71,7 @@ describe("requests", () => {
           },
         }),
         2: () => ({ kind: "report", item: f.item, lines: f.lines, terms: f.terms }),
-        3: () => ({ kind: "release", item: f.item }),
+        3: () => ({ kind: "release", item: f.item, terms: f.terms }),
       };
       const body = bodies[f.type]?.() as Body;
       expect(hex(encodeChange(f.request_id, place, body, f.challenge ? big(f.challenge) : 0n))).toBe(message);
@@ -84,7 +84,9 @@ describe("answers", () => {
   const newer = vector("terms").answers.filter(({ fields }: any) => fields.type !== 41);
   for (const { name, fields, message } of [...vector("answers"), ...flagged, ...newer]) {
     test(name, () => {
-      const { spot, ...answer }: any = decodeAnswers(bytes(message))[0];
+      const { spot, reason, ended, ...answer }: any = decodeAnswers(bytes(message))[0];
+      Object.assign(answer, reason, { ended: ended?.flatMap(Object.values) });
+      [answer.next_period, answer.nextPeriod] = [answer.nextPeriod, undefined];
       Object.assign(answer, spot && { queue_position: spot.position, ask_again: spot.askAgain, place: spot.place });
       if (answer.flags === 0) delete answer.flags;
       const read = Object.fromEntries(Object.entries(answer).map(([k, v]) => [
