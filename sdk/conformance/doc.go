@@ -36,8 +36,8 @@
 //	{"op": "adder", "module": "QR", "count": 1000}       adds 1 so often through an adder, and closes it
 //
 // A driver of "version": 3 also knows the terms of a license, waiting, borrowing and device licenses. For other
-// drivers, the cases of terms.go, seats.go and alone.go are absent. Its "open" may have "released", a day such as
-// "2027-03-01". Times are unix seconds.
+// drivers, the cases of terms.go, revisions.go, seats.go and alone.go are absent. Its "open" may have "released", a day
+// such as "2027-03-01". Times are unix seconds.
 //
 //	{"op": "grant"}                      {"item": "1002/cad", "edition": "pro", "values": "MaxCores=16,Region=EU",
 //	                                      "activeUntil": 1798761600, "updatesUntil": 0, "borrowFor": 1209600,

@@ -25,11 +25,11 @@ func second(run func(*world)) func(*world) {
 }
 
 // licensed imports an item into a project of its own, and returns the options of a device for it.
-func (w *world) licensed(licenseID string, item []license.Field) []any {
-	project, err := w.server.Import(licenseID, item)
+func (w *world) licensed(licenseID string, items ...[]license.Field) []any {
+	project, err := w.server.Import(licenseID, items...)
 	must(err)
 	key := w.key(func(k *license.LicenseKey) { k.ProjectID = project })
-	return []any{"licenseKey", key, "product", item[1].Value, "modules", ""}
+	return []any{"licenseKey", key, "product", items[0][1].Value, "modules", ""}
 }
 
 func (w *world) checkedIn(directory string, options ...any) *device {

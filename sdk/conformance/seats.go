@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"syscall"
@@ -151,4 +152,74 @@ func (d *device) awaitBorrowed(want bool) {
 		answer, _ := d.try("grant")
 		return (valid && answer["borrowed"] == 1.0) == want
 	})
+}
+
+// jobsShareSeat: the last program that runs gives the seat back, and no stored grant outlasts that. [SOLD-6]
+func jobsShareSeat(w *world) {
+	if w.sdk.processes == 1 {
+		panic(cannot{errors.New("a directory has one process")})
+	}
+	options := w.oneSeat(field("Versions", "3, 4"))
+	short, long := w.checkedIn("d", options...), w.checkedIn("d", options...)
+	killed := w.checkedIn("d", append(options, "version", 4)...)
+	other := w.device("other", options...)
+	other.do("open")
+	short.do("release")
+	short.reason("NO_GRANT")
+	long.reason("")
+	long.do("release")
+	killed.reason("")
+	other.refused("LIMIT_EXCEEDED", "checkIn")
+
+	long.do("checkIn")
+	killed.kill()
+	killed.wait()
+	long.do("release")
+	other.do("checkIn")
+	w.network.set(0, true)
+	for _, version := range []int{3, 4} {
+		short.reopen("version", version)
+		short.reason("NO_GRANT")
+	}
+}
+
+// loanOfTwoVersions: only the borrower returns the seat, and then for all programs. [SOLD-6]
+func loanOfTwoVersions(w *world) {
+	options := w.oneSeat(field("Borrow", "14d"), field("Versions", "3, 4"))
+	d, other := w.checkedIn("d", options...), w.device("other", options...)
+	other.do("open")
+	d.do("borrow", "until", time.Now().Add(week).Unix())
+	for range 2 {
+		d.reopen("version", 4)
+		d.do("checkIn")
+		d.reopen("version", 3)
+		d.do("checkIn")
+		d.reopen("version", 4)
+		d.do("release")
+		d.reopen()
+		d.reason("NO_GRANT")
+		other.refused("LIMIT_EXCEEDED", "checkIn")
+	}
+	d.do("checkIn")
+	d.answers("grant", "borrowed", 1)
+	d.reopen("version", 3)
+	d.reason("")
+	d.do("release")
+	other.do("checkIn")
+	d.reopen("version", 4)
+	d.reason("NO_GRANT")
+}
+
+// loanBesideItem: a check-in keeps the borrowed seat, although another item comes first. [BORROW-1]
+func loanBesideItem(w *world) {
+	options := w.licensed("1002", testserver.Item("a", "Cad", "concurrent-device", "1"),
+		testserver.Item("b", "Cad", "concurrent-device", "1", field("Borrow", "14d")))
+	d, end := w.checkedIn("d", options...), time.Now().Add(week).Unix()
+	d.answers("grant", "item", "1002/a")
+	d.do("borrow", "until", end)
+	d.do("checkIn")
+	w.network.set(0, true)
+	d.reopen()
+	d.answers("grant", "item", "1002/b", "borrowed", 1, "activeUntil", end)
+	d.end()
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/license"
 	"muster/sdk/testserver"
 )
 
@@ -127,5 +128,58 @@ func period(w *world) {
 	must(w.server.Step(31 * 24 * time.Hour))
 	d.do("checkIn")
 	d.answers("remaining", "remaining", 10)
+	d.end()
+}
+
+func (w *world) nextMonth() time.Time {
+	year, month, _ := w.server.Now().UTC().Date()
+	return time.Date(year, month+1, 1, 0, 0, 0, 0, time.UTC)
+}
+
+// newPeriod: last month's figure is not shown, and the background work gets the new one. [SOLD-4]
+func newPeriod(w *world) {
+	options := w.licensed("1002", testserver.Item("monthly", "Reader", "scan", "10",
+		field("Every", "month"), field("OfflineFor", "90d")))
+	d := w.checkedIn("d", options...)
+	d.do("add", "module", "", "count", 10)
+	d.do("send")
+	d.rest()
+	step := time.Until(w.nextMonth()) + time.Hour
+	must(w.server.Step(step))
+	w.network.set(0, true)
+	d = w.later(step, "d", options...)
+	d.do("open")
+	d.answers("remaining", "remaining", -1)
+	w.network.set(0, false)
+	d.do("start")
+	until("the new quota is known", func() bool { return d.do("remaining")["remaining"] == 10.0 })
+	d.end()
+}
+
+// causes: a refusal says what is in the way, and what helps. [SOLD-2]
+func causes(w *world) {
+	options := w.licensed("1002", testserver.Item("cad", "Cad", "concurrent-device", "10",
+		field("OveruseBudget", "0"), field("Tolerance", "0")))
+	key, err := license.ParseLicenseKey(options[1].(string))
+	must(err)
+	must(w.server.Cap(key.ProjectID, "cad", 1))
+	w.checkedIn("holder", options...).rest()
+	d := w.device("d", options...)
+	d.do("open")
+	d.refusedSaying("LIMIT_EXCEEDED", "the project has reached its cap of 1", "checkIn")
+	d.do("wait", "seconds", 1)
+	until("the time to wait is over", func() bool {
+		_, code := d.try("waiting")
+		return code != ""
+	})
+	d.refusedSaying("LIMIT_EXCEEDED", "its cap of 1", "waiting")
+	d.rest()
+
+	d = w.checkedIn("scanner", w.licensed("1003", testserver.Item("monthly", "Reader", "scan", "10",
+		field("Every", "month"), field("Tolerance", "0")))...)
+	d.do("add", "module", "", "count", 10)
+	d.do("send")
+	words := "quota is used up; the quota starts again on " + w.nextMonth().Format(time.DateOnly)
+	d.refusedSaying("LIMIT_EXCEEDED", words, "checkIn")
 	d.end()
 }
