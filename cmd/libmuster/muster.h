@@ -263,8 +263,8 @@ MUSTER_API int32_t muster_start(muster_client client, muster_error *error);
 MUSTER_API int32_t muster_problem(muster_client client, muster_error *error);
 
 /* muster_release ends the background work, sends what was added and gives the device's seat
- * back to the project. The grant can't be used after that. If it fails, the seat is kept and
- * the background work goes on. */
+ * back, unless other programs still use it. The grant can't be used after that. If it fails,
+ * the seat is kept and the background work goes on. */
 MUSTER_API int32_t muster_release(muster_client client, int64_t timeout_ms, muster_error *error);
 
 /* muster_close sends what was added, for at most timeout_ms (0: it sends nothing), and closes
@@ -368,7 +368,7 @@ enum muster_event_kind {
   MUSTER_EVENT_NONE = 0,     /* nothing happened within the time-out */
   MUSTER_EVENT_RENEWED = 1,  /* a check-in has replaced an earlier grant */
   MUSTER_EVENT_IN_GRACE = 2, /* the license has expired, and serves its days of grace */
-  MUSTER_EVENT_ENDED = 3,    /* the grant's time is over, or the device has lost a seat that the operator freed */
+  MUSTER_EVENT_ENDED = 3,    /* the grant is over or revoked, or the device has lost a seat that the operator freed */
   MUSTER_EVENT_USED_UP = 4   /* the device's credit or the license's quota is used up */
 };
 
