@@ -130,8 +130,8 @@ func (c *Core) more(item *catalog.Item, p *catalog.Project, uses uint32) uint32 
 }
 
 // settleCredit takes reported uses out of what is set aside for a stream, and sets as many aside
-// again, while its grant lasts and nothing stands against it.
-func (c *Core) settleCredit(d *Decision, item *catalog.Item, reported uint64) {
+// again, while its grant lasts and nothing stands against it. until is the end of the device's newest grant.
+func (c *Core) settleCredit(d *Decision, item *catalog.Item, reported uint64, until uint32) {
 	stream := d.Request.Stream - 1
 	row, before := c.creditOf(stream, item.Ordinal)
 	if before == nil {
@@ -144,11 +144,8 @@ func (c *Core) settleCredit(d *Decision, item *catalog.Item, reported uint64) {
 	if item.Validity(c.now) != protocol.OK || p == nil || p.Disabled || c.blocked(d) || c.device(stream).flags&flagClone != 0 {
 		return
 	}
-	if c.lapsed(&to) {
-		seats := c.clientSeats(&d.Request.UUID)
-		if _, own := seats.held(item.Ordinal); own != nil && c.moveCredit(row, item, p, own.activeUntil) {
-			to = *c.credit(row)
-		}
+	if c.lapsed(&to) && until > c.second && c.moveCredit(row, item, p, until) {
+		to = *c.credit(row)
 	}
 	if more := c.more(item, p, to.uses); more > 0 && to.over == 0 && to.until > c.second {
 		to.uses += more

@@ -23,6 +23,8 @@ type Decision struct {
 	Reply  Reply
 	// shown is the generation + 1 of the stream whose token a check-in has shown, 0: it has shown none.
 	shown uint32
+	// resumed says that this is the first change of a retired stream since it has asked for its place.
+	resumed bool
 	// Memory is where an answer that is more than a Reply stands; nil: anywhere.
 	Memory *Answers
 }

@@ -58,9 +58,13 @@ func (best *candidate) consider(other candidate) {
 func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream uint32) match {
 	var best candidate
 	m, furthest := refusing(protocol.NothingFits, nil), catalog.Stage(-1)
+	longest := uint32(0) // of the loans that the client has
 	c.full = c.full[:0]
 	for _, item := range p.Items {
 		at, code := p.Permits(item, d.Request.CheckIn, d.Client, c.now)
+		if at == catalog.StageBorrow && d.Request.CheckIn.BorrowUntil != 0 {
+			longest = max(longest, c.loanOf(&d.Request.UUID, item.Ordinal).borrowed)
+		}
 		why := shortage{code: code}
 		if code == protocol.OK {
 			_, own := seats.held(item.Ordinal)
@@ -76,7 +80,7 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 			m, furthest = match{item: item, shortage: why}, at
 		}
 	}
-	if best.item != nil {
+	if best.item != nil && best.borrowed >= longest { // a refusal leaves the device its longer loan
 		m = match{item: best.item, holds: best.holds}
 	}
 	m.full = c.full

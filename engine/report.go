@@ -183,7 +183,7 @@ func (c *Core) countReport(d *Decision, at place, st *seat) (*catalog.Item, uint
 		c.dispute(project, r, disputed, e.record)
 	}
 	if credits {
-		c.settleCredit(d, item, reported)
+		c.settleCredit(d, item, reported, st.activeUntil)
 	}
 	if undated > 0 {
 		c.count(counterKey{item: r.Item}, valueUndated, undated)

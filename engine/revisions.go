@@ -64,18 +64,32 @@ func (c *Core) grantedItem(r *protocol.Request) (*catalog.Item, *seat) {
 func (c *Core) recallOutdated(d *Decision, row *deviceRow, p *catalog.Project) bool {
 	item, own := c.grantedItem(&d.Request)
 	switch {
-	case item == nil || item.Validity(c.now) != protocol.OK || !slices.Contains(p.Items, item):
+	case item == nil || d.resumed:
 		return false
 	case p.Disabled || !p.GenerationValid(d.Generation, c.now) || row.flags&flagClone != 0 || c.blocked(d):
 		return false
-	}
-	room, _ := c.room(p, item, own.instances(), own)
-	if room == roomNone && c.creditLeft(d.Request.Stream, item) == 0 || !c.recalls.allow(c.second) {
+	case !c.mayServeAgain(p, item, own, d.Request.Stream) || !c.recalls.allow(c.second):
 		return false
+	case item.Validity(c.now) == protocol.OK: // else the stream stays outdated until it has another grant
+		c.noteRevisions(d.Request.Stream-1, p)
 	}
-	c.noteRevisions(d.Request.Stream-1, p)
 	c.recall(d, row)
 	return true
+}
+
+// mayServeAgain says whether a project has room for the holder of a grant: on its item, or on one that has replaced it.
+func (c *Core) mayServeAgain(p *catalog.Project, item *catalog.Item, own *seat, stream uint32) bool {
+	if item.Validity(c.now) == protocol.OK {
+		room, _ := c.room(p, item, own.instances(), own)
+		return slices.Contains(p.Items, item) && (room != roomNone || c.creditLeft(stream, item) > 0)
+	}
+	return slices.ContainsFunc(p.Items, func(other *catalog.Item) bool {
+		if other.Validity(c.now) != protocol.OK || item.Product != "" && other.Product != item.Product {
+			return false
+		}
+		room, _ := c.room(p, other, own.instances(), nil)
+		return room != roomNone
+	})
 }
 
 // tellRevoked answers a counted report whose item a revision has ended. The code is that of a freed seat, after which

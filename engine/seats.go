@@ -125,8 +125,6 @@ func (c *Core) setSeat(p place, st seat) {
 // gives back only what such streams have taken [CLI-10].
 func (c *Core) release(d *Decision) {
 	r := &d.Request
-	before, known, _ := c.stream(r)
-	recalled := known && before.flags&flagResumed != 0
 	row := c.next(d)
 	if row == nil {
 		return
@@ -134,7 +132,7 @@ func (c *Core) release(d *Decision) {
 	seats := c.clientSeats(&r.UUID)
 	at, st := seats.held(r.Item)
 	gives := st != nil && st.flags&seatLeaving == 0 && (row.flags&flagUnproven == 0 || st.flags&seatUnproven != 0)
-	if gives && !recalled && c.needsUse(r, at) {
+	if gives && !d.resumed && c.needsUse(r, at) {
 		c.recall(d, row)
 		return
 	}

@@ -59,6 +59,7 @@ func (c *Core) next(d *Decision) *deviceRow {
 	}
 	switch row.standing(&d.Request) {
 	case standsNext:
+		d.resumed = row.flags&flagResumed != 0
 		c.wake(d.Request.Stream-1, row)
 		return row
 	case standsAhead:

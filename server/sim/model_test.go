@@ -474,6 +474,7 @@ func (m *model) checkVerdict(d *modelDevice, a *protocol.Answer) {
 	}
 	in, before := d.last.CheckIn, d.last.Stream
 	m.naive.ask = naiveAsk{released: int64(in.Released), wait: int64(in.Wait)}
+	m.naive.ask.unproven = (before == 0 || d.strange) && in.DeviceKey == 0
 	if m.naive.ask.borrow = int64(in.BorrowUntil); in.Place != nil {
 		m.naive.ask.place = d.asked
 	}

@@ -373,11 +373,15 @@ func (m *naive) decide(client int, stream uint32, p *naiveProject, product strin
 	}
 	furthest, best := -1, naiveVerdict{code: protocol.NothingFits}
 	found := map[string]string{} // by how well they fit
+	has := int64(0)              // the longest loan of a borrower
 	longest := int64(0)          // loan; only items with it are found
 	for _, i := range m.order(p) {
 		stage, code := m.check(i, product, way)
 		if code == protocol.OK {
 			stage, code = 9, m.checkTerms(i, p)
+			if s := m.seatOf(client, i.name); s != nil && m.ask.borrow != 0 {
+				has = max(has, s.borrowed)
+			}
 		}
 		if code == protocol.OK {
 			var room string
@@ -410,7 +414,7 @@ func (m *naive) decide(client int, stream uint32, p *naiveProject, product strin
 		}
 	}
 	for _, room := range []string{"own", "free", "tolerated", "own in grace", "free in grace", "tolerated in grace"} {
-		if found[room] != "" {
+		if found[room] != "" && longest >= has {
 			return naiveVerdict{item: found[room]}, full
 		}
 	}

@@ -16,7 +16,7 @@ func (m *naive) isCopy(client int, machine uint64) bool {
 		if k.client != client || !i.bound || s.strange || s.until <= m.now || runs <= m.now {
 			continue
 		}
-		if !i.protected() || s.licensed > m.now || m.freedEarly(k.item) >= i.freeCap() {
+		if m.ask.unproven || !i.protected() || s.licensed > m.now || m.freedEarly(k.item) >= i.freeCap() {
 			return true
 		}
 		moving = append(moving, k.item)

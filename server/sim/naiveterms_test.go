@@ -12,6 +12,7 @@ import (
 type naiveAsk struct {
 	released, borrow, wait int64
 	place                  naivePlace
+	unproven               bool // it knows only the client UUID
 }
 
 // checkTerms holds that against an item that is in force [BORROW-1].
@@ -146,7 +147,8 @@ func (m *naive) countLent() {
 // inPeriod says whether a day counts against the item's quota now [PER-1].
 func (m *naive) inPeriod(i *naiveItem, day int64) bool {
 	month := func(unix int64) string { return time.Unix(min(unix, i.expiry-1), 0).UTC().Format("2006-01") }
-	return !i.monthly || month(day*86400) == month(m.now)
+	after := day*86400 >= i.over && time.Unix(day*86400, 0).UTC().Format("2006-01") != month(i.expiry)
+	return !i.monthly || month(day*86400) == month(m.now) && !after
 }
 
 // usesOf are the uses that count against the quota, through one project or through all.
