@@ -68,7 +68,9 @@ func (c *Core) recallOutdated(d *Decision, row *deviceRow, p *catalog.Project) b
 		return false
 	case p.Disabled || !p.GenerationValid(d.Generation, c.now) || row.flags&flagClone != 0 || c.blocked(d):
 		return false
-	case !c.mayServeAgain(p, item, own, d.Request.Stream) || !c.recalls.allow(c.second):
+	case !c.mayServeAgain(p, item, own, d.Request.Stream) && !(c.revoked(item) && item.Credit > 0):
+		return false
+	case !c.recalls.allow(c.second):
 		return false
 	case item.Validity(c.now) == protocol.OK: // else the stream stays outdated until it has another grant
 		c.noteRevisions(d.Request.Stream-1, p)
@@ -92,11 +94,17 @@ func (c *Core) mayServeAgain(p *catalog.Project, item *catalog.Item, own *seat, 
 	})
 }
 
+// revoked says whether a revision has ended an item on which a grant still lasts.
+func (c *Core) revoked(item *catalog.Item) bool {
+	return item.Validity(c.now) != protocol.OK && item.License.Suspended == ""
+}
+
 // tellRevoked answers a counted report whose item a revision has ended. The code is that of a freed seat, after which
-// released SDKs check in, and drop their grant if that is refused [DEV-4].
+// released SDKs check in, and drop their grant if that is refused [DEV-4]. A refusal cannot carry the rest of a
+// credit, so with the term Credit the stream is recalled instead.
 func (c *Core) tellRevoked(d *Decision) bool {
 	item, _ := c.grantedItem(&d.Request)
-	if item == nil || item.Validity(c.now) == protocol.OK || item.License.Suspended != "" {
+	if item == nil || !c.revoked(item) || item.Credit > 0 {
 		return false
 	}
 	c.answerRefused(d, protocol.SeatFreed, item, d.Request.Stream)
