@@ -25,7 +25,7 @@ func lossOf(old, next *catalog.Item, before, after *Item) string {
 	}
 	var losses []string
 	for _, c := range next.Compare(old.Item) {
-		if c.Field == "Quota" && c.Loss != "" && canRunOut(old) {
+		if c.Field == "Quota" && c.Loss != "" {
 			c.Loss += shortage(before, after)
 		}
 		if c.Loss != "" {

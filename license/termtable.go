@@ -35,7 +35,7 @@ var termTable = []termRow{
 	{
 		field: "Quota", key: "quota", name: "Quota", since: Release1,
 		words: func(it *Item) string { return words.Number(it.Quota) },
-		less:  func(was, is *Item) bool { return is.Quota < was.Quota },
+		less:  func(was, is *Item) bool { return is.Quota < was.Quota && is.ChargeWay != Domain },
 		loss:  "the quota falls from {was} to {is}",
 	},
 	{

@@ -39,6 +39,8 @@ func Doubts(f *license.File, at int64) (doubts []string) {
 		case it.Revoked: // on purpose
 		case it.Expiry <= at:
 			doubts = append(doubts, fmt.Sprintf("item %s has ended: its last day was %s", it.ID, license.LastDay(it.Expiry)))
+		case it.Quota == 0 && it.ChargeWay == license.Domain:
+			doubts = append(doubts, fmt.Sprintf("item %s is unlimited also with a quota of 0; to end it, revoke it", it.ID))
 		case it.Quota == 0:
 			doubts = append(doubts, fmt.Sprintf("item %s has a quota of 0, so nobody can use it", it.ID))
 		}

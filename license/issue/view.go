@@ -155,7 +155,11 @@ func writeItem(line func(name, format string, args ...any), it license.Item) {
 	optional("Edition", it.Edition)
 	optional("Deployment", it.Deployment)
 	optional("Modules", join(it.Modules))
-	line("  Quota", "%d, %s; served up to %d", it.Quota, it.ChargeWay, it.Limit())
+	served := fmt.Sprint("served up to ", it.Limit())
+	if it.ChargeWay == license.Domain {
+		served = "unlimited under its domains"
+	}
+	line("  Quota", "%d, %s; %s", it.Quota, it.ChargeWay, served)
 	if it.Every != 0 {
 		line("  Period", "the quota starts again every %s", it.Every)
 	}
