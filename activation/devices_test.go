@@ -97,3 +97,14 @@ func TestCodeWithoutAMachine(t *testing.T) {
 	}
 	v.sends(path, 200, "code", code, "anyMachine", "yes")
 }
+
+func TestStaffSeesQuotas(t *testing.T) { // [PER-2]
+	b := newBed(t)
+	var e api.Entitlement
+	b.call("POST", "entitlements", `{"customer": {"name": "Shop"}, "template": "reader-pro", "terms": {"Quota": 5},
+		"items": [{"ItemId": "scans", "Product": "DBR", "ChargeWay": "scan", "Every": "year"}]}`, &e)
+	page := b.owner().opens(b.StaffURL + "/entitlements/" + e.License)
+	if want := "5 scans a year, 1 quota in all"; !strings.Contains(page, want) {
+		t.Errorf("the page lacks %q", want)
+	}
+}

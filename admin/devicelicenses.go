@@ -62,7 +62,7 @@ type DeviceLicense struct {
 	Text         string `json:"text,omitempty"` // for the application, in place of a license key; missing in lists
 
 	// Only in the answer to an order or its preview:
-	CountsFrom   time.Time `json:"countsFrom,omitzero"`    // the next period: a last day in it takes the uses from its quota
+	CountsFrom   time.Time `json:"countsFrom,omitzero"`    // the next period, if the last day lies in it
 	IssuedBefore bool      `json:"issuedBefore,omitempty"` // for the same order, within a minute; it takes nothing more
 }
 

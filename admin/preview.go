@@ -134,7 +134,8 @@ func (a *shared) previewItem(ctx context.Context, cat *catalog.Catalog, item *ca
 	view.Usage.setUse(item, use)
 	view.Loss = lossOf(old, item, &before, &view.Item)
 	termsBefore, termsAfter := before.Terms(), view.Terms()
-	view.Usage.Held, view.Usage.Authorizations, view.Usage.Reports = before.Usage.Held, before.Usage.Authorizations, before.Usage.Reports
+	view.Usage.Held = before.Usage.Held
+	view.Usage.Authorizations, view.Usage.Reports = before.Usage.Authorizations, before.Usage.Reports
 	before.Usage, before.DeviceLicenses = view.Usage, view.DeviceLicenses // their changes follow from the terms
 	was, is, err := chain.Changes(before, view.Item)
 	fields := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(is))

@@ -267,7 +267,8 @@ func TestGraceOfPasswordsEnds(t *testing.T) { // [PRJ-3]
 	} {
 		b := newBed(t)
 		id := b.imported()
-		for _, edit := range []string{`{"password": "leaked"}`, `{"password": "second", "passwordGraceSeconds": 60}`, change} {
+		edits := []string{`{"password": "leaked"}`, `{"password": "second", "passwordGraceSeconds": 60}`, change}
+		for _, edit := range edits {
 			b.call(localToken, "PATCH", projects+"/"+id, jsonBody("%s", edit), ok, nil)
 		}
 		if code := b.Catalog().Admit(id, "2001", "leaked", b.Time.Unix()).Code; (code != 0) != ends {

@@ -65,7 +65,8 @@ func (a *shared) quotaNeededIn(
 	if steps == nil {
 		return nil, nil
 	}
-	e := &QuotaNeeded{Method: fmt.Sprintf("this is what was in use at the same time in the last %d days, and devices that were refused for lack of quota, %s", days, refused)}
+	e := &QuotaNeeded{Method: fmt.Sprintf("this is what was in use at the same time in the last %d days, "+
+		"and devices that were refused for lack of quota, %s", days, refused)}
 	var parts []string
 	for n, s := range steps {
 		e.Steps = append(e.Steps, QuotaStep{s.Quota, s.Over * each})

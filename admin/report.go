@@ -47,7 +47,7 @@ type ItemReport struct {
 	Product     string  `json:"product"`
 	ChargeWay   string  `json:"chargeWay"`
 	Quota       uint64  `json:"quota"`
-	Used        uint64  `json:"used"`             // scans or pages that are charged; of other items the most in use at a time
+	Used        uint64  `json:"used"`             // charged scans or pages, or the most in use at a time
 	Before      *uint64 `json:"before,omitempty"` // the same of the period before
 	Refused     int     `json:"refused"`          // devices that found no room, as far as it is known
 	LastDay     string  `json:"lastDay"`
@@ -118,7 +118,10 @@ func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period strin
 	}
 	report := &Report{
 		Period: period, From: from, To: to.AddDate(0, 0, -1), Made: now, Items: []ItemReport{},
-		Method: fmt.Sprintf("Days are those of UTC, as for quotas. Scans and pages are added up, with those that were not reported and without rejected ones; of other items it is the most that was in use at the same time. Which devices were refused is known for %d days. %s", historyDays, suggestedMethod),
+		Method: fmt.Sprintf("Days are those of UTC, as for quotas. Scans and pages are added up, with those "+
+			"that were not reported and without rejected ones; of other items it is the most "+
+			"that was in use at the same time. Which devices were refused is known for %d days. %s",
+			historyDays, suggestedMethod),
 	}
 	if period == "" {
 		report.Period = from.Format("2006-01")
@@ -358,7 +361,8 @@ func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 	case metered && unused == 0:
 		return "it is used up: ask the vendor for a larger quota"
 	case r.short > 0:
-		return fmt.Sprintf("%s found no room: free seats that are not used, or ask for a larger quota", web.Plural(r.short, "device", "devices"))
+		return fmt.Sprintf("%s found no room: free seats that are not used, or ask for a larger quota",
+			web.Plural(r.short, "device", "devices"))
 	case metered && r.Every == "" && r.Outlook == "" && float64(r.Suggested)*left.Hours()/(365*24) > float64(unused):
 		return "at the pace of the first weeks, the quota will not last until " + r.LastDay + ": plan to order more"
 	case r.runsOut && left < renewSoon:

@@ -185,8 +185,9 @@ func (a *statisticAPI) spanOf(cat *catalog.Catalog, r *http.Request) (s span, er
 		return s, web.RefuseField(http.StatusBadRequest, "bad-parameter", "zone", "%s", err.Error())
 	}
 	daily := s.measure == engine.Devices || s.measure == engine.NewDevices
+	dated := s.measure == engine.Rejected || s.measure == engine.NotReported
 	switch {
-	case (s.measure == engine.Rejected || s.measure == engine.NotReported) && (s.zone != time.UTC || s.grain != engine.Day):
+	case dated && (s.zone != time.UTC || s.grain != engine.Day):
 		return s, web.BadParameter("measure", q.Get("measure"), "with days of UTC: such use is counted by these")
 	case daily && s.zone != time.UTC:
 		return s, web.BadParameter("zone", q.Get("zone"), "UTC: distinct devices are counted by days of UTC")

@@ -13,7 +13,7 @@ import (
 const statementTimeout = 2 * time.Minute
 
 // uploads are the usage statements that vendors have not taken yet [LINK-4]. A retry sends the same statement, because
-// each new one pushes an earlier one out of the ledger's list, and the vendor needs his last one in that list. They
+// each new one pushes an earlier one out of the ledger's list, and the vendor needs the last one in that list. They
 // are too large to be stored, so a restart costs one more statement.
 type uploads struct {
 	waiting map[string]*upload // by license id

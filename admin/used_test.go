@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"strings"
@@ -13,7 +14,7 @@ import (
 func (b *bed) statement() *ledger.Statement {
 	b.t.Helper()
 	signed, _ := io.ReadAll(b.send(request(localToken, "POST", "/api/v1/statements", noBody)).Body)
-	statement, err := ledger.Parse(signed)
+	statement, err := ledger.Parse(bytes.ReplaceAll(signed, []byte("\n"), []byte(" "))) // as a mail may join it
 	if err != nil {
 		b.t.Fatal(err)
 	}

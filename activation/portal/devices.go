@@ -33,7 +33,11 @@ func licenseDevice(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, path, in, &issued); err != nil {
 			return err
 		}
-		return x.Redirect(path + "/" + strconv.Itoa(int(issued.Serial)))
+		path += "/" + strconv.Itoa(int(issued.Serial))
+		if issued.IssuedBefore {
+			return x.Done(path, "This license was issued before, so it takes nothing more.")
+		}
+		return x.Redirect(path)
 	})
 }
 

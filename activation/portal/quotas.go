@@ -15,6 +15,7 @@ import (
 	"muster/internal/web"
 	"muster/internal/web/pages"
 	"muster/license"
+	"muster/license/issue"
 )
 
 // quota is the field for the quota of an item, in the forms that sell and change licenses.
@@ -172,6 +173,10 @@ func itemSentence(products map[string]string, item signer.Terms) string {
 		text += ": any use under " + cmp.Or(strings.TrimSpace(item["Domains"]), "its domains")
 	default:
 		text += ": " + api.Quantity(item["ChargeWay"], item["Quota"], item["Every"])
+	}
+	it, err := license.ParseItem(item.Fields())
+	if err == nil && issue.Quotas(it) != "" {
+		text += ", " + issue.Quotas(it)
 	}
 	return text + ", until " + item["Expiry"] + "."
 }

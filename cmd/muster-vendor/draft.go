@@ -40,8 +40,8 @@ var itemFlags = []fieldFlag{
 	{"networks", "Networks", "client networks that the item serves (default: all)"},
 	{"domains", "Domains", "licensed domains, for charge way domain"},
 	{"extra-suffixes", "ExtraSuffixes", "additional public suffixes, such as force.com, for charge way domain"},
-	{"free-cap", "FreeCap", "how many seats can be freed in 30 days before their grants end (default: a tenth of the quota); " +
-		"with --borrow, it also limits early returns"},
+	{"free-cap", "FreeCap", "how many seats can be freed in 30 days before their grants end " +
+		"(default: a tenth of the quota); with --borrow, it also limits early returns"},
 	{"slot-ceiling", "SlotCeiling", "how many scans or pages one device can count in 3 minutes (default: what a machine can do)"},
 	{"credit", "Credit", "how many scans or pages a device can use before it reports them; the quota then holds exactly (default: any number)"},
 	{"machine", "Machine", "bound or any: whether a grant holds only on the machine that it was given to (default: any)"},

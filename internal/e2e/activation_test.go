@@ -352,7 +352,8 @@ func TestDailyContact(t *testing.T) {
 	var stated sales.StatementList
 	v.call("GET", "entitlements/7001/statements", nil, &stated)
 	audited := strings.Count(c.ok(words("audit export")).stdout, `"statement.send"`)
-	if sent := v.count("POST statements"); sent != 3 || audited != 3 || len(stated.Statements) != 1 || stated.Statements[0].Statement.Wrong() {
+	sent := v.count("POST statements") // the first one twice
+	if sent != 3 || audited != 2 || len(stated.Statements) != 1 || stated.Statements[0].Statement.Wrong() {
 		t.Errorf("%d statements were sent, %d are in the audit; the vendor has %+v", sent, audited, stated)
 	}
 

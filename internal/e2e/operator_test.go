@@ -177,7 +177,9 @@ func TestAPIProjects(t *testing.T) { // [PRJ-1] [PRJ-3] [PRJ-6]
 	c.ok(words("key 2001-docks"), "warning: project 2001-docks is disabled")
 	c.ok(words("project edit 2001-docks --enable --default-order"), "usage order         default")
 	c.okWith("hush hush\n", words("project edit 2001-docks --password - --password-grace 7d"), "warning: the license key of 2001-docks changed", "old password until")
-	if p, _ := c.p.Store.Core.Catalog().Project("2001-docks"); p.Password != "hush hush" || p.Disabled || !p.Default {
+	c.ok(words("project edit 2001-docks --password-grace 0s"))
+	p, _ := c.p.Store.Core.Catalog().Project("2001-docks")
+	if p.Password != "hush hush" || len(p.Old) > 0 || p.Disabled || !p.Default {
 		t.Errorf("project %+v", p)
 	}
 	if r := c.ok(words("project show 2001-docks")); strings.Contains(r.stdout, "hush") {

@@ -36,7 +36,7 @@ type Registered struct {
 	Until    int64              `json:"until"`
 	Terms    string             `json:"terms"`              // fingerprint of the item at that time
 	Replaces uint32             `json:"replaces,omitempty"` // serial number of a license of the machine before
-	Ahead    int64              `json:"ahead,omitempty"`    // start of the period in which its uses count, if issued before it
+	Ahead    int64              `json:"ahead,omitempty"`    // start of the next period, if its uses count there
 }
 
 // Device is what [Signer.DeviceLicense] needs to sign it.

@@ -181,8 +181,10 @@ func (i *Item) write(w *writer) {
 		i.writePeriod(w)
 	}
 	for _, f := range i.fields() {
-		if *f.at != 0 {
-			w.total(f.name, *f.at, i.daysOf(f.name))
+		if days := i.daysOf(f.name); days != nil && len(*days) > 0 {
+			w.total(f.name, *f.at, *days)
+		} else if *f.at != 0 {
+			w.line(f.name, *f.at)
 		}
 	}
 	for _, u := range i.Uses {
@@ -210,13 +212,9 @@ func (i *Item) writePeriod(w *writer) {
 	w.line("Every", words...)
 }
 
-// total writes a total with its days, which may be nil.
-func (w *writer) total(name string, total uint64, days *[]DayCount) {
-	if days == nil || len(*days) == 0 {
-		w.line(name, total)
-		return
-	}
-	for some := range slices.Chunk(*days, 2) {
+// total writes a total with its days.
+func (w *writer) total(name string, total uint64, days []DayCount) {
+	for some := range slices.Chunk(days, 2) {
 		words := []any{total}
 		for _, d := range some {
 			words = append(words, time.Unix(d.Day*daySeconds, 0).UTC().Format(time.DateOnly), d.Count)
