@@ -169,8 +169,9 @@ export class Device extends Holder {
       }, true);
       if (vain === VAIN_MAX) throw lost ?? inVain();
       const homeless = answer.kind === "refused" && answer.stream === 0; // the device has no place in a stream, and gets none
+      const report = change.body.kind === "report";
       if (change.tag === tag) result = { answer, grant: found?.verified, fault };
-      else if (answer.kind === "refused" && (homeless || (change.body.kind === "report" && answer.code !== SEAT_FREED))) {
+      else if (answer.kind === "refused" && (homeless || (report && answer.code !== SEAT_FREED))) {
         lost = refusal(answer.code, answer.itemName, "", answer.reason);
       }
       if (homeless) break; // what waits is kept for the next check-in
@@ -205,7 +206,7 @@ export class Device extends Holder {
     await this.link.once(ask, REFRESH_MS).catch(() => undefined);
   }
 
-  #asks = ({ body }: stream.Change): boolean => body.kind === "check-in" && JSON.stringify(body.use) === JSON.stringify(this.use);
+  #asks = ({ body }: stream.Change): boolean => body.kind === "check-in" && stream.sameUse(body.use, this.use);
 
   #ask = (s: stream.State): CheckIn => {
     const label = stream.newLabel(s, this.label);

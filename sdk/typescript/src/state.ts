@@ -7,7 +7,7 @@
  */
 
 import { type Bytes, crc32, random, random32, utf8 } from "./bytes.js";
-import type { Answer, Body, CheckIn, Line, Place } from "./messages.js";
+import type { Answer, Body, CheckIn, Line, Place, Use } from "./messages.js";
 
 export interface Change {
   /** In the stream; 0: not numbered yet. A check-in with 0 asks for a place in the stream. */
@@ -128,7 +128,8 @@ export const left = (s: State, item: number): number =>
 /** Notes what the server says is left of an item's quota; undefined: it does not tell. */
 export function keepRemaining(s: State, item: number, uses: number | undefined): void {
   const others = (s.quotas ?? []).filter((q) => q.item !== item);
-  if (uses !== undefined || s.quotas) s.quotas = uses === undefined ? others : [{ item, uses, at: s.clock.seen }, ...others];
+  const at = s.clock.seen;
+  if (uses !== undefined || s.quotas) s.quotas = uses === undefined ? others : [{ item, uses, at }, ...others];
   s.quotas?.splice(LICENSES_MAX);
 }
 
@@ -178,10 +179,15 @@ export function push(s: State, body: Body): Change {
   return change;
 }
 
+/** A field that is undefined comes back from a store as null. */
+export function sameUse(a: Use, b: Use): boolean {
+  const text = (use: Use) => JSON.stringify(use, (_, value) => value ?? undefined);
+  return text(a) === text(b);
+}
+
 /** Puts a check-in behind all others, unless one for the same use waits already. */
 export function pushCheckIn(s: State, body: CheckIn): Change {
-  const use = JSON.stringify(body.use);
-  return s.changes.find((c) => c.body.kind === "check-in" && JSON.stringify(c.body.use) === use) ?? push(s, body);
+  return s.changes.find((c) => c.body.kind === "check-in" && sameUse(c.body.use, body.use)) ?? push(s, body);
 }
 
 /** Makes a report of usage that has no number yet. */
