@@ -98,7 +98,7 @@ func (s *Spool) followRevision() {
 	}
 }
 
-// replaces says whether a grant, which may be nil, is of a newer revision than another. A loan that lasts is kept.
+// replaces says whether a grant, which may be nil, has a newer revision than another. A valid loan stays.
 func replaces(g, old *license.Grant, now time.Time) bool {
 	return g != nil && g.LicenseID == old.LicenseID && g.Project == old.Project && g.Revision > old.Revision &&
 		(isBorrowed(g) || !isBorrowed(old) || now.Unix() >= old.ActiveUntil)

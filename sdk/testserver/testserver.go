@@ -137,9 +137,13 @@ func (s *Server) issue(
 	licenseID string, revision uint32, target catalog.ImportTarget, items [][]license.Field,
 ) (project string, err error) {
 	text, err := s.vendor.Issue(sim.Terms{
-		Header: []license.Field{{Name: "LicenseId", Value: licenseID}, {Name: "OrganizationID", Value: "2001"}, {Name: "Bindings", Value: "key"}},
-		Items:  items, Revision: revision,
-		Servers: []license.UUID{s.sim().Identity.UUID()}, Issued: time.Now().Unix(),
+		Header: []license.Field{
+			{Name: "LicenseId", Value: licenseID}, {Name: "OrganizationID", Value: "2001"},
+			{Name: "Bindings", Value: "key"},
+		},
+		Items:    items,
+		Revision: revision,
+		Servers:  []license.UUID{s.sim().Identity.UUID()}, Issued: time.Now().Unix(),
 	})
 	if err != nil {
 		return "", err
