@@ -91,7 +91,7 @@ const (
 	TermExtended                    // it reads the second version of an item's terms
 	TermRemaining                   // it wants to know the remaining uses [VAL-1]
 	TermReasons                     // it reads the reason and the ended grants of a refusal [SOLD-2], [SOLD-4]
-	TermWholeSeat                   // of a release: all programs of the device have lost their grants for the seat [SOLD-6]
+	TermWholeSeat                   // of a release: no program of the device keeps a grant for the seat [SOLD-6]
 )
 
 // Domain is that of the page that asks: what it says of itself counts only where its browser

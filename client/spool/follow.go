@@ -70,9 +70,10 @@ func (o *Options) stored(number int) *client.State {
 }
 
 // followRevision takes over a grant of a newer revision from another folder of the same use [SOLD-4].
+// A seat that the operator has freed needs a check-in instead.
 func (s *Spool) followRevision() {
 	own := s.own()
-	if s.alone != nil || !own.turn.TryLock() {
+	if s.alone != nil || s.seatFreed() || !own.turn.TryLock() {
 		return
 	}
 	defer own.turn.Unlock()
