@@ -61,7 +61,9 @@ func (c *Core) noteBorrower(d *Decision, item, stream uint32) {
 	if use, _ := useOf(list, stream); use == next.use || len(list) == 0 && d.Request.CheckIn.BorrowUntil == 0 {
 		return
 	}
-	list = slices.Insert(slices.DeleteFunc(list, func(b borrower) bool { return b == next }), 0, next)
+	older := d.Request.CheckIn.Terms&protocol.TermReasons == 0 // such an SDK ends all grants of a stream together
+	list = slices.DeleteFunc(list, func(b borrower) bool { return b == next || older && b.stream == stream })
+	list = slices.Insert(list, 0, next)
 	if len(list) > borrowersMax {
 		list = append(list[:borrowersMax-1], unknownBorrowers)
 	}

@@ -126,11 +126,6 @@ func (c *Core) dateRejected(s Scope, known chargedDays, day uint32, n uint64) {
 	c.countOnDay(s.Project, s.Item, Rejected, day, int64(n)) // nothing, unless counters were lost
 }
 
-// RejectedUses is what was ever rejected of an item after it was counted.
-func (c *Core) RejectedUses(item uint32) uint64 {
-	return c.counters.value(creditKey(0, item), creditWithdrawn)
-}
-
 // exact says whether a record has what was counted alone. Those of older releases have what was disputed too: in a
 // cluster until all nodes had agreed on a newer one, on a server before the first start that it noted.
 func (c *Core) exact(r *record) bool {

@@ -506,6 +506,7 @@ func (m *model) checkVerdict(d *modelDevice, a *protocol.Answer) {
 
 func (m *model) noteBorrower(d *modelDevice, granted *protocol.Answer) {
 	if s, in := m.naive.seatOf(d.client, "1/"+m.grantOf(granted).ItemID), d.last.CheckIn; s != nil && s.borrowed > m.naive.now {
+		s.borrowers = slices.DeleteFunc(s.borrowers, func(b naiveBorrower) bool { return b.stream == d.stream })
 		s.borrowers = append(s.borrowers, naiveBorrower{d.stream, fmt.Sprint(d.project, " ", in.ChargeWay, in.Instances)})
 	}
 }
