@@ -22,7 +22,7 @@ SHELL   := /bin/bash -o pipefail
 export CGO_ENABLED = 0
 export GOFLAGS := -trimpath -ldflags=-s $(shell $(GO) env GOFLAGS 2>/dev/null)
 
-.PHONY: compare outages faults help build install demo test proofs race race-compile lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross typecheck sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
+.PHONY: judge compare outages faults help build install demo test proofs race race-compile lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross typecheck sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
 
 help:
 	@grep -E '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 10
@@ -93,6 +93,9 @@ SEEDS ?= 1000
 SEED  ?= 0
 sim: ## seeded simulations of crashes, lost messages and bad disks, of a server and of a cluster: SEEDS from SEED on, or as many as fit into TIME=2m each
 	$(GO) test ./server/sim -count=1 -v -timeout 0 -run '^(TestSimulation|TestCluster)$$' -seeds $(SEEDS) -seed $(SEED) | grep --line-buffered -v -e '^=== ' -e '^    --- PASS'
+
+judge: ## the promises of every license, over 10,000 random ones from SEED on
+	$(GO) test ./server/judge -count=1 -v -timeout 0 -seeds 10000 -seed $(SEED)
 
 CYCLES ?= 200
 crash: ## kill -9, power cuts and partitions of a real server and a cluster under load: CYCLES, or for TIME=1m each; Linux, as root

@@ -68,6 +68,7 @@ var arrows = map[string][]string{
 	"engine/decider":               {"engine", "engine/catalog", "engine/table", "protocol"},
 	"engine/session":               {"engine", "engine/catalog", "engine/decider", "internal/notices", "internal/priority", "protocol"},
 	"engine/front":                 {"internal/datagram", "engine", "engine/catalog", "engine/session", "internal/accept", "internal/errno", "internal/notices", "internal/socket", "internal/web", "protocol"},
+	"server/judge":                 {},
 	"server/parts":                 {"engine/decider", "engine/front", "engine/session", "internal/notices", "license/ledger", "storage"},
 	"server/replica": {
 		"admin", "admin/metrics", "engine", "engine/catalog", "engine/decider", "engine/front", "engine/session", "internal/build", "internal/errno", "internal/machine", "internal/notices", "internal/web",

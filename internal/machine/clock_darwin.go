@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BootClock is the time since the machine started, sleep included. It cannot be set.
-func BootClock() time.Duration {
+// bootClock is the time since the machine started, sleep included. It cannot be set.
+func bootClock() time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &t); err != nil { // Apple's goes on in sleep
 		return 0

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BootClock is the time since the machine started, sleep included. It cannot be set.
-func BootClock() time.Duration {
+// bootClock is the time since the machine started, sleep included. It cannot be set.
+func bootClock() time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
 		return 0

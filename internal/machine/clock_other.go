@@ -6,9 +6,9 @@ import "time"
 
 var processStart = time.Now()
 
-// BootClock is the time since the process started: this platform's standard
+// bootClock is the time since the process started: this platform's standard
 // library has no clock since boot.
-func BootClock() time.Duration { return time.Since(processStart) }
+func bootClock() time.Duration { return time.Since(processStart) }
 
 // Start would name this start of this machine: this system does not tell.
 func Start() string { return "" }

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// BootClock is the time since the machine started, sleep included. It cannot be set.
-func BootClock() time.Duration { return windows.DurationSinceBoot() }
+// bootClock is the time since the machine started, sleep included. It cannot be set.
+func bootClock() time.Duration { return windows.DurationSinceBoot() }
 
 // Start would name this start of this machine: this system does not tell.
 func Start() string { return "" }

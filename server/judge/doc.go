@@ -1,0 +1,27 @@
+// Package judge tests the promises that hold under every license, [SOLD-1] to [SOLD-6], from the outside.
+//
+// The model of package sim repeats the engine's rules, so it agrees with a wrong rule. The judge knows only what was
+// sold and what applications did. From that it computes the least and the most that can be in use. A grant is wrong
+// if even the least leaves no room, and a refusal is wrong if even the most does. It shares no rule with the product.
+//
+// Its world has the real engine behind the real admin API, and programs on the Go SDK that share their device's
+// directory. Messages are encoded and decoded. The clock, the disks and the network are simulated.
+//
+//	go test ./server/judge                       some seconds of seeds, and the scenarios in testdata
+//	go test ./server/judge -seeds 10000          also demands that all pairs of terms and events were met
+//	go test ./server/judge -seed 1234 -seeds 1
+//
+// A seed draws a scenario. One that breaks a promise is shrunk and printed; save it in testdata to keep it.
+//
+// # Scenarios
+//
+// A line is an event and its arguments, and # begins a comment. Time begins on 2027-03-20, at noon.
+//
+//	item a ChargeWay=scan Quota=20 …   an item of the license; all items come first
+//	start d1 cad [INSTANCES]           so do use, check-in, borrow, wait, release and stop: see programs_test.go
+//	pass 36h
+//	revise a Quota=40 Every=           the next revision; an empty value removes a term
+//
+// The table in events_test.go has all events. Devices d1 to d3 are in project P, d4 and d5 in Q, and both projects have
+// all items. The programs cad and job ask for the same use; viewer is a later version with another module.
+package judge

@@ -1,0 +1,285 @@
+package judge
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync"
+	"testing/synctest"
+	"time"
+
+	"muster/client"
+	"muster/client/spool"
+	"muster/license"
+	"muster/protocol"
+)
+
+// device is a machine with one directory for all its programs.
+type device struct {
+	name, project    string
+	address          netip.Addr
+	disk             *disk
+	uuid             license.UUID
+	offline, blocked bool
+	programs         []*program
+	borrowers        [5]bool // the versions that have ever borrowed
+}
+
+func (d *device) forgetLoans() {
+	for _, p := range d.programs {
+		p.borrowed = nil
+	}
+}
+
+type program struct {
+	*device
+	title string
+	key   string
+	use   client.Use
+	app   *spool.App // nil while it does not run
+
+	grant     *license.Grant // under which it said last that it may work
+	borrowed  *license.Grant // that it asked for, and has not returned
+	released  bool
+	request   protocol.CheckIn // its last one
+	queued    time.Time        // when it was last told a position
+	queuedFor uint32           // instances
+	reported  bool             // in the present event
+	waits     bool
+	waiting   sync.WaitGroup
+	endWait   context.CancelFunc
+}
+
+func (p *program) String() string { return p.name + " " + p.title }
+
+func (p *program) worksOn(it *item) bool {
+	return p.grant != nil && p.grant.ItemID == it.id && time.Now().Unix() < p.grant.ActiveUntil
+}
+
+func (p *program) withoutContact() bool {
+	return p.grant.Flags&(license.GrantBorrowed|license.GrantDeviceLicense) != 0
+}
+
+func useOf(title string) client.Use {
+	use := client.Use{
+		Product: "CAD", Version: 3, Edition: "pro", Deployment: "server", Modules: []string{"core"},
+		Validation: "shop.example.com", Released: "2027-01-15",
+	}
+	if title == "viewer" {
+		use.Version, use.Modules, use.Released = 4, []string{"ocr"}, "2027-03-01"
+	}
+	return use
+}
+
+func (d *device) program(title string) *program {
+	if i := slices.IndexFunc(d.programs, func(p *program) bool { return p.title == title }); i >= 0 {
+		return d.programs[i]
+	}
+	key := license.LicenseKey{
+		ProjectID: projectID(d.project), OrganizationID: "2001",
+		Addresses: []license.Address{{Transport: "tcp", HostPort: "127.0.0.1:1", HandshakeKey: [32]byte{1}}},
+	}
+	p := &program{device: d, title: title, use: useOf(title), key: key.String(), endWait: func() {}}
+	d.programs = append(d.programs, p)
+	return p
+}
+
+// options connect a program to its device's disk and to the server.
+func (w *world) options(p *program) spool.Option {
+	return func(o *spool.StartOptions) {
+		o.Dir, o.Disk, o.Use, o.Label, o.Problem, o.Manual = "state", p.disk, p.use, "", nil, true
+		o.Exchange = func(_ context.Context, r *protocol.Request) (*protocol.Answer, error) {
+			if p.offline {
+				return nil, client.ErrNoAnswer
+			}
+			w.book.Lock()
+			defer w.book.Unlock()
+			a := w.exchange(p.project, p.address, r)
+			if a.Kind == protocol.KindBusy {
+				return nil, client.ErrServerBusy
+			}
+			w.observe(p, r, a)
+			return a, nil
+		}
+	}
+}
+
+func (w *world) launch(p *program, more ...spool.Option) (err error) {
+	vendorKey := string(must(w.Vendor.Public().MarshalText()))
+	p.app, err = spool.Start(p.key, vendorKey, "CAD", append(more, w.options(p))...)
+	p.released = false
+	return err
+}
+
+// running makes an event of an action that a running program takes. The program is started if need be.
+func running(act func(*world, *program, string) bool) func(*world, []string) bool {
+	return func(w *world, args []string) bool {
+		p := w.device(args[0]).program(args[1])
+		if p.waits {
+			return false
+		}
+		if p.app == nil {
+			w.judgeWords(p, w.launch(p))
+		}
+		return p.app != nil && act(w, p, args[2])
+	}
+}
+
+func (w *world) start(args []string) bool {
+	p := w.device(args[0]).program(args[1])
+	p.stopFor(args[2])
+	return running(func(w *world, p *program, _ string) bool {
+		p.background()
+		w.judgeRemaining(p)
+		return true
+	})(w, args)
+}
+
+// background lets the SDK do the work that is due.
+func (p *program) background() {
+	if p.released {
+		return
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	var work sync.WaitGroup
+	work.Go(func() { p.app.Run(ctx, func(error) {}) })
+	synctest.Wait()
+	cancel()
+	work.Wait()
+}
+
+// work uses the product as far as the SDK allows it.
+func (w *world) work(p *program, count string) bool {
+	if !p.app.Valid() {
+		p.background()
+	}
+	n := number(count)
+	if left, limited := p.app.Left(); limited {
+		n = min(n, int(left))
+	}
+	if !p.app.Valid() || p.app.Add("", uint32(n)) != nil {
+		return false
+	}
+	it := w.item(p.app.Grant().ItemID)
+	it.made += n
+	p.reported = false
+	p.background()
+	w.judgeRevision(p, it)
+	return true
+}
+
+func (w *world) checkIn(p *program, _ string) bool {
+	_, err := p.app.CheckIn(context.Background())
+	p.released = false
+	w.judgeWords(p, err)
+	return err == nil
+}
+
+func (w *world) borrow(p *program, length string) bool {
+	g, err := p.app.Borrow(context.Background(), time.Now().Add(duration(length)))
+	p.released = false
+	if err == nil {
+		p.borrowed, p.borrowers[p.use.Version] = g, true
+	}
+	return err == nil
+}
+
+// wait starts a program that waits for a seat, while other events go on.
+func (w *world) wait(args []string) bool {
+	p := w.device(args[0]).program(args[1])
+	p.stopFor(args[2])
+	ctx, cancel := context.WithCancel(context.Background())
+	p.waits, p.endWait = true, cancel
+	p.waiting.Go(func() {
+		_ = w.launch(p, spool.WithWaitForSeat(40*time.Second, nil), func(o *spool.StartOptions) { o.Context = ctx })
+		p.waits = false
+	})
+	return true
+}
+
+func (w *world) release(p *program, _ string) bool {
+	w.askPrograms()
+	before := p.grant
+	err := p.app.Release(context.Background())
+	if p.app.Grant() != nil {
+		return false
+	}
+	p.grant, p.released = nil, true
+	if err == nil && before != nil && w.permits(w.item(before.ItemID), p.use) { // else a revision has ended the grant
+		w.item(before.ItemID).noteRelease(p)
+	}
+	if p.borrowers[p.use.Version] { // it may have returned the loan for all
+		p.forgetLoans()
+	}
+	return true
+}
+
+// noteRelease frees a seat in the book if the device has no reason to keep it [SOLD-6].
+func (it *item) noteRelease(p *program) {
+	s := it.seats[p.device]
+	if s == nil || it.terms["FreeCap"] != "" {
+		return
+	}
+	shared := slices.ContainsFunc(p.programs, func(p *program) bool { return p.worksOn(it) })
+	returned := p.borrowed != nil && p.borrowed.ItemID == it.id
+	if !shared && (returned || !s.lent.After(time.Now())) {
+		s.until, s.lent = time.Time{}, time.Time{}
+	}
+}
+
+func (w *world) stop(args []string) bool {
+	w.device(args[0]).program(args[1]).stop()
+	return true
+}
+
+func (p *program) stop() {
+	p.endWait()
+	p.waiting.Wait()
+	if p.app != nil {
+		_ = p.app.Close() // offline, usage stays on the disk
+	}
+	p.app, p.grant = nil, nil
+}
+
+// stopFor stops a program whose next run asks for some instances. With another number, it is another use.
+func (p *program) stopFor(instances string) {
+	p.stop()
+	if n := uint32(number(instances)); n != p.use.Instances {
+		p.use.Instances, p.borrowed = n, nil
+	}
+}
+
+func (w *world) programs() (all []*program) {
+	for _, d := range w.devices {
+		all = append(all, d.programs...)
+	}
+	return all
+}
+
+func (w *world) stopAll() {
+	for _, p := range w.programs() {
+		p.offline = true
+		p.stop()
+	}
+}
+
+// rollCall starts every stopped program without a network, to see which stored grants still work.
+func (w *world) rollCall([]string) bool {
+	for _, p := range w.programs() {
+		if was := p.offline; p.app == nil && !p.waits {
+			p.offline = true
+			_ = w.launch(p)
+			p.offline = was
+		}
+	}
+	return true
+}
+
+func (w *world) askPrograms() {
+	for _, p := range w.programs() {
+		p.grant = nil
+		if p.app != nil && p.app.Valid() {
+			p.grant = p.app.Grant()
+		}
+	}
+}

@@ -1,0 +1,277 @@
+package judge
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"muster/admin"
+	"muster/client"
+	"muster/license"
+	"muster/protocol"
+)
+
+// observe judges an answer of the server, and enters it in the book.
+func (w *world) observe(p *program, r *protocol.Request, a *protocol.Answer) {
+	p.uuid = r.UUID
+	if r.CheckIn != nil {
+		p.request = *r.CheckIn
+	}
+	if a.Item != 0 {
+		w.meet(w.items[a.Item-1])
+	}
+	switch {
+	case a.Kind == protocol.KindGranted:
+		w.granted(p, a)
+	case r.CheckIn != nil && a.Kind == protocol.KindRefused, a.QueuePosition > 0:
+		w.refused(p, a)
+	case r.Kind == protocol.KindReport && (a.Kind == protocol.KindAccepted || a.Code == protocol.SeatFreed):
+		p.reported = true
+		w.items[r.Item-1].noteReport(p.device, r, a)
+	}
+}
+
+func (w *world) meet(it *item) {
+	w.terms[it.terms["ChargeWay"]] = true
+	for name := range it.terms {
+		w.terms[name] = true
+	}
+}
+
+func (it *item) noteReport(d *device, r *protocol.Request, a *protocol.Answer) {
+	if it.mayHold(d) > 0 {
+		it.hold(d, 0, time.Time{})
+	}
+	if !it.is(metered) {
+		return
+	}
+	c, limited := it.credits[stream{d, r.Stream}]
+	for _, line := range r.Lines {
+		now, used := time.Now().UTC(), time.Unix(int64(line.Slot)*protocol.SlotSeconds, 0).UTC()
+		it.vague = it.vague || now.Sub(used) > 29*day // [SLOT-1]
+		it.reports = append(it.reports, &report{
+			device: d, used: used, arrived: now, n: int(line.Count),
+			earlierCredits: limited && c.first.Month() != used.Month(),
+		})
+	}
+	if limited && a.Limited && it.terms["Credit"] != "" {
+		it.noteCredit(d, r.Stream, a)
+	}
+}
+
+func (it *item) noteCredit(d *device, n uint32, a *protocol.Answer) {
+	c, known := it.credits[stream{d, n}]
+	if !known {
+		c.first = time.Now().UTC()
+	}
+	it.credits[stream{d, n}] = credit{int(a.Credit), time.Now(), c.first}
+}
+
+func (w *world) permits(it *item, use client.Use) bool {
+	required := w.item(it.terms["DependsOn"])
+	return it.permits(use) && (required == nil || required.inForce())
+}
+
+// fits says whether an item is for a program's last check-in, if it has room.
+func (w *world) fits(it *item, p *program) bool {
+	if network := it.terms["Networks"]; network != "" && !netip.MustParsePrefix(network).Contains(p.address) {
+		return false
+	}
+	if until := int64(p.request.BorrowUntil); until != 0 {
+		if w.forbidden[p.project] || until > time.Now().Add(duration(it.terms["Borrow"])).Unix() {
+			return false
+		}
+	}
+	return !p.blocked && w.permits(it, useOfRequest(&p.request))
+}
+
+// useOfRequest is the use of a check-in. A program also sends those that other programs have left in the directory.
+func useOfRequest(in *protocol.CheckIn) client.Use {
+	return useOf(map[uint32]string{4: "viewer"}[in.Version])
+}
+
+// hasRoom is true if an item has room for a program's last check-in, even with the most that can be in use.
+func (w *world) hasRoom(it *item, p *program) bool {
+	if it.is(domain) {
+		return true
+	}
+	limit, asked := it.limit(), max(it.weight(p.request.Instances), it.mayHold(p.device))
+	lends := p.request.BorrowUntil != 0 || it.seats[p.device] != nil && it.seats[p.device].lent.After(time.Now())
+	if it.is(concurrent) && it.terms["OveruseBudget"] == "" && !lends {
+		limit = it.seatLimit()
+	}
+	before := slices.ContainsFunc(w.programs(), func(waiter *program) bool {
+		others := waiter != p || p.request.Wait == 0 || p.request.Instances != p.queuedFor // or its abandoned wait
+		return others && time.Since(waiter.queued) < 32*time.Second && it.couldServe(waiter, waiter.queuedFor)
+	})
+	return !it.vague && !before && asked <= it.quota() && asked <= it.left(p.project, it.most(p.device), limit)
+}
+
+// couldServe says whether an item would have seats for a program if all were given back.
+func (it *item) couldServe(p *program, instances uint32) bool {
+	asked := it.weight(instances)
+	return it.is(seats) && asked <= it.quota() && asked <= it.left(p.project, use{}, it.seatLimit())
+}
+
+func (w *world) refused(p *program, a *protocol.Answer) {
+	if a.QueuePosition > 0 {
+		defer func() { p.queued, p.queuedFor = time.Now(), p.request.Instances }()
+	}
+	wish := time.Unix(int64(p.request.BorrowUntil), 0)
+	for _, it := range w.items {
+		switch {
+		case !w.fits(it, p) || time.Since(w.restarted) < 16*time.Second: // seats are kept for the former waiters
+		case p.request.BorrowUntil != 0 && (w.lentBeyond(p.device, it.expiry()) || w.lentBeyond(p.device, wish)):
+		case w.hasRoom(it, p) && a.Kind == protocol.KindWaiting:
+			w.breach("[SOLD-2] no device waits while there is room", "%v waits, and item %s has room", p, it.id)
+		case w.hasRoom(it, p):
+			w.breach("[SOLD-2] no refusal while there is room for "+it.unit(),
+				"%v got %v, and item %s has at most %v in use", p, a.Code, it.id, it.most(p.device))
+		case p.request.Wait > 0 && a.QueuePosition == 0 && it.couldServe(p, p.request.Instances):
+			w.breach("[SOLD-2] a device that can wait is queued", "%v got %v at once", p, a.Code)
+		}
+	}
+}
+
+// lentBeyond says whether a device may have a loan that lasts beyond a time. A shorter one must not replace it.
+func (w *world) lentBeyond(d *device, t time.Time) bool {
+	return slices.ContainsFunc(w.items, func(it *item) bool { return it.seats[d] != nil && it.seats[d].lent.After(t) })
+}
+
+func (it *item) unit() string {
+	if it.is(seats) {
+		return "seats"
+	}
+	return "uses"
+}
+
+func (w *world) granted(p *program, a *protocol.Answer) {
+	g := must(license.DeviceLicense{Grant: a.Grant}.Peek())
+	it, until := w.item(g.ItemID), time.Unix(g.ActiveUntil, 0)
+	weight := it.weight(p.request.Instances)
+	if !w.fits(it, p) {
+		w.breach("[SOLD-1] a grant is within the terms", "%v got item %s", p, it.id)
+	}
+	more := weight > it.mayHold(p.device) && it.credits[stream{p.device, a.Stream}].n == 0 && !it.is(domain)
+	if more && weight > it.left(p.project, it.least(p.device), it.seatLimit()) {
+		w.breach("[SOLD-1] no grant without room for "+it.unit(), "%v got item %s beside %v", p, it.id, it.least(p.device))
+	}
+	if p.request.BorrowUntil != 0 {
+		w.judgeLoan(p, it, until)
+	}
+	if a.Limited {
+		it.noteCredit(p.device, a.Stream, a)
+	}
+	if it.is(seats) {
+		s := it.hold(p.device, weight, until)
+		if g.Flags&license.GrantBorrowed != 0 {
+			s.lent = later(s.lent, until)
+		}
+	}
+}
+
+func (w *world) judgeLoan(p *program, it *item, until time.Time) {
+	lent := it.seats[p.device] != nil && it.seats[p.device].lent.After(time.Now())
+	if it.is(concurrent) && !lent && it.weight(p.request.Instances) > it.left(p.project, it.lent(p.device), it.quota()) {
+		w.breach("[SOLD-1] loans stay within quota and reserves", "%v borrowed item %s beside %v", p, it.id, it.lent(p.device))
+	}
+	wish := time.Unix(int64(p.request.BorrowUntil), 0)
+	for _, better := range w.items {
+		if until.Before(wish) && better.expiry().After(wish) && w.fits(better, p) && w.hasRoom(better, p) {
+			w.breach("[SOLD-2] a loan is not cut short while an item covers it", "%v got item %s, not %s", p, it.id, better.id)
+		}
+	}
+}
+
+func (w *world) judgeDeviceLicense(p *program, it *item, order admin.NewDeviceLicense, issued admin.DeviceLicense) {
+	w.meet(it)
+	if last := issued.Until.Add(-time.Second).UTC().Format(time.DateOnly); last != order.LastDay {
+		w.breach("[SOLD-3] a device license is what was ordered", "it lasts until %s, not %s", last, order.LastDay)
+	}
+	if issued.Serial <= w.serial { // the same order again
+		return
+	}
+	w.serial = issued.Serial
+	taken, asked := it.least(nil), int(issued.Uses)
+	if it.is(seats) {
+		s := it.hold(p.device, 1, issued.Until)
+		taken = it.working(p.device, func(p *program) bool { return p.withoutContact() && p.grant.ActiveUntil > s.lent.Unix() })
+		if issued.Until.After(s.lent) {
+			asked = 1
+		}
+		s.lent = later(s.lent, issued.Until)
+	} else {
+		taken = it.noteLicensed(p.device, asked, issued.Until)
+	}
+	if asked > 0 && taken.sum()+asked > it.quota() {
+		w.breach("[SOLD-1] device licenses stay within the quota", "%s got item %s beside %v", p.name, it.id, taken)
+	}
+}
+
+// noteLicensed enters the uses of a device license, and returns what their period had before. A license that ends in
+// the next period takes them from there.
+func (it *item) noteLicensed(d *device, n int, until time.Time) (before use) {
+	before, used := it.least(nil), time.Now()
+	if _, next, _ := it.period(); !next.IsZero() && until.After(next) {
+		before, used = use{}, next
+		for _, r := range it.reports {
+			if r.used.Equal(next) {
+				before[r.device.project] += r.n
+			}
+		}
+	}
+	it.made += n
+	it.reports = append(it.reports, &report{device: d, used: used, n: n})
+	return before
+}
+
+// judgeWords judges the text of a refusal, where the book knows its cause.
+func (w *world) judgeWords(p *program, err error) {
+	if client.CodeOf(err) != protocol.LimitExceeded || len(w.items) > 1 || w.items[0].vague {
+		return
+	}
+	it, want := w.items[0], ""
+	most, capped := it.caps[p.project]
+	_, next, _ := it.period()
+	asked := it.weight(p.request.Instances)
+	switch spare := it.most(nil).sum()+asked <= it.quota(); {
+	case spare && capped && it.least(p.device)[p.project] >= most:
+		want = "cap"
+	case spare && !capped && it.left(p.project, it.least(p.device), it.seatLimit()) < asked:
+		want = "reserved"
+	case !next.IsZero() && it.least(nil).sum() >= it.limit():
+		want = next.Format(time.DateOnly)
+	}
+	if !strings.Contains(err.Error(), want) {
+		w.breach("[SOLD-2] a refusal names its cause "+strings.Trim(want, "-0123456789"), "%v read %q, without %q", p, err, want)
+	}
+}
+
+// judgeRevision follows a program's report.
+func (w *world) judgeRevision(p *program, reported *item) {
+	if !p.reported || p.blocked || !p.app.Valid() || p.app.Grant().Revision == w.revision {
+		return
+	}
+	g := p.app.Grant()
+	switch it := w.item(g.ItemID); {
+	case it.terms["Revoked"] != "":
+		w.breach("[SOLD-4] a revoked item ends at the next contact", "%v works on item %s", p, it.id)
+	case it == reported && w.hasRoom(it, p) && it.terms["Networks"] == "":
+		w.breach("[SOLD-4] a revision arrives at the next contact", "%v has revision %d of %d", p, g.Revision, w.revision)
+	}
+}
+
+// judgeRemaining follows a program's start.
+func (w *world) judgeRemaining(p *program) {
+	g := p.app.Grant()
+	if n, known := p.app.Remaining(); !known || n > 0 || p.offline {
+		return
+	}
+	it := w.item(g.ItemID)
+	from, _, _ := it.period()
+	untouched := !it.revised && !it.vague && it.most(nil).sum() == 0 && len(it.caps)+len(it.reserve) == 0
+	if g.Issued < from.Unix() && untouched && w.fits(it, p) {
+		w.breach("[SOLD-4] a new period arrives at the next contact", "%v reads that nothing remains", p)
+	}
+}
