@@ -84,7 +84,11 @@ func (s *Spool) followRevision() {
 			return
 		}
 		other := o.stored(n)
-		if other == nil || !equal(other.Use, &o.Use) || !replaces(peek(other.Grant), g, s.Now()) {
+		if other == nil || !replaces(peek(other.Grant), g, s.Now()) {
+			continue
+		}
+		if !equal(other.Use, &o.Use) { // its stream may carry this program's reports, see refresh
+			s.revisionSeen.Store(max(s.revisionSeen.Load(), peek(other.Grant).Revision))
 			continue
 		}
 		limited := other.Credit.Item != 0
@@ -134,8 +138,9 @@ func (s *Spool) share(ctx context.Context, before *license.Grant) {
 // refreshSeconds is how long a running application goes without an exchange that could bring a revision.
 const refreshSeconds = 86400
 
-// refresh checks in after that time [SOLD-4]. The grant is still valid, so a failure is no problem. It pings first:
-// a check-in without an answer would wait in the queue, and delay the end of an offline program.
+// refresh checks in after that time, or when another use has a newer revision [SOLD-4]. The grant is still valid, so a
+// failure is no problem. It pings first: a check-in without an answer would wait in the queue, and delay the end of an
+// offline program.
 func (s *Spool) refresh(ctx context.Context) {
 	g, now := s.Grant(), s.Now().Unix()
 	if g == nil || isBorrowed(g) || now >= s.RenewAt().Unix() {
@@ -145,7 +150,9 @@ func (s *Spool) refresh(ctx context.Context) {
 	if reported && g.Credit == 0 && !s.hasNoFolder() { // a shared folder may check in for another use
 		s.refreshed.Store(now)
 	}
-	if now < max(g.Issued, s.refreshed.Load())+refreshSeconds {
+	seen := s.revisionSeen.Swap(0)
+	revised := seen > g.Revision && seen != s.revisionAsked.Load()
+	if !revised && now < max(g.Issued, s.refreshed.Load())+refreshSeconds {
 		return
 	}
 	briefly, cancel := context.WithTimeout(ctx, renewMax)
@@ -158,6 +165,7 @@ func (s *Spool) refresh(ctx context.Context) {
 	if s.Grant() != g || s.waiting.Load() > 0 {
 		return
 	}
+	s.revisionAsked.Store(seen)
 	if _, err := s.checkIn(ctx, client.Extras{}); refused(err) {
 		s.refreshed.Store(now)
 	}

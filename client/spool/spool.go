@@ -82,6 +82,8 @@ type Spool struct {
 	glanced   atomic.Int64 // unix second of the device, see glance
 	refreshed atomic.Int64 // unix second of the server, see refresh
 	presence  presence
+	// The newest revision that another use has, and the last one that refresh has asked for.
+	revisionSeen, revisionAsked atomic.Uint32
 
 	events events
 	adders adders
