@@ -8,7 +8,7 @@ import (
 )
 
 // Every program of a device gets the borrowed grant, and the loan ends when the last one has given it back [SOLD-6].
-// Programs are told apart by what they ask for: in SDKs of all releases, the processes of one use lose a returned grant
+// A program is known by its use: in SDKs of all releases, the processes of one use lose a returned grant
 // together. A loan of an older release has no list, and ends with the first release.
 
 // borrower is a stream that got a borrowed grant, with the mark of its use. The list follows the loan in its object.

@@ -141,7 +141,8 @@ func (c *Core) settleCredit(d *Decision, item *catalog.Item, reported uint64, un
 	to.uses -= uint32(min(uint64(to.uses), reported))
 	c.setCredit(row, to)
 	p := c.catalog.ProjectAt(to.project)
-	if item.Validity(c.now) != protocol.OK || p == nil || p.Disabled || c.blocked(d) || c.device(stream).flags&flagClone != 0 {
+	barred := c.blocked(d) || c.device(stream).flags&flagClone != 0
+	if item.Validity(c.now) != protocol.OK || p == nil || p.Disabled || barred {
 		return
 	}
 	if c.lapsed(&to) && until > c.second && c.moveCredit(row, item, p, until) {

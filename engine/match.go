@@ -87,7 +87,7 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 	return m
 }
 
-// reason is what a device is told of a refusal [SOLD-2].
+// reason explains a refusal to the device [SOLD-2].
 func (c *Core) reason(m match) protocol.Reason {
 	if m.cause == 0 {
 		return protocol.Reason{}

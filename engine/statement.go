@@ -96,6 +96,7 @@ func (u *useQuery) close() {
 }
 
 func (q *StatementQuery) begin(c *Core) error {
+	c.seeEdits()
 	s := &q.Statement
 	m := ledger.Minute{Time: c.now}
 	if err := q.choose(c.Edit.Current()); err != nil {
@@ -111,6 +112,7 @@ func (q *StatementQuery) begin(c *Core) error {
 			s.Items = append(s.Items, ledger.Item{
 				ItemTotals: totals, Name: item.Name(), ChargeWay: item.ChargeWay, Quota: item.Quota,
 				Every: item.Every, Period: item.PeriodAt(c.now).From, PeriodEnd: item.PeriodAt(c.now).To,
+				PeriodUsed: c.shares.itemState(item.Ordinal).inPeriod.Used(),
 			})
 		} else {
 			s.Items = append(s.Items, ledger.Item{Hidden: totals.Hash()})
@@ -216,9 +218,6 @@ func (q *StatementQuery) setFirstDay(c *Core) {
 	}
 	n := 0
 	for item := range q.Own() { // where they stand now that no list grows any more
-		if item.Every != 0 && item.Period < first*86400 {
-			item.PeriodUsed = c.Edit.Current().ItemAt(item.Item).Usage.Use().Used()
-		}
 		for i := range item.Uses {
 			u := q.uses[n]
 			u.use, u.days.first, item.Uses[i].First = &item.Uses[i], uint32(first), first

@@ -12,5 +12,5 @@ type Use struct {
 // Used is the number that is charged.
 func (u Use) Used() uint64 { return Above(u.Counted+u.NotReported, u.Rejected) }
 
-// Above is by how much n exceeds a limit, 0 if it does not.
+// Above returns the part of n that exceeds a limit.
 func Above(n, limit uint64) uint64 { return max(n, limit) - limit }

@@ -66,7 +66,7 @@ type Item struct {
 	// Every says how often the quota starts again, and Period when it last did, in unix seconds [PER-1].
 	Every  license.Every
 	Period int64
-	// PeriodEnd is the end of that period [PER-2]. PeriodUsed is its use, if it began before the days of the statement.
+	// PeriodEnd is the end of that period [PER-2]. PeriodUsed is its use, also on days that the statement lacks.
 	// Servers up to 0.3.0 state neither.
 	PeriodEnd  int64
 	PeriodUsed uint64
