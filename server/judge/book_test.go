@@ -136,7 +136,7 @@ func (it *item) working(without *device, counts func(*program) bool) use {
 	for d, s := range it.seats {
 		weight := 0
 		for _, p := range d.programs {
-			if d != without && p.worksOn(it) && p.grant.Issued > it.freed[d] && counts(p) {
+			if d != without && p.worksOn(it) && !p.ending && p.grant.Issued > it.freed[d] && counts(p) {
 				weight = max(weight, it.weight(p.grant.Instances))
 			}
 		}

@@ -55,9 +55,11 @@ func (w *world) judgeSeats(it *item, held int) {
 	case working > it.mostSeats:
 		w.breach("[SOLD-1] no more seats work than were sold", "item %s: %d of %d", it.id, working, it.mostSeats)
 	case working > held:
-		w.breach("[SOLD-6] no program works on a seat that is free", "item %s: %d work, %d are held", it.id, working, held)
+		w.breach("[SOLD-6] no program works on a seat that is free",
+			"item %s: %d work, %d are held", it.id, working, held)
 	case held > it.most(nil).sum():
-		w.breach("[SOLD-6] the last program gives a seat back", "item %s: %d are held, not %v", it.id, held, it.most(nil))
+		w.breach("[SOLD-6] the last program gives a seat back",
+			"item %s: %d are held, not %v", it.id, held, it.most(nil))
 	}
 }
 
@@ -65,7 +67,8 @@ func (w *world) judgeUses(it *item, charged int) {
 	_, _, periods := it.period()
 	sold := periods*it.limit() + it.ahead()
 	if it.terms["Credit"] != "" && !it.revised && (it.made > sold || charged > it.limit()) {
-		w.breach("[SOLD-1] no more is used than was sold", "item %s: %d of %d, %d in this period", it.id, it.made, sold, charged)
+		w.breach("[SOLD-1] no more is used than was sold",
+			"item %s: %d of %d, %d in this period", it.id, it.made, sold, charged)
 	}
 	least, most := it.least(nil).sum(), it.most(nil).sum()
 	if it.inForce() && (charged < least || charged > most) {
@@ -89,17 +92,17 @@ func (w *world) audit([]string) bool {
 		}
 		same("metrics", metric(metrics, "seats", it), shown.Held)
 		same("metrics", metric(metrics, "uses", it), shown.Uses)
-		switch from, _, _ := it.period(); {
+		switch {
 		case it.is(seats):
 			if !it.revised { // a later Start shortens the term
-				same("peak of statement and report", stated.Used(), term[it.name()])
+				same("peak of statement and report", stated.Used(), term[it.name()].Used)
 			}
 			same("peak, which is of one moment", stated.Used(), min(stated.Used(), uint64(it.mostSeats)))
 		case it.is(domain):
 		case it.terms["Every"] == "":
-			same("report", term[it.name()], shown.Charged)
-		case from.Format("2006-01") == time.Now().UTC().Format("2006-01"):
-			same("report", month[it.name()], shown.Charged)
+			same("report", term[it.name()].Used, shown.Charged)
+		case time.Now().Before(it.expiry()):
+			same("report", month[it.name()].MostInPeriod, shown.Charged)
 		}
 		if it.is(metered) {
 			same("metric of charged uses", metric(metrics, "used", it), shown.Charged)
@@ -109,14 +112,14 @@ func (w *world) audit([]string) bool {
 	return true
 }
 
-func (w *world) report(period string) map[string]uint64 {
+func (w *world) report(period string) map[string]admin.ItemReport {
 	var report admin.Report
 	w.mustCall("GET", "/api/v1/report?period="+period, nil, &report)
-	used := map[string]uint64{}
+	rows := map[string]admin.ItemReport{}
 	for _, row := range report.Items {
-		used[row.Item] = row.Used
+		rows[row.Item] = row
 	}
-	return used
+	return rows
 }
 
 func metric(text []byte, name string, it *item) uint64 {

@@ -23,7 +23,7 @@ func (w *world) revise(args []string) bool {
 		return false
 	}
 	w.mustCall("POST", "/api/v1/license-files", text, nil)
-	w.revision++
+	w.revision, w.edited = w.revision+1, time.Now()
 	it.noteTerms()
 	for _, name := range []string{"Quota", "Tolerance", "Credit", "Every", "Start", "Expiry"} {
 		it.revised = it.revised || it.terms[name] != before[name]
@@ -68,7 +68,7 @@ func (w *world) share(args []string) bool {
 		delete(it.caps, project)
 		delete(it.reserve, project)
 	}
-	book[project] = n
+	book[project], w.edited = n, time.Now()
 	return true
 }
 

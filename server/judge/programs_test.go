@@ -40,6 +40,7 @@ type program struct {
 
 	grant     *license.Grant // under which it said last that it may work
 	borrowed  *license.Grant // that it asked for, and has not returned
+	ending    bool           // by a revision; the SDK takes a second to learn that from another program
 	released  bool
 	request   protocol.CheckIn // its last one
 	queued    time.Time        // when it was last told a position
@@ -221,7 +222,7 @@ func (it *item) noteRelease(p *program) {
 		return
 	}
 	shared := slices.ContainsFunc(p.programs, func(p *program) bool { return p.worksOn(it) })
-	returned := p.borrowed != nil && p.borrowed.ItemID == it.id
+	returned := p.borrowed != nil && p.borrowed.ItemID == it.id && time.Now().Unix() < p.borrowed.ActiveUntil
 	if !shared && (returned || !s.lent.After(time.Now())) {
 		s.until, s.lent = time.Time{}, time.Time{}
 	}
@@ -280,6 +281,7 @@ func (w *world) askPrograms() {
 		p.grant = nil
 		if p.app != nil && p.app.Valid() {
 			p.grant = p.app.Grant()
+			p.ending = p.grant.Revision < w.revision && !w.permits(w.item(p.grant.ItemID), p.use)
 		}
 	}
 }

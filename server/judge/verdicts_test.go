@@ -103,7 +103,8 @@ func (w *world) hasRoom(it *item, p *program) bool {
 	}
 	before := slices.ContainsFunc(w.programs(), func(waiter *program) bool {
 		others := waiter != p || p.request.Wait == 0 || p.request.Instances != p.queuedFor // or its abandoned wait
-		return others && time.Since(waiter.queued) < 32*time.Second && it.couldServe(waiter, waiter.queuedFor)
+		servable := w.edited.After(waiter.queued) || it.couldServe(waiter, waiter.queuedFor)
+		return others && servable && time.Since(waiter.queued) < 32*time.Second
 	})
 	return !it.vague && !before && asked <= it.quota() && asked <= it.left(p.project, it.most(p.device), limit)
 }
@@ -174,12 +175,14 @@ func (w *world) granted(p *program, a *protocol.Answer) {
 func (w *world) judgeLoan(p *program, it *item, until time.Time) {
 	lent := it.seats[p.device] != nil && it.seats[p.device].lent.After(time.Now())
 	if it.is(concurrent) && !lent && it.weight(p.request.Instances) > it.left(p.project, it.lent(p.device), it.quota()) {
-		w.breach("[SOLD-1] loans stay within quota and reserves", "%v borrowed item %s beside %v", p, it.id, it.lent(p.device))
+		w.breach("[SOLD-1] loans stay within quota and reserves",
+			"%v borrowed item %s beside %v", p, it.id, it.lent(p.device))
 	}
 	wish := time.Unix(int64(p.request.BorrowUntil), 0)
 	for _, better := range w.items {
 		if until.Before(wish) && better.expiry().After(wish) && w.fits(better, p) && w.hasRoom(better, p) {
-			w.breach("[SOLD-2] a loan is not cut short while an item covers it", "%v got item %s, not %s", p, it.id, better.id)
+			w.breach("[SOLD-2] a loan is not cut short while an item covers it",
+				"%v got item %s, not %s", p, it.id, better.id)
 		}
 	}
 }
@@ -196,7 +199,8 @@ func (w *world) judgeDeviceLicense(p *program, it *item, order admin.NewDeviceLi
 	taken, asked := it.least(nil), int(issued.Uses)
 	if it.is(seats) {
 		s := it.hold(p.device, 1, issued.Until)
-		taken = it.working(p.device, func(p *program) bool { return p.withoutContact() && p.grant.ActiveUntil > s.lent.Unix() })
+		outlasts := func(p *program) bool { return p.withoutContact() && p.grant.ActiveUntil > s.lent.Unix() }
+		taken = it.working(p.device, outlasts)
 		if issued.Until.After(s.lent) {
 			asked = 1
 		}
@@ -244,7 +248,8 @@ func (w *world) judgeWords(p *program, err error) {
 		want = next.Format(time.DateOnly)
 	}
 	if !strings.Contains(err.Error(), want) {
-		w.breach("[SOLD-2] a refusal names its cause "+strings.Trim(want, "-0123456789"), "%v read %q, without %q", p, err, want)
+		w.breach("[SOLD-2] a refusal names its cause "+strings.Trim(want, "-0123456789"),
+			"%v read %q, without %q", p, err, want)
 	}
 }
 
@@ -255,10 +260,12 @@ func (w *world) judgeRevision(p *program, reported *item) {
 	}
 	g := p.app.Grant()
 	switch it := w.item(g.ItemID); {
+	case g.Issued <= it.freed[p.device]: // the server no longer knows of this grant
 	case it.terms["Revoked"] != "":
 		w.breach("[SOLD-4] a revoked item ends at the next contact", "%v works on item %s", p, it.id)
 	case it == reported && w.hasRoom(it, p) && it.terms["Networks"] == "":
-		w.breach("[SOLD-4] a revision arrives at the next contact", "%v has revision %d of %d", p, g.Revision, w.revision)
+		w.breach("[SOLD-4] a revision arrives at the next contact",
+			"%v has revision %d of %d", p, g.Revision, w.revision)
 	}
 }
 

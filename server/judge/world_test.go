@@ -27,6 +27,7 @@ type world struct {
 	devices     []*device
 	forbidden   map[string]bool // projects without borrowing
 	serial      uint32          // of the last device license
+	edited      time.Time       // a share or a term; a waiter learns of that with its next request
 	wrongClocks int
 	outcome
 }
