@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/internal/files"
+	"muster/internal/freeport"
 	"muster/internal/web"
 )
 
@@ -23,15 +24,14 @@ func write(t *testing.T, dir, name, text string) {
 	}
 }
 
-// closedPort is an address of a closed port.
+// closedPort is the address of a closed port that no other test can get.
 func closedPort(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return "http://" + l.Addr().String()
+	return "http://" + address
 }
 
 // begin has a server start after some looks at its data directory, which it has locked.
