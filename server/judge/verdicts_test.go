@@ -196,7 +196,8 @@ func (w *world) judgeDeviceLicense(p *program, it *item, order admin.NewDeviceLi
 		return
 	}
 	w.serial = issued.Serial
-	taken, asked := it.least(nil), int(issued.Uses)
+	var taken use
+	asked := int(issued.Uses)
 	if it.is(seats) {
 		s := it.hold(p.device, 1, issued.Until)
 		outlasts := func(p *program) bool { return p.withoutContact() && p.grant.ActiveUntil > s.lent.Unix() }
