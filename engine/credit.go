@@ -157,6 +157,12 @@ func (c *Core) settleCredit(d *Decision, item *catalog.Item, reported uint64, un
 // accept answers that a change was taken, and how much is set aside now of the item that it is about.
 func (c *Core) accept(d *Decision, seq uint32) {
 	d.Reply = Reply{Kind: protocol.KindAccepted, Seq: seq}
+	if len(c.creditIndex.first) > 0 {
+		c.tellCredit(d, seq)
+	}
+}
+
+func (c *Core) tellCredit(d *Decision, seq uint32) {
 	item := c.catalog.ItemAt(d.Request.Item)
 	if item == nil || item.Credit == 0 {
 		return

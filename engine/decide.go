@@ -51,6 +51,9 @@ func (d *Decision) AppendAnswer(out []byte) []byte {
 	if d.Reply.Detail != nil {
 		return protocol.AppendAnswer(out, d.Reply.Detail)
 	}
+	if d.Reply.Kind == protocol.KindAccepted {
+		return protocol.AppendAccepted(out, d.Request.ID, d.Reply.Seq)
+	}
 	var a protocol.Answer
 	a.Kind, a.ID, a.Seq = d.Reply.Kind, d.Request.ID, d.Reply.Seq
 	return protocol.AppendAnswer(out, &a)

@@ -96,6 +96,11 @@ func AppendAnswer(dst []byte, a *Answer) []byte {
 	return appendAnswerHead(dst, 2, a)
 }
 
+// AppendAccepted appends the usual answer to a report, without the cost of an [Answer].
+func AppendAccepted(dst []byte, id, seq uint32) []byte {
+	return appendUint(appendUint(append(dst, 0x93, KindAccepted), uint64(id)), uint64(seq))
+}
+
 func appendGranted(dst []byte, a *Answer) []byte {
 	fields := byte(12)
 	switch {

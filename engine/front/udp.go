@@ -262,8 +262,7 @@ func (l *udpLoop) seal(decisions []engine.Decision, d *datagramRecord) {
 	l.out = protocol.BeginReply(l.out)
 	empty := len(l.out)
 	for i := range decisions {
-		a := decisions[i].Answer()
-		l.out = l.within(l.out, &a, start+d.bytes-protocol.TagBytes)
+		l.out = l.within(l.out, &decisions[i], start+d.bytes-protocol.TagBytes)
 	}
 	if len(l.out) == empty {
 		l.out = l.out[:start]
@@ -293,15 +292,16 @@ func (l *udpLoop) flush() {
 
 // within appends an answer if it ends before end. A longer one drops its optional parts, or tells
 // the device to use TCP; or it is left out, and the device asks again.
-func (l *udpLoop) within(out []byte, a *protocol.Answer, end int) []byte {
+func (l *udpLoop) within(out []byte, d *engine.Decision, end int) []byte {
 	before := len(out)
-	if out = protocol.AppendAnswer(out, a); len(out) <= end {
+	if out = d.AppendAnswer(out); len(out) <= end {
 		return out
 	}
 	l.port.UDP.TooLarge.Add(1)
+	a := d.Answer()
 	shorter := protocol.Answer{Kind: protocol.KindTooLarge, ID: a.ID}
 	if a.Kind == protocol.KindRefused {
-		shorter = *a
+		shorter = a
 		shorter.ItemName = nil
 	}
 	if out = protocol.AppendAnswer(out[:before], &shorter); len(out) <= end {
