@@ -54,7 +54,7 @@ func (w *world) network(args []string) bool {
 }
 
 func (w *world) pass(args []string) bool {
-	time.Sleep(duration(args[0]))
+	w.letWaitersRun(duration(args[0]))
 	return true
 }
 
@@ -69,7 +69,7 @@ func (w *world) eve([]string) bool {
 			}
 		}
 	}
-	time.Sleep(time.Until(next) - 10*time.Second)
+	w.letWaitersRun(time.Until(next) - 10*time.Second)
 	return true
 }
 

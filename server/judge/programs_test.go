@@ -90,11 +90,11 @@ func (w *world) options(p *program) spool.Option {
 	return func(o *spool.StartOptions) {
 		o.Dir, o.Disk, o.Use, o.Label, o.Problem, o.Manual = "state", p.disk, p.use, "", nil, true
 		o.Exchange = func(_ context.Context, r *protocol.Request) (*protocol.Answer, error) {
+			w.book.Lock()
+			defer w.book.Unlock()
 			if p.offline {
 				return nil, client.ErrNoAnswer
 			}
-			w.book.Lock()
-			defer w.book.Unlock()
 			a := w.exchange(p.project, p.address, r)
 			if a.Kind == protocol.KindBusy {
 				return nil, client.ErrServerBusy
@@ -105,10 +105,12 @@ func (w *world) options(p *program) spool.Option {
 	}
 }
 
-func (w *world) launch(p *program, more ...spool.Option) (err error) {
+func (w *world) launch(p *program, more ...spool.Option) error {
 	vendorKey := string(must(w.Vendor.Public().MarshalText()))
-	p.app, err = spool.Start(p.key, vendorKey, "CAD", append(more, w.options(p))...)
-	p.released = false
+	app, err := spool.Start(p.key, vendorKey, "CAD", append(more, w.options(p))...)
+	w.book.Lock()
+	defer w.book.Unlock()
+	p.app, p.released, p.waits = app, false, false
 	return err
 }
 
@@ -193,8 +195,8 @@ func (w *world) wait(args []string) bool {
 	p.waits, p.endWait = true, cancel
 	p.waiting.Go(func() {
 		_ = w.launch(p, spool.WithWaitForSeat(40*time.Second, nil), func(o *spool.StartOptions) { o.Context = ctx })
-		p.waits = false
 	})
+	synctest.Wait()
 	return true
 }
 

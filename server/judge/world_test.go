@@ -66,11 +66,19 @@ func (w *world) step(words []string) {
 	if events[i].run(w, append(words[1:], "")) && len(w.terms) > 0 {
 		w.events[words[0]] = true
 	}
-	time.Sleep(1001 * time.Microsecond) // so no two waiters ask at the same moment, in an order that no seed decides
-	synctest.Wait()
+	w.letWaitersRun(1001 * time.Microsecond) // so no two ask at the same moment, in an order that no seed decides
 	w.tick()
 	w.askPrograms()
 	w.judgeUse()
+}
+
+// letWaitersRun lets time pass, and returns when all waiting programs are idle.
+func (w *world) letWaitersRun(d time.Duration) {
+	w.book.Lock() // orders the events so far before the waiters' next requests
+	over := time.After(d)
+	w.book.Unlock()
+	<-over
+	synctest.Wait()
 }
 
 // breach notes that a rule is broken.
