@@ -462,7 +462,8 @@ func (s *simulation) judge(d *simDevice, r *protocol.Request, a *protocol.Answer
 		return // out of step, no place, a word to show: nothing is decided yet
 	}
 	change := simChange{r.UUID, r.Tag}
-	if s.seen[change] {
+	// A refused ask is not in seen. If it resumed its stream, the answer to a resend only says that it was decided.
+	if s.seen[change] || r.Kind == protocol.KindCheckIn && r.Seq == 0 && a.Kind == protocol.KindAccepted {
 		s.resent++
 		return
 	}
