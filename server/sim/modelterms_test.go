@@ -73,7 +73,8 @@ func (m *model) stillWaits(d *modelDevice) bool {
 	m.batch(func() { m.core.Decide(ds) })
 	a, want := ds[0].Answer(), uint32(0)
 	if w := m.naive.waiterOf(d.client, d.told.item); w != nil {
-		if w.asked = m.naive.now; m.naive.stays(w) && m.catalogs[w] == m.core.Catalog() {
+		w.asked = m.naive.now
+		if m.naive.stays(w) && m.catalogs[w] == m.core.Catalog() {
 			want, d.place, d.told = m.naive.position(w), a.Place, w.naivePlace
 		}
 	}
