@@ -68,6 +68,7 @@ type Core struct {
 	reuseAt     uint32 // row that was last given to a new device
 	started     uint64 // index at which the core was started
 	refusedAsks []refusal
+	wokenAsks   []wokenAsk
 
 	// Caches and buffers, which keep requests free of allocations.
 	recent      client // found last: a check-in asks for its client several times
@@ -83,7 +84,7 @@ type Core struct {
 // LoadObject for what a checkpoint holds, Replay for every journal entry behind
 // it, then Start.
 func New(config Config) *Core {
-	c := &Core{config: config, tokens: newTokenKey(config.TokenKey), refusedAsks: make([]refusal, 4096)}
+	c := &Core{config: config, tokens: newTokenKey(config.TokenKey), refusedAsks: make([]refusal, 4096), wokenAsks: make([]wokenAsk, 4096)}
 	c.cluster.agreed = license.Today
 	if c.config.DevicesMax == 0 || c.config.DevicesMax > DevicesMax {
 		c.config.DevicesMax = DevicesMax

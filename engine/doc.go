@@ -62,7 +62,7 @@
 // # Files
 //
 //   - core.go, state.go, rows.go: the core and its parts, the tables, and the layout of their rows
-//   - decide.go: where a request begins; streams.go and placement.go: which stream it continues
+//   - decide.go: where a request begins; streams.go, placement.go and resume.go: which stream it continues
 //   - checkin.go, match.go, grants.go: a check-in, the item that it gets, and its signed grant
 //   - room.go: whether an item has room, and why not; revisions.go: how a revision reaches devices
 //   - report.go, counters.go: a report, and where it counts

@@ -107,6 +107,8 @@ func (c *Core) placeValidToken(d *Decision, row *deviceRow) placement {
 	case row.flags&flagResumed != 0: // the ask that resumed the stream, resent: its answer was lost
 		c.regrant(d, d.Request.Stream-1)
 		return answered
+	case row.lastSeq > 0 && row.flags&(flagWoken|flagClone) == flagWoken:
+		return c.placeWoken(d, row)
 	case row.lastSeq > 0:
 		return c.placeLost(d, row)
 	}
@@ -123,7 +125,7 @@ func (c *Core) placeLost(d *Decision, row *deviceRow) placement {
 	if !c.answersChallenge(d) {
 		return answered
 	}
-	c.rewrite(d.Request.Stream-1, row.generation+1, d.Request.Tag, row.flags|flagForgiven)
+	c.rewrite(d.Request.Stream-1, row.generation+1, d.Request.Tag, row.flags&^flagWoken|flagForgiven)
 	return ownStream(d, row)
 }
 
@@ -155,19 +157,6 @@ func (c *Core) placeInvalidToken(d *Decision, row *deviceRow) placement {
 		return answered
 	}
 	c.rewrite(r.Stream-1, row.generation, row.lastTag, row.flags) // its grant is over; a new one brings the token
-	return ownStream(d, row)
-}
-
-// resume gives a retired stream its place back [CLI-9]. The token stays, and the answer
-// says how far the stream is, so that the device knows what was counted.
-func (c *Core) resume(d *Decision, row *deviceRow) placement {
-	if !c.answersChallenge(d) {
-		return answered
-	}
-	if cl, ok := c.client(&row.uuid); ok {
-		c.makeRoom(cl)
-	}
-	c.setFlags(d.Request.Stream-1, row.flags|flagResumed)
 	return ownStream(d, row)
 }
 

@@ -28,13 +28,15 @@ func (r *recalls) allow(second uint32) bool {
 
 // outdated says whether a license of a project was revised since the stream's last grant. p may be nil.
 func (d *deviceRow) outdated(p *catalog.Project) bool {
-	return p != nil && uint8(d.flags>>markShift) != p.RevisionMark
+	return p != nil && d.flags&markBits != markFlags(p)
 }
+
+func markFlags(p *catalog.Project) uint16 { return uint16(p.RevisionMark) << markShift & markBits }
 
 // noteRevisions gives a stream the present mark of a project.
 func (c *Core) noteRevisions(n uint32, p *catalog.Project) {
 	if row := c.device(n); row.outdated(p) {
-		c.setFlags(n, row.flags&(1<<markShift-1)|uint16(p.RevisionMark)<<markShift)
+		c.setFlags(n, row.flags&^markBits|markFlags(p))
 	}
 }
 

@@ -35,7 +35,10 @@ const (
 	flagUnproven // the stream has not proved to be of the device that first had the UUID [CLI-10]
 	flagRemoved  // the operator has removed the client; set in its primary row
 
-	markShift = 8 // the upper byte is the mark of revisions, see revisions.go
+	markShift = 8 // the next seven bits are the mark of revisions, see revisions.go
+	markBits  = 0x7f << markShift
+
+	flagWoken = 1 << 15 // the stream's last change was the first since it was resumed, see resume.go
 )
 
 // seat is a client UUID's place on one item through one project. A client holds

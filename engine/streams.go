@@ -65,6 +65,9 @@ func (c *Core) next(d *Decision) *deviceRow {
 	case standsAhead:
 		d.Reply = Reply{Kind: protocol.KindOutOfStep, Seq: row.lastSeq + 1}
 	case standsDiverge:
+		if row.flags&flagResumed != 0 { // or each further ask would be taken for a resend
+			c.wake(d.Request.Stream-1, row)
+		}
 		c.noStream(d)
 	default: // a resend: taken before
 		c.accept(d, row.lastSeq)
@@ -209,16 +212,6 @@ func (d *deviceRow) before(other *deviceRow) bool {
 		return unproven != 0
 	}
 	return d.lastSeen < other.lastSeen
-}
-
-// dormant says that the stream is retired and has not asked for its place.
-func (d *deviceRow) dormant() bool { return d.flags&(flagRetired|flagResumed) == flagRetired }
-
-// wake ends a resumed stream's retirement: a change in its place has come.
-func (c *Core) wake(n uint32, d *deviceRow) {
-	if d.flags&(flagRetired|flagRemoved) != 0 {
-		c.setFlags(n, d.flags&^(flagRetired|flagResumed|flagRemoved))
-	}
 }
 
 func (c *Core) addStream(e *streamEffect) {
