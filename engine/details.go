@@ -141,13 +141,16 @@ func (l *records) recordAt(r *ring, n uint32) *record {
 
 // nextRecord is the place of the next record of a kind in a project, today.
 func (l *records) nextRecord(kind RecordKind, project uint32) (at uint32) {
-	day := uint16(l.day())
-	r := l.rings.of(ringKey{project, day, kind})
+	k := ringKey{project, uint16(l.day()), kind}
+	return l.nextIn(l.rings.of(k), k)
+}
+
+func (l *records) nextIn(r *ring, k ringKey) (at uint32) {
 	n := r.next
 	r.step(n)
 	part := n / recordsPerPage
 	if r.pages[part] == 0 {
-		l.newDetailPage(detailOwner{project: project, day: day, kind: kind, part: uint8(part)})
+		l.newDetailPage(detailOwner{project: k.project, day: k.day, kind: k.kind, part: uint8(part)})
 	}
 	return (r.pages[part]-1)*recordsPerPage + n%recordsPerPage
 }
@@ -161,14 +164,15 @@ const (
 
 // nextReport is the place of the next report in a project, today.
 func (c *Core) nextReport(project uint32) (at uint32) {
-	r := c.records.rings.of(ringKey{project, uint16(c.day()), ReportRecords})
+	k := ringKey{project, uint16(c.day()), ReportRecords}
+	r := c.records.rings.of(k)
 	for range keptMost {
 		if rec := c.records.recordAt(r, r.next); rec == nil || !c.keeps(rec) {
 			break
 		}
 		r.step(r.next)
 	}
-	return c.records.nextRecord(ReportRecords, project)
+	return c.records.nextIn(r, k)
 }
 
 func (c *Core) keeps(r *record) bool {

@@ -118,11 +118,11 @@ func (d *Decoder) Grow(lines int) {
 }
 
 // Decoded is how far the arenas of a Decoder are in use.
-type Decoded struct{ lines, checkIns, modules int }
+type Decoded struct{ lines, checkIns, modules uint32 }
 
 // Decoded is what is in use now.
 func (d *Decoder) Decoded() Decoded {
-	return Decoded{len(d.lines), len(d.checkIns), len(d.modules)}
+	return Decoded{uint32(len(d.lines)), uint32(len(d.checkIns)), uint32(len(d.modules))}
 }
 
 // Rewind gives back what has been used since. Requests decoded since are dead then.

@@ -277,7 +277,8 @@ func (b *Batch) Reset() {
 	b.answers.Reset()
 }
 
-// BatchEnd is where a batch ends.
+// BatchEnd is where a batch ends. Each record passes one on, so it has at most four words: the compiler keeps those in
+// registers.
 type BatchEnd struct {
 	decisions, plain int
 	decoded          protocol.Decoded
