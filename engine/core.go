@@ -84,7 +84,8 @@ type Core struct {
 // LoadObject for what a checkpoint holds, Replay for every journal entry behind
 // it, then Start.
 func New(config Config) *Core {
-	c := &Core{config: config, tokens: newTokenKey(config.TokenKey), refusedAsks: make([]refusal, 4096), wokenAsks: make([]wokenAsk, 4096)}
+	c := &Core{config: config, tokens: newTokenKey(config.TokenKey)}
+	c.refusedAsks, c.wokenAsks = make([]refusal, askCells), make([]wokenAsk, askCells)
 	c.cluster.agreed = license.Today
 	if c.config.DevicesMax == 0 || c.config.DevicesMax > DevicesMax {
 		c.config.DevicesMax = DevicesMax

@@ -56,7 +56,7 @@ func (c *Core) placeWoken(d *Decision, row *deviceRow) placement {
 		return answered
 	}
 	ask := wokenAsk{d.Request.Stream, row.lastSeq, d.Request.Tag}
-	first := &c.wokenAsks[ask.stream%uint32(len(c.wokenAsks))]
+	first := &c.wokenAsks[ask.stream%askCells]
 	if first.stream == ask.stream && first.seq == ask.seq && first.tag != ask.tag {
 		return c.placeLost(d, row)
 	}

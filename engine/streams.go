@@ -283,6 +283,9 @@ func (k tokenKey) token(uuid *[16]byte, stream uint32, generation uint16) uint64
 // is not enough. It is the token of no stream.
 func (c *Core) deviceKey(uuid *[16]byte) uint64 { return c.tokens.token(uuid, 0, 0) }
 
+// askCells is how many refused asks, and how many asks of woken streams, are remembered.
+const askCells = 4096
+
 // refusal is the last ask for a place that was refused to a client, or to one that shares
 // the cell: its journal index, at first that of the start, and its tag. A refusal leaves
 // nothing else that a challenge could rest on. It is not stored: after a start all challenges
