@@ -462,13 +462,13 @@ func (s *simulation) judge(d *simDevice, r *protocol.Request, a *protocol.Answer
 		return // out of step, no place, a word to show: nothing is decided yet
 	}
 	change := simChange{r.UUID, r.Tag}
-	// A refused ask is not in seen. If it resumed its stream, the answer to a resend only says that it was decided.
-	if s.seen[change] || r.Kind == protocol.KindCheckIn && r.Seq == 0 && a.Kind == protocol.KindAccepted {
+	if s.seen[change] {
 		s.resent++
 		return
 	}
 	s.decided++
-	request, takes := *r, r.Seq != 0 || a.Kind == protocol.KindGranted
+	resumed := a.Stream != 0 && a.Token == r.Token // then a refused ask is not decided again either
+	request, takes := *r, r.Seq != 0 || a.Kind == protocol.KindGranted || resumed
 	want, item, stream := protocol.OK, s.itemName(r.Item), a.Stream
 	if a.Kind == protocol.KindGranted {
 		s.strangers[a.Stream] = a.DeviceKey == 0
