@@ -13,11 +13,13 @@ import (
 	"syscall"
 	"testing"
 	"testing/cryptotest"
+	"testing/synctest"
 	"time"
 
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/engine/decider"
+	"muster/internal/machine"
 	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
@@ -42,8 +44,7 @@ func TestSimulation(t *testing.T) {
 		var tally simTally
 		var err error
 		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			cryptotest.SetGlobalRandom(t, seed) // tags and nonces too: the seed is all that differs
-			tally, err = runSimulation(seed)
+			repeatably(t, seed, func() { tally, err = runSimulation(seed) })
 		}) || err != nil {
 			t.Fatalf("after %d seeds and %v: seed %d: %v\nreproduce: go test ./server/sim -count=1 -run '^TestSimulation$' -seed %d -seeds 1",
 				n+1, time.Since(began).Round(time.Millisecond), seed, err, seed)
@@ -57,6 +58,19 @@ func TestSimulation(t *testing.T) {
 	if seeds >= 20 && (total.crashes == 0 || total.passes == 0 || total.resent == 0 || total.edits == 0 || total.flips == 0) {
 		t.Error("the simulation has lost its edge")
 	}
+}
+
+// repeatably runs f so that the seed is all that differs: it gives the tags, the nonces and the clocks of devices.
+// These stand still, up to 40 days before or after the server's.
+func repeatably(t *testing.T, seed uint64, f func()) {
+	bootClock := machine.BootClock
+	defer func() { machine.BootClock = bootClock }()
+	machine.BootClock = func() time.Duration { return time.Hour }
+	synctest.Test(t, func(t *testing.T) {
+		cryptotest.SetGlobalRandom(t, seed)
+		time.Sleep(time.Until(time.Unix(modelStart+(int64(seed%3)-1)*40*86400, 0)))
+		f()
+	})
 }
 
 // simTally says how much happened.
