@@ -63,6 +63,9 @@ func (c *Catalog) PreviewImport(p *ParsedLicense) (*ImportPreview, error) {
 	if err := p.File.CheckImport(c.Server, c.Mode); err != nil {
 		return nil, fmt.Errorf("license file refused: %w", err)
 	}
+	if err := c.checkModules(p.File); err != nil {
+		return nil, err
+	}
 	before, known := c.License(p.File.LicenseID)
 	if !known {
 		return &ImportPreview{Outcome: Imported}, nil
@@ -252,19 +255,39 @@ func projectName(file *license.File, target ImportTarget) string {
 	return file.Alias
 }
 
-// addModules gives every module name of the file its ordinal on this server.
-func (e *Edit) addModules(file *license.File) {
-	s := e.settings()
+// ModulesMax bounds the module names that a server ever had: grants and counters hold their ordinals in 16 bits.
+const ModulesMax = 1<<16 - 1
+
+// newModules are the module names of a file that have no ordinal on this server yet.
+func (c *Catalog) newModules(file *license.File) (names []string) {
 	seen := map[string]bool{}
 	for i := range file.Items {
 		for _, name := range file.Items[i].Modules {
-			if _, known := e.next.modules.find(name); !known && !seen[name] {
+			if _, known := c.modules.find(name); !known && !seen[name] {
 				seen[name] = true
-				s.Modules = append(s.Modules, name)
+				names = append(names, name)
 			}
 		}
 	}
-	if len(seen) > 0 {
+	return names
+}
+
+// checkModules refuses a file with more new module names than there are ordinals left.
+func (c *Catalog) checkModules(file *license.File) error {
+	added, left := len(c.newModules(file)), max(0, ModulesMax-len(c.Modules[1:]))
+	if added > left {
+		return Refuse(ErrConflict, "Modules", "license %s has %d new module names, and this server has room for %d "+
+			"more of at most %d: ask the vendor for a file with names that earlier licenses had, or use another server",
+			file.LicenseID, added, left, ModulesMax)
+	}
+	return nil
+}
+
+// addModules gives every module name of the file its ordinal on this server.
+func (e *Edit) addModules(file *license.File) {
+	if names := e.Current().newModules(file); len(names) > 0 {
+		s := e.settings()
+		s.Modules = append(s.Modules, names...)
 		e.write(encode(ObjectSettings, 0, s))
 	}
 }
