@@ -305,6 +305,10 @@ func (s *Server) EndTickets() error {
 // Step moves the server's clock. An operator accepts a step back.
 func (s *Server) Step(by time.Duration) error {
 	ahead := s.ahead.Add(int64(by))
+	// Now, and not at the server's next tick: that could end a session which begins after this step.
+	if err := s.sim().Tickets.RotateIfDue(s.Now()); err != nil {
+		return err
+	}
 	return s.Edit(func(c *engine.Core) error { return c.SetBack(time.Now().UnixNano() + ahead) })
 }
 
