@@ -126,6 +126,10 @@ var arrows = map[string][]string{
 	"bench/lab":                {"bench", "bench/pace", "client", "internal/build", "internal/input", "internal/uplot", "license", "protocol", "storage/journal"},
 	"bench/peer":               {"internal/datagram", "storage/journal"},
 	"bench/attack":             {"bench", "client", "protocol", "license"},
+	"bench/width": {
+		"admin", "bench", "client", "engine", "engine/catalog", "engine/decider", "internal/remote", "license",
+		"protocol", "server",
+	},
 	"server/sim": {
 		"protocol", "license", "internal/machine", "internal/datagram", "storage/journal", "storage/journal/simdisk", "storage",
 		"engine", "engine/catalog", "engine/table", "engine/decider", "engine/front", "engine/session", "server", "client", "client/spool", "internal/files", "admin", "admin/alerts", "bench", "bench/peer",
