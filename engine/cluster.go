@@ -84,7 +84,13 @@ func (c *Core) readPosition(told []byte) (position []byte) {
 const (
 	queuesSince         = license.Release4
 	DeviceLicensesSince = license.Release4 // and loans
+	reuseSince          = license.Release5
 )
+
+// reusesRows says whether all nodes can follow when history is given up, a row of slots goes to another seat, or a
+// client's row to a further stream of another client. The effects are old, but older releases keep the former owner in
+// their indexes.
+func (c *Core) reusesRows() bool { return c.Agreed() >= reuseSince }
 
 // ReadBy is the first release that reads all that this one writes.
 const ReadBy = license.Release3
@@ -94,6 +100,10 @@ func (c *Core) Needs() license.Release {
 	needs := c.objects.Needs()
 	if c.hadLoans() || c.objects.NextID(catalog.ObjectDeviceLicense) > 1 {
 		needs = max(needs, DeviceLicensesSince)
+	}
+	full := c.counters.rowsTaken() >= c.counters.limit || c.deviceTable.Rows() >= c.config.DevicesMax
+	if c.reusesRows() && (full || c.slotTable.Rows() > 0) {
+		needs = max(needs, reuseSince)
 	}
 	for l := range catalog.All(c.Edit.Current().Licenses) {
 		needs = max(needs, l.File.Needs())

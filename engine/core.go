@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"sync/atomic"
@@ -23,6 +24,10 @@ type Config struct {
 	TokenKey [16]byte
 	// DevicesMax bounds the rows of the device table. The default (0) and the maximum is [DevicesMax].
 	DevicesMax uint32
+	// CountersMax is the number of counter rows at which history is given up. The default (0) is [CounterRowsMax].
+	CountersMax uint32
+	// RecordsMax bounds the pages of records. The default (0) is [DetailPagesMax].
+	RecordsMax uint32
 	// Alloc returns zeroed memory for pages, outside the Go heap if possible. Required.
 	Alloc func(bytes int) []byte
 }
@@ -44,7 +49,7 @@ type Core struct {
 	tokens        tokenKey      // streams.go
 	refusedLabels refusedLabels // labels.go
 	queues        queues        // queue.go: who waits for a seat
-	tally         tallies       // statistics.go
+	tally         tallies       // tallies.go
 	cluster       clusterState  // cluster.go: the epoch, and the release that all nodes run
 
 	config    Config
@@ -54,9 +59,9 @@ type Core struct {
 
 	// Derived from the tables, see derive.
 	byUUID    *table.Index
-	slotRows  map[slotKey]uint32
+	slotIndex slotIndex
+	loanIndex loanIndex
 	labelRows map[uint32]uint32 // first row of a device's label, by its primary row
-	hour      uint32            // whose peaks are begun
 	waiting   []place           // see releaseWaiting
 	starts    []serverStart     // see starts.go
 	recalls   recalls           // see revisions.go
@@ -65,7 +70,8 @@ type Core struct {
 	loansDue  []place           // see passLoans
 
 	// For check-ins that ask for a stream.
-	reuseAt     uint32 // row that was last given to a new device
+	reuseAt     uint32 // row at which the search for a reusable one goes on
+	census      census
 	started     uint64 // index at which the core was started
 	refusedAsks []refusal
 	wokenAsks   []wokenAsk
@@ -91,6 +97,9 @@ func New(config Config) *Core {
 		c.config.DevicesMax = DevicesMax
 	}
 	c.counters.state, c.shares.state, c.records.state, c.ledger.state = &c.state, &c.state, &c.state, &c.state
+	c.counters.limit, c.counters.oldLimit = cmp.Or(config.CountersMax, CounterRowsMax), CounterRowsMax
+	c.records.limit = cmp.Or(config.RecordsMax, DetailPagesMax)
+	c.counters.shares, c.records.counters, c.shares.byScope = &c.shares, &c.counters, map[Scope]*share{}
 	c.tables = table.NewSet(config.Alloc, // in the order of their numbers
 		&c.metaTable, &c.deviceTable, &c.seatTable, &c.counterTable, &c.slotTable,
 		&c.detailTable, &c.minuteTable, &c.labelTable, &c.creditTable, &c.machineTable)
@@ -187,12 +196,13 @@ func (c *Core) Changed() bool { return len(c.body) > 0 }
 func (c *Core) Lead() {
 	c.making, c.started = true, c.index+1
 	c.counters.separatedAt, c.counters.notesFrom = uint32(c.counters.value(separatedAtKey, 0)), 0
+	c.shares.hour, c.shares.unopened = 0, nil // the former leader may not have opened all peaks
 	clear(c.refusedAsks)
 }
 
 // derive builds everything that follows from rows.
 func (c *Core) derive() {
-	c.hour, c.shares.passed = Hour.At(c.now), c.second
+	c.shares.hour, c.shares.unopened, c.shares.passed = 0, nil, c.second
 	c.ledger.forget()
 	c.shares.forgetSeats()
 	c.waiting = nil
@@ -203,16 +213,9 @@ func (c *Core) derive() {
 	c.indexDevices()
 	c.indexShares()
 	c.indexCredits()
+	c.indexLoans()
+	c.queues, c.loanSlot, c.census, c.periodsOf = queues{}, 0, census{}, periodsMark{}
 	c.turnPeriods()
-	c.queues, c.loanSlot = queues{}, 0
-}
-
-func (c *Core) indexSlots() {
-	c.slotRows = make(map[slotKey]uint32, c.slotTable.Rows())
-	for n := range c.slotTable.Rows() {
-		r := c.slotRow(n)
-		c.slotRows[slotKey{place(r.owner), r.bucket % slotRowsCircle}] = n
-	}
 }
 
 func (c *Core) indexLabels() {
@@ -254,9 +257,11 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 	c.body = buffer
 	c.grants.reset()
 	c.closeMinute()
-	c.shares.pass()
-	c.turnHour()
 	c.followPeriods()
+	if c.making {
+		c.upgradeHistory()
+	}
+	c.passSeats()
 	if len(c.waiting) > 0 && c.making {
 		c.releaseWaiting()
 	}
@@ -265,6 +270,11 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 		c.sweepQueues()
 		c.passLoans()
 	}
+}
+
+// HasChores says that Begin has left work for further batches. They should follow soon, also without requests.
+func (c *Core) HasChores() bool {
+	return c.making && (len(c.shares.unopened) > 0 || len(c.loansDue) > 0 || c.creditIndex.anyEnded(c.second))
 }
 
 // Close ends the batch and returns its effects, the body of one journal entry;
@@ -287,18 +297,19 @@ func (c *Core) Publish() {
 	for _, st := range c.shares.touched {
 		totals := c.counters.valuesOf(counterKey{item: st.ordinal})
 		st.publish(totals[valueUses])
-		st.usage.Authorizations.Store(totals[valueAuthorizations])
-		st.usage.Reports.Store(totals[valueReports])
-		st.usage.Overuse.Store(totals[valueOveruse])
+		show(&st.usage.Authorizations, totals[valueAuthorizations])
+		show(&st.usage.Reports, totals[valueReports])
+		show(&st.usage.Overuse, totals[valueOveruse])
 		if st.queued {
 			c.publishQueue(st)
 		}
 		if st.settled {
-			st.usage.Unlimited.Store(c.counters.value(creditKey(0, st.ordinal), creditUnlimited))
+			show(&st.usage.Unlimited, c.counters.value(creditKey(0, st.ordinal), creditUnlimited))
 		}
 		c.noteUse(st)
 	}
 	c.shares.touched = c.shares.touched[:0]
+	c.shares.publishShares()
 	c.tally.publish()
 	if c.published.Load() != c.catalog {
 		c.published.Store(c.catalog)

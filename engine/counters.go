@@ -1,9 +1,7 @@
 package engine
 
 import (
-	"cmp"
 	"errors"
-	"slices"
 	"unsafe"
 
 	"muster/protocol"
@@ -20,6 +18,7 @@ const (
 	spanShared   = 5 // totals that are shared with another part of the cluster: see uncounted.go
 	spanFirst    = 6 // a first report after a separation: see uncounted.go
 	spanQueue    = 7 // waiting for an item's seats: see queue.go
+	spanHistory  = 8 // which history is missing: see history.go
 	spanSeries   = 256
 )
 
@@ -52,12 +51,10 @@ type counterRows struct {
 		key counterKey // the zero key has no row, so a zero cell never answers
 		row uint32
 	}
-	// aged are the rows of slots and of hours, oldest first: they are used again
-	// when their time is over.
-	aged  [Grains][]uint32
+	aged  [tiers]aging
 	notes uint32 // rows of notes for others, see uncounted.go
-	// totals are the keys of all total rows: what ever was counted for what.
-	totals []counterKey
+	// totals are the rows that never age, under each scope that covers them: what ever was counted for what.
+	totals map[Scope][]uint32
 }
 
 // counters is what was counted, of everything: it finds and makes the rows of keys.
@@ -68,6 +65,13 @@ type counters struct {
 	dropped     [counterValues]uint64 // counts of rows that are not kept
 	separatedAt uint32                // second at which this server went on without others, 0: it never did
 	notesFrom   uint32                // row before which there are no notes of that any more
+
+	// See retention.go and history.go.
+	shares      *shares // read for the periods of items
+	limit       uint32  // rows
+	oldLimit    uint32  // that of older releases
+	mayShorten  bool
+	rowsGivenUp uint32 // when it changes, cells that were found before may be another key's
 }
 
 // words is the key as two machine words, cheap to hash and to compare.
@@ -95,20 +99,28 @@ func (k *counterKey) isNote() bool { return k.span == spanShared || k.span == sp
 func (r *counterRows) add(k counterKey, row uint32) {
 	r.rows[k] = row
 	r.cache[mix(k.words())>>58].key = counterKey{} // after a clock was set back, a replay may have a former row there
-	switch g, series := k.grain(); {
+	switch t, ages := k.tier(); {
 	case k.isNote(): // there may be many
 		r.notes++
-	case !series:
-		r.totals = append(r.totals, k)
-	case g != Day:
-		r.aged[g] = append(r.aged[g], row)
+	case ages:
+		r.aged[t].add(k.bucket, row)
+	default:
+		r.addTotal(k, row)
+	}
+}
+
+func (r *counterRows) addTotal(k counterKey, row uint32) {
+	for _, s := range [...]Scope{{}, {Project: k.project}, {Item: k.item}, {k.project, k.item}} {
+		if rows := r.totals[s]; len(rows) == 0 || rows[len(rows)-1] != row { // with an ordinal of 0, scopes repeat
+			r.totals[s] = append(rows, row)
+		}
 	}
 }
 
 // remove forgets a key whose row goes to another one.
-func (r *counterRows) remove(k counterKey, row uint32) {
-	if g, series := k.grain(); series && g != Day {
-		r.aged[g] = without(r.aged[g], row)
+func (r *counterRows) remove(k counterKey) {
+	if t, ages := k.tier(); ages {
+		r.aged[t].remove(k.bucket)
 	}
 	if k.isNote() {
 		r.notes--
@@ -117,84 +129,44 @@ func (r *counterRows) remove(k counterKey, row uint32) {
 	r.cache[mix(k.words())>>58].key = counterKey{}
 }
 
-// without takes a number out of a queue: the first one, where its owner chose it. One
-// that was rebuilt may have others of the same age before it.
-func without(queue []uint32, n uint32) []uint32 {
-	if i := slices.Index(queue, n); i >= 0 {
-		copy(queue[1:i+1], queue[:i])
-		return queue[1:]
-	}
-	return queue
-}
-
 // indexCounters finds every row by its key again.
 func (c *counters) indexCounters() {
-	c.keys = counterRows{rows: make(map[counterKey]uint32, c.counterTable.Rows())}
+	c.keys = counterRows{rows: make(map[counterKey]uint32, c.counterTable.Rows()), totals: map[Scope][]uint32{}}
 	c.lineCache = lineCache{}
 	for n := range c.counterTable.Rows() {
 		if k := c.counter(n).key; k != (counterKey{}) {
 			c.keys.add(k, n)
 		}
 	}
-	for g := range c.keys.aged {
-		slices.SortFunc(c.keys.aged[g], func(a, b uint32) int {
-			return cmp.Or(cmp.Compare(c.counter(a).key.bucket, c.counter(b).key.bucket), cmp.Compare(a, b))
-		})
-	}
 }
 
 var errNoRow = errors.New("something is counted in a row that no entry made")
 
 // rowOf returns the row of a key. In life it makes one when there is none; in
-// replay an entry before has made it, or its time is over and another key has it.
+// replay an entry before has made it. History that is over, or was given up, has none.
 func (c *counters) rowOf(k counterKey) uint32 {
-	_, series := k.grain()
-	if series && k.over(c.now) { // before the lookup: a replay still finds the keys of rows that were used again
+	if k.over(c.now) {
 		return noRow
 	}
-	if row, ok := c.keys.lookup(k); ok {
-		return row
-	}
+	row, ok := c.keys.lookup(k)
 	switch {
-	case !c.making:
-		if !series {
-			c.fault = errNoRow
-		}
+	case ok && !c.derived && c.counter(row).key != k: // a replay still finds the keys of rows that were reused
 		return noRow
-	case series && c.counterTable.Rows()-c.keys.notes >= CounterRowsMax:
-		return noRow
+	case ok:
+		return row
+	case c.making && !c.givenUp(k):
+		return c.giveRow(c.nextCounter(), k)
+	case k.span < spanSeries:
+		c.fault = errNoRow
 	}
-	e := counterEffect{row: c.nextCounter(), key: k}
+	return noRow
+}
+
+func (c *counters) giveRow(row uint32, k counterKey) uint32 {
+	e := counterEffect{row: row, key: k}
 	c.body = e.append(c.body)
 	e.applyTo(c)
-	return e.row
-}
-
-// nextCounter is the row for a new key: one whose time is over, else a new one.
-func (c *counters) nextCounter() uint32 {
-	for g := range Day {
-		if q := c.keys.aged[g]; len(q) > 0 && c.counter(q[0]).key.over(c.now) {
-			return q[0]
-		}
-	}
-	if row, ok := c.overNote(); ok {
-		return row
-	}
-	return c.counterTable.Rows()
-}
-
-// overNote finds a row with a note for others whose time is over, see uncounted.go. It looks at some rows
-// at a time, for there may be many.
-func (c *counters) overNote() (row uint32, ok bool) {
-	if c.separatedAt == 0 || c.now < int64(c.separatedAt)+mergeSeconds {
-		return 0, false
-	}
-	for end := min(c.counterTable.Rows(), c.notesFrom+100); c.notesFrom < end; c.notesFrom++ {
-		if k := c.counter(c.notesFrom).key; k.isNote() && k != separatedAtKey {
-			return c.notesFrom, true
-		}
-	}
-	return 0, false
+	return row
 }
 
 func (c *counters) total(project, item uint32, value uint8) cell {
@@ -263,7 +235,7 @@ const (
 // beginning of 1970: seconds divided by their length.
 type Grain uint8
 
-// The grains, frozen.
+// The grains, frozen. A full table keeps them for a shorter time, see [History].
 const (
 	Slot Grain = iota // three minutes, kept for 35 days
 	Hour              // kept for 400 days
@@ -273,9 +245,6 @@ const (
 
 // Seconds is the length of an interval.
 func (g Grain) Seconds() int64 { return [Grains]int64{protocol.SlotSeconds, 3600, 86400}[g] }
-
-// kept is for how many seconds intervals of a grain are kept; days are for ever.
-func (g Grain) kept() int64 { return [Grains]int64{35 * 86400, 400 * 86400, 1 << 62}[g] }
 
 // At is the interval of a unix second.
 func (g Grain) At(second int64) uint32 { return uint32(second / g.Seconds()) }
@@ -287,12 +256,6 @@ func (k *counterKey) grain() (g Grain, ok bool) {
 
 // measure is that of a series' key.
 func (k *counterKey) measure() Measure { return Measure((k.span - spanSeries) >> 4) }
-
-// over says that the time of a series' row has passed: no report can name it.
-func (k *counterKey) over(now int64) bool {
-	g, _ := k.grain()
-	return (int64(k.bucket)+1)*counterValues*g.Seconds()+g.kept() < now
-}
 
 // seriesKey names the row of a series that holds an interval; at is its value.
 func seriesKey(project, item uint32, module uint16, m Measure, g Grain, interval uint32) (k counterKey, at uint8) {
@@ -341,13 +304,10 @@ func (c *counters) lineCells(k lineKey) []lineCells {
 	h := (uint64(k.project)<<32|uint64(k.item))*0x9E3779B97F4A7C15 ^ (uint64(k.module)<<32|uint64(k.slot))*0xC2B2AE3D27D4EB4F
 	at := h >> 56
 	if c.lineCache.keys[at] != k {
-		module, second := uint16(k.module), int64(k.slot)*protocol.SlotSeconds
-		cells := lineCells{
-			quota: c.rowOf(counterKey{item: k.item}),
-			total: c.rowOf(counterKey{project: k.project, item: k.item, module: module}),
-			slot:  c.series(k.project, k.item, module, Uses, Slot, k.slot),
-			hour:  c.series(k.project, k.item, module, Uses, Hour, Hour.At(second)),
-			day:   c.series(k.project, k.item, module, Uses, Day, Day.At(second)),
+		givenUp := c.rowsGivenUp
+		cells := c.findLine(k)
+		if c.rowsGivenUp != givenUp {
+			cells = c.findLine(k)
 		}
 		if cells.quota == noRow || cells.total == noRow {
 			k = lineKey{} // rows that may be made later
@@ -355,6 +315,17 @@ func (c *counters) lineCells(k lineKey) []lineCells {
 		c.lineCache.keys[at], c.lineCache.cells[at] = k, cells
 	}
 	return c.lineCache.cells[at : at+1]
+}
+
+func (c *counters) findLine(k lineKey) lineCells {
+	module, second := uint16(k.module), int64(k.slot)*protocol.SlotSeconds
+	return lineCells{
+		quota: c.rowOf(counterKey{item: k.item}),
+		total: c.rowOf(counterKey{project: k.project, item: k.item, module: module}),
+		slot:  c.series(k.project, k.item, module, Uses, Slot, k.slot),
+		hour:  c.series(k.project, k.item, module, Uses, Hour, Hour.At(second)),
+		day:   c.series(k.project, k.item, module, Uses, Day, Day.At(second)),
+	}
 }
 
 // open sets the pointers, and marks their pages as changed by the current journal entry. Once for

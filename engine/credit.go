@@ -177,7 +177,7 @@ func (c *Core) tellCredit(d *Decision, seq uint32) {
 // several batches.
 func (c *Core) endCredits() {
 	c.reviveCredits()
-	for !c.Full() {
+	for range choresPerBatch {
 		row, until, ok := c.creditIndex.ended(c.second)
 		if !ok {
 			return
@@ -350,9 +350,13 @@ func (x *creditIndex) remove(row, stream uint32) {
 	}
 }
 
+func (x *creditIndex) anyEnded(now uint32) bool {
+	return x.ends.Len() > 0 && x.ends.heap[0].until <= now
+}
+
 // ended takes the next credit whose grant was to end by now.
 func (x *creditIndex) ended(now uint32) (row, until uint32, ok bool) {
-	if x.ends.Len() == 0 || x.ends.heap[0].until > now {
+	if !x.anyEnded(now) {
 		return 0, 0, false
 	}
 	end := heap.Pop(&x.ends).(creditEnd)

@@ -10,7 +10,7 @@ import (
 
 // The latest reports, authorizations and denials of every project and day are
 // kept one by one [STAT-1], [STAT-4]: each kind in a ring of records that is a
-// few pages long. Pages are used again after 35 days, the oldest first.
+// few pages long. Pages are used again after 35 days, the oldest first, and earlier if the table is full.
 
 // RecordKind is what a ring holds.
 type RecordKind uint8
@@ -74,13 +74,15 @@ type ring struct {
 type rings struct {
 	all   map[ringKey]*ring
 	today [recordKinds][]*ring // by project; may be of an earlier day
-	pages []uint32             // in use, oldest first
+	pages [recordKinds]aging   // by day
 }
 
 // records are the latest records of everything.
 type records struct {
 	*state
-	rings rings
+	rings    rings
+	limit    uint32    // pages
+	counters *counters // for the marks of history.go
 }
 
 // indexDetails finds every ring by its pages.
@@ -89,12 +91,9 @@ func (l *records) indexDetails() {
 	for n := range uint32(l.detailTable.Pages()) {
 		if o := l.detailsOwner(n); o.day != 0 {
 			l.rings.ring(o.ring()).pages[o.part] = n + 1
-			l.rings.pages = append(l.rings.pages, n)
+			l.rings.pages[o.kind].add(uint32(o.day), n)
 		}
 	}
-	slices.SortFunc(l.rings.pages, func(a, b uint32) int {
-		return cmp.Or(cmp.Compare(l.detailsOwner(a).day, l.detailsOwner(b).day), cmp.Compare(l.detailTable.Page(a).Index(), l.detailTable.Page(b).Index()))
-	})
 	for _, r := range l.rings.all {
 		r.next = l.ringHead(r)
 	}
@@ -212,33 +211,81 @@ func (l *records) editRecord(at uint32) *record {
 	return &(*recordRow)(l.detailTable.Edit(at/recordsPerRow, l.index))[at%recordsPerRow]
 }
 
-// newDetailPage gives a ring a page: the oldest when its time is over or when
-// there are as many as may be, else a new one.
+// newDetailPage gives a ring a page: the oldest when its time is over, else a new one, or one of a full table.
 func (l *records) newDetailPage(owner detailOwner) {
-	n := uint32(l.detailTable.Pages())
-	if old := l.rings.pages; len(old) > 0 {
-		day := l.detailsOwner(old[0]).day
-		if uint32(day)+detailDays < uint32(owner.day) || n >= DetailPagesMax {
-			n = old[0]
-		}
+	n, reused := l.oldestPage(l.firstUsual(), ReportRecords, AuthorizationRecords, DenialRecords)
+	if !reused && uint32(l.detailTable.Pages()) >= l.limit {
+		n, reused = l.leastNeededPage()
+	}
+	if reused {
+		from := l.detailsOwner(n)
+		l.counters.raiseMark(recordHorizonsKey, uint8(from.kind), uint32(from.day)+1)
+	} else {
+		n = uint32(l.detailTable.Pages())
 	}
 	e := detailPageEffect{page: n, owner: owner}
 	l.body = e.append(l.body)
 	e.applyTo(l)
 }
 
-// takePage notes that a page went from its ring to another.
-func (r *rings) takePage(n uint32, from, to detailOwner) {
-	if from.day != 0 {
-		r.pages = without(r.pages, n)
-		old := r.ring(from.ring())
-		old.pages[from.part] = 0
-		if old.pages == ([ringParts]uint32{}) && from.day != to.day {
-			delete(r.all, from.ring())
+// firstUsual is the first day whose time is not over.
+func (l *records) firstUsual() uint32 { return max(l.day(), detailDays) - detailDays }
+
+const anyDay = 1 << 16
+
+// leastNeededPage is the page that a full table gives up. Denials outlast the other kinds: they alone say who was
+// refused. Today's pages go last, so that a report can still be rejected.
+func (l *records) leastNeededPage() (page uint32, found bool) {
+	for _, end := range [...]uint32{l.day(), anyDay} {
+		if n, ok := l.oldestPage(end, AuthorizationRecords, ReportRecords); ok {
+			return n, true
+		}
+		if n, ok := l.oldestPage(end, DenialRecords); ok {
+			return n, true
 		}
 	}
+	return 0, false
+}
+
+// oldestPage finds the oldest page of some kinds, of a day before end.
+func (l *records) oldestPage(end uint32, kinds ...RecordKind) (page uint32, found bool) {
+	for _, kind := range kinds {
+		n, ok := l.rings.pages[kind].oldest(end, func(n, day uint32) bool {
+			o := l.detailsOwner(n)
+			return o.kind == kind && uint32(o.day) == day
+		})
+		if ok {
+			page, found, end = n, true, uint32(l.detailsOwner(n).day)
+		}
+	}
+	return page, found
+}
+
+// pagesInUse leaves out the pages whose time is over.
+func (l *records) pagesInUse() uint32 {
+	n := uint32(l.detailTable.Pages())
+	for kind := range recordKinds {
+		n -= l.rings.pages[kind].before(l.firstUsual())
+	}
+	return n
+}
+
+// takePage notes that a page went from its ring to another.
+func (r *rings) takePage(n uint32, from, to detailOwner) {
 	r.ring(to.ring()).pages[to.part] = n + 1
-	r.pages = append(r.pages, n)
+	if from.day != to.day || from.kind != to.kind {
+		r.pages[from.kind].remove(uint32(from.day))
+		r.pages[to.kind].add(uint32(to.day), n)
+	}
+	if from.day == 0 {
+		return
+	}
+	old := r.ring(from.ring())
+	old.pages[from.part] = 0
+	if old.pages == ([ringParts]uint32{}) {
+		delete(r.all, from.ring())
+		old.day = 0 // so that it does not pass for today's
+	}
 }
 
 // Record is one of the latest reports, authorizations or denials.

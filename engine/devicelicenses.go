@@ -168,13 +168,13 @@ func (l *DeviceLicense) decision() *Decision {
 
 // checkUsesAhead refuses more uses than the next period has left for a project.
 func (c *Core) checkUsesAhead(l *DeviceLicense, p *catalog.Project, item *catalog.Item) error {
-	used := func(project uint32) (n uint64) {
-		for _, line := range c.Series(Scope{project, item.Ordinal}, Uses, Day, Day.At(l.Ahead), Day.At(l.Ahead)) {
-			n += line.Values[0]
+	used, day := map[uint32]uint64{}, Day.At(l.Ahead)
+	for _, sh := range c.shares.itemState(item.Ordinal).shares {
+		for _, line := range c.Series(Scope{sh.project, item.Ordinal}, Uses, Day, day, day) {
+			used[sh.project] += line.Values[0]
 		}
-		return n
 	}
-	left := c.stockOf(item, p, used(0), used).Within(item.Quota).Left()
+	left := c.stockOf(item, p, used).Within(item.Quota).Left()
 	if l.Uses > left {
 		return catalog.Refuse(catalog.ErrConflict, "uses", "item %s has %d %ss left for project %s from %s: choose fewer",
 			item.Name(), left, item.ChargeWay, p.ID, license.FirstDay(l.Ahead))
@@ -250,17 +250,26 @@ func (c *Core) orderOf(l DeviceLicense) deviceuses.Order {
 
 // roomForDeviceLicense forgets the oldest device license that has ended, if there are as many as there may be.
 func (c *Core) roomForDeviceLicense() bool {
-	serials := c.objects.IDs(catalog.ObjectDeviceLicense)
-	if len(serials) < DeviceLicensesMax {
+	if len(c.loanIndex.licenseEnds) < DeviceLicensesMax {
 		return true
 	}
-	for _, serial := range serials {
-		if l, _ := c.DeviceLicense(serial); l.Until <= c.now {
+	for _, serial := range c.DeviceLicenses() {
+		if c.loanIndex.licenseEnds[serial] <= c.now {
 			c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectDeviceLicense, ID: serial}, nil)
 			return true
 		}
 	}
 	return false
+}
+
+// deviceLicensesInUse counts those that have not ended.
+func (c *Core) deviceLicensesInUse() (n uint32) {
+	for _, until := range c.loanIndex.licenseEnds {
+		if until > c.now {
+			n++
+		}
+	}
+	return n
 }
 
 // DeviceLicense finds a device license by its serial number.

@@ -66,14 +66,15 @@
 //   - checkin.go, match.go, grants.go: a check-in, the item that it gets, and its signed grant
 //   - room.go: whether an item has room, and why not; revisions.go: how a revision reaches devices
 //   - report.go, counters.go: a report, and where it counts
-//   - seats.go, shares.go, slots.go: who holds seats, and what counts against the quota
+//   - limits.go, retention.go, reuse.go, aging.go: which rows a full table reuses; history.go: what is missing then
+//   - seats.go, shares.go, expiries.go, slots.go, peaks.go: who holds seats, and what counts against the quota
 //   - credit.go, pace.go, withdraw.go: uses that are set aside, above the ceiling, or rejected afterwards
 //   - queue.go, period.go, creditperiod.go: waiting for a seat, and quotas that start again
 //   - loans.go, borrowers.go, devicelicenses.go: seats that are held without contact, and device licenses
 //   - effect*.go: what the journal holds
 //   - ledger.go, statement.go, starts.go: the ledger, usage statements, other copies of the server's data
 //   - cluster.go, uncounted.go: epochs, upgrades node by node, counts of a part that was cut off
-//   - statistics.go, details.go, devices.go, labels.go, edits.go: what operators read and change
+//   - statistics.go, tallies.go, details.go, devices.go, labels.go, edits.go: what operators read and change
 //
 // docs/internals/ARCHITECTURE.md says what other packages do.
 package engine

@@ -52,7 +52,7 @@ func (e *counterEffect) applyTo(c *counters) {
 		c.lineCache = lineCache{}
 	}
 	if c.derived && r.key != (counterKey{}) {
-		c.keys.remove(r.key, e.row)
+		c.keys.remove(r.key)
 	}
 	*r = counterRow{key: e.key}
 	c.keys.add(e.key, e.row)
@@ -81,7 +81,7 @@ func (e *countEffect) apply(c *Core) {
 	case k.span == spanTotal && k.project != 0 && k.item != 0 && e.value == valueUses:
 		sh := c.shares.share(k.item, k.project)
 		sh.life.Counted += e.delta
-		c.shares.touch(sh.of)
+		c.shares.changed(sh)
 	case k.span == spanDisputed && k.project == 0 && e.value == disputedOpen:
 		c.shares.itemState(k.item).disputed += e.delta
 		c.shares.touch(c.shares.itemState(k.item))
@@ -93,7 +93,7 @@ func (e *countEffect) apply(c *Core) {
 		if g, _ := k.grain(); g == Day && sumFor(&quota.Use{}, k.measure()) != nil {
 			sh := c.shares.share(k.item, k.project)
 			sh.addToPeriod(k.measure(), k.bucket*counterValues+uint32(e.value), e.delta)
-			c.shares.touch(sh.of)
+			c.shares.changed(sh)
 		}
 	}
 }
@@ -155,10 +155,12 @@ func (e *slotRowEffect) read(r *reader) {
 
 func (e *slotRowEffect) apply(c *Core) {
 	r := (*slotRow)(c.slotTable.Edit(e.row, c.index))
-	*r = slotRow{owner: uint32(e.owner), item: e.item, bucket: e.bucket}
+	to := slotRow{owner: uint32(e.owner), item: e.item, bucket: e.bucket}
 	if c.derived {
-		c.slotRows[slotKey{e.owner, e.bucket % slotRowsCircle}] = e.row
+		c.slotIndex.remove(r)
+		c.slotIndex.add(&to, e.row)
 	}
+	*r = to
 }
 
 // slotUseEffect counts a seat in a slot [SLOT-1].

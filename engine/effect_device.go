@@ -35,8 +35,8 @@ func (e *streamEffect) read(r *reader) {
 func (e *streamEffect) apply(c *Core) {
 	d := c.editDevice(e.row)
 	another := d.firstSeen == 0 || d.uuid != e.uuid // the row was another client's, or has no owner
-	indexed := another && c.derived && e.flags&flagSecondary == 0
-	if indexed && d.firstSeen != 0 {
+	indexed := another && c.derived
+	if indexed && d.firstSeen != 0 && d.flags&flagSecondary == 0 {
 		c.byUUID.Remove(&d.uuid, &c.deviceTable)
 	}
 	if another {
@@ -44,7 +44,7 @@ func (e *streamEffect) apply(c *Core) {
 	}
 	d.uuid, d.generation, d.flags = e.uuid, e.generation, e.flags
 	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.lastSeq, e.lastTag, uint16(e.project), c.second
-	if indexed {
+	if indexed && e.flags&flagSecondary == 0 {
 		c.byUUID.Add(&e.uuid, e.row, &c.deviceTable)
 	}
 }
@@ -275,7 +275,7 @@ func (e *creditEffect) apply(c *Core) {
 			a.life.NotReported += e.notReported
 		}
 		sh.of.settled = true
-		c.shares.touch(sh.of)
+		c.shares.changed(sh)
 	}
 	*r = e.credit
 	for _, at := range [...]*[2]cell{&e.inItem, &e.inProject} {

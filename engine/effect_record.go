@@ -175,6 +175,6 @@ func (e *withdrawEffect) apply(c *Core) {
 		sh.life.Rejected += e.n
 		sh.of.life.Rejected += e.n
 		sh.of.settled = true
-		c.shares.touch(sh.of)
+		c.shares.changed(sh)
 	}
 }

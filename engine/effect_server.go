@@ -168,9 +168,11 @@ func (e *objectEffect) read(r *reader) {
 
 func (e *objectEffect) apply(c *Core) {
 	o := catalog.Object{Key: e.key, Index: c.index, Data: bytes.Clone(e.data)}
+	before := c.Object(e.key)
 	if !c.objects.Set(o) || !c.derived {
 		return
 	}
+	c.indexLoan(e.key, before)
 	if err := c.Edit.Apply(o); err != nil {
 		c.fault = err
 	}

@@ -15,13 +15,12 @@ import (
 type followed struct {
 	Clients  map[[16]byte]uint32
 	Counters map[counterKey]uint32
-	Aged     [Grains][]uint32
-	Totals   map[counterKey]bool
+	Aged     []map[uint32]uint32 // rows by bucket
+	Totals   map[Scope][]uint32
 	Slots    map[slotKey]uint32
 	Labels   map[uint32]uint32
 	Credits  map[uint32]uint32
 	Rings    map[ringKey]ring
-	Pages    []uint32 // of records
 	Items    []followedItem
 	Projects []string
 }
@@ -37,8 +36,8 @@ type followedShare struct{ held, uses uint64 }
 func (c *Core) followed(t *testing.T) followed {
 	t.Helper()
 	f := followed{
-		Clients: map[[16]byte]uint32{}, Counters: c.counters.keys.rows, Totals: map[counterKey]bool{}, Slots: c.slotRows, Labels: c.labelRows, Credits: c.creditIndex.first,
-		Rings: map[ringKey]ring{}, Pages: slices.Sorted(slices.Values(c.records.rings.pages)),
+		Clients: map[[16]byte]uint32{}, Counters: c.counters.keys.rows, Totals: map[Scope][]uint32{}, Slots: c.slotIndex.rows, Labels: c.labelRows, Credits: c.creditIndex.first,
+		Rings: map[ringKey]ring{},
 	}
 	for n := range c.deviceTable.Rows() {
 		if d := c.device(n); d.flags&flagSecondary == 0 {
@@ -51,11 +50,15 @@ func (c *Core) followed(t *testing.T) followed {
 	if int(c.Clients()) != len(f.Clients) {
 		t.Fatalf("%d clients are indexed, there are %d", c.Clients(), len(f.Clients))
 	}
-	for g, rows := range c.counters.keys.aged {
-		f.Aged[g] = slices.Sorted(slices.Values(rows))
+	for _, a := range slices.Concat(c.counters.keys.aged[:], c.records.rings.pages[:], []aging{c.slotIndex.aged}) {
+		live := map[uint32]uint32{}
+		for _, b := range a.buckets {
+			live[b.number] = b.live
+		}
+		f.Aged = append(f.Aged, live)
 	}
-	for _, k := range c.counters.keys.totals {
-		f.Totals[k] = true
+	for s, rows := range c.counters.keys.totals {
+		f.Totals[s] = slices.Sorted(slices.Values(rows))
 	}
 	for k, r := range c.records.rings.all {
 		f.Rings[k] = *r
@@ -65,7 +68,7 @@ func (c *Core) followed(t *testing.T) followed {
 		if st != nil {
 			item = followedItem{held: st.held, disputed: st.disputed, setAside: st.setAside, notReported: st.life.NotReported}
 			for _, sh := range st.shares {
-				if sh != nil {
+				if sh.held+sh.life.Counted > 0 {
 					item.shares = append(item.shares, followedShare{sh.held, sh.life.Counted})
 				}
 			}
@@ -151,13 +154,12 @@ func mustFollow(t *testing.T, when string, want, got followed) {
 	}
 	check("clients", maps.Equal(want.Clients, got.Clients), want.Clients, got.Clients)
 	check("counters", maps.Equal(want.Counters, got.Counters), len(want.Counters), len(got.Counters))
-	check("aged counters", fmt.Sprint(want.Aged) == fmt.Sprint(got.Aged), want.Aged, got.Aged)
-	check("totals", maps.Equal(want.Totals, got.Totals), want.Totals, got.Totals)
+	check("aged rows", fmt.Sprint(want.Aged) == fmt.Sprint(got.Aged), want.Aged, got.Aged)
+	check("totals", maps.EqualFunc(want.Totals, got.Totals, slices.Equal), want.Totals, got.Totals)
 	check("slots", maps.Equal(want.Slots, got.Slots), want.Slots, got.Slots)
 	check("labels", maps.Equal(want.Labels, got.Labels), want.Labels, got.Labels)
 	check("credits", maps.Equal(want.Credits, got.Credits), want.Credits, got.Credits)
 	check("rings", maps.Equal(want.Rings, got.Rings), want.Rings, got.Rings)
-	check("pages of records", slices.Equal(want.Pages, got.Pages), want.Pages, got.Pages)
 	check("items", fmt.Sprint(want.Items) == fmt.Sprint(got.Items), want.Items, got.Items)
 	check("projects", slices.Equal(want.Projects, got.Projects), want.Projects, got.Projects)
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"crypto/rand"
 	"fmt"
@@ -27,6 +28,7 @@ type bed struct {
 	server  license.ServerIdentity
 	now     time.Time
 	journal []entry
+	limits  Config
 	// what the last checkpoint holds
 	pages   map[table.PageID]table.Page
 	objects map[catalog.ObjectKey]catalog.Object
@@ -67,7 +69,16 @@ func newBed(t testing.TB) *bed {
 }
 
 func (b *bed) config() Config {
-	return Config{Server: b.server, Trusted: b.ring, TokenKey: [16]byte{7}, DevicesMax: devicesMax, Alloc: func(n int) []byte { return make([]byte, n) }}
+	c := b.limits
+	c.Server, c.Trusted, c.TokenKey, c.DevicesMax = b.server, b.ring, [16]byte{7}, cmp.Or(c.DevicesMax, devicesMax)
+	c.Alloc = func(n int) []byte { return make([]byte, n) }
+	return c
+}
+
+// limit restarts the core with other limits.
+func (b *bed) limit(limits Config) {
+	b.limits = limits
+	b.recover()
 }
 
 // recover makes a new core from the checkpoint and the journal, as a restart does.

@@ -1,6 +1,9 @@
 package engine
 
-import "muster/protocol"
+import (
+	"muster/engine/catalog"
+	"muster/protocol"
+)
 
 // Limits of the core. Each has a defined answer when it is reached.
 const (
@@ -19,12 +22,10 @@ const (
 	// Those that ended more than 30 days ago make room; a check-in that would need
 	// one more is answered busy.
 	SeatsMax = 64
-	// CounterRowsMax bounds the rows of counters, 1 GiB. Beyond it new series are
-	// not recorded; quotas and totals are. Notes for others that were left come on top:
+	// CounterRowsMax is the default of [Config.CountersMax], 1 GiB. Notes for others that were left come on top:
 	// 64 bytes for each device that reports in the 30 days afterwards.
 	CounterRowsMax = 1 << 24
-	// DetailPagesMax bounds the pages of the latest reports, authorizations and
-	// denials, 256 MiB. Beyond it the oldest are used again before their 35 days.
+	// DetailPagesMax is the default of [Config.RecordsMax], 256 MiB.
 	DetailPagesMax = 1 << 16
 	// QueueMax bounds the waiters of one item, and QueuesMax those of all. Beyond them a check-in is refused at once.
 	QueueMax, QueuesMax = 10_000, 100_000
@@ -32,6 +33,8 @@ const (
 	DeviceLicensesMax = 10_000
 	// BatchBytesMax closes a batch early, well below the largest journal entry.
 	BatchBytesMax = 4 << 20
+	// choresPerBatch bounds the shares, loans or credits that a batch goes through unasked.
+	choresPerBatch = 256
 	// instancesMax bounds the instances of one device; a seat has 16 bits for them.
 	instancesMax = 1<<16 - 1
 	// CheckpointPages is how many pages one checkpoint step copies: a step stays
@@ -47,3 +50,26 @@ const (
 
 // One report must fit an entry many times over, or the limits contradict each other.
 var _ [BatchBytesMax - 1024*(reportHeadBytes+protocol.MaxReportLines*reportLineBytes)]struct{}
+
+// Limit is how full a table is [SOLD-5]. Used leaves out what can be reused, and can exceed Max.
+type Limit struct {
+	Name      string
+	Used, Max uint64
+}
+
+// Limits lists the tables that all projects share. It runs in the decider.
+func (c *Core) Limits() []Limit {
+	slots := c.slotTable.Rows() - c.slotIndex.aged.before(c.firstSlotBucket())
+	places := uint64(max(c.config.DevicesMax, c.deviceTable.Rows())) + seatsPerRow*uint64(c.seatTable.Rows())
+	return []Limit{
+		{"devices", uint64(c.streamsInUse()), uint64(c.config.DevicesMax)},
+		{"counters", uint64(c.counters.rowsInUse()), uint64(c.counters.limit)},
+		{"slots", uint64(slots), slotRowsCircle * places},
+		{"records", uint64(c.records.pagesInUse()), uint64(c.records.limit)},
+		{"items", uint64(c.objects.NextID(catalog.ObjectItem) - 1), catalog.ItemsMax},
+		{"projects", uint64(c.objects.NextID(catalog.ObjectProject) - 1), catalog.ProjectsMax},
+		{"modules", uint64(len(c.catalog.Modules) - 1), catalog.ModulesMax},
+		{"waiters", uint64(c.queues.places), QueuesMax},
+		{"device_licenses", uint64(c.deviceLicensesInUse()), DeviceLicensesMax},
+	}
+}

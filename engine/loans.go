@@ -36,14 +36,18 @@ func (c *Core) putLoan(at place, l loan, list []borrower) {
 	c.PutObject(loanKey(at), b)
 }
 
-// storedLoan is the last loan of a seat, also after its end.
-func (c *Core) storedLoan(at place) loan {
-	r := reader{b: c.Object(loanKey(at))}
-	if len(r.b) < loanBytes {
+func readLoan(data []byte) loan {
+	if len(data) < loanBytes {
 		return loan{}
 	}
-	l := loan{[16]byte(r.take(16)), r.u32(), r.u32(), r.u32(), r.u64()}
-	if st := c.seatAt(at); st.item != l.item || st.flags&seatEnded != 0 {
+	r := reader{b: data}
+	return loan{[16]byte(r.take(16)), r.u32(), r.u32(), r.u32(), r.u64()}
+}
+
+// storedLoan is the last loan of a seat, also after its end.
+func (c *Core) storedLoan(at place) loan {
+	l := readLoan(c.Object(loanKey(at)))
+	if l.item == 0 || c.seatAt(at).item != l.item || c.seatAt(at).flags&seatEnded != 0 {
 		return loan{}
 	}
 	return l
@@ -98,6 +102,42 @@ func (c *Core) endLoan(at place) {
 	}
 }
 
+// loanIndex is derived from the objects of loans and device licenses.
+type loanIndex struct {
+	ofItem      map[uint32]map[place]bool
+	licenseEnds map[uint32]int64 // unix seconds, by serial number
+}
+
+func (c *Core) indexLoans() {
+	c.loanIndex = loanIndex{map[uint32]map[place]bool{}, map[uint32]int64{}}
+	for _, kind := range []catalog.ObjectKind{catalog.ObjectLoan, catalog.ObjectDeviceLicense} {
+		for _, id := range c.objects.IDs(kind) {
+			c.indexLoan(catalog.ObjectKey{Kind: kind, ID: id}, nil)
+		}
+	}
+}
+
+// indexLoan follows an object that was written, of any kind.
+func (c *Core) indexLoan(key catalog.ObjectKey, before []byte) {
+	switch x := &c.loanIndex; key.Kind {
+	case catalog.ObjectDeviceLicense:
+		delete(x.licenseEnds, key.ID)
+		if l, err := c.DeviceLicense(key.ID); err == nil {
+			x.licenseEnds[key.ID] = l.Until
+		}
+	case catalog.ObjectLoan:
+		at, item := place(key.ID-1), readLoan(c.Object(key)).item
+		delete(x.ofItem[readLoan(before).item], at)
+		if item == 0 {
+			return
+		}
+		if x.ofItem[item] == nil {
+			x.ofItem[item] = map[place]bool{}
+		}
+		x.ofItem[item][at] = true
+	}
+}
+
 // loans are the places of all seats that have a loan, or an ended one that is still kept.
 func (c *Core) loans() []place {
 	ids := c.objects.IDs(catalog.ObjectLoan)
@@ -133,8 +173,9 @@ func (c *Core) passLoans() {
 	if c.loanSlot != c.slot() {
 		c.loanSlot, c.loansDue = c.slot(), c.loans()
 	}
-	for ; len(c.loansDue) > 0 && !c.Full(); c.loansDue = c.loansDue[1:] {
+	for range min(choresPerBatch, len(c.loansDue)) {
 		at := c.loansDue[0]
+		c.loansDue = c.loansDue[1:]
 		switch l := c.loanAt(at); {
 		case l == loan{} && !c.mayRevive(c.storedLoan(at)):
 			c.endLoan(at)

@@ -87,12 +87,6 @@ func TestStrangerMovesNoSeat(t *testing.T) {
 // A seat counts as freed early when it moves, not when a full server says that it is busy.
 func TestBusyMovesNoSeat(t *testing.T) {
 	b := newBed(t)
-	c := b.config()
-	c.DevicesMax = 1
-	b.core = New(c)
-	if err := b.core.Start(0); err != nil {
-		t.Fatal(err)
-	}
 	p := b.imported("1", []string{"Product", "DCV", "ChargeWay", "device-daily", "Quota", "70", "FreeCap", "5", "Machine", "bound"})
 	on := func(machine uint64) *protocol.CheckIn {
 		in := want("DCV")
@@ -103,6 +97,10 @@ func TestBusyMovesNoSeat(t *testing.T) {
 	if a := d.checkIn(on(0x0001_0002_0003_0004)); a.Kind != protocol.KindGranted {
 		t.Fatal(a)
 	}
+	for range StreamRowsMax { // they take the reserve of known devices
+		b.device(p).checkIn(on(0x0001_0002_0003_0004))
+	}
+	b.limit(Config{DevicesMax: 1})
 	second := &unit{b: b, p: p, uuid: d.uuid} // another application, on the new machine
 	if a := second.checkIn(on(0x0005_0006_0007_0008)); a.Kind != protocol.KindBusy {
 		t.Fatalf("%+v from a full server", a)

@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"slices"
-
 	"muster/engine/catalog"
 	"muster/internal/quota"
 	"muster/protocol"
@@ -170,7 +168,8 @@ func (c *Core) settle(project, item uint32, n uint64, accept bool) {
 	if accept {
 		reports = c.DisputedReports(project, item)
 	}
-	for _, k := range slices.Clone(c.counters.keys.totals) {
+	for _, row := range c.counters.keys.totals[Scope{project, item}] {
+		k := c.counter(row).key
 		if k != disputedOnKey(project, item, k.bucket) || k.bucket == 0 {
 			continue
 		}

@@ -60,25 +60,29 @@ func (sh *share) addToPeriod(m Measure, day uint32, n uint64) {
 
 // turnPeriods sums up the items whose period has changed: by a new day, or by a revision of their license.
 func (c *Core) turnPeriods() {
+	before := c.periodsOf
 	c.periodsOf = periodsMark{c.catalog, c.day()}
-	turned := map[uint32]*itemState{}
-	for item := range catalog.All(c.catalog.Items) {
-		st, period := c.shares.itemState(item.Ordinal), daysOf(item.PeriodAt(c.now))
-		if period == st.period {
-			continue
+	sameDay := before.catalog != nil && before.day == c.day()
+	for n, item := range c.catalog.Items {
+		if item != nil && !(sameDay && before.catalog.ItemAt(uint32(n)) == item) {
+			c.turnPeriod(c.shares.itemState(item.Ordinal), daysOf(item.PeriodAt(c.now)))
 		}
-		st.period, st.inPeriod, turned[item.Ordinal] = period, quota.Use{}, st
-		for sh := range catalog.All(st.shares) {
-			sh.inPeriod = quota.Use{}
-		}
-		c.shares.touch(st)
 	}
-	if len(turned) == 0 {
+}
+
+func (c *Core) turnPeriod(st *itemState, period days) {
+	if period == st.period {
 		return
 	}
-	for _, k := range c.counters.keys.totals {
-		switch st := turned[k.item]; {
-		case st == nil || k.project == 0:
+	st.period, st.inPeriod = period, quota.Use{}
+	c.shares.touch(st)
+	for _, sh := range st.shares {
+		sh.inPeriod = quota.Use{}
+		c.shares.changed(sh)
+	}
+	for _, row := range c.counters.keys.totals[Scope{Item: st.ordinal}] {
+		switch k := c.counter(row).key; {
+		case k.project == 0:
 		case k.span == spanTotal:
 			c.sumPeriod(k, Uses)
 		case k.span == spanCredit:
@@ -104,10 +108,14 @@ func (c *Core) followPeriods() {
 // sumPeriod adds the days of a measure that belong to a total's key.
 func (c *Core) sumPeriod(total counterKey, m Measure) {
 	sh := c.shares.share(total.item, total.project)
-	for day := sh.of.period.first; day < sh.of.period.next; day++ {
-		k, at := seriesKey(total.project, total.item, total.module, m, Day, day)
-		sh.addToPeriod(m, day, c.counters.value(k, int(at)))
+	end := min(sh.of.period.next, (c.counters.keys.aged[tierDays].newest()+1)*counterValues)
+	for day := sh.of.period.first / counterValues * counterValues; day < end; day += counterValues {
+		k, _ := seriesKey(total.project, total.item, total.module, m, Day, day)
+		for i, n := range c.counters.valuesOf(k) {
+			sh.addToPeriod(m, day+uint32(i), n)
+		}
 	}
+	c.shares.changed(sh)
 }
 
 // countOnDay dates uses that were rejected, or not reported. A negative n takes some back, but no more than the day

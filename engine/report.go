@@ -361,11 +361,15 @@ func (e *reportEffect) find(c *Core) {
 	case 1:
 		e.cells = c.counters.lineCells(key(&e.lines[0]))
 	default:
+		givenUp := c.counters.rowsGivenUp
 		c.cells = c.cells[:0]
 		for i := range e.lines {
 			c.cells = append(c.cells, c.counters.lineCells(key(&e.lines[i]))[0])
 		}
 		e.cells = c.cells
+		if c.counters.rowsGivenUp != givenUp { // a line may have taken the row of an earlier one
+			e.find(c)
+		}
 	}
 }
 
@@ -404,7 +408,7 @@ func (e *reportEffect) apply(c *Core) {
 				sh.addToPeriod(Uses, l.Slot/slotsPerDay, uint64(l.Count))
 			}
 		}
-		c.shares.touch(sh.of)
+		c.shares.changed(sh)
 	}
 	// Field by field: a copy of what was just written would wait for every store
 	// before it that misses the cache.

@@ -42,31 +42,73 @@ func (c *Core) limit(item *catalog.Item) uint64 {
 
 // stock is an item's stock for a project, as if a client had given back its own seat. own may be nil.
 func (c *Core) stock(item *catalog.Item, p *catalog.Project, own *seat) quota.Stock {
-	st, held := c.shares.itemState(item.Ordinal), uint64(0)
+	sh, held := c.shareWithReserves(item, p), uint64(0)
 	if own != nil && item.TakesSeats() {
 		held = uint64(own.weight())
 	}
-	s := c.stockOf(item, p, c.used(item)-held, func(project uint32) uint64 { return st.shareOf(project).used(item) })
+	s := quota.Stock{Limit: c.limit(item), Taken: c.used(item) - held, Capped: true, Cap: p.CapOf(item)}
+	s.Own, s.Reserved = sh.used(item), sh.keptFrom(item, sh.of.reserves.unused-sh.unused)
 	if held > 0 && uint32(own.project) == p.Ordinal {
 		s.Own -= held
 	}
 	return s
 }
 
-// stockOf is the stock with some amount taken in all, and by each project. After a revision with a lower quota, more
-// may be reserved than there is: each project can still use its own part then.
-func (c *Core) stockOf(item *catalog.Item, p *catalog.Project, all uint64, by func(project uint32) uint64) quota.Stock {
-	s := quota.Stock{Limit: c.limit(item), Taken: all, Capped: true, Cap: p.CapOf(item), Own: by(p.Ordinal)}
-	ownReserve := uint64(0)
-	for _, r := range c.catalog.Reserves(item) {
-		if r.Project == p.Ordinal {
-			ownReserve = r.Amount
-		} else {
-			s.Reserved += quota.Above(r.Amount, by(r.Project))
+// stockOf is the stock if projects had taken some amounts, by their ordinals.
+func (c *Core) stockOf(item *catalog.Item, p *catalog.Project, by map[uint32]uint64) quota.Stock {
+	sh := c.shareWithReserves(item, p)
+	s := quota.Stock{Limit: c.limit(item), Capped: true, Cap: p.CapOf(item), Own: by[p.Ordinal]}
+	unused := sh.of.reserves.all - sh.reserve
+	for project, n := range by {
+		s.Taken += n
+		if project != p.Ordinal {
+			unused -= min(n, c.shares.share(item.Ordinal, project).reserve)
 		}
 	}
-	s.Reserved = min(s.Reserved, quota.Above(item.Quota, ownReserve))
+	s.Reserved = sh.keptFrom(item, unused)
 	return s
+}
+
+// reserves are the sums of what projects have reserved of an item [PRJ-7]. They follow the use of each share, so that a
+// request does not go through all projects.
+type reserves struct {
+	item        *catalog.Item
+	list        []catalog.Reserve // from which the sums were made
+	all, unused uint64
+}
+
+// shareWithReserves is a project's share, with the reserves of its item brought up to the catalog.
+func (c *Core) shareWithReserves(item *catalog.Item, p *catalog.Project) *share {
+	own, list := c.shares.share(item.Ordinal, p.Ordinal), c.catalog.Reserves(item)
+	sums := &own.of.reserves
+	if sums.item == item && len(sums.list) == len(list) && (len(list) == 0 || &sums.list[0] == &list[0]) {
+		return own // the catalog copies a list that it changes
+	}
+	for _, r := range sums.list {
+		sh := c.shares.share(item.Ordinal, r.Project)
+		sh.reserve, sh.unused = 0, 0
+	}
+	*sums = reserves{item: item, list: list}
+	for _, r := range list {
+		sh := c.shares.share(item.Ordinal, r.Project)
+		sh.reserve = r.Amount
+		sums.all += r.Amount
+		sh.countUnused()
+	}
+	return own
+}
+
+func (sh *share) countUnused() {
+	sums := &sh.of.reserves
+	sums.unused -= sh.unused
+	sh.unused = quota.Above(sh.reserve, sh.used(sums.item))
+	sums.unused += sh.unused
+}
+
+// keptFrom is how much of the unused reserves of others a share can't have. After a revision with a lower quota, more
+// may be reserved than there is: each project can still use its own part then.
+func (sh *share) keptFrom(item *catalog.Item, unused uint64) uint64 {
+	return min(unused, quota.Above(item.Quota, sh.reserve))
 }
 
 // quotaLeft is how much a project can still have of an item that is charged by use.
@@ -111,7 +153,7 @@ func (c *Core) room(p *catalog.Project, item *catalog.Item, instances uint32, ow
 // beyondReach refuses more instances than a project could have if all were free. Waiting for them would only keep
 // seats from others.
 func (c *Core) beyondReach(item *catalog.Item, p *catalog.Project, asked uint64) (why shortage) {
-	switch empty := c.stockOf(item, p, 0, func(uint32) uint64 { return 0 }); {
+	switch empty := c.stockOf(item, p, nil); {
 	case asked > min(item.Quota, instancesMax):
 	case asked > empty.Cap:
 		why = shortage{cause: protocol.CauseCap, amount: empty.Cap}
@@ -185,14 +227,13 @@ func (c *Core) lendable(item *catalog.Item, p *catalog.Project, uuid *[16]byte, 
 	if c.stock(item, p, nil).Within(most).Has(asked) { // every loan has a held seat
 		return shortage{}
 	}
-	all, by := uint64(0), map[uint32]uint64{}
-	for _, at := range c.loans() {
-		if l, st := c.loanAt(at), c.seatAt(at); l.item == item.Ordinal && l.uuid != *uuid && l.until() > after {
-			all += uint64(st.weight())
+	by := map[uint32]uint64{}
+	for at := range c.loanIndex.ofItem[item.Ordinal] {
+		if l, st := c.loanAt(at), c.seatAt(at); l.uuid != *uuid && l.until() > after {
 			by[uint32(st.project)] += uint64(st.weight())
 		}
 	}
-	s := c.stockOf(item, p, all, func(project uint32) uint64 { return by[project] }).Within(most)
+	s := c.stockOf(item, p, by).Within(most)
 	if s.Has(asked) {
 		return shortage{}
 	}

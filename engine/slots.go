@@ -12,6 +12,46 @@ type slotKey struct {
 	bucket uint32 // modulo slotRowsCircle
 }
 
+// slotIndex finds the rows of slots. Each is needed as long as a late report can name its slots, so none is given up
+// earlier.
+type slotIndex struct {
+	rows map[slotKey]uint32
+	aged aging
+}
+
+func (r *slotRow) key() slotKey { return slotKey{place(r.owner), r.bucket % slotRowsCircle} }
+
+func (x *slotIndex) add(r *slotRow, row uint32) {
+	x.rows[r.key()] = row
+	x.aged.add(r.bucket, row)
+}
+
+func (x *slotIndex) remove(r *slotRow) {
+	if r.item != 0 {
+		delete(x.rows, r.key())
+		x.aged.remove(r.bucket)
+	}
+}
+
+func (c *Core) indexSlots() {
+	c.slotIndex = slotIndex{rows: make(map[slotKey]uint32, c.slotTable.Rows())}
+	for n := range c.slotTable.Rows() {
+		c.slotIndex.add(c.slotRow(n), n)
+	}
+}
+
+// firstSlotBucket is that of the oldest slot that a report can name.
+func (s *state) firstSlotBucket() uint32 { return Slot.At(max(0, s.now-LateSeconds)) / slotsPerRow }
+
+// nextSlotRow is a row whose time is over, else a new one.
+func (c *Core) nextSlotRow() uint32 {
+	fits := func(row, bucket uint32) bool { return c.slotRow(row).bucket == bucket }
+	if row, ok := c.slotIndex.aged.oldest(c.firstSlotBucket(), fits); ok && c.reusesRows() {
+		return row
+	}
+	return c.slotTable.Rows()
+}
+
 // weight is what a seat counts for in a slot, and while it is held: its
 // instances, or one.
 func (s *seat) weight() uint32 { return max(1, s.instances()) }
@@ -124,7 +164,7 @@ func (c *counters) inSlot(project, item, slot uint32) uint64 {
 
 // usedInSlot says whether a place on an item was counted in a slot.
 func (c *Core) usedInSlot(at place, item, slot uint32) bool {
-	row, ok := c.slotRows[slotKey{at, slot / slotsPerRow % slotRowsCircle}]
+	row, ok := c.slotIndex.rows[slotKey{at, slot / slotsPerRow % slotRowsCircle}]
 	if !ok {
 		return false
 	}
@@ -134,13 +174,13 @@ func (c *Core) usedInSlot(at place, item, slot uint32) bool {
 
 // slotsOf finds the row that remembers a bucket of a seat's slots, or begins it.
 func (c *Core) slotsOf(owner place, item, bucket uint32) uint32 {
-	row, ok := c.slotRows[slotKey{owner, bucket % slotRowsCircle}]
+	row, ok := c.slotIndex.rows[slotKey{owner, bucket % slotRowsCircle}]
 	if ok {
 		if r := c.slotRow(row); r.item == item && r.bucket == bucket {
 			return row
 		}
 	} else {
-		row = c.slotTable.Rows()
+		row = c.nextSlotRow()
 	}
 	e := slotRowEffect{row: row, owner: owner, item: item, bucket: bucket}
 	c.body = e.append(c.body)

@@ -163,7 +163,8 @@ func (q *StatementQuery) findUses(c *Core) {
 		items[item.Item] = item
 	}
 	keys := []counterKey{}
-	for _, k := range c.counters.keys.totals {
+	for _, total := range c.counters.keys.totals[Scope{}] {
+		k := c.counter(total).key
 		if k.span == spanTotal && items[k.item] != nil {
 			keys = append(keys, k)
 		}

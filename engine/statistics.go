@@ -1,11 +1,5 @@
 package engine
 
-import (
-	"sync/atomic"
-
-	"muster/protocol"
-)
-
 // The statistics [STAT-1] read the counters that the decisions wrote, so
 // the numbers shown are the numbers billed [STAT-3]. They run in the decider.
 
@@ -13,10 +7,6 @@ import (
 // project. 0 stands for all.
 type Scope struct {
 	Project, Item uint32 // ordinals
-}
-
-func (s Scope) covers(k counterKey) bool {
-	return (s.Project == 0 || s.Project == k.project) && (s.Item == 0 || s.Item == k.item)
 }
 
 // Series is one line of a statistic.
@@ -68,11 +58,11 @@ func (q *SeriesQuery) Step(c *Core) (done bool) {
 		budget -= q.add(c, q.line(0), q.scope.Project, q.scope.Item, 0, budget)
 		return q.at == 0
 	}
-	totals := c.counters.keys.totals
+	totals := c.counters.keys.totals[q.scope]
 	for budget > 0 && q.key < len(totals) {
-		k := totals[q.key]
+		k := c.counter(totals[q.key]).key
 		budget--
-		if c.counters.counts(k, q.measure) && q.scope.covers(k) && (q.Items == nil || q.Items(k.item)) {
+		if c.counters.counts(k, q.measure) && (q.Items == nil || q.Items(k.item)) {
 			budget -= q.add(c, q.line(k.module), k.project, k.item, k.module, budget)
 		}
 		if q.at == 0 {
@@ -147,11 +137,8 @@ type Totals struct {
 // Totals returns the sums of a scope.
 func (c *Core) Totals(s Scope) Totals {
 	t := Totals{Uses: map[uint16]uint64{}, Denials: map[Code]uint64{}}
-	for _, k := range c.counters.keys.totals {
-		row, _ := c.counters.keys.lookup(k)
-		v := &c.counter(row).values
-		switch {
-		case !s.covers(k):
+	for _, row := range c.counters.keys.totals[s] {
+		switch k, v := c.counter(row).key, &c.counter(row).values; {
 		case c.counters.counts(k, Denials):
 			t.Denials[Code(k.module)] += v[0]
 		case c.counters.counts(k, Uses):
@@ -163,69 +150,4 @@ func (c *Core) Totals(s Scope) Totals {
 	t.Undated = c.counters.value(counterKey{item: s.Item}, valueUndated)
 	t.Overuse = c.counters.value(counterKey{item: s.Item}, valueOveruse)
 	return t
-}
-
-// tallies count decisions by project and code for metrics: plain numbers for
-// the decider, copied to atomics once a batch. They begin at zero with the
-// process; billed counts are in the counters table.
-type tallies struct {
-	plain   [][tallyCodes]uint64 // by project ordinal
-	touched []uint32
-	shown   atomic.Pointer[[]*[tallyCodes]atomic.Uint64]
-}
-
-// tallyCodes bounds the codes: they are below 256.
-const tallyCodes = 256
-
-func (t *tallies) grow(projects int) {
-	for len(t.plain) < max(projects, 1) {
-		t.plain = append(t.plain, [tallyCodes]uint64{})
-	}
-	old := t.shown.Load()
-	if old != nil && len(*old) >= len(t.plain) {
-		return
-	}
-	shown := make([]*[tallyCodes]atomic.Uint64, len(t.plain))
-	for i := range shown {
-		if old != nil && i < len(*old) {
-			shown[i] = (*old)[i]
-		} else {
-			shown[i] = new([tallyCodes]atomic.Uint64)
-		}
-	}
-	t.shown.Store(&shown)
-}
-
-func (t *tallies) add(project uint32, code protocol.Code) {
-	if project >= uint32(len(t.plain)) {
-		project = 0
-	}
-	t.plain[project][code%tallyCodes]++
-	if n := len(t.touched); n == 0 || t.touched[n-1] != project {
-		t.touched = append(t.touched, project)
-	}
-}
-
-func (t *tallies) publish() {
-	shown := *t.shown.Load()
-	for _, p := range t.touched {
-		for code, n := range t.plain[p] {
-			if n != 0 {
-				shown[p][code].Store(n)
-			}
-		}
-	}
-	t.touched = t.touched[:0]
-}
-
-// Tallies calls visit with the number of decisions since start for every
-// project and code that had one. Any goroutine may call it.
-func (c *Core) Tallies(visit func(project uint32, code protocol.Code, n uint64)) {
-	for p, codes := range *c.tally.shown.Load() {
-		for code := range codes {
-			if n := codes[code].Load(); n != 0 {
-				visit(uint32(p), protocol.Code(code), n)
-			}
-		}
-	}
 }

@@ -133,41 +133,50 @@ func (c *Core) newStream(r *protocol.Request, project uint32) (n uint32, full bo
 	generation := uint16(r.Tag) | 1
 	e := streamEffect{uuid: r.UUID, generation: generation, lastTag: r.Tag, project: project}
 	cl, known := c.client(&r.UUID)
-	room := c.deviceTable.Rows() < c.config.DevicesMax
 	if !known {
 		if !c.mayAdd(project) {
 			return 0, true
 		}
-		if !room {
-			n, found := c.reuse(e)
-			return n, !found
-		}
-		e.row = c.deviceTable.Rows()
-		c.addStream(&e)
-		return e.row, false
+		n, ok := c.newRow(e, c.config.DevicesMax)
+		return n, !ok
 	}
 	c.makeRoom(cl)
 	if r.CheckIn.DeviceKey != c.deviceKey(&r.UUID) {
 		e.flags = flagUnproven
 	}
 	v := c.survey(cl)
-	switch {
-	case v.rows < StreamRowsMax && room:
-		e.row, e.flags = c.deviceTable.Rows(), e.flags|flagSecondary
-		c.addStream(&e)
-		link := linkEffect{row: v.last, next: e.row + 1}
-		c.body = link.append(c.body)
-		link.apply(c)
-	case v.retired > 0:
-		d := c.device(v.oldestRetired)
-		e.row, e.generation = v.oldestRetired, d.generation+1
-		e.flags |= d.flags & (flagBlocked | flagSecondary)
-		c.forgetCredits(e.row)
-		c.addStream(&e)
-	default:
+	if v.rows < StreamRowsMax {
+		further := e
+		further.flags |= flagSecondary
+		if n, ok := c.newRow(further, c.streamsMax()); ok {
+			c.link(v.last, n+1)
+			return n, false
+		}
+	}
+	if v.retired == 0 {
 		return 0, true
 	}
-	return e.row, false
+	e.flags |= c.device(v.oldestRetired).flags & (flagBlocked | flagSecondary)
+	c.replaceStream(v.oldestRetired, e)
+	return v.oldestRetired, false
+}
+
+// newRow gives a stream a row. A full table reuses one, or else grows up to so many rows.
+func (c *Core) newRow(e streamEffect, most uint32) (n uint32, ok bool) {
+	e.row = c.deviceTable.Rows()
+	if e.row >= c.config.DevicesMax {
+		if n, ok := c.reuse(e); ok || e.row >= most {
+			return n, ok
+		}
+	}
+	c.addStream(&e)
+	return e.row, true
+}
+
+func (c *Core) link(row, next uint32) {
+	e := linkEffect{row, next}
+	c.body = e.append(c.body)
+	e.apply(c)
 }
 
 // makeRoom retires the longest silent stream of a client that has as many live
@@ -181,14 +190,14 @@ func (c *Core) makeRoom(cl client) {
 // streamSurvey counts a client's streams.
 type streamSurvey struct {
 	rows, live, retired       int
-	last                      uint32 // row
+	last, beforeLast          uint32 // rows
 	oldestLive, oldestRetired uint32 // rows: unproven ones first, then by when they were last seen
 }
 
 func (c *Core) survey(cl client) (v streamSurvey) {
 	c.streams(cl, func(n uint32, d *deviceRow) bool {
 		v.rows++
-		v.last = n
+		v.last, v.beforeLast = n, v.last
 		if d.dormant() {
 			if v.retired == 0 || d.before(c.device(v.oldestRetired)) {
 				v.oldestRetired = n

@@ -77,7 +77,8 @@ func (l *LastChange) UnmarshalText(text []byte) error {
 // eachUse visits what was counted for items, projects and modules, in all and on each day since one.
 func (c *Core) eachUse(since int64, visit func(k counterKey, day uint32, uses, lines uint64)) {
 	first, last := Day.At(since-LateSeconds), Day.At(c.now)
-	for _, k := range c.counters.keys.totals {
+	for _, total := range c.counters.keys.totals[Scope{}] {
+		k := c.counter(total).key
 		if !c.counters.counts(k, Uses) || c.counters.value(k, valueUses) == 0 {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -178,17 +179,17 @@ type Usage struct {
 	Held           atomic.Uint64 // seats held now
 	Authorizations atomic.Uint64
 	Reports        atomic.Uint64
-	Disputed       atomic.Uint64                 // above the ceiling, not decided yet [SCAN-3]
-	SetAside       atomic.Uint64                 // scans or pages that devices may have used and not reported yet [SCAN-4]
-	NotReported    atomic.Uint64                 // those whose grants ended before they were reported
-	Withdrawn      atomic.Uint64                 // counted, and then rejected by the operator
-	Unlimited      atomic.Uint64                 // grants of applications that do not hold to what is set aside
-	Overuse        atomic.Uint64                 // drawn from the budget, of items that count by slot [CDEV-2]
-	Waiting        atomic.Uint64                 // devices in the queue for a seat [WAIT-1]
-	Waits          atomic.Uint64                 // that ever joined it
-	WaitsGivenUp   atomic.Uint64                 // that left it without a seat
-	WaitSeconds    atomic.Uint64                 // that all have waited who left it
-	shares         atomic.Pointer[[]*ShareUsage] // by project ordinal
+	Disputed       atomic.Uint64 // above the ceiling, not decided yet [SCAN-3]
+	SetAside       atomic.Uint64 // scans or pages that devices may have used and not reported yet [SCAN-4]
+	NotReported    atomic.Uint64 // those whose grants ended before they were reported
+	Withdrawn      atomic.Uint64 // counted, and then rejected by the operator
+	Unlimited      atomic.Uint64 // grants of applications that do not hold to what is set aside
+	Overuse        atomic.Uint64 // drawn from the budget, of items that count by slot [CDEV-2]
+	Waiting        atomic.Uint64 // devices in the queue for a seat [WAIT-1]
+	Waits          atomic.Uint64 // that ever joined it
+	WaitsGivenUp   atomic.Uint64 // that left it without a seat
+	WaitSeconds    atomic.Uint64 // that all have waited who left it
+	shares         sync.Map      // *ShareUsage by project ordinal
 	_              [64]byte
 }
 
@@ -207,13 +208,17 @@ func (i *Item) UsedBy(p *Project) uint64 {
 	return i.Usage.Of(p.Ordinal).Uses.Load() + i.Usage.Of(p.Ordinal).Credit.Load()
 }
 
-// ShowShares makes the usage through all projects known to readers, by ordinal.
-func (u *Usage) ShowShares(shares []*ShareUsage) { u.shares.Store(&shares) }
+// AddShare makes the usage through a project, and shows it to readers.
+func (u *Usage) AddShare(project uint32) *ShareUsage {
+	share := &ShareUsage{}
+	u.shares.Store(project, share)
+	return share
+}
 
 // Of is the usage through a project, zero if there was none.
 func (u *Usage) Of(project uint32) *ShareUsage {
-	if shares := u.shares.Load(); shares != nil && project < uint32(len(*shares)) && (*shares)[project] != nil {
-		return (*shares)[project]
+	if share, ok := u.shares.Load(project); ok {
+		return share.(*ShareUsage)
 	}
 	return &ShareUsage{}
 }

@@ -1,0 +1,178 @@
+package engine
+
+import "muster/engine/catalog"
+
+// Which history is missing [SOLD-5]. The marks are counter rows, which older releases carry along.
+var (
+	horizonsKey       = counterKey{span: spanHistory}            // by tier: the first bucket that is complete
+	recordHorizonsKey = counterKey{span: spanHistory, bucket: 1} // by RecordKind: the first day that is complete
+	upgradeKey        = counterKey{span: spanHistory, bucket: 2}
+)
+
+// Values of upgradeKey, in unix seconds. Older releases recorded no series once their table was full.
+const (
+	upgradeFull = 0 // when that began, 0: never
+	upgradeDone = 1 // since when no older release can lead
+)
+
+// setMark changes one of the marks. It takes no row from another key, so cells that were found before stay valid.
+func (c *counters) setMark(k counterKey, at uint8, to uint32) {
+	row, ok := c.keys.lookup(k)
+	if !ok {
+		row = c.giveRow(c.counterTable.Rows(), k)
+	}
+	e := countEffect{row: row, value: at, delta: uint64(to) - c.counter(row).values[at]}
+	c.body = e.append(c.body)
+	c.add(cell{row, at}, e.delta)
+}
+
+func (c *counters) raiseMark(k counterKey, at uint8, to uint32) {
+	if c.value(k, int(at)) < uint64(to) {
+		c.setMark(k, at, to)
+	}
+}
+
+func (c *counters) lowerMark(k counterKey, at uint8, to uint32) {
+	if c.value(k, int(at)) > uint64(to) {
+		c.setMark(k, at, to)
+	}
+}
+
+// setMarksBack follows a clock that was set back: the history from now on will be complete.
+func (c *counters) setMarksBack() {
+	for t := range tiers {
+		c.lowerMark(horizonsKey, uint8(t), t.firstAt(c.now+AheadSeconds+1)+1)
+	}
+	for kind := range recordKinds {
+		c.lowerMark(recordHorizonsKey, uint8(kind), c.day()+1)
+	}
+	c.lowerMark(upgradeKey, upgradeDone, c.second)
+}
+
+// History says which statistics and records are complete. Totals always are.
+type History struct {
+	from             [tiers]int64 // unix seconds
+	fullFrom, fullTo int64        // the time in which an older release had a full table; 0: none
+	records          [recordKinds]uint32
+}
+
+// Gap is a run of intervals whose values are not known. Both ends are included.
+type Gap struct{ First, Last uint32 }
+
+// History returns what is complete now. It runs in the decider.
+func (c *Core) History() (h History) {
+	for t, r := range retentions {
+		h.from[t] = r.bucket * max(int64(tier(t).firstUsual(c.now)), int64(c.counters.value(horizonsKey, t)))
+	}
+	for kind := range h.records {
+		h.records[kind] = max(c.records.firstUsual(), uint32(c.counters.value(recordHorizonsKey, kind)))
+	}
+	upgrade := c.counters.valuesOf(upgradeKey)
+	h.fullFrom, h.fullTo = int64(upgrade[upgradeFull]), int64(upgrade[upgradeDone])
+	if h.fullTo == 0 {
+		h.fullTo = c.now
+	}
+	return h
+}
+
+// Known says whether the value of an interval is complete.
+func (h History) Known(m Measure, g Grain, interval uint32) bool {
+	return len(h.Gaps(m, g, interval, interval)) == 0
+}
+
+// Gaps are the intervals from first to last that are not known, oldest first.
+func (h History) Gaps(m Measure, g Grain, first, last uint32) (gaps []Gap) {
+	add := func(from, to uint32) {
+		switch from, to = max(from, first), min(to, last); {
+		case from > to:
+		case len(gaps) > 0 && from <= gaps[0].Last+1:
+			gaps[0].Last = max(gaps[0].Last, to)
+		default:
+			gaps = append(gaps, Gap{from, to})
+		}
+	}
+	if complete := g.At(h.from[tierOf(m, g)]); complete > 0 {
+		add(0, complete-1)
+	}
+	if h.fullFrom != 0 {
+		add(g.At(h.fullFrom), g.At(h.fullTo))
+	}
+	return gaps
+}
+
+// RecordsFrom is the first day of which no records of a kind were given up.
+func (h History) RecordsFrom(kind RecordKind) uint32 { return h.records[kind] }
+
+// upgradeHistory finds out what an older release has lost. History may be shortened only afterwards, and only if all
+// nodes can replay that.
+func (c *Core) upgradeHistory() {
+	x := &c.counters
+	x.mayShorten = false
+	large := x.rowsTaken() >= x.oldLimit/2 || c.detailTable.Pages() >= DetailPagesMax/2
+	if large && x.value(upgradeKey, upgradeDone) == 0 {
+		c.markLosses()
+		if !c.reusesRows() || !c.dateLostUses() {
+			return
+		}
+		x.setMark(upgradeKey, upgradeDone, c.second)
+	}
+	x.mayShorten = c.reusesRows()
+}
+
+// markLosses notes the history that is missing from tables which are full by the limits of older releases.
+func (c *Core) markLosses() {
+	x := &c.counters
+	if x.rowsTaken() >= x.oldLimit && x.value(upgradeKey, upgradeFull) == 0 {
+		lastRow := int64(x.keys.aged[tierHours].newest()) * retentions[tierHours].bucket
+		x.setMark(upgradeKey, upgradeFull, uint32(min(lastRow, c.now)))
+	}
+	if c.detailTable.Pages() >= DetailPagesMax {
+		page, _ := c.records.oldestPage(anyDay, ReportRecords, AuthorizationRecords, DenialRecords)
+		for kind := range recordKinds {
+			x.raiseMark(recordHorizonsKey, uint8(kind), uint32(c.records.detailsOwner(page).day)+1)
+		}
+	}
+}
+
+// dateLostUses charges the uses that an older release counted only in the totals, if all of them belong to their item's
+// present period. Otherwise their period is not known, and none is charged. With many, it takes several batches.
+func (c *Core) dateLostUses() (done bool) {
+	full := int64(c.counters.value(upgradeKey, upgradeFull))
+	if full == 0 {
+		return true
+	}
+	dated := c.datedUses()
+	for item := range catalog.All(c.catalog.Items) {
+		day := Day.At(max(full, item.Start))
+		if !c.shares.itemState(item.Ordinal).period.has(day) {
+			continue
+		}
+		for _, row := range c.counters.keys.totals[Scope{Item: item.Ordinal}] {
+			k, uses := c.counter(row).key, c.counter(row).values[valueUses]
+			if c.counters.counts(k, Uses) && uses > dated[k] {
+				c.countCell(c.counters.series(k.project, k.item, k.module, Uses, Day, day), uses-dated[k])
+			}
+			if c.Full() {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// datedUses adds up the uses of all days, by the key of their total.
+func (c *Core) datedUses() map[counterKey]uint64 {
+	sums := map[counterKey]uint64{}
+	for n := range c.counterTable.Rows() {
+		r := c.counter(n)
+		if t, _ := r.key.tier(); t != tierDays || r.key.measure() != Uses {
+			continue
+		}
+		sum := uint64(0)
+		for _, uses := range r.values {
+			sum += uses
+		}
+		sums[counterKey{project: r.key.project, item: r.key.item, module: r.key.module}] += sum
+	}
+	return sums
+}
