@@ -196,13 +196,13 @@ func (c *Core) Changed() bool { return len(c.body) > 0 }
 func (c *Core) Lead() {
 	c.making, c.started = true, c.index+1
 	c.counters.separatedAt, c.counters.notesFrom = uint32(c.counters.value(separatedAtKey, 0)), 0
-	c.shares.hour, c.shares.unopened = 0, nil // the former leader may not have opened all peaks
+	c.shares.resumePeaks()
 	clear(c.refusedAsks)
 }
 
 // derive builds everything that follows from rows.
 func (c *Core) derive() {
-	c.shares.hour, c.shares.unopened, c.shares.passed = 0, nil, c.second
+	c.shares.hour, c.shares.passed = 0, c.second
 	c.ledger.forget()
 	c.shares.forgetSeats()
 	c.waiting = nil

@@ -122,8 +122,8 @@ func (c *Core) SetBack(to int64) error {
 	}
 	c.body = e.append(c.body)
 	e.apply(c)
+	c.shares.resumePeaks()
 	c.keepLoans()
-	c.passSeats()
 	c.counters.setMarksBack()
 	c.notBefore(ahead)
 	return nil

@@ -88,6 +88,7 @@ func (c *Core) followed(t *testing.T) followed {
 func TestFollowerTakesOverAfterAnyEntry(t *testing.T) {
 	for seed := range uint64(12) {
 		b := newBed(t)
+		b.limit(limitsOf(seed))
 		r := rand.New(rand.NewPCG(seed, 2))
 		follower := New(b.config())
 		if err := follower.Follow(0); err != nil {
@@ -131,6 +132,7 @@ func TestFollowerTakesOverAfterAnyEntry(t *testing.T) {
 				continue
 			}
 			follow()
+			follower.passTo(b.now)
 			want, got := b.core.followed(t), follower.followed(t)
 			mustFollow(t, fmt.Sprintf("seed %d, step %d", seed, step), want, got)
 			pages, held := b.state()

@@ -50,6 +50,14 @@ func (c *Core) passSeats() {
 	c.openPeaks(choresPerBatch)
 }
 
+// resumePeaks takes over the hour of the last entry. If its peaks take several batches, some may be missing.
+func (h *shares) resumePeaks() {
+	h.hour, h.unopened = Hour.At(int64(h.passed)), nil
+	if len(h.all) > choresPerBatch {
+		h.unopened = h.all
+	}
+}
+
 // openPeaks writes the opening peaks of at most n shares.
 func (c *Core) openPeaks(n int) {
 	for h := &c.shares; n > 0 && len(h.unopened) > 0 && !c.Full(); n-- {

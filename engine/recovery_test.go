@@ -85,12 +85,16 @@ func TestReadsAheadOfReports(t *testing.T) {
 func TestRecoverAtAnyMoment(t *testing.T) {
 	for seed := range uint64(20) {
 		b := newBed(t)
+		b.limit(limitsOf(seed))
 		r := rand.New(rand.NewPCG(seed, 1))
 		p := b.imported("1", []string{"ChargeWay", "device-daily", "Quota", "150"}, []string{"Product", "DLS", "Quota", "5000"}, []string{"Product", "DCV", "ChargeWay", "concurrent-device", "Quota", "2"})
 		var devices []*unit
 		passing, done := false, CheckpointStart{}
 		for step := range 1500 {
 			b.now = b.now.Add(time.Duration(r.IntN(120)) * time.Second)
+			if seed%2 == 1 && r.IntN(100) == 0 { // rows become old enough to be reused
+				b.now = b.now.Add(time.Duration(r.IntN(40*24)) * time.Hour)
+			}
 			b.randomStep(r, p, &devices)
 			if r.IntN(60) == 0 {
 				b.wantLabels(p, r.IntN(4) != 0)
@@ -113,6 +117,7 @@ func TestRecoverAtAnyMoment(t *testing.T) {
 				pages, held := b.state()
 				objects := b.objectData()
 				b.recover()
+				b.core.passTo(b.now)
 				b.mustEqual(pages, held)
 				if !maps.Equal(objects, b.objectData()) {
 					t.Fatal("the catalog differs after recovery")
@@ -121,6 +126,18 @@ func TestRecoverAtAnyMoment(t *testing.T) {
 			}
 		}
 	}
+}
+
+// passTo ends the seats that a batch without effects has ended on the leader.
+func (c *Core) passTo(now time.Time) {
+	c.Look(now.UnixNano())
+	c.shares.pass()
+}
+
+// limitsOf are tiny in most seeds. [SOLD-5]
+func limitsOf(seed uint64) Config {
+	n := uint32(seed % 4)
+	return Config{DevicesMax: 20 * n, CountersMax: 100 * n, RecordsMax: 3 * n}
 }
 
 func (b *bed) randomStep(r *rand.Rand, p *catalog.Project, devices *[]*unit) {

@@ -100,3 +100,56 @@ func TestRemovedDevice(t *testing.T) {
 		}
 	}
 }
+
+// Rows go from forgotten devices to further streams of known ones, and back to new devices. [SOLD-5]
+func TestKnownDevicesReuseRows(t *testing.T) {
+	const places = 120
+	b := newBed(t)
+	b.limit(Config{DevicesMax: places})
+	p := b.imported("1", endless)
+	for _, streams := range []int{1, 3, 1} {
+		for range places / streams {
+			first := b.worker(p)
+			for range streams - 1 {
+				further := &unit{b: b, p: p, uuid: first.uuid}
+				further.mustCheckIn()
+				further.report(1)
+			}
+			first.report(1)
+		}
+		b.tick(time.Second)
+		if c := b.core; c.Streams() != places || int(c.Clients()) != places/streams || b.inUse("devices") != places {
+			t.Errorf("%d streams each: %d rows, %d clients, %v", streams, c.Streams(), c.Clients(), c.Limits()[0])
+		}
+		b.tick(40 * aDay)
+		if n := b.inUse("devices"); n != 0 {
+			t.Errorf("%d rows of silent devices are in use", n)
+		}
+	}
+}
+
+// Neither the daily limit nor a long run of devices that stay keeps a new device from a free row.
+func TestTableThatWasFullOnce(t *testing.T) {
+	const staying, leaving = reuseRows + 1, 2000
+	b := newBed(t)
+	b.limit(Config{DevicesMax: staying + leaving})
+	p := b.imported("1", endless)
+	arrive := func(n int) {
+		for range n {
+			b.core.newStream(&protocol.Request{UUID: b.device(p).uuid}, p.Ordinal)
+		}
+	}
+	b.batch(func() { arrive(staying + leaving) })
+	b.tick(40 * aDay)
+	b.batch(func() {
+		for n := range uint32(staying) {
+			b.core.setFlags(n, flagBlocked)
+		}
+		b.core.countCell(b.core.counters.series(p.Ordinal, 0, 0, NewDevices, Day, b.core.day()), newDevicesMin)
+	})
+	b.worker(p)
+	b.batch(func() { arrive(leaving / 2) })
+	if a := b.device(p).checkIn(want("DBR")); a.Kind != protocol.KindBusy {
+		t.Errorf("with three quarters in use, a device beyond the daily limit is answered %d", a.Kind)
+	}
+}

@@ -111,6 +111,9 @@ func draw(seed uint64) (lines []string) {
 	for range steps {
 		lines = append(lines, d.line(pick(d.Rand, urn)))
 	}
+	if d.IntN(3) > 0 {
+		lines = slices.Insert(lines, len(d.ids)+5+d.IntN(steps/2), "full-table")
+	}
 	return lines
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"muster/admin"
 	"muster/client/spool"
+	"muster/engine"
 )
 
 // revise imports the next revision, after a look at its preview.
@@ -108,12 +109,14 @@ func (w *world) reject(args []string) bool {
 	if !w.editDevice(d, "reject-use", admin.UseToReject{From: from}) {
 		return false
 	}
+	recordsFrom := int64(w.Core.History().RecordsFrom(engine.ReportRecords)) * 86400
 	for _, it := range w.items {
 		for _, r := range it.reports {
 			if r.device == d && !r.arrived.Before(from) && !r.rejected {
 				r.rejected = true
 				it.made -= r.n
-				it.vague = it.vague || r.used.Month() != r.arrived.Month() || r.earlierCredits
+				it.vague = it.vague || r.used.Month() != r.arrived.Month() || r.earlierCredits ||
+					r.arrived.Unix() < recordsFrom
 			}
 		}
 	}
@@ -159,9 +162,9 @@ func (w *world) wrongClock([]string) bool {
 	return true
 }
 
-// fillTable restarts the server with a device table that has room for one more row [SOLD-5].
+// fillTable restarts the server with room for one more stream, and for hardly any history [SOLD-5].
 func (w *world) fillTable([]string) bool {
-	w.config.DevicesMax = w.Core.Streams() + 1
+	w.config.DevicesMax, w.config.CountersMax, w.config.RecordsMax = w.Core.Streams()+1, 1, 4
 	w.restart()
 	return true
 }

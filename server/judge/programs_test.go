@@ -97,6 +97,7 @@ func (w *world) options(p *program) spool.Option {
 			}
 			a := w.exchange(p.project, p.address, r)
 			if a.Kind == protocol.KindBusy {
+				w.judgeBusy(p, r.UUID)
 				return nil, client.ErrServerBusy
 			}
 			w.observe(p, r, a)

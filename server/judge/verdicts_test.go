@@ -32,6 +32,12 @@ func (w *world) observe(p *program, r *protocol.Request, a *protocol.Answer) {
 	}
 }
 
+func (w *world) judgeBusy(p *program, uuid license.UUID) {
+	if w.call("GET", "/api/v1/devices/"+uuid.String(), nil, nil) {
+		w.breach("[SOLD-5] a full table serves known devices", "%v was answered busy", p)
+	}
+}
+
 func (w *world) meet(it *item) {
 	w.terms[it.terms["ChargeWay"]] = true
 	for name := range it.terms {

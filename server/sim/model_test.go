@@ -58,7 +58,8 @@ type model struct {
 	keys      map[int]uint64 // device keys by client; every other application has it
 	wall      int64
 	reporting uint32 // stream of the last report
-	jumps     bool   // time goes on by weeks
+	seed      uint64
+	jumps     bool // time goes on by weeks
 	step      int
 
 	extended   bool // see modelterms_test.go
@@ -103,7 +104,7 @@ func newModel(t *testing.T, seed uint64) *model {
 	m := &model{
 		keys: map[int]uint64{},
 		t:    t, r: rand.New(rand.NewPCG(seed, 7)), naive: newNaive(), ring: &license.KeyRing{},
-		wall: modelStart, jumps: seed%2 == 1, extended: seed%4 >= 2, firstTerms: modelTerms,
+		seed: seed, wall: modelStart, jumps: seed%2 == 1, extended: seed%4 >= 2, firstTerms: modelTerms,
 		catalogs: map[*naiveWaiter]*catalog.Catalog{},
 		saved:    checkpoint{pages: map[table.PageID]table.Page{}, objects: map[catalog.ObjectKey]catalog.Object{}},
 	}
@@ -241,9 +242,11 @@ func (m *model) edit(f func(*engine.Core) error) {
 
 // restart makes the engine again from the last checkpoint and the journal.
 func (m *model) restart() {
-	m.core = engine.New(engine.Config{
+	config := engine.Config{
 		Server: m.server, Trusted: m.ring, TokenKey: [16]byte{7}, Alloc: func(n int) []byte { return make([]byte, n) },
-	})
+	}
+	shrinkHistory(&config, m.seed)
+	m.core = engine.New(config)
 	for table, rows := range m.saved.start.Rows {
 		m.core.Tables().SetRows(uint8(table), rows)
 	}
@@ -690,6 +693,7 @@ func (m *model) change() {
 // compare holds every counter against the model's.
 func (m *model) compare() {
 	m.batch(func() {}) // up to the present
+	compareHistory(m.core, m.same)
 	cat := m.core.Catalog()
 	for name, i := range m.naive.items {
 		item, _ := cat.ItemByName(name)

@@ -110,6 +110,47 @@ var plants = []plant{
 	},
 }
 
+// limitPlants are bugs that only full tables show. [SOLD-5]
+var limitPlants = []plant{
+	noSeriesPlant, noReservePlant,
+	{
+		"history is given up without a mark", "engine/retention.go",
+		"			c.raiseMark(horizonsKey, uint8(t), c.counter(row).key.bucket+1)\n", "",
+	},
+	{
+		"records are given up without a mark", "engine/details.go",
+		"uint8(from.kind), uint32(from.day)+1)", "uint8(from.kind), 0)",
+	},
+}
+
+// These two are for the judge of the promises as well.
+var (
+	noSeriesPlant = plant{
+		"a full table records no more series", "engine/counters.go",
+		"c.making && !c.givenUp(k):", "c.making && (k.span < spanSeries || c.rowsTaken() < c.limit):",
+	}
+	noReservePlant = plant{
+		"a full table has no stream for a known device", "engine/streams.go",
+		"c.newRow(further, c.streamsMax())", "c.newRow(further, 0)",
+	}
+)
+
+// latePlants need full tables and reports that are weeks late, as the model has them.
+var latePlants = []plant{
+	{
+		"a full table gives up the slots of floating seats", "engine/retention.go",
+		"35 * 86400, 35 * 86400}", "35 * 86400, 86400}",
+	},
+	{
+		"a row of slots is reused while reports can name it", "engine/slots.go",
+		"max(0, s.now-LateSeconds)", "s.now+86400",
+	},
+	{
+		"a replay counts in a row that was given up", "engine/counters.go",
+		"ok && !c.derived && c.counter(row).key != k:", "false:",
+	},
+}
+
 // clusterPlants are bugs that only several nodes show.
 var clusterPlants = []plant{
 	{
@@ -211,7 +252,9 @@ func TestPlantedBugs(t *testing.T) {
 			searches = append(searches, search{p, room, test})
 		}
 	}
-	add(".", "^TestSimulation$", plants...)
+	add(".", "^TestSimulation$", slices.Concat(plants, limitPlants)...)
+	add(".", "^TestModel$", latePlants...)
+	add("../judge", "^TestPromises$", noSeriesPlant, noReservePlant)
 	add(".", "^TestCluster$", slices.Concat(clusterPlants, formPlants, epochPlants, copyPlants)...)
 	add("../../storage/cluster", "^TestNodesAgree$", raftPlants...)
 	// With a budget of time each run takes others of them.
@@ -221,16 +264,18 @@ func TestPlantedBugs(t *testing.T) {
 			break
 		}
 		s := searches[n]
-		t.Run(s.plant[0], func(t *testing.T) { s.mustBeCaught(t, s.room, "-run", s.test, "-seeds", "1000") })
+		t.Run(s.plant[0], func(t *testing.T) { s.mustBeCaught(t, s.room, "-failfast", "-run", s.test, "-seeds", "1000") })
 	}
 }
 
-var simFinding = regexp.MustCompile(`after \d+ seeds and [^:]+: seed .*|panic: .*|--- FAIL: TestNodesAgree/.*`)
+var simFinding = regexp.MustCompile(
+	`after \d+ seeds and [^:]+: seed .*|panic: .*|--- FAIL: Test(NodesAgree|Model)/.*|\d+ seeds break: .*`)
 
 // TestPlantsFit: what the plants replace is in the code. The long run also compiles each of them, since
 // TestPlantedBugs may take only a few.
 func TestPlantsFit(t *testing.T) {
-	for _, p := range slices.Concat(plants, clusterPlants, formPlants, epochPlants, copyPlants, raftPlants) {
+	all := slices.Concat(plants, limitPlants, latePlants, clusterPlants, formPlants, epochPlants, copyPlants, raftPlants)
+	for _, p := range all {
 		t.Run(p[0], func(t *testing.T) {
 			overlay := p.overlay(t)
 			if testing.Short() {

@@ -144,6 +144,9 @@ func (d *simDevice) exchange(_ context.Context, r *protocol.Request) (*protocol.
 			if i := slices.IndexFunc(d.inbox, func(a protocol.Answer) bool { return a.ID == r.ID }); i >= 0 {
 				a := d.inbox[i]
 				d.inbox = nil
+				if a.Kind == protocol.KindBusy {
+					return nil, client.ErrServerBusy
+				}
 				return &a, nil
 			}
 		}

@@ -55,7 +55,8 @@ func TestSimulation(t *testing.T) {
 		}
 	}
 	t.Logf("%d seeds, %.0f a second: %v", seeds, float64(seeds)/time.Since(began).Seconds(), total)
-	if seeds >= 20 && (total.crashes == 0 || total.passes == 0 || total.resent == 0 || total.edits == 0 || total.flips == 0) {
+	if seeds >= 20 && (total.crashes == 0 || total.passes == 0 || total.resent == 0 || total.edits == 0 || total.flips == 0 ||
+		4*total.full < seeds) {
 		t.Error("the simulation has lost its edge")
 	}
 }
@@ -74,24 +75,26 @@ func repeatably(t *testing.T, seed uint64, f func()) {
 }
 
 // simTally says how much happened.
-type simTally struct{ crashes, passes, decided, resent, edits, kills, flips, refused int }
+type simTally struct{ crashes, passes, decided, resent, edits, kills, flips, refused, full int }
 
 func (a *simTally) add(b simTally) {
 	a.crashes, a.passes, a.decided, a.resent = a.crashes+b.crashes, a.passes+b.passes, a.decided+b.decided, a.resent+b.resent
 	a.edits += b.edits
+	a.full += b.full
 	a.kills, a.flips, a.refused = a.kills+b.kills, a.flips+b.flips, a.refused+b.refused
 }
 
 func (a simTally) String() string {
 	return fmt.Sprintf("%d server crashes, %d device kills, %d checkpoints, %d changes of devices, %d resent, %d operator's edits, %d flipped bits of which %d refused the start",
-		a.crashes, a.kills, a.passes, a.decided, a.resent, a.edits, a.flips, a.refused)
+		a.crashes, a.kills, a.passes, a.decided, a.resent, a.edits, a.flips, a.refused) + fmt.Sprintf(", %d seeds with full tables", a.full)
 }
 
 // simulation is one seed's world.
 type simulation struct {
 	simTally
 	r    *rand.Rand
-	now  int64 // server's wall clock, unix nanoseconds
+	now  int64         // server's wall clock, unix nanoseconds
+	jump time.Duration // the longest of that clock
 	step int
 	err  error
 
@@ -167,12 +170,16 @@ func runSimulation(seed uint64) (simTally, error) {
 	s := &simulation{
 		r: rand.New(rand.NewPCG(seed, 0x73696d)), now: modelStart * 1e9, ring: &license.KeyRing{},
 		signing: ed25519.NewKeyFromSeed(make([]byte, 32)), disks: simMachine{simdisk.New(), simdisk.New()},
-		terms: modelTerms(), revision: 1, strangers: map[uint32]bool{},
+		terms: modelTerms(), revision: 1, strangers: map[uint32]bool{}, jump: 2 * time.Hour,
 	}
 	if err := s.ring.Add(simVendor().Public()); err != nil {
 		return s.simTally, err
 	}
 	s.config = engine.Config{Server: simIdentity(), Trusted: s.ring, TokenKey: [16]byte{7}, DevicesMax: 1000}
+	shrinkHistory(&s.config, seed)
+	if tinyLimits(seed) {
+		s.config.DevicesMax, s.jump = 8, 20*time.Hour // history is given up when it is a day old
+	}
 	s.remodel()
 	s.recover()
 	s.setUp()
@@ -331,7 +338,7 @@ func (s *simulation) tick() {
 func (s *simulation) passTime() {
 	switch s.r.IntN(50) {
 	case 0:
-		s.now += s.r.Int64N(7200e9)
+		s.now += s.r.Int64N(int64(s.jump))
 	case 1:
 		s.now -= s.r.Int64N(600e9)
 	default:
@@ -472,6 +479,11 @@ func (b *simBatch) Answer() {
 func (s *simulation) judge(d *simDevice, r *protocol.Request, a *protocol.Answer, project string) {
 	switch a.Kind {
 	case protocol.KindGranted, protocol.KindRefused, protocol.KindAccepted:
+	case protocol.KindBusy:
+		if _, err := s.cycle.Core().Device(r.UUID); err == nil {
+			s.fail("client %d is known, and was answered busy", d.number)
+		}
+		return
 	default:
 		return // out of step, no place, a word to show: nothing is decided yet
 	}
@@ -603,6 +615,10 @@ func (s *simulation) flip() {
 func (s *simulation) compare(c *engine.Core) {
 	s.naive.at(c.Unix())
 	s.compareCatalog(c)
+	compareHistory(c, s.same)
+	if tablesFull(c) {
+		s.full = 1
+	}
 	if r := c.Rewinds(); len(r) > 0 { // [LEDG-3]
 		s.fail("the server says that it was put back to an older copy: %+v", r)
 	}
@@ -685,6 +701,10 @@ func (s *simulation) finish() {
 		for op := simdisk.OpCreate; op <= simdisk.OpSyncDir; op++ {
 			disk.FailAt(op, 1<<30, nil)
 		}
+	}
+	if s.err == nil && s.config.DevicesMax < 1000 { // so that every device gets its answer
+		s.config.DevicesMax = 1000
+		s.crash()
 	}
 	for n := range 800 {
 		s.draining = s.draining || n > 20

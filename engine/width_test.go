@@ -1,0 +1,66 @@
+package engine
+
+import (
+	"testing"
+	"time"
+
+	"muster/engine/catalog"
+)
+
+// sites makes projects on the first item, each with a device that has a grant.
+func (b *bed) sites(n int) (devices []*unit) {
+	for range n {
+		var p *catalog.Project
+		b.edit(func(c *Core) (err error) {
+			if p, err = c.Edit.CreateProject("2001", "", "Site"); err == nil {
+				p, err = c.EditProject(p.ID, catalog.ProjectEdit{Items: []uint32{1}})
+			}
+			return err
+		})
+		devices = append(devices, b.worker(p))
+	}
+	return devices
+}
+
+// An hour's peak has the seats that were held when it began, also of a share whose turn comes later. [STAT-1]
+func TestPeaksOpenInSeveralBatches(t *testing.T) {
+	b := newBed(t)
+	b.imported("1", []string{"ChargeWay", "device-yearly", "Quota", "1000"})
+	devices := b.sites(2*choresPerBatch + 1)
+	for _, interrupt := range []func(){
+		b.recover,
+		func() { b.tick(time.Hour) },
+		func() { devices[len(devices)-1].release() },
+	} {
+		b.tick(time.Hour)
+		hour := Hour.At(b.now.Unix())
+		if !b.core.HasChores() {
+			t.Fatal("one batch has opened all peaks")
+		}
+		interrupt()
+		for b.tick(0); b.core.HasChores(); {
+			b.tick(0)
+		}
+		for _, d := range devices {
+			if peak := b.core.Series(Scope{d.p.Ordinal, 1}, Concurrency, Hour, hour, hour)[0].Values[0]; peak != 1 {
+				t.Fatalf("project %s has a peak of %d, want 1", d.p.ID, peak)
+			}
+		}
+	}
+}
+
+func TestOneProjectCostsNoMoreAmongMany(t *testing.T) {
+	b := newBed(t)
+	b.imported("1", endless)
+	d := b.sites(seriesStep)[7]
+	b.batch(func() {
+		b.core.Decide([]Decision{{Request: d.reportRequest(3), Project: d.p.Ordinal, Generation: d.p.Generation}})
+		if n := len(b.core.shares.touchedShares); n != 1 {
+			t.Errorf("a report publishes %d shares", n)
+		}
+	})
+	q := NewSeriesQuery(Scope{Project: d.p.Ordinal}, Uses, Day, b.core.day(), b.core.day())
+	if !q.Step(b.core) || q.Lines[0].Values[0] != 3 {
+		t.Errorf("one step has read %v, want all 3 uses", q.Lines)
+	}
+}
