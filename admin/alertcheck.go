@@ -1,17 +1,19 @@
 package admin
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
 	"muster/admin/alerts"
-	"muster/admin/objects"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/license"
@@ -56,128 +58,155 @@ func (l *alerting) checkAlerts(ctx context.Context, who string) (AlertCheck, err
 	if err != nil {
 		return answer, err
 	}
-	channels := settings.channels()
-	var next alerts.State
-	var fresh []alerts.Alert
-	err = l.messages.Edit(ctx, func(c *engine.Core, before []objects.Object[alertMessage]) error {
-		was := alerts.State{}
-		if data := c.Object(alertStateKey); data != nil {
-			if err := json.Unmarshal(data, &was); err != nil {
-				return fmt.Errorf("the state of alerts does not read: %w", err)
-			}
-		}
-		next, fresh = alerts.Evaluate(settings.thresholds(), c.Unix(), measures, was)
-		if len(channels) == 0 {
-			return nil
-		}
-		if err := putAlertState(c, was, next); err != nil || len(fresh) == 0 {
-			return err
-		}
-		m := newAlertMessage(c.Unix(), fresh, channels)
-		if answer.Message, err = l.addMessage(c, before, m); err != nil {
-			return err
-		}
-		return l.audit.Record(c, who, "alerts.message", strconv.Itoa(int(answer.Message)), nil, m.view(answer.Message))
-	})
+	stored, was, err := l.alertState(ctx)
 	if err != nil {
 		return answer, err
 	}
+	next, fresh := alerts.Evaluate(settings.thresholds(), l.now(), measures, was)
+	channels := settings.channels()
+	if len(channels) > 0 && !maps.EqualFunc(was, next, slices.Equal) {
+		answer.Message, err = l.putAlertState(ctx, who, stored, next, newAlertMessage(l.now(), fresh, channels))
+		if err != nil {
+			return answer, err
+		}
+	}
 	l.last.Store(&evaluation{l.now(), next.List(), measures})
 	for _, f := range fresh {
-		answer.Alerts = append(answer.Alerts, MetThreshold{f.Rule, f.Subject, f.Threshold, f.Now()})
+		answer.Alerts = append(answer.Alerts, metThreshold(&f))
+	}
+	l.logAlerts(fresh)
+	return answer, nil
+}
+
+// logAlerts logs as many as a message has.
+func (l *alerting) logAlerts(fresh []alerts.Alert) {
+	const seeAll = `; "muster alerts show" lists all that are`
+	for _, f := range fresh[:min(len(fresh), alerts.AlertsMax)] {
 		about := []any{"rule", f.Rule, "subject", f.Subject, "threshold", f.Threshold}
 		if f.Rule == alerts.Expiry {
 			about = append(about, "expiry", time.Unix(f.Expiry, 0).UTC())
 		} else {
 			about = append(about, "value", f.Value, "of", f.Of)
 		}
-		l.notices.Tell(slog.LevelWarn, fmt.Sprint("alert ", f.Rule, f.Subject, f.Threshold), 1, "usage alert: a threshold is newly met; \"muster alerts show\" lists all that are", about...)
+		l.notices.Tell(slog.LevelWarn, fmt.Sprint("alert ", f.Rule, f.Subject, f.Threshold), 1,
+			"usage alert: a threshold is newly met"+seeAll, about...)
 	}
-	return answer, nil
+	if more := len(fresh) - alerts.AlertsMax; more > 0 {
+		l.notices.Tell(slog.LevelWarn, "more alerts", 1, "usage alert: more thresholds are newly met"+seeAll, "more", more)
+	}
 }
 
-func putAlertState(c *engine.Core, was, next alerts.State) error {
-	before, err := json.Marshal(was)
+// alertState reads the stored state. It may be large, so it is decoded and encoded outside the decider.
+func (l *alerting) alertState(ctx context.Context) (stored []byte, state alerts.State, err error) {
+	err = l.Do(ctx, func(c *engine.Core) error {
+		stored = bytes.Clone(c.Object(alertStateKey))
+		return nil
+	})
+	if err != nil || stored == nil {
+		return nil, nil, err
+	}
+	if err := json.Unmarshal(stored, &state); err != nil {
+		return nil, nil, fmt.Errorf("the state of alerts does not read: %w", err)
+	}
+	return stored, state, nil
+}
+
+// putAlertState replaces the stored state. It adds the message if that has alerts, and returns its number.
+func (l *alerting) putAlertState(
+	ctx context.Context, who string, stored []byte, next alerts.State, m *alertMessage,
+) (number uint32, err error) {
+	data, err := json.Marshal(next)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	after, err := json.Marshal(next)
-	if err == nil && string(before) != string(after) {
-		c.PutObject(alertStateKey, after)
-	}
-	return err
-}
-
-// alertMeasures are the numbers that alerts look at.
-func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) (list []alerts.Measure, err error) {
-	now := l.now()
-	for _, item := range cat.Items {
-		if item != nil && !item.Removed && !item.Revoked && item.Product != "" && !item.License.Archived {
-			list = append(list, itemMeasures(item, now)...)
-			if canRunOut(item) {
-				m, err := l.runsOut(ctx, item)
-				if err != nil {
-					return nil, err
-				}
-				list = append(list, m)
-			}
+	err = l.store.Edit(ctx, func(c *engine.Core) (err error) {
+		if !bytes.Equal(c.Object(alertStateKey), stored) { // another node has led and evaluated meanwhile
+			return nil
 		}
-	}
-	copies, err := l.copies(ctx, now)
-	if err != nil {
-		return nil, err
-	}
+		c.PutObject(alertStateKey, data)
+		if len(m.Alerts) == 0 {
+			return nil
+		}
+		if number, err = l.addMessage(c, m); err != nil {
+			return err
+		}
+		return l.audit.Record(c, who, "alerts.message", strconv.Itoa(int(number)), nil, m.view(number))
+	}, l.messages)
+	return number, err
+}
+
+// alertMeasures are the numbers that alerts look at. The server's limits come first: a long message is cut.
+func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) ([]alerts.Measure, error) {
 	offers, err := l.offers(ctx)
 	if err != nil {
 		return nil, err
 	}
-	list = append(append(list, copies), offers...)
-	for _, p := range cat.Projects {
-		if p == nil {
-			continue
+	list := make([]alerts.Measure, 0, 4*len(cat.Items)+len(cat.Projects))
+	err = l.read(ctx, cat, func(r *reader) {
+		r.do(func(c *engine.Core) { list = append(list, limitMeasures(c)...) })
+		for item := range catalog.All(cat.Items) {
+			if item.Removed || item.Revoked || item.Product == "" || item.License.Archived {
+				continue
+			}
+			o := l.renewOutlook(r, item)
+			r.afterTurn(func() {
+				measures := itemMeasures(item, r.now)
+				list = append(list, measures...)
+				if canRunOut(item) {
+					list = append(list, runsOut(item, measures[0], o, r.now))
+				}
+			})
 		}
-		m, err := l.failures(ctx, p, now)
-		if err != nil {
-			return nil, err
+		r.endTurn()
+		list = append(append(list, r.copies()), offers...)
+		for p := range catalog.All(cat.Projects) {
+			m := r.failures(p)
+			r.afterTurn(func() { list = append(list, m) })
 		}
-		list = append(list, m)
-	}
-	return list, nil
+	})
+	return list, err
 }
 
-// runsOut is when an item will run out [PLAN-1]. Without a forecast, no alert begins or ends.
-func (l *alerting) runsOut(ctx context.Context, i *catalog.Item) (alerts.Measure, error) {
-	now := l.now()
-	left := leftOf(i)
-	m := itemMeasures(i, now)[0]
-	m.Watched, m.Rule, m.Expiry = m.Rule, alerts.RunsOut, cmp.Or(m.Again, i.Expiry)
-	m.Paused = left == 0 || i.License.Suspended != "" || now < i.Start || now >= i.Expiry
-	if m.Paused {
-		return m, nil
+// renewOutlook returns an item's outlook, which is ready after the reader's turn. It is empty for an item that cannot
+// run out at present.
+func (l *alerting) renewOutlook(r *reader, i *catalog.Item) *outlook {
+	o := &outlook{at: r.now, terms: i.Terms, left: leftOf(i)}
+	if !canRunOut(i) || o.left == 0 || i.License.Suspended != "" || r.now < i.Start || r.now >= i.Expiry {
+		return o
 	}
-	o, enough, err := l.outlookOf(ctx, i)
-	if err != nil || !enough {
-		m.Paused = true
-		return m, err
+	if last, ok := l.outlooks.Load(i.Ordinal); ok && last.(*outlook).holds(i, r.now) {
+		return last.(*outlook)
 	}
-	l.outlooks.Store(i.Ordinal, outlook{now, o})
-	m.UsedUp, m.Early, m.Late = now+int64(o.Days)*86400, now+int64(o.Early)*86400, now+int64(o.Late)*86400
-	m.Paused = fullAtPeaks(i, o) // the alerts of seats tell that
-	return m, nil
+	past := r.past(i, r.today())
+	r.afterTurn(func() {
+		o.Outlook, o.enough = past.outlook()
+		l.outlooks.Store(i.Ordinal, o)
+	})
+	return o
+}
+
+// runsOut turns the measure of an item's use into when it will run out [PLAN-1]. Without a forecast, no alert begins
+// or ends.
+func runsOut(i *catalog.Item, m alerts.Measure, o *outlook, now int64) alerts.Measure {
+	m.Watched, m.Rule, m.Expiry, m.Paused = m.Rule, alerts.RunsOut, cmp.Or(m.Again, i.Expiry), true
+	if o.enough {
+		m.UsedUp, m.Early, m.Late = now+int64(o.Days)*86400, now+int64(o.Early)*86400, now+int64(o.Late)*86400
+		m.Paused = fullAtPeaks(i, o.Outlook) // the alerts of seats tell that
+	}
+	return m
 }
 
 // copies are the other copies of this server's data that have served devices in the last day.
-func (l *alerting) copies(ctx context.Context, now int64) (alerts.Measure, error) {
+func (r *reader) copies() alerts.Measure {
 	m := alerts.Measure{Rule: alerts.Copied, Subject: "server"}
-	err := l.Do(ctx, func(c *engine.Core) error {
+	r.do(func(c *engine.Core) {
 		for _, other := range c.Copies() {
-			if now-max(other.Served, other.Found) < 86400 {
+			if r.now-max(other.Served, other.Found) < 86400 {
 				m.Value++
 			}
 		}
-		return nil
 	})
-	return m, err
+	return m
 }
 
 // itemMeasures are an item's use, and its time [ALRT-1], [ALRT-2], [ALRT-3], [ALRT-5], [SCAN-3].
@@ -214,47 +243,33 @@ func itemMeasures(i *catalog.Item, now int64) []alerts.Measure {
 const failureHours = 24
 
 // failures are a project's refused requests among all [ALRT-4].
-func (l *alerting) failures(ctx context.Context, p *catalog.Project, now int64) (alerts.Measure, error) {
-	m := alerts.Measure{Rule: alerts.Failures, Subject: p.ID, Title: p.Name, Paused: p.Disabled}
-	sum := func(measure engine.Measure) (total uint64, err error) {
-		hour := engine.Hour.At(now)
-		lines, err := l.series(ctx, span{measure: measure, grain: engine.Hour, scope: engine.Scope{Project: p.Ordinal}, first: hour - failureHours + 1, last: hour})
-		for _, line := range lines {
-			for _, n := range line.Values {
-				total += n
-			}
-		}
-		return total, err
+func (r *reader) failures(p *catalog.Project) alerts.Measure {
+	scope, last := engine.Scope{Project: p.Ordinal}, engine.Hour.At(r.now)
+	first := last - failureHours + 1
+	m := alerts.Measure{
+		Rule: alerts.Failures, Subject: p.ID, Title: p.Name,
+		Value:  sum(r.values(scope, engine.Denials, engine.Hour, first, last)),
+		Paused: p.Disabled || len(r.gaps(engine.Denials, engine.Hour, first, last)) > 0,
 	}
-	var err error
-	if m.Value, err = sum(engine.Denials); err != nil || m.Value == 0 {
-		return m, err
+	if m.Value > 0 {
+		m.Of = m.Value + sum(r.values(scope, engine.Authorizations, engine.Hour, first, last))
+		m.Devices = r.devicesAsking(p)
 	}
-	granted, err := sum(engine.Authorizations)
-	if err != nil {
-		return m, err
-	}
-	m.Of = m.Value + granted
-	m.Devices, err = l.devicesAsking(ctx, p, now)
-	return m, err
+	return m
 }
 
 // devicesAsking counts the distinct devices among the latest authorizations and
 // denials of 24 hours, of which about 1,000 a day are kept.
-func (l *alerting) devicesAsking(ctx context.Context, p *catalog.Project, now int64) (uint64, error) {
+func (r *reader) devicesAsking(p *catalog.Project) uint64 {
 	devices := map[[16]byte]struct{}{}
-	err := l.Do(ctx, func(c *engine.Core) error {
-		today := uint32(now / 86400)
-		for _, kind := range []engine.RecordKind{engine.AuthorizationRecords, engine.DenialRecords} {
-			for _, day := range []uint32{today - 1, today} {
-				for _, r := range c.Records(kind, p.Ordinal, day) {
-					if r.Time > now-86400 && r.UUID != [16]byte{} {
-						devices[r.UUID] = struct{}{}
-					}
+	for _, kind := range []engine.RecordKind{engine.AuthorizationRecords, engine.DenialRecords} {
+		for _, day := range []uint32{r.today() - 1, r.today()} {
+			for _, rec := range r.records(kind, p.Ordinal, day) {
+				if rec.Time > r.now-86400 && rec.UUID != [16]byte{} {
+					devices[rec.UUID] = struct{}{}
 				}
 			}
 		}
-		return nil
-	})
-	return uint64(len(devices)), err
+	}
+	return uint64(len(devices))
 }

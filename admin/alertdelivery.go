@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"muster/admin/metrics"
 	"muster/admin/objects"
 	"muster/engine"
+	"muster/engine/catalog"
 	"muster/internal/accounts"
 	"muster/internal/outbound"
 	"muster/internal/web"
@@ -117,9 +119,10 @@ func newAlertMessage(now int64, list []alerts.Alert, channels []string) *alertMe
 }
 
 // addMessage stores a message, in an edit, and forgets the oldest ones.
-func (l *alerting) addMessage(c *engine.Core, before []objects.Object[alertMessage], m *alertMessage) (uint32, error) {
+func (l *alerting) addMessage(c *engine.Core, m *alertMessage) (uint32, error) {
+	before := c.ObjectIDs(catalog.ObjectAlertMessage)
 	for i := range len(before) - messagesMax + 1 {
-		l.messages.Remove(c, before[i].ID)
+		l.messages.Remove(c, before[i])
 	}
 	return l.messages.Add(c, m)
 }
@@ -206,14 +209,18 @@ func (l *alerting) note(ctx context.Context, m objects.Object[alertMessage], i i
 	d := m.V.Deliveries[i]
 	d.Note(sent, l.now())
 	l.logTry(m, &d, sent)
-	return l.messages.Edit(ctx, func(c *engine.Core, now []objects.Object[alertMessage]) error {
-		at := slices.IndexFunc(now, func(r objects.Object[alertMessage]) bool { return r.ID == m.ID })
-		if at < 0 {
+	return l.store.Edit(ctx, func(c *engine.Core) error {
+		data := c.Object(catalog.ObjectKey{Kind: catalog.ObjectAlertMessage, ID: m.ID})
+		if len(data) == 0 {
 			return nil // there were so many that it is forgotten
 		}
-		now[at].V.Deliveries[i] = d
-		return l.messages.Put(c, m.ID, &now[at].V)
-	})
+		var now alertMessage // this one alone: all together may have megabytes
+		if err := json.Unmarshal(data, &now); err != nil {
+			return err
+		}
+		now.Deliveries[i] = d
+		return l.messages.Put(c, m.ID, &now)
+	}, l.messages)
 }
 
 // logTry logs and counts a try: the first failure and the last, not each of them.
@@ -280,12 +287,12 @@ func (a *alertAPI) sendTest(r *http.Request) (AlertMessage, error) {
 		})
 	}
 	tests.Wait()
-	err = a.messages.Edit(r.Context(), func(c *engine.Core, before []objects.Object[alertMessage]) (err error) {
-		if m.ID, err = a.addMessage(c, before, &m.V); err != nil {
+	err = a.store.Edit(r.Context(), func(c *engine.Core) (err error) {
+		if m.ID, err = a.addMessage(c, &m.V); err != nil {
 			return err
 		}
 		return a.record(c, r, "alerts.test", "alerts", nil, m.V.view(m.ID).withoutErrors())
-	})
+	}, a.messages)
 	if err != nil {
 		return AlertMessage{}, err
 	}

@@ -78,7 +78,7 @@ func (e *evaluation) view() []MetThreshold {
 	for _, m := range e.met {
 		met := MetThreshold{Rule: m.Rule, Subject: m.Subject, Threshold: m.Threshold}
 		if measure := of[alerts.Met{Rule: m.Rule, Subject: m.Subject}]; measure != nil {
-			met.Now = (&alerts.Alert{Measure: *measure, Threshold: m.Threshold}).Now()
+			met = metThreshold(&alerts.Alert{Measure: *measure, Threshold: m.Threshold})
 		}
 		list = append(list, met)
 	}
@@ -205,7 +205,7 @@ func (l *alerting) reportMonth(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	report, err := (&reportAPI{l.shared}).make(ctx, cat, period)
+	report, err := (&reportAPI{l.shared}).make(ctx, cat, period, cat.Items)
 	if err != nil {
 		return err
 	}
@@ -216,15 +216,11 @@ func (l *alerting) reportMonth(ctx context.Context) error {
 		if err != nil || len(settings) == 0 || !settings[0].V.Monthly || settings[0].V.Reported >= period {
 			return err
 		}
-		before, err := l.messages.In(c)
-		if err != nil {
-			return err
-		}
 		settings[0].V.Reported = period
 		if err := l.settings.Put(c, settings[0].ID, &settings[0].V); err != nil {
 			return err
 		}
-		number, err := l.addMessage(c, before, m)
+		number, err := l.addMessage(c, m)
 		if err != nil {
 			return err
 		}
@@ -237,17 +233,23 @@ func (r *Report) message(month time.Time) *alerts.Report {
 	m := &alerts.Report{Period: r.Period, Title: month.Format("January 2006")}
 	for _, i := range r.Items[:min(len(r.Items), alerts.AlertsMax)] {
 		text := fmt.Sprintf("%s: %s used", i.Item, web.Number(i.Used))
-		if i.ChargeWay != license.Domain.String() {
+		if i.ChargeWay != license.Domain.String() && i.Every != "year" {
 			text = fmt.Sprintf("%s: %s of %s used", i.Item, web.Number(i.Used), web.Number(i.Quota))
 		}
-		if i.Every == "year" {
+		if i.Every == "year" && i.Known("mostInPeriod") {
 			text = fmt.Sprintf("%s: %s of %s used this year, %s in this month", i.Item, web.Number(i.MostInPeriod), web.Number(i.Quota), web.Number(i.Used))
+		}
+		if !i.Known("used") {
+			text = i.Item + ": the use is " + NotKnown
 		}
 		if i.Queue != nil {
 			text += fmt.Sprintf(", devices waited %s", web.Plural(i.Queue.Waits, "time", "times"))
 		}
 		if i.Before != nil {
 			text += fmt.Sprintf(", %s the month before", web.Number(*i.Before))
+		}
+		if !i.Known("before") {
+			text += ", the month before is " + NotKnown
 		}
 		m.Lines = append(m.Lines, alerts.ReportLine{Item: i.Item, Text: text, Advice: i.Advice})
 	}

@@ -76,9 +76,14 @@ type Alerts struct {
 // there were somebody to tell.
 type MetThreshold struct {
 	Rule      alerts.Rule `json:"rule"`
-	Subject   string      `json:"subject"`   // item or project
-	Threshold uint64      `json:"threshold"` // percent; of expiry days before
-	Now       string      `json:"now"`       // the measure at the evaluation, such as "4 of 5 are used (80 %)"
+	Subject   string      `json:"subject"`          // item, project or limit
+	Threshold uint64      `json:"threshold"`        // percent; of expiry days before
+	Now       string      `json:"now"`              // the measure at the evaluation, such as "4 of 5 are used (80 %)"
+	Advice    string      `json:"advice,omitempty"` // of the rule limit: what happens there, and what to do
+}
+
+func metThreshold(a *alerts.Alert) MetThreshold {
+	return MetThreshold{a.Rule, a.Subject, a.Threshold, a.Now(), a.LimitWarning()}
 }
 
 // AlertThresholds sets the thresholds [ALRT-1]..[ALRT-5]. Without RunsOutDays that rule stays as it is: requests that

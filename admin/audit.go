@@ -85,8 +85,8 @@ type eventAPI struct {
 func (a *eventAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/events", Needs: access.ScopeRead,
-			Handler: rest.Plain(a.streamEvents, eventStream),
-			Summary: "Server-sent events: state, counts and usage, when they change"},
+			Handler: rest.Plain(a.streamEvents, eventStream), Query: []string{"item"},
+			Summary: "Server-sent events: state, counts and usage, when they change; item may be given several times"},
 	}
 }
 
@@ -195,7 +195,11 @@ func (a *eventAPI) snapshot(r *http.Request) (*Change, error) {
 	if s.Counts, err = a.counts(r.Context(), catalog); err != nil {
 		return nil, err
 	}
-	for _, item := range catalog.Items {
+	items, err := namedItems(catalog, r)
+	if err != nil {
+		return nil, err
+	}
+	for _, item := range items {
 		if item != nil {
 			s.Items[item.Name()] = usageView(item)
 		}

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"maps"
 	"math"
 	"net/http"
 	"slices"
@@ -90,20 +91,19 @@ type DeviceCounts struct {
 }
 
 func (a *deviceAPI) countDevices(r *http.Request) (DeviceCounts, error) {
-	_, filter, err := a.search(r)
+	cat, filter, err := a.search(r)
 	if err != nil {
 		return DeviceCounts{}, err
 	}
 	var counts engine.DeviceCounts
-	for next := uint32(0); ; {
-		err := a.Do(r.Context(), func(c *engine.Core) error { next = c.CountDevices(filter, next, &counts); return nil })
-		if err != nil {
-			return DeviceCounts{}, err
-		}
-		if next == 0 {
-			return DeviceCounts{counts.All, counts.Held, counts.Blocked, counts.Clones, counts.Lent}, nil
-		}
-	}
+	err = a.read(r.Context(), cat, func(rd *reader) {
+		next := uint32(0)
+		rd.steps(func(c *engine.Core) bool {
+			next = c.CountDevices(filter, next, &counts)
+			return next == 0
+		})
+	})
+	return DeviceCounts{counts.All, counts.Held, counts.Blocked, counts.Clones, counts.Lent}, err
 }
 
 // eachFound calls do with at most limit devices, and says where to go on, 0 at the end. It looks
@@ -185,9 +185,6 @@ func deviceFilter(cat *catalog.Catalog, r *http.Request) (*engine.DeviceFilter, 
 
 func uuidText(uuid [16]byte) string { return license.UUID(uuid).String() }
 
-// historyDays is for how many days single records are kept.
-const historyDays = 35
-
 // showHistory is what the latest records of its projects say of a device. A busy
 // project keeps about 1,000 of each kind and day, so it may be a part.
 func (a *deviceAPI) showHistory(r *http.Request) (RecordList, error) {
@@ -210,27 +207,31 @@ func (a *deviceAPI) showHistory(r *http.Request) (RecordList, error) {
 		return RecordList{}, err
 	}
 	answer := RecordList{Records: []Record{}}
-	today := uint32(a.now() / 86400)
-	for _, project := range projects {
-		for back := range uint32(days) {
-			err := a.Do(r.Context(), func(c *engine.Core) error { // a day at a time: decisions go on
-				for _, kind := range recordKinds {
-					for _, rec := range c.DeviceRecords(kind, project.Ordinal, today-back, uuid) {
-						answer.Records = append(answer.Records, recordView(cat, project.ID, kind, &rec))
-					}
+	err = a.read(r.Context(), cat, func(rd *reader) {
+		first := rd.today() + 1 - uint32(days)
+		answer.KnownFrom = dayText(rd.recordsFrom(first, slices.Collect(maps.Values(recordKinds))...))
+		for _, project := range projects {
+			answer.addDevice(rd, project, uuid, first)
+		}
+		rd.do(func(c *engine.Core) { answer.Label = c.RefusedLabel(uuid) })
+	})
+	slices.SortStableFunc(answer.Records, func(a, b Record) int { return b.Time.Compare(a.Time) })
+	return answer, err
+}
+
+// addDevice adds the records of a device in a project, from the day first on.
+func (l *RecordList) addDevice(r *reader, p *catalog.Project, uuid [16]byte, first uint32) {
+	for day := r.today(); day >= first; day-- {
+		for _, kind := range recordKinds {
+			var records []engine.Record
+			r.do(func(c *engine.Core) { records = c.DeviceRecords(kind, p.Ordinal, day, uuid) })
+			r.afterTurn(func() {
+				for i := range records {
+					l.Records = append(l.Records, recordView(r.cat, p.ID, kind, &records[i]))
 				}
-				return nil
 			})
-			if err != nil {
-				return RecordList{}, err
-			}
 		}
 	}
-	slices.SortStableFunc(answer.Records, func(a, b Record) int { return b.Time.Compare(a.Time) })
-	if err := a.Do(r.Context(), func(c *engine.Core) error { answer.Label = c.RefusedLabel(uuid); return nil }); err != nil {
-		return RecordList{}, err
-	}
-	return answer, nil
 }
 
 // projectsFor are the projects whose records are looked through: the one that the request

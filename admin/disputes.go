@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 	"time"
@@ -55,33 +56,18 @@ func (a *disputeAPI) listDisputed(r *http.Request) (RecordList, error) {
 		return RecordList{}, err
 	}
 	answer := RecordList{Records: []Record{}}
-	var disputing []*catalog.Project
-	err = a.Do(r.Context(), func(c *engine.Core) error {
+	err = a.read(r.Context(), cat, func(rd *reader) {
+		answer.KnownFrom = dayText(rd.recordsFrom(rd.today()-historyDays, engine.ReportRecords))
 		for p := range catalog.All(cat.Projects) {
-			if c.Disputes(engine.Scope{Project: p.Ordinal, Item: item.Ordinal}).Open > 0 {
-				disputing = append(disputing, p)
+			var reports []engine.Record
+			rd.do(func(c *engine.Core) { reports = c.DisputedReports(p.Ordinal, item.Ordinal) })
+			for i := range reports {
+				answer.Records = append(answer.Records, rd.labeled(p, engine.ReportRecords, &reports[i]))
 			}
 		}
-		return nil
 	})
-	if err != nil {
-		return RecordList{}, err
-	}
-	for _, p := range disputing {
-		err := a.Do(r.Context(), func(c *engine.Core) error { // a project at a time: decisions go on
-			for _, rec := range c.DisputedReports(p.Ordinal, item.Ordinal) {
-				view := recordView(cat, p.ID, engine.ReportRecords, &rec)
-				view.Label = deviceLabel(c, rec.UUID)
-				answer.Records = append(answer.Records, view)
-			}
-			return nil
-		})
-		if err != nil {
-			return RecordList{}, err
-		}
-	}
 	slices.SortStableFunc(answer.Records, func(a, b Record) int { return b.Time.Compare(a.Time) })
-	return answer, nil
+	return answer, err
 }
 
 func (a *disputeAPI) settle(r *http.Request, in givenDecision) (Disputes, error) {
@@ -161,6 +147,8 @@ func (in *UseToReject) chooser(cat *catalog.Catalog) (func(engine.Record) bool, 
 // RejectedUse is what was rejected. It draws no quota any more; the statistics keep it, and the report leaves it out.
 type RejectedUse struct {
 	Items []RejectedItem `json:"items"`
+	// KnownFrom is given if reports of earlier days have no record any more: they were not rejected [SOLD-5].
+	KnownFrom string `json:"knownFrom,omitempty"`
 }
 
 // RejectedItem is what was rejected of an item that a device used through a project.
@@ -195,7 +183,12 @@ func (a *deviceAPI) rejectUse(r *http.Request, read rest.Reader[UseToReject]) (R
 		if err != nil {
 			return err
 		}
+		past := timeline{c.Unix(), beginning(c.Edit.Current(), c.Unix()), c.History()}
+		answer.KnownFrom = dayText(past.recordsFrom(dayAt(in.From), engine.ReportRecords))
 		list, err := c.Withdraw(uuid, in.From.Unix(), in.To.Unix(), chosen)
+		if errors.Is(err, catalog.ErrConflict) && answer.KnownFrom != "" {
+			return catalog.Refuse(catalog.ErrConflict, "", "%v; %s", err, RecordsNote(answer.KnownFrom))
+		}
 		if err != nil {
 			return err
 		}

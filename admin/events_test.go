@@ -118,3 +118,15 @@ func TestEventStreamsAreBounded(t *testing.T) {
 		t.Errorf("%d streams are counted after the refusal", n)
 	}
 }
+
+func TestEventsOfSomeItems(t *testing.T) {
+	b := newBed(t)
+	b.imported()
+	for query, want := range map[string]int{"": 2, "?item=1001/scan": 1, "?item=": 0} {
+		events := eventAPI{b.admin.shared, b.admin.events}
+		got, err := events.snapshot(request(localToken, "GET", "/api/v1/events"+query, noBody))
+		if err != nil || len(got.Items) != want {
+			t.Errorf("%q: got %+v, %v; want %d items", query, got, err, want)
+		}
+	}
+}

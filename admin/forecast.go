@@ -1,9 +1,7 @@
 package admin
 
 import (
-	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"muster/engine"
@@ -26,27 +24,29 @@ type Forecast struct {
 	BeforeExpiry bool   `json:"beforeExpiry"` // the quota ends before the license does, or before it starts again
 }
 
-// forecastOf is nil for items of which nothing runs out, or that are over.
-func (a *shared) forecastOf(ctx context.Context, i *catalog.Item) (*Forecast, error) {
-	now := a.now()
+// forecast is nil for items of which nothing runs out, or that are over.
+func (p *itemPast) forecast() *Forecast {
+	i, now := p.item, p.now
 	if !canRunOut(i) || now < i.Start || now >= i.Expiry || i.Removed || i.Revoked {
-		return nil, nil
+		return nil
 	}
 	if leftOf(i) == 0 {
-		return &Forecast{Text: usedUp(i, now), BeforeExpiry: true}, nil
+		return &Forecast{Text: usedUp(i, now), BeforeExpiry: true}
 	}
-	o, enough, err := a.outlookOf(ctx, i)
-	if err != nil {
-		return nil, err
+	if o, enough := p.outlook(); enough {
+		return forecastView(i, o, now)
 	}
-	if !enough {
-		days := forecast.HistoryMin
-		if i.TakesSeats() && !i.ChargeWay.BySlot() {
-			days = forecast.LevelHistoryMin
-		}
-		return &Forecast{Text: fmt.Sprintf("there is no forecast yet: it needs %d days of use", days)}, nil
+	days, grain := uint32(forecast.HistoryMin), engine.Day
+	if i.ChargeWay.BySlot() {
+		grain = engine.Slot
+	} else if i.TakesSeats() {
+		days = forecast.LevelHistoryMin
 	}
-	return forecastView(i, o, now), nil
+	f := &Forecast{Text: fmt.Sprintf("there is no forecast yet: it needs %d days of use", days)}
+	if from := p.knownFrom(grain, p.today()-days, p.today()); from > p.today()-days {
+		f.Text += ", and the use before " + dayText(from) + " is " + NotKnown
+	}
+	return f
 }
 
 // usedUp says what is used up of an item, and what follows.
@@ -136,6 +136,16 @@ func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
 type outlook struct {
 	at int64 // unix seconds
 	forecast.Outlook
+	enough bool           // history for it
+	terms  *catalog.Terms // of the item then
+	left   uint64         // likewise; see leftOf
+}
+
+// holds says whether a new outlook would differ by a day at most. It follows from the days before, and from the
+// remaining quota.
+func (o *outlook) holds(i *catalog.Item, now int64) bool {
+	left := leftOf(i)
+	return o.at/86400 == now/86400 && o.terms == i.Terms && left <= o.left && o.left-left <= o.left/forecast.DaysMax
 }
 
 // outlookSeconds is how long an outlook counts. Of a cluster, the node that leads makes them, every day.
@@ -148,8 +158,8 @@ func (a *shared) lastForecast(i *catalog.Item) *Forecast {
 	if !ok || i.Removed || i.Revoked || a.now() >= i.Expiry {
 		return nil
 	}
-	o := last.(outlook)
-	if leftOf(i) == 0 || a.now()-o.at > outlookSeconds || o.at < i.PeriodAt(a.now()).From {
+	o := last.(*outlook)
+	if !o.enough || leftOf(i) == 0 || a.now()-o.at > outlookSeconds || o.at < i.PeriodAt(a.now()).From {
 		return nil
 	}
 	return forecastView(i, o.Outlook, o.at)
@@ -178,78 +188,18 @@ func restIsSetAside(i *catalog.Item) bool {
 // seatHistoryDays is the history that a forecast of seats reads.
 const seatHistoryDays = 400
 
-// outlookOf says when an item runs out; enough is false if there is too little history.
-func (a *shared) outlookOf(ctx context.Context, i *catalog.Item) (o forecast.Outlook, enough bool, err error) {
-	left := leftOf(i)
+// outlook says when the item runs out; enough is false if there is too little history.
+func (p *itemPast) outlook() (o forecast.Outlook, enough bool) {
 	switch {
-	case i.ChargeWay.Metered():
-		daily, err := a.dailyUses(ctx, i, forecast.DaysMax)
-		o, enough = forecast.RunOut(daily, left)
-		return o, enough, err
-	case i.ChargeWay.BySlot():
-		daily, err := a.overuse(ctx, i)
-		o, enough = forecast.Spent(daily, left)
-		return o, enough, err
+	case p.item.ChargeWay.Metered():
+		return forecast.RunOut(p.daily(forecast.DaysMax), leftOf(p.item))
+	case p.item.ChargeWay.BySlot():
+		return forecast.Spent(p.overuse, leftOf(p.item))
 	}
-	daily, err := a.daily(ctx, i, engine.Concurrency, seatHistoryDays)
-	o, enough = forecast.Full(daily, i.Quota)
-	return o, enough, err
+	return forecast.Full(p.daily(seatHistoryDays), p.item.Quota)
 }
 
 // fullAtPeaks says that all seats of an item are held at the busiest times already.
 func fullAtPeaks(i *catalog.Item, o forecast.Outlook) bool {
 	return wordsOf(i) == &seatWords && o.Days == 0
-}
-
-// daily is a measure of an item on each of so many days until yesterday.
-func (a *shared) daily(ctx context.Context, i *catalog.Item, measure engine.Measure, days int) ([]uint64, error) {
-	today := web.UnixTime(a.now())
-	return a.dailyIn(ctx, i, measure, today.AddDate(0, 0, -days), today)
-}
-
-// dailyIn is a measure of an item on each day from one moment's until the day before another's.
-func (a *shared) dailyIn(ctx context.Context, i *catalog.Item, measure engine.Measure, from, to time.Time) ([]uint64, error) {
-	first, end := engine.Day.At(max(from.Unix(), 0)), engine.Day.At(to.Unix())
-	if first >= end {
-		return nil, nil
-	}
-	lines, err := a.series(ctx, span{measure: measure, grain: engine.Day, scope: engine.Scope{Item: i.Ordinal}, first: first, last: end - 1})
-	daily := make([]uint64, end-first)
-	for _, line := range lines { // uses have one for each module
-		for day, n := range line.Values {
-			daily[day] += n
-		}
-	}
-	return daily, err
-}
-
-func sum(values []uint64) (total uint64) {
-	for _, v := range values {
-		total += v
-	}
-	return total
-}
-
-// overuseDays is for how many whole days single slots are known.
-const overuseDays = historyDays - 1
-
-// overuse is what an item used above its quota on each day until yesterday, since it was first used.
-func (a *shared) overuse(ctx context.Context, i *catalog.Item) ([]uint64, error) {
-	today, slots := engine.Day.At(a.now()), engine.Slot.At(86400)
-	lines, err := a.series(ctx, span{measure: engine.Concurrency, grain: engine.Slot, scope: engine.Scope{Item: i.Ordinal}, first: (today - overuseDays) * slots, last: today*slots - 1})
-	if err != nil {
-		return nil, err
-	}
-	var daily []uint64
-	for day := range slices.Chunk(lines[0].Values, int(slots)) {
-		if daily == nil && slices.Max(day) == 0 {
-			continue
-		}
-		over := uint64(0)
-		for _, n := range day {
-			over += max(n, i.Quota) - i.Quota
-		}
-		daily = append(daily, over)
-	}
-	return daily, nil
 }

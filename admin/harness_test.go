@@ -45,9 +45,9 @@ type bed struct {
 	lastReport protocol.Request
 }
 
-func newBed(t *testing.T) *bed {
+func newBed(t *testing.T, options ...func(*engine.Config)) *bed {
 	t.Helper()
-	b := &bed{Server: admintest.New(t), t: t, log: &bytes.Buffer{}}
+	b := &bed{Server: admintest.New(t, options...), t: t, log: &bytes.Buffer{}}
 	b.admin = New(b.config())
 	b.handler = b.admin.Handler()
 	return b

@@ -80,36 +80,48 @@ type holders struct {
 // holdersOf looks at all seats of an item: how many were not used for some numbers of days, and which are unused the
 // longest, most of them at most.
 func (a *itemAPI) holdersOf(r *http.Request, item *catalog.Item, days []int, most int) (h holders, err error) {
+	cat, err := a.catalog()
+	if err != nil {
+		return h, err
+	}
 	h.byUse, h.unused = item.Usage.Reports.Load() > 0, make([]int, len(days))
-	now := a.now()
-	for next, more := uint32(0), true; more; more = next != 0 {
-		err := a.Do(r.Context(), func(c *engine.Core) error {
-			next = c.Holders(item.Ordinal, next, func(e *engine.Holder) {
-				s := SeatHolder{Device: e.UUID, LastUse: web.UnixTime(e.LastUse), LastSeen: web.UnixTime(e.LastSeen), unusedSince: e.LastSeen}
-				if h.byUse {
-					s.unusedSince = max(e.LastUse, e.FirstSeen, item.Start) // no seat of it is older
-				}
-				if h.held++; e.Lent { // it works without contact
-					s.unusedSince = now
-				}
-				for i := range days {
-					if s.unusedSince <= now-int64(days[i])*86400 {
-						h.unused[i]++
-					}
-				}
-				h.longest = append(h.longest, s)
+	err = a.read(r.Context(), cat, func(rd *reader) {
+		for next, more := uint32(0), true; more; more = next != 0 && rd.err == nil {
+			var found []engine.Holder
+			rd.do(func(c *engine.Core) {
+				next = c.Holders(item.Ordinal, next, func(e *engine.Holder) { found = append(found, *e) })
 			})
-			return nil
-		})
-		if err != nil {
-			return h, err
+			rd.afterTurn(func() {
+				for i := range found {
+					h.add(&found[i], item, days, rd.now)
+				}
+				if len(h.longest) > 2*most+10_000 {
+					h.sort(most)
+				}
+			})
 		}
-		if len(h.longest) > 2*most+10_000 {
-			h.sort(most)
+	})
+	h.sort(most)
+	return h, err
+}
+
+func (h *holders) add(e *engine.Holder, item *catalog.Item, days []int, now int64) {
+	s := SeatHolder{Device: e.UUID, LastUse: web.UnixTime(e.LastUse), LastSeen: web.UnixTime(e.LastSeen)}
+	switch {
+	case e.Lent: // it works without contact
+		s.unusedSince = now
+	case h.byUse:
+		s.unusedSince = max(e.LastUse, e.FirstSeen, item.Start) // no seat of it is older
+	default:
+		s.unusedSince = e.LastSeen
+	}
+	for i := range days {
+		if s.unusedSince <= now-int64(days[i])*86400 {
+			h.unused[i]++
 		}
 	}
-	h.sort(most)
-	return h, nil
+	h.held++
+	h.longest = append(h.longest, s)
 }
 
 // sort leaves the seats that are unused the longest.

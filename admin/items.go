@@ -132,11 +132,12 @@ func (a *itemAPI) listItems(r *http.Request) (ItemList, error) {
 	if err != nil {
 		return ItemList{}, err
 	}
-	answer := ItemList{Items: []Item{}, Next: next}
+	answer := ItemList{Items: make([]Item, 0, len(page)), Next: next}
+	p, given := cat.Project(r.URL.Query().Get("project"))
 	for _, item := range page {
 		view := itemView(cat, item, a.now())
 		view.Forecast = a.lastForecast(item)
-		if p, given := cat.Project(r.URL.Query().Get("project")); given {
+		if given {
 			view.UsedByProject = new(item.UsedBy(p))
 		}
 		answer.Items = append(answer.Items, view)
@@ -184,18 +185,15 @@ func (a *itemAPI) showItem(r *http.Request) (Item, error) {
 		return Item{}, err
 	}
 	view := itemView(cat, item, a.now())
-	if view.Forecast, err = a.forecastOf(r.Context(), item); err != nil {
-		return Item{}, err
-	}
-	if view.QuotaNeeded, err = a.quotaNeeded(r.Context(), cat, item); err != nil {
-		return Item{}, err
-	}
-	if item.Product != "" && item.TakesSeats() {
-		err = a.Do(r.Context(), func(c *engine.Core) error {
-			view.Freeing = new(freeingOf(c, item))
-			return nil
-		})
-	}
+	err = a.read(r.Context(), cat, func(rd *reader) {
+		past := rd.past(item, rd.today())
+		rd.afterTurn(func() { view.Forecast = past.forecast() })
+		if item.Product != "" && item.TakesSeats() {
+			seats := rd.demand(item, rd.shortages(cat.ItemProjects(item), rd.today()))
+			rd.afterTurn(func() { view.QuotaNeeded = seats.quotaNeeded() })
+			rd.do(func(c *engine.Core) { view.Freeing = new(freeingOf(c, item)) })
+		}
+	})
 	return view, err
 }
 
@@ -214,6 +212,26 @@ func itemNamed(cat *catalog.Catalog, name, field string) (*catalog.Item, error) 
 		return item, nil
 	}
 	return nil, web.RefuseField(http.StatusUnprocessableEntity, "unknown-item", field, "no item %q: an item is named LicenseId/ItemId, see the list of items", name)
+}
+
+// namedItems are the items by ordinal that the parameters "item" name, nil for the others. Without one they are all.
+func namedItems(cat *catalog.Catalog, r *http.Request) ([]*catalog.Item, error) {
+	names := r.URL.Query()["item"]
+	if len(names) == 0 {
+		return cat.Items, nil
+	}
+	items := make([]*catalog.Item, len(cat.Items))
+	for _, name := range names {
+		if name == "" {
+			continue
+		}
+		item, err := itemNamed(cat, name, "item")
+		if err != nil {
+			return nil, err
+		}
+		items[item.Ordinal] = item
+	}
+	return items, nil
 }
 
 func itemView(cat *catalog.Catalog, i *catalog.Item, now int64) Item {

@@ -127,7 +127,7 @@ func (a *shared) previewItem(ctx context.Context, cat *catalog.Catalog, item *ca
 	}
 	before := itemView(cat, old, now)
 	view.New, view.Projects = false, before.Projects
-	use, err := a.useUnder(ctx, old, item.PeriodAt(now))
+	use, err := a.useUnder(ctx, cat, old, item.PeriodAt(now))
 	if err != nil {
 		return view, err
 	}

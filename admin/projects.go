@@ -155,7 +155,7 @@ func (a *projectAPI) listProjects(r *http.Request) (ProjectList, error) {
 	if err != nil {
 		return ProjectList{}, err
 	}
-	answer := ProjectList{Projects: []Project{}, Next: next}
+	answer := ProjectList{Projects: make([]Project, 0, len(page)), Next: next}
 	for _, p := range page {
 		answer.Projects = append(answer.Projects, a.projectView(p))
 	}
@@ -218,14 +218,25 @@ func (a *projectAPI) deleteProject(r *http.Request) error {
 	})
 }
 
+// organizationsNamed is how many organizations an error lists.
+const organizationsNamed = 20
+
 // organizationFor is the organization of a new project: one of which a license
 // is here, since a project of any other could never have an item.
 func organizationFor(cat *catalog.Catalog, given string) (string, error) {
 	var here []string
+	seen := map[string]bool{"": true}
 	for l := range catalog.All(cat.Licenses) {
-		if id := l.File.OrganizationID; id != "" && !slices.Contains(here, id) {
-			here = append(here, id)
+		id := l.File.OrganizationID
+		if given != "" && id == given {
+			return given, nil
 		}
+		if !seen[id] && len(here) <= organizationsNamed {
+			here, seen[id] = append(here, id), true
+		}
+	}
+	if len(here) > organizationsNamed {
+		here[organizationsNamed] = "others"
 	}
 	invalid := func(format string, args ...any) (string, error) {
 		return "", web.RefuseField(http.StatusUnprocessableEntity, "invalid", "organizationId", format, args...)
@@ -237,10 +248,8 @@ func organizationFor(cat *catalog.Catalog, given string) (string, error) {
 		return here[0], nil
 	case given == "":
 		return invalid("there are licenses of the organizations %s; say which one the project is for", web.Joined(here, "and"))
-	case !slices.Contains(here, given):
-		return invalid("no license of organization %q is here, only of %s", given, web.Joined(here, "and"))
 	}
-	return given, nil
+	return invalid("no license of organization %q is here, only of %s", given, web.Joined(here, "and"))
 }
 
 func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, error) {

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"time"
@@ -72,31 +71,19 @@ func (w *Waits) String() string {
 }
 
 // waitsIn is nil if no device waited for an item between two days.
-func (a *shared) waitsIn(ctx context.Context, i *catalog.Item, from, to time.Time) (*Waits, error) {
-	if i.Usage.Waits.Load() == 0 {
-		return nil, nil
+func (r *reader) waitsIn(i *catalog.Item, from, to uint32) *Waits {
+	if i.Usage.Waits.Load() == 0 || from >= to {
+		return nil
 	}
-	w := &Waits{}
-	for measure, into := range map[engine.Measure]*uint64{
-		engine.Waits: &w.Waits, engine.WaitsGivenUp: &w.GivenUp, engine.WaitSeconds: &w.Seconds, engine.QueuePeak: &w.LongestQueue,
-	} {
-		lines, err := a.series(ctx, span{
-			measure: measure, grain: engine.Day, scope: engine.Scope{Item: i.Ordinal},
-			first: engine.Day.At(from.Unix()), last: engine.Day.At(to.Unix()) - 1,
-		})
-		if err != nil {
-			return nil, err
-		}
-		for _, n := range lines[0].Values {
-			if measure == engine.QueuePeak {
-				*into = max(*into, n)
-			} else {
-				*into += n
-			}
-		}
+	daily := func(m engine.Measure) []uint64 {
+		return r.values(engine.Scope{Item: i.Ordinal}, m, engine.Day, from, to-1)
+	}
+	w := &Waits{
+		Waits: sum(daily(engine.Waits)), GivenUp: sum(daily(engine.WaitsGivenUp)),
+		Seconds: sum(daily(engine.WaitSeconds)), LongestQueue: highest(daily(engine.QueuePeak)),
 	}
 	if w.Waits == 0 {
-		return nil, nil
+		return nil
 	}
-	return w, nil
+	return w
 }

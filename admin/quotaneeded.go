@@ -2,7 +2,6 @@ package admin
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,6 +18,8 @@ type QuotaNeeded struct {
 	Text   string      `json:"text"`   // the whole in a sentence
 	Method string      `json:"method"` // how it was made [PLAN-6]
 	Steps  []QuotaStep `json:"steps"`  // the first one covers all that was needed
+	// Incomplete says that a part of the history is lost. Steps then follow from the rest, and are no advice [SOLD-5].
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // QuotaStep is a quota and for how long more was needed.
@@ -30,43 +31,102 @@ type QuotaStep struct {
 // quotaNeededDays is how far quotaNeeded looks back.
 const quotaNeededDays = 30
 
-// quotaNeeded is nil for items that count no seats, and for those of which no seat was needed.
-func (a *shared) quotaNeeded(ctx context.Context, cat *catalog.Catalog, i *catalog.Item) (*QuotaNeeded, error) {
-	return a.quotaNeededIn(ctx, cat, i, quotaNeededDays)
+// demand is the seats of an item that were in use in the last quotaNeededDays, and the devices that got none.
+type demand struct {
+	item       *catalog.Item
+	grain      engine.Grain
+	first      uint32 // interval of inUse[0]
+	inUse      []uint64
+	hours      []uint64 // the same by hour, if the grain is a slot
+	devices    map[[16]byte][]asked
+	incomplete bool
 }
 
-// quotaNeededIn looks back so many days, at most historyDays.
-func (a *shared) quotaNeededIn(
-	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, days int,
-) (*QuotaNeeded, error) {
-	if !i.TakesSeats() {
-		return nil, nil
-	}
-	grain, refused := engine.Hour, "each from its first refusal until it was served or had not asked for "+lasting(int(patience(i)/60))
+// demand reads it for an item with seats.
+func (r *reader) demand(i *catalog.Item, refused *shortages) *demand {
+	d := &demand{item: i, grain: engine.Hour, devices: refused.short[i.Ordinal]}
+	scope, from := engine.Scope{Item: i.Ordinal}, r.now-quotaNeededDays*86400
+	d.inUse = r.values(scope, engine.Concurrency, engine.Hour, engine.Hour.At(from), engine.Hour.At(r.now))
 	if i.ChargeWay.BySlot() {
-		grain, refused = engine.Slot, "each in the three minutes in which it asked, until it was served"
+		d.grain, d.hours = engine.Slot, d.inUse
+		d.inUse = r.values(scope, engine.Concurrency, engine.Slot, engine.Slot.At(from), engine.Slot.At(r.now))
 	}
-	first, last := grain.At(a.now()-int64(days)*86400), grain.At(a.now())
-	lines, err := a.series(ctx, span{measure: engine.Concurrency, grain: grain, scope: engine.Scope{Item: i.Ordinal}, first: first, last: last})
-	if err != nil {
-		return nil, err
+	d.first = d.grain.At(from)
+	gaps := r.gaps(engine.Concurrency, d.grain, d.grain.At(max(from, i.Start)), d.grain.At(r.now))
+	d.incomplete = len(gaps) > 0 || refused.knownFrom(i, engine.Day.At(from), r.today()+1) != 0
+	r.addServed(d)
+	return d
+}
+
+// addServed adds when the refused devices were served. A device that holds a seat now was served after its last
+// refusal: of a busy day, not every authorization has a record.
+func (r *reader) addServed(d *demand) {
+	var holders [][16]byte
+	firstDays := map[uint32]uint32{} // by project: of the first refusal of a device that it has served
+	for uuid, all := range d.devices {
+		day := engine.Day.At(slices.MinFunc(all, byTime).at)
+		for _, seat := range cmp.Or(r.device(uuid), &engine.DeviceView{}).Seats {
+			_, serves := slices.BinarySearch(r.cat.ItemProjects(d.item), seat.Project)
+			if serves && d.metBy(r.cat.ItemAt(seat.Item)) {
+				firstDays[seat.Project] = min(day, cmp.Or(firstDays[seat.Project], day))
+			}
+			if seat.Item == d.item.Ordinal && seat.Held {
+				holders = append(holders, uuid)
+			}
+		}
 	}
-	needed := lines[0].Values
-	if i.ChargeWay.BySlot() {
-		err = a.addAttempts(ctx, cat, i, needed, first)
-	} else {
-		err = a.addWaits(ctx, cat, i, needed, first)
+	for project, first := range firstDays {
+		r.addAuthorizations(d, project, first)
 	}
-	if err != nil {
-		return nil, err
+	r.afterTurn(func() {
+		for _, all := range d.devices {
+			slices.SortStableFunc(all, byTime)
+		}
+		for _, uuid := range holders {
+			all := d.devices[uuid]
+			d.devices[uuid] = append(all, asked{all[len(all)-1].at, true})
+		}
+	})
+}
+
+func (r *reader) addAuthorizations(d *demand, project, first uint32) {
+	d.incomplete = d.incomplete || r.recordsFrom(first, engine.AuthorizationRecords) != 0
+	for day := first; day <= r.today(); day++ {
+		for _, rec := range r.records(engine.AuthorizationRecords, project, day) {
+			if all, ok := d.devices[rec.UUID]; ok && d.metBy(r.cat.ItemAt(rec.Item)) {
+				d.devices[rec.UUID] = append(all, asked{rec.Time, true})
+			}
+		}
 	}
-	each := int(grain.Seconds() / 60)
-	steps := forecast.QuotaNeeded(needed, 60/each, 8*60/each, 24*60/each, 7*24*60/each)
+}
+
+// metBy says whether a seat on an item ends the wait of a device.
+func (d *demand) metBy(i *catalog.Item) bool {
+	return i != nil && i.Product == d.item.Product && i.ChargeWay == d.item.ChargeWay
+}
+
+// needed are the seats that were needed in each interval.
+func (d *demand) needed() []uint64 {
+	if d.grain == engine.Slot {
+		return d.withAttempts()
+	}
+	return d.withWaits()
+}
+
+// quotaNeeded is nil if no seat was needed.
+func (d *demand) quotaNeeded() *QuotaNeeded {
+	refused := "each from its first refusal until it was served or had not asked for " +
+		lasting(int(patience(d.item)/60))
+	if d.grain == engine.Slot {
+		refused = "each in the three minutes in which it asked, until it was served"
+	}
+	each := int(d.grain.Seconds() / 60)
+	steps := forecast.QuotaNeeded(d.needed(), 60/each, 8*60/each, 24*60/each, 7*24*60/each)
 	if steps == nil {
-		return nil, nil
+		return nil
 	}
 	e := &QuotaNeeded{Method: fmt.Sprintf("this is what was in use at the same time in the last %d days, "+
-		"and devices that were refused for lack of quota, %s", days, refused)}
+		"and devices that were refused for lack of quota, %s", quotaNeededDays, refused)}
 	var parts []string
 	for n, s := range steps {
 		e.Steps = append(e.Steps, QuotaStep{s.Quota, s.Over * each})
@@ -75,7 +135,11 @@ func (a *shared) quotaNeededIn(
 		}
 	}
 	e.Text = strings.Join(append([]string{web.Number(steps[0].Quota) + " would have been enough for all"}, parts...), "; ")
-	return e, nil
+	if d.incomplete {
+		e.Incomplete, e.Text = true, "the quota that would have been enough is "+NotKnown
+		e.Method = fmt.Sprintf("the server no longer has all uses and refusals of the last %d days", quotaNeededDays)
+	}
+	return e
 }
 
 // lasting is a number of minutes as people say it.
@@ -105,6 +169,8 @@ type asked struct {
 	served bool
 }
 
+func byTime(a, b asked) int { return cmp.Compare(a.at, b.at) }
+
 // waitsOf are the waits of a device, given what it asked, oldest first.
 func waitsOf(all []asked, patience int64) (waits []wait) {
 	waiting := false
@@ -125,19 +191,13 @@ func waitsOf(all []asked, patience int64) (waits []wait) {
 	return waits
 }
 
-// addWaits adds the devices that waited for a seat of an item to the seats that were held in each hour from first on.
-func (a *shared) addWaits(
-	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, hours []uint64, first uint32,
-) error {
-	devices, err := a.askedFor(ctx, cat, i)
-	if err != nil {
-		return err
-	}
-	held := slices.Clone(hours)
-	for _, all := range devices {
+// withWaits adds the devices that waited for a seat to the seats that were held in each hour.
+func (d *demand) withWaits() []uint64 {
+	i, first, held, hours := d.item, d.first, d.inUse, slices.Clone(d.inUse)
+	for _, all := range d.devices {
 		for _, w := range waitsOf(all, patience(i)) {
 			from, to := int(engine.Hour.At(w.from))-int(first), int(engine.Hour.At(w.to))-int(first)
-			if from == to && from >= 0 && w.served && held[from] < i.Limit() {
+			if from == to && from >= 0 && from < len(held) && w.served && held[from] < i.Limit() {
 				continue // a larger quota came in the same hour: the device is among those that held a seat
 			}
 			for hour := max(from, 0); hour < min(max(to, from+1), len(hours)); hour++ {
@@ -145,92 +205,27 @@ func (a *shared) addWaits(
 			}
 		}
 	}
-	return nil
+	return hours
 }
 
-// askedFor is what each device that an item had no room for asked, oldest first.
-func (a *shared) askedFor(ctx context.Context, cat *catalog.Catalog, i *catalog.Item) (map[[16]byte][]asked, error) {
-	devices, today := map[[16]byte][]asked{}, uint32(a.now()/86400)
-	err := a.noRoom(ctx, cat.ItemProjects(i), today-historyDays, today, func(rec *engine.Record) {
-		if rec.Item == i.Ordinal && !byShare(rec) {
-			devices[rec.UUID] = append(devices[rec.UUID], asked{at: rec.Time})
-		}
-	})
-	if err != nil || len(devices) == 0 {
-		return nil, err
-	}
-	err = a.records(ctx, engine.AuthorizationRecords, cat.ItemProjects(i), today-historyDays, today, func(rec *engine.Record) {
-		by := cat.ItemAt(rec.Item)
-		if all, ok := devices[rec.UUID]; ok && by != nil && by.Product == i.Product && by.ChargeWay == i.ChargeWay {
-			devices[rec.UUID] = append(all, asked{rec.Time, true})
-		}
-	})
-	for _, all := range devices {
-		slices.SortStableFunc(all, func(a, b asked) int { return cmp.Compare(a.at, b.at) })
-	}
-	if err == nil {
-		err = a.addHolders(ctx, i, devices)
-	}
-	return devices, err
-}
-
-// addHolders says of devices which hold a seat now that they were served after their last refusal: of a busy day, not
-// every authorization has a record.
-func (a *shared) addHolders(ctx context.Context, i *catalog.Item, devices map[[16]byte][]asked) error {
-	var refused [][16]byte
-	for uuid, all := range devices {
-		if !all[len(all)-1].served {
-			refused = append(refused, uuid)
-		}
-	}
-	for some := range slices.Chunk(refused, 1000) { // decisions go on
-		err := a.Do(ctx, func(c *engine.Core) error {
-			for _, uuid := range some {
-				d, err := c.Device(uuid)
-				if err == nil && slices.ContainsFunc(d.Seats, func(s engine.SeatView) bool { return s.Item == i.Ordinal && s.Held }) {
-					all := devices[uuid]
-					devices[uuid] = append(all, asked{all[len(all)-1].at, true})
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// addAttempts adds the devices that found no room on an item to what was in use in each slot from first on.
-func (a *shared) addAttempts(
-	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, slots []uint64, first uint32,
-) error {
-	devices, err := a.askedFor(ctx, cat, i)
-	if err != nil || len(devices) == 0 {
-		return err
-	}
-	// A slot has only the devices that reported use. The hours of a strict item have all seats that were held.
-	hourOf := func(slot uint32) uint32 { return engine.Hour.At(int64(slot) * engine.Slot.Seconds()) }
-	hours, err := a.series(ctx, span{
-		measure: engine.Concurrency, grain: engine.Hour, scope: engine.Scope{Item: i.Ordinal},
-		first: hourOf(first), last: hourOf(first + uint32(len(slots))),
-	})
-	if err != nil {
-		return err
-	}
+// withAttempts adds the devices that found no room to what was in use in each slot.
+func (d *demand) withAttempts() []uint64 {
 	waits := map[uint32][]wait{}
-	for _, all := range devices {
+	for _, all := range d.devices {
 		for slot, w := range waitsBySlot(all) {
 			waits[slot] = append(waits[slot], w)
 		}
 	}
+	// A slot has only the devices that reported use. The hours of a strict item have all seats that were held.
+	hourOf := func(slot uint32) uint32 { return engine.Hour.At(int64(slot) * engine.Slot.Seconds()) }
+	slots := slices.Clone(d.inUse)
 	for slot, list := range waits {
-		if at := int(slot) - int(first); at >= 0 && at < len(slots) {
-			held := min(hours[0].Values[hourOf(slot)-hourOf(first)], i.Quota)
+		if at := int(slot) - int(d.first); at >= 0 && at < len(slots) {
+			held := min(d.hours[hourOf(slot)-hourOf(d.first)], d.item.Quota)
 			slots[at] = neededInSlot(slots[at], held, list)
 		}
 	}
-	return nil
+	return slots
 }
 
 // waitsBySlot has one wait for each slot in which a device was refused. It ends with the slot at the latest.
@@ -265,49 +260,4 @@ func neededInSlot(inUse, held uint64, waits []wait) uint64 {
 		most = max(most, waiting)
 	}
 	return max(inUse+uint64(unserved), held+uint64(most))
-}
-
-// devicesBy are sets of devices.
-type devicesBy map[uint32]map[[16]byte]bool
-
-func (d devicesBy) add(by uint32, device [16]byte) {
-	if d[by] == nil {
-		d[by] = map[[16]byte]bool{}
-	}
-	d[by][device] = true
-}
-
-// recordsAtOnce is how many records one edit reads, so that devices wait for a millisecond at most.
-const recordsAtOnce = 10_000
-
-// noRoom visits the refusals of projects for lack of room, of some days of UTC.
-func (a *shared) noRoom(ctx context.Context, projects []uint32, first, last uint32, visit func(*engine.Record)) error {
-	return a.records(ctx, engine.DenialRecords, projects, first, last, func(rec *engine.Record) {
-		if rec.Code == engine.NoRoom {
-			visit(rec)
-		}
-	})
-}
-
-// records visits the records of projects, of some days of UTC. Of a busy project and day the latest are known.
-func (a *shared) records(
-	ctx context.Context, kind engine.RecordKind, projects []uint32, first, last uint32, visit func(*engine.Record),
-) error {
-	days := max(0, int(last)-int(first)+1)
-	for next := 0; next < len(projects)*days; {
-		err := a.Do(ctx, func(c *engine.Core) error {
-			for seen := 0; next < len(projects)*days && seen < recordsAtOnce; next++ {
-				records := c.Records(kind, projects[next/days], first+uint32(next%days))
-				seen += 1 + len(records)
-				for i := range records {
-					visit(&records[i])
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -1,7 +1,7 @@
 package admin
 
 import (
-	"context"
+	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
@@ -11,13 +11,14 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
-	"muster/license"
 )
 
 // RefusedDevices is the answer to GET refused-devices, newest first.
 type RefusedDevices struct {
 	Days    int             `json:"days"` // that were looked at
 	Devices []RefusedDevice `json:"devices"`
+	// KnownFrom is given if records of earlier days were given up: there may have been more [SOLD-5].
+	KnownFrom string `json:"knownFrom,omitempty"`
 }
 
 // RefusedDevice is a device that was refused, and not authorized since through the same project.
@@ -45,41 +46,52 @@ func (a *deviceAPI) showRefused(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	list, err := a.allRefused(r.Context(), cat, scope)
-	if err != nil {
-		return err
-	}
 	answer := RefusedDevices{Days: refusedDays, Devices: []RefusedDevice{}}
 	search := strings.ToLower(strings.TrimSpace(r.URL.Query().Get("search")))
-	for _, d := range list {
-		name := strings.ToLower(d.Label + "\n" + d.Device + "\n" + strings.ReplaceAll(d.Device, "-", ""))
-		if len(answer.Devices) < int(limit) && strings.Contains(name, search) {
-			answer.Devices = append(answer.Devices, d)
+	err = a.read(r.Context(), cat, func(rd *reader) {
+		list, knownFrom := rd.allRefused(scope)
+		answer.KnownFrom = dayText(knownFrom)
+		for i := 0; i < len(list) && len(answer.Devices) < int(limit); i++ {
+			d := rd.refusedView(list[i])
+			name := strings.ToLower(d.Label + "\n" + d.Device + "\n" + strings.ReplaceAll(d.Device, "-", ""))
+			if strings.Contains(name, search) {
+				answer.Devices = append(answer.Devices, d)
+			}
 		}
+	})
+	if err != nil {
+		return err
 	}
 	return web.WriteTable(w, r, &answer, "muster-refused-devices", true, answer.rows)
 }
 
-// allRefused are the devices that are refused, newest first.
-func (a *deviceAPI) allRefused(ctx context.Context, cat *catalog.Catalog, scope engine.Scope) ([]RefusedDevice, error) {
-	var all []RefusedDevice
-	for p := range catalog.All(cat.Projects) {
+// refusalRun is the latest denials of a device in a project, all for the same reason.
+type refusalRun struct {
+	project *catalog.Project
+	last    engine.Record
+	since   int64 // unix seconds
+	times   int
+}
+
+// allRefused are the devices that are refused, newest first. knownFrom is the day after the last lost record, or 0.
+func (r *reader) allRefused(scope engine.Scope) (all []*refusalRun, knownFrom uint32) {
+	for p := range catalog.All(r.cat.Projects) {
 		if scope.Project != 0 && scope.Project != p.Ordinal {
 			continue
 		}
-		list, err := a.refusedBy(ctx, cat, p, scope.Item)
-		if err != nil {
-			return nil, err
+		runs, lost := r.refusedBy(p)
+		for _, run := range runs {
+			if scope.Item == 0 || run.last.Item == scope.Item {
+				all = append(all, run)
+			}
 		}
-		all = append(all, list...)
-	}
-	slices.SortStableFunc(all, func(a, b RefusedDevice) int { return b.Time.Compare(a.Time) })
-	for some := range slices.Chunk(all, 1000) { // decisions go on
-		if err := a.addLabels(ctx, some); err != nil {
-			return nil, err
+		if len(lost) > 0 && (scope.Item == 0 || slices.Contains(p.Items, r.cat.ItemAt(scope.Item))) {
+			knownFrom = max(knownFrom, slices.Max(lost)+1)
 		}
 	}
-	return all, nil
+	r.endTurn()
+	slices.SortStableFunc(all, func(a, b *refusalRun) int { return cmp.Compare(b.last.Time, a.last.Time) })
+	return all, knownFrom
 }
 
 func (d *RefusedDevices) rows(row func(...string)) {
@@ -90,82 +102,61 @@ func (d *RefusedDevices) rows(row func(...string)) {
 	}
 }
 
-// refusedBy are the devices that a project refuses, by its latest records.
-func (a *deviceAPI) refusedBy(ctx context.Context, cat *catalog.Catalog, p *catalog.Project, item uint32) (list []RefusedDevice, err error) {
-	denied, served, busy := map[[16]byte]*RefusedDevice{}, map[[16]byte]int64{}, false
-	today := uint32(a.now() / 86400)
-	for _, kind := range []engine.RecordKind{engine.DenialRecords, engine.AuthorizationRecords} {
-		err := a.Do(ctx, func(c *engine.Core) error { // a project at a time: decisions go on
-			for day := today - refusedDays + 1; day <= today; day++ {
-				records := c.Records(kind, p.Ordinal, day)
-				busy = busy || kind == engine.AuthorizationRecords && len(records) >= busyDay
-				for _, rec := range slices.Backward(records) {
-					switch {
-					case kind == engine.AuthorizationRecords:
-						served[rec.UUID] = rec.Time
-					case rec.UUID != [16]byte{}:
-						denied[rec.UUID] = denied[rec.UUID].again(recordView(cat, p.ID, kind, &rec))
-					}
-				}
+// refusedBy are the devices that a project refuses, by its latest records, and the days that lack some.
+func (r *reader) refusedBy(p *catalog.Project) (runs map[[16]byte]*refusalRun, lost []uint32) {
+	runs = map[[16]byte]*refusalRun{}
+	first := r.today() - refusedDays + 1
+	lost = r.denials(p.Ordinal, 0, first, func(rec *engine.Record) {
+		run := runs[rec.UUID]
+		if run == nil || run.last.Code != rec.Code {
+			run = &refusalRun{project: p, since: rec.Time}
+			runs[rec.UUID] = run
+		}
+		run.last = *rec
+		run.times++
+	})
+	delete(runs, [16]byte{}) // handshakes of unknown devices
+	incomplete := r.recordsFrom(first, engine.AuthorizationRecords) != 0
+	for day := first; day <= r.today() && len(runs) > 0; day++ {
+		records := r.records(engine.AuthorizationRecords, p.Ordinal, day)
+		incomplete = incomplete || len(records) >= busyDay
+		for _, rec := range records {
+			if run := runs[rec.UUID]; run != nil && rec.Time >= run.last.Time {
+				delete(runs, rec.UUID)
 			}
-			return nil
-		})
-		if err != nil || len(denied) == 0 {
-			return nil, err
 		}
 	}
-	for uuid, d := range denied {
-		if at, ok := served[uuid]; (!ok || at < d.Time.Unix()) && (item == 0 || d.Item == cat.Items[item].Name()) {
-			list = append(list, *d)
+	for uuid, run := range runs {
+		if incomplete && r.seenSince(&run.last) {
+			delete(runs, uuid)
 		}
 	}
-	if busy {
-		err = a.Do(ctx, func(c *engine.Core) error {
-			list = slices.DeleteFunc(list, func(d RefusedDevice) bool { return seenSince(c, &d) })
-			return nil
-		})
-	}
-	return list, err
+	return runs, lost
 }
-
-// busyDay is from how many authorizations on the records of a day may lack some.
-const busyDay = 1000
 
 // seenSince says whether a device was here again after it was refused last. Then it was served: a refusal would be
 // among the records.
-func seenSince(c *engine.Core, d *RefusedDevice) bool {
-	uuid, err := license.ParseUUID(d.Device)
-	if err != nil {
-		return false
-	}
-	device, err := c.Device(uuid)
-	return err == nil && slices.ContainsFunc(device.Streams, func(s engine.StreamView) bool { return s.LastSeen > d.Time.Unix() })
+func (r *reader) seenSince(denial *engine.Record) bool {
+	d := r.device(denial.UUID)
+	return d != nil && slices.ContainsFunc(d.Streams, func(s engine.StreamView) bool { return s.LastSeen > denial.Time })
 }
 
-// again is a device that is refused once more; another reason begins again.
-func (d *RefusedDevice) again(rec Record) *RefusedDevice {
-	next := &RefusedDevice{Record: rec, Since: rec.Time, Times: 1}
-	if d != nil && d.Code == rec.Code {
-		next.Since, next.Times = d.Since, d.Times+1
+// refusedView adds the device's label and its place in the queue.
+func (r *reader) refusedView(run *refusalRun) RefusedDevice {
+	d := RefusedDevice{
+		Record: r.labeled(run.project, engine.DenialRecords, &run.last), Since: web.UnixTime(run.since), Times: run.times,
 	}
-	return next
+	if d.Item != "" {
+		r.do(func(c *engine.Core) { d.QueuePosition = c.QueuePosition(run.last.UUID, run.last.Item) })
+	}
+	return d
 }
 
-// addLabels adds the names by which people know devices.
-func (a *deviceAPI) addLabels(ctx context.Context, list []RefusedDevice) error {
-	return a.Do(ctx, func(c *engine.Core) error {
-		for i := range list {
-			uuid, err := license.ParseUUID(list[i].Device)
-			if err != nil {
-				return err
-			}
-			list[i].Label = deviceLabel(c, uuid)
-			if item, ok := c.Edit.Current().ItemByName(list[i].Item); ok {
-				list[i].QueuePosition = c.QueuePosition(uuid, item.Ordinal)
-			}
-		}
-		return nil
-	})
+// labeled is a record with the label of its device.
+func (r *reader) labeled(p *catalog.Project, kind engine.RecordKind, rec *engine.Record) Record {
+	view := recordView(r.cat, p.ID, kind, rec)
+	r.do(func(c *engine.Core) { view.Label = deviceLabel(c, rec.UUID) })
+	return view
 }
 
 // deviceLabel is the name by which people know a device, also one that was never served.
@@ -201,6 +192,8 @@ type Record struct {
 type RecordList struct {
 	Label   string   `json:"label,omitempty"` // that a device sent which was refused each time
 	Records []Record `json:"records"`
+	// KnownFrom is given if records of earlier days were given up: there may have been more [SOLD-5].
+	KnownFrom string `json:"knownFrom,omitempty"`
 }
 
 // recordKinds by the names that paths have for them.
@@ -233,15 +226,13 @@ func (a *statisticAPI) showRecords(w http.ResponseWriter, r *http.Request) error
 		return err
 	}
 	answer := RecordList{Records: []Record{}}
-	err = a.Do(r.Context(), func(c *engine.Core) error {
-		for _, rec := range c.Records(kind, p.Ordinal, uint32(day/86400)) {
+	err = a.read(r.Context(), cat, func(rd *reader) {
+		answer.KnownFrom = dayText(rd.recordsFrom(engine.Day.At(day), kind))
+		for _, rec := range rd.records(kind, p.Ordinal, engine.Day.At(day)) {
 			if (scope.Item == 0 || rec.Item == scope.Item) && uint64(len(answer.Records)) < limit {
-				view := recordView(cat, p.ID, kind, &rec)
-				view.Label = deviceLabel(c, rec.UUID)
-				answer.Records = append(answer.Records, view)
+				answer.Records = append(answer.Records, rd.labeled(p, kind, &rec))
 			}
 		}
-		return nil
 	})
 	if err != nil {
 		return err

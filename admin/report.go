@@ -11,9 +11,7 @@ import (
 	"time"
 
 	"muster/admin/access"
-	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/quota"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 )
@@ -24,9 +22,9 @@ type reportAPI struct{ *shared }
 func (a *reportAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/report", Needs: access.ScopeRead, Handler: rest.Plain(a.showReport, Report{}),
-			Query: []string{"period", "format"},
+			Query: []string{"period", "item", "after", "limit", "format"},
 			Summary: "Report what was used in a month, a quarter, a year or the terms of the licenses, and what " +
-				"follows from it"},
+				"follows from it; item may be given several times"},
 	}
 }
 
@@ -37,7 +35,8 @@ type Report struct {
 	To     time.Time    `json:"to"`            // last day
 	Made   time.Time    `json:"made"`
 	Items  []ItemReport `json:"items"`
-	Method string       `json:"method"` // how the numbers were made [PLAN-6]
+	Method string       `json:"method"`         // how the numbers were made [PLAN-6]
+	Next   uint32       `json:"next,omitempty"` // give it as "after" for more
 }
 
 // ItemReport is what was used of an item.
@@ -70,6 +69,11 @@ type ItemReport struct {
 	MostInPeriod uint64 `json:"mostInPeriod,omitempty"`
 	Queue        *Waits `json:"queue,omitempty"` // missing if no device waited for a seat [WAIT-1]
 
+	Earlier *uint64 `json:"earlier,omitempty"` // like Before, of the period before that one
+	// NotKnown names the fields whose history is lost in part: used, before, earlier, mostInPeriod, queue, rejected,
+	// notReported or suggested. They are missing, or not reliable [SOLD-5].
+	NotKnown []string `json:"notKnown,omitempty"`
+
 	short       int  // those of Refused for which the quota was too small
 	runsOut     bool // before the license ends
 	paceUnknown bool // the days have rejected use in them
@@ -83,13 +87,27 @@ func (r *ItemReport) UsedBefore() uint64 {
 	return *r.Before
 }
 
+// Known says whether the field with a name in JSON can be relied on.
+func (r *ItemReport) Known(field string) bool { return !slices.Contains(r.NotKnown, field) }
+
+// Shown is the text for a field's value, or [NotKnown].
+func (r *ItemReport) Shown(field, text string) string {
+	if r.Known(field) {
+		return text
+	}
+	return NotKnown
+}
+
+// UsedEarlier is Earlier, 0 if it is missing.
+func (r *ItemReport) UsedEarlier() uint64 { return *cmp.Or(r.Earlier, new(uint64)) }
+
 // RefusedText is Refused, and whether there may be more.
 func (r *ItemReport) RefusedText() string {
 	switch {
 	case r.RefusedSince == "":
 		return web.Number(r.Refused)
 	case r.Refused == 0:
-		return "not known"
+		return NotKnown
 	}
 	return "at least " + web.Number(r.Refused)
 }
@@ -102,71 +120,51 @@ func (a *reportAPI) showReport(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	report, err := a.make(r.Context(), cat, r.URL.Query().Get("period"))
+	items, err := namedItems(cat, r)
 	if err != nil {
 		return err
 	}
+	items, next, err := listPage(r, items)
+	if err != nil {
+		return err
+	}
+	report, err := a.make(r.Context(), cat, r.URL.Query().Get("period"), items)
+	if err != nil {
+		return err
+	}
+	report.Next = next
 	return web.WriteTable(w, r, report, "muster-report-"+report.Period, true, report.rows)
 }
 
-// make is the report of a period.
-func (a *reportAPI) make(ctx context.Context, cat *catalog.Catalog, period string) (*Report, error) {
+// make is the report of a period, for some items.
+func (a *reportAPI) make(
+	ctx context.Context, cat *catalog.Catalog, period string, items []*catalog.Item,
+) (*Report, error) {
 	now := web.UnixTime(a.now())
 	from, to, months, err := reportPeriod(period, now)
 	if err != nil {
 		return nil, err
 	}
 	report := &Report{
-		Period: period, From: from, To: to.AddDate(0, 0, -1), Made: now, Items: []ItemReport{},
+		Period: period, From: from, To: to.AddDate(0, 0, -1), Made: now, Items: make([]ItemReport, 0, len(items)),
 		Method: fmt.Sprintf("Days are those of UTC, as for quotas. Scans and pages are added up, with those "+
 			"that were not reported and without rejected ones; of other items it is the most "+
-			"that was in use at the same time. Which devices were refused is known for %d days. %s",
+			"that was in use at the same time. Which devices were refused is known for up to %d days. %s",
 			historyDays, suggestedMethod),
 	}
 	if period == "" {
 		report.Period = from.Format("2006-01")
 	}
-	refused, short, err := a.refusedIn(ctx, cat, from, to)
-	if err != nil {
-		return nil, err
-	}
-	today := now.Truncate(24 * time.Hour)
-	_, refusedLately, err := a.refusedIn(ctx, cat, today.AddDate(0, 0, -quotaNeededDays), today.AddDate(0, 0, 1))
-	if err != nil {
-		return nil, err
-	}
-	since := today.AddDate(0, 0, -historyDays)
-	forgotten, err := a.forgottenIn(ctx, cat, from, web.UnixTime(min(to.Unix(), since.Unix())))
-	if err != nil {
-		return nil, err
-	}
-	for _, item := range cat.Items {
-		if item == nil || item.Product == "" || item.Start >= to.Unix() {
-			continue
-		}
-		row, err := a.itemReport(ctx, item, from, to, months)
-		if err != nil {
-			return nil, err
-		}
-		row.Refused, row.short = len(refused[item.Ordinal]), len(short[item.Ordinal])
-		gone := item.Removed || item.License.Archived
-		if gone && row.Used == 0 && row.Refused == 0 {
-			continue
-		}
-		if slices.ContainsFunc(cat.ItemProjects(item), func(project uint32) bool { return forgotten[project] }) {
-			row.RefusedSince = since.Format(time.DateOnly)
-		}
-		if !gone && !row.paceUnknown {
-			if row.Suggested, err = a.suggested(ctx, cat, item, len(refusedLately[item.Ordinal]) > 0, row.runsOut); err != nil {
-				return nil, err
+	projects := projectsAround(cat, items)
+	return report, a.read(ctx, cat, func(r *reader) {
+		rows := reportRows{report: report, from: from, to: to, months: months}
+		rows.refused = r.shortages(projects, dayAt(from))
+		for item := range catalog.All(items) {
+			if item.Product != "" && item.Start < to.Unix() {
+				rows.read(r, item)
 			}
 		}
-		if !gone {
-			row.Advice = row.advice(item, now)
-		}
-		report.Items = append(report.Items, row)
-	}
-	return report, nil
+	})
 }
 
 func (r *Report) rows(row func(...string)) {
@@ -180,9 +178,11 @@ func (r *Report) rows(row func(...string)) {
 		if i.Before != nil {
 			before = strconv.FormatUint(*i.Before, 10)
 		}
-		row(i.Item, i.Description, i.Product, i.ChargeWay, strconv.FormatUint(i.Quota, 10), strconv.FormatUint(i.Used, 10), before, i.RefusedText(), i.LastDay, i.Outlook, i.Advice,
-			i.Every, strconv.FormatUint(i.MostInPeriod, 10), strconv.FormatUint(queue.Waits, 10), strconv.FormatUint(queue.Seconds, 10),
-			strconv.FormatUint(i.Rejected, 10), suggested)
+		number := func(field string, n uint64) string { return i.Shown(field, strconv.FormatUint(n, 10)) }
+		row(i.Item, i.Description, i.Product, i.ChargeWay, number("quota", i.Quota), number("used", i.Used),
+			i.Shown("before", before), i.RefusedText(), i.LastDay, i.Outlook, i.Advice, i.Every,
+			number("mostInPeriod", i.MostInPeriod), number("queue", queue.Waits), number("queue", queue.Seconds),
+			number("rejected", i.Rejected), i.Shown("suggested", suggested))
 	}
 }
 
@@ -215,135 +215,6 @@ func reportPeriod(text string, now time.Time) (from, to time.Time, months int, e
 	return from, to, months, nil
 }
 
-func (a *reportAPI) itemReport(ctx context.Context, i *catalog.Item, from, to time.Time, months int) (row ItemReport, err error) {
-	row = ItemReport{Item: i.Name(), Description: i.Description, Product: i.Product, ChargeWay: i.ChargeWay.String(), Quota: i.Quota, LastDay: LastDay(web.UnixTime(i.Expiry))}
-	if months == 0 {
-		from = web.UnixTime(i.Start).Truncate(24 * time.Hour)
-	}
-	if row.Used, err = a.usedIn(ctx, i, from, to); err != nil {
-		return row, err
-	}
-	if err := a.addParts(ctx, &row, i, from, to, months == 0); err != nil {
-		return row, err
-	}
-	if months > 0 && web.UnixTime(i.Start).Before(from) {
-		used, err := a.usedIn(ctx, i, from.AddDate(0, -months, 0), from)
-		if err != nil {
-			return row, err
-		}
-		row.Before = &used
-	}
-	if row.Queue, err = a.waitsIn(ctx, i, from, to); err != nil {
-		return row, err
-	}
-	if row.Every = i.Every.String(); row.Every != "" {
-		if row.MostInPeriod, err = a.mostInPeriod(ctx, i, from, to); err != nil {
-			return row, err
-		}
-	}
-	forecast, err := a.forecastOf(ctx, i)
-	if forecast != nil && (forecast.Method != "" || forecast.BeforeExpiry) { // else there is not enough history
-		row.Outlook = forecast.Text
-		// Seats that are all held already may be just enough: a device that finds none is counted as refused.
-		row.runsOut = forecast.BeforeExpiry && (i.ChargeWay.Metered() || forecast.Day > web.UnixTime(a.now()).Format(time.DateOnly))
-	}
-	return row, err
-}
-
-// mostInPeriod is the use of the busiest period of an item's quota between two days.
-func (a *reportAPI) mostInPeriod(ctx context.Context, i *catalog.Item, from, to time.Time) (most uint64, err error) {
-	for at := max(from.Unix(), i.Start, 1); at != 0 && at < to.Unix(); at = i.NextPeriod(at) {
-		p := i.PeriodAt(at)
-		used, err := a.usedIn(ctx, i, web.UnixTime(p.From), web.UnixTime(p.To))
-		if err != nil {
-			return 0, err
-		}
-		most = max(most, used)
-	}
-	return most, nil
-}
-
-// usedIn is what is charged to an item between two days, or the most at a time.
-func (a *reportAPI) usedIn(ctx context.Context, i *catalog.Item, from, to time.Time) (uint64, error) {
-	if !i.ChargeWay.Metered() {
-		daily, err := a.dailyIn(ctx, i, engine.Concurrency, from, to)
-		return slices.Max(append(daily, 0)), err
-	}
-	use, err := a.useIn(ctx, i, from, to)
-	return use.Used(), err
-}
-
-func (a *reportAPI) sumIn(ctx context.Context, i *catalog.Item, m engine.Measure, from, to time.Time) (uint64, error) {
-	daily, err := a.dailyIn(ctx, i, m, from, to)
-	return sum(daily), err
-}
-
-// addParts says in a row what was rejected or not reported. wholeTerm: its period has all days of the item.
-func (a *reportAPI) addParts(
-	ctx context.Context, row *ItemReport, i *catalog.Item, from, to time.Time, wholeTerm bool,
-) error {
-	ever, err := a.useEver(ctx, i)
-	if err != nil {
-		return err
-	}
-	if wholeTerm && i.ChargeWay.Metered() {
-		row.Used, row.NotReported, row.Rejected = ever.Used(), ever.NotReported, ever.Rejected
-	}
-	if ever.NotReported+ever.Rejected == 0 {
-		return nil
-	}
-	dated, err := a.sumIn(ctx, i, engine.Rejected, time.Time{}, web.UnixTime(a.now()).AddDate(0, 0, 2))
-	row.paceUnknown = ever.Rejected > dated
-	if err != nil || wholeTerm {
-		return err
-	}
-	use, err := a.useIn(ctx, i, from, to)
-	row.NotReported, row.Rejected, row.RejectedUndated = use.NotReported, use.Rejected, quota.Above(ever.Rejected, dated)
-	return err
-}
-
-// refusedIn are the devices that found no room on items between two days. short leaves out those that only a cap or
-// a reserve refused.
-func (a *shared) refusedIn(
-	ctx context.Context, cat *catalog.Catalog, from, to time.Time,
-) (refused, short devicesBy, err error) {
-	refused, short = devicesBy{}, devicesBy{}
-	var projects []uint32
-	first := uint32(max(from.Unix(), a.now()-historyDays*86400) / 86400)
-	for project := range catalog.All(cat.Projects) {
-		projects = append(projects, project.Ordinal)
-	}
-	err = a.noRoom(ctx, projects, first, uint32(to.Unix()/86400)-1, func(rec *engine.Record) {
-		refused.add(rec.Item, rec.UUID)
-		if !byShare(rec) {
-			short.add(rec.Item, rec.UUID)
-		}
-	})
-	return refused, short, err
-}
-
-// forgottenIn are the projects that refused devices for lack of room between two days, by counters: they last longer
-// than the records of which device it was, and for which item.
-func (a *shared) forgottenIn(ctx context.Context, cat *catalog.Catalog, from, to time.Time) (map[uint32]bool, error) {
-	projects := map[uint32]bool{}
-	first, last := engine.Day.At(max(from.Unix(), beginning(cat, a.now()))), engine.Day.At(to.Unix())-1
-	if first > last {
-		return projects, nil
-	}
-	for project := range catalog.All(cat.Projects) {
-		lines, err := a.series(ctx, span{measure: engine.Denials, grain: engine.Day, scope: engine.Scope{Project: project.Ordinal}, first: first, last: last})
-		if err != nil {
-			return nil, err
-		}
-		for _, line := range lines {
-			if line.Code == engine.NoRoom && slices.Max(line.Values) > 0 {
-				projects[project.Ordinal] = true
-			}
-		}
-	}
-	return projects, nil
-}
-
 // advice is what an operator can do next about an item.
 func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 	left := web.UnixTime(i.Expiry).Sub(now)
@@ -362,7 +233,7 @@ func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 		return "it is used up: ask the vendor for a larger quota"
 	case r.short > 0:
 		return fmt.Sprintf("%s found no room: free seats that are not used, or ask for a larger quota",
-			web.Plural(r.short, "device", "devices"))
+			r.devices(r.short))
 	case metered && r.Every == "" && r.Outlook == "" && float64(r.Suggested)*left.Hours()/(365*24) > float64(unused):
 		return "at the pace of the first weeks, the quota will not last until " + r.LastDay + ": plan to order more"
 	case r.runsOut && left < renewSoon:
@@ -370,17 +241,27 @@ func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 	case r.runsOut:
 		return "order more before it is used up"
 	case r.Refused > 0:
-		return "a project's cap or reserve refused " + web.Plural(r.Refused, "device", "devices") + ": check the shares"
-	case i.ChargeWay.BySlot() && i.OveruseSlots() > 0 && r.Used > i.Quota:
+		return "a project's cap or reserve refused " + r.devices(r.Refused) + ": check the shares"
+	case r.Known("used") && i.ChargeWay.BySlot() && i.OveruseSlots() > 0 && r.Used > i.Quota:
 		return fmt.Sprintf("up to %s were in use at a time: the item's budget of overuse pays for what is above the quota; see how much is left", web.Number(r.Used))
 	case i.TakesSeats() && r.Suggested > i.Quota:
 		return fmt.Sprintf("%s were needed in the last %d days: free seats that are not used, or ask for a larger quota", web.Number(r.Suggested), quotaNeededDays)
 	case left < renewSoon:
 		return "renew it before " + r.LastDay
-	case r.RefusedSince != "":
+	case r.RefusedSince != "" && r.Known("used"):
 		return fmt.Sprintf("devices found no room before %s, but it is no longer known whether on this item: ask its users before you order", r.RefusedSince)
+	case !r.Known("used") || !r.Known("suggested"):
+		return "a part of its history is not known: ask its users before you order"
 	case i.TakesSeats() && !i.Perpetual() && r.Used > 0 && max(r.Used, r.Suggested)*10 < i.Quota*7:
 		return fmt.Sprintf("at most %s of %s were needed: a smaller quota may do at the next renewal", web.Number(max(r.Used, r.Suggested)), web.Number(i.Quota))
 	}
 	return "nothing to do"
+}
+
+// devices is a number of refused devices in words.
+func (r *ItemReport) devices(n int) string {
+	if r.RefusedSince != "" {
+		return "at least " + web.Plural(n, "device", "devices")
+	}
+	return web.Plural(n, "device", "devices")
 }

@@ -53,6 +53,7 @@ type Server struct {
 	Addresses       Addresses     `json:"addresses"`
 	Counts          *Counts       `json:"counts,omitempty"` // missing while the server does not serve
 	Backup          *BackupStatus `json:"backup,omitempty"` // missing while the server starts or stops
+	Limits          []Limit       `json:"limits,omitempty"` // likewise
 }
 
 // Clock is the time that everything is decided by.
@@ -84,6 +85,9 @@ func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 	answer.Addresses = a.addressesOf(cat, r)
 	answer.Addresses.Warnings = append(answer.Addresses.Warnings, a.keys.stale(r.Context())...)
 	answer.Backup = a.backups.status(r.Context())
+	if cat != nil {
+		answer.Limits = a.limits(r.Context())
+	}
 	if cat != nil && answer.Ready { // at a stop the rest is still answered
 		counts, err := a.counts(r.Context(), cat)
 		if err != nil {

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"cmp"
-	"context"
 	"net/http"
 	"slices"
 	"strconv"
@@ -46,6 +45,20 @@ type Statistics struct {
 	Series      []DataLine `json:"series"`
 	// Unmetered are those of the uses that came on items which are not charged by use.
 	Unmetered uint64 `json:"unmetered,omitempty"`
+	// NotKnown are the times whose history is lost. Their values are not reliable, nor are the totals [SOLD-5].
+	NotKnown []TimeRange `json:"notKnown,omitempty"`
+}
+
+// TimeRange names some of a statistic's times. Both ends are included.
+type TimeRange struct {
+	First int64 `json:"first"`
+	Last  int64 `json:"last"`
+}
+
+// Known says whether the values at an index of Times can be relied on.
+func (s *Statistics) Known(i int) bool {
+	at := s.Times[i]
+	return !slices.ContainsFunc(s.NotKnown, func(r TimeRange) bool { return r.First <= at && at <= r.Last })
 }
 
 // DataLine is one line of a statistic.
@@ -98,73 +111,92 @@ func (a *statisticAPI) showStatistics(w http.ResponseWriter, r *http.Request) er
 	if err != nil {
 		return err
 	}
-	if s.measure == engine.Concurrency && s.scope.Item == 0 {
-		return a.showPeaks(w, r, cat, &s)
+	byItem := s.measure == engine.Concurrency && s.scope.Item == 0
+	answer := Statistics{
+		Measure: cmp.Or(q.Get("measure"), "uses"), Grain: cmp.Or(q.Get("grain"), "day"),
+		Project: q.Get("project"), Item: q.Get("item"), Zone: s.zone.String(), Accumulated: accumulated && !byItem,
+		Times: s.times, Series: []DataLine{},
 	}
-	lines, err := a.series(r.Context(), s)
+	err = a.read(r.Context(), cat, func(rd *reader) {
+		answer.setGaps(s.grain, rd.gaps(s.measure, s.grain, s.first, s.last))
+		if byItem {
+			answer.readPeaks(rd, s)
+		} else {
+			answer.readLines(rd, s)
+		}
+	})
 	if err != nil {
 		return err
 	}
-	s.fold(lines)
-	answer := Statistics{
-		Measure: cmp.Or(q.Get("measure"), "uses"), Grain: cmp.Or(q.Get("grain"), "day"),
-		Project: q.Get("project"), Item: q.Get("item"), Zone: s.zone.String(), Accumulated: accumulated,
-		Times: s.times, Series: []DataLine{},
-	}
-	if answer.Unmetered, err = a.unmetered(r.Context(), cat, s); err != nil {
-		return err
-	}
-	for _, line := range lines {
-		shown := dataLine(cat, answer.Measure, s.measure, &line, accumulated)
-		if shown.Total > 0 || !split(s.measure) {
-			answer.Series = append(answer.Series, shown)
-		}
-	}
-	return answer.write(w, r, cat)
-}
-
-// unmetered is the sum of a span's uses on items that are not charged by use.
-func (a *statisticAPI) unmetered(ctx context.Context, cat *catalog.Catalog, s span) (total uint64, err error) {
-	if s.measure != engine.Uses {
-		return 0, nil
-	}
-	s.items = func(ordinal uint32) bool {
-		item := cat.ItemAt(ordinal)
-		return item != nil && !item.ChargeWay.Metered()
-	}
-	lines, err := a.series(ctx, s)
-	for _, line := range lines {
-		total += sum(line.Values)
-	}
-	return total, err
-}
-
-// showPeaks answers with the concurrent use of each of a project's items: what
-// is used of different items at a time belongs to different quotas.
-func (a *statisticAPI) showPeaks(w http.ResponseWriter, r *http.Request, cat *catalog.Catalog, s *span) error {
-	answer := Statistics{
-		Measure: "concurrency", Grain: cmp.Or(r.URL.Query().Get("grain"), "day"), Project: r.URL.Query().Get("project"),
-		Zone: s.zone.String(), Times: s.times, Series: []DataLine{},
-	}
-	for _, item := range cat.Items {
-		if item == nil {
-			continue
-		}
-		s.scope.Item = item.Ordinal
-		lines, err := a.series(r.Context(), *s)
-		if err != nil {
-			return err
-		}
-		s.fold(lines)
-		if line := dataLine(cat, item.Name(), s.measure, &lines[0], false); line.Total > 0 {
-			line.Number = item.Ordinal
-			answer.Series = append(answer.Series, line)
-		}
-	}
-	if len(answer.Series) == 0 { // there always was one
+	if len(answer.Series) == 0 && (byItem || answer.NotKnown != nil) { // a table needs a column
 		answer.Series = append(answer.Series, DataLine{Name: answer.Measure, Values: make([]uint64, len(s.times))})
 	}
 	return answer.write(w, r, cat)
+}
+
+// setGaps marks the times that a gap touches. Accumulated values depend on all times before them.
+func (s *Statistics) setGaps(g engine.Grain, gaps []engine.Gap) {
+	timeOf := func(interval uint32) int64 {
+		after, _ := slices.BinarySearch(s.Times, int64(interval)*g.Seconds()+1)
+		return s.Times[max(after-1, 0)]
+	}
+	for _, gap := range gaps {
+		if s.Accumulated {
+			s.NotKnown = []TimeRange{{timeOf(gap.First), s.Times[len(s.Times)-1]}}
+			return
+		}
+		s.NotKnown = append(s.NotKnown, TimeRange{timeOf(gap.First), timeOf(gap.Last)})
+	}
+}
+
+func (s *Statistics) readLines(r *reader, of span) {
+	var lines []engine.Series
+	if of.measure == engine.Uses {
+		lines, s.Unmetered = r.uses(of)
+	} else {
+		lines = r.series(of)
+	}
+	r.endTurn()
+	of.fold(lines)
+	for _, line := range lines {
+		shown := dataLine(r.cat, s.Measure, of.measure, &line, s.Accumulated)
+		if shown.Total > 0 || !split(of.measure) {
+			s.Series = append(s.Series, shown)
+		}
+	}
+}
+
+// uses reads the uses of a span, and the sum of those on items that are not charged by use.
+func (r *reader) uses(s span) (lines []engine.Series, unmetered uint64) {
+	isUnmetered := func(ordinal uint32) bool {
+		item := r.cat.ItemAt(ordinal)
+		return item != nil && !item.ChargeWay.Metered()
+	}
+	s.items = isUnmetered
+	lines = r.series(s)
+	for _, line := range lines {
+		unmetered += sum(line.Values)
+	}
+	s.items = func(ordinal uint32) bool { return !isUnmetered(ordinal) }
+	return r.addSeries(lines, s), unmetered
+}
+
+// readPeaks reads the concurrent use of each of a project's items: what
+// is used of different items at a time belongs to different quotas.
+func (s *Statistics) readPeaks(r *reader, of span) {
+	project := r.cat.ProjectAt(of.scope.Project)
+	for item := range catalog.All(r.cat.Items) {
+		if item.License.File.OrganizationID != project.Organization && item.Product != "" {
+			continue // the project can never have had it
+		}
+		of.scope.Item = item.Ordinal
+		lines := []engine.Series{{Values: r.values(of.scope, of.measure, of.grain, of.first, of.last)}}
+		of.fold(lines)
+		if line := dataLine(r.cat, item.Name(), of.measure, &lines[0], false); line.Total > 0 {
+			line.Number = item.Ordinal
+			s.Series = append(s.Series, line)
+		}
+	}
 }
 
 // spanOf reads what is asked for.
@@ -234,22 +266,6 @@ func boolOf(text, name string) (bool, error) {
 		return true, nil
 	}
 	return false, web.BadParameter(name, text, "true or false")
-}
-
-// series reads a statistic from the decider, in steps.
-func (a *shared) series(ctx context.Context, s span) ([]engine.Series, error) {
-	q := engine.NewSeriesQuery(s.scope, s.measure, s.grain, s.first, s.last)
-	q.Items = s.items
-	for done := false; !done; {
-		err := a.Do(ctx, func(c *engine.Core) error {
-			done = q.Step(c)
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return q.Lines, nil
 }
 
 func dataLine(cat *catalog.Catalog, name string, m engine.Measure, s *engine.Series, accumulated bool) DataLine {

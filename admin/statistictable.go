@@ -41,7 +41,11 @@ func (s *Statistics) rows(layout string, row func(...string)) {
 	for i, t := range s.Times {
 		cells := []string{time.Unix(t, 0).In(zone).Format(layout)}
 		for _, line := range s.Series {
-			cells = append(cells, strconv.FormatUint(line.Values[i], 10))
+			cell := NotKnown
+			if s.Known(i) {
+				cell = strconv.FormatUint(line.Values[i], 10)
+			}
+			cells = append(cells, cell)
 		}
 		row(cells...)
 	}

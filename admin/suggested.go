@@ -1,13 +1,9 @@
 package admin
 
 import (
-	"context"
 	"slices"
 
-	"muster/engine"
-	"muster/engine/catalog"
 	"muster/internal/forecast"
-	"muster/internal/web"
 	"muster/license"
 )
 
@@ -18,43 +14,41 @@ const suggestedMethod = "The suggested quota covers the seats that were needed i
 // The present pace of scans and pages is that of the last paceDays, or of at least paceDaysMin since the first use.
 const paceDays, paceDaysMin = 90, 14
 
-// suggested is the quota to order next for an item, 0 if that is not known. refused says that devices found no room
-// lately. runsOut says that the forecast ends before the license does.
-func (a *shared) suggested(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, refused, runsOut bool) (uint64, error) {
-	need, err := a.presentNeed(ctx, cat, i, refused)
-	if err != nil || !runsOut || !i.TakesSeats() || i.ChargeWay.BySlot() {
-		return need, err
-	}
-	daily, err := a.daily(ctx, i, engine.Concurrency, seatHistoryDays)
-	return max(need, i.Quota, forecast.Level(daily, 365)), err
-}
-
-// presentNeed is the quota that recent use needs. It reads the records of devices only if some were refused.
-func (a *shared) presentNeed(ctx context.Context, cat *catalog.Catalog, i *catalog.Item, refused bool) (uint64, error) {
+// suggested is the quota to order next for the item, 0 with too little use. known is false if a part of its history
+// is lost. seats is nil unless devices found no room lately. runsOut says that the forecast ends before the license.
+func (p *itemPast) suggested(seats *demand, runsOut bool) (need uint64, known bool) {
+	i, today := p.item, p.today()
 	switch {
 	case i.ChargeWay.Metered():
-		daily, err := a.dailyUses(ctx, i, 365)
-		if leftOf(i) == 0 { // the days since then say nothing about the need
-			for len(daily) > 0 && daily[len(daily)-1] == 0 {
-				daily = daily[:len(daily)-1]
-			}
-		}
-		if i.Every == license.EveryMonth {
-			return usesFor(31, daily), err
-		}
-		return usesFor(365, daily), err
+		need, known = p.usesNeeded()
 	case !i.TakesSeats():
-		return 0, nil
-	case refused:
-		needed, err := a.quotaNeeded(ctx, cat, i)
-		if needed == nil {
-			return 0, err
-		}
-		return needed.Steps[0].Quota, err
+		return 0, true
+	case seats != nil:
+		need, known = highest(seats.needed()), !seats.incomplete
+	default:
+		need, known = p.usedIn(today-quotaNeededDays, today+1), p.known(today-quotaNeededDays, today+1)
 	}
-	now := web.UnixTime(a.now())
-	daily, err := a.dailyIn(ctx, i, engine.Concurrency, now.AddDate(0, 0, -quotaNeededDays), now.AddDate(0, 0, 1))
-	return slices.Max(daily), err
+	if !known {
+		return 0, false
+	}
+	if runsOut && i.TakesSeats() && !i.ChargeWay.BySlot() {
+		need = max(need, i.Quota, forecast.Level(p.daily(seatHistoryDays), 365))
+	}
+	return need, true
+}
+
+// usesNeeded is the quota of scans or pages that recent use needs.
+func (p *itemPast) usesNeeded() (need uint64, known bool) {
+	daily, days := p.daily(365), 365
+	if leftOf(p.item) == 0 { // the days since then say nothing about the need
+		for len(daily) > 0 && daily[len(daily)-1] == 0 {
+			daily = daily[:len(daily)-1]
+		}
+	}
+	if p.item.Every == license.EveryMonth {
+		days = 31
+	}
+	return usesFor(days, daily), p.known(p.today()-uint32(max(days, paceDays)), p.today())
 }
 
 // usesFor is what so many days will need, rounded up to two digits; 0 with too little history.

@@ -2,70 +2,191 @@ package admin
 
 import (
 	"context"
-	"time"
+	"slices"
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/forecast"
 	"muster/internal/quota"
-	"muster/internal/web"
 	"muster/license"
 )
 
-// The scans and pages of the past. The present ones come from catalog.Usage.Use [SOLD-3].
+// The use of the past. The present one comes from catalog.Usage.Use [SOLD-3].
 
-// useByDay is the use of an item on each day from one moment's until the day before another's.
-func (a *shared) useByDay(ctx context.Context, i *catalog.Item, from, to time.Time) ([]quota.Use, error) {
-	var parts [3][]uint64
-	for n, measure := range []engine.Measure{engine.Uses, engine.NotReported, engine.Rejected} {
-		var err error
-		if parts[n], err = a.dailyIn(ctx, i, measure, from, to); err != nil {
-			return nil, err
+// byDay is a measure on each day from first on. Other days have 0.
+type byDay struct {
+	first  uint32
+	values []uint64
+}
+
+// in are the values from one day until the day before another, as far as there are any.
+func (d byDay) in(from, to uint32) []uint64 {
+	from, to = max(from, d.first), min(to, d.first+uint32(len(d.values)))
+	if from >= to {
+		return nil
+	}
+	return d.values[from-d.first : to-d.first]
+}
+
+func sum(values []uint64) (total uint64) {
+	for _, v := range values {
+		total += v
+	}
+	return total
+}
+
+func highest(values []uint64) uint64 {
+	if len(values) == 0 {
+		return 0
+	}
+	return slices.Max(values)
+}
+
+// itemPast is the use of an item by day. It is read once; reports and forecasts are computed from it outside the
+// decider. Its methods take a first day and the day after the last.
+type itemPast struct {
+	*timeline
+	item *catalog.Item
+
+	ever                           quota.Use // includes the uses that older releases did not date
+	counted, notReported, rejected byDay     // of scans and pages
+	peaks                          byDay     // of other items
+	overuse                        []uint64  // of items that count by slot; see [reader.overuse]
+}
+
+// past reads the days of an item from first on, and at least those that its forecast needs.
+func (r *reader) past(i *catalog.Item, first uint32) *itemPast {
+	p := &itemPast{timeline: &r.timeline, item: i}
+	if !i.ChargeWay.Metered() {
+		p.peaks = r.peaks(i, min(first, r.today()-seatHistoryDays))
+		if i.ChargeWay.BySlot() && leftOf(i) > 0 {
+			p.overuse = r.overuse(p)
+		}
+		return p
+	}
+	first = min(first, r.today()-forecast.DaysMax)
+	p.ever = r.useEver(i)
+	p.counted = r.daysOfTotal(i, engine.Uses, first, func() uint64 { return r.useEver(i).Counted })
+	if p.ever.NotReported > 0 {
+		p.notReported = r.daysOfTotal(i, engine.NotReported, first, func() uint64 { return r.useEver(i).NotReported })
+	}
+	if p.ever.Rejected > 0 {
+		p.rejected = r.daysOfTotal(i, engine.Rejected, 0, func() uint64 { return r.useEver(i).Rejected })
+	}
+	return p
+}
+
+func (r *reader) useEver(i *catalog.Item) (use quota.Use) {
+	r.do(func(c *engine.Core) { use = c.Ever(i.Ordinal).Use() })
+	return use
+}
+
+// peaks reads the most in use on each day from first until today. Days before the server's beginning are read only
+// if they may have values, after the clock was set back.
+func (r *reader) peaks(i *catalog.Item, first uint32) byDay {
+	read := func(from uint32) byDay {
+		return byDay{from, r.values(engine.Scope{Item: i.Ordinal}, engine.Concurrency, engine.Day, from, r.today())}
+	}
+	d := read(max(first, engine.Day.At(r.beginning)))
+	if d.first > first && (i.License.Imported > r.now || highest(d.in(0, engine.Day.At(r.beginning+engine.LateSeconds))) > 0) {
+		return read(first)
+	}
+	return d
+}
+
+// daysOfTotal reads backwards until the days add up to their total: most items are younger than the day first. If the
+// total grows meanwhile, it reads on to the server's beginning.
+func (r *reader) daysOfTotal(i *catalog.Item, m engine.Measure, first uint32, total func() uint64) byDay {
+	const daysAtOnce = 48
+	d := byDay{first: r.today() + 2} // a device's clock may be in tomorrow
+	before, found := total(), uint64(0)
+	for d.first > first && (found < before || found < total() && d.first > engine.Day.At(r.beginning)) {
+		from := d.first - min(max(daysAtOnce, uint32(len(d.values))/2), d.first-first)
+		earlier := r.values(engine.Scope{Item: i.Ordinal}, m, engine.Day, from, d.first-1)
+		found += sum(earlier)
+		d = byDay{from, append(earlier, d.values...)}
+	}
+	return d
+}
+
+// overuseDays is for how many whole days single slots are kept.
+const overuseDays = historyDays - 1
+
+// overuse is what an item used above its quota on each known day until yesterday, since it was first used.
+func (r *reader) overuse(p *itemPast) (daily []uint64) {
+	scope, slots := engine.Scope{Item: p.item.Ordinal}, engine.Slot.At(86400)
+	for day := p.knownFrom(engine.Slot, r.today()-overuseDays, r.today()); day < r.today(); day++ {
+		peak, over := p.usedIn(day, day+1), uint64(0)
+		if peak > p.item.Quota {
+			for _, n := range r.values(scope, engine.Concurrency, engine.Slot, day*slots, (day+1)*slots-1) {
+				over += quota.Above(n, p.item.Quota)
+			}
+		}
+		if peak > 0 || daily != nil {
+			daily = append(daily, over)
 		}
 	}
-	days := make([]quota.Use, len(parts[0]))
-	for day := range days {
-		days[day] = quota.Use{Counted: parts[0][day], NotReported: parts[1][day], Rejected: parts[2][day]}
-	}
-	return days, nil
+	return daily
 }
 
-// useIn is the sum of useByDay.
-func (a *shared) useIn(ctx context.Context, i *catalog.Item, from, to time.Time) (use quota.Use, err error) {
-	days, err := a.useByDay(ctx, i, from, to)
-	for _, day := range days {
-		use.Counted += day.Counted
-		use.NotReported += day.NotReported
-		use.Rejected += day.Rejected
+// knownFrom is the day after the last gap in the item's use between two days, or from if there is none.
+func (p *itemPast) knownFrom(g engine.Grain, from, to uint32) uint32 {
+	measure, perDay := engine.Concurrency, g.At(86400)
+	if p.item.ChargeWay.Metered() {
+		measure = engine.Uses
 	}
-	return use, err
+	for _, gap := range p.gaps(measure, g, max(from*perDay, g.At(max(p.item.Start, 0))), to*perDay-1) {
+		from = max(from, gap.Last/perDay+1)
+	}
+	return from
 }
 
-// useEver is the use in an item's whole life. It includes the uses that older releases did not date.
-func (a *shared) useEver(ctx context.Context, i *catalog.Item) (use quota.Use, err error) {
-	err = a.Do(ctx, func(c *engine.Core) error {
-		use = c.Ever(i.Ordinal).Use()
-		return nil
-	})
-	return use, err
+func (p *itemPast) known(from, to uint32) bool { return p.knownFrom(engine.Day, from, to) == from }
+
+func (p *itemPast) useIn(from, to uint32) quota.Use {
+	return quota.Use{
+		Counted: sum(p.counted.in(from, to)), NotReported: sum(p.notReported.in(from, to)),
+		Rejected: sum(p.rejected.in(from, to)),
+	}
+}
+
+// usedIn is the charged scans or pages, or the most in use at a time.
+func (p *itemPast) usedIn(from, to uint32) uint64 {
+	if p.item.ChargeWay.Metered() {
+		return p.useIn(from, to).Used()
+	}
+	return highest(p.peaks.in(from, to))
+}
+
+// daily is usedIn for each of so many days until yesterday. It begins after the last gap, and may leave out days
+// before the first use.
+func (p *itemPast) daily(days uint32) []uint64 {
+	today := p.today()
+	first := p.knownFrom(engine.Day, today-days, today)
+	if !p.item.ChargeWay.Metered() {
+		return p.peaks.in(first, today)
+	}
+	used := make([]uint64, max(len(p.counted.in(first, today)), len(p.notReported.in(first, today))))
+	for i := range used {
+		day := today - uint32(len(used)-i)
+		used[i] = p.usedIn(day, day+1)
+	}
+	return used
 }
 
 // useUnder is what would count against an item's quota if a revision gave it another period.
-func (a *shared) useUnder(ctx context.Context, i *catalog.Item, period license.QuotaPeriod) (quota.Use, error) {
-	switch period {
-	case i.PeriodAt(a.now()):
+func (a *shared) useUnder(
+	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, period license.QuotaPeriod,
+) (use quota.Use, err error) {
+	if period == i.PeriodAt(a.now()) {
 		return i.Usage.Use(), nil
-	case license.QuotaPeriod{}:
-		return a.useEver(ctx, i)
 	}
-	return a.useIn(ctx, i, web.UnixTime(period.From), web.UnixTime(period.To))
-}
-
-// dailyUses are the scans or pages that are charged on each of so many days until yesterday.
-func (a *shared) dailyUses(ctx context.Context, i *catalog.Item, days int) (used []uint64, err error) {
-	today := web.UnixTime(a.now())
-	uses, err := a.useByDay(ctx, i, today.AddDate(0, 0, -days), today)
-	for _, use := range uses {
-		used = append(used, use.Used())
-	}
-	return used, err
+	err = a.read(ctx, cat, func(r *reader) {
+		use = r.useEver(i)
+		if period != (license.QuotaPeriod{}) {
+			from := engine.Day.At(period.From)
+			use = r.past(i, from).useIn(from, engine.Day.At(period.To))
+		}
+	})
+	return use, err
 }

@@ -47,8 +47,8 @@ type Server struct {
 	key   ed25519.PrivateKey
 }
 
-// New makes a server with nothing in it.
-func New(t testing.TB) *Server {
+// New makes a server with nothing in it. options change the settings of its engine.
+func New(t testing.TB, options ...func(*engine.Config)) *Server {
 	t.Helper()
 	vendor, err := license.GenerateKey("Acme Inc", rand.Reader)
 	if err != nil {
@@ -66,7 +66,13 @@ func New(t testing.TB) *Server {
 		Vendor: vendor, Identity: license.ServerIdentity{Mode: license.BindKey, SigningKey: signing, HandshakeKey: [32]byte{1, 2, 3}},
 		Time: Noon, Setup: "open-sesame", TCP: "[::]:4808", key: key,
 	}
-	s.Core = engine.New(engine.Config{Server: s.Identity, Trusted: ring, DevicesMax: 200, Alloc: func(n int) []byte { return make([]byte, n) }})
+	config := engine.Config{
+		Server: s.Identity, Trusted: ring, DevicesMax: 200, Alloc: func(n int) []byte { return make([]byte, n) },
+	}
+	for _, option := range options {
+		option(&config)
+	}
+	s.Core = engine.New(config)
 	if err := s.Core.Start(0); err != nil {
 		t.Fatal(err)
 	}

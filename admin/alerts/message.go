@@ -119,6 +119,9 @@ func (m *Message) link(a *Alert) string {
 	if a.Rule == Failures {
 		return m.Portal + "statistics?measure=denials&days=7&project=" + url.QueryEscape(a.Subject)
 	}
+	if a.Rule == Limit {
+		return m.Portal + LimitsHelp
+	}
 	if a.Rule == Copied {
 		return m.Portal + "statements"
 	}
@@ -172,6 +175,8 @@ func (a *Alert) Now() string {
 		return fmt.Sprintf("%s uses are disputed: a device reported more than one can use", number(a.Value))
 	case Copied:
 		return "another copy of this server's data served devices at the same time"
+	case Limit:
+		return fmt.Sprintf("the server uses %s of its %s %s (%s)", number(a.Value), number(a.Of), a.LimitTitle(), share)
 	case Revision:
 		return a.Note
 	case Expiry:
@@ -228,6 +233,7 @@ func (a *Alert) advice() string {
 		DailySeats: "More devices came today than the quota allows for: the next ones get error 120. If that is so every day, ask your vendor for a larger quota.",
 		Uses:       pick(full, "The quota is used up: what the tolerance leaves is served, then every device gets error 120. Ask your vendor for a larger quota.", "Ask your vendor for a larger quota before it is used up; every device would get error 120."),
 		Overuse:    pick(full, "The budget is spent: no more than the quota is served at the same time, the next gets error 120.", "When the budget is spent, no more than the quota is served at the same time."),
+		Limit:      a.LimitWarning(),
 		Failures:   "The statistics of the project show which errors these were.",
 		Disputed:   "They draw no quota until you accept or reject them on the item's page. The latest reports show which device it was.",
 		Copied:     "Each copy serves the whole quota, and the next usage statement tells the vendor. Stop one of them. To have two servers, make them a cluster.",

@@ -24,6 +24,7 @@ const (
 	Revision   Rule = "revision"    // a newer revision at the vendor that was not imported [LINK-3]
 	RunsOut    Rule = "runs-out"    // days until uses, seats or the overuse budget run out, if that is before the item expires [PLAN-1]
 	Expiry     Rule = "expiry"      // days until an item expires; 0: its grace begins [ALRT-5]
+	Limit      Rule = "limit"       // rows of one of the server's tables, of its limit [SOLD-5]
 )
 
 // Thresholds say when to tell. Those of Expiry are days, the others percents.
@@ -58,11 +59,12 @@ const (
 	daysMax       = 3650
 )
 
-func (t *Thresholds) of(r Rule) []uint64 {
+func (t *Thresholds) byRule() map[Rule][]uint64 {
 	return map[Rule][]uint64{
 		Seats: t.Seats, DailySeats: t.DailySeats, Uses: t.Uses, Overuse: t.Overuse, Failures: t.Failures, Expiry: t.ExpiryDays, RunsOut: t.RunsOutDays,
 		Disputed: {0}, Copied: {0}, Revision: {0}, // any; no setting
-	}[r]
+		Limit: {limitPercent, 100},
+	}
 }
 
 // Check says what is wrong with thresholds, as a [outbound.Fault]. An empty list switches
@@ -95,7 +97,7 @@ func (t *Thresholds) Check() error {
 // Measure is what one rule looks at, of one item or project.
 type Measure struct {
 	Rule    Rule   `json:"rule"`
-	Subject string `json:"subject"` // item name LicenseId/ItemId, or project id
+	Subject string `json:"subject"` // item name LicenseId/ItemId, project id, or name of a limit
 	// Title is what people call it, "" for nothing but the subject.
 	Title string `json:"title,omitempty"`
 	Value uint64 `json:"value"` // used, or refused
@@ -135,6 +137,7 @@ type State map[string][]uint64
 // met, one for each measure [ALRT-6].
 func Evaluate(t Thresholds, now int64, measures []Measure, before State) (next State, alerts []Alert) {
 	next = State{}
+	thresholds := t.byRule()
 	for i := range measures {
 		m := &measures[i]
 		was := before[m.key()]
@@ -145,7 +148,7 @@ func Evaluate(t Thresholds, now int64, measures []Measure, before State) (next S
 			continue
 		}
 		var met, fresh []uint64
-		for _, threshold := range t.of(m.Rule) {
+		for _, threshold := range thresholds[m.Rule] {
 			known := slices.Contains(was, threshold)
 			switch reached := m.meets(threshold, now, &t); {
 			case known && !m.rearms(threshold, now, &t):

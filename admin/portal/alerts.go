@@ -34,6 +34,7 @@ func (p *Portal) alertRoutes() []route {
 type alertsPage struct {
 	admin.Alerts
 	Rows     []metRow
+	Pages    pages.Pager
 	Rules    []thresholdField
 	Messages []admin.AlertMessage
 	SetsMail bool // the form of the mail server is open
@@ -67,25 +68,32 @@ func (p *alertsPage) WebhookOr() admin.AlertWebhook {
 type metRow struct {
 	Subject, Link string
 	Now, Tone     string // how it stands
+	Advice        string
 }
 
 // thresholdField is a rule with its thresholds, as a field of the form.
 type thresholdField struct{ Name, Of, Label, Value string }
 
-// messagesShown is how many messages the page shows.
-const messagesShown = 30
+// messagesShown is how many messages the page shows, and alertsShown how many alerts of each.
+const messagesShown, alertsShown = 30, 20
 
 func showAlerts(x *pageRequest) error {
 	data := &alertsPage{SetsMail: x.R.URL.Query().Get("set") == "mail"}
-	if err := x.api.Get("alerts", &data.Alerts); err != nil {
+	var err error
+	if data.Alerts, err = pages.GetLong[admin.Alerts](&x.api, "alerts"); err != nil {
 		return err
 	}
-	var list admin.AlertMessageList
-	if err := x.api.Get("alerts/messages", &list); err != nil {
+	list, err := pages.GetLong[admin.AlertMessageList](&x.api, "alerts/messages")
+	if err != nil {
 		return err
 	}
 	data.Messages = list.Messages[:min(len(list.Messages), messagesShown)]
-	data.Rows = metRows(data.Met)
+	for i := range data.Messages {
+		m := &data.Messages[i]
+		some := firstOf(alertsShown, m.Alerts)
+		m.Alerts, m.More = some.List, m.More+some.More
+	}
+	data.Rows, data.Pages = pages.Paged("alerts", x.R.URL.Query(), metRows(data.Met))
 	data.Rules = thresholdFields(&data.Thresholds)
 	return x.Show("alerts", "Alerts", data)
 }
@@ -113,6 +121,9 @@ func rowOfMet(m admin.MetThreshold) metRow {
 	}
 	if m.Rule == alerts.Copied {
 		row.Link, row.Tone = "statements", "bad"
+	}
+	if m.Rule == alerts.Limit {
+		row.Subject, row.Link, row.Tone, row.Advice = "This server", alerts.LimitsHelp, "bad", m.Advice
 	}
 	if m.Rule == alerts.Revision {
 		row.Link = vendorsPath

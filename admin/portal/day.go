@@ -26,12 +26,15 @@ type dayPage struct {
 	Authorizations []admin.Record
 	Denials        []admin.Record
 	Exports        []dayExport
-	Partly         bool // of some projects only: there are too many
+	Partly         bool   // of some projects only: there are too many
+	NotKnown       bool   // some hours are
+	KnownFrom      string // see [admin.RecordList]
 }
 
 type hourRow struct {
 	Hour   string
 	Values []uint64
+	Known  bool
 }
 
 // dayDevice is what the latest reports say of a device.
@@ -81,16 +84,16 @@ func (d *dayPage) hours(x *pageRequest) error {
 	if err := ask("uses", "hour", &uses); err != nil {
 		return err
 	}
-	d.Uses = x.chartOf(&uses)
+	d.Uses, d.NotKnown = x.chartOf(&uses), uses.NotKnown != nil
 	for i := range uses.Series {
 		d.Columns = append(d.Columns, uses.Label(&uses.Series[i], x.nameOf))
 	}
 	for t := range uses.Times {
-		row := hourRow{Hour: time.Unix(uses.Times[t], 0).In(d.From.Location()).Format("15:04")}
+		row := hourRow{Hour: time.Unix(uses.Times[t], 0).In(d.From.Location()).Format("15:04"), Known: uses.Known(t)}
 		for i := range uses.Series {
 			row.Values = append(row.Values, uses.Series[i].Values[t])
 		}
-		if sum(row.Values) > 0 {
+		if sum(row.Values) > 0 || !row.Known {
 			d.Hours = append(d.Hours, row)
 		}
 	}
@@ -144,10 +147,12 @@ func (d *dayPage) readRecords(x *pageRequest, project, kind, day string, list *[
 		limit = "2000" // devices are added up from them, or a part falls away
 	}
 	path := pages.At("projects", project, "records", kind)
-	var answer admin.RecordList
-	if err := x.api.Get(path+pages.Query("day", day, "item", d.Asked.Item, "limit", limit), &answer); err != nil {
+	query := pages.Query("day", day, "item", d.Asked.Item, "limit", limit)
+	answer, err := pages.GetLong[*admin.RecordList](&x.api, path+query)
+	if err != nil {
 		return err
 	}
+	d.KnownFrom = max(d.KnownFrom, answer.KnownFrom)
 	ofDay := slices.DeleteFunc(answer.Records, func(r admin.Record) bool { return r.Time.Before(d.From) || !r.Time.Before(d.To) })
 	*list = append(*list, ofDay...)
 	if len(ofDay) > 0 {
@@ -166,9 +171,8 @@ func (d *dayPage) projects(x *pageRequest) (ids []string, err error) {
 		err := x.api.Get(itemPath(d.Asked.Item), &item)
 		return item.Projects, err
 	}
-	var list admin.ProjectList
-	err = x.api.Get("projects", &list)
-	for _, p := range list.Projects {
+	projects, err := x.projects()
+	for _, p := range projects {
 		ids = append(ids, p.ID)
 	}
 	return ids, err

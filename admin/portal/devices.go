@@ -172,12 +172,13 @@ func deviceRowOf(d admin.Device) deviceRow {
 
 // devicePage is one device.
 type devicePage struct {
-	Row     deviceRow
-	Clone   bool
-	Charged bool // it has reports that can be rejected
-	History []admin.Record
-	More    int // records that are not shown
-	Refused *refusal
+	Row       deviceRow
+	Clone     bool
+	Charged   bool // it has reports that can be rejected
+	History   []admin.Record
+	KnownFrom string // see [admin.RecordList]
+	More      int    // records that are not shown
+	Refused   *refusal
 }
 
 // refusal is why a device is not served now, and what helps.
@@ -247,6 +248,7 @@ func showDevice(x *pageRequest) error {
 		return err
 	}
 	data.History = history.Records[:min(len(history.Records), 100)]
+	data.KnownFrom = history.KnownFrom
 	data.More = len(history.Records) - len(data.History)
 	items, err := x.itemsByName("")
 	if err != nil {
@@ -259,10 +261,11 @@ func showDevice(x *pageRequest) error {
 
 // refusedPage is a device that never got in.
 type refusedPage struct {
-	UUID    string
-	Label   string // that it has sent
-	History []admin.Record
-	Refused *refusal
+	UUID      string
+	Label     string // that it has sent
+	History   []admin.Record
+	Refused   *refusal
+	KnownFrom string // see [admin.RecordList]
 }
 
 // showRefused shows what a device asked for that was refused each time: the server keeps
@@ -273,7 +276,8 @@ func (x *pageRequest) showRefused(path string) error {
 		return err
 	}
 	uuid := x.R.PathValue("uuid")
-	return x.Show("refused", "Device "+cmp.Or(history.Label, uuid), &refusedPage{uuid, history.Label, history.Records, refusalIn(history.Records)})
+	return x.Show("refused", "Device "+cmp.Or(history.Label, uuid),
+		&refusedPage{uuid, history.Label, history.Records, refusalIn(history.Records), history.KnownFrom})
 }
 
 // changeDevice makes a change that needs no more than the device.
@@ -387,7 +391,7 @@ func showDeviceTabs(x *pageRequest) error {
 	for i, n := range []uint64{counts.Devices, counts.Held, uint64(len(refused.Devices)), counts.Blocked, counts.Clones, counts.Offline} {
 		tabs[i].Count = web.Number(n)
 	}
-	if len(refused.Devices) == refusedMax {
+	if len(refused.Devices) == refusedMax || refused.KnownFrom != "" {
 		tabs[2].Count += "+"
 	}
 	return x.Show("device-tabs", "Devices by state", tabs)

@@ -54,9 +54,9 @@ func (b *bed) Condition() admin.Condition {
 	return admin.Condition{State: admin.StateServing, Text: "devices are served"}
 }
 
-func newBed(t *testing.T) *bed {
+func newBed(t *testing.T, options ...func(*engine.Config)) *bed {
 	t.Helper()
-	b := &bed{Server: admintest.New(t), t: t, log: &bytes.Buffer{}}
+	b := &bed{Server: admintest.New(t, options...), t: t, log: &bytes.Buffer{}}
 	log := slog.New(slog.NewTextHandler(b.log, nil))
 	a := admin.New(admin.Config{
 		LicenseServer: b, Cluster: &b.cluster, Remote: closedPort{}, Version: "test", Started: admintest.Noon.Add(-2 * time.Hour),

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/admin"
+	"muster/admin/alerts"
 	"muster/internal/web"
 	"muster/internal/web/pages"
 )
@@ -21,11 +22,12 @@ type homePage struct {
 	Server    admin.Server
 	State     badge
 	Attention []attention
-	Ahead     []ahead
-	Step      int       // of a new installation, 1 to 3; 0: devices have come
-	First     string    // a project for the first license key
-	Items     []itemRow // the fullest ones
-	More      int       // items that are not shown
+	Pages     pages.Pager // of Attention
+	Ahead     cut[ahead]
+	Step      int        // of a new installation, 1 to 3; 0: devices have come
+	First     string     // a project for the first license key
+	Items     []*itemRow // the fullest ones
+	More      int        // items that are not shown
 	Today     today
 	Carried   carriedFiles // none: for the form of the first import
 	Chart     *pages.Chart
@@ -35,10 +37,16 @@ type homePage struct {
 func (d homePage) Urgent() bool { return len(d.Attention) > 0 && d.Attention[0].Tone == "bad" }
 
 // today has the counts since midnight in the configured time zone, and the denials of the last 24 hours.
-type today struct{ Uses, Authorizations, Denials uint64 }
+type today struct {
+	Uses, Authorizations, Denials uint64
+	NotKnown                      bool
+}
 
 // homeItems is how many items the home page shows.
 const homeItems = 6
+
+// homeRows is how many rows its other lists show.
+const homeRows = 20
 
 func showHome(x *pageRequest) error {
 	var data homePage
@@ -69,9 +77,11 @@ func showHome(x *pageRequest) error {
 		data.Server.Addresses.Warnings = nil
 	}
 	data.Attention = attentions(&data.Server, rows, denials, stated.Rewinds, x.Now())
-	data.Attention = slices.Concat(data.Attention, backupNews(data.Server.Backup), certificateNews(x))
+	data.Attention = slices.Concat(limitNews(data.Server.Limits), data.Attention,
+		backupNews(data.Server.Backup), certificateNews(x))
 	data.Attention = worstFirst(append(data.Attention, vendorNews(activated.Activations, x.Now())...))
-	data.Ahead = aheadOf(rows, x.Now())
+	data.Attention, data.Pages = pages.PagedBy(homeRows, "./", x.R.URL.Query(), data.Attention)
+	data.Ahead = firstOf(homeRows, aheadOf(rows, x.Now()))
 	if err := data.guide(x, len(rows)); err != nil {
 		return err
 	}
@@ -81,14 +91,13 @@ func showHome(x *pageRequest) error {
 }
 
 // fullest are the items in force of which most is used.
-func fullest(rows []itemRow) []itemRow {
-	var list []itemRow
-	for _, r := range rows {
-		if r.InForce() {
-			list = append(list, r)
+func fullest(rows []itemRow) (list []*itemRow) {
+	for i := range rows {
+		if rows[i].InForce() {
+			list = append(list, &rows[i])
 		}
 	}
-	slices.SortStableFunc(list, func(a, b itemRow) int { return -cmp.Compare(a.Gauge.Percent, b.Gauge.Percent) })
+	slices.SortStableFunc(list, itemSorts["used"])
 	return list[:min(len(list), homeItems)]
 }
 
@@ -107,6 +116,7 @@ func (d *homePage) count(x *pageRequest) (denials admin.Statistics, err error) {
 	}
 	d.Chart = x.chartOf(&uses)
 	d.Today = today{Uses: lastOf(uses.Series, 1), Authorizations: lastOf(authorizations.Series, 1)}
+	d.Today.NotKnown = denials.NotKnown != nil || authorizations.NotKnown != nil
 	hours := 24 + x.Now().Hour() + 1 // two days are asked for; of today's hours some are to come
 	for i := range denials.Series {
 		values := denials.Series[i].Values
@@ -141,12 +151,12 @@ func (d *homePage) guide(x *pageRequest, items int) error {
 		d.Step = 1
 		return nil
 	}
-	var list admin.ProjectList
-	if err := x.api.Get("projects", &list); err != nil {
+	projects, err := x.projects()
+	if err != nil {
 		return err
 	}
 	d.Step = 2
-	for _, p := range list.Projects {
+	for _, p := range projects {
 		if len(p.Items) > 0 {
 			d.First = p.ID
 			return nil
@@ -231,10 +241,28 @@ func attentions(server *admin.Server, rows []itemRow, denials admin.Statistics, 
 	return list
 }
 
+// limitNews are the server's tables that are nearly full [SOLD-5].
+func limitNews(limits []admin.Limit) (list []attention) {
+	for _, l := range limits {
+		if l.Warning != "" {
+			text := fmt.Sprintf("This server uses %d %% of its %s %s", l.Percent(), web.Number(l.Max), l.Title)
+			list = append(list, attention{"bad", text, l.Warning, alerts.LimitsHelp})
+		}
+	}
+	return list
+}
+
 func worstFirst(list []attention) []attention {
 	rank := map[string]int{"bad": 0, "near": 1, "idle": 2}
-	slices.SortStableFunc(list, func(a, b attention) int { return cmp.Compare(rank[a.Tone], rank[b.Tone]) })
-	return list
+	var byRank [6][]attention
+	for _, a := range list {
+		at := 2 * rank[a.Tone]
+		if len(list) > homeRows && strings.HasPrefix(a.Link, "items/") { // many items must not hide news of the server
+			at++
+		}
+		byRank[at] = append(byRank[at], a)
+	}
+	return slices.Concat(byRank[:]...)
 }
 
 // validity is what is to be said of an item's time.

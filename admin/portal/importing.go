@@ -140,9 +140,12 @@ type projectChoice struct {
 }
 
 func (x *pageRequest) projectChoice(ids []string, name string) (projectChoice, error) {
-	var list admin.ProjectList
-	err := x.api.Get("projects", &list)
-	projects := slices.DeleteFunc(list.Projects, func(p admin.Project) bool { return !slices.Contains(ids, p.ID) })
+	projects, err := x.projects()
+	ids = slices.Sorted(slices.Values(ids))
+	projects = slices.DeleteFunc(projects, func(p admin.Project) bool {
+		_, found := slices.BinarySearch(ids, p.ID)
+		return !found
+	})
 	return projectChoice{Projects: projects, Name: name}, err
 }
 

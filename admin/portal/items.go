@@ -27,7 +27,7 @@ func (p *Portal) itemRoutes() []route {
 type itemsPage struct {
 	Search, Show, Sort string
 	Counts             map[string]int // items by filter
-	Rows               []itemRow
+	Rows               []*itemRow
 	Pages              pages.Pager
 	Any                bool
 	Revoked            int // items of projects that the list hides, though devices may ask for them
@@ -78,20 +78,32 @@ func showItems(x *pageRequest) error {
 			}
 		}
 		if itemFilters[data.Show](&rows[i]) {
-			data.Rows = append(data.Rows, rows[i])
+			data.Rows = append(data.Rows, &rows[i])
 		} else if data.Show == "active" && rows[i].State == "revoked" && len(rows[i].Projects) > 0 {
 			data.Revoked++
 		}
 	}
-	slices.SortStableFunc(data.Rows, func(a, b itemRow) int {
-		return cmp.Or(order(&a, &b), strings.Compare(strings.ToLower(a.Title), strings.ToLower(b.Title)))
-	})
+	sortItems(data.Rows, order)
 	data.Rows, data.Pages = pages.Paged("items", q, data.Rows)
 	return x.Show("items", "Items", &data)
 }
 
+// sortItems sorts by an order, and then by title.
+func sortItems(rows []*itemRow, order func(a, b *itemRow) int) {
+	titles := make(map[*itemRow]string, len(rows))
+	for _, r := range rows {
+		titles[r] = strings.ToLower(r.Title)
+	}
+	slices.SortStableFunc(rows, func(a, b *itemRow) int {
+		return cmp.Or(order(a, b), strings.Compare(titles[a], titles[b]))
+	})
+}
+
 // matches says whether every word of a search stands somewhere in the item.
 func (r *itemRow) matches(search string, nameOf func(id string) string) bool {
+	if search == "" {
+		return true
+	}
 	words := slices.Concat([]string{r.Name, r.Description, r.Product, r.Edition, r.Deployment, r.ChargeWay, r.OrganizationID, r.State}, r.Modules, r.Projects)
 	for _, id := range r.Projects {
 		words = append(words, nameOf(id))

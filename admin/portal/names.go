@@ -46,8 +46,7 @@ func (x *pageRequest) setName(id, name string) {
 
 // projects are all projects but those in the archive.
 func (x *pageRequest) projects() ([]admin.Project, error) {
-	var list admin.ProjectList
-	err := x.api.Get("projects", &list)
+	list, err := pages.GetLong[admin.ProjectList](&x.api, "projects")
 	for _, p := range list.Projects {
 		x.setName(p.ID, p.Name)
 	}
@@ -59,8 +58,8 @@ func (x *pageRequest) items() ([]itemRow, error) { return x.itemsBy("") }
 
 // itemsBy reads the items that a query of the API selects. Those with the same description get their ids added.
 func (x *pageRequest) itemsBy(query string) ([]itemRow, error) {
-	var list admin.ItemList
-	if err := x.api.Get("items"+query, &list); err != nil {
+	list, err := pages.GetLong[admin.ItemList](&x.api, "items"+query)
+	if err != nil {
 		return nil, err
 	}
 	described := map[string]int{}

@@ -9,10 +9,12 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"muster/admin"
 	"muster/admin/access"
+	"muster/admin/alerts"
 	"muster/docs"
 	"muster/internal/manual"
 	"muster/internal/web"
@@ -66,9 +68,25 @@ func siteOf(c Config, handbook *manual.Manual) pages.SiteConfig {
 		Name: "muster", Foot: "muster, a self-hosted license server", Templates: templates, Now: c.Now, Log: c.Log, Demo: c.Demo,
 		Nav: menu, NavFoot: []pages.Section{settings, {Path: "help", Title: "Help", Icon: "help-circle"}},
 		Functions: template.FuncMap{
-			"itemPath": itemPath, "gigabytes": gigabytes, "helpOn": handbook.Link, "firstDay": admin.FirstDay, "lastDay": admin.LastDay, "recordsOf": recordsOf,
+			"itemPath": itemPath, "gigabytes": gigabytes, "helpOn": remembered(handbook.Link), "firstDay": admin.FirstDay, "lastDay": admin.LastDay, "recordsOf": recordsOf,
+			"itemChoices": itemChoices, "projectChoices": projectChoices, "wordChoices": wordChoices,
+			"firstIDs":    firstOf[string],
+			"recordsNote": admin.RecordsNote, "limitsHelp": func() string { return alerts.LimitsHelp },
 			"statisticsOf": func(project, item string) string { return pages.Query("project", project, "item", item) },
 		},
+	}
+}
+
+// remembered keeps the links that were found in the manual: a list asks for the same few in each row.
+func remembered(find func(topic string) string) func(string) string {
+	var links sync.Map
+	return func(topic string) string {
+		link, ok := links.Load(topic)
+		if !ok {
+			link = find(topic)
+			links.Store(topic, link)
+		}
+		return link.(string)
 	}
 }
 

@@ -236,37 +236,39 @@ func (d *projectPage) key(x *pageRequest, first *itemRow) error {
 // its chart.
 type itemUse struct {
 	itemRow
-	Month, Last admin.ItemReport // this month so far, and the one before
-	Chart       string           // its address
+	Month admin.ItemReport // this month so far
+	Chart string           // its address
 }
 
-// itemUses are the rows of the items that were in force this month or the last.
-func itemUses(x *pageRequest, rows []itemRow) (list []itemUse, err error) {
-	var month, last admin.Report
-	if err := x.api.Get("report"+pages.Query("period", x.Now().UTC().Format("2006-01")), &month); err != nil {
-		return nil, err
-	}
-	if err := x.api.Get("report", &last); err != nil {
-		return nil, err
-	}
-	byName := func(r *admin.Report) map[string]admin.ItemReport {
-		items := make(map[string]admin.ItemReport, len(r.Items))
-		for _, i := range r.Items {
-			items[i.Item] = i
+// usesShown is how many items the statistics list on a page, above their chart.
+const usesShown = 25
+
+// itemUses is a page of the items whose use is counted.
+func itemUses(x *pageRequest, all []itemRow) (list []itemUse, pager pages.Pager, err error) {
+	var rows []*itemRow
+	for i := range all {
+		if all[i].Way() != license.Domain && !all[i].Start.After(x.Now()) {
+			rows = append(rows, &all[i])
 		}
-		return items
 	}
-	now, before := byName(&month), byName(&last)
+	rows, pager = pages.PagedBy(usesShown, "statistics", x.R.URL.Query(), rows)
+	if len(rows) == 0 {
+		return nil, pager, nil
+	}
+	query, byName := url.Values{"period": {x.Now().UTC().Format("2006-01")}}, map[string]*itemRow{}
 	for _, row := range rows {
-		this, known := now[row.Name]
-		if !known || row.Way() == license.Domain { // nothing counts its use
-			continue
-		}
-		measure := "concurrency"
+		query.Add("item", row.Name)
+		byName[row.Name] = row
+	}
+	var month admin.Report
+	err = x.api.Get("report?"+query.Encode(), &month)
+	for _, used := range month.Items {
+		row, measure := byName[used.Item], "concurrency"
 		if row.Way().Metered() {
 			measure = "uses"
 		}
-		list = append(list, itemUse{row, this, before[row.Name], "statistics" + pages.Query("measure", measure, "item", row.Name, "days", "90")})
+		chart := "statistics" + pages.Query("measure", measure, "item", row.Name, "days", "90")
+		list = append(list, itemUse{*row, used, chart})
 	}
-	return list, nil
+	return list, pager, err
 }

@@ -36,7 +36,8 @@ func (p *Portal) projectRoutes() []route {
 type projectsPage struct {
 	Rows          []projectRow
 	Search        string
-	Archive       bool // the projects in it are shown
+	Item          string // that the projects have; "": any
+	Archive       bool   // the projects in it are shown
 	Pages         pages.Pager
 	Any           bool
 	Organizations []string // for a new project
@@ -51,9 +52,9 @@ type projectRow struct {
 }
 
 func showProjects(x *pageRequest) error {
-	var list admin.ProjectList
 	archive := x.R.URL.Query().Get("archived") == "true"
-	if err := x.api.Get(fmt.Sprint("projects?archived=", archive), &list); err != nil {
+	list, err := pages.GetLong[admin.ProjectList](&x.api, fmt.Sprint("projects?archived=", archive))
+	if err != nil {
 		return err
 	}
 	items, err := x.itemsByName("")
@@ -62,21 +63,35 @@ func showProjects(x *pageRequest) error {
 	}
 	data := projectsPage{Search: strings.TrimSpace(x.R.URL.Query().Get("search")), Archive: archive, Any: archive || len(list.Projects) > 0}
 	for _, item := range items {
-		if id := item.OrganizationID; id != "" && !slices.Contains(data.Organizations, id) {
+		if id := item.OrganizationID; id != "" {
 			data.Organizations = append(data.Organizations, id)
 		}
 	}
 	slices.Sort(data.Organizations)
-	for _, p := range list.Projects {
-		if text := strings.ToLower(p.ID + " " + p.Name); strings.Contains(text, strings.ToLower(data.Search)) {
-			data.Rows = append(data.Rows, projectRowOf(p, items))
+	data.Organizations = slices.Compact(data.Organizations)
+	data.Item = x.R.URL.Query().Get("item")
+	found, pager := pages.Paged("projects", x.R.URL.Query(), data.find(list.Projects))
+	data.Pages = pager
+	for _, p := range found {
+		data.Rows = append(data.Rows, projectRowOf(*p, items))
+	}
+	return x.Show("projects", "Projects", &data)
+}
+
+// find returns the projects of the search, by name.
+func (d *projectsPage) find(all []admin.Project) (found []*admin.Project) {
+	names := make(map[*admin.Project]string, len(all))
+	for i := range all {
+		p := &all[i]
+		matches := strings.Contains(strings.ToLower(p.ID+" "+p.Name), strings.ToLower(d.Search))
+		if matches && (d.Item == "" || slices.Contains(p.Items, d.Item)) {
+			found, names[p] = append(found, p), strings.ToLower(p.Name)
 		}
 	}
-	slices.SortStableFunc(data.Rows, func(a, b projectRow) int {
-		return cmp.Or(strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), strings.Compare(a.ID, b.ID))
+	slices.SortFunc(found, func(a, b *admin.Project) int {
+		return cmp.Or(strings.Compare(names[a], names[b]), strings.Compare(a.ID, b.ID))
 	})
-	data.Rows, data.Pages = pages.Paged("projects", x.R.URL.Query(), data.Rows)
-	return x.Show("projects", "Projects", &data)
+	return found
 }
 
 // itemsByName reads the items that a query of the API selects.

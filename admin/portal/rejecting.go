@@ -23,11 +23,12 @@ func (p *Portal) rejectRoutes() []route {
 
 // rejectPage has reports of a device: to choose from, or those that will be rejected.
 type rejectPage struct {
-	UUID     string
-	From, To string         // days of UTC, as they were typed
-	Reports  []admin.Record // counted ones of these days, newest first
-	Chosen   bool           // single ones of them
-	Problem  string
+	UUID      string
+	From, To  string         // days of UTC, as they were typed
+	Reports   []admin.Record // counted ones of these days, newest first
+	Chosen    bool           // single ones of them
+	Problem   string
+	KnownFrom string // see [admin.RecordList]
 }
 
 // reportsShown is how many reports a page lists, and so how many can be chosen at once.
@@ -81,6 +82,9 @@ func (x *pageRequest) reports() (*rejectPage, error) {
 	from, to := time.Time{}, x.Now()
 	if err := cmp.Or(readDay(p.From, "from", &from), readDay(p.To, "to", &to)); err != nil {
 		return p, err
+	}
+	if from.Format(time.DateOnly) < history.KnownFrom {
+		p.KnownFrom = history.KnownFrom
 	}
 	p.Reports = slices.DeleteFunc(history.Records, func(r admin.Record) bool {
 		return !charged(&r, items) || r.Time.Before(from) || !r.Time.Before(to.AddDate(0, 0, 1))

@@ -19,14 +19,19 @@ func (p *Portal) reportRoutes() []route {
 type reportPage struct {
 	admin.Report
 	Periods []reportPeriod
-	Query   string // of this report
+	Later   bool // this is not the first page
 }
 
 type reportPeriod struct{ Value, Text string }
 
+// reportRows is how many items a page of the report covers.
+const reportRows = 200
+
 func showReport(x *pageRequest) error {
-	data := reportPage{Query: pages.Query("period", x.R.URL.Query().Get("period"))}
-	if err := x.api.Get("report"+data.Query, &data.Report); err != nil {
+	q := x.R.URL.Query()
+	data := reportPage{Later: q.Get("after") != ""}
+	query := pages.Query("period", q.Get("period"), "after", q.Get("after"), "limit", fmt.Sprint(reportRows))
+	if err := x.api.Get("report"+query, &data.Report); err != nil {
 		return err
 	}
 	month := time.Date(x.Now().Year(), x.Now().Month(), 1, 0, 0, 0, 0, time.UTC)

@@ -34,7 +34,9 @@ type statisticsPage struct {
 	Asked    statisticsQuery
 	Projects []admin.Project
 	Items    []itemRow
-	Uses     []itemUse // by item, while neither an item nor a project is chosen
+	Uses     []itemUse   // by item, while neither an item nor a project is chosen
+	Pages    pages.Pager // of Uses
+	NotKnown bool        // some days are
 	Tiles    []tile
 	Chart    *pages.Chart
 	Columns  []string
@@ -49,6 +51,7 @@ type tile struct{ Name, Value, More string }
 type statisticRow struct {
 	Day    string
 	Values []uint64
+	Known  bool
 }
 
 // accumulates says whether a measure can be added up over days: devices are, as
@@ -100,7 +103,7 @@ func showStatistics(x *pageRequest) error {
 	}
 	data.scope()
 	if data.Asked.Item == "" && data.Asked.Project == "" {
-		if data.Uses, err = itemUses(x, data.Items); err != nil {
+		if data.Uses, data.Pages, err = itemUses(x, data.Items); err != nil {
 			return err
 		}
 	}
@@ -166,7 +169,7 @@ func (d *statisticsPage) read(x *pageRequest) (*admin.Statistics, error) {
 // fill makes the chart and the table of the same numbers.
 func (d *statisticsPage) fill(x *pageRequest, s *admin.Statistics) {
 	zone := s.Location()
-	d.Chart = x.chartOf(s)
+	d.Chart, d.NotKnown = x.chartOf(s), s.NotKnown != nil
 	if d.Chart != nil && s.Measure == "devices" {
 		d.Chart.Kind = "line"
 	}
@@ -185,7 +188,7 @@ func (d *statisticsPage) fill(x *pageRequest, s *admin.Statistics) {
 		d.Totals = append(d.Totals, sum(d.Totals))
 	}
 	for t := len(s.Times) - 1; t >= 0; t-- {
-		row := statisticRow{Day: dayIn(zone, s.Times[t])}
+		row := statisticRow{Day: dayIn(zone, s.Times[t]), Known: s.Known(t)}
 		for i := range s.Series {
 			row.Values = append(row.Values, s.Series[i].Values[t])
 		}
@@ -227,24 +230,28 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 		}
 		return n
 	}
-	most, when := peak(s)
+	highest, when := peak(s)
+	most, total := web.Number(highest), web.Number(d.total(s))
+	if s.NotKnown != nil {
+		most, when, total = admin.NotKnown, "", admin.NotKnown
+	}
 	switch d.Asked.Measure {
 	case "uses":
-		add("In this period", web.Number(d.total(s)), "")
+		add("In this period", total, "")
 		if err := d.notCharged(x, s); err != nil {
 			return err
 		}
-		add("Busiest day", web.Number(most), when)
+		add("Busiest day", most, when)
 		add("All time", web.Number(allOf(ever.Uses)), "since the first import")
 	case "devices":
 		name := "Busiest day"
 		if d.Asked.Accumulated {
 			name = "Most new devices in a day"
 		}
-		add(name, web.Number(most), when)
+		add(name, most, when)
 		add("Authorized, all time", web.Number(ever.Devices), "")
 	case "concurrency":
-		add("Peak in this period", web.Number(most), when)
+		add("Peak in this period", most, when)
 		if quota := d.quota(); quota > 0 {
 			add("Quota", web.Number(quota), "")
 		}
@@ -252,10 +259,10 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 			add("Overuse units used", web.Number(ever.OveruseSlots), "all time")
 		}
 	case "authorizations":
-		add("In this period", web.Number(d.total(s)), "")
+		add("In this period", total, "")
 		add("All time", web.Number(ever.Authorizations), "")
 	case "denials":
-		add("In this period", web.Number(d.total(s)), "")
+		add("In this period", total, "")
 		add("All time", web.Number(allOf(ever.Denials)), "")
 	}
 	return nil
@@ -274,11 +281,11 @@ func (d *statisticsPage) notCharged(x *pageRequest, s *admin.Statistics) error {
 		if err := x.api.Get(asked.query(part.measure), &days); err != nil {
 			return err
 		}
-		if n := d.total(&days); n > 0 {
+		if n := d.total(&days); n > 0 && days.NotKnown == nil {
 			d.Tiles = append(d.Tiles, tile{part.name, web.Number(n), part.more})
 		}
 	}
-	if n := s.Unmetered; n > 0 {
+	if n := s.Unmetered; n > 0 && s.NotKnown == nil {
 		d.Tiles = append(d.Tiles, tile{"Not charged", web.Number(n), "their items count no uses"})
 	}
 	return nil
@@ -324,9 +331,14 @@ func (x *pageRequest) chartOf(s *admin.Statistics) *pages.Chart {
 	if s.Accumulated || s.Measure == "concurrency" {
 		c.Kind = "line"
 	}
+	for i := range s.Times {
+		if !s.Known(i) {
+			c.NotKnown = append(c.NotKnown, i)
+		}
+	}
 	byNumber := func(a, b admin.DataLine) int { return cmp.Compare(a.Number, b.Number) }
 	for _, line := range slices.SortedStableFunc(slices.Values(s.Series), byNumber) {
-		if line.Total > 0 {
+		if line.Total > 0 || c.NotKnown != nil {
 			c.Add(s.Label(&line, x.nameOf), line.Number, line.Values)
 		}
 	}

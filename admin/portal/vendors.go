@@ -2,6 +2,8 @@ package portal
 
 import (
 	"net/http"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -28,6 +30,7 @@ func (p *Portal) vendorRoutes() []route {
 type vendorsPage struct {
 	admin.ActivationList
 	admin.VendorKeyList
+	Pages pages.Pager // of the activations
 }
 
 const vendorsPath = "items/vendors"
@@ -40,6 +43,11 @@ func showVendors(x *pageRequest) error {
 	if err := x.api.Get("vendor-keys", &data.VendorKeyList); err != nil {
 		return err
 	}
+	q, sent := x.R.URL.Query(), x.R.PostForm.Get("license")
+	if i := slices.IndexFunc(data.Activations, func(a admin.Activation) bool { return a.License == sent }); i >= 0 {
+		q.Set("page", strconv.Itoa(i/itemsShown+1)) // the page with the form that was refused
+	}
+	data.Activations, data.Pages = pages.PagedBy(itemsShown, vendorsPath, q, data.Activations)
 	return x.Show("vendors", "Vendors", &data)
 }
 

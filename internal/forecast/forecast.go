@@ -65,8 +65,12 @@ func capOutliers(uses []float64) []float64 {
 					top[j], other = other, top[j]
 				}
 			}
+			if n <= times*top[2] { // it is no outlier
+				break
+			}
 		}
-		if capped[i] = n; top[2] > 0 {
+		capped[i] = n
+		if top[2] > 0 {
 			capped[i] = min(n, times*top[2])
 		}
 	}
@@ -109,7 +113,7 @@ func (o outlook) sum(days int) (sum float64) {
 }
 
 // methods expect something from a history; nil if it is too short for them. The first one
-// serves alone while the history is too short to try them.
+// serves alone while the history is too short to try them. Only the last one tells the days of a week apart.
 var methods = []func(uses []float64) outlook{pace(4 * week), pace(13 * week), trend, lastYear}
 
 // mixture has a weight for each method.
@@ -122,13 +126,21 @@ func (m mixture) next(uses []float64) outlook {
 			all[i] = method(uses)
 		}
 	}
-	return func(day int) (sum float64) {
-		for i, o := range all {
-			if o != nil {
-				sum += m[i] * o(day)
+	weekly, byDay := all[:len(all)-1], all[len(all)-1]
+	ofWeek, sum := -1, 0.0
+	return func(day int) float64 {
+		if day/week != ofWeek {
+			ofWeek, sum = day/week, 0
+			for i, o := range weekly {
+				if o != nil {
+					sum += m[i] * o(day)
+				}
 			}
 		}
-		return sum
+		if byDay == nil {
+			return sum
+		}
+		return sum + m[len(weekly)]*byDay(day)
 	}
 }
 
@@ -212,9 +224,19 @@ func pace(days int) func([]float64) outlook {
 	}
 }
 
+const damping = 0.93
+
+// damped is the part of a trend that is left after each number of weeks.
+var damped = func() (parts [DaysMax/week + 2]float64) {
+	for weeks := range parts {
+		parts[weeks] = math.Pow(damping, float64(weeks))
+	}
+	return parts
+}()
+
 // trend goes on as the weeks before went up or down, less so each week (Holt's method, damped).
 func trend(uses []float64) outlook {
-	const levelGain, slopeGain, damping = 0.4, 0.15, 0.93
+	const levelGain, slopeGain = 0.4, 0.15
 	level, slope := -1.0, 0.0
 	for end := len(uses)%week + week; end <= len(uses); end += week {
 		n, before := mean(uses[end-week:end]), level
@@ -226,8 +248,7 @@ func trend(uses []float64) outlook {
 		slope = slopeGain*(level-before) + (1-slopeGain)*damping*slope
 	}
 	return func(day int) float64 {
-		weeks := float64(day/week + 1)
-		return max(0, level+slope*damping*(1-math.Pow(damping, weeks))/(1-damping))
+		return max(0, level+slope*damping*(1-damped[day/week+1])/(1-damping))
 	}
 }
 

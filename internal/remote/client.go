@@ -15,9 +15,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"muster/internal/errno"
@@ -125,6 +128,8 @@ func (c *Client) Send(ctx context.Context, method, path, contentType string, bod
 
 // request makes one request and returns the body of a good answer.
 func (c *Client) request(ctx context.Context, by *http.Client, method, path, contentType string, body []byte) (io.ReadCloser, error) {
+	var reached atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { reached.Store(true) }})
 	r, err := http.NewRequestWithContext(ctx, method, c.Base+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -134,6 +139,10 @@ func (c *Client) request(ctx context.Context, by *http.Client, method, path, con
 		r.Header.Set("Content-Type", contentType)
 	}
 	answer, err := by.Do(r)
+	if os.IsTimeout(err) && reached.Load() {
+		return nil, fmt.Errorf("the server at %s was reached, but did not answer in time: %w; it may be busy: "+
+			"look at its log, and whether the request took effect, then try again", c.Base, errors.Unwrap(err))
+	}
 	if err != nil {
 		return nil, c.unreachable(err)
 	}

@@ -142,6 +142,10 @@ func FormFiles(r *http.Request, limit int64, most int) (files [][]byte, err erro
 
 // WriteJSON answers with v.
 func WriteJSON(w http.ResponseWriter, status int, v any) error {
+	if taker, ok := w.(ValueTaker); ok && taker.TakeValue(v) {
+		w.WriteHeader(status)
+		return nil
+	}
 	var body bytes.Buffer
 	e := json.NewEncoder(&body)
 	e.SetEscapeHTML(false)
@@ -155,6 +159,9 @@ func WriteJSON(w http.ResponseWriter, status int, v any) error {
 	_, _ = w.Write(body.Bytes())
 	return nil
 }
+
+// ValueTaker is an http.ResponseWriter in the same process. If it takes an answer's value, no JSON is written.
+type ValueTaker interface{ TakeValue(v any) bool }
 
 // WriteText answers with plain text.
 func WriteText(w http.ResponseWriter, status int, text []byte) error {

@@ -79,6 +79,11 @@ func showMet(t *table, list []admin.MetThreshold) {
 		}
 		t.row(m.Rule, m.Subject, strconv.FormatUint(m.Threshold, 10)+" "+unit, m.Now)
 	}
+	for i, m := range list {
+		if m.Advice != "" && (i == 0 || list[i-1].Advice != m.Advice) {
+			t.line("%s: %s", m.Subject, m.Advice)
+		}
+	}
 }
 
 // undelivered makes a test that did not arrive everywhere fail.

@@ -175,6 +175,7 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 func (a *connection) refusedDevicesCommand() *cobra.Command {
 	cmd := a.command("refused", "List the devices that were refused in the last 7 days, and not served since", cobra.NoArgs, func(s *session, _ []string) error {
 		return showAnswer(s, http.MethodGet, remote.Path("refused-devices")+remote.Query(s.cmd.Flags(), "project", "item", "limit"), nil, func(t *table, list *admin.RefusedDevices) {
+			s.noteLostRecords(list.KnownFrom)
 			t.row("DEVICE", "LABEL", "CODE", "WHY", "ITEM", "PROJECT", "SINCE", "LAST")
 			for _, d := range list.Devices {
 				if d.QueuePosition > 0 {

@@ -242,6 +242,7 @@ func (a *connection) rejectUseCommand() *cobra.Command {
 			*t.into = time.Unix(unix, 0).UTC()
 		}
 		return showAnswer(s, http.MethodPost, remote.Path("devices", uuid.String(), "reject-use"), &in, func(t *table, rejected *admin.RejectedUse) {
+			s.noteLostRecords(rejected.KnownFrom)
 			t.row("ITEM", "PROJECT", "REJECTED")
 			for _, i := range rejected.Items {
 				t.row(i.Item, i.Project, i.Uses)

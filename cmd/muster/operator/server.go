@@ -88,6 +88,11 @@ func showServer(t *table, v *admin.Server) {
 		t.row("devices", n.Devices)
 		t.row("device streams", n.Streams)
 	}
+	for _, l := range v.Limits {
+		if l.Warning != "" {
+			t.row("nearly full", fmt.Sprintf("%d of %d %s. %s", l.Used, l.Max, l.Title, l.Warning))
+		}
+	}
 }
 
 func (a *connection) ticketCommands() *cobra.Command {

@@ -75,7 +75,7 @@ func showStatistics(t *table, v *admin.Statistics) {
 	head := []any{"TIME, " + zone.String()}
 	total := []any{"total"}
 	for _, line := range v.Series {
-		head, total = append(head, line.Name), append(total, line.Total)
+		head, total = append(head, line.Name), append(total, ifKnown(v.NotKnown == nil, line.Total))
 	}
 	t.row(head...)
 	for i, at := range v.Times {
@@ -85,11 +85,25 @@ func showStatistics(t *table, v *admin.Statistics) {
 			cells[0] = moment.Format(time.DateOnly)
 		}
 		for _, line := range v.Series {
-			cells = append(cells, line.Values[i])
+			cells = append(cells, ifKnown(v.Known(i), line.Values[i]))
 		}
 		t.row(cells...)
 	}
 	t.row(total...)
+}
+
+func ifKnown(known bool, value any) any {
+	if known {
+		return value
+	}
+	return admin.NotKnown
+}
+
+// noteLostRecords warns if an answer has the field knownFrom.
+func (s *session) noteLostRecords(knownFrom string) {
+	if knownFrom != "" {
+		s.notices([]string{admin.RecordsNote(knownFrom)})
+	}
 }
 
 // recordsCommand prints the latest reports, authorizations or denials [STAT-4].
@@ -114,6 +128,7 @@ func (a *connection) recordsCommand() *cobra.Command {
 
 func (s *session) records(path string) error {
 	return showAnswer(s, http.MethodGet, path, nil, func(t *table, list *admin.RecordList) {
+		s.noteLostRecords(list.KnownFrom)
 		t.row("TIME", "WHAT", "PROJECT", "DEVICE", "ITEM", "COUNT", "MODULE", "CODE")
 		for _, r := range list.Records {
 			code := ""
@@ -141,7 +156,8 @@ func (a *connection) reportCommand() *cobra.Command {
 				if i.Before != nil {
 					before = *i.Before
 				}
-				t.row(i.Item, i.ChargeWay, i.Quota, i.Used, before, i.RefusedText(), i.LastDay, i.Advice)
+				t.row(i.Item, i.ChargeWay, i.Quota, ifKnown(i.Known("used"), i.Used), ifKnown(i.Known("before"), before),
+					i.RefusedText(), i.LastDay, i.Advice)
 			}
 			for _, i := range r.Items {
 				if i.NotReported > 0 {
@@ -153,7 +169,10 @@ func (a *connection) reportCommand() *cobra.Command {
 				if i.Suggested > 0 {
 					t.line("%s: suggested quota %d", i.Item, i.Suggested)
 				}
-				if i.Every != "" {
+				if !i.Known("suggested") {
+					t.line("%s: the suggested quota is %s", i.Item, admin.NotKnown)
+				}
+				if i.Every != "" && i.Known("mostInPeriod") {
 					t.line("%s: the quota is for a %s; up to %d were used in one", i.Item, i.Every, i.MostInPeriod)
 				}
 				if i.Queue != nil {

@@ -33,6 +33,8 @@ type Message struct {
 	Body         []byte
 	IfMatch      string // the state that an edit is for; "" for any
 	Key          string // of a change that counts once however often it is sent; "" for none
+
+	take func(v any) bool // see [GetLong]
 }
 
 // Answer is what the API says; it is an http.ResponseWriter.
@@ -40,6 +42,14 @@ type Answer struct {
 	header http.Header
 	status int
 	body   bytes.Buffer
+	take   func(v any) bool
+	taken  bool
+}
+
+// TakeValue implements [web.ValueTaker].
+func (a *Answer) TakeValue(v any) bool {
+	a.taken = a.take != nil && a.take(v)
+	return a.taken
 }
 
 // Header is the answer's header.
@@ -67,6 +77,17 @@ func (a *API) Get(path string, out any) error {
 	return err
 }
 
+// GetLong is [API.Get] for long lists, whose JSON would take most of a page's time. It gets the handler's own value,
+// so the caller must not change what the handler keeps.
+func GetLong[T any](a *API, path string) (out T, err error) {
+	take := func(v any) (ok bool) {
+		out, ok = v.(T)
+		return ok
+	}
+	_, err = a.Send(Message{Method: http.MethodGet, Path: path, take: take}, &out)
+	return out, err
+}
+
 // Change sends JSON, unless in is nil, and reads the answer into out, unless that is nil.
 func (a *API) Change(method, path string, in, out any) error {
 	m := Message{Method: method, Path: path}
@@ -87,7 +108,7 @@ func (a *API) Send(m Message, out any) (*Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	got := &Answer{header: http.Header{}}
+	got := &Answer{header: http.Header{}, take: m.take}
 	a.Handler.ServeHTTP(got, r)
 	for _, cookie := range got.header.Values("Set-Cookie") {
 		a.Cookies.Add("Set-Cookie", cookie)
@@ -96,7 +117,7 @@ func (a *API) Send(m Message, out any) (*Answer, error) {
 	if got.status >= 400 {
 		return got, problemOf(m, got)
 	}
-	if out == nil {
+	if out == nil || got.taken {
 		return got, nil
 	}
 	if err := json.Unmarshal(got.body.Bytes(), out); err != nil {

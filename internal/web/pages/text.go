@@ -122,6 +122,8 @@ type Chart struct {
 	Times  []int64     `json:"times"` // unix seconds
 	Series []ChartLine `json:"series"`
 	Quota  uint64      `json:"quota,omitempty"` // drawn as a line
+	// NotKnown are the indexes of Times that have no values. They are shaded.
+	NotKnown []int `json:"notKnown,omitempty"`
 }
 
 // ChartLine is a line, or one part of the bars.

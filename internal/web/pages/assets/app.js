@@ -235,7 +235,7 @@
     const series = chart.series.map((line) => ({
       label: line.name, stroke: colors[line.color], width: bars ? 0 : 2, fill: bars ? colors[line.color] : colors[line.color] + "22",
       paths: bars ? uPlot.paths.bars({ size: [0.7, 44], radius: chart.series.length > 1 ? 0 : 0.15 }) : uPlot.paths.linear(),
-      points: { show: !bars && chart.times.length < 40, size: 5 }, value: (_, __, ___, at) => (at == null ? "" : counted(line.values[at])),
+      points: { show: !bars && chart.times.length < 40, size: 5 }, value: (_, __, ___, at) => (at == null ? "" : line.values[at] === null ? "not known" : counted(line.values[at])),
     }));
     return {
       width, height, tzDate: (t) => uPlot.tzDate(new Date(t * 1e3), chart.zone),
@@ -248,7 +248,7 @@
       axes: [{ ...axis, size: 34, grid: { show: false }, splits: ({ width }) => some(chart.times, width / 70), values: (_, at) => at.map((t) => stamp(t, chart, chart.times.length)) },
         { ...axis, size: 58, values: (_, at) => at.map((n) => (Number.isInteger(n) ? short(n) : "")) }],
       series: [{ label: chart.grain === "day" ? "Day" : "Time", value: (_, t) => (t == null ? "" : stamp(t, chart, 0)) }, ...(bars ? series.toReversed() : series)],
-      hooks: { draw: [(u) => quotaLine(u, chart.quota)] },
+      hooks: { draw: [(u) => shadeUnknown(u, chart, step), (u) => quotaLine(u, chart.quota)] },
     };
   };
 
@@ -265,6 +265,24 @@
   const some = (times, most) => {
     const step = Math.ceil(times.length / Math.max(most, 2));
     return times.filter((_, i) => (times.length - 1 - i) % step === 0);
+  };
+
+  const shadeUnknown = (u, { times, notKnown = [] }, step) => {
+    const { ctx, bbox } = u;
+    const lasts = notKnown.filter((at, i) => notKnown[i + 1] !== at + 1);
+    ctx.save();
+    ctx.fillStyle = color("--quiet");
+    ctx.font = `${12 * devicePixelRatio}px Inter, sans-serif`;
+    ctx.textAlign = "center";
+    notKnown.filter((at, i) => notKnown[i - 1] !== at - 1).forEach((first, i) => {
+      const left = u.valToPos(times[first] - step / 2, "x", true);
+      const width = u.valToPos(times[lasts[i]] + step / 2, "x", true) - left;
+      ctx.globalAlpha = 0.15;
+      ctx.fillRect(left, bbox.top, width, bbox.height);
+      ctx.globalAlpha = 1;
+      if (width > 70 * devicePixelRatio) ctx.fillText("not known", left + width / 2, bbox.top + bbox.height / 2);
+    });
+    ctx.restore();
   };
 
   const quotaLine = (u, quota) => {
@@ -288,6 +306,7 @@
 
   const drawChart = (element) => {
     const chart = JSON.parse(element.dataset.chart);
+    chart.notKnown?.forEach((at) => chart.series.forEach((line) => { line.values[at] = null; }));
     const lines = chart.kind === "bars" ? stacked(chart.series).toReversed() : chart.series.map((l) => l.values);
     const height = element.classList.contains("chart-small") ? 150 : 260;
     drawn.get(element)?.destroy();
@@ -333,9 +352,18 @@
     meter.className = "meter meter-" + (percent < 80 ? "good" : value < meter.max ? "near" : "full");
     gauge.querySelector("[data-percent]").textContent = percent + " %";
   };
+  // eventsURL asks for the items of this page alone, unless their names are too long for an address.
+  const eventsURL = () => {
+    const names = [...document.querySelectorAll("[data-live]")].map((e) => e.dataset.live.split(" ")[0]);
+    const items = [...new Set(names.map((name) => (name === "counts" ? "" : name)))].sort();
+    const query = "?" + new URLSearchParams(items.map((name) => ["item", name]));
+    return new URL("api/v1/events" + (query.length < 6000 ? query : ""), document.baseURI).href;
+  };
   const listen = () => {
-    if (events || document.hidden || !document.querySelector("[data-live]")) return;
-    events = new EventSource(new URL("api/v1/events", document.baseURI));
+    if (document.hidden || !document.querySelector("[data-live]") || events?.url === eventsURL()) return;
+    events?.close();
+    live.clear();
+    events = new EventSource(eventsURL());
     events.addEventListener("error", () => {
       showState("away");
       if (events?.readyState !== EventSource.CLOSED) return; // it connects again by itself

@@ -1,0 +1,189 @@
+package admin
+
+import (
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/engine"
+	"muster/license"
+)
+
+// withOneSeat imports license 1001 with a single seat, gives that to device 1, and refuses device 2.
+func (b *bed) withOneSeat() (project string) {
+	var imported ImportResult
+	b.call(localToken, "POST", "/api/v1/license-files", text(b.licenseText("1001", "2001", func(f *license.File) {
+		f.Items[1].Quota, f.Items[1].Tolerance = 1, 0
+	})), http.StatusCreated, &imported)
+	b.seated(imported.Project, 1)
+	b.device(imported.Project, yearly(2))
+	return imported.Project
+}
+
+func answerOf[T any](b *bed, path string) (answer T) {
+	b.t.Helper()
+	b.call(localToken, "GET", "/api/v1/"+path, noBody, ok, &answer)
+	return answer
+}
+
+func (b *bed) tableHas(path, want string) {
+	b.t.Helper()
+	got, err := io.ReadAll(b.send(request(localToken, "GET", "/api/v1/"+path+"&format=csv", noBody)).Body)
+	if err != nil || !strings.Contains(string(got), want) {
+		b.t.Errorf("%s: got %.500s, %v; want %q", path, got, err, want)
+	}
+}
+
+// deny counts denials for another reason than room.
+func (b *bed) deny(times int) {
+	_ = b.Do(b.t.Context(), func(c *engine.Core) error {
+		for range times {
+			c.Deny(1, 102, 0, [16]byte{})
+		}
+		return nil
+	})
+}
+
+func TestLostRefusals(t *testing.T) { // [SOLD-5]
+	for name, days := range map[string][]int{"busy day": {1100}, "full table": {0, 1000, 1000, 1000}} {
+		t.Run(name, func(t *testing.T) {
+			b := newBed(t, func(c *engine.Config) { c.RecordsMax = 16 })
+			b.withOneSeat()
+			if row := answerOf[Report](b, "report?period=2026-11").Items[1]; row.Refused != 1 || row.Suggested != 2 {
+				t.Fatalf("got %+v, want 1 refused and 2 suggested", row)
+			}
+			for _, denials := range days {
+				b.deny(denials)
+				b.Time = b.Time.AddDate(0, 0, 1)
+			}
+			row := answerOf[Report](b, "report?period=2026-11").Items[1]
+			if row.RefusedText() != NotKnown || row.Suggested != 0 || row.Advice == "nothing to do" {
+				t.Errorf("got %+v, want no number and no suggestion", row)
+			}
+			b.tableHas("report?period=2026-11", ",not known\n")
+			if needed := answerOf[Item](b, "items/1001/device-yearly").QuotaNeeded; !needed.Incomplete {
+				t.Errorf("got %+v, want it incomplete", needed)
+			}
+			if list := answerOf[RefusedDevices](b, "refused-devices"); list.KnownFrom < "2026-11-24" {
+				t.Errorf("got %+v, want a day after the refusal", list)
+			}
+		})
+	}
+}
+
+// Denials are given up last, so the report stays exact while reports of devices are lost.
+func TestLostReports(t *testing.T) { // [SOLD-5]
+	b := newBed(t, func(c *engine.Config) { c.RecordsMax = 16 })
+	project := b.withOneSeat()
+	for range 20 {
+		b.scans(project, 1)
+		b.Time = b.Time.AddDate(0, 0, 1)
+	}
+	if row := answerOf[Report](b, "report?period=2026-11").Items[1]; row.RefusedText() != "1" || row.Suggested != 2 {
+		t.Errorf("got %+v, want 1 refused and 2 suggested", row)
+	}
+	device := "devices/" + uuidText(b.lastReport.UUID)
+	for _, path := range []string{device + "/history", "projects/" + project + "/records/reports?day=2026-11-23"} {
+		if answerOf[RecordList](b, path).KnownFrom == "" {
+			t.Errorf("%s does not say that records are lost", path)
+		}
+	}
+	reject := "/api/v1/" + device + "/reject-use"
+	firstDay := jsonBody(`{"from": "2026-11-23T00:00:00Z", "to": "2026-11-24T00:00:00Z"}`)
+	p := b.refused(localToken, "POST", reject, firstDay, http.StatusConflict, "conflict")
+	var rejected RejectedUse
+	b.call(localToken, "POST", reject, jsonBody(`{"from": "2026-11-23T00:00:00Z"}`), ok, &rejected)
+	if rejected.KnownFrom == "" || !strings.Contains(p.Detail, rejected.KnownFrom) {
+		t.Errorf("got %+v and %q, want the first complete day in both", rejected, p.Detail)
+	}
+}
+
+func TestLostDays(t *testing.T) { // [SOLD-5]
+	b := newBed(t, func(c *engine.Config) { c.CountersMax = 16 })
+	b.scans(b.imported(), 7)
+	if s := answerOf[Statistics](b, "statistics?grain=hour&days=500"); s.NotKnown != nil {
+		t.Errorf("got %v, want no gap before the server began", s.NotKnown)
+	}
+	b.Time = b.Time.AddDate(3, 0, 0)
+	for range 20 {
+		b.Time = b.Time.AddDate(0, 0, 6)
+		b.deny(1)
+	}
+	report := answerOf[Report](b, "report?period=2026-11")
+	if row := report.Items[0]; row.Known("used") || row.Before != nil {
+		t.Errorf("got %+v, want the use not known", row)
+	}
+	if line := report.message(b.Time).Lines[0].Text; !strings.Contains(line, "the use is not known") {
+		t.Errorf("the mail says %q", line)
+	}
+	if row := answerOf[Report](b, "report?period=term").Items[0]; row.Used != 7 || !row.Known("used") {
+		t.Errorf("got %+v, want the total of 7", row)
+	}
+	b.tableHas("report?period=2026-11", "scan,100,not known,not known,")
+	b.tableHas("statistics?days=all", "2026-11-23T00:00:00Z,not known")
+	b.tableHas("statistics?days=all", "2027-01-01T00:00:00Z,0")
+	b.tableHas("statistics?days=all&accumulated=true", "2027-01-01T00:00:00Z,not known")
+}
+
+// lostDays is the history of a server on which an older release had a full table.
+type lostDays struct {
+	engine.History
+	gap engine.Gap
+}
+
+func (h lostDays) Gaps(_ engine.Measure, _ engine.Grain, first, last uint32) []engine.Gap {
+	if first > h.gap.Last || last < h.gap.First {
+		return nil
+	}
+	return []engine.Gap{{First: max(first, h.gap.First), Last: min(last, h.gap.Last)}}
+}
+
+func TestNoAdviceFromGaps(t *testing.T) { // [SOLD-5]
+	b := newBed(t)
+	b.imported()
+	today := dayAt(b.Time)
+	for ago, want := range map[uint32]string{10: "the use before 2026-11-14 is not known", 40: "used up on 2027-03-03"} {
+		uses := slices.Repeat([]uint64{1}, 100)
+		clear(uses[50 : 101-ago])
+		history := lostDays{gap: engine.Gap{First: today - 50, Last: today - ago}}
+		p := itemPast{
+			timeline: &timeline{now: b.Time.Unix(), history: history},
+			item:     b.Catalog().Items[1], counted: byDay{today - 100, uses},
+		}
+		if got := p.forecast().Text; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if need, known := p.suggested(nil, false); need != 0 || known {
+			t.Errorf("%d are suggested, want none", need)
+		}
+	}
+}
+
+func TestAlertOfLimit(t *testing.T) { // [SOLD-5]
+	b, h := newBed(t, func(c *engine.Config) { c.DevicesMax = 10 }), newHook(t)
+	b.hooked(h)
+	project := b.imported()
+	for n := range byte(8) {
+		if c := b.check(); len(c.Alerts) > 0 {
+			t.Fatalf("with %d of 10 devices: %+v", n, c)
+		}
+		b.seated(project, n)
+	}
+	c := b.check()
+	if len(c.Alerts) != 1 || !strings.Contains(c.Alerts[0].Advice, "devices-max") || len(h.events) != 1 {
+		t.Fatalf("got %+v and %d webhooks, want one alert that names the setting", c, len(h.events))
+	}
+	for _, l := range answerOf[Server](b, "server").Limits {
+		if (l.Warning != "") != (l.Name == "devices") {
+			t.Errorf("got %+v, want a warning for devices alone", l)
+		}
+	}
+	for _, m := range limitMeasures(b.Core) {
+		m.Value = m.Of
+		if m.LimitWarning() == "" {
+			t.Errorf("the limit %s has no words", m.Subject)
+		}
+	}
+}

@@ -1,0 +1,149 @@
+package admin
+
+import (
+	"context"
+	"time"
+
+	"muster/engine"
+	"muster/engine/catalog"
+)
+
+// turnTime is how long a reader keeps the decider. Devices wait meanwhile.
+const turnTime = time.Millisecond
+
+// reader makes many small reads of the engine in few turns of the decider. A turn is costly: it waits for a batch of
+// devices. So the decider lends its core to the reader, which gives it back after turnTime and asks again.
+//
+// The decider also waits between two reads. Code there must be short, and must not call Do or wait for anything else.
+// Long computations go to [reader.afterTurn].
+type reader struct {
+	timeline
+	cat *catalog.Catalog
+
+	decide  func(func(*engine.Core) error) error
+	core    *engine.Core // nil between turns
+	began   time.Time    // of the turn
+	back    chan struct{}
+	ended   chan error
+	pending []func()
+	err     error // after the first one, all reads find nothing, and nothing is computed
+}
+
+// read calls f with a reader. If it returns an error, the results of f are void.
+func (a *shared) read(ctx context.Context, cat *catalog.Catalog, f func(*reader)) error {
+	r := &reader{
+		cat: cat, back: make(chan struct{}), ended: make(chan error),
+		decide: func(turn func(*engine.Core) error) error { return a.Do(ctx, turn) },
+	}
+	r.now = a.now()
+	r.beginning = beginning(cat, r.now)
+	defer r.giveBack() // after a panic
+	r.do(func(c *engine.Core) { r.history = c.History() })
+	if r.err == nil {
+		f(r)
+	}
+	r.endTurn()
+	return r.err
+}
+
+// do makes one short read. It must change nothing.
+func (r *reader) do(read func(*engine.Core)) {
+	r.endLongTurn()
+	if r.core == nil && r.err == nil {
+		r.borrow()
+	}
+	if r.core != nil {
+		read(r.core)
+	}
+}
+
+// steps repeats a short read until it is done.
+func (r *reader) steps(step func(*engine.Core) (done bool)) {
+	for done := false; !done && r.err == nil; {
+		r.do(func(c *engine.Core) { done = step(c) })
+	}
+}
+
+// afterTurn runs computations in their order, while the decider serves devices. They must not use the reader.
+// It may end the turn, so it is not called within a read.
+func (r *reader) afterTurn(compute func()) {
+	r.pending = append(r.pending, compute)
+	r.endLongTurn()
+}
+
+func (r *reader) endLongTurn() {
+	if r.core != nil && time.Since(r.began) >= turnTime {
+		r.endTurn()
+	}
+}
+
+func (r *reader) endTurn() {
+	r.giveBack()
+	for _, compute := range r.pending {
+		if r.err == nil {
+			compute()
+		}
+	}
+	r.pending = nil
+}
+
+func (r *reader) borrow() {
+	lent := make(chan *engine.Core)
+	go func() {
+		r.ended <- r.decide(func(c *engine.Core) error {
+			lent <- c
+			<-r.back
+			return nil
+		})
+	}()
+	select {
+	case r.core = <-lent:
+		r.began = time.Now()
+	case r.err = <-r.ended:
+	}
+}
+
+func (r *reader) giveBack() {
+	if r.core != nil {
+		r.core = nil
+		r.back <- struct{}{}
+		r.err = <-r.ended
+	}
+}
+
+// series reads a statistic.
+func (r *reader) series(s span) []engine.Series { return r.addSeries(nil, s) }
+
+// addSeries adds a statistic to lines of the same measure and intervals.
+func (r *reader) addSeries(lines []engine.Series, s span) []engine.Series {
+	q := engine.NewSeriesQuery(s.scope, s.measure, s.grain, s.first, s.last)
+	q.Lines, q.Items = lines, s.items
+	r.steps(q.Step)
+	return q.Lines
+}
+
+// values reads a measure from the interval first to last, with all its modules or codes added up.
+func (r *reader) values(scope engine.Scope, m engine.Measure, g engine.Grain, first, last uint32) []uint64 {
+	lines := r.series(span{scope: scope, measure: m, grain: g, first: first, last: last})
+	if len(lines) == 0 {
+		return make([]uint64, last-first+1)
+	}
+	for _, line := range lines[1:] {
+		for i, n := range line.Values {
+			lines[0].Values[i] += n
+		}
+	}
+	return lines[0].Values
+}
+
+// records reads the latest records of a project on a day, newest first.
+func (r *reader) records(kind engine.RecordKind, project, day uint32) (list []engine.Record) {
+	r.do(func(c *engine.Core) { list = c.Records(kind, project, day) })
+	return list
+}
+
+// device is nil for a device that was never served.
+func (r *reader) device(uuid [16]byte) (d *engine.DeviceView) {
+	r.do(func(c *engine.Core) { d, _ = c.Device(uuid) })
+	return d
+}

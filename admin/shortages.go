@@ -1,0 +1,93 @@
+package admin
+
+import (
+	"slices"
+
+	"muster/engine"
+	"muster/engine/catalog"
+)
+
+// shortages are the check-ins that found no room, by the records of the last historyDays.
+type shortages struct {
+	cat   *catalog.Catalog
+	all   askedBy
+	short askedBy             // without those that only a cap or a reserve refused
+	lost  map[uint32][]uint32 // by project: the days on which some have no record any more
+}
+
+// askedBy are check-ins by the ordinal of their item, and by device.
+type askedBy map[uint32]map[[16]byte][]asked
+
+func (a askedBy) add(rec *engine.Record) {
+	if a[rec.Item] == nil {
+		a[rec.Item] = map[[16]byte][]asked{}
+	}
+	a[rec.Item][rec.UUID] = append(a[rec.Item][rec.UUID], asked{at: rec.Time})
+}
+
+// devices counts those that an item refused from one day until the day before another.
+func (a askedBy) devices(i *catalog.Item, from, to uint32) (n int) {
+	within := func(ask asked) bool {
+		return !ask.served && engine.Day.At(ask.at) >= from && engine.Day.At(ask.at) < to
+	}
+	for _, all := range a[i.Ordinal] {
+		if slices.ContainsFunc(all, within) {
+			n++
+		}
+	}
+	return n
+}
+
+// any says whether an item has refused a device since a day.
+func (a askedBy) any(i *catalog.Item, from uint32) bool {
+	for _, all := range a[i.Ordinal] {
+		if engine.Day.At(slices.MaxFunc(all, byTime).at) >= from {
+			return true
+		}
+	}
+	return false
+}
+
+// shortages reads those of some projects. It finds lost records back to the day first.
+func (r *reader) shortages(projects []uint32, first uint32) *shortages {
+	found := &shortages{cat: r.cat, all: askedBy{}, short: askedBy{}, lost: map[uint32][]uint32{}}
+	first = min(max(first, engine.Day.At(r.beginning)), r.today()-historyDays)
+	for _, project := range projects {
+		lost := r.denials(project, engine.NoRoom, first, func(rec *engine.Record) {
+			found.all.add(rec)
+			if !byShare(rec) {
+				found.short.add(rec)
+			}
+		})
+		if lost != nil {
+			found.lost[project] = lost
+		}
+	}
+	return found
+}
+
+// knownFrom is the day after the last one between two days on which an item may have lost refusals; 0 if there is none.
+func (f *shortages) knownFrom(i *catalog.Item, from, to uint32) (day uint32) {
+	for _, project := range f.cat.ItemProjects(i) {
+		lost := f.lost[project]
+		end, _ := slices.BinarySearch(lost, to)
+		if end > 0 && lost[end-1] >= from {
+			day = max(day, lost[end-1]+1)
+		}
+	}
+	return day
+}
+
+// projectsAround are the projects of the items' organizations: an item may have left the project that refused devices.
+func projectsAround(cat *catalog.Catalog, items []*catalog.Item) (projects []uint32) {
+	organizations := map[string]bool{}
+	for item := range catalog.All(items) {
+		organizations[item.License.File.OrganizationID] = true
+	}
+	for p := range catalog.All(cat.Projects) {
+		if organizations[p.Organization] {
+			projects = append(projects, p.Ordinal)
+		}
+	}
+	return projects
+}
