@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"bytes"
 	"encoding/json"
 	"strings"
 
@@ -38,6 +39,9 @@ func (f NewerField) Error() string {
 // setIn reports whether the JSON of an object has a value in the field.
 func (f NewerField) setIn(data []byte) bool {
 	for name := range strings.SplitSeq(f.Path, ".") {
+		if !bytes.Contains(data, []byte(name)) { // as in nearly all objects, which are not decoded then
+			return false
+		}
 		var fields map[string]json.RawMessage
 		if json.Unmarshal(data, &fields) != nil {
 			return false
@@ -63,7 +67,7 @@ func (t *Objects) Check(key ObjectKey, data []byte, oldest license.Release) erro
 func (t *Objects) Needs() license.Release {
 	needs := license.Release1
 	for _, f := range newerFields {
-		for _, o := range t.kinds[f.Kind].byID {
+		for _, o := range t.kinds[f.Kind].all {
 			if f.Since > needs && f.setIn(o.Data) {
 				needs = f.Since
 			}

@@ -60,12 +60,15 @@ type Object struct {
 // value is empty.
 type Objects struct {
 	kinds [256]objectsOfKind
-	dirty []ObjectKey // changed since the last checkpoint began
 }
 
 type objectsOfKind struct {
-	byID    map[uint32]*object
-	highest uint32 // id that an object ever had
+	byID map[uint32]*object
+	// all are sorted by id. A deleted object stays as a mark: replay needs its index, and its id is never used again.
+	all   []*object
+	live  []uint32 // ids of those that are not deleted, ascending
+	dirty int      // how many have changed since the last checkpoint began
+	whole bool     // all count as changed
 }
 
 type object struct {
@@ -77,34 +80,48 @@ type object struct {
 func (t *Objects) find(key ObjectKey) *object { return t.kinds[key.Kind].byID[key.ID] }
 
 // Load takes over an object of a checkpoint.
-func (t *Objects) Load(o Object) { t.set(&object{Object: o, loaded: o.Index}) }
+func (t *Objects) Load(o Object) { t.kinds[o.Key.Kind].put(o).loaded = o.Index }
 
 // Set takes over what a journal entry writes. It returns false when the checkpoint
 // holds what this entry wrote, or something newer.
 func (t *Objects) Set(o Object) bool {
-	next := &object{Object: o, dirty: true}
-	if before := t.find(o.Key); before != nil {
-		if o.Index <= before.loaded {
-			return false
-		}
-		next.loaded = before.loaded
-		if before.dirty {
-			t.set(next)
-			return true
-		}
+	if before := t.find(o.Key); before != nil && o.Index <= before.loaded {
+		return false
 	}
-	t.dirty = append(t.dirty, o.Key)
-	t.set(next)
+	k := &t.kinds[o.Key.Kind]
+	stored := k.put(o)
+	if !stored.dirty {
+		stored.dirty = true
+		k.dirty++
+	}
 	return true
 }
 
-func (t *Objects) set(o *object) {
-	k := &t.kinds[o.Key.Kind]
+func (k *objectsOfKind) put(o Object) *object {
+	id := o.Key.ID
+	stored := k.byID[id]
+	if stored == nil {
+		stored = k.add(id)
+	}
+	stored.Object = o
+	at, wasLive := slices.BinarySearch(k.live, id)
+	switch {
+	case len(o.Data) > 0 && !wasLive:
+		k.live = slices.Insert(k.live, at, id)
+	case len(o.Data) == 0 && wasLive:
+		k.live = slices.Delete(k.live, at, at+1)
+	}
+	return stored
+}
+
+func (k *objectsOfKind) add(id uint32) *object {
 	if k.byID == nil {
 		k.byID = map[uint32]*object{}
 	}
-	k.byID[o.Key.ID] = o
-	k.highest = max(k.highest, o.Key.ID)
+	at, _ := slices.BinarySearchFunc(k.all, id, func(o *object, id uint32) int { return cmp.Compare(o.Key.ID, id) })
+	k.byID[id] = &object{}
+	k.all = slices.Insert(k.all, at, k.byID[id])
+	return k.all[at]
 }
 
 // Get returns an object; ok is false if there never was one. Of a deleted one there
@@ -117,45 +134,46 @@ func (t *Objects) Get(key ObjectKey) (o Object, ok bool) {
 }
 
 // IDs are those of a kind's objects, ascending; deleted ones are not among them.
-func (t *Objects) IDs(kind ObjectKind) []uint32 {
-	ids := make([]uint32, 0, len(t.kinds[kind].byID))
-	for id, o := range t.kinds[kind].byID {
-		if len(o.Data) > 0 {
-			ids = append(ids, id)
-		}
-	}
-	slices.Sort(ids)
-	return ids
-}
+func (t *Objects) IDs(kind ObjectKind) []uint32 { return append([]uint32{}, t.kinds[kind].live...) }
 
 // NextID is an id that no object of the kind ever had, deleted ones included, so
 // that a name which was given out never means something else.
-func (t *Objects) NextID(kind ObjectKind) uint32 { return t.kinds[kind].highest + 1 }
+func (t *Objects) NextID(kind ObjectKind) uint32 {
+	if all := t.kinds[kind].all; len(all) > 0 {
+		return all[len(all)-1].Key.ID + 1
+	}
+	return 1
+}
 
 // MarkAll makes TakeDirty return every object.
 func (t *Objects) MarkAll() {
 	for kind := range t.kinds {
-		for _, o := range t.kinds[kind].byID {
-			if !o.dirty {
-				o.dirty = true
-				t.dirty = append(t.dirty, o.Key)
-			}
-		}
+		t.kinds[kind].whole = true
+		t.kinds[kind].dirty = len(t.kinds[kind].all)
 	}
 }
 
 // TakeDirty returns what has changed since it was called before, by kind and id.
 func (t *Objects) TakeDirty() []Object {
-	slices.SortFunc(t.dirty, func(a, b ObjectKey) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.ID, b.ID))
-	})
-	changed := make([]Object, len(t.dirty))
-	for i, key := range t.dirty {
-		o := t.find(key)
-		o.dirty = false
-		changed[i] = o.Object
+	n := 0
+	for kind := range t.kinds {
+		n += t.kinds[kind].dirty
 	}
-	t.dirty = t.dirty[:0]
+	changed := make([]Object, 0, n)
+	for kind := range t.kinds {
+		changed = t.kinds[kind].takeDirty(changed)
+	}
+	return changed
+}
+
+func (k *objectsOfKind) takeDirty(changed []Object) []Object {
+	for i := 0; i < len(k.all) && k.dirty > 0; i++ {
+		if o := k.all[i]; o.dirty || k.whole {
+			o.dirty = false
+			changed = append(changed, o.Object)
+		}
+	}
+	k.dirty, k.whole = 0, false
 	return changed
 }
 
