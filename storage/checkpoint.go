@@ -71,8 +71,10 @@ func (c *checkpointer) Begin(start engine.CheckpointStart) {
 		}
 		c.manifest.previous, c.manifest.begin = c.complete, start.Index
 		c.manifest.rows = start.Rows
-		for from := 0; from < len(start.Objects) && c.err == nil; from += objectsPerTxn {
-			c.err = c.writeObjects(start.Objects[from:min(from+objectsPerTxn, len(start.Objects))])
+		for rest := start.Objects; len(rest) > 0 && c.err == nil; {
+			n := objectsInTxn(rest)
+			c.err = c.writeObjects(rest[:n])
+			rest = rest[n:]
 		}
 	}
 }
@@ -93,9 +95,24 @@ func (c *checkpointer) renew() error {
 	return nil
 }
 
-// objectsPerTxn keeps a transaction of the largest objects, license files of
-// 1 MiB, below Badger's limit of a sixth of a memtable.
-const objectsPerTxn = 1
+// These keep a transaction below Badger's limit of a sixth of a memtable. A larger object, such as a license file of
+// 1 MiB, gets a transaction of its own.
+const (
+	txnObjectsMax = 512
+	txnBytesMax   = 256 << 10
+)
+
+// objectsInTxn is how many of the first objects share a transaction, and so one sync.
+func objectsInTxn(objects []catalog.Object) int {
+	size := 0
+	for i, o := range objects {
+		size += len(o.Data)
+		if i == txnObjectsMax || size > txnBytesMax {
+			return max(i, 1)
+		}
+	}
+	return len(objects)
+}
 
 // Buffer implements engine.Checkpointer.
 func (c *checkpointer) Buffer() ([]table.Page, []table.PageID, bool) {
