@@ -215,16 +215,17 @@ func (a *activations) activate(r *http.Request, in NewActivation) (ImportResult,
 		return ImportResult{}, err
 	}
 	var result *catalog.ImportResult
-	err = a.kind.Edit(r.Context(), func(c *engine.Core, list []objects.Object[activation]) (err error) {
+	id := file.File.LicenseID
+	err = objects.EditOne(r.Context(), a.kind, id, func(c *engine.Core, o objects.Object[activation]) (err error) {
 		if result, err = a.importLicense(c, callerName(r), file, in.target()); err != nil {
 			return err
 		}
-		return a.keep(c, callerName(r), list, file.File, plan.client, in.Updates)
+		return a.keep(c, callerName(r), o, file.File, plan.client, in.Updates)
 	})
 	if err != nil {
 		return ImportResult{}, err
 	}
-	a.tellVendor(r.Context(), plan.client, file.File.LicenseID)
+	a.tellVendor(r.Context(), plan.client, id)
 	return a.importAnswer(r, result)
 }
 

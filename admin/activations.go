@@ -89,6 +89,9 @@ type activation struct {
 	Offer    Offer  `json:"offer,omitzero"`
 }
 
+// ObjectName implements [objects.Named].
+func (v activation) ObjectName() string { return v.License }
+
 // Offer is a newer revision at the vendor that was not imported.
 type Offer struct {
 	Revision uint32 `json:"revision"`
@@ -147,21 +150,23 @@ func (a *activations) mayContact() error {
 // keep stores the code of a license that was just imported, as part of an edit. Consent to statements holds for one
 // address.
 func (a *activations) keep(
-	c *engine.Core, who string, list []objects.Object[activation],
+	c *engine.Core, who string, o objects.Object[activation],
 	f *license.File, from *vendorapi.Client, updates Updates,
 ) error {
-	o, err := findActivation(list, f.LicenseID)
 	var before any = o.V.ActivationSettings
-	if err != nil {
+	if o.ID == 0 {
 		o.ID, before = c.NextObjectID(catalog.ObjectActivation), nil
 	}
 	v := activation{
-		License: f.LicenseID, Code: from.Code, Certificate: from.Trust, Stated: o.V.Stated,
+		License: f.LicenseID, Code: from.Code, Certificate: from.Trust,
 		Answered: c.Unix(), Next: a.nextContact(f.LicenseID, c.Unix(), 0),
 		ActivationSettings: ActivationSettings{
 			Address: from.Address, Updates: cmp.Or(updates, o.V.Updates, UpdatesTell),
 			Statements: o.V.Statements && o.V.Address == from.Address,
 		},
+	}
+	if o.V.Address == from.Address { // other licenses rely on this address having got the statement
+		v.Stated = o.V.Stated
 	}
 	if err := a.kind.Put(c, o.ID, &v); err != nil {
 		return err
@@ -169,33 +174,35 @@ func (a *activations) keep(
 	return a.audit.Record(c, who, "activation.add", v.License, before, v.ActivationSettings)
 }
 
-func findActivation(list []objects.Object[activation], id string) (objects.Object[activation], error) {
-	for _, o := range list {
-		if o.V.License == id {
-			return o, nil
+// with runs an edit with the activation of a license.
+func (a *activations) with(
+	ctx context.Context, id string, f func(*engine.Core, objects.Object[activation]) error,
+) error {
+	return objects.EditOne(ctx, a.kind, id, func(c *engine.Core, o objects.Object[activation]) error {
+		if o.ID == 0 {
+			return notActivated(id)
 		}
-	}
-	return objects.Object[activation]{}, web.Refuse(http.StatusNotFound, "not-found",
+		return f(c, o)
+	})
+}
+
+func notActivated(id string) error {
+	return web.Refuse(http.StatusNotFound, "not-found",
 		"license %q was not activated by code here; see the list of activations", id)
 }
 
 func (a *activations) find(ctx context.Context, id string) (activation, error) {
-	list, err := a.kind.All(ctx)
-	if err != nil {
-		return activation{}, err
+	o, err := objects.Find(ctx, a.kind, id)
+	if err == nil && o.ID == 0 {
+		err = notActivated(id)
 	}
-	o, err := findActivation(list, id)
 	return o.V, err
 }
 
 // edit changes the activation of a license.
 func (a *activations) edit(ctx context.Context, id string, change func(*engine.Core, *activation) error) error {
-	return a.kind.Edit(ctx, func(c *engine.Core, list []objects.Object[activation]) error {
-		o, err := findActivation(list, id)
-		if err == nil {
-			err = change(c, &o.V)
-		}
-		if err != nil {
+	return a.with(ctx, id, func(c *engine.Core, o objects.Object[activation]) error {
+		if err := change(c, &o.V); err != nil {
 			return err
 		}
 		return a.kind.Put(c, o.ID, &o.V)
@@ -267,11 +274,7 @@ func (a *activations) changeActivation(r *http.Request, in ActivationChange) (Ac
 }
 
 func (a *activations) removeActivation(r *http.Request) error {
-	return a.kind.Edit(r.Context(), func(c *engine.Core, list []objects.Object[activation]) error {
-		o, err := findActivation(list, r.PathValue("licenseId"))
-		if err != nil {
-			return err
-		}
+	return a.with(r.Context(), r.PathValue("licenseId"), func(c *engine.Core, o objects.Object[activation]) error {
 		a.kind.Remove(c, o.ID)
 		return a.record(c, r, "activation.remove", o.V.License, o.V.ActivationSettings, nil)
 	})

@@ -124,6 +124,9 @@ type shownKey struct {
 	Addresses []string `json:"addresses"`
 }
 
+// ObjectName implements [objects.Named].
+func (k shownKey) ObjectName() string { return k.Project }
+
 // note writes down what the key of a project has. Addresses that the operator has set don't follow the
 // nodes, and are none.
 func (k *shownKeys) note(r *http.Request, p *catalog.Project, in Addresses) error {
@@ -131,33 +134,28 @@ func (k *shownKeys) note(r *http.Request, p *catalog.Project, in Addresses) erro
 	if in.Default {
 		next.Addresses = in.Addresses
 	}
-	known := func(list []objects.Object[shownKey]) (id uint32, same bool) {
-		for _, o := range list {
-			if o.V.Project == p.ID {
-				return o.ID, slices.Equal(o.V.Addresses, next.Addresses)
-			}
+	return objects.EditOne(r.Context(), k.shown, p.ID, func(c *engine.Core, o objects.Object[shownKey]) error {
+		switch {
+		case o.ID == 0:
+			o.ID = c.NextObjectID(catalog.ObjectShownKey)
+		case slices.Equal(o.V.Addresses, next.Addresses):
+			return nil
 		}
-		return 0, false
-	}
-	list, err := k.shown.All(r.Context())
-	if err != nil {
-		return err
-	}
-	if _, same := known(list); same {
-		return nil
-	}
-	return k.shown.Edit(r.Context(), func(c *engine.Core, before []objects.Object[shownKey]) error {
-		for _, o := range before { // those of projects that are gone
-			if _, there := c.Edit.Current().Project(o.V.Project); !there {
-				k.shown.Remove(c, o.ID)
-			}
-		}
-		id, _ := known(before)
-		if id == 0 {
-			id = c.NextObjectID(catalog.ObjectShownKey)
-		}
-		return k.shown.Put(c, id, &next)
+		return k.shown.Put(c, o.ID, &next)
 	})
+}
+
+// all are the keys of the projects that still exist.
+func (k *shownKeys) all(ctx context.Context) ([]objects.Object[shownKey], error) {
+	cat, err := k.catalog()
+	if err != nil {
+		return nil, err
+	}
+	list, err := k.shown.All(ctx)
+	return slices.DeleteFunc(slices.Clone(list), func(o objects.Object[shownKey]) bool {
+		_, exists := cat.Project(o.V.Project)
+		return !exists
+	}), err
 }
 
 // staleMax is how many projects a warning names.
@@ -169,8 +167,11 @@ func (a *Admin) OldKeys(ctx context.Context) (warnings []string) { return a.keys
 // stale says which keys lack nodes that serve devices now.
 func (k *shownKeys) stale(ctx context.Context) (warnings []string) {
 	nodes := slices.DeleteFunc(k.NodeAddrs(), func(a license.Address) bool { return a.Transport != "tcp" }) // devices find the others by that
-	list, err := k.shown.All(ctx)
-	if err != nil || len(nodes) == 0 || len(nodes) == 1 && !k.goesOnAlone(ctx) {
+	if len(nodes) == 0 || len(nodes) == 1 && !k.goesOnAlone(ctx) {
+		return nil
+	}
+	list, err := k.all(ctx)
+	if err != nil {
 		return nil
 	}
 	for _, node := range nodes {
@@ -191,7 +192,7 @@ func (k *shownKeys) goesOnAlone(ctx context.Context) bool {
 // spare refuses to remove the last node that license keys lead to: their applications would be served no more,
 // by nodes that are all well.
 func (k *shownKeys) spare(ctx context.Context, name string, nodes []NodeStatus) error {
-	list, err := k.shown.All(ctx)
+	list, err := k.all(ctx)
 	if err != nil {
 		return err
 	}

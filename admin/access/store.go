@@ -93,13 +93,16 @@ func (t table[T]) objects() ([]objects.Object[T], error) {
 	if t.core == nil {
 		return t.kind.All(t.ctx)
 	}
-	return t.kind.In(t.core)
+	return t.kind.View(t.core)
 }
 
 // record copies an object, which may be a remembered one, and gives the copy its ID.
 func (t table[T]) record(o objects.Object[T]) *T {
 	id, _ := t.keys(&o.V)
 	*id = o.ID
+	if account, ok := any(&o.V).(*accounts.StoredAccount); ok {
+		account.Passkeys = slices.Clone(account.Passkeys) // a login changes them
+	}
 	return &o.V
 }
 
@@ -180,7 +183,6 @@ func (t aloneAccounts) Find(name []byte) (*accounts.StoredAccount, error) {
 	account, err := t.Table.Find(name)
 	if account != nil {
 		account.AppStep = max(account.AppStep, t.steps[account.Name])
-		account.Passkeys = slices.Clone(account.Passkeys) // a login changes them, and they are the remembered ones
 	}
 	return account, err
 }

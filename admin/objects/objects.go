@@ -1,6 +1,6 @@
 // Package objects keeps what the admin plane has to remember, such as accounts,
 // tokens and settings: JSON objects of the engine, journaled and recovered like
-// everything else. They are few, and read far more often than changed.
+// everything else. They are read far more often than changed.
 //
 // A [Store] runs edits, and a [Kind] holds the objects of one kind. The caller
 //
@@ -10,18 +10,22 @@
 //     the edit it reads with [Kind.In], checks, and only then writes: an edit that
 //     returns an error must have written nothing, for nothing is taken back.
 //
+// A kind with an object for each project or license has thousands. [Find] and [EditOne] read and write one of them.
+//
 // An edit runs in the decider, in one order with all decisions and all other edits.
 // What it changes, of several kinds too, is durable together when Edit returns, or
 // not at all.
 package objects
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -60,7 +64,7 @@ func NewStore(decider Decider) *Store { return &Store{decider: decider} }
 // Changed is a Kind, of whatever type its objects are.
 type Changed interface {
 	open(bool)
-	reread(c *engine.Core) (remember func(), err error)
+	reread(c *engine.Core) (remember func() error)
 	takeWritten() bool
 	forget()
 }
@@ -70,7 +74,11 @@ type Changed interface {
 func (s *Store) Edit(ctx context.Context, change func(*engine.Core) error, kinds ...Changed) error {
 	s.change.Lock()
 	defer s.change.Unlock()
-	var remember []func()
+	return s.edit(ctx, change, kinds...)
+}
+
+func (s *Store) edit(ctx context.Context, change func(*engine.Core) error, kinds ...Changed) error {
+	var remember []func() error
 	err := s.decider.Do(ctx, func(c *engine.Core) error {
 		for _, k := range kinds {
 			k.open(true)
@@ -80,11 +88,7 @@ func (s *Store) Edit(ctx context.Context, change func(*engine.Core) error, kinds
 			return err
 		}
 		for _, k := range kinds {
-			fresh, err := k.reread(c)
-			if err != nil {
-				return err
-			}
-			remember = append(remember, fresh)
+			remember = append(remember, k.reread(c))
 		}
 		return nil
 	})
@@ -97,9 +101,9 @@ func (s *Store) Edit(ctx context.Context, change func(*engine.Core) error, kinds
 		return err
 	}
 	for _, fresh := range remember {
-		fresh()
+		err = errors.Join(err, fresh())
 	}
-	return nil
+	return err
 }
 
 // Object is an object with its number.
@@ -116,8 +120,10 @@ type Kind[T any] struct {
 	store   *Store
 	number  catalog.ObjectKind
 	list    atomic.Pointer[remembered[T]]
-	edited  bool // an edit that names the kind runs; the decider's alone
-	written bool // by that edit
+	edited  bool       // an edit that names the kind runs; the decider's alone
+	written bool       // by that edit
+	last    decoded[T] // the newest list, also if it is out of date; guarded by store.change
+	names   nameIndex  // the decider's alone
 }
 
 // remembered is a list, and how old the store was when it was read.
@@ -138,13 +144,12 @@ func (k *Kind[T]) All(ctx context.Context) ([]Object[T], error) {
 	if list := k.Remembered(); list != nil {
 		return list, nil
 	}
-	if err := k.store.Edit(ctx, func(*engine.Core) error { return nil }, k); err != nil {
+	k.store.change.Lock()
+	defer k.store.change.Unlock()
+	if err := k.store.edit(ctx, func(*engine.Core) error { return nil }, k); err != nil {
 		return nil, err
 	}
-	if list := k.list.Load(); list != nil {
-		return list.objects, nil
-	}
-	return nil, ErrUnavailable // a change failed in between
+	return k.last.objects, nil
 }
 
 // Remembered is the list as it is remembered, nil if it is not.
@@ -155,17 +160,58 @@ func (k *Kind[T]) Remembered() []Object[T] {
 	return nil
 }
 
-// In is the list in an edit, as the edit has left it so far.
-func (k *Kind[T]) In(c *engine.Core) ([]Object[T], error) {
-	list := []Object[T]{}
-	for _, id := range c.ObjectIDs(k.number) {
-		o := Object[T]{ID: id}
-		if err := json.Unmarshal(c.Object(catalog.ObjectKey{Kind: k.number, ID: id}), &o.V); err != nil {
-			return nil, fmt.Errorf("object %d of kind %d does not read: %w", id, k.number, err)
+// In is the list in an edit, as the edit has left it so far. It decodes every object, and the caller may change them.
+func (k *Kind[T]) In(c *engine.Core) ([]Object[T], error) { return k.decode(k.read(c), decoded[T]{}) }
+
+// View is [Kind.In] for a caller that changes none of the objects. It decodes only those that were written.
+func (k *Kind[T]) View(c *engine.Core) ([]Object[T], error) { return k.decode(k.read(c), k.last) }
+
+// stored are the objects of a kind as the engine has them. Any goroutine may read their data.
+type stored struct {
+	ids  []uint32 // ascending
+	data [][]byte
+}
+
+// decoded is a list with the data that it was made of.
+type decoded[T any] struct {
+	stored
+	objects []Object[T]
+}
+
+func (k *Kind[T]) key(id uint32) catalog.ObjectKey { return catalog.ObjectKey{Kind: k.number, ID: id} }
+
+func (k *Kind[T]) read(c *engine.Core) stored {
+	s := stored{ids: c.ObjectIDs(k.number)}
+	s.data = make([][]byte, len(s.ids))
+	for i, id := range s.ids {
+		s.data[i] = c.Object(k.key(id))
+	}
+	return s
+}
+
+// decode takes unchanged objects from an earlier list.
+func (k *Kind[T]) decode(s stored, earlier decoded[T]) (list []Object[T], err error) {
+	list = make([]Object[T], len(s.ids))
+	for i, id := range s.ids {
+		if at, ok := slices.BinarySearch(earlier.ids, id); ok && bytes.Equal(earlier.data[at], s.data[i]) {
+			list[i] = earlier.objects[at]
+		} else if list[i], err = k.decodeOne(id, s.data[i]); err != nil {
+			return nil, err
 		}
-		list = append(list, o)
 	}
 	return list, nil
+}
+
+// decodeOne returns the zero Object for one that was deleted.
+func (k *Kind[T]) decodeOne(id uint32, data []byte) (o Object[T], err error) {
+	if len(data) == 0 {
+		return o, nil
+	}
+	o.ID = id
+	if err := json.Unmarshal(data, &o.V); err != nil {
+		return o, fmt.Errorf("object %d of kind %d does not read: %w", id, k.number, err)
+	}
+	return o, nil
 }
 
 // Edit is [Store.Edit] of this kind alone, with the list from before.
@@ -182,7 +228,7 @@ func (k *Kind[T]) Edit(ctx context.Context, change func(c *engine.Core, before [
 // Put writes an object, in an edit. Fields that a newer release has added to it stay. It refuses a
 // [catalog.NewerField] until all nodes of the cluster know it.
 func (k *Kind[T]) Put(c *engine.Core, id uint32, v *T) error {
-	key := catalog.ObjectKey{Kind: k.number, ID: id}
+	key := k.key(id)
 	data, err := json.Marshal(v)
 	if err == nil {
 		data, err = withNewer(c.Object(key), data, reflect.TypeFor[T]())
@@ -203,7 +249,7 @@ func (k *Kind[T]) write(c *engine.Core, id uint32, data []byte) {
 		panic(fmt.Sprintf("objects: kind %d is changed in an edit that does not name it", k.number))
 	}
 	k.written = true
-	c.PutObject(catalog.ObjectKey{Kind: k.number, ID: id}, data)
+	c.PutObject(k.key(id), data)
 }
 
 // Add writes an object, in an edit, under a number that none of its kind ever had.
@@ -225,13 +271,22 @@ func (k *Kind[T]) takeWritten() (written bool) {
 	return written
 }
 
-func (k *Kind[T]) reread(c *engine.Core) (remember func(), err error) {
+// reread takes the data in the decider. The returned function decodes it afterwards, so devices do not wait for that.
+func (k *Kind[T]) reread(c *engine.Core) (remember func() error) {
 	if !k.written && k.Remembered() != nil {
-		return func() {}, nil
+		return func() error { return nil }
 	}
-	age := k.store.age.Load()
-	list, err := k.In(c)
-	return func() { k.list.Store(&remembered[T]{list, age}) }, err
+	age, s := k.store.age.Load(), k.read(c)
+	return func() error {
+		list, err := k.decode(s, k.last)
+		if err != nil {
+			k.forget()
+			return err
+		}
+		k.last = decoded[T]{s, list}
+		k.list.Store(&remembered[T]{list, age})
+		return nil
+	}
 }
 
 func (k *Kind[T]) forget() { k.list.Store(nil) }
