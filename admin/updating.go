@@ -101,7 +101,8 @@ func (a *activations) check(ctx context.Context, id string) error {
 }
 
 func sameMonth(a, b int64) bool {
-	return time.Unix(a, 0).UTC().Format("2006-01") == time.Unix(b, 0).UTC().Format("2006-01")
+	x, y := time.Unix(a, 0).UTC(), time.Unix(b, 0).UTC()
+	return x.Month() == y.Month() && x.Year() == y.Year()
 }
 
 // update asks for a newer revision and imports it, or notes it in v.Offer.

@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"cmp"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -11,6 +13,7 @@ import (
 
 	"muster/admin/objects"
 	"muster/engine"
+	"muster/engine/catalog"
 	"muster/license/ledger"
 )
 
@@ -62,5 +65,33 @@ func TestFailedUploadIsRepeated(t *testing.T) { // [LINK-4]
 	}
 	if found := s.Since(mailed); found[0].Kind != ledger.KindContinues {
 		t.Errorf("after a statement by mail, the vendor finds %v", found)
+	}
+}
+
+func TestOneStatementForEachVendor(t *testing.T) { // [LINK-4] [SOLD-5]
+	var taken atomic.Int32
+	vendor := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { taken.Add(1) }))
+	defer vendor.Close()
+	b := newBed(t)
+	a, addresses := b.admin.activations, map[string]string{"1": vendor.URL, "2": vendor.URL, "3": vendor.URL + "/other"}
+	for id := range addresses {
+		b.call(localToken, "POST", "/api/v1/license-files", text(b.licenseText(id, "2001")), http.StatusCreated, nil)
+	}
+	for month := int32(1); month <= 2; month++ {
+		b.Time = b.Time.AddDate(0, 1, 0)
+		for id, address := range addresses {
+			v := activation{License: id, ActivationSettings: ActivationSettings{Address: address, Statements: true}}
+			put := func(c *engine.Core, o objects.Object[activation]) error {
+				return a.kind.Put(c, cmp.Or(o.ID, c.NextObjectID(catalog.ObjectActivation)), &v)
+			}
+			store := func() error { return objects.EditOne(t.Context(), a.kind, id, put) }
+			err := errors.Join(store(), a.sendStatement(t.Context(), &v), store())
+			if err != nil || v.Stated != b.Time.Unix() {
+				t.Fatalf("license %s is stated at %d: %v", id, v.Stated, err)
+			}
+		}
+		if taken.Load() != 2*month {
+			t.Fatalf("two addresses got %d statements in %d months", taken.Load(), month)
+		}
 	}
 }
