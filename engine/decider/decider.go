@@ -160,8 +160,7 @@ func (d *Decider) Run() {
 	defer d.cycle.Close()
 	tick := time.NewTicker(idleTick)
 	defer tick.Stop()
-	for d.err == nil {
-		passing := d.cycle.checkpointing
+	for hurries := false; d.err == nil; {
 		select {
 		case w := <-d.waiting:
 			d.pace.begin(time.Since(d.begun), d.cycle.decided, d.cycle.occasional)
@@ -184,12 +183,14 @@ func (d *Decider) Run() {
 			}
 			return
 		}
+		chores := d.cycle.checkpointing || d.cycle.core.HasChores()
 		switch {
-		case passing && !d.cycle.checkpointing:
+		case hurries && !chores:
 			tick.Reset(idleTick)
-		case !passing && d.cycle.checkpointing:
+		case !hurries && chores:
 			tick.Reset(passTick)
 		}
+		hurries = chores
 	}
 }
 
@@ -311,7 +312,7 @@ const (
 	passRetry = 10 * time.Second
 	passTries = 3
 	// idleTick and passTick are how often the decider runs without traffic, and
-	// while a checkpoint pass is under way.
+	// while a checkpoint pass or other chores are under way.
 	idleTick = time.Second
 	passTick = 2 * time.Millisecond
 )
