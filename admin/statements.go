@@ -54,7 +54,6 @@ func (a *statementAPI) list(r *http.Request) (StatementList, error) {
 	answer := StatementList{Statements: []Statement{}, Rewinds: []RewindView{}}
 	var s ledger.Statement
 	err := a.Do(r.Context(), func(c *engine.Core) error {
-		answer.Vendors = append([]string{}, engine.Vendors(c.Edit.Current())...)
 		answer.Minutes, s.Earlier, s.Rewinds, s.Restores = c.Minutes(), c.Statements(), c.Rewinds(), c.Restores()
 		s.Copies = c.Copies()
 		return nil
@@ -62,6 +61,7 @@ func (a *statementAPI) list(r *http.Request) (StatementList, error) {
 	if err != nil {
 		return StatementList{}, err
 	}
+	answer.Vendors = append([]string{}, engine.Vendors(a.Catalog())...)
 	for i := range s.Earlier {
 		e := &s.Earlier[len(s.Earlier)-1-i]
 		answer.Statements = append(answer.Statements, Statement{web.UnixTime(e.Made), e.Minutes})
@@ -98,14 +98,16 @@ func (a *statementAPI) preview(w http.ResponseWriter, r *http.Request) error {
 	return web.WriteText(w, http.StatusOK, text)
 }
 
-// statement makes a statement. record runs with its first step, since the statement describes that moment. A preview
+// statement makes a statement. record runs with the step whose moment the statement describes. A preview
 // has zeros for a signature: the ledger does not know it, so no vendor may take it.
 func (a *shared) statement(
 	ctx context.Context, q *engine.StatementQuery, record func(*engine.Core) error,
 ) ([]byte, error) {
-	for first, done := true, false; !done; first = false {
+	for done := false; !done; {
 		err := a.Do(ctx, func(c *engine.Core) (err error) {
-			if done, err = q.Step(c); err == nil && first {
+			before := q.Minutes
+			done, err = q.Step(c)
+			if err == nil && q.Minutes != before {
 				err = record(c)
 			}
 			return err

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"sort"
@@ -19,18 +20,33 @@ type ledgerState struct {
 	toldIn uint32       // minute in which told was made
 	told   []byte       // message to devices about the newest minute; nil: not made yet
 	buffer []byte
+
+	// A minute with many items is closed over several batches.
+	closing  ledger.Minute
+	unhashed []uint32 // ordinals of its remaining items
+	// versions count the changes of each item, by ordinal. A statement finds by them what it has to read again.
+	versions []uint32
 }
 
 // forget begins the next minute.
 func (l *ledgerState) forget() {
+	l.closing.Items, l.unhashed = l.closing.Items[:0], l.unhashed[:0]
 	for _, st := range l.used {
 		st.used = false
 	}
 	l.used, l.told = l.used[:0], nil
 }
 
+func (l *ledgerState) noteChange(item uint32) {
+	for uint32(len(l.versions)) <= item {
+		l.versions = append(l.versions, 0)
+	}
+	l.versions[item]++
+}
+
 // noteUse notes an item of which more was counted than readers were shown before.
 func (c *Core) noteUse(st *itemState) {
+	c.ledger.noteChange(st.ordinal)
 	u := st.usage
 	counted := u.AllUses.Load() + u.Authorizations.Load() + u.Reports.Load() + u.Overuse.Load() + st.disputed
 	if counted == st.counted && !st.settled {
@@ -68,20 +84,42 @@ func (s *state) tree() ledger.Tree {
 // closeMinute closes the minute of the entry before, if it is over and something was
 // counted in it [LEDG-1].
 func (c *Core) closeMinute() {
-	if last := (*metaRow)(c.metaTable.At(0)).time / 1e9; len(c.ledger.used) > 0 && last/60 != c.now/60 {
-		c.putMinute(&ledger.Minute{Time: last, Items: c.usedItems()})
+	l, last := &c.ledger, (*metaRow)(c.metaTable.At(0)).time/1e9
+	if len(l.used) > 0 && last/60 != c.now/60 && len(l.unhashed) == 0 {
+		l.beginClosing(last)
+	}
+	if len(l.unhashed) > 0 {
+		c.hashItems(min(len(l.unhashed), minuteStep))
 	}
 }
 
-// usedItems are the totals of the items of which something was counted since the last minute,
-// as hashes.
-func (c *Core) usedItems() []ledger.Hash {
-	items := make([]ledger.Hash, len(c.ledger.used))
-	for i, st := range c.ledger.used {
-		totals := c.ledgerTotals(st.ordinal)
-		items[i] = totals.Hash()
+// minuteStep is how many items of a minute a batch hashes.
+const minuteStep = 512
+
+// beginClosing moves the items of which something was counted into the minute that ends at a unix second.
+func (l *ledgerState) beginClosing(second int64) {
+	for _, st := range l.used {
+		st.used = false
+		l.unhashed = append(l.unhashed, st.ordinal)
 	}
-	return items
+	l.used, l.closing.Time = l.used[:0], second
+	l.closing.Items = slices.Grow(l.closing.Items, len(l.unhashed))
+}
+
+// hashItems adds the totals of n more items to the closing minute. After the last one it adds the minute to the ledger.
+func (c *Core) hashItems(n int) {
+	l := &c.ledger
+	for _, item := range l.unhashed[:n] {
+		totals := c.ledgerTotals(item)
+		l.closing.Items = append(l.closing.Items, totals.Hash())
+	}
+	l.unhashed = slices.Delete(l.unhashed, 0, n)
+	if len(l.unhashed) == 0 {
+		next := l.used // counted meanwhile
+		l.used = nil
+		c.putMinute(&l.closing)
+		l.used = next
+	}
 }
 
 // putMinute adds a minute to the ledger.
@@ -184,7 +222,8 @@ func (c *Core) rewound(size, second int64) {
 		return
 	}
 	c.putLedger(ledgerRewinds, rewinds)
-	c.putMinute(&ledger.Minute{Time: c.now, Items: c.usedItems()})
+	c.ledger.beginClosing(c.now)
+	c.hashItems(len(c.ledger.unhashed))
 }
 
 // Its objects, by id.
@@ -194,6 +233,7 @@ const (
 	ledgerRestores   = 3
 	ledgerStarts     = 4
 	ledgerCopies     = 5
+	ledgerByVendor   = 6
 )
 
 // rewindsMax bounds the rewinds that are distinguished; the last one then has all others.
@@ -229,6 +269,52 @@ func (c *Core) NoteRestore(r ledger.Restore) bool {
 func (c *Core) Statements() (list []ledger.Earlier) {
 	c.getLedger(ledgerStatements, &list)
 	return list
+}
+
+// madeStatements are the newest statements of the server, and those of each vendor. So statements for one vendor do not
+// push out the last one that another has.
+type madeStatements struct {
+	all      []ledger.Earlier
+	byVendor map[string][]ledger.Earlier // "": made by an older release, which did not note the vendor
+}
+
+func (c *Core) madeStatements() madeStatements {
+	m := madeStatements{c.Statements(), map[string][]ledger.Earlier{}}
+	c.getLedger(ledgerByVendor, &m.byVendor)
+	noted := map[int64]bool{}
+	for _, list := range m.byVendor {
+		for _, e := range list {
+			noted[e.Minutes] = true
+		}
+	}
+	others := slices.DeleteFunc(slices.Clone(m.all), func(e ledger.Earlier) bool { return noted[e.Minutes] })
+	m.byVendor[""] = newestOf(m.byVendor[""], others...)
+	return m
+}
+
+// provenTo are the statements that the next one for a vendor continues: the vendor's own, and others if there is room.
+func (m madeStatements) provenTo(vendor string) []ledger.Earlier {
+	list := newestOf(m.byVendor[vendor], m.byVendor[""]...)
+	for _, e := range slices.Backward(m.all) {
+		same := func(other ledger.Earlier) bool { return other.Minutes == e.Minutes }
+		if len(list) < ledger.EarlierMax && !slices.ContainsFunc(list, same) {
+			list = append(list, e)
+		}
+	}
+	return newestOf(list)
+}
+
+func (m madeStatements) add(c *Core, vendor string, e ledger.Earlier) {
+	m.byVendor[vendor] = newestOf(m.byVendor[vendor], e)
+	c.putLedger(ledgerStatements, newestOf(m.all, e))
+	c.putLedger(ledgerByVendor, m.byVendor)
+}
+
+// newestOf keeps as many statements as a statement lists, the oldest first.
+func newestOf(list []ledger.Earlier, more ...ledger.Earlier) []ledger.Earlier {
+	list = slices.Concat(list, more)
+	slices.SortFunc(list, func(a, b ledger.Earlier) int { return cmp.Compare(a.Minutes, b.Minutes) })
+	return list[max(0, len(list)-ledger.EarlierMax):]
 }
 
 func (c *Core) getLedger(id uint32, into any) {

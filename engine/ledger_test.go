@@ -193,7 +193,7 @@ func BenchmarkMinute(bench *testing.B) {
 		b.core.Begin(b.now.UnixNano(), nil)
 		b.core.shares.forgetSeats() // all were used
 		b.core.Publish()
-		b.core.putMinute(&ledger.Minute{Time: b.now.Unix(), Items: b.core.usedItems()})
+		b.core.putMinute(&ledger.Minute{Time: b.now.Unix()})
 	}
 }
 

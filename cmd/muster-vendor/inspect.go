@@ -209,7 +209,7 @@ func writeStatement(out io.Writer, path string, v *ledger.View) error {
 	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "ITEM\tCHARGE WAY\tUSED\tLICENSED")
 	for _, i := range v.Items {
-		fmt.Fprintf(t, "%s\t%s\t%d\t%s\n", i.Name, i.ChargeWay, i.Used, i.Licensed())
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", i.Name, i.ChargeWay, i.UsedText(), i.Licensed())
 	}
 	if err := t.Flush(); err != nil {
 		return err

@@ -37,6 +37,7 @@ const (
 	KindNotReported = "not-reported" // counts that devices took and did not report [SCAN-4]
 	KindUnlimited   = "unlimited"    // applications that do not hold to the license's Credit
 	KindAboveQuota  = "above-quota"  // more was used than is licensed
+	KindNotKnown    = "not-known"    // the use of some days is not known
 )
 
 // Since holds a statement against the last one that the vendor has of the same server [LEDG-2].
@@ -147,9 +148,9 @@ func (s *Statement) Notes() (list []Finding) {
 		if item.Withdrawn > 0 {
 			list = append(list, Finding{KindWithdrawn, true, fmt.Sprintf("Item %s: the operator rejected %d after they were counted. They draw no quota: ask for the reason.", item.Name, item.Withdrawn)})
 		}
-		list = append(append(list, item.credits()...), item.aboveQuota()...)
+		list = append(append(list, item.credits()...), item.aboveQuota(s.NotKnown)...)
 	}
-	return list
+	return append(list, s.NotKnown.findings()...)
 }
 
 // Text says what a device has told.

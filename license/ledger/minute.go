@@ -136,6 +136,22 @@ type Tree struct {
 	Size   int64            // minutes
 	Minute func(int64) Hash // of a minute, from 0
 	Block  func(int64) Hash // of a full block, from 0
+
+	spans []Hash // of the first subtrees of spanLevel, see Prepare
+}
+
+// A subtree of spanLevel has 128 blocks: the minutes of three weeks.
+const spanLevel = blockLevel + 7
+
+// Prepare hashes one more part of a large tree, and says whether it is done. After that, each proof takes some hundred
+// hashes, also after many years. Proofs are the same without it.
+func (t *Tree) Prepare() (done bool) {
+	n := int64(len(t.spans))
+	if n >= t.Size>>spanLevel {
+		return true
+	}
+	t.spans = append(t.spans, t.above(spanLevel, n))
+	return false
 }
 
 // Root is the root hash.
@@ -165,6 +181,10 @@ func (t *Tree) node(level int, n int64) Hash {
 		return t.Minute(n)
 	case blockLevel:
 		return t.Block(n)
+	case spanLevel:
+		if n < int64(len(t.spans)) {
+			return t.spans[n]
+		}
 	}
 	return t.above(level, n)
 }

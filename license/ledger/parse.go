@@ -266,6 +266,7 @@ func (a *assembly) take(l *line) {
 		a.identity += l.word("identity")
 	case "Made":
 		a.Made = l.time("time")
+		l.gap(&a.NotKnown)
 	case "Position":
 		a.Position = l.count("position")
 	case "Chain":
@@ -335,6 +336,17 @@ func (a *assembly) takeMore(l *line) {
 		l.days(&item.Uses[len(item.Uses)-1])
 	default:
 		l.fail("field", "is not known")
+	}
+}
+
+// gap reads the days that are not known, if the rest of the line names some.
+func (l *line) gap(gaps *Gaps) {
+	if len(l.words) == 0 || l.word("remark") != KindNotKnown {
+		return
+	}
+	*gaps = append(*gaps, Gap{l.time("day") / daySeconds, l.time("day") / daySeconds})
+	if len(*gaps) > DaysMax {
+		l.fail("day", "is one too many")
 	}
 }
 

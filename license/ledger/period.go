@@ -69,7 +69,7 @@ func (t Totals) Use() quota.Use {
 }
 
 // aboveQuota names the use above the quota: of each period, if it starts again.
-func (i *Item) aboveQuota() (list []Finding) {
+func (i *Item) aboveQuota(gaps Gaps) (list []Finding) {
 	if used := i.Used(); used > i.Quota && i.Every == 0 {
 		list = append(list, Finding{KindAboveQuota, false, fmt.Sprintf("Item %s: %d used, %d licensed.", i.Name, used, i.Quota)})
 	}
@@ -77,6 +77,9 @@ func (i *Item) aboveQuota() (list []Finding) {
 		if p.Uses > i.Quota {
 			list = append(list, Finding{KindAboveQuota, false, fmt.Sprintf("Item %s: %d used in the %s from %s, %d licensed.",
 				i.Name, p.Uses, i.Every, time.Unix(p.From, 0).UTC().Format(time.DateOnly), i.Quota)})
+			if gaps.Overlap(p.From, p.To) {
+				list[len(list)-1].Text += " Some of its days are not known."
+			}
 		}
 	}
 	return list

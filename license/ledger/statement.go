@@ -31,6 +31,7 @@ type Statement struct {
 	Restores []Restore
 	Copies   []Copy
 	Items    []Item
+	NotKnown Gaps // days for which the numbers of all items are missing or not reliable
 
 	Text []byte // as it was signed, in normal form; [Parse] sets it
 }
@@ -145,6 +146,8 @@ type View struct {
 	Minutes  int64      `json:"minutes"` // in which something was used
 	Findings []Finding  `json:"findings"`
 	Items    []ItemView `json:"items"`
+	// NotKnown are days whose numbers are missing or not reliable: a 0 does not mean that nothing was used.
+	NotKnown []GapView `json:"notKnown,omitempty"`
 }
 
 // ItemView is an item of a statement.
@@ -156,6 +159,25 @@ type ItemView struct {
 	Used      uint64    `json:"used"`            // what counts against the quota, see [Item.Used]
 	Totals    Totals    `json:"totals"`
 	Uses      []UseView `json:"uses"`
+	// Partial says that Used is taken from days of which some are not known.
+	Partial bool `json:"partial,omitempty"`
+}
+
+// UsedText is Used in words: "120", "at least 120" or "not known".
+func (i ItemView) UsedText() string {
+	switch {
+	case !i.Partial:
+		return fmt.Sprint(i.Used)
+	case i.Used == 0:
+		return "not known"
+	}
+	return fmt.Sprint("at least ", i.Used)
+}
+
+// Partial says whether the use of an item since a unix second is taken from days of which some are not known. The use
+// of a quota for the item's whole life never is.
+func (s *Statement) Partial(i *Item, since int64) bool {
+	return (i.Every != 0 || !i.ChargeWay.Metered()) && s.NotKnown.Overlap(since, s.Made+1)
 }
 
 // Licensed is the quota in words: "500", or "500 a month".
@@ -180,12 +202,14 @@ type UseView struct {
 func (s *Statement) View(last *Statement) *View {
 	since := int64(0)
 	v := &View{Server: s.Server.UUID().String(), Made: time.Unix(s.Made, 0).UTC(), Minutes: s.Minutes, Findings: []Finding{}, Items: []ItemView{}}
+	v.NotKnown = s.NotKnown.views()
 	if last != nil {
 		v.Findings, since = s.Since(last), last.Made
 	}
 	v.Findings = append(append(v.Findings, s.restoresSince(since)...), s.Notes()...)
 	for i := range s.Own() {
 		item := ItemView{Name: i.Name, ChargeWay: i.ChargeWay.String(), Quota: i.Quota, Every: i.Every.String(), Used: i.Used(), Totals: i.Totals, Uses: []UseView{}}
+		item.Partial = s.Partial(i, i.Period)
 		for _, u := range i.Uses {
 			item.Uses = append(item.Uses, UseView{u.Project, u.Module, u.Peak, u.Total, time.Unix(u.First*daySeconds, 0).UTC(), u.Days})
 		}

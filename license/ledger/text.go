@@ -18,6 +18,7 @@ import (
 //	Server: UUID
 //	Identity: base64                       what the UUID stands for, in parts
 //	Made: 2026-12-31T12:00:00Z
+//	Made: TIME not-known FIRST LAST        the line is repeated for each [Gap]
 //	Position: 4711                         journal entry
 //	Chain: base64
 //	Minutes: 1234                          head of the tree
@@ -113,6 +114,9 @@ func (s *Statement) write(w *writer) {
 // writeBody writes the lines after those that name the server.
 func (s *Statement) writeBody(w *writer) {
 	w.line("Made", license.FormatTime(s.Made))
+	for _, g := range s.NotKnown.views() {
+		w.line("Made", license.FormatTime(s.Made), KindNotKnown, g.First, g.Last)
+	}
 	w.line("Position", s.Position)
 	w.line("Chain", s.Chain)
 	w.line("Minutes", s.Minutes)
@@ -217,7 +221,7 @@ func (w *writer) total(name string, total uint64, days []DayCount) {
 	for some := range slices.Chunk(days, 2) {
 		words := []any{total}
 		for _, d := range some {
-			words = append(words, time.Unix(d.Day*daySeconds, 0).UTC().Format(time.DateOnly), d.Count)
+			words = append(words, dateOf(d.Day), d.Count)
 		}
 		w.line(name, words...)
 	}
