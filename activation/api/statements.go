@@ -6,7 +6,6 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/outbox"
-	"muster/activation/outlook"
 	"muster/activation/store"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -104,8 +103,8 @@ func readStatement(x *apiRequest) (err error) {
 	if x.statement, err = ledger.Parse(x.body); err != nil {
 		return invalid("statement", "%v", err)
 	}
-	x.outlook = outlook.Read(x.statement)
-	return nil
+	x.outlook, err = x.readOutlook(x.r.Context(), x.statement)
+	return err
 }
 
 func takeStatement(x *apiRequest, tx *store.Tx) (Statement, error) {

@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -122,4 +123,19 @@ func TestUsage(t *testing.T) {
 	}
 	check()
 	b.call("GET", "usage?fit=x", nil, 422, nil)
+}
+
+// An active license is seen among any number of former ones. [SOLD-5]
+func TestUsageAmongFormerItems(t *testing.T) {
+	b := newBed(t)
+	e, server := b.sold("200001", ""), ledgertest.New(t, 1)
+	b.call("POST", "entitlements/"+e.License+"/activation",
+		`{"servers": ["`+server.Identity.UUID().String()+`"]}`, 200, nil)
+	s := server.Statement()
+	s.Items = slices.Repeat(s.Items, 2*outlook.ForecastsMax+1)
+	s.Items[outlook.ForecastsMax].Name = e.License + "/" + b.file(&e, newest).Items[0].ID
+	items, err := b.readOutlook(t.Context(), s)
+	if err != nil || items[0].License != e.License {
+		t.Errorf("license %s is not the first of %d items: %v", e.License, len(items), err)
+	}
 }

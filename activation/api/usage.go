@@ -51,6 +51,8 @@ type Usage struct {
 	RenewedUntil string `json:"renewedUntil"`
 	// Sole says that the license has no other item: its quota can be changed as a whole.
 	Sole bool `json:"sole,omitempty"`
+	// Partial says that Used may be too low, because some days are not known.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // UsageList is the answer to GET usage, with those first that need a look.
@@ -120,7 +122,12 @@ func listUsage(x *apiRequest) error {
 	return web.WriteTable(x.w, x.r, answer, "usage", true, func(row func(...string)) {
 		row("license", "organization", "customer", "item", "charge way", "quota", "used", "fit", "why", "statement", "last day", "quota for a year")
 		for _, u := range answer.Usage {
-			row(u.License, u.Organization, u.Customer, u.Item, u.ChargeWay, fmt.Sprint(u.Quota), fmt.Sprint(u.Used), string(u.Fit), u.Why, u.Made.Format(time.DateOnly), u.LastDay, fmt.Sprint(u.Renewal))
+			used := fmt.Sprint(u.Used)
+			if u.Partial && u.Used == 0 {
+				used = "not known"
+			}
+			row(u.License, u.Organization, u.Customer, u.Item, u.ChargeWay, fmt.Sprint(u.Quota), used,
+				string(u.Fit), u.Why, u.Made.Format(time.DateOnly), u.LastDay, fmt.Sprint(u.Renewal))
 		}
 	})
 }
@@ -267,18 +274,27 @@ func (j *judged) view(tx *store.Tx) (Usage, error) {
 	return Usage{
 		License: j.License, Organization: row.V.Organization, Customer: customer.Name,
 		Item: j.Item.Item, Description: item["Description"], Product: item["Product"],
-		ChargeWay: j.ChargeWay, Quota: j.Quota, Used: j.Used,
+		ChargeWay: j.ChargeWay, Quota: j.Quota, Used: j.Used, Partial: j.Partial,
 		Fit: j.fit, Why: j.why(), Made: web.UnixTime(j.Made), LastDay: lastDay(j.end), Renewal: j.renewal(), RenewedUntil: lastDay(j.renewed()), Sole: len(row.V.Items) == 1,
 	}, err
 }
 
 // why says in a sentence how an item was judged.
 func (j *judged) why() string {
+	if j.Partial && !j.Unlimited() {
+		return j.reason() + "; the use of some of the last 90 days is not known"
+	}
+	return j.reason()
+}
+
+func (j *judged) reason() string {
 	date := func(days int) string { return time.Unix(j.reached(days), 0).UTC().Format(time.DateOnly) }
 	quota := web.Number(j.Quota)
 	switch {
 	case j.Unlimited():
 		return "its use is unlimited"
+	case j.Skipped && j.fit == outlook.Unknown:
+		return fmt.Sprintf("only the %d fullest items of a server get a forecast", outlook.ForecastsMax)
 	case j.Every != "" && j.fit != outlook.Unknown:
 		return fmt.Sprintf("up to %s of %s a %s were used in the last 90 days; at this pace, a %[3]s needs %s",
 			web.Number(j.Used), quota, j.Every, web.Number(j.InPeriod()))
@@ -298,6 +314,27 @@ func (j *judged) why() string {
 		return fmt.Sprintf("%s of %s are used, and a year needs %s at this pace", web.Number(j.Used), quota, web.Number(j.Year))
 	}
 	return "at the pace of the last weeks its quota lasts until it ends"
+}
+
+// readOutlook reads a statement, with the items of its server's active licenses first. It holds no transaction
+// meanwhile.
+func (s *Server) readOutlook(ctx context.Context, st *ledger.Statement) ([]outlook.Item, error) {
+	const query = `SELECT e.license || '/' || coalesce(i.value ->> '$.ItemId', '') FROM servers s
+		JOIN entitlements e ON e.id = s.entitlement, json_each(e.doc, '$.items') i
+		WHERE s.uuid = ? AND e.state = 'active'`
+	active := map[string]bool{}
+	err := s.Store.Read(ctx, func(tx *store.Tx) error {
+		return tx.Each(query, []any{st.Server.UUID().String()}, func(scan func(...any) error) error {
+			var name string
+			err := scan(&name)
+			active[name] = true
+			return err
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	return outlook.Read(st, active), nil
 }
 
 // keepOutlook keeps what the newest statement of a server says.
@@ -330,7 +367,9 @@ func (s *Server) readOldStatements(ctx context.Context) error {
 		for i := range rows {
 			items := []outlook.Item{}
 			if st, err := ledger.Parse([]byte(rows[i].V.Text)); err == nil { // else it says nothing, once
-				items = outlook.Read(st)
+				if items, err = s.readOutlook(ctx, st); err != nil {
+					return err
+				}
 			}
 			err := s.Store.Write(ctx, func(tx *store.Tx) error {
 				if _, newer, err := outlooks.One(tx, "server = ?", rows[i].V.Server.String()); newer || err != nil {

@@ -5,6 +5,8 @@
 package outlook
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"muster/internal/forecast"
@@ -17,8 +19,8 @@ const (
 	year       = 365
 	// hardly is the part of a quota below which it is hardly used: a fourth.
 	hardly = 4
-	// itemsMax is how many items of a statement are looked at: each takes up to 20 ms.
-	itemsMax = 100
+	// ForecastsMax is how many items of a statement get a forecast: each takes up to 20 ms.
+	ForecastsMax = 100
 	// recently is how many days the peak of seats is taken from.
 	recently = 90
 )
@@ -41,40 +43,74 @@ type Item struct {
 	Days  int    `json:"days,omitempty"`
 	Early int    `json:"early,omitempty"`
 	Late  int    `json:"late,omitempty"`
+	// Partial says that Used is taken from days of which some are not known, so it may be too low.
+	Partial bool `json:"partial,omitempty"`
+	// Skipped says that the item got no forecast, because [ForecastsMax] others came first.
+	Skipped bool `json:"skipped,omitempty"`
 }
 
-// Read reads the items of a statement.
-func Read(s *ledger.Statement) []Item {
+// Read reads the items of a statement. active has the names of the items of active licenses: all of them are read, and
+// the fullest get a forecast first. The newest other items take the forecasts that are left.
+func Read(s *ledger.Statement, active map[string]bool) []Item {
+	type candidate struct {
+		Item
+		of *ledger.Item
+	}
+	var chosen, others []candidate
+	seen := map[string]bool{}
+	for _, of := range slices.Backward(slices.Collect(s.Own())) {
+		if active[of.Name] && !seen[of.Name] {
+			chosen, seen[of.Name] = append(chosen, candidate{readUse(s, of), of}), true
+		} else if len(others) < ForecastsMax {
+			others = append(others, candidate{readUse(s, of), of})
+		}
+	}
+	slices.SortStableFunc(chosen, func(a, b candidate) int { return cmp.Compare(b.filled(), a.filled()) })
+	chosen = append(chosen, others[:min(len(others), max(0, ForecastsMax-len(chosen)))]...)
 	items := []Item{}
-	for of := range s.Own() {
-		if len(items) == itemsMax {
-			break
+	for n, c := range chosen {
+		c.Skipped = n >= ForecastsMax
+		if !c.Skipped {
+			c.lookAhead(daily(c.of, s.Made/daySeconds, s.NotKnown), c.of.Used())
 		}
-		licenseID, name, _ := strings.Cut(of.Name, "/")
-		i := Item{License: licenseID, Item: name, ChargeWay: of.ChargeWay.String(), Metered: of.ChargeWay.Metered(), Quota: of.Quota, Used: of.Used(), Made: s.Made}
-		days := daily(of, s.Made/daySeconds)
-		look := func(amount uint64) (forecast.Outlook, bool) { return forecast.Full(days, amount) }
-		left := of.Quota
-		if i.Metered {
-			look = func(amount uint64) (forecast.Outlook, bool) { return forecast.RunOut(days, amount) }
-			left -= min(left, i.Used)
-		} else {
-			i.Used = peakIn(of, s.Made/daySeconds-recently, s.Made/daySeconds+1)
-		}
-		i.Every = of.Every.String()
-		for _, p := range of.Periods() {
-			if p.To > s.Made-recently*daySeconds {
-				i.Used = max(i.Used, p.Uses)
-			}
-		}
-		var o forecast.Outlook
-		if o, i.Known = look(left); i.Known {
-			i.Days, i.Early, i.Late = o.Days, o.Early, o.Late
-			i.Year = yearOf(&i, days)
-		}
-		items = append(items, i)
+		items = append(items, c.Item)
 	}
 	return items
+}
+
+func (i *Item) filled() float64 { return float64(i.Used) / float64(max(i.Quota, 1)) }
+
+// readUse reads an item without a forecast.
+func readUse(s *ledger.Statement, of *ledger.Item) Item {
+	licenseID, name, _ := strings.Cut(of.Name, "/")
+	since := s.Made - recently*daySeconds
+	i := Item{
+		License: licenseID, Item: name, ChargeWay: of.ChargeWay.String(), Metered: of.ChargeWay.Metered(),
+		Quota: of.Quota, Used: of.Used(), Every: of.Every.String(), Made: s.Made, Partial: s.Partial(of, since),
+	}
+	if !i.Metered {
+		i.Used = peakIn(of, since/daySeconds, s.Made/daySeconds+1)
+	}
+	for _, p := range of.Periods() {
+		if p.To > since {
+			i.Used = max(i.Used, p.Uses)
+		}
+	}
+	return i
+}
+
+// lookAhead makes the forecast from the use of each day, and from what is drawn of the quota.
+func (i *Item) lookAhead(days []uint64, drawn uint64) {
+	var o forecast.Outlook
+	if i.Metered {
+		o, i.Known = forecast.RunOut(days, i.Quota-min(i.Quota, drawn))
+	} else {
+		o, i.Known = forecast.Full(days, i.Quota)
+	}
+	if i.Known {
+		i.Days, i.Early, i.Late = o.Days, o.Early, o.Late
+		i.Year = yearOf(i, days)
+	}
 }
 
 // yearOf is what a year will need, given the use of each day. Seats that were in use will be needed again.
@@ -88,14 +124,18 @@ func yearOf(i *Item, days []uint64) uint64 {
 	})
 }
 
-// daily returns the use of each whole day before today, a number of days since 1970-01-01.
-func daily(of *ledger.Item, today int64) (days []uint64) {
+// daily returns the use of each whole day before today, a number of days since 1970-01-01. It begins after the last
+// gap.
+func daily(of *ledger.Item, today int64, gaps ledger.Gaps) (days []uint64) {
 	first := today
 	for _, u := range of.Uses {
 		first = min(first, u.First)
 	}
 	for _, d := range of.NotReportedDays {
 		first = min(first, d.Day)
+	}
+	for _, g := range gaps {
+		first = max(first, g.Last+1)
 	}
 	for day := max(first, today-ledger.DaysMax); day < today; day++ {
 		if of.ChargeWay.Metered() {
@@ -148,13 +188,13 @@ func (i *Item) Judge(activated, end int64) Fit {
 		return Fits
 	case i.Used >= i.Quota:
 		return Full
-	case i.Used == 0 && i.Made-activated >= recently*daySeconds: // no use, no history
+	case i.Used == 0 && !i.Partial && i.Made-activated >= recently*daySeconds: // no use, no history
 		return Unused
 	case !i.Known:
 		return Unknown
 	case outgrows:
 		return Outgrows
-	case most < i.Quota/hardly:
+	case most < i.Quota/hardly && !i.Partial:
 		return Unused
 	}
 	return Fits

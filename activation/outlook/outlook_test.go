@@ -1,6 +1,7 @@
 package outlook
 
 import (
+	"fmt"
 	"testing"
 
 	"muster/license"
@@ -51,7 +52,7 @@ func TestJudge(t *testing.T) { // [PLAN-5]
 		{"a domain, without a limit", item(license.Domain, 1, 140, steady(7)), 200, 300, Fits, 0},
 		{"enough seats", item(license.ConcurrentDevice, 10, 140, steady(7)), 200, 300, Fits, 7},
 	} {
-		items := Read(c.statement)
+		items := Read(c.statement, nil)
 		if len(items) != 1 || items[0].License != "L1" || items[0].Item != "scan" {
 			t.Fatalf("%s: %+v", c.name, items)
 		}
@@ -66,7 +67,7 @@ func TestJudge(t *testing.T) { // [PLAN-5]
 func TestDailyLeavesOutToday(t *testing.T) {
 	s := item(license.Scan, 10, 3, steady(5))
 	s.Items[0].Uses[0].Days[3] = 1
-	if got := daily(&s.Items[0], today); len(got) != 3 || got[2] != 5 {
+	if got := daily(&s.Items[0], today, nil); len(got) != 3 || got[2] != 5 {
 		t.Errorf("%v", got)
 	}
 }
@@ -75,7 +76,29 @@ func TestDailyLeavesOutToday(t *testing.T) {
 func TestSeatsOfToday(t *testing.T) {
 	s := item(license.DeviceYearly, 25, 0, steady(0))
 	s.Items[0].Uses[0].Days[0] = 28
-	if got := Read(s)[0]; got.Used != 28 || got.Judge(s.Made, s.Made+year*daySeconds) != Full {
+	if got := Read(s, nil)[0]; got.Used != 28 || got.Judge(s.Made, s.Made+year*daySeconds) != Full {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestAllActiveItemsAreListed(t *testing.T) { // [SOLD-5]
+	s, active := item(license.Scan, 15_000, 100, steady(100)), map[string]bool{"L1/scan": true}
+	for n := range ForecastsMax {
+		s.Items = append(s.Items, ledger.Item{Name: fmt.Sprint("L2/", n), ChargeWay: license.Scan, Quota: 10})
+		active[s.Items[n+1].Name] = true
+	}
+	got := Read(s, active)
+	if len(got) != ForecastsMax+1 || got[0].License != "L1" || !got[0].Known || !got[ForecastsMax].Skipped {
+		t.Errorf("%d items, from %+v to %+v", len(got), got[0], got[len(got)-1])
+	}
+}
+
+func TestDaysThatAreNotKnownAreNotUnused(t *testing.T) { // [SOLD-5]
+	for _, way := range []license.ChargeWay{license.ConcurrentDevice, license.Scan} {
+		s := item(way, 10_000, 200, func(day int) uint64 { return uint64(9 * (1 - day/100)) })
+		s.NotKnown = ledger.Gaps{{First: today - 100, Last: today}}
+		if fit := Read(s, nil)[0].Judge(0, s.Made+year*daySeconds); fit != Unknown {
+			t.Errorf("%s: %s, want %s", way, fit, Unknown)
+		}
 	}
 }
