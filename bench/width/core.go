@@ -18,12 +18,13 @@ type bareCore struct {
 	pages   int // bytes that the tables have reserved
 }
 
-func newBareCore(now time.Time, o offer, config engine.Config) (*bareCore, error) {
+func newBareCore(now time.Time, o offer) (*bareCore, error) {
 	v, err := newVendor(now)
 	if err != nil {
 		return nil, err
 	}
 	b := &bareCore{now: now, effects: make([]byte, 0, 1<<16)}
+	var config engine.Config
 	config.Server = license.ServerIdentity{Mode: license.BindKey, SigningKey: make([]byte, ed25519.PublicKeySize)}
 	config.Trusted, v.server = &v.ring, config.Server.UUID()
 	config.Alloc = func(n int) []byte {
@@ -64,7 +65,7 @@ func (b *bareCore) addSites(n int) (devices []device, err error) {
 
 // sharedItem measures batches of one report. The projects report in turn.
 func (r *Run) sharedItem(projects int) error {
-	b, err := newBareCore(time.Now(), scans, engine.Config{})
+	b, err := newBareCore(time.Now(), scans)
 	if err != nil {
 		return err
 	}

@@ -42,3 +42,14 @@ func (p *program) widthCommand() *cobra.Command {
 	f.StringVar(&r.Only, "only", "", "of the slow measurements, run only those whose name contains this text")
 	return cmd
 }
+
+func (p *program) sizesCommand() *cobra.Command {
+	var days uint16
+	cmd := &cobra.Command{
+		Use: "sizes", Args: cobra.NoArgs,
+		Short: "Measure the memory of a device and of a project for each way of counting, over simulated years",
+		RunE:  p.does(func(ctx context.Context, _ []string) error { return width.Sizes(ctx, p.out, int(days)) }),
+	}
+	cmd.Flags().Uint16Var(&days, "days", 765, "simulate at most so many days")
+	return cmd
+}

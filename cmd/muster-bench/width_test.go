@@ -24,3 +24,11 @@ func TestWidth(t *testing.T) { // [SOLD-5]
 		}
 	}
 }
+
+func TestSizes(t *testing.T) {
+	proof.Long(t)
+	code, out, errs := call(t, "sizes", "--days", "1")
+	if code != exitOK || !regexp.MustCompile(`a device with a seat\n +after +1 days: +\d{2,3} bytes`).MatchString(out) {
+		t.Errorf("code %d, %s%s", code, out, errs)
+	}
+}
