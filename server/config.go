@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"muster/admin"
+	"muster/engine"
 	"muster/engine/front"
 	"muster/engine/session"
 	"muster/internal/certificate"
@@ -53,6 +54,8 @@ type Config struct {
 	Guards         front.Guards  // a zero field is its default
 	Rates          session.Rates // a zero field is its default
 	DevicesMax     uint32        // devices that are remembered, 0: engine.DevicesMax; Default: 20 million
+	CountersMax    uint32        // rows of statistics, 0: engine.CounterRowsMax
+	RecordsMax     uint32        // pages of single records, 0: engine.DetailPagesMax
 	DiskFloor      uint64        // bytes that must be free to serve devices, 0: no floor; Default: 1 GiB
 	SegmentBytes   int64         // size of a journal segment, 0: 64 MiB
 	UpgradeBackup  bool          // back up before the data directory's format changes; Default: true
@@ -83,6 +86,7 @@ type Config struct {
 	AlertLinkLocal bool
 	Offline        bool // no vendor is contacted [LINK-5]
 	MetricsToken   bool // /metrics asks for a token from this machine too
+	MetricsItems   *int // /metrics has series for so many of the fullest items, and for no project; nil: for all
 }
 
 // Default is a configuration with the defaults of every setting that has one.
@@ -100,6 +104,7 @@ func Default() Config {
 			PasswordRate: session.PasswordRateDefault, PasswordBurst: session.PasswordBurstDefault,
 		},
 		DevicesMax: 20_000_000, DiskFloor: 1 << 30, UpgradeBackup: true,
+		CountersMax: engine.CounterRowsMax, RecordsMax: engine.DetailPagesMax,
 		Admin: "127.0.0.1:48080", AlertInterval: 10 * time.Minute,
 	}
 }

@@ -116,6 +116,7 @@ func (s *Server) openPlane() error {
 		Replica: s.Replica, Cluster: s.Cluster(),
 		Ports: c.AdminPorts, Listen: c.Admin, TLS: secure, Cert: c.AdminCert, Key: c.AdminKey, Hosts: c.AdminHosts, Proxies: c.AdminProxies, Metrics: c.Metrics, MetricsToken: c.MetricsToken,
 		AlertInterval: c.AlertInterval, AlertLinkLocal: c.AlertLinkLocal, Offline: c.Offline, Backups: s.backupFolder(),
+		MetricsItems: c.MetricsItems,
 	})
 	if err == nil && s.Replica != nil {
 		s.Replica.Admin = s.Plane.API
@@ -127,8 +128,11 @@ func (s *Server) openPlane() error {
 func (s *Server) Recover() error {
 	began := time.Now()
 	store, err := s.Dir.Open(storage.Options{
-		Core: engine.Config{Server: s.Identity.Public, Trusted: s.config.Trusted, TokenKey: s.Identity.TokenKey, DevicesMax: s.config.DevicesMax},
-		Log:  s.Log, SegmentBytes: s.config.SegmentBytes, Unsynced: s.config.BulkLoad, Alone: s.Replica != nil && s.Replica.Alone(),
+		Core: engine.Config{
+			Server: s.Identity.Public, Trusted: s.config.Trusted, TokenKey: s.Identity.TokenKey,
+			DevicesMax: s.config.DevicesMax, CountersMax: s.config.CountersMax, RecordsMax: s.config.RecordsMax,
+		},
+		Log: s.Log, SegmentBytes: s.config.SegmentBytes, Unsynced: s.config.BulkLoad, Alone: s.Replica != nil && s.Replica.Alone(),
 	})
 	if err != nil {
 		return err

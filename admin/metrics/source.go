@@ -102,10 +102,13 @@ type Deliveries struct {
 }
 
 // NewLedgerCollector shows the ledger to Prometheus.
-func NewLedgerCollector(l Source) prometheus.Collector { return &collector{l} }
+func NewLedgerCollector(l Source) prometheus.Collector { return &collector{Source: l} }
 
 // collector reads what the decider published and holds nothing itself.
-type collector struct{ Source }
+type collector struct {
+	Source
+	selection *Selection
+}
 
 // Describe tells all that Collect may send.
 func (c *collector) Describe(ch chan<- *prometheus.Desc) {
@@ -124,16 +127,13 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	if cat == nil {
 		return
 	}
-	c.collectDecisions(cat, ch)
-	for _, item := range cat.Items {
-		if item != nil && !item.Removed {
-			collectItem(item, ch)
-		}
+	projects := c.selection.projects(cat)
+	c.collectDecisions(projects, ch)
+	for _, item := range c.selection.items(cat) {
+		collectItem(item, ch)
 	}
-	for _, p := range cat.Projects {
-		if p != nil {
-			collectProject(p, ch)
-		}
+	for p := range catalog.All(projects) {
+		collectProject(p, ch)
 	}
 	c.collectAlerts(ch)
 }
@@ -160,23 +160,26 @@ func (c *collector) collectAlerts(ch chan<- prometheus.Metric) {
 	ch <- prometheus.MustNewConstMetric(descUndelivered, prometheus.GaugeValue, float64(a.Pending))
 }
 
-// collectDecisions adds up what is not of a project that the catalog has, so
+// collectDecisions adds up what is not of a project with series, so
 // that no label set is sent twice.
-func (c *collector) collectDecisions(cat *catalog.Catalog, ch chan<- prometheus.Metric) {
+func (c *collector) collectDecisions(projects []*catalog.Project, ch chan<- prometheus.Metric) {
 	type labels struct {
 		project string
 		code    engine.Code
 	}
 	counts := map[labels]uint64{}
-	for _, p := range cat.Projects {
+	if c.selection != nil {
+		counts[labels{"", engine.NoRoom}] = 0
+	}
+	for _, p := range projects {
 		if p != nil {
 			counts[labels{p.ID, engine.NoRoom}] = 0 // increase() of Prometheus counts the first refusal only after a 0
 		}
 	}
 	c.Tallies(func(project uint32, code engine.Code, n uint64) {
 		l := labels{code: code}
-		if project < uint32(len(cat.Projects)) && cat.Projects[project] != nil {
-			l.project = cat.Projects[project].ID
+		if project < uint32(len(projects)) && projects[project] != nil {
+			l.project = projects[project].ID
 		}
 		counts[l] += n
 	})
@@ -229,10 +232,13 @@ func collectItem(i *catalog.Item, ch chan<- prometheus.Metric) {
 }
 
 // Registry is what /metrics shows: all collectors that are registered with it.
-type Registry struct{ *prometheus.Registry }
+type Registry struct {
+	*prometheus.Registry
+	Selection *Selection // set it before the collector of the ledger is registered
+}
 
 // Empty is a registry with nothing in it yet.
-func Empty() *Registry { return &Registry{prometheus.NewRegistry()} }
+func Empty() *Registry { return &Registry{Registry: prometheus.NewRegistry()} }
 
 // NewRegistry is a registry with what every process shows: the Go runtime, the
 // process, and the version that runs.

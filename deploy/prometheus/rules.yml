@@ -36,6 +36,13 @@ groups:
         annotations:
           summary: "the disk of muster at {{ $labels.instance }} is nearly full: this server serves no devices"
           remedy: "muster help MusterDiskLow"
+      - alert: MusterLimitNear
+        expr: muster_limit_used / muster_limit_max >= 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "muster at {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.limit }}"
+          remedy: "muster help MusterLimitNear"
       - alert: MusterCheckpointFails
         expr: muster_checkpoint_failures > 0
         for: 1m

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"muster/engine"
@@ -19,6 +20,7 @@ type Decider struct {
 	cycle          *Cycle
 	log            *slog.Logger
 	betweenBatches betweenBatches
+	fullness       atomic.Pointer[Fullness]
 
 	waiting chan Work
 	edits   edits
@@ -59,13 +61,33 @@ func New(c Config) *Decider {
 	if c.Cycle.Replicated {
 		beat = paceShared
 	}
-	return &Decider{
+	d := &Decider{
 		Stats: cycle.Stats, cycle: cycle, pace: pace{beat: beat}, log: c.Log,
 		betweenBatches: betweenBatches{queued: make(chan struct{}, 1)},
 		waiting:        make(chan Work, max(c.Fronts, 1)),
 		edits:          edits{waiting: make(chan *edit, editsMax), time: editsTime},
 		denials:        make(chan denial, denialsMax), many: make(chan struct{}, 1),
 		quit: make(chan struct{}), done: make(chan struct{}), begun: time.Now(),
+	}
+	d.measure()
+	return d
+}
+
+// Fullness is how full the core's tables were at a moment.
+type Fullness struct {
+	Limits  []engine.Limit
+	History engine.History
+	Unix    int64 // the core's time
+
+	taken time.Time
+}
+
+// Fullness is about a second old at most. Any goroutine may call it.
+func (d *Decider) Fullness() *Fullness { return d.fullness.Load() }
+
+func (d *Decider) measure() {
+	if last, core := d.fullness.Load(), d.cycle.core; last == nil || time.Since(last.taken) > idleTick/2 {
+		d.fullness.Store(&Fullness{core.Limits(), core.History(), core.Unix(), time.Now()})
 	}
 }
 
@@ -170,6 +192,7 @@ func (d *Decider) Run() {
 			d.runCycle(nil)
 		case <-tick.C:
 			d.runCycle(nil)
+			d.measure()
 		case <-d.many:
 			d.runCycle(nil)
 		case <-d.betweenBatches.queued:

@@ -88,7 +88,7 @@ var arrows = map[string][]string{
 	"admin/alerts":             {"internal/outbound", "license"},
 	"admin/audit":              {"admin/objects", "engine", "engine/catalog", "internal/chain", "internal/web"},
 	"admin/backups":            {"internal/files"},
-	"admin/metrics":            {"admin/alerts", "engine", "engine/catalog"},
+	"admin/metrics":            {"admin/alerts", "engine", "engine/catalog", "license"},
 	"admin/objects":            {"engine", "engine/catalog"},
 	"admin/admintest":          {"engine", "engine/catalog", "license"},
 	"admin/portal":             {"admin", "admin/access", "admin/alerts", "admin/audit", "admin/backups", "admin/signon", "docs", "internal/chain", "internal/input", "internal/accounts", "internal/accounts/forms", "internal/manual", "internal/outbound", "internal/web", "internal/web/pages", "license"},

@@ -224,6 +224,7 @@ func TestRules(t *testing.T) {
 		return scenario{rest.with(values), []string{alert}}
 	}
 	decisions := `muster_decisions_total{code="120",instance="node-a",job="muster",project="200001-1"}`
+	items := `muster_limit_used{instance="node-a",job="muster",limit="items"}`
 	scenarios := map[string]scenario{
 		"one node is down":            {oneAway, []string{"MusterClusterAtItsLast", "MusterClusterNodeAway", "MusterDown"}},
 		"two nodes are down":          {twoAway, []string{"MusterClusterNodeCutOff", "MusterClusterWithoutLeader", "MusterDown"}},
@@ -235,6 +236,7 @@ func TestRules(t *testing.T) {
 		"it restarts":                 edit("MusterRestarts", map[string]string{"process_start_time_seconds": "0+60x5 300x53"}),
 		"the clock jumped":            edit("MusterClockJumped", map[string]string{"muster_clock_offset_seconds": "7200"}),
 		"the disk is full":            edit("MusterDiskLow", map[string]string{"muster_disk_low": "1"}),
+		"a table is nearly full":      edit("MusterLimitNear", map[string]string{items: "60000"}),
 		"a node is behind":            edit("MusterClusterBehind", map[string]string{"muster_cluster_behind_entries": "20000"}),
 		"the clocks are apart":        edit("MusterClusterClocksApart", map[string]string{"muster_cluster_clocks_apart_seconds": "2.5"}),
 		"the leader changes":          edit("MusterClusterElections", map[string]string{"muster_cluster_term": "5+1x59"}),

@@ -4,10 +4,29 @@ import (
 	"sync/atomic"
 
 	"muster/admin/metrics"
+	"muster/engine"
 	"muster/engine/decider"
 	"muster/engine/front"
+	"muster/internal/build"
 	"muster/server/replica"
 )
+
+func (a *Server) newRegistry() *metrics.Registry {
+	r := metrics.NewRegistry(build.Version())
+	if a.config.MetricsItems != nil {
+		r.Selection = &metrics.Selection{Items: *a.config.MetricsItems, Now: a.server.Clock.Now}
+	}
+	return r
+}
+
+// limits is a [metrics.LimitsCollector].
+func (a *Server) limits() ([]engine.Limit, engine.History, int64) {
+	if !a.serving.Load() {
+		return nil, engine.History{}, 0
+	}
+	f := a.server.Decider.Fullness()
+	return f.Limits, f.History, f.Unix
+}
 
 // runtimeSource is what the process shows in metrics beside licensing.
 func (a *Server) runtimeSource() metrics.RuntimeSource {

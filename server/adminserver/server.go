@@ -45,6 +45,7 @@ type Config struct {
 	Proxies       []netip.Prefix // networks of proxies whose X-Forwarded-For is believed
 	Metrics       string         // host:port for health and metrics alone, "": the admin API's
 	MetricsToken  bool           // /metrics asks for a token from this machine too
+	MetricsItems  *int           // see [metrics.Selection]; nil: all
 	AlertInterval time.Duration
 	// AlertLinkLocal lets mails and webhooks go to link-local and metadata addresses.
 	AlertLinkLocal bool
@@ -143,7 +144,7 @@ func (a *Server) open() error {
 	a.URL = scheme + web.Reachable(a.Address)
 	a.remote = newRemotePort(a)
 	a.API = admin.New(a.apiConfig(token))
-	a.API.Metrics.MustRegister(metrics.NewRuntimeCollector(a.runtimeSource()))
+	a.API.Metrics.MustRegister(metrics.NewRuntimeCollector(a.runtimeSource()), metrics.LimitsCollector(a.limits))
 	ctx, cancel := context.WithCancel(context.Background())
 	a.endLoops = cancel
 	a.handler = a.newHandler()
@@ -173,7 +174,7 @@ func (a *Server) apiConfig(token string) admin.Config {
 		HandshakeKey: public.HandshakeKey, ID: public.UUID(), Mode: public.Mode, Moved: a.server.Identity.Moved,
 		Hosts: a.config.Hosts, ProxiedFrom: a.config.Proxies, LocalToken: token, URL: a.URL, Backups: a.config.Backups,
 		AlertInterval: a.config.AlertInterval, AlertReach: outbound.Reach{LinkLocal: a.config.AlertLinkLocal, Flag: "--alert-link-local"},
-		Offline: a.config.Offline, MetricsToken: a.config.MetricsToken, Metrics: metrics.NewRegistry(build.Version()), Log: a.server.Log,
+		Offline: a.config.Offline, MetricsToken: a.config.MetricsToken, Metrics: a.newRegistry(), Log: a.server.Log,
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -32,6 +33,7 @@ type serveConfig struct {
 	ProxiedFrom      []string
 	HTTPProxiedFrom  []string
 	AdminProxiedFrom []string
+	MetricsItems     string
 	Profile          string
 	LogLevel         string
 	LogFormat        string
@@ -61,6 +63,10 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.BoolVar(&c.UDP, "udp", true, "serve devices by UDP too, on the same port as TCP")
 	f.IntVar(&c.ConnectionsMax, "connections-max", c.ConnectionsMax, "maximum number of open device connections")
 	f.Uint32Var(&c.DevicesMax, "devices-max", c.DevicesMax, "maximum number of devices that the server remembers")
+	f.Uint32Var(&c.CountersMax, "counters-max", c.CountersMax,
+		"rows of statistics, about 120 bytes each; beyond them the oldest history is given up")
+	f.Uint32Var(&c.RecordsMax, "records-max", c.RecordsMax,
+		"pages of 4 KiB for single reports, authorizations and denials; beyond them the oldest are given up")
 	f.BoolVar(&c.UpgradeBackup, "upgrade-backup", c.UpgradeBackup, "when a new version changes the format of the data directory, write a backup for the old version into it first")
 	f.StringVar(&c.BackupDir, "backup-dir", "",
 		"folder for the backups that the server writes itself (default: backups in the data directory)")
@@ -83,6 +89,8 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.BoolVar(&c.ContactVendors, "contact-vendors", true, "allow activation by code, and the daily contact with the vendors of licenses that were activated so")
 	f.StringVar(&c.Metrics, "metrics-listen", "", "separate address for health and metrics, such as :9464 (default: only on the admin address)")
 	f.BoolVar(&c.MetricsToken, "metrics-token", false, "require a token (scope metrics) for /metrics from this machine too")
+	f.StringVar(&c.MetricsItems, "metrics-items", "all",
+		"all, or a number: /metrics then has series for only so many of the fullest items, and none by project")
 	f.StringVar(&c.Profile, "profile", "", "directory for profiles of the run, cpu.pprof and allocs.pprof (default: no profiles)")
 	f.StringVar(&c.LogLevel, "log-level", "info", "debug, info, warn or error")
 	f.StringVar(&c.LogFormat, "log-format", "text", "text or json")
@@ -160,6 +168,9 @@ func settingNames(f *pflag.FlagSet) (names []string) {
 // configFileMax bounds the file of settings: there are some fifty.
 const configFileMax = 64 << 10
 
+// The highest settings allow tables of 16 GiB.
+const countersMost, recordsMost = 1 << 28, 1 << 22
+
 // check lists the settings that are out of range or contradict each other. It changes nothing.
 func (c *serveConfig) check() error {
 	var faults []error
@@ -191,6 +202,10 @@ func (c *serveConfig) check() error {
 	require(c.ConnectionsMax >= 1, "--connections-max %d: expected 1 or more", c.ConnectionsMax)
 	require(c.DevicesMax >= 1 && c.DevicesMax <= engine.DevicesMax,
 		"--devices-max %d: expected 1 to %d", c.DevicesMax, engine.DevicesMax)
+	require(c.CountersMax >= 1 && c.CountersMax <= countersMost,
+		"--counters-max %d: expected 1 to %d", c.CountersMax, countersMost)
+	require(c.RecordsMax >= 1 && c.RecordsMax <= recordsMost,
+		"--records-max %d: expected 1 to %d", c.RecordsMax, recordsMost)
 	_, err := c.level()
 	require(err == nil, "--log-level %q: expected debug, info, warn or error", c.LogLevel)
 	require(c.LogFormat == "text" || c.LogFormat == "json", "--log-format %q: expected text or json", c.LogFormat)
@@ -230,6 +245,11 @@ func (c *serveConfig) resolve(f *pflag.FlagSet) error {
 	c.Guards.ProxiedFrom = networks("--proxied-from", c.ProxiedFrom)
 	c.HTTPProxies = networks("--http-proxied-from", c.HTTPProxiedFrom)
 	c.AdminProxies = networks("--admin-proxied-from", c.AdminProxiedFrom)
+	if n, err := strconv.Atoi(c.MetricsItems); err == nil && n >= 0 {
+		c.Config.MetricsItems = &n
+	} else if c.MetricsItems != "all" {
+		faults = append(faults, fmt.Errorf("--metrics-items %q: expected all, or a number from 0 on", c.MetricsItems))
+	}
 	c.Offline = !c.ContactVendors
 	c.AdminHosts = input.Hosts(c.AdminHosts)
 	if !f.Changed("disk-floor") {

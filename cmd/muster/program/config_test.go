@@ -82,3 +82,19 @@ func TestFaultsOfSettings(t *testing.T) {
 		t.Errorf("%v, want two faults", err)
 	}
 }
+
+func TestSettingsForManyCustomers(t *testing.T) {
+	if c, err := configured(t); err != nil || c.Config.MetricsItems != nil {
+		t.Errorf("by default, metrics are limited: %v", err)
+	}
+	t.Setenv("MUSTER_RECORDS_MAX", "7")
+	c, err := configured(t, "--counters-max=5", "--metrics-items=0")
+	if err != nil || c.CountersMax != 5 || c.RecordsMax != 7 || !reflect.DeepEqual(c.Config.MetricsItems, new(0)) {
+		t.Errorf("%d rows, %d pages, items %v: %v", c.CountersMax, c.RecordsMax, c.Config.MetricsItems, err)
+	}
+	for _, wrong := range []string{"--counters-max=0", "--records-max=99999999", "--metrics-items=-1"} {
+		if _, err := configured(t, wrong); err == nil {
+			t.Errorf("%s is accepted", wrong)
+		}
+	}
+}
