@@ -92,7 +92,8 @@ func (l *alerting) logAlerts(fresh []alerts.Alert) {
 			"usage alert: a threshold is newly met"+seeAll, about...)
 	}
 	if more := len(fresh) - alerts.AlertsMax; more > 0 {
-		l.notices.Tell(slog.LevelWarn, "more alerts", 1, "usage alert: more thresholds are newly met"+seeAll, "more", more)
+		l.notices.Tell(slog.LevelWarn, "more alerts", 1,
+			"usage alert: more thresholds are newly met"+seeAll, "more", more)
 	}
 }
 

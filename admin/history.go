@@ -9,7 +9,7 @@ import (
 
 // Shortened history is shown as "not known", never as zero [SOLD-5].
 
-// NotKnown stands in the place of a number whose history the server no longer has.
+// NotKnown replaces a number whose history the server no longer has.
 const NotKnown = "not known"
 
 // historyDays is for how many days single records are kept.

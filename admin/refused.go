@@ -144,7 +144,8 @@ func (r *reader) seenSince(denial *engine.Record) bool {
 // refusedView adds the device's label and its place in the queue.
 func (r *reader) refusedView(run *refusalRun) RefusedDevice {
 	d := RefusedDevice{
-		Record: r.labeled(run.project, engine.DenialRecords, &run.last), Since: web.UnixTime(run.since), Times: run.times,
+		Record: r.labeled(run.project, engine.DenialRecords, &run.last),
+		Since:  web.UnixTime(run.since), Times: run.times,
 	}
 	if d.Item != "" {
 		r.do(func(c *engine.Core) { d.QueuePosition = c.QueuePosition(run.last.UUID, run.last.Item) })

@@ -53,7 +53,7 @@ type Server struct {
 	Addresses       Addresses     `json:"addresses"`
 	Counts          *Counts       `json:"counts,omitempty"` // missing while the server does not serve
 	Backup          *BackupStatus `json:"backup,omitempty"` // missing while the server starts or stops
-	Limits          []Limit       `json:"limits,omitempty"` // likewise
+	Limits          []Limit       `json:"limits,omitempty"` // missing unless the server serves or follows
 }
 
 // Clock is the time that everything is decided by.
@@ -85,7 +85,7 @@ func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 	answer.Addresses = a.addressesOf(cat, r)
 	answer.Addresses.Warnings = append(answer.Addresses.Warnings, a.keys.stale(r.Context())...)
 	answer.Backup = a.backups.status(r.Context())
-	if cat != nil {
+	if answer.Ready || condition.State == StateFollowing { // else the decider may wait for its disk or other nodes
 		answer.Limits = a.limits(r.Context())
 	}
 	if cat != nil && answer.Ready { // at a stop the rest is still answered

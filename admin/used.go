@@ -88,7 +88,8 @@ func (r *reader) peaks(i *catalog.Item, first uint32) byDay {
 		return byDay{from, r.values(engine.Scope{Item: i.Ordinal}, engine.Concurrency, engine.Day, from, r.today())}
 	}
 	d := read(max(first, engine.Day.At(r.beginning)))
-	if d.first > first && (i.License.Imported > r.now || highest(d.in(0, engine.Day.At(r.beginning+engine.LateSeconds))) > 0) {
+	firstImport := engine.Day.At(r.beginning + engine.LateSeconds)
+	if d.first > first && (i.License.Imported > r.now || highest(d.in(0, firstImport)) > 0) {
 		return read(first)
 	}
 	return d
@@ -114,19 +115,31 @@ const overuseDays = historyDays - 1
 
 // overuse is what an item used above its quota on each known day until yesterday, since it was first used.
 func (r *reader) overuse(p *itemPast) (daily []uint64) {
-	scope, slots := engine.Scope{Item: p.item.Ordinal}, engine.Slot.At(86400)
 	for day := p.knownFrom(engine.Slot, r.today()-overuseDays, r.today()); day < r.today(); day++ {
 		peak, over := p.usedIn(day, day+1), uint64(0)
 		if peak > p.item.Quota {
-			for _, n := range r.values(scope, engine.Concurrency, engine.Slot, day*slots, (day+1)*slots-1) {
-				over += quota.Above(n, p.item.Quota)
-			}
+			over = r.overuseOn(p.item, day)
 		}
 		if peak > 0 || daily != nil {
 			daily = append(daily, over)
 		}
 	}
 	return daily
+}
+
+// overuseOn reads only the slots of hours whose peak was above the quota.
+func (r *reader) overuseOn(i *catalog.Item, day uint32) (over uint64) {
+	scope, slots := engine.Scope{Item: i.Ordinal}, engine.Slot.At(3600)
+	for hour, peak := range r.values(scope, engine.Concurrency, engine.Hour, day*24, day*24+23) {
+		if peak <= i.Quota {
+			continue
+		}
+		first := (day*24 + uint32(hour)) * slots
+		for _, n := range r.values(scope, engine.Concurrency, engine.Slot, first, first+slots-1) {
+			over += quota.Above(n, i.Quota)
+		}
+	}
+	return over
 }
 
 // knownFrom is the day after the last gap in the item's use between two days, or from if there is none.

@@ -110,7 +110,9 @@ func metRows(met []admin.MetThreshold) (rows []metRow) {
 		}
 		rows = append(rows, rowOfMet(m))
 	}
-	slices.SortStableFunc(rows, func(a, b metRow) int { return cmp.Compare(a.Tone, b.Tone) }) // bad before near
+	slices.SortStableFunc(rows, func(a, b metRow) int { // bad before near, and limits first
+		return cmp.Or(cmp.Compare(a.Tone, b.Tone), cmp.Compare(b.Advice, a.Advice))
+	})
 	return rows
 }
 

@@ -60,7 +60,7 @@ type devicesPage struct {
 	Next     string // query of the next page
 	Problem  string
 	After    string                // which device this page begins behind; "": it is the first page
-	Cut      bool                  // a sorted list has no further pages
+	Cut      bool                  // a sorted list, or that of refused devices, has no further pages
 	Refused  *admin.RefusedDevices // of the tab Refused
 }
 
@@ -100,6 +100,7 @@ func showDevices(x *pageRequest) error {
 		if data.Refused, err = data.refused(x); err != nil {
 			return err
 		}
+		data.Cut = len(data.Refused.Devices) == refusedMax
 		return x.Show("devices", "Devices", &data)
 	}
 	filter := []string{"search", data.Search, "project", data.Project, "item", data.Item, "state", data.State, "sort", data.Sort}

@@ -35,3 +35,17 @@ func TestPagesOfFullTables(t *testing.T) {
 		v.page(path).has(`id="lost-records"`)
 	}
 }
+
+// The days of a time zone are made of hours, which a full table gives up first.
+func TestStatisticsWithoutHours(t *testing.T) {
+	b := newBed(t, func(c *engine.Config) { c.CountersMax = 16 })
+	project := b.imported()
+	for device := range byte(3) {
+		b.uses(project, license.Scan, device+1, 7)
+		b.Time = b.Time.AddDate(0, 0, 25)
+	}
+	v := b.as(access.RoleAdmin)
+	v.done("/security/zone", "zone", "Europe/Berlin")
+	v.page("/statistics").has("days of Europe/Berlin")
+	v.page("/statistics?days=90").lacks("days of Europe/Berlin", "not known")
+}

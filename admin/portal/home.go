@@ -256,9 +256,9 @@ func worstFirst(list []attention) []attention {
 	rank := map[string]int{"bad": 0, "near": 1, "idle": 2}
 	var byRank [6][]attention
 	for _, a := range list {
-		at := 2 * rank[a.Tone]
+		at := rank[a.Tone]
 		if len(list) > homeRows && strings.HasPrefix(a.Link, "items/") { // many items must not hide news of the server
-			at++
+			at += len(rank)
 		}
 		byRank[at] = append(byRank[at], a)
 	}

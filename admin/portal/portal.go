@@ -68,7 +68,8 @@ func siteOf(c Config, handbook *manual.Manual) pages.SiteConfig {
 		Name: "muster", Foot: "muster, a self-hosted license server", Templates: templates, Now: c.Now, Log: c.Log, Demo: c.Demo,
 		Nav: menu, NavFoot: []pages.Section{settings, {Path: "help", Title: "Help", Icon: "help-circle"}},
 		Functions: template.FuncMap{
-			"itemPath": itemPath, "gigabytes": gigabytes, "helpOn": remembered(handbook.Link), "firstDay": admin.FirstDay, "lastDay": admin.LastDay, "recordsOf": recordsOf,
+			"itemPath": itemPath, "gigabytes": gigabytes, "helpOn": remembered(handbook.Link),
+			"firstDay": admin.FirstDay, "lastDay": admin.LastDay, "recordsOf": recordsOf,
 			"itemChoices": itemChoices, "projectChoices": projectChoices, "wordChoices": wordChoices,
 			"firstIDs":    firstOf[string],
 			"recordsNote": admin.RecordsNote, "limitsHelp": func() string { return alerts.LimitsHelp },

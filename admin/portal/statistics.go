@@ -111,7 +111,8 @@ func showStatistics(x *pageRequest) error {
 		return x.Show("statistics", "Statistics", &data)
 	}
 	s, err := data.read(x)
-	if p := pages.ProblemIn(err); p != nil && p.Field == "zone" { // so far back, only the days of UTC are kept
+	hoursLost := err == nil && s.NotKnown != nil && s.Zone != "UTC"
+	if p := pages.ProblemIn(err); hoursLost || p != nil && p.Field == "zone" { // days of UTC are kept longer
 		data.Asked.Zone = "UTC"
 		s, err = data.read(x)
 	}

@@ -50,7 +50,7 @@ func TestPagesOfManyCustomers(t *testing.T) {
 			"/":                      "1 to 20 of",
 			"/alerts":                "1 to 100 of 520",
 			"/devices":               "and 21 more",
-			"/devices?state=refused": "and 21 more",
+			"/devices?state=refused": "the newest 500",
 			"/items?search=all/all":  "and 516 more",
 			"/items/all/all":         "And 501 more",
 			"/projects?item=all/all": "1 to 100 of 521",

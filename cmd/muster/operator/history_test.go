@@ -1,0 +1,30 @@
+package operator
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+func TestCommandsShowLostHistory(t *testing.T) { // [SOLD-5]
+	const lost = `{"knownFrom": "2026-11-24"}`
+	for _, c := range []struct{ command, answer, want string }{
+		{"report", `{"items": [{"notKnown": ["used"]}]}`, "not known"},
+		{"statistics", `{"times": [0], "series": [{"values": [0]}], "notKnown": [{}]}`, "not known"},
+		{"records p denials", lost, "before 2026-11-24"},
+		{"device refused", lost, "before 2026-11-24"},
+		{"status", `{"ready": true, "limits": [{"warning": "Raise it."}]}`, "Raise it."},
+		{"alerts show", `{"met": [{"advice": "Raise it."}]}`, "Raise it."},
+	} {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = io.WriteString(w, c.answer)
+		}))
+		out, beside, err := runBoth(t, append(strings.Fields(c.command), "--url", s.URL, "--token", "t")...)
+		if err != nil || !strings.Contains(out+beside, c.want) {
+			t.Errorf("%s: got %q, %v; want %q", c.command, out+beside, err, c.want)
+		}
+		s.Close()
+	}
+}
