@@ -2,6 +2,7 @@ package server
 
 import (
 	"log/slog"
+	"slices"
 
 	"muster/engine"
 	"muster/protocol"
@@ -13,7 +14,7 @@ type refusals struct {
 	looks   int
 	turned  []turnedAway
 	decided map[decided]uint64
-	used    map[string]uint64 // of each limit
+	full    bool // the device table
 }
 
 // refusalsEvery is after how many looks at the disk the refusals are looked at.
@@ -56,29 +57,20 @@ func (s *Server) lookAtRefusals() {
 		}
 		r.turned[i] = now
 	}
-	s.lookAtLimits()
+	s.lookAtDevices()
 	s.Store.Core.Tallies(s.lookAtDecided)
 }
 
-// nearlyFull is the percentage of a limit at which the log warns, as the alarm MusterLimitNear does.
-const nearlyFull = 90
-
-// lookAtLimits logs the tables that have become nearly full since its last call [SOLD-5].
-func (s *Server) lookAtLimits() {
-	before := s.refused.used
-	s.refused.used = map[string]uint64{}
-	for _, l := range s.Decider.Fullness().Limits {
-		s.refused.used[l.Name] = l.Used
-		reached := func(percent uint64) bool { return before[l.Name]*100 < l.Max*percent && l.Used*100 >= l.Max*percent }
-		switch {
-		case l.Name == "devices" && reached(100):
-			s.Notices.Tell(slog.LevelError, "devices-max", 1, "the device table is full: devices that were never "+
-				"here are answered busy; start the server with a larger devices-max", "devices-max", l.Max)
-		case reached(nearlyFull):
-			s.Notices.Tell(slog.LevelWarn, "limit "+l.Name, 1, "a table is nearly full; \"muster help limits\" says "+
-				"what happens there, and which setting raises it", "limit", l.Name, "used", l.Used, "max", l.Max)
-		}
+// lookAtDevices logs that the device table has become full. Rows that can be reused count as free.
+func (s *Server) lookAtDevices() {
+	full := slices.ContainsFunc(s.Decider.Fullness().Limits, func(l engine.Limit) bool {
+		return l.Name == "devices" && l.Used >= l.Max
+	})
+	if full && !s.refused.full {
+		s.Notices.Tell(slog.LevelError, "devices-max", 1, "the device table is full: devices that were never here "+
+			"are answered busy; start the server with a larger devices-max", "devices-max", s.config.DevicesMax)
 	}
+	s.refused.full = full
 }
 
 // lookAtDecided logs devices of a project that were refused with a code.

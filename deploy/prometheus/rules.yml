@@ -37,7 +37,7 @@ groups:
           summary: "the disk of muster at {{ $labels.instance }} is nearly full: this server serves no devices"
           remedy: "muster help MusterDiskLow"
       - alert: MusterLimitNear
-        expr: muster_limit_used / muster_limit_max >= 0.9
+        expr: muster_limit_used / muster_limit_max >= 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
