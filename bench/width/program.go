@@ -18,9 +18,11 @@ import (
 	"muster/license"
 )
 
+const firstDay = "first day"
+
 // firstDay measures the memory of a new server that has got all its customers.
 func (r *Run) firstDay(ctx context.Context, o bench.ServerOptions, customers int) error {
-	if !r.wants(memory, "") {
+	if !r.wants(memory, firstDay) {
 		return nil
 	}
 	v, err := newVendor(time.Now())
@@ -48,7 +50,7 @@ func (r *Run) firstDay(ctx context.Context, o bench.ServerOptions, customers int
 		}
 		return err
 	})
-	r.add(memory, "memory on the first day", float64(server.RSS())/1e6)
+	r.add(memory, "memory on the "+firstDay, float64(server.RSS())/1e6)
 	return errors.Join(err, server.Stop(time.Minute))
 }
 
@@ -99,6 +101,9 @@ func runApplication(ctx context.Context, key string, ring *license.KeyRing) erro
 
 // withHistory makes a server's past, and measures how long an operator of the real program waits then.
 func (r *Run) withHistory(ctx context.Context, o bench.ServerOptions, customers int) error {
+	if r.Only == firstDay {
+		return nil
+	}
 	p := &past{run: r}
 	if err := p.live(ctx, filepath.Join(o.Dir, "data"), customers); err != nil {
 		return err
