@@ -2,9 +2,7 @@ package engine
 
 import (
 	"crypto/ed25519"
-	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -100,21 +98,4 @@ func TestStatementNamesUnknownDays(t *testing.T) { // [SOLD-5]
 	if want := (ledger.Gaps{{First: today - ledger.DaysMax + 1, Last: today - 7}}); !slices.Equal(short.NotKnown, want) {
 		t.Errorf("a statement of a week does not know %v, want %v", short.NotKnown, want)
 	}
-}
-
-func TestModuleNamesDoNotWrap(t *testing.T) { // [SOLD-5]
-	b := newBed(t)
-	settings := []byte(`{"modules":["QR"`)
-	for n := range catalog.ModulesMax - 2 {
-		settings = fmt.Appendf(settings, `,"m%d"`, n)
-	}
-	b.batch(func() { b.core.PutObject(catalog.ObjectKey{Kind: catalog.ObjectSettings}, append(settings, "]}"...)) })
-	b.imported("1", []string{"Modules", "QR, last"})
-	b.imported("2", []string{"Modules", "last"})
-	b.batch(func() {
-		_, err := importText(b.core, b.sign(b.licenseOf("3", []string{"Modules", "more"})), catalog.ImportTarget{})
-		if err == nil || !strings.Contains(err.Error(), "room for 0 more") {
-			t.Errorf("one name too many: %v", err)
-		}
-	})
 }

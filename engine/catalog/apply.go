@@ -42,6 +42,7 @@ type Edit struct {
 	shown  *Catalog                  // what readers may have: next as it was last shown
 	ready  map[string]*ParsedLicense // by text: parsed before the decider saw them
 
+	needs    map[uint32]license.Release // of each license, by ordinal
 	standing standing
 	changed  bool
 	stale    map[uint32]bool // projects whose items have changed
@@ -56,6 +57,7 @@ func NewEdit(c Config) (*Edit, error) {
 	e := &Edit{config: c, ready: map[string]*ParsedLicense{}, stale: map[uint32]bool{}, changed: true}
 	e.next.Server, e.next.Mode, e.next.identity = c.Server.UUID(), c.Server.Mode, c.Server
 	e.next.Modules, e.next.Configured = []string{""}, c.Trusted
+	e.needs = map[uint32]license.Release{}
 	e.trust()
 	e.begin()
 	// Each kind after those that it rests on.
@@ -189,17 +191,17 @@ func (e *Edit) putLicense(ordinal uint32, v *licenseObject) {
 	}
 	if err != nil { // its vendor key is not configured any more
 		l.File, l.terms = e.unverified(ordinal, l.Text)
+		e.needs[ordinal] = l.File.Needs()
 		l.Suspended, l.Unverified = err.Error(), true
 		if license.KindOf(err) == license.UnknownKey {
 			l.Suspended = fmt.Sprintf("vendor key %s, which signed the license, is not trusted any more; trust it again with --vendor-key at the start, or with \"muster vendor-key add\"", l.File.KeyID)
 		}
 	} else {
-		l.File, l.terms = p.File, p.terms
-		if err := l.File.CheckImport(e.next.Server, e.next.Mode); err != nil {
-			l.Suspended = err.Error()
-		} else {
-			l.Suspended = e.standing.forbidden(l.File.Standby, l.Imported)
+		l.File, l.terms, e.needs[ordinal] = p.File, p.terms, p.needs
+		if v.Text == string(p.Text) {
+			l.Text = p.Text // which File shares
 		}
+		l.Suspended = e.suspension(l)
 	}
 	if before := at(e.next.Licenses, ordinal); before != nil {
 		e.names.licenses.remove(before.File.LicenseID, ordinal)
@@ -207,6 +209,14 @@ func (e *Edit) putLicense(ordinal uint32, v *licenseObject) {
 	e.names.licenses.set(l.File.LicenseID, ordinal)
 	set(&e.next.Licenses, &e.own.licenses, ordinal, l)
 	e.refreshItems(l)
+}
+
+// suspension says why a verified license does not hold here, "" if it does.
+func (e *Edit) suspension(l *License) string {
+	if err := l.File.CheckImport(e.next.Server, e.next.Mode); err != nil {
+		return err.Error()
+	}
+	return e.standing.forbidden(l.File.Standby, l.Imported)
 }
 
 // unverified reads a license file that was verified at its import and can't be now. Its items are

@@ -352,6 +352,7 @@ type ParsedLicense struct {
 	Text   []byte // as it was signed
 	File   *license.File
 	terms  map[string]*Terms // of File.Items, by their ids
+	needs  license.Release   // of File
 	newKey *ParsedVendorKey  // that an import of the file trusts; nil if its key is trusted
 }
 
@@ -391,7 +392,11 @@ func licenseOf(file *license.File, server license.ServerIdentity) (*ParsedLicens
 	if err != nil {
 		return nil, err
 	}
-	p := &ParsedLicense{Text: text, File: file, terms: make(map[string]*Terms, len(file.Items))}
+	if n := len(file.SignedText); bytes.HasPrefix(text, file.SignedText) {
+		text = bytes.Clone(text) // without spare room: a server keeps thousands
+		file.SignedText = text[:n:n]
+	}
+	p := &ParsedLicense{Text: text, File: file, needs: file.Needs(), terms: make(map[string]*Terms, len(file.Items))}
 	extended := file.ExtendedCertificates()
 	for i, certificate := range file.Certificates() {
 		t := newTerms(&file.Items[i])
@@ -411,7 +416,7 @@ func proofOf(server license.ServerIdentity, certificate license.Certificate) Pro
 	if err != nil {
 		panic("engine: a parsed license has no certificate: " + err.Error())
 	}
-	return Proof{b, license.ProofID(b)}
+	return Proof{bytes.Clone(b), license.ProofID(b)}
 }
 
 // Items are the file's items as an import would show them, without use.

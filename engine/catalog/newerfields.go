@@ -68,10 +68,28 @@ func (t *Objects) Needs() license.Release {
 	needs := license.Release1
 	for _, f := range newerFields {
 		for _, o := range t.kinds[f.Kind].all {
-			if f.Since > needs && f.setIn(o.Data) {
-				needs = f.Since
-			}
+			needs = max(needs, o.needs)
 		}
+	}
+	return needs
+}
+
+// needsOf is the oldest release that knows the fields of an object.
+func needsOf(o Object) license.Release {
+	needs := license.Release1
+	for _, f := range newerFields {
+		if f.Kind == o.Key.Kind && f.Since > needs && f.setIn(o.Data) {
+			needs = f.Since
+		}
+	}
+	return needs
+}
+
+// LicensesNeed is the oldest release that knows the terms of all licenses.
+func (e *Edit) LicensesNeed() license.Release {
+	needs := license.Release1
+	for _, r := range e.needs {
+		needs = max(needs, r)
 	}
 	return needs
 }

@@ -75,6 +75,7 @@ type object struct {
 	Object
 	loaded uint64 // index it had in the checkpoint, 0: it was not there
 	dirty  bool
+	needs  license.Release
 }
 
 func (t *Objects) find(key ObjectKey) *object { return t.kinds[key.Kind].byID[key.ID] }
@@ -103,7 +104,7 @@ func (k *objectsOfKind) put(o Object) *object {
 	if stored == nil {
 		stored = k.add(id)
 	}
-	stored.Object = o
+	stored.Object, stored.needs = o, needsOf(o)
 	at, wasLive := slices.BinarySearch(k.live, id)
 	switch {
 	case len(o.Data) > 0 && !wasLive:
@@ -241,8 +242,14 @@ func (s *standing) forbidden(allowed license.Standby, imported int64) string {
 func (e *Edit) putStanding(v *standing) {
 	e.standing = *v
 	for _, l := range e.next.Licenses {
-		if l != nil && !l.Unverified && l.File.Standby != license.StandbyManual {
-			e.putLicense(l.Ordinal, l.object())
+		if l == nil || l.Unverified || l.File.Standby == license.StandbyManual {
+			continue
+		}
+		if why := e.suspension(l); why != l.Suspended {
+			next := *l
+			next.Suspended = why
+			set(&e.next.Licenses, &e.own.licenses, l.Ordinal, &next)
+			e.refreshItems(&next)
 		}
 	}
 }
