@@ -132,7 +132,8 @@ func (s *Server) Recover() error {
 			Server: s.Identity.Public, Trusted: s.config.Trusted, TokenKey: s.Identity.TokenKey,
 			DevicesMax: s.config.DevicesMax, CountersMax: s.config.CountersMax, RecordsMax: s.config.RecordsMax,
 		},
-		Log: s.Log, SegmentBytes: s.config.SegmentBytes, Unsynced: s.config.BulkLoad, Alone: s.Replica != nil && s.Replica.Alone(),
+		Log: s.Log, SegmentBytes: s.config.SegmentBytes, Unsynced: s.config.BulkLoad,
+		Alone: s.Replica != nil && s.Replica.Alone(),
 	})
 	if err != nil {
 		return err
