@@ -162,9 +162,10 @@ func (p *past) operate(ctx context.Context, customers int) error {
 		return err
 	}
 	if p.run.wants(step, newCustomer) { // a key costs most when all others were shown
-		for i := 0; i < len(p.devices) && err == nil; i += devicesEach {
-			_, err = bench.LicenseKey(ctx, o.api, p.devices[i].project.ID)
-		}
+		err = forEach(customers, func(customer int) error {
+			_, err := bench.LicenseKey(ctx, new(*o.api), p.devices[customer*devicesEach].project.ID)
+			return err
+		})
 	}
 	watch := func(name string, f func() error) {
 		if err == nil && p.run.wants(step, name) {

@@ -143,7 +143,8 @@ func (r *Run) line(text string, t topic, values []float64) string {
 	ratio, goal, missed := "", fmt.Sprint(t.goal, " ", t.unit), values[last] > t.goal
 	if last > 0 && values[last-1] > 0 {
 		times, most := values[last]/values[last-1], growthMax*float64(r.Customers[last])/float64(r.Customers[last-1])
-		ratio, goal, missed = fmt.Sprintf("%.1f ×", times), fmt.Sprintf("%s, %.3g ×", goal, most), missed || times > most
+		ratio, goal = fmt.Sprintf("%.1f ×", times), fmt.Sprintf("%s, %.3g ×", goal, most)
+		missed = missed || times > most
 	}
 	switch {
 	case t.goal == 0:
