@@ -107,6 +107,14 @@ func (r *reader) daysOfTotal(i *catalog.Item, m engine.Measure, first uint32, to
 		found += sum(earlier)
 		d = byDay{from, append(earlier, d.values...)}
 	}
+	// The uses of a device license may be dated ahead, and count in the period of their day.
+	next, end := r.today()+2, engine.Day.At(i.PeriodAt(r.now).To)
+	if found < before {
+		end = max(end, next+366) // a revision may make the period a year
+	}
+	if end > next && found < total() {
+		d.values = append(d.values, r.values(engine.Scope{Item: i.Ordinal}, m, engine.Day, next, end-1)...)
+	}
 	return d
 }
 
