@@ -103,6 +103,13 @@ func (a *statementAPI) preview(w http.ResponseWriter, r *http.Request) error {
 func (a *shared) statement(
 	ctx context.Context, q *engine.StatementQuery, record func(*engine.Core) error,
 ) ([]byte, error) {
+	cat, err := a.catalog()
+	if err != nil {
+		return nil, err
+	}
+	if err := q.Choose(cat); err != nil {
+		return nil, err
+	}
 	for done := false; !done; {
 		err := a.Do(ctx, func(c *engine.Core) (err error) {
 			before := q.Minutes

@@ -24,6 +24,8 @@ type StatementQuery struct {
 
 	catalog *catalog.Catalog
 	items   []*statedItem // by ordinal
+	hashes  []ledger.Hash // of items, by ordinal
+	size    int           // of all items
 	next    int           // in items
 	passes  int           // over items that took more than one step
 	tree    ledger.Tree
@@ -37,7 +39,6 @@ type statedItem struct {
 	version    uint32 // see ledgerState.versions
 	period     license.QuotaPeriod
 	size       int // room for its days in the statement, in uses
-	hash       ledger.Hash
 	totals     ledger.ItemTotals
 	periodUsed uint64
 
@@ -87,7 +88,7 @@ func (c *Core) Ever(item uint32) ledger.Totals { return c.ledgerTotals(item).Tot
 func (q *StatementQuery) begin(c *Core) error {
 	c.seeEdits()
 	if q.catalog == nil {
-		if err := q.choose(c.catalog); err != nil {
+		if err := q.Choose(c.catalog); err != nil {
 			return err
 		}
 	}
@@ -109,8 +110,9 @@ func Vendors(cat *catalog.Catalog) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// choose finds whom the statement is for.
-func (q *StatementQuery) choose(cat *catalog.Catalog) error {
+// Choose finds whom the statement is for. It reads all licenses, so call it outside the decider; else the first step
+// does.
+func (q *StatementQuery) Choose(cat *catalog.Catalog) error {
 	vendors := Vendors(cat)
 	switch {
 	case len(vendors) == 0:
@@ -120,6 +122,7 @@ func (q *StatementQuery) choose(cat *catalog.Catalog) error {
 	case !slices.Contains(vendors, q.Vendor):
 		return catalog.Refuse(catalog.ErrInvalid, "vendor", "say for which vendor the statement is: %q", vendors)
 	}
+	q.catalog = cat
 	return nil
 }
 
@@ -130,6 +133,7 @@ func (q *StatementQuery) readTotals(c *Core) (current bool) {
 		c.ledger.noteChange(st.ordinal)
 	}
 	q.items = append(q.items, make([]*statedItem, len(q.catalog.Items)-len(q.items))...)
+	q.hashes = append(q.hashes, make([]ledger.Hash, len(q.items)-len(q.hashes))...)
 	current = q.next == 0
 	for budget := statementStep << q.passes; q.next < len(q.items); q.next++ {
 		item := q.catalog.Items[q.next]
@@ -139,12 +143,20 @@ func (q *StatementQuery) readTotals(c *Core) (current bool) {
 		if budget <= 0 {
 			return false
 		}
-		q.items[q.next] = q.readItem(c, item)
+		q.keep(q.readItem(c, item))
 		budget -= itemRows + len(q.items[q.next].rows)
 	}
 	q.next = 0
 	q.passes++
 	return current
+}
+
+func (q *StatementQuery) keep(i *statedItem) {
+	ordinal := i.of.Ordinal
+	if before := q.items[ordinal]; before != nil {
+		q.size -= before.size
+	}
+	q.items[ordinal], q.hashes[ordinal], q.size = i, i.totals.Hash(), q.size+i.size
 }
 
 func (i *statedItem) isCurrent(c *Core, item *catalog.Item, ordinal uint32) bool {
@@ -158,7 +170,6 @@ func (q *StatementQuery) readItem(c *Core, item *catalog.Item) *statedItem {
 		totals: c.ledgerTotals(item.Ordinal),
 		period: item.PeriodAt(c.now), periodUsed: c.shares.itemState(item.Ordinal).inPeriod.Used(),
 	}
-	i.hash = i.totals.Hash()
 	if !i.own {
 		return i
 	}
@@ -193,14 +204,12 @@ func (i *statedItem) addDated(m Measure, total uint64) {
 
 // closeMinute puts the totals into the ledger. The days go back as far as the size of a statement permits.
 func (q *StatementQuery) closeMinute(c *Core) {
-	m, size := ledger.Minute{Time: c.now, Items: make([]ledger.Hash, 0, len(q.items))}, 0
-	for i := range catalog.All(q.items) {
-		m.Items, size = append(m.Items, i.hash), size+i.size
-	}
+	noItem := func(h ledger.Hash) bool { return h == ledger.Hash{} }
+	m := ledger.Minute{Time: c.now, Items: slices.DeleteFunc(q.hashes, noItem)}
 	c.putMinute(&m)
 	q.Server, q.Made, q.Position, q.Chain = c.config.Server, m.Time, m.Position, m.Chain
 	q.Clock, q.Rewinds, q.Restores, q.Copies = m.Clock, m.Rewinds, c.Restores(), c.Copies()
-	q.Minutes, q.tree, q.first = c.Minutes(), c.tree(), q.firstOf(ledger.DaysFor(size))
+	q.Minutes, q.tree, q.first = c.Minutes(), c.tree(), q.firstOf(ledger.DaysFor(q.size))
 	made := c.madeStatements()
 	q.Earlier = made.provenTo(q.Vendor)
 	if !q.Preview {
@@ -281,7 +290,7 @@ func (q *StatementQuery) Sign(sign func(message []byte) []byte) []byte {
 
 func (i *statedItem) item(cat *catalog.Catalog) ledger.Item {
 	if !i.own {
-		return ledger.Item{Hidden: i.hash}
+		return ledger.Item{Hidden: i.totals.Hash()}
 	}
 	item := ledger.Item{
 		ItemTotals: i.totals, Name: i.of.Name(), ChargeWay: i.of.ChargeWay, Quota: i.of.Quota,

@@ -68,6 +68,7 @@ type objectsOfKind struct {
 	all   []*object
 	live  []uint32 // ids of those that are not deleted, ascending
 	dirty int      // how many have changed since the last checkpoint began
+	spare []object // new objects lie side by side, so that a checkpoint reads them quickly
 	whole bool     // all count as changed
 }
 
@@ -120,7 +121,10 @@ func (k *objectsOfKind) add(id uint32) *object {
 		k.byID = map[uint32]*object{}
 	}
 	at, _ := slices.BinarySearchFunc(k.all, id, func(o *object, id uint32) int { return cmp.Compare(o.Key.ID, id) })
-	k.byID[id] = &object{}
+	if len(k.spare) == 0 {
+		k.spare = make([]object, min(1+len(k.all), 256))
+	}
+	k.byID[id], k.spare = &k.spare[0], k.spare[1:]
 	k.all = slices.Insert(k.all, at, k.byID[id])
 	return k.all[at]
 }

@@ -3,6 +3,7 @@ package ledger
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -78,6 +79,7 @@ func (m *Minute) AppendBinary(b []byte) []byte {
 		}
 	}
 	b = binary.AppendUvarint(b, uint64(len(m.Items)))
+	b = slices.Grow(b, len(m.Items)*len(Hash{}))
 	for i := range m.Items {
 		b = append(b, m.Items[i][:]...)
 	}
