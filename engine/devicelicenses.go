@@ -207,23 +207,11 @@ func (c *Core) IssueDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
 		m.holds, m.loan = held != nil, loan{uuid: d.Request.UUID, item: l.Item, licensed: uint32(l.Until), machine: l.Code.Machine}
 	}
 	c.seatDevice(d, p, m, row, true)
-	c.countLicensed(l)
+	c.countAccepted(lineKey{project: l.Project, item: l.Item, slot: Slot.At(cmp.Or(l.Ahead, c.now))}, l.Uses)
 	l.Serial = c.objects.NextID(catalog.ObjectDeviceLicense)
 	data, _ := json.Marshal(l) // numbers and a text
 	c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectDeviceLicense, ID: l.Serial}, data)
 	return l, nil
-}
-
-// countLicensed counts the uses of a device license. Those of the next period get no slot and no hour: rows of these
-// are used again in the order in which they were made, so one in the future would hold up all later ones.
-func (c *Core) countLicensed(l DeviceLicense) {
-	if l.Ahead == 0 {
-		c.countAccepted(lineKey{project: l.Project, item: l.Item, slot: c.slot()}, l.Uses)
-		return
-	}
-	c.countCell(c.counters.total(0, l.Item, valueUses), l.Uses)
-	c.countCell(c.counters.total(l.Project, l.Item, valueUses), l.Uses)
-	c.countCell(c.counters.series(l.Project, l.Item, 0, Uses, Day, Day.At(l.Ahead)), l.Uses)
 }
 
 // repeated finds the device license that the same order has just got.
