@@ -105,10 +105,7 @@ func (c *Core) Needs() license.Release {
 	if c.reusesRows() && (full || c.slotTable.Rows() > 0) {
 		needs = max(needs, reuseSince)
 	}
-	for l := range catalog.All(c.Edit.Current().Licenses) {
-		needs = max(needs, l.File.Needs())
-	}
-	return needs
+	return max(needs, c.Edit.LicensesNeed())
 }
 
 // newerEffect is one that not every release with clusters knows. Core.write alone writes it.

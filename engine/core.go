@@ -274,7 +274,8 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 
 // HasChores says that Begin has left work for further batches. They should follow soon, also without requests.
 func (c *Core) HasChores() bool {
-	return c.making && (len(c.shares.unopened) > 0 || len(c.loansDue) > 0 || c.creditIndex.anyEnded(c.second))
+	waiting := len(c.shares.unopened) + len(c.loansDue) + len(c.ledger.unhashed)
+	return c.making && (waiting > 0 || c.creditIndex.anyEnded(c.second))
 }
 
 // Close ends the batch and returns its effects, the body of one journal entry;
