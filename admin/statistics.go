@@ -334,11 +334,8 @@ func (a *statisticAPI) showTotals(r *http.Request) (Totals, error) {
 	if err != nil {
 		return Totals{}, err
 	}
-	var t engine.Totals
-	err = a.Do(r.Context(), func(c *engine.Core) error {
-		t = c.Totals(scope)
-		return nil
-	})
+	t := engine.NewTotalsQuery(scope)
+	err = a.read(r.Context(), catalog, func(rd *reader) { rd.steps(t.Step) })
 	if err != nil {
 		return Totals{}, err
 	}

@@ -40,6 +40,11 @@ type SeriesQuery struct {
 	first, last uint32
 	key         int // of the total rows, where sums go on
 	at          int // interval of that key
+
+	// See seriesscan.go.
+	planned bool
+	keys    int
+	scan    *seriesScan
 }
 
 // NewSeriesQuery begins a query for the intervals from first to last, both included.
@@ -59,17 +64,25 @@ func (q *SeriesQuery) Step(c *Core) (done bool) {
 		return q.at == 0
 	}
 	totals := c.counters.keys.totals[q.scope]
+	switch {
+	case q.scan != nil:
+		return q.scan.step(c, q)
+	case !q.planned && len(totals) > seriesStep:
+		q.survey(c, totals)
+		return false
+	}
+	q.planned = true
 	for budget > 0 && q.key < len(totals) {
 		k := c.counter(totals[q.key]).key
 		budget--
-		if c.counters.counts(k, q.measure) && (q.Items == nil || q.Items(k.item)) {
+		if c.counters.counts(k, q.measure) && q.covers(k) {
 			budget -= q.add(c, q.line(k.module), k.project, k.item, k.module, budget)
 		}
 		if q.at == 0 {
 			q.key++
 		}
 	}
-	return q.key == len(totals)
+	return q.key >= len(totals)
 }
 
 // summed says whether a measure is counted for projects, items and modules apart.
@@ -136,8 +149,29 @@ type Totals struct {
 
 // Totals returns the sums of a scope.
 func (c *Core) Totals(s Scope) Totals {
-	t := Totals{Uses: map[uint16]uint64{}, Denials: map[Code]uint64{}}
-	for _, row := range c.counters.keys.totals[s] {
+	q := NewTotalsQuery(s)
+	for !q.Step(c) {
+	}
+	return q.Totals
+}
+
+// TotalsQuery reads the sums of a scope in steps, like [SeriesQuery].
+type TotalsQuery struct {
+	Totals
+	scope Scope
+	key   int
+}
+
+// NewTotalsQuery begins a query.
+func NewTotalsQuery(s Scope) *TotalsQuery {
+	return &TotalsQuery{scope: s, Totals: Totals{Uses: map[uint16]uint64{}, Denials: map[Code]uint64{}}}
+}
+
+// Step reads on and says whether all is read. It runs in the decider.
+func (q *TotalsQuery) Step(c *Core) (done bool) {
+	t, s, rows := &q.Totals, q.scope, c.counters.keys.totals[q.scope]
+	for end := min(q.key+seriesStep, len(rows)); q.key < end; q.key++ {
+		row := rows[q.key]
 		switch k, v := c.counter(row).key, &c.counter(row).values; {
 		case c.counters.counts(k, Denials):
 			t.Denials[Code(k.module)] += v[0]
@@ -149,5 +183,5 @@ func (c *Core) Totals(s Scope) Totals {
 	t.Devices = c.counters.value(counterKey{project: s.Project, item: s.Item}, valueDevices)
 	t.Undated = c.counters.value(counterKey{item: s.Item}, valueUndated)
 	t.Overuse = c.counters.value(counterKey{item: s.Item}, valueOveruse)
-	return t
+	return q.key >= len(rows)
 }
