@@ -55,18 +55,22 @@ func (sh *share) addToPeriod(m Measure, day uint32, n uint64) {
 	if sh.of.period.has(day) {
 		*sumFor(&sh.inPeriod, m) += n
 		*sumFor(&sh.of.inPeriod, m) += n
+	} else if n != 0 && day >= sh.of.period.next {
+		sh.of.nothingLater = false
 	}
 }
 
-// turnPeriods sums up the items whose period has changed: by a new day, or by a revision of their license.
+// turnPeriods sums up the items whose period has changed: by a new month, or by a revision of their license.
 func (c *Core) turnPeriods() {
 	before := c.periodsOf
-	c.periodsOf = periodsMark{c.catalog, c.day()}
-	sameDay := before.catalog != nil && before.day == c.day()
+	c.periodsOf = periodsMark{c.catalog, daysOf(license.EveryMonth.PeriodAt(0, c.now))}
+	sameMonth := before.month == c.periodsOf.month
 	for n, item := range c.catalog.Items {
-		if item != nil && !(sameDay && before.catalog.ItemAt(uint32(n)) == item) {
-			c.turnPeriod(c.shares.itemState(item.Ordinal), daysOf(item.PeriodAt(c.now)))
+		same := before.catalog != nil && before.catalog.ItemAt(uint32(n)) == item
+		if item == nil || same && (sameMonth || item.Every == 0) {
+			continue
 		}
+		c.turnPeriod(c.shares.itemState(item.Ordinal), daysOf(item.PeriodAt(c.now)))
 	}
 }
 
@@ -74,11 +78,15 @@ func (c *Core) turnPeriod(st *itemState, period days) {
 	if period == st.period {
 		return
 	}
-	st.period, st.inPeriod = period, quota.Use{}
+	empty := st.nothingLater && period.first >= st.period.next
+	st.period, st.inPeriod, st.nothingLater = period, quota.Use{}, period.has(c.day())
 	c.shares.touch(st)
 	for _, sh := range st.shares {
 		sh.inPeriod = quota.Use{}
 		c.shares.changed(sh)
+	}
+	if empty {
+		return
 	}
 	for _, row := range c.counters.keys.totals[Scope{Item: st.ordinal}] {
 		switch k := c.counter(row).key; {
@@ -95,12 +103,12 @@ func (c *Core) turnPeriod(st *itemState, period days) {
 // periodsMark is what the periods of items depend on.
 type periodsMark struct {
 	catalog *catalog.Catalog
-	day     uint32
+	month   days // every period begins with one
 }
 
 // followPeriods calls turnPeriods if a period may have changed.
 func (c *Core) followPeriods() {
-	if c.periodsOf != (periodsMark{c.catalog, c.day()}) {
+	if c.periodsOf.catalog != c.catalog || !c.periodsOf.month.has(c.day()) {
 		c.turnPeriods()
 	}
 }
@@ -108,7 +116,10 @@ func (c *Core) followPeriods() {
 // sumPeriod adds the days of a measure that belong to a total's key.
 func (c *Core) sumPeriod(total counterKey, m Measure) {
 	sh := c.shares.share(total.item, total.project)
-	end := min(sh.of.period.next, (c.counters.keys.aged[tierDays].newest()+1)*counterValues)
+	end := (c.counters.keys.aged[tierDays].newest() + 1) * counterValues
+	if !sh.of.nothingLater { // otherwise the later days have to confirm it
+		end = min(end, sh.of.period.next)
+	}
 	for day := sh.of.period.first / counterValues * counterValues; day < end; day += counterValues {
 		k, _ := seriesKey(total.project, total.item, total.module, m, Day, day)
 		for i, n := range c.counters.valuesOf(k) {

@@ -32,9 +32,6 @@ func (s *seriesScan) step(c *Core, q *SeriesQuery) (done bool) {
 	want, _ := seriesKey(0, 0, 0, q.measure, q.grain, b.number*counterValues)
 	n := min(len(b.rows), 2*seriesStep)
 	for _, row := range b.rows[:n] {
-		if row >= c.counterTable.Rows() { // a former leader has dropped what nobody confirmed
-			continue
-		}
 		if r := c.counter(row); r.key.span == want.span && r.key.bucket == want.bucket && q.covers(r.key) {
 			q.addRow(r)
 		}

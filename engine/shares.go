@@ -19,8 +19,9 @@ type itemState struct {
 	account         // its life.Counted is a copy of the item's counter, made before each reading
 	settled  bool   // a credit or a rejection has changed it since readers were shown the item last
 
-	period days // in which the quota counts, if it starts again [PER-1]
-	queued bool // devices have waited for it at some time [WAIT-1]
+	period       days // in which the quota counts, if it starts again [PER-1]
+	nothingLater bool // no day after the period has a count, so the next one begins without a sum
+	queued       bool // devices have waited for it at some time [WAIT-1]
 
 	usage   *catalog.Usage
 	touched bool
