@@ -37,10 +37,11 @@ type past struct {
 	devices []device
 	now     atomic.Int64 // unix nanoseconds
 
-	// The decider reads the clock when a batch begins. A step is the CPU time of its thread between two readings.
-	thread  atomic.Int64
-	read    time.Duration // CPU time at the last reading
-	longest time.Duration // both are the decider's alone
+	// The decider reads the clock when a batch begins. A step is the CPU time of its thread between two readings, or the
+	// wall time of the edits in between, if that is longer: the decider waits while a page reads on another thread.
+	thread      atomic.Int64
+	cpu, edited time.Duration // at the last reading
+	longest     time.Duration // these three are the decider's alone
 }
 
 // live fills a new data directory, and measures the steps of the decider on the way.
@@ -91,10 +92,17 @@ func (p *past) open(data string, now time.Time) (err error) {
 
 func (p *past) clock() int64 {
 	if thread := p.thread.Load(); thread != 0 && thread == threadID() {
-		spent := threadCPU()
-		p.longest, p.read = max(p.longest, spent-p.read), spent
+		p.longest = max(p.longest, p.step())
 	}
 	return p.now.Load()
+}
+
+// step is the length of what the decider did since the last call.
+func (p *past) step() time.Duration {
+	_, _, seconds := p.server.Decider.Stats.EditSeconds.Snapshot()
+	cpu, edited := p.cpu, p.edited
+	p.cpu, p.edited = threadCPU(), time.Duration(seconds*float64(time.Second))
+	return max(p.cpu-cpu, p.edited-edited)
 }
 
 func (p *past) do(f func(*engine.Core) error) error {
@@ -106,7 +114,8 @@ func (p *past) watch(name string, f func() error) error {
 	err := p.do(func(*engine.Core) error {
 		runtime.LockOSThread()
 		p.thread.Store(threadID())
-		p.longest, p.read = 0, threadCPU()
+		p.step()
+		p.longest = 0
 		return nil
 	})
 	if err != nil {
