@@ -123,7 +123,9 @@ func New(c Config) *Admin {
 		&reportAPI{p}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},
 		a.activations, &remoteAPI{p}, &deviceLicenseAPI{p},
 	}
-	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{Catalog: c.Catalog, Tallies: c.Tallies, Alerts: a.alerting.alertMetrics}))
+	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{
+		Catalog: c.Catalog, Tallies: c.Tallies, Alerts: a.alerting.alertMetrics, Selection: c.Metrics.Selection,
+	}))
 	return a
 }
 

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"muster/engine/catalog"
 	"muster/license"
 )
@@ -15,16 +13,6 @@ import (
 type Selection struct {
 	Items int
 	Now   func() int64 // unix nanoseconds
-}
-
-// MustRegister adds collectors. That of the ledger follows the registry's Selection.
-func (r *Registry) MustRegister(list ...prometheus.Collector) {
-	for _, c := range list {
-		if ledger, ok := c.(*collector); ok {
-			ledger.selection = r.Selection
-		}
-	}
-	r.Registry.MustRegister(list...)
 }
 
 // projects are those with series, by ordinal.

@@ -82,8 +82,9 @@ type Source struct {
 	Catalog func() *catalog.Catalog // of the last durable batch; nil before recovery is done
 	// Tallies counts decisions, as engine.Core.Tallies does; it is called only while
 	// there is a catalog.
-	Tallies func(visit func(project uint32, code engine.Code, n uint64))
-	Alerts  func() Alerts
+	Tallies   func(visit func(project uint32, code engine.Code, n uint64))
+	Alerts    func() Alerts
+	Selection *Selection
 }
 
 // Alerts is how usage alerts stand.
@@ -102,13 +103,10 @@ type Deliveries struct {
 }
 
 // NewLedgerCollector shows the ledger to Prometheus.
-func NewLedgerCollector(l Source) prometheus.Collector { return &collector{Source: l} }
+func NewLedgerCollector(l Source) prometheus.Collector { return &collector{l} }
 
 // collector reads what the decider published and holds nothing itself.
-type collector struct {
-	Source
-	selection *Selection
-}
+type collector struct{ Source }
 
 // Describe tells all that Collect may send.
 func (c *collector) Describe(ch chan<- *prometheus.Desc) {
@@ -127,9 +125,9 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	if cat == nil {
 		return
 	}
-	projects := c.selection.projects(cat)
+	projects := c.Selection.projects(cat)
 	c.collectDecisions(projects, ch)
-	for _, item := range c.selection.items(cat) {
+	for _, item := range c.Selection.items(cat) {
 		collectItem(item, ch)
 	}
 	for p := range catalog.All(projects) {
@@ -168,7 +166,7 @@ func (c *collector) collectDecisions(projects []*catalog.Project, ch chan<- prom
 		code    engine.Code
 	}
 	counts := map[labels]uint64{}
-	if c.selection != nil {
+	if c.Selection != nil {
 		counts[labels{"", engine.NoRoom}] = 0
 	}
 	for _, p := range projects {
@@ -234,7 +232,7 @@ func collectItem(i *catalog.Item, ch chan<- prometheus.Metric) {
 // Registry is what /metrics shows: all collectors that are registered with it.
 type Registry struct {
 	*prometheus.Registry
-	Selection *Selection // set it before the collector of the ledger is registered
+	Selection *Selection // for the collector of the ledger
 }
 
 // Empty is a registry with nothing in it yet.
