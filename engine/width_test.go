@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/engine/catalog"
+	"muster/license"
 )
 
 // sites makes projects on the first item, each with a device that has a grant.
@@ -62,5 +63,24 @@ func TestOneProjectCostsNoMoreAmongMany(t *testing.T) {
 	q := NewSeriesQuery(Scope{Project: d.p.Ordinal}, Uses, Day, b.core.day(), b.core.day())
 	if !q.Step(b.core) || q.Lines[0].Values[0] != 3 {
 		t.Errorf("one step has read %v, want all 3 uses", q.Lines)
+	}
+}
+
+// A new period begins without a sum only if nothing was dated ahead, also before a restart. [PER-1]
+func TestNewPeriodHasUsesDatedAhead(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		b := newBed(t)
+		next := time.Unix(license.EveryMonth.PeriodAt(0, b.now.Unix()).To, 0)
+		b.tick(next.Sub(b.now) - time.Minute)
+		d := b.worker(b.imported("1", []string{"Every", "month"}))
+		d.useAt(b.now, b.now, next)
+		if restart {
+			b.recover()
+		}
+		b.tick(2 * time.Minute)
+		d.useAt(b.now)
+		if got := b.item(1).Usage.Uses.Load(); got != 2 {
+			t.Errorf("restart %v: the new month has %d uses, want 2", restart, got)
+		}
 	}
 }
