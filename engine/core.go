@@ -119,7 +119,7 @@ func (c *Core) Replay(index uint64, time int64, body []byte) error {
 		c.index = index
 		return nil
 	}
-	if c.counters.keys.rows == nil {
+	if c.counters.keys.totals == nil {
 		c.counters.indexCounters()
 	}
 	c.begin(index, time)

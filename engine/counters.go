@@ -42,11 +42,11 @@ type cell struct {
 	at  uint8
 }
 
-// counterRows finds the row of a counter key. In front of the map stands a
+// counterRows finds the row of a counter key. In front of the index stands a
 // small direct-mapped cache: nearly all reports of a batch count for a handful
 // of keys.
 type counterRows struct {
-	rows  map[counterKey]uint32
+	rows  counterIndex
 	cache [64]struct {
 		key counterKey // the zero key has no row, so a zero cell never answers
 		row uint32
@@ -88,7 +88,7 @@ func (r *counterRows) lookup(k counterKey) (row uint32, ok bool) {
 	if *c.key.words() == *w && k != (counterKey{}) {
 		return c.row, true
 	}
-	if row, ok = r.rows[k]; ok {
+	if row, ok = r.rows.get(k); ok {
 		c.key, c.row = k, row
 	}
 	return row, ok
@@ -97,7 +97,7 @@ func (r *counterRows) lookup(k counterKey) (row uint32, ok bool) {
 func (k *counterKey) isNote() bool { return k.span == spanShared || k.span == spanFirst }
 
 func (r *counterRows) add(k counterKey, row uint32) {
-	r.rows[k] = row
+	r.rows.set(k, row)
 	r.cache[mix(k.words())>>58].key = counterKey{} // after a clock was set back, a replay may have a former row there
 	switch t, ages := k.tier(); {
 	case k.isNote(): // there may be many
@@ -125,13 +125,19 @@ func (r *counterRows) remove(k counterKey) {
 	if k.isNote() {
 		r.notes--
 	}
-	delete(r.rows, k)
+	r.rows.set(k, noRow)
 	r.cache[mix(k.words())>>58].key = counterKey{}
 }
 
 // indexCounters finds every row by its key again.
 func (c *counters) indexCounters() {
-	c.keys = counterRows{rows: make(map[counterKey]uint32, c.counterTable.Rows()), totals: map[Scope][]uint32{}}
+	days := uint32(0)
+	for n := range c.counterTable.Rows() {
+		if c.counter(n).key.ofDays() {
+			days++
+		}
+	}
+	c.keys = counterRows{rows: newCounterIndex(days, c.counterTable.Rows()-days), totals: map[Scope][]uint32{}}
 	c.lineCache = lineCache{}
 	for n := range c.counterTable.Rows() {
 		if k := c.counter(n).key; k != (counterKey{}) {

@@ -14,7 +14,7 @@ import (
 // followed is what a core derives from rows and objects, in a form to compare.
 type followed struct {
 	Clients  map[[16]byte]uint32
-	Counters map[counterKey]uint32
+	Counters counterIndex
 	Aged     []map[uint32]uint32 // rows by bucket
 	Totals   map[Scope][]uint32
 	Slots    map[slotKey]uint32
@@ -155,7 +155,8 @@ func mustFollow(t *testing.T, when string, want, got followed) {
 		}
 	}
 	check("clients", maps.Equal(want.Clients, got.Clients), want.Clients, got.Clients)
-	check("counters", maps.Equal(want.Counters, got.Counters), len(want.Counters), len(got.Counters))
+	check("counters", maps.Equal(want.Counters.others, got.Counters.others), want.Counters.others, got.Counters.others)
+	check("days", maps.Equal(want.Counters.days, got.Counters.days), want.Counters.days, got.Counters.days)
 	check("aged rows", fmt.Sprint(want.Aged) == fmt.Sprint(got.Aged), want.Aged, got.Aged)
 	check("totals", maps.EqualFunc(want.Totals, got.Totals, slices.Equal), want.Totals, got.Totals)
 	check("slots", maps.Equal(want.Slots, got.Slots), want.Slots, got.Slots)

@@ -185,7 +185,7 @@ func TestNotesOfFirstReportsEnd(t *testing.T) {
 		}
 	}
 	notes := func() (n int) {
-		for k := range b.core.counters.keys.rows {
+		for k := range b.core.counters.keys.rows.others {
 			if k.span == spanFirst {
 				n++
 			}
