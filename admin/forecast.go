@@ -153,13 +153,13 @@ const outlookSeconds = 2 * 86400
 
 // lastForecast is the forecast of an item by the last evaluation of alerts, nil if there is
 // none: lists of items have no time to make them all.
-func (a *shared) lastForecast(i *catalog.Item) *Forecast {
+func (a *shared) lastForecast(i *catalog.Item, now int64) *Forecast {
 	last, ok := a.outlooks.Load(i.Ordinal)
-	if !ok || i.Removed || i.Revoked || a.now() >= i.Expiry {
+	if !ok || i.Removed || i.Revoked || now >= i.Expiry {
 		return nil
 	}
 	o := last.(*outlook)
-	if !o.enough || leftOf(i) == 0 || a.now()-o.at > outlookSeconds || o.at < i.PeriodAt(a.now()).From {
+	if !o.enough || leftOf(i) == 0 || now-o.at > outlookSeconds || o.at < i.PeriodAt(now).From {
 		return nil
 	}
 	return forecastView(i, o.Outlook, o.at)

@@ -134,9 +134,10 @@ func (a *itemAPI) listItems(r *http.Request) (ItemList, error) {
 	}
 	answer := ItemList{Items: make([]Item, 0, len(page)), Next: next}
 	p, given := cat.Project(r.URL.Query().Get("project"))
+	now := a.now() // a system call
 	for _, item := range page {
-		view := itemView(cat, item, a.now())
-		view.Forecast = a.lastForecast(item)
+		view := itemView(cat, item, now)
+		view.Forecast = a.lastForecast(item, now)
 		if given {
 			view.UsedByProject = new(item.UsedBy(p))
 		}
