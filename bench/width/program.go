@@ -118,7 +118,7 @@ func (r *Run) withHistory(ctx context.Context, o bench.ServerOptions, customers 
 	if err != nil {
 		return err
 	}
-	for range r.Rounds {
+	for round := range r.Rounds {
 		for _, q := range questions() {
 			if !r.wants(q.topic, q.path) {
 				continue
@@ -127,7 +127,11 @@ func (r *Run) withHistory(ctx context.Context, o bench.ServerOptions, customers 
 			if err := admin.ask(ctx, q); err != nil {
 				return fmt.Errorf("%s: %w", q.path, err)
 			}
-			r.add(q.topic, q.path, millis(time.Since(began)))
+			took := millis(time.Since(began))
+			r.add(q.topic, q.path, took)
+			if q.topic == alertCheck && round == 0 { // later checks of a day keep most forecasts
+				r.add(firstCheck, q.path+", the first", took)
+			}
 		}
 		r.add(agedMemory, "memory with history, after all questions", float64(server.RSS())/1e6)
 	}

@@ -46,12 +46,13 @@ var (
 	agedMemory = topic{"memory, with history", "MB", 0}
 	report     = topic{"report of a month", "ms", 1000}
 	alertCheck = topic{"alert check", "ms", 200}
+	firstCheck = topic{"alert check with all forecasts, one run", "ms", 200}
 	page       = topic{"slowest page of the portal", "ms", 300}
 	step       = topic{"longest step in the decider", "ms", 5}
 	batch      = topic{"a batch, with all projects on one item", "µs", 6}
 	other      = topic{"slowest other call", "ms", 0}
 
-	topics = []topic{memory, agedMemory, report, alertCheck, page, step, batch, other}
+	topics = []topic{memory, agedMemory, report, alertCheck, firstCheck, page, step, batch, other}
 )
 
 // growthMax is the goal for the cost of a customer, as a multiple of that cost on the next smaller server.
