@@ -99,6 +99,9 @@ func runApplication(ctx context.Context, key string, ring *license.KeyRing) erro
 	return c.Report(ctx, counts...)
 }
 
+// asksInRound is how often a round asks each question. A garbage collection can double the time of one answer.
+const asksInRound = 3
+
 // withHistory makes a server's past, and measures how long an operator of the real program waits then.
 func (r *Run) withHistory(ctx context.Context, o bench.ServerOptions, customers int) error {
 	if r.Only == firstDay {
@@ -118,7 +121,7 @@ func (r *Run) withHistory(ctx context.Context, o bench.ServerOptions, customers 
 	if err != nil {
 		return err
 	}
-	for round := range r.Rounds {
+	for round := range asksInRound * r.Rounds {
 		for _, q := range questions() {
 			if !r.wants(q.topic, q.path) {
 				continue

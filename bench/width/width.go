@@ -111,7 +111,7 @@ func (w *row) medians() (list []float64) {
 // print writes all cases, and then the summary.
 func (r *Run) print() error {
 	w := tabwriter.NewWriter(r.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "\nmedians of %d, at so many customers", r.Rounds)
+	fmt.Fprintf(w, "\nmedians of %d rounds, at so many customers", r.Rounds)
 	for _, n := range r.Customers {
 		fmt.Fprintf(w, "\t%d", n)
 	}
