@@ -100,6 +100,9 @@ func (s *Spool) followRevision() {
 			other.Credit = creditElsewhere
 		}
 		_ = own.client.ShareGrant(*other) // one that does not verify changes nothing
+		if now := own.client.Grant(); now != nil && now.Item != g.Item {
+			s.movedToItem.Store(true)
+		}
 	}
 }
 
@@ -138,9 +141,9 @@ func (s *Spool) share(ctx context.Context, before *license.Grant) {
 // refreshSeconds is how long a running application goes without an exchange that could bring a revision.
 const refreshSeconds = 86400
 
-// refresh checks in after that time, or when another use has a newer revision [SOLD-4]. The grant is still valid, so a
-// failure is no problem. It pings first: a check-in without an answer would wait in the queue, and delay the end of an
-// offline program.
+// refresh checks in after that time, when another use has a newer revision, or after a move to another item [SOLD-4].
+// The grant is still valid, so a failure is no problem. It pings first: a check-in without an answer would wait in the
+// queue, and delay the end of an offline program.
 func (s *Spool) refresh(ctx context.Context) {
 	g, now := s.Grant(), s.Now().Unix()
 	if g == nil || isBorrowed(g) || now >= s.RenewAt().Unix() {
@@ -152,7 +155,7 @@ func (s *Spool) refresh(ctx context.Context) {
 	}
 	seen := s.revisionSeen.Swap(0)
 	revised := seen > g.Revision && seen != s.revisionAsked.Load()
-	if !revised && now < max(g.Issued, s.refreshed.Load())+refreshSeconds {
+	if !revised && !s.movedToItem.Load() && now < max(g.Issued, s.refreshed.Load())+refreshSeconds {
 		return
 	}
 	briefly, cancel := context.WithTimeout(ctx, renewMax)
@@ -166,6 +169,7 @@ func (s *Spool) refresh(ctx context.Context) {
 		return
 	}
 	s.revisionAsked.Store(seen)
+	s.movedToItem.Store(false)
 	if _, err := s.checkIn(ctx, client.Extras{}); refused(err) {
 		s.refreshed.Store(now)
 	}

@@ -84,6 +84,8 @@ type Spool struct {
 	presence  presence
 	// The newest revision that another use has, and the last one that refresh has asked for.
 	revisionSeen, revisionAsked atomic.Uint32
+	// Another program's grant for another item was taken over. Earlier reports could not tell whether that is revoked.
+	movedToItem atomic.Bool
 
 	events events
 	adders adders
