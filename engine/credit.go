@@ -205,6 +205,18 @@ func (c *Core) reviveCredits() {
 	}
 }
 
+// reviveShortened comes before the clock is set back to a unix second. It revives the credits that will get an earlier
+// end, while they still say to which day they are charged.
+func (c *Core) reviveShortened(second int64) {
+	for n := range c.creditTable.Rows() {
+		r := c.credit(n)
+		if item := c.catalog.ItemAt(r.item); item != nil && r.over != 0 && int64(r.until) > second+item.Span {
+			c.creditIndex.early = append(c.creditIndex.early, n)
+		}
+	}
+	c.reviveCredits()
+}
+
 // creditLeft is how many uses of an item are set aside for a stream, by its number. It stays on the item until they are
 // nearly used up, since the rest is charged when it leaves.
 func (c *Core) creditLeft(stream uint32, item *catalog.Item) uint32 {

@@ -120,6 +120,7 @@ func (c *Core) SetBack(to int64) error {
 			e.items = append(e.items, clockLimit{item.Ordinal, uint32(to/1e9 + item.Span)})
 		}
 	}
+	c.reviveShortened(to / 1e9)
 	c.body = e.append(c.body)
 	e.apply(c)
 	c.shares.resumePeaks()
