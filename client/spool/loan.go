@@ -81,6 +81,8 @@ func (s *Spool) shareLoan(c *client.Client, before *license.Grant) error {
 	case isBorrowed(g):
 		state := c.State()
 		return s.writeLoan(loan{Proof: state.Proof, Grant: state.Grant, Issued: g.Issued, Until: g.ActiveUntil})
+	case isBorrowed(before) && g != nil && g.Item == before.Item && g.ActiveUntil >= before.ActiveUntil:
+		return nil // the seat outlasts the loan, which stays valid
 	case isBorrowed(before) && (g == nil || before.ActiveUntil > g.Issued+lastSeconds):
 		return s.endLoan(before)
 	}
