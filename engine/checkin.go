@@ -222,6 +222,9 @@ func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (
 		if until = max(until, c.keptUntil(m.item, held), lent.licensed); m.loan.borrowed != 0 && lent.licensed == 0 {
 			m.loan.borrowed = until
 		}
+		if m.item.TakesSeats() { // another program may have a grant from before an earlier expiry
+			until = max(until, held.activeUntil)
+		}
 		if held != before {
 			st.activeUntil, st.flags = until, st.flags|seatBeside
 			c.setSeat(at, st)
@@ -269,7 +272,7 @@ func (c *Core) grant(d *Decision, p *catalog.Project, item *catalog.Item, row ui
 		Client: d.Request.UUID, Project: p.ID,
 		LicenseID: item.License.File.LicenseID, ItemID: item.ID, Revision: item.License.File.Revision,
 		Item: item.Ordinal, ChargeWay: item.ChargeWay, Instances: st.instances(),
-		Issued: c.now, ActiveUntil: int64(c.grantUntil(item, &st)),
+		Issued: c.now, ActiveUntil: min(int64(c.grantUntil(item, &st)), item.GrantsEnd(c.now)),
 		BootClock: d.Request.CheckIn.BootClock, Modules: item.GrantModules,
 	}
 	_, credit := c.creditOf(row, item.Ordinal)

@@ -292,10 +292,10 @@ func (m *naive) checkIn(client int, stream uint32, machine uint64, strange bool,
 		until = min(m.ask.borrow, m.end(i))
 	}
 	m.served(client, i, n, append(full, i.name)...)
-	v.until = m.take(client, machine, strange, project, i, n, until)
+	v.until = min(m.take(client, machine, strange, project, i, n, until), m.end(i))
 	if s := m.seatOf(client, i.name); s != nil {
 		if m.ask.borrow != 0 && s.licensed <= m.now {
-			until = s.until
+			until = min(s.until, m.end(i))
 		}
 		if m.ask.borrow != 0 {
 			if s.borrowed <= m.now {
@@ -328,7 +328,7 @@ func (m *naive) take(client int, machine uint64, strange bool, project string, i
 			n = max(n, s.n)
 		}
 		s.strange = s.strange && strange
-		s.until = max(min(s.until, m.end(i)), until, s.licensed)
+		s.until = max(s.until, until, s.licensed)
 		s.n, until, s.leaving = n, s.until, false
 		if i.offline > 0 && i.period() > 0 {
 			until = min(until, m.now+i.offline)
