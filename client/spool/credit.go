@@ -173,6 +173,10 @@ func (s *Spool) shareCredit(ctx context.Context) error {
 		return nil
 	}
 	o, closed := s.here(), own.close()
+	// Not left to take, which may choose another folder first, with an older grant and no credit.
+	if shared := o.unusedShared(); shared != "" && o.Disk.Rename(own.path, shared) == nil {
+		closed = errors.Join(closed, o.Disk.SyncDir(o.Dir))
+	}
 	if err = s.enter(o); err == nil {
 		return errors.Join(closed, s.own().takeOver(own.client.State()))
 	}
