@@ -42,7 +42,7 @@ type conn struct {
 	number uint64 // counts up with each new connection, and each request with a login
 	known  bool   // it showed a valid token or session
 	active bool   // a request is under way
-	asked  bool   // there was a request
+	served bool   // a request was answered
 	since  time.Time
 	faults int // requests that were refused, see Fault
 	turn   turn
@@ -60,7 +60,7 @@ func (cs *Connections) Listen(server *http.Server, l net.Listener) net.Listener 
 		cs.mu.Lock()
 		defer cs.mu.Unlock()
 		c.active = state == http.StateActive
-		c.asked = c.asked || c.active
+		c.served = c.served || state == http.StateIdle // a shutdown still drops a request that has just become active
 	}
 	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		return context.WithValue(ctx, connKey{}, connOf(c))
@@ -270,7 +270,7 @@ func (cs *Connections) isAwaited() bool {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	for c := range cs.open {
-		if !c.asked && time.Since(c.since) < requestTime {
+		if !c.served && time.Since(c.since) < requestTime {
 			return true
 		}
 	}
