@@ -1,0 +1,62 @@
+// Package sentences has the events, reasons and remedies that all SDK cores share. See package sdkspec.
+//
+// Each %s is a value for [fmt.Sprintf], and the comment names it. A day is in UTC, as in 2027-03-01.
+package sentences
+
+// Events, and reasons why a client is not valid. A remedy follows its sentence.
+const (
+	// Renewed is the event after a new grant.
+	Renewed = "the grant was renewed"
+	// InGrace has the last day of the license and the last day of its grace.
+	InGrace = "the license expired on %s; its last day of grace is %s"
+	// QuotaUsedUp is the event when the answer to a report has that flag.
+	QuotaUsedUp = "the license's quota is used up"
+	// SeatsTaken replaces the general text of LIMIT_EXCEEDED where the item is known to count seats.
+	SeatsTaken = "all seats are taken"
+	// Queued has the position, from 1.
+	Queued = "this device waits for a seat, at position %s of the queue"
+	// QueuedRemedy is for a client that is not valid while it is in the queue.
+	QueuedRemedy = "wait: the application gets the seat by itself"
+	// NoSeatCameFree has the seconds waited and the last position.
+	NoSeatCameFree = "no seat came free within %s s; this device was at position %s of the queue"
+
+	// NoGrant is the reason before the first check-in, and after a release.
+	NoGrant       = "nothing was granted yet"
+	NoGrantRemedy = "check in first"
+	// SeatFreed is the reason after the operator has freed the seat, and a check-in was refused.
+	SeatFreed       = "the operator freed this device's seat, and the license server gave it no new one"
+	SeatFreedRemedy = "ask the operator for a seat, and check in again"
+	// GrantTaken is the reason after another process of the directory has ended the grant.
+	GrantTaken = "another program of this device gave the seat back"
+	// GrantEnded has the moment, as in 2027-03-01 12:00:00.
+	GrantEnded       = "the grant ended at %s UTC"
+	GrantEndedRemedy = "check in again"
+	// LicenseEnded has the last day.
+	LicenseEnded       = "the license ended on %s"
+	LicenseEndedRemedy = "have the operator import a renewed license file"
+	// CreditUsed is the reason while nothing is left of the credit.
+	CreditUsed       = "the device has used all that was set aside for it"
+	CreditUsedRemedy = "connect to the license server, and send the waiting usage"
+	// OtherMachine is the reason in a directory that was copied or moved.
+	OtherMachine       = "the grant was given to another machine"
+	OtherMachineRemedy = "check in: this machine needs a grant of its own"
+	// FactsUnreadable has the names of the facts. Without them, the machine can't be told from another one.
+	FactsUnreadable       = "the license is bound to this machine's %s, which can't be read now"
+	FactsUnreadableRemedy = "let the application read the machine's ids, or run it as it ran when it was licensed"
+
+	// DeviceLicenseEnded has the last day.
+	DeviceLicenseEnded = "the device license ended on %s"
+	// DeviceLicenseUsedUp is the reason while it has no uses left.
+	DeviceLicenseUsedUp = "the device license has no uses left"
+)
+
+// Problems of the background work.
+const (
+	// Unsent is the problem of a program that ends without an answer from a server.
+	Unsent = "usage is kept on disk for the next run"
+	// WorkGoesOn follows the remedy of UNREACHABLE while the client is valid.
+	WorkGoesOn = "work goes on while the grant is valid"
+	// DirectoryDeleted has the path. The running program has written its state back.
+	DirectoryDeleted       = "%s was deleted, and this program wrote its state back; other usage in it is lost"
+	DirectoryDeletedRemedy = "keep cleaning tools away from this directory"
+)

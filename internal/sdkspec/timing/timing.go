@@ -1,0 +1,43 @@
+// Package timing has the times that all SDK cores share. See package sdkspec.
+package timing
+
+import "time"
+
+const (
+	// CallTimeout is the default time-out of a call that talks to a server.
+	CallTimeout = 10 * time.Second
+	// StartRenewal is how long a start waits for a renewal while the stored grant is valid.
+	StartRenewal = 2 * time.Second
+	// LastSend is how long the end of a program waits for a server [SDK-7].
+	LastSend = 5 * time.Second
+	// Look is how often the background work reads clock and directory. Timers stand still while a machine sleeps.
+	Look = 5 * time.Second
+	// RetryFirst is the first pause after a round without an answer. It doubles.
+	RetryFirst = time.Second
+	// RetryMax is the longest pause between two rounds of the background work, also after a refusal.
+	RetryMax = 3 * time.Minute
+	// Refresh is how long a running application goes without an exchange that could bring a revision.
+	Refresh = 24 * time.Hour
+	// MainRetry is how long a client stays with a standby before it tries the main again [CLI-7].
+	MainRetry = 5 * time.Minute
+	// LogEvery is how often each kind of problem is logged.
+	LogEvery = time.Hour
+
+	// QueuePauseMin is the shortest pause between two requests of a device that waits for a seat.
+	QueuePauseMin = 50 * time.Millisecond
+	// QueuePauseMax is the longest one. The server forgets a place after 15 seconds without a request.
+	QueuePauseMax = 10 * time.Second
+	// QueueRetry is the pause after a request of a waiting device has failed.
+	QueueRetry = time.Second
+	// QueueAgain is how long the background work waits for a lost seat, before it takes a new place.
+	QueueAgain = 24 * time.Hour
+
+	// LoanRenewal is how long before its end a borrowed grant may be renewed.
+	LoanRenewal = 5 * time.Minute
+	// PeriodSpread is the time over which a fleet asks for the quota of a new period.
+	PeriodSpread = 10 * time.Minute
+	// AdderInterval is the default time between two writes of an adder.
+	AdderInterval = time.Second
+	// CodeRepeat is how long a code must be out of sight to count again.
+	CodeRepeat = 3 * time.Second
+)

@@ -1,0 +1,84 @@
+// Written by "go test ./internal/sdkspec -update" from internal/sdkspec/sentences. Do not edit.
+package muster.client.internal;
+
+/** Constants that all SDKs share. */
+public final class Sentences {
+  /** This is the event after a new grant. */
+  public static final String RENEWED =
+      "the grant was renewed";
+  /** This has the last day of the license and the last day of its grace. */
+  public static final String IN_GRACE =
+      "the license expired on %s; its last day of grace is %s";
+  /** This is the event when the answer to a report has that flag. */
+  public static final String QUOTA_USED_UP =
+      "the license's quota is used up";
+  /** This replaces the general text of LIMIT_EXCEEDED where the item is known to count seats. */
+  public static final String SEATS_TAKEN =
+      "all seats are taken";
+  /** This has the position, from 1. */
+  public static final String QUEUED =
+      "this device waits for a seat, at position %s of the queue";
+  /** This is for a client that is not valid while it is in the queue. */
+  public static final String QUEUED_REMEDY =
+      "wait: the application gets the seat by itself";
+  /** This has the seconds waited and the last position. */
+  public static final String NO_SEAT_CAME_FREE =
+      "no seat came free within %s s; this device was at position %s of the queue";
+  /** This is the reason before the first check-in, and after a release. */
+  public static final String NO_GRANT =
+      "nothing was granted yet";
+  public static final String NO_GRANT_REMEDY =
+      "check in first";
+  /** This is the reason after the operator has freed the seat, and a check-in was refused. */
+  public static final String SEAT_FREED =
+      "the operator freed this device's seat, and the license server gave it no new one";
+  public static final String SEAT_FREED_REMEDY =
+      "ask the operator for a seat, and check in again";
+  /** This is the reason after another process of the directory has ended the grant. */
+  public static final String GRANT_TAKEN =
+      "another program of this device gave the seat back";
+  /** This has the moment, as in 2027-03-01 12:00:00. */
+  public static final String GRANT_ENDED =
+      "the grant ended at %s UTC";
+  public static final String GRANT_ENDED_REMEDY =
+      "check in again";
+  /** This has the last day. */
+  public static final String LICENSE_ENDED =
+      "the license ended on %s";
+  public static final String LICENSE_ENDED_REMEDY =
+      "have the operator import a renewed license file";
+  /** This is the reason while nothing is left of the credit. */
+  public static final String CREDIT_USED =
+      "the device has used all that was set aside for it";
+  public static final String CREDIT_USED_REMEDY =
+      "connect to the license server, and send the waiting usage";
+  /** This is the reason in a directory that was copied or moved. */
+  public static final String OTHER_MACHINE =
+      "the grant was given to another machine";
+  public static final String OTHER_MACHINE_REMEDY =
+      "check in: this machine needs a grant of its own";
+  /** This has the names of the facts. Without them, the machine can't be told from another one. */
+  public static final String FACTS_UNREADABLE =
+      "the license is bound to this machine's %s, which can't be read now";
+  public static final String FACTS_UNREADABLE_REMEDY =
+      "let the application read the machine's ids, or run it as it ran when it was licensed";
+  /** This has the last day. */
+  public static final String DEVICE_LICENSE_ENDED =
+      "the device license ended on %s";
+  /** This is the reason while it has no uses left. */
+  public static final String DEVICE_LICENSE_USED_UP =
+      "the device license has no uses left";
+  /** This is the problem of a program that ends without an answer from a server. */
+  public static final String UNSENT =
+      "usage is kept on disk for the next run";
+  /** This follows the remedy of UNREACHABLE while the client is valid. */
+  public static final String WORK_GOES_ON =
+      "work goes on while the grant is valid";
+  /** This has the path. The running program has written its state back. */
+  public static final String DIRECTORY_DELETED =
+      "%s was deleted, and this program wrote its state back; other usage in it is lost";
+  public static final String DIRECTORY_DELETED_REMEDY =
+      "keep cleaning tools away from this directory";
+
+  private Sentences() {}
+}

@@ -1,0 +1,42 @@
+// Written by "go test ./internal/sdkspec -update" from internal/sdkspec/timing. Do not edit.
+package muster.client.internal;
+
+/** Constants that all SDKs share. */
+public final class Timing {
+  /** This is the default time-out of a call that talks to a server. */
+  public static final long CALL_TIMEOUT_MILLIS = 10000;
+  /** This is how long a start waits for a renewal while the stored grant is valid. */
+  public static final long START_RENEWAL_MILLIS = 2000;
+  /** This is how long the end of a program waits for a server [SDK-7]. */
+  public static final long LAST_SEND_MILLIS = 5000;
+  /** This is how often the background work reads clock and directory. Timers stand still while a machine sleeps. */
+  public static final long LOOK_MILLIS = 5000;
+  /** This is the first pause after a round without an answer. It doubles. */
+  public static final long RETRY_FIRST_MILLIS = 1000;
+  /** This is the longest pause between two rounds of the background work, also after a refusal. */
+  public static final long RETRY_MAX_MILLIS = 180000;
+  /** This is how long a running application goes without an exchange that could bring a revision. */
+  public static final long REFRESH_MILLIS = 86400000;
+  /** This is how long a client stays with a standby before it tries the main again [CLI-7]. */
+  public static final long MAIN_RETRY_MILLIS = 300000;
+  /** This is how often each kind of problem is logged. */
+  public static final long LOG_EVERY_MILLIS = 3600000;
+  /** This is the shortest pause between two requests of a device that waits for a seat. */
+  public static final long QUEUE_PAUSE_MIN_MILLIS = 50;
+  /** This is the longest one. The server forgets a place after 15 seconds without a request. */
+  public static final long QUEUE_PAUSE_MAX_MILLIS = 10000;
+  /** This is the pause after a request of a waiting device has failed. */
+  public static final long QUEUE_RETRY_MILLIS = 1000;
+  /** This is how long the background work waits for a lost seat, before it takes a new place. */
+  public static final long QUEUE_AGAIN_MILLIS = 86400000;
+  /** This is how long before its end a borrowed grant may be renewed. */
+  public static final long LOAN_RENEWAL_MILLIS = 300000;
+  /** This is the time over which a fleet asks for the quota of a new period. */
+  public static final long PERIOD_SPREAD_MILLIS = 600000;
+  /** This is the default time between two writes of an adder. */
+  public static final long ADDER_INTERVAL_MILLIS = 1000;
+  /** This is how long a code must be out of sight to count again. */
+  public static final long CODE_REPEAT_MILLIS = 3000;
+
+  private Timing() {}
+}

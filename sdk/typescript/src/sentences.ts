@@ -1,0 +1,58 @@
+// Written by "go test ./internal/sdkspec -update" from internal/sdkspec/sentences. Do not edit.
+
+/** This is the event after a new grant. */
+export const RENEWED = "the grant was renewed";
+/** This has the last day of the license and the last day of its grace. */
+export const IN_GRACE = (a: string | number, b: string | number): string =>
+  `the license expired on ${a}; its last day of grace is ${b}`;
+/** This is the event when the answer to a report has that flag. */
+export const QUOTA_USED_UP = "the license's quota is used up";
+/** This replaces the general text of LIMIT_EXCEEDED where the item is known to count seats. */
+export const SEATS_TAKEN = "all seats are taken";
+/** This has the position, from 1. */
+export const QUEUED = (a: string | number): string =>
+  `this device waits for a seat, at position ${a} of the queue`;
+/** This is for a client that is not valid while it is in the queue. */
+export const QUEUED_REMEDY = "wait: the application gets the seat by itself";
+/** This has the seconds waited and the last position. */
+export const NO_SEAT_CAME_FREE = (a: string | number, b: string | number): string =>
+  `no seat came free within ${a} s; this device was at position ${b} of the queue`;
+/** This is the reason before the first check-in, and after a release. */
+export const NO_GRANT = "nothing was granted yet";
+export const NO_GRANT_REMEDY = "check in first";
+/** This is the reason after the operator has freed the seat, and a check-in was refused. */
+export const SEAT_FREED = "the operator freed this device's seat, and the license server gave it no new one";
+export const SEAT_FREED_REMEDY = "ask the operator for a seat, and check in again";
+/** This is the reason after another process of the directory has ended the grant. */
+export const GRANT_TAKEN = "another program of this device gave the seat back";
+/** This has the moment, as in 2027-03-01 12:00:00. */
+export const GRANT_ENDED = (a: string | number): string =>
+  `the grant ended at ${a} UTC`;
+export const GRANT_ENDED_REMEDY = "check in again";
+/** This has the last day. */
+export const LICENSE_ENDED = (a: string | number): string =>
+  `the license ended on ${a}`;
+export const LICENSE_ENDED_REMEDY = "have the operator import a renewed license file";
+/** This is the reason while nothing is left of the credit. */
+export const CREDIT_USED = "the device has used all that was set aside for it";
+export const CREDIT_USED_REMEDY = "connect to the license server, and send the waiting usage";
+/** This is the reason in a directory that was copied or moved. */
+export const OTHER_MACHINE = "the grant was given to another machine";
+export const OTHER_MACHINE_REMEDY = "check in: this machine needs a grant of its own";
+/** This has the names of the facts. Without them, the machine can't be told from another one. */
+export const FACTS_UNREADABLE = (a: string | number): string =>
+  `the license is bound to this machine's ${a}, which can't be read now`;
+export const FACTS_UNREADABLE_REMEDY = "let the application read the machine's ids, or run it as it ran when it was licensed";
+/** This has the last day. */
+export const DEVICE_LICENSE_ENDED = (a: string | number): string =>
+  `the device license ended on ${a}`;
+/** This is the reason while it has no uses left. */
+export const DEVICE_LICENSE_USED_UP = "the device license has no uses left";
+/** This is the problem of a program that ends without an answer from a server. */
+export const UNSENT = "usage is kept on disk for the next run";
+/** This follows the remedy of UNREACHABLE while the client is valid. */
+export const WORK_GOES_ON = "work goes on while the grant is valid";
+/** This has the path. The running program has written its state back. */
+export const DIRECTORY_DELETED = (a: string | number): string =>
+  `${a} was deleted, and this program wrote its state back; other usage in it is lost`;
+export const DIRECTORY_DELETED_REMEDY = "keep cleaning tools away from this directory";

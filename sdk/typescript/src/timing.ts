@@ -1,0 +1,36 @@
+// Written by "go test ./internal/sdkspec -update" from internal/sdkspec/timing. Do not edit.
+
+/** This is the default time-out of a call that talks to a server. */
+export const CALL_TIMEOUT_MS = 10000;
+/** This is how long a start waits for a renewal while the stored grant is valid. */
+export const START_RENEWAL_MS = 2000;
+/** This is how long the end of a program waits for a server [SDK-7]. */
+export const LAST_SEND_MS = 5000;
+/** This is how often the background work reads clock and directory. Timers stand still while a machine sleeps. */
+export const LOOK_MS = 5000;
+/** This is the first pause after a round without an answer. It doubles. */
+export const RETRY_FIRST_MS = 1000;
+/** This is the longest pause between two rounds of the background work, also after a refusal. */
+export const RETRY_MAX_MS = 180000;
+/** This is how long a running application goes without an exchange that could bring a revision. */
+export const REFRESH_MS = 86400000;
+/** This is how long a client stays with a standby before it tries the main again [CLI-7]. */
+export const MAIN_RETRY_MS = 300000;
+/** This is how often each kind of problem is logged. */
+export const LOG_EVERY_MS = 3600000;
+/** This is the shortest pause between two requests of a device that waits for a seat. */
+export const QUEUE_PAUSE_MIN_MS = 50;
+/** This is the longest one. The server forgets a place after 15 seconds without a request. */
+export const QUEUE_PAUSE_MAX_MS = 10000;
+/** This is the pause after a request of a waiting device has failed. */
+export const QUEUE_RETRY_MS = 1000;
+/** This is how long the background work waits for a lost seat, before it takes a new place. */
+export const QUEUE_AGAIN_MS = 86400000;
+/** This is how long before its end a borrowed grant may be renewed. */
+export const LOAN_RENEWAL_MS = 300000;
+/** This is the time over which a fleet asks for the quota of a new period. */
+export const PERIOD_SPREAD_MS = 600000;
+/** This is the default time between two writes of an adder. */
+export const ADDER_INTERVAL_MS = 1000;
+/** This is how long a code must be out of sight to count again. */
+export const CODE_REPEAT_MS = 3000;
