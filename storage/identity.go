@@ -194,6 +194,7 @@ func findMachine(f *identityFile, here machine.Facts) (digest [32]byte, found, c
 		digest := recorded.Digest()
 		name := hex.EncodeToString(digest[:])
 		replaced, known := f.Replaced[name]
+		here := machine.Present().Like(recorded, here) // a further network card changes nothing
 		switch {
 		case known && replaced.Same(here):
 			return digest, true, false

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// diskSerial is the serial number of the first disk that tells one to everybody.
-func diskSerial() string {
+// diskSerials are the serial numbers of the fixed disks that tell one to everybody, in the order of the disks' names.
+func diskSerials() (serials []string) {
 	disks, _ := filepath.Glob("/sys/block/*")
 	slices.Sort(disks)
 	for _, disk := range disks {
@@ -14,8 +14,8 @@ func diskSerial() string {
 			continue
 		}
 		if serial := firstOf(filepath.Join(disk, "device/wwid"), filepath.Join(disk, "wwid"), filepath.Join(disk, "device/serial"), filepath.Join(disk, "serial")); !isPlaceholder(serial) {
-			return serial
+			serials = append(serials, serial)
 		}
 	}
-	return ""
+	return serials
 }

@@ -2,4 +2,4 @@
 
 package machine
 
-func diskSerial() string { return "" }
+func diskSerials() []string { return nil }

@@ -3,7 +3,7 @@
 // the time since the machine was started ([BootClock]).
 //
 // The caller calls [Read] once, at a start, and compares the [Facts] with those that
-// it kept. A fact that cannot be read is zero. Facts are digests: the values
+// it kept. A machine may have several network cards and disks: [Parts] finds the one that was kept. A fact that cannot be read is zero. Facts are digests: the values
 // themselves never leave the package.
 package machine
 
@@ -137,7 +137,7 @@ func (f Facts) Digest() [32]byte {
 var Device = sync.OnceValue(func() Facts {
 	f := Read()
 	if f[BoardSerial] == (Fact{}) {
-		f.Set(BoardSerial, diskSerial())
+		f.Set(BoardSerial, first(diskSerials()))
 	}
 	return f
 })

@@ -16,7 +16,7 @@ func read() [count]string {
 			firstOf(credential("board-serial"), "/sys/class/dmi/id/board_serial"),
 			firstOf(credential("product-uuid"), "/sys/class/dmi/id/product_uuid"), firstOf("/proc/device-tree/serial-number"),
 		),
-		MAC: mac(),
+		MAC: first(cards()),
 	}
 }
 
@@ -52,8 +52,8 @@ func cpu() string {
 	return strings.Join(parts, ";")
 }
 
-// mac is the lowest hardware address of a physical network card.
-func mac() string {
+// cards are the hardware addresses of the physical network cards, lowest first.
+func cards() []string {
 	interfaces, _ := net.Interfaces()
 	var found []string
 	for _, i := range interfaces {
@@ -63,8 +63,5 @@ func mac() string {
 		}
 	}
 	slices.Sort(found)
-	if len(found) == 0 {
-		return ""
-	}
-	return found[0]
+	return found
 }

@@ -5,13 +5,37 @@ package machine
 import (
 	"net"
 	"os"
+	"os/exec"
+	"runtime"
 	"slices"
+	"strings"
+	"sync"
 )
 
-// read knows the host's name and network cards only: this platform has no
-// portable source for the rest, so a server on it is better bound by key.
+// read knows two facts, too few to bind a grant or a server to. Device licenses of released versions rely on that.
 func read() (raw [count]string) {
-	raw[MachineID], _ = os.Hostname()
+	if raw[BoardSerial] = hostID(); raw[BoardSerial] == "" && runtime.GOOS != "darwin" {
+		raw[MachineID], _ = os.Hostname()
+	}
+	raw[MAC] = first(cards())
+	return raw
+}
+
+// hostID is the platform UUID of a Mac, or the id of another system. The host name is none: macOS takes it from the
+// network.
+var hostID = sync.OnceValue(func() string {
+	if runtime.GOOS == "darwin" {
+		// The output counts, not the error: a host's handler for SIGCHLD may take the exit status.
+		listing, _ := exec.Command("/usr/sbin/ioreg", "-rd1", "-c", "IOPlatformExpertDevice").Output()
+		return platformUUID(string(listing))
+	}
+	hostid, _ := os.ReadFile("/etc/hostid")
+	machineID, _ := os.ReadFile("/etc/machine-id")
+	return serial(strings.TrimSpace(string(hostid)), strings.TrimSpace(string(machineID)))
+})
+
+// cards are the hardware addresses that makers have given to network cards, lowest first.
+func cards() []string {
 	interfaces, _ := net.Interfaces()
 	var found []string
 	for _, i := range interfaces {
@@ -20,8 +44,5 @@ func read() (raw [count]string) {
 		}
 	}
 	slices.Sort(found)
-	if len(found) > 0 {
-		raw[MAC] = found[0]
-	}
-	return raw
+	return found
 }

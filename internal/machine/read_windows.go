@@ -16,7 +16,7 @@ func read() [count]string {
 		MachineID:   registered(`SOFTWARE\Microsoft\Cryptography`, "MachineGuid"),
 		CPU:         registered(`HARDWARE\DESCRIPTION\System\CentralProcessor\0`, "VendorIdentifier", "Identifier", "ProcessorNameString"),
 		BoardSerial: smbiosSerial(firmwareTable()),
-		MAC:         mac(),
+		MAC:         first(cards()),
 	}
 }
 
@@ -55,8 +55,8 @@ func firmwareTable() []byte {
 	return b[header:min(len(b), header+int(binary.LittleEndian.Uint32(b[4:])))]
 }
 
-// mac is the lowest hardware address of a physical network card, as it came from its maker.
-func mac() string {
+// cards are the hardware addresses of the physical network cards, as they came from their makers, lowest first.
+func cards() []string {
 	const hardware = 1 // in InterfaceAndOperStatusFlags: the interface is a network card
 	interfaces, _ := net.Interfaces()
 	var found []string
@@ -71,8 +71,5 @@ func mac() string {
 		}
 	}
 	slices.Sort(found)
-	if len(found) == 0 {
-		return ""
-	}
-	return found[0]
+	return found
 }
