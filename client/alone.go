@@ -65,6 +65,9 @@ func deviceCode(uuid license.UUID, mark uint64) license.DeviceCode {
 func (c *Client) checkInAlone(use *Use) (*license.Grant, error) {
 	g, err := verifyAlone(c.alone, use, c.options.Vendor)
 	if err == nil {
+		c.mu.Lock()
+		c.findParts(g)
+		c.mu.Unlock()
 		err = holdsFor(g, c.state.UUID, c.machine)
 	}
 	if err == nil && g.Credit > 0 && c.options.Terms&protocol.TermCredit == 0 {
@@ -104,8 +107,17 @@ func holdsFor(g *license.Grant, uuid license.UUID, mark uint64) error {
 	if g.Client == uuid && sameMachine {
 		return nil
 	}
+	if what := unreadable(g.Machine, mark); what != "" && g.Client == uuid {
+		return unreadableError(what)
+	}
 	return fmt.Errorf("%w; get one for this device's code, %v", ErrOtherDevice, own)
 }
+
+// unreadableError is an [ErrOtherDevice] on a machine that may be the right one.
+type unreadableError string
+
+func (e unreadableError) Error() string { return string(e) }
+func (unreadableError) Unwrap() error   { return ErrOtherDevice }
 
 // lasts returns an [ErrLicenseOver] when the time of a device license is over.
 func lasts(g *license.Grant, now time.Time, code license.DeviceCode) error {

@@ -9,9 +9,6 @@ import (
 	"muster/protocol"
 )
 
-// borrowedRenewal is how long before its end a borrowed grant may be renewed.
-const borrowedRenewal = 5 * time.Minute
-
 // Borrow checks in for a seat that the device keeps without contact until a time [BORROW-1]. Only
 // [Client.Release] returns it earlier. A refusal leaves the grant that the client has.
 func (c *Client) Borrow(ctx context.Context, use Use, until time.Time) (g *license.Grant, err error) {

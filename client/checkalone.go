@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/internal/machine"
+	"muster/internal/sdkspec/sentences"
 	"muster/license"
 )
 
@@ -20,6 +21,9 @@ func checkAlone(device *license.DeviceLicense, o *CheckOptions) *Diagnosis {
 		step.Remedy = "get a device license for this application and device from the vendor or the operator"
 		if refusal := (*Error)(nil); errors.As(err, &refusal) {
 			step.What, step.Remedy = refusal.What(), refusal.Remedy()
+		}
+		if errors.As(err, new(unreadableError)) {
+			step.Remedy = sentences.FactsUnreadableRemedy
 		}
 		d.OK, d.Summary = false, "An application gets no license: "+step.What+"."
 	}
@@ -38,9 +42,9 @@ func describeAlone(device *license.DeviceLicense, o *CheckOptions) (string, erro
 	if err != nil {
 		return "", err
 	}
-	uuid := cmp.Or(o.UUID, license.UUID(g.Client))
-	mark := markOf(uuid, machine.Device())
-	if err := holdsFor(g, uuid, mark); err != nil && o.UUID == (license.UUID{}) {
+	uuid := sameHardBound(cmp.Or(o.UUID, license.UUID(g.Client)), g.Client)
+	mark := markOf(uuid, boundFacts(g, machine.Device()))
+	if err := holdsFor(g, uuid, mark); err != nil && o.UUID == (license.UUID{}) && unreadable(g.Machine, mark) == "" {
 		return "", ErrOtherDevice // the code of this device is not known
 	} else if err != nil {
 		return "", err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"muster/internal/machine"
+	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
 )
@@ -384,16 +385,13 @@ func nextStart(g *license.Grant, after time.Time) (first time.Time, ok bool) {
 	return first, g.Every != 0 && (g.Expires == 0 || first.Unix() < g.Expires)
 }
 
-// periodSpread is the time over which a fleet asks for the quota of a new period.
-const periodSpread = 10 * time.Minute
-
 // renewal draws the moment between half of the grant and its end, less the time
 // of an exchange, but no more than a quarter: a strict grant lasts minutes only.
 // The draw is a hash of the signed grant, which no two devices have in common
 // and which is kept with the grant.
 func renewal(g *license.Grant, signed []byte, exchange time.Duration) time.Time {
 	issued, end := time.Unix(g.Issued, 0), time.Unix(g.ActiveUntil, 0)
-	if last := end.Add(-2 * borrowedRenewal); g.Flags&license.GrantBorrowed != 0 && last.After(issued) {
+	if last := end.Add(-2 * timing.LoanRenewal); g.Flags&license.GrantBorrowed != 0 && last.After(issued) {
 		issued = last
 	}
 	life := end.Sub(issued)
@@ -405,7 +403,7 @@ func renewal(g *license.Grant, signed []byte, exchange time.Duration) time.Time 
 	draw := binary.BigEndian.Uint64(sum[:])
 	at := issued.Add(life/2 + time.Duration(draw%uint64(room)))
 	first, ok := nextStart(g, issued)
-	early := first.Add(time.Duration(draw % uint64(periodSpread)))
+	early := first.Add(time.Duration(draw % uint64(timing.PeriodSpread)))
 	if ok && early.Before(at) {
 		return early
 	}
@@ -415,6 +413,7 @@ func renewal(g *license.Grant, signed []byte, exchange time.Duration) time.Time 
 // holdGrant goes by a verified grant, that of the state.
 func (c *Client) holdGrant(g *license.Grant) {
 	c.grant, c.renewAt = g, renewal(g, c.state.Grant, c.options.Timeout)
+	c.findParts(g)
 	moved := c.key.ProjectID != "" && c.key.ProjectID != g.Project
 	known := protocol.MachineToBind(c.machine)
 	changed := g.Machine != 0 && known != 0 && g.Machine != known && !c.machineSent // a new network card: the next one must not make two

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"muster/internal/machine"
+	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
 )
@@ -181,7 +182,7 @@ func New(o Options) (*Client, error) {
 		return nil, fmt.Errorf("client: %w", err)
 	}
 	if o.Timeout == 0 {
-		o.Timeout = 10 * time.Second
+		o.Timeout = timing.CallTimeout
 	}
 	c := &Client{
 		options: o, key: key, alone: alone, addresses: addresses, state: o.State, nextID: random32(), linger: linger,
@@ -193,6 +194,7 @@ func New(o Options) (*Client, error) {
 	if c.options.Machine == (machine.Facts{}) {
 		c.options.Machine = machine.Device()
 	}
+	c.keepHardBound()
 	c.markMachine()
 	if len(c.state.Grant) > 0 && alone == nil {
 		if err := c.restoreGrant(); err != nil {
@@ -205,6 +207,9 @@ func New(o Options) (*Client, error) {
 // Hurry makes requests fail where no server answers, instead of trying again until their time is
 // over. It is for the last ones of a program, which should not take longer because it is offline.
 func (c *Client) Hurry() { c.hurry.Store(true) }
+
+// Relax ends [Client.Hurry], for a program that goes on after all.
+func (c *Client) Relax() { c.hurry.Store(false) }
 
 func random32() uint32 {
 	var b [4]byte
@@ -311,27 +316,4 @@ func (c *Client) Ping(ctx context.Context) (time.Time, error) {
 		return time.Time{}, err
 	}
 	return time.UnixMilli(int64(a.Time)), nil
-}
-
-// markMachine makes the mark of this machine, which depends on the client UUID [CLI-13].
-func (c *Client) markMachine() { c.machine = markOf(c.state.UUID, c.options.Machine) }
-
-func markOf(uuid license.UUID, of machine.Facts) uint64 {
-	var facts [protocol.MachineFacts][32]byte
-	for i := range facts {
-		facts[i] = of[i]
-	}
-	return protocol.MachineMark(protocol.UUID(uuid), facts)
-}
-
-// Elsewhere says that the grant was given to another machine, and does not hold on this one: the
-// state was copied or moved. A check-in asks for one that does.
-func (c *Client) Elsewhere() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.elsewhere()
-}
-
-func (c *Client) elsewhere() bool {
-	return c.grant != nil && c.grant.Machine != 0 && !protocol.SameMachine(c.grant.Machine, c.machine)
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
 )
@@ -291,7 +292,7 @@ func (c *Client) hangUpLater(last *protocol.Answer) {
 	}
 	wait := c.linger
 	if last != nil {
-		wait += min(time.Duration(last.RetryAfter)*time.Millisecond, askAgainMost)
+		wait += min(time.Duration(last.RetryAfter)*time.Millisecond, timing.QueuePauseMax)
 	}
 	var timer *time.Timer
 	timer = time.AfterFunc(wait, func() {

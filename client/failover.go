@@ -11,13 +11,12 @@ import (
 	"strings"
 	"time"
 
+	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
 )
 
-// mainRetry is how long a connection to a standby is used before the main is
-// asked again [CLI-7].
-const mainRetry = 5 * time.Minute
+const mainRetry = timing.MainRetry
 
 // attemptDefault bounds what is tried at one address when the caller set no bound.
 const attemptDefault = 10 * time.Second

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
+	"muster/internal/sdkspec/sentences"
+	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
 )
@@ -43,15 +46,8 @@ type queued struct {
 	place    string
 }
 
-// The server forgets a place after 15 seconds without a request.
-const (
-	askAgainLeast = 50 * time.Millisecond
-	askAgainMost  = 10 * time.Second
-	askAfterFault = time.Second
-)
-
 func queuedOf(a *protocol.Answer) queued {
-	askAgain := min(max(time.Duration(a.RetryAfter)*time.Millisecond, askAgainLeast), askAgainMost)
+	askAgain := min(max(time.Duration(a.RetryAfter)*time.Millisecond, timing.QueuePauseMin), timing.QueuePauseMax)
 	return queued{int(a.QueuePosition), askAgain, string(a.Place)}
 }
 
@@ -87,7 +83,7 @@ func (c *Client) Await(ctx context.Context, wait Wait, checkIn func(Extras) erro
 			break
 		}
 		if pause, err = w.ask(ctx); err != nil && !final(err) {
-			pause = jittered(askAfterFault)
+			pause = jittered(timing.QueueRetry)
 		}
 	}
 	if goesOn(err) {
@@ -165,7 +161,8 @@ func (w *waiter) note(at queued) {
 
 // timeOver is the refusal at the end of the wait. last is the error of the last request.
 func (w *waiter) timeOver(last error) error {
-	what := fmt.Sprintf("no seat came free within %v; this device was at position %d of the queue", w.For, w.position)
+	seconds := strconv.FormatFloat(w.For.Round(time.Second/10).Seconds(), 'f', -1, 64)
+	what := fmt.Sprintf(sentences.NoSeatCameFree, seconds, strconv.Itoa(w.position))
 	if !final(last) {
 		what += ", and its last request failed: " + last.Error()
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
 )
@@ -37,7 +38,7 @@ type counter struct {
 // next one, and is a problem of [Spool.Run].
 func (s *Spool) Adder(interval time.Duration) *Adder {
 	if interval <= 0 {
-		interval = time.Second
+		interval = timing.AdderInterval
 	}
 	a := &Adder{spool: s, done: make(chan struct{}), sums: map[string]uint64{}}
 	a.grants = map[string]*license.Grant{}
@@ -57,10 +58,7 @@ func (a *Adder) run(interval time.Duration) {
 		case <-ticker.C:
 		}
 		if err := a.Flush(); err != nil {
-			select {
-			case a.spool.adders.problems <- err:
-			default: // one is waiting
-			}
+			a.spool.report(err)
 		}
 	}
 }
@@ -190,8 +188,6 @@ func (s *Spool) FlushAdders() error { return s.adders.each((*Adder).Flush) }
 
 // adders are those of a spool that may have sums.
 type adders struct {
-	problems chan error // of writes in the background, for Run
-
 	mu     sync.Mutex
 	closed bool
 	all    []*Adder

@@ -10,6 +10,7 @@ import (
 
 	"muster/client"
 	"muster/internal/files"
+	"muster/internal/sdkspec/sentences"
 	"muster/license"
 )
 
@@ -43,7 +44,7 @@ func DeviceCode(product string, options ...Option) (code license.DeviceCode, err
 	if err := s.open(func(*Options) error { return nil }); err != nil {
 		return code, err
 	}
-	return client.DeviceCode(s.options.UUID, readMachine()), nil
+	return client.DeviceCode(s.options.UUID, s.options.machine), nil
 }
 
 // DeviceCode is the code of this spool's client UUID, on this machine.
@@ -82,7 +83,7 @@ func (s *Spool) enterAlone(o *Options) error {
 	}
 	s.damaged(damage)
 	state := client.State{UUID: o.UUID, Times: counts.Times}
-	own, err := newStream(o, &folder{disk: o.Disk, lock: free{}, sending: free{}, kept: kept{State: state}})
+	own, err := newStream(o, &folder{inMemory: true, disk: o.Disk, lock: free{}, sending: free{}, kept: kept{State: state}})
 	if err != nil {
 		return err
 	}
@@ -107,15 +108,14 @@ func (s *Spool) checkInAlone() (*license.Grant, error) {
 	return s.Grant(), nil
 }
 
-const (
-	getLicense = "give that code to the vendor or the operator, and enter the new device license"
-	usesUsedUp = "the device license has no uses left"
-)
+const getLicense = "give that code to the vendor or the operator, and enter the new device license"
 
 // reasonAlone is [Spool.reason] under a device license.
 func (s *Spool) reasonAlone() *NotValid {
 	g, unfit := s.Grant(), s.own().unfit
 	switch {
+	case errors.Is(unfit, client.ErrOtherDevice) && s.own().client.Unreadable() != "":
+		return &NotValid{"", unfit.Error(), sentences.FactsUnreadableRemedy, ErrElsewhere}
 	case errors.Is(unfit, client.ErrOtherDevice):
 		return &NotValid{"", unfit.Error(), getLicense, ErrElsewhere}
 	case unfit != nil:
@@ -124,13 +124,13 @@ func (s *Spool) reasonAlone() *NotValid {
 		return s.aloneOver(g)
 	}
 	if left, limited := s.Left(); limited && left == 0 {
-		return s.needsNew(g, usesUsedUp, client.ErrCredit)
+		return s.needsNew(g, sentences.DeviceLicenseUsedUp, client.ErrCredit)
 	}
 	return nil
 }
 
 func (s *Spool) aloneOver(g *license.Grant) *NotValid {
-	return s.needsNew(g, "the device license ended on "+lastDay(g.ActiveUntil), ErrGrantOver)
+	return s.needsNew(g, fmt.Sprintf(sentences.DeviceLicenseEnded, lastDay(g.ActiveUntil)), ErrGrantOver)
 }
 
 func (s *Spool) needsNew(g *license.Grant, what string, cause error) *NotValid {
@@ -167,7 +167,7 @@ func (s *Spool) runAlone(ctx context.Context, failed func(error)) {
 			return
 		case <-s.life.Done():
 			return
-		case err := <-s.adders.problems:
+		case err := <-s.problems:
 			failed(err)
 		}
 	}

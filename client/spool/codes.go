@@ -5,11 +5,12 @@ import (
 	"hash/maphash"
 	"sync"
 	"time"
+
+	"muster/internal/sdkspec/timing"
 )
 
 const (
-	// repeatWindow is how long after its last sighting a code counts again.
-	repeatWindow = 3 * time.Second
+	repeatWindow = timing.CodeRepeat
 	// codesMax is how many codes are remembered. The one that was not seen for the longest goes first.
 	codesMax = 4096
 )

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
 )
@@ -125,16 +126,16 @@ func hostLabel() string {
 // three minutes, so each kind is written at most once an hour.
 func logProblems() func(error) {
 	type kind struct {
-		code            protocol.Code
-		damaged, unsent bool
+		code                     protocol.Code
+		damaged, unsent, deleted bool
 	}
 	var mu sync.Mutex
 	logged := map[kind]time.Time{}
 	return func(err error) {
 		mu.Lock()
 		defer mu.Unlock()
-		k := kind{client.CodeOf(err), errors.Is(err, ErrDamaged), errors.Is(err, ErrUnsent)}
-		if time.Since(logged[k]) >= time.Hour {
+		k := kind{client.CodeOf(err), errors.Is(err, ErrDamaged), errors.Is(err, ErrUnsent), errors.Is(err, ErrDeleted)}
+		if time.Since(logged[k]) >= timing.LogEvery {
 			logged[k] = time.Now()
 			log.Print("muster: ", err)
 		}

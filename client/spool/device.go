@@ -61,7 +61,8 @@ func deviceUUID(o *Options) (uuid license.UUID, damage, err error) {
 	case err != nil && !missing(err):
 		return uuid, nil, err
 	}
-	here := readMachine()
+	here := machine.Present().Like(known.Machine, readMachine())
+	o.machine = here
 	if o.Copied == CopyAsks && known.Machine.Other(here) {
 		return uuid, nil, fmt.Errorf("%s: %w", o.Dir, ErrCopied)
 	}
@@ -175,7 +176,7 @@ func (o *Options) ownPart() (dir string, err error) {
 		}
 		known := device{}
 		switch err := read(o.Disk, part.devicePath(), deviceName, &known); {
-		case err == nil && !known.Machine.Other(here), n == 0 && err != nil: // opening it finds faults
+		case err == nil && !known.Machine.Other(machine.Present().Like(known.Machine, here)), n == 0 && err != nil: // opening it finds faults
 			return part.Dir, nil
 		case errors.Is(err, ErrDamaged):
 			continue

@@ -47,6 +47,7 @@
 //	borrowed-…        the newest borrowed grant of an application, for its other processes
 //	ended-…           which grants a release or a revision has ended, and which uses have borrowed
 //	running-…         held by a process without a folder while it has a grant
+//	hard-bound        the hard-bound UUID that the directory goes on with, where the machine has several
 //	uses              under a device license: what was used of it, and the latest time
 //	damaged/          what was set aside
 //	machine-1/ …      the same for other machines, to which the directory was copied
@@ -68,6 +69,8 @@
 // A file that is damaged is set aside and reported, see [Spool.Damaged]. Without its
 // state a folder does not say which of its sheets were sent: all of it is set
 // aside. So damage can lose usage, which is reported, but never counts it twice.
+//
+// A running process writes its folder back when the directory is deleted, see restore.go.
 //
 // A spool does not belong into backups: what was not sent yet when the backup was
 // made would be sent again after it is restored.

@@ -3,11 +3,15 @@ package spool
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"muster/client"
+	"muster/internal/sdkspec/sentences"
+	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
 )
@@ -17,21 +21,25 @@ type EventKind string
 
 // The kinds of events. Each comes once when its condition begins.
 const (
-	// Renewed means that a check-in has replaced an earlier grant.
+	// Renewed means that a check-in has replaced an earlier grant, or brought one after Ended or a refusal's UsedUp.
 	Renewed EventKind = "renewed"
 	// InGrace means that the license has expired, and serves its days of grace.
 	InGrace EventKind = "in-grace"
 	// Ended means that the grant's time is over, that a revision has ended it, or that the device has lost a seat
-	// which the operator freed.
+	// which the operator freed or another program gave back.
 	Ended EventKind = "ended"
 	// UsedUp means that the device's credit or the license's quota is used up.
 	UsedUp EventKind = "used-up"
+	// Queued means that the background work waits for a seat that was lost. It comes with each new position.
+	Queued EventKind = "queued"
 )
 
 // Event is a change of the license that an application may want to show.
 type Event struct {
 	Kind EventKind
 	Text string // a sentence for people
+	// Position is that of [Queued], from 1.
+	Position int
 }
 
 // eventsMax is how many events wait to be read. The oldest go first.
@@ -52,13 +60,16 @@ type events struct {
 	holds  map[EventKind]bool // conditions that were told
 	// The causes of UsedUp.
 	noCredit bool
-	alone    bool   // that credit is one of a device license
-	refused  string // why the last check-in got 120
-	flagged  uint32 // the item of which a report was told so
+	alone    bool          // that credit is one of a device license
+	refused  *client.Error // the last check-in got 120
+	flagged  uint32        // the item of which a report was told so
 
 	reported uint32 // the item of the last accepted report
 	freed    uint32 // the item whose seat the operator has freed
 	dropped  bool   // its grant, after a refused check-in
+	taken    bool   // the grant, by another program
+	lapsed   bool   // Ended was told since the last grant
+	position int    // of the background work in the server's queue
 }
 
 func (e *events) init() {
@@ -66,10 +77,10 @@ func (e *events) init() {
 }
 
 // emit never waits. The caller holds mu.
-func (e *events) emit(kind EventKind, text string) {
+func (e *events) emit(event Event) {
 	for !e.closed {
 		select {
-		case e.queue <- Event{kind, text}:
+		case e.queue <- event:
 			return
 		default:
 		}
@@ -83,20 +94,21 @@ func (e *events) emit(kind EventKind, text string) {
 // set emits an event if its condition begins. The caller holds mu.
 func (e *events) set(kind EventKind, holds bool, text string) {
 	if holds && !e.holds[kind] {
-		e.emit(kind, text)
+		e.emit(Event{Kind: kind, Text: text})
+		e.lapsed = e.lapsed || kind == Ended
 	}
 	e.holds[kind] = holds
 }
 
 func (e *events) setUsedUp() {
-	if e.refused != "" {
-		e.set(UsedUp, true, e.refused)
+	if e.refused != nil {
+		e.set(UsedUp, true, e.refused.What())
 	} else if e.flagged != 0 {
-		e.set(UsedUp, true, "the license's quota is used up")
+		e.set(UsedUp, true, sentences.QuotaUsedUp)
 	} else if e.alone {
-		e.set(UsedUp, e.noCredit, usesUsedUp)
+		e.set(UsedUp, e.noCredit, sentences.DeviceLicenseUsedUp)
 	} else {
-		e.set(UsedUp, e.noCredit, creditUsed(nil).What)
+		e.set(UsedUp, e.noCredit, sentences.CreditUsed)
 	}
 }
 
@@ -135,16 +147,51 @@ func (e *events) revoked(text string) {
 	e.set(Ended, true, text)
 }
 
+// grantTaken notes that another program has given the seat back.
+func (e *events) grantTaken() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.taken = true
+	e.set(Ended, true, sentences.GrantTaken)
+}
+
+// queued notes the position of the background work in the server's queue; 0: it has left.
+func (e *events) queued(position int) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.position = position
+	if position > 0 {
+		e.emit(Event{Queued, fmt.Sprintf(sentences.Queued, strconv.Itoa(position)), position})
+	}
+}
+
+// forgetWait drops the events of a wait that was over before the application could listen.
+func (e *events) forgetWait() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for range len(e.queue) {
+		<-e.queue
+	}
+	clear(e.holds)
+}
+
+// loss is what the events know of a grant that is gone or over.
+type loss struct {
+	dropped, taken, lapsed bool
+	refused                *client.Error
+	position               int
+}
+
+func (e *events) loss() loss {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return loss{e.dropped, e.taken, e.lapsed, e.refused, e.position}
+}
+
 func (e *events) isFreed(item uint32) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.freed == item
-}
-
-func (e *events) isDropped() bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.dropped
 }
 
 func (e *events) close() {
@@ -164,23 +211,24 @@ func (s *Spool) noteCheckIn(before *license.Grant, err error) {
 	defer e.mu.Unlock()
 	switch {
 	case err == nil:
-		e.freed, e.dropped, e.refused, e.flagged, e.holds[Ended] = 0, false, "", 0, false
-		e.checkIns.Add(1)
-		if before != nil {
-			e.emit(Renewed, "the grant was renewed")
+		if before != nil || e.lapsed || e.refused != nil {
+			e.emit(Event{Kind: Renewed, Text: sentences.Renewed})
 		}
+		e.freed, e.flagged, e.refused = 0, 0, nil
+		e.dropped, e.taken, e.lapsed, e.holds[Ended] = false, false, false, false
+		e.checkIns.Add(1)
 		select {
 		case e.granted <- struct{}{}:
 		default:
 		}
 	case refused(err):
-		e.refused = ""
+		e.refused = nil
 		if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Code == protocol.LimitExceeded {
-			e.refused = refusal.What()
+			e.refused = refusal
 		}
 		if before != nil && g == nil && e.freed == before.Item {
 			e.dropped = true
-			e.set(Ended, true, seatLost)
+			e.set(Ended, true, sentences.SeatFreed)
 		}
 	}
 	e.noCredit = limited && left == 0
@@ -201,7 +249,7 @@ func (s *Spool) noteTime() time.Duration {
 	checkIns := s.events.checkIns.Load()
 	g, now := s.Grant(), s.Now()
 	if g == nil {
-		return lookEvery
+		return timing.Look
 	}
 	over := grantOver(g, now.Unix())
 	if s.alone != nil {
@@ -210,10 +258,10 @@ func (s *Spool) noteTime() time.Duration {
 	s.events.mu.Lock()
 	defer s.events.mu.Unlock()
 	if s.events.checkIns.Load() != checkIns { // the grant may be the one before a check-in
-		return lookEvery
+		return timing.Look
 	}
-	second, wait := now.Unix(), lookEvery
-	grace := "the license expired on " + lastDay(g.Expires) + "; its last day of grace is " + lastDay(g.GraceUntil)
+	second, wait := now.Unix(), timing.Look
+	grace := fmt.Sprintf(sentences.InGrace, lastDay(g.Expires), lastDay(g.GraceUntil))
 	s.events.set(InGrace, g.Expires <= second && second < g.GraceUntil, grace)
 	s.events.set(Ended, second >= g.ActiveUntil, over.What)
 	for _, change := range []int64{g.Expires, g.ActiveUntil} {
@@ -228,6 +276,7 @@ func (s *Spool) noteTime() time.Duration {
 func (s *Spool) watch(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	look := func() time.Duration {
+		s.restore()
 		s.follow()
 		s.noteCredit() // other processes use it too
 		return s.noteTime()

@@ -61,8 +61,9 @@ func sum(lines []protocol.Line) (n uint64) {
 // folder is what one process has on disk. Its lock is held as long as it is open, but that of a shared folder only
 // while its files are read or written, see reopen.
 type folder struct {
-	path string // "": it is in memory alone
-	disk files.Disk
+	inMemory bool   // and has no path
+	path     string // changes under mu and the gate, see restore
+	disk     files.Disk
 
 	yields  bool      // others may change the files while this process waits for the server
 	sending io.Closer // held by the process that sends from a shared folder
@@ -277,7 +278,7 @@ func (f *folder) write(name, kind string, v any) error {
 	if f.closed {
 		return ErrClosed
 	}
-	if f.path == "" {
+	if f.inMemory {
 		return nil
 	}
 	if err := f.lock.Check(); err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/sdkspec/timing"
 	"muster/license"
 )
 
@@ -48,9 +49,17 @@ func (s *Spool) followEndings(own *stream) {
 	}
 	own.checked, own.endings = g, data
 	if e := o.endings().of(o, &o.Use, own.client.State().Grant); e != nil {
-		_ = own.dropGrant(e.Revoked) // it holds in memory, also if the disk refuses
-		s.wake()                     // an application that runs needs another grant
+		s.loseGrant(own, e.Revoked)
 	}
+}
+
+// loseGrant drops a grant that another process has ended. The caller has the stream's turn.
+func (s *Spool) loseGrant(own *stream, revoked bool) {
+	_ = own.dropGrant(revoked) // it holds in memory, also if the disk refuses
+	if !revoked && s.works.Load() {
+		s.events.grantTaken()
+	}
+	s.wake() // an application that runs needs another grant
 }
 
 func (s *stream) dropGrant(revoked bool) error {
@@ -113,12 +122,17 @@ func replaces(g, old *license.Grant, now time.Time) bool {
 }
 
 // noteReports follows a Send. The server answers a report after a revision so that the stream checks in, and the
-// new grant is then the application's. before is the grant before the Send.
+// new grant is then the application's. A stream that has lost its place checks in too. before is the grant before
+// the Send.
 func (s *Spool) noteReports(ctx context.Context, before *license.Grant) {
 	s.followRevision()
 	s.follow()
 	g := s.Grant()
-	if g == nil || before == nil || g.Item == before.Item && g.Revision == before.Revision {
+	if g == nil || g == before {
+		return
+	}
+	revised := before != nil && (g.Item != before.Item || g.Revision != before.Revision)
+	if !revised && !s.events.loss().lapsed {
 		return
 	}
 	s.share(ctx, before)
@@ -138,10 +152,9 @@ func (s *Spool) share(ctx context.Context, before *license.Grant) {
 	}
 }
 
-// refreshSeconds is how long a running application goes without an exchange that could bring a revision.
-const refreshSeconds = 86400
+const refreshSeconds = int64(timing.Refresh / time.Second)
 
-// refresh checks in after that time, when another use has a newer revision, or after a move to another item [SOLD-4].
+// refresh checks in after a day, when another use has a newer revision, or after a move to another item [SOLD-4].
 // The grant is still valid, so a failure is no problem. It pings first: a check-in without an answer would wait in the
 // queue, and delay the end of an offline program.
 func (s *Spool) refresh(ctx context.Context) {
@@ -158,7 +171,7 @@ func (s *Spool) refresh(ctx context.Context) {
 	if !revised && !s.movedToItem.Load() && now < max(g.Issued, s.refreshed.Load())+refreshSeconds {
 		return
 	}
-	briefly, cancel := context.WithTimeout(ctx, renewMax)
+	briefly, cancel := context.WithTimeout(ctx, timing.StartRenewal)
 	defer cancel()
 	if s.own().reach(briefly) != nil {
 		return

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
 )
@@ -38,7 +39,7 @@ type borrower struct {
 const (
 	loanKind = "borrowed"
 	// lastSeconds is the end of a borrowed grant, in which it is renewed.
-	lastSeconds = 5 * 60
+	lastSeconds = int64(timing.LoanRenewal / time.Second)
 )
 
 // Borrow checks in for a seat that the device keeps without contact until a time [BORROW-1]. The next run and other
@@ -54,6 +55,7 @@ func (s *Spool) Borrow(ctx context.Context, until time.Time) (*license.Grant, er
 		return nil, fmt.Errorf("spool: %w", client.ErrNoGrant)
 	}
 	b := borrower{filepath.Base(s.loanPath()), g.Item, g.ActiveUntil}
+	defer s.restore() // which copies the files of the loan
 	return g, s.here().editEndings(func(all *endings) { all.Borrowers = appendBounded(all.Borrowers, b) })
 }
 
@@ -161,10 +163,12 @@ func (s *Spool) followLoan(own *stream) {
 	case g != nil && g.Issued > l.Issued || bytes.Equal(l.Grant, state.Grant):
 	case peek(l.Grant) != nil && replaces(g, peek(l.Grant), s.Now()):
 	case len(l.Grant) == 0 && isBorrowed(g):
-		_ = own.dropGrant(false) // it holds in memory, also if the disk refuses
-		s.wake()                 // an application that runs needs another grant
+		s.loseGrant(own, false)
 	case s.Now().Unix() < l.Until && o.endings().of(o, &o.Use, l.Grant) == nil:
 		state.Use, state.Proof, state.Grant = &s.options.Use, l.Proof, l.Grant
 		_ = own.client.ShareGrant(state) // one that does not verify changes nothing
+		if own.client.Grant() != g {
+			s.noteCheckIn(g, nil)
+		}
 	}
 }

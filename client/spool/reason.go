@@ -2,9 +2,12 @@ package spool
 
 import (
 	"errors"
+	"fmt"
+	"strconv"
 	"time"
 
 	"muster/client"
+	"muster/internal/sdkspec/sentences"
 	"muster/license"
 )
 
@@ -13,7 +16,7 @@ var (
 	// ErrGrantOver means that the time of the grant is over.
 	ErrGrantOver = errors.New("the grant is over")
 	// ErrElsewhere means that the grant holds on another machine.
-	ErrElsewhere = errors.New("the grant was given to another machine")
+	ErrElsewhere = errors.New(sentences.OtherMachine)
 )
 
 // NotValid is why an application may not work. [errors.Is] finds its cause: [client.ErrNoGrant],
@@ -48,26 +51,46 @@ func (s *Spool) reason() *NotValid {
 		return s.reasonAlone()
 	}
 	g, now, unfit := s.Grant(), s.Now().Unix(), s.own().unfit
-	revoked := s.own().client.Revoked()
+	revoked, lost := s.own().client.Revoked(), s.events.loss()
 	switch {
 	case revoked != nil:
 		return &NotValid{"", revoked.What(), revoked.Remedy(), client.ErrNoGrant}
 	case g == nil && unfit != nil && s.events.checkIns.Load() == 0:
 		return dropped(unfit)
-	case g == nil && s.events.isDropped():
-		return &NotValid{"", seatLost, "ask the operator for a seat, and check in again", client.ErrNoGrant}
+	case g == nil && lost.dropped:
+		return lost.addQueue(&NotValid{"", sentences.SeatFreed, sentences.SeatFreedRemedy, client.ErrNoGrant})
+	case g == nil && lost.taken:
+		return lost.addRefusal(&NotValid{"", sentences.GrantTaken, sentences.GrantEndedRemedy, client.ErrNoGrant})
 	case g == nil:
-		return &NotValid{"", "nothing was granted yet", "check in first", client.ErrNoGrant}
+		return lost.addRefusal(&NotValid{"", sentences.NoGrant, sentences.NoGrantRemedy, client.ErrNoGrant})
 	case s.Elsewhere():
-		remedy := "check in: this machine needs a grant of its own"
-		return &NotValid{itemName(g), ErrElsewhere.Error(), remedy, ErrElsewhere}
+		if what := s.own().client.Unreadable(); what != "" {
+			return &NotValid{itemName(g), what, sentences.FactsUnreadableRemedy, ErrElsewhere}
+		}
+		return &NotValid{itemName(g), sentences.OtherMachine, sentences.OtherMachineRemedy, ErrElsewhere}
 	case now >= g.ActiveUntil:
-		return grantOver(g, now)
+		return lost.addRefusal(grantOver(g, now))
 	}
 	if left, limited := s.Left(); limited && left == 0 {
 		return creditUsed(g)
 	}
 	return nil
+}
+
+// addRefusal adds why the server gives no new grant, if it has no room.
+func (l loss) addRefusal(reason *NotValid) *NotValid {
+	if l.refused != nil {
+		reason.What, reason.Remedy = reason.What+", and "+l.refused.What(), l.refused.Remedy()
+	}
+	return l.addQueue(reason)
+}
+
+func (l loss) addQueue(reason *NotValid) *NotValid {
+	if l.position > 0 {
+		reason.What += "; " + fmt.Sprintf(sentences.Queued, strconv.Itoa(l.position))
+		reason.Remedy = sentences.QueuedRemedy
+	}
+	return reason
 }
 
 // dropped is why the grant of an earlier run is not valid.
@@ -78,20 +101,17 @@ func dropped(unfit error) *NotValid {
 	return &NotValid{"", "the stored " + errors.Unwrap(unfit).Error(), "check in again", client.ErrNoGrant}
 }
 
-const seatLost = "the operator freed this device's seat, and the license server gave it no new one"
-
 func grantOver(g *license.Grant, now int64) *NotValid {
 	if g.Expires != 0 && now >= g.GraceUntil {
-		what := "the license ended on " + lastDay(g.Expires)
-		return &NotValid{itemName(g), what, "have the operator import a renewed license file", ErrGrantOver}
+		what := fmt.Sprintf(sentences.LicenseEnded, lastDay(g.Expires))
+		return &NotValid{itemName(g), what, sentences.LicenseEndedRemedy, ErrGrantOver}
 	}
-	what := "the grant ended at " + time.Unix(g.ActiveUntil, 0).UTC().Format(time.DateTime) + " UTC"
-	return &NotValid{itemName(g), what, "check in again", ErrGrantOver}
+	what := fmt.Sprintf(sentences.GrantEnded, time.Unix(g.ActiveUntil, 0).UTC().Format(time.DateTime))
+	return &NotValid{itemName(g), what, sentences.GrantEndedRemedy, ErrGrantOver}
 }
 
 func creditUsed(g *license.Grant) *NotValid {
-	what := "the device has used all that was set aside for it"
-	return &NotValid{itemName(g), what, "connect to the license server, and send what waits", client.ErrCredit}
+	return &NotValid{itemName(g), sentences.CreditUsed, sentences.CreditUsedRemedy, client.ErrCredit}
 }
 
 // lastDay is the day, in UTC, of the last second before an end.

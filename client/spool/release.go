@@ -24,12 +24,16 @@ func (s *Spool) Release(ctx context.Context) error {
 	if s.alone != nil {
 		return s.own().client.Release(ctx)
 	}
+	s.restore()
 	s.follow()
 	if err := s.FlushAdders(); err != nil && s.Grant() != nil {
 		return err
 	}
 	s.seat.Lock()
 	defer s.seat.Unlock()
+	s.queue.leave()
+	s.works.Store(false)
+	defer s.works.Store(true)
 	defer s.turnForSeat(ctx).Close()
 	s.talking.RLock()
 	defer s.talking.RUnlock()

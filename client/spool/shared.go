@@ -22,11 +22,11 @@ import (
 // sendingName is the lock of the process that sends.
 const sendingName = "sending"
 
-func (s *Spool) hasNoFolder() bool { return s.own().path == "" }
+func (s *Spool) hasNoFolder() bool { return s.own().inMemory }
 
 // memoryFolder is for a process that finds no folder of its own.
 func (o *Options) memoryFolder() *folder {
-	return &folder{disk: o.Disk, lock: free{}, sending: free{}, kept: kept{State: o.firstState()}}
+	return &folder{inMemory: true, disk: o.Disk, lock: free{}, sending: free{}, kept: kept{State: o.firstState()}}
 }
 
 // firstState is what a process begins with that has no stream yet: the newest grant that the

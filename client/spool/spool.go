@@ -11,6 +11,7 @@ import (
 
 	"muster/client"
 	"muster/internal/files"
+	"muster/internal/machine"
 	"muster/license"
 	"muster/protocol"
 )
@@ -42,6 +43,7 @@ type Options struct {
 
 	key      license.LicenseKey
 	servers  []string
+	machine  machine.Facts // with the parts that the directory knows
 	answered func(item uint32, a *protocol.Answer)
 }
 
@@ -62,7 +64,12 @@ type Spool struct {
 	life    context.Context        // ends with Close
 	end     context.CancelFunc
 	waiting atomic.Int32 // calls that wait for a seat
-	alone   *tally       // under a device license
+	queue   queue
+	alone   *tally // under a device license
+	// works is false while the spool opens or releases: a grant that ends then is no event.
+	works    atomic.Bool
+	copies   copies
+	problems chan error // that no call returns, for Run
 
 	held   [foldersAll + 1]atomic.Bool // shared folders that a stopped process has locked
 	passes atomic.Bool                 // over a process that has stopped while it sends
@@ -120,6 +127,8 @@ func Open(o Options) (s *Spool, err error) {
 	}
 	s.followRevision()
 	s.follow()
+	s.works.Store(true)
+	s.restore() // which copies the files
 	return s, nil
 }
 
@@ -142,9 +151,9 @@ func newSpool(o Options) (s *Spool, err error) {
 			return nil, fmt.Errorf("spool: %w", err)
 		}
 	}
-	s = &Spool{options: o, low: make(chan struct{}, 1)}
+	o.machine = readMachine()
+	s = &Spool{options: o, low: make(chan struct{}, 1), problems: make(chan error, 1)}
 	s.events.init()
-	s.adders.problems = make(chan error, 1)
 	s.options.answered = s.events.answered
 	s.life, s.end = context.WithCancel(context.Background())
 	return s, nil
@@ -164,6 +173,8 @@ func (s *Spool) open(enter func(*Options) error) error {
 			return fmt.Errorf("spool: %w", err)
 		}
 		s.options.UUID, s.drawn = uuid, true
+	} else {
+		s.options.keepHardBound()
 	}
 	return enter(&s.options)
 }
@@ -209,6 +220,14 @@ func (s *Spool) damaged(err error) {
 	defer s.mu.Unlock()
 	if err != nil {
 		s.damage = append(s.damage, err)
+	}
+}
+
+// report passes a problem to Run, unless one is waiting.
+func (s *Spool) report(problem error) {
+	select {
+	case s.problems <- problem:
+	default:
 	}
 }
 
@@ -287,6 +306,7 @@ func (s *Spool) checkInAnew(ctx context.Context, extras client.Extras) (*license
 	if s.alone != nil {
 		return s.checkInAlone()
 	}
+	s.restore()
 	s.follow()
 	s.released.Store(false)
 	if s.options.Use.Instances > 0 { // earlier use counts by the number that was granted before [INST-2]
@@ -379,6 +399,10 @@ func (s *Spool) tell(refusals []error) {
 // before the result is used: with [client.ErrCredit] nothing is counted, and it can't be
 // used. Counts from 1 to [protocol.MaxLineCount]; 0 does nothing.
 func (s *Spool) Add(module string, count uint32) error {
+	return s.restoring(func() error { return s.add(module, count) })
+}
+
+func (s *Spool) add(module string, count uint32) error {
 	if s.alone != nil {
 		return s.countAlone(module, count)
 	}
@@ -435,6 +459,7 @@ func (s *Spool) Send(ctx context.Context) error {
 	if s.alone != nil {
 		return nil
 	}
+	s.restore()
 	before := s.Grant()
 	refusals, err := s.sendInTurn(ctx, false)
 	for try := 0; try < crowdedMax && errors.Is(err, client.ErrCrowded); try++ {
@@ -470,11 +495,14 @@ func (s *Spool) sendInTurn(ctx context.Context, crowded bool) (refusals []error,
 
 // Hurry makes [Spool.Send] fail at once where no server answers, instead of trying again. It is for
 // the end of a program, which should not take longer because it is offline.
-func (s *Spool) Hurry() {
-	s.hurries.Store(true)
-	s.own().client.Hurry()
+// [Spool.Run] ends that.
+func (s *Spool) Hurry() { s.setHurry(true, (*client.Client).Hurry) }
+
+func (s *Spool) setHurry(hurries bool, set func(*client.Client)) {
+	s.hurries.Store(hurries)
+	set(s.own().client)
 	if shared := s.newest.Load(); shared != nil {
-		shared.client.Hurry()
+		set(shared.client)
 	}
 }
 
@@ -537,7 +565,7 @@ func (s *Spool) adopt(ctx context.Context) error {
 // this license key's servers; nil if it does not.
 func (s *Spool) abandoned(ctx context.Context, number int) (*folder, error) {
 	path := s.options.folderPath(number)
-	if _, err := s.options.Disk.List(path); missing(err) || path == s.own().path {
+	if _, err := s.options.Disk.List(path); missing(err) {
 		return nil, nil
 	}
 	if number <= foldersMax {
@@ -546,6 +574,9 @@ func (s *Spool) abandoned(ctx context.Context, number int) (*folder, error) {
 			return nil, err
 		}
 		defer gate.Close()
+		if path == s.own().path {
+			return nil, nil
+		}
 	}
 	f, err := s.openFree(ctx, number)
 	switch {
@@ -566,6 +597,9 @@ func missing(err error) bool { return errors.Is(err, os.ErrNotExist) }
 // after the next Open.
 func (s *Spool) Close() error {
 	unwritten := s.adders.close()
+	if s.own().unsent() > 0 {
+		s.restore()
+	}
 	if !s.closed.Swap(true) && s.alone != nil {
 		s.alone.mark(0)
 	}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/sdkspec/sentences"
+	"muster/internal/sdkspec/timing"
 )
 
 // StartOptions are what [Start] works with. It fills in the defaults before it applies the options.
@@ -26,7 +28,10 @@ type StartOptions struct {
 	// exchange may take, Options.Timeout.
 	Wait time.Duration
 	// Seat is how Start waits for a seat once a server has answered, see [Spool.WaitForSeat].
+	// With a time, the background work also queues for a seat that it loses. It reports the position as [Queued].
 	Seat client.Wait
+	// AtSignal is set by [WithCloseAtSignal].
+	AtSignal bool
 	// Context, if set, ends Start early. The application that Start returns does not depend on it.
 	Context context.Context
 }
@@ -60,13 +65,6 @@ type App struct {
 	closing sync.Once
 }
 
-const (
-	// renewMax is how long Start waits for a renewal while the stored grant is valid.
-	renewMax = 2 * time.Second
-	// farewellMax is how long Close sends [SDK-7].
-	farewellMax = 5 * time.Second
-)
-
 // Start licenses an application in one call [SDK-9]. It opens the directory, checks in unless a stored
 // grant is valid, and begins the background work. Defer [App.Close].
 //
@@ -89,8 +87,12 @@ func Start(licenseKey, vendorKey, product string, options ...Option) (*App, erro
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	a := &App{Spool: s, problem: o.Problem, stop: stop}
+	s.queue.wanted.Store(o.Seat.For > 0)
 	if !o.Manual {
 		a.running.Go(func() { s.Run(ctx, o.Problem) })
+	}
+	if o.AtSignal {
+		atSignal.add(a)
 	}
 	return a, nil
 }
@@ -135,7 +137,7 @@ func (o *StartOptions) open() (s *Spool, err error) {
 // moment: a program that runs for less than a second would never renew in the background.
 func (s *Spool) getGrant(o *StartOptions) error {
 	if s.Valid() {
-		ctx, cancel := context.WithTimeout(o.Context, renewMax)
+		ctx, cancel := context.WithTimeout(o.Context, timing.StartRenewal)
 		defer cancel()
 		err := s.renew(ctx)
 		if s.own().client.Revoked() != nil {
@@ -155,6 +157,7 @@ func (s *Spool) getGrant(o *StartOptions) error {
 	}
 	if o.Seat.For > 0 {
 		_, err := s.WaitWithin(o.Context, o.Seat, o.Wait)
+		s.events.forgetWait()
 		return err
 	}
 	_, err := s.CheckIn(ctx)
@@ -171,15 +174,16 @@ func (a *App) Close() (err error) {
 		if err = errors.Join(a.sendLast(), a.Spool.Close()); err != nil {
 			a.problem(err)
 		}
+		atSignal.remove(a)
 	})
 	return err
 }
 
 // ErrUnsent means that the application ends with usage that no server has acknowledged.
-var ErrUnsent = errors.New("usage is kept on disk for the next run")
+var ErrUnsent = errors.New(sentences.Unsent)
 
 func (a *App) sendLast() error {
-	ctx, cancel := context.WithTimeout(context.Background(), farewellMax)
+	ctx, cancel := context.WithTimeout(context.Background(), timing.LastSend)
 	defer cancel()
 	if err := a.Finish(ctx); err != nil && a.Unsent() > 0 && !a.expected(err) {
 		return fmt.Errorf("%w: %w", ErrUnsent, err)

@@ -3,7 +3,6 @@ package spool
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -46,7 +45,7 @@ func newStream(o *Options, f *folder) (*stream, error) {
 	if equal(f.kept.State.Use, &o.Use) {
 		f.kept.State.Use = &o.Use // with the day of this release
 	}
-	co := client.Options{LicenseKey: o.LicenseKey, Vendor: o.Vendor, Label: o.Label, Timeout: o.Timeout, Exchange: o.Exchange, Terms: protocol.TermCredit, Machine: readMachine(), State: f.kept.State, Keep: f.keep}
+	co := client.Options{LicenseKey: o.LicenseKey, Vendor: o.Vendor, Label: o.Label, Timeout: o.Timeout, Exchange: o.Exchange, Terms: protocol.TermCredit, Machine: o.machine, State: f.kept.State, Keep: f.keep}
 	heard := &news{}
 	co.Answered, co.Decided = o.answered, heard.decided
 	c, err := client.New(co)
@@ -225,104 +224,4 @@ func (s *stream) close() error {
 	defer s.turn.Unlock()
 	s.mark(s.client.Times(), 0)
 	return errors.Join(s.client.Close(), s.folder.close())
-}
-
-const slot = protocol.SlotSeconds * time.Second
-
-// Run sends once a slot, or before where little is left of what was set aside, and checks in
-// when RenewAt has come, until ctx ends or the spool is closed. After a Release meanwhile it checks in no more before the
-// application has. It passes errors to failed, and tries again in the next slot: the work goes on
-// while Valid. Where no server answers and the work would have to stop before that, it tries again after a
-// second, two, four, and so on. It also watches the clock for [Spool.Events], and asks for a new revision after a
-// day without contact.
-func (s *Spool) Run(ctx context.Context, failed func(error)) {
-	s.released.Store(false)
-	defer s.watch(ctx)()
-	if s.alone != nil {
-		s.runAlone(ctx, failed)
-		return
-	}
-	for away := 0; ctx.Err() == nil && !s.closed.Load(); {
-		low, answered := s.low, true
-		problem := func(err error) {
-			if err != nil && ctx.Err() == nil { // a call that the application has ended is no problem
-				if !s.expected(err) {
-					failed(err)
-				}
-				low, answered = nil, answered && refused(err)
-			}
-		}
-		problem(s.Send(ctx))
-		problem(s.renew(ctx)) // also when Send was told that the seat is free
-		away++
-		if answered {
-			s.refresh(ctx)
-			away = 0
-		}
-		s.rest(ctx, low, away, failed)
-	}
-}
-
-// renew checks in if it is time for that.
-func (s *Spool) renew(ctx context.Context) error {
-	s.seat.Lock()
-	defer s.seat.Unlock()
-	s.follow()
-	if s.alone != nil || s.waiting.Load() > 0 || s.released.Load() && s.Grant() == nil || s.Now().Before(s.RenewAt()) {
-		return nil
-	}
-	_, err := s.checkIn(ctx, client.Extras{})
-	return err
-}
-
-// lookEvery is how often rest looks at the clock: on Linux, timers stand still while the machine sleeps.
-const lookEvery = 5 * time.Second
-
-// rest returns when there is something to do: in the next slot, when RenewAt comes, or when low says
-// so. away is how many times in a row no server has answered. Problems of adders go to failed meanwhile.
-func (s *Spool) rest(ctx context.Context, low <-chan struct{}, away int, failed func(error)) {
-	wait, again := slot, retryAfter(away)
-	if left := s.RenewAt().Sub(s.Now()); left > 0 {
-		wait = min(wait, left)
-	} else if g := s.Grant(); g != nil { // the renewal failed, or the license ends: another one may follow
-		if left = time.Unix(g.ActiveUntil, 0).Sub(s.Now()); left > 0 {
-			wait = min(wait, left+rand.N(time.Second))
-		}
-	}
-	for began, then := time.Now(), s.Now(); ; {
-		passed := max(time.Since(began), s.Now().Sub(then))
-		left := wait - passed
-		if away > 0 && s.pressing() {
-			left = min(left, again-passed)
-		}
-		if left <= 0 || s.closed.Load() {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-low:
-			return
-		case err := <-s.adders.problems:
-			failed(err)
-		case <-time.After(min(left, lookEvery)):
-		}
-	}
-}
-
-// retryAfter doubles from a second to a slot. The random part keeps devices that lost the same
-// server from coming back at once.
-func retryAfter(away int) time.Duration {
-	wait := min(time.Second<<min(max(away-1, 0), 8), slot)
-	return min(wait+rand.N(wait/2), slot)
-}
-
-// pressing says that the application can't work now, or may have to stop before the next slot.
-func (s *Spool) pressing() bool {
-	g := s.Grant()
-	if g == nil || s.Elsewhere() {
-		return !s.released.Load()
-	}
-	left, limited := s.Left()
-	return s.Now().Add(slot).Unix() >= g.ActiveUntil || limited && left < uint64(g.Credit+1)/2
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"muster/client"
@@ -23,6 +24,9 @@ type tally struct {
 
 	mu     sync.Mutex // threads wait here, and not at the gate
 	marked uint64     // the time that was written last, unix milliseconds
+
+	// used is the highest count of the license that this process has seen. It outlasts a deleted directory.
+	used atomic.Uint64
 }
 
 // counts is what the file holds.
@@ -98,7 +102,19 @@ func (t *tally) left() uint64 {
 		return 0
 	}
 	t.client.NotBefore(time.UnixMilli(int64(c.Times.Seen))) // another process may have dropped the counts since
+	t.remember(&c)
 	return c.left(t.client.Grant())
+}
+
+// remember raises the count in the file's content and the one in memory to the higher of both.
+func (t *tally) remember(c *counts) {
+	g := t.client.Grant()
+	entry := c.of(g)
+	seen := max(entry.Used, uint64(g.Credit)-c.left(g))
+	for known := t.used.Load(); seen > known && !t.used.CompareAndSwap(known, seen); {
+		known = t.used.Load()
+	}
+	entry.Used = t.used.Load()
 }
 
 // add counts uses durably, or returns [client.ErrCredit].
@@ -145,6 +161,7 @@ func (t *tally) change(edit func(*counts) error) error {
 	case err != nil:
 		return fmt.Errorf("spool: %w", err)
 	}
+	t.remember(&c)
 	if edit != nil {
 		if err := edit(&c); err != nil {
 			return err
@@ -157,7 +174,11 @@ func (t *tally) change(edit func(*counts) error) error {
 	c.Licenses = slices.DeleteFunc(c.Licenses, func(l counted) bool {
 		return l.licenseName != own && l.Until <= int64(c.Times.Seen/1000)
 	})
-	return t.write(&c)
+	if err := t.write(&c); err != nil {
+		return err
+	}
+	t.remember(&c)
+	return nil
 }
 
 func (t *tally) write(c *counts) error {

@@ -4,6 +4,7 @@ package files
 
 import (
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -90,6 +91,21 @@ func (l *dirLock) Check() error {
 	}
 	l.file.Close()
 	l.file = file
+	return nil
+}
+
+// Clear implements [Clearer].
+func (l *dirLock) Clear() error {
+	if _, err := l.dir.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	names, _ := l.dir.Readdirnames(0) // a deleted directory can't be read, and is empty
+	for _, name := range names {
+		err := again(func() error { return unix.Unlinkat(int(l.dir.Fd()), name, 0) })
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return &os.PathError{Op: "remove", Path: filepath.Join(l.path, name), Err: err}
+		}
+	}
 	return nil
 }
 

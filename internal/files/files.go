@@ -179,6 +179,12 @@ type DirLock interface {
 	Check() error
 }
 
+// Clearer is a [DirLock] on a system where a locked directory can be moved.
+type Clearer interface {
+	// Clear removes the files of the locked directory, wherever that is now.
+	Clear() error
+}
+
 // LockDir locks a directory of the operating system. shared: others may lock it too, if they say so as well.
 func LockDir(path string, shared bool) (DirLock, error) {
 	l, err := lockDir(path, shared)
