@@ -135,13 +135,17 @@ int32_t muster_open(const muster_options *options, muster_client *client, muster
 }
 
 /* A forked child inherits the exit handler, and has no Go side unless it has made a client of its own. */
-static void finish(void) {
+static void tell_all(int32_t operation) {
   const struct muster_core *core = muster_core_now();
-  struct muster_request r = {.operation = OP_FINISH};
+  struct muster_request r = {.operation = operation};
   if (core) core->ask(&r);
 }
 
+static void finish(void) { tell_all(OP_FINISH); }
+
 void muster_finish(void) { finish(); }
+
+void muster_send_all(void) { tell_all(OP_SEND_ALL); }
 
 /* Windows ends the threads of the Go side before it runs the exit handlers of a DLL: one would wait for ever. */
 static void finish_at_exit(void) {
@@ -149,6 +153,7 @@ static void finish_at_exit(void) {
   static int registered;
   if (!__atomic_exchange_n(&registered, 1, __ATOMIC_SEQ_CST)) atexit(finish);
 #endif
+  muster_watch_end();
 }
 
 /* start makes a client in one call, or a wait for that. */

@@ -8,7 +8,7 @@ enum muster_operation {
   OP_VERSION, OP_OPEN, OP_CHECK_IN, OP_VALID, OP_ADD, OP_SEND, OP_START, OP_PROBLEM, OP_RELEASE, OP_CLOSE, OP_GRANT,
   OP_MODULE, OP_STATE, OP_START_CLIENT, OP_FINISH, OP_CHECK, OP_EVENT, OP_ADD_CODE, OP_ADDER_OPEN, OP_ADDER_ADD,
   OP_ADDER_ADD_CODE, OP_ADDER_FLUSH, OP_ADDER_CLOSE, OP_WAIT_CHECK_IN, OP_WAIT_START, OP_WAIT_NEXT, OP_WAIT_CLOSE,
-  OP_BORROW, OP_MAKE_DEVICE_CODE, OP_DEVICE_CODE, OP_VALUE, OP_REMAINING
+  OP_BORROW, OP_MAKE_DEVICE_CODE, OP_DEVICE_CODE, OP_VALUE, OP_REMAINING, OP_SEND_ALL, OP_END_SOCKET
 };
 
 /* A request lives on the stack of the thread that waits for it. Structures have their full
@@ -50,6 +50,9 @@ void muster_done(struct muster_request *request);
  * a fork. muster_core_load loads one then; NULL and a reason if it can't. */
 const struct muster_core *muster_core_now(void);
 const struct muster_core *muster_core_load(const char **reason);
+
+/* muster_watch_end makes the signals that end the process send first; see end_unix.c and end_windows.c. */
+void muster_watch_end(void);
 
 /* muster_forks says how often this process was forked since the library was loaded. */
 uint32_t muster_forks(void);

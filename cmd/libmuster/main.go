@@ -8,6 +8,7 @@
 //
 //   - Threads of the host run no Go code (ask_linux.c), and signals for the process go to them
 //     alone (signals_linux.c).
+//   - A signal that would end the process sends first (end_unix.c, end_windows.c).
 //   - After fork, a child gets an error, or a runtime of its own (fork_linux.c).
 //   - Adders count without a call to the Go side (counters.c).
 //   - Threads are few: two run Go code at a time, however many processors there are.
@@ -80,7 +81,7 @@ func init() {
 func waits(r *C.struct_muster_request) bool {
 	switch r.operation {
 	case C.OP_OPEN, C.OP_STATE, C.OP_VALID, C.OP_CHECK_IN, C.OP_SEND, C.OP_RELEASE, C.OP_CLOSE,
-		C.OP_START_CLIENT, C.OP_FINISH, C.OP_CHECK, C.OP_EVENT, C.OP_ADD_CODE,
+		C.OP_START_CLIENT, C.OP_FINISH, C.OP_SEND_ALL, C.OP_CHECK, C.OP_EVENT, C.OP_ADD_CODE,
 		C.OP_ADDER_ADD, C.OP_ADDER_ADD_CODE, C.OP_ADDER_FLUSH, C.OP_ADDER_CLOSE,
 		C.OP_WAIT_NEXT, C.OP_WAIT_CLOSE, C.OP_BORROW, C.OP_MAKE_DEVICE_CODE, C.OP_REMAINING:
 		return true
@@ -148,6 +149,12 @@ func serve(r *C.struct_muster_request) *native.Fault {
 		return check(r)
 	case C.OP_FINISH:
 		native.Finish()
+		return nil
+	case C.OP_SEND_ALL:
+		native.SendAll()
+		return nil
+	case C.OP_END_SOCKET:
+		r.number = C.int64_t(endSocket())
 		return nil
 	case C.OP_ADDER_ADD, C.OP_ADDER_ADD_CODE, C.OP_ADDER_FLUSH, C.OP_ADDER_CLOSE:
 		return serveAdder(r)
@@ -250,12 +257,12 @@ func state(c *native.Client, to *C.muster_state) {
 
 var eventKinds = map[spool.EventKind]C.int32_t{
 	spool.Renewed: C.MUSTER_EVENT_RENEWED, spool.InGrace: C.MUSTER_EVENT_IN_GRACE,
-	spool.Ended: C.MUSTER_EVENT_ENDED, spool.UsedUp: C.MUSTER_EVENT_USED_UP,
+	spool.Ended: C.MUSTER_EVENT_ENDED, spool.UsedUp: C.MUSTER_EVENT_USED_UP, spool.Queued: C.MUSTER_EVENT_QUEUED,
 }
 
 func nextEvent(c *native.Client, timeout time.Duration, to *C.muster_event) *native.Fault {
 	event, bad := c.NextEvent(timeout)
-	to.kind = eventKinds[event.Kind]
+	to.kind, to.position = eventKinds[event.Kind], C.uint32_t(event.Position)
 	put(&to.name[0], len(to.name), string(event.Kind))
 	put(&to.text[0], len(to.text), event.Text)
 	return bad

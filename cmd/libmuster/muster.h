@@ -199,7 +199,8 @@ typedef struct muster_options {
   const char *released;    /* the day of this application's release, such as "2027-03-01", for licenses with
                               updates until a day */
   int64_t wait_for_seat_ms; /* for muster_start_client and muster_wait_start: how long to wait in the server's queue
-                              while all seats are taken, at most a day. 0: a refusal comes at once */
+                              while all seats are taken, at most a day. 0: a refusal comes at once. With a time, the
+                              background work also queues for a seat that it loses: see MUSTER_EVENT_QUEUED */
 } muster_options;
 
 /* muster_start_client licenses an application in one call. It opens a client, checks in unless a stored
@@ -216,9 +217,17 @@ MUSTER_API int32_t muster_start_client(const char *license_key, const char *vend
 
 /* muster_finish writes the sums of all adders. Then it ends the background work of all clients of
  * muster_start_client, and sends what waits, for at most 5 seconds. They stay open, so other threads can still
- * count; the next run sends that. On Linux, exit() and the end of main call it. On Windows call it yourself, or
- * muster_close, but not from DllMain. */
+ * count; the next run sends that.
+ *
+ * On Linux and macOS, exit() and the end of main call it. So do SIGTERM, SIGINT, SIGHUP and SIGABRT, if they had their
+ * default action when a client was started or an adder opened; the signal then ends the process. A handler of yours
+ * stays in place, and one that you set later replaces the library's. On Windows call it yourself, or muster_close, but
+ * not from DllMain. Ctrl-C and a closed console call muster_send_all there, and then reach your handlers. */
 MUSTER_API void muster_finish(void);
+
+/* muster_send_all writes and sends as muster_finish does, but the background work goes on. It is for a program that
+ * may be about to end. */
+MUSTER_API void muster_send_all(void);
 
 /* muster_open opens a client and stores it in *client; on an error that is 0. It reads the
  * directory and does not connect. A grant of the last run is still good: see muster_valid. */
@@ -366,17 +375,20 @@ MUSTER_API int32_t muster_adder_close(muster_adder adder, muster_error *error);
 /* Each comes once when its condition begins, also without a server. New kinds may come. */
 enum muster_event_kind {
   MUSTER_EVENT_NONE = 0,     /* nothing happened within the time-out */
-  MUSTER_EVENT_RENEWED = 1,  /* a check-in has replaced an earlier grant */
+  MUSTER_EVENT_RENEWED = 1,  /* a check-in has replaced an earlier grant, or brought one after a loss */
   MUSTER_EVENT_IN_GRACE = 2, /* the license has expired, and serves its days of grace */
-  MUSTER_EVENT_ENDED = 3,    /* the grant is over or revoked, or the device has lost a seat that the operator freed */
-  MUSTER_EVENT_USED_UP = 4   /* the device's credit or the license's quota is used up */
+  MUSTER_EVENT_ENDED = 3,    /* the grant is over or revoked, or the device has lost its seat */
+  MUSTER_EVENT_USED_UP = 4,  /* the device's credit or the license's quota is used up */
+  MUSTER_EVENT_QUEUED = 5    /* the background work waits for a lost seat; it comes with each new position */
 };
 
 typedef struct muster_event {
   uint32_t struct_size; /* sizeof(muster_event), set by you */
   int32_t kind;         /* a muster_event_kind */
-  char name[16];        /* of the kind: "renewed", "in-grace", "ended" or "used-up" */
+  char name[16];        /* of the kind: "renewed", "in-grace", "ended", "used-up" or "queued" */
   char text[256];       /* a sentence for people, in English */
+  uint32_t position;    /* of MUSTER_EVENT_QUEUED, from 1 */
+  uint32_t reserved;
 } muster_event;
 
 /* muster_next_event takes the oldest event that you have not read yet, and waits for one if there is none. Call it

@@ -14,6 +14,8 @@ import (
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/sdkspec/sentences"
+	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
 )
@@ -36,7 +38,7 @@ func newClient(s *spool.Spool) *Client {
 }
 
 const (
-	timeoutDefault = 10 * time.Second
+	timeoutDefault = timing.CallTimeout
 	timeoutMax     = 24 * time.Hour
 )
 
@@ -115,7 +117,7 @@ func (c *Client) fault(err error) *Fault {
 func (c *Client) serverFault(err error) *Fault {
 	f := faultOf(err, Unreachable)
 	if f != nil && f.Code == Unreachable && c.spool.Valid() {
-		f.Remedy += "; work goes on while the grant is valid"
+		f.Remedy += "; " + sentences.WorkGoesOn
 	}
 	return f
 }
@@ -124,8 +126,16 @@ func (c *Client) serverFault(err error) *Fault {
 func (c *Client) CheckIn(timeout time.Duration) *Fault {
 	return c.call(timeout, func(ctx context.Context) error {
 		_, err := c.spool.CheckIn(ctx)
-		return err
+		return c.resume(err)
 	})
+}
+
+// resume follows a check-in, and returns its error. A client of [Start] that has released its seat renews the new one.
+func (c *Client) resume(err error) error {
+	if err == nil && c.report != nil && !c.finished.Load() {
+		c.Start()
+	}
+	return err
 }
 
 // Valid returns nil if the application may work now, else the reason. It does not contact the server.
@@ -153,7 +163,7 @@ func (c *Client) Grant() (*license.Grant, *Fault) {
 	if grant := c.spool.Grant(); grant != nil {
 		return grant, nil
 	}
-	return nil, fault(NoGrant, "nothing was granted yet")
+	return nil, fault(NoGrant, sentences.NoGrant)
 }
 
 // Module is the name of the grant's module number index, from 0.
@@ -343,6 +353,12 @@ func (c *Client) Problem() *Fault {
 	first := b.problems[0]
 	b.problems = b.problems[1:]
 	return first
+}
+
+func (b *background) runs() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.cancel != nil
 }
 
 // stop ends the background and waits for it, also where another call has ended it before;

@@ -10,6 +10,7 @@ import (
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/sdkspec/sentences"
 	"muster/license"
 	"muster/protocol"
 )
@@ -51,16 +52,16 @@ var remedies = map[Code]string{
 	NotGenuine:       "ask the vendor; the license server may have been tampered with",
 	BadDirectory:     "give a directory on a local disk that the application's user may write to",
 	DiskFailed:       "free some space or repair the disk, and call again",
-	SpoolFull:        "connect to the license server, and send what waits",
+	SpoolFull:        sentences.CreditUsedRemedy,
 	NewerFiles:       "update the application, or give it another directory",
 	TooManyProcesses: "give this process a directory of its own",
 	Copied:           "ask a person whether the other machine goes on, then open again with another choice for copies",
 	Closed:           "open a new client",
 	Forked:           "open a client in the child process",
-	NoGrant:          "check in first",
-	GrantOver:        "check in again",
+	NoGrant:          sentences.NoGrantRemedy,
+	GrantOver:        sentences.GrantEndedRemedy,
 	NoSuchModule:     "name a module of the grant, and ask for it when the client is opened",
-	CreditUsed:       "connect to the license server, and send what waits",
+	CreditUsed:       sentences.CreditUsedRemedy,
 	Unreachable:      "check the network and the addresses of the license key",
 	ServerBusy:       "try again later",
 	ServerClock:      "have the operator set the license server's clock right",
@@ -121,6 +122,10 @@ func faultOf(err error, otherwise Code) *Fault {
 	}
 	if reason := (*spool.NotValid)(nil); errors.As(err, &reason) {
 		return &Fault{code, reason.Item, plain(err), reason.Remedy}
+	}
+	if errors.Is(err, spool.ErrDeleted) {
+		const remedy = sentences.DirectoryDeletedRemedy
+		return &Fault{Code: BadDirectory, What: strings.TrimSuffix(plain(err), ": "+remedy), Remedy: remedy}
 	}
 	if errors.Is(err, client.ErrNoServer) {
 		return &Fault{Code: code, What: plain(err), Remedy: "leave this call out under a device license"}

@@ -12,6 +12,7 @@ import (
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/sdkspec/timing"
 )
 
 // StartOptions are those of [Start]. Directory and Label may be empty: see [spool.StartOptions].
@@ -64,13 +65,25 @@ func startFault(err error) *Fault {
 	return directoryFault(faultOf(err, Unreachable))
 }
 
-// finishMax is how long the end of a program waits for license servers [SDK-7].
-const finishMax = 5 * time.Second
-
 // Finish writes the sums of all adders, ends the background work of all clients of [Start], and sends what
 // waits. They stay open until the process ends: other threads and exit handlers may still count, and the next
 // run sends that. A second call sends only for clients that have counted since.
-func Finish() {
+func Finish() { finishAll((*Client).finish) }
+
+// SendAll is [Finish] for a program that may go on, because it may handle the signal that has come: the background
+// work begins again.
+func SendAll() {
+	finishAll(func(c *Client) {
+		ran := c.background.runs()
+		c.finish()
+		c.finished.Store(false)
+		if ran {
+			c.Start()
+		}
+	})
+}
+
+func finishAll(finish func(*Client)) {
 	clients.RLock()
 	all := slices.Collect(maps.Values(clients.byID))
 	clients.RUnlock()
@@ -80,14 +93,14 @@ func Finish() {
 			c.report(err)
 		}
 		if c.report != nil && !c.finished.Swap(true) {
-			sending.Go(c.finish)
+			sending.Go(func() { finish(c) })
 		}
 	}
 	sending.Wait()
 }
 
 func (c *Client) finish() {
-	switch bad := c.sendLast(finishMax); {
+	switch bad := c.sendLast(timing.LastSend); {
 	case bad == nil || bad.Code == Closed:
 	case c.spool.Unsent() > 0:
 		c.report(fmt.Errorf("%w: %s", spool.ErrUnsent, bad.What))

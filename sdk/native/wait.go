@@ -74,7 +74,7 @@ func (c *Client) WaitForSeat(wait, timeout time.Duration) (uint64, *Fault) {
 		seat := client.Wait{For: wait, Position: w.moved}
 		return c.fault(insist(reach, timeout, func(context.Context) error {
 			_, err := c.spool.WaitWithin(ctx, seat, cmp.Or(timeout, timeoutDefault))
-			return err
+			return c.resume(err)
 		}))
 	}), nil
 }
@@ -150,7 +150,7 @@ func CloseWait(id uint64) *Fault {
 func (c *Client) Borrow(until int64, timeout time.Duration) *Fault {
 	return c.call(timeout, func(ctx context.Context) error {
 		_, err := c.spool.Borrow(ctx, time.Unix(min(max(until, 0), LastSecond), 0))
-		return err
+		return c.resume(err)
 	})
 }
 

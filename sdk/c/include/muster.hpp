@@ -33,6 +33,7 @@
 #if !defined(__GLIBCXX__) || defined(_GLIBCXX_HAS_GTHREADS)  // MinGW may have no std::thread
 #define MUSTER_THREADS
 #include <mutex>
+#include <future>
 #include <thread>
 #endif
 #if defined(__cpp_exceptions) || defined(_CPPUNWIND)
@@ -140,7 +141,7 @@ struct Options {
   bool quiet = false;           ///< for start: do not write problems to the standard error
   Milliseconds startTimeout{};  ///< for start: how long it tries to get a grant; 0 is 10 seconds
   std::string released = {};    ///< the day of this application's release, such as "2027-03-01"
-  SeatWait waitForSeat = {};    ///< for start
+  SeatWait waitForSeat = {};    ///< for start. The background work then also queues for a seat that it loses
 
 #ifdef MUSTER_FILESYSTEM
   /// Sets the directory in UTF-8, also on Windows.
@@ -190,6 +191,7 @@ struct Event {
   muster_event_kind kind;  ///< to test for, such as MUSTER_EVENT_USED_UP
   std::string name;        ///< of the kind, such as "used-up"
   std::string text;        ///< a sentence for people
+  std::uint32_t position = 0;  ///< of MUSTER_EVENT_QUEUED, from 1
 };
 
 namespace detail {
@@ -252,12 +254,19 @@ class Listeners {
   }
   ~Listeners() {
     const bool forked = muster_valid(client_, nullptr) == MUSTER_FORKED;  // the thread is the parent's
+    if (!thread_.joinable()) return;
     if (forked)
       new (&thread_) std::thread();  // neither join nor detach may touch it
     else if (thread_.get_id() == std::this_thread::get_id())
       thread_.detach();
     else
       thread_.join();
+  }
+  /// Waits for the thread after the client was closed. A listener may be waiting for the caller, so not for ever.
+  void join() {
+    if (!thread_.joinable() || thread_.get_id() == std::this_thread::get_id()) return;
+    if (muster_valid(client_, nullptr) == MUSTER_FORKED) return;
+    if (ended_.wait_for(std::chrono::seconds(5)) == std::future_status::ready) thread_.join();
   }
   void add(Listener listener) {
     const std::lock_guard<std::mutex> lock(list_->guard);
@@ -268,6 +277,7 @@ class Listeners {
   struct List {
     std::mutex guard;
     std::vector<Listener> all;
+    std::promise<void> ended;
 
     std::vector<Listener> copy() {
       const std::lock_guard<std::mutex> lock(guard);
@@ -280,8 +290,9 @@ class Listeners {
     e.struct_size = sizeof e;
     while (muster_next_event(client, 86400000, &e, nullptr) == MUSTER_OK) {
       if (e.kind == MUSTER_EVENT_NONE) continue;
-      for (const auto& listener : list->copy()) tell(listener, {muster_event_kind(e.kind), e.name, e.text});
+      for (const auto& listener : list->copy()) tell(listener, {muster_event_kind(e.kind), e.name, e.text, e.position});
     }
+    list->ended.set_value();
   }
 
   static void tell(const Listener& listener, const Event& event) {
@@ -297,6 +308,7 @@ class Listeners {
 
   muster_client client_;
   std::shared_ptr<List> list_ = std::make_shared<List>();
+  std::future<void> ended_ = list_->ended.get_future();
   std::thread thread_;
 };
 #endif
@@ -494,7 +506,12 @@ class Client {
   }
   Result<void> tryClose(Milliseconds sending = Milliseconds(5000)) {
     if (!client_) return {};
-    return detail::call([&](muster_error* e) { return muster_close(std::exchange(client_, 0), sending.count(), e); });
+    auto closed =
+        detail::call([&](muster_error* e) { return muster_close(std::exchange(client_, 0), sending.count(), e); });
+#ifdef MUSTER_THREADS
+    if (listeners_) std::static_pointer_cast<detail::Listeners>(listeners_)->join();
+#endif
+    return closed;
   }
   Result<Grant> tryGrant() const {
     muster_grant g{};

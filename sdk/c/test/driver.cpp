@@ -6,11 +6,13 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <csignal>
 #include <iostream>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <thread>
+#include <vector>
 
 #include <muster.hpp>
 
@@ -83,10 +85,47 @@ static std::string events() {
   return R"({"events": ")" + std::exchange(kinds, "") + "\"}";
 }
 
+static std::string heard;  // events with their texts, with bars between
+static std::atomic<int> threads, signals;
+static std::vector<muster::Adder> adders;
+
+static void hear(const muster::Event& event) {
+  thread_local struct Alive {
+    Alive() { threads++; }
+    ~Alive() { threads--; }
+  } alive;
+  const std::lock_guard<std::mutex> lock(listening);
+  const auto position = event.position ? " " + std::to_string(event.position) : "";
+  heard += (heard.empty() ? "" : "|") + event.name + position + ": " + event.text;
+}
+
+static void launch(Object& q) {
+  if (q.count("handles"))
+    for (int number : {SIGTERM, SIGINT}) std::signal(number, [](int) { signals++; });
+  muster::Options o;
+  o.setDirectory(q["directory"]);
+  o.version = std::stoul(q["version"]);
+  o.modules = {q["modules"]};
+  if (q.count("waitForSeat")) o.waitForSeat.time = std::chrono::seconds(std::stoll(q["waitForSeat"]));
+  client = std::make_unique<muster::Client>(muster::start(q["licenseKey"], q["vendorKey"], q["product"], o));
+  client->onEvent(hear);
+}
+
+static std::string takeHeard() {
+  const std::lock_guard<std::mutex> lock(listening);
+  return R"({"events": )" + quote(std::exchange(heard, "")) + "}";
+}
+
+static void hold(Object& q) {
+  adders.push_back(client->adder(std::chrono::hours(1)));
+  adders.back().add(q["module"], std::stoll(q["count"]));
+}
+
 static std::string valid() {
   const auto reason = client->reason();
   return R"({"valid": )" + std::to_string(client->valid()) +
-         (reason ? R"(, "reason": ")" + std::string(reason->name()) + "\"}" : "}");
+         (reason ? R"(, "reason": ")" + std::string(reason->name()) + R"(", "text": )" + quote(reason->what()) + "}"
+                 : "}");
 }
 
 static void addOften(Object& q) {
@@ -205,7 +244,7 @@ static std::string time(Object& q) {
 
 static std::string answer(Object& q) {
   const std::string& op = q["op"];
-  if (op == "sdk") return R"({"name": "C and C++", "processes": 0, "version": 3, "datagrams": 1})";
+  if (op == "sdk") return R"({"name": "C and C++", "processes": 0, "version": 4, "datagrams": 1})";
   if (op == "valid") return valid();
   if (op == "grant") return grant();
   if (op == "remaining")
@@ -219,6 +258,11 @@ static std::string answer(Object& q) {
   if (op == "addCode") return R"({"counted": )" + std::to_string(client->addCode(q["module"], q["code"])) + "}";
   if (op == "adder") addOften(q);
   if (op == "start") client->onEvent(note), client->start();
+  if (op == "launch") launch(q);
+  if (op == "heard") return takeHeard();
+  if (op == "hold") hold(q);
+  if (op == "handled") return R"({"signals": )" + std::to_string(signals) + "}";
+  if (op == "throw") throw std::runtime_error("the application fails");
   if (op == "load") return load();
   if (op == "time") return time(q);
   if (op == "open") open(q);
@@ -226,8 +270,10 @@ static std::string answer(Object& q) {
   if (op == "add") client->add(q["module"], std::stoll(q["count"]));
   if (op == "send") client->send();
   if (op == "release") client->release();
-  if (op == "close") waiter.reset(), client->close(muster::Milliseconds(0));
-  return "{}";
+  if (op != "close") return "{}";
+  waiter.reset();
+  client->close(muster::Milliseconds(0));
+  return R"({"threads": )" + std::to_string(threads) + "}";
 }
 
 int main() {

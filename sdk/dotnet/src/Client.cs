@@ -22,7 +22,6 @@ namespace Muster
         , IAsyncDisposable
 #endif
     {
-        private static int hooked;
         private readonly ClientHandle handle;
         private readonly Listeners listeners = new Listeners();
 
@@ -51,8 +50,8 @@ namespace Muster
         {
             Opener start = (ref Native.OptionsStruct o, out IntPtr made, byte[] error) => Native.muster_wait_start(
                 Native.Bytes(licenseKey), Native.Bytes(vendorKey), Native.Bytes(product), ref o, out made, error);
+            ProgramEnd.Watch();
             var started = SeatWait.Follow(Open(options ?? new Options(), start), options?.OnPosition, cancellation);
-            FinishAtExit();
             return new Client(new ClientHandle(started, owns: false));
         }
 
@@ -77,12 +76,6 @@ namespace Muster
         /// <summary>The code for a device license of this client's device.</summary>
         public DeviceCode GetDeviceCode(string portal = null) => new DeviceCode(code =>
             Call(error => Native.muster_get_device_code(handle, Native.Bytes(portal), code, error)));
-
-        private static void FinishAtExit()
-        {
-            if (Interlocked.Exchange(ref hooked, 1) == 0)
-                AppDomain.CurrentDomain.ProcessExit += (sender, e) => Native.muster_finish();
-        }
 
         /// <summary>
         /// Tests each address of a license key step by step. It takes no seat and counts nothing.
@@ -235,8 +228,8 @@ namespace Muster
         public Adder CreateAdder(TimeSpan? interval = null)
         {
             ulong adder = 0;
+            ProgramEnd.Watch();
             Call(error => Native.muster_adder_open(handle, Milliseconds(interval), out adder, error));
-            FinishAtExit();
             return new Adder(adder, this);
         }
 
@@ -270,7 +263,14 @@ namespace Muster
         public void Close(TimeSpan sending)
         {
             if (handle.IsClosed) return;
-            Call(error => handle.End(Milliseconds(sending), error));
+            try
+            {
+                Call(error => handle.End(Milliseconds(sending), error));
+            }
+            finally
+            {
+                listeners.Join();
+            }
         }
 
         /// <summary>Sends for at most 5 seconds, and closes. What could not be sent goes out in the next run.</summary>

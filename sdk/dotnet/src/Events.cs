@@ -8,17 +8,20 @@ namespace Muster
     /// <summary>What has happened. Each kind comes once when its condition begins, also without a server.</summary>
     public enum LicenseEventKind
     {
-        /// <summary>A check-in has replaced an earlier grant.</summary>
+        /// <summary>A check-in has replaced an earlier grant, or brought one after a loss.</summary>
         Renewed = 1,
 
         /// <summary>The license has expired, and serves its days of grace.</summary>
         InGrace = 2,
 
-        /// <summary>The grant's time is over, or the device has lost a seat that the operator freed.</summary>
+        /// <summary>The grant's time is over, or the device has lost its seat.</summary>
         Ended = 3,
 
         /// <summary>The device's credit or the license's quota is used up.</summary>
-        UsedUp = 4
+        UsedUp = 4,
+
+        /// <summary>The background work waits for a lost seat. It comes with each new position.</summary>
+        Queued = 5
     }
 
     /// <summary>A change of the license that an application may want to show.</summary>
@@ -28,12 +31,16 @@ namespace Muster
         {
             Kind = (LicenseEventKind)e.Kind;
             Text = Native.Text(e.Text);
+            Position = e.Position;
         }
 
         public LicenseEventKind Kind { get; }
 
         /// <summary>A sentence for people.</summary>
         public string Text { get; }
+
+        /// <summary>Of Queued, from 1.</summary>
+        public int Position { get; }
 
         public override string ToString() => Text;
     }
@@ -43,19 +50,29 @@ namespace Muster
     {
         // Mono does not exit while a thread is in native code, even if that is a background thread.
         private static readonly long WaitMilliseconds = Type.GetType("Mono.Runtime") != null ? 200 : 86400000;
+        // A handler may be waiting for the thread that closes, as for that of a window.
+        private static readonly TimeSpan EndMax = TimeSpan.FromSeconds(5);
         private readonly object guard = new object();
         private EventHandler<LicenseEventArgs> handlers;
-        private bool begun;
+        private Thread thread;
 
         internal void Add(EventHandler<LicenseEventArgs> handler, Client sender, IntPtr client)
         {
             lock (guard)
             {
                 handlers += handler;
-                if (begun) return;
-                begun = true;
+                if (thread != null) return;
+                thread = new Thread(() => Run(sender, client)) { IsBackground = true, Name = "muster events" };
+                thread.Start();
             }
-            new Thread(() => Run(sender, client)) { IsBackground = true, Name = "muster events" }.Start();
+        }
+
+        /// <summary>Waits for the end of the thread, after the client was closed.</summary>
+        internal void Join()
+        {
+            Thread reader;
+            lock (guard) reader = thread;
+            if (reader != Thread.CurrentThread) reader?.Join(EndMax);
         }
 
         internal void Remove(EventHandler<LicenseEventArgs> handler)

@@ -12,6 +12,7 @@ namespace Muster
 
         [DllImport(Library)] internal static extern int muster_open(ref OptionsStruct options, out IntPtr client, byte[] error);
         [DllImport(Library)] internal static extern void muster_finish();
+        [DllImport(Library)] internal static extern void muster_send_all();
         [DllImport(Library)] internal static extern int muster_check(
             byte[] licenseKey, ref OptionsStruct options, long timeout, ref DiagnosisStruct diagnosis, byte[] error);
         [DllImport(Library)] internal static extern int muster_check_in(ClientHandle client, long timeout, byte[] error);
@@ -118,6 +119,7 @@ namespace Muster
             internal int Size, Kind;
             [MarshalAs(UnmanagedType.ByValArray, SizeConst = 16)] internal byte[] Name;
             [MarshalAs(UnmanagedType.ByValArray, SizeConst = 256)] internal byte[] Text;
+            internal int Position, Reserved;
         }
 
         [StructLayout(LayoutKind.Sequential)]

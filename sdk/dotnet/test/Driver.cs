@@ -7,7 +7,14 @@ using System.IO;
 using System.Linq;
 using System.Text;
 using System.Text.RegularExpressions;
+using System.Threading;
 using System.Threading.Tasks;
+#if NET
+using System.Runtime.InteropServices;
+#else
+using Mono.Unix;
+using Mono.Unix.Native;
+#endif
 
 namespace Muster.Tests
 {
@@ -18,6 +25,17 @@ namespace Muster.Tests
         private static readonly ConcurrentQueue<string> Kinds = new ConcurrentQueue<string>();
         private static ConcurrentQueue<int> positions;
         private static Task<Grant> waiting;
+        private static readonly ConcurrentQueue<string> Heard = new ConcurrentQueue<string>();
+        private static readonly List<Adder> Adders = new List<Adder>();
+        private static volatile Thread listener;
+#if NET
+        private static readonly List<IDisposable> Handlers = new List<IDisposable>();
+        private static int signals;
+        private static int Signals => signals;
+#else
+        private static UnixSignal[] handled;
+        private static int Signals => handled.Sum(signal => signal.Count);
+#endif
 
         private static void Main()
         {
@@ -43,13 +61,14 @@ namespace Muster.Tests
             Func<string, int> number = name => q.ContainsKey(name) ? int.Parse(q[name]) : 0;
             switch (q["op"])
             {
-                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 3, \"datagrams\": 1}";
+                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 4, \"datagrams\": 1}";
                 case "valid":
                     if (client.IsValid) return "{\"valid\": 1}";
-                    return "{\"valid\": 0, \"reason\": \"" + client.Reason?.Code + "\"}";
+                    var reason = client.Reason;
+                    return reason == null
+                        ? Json("valid", 1) : Json("valid", 0, "reason", reason.Code.ToString(), "text", reason.Message);
                 case "start":
-                    client.LicenseChanged += (sender, e) =>
-                        Kinds.Enqueue(Regex.Replace(e.Kind.ToString(), "(?<=.)[A-Z]", "-$0").ToLowerInvariant());
+                    client.LicenseChanged += (sender, e) => Kinds.Enqueue(Name(e.Kind));
                     client.Start();
                     break;
                 case "events":
@@ -104,10 +123,64 @@ namespace Muster.Tests
                     }
                     Array.Sort(times);
                     return "{\"nanoseconds\": " + times[times.Length / 2] + "}";
-                case "close": client.Close(TimeSpan.Zero); break;
+                case "close":
+                    client.Close(TimeSpan.Zero);
+                    return Json("threads", listener?.IsAlive == true ? 1 : 0);
+                default: return AnswerStarted(q);
             }
             return "{}";
         }
+
+        private static string AnswerStarted(Dictionary<string, string> q)
+        {
+            switch (q["op"])
+            {
+                case "launch": Launch(q); break;
+                case "heard":
+                    var events = new List<string>();
+                    while (Heard.TryDequeue(out var one)) events.Add(one);
+                    return Json("events", string.Join("|", events));
+                case "hold":
+                    Adders.Add(client.CreateAdder(TimeSpan.FromHours(1)));
+                    Adders.Last().Add(q["module"], long.Parse(q["count"]));
+                    break;
+                case "handled": return Json("signals", Signals);
+                case "throw": throw new InvalidOperationException("the application fails");
+            }
+            return "{}";
+        }
+
+        private static void Launch(Dictionary<string, string> q)
+        {
+            if (q.ContainsKey("handles")) HandleSignals();
+            client = Client.Start(q["licenseKey"], q["vendorKey"], q["product"], new Options
+            {
+                Directory = q["directory"], Version = int.Parse(q["version"]), Modules = q["modules"].Split(','),
+                WaitForSeat = TimeSpan.FromSeconds(q.ContainsKey("waitForSeat") ? int.Parse(q["waitForSeat"]) : 0)
+            });
+            client.LicenseChanged += (sender, e) =>
+            {
+                listener = Thread.CurrentThread;
+                Heard.Enqueue(Name(e.Kind) + (e.Position > 0 ? " " + e.Position : "") + ": " + e.Text);
+            };
+        }
+
+        private static void HandleSignals()
+        {
+#if NET
+            foreach (var signal in new[] { PosixSignal.SIGTERM, PosixSignal.SIGINT })
+                Handlers.Add(PosixSignalRegistration.Create(signal, context =>
+                {
+                    context.Cancel = true;
+                    Interlocked.Increment(ref signals);
+                }));
+#else
+            handled = new[] { new UnixSignal(Signum.SIGTERM), new UnixSignal(Signum.SIGINT) };
+#endif
+        }
+
+        private static string Name(LicenseEventKind kind) =>
+            Regex.Replace(kind.ToString(), "(?<=.)[A-Z]", "-$0").ToLowerInvariant();
 
         private static string Describe(Grant g) => Json(
             "item", g.LicenseId + "/" + g.ItemId, "edition", g.Edition, "every", g.Every,

@@ -1,6 +1,7 @@
 """This SDK for the conformance suite, sdk/conformance."""
 
 import json
+import signal
 import sys
 import threading
 import time
@@ -9,7 +10,7 @@ from datetime import datetime, timezone
 import muster
 
 client = None
-kinds = []
+kinds, heard, signals, adders = [], [], [], []
 
 
 def open_client(directory, licenseKey, vendorKey, modules="", chargeWay="", **others):
@@ -35,12 +36,33 @@ def time_adds(module, count):
 
 def valid():
     reason = client.reason
-    return {"valid": int(client.valid), **({"reason": reason.code.name} if reason else {})}
+    return {"valid": int(client.valid), **({"reason": reason.code.name, "text": str(reason)} if reason else {})}
 
 
 def start():
     client.on_event(lambda event: kinds.append(event.kind.value))
     client.start()
+
+
+def launch(directory, licenseKey, vendorKey, product, version, modules, waitForSeat=0, handles=0):
+    global client
+    if handles:
+        for number in signal.SIGTERM, signal.SIGINT:
+            signal.signal(number, lambda number, frame: signals.append(number))
+    client = muster.start(
+        licenseKey, vendorKey, product, directory=directory, version=version, modules=modules.split(","),
+        wait_for_seat=waitForSeat)
+    client.on_event(lambda e: heard.append(f"{e.kind.value}{f' {e.position}' if e.position else ''}: {e.text}"))
+
+
+def hold(module, count):
+    adders.append(client.adder(3600))
+    adders[-1].add(module, count)
+
+
+def close():
+    client.close(timeout=0)
+    return {"threads": sum(thread.name.startswith("muster") for thread in threading.enumerate())}
 
 
 def add_often(module, count):
@@ -93,7 +115,7 @@ operations = {
     "ownCode": lambda: {"code": client.device_code().text},
     "load": load,
     "time": time_adds,
-    "sdk": lambda: {"name": "Python", "processes": 0, "version": 3, "datagrams": 1},
+    "sdk": lambda: {"name": "Python", "processes": 0, "version": 4, "datagrams": 1},
     "open": open_client,
     "checkIn": lambda: client.check_in() and None,
     "valid": valid,
@@ -104,7 +126,12 @@ operations = {
     "add": lambda module, count: client.add(module, count),
     "send": lambda **_: client.send(),
     "release": lambda: client.release(),
-    "close": lambda: client.close(timeout=0),
+    "close": close,
+    "launch": launch,
+    "heard": lambda: {"events": "|".join(heard.pop(0) for _ in range(len(heard)))},
+    "hold": hold,
+    "handled": lambda: {"signals": len(signals)},
+    "throw": lambda: 1 / 0,
 }
 
 for line in sys.stdin:

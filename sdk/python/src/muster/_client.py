@@ -128,7 +128,7 @@ class Client:
 
     def __del__(self) -> None:
         if self._id and not self._started:
-            _native.problem("muster_close", self._id, 0)
+            _native.library().muster_close(self._id, 0, None)  # a finalizer must not switch greenlets
 
     def check_in(
         self,
@@ -235,7 +235,10 @@ class Client:
             return
         client, self._id = self._id, 0
         sending = 0 if timeout == 0 else _native.milliseconds(5 if timeout is None else timeout)
-        _native.call("muster_close", client, sending)
+        try:
+            _native.call("muster_close", client, sending)
+        finally:
+            self._readers.join()
 
     @property
     def grant(self) -> Grant:
@@ -311,6 +314,7 @@ def start(
     for this product and project, and the host name as the label ("" is none). Problems of the background
     work go to the standard error unless ``quiet`` is set, and to `Client.problem`. Without a valid grant it tries
     for ``timeout`` seconds, 10 by default and at most. Then it waits for a seat as `Client.check_in` does.
+    With ``wait_for_seat``, the background work also queues for a seat that it loses: see `EventKind.QUEUED`.
     """
     wait = _begin_start(
         license_key, vendor_key, product, version=version, modules=modules, directory=directory, label=label,

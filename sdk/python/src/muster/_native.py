@@ -11,6 +11,7 @@ import sys
 from ctypes import POINTER, c_char, c_char_p, c_int32, c_int64, c_size_t, c_uint32, c_uint64
 from typing import Any, Optional, Union
 
+from . import _green
 from ._errors import Code, MusterError
 
 
@@ -77,7 +78,10 @@ class State(Struct):
 
 
 class Event(Struct):
-    _fields_ = [("struct_size", c_uint32), ("kind", c_int32), ("name", c_char * 16), ("text_", c_char * 256)]
+    _fields_ = [
+        ("struct_size", c_uint32), ("kind", c_int32), ("name", c_char * 16), ("text_", c_char * 256),
+        ("position", c_uint32), ("reserved", c_uint32),
+    ]
 
 
 class Diagnosis(Struct):
@@ -145,10 +149,17 @@ def library() -> ctypes.CDLL:
     return loaded
 
 
+#: Functions that wait for a server or another process.
+_SLOW = {
+    "muster_open", "muster_check", "muster_check_in", "muster_send", "muster_release", "muster_close", "muster_borrow",
+}
+
+
 def problem(function: str, *arguments: Any) -> MusterError | None:
     """Call a function; return what it says is wrong. Other threads run meanwhile."""
     error = Error()
-    if getattr(library(), function)(*arguments, error) == Code.OK:
+    run = getattr(library(), function)
+    if (_green.outside(run, *arguments, error) if function in _SLOW else run(*arguments, error)) == Code.OK:
         return None
     return MusterError(Code(error.code), error.text("text_"), error.text("remedy"), error.text("item"))
 

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import asyncio
 import ctypes
+import time
 from datetime import timedelta
 from typing import Any, Callable, Optional, Union
 
-from . import _native
+from . import _green, _native
 
 Duration = Union[float, timedelta]  #: a number is seconds
 OnPosition = Optional[Callable[[int], object]]
 
 _STEP_MS = 100  # Python handles Ctrl-C between two steps
+_GREEN_PAUSE = 0.05  # seconds
 
 
 def milliseconds(duration: Optional[Duration]) -> int:
@@ -37,8 +39,10 @@ class Wait:
     def follow(self) -> int:
         """Return when the seat is granted, with the number of a start's client."""
         try:
-            while not self._granted(_STEP_MS):
-                pass
+            green = _green.is_active() and not _green.in_hub()  # then other greenlets run only during the sleep
+            while not self._granted(1 if green else _STEP_MS):
+                if green:
+                    time.sleep(_GREEN_PAUSE)
             return int(self._progress.client)
         finally:
             _native.problem("muster_wait_close", self._id)
