@@ -76,7 +76,18 @@ var cases = []namedCase{
 	{"device license: a copy on another machine", third(aloneCopied)},
 	{"device license: a clock that is set back", third(aloneClock)},
 	{"device license: processes that read the boot clock differently", third(aloneBootClocks)},
+	{"started: another program gives the seat or a loan back", fourth(secondWindow)},
+	{"started: a deleted directory", fourth(deletedDirectory)},
+	{"started: a deleted directory, with two programs or a credit", fourth(deletedUnderTwo)},
+	{"started: usage is sent at SIGTERM and Ctrl-C", fourth(endsBySignal)},
+	{"started: usage is sent at the end and at an exception", fourth(endsByItself)},
+	{"started: an application that handles the signals", fourth(handlesSignal)},
+	{"started: close leaves no thread", fourth(noThreadLeft)},
+	{suspendCase, fourth(suspend)},
 }
+
+// suspendCase waits for a minute, so it runs beside the others.
+const suspendCase = "started: a suspend, and the queue for the lost seat"
 
 const week = 7 * 24 * time.Hour
 

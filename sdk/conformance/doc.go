@@ -57,6 +57,19 @@
 // license does not hold, "checkIn" fails and "valid" has the same reason: COPIED, GRANT_OVER, UPDATES_ENDED, or
 // NOT_GENUINE. "send" does nothing. "release" and "borrow" fail with BAD_OPTION.
 //
+// A driver of "version": 4 also starts the SDK in one call. For other drivers, the cases of started.go are absent. Its
+// answer to "valid" has the reason's "text".
+//
+//	{"op": "launch", "directory": …}     {}: starts as an application does, and listens for events
+//	{"op": "heard"}                      {"events": "ended: TEXT|queued 2: TEXT"}: those since it was last asked
+//	{"op": "hold", "module": "QR", "count": 100}    adds to an adder that stays open, and writes once an hour
+//	{"op": "handled"}                    {"signals": 2}: how many the application's own handler got
+//	{"op": "throw"}                      no answer: an exception that nothing catches
+//	{"op": "close"}                      {"threads": 0}: how many that the SDK has started for the client are left
+//
+// "launch" has the fields of "open". It may have "waitForSeat", in seconds. With "handles": 1, the driver first sets a
+// handler for SIGTERM and SIGINT that only counts. At the end of its input, the driver ends as an application does.
+//
 // Each case is one life of a device, against a server that was started for it. Lives (lives.go) are random ones,
 // each made from its seed: a bad network, processes that are killed, and at the end a count that has to be exact.
 package main

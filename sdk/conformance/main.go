@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -34,6 +35,9 @@ func main() {
 }
 
 func run(s *suite, line, only, table string) error {
+	if signal.Ignored(os.Interrupt) { // as in a background job of a shell. Drivers would inherit that
+		signal.Notify(make(chan os.Signal, 1), os.Interrupt)
+	}
 	lines := []string{line}
 	if line == "" {
 		dir, err := os.MkdirTemp("", "muster-drivers-")
@@ -101,12 +105,20 @@ func (s *suite) test(line string) (column, error) {
 		return c, err
 	}
 	fmt.Printf("%s\n", c.sdk.name)
+	suspended := make(chan error, 1)
+	if strings.Contains(suspendCase, s.only) {
+		go func() { suspended <- runCase(c.sdk, fourth(suspend)) }()
+	}
 	for _, one := range cases {
 		if !strings.Contains(one.name, s.only) {
 			continue
 		}
 		began := time.Now()
-		err := runCase(c.sdk, one.run)
+		if one.name == suspendCase {
+			err = <-suspended
+		} else {
+			err = runCase(c.sdk, one.run)
+		}
 		result, missing := good, cannot{}
 		switch {
 		case errors.As(err, &missing):

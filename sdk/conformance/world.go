@@ -148,8 +148,9 @@ func (d *device) rest() {
 // try asks the driver, and returns the name of the error, "" if there is none.
 func (d *device) try(op string, fields ...any) (answer object, code string) {
 	question := object{"op": op}
-	if op == "open" {
+	if op == "open" || op == "launch" {
 		question = d.options
+		question["op"] = op
 	}
 	for i := 0; i+1 < len(fields); i += 2 {
 		question[fields[i].(string)] = fields[i+1]

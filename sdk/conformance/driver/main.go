@@ -24,11 +24,17 @@ type question struct {
 
 	Version, Instances    uint32
 	Count, Until, Seconds int64
+	WaitForSeat, Handles  int64
 }
 
 func main() {
 	in, out := json.NewDecoder(bufio.NewReader(os.Stdin)), json.NewEncoder(os.Stdout)
 	var s *spool.Spool
+	defer func() {
+		if app != nil {
+			_ = app.Close()
+		}
+	}()
 	for {
 		q := question{}
 		if in.Decode(&q) != nil {
@@ -46,9 +52,12 @@ func main() {
 func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
+	if known, err := doStarted(s, q, answer); known {
+		return err
+	}
 	switch q.Op {
 	case "sdk":
-		answer["name"], answer["processes"], answer["version"], answer["datagrams"] = "Go", 0, 3, 1
+		answer["name"], answer["processes"], answer["version"], answer["datagrams"] = "Go", 0, 4, 1
 	case "open":
 		*s, err = open(q)
 	case "checkIn":
@@ -56,7 +65,7 @@ func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 	case "valid":
 		answer["valid"] = map[bool]int{true: 1}[(*s).Valid()]
 		if reason := (*s).Reason(); reason != nil {
-			answer["reason"] = native.Explain(reason).Code.Name()
+			answer["reason"], answer["text"] = native.Explain(reason).Code.Name(), reason.Error()
 		}
 	case "start":
 		start(*s)
