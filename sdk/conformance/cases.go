@@ -1,5 +1,3 @@
-//go:build linux
-
 package main
 
 import (
@@ -192,7 +190,9 @@ func (w *world) upFor(upTime time.Duration, directory string, options ...any) *d
 
 func uptime() time.Duration {
 	up, err := os.ReadFile("/proc/uptime")
-	must(err)
+	if err != nil {
+		panic(cannot{fmt.Errorf("another boot clock needs Linux: %w", err)})
+	}
 	seconds, err := strconv.ParseFloat(strings.Fields(string(up))[0], 64)
 	must(err)
 	return time.Duration(seconds * float64(time.Second))

@@ -1,5 +1,3 @@
-//go:build linux
-
 // Command conformance holds SDKs of muster against a real license server.
 //
 //	go run ./sdk/conformance --driver 'python3 driver.py'   an SDK of yours

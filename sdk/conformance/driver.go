@@ -1,5 +1,3 @@
-//go:build linux
-
 package main
 
 import (
@@ -16,7 +14,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"muster/internal/build"
@@ -41,7 +38,7 @@ func startDriver(line string, before ...string) (*driver, error) {
 	words := append(before, "sh", "-c", "exec "+line)
 	d := &driver{command: exec.Command(words[0], words[1:]...)}
 	d.command.Stderr = &d.stderr
-	d.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	ownGroup(d.command)
 	out, err := d.command.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -71,9 +68,6 @@ func (d *driver) ask(question object) (answer object, err error) {
 	}
 	return answer, nil
 }
-
-// kill ends the process as kill -9 does, at whatever it is doing.
-func (d *driver) kill() { _ = syscall.Kill(-d.command.Process.Pid, syscall.SIGKILL) }
 
 // wait waits for the end of a process that was killed.
 func (d *driver) wait() {
@@ -191,7 +185,9 @@ func measured(of sdk, directory string) (c cost, err error) {
 // uses reads how much memory and how many threads a process has.
 func (d *device) uses() (memoryKiB, threads float64) {
 	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(d.command.Process.Pid), "status"))
-	must(err)
+	if err != nil {
+		panic(cannot{fmt.Errorf("measuring needs Linux: %w", err)})
+	}
 	for line := range strings.Lines(string(text)) {
 		name, value, _ := strings.Cut(line, ":")
 		number, _ := strconv.ParseFloat(strings.Fields(value + " 0")[0], 64)

@@ -1,5 +1,6 @@
 #!/bin/sh
 set -eu
 cd "$(dirname "$0")/../.."
-${GO:-go} build -o "$1/driver" ./sdk/conformance/driver
-echo "$1/driver"
+driver=$1/driver$(${GO:-go} env GOEXE)
+${GO:-go} build -o "$driver" ./sdk/conformance/driver
+echo "'$driver'"

@@ -1,5 +1,3 @@
-//go:build linux
-
 package main
 
 import (
@@ -306,7 +304,7 @@ func buildOwn(dir, only string) (lines []string, err error) {
 			return nil, fmt.Errorf("%w: run this at the top of the repository, with names of %v", err, own)
 		}
 		var out, faults bytes.Buffer
-		c := exec.Command(script, filepath.Join(dir, name))
+		c := exec.Command("sh", filepath.ToSlash(script), filepath.ToSlash(filepath.Join(dir, name)))
 		c.Stdout, c.Stderr = &out, &faults
 		err := c.Run()
 		switch {

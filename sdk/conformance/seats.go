@@ -1,12 +1,9 @@
-//go:build linux
-
 package main
 
 import (
 	"errors"
 	"fmt"
 	"strings"
-	"syscall"
 	"time"
 
 	"muster/license"
@@ -48,8 +45,6 @@ func (d *device) awaitSeat() {
 	d.reason("")
 }
 
-func (d *device) signal(s syscall.Signal) { must(syscall.Kill(-d.command.Process.Pid, s)) }
-
 func (w *world) awaitWaiters(n int) {
 	until(fmt.Sprint("the server knows ", n, " waiters"), func() bool {
 		known, err := w.server.Waiters("cad")
@@ -67,14 +62,14 @@ func waitInOrder(w *world) {
 	last := w.queued("last", 3, options...)
 	killed.kill()
 	killed.wait()
-	first.signal(syscall.SIGSTOP)
+	first.suspend()
 	w.network.set(0, true)
 	must(w.server.Restart())
 	w.awaitWaiters(0)
 	must(w.server.Step(7 * time.Second)) // in two steps, so that only the killed one is silent for 15 seconds
 	w.network.set(0, false)
 	w.awaitWaiters(1)
-	first.signal(syscall.SIGCONT)
+	first.resume()
 	w.awaitWaiters(2)
 	must(w.server.Step(8 * time.Second))
 	holder.do("release")

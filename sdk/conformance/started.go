@@ -1,5 +1,3 @@
-//go:build linux
-
 package main
 
 import (
@@ -7,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -99,10 +98,10 @@ func suspend(w *world) {
 	waits := append(slices.Clip(options), "waitForSeat", 600)
 	d := w.launched("d", waits...)
 	d.do("add", "module", "", "count", 2)
-	d.signal(syscall.SIGSTOP)
+	d.suspend()
 	holder := w.launched("holder", waits...) // once the lease is over
 	holder.hears()
-	d.signal(syscall.SIGCONT)
+	d.resume()
 	ended, _, _ := strings.Cut(sentences.GrantEnded, "%s")
 	queued := fmt.Sprintf(sentences.Queued, "1")
 	d.hears("ended: "+ended, "used-up: "+sentences.SeatsTaken, "queued 1: "+queued)
@@ -180,6 +179,9 @@ func deletedUnderTwo(w *world) {
 // remove deletes a directory in one step, while its programs may be writing.
 func (w *world) remove(directory string) {
 	trash := filepath.Join(w.home, "trash")
+	if runtime.GOOS == "windows" {
+		panic(cannot{errors.New("a directory with open files can't be deleted on Windows")})
+	}
 	must(os.Rename(filepath.Join(w.home, directory), trash))
 	until("the directory is deleted", func() bool { return os.RemoveAll(trash) == nil })
 }
