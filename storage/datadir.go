@@ -122,7 +122,7 @@ func unusable(path string, err error) error {
 	case errors.Is(err, fs.ErrNotExist):
 		remedy = "; make the directory above it, or name another with --data"
 	}
-	return fmt.Errorf("data directory %s: %w%s", path, err, remedy)
+	return fmt.Errorf("data directory %s: %w%s", path, files.ExplainSandbox(path, err), remedy)
 }
 
 func (d *Dir) file(name string) string { return filepath.Join(d.Path, name) }

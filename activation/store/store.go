@@ -42,10 +42,10 @@ type Store struct {
 // that it was made.
 func Open(dir string) (s *Store, fresh bool, err error) {
 	if err := files.MakeDir(files.OS{}, dir); err != nil {
-		return nil, false, err
+		return nil, false, files.ExplainSandbox(dir, err)
 	}
 	if err := os.Chmod(dir, 0o700); err != nil { // one that was there
-		return nil, false, err
+		return nil, false, files.ExplainSandbox(dir, err)
 	}
 	lock, err := lockDir(dir)
 	if err != nil {

@@ -65,7 +65,7 @@ func (f *Folder) List() ([]File, error) {
 	list := []File{}
 	entries, err := os.ReadDir(f.Path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return list, withRemedy(err)
+		return list, f.withRemedy(err)
 	}
 	for _, e := range entries {
 		file, ok := f.parse(e.Name())
@@ -94,8 +94,11 @@ func (f *Folder) Open(name string) (*os.File, error) {
 func (f *Folder) Write(ctx context.Context, at time.Time, scheduled bool, backup func(io.Writer) error) (File, error) {
 	file, _ := f.parse(f.nameOf(at, scheduled))
 	path := filepath.Join(f.Path, file.Name)
+	if err := f.checkSandbox(); err != nil {
+		return File{}, err
+	}
 	if err := files.MakeDir(files.OS{}, f.Path); err != nil {
-		return File{}, withRemedy(err)
+		return File{}, f.withRemedy(err)
 	}
 	f.RemovePartial()
 	n, err := f.write(ctx, path+partialSuffix, backup)
@@ -104,7 +107,7 @@ func (f *Folder) Write(ctx context.Context, at time.Time, scheduled bool, backup
 	}
 	if err != nil {
 		f.RemovePartial()
-		return File{}, withRemedy(err)
+		return File{}, f.withRemedy(err)
 	}
 	file.Bytes = n
 	return file, files.OS{}.SyncDir(f.Path)
@@ -180,11 +183,21 @@ func (f *Folder) Trim(keep int) error {
 	return err
 }
 
+func (f *Folder) checkSandbox() error {
+	if err := files.CheckSandbox(f.Path); err != nil {
+		return fmt.Errorf("%s can't keep backups: %w; name a folder elsewhere in the setting backup-dir", f.Path, err)
+	}
+	return nil
+}
+
 // withRemedy adds what to do about the usual faults of a folder.
-func withRemedy(err error) error {
+func (f *Folder) withRemedy(err error) error {
+	if hidden := f.checkSandbox(); hidden != nil {
+		return hidden
+	}
 	switch {
 	case errors.Is(err, syscall.EROFS):
-		return fmt.Errorf("%w; under systemd, add the folder to ReadWritePaths of the service", err)
+		return fmt.Errorf("%w; %s", err, files.SandboxRemedy(f.Path))
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("%w; give the folder to the user that runs the server", err)
 	case errors.Is(err, syscall.ENOSPC):
