@@ -45,7 +45,7 @@ func checkFiles(t *testing.T, dist, version string) {
 		muster-V.cdx.json muster-vendor-V.cdx.json muster-bench-V.cdx.json muster-go-V.tar.gz libmuster-V-linux-amd64.tar.gz
 		muster-client-V.tgz muster-client-V.jar muster-client-V-sources.jar muster-client-V-javadoc.jar muster-client-V.pom
 		muster-android-V.aar muster-android-V-sources.jar muster-android-V-javadoc.jar muster-android-V.pom
-		muster_client-PY.tar.gz muster_client-PY-py3-none-manylinux_2_17_x86_64.manylinux2014_x86_64.whl
+		muster_client-PY.tar.gz muster_client-PY-py3-none-manylinux2014_x86_64.manylinux_2_17_x86_64.whl
 		Muster.Client.V.nupkg Muster.Hosting.V.nupkg`))
 	slices.Sort(want)
 	if got, err := fs.Glob(os.DirFS(dist), "*"); !slices.Equal(got, want) {
