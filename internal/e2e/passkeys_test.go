@@ -6,7 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+
 	"muster/bench"
+	"muster/internal/freeport"
 	"muster/internal/testing/browsertest"
 	"muster/internal/testing/proof"
 )
@@ -39,4 +42,24 @@ func TestPasskeyOnEachNode(t *testing.T) {
 		b.Click("[data-passkey=login]")
 		b.Holds(`document.querySelector(".side-who strong")?.textContent === "ops"`)
 	}
+}
+
+// Chrome refuses passkeys on a page whose certificate warning was accepted, with the same error name as for a cancel.
+func TestPasskeyWithUntrustedCertificate(t *testing.T) {
+	proof.Long(t)
+	c, address := newCLI(t), freeport.Must(t)
+	c.account("ops", "admin")
+	name := strings.Replace(address, "127.0.0.1", browsertest.Host, 1)
+	c.ok([]string{"portal", "open", name, "--listen", address})
+	portal := "https://" + name
+	b := browsertest.New(t, "", portal)
+	b.Allow("ERR_CERT_")
+	if chromedp.Do(b.Context, chromedp.Navigate(portal+"/login")) == nil {
+		t.Fatal("the browser trusts the server's own certificate")
+	}
+	b.Click("#details-button")
+	b.Click("#proceed-link")
+	b.Holds(`document.querySelector("[data-passkey=login]")?.hidden === false`)
+	b.Click("[data-passkey=login]")
+	b.Sees("Passkeys need a certificate that the browser trusts. Ask the server’s operator")
 }

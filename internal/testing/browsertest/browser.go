@@ -47,6 +47,9 @@ type Browser struct {
 // browserTime bounds a whole journey.
 const browserTime = 20 * time.Minute
 
+// Host is a name of 127.0.0.1 in the browser. Unlike localhost, it gets no exceptions from the rules for certificates.
+const Host = "licenses.test"
+
 // New starts chromium for portals, named by their addresses. key is the hash of the key in
 // a certificate that it trusts, in base64; "" for none. Where there is none the test is skipped, unless
 // MUSTER_BROWSER=required says that there has to be one.
@@ -72,6 +75,7 @@ func New(t *testing.T, key string, origins ...string) *Browser {
 		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.WindowSize(1280, 900),
 		chromedp.Flag("force-color-profile", "srgb"), chromedp.Flag("disable-dev-shm-usage", true),
 		chromedp.Flag("ignore-certificate-errors-spki-list", key),
+		chromedp.Flag("host-resolver-rules", "MAP "+Host+" 127.0.0.1"), chromedp.Flag("no-proxy-server", true),
 	))
 	t.Cleanup(cancel)
 	if err := chromedp.Do(b.Context, chromedp.Navigate("about:blank")); err != nil { // the browser lives as long as this context

@@ -462,6 +462,14 @@
       return { id, rawId: id, type: "public-key", response, clientExtensionResults: {} };
     }
   };
+  // NotAllowedError has many causes, and only Chrome's message tells an untrusted certificate from a cancel.
+  const passkeyFault = ({ name, message }) => {
+    const trusted = "Passkeys need a certificate that the browser trusts";
+    if (name === "NotAllowedError" && /certificate/i.test(message)) return `${trusted}. Ask the server’s operator to install one, or use a password.`;
+    if (name === "NotAllowedError") return location.protocol === "https:" ? `No passkey was used. ${trusted} without a warning.` : "No passkey was used.";
+    if (name === "SecurityError") return `${trusted}, and an address with a host name. The browser says: ${message}`;
+    return message;
+  };
   const usePasskey = async (button) => {
     const fault = document.getElementById("passkey-error");
     fault.textContent = "";
@@ -478,7 +486,7 @@
         location.assign(new URL(button.dataset.next || "./", document.baseURI));
       }
     } catch (error) {
-      fault.textContent = error.name === "NotAllowedError" ? "No passkey was used." : error.message;
+      fault.textContent = passkeyFault(error);
     }
   };
   document.addEventListener("click", (event) => {
