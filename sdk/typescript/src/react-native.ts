@@ -24,8 +24,9 @@ export interface AppOptions {
   /** The bundle id on iOS, the application id on Android. A project may allow only certain ones. */
   applicationId?: string;
   /**
-   * An id of this phone that others can't guess, such as `identifierForVendor` or `ANDROID_ID`. The phone keeps its
-   * seat then as long as the id stays, and a backup on another phone is another device. The server gets a hash of it.
+   * An id of this phone that others can't guess, such as `ANDROID_ID`, or on iOS a random one in the keychain, stored
+   * for this device only. The phone keeps its seat then as long as the id stays, and a backup on another phone is
+   * another device. The server gets a hash of it. `identifierForVendor` changes when the vendor's last app is deleted.
    */
   deviceId?: string;
   /**
@@ -105,6 +106,10 @@ function storeOf({ organization, project }: Owner, product: string, { storage, d
   return new KeyValueStore(storage, `muster-${hex(sha256(utf8(owner))).slice(0, 16)}`, uuid);
 }
 
+const LOCAL = "For a server in the local network, allow the app to access that network in the phone's settings " +
+  "(it needs NSLocalNetworkUsageDescription on iOS, and ACCESS_LOCAL_NETWORK from Android 17). " +
+  "If the Wi-Fi has no internet, turn off mobile data";
+
 /** React Native does not tell an app why a request has failed. */
 const appWay: Way = {
   steps: () => ["http"],
@@ -112,8 +117,8 @@ const appWay: Way = {
     name: "http",
     what: `${hostPort} can't be reached from this app`,
     remedy: transport === "http"
-      ? "check the network, and ask the operator for an https address: phones refuse plain http by default"
-      : "check the network, and that the phone trusts the server's certificate",
+      ? `check the network, and ask the operator for an https address: phones refuse plain http by default. ${LOCAL}`
+      : `check the network, and that the phone trusts the server's certificate. ${LOCAL}`,
   }),
 };
 
