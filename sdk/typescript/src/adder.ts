@@ -74,6 +74,11 @@ export class Adder {
     this.#owner.closed(this);
   }
 
+  /** For the SDK itself: takes the sums out of memory, because the program ends. */
+  takeSums(): Uses[] {
+    return this.#sums.splice(0);
+  }
+
   #check(module: string, uses: number): Uses {
     if (this.#closed) throw new MusterError("closed", "the adder is closed", "make a new one");
     return this.#owner.check(module, uses);

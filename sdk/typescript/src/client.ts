@@ -89,6 +89,9 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
 
 const closed = (): MusterError => new MusterError("closed", "the client is closed", "open a new one");
 
+export const keptForNextRun = (): MusterError =>
+  new MusterError("unsent", "usage is kept on disk for the next run", "it is sent when a license server answers");
+
 export class Client {
   readonly #device: Holder;
   /** The same device if it has a license server; undefined under a device license. */
@@ -359,6 +362,12 @@ export class Client {
     this.#served?.farewell();
   }
 
+  /** For the SDK itself: the uses that only memory holds, because the program ends. A credit can't be checked then. */
+  takeUnstored(isStored: (state: State) => boolean): Uses[] {
+    const pending = [...this.#counter.pending].filter(([uses, state]) => !uses.limited && !(state && isStored(state)));
+    return [...pending.map(([uses]) => uses), ...[...this.#adders].flatMap((adder) => adder.takeSums())];
+  }
+
   /** Goes by what another tab has changed. */
   async refresh(): Promise<void> {
     await this.#device.adopt(await this.#platform.store.load());
@@ -395,8 +404,7 @@ export class Client {
     device.link.hurry();
     await within(wait, this.#turn(() => device.settle()));
     if (this.unsent === 0 || this.#borrows()) return;
-    const remedy = "it is sent when a license server answers";
-    this.#onProblem?.(new MusterError("unsent", "usage is kept on disk for the next run", remedy));
+    this.#onProblem?.(keptForNextRun());
   }
 
   #turn = <T>(work: () => Promise<T>): Promise<T> => this.#platform.turn(work, this.#leaving.signal);

@@ -3,7 +3,7 @@
 import { MusterError } from "./errors.js";
 import type { Holder } from "./holder.js";
 import { creditUsed } from "./reason.js";
-import { COUNT_MAX } from "./state.js";
+import { COUNT_MAX, type State } from "./state.js";
 
 /** Uses of one module of an item, by their numbers in reports. */
 export interface Uses {
@@ -15,6 +15,8 @@ export interface Uses {
 }
 
 export class Counter {
+  /** The uses that are being stored, each with the state that has counted it, if any. */
+  readonly pending = new Map<Uses, State | undefined>();
   #waiting: { uses: Uses; counted: boolean }[] = [];
   #batch: Promise<void> | undefined;
   #written: Promise<void> = Promise.resolve();
@@ -39,8 +41,9 @@ export class Counter {
   async store(uses: Uses): Promise<void> {
     const entry = { uses, counted: false };
     this.#waiting.push(entry);
+    this.pending.set(uses, undefined);
     this.#batch ??= this.#written = this.idle().then(() => this.#write());
-    await this.#batch;
+    await this.#batch.finally(() => this.pending.delete(uses));
     if (!entry.counted) throw creditUsed(this.device.grant, this.device.deviceCode);
   }
 
@@ -52,7 +55,10 @@ export class Counter {
   async #write(): Promise<void> {
     const entries = this.#waiting;
     [this.#waiting, this.#batch] = [[], undefined];
-    const counted = await this.device.update((s) => this.device.count(s, entries.map(({ uses }) => uses)));
+    const counted = await this.device.update((s) => {
+      for (const { uses } of entries) this.pending.set(uses, s);
+      return this.device.count(s, entries.map(({ uses }) => uses));
+    });
     for (const [i, entry] of entries.entries()) entry.counted = counted[i] === true;
     this.changed();
   }

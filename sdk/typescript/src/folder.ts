@@ -28,6 +28,11 @@ export async function openFolder(dir: string): Promise<Folder> {
   return store;
 }
 
+const stored = new WeakSet<State>();
+
+/** Whether a changed state reaches the disk even if the event loop never runs again: its file is being renamed. */
+export const isStored = (state: State): boolean => stored.has(state);
+
 /** The client UUID in a folder; undefined if there is none to read. */
 export async function uuidIn(dir: string): Promise<Uint8Array | undefined> {
   return readFile(join(dir, FILE)).then((bytes) => decodeState(bytes)?.uuid, () => undefined);
@@ -62,7 +67,7 @@ class FolderStore implements Folder {
         const state = (await this.#read(lock)) ?? newState();
         const result = change(state);
         const bytes = encodeState(state);
-        if (!(await replace(this.dir, FILE, bytes, lock))) return undefined;
+        if (!(await replace(this.dir, FILE, bytes, lock, () => stored.add(state)))) return undefined;
         this.#last = { bytes, lock: lock.number };
         return { result };
       });
@@ -113,13 +118,14 @@ class FolderStore implements Folder {
 }
 
 /** Replaces a file by a new one that is on the disk as a whole. False: another process has taken the lock over, and nothing has changed. */
-async function replace(dir: string, name: string, bytes: Uint8Array, lock: Lock): Promise<boolean> {
+async function replace(dir: string, name: string, bytes: Uint8Array, lock: Lock, renaming: () => void): Promise<boolean> {
   const draft = join(dir, draftName(lock));
   let named = false;
   const folder = process.platform === "win32" ? undefined : await open(dir, "r"); // Windows can't sync folders, and need not
   try {
     await writeDraft(draft, bytes);
     if (!(await holds(lock))) return false;
+    renaming();
     named = await insist(() => rename(draft, join(dir, name))).then(() => true, (error) => error.code !== "ENOENT" && Promise.reject(error));
     await folder?.sync();
     return named;

@@ -72,6 +72,13 @@ const WAIT_MS = 40_000;
 const STALE_MS = 30_000;
 const STOPPED_MS = 1_000;
 
+let abandonedAt = 0;
+
+/** Lets this thread take over the locks that its process took until a time, in unix milliseconds: the process is ending. */
+export function abandonLocks(time: number): void {
+  abandonedAt = time;
+}
+
 const isFull = (error: NodeJS.ErrnoException): boolean => error.code === "ENOSPC" || error.code === "EDQUOT";
 
 /**
@@ -82,6 +89,9 @@ const isFull = (error: NodeJS.ErrnoException): boolean => error.code === "ENOSPC
 async function isHeld(path: string): Promise<boolean> {
   const owner = await readFile(path, "utf8").catch(() => undefined);
   if (owner === undefined) return true; // released meanwhile: look again
+  if (abandonedAt > 0 && owner === (await me())) {
+    if (await stat(path).then((file) => file.mtimeMs <= abandonedAt + 1, () => false)) return false;
+  }
   const [pid, start, space] = owner.split(" ");
   let patience = STALE_MS;
   if (pid && (start || process.platform !== "linux") && space === (await processSpace())) {

@@ -9,9 +9,12 @@ import { type CheckOptions, checkBy } from "./check.js";
 import { Client, checkProduct, isLabel, type Options as CommonOptions } from "./client.js";
 import { deviceCodeOf, NO_PROJECT } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
+import { whenIdle } from "./ending.js";
+import { sendAtExit } from "./exit.js";
 import { machineFacts } from "./facts.js";
 import { openFolder } from "./folder.js";
 import { defaultFolder, makeDefaultFolder } from "./home.js";
+import { adoptLeftovers } from "./leftovers.js";
 import { fileBoard } from "./lock.js";
 import { inTurn } from "./platform.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
@@ -28,9 +31,10 @@ export interface Options extends CommonOptions {
 export async function open(options: Options): Promise<Client> {
   const store = await openFolder(options.dir);
   try {
+    await adoptLeftovers(options.dir, store).catch(() => undefined); // on a full disk, they wait for the next start
     const client = await Client.start(options, {
-      store, deployment: "server", bootClock: () => uptime() * 1000, machine: machineFacts(), turn: inTurn(), atExit,
-      board: fileBoard(options.dir),
+      store, deployment: "server", bootClock: () => uptime() * 1000, machine: machineFacts(), turn: inTurn(),
+      atExit: whenIdle, board: fileBoard(options.dir),
     });
     store.watch(() => void client.refresh().catch(() => undefined)); // such as a seat that another process borrows
     return client;
@@ -43,39 +47,39 @@ export async function open(options: Options): Promise<Client> {
 export interface StartOptions extends CommonStartOptions {
   /** A folder on a local disk. The default is one of the user, for this product and project. */
   dir?: string;
+  /**
+   * False leaves SIGTERM, SIGINT and SIGHUP alone. Choose it for a program that counts and then computes for long
+   * without returning to the event loop: Node calls no listener meanwhile, so even Ctrl-C would have to wait.
+   */
+  handleSignals?: boolean;
 }
+
+const inFolder = async (dir: string | undefined, options: CommonOptions): Promise<Options> =>
+  ({ ...options, dir: dir ?? (await defaultFolder(options.licenseKey, options.use.product)) });
 
 const openIn = (dir: string | undefined) => async (options: CommonOptions): Promise<Client> =>
-  open({ ...options, dir: dir ?? (await defaultFolder(options.licenseKey, options.use.product)) });
-
-const exitWork = new Set<() => void>();
-
-function atExit(work: () => void): () => void {
-  if (!process.listeners("beforeExit").includes(runExitWork)) process.once("beforeExit", runExitWork);
-  exitWork.add(work);
-  return () => void exitWork.delete(work);
-}
-
-function runExitWork(): void {
-  const all = [...exitWork];
-  exitWork.clear();
-  for (const work of all) work();
-}
+  open(await inFolder(dir, options));
 
 /**
- * Licenses an application in one call. It checks in unless a stored grant is valid, renews and sends in the background,
- * and closes when the program has nothing more to do. `process.exit` and signals leave no time for that: the next start
- * sends the usage then. The label is the host name, unless the options say another; "" is none.
+ * Licenses an application in one call. It checks in unless a stored grant is valid, and renews and sends in the
+ * background. When the program ends, it sends for 5 seconds at most: also at `process.exit`, an uncaught error, and a
+ * signal that the application does not handle. The label is the host name, unless the options say another; "" is none.
+ *
+ * With the option `fetch`, or in a bundle, `process.exit` and uncaught errors only store the usage for the next start.
  */
 export async function start(
   licenseKey: string,
   vendorKey: string | string[],
   product: string,
-  { dir, label = isLabel(hostname()) ? hostname() : "", ...options }: StartOptions = {},
+  { dir, handleSignals = true, label = isLabel(hostname()) ? hostname() : "", ...options }: StartOptions = {},
 ): Promise<Client> {
-  const client = await startWith(openIn(dir), licenseKey, vendorKey, product, { label, ...options });
-  atExit(() => void client.close());
-  return client;
+  const opener = async (common: CommonOptions) => {
+    const all = await inFolder(dir, common);
+    const client = await open(all);
+    sendAtExit(client, all, handleSignals);
+    return client;
+  };
+  return startWith(opener, licenseKey, vendorKey, product, { label, ...options });
 }
 
 /**
