@@ -7,7 +7,8 @@
 #   nuget   NUGET_API_KEY   NUGET_SOURCE names another one than the source "nuget.org"
 #   maven   see java/publish.sh
 #
-# REGISTRIES chooses some of them. PyPI and NuGet can't be asked whether they take a token, short of an upload.
+# REGISTRIES chooses some of them. Only an upload shows whether a token may publish. npm comes first: it only stages
+# the version, which can be undone, and a person approves it afterwards. The other uploads are final.
 set -euo pipefail
 if [ $# -lt 2 ] || [ "${3:---dry-run}" != --dry-run ] || [ $# -gt 3 ]; then
   echo "usage: publish.sh DIST VERSION [--dry-run]" >&2
@@ -15,7 +16,7 @@ if [ $# -lt 2 ] || [ "${3:---dry-run}" != --dry-run ] || [ $# -gt 3 ]; then
 fi
 dist=$(realpath -m "$1") version=$2 dry=${3-}
 cd "$(dirname "$0")"
-export REGISTRIES=${REGISTRIES:-pypi nuget npm maven} # first those whose tokens are not proven
+export REGISTRIES=${REGISTRIES:-npm pypi nuget maven} # Maven Central is last: its credentials are proven
 home=$(mktemp -d)
 trap 'rm -rf "$home"' EXIT
 
@@ -28,19 +29,45 @@ stop_at_faults() {
   [ $faults = 0 ] || { echo "publish.sh: nothing was uploaded" >&2 && exit 1; }
 }
 
-# as_publisher ARGUMENT...: npm with the token, which it reads from the environment.
+# as_publisher ARGUMENT...: npm with the token, which it reads from the environment. Staging needs npm 11.15.
 as_publisher() {
   local registry=${NPM_REGISTRY:-$(npm config get registry)}
   registry=${registry%/}/
   echo "${registry#*:}:_authToken=\${NPM_TOKEN}" >"$home/npmrc"
-  npm "$@" --userconfig "$home/npmrc" --registry "$registry" --loglevel error
+  npx --yes --loglevel error npm@11.21.3 "$@" --userconfig "$home/npmrc" --registry "$registry" --loglevel error
+}
+
+npm_package=$dist/muster-client-$version.tgz
+npm_state='' # "published", or the id of the staged version
+
+# find_at_npm sets npm_state. npm takes a version once, so it is a fault if it has another file under this one.
+find_at_npm() {
+  local known staged
+  npm_state=published
+  known=$(as_publisher view "@muster/client@$version" dist.shasum --prefer-online 2>/dev/null) || true
+  if [ -z "$known" ]; then
+    staged=$(as_publisher stage list @muster/client --json) ||
+      { fault "npm does not list the staged versions of @muster/client: check the rights of NPM_TOKEN" && return; }
+    read -r npm_state known < <(node -e 'const [list, version] = process.argv.slice(1);
+      const { id = "", shasum = "" } = JSON.parse(list).find((item) => item.version === version) ?? {};
+      console.log(id, shasum)' "$staged" "$version")
+  fi
+  if [ -z "$npm_state" ] || [ "$known" = "$(sha1sum <"$npm_package" | cut -d' ' -f1)" ]; then
+    return
+  elif [ "$npm_state" = published ]; then
+    fault "npm has published another package as version $version: release a new version"
+  else
+    fault "npm has staged another package as version $version: run \"npm stage reject $npm_state\""
+  fi
 }
 
 credentials_npm() {
   if [ -z "${NPM_TOKEN-}" ]; then
-    fault "NPM_TOKEN is not set: make a token that may publish in the scope @muster"
+    fault "NPM_TOKEN is not set: make a token that may stage versions in the scope @muster"
   elif ! as_publisher whoami; then
     fault "the npm registry does not take NPM_TOKEN: make a new token"
+  else
+    find_at_npm
   fi
 }
 credentials_pypi() {
@@ -54,10 +81,11 @@ credentials_maven() {
 }
 
 upload_npm() {
-  local package=$dist/muster-client-$version.tgz known tag=latest
+  local tag=latest
   [[ $version != *-dev ]] || tag=next
-  known=$(as_publisher view "@muster/client@$version" dist.shasum --prefer-online 2>/dev/null) || true
-  [ "$known" = "$(sha1sum <"$package" | cut -d' ' -f1)" ] || as_publisher publish --tag $tag "$package"
+  [ -n "$npm_state" ] || as_publisher stage publish --tag $tag "$npm_package" ||
+    fault "npm did not stage version $version: NPM_TOKEN needs the right to write in the scope @muster"
+  stop_at_faults
 }
 upload_pypi() { # PyPI accepts the same file twice
   "${PYTHON:-python3}" -m venv "$home/venv"
@@ -86,7 +114,15 @@ if [ -n "$dry" ]; then
   echo "version $version is ready for: $REGISTRIES. This was a dry run"
   exit
 fi
+[[ " $REGISTRIES " != *" npm "* ]] || upload_npm
 for registry in $REGISTRIES; do
+  [ "$registry" != npm ] || continue
   "upload_$registry"
   echo "published: $registry"
 done
+if [ "$npm_state" = published ]; then
+  echo "published: npm"
+elif [[ " $REGISTRIES " = *" npm "* ]]; then
+  echo "staged: npm. To publish it, log in with your second factor and run: npm stage approve ${npm_state:-ID}"
+  [ -n "$npm_state" ] || echo "\"npm stage list @muster/client\" shows the ID"
+fi

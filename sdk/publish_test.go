@@ -23,7 +23,17 @@ type registries struct {
 	mu      sync.Mutex
 	uploads []string
 	npm     []byte // the document of the package
+	staged  []staged
 }
+
+// staged is a version at npm that waits for its approval.
+type staged struct {
+	ID      string `json:"id"`
+	Version string `json:"version"`
+	Shasum  string `json:"shasum"`
+}
+
+const stageID = "1de6f3db-2ed9-4d72-b3dd-8f0e2b474a2f"
 
 func (s *registries) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
@@ -34,18 +44,54 @@ func (s *registries) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if _, file, err := r.FormFile("content"); err == nil {
 			s.uploads = append(s.uploads, file.Filename)
 		}
-	case r.Header.Get("Authorization") != "Bearer right":
+	default:
+		s.serveNPM(w, r)
+	}
+}
+
+// serveNPM knows the tokens "right" and "read-only". As at npm from January 2027, no token publishes by itself.
+func (s *registries) serveNPM(w http.ResponseWriter, r *http.Request) {
+	token := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
+	switch {
+	case token != "right" && token != "read-only":
 		http.Error(w, "{}", http.StatusUnauthorized)
 	case r.URL.Path == "/-/whoami":
 		json.NewEncoder(w).Encode(map[string]string{"username": "publisher"})
-	case r.Method == http.MethodPut:
-		s.npm, _ = io.ReadAll(r.Body)
-		s.uploads = append(s.uploads, r.URL.Path)
-	case s.npm != nil:
+	case r.URL.Path == "/-/stage":
+		json.NewEncoder(w).Encode(map[string]any{"items": append([]staged{}, s.staged...), "total": len(s.staged)})
+	case r.Method == http.MethodGet && s.npm != nil && s.staged == nil:
 		w.Write(s.npm)
-	default:
+	case r.Method == http.MethodGet:
 		http.Error(w, "{}", http.StatusNotFound)
+	case token == "read-only":
+		http.Error(w, "{}", http.StatusForbidden)
+	case r.Method != http.MethodPost || r.URL.Path != "/-/stage/package/@muster/client":
+		http.Error(w, `{"error": "E_STAGE_REQUIRED"}`, http.StatusForbidden)
+	case s.npm != nil: // staged and published versions share their numbers
+		http.Error(w, "{}", http.StatusConflict)
+	default:
+		s.stage(w, r)
 	}
+}
+
+func (s *registries) stage(w http.ResponseWriter, r *http.Request) {
+	var document struct {
+		Versions map[string]struct{ Dist struct{ Shasum string } }
+	}
+	s.npm, _ = io.ReadAll(r.Body)
+	json.Unmarshal(s.npm, &document)
+	for version, v := range document.Versions {
+		s.staged = append(s.staged, staged{stageID, version, v.Dist.Shasum})
+	}
+	s.uploads = append(s.uploads, r.URL.Path)
+	json.NewEncoder(w).Encode(map[string]string{"stageId": stageID})
+}
+
+// approve publishes the staged version, as a person with a second factor does.
+func (s *registries) approve() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.staged = nil
 }
 
 func (s *registries) taken() (uploads []string) {
@@ -83,17 +129,23 @@ func TestPublish(t *testing.T) {
 	}
 	refused := slices.Concat(
 		publish("", "does not take NPM_TOKEN", "NPM_TOKEN=wrong"),
+		publish("", "npm did not stage", "NPM_TOKEN=read-only"),
 		publish("", "musllinux_1_2_x86_64.whl is missing", "PLATFORMS=musl/amd64", "REGISTRIES=pypi"),
 		publish("--dry-run", "This was a dry run", "REGISTRIES=npm"))
 	if len(refused) > 0 {
 		t.Fatalf("%v was uploaded", refused)
 	}
-	if uploads := publish("", "published: npm"); len(uploads) != 5 {
+	if uploads := publish("", "staged: npm"); len(uploads) != 5 {
 		t.Errorf("%v was uploaded, want a wheel, the sdist, npm's package and two of NuGet", uploads)
 	}
-	if uploads := publish("", "published: npm", "REGISTRIES=npm"); slices.Contains(uploads, "/@muster/client") {
-		t.Error("npm's package was uploaded again")
-	}
+	// The stand-in refuses a second upload.
+	publish("", "npm stage approve "+stageID, "REGISTRIES=npm")
+	s.mu.Lock()
+	s.staged[0].Shasum = "of another file"
+	s.mu.Unlock()
+	publish("--dry-run", "npm stage reject "+stageID, "REGISTRIES=npm")
+	s.approve()
+	publish("", "published: npm", "REGISTRIES=npm")
 	shell(t, `echo >>$D/muster-client-$V.tgz`, "V="+version, "D="+dist)
 	publish("", `is not as "make release" has left it`)
 }
