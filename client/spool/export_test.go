@@ -69,3 +69,10 @@ func SetMachine(t *testing.T, facts machine.Facts) {
 	readMachine = func() machine.Facts { return facts }
 	t.Cleanup(func() { readMachine = machine.Device })
 }
+
+// SetArchitecture sets that of hard-bound UUIDs, until the test ends.
+func SetArchitecture(t *testing.T, name string) {
+	before := architecture
+	architecture = name
+	t.Cleanup(func() { architecture = before })
+}

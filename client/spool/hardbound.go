@@ -20,11 +20,11 @@ type hardBound struct {
 	HostNames []machine.Fact `json:"hostNames,omitempty"` // when the UUID was first used
 }
 
-var presentParts, architecture = machine.Present, runtime.GOARCH // tests put their own in their place
+var architecture = runtime.GOARCH // tests put their own in its place
 
 // keepHardBound replaces a hard-bound UUID of the options by the directory's. The caller holds the gate.
 func (o *Options) keepHardBound() {
-	path, known, parts := filepath.Join(o.Dir, hardBoundName), hardBound{}, presentParts()
+	path, known, parts := filepath.Join(o.Dir, hardBoundName), hardBound{}, machine.Present()
 	if !slices.Contains(parts.HardBound(architecture), [16]byte(o.UUID)) {
 		return
 	}
