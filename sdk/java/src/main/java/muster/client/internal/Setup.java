@@ -9,6 +9,8 @@ import muster.client.Code;
 import muster.client.MusterException;
 import muster.client.Options.Copied;
 import muster.client.Platform;
+import muster.client.internal.host.Host;
+import muster.client.internal.host.Unreadable;
 import muster.client.internal.store.Directory;
 import muster.client.internal.store.Facts;
 import muster.client.internal.wire.Bytes;
@@ -36,6 +38,8 @@ public final class Setup {
   final Use use;
   final Platform platform;
   final Facts machine;
+  /** Why facts of the machine are missing; null if all were read. */
+  final Unreadable unreadable;
   /** Null: the one of the directory. */
   final byte[] uuid;
   Path directory;
@@ -57,6 +61,7 @@ public final class Setup {
     this.use = checked(use);
     this.platform = platform;
     machine = Facts.of(platform.facts());
+    unreadable = platform instanceof Host ? ((Host) platform).unreadable() : null;
     uuid = uuidOf(clientUuid);
   }
 
@@ -139,10 +144,18 @@ public final class Setup {
 
   private byte[] uuidOf(String text) {
     try {
-      byte[] given = text.isEmpty() ? null : text.equals("hard-bound") ? machine.hardBound() : Bytes.fromUuid(text);
+      byte[] given = text.isEmpty() ? null : text.equals("hard-bound") ? hardBound() : Bytes.fromUuid(text);
       return Arrays.equals(given, new byte[16]) ? null : given;
     } catch (Malformed e) {
       throw Faults.of(Code.BAD_OPTION, '"' + text + "\" is neither a UUID nor \"hard-bound\"");
+    }
+  }
+
+  private byte[] hardBound() {
+    try {
+      return platform instanceof Host ? ((Host) platform).hardBound() : machine.hardBound(Facts.onArm());
+    } catch (Unreadable e) {
+      throw e.asError(Code.BAD_OPTION, "there is no hard-bound client UUID", "");
     }
   }
 

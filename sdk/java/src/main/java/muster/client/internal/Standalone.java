@@ -52,6 +52,8 @@ final class Standalone extends Device {
     boolean here = grant.machine == 0 ? Facts.toBind(machine) == 0 : Facts.sameMachine(grant.machine, machine);
     if (here && Arrays.equals(grant.uuid, uuid)) {
       return grant;
+    } else if (setup.unreadable != null && Arrays.equals(grant.uuid, uuid)) {
+      throw setup.unreadable.asError(Code.COPIED, "the device license can't be verified", grant.itemName());
     }
     throw new MusterException(Code.COPIED, "the device license is for another device; this one has the code " + code,
         "get a device license for this code", grant.itemName());

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import muster.client.Code;
 import muster.client.MusterException;
+import muster.client.internal.host.Unreadable;
 import muster.client.internal.store.DeviceState;
 import muster.client.internal.store.DeviceState.License;
 import muster.client.internal.store.Facts;
@@ -33,6 +34,7 @@ public final class Standing {
   final long labelMark;
   final boolean labelled;
   private final String deviceCode;
+  private final Unreadable unreadable;
   /** Why there is no grant, where the device has one that it can't use; else null. */
   private final MusterException fault;
 
@@ -43,6 +45,7 @@ public final class Standing {
     this.left = left;
     now = device.clock.now();
     deviceCode = device.code;
+    unreadable = device.setup.unreadable;
     thisMachine = grant == null || Facts.sameMachine(grant.machine, device.machine);
     boolean current = grant != null && now < nextStart(Math.max(grant.issued, device.remainingAt));
     remaining = grant != null && grant.deviceLicense ? left : current ? state.remaining(license) : -1;
@@ -117,6 +120,8 @@ public final class Standing {
     } else if (grant == null) {
       return fault == null ? noGrant()
           : new MusterException(fault.number(), fault.text(), fault.remedy(), fault.item());
+    } else if (!thisMachine && unreadable != null) {
+      return unreadable.asError(Code.COPIED, "the grant can't be verified", grant.itemName());
     } else if (!thisMachine) {
       return new MusterException(Code.COPIED, "the grant was given to another machine",
           "check in: this machine needs a grant of its own", grant.itemName());

@@ -14,12 +14,12 @@ import muster.client.Code;
 import muster.client.Platform;
 import muster.client.internal.Faults;
 import muster.client.internal.Waits;
+import muster.client.internal.store.Facts;
 
-/** A computer with a JVM. What needs the operating system is in {@link LinuxHost} and {@link WindowsHost}. */
+/** A computer with a JVM. What needs the operating system is in the subclasses. */
 public class Host implements Platform {
   private static final String SYSTEM = System.getProperty("os.name", "");
-  public static final Platform HERE =
-      SYSTEM.equals("Linux") ? new LinuxHost() : SYSTEM.startsWith("Windows") ? new WindowsHost() : new Host();
+  public static final Platform HERE = here();
   /** The list of internal/machine. */
   private static final List<String> PLACEHOLDERS = Arrays.asList("none", "n/a", "na", "not specified", "not applicable",
       "not available", "not settable", "unknown", "invalid", "to be filled by o.e.m.", "default string",
@@ -28,6 +28,15 @@ public class Host implements Platform {
       "00020003000400050006000700080009");
 
   Host() {}
+
+  private static Host here() {
+    if (SYSTEM.startsWith("Windows")) {
+      return new WindowsHost(System.getenv().getOrDefault("SystemRoot", "C:\\Windows"));
+    } else if (SYSTEM.startsWith("Mac")) {
+      return new MacHost("/usr/sbin/ioreg");
+    }
+    return SYSTEM.equals("Linux") ? new LinuxHost() : new Host();
+  }
 
   /** OpenJDK counts this from the start of the machine. */
   @Override
@@ -50,9 +59,23 @@ public class Host implements Platform {
     return Collections.emptyList();
   }
 
+  /** Why the last call of {@link #facts} left out facts that the machine has; null if it read them all. */
+  public Unreadable unreadable() {
+    return null;
+  }
+
+  /** The hard-bound client UUID. It may need ids that are not among the facts. */
+  public byte[] hardBound() throws Unreadable {
+    return Facts.of(facts()).hardBound(Facts.onArm());
+  }
+
   @Override
   public String name() {
-    return output("hostname").trim();
+    try {
+      return output("hostname").trim();
+    } catch (IOException e) {
+      return ""; // a device needs no label
+    }
   }
 
   @Override
@@ -70,15 +93,17 @@ public class Host implements Platform {
     return home.isEmpty() ? "" : home + (SYSTEM.startsWith("Mac") ? "/Library/Application Support" : "/.local/state");
   }
 
-  /** What a program of the system prints; empty if it fails. */
-  static String output(String... command) {
-    try {
-      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      String output = readAll(process.getInputStream());
-      return Waits.despiteInterrupts(process::waitFor) == 0 ? output : "";
-    } catch (IOException e) {
-      return "";
+  /** What a program of the system prints. If it fails, the exception has the program and its first line. */
+  static String output(String... command) throws IOException {
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    process.getOutputStream().close(); // PowerShell may wait for the end of its input
+    String output = readAll(process.getInputStream());
+    int status = Waits.despiteInterrupts(process::waitFor);
+    if (status != 0) {
+      String line = output.trim().split("\\R", 2)[0];
+      throw new IOException(command[0] + " ended with status " + status + (line.isEmpty() ? "" : ": " + line));
     }
+    return output;
   }
 
   static String readAll(InputStream stream) throws IOException {

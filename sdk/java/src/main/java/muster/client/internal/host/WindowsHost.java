@@ -1,18 +1,19 @@
 package muster.client.internal.host;
 
+import java.io.File;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import muster.client.internal.store.Facts;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Malformed;
 import muster.client.internal.wire.Reader;
 
-/**
- * Windows. The facts are those that the Go SDK reads (internal/machine), from the registry. The network card is left
- * out: Java can't tell a physical one from others.
- */
+/** Windows. The facts are those that the Go SDK reads (internal/machine), without the network card. */
 final class WindowsHost extends Host {
   // Types of SMBIOS structures (DMTF DSP0134), and where their values stand behind type and length.
   private static final int SYSTEM = 1;
@@ -21,7 +22,34 @@ final class WindowsHost extends Host {
   private static final int SYSTEM_UUID = 6;
   private static final int BOARD_SERIAL = 5;
 
+  private static final String SYSTEM_KEY = "SOFTWARE\\Microsoft\\Cryptography";
+  private static final String PROCESSOR_KEY = "HARDWARE\\DESCRIPTION\\System\\CentralProcessor\\0";
+  private static final String FIRMWARE_KEY = "SYSTEM\\CurrentControlSet\\Services\\mssmbios\\Data";
+
+  // The scripts have no double quotes, which Java can't pass on reliably. They call no methods of .NET, which the
+  // constrained language mode of managed PCs forbids.
+
+  /** Prints the values as reg.exe does, but one byte on each line, because PowerShell may wrap long lines. */
+  private static final String READ_REGISTRY = "$ErrorActionPreference = 'Stop';"
+      + " ' MachineGuid REG_SZ ' + (Get-ItemProperty 'HKLM:\\" + SYSTEM_KEY + "').MachineGuid;"
+      + " $cpu = Get-ItemProperty 'HKLM:\\" + PROCESSOR_KEY + "';"
+      + " foreach ($name in 'VendorIdentifier', 'Identifier', 'ProcessorNameString')"
+      + " { if ($null -ne $cpu.$name) { ' ' + $name + ' REG_SZ ' + $cpu.$name } };"
+      + " $firmware = Get-ItemProperty 'HKLM:\\" + FIRMWARE_KEY + "' -ErrorAction SilentlyContinue;"
+      + " foreach ($byte in $firmware.SMBiosData) { ' SMBiosData REG_BINARY {0:X2}' -f $byte }; exit 0";
+  /** Go's list of interfaces has only the cards on which IP is enabled. */
+  private static final String READ_CARDS = "$ErrorActionPreference = 'Stop';"
+      + " $withIp = (Get-NetIPInterface).InterfaceIndex; foreach ($card in Get-NetAdapter -IncludeHidden)"
+      + " { if ($card.HardwareInterface -and $withIp -contains $card.InterfaceIndex) { $card.PermanentAddress } }";
+
+  private final String root;
   private List<String> facts;
+  private Unreadable unreadable;
+
+  /** The root is the folder of Windows. */
+  WindowsHost(String root) {
+    this.root = root;
+  }
 
   /** Java's clock is the performance counter, which goes on in sleep. */
   @Override
@@ -34,29 +62,83 @@ final class WindowsHost extends Host {
     return System.getenv().getOrDefault("LOCALAPPDATA", "");
   }
 
+  /** A reading that has failed is tried again at the next call. */
   @Override
   public synchronized List<String> facts() {
-    if (facts == null) {
-      facts = Arrays.asList(values(query("SOFTWARE\\Microsoft\\Cryptography"), "MachineGuid"),
-          values(query("HARDWARE\\DESCRIPTION\\System\\CentralProcessor\\0"),
-              "VendorIdentifier", "Identifier", "ProcessorNameString"),
-          board(values(query("SYSTEM\\CurrentControlSet\\Services\\mssmbios\\Data"), "SMBiosData")));
+    if (facts == null || unreadable != null) {
+      String registry = readRegistry();
+      facts = Arrays.asList(values(registry, "MachineGuid"),
+          values(registry, "VendorIdentifier", "Identifier", "ProcessorNameString"),
+          board(values(registry, "SMBiosData")));
     }
     return facts;
   }
 
-  private static String query(String key) {
-    String program = System.getenv().getOrDefault("SystemRoot", "C:\\Windows") + "\\System32\\reg.exe";
-    return output(program, "query", "HKLM\\" + key, "/reg:64");
+  @Override
+  public synchronized Unreadable unreadable() {
+    return unreadable;
   }
 
-  /** Values in the output of "reg query", with semicolons between them. */
+  /** The network card is read only here: PowerShell is slow, and a fourth fact would change the device code. */
+  @Override
+  public synchronized byte[] hardBound() throws Unreadable {
+    List<String> known = facts();
+    if (unreadable != null && (known.get(0).isEmpty() || known.get(1).isEmpty())) {
+      throw unreadable;
+    }
+    String card = Facts.onArm() ? networkCard() : "";
+    return Facts.of(Arrays.asList(known.get(0), known.get(1), "", card)).hardBound(Facts.onArm());
+  }
+
+  /** The policy "Prevent access to registry editing tools" blocks reg.exe, but not the registry or PowerShell. */
+  private String readRegistry() {
+    unreadable = null;
+    StringBuilder found = new StringBuilder();
+    String failure = null;
+    for (String key : Arrays.asList(SYSTEM_KEY, PROCESSOR_KEY, FIRMWARE_KEY)) {
+      try {
+        found.append(output(root + "\\System32\\reg.exe", "query", "HKLM\\" + key, "/reg:64"));
+      } catch (IOException e) {
+        failure = e.getMessage();
+      }
+    }
+    try {
+      return failure == null ? found.toString() : powerShell(READ_REGISTRY);
+    } catch (IOException e) {
+      unreadable = new Unreadable(failure + "; " + e.getMessage(), "reg.exe or powershell.exe");
+      return found.toString();
+    }
+  }
+
+  /** The lowest permanent address of a physical card, written as Go writes it. */
+  private String networkCard() throws Unreadable {
+    try {
+      String lines = powerShell(READ_CARDS).toLowerCase(Locale.ROOT).replaceAll("[-:]", "");
+      return Arrays.stream(lines.split("\\R")).map(String::trim).filter(line -> line.matches("[0-9a-f]{12}"))
+          .sorted().findFirst().orElse("").replaceAll("..(?!$)", "$0:");
+    } catch (IOException e) {
+      throw new Unreadable(e.getMessage(), "powershell.exe");
+    }
+  }
+
+  /** For a 32-bit JVM, System32 has the 32-bit PowerShell, whose view of the registry lacks the MachineGuid. */
+  private String powerShell(String script) throws IOException {
+    String program = "\\WindowsPowerShell\\v1.0\\powershell.exe";
+    String folder = new File(root + "\\Sysnative" + program).exists() ? "\\Sysnative" : "\\System32";
+    return output(root + folder + program, "-NoProfile", "-NonInteractive", "-Command", script);
+  }
+
+  /** Values in the output of "reg query", with semicolons between them. A value may continue on further lines. */
   static String values(String output, String... names) {
     List<String> values = new ArrayList<>();
     for (String name : names) {
+      List<String> parts = new ArrayList<>();
       Matcher line = Pattern.compile("(?m)^\\s+" + name + "\\s+REG_\\w+(.*)$").matcher(output);
-      if (line.find()) {
-        values.add(line.group(1).trim());
+      while (line.find()) {
+        parts.add(line.group(1).trim());
+      }
+      if (!parts.isEmpty()) {
+        values.add(String.join("", parts));
       }
     }
     return String.join(";", values);

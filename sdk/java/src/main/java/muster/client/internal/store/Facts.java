@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import muster.client.Code;
-import muster.client.internal.Faults;
+import muster.client.MusterException;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Crypto;
 import muster.client.internal.wire.Reader;
@@ -73,12 +73,18 @@ public final class Facts {
     return differ >= 2;
   }
 
-  /** A client UUID that comes back after the application was installed again [CLI-4]. */
-  public byte[] hardBound() {
+  /** Whether this JVM runs on ARM, where a hard-bound UUID has the network card in place of the processor. */
+  public static boolean onArm() {
     String architecture = System.getProperty("os.arch", "");
-    int second = architecture.startsWith("arm") || architecture.equals("aarch64") ? NETWORK_CARD : PROCESSOR;
+    return architecture.startsWith("arm") || architecture.equals("aarch64");
+  }
+
+  /** A client UUID that comes back after the application was installed again [CLI-4]. */
+  public byte[] hardBound(boolean byNetworkCard) {
+    int second = byNetworkCard ? NETWORK_CARD : PROCESSOR;
     if (!knows(SYSTEM_ID) || !knows(second)) {
-      throw Faults.of(Code.BAD_OPTION, "this machine shows too few ids for a hard-bound client UUID");
+      throw new MusterException(Code.BAD_OPTION, "this machine shows too few ids for a hard-bound client UUID",
+          "leave the client UUID out, so that the directory keeps a random one", "");
     }
     byte[] both = Bytes.fromHex(digests[SYSTEM_ID] + digests[second]);
     byte[] uuid = Arrays.copyOf(Crypto.labeled("muster client uuid v1", both), 16);
