@@ -6,10 +6,11 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
-import java.net.URLDecoder;
-import java.util.Base64;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
+import muster.client.Client;
 import muster.client.internal.net.Setback.Step;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Frame;
@@ -24,7 +25,10 @@ import muster.client.internal.wire.Malformed;
 final class HttpPost {
   private static final int LINE_MAX = 16_384;
   private static final int BODY_MAX = 131_072;
+  private static final Pattern BASIC_CHALLENGE = Pattern.compile("(?i)proxy-authenticate:(?:.*,)?\\s*(basic\\b.*)");
   private static final String CHECK_PROXY = "check the proxy settings of this machine, or ask who runs the proxy";
+  /** Web application firewalls refuse requests without it. */
+  private static final String USER_AGENT = "User-Agent: muster-java/" + Client.version() + "\r\n";
 
   private final Call call;
   private final Call time;
@@ -33,6 +37,8 @@ final class HttpPost {
   /** Null for none. */
   private final URL proxy;
   private boolean chunked;
+  /** The Basic challenge in the last response, such as 'Basic realm="office"'; null for none. */
+  private String challenge;
 
   HttpPost(Call call, Call time, URL server) {
     this(call, time, server, Proxies.find(server, System.getenv()));
@@ -47,6 +53,17 @@ final class HttpPost {
   }
 
   Frame send(Frame record) throws Setback {
+    try {
+      return sendWithEitherTrust(record);
+    } catch (Setback first) {
+      if (proxy == null || challenge == null || !ProxyLogins.ask(proxy, server, challenge)) {
+        throw first;
+      }
+      return sendWithEitherTrust(record);
+    }
+  }
+
+  private Frame sendWithEitherTrust(Frame record) throws Setback {
     try {
       return send(record, false);
     } catch (Setback first) {
@@ -64,7 +81,7 @@ final class HttpPost {
         secure(connection, peer, bySystem);
       }
       if (secure && proxy != null) {
-        connection.write(head("CONNECT " + server.getAuthority(), proxyLogin()));
+        connection.write(head("CONNECT " + server.getAuthority(), ProxyLogins.field(proxy, server)));
         readHead(connection.in());
       }
       if (secure) {
@@ -93,23 +110,14 @@ final class HttpPost {
   private Frame post(Connection connection, byte[] body) throws IOException, Setback {
     boolean forwarded = proxy != null && !secure;
     String fields = "Content-Type: application/octet-stream\r\nContent-Length: " + body.length
-        + "\r\nConnection: close\r\n" + (forwarded ? proxyLogin() : "");
+        + "\r\nConnection: close\r\n" + (forwarded ? ProxyLogins.field(proxy, server) : "");
     connection.write(Bytes.concat(head("POST " + (forwarded ? server : server.getPath()), fields), body));
     readHead(connection.in());
     return Frame.read(chunked ? readChunks(connection.in()) : connection.in()); // a record tells its own length
   }
 
   private byte[] head(String request, String fields) {
-    return Bytes.utf8(request + " HTTP/1.1\r\nHost: " + server.getAuthority() + "\r\n" + fields + "\r\n");
-  }
-
-  private String proxyLogin() throws IOException {
-    String login = proxy.getUserInfo();
-    if (login == null) {
-      return "";
-    }
-    byte[] plain = Bytes.utf8(URLDecoder.decode(login.replace("+", "%2B"), "UTF-8"));
-    return "Proxy-Authorization: Basic " + Base64.getEncoder().encodeToString(plain) + "\r\n";
+    return Bytes.utf8(request + " HTTP/1.1\r\nHost: " + server.getAuthority() + "\r\n" + USER_AGENT + fields + "\r\n");
   }
 
   /** Reads up to the body. A status other than 200 is a setback. */
@@ -130,14 +138,21 @@ final class HttpPost {
     String status = readLine(in);
     Malformed.unless(status.matches("HTTP/1\\.[01] [0-9]{3}( .*)?"), "the port does not speak HTTP");
     chunked = false;
+    challenge = null;
     for (String field = readLine(in); !field.isEmpty(); field = readLine(in)) {
       chunked |= field.toLowerCase(Locale.ROOT).matches("transfer-encoding:.*chunked");
+      Matcher basic = BASIC_CHALLENGE.matcher(field);
+      if (status.startsWith("407", 9) && basic.matches()) {
+        challenge = basic.group(1);
+      }
     }
     return Integer.parseInt(status.substring(9, 12));
   }
 
-  private static String remedy(int status) {
-    if (status == 403 || status == 407) {
+  private String remedy(int status) {
+    if (status == 407) {
+      return ProxyLogins.remedy(server);
+    } else if (status == 403) {
       return CHECK_PROXY;
     }
     return status >= 500

@@ -7,8 +7,11 @@ import java.io.InputStream;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.Security;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.util.Collections;
+import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -22,6 +25,8 @@ import javax.net.ssl.TrustManagerFactory;
 final class Trust {
   private static final String[] BUNDLES = {System.getenv("SSL_CERT_FILE"), "/etc/ssl/certs/ca-certificates.crt",
     "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"};
+  /** A host name without a domain, as far as {@link SNIHostName} accepts it. */
+  private static final String SINGLE_LABEL = "(?i)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\\.?";
 
   private Trust() {}
 
@@ -40,6 +45,9 @@ final class Trust {
     SSLSocket socket = (SSLSocket) sockets.createSocket(plain, host.replaceAll("[\\[\\]]", ""), port, true);
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    if (host.matches(SINGLE_LABEL)) { // Java sends only names with a dot by itself
+      parameters.setServerNames(Collections.singletonList(new SNIHostName(host.replace(".", ""))));
+    }
     socket.setSSLParameters(parameters);
     socket.startHandshake();
     return socket;
@@ -71,6 +79,20 @@ final class Trust {
         }
       }
     }
+    if (Security.getProviders("KeyStore.KeychainStore") != null) {
+      addKeychain(issuers);
+    }
     return issuers;
+  }
+
+  /** On macOS, the bundle has only public issuers. Those that a user or a company has added are in the keychain. */
+  private static void addKeychain(KeyStore issuers) throws GeneralSecurityException, IOException {
+    KeyStore keychain = KeyStore.getInstance("KeychainStore");
+    keychain.load(null, null);
+    for (String alias : Collections.list(keychain.aliases())) {
+      if (keychain.isCertificateEntry(alias)) { // the other entries are the user's own keys
+        issuers.setCertificateEntry(String.valueOf(issuers.size()), keychain.getCertificate(alias));
+      }
+    }
   }
 }

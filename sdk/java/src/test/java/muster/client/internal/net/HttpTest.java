@@ -2,22 +2,27 @@ package muster.client.internal.net;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.Authenticator;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.PasswordAuthentication;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;
@@ -25,8 +30,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLContext;
+import muster.client.Client;
 import muster.client.Server;
 import muster.client.internal.wire.Handshake;
 import muster.client.internal.wire.LicenseKey;
@@ -44,14 +53,18 @@ class HttpTest {
   private static Server server;
   private static HttpsServer front;
   private static LicenseKey.Address plain;
+  // Of the last request that the reverse proxy got.
+  private static volatile String userAgent;
+  private static volatile List<SNIServerName> serverNames;
 
   @BeforeAll
   static void start() throws Exception {
     server = new Server();
     plain = LicenseKey.parse(server.licenseKey).addresses.stream().filter(a -> a.transport.equals("http")).findFirst()
         .get();
-    keytool("-genkeypair", "-keyalg", "EC", "-dname", "CN=test", "-ext", "san=ip:127.0.0.1");
+    keytool("-genkeypair", "-keyalg", "EC", "-dname", "CN=test", "-ext", "san=ip:127.0.0.1,dns:licenses");
     keytool("-exportcert", "-rfc", "-file", home.resolve("issuer.pem").toString());
+    Files.writeString(home.resolve("hosts"), "127.0.0.1 localhost licenses\n");
     KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
     keys.init(KeyStore.getInstance(home.resolve("keys").toFile(), PASSWORD), PASSWORD);
     SSLContext tls = SSLContext.getInstance("TLS");
@@ -59,6 +72,8 @@ class HttpTest {
     front = HttpsServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
     front.setHttpsConfigurator(new HttpsConfigurator(tls));
     front.createContext("/licenses/", exchange -> {
+      userAgent = exchange.getRequestHeaders().getFirst("User-Agent");
+      serverNames = ((ExtendedSSLSession) ((HttpsExchange) exchange).getSSLSession()).getRequestedServerNames();
       HttpRequest request = HttpRequest.newBuilder(URI.create(plain + "/"))
           .header("Content-Type", "application/octet-stream")
           .POST(HttpRequest.BodyPublishers.ofByteArray(exchange.getRequestBody().readAllBytes())).build();
@@ -86,6 +101,16 @@ class HttpTest {
 
   /** Makes a handshake, in a process with an environment of its own: license key, address, and perhaps a proxy. */
   public static void main(String[] args) throws Exception {
+    if (System.getProperty(Keychain.PROPERTY) != null) {
+      Keychain.install();
+    }
+    Authenticator.setDefault(new Authenticator() {
+      @Override
+      protected PasswordAuthentication getPasswordAuthentication() {
+        boolean known = getRequestorType() == RequestorType.PROXY && getRequestingPrompt().equals("office");
+        return known ? new PasswordAuthentication("bob", PASSWORD) : null;
+      }
+    });
     LicenseKey key = LicenseKey.parse(args[0]);
     Handshake handshake = new Handshake(key, key.addresses.get(0).serverKey, null, null);
     Call call = new Call(60_000, 0);
@@ -99,8 +124,14 @@ class HttpTest {
   }
 
   private static String greet(boolean trusted, String... arguments) throws Exception {
+    return greet(List.of(), trusted, arguments);
+  }
+
+  private static String greet(List<String> properties, boolean trusted, String... arguments) throws Exception {
     ProcessBuilder java = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
         "-cp", System.getProperty("java.class.path"), HttpTest.class.getName(), server.licenseKey);
+    java.command().add(1, "-Djdk.net.hosts.file=" + home.resolve("hosts"));
+    java.command().addAll(1, properties);
     java.command().addAll(List.of(arguments));
     java.environment().put("SSL_CERT_FILE", trusted ? home.resolve("issuer.pem").toString() : "");
     return new String(java.redirectErrorStream(true).start().getInputStream().readAllBytes(), UTF_8);
@@ -116,6 +147,38 @@ class HttpTest {
     assertEquals("CERTIFICATE", greet(false, secure("127.0.0.1", "/licenses/")));
     assertEquals("CERTIFICATE", greet(true, secure("localhost", "/licenses/")));
     assertEquals("HTTP", greet(true, secure("127.0.0.1", "/other/")));
+  }
+
+  @Test
+  void anIssuerInTheKeychain() throws Exception {
+    List<String> keychain = List.of("-D" + Keychain.PROPERTY + "=" + home.resolve("issuer.pem"));
+    assertEquals("code 0", greet(keychain, false, secure("127.0.0.1", "/licenses/")));
+  }
+
+  @Test
+  void aRequestNamesItsClient() throws Exception {
+    assertEquals("code 0", greet(true, secure("127.0.0.1", "/licenses/")));
+    assertEquals("muster-java/" + Client.version(), userAgent);
+    assertEquals(List.of(), serverNames);
+  }
+
+  @Test
+  void aHandshakeNamesAServerWithoutADomain() throws Exception {
+    assertEquals("code 0", greet(true, secure("licenses", "/licenses/")));
+    assertEquals(List.of(new SNIHostName("licenses")), serverNames);
+  }
+
+  @Test
+  void aProxyLoginFromTheAuthenticator() throws Exception {
+    try (ServerSocket proxy = new ServerSocket(0, 0, LOOPBACK)) {
+      CompletableFuture<String> asked = new CompletableFuture<>();
+      new Thread(() -> tunnel(proxy, asked)).start();
+      String[] way = {secure("127.0.0.1", "/licenses/"), "http://127.0.0.1:" + proxy.getLocalPort()};
+      assertEquals("HTTP", greet(true, way));
+      assertFalse(asked.isDone(), "the password was sent, although Java's settings forbid it");
+      assertEquals("code 0", greet(List.of("-Djdk.http.auth.tunneling.disabledSchemes="), true, way));
+      assertTrue(asked.get().contains(Base64.getEncoder().encodeToString("bob:password".getBytes(UTF_8))), asked.get());
+    }
   }
 
   @Test
@@ -138,6 +201,11 @@ class HttpTest {
         StringBuilder head = new StringBuilder();
         while (head.indexOf("\r\n\r\n") < 0) {
           head.append((char) in.read());
+        }
+        if (head.indexOf("Proxy-Authorization") < 0) {
+          client.getOutputStream().write(("HTTP/1.1 407 Login\r\nProxy-Authenticate: Negotiate\r\n"
+              + "Proxy-Authenticate: Basic realm=\"office\"\r\n\r\n").getBytes(UTF_8));
+          continue;
         }
         asked.complete(head.toString());
         client.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(UTF_8));
