@@ -25,6 +25,7 @@ import muster.client.internal.Repeats;
 import muster.client.internal.Session;
 import muster.client.internal.Setup;
 import muster.client.internal.Standing;
+import muster.client.internal.Threads;
 import muster.client.internal.Waiter;
 import muster.client.internal.net.Call;
 import muster.client.internal.wire.Bytes;
@@ -57,6 +58,7 @@ public final class Client implements AutoCloseable {
   private final Events events;
   private final Problems problems;
   private final AtomicBoolean closed = new AtomicBoolean();
+  private final Threads threads = new Threads();
   private volatile Background background;
   private volatile Thread shutdownHook;
   /** The JVM is shutting down, and adders have written their sums for the last time. */
@@ -348,11 +350,7 @@ public final class Client implements AutoCloseable {
     if (closed.get()) {
       throw Faults.of(Code.CLOSED, "this client was closed");
     } else if (timer == null) {
-      timer = new ScheduledThreadPoolExecutor(1, run -> {
-        Thread thread = new Thread(run, "muster timer");
-        thread.setDaemon(true);
-        return thread;
-      });
+      timer = new ScheduledThreadPoolExecutor(1, run -> threads.create("muster timer", run));
     }
     return timer.scheduleWithFixedDelay(() -> {
       try {
@@ -401,7 +399,9 @@ public final class Client implements AutoCloseable {
   public void start() {
     standing(); // fails if the client is closed
     synchronized (this) {
-      background = background == null ? new Background(session, problems, this::changed) : background;
+      if (background == null && !closed.get()) {
+        background = new Background(session, problems, this::changed, threads);
+      }
     }
   }
 
@@ -441,7 +441,10 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  /** Sends for at most 5 seconds, and closes. What could not be sent goes out in the next run. */
+  /**
+   * Sends for at most 5 seconds, and closes. What could not be sent goes out in the next run. It waits for the client's
+   * threads to end, but at most 5 seconds for a listener that is still running.
+   */
   @Override
   public void close() {
     boolean borrows = borrows();
@@ -457,6 +460,9 @@ public final class Client implements AutoCloseable {
   /** Sends for at most this long, zero not at all, and closes. An exception says that usage waits for the next run. */
   public void close(Duration sending) {
     if (closed.getAndSet(true)) {
+      if (!threads.includeCurrent()) { // else the first call may be waiting for this thread
+        threads.awaitEnd();
+      }
       return;
     }
     try {
@@ -464,6 +470,7 @@ public final class Client implements AutoCloseable {
     } finally {
       session.close();
       endThreads();
+      threads.awaitEnd();
     }
   }
 

@@ -26,13 +26,11 @@ public final class Background {
   private int failures;
 
   /** Starts it. The runnable is called after each round. */
-  public Background(Session session, Consumer<MusterException> problems, Runnable changed) {
+  public Background(Session session, Consumer<MusterException> problems, Runnable changed, Threads threads) {
     this.session = session;
     this.problems = problems;
     this.changed = changed;
-    Thread thread = new Thread(this::run, "muster");
-    thread.setDaemon(true);
-    thread.start();
+    threads.create("muster", this::run).start();
   }
 
   /** Begins the next round now, unless no server answers: the credit is running out, or the seat was freed. */

@@ -48,15 +48,17 @@ public final class Check {
 
   /** Tests all addresses at once, so that a silent one takes no time from the others. */
   public static List<Check> all(Setup setup, long millis) {
+    Threads threads = new Threads();
     List<CompletableFuture<Check>> running = new ArrayList<>();
     for (Address address : setup.key.addresses) {
       if (address.usable()) {
-        running.add(CompletableFuture.supplyAsync(
-            () -> new Check(setup, address, new Call(millis, 0)), work -> new Thread(work, "muster check").start()));
+        running.add(CompletableFuture.supplyAsync(() -> new Check(setup, address, new Call(millis, 0)),
+            work -> threads.create("muster check", work).start()));
       }
     }
     List<Check> checks = new ArrayList<>();
     running.forEach(check -> checks.add(check.join()));
+    threads.awaitEnd();
     return checks;
   }
 

@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import muster.client.internal.Threads;
 import muster.client.internal.Waits;
 import muster.client.internal.net.Setback.Step;
 
@@ -22,7 +23,7 @@ final class Connection implements Closeable {
 
   Connection(Call call, Call time, String host, int port) throws Setback {
     this.time = time;
-    InetAddress[] found = lookUp(host);
+    InetAddress[] found = lookUp(call, host);
     for (int i = 0; in == null; i++) {
       try {
         socket = new Socket();
@@ -40,17 +41,21 @@ final class Connection implements Closeable {
   }
 
   /** A lookup has no time-out of its own, so another thread waits for it. */
-  private InetAddress[] lookUp(String host) throws Setback {
+  private InetAddress[] lookUp(Call call, String host) throws Setback {
     FutureTask<InetAddress[]> lookup = new FutureTask<>(() -> InetAddress.getAllByName(host));
-    Thread thread = new Thread(lookup, "muster lookup");
-    thread.setDaemon(true);
+    Thread thread = Threads.daemon("muster lookup", lookup);
     thread.start();
+    call.waitsFor(() -> lookup.cancel(false));
     try {
       return Waits.<InetAddress[], Exception>despiteInterrupts(
           () -> lookup.get(time.remaining(), TimeUnit.MILLISECONDS));
     } catch (Exception failedOrLate) {
       throw new Setback(Step.NAME, "the name " + host + " can't be looked up",
           "connect to the server's network or VPN, and check this machine's DNS", failedOrLate);
+    } finally {
+      if (lookup.isDone() && !lookup.isCancelled()) { // Java can't end a lookup that hangs
+        Threads.join(thread);
+      }
     }
   }
 

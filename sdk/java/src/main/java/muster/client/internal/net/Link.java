@@ -9,6 +9,7 @@ import java.util.function.LongConsumer;
 import muster.client.Code;
 import muster.client.MusterException;
 import muster.client.internal.Faults;
+import muster.client.internal.Threads;
 import muster.client.internal.wire.Answer;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Handshake;
@@ -63,6 +64,10 @@ public final class Link {
    * question about the queue, and the server does not know those.
    */
   public Answer exchange(Call call, Request request) {
+    return Threads.onPlatformThread(() -> askUntilDecided(call, request));
+  }
+
+  private Answer askUntilDecided(Call call, Request request) {
     for (long pause = 0; ; ) {
       nextId(); // a late datagram of the previous round must not pass for the answer to this one
       List<Setback> setbacks = new ArrayList<>();
@@ -224,7 +229,10 @@ public final class Link {
   public void hangUp() {
     InetSocketAddress peer = routeWorks ? route.peer() : null;
     if (peer != null && ticket != null && !closing) {
-      datagrams.probe(route.address, peer, ticket, nextId());
+      Threads.onPlatformThread(() -> {
+        datagrams.probe(route.address, peer, ticket, nextId());
+        return null;
+      });
     }
     disconnect();
   }
