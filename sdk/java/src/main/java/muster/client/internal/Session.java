@@ -46,6 +46,8 @@ public final class Session {
   private final Directory directory;
   private final ServerClock clock;
   private final ReentrantLock turn = new ReentrantLock(true);
+  /** The thread that took the turn last. */
+  private volatile Thread talker;
   private final Set<Call> calls = Collections.newSetFromMap(new ConcurrentHashMap<>());
   /** Guards the device, which a clone replaces, and the end. */
   private final ReadWriteLock identity = new ReentrantReadWriteLock();
@@ -329,11 +331,16 @@ public final class Session {
     for (boolean first = true; !closed && (first || call.remaining() > 0); first = false) {
       call.checkCanceled();
       if (Waits.despiteInterrupts(() -> turn.tryLock(Math.min(50, call.remaining()), TimeUnit.MILLISECONDS))) {
+        talker = Thread.currentThread();
         return;
       }
     }
-    throw closed ? Faults.of(Code.CLOSED, "this client was closed")
-        : Faults.of(Code.UNREACHABLE, "no license server has answered an earlier call yet");
+    if (closed) {
+      throw Faults.of(Code.CLOSED, "this client was closed");
+    } else if (talker != null) {
+      withDevice(d -> d.store).checkNotWaiting(talker);
+    }
+    throw Faults.of(Code.UNREACHABLE, "no license server has answered an earlier call yet");
   }
 
   /** Says what a server that is away means for the application. */

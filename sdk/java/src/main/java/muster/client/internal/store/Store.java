@@ -7,6 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -24,6 +26,8 @@ import muster.client.internal.wire.Writer;
 public final class Store implements Closeable {
   /** How long a change usually waits for other processes. */
   public static final long WAIT_MILLIS = 10_000;
+  /** A process that holds the lock for so long without a change seems to be stopped. */
+  private static final long STOPPED_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final String INBOX = "left-";
   /** Files of the inbox that are collected in one change. */
   private static final int COLLECT_MAX = 1000;
@@ -36,6 +40,10 @@ public final class Store implements Closeable {
   /** Null: decode it again. */
   private DeviceState state;
   private boolean closed;
+  /** The threads that wait for the lock, and since when. Times are those of {@link System#nanoTime}. */
+  private final Map<Thread, Long> waiting = new ConcurrentHashMap<>();
+  /** When a change by any process was last seen. */
+  private volatile long changedAt = System.nanoTime();
 
   /** Prepare gets each state that was read from the disk, and fills in a blank one. */
   Store(Path folder, UnaryOperator<DeviceState> prepare, Consumer<String> damage) throws IOException {
@@ -52,12 +60,19 @@ public final class Store implements Closeable {
   public <T> T read(Function<DeviceState, T> reader) {
     synchronized (monitor) {
       checkOpen();
-      try {
-        state = file.look() ? null : state;
-      } catch (IOException e) {
-        // The last known state serves; the next change reports the disk.
-      }
+      look();
       return reader.apply(state());
+    }
+  }
+
+  private void look() {
+    try {
+      if (file.look()) {
+        state = null;
+        changedAt = System.nanoTime();
+      }
+    } catch (IOException e) {
+      // The last known state serves; the next change reports the disk.
     }
   }
 
@@ -79,6 +94,14 @@ public final class Store implements Closeable {
    * lock for longer than waitMillis, the code is {@link Code#TOO_MANY_PROCESSES}.
    */
   public <T> T update(long waitMillis, Function<DeviceState, T> change) {
+    try {
+      return lockAndChange(waitMillis, change);
+    } finally {
+      waiting.remove(Thread.currentThread());
+    }
+  }
+
+  private <T> T lockAndChange(long waitMillis, Function<DeviceState, T> change) {
     for (long began = System.nanoTime(); ; Disk.pause()) {
       synchronized (monitor) {
         checkOpen();
@@ -89,11 +112,31 @@ public final class Store implements Closeable {
         } catch (IOException e) {
           throw failed(e);
         }
+        look();
       }
+      waiting.put(Thread.currentThread(), began);
       if (System.nanoTime() - began >= TimeUnit.MILLISECONDS.toNanos(waitMillis)) {
-        throw Faults.of(Code.TOO_MANY_PROCESSES, "another process holds " + folder + ", and seems to be stopped");
+        throw locked(began);
       }
     }
+  }
+
+  /** Throws {@link Code#TOO_MANY_PROCESSES} if the thread is waiting for the lock. */
+  public void checkNotWaiting(Thread thread) {
+    Long since = waiting.get(thread);
+    if (since != null) {
+      throw locked(since);
+    }
+  }
+
+  /** A short wait, or one during which others made changes, says nothing about a stopped process. */
+  private MusterException locked(long since) {
+    long now = System.nanoTime();
+    if (Math.min(now - since, now - changedAt) >= STOPPED_NANOS) {
+      return Faults.of(Code.TOO_MANY_PROCESSES, "another process holds " + folder + ", and seems to be stopped");
+    }
+    return new MusterException(Code.TOO_MANY_PROCESSES,
+        "the call ran out of time while another process had the lock of " + folder, "call again, with more time", "");
   }
 
   private <T> T change(Function<DeviceState, T> change) throws IOException {
@@ -110,6 +153,7 @@ public final class Store implements Closeable {
     T result = change.apply(next);
     file.store(next.encode());
     state = next;
+    changedAt = System.nanoTime();
     return result;
   }
 
