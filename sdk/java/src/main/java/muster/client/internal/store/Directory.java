@@ -239,8 +239,8 @@ public final class Directory {
       }
     }
     for (Path file : Disk.list(folder, "")) {
-      Files.deleteIfExists(file);
+      Disk.delete(file);
     }
-    Files.deleteIfExists(folder);
+    Disk.delete(folder);
   }
 }

@@ -8,6 +8,8 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -15,6 +17,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import muster.client.internal.Waits;
 import muster.client.internal.wire.Malformed;
@@ -23,6 +26,8 @@ import muster.client.internal.wire.Malformed;
 final class Disk {
   static final boolean WINDOWS = File.separatorChar == '\\';
   private static final int FILE_MAX = 64 << 20;
+  /** On Windows, a virus scanner or an indexer that has a file open makes renaming and deleting fail for a moment. */
+  private static final long RETRY_MILLIS = WINDOWS ? 2000 : 0;
 
   private Disk() {}
 
@@ -51,15 +56,39 @@ final class Disk {
       }
       move(beside, path);
     } finally {
-      Files.deleteIfExists(beside);
+      delete(beside);
     }
   }
 
   static void move(Path from, Path to) throws IOException {
-    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    retry(RETRY_MILLIS, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
     syncFolder(to.getParent());
     if (!from.getParent().equals(to.getParent())) {
       syncFolder(from.getParent());
+    }
+  }
+
+  /** Deletes a file or an empty folder, and returns whether it was there. */
+  static boolean delete(Path path) throws IOException {
+    return retry(RETRY_MILLIS, () -> Files.deleteIfExists(path));
+  }
+
+  interface Step<T> {
+    T run() throws IOException;
+  }
+
+  /** Repeats a step for so many milliseconds while its file is in use. */
+  static <T> T retry(long millis, Step<T> step) throws IOException {
+    for (long began = System.nanoTime(); ; pause()) {
+      try {
+        return step.run();
+      } catch (FileSystemException e) {
+        // Java has no subclass for a sharing violation.
+        boolean inUse = e instanceof AccessDeniedException || e.getClass() == FileSystemException.class;
+        if (!inUse || System.nanoTime() - began >= TimeUnit.MILLISECONDS.toNanos(millis)) {
+          throw e;
+        }
+      }
     }
   }
 
@@ -123,7 +152,7 @@ final class Disk {
     }
   }
 
-  /** Comes between two tries to get a lock. */
+  /** Comes between two tries to get a lock or a file. */
   static void pause() {
     Waits.despiteInterrupts(() -> {
       LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(100_000, 2_000_000));

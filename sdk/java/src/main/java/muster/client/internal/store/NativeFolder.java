@@ -212,9 +212,9 @@ final class NativeFolder {
 
   /** Removes the native files of a folder whose content is in a {@link Store} now. */
   static void clear(Path folder) throws IOException {
-    if (Files.deleteIfExists(folder.resolve(STATE))) {
+    if (Disk.delete(folder.resolve(STATE))) {
       for (Path sheet : Disk.list(folder, SHEET)) {
-        Files.deleteIfExists(sheet);
+        Disk.delete(sheet);
       }
       Disk.syncFolder(folder);
     }

@@ -216,7 +216,7 @@ public final class Store implements Closeable {
   private Void removeCollected(DeviceState s) {
     try {
       for (String name : s.collected) {
-        Files.deleteIfExists(folder.resolve(name));
+        Disk.delete(folder.resolve(name));
       }
       Disk.syncFolder(folder);
     } catch (IOException e) {
