@@ -8,7 +8,8 @@ mvn -q -B -f ../java/pom.xml package -Dmaven.test.skip
 mvn -q -B dependency:copy-dependencies -DincludeScope=runtime -Dout=target/libs
 ./unpack.sh target/libs
 
-unzip -q "../java/target/muster-client-$(cat ../../internal/build/VERSION).jar" -d target/classes -x 'META-INF/maven/*' META-INF/MANIFEST.MF
+unzip -q "../java/target/muster-client-$(cat ../../internal/build/VERSION).jar" -d target/classes \
+  -x 'META-INF/maven/*' 'META-INF/versions/*' META-INF/MANIFEST.MF
 javac --release 8 -Xlint:all,-options,-classfile -Werror -cp 'target/classes:target/libs/*' -d target/classes \
   src/main/java/muster/android/*.java
 

@@ -17,6 +17,8 @@
   <properties>
     <maven.compiler.release>8</maven.compiler.release>
     <maven.compiler.testRelease>11</maven.compiler.testRelease>
+    <surefire.useModulePath>false</surefire.useModulePath>
+    <failsafe.useModulePath>false</failsafe.useModulePath>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
   </properties>
@@ -78,7 +80,25 @@
             <arg>-Xlint:all,-options</arg>
             <arg>-Werror</arg>
           </compilerArgs>
+          <useModulePath>false</useModulePath>
         </configuration>
+        <executions>
+          <!-- jlink needs a module descriptor. In META-INF/versions, Java 8 does not see it. -->
+          <execution>
+            <id>module</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>compile</goal>
+            </goals>
+            <configuration>
+              <release>9</release>
+              <compileSourceRoots>
+                <compileSourceRoot>${project.basedir}/src/main/java9</compileSourceRoot>
+              </compileSourceRoots>
+              <multiReleaseOutput>true</multiReleaseOutput>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -91,7 +111,7 @@
           <forceCreation>true</forceCreation>
           <archive>
             <manifestEntries>
-              <Automatic-Module-Name>muster.client</Automatic-Module-Name>
+              <Multi-Release>true</Multi-Release>
             </manifestEntries>
           </archive>
         </configuration>
@@ -202,7 +222,7 @@
         <configuration>
           <configLocation>checkstyle.xml</configLocation>
           <sourceDirectories>src,../android/src</sourceDirectories>
-          <excludes>**/Refusals.java</excludes>
+          <excludes>**/Refusals.java,**/module-info.java</excludes>
           <consoleOutput>true</consoleOutput>
         </configuration>
       </plugin>
@@ -215,6 +235,7 @@
         <version>3.11.2</version>
         <configuration>
           <excludePackageNames>muster.client.internal:muster.client.internal.*</excludePackageNames>
+          <legacyMode>true</legacyMode>
           <doclint>all,-missing</doclint>
           <failOnWarnings>true</failOnWarnings>
           <detectJavaApiLink>false</detectJavaApiLink>

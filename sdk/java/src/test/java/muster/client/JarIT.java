@@ -76,13 +76,28 @@ class JarIT {
   }
 
   @Test
+  void aRuntimeMadeByJlinkCounts(@TempDir Path home) throws Exception {
+    Process jlink = new ProcessBuilder(Path.of(JAVA).resolveSibling("jlink").toString(), "--module-path", JAR,
+        "--add-modules", "muster.client", "--output", home + "/runtime").redirectErrorStream(true).start();
+    assertEquals("", new String(jlink.getInputStream().readAllBytes(), UTF_8));
+    try (Server server = new Server()) {
+      ProcessBuilder camera = new ProcessBuilder(home + "/runtime/bin/java", "-cp", "target/test-classes",
+          "example.Camera", server.licenseKey, server.vendorKey, "a", "a", "b");
+      camera.redirectErrorStream(true).environment().put("XDG_STATE_HOME", home.toString());
+      assertEquals("", new String(camera.start().getInputStream().readAllBytes(), UTF_8));
+      assertEquals(2, server.uses());
+    }
+  }
+
+  @Test
   void hasSmallClassesOfJava8AndNothingElse() throws Exception {
     long own = new File(JAR).length();
     try (JarFile jar = new JarFile(JAR)) {
       for (JarEntry entry : Collections.list(jar.entries())) {
         String name = entry.getName();
         assertTrue(entry.isDirectory() || name.matches("META-INF/.*|muster/client/.*\\.class"), name);
-        assertTrue(!name.endsWith(".class") || jar.getInputStream(entry).readAllBytes()[7] <= 52, name);
+        boolean forJava8 = name.endsWith(".class") && !name.equals("META-INF/versions/9/module-info.class");
+        assertTrue(!forJava8 || jar.getInputStream(entry).readAllBytes()[7] <= 52, name);
         own -= name.contains("/bouncycastle/") ? entry.getCompressedSize() : 0;
       }
     }
