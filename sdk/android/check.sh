@@ -31,10 +31,11 @@ java -XX:TieredStopAtLevel=1 -cp $tools/r8.jar com.android.tools.r8.R8 --release
   "${others[@]}" --pg-conf target/aar/proguard.txt --pg-conf target/app/keep.pro target/aar/classes.jar
 
 javac -proc:none -Xlint:all,-classfile,-path -Werror -cp "target/tests:$libraries" -d target/tests target/app/java/androidx/work/R.java \
-  src/test/java/muster/android/*.java ../java/src/test/java/muster/client/Server.java
+  src/test/java/muster/android/*.java ../java/src/test/java/muster/client/{Server,Keys}.java
 mkdir -p target/tests/com/android/tools
 printf '%s\n' android_merged_manifest=src/example/AndroidManifest.xml android_resource_apk=target/app/resources.apk \
   android_custom_package=com.example.scanner >target/tests/com/android/tools/test_config.properties
+echo "127.0.0.1 localhost $(hostname)" >target/hosts # the tests ask no name server
 newest=$(echo $tools/android-all-instrumented-15-*.jar) # Robolectric's own classes refer to it
-java -XX:TieredStopAtLevel=1 -Drobolectric.offline=true -Drobolectric.dependency.dir=$tools \
+java -XX:TieredStopAtLevel=1 -Drobolectric.offline=true -Drobolectric.dependency.dir=$tools -Djdk.net.hosts.file=target/hosts \
   -cp "target/tests:${libraries%:*}:$newest" org.junit.runner.JUnitCore muster.android.AndroidTest

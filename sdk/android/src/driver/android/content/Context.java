@@ -11,6 +11,10 @@ public class Context {
     return new ContentResolver();
   }
 
+  public <T> T getSystemService(Class<T> service) {
+    return null;
+  }
+
   public String getPackageName() {
     return "com.example.driver";
   }

@@ -1,6 +1,7 @@
 package muster.android;
 
 import android.content.Context;
+import android.content.pm.PackageManager;
 import android.os.Build;
 import android.os.SystemClock;
 import android.provider.Settings;
@@ -8,9 +9,17 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import muster.client.Platform;
+import muster.client.internal.net.Networks;
 
-/** An Android device. None of this needs a permission. */
-final class Phone implements Platform {
+/** An Android device. */
+final class Phone implements Platform, Networks {
+  /**
+   * The library's manifest must not declare it. Android grants it to apps with a target below 37 by itself, but only
+   * if they do not declare it.
+   */
+  private static final String LOCAL_NETWORK = "android.permission.ACCESS_LOCAL_NETWORK";
+  private static final int ANDROID_17 = 37;
+
   private final Context context;
   /** It differs for each signing key, user and device, and a factory reset changes it. */
   private final String id;
@@ -54,6 +63,20 @@ final class Phone implements Platform {
   @Override
   public Path stateHome() {
     return context.getNoBackupFilesDir().toPath();
+  }
+
+  /** Android prefers mobile data to a Wi-Fi or Ethernet without internet, where a license server may be. */
+  @Override
+  public List<Network> others() {
+    return LocalNetwork.besideDefault(context);
+  }
+
+  @Override
+  public String blockedRemedy() {
+    boolean blocked = Build.VERSION.SDK_INT >= ANDROID_17
+        && context.checkSelfPermission(LOCAL_NETWORK) != PackageManager.PERMISSION_GRANTED;
+    return blocked ? "for a server in the local network, give this app the permission \"Nearby devices\""
+        + " (ACCESS_LOCAL_NETWORK)" : "";
   }
 
   private String global(String setting, String otherwise) {

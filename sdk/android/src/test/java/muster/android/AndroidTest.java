@@ -9,6 +9,10 @@ import static org.junit.Assert.assertTrue;
 import android.app.Activity;
 import android.content.Context;
 import android.content.Intent;
+import android.net.ConnectivityManager;
+import android.net.Network;
+import android.net.NetworkCapabilities;
+import android.os.Build;
 import android.provider.Settings;
 import android.view.ViewGroup;
 import android.widget.Button;
@@ -20,17 +24,22 @@ import androidx.work.testing.TestDriver;
 import androidx.work.testing.WorkManagerTestInitHelper;
 import com.example.scanner.MainActivity;
 import java.io.File;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import muster.client.Client;
 import muster.client.Code;
 import muster.client.DeviceCode;
+import muster.client.Keys;
 import muster.client.MusterException;
 import muster.client.Options;
 import muster.client.Server;
+import muster.client.internal.wire.LicenseKey;
 import org.junit.After;
 import org.junit.Before;
 import org.junit.Test;
@@ -39,10 +48,17 @@ import org.robolectric.Robolectric;
 import org.robolectric.RobolectricTestRunner;
 import org.robolectric.RuntimeEnvironment;
 import org.robolectric.annotation.Config;
+import org.robolectric.annotation.Implementation;
+import org.robolectric.annotation.Implements;
 import org.robolectric.shadow.api.Shadow;
 import org.robolectric.shadows.ShadowActivity;
+import org.robolectric.shadows.ShadowApplication;
+import org.robolectric.shadows.ShadowConnectivityManager;
 import org.robolectric.shadows.ShadowLooper;
+import org.robolectric.shadows.ShadowNetwork;
+import org.robolectric.shadows.ShadowNetworkCapabilities;
 import org.robolectric.shadows.ShadowSystemClock;
+import org.robolectric.util.ReflectionHelpers;
 
 /** The library on Android's real framework classes and WorkManager, with a real server. */
 @RunWith(RobolectricTestRunner.class)
@@ -179,6 +195,79 @@ public class AndroidTest {
       waiting.cancel(true);
       thread.join(60_000);
       assertFalse(thread.isAlive());
+    }
+  }
+
+  /** A Wi-Fi network whose name server finds the test server for every name. */
+  @Implements(Network.class)
+  public static final class Office extends ShadowNetwork {
+    static final AtomicInteger SOCKETS = new AtomicInteger();
+
+    @Implementation
+    protected InetAddress[] getAllByName(String host) {
+      return new InetAddress[] {InetAddress.getLoopbackAddress()};
+    }
+
+    @Implementation
+    @Override
+    protected void bindSocket(Socket socket) {
+      SOCKETS.incrementAndGet();
+    }
+  }
+
+  private static NetworkCapabilities capabilities(int transport) {
+    NetworkCapabilities capabilities = ShadowNetworkCapabilities.newInstance();
+    Shadow.<ShadowNetworkCapabilities>extract(capabilities).addTransportType(transport);
+    return capabilities;
+  }
+
+  /** A license key whose host the default network can't look up. check.sh gives Java a hosts file without it. */
+  private String keyForTheOffice() {
+    LicenseKey key = LicenseKey.parse(server.licenseKey);
+    return Keys.withAddresses(key, List.of(key.addresses.get(0).hostPort.replace("127.0.0.1", "licenses.invalid")));
+  }
+
+  @Test
+  @Config(shadows = Office.class)
+  public void aServerInAWifiWithoutInternet() throws Exception {
+    ConnectivityManager manager = app.getSystemService(ConnectivityManager.class);
+    ShadowConnectivityManager networks = Shadow.extract(manager);
+    try (Client client = Client.open(reader().licenseKey(keyForTheOffice()))) {
+      for (Network network : manager.getAllNetworks()) {
+        networks.setNetworkCapabilities(network, capabilities(NetworkCapabilities.TRANSPORT_WIFI));
+      }
+      networks.setNetworkCapabilities(manager.getActiveNetwork(), capabilities(NetworkCapabilities.TRANSPORT_VPN));
+      assertThrows(MusterException.class, () -> client.checkIn(Duration.ofMillis(500)));
+      assertEquals(0, Office.SOCKETS.get());
+
+      networks.setNetworkCapabilities(manager.getActiveNetwork(), capabilities(NetworkCapabilities.TRANSPORT_CELLULAR));
+      client.checkIn(Duration.ofMinutes(1));
+      assertNotEquals(0, Office.SOCKETS.get());
+    }
+  }
+
+  private boolean remediesNameThePermission() {
+    Options options = reader().licenseKey(keyForTheOffice());
+    try (Client client = Client.open(options)) {
+      String remedy = assertThrows(MusterException.class, () -> client.checkIn(Duration.ofMillis(100))).remedy();
+      String report = Client.check(keyForTheOffice(), options, Duration.ofMillis(100)).report;
+      assertEquals(report, remedy.contains("ACCESS_LOCAL_NETWORK"), report.contains("ACCESS_LOCAL_NETWORK"));
+      return remedy.contains("ACCESS_LOCAL_NETWORK");
+    }
+  }
+
+  /** Robolectric has no Android 17, so the test sets only the version number. */
+  @Test
+  public void aMissingPermissionForTheLocalNetworkIsNamed() {
+    assertFalse(remediesNameThePermission());
+    int version = Build.VERSION.SDK_INT;
+    ReflectionHelpers.setStaticField(Build.VERSION.class, "SDK_INT", 37);
+    try {
+      assertTrue(remediesNameThePermission());
+      Shadow.<ShadowApplication>extract(app).grantPermissions("android.permission.ACCESS_LOCAL_NETWORK");
+      assertFalse(remediesNameThePermission());
+    } finally {
+      ReflectionHelpers.setStaticField(Build.VERSION.class, "SDK_INT", version);
     }
   }
 

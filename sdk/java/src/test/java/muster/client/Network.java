@@ -15,12 +15,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Frame;
 import muster.client.internal.wire.LicenseKey;
 import muster.client.internal.wire.Request;
 import muster.client.internal.wire.Ticket;
-import muster.client.internal.wire.Writer;
 
 /** Stands between one device and a server, with TCP and UDP on one port. It counts what passes, and can lose it. */
 final class Network implements AutoCloseable {
@@ -70,24 +70,8 @@ final class Network implements AutoCloseable {
 
   /** A license key with one TCP address for each network. */
   static String licenseKey(Network... networks) {
-    LicenseKey key = networks[0].key;
-    Writer out = new Writer().u8(0).string8(key.project).string8(key.organization);
-    out.u8(1).bytes(key.addresses.get(0).serverKey).u8(networks.length);
-    for (Network network : networks) {
-      out.u8(1).u8(0).string8("127.0.0.1:" + network.listener.getLocalPort());
-    }
-    byte[] bytes = out.done();
-    return "muster1" + base32(new Writer().bytes(bytes).u32(Bytes.crc32(bytes, 0, bytes.length)).done());
-  }
-
-  private static String base32(byte[] bytes) {
-    byte[] padded = Arrays.copyOf(bytes, bytes.length + 1);
-    StringBuilder digits = new StringBuilder();
-    for (int bit = 0; bit < 8 * bytes.length; bit += 5) {
-      int pair = (padded[bit / 8] & 0xff) << 8 | padded[bit / 8 + 1] & 0xff;
-      digits.append("abcdefghijklmnopqrstuvwxyz234567".charAt(pair >> 11 - bit % 8 & 31));
-    }
-    return digits.toString();
+    return Keys.withAddresses(networks[0].key, Arrays.stream(networks)
+        .map(network -> "127.0.0.1:" + network.listener.getLocalPort()).collect(Collectors.toList()));
   }
 
   /** From now on the system refuses the device's datagrams. */

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import muster.client.Code;
 import muster.client.MusterException;
 import muster.client.internal.net.Call;
+import muster.client.internal.net.Dialer;
 import muster.client.internal.net.Route;
 import muster.client.internal.net.Setback;
 import muster.client.internal.net.Setback.Step;
@@ -35,11 +36,12 @@ public final class Check {
 
   private Check(Setup setup, Address address, Call call) {
     this.address = address;
-    try (Route route = new Route(address, call)) {
+    Dialer dialer = new Dialer(setup.platform);
+    try (Route route = new Route(dialer, address, call)) {
       // Without a client UUID, a refused handshake is not listed as a refused device.
       probe(setup, route, route.greet(setup.key, null, null).ticket);
     } catch (Setback setback) {
-      fail(setback.step, setback.getMessage(), setback.remedy);
+      fail(setback.step, setback.getMessage(), dialer.remedy(setback.step, setback.remedy));
       code = setback.notServing() ? Code.NOT_SERVING : Code.OK;
     } catch (MusterException refusal) {
       refused(refusal);

@@ -66,7 +66,8 @@ public final class Faults {
     return error.code() == Code.UNREACHABLE || error.code() == Code.SERVER_BUSY || error.code() == Code.NOT_SERVING;
   }
 
-  private static String remedy(Code code) {
+  /** What usually helps. */
+  public static String remedy(Code code) {
     switch (code) {
       case BAD_OPTION: return "correct the option";
       case BAD_COUNT: return "count from 1 to 1073741824 at once";

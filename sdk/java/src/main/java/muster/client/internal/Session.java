@@ -77,7 +77,7 @@ public final class Session {
     Device former = device;
     device = new Device(setup, directory.open(uuid), uuid, clock);
     device.join();
-    link = new Link(setup.key, uuid, clock::hear);
+    link = new Link(setup.platform, setup.key, uuid, clock::hear);
     sender = new Sender(device, link);
     if (former != null) {
       former.close();
@@ -284,7 +284,7 @@ public final class Session {
     }
     link.exchange(call, new Request(Request.PING));
     directory.sendElsewhere(device.store, (store, uuid) -> {
-      Link ownLink = new Link(setup.key, uuid, clock::hear);
+      Link ownLink = new Link(setup.platform, setup.key, uuid, clock::hear);
       Sender other = new Sender(new Device(setup, store, uuid, clock), ownLink);
       try {
         other.send(call);

@@ -13,6 +13,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import muster.client.internal.Threads;
 import muster.client.internal.Waits;
+import muster.client.internal.net.Networks.Network;
 import muster.client.internal.net.Setback.Step;
 
 /** A TCP connection on which nothing takes longer than a given time, however slowly bytes arrive. */
@@ -21,13 +22,14 @@ final class Connection implements Closeable {
   private Socket socket;
   private InputStream in;
 
-  Connection(Call call, Call time, String host, int port) throws Setback {
+  Connection(Network network, Call call, Call time, String host, int port) throws Setback {
     this.time = time;
-    InetAddress[] found = lookUp(call, host);
+    InetAddress[] found = lookUp(network, call, host);
     for (int i = 0; in == null; i++) {
       try {
         socket = new Socket();
         call.waitsFor(socket);
+        network.bind(socket);
         socket.connect(new InetSocketAddress(found[i], port), Math.max(1, timeout() / (found.length - i)));
         socket.setTcpNoDelay(true);
         use(socket);
@@ -41,8 +43,8 @@ final class Connection implements Closeable {
   }
 
   /** A lookup has no time-out of its own, so another thread waits for it. */
-  private InetAddress[] lookUp(Call call, String host) throws Setback {
-    FutureTask<InetAddress[]> lookup = new FutureTask<>(() -> InetAddress.getAllByName(host));
+  private InetAddress[] lookUp(Network network, Call call, String host) throws Setback {
+    FutureTask<InetAddress[]> lookup = new FutureTask<>(() -> network.lookUp(host));
     Thread thread = Threads.daemon("muster lookup", lookup);
     thread.start();
     call.waitsFor(() -> lookup.cancel(false));

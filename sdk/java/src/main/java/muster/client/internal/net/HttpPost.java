@@ -30,6 +30,7 @@ final class HttpPost {
   /** Web application firewalls refuse requests without it. */
   private static final String USER_AGENT = "User-Agent: muster-java/" + Client.version() + "\r\n";
 
+  private final Dialer dialer;
   private final Call call;
   private final Call time;
   private final URL server;
@@ -40,11 +41,12 @@ final class HttpPost {
   /** The Basic challenge in the last response, such as 'Basic realm="office"'; null for none. */
   private String challenge;
 
-  HttpPost(Call call, Call time, URL server) {
-    this(call, time, server, Proxies.find(server, System.getenv()));
+  HttpPost(Dialer dialer, Call call, Call time, URL server) {
+    this(dialer, call, time, server, Proxies.find(server, System.getenv()));
   }
 
-  HttpPost(Call call, Call time, URL server, URL proxy) {
+  HttpPost(Dialer dialer, Call call, Call time, URL server, URL proxy) {
+    this.dialer = dialer;
     this.call = call;
     this.time = time;
     this.server = server;
@@ -76,7 +78,7 @@ final class HttpPost {
 
   private Frame send(Frame record, boolean bySystem) throws Setback {
     URL peer = proxy == null ? server : proxy;
-    try (Connection connection = new Connection(call, time, peer.getHost(), port(peer))) {
+    try (Connection connection = dialer.connect(call, time, peer.getHost(), port(peer))) {
       if (peer != server && peer.getProtocol().equals("https")) {
         secure(connection, peer, bySystem);
       }

@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import muster.client.Code;
 import muster.client.MusterException;
+import muster.client.Platform;
 import muster.client.internal.Faults;
 import muster.client.internal.Threads;
 import muster.client.internal.wire.Answer;
@@ -31,6 +32,7 @@ public final class Link {
   private static final long DATAGRAM_MILLIS = 2_000;
   private static final long LAST_DATAGRAM_MILLIS = 200;
 
+  private final Dialer dialer;
   private final LicenseKey key;
   private final byte[] uuid;
   private final LongConsumer heard;
@@ -48,7 +50,8 @@ public final class Link {
   private volatile boolean closing;
 
   /** The consumer gets the server's clock, and throws if that can't be right. */
-  public Link(LicenseKey key, byte[] uuid, LongConsumer heard) {
+  public Link(Platform platform, LicenseKey key, byte[] uuid, LongConsumer heard) {
+    dialer = new Dialer(platform);
     this.key = key;
     this.uuid = uuid;
     this.heard = heard;
@@ -130,7 +133,7 @@ public final class Link {
   private Answer ask(Call call, Address address, long millis, Request request) throws Setback {
     if (route == null || route.address != address) {
       disconnect();
-      route = new Route(address, call);
+      route = new Route(dialer, address, call);
     }
     route.limit(millis);
     boolean plain = request.type == Request.REPORT && ticket != null && !renewalDue() && route.peer() == null;
@@ -180,7 +183,7 @@ public final class Link {
     if (ticket == null || hostPort.isEmpty() || addresses.stream().anyMatch(a -> a.hostPort.equals(hostPort))) {
       return null;
     }
-    try (Route other = new Route(new Address("tcp", false, Bytes.NONE, hostPort), call)) {
+    try (Route other = new Route(dialer, new Address("tcp", false, Bytes.NONE, hostPort), call)) {
       other.limit(OTHER_NODE_MILLIS);
       return other.ask(ticket, request, id);
     } catch (Setback unreached) {
@@ -266,11 +269,16 @@ public final class Link {
   }
 
   private MusterException gaveUp(Setback setback) {
-    String all = addresses.toString();
-    MusterException fault = setback.code == Code.UNREACHABLE
-        ? Faults.of(Code.UNREACHABLE, "no license server answered (" + all.substring(1, all.length() - 1) + ")")
+    MusterException fault = setback.code == Code.UNREACHABLE ? unreachable(setback)
         : new MusterException(setback.code, setback.getMessage(), setback.remedy, "");
     fault.initCause(setback);
     return fault;
+  }
+
+  private MusterException unreachable(Setback setback) {
+    String all = addresses.toString();
+    return new MusterException(Code.UNREACHABLE,
+        "no license server answered (" + all.substring(1, all.length() - 1) + ")",
+        dialer.remedy(setback.step, Faults.remedy(Code.UNREACHABLE)), "");
   }
 }

@@ -22,11 +22,13 @@ import muster.client.internal.wire.Ticket;
 /** Talks to the server at one address, for one call. It connects when it first has to. */
 public final class Route implements Closeable {
   final LicenseKey.Address address;
+  private final Dialer dialer;
   private final Call call;
   private Call time;
   private Connection connection;
 
-  public Route(LicenseKey.Address address, Call call) {
+  public Route(Dialer dialer, LicenseKey.Address address, Call call) {
+    this.dialer = dialer;
     this.address = address;
     this.call = call;
     time = call;
@@ -102,7 +104,7 @@ public final class Route implements Closeable {
   private Frame exchange(Frame record) throws IOException, Setback {
     URL url = url();
     if (!address.transport.equals("tcp")) {
-      return new HttpPost(call, time, url).send(record);
+      return new HttpPost(dialer, call, time, url).send(record);
     }
     if (connection != null) {
       try {
@@ -112,7 +114,7 @@ public final class Route implements Closeable {
         close();
       }
     }
-    connection = new Connection(call, time, url.getHost(), url.getPort());
+    connection = dialer.connect(call, time, url.getHost(), url.getPort());
     return exchangeOnConnection(record);
   }
 

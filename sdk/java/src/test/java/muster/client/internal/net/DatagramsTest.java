@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import muster.client.Server;
+import muster.client.internal.host.Host;
 import muster.client.internal.wire.Answer;
 import muster.client.internal.wire.LicenseKey;
 import muster.client.internal.wire.Ticket;
@@ -23,7 +24,7 @@ class DatagramsTest {
     try (Server server = new Server(); Datagrams datagrams = new Datagrams();
         DatagramSocket silent = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       LicenseKey key = LicenseKey.parse(server.licenseKey);
-      Route route = new Route(key.addresses.get(0), call);
+      Route route = new Route(new Dialer(Host.HERE), key.addresses.get(0), call);
       Ticket ticket = route.greet(key, null, null).ticket;
       route.close();
       datagrams.probe(route.address, (InetSocketAddress) silent.getLocalSocketAddress(), ticket, 1);

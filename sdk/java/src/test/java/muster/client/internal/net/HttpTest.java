@@ -37,6 +37,7 @@ import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLContext;
 import muster.client.Client;
 import muster.client.Server;
+import muster.client.internal.host.Host;
 import muster.client.internal.wire.Handshake;
 import muster.client.internal.wire.LicenseKey;
 import org.junit.jupiter.api.AfterAll;
@@ -115,8 +116,8 @@ class HttpTest {
     Handshake handshake = new Handshake(key, key.addresses.get(0).serverKey, null, null);
     Call call = new Call(60_000, 0);
     try {
-      HttpPost post = new HttpPost(call, call, URI.create(args[1]).toURL(), args.length > 2 ? URI.create(args[2])
-          .toURL() : null);
+      HttpPost post = new HttpPost(new Dialer(Host.HERE), call, call, URI.create(args[1]).toURL(),
+          args.length > 2 ? URI.create(args[2]).toURL() : null);
       System.out.print("code " + handshake.open(post.send(handshake.hello)).code);
     } catch (Setback setback) {
       System.out.print(setback.step);
@@ -227,12 +228,13 @@ class HttpTest {
 
   @Test
   void plainHttpAndASilentPort() throws Exception {
+    Dialer dialer = new Dialer(Host.HERE);
     LicenseKey key = LicenseKey.parse(server.licenseKey);
-    assertEquals(0, new Route(plain, new Call(60_000, 0)).greet(key, null, null).code);
+    assertEquals(0, new Route(dialer, plain, new Call(60_000, 0)).greet(key, null, null).code);
     try (ServerSocket silent = new ServerSocket(0, 0, LOOPBACK)) {
       LicenseKey.Address address =
           new LicenseKey.Address("http", false, plain.serverKey, "127.0.0.1:" + silent.getLocalPort());
-      assertThrows(Setback.class, () -> new Route(address, new Call(300, 0)).greet(key, null, null));
+      assertThrows(Setback.class, () -> new Route(dialer, address, new Call(300, 0)).greet(key, null, null));
     }
   }
 
