@@ -1,6 +1,7 @@
 package muster.android;
 
 import android.content.Context;
+import android.util.Log;
 import java.util.concurrent.CompletableFuture;
 import muster.client.Client;
 import muster.client.Options;
@@ -63,10 +64,10 @@ public final class Muster {
     try {
       Options copy = Options.fromMap(options.toMap());
       LicenseWorker.schedule(app, copy.licenseKey(licenseKey).vendorKey(vendorKey).product(product));
-      return client;
-    } catch (RuntimeException e) {
-      client.close();
-      throw e;
+    } catch (RuntimeException e) { // WorkManager usually runs only in the app's main process
+      Log.w(LicenseWorker.TAG, "usage is sent only while the app runs, because WorkManager is not available here:"
+          + " call Muster.start in the app's main process too", e);
     }
+    return client;
   }
 }

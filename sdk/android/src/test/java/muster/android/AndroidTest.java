@@ -19,6 +19,7 @@ import android.widget.Button;
 import androidx.work.Configuration;
 import androidx.work.WorkInfo;
 import androidx.work.WorkManager;
+import androidx.work.impl.WorkManagerImpl;
 import androidx.work.testing.SynchronousExecutor;
 import androidx.work.testing.TestDriver;
 import androidx.work.testing.WorkManagerTestInitHelper;
@@ -135,6 +136,18 @@ public class AndroidTest {
       assertTrue(next.isValid());
     }
     assertEquals(1, server.uses());
+  }
+
+  @Test
+  public void aSecondProcessHasNoWorkManagerButALicense() throws Exception {
+    WorkManagerImpl ofMainProcess = WorkManagerImpl.getInstance(app);
+    WorkManagerImpl.setDelegate(null);
+    try (Client client = started()) {
+      assertThrows(IllegalStateException.class, () -> WorkManager.getInstance(app));
+      assertTrue(client.isValid());
+    } finally {
+      WorkManagerImpl.setDelegate(ofMainProcess);
+    }
   }
 
   @Test
