@@ -2,8 +2,10 @@ package muster.android;
 
 import android.content.Context;
 import android.util.Log;
+import androidx.work.Constraints;
 import androidx.work.Data;
 import androidx.work.ExistingPeriodicWorkPolicy;
+import androidx.work.NetworkType;
 import androidx.work.PeriodicWorkRequest;
 import androidx.work.WorkManager;
 import androidx.work.Worker;
@@ -44,12 +46,18 @@ public final class LicenseWorker extends Worker {
     if (DeviceLicense.is((String) texts.get("licenseKey"))) {
       return;
     }
-    // No constraint: for WorkManager a network has to reach the internet, and that of a license server may not.
+    // Neither constraint is enough. For WorkManager, a connected network has to reach the internet, and that of a
+    // license server may not. But Android lets a rarely used app use the network only in work that asks for one.
+    Data input = new Data.Builder().putAll(texts).build();
+    enqueue(context, TAG + " " + texts.get("product"), input, NetworkType.NOT_REQUIRED);
+    enqueue(context, TAG + "-online " + texts.get("product"), input, NetworkType.CONNECTED);
+  }
+
+  private static void enqueue(Context context, String name, Data input, NetworkType network) {
     PeriodicWorkRequest work = new PeriodicWorkRequest.Builder(LicenseWorker.class, 1, TimeUnit.HOURS)
-        .setInitialDelay(15, TimeUnit.MINUTES).setInputData(new Data.Builder().putAll(texts).build())
-        .addTag(TAG).build();
-    WorkManager.getInstance(context)
-        .enqueueUniquePeriodicWork(TAG + " " + texts.get("product"), ExistingPeriodicWorkPolicy.UPDATE, work);
+        .setConstraints(new Constraints.Builder().setRequiredNetworkType(network).build())
+        .setInitialDelay(15, TimeUnit.MINUTES).setInputData(input).addTag(TAG).build();
+    WorkManager.getInstance(context).enqueueUniquePeriodicWork(name, ExistingPeriodicWorkPolicy.UPDATE, work);
   }
 
   @Override

@@ -17,6 +17,7 @@ import android.provider.Settings;
 import android.view.ViewGroup;
 import android.widget.Button;
 import androidx.work.Configuration;
+import androidx.work.NetworkType;
 import androidx.work.WorkInfo;
 import androidx.work.WorkManager;
 import androidx.work.impl.WorkManagerImpl;
@@ -28,6 +29,7 @@ import java.io.File;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -99,11 +101,18 @@ public class AndroidTest {
     return Muster.start(app, licenseKey, server.vendorKey, "Reader", Muster.options(app).version(3)).get();
   }
 
-  /** Lets an hour pass for WorkManager. */
+  /** Lets an hour pass for WorkManager, without internet. */
   private void runWork() throws Exception {
-    List<WorkInfo> work = WorkManager.getInstance(app).getWorkInfosByTag(LicenseWorker.TAG).get();
+    runWork(NetworkType.NOT_REQUIRED);
+  }
+
+  /** Lets an hour pass for the work with this constraint, and fulfills the constraint. */
+  private void runWork(NetworkType network) throws Exception {
+    List<WorkInfo> work = new ArrayList<>(WorkManager.getInstance(app).getWorkInfosByTag(LicenseWorker.TAG).get());
+    work.removeIf(info -> info.getConstraints().getRequiredNetworkType() != network);
     assertEquals(1, work.size());
     TestDriver driver = WorkManagerTestInitHelper.getTestDriver(app);
+    driver.setAllConstraintsMet(work.get(0).getId());
     driver.setInitialDelayMet(work.get(0).getId());
     driver.setPeriodDelayMet(work.get(0).getId());
     ShadowLooper.idleMainLooper();
@@ -117,6 +126,16 @@ public class AndroidTest {
     client.close(Duration.ZERO);
     assertEquals(0, server.uses());
     runWork();
+    assertEquals(3, server.uses());
+  }
+
+  @Test
+  public void aRarelyUsedAppHasWorkThatAsksForANetwork() throws Exception {
+    started().close();
+    Client client = Client.open(reader());
+    client.add("QR", 3);
+    client.close(Duration.ZERO);
+    runWork(NetworkType.CONNECTED);
     assertEquals(3, server.uses());
   }
 
