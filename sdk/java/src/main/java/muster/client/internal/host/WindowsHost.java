@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -66,10 +67,10 @@ final class WindowsHost extends Host {
   @Override
   public synchronized List<String> facts() {
     if (facts == null || unreadable != null) {
-      String registry = readRegistry();
-      facts = Arrays.asList(values(registry, "MachineGuid"),
-          values(registry, "VendorIdentifier", "Identifier", "ProcessorNameString"),
-          board(values(registry, "SMBiosData")));
+      List<String> keys = readKeys();
+      facts = Arrays.asList(values(keys.get(0), "MachineGuid"),
+          values(keys.get(1), "VendorIdentifier", "Identifier", "ProcessorNameString"),
+          board(values(keys.get(2), "SMBiosData")));
     }
     return facts;
   }
@@ -90,23 +91,27 @@ final class WindowsHost extends Host {
     return Facts.of(Arrays.asList(known.get(0), known.get(1), "", card)).hardBound(Facts.onArm());
   }
 
-  /** The policy "Prevent access to registry editing tools" blocks reg.exe, but not the registry or PowerShell. */
-  private String readRegistry() {
+  /**
+   * The listings of the three keys. The policy "Prevent access to registry editing tools" blocks reg.exe, but not the
+   * registry or PowerShell.
+   */
+  private List<String> readKeys() {
     unreadable = null;
-    StringBuilder found = new StringBuilder();
+    List<String> found = new ArrayList<>();
     String failure = null;
     for (String key : Arrays.asList(SYSTEM_KEY, PROCESSOR_KEY, FIRMWARE_KEY)) {
       try {
-        found.append(output(root + "\\System32\\reg.exe", "query", "HKLM\\" + key, "/reg:64"));
+        found.add(output(root + "\\System32\\reg.exe", "query", "HKLM\\" + key, "/reg:64"));
       } catch (IOException e) {
+        found.add("");
         failure = e.getMessage();
       }
     }
     try {
-      return failure == null ? found.toString() : powerShell(READ_REGISTRY);
+      return failure == null ? found : Collections.nCopies(found.size(), powerShell(READ_REGISTRY));
     } catch (IOException e) {
       unreadable = new Unreadable(failure + "; " + e.getMessage(), "reg.exe or powershell.exe");
-      return found.toString();
+      return found;
     }
   }
 

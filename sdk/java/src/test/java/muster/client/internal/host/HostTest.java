@@ -105,16 +105,17 @@ class HostTest {
     try (Server server = new Server()) {
       Options readable = on(windows(REGISTRY, BLOCKED));
       String license = server.ask("device scans " + Client.deviceCode("Reader", readable) + " 5");
-      Client.start(server.licenseKey, server.vendorKey, "Reader", readable).close();
+      String bound = server.ask("item seat Reader concurrent-device 5; Machine: bound");
+      Client.start(bound, server.vendorKey, "Reader", readable).close();
 
       Options blocked = on(windows(BLOCKED, BLOCKED)).vendorKey(server.vendorKey).product("Reader");
-      for (String key : List.of(license, server.licenseKey)) {
+      for (String key : List.of(license, bound)) {
         try (Client client = Client.open(blocked.licenseKey(key))) {
           assertUnreadable(client.reason().get(), "powershell.exe");
         }
       }
       program(POWERSHELL, REGISTRY_BY_POWERSHELL);
-      for (String key : List.of(license, server.licenseKey)) {
+      for (String key : List.of(license, bound)) {
         try (Client client = Client.open(blocked.licenseKey(key))) {
           assertTrue(client.isValid(), client.toString());
         }
