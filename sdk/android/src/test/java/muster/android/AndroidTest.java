@@ -12,6 +12,7 @@ import android.content.Intent;
 import android.net.ConnectivityManager;
 import android.net.Network;
 import android.net.NetworkCapabilities;
+import android.net.NetworkInfo;
 import android.os.Build;
 import android.provider.Settings;
 import android.view.ViewGroup;
@@ -60,6 +61,7 @@ import org.robolectric.shadows.ShadowConnectivityManager;
 import org.robolectric.shadows.ShadowLooper;
 import org.robolectric.shadows.ShadowNetwork;
 import org.robolectric.shadows.ShadowNetworkCapabilities;
+import org.robolectric.shadows.ShadowNetworkInfo;
 import org.robolectric.shadows.ShadowSystemClock;
 import org.robolectric.util.ReflectionHelpers;
 
@@ -261,19 +263,23 @@ public class AndroidTest {
 
   @Test
   @Config(shadows = Office.class)
+  @SuppressWarnings("deprecation") // Robolectric names the default network by a NetworkInfo
   public void aServerInAWifiWithoutInternet() throws Exception {
-    ConnectivityManager manager = app.getSystemService(ConnectivityManager.class);
-    ShadowConnectivityManager networks = Shadow.extract(manager);
+    ShadowConnectivityManager networks = Shadow.extract(app.getSystemService(ConnectivityManager.class));
+    Network main = ShadowNetwork.newInstance(0);
+    Network wifi = ShadowNetwork.newInstance(1);
+    networks.clearAllNetworks();
+    networks.setActiveNetworkInfo(ShadowNetworkInfo.newInstance(NetworkInfo.DetailedState.CONNECTED, 0, 0, true,
+        NetworkInfo.State.CONNECTED));
+    networks.addNetwork(wifi, null);
+    networks.setNetworkCapabilities(wifi, capabilities(NetworkCapabilities.TRANSPORT_WIFI));
     try (Client client = Client.open(reader().licenseKey(keyForTheOffice()))) {
-      for (Network network : manager.getAllNetworks()) {
-        networks.setNetworkCapabilities(network, capabilities(NetworkCapabilities.TRANSPORT_WIFI));
-      }
-      networks.setNetworkCapabilities(manager.getActiveNetwork(), capabilities(NetworkCapabilities.TRANSPORT_VPN));
+      networks.setNetworkCapabilities(main, capabilities(NetworkCapabilities.TRANSPORT_VPN));
       assertThrows(MusterException.class, () -> client.checkIn(Duration.ofMillis(500)));
       assertEquals(0, Office.SOCKETS.get());
 
-      networks.setNetworkCapabilities(manager.getActiveNetwork(), capabilities(NetworkCapabilities.TRANSPORT_CELLULAR));
-      client.checkIn(Duration.ofMinutes(1));
+      networks.setNetworkCapabilities(main, capabilities(NetworkCapabilities.TRANSPORT_CELLULAR));
+      client.checkIn();
       assertNotEquals(0, Office.SOCKETS.get());
     }
   }
