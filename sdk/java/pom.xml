@@ -109,6 +109,10 @@
         <version>3.4.2</version>
         <configuration>
           <forceCreation>true</forceCreation>
+          <!-- This plugin would list the packages in the descriptor, without the shaded ones. Shading adds it. -->
+          <excludes>
+            <exclude>META-INF/versions/**</exclude>
+          </excludes>
           <archive>
             <manifestEntries>
               <Multi-Release>true</Multi-Release>
@@ -128,6 +132,12 @@
         </executions>
         <configuration>
           <createDependencyReducedPom>false</createDependencyReducedPom>
+          <transformers>
+            <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+              <resource>META-INF/versions/9/module-info.class</resource>
+              <file>${project.build.outputDirectory}/META-INF/versions/9/module-info.class</file>
+            </transformer>
+          </transformers>
           <relocations>
             <relocation>
               <pattern>org.bouncycastle</pattern>
