@@ -67,10 +67,12 @@ class ThreadsTest extends WithServer {
   @EnabledForJreRange(min = JRE.JAVA_21)
   void anInterruptEndsNoCallOnAVirtualThread() throws Exception {
     ExecutorService pool = (ExecutorService) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
-    try (Client client = Client.open(server.reader(home))) {
+    try (Network network = new Network(server.licenseKey);
+        Client client = Client.open(server.reader(home).licenseKey(Network.licenseKey(network)))) {
       Future<Boolean> stillInterrupted = pool.submit(() -> {
         Thread.currentThread().interrupt();
         client.checkIn(Duration.ofMinutes(1));
+        assertEquals(1, network.connections.get()); // repeated tries can hide closed sockets
         client.add("QR", 2);
         client.send(Duration.ofMinutes(1));
         return Thread.interrupted();
