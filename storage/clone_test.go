@@ -56,3 +56,19 @@ func TestCloneOfVirtualMachine(t *testing.T) {
 		t.Error("a clone of the upgraded server is the same one")
 	}
 }
+
+// A further network card with a lower address does not use up the one change that is allowed. [SRV-2]
+func TestFurtherNetworkCard(t *testing.T) {
+	d := must(OpenDir(filepath.Join(t.TempDir(), "data")))
+	defer d.Close()
+	first := must(d.LoadIdentity(license.BindHardware, vmware("board", "card"))).Public.UUID()
+	present := machine.Present
+	defer func() { machine.Present = present }()
+	machine.Present = func() (parts machine.Parts) {
+		parts.Add(machine.MAC, "a lower card", "card")
+		return parts
+	}
+	if must(d.LoadIdentity(license.BindHardware, vmware("new board", "a lower card"))).Public.UUID() != first {
+		t.Error("with a further card and a new board, the server has another UUID")
+	}
+}

@@ -194,7 +194,6 @@ func findMachine(f *identityFile, here machine.Facts) (digest [32]byte, found, c
 		digest := recorded.Digest()
 		name := hex.EncodeToString(digest[:])
 		replaced, known := f.Replaced[name]
-		here := machine.Present().Like(recorded, here) // a further network card changes nothing
 		switch {
 		case known && replaced.Same(here):
 			return digest, true, false
@@ -212,6 +211,11 @@ func findMachine(f *identityFile, here machine.Facts) (digest [32]byte, found, c
 			}
 			f.Replaced[name] = here
 			return digest, true, true
+		}
+	}
+	for _, recorded := range f.Machines { // with a network card that is still there, beside a new one
+		if !recorded.HasPlaceholder() && recorded.Same(machine.Present().Like(recorded, here)) {
+			return recorded.Digest(), true, false
 		}
 	}
 	return digest, false, false
