@@ -12,5 +12,6 @@ wheel=$(echo "$home"/dist/*.whl)
 pip install --quiet "$wheel[test]"
 auditwheel show "$wheel" >"$home/platform"
 grep -q '"manylinux_2_17_' "$home/platform" || { cat "$home/platform"; exit 1; }
+ruff check --quiet --no-cache ../..
 mypy
 pytest -q -p no:cacheprovider

@@ -58,12 +58,19 @@ def poster(home, process):
     return post
 
 
-@pytest.mark.parametrize("command", [[*GUNICORN, "--workers=3"], [*GUNICORN, "--preload", "--threads=2"], UVICORN])
+@pytest.mark.parametrize("command", [[*GUNICORN, "--workers=3"], [*GUNICORN, "--preload", "--threads=2"], UVICORN,
+                                     [*GUNICORN, "--worker-class=gevent"]])
 def test_web_server_counts(server, tmp_path, command):
     with running(server, tmp_path, command) as process:
         post = poster(tmp_path, process)
         assert [post()[0] for _ in range(10)] == [200] * 10
     assert server.uses() == 10
+
+
+def test_ignored_settings_are_named(server, tmp_path):
+    (tmp_path / "gunicorn.conf.py").write_text("workers = 3\n")
+    with running(server, tmp_path, GUNICORN) as process:
+        until(tmp_path, process, lambda log: "ignores gunicorn.conf.py" in log)
 
 
 @pytest.mark.parametrize("command", [GUNICORN, UVICORN])
@@ -84,7 +91,7 @@ def test_web_server_without_a_license(server, tmp_path, command):
     assert server.uses("few") == 1 + [status for status, _ in answers].count(200)
 
 
-@pytest.mark.parametrize("pool", ["prefork", "threads"])
+@pytest.mark.parametrize("pool", ["prefork", "threads", "gevent"])
 def test_celery(server, tmp_path, pool):
     (tmp_path / "queue").mkdir()
     (tmp_path / "local.py").write_text(

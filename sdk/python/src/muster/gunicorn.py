@@ -3,12 +3,13 @@
 >>> licensed = muster.gunicorn.License(license_key, VENDOR_KEY, "Reader")
 >>> app = licensed.protect(app)
 
-Start gunicorn with ``--config python:muster.gunicorn``. If you have a file of settings, import the two hooks
-there: ``from muster.gunicorn import post_worker_init, worker_exit``.
+Import the two hooks in ``gunicorn.conf.py``: ``from muster.gunicorn import post_worker_init, worker_exit``.
+Without such a file, start gunicorn with ``--config python:muster.gunicorn``.
 """
 
 from __future__ import annotations
 
+import os
 import sys
 from typing import TYPE_CHECKING, Iterable
 
@@ -40,6 +41,11 @@ class License(_workers.WorkerLicense):
 
 def post_worker_init(worker: object) -> None:
     """gunicorn's hook after a worker has loaded the application: start its clients."""
+    config = getattr(getattr(worker, "cfg", None), "config", None)
+    if config == "python:muster.gunicorn" and os.path.exists("gunicorn.conf.py"):
+        _workers.log.warning(
+            "gunicorn ignores gunicorn.conf.py because of --config %s: drop that option, and import "
+            "post_worker_init and worker_exit from muster.gunicorn in the file", config)
     for each in list(_workers.licenses):
         each.begin()
 
