@@ -42,6 +42,21 @@ check_pypi() {
   "$home/venv/bin/twine" check --strict "${files[@]}"
 }
 
+# extensions_package puts a stand-in for Microsoft.Extensions.Hosting into the feed, so that no download is needed.
+# ASP.NET Core has the same assemblies.
+extensions_package() {
+  local shared
+  shared=$(dotnet --list-runtimes | sed -n 's/^Microsoft.AspNetCore.App \(8[^ ]*\) \[\(.*\)\]$/\2\/\1/p' | tail -n 1)
+  mkdir -p "$home/extensions/lib/net8.0"
+  cp "$shared"/Microsoft.Extensions.*.dll "$home/extensions/lib/net8.0/"
+  cat >"$home/extensions/Microsoft.Extensions.Hosting.nuspec" <<XML
+<package><metadata>
+  <id>Microsoft.Extensions.Hosting</id><version>8.0.0</version><authors>test</authors><description>test</description>
+</metadata></package>
+XML
+  (cd "$home/extensions" && zip -qr "$home/feed/Microsoft.Extensions.Hosting.8.0.0.nupkg" .)
+}
+
 # The packages go to a feed in a folder, and a new program is built and run with them.
 check_nuget() {
   local package=$dist/Muster.Client.$version.nupkg
@@ -52,6 +67,7 @@ check_nuget() {
   mkdir "$home/feed" "$home/app"
   export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1
   dotnet nuget push "$dist/Muster.*.$version.nupkg" --source "$home/feed"
+  extensions_package
   cat >"$home/app/App.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
@@ -63,10 +79,15 @@ check_nuget() {
   <ItemGroup><PackageReference Include="Muster.Hosting" Version="$version" /></ItemGroup>
 </Project>
 XML
-  echo 'System.Console.Write(Muster.Client.LibraryVersion);' >"$home/app/App.cs"
+  cat >"$home/app/App.cs" <<'CS'
+using Microsoft.Extensions.DependencyInjection;
+new ServiceCollection().AddMuster("", "Reader");
+System.Console.Write(Muster.Client.LibraryVersion);
+CS
   NUGET_PACKAGES=$home/packages dotnet build "$home/app" --source "$home/feed" --output "$home/built" \
     --disable-build-servers --verbosity quiet -warnaserror
   [ "$(dotnet "$home/built/App.dll")" = "$version" ] || fail "the library in $package is not of version $version"
+  ! grep -q AspNetCore "$home/built/App.runtimeconfig.json" || fail "a program with Muster.Hosting needs ASP.NET Core"
 }
 
 for registry in ${REGISTRIES:-npm pypi nuget}; do
