@@ -22,7 +22,7 @@ SHELL   := /bin/bash -o pipefail
 export CGO_ENABLED = 0
 export GOFLAGS := -trimpath -ldflags=-s $(shell $(GO) env GOFLAGS 2>/dev/null)
 
-.PHONY: judge compare outages faults help build install demo test proofs race race-compile lint fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross typecheck sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
+.PHONY: judge compare outages faults help build install demo test proofs race race-compile lint lint-workflows fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross typecheck sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
 
 help:
 	@grep -E '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 10
@@ -75,6 +75,9 @@ lint: typecheck ## gofmt, go vet, staticcheck, the Go packages against each rele
 	$(STATICCHECK) ./...
 	if command -v gcc >/dev/null; then export CGO_ENABLED=1; $(GO) vet ./cmd/libmuster && $(STATICCHECK) ./cmd/libmuster; fi
 	internal/released/apidiff.sh
+
+lint-workflows: # the files for a hosted CI
+	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
 FUZZTIME ?= 60s
 fuzz: ## every fuzz target for FUZZTIME
@@ -148,7 +151,7 @@ sdk-dotnet:
 
 sdk-dotnet8:
 	@if test "$$(command -v gcc dotnet | wc -l)" = 2; \
-	  then sdk/dotnet/check-net8.sh; else $(call skip,C# on .NET 8: it needs gcc and the .NET SDK 8 with ASP.NET Core); fi
+	  then SDKS=$(SDKS) sdk/dotnet/check-net8.sh; else $(call skip,C# on .NET 8: it needs gcc and the .NET SDK 8 with ASP.NET Core); fi
 
 sdk-typescript:
 	@cd sdk/typescript && if node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2>/dev/null && command -v npm >/dev/null; \
