@@ -58,7 +58,7 @@ func (e *Error) narrow(use *Use, g *license.Grant, now int64) {
 // Errors of a count that is not kept.
 var (
 	// ErrNoGrant means that there is no grant to count under.
-	ErrNoGrant = errors.New("nothing was granted yet: check in first")
+	ErrNoGrant = errors.New(sentences.NoGrant + ": " + sentences.NoGrantRemedy)
 	// ErrNoModule means that the grant does not have the module.
 	ErrNoModule = errors.New("the module is not in the grant")
 	// ErrCredit means that the device has used what the server had set aside for it [SCAN-4].

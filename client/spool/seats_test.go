@@ -275,3 +275,23 @@ func TestLaterRelease(t *testing.T) {
 	}
 	startReader(t, s.Server, s.key, spool.WithReleased("2026-06-30"), unplugged)
 }
+
+// A client that waits for its seats queues for a lost one, and a release takes it out of the queue. [WAIT-1]
+func TestQueueAgainUntilRelease(t *testing.T) {
+	s := sell(t, "server", "1", "Tolerance", "0")
+	app := startReader(t, s.Server, s.key, in(t.TempDir()), spool.WithWaitForSeat(time.Minute, nil))
+	check(s.Step(time.Hour))
+	holder := s.holder(t)
+	check(app.Add("", 1))
+	_ = app.Send(t.Context()) // which brings the server's time
+	for event := range app.Events() {
+		if event.Kind == spool.Queued && event.Position == 1 {
+			break
+		}
+	}
+	check(errors.Join(app.Release(t.Context()), holder.Release(t.Context()), s.Step(time.Minute)))
+	s.holder(t)
+	if app.Valid() {
+		t.Error("after its release, the application has taken the seat")
+	}
+}

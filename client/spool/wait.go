@@ -80,15 +80,30 @@ func (s *Spool) queueAgain(ctx context.Context) {
 		defer s.waiting.Add(-1)
 		defer s.events.queued(0)
 		defer context.AfterFunc(s.life, cancel)()
-		wait := client.Wait{For: timing.QueueAgain, Position: s.events.queued}
-		err := s.own().client.Await(ctx, wait, func(extras client.Extras) error {
-			_, err := s.checkIn(ctx, extras)
-			return err
-		})
+		err := s.waitInBackground(ctx)
 		if err != nil && ctx.Err() == nil && client.CodeOf(err) != protocol.LimitExceeded { // Run has reported that one
 			s.report(err)
 		}
 	}()
+}
+
+// waitInBackground also tries again if the check-in that asks for a place gets no answer.
+func (s *Spool) waitInBackground(ctx context.Context) error {
+	wait := client.Wait{For: timing.QueueAgain, Position: s.events.queued}
+	for away := 1; ; away++ {
+		err := s.own().client.Await(ctx, wait, func(extras client.Extras) error {
+			_, err := s.checkIn(ctx, extras)
+			return err
+		})
+		if !errors.Is(err, client.ErrNoAnswer) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(retryAfter(away)):
+		}
+	}
 }
 
 // leave ends the wait, if there is one.

@@ -5,7 +5,10 @@ import (
 	"log"
 	"strings"
 	"testing"
+	"time"
 
+	"muster/client/spool"
+	"muster/license"
 	"muster/sdk/native"
 	"muster/sdk/testserver"
 )
@@ -75,4 +78,40 @@ func TestStartWithoutHome(t *testing.T) {
 	if want(t, bad, native.BadDirectory); strings.Count(bad.Error(), "XDG_STATE_HOME") != 1 {
 		t.Errorf("the remedy should be said once: %v", bad)
 	}
+}
+
+// TestStartedGoesOn: the background work renews after a signal that the program survives, and after a release and a
+// new check-in.
+func TestStartedGoesOn(t *testing.T) {
+	s := start(t)
+	key, err := s.License(testserver.Item("short", "Reader", "scan", "10", license.Field{Name: "OfflineFor", Value: "2s"}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := native.StartOptions{Options: reader(t, s), Quiet: true}
+	o.LicenseKey = key.String()
+	id, bad := native.Start(o)
+	want(t, bad, native.OK)
+	defer native.Close(id, 0)
+	c, _ := native.Find(id)
+	renews := func(after string) {
+		for n := 0; n < 2; { // one event may wait from before
+			event, _ := c.NextEvent(time.Minute)
+			if event.Kind == "" {
+				t.Fatalf("no renewal after %s", after)
+			}
+			if event.Kind == spool.Renewed {
+				n++
+			}
+		}
+	}
+	want(t, c.Add("", 3), native.OK)
+	native.SendAll()
+	if uses, err := s.Uses("short"); err != nil || uses != 3 {
+		t.Errorf("the server has counted %d, want 3; %v", uses, err)
+	}
+	renews("SendAll")
+	want(t, c.Release(0), native.OK)
+	want(t, c.CheckIn(0), native.OK)
+	renews("a release")
 }
