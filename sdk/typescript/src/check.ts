@@ -12,6 +12,7 @@ import { parseVendorKeys, verifyProof } from "./grant.js";
 import { type Address, type LicenseKey, parseLicenseKey } from "./licensekey.js";
 import { Link, NotServing } from "./link.js";
 import { encodeProbe, type Use } from "./messages.js";
+import { CALL_TIMEOUT_MS } from "./timing.js";
 
 /** What the application asks for. What is left out fits any license. */
 export interface CheckOptions extends CallOptions, Partial<Use> {
@@ -75,7 +76,7 @@ class AddressCheck {
       heard: () => (this.#greeted = true),
     });
     link.hurry();
-    const timer = setTimeout(() => link.close(), this.options.timeout ?? 10_000);
+    const timer = setTimeout(() => link.close(), this.options.timeout ?? CALL_TIMEOUT_MS);
     const use = { product: "", ...this.options };
     const ask = () => link.exchange((id) => encodeProbe(id, random(16), use));
     const { answer } = await link.until(this.options.signal, ask).finally(() => clearTimeout(timer));

@@ -18,10 +18,12 @@ import { machineMark } from "./machine.js";
 import type { Use, Wish } from "./messages.js";
 import type { Platform } from "./platform.js";
 import { explain, isAway, reasonOf } from "./reason.js";
+import { UNSENT } from "./sentences.js";
 import { Sightings } from "./sightings.js";
 import { needsServer, Standalone } from "./standalone.js";
 import { freeze, type State, unsent } from "./state.js";
 import { later, pause, type Timer, within } from "./timers.js";
+import { ADDER_INTERVAL_MS, LAST_SEND_MS, START_RENEWAL_MS } from "./timing.js";
 import { type CheckInOptions, type Queued, type Requests, timeToWait, Waiter } from "./waiting.js";
 
 export interface Options {
@@ -44,8 +46,6 @@ export interface Options {
   fetch?: typeof fetch;
 }
 
-const CLOSE_MS = 5_000;
-const RENEW_MS = 2_000; // that a start waits for a renewal while its grant is valid
 const PAUSE_MS = 300; // without a further use, before usage gets its number
 const FROZEN_MAX = 8; // changes that wait; usage behind them is added up
 const RETRY_MAX_MS = 5 * 60_000;
@@ -90,7 +90,7 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
 const closed = (): MusterError => new MusterError("closed", "the client is closed", "open a new one");
 
 export const keptForNextRun = (): MusterError =>
-  new MusterError("unsent", "usage is kept on disk for the next run", "it is sent when a license server answers");
+  new MusterError("unsent", UNSENT, "it is sent when a license server answers");
 
 export class Client {
   readonly #device: Holder;
@@ -260,7 +260,7 @@ export class Client {
    */
   async getGrant(options: CheckInOptions = {}): Promise<void> {
     if (!this.valid) await this.checkIn(options);
-    else if (this.#isDue()) await within(RENEW_MS, this.#work(options.signal));
+    else if (this.#isDue()) await within(START_RENEWAL_MS, this.#work(options.signal));
     throwIfAborted(options.signal);
     if (this.#served?.license.revoked) throw this.#problem ?? this.reason;
   }
@@ -283,7 +283,7 @@ export class Client {
   }
 
   /** Makes an adder: it counts in memory, and stores its sums every so many milliseconds. */
-  adder(interval = 1_000): Adder {
+  adder(interval = ADDER_INTERVAL_MS): Adder {
     if (this.#closed) throw closed();
     const adder = new Adder({
       sightings: this.#sightings,
@@ -384,7 +384,7 @@ export class Client {
    * Stops. Sends what is counted before, for so many milliseconds at most; 0 sends nothing. What is left goes out at the
    * next start.
    */
-  async close(wait = CLOSE_MS): Promise<void> {
+  async close(wait = LAST_SEND_MS): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
     this.#leaving.abort();

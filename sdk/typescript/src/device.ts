@@ -3,7 +3,7 @@
 import type { Bytes } from "./bytes.js";
 import { equal } from "./bytes.js";
 import type { Uses } from "./counter.js";
-import { DAY_MS, nextStart } from "./days.js";
+import { nextStart } from "./days.js";
 import { MusterError, refusal, textsOf } from "./errors.js";
 import { type Grant, peek, proofName, verifyGrant } from "./grant.js";
 import { Holder, type Setup } from "./holder.js";
@@ -18,19 +18,16 @@ import { LIMIT_EXCEEDED, SEAT_FREED } from "./reason.js";
 import * as seat from "./seat.js";
 import type { License } from "./state.js";
 import * as stream from "./state.js";
+import { LOAN_RENEWAL_MS, PERIOD_SPREAD_MS, REFRESH_MS } from "./timing.js";
 
 const VAIN_MAX = 8; // answers in a row that settle no change
 const WRONG_PASSWORD = 102;
 
 const BORROW_NOT_LICENSED = 126;
 const BORROW_TRIES = 3;
-/** A borrowed grant is renewed only so long before its end. */
-const BORROW_RENEWAL_MS = 5 * 60_000;
 const TERMS = TERM_CREDIT | TERM_ITEM_V2 | TERM_REMAINING | TERM_REASONS;
-/** The time over which a fleet asks for the quota of a new period. */
-const PERIOD_SPREAD_MS = 10 * 60_000;
 /** How long a check-in that the application does not need waits for a server. */
-const REFRESH_MS = 2_000;
+const REVISION_WAIT_MS = 2_000;
 
 /** What became of a change. A grant that does not verify may have a fault that says why. */
 interface Outcome {
@@ -190,7 +187,7 @@ export class Device extends Holder {
   get stale(): boolean {
     if (!this.grant || this.grant.borrowed) return false;
     const revised = seat.revisionOf(this.state, this.item) > Math.max(this.#revisionAsked, peek(this.signed).revision);
-    return revised || this.clock.now() >= Math.max(this.grant.issued.getTime(), this.#refreshed) + DAY_MS;
+    return revised || this.clock.now() >= Math.max(this.grant.issued.getTime(), this.#refreshed) + REFRESH_MS;
   }
 
   /**
@@ -203,7 +200,7 @@ export class Device extends Holder {
       [this.#refreshed, this.#revisionAsked] = [this.clock.now(), seat.revisionOf(this.state, this.item)];
       await this.checkIn();
     };
-    await this.link.once(ask, REFRESH_MS).catch(() => undefined);
+    await this.link.once(ask, REVISION_WAIT_MS).catch(() => undefined);
   }
 
   #asks = ({ body }: stream.Change): boolean => body.kind === "check-in" && stream.sameUse(body.use, this.use);
@@ -392,7 +389,7 @@ export class Device extends Holder {
     const part = ((from / 1000) * 40503 + new DataView(this.state.uuid.buffer, this.state.uuid.byteOffset).getUint32(0)) % 65536;
     const newPeriod = nextStart(this.grant, from) + (PERIOD_SPREAD_MS * part) / 65536;
     const moment = Math.min(from + (to - from) * (0.5 + part / 131072), newPeriod);
-    return Math.max(moment, borrowed ? to - BORROW_RENEWAL_MS : 0);
+    return Math.max(moment, borrowed ? to - LOAN_RENEWAL_MS : 0);
   }
 }
 

@@ -10,8 +10,8 @@ import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { isMainThread } from "node:worker_threads";
 import { within } from "./timers.js";
+import { LAST_SEND_MS } from "./timing.js";
 
-const SEND_MS = 5_000;
 /** Launchers such as npm pass on a Ctrl-C that the program has got from the terminal too. That is no second one. */
 const ECHO_MS = 200;
 const SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP"] as const;
@@ -77,19 +77,19 @@ class Ending {
     const [first, now] = [this.#signal, performance.now()];
     if (signal === first?.name && now - first.at < ECHO_MS) return;
     this.#signal = { name: signal, at: now };
-    this.#deadline = first ? now : now + SEND_MS;
+    this.#deadline = first ? now : now + LAST_SEND_MS;
     if (first) {
       this.#finish();
       return;
     }
     process.prependListener("exit", this.#finish);
-    void within(SEND_MS, Promise.allSettled([...this.#senders].map((sender) => sender.close()))).then(this.#finish);
+    void within(LAST_SEND_MS, Promise.allSettled([...this.#senders].map((sender) => sender.close()))).then(this.#finish);
   };
 
   /** The application does not run again after this. */
   #finish = (): void => {
     const senders = [...this.#senders];
-    const deadline = this.#deadline ?? performance.now() + SEND_MS;
+    const deadline = this.#deadline ?? performance.now() + LAST_SEND_MS;
     for (const sender of senders) sender.save();
     for (const sender of senders) this.remove(sender); // without a listener, a signal ends the wait below
     for (const wait of senders.map((sender) => sender.send(deadline))) wait();

@@ -10,9 +10,8 @@ import { MusterError, refusal } from "./errors.js";
 import type { Address, LicenseKey } from "./licensekey.js";
 import { type Answer, decodeAnswers } from "./messages.js";
 import * as records from "./records.js";
+import { CALL_TIMEOUT_MS, MAIN_RETRY_MS } from "./timing.js";
 
-const TIMEOUT_MS = 10_000;
-const STANDBY_MS = 5 * 60_000; // on a standby before the mains are tried again [CLI-7]
 const BODY_MAX = 1 << 20;
 const SEALED_MAX = 2 ** 30;
 
@@ -63,7 +62,7 @@ export class Link {
   #closed = false;
   #hurries = false;
   #asksOnce = false;
-  #timeout = TIMEOUT_MS; // of an exchange
+  #timeout = CALL_TIMEOUT_MS; // of an exchange
   #signal: AbortSignal | undefined; // of the call that is under way
 
   constructor(options: LinkOptions) {
@@ -131,12 +130,12 @@ export class Link {
   }
 
   /** Runs work in which each server is asked once. An exchange has so many milliseconds for all of them. */
-  async once<T>(work: () => Promise<T>, timeout = TIMEOUT_MS): Promise<T> {
+  async once<T>(work: () => Promise<T>, timeout = CALL_TIMEOUT_MS): Promise<T> {
     [this.#asksOnce, this.#timeout] = [true, timeout];
     try {
       return await work();
     } finally {
-      [this.#asksOnce, this.#timeout] = [false, TIMEOUT_MS];
+      [this.#asksOnce, this.#timeout] = [false, CALL_TIMEOUT_MS];
     }
   }
 
@@ -179,7 +178,7 @@ export class Link {
     const session = this.#session;
     if (!session) return;
     const body = records.request(session, concat(...messages.map((message) => message(this.#nextId()))));
-    const over = AbortSignal.timeout?.(TIMEOUT_MS); // React Native has none
+    const over = AbortSignal.timeout?.(CALL_TIMEOUT_MS); // React Native has none
     void this.#send(this.#addresses[this.#at] as Address, body, over, true).catch(() => undefined);
   }
 
@@ -190,7 +189,7 @@ export class Link {
     const all = [...this.#addresses.keys()];
     const now = performance.now();
     const onStandby = this.#addresses[this.#at]?.standby === true;
-    const back = onStandby && now - this.#mainsTried > STANDBY_MS;
+    const back = onStandby && now - this.#mainsTried > MAIN_RETRY_MS;
     if (!onStandby || back) this.#mainsTried = now;
     return back ? all : [this.#at, ...all.filter((at) => at !== this.#at)];
   }

@@ -2,8 +2,8 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { concat, hex, number, utf8 } from "./bytes.js";
+import { CODE_REPEAT_MS } from "./timing.js";
 
-const REPEAT_MS = 3_000;
 const CODES_MAX = 4_096;
 
 function keyOf(module: string, code: string | Uint8Array): string {
@@ -24,7 +24,7 @@ export class Sightings {
   async count(module: string, code: string | Uint8Array, add: () => Promise<void>): Promise<boolean> {
     const [key, now] = [keyOf(module, code), this.running()];
     while (this.#adding.has(key)) await this.#adding.get(key)?.catch(() => undefined);
-    const repeat = now - (this.#seen.get(key) ?? -Infinity) < REPEAT_MS;
+    const repeat = now - (this.#seen.get(key) ?? -Infinity) < CODE_REPEAT_MS;
     if (!repeat) {
       const adding = add().then(() => this.#see(key)).finally(() => this.#adding.delete(key));
       this.#adding.set(key, adding);

@@ -4,6 +4,7 @@ import { throwIfAborted } from "./abort.js";
 import type { Client, Options } from "./client.js";
 import type { MusterError } from "./errors.js";
 import type { Use } from "./messages.js";
+import { LOG_EVERY_MS } from "./timing.js";
 import { type CheckInOptions, timeToWait } from "./waiting.js";
 
 export interface StartOptions
@@ -14,8 +15,6 @@ export interface StartOptions
    */
   onProblem?: (problem: MusterError) => void;
 }
-
-const HOUR_MS = 3_600_000;
 
 /** Opens a client by a platform's `open`, and gets a grant for it. */
 export async function startWith(
@@ -41,7 +40,7 @@ export async function startWith(
 function warnSeldom(): (problem: MusterError) => void {
   const warned = new Map<MusterError["code"], number>();
   return ({ code, message }) => {
-    if (performance.now() - (warned.get(code) ?? -Infinity) < HOUR_MS) return;
+    if (performance.now() - (warned.get(code) ?? -Infinity) < LOG_EVERY_MS) return;
     warned.set(code, performance.now());
     console.warn(`muster: ${message}`);
   };

@@ -7,6 +7,8 @@ import type { Grant } from "./grant.js";
 import { Rejected } from "./link.js";
 import { CAUSE_CAP, CAUSE_RESERVE, type Spot, type Wish } from "./messages.js";
 import { isAway, LIMIT_EXCEEDED } from "./reason.js";
+import { NO_SEAT_CAME_FREE } from "./sentences.js";
+import { QUEUE_PAUSE_MAX_MS, QUEUE_PAUSE_MIN_MS, QUEUE_RETRY_MS } from "./timing.js";
 
 export interface CheckInOptions extends CallOptions {
   /**
@@ -33,8 +35,6 @@ export interface Queued extends Spot {
   cause?: number;
 }
 
-/** A place is lost after 15 seconds without a request. */
-const [PAUSE_MIN_MS, PAUSE_MAX_MS, RETRY_MS] = [50, 10_000, 1_000];
 const SECONDS_MAX = 2 ** 32 - 1;
 
 /** Returns the milliseconds that options say to wait. */
@@ -88,7 +88,7 @@ export class Waiter {
   #note({ position, askAgain, place }: Spot): void {
     if (place.length > 0) this.#place = place;
     this.#checksIn = position === 0;
-    this.#pause = Math.min(PAUSE_MAX_MS, Math.max(PAUSE_MIN_MS, askAgain));
+    this.#pause = Math.min(QUEUE_PAUSE_MAX_MS, Math.max(QUEUE_PAUSE_MIN_MS, askAgain));
     if (position === 0 || position === this.#position) return;
     this.#position = position;
     callSafely(() => this.options.onPosition?.(position));
@@ -99,13 +99,13 @@ export class Waiter {
     throwIfAborted(this.options.signal);
     if (!(error instanceof MusterError) || !isAway(error)) throw error;
     this.#checksIn ||= error.cause instanceof Rejected;
-    this.#pause = RETRY_MS * (1 + Math.random() / 2);
+    this.#pause = QUEUE_RETRY_MS * (1 + Math.random() / 2);
     return undefined;
   }
 
   #gaveUp({ refusal, cause }: Queued): MusterError {
     const seconds = Math.round(timeToWait(this.options) / 100) / 10;
-    const what = `no seat came free: waited ${seconds} s, at position ${this.#position} of the queue`;
+    const what = NO_SEAT_CAME_FREE(seconds, this.#position);
     const limitsProject = cause === CAUSE_CAP || cause === CAUSE_RESERVE; // a larger quota may not help
     const [why, remedy] = limitsProject ? [`; ${refusal.what}`, refusal.remedy] : ["", LARGER_QUOTA];
     return new MusterError(LIMIT_EXCEEDED, what + why, `wait longer, or ${remedy}`, refusal.item);
