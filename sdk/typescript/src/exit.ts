@@ -111,9 +111,24 @@ function report({ options }: Started, problem: MusterError): void {
   }
 }
 
+/**
+ * The URL or path of this module, from the stack. `import.meta` would be a syntax error where a tool such as Jest turns
+ * the SDK into CommonJS.
+ */
+function ownFile(): string | undefined {
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  const fileOf = (_: Error, [site]: NodeJS.CallSite[]) => site?.getFileName() ?? undefined;
+  Reflect.set(Error, "prepareStackTrace", fileOf); // unlike an assignment, it does not throw where Error is frozen
+  Reflect.set(Error, "stackTraceLimit", 1);
+  const file = new Error().stack;
+  Reflect.set(Error, "prepareStackTrace", prepareStackTrace);
+  Reflect.set(Error, "stackTraceLimit", stackTraceLimit);
+  return file;
+}
+
 /** The thread's module. It is missing where a bundler has packed the SDK into the application. */
 function threadModule(): string | undefined {
-  const own: string | undefined = import.meta.url;
+  const own = ownFile();
   if (!own?.startsWith("file:") || !own.endsWith("/exit.js")) return undefined;
   const url = own.replace(/exit\.js$/, "exit-thread.js");
   return existsSync(new URL(url)) ? url : undefined;

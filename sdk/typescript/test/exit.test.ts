@@ -124,6 +124,11 @@ test.skipIf(spawnSync(CONTAINER[0]!, [...CONTAINER.slice(1), "true"]).status !==
     .toEqual({ end: 143, out: "1\n", errors: "", sent: 11 });
 });
 
+test("the SDK can be turned into CommonJS, which has no import.meta", () => {
+  const { warnings } = buildSync({ entryPoints: [DIST], bundle: true, platform: "node", format: "cjs", write: false });
+  expect(warnings.map(({ text }) => text)).toEqual([]);
+});
+
 test("in a bundle or with a fetch of the application, a signal sends, and an exit stores the sums once", async () => {
   const sdk = join(newDir(), "bundle.mjs");
   buildSync({ entryPoints: [DIST], bundle: true, platform: "node", format: "esm", outfile: sdk });
