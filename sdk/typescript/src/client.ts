@@ -14,7 +14,6 @@ import { type Grant, parseVendorKeys } from "./grant.js";
 import type { Holder } from "./holder.js";
 import { parseLicenseKey } from "./licensekey.js";
 import { Link } from "./link.js";
-import { machineMark } from "./machine.js";
 import type { Use, Wish } from "./messages.js";
 import type { Platform } from "./platform.js";
 import { explain, isAway, reasonOf } from "./reason.js";
@@ -78,7 +77,7 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
   const clock = new ServerClock(platform.bootClock);
   const setup = () => ({
     store: platform.store, state, clock, vendorKeys: [vendorKey].flat().flatMap(parseVendorKeys),
-    use: { deployment: platform.deployment, ...options.use }, machine: machineMark(state.uuid, platform.machine),
+    use: { deployment: platform.deployment, ...options.use }, machine: platform.machine,
     board: platform.board, sharedUuid: platform.sharedUuid,
   });
   if (isDeviceLicense(licenseKey)) return new Standalone(setup(), parseDeviceLicense(licenseKey));

@@ -122,6 +122,7 @@ export class Device extends Holder {
     if (this.license.grant !== license.grant) return; // there is a newer one already
     // Terms are missing from a stored grant that an earlier version of the SDK has asked for.
     const why = fault?.code === "not-genuine" ? new MusterError("no-license", fault.what, fault.remedy) : fault;
+    if (grant) this.findParts(grant);
     [this.grant, this.fault, this.#verified] = [grant, why, license.grant];
   }
 

@@ -3,7 +3,7 @@
 import { type Bytes, concat, crc32, number, Reader, utf8 } from "./bytes.js";
 import { MusterError } from "./errors.js";
 import { checkedBytes, lettersOf, parseLicenseKey } from "./licensekey.js";
-import { machineMark, machineToBind } from "./machine.js";
+import { machineToBind, markOfParts } from "./machine.js";
 
 const HEAD = "musterdevice1";
 const CHARACTERS_MAX = 16_384;
@@ -61,6 +61,6 @@ export function encodeDeviceCode(uuid: Bytes, mark: bigint): string {
   return digits.join("").replace(/.{5}(?=.)/g, "$&-");
 }
 
-/** The code of a device, from the facts of its machine. */
-export const deviceCodeOf = (uuid: Bytes, facts: string[]): string =>
-  encodeDeviceCode(uuid, machineToBind(machineMark(uuid, facts)));
+/** The code of a device, from the parts of its machine and the mark that its grant is bound to. */
+export const deviceCodeOf = (uuid: Bytes, parts: string[][], known?: bigint): string =>
+  encodeDeviceCode(uuid, machineToBind(markOfParts(uuid, parts, known)));

@@ -13,19 +13,22 @@ const read = (path: string): string => {
 
 const list = (folder: string): string[] => (existsSync(folder) ? readdirSync(folder).sort() : []);
 
-/** The operating system's id, the processor, a disk and a network card; "" for what is not known. */
-export function machineFacts(): string[] {
+/** How many disks or cards count. Each is one more chance to match the mark of another machine. */
+const PARTS_MAX = 64;
+
+/** All values of each fact: the operating system's id, the processor, the disks and the network cards. */
+export function machineParts(): string[][] {
   if (process.platform !== "linux") return [];
-  const disks = list("/sys/block");
-  const serials = disks
-    .filter((disk) => read(`/sys/block/${disk}/removable`) !== "1")
-    .flatMap((disk) => ["device/wwid", "wwid", "device/serial", "serial"].map((file) => read(`/sys/block/${disk}/${file}`)));
+  const disks = list("/sys/block").filter((disk) => read(`/sys/block/${disk}/removable`) !== "1");
   // Node's own list lacks cards that are down, as they are without a network.
   const cards = list("/sys/class/net").filter((name) => existsSync(`/sys/class/net/${name}/device`));
   return [
-    read("/etc/machine-id") || read("/var/lib/dbus/machine-id"),
-    cpus()[0]?.model ?? "",
-    serials.find(Boolean) ?? "",
-    cards.map((name) => read(`/sys/class/net/${name}/address`)).filter(Boolean).sort()[0] ?? "",
-  ];
+    [read("/etc/machine-id") || read("/var/lib/dbus/machine-id")],
+    [cpus()[0]?.model ?? ""],
+    disks.map(serialOf),
+    cards.map((name) => read(`/sys/class/net/${name}/address`)).sort(),
+  ].map((values) => values.filter(Boolean).slice(0, PARTS_MAX));
 }
+
+const serialOf = (disk: string): string =>
+  ["device/wwid", "wwid", "device/serial", "serial"].map((file) => read(`/sys/block/${disk}/${file}`)).find(Boolean) ?? "";

@@ -250,13 +250,13 @@ async function openGrant(signed: Uint8Array, server: Identity): Promise<Leaf> {
 }
 
 /** Reads a stored grant without verifying it, to see what other applications of the device hold. */
-export function peek(signed: Uint8Array): { revision: number; borrowedUntil: number } {
+export function peek(signed: Uint8Array): { revision: number; borrowedUntil: number; machine: bigint } {
   try {
     const r = new Reader(signed);
-    const { revision, flags, activeUntil } = readLeaf(r.bytes(r.u16()));
-    return { revision, borrowedUntil: flags & BORROWED ? activeUntil * 1000 : 0 };
+    const { revision, flags, activeUntil, machine } = readLeaf(r.bytes(r.u16()));
+    return { revision, borrowedUntil: flags & BORROWED ? activeUntil * 1000 : 0, machine };
   } catch {
-    return { revision: 0, borrowedUntil: 0 };
+    return { revision: 0, borrowedUntil: 0, machine: 0n };
   }
 }
 

@@ -6,19 +6,17 @@ import type { Uses } from "./counter.js";
 import { encodeDeviceCode } from "./devicelicense.js";
 import type { MusterError } from "./errors.js";
 import type { Grant } from "./grant.js";
-import { machineToBind } from "./machine.js";
+import { machineToBind, markOfParts } from "./machine.js";
 import type { Use } from "./messages.js";
 import type { Platform, Store } from "./platform.js";
 import type { State } from "./state.js";
 
-export interface Setup extends Pick<Platform, "board" | "sharedUuid"> {
+export interface Setup extends Pick<Platform, "board" | "sharedUuid" | "machine"> {
   store: Store;
   state: State;
   clock: ServerClock;
   vendorKeys: Bytes[];
   use: Use;
-  /** Mark of this machine. */
-  machine: bigint;
 }
 
 export abstract class Holder {
@@ -26,8 +24,9 @@ export abstract class Holder {
   readonly clock: ServerClock;
   readonly vendorKeys: Bytes[];
   readonly use: Use;
-  readonly machine: bigint;
-  readonly deviceCode: string;
+  readonly #parts: string[][];
+  /** Mark of this machine. */
+  machine: bigint;
   /** As this program saw it last. */
   state: State;
   /** Verified. */
@@ -37,9 +36,17 @@ export abstract class Holder {
 
   constructor({ store, state, clock, vendorKeys, use, machine }: Setup) {
     [this.store, this.state, this.clock, this.vendorKeys] = [store, state, clock, vendorKeys];
-    [this.use, this.machine] = [use, machine];
-    this.deviceCode = encodeDeviceCode(state.uuid, machineToBind(machine));
+    [this.use, this.#parts, this.machine] = [use, machine, markOfParts(state.uuid, machine)];
     clock.sync(state.clock);
+  }
+
+  get deviceCode(): string {
+    return encodeDeviceCode(this.state.uuid, machineToBind(this.machine));
+  }
+
+  /** Marks this machine by the disk and the network card that a grant is bound to, while it has them. */
+  protected findParts({ machine }: Grant): void {
+    if (machine !== 0n) this.machine = markOfParts(this.state.uuid, this.#parts, machine);
   }
 
   /** The grant as it was signed; empty if there is none. */

@@ -31,3 +31,25 @@ export function sameMachine(known: bigint, now: bigint): boolean {
   }
   return same >= facts - 1;
 }
+
+const FACT_NAMES = ["system id", "processor", "board or disk", "network card"];
+
+/** The bits of a mark that stand for one fact. */
+const bitsOf = (fact: number): bigint => 0xffffn << BigInt(48 - 16 * fact);
+
+/**
+ * The mark of a machine that has several values of a fact. It has the first value of each, unless the known mark names
+ * another one: a dock or another order of the disks does not make another machine.
+ */
+export function markOfParts(uuid: Bytes, parts: string[][], known = 0n): bigint {
+  const isKnown = (fact: number) => (value: string) =>
+    machineMark(uuid, FACT_NAMES.map((_, i) => (i === fact ? value : ""))) === (known & bitsOf(fact));
+  return machineMark(uuid, parts.map((values, fact) => values.find(isKnown(fact)) ?? values[0] ?? ""));
+}
+
+/** Names the facts of a known mark that can't be read now, if the machine may be the same with them. Otherwise "". */
+export function unreadableFacts(known: bigint, now: bigint): string {
+  const missing = [0, 1, 2, 3].filter((fact) => known & bitsOf(fact) && !(now & bitsOf(fact)));
+  const completed = missing.reduce((mark, fact) => mark | (known & bitsOf(fact)), now);
+  return sameMachine(known, completed) ? missing.map((fact) => FACT_NAMES[fact]).join(" and ") : "";
+}

@@ -11,13 +11,15 @@ import { deviceCodeOf, NO_PROJECT } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { whenIdle } from "./ending.js";
 import { sendAtExit } from "./exit.js";
-import { machineFacts } from "./facts.js";
+import { machineParts } from "./facts.js";
 import { openFolder } from "./folder.js";
+import { peek } from "./grant.js";
 import { defaultFolder, makeDefaultFolder } from "./home.js";
 import { adoptLeftovers } from "./leftovers.js";
 import { fileBoard } from "./lock.js";
 import { inTurn } from "./platform.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
+import { licenseOf } from "./state.js";
 import { nodeWay } from "./way.js";
 
 export * from "./public.js";
@@ -33,7 +35,7 @@ export async function open(options: Options): Promise<Client> {
   try {
     await adoptLeftovers(options.dir, store).catch(() => undefined); // on a full disk, they wait for the next start
     const client = await Client.start(options, {
-      store, deployment: "server", bootClock: () => uptime() * 1000, machine: machineFacts(), turn: inTurn(),
+      store, deployment: "server", bootClock: () => uptime() * 1000, machine: machineParts(), turn: inTurn(),
       atExit: whenIdle, board: fileBoard(options.dir),
     });
     store.watch(() => void client.refresh().catch(() => undefined)); // such as a seat that another process borrows
@@ -89,8 +91,8 @@ export async function start(
 export async function deviceCode(product: string, { dir }: Pick<StartOptions, "dir"> = {}): Promise<string> {
   checkProduct(product);
   const store = await openFolder(dir ?? (await makeDefaultFolder(NO_PROJECT, product)));
-  const { uuid } = await store.load().finally(() => store.close());
-  return deviceCodeOf(uuid, machineFacts());
+  const state = await store.load().finally(() => store.close());
+  return deviceCodeOf(state.uuid, machineParts(), peek(licenseOf(state, "").grant).machine);
 }
 
 /**

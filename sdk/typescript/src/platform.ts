@@ -26,8 +26,8 @@ export interface Platform {
   deployment: string;
   /** Milliseconds that only grow while the device runs, 0 where no program can read them. */
   bootClock(): number;
-  /** What tells this machine from others, see machineMark; none in pages. */
-  machine: string[];
+  /** What tells this machine from others, see markOfParts; none in pages. */
+  machine: string[][];
   /** Runs work while no other tab does. Who is leaving waits for no other tab. */
   turn<T>(work: () => Promise<T>, leaving: AbortSignal): Promise<T>;
   /** Where the programs of a device see each other; missing where there is one. */

@@ -3,8 +3,9 @@
 import { DAY_MS } from "./days.js";
 import { LARGER_QUOTA, MusterError, textsOf } from "./errors.js";
 import type { Grant } from "./grant.js";
-import { sameMachine } from "./machine.js";
+import { sameMachine, unreadableFacts } from "./machine.js";
 import { CAUSE_REVOKED, type ChargeWay } from "./messages.js";
+import { FACTS_UNREADABLE, FACTS_UNREADABLE_REMEDY, OTHER_MACHINE, OTHER_MACHINE_REMEDY } from "./sentences.js";
 
 /** What decides whether an application may work. */
 export interface Standing {
@@ -63,12 +64,18 @@ export function grantOver(grant: Grant, { now, deviceCode }: Standing): MusterEr
   return new MusterError("grant-over", `the grant ended on ${lastDay(grant.activeUntil)}`, CONNECT, grant.item);
 }
 
+/** The reason where a grant does not hold only because facts of the machine can't be read. */
+export function factsUnreadable(grant: Grant, machine: bigint): MusterError | undefined {
+  const names = unreadableFacts(grant.machine, machine);
+  return names ? new MusterError("copied", FACTS_UNREADABLE(names), FACTS_UNREADABLE_REMEDY, grant.item) : undefined;
+}
+
 /** Undefined while the application may work. */
 export function reasonOf(standing: Standing): MusterError | undefined {
   const { grant, now, left, machine, deviceCode, fault } = standing;
   if (!grant) return fault ?? noGrant(standing);
   if (!sameMachine(grant.machine, machine)) {
-    return new MusterError("copied", "the grant was given to another machine", CONNECT, grant.item);
+    return factsUnreadable(grant, machine) ?? new MusterError("copied", OTHER_MACHINE, OTHER_MACHINE_REMEDY, grant.item);
   }
   if (now >= grant.activeUntil.getTime()) return grantOver(grant, standing);
   return left > 0 ? undefined : creditUsed(grant, deviceCode);

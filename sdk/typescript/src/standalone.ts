@@ -8,6 +8,7 @@ import { type Licensed, verifyForAnyDevice } from "./grant.js";
 import { Holder, type Setup } from "./holder.js";
 import { machineToBind, sameMachine } from "./machine.js";
 import type { Use } from "./messages.js";
+import { factsUnreadable } from "./reason.js";
 import type { State } from "./state.js";
 
 /** Verifies a device license for an application, on whichever device. It throws a MusterError. */
@@ -63,10 +64,13 @@ export class Standalone extends Holder {
 
   /** A license without a mark would hold on every copy of the state, so a machine that has a mark refuses it. */
   #accept({ grant, uuid, serial }: Licensed): void {
+    const own = equal(uuid, this.state.uuid);
+    if (own) this.findParts(grant);
     const here = grant.machine === 0n ? machineToBind(this.machine) === 0n : sameMachine(grant.machine, this.machine);
-    if (!here || !equal(uuid, this.state.uuid)) {
+    if (!here || !own) {
       const what = `the device license is for another device; this one has the code ${this.deviceCode}`;
-      throw new MusterError("copied", what, "get a device license for this code", grant.item);
+      const unreadable = own ? factsUnreadable(grant, this.machine) : undefined;
+      throw unreadable ?? new MusterError("copied", what, "get a device license for this code", grant.item);
     }
     [this.grant, this.#serial] = [grant, serial];
     this.clock.resume(this.state.clock, grant.issued.getTime());
