@@ -34,5 +34,5 @@ const passed = (what: Step["what"]): Diagnosis => diagnoseLicense({ name: "licen
 async function describe(client: Client): Promise<string> {
   const { item, activeUntil } = await client.checkIn().finally(() => client.close());
   const uses = client.remaining === undefined ? "" : `, with ${client.remaining} uses left`;
-  return `the device license for ${item} holds on this device until ${lastDay(activeUntil)}${uses}`;
+  return `the device license for ${item} holds on this device until ${lastDay(activeUntil)} UTC${uses}`;
 }

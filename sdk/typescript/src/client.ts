@@ -8,22 +8,24 @@ import { Counter, type Uses } from "./counter.js";
 import { DAY_MS, releaseDay, startOfDay } from "./days.js";
 import { Device } from "./device.js";
 import { isDeviceLicense, parseDeviceLicense } from "./devicelicense.js";
-import { MusterError } from "./errors.js";
+import { closed, MusterError } from "./errors.js";
 import { callSafely, type EventKind, Events, type Listener, type Situation } from "./events.js";
 import { type Grant, parseVendorKeys } from "./grant.js";
 import type { Holder } from "./holder.js";
 import { parseLicenseKey } from "./licensekey.js";
 import { Link } from "./link.js";
-import type { Use, Wish } from "./messages.js";
+import type { Use } from "./messages.js";
 import type { Platform } from "./platform.js";
-import { explain, isAway, reasonOf } from "./reason.js";
+import { BRIEF_MS, SeatQueue } from "./queue.js";
+import { explain, isAway, isNoRoom, reasonOf } from "./reason.js";
+import { longPause, retryPause, Schedule } from "./schedule.js";
 import { UNSENT } from "./sentences.js";
 import { Sightings } from "./sightings.js";
 import { needsServer, Standalone } from "./standalone.js";
 import { freeze, type State, unsent } from "./state.js";
-import { later, pause, type Timer, within } from "./timers.js";
+import { type Timer, within } from "./timers.js";
 import { ADDER_INTERVAL_MS, LAST_SEND_MS, START_RENEWAL_MS } from "./timing.js";
-import { type CheckInOptions, type Queued, type Requests, timeToWait, Waiter } from "./waiting.js";
+import { type CheckInOptions, timeToWait } from "./waiting.js";
 
 export interface Options {
   /** The string that the operator gave, or a device license. */
@@ -47,8 +49,6 @@ export interface Options {
 
 const PAUSE_MS = 300; // without a further use, before usage gets its number
 const FROZEN_MAX = 8; // changes that wait; usage behind them is added up
-const RETRY_MAX_MS = 5 * 60_000;
-const WAITING_MS = 5_000; // for a request of a client that must not lose its place in a queue
 
 /** Whether servers keep a text as a label. */
 export const isLabel = (text: string): boolean => utf8(text).length <= 100 && !/[^ -~\u00a0-\uffff]/.test(text);
@@ -86,8 +86,6 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
   return new Device(setup(), link, labelOf(options));
 }
 
-const closed = (): MusterError => new MusterError("closed", "the client is closed", "open a new one");
-
 export const keptForNextRun = (): MusterError =>
   new MusterError("unsent", UNSENT, "it is sent when a license server answers");
 
@@ -104,13 +102,18 @@ export class Client {
   readonly #onProblem: Options["onProblem"];
   #problem: MusterError | undefined;
   #wanted = false; // there was a check-in: renew the grant
-  #waiters = 0; // calls that wait for a seat
+  #need = ""; // for a check-in, at the last look
   #failures = 0;
-  #timer: Timer | undefined;
-  #due = Infinity;
   #pause: Timer | undefined;
   #closed = false;
   readonly #leaving = new AbortController();
+  readonly #schedule = new Schedule(() => this.now, () => void this.#work());
+  readonly #queue = new SeatQueue({
+    contact: (work, signal) => this.#contact(work, signal),
+    valid: () => this.valid,
+    moved: () => this.#onChange(),
+    closing: this.#leaving.signal,
+  });
 
   /** Applications call `open`. */
   static async start(options: Options, platform: Platform): Promise<Client> {
@@ -120,7 +123,8 @@ export class Client {
     const license = client.#served?.license;
     client.#wanted = license !== undefined && (license.grant.length > 0 || license.lost === true);
     client.#events.look();
-    client.#plan(client.unsent > 0 || client.#isDue() || client.#served?.stale ? 0 : SLOT_MS);
+    client.#need = client.#needNow();
+    client.#schedule.plan(client.unsent > 0 || client.#isDue() || client.#served?.stale ? 0 : client.#nextPause());
     return client;
   }
 
@@ -211,8 +215,7 @@ export class Client {
   async #waitForSeat(options: CheckInOptions): Promise<Grant> {
     timeToWait(options); // throws if it is none
     this.#wanted ||= !options.signal?.aborted;
-    this.#waiters++;
-    return new Waiter(this.#requests(options.signal), options).run().finally(() => this.#waiters--);
+    return this.#queue.wait(options);
   }
 
   /** Under a device license, a check-in only says whether the license holds. */
@@ -222,22 +225,6 @@ export class Client {
     const { grant, reason } = this;
     if (reason || !grant) throw reason;
     return grant;
-  }
-
-  #requests(signal: AbortSignal | undefined): Requests {
-    const briefly = <T>(work: (device: Device) => Promise<T>): Promise<T> =>
-      this.#contact((device) => device.link.once(() => work(device), WAITING_MS), signal);
-    const queue = (wish: Wish) => (device: Device): Promise<Grant | Queued> =>
-      device.checkIn(wish).catch((refusal) => (device.spot ? { ...device.spot, refusal } : Promise.reject(refusal)));
-    return {
-      checkIn: (wish, brief) => (brief ? briefly(queue(wish)) : this.#contact(queue(wish), signal)),
-      ask: (place) => briefly((device) => device.askPosition(place)),
-      pause: async (milliseconds) => {
-        await pause(milliseconds, [signal, this.#leaving.signal]);
-        throwIfAborted(signal);
-        if (this.#closed) throw closed();
-      },
-    };
   }
 
   /**
@@ -262,6 +249,7 @@ export class Client {
     else if (this.#isDue()) await within(START_RENEWAL_MS, this.#work(options.signal));
     throwIfAborted(options.signal);
     if (this.#served?.license.revoked) throw this.#problem ?? this.reason;
+    this.#queue.wanted ||= timeToWait(options) > 0;
   }
 
   /**
@@ -306,7 +294,7 @@ export class Client {
     try {
       await this.#counter.store(uses);
     } finally {
-      if (this.left < (this.grant?.credit ?? 0) / 2 && this.#failures === 0) this.#plan(0); // a report brings more
+      if (this.left < (this.grant?.credit ?? 0) / 2 && this.#failures === 0) this.#schedule.plan(0); // a report brings more
     }
     await this.#soon();
   }
@@ -330,7 +318,7 @@ export class Client {
   async #soon(): Promise<void> {
     if (this.#closed) return;
     if (!this.keeps) return void (await this.#contact((device) => device.settle()).catch(() => undefined));
-    if (!this.#served?.inStep) return this.#failures > 0 ? undefined : this.#plan(PAUSE_MS); // a retry is planned
+    if (!this.#served?.inStep) return this.#failures > 0 ? undefined : this.#schedule.plan(PAUSE_MS); // a retry is planned
     clearTimeout(this.#pause);
     this.#pause = setTimeout(() => void this.#device.update((s) => s.changes.length < FROZEN_MAX && freeze(s)).catch(() => undefined), PAUSE_MS);
   }
@@ -349,6 +337,7 @@ export class Client {
     if (!this.#served) return Promise.reject(needsServer("release"));
     const wanted = this.#wanted;
     this.#wanted = false;
+    this.#queue.leave();
     const release = (device: Device) => device.release();
     return this.#flush().then(() => this.#contact(release, signal)).catch((error: unknown) => {
       if (this.grant) this.#wanted ||= wanted;
@@ -376,7 +365,7 @@ export class Client {
   /** Does what is due now, without waiting for the timer: the page is seen again, or the network is back. */
   wake(): void {
     if (this.#events.look()) this.#onChange();
-    void this.#flush().then(() => this.#plan(0));
+    void this.#flush().then(() => this.#schedule.plan(0));
   }
 
   /**
@@ -387,9 +376,10 @@ export class Client {
     if (this.#closed) return;
     this.#closed = true;
     this.#leaving.abort();
-    clearTimeout(this.#timer);
+    this.#schedule.close();
     clearTimeout(this.#pause);
     this.#events.close();
+    this.#queue.leave();
     await this.#flush((adder) => adder.close());
     await this.#counter.idle();
     if (this.#served && this.unsent > 0 && wait > 0) await this.#last(this.#served, wait);
@@ -408,21 +398,30 @@ export class Client {
 
   #turn = <T>(work: () => Promise<T>): Promise<T> => this.#platform.turn(work, this.#leaving.signal);
 
-  /** Whether the background work should check in. It leaves that to a call that waits for a seat. */
+  /** Whether the background work should check in. It leaves that to a wait for a seat. */
   #isDue = (): boolean =>
-    this.#wanted && this.#waiters === 0 && (!this.valid || this.now >= (this.#served?.renewAt ?? Infinity));
+    this.#wanted && !this.#queue.waits && (!this.valid || this.now >= (this.#served?.renewAt ?? Infinity));
 
   /** While a borrowed grant lasts, a server that is away is no problem. */
   #borrows = (): boolean => this.grant?.borrowed === true && this.valid;
 
   #situation(): Situation {
     const { grant, machine, signed, left, deviceCode, fault } = this.#device;
-    const [quotaUsed, seatLost] = [this.#served?.quotaUsed, this.#served?.license.lost === true];
-    const revoked = this.#served?.license.revoked === true;
-    return { grant, signed, machine, deviceCode, fault, quotaUsed, seatLost, revoked, left, now: this.now };
+    const { position } = this.#queue;
+    return { ...this.#served?.loss, grant, signed, machine, deviceCode, fault, left, position, now: this.now };
   }
 
+  #needNow(): "" | "renewal" | "grant" {
+    if (!this.#wanted || !this.#served) return "";
+    if (this.now >= (this.grant?.activeUntil.getTime() ?? 0)) return "grant";
+    return this.now >= this.#served.renewAt ? "renewal" : "";
+  }
+
+  /** A need that arises between two contacts, as by a suspend or by another program, is met at once. */
   #onChange(): void {
+    const need = this.#needNow();
+    if (need && need !== this.#need) this.#schedule.plan(0);
+    this.#need = need;
     this.#events.look();
     for (const subscriber of this.#subscribers) callSafely(subscriber);
   }
@@ -432,6 +431,7 @@ export class Client {
     if (this.#closed) throw closed();
     const device = this.#served as Device; // a client with a device license makes no contact
     const { grant } = this; // a refusal may take it away
+    this.#events.look(); // after a suspend, the end of the grant is the first event
     try {
       const result = await unlessAborted<T>(signal, this.#turn, () => device.link.until(signal, () => work(device)));
       [this.#problem, this.#failures] = [undefined, 0];
@@ -443,49 +443,54 @@ export class Client {
         this.#device.use.chargeWay);
       throw this.#problem;
     } finally {
-      this.#plan(this.#nextPause());
+      this.#need = this.#needNow();
+      this.#schedule.plan(this.#nextPause());
       this.#onChange();
     }
   }
 
   #nextPause(): number {
-    if (typeof this.#problem?.code === "number") return RETRY_MAX_MS * (1 + Math.random() / 2); // until somebody changed something
-    if (this.#failures > 0) return Math.min(RETRY_MAX_MS, 1000 * 2 ** this.#failures) * (1 + Math.random() / 2);
-    const slot = SLOT_MS * (0.75 + Math.random() / 2);
-    const renewAt = this.#wanted && this.#served ? this.#served.renewAt : Infinity;
-    return Math.min(slot, Math.max(1000, renewAt - this.now));
-  }
-
-  /** Has the timer run out after so many milliseconds, or before. */
-  #plan(wait: number): void {
-    const due = performance.now() + wait;
-    if (this.#closed || due >= this.#due) return;
-    clearTimeout(this.#timer);
-    this.#due = due;
-    this.#timer = later(wait, () => void this.#work());
+    const lasts = (this.grant?.activeUntil.getTime() ?? 0) - this.now;
+    const refused = typeof this.#problem?.code === "number";
+    if (refused) return Math.min(longPause(), lasts > 0 ? lasts + 1000 * Math.random() : Infinity);
+    if (this.#failures > 0) return retryPause(this.#failures);
+    const renewAt = this.#wanted && this.#served && !this.#queue.waits ? this.#served.renewAt : Infinity;
+    return Math.min(longPause(), Math.max(1000, renewAt - this.now));
   }
 
   async #work(signal?: AbortSignal): Promise<void> {
-    clearTimeout(this.#timer);
-    this.#due = Infinity;
+    this.#schedule.clear();
     if (!this.#served) return this.#watch();
-    if (this.#waiters > 0) return this.#plan(WAITING_MS); // a long contact would cost the place in the queue
+    if (this.#queue.calls > 0) return this.#schedule.plan(BRIEF_MS); // a long contact would cost the place in the queue
+    const { waits } = this.#queue;
     const work = async (device: Device) => {
       await device.settle(); // reads what other tabs have done, too
+      this.#events.look();
       if (this.#isDue()) await device.checkIn();
-      else if (this.#wanted && device.stale) await device.refresh();
+      else if (this.#wanted && !waits && device.stale) await device.refresh();
     };
-    const once = (device: Device) => device.link.once(() => work(device));
-    await this.#contact(this.#onProblem ? once : work, signal).catch((error: unknown) => {
-      if (!(error instanceof MusterError) || this.#closed || (isAway(error) && this.#borrows())) return;
-      this.#onProblem?.(error); // it is `problem` in any case
+    const once = (device: Device) => device.link.once(() => work(device), waits ? BRIEF_MS : undefined);
+    await this.#contact(this.#onProblem || waits ? once : work, signal).catch((error: unknown) => {
+      this.#report(error);
+      if (isNoRoom(error) && this.#wanted && !this.#closed) void this.#queueAgain();
     });
+  }
+
+  async #queueAgain(): Promise<void> {
+    await this.#queue.waitAgain().catch((error: unknown) => isNoRoom(error) || this.#report(error));
+    this.#schedule.plan(this.#nextPause());
+  }
+
+  /** Passes an error of the background work on. It is `problem` in any case. */
+  #report(error: unknown): void {
+    if (!(error instanceof MusterError) || this.#closed || (isAway(error) && this.#borrows())) return;
+    this.#onProblem?.(error);
   }
 
   /** The background work under a device license: it keeps the time, and sees what other processes have used. */
   async #watch(): Promise<void> {
     await this.#device.keepTime(1000);
     await this.refresh().catch(() => undefined);
-    this.#plan(SLOT_MS);
+    this.#schedule.plan(longPause());
   }
 }

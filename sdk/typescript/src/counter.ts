@@ -44,7 +44,7 @@ export class Counter {
     this.pending.set(uses, undefined);
     this.#batch ??= this.#written = this.idle().then(() => this.#write());
     await this.#batch.finally(() => this.pending.delete(uses));
-    if (!entry.counted) throw creditUsed(this.device.grant, this.device.deviceCode);
+    if (!entry.counted) throw creditUsed(this.device.grant, this.device.deviceCode, this.device.left);
   }
 
   /** Waits for the writes that have begun. */

@@ -4,7 +4,7 @@ import type { Bytes } from "./bytes.js";
 import { equal } from "./bytes.js";
 import type { Uses } from "./counter.js";
 import { nextStart } from "./days.js";
-import { MusterError, refusal, textsOf } from "./errors.js";
+import { MusterError, refusal } from "./errors.js";
 import { type Grant, peek, proofName, verifyGrant } from "./grant.js";
 import { Holder, type Setup } from "./holder.js";
 import { type Link, serverClock } from "./link.js";
@@ -14,7 +14,7 @@ import {
   type Spot, TERM_CREDIT, TERM_ITEM_V2, TERM_REASONS, TERM_REMAINING, type Wish,
 } from "./messages.js";
 import { Presence } from "./presence.js";
-import { LIMIT_EXCEEDED, SEAT_FREED } from "./reason.js";
+import { LIMIT_EXCEEDED, type Loss, narrow, SEAT_FREED } from "./reason.js";
 import * as seat from "./seat.js";
 import type { License } from "./state.js";
 import * as stream from "./state.js";
@@ -42,7 +42,10 @@ export class Device extends Holder {
   /** The server has answered this program: the state kept here is as new as the server's. */
   inStep = false;
   #quotaFull = false; // by the last report
-  #noRoom: string | undefined; // by the last check-in
+  #noRoom: MusterError | undefined; // by the last check-in
+  #lastGrant: Grant | undefined; // also after it is gone
+  #taken = false; // the grant, by another program
+  #releasing = false;
   #released = false; // by this program; the stored grant may still serve others
   #closed = false;
   #refreshed = 0; // the last exchange of this program that could bring a revision
@@ -72,9 +75,9 @@ export class Device extends Holder {
     return this.#verified;
   }
 
-  /** Why the server has no room, as it has told this program. */
-  get quotaUsed(): string | undefined {
-    return this.#noRoom ?? (this.#quotaFull ? textsOf(LIMIT_EXCEEDED)[0] : undefined);
+  get loss(): Loss {
+    const { lost, revoked } = this.license;
+    return { seatLost: lost, revoked, taken: this.#taken, noRoom: this.#noRoom, quotaFull: this.#quotaFull };
   }
 
   get item(): number {
@@ -123,6 +126,8 @@ export class Device extends Holder {
     // Terms are missing from a stored grant that an earlier version of the SDK has asked for.
     const why = fault?.code === "not-genuine" ? new MusterError("no-license", fault.what, fault.remedy) : fault;
     if (grant) this.findParts(grant);
+    if (grant) [this.#lastGrant, this.#noRoom] = [grant, undefined];
+    this.#taken = this.grant !== undefined && license.grant.length === 0 && !license.lost && !this.#releasing;
     [this.grant, this.fault, this.#verified] = [grant, why, license.grant];
   }
 
@@ -290,9 +295,10 @@ export class Device extends Holder {
       return grant;
     } catch (error) {
       if (!(error instanceof MusterError) || typeof error.code !== "number") throw error;
-      this.#noRoom = error.code === LIMIT_EXCEEDED ? error.what : undefined;
+      const noRoom = error.code === LIMIT_EXCEEDED;
+      this.#noRoom = noRoom ? narrow(error, this.#lastGrant, this.use.chargeWay, this.spot !== undefined) : undefined;
       if (this.license.freed) await this.update((s) => this.#dropFreed(s));
-      throw error;
+      throw this.#noRoom ?? error;
     }
   }
 
@@ -347,6 +353,11 @@ export class Device extends Holder {
 
   /** Gives the seat back: the grant ends the moment that this is sent. It stays while no server answers. */
   async release(): Promise<void> {
+    [this.#releasing, this.#taken] = [true, false];
+    await this.#release().finally(() => (this.#releasing = false));
+  }
+
+  async #release(): Promise<void> {
     await this.settle();
     await this.link.exchange(encodePing);
     if (this.#released) return;

@@ -42,6 +42,8 @@ export class MusterError extends Error {
   }
 }
 
+export const closed = (): MusterError => new MusterError("closed", "the client is closed", "open a new one");
+
 export const LARGER_QUOTA = "get a larger quota from the vendor";
 
 /** The texts of a refusal, by the cause that the server names [SOLD-2]. */

@@ -1,22 +1,27 @@
 /** The events of a client. Each comes when its condition begins, by the device's own clock. */
 
 import { type Bytes, equal } from "./bytes.js";
-import { SLOT_MS } from "./clock.js";
 import { creditUsed, grantOver, lastDay, noGrant, type Standing } from "./reason.js";
+import { IN_GRACE, QUEUED, QUOTA_USED_UP, RENEWED } from "./sentences.js";
 import { later, type Timer } from "./timers.js";
+import { LOOK_MS } from "./timing.js";
 
 /**
- * - `renewed`: a check-in has replaced an earlier grant.
+ * - `renewed`: a check-in has replaced an earlier grant, or brought one after `ended` or a refusal's `used-up`.
  * - `in-grace`: the license has expired, and serves a few days longer.
- * - `ended`: the grant's time is over, a revision has ended it, or the seat is lost. It does not follow `release`.
- * - `used-up`: the device's credit or the license's quota is used up.
+ * - `ended`: the grant's time is over, a revision has ended it, or the seat is lost, also because another program gave
+ *   it back. It does not follow the client's own `release`.
+ * - `used-up`: the device's credit or the license's quota is used up, or all seats are taken.
+ * - `queued`: the background work waits for a seat that was lost. It comes with each new position.
  */
-export type EventKind = "renewed" | "in-grace" | "ended" | "used-up";
+export type EventKind = "renewed" | "in-grace" | "ended" | "used-up" | "queued";
 
 export interface LicenseEvent {
   kind: EventKind;
   /** A sentence for people. */
   text: string;
+  /** Of `queued`: the position in the queue, from 1. */
+  position?: number;
 }
 
 export type Listener = (event: LicenseEvent) => void;
@@ -25,26 +30,25 @@ export type Listener = (event: LicenseEvent) => void;
 export interface Situation extends Standing {
   /** The grant as the server signed it. */
   signed: Bytes;
-  /** Why the server has no room; undefined while it has. */
-  quotaUsed: string | undefined;
 }
 
-const KINDS: EventKind[] = ["renewed", "in-grace", "ended", "used-up"];
+const KINDS: EventKind[] = ["renewed", "in-grace", "ended", "used-up", "queued"];
 
 function inGrace({ grant, now }: Situation): string | undefined {
   const { expires, graceUntil } = grant ?? {};
   if (!expires || !graceUntil || now < expires.getTime() || now >= graceUntil.getTime()) return undefined;
-  return `the license expired on ${lastDay(expires)}, and its grace ends on ${lastDay(graceUntil)}`;
+  return IN_GRACE(lastDay(expires), lastDay(graceUntil));
 }
 
 function ended(situation: Situation): string | undefined {
-  const { grant, now, seatLost } = situation;
-  if (!grant) return seatLost ? noGrant(situation).what : undefined;
+  const { grant, now, seatLost, taken } = situation;
+  if (!grant) return seatLost || taken ? noGrant(situation).what : undefined;
   return now >= grant.activeUntil.getTime() ? grantOver(grant, situation).what : undefined;
 }
 
-function usedUp({ grant, left, quotaUsed, deviceCode }: Situation): string | undefined {
-  if (quotaUsed) return quotaUsed;
+function usedUp({ grant, left, noRoom, quotaFull, deviceCode }: Situation): string | undefined {
+  if (noRoom) return noRoom.what;
+  if (quotaFull) return QUOTA_USED_UP;
   return grant && left === 0 ? creditUsed(grant, deviceCode).what : undefined;
 }
 
@@ -56,8 +60,9 @@ export function callSafely(listener: () => unknown): void {
 export class Events {
   readonly #listeners = new Set<{ kind: EventKind; listener: Listener }>();
   /** The conditions that held at the last look. */
-  readonly #holding = new Map<EventKind, string>();
+  readonly #holding = new Map<EventKind, LicenseEvent>();
   #signed: Bytes | undefined;
+  #lapsed = false; // there was an end or a refusal since the last grant
   #timer: Timer | undefined;
   #closed = false;
 
@@ -69,8 +74,8 @@ export class Events {
     this.look();
     const entry = { kind, listener };
     this.#listeners.add(entry);
-    const text = this.#holding.get(kind);
-    if (text) this.#tell(entry, text);
+    const event = this.#holding.get(kind);
+    if (event) this.#tell(entry, event);
     return () => void this.#listeners.delete(entry);
   }
 
@@ -78,16 +83,14 @@ export class Events {
   look(): boolean {
     if (this.#closed) return false;
     const situation = this.situation();
-    const { grant, signed } = situation;
-    if (grant && this.#signed && !equal(signed, this.#signed)) {
-      this.#fire("renewed", `the grant was renewed, and ends on ${lastDay(grant.activeUntil)}`);
-    }
-    this.#signed = grant && signed;
+    const { position } = situation;
+    this.#noteGrant(situation);
     this.#plan(situation);
     return [
       this.#note("in-grace", inGrace(situation)),
       this.#note("ended", ended(situation)),
       this.#note("used-up", usedUp(situation)),
+      this.#note("queued", position > 0 ? QUEUED(position) : undefined, { position }),
     ].includes(true);
   }
 
@@ -96,26 +99,38 @@ export class Events {
     clearTimeout(this.#timer);
   }
 
-  #note(kind: EventKind, text: string | undefined): boolean {
-    const held = this.#holding.has(kind);
-    if (text) this.#holding.set(kind, text);
-    else this.#holding.delete(kind);
-    if (text && !held) this.#fire(kind, text);
-    return held !== this.#holding.has(kind);
+  #noteGrant(situation: Situation): void {
+    const { grant, signed, noRoom } = situation;
+    if (grant && (this.#signed ? !equal(signed, this.#signed) : this.#lapsed)) {
+      this.#fire({ kind: "renewed", text: RENEWED });
+      this.#lapsed = false;
+    }
+    this.#signed = grant && signed;
+    this.#lapsed ||= noRoom !== undefined || ended(situation) !== undefined;
   }
 
-  #fire(kind: EventKind, text: string): void {
-    for (const entry of this.#listeners) if (entry.kind === kind) this.#tell(entry, text);
+  /** Returns whether the condition has changed. */
+  #note(kind: EventKind, text: string | undefined, more?: { position: number }): boolean {
+    if (!text) return this.#holding.delete(kind);
+    const [held, event] = [this.#holding.get(kind), { kind, text, ...more }];
+    const begins = !held || held.position !== event.position;
+    this.#holding.set(kind, event);
+    if (begins) this.#fire(event);
+    return begins;
   }
 
-  #tell(entry: { kind: EventKind; listener: Listener }, text: string): void {
-    callSafely(() => this.#listeners.has(entry) && entry.listener({ kind: entry.kind, text }));
+  #fire(event: LicenseEvent): void {
+    for (const entry of this.#listeners) if (entry.kind === event.kind) this.#tell(entry, event);
   }
 
-  /** Looks again at the next end, and once a slot: timers stand still while a device sleeps. */
+  #tell(entry: { kind: EventKind; listener: Listener }, event: LicenseEvent): void {
+    callSafely(() => this.#listeners.has(entry) && entry.listener({ ...event }));
+  }
+
+  /** Looks again at the next end, and every few seconds: timers stand still while a device sleeps. */
   #plan({ grant, now }: Situation): void {
     clearTimeout(this.#timer);
     const waits = [grant?.expires, grant?.activeUntil].map((end) => (end?.getTime() ?? 0) - now).filter((ms) => ms > 0);
-    if (waits.length > 0) this.#timer = later(Math.min(SLOT_MS, ...waits), () => this.look() && this.timePassed());
+    if (waits.length > 0) this.#timer = later(Math.min(LOOK_MS, ...waits), () => this.look() && this.timePassed());
   }
 }

@@ -1,19 +1,35 @@
 /** Why a client is not valid, and errors worded for the situation of the device. */
 
-import { DAY_MS } from "./days.js";
 import { LARGER_QUOTA, MusterError, textsOf } from "./errors.js";
 import type { Grant } from "./grant.js";
 import { sameMachine, unreadableFacts } from "./machine.js";
 import { CAUSE_REVOKED, type ChargeWay } from "./messages.js";
-import { FACTS_UNREADABLE, FACTS_UNREADABLE_REMEDY, OTHER_MACHINE, OTHER_MACHINE_REMEDY } from "./sentences.js";
+import {
+  CREDIT_USED, CREDIT_USED_REMEDY, DEVICE_LICENSE_ENDED, DEVICE_LICENSE_USED_UP, FACTS_UNREADABLE,
+  FACTS_UNREADABLE_REMEDY, GRANT_ENDED, GRANT_ENDED_REMEDY, GRANT_TAKEN, LICENSE_ENDED, LICENSE_ENDED_REMEDY, NO_GRANT,
+  NO_GRANT_REMEDY, OTHER_MACHINE, OTHER_MACHINE_REMEDY, QUEUED, QUEUED_REMEDY, SEAT_FREED as SEAT_WAS_FREED,
+  SEAT_FREED_REMEDY, SEATS_TAKEN, WORK_GOES_ON,
+} from "./sentences.js";
+
+/** What a device knows of a grant that is gone, or was refused. */
+export interface Loss {
+  /** The operator freed the seat, and the server gave no other. */
+  seatLost?: boolean;
+  /** A new revision of the license was the cause of that. */
+  revoked?: boolean;
+  /** Another program of the device gave the seat back. */
+  taken?: boolean;
+  /** The refusal of the last check-in, if the server had no room. */
+  noRoom?: MusterError;
+  /** The answer to the last report said that the quota is used up. */
+  quotaFull?: boolean;
+}
 
 /** What decides whether an application may work. */
-export interface Standing {
+export interface Standing extends Loss {
   grant: Grant | undefined;
-  /** The operator freed the seat, and the server gave no other. */
-  seatLost: boolean;
-  /** A new revision of the license was the cause of that. */
-  revoked: boolean;
+  /** The position of the background work in the server's queue; 0 while it does not wait. */
+  position: number;
   /** Milliseconds by the server's clock. */
   now: number;
   left: number;
@@ -25,43 +41,50 @@ export interface Standing {
 }
 
 export const [EXPIRED, LIMIT_EXCEEDED, SEAT_FREED] = [111, 120, 160];
-const CONNECT = "connect to the license server";
-const RENEW = "have the operator import a renewed license file";
 
-/** The last day of what ends at a moment, with the time where that is not midnight. */
-export function lastDay(end: Date): string {
-  if (end.getTime() % DAY_MS === 0) return `${new Date(end.getTime() - 1).toISOString().slice(0, 10)} UTC`;
-  return `${end.toISOString().slice(0, 10)} at ${end.toISOString().slice(11, 19)} UTC`;
-}
+/** The day, in UTC, of the last moment before an end. */
+export const lastDay = (end: Date): string => new Date(end.getTime() - 1).toISOString().slice(0, 10);
 
 /** Says that the license is over, with its days of grace; undefined while it is not. */
 function licenseEnd({ expires, graceUntil }: Grant, now: number): string | undefined {
-  return expires && graceUntil && now >= graceUntil.getTime() ? `the license ended on ${lastDay(expires)}` : undefined;
+  return expires && graceUntil && now >= graceUntil.getTime() ? LICENSE_ENDED(lastDay(expires)) : undefined;
 }
 
-export function noGrant({ seatLost, revoked }: Standing): MusterError {
+export function noGrant({ seatLost, revoked, taken }: Standing): MusterError {
   if (revoked) return new MusterError("no-license", ...textsOf(SEAT_FREED, { cause: CAUSE_REVOKED }));
-  return seatLost
-    ? new MusterError("no-license", "the operator freed this device's seat", "ask the operator for another seat")
-    : new MusterError("no-license", "this device has no grant", "check in first");
+  if (seatLost) return new MusterError("no-license", SEAT_WAS_FREED, SEAT_FREED_REMEDY);
+  if (taken) return new MusterError("no-license", GRANT_TAKEN, GRANT_ENDED_REMEDY);
+  return new MusterError("no-license", NO_GRANT, NO_GRANT_REMEDY);
+}
+
+const reworded = ({ code, item, cause }: MusterError, what: string, remedy: string): MusterError =>
+  new MusterError(code, what, remedy, item, { cause });
+
+/** Adds why the server gives no new grant, and the position in its queue. */
+function withRefusal(reason: MusterError, { noRoom, seatLost, revoked, position }: Standing): MusterError {
+  if (revoked) return reason;
+  const refused = noRoom && !seatLost ? reworded(reason, `${reason.what}, and ${noRoom.what}`, noRoom.remedy) : reason;
+  return position > 0 ? reworded(reason, `${refused.what}; ${QUEUED(position)}`, QUEUED_REMEDY) : refused;
 }
 
 const newLicense = (deviceCode: string): string => `get a new device license for the code ${deviceCode}`;
 
-export function creditUsed(grant: Grant | undefined, deviceCode: string): MusterError {
-  return grant?.deviceLicense
-    ? new MusterError("credit", "the device license has too few uses left", newLicense(deviceCode), grant.item)
-    : new MusterError("credit", "the device has used all that was set aside for it", CONNECT, grant?.item);
+/** `left` is more than 0 where an application has asked for more than that. */
+export function creditUsed(grant: Grant | undefined, deviceCode: string, left = 0): MusterError {
+  if (!grant?.deviceLicense) return new MusterError("credit", CREDIT_USED, CREDIT_USED_REMEDY, grant?.item);
+  const what = left > 0 ? "the device license has too few uses left" : DEVICE_LICENSE_USED_UP;
+  return new MusterError("credit", what, newLicense(deviceCode), grant.item);
 }
 
 export function grantOver(grant: Grant, { now, deviceCode }: Standing): MusterError {
   if (grant.deviceLicense) {
-    const what = `the device license ended on ${lastDay(grant.activeUntil)}`;
+    const what = DEVICE_LICENSE_ENDED(lastDay(grant.activeUntil));
     return new MusterError("grant-over", what, newLicense(deviceCode), grant.item);
   }
   const ended = licenseEnd(grant, now);
-  if (ended) return new MusterError("grant-over", ended, RENEW, grant.item);
-  return new MusterError("grant-over", `the grant ended on ${lastDay(grant.activeUntil)}`, CONNECT, grant.item);
+  if (ended) return new MusterError("grant-over", ended, LICENSE_ENDED_REMEDY, grant.item);
+  const moment = grant.activeUntil.toISOString().slice(0, 19).replace("T", " ");
+  return new MusterError("grant-over", GRANT_ENDED(moment), GRANT_ENDED_REMEDY, grant.item);
 }
 
 /** The reason where a grant does not hold only because facts of the machine can't be read. */
@@ -73,35 +96,46 @@ export function factsUnreadable(grant: Grant, machine: bigint): MusterError | un
 /** Undefined while the application may work. */
 export function reasonOf(standing: Standing): MusterError | undefined {
   const { grant, now, left, machine, deviceCode, fault } = standing;
-  if (!grant) return fault ?? noGrant(standing);
+  if (!grant) return fault ?? withRefusal(noGrant(standing), standing);
   if (!sameMachine(grant.machine, machine)) {
     return factsUnreadable(grant, machine) ?? new MusterError("copied", OTHER_MACHINE, OTHER_MACHINE_REMEDY, grant.item);
   }
-  if (now >= grant.activeUntil.getTime()) return grantOver(grant, standing);
+  if (now >= grant.activeUntil.getTime()) return withRefusal(grantOver(grant, standing), standing);
   return left > 0 ? undefined : creditUsed(grant, deviceCode);
 }
 
 /** Whether an error says that no server was there that serves. */
 export const isAway = ({ code }: MusterError): boolean => code === "unreachable" || code === "busy";
 
+export const isNoRoom = (error: unknown): boolean => error instanceof MusterError && error.code === LIMIT_EXCEEDED;
+
 /** Rewords the error of a contact by what the device knows. `asked` is the charge way that it asked for. */
 export function explain(error: MusterError, standing: Standing, asked?: ChargeWay): MusterError {
-  const { code, what, remedy, item, cause } = error;
-  const worded = (what: string, remedy: string) => new MusterError(code, what, remedy, item, { cause });
+  const { code, what, remedy, item } = error;
   const { grant, now } = standing;
-  const known = grant?.item === item ? grant : undefined;
-  const way = known?.chargeWay ?? asked;
-  if (code === LIMIT_EXCEEDED && way && remedy === textsOf(code)[1]) return worded(what, moreRoom(way));
-  const ended = known && licenseEnd(known, now);
-  if (code === EXPIRED && ended) return worded(ended, RENEW);
+  if (code === LIMIT_EXCEEDED) return narrow(error, grant, asked);
+  const ended = grant?.item === item && licenseEnd(grant, now);
+  if (code === EXPIRED && ended) return reworded(error, ended, LICENSE_ENDED_REMEDY);
   if (!isAway(error) || !(grant || standing.fault)) return error;
   const reason = reasonOf(standing);
-  if (reason) return worded(`${reason.what}, and ${what}`, remedy);
-  return worded(what, `${remedy}; work goes on while the grant is valid`);
+  if (reason) return reworded(error, `${reason.what}, and ${what}`, remedy);
+  return reworded(error, what, `${remedy}; ${WORK_GOES_ON}`);
 }
 
-function moreRoom(way: ChargeWay): string {
-  if (way === "scan" || way === "page" || way === "domain") return LARGER_QUOTA;
+/**
+ * Rewords the general text of LIMIT_EXCEEDED by the charge way of the last grant, or the one asked for. A refusal with
+ * a place in the queue is about seats.
+ */
+export function narrow(error: MusterError, last?: Grant, asked?: ChargeWay, hasPlace = false): MusterError {
+  const [what, remedy] = textsOf(LIMIT_EXCEEDED);
+  const way = last?.item === error.item ? last.chargeWay : asked;
+  if (error.what !== what || error.remedy !== remedy) return error;
+  if (way === "scan" || way === "page" || way === "domain") return reworded(error, what, LARGER_QUOTA);
+  if (way) return reworded(error, SEATS_TAKEN, moreSeats(way));
+  return hasPlace ? reworded(error, SEATS_TAKEN, remedy) : error;
+}
+
+function moreSeats(way: ChargeWay): string {
   if (way.startsWith("concurrent-")) return `try again when fewer are at work, or ${LARGER_QUOTA}`;
   return `have the operator free seats, or ${LARGER_QUOTA}`;
 }

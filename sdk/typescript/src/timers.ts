@@ -12,15 +12,15 @@ export function later(wait: number, work: () => void): Timer {
   return timer;
 }
 
-/** Waits so many milliseconds, or until one of the signals aborts. It keeps Node running meanwhile. */
-export function pause(wait: number, signals: (AbortSignal | undefined)[]): Promise<void> {
+/** Waits so many milliseconds, or until one of the signals aborts. It keeps Node running, unless it is in the background. */
+export function pause(wait: number, signals: (AbortSignal | undefined)[], background = false): Promise<void> {
   return new Promise((done) => {
     const end = () => {
       clearTimeout(timer);
       for (const signal of signals) signal?.removeEventListener("abort", end);
       done();
     };
-    const timer = setTimeout(end, wait);
+    const timer = background ? later(wait, end) : setTimeout(end, wait);
     for (const signal of signals) signal?.addEventListener("abort", end);
     if (signals.some((signal) => signal?.aborted)) end();
   });

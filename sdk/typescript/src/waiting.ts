@@ -13,10 +13,11 @@ import { QUEUE_PAUSE_MAX_MS, QUEUE_PAUSE_MIN_MS, QUEUE_RETRY_MS } from "./timing
 export interface CheckInOptions extends CallOptions {
   /**
    * Milliseconds to wait in the server's queue if all seats are taken. After that the call fails with code 120. The
-   * default is 0: a refusal comes at once.
+   * default is 0: a refusal comes at once. Once a client has started or got its seat with this option, the
+   * background work waits in the queue whenever the seat is lost, and the event `queued` tells the position.
    */
   waitForSeat?: number;
-  /** Called with the position in the queue, from 1, whenever it changes. */
+  /** Called with the position in the queue, from 1, whenever it changes during this call. */
   onPosition?: (position: number) => void;
 }
 
