@@ -4,8 +4,8 @@ import { createInterface } from "node:readline";
 import { answerer, microseconds } from "./operations.mjs";
 
 const sdk = () => import("../dist/node.js");
-const answer = answerer(async (dir, options) => (await sdk()).open({ dir, ...options }), {
-  sdk: () => ({ name: "TypeScript", processes: 0, version: 3 }),
+const answer = answerer(sdk, (dir) => ({ dir }), {
+  sdk: () => ({ name: "TypeScript", processes: 0, version: 4 }),
   deviceCode: async ({ directory, product }) => ({ code: await (await sdk()).deviceCode(product, { dir: directory }) }),
   load: async () => ({ microseconds: await microseconds(sdk) }),
 });

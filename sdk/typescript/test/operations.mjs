@@ -18,6 +18,8 @@ const NAMES = {
   "device-license": "BAD_OPTION",
 };
 
+const KINDS = ["renewed", "in-grace", "ended", "used-up", "queued"];
+
 export async function microseconds(work) {
   const began = performance.now();
   await work();
@@ -26,13 +28,18 @@ export async function microseconds(work) {
 
 let client;
 const events = [];
+const heard = [];
 let waiting;
+let signals = 0;
 
 const seconds = (date) => (date?.getTime() ?? 0) / 1000;
 
-/** Returns a function that answers a line. `open` opens a client in a directory; `more` are further operations. */
-export function answerer(open, more) {
-  const all = { ...operations, ...more, open: async (question) => void (client = await open(...optionsOf(question))) };
+/**
+ * Returns a function that answers a line. `sdk` loads the SDK, and `place` gives the options for a directory; `more` are
+ * further operations.
+ */
+export function answerer(sdk, place, more) {
+  const all = { ...operations, ...openers(sdk, place), ...more };
   return async (line) => {
     const question = JSON.parse(line);
     try {
@@ -43,9 +50,24 @@ export function answerer(open, more) {
   };
 }
 
+const openers = (sdk, place) => ({
+  async open(question) {
+    client = await (await sdk()).open({ ...optionsOf(question), ...place(question.directory) });
+  },
+  async launch({ waitForSeat = 0, handles, ...question }) {
+    if (handles) for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => signals++);
+    const { licenseKey, vendorKey, label, use: { product, ...use } } = optionsOf(question);
+    const options = { ...use, ...place(question.directory), label, waitForSeat: waitForSeat * 1000, onProblem() {} };
+    client = await (await sdk()).start(licenseKey, vendorKey, product, options);
+    for (const kind of KINDS) {
+      client.on(kind, ({ text, position }) => heard.push(`${kind}${position ? ` ${position}` : ""}: ${text}`));
+    }
+  },
+});
+
 function optionsOf({ op, directory, licenseKey, vendorKey, modules = "", chargeWay, label, ...use }) {
   use.modules = modules.split(",").filter(Boolean);
-  return [directory, { licenseKey, vendorKey, label, use: chargeWay ? { ...use, chargeWay } : use }];
+  return { licenseKey, vendorKey, label, use: chargeWay ? { ...use, chargeWay } : use };
 }
 
 function codeOf(error, op) {
@@ -62,13 +84,19 @@ const operations = {
   checkIn: async () => void (await client.checkIn()),
   valid() {
     const { reason } = client;
-    return reason ? { valid: 0, reason: codeOf(reason) } : { valid: 1 };
+    return reason ? { valid: 0, reason: codeOf(reason), text: reason.message } : { valid: 1 };
   },
   start() { // the background work runs by itself once there was a check-in
-    for (const kind of ["renewed", "in-grace", "ended", "used-up"]) client.on(kind, () => events.push(kind));
+    for (const kind of KINDS) client.on(kind, () => events.push(kind));
     client.getGrant().catch(() => undefined);
   },
   events: () => ({ events: events.splice(0).join(",") }),
+  heard: () => ({ events: heard.splice(0).join("|") }),
+  handled: () => ({ signals }),
+  hold: ({ module, count }) => client.adder(3_600_000).add(module, count),
+  throw: () => new Promise(() => setTimeout(() => {
+    throw new Error("nothing catches this");
+  })),
   add: ({ module, count }) => client.add(module, count),
   addCode: async ({ module, code }) => ({ counted: Number(await client.addCode(module, code)) }),
   async adder({ module, count }) {
@@ -81,7 +109,7 @@ const operations = {
   },
   send: () => client.send(),
   release: () => client.release(),
-  close: () => client.close(),
+  close: () => client.close().then(() => ({ threads: 0 })), // the SDK starts a thread only while a program exits
   grant() {
     const { grant } = client;
     if (!grant) throw Object.assign(new Error("there is no grant"), { code: "no-license" });
