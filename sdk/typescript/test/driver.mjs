@@ -1,7 +1,7 @@
 // This SDK in Node for the conformance suite, sdk/conformance.
 
 import { createInterface } from "node:readline";
-import { answerer, microseconds } from "./operations.mjs";
+import { answerer, launched, microseconds } from "./operations.mjs";
 
 const sdk = () => import("../dist/node.js");
 const answer = answerer(sdk, (dir) => ({ dir }), {
@@ -11,4 +11,4 @@ const answer = answerer(sdk, (dir) => ({ dir }), {
 });
 
 for await (const line of createInterface({ input: process.stdin })) console.log(await answer(line));
-process.exit(0);
+if (!launched) process.exit(0); // a call may still wait for a seat

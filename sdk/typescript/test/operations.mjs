@@ -31,6 +31,7 @@ const events = [];
 const heard = [];
 let waiting;
 let signals = 0;
+export let launched = false;
 
 const seconds = (date) => (date?.getTime() ?? 0) / 1000;
 
@@ -59,6 +60,7 @@ const openers = (sdk, place) => ({
     const { licenseKey, vendorKey, label, use: { product, ...use } } = optionsOf(question);
     const options = { ...use, ...place(question.directory), label, waitForSeat: waitForSeat * 1000, onProblem() {} };
     client = await (await sdk()).start(licenseKey, vendorKey, product, options);
+    launched = true;
     for (const kind of KINDS) {
       client.on(kind, ({ text, position }) => heard.push(`${kind}${position ? ` ${position}` : ""}: ${text}`));
     }
