@@ -11,6 +11,7 @@ import { type CheckOptions, checkBy, type Way } from "./check.js";
 import { Client, checkProduct, type Options as CommonOptions } from "./client.js";
 import { deviceCodeOf, namedDevice } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
+import { withoutDoubtful } from "./doubt.js";
 import { MusterError } from "./errors.js";
 import { parseLicenseKey } from "./licensekey.js";
 import { inTurn, MemoryStore, type Platform, type Store } from "./platform.js";
@@ -254,12 +255,11 @@ class PageStore implements SharedStore {
   changed?: () => void;
   #database: Promise<IDBDatabase>;
   #closed = false;
-  /** What a new state begins with, if somebody clears what this site stores while the page is open. */
-  #known: Pick<State, "uuid" | "servers">;
+  /** The last state that this tab saw. It is needed if somebody clears what this site stores while the page is open. */
+  #known: State | undefined;
 
-  constructor(database: IDBDatabase, readonly name: string, uuid: Bytes) {
+  constructor(database: IDBDatabase, readonly name: string, readonly uuid: Bytes) {
     this.#database = Promise.resolve(database);
-    this.#known = { uuid };
   }
 
   update<T>(change: (state: State) => T, lax = false): Promise<T> {
@@ -269,7 +269,7 @@ class PageStore implements SharedStore {
       const read = states.get(this.name);
       let [result, thrown]: [T | undefined, unknown] = [undefined, undefined];
       read.onsuccess = () => {
-        const state: State = read.result ?? { ...newState(), ...this.#known };
+        const state: State = read.result ?? (this.#known ? withoutDoubtful(this.#known) : newState(this.uuid));
         try {
           result = change(state);
           states.put(state, this.name);
@@ -277,7 +277,7 @@ class PageStore implements SharedStore {
           thrown = error;
           transaction.abort();
         }
-        this.#know(state);
+        this.#known = state;
       };
       transaction.oncomplete = () => {
         done(result as T);
@@ -288,15 +288,13 @@ class PageStore implements SharedStore {
   }
   async load(): Promise<State> {
     const kept = await this.#connected((database) => result<State | undefined>(database.transaction(STATES).objectStore(STATES).get(this.name)));
-    if (kept) this.#know(kept);
+    if (kept) this.#known = kept;
     return kept ?? this.update((s) => s, true);
   }
   async close(): Promise<void> {
     this.#closed = true;
     (await this.#database).close();
   }
-
-  #know = ({ uuid, servers }: State): void => void (this.#known = { uuid, servers });
 
   /**
    * Runs work on the database. Browsers close it under a page, as WebKit does in the background: then no transaction begins

@@ -12,6 +12,7 @@ export type Code =
   | "not-genuine" // the server's grant does not prove to come from the vendor
   | "server-clock" // the server's clock went back by more than a day
   | "not-kept" // this device could not store what was given: nothing was sent
+  | "deleted" // the folder was deleted, and the program wrote its state back
   | "unsent" // the client closed with usage that no server has: the next start sends it
   | "closed" // the client was closed
   | "in-use" // another process has the folder

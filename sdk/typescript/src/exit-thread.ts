@@ -1,7 +1,8 @@
 /** The thread that sends from the folders of a program that is ending, see exit.ts. */
 
 import { abandonLocks } from "./lock.js";
-import { type Options, open } from "./node.js";
+import type { Options } from "./node.js";
+import { openDevice, sendFormer } from "./opening.js";
 
 export interface Order {
   /** The URL of this module. */
@@ -17,8 +18,9 @@ export async function send({ clients, flags, stoppedAt }: Order): Promise<void> 
   abandonLocks(stoppedAt);
   await Promise.allSettled(clients.map(async (options, i) => {
     let sent = true;
-    const client = await open({ ...options, onProblem: ({ code }) => (sent &&= code !== "unsent") });
+    const client = await openDevice({ ...options, onProblem: ({ code }) => (sent &&= code !== "unsent") });
     await client.close();
+    await sendFormer(options);
     Atomics.store(flags, i, Number(sent));
   }));
 }

@@ -12,7 +12,7 @@ import { isDeviceLicense } from "./devicelicense.js";
 import { ending, type Sender, whenIdle } from "./ending.js";
 import { MusterError } from "./errors.js";
 import type { Order } from "./exit-thread.js";
-import { isStored } from "./folder.js";
+import { isStored, restoreNow } from "./folder.js";
 import { saveLeftovers } from "./leftovers.js";
 import type { Options } from "./node.js";
 
@@ -94,6 +94,7 @@ function save(entry: Started): boolean {
   let written = false; // by a write whose end the client has not seen
   const uses = client.takeUnstored((state) => isStored(state) && (written = true));
   try {
+    restoreNow(dir);
     return saveLeftovers(dir, uses, client.now) || written;
   } catch (cause) {
     const remedy = "check free space and permissions";

@@ -1,31 +1,71 @@
-/** Keeps the state in a folder, in one file that is replaced as a whole. Any number of processes share it [SDK-4]. */
+/**
+ * Keeps the state in a folder, in one file that is replaced as a whole. Any number of processes share it [SDK-4].
+ *
+ * Cleaning tools and people delete the folder under running programs. A program then writes back the state that it saw
+ * last. If a new program has made the folder another device meanwhile, the former device gets a file of its own.
+ */
 
-import { unwatchFile, watchFile } from "node:fs";
-import { mkdir, open, readFile, rename, rm } from "node:fs/promises";
+import { existsSync, linkSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { equal } from "./bytes.js";
+import { type Bytes, equal, hex, random } from "./bytes.js";
+import { withoutDoubtful } from "./doubt.js";
 import { decodeState, encodeState } from "./encoding.js";
 import { MusterError } from "./errors.js";
 import { draftName, holds, type Lock, release, takeLock } from "./lock.js";
 import { inTurn, type Store } from "./platform.js";
-import { newState, type State } from "./state.js";
+import { DIRECTORY_DELETED, DIRECTORY_DELETED_REMEDY } from "./sentences.js";
+import { newState, type State, unsent } from "./state.js";
+import { Tally } from "./tally.js";
+import { LOOK_MS } from "./timing.js";
 
 const FILE = "state.muster";
-const OVERTAKEN_MAX = 8;
-const WATCH_MS = 2_000;
+const FORMER = /^state-[\da-f]{32}\.muster$/;
+const TRIES_MAX = 8;
 
-export interface Folder extends Store {
-  /** Calls a function within seconds after another process has changed the state, until the folder is closed. */
-  watch(changed: () => void): void;
+const formerFile = (uuid: Bytes): string => `state-${hex(uuid)}.muster`;
+
+export interface Watcher {
+  /** Another process has changed the state, or it is gone. This comes within seconds. */
+  changed(): void;
+  /** The folder is a new one, without this process's other files. */
+  replaced(): void;
+  /** This process has written the state back. */
+  restored(problem: MusterError): void;
 }
 
-/** Opens a folder, and makes it a device if it is none yet. */
-export async function openFolder(dir: string): Promise<Folder> {
+export interface Folder extends Store {
+  /** Calls a watcher until the folder is closed. */
+  watch(watcher: Watcher): void;
+}
+
+const opened = new Set<FolderStore>();
+
+/** Opens a folder, and makes it a device if it is none yet. `uuid` chooses a former device, if the folder has it. */
+export async function openFolder(dir: string, uuid?: Bytes): Promise<Folder> {
   await mkdir(dir, { recursive: true, mode: 0o700 });
-  const store = new FolderStore(dir);
-  await store.load();
+  const store = new FolderStore(dir, uuid && existsSync(join(dir, formerFile(uuid))) ? formerFile(uuid) : FILE);
+  try {
+    await store.load();
+  } catch (error) {
+    await store.close();
+    throw error;
+  }
+  opened.add(store);
   return store;
+}
+
+/** The client UUIDs of a folder's former devices that have usage to send. */
+export async function formerDevices(dir: string): Promise<Bytes[]> {
+  const names = (await readdir(dir)).filter((name) => FORMER.test(name));
+  const states = await Promise.all(names.map((name) => readFile(join(dir, name)).then(decodeState)));
+  return states.flatMap((state) => (state && unsent(state) > 0 ? [state.uuid] : []));
+}
+
+/** Writes the state of a deleted folder back without the event loop: the program ends. */
+export function restoreNow(dir: string): void {
+  for (const store of opened) if (store.dir === dir) store.restoreNow();
 }
 
 const stored = new WeakSet<State>();
@@ -48,73 +88,146 @@ function parse(path: string, bytes: Uint8Array): State {
   throw new MusterError("not-kept", `${path} is damaged, or of a later version`, "move it away to start as a new device; usage in it that was not sent is lost");
 }
 
+const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === "ENOENT";
+
 class FolderStore implements Folder {
   readonly keeps = true;
-  readonly #path: string;
   readonly #turn = inTurn(); // within this process
+  #name: string;
+  #tally: Tally;
   #closed = false;
-  #watcher: (() => void) | undefined;
-  /** What this process read or wrote last, and under which lock: it comes back when somebody deletes the file. */
-  #last?: { bytes: Uint8Array; lock: number };
+  #watcher: Watcher | undefined;
+  #timer: ReturnType<typeof setInterval> | undefined;
+  /** What this process read or wrote last. */
+  #last: { bytes: Uint8Array; uuid: Bytes } | undefined;
+  /** The path that was deleted, until the state is written back. */
+  #deleted: string | undefined;
 
-  constructor(readonly dir: string) {
-    this.#path = join(dir, FILE);
+  constructor(readonly dir: string, name: string) {
+    this.#name = name;
+    this.#tally = new Tally(`${this.#path}.writes`);
+  }
+
+  get #path(): string {
+    return join(this.dir, this.#name);
   }
 
   async update<T>(change: (state: State) => T): Promise<T> {
-    for (let tries = 0; tries < OVERTAKEN_MAX; tries++) {
+    for (let tries = 0; tries < TRIES_MAX; tries++) {
       const done = await this.#alone(async (lock) => {
         const state = (await this.#read(lock)) ?? newState();
         const result = change(state);
-        const bytes = encodeState(state);
-        if (!(await replace(this.dir, FILE, bytes, lock, () => stored.add(state)))) return undefined;
-        this.#last = { bytes, lock: lock.number };
-        return { result };
+        return (await this.#write(state, lock)) ? { result } : undefined;
       });
       if (done) return done.result;
     }
     throw new MusterError("in-use", `other processes keep taking ${this.dir} from this one, which stands still for long`, "see why the machine or its disk is so slow");
   }
   async load(): Promise<State> {
-    return (await this.#alone((lock) => this.#read(lock))) ?? this.update((state) => state);
+    const state = await this.#alone((lock) => this.#read(lock));
+    return state && !this.#deleted ? state : this.update((state) => state);
   }
-  watch(changed: () => void): void {
+  watch(watcher: Watcher): void {
     const look = async () => {
-      const bytes = await readBytes(this.#path); // the file is replaced as a whole, so this needs no lock
-      if (bytes && this.#last && !equal(bytes, this.#last.bytes)) changed();
+      if (await this.#differs()) watcher.changed();
     };
-    this.#watcher = () => void look().catch(() => undefined); // the next change reports the disk
-    watchFile(this.#path, { persistent: false, interval: WATCH_MS }, this.#watcher)
-      .setMaxListeners(0); // all clients of a folder share one watcher
+    this.#watcher = watcher;
+    this.#timer = setInterval(look, LOOK_MS / 2).unref(); // the other half is for what follows
   }
   async close(): Promise<void> {
-    if (this.#watcher) unwatchFile(this.#path, this.#watcher);
-    await this.#turn(async () => void (this.#closed = true));
+    clearInterval(this.#timer);
+    if (!this.#closed && (await this.#differs())) await this.load().catch(() => undefined);
+    await this.#turn(async () => {
+      this.#closed = true;
+      this.#tally.close();
+      opened.delete(this);
+    });
   }
 
-  /** The newest state. Another process may have gone on from a deleted one if it had the lock since. */
+  /** It takes no lock, and so does not replace a file that another process has written. */
+  restoreNow(): void {
+    if (!this.#last || existsSync(this.#path)) return;
+    const draft = join(this.dir, `restored-${hex(random(8))}.new`);
+    mkdirSync(this.dir, { recursive: true, mode: 0o700 });
+    try {
+      writeFileSync(draft, this.#claimCopy(this.#last.bytes), { mode: 0o600, flush: true });
+      linkSync(draft, this.#path);
+    } catch (error) {
+      if (!existsSync(this.#path)) throw error; // else another process was faster
+    } finally {
+      rmSync(draft, { force: true });
+    }
+  }
+
+  /** The file is replaced as a whole, so this needs no lock. The next change reports a failing disk. */
+  #differs(): Promise<boolean> {
+    const differs = (bytes?: Uint8Array) => this.#last !== undefined && !(bytes && equal(bytes, this.#last.bytes));
+    return readBytes(this.#path).then(differs, () => false);
+  }
+
+  /** The newest state; undefined in a new folder. */
   async #read(lock: Lock): Promise<State | undefined> {
-    const kept = this.#last?.lock === lock.number - 1 ? this.#last.bytes : undefined;
-    const bytes = (await readBytes(this.#path)) ?? kept;
+    const last = this.#last;
+    let bytes = await readBytes(this.#path);
+    const displaced = last && bytes && !equal(bytes, last.bytes) && !equal(parse(this.#path, bytes).uuid, last.uuid);
+    if (displaced) bytes = await readBytes(join(this.dir, formerFile(last.uuid)));
+    const found = bytes !== undefined;
+    if (!found && last) bytes = this.#claimCopy(last.bytes);
+    if (displaced) this.#moveTo(formerFile(last.uuid));
+    const replaced = this.#tally.follow(lock.number) || displaced;
+    if (replaced) this.#watcher?.replaced();
     if (!bytes) return undefined;
+    if (found && this.#tally.outdated) bytes = encodeState(withoutDoubtful(parse(this.#path, bytes)));
     const state = parse(this.#path, bytes);
-    this.#last = { bytes, lock: lock.number };
+    this.#deleted = found ? undefined : (this.#deleted ?? (replaced ? this.dir : this.#path));
+    this.#last = { bytes, uuid: state.uuid };
     return state;
   }
 
-  /** Does work while no other process changes the folder. */
+  #moveTo(name: string): void {
+    this.#tally.close();
+    this.#name = name;
+    this.#tally = new Tally(`${this.#path}.writes`);
+  }
+
+  /** This process's copy of a state that is gone: all of it if it is the newest. */
+  #claimCopy(bytes: Uint8Array): Uint8Array {
+    return this.#tally.claim() ? bytes : encodeState(withoutDoubtful(parse(this.#path, bytes)));
+  }
+
+  /** False: another process has taken the lock over, and nothing has changed. */
+  async #write(state: State, lock: Lock): Promise<boolean> {
+    const bytes = encodeState(state);
+    this.#tally.count();
+    if (!(await replace(this.dir, this.#name, bytes, lock, () => stored.add(state)))) return false;
+    const deleted = this.#deleted;
+    [this.#last, this.#deleted] = [{ bytes, uuid: state.uuid }, undefined];
+    if (deleted) this.#watcher?.restored(new MusterError("deleted", DIRECTORY_DELETED(deleted), DIRECTORY_DELETED_REMEDY));
+    return true;
+  }
+
+  /** Does work while no other process changes the folder. It makes a deleted folder again. */
   #alone<T>(work: (lock: Lock) => Promise<T>): Promise<T> {
     return this.#turn(async () => {
       if (this.#closed) throw new MusterError("not-kept", "the client is closed", "open a new one");
-      try {
-        const lock = await takeLock(this.dir);
-        return await work(lock).finally(() => release(lock));
-      } catch (cause) {
-        if (!(cause instanceof Error && "syscall" in cause)) throw cause;
-        throw new MusterError("not-kept", `the license state can't be kept in ${this.dir}`, "check free space and permissions, then try again", "", { cause });
+      for (let tries = 0; ; tries++) {
+        try {
+          if (tries > 0) await mkdir(this.dir, { recursive: true, mode: 0o700 });
+          return await underLock(this.dir, work);
+        } catch (cause) {
+          if (!(cause instanceof Error && "syscall" in cause)) throw cause;
+          if (isMissing(cause) && tries < TRIES_MAX) continue;
+          throw new MusterError("not-kept", `the license state can't be kept in ${this.dir}`, "check free space and permissions, then try again", "", { cause });
+        }
       }
     });
   }
+}
+
+/** Work that is done must not fail because the folder is gone afterwards: it would be done twice. */
+async function underLock<T>(dir: string, work: (lock: Lock) => Promise<T>): Promise<T> {
+  const lock = await takeLock(dir);
+  return work(lock).finally(() => release(lock).catch((error: unknown) => isMissing(error) || Promise.reject(error)));
 }
 
 /** Replaces a file by a new one that is on the disk as a whole. False: another process has taken the lock over, and nothing has changed. */

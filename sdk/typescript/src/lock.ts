@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { DAY_MS } from "./days.js";
 import { MusterError } from "./errors.js";
+import { inTurn } from "./platform.js";
 import { type Board, RUNNING } from "./presence.js";
 
 export interface Lock {
@@ -118,8 +119,9 @@ async function dropDrafts(dir: string): Promise<void> {
   }
 }
 
-/** Names as files that name their process. Those of processes that have ended are removed. */
-export function fileBoard(dir: string): Board {
+/** Names as files that name their process. Those of processes that have ended are removed. `showAgain` is for a new folder. */
+export function fileBoard(dir: string): Board & { showAgain(): Promise<void> } {
+  const [shown, turn] = [new Set<string>(), inTurn()];
   const names = async () => {
     const all = (await readdir(dir)).filter((name) => name.startsWith(RUNNING));
     const alive = await Promise.all(all.map((name) => keepIfAlive(join(dir, name))));
@@ -127,10 +129,17 @@ export function fileBoard(dir: string): Board {
   };
   const show = async (name: string) => {
     await writeFile(join(dir, name), await me());
+    shown.add(name);
     await names(); // cleans up, also where no program ever releases
-    return () => rm(join(dir, name), { force: true });
+    return () => turn(async () => {
+      shown.delete(name);
+      await rm(join(dir, name), { force: true });
+    });
   };
-  return { show, names };
+  const showAgain = () => turn(async () => {
+    for (const name of shown) await writeFile(join(dir, name), await me());
+  });
+  return { show, names, showAgain };
 }
 
 /** A process in another container can't be seen. It does not count, and its file stays for two days. */

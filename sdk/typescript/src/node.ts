@@ -4,20 +4,17 @@
  * All processes of a service on one machine may use the same folder; they are one device. Each machine needs its own.
  */
 
-import { hostname, uptime } from "node:os";
+import { hostname } from "node:os";
 import { type CheckOptions, checkBy } from "./check.js";
-import { Client, checkProduct, isLabel, type Options as CommonOptions } from "./client.js";
-import { deviceCodeOf, NO_PROJECT } from "./devicelicense.js";
+import { type Client, checkProduct, isLabel, type Options as CommonOptions } from "./client.js";
+import { deviceCodeOf, namedDevice, NO_PROJECT } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
-import { whenIdle } from "./ending.js";
 import { sendAtExit } from "./exit.js";
 import { machineParts } from "./facts.js";
 import { openFolder } from "./folder.js";
 import { peek } from "./grant.js";
 import { defaultFolder, makeDefaultFolder } from "./home.js";
-import { adoptLeftovers } from "./leftovers.js";
-import { fileBoard } from "./lock.js";
-import { inTurn } from "./platform.js";
+import { openDevice, sendFormer } from "./opening.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 import { licenseOf } from "./state.js";
 import { nodeWay } from "./way.js";
@@ -31,19 +28,9 @@ export interface Options extends CommonOptions {
 
 /** Opens the license state in a folder. It does not wait for a server. */
 export async function open(options: Options): Promise<Client> {
-  const store = await openFolder(options.dir);
-  try {
-    await adoptLeftovers(options.dir, store).catch(() => undefined); // on a full disk, they wait for the next start
-    const client = await Client.start(options, {
-      store, deployment: "server", bootClock: () => uptime() * 1000, machine: machineParts(), turn: inTurn(),
-      atExit: whenIdle, board: fileBoard(options.dir),
-    });
-    store.watch(() => void client.refresh().catch(() => undefined)); // such as a seat that another process borrows
-    return client;
-  } catch (error) {
-    await store.close();
-    throw error;
-  }
+  const client = await openDevice(options, namedDevice(options.licenseKey));
+  void sendFormer(options);
+  return client;
 }
 
 export interface StartOptions extends CommonStartOptions {

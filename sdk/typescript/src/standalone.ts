@@ -81,9 +81,10 @@ export class Standalone extends Holder {
     return `${this.grant?.item} ${this.#serial} ${this.grant?.issued.getTime()}`;
   }
 
-  #leftIn({ spent = [] }: State): number {
+  #leftIn({ spent = [], spentUntil }: State): number {
     if (this.grant?.credit === 0) return Infinity;
     if (!this.grant || !this.store.keeps) return 0; // without a store, each visit would have all uses again
+    if (spentUntil && this.grant.issued.getTime() <= spentUntil) return 0;
     return Math.max(0, this.grant.credit - (spent.find(({ name }) => name === this.#name)?.uses ?? 0));
   }
 

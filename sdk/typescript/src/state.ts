@@ -70,6 +70,8 @@ export interface State {
   borrowers?: { of: string; item: number; until: number }[];
   /** What was used under device licenses, each until its end in milliseconds. */
   spent?: { name: string; uses: number; until: number }[];
+  /** Device licenses that were issued until this time, in milliseconds, have no uses left: their counts were lost. */
+  spentUntil?: number;
   clock: Times;
 }
 

@@ -124,6 +124,12 @@ test.skipIf(spawnSync(CONTAINER[0]!, [...CONTAINER.slice(1), "true"]).status !==
     .toEqual({ end: 143, out: "1\n", errors: "", sent: 11 });
 });
 
+test("an exit right after the folder was deleted loses nothing", async () => {
+  const dir = newDir();
+  const remove = `(await import("node:fs")).rmSync(${JSON.stringify(dir)}, { recursive: true, maxRetries: 5 });`;
+  expect(await run(`${COUNT} ${remove} process.exit();`, { dir })).toMatchObject({ sent: 11 });
+});
+
 test("the SDK can be turned into CommonJS, which has no import.meta", () => {
   const { warnings } = buildSync({ entryPoints: [DIST], bundle: true, platform: "node", format: "cjs", write: false });
   expect(warnings.map(({ text }) => text)).toEqual([]);
