@@ -18,7 +18,8 @@ beforeAll(async () => {
   server = await Server.start(`
 - {ItemId: ends, Product: ENDS, ChargeWay: scan, Quota: 500, Start: 2026-01-01, Expiry: ${lastDay}, Grace: 2d,
    OfflineFor: 30d}
-- {ItemId: endless, Product: ENDLESS, ChargeWay: scan, Quota: 500, Start: 2026-01-01, Expiry: never, OfflineFor: 1d}`);
+- {ItemId: endless, Product: ENDLESS, ChargeWay: scan, Quota: 500, Start: 2026-01-01, Expiry: never, OfflineFor: 1d}
+- {ItemId: bound, Product: BOUND, ChargeWay: scan, Quota: 500, Start: 2026-01-01, Expiry: never, Machine: bound}`);
 });
 afterAll(() => server.close());
 
@@ -36,6 +37,7 @@ class Device extends MemoryStore {
   writes = 0;
   refused = 0;
   events: string[] = [];
+  parts: string[][] = [];
 
   override update<T>(change: (state: State) => T): Promise<T> {
     this.writes++;
@@ -48,7 +50,7 @@ class Device extends MemoryStore {
       this.online ? fetch(...request) : Promise.reject(new Error(`ECONNREFUSED ${++this.refused}`));
     const bootClock = () => performance.now() + this.ahead;
     const client = await Client.start({ licenseKey, vendorKey, use: { product }, fetch: post, ...options }, {
-      store: Object.assign(this, { keeps: true }), deployment: "server", bootClock, machine: [], turn: inTurn(),
+      store: Object.assign(this, { keeps: true }), deployment: "server", bootClock, machine: this.parts, turn: inTurn(),
     });
     clients.push(client);
     const kinds: EventKind[] = ["renewed", "in-grace", "ended", "used-up"];
@@ -82,11 +84,11 @@ test("grace and end come offline by the timer, and once", async () => {
   device.online = false;
   device.ahead += client.grant!.expires!.getTime() - client.now - 300;
   client.on("renewed", () => undefined); // it looks at the clock, which has jumped
-  await device.saw(`in-grace: the license expired on ${lastDay} UTC`, `ended: the grant ended on ${lastDay} UTC`);
+  await device.saw(`in-grace: the license expired on ${lastDay}; its last`, `ended: the grant ended at ${day(3)} 00:00:00 UTC`);
   device.ahead += 3 * DAY_MS;
   client.wake();
   await device.saw();
-  expect(client.reason).toMatchObject({ code: "grant-over", what: `the license ended on ${lastDay} UTC` });
+  expect(client.reason).toMatchObject({ code: "grant-over", what: `the license ended on ${lastDay}` });
   await client.close();
   await device.open("ENDS");
   await device.saw("ended"); // it held before the start
@@ -122,7 +124,7 @@ test("without a server, the error names the reason first, and work goes on only 
   await (await device.licensed("ENDLESS")).close();
   expect(await offline()).toBe(`${silent}; work goes on while the grant is valid`);
   device.ahead = 2 * DAY_MS;
-  expect(await offline()).toMatch(/^the grant ended on .* UTC, and no license server answered .*: check the network$/);
+  expect(await offline()).toMatch(/^the grant ended at .* UTC, and no license server answered .*: check the network$/);
 });
 
 test("a used-up quota is told, and the grant stays valid", async () => {
@@ -143,7 +145,7 @@ test("a freed seat that another device has taken ends the grant, also for the ne
   const other = await new Device().licensed("SEAT");
   await client.add("");
   await client.send();
-  await device.saw("ended: the operator freed this device's seat", "used-up");
+  await device.saw("ended: the operator freed this device's seat", "used-up: all seats are taken");
   expect([client.reason?.code, client.problem?.code]).toEqual(["no-license", 120]);
   await client.close();
   await other.release();
@@ -151,6 +153,26 @@ test("a freed seat that another device has taken ends the grant, also for the ne
   expect(next.valid).toBe(false);
   await expect.poll(() => next.valid).toBe(true); // it checks in by itself
   await next.release();
+});
+
+test("a grant holds while its disk and card are there, and the reason names facts that can't be read", async () => {
+  const device = new Device();
+  const on = (disks: string[], cards: string[]) => {
+    device.parts = [["id"], ["cpu"], disks, cards];
+    return device.open("BOUND");
+  };
+  const first = await on(["a", "b"], ["card"]);
+  const { machine } = await first.checkIn();
+  await first.close();
+  const docked = await on(["b", "a"], ["dock", "card"]);
+  expect([docked.valid, docked.deviceCode]).toEqual([true, first.deviceCode]);
+  expect((await docked.checkIn()).machine).toBe(machine);
+  await docked.close();
+  device.online = false;
+  expect((await on([], [])).reason).toMatchObject({
+    code: "copied", what: "the license is bound to this machine's board or disk and network card, which can't be read now",
+  });
+  expect((await on(["c"], ["dock"])).reason?.what).toBe("the grant was given to another machine");
 });
 
 test("an adder counts in memory, keeps its sums when the disk is full, and loses none at the close", async () => {

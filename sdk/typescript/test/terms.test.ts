@@ -76,7 +76,7 @@ test("start waits for a seat, until it is aborted, the time is over or it has on
   const aborted = { signal: stop.signal, onPosition: () => stop.abort("no") };
   await expect(started(key, "Cad", { dir, waitForSeat: 60_000, ...aborted })).rejects.toBe("no");
   await expect(started(key, "Cad", { dir, waitForSeat: 300 }))
-    .rejects.toMatchObject({ code: 120, what: "no seat came free: waited 0.3 s, at position 1 of the queue" });
+    .rejects.toMatchObject({ code: 120, what: "no seat came free within 0.3 s; this device was at position 1 of the queue" });
   expect((await started(key, "Cad", { dir, waitForSeat: 60_000, onPosition })).valid).toBe(true);
   expect(positions).toEqual([1]);
   await expect(started(key, "Cad", { waitForSeat: -1 })).rejects.toThrow(RangeError);
