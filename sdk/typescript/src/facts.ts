@@ -31,4 +31,6 @@ export function machineParts(): string[][] {
 }
 
 const serialOf = (disk: string): string =>
-  ["device/wwid", "wwid", "device/serial", "serial"].map((file) => read(`/sys/block/${disk}/${file}`)).find(Boolean) ?? "";
+  ["device/wwid", "wwid", "device/serial", "serial"]
+    .map((file) => read(`/sys/block/${disk}/${file}`))
+    .find(Boolean) ?? "";

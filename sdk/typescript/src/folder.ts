@@ -88,6 +88,9 @@ function parse(path: string, bytes: Uint8Array): State {
   throw new MusterError("not-kept", `${path} is damaged, or of a later version`, "move it away to start as a new device; usage in it that was not sent is lost");
 }
 
+const wasDeleted = (path: string): MusterError =>
+  new MusterError("deleted", DIRECTORY_DELETED(path), DIRECTORY_DELETED_REMEDY);
+
 const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === "ENOENT";
 
 class FolderStore implements Folder {
@@ -202,7 +205,7 @@ class FolderStore implements Folder {
     if (!(await replace(this.dir, this.#name, bytes, lock, () => stored.add(state)))) return false;
     const deleted = this.#deleted;
     [this.#last, this.#deleted] = [{ bytes, uuid: state.uuid }, undefined];
-    if (deleted) this.#watcher?.restored(new MusterError("deleted", DIRECTORY_DELETED(deleted), DIRECTORY_DELETED_REMEDY));
+    if (deleted) this.#watcher?.restored(wasDeleted(deleted));
     return true;
   }
 

@@ -17,7 +17,7 @@ import { inTurn } from "./platform.js";
 export async function openDevice(options: Options, uuid?: Bytes): Promise<Client> {
   const [store, board] = [await openFolder(options.dir, uuid), fileBoard(options.dir)];
   try {
-    if (!uuid) await adoptLeftovers(options.dir, store).catch(() => undefined); // on a full disk, they wait for the next start
+    if (!uuid) await adoptLeftovers(options.dir, store).catch(() => undefined); // on a full disk, they wait
     const client = await Client.start(options, {
       store, deployment: "server", bootClock: () => uptime() * 1000, machine: machineParts(), turn: inTurn(),
       atExit: whenIdle, board,

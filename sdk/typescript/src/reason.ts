@@ -98,7 +98,8 @@ export function reasonOf(standing: Standing): MusterError | undefined {
   const { grant, now, left, machine, deviceCode, fault } = standing;
   if (!grant) return fault ?? withRefusal(noGrant(standing), standing);
   if (!sameMachine(grant.machine, machine)) {
-    return factsUnreadable(grant, machine) ?? new MusterError("copied", OTHER_MACHINE, OTHER_MACHINE_REMEDY, grant.item);
+    const unreadable = factsUnreadable(grant, machine);
+    return unreadable ?? new MusterError("copied", OTHER_MACHINE, OTHER_MACHINE_REMEDY, grant.item);
   }
   if (now >= grant.activeUntil.getTime()) return withRefusal(grantOver(grant, standing), standing);
   return left > 0 ? undefined : creditUsed(grant, deviceCode);

@@ -49,9 +49,12 @@ async function afterSuspend(product: string) {
   return { client, holder, events, onPosition };
 }
 
-test("a client that wakes up without its seat waits in the queue", async () => {
+test("a client that wakes up without its seat waits in the queue, and sends meanwhile", async () => {
   const { client, holder, events, onPosition } = await afterSuspend("sleeps");
   expect(client.reason?.what).toMatch(/, and all seats are taken; this device waits for a seat, at position 1 /);
+  await client.add("");
+  client.wake();
+  await expect.poll(() => client.unsent).toBe(0);
   await holder.release();
   await expect.poll(() => events.slice(3)).toEqual(["renewed"]);
   expect([client.valid, onPosition.mock.calls]).toEqual([true, []]);
