@@ -63,6 +63,6 @@ test.skipIf(!chromiumPath())("a component follows the start, the counts and the 
   for (let i = 0; i < 3; i++) await page.click("button");
   await shows("", "Scan (3 not sent)");
   await shows("license.then((client) => client.send())", "Scan (0 not sent)");
-  await shows("license.then((client) => (show(client), client.release()))", "this device has no grant");
+  await shows("license.then((client) => (show(client), client.release()))", "nothing was granted yet");
   expect([server.uses("scans"), complaints]).toEqual([3, []]);
 });
