@@ -22,10 +22,12 @@ import muster.client.internal.Events;
 import muster.client.internal.Faults;
 import muster.client.internal.Problems;
 import muster.client.internal.Repeats;
+import muster.client.internal.Sentences;
 import muster.client.internal.Session;
 import muster.client.internal.Setup;
 import muster.client.internal.Standing;
 import muster.client.internal.Threads;
+import muster.client.internal.Timing;
 import muster.client.internal.Waiter;
 import muster.client.internal.net.Call;
 import muster.client.internal.wire.Bytes;
@@ -46,11 +48,8 @@ import muster.client.internal.wire.Line;
  */
 public final class Client implements AutoCloseable {
   private static final String VERSION = "0.4.0-dev";
-  private static final long DEFAULT_MILLIS = 10_000;
-  /** How long a start waits for a renewal while the stored grant is valid. */
-  private static final long RENEW_MILLIS = 2_000;
   /** How long the end of a program waits for the server [SDK-7]. */
-  private static final Duration FAREWELL = Duration.ofSeconds(5);
+  private static final Duration FAREWELL = Duration.ofMillis(Timing.LAST_SEND_MILLIS);
 
   final Repeats repeats = new Repeats(System::nanoTime);
   final List<Adder> adders = new CopyOnWriteArrayList<>();
@@ -107,7 +106,7 @@ public final class Client implements AutoCloseable {
     if (standing.valid() && standing.now < session.renewAt(standing)) {
       return;
     }
-    Call call = standing.valid() ? new Call(RENEW_MILLIS, 0) : new Call(millis, millis);
+    Call call = standing.valid() ? new Call(Timing.START_RENEWAL_MILLIS, 0) : new Call(millis, millis);
     try {
       if (standing.left == 0) {
         session.send(call); // a report brings new credit
@@ -247,7 +246,7 @@ public final class Client implements AutoCloseable {
     if (timeout.isNegative() || timeout.compareTo(Duration.ofDays(1)) > 0) {
       throw Faults.of(Code.BAD_TIMEOUT, "a time of " + timeout + " is out of range");
     }
-    return timeout.toMillis() == 0 ? DEFAULT_MILLIS : timeout.toMillis();
+    return timeout.toMillis() == 0 ? Timing.CALL_TIMEOUT_MILLIS : timeout.toMillis();
   }
 
   /** Tells the listeners what is new. */
@@ -334,13 +333,13 @@ public final class Client implements AutoCloseable {
 
   /** An adder that writes its sums once a second. */
   public Adder adder() {
-    return adder(Duration.ofSeconds(1));
+    return adder(Duration.ZERO);
   }
 
   /** An adder that writes its sums once an interval. A process that is killed loses that much. */
   public Adder adder(Duration interval) {
     Adder adder = new Adder(this, session);
-    adder.flushedBy(every(interval.isZero() ? 1000 : millis(interval), adder::flush));
+    adder.flushedBy(every(interval.isZero() ? Timing.ADDER_INTERVAL_MILLIS : millis(interval), adder::flush));
     adders.add(adder);
     finishAtShutdown();
     return adder;
@@ -510,7 +509,7 @@ public final class Client implements AutoCloseable {
       }
     } catch (MusterException e) {
       if (session.unsent() > 0) {
-        throw prefixed("usage is kept on disk for the next run: ", e);
+        throw prefixed(Sentences.UNSENT + ": ", e);
       } else if (!Faults.isAway(e) && e.code() != Code.SEAT_FREED) { // the next run asks for another seat
         throw e;
       }

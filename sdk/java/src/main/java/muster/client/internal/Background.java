@@ -12,9 +12,6 @@ import muster.client.internal.wire.Line;
 public final class Background {
   /** For a long backlog. Each server is asked once. */
   private static final long ROUND_MILLIS = 120_000;
-  private static final long PAUSE_MIN = 1000;
-  /** Java's timers stand still while the machine sleeps, so the clock is read again after this time. */
-  private static final long LOOK_MILLIS = 10_000;
 
   private final Session session;
   private final Consumer<MusterException> problems;
@@ -101,10 +98,10 @@ public final class Background {
     int failed = countFailure(answered);
     boolean safe = standing.valid() && !standing.runsLow() && standing.grant.activeUntil * 1000 > standing.now + slot;
     if (!answered && !safe) {
-      long least = PAUSE_MIN << Math.min(failed - 1, 8);
+      long least = Timing.RETRY_FIRST_MILLIS << Math.min(failed - 1, 8);
       pause = least + ThreadLocalRandom.current().nextLong(least / 2);
     }
-    return standing.now + Math.max(PAUSE_MIN, Math.min(pause, slot));
+    return standing.now + Math.max(Timing.RETRY_FIRST_MILLIS, Math.min(pause, slot));
   }
 
   private synchronized int countFailure(boolean answered) {
@@ -120,7 +117,7 @@ public final class Background {
         if (stopped || hurried) {
           return;
         }
-        wait(Math.min(rest, LOOK_MILLIS));
+        wait(Math.min(rest, Timing.LOOK_MILLIS));
       }
       rest = time - session.standing().now;
     }

@@ -56,7 +56,7 @@ public final class Events {
     byte[] present = standing.grant == null ? null : standing.grant.signed;
     List<Event> news = new ArrayList<>();
     if (grant != null && present != null && !Arrays.equals(grant, present) && !listeners.isEmpty()) {
-      news.add(new Event(Kind.RENEWED, "the grant was renewed"));
+      news.add(new Event(Kind.RENEWED, Sentences.RENEWED));
     }
     Map<Kind, Event> before = holding;
     grant = present;
@@ -69,8 +69,8 @@ public final class Events {
     Map<Kind, Event> conditions = new EnumMap<>(Kind.class);
     if (standing.inGrace()) {
       long expiry = standing.grant.proof.expiry;
-      put(conditions, Kind.IN_GRACE, "the license expired on " + Standing.lastDay(expiry)
-          + "; its last day of grace is " + Standing.lastDay(expiry + standing.grant.proof.grace));
+      put(conditions, Kind.IN_GRACE, String.format(Sentences.IN_GRACE, Standing.lastDay(expiry),
+          Standing.lastDay(expiry + standing.grant.proof.grace)));
     }
     if (standing.over() || standing.seatLost) {
       put(conditions, Kind.ENDED, standing.reason().text());

@@ -80,14 +80,14 @@ public final class Faults {
       case NOT_GENUINE: return "ask the vendor; the license server may have been tampered with";
       case BAD_DIRECTORY: return "give a directory on a local disk that this user may write to, or set XDG_STATE_HOME";
       case DISK_FAILED: return "free some space or repair the disk, and call again";
-      case SPOOL_FULL: case CREDIT_USED: return "connect to the license server, and send the waiting usage";
+      case SPOOL_FULL: case CREDIT_USED: return Sentences.CREDIT_USED_REMEDY;
       case NEWER_FILES: return "update the application, or give it another directory";
       case TOO_MANY_PROCESSES: return "continue or end the stopped process";
       case COPIED:
         return "ask a person whether the other machine goes on, then open again with another choice for copies";
       case CLOSED: return "open a new client";
-      case NO_GRANT: return "check in first";
-      case GRANT_OVER: return "check in again";
+      case NO_GRANT: return Sentences.NO_GRANT_REMEDY;
+      case GRANT_OVER: return Sentences.GRANT_ENDED_REMEDY;
       case NO_SUCH_MODULE: return "name a module of the grant, and ask for it when the client is opened";
       case UNREACHABLE: return "check the network and the addresses of the license key";
       case SERVER_BUSY: return "try again later";

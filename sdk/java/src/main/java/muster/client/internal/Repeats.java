@@ -10,7 +10,7 @@ import muster.client.internal.wire.Crypto;
 
 /** Hashes of the codes that were read in the last three seconds. */
 public final class Repeats {
-  private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(Timing.CODE_REPEAT_MILLIS);
   private static final int CODES_MAX = 4096;
 
   private final LongSupplier nanos;

@@ -26,8 +26,6 @@ final class Sender {
   /** Answers in a row that decide nothing. Other processes of the device cause some. */
   private static final int VAIN_MAX = 32;
   private static final int BORROW_TRIES = 3;
-  /** How long a running application goes without an exchange that could bring a revision. */
-  private static final long REFRESH_MILLIS = 86_400_000;
 
   private final Device device;
   private final Link link;
@@ -113,7 +111,7 @@ final class Sender {
     }
     long newest = device.store.read(state -> state.revisionOf(grant.item));
     boolean revised = newest > Math.max(revisionAsked, new GrantSummary(grant.signed).revision);
-    if (revised || standing.now >= Math.max(grant.issued * 1000, refreshed) + REFRESH_MILLIS) {
+    if (revised || standing.now >= Math.max(grant.issued * 1000, refreshed) + Timing.REFRESH_MILLIS) {
       link.exchange(call, new Request(Request.PING));
       refreshed = standing.now;
       revisionAsked = newest;
@@ -325,7 +323,7 @@ final class Sender {
       machineSent = true;
       noRoom = answer.code == Code.LIMIT_EXCEEDED.number ? Faults.refusal(answer).text() : null;
     } else if (request.type == Request.REPORT && answer.type == Answer.ACCEPTED) {
-      noRoom = answer.quotaUsedUp ? Refusals.of(Code.LIMIT_EXCEEDED.number)[0] : null;
+      noRoom = answer.quotaUsedUp ? Sentences.QUOTA_USED_UP : null;
       noteReport(request.item);
     }
   }

@@ -32,13 +32,6 @@ import muster.client.internal.wire.VerifiedGrant;
  * Under a device license there is no link and no sender.
  */
 public final class Session {
-  /** The time of an exchange, which a renewal needs before the grant ends. */
-  private static final long EXCHANGE_MILLIS = 10_000;
-  /** A borrowed grant is renewed only so long before its end. */
-  private static final long BORROW_RENEWAL_MILLIS = 5 * 60_000;
-  /** The time over which a fleet asks for the quota of a new period. */
-  private static final long PERIOD_SPREAD_MILLIS = 10 * 60_000;
-
   /** Calls that wait for a seat. */
   final AtomicInteger waiters = new AtomicInteger();
   private final CountDownLatch closing = new CountDownLatch(1);
@@ -154,14 +147,14 @@ public final class Session {
       return 0;
     }
     long life = (grant.activeUntil - grant.issued) * 1000;
-    long room = Math.max(1, life / 2 - Math.min(EXCHANGE_MILLIS, life / 4));
+    long room = Math.max(1, life / 2 - Math.min(Timing.CALL_TIMEOUT_MILLIS, life / 4));
     long draw = new Reader(Crypto.sha256(grant.signed)).u64() >>> 1;
     long moment = grant.issued * 1000 + life / 2 + draw % room;
     long first = standing.nextStart(grant.issued);
     if (first < moment) {
-      moment = Math.min(moment, first + draw % PERIOD_SPREAD_MILLIS);
+      moment = Math.min(moment, first + draw % Timing.PERIOD_SPREAD_MILLIS);
     }
-    return grant.borrowed ? Math.max(moment, grant.activeUntil * 1000 - BORROW_RENEWAL_MILLIS) : moment;
+    return grant.borrowed ? Math.max(moment, grant.activeUntil * 1000 - Timing.LOAN_RENEWAL_MILLIS) : moment;
   }
 
   /** Whether a check-in would tell the server something. Grants may last for months. */
@@ -347,7 +340,7 @@ public final class Session {
   private MusterException withStanding(MusterException away) {
     Standing standing = standing();
     String text = standing.valid() || !standing.knowsGrant() ? "" : standing.reason().text() + ", and ";
-    String remedy = standing.valid() ? "; work goes on while the grant is valid" : "";
+    String remedy = standing.valid() ? "; " + Sentences.WORK_GOES_ON : "";
     MusterException told = new MusterException(away.code(), text + away.text(), away.remedy() + remedy, away.item());
     told.initCause(away.getCause());
     return told;

@@ -2,6 +2,8 @@ package muster.client.internal;
 
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
 import muster.client.Code;
 import muster.client.MusterException;
 import muster.client.internal.host.Unreadable;
@@ -12,7 +14,8 @@ import muster.client.internal.wire.VerifiedGrant;
 
 /** A device's grant and credit at one moment, and what follows from them. */
 public final class Standing {
-  static final String SEAT_LOST = "the operator freed this device's seat, and the license server gave it no new one";
+  private static final DateTimeFormatter MOMENT =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   /** Null if there is none. */
   public final VerifiedGrant grant;
@@ -116,24 +119,24 @@ public final class Standing {
     } else if (revoked) {
       return Faults.revoked();
     } else if (seatLost) {
-      return new MusterException(Code.NO_GRANT, SEAT_LOST, "ask the operator for a seat, and check in again", "");
+      return new MusterException(Code.NO_GRANT, Sentences.SEAT_FREED, Sentences.SEAT_FREED_REMEDY, "");
     } else if (grant == null) {
       return fault == null ? noGrant()
           : new MusterException(fault.number(), fault.text(), fault.remedy(), fault.item());
     } else if (!thisMachine && unreadable != null) {
       return unreadable.asError(Code.COPIED, "the grant can't be verified", grant.itemName());
     } else if (!thisMachine) {
-      return new MusterException(Code.COPIED, "the grant was given to another machine",
-          "check in: this machine needs a grant of its own", grant.itemName());
+      return new MusterException(Code.COPIED, Sentences.OTHER_MACHINE, Sentences.OTHER_MACHINE_REMEDY,
+          grant.itemName());
     } else if (over() && grant.deviceLicense) {
-      return new MusterException(Code.GRANT_OVER, "the device license ended on " + lastDay(grant.activeUntil),
-          newLicense(deviceCode), grant.itemName());
+      return new MusterException(Code.GRANT_OVER,
+          String.format(Sentences.DEVICE_LICENSE_ENDED, lastDay(grant.activeUntil)), newLicense(deviceCode), grant.itemName());
     } else if (licenseOver()) {
-      return new MusterException(Code.GRANT_OVER, "the license ended on " + lastDay(grant.proof.expiry),
-          "have the operator import a renewed license file", grant.itemName());
+      return new MusterException(Code.GRANT_OVER, String.format(Sentences.LICENSE_ENDED, lastDay(grant.proof.expiry)),
+          Sentences.LICENSE_ENDED_REMEDY, grant.itemName());
     } else if (over()) {
-      return Faults.about(grant.itemName(), Code.GRANT_OVER, "the grant ended at "
-          + Instant.ofEpochSecond(grant.activeUntil));
+      return Faults.about(grant.itemName(), Code.GRANT_OVER,
+          String.format(Sentences.GRANT_ENDED, MOMENT.format(Instant.ofEpochSecond(grant.activeUntil))));
     }
     return usedUp();
   }
@@ -144,7 +147,7 @@ public final class Standing {
   }
 
   static MusterException usesSpent(VerifiedGrant license, long left, String deviceCode) {
-    String text = "the device license has " + (left == 0 ? "no" : "only " + left) + " uses left";
+    String text = left == 0 ? Sentences.DEVICE_LICENSE_USED_UP : "the device license has only " + left + " uses left";
     return new MusterException(Code.CREDIT_USED, text, newLicense(deviceCode), license.itemName());
   }
 
@@ -153,12 +156,12 @@ public final class Standing {
   }
 
   public static MusterException noGrant() {
-    return Faults.of(Code.NO_GRANT, "nothing was granted yet");
+    return Faults.of(Code.NO_GRANT, Sentences.NO_GRANT);
   }
 
   static MusterException creditUsed(VerifiedGrant grant, long left) {
     return Faults.about(grant.itemName(), Code.CREDIT_USED, left == 0
-        ? "the device has used all that was set aside for it" : "the device has only " + left + " uses left");
+        ? Sentences.CREDIT_USED : "the device has only " + left + " uses left");
   }
 
   /** The day, in UTC, of the last second before an end. */

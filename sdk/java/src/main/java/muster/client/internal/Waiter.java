@@ -16,9 +16,6 @@ import muster.client.internal.net.Call;
 public final class Waiter {
   /** A place is lost after 15 seconds without a request, so neither a request nor a pause may take long. */
   private static final long REQUEST_MILLIS = 5_000;
-  private static final long PAUSE_MIN = 50;
-  private static final long PAUSE_MAX = 10_000;
-  private static final long RETRY_MILLIS = 1_000;
   /** What a check-in can say. */
   private static final Duration LONGEST = Duration.ofSeconds(0xffffffffL);
 
@@ -72,14 +69,15 @@ public final class Waiter {
         if (!Faults.isAway(e)) {
           throw e;
         }
-        pause = RETRY_MILLIS + ThreadLocalRandom.current().nextLong(RETRY_MILLIS / 2);
+        pause = Timing.QUEUE_RETRY_MILLIS + ThreadLocalRandom.current().nextLong(Timing.QUEUE_RETRY_MILLIS / 2);
       }
     }
     String waited = String.valueOf(Math.round(millis / 100.0) / 10.0).replaceFirst("\\.0$", "");
     String cause = wish.limitsProject ? "; " + refusal.text() : "";
-    String remedy = wish.limitsProject ? refusal.remedy() : Faults.LARGER_QUOTA;
-    throw new MusterException(Code.LIMIT_EXCEEDED, "no seat came free: waited " + waited + " s, at position "
-        + position + " of the queue" + cause, "wait longer, or " + remedy, refusal.item());
+    String remedy = wish.limitsProject ? "or " + refusal.remedy()
+        : "have the operator free seats, or " + Faults.LARGER_QUOTA;
+    String text = String.format(Sentences.NO_SEAT_CAME_FREE, waited, position) + cause;
+    throw new MusterException(Code.LIMIT_EXCEEDED, text, "wait longer, " + remedy, refusal.item());
   }
 
   private long left() {
@@ -87,7 +85,7 @@ public final class Waiter {
   }
 
   private long askAgain() {
-    return Math.min(PAUSE_MAX, Math.max(PAUSE_MIN, wish.askAgain));
+    return Math.min(Timing.QUEUE_PAUSE_MAX_MILLIS, Math.max(Timing.QUEUE_PAUSE_MIN_MILLIS, wish.askAgain));
   }
 
   private boolean isTurn() {

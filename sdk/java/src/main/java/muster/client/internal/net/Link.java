@@ -11,6 +11,7 @@ import muster.client.MusterException;
 import muster.client.Platform;
 import muster.client.internal.Faults;
 import muster.client.internal.Threads;
+import muster.client.internal.Timing;
 import muster.client.internal.wire.Answer;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Handshake;
@@ -25,7 +26,7 @@ public final class Link {
   private static final long ROUND_MILLIS = 10_000;
   private static final long PAUSE_MAX_MILLIS = 15_000;
   /** On a standby, before the mains are tried again [CLI-7]. */
-  private static final long STANDBY_NANOS = TimeUnit.MINUTES.toNanos(5);
+  private static final long STANDBY_NANOS = TimeUnit.MILLISECONDS.toNanos(Timing.MAIN_RETRY_MILLIS);
   /** For a node that the license key lacks: devices may have no way to it. */
   private static final long OTHER_NODE_MILLIS = 2_000;
   /** How long a report is tried by datagram before TCP, and how long while the client closes. */
