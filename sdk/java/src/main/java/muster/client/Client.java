@@ -64,6 +64,8 @@ public final class Client implements AutoCloseable {
   private volatile boolean finished;
   private ScheduledExecutorService timer;
   private Future<?> watch;
+  /** A release has stopped the background work, which goes on with the next grant. */
+  private volatile boolean paused;
 
   private Client(Setup setup, boolean printsProblems) {
     session = new Session(setup);
@@ -100,6 +102,9 @@ public final class Client implements AutoCloseable {
 
   /** Checks in if the application can't work without that. A short program would never renew in the background. */
   private void getGrant(long millis, Options options) {
+    if (!options.waitForSeat.isZero()) {
+      session.waitForLostSeats();
+    }
     Standing standing = standing();
     Waiter waiter =
         new Waiter(session, standing.valid() ? Duration.ZERO : options.waitForSeat, options.onPosition, problems);
@@ -202,13 +207,14 @@ public final class Client implements AutoCloseable {
   /**
    * Asks the server for a grant, and waits in its queue if all seats are taken. When that time is over, the code is
    * {@link Code#LIMIT_EXCEEDED}. Closing the client or interrupting the thread ends the wait with {@link Code#CLOSED}.
+   * Once such a call has got a seat, the background work waits in the queue whenever the seat is lost.
    *
    * @param timeout for reaching a server at first
    * @param onPosition gets the position in the queue, from 1, whenever it changes; it may be null
    */
   public Grant checkIn(Duration timeout, Duration waitForSeat, IntConsumer onPosition) {
     talk(timeout, new Waiter(session, waitForSeat, onPosition, problems)::checkIn);
-    return grant();
+    return resume();
   }
 
   /** Borrows the seat until the end of a day in UTC, see {@link #borrow(Instant, Duration)}. */
@@ -230,15 +236,25 @@ public final class Client implements AutoCloseable {
       throw Faults.of(Code.BAD_OPTION, "a seat can't be borrowed until " + until);
     }
     talk(timeout, call -> session.borrow(call, until.getEpochSecond(), problems));
+    return resume();
+  }
+
+  /** Returns the grant that a call has brought, and lets the background work renew it. */
+  private Grant resume() {
+    if (paused) {
+      start();
+    }
     return grant();
   }
 
   private void talk(Duration timeout, Consumer<Call> work) {
     long millis = millis(timeout);
+    changed(); // the end of a grant is told before what the call brings
     try {
       work.accept(new Call(millis, millis));
     } finally {
       changed();
+      wakeBackground();
     }
   }
 
@@ -252,9 +268,18 @@ public final class Client implements AutoCloseable {
   /** Tells the listeners what is new. */
   private void changed() {
     try {
-      events.look();
+      if (events.look()) {
+        wakeBackground();
+      }
     } catch (MusterException closedMeanwhile) {
       // A closed client has no events.
+    }
+  }
+
+  private void wakeBackground() {
+    Background working = background;
+    if (working != null) {
+      working.wake();
     }
   }
 
@@ -400,6 +425,7 @@ public final class Client implements AutoCloseable {
     synchronized (this) {
       if (background == null && !closed.get()) {
         background = new Background(session, problems, this::changed, threads);
+        paused = false;
       }
     }
   }
@@ -430,6 +456,7 @@ public final class Client implements AutoCloseable {
     session.needServer("release");
     adders.forEach(Adder::flush);
     boolean worked = stopBackground();
+    paused |= worked;
     try {
       talk(timeout, session::release);
     } catch (MusterException e) {

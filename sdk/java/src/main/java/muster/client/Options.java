@@ -159,7 +159,8 @@ public final class Options {
 
   /**
    * As {@link #waitForSeat(Duration)}. The callback gets the position in the queue, from 1, whenever it changes.
-   * Interrupting the thread ends the wait with {@link Code#CLOSED}.
+   * Interrupting the thread ends the wait with {@link Code#CLOSED}. If the seat is lost later, the background work
+   * waits again, and tells its position by {@link Event.Kind#QUEUED}.
    */
   public Options waitForSeat(Duration longest, IntConsumer position) {
     waitForSeat = Objects.requireNonNull(longest);

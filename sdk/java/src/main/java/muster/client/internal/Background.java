@@ -1,12 +1,13 @@
 package muster.client.internal;
 
+import java.util.Arrays;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import muster.client.Code;
 import muster.client.MusterException;
 import muster.client.internal.net.Call;
-import muster.client.internal.wire.Line;
+import muster.client.internal.wire.VerifiedGrant;
 
 /** A thread that sends usage once a slot, and renews the grant when that is due. It keeps no program from ending. */
 public final class Background {
@@ -16,17 +17,22 @@ public final class Background {
   private final Session session;
   private final Consumer<MusterException> problems;
   private final Runnable changed;
+  private final SeatQueue queue;
   private Call call;
   private boolean stopped;
   private boolean hurried;
+  private boolean woken;
+  /** The grant that this thread has last acted on; null for none. */
+  private VerifiedGrant known;
   /** Rounds in a row in which no server answered. */
   private int failures;
 
-  /** Starts it. The runnable is called after each round. */
+  /** Starts it. The runnable is called before each check-in and after each round. */
   public Background(Session session, Consumer<MusterException> problems, Runnable changed, Threads threads) {
     this.session = session;
     this.problems = problems;
     this.changed = changed;
+    queue = new SeatQueue(session, problems, this::tellAndWake, threads);
     threads.create("muster", this::run).start();
   }
 
@@ -36,9 +42,21 @@ public final class Background {
     notifyAll();
   }
 
+  /** Ends a pause early if the grant has changed: a call may have brought one that is due sooner. */
+  public synchronized void wake() {
+    woken = true;
+    notifyAll();
+  }
+
+  private void tellAndWake() {
+    changed.run();
+    wake();
+  }
+
   /** Ends it, and the call that is under way. What that has sent is sent again, and counts once. */
   public synchronized void stop() {
     stopped = true;
+    queue.leave();
     if (call != null) {
       call.cancel();
     }
@@ -54,6 +72,7 @@ public final class Background {
   private void run() {
     try {
       for (Call round = nextCall(); round != null; round = nextCall()) {
+        known = session.standing().grant;
         boolean answered = attempt(round, session::send) && attempt(round, this::renew);
         changed.run();
         waitUntil(next(answered));
@@ -66,10 +85,31 @@ public final class Background {
   /** Checks in if that is due. */
   private void renew(Call round) {
     Standing standing = session.standing();
+    known = standing.grant;
     if (session.renews() && standing.now >= session.renewAt(standing)) {
-      session.checkIn(round, problems);
+      changed.run(); // the end of a grant is told before the answer to the check-in
+      checkIn(round);
     } else if (session.renews()) {
       session.refresh(round, problems);
+    }
+  }
+
+  private void checkIn(Call round) {
+    try {
+      session.checkIn(round, problems);
+    } catch (MusterException e) {
+      known = session.standing().grant;
+      if (e.code() == Code.LIMIT_EXCEEDED && session.waitsForSeats && !session.standing().valid()) {
+        enterQueue();
+      }
+      throw e;
+    }
+    known = session.standing().grant;
+  }
+
+  private synchronized void enterQueue() {
+    if (!stopped) {
+      queue.enter(this::hurry);
     }
   }
 
@@ -93,8 +133,12 @@ public final class Background {
   /** When the next round begins, by the server's clock. It comes sooner where the work would have to stop. */
   private long next(boolean answered) {
     Standing standing = session.standing();
-    long slot = Line.SLOT_MILLIS * 3 / 4 + ThreadLocalRandom.current().nextLong(Line.SLOT_MILLIS / 2);
-    long pause = session.renewAt(standing) > standing.now ? session.renewAt(standing) - standing.now : slot;
+    long slot = Timing.RETRY_MAX_MILLIS - ThreadLocalRandom.current().nextLong(Timing.RETRY_MAX_MILLIS / 8);
+    long due = session.renewAt(standing);
+    if (due <= standing.now && standing.grant != null) { // the renewal has failed: try again when the grant ends
+      due = standing.grant.activeUntil * 1000 + ThreadLocalRandom.current().nextLong(Timing.RETRY_FIRST_MILLIS);
+    }
+    long pause = due > standing.now ? due - standing.now : slot;
     int failed = countFailure(answered);
     boolean safe = standing.valid() && !standing.runsLow() && standing.grant.activeUntil * 1000 > standing.now + slot;
     if (!answered && !safe) {
@@ -110,16 +154,40 @@ public final class Background {
     return failures;
   }
 
-  private void waitUntil(long time) throws InterruptedException {
-    long latest = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(2 * Line.SLOT_MILLIS); // the clock may go back
-    for (long rest = time - session.standing().now; rest > 0 && System.nanoTime() - latest < 0; ) {
-      synchronized (this) {
-        if (stopped || hurried) {
-          return;
-        }
-        wait(Math.min(rest, Timing.LOOK_MILLIS));
+  /** Java's timers stand still while the machine sleeps, so this reads the clock again and again. */
+  private void waitUntil(long planned) throws InterruptedException {
+    long latest = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Timing.RETRY_MAX_MILLIS); // the clock may go back
+    for (long time = planned; System.nanoTime() - latest < 0; ) {
+      Standing standing = session.standing();
+      if (standing.valid()) { // a call or another process may have got the seat
+        queue.leave();
       }
-      rest = time - session.standing().now;
+      if (!Arrays.equals(signed(standing.grant), signed(known))) {
+        known = standing.grant;
+        time = Math.min(time, dueAfterChange(standing));
+      }
+      if (time <= standing.now || !pause(Math.min(time - standing.now, Timing.LOOK_MILLIS))) {
+        return;
+      }
     }
+  }
+
+  private static byte[] signed(VerifiedGrant grant) {
+    return grant == null ? null : grant.signed;
+  }
+
+  /** Two processes may each find the other's grant outdated. They must not replace it in turns without a pause. */
+  private long dueAfterChange(Standing standing) {
+    long due = session.renewAt(standing);
+    return due > 0 || standing.grant == null ? due : (standing.now + standing.grant.activeUntil * 1000) / 2;
+  }
+
+  /** False if the pause has to end. */
+  private synchronized boolean pause(long millis) throws InterruptedException {
+    if (!stopped && !hurried && !woken) {
+      wait(millis);
+    }
+    woken = false;
+    return !stopped && !hurried;
   }
 }

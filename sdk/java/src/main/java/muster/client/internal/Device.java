@@ -33,6 +33,14 @@ class Device {
   final Programs programs;
   /** When the server last told this program the remaining uses, in unix seconds. */
   volatile long remainingAt;
+  /** The refusal of the last check-in, if the server had no room; else null. */
+  volatile MusterException noRoom;
+  /** The answer to the last report has said so. */
+  volatile boolean quotaUsedUp;
+  /** Of the background work in the server's queue; 0 while it does not wait. */
+  volatile int position;
+  /** This program has had a grant since it last joined. */
+  private boolean heldGrant;
   /** This program has released the seat. The stored grant may still serve others. */
   private volatile boolean released;
 
@@ -62,8 +70,16 @@ class Device {
   }
 
   void leave() {
-    released = true;
+    synchronized (this) {
+      released = true;
+      heldGrant = false;
+      noRoom = null;
+    }
     programs.leave();
+  }
+
+  synchronized boolean hasHeldGrant() {
+    return heldGrant;
   }
 
   void close() {
@@ -87,6 +103,7 @@ class Device {
     checked = signed;
     grant = verified;
     fault = null;
+    noRoom = null; // also where another process has got the grant
     return verified;
   }
 
@@ -104,6 +121,7 @@ class Device {
         fault = e.code() == Code.UPDATES_ENDED ? e : new MusterException(Code.NO_GRANT, e.text(), e.remedy(), e.item());
       }
     }
+    heldGrant |= !released && grant != null;
     return released ? null : grant;
   }
 

@@ -1,7 +1,9 @@
 package muster.client.internal;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +21,11 @@ public final class Events {
   /** The conditions that held at the last look. */
   private Map<Kind, Event> holding = new EnumMap<>(Kind.class);
   private byte[] grant;
+  /** The grant is gone, and an event has said that it ended or that the server has no room. */
+  private boolean missed;
+  /** One thread at a time tells these, so listeners get them in order. */
+  private final Deque<Event> untold = new ArrayDeque<>();
+  private boolean telling;
 
   public Events(Session session) {
     this.session = session;
@@ -42,26 +49,54 @@ public final class Events {
     listeners.remove(listener);
   }
 
-  /** Tells the listeners what has begun since the last look, on this thread. */
-  public void look() {
-    if (!listeners.isEmpty()) {
-      for (Event event : news()) {
-        listeners.forEach(listener -> tell(listener, event));
+  /** Tells the listeners what has begun since the last look, and returns whether there was anything. */
+  public boolean look() {
+    boolean any;
+    synchronized (this) {
+      any = !listeners.isEmpty() && untold.addAll(news());
+      if (telling || untold.isEmpty()) {
+        return any;
       }
+      telling = true;
     }
+    try {
+      for (Event event = nextUntold(); event != null; event = nextUntold()) {
+        for (Consumer<Event> listener : listeners) {
+          tell(listener, event);
+        }
+      }
+    } catch (Error ofListener) {
+      stopTelling();
+      throw ofListener;
+    }
+    return any;
+  }
+
+  private synchronized Event nextUntold() {
+    telling = !untold.isEmpty();
+    return untold.poll();
+  }
+
+  private synchronized void stopTelling() {
+    telling = false;
   }
 
   private synchronized List<Event> news() {
     Standing standing = session.standing();
     byte[] present = standing.grant == null ? null : standing.grant.signed;
     List<Event> news = new ArrayList<>();
-    if (grant != null && present != null && !Arrays.equals(grant, present) && !listeners.isEmpty()) {
+    if ((grant != null || missed) && present != null && !Arrays.equals(grant, present)) {
       news.add(new Event(Kind.RENEWED, Sentences.RENEWED));
     }
     Map<Kind, Event> before = holding;
     grant = present;
     holding = conditions(standing);
-    holding.values().stream().filter(event -> !before.containsKey(event.kind)).forEach(news::add);
+    missed = present == null && (missed || holding.containsKey(Kind.ENDED) || standing.noRoom != null);
+    for (Event event : holding.values()) {
+      if (!before.containsKey(event.kind) || before.get(event.kind).position != event.position) {
+        news.add(event);
+      }
+    }
     return news;
   }
 
@@ -72,14 +107,18 @@ public final class Events {
       put(conditions, Kind.IN_GRACE, String.format(Sentences.IN_GRACE, Standing.lastDay(expiry),
           Standing.lastDay(expiry + standing.grant.proof.grace)));
     }
-    if (standing.over() || standing.seatLost) {
-      put(conditions, Kind.ENDED, standing.reason().text());
+    if (standing.over() || standing.seatLost || standing.taken) {
+      put(conditions, Kind.ENDED, standing.cause().text());
     }
-    String noRoom = session.noRoom();
-    if (noRoom != null) {
-      put(conditions, Kind.USED_UP, noRoom);
+    if (standing.noRoom != null) {
+      put(conditions, Kind.USED_UP, standing.noRoom.text());
+    } else if (standing.quotaUsedUp) {
+      put(conditions, Kind.USED_UP, Sentences.QUOTA_USED_UP);
     } else if (standing.left == 0) {
       put(conditions, Kind.USED_UP, standing.usedUp().text());
+    }
+    if (standing.position > 0 && !standing.valid()) {
+      conditions.put(Kind.QUEUED, new Event(Kind.QUEUED, standing.queued(), standing.position));
     }
     return conditions;
   }

@@ -37,8 +37,6 @@ final class Sender {
   /** A check-in of this run has brought the label, and the mark of the machine. */
   volatile boolean labelSent;
   volatile boolean machineSent;
-  /** Why the server has no room, by its newest answers; null while it has. */
-  volatile String noRoom;
   /** The last exchange of this run that could bring a revision, and the newest revision that it has asked for. */
   private long refreshed;
   private long revisionAsked;
@@ -321,9 +319,10 @@ final class Sender {
     if (own && (answer.type == Answer.GRANTED || answer.type == Answer.REFUSED)) {
       labelSent = answer.type == Answer.GRANTED && (labelSent || request.label != null);
       machineSent = true;
-      noRoom = answer.code == Code.LIMIT_EXCEEDED.number ? Faults.refusal(answer).text() : null;
+      device.noRoom = answer.code == Code.LIMIT_EXCEEDED.number ? refusal(answer) : null;
+      device.quotaUsedUp &= answer.type != Answer.GRANTED;
     } else if (request.type == Request.REPORT && answer.type == Answer.ACCEPTED) {
-      noRoom = answer.quotaUsedUp ? Sentences.QUOTA_USED_UP : null;
+      device.quotaUsedUp = answer.quotaUsedUp;
       noteReport(request.item);
     }
   }
@@ -346,13 +345,17 @@ final class Sender {
     Standing standing = device.standing();
     boolean known = standing.grant != null && standing.grant.itemName().equals(answer.itemName);
     int way = known ? standing.grant.chargeWay : device.setup.use.chargeWay;
+    boolean seats = Use.countsSeats(way) || answer.place.length > 0;
     if (general.code() == Code.PRODUCT_MISMATCH) {
       String text = "the project has no license for \"" + device.setup.use.product + '"';
       return new MusterException(general.code(), text, general.remedy(), "");
     } else if (general.code() == Code.LIMIT_EXCEEDED && Use.metered(way) && !explained) {
       return new MusterException(general.code(), general.text(), Faults.LARGER_QUOTA, general.item());
+    } else if (general.code() == Code.LIMIT_EXCEEDED && seats && !explained) {
+      return new MusterException(general.code(), Sentences.SEATS_TAKEN, general.remedy(), general.item());
     } else if (general.code() == Code.EXPIRED && known && standing.licenseOver()) {
-      return new MusterException(general.code(), "the license has expired", standing.reason().remedy(), general.item());
+      return new MusterException(general.code(), "the license has expired", Sentences.LICENSE_ENDED_REMEDY,
+          general.item());
     }
     return general;
   }

@@ -6,9 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -33,8 +31,9 @@ import muster.client.internal.wire.VerifiedGrant;
  */
 public final class Session {
   /** Calls that wait for a seat. */
-  final AtomicInteger waiters = new AtomicInteger();
-  private final CountDownLatch closing = new CountDownLatch(1);
+  final Set<Waiter> waiters = Collections.newSetFromMap(new ConcurrentHashMap<>());
+  /** The application waits for its seats, so the background work does that too. */
+  volatile boolean waitsForSeats;
   private final Setup setup;
   private final Directory directory;
   private final ServerClock clock;
@@ -117,9 +116,14 @@ public final class Session {
     return directory.damage();
   }
 
-  /** Why the server has no room; null while it has. */
-  String noRoom() {
-    return setup.hasDeviceLicense() ? null : sender.noRoom;
+  /** From now on, the background work waits in the server's queue whenever the seat is lost. */
+  public void waitForLostSeats() {
+    waitsForSeats = true;
+  }
+
+  /** Notes the position of the background work in that queue; 0 when it has left. */
+  void notePosition(int position) {
+    withDevice(d -> d.position = position);
   }
 
   /** Asks for a new revision if that is due [SOLD-4]. The grant is still valid, so a failure is no problem. */
@@ -135,7 +139,7 @@ public final class Session {
 
   /** Whether the background work checks in. It leaves that to a call that waits for a seat. */
   boolean renews() {
-    return !setup.hasDeviceLicense() && waiters.get() == 0;
+    return !setup.hasDeviceLicense() && waiters.isEmpty();
   }
 
   /** When to check in again, by the server's clock; 0 for now. Each device has another moment [GRANT-1]. */
@@ -198,18 +202,6 @@ public final class Session {
 
   void askPosition(Call call, Wish wish) {
     talk(call, new ArrayList<>(), () -> sender.askPosition(call, wish));
-  }
-
-  /** Waits between two requests for a seat. An interrupt ends it too: during a start there is no client to close. */
-  void pause(long millis) {
-    try {
-      if (closing.await(millis, TimeUnit.MILLISECONDS)) {
-        throw Faults.of(Code.CLOSED, "the client was closed while it waited for a seat");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new MusterException(Code.CLOSED, "the wait for a seat was interrupted", "ask for a seat again", "");
-    }
   }
 
   private void askForGrant(Call call, Consumer<MusterException> problems, Runnable checkIn) {
@@ -294,6 +286,10 @@ public final class Session {
     List<MusterException> refusals = new ArrayList<>();
     talk(call, refusals, () -> {
       sendAll(call, refusals);
+      if (device.noRoom != null) { // a wait for a seat may have left its last check-in unanswered
+        refusals.addAll(sender.takeRefusals());
+        refusals.removeIf(refusal -> refusal.code() == Code.LIMIT_EXCEEDED);
+      }
       sender.release(call);
     });
     refusals.removeIf(refusal -> refusal.code() == Code.SEAT_FREED); // the seat is gone either way
@@ -339,7 +335,7 @@ public final class Session {
   /** Says what a server that is away means for the application. */
   private MusterException withStanding(MusterException away) {
     Standing standing = standing();
-    String text = standing.valid() || !standing.knowsGrant() ? "" : standing.reason().text() + ", and ";
+    String text = standing.valid() || !standing.knowsGrant() ? "" : standing.cause().text() + ", and ";
     String remedy = standing.valid() ? "; " + Sentences.WORK_GOES_ON : "";
     MusterException told = new MusterException(away.code(), text + away.text(), away.remedy() + remedy, away.item());
     told.initCause(away.getCause());
@@ -363,7 +359,7 @@ public final class Session {
   /** Ends the calls that talk to the server, and gives the socket and the files back. */
   public void close() {
     closed = true;
-    closing.countDown();
+    waiters.forEach(Waiter::cancel);
     calls.forEach(Call::cancel);
     withLink(Link::close);
     withDevice(d -> {

@@ -32,6 +32,12 @@ public final class Standing {
   final boolean seatLost;
   /** A new revision of the license was the cause of that. */
   private final boolean revoked;
+  /** Another process has ended the grant. */
+  final boolean taken;
+  /** See {@link Device#noRoom} and the fields beside it. */
+  final MusterException noRoom;
+  final boolean quotaUsedUp;
+  final int position;
   /** A check-in would bring something that the grant lacks. */
   final boolean outdated;
   final long labelMark;
@@ -55,6 +61,10 @@ public final class Standing {
     keptTime = state.times.seen;
     seatLost = grant == null && license.freed;
     revoked = license.revoked();
+    taken = device.hasHeldGrant() && license.givenBack();
+    noRoom = device.noRoom;
+    quotaUsedUp = device.quotaUsedUp;
+    position = device.position;
     outdated = state.outdated(license) || left == 0 && license.credit == 0;
     labelMark = state.labelMark;
     labelled = state.labelled;
@@ -114,12 +124,31 @@ public final class Standing {
 
   /** Why the application may not work; null if it may. */
   public MusterException reason() {
+    MusterException cause = cause();
+    boolean lacksGrant = grant == null ? !revoked && fault == null : thisMachine && over();
+    if (!lacksGrant || position == 0 && noRoom == null) {
+      return cause;
+    }
+    boolean refused = noRoom != null && !seatLost; // the text of a lost seat names the refusal already
+    String text = cause.text() + (refused ? ", and " + noRoom.text() : "") + (position > 0 ? "; " + queued() : "");
+    String remedy = position > 0 ? Sentences.QUEUED_REMEDY : refused ? noRoom.remedy() : cause.remedy();
+    return new MusterException(cause.number(), text, remedy, cause.item());
+  }
+
+  String queued() {
+    return String.format(Sentences.QUEUED, position);
+  }
+
+  /** The reason without the server's refusal and the position in its queue. */
+  MusterException cause() {
     if (valid()) {
       return null;
     } else if (revoked) {
       return Faults.revoked();
     } else if (seatLost) {
       return new MusterException(Code.NO_GRANT, Sentences.SEAT_FREED, Sentences.SEAT_FREED_REMEDY, "");
+    } else if (taken) {
+      return new MusterException(Code.NO_GRANT, Sentences.GRANT_TAKEN, Sentences.GRANT_ENDED_REMEDY, "");
     } else if (grant == null) {
       return fault == null ? noGrant()
           : new MusterException(fault.number(), fault.text(), fault.remedy(), fault.item());

@@ -1,6 +1,7 @@
 package muster.client.internal;
 
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -24,6 +25,8 @@ public final class Waiter {
   private final IntConsumer onPosition;
   private final Consumer<MusterException> problems;
   private final Wish wish = new Wish();
+  private final CountDownLatch canceled = new CountDownLatch(1);
+  private Call request;
   private long began;
   private long position;
   /** The last one with a place. */
@@ -47,21 +50,50 @@ public final class Waiter {
       return;
     }
     began = System.nanoTime();
-    session.waiters.incrementAndGet();
+    session.waiters.add(this);
     try {
-      if (!granted(first)) {
+      if (!granted(begin(first))) {
         waitInQueue();
       }
+      session.waitForLostSeats();
     } finally {
-      session.waiters.decrementAndGet();
+      session.waiters.remove(this);
+    }
+  }
+
+  /** Ends the wait with {@link Code#CLOSED}. No request begins after this. */
+  synchronized void cancel() {
+    canceled.countDown();
+    if (request != null) {
+      request.cancel();
+    }
+  }
+
+  private synchronized Call begin(Call call) {
+    request = call;
+    if (canceled.getCount() == 0) {
+      call.cancel();
+    }
+    return call;
+  }
+
+  /** Waits between two requests. An interrupt ends it too: during a start there is no client to close. */
+  private void pause(long pause) {
+    try {
+      if (canceled.await(pause, TimeUnit.MILLISECONDS)) {
+        throw Faults.of(Code.CLOSED, "the client was closed while it waited for a seat");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new MusterException(Code.CLOSED, "the wait for a seat was interrupted", "ask for a seat again", "");
     }
   }
 
   private void waitInQueue() {
     for (long pause = askAgain(); left() > 0; ) {
-      session.pause(Math.min(pause, left()));
+      pause(Math.min(pause, left()));
       try {
-        if (isTurn() && granted(new Call(REQUEST_MILLIS, 0))) {
+        if (isTurn() && granted(begin(new Call(REQUEST_MILLIS, 0)))) {
           return;
         }
         pause = askAgain();
@@ -90,7 +122,7 @@ public final class Waiter {
 
   private boolean isTurn() {
     if (wish.position != 0) {
-      session.askPosition(new Call(REQUEST_MILLIS, 0), wish);
+      session.askPosition(begin(new Call(REQUEST_MILLIS, 0)), wish);
       tellPosition();
     }
     return wish.position == 0;

@@ -85,6 +85,11 @@ public final class DeviceState {
       return freed && proof.length == 0;
     }
 
+    /** Whether a program has released the seat. The proof stays then. */
+    public boolean givenBack() {
+      return grant.length == 0 && proof.length > 0 && !freed;
+    }
+
     static License read(Reader in) {
       License license = new License(in.bytes16(), in.bytes16(), in.bytes16(), in.u32());
       license.credit = in.u32();

@@ -27,6 +27,11 @@ public final class Use {
     return chargeWay == 1 || chargeWay == 2;
   }
 
+  /** Whether a charge way is known to count seats. */
+  public static boolean countsSeats(int chargeWay) {
+    return chargeWay != 0 && !metered(chargeWay) && chargeWay != CHARGE_WAYS.indexOf("domain");
+  }
+
   public static Use decode(byte[] bytes) {
     Reader in = new Reader(bytes);
     Use use = new Use();
