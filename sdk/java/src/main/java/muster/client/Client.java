@@ -64,13 +64,15 @@ public final class Client implements AutoCloseable {
   private volatile boolean finished;
   private ScheduledExecutorService timer;
   private Future<?> watch;
+  /** Finds a deleted directory, also while the background work waits for a server. */
+  private Future<?> lookout;
   /** A release has stopped the background work, which goes on with the next grant. */
   private volatile boolean paused;
 
   private Client(Setup setup, boolean printsProblems) {
-    session = new Session(setup);
-    events = new Events(session);
     problems = new Problems(printsProblems);
+    session = new Session(setup, problems);
+    events = new Events(session);
   }
 
   /**
@@ -426,6 +428,7 @@ public final class Client implements AutoCloseable {
       if (background == null && !closed.get()) {
         background = new Background(session, problems, this::changed, threads);
         paused = false;
+        lookout = lookout == null ? every(Timing.LOOK_MILLIS, this::isValid) : lookout;
       }
     }
   }

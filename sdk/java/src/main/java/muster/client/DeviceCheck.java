@@ -26,7 +26,7 @@ final class DeviceCheck {
   }
 
   private static Standing standingOf(Setup setup) {
-    Session session = new Session(setup);
+    Session session = new Session(setup, problem -> { });
     try {
       return session.standing();
     } finally {

@@ -19,6 +19,7 @@ import muster.client.internal.net.Call;
 import muster.client.internal.net.Link;
 import muster.client.internal.store.Directory;
 import muster.client.internal.store.Facts;
+import muster.client.internal.store.Restorer;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Crypto;
 import muster.client.internal.wire.Reader;
@@ -35,6 +36,7 @@ public final class Session {
   /** The application waits for its seats, so the background work does that too. */
   volatile boolean waitsForSeats;
   private final Setup setup;
+  private final Consumer<MusterException> deletions;
   private final Directory directory;
   private final ServerClock clock;
   private final ReentrantLock turn = new ReentrantLock(true);
@@ -44,13 +46,15 @@ public final class Session {
   /** Guards the device, which a clone replaces, and the end. */
   private final ReadWriteLock identity = new ReentrantReadWriteLock();
   private Device device;
+  private Restorer restorer;
   private Link link;
   private volatile Sender sender;
   private volatile boolean closed;
 
-  /** Opens the directory. It does not connect. */
-  public Session(Setup setup) {
+  /** Opens the directory. It does not connect. The consumer gets the problem of a deleted directory. */
+  public Session(Setup setup, Consumer<MusterException> problems) {
     this.setup = setup;
+    deletions = problems;
     clock = new ServerClock(setup.platform);
     try {
       directory = setup.openDirectory();
@@ -64,11 +68,13 @@ public final class Session {
   private void become(byte[] uuid) throws IOException {
     if (setup.hasDeviceLicense()) {
       device = new Standalone(setup, directory.open(uuid), uuid, clock);
+      restorer = new Restorer(directory, device.store, device.programs);
       return;
     }
     Device former = device;
     device = new Device(setup, directory.open(uuid), uuid, clock);
     device.join();
+    restorer = new Restorer(directory, device.store, device.programs);
     link = new Link(setup.platform, setup.key, uuid, clock::hear);
     sender = new Sender(device, link);
     if (former != null) {
@@ -85,17 +91,28 @@ public final class Session {
     }
   }
 
+  /** Writes back what somebody has deleted of the directory. */
+  private void restore() {
+    if (withDevice(d -> !closed && restorer.restore())) {
+      String text = String.format(Sentences.DIRECTORY_DELETED, setup.directory);
+      deletions.accept(new MusterException(Code.BAD_DIRECTORY, text, Sentences.DIRECTORY_DELETED_REMEDY, ""));
+    }
+  }
+
   public Standing standing() {
+    restore();
     return withDevice(Device::standing);
   }
 
   /** Counts durably, and returns whether the license limits unreported use. */
   public boolean add(String module, long count) {
+    restore();
     return withDevice(d -> d.add(null, module, count));
   }
 
   /** Counts uses that an adder has taken under a grant, which may be gone by now. */
   public void addUnder(VerifiedGrant grant, String module, long count) {
+    restore();
     withDevice(d -> d.add(grant, module, count));
   }
 
@@ -299,6 +316,7 @@ public final class Session {
   }
 
   private void talk(Call call, List<MusterException> refusals, Runnable work) {
+    restore();
     calls.add(call);
     try {
       takeTurn(call);
@@ -358,6 +376,7 @@ public final class Session {
 
   /** Ends the calls that talk to the server, and gives the socket and the files back. */
   public void close() {
+    restore();
     closed = true;
     waiters.forEach(Waiter::cancel);
     calls.forEach(Call::cancel);

@@ -24,7 +24,8 @@ public final class Directory {
   private static final String ADOPTED = "native-";
   private static final int SERVERS_MAX = 64;
 
-  private final Path home;
+  final Path home;
+  private final Path root;
   private final Path states;
   private final Facts machine;
   private final List<String> servers;
@@ -34,7 +35,8 @@ public final class Directory {
   public Directory(Path path, List<String> servers, Facts machine, Copied choice) throws IOException {
     this.servers = servers;
     this.machine = machine;
-    home = choice == null ? path.toAbsolutePath() : Identity.home(path.toAbsolutePath(), machine, choice);
+    root = path.toAbsolutePath();
+    home = choice == null ? root : Identity.home(root, machine, choice);
     states = home.resolve("java");
     Disk.makeFolder(states);
   }
@@ -42,6 +44,15 @@ public final class Directory {
   /** The directory with a client UUID, among those in a folder whose names begin with a prefix. */
   public static Optional<Path> withUuid(Path parent, String prefix, byte[] uuid) {
     return Disk.list(parent, prefix).stream().filter(home -> Identity.has(home, uuid)).findFirst();
+  }
+
+  /** The files that lead the next run to the same device. Those of other machines lead it to this machine's part. */
+  List<Path> identityFiles() {
+    List<Path> files = new ArrayList<>();
+    for (int part = 0; !files.contains(home.resolve(Identity.NAME)); part++) {
+      files.add(Identity.part(root, part).resolve(Identity.NAME));
+    }
+    return files;
   }
 
   /** Files that were found damaged, each on a line. */

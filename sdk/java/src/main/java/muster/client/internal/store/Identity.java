@@ -18,7 +18,7 @@ import muster.client.internal.wire.Malformed;
 
 /** The file "device": which client UUID a directory has, and on which machine it was used last [CLI-4]. */
 final class Identity {
-  private static final String NAME = "device";
+  static final String NAME = "device";
   private static final int PARTS_MAX = 1000;
   private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -54,7 +54,7 @@ final class Identity {
    */
   static Path home(Path directory, Facts here, Copied choice) throws IOException {
     for (int part = 0; part <= PARTS_MAX; part++) {
-      Path home = part == 0 ? directory : directory.resolve("machine-" + part);
+      Path home = part(directory, part);
       if (choice == Copied.CONTINUES || !new Identity(home, damage -> { }).machine.other(here)) {
         return home;
       } else if (choice == Copied.FAILS) {
@@ -62,6 +62,10 @@ final class Identity {
       }
     }
     throw Faults.of(Code.BAD_DIRECTORY, directory + " was used on " + PARTS_MAX + " other machines");
+  }
+
+  static Path part(Path directory, int number) {
+    return number == 0 ? directory : directory.resolve("machine-" + number);
   }
 
   /**
@@ -75,7 +79,7 @@ final class Identity {
     if (stays && known.machine.updatedBy(here).digests().equals(known.machine.digests())) {
       return known.uuid;
     }
-    Path gate = home.resolve("java").toRealPath().resolve("lock");
+    Path gate = gate(home);
     synchronized (Disk.monitor(gate)) {
       try (RandomAccessFile file = new RandomAccessFile(gate.toFile(), "rw")) {
         waitFor(file, gate);
@@ -87,6 +91,11 @@ final class Identity {
         throw e;
       }
     }
+  }
+
+  /** The file whose lock a process holds while it writes the device file. */
+  static Path gate(Path home) throws IOException {
+    return home.resolve("java").toRealPath().resolve("lock");
   }
 
   /** The lock ends when the file is closed. */

@@ -28,10 +28,14 @@ public final class Programs {
   private final byte[] use;
   private Path path;
   private RandomAccessFile file;
+  /** The file that says that this use has borrowed a seat, and its content; null if there was none. */
+  private volatile Path loan;
+  private volatile byte[] loanEnd;
 
   public Programs(Store store, byte[] use) {
     folder = store.folder;
     this.use = use;
+    rememberLoan(store.read(state -> state.license(use)));
   }
 
   private static String nameOf(byte[] use) {
@@ -66,6 +70,35 @@ public final class Programs {
     file = null;
   }
 
+  /** Makes this program's files again after they were deleted. */
+  synchronized void restore() throws IOException {
+    if (file != null && !Files.exists(path)) {
+      leave();
+      join();
+    }
+    if (loan != null && !Files.exists(loan)) {
+      Disk.replace(loan, loanEnd);
+    }
+  }
+
+  /** Remembers whether this use has borrowed the seat of a license, perhaps in an earlier run. */
+  private void rememberLoan(License license) {
+    Path note = folder.resolve(borrowers(license.item) + nameOf(use));
+    try {
+      loanEnd = Disk.read(note);
+      loan = note;
+    } catch (IOException | Malformed none) {
+      loan = null;
+    }
+  }
+
+  /** Forgets that if the loan has ended. */
+  void forgetEndedLoan(DeviceState state) {
+    if (!state.hasLoan(state.license(use).item)) {
+      loan = null;
+    }
+  }
+
   /** Whether a program runs that has the use of a license. */
   boolean runs(License license) {
     return Disk.list(folder, RUNNING + nameOf(license.use)).stream().anyMatch(Programs::isAlive);
@@ -95,8 +128,11 @@ public final class Programs {
 
   /** Notes that this use has borrowed a seat until a unix second. Call it within a change of the state. */
   public void noteBorrowed(long item, long until) {
+    Path note = folder.resolve(borrowers(item) + nameOf(use));
     try {
-      Disk.replace(folder.resolve(borrowers(item) + nameOf(use)), new Writer().u64(until).done());
+      loanEnd = new Writer().u64(until).done();
+      Disk.replace(note, loanEnd);
+      loan = note;
     } catch (IOException e) {
       throw Faults.of(Code.DISK_FAILED, "the files in " + folder + " can't be written", e);
     }
@@ -113,6 +149,7 @@ public final class Programs {
   /** Forgets the borrowers of an item whose loan has ended. */
   public void forgetBorrowers(DeviceState state, long item) {
     if (!state.hasLoan(item)) {
+      loan = null;
       Disk.list(folder, borrowers(item)).forEach(borrower -> borrower.toFile().delete());
     }
   }

@@ -2,6 +2,7 @@ package muster.client.internal.store;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongBinaryOperator;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Crypto;
 import muster.client.internal.wire.Reader;
@@ -49,6 +50,27 @@ public final class Spent {
     count.uses += uses;
     counts.removeIf(other -> other == count || other.until <= now);
     counts.add(count);
+  }
+
+  /** Takes over the higher counts of a copy. */
+  void atLeast(Spent copy) {
+    lostUntil = Math.max(lostUntil, copy.lostUntil);
+    merge(copy, Math::max);
+  }
+
+  /** Adds the counts of the state that this one has replaced. Those were not lost after all. */
+  void addAll(Spent former) {
+    lostUntil = former.begun ? former.lostUntil : lostUntil;
+    merge(former, Long::sum);
+  }
+
+  private void merge(Spent other, LongBinaryOperator combine) {
+    begun |= other.begun;
+    for (Count count : other.counts) {
+      long here = counts.stream().filter(own -> own.license.equals(count.license)).mapToLong(own -> own.uses).sum();
+      counts.removeIf(own -> own.license.equals(count.license));
+      counts.add(new Count(count.license, count.until, combine.applyAsLong(here, count.uses)));
+    }
   }
 
   private Count countOf(VerifiedGrant license) {

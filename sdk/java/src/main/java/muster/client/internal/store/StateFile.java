@@ -28,6 +28,9 @@ import muster.client.internal.wire.Writer;
  * "muster java state\n" | CRC-32 of the rest u32 | format u8 | generation u64 | length u32 | content
  * </pre>
  *
+ * <p>The upper half of the generation is drawn when the first content is stored. It tells a copy of a state from one
+ * that was begun anew.
+ *
  * <p>One thread uses it at a time, see {@link Disk#monitor}.
  */
 final class StateFile implements Closeable {
@@ -45,6 +48,7 @@ final class StateFile implements Closeable {
   private RandomAccessFile first;
   private RandomAccessFile second;
   private Object identity;
+  private Object secondIdentity;
   /** The header and the content, as they were read or written last. */
   private byte[] image = Bytes.NONE;
   /** Both files are known to hold the image durably. */
@@ -60,7 +64,8 @@ final class StateFile implements Closeable {
     first = new RandomAccessFile(firstPath.toFile(), "rw");
     try {
       second = new RandomAccessFile(folder.resolve(SECOND).toFile(), "rw");
-      identity = identity();
+      identity = identity(firstPath);
+      secondIdentity = identity(folder.resolve(SECOND));
       Disk.syncFolder(folder);
     } catch (IOException e) {
       close();
@@ -69,22 +74,60 @@ final class StateFile implements Closeable {
     sound = false;
   }
 
-  private Object identity() throws IOException {
+  private static Object identity(Path path) throws IOException {
+    return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
+  }
+
+  /** Whether somebody has deleted, moved or replaced the first file. The open files still have the newest content. */
+  boolean displaced() throws IOException {
     try {
-      return Files.readAttributes(firstPath, BasicFileAttributes.class).fileKey();
+      return !Objects.equals(identity, identity(firstPath));
     } catch (NoSuchFileException deleted) {
-      return deleted;
+      return true;
     }
   }
 
   /** Null if another process has the lock. */
   FileLock tryLock() throws IOException {
-    if (!first.getChannel().isOpen() || !Objects.equals(identity, identity())) { // somebody deleted or replaced it
+    if (!first.getChannel().isOpen()) {
       close();
       Disk.makeFolder(folder);
       open();
     }
     return Disk.tryLock(first);
+  }
+
+  boolean sharesSecondWith(StateFile other) {
+    return Objects.equals(secondIdentity, other.secondIdentity);
+  }
+
+  /** Reads displaced files under their lock. False if they are empty or damaged: another process may have moved on. */
+  boolean loadDisplaced() throws IOException {
+    byte[] found = imageOf(first);
+    found = found == null && first.length() > 0 ? imageOf(second) : found;
+    image = found == null ? image : found;
+    return found != null;
+  }
+
+  /** Empties displaced files, apart from one that their successor still uses. */
+  void retire(StateFile successor) throws IOException {
+    sound = false;
+    if (!sharesSecondWith(successor)) {
+      second.setLength(0);
+      second.getFD().sync();
+    }
+    first.setLength(0);
+    first.getFD().sync();
+  }
+
+  /** Undoes {@link #retire}. */
+  void reinstate() throws IOException {
+    write(first, Bytes.NONE, image);
+  }
+
+  /** Whether both have the same first content. */
+  boolean sameOrigin(StateFile other) {
+    return generation() >>> Integer.SIZE == other.generation() >>> Integer.SIZE;
   }
 
   byte[] content() {
@@ -167,8 +210,13 @@ final class StateFile implements Closeable {
 
   /** Stores new content, under the lock and after {@link #load}. After an error the old content holds. */
   void store(byte[] content) throws IOException {
+    store(content, image.length == 0 ? Bytes.random32() >>> 1 << Integer.SIZE : generation());
+  }
+
+  /** Stores new content as the successor of a generation. */
+  void store(byte[] content, long after) throws IOException {
     byte[] checked = new Writer(HEADER_BYTES + content.length)
-        .u8(FORMAT).u64(generation() + 1).u32(content.length).bytes(content).done();
+        .u8(FORMAT).u64(after + 1).u32(content.length).bytes(content).done();
     byte[] next = new Writer(HEADER_BYTES + content.length)
         .bytes(MAGIC).u32(Bytes.crc32(checked, 0, checked.length)).bytes(checked).done();
     sound = false;
@@ -191,7 +239,7 @@ final class StateFile implements Closeable {
     image = next;
   }
 
-  private long generation() {
+  long generation() {
     return image.length == 0 ? 0 : new Reader(Arrays.copyOfRange(image, CHECKED_FROM + 1, HEADER_BYTES)).u64();
   }
 

@@ -34,12 +34,16 @@ public final class Store implements Closeable {
 
   final Path folder;
   private final Object monitor;
-  private final StateFile file;
+  private StateFile file;
   private final UnaryOperator<DeviceState> prepare;
   private final Consumer<String> damage;
   /** Null: decode it again. */
   private DeviceState state;
   private boolean closed;
+  /** The relocation after a deletion, until {@link #takeDeletion} returns it. */
+  private Relocation deletion;
+  /** The witness was seen. It still counts after somebody has deleted it. */
+  private volatile boolean counted;
   /** The threads that wait for the lock, and since when. Times are those of {@link System#nanoTime}. */
   private final Map<Thread, Long> waiting = new ConcurrentHashMap<>();
   /** When a change by any process was last seen. */
@@ -105,7 +109,7 @@ public final class Store implements Closeable {
     for (long began = System.nanoTime(); ; Disk.pause()) {
       synchronized (monitor) {
         checkOpen();
-        try (FileLock lock = file.tryLock()) {
+        try (FileLock lock = follow() ? file.tryLock() : null) {
           if (lock != null) {
             return change(change);
           }
@@ -118,6 +122,35 @@ public final class Store implements Closeable {
       if (System.nanoTime() - began >= TimeUnit.MILLISECONDS.toNanos(waitMillis)) {
         throw locked(began);
       }
+    }
+  }
+
+  /** Writes the state back if its files were deleted. False while another process has the lock. */
+  private boolean follow() throws IOException {
+    if (!file.displaced()) {
+      return true;
+    }
+    Relocation relocation = Relocation.attempt(file, folder);
+    if (relocation == null) {
+      return false;
+    }
+    StateFile former = file;
+    file = relocation.file;
+    state = null;
+    deletion = relocation.deleted ? relocation : deletion;
+    former.close();
+    return true;
+  }
+
+  /** Writes deleted files back without waiting. It returns each deletion once, and otherwise null. */
+  Relocation takeDeletion() throws IOException {
+    synchronized (monitor) {
+      if (closed || !follow()) {
+        return null;
+      }
+      Relocation taken = deletion;
+      deletion = null;
+      return taken;
     }
   }
 
@@ -158,19 +191,21 @@ public final class Store implements Closeable {
   }
 
   /** It lies beside the device file, so it outlasts the folder of the state. */
-  private Path witness() {
+  Path witness() {
     return folder.getParent().resolveSibling("counted-" + folder.getFileName());
   }
 
   /** Whether this state has ever held the counts of a device license. */
   public boolean hasCounted() {
-    return Files.exists(witness());
+    counted = counted || Files.exists(witness());
+    return counted;
   }
 
   /** Notes that it does. Call it within a change of a state that holds them already. */
   public void noteCounted() {
     try {
       Disk.replace(witness(), Bytes.NONE);
+      counted = true;
     } catch (IOException e) {
       throw failed(e);
     }
@@ -185,6 +220,7 @@ public final class Store implements Closeable {
     Path path = folder.resolve(INBOX + Bytes.hex(Bytes.random(16)));
     byte[] bytes = line.write(new Writer()).done();
     try {
+      Disk.makeFolder(folder);
       Disk.replace(path, new Writer().bytes(bytes).u32(Bytes.crc32(bytes, 0, bytes.length)).done());
     } catch (IOException e) {
       if (Files.exists(path) && !path.toFile().delete()) { // it stays, and will be counted

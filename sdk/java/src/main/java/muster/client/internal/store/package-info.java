@@ -4,7 +4,7 @@
  * <pre>
  * device             the client UUID and digests of the machine's facts, shared with the native SDKs
  * 1/ … 28/           folders of the native SDKs, which earlier versions of this SDK used too
- * java/lock          held while the device file is written
+ * java/lock          held while the device file is written, or files are written back, see Restorer
  * java/0123abcd…/    the state for one client UUID and one license server, or for its device licenses
  *   copy-1, copy-2   the same bytes twice, see StateFile
  *   left-…           usage that a process counted while another one stood still with the lock
