@@ -27,9 +27,10 @@ class Device {
   /** Encoded. */
   final byte[] use;
   final ServerClock clock;
-  final long machine;
-  /** The device code. */
-  final String code;
+  private Facts facts;
+  /** The mark of these facts, and the device code. */
+  volatile long machine;
+  volatile String code;
   final Programs programs;
   /** When the server last told this program the remaining uses, in unix seconds. */
   volatile long remainingAt;
@@ -52,15 +53,27 @@ class Device {
   /** The last add has found the lock held for long. */
   private volatile boolean stalled;
 
-  Device(Setup setup, Store store, byte[] uuid, ServerClock clock) {
+  Device(Setup setup, Facts facts, Store store, byte[] uuid, ServerClock clock) {
     this.setup = setup;
     this.store = store;
     this.uuid = uuid;
     this.clock = clock;
     use = setup.use.encode();
-    machine = setup.machine.mark(uuid);
-    code = DeviceLicense.code(uuid, Facts.toBind(machine));
+    mark(facts);
     programs = new Programs(store, use);
+  }
+
+  private void mark(Facts reading) {
+    facts = reading;
+    machine = reading.mark(uuid);
+    code = DeviceLicense.code(uuid, Facts.toBind(machine));
+  }
+
+  /** Marks the machine by the disk and the network card that a grant is bound to, while it has them. */
+  final synchronized void findParts(VerifiedGrant bound) {
+    if (bound.machine != 0 && bound.machine != machine) {
+      mark(facts.like(uuid, bound.machine));
+    }
   }
 
   /** This program uses the device's seat from now on. */
@@ -100,6 +113,7 @@ class Device {
     VerifiedGrant verified = new VerifiedGrant(signed, new Proof(proof, setup.vendor), uuid, setup.use);
     Malformed.unless(!verified.deviceLicense, "the grant belongs to a device license");
     clock.notBefore(verified.issued * 1000, verified.bootClock);
+    findParts(verified);
     checked = signed;
     grant = verified;
     fault = null;

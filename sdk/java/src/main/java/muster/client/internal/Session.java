@@ -58,7 +58,7 @@ public final class Session {
     clock = new ServerClock(setup.platform);
     try {
       directory = setup.openDirectory();
-      become(setup.uuid == null ? directory.uuid() : setup.uuid);
+      become(setup.uuidIn(directory));
     } catch (IOException e) {
       throw setup.unusable(e);
     }
@@ -67,12 +67,12 @@ public final class Session {
 
   private void become(byte[] uuid) throws IOException {
     if (setup.hasDeviceLicense()) {
-      device = new Standalone(setup, directory.open(uuid), uuid, clock);
+      device = new Standalone(setup, directory.machine, directory.open(uuid), uuid, clock);
       restorer = new Restorer(directory, device.store, device.programs);
       return;
     }
     Device former = device;
-    device = new Device(setup, directory.open(uuid), uuid, clock);
+    device = new Device(setup, directory.machine, directory.open(uuid), uuid, clock);
     device.join();
     restorer = new Restorer(directory, device.store, device.programs);
     link = new Link(setup.platform, setup.key, uuid, clock::hear);
@@ -287,7 +287,7 @@ public final class Session {
     link.exchange(call, new Request(Request.PING));
     directory.sendElsewhere(device.store, (store, uuid) -> {
       Link ownLink = new Link(setup.platform, setup.key, uuid, clock::hear);
-      Sender other = new Sender(new Device(setup, store, uuid, clock), ownLink);
+      Sender other = new Sender(new Device(setup, directory.machine, store, uuid, clock), ownLink);
       try {
         other.send(call);
       } finally {

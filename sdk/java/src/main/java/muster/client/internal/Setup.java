@@ -21,6 +21,7 @@ import muster.client.internal.wire.Malformed;
 import muster.client.internal.wire.Proof;
 import muster.client.internal.wire.Use;
 import muster.client.internal.wire.VendorKeys;
+import muster.client.internal.wire.VerifiedGrant;
 
 /** The options of an application, checked and converted. */
 public final class Setup {
@@ -39,9 +40,11 @@ public final class Setup {
   final Platform platform;
   final Facts machine;
   /** Why facts of the machine are missing; null if all were read. */
-  final Unreadable unreadable;
+  private final Unreadable unreadable;
   /** Null: the one of the directory. */
   final byte[] uuid;
+  /** Where that is hard-bound, all hard-bound UUIDs of this machine. */
+  private List<byte[]> hardBounds = Collections.emptyList();
   Path directory;
   String label = "";
   Copied copied;
@@ -60,8 +63,9 @@ public final class Setup {
     vendor = vendorKey.isEmpty() ? null : new VendorKeys(vendorKey);
     this.use = checked(use);
     this.platform = platform;
-    machine = Facts.of(platform.facts());
-    unreadable = platform instanceof Host ? ((Host) platform).unreadable() : null;
+    Host host = platform instanceof Host ? (Host) platform : null;
+    machine = host == null ? Facts.of(platform.facts()) : Facts.of(host.facts(), host.disks(), host.cards());
+    unreadable = host == null ? null : host.unreadable();
     uuid = uuidOf(clientUuid);
   }
 
@@ -109,6 +113,25 @@ public final class Setup {
     return new Directory(directory, servers, machine, uuid == null ? copied : null);
   }
 
+  /** The client UUID to use with a directory. */
+  byte[] uuidIn(Directory opened) throws IOException {
+    if (hardBounds.size() > 1) {
+      return opened.hardBound(hardBounds, deviceLicense == null ? Bytes.NONE : deviceLicense.namedDevice());
+    }
+    return uuid == null ? opened.uuid() : uuid;
+  }
+
+  /** The error for a grant whose mark differs from the present one because facts can't be read; else null. */
+  MusterException unreadableFacts(VerifiedGrant grant, long present) {
+    String names = Facts.unreadable(grant.machine, present);
+    if (names.isEmpty()) {
+      return null;
+    }
+    String text = String.format(Sentences.FACTS_UNREADABLE, names);
+    return unreadable != null ? unreadable.asError(Code.COPIED, text, grant.itemName())
+        : new MusterException(Code.COPIED, text, Sentences.FACTS_UNREADABLE_REMEDY, grant.itemName());
+  }
+
   MusterException unusable(IOException cause) {
     return Faults.of(Code.BAD_DIRECTORY, "the directory " + directory + " can't be used", cause);
   }
@@ -116,8 +139,12 @@ public final class Setup {
   /** The device code. It makes the directory and its client UUID if they are missing. */
   public String deviceCode() {
     try {
-      byte[] client = uuid == null ? openDirectory().uuid() : uuid;
-      return DeviceLicense.code(client, Facts.toBind(machine.mark(client)));
+      if (uuid != null && hardBounds.size() <= 1) {
+        return DeviceLicense.code(uuid, Facts.toBind(machine.mark(uuid)));
+      }
+      Directory opened = openDirectory();
+      byte[] client = uuidIn(opened);
+      return DeviceLicense.code(client, Facts.toBind(opened.machine.mark(client)));
     } catch (IOException e) {
       throw unusable(e);
     }
@@ -153,7 +180,9 @@ public final class Setup {
 
   private byte[] hardBound() {
     try {
-      return platform instanceof Host ? ((Host) platform).hardBound() : machine.hardBound(Facts.onArm());
+      hardBounds = platform instanceof Host ? ((Host) platform).hardBounds()
+          : Collections.singletonList(machine.hardBound(Facts.onArm()));
+      return hardBounds.get(0);
     } catch (Unreadable e) {
       throw e.asError(Code.BAD_OPTION, "there is no hard-bound client UUID", "");
     }

@@ -17,8 +17,8 @@ final class Standalone extends Device {
   private VerifiedGrant license;
   private MusterException fault;
 
-  Standalone(Setup setup, Store store, byte[] uuid, ServerClock clock) {
-    super(setup, store, uuid, clock);
+  Standalone(Setup setup, Facts facts, Store store, byte[] uuid, ServerClock clock) {
+    super(setup, facts, store, uuid, clock);
     try {
       license = forThisDevice(verified(setup));
     } catch (MusterException e) {
@@ -49,11 +49,14 @@ final class Standalone extends Device {
 
   /** A license without a mark would hold on every copy of the directory, so a machine that has a mark refuses it. */
   private VerifiedGrant forThisDevice(VerifiedGrant grant) {
+    findParts(grant);
     boolean here = grant.machine == 0 ? Facts.toBind(machine) == 0 : Facts.sameMachine(grant.machine, machine);
     if (here && Arrays.equals(grant.uuid, uuid)) {
       return grant;
-    } else if (setup.unreadable != null && Arrays.equals(grant.uuid, uuid)) {
-      throw setup.unreadable.asError(Code.COPIED, "the device license can't be verified", grant.itemName());
+    }
+    MusterException unreadable = Arrays.equals(grant.uuid, uuid) ? setup.unreadableFacts(grant, machine) : null;
+    if (unreadable != null) {
+      throw unreadable;
     }
     throw new MusterException(Code.COPIED, "the device license is for another device; this one has the code " + code,
         "get a device license for this code", grant.itemName());

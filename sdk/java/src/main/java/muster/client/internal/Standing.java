@@ -6,7 +6,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import muster.client.Code;
 import muster.client.MusterException;
-import muster.client.internal.host.Unreadable;
 import muster.client.internal.store.DeviceState;
 import muster.client.internal.store.DeviceState.License;
 import muster.client.internal.store.Facts;
@@ -43,7 +42,8 @@ public final class Standing {
   final long labelMark;
   final boolean labelled;
   private final String deviceCode;
-  private final Unreadable unreadable;
+  /** Null unless the machine only seems to be another one. */
+  private final MusterException unreadable;
   /** Why there is no grant, where the device has one that it can't use; else null. */
   private final MusterException fault;
 
@@ -54,8 +54,8 @@ public final class Standing {
     this.left = left;
     now = device.clock.now();
     deviceCode = device.code;
-    unreadable = device.setup.unreadable;
     thisMachine = grant == null || Facts.sameMachine(grant.machine, device.machine);
+    unreadable = thisMachine ? null : device.setup.unreadableFacts(grant, device.machine);
     boolean current = grant != null && now < nextStart(Math.max(grant.issued, device.remainingAt));
     remaining = grant != null && grant.deviceLicense ? left : current ? state.remaining(license) : -1;
     keptTime = state.times.seen;
@@ -152,8 +152,8 @@ public final class Standing {
     } else if (grant == null) {
       return fault == null ? noGrant()
           : new MusterException(fault.number(), fault.text(), fault.remedy(), fault.item());
-    } else if (!thisMachine && unreadable != null) {
-      return unreadable.asError(Code.COPIED, "the grant can't be verified", grant.itemName());
+    } else if (unreadable != null) {
+      return unreadable;
     } else if (!thisMachine) {
       return new MusterException(Code.COPIED, Sentences.OTHER_MACHINE, Sentences.OTHER_MACHINE_REMEDY,
           grant.itemName());

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 import muster.client.Code;
 import muster.client.Platform;
 import muster.client.internal.Faults;
@@ -35,7 +36,7 @@ public class Host implements Platform {
     } else if (SYSTEM.startsWith("Mac")) {
       return new MacHost("/usr/sbin/ioreg");
     }
-    return SYSTEM.equals("Linux") ? new LinuxHost() : new Host();
+    return SYSTEM.equals("Linux") ? new LinuxHost("/sys") : new Host();
   }
 
   /** OpenJDK counts this from the start of the machine. */
@@ -64,9 +65,28 @@ public class Host implements Platform {
     return null;
   }
 
-  /** The hard-bound client UUID. It may need ids that are not among the facts. */
-  public byte[] hardBound() throws Unreadable {
-    return Facts.of(facts()).hardBound(Facts.onArm());
+  /** The serial numbers of all fixed disks. */
+  public List<String> disks() {
+    return Collections.emptyList();
+  }
+
+  /** The addresses of all physical network cards, the lowest first. */
+  public List<String> cards() {
+    return Collections.emptyList();
+  }
+
+  /** The hard-bound client UUIDs, the default first. They may need ids that are not among the facts. */
+  public List<byte[]> hardBounds() throws Unreadable {
+    return hardBounds(facts(), cards());
+  }
+
+  /** On ARM, each network card gives one. */
+  static List<byte[]> hardBounds(List<String> facts, List<String> cards) {
+    if (!Facts.onArm() || cards.isEmpty()) {
+      return Collections.singletonList(Facts.of(facts).hardBound(Facts.onArm()));
+    }
+    return cards.stream().map(card -> Facts.of(Arrays.asList(facts.get(0), facts.get(1), "", card)).hardBound(true))
+        .collect(Collectors.toList());
   }
 
   @Override

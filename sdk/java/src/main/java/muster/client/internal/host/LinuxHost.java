@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** Linux. The facts are those that the Go SDK reads (internal/machine). */
 final class LinuxHost extends Host {
@@ -16,11 +17,19 @@ final class LinuxHost extends Host {
   private static final List<String> PROCESSOR_FIELDS = Arrays.asList(
       "vendor_id", "cpu family", "model", "model name", "stepping", "CPU implementer", "CPU part", "Serial");
 
+  private final String sys;
   private List<String> facts;
+  private List<String> disks;
+  private List<String> cards;
   /** The boot clock less Java's monotonic one, which stands still while the machine sleeps. */
   private long asleep = Long.MIN_VALUE;
   private long readAt;
   private long readAtWall;
+
+  /** The argument is where sysfs is mounted. */
+  LinuxHost(String sys) {
+    this.sys = sys;
+  }
 
   /** Reading the system's clock takes as long as the rest of an add, so it is read about once a second. */
   @Override
@@ -55,7 +64,8 @@ final class LinuxHost extends Host {
   @Override
   public synchronized List<String> facts() {
     if (facts == null) {
-      facts = Arrays.asList(first("/etc/machine-id", "/var/lib/dbus/machine-id"), processor(), board(), networkCard());
+      String card = cards().isEmpty() ? "" : cards().get(0);
+      facts = Arrays.asList(first("/etc/machine-id", "/var/lib/dbus/machine-id"), processor(), board(), card);
     }
     return facts;
   }
@@ -72,26 +82,32 @@ final class LinuxHost extends Host {
   }
 
   /** Applications usually may not read the board's serial number: then a disk's is used. */
-  private static String board() {
-    List<String> serials = new ArrayList<>(Arrays.asList(first("/sys/class/dmi/id/board_serial"),
-        first("/sys/class/dmi/id/product_uuid"), first("/proc/device-tree/serial-number")));
-    for (String disk : entries("/sys/block/")) {
-      if (!first(disk + "/removable").equals("1")) {
-        serials.add(first(disk + "/device/wwid", disk + "/wwid", disk + "/device/serial", disk + "/serial"));
-      }
-    }
+  private String board() {
+    List<String> serials = new ArrayList<>(Arrays.asList(first(sys + "/class/dmi/id/board_serial"),
+        first(sys + "/class/dmi/id/product_uuid"), first("/proc/device-tree/serial-number")));
+    serials.addAll(disks());
     return serial(serials);
   }
 
-  /** The lowest address of a physical card. Java's own list lacks cards that have no IP address. */
-  private static String networkCard() {
-    TreeSet<String> addresses = new TreeSet<>();
-    for (String card : entries("/sys/class/net/")) {
-      if (new File(card, "device").exists() && first(card + "/address").length() == "00:00:00:00:00:00".length()) {
-        addresses.add(first(card + "/address"));
-      }
+  @Override
+  public synchronized List<String> disks() {
+    if (disks == null) {
+      disks = entries(sys + "/block/").stream().filter(disk -> !first(disk + "/removable").equals("1"))
+          .map(disk -> first(disk + "/device/wwid", disk + "/wwid", disk + "/device/serial", disk + "/serial"))
+          .filter(serial -> !isPlaceholder(serial)).collect(Collectors.toList());
     }
-    return addresses.isEmpty() ? "" : addresses.first();
+    return disks;
+  }
+
+  /** Java's own list lacks cards that have no IP address. */
+  @Override
+  public synchronized List<String> cards() {
+    if (cards == null) {
+      cards = entries(sys + "/class/net/").stream().filter(card -> new File(card, "device").exists())
+          .map(card -> first(card + "/address")).filter(address -> address.length() == "00:00:00:00:00:00".length())
+          .sorted().collect(Collectors.toList());
+    }
+    return cards;
   }
 
   private static Set<String> entries(String folder) {

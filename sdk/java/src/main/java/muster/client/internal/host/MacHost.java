@@ -2,10 +2,11 @@ package muster.client.internal.host;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import muster.client.internal.store.Facts;
 
 /** macOS. The platform UUID is used only for the hard-bound client UUID: grants are not bound to the machine. */
 final class MacHost extends Host {
@@ -17,10 +18,10 @@ final class MacHost extends Host {
     this.ioreg = ioreg;
   }
 
-  /** A fixed text stands for the processor, so Intel and ARM programs on one Mac get the same UUID. */
+  /** The platform UUID stands for the board, as in the Go SDK. Intel and ARM programs get the same result. */
   @Override
-  public byte[] hardBound() throws Unreadable {
-    return Facts.of(Arrays.asList(platformUuid(), "darwin")).hardBound(false);
+  public List<byte[]> hardBounds() throws Unreadable {
+    return hardBounds(Arrays.asList("", "", serial(Collections.singletonList(platformUuid()))), cards());
   }
 
   private String platformUuid() throws Unreadable {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import muster.client.internal.store.Facts;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Malformed;
@@ -82,13 +83,12 @@ final class WindowsHost extends Host {
 
   /** The network card is read only here: PowerShell is slow, and a fourth fact would change the device code. */
   @Override
-  public synchronized byte[] hardBound() throws Unreadable {
+  public synchronized List<byte[]> hardBounds() throws Unreadable {
     List<String> known = facts();
     if (unreadable != null && (known.get(0).isEmpty() || known.get(1).isEmpty())) {
       throw unreadable;
     }
-    String card = Facts.onArm() ? networkCard() : "";
-    return Facts.of(Arrays.asList(known.get(0), known.get(1), "", card)).hardBound(Facts.onArm());
+    return hardBounds(known.subList(0, 2), Facts.onArm() ? networkCards() : Collections.emptyList());
   }
 
   /**
@@ -115,12 +115,12 @@ final class WindowsHost extends Host {
     }
   }
 
-  /** The lowest permanent address of a physical card, written as Go writes it. */
-  private String networkCard() throws Unreadable {
+  /** The permanent addresses of the physical cards, the lowest first, written as Go writes them. */
+  private List<String> networkCards() throws Unreadable {
     try {
       String lines = powerShell(READ_CARDS).toLowerCase(Locale.ROOT).replaceAll("[-:]", "");
       return Arrays.stream(lines.split("\\R")).map(String::trim).filter(line -> line.matches("[0-9a-f]{12}"))
-          .sorted().findFirst().orElse("").replaceAll("..(?!$)", "$0:");
+          .sorted().map(line -> line.replaceAll("..(?!$)", "$0:")).collect(Collectors.toList());
     } catch (IOException e) {
       throw new Unreadable(e.getMessage(), "powershell.exe");
     }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import muster.client.Code;
 import muster.client.Options.Copied;
 import muster.client.internal.Faults;
@@ -27,16 +28,17 @@ public final class Directory {
   final Path home;
   private final Path root;
   private final Path states;
-  private final Facts machine;
+  /** With the disk and the network card that the directory knows, while the machine has them. */
+  public final Facts machine;
   private final List<String> servers;
   private final Set<String> damage = Collections.synchronizedSet(new LinkedHashSet<>());
 
   /** Makes the directory if it is missing. The choice for copies is null where the application gives a client UUID. */
   public Directory(Path path, List<String> servers, Facts machine, Copied choice) throws IOException {
     this.servers = servers;
-    this.machine = machine;
     root = path.toAbsolutePath();
     home = choice == null ? root : Identity.home(root, machine, choice);
+    this.machine = choice == null ? machine : machine.like(Identity.machine(home));
     states = home.resolve("java");
     Disk.makeFolder(states);
   }
@@ -52,6 +54,7 @@ public final class Directory {
     for (int part = 0; !files.contains(home.resolve(Identity.NAME)); part++) {
       files.add(Identity.part(root, part).resolve(Identity.NAME));
     }
+    files.add(home.resolve(HardBound.NAME));
     return files;
   }
 
@@ -62,13 +65,22 @@ public final class Directory {
 
   /** The client UUID that is kept here. If its file is gone, the states have it too. */
   public byte[] uuid() throws IOException {
-    return Identity.uuid(home, machine, null, () -> {
-      List<DeviceState> known = new ArrayList<>();
-      Disk.list(states, "").forEach(folder -> known.add(peek(folder)));
-      NativeFolder.all(home, damage::add).forEach(folder -> known.add(folder.state));
-      return known.stream().filter(s -> !s.blank()).max(Comparator.comparingLong(s -> s.times.heard))
-          .map(s -> s.uuid).orElseGet(() -> Bytes.random(16));
-    }, damage::add);
+    return Identity.uuid(home, machine, null, () -> usedUuids().stream().findFirst().orElseGet(() -> Bytes.random(16)),
+        damage::add);
+  }
+
+  /** The one to use among the hard-bound UUIDs of this machine. The licensed one is empty without a device license. */
+  public byte[] hardBound(List<byte[]> possible, byte[] licensed) {
+    return HardBound.keep(home, possible, licensed, usedUuids());
+  }
+
+  /** The client UUIDs of all states, the one that heard a server last in front. */
+  private List<byte[]> usedUuids() {
+    List<DeviceState> known = new ArrayList<>();
+    Disk.list(states, "").forEach(folder -> known.add(peek(folder)));
+    NativeFolder.all(home, damage::add).forEach(folder -> known.add(folder.state));
+    return known.stream().filter(s -> !s.blank()).sorted(Comparator.comparingLong(s -> -s.times.heard))
+        .map(s -> s.uuid).collect(Collectors.toList());
   }
 
   /** The client UUID to go on with after one was refused as a clone. The first process draws it. */

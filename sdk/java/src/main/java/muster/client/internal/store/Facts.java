@@ -3,7 +3,11 @@ package muster.client.internal.store;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
 import muster.client.Code;
 import muster.client.MusterException;
 import muster.client.internal.wire.Bytes;
@@ -19,12 +23,16 @@ public final class Facts {
   static final Facts UNKNOWN = ofDigests(Collections.emptyList());
   private static final int SYSTEM_ID = 0;
   private static final int PROCESSOR = 1;
+  private static final int BOARD = 2;
   private static final int NETWORK_CARD = 3;
+  private static final List<String> NAMES = Arrays.asList("system id", "processor", "board or disk", "network card");
   /** Facts in a mark. The file has a fifth one, which only servers read. */
   private static final int MARKED = 4;
   private static final int LEAST_TO_BIND = 3;
 
   private final String[] digests = {NONE, NONE, NONE, NONE, NONE};
+  /** Digests of all disks and network cards, by fact. A dock or another order of the disks changes the first one. */
+  private Map<Integer, List<String>> parts = Collections.emptyMap();
 
   private Facts() {}
 
@@ -32,11 +40,47 @@ public final class Facts {
   public static Facts of(List<String> values) {
     Facts facts = new Facts();
     for (int i = 0; i < Math.min(MARKED, values.size()); i++) {
-      if (!values.get(i).trim().isEmpty()) {
-        facts.digests[i] = Bytes.hex(Crypto.labeled("muster machine fact v1", Bytes.utf8(i + values.get(i).trim())));
-      }
+      facts.digests[i] = digest(i, values.get(i));
     }
     return facts;
+  }
+
+  /** The same for a machine with these disks and network cards, each of which may stand for its fact. */
+  public static Facts of(List<String> values, List<String> disks, List<String> cards) {
+    Facts facts = of(values);
+    facts.parts = new HashMap<>();
+    facts.parts.put(BOARD, disks.stream().map(disk -> digest(BOARD, disk)).collect(Collectors.toList()));
+    facts.parts.put(NETWORK_CARD, cards.stream().map(card -> digest(NETWORK_CARD, card)).collect(Collectors.toList()));
+    return facts;
+  }
+
+  private static String digest(int fact, String value) {
+    return value.trim().isEmpty() ? NONE
+        : Bytes.hex(Crypto.labeled("muster machine fact v1", Bytes.utf8(fact + value.trim())));
+  }
+
+  /** This machine with the parts of an earlier reading, as far as they are still there. */
+  Facts like(Facts earlier) {
+    return choose((fact, part) -> part.equals(earlier.digests[fact]));
+  }
+
+  /** This machine with the parts that a mark was made of, as far as they are still there. */
+  public Facts like(byte[] uuid, long mark) {
+    return choose((fact, part) -> markOf(uuid, part) == factOf(mark, fact));
+  }
+
+  private Facts choose(BiPredicate<Integer, String> wanted) {
+    Facts chosen = ofDigests(digests());
+    chosen.parts = new HashMap<>();
+    parts.forEach((fact, others) -> {
+      List<String> all = new ArrayList<>(others);
+      all.remove(digests[fact]);
+      all.add(0, digests[fact]); // a board is not among the disks, and may be wanted again later
+      chosen.parts.put(fact, all);
+      chosen.digests[fact] = all.stream().filter(part -> !part.equals(NONE) && wanted.test(fact, part)).findFirst()
+          .orElse(digests[fact]);
+    });
+    return chosen;
   }
 
   static Facts ofDigests(List<String> digests) {
@@ -82,11 +126,12 @@ public final class Facts {
   /** A client UUID that comes back after the application was installed again [CLI-4]. */
   public byte[] hardBound(boolean byNetworkCard) {
     int second = byNetworkCard ? NETWORK_CARD : PROCESSOR;
-    if (!knows(SYSTEM_ID) || !knows(second)) {
+    boolean mac = !knows(SYSTEM_ID) && !knows(PROCESSOR) && knows(BOARD); // its platform UUID is all that it shows
+    if (!mac && (!knows(SYSTEM_ID) || !knows(second))) {
       throw new MusterException(Code.BAD_OPTION, "this machine shows too few ids for a hard-bound client UUID",
           "leave the client UUID out, so that the directory keeps a random one", "");
     }
-    byte[] both = Bytes.fromHex(digests[SYSTEM_ID] + digests[second]);
+    byte[] both = Bytes.fromHex(mac ? digests[BOARD] + NONE : digests[SYSTEM_ID] + digests[second]);
     byte[] uuid = Arrays.copyOf(Crypto.labeled("muster client uuid v1", both), 16);
     uuid[6] = (byte) (uuid[6] & 0x0f | 0x80); // version 8 of RFC 9562
     uuid[8] = (byte) (uuid[8] & 0x3f | 0x80);
@@ -97,10 +142,32 @@ public final class Facts {
   public long mark(byte[] uuid) {
     long mark = 0;
     for (int i = 0; i < MARKED; i++) {
-      Reader hash = new Reader(Crypto.labeled("muster machine mark v1", uuid, Bytes.fromHex(digests[i])));
-      mark = mark << 16 | (knows(i) ? Math.max(1, hash.u16()) : 0);
+      mark = mark << 16 | markOf(uuid, digests[i]);
     }
     return mark;
+  }
+
+  private static long markOf(byte[] uuid, String digest) {
+    Reader hash = new Reader(Crypto.labeled("muster machine mark v1", uuid, Bytes.fromHex(digest)));
+    return digest.equals(NONE) ? 0 : Math.max(1, hash.u16());
+  }
+
+  /** The part of a mark that stands for one fact; 0 if that is not known. */
+  private static long factOf(long mark, int fact) {
+    return mark >>> 16 * (MARKED - 1 - fact) & 0xffff;
+  }
+
+  /** The names of a known mark's facts that can't be read now, if the machine may be the same with them; else "". */
+  public static String unreadable(long known, long present) {
+    List<String> names = new ArrayList<>();
+    long completed = present;
+    for (int i = 0; i < MARKED; i++) {
+      if (factOf(known, i) != 0 && factOf(present, i) == 0) {
+        names.add(NAMES.get(i));
+        completed |= factOf(known, i) << 16 * (MARKED - 1 - i);
+      }
+    }
+    return sameMachine(known, completed) ? String.join(" and ", names) : "";
   }
 
   /** The mark for a check-in: 0 if it has too few facts to bind a grant to. */

@@ -55,13 +55,19 @@ final class Identity {
   static Path home(Path directory, Facts here, Copied choice) throws IOException {
     for (int part = 0; part <= PARTS_MAX; part++) {
       Path home = part(directory, part);
-      if (choice == Copied.CONTINUES || !new Identity(home, damage -> { }).machine.other(here)) {
+      Facts known = machine(home);
+      if (choice == Copied.CONTINUES || !known.other(here.like(known))) {
         return home;
       } else if (choice == Copied.FAILS) {
         throw Faults.of(Code.COPIED, directory + " was copied or moved from another machine");
       }
     }
     throw Faults.of(Code.BAD_DIRECTORY, directory + " was used on " + PARTS_MAX + " other machines");
+  }
+
+  /** The facts of the machine on which a directory was used last. */
+  static Facts machine(Path home) throws IOException {
+    return new Identity(home, damage -> { }).machine;
   }
 
   static Path part(Path directory, int number) {

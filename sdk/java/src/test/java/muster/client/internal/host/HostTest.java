@@ -79,11 +79,11 @@ class HostTest {
   void hardBoundUuidsEqualThoseOfGo() throws Exception {
     WindowsHost pc = windows(REGISTRY, "printf '%s\\r\\n' F0B1C2D3E4F5 '' 0A1B2C3D4E5F 0000000000000000");
     String ioreg = program("ioreg", "echo '  \"IOPlatformUUID\" = \"" + GUID + "\"'");
-    assertEquals("55fd729e43f386ccac7c630e27267ad0", Bytes.hex(pc.hardBound()));
-    assertEquals("e78daacde9428488a89240281a77d73a", Bytes.hex(new MacHost(ioreg).hardBound()));
+    assertEquals("55fd729e43f386ccac7c630e27267ad0", Bytes.hex(pc.hardBounds().get(0)));
+    assertEquals("eb53c1b5f2ed84e59ce16a5138edef72", Bytes.hex(new MacHost(ioreg).hardBounds().get(0)));
     System.setProperty("os.arch", "aarch64");
-    assertEquals("c7247432740c8eeeb1f1ecd86cedbfd4", Bytes.hex(pc.hardBound()));
-    assertEquals("e78daacde9428488a89240281a77d73a", Bytes.hex(new MacHost(ioreg).hardBound()));
+    assertEquals("c7247432740c8eeeb1f1ecd86cedbfd4", Bytes.hex(pc.hardBounds().get(0)));
+    assertEquals("eb53c1b5f2ed84e59ce16a5138edef72", Bytes.hex(new MacHost(ioreg).hardBounds().get(0)));
     assertEquals(List.of(), new MacHost(ioreg).facts());
   }
 
