@@ -9,6 +9,7 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.lang.reflect.Proxy;
 import java.nio.file.Paths;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,9 +25,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** This SDK for the conformance suite, sdk/conformance. It needs nothing but Java 8, and starts thousands of times. */
 public final class Driver {
@@ -35,8 +39,9 @@ public final class Driver {
 
   private final String name;
   private final UnaryOperator<Options> defaults;
-  private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
   private final List<String> positions = new CopyOnWriteArrayList<>();
+  private final AtomicInteger signals = new AtomicInteger();
   private Client client;
   private CompletableFuture<Grant> waiting;
 
@@ -68,14 +73,21 @@ public final class Driver {
   private String answer(Map<String, String> q) {
     switch (q.get("op")) {
       case "sdk":
-        return object("name", name, "processes", 0, "version", 3, "datagrams", 1);
+        return object("name", name, "processes", 0, "version", 4, "datagrams", 1);
       case "valid":
-        return client.isValid()
-            ? object("valid", 1) : object("valid", 0, "reason", client.reason().get().code().name());
+        return client.reason().map(why -> object("valid", 0, "reason", why.code().name(), "text", why.getMessage()))
+            .orElse(object("valid", 1));
       case "events":
-        List<String> kinds = new ArrayList<>();
-        events.drainTo(kinds);
-        return object("events", String.join(",", kinds));
+        return object("events", takeEvents(",", Driver::kind));
+      case "heard":
+        return object("events",
+            takeEvents("|", e -> kind(e) + (e.position > 0 ? " " + e.position : "") + ": " + e.text));
+      case "handled":
+        return object("signals", signals.get());
+      case "close":
+        client.close(Duration.ZERO);
+        return object("threads",
+            Thread.getAllStackTraces().keySet().stream().filter(t -> t.getName().startsWith("muster")).count());
       case "addCode":
         return object("counted", client.addCode(q.get("module"), q.get("code")) ? 1 : 0);
       case "load":
@@ -86,6 +98,40 @@ public final class Driver {
         return object("nanoseconds", medianAdd(q.get("module"), number(q, "count")));
       default:
         return answerOfTerms(q);
+    }
+  }
+
+  private String takeEvents(String separator, Function<Event, String> describe) {
+    List<Event> taken = new ArrayList<>();
+    events.drainTo(taken);
+    return taken.stream().map(describe).collect(Collectors.joining(separator));
+  }
+
+  private static String kind(Event event) {
+    return event.kind.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  private void launch(Map<String, String> q) {
+    if (number(q, "handles") == 1) {
+      countSignal("TERM");
+      countSignal("INT");
+    }
+    Options options = options(q).waitForSeat(Duration.ofSeconds(number(q, "waitForSeat")));
+    client = Client.start(q.get("licenseKey"), q.get("vendorKey"), q.get("product"), options);
+    client.addListener(events::add);
+  }
+
+  /** The compiler hides sun.misc.Signal from code for Java 8, although each JVM has it. */
+  private void countSignal(String signalName) {
+    try {
+      Class<?> signal = Class.forName("sun.misc.Signal");
+      Class<?> handler = Class.forName("sun.misc.SignalHandler");
+      Object counter = Proxy.newProxyInstance(Driver.class.getClassLoader(), new Class<?>[] {handler},
+          (proxy, method, arguments) -> signals.incrementAndGet());
+      signal.getMethod("handle", signal, handler)
+          .invoke(null, signal.getConstructor(String.class).newInstance(signalName), counter);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
     }
   }
 
@@ -152,7 +198,7 @@ public final class Driver {
         client.checkIn();
         break;
       case "start":
-        client.addListener(event -> events.add(event.kind.name().toLowerCase(Locale.ROOT).replace('_', '-')));
+        client.addListener(events::add);
         client.start();
         break;
       case "add":
@@ -171,9 +217,14 @@ public final class Driver {
       case "release":
         client.release();
         break;
-      case "close":
-        client.close(Duration.ZERO);
+      case "launch":
+        launch(q);
         break;
+      case "hold":
+        client.adder(Duration.ofHours(1)).add(q.get("module"), number(q, "count"));
+        break;
+      case "throw":
+        throw new IllegalStateException("the suite asks for an exception that nothing catches");
       default:
         throw new IllegalArgumentException(q.get("op"));
     }
