@@ -87,6 +87,7 @@ class Device {
       released = true;
       heldGrant = false;
       noRoom = null;
+      position = 0;
     }
     programs.leave();
   }

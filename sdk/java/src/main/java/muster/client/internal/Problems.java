@@ -29,7 +29,8 @@ public final class Problems implements Consumer<MusterException> {
     }
     unread.add(problem);
     Long last = printed.get(problem.number());
-    if (prints && (last == null || System.nanoTime() - last >= TimeUnit.MILLISECONDS.toNanos(Timing.LOG_EVERY_MILLIS))) {
+    long pause = TimeUnit.MILLISECONDS.toNanos(Timing.LOG_EVERY_MILLIS);
+    if (prints && (last == null || System.nanoTime() - last >= pause)) {
       printed.put(problem.number(), System.nanoTime());
       System.err.println("muster: " + problem.getMessage()); // loggers are closed while the JVM shuts down
     }

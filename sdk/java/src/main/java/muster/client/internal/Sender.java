@@ -345,14 +345,14 @@ final class Sender {
     Standing standing = device.standing();
     boolean known = standing.grant != null && standing.grant.itemName().equals(answer.itemName);
     int way = known ? standing.grant.chargeWay : device.setup.use.chargeWay;
-    boolean seats = Use.countsSeats(way) || answer.place.length > 0;
+    boolean seats = Use.countsSeats(way) || !Use.metered(way) && answer.place.length > 0;
     if (general.code() == Code.PRODUCT_MISMATCH) {
       String text = "the project has no license for \"" + device.setup.use.product + '"';
       return new MusterException(general.code(), text, general.remedy(), "");
     } else if (general.code() == Code.LIMIT_EXCEEDED && Use.metered(way) && !explained) {
       return new MusterException(general.code(), general.text(), Faults.LARGER_QUOTA, general.item());
-    } else if (general.code() == Code.LIMIT_EXCEEDED && seats && !explained) {
-      return new MusterException(general.code(), Sentences.SEATS_TAKEN, general.remedy(), general.item());
+    } else if (general.code() == Code.LIMIT_EXCEEDED && seats) {
+      return Faults.refusal(answer, Sentences.SEATS_TAKEN);
     } else if (general.code() == Code.EXPIRED && known && standing.licenseOver()) {
       return new MusterException(general.code(), "the license has expired", Sentences.LICENSE_ENDED_REMEDY,
           general.item());

@@ -321,6 +321,7 @@ public final class Session {
     try {
       takeTurn(call);
       try {
+        call.checkCanceled(); // a release may have had the turn meanwhile
         work.run();
       } finally {
         refusals.addAll(sender.takeRefusals());

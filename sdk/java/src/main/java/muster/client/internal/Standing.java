@@ -158,8 +158,8 @@ public final class Standing {
       return new MusterException(Code.COPIED, Sentences.OTHER_MACHINE, Sentences.OTHER_MACHINE_REMEDY,
           grant.itemName());
     } else if (over() && grant.deviceLicense) {
-      return new MusterException(Code.GRANT_OVER,
-          String.format(Sentences.DEVICE_LICENSE_ENDED, lastDay(grant.activeUntil)), newLicense(deviceCode), grant.itemName());
+      String text = String.format(Sentences.DEVICE_LICENSE_ENDED, lastDay(grant.activeUntil));
+      return new MusterException(Code.GRANT_OVER, text, newLicense(deviceCode), grant.itemName());
     } else if (licenseOver()) {
       return new MusterException(Code.GRANT_OVER, String.format(Sentences.LICENSE_ENDED, lastDay(grant.proof.expiry)),
           Sentences.LICENSE_ENDED_REMEDY, grant.itemName());
