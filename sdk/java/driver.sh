@@ -9,5 +9,6 @@ mvn -q -B package -Dmaven.test.skip >&2
 mkdir -p "$1"
 cp "target/muster-client-$(cat ../../internal/build/VERSION).jar" "$1/muster-client.jar"
 javac --release 8 -Xlint:-options -cp "$1/muster-client.jar" -d "$1" src/test/java/muster/client/Driver.java
+case $(uname) in MINGW* | MSYS*) separator=";" ;; *) separator=: ;; esac
 # A heap of its own for each of many processes has to be small.
-echo "${JAVA:-java} -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '$1:$1/muster-client.jar' muster.client.Driver"
+echo "${JAVA:-java} -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '$1$separator$1/muster-client.jar' muster.client.Driver"

@@ -16,7 +16,7 @@ const (
 	// Queued has the position, from 1.
 	Queued = "this device waits for a seat, at position %s of the queue"
 	// QueuedRemedy is for a client that is not valid while it is in the queue.
-	QueuedRemedy = "wait: the application gets the seat by itself"
+	QueuedRemedy = "wait until a seat is free; the application then takes it"
 	// NoSeatCameFree has the seconds waited and the last position.
 	NoSeatCameFree = "no seat came free within %s s; this device was at position %s of the queue"
 

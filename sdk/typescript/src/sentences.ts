@@ -13,7 +13,7 @@ export const SEATS_TAKEN = "all seats are taken";
 export const QUEUED = (a: string | number): string =>
   `this device waits for a seat, at position ${a} of the queue`;
 /** This is for a client that is not valid while it is in the queue. */
-export const QUEUED_REMEDY = "wait: the application gets the seat by itself";
+export const QUEUED_REMEDY = "wait until a seat is free; the application then takes it";
 /** This has the seconds waited and the last position. */
 export const NO_SEAT_CAME_FREE = (a: string | number, b: string | number): string =>
   `no seat came free within ${a} s; this device was at position ${b} of the queue`;

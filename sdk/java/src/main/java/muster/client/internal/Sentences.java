@@ -20,7 +20,7 @@ public final class Sentences {
       "this device waits for a seat, at position %s of the queue";
   /** This is for a client that is not valid while it is in the queue. */
   public static final String QUEUED_REMEDY =
-      "wait: the application gets the seat by itself";
+      "wait until a seat is free; the application then takes it";
   /** This has the seconds waited and the last position. */
   public static final String NO_SEAT_CAME_FREE =
       "no seat came free within %s s; this device was at position %s of the queue";
