@@ -152,7 +152,7 @@ func (f *folder) intact() bool {
 	return !errors.Is(f.lock.Check(), files.ErrLost) && (!f.begun || err != nil || slices.Contains(names, stateName))
 }
 
-// writeBack writes the folder of a process anew, in another place if it has lost its own. The caller holds the gate.
+// writeBack writes the folder of a process again, in another place if it has lost its own. The caller holds the gate.
 func (f *folder) writeBack(o *Options) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -251,7 +251,7 @@ public final class Client implements AutoCloseable {
 
   private void talk(Duration timeout, Consumer<Call> work) {
     long millis = millis(timeout);
-    changed(); // the end of a grant is told before what the call brings
+    changed(); // the end of a grant is reported before what the call brings
     try {
       work.accept(new Call(millis, millis));
     } finally {

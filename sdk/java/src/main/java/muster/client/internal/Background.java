@@ -87,7 +87,7 @@ public final class Background {
     Standing standing = session.standing();
     known = standing.grant;
     if (session.renews() && standing.now >= session.renewAt(standing)) {
-      changed.run(); // the end of a grant is told before the answer to the check-in
+      changed.run(); // the end of a grant is reported before the answer to the check-in
       checkIn(round);
     } else if (session.renews()) {
       session.refresh(round, problems);

@@ -85,7 +85,7 @@ final class Relocation {
   }
 
   /**
-   * Another process has begun anew as the same device, with another stream. A report that has a number is left out,
+   * Another process has begun again as the same device, with another stream. A report that has a number is left out,
    * because the server may have counted it in the former stream.
    */
   private static DeviceState joined(DeviceState begun, DeviceState ours) {

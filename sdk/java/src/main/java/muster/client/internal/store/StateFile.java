@@ -29,7 +29,7 @@ import muster.client.internal.wire.Writer;
  * </pre>
  *
  * <p>The upper half of the generation is drawn when the first content is stored. It tells a copy of a state from one
- * that was begun anew.
+ * that was begun again.
  *
  * <p>One thread uses it at a time, see {@link Disk#monitor}.
  */
