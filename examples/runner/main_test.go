@@ -78,7 +78,7 @@ func TestJobsTakeTurns(t *testing.T) {
 	second.says("position 1 in the queue")
 	impatient := startJob(t, keys, "1s")
 	impatient.says("position 2 in the queue")
-	impatient.says("no seat came free within 1s")
+	impatient.says("no seat came free within 1 s")
 	impatient.ends(exitNoSeat)
 
 	must(io.WriteString(first.input, "3\n"))
