@@ -38,6 +38,7 @@ func (s *Spool) Run(ctx context.Context, failed func(error)) {
 				low, answered = nil, answered && refused(err)
 			}
 		}
+		s.noteTime() // after a suspend, the end of the grant is the first event
 		problem(s.Send(ctx))
 		err := s.renew(ctx) // also when Send was told that the seat is free
 		problem(err)
@@ -62,7 +63,7 @@ func (s *Spool) renew(ctx context.Context) error {
 		return nil
 	}
 	if !s.own().client.Valid() {
-		s.noteTime() // after a suspend, the end of the grant is the first event
+		s.noteTime() // the suspend may have come during the round
 	}
 	_, err := s.checkIn(ctx, client.Extras{})
 	return err

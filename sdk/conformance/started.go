@@ -91,18 +91,27 @@ func secondWindow(w *world) {
 	w.countedOf("cad", 3)
 }
 
-// suspend: a program that waits for its seats queues again when it wakes up without one. [WAIT-1]
+// suspend: a program that wakes up without a grant checks in. One that waits for its seats queues again. [WAIT-1]
 func suspend(w *world) {
 	const lease = 30 * time.Second // the shortest that a license can have
-	options := w.licensed("1002", testserver.Item("cad", "Cad", "server", "1", field("ActiveTime", "30s")))
+	lasts := field("ActiveTime", lease.String())
+	options := w.licensed("1002", testserver.Item("cad", "Cad", "server", "1", lasts))
 	waits := append(slices.Clip(options), "waitForSeat", 600)
+	alone := w.launched("alone", w.licensed("1003", testserver.Item("cam", "Cam", "server", "1", lasts))...)
+	alone.do("add", "module", "", "count", 1)
+	alone.suspend()
 	d := w.launched("d", waits...)
 	d.do("add", "module", "", "count", 2)
 	d.suspend()
 	holder := w.launched("holder", waits...) // once the lease is over
 	holder.hears()
-	d.resume()
 	ended, _, _ := strings.Cut(sentences.GrantEnded, "%s")
+	alone.resume()
+	alone.hears("ended: "+ended, renewed)
+	alone.reason("")
+	alone.do("send")
+	w.countedOf("cam", 1)
+	d.resume()
 	queued := fmt.Sprintf(sentences.Queued, "1")
 	d.hears("ended: "+ended, "used-up: "+sentences.SeatsTaken, "queued 1: "+queued)
 	d.reason("GRANT_OVER")
