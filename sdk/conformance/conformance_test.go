@@ -32,7 +32,7 @@ func TestFindsFaults(t *testing.T) {
 	}
 	for _, fault := range []string{"forgets", "doubles"} {
 		s := &suite{only: "lives", lives: 4, seed: 1}
-		column, err := s.test("env FAULT=" + fault + " " + lines[0])
+		column, err := s.test("env FAULT="+fault+" "+lines[0], os.Stdout)
 		if err != nil || len(column.failures) == 0 {
 			t.Errorf("a driver that %s is found in %d of 4 lives; %v", fault, len(column.failures), err)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -50,16 +51,14 @@ func run(s *suite, line, only, table string) error {
 	if !strings.Contains("lives", s.only) && !slices.ContainsFunc(cases, func(one namedCase) bool { return strings.Contains(one.name, s.only) }) {
 		return fmt.Errorf("no case has %q in its name", s.only)
 	}
-	var failed []error
 	if s.measure {
 		return s.measureAll(lines)
 	}
-	for _, line := range lines {
-		column, err := s.test(line)
-		if err != nil {
-			return err
-		}
-		s.columns = append(s.columns, column)
+	if err := s.testAll(lines); err != nil {
+		return err
+	}
+	var failed []error
+	for _, column := range s.columns {
 		failed = append(failed, column.failures...)
 	}
 	if table != "" {
@@ -95,14 +94,39 @@ const (
 	absent = "–"
 )
 
+// sdksMax is how many SDKs are tested side by side. Their cases wait for the most part.
+const sdksMax = 4
+
+// testAll fills the columns. With several SDKs, the lines of each are printed when it is done.
+func (s *suite) testAll(lines []string) error {
+	s.columns = make([]column, len(lines))
+	errs, turns := make([]error, len(lines)), make(chan struct{}, sdksMax)
+	var testing sync.WaitGroup
+	for i, line := range lines {
+		turns <- struct{}{}
+		testing.Go(func() {
+			defer func() { <-turns }()
+			var held strings.Builder
+			out := io.Writer(&held)
+			if len(lines) == 1 {
+				out = os.Stdout
+			}
+			s.columns[i], errs[i] = s.test(line, out)
+			fmt.Print(held.String())
+		})
+	}
+	testing.Wait()
+	return errors.Join(errs...)
+}
+
 // test runs all that was chosen against one SDK.
-func (s *suite) test(line string) (column, error) {
+func (s *suite) test(line string, out io.Writer) (column, error) {
 	c := column{results: map[string]string{}}
 	var err error
 	if c.sdk, err = introduce(line); err != nil {
 		return c, err
 	}
-	fmt.Printf("%s\n", c.sdk.name)
+	fmt.Fprintf(out, "%s\n", c.sdk.name)
 	suspended := make(chan error, 1)
 	if strings.Contains(suspendCase, s.only) {
 		go func() { suspended <- runCase(c.sdk, fourth(suspend)) }()
@@ -127,13 +151,13 @@ func (s *suite) test(line string) (column, error) {
 			c.failures = append(c.failures, fmt.Errorf("%s, %s: %w", c.sdk.name, one.name, err))
 		}
 		c.results[one.name] = result
-		fmt.Printf("  %s %s (%.1f s)\n", result, one.name, time.Since(began).Seconds())
+		fmt.Fprintf(out, "  %s %s (%.1f s)\n", result, one.name, time.Since(began).Seconds())
 		if err != nil {
-			fmt.Printf("      %v\n", strings.ReplaceAll(err.Error(), "\n", "\n      "))
+			fmt.Fprintf(out, "      %v\n", strings.ReplaceAll(err.Error(), "\n", "\n      "))
 		}
 	}
 	if strings.Contains("lives", s.only) && s.lives > 0 {
-		if err := s.allLives(&c); err != nil {
+		if err := s.allLives(&c, out); err != nil {
 			return c, err
 		}
 	}
@@ -179,7 +203,7 @@ const livesRow = "random lives: kill -9 in two processes, over a bad network"
 const worldsMax = 2
 
 // allLives plays one life after the other, in some worlds side by side.
-func (s *suite) allLives(c *column) error {
+func (s *suite) allLives(c *column, out io.Writer) error {
 	var (
 		mu      sync.Mutex
 		worlds  sync.WaitGroup
@@ -211,7 +235,7 @@ func (s *suite) allLives(c *column) error {
 				mu.Lock()
 				failed++
 				c.failures = append(c.failures, fmt.Errorf("%s, the life of seed %d: %w", c.sdk.name, seed, err))
-				fmt.Printf("      seed %d: %v\n", seed, err)
+				fmt.Fprintf(out, "      seed %d: %v\n", seed, err)
 				mu.Unlock()
 			}
 			w.forget()
@@ -227,7 +251,7 @@ func (s *suite) allLives(c *column) error {
 	}
 	worlds.Wait()
 	c.results[livesRow] = fmt.Sprintf("%d of %d", s.lives-failed, s.lives)
-	fmt.Printf("  %s %s: %s (%.0f s)\n", map[bool]string{true: good, false: bad}[failed == 0], livesRow, c.results[livesRow], time.Since(started).Seconds())
+	fmt.Fprintf(out, "  %s %s: %s (%.0f s)\n", map[bool]string{true: good, false: bad}[failed == 0], livesRow, c.results[livesRow], time.Since(started).Seconds())
 	return errors.Join(errs...)
 }
 
