@@ -40,6 +40,7 @@ func (s *Spool) Run(ctx context.Context, failed func(error)) {
 		}
 		s.noteTime() // after a suspend, the end of the grant is the first event
 		problem(s.Send(ctx))
+		asked := s.Now()
 		err := s.renew(ctx) // also when Send was told that the seat is free
 		problem(err)
 		if client.CodeOf(err) == protocol.LimitExceeded {
@@ -50,7 +51,7 @@ func (s *Spool) Run(ctx context.Context, failed func(error)) {
 			s.refresh(ctx)
 			away = 0
 		}
-		s.rest(ctx, low, away, failed)
+		s.rest(ctx, low, asked, away, failed)
 	}
 }
 
@@ -70,17 +71,19 @@ func (s *Spool) renew(ctx context.Context) error {
 }
 
 // rest returns when there is something to do: in the next slot, when RenewAt comes, or when low says
-// so. away is how many times in a row no server has answered. Other problems go to failed meanwhile.
-func (s *Spool) rest(ctx context.Context, low <-chan struct{}, away int, failed func(error)) {
+// so. asked is when the round has asked for a renewal, and away how many times in a row no server has answered.
+// Other problems go to failed meanwhile.
+func (s *Spool) rest(ctx context.Context, low <-chan struct{}, asked time.Time, away int, failed func(error)) {
+	began, then := time.Now(), s.Now()
 	g, wait, again := s.Grant(), slot, retryAfter(away)
-	if left := s.RenewAt().Sub(s.Now()); left > 0 {
-		wait = min(wait, left)
+	if due := s.RenewAt(); due.After(asked) || due.After(then) { // it may have come since, as in a suspend
+		wait = min(wait, due.Sub(then))
 	} else if g != nil { // the renewal failed, or the license ends: another one may follow
-		if left = time.Unix(g.ActiveUntil, 0).Sub(s.Now()); left > 0 {
+		if left := time.Unix(g.ActiveUntil, 0).Sub(then); left > 0 {
 			wait = min(wait, left+rand.N(time.Second))
 		}
 	}
-	for began, then := time.Now(), s.Now(); ; {
+	for {
 		passed := max(time.Since(began), s.Now().Sub(then))
 		if now := s.Grant(); now != g && !s.released.Load() { // it was lost, or a call has brought another one
 			g, wait = now, min(wait, passed+max(s.RenewAt().Sub(s.Now()), 0))

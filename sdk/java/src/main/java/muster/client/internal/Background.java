@@ -24,6 +24,8 @@ public final class Background {
   private boolean woken;
   /** The grant that this thread has last acted on; null for none. */
   private VerifiedGrant known;
+  /** When a round last asked whether the renewal is due, by the server's clock. */
+  private long askedAt = Long.MAX_VALUE;
   /** Rounds in a row in which no server answered. */
   private int failures;
 
@@ -86,6 +88,7 @@ public final class Background {
   private void renew(Call round) {
     Standing standing = session.standing();
     known = standing.grant;
+    askedAt = standing.now;
     if (session.renews() && standing.now >= session.renewAt(standing)) {
       changed.run(); // the end of a grant is reported before the answer to the check-in
       checkIn(round);
@@ -135,7 +138,9 @@ public final class Background {
     Standing standing = session.standing();
     long slot = Timing.RETRY_MAX_MILLIS - ThreadLocalRandom.current().nextLong(Timing.RETRY_MAX_MILLIS / 8);
     long due = session.renewAt(standing);
-    if (due <= standing.now && standing.grant != null) { // the renewal has failed: try again when the grant ends
+    if (answered && askedAt < due && due <= standing.now) { // it came due during the round, as in a suspend
+      due = standing.now + 1;
+    } else if (due <= standing.now && standing.grant != null) { // the renewal has failed: try again when the grant ends
       due = standing.grant.activeUntil * 1000 + ThreadLocalRandom.current().nextLong(Timing.RETRY_FIRST_MILLIS);
     }
     long pause = due > standing.now ? due - standing.now : slot;
