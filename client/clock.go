@@ -83,6 +83,8 @@ type deviceClock struct {
 	known  Times
 	offset int64 // a time that has come for sure, less the boot clock then
 	told   bool  // by the server, in this run
+	// deadline is the boot clock at which the call under way times out; 0: there is none.
+	deadline uint64
 }
 
 func newDeviceClock(known Times, wall func() time.Time, boot func() time.Duration, start string) *deviceClock {
@@ -109,7 +111,19 @@ func (d *deviceClock) atLeast(unix uint64) {
 	}
 }
 
-// tell sets the clock by the server's; 0 says nothing.
+// expect notes that a call with a time-out is under way, until done is called.
+func (d *deviceClock) expect(timeout time.Duration) (done func()) {
+	set := func(deadline uint64) {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.deadline = deadline
+	}
+	set(d.bootNow() + uint64(timeout.Milliseconds()))
+	return func() { set(0) }
+}
+
+// tell sets the clock by the server's; 0 says nothing. An answer that has waited through a suspend does not set it
+// back: the device would work on a grant that is over.
 func (d *deviceClock) tell(server uint64) error {
 	if server == 0 {
 		return nil
@@ -117,6 +131,9 @@ func (d *deviceClock) tell(server uint64) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	boot := d.bootNow()
+	if d.told && d.deadline != 0 && boot > d.deadline && int64(server-boot) < d.offset {
+		return nil
+	}
 	latest := d.known.Heard
 	if d.known.Start == d.start { // another machine may run for longer than has passed
 		latest = since(d.known.Heard, d.known.Boot, boot)

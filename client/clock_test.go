@@ -116,3 +116,15 @@ func TestMovedToAnotherMachine(t *testing.T) {
 		}
 	}
 }
+
+func TestAnswerThatWaitedThroughSuspend(t *testing.T) {
+	const server = 1_800_000_000_000
+	boot := time.Minute
+	d := newDeviceClock(Times{}, time.Now, func() time.Duration { return boot }, "start")
+	_ = d.tell(server)
+	defer d.expect(10 * time.Second)()
+	boot += time.Hour
+	if err := d.tell(server + 1); err != nil || d.now().UnixMilli() != server+3_600_000 {
+		t.Errorf("the clock shows %d, want an hour after %d; %v", d.now().UnixMilli(), server, err)
+	}
+}

@@ -45,6 +45,7 @@ func (c *Client) exchange(ctx context.Context, r *protocol.Request) (*protocol.A
 		}
 		return a, nil
 	}
+	defer c.time.expect(c.options.Timeout)()
 	c.cancelHangUp()
 	answer, err := c.rounds(ctx, r)
 	c.hangUpLater(answer)
