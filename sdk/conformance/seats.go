@@ -127,13 +127,17 @@ func borrow(w *world) {
 	other.refused("LIMIT_EXCEEDED", "checkIn")
 	d = w.later(6*day+time.Minute, "d", options...)
 	d.do("open")
+	if w.sdk.processes != 1 {
+		beside.suspend() // a client that renews by itself would take the seat again at once
+	}
 	d.do("release")
 	d.reopen()
 	d.reason("NO_GRANT")
+	other.do("checkIn")
 	if w.sdk.processes != 1 {
+		beside.resume()
 		beside.awaitBorrowed(false)
 	}
-	other.do("checkIn")
 	other.reopen("licenseKey", w.key(), "product", "Kiosk", "directory", w.home+"/kiosk")
 	other.refused("BORROW_NOT_LICENSED", "borrow", "until", time.Now().Add(week).Unix())
 	other.end()

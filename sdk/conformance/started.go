@@ -99,9 +99,11 @@ func suspend(w *world) {
 	waits := append(slices.Clip(options), "waitForSeat", 600)
 	alone := w.launched("alone", w.licensed("1003", testserver.Item("cam", "Cam", "server", "1", lasts))...)
 	alone.do("add", "module", "", "count", 1)
+	alone.do("send")
 	alone.suspend()
 	d := w.launched("d", waits...)
 	d.do("add", "module", "", "count", 2)
+	d.do("send") // so that no answer waits through the suspend
 	d.suspend()
 	holder := w.launched("holder", waits...) // once the lease is over
 	holder.hears()
@@ -109,7 +111,6 @@ func suspend(w *world) {
 	alone.resume()
 	alone.hears("ended: "+ended, renewed)
 	alone.reason("")
-	alone.do("send")
 	w.countedOf("cam", 1)
 	d.resume()
 	queued := fmt.Sprintf(sentences.Queued, "1")
