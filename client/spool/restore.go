@@ -13,8 +13,8 @@ import (
 	"muster/internal/sdkspec/sentences"
 )
 
-// Cleaning tools and people delete the directory under running programs. A process has its own folder in memory, and
-// nobody else writes to that, so it can write it back and nothing counts twice. Shared folders and those of ended
+// Cleaning tools and people delete the directory under running programs. A process is the only writer of its folder and
+// has it in memory, so each use that it writes back counts once. Shared folders and those of ended
 // processes are lost: another process may have sent from them since this one looked.
 
 // ErrDeleted is the problem of a program that has written its state back into a deleted directory.
