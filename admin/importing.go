@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -11,6 +12,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/pasted"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
@@ -56,12 +58,18 @@ func (k *NewKey) Doubt() string {
 
 // Confirm refuses a key unless the caller has given its fingerprint. A nil key needs no confirmation.
 func (k *NewKey) Confirm(fingerprint string) error {
-	if k == nil || strings.EqualFold(strings.TrimSpace(fingerprint), k.Fingerprint) {
+	if k == nil {
+		return nil
+	}
+	given, err := pasted.Hex(fingerprint, len(k.Fingerprint)/2)
+	if err == nil && given == k.Fingerprint {
 		return nil
 	}
 	remedy := "which is not trusted here; if that is your vendor's fingerprint, give it as \"trust\""
-	if fingerprint != "" {
-		remedy = "and you gave the fingerprint " + fingerprint + "; ask your vendor which one is right"
+	if err == nil {
+		remedy = "and you gave the fingerprint " + given + "; ask your vendor which one is right"
+	} else if fingerprint != "" {
+		remedy = fmt.Sprintf("and a fingerprint has %d hexadecimal digits; the text that you gave %v", len(k.Fingerprint), err)
 	}
 	return web.RefuseField(http.StatusUnprocessableEntity, license.UnknownKey.String(), "KeyId",
 		"the license is signed by %s with key %s, %s", k.Vendor, k.Fingerprint, remedy)

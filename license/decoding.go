@@ -248,7 +248,8 @@ var foreignFiles = []struct{ begins, what, remedy string }{
 var ownFiles = []struct{ begins, what string }{
 	{publicKeyTitle, "a vendor's public key, which servers trust with \"muster vendor-key add\""},
 	{privateKeyTitle, "a vendor's private key, which nobody but the vendor may have"},
-	{licenseKeyMark + "1", "a license key, which applications need"},
+	{licenseKeyHead, "a license key, which applications need"},
+	{deviceLicenseHead, "a device license, which the application on that device needs"},
 }
 
 // beginWords are those of beginLine, whatever mail has put between them and into them.

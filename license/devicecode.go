@@ -1,12 +1,17 @@
 package license
 
 import (
+	"cmp"
 	"encoding/base32"
 	"encoding/binary"
+	"errors"
 	"hash/crc32"
-	"net/url"
+	"regexp"
 	"strings"
 	"unicode"
+	"unicode/utf8"
+
+	"muster/internal/pasted"
 )
 
 // DeviceCode is what a device shows to get a [DeviceLicense] [ALONE-1]. Its text has nine groups of five digits, in
@@ -24,12 +29,13 @@ const (
 	deviceCodeAlphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 	deviceCodeDigits   = 45
 	deviceCodeGroup    = 5
-	deviceCodeTextMax  = 2048 // bytes, with a link around it
+	deviceCodeField    = "device code"
 )
 
 var (
 	deviceCodeEncoding = base32.NewEncoding(deviceCodeAlphabet).WithPadding(base32.NoPadding)
 	deviceCodeAlikes   = strings.NewReplacer("O", "0", "I", "1", "L", "1")
+	deviceCodeForm     = regexp.MustCompile(`[\pL\d]+(?:-[\pL\d]+){5,}`)
 )
 
 // String is the code for people to read and type.
@@ -48,35 +54,54 @@ func (c DeviceCode) digits() string {
 	return deviceCodeEncoding.EncodeToString(binary.BigEndian.AppendUint32(body, sum))
 }
 
-// ParseDeviceCode reads a code as people type or scan it: in either case, with any blanks and hyphens, with O for 0 and
-// I or L for 1, or as a link that has it in its parameter "code". The kinds of error are Syntax and BadChecksum.
+// ParseDeviceCode finds a code in a text of up to 256 KiB, such as a mail or a link. It reads it as people type it: in
+// either case, with any blanks and hyphens, with O for 0 and I or L for 1. The kinds of error are Syntax (also for two
+// different codes), BadChecksum and TooLarge.
 func ParseDeviceCode(text string) (DeviceCode, error) {
-	const field = "device code"
-	if len(text) > deviceCodeTextMax {
-		return DeviceCode{}, fault(Syntax, field, "the text is far too long; enter the code alone")
-	}
-	if link, err := url.Parse(strings.TrimSpace(text)); err == nil && link.Query().Has("code") {
-		text = link.Query().Get("code")
-	}
-	digits := deviceCodeAlikes.Replace(strings.Map(upperAlphanumeric, text))
-	for _, r := range digits {
-		if !strings.ContainsRune(deviceCodeAlphabet, r) {
-			return DeviceCode{}, fault(Syntax, field, "it has a %c, and no device code does; compare it with the device", r)
-		}
-	}
-	body, err := deviceCodeEncoding.DecodeString(digits)
-	if err != nil || len(digits) != deviceCodeDigits {
-		return DeviceCode{}, fault(Syntax, field,
-			"it has %d letters and digits; a device code has nine groups of five, and the application shows it", len(digits))
-	}
-	c := DeviceCode{UUID(body), binary.BigEndian.Uint64(body[len(UUID{}):])}
-	if c.digits() != digits {
-		return DeviceCode{}, fault(BadChecksum, field, "a character of it is wrong; compare it with the device")
-	}
-	if c.Machine != 0 && c.unknownFacts() > 1 { // such a mark would fit many machines, see protocol.MachineToBind
-		return DeviceCode{}, fault(Syntax, field, "no application has made it; enter the code that the device shows")
+	c, err := pasted.Find(text, intactDeviceCodes)
+	switch {
+	case errors.Is(err, pasted.ErrNone):
+		return DeviceCode{}, whyNoDeviceCode(text)
+	case err != nil:
+		return DeviceCode{}, textFault(deviceCodeField, err)
+	case c.Machine != 0 && c.unknownFacts() > 1: // such a mark would fit many machines, see protocol.MachineToBind
+		return DeviceCode{}, fault(Syntax, deviceCodeField, "no application has made it; enter the code that the device shows")
 	}
 	return c, nil
+}
+
+func intactDeviceCodes(text string) (codes []DeviceCode) {
+	digits := deviceCodeAlikes.Replace(strings.ToUpper(asciiLetters(text)))
+	for run := range strings.SplitSeq(digits, "U") { // the one letter that is no digit
+		for ; len(run) >= deviceCodeDigits; run = run[1:] {
+			body, _ := deviceCodeEncoding.DecodeString(run[:deviceCodeDigits])
+			c := DeviceCode{UUID(body), binary.BigEndian.Uint64(body[len(UUID{}):])}
+			if c.digits() == run[:deviceCodeDigits] {
+				codes = append(codes, c)
+			}
+		}
+	}
+	return codes
+}
+
+// whyNoDeviceCode says what is wrong with the part of a text that looks most like a code.
+func whyNoDeviceCode(text string) error {
+	if w, err := pasted.Find(text, intactWords); err == nil {
+		return fault(Syntax, deviceCodeField, "the text has a word that begins with %q, which is for the application; "+
+			"enter the code that the application shows, nine groups of five", w.head)
+	}
+	text = cmp.Or(deviceCodeForm.FindString(text), text)
+	digits := deviceCodeAlikes.Replace(strings.Map(upperAlphanumeric, text))
+	if n := utf8.RuneCountInString(digits); n != deviceCodeDigits {
+		return fault(Syntax, deviceCodeField,
+			"it has %d letters and digits; a device code has nine groups of five, and the application shows it", n)
+	}
+	for _, r := range digits {
+		if !strings.ContainsRune(deviceCodeAlphabet, r) {
+			return fault(Syntax, deviceCodeField, "it has a %c, and no device code does; compare it with the device", r)
+		}
+	}
+	return fault(BadChecksum, deviceCodeField, "a character of it is wrong; compare it with the device")
 }
 
 // unknownFacts counts the parts of the mark, of 16 bits each, that are 0.
@@ -91,7 +116,7 @@ func (c DeviceCode) unknownFacts() (n int) {
 
 // upperAlphanumeric is for [strings.Map]: it drops all but letters and digits.
 func upperAlphanumeric(r rune) rune {
-	if unicode.IsLetter(r) || unicode.IsDigit(r) {
+	if isAlphanumeric(r) {
 		return unicode.ToUpper(r)
 	}
 	return -1

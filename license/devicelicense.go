@@ -1,19 +1,18 @@
 package license
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"strings"
+	"regexp"
+
+	"muster/internal/pasted"
 )
 
-const (
-	deviceLicenseMark = "musterdevice"
-	deviceLicenseHead = deviceLicenseMark + "1"
-	deviceLicenseMax  = 16 << 10 // characters; see TestDeviceLicenseLimit
-)
+const deviceLicenseHead = "musterdevice1"
+
+var deviceLicenseMark = regexp.MustCompile(`^musterdevice|musterdevice[1-9]`)
 
 // DeviceLicense licenses one machine that reaches no server [ALONE-1]. It is what a check-in would have brought, so
 // [Proof.Verify] verifies it like any grant. Its text is "musterdevice1" and then base32, as in a license key, of:
@@ -32,31 +31,21 @@ func (l DeviceLicense) String() string {
 	return deviceLicenseHead + keyEncoding.EncodeToString(binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
 }
 
-// IsDeviceLicense reports whether a text begins like a device license, and not like a license key.
+// IsDeviceLicense reports whether a text has a device license, and not a license key. It may be damaged, or of a later
+// version.
 func IsDeviceLicense(text string) bool {
-	head := text[:min(len(text), 256)] // with whatever copying has put before it
-	return strings.HasPrefix(strings.ToLower(strings.Map(upperAlphanumeric, head)), deviceLicenseMark)
+	if w, err := pasted.Find(text, intactWords); err == nil {
+		return w.head == deviceLicenseHead
+	}
+	return deviceLicenseMark.MatchString(asciiLetters(text[:min(len(text), pasted.TextMax)]))
 }
 
-// ParseDeviceLicense reads the form of String, and forgives what [ParseLicenseKey] does. It verifies nothing. The kinds
+// ParseDeviceLicense finds the form of String in a text, as [ParseLicenseKey] does. It verifies nothing. The kinds
 // of error are Syntax, UnsupportedVersion, BadChecksum and TooLarge.
 func ParseDeviceLicense(text string) (DeviceLicense, error) {
-	const field = "device license"
-	plain, bad := plainWord(text, field, deviceLicenseMax)
+	body, bad := wordIn(text, deviceLicenseHead, "device license")
 	if bad != nil {
 		return DeviceLicense{}, bad
-	}
-	digits, ok := strings.CutPrefix(plain, deviceLicenseHead)
-	if !ok && len(plain) > len(deviceLicenseHead) && strings.HasPrefix(plain, deviceLicenseMark) {
-		return DeviceLicense{}, fault(UnsupportedVersion, field, "it was made by a newer version of muster; update the application")
-	}
-	if !ok {
-		return DeviceLicense{}, fault(Syntax, field, "it does not begin with %q; copy it again as a whole", deviceLicenseHead)
-	}
-	payload, err := keyEncoding.DecodeString(digits)
-	body := payload[:max(0, len(payload)-crc32.Size)]
-	if err != nil || !bytes.Equal(payload[len(body):], binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(body))) {
-		return DeviceLicense{}, fault(BadChecksum, field, "a character of it is wrong or missing; copy it again as a whole")
 	}
 	d := decoder{rest: body}
 	l := DeviceLicense{Proof: d.bytes("proof", int(d.u16("proof"))), Grant: d.bytes("grant", int(d.u16("grant")))}

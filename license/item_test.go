@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/pasted"
 )
 
 // Q plus tolerance, rounded half up: [SCAN-2] 5 %, [DEV-3] 10 %, none for the others.
@@ -253,7 +255,7 @@ func TestLimits(t *testing.T) {
 		t.Error("a default overuse budget would not fit an int64")
 	}
 	longest := 1 + 1 + 97 + 1 + 32 + 1 + PasswordMax + 1 + 32*AddressesMax + 1 + (3+hostPortMax)*AddressesMax + 4
-	if len(licenseKeyHead)+keyEncoding.EncodedLen(longest) > licenseKeyMax {
+	if len(licenseKeyHead)+keyEncoding.EncodedLen(longest) > pasted.TextMax {
 		t.Error("the longest license key is above its cap")
 	}
 	if max(ListMax, ServersMax, PasswordMax, hostPortMax, AddressesMax) > 255 {

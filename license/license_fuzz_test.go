@@ -112,7 +112,7 @@ func FuzzParseLicenseKey(f *testing.F) {
 				}
 				continue
 			}
-			if plain, bad := plainWord(s, "license key", licenseKeyMax); bad != nil || k.String() != plain {
+			if again, err := ParseLicenseKey(k.String()); err != nil || again.String() != k.String() {
 				t.Fatalf("%q is written %q", s, k.String())
 			}
 		}

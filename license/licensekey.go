@@ -1,7 +1,7 @@
 package license
 
 import (
-	"encoding/base32"
+	"bytes"
 	"encoding/binary"
 	"hash/crc32"
 	"log/slog"
@@ -10,18 +10,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 )
 
 // Limits of a license key.
 const (
 	AddressesMax   = 16
-	PasswordMax    = 128     // bytes
-	hostPortMax    = 255     // bytes
-	licenseKeyMax  = 8 << 10 // characters; see TestLimits
-	licenseKeyMark = "muster"
-	licenseKeyHead = licenseKeyMark + "1"
+	PasswordMax    = 128 // bytes
+	hostPortMax    = 255 // bytes
+	licenseKeyHead = "muster1"
 )
 
 // Frozen: order of the transports, from 1, and the bits of the binary form.
@@ -64,8 +61,6 @@ type LicenseKey struct {
 	Password       string    // "" for none; up to 128 bytes of UTF-8
 	Addresses      []Address // 1 to 16, in the order in which they are tried
 }
-
-var keyEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
 // Check finds faults of a key before it is made into a string. The error never holds the password.
 func (k LicenseKey) Check() error {
@@ -179,29 +174,13 @@ func (k LicenseKey) appendBinary(dst []byte) []byte {
 	return binary.BigEndian.AppendUint32(dst, crc32.ChecksumIEEE(dst))
 }
 
-// ParseLicenseKey reads the form of String, in either case. What is neither letter nor digit is passed over: copying puts
-// blanks, line breaks, quotation marks, byte order marks and characters without a width around a key and into it. The
-// kinds of error: Syntax (no license key), UnsupportedVersion, BadChecksum (a typing error), BadValue, TooLarge. None holds
-// the password.
+// ParseLicenseKey finds the form of String in a text of up to 256 KiB, such as a mail. The key may be in either case, and
+// broken by anything but letters and digits. The kinds of error: Syntax (no license key, or two different ones),
+// UnsupportedVersion, BadChecksum (a typing error), BadValue, TooLarge. None holds the password.
 func ParseLicenseKey(s string) (LicenseKey, error) {
-	s, bad := plainWord(s, "license key", licenseKeyMax)
+	body, bad := wordIn(s, licenseKeyHead, "license key")
 	if bad != nil {
 		return LicenseKey{}, bad
-	}
-	digits, ok := strings.CutPrefix(s, licenseKeyHead)
-	if !ok {
-		return LicenseKey{}, notOurs(s)
-	}
-	if i := strings.IndexAny(digits, "0189"); i >= 0 {
-		return LicenseKey{}, fault(BadChecksum, "license key", "it holds the digit %c at place %d, and no license key does; copy it again as a whole", digits[i], len(licenseKeyHead)+i+1)
-	}
-	payload, err := keyEncoding.DecodeString(digits)
-	if err != nil || len(payload) < 4 {
-		return LicenseKey{}, fault(BadChecksum, "license key", "it is incomplete; copy it again as a whole")
-	}
-	body, sum := payload[:len(payload)-4], payload[len(payload)-4:]
-	if crc32.ChecksumIEEE(body) != binary.BigEndian.Uint32(sum) {
-		return LicenseKey{}, fault(BadChecksum, "license key", "a character of it is wrong or missing; copy it again as a whole")
 	}
 	k, err := parseKeyBody(body)
 	if err != nil {
@@ -210,36 +189,10 @@ func ParseLicenseKey(s string) (LicenseKey, error) {
 	if err := k.Check(); err != nil {
 		return LicenseKey{}, err
 	}
-	if k.String() != s {
+	if !bytes.HasPrefix(k.appendBinary(nil), body) {
 		return LicenseKey{}, fault(Syntax, "license key", "it was not made by muster, which writes it in another form; get a new one from the portal")
 	}
 	return k, nil
-}
-
-// plainWord is the letters and digits of a license key or a device license, in lower case. A letter of another script
-// is not skipped: it has replaced a letter of the word.
-func plainWord(s, what string, most int) (string, *Error) {
-	plain := make([]byte, 0, min(len(s), most))
-	for _, r := range s {
-		switch {
-		case r < utf8.RuneSelf && token(string(r), 1, ""):
-			plain = append(plain, byte(unicode.ToLower(r)))
-		case unicode.IsLetter(r), unicode.IsDigit(r):
-			return "", fault(BadChecksum, what, "it holds the letter %c, and no %s does; copy it again as a whole", r, what)
-		}
-		if len(plain) > most {
-			return "", fault(TooLarge, what, "it has more than %d characters, which is the limit; copy it alone", most)
-		}
-	}
-	return string(plain), nil
-}
-
-func notOurs(s string) error {
-	rest, ok := strings.CutPrefix(s, licenseKeyMark)
-	if ok && rest != "" && rest[0] >= '0' && rest[0] <= '9' {
-		return fault(UnsupportedVersion, "license key", "it was made by a newer version of muster; update the client library")
-	}
-	return fault(Syntax, "license key", "it does not begin with %q; copy the license key from the portal's project page", licenseKeyHead)
 }
 
 func parseKeyBody(body []byte) (LicenseKey, error) {

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"muster/internal/pasted"
 )
 
 func exampleKey() LicenseKey {
@@ -56,12 +58,6 @@ func TestCopiedLicenseKeys(t *testing.T) {
 		"two full stops": s + "..", "in capitals": strings.ToUpper(s), "page break": middle("\f"), "tab": middle("\t"), "bullet": "•\t" + s, "HTML": "<code>" + strings.ToUpper(s) + "</code>",
 	} {
 		got, err := ParseLicenseKey(form)
-		if name == "HTML" { // tags hold letters
-			if KindOf(err) != Syntax {
-				t.Errorf("%s: %v", name, err)
-			}
-			continue
-		}
 		if diff := cmp.Diff(exampleKey(), got); err != nil || diff != "" {
 			t.Errorf("%s: %v %s", name, err, diff)
 		}
@@ -72,11 +68,11 @@ func TestCopiedLicenseKeys(t *testing.T) {
 func TestDamagedLicenseKeysAreNamed(t *testing.T) {
 	s := exampleKey().String()
 	for form, told := range map[string]string{
-		strings.Replace(s, "a", "а", 1):        "the letter а", // Cyrillic
-		s[:20] + "0" + s[21:]:                  "the digit 0 at place 21",
+		strings.Replace(s, "a", "а", 1):        "a а at place", // Cyrillic
+		s[:20] + "0" + s[21:]:                  "a 0 at place 21",
 		s[:len(s)-1]:                           "wrong or missing",
-		"key: " + s:                            "does not begin with",
-		s[:20] + "\u0661" + s[20:]:             "the letter \u0661",
+		s[1:]:                                  "no word that begins with",
+		s[:20] + "\u0661" + s[21:]:             "a \u0661 at place 21",
 		s[:20] + strings.ToUpper("a") + s[21:]: "wrong or missing",
 	} {
 		if _, err := ParseLicenseKey(form); err == nil || !strings.Contains(err.Error(), told) {
@@ -94,7 +90,7 @@ func TestLicenseKeyTypingErrors(t *testing.T) {
 			if typed == s || strings.TrimSpace(typed) == s {
 				continue
 			}
-			if _, err := ParseLicenseKey(typed); KindOf(err) != BadChecksum {
+			if k, err := ParseLicenseKey(typed); KindOf(err) != BadChecksum && k.String() != s { // the last digit has spare bits
 				t.Fatalf("character %d as %q: %v, want a bad checksum", i, c, err)
 			}
 		}
@@ -126,8 +122,8 @@ func TestLicenseKeyFaults(t *testing.T) {
 		"cut, sum right":    {summed(bytes.Clone(body[:20])), Syntax},
 		"more, sum right":   {summed(append(bytes.Clone(body), 0)), Syntax},
 		"keys without use":  {summed(unused), Syntax},
-		"too large":         {licenseKeyHead + strings.Repeat("a", licenseKeyMax), TooLarge},
-		"nothing but a sum": {summed(nil), Syntax},
+		"too large":         {licenseKeyHead + strings.Repeat("a", pasted.TextMax), TooLarge},
+		"nothing but a sum": {summed(nil), BadChecksum},
 	} {
 		if _, err := ParseLicenseKey(test.key); KindOf(err) != test.kind {
 			t.Errorf("%s: %v, want %s", name, err, test.kind)

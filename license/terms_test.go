@@ -174,7 +174,7 @@ func TestDeviceCode(t *testing.T) { // [ALONE-1]
 			}
 		}
 	}
-	for _, wrong := range []string{"", text[:20], text + text, strings.Repeat(text, 1000)} {
+	for _, wrong := range []string{"", text[:20], text + DeviceCode{}.String()} {
 		if _, err := ParseDeviceCode(wrong); KindOf(err) != Syntax {
 			t.Errorf("%.60q: %v", wrong, err)
 		}
@@ -194,7 +194,7 @@ func TestDeviceLicenseVectors(t *testing.T) {
 	}
 	for wrong, kind := range map[string]ErrorKind{
 		text[:len(text)-1]: BadChecksum, text[:40] + "0" + text[41:]: BadChecksum, deviceLicenseHead: BadChecksum,
-		"musterdevice2abc": UnsupportedVersion, exampleKey().String(): Syntax, strings.Repeat(text, 20): TooLarge,
+		"musterdevice2abc": UnsupportedVersion, exampleKey().String(): Syntax, strings.Repeat(text, 500): TooLarge,
 	} {
 		if _, err := ParseDeviceLicense(wrong); KindOf(err) != kind {
 			t.Errorf("%.30q: %v", wrong, err)

@@ -6,11 +6,15 @@
 package code
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode"
+
+	"muster/internal/pasted"
 )
 
 // signs are a prime number of them: so the check finds every wrong sign, and every two
@@ -58,9 +62,33 @@ func grouped(text string) string {
 	return strings.Join(groups, "-")
 }
 
-// Parse reads a code as people type it, and gives it the form of New. Its error says what
-// is wrong with it.
-func Parse(typed string) (string, error) {
+// Parse finds a code in a text, such as a mail or a link, and gives it the form of New. Its error says what
+// is wrong with it, and does not repeat it.
+func Parse(text string) (string, error) {
+	found, err := pasted.Find(text, intact)
+	if errors.Is(err, pasted.ErrNone) {
+		return parseTyped(cmp.Or(form.FindString(text), text))
+	}
+	if err != nil {
+		return "", fmt.Errorf("an activation code is expected, and the text %w", err)
+	}
+	return found, nil
+}
+
+// form is a code in a text, also one with a typing fault.
+var form = regexp.MustCompile(`[\pL\d]+(?:-[\pL\d]+){4,}`)
+
+func intact(text string) (codes []string) {
+	for _, candidate := range pasted.Groups(text, length, group) {
+		if found, err := parseTyped(candidate); err == nil {
+			codes = append(codes, found)
+		}
+	}
+	return codes
+}
+
+// parseTyped reads a text that is a code and nothing else.
+func parseTyped(typed string) (string, error) {
 	text := strings.ToUpper(strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
 			return r

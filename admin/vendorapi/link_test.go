@@ -3,10 +3,13 @@ package vendorapi
 import (
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 
 	"muster/activation/code"
+	"muster/internal/pasted"
+	"muster/internal/testing/mailed"
 )
 
 // [LINK-1] [LINK-2]
@@ -31,17 +34,47 @@ func TestParseLink(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                   "type the activation code in",
 		c:                                    "does not say who the vendor is",
-		host + "/c/" + c[:20]:                "should have 25",
+		host + "/c/" + c[:20]:                "no complete activation link",
 		host + "/c/" + c + "/" + key[:9]:     "no complete activation link",
 		host + "/licenses/100001":            "no complete activation link",
 		"ftp://licenses.example.com/c/" + c:  "expected an address",
 		"https://a:b@example.com/c/" + c:     "expected an address",
-		host + strings.Repeat("/c", linkMax): "more than 2048",
+		strings.Repeat("/c", pasted.TextMax): "longer than 256 KiB",
+		host + "/c/" + c + " " + host + "/c/" + code.New():                       "two different ones",
+		host + "/c/" + c + " https://other.example/c/" + c:                       "two different ones",
+		"https://protect-eu.mimecast.example/s/AbCd?domain=licenses.example.com": "mail filter",
 	} {
 		_, err := ParseLink(text, "")
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), c[:11]) {
 			t.Errorf("%.80q: %v; want %q", text, err, want)
 		}
+	}
+}
+
+func TestLinkIsFoundInTexts(t *testing.T) {
+	want := Link{"https://licenses.example.com/acme", code.New(), "8070aabbccddeeff"}
+	link := want.Address + "/c/" + want.Code + "/" + want.Fingerprint
+	forms := mailed.Forms(link)
+	forms["Proofpoint 2"] = "https://urldefense.example/v2/url?u=" + strings.NewReplacer("-", "-2D", ":", "-3A", "/", "_").Replace(link) + "&d=DwMF"
+	forms["Proofpoint 3"] = "https://urldefense.example/v3/__" + link + "__;!!AbC$"
+	forms["Cisco"] = "https://secure-web.cisco.example/1xYz/" + url.QueryEscape(link)
+	forms["shown without its end"] = "<" + link + "|" + link[:len(link)-8] + "…>"
+	forms["after another link"] = "See https://acme.example/help\n" + link
+	forms["blank in the host"] = link[:13] + " " + link[13:]
+	forms["blank in the code"] = link[:45] + " " + link[45:]
+	forms["attribute"] = `<a href="` + link + `">Activate</a>`
+	for name, text := range forms {
+		if got, err := ParseLink(text, ""); got != want || err != nil {
+			t.Errorf("%s: %v, %v", name, got, err)
+		}
+	}
+	for at := range link {
+		if got, err := ParseLink("Open this:\n> "+link[:at]+"\n> "+link[at:]+"\n> Best regards", ""); got != want || err != nil {
+			t.Errorf("broken after %d: %v, %v", at, got, err)
+		}
+	}
+	if got, err := ParseLink(want.Code, link); got.Address != want.Address || err != nil {
+		t.Errorf("the whole link as the address: %v, %v", got, err)
 	}
 }
 

@@ -53,14 +53,14 @@ func (p *program) readFile(path string, vendorKeys []string) (*license.File, err
 	if err != nil {
 		return nil, err
 	}
-	if license.IsDeviceLicense(string(text)) {
-		return nil, fmt.Errorf("%s is a device license, not a license file; \"muster-vendor device-license --key FILE DRAFT\" lists them", path)
-	}
 	var f *license.File
 	if len(vendorKeys) > 0 {
 		f, err = license.Parse(text, ring)
 	} else {
 		f, err = license.ParseUnverified(text)
+	}
+	if err != nil && license.IsDeviceLicense(string(text)) {
+		return nil, fmt.Errorf("%s is a device license, not a license file; \"muster-vendor device-license --key FILE DRAFT\" lists them", path)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"muster/internal/pasted"
 )
 
 // Reach says to which addresses messages may go. Link-local ones, and those at which
@@ -140,6 +142,9 @@ func (t *Trust) Check() error {
 			return NewFault("trust.ca", "expected certificates in PEM form, at most %d bytes", caMax)
 		}
 	case TrustPinned:
+		if digits, err := pasted.Hex(t.Pin, sha256.Size); err == nil && len(t.pin()) != sha256.Size {
+			t.Pin = digits
+		}
 		if len(t.pin()) != sha256.Size {
 			return NewFault("trust.sha256", "expected the SHA-256 of the server's certificate, 64 hexadecimal digits; \"openssl x509 -noout -fingerprint -sha256\" prints it")
 		}
