@@ -69,6 +69,9 @@ type DeviceOrder struct {
 	Label     string
 	Replaces  uint32 // serial number of a device license whose seat this machine takes over; 0: none
 	MovesLeft int
+	// Anew makes a new license also for a machine that has the same one. It takes back the time of a device whose clock
+	// was ahead.
+	Anew bool
 }
 
 // Plan checks an order against a license at a unix second, and returns the next entry of the register. known says that
@@ -127,7 +130,9 @@ func (r Register) planSeat(it license.Item, next *Registered, o DeviceOrder) (kn
 	holders, from := r.Holders(it.ID, next.Issued), next.Issued
 	if i := slices.IndexFunc(holders, func(h Registered) bool { return h.on(it.ID, next.Code) }); i >= 0 {
 		own := holders[i]
-		if newest := r[own.Serial-1]; newest.Terms == next.Terms && next.Until == newest.Until {
+		newest := r[own.Serial-1]
+		postdated := newest.Issued > next.Issued+license.DeviceRepeatSeconds // the issuer's clock was ahead
+		if newest.Terms == next.Terms && next.Until == newest.Until && !o.Anew && !postdated {
 			*next = newest
 			return true, nil
 		}
