@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/internal/machine"
+	"muster/internal/sdkspec/sentences"
 	"muster/license"
 	"muster/protocol"
 )
@@ -68,7 +69,7 @@ func (c *Client) checkInAlone(use *Use) (*license.Grant, error) {
 		c.mu.Lock()
 		c.findParts(g)
 		c.mu.Unlock()
-		err = holdsFor(g, c.state.UUID, c.machine)
+		err = holdsFor(g, c.state.UUID, c.options.Machine)
 	}
 	if err == nil && g.Credit > 0 && c.options.Terms&protocol.TermCredit == 0 {
 		err = fmt.Errorf("%w: this device license has a number of uses, which package client/spool counts", ErrUse)
@@ -101,7 +102,8 @@ func verifyAlone(device *license.DeviceLicense, use *Use, ring *license.KeyRing)
 
 // holdsFor returns an [ErrOtherDevice] unless a device license is for this client UUID and machine. Anybody can
 // make a code without a mark, so a license for one holds only on a machine that has none.
-func holdsFor(g *license.Grant, uuid license.UUID, mark uint64) error {
+func holdsFor(g *license.Grant, uuid license.UUID, facts machine.Facts) error {
+	mark := markOf(uuid, facts)
 	own := deviceCode(uuid, mark)
 	sameMachine := protocol.SameMachine(g.Machine, mark) && (g.Machine != 0 || own.Machine == 0)
 	if g.Client == uuid && sameMachine {
@@ -109,6 +111,10 @@ func holdsFor(g *license.Grant, uuid license.UUID, mark uint64) error {
 	}
 	if what := unreadable(g.Machine, mark); what != "" && g.Client == uuid {
 		return unreadableError(what)
+	}
+	if g.Machine != 0 && protocol.SameMachine(g.Machine, markOf(g.Client, facts)) {
+		return fmt.Errorf("%w (%s); restore the directory, or get a license for this device's code, %v",
+			ErrOtherDevice, sentences.OtherDirectory, own)
 	}
 	return fmt.Errorf("%w; get one for this device's code, %v", ErrOtherDevice, own)
 }

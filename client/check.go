@@ -30,6 +30,8 @@ type CheckOptions struct {
 	Vendor *license.KeyRing
 	// UUID is the client UUID of a device, which may hold a seat already or be blocked. Zero: a new device.
 	UUID license.UUID
+	// OtherFacts leaves out whether a device license is for this machine: the application's SDK reads other facts.
+	OtherFacts bool
 	// HTTP is as in [Options].
 	HTTP *http.Client
 	// Timeout bounds the whole check, default 10 s.
@@ -39,7 +41,7 @@ type CheckOptions struct {
 // Check tests each address of a license key step by step, and says which step fails and what helps.
 // It takes no seat, counts no use and leaves no device on the server. A server of an earlier
 // release can't tell about licenses and their quota: that step is skipped. A device license has one step,
-// without a network.
+// without a network; package client/spool also tests the application's directory.
 //
 // A failed step is no error. Errors are options that can't be read, and a ctx that was canceled.
 func Check(ctx context.Context, o CheckOptions) (*Diagnosis, error) {

@@ -13,22 +13,34 @@ import (
 
 // checkAlone is [Check] for a device license. It has one step, and needs no network.
 func checkAlone(device *license.DeviceLicense, o *CheckOptions) *Diagnosis {
-	step := Step{Name: StepLicense, Outcome: Passed}
-	d := &Diagnosis{OK: true, Summary: "The device license holds on this machine."}
-	var err error
-	if step.What, err = describeAlone(device, o); err != nil {
-		step.Outcome, step.What, step.Code = Failed, err.Error(), CodeOf(err)
-		step.Remedy = "get a device license for this application and device from the vendor or the operator"
-		if refusal := (*Error)(nil); errors.As(err, &refusal) {
-			step.What, step.Remedy = refusal.What(), refusal.Remedy()
-		}
-		if errors.As(err, new(unreadableError)) {
-			step.Remedy = sentences.FactsUnreadableRemedy
-		}
-		d.OK, d.Summary = false, "An application gets no license: "+step.What+"."
+	what, err := describeAlone(device, o)
+	d := &Diagnosis{
+		OK: true, Summary: "The device license holds on this machine. Not tested: the application's stored state.",
+		Addresses: []AddressResult{{
+			Address: "device license", Steps: []Step{{Name: StepLicense, Outcome: Passed, What: what, Code: CodeOf(err)}},
+		}},
 	}
-	d.Addresses = []AddressResult{{Address: "device license", Steps: []Step{step}}}
+	refusal := (*Error)(nil)
+	switch {
+	case errors.As(err, &refusal):
+		d.FailLicense(refusal.What(), refusal.Remedy())
+	case errors.As(err, new(unreadableError)):
+		d.FailLicense(err.Error(), sentences.FactsUnreadableRemedy)
+	case err == ErrOtherDevice: // without a code, for the client UUID is not known
+		d.FailLicense(err.Error(), getLicense+". In Node, a browser or a phone app, only the application's own check can tell")
+	case err != nil:
+		d.FailLicense(err.Error(), getLicense)
+	}
 	return d
+}
+
+const getLicense = "get a device license for this application and device from the vendor or the operator"
+
+// FailLicense marks the check of a device license as failed, for a cause that the application's stored state shows.
+func (d *Diagnosis) FailLicense(what, remedy string) {
+	step := &d.Addresses[0].Steps[0]
+	step.Outcome, step.What, step.Remedy = Failed, what, remedy
+	d.OK, d.Summary = false, "An application gets no license: "+what+"."
 }
 
 // describeAlone says what a device license is for, if it holds. Without a client UUID it takes the license's own.
@@ -43,10 +55,13 @@ func describeAlone(device *license.DeviceLicense, o *CheckOptions) (string, erro
 		return "", err
 	}
 	uuid := sameHardBound(cmp.Or(o.UUID, license.UUID(g.Client)), g.Client)
-	mark := markOf(uuid, boundFacts(g, machine.Device()))
-	if err := holdsFor(g, uuid, mark); err != nil && o.UUID == (license.UUID{}) && unreadable(g.Machine, mark) == "" {
-		return "", ErrOtherDevice // the code of this device is not known
-	} else if err != nil {
+	facts := boundFacts(g, machine.Device())
+	mark := markOf(uuid, facts)
+	switch err := holdsFor(g, uuid, facts); {
+	case err == nil, o.OtherFacts:
+	case o.UUID == license.UUID{} && unreadable(g.Machine, mark) == "":
+		return "", ErrOtherDevice
+	default:
 		return "", err
 	}
 	code := license.DeviceCode{Client: g.Client, Machine: g.Machine}
@@ -54,7 +69,7 @@ func describeAlone(device *license.DeviceLicense, o *CheckOptions) (string, erro
 	if g.Credit > 0 {
 		what += fmt.Sprintf(", with %d uses in all", g.Credit)
 	}
-	return what + "; " + signed, lasts(g, time.Now(), deviceCode(uuid, mark))
+	return what + "; " + signed, lasts(g, time.Now(), code)
 }
 
 // completeUse takes what the options leave out from the license, so that it fits.

@@ -351,6 +351,9 @@ func (c *Client) RenewAt() time.Time {
 	if c.elsewhere() || c.alone == nil && c.grant != nil && c.grant.Credit > 0 && c.state.Credit.Uses == 0 {
 		return time.Time{}
 	}
+	if c.alone == nil && c.grant != nil && time.Unix(c.grant.Issued, 0).Sub(c.time.now()) > serverClockBack {
+		return time.Time{} // the server's clock was ahead
+	}
 	return c.renewAt
 }
 

@@ -1,11 +1,14 @@
 package client
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
+
+	"muster/internal/machine"
 )
 
 // ErrServerClock means that the license server's clock shows a time long before one
@@ -31,6 +34,14 @@ type Times struct {
 	// SeenBoot and SeenStart are the boot clock at Seen, and which start that is of.
 	SeenBoot  uint64 `json:"seenBoot,omitempty"`
 	SeenStart string `json:"seenStart,omitempty"`
+	// Agreed is the latest time that both the server and the device's wall clock have reached; 0: Heard. A server whose
+	// clock was ahead may go back to it, once both clocks agree again.
+	Agreed uint64 `json:"agreed,omitempty"`
+}
+
+// Now is the time of a client that starts with these times and hears no server.
+func (k Times) Now() time.Time {
+	return newDeviceClock(k, time.Now, machine.BootClock, machine.Start()).now()
 }
 
 // Clock is the name that Times had before, for programs that use it.
@@ -138,11 +149,17 @@ func (d *deviceClock) tell(server uint64) error {
 	if d.known.Start == d.start { // another machine may run for longer than has passed
 		latest = since(d.known.Heard, d.known.Boot, boot)
 	}
-	if server >= latest {
+	said, wall := time.UnixMilli(int64(server)), d.wall()
+	agreed := cmp.Or(d.known.Agreed, latest)
+	back := time.UnixMilli(int64(latest)).Sub(said)
+	wasAhead := back > serverClockBack && said.Sub(wall).Abs() <= serverClockBack &&
+		time.UnixMilli(int64(agreed)).Sub(said) <= serverClockBack
+	if back <= 0 || wasAhead {
 		d.known.Heard, d.known.Boot, d.known.Start = server, boot, d.start
-	} else if back := time.Duration(latest-server) * time.Millisecond; back > serverClockBack {
-		return fmt.Errorf("%w; it shows %s, %v before", ErrServerClock, time.UnixMilli(int64(server)).UTC().Format(time.DateTime), back.Round(time.Second))
+	} else if back > serverClockBack {
+		return fmt.Errorf("%w; it shows %s, %v before", ErrServerClock, said.UTC().Format(time.DateTime), back.Round(time.Second))
 	}
+	d.known.Agreed = max(agreed, min(server, uint64(max(1, wall.UnixMilli()))))
 	d.offset, d.told, d.known.Seen, d.known.SeenBoot, d.known.SeenStart = int64(server-boot), true, 0, 0, ""
 	return nil
 }

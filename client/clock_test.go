@@ -128,3 +128,36 @@ func TestAnswerThatWaitedThroughSuspend(t *testing.T) {
 		t.Errorf("the clock shows %d, want an hour after %d; %v", d.now().UnixMilli(), server, err)
 	}
 }
+
+// A server whose clock was ahead of the device's may come back to it. [CLI-11]
+func TestServerThatWasAhead(t *testing.T) {
+	const day = 24 * time.Hour
+	begin := time.UnixMilli(1_800_000_000_000)
+	type reading struct{ server, wall time.Duration }
+	for name, c := range map[string]struct {
+		readings []reading
+		taken    bool // the last one
+	}{
+		"ten years ahead, and back":    {[]reading{{0, 0}, {3650 * day, day}, {2 * day, 2 * day}}, true},
+		"ahead at the first contact":   {[]reading{{3650 * day, 0}, {day, day}}, true},
+		"three days ahead, and back":   {[]reading{{3 * day, 0}, {0, 0}}, true},
+		"back, but not to the device":  {[]reading{{3650 * day, 0}, {30 * day, 0}}, false},
+		"both set back":                {[]reading{{0, 0}, {100 * day, 100 * day}, {0, 0}}, false},
+		"ahead, then both set back":    {[]reading{{100 * day, 100 * day}, {3650 * day, 100 * day}, {0, 0}}, false},
+		"both run on, then go back":    {[]reading{{3650 * day, 0}, {3750 * day, 100 * day}, {0, 0}}, false},
+		"a device without a clock":     {[]reading{{0, -9000 * day}, {-3 * day, -9000 * day}}, false},
+		"small steps with both clocks": {[]reading{{0, 0}, {-day / 2, -day / 2}, {-day, -day}, {-2 * day, -2 * day}}, false},
+	} {
+		var known Times
+		var err error
+		for _, r := range c.readings {
+			wall := func() time.Time { return begin.Add(r.wall) }
+			d := newDeviceClock(known, wall, func() time.Duration { return time.Minute }, "start")
+			err = d.tell(uint64(begin.Add(r.server).UnixMilli()))
+			known = d.state()
+		}
+		if last := begin.Add(c.readings[len(c.readings)-1].server); (err == nil) != c.taken || c.taken && known.Heard != uint64(last.UnixMilli()) {
+			t.Errorf("%s: %v, and %v is kept", name, err, time.UnixMilli(int64(known.Heard)))
+		}
+	}
+}

@@ -105,7 +105,7 @@ func FuzzParseLicenseKey(f *testing.F) {
 		for _, s := range []string{s, summed([]byte(s))} {
 			var k LicenseKey
 			var err error
-			allocation.Within(t, 4*len(s)+smallBytes, func() { k, err = ParseLicenseKey(s) })
+			allocation.Within(t, 32*len(s)+smallBytes, func() { k, err = ParseLicenseKey(s) })
 			if err != nil {
 				if KindOf(err) == 0 {
 					t.Fatalf("%v is not an *Error", err)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"muster/client"
 	"muster/internal/files"
@@ -82,6 +83,9 @@ func (s *Spool) enterAlone(o *Options) error {
 		return fmt.Errorf("spool: %w", damage)
 	}
 	s.damaged(damage)
+	if parsed, err := license.ParseDeviceLicense(o.LicenseKey); err == nil && peek(parsed.Grant) != nil {
+		counts.adopt(peek(parsed.Grant)) // the file changes only after the license is verified
+	}
 	state := client.State{UUID: o.UUID, Times: counts.Times}
 	own, err := newStream(o, &folder{inMemory: true, disk: o.Disk, lock: free{}, sending: free{}, kept: kept{State: state}})
 	if err != nil {
@@ -92,8 +96,7 @@ func (s *Spool) enterAlone(o *Options) error {
 		own.unfit = err
 		return nil
 	}
-	s.alone.client = own.client
-	_ = s.alone.change(nil) // the time, for the next run; an application also starts on a full disk
+	s.alone.begin(own.client)
 	return nil
 }
 
@@ -120,21 +123,35 @@ func (s *Spool) reasonAlone() *NotValid {
 		return &NotValid{"", unfit.Error(), getLicense, ErrElsewhere}
 	case unfit != nil:
 		return &NotValid{"", unfit.Error(), "get a device license for this application", unfit}
-	case s.Now().Unix() >= g.ActiveUntil:
-		return s.aloneOver(g)
 	}
-	if left, limited := s.Left(); limited && left == 0 {
-		return s.needsNew(g, sentences.DeviceLicenseUsedUp, client.ErrCredit)
+	left, _ := s.Left()
+	return spent(g, s.Now(), left, s.DeviceCode())
+}
+
+// spent says why a device license for this device is over, at the device's time and with so many uses left; or it is nil.
+func spent(g *license.Grant, now time.Time, left uint64, code license.DeviceCode) *NotValid {
+	switch {
+	case now.Unix() >= g.ActiveUntil:
+		return ended(g, now, code)
+	case g.Credit > 0 && left == 0:
+		return needsNew(g, code, sentences.DeviceLicenseUsedUp, client.ErrCredit)
 	}
 	return nil
 }
 
-func (s *Spool) aloneOver(g *license.Grant) *NotValid {
-	return s.needsNew(g, fmt.Sprintf(sentences.DeviceLicenseEnded, lastDay(g.ActiveUntil)), ErrGrantOver)
+// ended names the clock if that is before the license's end.
+func ended(g *license.Grant, now time.Time, code license.DeviceCode) *NotValid {
+	what, wall := fmt.Sprintf(sentences.DeviceLicenseEnded, lastDay(g.ActiveUntil)), time.Now()
+	if wall.Unix() >= g.ActiveUntil {
+		return needsNew(g, code, what, ErrGrantOver)
+	}
+	clock := fmt.Sprintf(sentences.ClockWasAhead, now.UTC().Format(time.DateOnly), wall.UTC().Format(time.DateOnly))
+	what = fmt.Sprintf("%s; %s; its code is %v", what, clock, code)
+	return &NotValid{itemName(g), what, sentences.ClockWasAheadRemedy, ErrGrantOver}
 }
 
-func (s *Spool) needsNew(g *license.Grant, what string, cause error) *NotValid {
-	what = fmt.Sprintf("%s; get a new one for this device's code, %v", what, s.DeviceCode())
+func needsNew(g *license.Grant, code license.DeviceCode, what string, cause error) *NotValid {
+	what = fmt.Sprintf("%s; get a new one for this device's code, %v", what, code)
 	return &NotValid{itemName(g), what, getLicense, cause}
 }
 
@@ -154,7 +171,7 @@ func (s *Spool) countAlone(module string, count uint32) error {
 	err := s.alone.add(count)
 	if errors.Is(err, client.ErrCredit) {
 		left, _ := s.Left()
-		return s.needsNew(g, fmt.Sprintf("the device license has %d uses left, too few for %d", left, count), err)
+		return needsNew(g, s.DeviceCode(), fmt.Sprintf("the device license has %d uses left, too few for %d", left, count), err)
 	}
 	return err
 }

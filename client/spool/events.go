@@ -253,7 +253,7 @@ func (s *Spool) noteTime() time.Duration {
 	}
 	over := grantOver(g, now.Unix())
 	if s.alone != nil {
-		over = s.aloneOver(g)
+		over = ended(g, s.Now(), s.DeviceCode())
 	}
 	s.events.mu.Lock()
 	defer s.events.mu.Unlock()

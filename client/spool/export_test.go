@@ -76,3 +76,6 @@ func SetArchitecture(t *testing.T, name string) {
 	architecture = name
 	t.Cleanup(func() { architecture = before })
 }
+
+// NotBefore plays a wall clock that has shown a time.
+func (s *Spool) NotBefore(t time.Time) { s.own().client.NotBefore(t) }

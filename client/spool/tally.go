@@ -24,6 +24,7 @@ type tally struct {
 
 	mu     sync.Mutex // threads wait here, and not at the gate
 	marked uint64     // the time that was written last, unix milliseconds
+	newest int64      // when the directory's newest license was issued, as this process found it
 
 	// used is the highest count of the license that this process has seen. It outlasts a deleted directory.
 	used atomic.Uint64
@@ -33,6 +34,7 @@ type tally struct {
 type counts struct {
 	Times    client.Times `json:"times"`
 	Licenses []counted    `json:"licenses,omitempty"`
+	Leaps    leaps        `json:"leaps"`
 	// Lost is when the file was found damaged, in unix seconds. Licenses that were issued until then have no uses left.
 	Lost int64 `json:"lost,omitempty"`
 }
@@ -93,6 +95,29 @@ func (c *counts) left(g *license.Grant) uint64 {
 		return 0
 	}
 	return uint64(g.Credit) - min(c.of(g).Used, uint64(g.Credit))
+}
+
+// adopt takes up a license, which may set the time back.
+func (c *counts) adopt(g *license.Grant) { c.Times.Seen -= min(c.Times.Seen, c.Leaps.adopt(g)) }
+
+// begin makes the file know the license of a client, and the time. An application also starts on a full disk.
+func (t *tally) begin(own *client.Client) {
+	t.client = own
+	_ = t.change(func(c *counts) error {
+		c.adopt(own.Grant())
+		t.newest = c.Leaps.Issued
+		return nil
+	})
+}
+
+// keepTime raises the time in the file. A process whose time a newer license has taken back does not bring it again.
+func (t *tally) keepTime(c *counts) {
+	now := t.client.Times()
+	leap := c.Leaps.length(c.Times.Seen, now.Seen)
+	if now.Seen > c.Times.Seen && (leap == 0 || t.newest == c.Leaps.Issued) {
+		c.Times = now
+		c.Leaps.Sum += leap
+	}
 }
 
 // left is how many uses the license has left; 0 while the file can't be read.
@@ -167,12 +192,10 @@ func (t *tally) change(edit func(*counts) error) error {
 			return err
 		}
 	}
-	if now := t.client.Times(); now.Seen > c.Times.Seen {
-		c.Times = now
-	}
-	own := nameOf(t.client.Grant())
+	t.keepTime(&c)
+	own, passed := nameOf(t.client.Grant()), c.Times.Seen-min(c.Times.Seen, c.Leaps.Sum)
 	c.Licenses = slices.DeleteFunc(c.Licenses, func(l counted) bool {
-		return l.licenseName != own && l.Until <= int64(c.Times.Seen/1000)
+		return l.licenseName != own && l.Until <= int64(passed/1000)
 	})
 	if err := t.write(&c); err != nil {
 		return err
@@ -195,6 +218,6 @@ func (t *tally) write(c *counts) error {
 			_ = t.options.writeDevice(&known) // else the next run does it
 		}
 	}
-	t.marked = c.Times.Seen
+	t.marked = t.client.Times().Seen
 	return nil
 }

@@ -100,7 +100,7 @@ var arrows = map[string][]string{
 	"admin/vendorapi":          {"activation/code", "internal/outbound", "internal/pasted", "internal/web", "license"},
 	"admin/signon":             {"internal/accounts", "internal/outbound"},
 	"cmd/muster/demo":          {"admin", "admin/access", "bench", "client", "engine", "internal/accounts", "internal/chain", "internal/input", "internal/machine", "internal/remote", "internal/web", "license", "protocol", "server"},
-	"cmd/muster/operator":      {"admin", "admin/access", "admin/alerts", "admin/backups", "client", "engine", "engine/catalog", "internal/accounts", "internal/certificate", "internal/chain", "internal/input", "internal/machine", "internal/outbound", "internal/remote", "internal/web", "license", "server", "server/replica", "storage", "storage/cluster", "storage/journal"},
+	"cmd/muster/operator":      {"admin", "admin/access", "admin/alerts", "admin/backups", "client", "client/spool", "engine", "engine/catalog", "internal/accounts", "internal/pasted", "internal/certificate", "internal/chain", "internal/input", "internal/machine", "internal/outbound", "internal/remote", "internal/web", "license", "server", "server/replica", "storage", "storage/cluster", "storage/journal"},
 	"license/issue":            {"internal/input", "license", "protocol", "internal/deviceuses"},
 	"activation":               {"activation/api", "activation/customer", "activation/portal", "activation/signer", "activation/store", "internal/build", "internal/certificate", "internal/files", "internal/accounts", "internal/notices", "internal/web", "license"},
 	"activation/access":        {"activation/store", "internal/accounts", "internal/chain", "internal/web"},

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"muster/internal/sdkspec/sentences"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -41,7 +42,7 @@ func aloneValid(w *world) {
 		fail("the device code is %v, and then %v", code, again)
 	}
 	text := w.issue(code, 1, 0)
-	d.do("open", "licenseKey", " "+text[:40]+"\n"+text[40:]+"\n")
+	d.do("open", "licenseKey", "Hello,\n> "+text[:40]+"=0A\n> "+text[40:]+"\n> Kind regards")
 	d.reason("")
 	d.do("checkIn")
 	d.answers("ownCode", "code", code)
@@ -58,7 +59,11 @@ func aloneValid(w *world) {
 	d.reopen("version", 3, "directory", w.home+"/other")
 	d.reason("COPIED")
 	d.refusedSaying("COPIED", d.code().String(), "checkIn")
+	if code.Machine != 0 {
+		d.refusedSaying("COPIED", sentences.OtherDirectory, "checkIn")
+	}
 	d.do("close")
+	d.refused("BAD_LICENSE_KEY", "open", "licenseKey", text+"\n"+w.issue(code, 2, 0))
 	wrong := map[bool]string{true: "b", false: "a"}[text[100] == 'a']
 	for _, damaged := range []string{text[:100] + wrong + text[101:], text[:len(text)-20]} {
 		d.refused("BAD_LICENSE_KEY", "open", "licenseKey", damaged)
@@ -157,6 +162,39 @@ func aloneClock(w *world) {
 	d.do("open")
 	d.reason("GRANT_OVER")
 	d.refusedSaying("GRANT_OVER", code.String(), "checkIn")
+	d.end()
+}
+
+// aloneAhead: a newer device license takes back a leap of the time, but no uses and no time in which the application
+// ran. [CLI-11]
+func aloneAhead(w *world) {
+	const day = 24 * time.Hour
+	d := w.device("d")
+	code := d.code()
+	first := w.issue(code, 1, 10)
+	runAt := func(later time.Duration, text, reason string) {
+		late := w.later(later, "d", "licenseKey", text)
+		late.do("open")
+		late.reason(reason)
+		late.end()
+	}
+	d.do("open", "licenseKey", first)
+	d.do("add", "module", "QR", "count", 4)
+	d.do("close")
+	runAt(1000*day, first, "GRANT_OVER")
+	d.do("open")
+	d.refusedSaying("GRANT_OVER", "clock has shown", "checkIn")
+	second := w.issue(code, 2, 10)
+	d.reopen("licenseKey", second)
+	d.reason("")
+	d.reopen("licenseKey", first)
+	d.answers("remaining", "remaining", 6, "left", 6)
+	d.do("close")
+
+	runAt(4*day, second, "")
+	runAt(week+day, second, "GRANT_OVER")
+	d.do("open", "licenseKey", w.issue(code, 3, 10))
+	d.reason("GRANT_OVER")
 	d.end()
 }
 

@@ -38,6 +38,7 @@ var cases = []namedCase{
 	{"reports by datagram, also when their ticket ends", datagrams},
 	{"fail-over to a standby", standby},
 	{"clock steps of the server, a restart of the device", clocks},
+	{"a server whose clock was far ahead", serverAhead},
 	{"a seat is given back", release},
 	{"a license that limits unreported use", credit},
 	{"a label, where the operator allows it", label},
@@ -73,6 +74,7 @@ var cases = []namedCase{
 	{"device license: uses, over kill -9 and in two processes", third(aloneUses)},
 	{"device license: a copy on another machine", third(aloneCopied)},
 	{"device license: a clock that is set back", third(aloneClock)},
+	{"device license: a clock that was far ahead", third(aloneAhead)},
 	{"device license: processes that read the boot clock differently", third(aloneBootClocks)},
 	{"started: another program gives the seat or a loan back", fourth(secondWindow)},
 	{"started: a deleted directory", fourth(deletedDirectory)},
@@ -422,6 +424,27 @@ func clocks(w *world) {
 	d.do("add", "module", "QR", "count", 1)
 	d.do("send")
 	w.counted(3)
+	d.end()
+}
+
+// serverAhead: a device follows the server back to the time of its own clock, and no further. [CLI-11]
+func serverAhead(w *world) {
+	const day = 24 * time.Hour
+	d := w.opened("d")
+	must(w.server.Step(300 * day))
+	d.do("checkIn")
+	d.end()
+	must(w.server.Step(-303 * day))
+	d = w.device("d")
+	d.do("open")
+	d.refused("SERVER_CLOCK", "checkIn")
+	must(w.server.Step(3 * day))
+	d.do("checkIn")
+	d.reopen()
+	d.reason("")
+	d.do("add", "module", "QR", "count", 1)
+	d.do("send")
+	w.counted(1)
 	d.end()
 }
 

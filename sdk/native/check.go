@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/client/spool"
 )
 
 // Diagnosis is the result of [Check].
@@ -18,7 +19,7 @@ type Diagnosis struct {
 	Failure client.Step
 }
 
-// Check tests each address of the options' license key step by step, see [client.Check]. It reads what
+// Check tests each address of the options' license key step by step, see [spool.Check]. It reads what
 // the application asks for and the vendor key, which may all be left out. A failed step is no fault.
 func Check(o Options, timeout time.Duration) (Diagnosis, *Fault) {
 	if bad := o.checkTexts("license key"); bad != nil {
@@ -31,7 +32,7 @@ func Check(o Options, timeout time.Duration) (Diagnosis, *Fault) {
 	if options.Timeout = timeout; timeout < 0 {
 		return Diagnosis{}, fault(BadTimeout, "a time-out that is out of range")
 	}
-	found, err := client.Check(context.Background(), options)
+	found, err := spool.Check(context.Background(), options, o.Directory)
 	if err != nil {
 		return Diagnosis{}, faultOf(err, BadOption)
 	}

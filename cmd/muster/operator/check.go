@@ -9,7 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	sdk "muster/client"
+	"muster/client/spool"
 	"muster/internal/input"
+	"muster/internal/pasted"
 	"muster/internal/remote"
 )
 
@@ -17,11 +19,13 @@ import (
 func (a *connection) checkCommand() *cobra.Command {
 	var o sdk.CheckOptions
 	var vendorKeys []string
+	var dir string
 	cmd := &cobra.Command{
 		Use:   "check KEY|FILE|-",
 		Short: "Find out why an application can't reach the server, or gets no license",
 		Long: `Test each address of a license key step by step: name, TCP, UDP, certificate, HTTP, handshake, project
 and quota. Run it on the machine that has the problem. It takes no seat and counts nothing.
+A device license is tested against this machine and the application's directory: run it as the application's user.
 
 A license key can hold a password. To keep it out of the shell's history, give a file, or - for the standard input.
 The exit code is 0 if an application would be served, and 1 if not.`,
@@ -36,7 +40,7 @@ The exit code is 0 if an application would be served, and 1 if not.`,
 			if o.Timeout <= 0 {
 				return remote.Usage("--timeout must be above 0, such as 10s")
 			}
-			return a.check(cmd, o)
+			return a.check(cmd, o, dir)
 		},
 	}
 	f := cmd.Flags()
@@ -49,6 +53,7 @@ The exit code is 0 if an application would be served, and 1 if not.`,
 	f.StringSliceVar(&o.Use.Modules, "modules", nil, "modules that the application wants")
 	f.StringSliceVar(&vendorKeys, "vendor-key", nil, "file with the public key that must have signed the license")
 	input.Names(f, "vendor-key")
+	f.StringVar(&dir, "dir", "", "the application's directory, for a device license (default: this user's default ones)")
 	f.DurationVar(&o.Timeout, "timeout", 10*time.Second, "time limit of the whole check")
 	return cmd
 }
@@ -59,18 +64,18 @@ func keyToCheck(cmd *cobra.Command, argument string) (string, error) {
 		return input.AskSecret(cmd.InOrStdin(), cmd.ErrOrStderr(), "License key: ")
 	}
 	if argument == "-" {
-		text, err := input.FileOrStdin(argument, cmd.InOrStdin(), secretMax)
-		return licenseKeyOf(text), err
+		text, err := input.FileOrStdin(argument, cmd.InOrStdin(), pasted.TextMax)
+		return string(text), err
 	}
 	key, err := licenseKeyIn(argument)
 	if key == "" && err == nil {
-		err = errors.New(`this is neither a license key nor a file with one; "muster key PROJECT" prints it on the server`)
+		err = errors.New(`this is no license key, device license or file with one; "muster key PROJECT" prints it on the server`)
 	}
 	return key, err
 }
 
-func (a *connection) check(cmd *cobra.Command, o sdk.CheckOptions) error {
-	d, err := sdk.Check(cmd.Context(), o)
+func (a *connection) check(cmd *cobra.Command, o sdk.CheckOptions, dir string) error {
+	d, err := spool.Check(cmd.Context(), o, dir)
 	if err != nil && cmd.Context().Err() == nil {
 		return remote.UsageError{Err: err}
 	}

@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +18,7 @@ import (
 	"muster/admin"
 	sdk "muster/client"
 	"muster/internal/input"
+	"muster/internal/pasted"
 	"muster/internal/remote"
 	"muster/license"
 )
@@ -74,25 +77,23 @@ Away from the server, give the license key or its file, --product and --vendor-k
 	return cmd
 }
 
-// licenseKeyIn is the license key that an argument is or whose file it names, "" if it is neither.
-func licenseKeyIn(argument string) (key string, err error) {
-	if strings.HasPrefix(strings.ToLower(input.Plain(argument)), "muster1") {
+// licenseKeyIn is the text of the file that an argument names, or else the argument if it is meant as a license key or a
+// device license, or else "". The SDK finds the key in it.
+func licenseKeyIn(argument string) (text string, err error) {
+	if _, err := os.Stat(argument); err == nil || errors.Is(err, fs.ErrPermission) {
+		data, err := input.File(argument, pasted.TextMax)
+		return cmp.Or(string(data), "\n"), err // an empty file names no project
+	}
+	if sdk.CheckKey(argument) == nil || len(argument) > nameLongest || keyStart.MatchString(input.Plain(argument)) {
 		return argument, nil
 	}
-	text, err := input.File(argument, secretMax)
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil
-	}
-	return licenseKeyOf(text), err
+	return "", nil
 }
 
-// licenseKeyOf is the license key in the text of a file.
-func licenseKeyOf(text []byte) string {
-	if _, broken := license.ParseLicenseKey(string(text)); broken == nil { // in several lines, maybe
-		return string(text)
-	}
-	return strings.TrimSpace(input.Secret(text))
-}
+// nameLongest is the length of the longest file name, in bytes. A longer argument is a pasted text.
+const nameLongest = 255
+
+var keyStart = regexp.MustCompile(`(?i)^muster(device)?1`)
 
 // complete asks the server for what was not given: the key of the project, an application that it is licensed
 // for, and the vendor keys.

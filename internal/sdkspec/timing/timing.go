@@ -32,6 +32,9 @@ const (
 	// QueueAgain is how long the background work waits for a lost seat, before it takes a new place.
 	QueueAgain = 24 * time.Hour
 
+	// Leap is the longest step of a device's time that a newer device license does not take back [CLI-11].
+	Leap = 7 * 24 * time.Hour
+
 	// LoanRenewal is how long before its end a borrowed grant may be renewed.
 	LoanRenewal = 5 * time.Minute
 	// PeriodSpread is the time over which a fleet asks for the quota of a new period.

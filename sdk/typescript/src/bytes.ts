@@ -32,8 +32,8 @@ export function number(value: number | bigint, size = 4): Bytes {
 }
 
 /** CRC-32 as in zlib. */
-export function crc32(bytes: Uint8Array): number {
-  let crc = ~0;
+export function crc32(bytes: Uint8Array, before = 0): number {
+  let crc = ~before;
   for (const byte of bytes) {
     crc ^= byte;
     for (let i = 0; i < 8; i++) crc = (crc >>> 1) ^ (crc & 1 ? 0xedb88320 : 0);

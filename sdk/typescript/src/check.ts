@@ -73,7 +73,7 @@ class AddressCheck {
     // Without a client UUID, a refused handshake is not listed as a refused device.
     const link = new Link({
       licenseKey: { ...this.key, addresses: [this.address] }, uuid: new Uint8Array(0), fetch: this.#fetch,
-      heard: () => (this.#greeted = true),
+      listen: () => () => (this.#greeted = true),
     });
     link.hurry();
     const timer = setTimeout(() => link.close(), this.options.timeout ?? CALL_TIMEOUT_MS);

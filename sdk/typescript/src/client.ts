@@ -81,8 +81,8 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
     board: platform.board, sharedUuid: platform.sharedUuid,
   });
   if (isDeviceLicense(licenseKey)) return new Standalone(setup(), parseDeviceLicense(licenseKey));
-  const heard = (time: number) => clock.hear(time);
-  const link = new Link({ licenseKey: parseLicenseKey(licenseKey), uuid: state.uuid, heard, fetch });
+  const listen = () => clock.listen();
+  const link = new Link({ licenseKey: parseLicenseKey(licenseKey), uuid: state.uuid, listen, fetch });
   return new Device(setup(), link, labelOf(options));
 }
 

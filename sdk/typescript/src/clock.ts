@@ -2,6 +2,7 @@
 
 import { DAY_MS } from "./days.js";
 import type { Times } from "./state.js";
+import { CALL_TIMEOUT_MS } from "./timing.js";
 
 /** A slot lasts three minutes. */
 export const SLOT_MS = 180_000;
@@ -56,18 +57,30 @@ export class ServerClock {
     return { ...this.#times, latest, seen: this.now(), seenBoot: this.boot() };
   }
 
+  /**
+   * Call it before a request, and give the answer's time to the result, which is {@link hear}. An answer that has waited
+   * through a suspend does not set the clock back: the device would work on a grant that is over.
+   */
+  listen(): (time: number) => boolean {
+    const [boot, wall] = [this.boot(), this.wall()];
+    const late = () => Math.max(this.boot() - boot, this.wall() - wall) > CALL_TIMEOUT_MS && this.#times.heard > 0;
+    return (time) => (late() && time < this.now()) || this.hear(time);
+  }
+
   /** The server told its time, which also corrects a wall clock that was set ahead. False: it can't be right. */
   hear(time: number): boolean {
-    const latest = latestOf(this.#times);
-    if (time < latest - DAY_MS) return false;
-    const words = (this.#times.words ?? 0) + 1;
+    const [latest, wall] = [latestOf(this.#times), this.wall()];
+    const { agreed = latest, words = 0 } = this.#times;
+    if (time < (Math.abs(time - wall) > DAY_MS ? latest : agreed) - DAY_MS) return false;
     this.#told = this.boot() > 0;
-    this.#set({ heard: time, wall: this.wall(), boot: this.boot(), seen: time, words, latest: Math.max(time, latest) }, time);
+    const guards = { latest: Math.max(time, latest), agreed: Math.max(agreed, Math.min(time, wall)) };
+    this.#set({ heard: time, wall, boot: this.boot(), seen: time, words: words + 1, ...guards }, time);
     return true;
   }
 
   /** For a device that hears no server: the time is not before `issued`, nor before what earlier runs have seen. */
   resume(kept: Times, issued: number): void {
+    this.#set(this.#times, 0); // a newer license may have set the kept time back
     this.#set(this.#times, Math.max(this.now(), issued, sinceSeen(kept, this.boot()) - BOOT_STEP_MS));
   }
 

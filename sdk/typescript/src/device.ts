@@ -3,7 +3,7 @@
 import type { Bytes } from "./bytes.js";
 import { equal } from "./bytes.js";
 import type { Uses } from "./counter.js";
-import { nextStart } from "./days.js";
+import { DAY_MS, nextStart } from "./days.js";
 import { MusterError, refusal } from "./errors.js";
 import { type Grant, peek, proofName, verifyGrant } from "./grant.js";
 import { Holder, type Setup } from "./holder.js";
@@ -234,9 +234,10 @@ export class Device extends Holder {
   async #exchange(sending: stream.Sending, body: Body): Promise<Answer> {
     for (let shown = 0n, tries = 0; ; tries++) {
       const message = (id: number, on: number) => encodeChange(id, sending.place, body, shown, this.#show(body, on));
+      const heard = this.clock.listen();
       const { answer, again } = await this.link.exchange(message);
       this.inStep = true;
-      if (answer.kind === "granted" && !this.clock.hear(answer.time)) throw serverClock();
+      if (answer.kind === "granted" && !heard(answer.time)) throw serverClock();
       sending.again ||= again;
       if (answer.kind !== "no-stream" || answer.challenge === 0n || answer.challenge === shown || tries === VAIN_MAX) return answer;
       shown = answer.challenge;
@@ -398,6 +399,7 @@ export class Device extends Holder {
     const labelDue = !this.#labelSent && stream.newLabel(this.state, this.label) !== undefined;
     if (!stream.hasLicense(this.state, this.#of) || (labelDue && !borrowed)) return 0;
     const [from, to] = [this.grant.issued.getTime(), this.grant.activeUntil.getTime()];
+    if (from > this.clock.now() + DAY_MS) return 0; // the server's clock was ahead
     const part = ((from / 1000) * 40503 + new DataView(this.state.uuid.buffer, this.state.uuid.byteOffset).getUint32(0)) % 65536;
     const newPeriod = nextStart(this.grant, from) + (PERIOD_SPREAD_MS * part) / 65536;
     const moment = Math.min(from + (to - from) * (0.5 + part / 131072), newPeriod);

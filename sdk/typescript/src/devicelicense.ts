@@ -2,11 +2,10 @@
 
 import { type Bytes, concat, crc32, number, Reader, utf8 } from "./bytes.js";
 import { MusterError } from "./errors.js";
-import { checkedBytes, lettersOf, parseLicenseKey } from "./licensekey.js";
+import { parseLicenseKey } from "./licensekey.js";
 import { machineToBind, markOfParts } from "./machine.js";
+import { findWord, isNewer, lettersOf } from "./word.js";
 
-const HEAD = "musterdevice1";
-const CHARACTERS_MAX = 16_384;
 const CROCKFORD = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 /** Whose state it is. Folders and stored states are named by this. */
@@ -28,17 +27,18 @@ export interface DeviceLicense {
 }
 
 /** Whether a text is meant as a device license. It may be damaged, or of a later version. */
-export const isDeviceLicense = (text: string): boolean => lettersOf(text ?? "").startsWith("musterdevice");
+export const isDeviceLicense = (text: string): boolean =>
+  findWord(text ?? "")?.alone ?? /^musterdevice|musterdevice[1-9]/.test(lettersOf(text ?? ""));
 
 /** Takes a device license apart, however it was copied. It verifies nothing but the checksum. */
 export function parseDeviceLicense(text: string): DeviceLicense {
-  const letters = lettersOf(text);
-  if (/^musterdevice[2-9]/.test(letters)) {
+  const found = findWord(text);
+  if (!found && isNewer(text)) {
     throw new MusterError("license-key", "the device license is of a later version", "update the application");
   }
   try {
-    if (!letters.startsWith(HEAD) || letters.length > CHARACTERS_MAX) throw new Error("it has another form");
-    const r = new Reader(checkedBytes(letters.slice(HEAD.length)));
+    if (!found?.alone) throw new Error("the text has none with the right checksum");
+    const r = new Reader(found.body);
     const license = { proof: r.bytes(r.u16()), grant: r.bytes(r.u16()) };
     r.end();
     return license;

@@ -6,7 +6,7 @@ import type { Uses } from "./counter.js";
 import { encodeDeviceCode } from "./devicelicense.js";
 import type { MusterError } from "./errors.js";
 import type { Grant } from "./grant.js";
-import { machineToBind, markOfParts } from "./machine.js";
+import { machineToBind, markOfParts, sameMachine } from "./machine.js";
 import type { Use } from "./messages.js";
 import type { Platform, Store } from "./platform.js";
 import type { State } from "./state.js";
@@ -49,6 +49,11 @@ export abstract class Holder {
     if (machine !== 0n) this.machine = markOfParts(this.state.uuid, this.#parts, machine);
   }
 
+  /** Whether the mark of another client UUID is that of this machine. */
+  protected hasMark(uuid: Bytes, mark: bigint): boolean {
+    return mark !== 0n && sameMachine(mark, markOfParts(uuid, this.#parts, mark));
+  }
+
   /** The grant as it was signed; empty if there is none. */
   abstract get signed(): Bytes;
   /** The number of the grant's item. */
@@ -63,10 +68,14 @@ export abstract class Holder {
   /** Counts in a state, and says of each entry whether it was within the limit. */
   abstract count(state: State, entries: Uses[]): boolean[];
 
+  protected storeTime(s: State): void {
+    s.clock = this.clock.sync(s.clock);
+  }
+
   /** Changes the stored state, in step with all other tabs, and uses it from then on. */
   async update<T>(change: (state: State) => T, lax = false): Promise<T> {
     const [result, state] = await this.store.update((s) => {
-      s.clock = this.clock.sync(s.clock);
+      this.storeTime(s);
       return [change(s), s] as const;
     }, lax);
     await this.adopt(state);

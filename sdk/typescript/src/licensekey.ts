@@ -1,7 +1,8 @@
 /** The license key: one word that names project, password and servers (docs/internals/PROTOCOL.md, section 3). */
 
-import { type Bytes, crc32, Reader } from "./bytes.js";
+import { type Bytes, Reader } from "./bytes.js";
 import { MusterError } from "./errors.js";
+import { findWord, isNewer, lettersOf } from "./word.js";
 
 export interface Address {
   transport: "tcp" | "udp" | "https" | "http" | "unknown";
@@ -20,38 +21,23 @@ export interface LicenseKey {
   addresses: Address[];
 }
 
-const HEAD = "muster1";
 const TRANSPORTS = ["unknown", "tcp", "udp", "https", "http"] as const;
 
-/** Takes a license key apart, however it was copied. Errors never hold the password. */
+/** Finds a license key in a text, and takes it apart. Errors never hold the password. */
 export function parseLicenseKey(word: string): LicenseKey {
   if (!word) { // a setting that is not there
     const remedy = "ask the operator of the license server for a license key, or the vendor for a device license";
     throw broken("the license key or device license is missing", remedy);
   }
-  const letters = lettersOf(word);
-  if (!letters.startsWith(HEAD)) {
-    throw /^muster[0-9]/.test(letters)
-      ? broken("the license key is of a later version", "update the application")
-      : broken("this is no license key");
-  }
+  const found = findWord(word);
+  if (!found && isNewer(word)) throw broken("the license key is of a later version", "update the application");
+  if (found ? found.alone : !lettersOf(word).includes("muster1")) throw broken("this is no license key");
   try {
-    return readKey(new Reader(checkedBytes(letters.slice(HEAD.length))));
+    return readKey(new Reader(found?.body ?? new Uint8Array(0)));
   } catch (cause) {
     if (cause instanceof MusterError) throw cause;
     throw broken("the license key is damaged");
   }
-}
-
-/** A word without what copying may have added to it. */
-export const lettersOf = (word: string): string => word.toLowerCase().replace(/[^a-z0-9]/g, "");
-
-/** Decodes base32 that ends with a checksum, and returns the bytes before that. */
-export function checkedBytes(letters: string): Bytes {
-  const bytes = base32(letters);
-  const body = bytes.subarray(0, -4);
-  if (new Reader(bytes.subarray(-4)).u32() !== crc32(body)) throw new Error("the checksum is wrong");
-  return body;
 }
 
 function broken(what: string, remedy = "copy the license key again, whole"): MusterError {
@@ -73,17 +59,4 @@ function readKey(r: Reader): LicenseKey {
   });
   r.end();
   return { project, organization, password, addresses };
-}
-
-function base32(letters: string): Bytes {
-  const bytes = new Uint8Array(Math.floor((letters.length * 5) / 8));
-  let [bits, value, at] = [0, 0, 0];
-  for (const letter of letters) {
-    const five = "abcdefghijklmnopqrstuvwxyz234567".indexOf(letter);
-    if (five < 0) throw new Error("a character is not base32");
-    value = ((value << 5) | five) & 0xfff;
-    bits += 5;
-    if (bits >= 8) bytes[at++] = value >> (bits -= 8);
-  }
-  return bytes;
 }

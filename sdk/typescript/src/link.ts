@@ -42,8 +42,8 @@ export class NotServing extends Later {
 export interface LinkOptions {
   licenseKey: LicenseKey;
   uuid: Bytes;
-  /** Told of the server's clock at each handshake; false: it can't be right. */
-  heard: (time: number) => boolean;
+  /** Called before each handshake. Its result is told the server's time; false: that can't be right. */
+  listen: () => (time: number) => boolean;
   fetch?: typeof fetch;
 }
 
@@ -216,6 +216,7 @@ export class Link {
   async #greet(address: Address, timeout: number, former?: records.Session): Promise<records.Session> {
     const { licenseKey, uuid } = this.#options;
     const hello = records.hello(licenseKey, address.handshakeKey, await agree(address.handshakeKey), uuid, former);
+    const heard = this.#options.listen();
     let reply = await this.#post(address, hello.record, timeout);
     if (reply.type === records.Type.reject && reply.body.length === 17) {
       // A server under load does cryptography only for clients that prove to read its answers.
@@ -228,7 +229,7 @@ export class Link {
     const { code, session, time = 0 } = reading(reply, records.Type.helloReply, hello.open);
     if (code === 100) throw new NotServing();
     if (!session) throw refusal(code);
-    if (!this.#options.heard(time)) throw serverClock();
+    if (!heard(time)) throw serverClock();
     this.#connected = undefined;
     const life = Math.max(0, records.ticketEnd(session) * 1000 - time);
     this.#renewal = performance.now() + life - Math.max(5 * 60_000, (life / 8) * Math.random());

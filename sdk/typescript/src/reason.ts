@@ -5,6 +5,7 @@ import type { Grant } from "./grant.js";
 import { sameMachine, unreadableFacts } from "./machine.js";
 import { CAUSE_REVOKED, type ChargeWay } from "./messages.js";
 import {
+  CLOCK_WAS_AHEAD, CLOCK_WAS_AHEAD_REMEDY,
   CREDIT_USED, CREDIT_USED_REMEDY, DEVICE_LICENSE_ENDED, DEVICE_LICENSE_USED_UP, FACTS_UNREADABLE,
   FACTS_UNREADABLE_REMEDY, GRANT_ENDED, GRANT_ENDED_REMEDY, GRANT_TAKEN, LICENSE_ENDED, LICENSE_ENDED_REMEDY, NO_GRANT,
   NO_GRANT_REMEDY, OTHER_MACHINE, OTHER_MACHINE_REMEDY, QUEUED, QUEUED_REMEDY, SEAT_FREED as SEAT_WAS_FREED,
@@ -79,7 +80,9 @@ export function creditUsed(grant: Grant | undefined, deviceCode: string, left = 
 export function grantOver(grant: Grant, { now, deviceCode }: Standing): MusterError {
   if (grant.deviceLicense) {
     const what = DEVICE_LICENSE_ENDED(lastDay(grant.activeUntil));
-    return new MusterError("grant-over", what, newLicense(deviceCode), grant.item);
+    if (Date.now() >= grant.activeUntil.getTime()) return new MusterError("grant-over", what, newLicense(deviceCode), grant.item);
+    const clock = CLOCK_WAS_AHEAD(lastDay(new Date(now + 1)), lastDay(new Date(Date.now() + 1)));
+    return new MusterError("grant-over", `${what}; ${clock}; its code is ${deviceCode}`, CLOCK_WAS_AHEAD_REMEDY, grant.item);
   }
   const ended = licenseEnd(grant, now);
   if (ended) return new MusterError("grant-over", ended, LICENSE_ENDED_REMEDY, grant.item);

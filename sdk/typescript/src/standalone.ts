@@ -6,9 +6,11 @@ import type { DeviceLicense } from "./devicelicense.js";
 import { MusterError } from "./errors.js";
 import { type Licensed, verifyForAnyDevice } from "./grant.js";
 import { Holder, type Setup } from "./holder.js";
+import { adoptLicense, isNewerLicense, leapTo } from "./leaps.js";
 import { machineToBind, sameMachine } from "./machine.js";
 import type { Use } from "./messages.js";
 import { factsUnreadable } from "./reason.js";
+import { OTHER_DIRECTORY } from "./sentences.js";
 import type { State } from "./state.js";
 
 /** Verifies a device license for an application, on whichever device. It throws a MusterError. */
@@ -30,6 +32,8 @@ export function notGenuine(cause: Error): MusterError {
 export class Standalone extends Holder {
   readonly #license: DeviceLicense;
   #serial = 0;
+  /** When the state's newest license was issued, as this program found it. */
+  #newest: number | undefined;
 
   constructor(setup: Setup, license: DeviceLicense) {
     super(setup);
@@ -56,24 +60,42 @@ export class Standalone extends Holder {
     this.state = state;
     if (this.grant || this.fault) return;
     try {
-      this.#accept(await verifyDeviceLicense(this.#license, this.vendorKeys, this.use));
+      const licensed = await verifyDeviceLicense(this.#license, this.vendorKeys, this.use);
+      this.#checkDevice(licensed);
+      await this.#accept(licensed);
     } catch (error) {
       this.fault = error as MusterError;
     }
   }
 
   /** A license without a mark would hold on every copy of the state, so a machine that has a mark refuses it. */
-  #accept({ grant, uuid, serial }: Licensed): void {
+  #checkDevice({ grant, uuid }: Licensed): void {
     const own = equal(uuid, this.state.uuid);
     if (own) this.findParts(grant);
     const here = grant.machine === 0n ? machineToBind(this.machine) === 0n : sameMachine(grant.machine, this.machine);
-    if (!here || !own) {
-      const what = `the device license is for another device; this one has the code ${this.deviceCode}`;
-      const unreadable = own ? factsUnreadable(grant, this.machine) : undefined;
-      throw unreadable ?? new MusterError("copied", what, "get a device license for this code", grant.item);
+    if (here && own) return;
+    const [why, restore] = this.hasMark(uuid, grant.machine) ? [` (${OTHER_DIRECTORY})`, "restore the directory, or "] : ["", ""];
+    const what = `the device license is for another device${why}; this one has the code ${this.deviceCode}`;
+    const unreadable = own ? factsUnreadable(grant, this.machine) : undefined;
+    throw unreadable ?? new MusterError("copied", what, `${restore}get a device license for this code`, grant.item);
+  }
+
+  async #accept({ grant, serial }: Licensed): Promise<void> {
+    const taken = { license: grant.item.split("/")[0] as string, serial, issued: grant.issued.getTime() };
+    if (isNewerLicense(this.state, taken)) { // an application also starts on a full disk
+      await this.store.update((s) => adoptLicense(s, taken)).then(() => adoptLicense(this.state, taken), () => undefined);
     }
-    [this.grant, this.#serial] = [grant, serial];
-    this.clock.resume(this.state.clock, grant.issued.getTime());
+    [this.grant, this.#serial, this.#newest] = [grant, serial, this.state.leaps?.issued];
+    this.clock.resume(this.state.clock, taken.issued);
+  }
+
+  /** A program whose time a newer license has taken back does not bring it again. */
+  protected override storeTime(s: State): void {
+    const times = this.clock.sync(s.clock);
+    const leap = leapTo(s, times.seen);
+    if (leap > 0 && s.leaps?.issued !== this.#newest) return;
+    s.clock = times;
+    if (s.leaps) s.leaps.sum += leap;
   }
 
   /** Tells this license from all others that the device has had. */
@@ -96,7 +118,7 @@ export class Standalone extends Holder {
   #spend(s: State, count: number): true {
     const [name, all] = [this.#name, s.spent ?? []];
     const uses = count + (all.find((spent) => spent.name === name)?.uses ?? 0);
-    const others = all.filter((spent) => spent.name !== name && spent.until > s.clock.seen);
+    const others = all.filter((spent) => spent.name !== name && spent.until > s.clock.seen - (s.leaps?.sum ?? 0));
     s.spent = [...others, { name, uses, until: this.grant?.activeUntil.getTime() ?? 0 }];
     return true;
   }

@@ -72,7 +72,16 @@ export interface State {
   spent?: { name: string; uses: number; until: number }[];
   /** Device licenses that were issued until this time, in milliseconds, have no uses left: their counts were lost. */
   spentUntil?: number;
+  leaps?: Leaps;
   clock: Times;
+}
+
+/** The newest device license so far, and the length of all leaps of the time since; see leaps.ts. Times are in milliseconds. */
+export interface Leaps {
+  license: string;
+  serial: number;
+  issued: number;
+  sum: number;
 }
 
 /** What is known of the time, in milliseconds [CLI-11]. */
@@ -89,6 +98,8 @@ export interface Times {
   words?: number;
   /** The latest that the server ever said: corrections go a day behind it, however many. */
   latest?: number;
+  /** The latest that both the server and the wall clock have reached. A server whose clock was ahead may go back to it. */
+  agreed?: number;
 }
 
 export const newState = (uuid = random(16)): State => ({

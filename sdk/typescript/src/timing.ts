@@ -26,6 +26,8 @@ export const QUEUE_PAUSE_MAX_MS = 10000;
 export const QUEUE_RETRY_MS = 1000;
 /** This is how long the background work waits for a lost seat, before it takes a new place. */
 export const QUEUE_AGAIN_MS = 86400000;
+/** This is the longest step of a device's time that a newer device license does not take back [CLI-11]. */
+export const LEAP_MS = 604800000;
 /** This is how long before its end a borrowed grant may be renewed. */
 export const LOAN_RENEWAL_MS = 300000;
 /** This is the time over which a fleet asks for the quota of a new period. */

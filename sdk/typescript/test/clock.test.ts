@@ -156,3 +156,11 @@ test("a run that reads the boot clock a little lower than the last one does not 
   alone.resume(kept, START);
   expect(alone.now()).toBe(START);
 });
+
+test("an answer that has waited through a suspend does not set the clock back", () => {
+  const device = new Device();
+  device.clock.hear(START);
+  const heard = device.clock.listen();
+  device.wall += HOUR;
+  expect([heard(START + 1), device.clock.now()]).toEqual([true, START + HOUR]);
+});

@@ -23,7 +23,7 @@ beforeEach(() => {
 async function deviceOn(store: Store, ...hosts: string[]): Promise<Device> {
   const addresses = hosts.map((hostPort) => ({ transport: "http" as const, hostPort, standby: hostPort === "standby", handshakeKey: server.publicKey }));
   const state = await store.load();
-  const link = new Link({ licenseKey: { project: "1-1", organization: "1", password: "", addresses }, uuid: state.uuid, heard: () => true, fetch: server.fetch });
+  const link = new Link({ licenseKey: { project: "1-1", organization: "1", password: "", addresses }, uuid: state.uuid, listen: () => () => true, fetch: server.fetch });
   const setup = { store, state, clock: new ServerClock(() => 0), vendorKeys: [], use: { product: "P" }, machine: [] };
   return new Device(setup, link, "");
 }

@@ -17,7 +17,7 @@ function linkTo(...hosts: string[]): Link {
   const addresses = hosts.map((host) => ({
     transport: "http" as const, hostPort: host, standby: host.startsWith("standby"), handshakeKey: server.publicKey,
   }));
-  return new Link({ licenseKey: { project: "1-1", organization: "1", password: "", addresses }, uuid: random(16), heard: () => true, fetch: server.fetch });
+  return new Link({ licenseKey: { project: "1-1", organization: "1", password: "", addresses }, uuid: random(16), listen: () => () => true, fetch: server.fetch });
 }
 
 const ping = (id: number): Bytes => pack([4, id]);

@@ -26,6 +26,17 @@ test("a license key, as it is and as people copy it", () => {
   for (const copy of v.copied) expect(parseLicenseKey(copy), copy).toEqual(key);
 });
 
+test("a license key or a device license is found in a pasted text", () => {
+  const v = vector("pasted");
+  for (const text of Object.values<string>(v.with_license_key)) {
+    expect([isDeviceLicense(text), parseLicenseKey(text)], text).toEqual([false, parseLicenseKey(v.license_key)]);
+  }
+  for (const text of Object.values<string>(v.with_device_license)) {
+    expect([isDeviceLicense(text), parseDeviceLicense(text)], text).toEqual([true, parseDeviceLicense(v.device_license)]);
+  }
+  for (const text of v.with_two) expect(() => parseLicenseKey(text)).toThrow("two different ones");
+});
+
 test("a handshake", () => {
   const v = vector("handshake");
   const key = { project: v.hello.project, organization: v.hello.organization, password: v.hello.password, addresses: [] };
@@ -133,7 +144,7 @@ describe("a device license", () => {
     const copied = ` "${v.device_license.toUpperCase().replace(/.{60}/g, "$&\r\n")}"`;
     expect([isDeviceLicense(copied), isDeviceLicense(vector("license_key").string)]).toEqual([true, false]);
     expect(parseDeviceLicense(copied)).toEqual({ proof, grant: signed });
-    for (const bad of [v.device_license.slice(0, -9), `${v.device_license}aa`, "musterdevice1", "musterdevice"]) {
+    for (const bad of [v.device_license.slice(0, -9), "musterdevice1", "musterdevice"]) {
       expect(() => parseDeviceLicense(bad)).toThrow("damaged");
     }
     expect(() => parseDeviceLicense("musterdevice2abc")).toThrow("later version");

@@ -9,6 +9,8 @@ import muster.client.internal.store.DeviceState.License;
 import muster.client.internal.store.Facts;
 import muster.client.internal.store.Programs;
 import muster.client.internal.store.Store;
+import muster.client.internal.store.TimeNotes;
+import muster.client.internal.store.Times;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.DeviceLicense;
 import muster.client.internal.wire.Line;
@@ -58,6 +60,7 @@ class Device {
     this.store = store;
     this.uuid = uuid;
     this.clock = clock;
+    clock.load(new TimeNotes(store));
     use = setup.use.encode();
     mark(facts);
     programs = new Programs(store, use);
@@ -74,6 +77,12 @@ class Device {
     if (bound.machine != 0 && bound.machine != machine) {
       mark(facts.like(uuid, bound.machine));
     }
+  }
+
+  /** Whether a grant for another client UUID is bound to this machine. */
+  final synchronized boolean hasMachineOf(VerifiedGrant other) {
+    long mark = facts.like(other.uuid, other.machine).mark(other.uuid);
+    return other.machine != 0 && Facts.sameMachine(other.machine, mark);
   }
 
   /** This program uses the device's seat from now on. */
@@ -104,9 +113,14 @@ class Device {
   /** Changes the state, and keeps the time with it. */
   <T> T update(long waitMillis, Function<DeviceState, T> change) {
     return store.update(waitMillis, state -> {
-      clock.store(state.times);
+      storeTime(state.times);
       return change.apply(state);
     });
+  }
+
+  void storeTime(Times kept) {
+    clock.store(kept);
+    clock.storeAgreed(store);
   }
 
   /** Verifies a grant for this device and application. It throws {@link Malformed} or {@link MusterException}. */

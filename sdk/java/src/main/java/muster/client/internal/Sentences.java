@@ -65,6 +65,14 @@ public final class Sentences {
   /** This has the last day. */
   public static final String DEVICE_LICENSE_ENDED =
       "the device license ended on %s";
+  /** This is added while the clock is before the license's end. It has the latest day and the clock's day. */
+  public static final String CLOCK_WAS_AHEAD =
+      "this device's clock has shown %s, and now shows %s";
+  public static final String CLOCK_WAS_AHEAD_REMEDY =
+      "if the clock was ahead, have the license issued anew for this code; it takes no second seat";
+  /** This explains a device license for another device whose mark is that of this machine. */
+  public static final String OTHER_DIRECTORY =
+      "it is for this machine, but the application's directory is new or another one";
   /** This is the reason while it has no uses left. */
   public static final String DEVICE_LICENSE_USED_UP =
       "the device license has no uses left";

@@ -2,8 +2,11 @@ package muster.client.internal;
 
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import muster.client.Code;
 import muster.client.Platform;
+import muster.client.internal.store.Store;
+import muster.client.internal.store.TimeNotes;
 import muster.client.internal.store.Times;
 
 /**
@@ -12,7 +15,7 @@ import muster.client.internal.store.Times;
  */
 final class ServerClock {
   /** How far an honest correction of the server's clock goes. */
-  private static final long BACK_MAX = TimeUnit.DAYS.toMillis(1);
+  static final long BACK_MAX = TimeUnit.DAYS.toMillis(1);
   /** How much of the time since a restart counts: the directory may have moved to a machine that runs for long. */
   private static final long RESTART_MAX = TimeUnit.DAYS.toMillis(1);
   /** How far the boot clocks of two processes may differ. On Linux, each estimates it from a rounded figure. */
@@ -26,6 +29,9 @@ final class ServerClock {
   private long skew;
   private boolean told;
   private long latest;
+  /** See {@link TimeNotes#agreed}. A server whose clock was ahead may go back to it, once both clocks agree again. */
+  private long agreed;
+  private long keptAgreed;
 
   ServerClock(Platform platform) {
     this.platform = platform;
@@ -46,15 +52,32 @@ final class ServerClock {
     return told && platform.countsSleep() ? sure : Math.max(sure, System.currentTimeMillis() + skew);
   }
 
+  /**
+   * Call it before a request, and give the answer's time to the result. An answer that has waited through a suspend
+   * does not set the clock back: the device would work on a grant that is over.
+   */
+  LongConsumer listen() {
+    long asked = boot();
+    long askedByWall = System.currentTimeMillis();
+    return time -> hear(time, Math.max(boot() - asked, System.currentTimeMillis() - askedByWall));
+  }
+
   /** Takes the server's word, which also corrects a wall clock that was set ahead. */
-  synchronized void hear(long time) {
-    if (time < latest - BACK_MAX) {
+  private synchronized void hear(long time, long waited) {
+    if (told && waited > Timing.CALL_TIMEOUT_MILLIS && time < now()) {
+      return;
+    }
+    long wall = System.currentTimeMillis();
+    agreed = agreed == 0 ? latest : agreed;
+    boolean wasAhead = time >= agreed - BACK_MAX && Math.abs(time - wall) <= BACK_MAX;
+    if (time < latest - BACK_MAX && !wasAhead) {
       throw Faults.of(Code.SERVER_CLOCK, "the license server's clock shows " + Instant.ofEpochMilli(time)
           + ", more than a day before what it showed earlier");
     }
     latest = Math.max(latest, time);
+    agreed = Math.max(agreed, Math.min(time, Math.max(1, wall)));
     offset = time - boot();
-    skew = time - System.currentTimeMillis();
+    skew = time - wall;
     told = true;
   }
 
@@ -70,6 +93,21 @@ final class ServerClock {
       } else {
         notBefore(kept.seen + Math.min(boot, RESTART_MAX), 0);
       }
+    }
+  }
+
+  synchronized void load(TimeNotes notes) {
+    keptAgreed = Math.max(keptAgreed, notes.agreed);
+    agreed = Math.max(agreed, keptAgreed);
+  }
+
+  /** Writes the agreed time once a day, and only on a device that has heard a server ahead of its wall clock. */
+  synchronized void storeAgreed(Store store) {
+    boolean due = keptAgreed == 0 ? agreed != 0 && latest > agreed + BACK_MAX : agreed > keptAgreed + BACK_MAX;
+    if (due) {
+      TimeNotes notes = new TimeNotes(store);
+      notes.agreed = Math.max(notes.agreed, agreed);
+      keptAgreed = notes.write() ? notes.agreed : keptAgreed;
     }
   }
 

@@ -75,7 +75,7 @@ public final class Session {
     device = new Device(setup, directory.machine, directory.open(uuid), uuid, clock);
     device.join();
     restorer = new Restorer(directory, device.store, device.programs);
-    link = new Link(setup.platform, setup.key, uuid, clock::hear);
+    link = new Link(setup.platform, setup.key, uuid, clock::listen);
     sender = new Sender(device, link);
     if (former != null) {
       former.close();
@@ -165,6 +165,8 @@ public final class Session {
     if (grant != null && grant.deviceLicense) {
       return grant.activeUntil * 1000;
     } else if (grant == null || standing.outdated || !standing.thisMachine || hasNews(standing)) {
+      return 0;
+    } else if (grant.issued * 1000 > standing.now + ServerClock.BACK_MAX) { // the server's clock was ahead
       return 0;
     }
     long life = (grant.activeUntil - grant.issued) * 1000;
@@ -286,7 +288,7 @@ public final class Session {
     }
     link.exchange(call, new Request(Request.PING));
     directory.sendElsewhere(device.store, (store, uuid) -> {
-      Link ownLink = new Link(setup.platform, setup.key, uuid, clock::hear);
+      Link ownLink = new Link(setup.platform, setup.key, uuid, clock::listen);
       Sender other = new Sender(new Device(setup, directory.machine, store, uuid, clock), ownLink);
       try {
         other.send(call);

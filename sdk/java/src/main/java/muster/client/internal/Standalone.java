@@ -7,6 +7,8 @@ import muster.client.internal.store.DeviceState;
 import muster.client.internal.store.Facts;
 import muster.client.internal.store.Spent;
 import muster.client.internal.store.Store;
+import muster.client.internal.store.TimeNotes;
+import muster.client.internal.store.Times;
 import muster.client.internal.wire.Malformed;
 import muster.client.internal.wire.Proof;
 import muster.client.internal.wire.VerifiedGrant;
@@ -16,6 +18,8 @@ final class Standalone extends Device {
   /** Null if the license does not hold here; the fault says why. */
   private VerifiedGrant license;
   private MusterException fault;
+  /** When the directory's newest license was issued, as this program found it. */
+  private long newest;
 
   Standalone(Setup setup, Facts facts, Store store, byte[] uuid, ServerClock clock) {
     super(setup, facts, store, uuid, clock);
@@ -25,6 +29,7 @@ final class Standalone extends Device {
       fault = e;
       return;
     }
+    adopt();
     clock.vouchFor(license.issued * 1000);
     if (!store.read(state -> state.spent.begun()) || !store.hasCounted()) {
       begin();
@@ -58,8 +63,43 @@ final class Standalone extends Device {
     if (unreadable != null) {
       throw unreadable;
     }
-    throw new MusterException(Code.COPIED, "the device license is for another device; this one has the code " + code,
-        "get a device license for this code", grant.itemName());
+    boolean moved = hasMachineOf(grant);
+    throw new MusterException(Code.COPIED, "the device license is for another device"
+        + (moved ? " (" + Sentences.OTHER_DIRECTORY + ")" : "") + "; this one has the code " + code,
+        (moved ? "restore the directory, or " : "") + "get a device license for this code", grant.itemName());
+  }
+
+  /** A newer license takes back the leaps of the stored time, before the clock reads that. */
+  private void adopt() {
+    try {
+      if (new TimeNotes(store).isNewer(license)) {
+        store.update(Store.WAIT_MILLIS, state -> {
+          TimeNotes notes = new TimeNotes(store);
+          state.times.seen -= notes.isNewer(license) ? Math.min(state.times.seen, notes.adopt(license)) : 0;
+          return null;
+        });
+      }
+    } catch (MusterException fullDisk) {
+      // An application also starts on a full disk.
+    }
+    newest = new TimeNotes(store).issued;
+  }
+
+  /** A program whose time a newer license has taken back does not bring it again. */
+  @Override
+  void storeTime(Times kept) {
+    clock.load(kept);
+    if (clock.now() > kept.seen + Timing.LEAP_MILLIS) {
+      TimeNotes notes = new TimeNotes(store);
+      long leap = notes.leap(kept.seen, clock.now());
+      if (leap > 0 && notes.issued != newest) {
+        return;
+      } else if (leap > 0 && notes.issued != 0) {
+        notes.leaps += leap;
+        notes.write();
+      }
+    }
+    clock.store(kept);
   }
 
   /** The state is stored before the note of it: a kill in between must not look like lost counts. */
@@ -106,7 +146,7 @@ final class Standalone extends Device {
   private long spend(DeviceState state, long count) {
     long left = spent(state).left(license);
     if (count <= left) {
-      state.spent.add(license, count, state.times.seen / 1000);
+      state.spent.add(license, count, (state.times.seen - new TimeNotes(store).leaps) / 1000);
     }
     return left;
   }

@@ -158,8 +158,7 @@ public final class Standing {
       return new MusterException(Code.COPIED, Sentences.OTHER_MACHINE, Sentences.OTHER_MACHINE_REMEDY,
           grant.itemName());
     } else if (over() && grant.deviceLicense) {
-      String text = String.format(Sentences.DEVICE_LICENSE_ENDED, lastDay(grant.activeUntil));
-      return new MusterException(Code.GRANT_OVER, text, newLicense(deviceCode), grant.itemName());
+      return deviceLicenseEnded();
     } else if (licenseOver()) {
       return new MusterException(Code.GRANT_OVER, String.format(Sentences.LICENSE_ENDED, lastDay(grant.proof.expiry)),
           Sentences.LICENSE_ENDED_REMEDY, grant.itemName());
@@ -168,6 +167,18 @@ public final class Standing {
           String.format(Sentences.GRANT_ENDED, MOMENT.format(Instant.ofEpochSecond(grant.activeUntil))));
     }
     return usedUp();
+  }
+
+  /** Names the clock if that is before the license's end. */
+  private MusterException deviceLicenseEnded() {
+    String text = String.format(Sentences.DEVICE_LICENSE_ENDED, lastDay(grant.activeUntil));
+    long wall = System.currentTimeMillis() / 1000;
+    if (wall >= grant.activeUntil) {
+      return new MusterException(Code.GRANT_OVER, text, newLicense(deviceCode), grant.itemName());
+    }
+    text += "; " + String.format(Sentences.CLOCK_WAS_AHEAD, lastDay(now / 1000 + 1), lastDay(wall + 1));
+    return new MusterException(Code.GRANT_OVER, text + "; its code is " + deviceCode, Sentences.CLOCK_WAS_AHEAD_REMEDY,
+        grant.itemName());
   }
 
   /** The error for a device that has no uses left. */

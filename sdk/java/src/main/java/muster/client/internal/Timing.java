@@ -29,6 +29,8 @@ public final class Timing {
   public static final long QUEUE_RETRY_MILLIS = 1000;
   /** This is how long the background work waits for a lost seat, before it takes a new place. */
   public static final long QUEUE_AGAIN_MILLIS = 86400000;
+  /** This is the longest step of a device's time that a newer device license does not take back [CLI-11]. */
+  public static final long LEAP_MILLIS = 604800000;
   /** This is how long before its end a borrowed grant may be renewed. */
   public static final long LOAN_RENEWAL_MILLIS = 300000;
   /** This is the time over which a fleet asks for the quota of a new period. */

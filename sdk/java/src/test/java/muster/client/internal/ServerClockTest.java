@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.LongConsumer;
 import muster.client.Platform;
 import muster.client.internal.store.Times;
 import org.junit.jupiter.api.Test;
@@ -42,6 +43,16 @@ class ServerClockTest {
     for (ServerClock clock : both) {
       assertEquals(1000, clock.now() - ISSUED, 9);
     }
+  }
+
+  @Test
+  void anAnswerThatWaitedThroughASuspendDoesNotSetTheClockBack() {
+    ServerClock clock = process("one", 0);
+    clock.listen().accept(ISSUED);
+    LongConsumer heard = clock.listen();
+    uptime += HOUR;
+    heard.accept(ISSUED + 1);
+    assertEquals(HOUR, clock.now() - ISSUED);
   }
 
   @Test

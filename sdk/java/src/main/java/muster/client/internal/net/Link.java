@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import muster.client.Code;
 import muster.client.MusterException;
 import muster.client.Platform;
@@ -36,7 +37,7 @@ public final class Link {
   private final Dialer dialer;
   private final LicenseKey key;
   private final byte[] uuid;
-  private final LongConsumer heard;
+  private final Supplier<LongConsumer> listen;
   private final List<Address> addresses = new ArrayList<>();
   private final Datagrams datagrams = new Datagrams();
   private Address answered;
@@ -51,11 +52,11 @@ public final class Link {
   private volatile boolean closing;
 
   /** The consumer gets the server's clock, and throws if that can't be right. */
-  public Link(Platform platform, LicenseKey key, byte[] uuid, LongConsumer heard) {
+  public Link(Platform platform, LicenseKey key, byte[] uuid, Supplier<LongConsumer> listen) {
     dialer = new Dialer(platform);
     this.key = key;
     this.uuid = uuid;
-    this.heard = heard;
+    this.listen = listen;
     for (Address address : key.addresses) {
       if (address.usable()) {
         addresses.add(address);
@@ -75,6 +76,7 @@ public final class Link {
     for (long pause = 0; ; ) {
       nextId(); // a late datagram of the previous round must not pass for the answer to this one
       List<Setback> setbacks = new ArrayList<>();
+      LongConsumer heard = listen.get();
       Answer answer = askEach(call, request, setbacks);
       if (answer != null) {
         if (answer.time != 0) {
@@ -206,6 +208,7 @@ public final class Link {
   }
 
   private void greet(Ticket former) throws Setback {
+    LongConsumer heard = listen.get();
     Handshake.Welcome welcome = route.greet(key, uuid, former);
     heard.accept(welcome.time);
     ticket = welcome.ticket;

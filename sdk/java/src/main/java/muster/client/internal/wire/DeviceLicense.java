@@ -2,14 +2,13 @@ package muster.client.internal.wire;
 
 import java.math.BigInteger;
 import java.util.Arrays;
+import java.util.regex.Pattern;
 import muster.client.Code;
 import muster.client.MusterException;
 
 /** The text that licenses one device without a server, and the code for which it is issued [ALONE-1]. */
 public final class DeviceLicense {
-  private static final String KIND = "musterdevice";
-  private static final String PREFIX = KIND + "1";
-  private static final int CHARACTERS_MAX = 16_384;
+  private static final Pattern MARK = Pattern.compile("^musterdevice|musterdevice[1-9]");
   private static final String CROCKFORD = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
   private static final int CODE_DIGITS = 45;
 
@@ -25,19 +24,25 @@ public final class DeviceLicense {
 
   /** Whether a text is meant as a device license. It may be damaged, or of a later version. */
   public static boolean is(String text) {
-    return LicenseKey.lettersAndDigits(text).startsWith(KIND);
+    try {
+      Word word = Word.find(text);
+      if (word != null) {
+        return word.head.equals(Word.DEVICE_LICENSE);
+      }
+    } catch (Malformed e) {
+      // Parsing says what is wrong.
+    }
+    return MARK.matcher(Word.letters(text)).find();
   }
 
   /** Takes a device license apart, however it was copied. It verifies nothing but the checksum. */
   public static DeviceLicense parse(String text) {
-    String word = LicenseKey.lettersAndDigits(text);
-    if (word.matches(KIND + "[2-9].*")) {
+    if (Word.isNewer(text)) {
       throw new MusterException(Code.NEWER_LICENSE_KEY, "the device license was made by a newer version of muster",
           "update the application", "");
     }
     try {
-      Malformed.unless(word.length() <= CHARACTERS_MAX, "it is too long");
-      return new DeviceLicense(new Reader(LicenseKey.checkedBytes(word, PREFIX)));
+      return new DeviceLicense(new Reader(Word.bodyIn(text, Word.DEVICE_LICENSE)));
     } catch (Malformed e) {
       throw new MusterException(Code.BAD_LICENSE_KEY, "the device license can't be read: " + e.getMessage(),
           "copy the device license again as a whole", "");

@@ -1,18 +1,12 @@
 package muster.client.internal.wire;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import muster.client.Code;
 import muster.client.internal.Faults;
 
 /** The string that an operator gives (docs/internals/PROTOCOL.md, section 3). It holds a password: never log it. */
 public final class LicenseKey {
-  private static final String PREFIX = "muster1";
-  private static final String BASE32 = "abcdefghijklmnopqrstuvwxyz234567";
-  private static final int CHARACTERS_MAX = 65_536;
-
   public final String project;
   public final String organization;
   final String password;
@@ -72,52 +66,13 @@ public final class LicenseKey {
 
   public static LicenseKey parse(String text) {
     try {
-      Malformed.unless(text.length() <= CHARACTERS_MAX, "it is too long");
-      String word = lettersAndDigits(text);
-      if (word.matches("muster[2-9].*")) {
+      if (Word.isNewer(text)) {
         throw newer();
       }
-      return new LicenseKey(new Reader(checkedBytes(word, PREFIX)));
+      return new LicenseKey(new Reader(Word.bodyIn(text, Word.KEY)));
     } catch (Malformed e) {
       throw Faults.of(Code.BAD_LICENSE_KEY, "the license key can't be read: " + e.getMessage());
     }
-  }
-
-  static String lettersAndDigits(String text) {
-    StringBuilder word = new StringBuilder();
-    for (char c : text.toLowerCase(Locale.ROOT).toCharArray()) {
-      if (Character.isLetterOrDigit(c)) {
-        word.append(c);
-      }
-    }
-    return word.toString();
-  }
-
-  /** Decodes the base32 behind a prefix, and returns the bytes before their checksum. */
-  static byte[] checkedBytes(String word, String prefix) {
-    Malformed.unless(word.startsWith(prefix), "it does not begin with " + prefix);
-    byte[] bytes = decode(word.substring(prefix.length()));
-    int size = bytes.length - 4;
-    Malformed.unless(size > 0, "it is cut short");
-    long checksum = new Reader(Arrays.copyOfRange(bytes, size, bytes.length)).u32();
-    Malformed.unless(checksum == Bytes.crc32(bytes, 0, size), "it is cut short or mistyped");
-    return Arrays.copyOf(bytes, size);
-  }
-
-  private static byte[] decode(String digits) {
-    Writer bytes = new Writer();
-    int pending = 0;
-    int bits = 0;
-    for (char c : digits.toCharArray()) {
-      Malformed.unless(BASE32.indexOf(c) >= 0, "it is mistyped");
-      pending = pending << 5 | BASE32.indexOf(c);
-      bits += 5;
-      if (bits >= 8) {
-        bits -= 8;
-        bytes.u8(pending >> bits);
-      }
-    }
-    return bytes.done();
   }
 
   private static RuntimeException newer() {

@@ -60,8 +60,7 @@ class VectorsTest {
       assertEquals(2, key.addresses.get(3).serverKey[0]);
     }
     String word = text(v, "string");
-    for (String bad : List.of("", word.substring(0, 40), word.replaceFirst("aaa", "aba"), word + "aa",
-        "x".repeat(1 << 20))) {
+    for (String bad : List.of("", word.substring(0, 40), word.replaceFirst("aaa", "aba"), "x".repeat(1 << 20))) {
       assertEquals(Code.BAD_LICENSE_KEY, assertThrows(MusterException.class, () -> LicenseKey.parse(bad)).code());
     }
     assertEquals(Code.NEWER_LICENSE_KEY, assertThrows(MusterException.class, () -> LicenseKey.parse("muster2abc"))
@@ -178,6 +177,25 @@ class VectorsTest {
   }
 
   @Test
+  void wordsInPastedTexts() throws Exception {
+    JsonElement v = vectors("pasted");
+    byte[] key = Word.bodyIn(text(v, "license_key"), Word.KEY);
+    v.getAsJsonObject().getAsJsonObject("with_license_key").entrySet().forEach(form -> {
+      assertArrayEquals(key, Word.bodyIn(form.getValue().getAsString(), Word.KEY), form.getKey());
+      assertEquals(false, DeviceLicense.is(form.getValue().getAsString()), form.getKey());
+    });
+    byte[] grant = DeviceLicense.parse(text(v, "device_license")).grant;
+    v.getAsJsonObject().getAsJsonObject("with_device_license").entrySet().forEach(form -> {
+      assertArrayEquals(grant, DeviceLicense.parse(form.getValue().getAsString()).grant, form.getKey());
+      assertEquals(true, DeviceLicense.is(form.getValue().getAsString()), form.getKey());
+    });
+    for (JsonElement two : v.getAsJsonObject().getAsJsonArray("with_two")) {
+      assertEquals(Code.BAD_LICENSE_KEY, codeOf(() -> LicenseKey.parse(two.getAsString())));
+      assertEquals(Code.BAD_LICENSE_KEY, codeOf(() -> DeviceLicense.parse(two.getAsString())));
+    }
+  }
+
+  @Test
   void deviceLicense() throws Exception {
     JsonElement v = vectors("terms_license");
     byte[] uuid = bytes(v, "client_uuid");
@@ -186,7 +204,7 @@ class VectorsTest {
     DeviceLicense license = DeviceLicense.parse(" '" + word.toUpperCase().replaceAll(".{60}", "$0\r\n") + "'");
     assertArrayEquals(bytes(v, "signed"), license.grant);
     assertArrayEquals(uuid, license.namedDevice());
-    for (String bad : List.of(word.substring(0, 99), word + "aa", "musterdevice1", "musterdevice")) {
+    for (String bad : List.of(word.substring(0, 99), "musterdevice1", "musterdevice")) {
       assertEquals(Code.BAD_LICENSE_KEY, codeOf(() -> DeviceLicense.parse(bad)));
     }
     assertEquals(Code.NEWER_LICENSE_KEY, codeOf(() -> DeviceLicense.parse("musterdevice2abc")));

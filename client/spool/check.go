@@ -1,0 +1,132 @@
+package spool
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+
+	"muster/client"
+	"muster/internal/files"
+	"muster/internal/machine"
+	"muster/internal/sdkspec/sentences"
+	"muster/license"
+)
+
+// Check is [client.Check] for an application that has a directory. Under a device license it also judges what the
+// directory holds, as [Spool.Reason] does: the client UUID, the latest time and the uses. It changes no file.
+//
+// dir is the application's Options.Dir. With "" it looks among this user's default directories. The result names what
+// could not be tested.
+func Check(ctx context.Context, o client.CheckOptions, dir string) (*client.Diagnosis, error) {
+	parsed, err := license.ParseDeviceLicense(o.LicenseKey)
+	g := peek(parsed.Grant)
+	if err != nil || g == nil {
+		return client.Check(ctx, o)
+	}
+	place := findPlace(g, dir)
+	if o.UUID == (license.UUID{}) {
+		o.UUID = place.uuid
+	}
+	o.OtherFacts = place.ofNode
+	d, err := client.Check(ctx, o)
+	if err != nil || !d.OK {
+		return d, err
+	}
+	found, reason := place.judge(g, dir != "")
+	if reason != nil {
+		d.FailLicense(reason.What, reason.Remedy)
+		return d, nil
+	}
+	d.Summary = found
+	return d, nil
+}
+
+// place is where an application keeps its state under a device license.
+type place struct {
+	dir    string       // "": it was not found
+	uuid   license.UUID // zero: not known
+	ofNode bool
+}
+
+// findPlace prefers the directory of the license's client UUID. A given directory counts with any UUID.
+func findPlace(g *license.Grant, given string) (found place) {
+	if slices.Contains(machine.Present().HardBound(runtime.GOARCH), [16]byte(g.Client)) {
+		return place{dir: given, uuid: g.Client} // no directory needs to have it
+	}
+	for _, dir := range directories(given) {
+		known := device{}
+		err := read(files.OS{}, filepath.Join(dir, deviceName), deviceName, &known)
+		ofNode, _ := os.ReadFile(filepath.Join(dir, nodeStateName))
+		switch {
+		case err == nil && known.UUID == g.Client:
+			return place{dir: dir, uuid: known.UUID}
+		case bytes.Contains(ofNode, g.Client[:]):
+			return place{dir: dir, ofNode: true}
+		case err == nil && dir == given:
+			found = place{dir: dir, uuid: known.UUID}
+		}
+	}
+	return found
+}
+
+// nodeStateName is the file of the SDK for Node, which has the client UUID as it is.
+const nodeStateName = "state.muster"
+
+// directories lists a given directory or the default ones, each with the parts for other machines.
+func directories(given string) (all []string) {
+	top := []string{given}
+	if given == "" {
+		home, _ := stateHome() // without one, there is nothing to find
+		top = entries(filepath.Join(home, "muster"), "*")
+	}
+	for _, dir := range top {
+		all = append(append(all, dir), entries(dir, "machine-*")...)
+	}
+	return all
+}
+
+func entries(dir, pattern string) (paths []string) {
+	all, _ := os.ReadDir(dir)
+	for _, entry := range all {
+		if fits, _ := filepath.Match(pattern, entry.Name()); fits {
+			paths = append(paths, filepath.Join(dir, entry.Name()))
+		}
+	}
+	return paths
+}
+
+// judge is for a license that fits the machine. It returns a summary, or why an application is refused.
+func (p place) judge(g *license.Grant, given bool) (summary string, reason *NotValid) {
+	const untested = "Not tested: the latest time and the uses in the application's directory"
+	t := &tally{options: &Options{Dir: p.dir, Disk: files.OS{}}, drawn: true}
+	switch {
+	case p.ofNode:
+		return "The device license is for the Node application in " + p.dir + ". Not tested: the machine, the time and " +
+			"the uses. Only check() in that application can test them.", nil
+	case p.dir == "" && p.uuid == g.Client:
+		return "The device license fits this machine. " + untested + "; name that to test them.", nil
+	case p.dir == "" && given:
+		return "", &NotValid{What: fmt.Sprintf("%v (%s)", client.ErrOtherDevice, sentences.OtherDirectory),
+			Remedy: "restore the application's directory, or get a license for the code that the application shows"}
+	case p.dir == "":
+		return "The device license fits this machine, but none of this user's default directories has its client UUID. " +
+			"An application that has lost its directory is refused. If it keeps it elsewhere, name it to test it.", nil
+	case len(entries(p.dir, "java")) > 0 && len(entries(p.dir, tallyName)) == 0:
+		return "The device license fits this machine and " + p.dir + ". " + untested + ". Only Client.check in the " +
+			"Java application can test them.", nil
+	}
+	c, err := t.read()
+	if errors.Is(err, ErrDamaged) {
+		c.Lost = g.Issued
+	} else if err != nil {
+		return fmt.Sprintf("The device license fits this machine. %s: %v.", untested, err), nil
+	}
+	c.adopt(g)
+	reason = spent(g, c.Times.Now(), c.left(g), license.DeviceCode{Client: g.Client, Machine: g.Machine})
+	return "The device license holds on this machine, for the application in " + p.dir + ".", reason
+}
