@@ -28,7 +28,7 @@ func Check(ctx context.Context, o client.CheckOptions, dir string) (*client.Diag
 	if err != nil || g == nil {
 		return client.Check(ctx, o)
 	}
-	place := findPlace(g, dir)
+	place := findPlace(g, dir, parsed.PeekProduct())
 	if o.UUID == (license.UUID{}) {
 		o.UUID = place.uuid
 	}
@@ -53,8 +53,9 @@ type place struct {
 	ofNode bool
 }
 
-// findPlace prefers the directory of the license's client UUID. A given directory counts with any UUID.
-func findPlace(g *license.Grant, given string) (found place) {
+// findPlace prefers the directory of the license's client UUID. The given directory, or else the product's
+// default one, counts with any UUID: the application would use it.
+func findPlace(g *license.Grant, given, product string) (found place) {
 	if slices.Contains(machine.Present().HardBound(runtime.GOARCH), [16]byte(g.Client)) {
 		return place{dir: given, uuid: g.Client} // no directory needs to have it
 	}
@@ -67,7 +68,7 @@ func findPlace(g *license.Grant, given string) (found place) {
 			return place{dir: dir, uuid: known.UUID}
 		case bytes.Contains(ofNode, g.Client[:]):
 			return place{dir: dir, ofNode: true}
-		case err == nil && dir == given:
+		case err == nil && (dir == given || given == "" && filepath.Base(dir) == dirName(product, aloneKey)):
 			found = place{dir: dir, uuid: known.UUID}
 		}
 	}
@@ -128,5 +129,5 @@ func (p place) judge(g *license.Grant, given bool) (summary string, reason *NotV
 	}
 	c.adopt(g)
 	reason = spent(g, c.Times.Now(), c.left(g), license.DeviceCode{Client: g.Client, Machine: g.Machine})
-	return "The device license holds on this machine, for the application in " + p.dir + ".", reason
+	return "The device license holds on this machine, with the application's directory " + p.dir + ".", reason
 }

@@ -72,11 +72,15 @@ func TestCheckNamesWhatItCannotTest(t *testing.T) {
 		d := must(spool.Check(t.Context(), client.CheckOptions{LicenseKey: s.issue(code, 0)}, ""))
 		return d.Summary
 	}
+	elsewhere := must(spool.DeviceCode("", in(t.TempDir())))
+	if got := summary(elsewhere); !strings.Contains(got, "none of this user's default directories") {
+		t.Errorf("in another directory: %s", got)
+	}
 	if got := summary(must(spool.DeviceCode("Reader"))); !strings.Contains(got, "holds on this machine") {
 		t.Errorf("in the default directory: %s", got)
 	}
-	if got := summary(must(spool.DeviceCode("", in(t.TempDir())))); !strings.Contains(got, "none of this user's default directories") {
-		t.Errorf("in another directory: %s", got)
+	if got := summary(elsewhere); !strings.Contains(got, "gets no license") {
+		t.Errorf("beside a new default directory: %s", got)
 	}
 	ofNode, dir := license.DeviceCode{Client: license.UUID{1, 2, 3}, Machine: 0x1111_2222_3333_4444}, t.TempDir()
 	check(os.WriteFile(filepath.Join(dir, "state.muster"), append([]byte("\xa4uuid\xc4\x10"), ofNode.Client[:]...), 0o600))
