@@ -149,17 +149,15 @@ func (d *deviceClock) tell(server uint64) error {
 	if d.known.Start == d.start { // another machine may run for longer than has passed
 		latest = since(d.known.Heard, d.known.Boot, boot)
 	}
-	said, wall := time.UnixMilli(int64(server)), d.wall()
-	agreed := cmp.Or(d.known.Agreed, latest)
-	back := time.UnixMilli(int64(latest)).Sub(said)
-	wasAhead := back > serverClockBack && said.Sub(wall).Abs() <= serverClockBack &&
-		time.UnixMilli(int64(agreed)).Sub(said) <= serverClockBack
-	if back <= 0 || wasAhead {
+	const day = uint64(serverClockBack / time.Millisecond)
+	wall, agreed := uint64(max(1, d.wall().UnixMilli())), cmp.Or(d.known.Agreed, latest)
+	wasAhead := latest > agreed+day && max(server, wall)-min(server, wall) <= day
+	if server >= latest || wasAhead && server+day >= agreed {
 		d.known.Heard, d.known.Boot, d.known.Start = server, boot, d.start
-	} else if back > serverClockBack {
-		return fmt.Errorf("%w; it shows %s, %v before", ErrServerClock, said.UTC().Format(time.DateTime), back.Round(time.Second))
+	} else if back := time.Duration(latest-server) * time.Millisecond; back > serverClockBack {
+		return fmt.Errorf("%w; it shows %s, %v before", ErrServerClock, time.UnixMilli(int64(server)).UTC().Format(time.DateTime), back.Round(time.Second))
 	}
-	d.known.Agreed = max(agreed, min(server, uint64(max(1, wall.UnixMilli()))))
+	d.known.Agreed = max(agreed, min(server, wall))
 	d.offset, d.told, d.known.Seen, d.known.SeenBoot, d.known.SeenStart = int64(server-boot), true, 0, 0, ""
 	return nil
 }

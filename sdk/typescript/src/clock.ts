@@ -71,7 +71,8 @@ export class ServerClock {
   hear(time: number): boolean {
     const [latest, wall] = [latestOf(this.#times), this.wall()];
     const { agreed = latest, words = 0 } = this.#times;
-    if (time < (Math.abs(time - wall) > DAY_MS ? latest : agreed) - DAY_MS) return false;
+    const wasAhead = latest > agreed + DAY_MS && Math.abs(time - wall) <= DAY_MS;
+    if (time < (wasAhead ? agreed : latest) - DAY_MS) return false;
     this.#told = this.boot() > 0;
     const guards = { latest: Math.max(time, latest), agreed: Math.max(agreed, Math.min(time, wall)) };
     this.#set({ heard: time, wall, boot: this.boot(), seen: time, words: words + 1, ...guards }, time);

@@ -69,8 +69,8 @@ final class ServerClock {
     }
     long wall = System.currentTimeMillis();
     agreed = agreed == 0 ? latest : agreed;
-    boolean wasAhead = time >= agreed - BACK_MAX && Math.abs(time - wall) <= BACK_MAX;
-    if (time < latest - BACK_MAX && !wasAhead) {
+    boolean wasAhead = latest > agreed + BACK_MAX && Math.abs(time - wall) <= BACK_MAX;
+    if (time < (wasAhead ? agreed : latest) - BACK_MAX) {
       throw Faults.of(Code.SERVER_CLOCK, "the license server's clock shows " + Instant.ofEpochMilli(time)
           + ", more than a day before what it showed earlier");
     }
