@@ -84,7 +84,7 @@ func licenseKeyIn(argument string) (text string, err error) {
 		data, err := input.File(argument, pasted.TextMax)
 		return cmp.Or(string(data), "\n"), err // an empty file names no project
 	}
-	if sdk.CheckKey(argument) == nil || len(argument) > nameLongest || keyStart.MatchString(input.Plain(argument)) {
+	if sdk.CheckKey(argument) == nil || len(argument) > nameLongest || keyStart.MatchString(argument) {
 		return argument, nil
 	}
 	return "", nil
@@ -93,7 +93,8 @@ func licenseKeyIn(argument string) (text string, err error) {
 // nameLongest is the length of the longest file name, in bytes. A longer argument is a pasted text.
 const nameLongest = 255
 
-var keyStart = regexp.MustCompile(`(?i)^muster(device)?1`)
+// keyStart finds a damaged key too, which must not be shown as the name of a project.
+var keyStart = regexp.MustCompile(`(?i)(^|[^\w-])muster(device)?1`)
 
 // complete asks the server for what was not given: the key of the project, an application that it is licensed
 // for, and the vendor keys.
