@@ -5,6 +5,7 @@ package certificate
 
 import (
 	"bytes"
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -95,7 +96,7 @@ const certLook = time.Second
 // open reads the certificate; its faults are reported at the start.
 func (c *certificate) open() error {
 	loaded, err := load(c.Cert, c.Key)
-	if sealed := (*sealedError)(nil); errors.As(err, &sealed) {
+	if errors.As(err, new(*sealedError)) || errors.Is(err, input.ErrKeyAsPath) {
 		return err
 	} else if err != nil {
 		return fmt.Errorf("certificate %s: %w; it and its private key are files in PEM form that belong together", c.Cert, err)
@@ -104,26 +105,30 @@ func (c *certificate) open() error {
 	return nil
 }
 
-// load reads a certificate and its key, in files as Windows writes them too.
-func load(cert, key string) (pair tls.Certificate, err error) {
-	var texts [2]string
-	for i, path := range []string{cert, key} {
-		data, err := input.File(path, fileMax)
-		if err != nil {
-			return pair, err
-		}
-		if texts[i], err = input.Text(data); err != nil {
-			return pair, fmt.Errorf("%s: %w", path, err)
-		}
+// load reads a certificate and its key, in any form that [input.PEM] takes.
+func load(cert, key string) (tls.Certificate, error) {
+	certText, certErr := readPEM(cert)
+	keyText, keyErr := readPEM(key)
+	if errors.Is(keyErr, input.ErrSealed) {
+		return tls.Certificate{}, &sealedError{key}
 	}
-	if isSealed([]byte(texts[1])) {
-		return pair, &sealedError{key}
+	if err := cmp.Or(certErr, keyErr); err != nil {
+		return tls.Certificate{}, err
 	}
-	return pairOf([]byte(texts[0]), []byte(texts[1]))
+	return pairOf(certText, keyText)
 }
 
-// fileMax bounds a certificate with its chain, or a key.
-const fileMax = 1 << 20
+func readPEM(path string) ([]byte, error) {
+	data, err := input.File(path, input.PEMMax)
+	if err != nil {
+		return nil, err
+	}
+	text, err := input.PEM(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return []byte(text), nil
+}
 
 func (c *certificate) stamps() (stamp [2]time.Time) {
 	for i, path := range []string{c.Cert, c.Key} {

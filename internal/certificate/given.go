@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"muster/internal/input"
@@ -20,16 +19,6 @@ type sealedError struct{ path string }
 
 func (e *sealedError) Error() string {
 	return fmt.Sprintf("the private key %s is encrypted with a passphrase, which the server can't ask for; write it without one into a file that only the server's user can read, and name that file: openssl pkey -in %[1]s -out NEW.key", e.path)
-}
-
-// isSealed tells an encrypted key, in the form of PKCS#8 or the older one of OpenSSL.
-func isSealed(key []byte) bool {
-	for block, rest := pem.Decode(key); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED") {
-			return true
-		}
-	}
-	return false
 }
 
 // chainMax is how many certificates of a file are tried as the server's own.

@@ -77,6 +77,10 @@ func TestGivenCertificate(t *testing.T) {
 		"in order":           {leaf.pem() + between.pem(), key, "", ""},
 		"issuer first":       {between.pem() + leaf.pem(), key, "", ""},
 		"from the root down": {root.pem() + between.pem() + leaf.pem(), key, "", ""},
+		"from a mail": {
+			"> " + strings.ReplaceAll(leaf.pem()+between.pem(), "\n", "\n> "), strings.ReplaceAll(key, "\n", `\n`), "", "",
+		},
+		"DER":                {string(leaf.cert.Raw) + string(between.cert.Raw), key, "", ""},
 		"without its issuer": {leaf.pem(), key, "", `put that of \"CN=between\" behind it`},
 		"ended":              {old.pem() + between.pem(), old.keyPEM(t), "", "it ended on 2026-03-01; put a renewed one"},
 		"ends soon":          {aging.pem() + between.pem(), aging.keyPEM(t), "", "ends soon"},

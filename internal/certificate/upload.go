@@ -1,7 +1,6 @@
 package certificate
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/rsa"
 	"crypto/tls"
@@ -87,16 +86,19 @@ func Checked(text []byte, name string, now time.Time) ([]byte, error) {
 	return file, err
 }
 
-func uploadedPair(text []byte) (pair tls.Certificate, err error) {
-	switch chain, err := input.Certificates(text); {
-	case err != nil:
-		return pair, fmt.Errorf("the certificate is damaged: %w; get its file again", err)
-	case len(chain) == 0:
+func uploadedPair(data []byte) (pair tls.Certificate, err error) {
+	found, err := input.PEM(data)
+	if err != nil {
+		return pair, err
+	}
+	text := []byte(found)
+	if !strings.Contains(found, "CERTIFICATE-----") {
 		return pair, errors.New("the certificate is missing; give a file with the line -----BEGIN CERTIFICATE-----")
-	case isSealed(text):
-		return pair, errors.New("the private key has a passphrase, which the server can't ask for; " +
-			"remove it with: openssl pkey -in OLD.key -out NEW.key")
-	case !bytes.Contains(text, []byte("PRIVATE KEY-----")):
+	}
+	if _, err := input.Certificates(text); err != nil {
+		return pair, err
+	}
+	if !strings.Contains(found, "PRIVATE KEY-----") {
 		return pair, errors.New("the private key is missing; give its file too")
 	}
 	if pair, err = pairOf(text, text); err != nil {

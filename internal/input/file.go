@@ -6,13 +6,12 @@
 //   - [Text] takes UTF-8 and UTF-16, [Prose] also Windows-1252, [Secret] a password.
 //   - [Whole], [Day] and [List] read values of forms and flags.
 //   - [ReadTable] reads CSV with any separator, and finds its header and the meaning of its columns.
+//   - [PEM] and [Certificates] find certificates and private keys.
 //   - [Settings] reads a YAML file of settings.
 //   - [AskSecret] asks a person at a terminal.
 package input
 
 import (
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -21,8 +20,14 @@ import (
 	"strings"
 )
 
+// ErrKeyAsPath is for a private key in a setting that takes a file. Other errors would print it.
+var ErrKeyAsPath = errors.New("a private key was given instead of the name of a file; save it in a file, and name that")
+
 // File reads a file of at most max bytes.
 func File(path string, max int64) ([]byte, error) {
+	if strings.Contains(path, keyLabel+"-") {
+		return nil, ErrKeyAsPath
+	}
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, &missingError{path}
@@ -62,34 +67,6 @@ func size(n int64) string {
 		return fmt.Sprintf("%d KiB", n>>10)
 	}
 	return fmt.Sprintf("%d bytes", n)
-}
-
-// Certificates reads the certificates of a text in PEM form, and passes over what else is in it.
-func Certificates(text []byte) (list []*x509.Certificate, err error) {
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != "CERTIFICATE" {
-			continue
-		}
-		cert, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, cert)
-	}
-	return list, nil
-}
-
-// PEM is the text of a file with certificates or keys. A single certificate may be in binary form too.
-func PEM(data []byte) (string, error) {
-	if _, err := x509.ParseCertificate(data); err == nil {
-		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: data})), nil
-	}
-	text, err := Prose(data)
-	if err != nil || !strings.Contains(text, "-----BEGIN ") {
-		return "", errors.New("the file is no certificate or key in PEM form; " +
-			"convert a .pfx or .p12 file with: openssl pkcs12 -in FILE.pfx -noenc -out FILE.pem")
-	}
-	return text, nil
 }
 
 // FileOrStdin is [File], but the path "-" stands for stdin.

@@ -138,23 +138,16 @@ func (c *Client) check() error {
 	return nil
 }
 
-// CertificatesMax bounds a file of certificates, bytes: those of a whole system take some 300 KiB.
-const CertificatesMax = 1 << 20
-
 // trusting is plainHTTP for a server with a certificate from a file, or with one that is
 // signed by one of those.
 func (c *Client) trusting(path string) (*http.Client, error) {
-	data, err := input.File(path, CertificatesMax)
+	data, err := input.File(path, input.PEMMax)
 	if err != nil {
 		return nil, err
 	}
-	text, err := input.Text(data)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
 	t := &trust{}
-	if t.given, err = input.Certificates([]byte(text)); err != nil || len(t.given) == 0 {
-		return nil, Usage("%s: expected a certificate in PEM form", path)
+	if t.given, err = input.Certificates(data); err != nil {
+		return nil, Usage("%s: %v", path, err)
 	}
 	u, err := url.Parse(c.Base)
 	if err != nil {

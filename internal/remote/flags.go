@@ -142,7 +142,8 @@ type TrustFlags struct {
 // Add declares the flags.
 func (t *TrustFlags) Add(f *pflag.FlagSet) {
 	t.flags = f
-	f.StringVar(&t.ca, "trust-ca", "", "PEM file with the certificate that signed the server's certificate (default: the system's root certificates)")
+	f.StringVar(&t.ca, "trust-ca", "",
+		"PEM, .cer or .p7b file with the certificate that signed the server's (default: the system's root certificates)")
 	f.StringVar(&t.pin, "trust-sha256", "", "SHA-256 of the server's certificate; trust only this one")
 	f.BoolVar(&t.any, "trust-any", false, "trust any certificate; anybody on the network path can then read the password")
 }
@@ -156,11 +157,11 @@ func (t *TrustFlags) Given() bool {
 func (t *TrustFlags) Read(stdin io.Reader) (outbound.Trust, error) {
 	switch {
 	case t.ca != "" && t.pin == "" && !t.any:
-		data, err := input.FileOrStdin(t.ca, stdin, CertificatesMax)
+		data, err := input.FileOrStdin(t.ca, stdin, input.PEMMax)
 		if err != nil {
 			return outbound.Trust{}, err
 		}
-		text, err := input.Prose(data)
+		text, err := input.CertificatesPEM(data)
 		if err != nil {
 			err = fmt.Errorf("%s: %w", t.ca, err)
 		}
