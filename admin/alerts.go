@@ -331,7 +331,7 @@ func (s *alertSettings) setWebhook(in *NewAlertWebhook, now int64, reach outboun
 	if err := cmp.Or(hook.Check(), reach.Webhook(hook)); err != nil {
 		return err
 	}
-	if stays && old.URL != in.URL && old.Trust != hook.Trust { // the token in it must not reach another server
+	if stays && old.URL != in.URL && !old.Trust.Same(hook.Trust) { // the token in it must not reach another server
 		return &outbound.Fault{Field: "url", Text: "give the whole address again: another certificate is to be trusted"}
 	}
 	s.Webhook, s.Audit = hook, in.Audit

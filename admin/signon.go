@@ -155,7 +155,7 @@ func (a *signOnAPI) set(r *http.Request, in NewSignOn) (*SignOn, error) {
 		}
 		if after.ClientSecret = ""; in.Secret != nil {
 			after.ClientSecret = *in.Secret
-		} else if before != nil && before.Issuer == after.Issuer && before.Trust == after.Trust {
+		} else if before != nil && before.Issuer == after.Issuer && before.Trust.Same(after.Trust) {
 			after.ClientSecret = before.ClientSecret
 		}
 		return &after, nil

@@ -86,6 +86,7 @@ func setMail(x *pageRequest) error {
 			Host: strings.TrimSpace(form.Get("host")), Port: port, TLS: outbound.TLSMode(form.Get("tls")), From: form.Get("from"), To: form.Get("to"),
 			User: form.Get("user"), Password: form.Get("password"), OAuth: outbound.OAuth{TokenURL: strings.TrimSpace(form.Get("oauthTokenUrl")), ClientID: strings.TrimSpace(form.Get("oauthClientId")), Scope: strings.TrimSpace(form.Get("oauthScope"))},
 		}
+		in.SplitHost()
 		var now api.MailState
 		if err := x.api.Get("mail", &now); err != nil {
 			return err

@@ -8,7 +8,6 @@ package vendorapi
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -133,12 +132,14 @@ func (c *Client) call(ctx context.Context, method, path string, in, out any) (er
 	return err
 }
 
+const apiPath = "/api/v1/"
+
 // answerMax bounds an answer, in bytes: a license file, or a license with thousands of revisions.
 const answerMax = 16 << 20
 
 // send makes one request. Its error is a [web.Problem] for the operator.
 func (c *Client) send(ctx context.Context, method, path, contentType string, body []byte) ([]byte, error) {
-	r, err := http.NewRequestWithContext(ctx, method, c.Address+"/api/v1/"+path, bytes.NewReader(body))
+	r, err := http.NewRequestWithContext(ctx, method, c.Address+apiPath+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, c.unreachable(err)
 	}
@@ -163,8 +164,8 @@ func (c *Client) send(ctx context.Context, method, path, contentType string, bod
 		return nil, c.unreachable(err)
 	case len(text) > answerMax:
 		return nil, c.foreign(fmt.Sprintf("more than %d MiB", answerMax>>20))
-	case answer.StatusCode/100 != 2:
-		return nil, c.refused(answer.StatusCode, text)
+	case answer.StatusCode/100 != 2 || bytes.HasPrefix(bytes.TrimSpace(text), []byte("<")): // a web page
+		return nil, c.refused(answer, path, text)
 	}
 	return text, nil
 }
@@ -179,30 +180,52 @@ func (c *Client) unreachable(err error) error {
 	if outer := (*url.Error)(nil); errors.As(err, &outer) {
 		err = outer.Err
 	}
-	if errors.As(err, new(*tls.CertificateVerificationError)) || errors.Is(err, outbound.ErrPin) {
+	const byHand = "Without internet, open the link in a browser and import the file"
+	var obstacle *outbound.Obstacle
+	switch {
+	case !errors.As(err, &obstacle):
+		return web.Refuse(http.StatusFailedDependency, Unreachable, "no answer from the vendor at %s: %v; try again. "+
+			"Behind a proxy, start the server with HTTPS_PROXY. %s", c.Address, err, byHand)
+	case obstacle.Certificate:
 		return web.RefuseField(http.StatusFailedDependency, Unreachable, "certificate",
-			"the certificate of %s is not trusted: %v; ask your vendor for the certificate or its SHA-256, and give "+
-				"that (on the command line: --trust-ca or --trust-sha256)", c.Address, err)
+			"%v (on the command line: --trust-ca or --trust-sha256)", obstacle)
 	}
-	return web.Refuse(http.StatusFailedDependency, Unreachable,
-		"no answer from the vendor at %s: %v; try again. Behind a "+
-			"proxy, start the server with HTTPS_PROXY. Without internet, open the link in a browser and import the file",
-		c.Address, err)
+	return web.Refuse(http.StatusFailedDependency, Unreachable, "%v. %s", obstacle, byHand)
 }
 
 // foreign is an answer that is not an activation server's. It repeats nothing of the answer, which may come from a
 // host that the operator could not read otherwise.
 func (c *Client) foreign(what string) error {
 	return web.Refuse(http.StatusFailedDependency, Unreachable,
-		"%s answered with %s, not as an activation server does; check the link, or try again later", c.Address, what)
+		"%s answered not as an activation server does, but with %s; check the link, or try again later", c.Address, what)
 }
 
-func (c *Client) refused(status int, text []byte) error {
+// movedTo is the vendor's new address if an answer redirects to the same request there, else "". The redirect is not
+// followed: the code goes to another host only after the operator has named it.
+func movedTo(answer *http.Response, path string) string {
+	to, err := answer.Location()
+	if err != nil || answer.StatusCode/100 != 3 {
+		return ""
+	}
+	prefix, same := strings.CutSuffix(to.EscapedPath(), apiPath+path)
+	if !same {
+		return ""
+	}
+	return Line(to.Scheme + "://" + to.Host + prefix)
+}
+
+func (c *Client) refused(answer *http.Response, path string, text []byte) error {
+	if to := movedTo(answer, path); to != "" {
+		return web.Refuse(http.StatusFailedDependency, Unreachable, "%s says that the vendor's portal has moved to %s; "+
+			"the code was not sent there. If that address is your vendor's, put it into the link. For an activated "+
+			"license, change it on the page Vendors, or with \"muster activation set LICENSE --vendor ADDRESS\"",
+			c.Address, to)
+	}
 	var p web.Problem
 	if json.Unmarshal(text, &p) != nil || !strings.HasPrefix(p.Type, web.ProblemPrefix) {
-		return c.foreign(fmt.Sprintf("%d %s", status, http.StatusText(status)))
+		return c.foreign(outbound.Unexpected(answer))
 	}
-	if status/100 != 4 { // its text is for the vendor's staff
+	if answer.StatusCode/100 != 4 { // its text is for the vendor's staff
 		return web.Refuse(http.StatusFailedDependency, Unreachable,
 			"the vendor's server at %s can't do this now (%s); try again later, or tell your vendor", c.Address, Line(p.Kind()))
 	}

@@ -58,7 +58,8 @@ const (
 // SameServer says whether a password for one server may be sent to the other: both
 // were checked.
 func (m *Mail) SameServer(other *Mail) bool {
-	return m.Host == other.Host && m.Port == other.Port && m.Trust == other.Trust && m.User == other.User && m.OAuth == other.OAuth
+	return m.Host == other.Host && m.Port == other.Port && m.Trust.Same(other.Trust) &&
+		m.User == other.User && m.OAuth == other.OAuth
 }
 
 // CheckChange is [Mail.Check] for settings that take the place of others. Without a password, the previous one
@@ -80,6 +81,10 @@ func (m *Mail) Check() error {
 	if m.TLS == "" {
 		m.TLS = StartTLS
 	}
+	m.SplitHost()
+	if err := m.checkHost(); err != nil {
+		return err
+	}
 	port, known := UsualPorts[m.TLS]
 	if m.Port == 0 {
 		m.Port = port
@@ -87,8 +92,6 @@ func (m *Mail) Check() error {
 	switch {
 	case !known:
 		return NewFault("tls", "%q: expected starttls, tls or none", m.TLS)
-	case m.Host == "" || strings.ContainsFunc(m.Host, notInHost) || len(m.Host) > 253:
-		return NewFault("host", "%q: expected the name or the IP address of a mail server", m.Host)
 	case m.Port < 0 || m.Port > 65535:
 		return NewFault("port", "%d: expected 1 to 65535", m.Port)
 	case m.Password != "" && m.TLS == NoTLS:
@@ -107,10 +110,6 @@ func (m *Mail) Check() error {
 		return err
 	}
 	return m.checkAddresses()
-}
-
-func notInHost(r rune) bool {
-	return r != '.' && r != '-' && r != ':' && r != '_' && (r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r))
 }
 
 func unprintable(text string) bool {
@@ -237,7 +236,7 @@ func (o *OAuth) token(ctx context.Context, secret string, reach Reach) (string, 
 		if refused.ErrorCode != "" && refused.Response.StatusCode < http.StatusInternalServerError {
 			return "", &tokenRefusal{to.Host, refused}
 		}
-		return "", fmt.Errorf("%s gives no token: %s", to.Host, refused.Response.Status) // the rest may be a page
+		return "", fmt.Errorf("%s gives no token: %s", to.Host, Unexpected(refused.Response)) // the rest may be a page
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s gives no token: %w", to.Host, err)

@@ -475,3 +475,50 @@ func TestMailFaults(t *testing.T) {
 		t.Errorf("completed to %+v, %v", m, err)
 	}
 }
+
+func TestMailHostAsProvidersWriteIt(t *testing.T) {
+	for host, want := range map[string]string{
+		"mail.example.com":                "mail.example.com 587 starttls",
+		" mail.example.com:2525 ":         "mail.example.com 2525 starttls",
+		"127.0.0.1:21525":                 "127.0.0.1 21525 starttls",
+		"::1":                             "::1 587 starttls",
+		"[::1]":                           "::1 587 starttls",
+		"[::1]:25":                        "::1 25 starttls",
+		"smtp://mail.example.com:25/":     "mail.example.com 25 starttls",
+		"SMTPS://mail.example.com":        "mail.example.com 465 tls",
+		"ssl://mail.example.com:2465":     "mail.example.com 2465 tls",
+		"mail.example.com:smtp":           "",
+		"mail.example.com:70000":          "",
+		"https://mail.example.com":        "",
+		"smtp://ann:secret@example.com":   "",
+		"smtp://ann:secret@example.com:1": "",
+	} {
+		m := Mail{Host: host, Port: 587, From: "a@example.com", To: "b@example.com"}
+		err := m.Check()
+		got := fmt.Sprint(m.Host, " ", m.Port, " ", m.TLS)
+		if (err != nil) != (want == "") || err == nil && got != want || strings.Contains(fmt.Sprint(err), "secret") {
+			t.Errorf("%q: got %q, %v; want %q", host, got, err, want)
+		}
+	}
+}
+
+func TestTrustKeepsCertificatesAlone(t *testing.T) {
+	c := newCertificate(t)
+	der, _ := x509.MarshalPKCS8PrivateKey(c.PrivateKey)
+	key := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
+	given := Trust{Mode: TrustCA, CA: strings.ReplaceAll(string(key)+caOf(c), "\n", " ")}
+	stored := given
+	if err := stored.Check(); err != nil || stored.CA != caOf(c) || !stored.Same(given) {
+		t.Errorf("stored %q, %v", stored.CA, err)
+	}
+}
+
+func TestMailNamesTheIssuer(t *testing.T) {
+	for _, mode := range []TLSMode{StartTLS, TLS} {
+		m := newMailServer(t, mode).settings(mode)
+		m.Trust = Trust{}
+		if err := send(t, m, letter()); err == nil || !strings.Contains(err.Error(), "issued by") {
+			t.Errorf("%s: %v", mode, err)
+		}
+	}
+}

@@ -54,6 +54,8 @@ func (m *Mail) converse(ctx context.Context, dial mail.DialContextFunc, login lo
 	}
 	if ctx.Err() != nil { // not that the connection was closed
 		err = fmt.Errorf("it has not answered in time: %w", ctx.Err())
+	} else if o := tlsObstacle(err, m.Host); o != nil {
+		err = o
 	}
 	return fmt.Errorf("mail server %s: %w", net.JoinHostPort(m.Host, strconv.Itoa(m.Port)), err)
 }

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"syscall"
 
+	"muster/internal/input"
 	"muster/internal/pasted"
 )
 
@@ -98,7 +99,7 @@ func (r Reach) dialer() *net.Dialer {
 	}}
 }
 
-// Client makes requests of one server, within reach. It follows no redirects.
+// Client makes requests of one server, within reach. It follows no redirects. Its errors may be an [*Obstacle].
 func Client(to *url.URL, trust *Trust, reach Reach) (*http.Client, error) {
 	if err := reach.check(to.Hostname()); err != nil { // also when a proxy would ask there
 		return nil, err
@@ -106,7 +107,8 @@ func Client(to *url.URL, trust *Trust, reach Reach) (*http.Client, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DialContext = reach.dialer().DialContext
 	transport.TLSClientConfig = trust.config("") // the certificate has to name the host that is asked
-	return &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}, nil
+	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	return &http.Client{Transport: explained(transport), CheckRedirect: stay}, nil
 }
 
 // TrustMode is which certificates are believed.
@@ -138,9 +140,7 @@ func (t *Trust) Check() error {
 	switch t.Mode {
 	case TrustSystem, TrustAny:
 	case TrustCA:
-		if len(t.CA) > caMax || !x509.NewCertPool().AppendCertsFromPEM([]byte(t.CA)) {
-			return NewFault("trust.ca", "expected certificates in PEM form, at most %d bytes", caMax)
-		}
+		return t.checkCA()
 	case TrustPinned:
 		if digits, err := pasted.Hex(t.Pin, sha256.Size); err == nil && len(t.pin()) != sha256.Size {
 			t.Pin = digits
@@ -154,13 +154,33 @@ func (t *Trust) Check() error {
 	return nil
 }
 
+// checkCA keeps the certificates alone, as plain PEM: older nodes read no other form, and a private key that was
+// pasted with them must not be stored and shown.
+func (t *Trust) checkCA() error {
+	text, err := input.CertificatesPEM([]byte(t.CA))
+	if err != nil {
+		return NewFault("trust.ca", "%v", err)
+	}
+	if len(text) > caMax {
+		return NewFault("trust.ca", "the certificates have more than %d bytes; give only that of the issuer", caMax)
+	}
+	t.CA = text
+	return nil
+}
+
+// Same reports whether both trust the same certificates. Older releases stored them as they were given.
+func (t Trust) Same(other Trust) bool {
+	_, _ = t.Check(), other.Check() // a faulty one stays as it is
+	return t == other
+}
+
 func (t *Trust) pin() []byte {
 	pin, _ := hex.DecodeString(strings.ReplaceAll(t.Pin, ":", ""))
 	return pin
 }
 
 // ErrPin means that a server has another certificate than the pinned one.
-var ErrPin = errors.New("the certificate is not the pinned one; if the server has a new one, pin that")
+var ErrPin = errors.New("the certificate is not the pinned one")
 
 // config is for a connection to a host.
 func (t *Trust) config(host string) *tls.Config {
@@ -174,7 +194,7 @@ func (t *Trust) config(host string) *tls.Config {
 		c.VerifyConnection = func(s tls.ConnectionState) error {
 			sum := sha256.Sum256(s.PeerCertificates[0].Raw)
 			if subtle.ConstantTimeCompare(sum[:], t.pin()) != 1 {
-				return ErrPin
+				return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: ErrPin}
 			}
 			return nil
 		}

@@ -76,8 +76,8 @@ func Sign(secret, timestamp string, body []byte) string {
 }
 
 // Send posts an event as JSON, under an id that is the same at every try; any answer of 200 to 299 is success. Redirects
-// are not followed: the signed event is meant for one address. The error has only the
-// status of the answer, because its readers may not be allowed to see the rest.
+// are not followed: the signed event is meant for one address. The error has nothing
+// of the answer's body, because its readers may not be allowed to see it.
 func (w *Webhook) Send(ctx context.Context, id string, event any, now time.Time, reach Reach) error {
 	body, err := json.Marshal(event)
 	if err != nil {
@@ -111,19 +111,21 @@ func (w *Webhook) Send(ctx context.Context, id string, event any, now time.Time,
 	if answer.StatusCode/100 == 2 {
 		return nil
 	}
-	return &webhookRefusal{r.URL.Host, answer.StatusCode, pauseOf(answer.Header.Get("Retry-After"), now)}
+	pause := pauseOf(answer.Header.Get("Retry-After"), now)
+	return &webhookRefusal{r.URL.Host, answer.StatusCode, Unexpected(answer), pause}
 }
 
 // webhookRefusal is an answer other than success.
 type webhookRefusal struct {
 	host   string
 	status int
+	answer string        // in words
 	pause  time.Duration // before the next try, by Retry-After
 }
 
 // Error implements error.
 func (r *webhookRefusal) Error() string {
-	return fmt.Sprintf("webhook %s: it answered %d %s", r.host, r.status, http.StatusText(r.status))
+	return fmt.Sprintf("webhook %s: it answered %s", r.host, r.answer)
 }
 
 // PauseAfter is the pause that a webhook asked for when it refused a message, 0 for none.

@@ -214,7 +214,9 @@ func (a *connection) alertMail() *cobra.Command {
 		var kept []string
 		if m := now.Mail; m != nil {
 			silent := []string{"host", "from", "to"}
-			if s.cmd.Flags().Changed("tls") || m.Port == outbound.UsualPorts[m.TLS] {
+			named := outbound.Mail{Host: in.Host}
+			named.SplitHost()
+			if s.cmd.Flags().Changed("tls") || m.Port == outbound.UsualPorts[m.TLS] || named.Port != 0 {
 				silent = append(silent, "port")
 			}
 			kept = remote.KeepOthers(s.cmd.Flags(), func() {
@@ -238,7 +240,7 @@ func (a *connection) alertMail() *cobra.Command {
 		return s.show(func(t *table) { t.line("mails go to %s; next: muster alerts test", in.To) })
 	})
 	f := set.Flags()
-	f.StringVar(&in.Host, "host", "", "mail server, a name or an IP address")
+	f.StringVar(&in.Host, "host", "", "mail server, a name or an IP address, with or without :PORT")
 	f.IntVar(&in.Port, "port", 0, "its port (default: 587 for starttls, 465 for tls, 25 for none)")
 	f.StringVar(&tls, "tls", "starttls", "starttls, tls or none")
 	f.StringVar(&in.From, "from", "", "sender's address")
