@@ -34,7 +34,7 @@ func causeText(cat *catalog.Catalog, project string, rec *engine.Record) string 
 
 // capText names the cap only while it is reached: it may have been raised since the refusal.
 func capText(cat *catalog.Catalog, project string, item *catalog.Item) string {
-	p, err := projectOf(cat, project)
+	p, err := cat.FindProject(project)
 	if err != nil || item == nil || item.UsedBy(p) < p.CapOf(item) {
 		return "the project's cap left no room"
 	}

@@ -225,7 +225,7 @@ func (in *NewDeviceLicense) item(c *engine.Core) (*catalog.Item, error) {
 // project is the ordinal of the one that was named, or else of the first enabled one with the item.
 func (in *NewDeviceLicense) project(cat *catalog.Catalog, item *catalog.Item) (uint32, error) {
 	if in.Project != "" {
-		p, err := projectOf(cat, in.Project)
+		p, err := cat.FindProject(in.Project)
 		if err != nil {
 			return 0, err
 		}

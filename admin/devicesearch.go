@@ -239,9 +239,9 @@ func (l *RecordList) addDevice(r *reader, p *catalog.Project, uuid [16]byte, fir
 // none.
 func (a *deviceAPI) projectsFor(r *http.Request, cat *catalog.Catalog, uuid license.UUID) (projects []*catalog.Project, err error) {
 	if id := r.URL.Query().Get("project"); id != "" {
-		p, known := cat.Project(id)
-		if !known {
-			return nil, web.BadParameter("project", id, "the id of a project")
+		p, err := cat.FindProject(id)
+		if err != nil {
+			return nil, web.BadParameter("project", id, "the id or the name of one project")
 		}
 		return []*catalog.Project{p}, nil
 	}

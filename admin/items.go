@@ -133,12 +133,12 @@ func (a *itemAPI) listItems(r *http.Request) (ItemList, error) {
 		return ItemList{}, err
 	}
 	answer := ItemList{Items: make([]Item, 0, len(page)), Next: next}
-	p, given := cat.Project(r.URL.Query().Get("project"))
-	now := a.now() // a system call
+	p, _ := cat.FindProject(r.URL.Query().Get("project")) // nil if none is given
+	now := a.now()                                        // a system call
 	for _, item := range page {
 		view := itemView(cat, item, now)
 		view.Forecast = a.lastForecast(item, now)
-		if given {
+		if p != nil {
 			view.UsedByProject = new(item.UsedBy(p))
 		}
 		answer.Items = append(answer.Items, view)
@@ -156,7 +156,7 @@ func selectedItems(cat *catalog.Catalog, q url.Values) ([]*catalog.Item, error) 
 	case q.Get("project") != "" && q.Get("addable") != "":
 		return nil, web.BadParameter("addable", q.Get("addable"), "either project or addable")
 	}
-	p, err := projectOf(cat, id)
+	p, err := cat.FindProject(id)
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"muster/admin/access"
@@ -89,26 +88,13 @@ type ProjectChange struct {
 	DefaultOrder         *bool       `json:"defaultOrder,omitempty"`  // only true: back to the default usage order
 }
 
-func projectOf(cat *catalog.Catalog, id string) (*catalog.Project, error) {
-	if p, ok := cat.Project(id); ok {
-		return p, nil
-	}
-	hint := `see the list of projects ("muster project list")`
-	for _, p := range cat.Projects {
-		if p != nil && strings.EqualFold(p.Name, id) {
-			hint = fmt.Sprintf("and the project with this name is %s", p.ID)
-		}
-	}
-	return nil, web.Refuse(http.StatusNotFound, "not-found", "no project %q: a project is named by its id, %s", id, hint)
-}
-
 // project is the one that a path names, with its catalog.
 func (a *shared) project(r *http.Request) (*catalog.Catalog, *catalog.Project, error) {
 	cat, err := a.catalog()
 	if err != nil {
 		return nil, nil, err
 	}
-	p, err := projectOf(cat, r.PathValue("id"))
+	p, err := cat.FindProject(r.PathValue("id"))
 	return cat, p, err
 }
 
@@ -207,7 +193,7 @@ func (a *projectAPI) createProject(r *http.Request, in NewProject) (Project, err
 
 func (a *projectAPI) deleteProject(r *http.Request) error {
 	return a.Do(r.Context(), func(c *engine.Core) error {
-		p, err := projectOf(c.Edit.Current(), r.PathValue("id"))
+		p, err := c.Edit.Current().FindProject(r.PathValue("id"))
 		if err != nil {
 			return err
 		}
@@ -258,7 +244,7 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 	}
 	var before, after *catalog.Project
 	err := a.Do(r.Context(), func(c *engine.Core) (err error) {
-		if before, err = projectOf(c.Edit.Current(), r.PathValue("id")); err != nil {
+		if before, err = c.Edit.Current().FindProject(r.PathValue("id")); err != nil {
 			return err
 		}
 		if err := unmodified(r, before); err != nil {

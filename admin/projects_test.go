@@ -276,3 +276,28 @@ func TestGraceOfPasswordsEnds(t *testing.T) { // [PRJ-3]
 		}
 	}
 }
+
+func TestProjectByName(t *testing.T) {
+	b := newBed(t)
+	b.imported()
+	var lab, found Project
+	b.call(localToken, "POST", "/api/v1/projects", jsonBody(`{"name": "The Lab"}`), 201, &lab)
+	for _, path := range []string{
+		"projects/the%20lab/key", "items?project=The+Lab", "devices?project=The+Lab", "refused-devices?project=The+Lab",
+		"statistics?measure=uses&project=The+Lab",
+	} {
+		b.call(localToken, "GET", "/api/v1/"+path, noBody, ok, nil)
+	}
+	var imported ImportResult
+	file := text(b.licenseText("1002", "2001"))
+	b.call(localToken, "POST", "/api/v1/license-files?project=The+Lab", file, 201, &imported)
+	b.call(localToken, "PATCH", "/api/v1/projects/The%20Lab", jsonBody(`{"disabled": true}`), ok, &found)
+	if imported.Project != lab.ID || found.ID != lab.ID {
+		t.Errorf("imported into %s and edited %s, want %s", imported.Project, found.ID, lab.ID)
+	}
+	b.call(localToken, "POST", "/api/v1/projects", jsonBody(`{"name": "the lab"}`), 201, nil)
+	p := b.refused(localToken, "DELETE", "/api/v1/projects/The%20Lab", noBody, 404, "not-found")
+	if !strings.Contains(p.Detail, "several projects") {
+		t.Errorf("of two projects with one name: %s", p.Detail)
+	}
+}

@@ -242,7 +242,7 @@ func (a *statisticAPI) spanOf(cat *catalog.Catalog, r *http.Request) (s span, er
 func scopeOf(cat *catalog.Catalog, r *http.Request) (s engine.Scope, err error) {
 	q := r.URL.Query()
 	if id := q.Get("project"); id != "" {
-		p, err := projectOf(cat, id)
+		p, err := cat.FindProject(id)
 		if err != nil {
 			return s, err
 		}

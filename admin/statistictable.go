@@ -96,7 +96,7 @@ var notInFileName = regexp.MustCompile(`[^A-Za-z0-9]+`)
 // fileName says what the statistic is about, and its period.
 func (s *Statistics) fileName(cat *catalog.Catalog) string {
 	parts := []string{"muster", s.Measure, descriptionIn(cat)(s.Item)}
-	if p, ok := cat.Project(s.Project); ok {
+	if p, err := cat.FindProject(s.Project); err == nil {
 		parts = append(parts, p.Name)
 	}
 	if len(s.Times) > 0 {

@@ -97,7 +97,7 @@ func (a *undoAPI) leftAs(e *chain.Entry) (state string, err error) {
 	if err != nil {
 		return "", err
 	}
-	p, err := projectOf(cat, e.Target)
+	p, err := cat.FindProject(e.Target)
 	if err != nil {
 		return "", err
 	}

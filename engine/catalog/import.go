@@ -213,9 +213,9 @@ func (c *Catalog) targetProject(file *license.File, target ImportTarget) (*Proje
 	case target.NewProject != "" && target.Project != "":
 		return nil, Refuse(ErrInvalid, "project", "give either a new project's name or an existing project's id, not both")
 	case target.Project != "":
-		p, ok := c.Project(target.Project)
-		if !ok {
-			return nil, Refuse(ErrNotFound, "project", "no project %q: nothing was imported; a project is named by its id, such as 200001-100001", target.Project)
+		p, err := c.FindProject(target.Project)
+		if err != nil {
+			return nil, Refuse(ErrNotFound, "project", "%v; nothing was imported", err)
 		}
 		if p.Organization != file.OrganizationID {
 			return nil, Refuse(ErrInvalid, "project", "project %s belongs to organization %s, the license to %s: nothing was imported", p.ID, p.Organization, file.OrganizationID)

@@ -148,3 +148,26 @@ func (v *Validation) check() error {
 	}
 	return nil
 }
+
+// FindProject finds the project that an operator means: by its id, or else by its name in any case.
+func (c *Catalog) FindProject(text string) (*Project, error) {
+	if p, ok := c.Project(text); ok {
+		return p, nil
+	}
+	var found *Project
+	for p := range All(c.Projects) {
+		if text == "" || !strings.EqualFold(p.Name, text) {
+			continue
+		}
+		if found != nil {
+			return nil, Refuse(ErrNotFound, "project",
+				"several projects have the name %q, such as %s and %s; give the id", text, found.ID, p.ID)
+		}
+		found = p
+	}
+	if found == nil {
+		return nil, Refuse(ErrNotFound, "project",
+			`no project %q: give an id or a name from the list of projects ("muster project list")`, text)
+	}
+	return found, nil
+}

@@ -43,7 +43,7 @@ func (a *connection) statisticsCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.String("measure", "uses", "uses (scans or pages), devices, new-devices, concurrency, authorizations or denials")
 	f.String("grain", "day", "day, hour or slot (three minutes)")
-	f.String("project", "", "only this project, by its id")
+	f.String("project", "", "only this project, by its id or name")
 	f.String("item", "", "only this item, LicenseId/ItemId")
 	f.String("days", "", "number of days up to today, or all (default 30)")
 	f.String("from", "", "first day, such as 2026-11-01")
