@@ -93,7 +93,29 @@ func (a *activations) previewActivation(r *http.Request, in ActivationLink) (Act
 	ctx, cancel := context.WithTimeout(r.Context(), vendorTimeout)
 	defer cancel()
 	plan, err := a.plan(ctx, in)
+	if err == nil && plan.Known {
+		plan.Warnings = append(plan.Warnings, a.lossesOf(ctx, &plan)...)
+	}
 	return plan.ActivationPreview, err
+}
+
+// lossesOf says what the vendor's newest file takes away. Nothing is known of a file that is still for another server;
+// the plan's general warning covers that.
+func (a *activations) lossesOf(ctx context.Context, plan *activationPlan) []string {
+	cat, err := a.catalog()
+	if err != nil {
+		return nil
+	}
+	file, err := a.fetch(ctx, plan.client, plan.License, plan.keyFile)
+	if err != nil {
+		return nil
+	}
+	preview, err := cat.PreviewImport(file.ParsedLicense)
+	if err != nil {
+		return nil
+	}
+	view, _ := a.previewView(ctx, cat, file.ParsedLicense, preview) // after an error it has the losses up to there
+	return view.Losses
 }
 
 // plan asks the vendor what an activation would do.

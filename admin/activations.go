@@ -38,7 +38,7 @@ func (a *activations) routes() []route {
 		{Method: "GET", Path: "/api/v1/activations", Needs: access.ScopeRead, Handler: rest.Gives(a.listActivations),
 			Summary: "List the licenses that were activated by code"},
 		{Method: "PATCH", Path: one, Needs: access.ScopeWrite, Handler: rest.JSON(a.changeActivation),
-			Summary: "Choose what happens to newer revisions, and whether usage statements are sent"},
+			Summary: "Choose automatic imports, usage statements, and the vendor's address and certificate"},
 		{Method: "DELETE", Path: one, Needs: access.ScopeWrite, Handler: rest.Does(a.removeActivation),
 			Summary: "End all contact with the vendor about a license, and delete its code; the license stays"},
 		{Method: "POST", Path: one + "/check", Needs: access.ScopeWrite, Handler: rest.Gives(a.checkNow),
@@ -109,6 +109,8 @@ type Activation struct {
 	Vendor   string `json:"vendor"`
 	Revision uint32 `json:"revision"` // that is imported
 	ActivationSettings
+	Certificate outbound.Trust `json:"certificate"`
+
 	Answered time.Time `json:"answered"`        // when the vendor answered last
 	Next     time.Time `json:"next,omitzero"`   // contact; missing if there is none
 	Error    string    `json:"error,omitempty"` // why the last contact failed
@@ -126,6 +128,10 @@ type ActivationList struct {
 type ActivationChange struct {
 	Updates    Updates `json:"updates,omitempty"`
 	Statements *bool   `json:"statements,omitempty"`
+	// Address is the vendor's new address, which gets the code from now on. Consent to statements ends, unless the
+	// same request gives it.
+	Address     string          `json:"address,omitempty"`
+	Certificate *outbound.Trust `json:"certificate,omitempty"` // of the vendor, or of a firewall that inspects TLS
 }
 
 // vendorTimeout bounds the requests to a vendor that one step needs. Clients of this API wait longer.
@@ -211,7 +217,7 @@ func (a *activations) edit(ctx context.Context, id string, change func(*engine.C
 
 func (a *activations) view(cat *catalog.Catalog, v activation) Activation {
 	view := Activation{
-		License: v.License, ActivationSettings: v.ActivationSettings, Error: v.Error,
+		License: v.License, ActivationSettings: v.ActivationSettings, Certificate: v.Certificate, Error: v.Error,
 		Answered: web.UnixTime(v.Answered), Stated: web.UnixTime(v.Stated),
 	}
 	l, ok := cat.License(v.License)
@@ -261,6 +267,9 @@ func (a *activations) changeActivation(r *http.Request, in ActivationChange) (Ac
 	}
 	err := a.edit(r.Context(), r.PathValue("licenseId"), func(c *engine.Core, v *activation) error {
 		before := v.ActivationSettings
+		if err := v.reroute(in, c.Unix()); err != nil {
+			return err
+		}
 		v.Updates = cmp.Or(in.Updates, v.Updates)
 		if in.Statements != nil {
 			v.Statements = *in.Statements
@@ -271,6 +280,27 @@ func (a *activations) changeActivation(r *http.Request, in ActivationChange) (Ac
 		return Activation{}, err
 	}
 	return a.show(r)
+}
+
+// reroute changes the vendor's address and certificate, and makes the next contact due.
+func (v *activation) reroute(in ActivationChange, now int64) error {
+	if in.Certificate != nil {
+		if err := in.Certificate.Check(); err != nil {
+			return err
+		}
+		v.Certificate, v.Next = *in.Certificate, now
+	}
+	if in.Address == "" {
+		return nil
+	}
+	link, err := vendorapi.ParseLink(in.Address, "") // the code of a whole link must not become a part of the address
+	if err != nil {
+		link, err = vendorapi.ParseLink(v.Code, in.Address)
+	}
+	if err == nil && link.Address != v.Address {
+		v.Address, v.Statements, v.Stated, v.Next = link.Address, false, 0, now
+	}
+	return err
 }
 
 func (a *activations) removeActivation(r *http.Request) error {

@@ -16,6 +16,7 @@ func (p *Portal) vendorRoutes() []route {
 	return []route{
 		{pattern: "GET /items/vendors", handle: showVendors},
 		{pattern: "POST /items/vendors/updates", handle: setUpdates},
+		{pattern: "POST /items/vendors/address", handle: setVendorAddress},
 		{pattern: "POST /items/vendors/check", handle: checkVendor},
 		{pattern: "POST /items/vendors/newest", handle: previewNewest},
 		{pattern: "POST /items/vendors/statement", handle: previewStatement},
@@ -71,6 +72,17 @@ func setUpdates(x *pageRequest) error {
 			return err
 		}
 		return x.Done(vendorsPath, "The choices for license "+id+" are saved.")
+	})
+}
+
+func setVendorAddress(x *pageRequest) error {
+	return x.submitActivation(func(id, path string) error {
+		in := admin.ActivationChange{Address: x.R.PostForm.Get("address"), Certificate: new(trustOf(x))}
+		var v admin.Activation
+		if err := x.api.Change(http.MethodPatch, path, in, &v); err != nil {
+			return err
+		}
+		return x.Done(vendorsPath, "The server asks "+v.Address+" about license "+id+" from now on.")
 	})
 }
 

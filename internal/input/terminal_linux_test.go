@@ -13,24 +13,6 @@ import (
 	"muster/internal/testing/proof"
 )
 
-// openTerminal returns both ends of a new terminal.
-func openTerminal(t *testing.T) (keyboard, terminal *os.File) {
-	t.Helper()
-	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Skip("no terminal here:", err)
-	}
-	n, err := unix.IoctlGetInt(int(keyboard.Fd()), unix.TIOCGPTN)
-	if err = errors.Join(err, unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0)); err != nil {
-		t.Fatal(err)
-	}
-	if terminal, err = os.OpenFile(fmt.Sprint("/dev/pts/", n), os.O_RDWR|unix.O_NOCTTY, 0); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = errors.Join(keyboard.Close(), terminal.Close()) })
-	return keyboard, terminal
-}
-
 // atPrompt is an output that acts when the prompt appears.
 type atPrompt func()
 
@@ -47,7 +29,7 @@ func TestAskSecretAtATerminal(t *testing.T) {
 		"grün\r": "grün", "grüü\x7fn\r": "grün", "x\x15a b c \x17d\r": "a b d", "\x7fa\tb\r": "a\tb",
 		"half\x03": "", "\x04": "", terminate: "",
 	} {
-		keyboard, terminal := openTerminal(t)
+		keyboard, terminal := proof.Terminal(t)
 		before, _ := unix.IoctlGetTermios(int(terminal.Fd()), unix.TCGETS)
 		got, err := AskSecret(terminal, atPrompt(func() {
 			if fmt.Fprint(keyboard, keys); keys == terminate {
@@ -71,7 +53,7 @@ func TestInterruptAtATerminal(t *testing.T) {
 		"line": func(f *os.File) error { _, err := SecretLine(f); return err },
 		"file": func(f *os.File) error { _, err := FileOrStdin("-", f, 100); return err },
 	} {
-		_, terminal := openTerminal(t)
+		_, terminal := proof.Terminal(t)
 		ended := make(chan error, 1)
 		go func() { ended <- read(terminal) }()
 		proof.Until(t, "the wait for a "+name+" ends", func() bool {

@@ -54,7 +54,7 @@ func (s *session) activate(link string, f *activateFlags) error {
 	if f.preview {
 		return s.show(func(t *table) { t.line("%s\nnothing was activated", offerText(&p)) })
 	}
-	if err := s.confirmActivation(&p, &in); err != nil {
+	if err := s.confirmActivation(&p, &in, f.yes); err != nil {
 		return err
 	}
 	return showAnswer(s, http.MethodPost, remote.Path("activations"), &in, showImport)
@@ -95,7 +95,7 @@ func offerText(p *admin.ActivationPreview) string {
 }
 
 // confirmActivation asks a person once, and for the reason of a move. A script gives the same by flags.
-func (s *session) confirmActivation(p *admin.ActivationPreview, in *admin.NewActivation) (err error) {
+func (s *session) confirmActivation(p *admin.ActivationPreview, in *admin.NewActivation, yes bool) (err error) {
 	const otherwise = "the license is not activated"
 	if s.canAsk() {
 		s.lines([]string{offerText(p)})
@@ -112,7 +112,7 @@ func (s *session) confirmActivation(p *admin.ActivationPreview, in *admin.NewAct
 	case p.NewKey != nil && in.Trust == "":
 		in.Trust = p.NewKey.Fingerprint
 		return s.agreeToTrust(p.NewKey, otherwise)
-	case s.canAsk():
+	case s.canAsk() && !yes:
 		return s.agree("Activate it for this server?", otherwise)
 	}
 	return nil
@@ -161,19 +161,30 @@ func (a *connection) activationImportCommand() *cobra.Command {
 }
 
 func (a *connection) activationSetCommand() *cobra.Command {
-	var updates string
+	var updates, address string
 	var statements bool
-	cmd := a.command("set LICENSE", "Choose automatic imports and usage statements",
+	var certificate remote.TrustFlags
+	cmd := a.command("set LICENSE", "Choose automatic imports, usage statements and the vendor's address",
 		cobra.ExactArgs(1), func(s *session, args []string) error {
-			in := admin.ActivationChange{Updates: admin.Updates(updates)}
+			in := admin.ActivationChange{Updates: admin.Updates(updates), Address: address}
 			if s.cmd.Flags().Changed("statements") {
 				in.Statements = &statements
 			}
+			trust, err := certificate.Read(s.in)
+			if err != nil {
+				return err
+			}
+			if certificate.Given() {
+				in.Certificate = &trust
+			}
 			if in == (admin.ActivationChange{}) {
-				return remote.Usage("give --updates or --statements")
+				return remote.Usage("give --updates or --statements, or --vendor or --trust-ca")
 			}
 			return showAnswer(s, http.MethodPatch, remote.Path("activations", args[0]), &in, showActivation)
 		})
+	certificate.Add(cmd.Flags())
+	cmd.Flags().StringVar(&address, "vendor", "",
+		"new address of the vendor's activation page; it gets the code, and statements only with --statements")
 	cmd.Flags().StringVar(&updates, "updates", "", updatesUsage)
 	cmd.Flags().BoolVar(&statements, "statements", false,
 		"send a usage statement each month, as \"muster statement preview\" shows it; --statements=false ends that")

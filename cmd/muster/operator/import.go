@@ -19,7 +19,7 @@ import (
 type importFlags struct {
 	flags                      *pflag.FlagSet
 	project, newProject, trust string
-	preview                    bool
+	preview, yes               bool
 	checkKey                   bool   // a preview fails for a key that is not trusted
 	keyOfFile                  string // fingerprint of the key file that the caller has named
 }
@@ -27,7 +27,8 @@ type importFlags struct {
 func (f *importFlags) bind(flags *pflag.FlagSet) {
 	f.flags = flags
 	flags.BoolVar(&f.preview, "preview", false, "show what the import would do, and change nothing")
-	flags.StringVar(&f.project, "project", "", "id of the project that gets the new items")
+	flags.BoolVar(&f.yes, "yes", false, "do not ask at a terminal, except whether to trust a new key")
+	flags.StringVar(&f.project, "project", "", "id or name of the project that gets the new items")
 	flags.StringVar(&f.newProject, "new-project", "",
 		"name of a new project for the items (default: the name of the license)")
 	flags.StringVar(&f.trust, "trust", "", "trust the vendor's key without a question if it has this `FINGERPRINT`")
@@ -91,6 +92,7 @@ func (a *connection) importCommand() *cobra.Command {
 		})
 	cmd.Long = `import imports a license file, or a newer revision of one. At the first license of a vendor it shows
 the vendor's name and the fingerprint of the key, and asks whether to trust it. Scripts give --trust FINGERPRINT.
+If a revision takes something away, it prints a warning, and at a terminal it asks first.
 
 License files of older tools do not contain the key. Name the vendor's key file behind such a file.
 
@@ -131,6 +133,9 @@ func (s *session) importFiles(files admin.ImportFiles, f *importFlags) error {
 	if f.preview {
 		return s.previewImport(files, f)
 	}
+	if err := s.confirmLosses(files, f.yes); err != nil {
+		return err
+	}
 	var r admin.ImportResult
 	send := func() error { return s.post(remote.Path("license-files")+f.query(files), files.License, &r) }
 	err := send()
@@ -146,6 +151,19 @@ func (s *session) importFiles(files admin.ImportFiles, f *importFlags) error {
 		return err
 	}
 	return s.show(func(t *table) { showImport(t, &r) })
+}
+
+// confirmLosses warns of what a revision takes away, and asks a person before it does. A script goes on.
+func (s *session) confirmLosses(files admin.ImportFiles, yes bool) error {
+	p, err := s.previewOf(files)
+	if errors.As(err, new(*web.Problem)) || errors.Is(err, errOlderServer) {
+		return nil // the import says why it refuses the file
+	}
+	s.notices(p.Losses)
+	if err != nil || len(p.Losses) == 0 || yes || !s.canAsk() {
+		return err
+	}
+	return s.agree("The import can't be undone. Import this revision?", "the license is not imported")
 }
 
 var errOlderServer = errors.New(`this server is of an older release, which can't trust a vendor at the import; ` +
@@ -181,14 +199,19 @@ func (s *session) previewWithNewKey(files admin.ImportFiles) (p admin.ImportPrev
 	return p, err
 }
 
+// previewOf asks what an import would do, whether the file's key is trusted or not.
+func (s *session) previewOf(files admin.ImportFiles) (p admin.ImportPreview, err error) {
+	err = s.post(remote.Path("license-file-preview"), files.License, &p)
+	if isUnknownKey(err) {
+		return s.previewWithNewKey(files)
+	}
+	return p, err
+}
+
 // previewImport says what an import would do [IMP-1]. Anybody can sign a file, and scripts take success to mean that a
 // trusted vendor did.
 func (s *session) previewImport(files admin.ImportFiles, f *importFlags) error {
-	var p admin.ImportPreview
-	err := s.post(remote.Path("license-file-preview"), files.License, &p)
-	if isUnknownKey(err) {
-		p, err = s.previewWithNewKey(files)
-	}
+	p, err := s.previewOf(files)
 	if err != nil {
 		return err
 	}
