@@ -1,9 +1,12 @@
 package engine
 
 import (
+	"crypto/rand"
+	"strings"
 	"testing"
 	"time"
 
+	"muster/engine/catalog"
 	"muster/license"
 	"muster/license/ledger"
 	"muster/protocol"
@@ -119,4 +122,94 @@ func TestClockStepsAreBounded(t *testing.T) {
 	if g := b.device(p).mustCheckIn(); g.Flags&license.GrantClockBack == 0 {
 		t.Error("a grant does not tell that the clock was set back")
 	}
+}
+
+const tenYears = 3650 * 24 * time.Hour
+
+// revisionAt is a revision of license 1, which has a single seat.
+func (b *bed) revisionAt(issued time.Time, revision uint32) []byte {
+	f := b.licenseOf("1", oneSeat)
+	f.Issued, f.Activated, f.Revision = issued.Unix(), issued.Unix(), revision
+	return b.sign(f)
+}
+
+var oneSeat = []string{"ChargeWay", "server", "Quota", "1", "Borrow", "14d"}
+
+func (b *bed) importing(text []byte) {
+	b.t.Helper()
+	b.edit(func(c *Core) error {
+		_, err := importText(c, text, catalog.ImportTarget{})
+		return err
+	})
+}
+
+func (b *bed) staysAhead(of time.Time, want string) {
+	b.t.Helper()
+	b.batch(func() {
+		if err := b.core.SetBack(of.UnixNano()); err == nil || !strings.Contains(err.Error(), want) {
+			b.t.Fatalf("got %v, want %q", err, want)
+		}
+	})
+}
+
+func TestClockFarAheadHasAWayBack(t *testing.T) {
+	const askVendor = "a new revision of license 1,"
+	b := newBed(t)
+	p := b.imported("1", oneSeat)
+	in := want("DBR")
+	in.BorrowUntil = uint64(b.now.Add(12 * 24 * time.Hour).Unix())
+	b.device(p).checkIn(in)
+	truth := b.now.Add(time.Hour)
+	b.tick(tenYears)
+	b.tick(time.Hour)
+	b.staysAhead(truth, askVendor) // the file that was here proves nothing
+	b.staysAhead(truth.Add(-time.Hour), askVendor)
+
+	proof := b.revisionAt(truth, 2)
+	b.importing(proof)
+	b.staysAhead(truth.Add(-time.Minute), askVendor)
+	b.staysAhead(truth.Add(8*24*time.Hour), askVendor)
+	b.setBack(b.now.Sub(truth))
+	b.recover()
+	if steps := b.core.ClockSteps(); b.core.Unix() != truth.Unix() || steps.Count != 1 || steps.Back > 24*time.Hour {
+		t.Errorf("decided at %d, want %d; %+v", b.core.Unix(), truth.Unix(), steps)
+	}
+	b.tick(11 * 24 * time.Hour)
+	b.device(p).refused(want("DBR"), protocol.LimitExceeded) // the borrowed seat is still held
+
+	b.tick(tenYears)
+	b.importing(proof)
+	b.staysAhead(truth, askVendor) // a file proves it once
+}
+
+func TestProofOfThePresentNeedsEachVendor(t *testing.T) {
+	b := newBed(t)
+	b.imported("1", oneSeat)
+	truth := b.now
+	own, err := license.GenerateKey(b.vendor.Public().Vendor, rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.vendor = own
+	forged := b.sign(b.licenseOf("2", nil))
+	b.tick(tenYears)
+	b.edit(func(c *Core) error {
+		c.Edit.AddVendorKey(&catalog.ParsedVendorKey{Key: own.Public()})
+		return nil
+	})
+	b.importing(forged)
+	b.staysAhead(truth, "a new revision of license 1,")
+}
+
+func TestFileThatWasHeldBackGainsNoTime(t *testing.T) {
+	b := newBed(t)
+	d := b.device(b.imported("2", []string{"Quota", "1000", "Expiry", "2030-12-31"}))
+	issued := b.now
+	heldBack := b.revisionAt(issued, 1)
+	for range setBackDays + 2 {
+		b.tick(24 * time.Hour)
+		d.mustCheckIn()
+	}
+	b.importing(heldBack)
+	b.staysAhead(issued, "has served devices on 401 or more later days")
 }

@@ -68,6 +68,7 @@ type Core struct {
 	periodsOf periodsMark       // see period.go
 	loanSlot  uint32            // for which loansDue was made
 	loansDue  []place           // see passLoans
+	floor     setBackFloor      // see maySetBackBefore
 
 	// For check-ins that ask for a stream.
 	reuseAt     uint32 // row at which the search for a reusable one goes on

@@ -187,7 +187,7 @@ func (c *Core) passLoans() {
 
 // mayRevive says whether a loan has ended by a clock that the operator can still take back.
 func (c *Core) mayRevive(l loan) bool {
-	return l.until() <= c.second && int64(l.until())+int64(SetBackMax.Seconds()) > c.now
+	return l.until() <= c.second && c.maySetBackBefore(int64(l.until()))
 }
 
 // countLoan counts a seat in the present slot, as a report would. A later report of that slot does not count it again.

@@ -464,3 +464,60 @@ func TestActivationInCluster(t *testing.T) {
 		t.Errorf("%d imports:\n%s", n, audit)
 	}
 }
+
+// The code goes to the vendor's new address only after the operator has named it.
+func TestVendorMoves(t *testing.T) {
+	c, v := newCLI(t), newVendorSite(t)
+	sold := v.sell()
+	c.ok(words("activate " + sold.KeyLink))
+	c.ok(words("activation set 7001 --statements"))
+	former := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, v.proxy.URL+r.URL.Path, http.StatusPermanentRedirect)
+	}))
+	defer former.Close()
+	c.ok(words("activation set 7001 --vendor " + former.URL))
+	asked := v.count("GET licenses")
+	c.fails(program.ExitFailed, "has moved to "+v.proxy.URL+";", words("activation check 7001")...)
+	if v.count("GET licenses") != asked {
+		t.Error("the redirect was followed")
+	}
+	c.fails(program.ExitFailed, "expected an address", words("activation set 7001 --vendor ftp://example.com")...)
+	c.ok(words("activation set 7001 --vendor " + sold.KeyLink))
+	c.ok(words("activation check 7001"))
+	if a := activationOf(t, "7001"); a.Address != v.proxy.URL || a.Statements || a.Error != "" {
+		t.Errorf("after the move: %+v", a)
+	}
+}
+
+func TestRevisionWarnsOfLosses(t *testing.T) {
+	c, v := newCLI(t), newVendorSite(t)
+	sold := v.sell()
+	c.ok(words("activate " + sold.KeyLink))
+	v.setQuota("7001", 500)
+	for _, command := range []string{"activate --preview " + sold.KeyLink, "activation import 7001"} {
+		if r := c.ok(words(command)); !strings.Contains(r.stderr, "1,000 to 500") {
+			t.Errorf("%s warns %q", command, r.stderr)
+		}
+	}
+}
+
+// After one start with a clock ten years ahead, a new revision proves the present.
+func TestClockWasFarAhead(t *testing.T) {
+	c, v := newCLI(t), newVendorSite(t)
+	c.ok(words("activate " + v.sell().KeyLink))
+	for _, years := range []int{10, 0} {
+		c.stop()
+		c.config.Now = func() int64 { return time.Now().AddDate(years, 0, 0).UnixNano() }
+		c.start()
+		c.ok(words("backups now"))
+	}
+	c.fails(program.ExitFailed, "ask Northlight Software for a new revision of license 7001", words("clock accept")...)
+	v.setQuota("7001", 1001)
+	c.ok(words("activation import 7001"))
+	c.ok(words("clock accept"))
+	c.stop()
+	c.start()
+	if err := c.checkIn(v.key); err != nil {
+		t.Error(err)
+	}
+}
