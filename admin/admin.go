@@ -112,8 +112,8 @@ func New(c Config) *Admin {
 	a := &Admin{shared: p, store: store, keys: keys, alerting: newAlerting(p, store), events: newListeners()}
 	a.api = sync.OnceValue(a.mux)
 	a.activations = &activations{shared: p, kind: objects.NewKind[activation](store, catalog.ObjectActivation)}
-	a.alerting.offers = a.activations.measures
 	a.backups = &backupAPI{shared: p, kind: objects.NewKind[backupState](store, catalog.ObjectBackups), zones: zones}
+	a.alerting.others = []measuring{a.backups.measures, a.activations.measures}
 	signOn := newSignOn(a.alerting, store)
 	a.alerting.first = signOn.warnOfMail
 	a.resources = []resource{
@@ -125,6 +125,7 @@ func New(c Config) *Admin {
 	}
 	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{
 		Catalog: c.Catalog, Tallies: c.Tallies, Alerts: a.alerting.alertMetrics, Selection: c.Metrics.Selection,
+		Backups: a.backups.backupMetrics,
 	}))
 	return a
 }

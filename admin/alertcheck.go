@@ -138,12 +138,16 @@ func (l *alerting) putAlertState(
 
 // alertMeasures are the numbers that alerts look at. The server's limits come first: a long message is cut.
 func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) ([]alerts.Measure, error) {
-	offers, err := l.offers(ctx)
-	if err != nil {
-		return nil, err
+	var others []alerts.Measure
+	for _, measure := range l.others {
+		more, err := measure(ctx)
+		if err != nil {
+			return nil, err
+		}
+		others = append(others, more...)
 	}
 	list := make([]alerts.Measure, 0, 4*len(cat.Items)+len(cat.Projects))
-	err = l.read(ctx, cat, func(r *reader) {
+	err := l.read(ctx, cat, func(r *reader) {
 		r.do(func(c *engine.Core) { list = append(list, limitMeasures(c)...) })
 		for item := range catalog.All(cat.Items) {
 			if item.Removed || item.Revoked || item.Product == "" || item.License.Archived {
@@ -159,7 +163,7 @@ func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) ([]a
 			})
 		}
 		r.endTurn()
-		list = append(append(list, r.copies()), offers...)
+		list = append(append(list, r.copies()), others...)
 		for p := range catalog.All(cat.Projects) {
 			m := r.failures(p)
 			r.afterTurn(func() { list = append(list, m) })

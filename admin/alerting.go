@@ -36,9 +36,12 @@ type alerting struct {
 	counts   deliveryCounts
 	feeder   auditFeeder
 	queue    outbound.Queue
-	first    func(context.Context) error                     // runs before the first evaluation
-	offers   func(context.Context) ([]alerts.Measure, error) // newer revisions that wait
+	first    func(context.Context) error // runs before the first evaluation
+	others   []measuring                 // backups, and newer revisions that wait
 }
+
+// measuring gives the measures of another part of the API.
+type measuring func(context.Context) ([]alerts.Measure, error)
 
 func newAlerting(p *shared, store *objects.Store) *alerting {
 	l := &alerting{

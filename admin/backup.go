@@ -29,8 +29,9 @@ type backupAPI struct {
 	zones *zoneAPI
 
 	writing sync.Mutex                    // held while a backup goes into the folder
-	cleaned sync.Once                     // of incomplete backups from before the start
+	started sync.Once                     // the first look at the folder
 	failure atomic.Pointer[BackupFailure] // of this node; a full disk may keep it out of the state
+	known   atomic.Pointer[BackupStatus]  // as it was read last, for metrics
 }
 
 func (a *backupAPI) routes() []route {
@@ -41,7 +42,8 @@ func (a *backupAPI) routes() []route {
 		{Method: "GET", Path: "/api/v1/backups", Needs: access.ScopeRead, Handler: rest.Gives(a.list),
 			OnLeader: true, Leaderless: true, Summary: "Show the schedule of backups, and those in the server's folder"},
 		{Method: "POST", Path: "/api/v1/backups", Needs: access.ScopeWrite, Handler: rest.Plain(a.backUpNow, backups.File{}),
-			Status: 201, Summary: "Write a backup into the server's folder"},
+			Status: 201, Query: []string{"newFolder"},
+			Summary: "Write a backup into the server's folder; with newFolder=true also if that was replaced"},
 		{Method: "GET", Path: "/api/v1/backups/{name}", Needs: access.ScopeWrite,
 			Handler: rest.Plain(a.sendFile, zstdFile), Leaderless: true,
 			Summary: "Download a backup from the server's folder"},
@@ -72,6 +74,8 @@ type BackupList struct {
 	Clustered bool           `json:"clustered"`       // the folder is that of the node that leads
 	Files     []backups.File `json:"files"`           // newest first
 	Error     string         `json:"error,omitempty"` // why the folder can't be read
+	// Replaced says that the folder that had the backups is gone. A backup with newFolder=true accepts that.
+	Replaced bool `json:"replaced,omitempty"`
 }
 
 // backupState is the one object of its kind.
@@ -93,13 +97,26 @@ func backupStateOf(list []objects.Object[backupState]) (s backupState) {
 func (a *backupAPI) state(ctx context.Context) (backupState, error) {
 	list, err := a.kind.All(ctx)
 	s := backupStateOf(list)
-	if own := a.failure.Load(); own != nil && !s.Last.After(own.Time) && s.Every != backups.Off && a.Leader() == nil {
+	own := a.failure.Load()
+	if own != nil && !a.lastGood(&s.BackupStatus).After(own.Time) && s.Every != backups.Off && a.Leader() == nil {
 		s.Failure = own
+	}
+	if err == nil {
+		a.known.Store(new(s.BackupStatus))
 	}
 	return s, err
 }
 
+// lastGood is the time of the last backup, or zero if a wrong clock has dated it in the future.
+func (a *backupAPI) lastGood(s *BackupStatus) time.Time {
+	if s.Last.Unix() > a.now() {
+		return time.Time{}
+	}
+	return s.Last
+}
+
 func (a *backupAPI) edit(ctx context.Context, change func(*engine.Core, *backupState) error) error {
+	defer a.status(ctx) // metrics show the change at once
 	return a.kind.Edit(ctx, func(c *engine.Core, list []objects.Object[backupState]) error {
 		s := backupStateOf(list)
 		if err := change(c, &s); err != nil {
@@ -140,6 +157,7 @@ func (a *backupAPI) list(r *http.Request) (BackupList, error) {
 	}
 	if list.Files, err = a.Backups.List(); err != nil {
 		list.Error = "the folder of backups can't be read: " + err.Error()
+		list.Replaced = errors.Is(err, backups.ErrReplaced)
 	}
 	return list, nil
 }
@@ -178,10 +196,19 @@ func (a *backupAPI) setSchedule(r *http.Request, in backups.Schedule) (backups.S
 const BackupTimeMax = time.Hour
 
 func (a *backupAPI) backUpNow(w http.ResponseWriter, r *http.Request) error {
+	newFolder, err := flagOf(r, "newFolder")
+	if err != nil {
+		return err
+	}
 	if !a.writing.TryLock() {
 		return web.Refuse(http.StatusConflict, "conflict", "another backup is being written; wait until it is in the list")
 	}
 	defer a.writing.Unlock()
+	if newFolder {
+		if err := a.Backups.Forget(); err != nil {
+			return err
+		}
+	}
 	web.AnswerWithin(w, BackupTimeMax)
 	file, err := a.write(r.Context(), callerName(r), false)
 	if err != nil {
@@ -197,7 +224,7 @@ func (a *backupAPI) write(ctx context.Context, who string, scheduled bool) (back
 	if err != nil {
 		return backups.File{}, err
 	}
-	_ = a.Backups.Trim(s.Keep) // Write reports a folder that can't be used
+	_ = a.Backups.Trim(s.Keep, a.earlierClock()) // Write reports a folder that can't be used
 	file, err := a.Backups.Write(ctx, web.UnixTime(a.now()), scheduled, a.Backup)
 	if err != nil {
 		return file, web.Refuse(http.StatusConflict, "conflict", "no backup was written to %s: %v", a.Backups.Path, err)
@@ -213,23 +240,41 @@ func (a *backupAPI) write(ctx context.Context, who string, scheduled bool) (back
 	if err != nil {
 		return file, err
 	}
-	if err := a.Backups.Prune(file, keep); err != nil {
+	if err := a.Backups.Prune(file, keep, a.earlierClock()); err != nil {
 		a.Log.Warn("old backups could not be removed; remove them by hand", "error", err)
 	}
 	return file, nil
 }
 
+// earlierClock is the server's time, or the machine's while that is behind. Backups with a later date may have it from
+// a wrong clock.
+func (a *backupAPI) earlierClock() time.Time {
+	return time.Unix(0, a.Now()).Add(min(a.ClockOffset(), 0))
+}
+
 // backupsPoll is how often the schedule is looked at.
 const backupsPoll = time.Minute
 
-func (a *backupAPI) run(ctx context.Context) { a.poll(ctx, backupsPoll, a.backUpIfDue) }
+func (a *backupAPI) run(ctx context.Context) {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watch := backupWatch{backupAPI: a}
+	watching.Go(func() { a.poll(ctx, backupsPoll, watch.look) })
+	a.poll(ctx, backupsPoll, a.backUpIfDue)
+}
+
+// prepareFolder removes the incomplete backups from before the start. It marks a folder that an older release has used.
+func (a *backupAPI) prepareFolder() {
+	a.Backups.RemovePartial()
+	_ = a.Backups.Remember() // the next backup reports a folder that can't be used
+}
 
 func (a *backupAPI) backUpIfDue(ctx context.Context) {
 	if a.Catalog() == nil || a.Leader() != nil || !a.writing.TryLock() {
 		return
 	}
 	defer a.writing.Unlock()
-	a.cleaned.Do(a.Backups.RemovePartial)
+	a.started.Do(a.prepareFolder)
 	s, err := a.state(ctx)
 	if now := a.localTime(ctx); err != nil || !s.next(now).Equal(now) {
 		return

@@ -2,10 +2,14 @@ package admin
 
 import (
 	"errors"
+	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"muster/admin/alerts"
 	"muster/admin/backups"
 )
 
@@ -60,5 +64,135 @@ func TestScheduledBackups(t *testing.T) { // [OPS-5]
 	b.call(localToken, "PUT", "/api/v1/backup-schedule", jsonBody(`{"every": "daily", "keep": 1}`), ok, nil)
 	if list := after(24 * time.Hour); list.Failure != nil || !list.Last.Equal(b.Time) {
 		t.Errorf("keeping fewer makes no room: %+v", list)
+	}
+}
+
+func (b *bed) scheduleBackups() {
+	b.call(localToken, "PUT", "/api/v1/backup-schedule", jsonBody(`{"every": "daily", "keep": 2}`), ok, nil)
+}
+
+// backUpAfter lets time pass, and the schedule look.
+func (b *bed) backUpAfter(d time.Duration) (list BackupList) {
+	b.t.Helper()
+	b.Time = b.Time.Add(d)
+	b.admin.backups.backUpIfDue(b.t.Context())
+	b.call(localToken, "GET", "/api/v1/backups", noBody, ok, &list)
+	b.log.Reset()
+	return list
+}
+
+// wantBackupAlarm checks that the server's status, the alerts and the metrics agree. words are "" for no alarm.
+func (b *bed) wantBackupAlarm(words string) {
+	b.t.Helper()
+	var server Server
+	var check AlertCheck
+	b.call(localToken, "GET", "/api/v1/server", noBody, ok, &server)
+	b.call(localToken, "POST", "/api/v1/alerts/check", noBody, ok, &check)
+	metrics, _ := io.ReadAll(b.send(request(localToken, "GET", "/metrics", noBody)).Body)
+	b.log.Reset()
+	failure, alerted := server.Backup.Failure, len(check.Alerts) == 1 && check.Alerts[0].Rule == alerts.Backup
+	measured, want := strings.Contains(string(metrics), "\nmuster_backup_failed 1"), words != ""
+	shown := failure != nil && strings.Contains(failure.Error, words)
+	if shown != want || alerted != want || measured != want {
+		b.t.Errorf("failure %+v, alerts %+v, metric %v; want %q", failure, check.Alerts, measured, words)
+	}
+}
+
+// The folder is nas/muster, and nas is a mounted disk.
+func TestBackupsAreWhereTheyWere(t *testing.T) { // [OPS-5]
+	const replaced = "Mount its disk"
+	unmount := func(f *backups.Folder) error { return os.Rename(filepath.Dir(f.Path), filepath.Dir(f.Path)+".away") }
+	empty := func(f *backups.Folder) error { return errors.Join(unmount(f), os.MkdirAll(f.Path, 0o700)) }
+	older := func(f *backups.Folder) error {
+		return os.WriteFile(filepath.Join(f.Path, "muster-AB12-2020-01-01-000000Z.tar.zst"), nil, 0o600)
+	}
+	moveAway := func(f *backups.Folder) error {
+		list, err := f.List()
+		return errors.Join(err, os.Remove(filepath.Join(f.Path, list[0].Name)))
+	}
+	for name, c := range map[string]struct {
+		change func(*backups.Folder) error
+		alarm  string
+	}{
+		"nothing happened":        {func(*backups.Folder) error { return nil }, ""},
+		"a script took the files": {moveAway, ""},
+		"another setting":         {func(f *backups.Folder) error { f.Path += "2"; return nil }, ""},
+		"mounted again": {func(f *backups.Folder) error {
+			return errors.Join(unmount(f), os.Rename(filepath.Dir(f.Path)+".away", filepath.Dir(f.Path)))
+		}, ""},
+		"not mounted":              {unmount, replaced},
+		"an empty mount point":     {empty, replaced},
+		"deleted":                  {func(f *backups.Folder) error { return os.RemoveAll(f.Path) }, replaced},
+		"older backups underneath": {func(f *backups.Folder) error { return errors.Join(empty(f), older(f)) }, replaced},
+		"another marked folder": {func(f *backups.Folder) error {
+			return errors.Join(empty(f), os.Mkdir(filepath.Join(f.Path, ".muster-OTHER"), 0o700))
+		}, replaced},
+		"a file in its place": {func(f *backups.Folder) error {
+			return errors.Join(os.RemoveAll(f.Path), os.WriteFile(f.Path, nil, 0o600))
+		}, "no backup was written"},
+		"a full disk": {func(f *backups.Folder) error {
+			f.Room = func() error { return errors.New("the disk is full") }
+			return nil
+		}, "the disk is full"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b, dir := newBed(t), t.TempDir()
+			folder := b.admin.Backups
+			folder.Path, folder.Memo = filepath.Join(dir, "nas", "muster"), filepath.Join(dir, "memo")
+			b.scheduleBackups()
+			b.backUpAfter(0)
+			if err := c.change(folder); err != nil {
+				t.Fatal(err)
+			}
+			restarted := b.config()
+			restarted.Backups = new(*folder)
+			b.admin = New(restarted)
+			b.handler = b.admin.Handler()
+			list := b.backUpAfter(24 * time.Hour)
+			b.wantBackupAlarm(c.alarm)
+			if list.Replaced != (c.alarm == replaced) {
+				t.Errorf("replaced: %v", list.Replaced)
+			}
+			if list.Replaced {
+				b.refused(localToken, "POST", "/api/v1/backups", noBody, 409, "conflict")
+				b.call(localToken, "POST", "/api/v1/backups?newFolder=true", noBody, 201, nil)
+				b.backUpAfter(time.Minute)
+				b.wantBackupAlarm("")
+			}
+		})
+	}
+}
+
+func TestBackupIsOverdue(t *testing.T) {
+	b := newBed(t)
+	watch := backupWatch{backupAPI: b.admin.backups}
+	b.scheduleBackups()
+	watch.look(t.Context())
+	b.wantBackupAlarm("")
+	b.Time = b.Time.Add(BackupTimeMax + time.Minute) // the schedule hangs
+	watch.look(t.Context())
+	b.wantBackupAlarm("overdue")
+	b.backUpAfter(backupRetry)
+	b.wantBackupAlarm("")
+}
+
+func TestBackupsUnderAWrongClock(t *testing.T) {
+	const day, wrong = 24 * time.Hour, 3650 * 24 * time.Hour
+	b := newBed(t)
+	b.scheduleBackups()
+	good := []backups.File{b.backUpAfter(0).Files[0], b.backUpAfter(day).Files[0]}
+	b.Time, b.Ahead = b.Time.Add(wrong), -wrong // the machine's clock was corrected after the start
+	for range 3 {
+		b.backUpAfter(day)
+	}
+	if files := b.backUpAfter(0).Files; len(files) != 4 || files[2] != good[1] || files[3] != good[0] {
+		t.Errorf("under the wrong time: %v", files)
+	}
+	b.AcceptClock()
+	if m := b.admin.backups.backupMetrics(); m.Last != 0 {
+		t.Errorf("a backup of the future counts as the last one: %+v", m)
+	}
+	if list := b.backUpAfter(0); !list.Last.Equal(b.Time) || len(list.Files) != 4 || list.Files[3] != good[1] {
+		t.Errorf("after the correction: %+v", list)
 	}
 }

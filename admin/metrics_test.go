@@ -25,6 +25,15 @@ muster_alert_met{rule="uses",subject="1001/scan",threshold="60"} 1
 # HELP muster_alerts_evaluated_timestamp_seconds When usage alerts were evaluated last; 0: not since the start.
 # TYPE muster_alerts_evaluated_timestamp_seconds gauge
 muster_alerts_evaluated_timestamp_seconds 1.7954352e+09
+# HELP muster_backup_failed 1 while the scheduled backup has failed or is overdue, else 0.
+# TYPE muster_backup_failed gauge
+muster_backup_failed 0
+# HELP muster_backup_interval_seconds The time between scheduled backups; 0: the schedule is off.
+# TYPE muster_backup_interval_seconds gauge
+muster_backup_interval_seconds 0
+# HELP muster_backup_last_timestamp_seconds When the last complete backup was made, by schedule, by hand or as a download; 0: none is known.
+# TYPE muster_backup_last_timestamp_seconds gauge
+muster_backup_last_timestamp_seconds 0
 # HELP muster_decisions_total Check-ins and reports decided since the process started, by project (empty: none) and code (0: granted or accepted).
 # TYPE muster_decisions_total counter
 muster_decisions_total{code="0",project="2001-100001"} 2

@@ -12,6 +12,9 @@ import (
 // BackupsFolder is the default folder of backups, in the data directory, where a service may write in any case.
 const BackupsFolder = "backups"
 
+// backupMemoFile is in the data directory: see [backups.Folder.Memo].
+const backupMemoFile = "backup-folder.json"
+
 // backupMargin is the room that a backup leaves above the disk's floor, in bytes: two segments of the journal.
 const backupMargin = 128 << 20
 
@@ -20,7 +23,9 @@ func (s *Server) backupFolder() *backups.Folder {
 	if whole, err := filepath.Abs(path); err == nil {
 		path = whole
 	}
-	return &backups.Folder{Path: path, Server: s.Identity.Public.UUID().String()[:8], Room: s.roomForBackup}
+	return &backups.Folder{
+		Path: path, Server: s.Identity.Public.UUID().String()[:8], Memo: s.Path(backupMemoFile), Room: s.roomForBackup,
+	}
 }
 
 // roomForBackup stops a backup before it takes the room that the server needs to serve devices.

@@ -128,6 +128,9 @@ func (m *Message) link(a *Alert) string {
 	if a.Rule == Revision {
 		return m.Portal + "items/vendors"
 	}
+	if a.Rule == Backup {
+		return m.Portal + "settings/backup"
+	}
 	return m.itemLink(a.Subject)
 }
 
@@ -179,6 +182,8 @@ func (a *Alert) Now() string {
 		return fmt.Sprintf("the server uses %s of its %s %s (%s)", number(a.Value), number(a.Of), a.LimitTitle(), share)
 	case Revision:
 		return a.Note
+	case Backup:
+		return "the scheduled backup failed: " + a.Note
 	case Expiry:
 		return a.expiryText()
 	case RunsOut:
@@ -238,6 +243,7 @@ func (a *Alert) advice() string {
 		Disputed:   "They draw no quota until you accept or reject them on the item's page. The latest reports show which device it was.",
 		Copied:     "Each copy serves the whole quota, and the next usage statement tells the vendor. Stop one of them. To have two servers, make them a cluster.",
 		Revision:   "Devices are served by the imported revision. The portal shows the changes before you import them.",
+		Backup:     "The server tries again every hour. Until the cause is removed, download a backup in the portal.",
 		RunsOut:    "Ask your vendor for a larger quota in time. The page of the item says how the forecast was made.",
 		Expiry:     pick(a.Threshold == 0, "When its time is over, devices get error 111. Import a renewed license file.", "Ask your vendor for a renewed license file and import it in time."),
 	}[a.Rule], "See the portal.")

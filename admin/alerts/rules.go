@@ -22,10 +22,14 @@ const (
 	Disputed   Rule = "disputed"    // scans or pages above the ceiling of a device, until the operator decides [SCAN-3]
 	Copied     Rule = "copied"      // other copies of the server's data that served devices in the last day
 	Revision   Rule = "revision"    // a newer revision at the vendor that was not imported [LINK-3]
+	Backup     Rule = "backup"      // the scheduled backup failed, or is overdue [OPS-5]
 	RunsOut    Rule = "runs-out"    // days until uses, seats or the overuse budget run out, if that is before the item expires [PLAN-1]
 	Expiry     Rule = "expiry"      // days until an item expires; 0: its grace begins [ALRT-5]
 	Limit      Rule = "limit"       // rows of one of the server's tables, of its limit [SOLD-5]
 )
+
+// isEvent says whether any value above 0 meets the rule.
+func (r Rule) isEvent() bool { return r == Disputed || r == Copied || r == Revision || r == Backup }
 
 // Thresholds say when to tell. Those of Expiry are days, the others percents.
 type Thresholds struct {
@@ -62,7 +66,7 @@ const (
 func (t *Thresholds) byRule() map[Rule][]uint64 {
 	return map[Rule][]uint64{
 		Seats: t.Seats, DailySeats: t.DailySeats, Uses: t.Uses, Overuse: t.Overuse, Failures: t.Failures, Expiry: t.ExpiryDays, RunsOut: t.RunsOutDays,
-		Disputed: {0}, Copied: {0}, Revision: {0}, // any; no setting
+		Disputed: {0}, Copied: {0}, Revision: {0}, Backup: {0}, // any; no setting
 		Limit: {limitPercent, 100},
 	}
 }
@@ -113,7 +117,7 @@ type Measure struct {
 	Early   int64  `json:"early,omitempty"`
 	Late    int64  `json:"late,omitempty"`
 	Again   int64  `json:"again,omitempty"` // unix second at which the quota starts again, of Uses and RunsOut [PER-1]
-	Note    string `json:"note,omitempty"`  // of Revision: what it changes
+	Note    string `json:"note,omitempty"`  // of Revision: what it changes; of Backup: why it failed
 	// SetAside are uses that other devices cannot get. They count for thresholds, but are not used yet [SCAN-4].
 	SetAside uint64 `json:"-"`
 	// Paused: devices cannot use it at present, so alerts neither begin nor end.
@@ -183,7 +187,7 @@ func (m *Measure) meets(threshold uint64, now int64, t *Thresholds) bool {
 		return now >= m.Expiry-int64(threshold)*daySeconds
 	case m.Rule == RunsOut:
 		return m.UsedUp < m.Expiry && now >= m.UsedUp-int64(threshold)*daySeconds
-	case m.Rule == Disputed || m.Rule == Copied || m.Rule == Revision:
+	case m.Rule.isEvent():
 		return m.Value > threshold
 	case m.Rule == Failures && m.Devices < t.FailureDevicesMin:
 		return false
@@ -195,7 +199,7 @@ func (m *Measure) meets(threshold uint64, now int64, t *Thresholds) bool {
 // rearmPoints below it. Of a small quota, where both are the same number, it has
 // to be below the threshold at least.
 func (m *Measure) rearms(threshold uint64, now int64, t *Thresholds) bool {
-	if m.Rule == Expiry || m.Rule == Disputed || m.Rule == Copied || m.Rule == Revision {
+	if m.Rule == Expiry || m.Rule.isEvent() {
 		return !m.meets(threshold, now, t)
 	}
 	if m.Rule == RunsOut { // a forecast changes a little from day to day

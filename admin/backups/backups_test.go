@@ -22,7 +22,7 @@ func content(w io.Writer) error {
 func add(t *testing.T, f *Folder, day int, scheduled bool) File {
 	t.Helper()
 	file, err := f.Write(t.Context(), monday.AddDate(0, 0, day), scheduled, content)
-	if err = errors.Join(err, f.Prune(file, 2)); err != nil {
+	if err = errors.Join(err, f.Prune(file, 2, file.Time)); err != nil {
 		t.Fatal(err)
 	}
 	return file
@@ -53,7 +53,7 @@ func TestPruneRemovesOnlyOwnOldBackups(t *testing.T) {
 	second, third := add(t, f, 2, true), add(t, f, 3, true)
 	holds(t, f, append(foreign, manual.Name, second.Name, third.Name)...)
 	setBack := add(t, f, -100, true)
-	holds(t, f, append(foreign, manual.Name, setBack.Name, third.Name)...)
+	holds(t, f, append(foreign, manual.Name, setBack.Name, second.Name, third.Name)...)
 	for _, name := range append(foreign, "../"+filepath.Base(f.Path)+"/"+third.Name, "") {
 		if _, err := f.Open(name); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("Open(%q): %v", name, err)

@@ -26,6 +26,7 @@ import (
 type Folder struct {
 	Path   string
 	Server string       // the beginning of the server's UUID, which is a part of each file's name
+	Memo   string       // file outside the folder, by which the server recognizes it; "" for none. See memo.go
 	Room   func() error // fails when the disk is too full to go on writing; nil for no check
 }
 
@@ -60,9 +61,12 @@ func (f *Folder) parse(name string) (file File, ok bool) {
 	return File{Name: name, Time: at, Scheduled: !manual}, err == nil && name == f.nameOf(at, !manual)
 }
 
-// List returns the backups, newest first. A folder that does not exist yet has none.
+// List returns the backups, newest first. A folder that does not exist yet has none. The error may be [ErrReplaced].
 func (f *Folder) List() ([]File, error) {
 	list := []File{}
+	if err := f.checkSame(); err != nil {
+		return list, err
+	}
 	entries, err := os.ReadDir(f.Path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return list, f.withRemedy(err)
@@ -97,6 +101,9 @@ func (f *Folder) Write(ctx context.Context, at time.Time, scheduled bool, backup
 	if err := f.checkSandbox(); err != nil {
 		return File{}, err
 	}
+	if err := f.checkSame(); err != nil {
+		return File{}, err
+	}
 	if err := files.MakeDir(files.OS{}, f.Path); err != nil {
 		return File{}, f.withRemedy(err)
 	}
@@ -110,6 +117,9 @@ func (f *Folder) Write(ctx context.Context, at time.Time, scheduled bool, backup
 		return File{}, f.withRemedy(err)
 	}
 	file.Bytes = n
+	if err := f.Remember(); err != nil {
+		return File{}, f.withRemedy(err)
+	}
 	return file, files.OS{}.SyncDir(f.Path)
 }
 
@@ -159,12 +169,17 @@ func (f *Folder) RemovePartial() {
 	}
 }
 
-// Prune removes the oldest backups of the same kind as the new one, until keep are left. Manual backups are counted
-// apart, so they don't push the scheduled ones out. The new one always stays, also if the clock was set back.
-func (f *Folder) Prune(added File, keep int) error {
+// series are the backups that push each other out. Manual ones are counted apart from scheduled ones. So are those
+// with a date after the present: one of the two clocks was wrong, and the backups of the other one have to stay.
+type series struct{ scheduled, future bool }
+
+func seriesOf(file File, now time.Time) series { return series{file.Scheduled, file.Time.After(now)} }
+
+// Prune removes the oldest backups of the new one's series, until keep are left. The new one always stays.
+func (f *Folder) Prune(added File, keep int, now time.Time) error {
 	list, err := f.List()
 	list = slices.DeleteFunc(list, func(file File) bool {
-		return file.Scheduled != added.Scheduled || file.Name == added.Name
+		return seriesOf(file, now) != seriesOf(added, now) || file.Name == added.Name
 	})
 	for _, file := range list[min(len(list), max(keep-1, 0)):] {
 		err = errors.Join(err, os.Remove(filepath.Join(f.Path, file.Name)))
@@ -172,12 +187,14 @@ func (f *Folder) Prune(added File, keep int) error {
 	return err
 }
 
-// Trim removes the oldest backups of both kinds, until keep of each are left.
-func (f *Folder) Trim(keep int) error {
+// Trim removes the oldest backups of each series, until keep are left.
+func (f *Folder) Trim(keep int, now time.Time) error {
 	list, err := f.List()
-	for _, scheduled := range []bool{true, false} {
-		if newest := slices.IndexFunc(list, func(file File) bool { return file.Scheduled == scheduled }); newest >= 0 {
-			err = errors.Join(err, f.Prune(list[newest], keep))
+	trimmed := map[series]bool{}
+	for _, file := range list {
+		if s := seriesOf(file, now); !trimmed[s] {
+			trimmed[s] = true
+			err = errors.Join(err, f.Prune(file, keep, now))
 		}
 	}
 	return err

@@ -21,13 +21,18 @@ const (
 	KeepMax     = 365
 )
 
+// Interval is the time between two scheduled backups, 0 if the schedule is off.
+func (s Schedule) Interval() time.Duration {
+	return map[string]time.Duration{Daily: 24 * time.Hour, Weekly: 7 * 24 * time.Hour}[s.Every]
+}
+
 // hour is when a backup is due, each day or each Sunday. Most zones change to summer time at another hour.
 const hour = 4
 
 // Next is when the backup after the last scheduled one is due, in the zone of now. It is now for a backup that was
 // missed or never made, and zero if the schedule is off.
 func (s Schedule) Next(last, now time.Time) time.Time {
-	if s.Every != Daily && s.Every != Weekly {
+	if s.Interval() == 0 {
 		return time.Time{}
 	}
 	if last.IsZero() || last.After(now) { // after: the clock was set back

@@ -90,6 +90,7 @@ func source() Source {
 			visit(0, 101, 1)
 			visit(77, 101, 2) // a project that the catalog does not have
 		},
+		Backups: func() *Backups { return &Backups{Last: 1000, Failed: true} },
 		Alerts: func() Alerts {
 			return Alerts{
 				Evaluated: 1234, Met: []alerts.Met{{Rule: alerts.Uses, Subject: "1001/scan", Threshold: 60}}, Pending: 1,

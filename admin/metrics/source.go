@@ -16,6 +16,7 @@ import (
 	"math"
 	"net/http"
 	"strconv"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -66,6 +67,13 @@ var (
 	descDeliveries = prometheus.NewDesc("muster_alert_deliveries_total",
 		"Tries to deliver alert messages since the process started, by channel and outcome (delivered, failed).", []string{"channel", "outcome"}, nil)
 	descUndelivered = prometheus.NewDesc("muster_alert_deliveries_pending", "Deliveries of alert messages that are still to be made.", nil, nil)
+
+	descBackupLast = prometheus.NewDesc("muster_backup_last_timestamp_seconds",
+		"When the last complete backup was made, by schedule, by hand or as a download; 0: none is known.", nil, nil)
+	descBackupInterval = prometheus.NewDesc("muster_backup_interval_seconds",
+		"The time between scheduled backups; 0: the schedule is off.", nil, nil)
+	descBackupFailed = prometheus.NewDesc("muster_backup_failed",
+		"1 while the scheduled backup has failed or is overdue, else 0.", nil, nil)
 )
 
 func itemDesc(name, help string) *prometheus.Desc {
@@ -84,7 +92,15 @@ type Source struct {
 	// there is a catalog.
 	Tallies   func(visit func(project uint32, code engine.Code, n uint64))
 	Alerts    func() Alerts
+	Backups   func() *Backups // returns nil while they are not known
 	Selection *Selection
+}
+
+// Backups is how the server's backups stand.
+type Backups struct {
+	Last     int64         // unix seconds; 0: none is known
+	Interval time.Duration // of the schedule; 0: it is off
+	Failed   bool
 }
 
 // Alerts is how usage alerts stand.
@@ -114,6 +130,7 @@ func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 		descDecisions, descItem, descUses, descQuota, descLimit, descSeats, descSpent, descBudget, descDisputed, descSetAside, descNotReported, descExpiry, descEnd,
 		descUsed, descPeriodEnd, descWaiting, descWaits, descGivenUp, descWaited,
 		descProjectUses, descProjectSeats, descMet, descEvaluated, descDeliveries, descUndelivered,
+		descBackupLast, descBackupInterval, descBackupFailed,
 	} {
 		ch <- d
 	}
@@ -134,6 +151,19 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		collectProject(p, ch)
 	}
 	c.collectAlerts(ch)
+	if b := c.Backups(); b != nil {
+		collectBackups(b, ch)
+	}
+}
+
+func collectBackups(b *Backups, ch chan<- prometheus.Metric) {
+	failed := 0.0
+	if b.Failed {
+		failed = 1
+	}
+	ch <- prometheus.MustNewConstMetric(descBackupLast, prometheus.GaugeValue, float64(b.Last))
+	ch <- prometheus.MustNewConstMetric(descBackupInterval, prometheus.GaugeValue, b.Interval.Seconds())
+	ch <- prometheus.MustNewConstMetric(descBackupFailed, prometheus.GaugeValue, failed)
 }
 
 func collectProject(p *catalog.Project, ch chan<- prometheus.Metric) {

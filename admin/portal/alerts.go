@@ -127,6 +127,9 @@ func rowOfMet(m admin.MetThreshold) metRow {
 	if m.Rule == alerts.Limit {
 		row.Subject, row.Link, row.Tone, row.Advice = "This server", alerts.LimitsHelp, "bad", m.Advice
 	}
+	if m.Rule == alerts.Backup {
+		row.Subject, row.Link, row.Tone = "This server", "settings/backup", "bad"
+	}
 	if m.Rule == alerts.Revision {
 		row.Link = vendorsPath
 	}

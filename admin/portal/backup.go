@@ -40,7 +40,8 @@ func showBackup(x *pageRequest) error {
 func backUpNow(x *pageRequest) error {
 	return x.submit("backup", showBackup, func() error {
 		web.AnswerWithin(x.W, admin.BackupTimeMax)
-		if err := x.api.Change(http.MethodPost, "backups", nil, nil); err != nil {
+		path := "backups" + pages.Query("newFolder", x.R.PostForm.Get("newFolder"))
+		if err := x.api.Change(http.MethodPost, path, nil, nil); err != nil {
 			return err
 		}
 		return x.Done("settings/backup", "The backup is in the server’s folder.")

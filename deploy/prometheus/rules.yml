@@ -36,6 +36,20 @@ groups:
         annotations:
           summary: "the disk of muster at {{ $labels.instance }} is nearly full: this server serves no devices"
           remedy: "muster help MusterDiskLow"
+      - alert: MusterBackupFails
+        expr: muster_backup_failed == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "the scheduled backup of muster at {{ $labels.instance }} failed"
+          remedy: "muster help MusterBackupFails"
+      - alert: MusterBackupOld
+        # The three hours allow for summer time and a slow backup.
+        expr: time() - muster_backup_last_timestamp_seconds > (muster_backup_interval_seconds > 0) + 3 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the last backup of muster at {{ $labels.instance }} is older than its schedule allows"
+          remedy: "muster help MusterBackupOld"
       - alert: MusterLimitNear
         expr: muster_limit_used / muster_limit_max >= 0.8
         for: 5m

@@ -16,13 +16,20 @@ func (a *connection) backupsCommands() *cobra.Command {
 		cobra.NoArgs, func(s *session, _ []string) error {
 			return showAnswer(s, http.MethodGet, remote.Path("backups"), nil, showBackups)
 		})
+	var newFolder bool
 	now := a.command("now", "Write a backup into the server's folder",
 		cobra.NoArgs, func(s *session, _ []string) error {
 			s.WaitFor(admin.BackupTimeMax)
-			return showAnswer(s, http.MethodPost, remote.Path("backups"), nil, func(t *table, f *backups.File) {
+			path := remote.Path("backups")
+			if newFolder {
+				path += "?newFolder=true"
+			}
+			return showAnswer(s, http.MethodPost, path, nil, func(t *table, f *backups.File) {
 				t.line("%s: %s", f.Name, sizeOf(f.Bytes))
 			})
 		})
+	now.Flags().BoolVar(&newFolder, "new-folder", false,
+		"use the folder from now on, although it is not the one that had the earlier backups")
 	var in backups.Schedule
 	schedule := a.command("schedule off|daily|weekly", "Set how often the server backs itself up",
 		cobra.ExactArgs(1), func(s *session, args []string) error {
