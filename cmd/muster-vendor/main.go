@@ -54,7 +54,7 @@ func Run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	if err == nil {
 		return exitOK
 	}
-	fmt.Fprintf(stderr, "muster-vendor: %v\n", err)
+	fmt.Fprintf(stderr, "muster-vendor: %s\n", input.WithoutKeys(err))
 	if usage := (usageError{}); p.started && !errors.As(err, &usage) && !errors.As(err, new(remote.UsageError)) {
 		return exitFailed
 	}

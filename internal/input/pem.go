@@ -212,3 +212,11 @@ func keyInDER(der []byte) []*pem.Block {
 	}
 	return nil
 }
+
+var keyInText = regexp.MustCompile(`(?s)(BEGIN [A-Z ]*PRIVATE KEY).*?(END [A-Z ]*PRIVATE KEY|$)`)
+
+// WithoutKeys is the text of an error without private keys. Errors about flags and settings repeat the value, and
+// people give a key where its file is meant.
+func WithoutKeys(err error) string {
+	return keyInText.ReplaceAllString(err.Error(), "$1 (not shown; save it in a file, and name that) $2")
+}

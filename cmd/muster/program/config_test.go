@@ -98,3 +98,14 @@ func TestSettingsForManyCustomers(t *testing.T) {
 		}
 	}
 }
+
+func TestKeyInASettingIsNotPrinted(t *testing.T) {
+	const key = "-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----"
+	for _, arg := range []string{"--admin-key=" + key, "--loops=" + key, key} {
+		var out strings.Builder
+		Run(t.Context(), []string{"serve", "--data", t.TempDir(), arg}, &out, &out)
+		if strings.Contains(out.String(), "c2VjcmV0") || !strings.Contains(out.String(), "not shown") {
+			t.Errorf("it prints %s", &out)
+		}
+	}
+}

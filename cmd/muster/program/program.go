@@ -18,6 +18,7 @@ import (
 	"muster/cmd/muster/demo"
 	"muster/cmd/muster/operator"
 	"muster/internal/build"
+	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/server/parts"
 	"muster/server/replica"
@@ -57,7 +58,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		return ExitOK
 	}
-	fmt.Fprintln(stderr, "muster:", err)
+	fmt.Fprintln(stderr, "muster:", input.WithoutKeys(err))
 	code := ExitCode(err)
 	if cmd.Name() == "serve" {
 		fmt.Fprintln(stderr, `"muster help the server does not start" lists causes and remedies`)
