@@ -62,9 +62,8 @@ func (s *state) ClockSteps() ClockSteps {
 // countedStep is how many seconds of a step back count against [SetBackMax]: all of them, if that is within the limit.
 //
 // Else the vendors have to prove the present, with license files that they have just issued. The step then counts only
-// with the days on which the server has served since that time. The other days were skipped by a wrong clock, and
-// nobody had the use of them. So a file that was held back for years buys no more than SetBackMax, and each further
-// jump ahead and back needs another file.
+// with the days on which the server has served since that time: a wrong clock has skipped the other days. So a file
+// that was held back for years gains at most SetBackMax, and each further jump ahead and back needs another file.
 func (c *Core) countedStep(to int64) (int64, error) {
 	step := (c.time - to + 1e9 - 1) / 1e9
 	left := int64((SetBackMax - c.ClockSteps().Back) / time.Second)
