@@ -79,11 +79,11 @@ type MetThreshold struct {
 	Subject   string      `json:"subject"`          // item, project or limit
 	Threshold uint64      `json:"threshold"`        // percent; of expiry days before
 	Now       string      `json:"now"`              // the measure at the evaluation, such as "4 of 5 are used (80 %)"
-	Advice    string      `json:"advice,omitempty"` // of the rule limit: what happens there, and what to do
+	Advice    string      `json:"advice,omitempty"` // of the rules limit and backup: what happens, and what to do
 }
 
 func metThreshold(a *alerts.Alert) MetThreshold {
-	return MetThreshold{a.Rule, a.Subject, a.Threshold, a.Now(), a.LimitWarning()}
+	return MetThreshold{a.Rule, a.Subject, a.Threshold, a.Now(), a.Warning()}
 }
 
 // AlertThresholds sets the thresholds [ALRT-1]..[ALRT-5]. Without RunsOutDays that rule stays as it is: requests that

@@ -183,7 +183,7 @@ func (a *Alert) Now() string {
 	case Revision:
 		return a.Note
 	case Backup:
-		return "the scheduled backup failed: " + a.Note
+		return "the scheduled backup failed"
 	case Expiry:
 		return a.expiryText()
 	case RunsOut:
@@ -230,6 +230,14 @@ func (a *Alert) expiryText() string {
 	return fmt.Sprintf("expires in less than %d %s; its last day is %s", a.Threshold, days, license.LastDay(a.Expiry))
 }
 
+// Warning is the advice that lists show beside an alert about the server itself. It is "" for other alerts.
+func (a *Alert) Warning() string {
+	if a.Rule == Backup {
+		return oneLine("It is tried again every hour. The last error: " + a.Note)
+	}
+	return a.LimitWarning()
+}
+
 // advice is what can be done about it.
 func (a *Alert) advice() string {
 	full := a.Threshold >= 100
@@ -238,12 +246,12 @@ func (a *Alert) advice() string {
 		DailySeats: "More devices came today than the quota allows for: the next ones get error 120. If that is so every day, ask your vendor for a larger quota.",
 		Uses:       pick(full, "The quota is used up: what the tolerance leaves is served, then every device gets error 120. Ask your vendor for a larger quota.", "Ask your vendor for a larger quota before it is used up; every device would get error 120."),
 		Overuse:    pick(full, "The budget is spent: no more than the quota is served at the same time, the next gets error 120.", "When the budget is spent, no more than the quota is served at the same time."),
-		Limit:      a.LimitWarning(),
+		Limit:      a.Warning(),
 		Failures:   "The statistics of the project show which errors these were.",
 		Disputed:   "They draw no quota until you accept or reject them on the item's page. The latest reports show which device it was.",
 		Copied:     "Each copy serves the whole quota, and the next usage statement tells the vendor. Stop one of them. To have two servers, make them a cluster.",
 		Revision:   "Devices are served by the imported revision. The portal shows the changes before you import them.",
-		Backup:     "The server tries again every hour. Until the cause is removed, download a backup in the portal.",
+		Backup:     a.Warning(),
 		RunsOut:    "Ask your vendor for a larger quota in time. The page of the item says how the forecast was made.",
 		Expiry:     pick(a.Threshold == 0, "When its time is over, devices get error 111. Import a renewed license file.", "Ask your vendor for a renewed license file and import it in time."),
 	}[a.Rule], "See the portal.")

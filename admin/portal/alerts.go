@@ -128,7 +128,7 @@ func rowOfMet(m admin.MetThreshold) metRow {
 		row.Subject, row.Link, row.Tone, row.Advice = "This server", alerts.LimitsHelp, "bad", m.Advice
 	}
 	if m.Rule == alerts.Backup {
-		row.Subject, row.Link, row.Tone = "This server", "settings/backup", "bad"
+		row.Subject, row.Link, row.Tone, row.Advice = "This server", "settings/backup", "bad", m.Advice
 	}
 	if m.Rule == alerts.Revision {
 		row.Link = vendorsPath

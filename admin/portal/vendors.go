@@ -52,8 +52,8 @@ func showVendors(x *pageRequest) error {
 	return x.Show("vendors", "Vendors", &data)
 }
 
-// submitActivation makes the change of a form about one activated license; path is that of the activation in the API.
-func (x *pageRequest) submitActivation(change func(id, path string) error) error {
+// submitActivation makes the change of a form about one activated license; path is the activation's in the API.
+func (x *pageRequest) submitActivation(form string, change func(id, path string) error) error {
 	if err := x.Parse(); err != nil {
 		return err
 	}
@@ -61,11 +61,11 @@ func (x *pageRequest) submitActivation(change func(id, path string) error) error
 	if strings.Trim(id, ".") == "" { // it would name another path of the API
 		return pages.Problem(http.StatusBadRequest, "bad-form", "", "The form names no license.")
 	}
-	return x.submit("license-"+id, showVendors, func() error { return change(id, pages.At("activations", id)) })
+	return x.submit(form+"-"+id, showVendors, func() error { return change(id, pages.At("activations", id)) })
 }
 
 func setUpdates(x *pageRequest) error {
-	return x.submitActivation(func(id, path string) error {
+	return x.submitActivation("license", func(id, path string) error {
 		statements := x.R.PostForm.Get("statements") == "yes"
 		in := admin.ActivationChange{Updates: admin.Updates(x.R.PostForm.Get("updates")), Statements: &statements}
 		if err := x.api.Change(http.MethodPatch, path, in, nil); err != nil {
@@ -76,7 +76,7 @@ func setUpdates(x *pageRequest) error {
 }
 
 func setVendorAddress(x *pageRequest) error {
-	return x.submitActivation(func(id, path string) error {
+	return x.submitActivation("address", func(id, path string) error {
 		in := admin.ActivationChange{Address: x.R.PostForm.Get("address"), Certificate: new(trustOf(x))}
 		var v admin.Activation
 		if err := x.api.Change(http.MethodPatch, path, in, &v); err != nil {
@@ -87,7 +87,7 @@ func setVendorAddress(x *pageRequest) error {
 }
 
 func checkVendor(x *pageRequest) error {
-	return x.submitActivation(func(id, path string) error {
+	return x.submitActivation("license", func(id, path string) error {
 		var v admin.Activation
 		if err := x.api.Change(http.MethodPost, path+"/check", nil, &v); err != nil {
 			return err
@@ -101,7 +101,7 @@ func checkVendor(x *pageRequest) error {
 
 // previewNewest shows the vendor's newest file like one that the operator has dropped.
 func previewNewest(x *pageRequest) error {
-	return x.submitActivation(func(_, path string) error {
+	return x.submitActivation("license", func(_, path string) error {
 		answer, err := x.api.Send(pages.Message{Method: http.MethodPost, Path: path + "/newest"}, nil)
 		if err != nil {
 			return err
@@ -116,7 +116,7 @@ func previewNewest(x *pageRequest) error {
 
 // previewStatement shows what the vendor would get [LINK-4].
 func previewStatement(x *pageRequest) error {
-	return x.submitActivation(func(_, _ string) error {
+	return x.submitActivation("license", func(_, _ string) error {
 		vendor := x.R.PostForm.Get("vendor")
 		m := pages.Message{Method: http.MethodPost, Path: "statement-preview" + pages.Query("vendor", vendor)}
 		answer, err := x.api.Send(m, nil)
@@ -128,7 +128,7 @@ func previewStatement(x *pageRequest) error {
 }
 
 func stopContact(x *pageRequest) error {
-	return x.submitActivation(func(id, path string) error {
+	return x.submitActivation("license", func(id, path string) error {
 		if err := x.api.Change(http.MethodDelete, path, nil, nil); err != nil {
 			return err
 		}
