@@ -293,10 +293,7 @@ func (v *activation) reroute(in ActivationChange, now int64) error {
 	if in.Address == "" {
 		return nil
 	}
-	link, err := vendorapi.ParseLink(in.Address, "") // the code of a whole link must not become a part of the address
-	if err != nil {
-		link, err = vendorapi.ParseLink(v.Code, in.Address)
-	}
+	link, err := vendorapi.ParseLink(v.Code, in.Address)
 	if err == nil && link.Address != v.Address {
 		v.Address, v.Statements, v.Stated, v.Next = link.Address, false, 0, now
 	}

@@ -9,6 +9,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/input"
+	"muster/internal/pasted"
 	"muster/internal/remote"
 )
 
@@ -67,7 +68,7 @@ func (s *session) readActivation(link string, f *activateFlags) (in admin.NewAct
 	if link == "-" && s.canAsk() {
 		link, err = input.AskSecret(s.in, s.notice, "Activation link: ")
 	} else if link == "-" {
-		link, err = s.readText(link, secretMax)
+		link, err = s.readText(link, pasted.TextMax)
 	}
 	if err != nil {
 		return in, err
