@@ -19,8 +19,8 @@ type Field struct {
 
 // Layout says what a reader expects of a table, and what a person has chosen for this one.
 type Layout struct {
-	// Fields are found by their names, labels and titles. A header with the name of the first field is taken to be
-	// written for this program: only names count in it.
+	// Fields are found by their names, labels and titles. Only names count in a header that was written for this
+	// program: it has the name of the first field, either in lower case or among names alone.
 	Fields  []Field
 	RowsMax int
 	Header  int      // line of the titles, or [NoHeader]; 0: it is looked for
@@ -37,11 +37,14 @@ const headRows = 20
 type record struct {
 	line  int
 	cells []string // without empty ones at the end
+	gap   int      // empty lines above it
 }
+
+func (r record) shown() Line { return Line{r.line, beginning(strings.Join(r.cells, ", "))} }
 
 func recordOf(line int, cells []string) record {
 	for i := range cells {
-		cells[i] = strings.TrimSpace(cells[i])
+		cells[i] = trimUnseen(cells[i])
 	}
 	for len(cells) > 0 && cells[len(cells)-1] == "" {
 		cells = cells[:len(cells)-1]
@@ -49,7 +52,7 @@ func recordOf(line int, cells []string) record {
 	if line == 1 && len(cells) > 0 && strings.HasPrefix(cells[0], "sep=") { // for Excel
 		cells = nil
 	}
-	return record{line, cells}
+	return record{line: line, cells: cells}
 }
 
 func filled(cells []string) (n int) {
@@ -138,7 +141,12 @@ func (l *Layout) findHeader(h *head) {
 }
 
 func (l *Layout) isExact(titles []string) bool {
-	return slices.ContainsFunc(titles, func(title string) bool { return strings.EqualFold(title, l.Fields[0].Name) })
+	first := l.Fields[0].Name
+	isFirst := func(title string) bool { return strings.EqualFold(title, first) }
+	isOther := func(title string) bool {
+		return !slices.ContainsFunc(l.Fields, func(f Field) bool { return strings.EqualFold(title, f.Name) })
+	}
+	return slices.Contains(titles, first) || slices.ContainsFunc(titles, isFirst) && !slices.ContainsFunc(titles, isOther)
 }
 
 // fieldsOf gives each field to the column with its surest title.

@@ -1,6 +1,7 @@
 package input
 
 import (
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -21,8 +22,22 @@ type Table struct {
 	Top     []Line // the first rows: each of them could be the header
 	Columns []Column
 	Rows    []Row
+	Skipped []Line // totals, footers and other lines below the header that are no rows
 
-	layout *Layout
+	layout   *Layout
+	notation notation
+}
+
+// Chosen reports whether the caller has chosen the meaning of the columns.
+func (t *Table) Chosen() bool { return t.layout.Chosen != nil }
+
+// Title is that of the first column with a field, "" for none.
+func (t *Table) Title(field string) string {
+	i := slices.IndexFunc(t.Columns, func(c Column) bool { return c.Field == field })
+	if i < 0 || field == "" {
+		return ""
+	}
+	return t.Columns[i].Name(i)
 }
 
 // Line is the beginning of a row, to show to people.
@@ -38,11 +53,20 @@ type Column struct {
 	Field   string // "": it is not used
 }
 
+// Name is the title of the column with an index, or its number if it has none.
+func (c Column) Name(index int) string { return cmp.Or(c.Title, fmt.Sprint("#", index+1)) }
+
 // Row is a row of a table.
 type Row struct {
 	Line  int // in the file, from 1 on
 	table *Table
 	cells []string
+}
+
+// Text is the text of a field, "" if the table has no column for it.
+func (r *Row) Text(field string) string {
+	text, _ := r.Cell(field)
+	return text
 }
 
 // Cell is the text of a field. given is false where the table has no column for it.
@@ -74,8 +98,8 @@ func (e *TableError) Unwrap() error { return e.Err }
 // columnsMax bounds the width of a table.
 const columnsMax = 1000
 
-// ReadTable reads CSV with commas, semicolons, tabs or bars. It skips the lines above the header, empty rows, and
-// repetitions of the header.
+// ReadTable reads CSV with commas, semicolons, tabs or bars. It skips the lines above the header, empty rows,
+// repetitions of the header, and the lines that it lists in [Table.Skipped].
 func ReadTable(data []byte, l Layout) (*Table, error) {
 	text, err := Prose(data)
 	if err != nil {
@@ -85,24 +109,55 @@ func ReadTable(data []byte, l Layout) (*Table, error) {
 	if err := t.takeHeader(&h); err != nil {
 		return nil, err
 	}
+	records, err := t.body(text, &h)
+	if err != nil {
+		return nil, err
+	}
+	if records, err = t.withoutRemarks(records); err != nil {
+		return nil, err
+	}
+	for _, r := range records {
+		if err := t.add(r); err != nil {
+			return nil, &TableError{r.line, err}
+		}
+	}
+	t.notation = notationOf(t.Rows, h.separator)
+	return t, nil
+}
+
+// body reads the records below the header.
+func (t *Table) body(text string, h *head) (records []record, err error) {
 	skipped := max(t.Header-1, 0)
 	for range skipped {
 		_, text, _ = strings.Cut(text, "\n")
 	}
-	for in := newCSV(text, h.separator); ; {
+	in := newCSV(text, h.separator)
+	end := 0 // last line of the record before
+	for {
 		cells, err := in.Read()
 		if syntax := (*csv.ParseError)(nil); errors.As(err, &syntax) {
 			return nil, &TableError{skipped + syntax.Line, errQuote}
 		} else if err != nil { // the end of the text
-			return t, nil
+			return records, nil
 		}
 		line, _ := in.FieldPos(0)
-		if r := recordOf(skipped+line, cells); len(r.cells) > 0 && !slices.Equal(r.cells, h.header.cells) {
-			if err := t.add(r); err != nil {
-				return nil, &TableError{r.line, err}
-			}
+		breaks := strings.Count(strings.Join(cells, ""), "\n")
+		r := recordOf(skipped+line, cells)
+		if len(r.cells) == 0 {
+			continue
+		}
+		r.gap, end = line-end-1, line+breaks
+		if len(records) == 2*t.layout.RowsMax+headRows { // room for a total below each row, and a footer
+			return nil, &TableError{r.line, t.tooLong()}
+		}
+		if !slices.Equal(r.cells, h.header.cells) {
+			records = append(records, r)
 		}
 	}
+}
+
+func (t *Table) tooLong() error {
+	return fmt.Errorf("there are more than %d rows; split the table", t.layout.RowsMax)
 }
 
 var errQuote = errors.New("a quote is missing or stands alone; write a quote inside a text twice")
@@ -120,7 +175,7 @@ func (t *Table) takeHeader(h *head) error {
 	}
 	width := len(h.header.cells)
 	for _, r := range h.rows {
-		t.Top = append(t.Top, Line{r.line, beginning(strings.Join(r.cells, ", "))})
+		t.Top = append(t.Top, r.shown())
 		if !h.sure && r.line > h.header.line { // no title may be missing in a header that is sure
 			width = max(width, len(r.cells))
 		}
@@ -128,7 +183,7 @@ func (t *Table) takeHeader(h *head) error {
 	if width > columnsMax {
 		return fmt.Errorf("the table has more than %d columns; remove those that are not needed", columnsMax)
 	}
-	t.Header, t.Exact = h.header.line, l.Chosen == nil && l.isExact(h.header.cells)
+	t.Header, t.Exact = h.header.line, !t.Chosen() && l.isExact(h.header.cells)
 	return t.makeColumns(h.header.cells, width)
 }
 
@@ -151,7 +206,7 @@ func (t *Table) makeColumns(titles []string, width int) error {
 
 func (t *Table) add(r record) error {
 	if len(t.Rows) == t.layout.RowsMax {
-		return fmt.Errorf("there are more than %d rows; split the table", t.layout.RowsMax)
+		return t.tooLong()
 	}
 	if len(r.cells) > len(t.Columns) {
 		return fmt.Errorf("%q stands in a column without a name; give the column a title", r.cells[len(r.cells)-1])

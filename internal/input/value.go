@@ -7,14 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"golang.org/x/net/idna"
 )
 
 // thousands are numbers as people group them: 1,000 or 1.000 or 1 000. Nobody counts in
 // fractions here, so each of them is a thousand.
-var thousands = regexp.MustCompile(`^[0-9]{1,3}((,[0-9]{3})+|(\.[0-9]{3})+|('[0-9]{3})+|(’[0-9]{3})+|([ \x{a0}\x{202f}][0-9]{3})+)$`)
+var thousands = regexp.MustCompile(`^[1-9][0-9]{0,2}((,[0-9]{3})+|(\.[0-9]{3})+|('[0-9]{3})+|(’[0-9]{3})+|([ \x{a0}\x{202f}][0-9]{3})+)$`)
 
 // Whole reads a whole number, with blanks around it.
 func Whole(text string) (uint64, error) {
@@ -60,37 +59,6 @@ func WholeUpTo(text string, max uint64) (uint64, error) {
 		err = fmt.Errorf("%d is too large; at most %d is possible", n, max)
 	}
 	return n, err
-}
-
-// lastOfAll is the last day of what has no end, as vendors write it.
-const lastOfAll = "9999-12-31"
-
-// Day reads a day, such as 2027-12-31, and gives it this form. "never" and "perpetual" are the
-// last day that there is. It takes what spreadsheets make
-// of one (31.12.2027, 12/31/2027), and midnight of the day in UTC, as shops and JavaScript write it. Of
-// 01/02/2027 it is not clear which day it is, so it is refused.
-func Day(text string) (string, error) {
-	text = strings.TrimSpace(text)
-	switch strings.ToLower(text) {
-	case "never", "perpetual", "unlimited":
-		return lastOfAll, nil
-	}
-	for _, layout := range []string{time.DateOnly, time.RFC3339, "2.1.2006", "2006/1/2", "2 Jan 2006"} {
-		if t, err := time.Parse(layout, text); err == nil && t.Equal(t.UTC().Truncate(24*time.Hour)) {
-			return t.UTC().Format(time.DateOnly), nil
-		}
-	}
-	american, err := time.Parse("1/2/2006", text)
-	british, err2 := time.Parse("2/1/2006", text)
-	switch {
-	case err == nil && err2 != nil, err == nil && american.Equal(british):
-		return american.Format(time.DateOnly), nil
-	case err != nil && err2 == nil:
-		return british.Format(time.DateOnly), nil
-	case err == nil:
-		return "", fmt.Errorf("%q can be two days; write the year first, such as %s", text, american.Format(time.DateOnly))
-	}
-	return "", fmt.Errorf("%q is not a day; write it as 2027-12-31", text)
 }
 
 // List reads values from one text, with commas or line ends between them. A value that contains a
