@@ -210,6 +210,17 @@ func printable(s string, most int) bool {
 	return strings.IndexFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) < 0
 }
 
+// unprintable is the end of an error about a text. It names the first character that is not printable, which people
+// often can't see; "" for none.
+func unprintable(s string) string {
+	for i, r := range []rune(s) {
+		if !unicode.IsPrint(r) {
+			return fmt.Sprintf("; character %d is %U, so remove it or type the text again", i+1, r)
+		}
+	}
+	return ""
+}
+
 // hostName reports whether s is a DNS name in lower case, at most 253 bytes in labels of 1 to 63.
 func hostName(s string) bool {
 	if len(s) > 253 {

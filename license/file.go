@@ -80,7 +80,7 @@ func (f *File) checkHeader() (faults []*Error) {
 	id("LicenseId", f.LicenseID)
 	id("OrganizationID", f.OrganizationID)
 	if f.Alias != "" && !printable(f.Alias, 100) {
-		bad("Alias", "is one line of 1 to 100 printable characters, without blanks at its ends")
+		bad("Alias", "is one line of 1 to 100 printable characters, without blanks at its ends%s", unprintable(f.Alias))
 	}
 	if f.Revision == 0 {
 		bad("Revision", "begins at 1")

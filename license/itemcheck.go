@@ -1,6 +1,7 @@
 package license
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -69,7 +70,8 @@ func (c *itemCheck) names() {
 		c.bad("Product", "%q is not a product code; use 1 to 64 of A-Z a-z 0-9 . _ -", c.Product)
 	}
 	if c.Description != "" && !printable(c.Description, 200) {
-		c.bad("Description", "is one line of at most 200 printable characters, without blanks at its ends")
+		c.bad("Description", "is one line of at most 200 printable characters, without blanks at its ends%s",
+			unprintable(c.Description))
 	}
 	license, item, elsewhere := strings.Cut(c.DependsOn, "/")
 	if !elsewhere {
@@ -113,7 +115,7 @@ func checkList[T comparable](c *itemCheck, field string, list []T, most int, com
 	}
 	for i, v := range list {
 		if complaint := complain(v); complaint != "" {
-			c.bad(field, "\"%v\" %s", v, complaint)
+			c.bad(field, "%q %s", fmt.Sprint(v), complaint)
 		} else if slices.Contains(list[:i], v) {
 			c.bad(field, "names %v twice", v)
 		}

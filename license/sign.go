@@ -45,7 +45,8 @@ func (f *File) SetAlias(alias string) error {
 		return fault(AliasFixed, "Alias", "license %s is activated, and its alias %q is fixed since; choose the alias before activation", f.LicenseID, f.Alias)
 	}
 	if !printable(alias, 100) {
-		return fault(BadValue, "Alias", "is one line of 1 to 100 printable characters, without blanks at its ends")
+		return fault(BadValue, "Alias", "is one line of 1 to 100 printable characters, without blanks at its ends%s",
+			unprintable(alias))
 	}
 	f.Alias = alias
 	return nil

@@ -68,7 +68,8 @@ func (c *itemCheck) values() {
 		case !token(v.Name, valueNameMax, "._-"):
 			c.bad("Values", "%q is not a name; use 1 to %d of A-Z a-z 0-9 . _ -", v.Name, valueNameMax)
 		case !printable(v.Text, valueTextMax) || len(v.Text) > valueTextMax || strings.Contains(v.Text, ","):
-			c.bad("Values", "%s needs 1 to %d bytes of printable text without commas", v.Name, valueTextMax)
+			c.bad("Values", "%s needs 1 to %d bytes of printable text without commas%s",
+				v.Name, valueTextMax, unprintable(v.Text))
 		case twice:
 			c.bad("Values", "names %s twice", v.Name)
 		}

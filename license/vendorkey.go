@@ -82,7 +82,8 @@ func ParsePublicKey(text []byte) (PublicKey, error) {
 func (k PublicKey) check() error {
 	switch {
 	case !printable(k.Vendor, 64):
-		return fault(BadValue, "Vendor", "is one line of 1 to 64 printable characters, without blanks at its ends")
+		return fault(BadValue, "Vendor", "is one line of 1 to 64 printable characters, without blanks at its ends%s",
+			unprintable(k.Vendor))
 	case unescape(k.Vendor) != k.Vendor:
 		return fault(BadValue, "Vendor", "%q holds a character written for HTML, which mail turns into another; write it plainly", k.Vendor)
 	case len(k.Key) != ed25519.PublicKeySize:

@@ -218,6 +218,9 @@ func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 		return Template{}, invalid("name", "name %q: use up to 64 letters, digits, blanks and . _ - + & ( ), "+
 			"and begin with a letter or a digit", in.Name)
 	}
+	for i, item := range in.Items {
+		in.Items[i] = item.Spelled()
+	}
 	if err := in.applyModel(); err != nil {
 		return Template{}, err
 	}
@@ -276,6 +279,6 @@ func checkTemplateItem(item signer.Terms) error {
 			whole[name] = value
 		}
 	}
-	_, err := license.ParseItem(issue.Spelled(whole.Fields()))
+	_, err := license.ParseItem(whole.Fields())
 	return err
 }

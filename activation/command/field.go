@@ -100,7 +100,9 @@ func (f field) value(c *cobra.Command, flag *pflag.Flag) (any, error) {
 			if !found {
 				return nil, remote.Usage("--%s %q: expected NAME=VALUE, such as Quota=50", f.flag, pair)
 			}
-			values[name] = value
+			if err := values.Add(strings.TrimSpace(name), value); err != nil {
+				return nil, remote.Usage("--%s: %w", f.flag, err)
+			}
 		}
 		return values, err
 	case items:
@@ -132,10 +134,14 @@ func readItems(path string) ([]signer.Terms, error) {
 		return nil, err
 	}
 	d, err := issue.ParseDescription(data)
+	var list []signer.Terms
+	if err == nil {
+		list, err = signer.ItemsOf(d)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return signer.ItemsOf(d), nil
+	return list, nil
 }
 
 // readSecret reads the first line of a file, or asks for it.

@@ -116,8 +116,12 @@ func (r itemRow) read(form url.Values, model issue.Model) (signer.Terms, error) 
 		return nil, err
 	}
 	for field, name := range ownFields {
-		if value := strings.TrimSpace(form.Get(r.Field(field))); value != "" {
-			item[name] = value
+		value := strings.TrimSpace(form.Get(r.Field(field)))
+		if value == "" {
+			continue
+		}
+		if err := item.Add(name, value); err != nil {
+			return nil, invalidField(r.Field("terms"), err.Error())
 		}
 	}
 	if len(item) == 0 {

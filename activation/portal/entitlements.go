@@ -10,6 +10,7 @@ import (
 
 	"muster/activation/api"
 	"muster/activation/signer"
+	"muster/internal/input"
 	"muster/internal/web"
 	"muster/internal/web/pages"
 )
@@ -59,7 +60,9 @@ func termsIn(form url.Values, field string) (signer.Terms, error) {
 		i := strings.IndexAny(line, ":=")
 		switch {
 		case i > 0:
-			terms[strings.TrimSpace(line[:i])] = strings.TrimSpace(line[i+1:])
+			if err := terms.Add(input.Plain(line[:i]), strings.TrimSpace(line[i+1:])); err != nil {
+				return nil, invalidField(field, err.Error())
+			}
 		case strings.TrimSpace(line) != "":
 			return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", field, fmt.Sprintf("%q is no term. Write a name and a value, such as Tolerance: 0.", strings.TrimSpace(line)))
 		}

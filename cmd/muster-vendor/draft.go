@@ -2,11 +2,14 @@ package main
 
 import (
 	"fmt"
+	"slices"
 
+	"muster/internal/input"
 	"muster/license"
 	"muster/license/issue"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // fieldFlag is a flag that gives one field of the license text.
@@ -55,8 +58,42 @@ var itemFlags = []fieldFlag{
 
 func addFieldFlags(c *cobra.Command, flags []fieldFlag) {
 	for _, f := range flags {
-		c.Flags().String(f.flag, "", f.usage)
+		if issue.IsList(f.field) {
+			c.Flags().Var(&listTerm{field: f.field}, f.flag, f.usage)
+		} else {
+			c.Flags().String(f.flag, "", f.usage)
+		}
 	}
+}
+
+// listTerm is the flag of a list. Given several times, its entries add up.
+type listTerm struct{ field, text string }
+
+func (l *listTerm) String() string { return l.text }
+func (l *listTerm) Type() string   { return "strings" }
+
+func (l *listTerm) Set(text string) (err error) {
+	l.text, err = issue.Repeated(l.field, l.text, text)
+	return err
+}
+
+// overridable are the flags that name a key, a server or where to write. They keep their last value, so that a
+// script can override its defaults.
+var overridable = []string{"key", "passphrase-file", "output", "register", "url", "token", "ca", "data", "json"}
+
+// refuseRepeats keeps the commands that decide what is signed from dropping one of two values of a flag.
+func refuseRepeats(c *cobra.Command, signs bool) {
+	signs = signs || c.Flags().Lookup("key") != nil ||
+		slices.Contains([]string{"product", "template", "entitlement", "renew"}, c.Name())
+	for _, below := range c.Commands() {
+		refuseRepeats(below, signs)
+	}
+	c.Flags().VisitAll(func(f *pflag.Flag) {
+		_, list := f.Value.(*listTerm)
+		if signs && !list && !slices.Contains(overridable, f.Name) {
+			input.Once(f)
+		}
+	})
 }
 
 // givenFields is the fields that the command line gives.
@@ -80,7 +117,8 @@ func (p *program) draft() *cobra.Command {
 A model fills in the charge way and other terms:
 
 ` + modelLines() + `
-For one item, use flags. For several items, use a YAML description (--from) with the field names of the license text:
+For one item, use flags; those of lists can be repeated.
+For several items, use a YAML description (--from) with the field names of the license text:
 
   OrganizationID: "100200300"
   Items:
@@ -90,7 +128,8 @@ For one item, use flags. For several items, use a YAML description (--from) with
       Quota: 50
       Start: 2026-01-01
       Expiry: 2026-12-31
-      Modules: [1D, QR]`,
+      Modules: [1D, QR]
+      Values: {MaxCores: 16}`,
 		Args: cobra.NoArgs,
 	}
 	c.RunE = p.operation(func([]string) error {

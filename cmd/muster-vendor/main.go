@@ -107,7 +107,8 @@ From nothing to a license that a customer can import:
 	command.Add(root, func() { p.started = true })
 	remote.ExplainArgs(root)
 	remote.GroupCommands(root, helpGroups)
-	return input.Commands(root)
+	refuseRepeats(input.Commands(root), false)
+	return root
 }
 
 var helpGroups = []remote.Group{

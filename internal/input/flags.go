@@ -138,6 +138,33 @@ func (l *listFlag) add(values []string) error {
 	return l.Replace(values)
 }
 
+// Once makes a flag with a single value refuse a second, different one. Package pflag drops the first without a word.
+func Once(flag *pflag.Flag) {
+	if _, list := flag.Value.(pflag.SliceValue); !list {
+		flag.Value = &onceFlag{flag.Value, flag}
+	}
+}
+
+type onceFlag struct {
+	pflag.Value
+	flag *pflag.Flag
+}
+
+// Set implements [pflag.Value].
+func (o *onceFlag) Set(text string) error {
+	first := o.String()
+	err := o.Value.Set(text)
+	if err == nil && o.flag.Changed && o.String() != first {
+		return GivenTwice(first, o.String())
+	}
+	return err
+}
+
+// GivenTwice is the error of something that has one value and was given two.
+func GivenTwice(first, second string) error {
+	return fmt.Errorf("given twice, as %q and as %q; keep one of them", first, second)
+}
+
 // SetAll gives a flag the values of a list as they are.
 func SetAll(flag *pflag.Flag, values []string) error {
 	if l, ok := flag.Value.(*listFlag); ok {

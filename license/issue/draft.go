@@ -3,6 +3,7 @@ package issue
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -18,7 +19,7 @@ import (
 // both bindings; items get the terms that new ones name, see [Usual], and
 // start now if they don't say when. The error lists every fault of the description.
 func Draft(d Description, at int64) (f *license.File, err error) {
-	header := withDefault(d.Header, "Bindings", "key, hardware")
+	header := withDefault(Spelled(d.Header), "Bindings", "key, hardware")
 	header = withDefault(header, "LicenseId", NewLicenseID(at))
 	if d.Model.Name == TrialModel {
 		header = withDefault(header, "Trial", license.TrialFirst.String())
@@ -64,7 +65,7 @@ type Description struct {
 }
 
 // ParseDescription reads a description in YAML: fields under their own names, the
-// items in a list called Items, and lists as YAML lists or with commas.
+// items in a list called Items, lists as YAML lists or with commas, and Values also as a mapping.
 func ParseDescription(text []byte) (d Description, err error) {
 	root, err := input.YAML(text)
 	switch {
@@ -100,7 +101,7 @@ func ParseDescription(text []byte) (d Description, err error) {
 
 // withDefaults is an item with the terms that new ones have.
 func (d Description) withDefaults(item []license.Field, at int64) ([]license.Field, error) {
-	item, err := d.Model.Terms(withDefault(item, "Start", license.FormatTime(at)))
+	item, err := d.Model.Terms(withDefault(Spelled(item), "Start", license.FormatTime(at)))
 	if err != nil {
 		return nil, err
 	}
@@ -137,32 +138,53 @@ func itemOf(node *yaml.Node) (fields []license.Field, err error) {
 
 // fieldOf takes a value as it is written, so that dates stay dates and 010 does not become 8.
 func fieldOf(key, value *yaml.Node) (license.Field, error) {
-	field := license.Field{Name: key.Value, Line: key.Line}
-	switch {
-	case value.Kind == yaml.ScalarNode && value.Tag != "!!null":
-		text, err := input.Scalar(value)
-		if err != nil {
-			return field, fault(value.Line, key.Value, "%v", err)
-		}
-		field.Value = text
-	case value.Kind == yaml.ScalarNode: // no value: told as such later
-	case value.Kind == yaml.SequenceNode:
-		var entries []string
-		for _, entry := range value.Content {
-			if entry.Kind != yaml.ScalarNode {
-				return field, fault(entry.Line, key.Value, "%s is a plain list", key.Value)
-			}
-			text, err := input.Scalar(entry)
-			if err != nil {
-				return field, fault(entry.Line, key.Value, "%v", err)
-			}
-			entries = append(entries, text)
-		}
-		field.Value = strings.Join(entries, ", ")
-	default:
-		return field, fault(value.Line, key.Value, "%s is a value or a list", key.Value)
+	nodes := []*yaml.Node{value}
+	if value.Kind == yaml.SequenceNode {
+		nodes = value.Content
 	}
-	return field, nil
+	texts := make([]string, len(nodes))
+	for i, node := range nodes {
+		text, err := textOf(key.Value, node)
+		if err == nil && text == "" && node != value {
+			err = fmt.Errorf("%s has an empty entry; remove it, or put its text in quotes", key.Value)
+		}
+		if err != nil {
+			return license.Field{}, fault(node.Line, key.Value, "%v", err)
+		}
+		texts[i] = text
+	}
+	return license.Field{Name: key.Value, Value: strings.Join(texts, ", "), Line: key.Line}, nil
+}
+
+// textOf is the text of a field's value, or of an entry of its list.
+func textOf(field string, node *yaml.Node) (string, error) {
+	switch {
+	case node.Kind == yaml.ScalarNode && node.Tag == "!!null":
+		return "", nil // the license's check says that the value is missing
+	case node.Kind == yaml.ScalarNode:
+		return input.Scalar(node)
+	case node.Kind == yaml.MappingNode && field == ValuesTerm:
+		return valuesOf(node)
+	}
+	return "", fmt.Errorf("%s is a value or a list of values, such as [a, b]", field)
+}
+
+func valuesOf(mapping *yaml.Node) (string, error) {
+	var entries []string
+	for name, value := range pairs(mapping) {
+		if value.Kind != yaml.ScalarNode {
+			return "", fmt.Errorf("%s has one text or number, as in \"MaxCores: 16\"", name.Value)
+		}
+		text, err := textOf(name.Value, value)
+		if err == nil {
+			text, err = ValueEntry(name.Value, text)
+		}
+		if err != nil {
+			return "", err
+		}
+		entries = append(entries, text)
+	}
+	return strings.Join(entries, ", "), nil
 }
 
 const dayInSeconds = 24 * 60 * 60

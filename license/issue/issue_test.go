@@ -138,7 +138,7 @@ func TestFaults(t *testing.T) {
 		"Items: [{ItemId: a}]\nItems: []":    {2, "Items", "Items appears once"},
 		"Items:\n  - a":                      {2, "Items", "an item is a list of"},
 		"Items:\n  - Product: {code: p}":     {2, "Product", "Product is a value or a list"},
-		"Items:\n  - ItemId: a\n    M: [[]]": {3, "M", "M is a plain list"},
+		"Items:\n  - ItemId: a\n    M: [[]]": {3, "M", "M is a value or a list of values, such as [a, b]"},
 		"Alias: x\nNote: Kunde #12":          {2, "Note", "put the text in quotes"},
 		"Items:\n  - M: [Kunde #12\n    ]":   {2, "M", "put the text in quotes"},
 	} {

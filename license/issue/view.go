@@ -221,7 +221,8 @@ func Revise(f *license.File, r Revision, at int64) (*license.File, error) {
 		return nil, err
 	}
 	return license.Revise(f, license.Change{
-		Alias: r.Alias, ServerUUIDs: r.Servers, Bindings: r.Bindings, Standby: r.Standby, Items: items, Add: r.Add,
+		Alias: visible(r.Alias), ServerUUIDs: r.Servers, Bindings: r.Bindings, Standby: r.Standby,
+		Items: items, Add: r.Add,
 	}, at)
 }
 
