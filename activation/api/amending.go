@@ -205,8 +205,8 @@ func (e *entitlement) allow(a *Amendment) (err error) {
 		return nil
 	}
 	if e.SupportEnd = 0; *a.SupportEnd != "" {
-		if e.SupportEnd, err = license.ParseTime(dayOf(*a.SupportEnd), true); err != nil {
-			return invalid("supportEnd", "supportEnd: %v", err)
+		if e.SupportEnd, err = parseDay("supportEnd", *a.SupportEnd, true); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -16,15 +16,19 @@ func titles(list string) []string { return strings.Split(list, ", ") }
 
 // companyTitles come before "name", which is often that of a person in a table that has both.
 var companyTitles = titles("company, company name, customer name, account name, Firma, Firmenname, Unternehmen, " +
-	"Kundenname, Organisation, société, entreprise, raison sociale, empresa, razón social, azienda, " +
+	"Kundenname, organization, Organisation, société, entreprise, raison sociale, empresa, razón social, azienda, " +
 	"ragione sociale, bedrijf, bedrijfsnaam, 会社名, 顧客名, 公司名称, 客户名称, name, nom, " +
-	"nombre, nome, naam, customer, Kunde, client, cliente, klant")
+	"nombre, nome, naam, customer, Kunde, client, cliente, klant, full name, billing name, buyer")
 
 var (
 	numberField = input.Field{Name: "organization", Label: "Customer number", Titles: titles("customer no, " +
 		"customer id, organization id, account number, Kundennummer, Kundennr, Kdnr, Debitor, numéro client, " +
 		"n° client, code client, número de cliente, código cliente, codice cliente, klantnummer, 顧客番号, " +
 		"顧客コード, 客户编号")}
+	mailField = input.Field{Name: "contacts", Label: "Mail addresses", List: true, Titles: titles("email, " +
+		"email address, mail, mail address, customer email, buyer email, billing email, contact email, " +
+		"E-Mail-Adresse, Mailadresse, courriel, adresse e-mail, correo, correo electrónico, " +
+		"e-mailadres, メール, メールアドレス, 邮箱, 电子邮件")}
 	noteField = input.Field{Name: "note", Label: "Note", Titles: titles("notes, comment, comments, remarks, Notiz, " +
 		"Notizen, Bemerkung, Bemerkungen, Kommentar, remarque, commentaire, nota, notas, observaciones, opmerking, " +
 		"備考, 备注")}
@@ -34,9 +38,7 @@ var (
 var CustomerFields = []input.Field{
 	numberField,
 	{Name: "name", Label: "Name", Titles: companyTitles},
-	{Name: "contacts", Label: "Mail addresses", List: true, Titles: titles("email, email address, mail, " +
-		"mail address, E-Mail-Adresse, Mailadresse, courriel, adresse e-mail, correo, correo electrónico, " +
-		"e-mailadres, メール, メールアドレス, 邮箱, 电子邮件")},
+	mailField,
 	noteField,
 }
 
@@ -44,18 +46,28 @@ var CustomerFields = []input.Field{
 var OrderFields = []input.Field{
 	numberField,
 	{Name: "customer", Label: "Customer name", Titles: companyTitles},
+	mailField,
 	{Name: "template", Label: "Article", Titles: titles("Artikel, artículo, articolo, artigo, SKU, 商品名, 商品")},
 	{Name: "quota", Label: "Quantity", Titles: titles("qty, seats, Menge, Anzahl, quantité, cantidad, quantità, " +
 		"quantidade, aantal, 数量")},
-	{Name: "first day", Label: "First day", Titles: titles("start, start date, valid from, Beginn, gültig ab, " +
+	{Name: "first day", Label: "First day", Titles: titles("start, start date, valid from, starts, " +
+		"starts at, starts on, begin date, effective date, Beginn, gültig ab, " +
 		"début, date de début, inicio, inizio, startdatum, 開始日, 开始日期")},
-	{Name: "last day", Label: "Last day", Titles: titles("end, end date, expiry, valid until, Ende, gültig bis, " +
+	{Name: "last day", Label: "Last day", Titles: titles("end, end date, expiry, valid until, expiry date, " +
+		"expiration, expiration date, expires, expires at, expires on, ends, ends at, ends on, valid to, " +
+		"valid through, Ende, Enddatum, Ablaufdatum, gültig bis, date d'expiration, " +
 		"Ablauf, fin, date de fin, vencimiento, scadenza, einddatum, 終了日, 有効期限, 结束日期")},
 	{Name: "order", Label: "Order number", Titles: titles("order no, order id, Bestellnummer, Bestellnr, " +
 		"Auftragsnummer, Auftragsnr, commande, pedido, ordine, ordernummer, 注文番号, 订单号")},
 	{Name: "license", Label: "License number", Titles: titles("license id, Lizenznummer, Lizenznr")},
 	noteField,
 	{Name: forColumn, Label: "For devices"},
+}
+
+// columnFields are the fields of a table of orders, by the names that refusals of an order give them.
+var columnFields = map[string]string{
+	"name": "customer", "Quota": "quota", "LicenseId": "license",
+	"firstDay": "first day", "Start": "first day", "lastDay": "last day", "Expiry": "last day",
 }
 
 // ImportedColumn is a column of a table, and how it was read.
@@ -65,7 +77,7 @@ type ImportedColumn struct {
 	Field   string `json:"field,omitempty"`   // missing: it is not used
 }
 
-// TableLine is one of the first lines of a table.
+// TableLine is the beginning of a line of a table.
 type TableLine struct {
 	Line int    `json:"line"`
 	Text string `json:"text"`
@@ -104,8 +116,9 @@ func (t *tableKind) read(body []byte, query url.Values) (*input.Table, error) {
 	}
 	table, err := input.ReadTable(body, layout)
 	if fault := (*input.TableError)(nil); errors.As(err, &fault) {
-		row := ImportedRow{Line: fault.Line, problem: problemOf(invalid("rows", "%v", fault.Err))}
-		return nil, row.refusal("nothing was imported")
+		refused := problemOf(invalid("rows", "%v; nothing was imported", fault))
+		refused.Line = fault.Line
+		return nil, refused
 	} else if err != nil {
 		return nil, invalid("rows", "%v; nothing was imported", err)
 	}
@@ -125,8 +138,9 @@ func (t *tableKind) read(body []byte, query url.Values) (*input.Table, error) {
 
 // unusedOf are the titles of the columns that mean nothing here, in lower case.
 func unusedOf(table *input.Table) (unused []string) {
-	for _, c := range table.Columns {
-		if title := strings.ToLower(c.Title); c.Field == "" && title != "" && !slices.Contains(resultColumns, title) {
+	for i, c := range table.Columns {
+		title := strings.ToLower(c.Name(i))
+		if c.Field == "" && c.Title+c.Example != "" && !slices.Contains(resultColumns, title) {
 			unused = append(unused, title)
 		}
 	}
@@ -135,11 +149,25 @@ func unusedOf(table *input.Table) (unused []string) {
 
 // describe adds to a preview how the table was read.
 func (answer *Imported) describe(table *input.Table) {
-	answer.Header = table.Header
+	answer.Header, answer.Top = table.Header, linesOf(table.Top)
 	for _, c := range table.Columns {
 		answer.Columns = append(answer.Columns, ImportedColumn(c))
 	}
-	for _, line := range table.Top {
-		answer.Top = append(answer.Top, TableLine(line))
+}
+
+func linesOf(lines []input.Line) (list []TableLine) {
+	for _, line := range lines {
+		list = append(list, TableLine(line))
 	}
+	return list
+}
+
+// UnusedColumns are, in a preview, the titles of all columns that have values and are not used.
+func (answer *Imported) UnusedColumns() (titles []string) {
+	for i, c := range answer.Columns {
+		if c.Field == "" && c.Example != "" {
+			titles = append(titles, input.Column(c).Name(i))
+		}
+	}
+	return titles
 }

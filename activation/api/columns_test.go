@@ -52,7 +52,7 @@ func TestCustomersByName(t *testing.T) {
 	b.tableOK("customer-import", "organization,name,contacts\n1,Acme,a@example.com\n2,Twin,\n3,Twin,\n")
 	for path, refusals := range map[string]map[string]string{
 		"customer-import": {
-			"Firma\ntwin\n": "2 customers are called", "Titel\n\nFirma;Notiz\nNew\nNEW\n": "line 5: line 4 has",
+			"Firma\ntwin\n": "2 customers are called", "Titel\n\nFirma;Notiz\nNew\nNEW\n": "line 4 has the customer",
 			"Nazwa;Adres\nA;B\n": "a customer has a name",
 		},
 		"customer-import?columns=colour":    {"Firma\nA\n": "organization, name, contacts or note"},

@@ -1,94 +1,20 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	netmail "net/mail"
 	"slices"
 	"strings"
 
-	"muster/activation/store"
 	"muster/internal/input"
-	"muster/internal/web"
 )
 
-// nameIndex finds the customers of rows that have no customer number.
-type nameIndex struct {
-	numbers map[string][]string // by nameKey
-	lines   map[string]int      // by nameKey: the first row of the table without a number
-}
-
-func nameKey(name string) string { return strings.ToLower(strings.Join(strings.Fields(name), " ")) }
-
-func hasNumber(row input.Row) bool {
-	number, _ := row.Cell("organization")
-	return number != ""
-}
-
-// nameIndexOf reads the names of all customers, if a row needs them.
-func nameIndexOf(tx *store.Tx, rows []input.Row) (nameIndex, error) {
-	names := nameIndex{map[string][]string{}, map[string]int{}}
-	if !slices.ContainsFunc(rows, func(row input.Row) bool { return !hasNumber(row) }) {
-		return names, nil
+// customerIn is what a row says of its customer. nameField is the field that has the name.
+func customerIn(row *input.Row, nameField string) *Customer {
+	return &Customer{
+		Organization: row.Text("organization"), Name: row.Text(nameField), Contacts: contactsIn(row.Text("contacts")),
 	}
-	const query = "SELECT organization, doc ->> '$.name' FROM customers ORDER BY id"
-	return names, tx.Each(query, nil, func(scan func(...any) error) error {
-		var number, name string
-		err := scan(&number, &name)
-		names.numbers[nameKey(name)] = append(names.numbers[nameKey(name)], number)
-		return err
-	})
-}
-
-// numberIn is the customer number in a row, or else that of the customer whom a column names, or else "".
-func (n nameIndex) numberIn(row *input.Row, column string) (string, error) {
-	if number, _ := row.Cell("organization"); number != "" {
-		return number, nil
-	}
-	name, _ := row.Cell(column)
-	switch numbers := n.numbers[nameKey(name)]; len(numbers) {
-	case 0:
-		return "", nil
-	case 1:
-		return numbers[0], nil
-	default:
-		return "", invalid("organization", "%d customers are called %q; give the customer number, such as %s",
-			len(numbers), name, web.Joined(numbers[:2], "or"))
-	}
-}
-
-// once refuses the second row of a name without a number: it is not clear whether that is another customer.
-func (n nameIndex) once(row *input.Row, name string) error {
-	if hasNumber(*row) {
-		return nil
-	}
-	if line := n.lines[nameKey(name)]; line > 0 {
-		return invalid("name", "line %d has %q too; remove one of them, or give each a customer number", line, name)
-	}
-	n.lines[nameKey(name)] = row.Line
-	return nil
-}
-
-// customerOfRow is the customer as a row leaves it, and as it was; old is nil for a new one.
-// A column that the table does not have changes nothing.
-func customerOfRow(tx *store.Tx, names nameIndex, row *input.Row) (c Customer, old *Customer, err error) {
-	number, err := names.numberIn(row, "name")
-	if err != nil {
-		return c, nil, err
-	}
-	stored, found, err := customers.One(tx, "organization = ?", number)
-	if c = stored.V; found {
-		old = &stored.V
-	}
-	c.Organization = number
-	for name, to := range map[string]*string{"name": &c.Name, "note": &c.Note} {
-		if text, given := row.Cell(name); given {
-			*to = text
-		}
-	}
-	if contacts, given := row.Cell("contacts"); given {
-		c.Contacts = contactsIn(contacts)
-	}
-	return c, old, err
 }
 
 // contactsIn splits mail addresses at semicolons, line ends and commas. A fault stays for [Customer.check].
@@ -105,30 +31,120 @@ func contactsIn(text string) (contacts []string) {
 	return contacts
 }
 
-func checkCustomerRow(_ *apiRequest, tx *store.Tx, known *knownIDs, row *input.Row) (ImportedRow, error) {
-	c, old, err := customerOfRow(tx, known.names, row)
-	shown := ImportedRow{Name: c.Name, Organization: c.Organization, Contacts: c.Contacts, State: RowNew}
-	if shown.Name == "" {
-		shown.Name = c.Organization
-	}
-	if err == nil && old == nil {
-		err = known.checkOrganization(c.Organization)
-	}
-	if c.Organization == "" {
-		c.Organization = "new" // any valid one: the import makes the number
-	}
-	if err == nil {
-		err = c.check()
-	}
+// customerRow plans a row of a table of customers.
+func (p *importPlan) customerRow(row *input.Row) (ImportedRow, error) {
+	given := customerIn(row, "name")
+	old, err := p.customers.find(given)
+	c := customerAfter(row, given, old)
+	shown := ImportedRow{Name: cmp.Or(c.Name, c.Organization), Organization: c.Organization, Contacts: c.Contacts}
 	if err != nil {
 		return shown, err
 	}
-	if old != nil {
-		if shown.Detail, shown.State = difference(old, &c), RowChanged; shown.Detail == "" {
-			shown.State = RowUnchanged
+	if old != nil && given.Organization == "" && !c.sameName(old) {
+		return shown, invalid("contacts", "customer %s, %q, has this address; "+
+			"give that number to rename the customer, or another number for a new one", old.Organization, old.Name)
+	}
+	if err := p.checkCustomer(c); err != nil {
+		return shown, err
+	}
+	repeated, err := p.claimCustomer(row.Line, c)
+	switch {
+	case err != nil:
+		return shown, err
+	case repeated || old != nil && difference(old, c) == "":
+		shown.State = RowUnchanged
+		return shown, nil
+	case old != nil:
+		shown.State, shown.Detail = RowChanged, difference(old, c)
+	default:
+		shown.State, shown.Detail = RowNew, p.lookalikeOf(c)
+	}
+	p.puts = append(p.puts, plannedCustomer{row.Line, c})
+	return shown, nil
+}
+
+// customerAfter is the customer as a row leaves it. A column that the table does not have changes nothing.
+func customerAfter(row *input.Row, given, old *Customer) *Customer {
+	c := *cmp.Or(old, given)
+	for name, to := range map[string]*string{"name": &c.Name, "note": &c.Note} {
+		if text, has := row.Cell(name); has {
+			*to = text
 		}
 	}
-	return shown, known.names.once(row, c.Name)
+	if _, has := row.Cell("contacts"); has {
+		c.Contacts = given.Contacts
+	}
+	return &c
+}
+
+// checkCustomer checks a customer that is to be stored. It may still lack its number.
+func (p *importPlan) checkCustomer(c *Customer) error {
+	if p.customers.byNumber[c.Organization] == nil {
+		if err := p.ids.checkOrganization(c.Organization); err != nil {
+			return err
+		}
+	}
+	numbered := *c
+	numbered.Organization = cmp.Or(c.Organization, "new") // any valid one
+	return numbered.check()
+}
+
+// lookalikeOf points out that a new customer has the name or the mail address of a known one, "" if not.
+func (p *importPlan) lookalikeOf(c *Customer) string {
+	if c.Organization != "" {
+		return ""
+	}
+	for _, contact := range c.Contacts {
+		if owners := p.customers.byMail[mailKey(contact)]; len(owners) > 0 && owners[0] != c {
+			return fmt.Sprintf("another customer, %q, has this mail address too", owners[0].Name)
+		}
+	}
+	if namesakes := p.customers.byName[nameKey(c.Name)]; len(namesakes) > 0 {
+		return "customer " + namesakes[0].Organization + " has the same name, but not this mail address"
+	}
+	return ""
+}
+
+// identity is what makes two rows the same customer: a number, or else a mail address, or else a name.
+type identity struct{ field, text string }
+
+func identitiesOf(c *Customer) (list []identity) {
+	switch {
+	case c.Organization != "":
+		return []identity{{"organization", c.Organization}}
+	case len(c.Contacts) == 0:
+		return []identity{{"name", nameKey(c.Name)}}
+	}
+	for _, contact := range c.Contacts {
+		list = append(list, identity{"contacts", mailKey(contact)})
+	}
+	return list
+}
+
+// claimCustomer refuses a second row for a customer, which would replace the first one. repeated is true for a
+// harmless copy. Rows that have only a name may be two people, so they are no copies.
+func (p *importPlan) claimCustomer(line int, c *Customer) (repeated bool, err error) {
+	identities := identitiesOf(c)
+	claimed := func(id identity) bool {
+		first, found := p.claims[id]
+		return found && (id.field != "contacts" || c.similarName(first.Customer))
+	}
+	if i := slices.IndexFunc(identities, claimed); i >= 0 {
+		id, first := identities[i], p.claims[identities[i]]
+		if id.field != "name" && difference(first.Customer, c) == "" {
+			return true, nil
+		}
+		return false, repeatedCustomer(id, first)
+	}
+	for _, id := range identities {
+		p.claims[id] = plannedCustomer{line, c}
+	}
+	return false, nil
+}
+
+func repeatedCustomer(id identity, first plannedCustomer) error {
+	return invalid(id.field, "line %d has the customer %q too, as %q; "+
+		"remove one of the rows, or give each its own customer number", first.line, id.text, first.Name)
 }
 
 // difference says what changes of a customer.
@@ -143,22 +159,4 @@ func difference(old, c *Customer) string {
 		}
 	}
 	return strings.Join(changes, ", ")
-}
-
-func writeCustomerRow(x *apiRequest, tx *store.Tx, names nameIndex, row *input.Row) error {
-	c, old, err := customerOfRow(tx, names, row)
-	if err == nil && c.Organization == "" {
-		c.Organization, err = newOrganization(tx)
-	}
-	if err != nil || old != nil && difference(old, &c) == "" {
-		return err
-	}
-	_, err = x.putCustomer(tx, c)
-	return err
-}
-
-// numberedFirst puts the rows with a customer number first, so that no new number is that of a later row.
-func numberedFirst(rows []input.Row) []input.Row {
-	numbered := slices.DeleteFunc(slices.Clone(rows), func(row input.Row) bool { return !hasNumber(row) })
-	return append(numbered, slices.DeleteFunc(slices.Clone(rows), hasNumber)...)
 }

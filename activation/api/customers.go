@@ -149,6 +149,26 @@ func (x *apiRequest) putCustomer(tx *store.Tx, in Customer) (Customer, error) {
 	return put(x, tx, customers, "organization = ?", in.Organization, "customer", &in)
 }
 
+// putNumbered is [apiRequest.putCustomer] for a customer who may need a new number.
+func (x *apiRequest) putNumbered(tx *store.Tx, in Customer) (_ Customer, err error) {
+	if in.Organization == "" {
+		if in.Organization, err = newOrganization(tx); err != nil {
+			return in, err
+		}
+	}
+	return x.putCustomer(tx, in)
+}
+
+// nameByMail calls a customer without a name by the first mail address.
+func (c *Customer) nameByMail() {
+	if c.Name == "" && len(c.Contacts) > 0 {
+		c.Name = c.Contacts[0]
+	}
+}
+
+// isNew reports whether the customer is not stored yet.
+func (c *Customer) isNew() bool { return c.Created.IsZero() }
+
 func removeCustomer(x *apiRequest, tx *store.Tx) error {
 	organization := x.r.PathValue("organization")
 	n, _, err := store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE organization = ?", organization)

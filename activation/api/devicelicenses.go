@@ -265,8 +265,8 @@ func (r *register) plan(e *entitlement, in *NewDeviceLicense, now int64) (next i
 		return next, false, invalid("code", "%v", err)
 	}
 	if in.LastDay != "" {
-		if order.Until, err = license.ParseTime(dayOf(in.LastDay), true); err != nil {
-			return next, false, invalid("lastDay", "lastDay: %v", err)
+		if order.Until, err = parseDay("lastDay", in.LastDay, true); err != nil {
+			return next, false, err
 		}
 	}
 	f, err := e.Draft(now)
@@ -307,7 +307,7 @@ func (x *apiRequest) addDeviceLicense(tx *store.Tx, row *store.Row[entitlement],
 		entitlements.Put(tx, row),
 		x.record(tx, "license.device", e.License, nil, l.view(nil)),
 		x.tell(tx, outbox.DeviceLicensed, e, "has a new device license"),
-		x.tellIfStopped(tx),
+		x.tellIfStopped(tx, e.DeviceStock()),
 	)
 }
 
@@ -367,7 +367,7 @@ func (x *apiRequest) checkPace(tx *store.Tx, r *register) error {
 	if len(x.opened) == 0 { // the vendor's staff
 		return nil
 	}
-	limit, err := signer.LimitOf(tx, x.unix())
+	limit, err := signer.LimitOf(tx, signer.General, x.unix())
 	most := int(max(1, limit.Hourly/customerShare))
 	if err == nil && len(r.rows) >= most && r.rows[len(r.rows)-most].V.Issued > x.unix()-3600 {
 		err = web.Refuse(http.StatusTooManyRequests, "too-many",

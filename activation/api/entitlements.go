@@ -1,8 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"muster/activation/access"
 	"muster/activation/store"
@@ -57,7 +59,15 @@ func (x *apiRequest) entitlementFilter() (search string, f filter, err error) {
 	default:
 		return "", f, web.BadParameter("show", show, "expiring or unactivated")
 	}
-	return q.Get("search"), f, nil
+	if search = strings.TrimSpace(q.Get("search")); !strings.Contains(search, "@") {
+		return q.Get("search"), f, nil
+	}
+	// The search table of entitlements has no mail addresses, and an order number may have an @ too.
+	byMail := mailFilter(search)
+	f.and("id IN (SELECT id FROM entitlements WHERE organization IN (SELECT organization FROM customers WHERE "+
+		byMail.String()+") UNION SELECT rowid FROM entitlement_search WHERE entitlement_search MATCH ?)",
+		append(byMail.args, cmp.Or(matching(search), `""`))...)
+	return "", f, nil
 }
 
 // entitlementRows are entitlements that a search and a filter find, newest first.

@@ -33,7 +33,7 @@ const localToken = "the-machines-own"
 // bed is an API over a real store, with its key unlocked and something to sell.
 type bed struct {
 	*Server
-	t                *testing.T
+	t                testing.TB
 	dir              string
 	now              time.Time
 	code             string
@@ -41,7 +41,7 @@ type bed struct {
 	log              bytes.Buffer
 }
 
-func newBed(t *testing.T) *bed {
+func newBed(t testing.TB) *bed {
 	t.Helper()
 	b := &bed{t: t, dir: t.TempDir(), now: time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC), code: "open-sesame"}
 	s, _, err := store.Open(b.dir)

@@ -1,18 +1,14 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"muster/activation/access"
-	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/input"
 	"muster/internal/web"
@@ -27,7 +23,10 @@ type Imported struct {
 	Unchanged int           `json:"unchanged"`
 	Refused   int           `json:"refused,omitempty"` // with dryRun; otherwise nothing is imported then
 	Unused    []string      `json:"unused,omitempty"`  // columns that mean nothing here
+	Skipped   []TableLine   `json:"skipped,omitempty"` // totals and footers
 	List      []ImportedRow `json:"list,omitempty"`    // with dryRun
+	// Doubts are, with dryRun, columns that may have been misunderstood. The import then needs the parameter columns.
+	Doubts []string `json:"doubts,omitempty"`
 
 	// How the table was read, with dryRun. The parameters header and columns choose otherwise.
 	Header  int              `json:"header,omitempty"` // line of the titles; missing: there is none
@@ -52,11 +51,27 @@ type ImportedRow struct {
 	Name   string   `json:"name"` // of the customer
 	State  RowState `json:"state"`
 	Detail string   `json:"detail,omitempty"` // what changes, or why the row is refused
+	Column string   `json:"column,omitempty"` // title of the column that is refused
 
-	Organization string   `json:"organization,omitempty"` // missing: the import makes one
-	Contacts     []string `json:"contacts,omitempty"`     // of the customer
+	Organization string        `json:"organization,omitempty"` // missing: the import makes one
+	Contacts     []string      `json:"contacts,omitempty"`     // of the customer
+	Sale         *ImportedSale `json:"sale,omitempty"`         // in a table of orders
 
 	problem *web.Problem
+}
+
+func (answer *Imported) add(row ImportedRow) {
+	answer.List = append(answer.List, row)
+	switch row.State {
+	case RowNew:
+		answer.New++
+	case RowChanged:
+		answer.Changed++
+	case RowUnchanged:
+		answer.Unchanged++
+	case RowRefused:
+		answer.Refused++
+	}
 }
 
 func (s *Server) importRoutes() []route {
@@ -74,25 +89,22 @@ func (s *Server) importRoutes() []route {
 	}
 }
 
-// tableKind is what rows become. check says what is to be done with one, and writes nothing;
-// write does it.
+// tableKind is what rows become.
 type tableKind struct {
 	fields []input.Field
-	order  func([]input.Row) []input.Row // in which they are written
-	check  func(x *apiRequest, tx *store.Tx, known *knownIDs, row *input.Row) (ImportedRow, error)
-	write  func(x *apiRequest, tx *store.Tx, names nameIndex, row *input.Row) error
+	row    func(*importPlan, *input.Row) (ImportedRow, error) // adds a row to the plan
 }
 
 var (
-	customerTable    = tableKind{CustomerFields, numberedFirst, checkCustomerRow, writeCustomerRow}
-	entitlementTable = tableKind{OrderFields, slices.Clone[[]input.Row], checkEntitlementRow, writeEntitlementRow}
+	customerTable    = tableKind{CustomerFields, (*importPlan).customerRow}
+	entitlementTable = tableKind{OrderFields, (*importPlan).orderRow}
 )
 
 const (
 	// ImportRowsMax bounds a table, and with it the time for which other changes wait.
 	ImportRowsMax = 10_000
-	// importTimeMax replaces the server's time limit for an answer.
-	importTimeMax = 10 * time.Minute
+	// ImportTimeMax replaces the server's time limit for an answer.
+	ImportTimeMax = 10 * time.Minute
 )
 
 // importTable checks all rows, then writes them in one transaction. Other changes wait only for the second step.
@@ -120,21 +132,39 @@ func (x *apiRequest) importTable(t *tableKind) (err error) {
 			return err
 		}
 	}
-	answer, err := x.check(t, table.Rows)
+	var p *importPlan
+	err = x.Store.Read(x.r.Context(), func(tx *store.Tx) (err error) {
+		p, err = x.plan(tx, t, table)
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	answer.Unused = unusedOf(table)
 	if dry {
-		answer.describe(table)
-		return web.WriteJSON(x.w, http.StatusOK, answer)
+		p.answer.describe(table)
+		return web.WriteJSON(x.w, http.StatusOK, p.answer)
 	}
-	if i := slices.IndexFunc(answer.List, func(r ImportedRow) bool { return r.State == RowRefused }); i >= 0 {
-		return answer.List[i].refusal("nothing was imported")
+	if err := p.refusal(); err != nil {
+		return err
 	}
-	answer.List = nil
-	web.AnswerWithin(x.w, importTimeMax)
-	return x.commit(key, func(tx *store.Tx) (any, error) { return answer, x.write(tx, t, t.order(table.Rows)) })
+	web.AnswerWithin(x.w, ImportTimeMax)
+	return x.commit(key, func(tx *store.Tx) (any, error) { return x.writePlan(tx, t, p) })
+}
+
+// writePlan writes a plan. It plans again if the store has changed since, such as by an import of the same table.
+func (x *apiRequest) writePlan(tx *store.Tx, t *tableKind, p *importPlan) (*Imported, error) {
+	version, err := storeVersion(tx)
+	if err == nil && version != p.version {
+		p, err = x.plan(tx, t, p.table)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := p.refusal(); err != nil {
+		return nil, err
+	}
+	p.answer.List = nil
+	return &p.answer, p.write(tx)
 }
 
 // repeatImport answers an import that was made before under this key. It precedes the check of the rows,
@@ -175,164 +205,24 @@ func (x *apiRequest) dryRun() (bool, error) {
 	}
 }
 
+// refuse marks a row as refused, and finds the column that the error is about.
+func (r *ImportedRow) refuse(table *input.Table, err error) {
+	r.State, r.problem = RowRefused, problemOf(err)
+	r.Detail = r.problem.Detail
+	r.Column = cmp.Or(table.Title(r.problem.Field), table.Title(columnFields[r.problem.Field]))
+}
+
 // refusal is the answer to an import that one row makes impossible.
 func (r *ImportedRow) refusal(outcome string) *web.Problem {
 	refused := *r.problem
-	refused.Line, refused.Detail = r.Line, fmt.Sprintf("line %d: %s; %s", r.Line, r.problem.Detail, outcome)
+	refused.Line, refused.Detail = r.Line, fmt.Sprintf("line %d: %s; %s", r.Line, r.Reason(), outcome)
 	return &refused
 }
 
-// check looks at all rows as they would be written.
-func (x *apiRequest) check(t *tableKind, rows []input.Row) (*Imported, error) {
-	answer := &Imported{Rows: len(rows), List: []ImportedRow{}}
-	count := map[RowState]*int{RowNew: &answer.New, RowChanged: &answer.Changed, RowUnchanged: &answer.Unchanged, RowRefused: &answer.Refused}
-	err := x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
-		known, err := knownIDsOf(tx, rows)
-		if err != nil {
-			return err
-		}
-		ids := map[string]int{} // of licenses, by the line that has them
-		for i := range rows {
-			row, err := t.check(x, tx, known, &rows[i])
-			if id, _ := rows[i].Cell("license"); err == nil && id != "" && row.State == RowNew {
-				if line := ids[id]; line > 0 {
-					err = conflict("line %d has the license id %q too; leave one out to have it made", line, id)
-				}
-				ids[id] = rows[i].Line
-			}
-			if err != nil {
-				p := problemOf(err)
-				if p.Status >= http.StatusInternalServerError {
-					return err
-				}
-				row.State, row.Detail, row.problem = RowRefused, p.Detail, p
-			}
-			row.Line = rows[i].Line
-			*count[row.State]++
-			answer.List = append(answer.List, row)
-		}
-		return nil
-	})
-	return answer, err
-}
-
-// write writes all rows. One can fail although it was checked: the store may have changed since.
-func (x *apiRequest) write(tx *store.Tx, t *tableKind, rows []input.Row) error {
-	names, err := nameIndexOf(tx, rows)
-	if err != nil {
-		return err
+// Reason is the detail of a row, with the column that it is about.
+func (r ImportedRow) Reason() string {
+	if r.Column == "" {
+		return r.Detail
 	}
-	for i := range rows {
-		if err := t.write(x, tx, names, &rows[i]); err != nil {
-			failed := ImportedRow{Line: rows[i].Line, problem: problemOf(err)}
-			refusal := failed.refusal("no row was imported; mend this one, and send the table again")
-			return errors.Join(refusal, err) // the log has the cause
-		}
-	}
-	x.location = "" // that of the last row
-	return nil
-}
-
-// orderOf is the order that a row stands for.
-func orderOf(names nameIndex, row *input.Row) (*Order, error) {
-	cell := func(name string) string {
-		text, _ := row.Cell(name)
-		return text
-	}
-	number, err := names.numberIn(row, "customer")
-	if err != nil {
-		return nil, err
-	}
-	if number == "" && cell("customer") == "" {
-		return nil, invalid("organization", "the row has no customer; give a customer number or a name")
-	}
-	if number == "" {
-		return nil, invalid("organization", "no customer is called %q; import the customers first", cell("customer"))
-	}
-	in := &Order{
-		Customer: Customer{Organization: number}, Template: cell("template"),
-		FirstDay: dayOf(cell("first day")), LastDay: dayOf(cell("last day")),
-		Order: cell("order"), License: cell("license"), Note: cell("note"),
-	}
-	if in.Devices = strings.EqualFold(cell(forColumn), forDevices); !in.Devices && cell(forColumn) != "" {
-		return nil, invalid(forColumn, "for: %q is not known; write devices, or leave it empty", cell(forColumn))
-	}
-	if quota := cell("quota"); quota != "" {
-		n, err := input.Whole(quota)
-		if err != nil {
-			return nil, invalid("quota", "quota: %v", err)
-		}
-		in.Terms = signer.Terms{"Quota": strconv.FormatUint(n, 10)}
-	}
-	return in, nil
-}
-
-func checkEntitlementRow(x *apiRequest, tx *store.Tx, known *knownIDs, row *input.Row) (ImportedRow, error) {
-	in, err := orderOf(known.names, row)
-	if err != nil {
-		name, _ := row.Cell("customer")
-		return ImportedRow{Name: name}, err
-	}
-	shown := ImportedRow{Name: in.Customer.Organization, State: RowNew}
-	customer, found, err := customers.One(tx, "organization = ?", in.Customer.Organization)
-	switch {
-	case err != nil:
-		return shown, err
-	case !found:
-		if err := known.checkOrganization(in.Customer.Organization); err != nil {
-			return shown, err
-		}
-		return shown, invalid("organization", "there is no customer %q; import the customers first", in.Customer.Organization)
-	}
-	shown.Name, shown.Organization, shown.Contacts = customer.V.Name, customer.V.Organization, customer.V.Contacts
-	same, err := isThere(tx, in)
-	if same {
-		shown.State = RowUnchanged
-	}
-	if err != nil || same {
-		return shown, err
-	}
-	e, err := x.ordered(tx, in, customer.V.Organization)
-	if err != nil {
-		return shown, err
-	}
-	notes := e.warnings(x.unix())
-	if in.Order != "" {
-		other, err := known.soldAs(tx, customer.V.Organization, in.Order)
-		if err != nil {
-			return shown, err
-		}
-		if other != "" {
-			notes = append(notes, "order "+in.Order+" was sold already, as license "+other+"; this sells one more")
-		}
-	}
-	shown.Detail = strings.Join(notes, "; ")
-	return shown, known.checkLicense(in.License) // there is none with this very id
-}
-
-// isThere reports whether a row is an entitlement that was exported and did not change since.
-func isThere(tx *store.Tx, in *Order) (bool, error) {
-	if in.License == "" {
-		return false, nil
-	}
-	row, found, err := entitlements.One(tx, "license = ?", in.License)
-	if err != nil || !found {
-		return false, err
-	}
-	e := row.V
-	return e.Organization == in.Customer.Organization && e.Items[0]["Quota"] == in.Terms["Quota"] && lastDay(e.Expires) == in.LastDay &&
-		(in.FirstDay == "" || dayOf(e.Items[0]["Start"]) == in.FirstDay) &&
-		e.Template == in.Template && e.Order == in.Order && e.Note == in.Note, nil
-}
-
-func writeEntitlementRow(x *apiRequest, tx *store.Tx, names nameIndex, row *input.Row) error {
-	in, err := orderOf(names, row)
-	if err != nil {
-		return err
-	}
-	if same, err := isThere(tx, in); err != nil || same {
-		return err
-	}
-	_, err = x.order(tx, in)
-	return err
+	return fmt.Sprintf("column %q: %s", r.Column, r.Detail)
 }

@@ -17,7 +17,7 @@ import (
 // Order makes an entitlement: of a template, of items, or of a template with changes.
 type Order struct {
 	// Customer is found by the organization, and made if it is not there. Without an
-	// organization a new one is made.
+	// organization it is found by its mail address, or else made.
 	Customer Customer `json:"customer"`
 	Template string   `json:"template,omitempty"`
 	// Terms are for all items, such as {"Quota": 50}; Items are changes of the template's
@@ -43,15 +43,17 @@ type Order struct {
 const day = 86400 // seconds
 
 func makeEntitlement(x *apiRequest, tx *store.Tx, in Order) (Entitlement, error) {
-	return x.order(tx, &in)
+	customer, err := x.customerOfOrder(tx, &in.Customer)
+	if err != nil {
+		return Entitlement{}, err
+	}
+	made, err := x.sell(tx, &in, &customer)
+	made.Warnings = append(made.Warnings, customer.ignored(&in.Customer)...)
+	return made, err
 }
 
-// order makes an entitlement, as part of a change.
-func (x *apiRequest) order(tx *store.Tx, in *Order) (made Entitlement, err error) {
-	customer, err := x.customerOfOrder(tx, in.Customer)
-	if err != nil {
-		return made, err
-	}
+// sell makes the entitlement of an order for a stored customer, as part of a change.
+func (x *apiRequest) sell(tx *store.Tx, in *Order, customer *Customer) (made Entitlement, err error) {
 	e, err := x.ordered(tx, in, customer.Organization)
 	if err != nil {
 		return made, err
@@ -98,22 +100,37 @@ func (x *apiRequest) ordered(tx *store.Tx, in *Order, organization string) (enti
 }
 
 // customerOfOrder returns the customer of an order. An existing one is not changed.
-func (x *apiRequest) customerOfOrder(tx *store.Tx, in Customer) (Customer, error) {
-	if in.Organization != "" {
-		row, found, err := customers.One(tx, "organization = ?", in.Organization)
-		if err != nil || found {
-			return row.V, err
+func (x *apiRequest) customerOfOrder(tx *store.Tx, in *Customer) (Customer, error) {
+	if strings.Contains(in.Organization, "@") { // many shops know their customers by that alone
+		if !in.HasMail(in.Organization) {
+			in.Contacts = append(in.Contacts, in.Organization)
 		}
-		if in.Name == "" {
-			return in, invalid("customer.name", "there is no customer %q yet; give a name to make one", in.Organization)
-		}
-	} else {
-		var err error
-		if in.Organization, err = newOrganization(tx); err != nil {
-			return in, err
-		}
+		in.Organization = ""
 	}
-	return x.putCustomer(tx, in)
+	if in.Organization == "" {
+		return x.customerByMail(tx, *in)
+	}
+	row, found, err := customers.One(tx, "organization = ?", in.Organization)
+	if err != nil || found {
+		return row.V, err
+	}
+	if in.Name == "" {
+		return *in, invalid("customer.name", "there is no customer %q yet; give a name to make one", in.Organization)
+	}
+	return x.putCustomer(tx, *in)
+}
+
+// customerByMail finds a customer without a number by mail address, or makes a new one.
+func (x *apiRequest) customerByMail(tx *store.Tx, in Customer) (Customer, error) {
+	candidates, err := directoryOf(tx, mailFilter(in.Contacts[:min(len(in.Contacts), contactsMax)]...))
+	if err != nil {
+		return in, err
+	}
+	if c := candidates.withMail(&in); c != nil {
+		return *c, nil
+	}
+	in.nameByMail()
+	return x.putNumbered(tx, in)
 }
 
 // templateOfOrder finds a template by its name. An order without one gets an empty template with the server's defaults.
@@ -208,10 +225,20 @@ func merged(items, changes []signer.Terms, all signer.Terms) (list []signer.Term
 // dayOf is the last day of something as a day, also where a shop writes its midnight: that
 // is no moment at which it ends. Another text is left to its reader.
 func dayOf(text string) string {
-	if day, err := input.Day(text); err == nil {
+	if day, err := input.DayOrMidnight(text); err == nil {
 		return day
 	}
 	return issue.SpelledTime(text)
+}
+
+// parseDay reads a day or a moment in a field of a request. A last day gives the moment at which it is over.
+func parseDay(field, text string, last bool) (int64, error) {
+	at, err := license.ParseTime(dayOf(text), last)
+	if err != nil {
+		_, why := input.Day(text)
+		return 0, invalid(field, "%s: %v", field, why)
+	}
+	return at, nil
 }
 
 // date says when items start and expire that don't say it, and when support ends.
@@ -219,12 +246,15 @@ func (e *entitlement) date(in *Order, t *Template) error {
 	start := e.Created
 	if in.FirstDay != "" {
 		var err error
-		if start, err = license.ParseTime(dayOf(in.FirstDay), false); err != nil {
-			return invalid("firstDay", "firstDay: %v", err)
+		if start, err = parseDay("firstDay", in.FirstDay, false); err != nil {
+			return err
 		}
 	}
 	lasting := func(months, days int) string { return lastDay(laterEnd(start/day*day, months, days)) }
 	last := dayOf(in.LastDay)
+	if _, err := parseDay("lastDay", last, true); err != nil && last != "" {
+		return err
+	}
 	if last == "" && t.Trial && t.Months+t.Days > 0 {
 		last = license.FormatTime(later(start, t.Months, t.Days)) // whole days [FILE-4]
 	}
@@ -253,8 +283,6 @@ func (e *entitlement) date(in *Order, t *Template) error {
 		return nil
 	}
 	var err error
-	if e.SupportEnd, err = license.ParseTime(support, true); err != nil {
-		return invalid("supportEnd", "supportEnd: %v", err)
-	}
-	return nil
+	e.SupportEnd, err = parseDay("supportEnd", support, true)
+	return err
 }

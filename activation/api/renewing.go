@@ -76,7 +76,7 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 	if err != nil {
 		return nil, err
 	}
-	limit, err := signer.LimitOf(tx, x.unix())
+	limit, err := signer.LimitOf(tx, signer.General, x.unix())
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func problemOfLicense(license string, err error) error {
 
 // due are the entitlements to renew.
 func (in *Renewal) due(x *apiRequest, tx *store.Tx) ([]store.Row[entitlement], error) {
-	until, err := parseDay("until", in.Until)
+	until, err := parseDay("until", in.Until, true)
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +165,7 @@ func (in *Renewal) choose(f *filter) {
 // leftOut are entitlements that end until then and are not renewed, with the reason: trials,
 // suspended ones, drafts, those that ended in the last year, and those without an end.
 func (in *Renewal) leftOut(x *apiRequest, tx *store.Tx) ([]NotRenewed, error) {
-	until, err := parseDay("until", in.Until)
+	until, err := parseDay("until", in.Until, true)
 	if err != nil {
 		return nil, err
 	}

@@ -154,6 +154,10 @@ func (x *apiRequest) logged(err error) *web.Problem {
 			"a request failed; if it lasts, please report this line as a bug",
 			"method", x.r.Method, "path", x.r.URL.Path, "error", err)
 	}
+	if x.route.Needs == codeHolder && (p.Kind() == signer.KindLocked || p.Kind() == signer.KindStopped) {
+		return web.Refuse(p.Status, p.Kind(), "your vendor can't issue licenses at the moment; "+
+			"your purchase and your code stay valid, so try again later, or ask your vendor")
+	}
 	return p
 }
 

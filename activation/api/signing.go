@@ -84,12 +84,12 @@ func (x *apiRequest) sign(
 		return nil, err
 	}
 	view := f.view()
-	return &view, x.tellIfStopped(tx)
+	return &view, x.tellIfStopped(tx, signer.General)
 }
 
-// tellIfStopped tells the vendor if the last signature has stopped the signer.
-func (x *apiRequest) tellIfStopped(tx *store.Tx) error {
-	limit, err := signer.LimitOf(tx, x.unix())
+// tellIfStopped tells the vendor if the last signature has emptied its stock.
+func (x *apiRequest) tellIfStopped(tx *store.Tx, stock signer.Stock) error {
+	limit, err := signer.LimitOf(tx, stock, x.unix())
 	if err != nil || !limit.Stopped {
 		return err
 	}

@@ -12,7 +12,6 @@ import (
 	"muster/activation/store"
 	"muster/internal/chain"
 	"muster/internal/web"
-	"muster/license"
 )
 
 // Summary is how things stand: what wants attention, and how much there is.
@@ -110,6 +109,9 @@ type SignerState struct {
 	Hourly  int64        `json:"hourly"`  // signatures an hour that are usual
 	Left    int64        `json:"left"`    // of them, now
 	Keys    []SigningKey `json:"keys"`    // the current one first
+	// Paid device licenses have a limit of their own. Stopped is true if either limit was reached.
+	DevicesHourly int64 `json:"devicesHourly"`
+	DevicesLeft   int64 `json:"devicesLeft"`
 }
 
 // SigningKey is a signing key of the vendor.
@@ -122,26 +124,24 @@ type SigningKey struct {
 }
 
 func (s *Server) signerState(tx *store.Tx) (state SignerState, err error) {
-	limit, err := signer.LimitOf(tx, s.unix())
+	limit, err := signer.LimitOf(tx, signer.General, s.unix())
 	if err != nil {
 		return state, err
 	}
-	state = SignerState{Locked: !s.Signer.Ready(), Stopped: limit.Stopped, Hourly: limit.Hourly, Left: int64(limit.Left), Keys: []SigningKey{}}
+	devices, err := signer.LimitOf(tx, signer.PaidDevices, s.unix())
+	if err != nil {
+		return state, err
+	}
+	state = SignerState{
+		Locked: !s.Signer.Ready(), Stopped: limit.Stopped || devices.Stopped, Keys: []SigningKey{},
+		Hourly: limit.Hourly, Left: int64(limit.Left), DevicesHourly: devices.Hourly, DevicesLeft: int64(devices.Left),
+	}
 	state.Ready = !state.Locked && !state.Stopped
 	keys, err := signer.Keys(tx)
 	for _, k := range keys {
 		state.Keys = append(state.Keys, SigningKey{k.ID, k.Vendor, k.Public, web.UnixTime(k.Created), k.Private == ""})
 	}
 	return state, err
-}
-
-// parseDay reads a last day: the moment at which it is over.
-func parseDay(field, text string) (int64, error) {
-	at, err := license.ParseTime(dayOf(text), true)
-	if err != nil {
-		return 0, invalid(field, "%s: %v", field, err)
-	}
-	return at, nil
 }
 
 // sweepEvery is how often licenses are looked for that expire.

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"muster/activation/store"
-	"muster/internal/input"
 	"muster/internal/web"
 )
 
@@ -68,36 +67,12 @@ func (x *apiRequest) asTable() bool {
 	return format == "csv" || format == "spreadsheet" || format == "spreadsheet-raw"
 }
 
-// knownIDs are what the rows of a table are checked against.
-type knownIDs struct {
-	names nameIndex
-	// The ids that a spreadsheet takes for numbers, by what it writes in their place: 123 for 00123, and 100000 for 1E5.
-	organizations, licenses map[string]string
-	orders                  map[string]map[string]string // by organization; see soldAs
-}
+// knownIDs are the ids that a spreadsheet takes for numbers, by what it writes in their place: 123 for 00123, and
+// 100000 for 1E5.
+type knownIDs struct{ organizations, licenses map[string]string }
 
-// soldAs is the newest license that a customer bought with an order number, "" for none.
-func (t *knownIDs) soldAs(tx *store.Tx, organization, order string) (string, error) {
-	orders, known := t.orders[organization]
-	if known {
-		return orders[order], nil
-	}
-	orders = map[string]string{}
-	t.orders[organization] = orders // read once for all rows
-	err := tx.Each("SELECT doc ->> '$.order', license FROM entitlements WHERE organization = ? AND doc ->> '$.order' <> '' ORDER BY id", []any{organization}, func(scan func(...any) error) error {
-		var of, license string
-		err := scan(&of, &license)
-		orders[of] = license
-		return err
-	})
-	return orders[order], err
-}
-
-func knownIDsOf(tx *store.Tx, rows []input.Row) (t *knownIDs, err error) {
-	t = &knownIDs{orders: map[string]map[string]string{}}
-	if t.names, err = nameIndexOf(tx, rows); err != nil {
-		return t, err
-	}
+func knownIDsOf(tx *store.Tx) (t *knownIDs, err error) {
+	t = new(knownIDs)
 	if t.organizations, err = numbersIn(tx, "SELECT organization FROM customers WHERE organization GLOB '[-0-9]*'"); err != nil {
 		return t, err
 	}

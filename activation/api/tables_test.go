@@ -26,7 +26,7 @@ func (b *bed) table(path, text string) *httptest.ResponseRecorder {
 func TestTables(t *testing.T) {
 	b := newBed(t)
 	for text, want := range map[string]string{
-		"organization,name,contacts\n1,Acme,ann@example.com\n2,,\n": "line 3: a customer has a name",
+		"organization,name,contacts\n1,Acme,ann@example.com\n2,,\n": `line 3: column \"name\": a customer has a name`,
 		"organization,name\n1,Acme,x\n":                             "stands in a column without a name",
 		"organization,colour\n9,red\n":                              "a customer has a name",
 		"":                                                          "the table is empty",

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"muster/activation"
 	"muster/activation/api"
@@ -83,6 +84,9 @@ func Add(root *cobra.Command, began func()) {
 		for i := range g.verbs {
 			parent.AddCommand(g.verbs[i].command(began))
 		}
+		if what, ok := tables[g.use]; ok {
+			parent.AddCommand(importCommand(g.use, what, began))
+		}
 		root.AddCommand(parent)
 	}
 	for i := range single {
@@ -108,12 +112,16 @@ func (v *verb) command(began func()) *cobra.Command {
 	if v.trust {
 		a.trust.Add(f)
 	}
+	a.addFlags(f)
+	return c
+}
+
+func (a *connection) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&a.URL, "url", "", "address of the staff's port (MUSTER_VENDOR_URL; default: the one in the data directory)")
 	f.StringVar(&a.Token, "token", "", "API token (MUSTER_VENDOR_TOKEN; default: the machine's own token in the data directory)")
 	f.StringVar(&a.CA, "ca", "", "PEM file with the certificate to trust (MUSTER_VENDOR_CA)")
 	f.StringVar(&a.Data, "data", DataDefault, "data directory of a server on this machine (MUSTER_VENDOR_DATA)")
 	f.BoolVar(&a.json, "json", false, "print the server's answer as JSON")
-	return c
 }
 
 // run makes the request and prints the answer.

@@ -8,7 +8,7 @@ import (
 )
 
 var queryUsage = map[string]string{
-	"search":       "words that begin with these, such as a name, an id or a server UUID",
+	"search":       "words that begin with these, such as a name, a mail address, an id or a server UUID",
 	"state":        "draft, active, suspended, revoked or ended",
 	"show":         "expiring or unactivated",
 	"fit":          "full, outgrows, unused, fits or unknown",
@@ -84,7 +84,7 @@ var groups = []group{
 			method: "POST", path: "entitlements", check: sameCustomer, note: noteUnbound, fields: []field{
 				{"organization", "customer.organization", text, "id of the customer's organization"},
 				{"name", "customer.name", text, "name of a new customer"},
-				{"contact", "customer.contacts", list, "mail address of a new customer (repeatable)"},
+				{"contact", "customer.contacts", list, "mail address; it finds the customer if you give no id (repeatable)"},
 				{"template", "template", text, "template"},
 				quota,
 				{"items", "items", items, "YAML file with further or changed Items"},

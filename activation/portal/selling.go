@@ -1,13 +1,10 @@
 package portal
 
 import (
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"muster/activation/access"
@@ -173,92 +170,6 @@ func (x *pageRequest) setSold(license string, maxAge int) {
 	http.SetCookie(x.W, &http.Cookie{
 		Name: web.CookieName(x.R, soldCookie), Value: license, Path: web.CookiePath(x.R), MaxAge: maxAge, HttpOnly: true, Secure: web.IsSecure(x.R), SameSite: http.SameSiteStrictMode,
 	})
-}
-
-// chosenCustomer is what choiceOf has made.
-var chosenCustomer = regexp.MustCompile(`^(.*) \(([^()]+)\)$`)
-
-// customerID is what an id of a customer looks like.
-var customerID = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
-
-// buyer is the customer that one field names: one of the list, an id, or a name. A name that no customer has makes a
-// new one.
-func (x *pageRequest) buyer(form url.Values) (c api.Customer, err error) {
-	text := strings.TrimSpace(form.Get("customer"))
-	problem := func(format string, args ...any) error {
-		return pages.Problem(http.StatusUnprocessableEntity, "invalid", "customer.name", fmt.Sprintf(format, args...))
-	}
-	if text == "" {
-		return c, problem("Say who buys the license.")
-	}
-	id, name := text, ""
-	if chosen := chosenCustomer.FindStringSubmatch(text); chosen != nil {
-		id, name = chosen[2], chosen[1]
-	}
-	switch known, err := x.customerWith(id); {
-	case err != nil:
-		return c, err
-	case known == nil:
-	case name == "" || strings.EqualFold(known.Name, name):
-		return api.Customer{Organization: id}, nil
-	default:
-		return c, problem("The customer with the id %s is called %s. Choose one of the list.", id, known.Name)
-	}
-	switch same, err := x.customersCalled(text); {
-	case err != nil:
-		return c, err
-	case len(same) > 1:
-		return c, problem("More than one customer is called %s. Choose one of the list.", same[0].Name)
-	case len(same) == 1:
-		return api.Customer{Organization: same[0].Organization}, nil
-	}
-	c = api.Customer{Name: text}
-	for contact := range strings.FieldsFuncSeq(form.Get("contact"), func(r rune) bool { return strings.ContainsRune(";, ", r) }) {
-		c.Contacts = append(c.Contacts, contact)
-	}
-	return c, nil
-}
-
-// knownCustomer is the id of the customer that the field names, which has to be there already.
-func (x *pageRequest) knownCustomer(form url.Values) (string, error) {
-	c, err := x.buyer(form)
-	if err == nil && c.Organization == "" {
-		err = pages.Problem(http.StatusUnprocessableEntity, "invalid", "customer.name", fmt.Sprintf("No customer is called %s. Choose one of the list.", c.Name))
-	}
-	return c.Organization, err
-}
-
-// customerWith is the customer with an id, nil for none.
-func (x *pageRequest) customerWith(id string) (*api.Customer, error) {
-	if !customerID.MatchString(id) {
-		return nil, nil
-	}
-	c := new(api.Customer)
-	err := x.api.Get(pages.At("customers", id), c)
-	if p := pages.ProblemIn(err); p != nil && p.Status == http.StatusNotFound {
-		return nil, nil
-	}
-	return c, err
-}
-
-// customersCalled are the customers of exactly this name, in any case: a search finds them among
-// others, which may be many.
-func (x *pageRequest) customersCalled(name string) (same []api.Customer, err error) {
-	for before := ""; ; {
-		var found api.CustomerList
-		if err := x.api.Get("customers"+pages.Query("search", name, "limit", "1000", "before", before), &found); err != nil {
-			return nil, err
-		}
-		for _, known := range found.Customers {
-			if strings.EqualFold(known.Name, name) {
-				same = append(same, known)
-			}
-		}
-		if found.Next == 0 || len(same) > 1 {
-			return same, nil
-		}
-		before = strconv.FormatInt(found.Next, 10)
-	}
 }
 
 // handOver is how the customer gets a license that was just sold.

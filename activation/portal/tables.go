@@ -116,7 +116,7 @@ func (x *pageRequest) sendTable(file []byte) (err error) {
 		return err
 	}
 	if message.Key != "" {
-		return x.Done(kind.Name, web.Plural(preview.Rows, "row is", "rows are")+" imported.")
+		return x.Done(kind.Name, preview.outcome())
 	}
 	if preview.Text, err = input.Prose(file); err != nil {
 		return err
@@ -124,6 +124,15 @@ func (x *pageRequest) sendTable(file []byte) (err error) {
 	preview.Seen = preview.choice().Encode()
 	preview.shorten()
 	return x.tables(preview)
+}
+
+// outcome says what an import did.
+func (p *importPreview) outcome() string {
+	text := web.Plural(p.New+p.Changed, "row is", "rows are") + " imported."
+	if p.Unchanged > 0 {
+		text += " " + web.Plural(p.Unchanged, "row was", "rows were") + " there already."
+	}
+	return text
 }
 
 // choice is the header and the columns of this preview, in the form of choiceIn.

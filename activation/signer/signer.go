@@ -16,6 +16,12 @@ import (
 	"muster/license/issue"
 )
 
+// The kinds of problem with which the signer refuses. Their texts are for the vendor's staff.
+const (
+	KindLocked  = "signer-locked"
+	KindStopped = "signer-stopped"
+)
+
 // Signer holds the open signing key. Any goroutine may use it.
 type Signer struct {
 	mutex sync.RWMutex
@@ -51,7 +57,7 @@ func (s *Signer) Sign(tx *store.Tx, o *Order) (*license.File, []byte, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	text, err := s.sign(tx, o, f, nil)
+	text, err := s.sign(tx, General, o, f, nil)
 	return f, text, err
 }
 
@@ -63,18 +69,18 @@ func (s *Signer) SignDevice(tx *store.Tx, o *Order, d issue.Device) (license.Dev
 	}
 	f.Revision = o.Revision
 	return issue.DeviceLicense(f, d, o.At, func(f *license.File) error {
-		_, err := s.sign(tx, o, f, &d.Code.Client)
+		_, err := s.sign(tx, o.DeviceStock(), o, f, &d.Code.Client)
 		return err
 	})
 }
 
-// sign signs a file within the limit, and writes that into the log. device is nil for the file of a server.
-func (s *Signer) sign(tx *store.Tx, o *Order, f *license.File, device *license.UUID) ([]byte, error) {
+// sign signs a file within the limit of a stock, and writes that into the log. device is nil for the file of a server.
+func (s *Signer) sign(tx *store.Tx, stock Stock, o *Order, f *license.File, device *license.UUID) ([]byte, error) {
 	key, err := s.open()
 	if err != nil {
 		return nil, err
 	}
-	if err := draw(tx, o.At); err != nil {
+	if err := draw(tx, stock, o.At); err != nil {
 		return nil, err
 	}
 	text, err := f.Sign(key)
@@ -104,7 +110,9 @@ func (s *Signer) open() (license.SigningKey, error) {
 	s.mutex.RLock()
 	defer s.mutex.RUnlock()
 	if s.key == nil {
-		return nil, web.Refuse(http.StatusServiceUnavailable, "signer-locked", "no license can be signed until the signing key is unlocked with its passphrase; an owner does that on the page Signing key, or with \"muster-vendor signer unlock\"")
+		return nil, web.Refuse(http.StatusServiceUnavailable, KindLocked, "no license can be signed until the "+
+			"signing key is unlocked with its passphrase; "+
+			"an owner does that on the page Signing key, or with \"muster-vendor signer unlock\"")
 	}
 	return s.key, nil
 }
@@ -228,56 +236,6 @@ func (s *Signer) Install(tx *store.Tx, key license.SigningKey, passphrase []byte
 		s.key = key
 	})
 	return nil
-}
-
-// HourlyDefault is how many signatures an hour a new server allows.
-const HourlyDefault = 500
-
-// HourlyMax bounds what the owner may allow.
-const HourlyMax = 10_000_000
-
-// Limit keeps somebody who got in from having licenses signed without end. It holds a
-// stock of Hourly signatures, which fills up again within an hour. When the stock is
-// empty, the signer stops until somebody has looked.
-type Limit struct {
-	Hourly  int64 `json:"hourly"`
-	Stopped bool  `json:"stopped"`
-
-	Left float64 `json:"left"` // signatures
-	At   int64   `json:"at"`   // when that was so, unix seconds
-}
-
-const limitSetting = "signer"
-
-// LimitOf is the state of the limit at a time, in unix seconds.
-func LimitOf(tx *store.Tx, at int64) (Limit, error) {
-	l := Limit{Hourly: HourlyDefault, Left: HourlyDefault, At: at}
-	err := tx.Setting(limitSetting, &l)
-	if at > l.At {
-		l.Left = min(l.Left+float64(l.Hourly)*float64(at-l.At)/3600, float64(l.Hourly))
-		l.At = at
-	}
-	return l, err
-}
-
-// draw takes a signature from the stock.
-func draw(tx *store.Tx, at int64) error {
-	l, err := LimitOf(tx, at)
-	if err != nil {
-		return err
-	}
-	if l.Stopped {
-		return web.Refuse(http.StatusServiceUnavailable, "signer-stopped", "the signer has stopped after an unusual number of signatures; an owner looks at the log of signatures on the page Signing key and resumes it there")
-	}
-	l.Left--
-	l.Stopped = l.Left < 1
-	return tx.Set(limitSetting, l)
-}
-
-// Resume lets a signer sign again that had stopped, and sets how many signatures an hour
-// are usual.
-func Resume(tx *store.Tx, hourly, at int64) error {
-	return tx.Set(limitSetting, Limit{Hourly: hourly, Left: float64(hourly), At: at})
 }
 
 // Token says where a key is that never leaves its hardware.

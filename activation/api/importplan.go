@@ -1,0 +1,121 @@
+package api
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+
+	"muster/activation/store"
+	"muster/internal/input"
+)
+
+// importPlan is what an import will write. The preview and the import use the same plan.
+type importPlan struct {
+	x     *apiRequest
+	tx    *store.Tx // only while the plan is made
+	table *input.Table
+
+	customers *directory
+	ids       *knownIDs
+	sales     *salesIndex
+	claims    map[identity]plannedCustomer // the first row of each customer
+
+	answer  Imported
+	version int64 // of the store that was read, see storeVersion
+	puts    []plannedCustomer
+	orders  []plannedOrder
+}
+
+// plannedCustomer is a customer to store. A new one may get its number only then.
+type plannedCustomer struct {
+	line int
+	*Customer
+}
+
+type plannedOrder struct {
+	line  int
+	buyer *Customer
+	*Order
+}
+
+// storeVersion grows with every change of customers, articles and licenses.
+func storeVersion(tx *store.Tx) (int64, error) {
+	n, _, err := store.Value[int64](tx, "SELECT coalesce(max(number), 0) FROM audit")
+	return n, err
+}
+
+// plan looks at all rows as they would be written. It writes nothing.
+func (x *apiRequest) plan(tx *store.Tx, kind *tableKind, table *input.Table) (p *importPlan, err error) {
+	p = &importPlan{x: x, tx: tx, table: table, claims: map[identity]plannedCustomer{}}
+	p.sales = newSalesIndex(tx, x.unix())
+	if p.version, err = storeVersion(tx); err != nil {
+		return nil, err
+	}
+	if p.customers, err = directoryOf(tx, filter{}); err != nil {
+		return nil, err
+	}
+	if p.ids, err = knownIDsOf(tx); err != nil {
+		return nil, err
+	}
+	p.answer = Imported{Rows: len(table.Rows), Unused: unusedOf(table), Skipped: linesOf(table.Skipped)}
+	p.answer.Doubts = p.doubts(kind)
+	for i := range table.Rows {
+		if err := p.addRow(kind, &table.Rows[i]); err != nil {
+			return nil, err
+		}
+	}
+	return p, nil
+}
+
+// addRow plans or refuses a row. Its error is a failure of the server.
+func (p *importPlan) addRow(kind *tableKind, row *input.Row) error {
+	shown, err := kind.row(p, row)
+	if err != nil {
+		shown.refuse(p.table, err)
+		if shown.problem.Status >= http.StatusInternalServerError {
+			return err
+		}
+	}
+	shown.Line = row.Line
+	p.answer.add(shown)
+	return nil
+}
+
+// refusal says why the plan can't be written, nil if it can.
+func (p *importPlan) refusal() error {
+	if len(p.answer.Doubts) > 0 {
+		return invalid("columns", "%s, or choose the meaning of each column; nothing was imported", p.answer.Doubts[0])
+	}
+	if i := slices.IndexFunc(p.answer.List, func(r ImportedRow) bool { return r.State == RowRefused }); i >= 0 {
+		return p.answer.List[i].refusal("nothing was imported")
+	}
+	return nil
+}
+
+// write stores the customers, and sells the orders.
+func (p *importPlan) write(tx *store.Tx) error {
+	// Customers with a number come first, so that no new number is that of a later row.
+	numbered := slices.DeleteFunc(slices.Clone(p.puts), func(c plannedCustomer) bool { return c.Organization == "" })
+	others := slices.DeleteFunc(p.puts, func(c plannedCustomer) bool { return c.Organization != "" })
+	for _, c := range append(numbered, others...) {
+		stored, err := p.x.putNumbered(tx, *c.Customer)
+		if err != nil {
+			return p.failedAt(c.line, err)
+		}
+		*c.Customer = stored
+	}
+	for _, o := range p.orders {
+		if _, err := p.x.sell(tx, o.Order, o.buyer); err != nil {
+			return p.failedAt(o.line, err)
+		}
+	}
+	p.x.location = "" // that of the last row
+	return nil
+}
+
+func (p *importPlan) failedAt(line int, err error) error {
+	failed := ImportedRow{Line: line}
+	failed.refuse(p.table, err)
+	refusal := failed.refusal("no row was imported; mend this one, and send the table again")
+	return errors.Join(refusal, err) // the log has the cause
+}

@@ -1,0 +1,167 @@
+package api
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"muster/activation/signer"
+	"muster/activation/store"
+	"muster/internal/input"
+	"muster/license"
+)
+
+// ImportedSale is a row of orders as it will be sold.
+type ImportedSale struct {
+	Template    string `json:"template"`
+	Quantity    string `json:"quantity"` // of each item, such as "25 devices at a time"
+	FirstDay    string `json:"firstDay"`
+	LastDay     string `json:"lastDay"`
+	Order       string `json:"order,omitempty"`
+	Devices     bool   `json:"devices,omitempty"`     // for single devices without a server
+	NewCustomer bool   `json:"newCustomer,omitempty"` // the import makes the customer
+}
+
+// orderRow plans a row of a table of orders.
+func (p *importPlan) orderRow(row *input.Row) (ImportedRow, error) {
+	given := customerIn(row, "customer")
+	buyer, err := p.buyer(row.Line, given)
+	c := cmp.Or(buyer, given)
+	shown := ImportedRow{Name: cmp.Or(c.Name, c.Organization), Organization: c.Organization, Contacts: c.Contacts}
+	if err != nil {
+		return shown, err
+	}
+	in, err := p.orderIn(row)
+	if err != nil {
+		return shown, err
+	}
+	shown.State = RowUnchanged
+	if same, err := isThere(p.tx, in, buyer); err != nil || same {
+		return shown, err
+	}
+	e, err := p.x.ordered(p.tx, in, cmp.Or(buyer.Organization, "new")) // any valid number
+	if err != nil {
+		return shown, err
+	}
+	shown.Sale = e.sale(buyer)
+	repeated, note, err := p.sales.claim(row.Line, buyer, in, &e)
+	if err != nil || repeated {
+		shown.Detail = note
+		return shown, err
+	}
+	notes := append(buyer.ignored(given), e.warnings(p.x.unix())...)
+	if shown.Sale.NewCustomer {
+		notes = append(notes, p.lookalikeOf(buyer))
+	}
+	shown.State, shown.Detail = RowNew, joinNotes(append(notes, note))
+	p.orders = append(p.orders, plannedOrder{row.Line, buyer, in})
+	return shown, p.ids.checkLicense(in.License) // there is none with this very id
+}
+
+// buyer finds the customer of a row, or plans a new one. A name alone makes no customer: it may be a typing fault.
+func (p *importPlan) buyer(line int, given *Customer) (*Customer, error) {
+	c, err := p.customers.find(given)
+	id := identity{"organization", given.Organization}
+	switch first, planned := p.claims[id]; {
+	case planned && given.Name != "" && !given.sameName(first.Customer):
+		return nil, repeatedCustomer(id, first)
+	case c != nil || err != nil:
+		return c, err
+	case given.Organization != "" && given.Name == "":
+		return nil, cmp.Or(p.ids.checkOrganization(given.Organization),
+			invalid("organization", "there is no customer %q; give a name to make one", given.Organization))
+	case given.Organization == "" && len(given.Contacts) == 0 && given.Name == "":
+		return nil, invalid("organization", "the row has no customer; give a customer number, a mail address or a name")
+	case given.Organization == "" && len(given.Contacts) == 0:
+		return nil, invalid("name", "no customer is called %q; give a mail address or a number to make one", given.Name)
+	}
+	given.nameByMail()
+	if err := p.checkCustomer(given); err != nil {
+		return nil, err
+	}
+	p.customers.add(given)
+	p.puts = append(p.puts, plannedCustomer{line, given})
+	_, err = p.claimCustomer(line, given)
+	return given, err
+}
+
+// rounded is a long number whose last digits a spreadsheet has dropped.
+var rounded = regexp.MustCompile(`^[0-9]([.,][0-9]+)?E\+[0-9]+$`)
+
+// orderIn is the order in a row, without its customer.
+func (p *importPlan) orderIn(row *input.Row) (in *Order, err error) {
+	in = &Order{
+		Template: row.Text("template"), Order: row.Text("order"), License: row.Text("license"), Note: row.Text("note"),
+		Devices: strings.EqualFold(row.Text(forColumn), forDevices),
+	}
+	if !in.Devices && row.Text(forColumn) != "" {
+		return nil, invalid(forColumn, "%q is not known; write devices, or leave it empty", row.Text(forColumn))
+	}
+	if rounded.MatchString(in.Order) {
+		return nil, invalid("order", "a spreadsheet has rounded the number to %s; give the column the format Text", in.Order)
+	}
+	if in.FirstDay, err = p.dayIn(row, "first day"); err != nil {
+		return nil, err
+	}
+	if in.LastDay, err = p.dayIn(row, "last day"); err != nil {
+		return nil, err
+	}
+	if row.Text("quota") == "" {
+		return in, nil
+	}
+	n, err := row.Whole("quota")
+	if err != nil {
+		return nil, invalid("quota", "%v", err)
+	}
+	in.Terms = signer.Terms{"Quota": strconv.FormatUint(n, 10)}
+	return in, nil
+}
+
+// dayIn is the day in a field, or a moment in the form of the license text, as an export has it.
+func (p *importPlan) dayIn(row *input.Row, field string) (string, error) {
+	text := dayOf(row.Text(field))
+	if _, err := license.ParseTime(text, true); err == nil || text == "" {
+		return text, nil
+	}
+	day, err := p.table.Day(text)
+	if err != nil {
+		return "", invalid(field, "%v", err)
+	}
+	return day, nil
+}
+
+// isThere reports whether a row is an entitlement that was exported and did not change since.
+// Empty cells stand for what the article says.
+func isThere(tx *store.Tx, in *Order, buyer *Customer) (bool, error) {
+	if in.License == "" {
+		return false, nil
+	}
+	row, found, err := entitlements.One(tx, "license = ?", in.License)
+	if err != nil || !found {
+		return false, err
+	}
+	e, first := row.V, row.V.Items[0]
+	fits := func(cell, sold string) bool { return cell == "" || cell == sold }
+	return e.Organization == buyer.Organization && fits(in.Terms["Quota"], first["Quota"]) &&
+		fits(in.FirstDay, dayOf(first["Start"])) && fits(in.LastDay, lastDay(e.Expires)) &&
+		e.Template == in.Template && e.Order == in.Order && e.Note == in.Note, nil
+}
+
+// sale is an entitlement as a preview shows it.
+func (e *entitlement) sale(buyer *Customer) *ImportedSale {
+	var quantities []string
+	for _, item := range e.Items {
+		quantities = append(quantities, Quantity(item["ChargeWay"], item["Quota"], item["Every"]))
+	}
+	firstDay, _, _ := strings.Cut(e.Items[0]["Start"], "T")
+	return &ImportedSale{
+		Template: e.Template, Quantity: strings.Join(quantities, ", "), FirstDay: firstDay, LastDay: lastDay(e.Expires),
+		Order: e.Order, Devices: e.Devices, NewCustomer: buyer.isNew(),
+	}
+}
+
+func joinNotes(notes []string) string {
+	return strings.Join(slices.DeleteFunc(notes, func(note string) bool { return note == "" }), "; ")
+}
