@@ -19,15 +19,19 @@ func TestStaffImport(t *testing.T) {
 	e := bed.sold("Röntgen & Söhne GmbH")
 	b := browsertest.New(t, "", bed.StaffURL)
 	setUp(b, bed.SetupCode)
-	choose := func(text string) {
+	upload := func(text string) {
 		t.Helper()
 		file := filepath.Join(t.TempDir(), "customers.csv")
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		b.Open("tables")
 		b.Do(chromedp.SetUploadFiles("#table-file", []string{file}))
 		b.Click("form[action=tables] button")
+	}
+	choose := func(text string) {
+		t.Helper()
+		b.Open("tables")
+		upload(text)
 	}
 	choose("organization;name;note\r\n" + e.Organization + ";R\xf6ntgen AG;\r\n5;K\xe4se;\r\n6;;\r\n")
 	b.Sees("nothing is imported yet")
@@ -41,6 +45,32 @@ func TestStaffImport(t *testing.T) {
 	b.Click("#import")
 	b.Sees("2 rows are imported.")
 	b.Sees("Käse")
+
+	b.Open("tables?table=entitlements")
+	upload("Order no,Name,Email,Article,Qty,Start,Valid till,Price\n" +
+		"A-7,Maria Rossi,maria@example.org,reader-pro,5,1/15/2134,1/14/2135,49\nTotal,,,,5,,,49\n")
+	b.Sees(`Column "Valid till" is not used, but may have the last day`)
+	b.Sees("Columns that are not used: Valid till, Price")
+	b.Sees("5 devices in 365 days, order A-7")
+	b.Sees("2134-01-15")
+	b.Check("preview of orders")
+	shoot(b, "staff-import-orders", 1280)
+	shoot(b, "staff-import-orders-phone", 390)
+
+	b.Open("new-entitlement")
+	b.Fill("#new-customer", "Röntgen AG")
+	b.Fill("#new-contact", "other@example.org")
+	b.Fill("#new-quota", "1")
+	b.Expect("422", func() {
+		b.Click("form[action=entitlements] button.btn-primary")
+		b.Sees("has this name, but not this mail address")
+	})
+	b.Check("namesake")
+	shoot(b, "staff-namesake", 1280)
+	shoot(b, "staff-namesake-phone", 390)
+	b.Click("input[name=namesake]")
+	b.Click("form[action=entitlements] button.btn-primary")
+	b.Sees("is sold to Röntgen AG.")
 
 	b.Open("new-entitlement")
 	b.Fill("#new-customer", "käs") // offers whom it means

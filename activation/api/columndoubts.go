@@ -11,7 +11,7 @@ import (
 
 // termHints are parts of titles that may mean a term of an order. Without its column, the article's own term is sold.
 var termHints = map[string]*regexp.Regexp{
-	"quota":     regexp.MustCompile(`(?i)qty|quantit|seats|users|devices|licen[cs]es|units|\bcount\b|menge|anzahl|stück`),
+	"quota":     regexp.MustCompile(`(?i)qty|quantit|seats|users|devices|licen[cs]es|units|menge|anzahl|stück`),
 	"first day": regexp.MustCompile(`(?i)start|begin|effective`),
 	"last day":  regexp.MustCompile(`(?i)expir|until|\bend(s|_|\b)|\bterm\b|duration|months|years|ablauf|laufzeit`),
 }

@@ -14,7 +14,8 @@ func (b *bed) salesTexts() (text string) {
 	var list EntitlementList
 	b.call("GET", "entitlements", nil, 200, &list)
 	for _, e := range list.Entitlements {
-		text = fmt.Sprintf("%s %s %.10s %s\n", e.Organization, e.Items[0]["Quota"], e.Items[0]["Start"], e.LastDay) + text
+		item := e.Items[0]
+		text = fmt.Sprintf("%s %s %.10s %s\n", e.Organization, item["Quota"], item["Start"], e.LastDay) + text
 	}
 	return text
 }
@@ -105,7 +106,8 @@ func TestOrderTables(t *testing.T) {
 		{"the day first, by another column", days + "1,one,2/1/2034,31/1/2034\n", "1 1 2034-01-02 2034-01-31\n", ""},
 		{"the day first, by an unused column", "Customer no,Article,End,Paid\n1,one,2/1/2034,15/12/2026\n",
 			"1 1 2026-12-17 2034-01-02\n", ""},
-		{"no order of day and month", days + "1,one,2/1/2034,3/1/2034\n", "", `line 2: column "Start date": "2/1/2034" can`},
+		{"no order of day and month", days + "1,one,2/1/2034,3/1/2034\n", "",
+			`line 2: column "Start date": "2/1/2034" can`},
 		{"both orders", days + "1,one,1/15/2034,15/2/2034\n1,one,,3/4/2034\n", "", `line 3: column "End date"`},
 		{"a day as a number", days + "1,one,,48944\n", "", `line 2: column "End date"`},
 		{"the end before the start", days + "1,one,2034-01-01,2033-01-01\n", "", `line 2: column "End date"`},
@@ -114,10 +116,12 @@ func TestOrderTables(t *testing.T) {
 		{"three decimals of SAP", "Kdnr;Artikel;Menge\n1;one;5,000\n", "", `column "Menge"`},
 		{"two decimals", seats + "1,one,5.00\n", "1 5" + year, ""},
 		{"thousands", seats + "1,one,\"5,000\"\n", "1 5000" + year, ""},
-		{"thousands, by another row", seats + "1,one,5.000\n2,one,1.250.000\n", "1 5000" + year + "2 1250000" + year, ""},
+		{"thousands, by another row", seats + "1,one,5.000\n2,one,1.250.000\n",
+			"1 5000" + year + "2 1250000" + year, ""},
 		{"a half", seats + "1,one,0.500\n", "", `column "Qty"`},
 
-		{"Expiration date", "Customer no,Article,Expiration date\n1,one,2032-12-31\n", "1 1 2026-12-17 2032-12-31\n", ""},
+		{"Expiration date", "Customer no,Article,Expiration date\n1,one,2032-12-31\n",
+			"1 1 2026-12-17 2032-12-31\n", ""},
 		{"an unknown title of a day", "Customer no,Article,Ważne do\n1,one,2032-12-31\n", "", `column "Ważne do"`},
 		{"an unknown title of a quantity", "Customer no,Article,Seats bought\n1,one,9\n", "", `column "Seats bought"`},
 		{"a length", "Customer no,Article,Term (months)\n1,one,36\n", "", `column "Term (months)"`},
@@ -129,6 +133,7 @@ func TestOrderTables(t *testing.T) {
 			"C000003 2" + year + "C000003 3" + year + "C000004 4" + year, ""},
 		{"a known address", orders + "A,M. Rossi,Maria@Example.org,one,2\n", "1 2" + year, ""},
 		{"a namesake", orders + "A,Maria Rossi,m@other.example,one,2\n", "C000003 2" + year, ""},
+		{"a namesake without an address", orders + "A,Beta,b@example.org,one,2\n", "", "customer 2 has this name"},
 		{"a new name alone", orders + "A,Li,,one,2\n", "", `line 2: column "Name"`},
 		{"a new number", "Customer no,Name,Article\n7,Li,one\n7,Li,one\n", "7 1" + year + "7 1" + year, ""},
 		{"a new number twice", "Customer no,Name,Article\n7,Li,one\n7,Na,one\n", "", `line 3: column "Customer no"`},
@@ -200,7 +205,8 @@ func BenchmarkImport(bench *testing.B) {
 				bench.StopTimer()
 				b := newBed(bench)
 				bench.StartTimer()
-				first, again := b.tableOK("entitlement-import", table.String()), b.tableOK("entitlement-import", table.String())
+				first := b.tableOK("entitlement-import", table.String())
+				again := b.tableOK("entitlement-import", table.String())
 				if first.New != rows || again.Unchanged != rows {
 					bench.Fatalf("%+v, then %+v", first, again)
 				}

@@ -107,7 +107,7 @@ const (
 	ImportTimeMax = 10 * time.Minute
 )
 
-// importTable checks all rows, then writes them in one transaction. Other changes wait only for the second step.
+// importTable plans all rows, then writes them in one transaction. Other changes wait only for the second step.
 func (x *apiRequest) importTable(t *tableKind) (err error) {
 	if err := web.CheckContentType(x.r, "text/csv"); err != nil {
 		return err

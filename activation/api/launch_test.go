@@ -27,8 +27,9 @@ func TestLaunchDay(t *testing.T) {
 		b.licensed(&paid, device)
 	}
 	late := b.sold("200001", `, "devices": true`)
-	said := b.refused(b.customers, late.Code, "POST", "licenses/"+late.License+"/device-licenses", device, "signer-stopped")
-	toStaff := b.refused(b.staff, localToken, "POST", "entitlements/"+late.License+"/device-licenses", device, "signer-stopped")
+	path := late.License + "/device-licenses"
+	said := b.refused(b.customers, late.Code, "POST", "licenses/"+path, device, "signer-stopped")
+	toStaff := b.refused(b.staff, localToken, "POST", "entitlements/"+path, device, "signer-stopped")
 	if strings.Contains(said, "owner") || !strings.Contains(toStaff, "owner") {
 		t.Errorf("the buyer reads %q, and the staff %q", said, toStaff)
 	}

@@ -67,6 +67,9 @@ func (p *importPlan) buyer(line int, given *Customer) (*Customer, error) {
 	switch first, planned := p.claims[id]; {
 	case planned && given.Name != "" && !given.sameName(first.Customer):
 		return nil, repeatedCustomer(id, first)
+	case c != nil && given.Organization == "" && len(given.Contacts) > 0 && len(c.Contacts) == 0:
+		return nil, invalid("name", "customer %s has this name, but no mail address; "+
+			"give that number for the same customer, or another number for a new one", c.Organization)
 	case c != nil || err != nil:
 		return c, err
 	case given.Organization != "" && given.Name == "":
@@ -100,7 +103,7 @@ func (p *importPlan) orderIn(row *input.Row) (in *Order, err error) {
 		return nil, invalid(forColumn, "%q is not known; write devices, or leave it empty", row.Text(forColumn))
 	}
 	if rounded.MatchString(in.Order) {
-		return nil, invalid("order", "a spreadsheet has rounded the number to %s; give the column the format Text", in.Order)
+		return nil, invalid("order", "a spreadsheet has rounded this to %s; give the column the format Text", in.Order)
 	}
 	if in.FirstDay, err = p.dayIn(row, "first day"); err != nil {
 		return nil, err

@@ -69,7 +69,9 @@ func newSalesIndex(tx *store.Tx, now int64) *salesIndex {
 
 // claim decides whether a row repeats an earlier sale, and refuses a row that may do so. e is what the row would sell.
 // A row with a new license id is always a new sale. note is for the preview.
-func (s *salesIndex) claim(line int, buyer *Customer, in *Order, e *entitlement) (repeated bool, note string, err error) {
+func (s *salesIndex) claim(
+	line int, buyer *Customer, in *Order, e *entitlement,
+) (repeated bool, note string, err error) {
 	if err := s.readSales(buyer); err != nil {
 		return false, "", err
 	}
@@ -138,7 +140,8 @@ func (s *salesIndex) take(key saleKey) string {
 func (s *salesIndex) checkUnsold(p purchase) error {
 	const remedy = "change that license, or give the row a new order number or license number"
 	if license := s.bought[p]; license != "" {
-		return invalid("order", "order %s was sold already with other terms, as license %s; %s", p.order, license, remedy)
+		return invalid("order", "order %s was sold already with other terms, as license %s; %s",
+			p.order, license, remedy)
 	}
 	if p.order == "" || !p.buyer.isNew() {
 		return nil

@@ -156,7 +156,7 @@ func (x *apiRequest) logged(err error) *web.Problem {
 	}
 	if x.route.Needs == codeHolder && (p.Kind() == signer.KindLocked || p.Kind() == signer.KindStopped) {
 		return web.Refuse(p.Status, p.Kind(), "your vendor can't issue licenses at the moment; "+
-			"your purchase and your code stay valid, so try again later, or ask your vendor")
+			"your activation code stays valid, so try again later, or ask your vendor")
 	}
 	return p
 }

@@ -40,7 +40,7 @@ func importCommand(group, what string, began func()) *cobra.Command {
 	f := c.Flags()
 	f.BoolVar(&t.preview, "preview", false, "only show each row as it would be imported")
 	f.String("header", "", "line of the titles, or none (default: it is looked for)")
-	f.String("columns", "", "field of each column as the preview names it, such as organization,,note (default: by the titles)")
+	f.String("columns", "", "field of each column, such as name,,contacts (default: by the titles)")
 	t.addFlags(f)
 	return c
 }

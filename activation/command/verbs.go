@@ -84,7 +84,7 @@ var groups = []group{
 			method: "POST", path: "entitlements", check: sameCustomer, note: noteUnbound, fields: []field{
 				{"organization", "customer.organization", text, "id of the customer's organization"},
 				{"name", "customer.name", text, "name of a new customer"},
-				{"contact", "customer.contacts", list, "mail address; it finds the customer if you give no id (repeatable)"},
+				{"contact", "customer.contacts", list, "mail address, which finds or makes the customer (repeatable)"},
 				{"template", "template", text, "template"},
 				quota,
 				{"items", "items", items, "YAML file with further or changed Items"},

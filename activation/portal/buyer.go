@@ -89,7 +89,8 @@ func (x *pageRequest) customerCalled(name string) (c api.Customer, err error) {
 	case err != nil:
 		return c, err
 	case len(same) > 1:
-		return c, buyerProblem("customer.name", "More than one customer is called %s. Choose one of the list.", same[0].Name)
+		return c, buyerProblem("customer.name", "More than one customer is called %s. Choose one of the list.",
+			same[0].Name)
 	case len(same) == 1:
 		return api.Customer{Organization: same[0].Organization}, nil
 	}
@@ -124,7 +125,8 @@ func (x *pageRequest) customerWith(id string) (*api.Customer, error) {
 func (x *pageRequest) customersCalled(name string) (same []api.Customer, err error) {
 	for before := ""; ; {
 		var found api.CustomerList
-		if err := x.api.Get("customers"+pages.Query("search", name, "limit", "1000", "before", before), &found); err != nil {
+		query := pages.Query("search", name, "limit", "1000", "before", before)
+		if err := x.api.Get("customers"+query, &found); err != nil {
 			return nil, err
 		}
 		for _, known := range found.Customers {

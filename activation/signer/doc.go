@@ -13,6 +13,7 @@
 //
 // More signatures than the owner allows in an hour stop the signer until somebody has
 // looked and calls [Resume]: whoever got hold of a token can't empty the stock unseen.
+// Paid device licenses count apart from all other signatures, see [Stock].
 //
 // The private key is stored sealed with a passphrase, or stays in a PKCS#11 token: see
 // [OpenToken].

@@ -138,7 +138,7 @@ func (l *listFlag) add(values []string) error {
 	return l.Replace(values)
 }
 
-// Once makes a flag with a single value refuse a second, different one. Package pflag drops the first without a word.
+// Once makes a flag with a single value refuse a second, different one. Package pflag would keep only the last.
 func Once(flag *pflag.Flag) {
 	if _, list := flag.Value.(pflag.SliceValue); !list {
 		flag.Value = &onceFlag{flag.Value, flag}

@@ -27,7 +27,7 @@ var (
 
 // isRemark reports whether a record is certainly no row of data.
 func (r record) isRemark() bool {
-	cells := slices.DeleteFunc(slices.Clone(r.cells), func(cell string) bool { return cell == "" })
+	cells := r.texts()
 	if label.MatchString(cells[0]) {
 		return !slices.ContainsFunc(cells[1:], func(cell string) bool { return !figure.MatchString(cell) })
 	}

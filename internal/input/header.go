@@ -40,7 +40,12 @@ type record struct {
 	gap   int      // empty lines above it
 }
 
-func (r record) shown() Line { return Line{r.line, beginning(strings.Join(r.cells, ", "))} }
+// texts are the cells that are not empty.
+func (r record) texts() []string {
+	return slices.DeleteFunc(slices.Clone(r.cells), func(cell string) bool { return cell == "" })
+}
+
+func (r record) shown() Line { return Line{r.line, beginning(strings.Join(r.texts(), ", "))} }
 
 func recordOf(line int, cells []string) record {
 	for i := range cells {
@@ -146,7 +151,8 @@ func (l *Layout) isExact(titles []string) bool {
 	isOther := func(title string) bool {
 		return !slices.ContainsFunc(l.Fields, func(f Field) bool { return strings.EqualFold(title, f.Name) })
 	}
-	return slices.Contains(titles, first) || slices.ContainsFunc(titles, isFirst) && !slices.ContainsFunc(titles, isOther)
+	namesAlone := !slices.ContainsFunc(titles, isOther)
+	return slices.Contains(titles, first) || namesAlone && slices.ContainsFunc(titles, isFirst)
 }
 
 // fieldsOf gives each field to the column with its surest title.

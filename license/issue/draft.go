@@ -101,7 +101,7 @@ func ParseDescription(text []byte) (d Description, err error) {
 
 // withDefaults is an item with the terms that new ones have.
 func (d Description) withDefaults(item []license.Field, at int64) ([]license.Field, error) {
-	item, err := d.Model.Terms(withDefault(Spelled(item), "Start", license.FormatTime(at)))
+	item, err := d.Model.Terms(withDefault(item, "Start", license.FormatTime(at)))
 	if err != nil {
 		return nil, err
 	}

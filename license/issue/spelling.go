@@ -48,7 +48,9 @@ func visible(text string) string {
 		switch {
 		case r == '\t' || unicode.Is(unicode.Zs, r):
 			return ' '
-		case unicode.In(r, unicode.Cf, unicode.Other_Default_Ignorable_Code_Point) && !unicode.Is(unicode.Join_Control, r):
+		case unicode.Is(unicode.Join_Control, r):
+			return r
+		case unicode.In(r, unicode.Cf, unicode.Other_Default_Ignorable_Code_Point):
 			return -1
 		}
 		return r
@@ -112,9 +114,10 @@ var (
 // valuesIn splits "A=1 B=2" and "A=1; B=2". A text stays whole unless every part is a name with a value, so
 // "Owner=Acme Inc" and "Db=Host=a;Port=1" are one value each.
 func valuesIn(text string) []string {
+	isOther := func(part string) bool { return !plainValue.MatchString(part) }
 	for _, separators := range []string{"; ", ";"} {
 		parts := split(text, separators)
-		if len(parts) > 1 && !slices.ContainsFunc(parts, func(part string) bool { return !plainValue.MatchString(part) }) {
+		if len(parts) > 1 && !slices.ContainsFunc(parts, isOther) {
 			return parts
 		}
 	}
@@ -136,7 +139,7 @@ func doubtsOfValues(it license.Item) (doubts []string) {
 func ValueEntry(name, text string) (string, error) {
 	entry := name + "=" + text
 	if strings.ContainsAny(name, "=") || len(entriesOf(ValuesTerm, visible(entry))) > 1 || strings.Contains(text, ",") {
-		return "", fmt.Errorf("%q would be read as several values; write it without commas, line breaks or a second =", entry)
+		return "", fmt.Errorf("%q would be read as several values; leave out commas, line breaks and a second =", entry)
 	}
 	return entry, nil
 }
