@@ -7,7 +7,7 @@ Call it from your shop, once an order is paid:
         paid_order.py ORDER NAME MAIL TEMPLATE QUOTA CUSTOMER
 
 CUSTOMER is the customer's number in your shop: all orders with it belong to one customer.
-Without it, every order makes a new one.
+Without it, the customer is found by MAIL, or made.
 
 It prints the link with which the customer activates his license. It may be called again
 for the same order, for example after a timeout: the order is one entitlement, and the link
