@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"muster/engine/catalog"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -272,7 +273,9 @@ func (c *Core) FreeSeat(uuid [16]byte, item uint32) error {
 		return catalog.Refuse(catalog.ErrInvalid, "item", "item %s has no seats: it is charged by %v", i.Name(), i.ChargeWay)
 	}
 	if n, most := c.counters.freedEarly(item), i.FreeCapSeats(); n >= most {
-		return catalog.Refuse(catalog.ErrConflict, "item", "item %s: %d seats were freed or given back in %d days, its license allows %d; wait, or ask the vendor for a higher FreeCap", i.Name(), n, freeDays, most)
+		return catalog.Refuse(catalog.ErrConflict, "item", "item %s: %s freed or given back in %d days, "+
+			"its license allows %d; wait, or ask the vendor for a higher FreeCap",
+			i.Name(), words.Plural(n, "seat was", "seats were"), freeDays, most)
 	}
 	c.countFreed(item)
 	c.endLoan(heldAt)

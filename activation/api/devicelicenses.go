@@ -371,7 +371,8 @@ func (x *apiRequest) checkPace(tx *store.Tx, r *register) error {
 	most := int(max(1, limit.Hourly/customerShare))
 	if err == nil && len(r.rows) >= most && r.rows[len(r.rows)-most].V.Issued > x.unix()-3600 {
 		err = web.Refuse(http.StatusTooManyRequests, "too-many",
-			"this license got %d device licenses within an hour, which is the limit; try again later, or ask your vendor", most)
+			"this license got %s within an hour, which is the limit; try again later, or ask your vendor",
+			web.Plural(most, "device license", "device licenses"))
 	}
 	return err
 }

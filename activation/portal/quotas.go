@@ -26,6 +26,8 @@ type quota struct {
 	Title string // of the item, for people
 	What  string // what it counts
 	Value string
+
+	chargeWay string
 }
 
 // unlimited reports whether a quota means nothing for an item.
@@ -38,7 +40,7 @@ func quotasOf(products map[string]string, items []signer.Terms) (list []quota) {
 			id := item["ItemId"]
 			list = append(list, quota{
 				Name: "quota-" + id, Item: id, Title: titleIn(products, items, id),
-				What: api.Counted(item["ChargeWay"]), Value: item["Quota"],
+				What: api.Counted(item["ChargeWay"]), Value: item["Quota"], chargeWay: item["ChargeWay"],
 			})
 		}
 	}
@@ -90,7 +92,7 @@ func soldQuota(f *pages.Form, q quota) pages.Field {
 // changedQuota is the field where a license is changed; empty, the quota stays.
 func changedQuota(f *pages.Form, q quota, draft url.Values) pages.Field {
 	value := cmp.Or(draft.Get(q.Name), draft.Get("quota-"+q.Item))
-	now := "Now " + web.Number(q.Value) + " " + q.What
+	now := "Now " + api.Quantity(q.chargeWay, q.Value, "")
 	if q.Sole {
 		return q.field(f, "Quantity", value, now)
 	}

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"muster/internal/outbound"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -170,7 +171,8 @@ func (a *Alert) Now() string {
 	case Seats, DailySeats, Uses, Overuse:
 		return fmt.Sprintf("%s (%s)%s", a.spent(a.Rule), share, pick(a.Again != 0, "; the quota starts again on "+day(a.Again), ""))
 	case Failures:
-		return fmt.Sprintf("%s of %s authorizations failed in 24 hours (%s), of %s devices", number(a.Value), number(a.Of), share, number(a.Devices))
+		return fmt.Sprintf("%s of %s failed in 24 hours (%s), of %s", number(a.Value),
+			words.Plural(a.Of, "authorization", "authorizations"), share, words.Plural(a.Devices, "device", "devices"))
 	case Disputed:
 		if a.Value == 1 {
 			return "1 use is disputed: a device reported more than one can use"

@@ -278,7 +278,8 @@ func settleDisputed(x *pageRequest) error {
 		err := x.api.Get(path, &item)
 		shown, _ := strconv.ParseUint(x.R.PostForm.Get("uses"), 10, 64)
 		if now := item.Usage.Disputed; err == nil && (now == 0 || now > 2*shown) { // some more may come at any time
-			return x.Done(path, "Nothing was decided.", web.Number(now)+" uses are disputed now, and not "+web.Number(shown)+": look at it again.")
+			return x.Done(path, "Nothing was decided.",
+				web.Plural(now, "use is", "uses are")+" disputed now, and not "+web.Number(shown)+": look at it again.")
 		}
 		if err := x.api.Change(http.MethodPost, path+"/disputed", admin.Decision{Accept: accept}, nil); err != nil {
 			return err

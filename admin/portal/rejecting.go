@@ -158,7 +158,8 @@ func (x *pageRequest) reject(p *rejectPage, reason string) error {
 	for _, i := range rejected.Items {
 		uses += i.Uses
 	}
-	return x.Done(path, web.Number(uses)+" scans or pages are rejected. They draw no quota any more.")
+	return x.Done(path, web.Plural(uses, "scan or page is rejected. It draws", "scans or pages are rejected. They draw")+
+		" no quota any more.")
 }
 
 // readDay reads a day that somebody typed; none is the zero time.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"muster/internal/input"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 
@@ -182,6 +183,6 @@ func (p *program) makeDraft(s signing, header, item []license.Field, from string
 		return err
 	}
 	s.unbound = issue.Unbound(f.Items, description.Items, license.Release(s.server))
-	return p.write(s, signer, f, fmt.Sprintf("draft of license %s, %d item(s)", f.LicenseID, len(f.Items)),
+	return p.write(s, signer, f, "draft of license "+f.LicenseID+", "+words.Plural(len(f.Items), "item", "items"),
 		"look at it with inspect, then activate it for the server UUID that the customer sends.")
 }

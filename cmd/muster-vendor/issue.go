@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/internal/remote"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -56,7 +57,8 @@ func (p *program) activateFile(s signing, uuids []string, in string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", in, err)
 	}
-	done := fmt.Sprintf("license %s, activated for %d server(s) as %s", f.LicenseID, len(servers), f.Alias)
+	done := fmt.Sprintf("license %s, activated for %s as %s",
+		f.LicenseID, words.Plural(len(servers), "server", "servers"), f.Alias)
 	err = p.write(s, signer, f, done, "send it to the customer, who imports it in the portal of the server.")
 	if err == nil {
 		note.Activated = true

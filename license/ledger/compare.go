@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
+
+	"muster/internal/words"
 )
 
 // Finding is something about a statement that its reader should know.
@@ -72,7 +74,8 @@ func (s *Statement) continues(last *Statement) Finding {
 	case s.Made < last.Made:
 		return wrong(KindOlder, "This statement was made at %s. You already have one of %s.", date(s.Made), date(last.Made))
 	case at >= 0 && s.Earlier[at].Minutes < last.Minutes:
-		return wrong(KindMissing, "%d minutes of use that the last statement covers are missing from the ledger.", last.Minutes-s.Earlier[at].Minutes)
+		return wrong(KindMissing, "The ledger lacks %s of use that the last statement covers.",
+			words.Plural(last.Minutes-s.Earlier[at].Minutes, "minute", "minutes"))
 	case at >= 0:
 		return wrong(KindForked, "The ledger was replaced: it is not the one that the last statement, of %s, was taken from.", date(last.Made))
 	case len(s.Earlier) == EarlierMax && s.Earlier[0].Made > last.Made:
@@ -139,7 +142,9 @@ func (s *Statement) Notes() (list []Finding) {
 		list = append(list, Finding{KindCopied, true, c.Text() + " Each of them serves the whole quota: ask the operator."})
 	}
 	if s.Clock.Count > 0 {
-		list = append(list, Finding{KindClockBack, false, fmt.Sprintf("The operator has accepted an earlier clock: the server's time went back %d times, by %.1f days in all. Licenses may have lasted that much longer.", s.Clock.Count, float64(s.Clock.Seconds)/daySeconds)})
+		list = append(list, Finding{KindClockBack, false, fmt.Sprintf("The operator has accepted an earlier clock: "+
+			"the server's time went back %s, by %.1f days in all. Licenses may have lasted that much longer.",
+			words.Plural(s.Clock.Count, "time", "times"), float64(s.Clock.Seconds)/daySeconds)})
 	}
 	for item := range s.Own() {
 		if item.Disputed+item.Accepted+item.Rejected > 0 {
@@ -164,7 +169,10 @@ func (i *Item) credits() (list []Finding) {
 		list = append(list, Finding{KindNotReported, false, fmt.Sprintf("Item %s: %d were set aside for devices that did not report them before their grants ended. They count as used.", i.Name, i.NotReported)})
 	}
 	if i.Unlimited > 0 {
-		list = append(list, Finding{KindUnlimited, false, fmt.Sprintf("Item %s: %d grants went to applications that do not hold to the term Credit. They could use more than was set aside, and not report it. Build them with a newer SDK.", i.Name, i.Unlimited)})
+		list = append(list, Finding{KindUnlimited, false, fmt.Sprintf("Item %s: %s went to applications "+
+			"that do not hold to the term Credit. They could use more than was set aside, and not report it. "+
+			"Build them with a newer SDK.",
+			i.Name, words.Plural(i.Unlimited, "grant", "grants"))})
 	}
 	return list
 }

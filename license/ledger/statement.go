@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -247,7 +248,9 @@ func (s *Statement) Withheld(receipts string) (list []Finding, err error) {
 	}
 	for item := range s.Own() {
 		if n := uses[item.Name]; n > item.Totals.Uses {
-			list = append(list, Finding{KindWithheld, true, fmt.Sprintf("Item %s: devices have receipts for %d uses, and the statement has %d.", item.Name, n, item.Totals.Uses)})
+			list = append(list, Finding{KindWithheld, true, fmt.Sprintf(
+				"Item %s: devices have receipts for %s, and the statement has %d.",
+				item.Name, words.Plural(n, "use", "uses"), item.Totals.Uses)})
 		}
 	}
 	return list, nil

@@ -127,7 +127,8 @@ func (v view) problems() (list []string) {
 		case math.Abs(clocks[i]) > clocksApart:
 			say("the clock of node %s is %+.1f s off: have all nodes follow a time server", n.Name, clocks[i])
 		case n.Behind > behindMuch:
-			say("node %s is %d entries behind: it catches up by itself, if its disk and network can keep up", n.Name, n.Behind)
+			say("node %s is %s behind: it catches up by itself, if its disk and network can keep up",
+				n.Name, web.Plural(n.Behind, "entry", "entries"))
 		}
 	}
 	for i := range v.infos {
@@ -243,7 +244,9 @@ func (v view) notes() (list []string) {
 		}
 	}
 	if n := len(v.members.Left); n > 0 && v.over == nil {
-		list = append(list, fmt.Sprintf("this cluster went on without %d nodes, in epoch %d, and they have not heard of it yet: if they get power again, they stop serving at the first contact. %s", n, v.members.Epoch, CarryOver))
+		list = append(list, fmt.Sprintf("this cluster went on without %s, in epoch %d. "+
+			"A node that was left out and gets power again stops serving at its first contact. %s",
+			web.Plural(n, "node", "nodes"), v.members.Epoch, CarryOver))
 	}
 	return list
 }

@@ -33,6 +33,7 @@ const passed = (what: Step["what"]): Diagnosis => diagnoseLicense({ name: "licen
 
 async function describe(client: Client): Promise<string> {
   const { item, activeUntil } = await client.checkIn().finally(() => client.close());
-  const uses = client.remaining === undefined ? "" : `, with ${client.remaining} uses left`;
+  const unit = client.remaining === 1 ? "use" : "uses";
+  const uses = client.remaining === undefined ? "" : `, with ${client.remaining} ${unit} left`;
   return `the device license for ${item} holds on this device until ${lastDay(activeUntil)} UTC${uses}`;
 }

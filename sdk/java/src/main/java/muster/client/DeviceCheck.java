@@ -19,7 +19,8 @@ final class DeviceCheck {
       }
       Grant grant = new Grant(standing.grant);
       return new Diagnosis("The device license for " + standing.grant.itemName() + " holds on this device until "
-          + grant.activeUntil + (standing.left < 0 ? "." : ", with " + standing.left + " uses left."), null);
+          + grant.activeUntil + (standing.left < 0 ? "."
+              : ", with " + standing.left + (standing.left == 1 ? " use left." : " uses left.")), null);
     } catch (MusterException e) {
       return new Diagnosis("An application gets no license: " + e.text() + ".", e);
     }
