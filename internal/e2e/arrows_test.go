@@ -101,7 +101,7 @@ var arrows = map[string][]string{
 	"admin/signon":             {"internal/accounts", "internal/outbound"},
 	"cmd/muster/demo":          {"admin", "admin/access", "bench", "client", "engine", "internal/accounts", "internal/chain", "internal/input", "internal/machine", "internal/remote", "internal/web", "license", "protocol", "server"},
 	"cmd/muster/operator":      {"admin", "admin/access", "admin/alerts", "admin/backups", "client", "client/spool", "engine", "engine/catalog", "internal/accounts", "internal/pasted", "internal/certificate", "internal/chain", "internal/input", "internal/machine", "internal/outbound", "internal/remote", "internal/web", "license", "server", "server/replica", "storage", "storage/cluster", "storage/journal"},
-	"license/issue":            {"internal/input", "license", "protocol", "internal/deviceuses", "internal/words"},
+	"license/issue":            {"internal/input", "license", "protocol", "internal/deviceuses"},
 	"activation":               {"activation/api", "activation/customer", "activation/portal", "activation/signer", "activation/store", "internal/build", "internal/certificate", "internal/files", "internal/accounts", "internal/notices", "internal/web", "license"},
 	"activation/access":        {"activation/store", "internal/accounts", "internal/chain", "internal/web"},
 	"activation/api":           {"activation/access", "activation/code", "activation/outbox", "activation/outlook", "activation/signer", "activation/store", "internal/chain", "internal/forecast", "internal/input", "internal/accounts", "internal/notices", "internal/outbound", "internal/web", "internal/web/rest", "license", "license/issue", "license/ledger"},

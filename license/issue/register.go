@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"muster/internal/deviceuses"
-	"muster/internal/words"
 	"muster/license"
 	"muster/protocol"
 )
@@ -159,8 +158,11 @@ func (r Register) planSeat(it license.Item, next *Registered, o DeviceOrder) (kn
 		}
 	}
 	if next.Until > from && lasting >= it.Quota || alike >= it.Quota {
-		return false, fault(0, "replaces", "item %s has %s, and none is free; replace a machine, or buy more seats",
-			it.ID, words.Plural(it.Quota, "seat", "seats"))
+		if it.Quota == 1 {
+			return false, fault(0, "replaces", "the only seat of item %s is taken; "+
+				"replace that machine, or buy more seats", it.ID)
+		}
+		return false, fault(0, "replaces", "all %d seats of item %s are taken; replace one of these machines, or buy more seats", it.Quota, it.ID)
 	}
 	return false, nil
 }
