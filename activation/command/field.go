@@ -100,8 +100,10 @@ func (f field) value(c *cobra.Command, flag *pflag.Flag) (any, error) {
 			if !found {
 				return nil, remote.Usage("--%s %q: expected NAME=VALUE, such as Quota=50", f.flag, pair)
 			}
-			if err := values.Add(strings.TrimSpace(name), value); err != nil {
-				return nil, remote.Usage("--%s: %w", f.flag, err)
+			name = strings.TrimSpace(name)
+			if twice := values.Add(name, value); twice != nil {
+				input.WarnOfRepeat(c.ErrOrStderr(), f.flag, twice)
+				values[name] = value
 			}
 		}
 		return values, err

@@ -78,21 +78,21 @@ func (l *listTerm) Set(text string) (err error) {
 	return err
 }
 
-// overridable are the flags that name a key, a server or where to write. They keep their last value, so that a
-// script can override its defaults.
+// overridable are the flags that name a key, a server or where to write. A second value needs no warning,
+// which would also show a token.
 var overridable = []string{"key", "passphrase-file", "output", "register", "url", "token", "ca", "data", "json"}
 
-// refuseRepeats keeps the commands that decide what is signed from dropping one of two values of a flag.
-func refuseRepeats(c *cobra.Command, signs bool) {
+// warnOfRepeats keeps the commands that decide what is signed from dropping one of two values of a flag silently.
+func (p *program) warnOfRepeats(c *cobra.Command, signs bool) {
 	signs = signs || c.Flags().Lookup("key") != nil ||
 		slices.Contains([]string{"product", "template", "entitlement", "renew"}, c.Name())
 	for _, below := range c.Commands() {
-		refuseRepeats(below, signs)
+		p.warnOfRepeats(below, signs)
 	}
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		_, list := f.Value.(*listTerm)
 		if signs && !list && !slices.Contains(overridable, f.Name) {
-			input.Once(f)
+			input.WarnOfRepeats(f, p.stderr)
 		}
 	})
 }

@@ -107,7 +107,7 @@ From nothing to a license that a customer can import:
 	command.Add(root, func() { p.started = true })
 	remote.ExplainArgs(root)
 	remote.GroupCommands(root, helpGroups)
-	refuseRepeats(input.Commands(root), false)
+	p.warnOfRepeats(input.Commands(root), false)
 	return root
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -138,26 +139,33 @@ func (l *listFlag) add(values []string) error {
 	return l.Replace(values)
 }
 
-// Once makes a flag with a single value refuse a second, different one. Package pflag would keep only the last.
-func Once(flag *pflag.Flag) {
+// WarnOfRepeats makes a flag with a single value warn of a second, different one. The last one counts, for scripts
+// override their defaults in that way.
+func WarnOfRepeats(flag *pflag.Flag, warnings io.Writer) {
 	if _, list := flag.Value.(pflag.SliceValue); !list {
-		flag.Value = &onceFlag{flag.Value, flag}
+		flag.Value = &singleFlag{flag.Value, flag, warnings}
 	}
 }
 
-type onceFlag struct {
+type singleFlag struct {
 	pflag.Value
-	flag *pflag.Flag
+	flag     *pflag.Flag
+	warnings io.Writer
 }
 
 // Set implements [pflag.Value].
-func (o *onceFlag) Set(text string) error {
-	first := o.String()
-	err := o.Value.Set(text)
-	if err == nil && o.flag.Changed && o.String() != first {
-		return GivenTwice(first, o.String())
+func (s *singleFlag) Set(text string) error {
+	first := s.String()
+	err := s.Value.Set(text)
+	if err == nil && s.flag.Changed && s.String() != first {
+		WarnOfRepeat(s.warnings, s.flag.Name, GivenTwice(first, s.String()))
 	}
 	return err
+}
+
+// WarnOfRepeat says that the last value of a flag counts.
+func WarnOfRepeat(warnings io.Writer, flag string, twice error) {
+	fmt.Fprintf(warnings, "Warning: --%s: %v. The last one counts.\n", flag, twice)
 }
 
 // GivenTwice is the error of something that has one value and was given two.
