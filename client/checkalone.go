@@ -8,6 +8,7 @@ import (
 
 	"muster/internal/machine"
 	"muster/internal/sdkspec/sentences"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -67,7 +68,7 @@ func describeAlone(device *license.DeviceLicense, o *CheckOptions) (string, erro
 	code := license.DeviceCode{Client: g.Client, Machine: g.Machine}
 	what := fmt.Sprintf("item %s/%s until %s, for the device code %v", g.LicenseID, g.ItemID, lastDay(g), code)
 	if g.Credit > 0 {
-		what += fmt.Sprintf(", with %d uses in all", g.Credit)
+		what += ", with " + words.Plural(g.Credit, "use", "uses") + " in all"
 	}
 	return what + "; " + signed, lasts(g, time.Now(), code)
 }

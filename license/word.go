@@ -101,7 +101,7 @@ func checkedStart(letters string) (body []byte) {
 	return body
 }
 
-// whyNoWord says what is wrong with a text that has no intact word. It repeats one character at most.
+// whyNoWord names the fault of a text without an intact word. It repeats one character at most.
 func whyNoWord(text, head, what string) *Error {
 	_, rest, found := strings.Cut(strings.ToLower(text), head)
 	switch {

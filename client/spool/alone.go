@@ -12,6 +12,7 @@ import (
 	"muster/client"
 	"muster/internal/files"
 	"muster/internal/sdkspec/sentences"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -171,7 +172,8 @@ func (s *Spool) countAlone(module string, count uint32) error {
 	err := s.alone.add(count)
 	if errors.Is(err, client.ErrCredit) {
 		left, _ := s.Left()
-		return needsNew(g, s.DeviceCode(), fmt.Sprintf("the device license has %d uses left, too few for %d", left, count), err)
+		what := fmt.Sprintf("the device license has %s left, too few for %d", words.Plural(left, "use", "uses"), count)
+		return needsNew(g, s.DeviceCode(), what, err)
 	}
 	return err
 }

@@ -79,7 +79,7 @@ func TestAdminTLS(t *testing.T) { // [OPS-2]
 	other := filepath.Join(t.TempDir(), "other.crt")
 	selfSigned(t, other, other+".key")
 	failsAPI(t, program.ExitFailed, "is not trusted", "status", "--url", c.p.Plane.URL, "--token", secret, "--ca", other)
-	failsAPI(t, program.ExitUsage, "expected a certificate", "status", "--url", c.p.Plane.URL, "--token", secret, "--ca", token)
+	failsAPI(t, program.ExitUsage, "there is no certificate in it", "status", "--url", c.p.Plane.URL, "--token", secret, "--ca", token)
 	c.logged(`level=WARN msg="a client of the admin port could not agree on TLS; let it trust the certificate.*bad certificate`)
 	first := c.p.Fingerprint
 	c.stop()

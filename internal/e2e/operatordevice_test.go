@@ -31,7 +31,7 @@ func TestCheckCommand(t *testing.T) {
 	check := func(more ...string) []string { return append([]string{"check", "--data", data}, more...) }
 	c.ok(check(key), "passed   quota", "no step failed")
 	c.okWith(key, check("-", "--product", "DBR"), "no step failed")
-	c.fails(program.ExitUsage, "neither a license key nor a file", check("2001-100001")...)
+	c.fails(program.ExitUsage, "no license key, device license or file", check("2001-100001")...)
 	c.fails(program.ExitUsage, "copy it again", check(key[:40])...)
 
 	c.okWith("another one", words("project edit 2001-100001 --password -"))
@@ -46,11 +46,11 @@ func TestCheckCommand(t *testing.T) {
 	}
 }
 
-// Who knows only the name of a project is led to its id.
+// The name of a project serves as its id, and completion offers both.
 func TestProjectIDIsOffered(t *testing.T) {
 	c := newCLI(t)
 	c.ok([]string{"import", c.file, "--new-project", "Warehouse"})
-	c.fails(program.ExitFailed, "the project with this name is 2001-100001", words("key warehouse")...)
+	c.ok(words("key warehouse"), "muster1")
 	c.fails(program.ExitFailed, "muster project list", words("key Yard")...)
 	c.ok([]string{"__complete", "key", ""}, "2001-100001\tWarehouse", "NoFileComp")
 	c.ok([]string{"__complete", "device", "free-seat", "UUID", ""}, "1001/seats")

@@ -23,7 +23,7 @@ var (
 	ErrTooLong = fmt.Errorf("is longer than %d KiB; paste it without the text around it", TextMax>>10)
 )
 
-// Find returns the one code in a text. The same code may stand there several times.
+// Find returns the one code in a text. It may be repeated there.
 func Find[T comparable](text string, intact func(reading string) []T) (code T, err error) {
 	all, err := All(text, intact)
 	switch {

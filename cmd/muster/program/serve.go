@@ -133,7 +133,7 @@ func Announce(w io.Writer, s *server.Server, data string) {
 	}
 	fmt.Fprintf(w, "  data          %s\n", data)
 	if suspended := s.Store.Core.Catalog().Unverified(); suspended > 0 {
-		fmt.Fprintf(w, "  %d license file(s) are suspended: the vendor key that signed them is not trusted any more.\n    Start with --vendor-key as before, or trust it for good: muster vendor-key add FILE.pub\n", suspended)
+		fmt.Fprintf(w, "  Suspended license files: %d. The vendor key that signed them is not trusted any more.\n    Start with --vendor-key as before, or trust it for good: muster vendor-key add FILE.pub\n", suspended)
 	} else if len(s.Store.Core.Catalog().Trusted.List()) == 0 && !remote.Exists(s.Path(replica.File)) { // a cluster has its own
 		fmt.Fprintf(w, "  no license yet: muster import FILE, or muster activate LINK\n")
 	}

@@ -42,7 +42,7 @@ export class NotServing extends Later {
 export interface LinkOptions {
   licenseKey: LicenseKey;
   uuid: Bytes;
-  /** Called before each handshake. Its result is told the server's time; false: that can't be right. */
+  /** Called before each handshake. Its result takes the server's time; false: that can't be right. */
   listen: () => (time: number) => boolean;
   fetch?: typeof fetch;
 }

@@ -187,7 +187,7 @@ public final class Standing {
   }
 
   static MusterException usesSpent(VerifiedGrant license, long left, String deviceCode) {
-    String text = left == 0 ? Sentences.DEVICE_LICENSE_USED_UP : "the device license has only " + left + " uses left";
+    String text = left == 0 ? Sentences.DEVICE_LICENSE_USED_UP : "the device license has only " + uses(left);
     return new MusterException(Code.CREDIT_USED, text, newLicense(deviceCode), license.itemName());
   }
 
@@ -201,7 +201,11 @@ public final class Standing {
 
   static MusterException creditUsed(VerifiedGrant grant, long left) {
     return Faults.about(grant.itemName(), Code.CREDIT_USED, left == 0
-        ? Sentences.CREDIT_USED : "the device has only " + left + " uses left");
+        ? Sentences.CREDIT_USED : "the device has only " + uses(left));
+  }
+
+  private static String uses(long left) {
+    return left + (left == 1 ? " use left" : " uses left");
   }
 
   /** The day, in UTC, of the last second before an end. */
