@@ -270,7 +270,7 @@ func TestVendorKeyForgotten(t *testing.T) { // [FILE-5]
 	c.start()
 	var said strings.Builder
 	program.Announce(&said, c.p, c.config.Data)
-	if want := "1 license file(s) are suspended"; !strings.Contains(said.String(), want) {
+	if want := "Suspended license files: 1."; !strings.Contains(said.String(), want) {
 		t.Errorf("a start without the vendor's key says %q, without %q", said.String(), want)
 	}
 	c.ok(words("item show 100001/seats"), "suspended", "which signed the license, is not trusted any more")
