@@ -33,7 +33,7 @@ const passed = (what: Step["what"]): Diagnosis => diagnoseLicense({ name: "licen
 
 async function describe(client: Client): Promise<string> {
   const { item, activeUntil } = await client.checkIn().finally(() => client.close());
-  const unit = client.remaining === 1 ? "use" : "uses";
-  const uses = client.remaining === undefined ? "" : `, with ${client.remaining} ${unit} left`;
+  const { remaining } = client;
+  const uses = remaining === undefined ? "" : `, with ${remaining} use${remaining === 1 ? "" : "s"} left`;
   return `the device license for ${item} holds on this device until ${lastDay(activeUntil)} UTC${uses}`;
 }

@@ -37,7 +37,7 @@ export function parseDeviceLicense(text: string): DeviceLicense {
     throw new MusterError("license-key", "the device license is of a later version", "update the application");
   }
   try {
-    if (!found?.alone) throw new Error("the text has none with the right checksum");
+    if (!found?.alone) throw new Error("the checksum is wrong");
     const r = new Reader(found.body);
     const license = { proof: r.bytes(r.u16()), grant: r.bytes(r.u16()) };
     r.end();

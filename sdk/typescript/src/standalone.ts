@@ -74,10 +74,10 @@ export class Standalone extends Holder {
     if (own) this.findParts(grant);
     const here = grant.machine === 0n ? machineToBind(this.machine) === 0n : sameMachine(grant.machine, this.machine);
     if (here && own) return;
-    const [why, restore] = this.hasMark(uuid, grant.machine) ? [` (${OTHER_DIRECTORY})`, "restore the directory, or "] : ["", ""];
+    const why = this.hasMark(uuid, grant.machine) ? ` (${OTHER_DIRECTORY})` : "";
     const what = `the device license is for another device${why}; this one has the code ${this.deviceCode}`;
     const unreadable = own ? factsUnreadable(grant, this.machine) : undefined;
-    throw unreadable ?? new MusterError("copied", what, `${restore}get a device license for this code`, grant.item);
+    throw unreadable ?? new MusterError("copied", what, `${why && "restore the directory, or "}get a device license for this code`, grant.item);
   }
 
   async #accept({ grant, serial }: Licensed): Promise<void> {

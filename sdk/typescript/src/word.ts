@@ -42,7 +42,7 @@ export function findWord(pasted: string): Word | undefined {
 }
 
 const notOne = (what: string): MusterError =>
-  new MusterError("license-key", `the text of the license key or device license ${what}`, "paste only the one that you mean");
+  new MusterError("license-key", `the text of the license key ${what}`, "copy the license key alone");
 
 /** Decodes base32 as far as it goes, and returns the longest start that is followed by its checksum. */
 function checkedStart(letters: string): Bytes {
