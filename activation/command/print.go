@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/activation/api"
+	"muster/internal/input"
 	"muster/internal/web/pages"
 )
 
@@ -79,33 +80,18 @@ func printRows(w *tabwriter.Writer, list json.RawMessage, columns []string) erro
 
 // printObject prints the fields of an object in their order, one a line.
 func printObject(w *tabwriter.Writer, indent string, object []byte) error {
-	d := json.NewDecoder(bytes.NewReader(object))
-	if _, err := d.Token(); err != nil {
-		return err
-	}
-	for d.More() {
-		name, err := d.Token()
-		if err != nil {
-			return err
-		}
-		var value json.RawMessage
-		if err := d.Decode(&value); err != nil {
-			return err
-		}
+	return input.EachMember(object, func(name string, value json.RawMessage) error {
+		title := indent + pages.Words(name)
 		if value[0] == '{' {
-			fmt.Fprintf(w, "%s%s\n", indent, pages.Words(name.(string)))
-			if err := printObject(w, indent+"  ", value); err != nil {
-				return err
-			}
-			continue
+			fmt.Fprintln(w, title)
+			return printObject(w, indent+"  ", value)
 		}
-		title := indent + pages.Words(name.(string))
-		for _, line := range linesOf(name.(string), value) {
+		for _, line := range linesOf(name, value) {
 			fmt.Fprintf(w, "%s\t%s\n", title, line)
 			title = ""
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // linesOf is a value as people read it: of a list of objects each in a line, and changes of

@@ -1,7 +1,6 @@
 package signer
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/internal/input"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -31,35 +31,13 @@ func (t Terms) Add(name, value string) (err error) {
 // UnmarshalJSON reads an object.
 func (t *Terms) UnmarshalJSON(data []byte) error {
 	*t = Terms{}
-	return eachMember(data, func(name string, value json.RawMessage) error {
+	return input.EachMember(data, func(name string, value json.RawMessage) error {
 		text, err := textOf(name, value)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		return t.Add(name, text)
 	})
-}
-
-// eachMember reads an object, or null, in the order of its text. A map would drop a name that stands twice.
-func eachMember(object []byte, take func(name string, value json.RawMessage) error) error {
-	d := json.NewDecoder(bytes.NewReader(object))
-	if first, err := d.Token(); err != nil || first != json.Delim('{') {
-		return json.Unmarshal(object, new(map[string]any)) // says what is wrong
-	}
-	for d.More() {
-		name, err := d.Token()
-		if err != nil {
-			return err
-		}
-		var value json.RawMessage
-		if err := d.Decode(&value); err != nil {
-			return err
-		}
-		if err := take(name.(string), value); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // textOf is the text of a term.
@@ -99,7 +77,7 @@ func listOf(name string, list json.RawMessage) (_ string, err error) {
 // valuesOf reads {"MaxCores": 16}. Numbers stay as they are written, for 1.10 may be a version.
 func valuesOf(object json.RawMessage) (string, error) {
 	var entries []string
-	err := eachMember(object, func(name string, value json.RawMessage) error {
+	err := input.EachMember(object, func(name string, value json.RawMessage) error {
 		text := string(value)
 		if strings.ContainsAny(text[:1], "[{n") || text[0] == '"' && json.Unmarshal(value, &text) != nil {
 			return fmt.Errorf("%s needs one text, number, true or false", name)

@@ -111,7 +111,7 @@ var arrows = map[string][]string{
 	"activation/outbox":        {"activation/store", "internal/outbound", "internal/web"},
 	"activation/outlook":       {"internal/forecast", "license", "license/ledger"},
 	"activation/portal":        {"activation/access", "activation/api", "activation/outbox", "activation/outlook", "activation/signer", "internal/chain", "internal/input", "internal/accounts/forms", "internal/outbound", "internal/web", "internal/web/pages", "license", "license/issue"},
-	"activation/signer":        {"activation/store", "internal/chain", "internal/web", "license", "license/issue"},
+	"activation/signer":        {"activation/store", "internal/chain", "internal/input", "internal/web", "license", "license/issue"},
 	"activation/store":         {"internal/chain", "internal/files"},
 	"examples/desktop":         {"client/deviceqr", "client/spool"},
 	"examples/runner":          {"client/spool"},
