@@ -55,25 +55,50 @@ func (s *Spool) DeviceCode() license.DeviceCode { return s.own().client.DeviceCo
 // makeAloneDir makes the default directory for a device license. The code may have come from a client with a
 // license key: then it is the product's directory that has this client UUID.
 func makeAloneDir(text, product string) (string, error) {
-	parsed, err := license.ParseDeviceLicense(text)
-	if err != nil {
-		return "", err
-	}
 	dir, err := makeProjectDir(aloneKey, product)
-	named, unreadable := parsed.Peek()
-	if err != nil || unreadable != nil {
+	g := grantIn(text)
+	if err != nil || g == nil {
 		return dir, err
 	}
-	ofProduct := dir[:strings.LastIndex(dir, "-")+1]
-	all, _ := os.ReadDir(filepath.Dir(dir)) // without a list, it is the usual directory
-	for _, entry := range all {
-		other, known := filepath.Join(filepath.Dir(dir), entry.Name()), device{}
-		if strings.HasPrefix(other, ofProduct) &&
-			read(files.OS{}, filepath.Join(other, deviceName), deviceName, &known) == nil && known.UUID == named.Client {
+	for _, other := range defaultDirs(product) {
+		if uuidIn(other) == g.Client {
 			return other, nil
 		}
 	}
 	return dir, nil
+}
+
+// grantIn reads the grant of a device license without verifying it; nil if the text has none.
+func grantIn(text string) *license.Grant {
+	parsed, _ := license.ParseDeviceLicense(text)
+	return peek(parsed.Grant)
+}
+
+// defaultDirs lists the default directories of a product: for all projects, and of all SDKs.
+func defaultDirs(product string) []string {
+	home, _ := stateHome() // without one, there is nothing to find
+	name := dirName(product, aloneKey)
+	return entries(filepath.Join(home, "muster"), name[:strings.LastIndex(name, "-")+1])
+}
+
+// entries lists the paths in a directory whose names begin with a prefix.
+func entries(dir, prefix string) (paths []string) {
+	all, _ := os.ReadDir(dir)
+	for _, entry := range all {
+		if strings.HasPrefix(entry.Name(), prefix) {
+			paths = append(paths, filepath.Join(dir, entry.Name()))
+		}
+	}
+	return paths
+}
+
+// uuidIn is the client UUID in a directory's device file; zero if that can't be read.
+func uuidIn(dir string) license.UUID {
+	known := device{}
+	if read(files.OS{}, filepath.Join(dir, deviceName), deviceName, &known) != nil {
+		return license.UUID{}
+	}
+	return known.UUID
 }
 
 // enterAlone makes the client of a device license, and verifies it. The caller holds the gate.
@@ -84,8 +109,8 @@ func (s *Spool) enterAlone(o *Options) error {
 		return fmt.Errorf("spool: %w", damage)
 	}
 	s.damaged(damage)
-	if parsed, err := license.ParseDeviceLicense(o.LicenseKey); err == nil && peek(parsed.Grant) != nil {
-		counts.adopt(peek(parsed.Grant)) // the file changes only after the license is verified
+	if g := grantIn(o.LicenseKey); g != nil {
+		counts.adopt(g) // the file changes only after the license is verified
 	}
 	state := client.State{UUID: o.UUID, Times: counts.Times}
 	own, err := newStream(o, &folder{inMemory: true, disk: o.Disk, lock: free{}, sending: free{}, kept: kept{State: state}})

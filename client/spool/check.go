@@ -59,17 +59,16 @@ func findPlace(g *license.Grant, given, product string) (found place) {
 	if slices.Contains(machine.Present().HardBound(runtime.GOARCH), [16]byte(g.Client)) {
 		return place{dir: given, uuid: g.Client} // no directory needs to have it
 	}
-	for _, dir := range directories(given) {
-		known := device{}
-		err := read(files.OS{}, filepath.Join(dir, deviceName), deviceName, &known)
+	for _, dir := range directories(given, product) {
+		uuid := uuidIn(dir)
 		ofNode, _ := os.ReadFile(filepath.Join(dir, nodeStateName))
 		switch {
-		case err == nil && known.UUID == g.Client:
-			return place{dir: dir, uuid: known.UUID}
+		case uuid == g.Client:
+			return place{dir: dir, uuid: uuid}
 		case bytes.Contains(ofNode, g.Client[:]):
 			return place{dir: dir, ofNode: true}
-		case err == nil && (dir == given || given == "" && filepath.Base(dir) == dirName(product, aloneKey)):
-			found = place{dir: dir, uuid: known.UUID}
+		case uuid != license.UUID{} && (dir == given || given == "" && filepath.Base(dir) == dirName(product, aloneKey)):
+			found = place{dir: dir, uuid: uuid}
 		}
 	}
 	return found
@@ -79,26 +78,15 @@ func findPlace(g *license.Grant, given, product string) (found place) {
 const nodeStateName = "state.muster"
 
 // directories lists a given directory or the default ones, each with the parts for other machines.
-func directories(given string) (all []string) {
+func directories(given, product string) (all []string) {
 	top := []string{given}
 	if given == "" {
-		home, _ := stateHome() // without one, there is nothing to find
-		top = entries(filepath.Join(home, "muster"), "*")
+		top = defaultDirs(product)
 	}
 	for _, dir := range top {
-		all = append(append(all, dir), entries(dir, "machine-*")...)
+		all = append(append(all, dir), entries(dir, "machine-")...)
 	}
 	return all
-}
-
-func entries(dir, pattern string) (paths []string) {
-	all, _ := os.ReadDir(dir)
-	for _, entry := range all {
-		if fits, _ := filepath.Match(pattern, entry.Name()); fits {
-			paths = append(paths, filepath.Join(dir, entry.Name()))
-		}
-	}
-	return paths
 }
 
 // judge is for a license that fits the machine. It returns a summary, or why an application is refused.

@@ -76,6 +76,9 @@ func TestCheckNamesWhatItCannotTest(t *testing.T) {
 	if got := summary(elsewhere); !strings.Contains(got, "none of this user's default directories") {
 		t.Errorf("in another directory: %s", got)
 	}
+	if got := summary(must(spool.DeviceCode("Writer"))); strings.Contains(got, "holds on this machine") {
+		t.Errorf("in the directory of another product: %s", got)
+	}
 	if got := summary(must(spool.DeviceCode("Reader"))); !strings.Contains(got, "holds on this machine") {
 		t.Errorf("in the default directory: %s", got)
 	}

@@ -3,7 +3,6 @@ package spool
 import (
 	"context"
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"path/filepath"
@@ -64,11 +63,7 @@ func appendBounded[T any](list []T, v T) []T { return append(list[max(0, len(lis
 
 // peek reads a signed grant without verifying it; nil if it is none.
 func peek(signed []byte) *license.Grant {
-	if len(signed) < 2 {
-		return nil
-	}
-	end := min(len(signed), 2+int(binary.BigEndian.Uint16(signed)))
-	g, err := license.ParseGrant(signed[2:end])
+	g, err := license.DeviceLicense{Grant: signed}.Peek()
 	if err != nil {
 		return nil
 	}

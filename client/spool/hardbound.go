@@ -44,10 +44,8 @@ func (o *Options) keepHardBound() {
 
 // usedUUIDs are the client UUIDs of the device license, of the file and of the folders, in this order.
 func (o *Options) usedUUIDs(ofFile license.UUID) (all []license.UUID) {
-	if alone, err := license.ParseDeviceLicense(o.LicenseKey); err == nil {
-		if g := peek(alone.Grant); g != nil {
-			all = append(all, g.Client)
-		}
+	if g := grantIn(o.LicenseKey); g != nil {
+		all = append(all, g.Client)
 	}
 	all = append(all, ofFile)
 	for n := 1; n <= foldersAll; n++ {
