@@ -42,7 +42,7 @@ type NewDeviceLicense struct {
 	Label    string `json:"label,omitempty"`    // what people call the machine
 	Replaces uint32 `json:"replaces,omitempty"` // number of a device license whose seat this machine takes over: a move
 	Reason   string `json:"reason,omitempty"`   // why it moves; required then
-	Anew     bool   `json:"anew,omitempty"`     // a new license for a machine that has its seat, as after its clock was ahead
+	Reissue  bool   `json:"reissue,omitempty"`  // a new license for a machine that has its seat, as after its clock was ahead
 }
 
 // DeviceLicense licenses one machine that has no server. It can't be revoked [ALONE-4].
@@ -259,7 +259,7 @@ func (r *register) plan(e *entitlement, in *NewDeviceLicense, now int64) (next i
 	}
 	order := issue.DeviceOrder{
 		Device: issue.Device{Item: in.Item, Uses: in.Uses}, Label: strings.TrimSpace(in.Label),
-		Replaces: in.Replaces, MovesLeft: e.MovesMax - e.Moves, Anew: in.Anew,
+		Replaces: in.Replaces, MovesLeft: e.MovesMax - e.Moves, Reissue: in.Reissue,
 	}
 	if order.Code, err = license.ParseDeviceCode(in.Code); err != nil {
 		return next, false, invalid("code", "%v", err)

@@ -83,6 +83,9 @@ func TestDeviceLicensesAndMoves(t *testing.T) { // [ALONE-2] [ALONE-3] [ALONE-4]
 	if cores, _ := b.grantOf(renewed).Values.Lookup("MaxCores"); renewed.Serial != 4 || cores != "16" {
 		t.Errorf("after a change of the terms: %+v with %q", renewed, cores)
 	}
+	if again := b.licensed(&e, NewDeviceLicense{Code: deviceCode(2), Reissue: true}); again.Serial != 5 || again.IssuedBefore {
+		t.Errorf("reissued while all seats are taken: %+v", again)
+	}
 }
 
 // A quota is handed out by a server or by device licenses, never by both. [ALONE-4]

@@ -132,7 +132,7 @@ func licenseDevice(x *pageRequest) error {
 		replaces, _ := strconv.ParseUint(form.Get("replaces"), 10, 32) // from a list; 0: none
 		in := api.NewDeviceLicense{
 			Code: form.Get("code"), Item: form.Get("item"), Label: form.Get("label"), Reason: form.Get("reason"), LastDay: form.Get("lastDay"),
-			Uses: uint32(min(uint64(uses), math.MaxUint32)), Replaces: uint32(replaces), Anew: form.Has("anew"),
+			Uses: uint32(min(uint64(uses), math.MaxUint32)), Replaces: uint32(replaces), Reissue: form.Has("reissue"),
 		}
 		var issued api.DeviceLicense
 		if err := x.api.Change(http.MethodPost, path, in, &issued); err != nil {

@@ -16,7 +16,7 @@ func licenseDevice(x *pageRequest) error {
 		form, path := x.R.PostForm, pages.At("entitlements", x.R.PathValue("license"), "device-licenses")
 		in := api.NewDeviceLicense{
 			Code: form.Get("code"), Item: form.Get("item"), Label: form.Get("label"), Reason: form.Get("reason"),
-			LastDay: form.Get("lastDay"), Anew: form.Has("anew"),
+			LastDay: form.Get("lastDay"), Reissue: form.Has("reissue"),
 		}
 		for name, to := range map[string]*uint32{"uses": &in.Uses, "replaces": &in.Replaces} {
 			n, _, err := pages.WholeIn(form, name)

@@ -44,7 +44,7 @@ func TestCheckAgreesWithTheApplication(t *testing.T) {
 		"other directory": {func(d *device) { d.dir = t.TempDir(); must(spool.DeviceCode("", in(d.dir))) }, "another device"},
 		"other machine":   {func(d *device) { d.code.Machine ^= 0x0101_0101_0101_0101; d.text = s.issue(d.code, 3) }, "another device"},
 		"clock was ahead": {ahead, "clock has shown"},
-		"issued anew": {func(d *device) {
+		"reissued": {func(d *device) {
 			ahead(d)
 			order := issue.Device{Item: "sold", Code: d.code, Serial: 2, Uses: 1, Until: s.Now().Unix() + 86400}
 			d.text = must(s.DeviceLicense(order)).String()

@@ -48,7 +48,7 @@ beside it, and together they never get more than its quota. Keep the register wi
 	f.StringVar(&d.order.Label, "label", "", "what people call the machine")
 	f.Uint32Var(&d.order.Replaces, "replaces", 0, "number of a device license whose seat this machine takes over: a move")
 	f.IntVar(&d.moves, "moves", 1, "how many moves the license allows in all")
-	f.BoolVar(&d.order.Anew, "anew", false, "give a machine that has its seat a new license, as after its clock was ahead")
+	f.BoolVar(&d.order.Reissue, "reissue", false, "give a machine that has its seat a new license, as after its clock was ahead")
 	f.Uint32Var(&d.again, "again", 0, "print the device license with this number again, in place of issuing one")
 	f.StringVar(&d.register, "register", "", "file with the device licenses so far (default: LICENSE-ID.devices.json beside DRAFT)")
 	return c
@@ -157,7 +157,7 @@ func (p *program) issueDevice(d deviceFlags, signer *issue.Signer, f *license.Fi
 		fmt.Fprintf(p.stderr, "It works at once. Its uses count in the period from %s.\n", license.FirstDay(entry.Ahead))
 	}
 	if known {
-		fmt.Fprintln(p.stderr, "It was issued before, so it takes nothing more. If the machine's clock was ahead, add --anew.")
+		fmt.Fprintln(p.stderr, "It was issued before, so it takes nothing more. If the machine's clock was ahead, add --reissue.")
 	} else if entry.Serial == 1 {
 		fmt.Fprintf(p.stderr, "It is the first one in %s. Keep that file beside the draft and its revisions.\n", d.register)
 	}

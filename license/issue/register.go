@@ -69,9 +69,9 @@ type DeviceOrder struct {
 	Label     string
 	Replaces  uint32 // serial number of a device license whose seat this machine takes over; 0: none
 	MovesLeft int
-	// Anew makes a new license also for a machine that has the same one. It takes back the time of a device whose clock
+	// Reissue makes a new license also for a machine that has the same one. It takes back the time of a device whose clock
 	// was ahead.
-	Anew bool
+	Reissue bool
 }
 
 // Plan checks an order against a license at a unix second, and returns the next entry of the register. known says that
@@ -132,7 +132,7 @@ func (r Register) planSeat(it license.Item, next *Registered, o DeviceOrder) (kn
 		own := holders[i]
 		newest := r[own.Serial-1]
 		postdated := newest.Issued > next.Issued+license.DeviceRepeatSeconds // the issuer's clock was ahead
-		if newest.Terms == next.Terms && next.Until == newest.Until && !o.Anew && !postdated {
+		if newest.Terms == next.Terms && next.Until == newest.Until && !o.Reissue && !postdated {
 			*next = newest
 			return true, nil
 		}

@@ -157,7 +157,7 @@ func TestUsesOfDevices(t *testing.T) { // [ALONE-3] [ALONE-4] [PER-1]
 }
 
 // A machine that has its seat gets a new license on request, or if its own is from the future. [CLI-11]
-func TestLicenseAnew(t *testing.T) {
+func TestLicenseReissue(t *testing.T) {
 	f := draftOf(t, "ChargeWay", "device-yearly", "Quota", "1")
 	order := DeviceOrder{Device: Device{Code: codeOf(1)}}
 	first, _, err := Register{}.Plan(f, order, at+400*day)
@@ -165,10 +165,10 @@ func TestLicenseAnew(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		at          int64
-		anew, known bool
+		at             int64
+		reissue, known bool
 	}{{at + 401*day, false, true}, {at + 401*day, true, false}, {at, false, false}} {
-		order.Anew = c.anew
+		order.Reissue = c.reissue
 		next, known, err := Register{first}.Plan(f, order, c.at)
 		if err != nil || known != c.known || !known && (next.Serial != 2 || next.Issued != c.at) {
 			t.Errorf("%+v: %+v, known %v, %v", c, next, known, err)

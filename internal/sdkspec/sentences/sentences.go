@@ -48,7 +48,7 @@ const (
 	DeviceLicenseEnded = "the device license ended on %s"
 	// ClockWasAhead is added while the clock is before the license's end. It has the latest day and the clock's day.
 	ClockWasAhead       = "this device's clock has shown %s, and now shows %s"
-	ClockWasAheadRemedy = "if the clock was ahead, have the license issued anew for this code; it takes no second seat"
+	ClockWasAheadRemedy = "if the clock was ahead, have the license reissued for this code; it takes no second seat"
 	// OtherDirectory explains a device license for another device whose mark is that of this machine.
 	OtherDirectory = "it is for this machine, but the application's directory is new or another one"
 	// DeviceLicenseUsedUp is the reason while it has no uses left.

@@ -49,7 +49,7 @@ export const DEVICE_LICENSE_ENDED = (a: string | number): string =>
 /** This is added while the clock is before the license's end. It has the latest day and the clock's day. */
 export const CLOCK_WAS_AHEAD = (a: string | number, b: string | number): string =>
   `this device's clock has shown ${a}, and now shows ${b}`;
-export const CLOCK_WAS_AHEAD_REMEDY = "if the clock was ahead, have the license issued anew for this code; it takes no second seat";
+export const CLOCK_WAS_AHEAD_REMEDY = "if the clock was ahead, have the license reissued for this code; it takes no second seat";
 /** This explains a device license for another device whose mark is that of this machine. */
 export const OTHER_DIRECTORY = "it is for this machine, but the application's directory is new or another one";
 /** This is the reason while it has no uses left. */

@@ -69,7 +69,7 @@ public final class Sentences {
   public static final String CLOCK_WAS_AHEAD =
       "this device's clock has shown %s, and now shows %s";
   public static final String CLOCK_WAS_AHEAD_REMEDY =
-      "if the clock was ahead, have the license issued anew for this code; it takes no second seat";
+      "if the clock was ahead, have the license reissued for this code; it takes no second seat";
   /** This explains a device license for another device whose mark is that of this machine. */
   public static final String OTHER_DIRECTORY =
       "it is for this machine, but the application's directory is new or another one";
