@@ -92,6 +92,20 @@ func TestOtherLicenseKeyRenewsAtOnce(t *testing.T) {
 	}
 }
 
+// A grant from a server whose clock was ahead is replaced once the device has heard the right time. [CLI-11]
+func TestGrantFromTheFutureRenewsAtOnce(t *testing.T) {
+	s := startServer()
+	defer s.Close()
+	c := newClient(t, s, client.State{})
+	if _, err := c.CheckIn(context.Background(), scan); err != nil || c.RenewAt().IsZero() {
+		t.Fatalf("%v, renewal at %v", err, c.RenewAt())
+	}
+	c.Grant().Issued += 10 * 86400
+	if !c.RenewAt().IsZero() {
+		t.Errorf("renewal at %v", c.RenewAt())
+	}
+}
+
 // TestNothingGrantedRenewsAtOnce: before the first grant, and when the operator
 // freed the seat. [GRANT-1] [DEV-4]
 func TestNothingGrantedRenewsAtOnce(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"muster/client"
 	"muster/internal/sdkspec/timing"
+	"muster/internal/words"
 	"muster/license"
 	"muster/protocol"
 )
@@ -118,7 +119,7 @@ func (a *Adder) Flush() error {
 			a.sums[module] += rest
 			a.mu.Unlock()
 			if first == nil {
-				first = fmt.Errorf("%d uses are in memory only: %w", rest, err)
+				first = fmt.Errorf("%s in memory only: %w", words.Plural(rest, "use is", "uses are"), err)
 			}
 		}
 	}

@@ -79,7 +79,11 @@ func auditVerifyCommand() *cobra.Command {
 			if head != "" && head != v.Head {
 				return fmt.Errorf("%s: its last entry has the hash %s, not %s: entries are missing at its end, or the last one was altered", args[0], v.Head, head)
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%d entries, %d to %d, are whole and in order; the last one has the hash %s\n", v.Entries, v.First, v.Last, v.Head)
+			entries := fmt.Sprintf("%d entries, %d to %d, are", v.Entries, v.First, v.Last)
+			if v.Entries == 1 {
+				entries = fmt.Sprintf("1 entry, number %d, is", v.First)
+			}
+			fmt.Fprintf(cmd.OutOrStdout(), "%s whole and in order; the last one has the hash %s\n", entries, v.Head)
 			return nil
 		},
 	}
