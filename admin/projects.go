@@ -12,6 +12,7 @@ import (
 	"muster/internal/input"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/license"
 )
 
 // projectAPI is projects.
@@ -69,6 +70,8 @@ type NewProject struct {
 	Name           string `json:"name"`
 	OrganizationID string `json:"organizationId,omitempty"` // may be left out when there is one organization
 	Suffix         string `json:"suffix,omitempty"`         // of the id; the next free number by default
+	// Unlicensed allows an organization without a license here, so that the project has its password before the import.
+	Unlicensed bool `json:"unlicensed,omitempty"`
 }
 
 // ProjectChange is what PATCH changes; a missing field stays as it is.
@@ -176,7 +179,7 @@ func unmodified(r *http.Request, p *catalog.Project) error {
 func (a *projectAPI) createProject(r *http.Request, in NewProject) (Project, error) {
 	var p *catalog.Project
 	err := a.Do(r.Context(), func(c *engine.Core) error {
-		organization, err := organizationFor(c.Edit.Current(), in.OrganizationID)
+		organization, err := in.organization(c.Edit.Current())
 		if err != nil {
 			return err
 		}
@@ -204,11 +207,22 @@ func (a *projectAPI) deleteProject(r *http.Request) error {
 	})
 }
 
+func (in NewProject) organization(cat *catalog.Catalog) (string, error) {
+	if !in.Unlicensed || in.OrganizationID == "" {
+		return organizationFor(cat, in.OrganizationID)
+	}
+	if !license.ProjectBelongs(in.OrganizationID+"-1", in.OrganizationID) {
+		return "", web.RefuseField(http.StatusUnprocessableEntity, "invalid", "organizationId",
+			"organization %q: expected 1 to 32 of A-Z a-z 0-9 _ -", in.OrganizationID)
+	}
+	return in.OrganizationID, nil
+}
+
 // organizationsNamed is how many organizations an error lists.
 const organizationsNamed = 20
 
 // organizationFor is the organization of a new project: one of which a license
-// is here, since a project of any other could never have an item.
+// is here, since any other is probably a typing fault.
 func organizationFor(cat *catalog.Catalog, given string) (string, error) {
 	var here []string
 	seen := map[string]bool{"": true}
