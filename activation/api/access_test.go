@@ -49,6 +49,13 @@ func accessTable(license string) []accessRow {
 		{"POST", "messages/test", nil, access.Owner}, {"PUT", "webhooks/x", `{}`, access.Owner}, {"DELETE", "webhooks/x", nil, access.Owner},
 		{"PUT", "mail", `{}`, access.Owner}, {"DELETE", "mail", nil, access.Owner},
 		{"GET", "mail-texts", nil, access.Auditor}, {"PUT", "mail-texts/license.issued", NewMailText{}, access.Owner}, {"DELETE", "mail-texts/license.issued", nil, access.Owner},
+		{"GET", "hosts", nil, access.Auditor}, {"POST", "hosts/x/check", nil, access.Support},
+		{"PUT", "hosts/x", NewHost{}, access.Owner}, {"PATCH", "hosts/x", HostChange{}, access.Owner},
+		{"DELETE", "hosts/x", nil, access.Owner},
+		{"GET", e + "/use", nil, access.Support}, {"GET", e + "/key", nil, access.Support},
+		{"POST", e + "/free-seat", SeatToFree{}, access.Support}, {"POST", e + "/hosting", MoveToHost{}, access.Issuer},
+		{"GET", "brand", nil, access.Auditor}, {"GET", "logo", nil, access.Auditor},
+		{"PUT", "logo", "", access.Owner}, {"DELETE", "logo", nil, access.Owner},
 		{"GET", "accounts", nil, access.Owner}, {"PUT", "accounts/x", accounts.AccountChange{}, access.Owner}, {"DELETE", "accounts/x", nil, access.Owner},
 		{"POST", "accounts/x/login-link", nil, access.Owner}, {"GET", "sessions", nil, access.Owner}, {"DELETE", "sessions/99", nil, access.Owner},
 		{"GET", "tokens", nil, access.Owner}, {"POST", "tokens", access.NewToken{}, access.Owner}, {"DELETE", "tokens/99", nil, access.Owner},
@@ -132,7 +139,12 @@ func TestCustomersAccess(t *testing.T) {
 	b.onlyTheirOwn(b.sold("200001", ""), b.sold("200002", ""), forServers)
 	b.onlyTheirOwn(b.sold("200001", `, "devices": true`), b.sold("200002", ""), forDevices)
 	table := []accessRow{{"POST", "visit", nil, ""}, {"DELETE", "visit", nil, ""}, {"POST", "lost-code", LostCode{}, ""}, {"GET", "licenses", nil, ""}, {"GET", "openapi.json", nil, ""}}
-	for _, row := range append(forServers, forDevices...) {
+	table = append(table, accessRow{method: "POST", path: "license-key"}, accessRow{method: "GET", path: "brand"},
+		accessRow{method: "GET", path: "logo"})
+	hosted := []accessRow{ // they need a host, see TestOtherCustomers in hostedtest
+		{"GET", "/use", nil, ""}, {"GET", "/key", nil, ""}, {"POST", "/free-seat", nil, ""}, {"POST", "/hosting", nil, ""},
+	}
+	for _, row := range slices.Concat(forServers, forDevices, hosted) {
 		table = append(table, accessRow{method: row.method, path: "licenses/x" + row.path})
 	}
 	b.covers(b.customerRoutes(), table)

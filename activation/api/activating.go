@@ -65,7 +65,8 @@ func (s *Server) activationRoutes() []route {
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/activation-preview", Needs: access.Support,
 			Handler: changeReading(previewByStaff), Summary: "Say what an activation would do"},
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/activation", Needs: access.Issuer,
-			Handler: changeReading(activateByStaff), Summary: "Activate for servers, or move to others"},
+			Handler: changeReadingAfter(finder(namedEntitlement).readHostCounts, activateByStaff),
+			Summary: "Activate for servers, or move to others"},
 	}
 }
 
@@ -113,14 +114,19 @@ func (x *apiRequest) activate(
 		return b, err
 	}
 	in.Reason = strings.TrimSpace(in.Reason)
-	if b.Outcome == outcomeMoved && (len(in.Reason) < 3 || len(in.Reason) > noteMax) {
-		return nil, invalid("reason", "say in a few words why the license moves, such as \"new hardware\"")
+	if err := checkMoveReason(in.Reason); err != nil && b.Outcome == outcomeMoved {
+		return nil, err
 	}
 	before, err := withCustomer(tx, e)
 	if err != nil {
 		return nil, err
 	}
 	e.Moves += b.Moves
+	if e.hosted() {
+		if err := x.leaveHost(tx, e); err != nil {
+			return nil, err
+		}
+	}
 	change := TermChange{Field: "ServerUUID", Before: joinServers(b.Last), After: joinServers(b.Servers)}
 	if b.File, err = x.sign(tx, e, b.Servers, in.Reason, []TermChange{change}); err != nil {
 		return nil, err
@@ -161,7 +167,9 @@ func (e *entitlement) bind(text Servers) (*Binding, error) {
 		b.Last = []license.UUID{}
 	}
 	gone := missing(e.Servers, servers)
-	if e.Revision > 0 {
+	if e.hosted() {
+		b.Outcome, b.Moves = outcomeMoved, 1
+	} else if e.Revision > 0 {
 		b.Outcome, b.Moves = outcomeMoved, len(gone)
 		if len(gone) == 0 {
 			b.Outcome = outcomeAdded
@@ -171,6 +179,10 @@ func (e *entitlement) bind(text Servers) (*Binding, error) {
 		}
 	}
 	b.Left = e.MovesMax - e.Moves - b.Moves
+	if e.hosted() && b.Left < 0 {
+		return nil, conflict("license %s is hosted by your vendor, and has no move left; paste its activation code "+
+			"into the application, or ask your vendor to allow a server of your own", e.License)
+	}
 	if b.Moves > 0 && b.Left < 0 {
 		return nil, conflict("license %s can't leave %s: that needs %s, and %d of %s left; ask your vendor for more", e.License,
 			web.Plural(b.Moves, "server", "servers"), web.Plural(b.Moves, "move", "moves"), max(e.MovesMax-e.Moves, 0), web.Plural(e.MovesMax, "is", "are"))

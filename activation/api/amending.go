@@ -23,6 +23,7 @@ type Amendment struct {
 	ExtendTrial bool           `json:"extendTrial,omitempty"` // by 15 days, once
 	ServersMax  *int           `json:"serversMax,omitempty"`
 	Devices     *bool          `json:"devices,omitempty"` // for single devices, or for servers; only while it is not in use
+	Hosted      *bool          `json:"hosted,omitempty"`  // on a host of yours; likewise
 	MovesMax    *int           `json:"movesMax,omitempty"`
 	SupportEnd  *string        `json:"supportEnd,omitempty"` // last day; "" for no support
 	// ServerVersion is that of the customer's server, as its "muster --version" says; "" for any. Terms that it does not know
@@ -98,6 +99,11 @@ func (x *apiRequest) amend(
 		e.Warned = warnedAt(e.Expires, x.unix())
 	}
 	switch {
+	case e.hosted():
+		if len(answer.Changes) > 0 || e.State != before.State || !before.Hosted {
+			x.lacksChange(tx, e)
+			answer.Entitlement = e.view(before.Customer)
+		}
 	case len(answer.Changes) == 0 || e.Revision == 0:
 	case e.Devices: // each machine gets the new terms when it asks again
 		e.Revision = e.nextRevision()
@@ -159,6 +165,9 @@ func (x *apiRequest) tellAmended(tx *store.Tx, e *entitlement, was State, answer
 	if e.Devices {
 		issued, what = e.Revision > 0 && len(answer.Changes) > 0 && e.State == Active, "has new terms for its devices"
 	}
+	if e.hosted() {
+		issued, what = was != Draft && len(answer.Changes) > 0 && e.State == Active, "has new terms"
+	}
 	if issued {
 		if err := x.tell(tx, outbox.Issued, e, what); err != nil {
 			return err
@@ -183,10 +192,8 @@ func (e *entitlement) allow(a *Amendment) (err error) {
 	if err := checkAllowance(e.ServersMax, e.MovesMax); err != nil {
 		return err
 	}
-	if a.Devices != nil {
-		if err := e.setDevices(*a.Devices); err != nil {
-			return err
-		}
+	if err := e.changeDelivery(e.Devices, e.hosted(), a.Devices, a.Hosted); err != nil {
+		return err
 	}
 	if len(e.Servers) > e.ServersMax {
 		return conflict("license %s is activated for %d servers; move it to fewer servers first", e.License, len(e.Servers))

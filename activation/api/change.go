@@ -42,7 +42,14 @@ func change[In, Out any](f func(*apiRequest, *store.Tx, In) (Out, error)) rest.H
 
 // changeReading is like [change] for a function that looks into the store before it reads the body.
 func changeReading[In, Out any](f func(*apiRequest, *store.Tx, rest.Reader[In]) (Out, error)) rest.Handler {
-	return changeGiving(func(x *apiRequest, tx *store.Tx) (Out, error) {
+	return changeReadingAfter(func(*apiRequest) error { return nil }, f)
+}
+
+// changeReadingAfter is like [changeReading], and first runs prepare, see [changeAfter].
+func changeReadingAfter[In, Out any](
+	prepare func(*apiRequest) error, f func(*apiRequest, *store.Tx, rest.Reader[In]) (Out, error),
+) rest.Handler {
+	return changeAfter(prepare, func(x *apiRequest, tx *store.Tx) (Out, error) {
 		return f(x, tx, func(in *In) error {
 			x.r.Body = io.NopCloser(bytes.NewReader(x.body))
 			return web.ReadJSON(x.r, in)

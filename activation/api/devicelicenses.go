@@ -19,7 +19,7 @@ import (
 	"muster/license/issue"
 )
 
-// An entitlement is either for servers or for single devices [ALONE-2]. A server that has the quota can't learn of
+// An entitlement is either for servers, also hosts, or for single devices [ALONE-2]. A server that has the quota can't learn of
 // device licenses, so both together would hand the quota out twice.
 
 // deviceLicense is a device license as it is stored.
@@ -195,7 +195,7 @@ func (r *register) items(tx *store.Tx, e *entitlement, code string, now int64) (
 	for _, it := range f.Items {
 		if e.Devices && it.HasDeviceLicenses() && !it.Revoked && now < it.End() {
 			item := r.item(f, it, device, now)
-			if item.ItemSummary, err = summaryOf(tx, it); err != nil {
+			if item.ItemSummary, err = summaryOf(tx, it, false); err != nil {
 				return nil, err
 			}
 			list = append(list, item)
@@ -253,6 +253,9 @@ func (r *register) plan(e *entitlement, in *NewDeviceLicense, now int64) (next i
 	switch {
 	case e.State != Active:
 		return next, false, conflict("license %s is %s, so it gets no device licenses; ask your vendor", e.License, e.State)
+	case e.hosted():
+		return next, false, conflict("license %s is hosted, so it needs no device license; "+
+			"paste its activation code into the application", e.License)
 	case !e.Devices:
 		return next, false, conflict("license %s is for a license server, which issues its device licenses; "+
 			"the vendor can change that while it is not activated", e.License)
@@ -307,7 +310,7 @@ func (x *apiRequest) addDeviceLicense(tx *store.Tx, row *store.Row[entitlement],
 		entitlements.Put(tx, row),
 		x.record(tx, "license.device", e.License, nil, l.view(nil)),
 		x.tell(tx, outbox.DeviceLicensed, e, "has a new device license"),
-		x.tellIfStopped(tx, e.DeviceStock()),
+		x.tellIfStopped(tx, e.BuyerStock()),
 	)
 }
 
@@ -364,7 +367,7 @@ const customerShare = 4
 
 // checkPace keeps one customer from stopping the signer for all [VEND-5].
 func (x *apiRequest) checkPace(tx *store.Tx, r *register) error {
-	if len(x.opened) == 0 { // the vendor's staff
+	if !x.isCustomer() {
 		return nil
 	}
 	limit, err := signer.LimitOf(tx, signer.General, x.unix())
@@ -375,13 +378,4 @@ func (x *apiRequest) checkPace(tx *store.Tx, r *register) error {
 			web.Plural(most, "device license", "device licenses"))
 	}
 	return err
-}
-
-// setDevices changes whether an entitlement is for devices or for servers.
-func (e *entitlement) setDevices(devices bool) error {
-	if devices != e.Devices && e.Revision > 0 {
-		return conflict("license %s is in use, so it can't change between servers and single devices; sell another license", e.License)
-	}
-	e.Devices = devices
-	return nil
 }

@@ -15,6 +15,11 @@
 // one. It may be suspended (no activation meanwhile), revoked (the next revision tells the
 // customer's server) and ended.
 //
+// # Hosted entitlements
+//
+// An entitlement is for the customer's servers, for single devices, or hosted. hosting.go has the state of a hosted one,
+// hostsync.go and hostwatch.go keep the hosts equal to it, and codekey.go and hosteduse.go serve its buyer.
+//
 // # Changes
 //
 // A route that changes something runs in one transaction, with its entry in the audit, its

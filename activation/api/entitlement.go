@@ -33,6 +33,7 @@ type entitlement struct {
 	Order          string          `json:"order,omitempty"` // in the vendor's shop
 	Note           string          `json:"note,omitempty"`
 	Devices        bool            `json:"devices,omitempty"` // it is for device licenses; Revision then counts the changes of its terms
+	Hosting        *hosting        `json:"hosting,omitempty"` // nil unless it is hosted, or was
 	ServersMax     int             `json:"serversMax"`
 	MovesMax       int             `json:"movesMax"`
 	Moves          int             `json:"moves"`
@@ -76,6 +77,8 @@ type Entitlement struct {
 	Bindings     string         `json:"bindings,omitempty"`
 	Items        []signer.Terms `json:"items"`             // terms under the names of the license text
 	Devices      bool           `json:"devices,omitempty"` // it is for single devices, not for servers
+	Hosted       bool           `json:"hosted,omitempty"`  // a host of the vendor serves it
+	Hosting      *Hosting       `json:"hosting,omitempty"` // also after it has moved from there
 	ServersMax   int            `json:"serversMax"`
 	MovesMax     int            `json:"movesMax"`
 	Moves        int            `json:"moves"` // to other servers, so far
@@ -114,9 +117,9 @@ func (e *entitlement) view(customer string) Entitlement {
 		Trial: e.Trial, Bindings: e.Bindings, Items: e.Items, ServersMax: e.ServersMax, MovesMax: e.MovesMax, Moves: e.Moves,
 		Servers: e.Servers, Revision: e.Revision, Activated: web.UnixTime(e.Activated), Created: web.UnixTime(e.Created), LastDay: lastDay(e.Expires),
 		Needs: issue.NeedsFor(newerTerms(e.Items, license.Release1)), ServerVersion: e.ServerVersion, LeftOut: e.leftOut,
-		ServerContacts: e.ServerContacts, Devices: e.Devices,
+		ServerContacts: e.ServerContacts, Devices: e.Devices, Hosted: e.hosted(), Hosting: e.hostingView(),
 	}
-	if e.Devices {
+	if e.Devices || e.hosted() {
 		v.Needs = nil
 	}
 	if v.Servers == nil {

@@ -16,7 +16,7 @@ func (s *Server) entitlementRoutes() []route {
 	return slices.Concat([]route{
 		{Method: "GET", Path: "/api/v1/entitlements", Needs: access.Auditor,
 			Handler: plain(listEntitlements, EntitlementList{}),
-			Query:   []string{"search", "organization", "state", "show", "sort", "before", "limit", "format"},
+			Query:   []string{"search", "organization", "host", "state", "show", "sort", "before", "limit", "format"},
 			Summary: "List or search entitlements, newest first"},
 		{Method: "POST", Path: "/api/v1/entitlements", Needs: access.Issuer, Handler: change(makeEntitlement),
 			Status: 201, Summary: "Make an entitlement, and its customer if need be"},
@@ -34,6 +34,7 @@ func (s *Server) entitlementRoutes() []route {
 const (
 	showExpiring    = "expiring"    // in 30 days
 	showUnactivated = "unactivated" // active, without a license file
+	showWaiting     = "waiting"     // hosted, with a change that has not arrived
 )
 
 // expiringSeconds is what "soon" is.
@@ -43,6 +44,9 @@ func (x *apiRequest) entitlementFilter() (search string, f filter, err error) {
 	q := x.r.URL.Query()
 	if organization := q.Get("organization"); organization != "" {
 		f.and("organization = ?", organization)
+	}
+	if host := q.Get("host"); host != "" {
+		f.and("host = ?", host)
 	}
 	if state := State(q.Get("state")); state != "" {
 		if !slices.Contains([]State{Draft, Active, Suspended, Revoked, Ended}, state) {
@@ -56,8 +60,10 @@ func (x *apiRequest) entitlementFilter() (search string, f filter, err error) {
 		f.and("state = 'active' AND expires BETWEEN ? AND ?", x.unix(), x.unix()+expiringSeconds)
 	case showUnactivated:
 		f.and("state = 'active' AND revision = 0")
+	case showWaiting:
+		f.and("id IN (SELECT id FROM entitlements INDEXED BY entitlements_waiting WHERE waiting IS NOT NULL)")
 	default:
-		return "", f, web.BadParameter("show", show, "expiring or unactivated")
+		return "", f, web.BadParameter("show", show, "expiring, unactivated or waiting")
 	}
 	if search = strings.TrimSpace(q.Get("search")); !strings.Contains(search, "@") {
 		return q.Get("search"), f, nil

@@ -19,6 +19,14 @@ type ItemSummary struct {
 	LastDay string `json:"lastDay"` // such as 2027-12-31
 }
 
+// Lasts says until when, such as "until 2027-12-31" or "no end date".
+func (s ItemSummary) Lasts() string {
+	if s.LastDay == issue.Never {
+		return "no end date"
+	}
+	return "until " + s.LastDay
+}
+
 // units are what quotas count, one and several, by charge way.
 var units = map[string][2]string{
 	license.Scan.String():               {"scan", "scans"},
@@ -54,7 +62,7 @@ func (e *entitlement) summary(tx *store.Tx) (list []ItemSummary, err error) {
 		return nil, err
 	}
 	for _, it := range f.Items {
-		s, err := summaryOf(tx, it)
+		s, err := summaryOf(tx, it, e.hosted())
 		if err != nil {
 			return nil, err
 		}
@@ -63,7 +71,16 @@ func (e *entitlement) summary(tx *store.Tx) (list []ItemSummary, err error) {
 	return list, nil
 }
 
-func summaryOf(tx *store.Tx, it license.Item) (ItemSummary, error) {
+// buyerUnit is what a quota counts, one and several. A buyer of a hosted license frees seats himself, so the time after
+// which an unused seat is free would only read like a limit.
+func buyerUnit(way license.ChargeWay) [2]string {
+	if way.Period() > 0 {
+		return [2]string{"device", "devices"}
+	}
+	return units[way.String()]
+}
+
+func summaryOf(tx *store.Tx, it license.Item, hosted bool) (ItemSummary, error) {
 	row, _, err := products.One(tx, "code = ?", it.Product)
 	product := cmp.Or(row.V.Name, it.Product) // it may have been removed
 	s := ItemSummary{
@@ -72,7 +89,11 @@ func summaryOf(tx *store.Tx, it license.Item) (ItemSummary, error) {
 	if len(it.Modules) > 0 {
 		s.Allows += " with " + strings.Join(it.Modules, ", ")
 	}
-	s.Allows += ": " + Quantity(it.ChargeWay.String(), it.Quota, it.Every.String())
+	quantity := Quantity(it.ChargeWay.String(), it.Quota, it.Every.String())
+	if unit := buyerUnit(it.ChargeWay); hosted && it.ChargeWay.Period() > 0 {
+		quantity = web.Plural(it.Quota, unit[0], unit[1])
+	}
+	s.Allows += ": " + quantity
 	if quotas := issue.Quotas(it); quotas != "" {
 		s.Allows += ", " + quotas
 	}

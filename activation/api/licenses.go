@@ -25,7 +25,9 @@ type License struct {
 	State        State          `json:"state"` // active, suspended, revoked or ended
 	Trial        string         `json:"trial,omitempty"`
 	Items        []ItemSummary  `json:"items"`
-	Devices      bool           `json:"devices,omitempty"` // it is for single devices, not for servers
+	Devices      bool           `json:"devices,omitempty"`   // it is for single devices, not for servers
+	Hosted       bool           `json:"hosted,omitempty"`    // the vendor's host serves it
+	WasHosted    bool           `json:"wasHosted,omitempty"` // it can move back there
 	ServersMax   int            `json:"serversMax"`
 	MovesLeft    int            `json:"movesLeft"`
 	Servers      []license.UUID `json:"servers"`
@@ -44,8 +46,10 @@ type LicenseList struct {
 }
 
 func (s *Server) customerRoutes() []route {
-	devices := deviceLicenseRoutes("licenses", (*apiRequest).openedEntitlement, codeHolder, codeHolder, codeHolder)
-	return append(devices, []route{
+	opened := finder((*apiRequest).openedEntitlement)
+	devices := deviceLicenseRoutes("licenses", opened, codeHolder, codeHolder, codeHolder)
+	return slices.Concat(devices, hostedRoutes("licenses", opened, codeHolder, codeHolder), brandRoutes(), []route{
+		codeKeyRoute(),
 		{Method: "POST", Path: "/api/v1/visit", Handler: rest.JSON(beginVisit), Status: 201,
 			Summary: "Open a license with its activation code, for a browser"},
 		{Method: "DELETE", Path: "/api/v1/visit", Handler: rest.Does(endVisit),
@@ -59,7 +63,8 @@ func (s *Server) customerRoutes() []route {
 		{Method: "POST", Path: "/api/v1/licenses/{license}/activation-preview", Needs: codeHolder,
 			Handler: changeReading(previewByCustomer), Summary: "Say what an activation would do"},
 		{Method: "POST", Path: "/api/v1/licenses/{license}/activation", Needs: codeHolder,
-			Handler: changeReading(activateByCustomer), Summary: "Activate for servers, or move to others"},
+			Handler: changeReadingAfter(opened.readHostCounts, activateByCustomer),
+			Summary: "Activate for servers, or move to others"},
 		{Method: "POST", Path: "/api/v1/licenses/{license}/statements", Needs: codeHolder,
 			Handler: withStatement(takeStatementOfCustomer), BodyMax: StatementMax,
 			Summary: "Give the vendor a usage statement"},
@@ -69,7 +74,7 @@ func (s *Server) customerRoutes() []route {
 			Handler: plain(downloadLicense, plainText),
 			Summary: "Download a license file; \"newest\" is a revision too"},
 		s.description(s.customerRoutes, "muster activation API for customers"),
-	}...)
+	})
 }
 
 // licenseView is an entitlement as its customer sees it: without the names of those who
@@ -89,6 +94,7 @@ func (s *Server) licenseView(tx *store.Tx, row *store.Row[entitlement]) (v Licen
 		License: e.License, Vendor: key.Vendor, Organization: e.Organization, Customer: customer.Name, State: e.State, Trial: e.Trial,
 		Devices: e.Devices, ServersMax: e.ServersMax, MovesLeft: max(e.MovesMax-e.Moves, 0), Servers: all.Servers, Revision: e.Revision, Activated: web.UnixTime(e.Activated),
 		LastDay: all.LastDay, SupportEnd: all.SupportEnd, Needs: all.Needs, VendorKey: key.Public,
+		Hosted: e.hosted(), WasHosted: e.Hosting != nil && e.Hosting.Moved,
 	}
 	if v.Items, err = e.summary(tx); err != nil {
 		return v, err
@@ -195,8 +201,8 @@ type Opening struct {
 }
 
 // open finds the entitlement of a code that somebody typed in. A wrong guess causes a delay; a
-// typing fault is no guess. A right code is never held back, for many customers may come from
-// one address, and guessing cannot find 118 random bits.
+// typing fault or a replaced code is no guess. A right code is never held back, for many customers
+// may come from one address, and guessing cannot find 118 random bits.
 func (x *apiRequest) open(tx *store.Tx, typed string) (row store.Row[entitlement], err error) {
 	read, err := code.Parse(typed)
 	if err != nil {
@@ -209,15 +215,15 @@ func (x *apiRequest) open(tx *store.Tx, typed string) (row store.Row[entitlement
 	if found && row.V.State != Draft {
 		return row, nil
 	}
-	if err := x.codes.Enter(web.SourceOf(x.r).String(), x.Now()); err != nil {
-		return row, err
-	}
 	_, replaced, err := store.Value[int](tx, "SELECT 1 FROM replaced_codes WHERE hash = ?", codeHash(read))
 	if err != nil {
 		return row, err
 	}
 	if replaced {
 		return row, web.RefuseField(http.StatusForbidden, "replaced-code", "code", "this activation code was replaced by a newer one; look for a later mail of your vendor, or ask for the code again")
+	}
+	if err := x.codes.Enter(web.SourceOf(x.r).String(), x.Now()); err != nil {
+		return row, err
 	}
 	return row, web.RefuseField(http.StatusForbidden, "unknown-code", "code", "there is no license with this activation code; compare it with the one that you were given, or ask your vendor")
 }

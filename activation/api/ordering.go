@@ -30,6 +30,7 @@ type Order struct {
 	ServersMax int            `json:"serversMax,omitempty"` // 0: as the template has it, or 1
 	MovesMax   *int           `json:"movesMax,omitempty"`   // missing: as the template has it
 	Devices    bool           `json:"devices,omitempty"`    // for single devices without a server, also if the template is not
+	Hosted     *bool          `json:"hosted,omitempty"`     // on a host of yours; missing: as the template has it
 	Order      string         `json:"order,omitempty"`      // number of the order in your shop
 	// ServerVersion is that of the customer's server, as its "muster --version" says; "": any. Terms of the template that it
 	// does not know are left out.
@@ -38,6 +39,14 @@ type Order struct {
 	Bindings      string `json:"bindings,omitempty"` // key, hardware or both; "" for both
 	Note          string `json:"note,omitempty"`
 	Draft         bool   `json:"draft,omitempty"` // don't hand it out yet
+}
+
+// devices is nil unless the order asks for single devices.
+func (in *Order) devices() *bool {
+	if !in.Devices {
+		return nil
+	}
+	return &in.Devices
 }
 
 const day = 86400 // seconds
@@ -62,6 +71,7 @@ func (x *apiRequest) sell(tx *store.Tx, in *Order, customer *Customer) (made Ent
 	if err != nil {
 		return made, err
 	}
+	x.lacksChange(tx, &e)
 	if _, err := entitlements.Add(tx, &e); err != nil {
 		return made, err
 	}
@@ -153,8 +163,11 @@ func (e *entitlement) begin(tx *store.Tx, in *Order) error {
 		return err
 	}
 	e.ServersMax, e.MovesMax = cmp.Or(in.ServersMax, t.ServersMax, 1), t.MovesMax
-	if e.Devices = in.Devices || t.Devices; in.MovesMax != nil {
+	if in.MovesMax != nil {
 		e.MovesMax = *in.MovesMax
+	}
+	if err := e.changeDelivery(t.Devices, t.Hosted, in.devices(), in.Hosted); err != nil {
+		return err
 	}
 	if err := checkAllowance(e.ServersMax, e.MovesMax); err != nil {
 		return err

@@ -20,7 +20,8 @@ type ImportedSale struct {
 	FirstDay    string `json:"firstDay"`
 	LastDay     string `json:"lastDay"`
 	Order       string `json:"order,omitempty"`
-	Devices     bool   `json:"devices,omitempty"`     // for single devices without a server
+	Devices     bool   `json:"devices,omitempty"` // for single devices without a server
+	Hosted      bool   `json:"hosted,omitempty"`
 	NewCustomer bool   `json:"newCustomer,omitempty"` // the import makes the customer
 }
 
@@ -97,10 +98,15 @@ var rounded = regexp.MustCompile(`^[0-9]([.,][0-9]+)?E\+[0-9]+$`)
 func (p *importPlan) orderIn(row *input.Row) (in *Order, err error) {
 	in = &Order{
 		Template: row.Text("template"), Order: row.Text("order"), License: row.Text("license"), Note: row.Text("note"),
-		Devices: strings.EqualFold(row.Text(forColumn), forDevices),
 	}
-	if !in.Devices && row.Text(forColumn) != "" {
-		return nil, invalid(forColumn, "%q is not known; write devices, or leave it empty", row.Text(forColumn))
+	switch Delivery(strings.ToLower(row.Text(forColumn))) {
+	case "":
+	case ForDevices:
+		in.Devices = true
+	case Hosted:
+		in.Hosted = new(true)
+	default:
+		return nil, invalid(forColumn, "%q is not known; write devices or hosted, or leave it empty", row.Text(forColumn))
 	}
 	if rounded.MatchString(in.Order) {
 		return nil, invalid("order", "a spreadsheet has rounded this to %s; give the column the format Text", in.Order)
@@ -161,7 +167,7 @@ func (e *entitlement) sale(buyer *Customer) *ImportedSale {
 	firstDay, _, _ := strings.Cut(e.Items[0]["Start"], "T")
 	return &ImportedSale{
 		Template: e.Template, Quantity: strings.Join(quantities, ", "), FirstDay: firstDay, LastDay: lastDay(e.Expires),
-		Order: e.Order, Devices: e.Devices, NewCustomer: buyer.isNew(),
+		Order: e.Order, Devices: e.Devices, Hosted: e.hosted(), NewCustomer: buyer.isNew(),
 	}
 }
 

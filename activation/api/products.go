@@ -151,6 +151,7 @@ type Template struct {
 	MovesMax   int  `json:"movesMax"`          // to other servers
 	Trial      bool `json:"trial,omitempty"`   // at most 30 days [FILE-4]
 	Devices    bool `json:"devices,omitempty"` // for single devices without a server: device licenses [ALONE-2]
+	Hosted     bool `json:"hosted,omitempty"`  // on a host of yours: buyers need only their activation code [HOST-1]
 }
 
 // TemplateList is the answer to GET templates.
@@ -223,6 +224,9 @@ func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 	}
 	if err := in.applyModel(); err != nil {
 		return Template{}, err
+	}
+	if in.Devices && in.Hosted {
+		return Template{}, errDevicesAndHosted
 	}
 	in.ServersMax = cmp.Or(in.ServersMax, 1)
 	if err := checkAllowance(in.ServersMax, in.MovesMax); err != nil {

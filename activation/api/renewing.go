@@ -85,7 +85,7 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 		return nil, err
 	}
 	for i := range rows {
-		if rows[i].V.Revision > 0 && !rows[i].V.Devices {
+		if rows[i].V.Revision > 0 && !rows[i].V.Devices && !rows[i].V.hosted() {
 			answer.Signatures++
 		}
 	}

@@ -44,7 +44,11 @@ type apiRequest struct {
 
 	statement *ledger.Statement // that the body is
 	outlook   []outlook.Item    // of the statement
+
+	hostCounts *hostCounts // of a license that leaves its host
 }
+
+func (x *apiRequest) isCustomer() bool { return len(x.opened) > 0 }
 
 type requestKey struct{}
 
@@ -73,7 +77,8 @@ func (s *Server) staffRoutes() []route {
 		s.enterRoutes(), s.accountRoutes(), s.productRoutes(), s.templateRoutes(), s.customerListRoutes(),
 		s.entitlementRoutes(), s.activationRoutes(), s.fileRoutes(), s.deviceLicenseRoutes(), s.renewalRoutes(), s.statementRoutes(),
 		s.usageRoutes(), s.importRoutes(), s.summaryRoutes(), s.auditRoutes(), s.signerRoutes(), s.messageRoutes(),
-		s.mailTextRoutes(), s.backupRoutes(),
+		s.mailTextRoutes(), s.backupRoutes(), s.hostRoutes(), s.logoRoutes(),
+		hostedRoutes("entitlements", namedEntitlement, access.Support, access.Issuer),
 	)
 	return append(routes, s.description(s.staffRoutes, "muster activation API"))
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"muster/activation/access"
+	"muster/activation/hosts"
 	"muster/activation/outbox"
 	"muster/activation/signer"
 	"muster/activation/store"
@@ -53,6 +54,10 @@ type Server struct {
 	notices *notices.Log
 	codes   web.Backoff // delays guesses at activation codes
 
+	hosts    hosts.Pool
+	watches  hostWatches
+	hostWork chan struct{} // wakes keepHosts
+
 	outgrown atomic.Pointer[outgrownCount]
 }
 
@@ -60,17 +65,19 @@ type Server struct {
 func New(c Config) *Server {
 	s := &Server{Config: c, outbox: outbox.New(c.Store, c.Now, c.Log), notices: notices.New(c.Log), codes: web.Backoff{Free: codesFree}}
 	s.outbox.Letter = s.letter
+	s.hosts.Vault, s.hostWork = c.Store.Vault, make(chan struct{}, 1)
 	s.access = access.New(c.Store, accounts.Config{
 		Notices: s.notices, Now: c.Now, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
 	})
 	return s
 }
 
-// Run delivers events and looks for licenses that expire, until ctx ends. When it returns,
+// Run delivers events, keeps the hosts up to date and looks for licenses that expire, until ctx ends. When it returns,
 // nothing uses the store any more.
 func (s *Server) Run(ctx context.Context) {
 	var deliveries sync.WaitGroup
 	deliveries.Go(func() { s.outbox.Run(ctx) })
+	deliveries.Go(func() { s.keepHosts(ctx) })
 	defer deliveries.Wait()
 	tick := time.NewTicker(sweepEvery)
 	defer tick.Stop()
@@ -89,19 +96,24 @@ func (s *Server) Run(ctx context.Context) {
 func (s *Server) unix() int64 { return s.Now() / 1e9 }
 
 // Guarded puts the checks that need no login before pages and APIs.
-func (s *Server) Guarded(next http.Handler) http.Handler {
-	guard := &web.Guard{
+func (s *Server) Guarded(next http.Handler) http.Handler { return s.guard().Before(next) }
+
+func (s *Server) guard() *web.Guard {
+	return &web.Guard{
 		Hosts: s.Hosts, AllowHost: "muster-vendor serve --host", ProxiedFrom: s.ProxiedFrom, AllowProxy: "muster-vendor serve --proxied-from",
 		Port: "the activation server", Notices: s.notices,
 	}
-	return guard.Before(next)
 }
 
 // Staff is the API for the vendor's people and programs.
 func (s *Server) Staff() http.Handler { return s.Guarded(rest.Mux(s.staffRoutes(), s.serve)) }
 
 // Customers is the API for customers.
-func (s *Server) Customers() http.Handler { return s.Guarded(rest.Mux(s.customerRoutes(), s.serve)) }
+func (s *Server) Customers() http.Handler {
+	guard := s.guard()
+	guard.AnyOrigin = "POST " + codeKeyPath
+	return guard.Before(forEveryOrigin(rest.Mux(s.customerRoutes(), s.serve)))
+}
 
 // Limits of what a request may hold, in bytes.
 const (

@@ -72,8 +72,12 @@ func (x *apiRequest) sign(
 	now := x.unix()
 	e.Revision = e.nextRevision()
 	e.Activated = cmp.Or(e.Activated, now)
+	terms, err := e.forServers(servers, now)
+	if err != nil {
+		return nil, err
+	}
 	signed, text, err := x.Signer.Sign(tx, &signer.Order{
-		Entitlement: e.Entitlement, Servers: servers, Revision: e.Revision, Activated: e.Activated, At: now, By: x.who.Who(),
+		Entitlement: terms, Servers: servers, Revision: e.Revision, Activated: e.Activated, At: now, By: x.who.Who(),
 	})
 	if err != nil {
 		return nil, err
@@ -88,18 +92,13 @@ func (x *apiRequest) sign(
 }
 
 // tellIfStopped tells the vendor if the last signature has emptied its stock.
-func (x *apiRequest) tellIfStopped(tx *store.Tx, stock signer.Stock) error {
-	limit, err := signer.LimitOf(tx, stock, x.unix())
+func (s *Server) tellIfStopped(tx *store.Tx, stock signer.Stock) error {
+	limit, err := signer.LimitOf(tx, stock, s.unix())
 	if err != nil || !limit.Stopped {
 		return err
 	}
-	var to []string
-	if mail, err := outbox.MailOf(tx); err != nil {
-		return err
-	} else if mail != nil {
-		to = []string{mail.To}
-	}
-	return x.outbox.Tell(tx, outbox.Event{Type: outbox.Stopped, At: x.unix(), Text: "the signer has stopped after " + web.Plural(limit.Hourly, "signature", "signatures") + " within an hour; an owner has to look and resume it"}, to...)
+	return s.tellStaff(tx, outbox.Stopped, "the signer has stopped after "+
+		web.Plural(limit.Hourly, "signature", "signatures")+" within an hour; an owner has to look and resume it")
 }
 
 func filesOf(tx *store.Tx, license string) ([]File, error) {

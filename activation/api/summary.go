@@ -25,6 +25,7 @@ type Summary struct {
 	Undelivered int         `json:"undelivered"`           // messages that were given up in the last 7 days
 	MailSet     bool        `json:"mailSet"`               // a mail server; without one, links are shown instead
 	MailRefused bool        `json:"mailRefused,omitempty"` // it refused the login, and all mails wait
+	Hosts       HostSummary `json:"hosts"`
 	Signer      SignerState `json:"signer"`
 	CustomerURL string      `json:"customerUrl"` // of the customers' portal
 }
@@ -72,6 +73,9 @@ func showSummary(x *apiRequest, tx *store.Tx) (answer Summary, err error) {
 	if answer.Signer, err = x.signerState(tx); err != nil {
 		return answer, err
 	}
+	if answer.Hosts, err = x.hostSummary(tx); err != nil {
+		return answer, err
+	}
 	answer.Outgrown, err = x.countOutgrown(tx)
 	return answer, err
 }
@@ -109,7 +113,7 @@ type SignerState struct {
 	Hourly  int64        `json:"hourly"`  // signatures an hour that are usual
 	Left    int64        `json:"left"`    // of them, now
 	Keys    []SigningKey `json:"keys"`    // the current one first
-	// Paid device licenses have a limit of their own. Stopped is true if either limit was reached.
+	// Paid device licenses and hosted licenses have a limit of their own. Stopped is true if either limit was reached.
 	DevicesHourly int64 `json:"devicesHourly"`
 	DevicesLeft   int64 `json:"devicesLeft"`
 }

@@ -19,8 +19,9 @@ var (
 	resultColumns = []string{"state", "servers", "revision"}
 )
 
-// forColumn says "devices" for an entitlement of single devices. It is the last one, so that the others keep their places.
-const forColumn, forDevices = "for", "devices"
+// forColumn says "devices" for an entitlement of single devices, or "hosted". It is the last one, so that the others
+// keep their places.
+const forColumn = "for"
 
 // csvOf answers with all rows of a list, page by page.
 func csvOf[T any](
@@ -56,7 +57,7 @@ func (x *apiRequest) exportEntitlements(search string, f filter) error {
 		first := e.Items[0]
 		return []string{
 			e.Organization, e.Template, first["Quota"], first["Start"], lastDay(e.Expires), e.Order, e.License, e.Note,
-			string(e.State), joinServers(e.Servers), fmt.Sprint(e.Revision), map[bool]string{true: forDevices}[e.Devices],
+			string(e.State), joinServers(e.Servers), fmt.Sprint(e.Revision), strings.TrimPrefix(string(e.delivery()), string(ForServers)),
 		}
 	})
 }

@@ -27,11 +27,17 @@ const (
 	Requested      Type = "code.requested"   // by a customer who has lost it
 	Stated         Type = "statement.received"
 	Stopped        Type = "signer.stopped" // after an unusual number of signatures
+	QuotaLow       Type = "quota.low"      // of a hosted license: 80 % of its scans or pages are used
+	QuotaUsedUp    Type = "quota.used-up"
+	HostWarning    Type = "host.warning" // a host is nearly full, or has been away for a while
 	Test           Type = "test"
 )
 
 // Types are all of them.
-var Types = []Type{Created, Changed, Activated, Moved, Issued, DeviceLicensed, Expiring, Requested, Stated, Stopped, Test}
+var Types = []Type{
+	Created, Changed, Activated, Moved, Issued, DeviceLicensed, Expiring, Requested, Stated, Stopped,
+	QuotaLow, QuotaUsedUp, HostWarning, Test,
+}
 
 // Event is something that happened, as it is stored.
 type Event struct {

@@ -16,18 +16,18 @@ const HourlyMax = 10_000_000
 // Stock names the signatures that share a [Limit]. It is also the name of the setting that stores the limit.
 type Stock string
 
-// Paid device licenses have a stock of their own. Each buyer of a desktop program needs one at once, so a good day
-// of sales needs many. And a flood of trials must not stop them.
+// Paid device licenses and hosted licenses have a stock of their own. Each buyer of a desktop program needs one at
+// once, so a good day of sales needs many. And a flood of trials must not stop them.
 const (
-	General     Stock = "signer" // license files, and device licenses of trials
+	General     Stock = "signer" // license files, and all licenses of trials
 	PaidDevices Stock = "signer-paid-devices"
 )
 
 // paidDevicesFactor is how many times larger the stock of paid device licenses is than the general one.
 const paidDevicesFactor = 20
 
-// DeviceStock is the stock from which the device licenses of an entitlement are taken.
-func (e *Entitlement) DeviceStock() Stock {
+// BuyerStock is the stock of an entitlement's device licenses, and of its files for a host.
+func (e *Entitlement) BuyerStock() Stock {
 	if e.Trial != "" {
 		return General
 	}

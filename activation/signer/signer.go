@@ -50,6 +50,15 @@ type signature struct {
 
 // Sign makes and signs a license file, as part of a change that keeps it.
 func (s *Signer) Sign(tx *store.Tx, o *Order) (*license.File, []byte, error) {
+	return s.signFile(tx, General, o)
+}
+
+// SignHosted is [Signer.Sign] for a host of the vendor.
+func (s *Signer) SignHosted(tx *store.Tx, o *Order) (*license.File, []byte, error) {
+	return s.signFile(tx, o.BuyerStock(), o)
+}
+
+func (s *Signer) signFile(tx *store.Tx, stock Stock, o *Order) (*license.File, []byte, error) {
 	if _, err := s.open(); err != nil {
 		return nil, nil, err
 	}
@@ -57,7 +66,7 @@ func (s *Signer) Sign(tx *store.Tx, o *Order) (*license.File, []byte, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	text, err := s.sign(tx, General, o, f, nil)
+	text, err := s.sign(tx, stock, o, f, nil)
 	return f, text, err
 }
 
@@ -69,7 +78,7 @@ func (s *Signer) SignDevice(tx *store.Tx, o *Order, d issue.Device) (license.Dev
 	}
 	f.Revision = o.Revision
 	return issue.DeviceLicense(f, d, o.At, func(f *license.File) error {
-		_, err := s.sign(tx, o.DeviceStock(), o, f, &d.Code.Client)
+		_, err := s.sign(tx, o.BuyerStock(), o, f, &d.Code.Client)
 		return err
 	})
 }

@@ -31,6 +31,8 @@ type Guard struct {
 	Notices     *notices.Log // where refusals are logged
 	// SharedCookies says that the nodes of a cluster have one login, also on several ports of a host.
 	SharedCookies bool
+	// AnyOrigin is the pattern of a route that pages of every origin may call, since it reads no cookie; "" for none.
+	AnyOrigin string
 }
 
 // Before puts the checks before pages or an API.
@@ -39,6 +41,9 @@ func (g *Guard) Before(next http.Handler) http.Handler {
 	origins.SetDenyHandler(g.wall(func(r *http.Request) *Problem {
 		return Refuse(http.StatusForbidden, "cross-origin", "a web page of %q may not change anything here; behind a proxy, let it pass on the Host header as it came", r.Header.Get("Origin"))
 	}))
+	if g.AnyOrigin != "" {
+		origins.AddInsecureBypassPattern(g.AnyOrigin)
+	}
 	next = origins.Handler(next)
 	return g.addressed(secured(g.hostChecked(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		next.ServeHTTP(w, g.plainCookies(r))

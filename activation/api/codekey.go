@@ -1,0 +1,104 @@
+package api
+
+import (
+	"errors"
+	"net/http"
+
+	"muster/activation/code"
+	"muster/activation/signer"
+	"muster/activation/store"
+	"muster/internal/web"
+	"muster/internal/web/rest"
+)
+
+// codeKeyPath is where the SDKs exchange an activation code for a license key [HOST-4]. The path, the kinds of its
+// problems and the fields of its answer are frozen: applications that were shipped rely on them.
+const codeKeyPath = "/api/v1/license-key"
+
+// CodeKey is what an application gets for an activation code.
+type CodeKey struct {
+	LicenseKey string `json:"licenseKey"`
+	Page       string `json:"page"` // of the buyer; its address contains the code
+	Vendor     string `json:"vendor"`
+}
+
+func codeKeyRoute() route {
+	return route{Method: "POST", Path: codeKeyPath, Handler: rest.JSON(exchangeCode),
+		Summary: "Exchange the activation code of a hosted license for its license key; a problem's detail is for the buyer"}
+}
+
+// forEveryOrigin lets web pages exchange a code. The request has no cookie, so it can do nothing in a visitor's name.
+func forEveryOrigin(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != codeKeyPath {
+			next.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Access-Control-Allow-Origin", "*")
+		if r.Method != http.MethodOptions {
+			next.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Access-Control-Allow-Headers", "Content-Type")
+		w.Header().Set("Access-Control-Max-Age", "86400")
+		w.WriteHeader(http.StatusNoContent)
+	})
+}
+
+func exchangeCode(r *http.Request, in Opening) (answer CodeKey, err error) {
+	x := requestOf(r)
+	byCode := finder(func(x *apiRequest, tx *store.Tx) (store.Row[entitlement], error) {
+		key, err := signer.Current(tx)
+		if err != nil {
+			return store.Row[entitlement]{}, err
+		}
+		answer.Vendor = key.Vendor
+		return x.open(tx, in.Code)
+	})
+	h, err := byCode.hostedLicense(x)
+	if err != nil {
+		return CodeKey{}, withAddress(err, "; you can ask for your code at ", x.CustomerURL())
+	}
+	typed, _ := code.Parse(in.Code) // it has opened the license
+	answer.Page = x.CustomerURL() + "c/" + typed
+	if err = h.checkServed(answer.Vendor, x.unix()); err == nil {
+		answer.LicenseKey, err = h.key(x)
+	}
+	if p := (*web.Problem)(nil); errors.As(err, &p) && p.Kind() == KindHostAway {
+		err = web.Refuse(p.Status, KindNotReady, "%s", p.Detail)
+	}
+	return answer, withAddress(err, "; your license is at ", answer.Page)
+}
+
+// withAddress ends the remedy of a refusal with a page.
+func withAddress(err error, before, address string) error {
+	var p *web.Problem
+	if !errors.As(err, &p) {
+		return err
+	}
+	longer := *p
+	longer.Detail += before + address
+	return &longer
+}
+
+// checkServed says in the buyer's words why no host serves the license.
+func (e *entitlement) checkServed(vendor string, now int64) error {
+	refuse := func(kind State, format string, args ...any) error {
+		return web.Refuse(http.StatusForbidden, string(kind), format, args...)
+	}
+	switch {
+	case e.State == Revoked:
+		return refuse(Revoked, "this license was refunded or canceled; ask %s about it", vendor)
+	case e.State == Suspended:
+		return refuse(Suspended, "this license is suspended; ask %s about it", vendor)
+	case e.State == Ended || e.GraceEnd <= now:
+		return refuse(Ended, "this license ended on %s; renew it with %s", lastDay(e.Expires), vendor)
+	case e.Devices:
+		return web.Refuse(http.StatusConflict, "not-hosted", "this license is for devices without a server; "+
+			"get a device license for this device")
+	case !e.hosted():
+		return web.Refuse(http.StatusConflict, "not-hosted", "this license is for your organization's own license "+
+			"server; ask its operator for the license key")
+	}
+	return nil
+}

@@ -1,0 +1,225 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"slices"
+	"time"
+
+	"muster/activation/access"
+	"muster/activation/hosts"
+	"muster/activation/store"
+	"muster/internal/web"
+	"muster/internal/web/rest"
+	"muster/license"
+)
+
+// HostedUse is what the host of a license counts now [HOST-5].
+type HostedUse struct {
+	Items []ItemUse `json:"items"`
+}
+
+// ItemUse is the use of an item against its quota.
+type ItemUse struct {
+	ItemSummary
+	Unit       string `json:"unit,omitempty"` // such as devices or scans; missing for unlimited use
+	Quota      uint64 `json:"quota"`
+	Used       uint64 `json:"used"`                 // seats now, or scans and pages, also those before a move
+	NextPeriod string `json:"nextPeriod,omitempty"` // day on which the quota starts again
+	Seats      *Seats `json:"seats,omitempty"`      // missing for scans, pages and domains
+}
+
+// Seats are the devices that hold the seats of an item.
+type Seats struct {
+	Holders  []hosts.Holder `json:"holders"`            // at most 100, the longest unseen first
+	FreeMax  uint64         `json:"freeMax"`            // seats that can be freed in 30 days
+	FreeLeft uint64         `json:"freeLeft"`           // of them, now
+	FreeNext string         `json:"freeNext,omitempty"` // day on which one more can
+}
+
+// SeatToFree names the seat of a device.
+type SeatToFree struct {
+	Item   string       `json:"item"` // ItemId
+	Device license.UUID `json:"device"`
+}
+
+// HostedKey licenses applications in place of the activation code. It can't free seats.
+type HostedKey struct {
+	LicenseKey string `json:"licenseKey"`
+}
+
+func hostedRoutes(resource string, find finder, supports, issues access.Role) []route {
+	path := "/api/v1/" + resource + "/{license}"
+	return []route{
+		{Method: "GET", Path: path + "/use", Needs: supports, Handler: rest.Gives(find.showUse), Query: []string{"search"},
+			Summary: "Ask the host of a hosted license for its use and its devices"},
+		{Method: "POST", Path: path + "/free-seat", Needs: supports, Handler: rest.Takes(find.freeSeat),
+			Summary: "Free the seat of a device, within the license's FreeCap"},
+		{Method: "GET", Path: path + "/key", Needs: supports, Handler: rest.Gives(find.showKey),
+			Summary: "Show the license key of a hosted license"},
+		{Method: "POST", Path: path + "/hosting", Needs: issues, Handler: changeReading(find.moveToHost),
+			Summary: "Move a license from the customer's servers to a host"},
+	}
+}
+
+// hostedLicense is an entitlement with the link to its host, or nil without one.
+type hostedLicense struct {
+	entitlement
+	link  *hosts.Link
+	words []ItemSummary
+}
+
+func (find finder) hostedLicense(x *apiRequest) (h hostedLicense, err error) {
+	err = x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
+		row, err := find(x, tx)
+		if h.entitlement = row.V; err != nil || !h.hosted() {
+			return err
+		}
+		if h.words, err = h.summary(tx); err != nil {
+			return err
+		}
+		h.link, err = x.hosts.Named(tx, h.Hosting.Host)
+		return err
+	})
+	return h, err
+}
+
+// buyerTimeout is how long a person or a program waits for a host.
+const buyerTimeout = 6 * time.Second
+
+// The kinds of problem of a license whose host has no answer. Both go away by themselves.
+const (
+	KindNotReady = "not-ready"
+	KindHostAway = "host-away"
+)
+
+// ask makes requests of the license's host. What goes wrong there is for the log: it names the vendor's machines.
+func (h *hostedLicense) ask(x *apiRequest, requests func(context.Context) error) error {
+	away := web.Refuse(http.StatusServiceUnavailable, KindHostAway,
+		"the license server does not answer at the moment; try again in a few minutes")
+	switch {
+	case !h.hosted():
+		return conflict("license %s is not hosted; its own server has its use and its key", h.License)
+	case h.link != nil && h.link.Status().Err != nil:
+		return away
+	case h.link == nil || !h.Hosting.hasKey():
+		return web.Refuse(http.StatusServiceUnavailable, KindNotReady,
+			"the license is still being set up; try again in a minute")
+	}
+	ctx, cancel := context.WithTimeout(x.r.Context(), buyerTimeout)
+	defer cancel()
+	err := requests(ctx)
+	if !errors.Is(err, hosts.ErrAway) && !errors.As(err, new(*web.Problem)) {
+		return err
+	}
+	x.notices.Tell(slog.LevelWarn, "host "+h.link.Name, 1, "a host has not answered for a license",
+		"host", h.link.Name, "license", h.License, "error", err)
+	return away
+}
+
+// searchMax bounds the search for a device, in bytes.
+const searchMax = 200
+
+func (find finder) showUse(r *http.Request) (use HostedUse, err error) {
+	x, search := requestOf(r), r.URL.Query().Get("search")
+	if len(search) > searchMax {
+		return use, invalid("search", "the name of a device has at most %d bytes; type a part of it", searchMax)
+	}
+	h, err := find.hostedLicense(x)
+	if err != nil {
+		return use, err
+	}
+	err = h.ask(x, func(ctx context.Context) (err error) {
+		use.Items, err = h.use(ctx, search, x.unix())
+		return err
+	})
+	return use, err
+}
+
+func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]ItemUse, error) {
+	portions, err := h.portions([]license.UUID{h.link.Server}, now)
+	if err != nil {
+		return nil, err
+	}
+	counted, err := h.link.Items(ctx, h.project())
+	list := make([]ItemUse, len(portions))
+	for i := 0; i < len(portions) && err == nil; i++ {
+		p, use := portions[i], &list[i]
+		*use = ItemUse{ItemSummary: h.words[i], Unit: buyerUnit(p.ChargeWay)[1], Quota: p.Quota, Used: p.elsewhere}
+		if next := p.NextPeriod(now); next != 0 {
+			use.NextPeriod = license.FirstDay(next)
+		}
+		at := slices.IndexFunc(counted, func(it hosts.Item) bool { return it.ItemID == p.servedAs })
+		switch {
+		case at < 0 || p.ChargeWay == license.Domain: // it is on its way, or has no quota
+		case p.ChargeWay.Metered():
+			use.Used += counted[at].Usage.Charged
+		default:
+			use.Used = counted[at].Usage.Held
+			use.Seats, err = h.seats(ctx, p.ID, search)
+		}
+	}
+	return list, err
+}
+
+func (h *hostedLicense) seats(ctx context.Context, item, search string) (*Seats, error) {
+	freeing, err := h.link.Freeing(ctx, h.project(), item)
+	if err != nil {
+		return nil, err
+	}
+	s := &Seats{FreeMax: freeing.FreeMax, FreeLeft: freeing.FreeLeft}
+	if !freeing.FreeNext.IsZero() {
+		s.FreeNext = license.FirstDay(freeing.FreeNext.Unix())
+	}
+	s.Holders, err = h.link.Holders(ctx, h.project(), item, search)
+	return s, err
+}
+
+func (find finder) freeSeat(r *http.Request, in SeatToFree) error {
+	x := requestOf(r)
+	h, err := find.hostedLicense(x)
+	if err != nil {
+		return err
+	}
+	err = h.ask(x, func(ctx context.Context) error { return h.link.FreeSeat(ctx, h.project(), in.Item, in.Device) })
+	switch {
+	case errors.Is(err, hosts.ErrNoSeat):
+		return web.Refuse(http.StatusNotFound, KindNoSeat, "this device does not use your license; it may have been "+
+			"freed already")
+	case errors.Is(err, hosts.ErrCap):
+		return conflict("this license has freed as many devices as it allows in 30 days; wait, or ask your vendor")
+	case err != nil:
+		return err
+	}
+	return x.Store.Write(r.Context(), func(tx *store.Tx) error {
+		return x.record(tx, "license.free-seat", h.License, nil, in)
+	})
+}
+
+// KindNoSeat is the kind of problem of a seat that is free already.
+const KindNoSeat = "no-seat"
+
+func (find finder) showKey(r *http.Request) (HostedKey, error) {
+	x := requestOf(r)
+	h, err := find.hostedLicense(x)
+	if err != nil {
+		return HostedKey{}, err
+	}
+	key, err := h.key(x)
+	if err != nil || x.isCustomer() {
+		return HostedKey{key}, err
+	}
+	return HostedKey{key}, x.Store.Write(r.Context(), func(tx *store.Tx) error {
+		return x.record(tx, "entitlement.key", h.License, nil, map[string]bool{"shown": true})
+	})
+}
+
+func (h *hostedLicense) key(x *apiRequest) (key string, err error) {
+	err = h.ask(x, func(ctx context.Context) (err error) {
+		key, err = h.link.LicenseKey(ctx, h.project())
+		return err
+	})
+	return key, err
+}

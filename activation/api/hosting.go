@@ -1,0 +1,174 @@
+package api
+
+import (
+	"cmp"
+	"time"
+
+	"muster/activation/hosts"
+	"muster/activation/signer"
+	"muster/activation/store"
+	"muster/internal/web"
+	"muster/license"
+)
+
+// A hosted entitlement is served by one of the vendor's hosts [HOST-1]. A change only notes that the host lacks
+// something, so it waits for neither host nor signer. hostsync.go then signs and delivers a license file.
+//
+// That file says everything: a suspension, or a move to the customer's own server, revokes its items. So one number, the
+// host's revision, tells whether both sides agree.
+
+// hosting is the part of an entitlement that concerns its host.
+type hosting struct {
+	Host  string `json:"host"`            // "" until it is placed
+	Moved bool   `json:"moved,omitempty"` // to the customer's own servers [HOST-7]
+
+	Waiting int64       `json:"waiting,omitempty"` // since when the host lacks a change, unix seconds
+	File    *hosts.File `json:"file,omitempty"`    // with all changes, from its signature until it has arrived
+	Error   string      `json:"error,omitempty"`   // why it was refused
+	Retry   int64       `json:"retry,omitempty"`   // when it is tried again after that
+
+	// The revisions of a host's files count apart from those of the customer's own servers.
+	Signed  uint32 `json:"signed,omitempty"`
+	Arrived uint32 `json:"arrived,omitempty"`
+	NewKey  bool   `json:"newKey,omitempty"`  // the project needs a new password
+	KeyFrom uint32 `json:"keyFrom,omitempty"` // the revision that brought the last one
+
+	Counts []movedCount      `json:"counts,omitempty"`
+	Told   map[string]string `json:"told,omitempty"` // the last mail about each item's quota, see quotaAlert
+}
+
+// Hosting is how a hosted entitlement stands.
+type Hosting struct {
+	Host    string    `json:"host,omitempty"`    // missing until a host with room answers
+	Project string    `json:"project,omitempty"` // its id on the host
+	Waiting time.Time `json:"waiting,omitzero"`  // since when the host lacks a change; missing if it has all
+	Error   string    `json:"error,omitempty"`   // why the change was refused
+}
+
+func (e *entitlement) hostingView() *Hosting {
+	h := e.Hosting
+	if h == nil {
+		return nil
+	}
+	v := &Hosting{Host: h.Host, Waiting: web.UnixTime(h.Waiting), Error: h.Error}
+	if h.Host != "" {
+		v.Project = e.project().ID()
+	}
+	return v
+}
+
+// Delivery is the way in which a license reaches applications.
+type Delivery string
+
+// The ways.
+const (
+	ForServers Delivery = "servers" // of the customer
+	ForDevices Delivery = "devices" // without a server
+	Hosted     Delivery = "hosted"
+)
+
+// Deliveries are all ways.
+var Deliveries = []Delivery{Hosted, ForServers, ForDevices}
+
+func (e *entitlement) delivery() Delivery {
+	switch {
+	case e.Devices:
+		return ForDevices
+	case e.hosted():
+		return Hosted
+	}
+	return ForServers
+}
+
+// hosted reports whether a host is to serve the entitlement now.
+func (e *entitlement) hosted() bool { return e.Hosting != nil && !e.Hosting.Moved }
+
+func (e *entitlement) project() hosts.Project {
+	return hosts.Project{License: e.License, Organization: e.Organization}
+}
+
+// changeDelivery says whether an entitlement is for single devices, hosted, or else for the customer's servers. What a
+// request asks for replaces the usual answers; nil asks for nothing.
+func (e *entitlement) changeDelivery(devices, hosted bool, askedDevices, askedHosted *bool) error {
+	if askedDevices != nil {
+		devices, hosted = *askedDevices, hosted && !*askedDevices
+	}
+	if askedHosted != nil {
+		hosted, devices = *askedHosted, devices && (askedDevices != nil || !*askedHosted)
+	}
+	switch {
+	case devices && hosted:
+		return errDevicesAndHosted
+	case devices == e.Devices && hosted == e.hosted():
+		return nil
+	case e.Revision > 0 && devices != e.Devices:
+		return conflict("license %s is in use, so it can't change between servers and single devices; "+
+			"sell another license", e.License)
+	case e.Revision > 0:
+		return conflict("license %s is in use; move it between your host and the customer's server instead", e.License)
+	}
+	e.Devices, e.Hosting = devices, nil
+	if hosted {
+		e.Hosting = &hosting{NewKey: true}
+	}
+	return nil
+}
+
+var errDevicesAndHosted = invalid("hosted", "a license is hosted or for single devices without a server, not both; "+
+	"leave one of them out")
+
+// lacksChange notes that the host has to get a new file, as part of a change that stores the entitlement.
+func (s *Server) lacksChange(tx *store.Tx, e *entitlement) {
+	h := e.Hosting
+	if h == nil {
+		return
+	}
+	if h.Host == "" && (e.State != Active || h.Moved) { // no host has it, and none needs it
+		h.Waiting = 0
+		return
+	}
+	h.Waiting, h.File, h.Error, h.Retry = cmp.Or(h.Waiting, s.unix()), nil, "", 0
+	tx.Done = append(tx.Done, s.wakeHosts)
+}
+
+// hasKey reports whether the host has the project with its present password.
+func (h *hosting) hasKey() bool { return !h.NewKey && h.Arrived > 0 && h.Arrived >= h.KeyFrom }
+
+// hostedGrantMax is how long a refunded license can go on offline, unless the vendor names OfflineFor [HOST-6].
+const hostedGrantMax = 30 * day
+
+// forHost is the entitlement as the file for a host has it.
+func (e *entitlement) forHost(host license.UUID, now int64) (signer.Entitlement, error) {
+	items, err := e.itemsLeft([]license.UUID{host}, now)
+	for i := range items {
+		it := &items[i]
+		if it.OfflineFor == 0 && it.ChargeWay.Period() > hostedGrantMax*time.Second {
+			it.OfflineFor = hostedGrantMax
+		}
+		it.Revoked = it.Revoked || e.State == Suspended || e.Hosting.Moved
+	}
+	file := e.withItems(items)
+	file.Bindings = "" // the vendor's choice is for his customers' servers
+	return file, err
+}
+
+// forServers is the entitlement as the file for the customer's servers has it: revoked if it has moved to a host.
+func (e *entitlement) forServers(servers []license.UUID, now int64) (signer.Entitlement, error) {
+	if e.Hosting == nil {
+		return e.Entitlement, nil
+	}
+	items, err := e.itemsLeft(servers, now)
+	for i := range items {
+		items[i].Revoked = items[i].Revoked || e.hosted()
+	}
+	return e.withItems(items), err
+}
+
+func (e *entitlement) withItems(items []license.Item) signer.Entitlement {
+	other := e.Entitlement
+	other.Items = make([]signer.Terms, len(items))
+	for i, it := range items {
+		other.Items[i] = signer.TermsOf(it)
+	}
+	return other
+}

@@ -1,0 +1,176 @@
+package api
+
+import (
+	"context"
+	"strings"
+
+	"muster/activation/outbox"
+	"muster/activation/store"
+	"muster/internal/web/rest"
+	"muster/license"
+	"muster/license/ledger"
+)
+
+// A hosted license moves to the customer's own servers by an activation, and back by the route "hosting" [HOST-7].
+
+// hostCounts are the uses of a license that its host has counted, by the ids of the items there.
+type hostCounts struct {
+	server license.UUID
+	uses   map[string]uint64
+}
+
+// readHostCounts prepares an activation: it asks the host of a hosted license, outside of the transaction.
+func (find finder) readHostCounts(x *apiRequest) error {
+	h, err := find.hostedLicense(x)
+	if err != nil || !h.hosted() || !h.hasUses() || h.Hosting.Arrived == 0 || h.State != Active {
+		return nil // the transaction refuses what is wrong
+	}
+	return h.ask(x, func(ctx context.Context) error {
+		items, err := h.link.Items(ctx, h.project())
+		x.hostCounts = &hostCounts{h.link.Server, map[string]uint64{}}
+		for _, it := range items {
+			x.hostCounts.uses[it.ItemID] = it.Usage.Charged + it.Usage.SetAside
+		}
+		return err
+	})
+}
+
+// leaveHost takes a license from its host, as part of its activation.
+func (x *apiRequest) leaveHost(tx *store.Tx, e *entitlement) error {
+	if c := x.hostCounts; c != nil {
+		if err := e.leave([]license.UUID{c.server}, c.uses, x.unix()); err != nil {
+			return err
+		}
+	} else if e.hasUses() && e.Hosting.Arrived > 0 {
+		return conflict("license %s has changed meanwhile; try again", e.License)
+	}
+	e.Hosting.Moved = true
+	x.lacksChange(tx, e)
+	return nil
+}
+
+// MoveToHost moves a license from the customer's servers to a host of the vendor.
+type MoveToHost struct {
+	Reason string `json:"reason"`
+}
+
+// MovedToHost is what that move did.
+type MovedToHost struct {
+	MovesLeft int   `json:"movesLeft"`
+	File      *File `json:"file"` // for the servers that it has left: it revokes all items
+}
+
+func (find finder) moveToHost(x *apiRequest, tx *store.Tx, read rest.Reader[MoveToHost]) (*MovedToHost, error) {
+	row, err := find(x, tx)
+	if err != nil {
+		return nil, err
+	}
+	var in MoveToHost
+	if err := read(&in); err != nil {
+		return nil, err
+	}
+	e, reason := &row.V, strings.TrimSpace(in.Reason)
+	if err := e.checkMoveToHost(x.isCustomer()); err != nil {
+		return nil, err
+	}
+	if err := checkMoveReason(reason); err != nil {
+		return nil, err
+	}
+	before, err := withCustomer(tx, e)
+	if err != nil {
+		return nil, err
+	}
+	file, err := x.leaveServers(tx, e, reason)
+	if err != nil {
+		return nil, err
+	}
+	if err := entitlements.Put(tx, &row); err != nil {
+		return nil, err
+	}
+	if err := x.record(tx, "license."+outcomeMoved, e.License, before, e.view(before.Customer)); err != nil {
+		return nil, err
+	}
+	if x.isCustomer() {
+		file.By = ""
+	}
+	return &MovedToHost{e.MovesMax - e.Moves, file}, x.tell(tx, outbox.Moved, e, "was moved to a host")
+}
+
+func (e *entitlement) checkMoveToHost(byCustomer bool) error {
+	switch {
+	case e.hosted():
+		return conflict("license %s is hosted already", e.License)
+	case e.State != Active:
+		return conflict("license %s is %s, so it can't be moved; ask your vendor", e.License, e.State)
+	case e.Hosting == nil && byCustomer:
+		return conflict("license %s was not sold as a hosted one; ask your vendor to host it", e.License)
+	case len(e.Servers) == 0:
+		return conflict("license %s is on no server; change what it is for instead", e.License)
+	case e.Moves >= e.MovesMax:
+		return conflict("license %s has no move left; ask your vendor for one more", e.License)
+	}
+	return nil
+}
+
+// leaveServers takes a license from the customer's servers, and returns the file that revokes it there.
+func (x *apiRequest) leaveServers(tx *store.Tx, e *entitlement, reason string) (*File, error) {
+	counted, err := x.statedUses(tx, e)
+	if err != nil {
+		return nil, err
+	}
+	if e.Hosting == nil {
+		e.Hosting = &hosting{NewKey: true}
+	}
+	e.Moves++
+	if err := e.leave(e.Servers, counted, x.unix()); err != nil {
+		return nil, err
+	}
+	e.Hosting.Moved = false
+	change := TermChange{Field: "ServerUUID", Before: joinServers(e.Servers)}
+	file, err := x.sign(tx, e, e.Servers, reason, []TermChange{change})
+	e.Servers = nil
+	x.lacksChange(tx, e)
+	return file, err
+}
+
+// statementAgeMax is how old the usage statement for a move may be, in seconds.
+const statementAgeMax = day
+
+// statedUses are the counts of the customer's servers, by their newest usage statement.
+func (x *apiRequest) statedUses(tx *store.Tx, e *entitlement) (map[string]uint64, error) {
+	if !e.hasUses() {
+		return nil, nil
+	}
+	rows, err := statementsOf(tx, e)
+	if err != nil {
+		return nil, err
+	}
+	s := &ledger.Statement{}
+	if len(rows) > 0 {
+		if s, err = ledger.Parse([]byte(rows[0].V.Text)); err != nil {
+			return nil, err
+		}
+	}
+	if s.Made < x.unix()-statementAgeMax {
+		return nil, conflict("license %s moves with the quota that is left; first send a usage statement that your "+
+			"server has made today", e.License)
+	}
+	if view := (ledger.View{Findings: rows[0].V.Findings}); view.Wrong() && x.isCustomer() {
+		return nil, conflict("the usage statement of license %s does not fit the one before; "+
+			"ask your vendor to move the license", e.License)
+	}
+	counted := map[string]uint64{}
+	for it := range s.Own() {
+		if id, own := strings.CutPrefix(it.Name, e.License+"/"); own {
+			counted[id] = it.Used()
+		}
+	}
+	return counted, nil
+}
+
+func checkMoveReason(reason string) error {
+	if len(reason) < 3 || len(reason) > noteMax {
+		return invalid("reason", "say in a few words why the license moves, such as \"new hardware\"")
+	}
+	return nil
+}

@@ -1,0 +1,347 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"muster/activation/access"
+	"muster/activation/hosts"
+	"muster/activation/store"
+	"muster/internal/outbound"
+	"muster/internal/web"
+	"muster/internal/web/rest"
+	"muster/license"
+)
+
+// NewHost connects a muster server or cluster of the vendor [HOST-1].
+type NewHost struct {
+	URLs  []string       `json:"urls"`  // of its portal; of a cluster, one for each node
+	Token string         `json:"token"` // from "muster token create", with the scope write
+	Trust outbound.Trust `json:"trust,omitzero"`
+	// Replace takes another server in place of a lost one. It gets all licenses of the host, with empty counts.
+	Replace bool `json:"replace,omitempty"`
+}
+
+// HostChange is what PATCH changes.
+type HostChange struct {
+	Closed bool `json:"closed"` // it gets no new sales
+}
+
+// Host serves hosted licenses. Its token is in no answer.
+type Host struct {
+	Name    string         `json:"name"`
+	URLs    []string       `json:"urls"`
+	Trust   outbound.Trust `json:"trust"`
+	Server  license.UUID   `json:"server"`
+	Closed  bool           `json:"closed"`
+	Up      bool           `json:"up"`              // it answered the last request
+	Error   string         `json:"error,omitempty"` // why it did not
+	Version string         `json:"version,omitempty"`
+
+	Licenses int `json:"licenses"`
+	Waiting  int `json:"waiting"` // of them, those with a change that has not arrived
+	Items    int `json:"items"`   // that it has had, as of its last answer
+	ItemsMax int `json:"itemsMax"`
+
+	NearlyFull bool     `json:"nearlyFull,omitempty"` // one of its tables is 80 % full
+	Addresses  []string `json:"addresses"`            // at which devices reach it
+	Warnings   []string `json:"warnings,omitempty"`
+}
+
+// HostList is the answer to GET hosts.
+type HostList struct {
+	Hosts    []Host `json:"hosts"`
+	Unplaced int    `json:"unplaced"` // licenses that wait for a host with room
+}
+
+func (s *Server) hostRoutes() []route {
+	const one = "/api/v1/hosts/{name}"
+	return []route{
+		{Method: "GET", Path: "/api/v1/hosts", Needs: access.Auditor, Handler: view(listHosts),
+			Summary: "List the hosts, with the licenses that have not arrived there"},
+		{Method: "PUT", Path: one, Needs: access.Owner, Handler: rest.JSON(addHost),
+			Summary: "Connect a host, or give it other addresses or another token"},
+		{Method: "PATCH", Path: one, Needs: access.Owner, Handler: change(changeHost),
+			Summary: "Close a host for new sales, or open it"},
+		{Method: "DELETE", Path: one, Needs: access.Owner, Handler: changeOnly(removeHost),
+			Summary: "Remove a host that serves no license"},
+		{Method: "POST", Path: one + "/check", Needs: access.Support, Handler: rest.Gives(checkHost),
+			Summary: "Compare a host with what was sold now, and deliver what it lacks"},
+	}
+}
+
+func hostView(tx *store.Tx, link *hosts.Link) (v Host, err error) {
+	status := link.Status()
+	v = Host{
+		Name: link.Name, URLs: link.URLs, Trust: link.Trust, Server: link.Server, Closed: link.Closed, Up: link.Up(),
+		Version: status.Version, Items: status.Items().Used, ItemsMax: status.Items().Max,
+		NearlyFull: len(status.Full()) > 0, Addresses: append([]string{}, status.Addresses.Addresses...),
+		Warnings: slices.Concat(status.Full(), status.Addresses.Warnings, unprotected(link.URLs)),
+	}
+	if status.Err != nil {
+		v.Error = strings.TrimPrefix(status.Err.Error(), hosts.ErrAway.Error()+": ")
+	}
+	if v.Licenses, _, err = store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE host = ?", v.Name); err != nil {
+		return v, err
+	}
+	v.Waiting, err = waitingFor(tx, v.Name)
+	return v, err
+}
+
+// waitingFor counts the licenses that a host lacks, or with "" those without a host.
+func waitingFor(tx *store.Tx, host string) (int, error) {
+	n, _, err := store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE host = ? AND waiting IS NOT NULL", host)
+	return n, err
+}
+
+func unprotected(addresses []string) (warnings []string) {
+	for _, address := range addresses {
+		if u, err := url.Parse(address); err == nil && u.Scheme == "http" && !web.IsLoopback(u.Hostname()) {
+			warnings = append(warnings, address+" has no TLS, so others on the network can read the token; use https")
+		}
+	}
+	return warnings
+}
+
+func listHosts(x *apiRequest, tx *store.Tx) (answer HostList, err error) {
+	links, err := x.hosts.All(tx)
+	answer.Hosts = make([]Host, len(links))
+	for i := 0; i < len(links) && err == nil; i++ {
+		answer.Hosts[i], err = hostView(tx, links[i])
+	}
+	if err != nil {
+		return answer, err
+	}
+	answer.Unplaced, err = waitingFor(tx, "")
+	return answer, err
+}
+
+// HostSummary is what wants attention about the hosts.
+type HostSummary struct {
+	Count      int      `json:"count"`
+	Away       []string `json:"away,omitempty"`       // names
+	NearlyFull []string `json:"nearlyFull,omitempty"` // names
+	Late       int      `json:"late"`                 // licenses with a change that has waited for more than 10 seconds
+}
+
+// lateAfter is how long a change may be on its way before the staff are shown it, in seconds.
+const lateAfter = 10
+
+func (s *Server) hostSummary(tx *store.Tx) (v HostSummary, err error) {
+	links, err := s.hosts.All(tx)
+	if err != nil {
+		return v, err
+	}
+	for _, link := range links {
+		status := link.Status()
+		if status.Err != nil {
+			v.Away = append(v.Away, link.Name)
+		}
+		if len(status.Full()) > 0 {
+			v.NearlyFull = append(v.NearlyFull, link.Name)
+		}
+	}
+	v.Count = len(links)
+	v.Late, _, err = store.Value[int](tx, "SELECT count(*) FROM entitlements INDEXED BY entitlements_waiting "+
+		"WHERE waiting < ?", s.unix()-lateAfter)
+	return v, err
+}
+
+// tokenMax bounds a host's token, in bytes.
+const tokenMax = 500
+
+func addHost(r *http.Request, in NewHost) (Host, error) {
+	x := requestOf(r)
+	h, token := hosts.Host{Name: r.PathValue("name"), URLs: in.URLs, Trust: in.Trust}, strings.TrimSpace(in.Token)
+	if !productCode.MatchString(h.Name) {
+		return Host{}, invalid("name", "host name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -", h.Name)
+	}
+	if err := h.Check(); err != nil {
+		return Host{}, err
+	}
+	if token == "" || len(token) > tokenMax || strings.ContainsFunc(token, notInToken) {
+		return Host{}, invalid("token", "give only the token that \"muster token create\" prints on the host")
+	}
+	var err error
+	if h.Server, err = identifyHost(r, h, token); err != nil {
+		return Host{}, err
+	}
+	h.Token = x.Store.Seal([]byte(token))
+	if err := x.Store.Write(r.Context(), func(tx *store.Tx) error { return x.putHost(tx, h, in.Replace) }); err != nil {
+		return Host{}, err
+	}
+	return x.hostAfter(func(link *hosts.Link) error {
+		_ = link.Check(r.Context()) // the answer shows a failure
+		x.wakeHosts()
+		return nil
+	})
+}
+
+func notInToken(r rune) bool { return r > unicode.MaxASCII || !unicode.IsGraphic(r) || r == ' ' }
+
+// identifyHost asks each address which server it is, and refuses one that can't be a host.
+func identifyHost(r *http.Request, h hosts.Host, token string) (uuid license.UUID, err error) {
+	for i, address := range h.URLs {
+		link := hosts.NewLink(hosts.Host{URLs: []string{address}, Trust: h.Trust}, token)
+		server, err := link.Identify(r.Context())
+		link.Close()
+		if err != nil {
+			return uuid, web.Refuse(http.StatusFailedDependency, "host-away", "%v; nothing was changed", err)
+		}
+		if release, err := license.ParseRelease(server.Version); err == nil && release < license.Today {
+			return uuid, conflict("%s has muster %s, which can't be a host; upgrade it", address, release)
+		}
+		if server.Binding != license.BindKey.String() {
+			return uuid, conflict("%s is bound to its hardware, so its licenses would stop on another machine; "+
+				"start a new server with \"muster serve --binding key\"", address)
+		}
+		if i > 0 && server.UUID != uuid {
+			return uuid, invalid("urls", "%s and %s are not nodes of one cluster; add each as a host of its own",
+				h.URLs[0], address)
+		}
+		uuid = server.UUID
+	}
+	return uuid, nil
+}
+
+func (x *apiRequest) putHost(tx *store.Tx, h hosts.Host, replace bool) error {
+	if err := access.CheckStill(tx, x.who); err != nil {
+		return err
+	}
+	other, taken, err := hosts.Stored.One(tx, "server = ? AND name <> ?", h.Server.String(), h.Name)
+	if err != nil {
+		return err
+	}
+	if taken {
+		return conflict("this server is host %s already; use that name to change it", other.V.Name)
+	}
+	row, found, err := hosts.Stored.One(tx, "name = ?", h.Name)
+	if err != nil {
+		return err
+	}
+	if !found {
+		if _, err := hosts.Stored.Add(tx, &h); err != nil {
+			return err
+		}
+		return x.record(tx, "host.set", h.Name, nil, withoutToken(h))
+	}
+	before := row.V
+	if before.Server != h.Server {
+		if err := x.replaceHost(tx, before, replace); err != nil {
+			return err
+		}
+	}
+	h.Closed = before.Closed
+	if err := hosts.Stored.Put(tx, &store.Row[hosts.Host]{ID: row.ID, V: h}); err != nil {
+		return err
+	}
+	after := struct {
+		hosts.Host
+		NewToken bool `json:"newToken"`
+	}{withoutToken(h), true}
+	return x.record(tx, "host.set", h.Name, withoutToken(before), after)
+}
+
+func withoutToken(h hosts.Host) hosts.Host {
+	h.Token = nil
+	return h
+}
+
+// replaceHost has all licenses of a host delivered again, since another server takes its place.
+func (x *apiRequest) replaceHost(tx *store.Tx, h hosts.Host, confirmed bool) error {
+	if !confirmed {
+		return web.RefuseField(http.StatusConflict, "conflict", "replace", "host %s is server %s, and this is another "+
+			"one; choose another name, or say that it replaces that one (replace): all counts then start at 0", h.Name, h.Server)
+	}
+	return tx.Run("UPDATE entitlements SET doc = json_remove(json_set(doc, '$.hosting.waiting', ?), '$.hosting.file', "+
+		"'$.hosting.arrived', '$.hosting.retry') WHERE host = ?", x.unix(), h.Name)
+}
+
+// namedHost is the host that the path names.
+func (x *apiRequest) namedHost(tx *store.Tx) (*hosts.Link, error) {
+	link, err := x.hosts.Named(tx, x.r.PathValue("name"))
+	if err == nil && link == nil {
+		err = notFound("no host %q; see the list of hosts", x.r.PathValue("name"))
+	}
+	return link, err
+}
+
+// hostAfter shows the host that the path names, after some work outside of a transaction.
+func (x *apiRequest) hostAfter(work func(*hosts.Link) error) (v Host, err error) {
+	var link *hosts.Link
+	err = x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
+		link, err = x.namedHost(tx)
+		return err
+	})
+	if err != nil {
+		return v, err
+	}
+	if err := work(link); err != nil {
+		return v, err
+	}
+	err = x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
+		v, err = hostView(tx, link)
+		return err
+	})
+	return v, err
+}
+
+func checkHost(r *http.Request) (Host, error) {
+	x := requestOf(r)
+	return x.hostAfter(func(link *hosts.Link) error {
+		err := x.Store.Write(r.Context(), func(tx *store.Tx) error {
+			return tx.Run("UPDATE entitlements SET doc = json_remove(doc, '$.hosting.retry') "+
+				"WHERE host = ? AND waiting IS NOT NULL", link.Name)
+		})
+		if err != nil {
+			return err
+		}
+		link.Syncing.Lock()
+		defer link.Syncing.Unlock()
+		_, err = x.syncHost(context.WithoutCancel(r.Context()), link, true) // a closed page is no fault of the host
+		return err
+	})
+}
+
+func changeHost(x *apiRequest, tx *store.Tx, in HostChange) (HostChange, error) {
+	link, err := x.namedHost(tx)
+	if err != nil {
+		return in, err
+	}
+	if err := tx.Run("UPDATE hosts SET doc = json_set(doc, '$.closed', json(?)) WHERE name = ?",
+		strconv.FormatBool(in.Closed), link.Name); err != nil {
+		return in, err
+	}
+	tx.Done = append(tx.Done, x.wakeHosts)
+	return in, x.record(tx, "host.change", link.Name, HostChange{link.Closed}, in)
+}
+
+func removeHost(x *apiRequest, tx *store.Tx) error {
+	link, err := x.namedHost(tx)
+	if err != nil {
+		return err
+	}
+	serving, _, err := store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE host = ? AND "+
+		"state IN ('active', 'suspended') AND doc ->> '$.hosting.moved' IS NULL", link.Name)
+	if err != nil {
+		return err
+	}
+	if serving > 0 {
+		return conflict("host %s has %s; close it for new sales, or add another server under its name",
+			link.Name, web.Plural(serving, "license in use", "licenses in use"))
+	}
+	// A license that goes on later gets another host.
+	if err := tx.Run("UPDATE entitlements SET doc = json_remove(json_set(doc, '$.hosting.host', ''), '$.hosting.file', "+
+		"'$.hosting.arrived', '$.hosting.waiting') WHERE host = ?", link.Name); err != nil {
+		return err
+	}
+	if err := hosts.Stored.Remove(tx, "name = ?", link.Name); err != nil {
+		return err
+	}
+	return x.record(tx, "host.remove", link.Name, withoutToken(link.Host), nil)
+}

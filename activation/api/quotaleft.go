@@ -1,0 +1,109 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+
+	"muster/license"
+)
+
+// A license moves between a host and the customer's servers with the quota that is left [HOST-7]. Each server counts
+// by itself, and never forgets an item's count. So its file has the sold quota less the counts of the other servers.
+//
+// A quota that starts again can't be lowered for one period. For the rest of that period, the file has a further item
+// with what is left, and the item itself starts with the next period.
+
+// movedCount is what a server had counted of a scan or page item when the license left it.
+type movedCount struct {
+	Item   string       `json:"item"`
+	Server license.UUID `json:"server"`
+	Uses   uint64       `json:"uses"`
+	Period int64        `json:"period,omitempty"` // its start, if the quota starts again
+	Move   int          `json:"move"`             // number of the move
+}
+
+// portion is a sold item as some servers count it now.
+type portion struct {
+	license.Item
+	servedAs  string // id of the item that counts there
+	elsewhere uint64 // counted by other servers, or under earlier ids
+}
+
+func (e *entitlement) portions(servers []license.UUID, now int64) ([]portion, error) {
+	f, err := e.Draft(now)
+	if err != nil {
+		return nil, err
+	}
+	list := make([]portion, len(f.Items))
+	for i, it := range f.Items {
+		list[i] = portion{Item: it, servedAs: it.ID}
+		needed := slices.ContainsFunc(f.Items, func(other license.Item) bool { return other.DependsOn == it.ID })
+		if e.Hosting != nil && (it.Every == 0 || !needed) { // an item that others depend on must stay valid
+			list[i].deduct(e.Hosting.Counts, servers, now)
+		}
+	}
+	return list, nil
+}
+
+func (p *portion) deduct(counts []movedCount, servers []license.UUID, now int64) {
+	for _, c := range counts {
+		switch {
+		case c.Item != p.ID || c.Period != p.PeriodAt(now).From:
+		case p.Every != 0:
+			p.elsewhere += c.Uses
+			p.servedAs = fmt.Sprintf("%.22s-rest-%d", p.ID, c.Move)
+		case !slices.Contains(servers, c.Server):
+			p.elsewhere += c.Uses
+		}
+	}
+}
+
+// itemsLeft are the items of a license file for some servers.
+func (e *entitlement) itemsLeft(servers []license.UUID, now int64) (items []license.Item, err error) {
+	portions, err := e.portions(servers, now)
+	for _, p := range portions {
+		left := p.Item
+		left.ID, left.Quota = p.servedAs, p.Quota-min(p.elsewhere, p.Quota)
+		if p.servedAs != p.ID {
+			left.Every = 0
+			if next := p.NextPeriod(now); next != 0 {
+				left.Expiry, left.Grace, p.Start = next, 0, next
+				items = append(items, p.Item)
+			}
+		}
+		items = append(items, left)
+	}
+	return items, err
+}
+
+// hasUses reports whether a move needs the counts of the server that the license leaves.
+func (e *entitlement) hasUses() bool {
+	for _, item := range e.Items {
+		if way, err := license.ParseChargeWay(item["ChargeWay"]); err == nil && way.Metered() {
+			return true
+		}
+	}
+	return false
+}
+
+// leave notes the counts of the servers that the license leaves, by the ids of their items. Call it after the move was
+// counted.
+func (e *entitlement) leave(servers []license.UUID, counted map[string]uint64, now int64) error {
+	portions, err := e.portions(servers, now)
+	h := e.Hosting
+	for _, p := range portions {
+		next := movedCount{p.ID, servers[0], counted[p.servedAs], p.PeriodAt(now).From, e.Moves}
+		if !p.ChargeWay.Metered() || next.Uses == 0 {
+			continue
+		}
+		h.Counts = slices.DeleteFunc(h.Counts, func(c movedCount) bool {
+			included := c.Item == p.ID && p.Every == 0 && c.Period == 0 && slices.Contains(servers, c.Server)
+			if included {
+				next.Uses = max(next.Uses, c.Uses) // a server that was restored gains nothing
+			}
+			return included || c.Item == p.ID && c.Period != next.Period
+		})
+		h.Counts = append(h.Counts, next)
+	}
+	return err
+}

@@ -1,0 +1,244 @@
+package hosts
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"reflect"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"muster/activation/store"
+	"muster/internal/outbound"
+	"muster/internal/web"
+)
+
+// ErrAway means that a host does not answer, does not serve, or refuses its token.
+var ErrAway = errors.New("the host can't be used")
+
+// Link is the connection to a host, and what is known of its state. Any goroutine may use it.
+type Link struct {
+	Host
+	// Syncing is held by the one caller that delivers and compares licenses.
+	Syncing sync.Mutex
+
+	token   string
+	broken  error          // why no request can be made
+	clients []*http.Client // for each of the URLs
+	first   atomic.Int32   // the one that answered last
+
+	mutex  sync.Mutex
+	status Status
+}
+
+// NewLink makes a link with a token in clear. It asks nothing yet.
+func NewLink(h Host, token string) *Link {
+	l := &Link{Host: h, token: token}
+	for _, address := range h.URLs {
+		u, err := url.Parse(address)
+		var client *http.Client
+		if err == nil {
+			client, err = outbound.Client(u, &l.Trust, outbound.Reach{})
+		}
+		l.clients, l.broken = append(l.clients, client), errors.Join(l.broken, err)
+	}
+	return l
+}
+
+// Close ends idle connections.
+func (l *Link) Close() {
+	for _, client := range l.clients {
+		if client != nil {
+			client.CloseIdleConnections()
+		}
+	}
+}
+
+// Pool keeps one link for each stored host.
+type Pool struct {
+	Vault store.Vault
+
+	mutex sync.Mutex
+	links map[string]*Link
+}
+
+// All returns the links of all hosts, by name. A host that was changed gets a new link.
+func (p *Pool) All(tx *store.Tx) ([]*Link, error) {
+	rows, err := Stored.All(tx, "true ORDER BY name")
+	links := make([]*Link, len(rows))
+	for i, row := range rows {
+		links[i] = p.link(row.V)
+	}
+	return links, err
+}
+
+// Named returns the link of a host, or nil if there is no such host.
+func (p *Pool) Named(tx *store.Tx, name string) (*Link, error) {
+	row, found, err := Stored.One(tx, "name = ?", name)
+	if err != nil || !found {
+		return nil, err
+	}
+	return p.link(row.V), nil
+}
+
+func (p *Pool) link(h Host) *Link {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	if l := p.links[h.Name]; l != nil {
+		if reflect.DeepEqual(l.Host, h) {
+			return l
+		}
+		l.Close()
+	}
+	token, err := p.Vault.Open(h.Token)
+	l := NewLink(h, string(token))
+	if err != nil {
+		l.broken = errors.New("its token is not in backups; add the host again under its name, with a token")
+	}
+	if p.links == nil {
+		p.links = map[string]*Link{}
+	}
+	p.links[h.Name] = l
+	return l
+}
+
+// Close ends the idle connections of all links.
+func (p *Pool) Close() {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	for _, l := range p.links {
+		l.Close()
+	}
+}
+
+const (
+	// requestTimeout bounds a request to one node.
+	requestTimeout = 15 * time.Second
+	// answerMax bounds an answer, in bytes. The license files of a full host are listed in about 40 MiB.
+	answerMax = 128 << 20
+)
+
+// request is a request of the admin API.
+type request struct {
+	method string
+	path   string // below /api/v1/, escaped
+	query  url.Values
+	body   any // a string is sent as text, nil not at all, and the rest as JSON
+}
+
+func pathOf(parts ...string) string {
+	for i := range parts {
+		parts[i] = url.PathEscape(parts[i])
+	}
+	return strings.Join(parts, "/")
+}
+
+func (l *Link) get(ctx context.Context, path string, query url.Values, out any) error {
+	return l.call(ctx, request{method: http.MethodGet, path: path, query: query}, out)
+}
+
+// call asks one node after the other until one of them decides. So a request must be harmless when it is repeated.
+func (l *Link) call(ctx context.Context, r request, out any) error {
+	if l.broken != nil {
+		return fmt.Errorf("%w: %v", ErrAway, l.broken)
+	}
+	var failures []string
+	first := int(l.first.Load())
+	for i := range l.URLs {
+		node := (first + i) % len(l.URLs)
+		refusal, err := l.callNode(ctx, node, r, out)
+		if err != nil {
+			failures = append(failures, l.URLs[node]+": "+err.Error())
+			continue
+		}
+		l.first.Store(int32(node))
+		if refusal != nil {
+			return refusal
+		}
+		return nil
+	}
+	return fmt.Errorf("%w: %s", ErrAway, strings.Join(failures, "; "))
+}
+
+// callNode returns an error if the node has not decided the request.
+func (l *Link) callNode(ctx context.Context, node int, r request, out any) (refusal *web.Problem, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	sent, err := r.to(ctx, l.URLs[node])
+	if err != nil {
+		return nil, err
+	}
+	sent.Header.Set("Authorization", "Bearer "+l.token)
+	answer, err := l.clients[node].Do(sent)
+	if outer := (*url.Error)(nil); errors.As(err, &outer) {
+		return nil, outer.Err
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer answer.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(answer.Body, answerMax))
+	switch {
+	case err != nil:
+		return nil, err
+	case answer.StatusCode/100 != 2:
+		return refusalOf(answer, body)
+	case out != nil && json.Unmarshal(body, out) != nil:
+		return nil, errors.New("the answer is not that of a muster server")
+	}
+	return nil, nil
+}
+
+func (r request) to(ctx context.Context, base string) (*http.Request, error) {
+	var body []byte
+	contentType := "application/json"
+	switch v := r.body.(type) {
+	case nil:
+	case string:
+		body, contentType = []byte(v), "text/plain"
+	default:
+		var err error
+		if body, err = json.Marshal(v); err != nil {
+			return nil, err
+		}
+	}
+	sent, err := http.NewRequestWithContext(ctx, r.method, base+"/api/v1/"+r.path, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	sent.URL.RawQuery = r.query.Encode()
+	if body != nil {
+		sent.Header.Set("Content-Type", contentType)
+	}
+	return sent, nil
+}
+
+// refusalOf tells the refusal of one request from a failure of the node.
+func refusalOf(answer *http.Response, body []byte) (*web.Problem, error) {
+	var p web.Problem
+	if json.Unmarshal(body, &p) != nil || !strings.HasPrefix(p.Type, web.ProblemPrefix) {
+		return nil, errors.New(outbound.Unexpected(answer))
+	}
+	switch p.Status {
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return nil, fmt.Errorf("the token is refused (%s); make one with \"muster token create\" and the scope write",
+			p.Detail)
+	case http.StatusBadRequest, http.StatusNotFound, http.StatusConflict, http.StatusUnprocessableEntity,
+		http.StatusRequestEntityTooLarge:
+		return &p, nil
+	}
+	return nil, errors.New(p.Detail)
+}
+
+// refused reports whether an error is the host's refusal with a status.
+func refused(err error, status int) bool {
+	var p *web.Problem
+	return errors.As(err, &p) && p.Status == status
+}

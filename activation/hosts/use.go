@@ -1,0 +1,173 @@
+package hosts
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"muster/license"
+)
+
+// Item is a license item on a host, with its counts.
+type Item struct {
+	LicenseID, ItemID string
+	ChargeWay, State  string
+	Quota             uint64
+	Usage             struct {
+		Charged    uint64 // scans or pages that count against the quota
+		SetAside   uint64 // for devices, which may have used them
+		Held       uint64 // seats
+		PeriodFrom time.Time
+		NextPeriod time.Time
+	}
+}
+
+// Items returns the items of a project.
+func (l *Link) Items(ctx context.Context, p Project) (items []Item, err error) {
+	err = l.eachItem(ctx, url.Values{"project": {p.ID()}}, func(it Item) {
+		if it.LicenseID == p.License { // the host's operator may have added others
+			items = append(items, it)
+		}
+	})
+	return items, err
+}
+
+// EachItem visits all items of the host.
+func (l *Link) EachItem(ctx context.Context, visit func(Item)) error {
+	return l.eachItem(ctx, url.Values{}, visit)
+}
+
+func (l *Link) eachItem(ctx context.Context, query url.Values, visit func(Item)) error {
+	query.Set("limit", "500")
+	for {
+		var page struct {
+			Items []Item
+			Next  int
+		}
+		if err := l.get(ctx, "items", query, &page); err != nil {
+			return err
+		}
+		for _, it := range page.Items {
+			visit(it)
+		}
+		if page.Next == 0 {
+			return nil
+		}
+		query.Set("after", strconv.Itoa(page.Next))
+	}
+}
+
+// Freeing is how many seats of an item can be freed by hand [DEV-4].
+type Freeing struct {
+	FreeMax, FreeLeft uint64    // in 30 days
+	FreeNext          time.Time // when one more can
+}
+
+// Freeing returns the state of the cap of an item with seats.
+func (l *Link) Freeing(ctx context.Context, p Project, item string) (Freeing, error) {
+	var shown struct{ Freeing Freeing }
+	err := l.get(ctx, pathOf("items", p.License, item), nil, &shown)
+	return shown.Freeing, err
+}
+
+// Holder is a device with a seat.
+type Holder struct {
+	Device   license.UUID `json:"device"`
+	Label    string       `json:"label,omitempty"` // the name that its application sent, usually that of the computer
+	LastSeen time.Time    `json:"lastSeen,omitzero"`
+}
+
+// device is a client UUID as the host knows it, in all projects.
+type device struct {
+	UUID     license.UUID
+	OwnLabel string
+	Streams  []struct {
+		Project  string
+		LastSeen time.Time
+		Stranger bool
+	}
+	Seats []seat
+}
+
+type seat struct {
+	Item, Project string
+	Held          bool
+}
+
+// in is what a project's buyer may know of a device. Anybody can check in under another buyer's client UUID, so the
+// label is shown only if an application has proved to be of the device [CLI-10].
+func (d *device) in(p Project) Holder {
+	h := Holder{Device: d.UUID}
+	for _, s := range d.Streams {
+		if s.Project != p.ID() {
+			continue
+		}
+		if !s.Stranger {
+			h.Label = d.OwnLabel
+		}
+		if s.LastSeen.After(h.LastSeen) {
+			h.LastSeen = s.LastSeen
+		}
+	}
+	return h
+}
+
+// HoldersMax bounds a list of holders.
+const HoldersMax = 100
+
+// Holders returns the devices with a seat on an item, the longest unseen first. search is a part of a label, or "".
+func (l *Link) Holders(ctx context.Context, p Project, item, search string) ([]Holder, error) {
+	query := url.Values{
+		"project": {p.ID()}, "item": {p.License + "/" + item}, "state": {"held"}, "search": {search},
+		"sort": {"oldest"}, "limit": {strconv.Itoa(HoldersMax)},
+	}
+	var page struct{ Devices []device }
+	err := l.get(ctx, "devices", query, &page)
+	holders := []Holder{}
+	for _, d := range page.Devices {
+		if h := d.in(p); search == "" || h.Label == d.OwnLabel { // else a match would tell of the hidden label
+			holders = append(holders, h)
+		}
+	}
+	slices.SortStableFunc(holders, func(a, b Holder) int { return a.LastSeen.Compare(b.LastSeen) })
+	return holders, err
+}
+
+// Errors of [Link.FreeSeat].
+var (
+	ErrNoSeat = errors.New("the device has no seat of this license")
+	ErrCap    = errors.New("no more seats can be freed now")
+)
+
+// FreeSeat frees the seat of a device. A device of another buyer gets the same error as an unknown one.
+func (l *Link) FreeSeat(ctx context.Context, p Project, item string, uuid license.UUID) error {
+	held, err := l.holds(ctx, p, item, uuid)
+	if err != nil {
+		return err
+	}
+	if !held {
+		return ErrNoSeat
+	}
+	path, body := pathOf("devices", uuid.String(), "free-seat"), map[string]string{"item": p.License + "/" + item}
+	err = l.call(ctx, request{method: http.MethodPost, path: path, body: body}, nil)
+	if !refused(err, http.StatusConflict) {
+		return err
+	}
+	if held, err = l.holds(ctx, p, item, uuid); held { // else another node has freed it, and its answer was lost
+		return ErrCap
+	}
+	return err
+}
+
+func (l *Link) holds(ctx context.Context, p Project, item string, uuid license.UUID) (bool, error) {
+	var d device
+	err := l.get(ctx, pathOf("devices", uuid.String()), nil, &d)
+	if refused(err, http.StatusNotFound) {
+		return false, nil
+	}
+	return slices.Contains(d.Seats, seat{p.License + "/" + item, p.ID(), true}), err
+}
