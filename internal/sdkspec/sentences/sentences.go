@@ -65,3 +65,22 @@ const (
 	DirectoryDeleted       = "%s was deleted, and this program wrote its state back; other usage in it is lost"
 	DirectoryDeletedRemedy = "keep cleaning tools away from this directory"
 )
+
+// Sentences for the buyer of a hosted license, who has an activation code [HOST-4]. The portal words its own refusals.
+const (
+	// CodeMissing is the error of a start without a code, if none is kept.
+	CodeMissing       = "no activation code was entered"
+	CodeMissingRemedy = "enter the code from your purchase"
+	// CodeMistyped is for a text without an intact code. Its remedy has the portal's address.
+	CodeMistyped       = "the activation code has a typing fault"
+	CodeMistypedRemedy = "copy it again from your mail, or ask for it at %s"
+	// CodeNeedsPortal is for an application that gets a code and has no portal.
+	CodeNeedsPortal = "this is an activation code, and the application names no portal to ask for its license key"
+	// PortalAway has the portal's address.
+	PortalAway       = "the activation server %s does not answer"
+	PortalAwayRemedy = "connect to the internet, and try again"
+	// BuyerSeatsRemedy follows SeatsTaken. It has the buyer's page.
+	BuyerSeatsRemedy = "free a device at %s"
+	// BuyerRemedy follows any other refusal. It has the buyer's page.
+	BuyerRemedy = "see your license at %s"
+)

@@ -32,6 +32,11 @@ const (
 	// QueueAgain is how long the background work waits for a lost seat, before it takes a new place.
 	QueueAgain = 24 * time.Hour
 
+	// PortalRetry is the pause before the portal is asked again for a license that its host does not have yet.
+	PortalRetry = 250 * time.Millisecond
+	// PortalIdle is how often a client with a valid grant asks the portal while no host answers [HOST-4].
+	PortalIdle = time.Hour
+
 	// Leap is the longest step of a device's time that a newer device license does not take back [CLI-11].
 	Leap = 7 * 24 * time.Hour
 

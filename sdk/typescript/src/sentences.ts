@@ -62,3 +62,22 @@ export const WORK_GOES_ON = "work goes on while the grant is valid";
 export const DIRECTORY_DELETED = (a: string | number): string =>
   `${a} was deleted, and this program wrote its state back; other usage in it is lost`;
 export const DIRECTORY_DELETED_REMEDY = "keep cleaning tools away from this directory";
+/** This is the error of a start without a code, if none is kept. */
+export const CODE_MISSING = "no activation code was entered";
+export const CODE_MISSING_REMEDY = "enter the code from your purchase";
+/** This is for a text without an intact code. Its remedy has the portal's address. */
+export const CODE_MISTYPED = "the activation code has a typing fault";
+export const CODE_MISTYPED_REMEDY = (a: string | number): string =>
+  `copy it again from your mail, or ask for it at ${a}`;
+/** This is for an application that gets a code and has no portal. */
+export const CODE_NEEDS_PORTAL = "this is an activation code, and the application names no portal to ask for its license key";
+/** This has the portal's address. */
+export const PORTAL_AWAY = (a: string | number): string =>
+  `the activation server ${a} does not answer`;
+export const PORTAL_AWAY_REMEDY = "connect to the internet, and try again";
+/** This follows SeatsTaken. It has the buyer's page. */
+export const BUYER_SEATS_REMEDY = (a: string | number): string =>
+  `free a device at ${a}`;
+/** This follows any other refusal. It has the buyer's page. */
+export const BUYER_REMEDY = (a: string | number): string =>
+  `see your license at ${a}`;

@@ -26,6 +26,10 @@ export const QUEUE_PAUSE_MAX_MS = 10000;
 export const QUEUE_RETRY_MS = 1000;
 /** This is how long the background work waits for a lost seat, before it takes a new place. */
 export const QUEUE_AGAIN_MS = 86400000;
+/** This is the pause before the portal is asked again for a license that its host does not have yet. */
+export const PORTAL_RETRY_MS = 250;
+/** This is how often a client with a valid grant asks the portal while no host answers [HOST-4]. */
+export const PORTAL_IDLE_MS = 3600000;
 /** This is the longest step of a device's time that a newer device license does not take back [CLI-11]. */
 export const LEAP_MS = 604800000;
 /** This is how long before its end a borrowed grant may be renewed. */

@@ -87,6 +87,30 @@ public final class Sentences {
       "%s was deleted, and this program wrote its state back; other usage in it is lost";
   public static final String DIRECTORY_DELETED_REMEDY =
       "keep cleaning tools away from this directory";
+  /** This is the error of a start without a code, if none is kept. */
+  public static final String CODE_MISSING =
+      "no activation code was entered";
+  public static final String CODE_MISSING_REMEDY =
+      "enter the code from your purchase";
+  /** This is for a text without an intact code. Its remedy has the portal's address. */
+  public static final String CODE_MISTYPED =
+      "the activation code has a typing fault";
+  public static final String CODE_MISTYPED_REMEDY =
+      "copy it again from your mail, or ask for it at %s";
+  /** This is for an application that gets a code and has no portal. */
+  public static final String CODE_NEEDS_PORTAL =
+      "this is an activation code, and the application names no portal to ask for its license key";
+  /** This has the portal's address. */
+  public static final String PORTAL_AWAY =
+      "the activation server %s does not answer";
+  public static final String PORTAL_AWAY_REMEDY =
+      "connect to the internet, and try again";
+  /** This follows SeatsTaken. It has the buyer's page. */
+  public static final String BUYER_SEATS_REMEDY =
+      "free a device at %s";
+  /** This follows any other refusal. It has the buyer's page. */
+  public static final String BUYER_REMEDY =
+      "see your license at %s";
 
   private Sentences() {}
 }

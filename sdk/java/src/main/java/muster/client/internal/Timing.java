@@ -29,6 +29,10 @@ public final class Timing {
   public static final long QUEUE_RETRY_MILLIS = 1000;
   /** This is how long the background work waits for a lost seat, before it takes a new place. */
   public static final long QUEUE_AGAIN_MILLIS = 86400000;
+  /** This is the pause before the portal is asked again for a license that its host does not have yet. */
+  public static final long PORTAL_RETRY_MILLIS = 250;
+  /** This is how often a client with a valid grant asks the portal while no host answers [HOST-4]. */
+  public static final long PORTAL_IDLE_MILLIS = 3600000;
   /** This is the longest step of a device's time that a newer device license does not take back [CLI-11]. */
   public static final long LEAP_MILLIS = 604800000;
   /** This is how long before its end a borrowed grant may be renewed. */
