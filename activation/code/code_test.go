@@ -3,8 +3,6 @@ package code
 import (
 	"strings"
 	"testing"
-
-	"muster/internal/testing/mailed"
 )
 
 // Every wrong sign and every two that changed places are found. [VEND-3]
@@ -39,27 +37,3 @@ func refused(t *testing.T, wrong string) {
 		t.Errorf("%s is read as %s", wrong, read)
 	}
 }
-
-func TestCodeIsFoundInTexts(t *testing.T) {
-	one, other := grouped(withCheck("7KQ2MX4DPAHN9WETRC6V83ZJ")), grouped(withCheck("23456789ABCDEFGHJKMNPQRS"))
-	forms := mailed.Forms(one)
-	forms["blanks"] = "Enter " + strings.ReplaceAll(one, "-", " ") + " there"
-	forms["en dashes"] = "Code – " + strings.ReplaceAll(one, "-", "–")
-	forms["link"] = "https://licenses.example/c/" + one + "/8070aabbccddeeff"
-	forms["beside a device code"] = one + " for 00000-" + other + "-11111-00000-11111"
-	for name, text := range forms {
-		if got, err := Parse(text); got != one || err != nil {
-			t.Errorf("%s: %q, %v", name, got, err)
-		}
-	}
-	for text, want := range map[string]string{
-		one + " replaces " + other:        "two different ones",
-		"Your code: 8" + one[1:] + ". :)": "typing fault",
-	} {
-		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), one[6:17]) {
-			t.Errorf("%q: %v; want %q", text, err, want)
-		}
-	}
-}
-
-func withCheck(text string) string { return text + string(check(text)) }

@@ -68,6 +68,12 @@
 // "launch" has the fields of "open". It may have "waitForSeat", in seconds. With "handles": 1, the driver first sets a
 // handler for SIGTERM and SIGINT that only counts. At the end of its input, the driver ends as an application does.
 //
+// A driver of "version": 5 also takes activation codes. For other drivers, the cases of hosted.go are absent. Its
+// "launch" may have "portal", the address of the customers' portal. "licenseKey" is then any pasted text, or empty.
+// The error BAD_CODE has that name. The "text" of an error, and of a reason, has what happened and the remedy.
+//
+//	{"op": "launch", "portal": "http://…", "licenseKey": "Your code: 7KQ2M-…", "directory": …}
+//
 // Each case is one life of a device, against a server that was started for it. Lives (lives.go) are random ones,
 // each made from its seed: a bad network, processes that are killed, and at the end a count that has to be exact.
 package main
