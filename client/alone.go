@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/activation/code"
 	"muster/internal/machine"
 	"muster/internal/sdkspec/sentences"
 	"muster/license"
@@ -39,7 +40,15 @@ func parseKey(text string) (key license.LicenseKey, alone *license.DeviceLicense
 		err = &license.Error{Kind: license.KindOf(err), Field: "license key",
 			Text: "it is missing: give the license key of a server, or a device license"}
 	}
+	if err != nil && isCode(text) {
+		err = &license.Error{Kind: license.KindOf(err), Field: "license key", Text: sentences.CodeNeedsPortal}
+	}
 	return key, nil, err
+}
+
+func isCode(text string) bool {
+	_, err := code.Parse(text)
+	return err == nil
 }
 
 // DeviceCode is what a device license for this client UUID and machine is issued for [ALONE-1].

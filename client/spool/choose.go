@@ -114,7 +114,7 @@ func (o *Options) deviceKey(uuid license.UUID) uint64 {
 	for n := 1; n <= foldersAll; n++ {
 		f := folder{}
 		if read(o.Disk, filepath.Join(o.folderPath(n), stateName), stateName, &f.kept) == nil &&
-			f.kept.State.UUID == uuid && f.kept.State.DeviceKey != 0 && f.serves(o.key) {
+			f.kept.State.UUID == uuid && f.kept.State.DeviceKey != 0 && f.serves(o.key()) {
 			return f.kept.State.DeviceKey
 		}
 	}
@@ -141,7 +141,7 @@ const (
 
 func (o *Options) fit(f *folder) fit {
 	state := &f.kept.State
-	switch same := f.serves(o.key) && state.UUID == o.UUID; {
+	switch same := f.serves(o.key()) && state.UUID == o.UUID; {
 	case state.UUID == license.UUID{}:
 		return fitsBlank
 	case same && equal(state.Use, &o.Use):

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"muster/activation/code"
 	"muster/client"
 	"muster/internal/sdkspec/timing"
 	"muster/license"
@@ -84,10 +85,13 @@ func makeProjectDir(key license.LicenseKey, product string) (string, error) {
 		err = os.MkdirAll(dir, 0o700)
 	}
 	if err != nil {
-		return "", fmt.Errorf("spool: %w (%w): set XDG_STATE_HOME to a directory that this user may write to",
-			ErrNoHome, err)
+		return "", noHome(err)
 	}
 	return dir, nil
+}
+
+func noHome(why error) error {
+	return fmt.Errorf("spool: %w (%w): set XDG_STATE_HOME to a directory that this user may write to", ErrNoHome, why)
 }
 
 var notInName = regexp.MustCompile(`[^A-Za-z0-9]+`)
@@ -137,7 +141,7 @@ func logProblems() func(error) {
 		k := kind{client.CodeOf(err), errors.Is(err, ErrDamaged), errors.Is(err, ErrUnsent), errors.Is(err, ErrDeleted)}
 		if time.Since(logged[k]) >= timing.LogEvery {
 			logged[k] = time.Now()
-			log.Print("muster: ", err)
+			log.Print("muster: ", code.Hide(err.Error()))
 		}
 	}
 }

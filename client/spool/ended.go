@@ -72,7 +72,7 @@ func peek(signed []byte) *license.Grant {
 
 // knows says whether the license key names one of these servers.
 func (o *Options) knows(servers []string) bool {
-	return slices.ContainsFunc(servers, func(key string) bool { return slices.Contains(o.servers, key) })
+	return slices.ContainsFunc(servers, func(key string) bool { return slices.Contains(o.key().servers, key) })
 }
 
 func (o *Options) endingsPath() string {
@@ -120,7 +120,7 @@ func (all *endings) add(o *Options, e ending) {
 		all.List = slices.Delete(all.List, i, i+1)
 	}
 	all.Serial++
-	e.Serial, e.Servers = all.Serial, o.servers
+	e.Serial, e.Servers = all.Serial, o.key().servers
 	all.List = appendBounded(all.List, e)
 }
 

@@ -54,6 +54,7 @@ type events struct {
 	queue    chan Event
 	granted  chan struct{} // wakes watch: the times have changed
 	checkIns atomic.Uint64 // that brought a grant
+	hosted   *hosted       // words events for a buyer; may be nil
 
 	mu     sync.Mutex
 	closed bool
@@ -78,6 +79,9 @@ func (e *events) init() {
 
 // emit never waits. The caller holds mu.
 func (e *events) emit(event Event) {
+	if e.hosted != nil {
+		event = e.hosted.wordEvent(event)
+	}
 	for !e.closed {
 		select {
 		case e.queue <- event:
@@ -138,6 +142,13 @@ func (e *events) takeReported(item uint32) bool {
 	last := e.reported
 	e.reported = 0
 	return last == item
+}
+
+// forgetItems is for a move to another server, whose items have other numbers.
+func (e *events) forgetItems() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.reported, e.freed, e.flagged = 0, 0, 0
 }
 
 // revoked notes that a revision has ended the grant.
@@ -211,6 +222,9 @@ func (s *Spool) noteCheckIn(before *license.Grant, err error) {
 	defer e.mu.Unlock()
 	switch {
 	case err == nil:
+		if e.hosted != nil {
+			e.hosted.granted()
+		}
 		if before != nil || e.lapsed || e.refused != nil {
 			e.emit(Event{Kind: Renewed, Text: sentences.Renewed})
 		}

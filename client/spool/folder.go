@@ -534,8 +534,8 @@ func (f *folder) waits() bool {
 
 // serves says whether a server of this license key is one that the folder was
 // used with.
-func (f *folder) serves(key license.LicenseKey) bool {
-	return slices.ContainsFunc(servers(key), func(s string) bool { return slices.Contains(f.kept.Servers, s) })
+func (f *folder) serves(key *parsedKey) bool {
+	return slices.ContainsFunc(key.servers, func(s string) bool { return slices.Contains(f.kept.Servers, s) })
 }
 
 // servers are the handshake keys of a license key.

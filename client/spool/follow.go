@@ -34,7 +34,7 @@ func (s *Spool) follow() {
 	s.followLoan(own)
 	s.showPresence()
 	if reason := own.client.Revoked(); reason != nil {
-		s.events.revoked(reason.What())
+		s.noteRevoked(reason)
 	}
 }
 
@@ -72,7 +72,7 @@ func (s *stream) dropGrant(revoked bool) error {
 func (o *Options) stored(number int) *client.State {
 	f := folder{}
 	err := read(o.Disk, filepath.Join(o.folderPath(number), stateName), stateName, &f.kept)
-	if err != nil || !f.serves(o.key) || f.kept.State.UUID != o.UUID {
+	if err != nil || !f.serves(o.key()) || f.kept.State.UUID != o.UUID {
 		return nil
 	}
 	return &f.kept.State
@@ -163,7 +163,8 @@ func (s *Spool) refresh(ctx context.Context) {
 		return
 	}
 	reported := s.events.takeReported(g.Item)
-	if reported && g.Credit == 0 && !s.hasNoFolder() { // a shared folder may check in for another use
+	// A shared folder may check in for another use. A host also accepts the reports of a suspended license.
+	if reported && g.Credit == 0 && !s.hasNoFolder() && s.options.hosted == nil {
 		s.refreshed.Store(now)
 	}
 	seen := s.revisionSeen.Swap(0)
@@ -173,7 +174,7 @@ func (s *Spool) refresh(ctx context.Context) {
 	}
 	briefly, cancel := context.WithTimeout(ctx, timing.StartRenewal)
 	defer cancel()
-	if s.own().reach(briefly) != nil {
+	if s.withPortal(briefly, func(ctx context.Context) error { return s.own().reach(ctx) }) != nil {
 		return
 	}
 	s.seat.Lock()

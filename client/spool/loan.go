@@ -72,7 +72,7 @@ func isBorrowed(g *license.Grant) bool { return g != nil && g.Flags&license.Gran
 // loanPath depends on the device, the project and the use: applications may share a directory.
 func (s *Spool) loanPath() string {
 	o := &s.options
-	name := digest([]any{s.UUID(), o.key.OrganizationID, o.key.ProjectID, anyRelease(o.Use)})
+	name := digest([]any{s.UUID(), o.key().OrganizationID, o.key().ProjectID, anyRelease(o.Use)})
 	return filepath.Join(o.Dir, loanKind+"-"+name)
 }
 
@@ -97,7 +97,7 @@ func (s *Spool) endLoan(g *license.Grant) error {
 }
 
 func (s *Spool) writeLoan(l loan) error {
-	l.Servers = s.options.servers
+	l.Servers = s.options.key().servers
 	gate, err := s.options.gate(context.Background())
 	if err != nil {
 		return fmt.Errorf("spool: the borrowed seat: %w: %w", client.ErrNotKept, err)
@@ -137,7 +137,7 @@ func (s *Spool) leaveLoan(all *endings, item uint32, now int64) (terms protocol.
 		}
 	}
 	for _, path := range paths {
-		if err := o.replace(path, loanKind, &loan{Servers: o.servers, Issued: now}); err != nil {
+		if err := o.replace(path, loanKind, &loan{Servers: o.key().servers, Issued: now}); err != nil {
 			return 0, err
 		}
 	}

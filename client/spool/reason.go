@@ -41,7 +41,7 @@ func (s *Spool) Reason() error {
 		return nil
 	}
 	if reason := s.reason(); reason != nil {
-		return reason
+		return s.wordReason(reason)
 	}
 	return nil // a check-in has just ended
 }

@@ -52,7 +52,7 @@ func (s *Spool) Release(ctx context.Context) error {
 		s.released.Store(true)
 	}
 	s.follow()
-	return errors.Join(append(refusals, err)...)
+	return s.forBuyer(errors.Join(append(refusals, err)...))
 }
 
 // giveBack releases the seat of a stream. Other processes lose their grants before the server frees the seat.

@@ -88,7 +88,11 @@ func (s *Spool) copyFiles(o *Options) (gone []string) {
 	if s.copies.files == nil {
 		s.copies.files = map[string][]byte{}
 	}
-	for _, path := range []string{o.devicePath(), filepath.Join(o.Dir, hardBoundName), o.endingsPath(), s.loanPath()} {
+	paths := []string{o.devicePath(), filepath.Join(o.Dir, hardBoundName), o.endingsPath(), s.loanPath()}
+	if o.hosted != nil && filepath.Dir(o.hosted.file.path) == filepath.Clean(o.Dir) {
+		paths = append(paths, o.hosted.file.path)
+	}
+	for _, path := range paths {
 		data, err := o.Disk.Read(path)
 		if err == nil {
 			s.copies.files[path] = data

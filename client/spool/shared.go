@@ -309,7 +309,7 @@ func (s *Spool) begin(f *folder) error {
 	if how := s.here().fit(f); how != fitsBlank && how != fitsBare && f.kept.State.Use != nil {
 		return nil
 	}
-	f.kept.Servers = s.options.servers
+	f.kept.Servers = s.options.key().servers
 	return f.keep(withoutStream(s.own().client.State()))
 }
 

@@ -41,8 +41,8 @@ type Options struct {
 	// for muster's own simulation.
 	Disk files.Disk
 
-	key      license.LicenseKey
-	servers  []string
+	current  *currentKey
+	hosted   *hosted       // under an activation code
 	machine  machine.Facts // with the parts that the directory knows
 	answered func(item uint32, a *protocol.Answer)
 }
@@ -113,8 +113,8 @@ func Open(o Options) (s *Spool, err error) {
 	if err := client.CheckKey(o.LicenseKey); err != nil {
 		return nil, err
 	}
-	o.key, _ = license.ParseLicenseKey(o.LicenseKey) // a device license has none
-	o.servers = servers(o.key)
+	o.current = &currentKey{}
+	o.current.Store(parseKey(o.LicenseKey))
 	if s, err = newSpool(o); err != nil {
 		return nil, err
 	}
@@ -154,6 +154,7 @@ func newSpool(o Options) (s *Spool, err error) {
 	o.machine = readMachine()
 	s = &Spool{options: o, low: make(chan struct{}, 1), problems: make(chan error, 1)}
 	s.events.init()
+	s.events.hosted = o.hosted
 	s.options.answered = s.events.answered
 	s.life, s.end = context.WithCancel(context.Background())
 	return s, nil
@@ -319,7 +320,15 @@ func (s *Spool) checkInAnew(ctx context.Context, extras client.Extras) (*license
 	return s.checkIn(ctx, extras)
 }
 
-func (s *Spool) checkIn(ctx context.Context, extras client.Extras) (*license.Grant, error) {
+func (s *Spool) checkIn(ctx context.Context, extras client.Extras) (g *license.Grant, err error) {
+	err = s.withPortal(ctx, func(ctx context.Context) (err error) {
+		g, err = s.checkInAtHost(ctx, extras)
+		return err
+	})
+	return g, err
+}
+
+func (s *Spool) checkInAtHost(ctx context.Context, extras client.Extras) (*license.Grant, error) {
 	turn := s.turn
 	if !s.own().client.Valid() {
 		turn = s.turnForSeat
@@ -459,7 +468,12 @@ func (s *Spool) Send(ctx context.Context) error {
 	if s.alone != nil {
 		return nil
 	}
+	return s.withPortal(ctx, s.sendToHost)
+}
+
+func (s *Spool) sendToHost(ctx context.Context) error {
 	s.restore()
+	s.carryUsage(ctx)
 	before := s.Grant()
 	refusals, err := s.sendInTurn(ctx, false)
 	for try := 0; try < crowdedMax && errors.Is(err, client.ErrCrowded); try++ {
@@ -584,7 +598,7 @@ func (s *Spool) abandoned(ctx context.Context, number int) (*folder, error) {
 		return nil, nil
 	case err != nil:
 		return nil, err
-	case !f.waits() || !f.serves(s.options.key):
+	case !f.waits() || !f.serves(s.options.key()):
 		return nil, f.close()
 	}
 	return f, nil

@@ -34,6 +34,8 @@ type StartOptions struct {
 	AtSignal bool
 	// Context, if set, ends Start early. The application that Start returns does not depend on it.
 	Context context.Context
+	// Portal is set by [WithPortal].
+	Portal string
 }
 
 // Option changes the defaults of [Start]. Any function of this type is one.
@@ -68,22 +70,21 @@ type App struct {
 // Start licenses an application in one call [SDK-9]. It opens the directory, checks in unless a stored
 // grant is valid, and begins the background work. Defer [App.Close].
 //
-// licenseKey may be a device license, see [DeviceCode]. vendorKey is what [VendorKeys] reads.
+// licenseKey may be a device license, see [DeviceCode], or an activation code, see [WithPortal].
+// vendorKey is what [VendorKeys] reads.
 // Several starts for one product and project, in one process or in many, are one device.
 func Start(licenseKey, vendorKey, product string, options ...Option) (*App, error) {
 	o, err := startOptions(licenseKey, vendorKey, product, options)
 	if err != nil {
 		return nil, err
 	}
-	s, err := o.open()
+	start := o.start
+	if o.Portal != "" {
+		start = o.startHosted
+	}
+	s, err := start()
 	if err != nil {
 		return nil, err
-	}
-	if err := s.Damaged(); err != nil {
-		o.Problem(err)
-	}
-	if err := s.getGrant(o); err != nil {
-		return nil, errors.Join(err, s.Close())
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	a := &App{Spool: s, problem: o.Problem, stop: stop}
@@ -95,6 +96,21 @@ func Start(licenseKey, vendorKey, product string, options ...Option) (*App, erro
 		atSignal.add(a)
 	}
 	return a, nil
+}
+
+// start opens a spool that has a grant.
+func (o *StartOptions) start() (*Spool, error) {
+	s, err := o.open()
+	if err != nil {
+		return nil, err
+	}
+	if err := s.Damaged(); err != nil {
+		o.Problem(err)
+	}
+	if err := s.getGrant(o); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
 }
 
 var errNoProduct = errors.New("spool: the product is missing: name it as the license does")
@@ -140,7 +156,7 @@ func (s *Spool) getGrant(o *StartOptions) error {
 		ctx, cancel := context.WithTimeout(o.Context, timing.StartRenewal)
 		defer cancel()
 		err := s.renew(ctx)
-		if s.own().client.Revoked() != nil {
+		if s.own().client.Revoked() != nil || o.hosted != nil && s.Grant() == nil {
 			return err
 		}
 		return nil // the background work tries again, and reports what fails

@@ -41,11 +41,11 @@ type stream struct {
 // because the application was given other vendor keys, is forgotten. One whose updates have ended
 // before this release stays on disk, for the earlier release.
 func newStream(o *Options, f *folder) (*stream, error) {
-	f.kept.Servers = o.servers
+	f.kept.Servers = o.key().servers
 	if equal(f.kept.State.Use, &o.Use) {
 		f.kept.State.Use = &o.Use // with the day of this release
 	}
-	co := client.Options{LicenseKey: o.LicenseKey, Vendor: o.Vendor, Label: o.Label, Timeout: o.Timeout, Exchange: o.Exchange, Terms: protocol.TermCredit, Machine: o.machine, State: f.kept.State, Keep: f.keep}
+	co := client.Options{LicenseKey: o.key().text, Vendor: o.Vendor, Label: o.Label, Timeout: o.Timeout, Exchange: o.Exchange, Terms: protocol.TermCredit, Machine: o.machine, State: f.kept.State, Keep: f.keep}
 	heard := &news{}
 	co.Answered, co.Decided = o.answered, heard.decided
 	c, err := client.New(co)

@@ -48,7 +48,7 @@ func (s *Spool) WaitWithin(ctx context.Context, wait client.Wait, reach time.Dur
 	if err != nil && errors.Is(ctx.Err(), context.Canceled) && !errors.Is(err, context.Canceled) {
 		err = errors.Join(ctx.Err(), err)
 	}
-	return g, err
+	return g, s.forBuyer(err)
 }
 
 // queue is the wait of [Spool.Run] for a seat that the device has lost.
