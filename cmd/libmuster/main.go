@@ -210,7 +210,7 @@ func serveClient(c *native.Client, r *C.struct_muster_request) *native.Fault {
 
 func startOptions(o *C.muster_options) native.StartOptions {
 	return native.StartOptions{
-		Options: options(o), NoLabel: o.no_label != 0, Quiet: o.quiet != 0,
+		Options: options(o), NoLabel: o.no_label != 0, Quiet: o.quiet != 0, Portal: C.GoString(o.portal),
 		Wait: native.Milliseconds(int64(o.start_timeout_ms)), Seat: native.Milliseconds(int64(o.wait_for_seat_ms)),
 	}
 }

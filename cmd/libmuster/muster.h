@@ -87,6 +87,7 @@ enum muster_code {
   MUSTER_UNKNOWN_VENDOR_KEY = 13, /* the license is signed with another vendor key, such as
                                      one that replaced yours. Vendor keys do not expire */
   MUSTER_NOT_GENUINE = 14,        /* the server's grant does not verify */
+  MUSTER_BAD_CODE = 15,           /* the activation code is missing, mistyped or unknown: ask the user for it */
 
   /* The directory */
   MUSTER_BAD_DIRECTORY = 20,      /* it can't be made, written to or locked */
@@ -201,6 +202,10 @@ typedef struct muster_options {
   int64_t wait_for_seat_ms; /* for muster_start_client and muster_wait_start: how long to wait in the server's queue
                               while all seats are taken, at most a day. 0: a refusal comes at once. With a time, the
                               background work also queues for a seat that it loses: see MUSTER_EVENT_QUEUED */
+  const char *portal;      /* for muster_start_client and muster_wait_start: the address of the vendor's portal for
+                              customers. The license key may then be a text with an activation code, or empty for the
+                              code that was entered last. Errors and events are worded for the buyer. They may have the
+                              address of his page, which is as secret as the code: show them, and do not log them */
 } muster_options;
 
 /* muster_start_client licenses an application in one call. It opens a client, checks in unless a stored

@@ -312,7 +312,7 @@ func (c *Client) Start() {
 	go func() {
 		defer close(ended)
 		failed := func(err error) {
-			b.add(c.serverFault(err))
+			b.add(c.serverFault(err).forLog())
 			if c.report != nil {
 				c.report(err)
 			}
@@ -462,7 +462,7 @@ func Close(id uint64, sending time.Duration) *Fault {
 		return bad
 	}
 	if sending != 0 {
-		bad = c.sendLast(sending)
+		bad = c.sendLast(sending).forLog()
 	}
 	clients.Lock()
 	_, open := clients.byID[id]

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster/activation/code"
 	"muster/client"
 	"muster/client/spool"
 	"muster/internal/sdkspec/sentences"
@@ -50,6 +51,7 @@ var remedies = map[Code]string{
 	BadVendorKey:     "build the application with the vendor's public key file, whose name ends in .key.pub",
 	UnknownVendorKey: "build the application with the vendor key that signed the license",
 	NotGenuine:       "ask the vendor; the license server may have been tampered with",
+	BadCode:          sentences.CodeMissingRemedy,
 	BadDirectory:     "give a directory on a local disk that the application's user may write to",
 	DiskFailed:       "free some space or repair the disk, and call again",
 	SpoolFull:        sentences.CreditUsedRemedy,
@@ -75,6 +77,7 @@ var kinds = []struct {
 	code Code
 }{
 	{spool.ErrClosed, Closed},
+	{spool.ErrPortal, BadOption},
 	{spool.ErrTaken, TooManyProcesses},
 	{spool.ErrHeld, TooManyProcesses},
 	{spool.ErrVersion, NewerFiles},
@@ -104,6 +107,9 @@ func faultOf(err error, otherwise Code) *Fault {
 	if panicked := (*Fault)(nil); errors.As(err, &panicked) {
 		return panicked
 	}
+	if words := (*spool.BuyerError)(nil); errors.As(err, &words) {
+		return buyerFault(words)
+	}
 	if refusal := (*client.Error)(nil); errors.As(err, &refusal) {
 		return &Fault{Code(refusal.Code), refusal.Item, refusal.What(), refusal.Remedy()}
 	}
@@ -131,6 +137,25 @@ func faultOf(err error, otherwise Code) *Fault {
 		return &Fault{Code: code, What: plain(err), Remedy: "leave this call out under a device license"}
 	}
 	return fault(code, withoutRemedy(plain(err)))
+}
+
+// buyerFault is a failure under an activation code.
+func buyerFault(words *spool.BuyerError) *Fault {
+	f := &Fault{Code: Unreachable, What: words.What, Remedy: words.Remedy}
+	if refusal := (*client.Error)(nil); errors.As(words, &refusal) {
+		f.Code, f.Item = Code(refusal.Code), refusal.Item
+	} else if errors.Is(words, spool.ErrBadCode) {
+		f.Code = BadCode
+	}
+	return f
+}
+
+// forLog is the fault without the address of the buyer's page, which has his activation code. f may be nil.
+func (f *Fault) forLog() *Fault {
+	if f == nil {
+		return nil
+	}
+	return &Fault{f.Code, f.Item, code.Hide(f.What), code.Hide(f.Remedy)}
 }
 
 // ownRemedies end errors of the Go SDK whose codes have the same remedy in other words.
@@ -163,15 +188,20 @@ func keyFault(err error) *Fault {
 	if license.KindOf(err) == license.UnsupportedVersion {
 		return fault(NewerLicenseKey, "the license key was made by a newer version of muster")
 	}
-	return fault(BadLicenseKey, withoutRemedy(plain(err)))
+	f := fault(BadLicenseKey, withoutRemedy(plain(err)))
+	if strings.HasSuffix(f.What, sentences.CodeNeedsPortal) {
+		f.Remedy = "start the client in one call, with the option portal"
+	}
+	return f
 }
 
-// Explain gives the code of an error of the Go SDK, for tools that compare SDKs.
+// Explain gives the code of an error of the Go SDK, also of one about a license key.
 func Explain(err error) *Fault {
 	if f := (*Fault)(nil); errors.As(err, &f) {
 		return f
 	}
-	if bad := (*license.Error)(nil); errors.As(err, &bad) && slices.Contains(keyFields, bad.Field) {
+	bad := (*license.Error)(nil)
+	if errors.As(err, &bad) && slices.Contains(keyFields, bad.Field) && !errors.Is(err, client.ErrNoAnswer) {
 		return keyFault(err)
 	}
 	return faultOf(err, Unreachable)
@@ -195,6 +225,7 @@ const (
 	BadVendorKey     Code = 12
 	UnknownVendorKey Code = 13
 	NotGenuine       Code = 14
+	BadCode          Code = 15
 	BadDirectory     Code = 20
 	DiskFailed       Code = 21
 	SpoolFull        Code = 22
@@ -218,6 +249,7 @@ var names = map[Code]string{
 	OK: "OK", NullArgument: "NULL_ARGUMENT", StructSize: "STRUCT_SIZE", NotUTF8: "NOT_UTF8", BadOption: "BAD_OPTION",
 	BadCount: "BAD_COUNT", BadTimeout: "BAD_TIMEOUT", BadLicenseKey: "BAD_LICENSE_KEY", NewerLicenseKey: "NEWER_LICENSE_KEY",
 	BadVendorKey: "BAD_VENDOR_KEY", UnknownVendorKey: "UNKNOWN_VENDOR_KEY", NotGenuine: "NOT_GENUINE",
+	BadCode:      "BAD_CODE",
 	BadDirectory: "BAD_DIRECTORY", DiskFailed: "DISK_FAILED", SpoolFull: "SPOOL_FULL", NewerFiles: "NEWER_FILES",
 	TooManyProcesses: "TOO_MANY_PROCESSES", Copied: "COPIED", Closed: "CLOSED", Forked: "FORKED", NoGrant: "NO_GRANT",
 	GrantOver: "GRANT_OVER", NoSuchModule: "NO_SUCH_MODULE", CreditUsed: "CREDIT_USED", Unreachable: "UNREACHABLE", ServerBusy: "SERVER_BUSY",

@@ -31,6 +31,8 @@ type Options struct {
 	Label  string
 	// Released is the day of the application's release, such as "2027-03-01".
 	Released string
+
+	takesCode bool // LicenseKey may be any text: the start reads it
 }
 
 // HardBound as a UUID derives it from the machine, see [client.HardBound].
@@ -38,7 +40,11 @@ const HardBound = "hard-bound"
 
 // spool checks the options and converts them.
 func (o *Options) spool() (so spool.Options, bad *Fault) {
-	if bad := o.checkTexts("license key", "vendor key", "product"); bad != nil {
+	needed := []string{"license key", "vendor key", "product"}
+	if o.takesCode {
+		needed = needed[1:]
+	}
+	if bad := o.checkTexts(needed...); bad != nil {
 		return so, bad
 	}
 	asks, bad := o.asks()
@@ -66,7 +72,7 @@ func (o *Options) checkCopied() *Fault {
 
 // asks converts the keys, and what the application asks for.
 func (o *Options) asks() (co client.CheckOptions, bad *Fault) {
-	if err := client.CheckKey(o.LicenseKey); err != nil {
+	if err := client.CheckKey(o.LicenseKey); err != nil && !o.takesCode {
 		return co, keyFault(err)
 	}
 	co.LicenseKey = o.LicenseKey

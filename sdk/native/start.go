@@ -22,6 +22,7 @@ type StartOptions struct {
 	Quiet   bool          // problems are not logged; [Client.Problem] has them in any case
 	Wait    time.Duration // see [spool.StartOptions]
 	Seat    time.Duration // how long it waits for a seat
+	Portal  string        // see [spool.WithPortal]
 }
 
 // Start opens a client, checks in unless a stored grant is valid, and begins the background work
@@ -29,6 +30,7 @@ type StartOptions struct {
 func Start(o StartOptions) (uint64, *Fault) { return start(context.Background(), o, nil) }
 
 func start(ctx context.Context, o StartOptions, moved func(position int)) (uint64, *Fault) {
+	o.takesCode = o.Portal != ""
 	options, bad := o.spool()
 	if bad != nil {
 		return 0, bad
@@ -44,6 +46,7 @@ func start(ctx context.Context, o StartOptions, moved func(position int)) (uint6
 		if o.Quiet {
 			so.Problem = func(error) {}
 		}
+		so.Portal = o.Portal
 		so.Wait, so.Seat, so.Context = o.Wait, client.Wait{For: o.Seat, Position: moved}, ctx
 		so.Options, so.Manual, report = options, true, so.Problem // a Client's background work survives a panic
 	})
@@ -62,7 +65,7 @@ func startFault(err error) *Fault {
 		cut := strings.LastIndex(text, ": ")
 		return &Fault{Code: BadDirectory, What: text[:cut], Remedy: text[cut+2:]}
 	}
-	return directoryFault(faultOf(err, Unreachable))
+	return directoryFault(Explain(err))
 }
 
 // Finish writes the sums of all adders, ends the background work of all clients of [Start], and sends what

@@ -142,6 +142,7 @@ struct Options {
   Milliseconds startTimeout{};  ///< for start: how long it tries to get a grant; 0 is 10 seconds
   std::string released = {};    ///< the day of this application's release, such as "2027-03-01"
   SeatWait waitForSeat = {};    ///< for start. The background work then also queues for a seat that it loses
+  std::string portal = {};      ///< for start: with the address of the customers' portal, it takes an activation code
 
 #ifdef MUSTER_FILESYSTEM
   /// Sets the directory in UTF-8, also on Windows.
@@ -594,6 +595,7 @@ class Client {
     options.no_label = o.noLabel;
     options.quiet = o.quiet;
     options.start_timeout_ms = o.startTimeout.count();
+    options.portal = o.portal.c_str();
     options.released = o.released.c_str();
     options.wait_for_seat_ms = o.waitForSeat.time.count();
     return detail::call([&](muster_error* e) { return f(&options, e); });

@@ -106,6 +106,7 @@ static void launch(Object& q) {
   o.setDirectory(q["directory"]);
   o.version = std::stoul(q["version"]);
   o.modules = {q["modules"]};
+  o.portal = q["portal"];
   if (q.count("waitForSeat")) o.waitForSeat.time = std::chrono::seconds(std::stoll(q["waitForSeat"]));
   client = std::make_unique<muster::Client>(muster::start(q["licenseKey"], q["vendorKey"], q["product"], o));
   client->onEvent(hear);
@@ -244,7 +245,7 @@ static std::string time(Object& q) {
 
 static std::string answer(Object& q) {
   const std::string& op = q["op"];
-  if (op == "sdk") return R"({"name": "C and C++", "processes": 0, "version": 4, "datagrams": 1})";
+  if (op == "sdk") return R"({"name": "C and C++", "processes": 0, "version": 5, "datagrams": 1})";
   if (op == "valid") return valid();
   if (op == "grant") return grant();
   if (op == "remaining")

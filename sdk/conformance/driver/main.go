@@ -20,7 +20,7 @@ import (
 type question struct {
 	Op, Directory, LicenseKey, VendorKey, Product, Modules, ChargeWay, Edition, Deployment, Validation, Label, Module string
 
-	Code, Released string
+	Code, Released, Portal string
 
 	Version, Instances    uint32
 	Count, Until, Seconds int64
@@ -57,7 +57,7 @@ func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 	}
 	switch q.Op {
 	case "sdk":
-		answer["name"], answer["processes"], answer["version"], answer["datagrams"] = "Go", 0, 4, 1
+		answer["name"], answer["processes"], answer["version"], answer["datagrams"] = "Go", 0, 5, 1
 	case "open":
 		*s, err = open(q)
 	case "checkIn":
@@ -65,7 +65,7 @@ func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 	case "valid":
 		answer["valid"] = map[bool]int{true: 1}[(*s).Valid()]
 		if reason := (*s).Reason(); reason != nil {
-			answer["reason"], answer["text"] = native.Explain(reason).Code.Name(), reason.Error()
+			answer["reason"], answer["text"] = native.Explain(reason).Code.Name(), native.Explain(reason).Error()
 		}
 	case "start":
 		start(*s)

@@ -1,4 +1,5 @@
 using System;
+using System.Text.RegularExpressions;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Hosting;
@@ -10,6 +11,9 @@ namespace Muster;
 internal sealed class LicenseLog(Client client, ILogger<Client> log) : BackgroundService
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
+
+    // The address of a buyer's page has his activation code. Without this part, it is that of the portal.
+    private static readonly Regex PagePath = new("/c/[0-9A-Z]{5}(-[0-9A-Z]{5}){4}");
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -25,6 +29,6 @@ internal sealed class LicenseLog(Client client, ILogger<Client> log) : Backgroun
     private void LogEvent(object? sender, LicenseEventArgs e)
     {
         var level = e.Kind == LicenseEventKind.Renewed ? LogLevel.Information : LogLevel.Warning;
-        log.Log(level, "License event {Kind}: {Text}", e.Kind, e.Text);
+        log.Log(level, "License event {Kind}: {Text}", e.Kind, PagePath.Replace(e.Text, ""));
     }
 }

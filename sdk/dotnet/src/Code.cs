@@ -15,6 +15,7 @@ namespace Muster
         BAD_VENDOR_KEY = 12,
         UNKNOWN_VENDOR_KEY = 13,
         NOT_GENUINE = 14,
+        BAD_CODE = 15,
         BAD_DIRECTORY = 20,
         DISK_FAILED = 21,
         SPOOL_FULL = 22,

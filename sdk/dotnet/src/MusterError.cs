@@ -16,6 +16,7 @@ namespace Muster
         BadVendorKey = Code.BAD_VENDOR_KEY,
         UnknownVendorKey = Code.UNKNOWN_VENDOR_KEY,
         NotGenuine = Code.NOT_GENUINE,
+        BadCode = Code.BAD_CODE,
         BadDirectory = Code.BAD_DIRECTORY,
         DiskFailed = Code.DISK_FAILED,
         SpoolFull = Code.SPOOL_FULL,

@@ -70,6 +70,7 @@ namespace Muster
             internal long StartTimeout;
             internal IntPtr Released;
             internal long WaitForSeat;
+            internal IntPtr Portal;
         }
 
         [StructLayout(LayoutKind.Sequential)]

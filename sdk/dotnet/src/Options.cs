@@ -76,5 +76,11 @@ namespace Muster
 
         /// <summary>Gets the position in that queue, from 1, when it changes, on the thread that waits.</summary>
         public Action<int> OnPosition { get; set; }
+
+        /// <summary>
+        /// The address of the vendor's portal for customers. With it, Client.Start takes a text with an activation code
+        /// as the license key, or "" for the code that was entered last. On MusterError.BadCode, ask the user for the code.
+        /// </summary>
+        public string Portal { get; set; }
     }
 }

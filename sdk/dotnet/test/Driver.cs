@@ -61,7 +61,7 @@ namespace Muster.Tests
             Func<string, int> number = name => q.ContainsKey(name) ? int.Parse(q[name]) : 0;
             switch (q["op"])
             {
-                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 4, \"datagrams\": 1}";
+                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 5, \"datagrams\": 1}";
                 case "valid":
                     if (client.IsValid) return "{\"valid\": 1}";
                     var reason = client.Reason;
@@ -156,6 +156,7 @@ namespace Muster.Tests
             client = Client.Start(q["licenseKey"], q["vendorKey"], q["product"], new Options
             {
                 Directory = q["directory"], Version = int.Parse(q["version"]), Modules = q["modules"].Split(','),
+                Portal = q.ContainsKey("portal") ? q["portal"] : null,
                 WaitForSeat = TimeSpan.FromSeconds(q.ContainsKey("waitForSeat") ? int.Parse(q["waitForSeat"]) : 0)
             });
             client.LicenseChanged += (sender, e) =>

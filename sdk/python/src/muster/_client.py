@@ -306,6 +306,7 @@ def start(
     released: Union[str, date] = "",
     wait_for_seat: Optional[Duration] = None,
     on_position: OnPosition = None,
+    portal: str = "",
 ) -> Client:
     """License an application in one call.
 
@@ -315,12 +316,15 @@ def start(
     work go to the standard error unless ``quiet`` is set, and to `Client.problem`. Without a valid grant it tries
     for ``timeout`` seconds, 10 by default and at most. Then it waits for a seat as `Client.check_in` does.
     With ``wait_for_seat``, the background work also queues for a seat that it loses: see `EventKind.QUEUED`.
+
+    With ``portal``, the address of the vendor's portal for customers, the license key may be a text with an activation
+    code, or "" for the code that was entered last. On `Code.BAD_CODE`, ask the user for the code.
     """
     wait = _begin_start(
         license_key, vendor_key, product, version=version, modules=modules, directory=directory, label=label,
         quiet=quiet, edition=edition, deployment=deployment, charge_way=charge_way, validation=validation,
         client_uuid=client_uuid, instances=instances, copied=copied, timeout=timeout, released=released,
-        wait_for_seat=wait_for_seat, on_position=on_position,
+        wait_for_seat=wait_for_seat, on_position=on_position, portal=portal,
     )
     return _started(wait.follow())
 

@@ -45,3 +45,4 @@ class StartOptions(_Asked, total=False):
     timeout: Optional[float]
     wait_for_seat: Optional[Duration]
     on_position: OnPosition
+    portal: str

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import os
+import re
 import threading
 import time
 import weakref
@@ -19,6 +20,9 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 log = logging.getLogger("muster")
+
+# The address of a buyer's page has his activation code. Without this part, it is that of the portal.
+_PAGE_PATH = re.compile(r"/c/[0-9A-Z]{5}(-[0-9A-Z]{5}){4}")
 
 _TIMEOUT = 2.0  # seconds that a start tries: Celery ends a worker that takes 4 to begin
 _PAUSE = 5.0  # seconds after a failed start, in which requests fail at once
@@ -68,7 +72,7 @@ class WorkerLicense:
         try:
             return self._start()
         except MusterError as error:
-            log.warning("this worker has no license: %s", error)
+            log.warning("this worker has no license: %s", _PAGE_PATH.sub("", str(error)))
             self._failure = time.monotonic() + _PAUSE, error
             raise
 
