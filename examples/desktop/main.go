@@ -1,13 +1,17 @@
 // Command desktop is a program for customers without a server. See docs/guides/device-licenses.md.
 //
-//	desktop acme.key.pub             shows the device code
-//	desktop acme.key.pub till-1.txt  runs under the device license in that file
+//	desktop acme.key.pub                    shows the device code
+//	desktop acme.key.pub till-1.txt         runs under the device license in that file
+//	desktop --portal URL acme.key.pub CODE  runs under an activation code
+//	desktop --portal URL acme.key.pub       runs under the code that was entered before
 package main
 
 import (
+	"flag"
 	"fmt"
 	"log"
 	"os"
+	"strings"
 
 	"muster/client/deviceqr"
 	"muster/client/spool"
@@ -17,13 +21,18 @@ const product = "DBR"
 
 func main() {
 	log.SetFlags(0)
-	switch args := os.Args[1:]; len(args) {
-	case 1:
+	portal := flag.String("portal", "", "`address` of the customers' portal, for activation codes")
+	flag.Parse()
+	switch args := flag.Args(); {
+	case *portal != "" && len(args) > 0:
+		run(read(args[0]), strings.Join(args[1:], " "), spool.WithPortal(*portal))
+	case len(args) == 1:
 		showCode()
-	case 2:
+	case len(args) == 2:
 		run(read(args[0]), read(args[1])) // a real program has the vendor's key built in
 	default:
-		log.Fatal("usage: desktop VENDOR-KEY-FILE [DEVICE-LICENSE-FILE]")
+		log.Fatal("usage: desktop VENDOR-KEY-FILE [DEVICE-LICENSE-FILE]\n" +
+			"       desktop --portal URL VENDOR-KEY-FILE [ACTIVATION-CODE]")
 	}
 }
 
@@ -39,8 +48,8 @@ func showCode() {
 	fmt.Printf("%sDevice code: %s\n", picture.Terminal(), code)
 }
 
-func run(vendorKey, deviceLicense string) {
-	app, err := spool.Start(deviceLicense, vendorKey, product)
+func run(vendorKey, entered string, options ...spool.Option) {
+	app, err := spool.Start(entered, vendorKey, product, options...)
 	if err != nil {
 		log.Fatal(err)
 	}
