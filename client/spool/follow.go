@@ -163,8 +163,7 @@ func (s *Spool) refresh(ctx context.Context) {
 		return
 	}
 	reported := s.events.takeReported(g.Item)
-	// A shared folder may check in for another use. A host also accepts the reports of a suspended license.
-	if reported && g.Credit == 0 && !s.hasNoFolder() && s.options.hosted == nil {
+	if reported && g.Credit == 0 && !s.hasNoFolder() { // a shared folder may check in for another use
 		s.refreshed.Store(now)
 	}
 	seen := s.revisionSeen.Swap(0)
