@@ -120,7 +120,7 @@ var arrows = map[string][]string{
 	"examples/scanner":         {"client", "client/spool", "license"},
 	"sdk":                      {},
 	"sdk/c":                    {},
-	"sdk/conformance":          {"engine", "engine/catalog", "internal/build", "internal/sdkspec/sentences", "license", "license/issue", "sdk/native", "sdk/testserver"},
+	"sdk/conformance":          {"activation/api", "activation/hostedtest", "activation/signer", "engine", "engine/catalog", "internal/build", "internal/freeport", "internal/hashcost", "internal/sdkspec/sentences", "license", "license/issue", "sdk/native", "sdk/testserver"},
 	"sdk/conformance/driver":   {"client", "client/spool", "license", "sdk/native"},
 	"sdk/native":               {"activation/code", "client", "client/deviceqr", "client/spool", "internal/sdkspec/sentences", "internal/sdkspec/timing", "license", "protocol"},
 	"sdk/react-native":         {},

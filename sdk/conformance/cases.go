@@ -83,6 +83,12 @@ var cases = []namedCase{
 	{"started: usage is sent at the end and at an exception", fourth(endsByItself)},
 	{"started: an application that handles the signals", fourth(handlesSignal)},
 	{"started: close leaves no thread", fourth(noThreadLeft)},
+	{"activation code: a pasted mail, and a restart without the portal", fifth(pastedMail)},
+	{"activation code: missing, mistyped, unknown", fifth(wrongCodes)},
+	{"activation code: a full license, and a freed seat", fifth(fullLicense)},
+	{"activation code: a refund", fifth(refund)},
+	{"activation code: suspended, and active again", fifth(suspension)},
+	{"activation code: a new password and a new address", fifth(newKey)},
 	{suspendCase, fourth(suspend)},
 }
 
