@@ -84,3 +84,16 @@ const (
 	// BuyerRemedy follows any other refusal. It has the buyer's page.
 	BuyerRemedy = "see your license at %s"
 )
+
+// A host's refusals for the buyer, in the place of texts that speak of operators, projects or items [HOST-4].
+const (
+	// BuyerSeatsOrQuota is for a device that has never had a grant: the refusal does not say what the license counts.
+	BuyerSeatsOrQuota = "all seats are taken, or the quota is used up"
+	BuyerDeviceFreed  = "this device was removed from the license"
+	BuyerNotAccepted  = "the license server does not accept this license now"
+	BuyerOtherProduct = "the license is not for this product"
+	BuyerNoModules    = "the license does not have the modules that this program needs"
+	BuyerExpired      = "the license has expired"
+	BuyerRevoked      = "the license is no longer valid"
+	BuyerSuspended    = "the license is suspended"
+)

@@ -81,3 +81,12 @@ export const BUYER_SEATS_REMEDY = (a: string | number): string =>
 /** This follows any other refusal. It has the buyer's page. */
 export const BUYER_REMEDY = (a: string | number): string =>
   `see your license at ${a}`;
+/** This is for a device that has never had a grant: the refusal does not say what the license counts. */
+export const BUYER_SEATS_OR_QUOTA = "all seats are taken, or the quota is used up";
+export const BUYER_DEVICE_FREED = "this device was removed from the license";
+export const BUYER_NOT_ACCEPTED = "the license server does not accept this license now";
+export const BUYER_OTHER_PRODUCT = "the license is not for this product";
+export const BUYER_NO_MODULES = "the license does not have the modules that this program needs";
+export const BUYER_EXPIRED = "the license has expired";
+export const BUYER_REVOKED = "the license is no longer valid";
+export const BUYER_SUSPENDED = "the license is suspended";

@@ -111,6 +111,23 @@ public final class Sentences {
   /** This follows any other refusal. It has the buyer's page. */
   public static final String BUYER_REMEDY =
       "see your license at %s";
+  /** This is for a device that has never had a grant: the refusal does not say what the license counts. */
+  public static final String BUYER_SEATS_OR_QUOTA =
+      "all seats are taken, or the quota is used up";
+  public static final String BUYER_DEVICE_FREED =
+      "this device was removed from the license";
+  public static final String BUYER_NOT_ACCEPTED =
+      "the license server does not accept this license now";
+  public static final String BUYER_OTHER_PRODUCT =
+      "the license is not for this product";
+  public static final String BUYER_NO_MODULES =
+      "the license does not have the modules that this program needs";
+  public static final String BUYER_EXPIRED =
+      "the license has expired";
+  public static final String BUYER_REVOKED =
+      "the license is no longer valid";
+  public static final String BUYER_SUSPENDED =
+      "the license is suspended";
 
   private Sentences() {}
 }
