@@ -29,30 +29,22 @@ func (e *BuyerError) Error() string { return e.What + "; " + e.Remedy }
 // Unwrap returns the cause.
 func (e *BuyerError) Unwrap() error { return e.cause }
 
-const (
-	// seatsOrQuota is for a device that has never had a grant: the refusal does not say what the license counts.
-	seatsOrQuota = sentences.SeatsTaken + ", or the quota is used up"
-	deviceFreed  = "this device was removed from the license"
-	notAccepted  = "the license server does not accept this license now"
-	otherProduct = "the license is not for this product"
-)
-
 // buyerTexts replace the texts of refusals that speak of operators, projects or items.
 var buyerTexts = map[protocol.Code]string{
-	protocol.NoSuchProject:      notAccepted,
-	protocol.WrongPassword:      notAccepted,
-	protocol.BadProjectID:       notAccepted,
-	protocol.NoDefaultProject:   notAccepted,
-	protocol.ProjectOfOther:     notAccepted,
-	protocol.NoProjectGiven:     notAccepted,
-	protocol.ProductMismatch:    otherProduct,
-	protocol.ValidationMismatch: otherProduct,
-	protocol.ChargeWayMismatch:  otherProduct,
-	protocol.NothingFits:        "the license does not have the modules that this program needs",
-	protocol.Expired:            "the license has expired",
-	protocol.InvalidItem:        "the license is no longer valid",
-	protocol.SeatFreed:          deviceFreed,
-	protocol.ProjectDisabled:    "the license is suspended",
+	protocol.NoSuchProject:      sentences.BuyerNotAccepted,
+	protocol.WrongPassword:      sentences.BuyerNotAccepted,
+	protocol.BadProjectID:       sentences.BuyerNotAccepted,
+	protocol.NoDefaultProject:   sentences.BuyerNotAccepted,
+	protocol.ProjectOfOther:     sentences.BuyerNotAccepted,
+	protocol.NoProjectGiven:     sentences.BuyerNotAccepted,
+	protocol.ProductMismatch:    sentences.BuyerOtherProduct,
+	protocol.ValidationMismatch: sentences.BuyerOtherProduct,
+	protocol.ChargeWayMismatch:  sentences.BuyerOtherProduct,
+	protocol.NothingFits:        sentences.BuyerNoModules,
+	protocol.Expired:            sentences.BuyerExpired,
+	protocol.InvalidItem:        sentences.BuyerRevoked,
+	protocol.SeatFreed:          sentences.BuyerDeviceFreed,
+	protocol.ProjectDisabled:    sentences.BuyerSuspended,
 	protocol.BorrowForbidden:    "the license does not allow borrowing a seat",
 }
 
@@ -69,9 +61,9 @@ func (s *Spool) wordRefusal(err error) *BuyerError {
 	}
 	switch {
 	case refusal.Code == protocol.SeatFreed && s.own().client.Revoked() != nil:
-		words.What = buyerTexts[protocol.InvalidItem]
+		words.What = sentences.BuyerRevoked
 	case words.What == sentences.QuotaUsedUp && s.Grant() == nil && s.options.Use.ChargeWay == 0:
-		words.What = seatsOrQuota
+		words.What = sentences.BuyerSeatsOrQuota
 		fallthrough
 	case words.What == sentences.SeatsTaken:
 		words.Remedy = fmt.Sprintf(sentences.BuyerSeatsRemedy, page)
@@ -108,8 +100,8 @@ func (s *Spool) wordReason(reason *NotValid) *NotValid {
 		words = s.wordRefusal(revoked)
 	}
 	switch {
-	case words != nil && lost.dropped && words.What != deviceFreed:
-		reason.What, reason.Remedy = deviceFreed+", and "+words.What, words.Remedy
+	case words != nil && lost.dropped && words.What != sentences.BuyerDeviceFreed:
+		reason.What, reason.Remedy = sentences.BuyerDeviceFreed+", and "+words.What, words.Remedy
 	case words != nil:
 		reason.What, reason.Remedy = words.What, words.Remedy
 	case reason.Remedy == sentences.LicenseEndedRemedy || refused(reason):
@@ -135,7 +127,7 @@ func (h *hosted) wordEvent(e Event) Event {
 	remedy := sentences.BuyerRemedy
 	switch {
 	case e.Text == sentences.SeatFreed:
-		e.Text = deviceFreed
+		e.Text = sentences.BuyerDeviceFreed
 	case e.Text == sentences.SeatsTaken:
 		remedy = sentences.BuyerSeatsRemedy
 	case e.Kind != InGrace && (e.Kind != UsedUp || e.Text == sentences.CreditUsed):

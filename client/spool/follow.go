@@ -173,7 +173,8 @@ func (s *Spool) refresh(ctx context.Context) {
 	}
 	briefly, cancel := context.WithTimeout(ctx, timing.StartRenewal)
 	defer cancel()
-	if s.withPortal(briefly, func(ctx context.Context) error { return s.own().reach(ctx) }) != nil {
+	reach := func(ctx context.Context) error { return s.own().reach(ctx) } // a new key may bring another stream
+	if s.withPortal(briefly, reach) != nil {
 		return
 	}
 	s.seat.Lock()

@@ -205,6 +205,9 @@ func (s *Spool) noteAsked(after protocol.Code) {
 
 // judge words the error of a call for the buyer, and ends the grant after a refund or a suspension.
 func (s *Spool) judge(err error) error {
+	if err == nil {
+		return nil
+	}
 	h, words, aboutLicense := s.options.hosted, s.wordRefusal(err), s.portalMayHelp(err)
 	isReason := aboutLicense || !s.own().client.Valid()
 	h.mu.Lock()
