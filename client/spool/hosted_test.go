@@ -180,7 +180,7 @@ func TestWrongAnswersOfAPortal(t *testing.T) {
 		"a page":    {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") }, "does not answer"},
 		"no key":    {answer(200, map[string]string{"licenseKey": "muster1"}), "does not answer"},
 		"old route": {problem(404, "not-found", "no such route"), "does not answer"},
-		"redirect":  {func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, p.URL+"/other", 307) }, "does not answer"},
+		"redirect":  {http.RedirectHandler(p.URL+"/other", http.StatusTemporaryRedirect).ServeHTTP, "does not answer"},
 		"hang":      {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, "does not answer"},
 		"too many":  {problem(429, "busy", "too\x1b\nmany; wait"+strings.Repeat("é", 9000)), "too  many; wait"},
 		"endless": {func(w http.ResponseWriter, _ *http.Request) {
