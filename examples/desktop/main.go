@@ -7,11 +7,13 @@
 package main
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"log"
 	"os"
 	"strings"
+	"time"
 
 	"muster/client/deviceqr"
 	"muster/client/spool"
@@ -25,7 +27,7 @@ func main() {
 	flag.Parse()
 	switch args := flag.Args(); {
 	case *portal != "" && len(args) > 0:
-		run(read(args[0]), strings.Join(args[1:], " "), spool.WithPortal(*portal))
+		runByCode(read(args[0]), strings.Join(args[1:], " "), *portal)
 	case len(args) == 1:
 		showCode()
 	case len(args) == 2:
@@ -48,12 +50,28 @@ func showCode() {
 	fmt.Printf("%sDevice code: %s\n", picture.Terminal(), code)
 }
 
-func run(vendorKey, entered string, options ...spool.Option) {
-	app, err := spool.Start(entered, vendorKey, product, options...)
+func run(vendorKey, deviceLicense string) {
+	app, err := spool.Start(deviceLicense, vendorKey, product)
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer app.Close()
+	fmt.Println("Licensed by", app.Grant().LicenseID)
+}
+
+func runByCode(vendorKey, pasted, portal string) {
+	// A program that runs for longer leaves the check-ins to the background work. This one ends at once.
+	manual := func(o *spool.StartOptions) { o.Manual = true }
+	app, err := spool.Start(pasted, vendorKey, product, spool.WithPortal(portal), manual)
+	if err != nil {
+		log.Fatal(err) // on spool.ErrBadCode, a real program asks for the code
+	}
+	defer app.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	if _, err := app.CheckIn(ctx); !app.Valid() { // as after a refund; offline, the stored grant serves
+		log.Fatal(err)
+	}
 	fmt.Println("Licensed by", app.Grant().LicenseID)
 }
 
