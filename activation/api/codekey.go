@@ -64,9 +64,6 @@ func exchangeCode(r *http.Request, in Opening) (answer CodeKey, err error) {
 	if err = h.checkServed(answer.Vendor, x.unix()); err == nil {
 		answer.LicenseKey, err = h.key(x)
 	}
-	if p := (*web.Problem)(nil); errors.As(err, &p) && p.Kind() == KindHostAway {
-		err = web.Refuse(p.Status, KindNotReady, "%s", p.Detail)
-	}
 	return answer, withAddress(err, "; your license is at ", answer.Page)
 }
 

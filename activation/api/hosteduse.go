@@ -89,24 +89,21 @@ func (find finder) hostedLicense(x *apiRequest) (h hostedLicense, err error) {
 // buyerTimeout is how long a person or a program waits for a host.
 const buyerTimeout = 6 * time.Second
 
-// The kinds of problem of a license whose host has no answer. Both go away by themselves.
-const (
-	KindNotReady = "not-ready"
-	KindHostAway = "host-away"
-)
+// notReady refuses a request for which the host has no answer at the moment.
+func notReady(text string) error {
+	return web.Refuse(http.StatusServiceUnavailable, "not-ready", "%s", text)
+}
 
 // ask makes requests of the license's host. What goes wrong there is for the log: it names the vendor's machines.
 func (h *hostedLicense) ask(x *apiRequest, requests func(context.Context) error) error {
-	away := web.Refuse(http.StatusServiceUnavailable, KindHostAway,
-		"the license server does not answer at the moment; try again in a few minutes")
+	away := notReady("the license server does not answer at the moment; try again in a few minutes")
 	switch {
 	case !h.hosted():
 		return conflict("license %s is not hosted; its own server has its use and its key", h.License)
 	case h.link != nil && h.link.Status().Err != nil:
 		return away
 	case h.link == nil || !h.Hosting.hasKey():
-		return web.Refuse(http.StatusServiceUnavailable, KindNotReady,
-			"the license is still being set up; try again in a minute")
+		return notReady("the license is still being set up; try again in a minute")
 	}
 	ctx, cancel := context.WithTimeout(x.r.Context(), buyerTimeout)
 	defer cancel()
@@ -149,7 +146,7 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 		p, use := portions[i], &list[i]
 		*use = ItemUse{ItemSummary: h.words[i], Unit: buyerUnit(p.ChargeWay)[1], Quota: p.Quota, Used: p.elsewhere}
 		if next := p.NextPeriod(now); next != 0 {
-			use.NextPeriod = license.FirstDay(next)
+			use.NextPeriod = web.UnixTime(next).Format(time.DateOnly)
 		}
 		at := slices.IndexFunc(counted, func(it hosts.Item) bool { return it.ItemID == p.servedAs })
 		switch {
@@ -171,7 +168,7 @@ func (h *hostedLicense) seats(ctx context.Context, item, search string) (*Seats,
 	}
 	s := &Seats{FreeMax: freeing.FreeMax, FreeLeft: freeing.FreeLeft}
 	if !freeing.FreeNext.IsZero() {
-		s.FreeNext = license.FirstDay(freeing.FreeNext.Unix())
+		s.FreeNext = freeing.FreeNext.Format(time.DateOnly)
 	}
 	s.Holders, err = h.link.Holders(ctx, h.project(), item, search)
 	return s, err
@@ -186,7 +183,7 @@ func (find finder) freeSeat(r *http.Request, in SeatToFree) error {
 	err = h.ask(x, func(ctx context.Context) error { return h.link.FreeSeat(ctx, h.project(), in.Item, in.Device) })
 	switch {
 	case errors.Is(err, hosts.ErrNoSeat):
-		return web.Refuse(http.StatusNotFound, KindNoSeat, "this device does not use your license; it may have been "+
+		return web.Refuse(http.StatusNotFound, "no-seat", "this device does not use your license; it may have been "+
 			"freed already")
 	case errors.Is(err, hosts.ErrCap):
 		return conflict("this license has freed as many devices as it allows in 30 days; wait, or ask your vendor")
@@ -197,9 +194,6 @@ func (find finder) freeSeat(r *http.Request, in SeatToFree) error {
 		return x.record(tx, "license.free-seat", h.License, nil, in)
 	})
 }
-
-// KindNoSeat is the kind of problem of a seat that is free already.
-const KindNoSeat = "no-seat"
 
 func (find finder) showKey(r *http.Request) (HostedKey, error) {
 	x := requestOf(r)

@@ -55,6 +55,9 @@ func showLicense(x *pageRequest) error {
 	if err != nil {
 		return err
 	}
+	if p.Hosted {
+		return x.showHosted(p, "")
+	}
 	if p.Devices {
 		path := pages.At("licenses", p.License.License, "device-licenses") + pages.Query("before", x.R.URL.Query().Get("before"))
 		if err := x.api.Get(path, &p.Issued); err != nil {

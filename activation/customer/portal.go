@@ -7,6 +7,7 @@
 //
 // The way through it: the code (or the link) opens the license; the person pastes the server's UUID, sees what will
 // be bound, and downloads the file. The same page has the file again later, moves to other servers, and the history.
+// A hosted license has another page, with its use and its devices.
 package customer
 
 import (
@@ -50,7 +51,7 @@ func New(c Config) *Portal {
 		panic("customer: " + err.Error())
 	}
 	p := &Portal{Config: c, mux: http.NewServeMux(), site: pages.NewSite(pages.SiteConfig{
-		Name: "License activation", Foot: "Licenses for muster, the self-hosted license server", Frame: "wide", Templates: templates, Functions: functions, Now: c.Now, Log: c.Log, Demo: c.Demo,
+		Name: "License activation", Foot: "Your licenses", Frame: "wide", Templates: templates, Functions: functions, Now: c.Now, Log: c.Log, Demo: c.Demo,
 	})}
 	p.site.AddTo(p.mux)
 	for pattern, handle := range map[string]func(*pageRequest) error{
@@ -66,6 +67,10 @@ func New(c Config) *Portal {
 		"POST /licenses/{license}/statements":                   giveStatement,
 		"GET /licenses/{license}/files/{revision}":              downloadFile,
 		"GET /licenses/{license}/print":                         printLicense,
+		"POST /licenses/{license}/free-seat":                    freeSeat,
+		"POST /licenses/{license}/key":                          showKey,
+		"POST /licenses/{license}/hosting":                      moveToHost,
+		"GET /logo.png":                                         sendLogo,
 		"GET /device":                                           showDevice,
 		"POST /device":                                          openForDevice,
 		"POST /licenses/{license}/device-code":                  takeDeviceCode,
@@ -111,7 +116,11 @@ func (p *Portal) serve(handle func(*pageRequest) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		x := &pageRequest{pages.Request{Site: p.site, W: w, R: r}, pages.API{Handler: p.API, Browser: r, Cookies: w.Header(), Carried: []string{api.VisitCookie}}, r.Body}
 		r.Body = http.MaxBytesReader(w, r.Body, formMax)
-		if err := handle(x); err != nil {
+		err := x.readBrand()
+		if err == nil {
+			err = handle(x)
+		}
+		if err != nil {
 			x.Fail(err, x.entrance)
 		}
 	}

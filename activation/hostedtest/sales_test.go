@@ -113,7 +113,7 @@ func TestFreeingASeat(t *testing.T) { // [HOST-5]
 		t.Fatalf("the seats are %+v", seats)
 	}
 	b.must(free(old.UUID()))
-	b.refused(free(old.UUID()), api.KindNoSeat, "freed already")
+	b.refused(free(old.UUID()), "no-seat", "freed already")
 	next := b.licensed(key, "new PC")
 	b.checkIn(old, protocol.LimitExceeded)
 	b.refused(free(next.UUID()), "conflict", "in 30 days")

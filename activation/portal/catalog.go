@@ -174,7 +174,7 @@ func (x *pageRequest) fillTemplate(t *api.Template) (err error) {
 		t.Description = form.Get("description")
 	}
 	if form.Has("for") {
-		t.Devices = form.Get("for") == "devices"
+		t.Devices, t.Hosted = deliveryIn(form)
 	}
 	if form.Has("trial") {
 		t.Trial = slices.Contains(form["trial"], "yes")

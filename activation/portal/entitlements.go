@@ -24,6 +24,8 @@ var entitlementRoutes = map[string]handler{
 	"GET /entitlements/{license}/device-licenses/{serial}":      showDeviceLicense,
 	"GET /entitlements/{license}/device-licenses/{serial}/file": downloadDeviceLicense,
 	"POST /entitlements/{license}/code-mail":                    mailCode,
+	"POST /entitlements/{license}/free-seat":                    freeSeat,
+	"POST /entitlements/{license}/hosting":                      moveToHost,
 }
 
 // entitlementList is a page of the list, with what it was asked for by.
@@ -76,6 +78,7 @@ type entitlementPage struct {
 	Files   []api.File
 	Stated  []api.Statement
 	Issued  api.DeviceLicenseList
+	Use     *hostedUse // nil unless it is hosted, and the visitor may see that
 	Code    *api.ActivationCode
 	Preview *api.Amended
 	Sent    map[string]string // what a preview was made of
@@ -119,6 +122,9 @@ func (x *pageRequest) entitlement(code *api.ActivationCode, preview *api.Amended
 	}
 	var err error
 	if data.Products, err = x.productNames(); err != nil {
+		return err
+	}
+	if data.Use, err = x.hostedUse(&data.Entitlement); err != nil {
 		return err
 	}
 	data.Quotas = quotasOf(data.Products, data.Items)
@@ -177,7 +183,8 @@ func amendmentOf(form url.Values) (a api.Amendment, err error) {
 		return a, err
 	}
 	if form.Get("for") != "" {
-		a.Devices = new(form.Get("for") == "devices")
+		devices, hosted := deliveryIn(form)
+		a.Devices, a.Hosted = &devices, &hosted
 	}
 	for name, to := range map[string]**int{"serversMax": &a.ServersMax, "movesMax": &a.MovesMax} {
 		n, given, err := pages.WholeIn(form, name)

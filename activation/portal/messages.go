@@ -25,6 +25,7 @@ type messagesPage struct {
 	api.MailState
 	api.MailTextList
 	Types   []outbox.Type
+	Kinds   []textKind
 	Webhook outbox.Webhook // that the form changes; one without a name is new
 	More    string
 }
@@ -33,9 +34,10 @@ type messagesPage struct {
 func (m *messagesPage) Wants(t outbox.Type) bool { return slices.Contains(m.Webhook.Events, t) }
 
 func showMessages(x *pageRequest) error {
-	data := messagesPage{Types: outbox.Types}
+	data := messagesPage{Types: outbox.Types, Kinds: textKinds}
 	for path, into := range map[string]any{
-		"messages" + pages.Query("limit", "50", "before", x.R.URL.Query().Get("before")): &data.MessageList, "webhooks": &data.WebhookList, "mail": &data.MailState, "mail-texts": &data.MailTextList,
+		"messages" + pages.Query("limit", "50", "before", x.R.URL.Query().Get("before")): &data.MessageList, "webhooks": &data.WebhookList, "mail": &data.MailState,
+		"mail-texts" + x.textKind(): &data.MailTextList,
 	} {
 		if err := x.api.Get(path, into); err != nil {
 			return err
@@ -48,11 +50,25 @@ func showMessages(x *pageRequest) error {
 	return x.Show("messages", "Messages", &data)
 }
 
+// textKind is a kind of license with mail texts of its own.
+type textKind struct {
+	For   api.Delivery
+	Title string
+}
+
+var textKinds = []textKind{{api.ForServers, "For servers"}, {api.ForDevices, "For single devices"}, {api.Hosted, "Hosted"}}
+
+// textKind is the query with the kind of license whose mail texts the request is about.
+func (x *pageRequest) textKind() string {
+	return pages.Query("for", cmp.Or(x.R.URL.Query().Get("for"), string(api.ForServers)))
+}
+
 // occasion says when customers get the mail of an event.
 func occasion(event outbox.Type) string {
 	return map[outbox.Type]string{
 		outbox.Created: "When a license is sold", outbox.Issued: "When a license is renewed or changed",
 		outbox.Expiring: "Before a license ends", outbox.Requested: "When the code is mailed again",
+		outbox.QuotaLow: "When 80 % of the quota is used", outbox.QuotaUsedUp: "When the quota is used up",
 	}[event]
 }
 
@@ -115,18 +131,18 @@ func setMailText(x *pageRequest) error {
 	event := x.R.PathValue("event")
 	return x.submit("text-"+event, showMessages, func() error {
 		in := api.NewMailText{Subject: x.R.PostForm.Get("subject"), Text: x.R.PostForm.Get("text")}
-		if err := x.api.Change(http.MethodPut, pages.At("mail-texts", event), in, nil); err != nil {
+		if err := x.api.Change(http.MethodPut, pages.At("mail-texts", event)+x.textKind(), in, nil); err != nil {
 			return err
 		}
-		return x.Done("messages", "The text is saved. Mails have it from now on.")
+		return x.Done("messages"+x.textKind(), "The text is saved. Mails have it from now on.")
 	})
 }
 
 func resetMailText(x *pageRequest) error {
-	if err := x.api.Change(http.MethodDelete, pages.At("mail-texts", x.R.PathValue("event")), nil, nil); err != nil {
+	if err := x.api.Change(http.MethodDelete, pages.At("mail-texts", x.R.PathValue("event"))+x.textKind(), nil, nil); err != nil {
 		return err
 	}
-	return x.Done("messages", "Mails have the original text again.")
+	return x.Done("messages"+x.textKind(), "Mails have the original text again.")
 }
 
 func webhookOf(list []outbox.Webhook, name string) (w outbox.Webhook, found bool) {

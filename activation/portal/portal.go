@@ -54,6 +54,7 @@ func New(c Config) *Portal {
 			{Path: "entitlements", Title: "Licenses", Icon: "certificate"},
 			{Path: "customers", Title: "Customers", Icon: "user"},
 			{Path: "catalog", Title: "Products", Icon: "folders"},
+			{Path: "hosts", Title: "Hosts", Icon: "server-2"},
 			{Path: "renewals", Title: "Renewals", Icon: "refresh"},
 			{Path: "usage", Title: "Usage", Icon: "chart-bar"},
 			{Path: "messages", Title: "Messages", Icon: "bell"},
@@ -65,7 +66,7 @@ func New(c Config) *Portal {
 	p.site.AddTo(p.mux)
 	for _, routes := range []map[string]handler{
 		homeRoutes, entitlementRoutes, sellingRoutes, customerRoutes, catalogRoutes, messageRoutes, signerRoutes,
-		securityRoutes, searchRoutes, usageRoutes, tableRoutes, renewalRoutes,
+		securityRoutes, searchRoutes, usageRoutes, tableRoutes, renewalRoutes, hostRoutes,
 	} {
 		for pattern, handle := range maps.All(routes) {
 			p.mux.HandleFunc(pattern, p.serve(false, handle))
@@ -157,6 +158,9 @@ var deeds = map[string]string{
 	"session.end":        "ended a session of", "token.create": "made the token", "token.revoke": "revoked the token",
 	"signer.unlock": "unlocked the", "signer.limit": "set the limit of the", "server.backup": "downloaded a backup of the",
 	"webhook.set": "set the webhook", "webhook.remove": "removed the webhook", "mail.set": "set the server for", "mail.remove": "removed the server for",
+	"host.set": "connected the host", "host.change": "closed or opened the host", "host.remove": "removed the host",
+	"logo.set": "set the", "logo.remove": "removed the",
+	"license.free-seat": "freed a seat of the license", "entitlement.key": "looked at the license key of",
 	"mail-text.set": "changed the mail text", "mail-text.reset": "put back the original mail text", "statement.keep": "kept a usage statement of the server",
 }
 
@@ -165,8 +169,11 @@ func showAudit(x *pageRequest) error {
 		switch e.What {
 		case "customer.set":
 			return pages.At("customers", e.Target)
-		case "entitlement.create", "entitlement.change", "entitlement.code", "license.activated", "license.moved", "license.added", "license.device":
+		case "entitlement.create", "entitlement.change", "entitlement.code", "license.activated", "license.moved", "license.added", "license.device",
+			"license.free-seat", "entitlement.key":
 			return pages.At("entitlements", e.Target)
+		case "host.set", "host.change":
+			return "hosts"
 		}
 		return ""
 	})

@@ -196,6 +196,10 @@ func (x *pageRequest) handOver(data *entitlementPage) error {
 	}
 	text := "To activate your license, paste this link in the portal of your muster server:\r\n\r\n" + code.KeyLink +
 		"\r\n\r\nIf the server has no internet, open the link in a browser.\r\n"
+	if data.Hosted {
+		text = "Start the program, and paste this activation code:\r\n\r\n" + code.Code +
+			"\r\n\r\nThis page shows your license and your devices:\r\n\r\n" + code.KeyLink + "\r\n"
+	}
 	data.Code = code
 	data.Sold = &handOver{
 		Contacts: buyer.Contacts, Mailed: server.MailSet && !server.MailRefused && len(buyer.Contacts) > 0,

@@ -5,6 +5,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/outbound"
+	"muster/internal/web/pages"
 )
 
 func (p *Portal) activationRoutes() []route {
@@ -23,7 +24,7 @@ type activationPage struct {
 
 func (x *pageRequest) activationLink() admin.ActivationLink {
 	form := x.R.PostForm
-	return admin.ActivationLink{Link: form.Get("link"), Address: form.Get("address"), Certificate: trustOf(x)}
+	return admin.ActivationLink{Link: form.Get("link"), Address: form.Get("address"), Certificate: pages.TrustIn(x.R.PostForm)}
 }
 
 func previewActivation(x *pageRequest) error {

@@ -216,7 +216,7 @@ func setMail(x *pageRequest) error {
 	return x.submit("mail", showAlerts, func() error {
 		form := x.R.PostForm
 		in := admin.NewAlertMail{
-			Host: strings.TrimSpace(form.Get("host")), TLS: outbound.TLSMode(form.Get("tls")), Trust: trustOf(x), From: form.Get("from"),
+			Host: strings.TrimSpace(form.Get("host")), TLS: outbound.TLSMode(form.Get("tls")), Trust: pages.TrustIn(x.R.PostForm), From: form.Get("from"),
 			To: form.Get("to"), CC: form.Get("cc"), BCC: form.Get("bcc"), User: form.Get("user"), Password: given(form.Get("password")), OAuth: outbound.OAuth{TokenURL: strings.TrimSpace(form.Get("oauthTokenUrl")), ClientID: strings.TrimSpace(form.Get("oauthClientId")), Scope: strings.TrimSpace(form.Get("oauthScope"))},
 		}
 		var err error
@@ -244,22 +244,9 @@ func given(secret string) *string {
 	return &secret
 }
 
-// trustOf reads the fields of a form about the other side's certificate.
-func trustOf(x *pageRequest) outbound.Trust {
-	form := x.R.PostForm
-	t := outbound.Trust{Mode: outbound.TrustMode(form.Get("trust"))}
-	switch t.Mode {
-	case outbound.TrustCA:
-		t.CA = strings.ReplaceAll(form.Get("ca"), "\r\n", "\n")
-	case outbound.TrustPinned:
-		t.Pin = strings.TrimSpace(form.Get("pin"))
-	}
-	return t
-}
-
 func setWebhook(x *pageRequest) error {
 	return x.submit("webhook", showAlerts, func() error {
-		in := admin.NewAlertWebhook{URL: strings.TrimSpace(x.R.PostForm.Get("url")), Trust: trustOf(x), Secret: given(x.R.PostForm.Get("secret")), Audit: x.R.PostForm.Get("audit") == "yes"}
+		in := admin.NewAlertWebhook{URL: strings.TrimSpace(x.R.PostForm.Get("url")), Trust: pages.TrustIn(x.R.PostForm), Secret: given(x.R.PostForm.Get("secret")), Audit: x.R.PostForm.Get("audit") == "yes"}
 		if err := x.api.Change(http.MethodPut, "alerts/webhook", &in, nil); err != nil {
 			return err
 		}

@@ -68,7 +68,7 @@ func setSignOn(x *pageRequest) error {
 	return x.submit("sign-on", showAccounts, func() error {
 		form := x.R.PostForm
 		in := admin.NewSignOn{Secret: given(form.Get("secret")), Settings: signon.Settings{
-			Issuer: strings.TrimSpace(form.Get("issuer")), ClientID: strings.TrimSpace(form.Get("client")), Trust: trustOf(x),
+			Issuer: strings.TrimSpace(form.Get("issuer")), ClientID: strings.TrimSpace(form.Get("client")), Trust: pages.TrustIn(x.R.PostForm),
 			Admins: partsOf(form.Get("admins"), ";"), Viewers: partsOf(form.Get("viewers"), ";"), NameClaim: strings.TrimSpace(form.Get("name-claim")),
 			GroupsClaim: strings.TrimSpace(form.Get("groups-claim")), Scopes: strings.Fields(form.Get("scopes")),
 		}}

@@ -77,7 +77,7 @@ func setUpdates(x *pageRequest) error {
 
 func setVendorAddress(x *pageRequest) error {
 	return x.submitActivation("address", func(id, path string) error {
-		in := admin.ActivationChange{Address: x.R.PostForm.Get("address"), Certificate: new(trustOf(x))}
+		in := admin.ActivationChange{Address: x.R.PostForm.Get("address"), Certificate: new(pages.TrustIn(x.R.PostForm))}
 		var v admin.Activation
 		if err := x.api.Change(http.MethodPatch, path, in, &v); err != nil {
 			return err

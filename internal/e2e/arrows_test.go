@@ -61,7 +61,7 @@ var arrows = map[string][]string{
 	"internal/outbound":            {"internal/input", "internal/pasted"},
 	"internal/remote":              {"internal/errno", "internal/input", "internal/outbound", "internal/web"},
 	"internal/web/rest":            {"internal/web"},
-	"internal/web/pages":           {"internal/chain", "internal/input", "internal/uplot", "internal/web"},
+	"internal/web/pages":           {"internal/chain", "internal/input", "internal/outbound", "internal/uplot", "internal/web"},
 	"internal/testing/walk":        {},
 	"storage/journal":              {"internal/files"},
 	"storage/journal/simdisk":      {"storage/journal"},

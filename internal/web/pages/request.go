@@ -17,6 +17,12 @@ import (
 	"muster/internal/web"
 )
 
+// Brand stands in the place of the site's name and of muster's mark, if it has a name.
+type Brand struct {
+	Name string
+	Logo string // its address; "" for none
+}
+
 // Request is a request of a browser and what is answered.
 type Request struct {
 	*Site
@@ -27,6 +33,7 @@ type Request struct {
 	Zone    *time.Location // in which the visitor sees times; nil: UTC
 	Lasts   []string       // see [Page]
 	Refused *Form          // the form that was sent and not accepted
+	Brand   Brand
 	// Place is the path by which the menu knows the page, if a form has another one; "" for the request's own.
 	Place string
 	// Names finds what people call the thing with an id, and returns the id if it has no name; may be nil.
@@ -169,7 +176,7 @@ func (x *Request) ShowStatus(status int, name, title string, data any) error {
 	p := &Page{
 		Site: x.Site, Title: title, Root: x.Root(), Path: cmp.Or(x.Place, strings.TrimPrefix(x.R.URL.Path, "/")),
 		Here: strings.TrimPrefix(x.R.URL.RequestURI(), "/"), Who: x.Who, Admin: x.Admin,
-		Data: data, refused: x.Refused, now: x.Now(), zone: cmp.Or(x.Zone, time.UTC), names: x.Names,
+		Brand: x.Brand, Data: data, refused: x.Refused, now: x.Now(), zone: cmp.Or(x.Zone, time.UTC), names: x.Names,
 	}
 	frame := cmp.Or(x.Frame, "frame")
 	if x.Frame == "" && (bare[name] || x.Who.Account == "") {

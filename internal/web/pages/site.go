@@ -113,6 +113,7 @@ type Page struct {
 	Admin  bool // may change things
 	Notice *Notice
 	Lasts  []string // warnings shown on every page until they are dealt with
+	Brand  Brand
 	Data   any
 
 	refused *Form
