@@ -21,6 +21,7 @@ import (
 
 	"muster/activation"
 	"muster/activation/api"
+	"muster/internal/input"
 	"muster/internal/outbound"
 	"muster/internal/remote"
 	"muster/internal/web"
@@ -55,6 +56,7 @@ type verb struct {
 	otherColumns []string
 	text         bool   // the answer is no JSON
 	portalPath   string // field of the answer with a path of the portal: its whole address is all that is printed
+	upload       string // describes the flag --file, whose file is the body; "" for none
 	trust        bool   // it has the flags of [remote.TrustFlags]
 	// changes is where the object stands already: what no flag names stays as it is there. Of a list, key is
 	// the field with its name; "" is for a single object.
@@ -112,6 +114,9 @@ func (v *verb) command(began func()) *cobra.Command {
 	if v.trust {
 		a.trust.Add(f)
 	}
+	if v.upload != "" {
+		f.String("file", "", v.upload)
+	}
 	a.addFlags(f)
 	return c
 }
@@ -145,16 +150,12 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 			return err
 		}
 	}
-	var body any // a nil map would be sent as null
-	if object != nil {
-		body = object
-	}
 	escaped := make([]any, len(args))
 	for i := range args {
 		escaped[i] = url.PathEscape(args[i])
 	}
 	path := "/api/v1/" + fmt.Sprintf(v.path, escaped...) + strings.TrimSuffix(remote.Query(c.Flags(), v.query...), "?")
-	if err := client.Call(c.Context(), v.method, path, body, nil); err != nil {
+	if err := v.send(c, client, path, object); err != nil {
 		return v.withFlag(c, err)
 	}
 	for _, line := range append(v.doubts(c), kept...) {
@@ -171,6 +172,22 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 		return v.printAddress(c, client.Base, client.Raw)
 	}
 	return v.print(c, client.Raw)
+}
+
+func (v *verb) send(c *cobra.Command, client *remote.Client, path string, object map[string]any) error {
+	switch {
+	case v.upload != "" && !c.Flags().Changed("file"):
+		return remote.Usage("name the file with --file")
+	case v.upload != "":
+		data, err := input.File(c.Flag("file").Value.String(), textMax)
+		if err != nil {
+			return err
+		}
+		return client.Send(c.Context(), v.method, path, http.DetectContentType(data), data, nil)
+	case object == nil: // it would be sent as null
+		return client.Call(c.Context(), v.method, path, nil, nil)
+	}
+	return client.Call(c.Context(), v.method, path, object, nil)
 }
 
 // withFlag names the flag for a field that the server misses.

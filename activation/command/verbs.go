@@ -10,7 +10,9 @@ import (
 var queryUsage = map[string]string{
 	"search":       "words that begin with these, such as a name, a mail address, an id or a server UUID",
 	"state":        "draft, active, suspended, revoked or ended",
-	"show":         "expiring or unactivated",
+	"show":         "expiring, unactivated, or waiting for their host",
+	"host":         "only the entitlements of this host",
+	"for":          "kind of license: hosted, servers or devices (default: servers, and a change also for devices)",
 	"fit":          "full, outgrows, unused, fits or unknown",
 	"organization": "only this customer's entitlements",
 	"before":       "continue before this number",
@@ -45,9 +47,9 @@ var groups = []group{
 		{use: "list", short: "List the templates",
 			method: "GET", path: "templates",
 			rows:    "templates",
-			columns: []string{"name", "description", "model", "months", "days", "serversMax", "movesMax", "trial"}},
+			columns: []string{"name", "description", "model", "months", "days", "serversMax", "movesMax", "trial", "hosted"}},
 		{use: "set NAME", short: "Make or change a template; other settings stay",
-			method: "PUT", path: "templates/%s", changes: "templates", key: "name", outdated: otherModel, fields: []field{
+			method: "PUT", path: "templates/%s", changes: "templates", key: "name", outdated: otherTemplate, fields: []field{
 				{"model", "model", text, issue.ModelNames() + "; it fills in what the items leave out"},
 				{"items", "items", items, "YAML file with Items, as for \"muster-vendor draft\", without Start and Expiry (required for a new one)"},
 				{"description", "description", text, "for people"},
@@ -59,6 +61,7 @@ var groups = []group{
 				{"moves", "movesMax", number, "how often it may move to other servers"},
 				{"trial", "trial", truth, "it is a trial"},
 				devices,
+				hosted,
 			}},
 		{use: "remove NAME", short: "Remove a template", method: "DELETE", path: "templates/%s"},
 	}},
@@ -77,7 +80,7 @@ var groups = []group{
 	}},
 	{"entitlement", "Manage entitlements, the purchases of customers", []verb{
 		{use: "list", short: "List or search entitlements, newest first",
-			method: "GET", path: "entitlements", query: []string{"search", "state", "show", "organization", "before", "limit"},
+			method: "GET", path: "entitlements", query: []string{"search", "state", "show", "organization", "host", "before", "limit"},
 			rows:    "entitlements",
 			columns: []string{"license", "customer", "state", "template", "revision", "lastDay", "order"}},
 		{use: "create", short: "Make an entitlement, and its customer if need be",
@@ -95,6 +98,7 @@ var groups = []group{
 				{"license", "license", text, "id of the license (default: the date and a random part)"},
 				{"draft", "draft", truth, "don't hand it out yet"},
 				devices,
+				hosted,
 			}},
 		{use: "usage", short: "Show who outgrows a license and who hardly uses it, by usage statements",
 			method: "GET", path: "usage", query: []string{"fit", "limit"}, rows: "usage",
@@ -106,9 +110,11 @@ var groups = []group{
 				{"items", "items", items, "YAML file with changed or further Items"},
 				serverVersion,
 				lastDay,
+				{"months", "months", number, "renew it for so many months"},
 				{"extend-trial", "extendTrial", truth, "15 days more, once"},
 				{"servers", "serversMax", number, "how many servers it may be activated for"},
 				devices,
+				hosted,
 				{"moves", "movesMax", number, "how often it may move, in total"},
 				{"preview", "preview", truth, "only say what would change"},
 				reason,
@@ -129,6 +135,16 @@ var groups = []group{
 				reason,
 				{"shared", "shared", truth, "the server has licenses of another customer too"},
 			}},
+		{use: "use LICENSE", short: "Show the use and the devices of a hosted license",
+			method: "GET", path: "entitlements/%s/use"},
+		{use: "free-seat LICENSE", short: "Free a seat of a hosted license, within its FreeCap",
+			method: "POST", path: "entitlements/%s/free-seat", fields: []field{
+				{"item", "item", text, "item id (required)"},
+				{"device", "device", text, "UUID of the device, as \"entitlement use\" shows it (required)"},
+			}},
+		{use: "key LICENSE", short: "Show the license key of a hosted license", method: "GET", path: "entitlements/%s/key"},
+		{use: "move-to-host LICENSE", short: "Move a license from the customer's servers to a host of yours",
+			method: "POST", path: "entitlements/%s/hosting", fields: []field{reason}},
 		{use: "license-device LICENSE", short: "License a machine that has no server; it can't be taken back",
 			method: "POST", path: "entitlements/%s/device-licenses", fields: []field{
 				{"code", "code", text, "device code that the application shows (required)"},
@@ -151,6 +167,8 @@ var groups = []group{
 		{use: "file LICENSE REVISION", short: "Print a license file; \"newest\" is a revision too",
 			method: "GET", path: "entitlements/%s/files/%s", text: true},
 	}},
+	hostGroup,
+	logoGroup,
 	{"account", "Manage the accounts of your staff", []verb{
 		{use: "list", short: "List the accounts",
 			method: "GET", path: "accounts",
@@ -219,13 +237,14 @@ var groups = []group{
 			}},
 		{use: "remove", short: "Mail nothing any more", method: "DELETE", path: "mail"},
 		{use: "texts", short: "Show what customers are mailed, and the placeholders; --json has the whole texts",
-			method: "GET", path: "mail-texts"},
+			method: "GET", path: "mail-texts", query: []string{"for"}},
 		{use: "set-text EVENT", short: "Mail your own words at an event",
-			method: "PUT", path: "mail-texts/%s", fields: []field{
+			method: "PUT", path: "mail-texts/%s", query: []string{"for"}, fields: []field{
 				{"subject", "subject", text, "subject (required)"},
 				{"text-file", "text", textFile, "file with the text (required)"},
 			}},
-		{use: "reset-text EVENT", short: "Mail the original words again", method: "DELETE", path: "mail-texts/%s"},
+		{use: "reset-text EVENT", short: "Mail the original words again",
+			method: "DELETE", path: "mail-texts/%s", query: []string{"for"}},
 	}},
 }
 
@@ -254,6 +273,11 @@ var single = []verb{
 	{use: "audit", short: "List who changed what, newest first",
 		method: "GET", path: "audit", query: []string{"before", "limit"},
 		rows: "entries", columns: []string{"number", "time", "who", "what", "target"}},
+}
+
+func otherTemplate(before, object map[string]any) {
+	otherModel(before, object)
+	otherDelivery(before, object)
 }
 
 // otherModel removes what a template had from its former model, and a length that the new model rules out.

@@ -1,0 +1,54 @@
+package command
+
+import (
+	"encoding/json"
+
+	"muster/activation/api"
+	"muster/internal/web"
+)
+
+var hosted = field{"hosted", "hosted", truth, "a host of yours serves it: buyers need only their activation code"}
+
+var hostGroup = group{"host", "Connect your own license servers, which serve hosted licenses", []verb{
+	{use: "list", short: "List the hosts, and how many licenses have not arrived there",
+		method: "GET", path: "hosts", note: noteUnplaced,
+		rows: "hosts", columns: []string{"name", "up", "closed", "licenses", "waiting", "items", "itemsMax", "error"}},
+	{use: "add NAME", short: "Connect a muster server or cluster, or give a host other addresses or another token",
+		method: "PUT", path: "hosts/%s", trust: true, fields: []field{
+			{"address", "urls", list, "address of its portal; of a cluster, one for each node (repeatable; required)"},
+			{"host-token-file", "token", secret,
+				"file with a token from \"muster token create --scope write\" (default: asks, or reads standard input)"},
+			{"replace", "replace", truth, "it replaces a lost server, and gets the host's licenses with empty counts"},
+		}},
+	{use: "check NAME", short: "Compare a host with what was sold now, and deliver what it lacks",
+		method: "POST", path: "hosts/%s/check"},
+	{use: "set NAME", short: "Close a host for new sales, or open it", method: "PATCH", path: "hosts/%s", fields: []field{
+		{"closed", "closed", truth, "it gets no new sales; --closed=false opens it"},
+	}},
+	{use: "remove NAME", short: "Remove a host that serves no license", method: "DELETE", path: "hosts/%s"},
+}}
+
+var logoGroup = group{"logo", "Set the logo of the customers' portal", []verb{
+	{use: "set", short: "Set the logo", method: "PUT", path: "logo", upload: "PNG, JPEG or GIF file (required)"},
+	{use: "remove", short: "Remove the logo", method: "DELETE", path: "logo"},
+}}
+
+// noteUnplaced says how many licenses have no host.
+func noteUnplaced(_ map[string]any, answer []byte) string {
+	var list api.HostList
+	if json.Unmarshal(answer, &list) != nil || list.Unplaced == 0 {
+		return ""
+	}
+	return "Note: " + web.Plural(list.Unplaced, "license waits", "licenses wait") +
+		" for a host that answers, is open and has room.\n"
+}
+
+// otherDelivery removes the way of delivery that a template had, if the flags name another one.
+func otherDelivery(before, object map[string]any) {
+	if object["devices"] == true {
+		delete(before, "hosted")
+	}
+	if object["hosted"] == true {
+		delete(before, "devices")
+	}
+}
