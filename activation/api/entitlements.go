@@ -16,7 +16,7 @@ func (s *Server) entitlementRoutes() []route {
 	return slices.Concat([]route{
 		{Method: "GET", Path: "/api/v1/entitlements", Needs: access.Auditor,
 			Handler: plain(listEntitlements, EntitlementList{}),
-			Query:   []string{"search", "organization", "host", "state", "show", "sort", "before", "limit", "format"},
+			Query:   []string{"search", "organization", "order", "host", "state", "show", "sort", "before", "limit", "format"},
 			Summary: "List or search entitlements, newest first"},
 		{Method: "POST", Path: "/api/v1/entitlements", Needs: access.Issuer, Handler: change(makeEntitlement),
 			Status: 201, Summary: "Make an entitlement, and its customer if need be"},
@@ -44,6 +44,12 @@ func (x *apiRequest) entitlementFilter() (search string, f filter, err error) {
 	q := x.r.URL.Query()
 	if organization := q.Get("organization"); organization != "" {
 		f.and("organization = ?", organization)
+	}
+	if order := q.Get("order"); order != "" {
+		f.and("doc ->> '$.order' = ?", order)
+		if words := matching(order); words != "" { // the search table is the order's index
+			f.and("id IN (SELECT rowid FROM entitlement_search WHERE entitlement_search MATCH ?)", words)
+		}
 	}
 	if host := q.Get("host"); host != "" {
 		f.and("host = ?", host)

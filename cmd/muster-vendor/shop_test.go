@@ -14,7 +14,7 @@ import (
 
 func init() { hashcost.Lower() }
 
-// The script of the guide "Connecting a shop" makes one entitlement of an order, however
+// The script of the guide "Connecting a shop" sells, renews and refunds an order once, however
 // often it is called. [VEND-7]
 func TestShop(t *testing.T) {
 	python, err := exec.LookPath("python3")
@@ -50,6 +50,20 @@ func TestShop(t *testing.T) {
 	var list api.EntitlementList
 	if err := p.send(p.staff, p.token, "GET", "entitlements?search=a-1001", "", "", &list); err != nil || len(list.Entitlements) != 1 {
 		t.Errorf("%d entitlements, %v", len(list.Entitlements), err)
+	}
+	sold := list.Entitlements[0]
+	if said := buy("--renew", "A-100", "P-1", "12"); !strings.Contains(said, "order A-100: 0 licenses have") {
+		t.Errorf("the renewal of an unknown order: %s", said)
+	}
+	renewed := buy("--renew", "A-1001", "P-1", "12")
+	again, refunded := buy("--renew", "A-1001", "P-1", "12"), buy("--refund", "A-1001")+buy("--refund", "A-1001")
+	var after api.Entitlement
+	if err := p.send(p.staff, p.token, "GET", "entitlements/"+sold.License, "", "", &after); err != nil {
+		t.Fatal(err)
+	}
+	if renewed != "renewed until "+after.LastDay || again != renewed || after.LastDay <= sold.LastDay ||
+		refunded != "refundedrefunded" || after.State != api.Revoked {
+		t.Errorf("%s; %s; %s; the license is %s until %s", renewed, again, refunded, after.State, after.LastDay)
 	}
 	buy("A-1002", "Röntgen & Söhne", "it@example.com", "reader-pro", "5", "200001")
 	if said := buy("A-1003", "Beta", "it@example.com", "reader-pro", "5"); !strings.HasPrefix(said, p.customers+"c/") {

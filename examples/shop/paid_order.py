@@ -1,24 +1,50 @@
 #!/usr/bin/env python3
-"""Makes an entitlement on muster's activation server for an order that was paid.
+"""Tells muster's activation server of a shop's sales, renewals and refunds.
 
-Call it from your shop, once an order is paid:
+Call it from your shop, with MUSTER_VENDOR_URL and MUSTER_VENDOR_TOKEN in the environment:
 
-    MUSTER_VENDOR_URL=https://licenses.internal:48090 MUSTER_VENDOR_TOKEN=... \
-        paid_order.py ORDER NAME MAIL TEMPLATE QUOTA CUSTOMER
+    paid_order.py ORDER NAME MAIL TEMPLATE QUOTA CUSTOMER   an order is paid
+    paid_order.py --renew ORDER PAYMENT MONTHS              a further payment for that order
+    paid_order.py --refund ORDER                            its money went back
 
 CUSTOMER is the customer's number in your shop: all orders with it belong to one customer.
 Without it, the customer is found by MAIL, or made.
 
-It prints the link with which the customer activates his license. It may be called again
-for the same order, for example after a timeout: the order is one entitlement, and the link
-is the same. It needs Python alone.
+A sale prints the customer's link, which contains the activation code. Each call may be
+repeated, for example after a timeout: it takes effect once. It needs Python alone.
 """
+
+from __future__ import annotations
 
 import json
 import os
 import sys
 import urllib.error
+import urllib.parse
 import urllib.request
+from typing import Any, Dict
+
+Json = Dict[str, Any]
+
+
+def call(method: str, path: str, body: Json | None = None, once: str = "") -> Json:
+    """Makes a request; raises RuntimeError with the server's reason.
+
+    A change with the same text in `once` takes effect once within 7 days.
+    """
+    headers = {"Authorization": "Bearer " + os.environ["MUSTER_VENDOR_TOKEN"]}
+    if body is not None:
+        headers["Content-Type"] = "application/json"
+    if once:
+        headers["Idempotency-Key"] = once
+    data = None if body is None else json.dumps(body).encode()
+    url = os.environ["MUSTER_VENDOR_URL"] + "/api/v1/" + path
+    try:
+        with urllib.request.urlopen(urllib.request.Request(url, data, headers, method=method), timeout=30) as answer:
+            found: Json = json.load(answer)
+            return found
+    except urllib.error.HTTPError as refused:
+        raise RuntimeError(json.load(refused)["detail"]) from None
 
 
 def entitle(order, name, mail, template, quota, customer=None):
@@ -26,31 +52,45 @@ def entitle(order, name, mail, template, quota, customer=None):
     buyer = {"name": name, "contacts": [mail]}
     if customer:
         buyer["organization"] = customer
-    request = urllib.request.Request(
-        os.environ["MUSTER_VENDOR_URL"] + "/api/v1/entitlements",
-        json.dumps({
-            "order": order,
-            "customer": buyer,
-            "template": template,
-            "terms": {"Quota": int(quota)},
-        }).encode(),
-        {
-            "Authorization": "Bearer " + os.environ["MUSTER_VENDOR_TOKEN"],
-            "Content-Type": "application/json",
-            "Idempotency-Key": "order " + order,
-        },
-    )
+    sale = {"order": order, "customer": buyer, "template": template, "terms": {"Quota": int(quota)}}
+    return call("POST", "entitlements", sale, once="order " + order)
+
+
+def entitlement_of(order: str) -> Json:
+    """Finds the entitlement of an order."""
+    found: list[Json] = call("GET", "entitlements?" + urllib.parse.urlencode({"order": order}))["entitlements"]
+    if not order or len(found) != 1:
+        raise RuntimeError(f"{len(found)} licenses have this order number, and one is expected")
+    return found[0]
+
+
+def renew(order: str, payment: str, months: str | int) -> str:
+    """Extends the license of an order, once for each payment."""
+    path = "entitlements/" + entitlement_of(order)["license"]
+    renewed = call("PATCH", path, {"months": int(months), "reason": "Renewed"}, once="payment " + payment)
+    return f"renewed until {renewed['entitlement']['lastDay']}"
+
+
+def refund(order: str) -> str:
+    """Revokes the license of an order."""
+    sold = entitlement_of(order)
+    if sold["state"] not in ("revoked", "ended"):
+        call("POST", f"entitlements/{sold['license']}/state", {"state": "revoked", "reason": "Refunded"})
+    return "refunded"
+
+
+def main(args: list[str]) -> None:
+    command = args.pop(0) if args[:1] in (["--renew"], ["--refund"]) else "--sell"
+    if len(args) not in {"--sell": (5, 6), "--renew": (3,), "--refund": (1,)}[command]:
+        sys.exit(__doc__)
     try:
-        with urllib.request.urlopen(request, timeout=30) as answer:
-            return json.load(answer)
-    except urllib.error.HTTPError as refused:
-        raise RuntimeError(json.load(refused)["detail"]) from None
+        if command == "--sell":
+            print(entitle(*args)["keyLink"])
+        else:
+            print(renew(*args) if command == "--renew" else refund(*args))
+    except (RuntimeError, OSError, ValueError) as error:
+        sys.exit(f"order {args[0]}: {error}")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) not in (6, 7):
-        sys.exit(__doc__)
-    try:
-        print(entitle(*sys.argv[1:])["keyLink"])
-    except (RuntimeError, OSError) as error:
-        sys.exit(f"order {sys.argv[1]}: {error}")
+    main(sys.argv[1:])
