@@ -19,7 +19,7 @@ import (
 // TestTutorials does what the tutorials say, line by line, and compares what is printed
 // with what stands there; numbers, ids and dates may differ.
 func TestTutorials(t *testing.T) {
-	for _, journey := range [][]string{{"vendor.md"}, {"activation.md"}, {"operator.md"}} {
+	for _, journey := range [][]string{{"vendor.md"}, {"activation.md"}, {"operator.md"}, {"individuals.md"}} {
 		t.Run(journey[0], func(t *testing.T) {
 			t.Parallel()
 			r := newReader(t)
@@ -40,12 +40,14 @@ type reader struct {
 	dir            string
 	path           string // PATH, with the programs on it
 	devices, admin string // free ports, in the place of those in the text
+	customers      string
 	uuid           string // of the server, once it runs
-	server         *exec.Cmd
+	servers        []*exec.Cmd
 }
 
 func newReader(t *testing.T) *reader {
 	r := &reader{t: t, dir: t.TempDir(), devices: freeport.Must(t), admin: freeport.Must(t)}
+	r.customers = freeport.Must(t)
 	bin := programs(t)
 	r.path = bin + string(os.PathListSeparator) + os.Getenv("PATH")
 	t.Cleanup(r.stop)
@@ -59,7 +61,8 @@ var programs = func() func(*testing.T) string {
 	return func(t *testing.T) string {
 		once.Do(func() {
 			dir = filepath.Dir(built(t))
-			if out, err := exec.Command("go", "build", "-o", dir+"/", "muster/cmd/muster-vendor").CombinedOutput(); err != nil {
+			build := exec.Command("go", "build", "-o", dir+"/", "muster/cmd/muster-vendor", "muster/examples/desktop")
+			if out, err := build.CombinedOutput(); err != nil {
 				t.Fatalf("go build: %v\n%s", err, out)
 			}
 		})
@@ -77,6 +80,9 @@ func (r *reader) follow(name, text string) {
 			command, want, _ := strings.Cut(step, "\n")
 			if question, rest, asks := strings.Cut(want, "\nTrust this vendor and continue? [y/N] y\n"); asks {
 				command, want = r.trusting(command, question), rest
+			}
+			if strings.Contains(want, "/c/") { // a refusal, with the buyer's page
+				command += " || true"
 			}
 			got := r.run(command)
 			if want != "" && alike(got) != alike(want) {
@@ -118,7 +124,7 @@ func consoles(text string) (blocks []string) {
 var (
 	uuidText    = regexp.MustCompile(`[0-9A-F]{8}(-[0-9A-F]{4}){3}-[0-9A-F]{12}`)
 	versionText = regexp.MustCompile(`(?m)^muster \S+$`)
-	variesText  = regexp.MustCompile(`\b[a-z2-7]{32}\b|\b[0-9a-f]{16}\b|[0-9]+`)
+	variesText  = regexp.MustCompile(`\b[2-9A-Z]{5}(-[2-9A-Z]{5}){4}\b|\b[a-z2-7]{32}\b|\b[0-9a-f]{16}\b|[0-9]+`)
 )
 
 // alike is an output without what differs from run to run.
@@ -129,14 +135,15 @@ func alike(text string) string {
 
 // run types a command; a server goes on in the background.
 func (r *reader) run(command string) string {
-	command = strings.ReplaceAll(command, "127.0.0.1:4808", r.devices)
+	command = strings.NewReplacer(
+		"127.0.0.1:48080", r.admin, "127.0.0.1:48091", r.customers, "127.0.0.1:4808", r.devices).Replace(command)
 	if r.uuid != "" {
 		command = uuidText.ReplaceAllString(command, r.uuid)
 	}
 	shell := exec.Command("sh", "-c", command)
 	shell.Dir, shell.Env = r.dir, append(os.Environ(), "PATH="+r.path, "MUSTER_ADMIN="+r.admin)
 	if vendor, found := strings.CutPrefix(command, "muster-vendor serve "); found {
-		shell.Args[2] = "muster-vendor serve --listen " + freeport.Must(r.t) + " --customers " + freeport.Must(r.t) + " " + vendor
+		shell.Args[2] = "muster-vendor serve --listen " + freeport.Must(r.t) + " --customers " + r.customers + " " + vendor
 		return r.serve(shell)
 	}
 	if strings.HasPrefix(command, "muster serve ") {
@@ -159,7 +166,7 @@ func (r *reader) serve(shell *exec.Cmd) string {
 	if err := shell.Start(); err != nil {
 		r.t.Fatal(err)
 	}
-	r.server = shell
+	r.servers = append(r.servers, shell)
 	var said bytes.Buffer
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		said.WriteString(lines.Text() + "\n")
@@ -171,14 +178,13 @@ func (r *reader) serve(shell *exec.Cmd) string {
 	return said.String()
 }
 
-// stop presses Ctrl-C, if a server runs.
+// stop presses Ctrl-C for each server.
 func (r *reader) stop() {
-	if r.server == nil {
-		return
+	for _, server := range r.servers {
+		_ = server.Process.Signal(syscall.SIGINT)
+		killed := time.AfterFunc(time.Minute, func() { _ = server.Process.Kill() })
+		_ = server.Wait()
+		killed.Stop()
 	}
-	_ = r.server.Process.Signal(syscall.SIGINT)
-	killed := time.AfterFunc(time.Minute, func() { _ = r.server.Process.Kill() })
-	_ = r.server.Wait()
-	killed.Stop()
-	r.server = nil
+	r.servers = nil
 }
