@@ -80,13 +80,21 @@ func StartServer(ctx context.Context, o ServerOptions) (*Server, error) {
 	return s, nil
 }
 
-// StartPrepared starts a server whose data directory has licenses of a vendor already. Its Key is that of a project.
-func StartPrepared(ctx context.Context, o ServerOptions, vendor license.PublicKey, project string) (*Server, error) {
+// StartTrusting starts a server that trusts a vendor, and imports nothing.
+func StartTrusting(o ServerOptions, vendor license.PublicKey) (*Server, error) {
 	s := &Server{Dir: o.Dir}
 	if err := s.trust(vendor); err != nil {
 		return nil, err
 	}
-	err := s.Restart(o)
+	if err := s.Restart(o); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// StartPrepared starts a server whose data directory has licenses of a vendor already. Its Key is that of a project.
+func StartPrepared(ctx context.Context, o ServerOptions, vendor license.PublicKey, project string) (*Server, error) {
+	s, err := StartTrusting(o, vendor)
 	if err != nil {
 		return nil, err
 	}

@@ -99,7 +99,7 @@ var arrows = map[string][]string{
 	"admin/portal":             {"admin", "admin/access", "admin/alerts", "admin/audit", "admin/backups", "admin/signon", "docs", "internal/chain", "internal/input", "internal/accounts", "internal/accounts/forms", "internal/manual", "internal/outbound", "internal/web", "internal/web/pages", "license"},
 	"admin/vendorapi":          {"activation/code", "internal/outbound", "internal/pasted", "internal/web", "license"},
 	"admin/signon":             {"internal/accounts", "internal/outbound"},
-	"cmd/muster/demo":          {"admin", "admin/access", "bench", "client", "engine", "internal/accounts", "internal/chain", "internal/input", "internal/machine", "internal/remote", "internal/web", "license", "protocol", "server"},
+	"cmd/muster/demo":          {"admin", "admin/access", "bench", "client", "client/spool", "engine", "internal/accounts", "internal/chain", "internal/input", "internal/machine", "internal/remote", "internal/web", "license", "protocol", "server"},
 	"cmd/muster/operator":      {"admin", "admin/access", "admin/alerts", "admin/backups", "client", "client/spool", "engine", "engine/catalog", "internal/accounts", "internal/pasted", "internal/certificate", "internal/chain", "internal/input", "internal/machine", "internal/outbound", "internal/remote", "internal/web", "license", "server", "server/replica", "storage", "storage/cluster", "storage/journal"},
 	"license/issue":            {"internal/input", "license", "protocol", "internal/deviceuses"},
 	"activation":               {"activation/api", "activation/customer", "activation/portal", "activation/signer", "activation/store", "internal/build", "internal/certificate", "internal/files", "internal/accounts", "internal/notices", "internal/web", "license"},

@@ -6,6 +6,8 @@ import (
 	"bufio"
 	"errors"
 	"io"
+	"net/http"
+	"net/http/cookiejar"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -162,6 +164,15 @@ func TestDemoWithVendor(t *testing.T) {
 	page := followLink(t, d.facts["vendor staff"])
 	wantAll(t, "the vendor's customers", page("customers"), "This is a demo", "Riverside Logistics", "Alpine Freight")
 	wantAll(t, "the vendor's usage", page("usage"), "Route Planner", "quota reached")
+	wantAll(t, "the vendor's hosts", page("hosts"), "host1", "serving")
+	cookies, _ := cookiejar.New(nil)
+	answer, err := (&http.Client{Jar: cookies}).Get(d.facts["buyer's page"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	buyer, _ := io.ReadAll(answer.Body)
+	wantAll(t, "the buyer's page", string(buyer), "Maria Rossi", "Old desktop", "<strong>2</strong> of 2 in use")
 	d.waitForStatus()
 	rest, err := d.interrupt()
 	if err != nil {

@@ -8,7 +8,7 @@
 //
 //   - company.go, habits.go: what the company has bought, its devices, and what they did in the past
 //   - history.go: the first part; live.go: the second; compare.go: the third
-//   - vendor.go, cluster.go: the flags --vendor and --nodes
+//   - vendor.go, hosted.go, cluster.go: the flags --vendor and --nodes
 //   - screen.go: what is printed
 package demo
 
@@ -62,7 +62,7 @@ func Command() *cobra.Command {
 		Long: "Run a server with an invented company: its licenses, three months of history, and its devices at work.\n" +
 			"Open the link to the portal. At the end, the counts of devices and server are compared.",
 		Example: "  muster demo\n" +
-			"  muster demo --vendor       # with the vendor's activation server\n" +
+			"  muster demo --vendor       # with the vendor's activation server and host\n" +
 			"  muster demo --rate 20000   # under load\n" +
 			"  muster demo --nodes 3      # a cluster that loses its leader again and again",
 		Args: cobra.NoArgs,
@@ -87,7 +87,7 @@ func Command() *cobra.Command {
 	f.DurationVar(&d.duration, "duration", 0, "how long to run; 0 means until Ctrl-C")
 	f.BoolVar(&d.http, "http", false, "simulate web pages: each posts by HTTP again as soon as it has an answer (ignores --rate)")
 	f.IntVar(&d.nodes, "nodes", 1, "number of servers; 3 or 5 form a cluster, whose leader is killed every few seconds")
-	f.BoolVar(&d.vendor, "vendor", false, "start the vendor's activation server too: the licenses come from there, as a customer gets them")
+	f.BoolVar(&d.vendor, "vendor", false, "start the vendor's activation server and host too: the licenses come from there")
 	f.StringVar(&d.dir, "dir", "", "directory for the server's data (default: a temporary directory, removed at the end)")
 	return cmd
 }
@@ -147,7 +147,7 @@ func (d *demo) checkFlags() error {
 func (d *demo) folders() (names []string) {
 	switch {
 	case d.vendor:
-		return []string{dataFolder, vendorFolder}
+		return []string{dataFolder, vendorFolder, hostFolder}
 	case d.nodes == 1:
 		return []string{dataFolder}
 	}
@@ -161,6 +161,7 @@ func (d *demo) folders() (names []string) {
 const (
 	dataFolder   = "data" // as [bench.Server.DataDir] has it
 	vendorFolder = "vendor"
+	hostFolder   = "host"
 )
 
 func (d *demo) deployment() string {

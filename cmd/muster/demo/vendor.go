@@ -13,6 +13,7 @@ import (
 
 	"muster/admin"
 	"muster/bench"
+	"muster/client/spool"
 	"muster/internal/remote"
 	"muster/internal/web"
 	"muster/license"
@@ -26,6 +27,10 @@ type shop struct {
 	staff   *remote.Client
 	key     license.PublicKey
 	links   map[string]string // for activation, by license
+
+	host      *bench.Server
+	programs  []*spool.App // of the buyers of hosted licenses
+	buyerPage string       // of the first of them
 }
 
 // openShop starts the activation server, and sells to the company and to other customers.
@@ -34,7 +39,8 @@ func (d *demo) openShop(ctx context.Context, c *company) (*shop, error) {
 	if err := s.start(d); err != nil {
 		return nil, err
 	}
-	for _, step := range []func(context.Context) error{s.readKey, s.fillCatalog, s.sellToOthers, s.sellToCompany} {
+	host := func(ctx context.Context) error { return s.openHost(ctx, d) }
+	for _, step := range []func(context.Context) error{s.readKey, s.fillCatalog, s.sellToOthers, s.sellToCompany, host} {
 		if err := step(ctx); err != nil {
 			s.close()
 			return nil, fmt.Errorf("the demo's vendor could not be set up: %w", err)
@@ -76,7 +82,10 @@ func (s *shop) start(d *demo) error {
 	return err
 }
 
-func (s *shop) close() { _ = s.process.Stop(stopTime) }
+func (s *shop) close() {
+	_ = s.process.Stop(stopTime)
+	s.closeHost()
+}
 
 func (s *shop) publicKey() license.PublicKey { return s.key }
 
@@ -197,6 +206,7 @@ func (s *shop) announce(ctx context.Context, server *bench.Server, password stri
 		return err
 	}
 	s.screen.fact("customers", s.links[s.company.purchases[0].license])
+	s.screen.fact("buyer's page", s.buyerPage)
 	s.screen.fact("vendor staff", link)
 	return nil
 }
