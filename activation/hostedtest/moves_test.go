@@ -1,0 +1,145 @@
+package hostedtest
+
+import (
+	"testing"
+	"time"
+
+	"muster/activation/api"
+	"muster/activation/signer"
+	"muster/admin"
+	"muster/license"
+	"muster/protocol"
+)
+
+// ownServer is a customer's license server.
+type ownServer struct {
+	*Server
+	b *bed
+	e api.Entitlement
+}
+
+func (b *bed) ownServer(name string, e api.Entitlement) *ownServer {
+	s, err := b.StartServer(name)
+	b.must(err)
+	b.t.Cleanup(func() { b.must(s.Stop()) })
+	return &ownServer{s, b, e}
+}
+
+// activate does what "muster activate LINK" does, and returns the server's license key.
+func (s *ownServer) activate() string {
+	s.b.t.Helper()
+	in := admin.NewActivation{ActivationLink: admin.ActivationLink{Link: s.e.KeyLink}, Reason: "no internet"}
+	var imported admin.ImportResult
+	s.b.must(s.Call("POST", "activations", in, &imported))
+	s.b.must(s.b.Arrived(s.e.License))
+	var key admin.LicenseKey
+	s.b.must(s.Call("GET", "projects/"+imported.Items[0].Projects[0]+"/key", nil, &key))
+	return key.LicenseKey
+}
+
+// left is the rest of the quota of the items that serve now.
+func (s *Server) left(b *bed) (left uint64) {
+	b.t.Helper()
+	var list admin.ItemList
+	b.must(s.Call("GET", "items", nil, &list))
+	for _, it := range list.Items {
+		if it.State == "active" {
+			left += it.Quota - it.Usage.Charged
+		}
+	}
+	return left
+}
+
+func (s *ownServer) sendStatement() {
+	s.b.t.Helper()
+	operator, buyer := *s.admin, *s.b.staff
+	s.b.must(operator.Call(s.b.t.Context(), "POST", "/api/v1/statements", nil, nil))
+	buyer.Base, buyer.Token = s.b.Portal[:len(s.b.Portal)-1], s.e.Code
+	path := "/api/v1/licenses/" + s.e.License + "/statements"
+	s.b.must(buyer.Send(s.b.t.Context(), "POST", path, "text/plain", operator.Raw, nil))
+}
+
+func (b *bed) moveBack(e api.Entitlement) error {
+	if err := b.Buyer(e.Code)("POST", "licenses/"+e.License+"/hosting", api.MoveToHost{Reason: "online"}, nil); err != nil {
+		return err
+	}
+	return b.Arrived(e.License)
+}
+
+func (b *bed) wantLeft(where string, s *Server, want uint64) {
+	b.t.Helper()
+	if got := s.left(b); got != want {
+		b.t.Fatalf("%s has %d uses left, want %d", where, got, want)
+	}
+}
+
+func TestMovesWithTheQuotaLeft(t *testing.T) { // [HOST-7]
+	for _, every := range []string{"", "month", "year"} {
+		t.Run("every "+every, func(t *testing.T) {
+			t.Parallel()
+			b := newBed(t)
+			e := b.sold("pay-per-use", "it@example.org", "Quota", "100", "Every", every)
+			b.amend(e, api.Amendment{MovesMax: new(4)})
+			host, own, hostedKey := b.Hosts[0], b.ownServer("own", e), b.key(e)
+			hosted := b.licensed(hostedKey, "")
+			b.scan(hosted, 30)
+
+			b.scan(b.licensed(own.activate(), ""), 25)
+			b.wantLeft("the own server", own.Server, 45)
+			b.checkIn(hosted, protocol.InvalidItem)
+			_, err := b.exchange(e.Code)
+			b.refused(err, "not-hosted", "own license server")
+
+			b.refused(b.moveBack(e), "conflict", "usage statement")
+			own.sendStatement()
+			b.must(b.moveBack(e))
+			b.wantLeft("the host", host, 45)
+			var offered admin.Activation
+			b.must(own.Call("POST", "activations/"+e.License+"/check", nil, &offered))
+			if offered.Offer == nil || offered.Offer.Kind != "revokes" {
+				t.Errorf("the own server is offered %+v, want a revocation", offered.Offer)
+			}
+			b.checkIn(hosted, protocol.OK)
+			b.scan(hosted, 5)
+			if use := b.use(e); use.Used != 60 || use.Quota != 100 {
+				t.Errorf("the buyer is shown %d of %d, want 60 of 100", use.Used, use.Quota)
+			}
+
+			b.amend(e, api.Amendment{Terms: signer.Terms{"Quota": "200"}})
+			b.wantLeft("the host, after an order of more", host, 140)
+			own.activate()
+			b.wantLeft("the own server again", own.Server, 140)
+			own.sendStatement()
+			b.must(b.moveBack(e))
+			b.refused(own.Call("POST", "activation-preview", admin.ActivationLink{Link: e.KeyLink}, nil), "vendor-refused", "no move left")
+			if every == "month" {
+				b.ahead.Add(int64(32 * 24 * time.Hour))
+				b.licensed(hostedKey, "")
+				b.wantLeft("the host in the next month", host, 200)
+			}
+		})
+	}
+}
+
+// Seats need no count, so they move while the host is away. The host stops when it is back.
+func TestSeatsMove(t *testing.T) {
+	b := newBed(t)
+	e, metered := b.sold("perpetual", "it@example.org", "Quota", "1"), b.sold("pay-per-use", "it@example.org", "Quota", "9")
+	hosted := b.licensed(b.key(e), "")
+	b.must(b.Hosts[0].Stop())
+	elsewhere := api.Activation{Servers: "1124F01D-61BD-9F64-7FA6-477D77F24A7D", Reason: "offline"}
+	b.refused(b.Buyer(metered.Code)("POST", "licenses/"+metered.License+"/activation", elsewhere, nil), "not-ready", "try again")
+	b.must(b.Buyer(e.Code)("POST", "licenses/"+e.License+"/activation", elsewhere, nil))
+	b.must(b.Hosts[0].Start())
+	b.must(b.Arrived(e.License))
+	b.checkIn(hosted, protocol.InvalidItem)
+
+	staff := *b.staff
+	b.must(staff.Call(t.Context(), "GET", "/api/v1/entitlements/"+e.License+"/files/newest", nil, nil))
+	f, err := license.ParseUnverified(staff.Raw)
+	if err != nil || f.Items[0].Revoked || f.Items[0].OfflineFor != 0 {
+		t.Errorf("the file for the own server is not the sold one: %v\n%s", err, staff.Raw)
+	}
+	b.must(b.moveBack(e))
+	b.checkIn(hosted, protocol.OK)
+}
