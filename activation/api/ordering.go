@@ -254,7 +254,7 @@ func parseDay(field, text string, last bool) (int64, error) {
 	return at, nil
 }
 
-// date says when items start and expire that don't say it, and when support ends.
+// date says when items start and expire that don't say it, and when updates and support end.
 func (e *entitlement) date(in *Order, t *Template) error {
 	start := e.Created
 	if in.FirstDay != "" {
@@ -280,6 +280,9 @@ func (e *entitlement) date(in *Order, t *Template) error {
 	for _, item := range e.Items {
 		if item["Start"] == "" {
 			item["Start"] = license.FormatTime(start)
+		}
+		if item["UpdatesUntil"] == "" && t.UpdatesMonths > 0 {
+			item["UpdatesUntil"] = lasting(t.UpdatesMonths, 0)
 		}
 		if item["Expiry"] == "" && last != "" {
 			item["Expiry"] = last

@@ -146,6 +146,8 @@ type Template struct {
 	Days          int `json:"days"`
 	SupportMonths int `json:"supportMonths,omitempty"`
 	SupportDays   int `json:"supportDays,omitempty"`
+	// UpdatesMonths gives each sale the term UpdatesUntil, so many months after its first day.
+	UpdatesMonths int `json:"updatesMonths,omitempty"`
 
 	ServersMax int  `json:"serversMax"`        // 1 to 5
 	MovesMax   int  `json:"movesMax"`          // to other servers
@@ -237,6 +239,9 @@ func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 	}
 	if err := checkLasting(in.SupportMonths, in.SupportDays); err != nil {
 		return Template{}, err
+	}
+	if in.UpdatesMonths < 0 || in.UpdatesMonths > monthsMax {
+		return Template{}, invalid("updatesMonths", "months of updates %d: expected 0 to %d", in.UpdatesMonths, monthsMax)
 	}
 	if in.Trial && (in.Months > 0 || in.Days > license.TrialDays) {
 		return Template{}, invalid("days", "a trial lasts at most %d days", license.TrialDays)

@@ -179,7 +179,9 @@ func (x *pageRequest) fillTemplate(t *api.Template) (err error) {
 	if form.Has("trial") {
 		t.Trial = slices.Contains(form["trial"], "yes")
 	}
-	for name, to := range map[string]*int{"serversMax": &t.ServersMax, "movesMax": &t.MovesMax} {
+	for name, to := range map[string]*int{
+		"serversMax": &t.ServersMax, "movesMax": &t.MovesMax, "updatesMonths": &t.UpdatesMonths,
+	} {
 		if form.Has(name) {
 			if *to, err = x.Whole(name); err != nil {
 				return err
