@@ -3,6 +3,8 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
+	"hash/crc32"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -129,10 +131,35 @@ func (find finder) showUse(r *http.Request) (use HostedUse, err error) {
 		return use, err
 	}
 	err = h.ask(x, func(ctx context.Context) (err error) {
+		done, err := x.useTurns.take(ctx, h.License)
+		if err != nil {
+			return err
+		}
+		defer done()
 		use.Items, err = h.use(ctx, search, x.unix())
 		return err
 	})
 	return use, err
+}
+
+// turns limit the searches for devices, for each of which a host reads its whole table. A license has one at a time.
+type turns [16]chan struct{}
+
+func newTurns() (t turns) {
+	for i := range t {
+		t[i] = make(chan struct{}, 1)
+	}
+	return t
+}
+
+func (t *turns) take(ctx context.Context, license string) (done func(), err error) {
+	turn := t[crc32.ChecksumIEEE([]byte(license))%uint32(len(t))]
+	select {
+	case turn <- struct{}{}:
+		return func() { <-turn }, nil
+	case <-ctx.Done():
+		return nil, fmt.Errorf("%w: too many pages wait for it", hosts.ErrAway)
+	}
 }
 
 func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]ItemUse, error) {

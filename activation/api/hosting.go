@@ -14,7 +14,7 @@ import (
 // A hosted entitlement is served by one of the vendor's hosts [HOST-1]. A change only notes that the host lacks
 // something, so it waits for neither host nor signer. hostsync.go then signs and delivers a license file.
 //
-// That file says everything: a suspension, or a move to the customer's own server, revokes its items. So one number, the
+// That file says everything: a suspension, an end, or a move to the customer's own server, revokes its items. So one number, the
 // host's revision, tells whether both sides agree.
 
 // hosting is the part of an entitlement that concerns its host.
@@ -145,7 +145,7 @@ func (e *entitlement) forHost(host license.UUID, now int64) (signer.Entitlement,
 		if it.OfflineFor == 0 && it.ChargeWay.Period() > hostedGrantMax*time.Second {
 			it.OfflineFor = hostedGrantMax
 		}
-		it.Revoked = it.Revoked || e.State == Suspended || e.Hosting.Moved
+		it.Revoked = it.Revoked || e.State != Active || e.Hosting.Moved
 	}
 	file := e.withItems(items)
 	file.Bindings = "" // the vendor's choice is for his customers' servers

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -29,7 +30,7 @@ type NewHost struct {
 
 // HostChange is what PATCH changes.
 type HostChange struct {
-	Closed bool `json:"closed"` // it gets no new sales
+	Closed *bool `json:"closed"` // it gets no new sales
 }
 
 // Host serves hosted licenses. Its token is in no answer.
@@ -190,6 +191,9 @@ func identifyHost(r *http.Request, h hosts.Host, token string) (uuid license.UUI
 		link := hosts.NewLink(hosts.Host{URLs: []string{address}, Trust: h.Trust}, token)
 		server, err := link.Identify(r.Context())
 		link.Close()
+		if err != nil && !errors.Is(err, hosts.ErrAway) {
+			return uuid, invalid("urls", "%s is not the portal of a license server; \"muster serve\" prints that address", address)
+		}
 		if err != nil {
 			return uuid, web.Refuse(http.StatusFailedDependency, "host-away", "%v; nothing was changed", err)
 		}
@@ -313,12 +317,15 @@ func changeHost(x *apiRequest, tx *store.Tx, in HostChange) (HostChange, error) 
 	if err != nil {
 		return in, err
 	}
+	if in.Closed == nil {
+		return in, invalid("closed", "say whether host %s is closed for new sales", link.Name)
+	}
 	if err := tx.Run("UPDATE hosts SET doc = json_set(doc, '$.closed', json(?)) WHERE name = ?",
-		strconv.FormatBool(in.Closed), link.Name); err != nil {
+		strconv.FormatBool(*in.Closed), link.Name); err != nil {
 		return in, err
 	}
 	tx.Done = append(tx.Done, x.wakeHosts)
-	return in, x.record(tx, "host.change", link.Name, HostChange{link.Closed}, in)
+	return in, x.record(tx, "host.change", link.Name, HostChange{&link.Closed}, in)
 }
 
 func removeHost(x *apiRequest, tx *store.Tx) error {

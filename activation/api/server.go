@@ -56,6 +56,7 @@ type Server struct {
 
 	hosts    hosts.Pool
 	watches  hostWatches
+	useTurns turns
 	hostWork chan struct{} // wakes keepHosts
 
 	outgrown atomic.Pointer[outgrownCount]
@@ -65,7 +66,7 @@ type Server struct {
 func New(c Config) *Server {
 	s := &Server{Config: c, outbox: outbox.New(c.Store, c.Now, c.Log), notices: notices.New(c.Log), codes: web.Backoff{Free: codesFree}}
 	s.outbox.Letter = s.letter
-	s.hosts.Vault, s.hostWork = c.Store.Vault, make(chan struct{}, 1)
+	s.hosts.Vault, s.hostWork, s.useTurns = c.Store.Vault, make(chan struct{}, 1), newTurns()
 	s.access = access.New(c.Store, accounts.Config{
 		Notices: s.notices, Now: c.Now, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
 	})

@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -65,6 +66,8 @@ type verb struct {
 	outdated func(before, object map[string]any)
 	// check refuses what the server would do, and the person did not mean; nil checks nothing.
 	check func(ctx context.Context, client *remote.Client, object map[string]any) error
+	// table prints an answer that has lists within lists; nil prints rows or an object.
+	table func(w *tabwriter.Writer, answer []byte) error
 	// note returns lines for the standard error about the answer to a request; nil has none.
 	note func(object map[string]any, answer []byte) string
 }

@@ -2,6 +2,9 @@ package command
 
 import (
 	"encoding/json"
+	"fmt"
+	"text/tabwriter"
+	"time"
 
 	"muster/activation/api"
 	"muster/internal/web"
@@ -41,6 +44,29 @@ func noteUnplaced(_ map[string]any, answer []byte) string {
 	}
 	return "Note: " + web.Plural(list.Unplaced, "license waits", "licenses wait") +
 		" for a host that answers, is open and has room.\n"
+}
+
+// printUse prints the items of a hosted license, and then its devices.
+func printUse(w *tabwriter.Writer, answer []byte) error {
+	var use api.HostedUse
+	if err := json.Unmarshal(answer, &use); err != nil {
+		return err
+	}
+	devices := ""
+	fmt.Fprintln(w, "ITEM\tUSED\tQUOTA\tUNIT")
+	for _, it := range use.Items {
+		fmt.Fprintf(w, "%s\t%d\t%d\t%s\n", it.ID, it.Used, it.Quota, it.Unit)
+		if it.Seats == nil {
+			continue
+		}
+		for _, h := range it.Seats.Holders { // a label has no control characters
+			devices += fmt.Sprintf("%s\t%s\t%s\t%s\n", it.ID, h.Device, h.LastSeen.Format(time.DateOnly), h.Label)
+		}
+	}
+	if devices != "" {
+		fmt.Fprint(w, "\nITEM\tDEVICE\tLAST SEEN\tLABEL\n", devices)
+	}
+	return w.Flush()
 }
 
 // otherDelivery removes the way of delivery that a template had, if the flags name another one.

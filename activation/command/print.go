@@ -25,6 +25,9 @@ func (v *verb) print(c *cobra.Command, answer []byte) error {
 		return nil
 	}
 	w := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', 0)
+	if v.table != nil {
+		return v.table(w, answer)
+	}
 	if v.rows == "" {
 		if err := printObject(w, "", answer); err != nil {
 			return err

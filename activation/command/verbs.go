@@ -57,6 +57,7 @@ var groups = []group{
 				{"days", "days", number, "the time in days instead of months"},
 				{"support-months", "supportMonths", number, "how long there is support"},
 				{"support-days", "supportDays", number, "the time in days instead of months"},
+				{"updates-months", "updatesMonths", number, "how long new releases of the application are included"},
 				{"servers", "serversMax", number, "how many servers it may be activated for, 1 to 5"},
 				{"moves", "movesMax", number, "how often it may move to other servers"},
 				{"trial", "trial", truth, "it is a trial"},
@@ -136,7 +137,7 @@ var groups = []group{
 				{"shared", "shared", truth, "the server has licenses of another customer too"},
 			}},
 		{use: "use LICENSE", short: "Show the use and the devices of a hosted license",
-			method: "GET", path: "entitlements/%s/use"},
+			method: "GET", path: "entitlements/%s/use", query: []string{"search"}, table: printUse},
 		{use: "free-seat LICENSE", short: "Free a seat of a hosted license, within its FreeCap",
 			method: "POST", path: "entitlements/%s/free-seat", fields: []field{
 				{"item", "item", text, "item id (required)"},

@@ -38,6 +38,18 @@ func TestAllModels(t *testing.T) { // [HOST-1], [HOST-2], [HOST-6]
 	}
 }
 
+func TestAYearOfUpdates(t *testing.T) { // [OWN-1]
+	b := newBed(t)
+	items := []signer.Terms{{"ItemId": Item, "Product": Product, "Quota": "1"}}
+	b.must(b.Call("PUT", "templates/own", api.Template{Model: "perpetual", Hosted: true, UpdatesMonths: 12, Items: items}, nil))
+	var e api.Entitlement
+	b.must(b.Call("POST", "entitlements", api.Order{Customer: api.Customer{Name: "Ada"}, Template: "own", FirstDay: "2026-03-01"}, &e))
+	b.must(b.Arrived(e.License))
+	if use := b.use(e); use.Text != "PhotoFix: 1 device, updates until 2027-02-28" || use.Lasts() != "no end date" {
+		t.Errorf("the buyer reads %q, %s", use.Text, use.Lasts())
+	}
+}
+
 func TestChangesReachTheProgram(t *testing.T) { // [HOST-3], [HOST-6]
 	b := newBed(t)
 	e := b.sold("subscription", "maria@example.org", "Quota", "1")
@@ -134,7 +146,7 @@ func TestSalesAreSpread(t *testing.T) {
 	if on["host1"] != 2 || on["host2"] != 3 {
 		t.Errorf("five sales went to %v, and host1 had one before", on)
 	}
-	b.must(b.Call("PATCH", "hosts/host1", api.HostChange{Closed: true}, nil))
+	b.must(b.Call("PATCH", "hosts/host1", api.HostChange{Closed: new(true)}, nil))
 	if h := b.entitlement(b.sold("trial", "last@example.org").License).Hosting; h.Host != "host2" {
 		t.Errorf("a sale went to %s, which is closed", h.Host)
 	}

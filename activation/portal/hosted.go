@@ -58,10 +58,10 @@ func deliveryIn(form url.Values) (devices, hosted bool) {
 	return chosen == api.ForDevices, chosen == api.Hosted
 }
 
-// hostedEffects say what a new state does to a hosted license.
-var hostedEffects = map[api.State]string{
-	api.Active:    "Programs go on by themselves, with the same activation code.",
-	api.Suspended: "Programs stop at their next contact, and offline when their grants end.",
-	api.Revoked:   "Programs stop at their next contact, and offline when their grants end.",
-	api.Ended:     "Today becomes its last day.",
+// hostedEffect says what a new state does to a hosted license.
+func hostedEffect(s api.State) string {
+	if s == api.Active {
+		return "Programs go on by themselves, with the same activation code."
+	}
+	return "Programs stop at their next contact, and offline when their grants end."
 }

@@ -95,8 +95,8 @@ func closeHost(x *pageRequest) error {
 	if err := x.Parse(); err != nil {
 		return err
 	}
-	in, notice := api.HostChange{Closed: x.R.PostForm.Has("closed")}, "gets new sales again"
-	if in.Closed {
+	in, notice := api.HostChange{Closed: new(x.R.PostForm.Has("closed"))}, "gets new sales again"
+	if *in.Closed {
 		notice = "gets no new sales"
 	}
 	return x.changeHost(http.MethodPatch, in, notice)

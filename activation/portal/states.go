@@ -51,7 +51,7 @@ func nextStates(e api.Entitlement) []step {
 	for i := range steps {
 		switch {
 		case e.Hosted && e.State != api.Draft:
-			steps[i].Effect = hostedEffects[steps[i].State]
+			steps[i].Effect = hostedEffect(steps[i].State)
 		case steps[i].State == api.Active:
 		case e.Devices:
 			steps[i].Effect = "No more device licenses are issued. Those that were issued work until their last day."
