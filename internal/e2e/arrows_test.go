@@ -126,6 +126,7 @@ var arrows = map[string][]string{
 	"sdk/react-native":         {},
 	"sdk/react-native/host":    {"internal/machine"},
 	"sdk/testserver":           {"engine", "engine/catalog", "license", "license/issue", "protocol", "server/sim"},
+	"sdk/testserver/shop":      {"activation/api", "activation/hostedtest", "activation/signer", "client/spool", "internal/hashcost"},
 	"sdk/testserver/serve":     {"engine", "engine/catalog", "license", "license/issue", "sdk/testserver"},
 	"sdk/typescript/test/peer": {"protocol"},
 	"bench":                    {"bench/pace", "client", "internal/datagram", "internal/freeport", "internal/remote", "internal/web", "license", "protocol"},
