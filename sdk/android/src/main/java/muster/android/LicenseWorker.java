@@ -19,6 +19,7 @@ import muster.client.Code;
 import muster.client.MusterException;
 import muster.client.Options;
 import muster.client.State;
+import muster.client.internal.wire.ActivationCode;
 import muster.client.internal.wire.DeviceLicense;
 
 /**
@@ -68,7 +69,7 @@ public final class LicenseWorker extends Worker {
       work(Client.open(Options.fromMap(texts).platform(new Phone(getApplicationContext()))));
       return Result.success();
     } catch (MusterException e) {
-      Log.i(TAG, e.getMessage());
+      Log.i(TAG, ActivationCode.hide(e.getMessage()));
       return Result.failure(); // periodic work runs again after its period
     }
   }

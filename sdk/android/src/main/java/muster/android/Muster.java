@@ -5,6 +5,7 @@ import android.util.Log;
 import java.util.concurrent.CompletableFuture;
 import muster.client.Client;
 import muster.client.Options;
+import muster.client.internal.wire.ActivationCode;
 
 /**
  * Licenses an app in one call.
@@ -63,7 +64,8 @@ public final class Muster {
     Client client = Client.start(licenseKey, vendorKey, product, options);
     try {
       Options copy = Options.fromMap(options.toMap());
-      LicenseWorker.schedule(app, copy.licenseKey(licenseKey).vendorKey(vendorKey).product(product));
+      boolean isCode = licenseKey == null || ActivationCode.find(licenseKey) != null; // the start has kept it
+      LicenseWorker.schedule(app, copy.licenseKey(isCode ? "" : licenseKey).vendorKey(vendorKey).product(product));
     } catch (RuntimeException e) { // WorkManager usually runs only in the app's main process
       Log.w(LicenseWorker.TAG, "usage is sent only while the app runs, because WorkManager is not available here:"
           + " call Muster.start in the app's main process too", e);

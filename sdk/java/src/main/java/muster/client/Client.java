@@ -20,6 +20,7 @@ import muster.client.internal.Background;
 import muster.client.internal.Check;
 import muster.client.internal.Events;
 import muster.client.internal.Faults;
+import muster.client.internal.Hosted;
 import muster.client.internal.Problems;
 import muster.client.internal.Repeats;
 import muster.client.internal.Sentences;
@@ -30,6 +31,7 @@ import muster.client.internal.Threads;
 import muster.client.internal.Timing;
 import muster.client.internal.Waiter;
 import muster.client.internal.net.Call;
+import muster.client.internal.wire.ActivationCode;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Line;
 
@@ -87,12 +89,18 @@ public final class Client implements AutoCloseable {
   /** Licenses an application in one call, with options. Their license key, vendor key and product are not read. */
   public static Client start(String licenseKey, String vendorKey, String product, Options options) {
     long wait = millis(options.startTimeout);
-    Client client = new Client(options.toStart(licenseKey, vendorKey, product), !options.quiet);
+    Call whole = new Call(wait, wait);
+    Hosted hosted = options.hosted(licenseKey, product, whole);
+    Client client = new Client(options.toStart(licenseKey, hosted, vendorKey, product), !options.quiet);
     try {
-      client.getGrant(wait, options);
+      client.getGrant(hosted == null ? wait : Math.max(1, whole.remaining()), options);
     } catch (RuntimeException e) {
       client.close(Duration.ZERO);
       throw e;
+    } finally {
+      if (hosted != null) {
+        hosted.keepNew(client.problems);
+      }
     }
     if (!client.session.damage().isEmpty()) {
       client.problems.accept(new MusterException(Code.DISK_FAILED, client.session.damage(), "check the disk", ""));
@@ -186,8 +194,8 @@ public final class Client implements AutoCloseable {
 
   /** Tests a license key for an application. What the options leave out fits any license. A failed step is no error. */
   public static Diagnosis check(String licenseKey, Options options, Duration timeout) {
-    Setup setup = options.toCheck(licenseKey);
     long millis = millis(timeout);
+    Setup setup = options.toCheck(licenseKey, new Call(millis, 0));
     return setup.hasDeviceLicense() ? DeviceCheck.of(setup, options) : new Diagnosis(Check.all(setup, millis));
   }
 
@@ -481,7 +489,7 @@ public final class Client implements AutoCloseable {
       close(FAREWELL);
     } catch (MusterException unsent) {
       if (!borrows || !Faults.isAway(unsent)) {
-        Logger.getLogger("muster").warning(unsent.getMessage());
+        Logger.getLogger("muster").warning(ActivationCode.hide(unsent.getMessage()));
       }
     }
   }
@@ -580,6 +588,7 @@ public final class Client implements AutoCloseable {
 
   @Override
   public String toString() {
-    return "Client[" + session.uuid() + ", " + reason().map(MusterException::text).orElse("valid") + "]";
+    String state = reason().map(MusterException::text).orElse("valid");
+    return "Client[" + session.uuid() + ", " + ActivationCode.hide(state) + "]";
   }
 }

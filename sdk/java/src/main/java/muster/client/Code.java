@@ -14,6 +14,8 @@ public enum Code {
   BAD_VENDOR_KEY(12),
   UNKNOWN_VENDOR_KEY(13),
   NOT_GENUINE(14),
+  /** The activation code is missing, mistyped or unknown: ask the user for it. */
+  BAD_CODE(15),
   BAD_DIRECTORY(20),
   DISK_FAILED(21),
   SPOOL_FULL(22),

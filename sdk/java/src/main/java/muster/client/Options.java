@@ -11,8 +11,10 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.IntConsumer;
 import muster.client.internal.Faults;
+import muster.client.internal.Hosted;
 import muster.client.internal.Setup;
 import muster.client.internal.host.Host;
+import muster.client.internal.net.Call;
 import muster.client.internal.wire.Use;
 
 /**
@@ -23,6 +25,7 @@ import muster.client.internal.wire.Use;
 public final class Options {
   private Path directory;
   private String licenseKey = "";
+  private String portal = "";
   private String vendorKey = "";
   private String product = "";
   private int version;
@@ -54,6 +57,19 @@ public final class Options {
   /** The string that the operator gives, or a device license: a setting of the application. */
   public Options licenseKey(String key) {
     licenseKey = text(key);
+    return this;
+  }
+
+  /**
+   * The address of your customers' portal, if you host licenses. A start in one call then takes a text with an
+   * activation code in place of the license key, or an empty one for the code that was entered last. On
+   * {@link Code#BAD_CODE}, ask the user for a code. {@link Client#open} takes only the code that a start has kept.
+   *
+   * <p>Errors and events are then worded for the buyer. They may have the address of his page, which is as secret as
+   * the code: show them, and do not log them.
+   */
+  public Options portal(String address) {
+    portal = text(address);
     return this;
   }
 
@@ -179,6 +195,7 @@ public final class Options {
     Map<String, String> map = new TreeMap<>();
     map.put("directory", hasDirectory() ? directory.toString() : "");
     map.put("licenseKey", licenseKey);
+    map.put("portal", portal);
     map.put("vendorKey", vendorKey);
     map.put("product", product);
     map.put("version", String.valueOf(version));
@@ -202,7 +219,7 @@ public final class Options {
         .edition(map.get("edition")).deployment(map.get("deployment")).modules(map.get("modules"))
         .chargeWay(map.get("chargeWay")).validation(map.get("validation")).clientUuid(map.get("clientUuid"))
         .instances(Integer.parseInt(map.get("instances"))).copied(Copied.valueOf(map.get("copied")))
-        .label(map.get("label")).released(map.get("released"));
+        .label(map.get("label")).released(map.get("released")).portal(map.get("portal"));
   }
 
   /** Null is a text that is left out. */
@@ -210,20 +227,30 @@ public final class Options {
     return given == null ? "" : given;
   }
 
-  Setup toCheck(String key) {
-    return new Setup(text(key), vendorKey, use(product), clientUuid, platform());
+  /** The hosted license that a text stands for; null for none. Without a call, the portal is not asked. */
+  Hosted hosted(String pasted, String productName, Call call) {
+    return portal.isEmpty() ? null
+        : Hosted.find(text(pasted), portal, text(productName), hasDirectory() ? directory : null, platform(), call);
+  }
+
+  Setup toCheck(String key, Call call) {
+    return setup(key, hosted(key, product, call), vendorKey, product);
+  }
+
+  private Setup setup(String key, Hosted hosted, String vendor, String productName) {
+    String usedKey = hosted == null ? text(key) : hosted.licenseKey();
+    return new Setup(usedKey, text(vendor), use(text(productName)), clientUuid, platform()).under(hosted);
   }
 
   Setup toOpen() {
     if (!hasDirectory()) {
       throw Faults.missing("directory");
     }
-    return toCheck(licenseKey).forClient(directory, text(label), copied);
+    return toCheck(licenseKey, null).forClient(directory, text(label), copied);
   }
 
-  Setup toStart(String key, String vendor, String productName) {
-    return new Setup(text(key), text(vendor), use(text(productName)), clientUuid, platform())
-        .forClient(hasDirectory() ? directory : null, startLabel(), copied);
+  Setup toStart(String key, Hosted hosted, String vendor, String productName) {
+    return setup(key, hosted, vendor, productName).forClient(hasDirectory() ? directory : null, startLabel(), copied);
   }
 
   Setup toDeviceCode(String productName) {

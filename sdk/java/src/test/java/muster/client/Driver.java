@@ -73,7 +73,7 @@ public final class Driver {
   private String answer(Map<String, String> q) {
     switch (q.get("op")) {
       case "sdk":
-        return object("name", name, "processes", 0, "version", 4, "datagrams", 1);
+        return object("name", name, "processes", 0, "version", 5, "datagrams", 1);
       case "valid":
         return client.reason().map(why -> object("valid", 0, "reason", why.code().name(), "text", why.getMessage()))
             .orElse(object("valid", 1));
@@ -116,7 +116,7 @@ public final class Driver {
       countSignal("TERM");
       countSignal("INT");
     }
-    Options options = options(q).waitForSeat(Duration.ofSeconds(number(q, "waitForSeat")));
+    Options options = options(q).waitForSeat(Duration.ofSeconds(number(q, "waitForSeat"))).portal(q.get("portal"));
     client = Client.start(q.get("licenseKey"), q.get("vendorKey"), q.get("product"), options);
     client.addListener(events::add);
   }

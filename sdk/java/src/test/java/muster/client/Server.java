@@ -14,21 +14,28 @@ import java.util.regex.Pattern;
 public final class Server implements AutoCloseable {
   public final String licenseKey;
   public final String vendorKey;
+  private final String json;
   private final Process process;
   private final PrintStream in;
   private final BufferedReader out;
 
   public Server() throws IOException {
-    process = new ProcessBuilder("go", "run", "./sdk/testserver/serve").directory(Path.of("../..").toFile())
+    this("serve");
+  }
+
+  /** The command "shop" is a vendor who hosts. It has no license key. */
+  Server(String command) throws IOException {
+    process = new ProcessBuilder("go", "run", "./sdk/testserver/" + command).directory(Path.of("../..").toFile())
         .redirectError(ProcessBuilder.Redirect.INHERIT).start();
     in = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
     out = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-    String keys = out.readLine();
-    licenseKey = field(keys, "licenseKey");
-    vendorKey = field(keys, "vendorKey").replace("\\n", "\n");
+    json = out.readLine();
+    licenseKey = command.equals("shop") ? "" : field("licenseKey");
+    vendorKey = field("vendorKey").replace("\\n", "\n");
   }
 
-  private static String field(String json, String name) {
+  /** Of the line that it prints first. */
+  String field(String name) {
     Matcher m = Pattern.compile("\"" + name + "\":\"([^\"]*)\"").matcher(json);
     if (!m.find()) {
       throw new IllegalStateException("the test server said " + json);

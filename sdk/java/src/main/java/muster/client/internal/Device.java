@@ -50,6 +50,8 @@ class Device {
   /** The bytes that were verified last, and their grant; null if they are none. */
   private byte[] checked = Bytes.NONE;
   private VerifiedGrant grant;
+  /** The last grant that has verified, also after it is gone. */
+  volatile VerifiedGrant lastGrant;
   /** Why those bytes are no grant, where a person can act on that. */
   private MusterException fault;
   /** The last add has found the lock held for long. */
@@ -133,6 +135,10 @@ class Device {
     grant = verified;
     fault = null;
     noRoom = null; // also where another process has got the grant
+    lastGrant = verified;
+    if (setup.hosted != null) {
+      setup.hosted.granted();
+    }
     return verified;
   }
 

@@ -13,6 +13,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import muster.client.Event;
 import muster.client.Event.Kind;
+import muster.client.MusterException;
+import muster.client.internal.wire.ActivationCode;
 
 /** Turns the conditions of a license into events, each when it begins [SDK-6]. */
 public final class Events {
@@ -104,16 +106,18 @@ public final class Events {
     Map<Kind, Event> conditions = new EnumMap<>(Kind.class);
     if (standing.inGrace()) {
       long expiry = standing.grant.proof.expiry;
-      put(conditions, Kind.IN_GRACE, String.format(Sentences.IN_GRACE, Standing.lastDay(expiry),
-          Standing.lastDay(expiry + standing.grant.proof.grace)));
+      put(conditions, Kind.IN_GRACE, withPage(standing, String.format(Sentences.IN_GRACE, Standing.lastDay(expiry),
+          Standing.lastDay(expiry + standing.grant.proof.grace))));
     }
-    if (standing.over() || standing.seatLost || standing.taken) {
-      put(conditions, Kind.ENDED, standing.cause().text());
+    boolean early = standing.revoked && standing.buyer != null && standing.buyer.awaitsWords
+        && !holding.containsKey(Kind.ENDED);
+    if ((standing.over() || standing.seatLost || standing.taken) && !early) {
+      put(conditions, Kind.ENDED, endOf(standing));
     }
     if (standing.noRoom != null) {
-      put(conditions, Kind.USED_UP, standing.noRoom.text());
+      put(conditions, Kind.USED_UP, withPage(standing, standing.noRoom.text()));
     } else if (standing.quotaUsedUp) {
-      put(conditions, Kind.USED_UP, Sentences.QUOTA_USED_UP);
+      put(conditions, Kind.USED_UP, withPage(standing, Sentences.QUOTA_USED_UP));
     } else if (standing.left == 0) {
       put(conditions, Kind.USED_UP, standing.usedUp().text());
     }
@@ -121,6 +125,16 @@ public final class Events {
       conditions.put(Kind.QUEUED, new Event(Kind.QUEUED, standing.queued(), standing.position));
     }
     return conditions;
+  }
+
+  private static String withPage(Standing standing, String text) {
+    return standing.buyer == null ? text : standing.buyer.event(text);
+  }
+
+  private static String endOf(Standing standing) {
+    MusterException plain = standing.cause();
+    MusterException worded = standing.buyer == null ? plain : standing.buyer.reason(plain, standing);
+    return worded == plain ? plain.text() : worded.text() + "; " + worded.remedy();
   }
 
   private static void put(Map<Kind, Event> conditions, Kind kind, String text) {
@@ -131,7 +145,8 @@ public final class Events {
     try {
       listener.accept(event);
     } catch (RuntimeException e) {
-      Logger.getLogger("muster").log(Level.WARNING, "a listener failed at the event " + event, e);
+      Logger.getLogger("muster").log(Level.WARNING,
+          ActivationCode.hide("a listener failed at the event " + event), e);
     }
   }
 }

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import muster.client.MusterException;
+import muster.client.internal.wire.ActivationCode;
 
 /** The errors that no call has thrown. The last 16 wait to be read. */
 public final class Problems implements Consumer<MusterException> {
@@ -32,7 +33,8 @@ public final class Problems implements Consumer<MusterException> {
     long pause = TimeUnit.MILLISECONDS.toNanos(Timing.LOG_EVERY_MILLIS);
     if (prints && (last == null || System.nanoTime() - last >= pause)) {
       printed.put(problem.number(), System.nanoTime());
-      System.err.println("muster: " + problem.getMessage()); // loggers are closed while the JVM shuts down
+      // Loggers are closed while the JVM shuts down.
+      System.err.println("muster: " + ActivationCode.hide(problem.getMessage()));
     }
   }
 

@@ -2,7 +2,9 @@ package muster.client.internal;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import muster.client.Code;
 import muster.client.MusterException;
@@ -274,11 +276,15 @@ final class Sender {
   private boolean settle(Call call, Request request, Answer answer) {
     boolean own = request.use != null && Arrays.equals(request.use.encode(), device.use);
     byte[] proof = answer.proof.length > 0 ? answer.proof : knownProof;
+    VerifiedGrant former = device.lastGrant;
     MusterException forged = own && answer.type == Answer.GRANTED ? faultOf(answer.grant, proof) : null;
     boolean decided = device.update(call.remaining(), state -> {
       if (stream.settle(state, request, answer) && request.type == Request.CHECK_IN) {
         keepNews(state, answer);
         if (own && answer.type == Answer.GRANTED && forged == null && !state.releases(answer.item)) {
+          if (device.setup.hosted != null && answer.token != request.token) {
+            followMove(state, former, proof);
+          }
           state.keepGrant(device.use, answer.grant, proof, answer.item);
         }
         state.keepCredit(answer.item, answer.credit);
@@ -293,6 +299,20 @@ final class Sender {
       throw forged;
     }
     return decided;
+  }
+
+  /** A hosted license may have moved to another host. That one gets the usage that waits [HOST-4]. */
+  private void followMove(DeviceState state, VerifiedGrant former, byte[] proof) {
+    DeviceState.License license = state.license(device.use);
+    VerifiedGrant present = device.lastGrant;
+    if (Proof.sameServer(license.proof, proof)) {
+      return;
+    }
+    Map<Integer, Integer> modules = new HashMap<>();
+    if (former != null) {
+      former.modules.forEach((name, ordinal) -> modules.put(ordinal, present.modules.getOrDefault(name, 0)));
+    }
+    state.moveUsage(license, present.item, ordinal -> modules.getOrDefault(ordinal, 0));
   }
 
   private MusterException faultOf(byte[] grant, byte[] proof) {

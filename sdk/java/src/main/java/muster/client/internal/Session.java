@@ -35,8 +35,9 @@ public final class Session {
   final Set<Waiter> waiters = Collections.newSetFromMap(new ConcurrentHashMap<>());
   /** The application waits for its seats, so the background work does that too. */
   volatile boolean waitsForSeats;
+  /** Gets the problems of the directory. */
+  final Consumer<MusterException> problems;
   private final Setup setup;
-  private final Consumer<MusterException> deletions;
   private final Directory directory;
   private final ServerClock clock;
   private final ReentrantLock turn = new ReentrantLock(true);
@@ -54,7 +55,7 @@ public final class Session {
   /** Opens the directory. It does not connect. The consumer gets the problem of a deleted directory. */
   public Session(Setup setup, Consumer<MusterException> problems) {
     this.setup = setup;
-    deletions = problems;
+    this.problems = problems;
     clock = new ServerClock(setup.platform);
     try {
       directory = setup.openDirectory();
@@ -95,7 +96,7 @@ public final class Session {
   private void restore() {
     if (withDevice(d -> !closed && restorer.restore())) {
       String text = String.format(Sentences.DIRECTORY_DELETED, setup.directory);
-      deletions.accept(new MusterException(Code.BAD_DIRECTORY, text, Sentences.DIRECTORY_DELETED_REMEDY, ""));
+      problems.accept(new MusterException(Code.BAD_DIRECTORY, text, Sentences.DIRECTORY_DELETED_REMEDY, ""));
     }
   }
 
@@ -107,7 +108,12 @@ public final class Session {
   /** Counts durably, and returns whether the license limits unreported use. */
   public boolean add(String module, long count) {
     restore();
-    return withDevice(d -> d.add(null, module, count));
+    try {
+      return withDevice(d -> d.add(null, module, count));
+    } catch (MusterException e) {
+      MusterException reason = setup.hosted != null && e.code() == Code.NO_GRANT ? standing().reason() : null;
+      throw reason == null ? e : reason;
+    }
   }
 
   /** Counts uses that an adder has taken under a grant, which may be gone by now. */
@@ -274,11 +280,16 @@ public final class Session {
       standing(); // fails if the client is closed
       return;
     }
-    List<MusterException> refusals = new ArrayList<>();
-    talk(call, refusals, () -> sendAll(call, refusals));
-    if (!refusals.isEmpty()) {
-      throw refusals.get(0);
-    }
+    talk(call, new ArrayList<>(), () -> {
+      List<MusterException> refusals = new ArrayList<>();
+      sendAll(call, refusals);
+      refusals.addAll(sender.takeRefusals());
+      if (!refusals.isEmpty() && setup.hosted != null && !setup.hosted.closing() && standing().revoked) {
+        sender.checkIn(call, new Wish()); // its refusal tells a refund from a move
+      } else if (!refusals.isEmpty()) {
+        throw refusals.get(0);
+      }
+    });
   }
 
   private void sendAll(Call call, List<MusterException> refusals) {
@@ -324,9 +335,14 @@ public final class Session {
       takeTurn(call);
       try {
         call.checkCanceled(); // a release may have had the turn meanwhile
-        work.run();
+        if (setup.hosted == null) {
+          work.run();
+        } else {
+          setup.hosted.contact(this, call, work);
+        }
       } finally {
         refusals.addAll(sender.takeRefusals());
+        refusals.replaceAll(this::forBuyer);
         link.hangUp();
         turn.unlock();
       }
@@ -335,6 +351,26 @@ public final class Session {
     } finally {
       calls.remove(call);
     }
+  }
+
+  /** Words a refusal for the buyer, if the license is hosted. */
+  MusterException forBuyer(MusterException refusal) {
+    return setup.hosted == null ? refusal
+        : setup.hosted.buyer().refusal(refusal, device.lastGrant != null || setup.use.chargeWay != 0);
+  }
+
+  /** Goes on with a newer license key of the same project. The caller has the turn. */
+  void rekey(String licenseKey) {
+    setup.key = Setup.usableKey(licenseKey);
+    link.use(setup.key);
+  }
+
+  /** Ends the grant, also for other processes and the next run, as a revocation does [HOST-6]. */
+  void endGrant() {
+    withDevice(d -> d.update(Timing.CALL_TIMEOUT_MILLIS, state -> {
+      state.license(d.use).revoke();
+      return null;
+    }));
   }
 
   private void takeTurn(Call call) {
@@ -366,6 +402,9 @@ public final class Session {
   /** Says that only the last usage remains to be sent. */
   public void prepareClose() {
     withLink(Link::prepareClose);
+    if (setup.hosted != null) {
+      setup.hosted.prepareClose();
+    }
   }
 
   private void withLink(Consumer<Link> work) {

@@ -32,7 +32,7 @@ public final class Setup {
   private static final String NO_PROJECT = "device license";
 
   /** At most one of these two is not null. */
-  final LicenseKey key;
+  volatile LicenseKey key;
   final DeviceLicense deviceLicense;
   /** Null where none was given. */
   final VendorKeys vendor;
@@ -48,6 +48,8 @@ public final class Setup {
   Path directory;
   String label = "";
   Copied copied;
+  /** Null unless the license key came for an activation code. */
+  Hosted hosted;
 
   /** Reads what is needed to ask a server. Texts that are left out are empty. For a device code, the key is null. */
   public Setup(String licenseKey, String vendorKey, Use use, String clientUuid, Platform platform) {
@@ -56,10 +58,7 @@ public final class Setup {
           "ask the operator of the license server for a license key, or the vendor for a device license", "");
     }
     deviceLicense = licenseKey != null && DeviceLicense.is(licenseKey) ? DeviceLicense.parse(licenseKey) : null;
-    key = licenseKey == null || deviceLicense != null ? null : LicenseKey.parse(licenseKey);
-    if (key != null && key.addresses.stream().noneMatch(LicenseKey.Address::usable)) {
-      throw Faults.of(Code.BAD_LICENSE_KEY, "the license key has no tcp, https or http address");
-    }
+    key = licenseKey == null || deviceLicense != null ? null : usableKey(licenseKey);
     vendor = vendorKey.isEmpty() ? null : new VendorKeys(vendorKey);
     this.use = checked(use);
     this.platform = platform;
@@ -67,6 +66,20 @@ public final class Setup {
     machine = host == null ? Facts.of(platform.facts()) : Facts.of(host.facts(), host.disks(), host.cards());
     unreadable = host == null ? null : host.unreadable();
     uuid = uuidOf(clientUuid);
+  }
+
+  static LicenseKey usableKey(String text) {
+    LicenseKey key = LicenseKey.parse(text);
+    if (key.addresses.stream().noneMatch(LicenseKey.Address::usable)) {
+      throw Faults.of(Code.BAD_LICENSE_KEY, "the license key has no tcp, https or http address");
+    }
+    return key;
+  }
+
+  /** Adds the hosted license that the key is of; null for none. */
+  public Setup under(Hosted license) {
+    hosted = license;
+    return this;
   }
 
   /** Adds what a client needs beyond that. A directory that is null is the default one. */
@@ -110,6 +123,9 @@ public final class Setup {
   /** Opens the directory, and makes it if it is missing. */
   Directory openDirectory() throws IOException {
     List<String> servers = key == null ? Collections.singletonList(NO_PROJECT) : key.servers();
+    if (hosted != null) { // the state stays the same when the license moves to another host
+      servers.add("hosted " + Bytes.hex(Arrays.copyOf(Crypto.sha256(Bytes.utf8(key.project)), 16)));
+    }
     return new Directory(directory, servers, machine, uuid == null ? copied : null);
   }
 
@@ -207,6 +223,11 @@ public final class Setup {
     byte[] hash = Crypto.sha256(Bytes.utf8(use.product + "\0" + owner));
     String name = use.product.replaceAll("[^A-Za-z0-9]+", "_");
     name = name.substring(0, Math.min(32, name.length())) + "-" + Bytes.hex(Arrays.copyOf(hash, 8));
-    return platform.stateHome().resolve("muster").resolve(name);
+    return defaultParent(platform).resolve(name);
+  }
+
+  /** The folder that has the default directories. */
+  static Path defaultParent(Platform platform) {
+    return platform.stateHome().resolve("muster");
   }
 }

@@ -30,7 +30,7 @@ public final class Standing {
   /** The grant was dropped, since the operator had freed its seat. */
   final boolean seatLost;
   /** A new revision of the license was the cause of that. */
-  private final boolean revoked;
+  final boolean revoked;
   /** Another process has ended the grant. */
   final boolean taken;
   /** See {@link Device#noRoom} and the fields beside it. */
@@ -41,6 +41,8 @@ public final class Standing {
   final boolean outdated;
   final long labelMark;
   final boolean labelled;
+  /** Null unless the license is hosted. */
+  final Buyer buyer;
   private final String deviceCode;
   /** Null unless the machine only seems to be another one. */
   private final MusterException unreadable;
@@ -68,6 +70,7 @@ public final class Standing {
     outdated = state.outdated(license) || left == 0 && license.credit == 0;
     labelMark = state.labelMark;
     labelled = state.labelled;
+    buyer = device.setup.hosted == null ? null : device.setup.hosted.buyer();
   }
 
   /**
@@ -104,7 +107,7 @@ public final class Standing {
 
   /** Throws what counting would throw for a module. */
   public void checkModule(String module) {
-    if (grant == null && fault != null) {
+    if (grant == null && (fault != null || buyer != null)) {
       throw reason();
     }
     Device.ordinal(grant, module);
@@ -126,7 +129,9 @@ public final class Standing {
   public MusterException reason() {
     MusterException cause = cause();
     boolean lacksGrant = grant == null ? !revoked && fault == null : thisMachine && over();
-    if (!lacksGrant || position == 0 && noRoom == null) {
+    if (buyer != null && position == 0 && (lacksGrant || revoked)) {
+      return buyer.reason(cause, this);
+    } else if (!lacksGrant || position == 0 && noRoom == null) {
       return cause;
     }
     boolean refused = noRoom != null && !seatLost; // the text of a lost seat names the refusal already

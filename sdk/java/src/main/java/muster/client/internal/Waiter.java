@@ -109,7 +109,7 @@ public final class Waiter {
     String remedy = wish.limitsProject ? "or " + refusal.remedy()
         : "have the operator free seats, or " + Faults.LARGER_QUOTA;
     String text = String.format(Sentences.NO_SEAT_CAME_FREE, waited, position) + cause;
-    throw new MusterException(Code.LIMIT_EXCEEDED, text, "wait longer, " + remedy, refusal.item());
+    throw session.forBuyer(new MusterException(Code.LIMIT_EXCEEDED, text, "wait longer, " + remedy, refusal.item()));
   }
 
   private long left() {

@@ -10,8 +10,8 @@ import muster.client.internal.Waits;
 /** The time that one call of the application has. Another thread may cancel it. */
 public final class Call {
   private final long began = System.nanoTime();
-  private final long millis;
-  private final long retryMillis;
+  private volatile long millis;
+  private volatile long retryMillis;
   private boolean canceled;
   private Closeable socket;
 
@@ -28,6 +28,25 @@ public final class Call {
   /** In milliseconds. */
   public long remaining() {
     return Math.max(0, millis - passed());
+  }
+
+  /** Whether servers that fail are asked again. */
+  public boolean triesAgain() {
+    return retryMillis > 0;
+  }
+
+  /** Runs work with a third of the remaining time, in which each server is asked once. */
+  public void briefly(Runnable work) {
+    long whole = millis;
+    long retry = retryMillis;
+    millis = passed() + remaining() / 3;
+    retryMillis = 0;
+    try {
+      work.run();
+    } finally {
+      millis = whole;
+      retryMillis = retry;
+    }
   }
 
   /** Ends what the call waits for. It then fails with {@link Code#CLOSED}. */
@@ -52,7 +71,7 @@ public final class Call {
   }
 
   /** Waits before another try. False: there is no time for one. */
-  synchronized boolean pause(long pause) {
+  public synchronized boolean pause(long pause) {
     long end = passed() + pause;
     Waits.despiteInterrupts(() -> {
       while (end < retryMillis && !canceled && passed() < end) {

@@ -35,7 +35,7 @@ public final class Link {
   private static final long LAST_DATAGRAM_MILLIS = 200;
 
   private final Dialer dialer;
-  private final LicenseKey key;
+  private LicenseKey key;
   private final byte[] uuid;
   private final Supplier<LongConsumer> listen;
   private final List<Address> addresses = new ArrayList<>();
@@ -54,9 +54,18 @@ public final class Link {
   /** The consumer gets the server's clock, and throws if that can't be right. */
   public Link(Platform platform, LicenseKey key, byte[] uuid, Supplier<LongConsumer> listen) {
     dialer = new Dialer(platform);
-    this.key = key;
     this.uuid = uuid;
     this.listen = listen;
+    use(key);
+  }
+
+  /** Goes on with another license key, which has a usable address. */
+  public void use(LicenseKey newer) {
+    disconnect();
+    key = newer;
+    answered = null;
+    ticket = null;
+    addresses.clear();
     for (Address address : key.addresses) {
       if (address.usable()) {
         addresses.add(address);

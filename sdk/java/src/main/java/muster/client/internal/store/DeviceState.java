@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 import muster.client.Code;
 import muster.client.internal.Faults;
 import muster.client.internal.wire.Bytes;
@@ -73,7 +74,7 @@ public final class DeviceState {
     }
 
     /** A revision ends the grant. It is stored as a lost seat without a proof, which earlier versions read too. */
-    void revoke() {
+    public void revoke() {
       if (grant.length > 0) {
         grant = Bytes.NONE;
         proof = Bytes.NONE;
@@ -129,6 +130,20 @@ public final class DeviceState {
     licenses.add(new License(use, grant, proof, item));
     if (licenses.size() > LICENSES_MAX) {
       licenses.remove(0);
+    }
+  }
+
+  /** Gives the waiting usage of a license the numbers that its item and its modules have on another server. */
+  public void moveUsage(License from, long item, IntUnaryOperator module) {
+    if (!licenses.contains(from)) {
+      return;
+    }
+    lines.replaceAll(l -> l.item == from.item ? new Line(item, l.slot, module.applyAsInt(l.module), l.count) : l);
+    for (Change change : queue) {
+      if (change.type == Request.REPORT && change.item == from.item) {
+        change.item = item;
+        change.lines.replaceAll(l -> new Line(item, l.slot, module.applyAsInt(l.module), l.count));
+      }
     }
   }
 

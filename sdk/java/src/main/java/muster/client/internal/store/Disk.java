@@ -48,7 +48,11 @@ final class Disk {
 
   /** Replaces a file in one step. */
   static void replace(Path path, byte[] content) throws IOException {
-    Path beside = path.resolveSibling("new-" + path.getFileName());
+    replace(path, path.resolveSibling("new-" + path.getFileName()), content);
+  }
+
+  /** The same, by way of a given file beside it. */
+  static void replace(Path path, Path beside, byte[] content) throws IOException {
     try {
       try (FileOutputStream out = new FileOutputStream(beside.toFile())) {
         out.write(content);

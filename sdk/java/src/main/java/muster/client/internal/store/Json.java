@@ -11,10 +11,10 @@ import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Malformed;
 
 /**
- * A value in a file of the native SDKs: JSON as Go writes it, without blanks and fractions. A field that is left out
- * reads as 0, false or empty, as in Go.
+ * A value in a file of the native SDKs, or in an answer of the portal. A field that is left out reads as 0, false or
+ * empty, as in Go.
  */
-final class Json {
+public final class Json {
   private static final Json NULL = new Json();
   private static final int DEPTH_MAX = 16;
 
@@ -24,12 +24,28 @@ final class Json {
 
   private Json() {}
 
-  static Json parse(String source) {
+  public static Json parse(String source) {
     try {
       return new Parser(source).value(0);
     } catch (IndexOutOfBoundsException | NumberFormatException e) {
       throw new Malformed("it is no JSON");
     }
+  }
+
+  /** A text as a JSON string, with the escapes of Go: the names of shared files are made from it. */
+  public static String quote(String text) {
+    StringBuilder json = new StringBuilder("\"");
+    for (char c : text.toCharArray()) {
+      int brief = "\"\\\b\f\n\r\t".indexOf(c);
+      if (brief >= 0) {
+        json.append('\\').append("\"\\bfnrt".charAt(brief));
+      } else if (c < ' ' || "<>&".indexOf(c) >= 0 || c == 0x2028 || c == 0x2029) {
+        json.append(String.format("\\u%04x", (int) c));
+      } else {
+        json.append(c);
+      }
+    }
+    return json.append('"').toString();
   }
 
   Json get(String name) {
@@ -48,7 +64,7 @@ final class Json {
     return texts;
   }
 
-  String text(String name) {
+  public String text(String name) {
     return get(name).text;
   }
 
@@ -73,7 +89,15 @@ final class Json {
       this.source = source;
     }
 
+    /** Skips blanks, and then a character if it is there. */
     private boolean skip(char c) {
+      while (source.charAt(at) <= ' ') {
+        at++;
+      }
+      return take(c);
+    }
+
+    private boolean take(char c) {
       boolean there = source.charAt(at) == c;
       at += there ? 1 : 0;
       return there;
@@ -100,7 +124,7 @@ final class Json {
 
     private String word() {
       int from = at;
-      while (Character.isLetterOrDigit(source.charAt(at))) {
+      while (Character.isLetterOrDigit(source.charAt(at)) || "+-.".indexOf(source.charAt(at)) >= 0) {
         at++;
       }
       Malformed.unless(at > from, "it is no JSON");
@@ -109,10 +133,10 @@ final class Json {
 
     private String string() {
       StringBuilder text = new StringBuilder();
-      while (!skip('"')) {
-        if (!skip('\\')) {
+      while (!take('"')) {
+        if (!take('\\')) {
           text.append(source.charAt(at++));
-        } else if (skip('u')) {
+        } else if (take('u')) {
           text.append((char) Integer.parseInt(source.substring(at, at + 4), 16));
           at += 4;
         } else {

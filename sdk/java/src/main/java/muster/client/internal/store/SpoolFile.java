@@ -28,7 +28,11 @@ final class SpoolFile {
   }
 
   static void write(Path path, String kind, String json) throws IOException {
-    Disk.replace(path, sealed(Bytes.utf8(head(kind) + json + "\n")));
+    Disk.replace(path, encode(kind, json));
+  }
+
+  static byte[] encode(String kind, String json) {
+    return sealed(Bytes.utf8(head(kind) + json + "\n"));
   }
 
   private static String head(String kind) {

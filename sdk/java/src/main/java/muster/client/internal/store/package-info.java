@@ -4,6 +4,7 @@
  * <pre>
  * device             the client UUID and digests of the machine's facts, shared with the native SDKs
  * hard-bound         the hard-bound client UUID in use, where the machine has several; shared too
+ * activation-…       an activation code with its license key; shared too, and beside a default directory
  * 1/ … 28/           folders of the native SDKs, which earlier versions of this SDK used too
  * java/lock          held while the device file is written, or files are written back, see Restorer
  * java/0123abcd…/    the state for one client UUID and one license server, or for its device licenses

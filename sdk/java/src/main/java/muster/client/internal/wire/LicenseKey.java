@@ -3,7 +3,9 @@ package muster.client.internal.wire;
 import java.util.ArrayList;
 import java.util.List;
 import muster.client.Code;
+import muster.client.MusterException;
 import muster.client.internal.Faults;
+import muster.client.internal.Sentences;
 
 /** The string that an operator gives (docs/internals/PROTOCOL.md, section 3). It holds a password: never log it. */
 public final class LicenseKey {
@@ -71,6 +73,10 @@ public final class LicenseKey {
       }
       return new LicenseKey(new Reader(Word.bodyIn(text, Word.KEY)));
     } catch (Malformed e) {
+      if (ActivationCode.find(text) != null) {
+        throw new MusterException(Code.BAD_LICENSE_KEY, Sentences.CODE_NEEDS_PORTAL,
+            "start the client in one call, with the option portal", "");
+      }
       throw Faults.of(Code.BAD_LICENSE_KEY, "the license key can't be read: " + e.getMessage());
     }
   }

@@ -50,6 +50,11 @@ public final class Proof {
   /** The item's terms are those of version 1, although the license has more. */
   boolean lacksTerms;
 
+  /** Whether two encoded proofs are of one server. It verifies nothing. */
+  public static boolean sameServer(byte[] one, byte[] other) {
+    return Arrays.equals(Arrays.copyOf(one, IDENTITY_BYTES), Arrays.copyOf(other, IDENTITY_BYTES));
+  }
+
   /** Verifies a proof. It throws {@link Malformed}, or says that the vendor's key is another one. */
   public Proof(byte[] bytes, VendorKeys vendor) {
     Reader in = new Reader(bytes);

@@ -1,6 +1,8 @@
 package muster.client.internal.wire;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -49,8 +51,7 @@ final class Word {
   static Word find(String pasted) {
     Malformed.unless(pasted.length() <= CHARACTERS_MAX, "the text is longer than 256 KiB");
     Word one = null;
-    String text = pasted;
-    for (int reading = 0; reading <= SCANNERS_MAX; reading++) {
+    for (String text : readings(pasted)) {
       String letters = letters(text);
       for (Matcher head = HEAD.matcher(letters); head.find(); ) {
         byte[] body = checkedStart(letters, head.end());
@@ -59,9 +60,17 @@ final class Word {
           one = new Word(head.group(), body);
         }
       }
-      text = unescape(text);
     }
     return one;
+  }
+
+  /** A text as it is, and without each further layer of escapes. */
+  static List<String> readings(String pasted) {
+    List<String> readings = new ArrayList<>();
+    for (String text = pasted; readings.size() <= SCANNERS_MAX && !readings.contains(text); text = unescape(text)) {
+      readings.add(text);
+    }
+    return readings;
   }
 
   static String letters(String text) {

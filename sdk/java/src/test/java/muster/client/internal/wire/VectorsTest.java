@@ -196,6 +196,15 @@ class VectorsTest {
   }
 
   @Test
+  void activationCodeInPastedTexts() throws Exception {
+    JsonObject v = vectors("activation_code").getAsJsonObject();
+    v.getAsJsonObject("with_code").entrySet().forEach(
+        form -> assertEquals(text(v, "code"), ActivationCode.find(form.getValue().getAsString()), form.getKey()));
+    v.getAsJsonObject("refused").entrySet().forEach(
+        form -> assertEquals(null, ActivationCode.find(form.getValue().getAsString()), form.getKey()));
+  }
+
+  @Test
   void deviceLicense() throws Exception {
     JsonElement v = vectors("terms_license");
     byte[] uuid = bytes(v, "client_uuid");

@@ -1,0 +1,222 @@
+package muster.client.internal;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import muster.client.Code;
+import muster.client.MusterException;
+import muster.client.Platform;
+import muster.client.internal.net.Call;
+import muster.client.internal.store.Purchase;
+import muster.client.internal.wire.ActivationCode;
+
+/**
+ * A license on a server of the vendor [HOST-4]. Its key comes from the portal. When a call to the host fails, the
+ * portal is asked again: it has a new key, or a sentence for the buyer.
+ */
+public final class Hosted {
+  /** These come from a host that serves the license. */
+  private static final Set<Code> SERVED = EnumSet.of(Code.LIMIT_EXCEEDED, Code.MORE_THAN_QUOTA, Code.UPDATES_ENDED,
+      Code.CLONE, Code.SEAT_FREED, Code.CLIENT_BLOCKED, Code.BORROW_NOT_LICENSED, Code.BORROW_TOO_LONG,
+      Code.BORROW_FORBIDDEN);
+
+  private final Portal portal;
+  private final Path file;
+  private volatile Purchase purchase;
+  /** The file has this code. */
+  private volatile boolean kept;
+  /** When the portal was asked since the last grant, by the server's clock. The key is the host's refusal. */
+  private final Map<Code, Long> asked = new ConcurrentHashMap<>();
+  /** Since the last grant: the portal's refusal, and why the host gives no grant in the buyer's words. */
+  private volatile MusterException verdict;
+  private volatile MusterException refusal;
+  private volatile boolean calling;
+  private volatile boolean closing;
+
+  private Hosted(Portal portal, Path file, Purchase purchase, boolean kept) {
+    this.portal = portal;
+    this.file = file;
+    this.purchase = purchase;
+    this.kept = kept;
+  }
+
+  /**
+   * The license of the code in a text, or of the kept code if the text is empty. Null if the text is a license key or a
+   * device license, or has a new code and there is no call to ask with.
+   *
+   * @param directory the application's; null for the default
+   */
+  public static Hosted find(String text, String address, String product, Path directory, Platform platform, Call call) {
+    Portal portal = new Portal(address, platform);
+    String code = ActivationCode.find(text);
+    if (code == null && ActivationCode.isKey(text)) {
+      return null;
+    } else if (code == null && !text.trim().isEmpty()) {
+      throw new MusterException(Code.BAD_CODE, Sentences.CODE_MISTYPED,
+          String.format(Sentences.CODE_MISTYPED_REMEDY, portal.address), "");
+    }
+    Path file = Purchase.fileIn(directory == null ? Setup.defaultParent(platform) : directory, product, portal.address);
+    Purchase stored = Purchase.read(file);
+    if (stored != null && (code == null || code.equals(stored.code))) {
+      return new Hosted(portal, file, stored, true);
+    } else if (code == null) {
+      throw new MusterException(Code.BAD_CODE, Sentences.CODE_MISSING, Sentences.CODE_MISSING_REMEDY, "");
+    }
+    return call == null ? null : new Hosted(portal, file, fetch(portal, call, code), false);
+  }
+
+  private static Purchase fetch(Portal portal, Call call, String code) {
+    Portal.Reply reply = portal.ask(call, call.remaining(), code);
+    if (reply.error != null) {
+      throw reply.error;
+    }
+    return reply.purchase;
+  }
+
+  public String licenseKey() {
+    return purchase.licenseKey;
+  }
+
+  /**
+   * Keeps a code that was entered, unless the host has refused it, as one of another product. The code of a full
+   * license is kept: the buyer frees a device, and starts again.
+   */
+  public synchronized void keepNew(Consumer<MusterException> problems) {
+    MusterException refused = refusal;
+    if (!kept && (refused == null || refused.code() == Code.LIMIT_EXCEEDED)) {
+      kept = true;
+      write(problems);
+    }
+  }
+
+  /** A code that another process has kept since stays in the file. */
+  private synchronized void update(Purchase next, Consumer<MusterException> problems) {
+    purchase = next;
+    Purchase there = Purchase.read(file);
+    if (kept && (there == null || there.code.equals(next.code))) {
+      write(problems);
+    }
+  }
+
+  private void write(Consumer<MusterException> problems) {
+    try {
+      purchase.write(file);
+    } catch (IOException e) { // work goes on without the file
+      problems.accept(Faults.of(Code.DISK_FAILED, "the activation code can't be kept in " + file, e));
+    }
+  }
+
+  Buyer buyer() {
+    return new Buyer(purchase.page, refusal, calling);
+  }
+
+  /** Forgets what was refused before a new grant. */
+  void granted() {
+    verdict = null;
+    refusal = null;
+    asked.clear();
+  }
+
+  /** The portal is not asked any more: the program ends. */
+  void prepareClose() {
+    closing = true;
+  }
+
+  boolean closing() {
+    return closing;
+  }
+
+  /** Runs work with the host. If that fails, it asks the portal, and runs the work again with a new key. */
+  void contact(Session session, Call call, Runnable work) {
+    boolean shortened = call.triesAgain() && mayAsk(Code.UNREACHABLE, session.standing());
+    calling = true;
+    try {
+      MusterException failure = attempt(shortened ? () -> call.briefly(work) : work);
+      if (failure != null && (askPortal(session, call, failure) || shortened && Faults.isAway(failure))) {
+        failure = attempt(work);
+      }
+      if (failure != null) {
+        throw judge(session, failure);
+      }
+    } finally {
+      calling = false;
+    }
+  }
+
+  private static MusterException attempt(Runnable work) {
+    try {
+      work.run();
+      return null;
+    } catch (MusterException e) {
+      return e;
+    }
+  }
+
+  private static boolean isRefusal(MusterException error) {
+    return error.number() > Code.NOT_SERVING.number;
+  }
+
+  private static boolean portalMayHelp(MusterException error) {
+    Code code = error.code();
+    return code == Code.UNREACHABLE || code == Code.NOT_SERVING || isRefusal(error) && !SERVED.contains(code);
+  }
+
+  /** The long pause is kept on disk, since it also holds for programs that start often. */
+  private boolean mayAsk(Code after, Standing standing) {
+    long since = Math.abs(System.currentTimeMillis() - purchase.asked * 1000);
+    boolean idle = standing.borrows() || standing.valid() && since < Timing.PORTAL_IDLE_MILLIS;
+    Long last = asked.get(after);
+    return !closing && !(after == Code.UNREACHABLE && idle)
+        && (last == null || Math.abs(standing.now - last) >= Timing.RETRY_MAX_MILLIS);
+  }
+
+  /** Takes over what the portal says of the code, and returns whether the host is worth another try. */
+  private boolean askPortal(Session session, Call call, MusterException failure) {
+    Code after = isRefusal(failure) ? failure.code() : Code.UNREACHABLE;
+    if (!portalMayHelp(failure) || call.remaining() == 0 || !mayAsk(after, session.standing())) {
+      return false;
+    }
+    asked.put(after, session.standing().now);
+    if (after == Code.UNREACHABLE) {
+      update(purchase.askedAt(System.currentTimeMillis() / 1000), session.problems);
+    }
+    Portal.Reply reply = portal.ask(call, Math.min(Timing.CALL_TIMEOUT_MILLIS, call.remaining()) / 2, purchase.code);
+    verdict = reply.isSilent() ? verdict : reply.error;
+    if (reply.purchase == null || reply.purchase.licenseKey.equals(purchase.licenseKey)) {
+      return false;
+    }
+    session.rekey(reply.purchase.licenseKey);
+    update(purchase.updatedBy(reply.purchase), session.problems);
+    return true;
+  }
+
+  /** Words a failure for the buyer, and ends the grant after a refund or a suspension. */
+  private MusterException judge(Session session, MusterException failure) {
+    MusterException ofPortal = portalMayHelp(failure) ? verdict : null;
+    if (ofPortal == null && !isRefusal(failure)) {
+      return failure;
+    }
+    MusterException words = ofPortal == null ? session.forBuyer(failure)
+        : new MusterException(ofPortal.number(), ofPortal.text(), ofPortal.remedy(), failure.item());
+    if (portalMayHelp(failure) || failure.code() != Code.SEAT_FREED && !session.standing().valid()) {
+      refusal = words;
+    }
+    if (endsGrant(failure, ofPortal == null ? Code.OK : ofPortal.code())) {
+      session.endGrant();
+    }
+    return words;
+  }
+
+  /**
+   * That needs a refusal of the host, since the portal's answer is not signed. The host's 113 alone is not enough: a
+   * restored host says so too, and a revocation ends the grant by itself.
+   */
+  private static boolean endsGrant(MusterException ofHost, Code ofPortal) {
+    boolean withdrawn = ofPortal == Code.INVALID_ITEM || ofPortal == Code.PROJECT_DISABLED;
+    return ofHost.code() == Code.PROJECT_DISABLED || isRefusal(ofHost) && withdrawn;
+  }
+}
