@@ -16,6 +16,7 @@ import { MusterError } from "./errors.js";
 import { parseLicenseKey } from "./licensekey.js";
 import { inTurn, MemoryStore, type Platform, type Store } from "./platform.js";
 import { lockBoard } from "./presence.js";
+import type { Shelf } from "./purchase.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 import { newState, type State, unsent } from "./state.js";
 
@@ -42,7 +43,18 @@ export function start(
   product: string,
   { user, ...options }: StartOptions = {},
 ): Promise<Client> {
-  return startWith((common) => open({ ...common, user }), licenseKey, vendorKey, product, options);
+  return startWith((common) => open({ ...common, user }), shelf, licenseKey, vendorKey, product, options);
+}
+
+/** Texts are kept among the states. Their names have no owner, so nothing takes them for one. */
+const shelf: Shelf = {
+  getItem: (name) => withStates((states) => states.get(name)),
+  setItem: (name, text) => withStates((states) => states.put(text, name)),
+};
+
+async function withStates<T>(ask: (states: IDBObjectStore) => IDBRequest<T>): Promise<T> {
+  const database = await openDatabase();
+  return result(ask(database.transaction(STATES, "readwrite").objectStore(STATES))).finally(() => database.close());
 }
 
 /** A browser does not tell a page why a request has failed. */
@@ -69,8 +81,11 @@ export const check = (
 /** Stands for the servers in the state of device licenses. */
 const NO_SERVERS = ["device-license"];
 
-const serversOf = (licenseKey: string): string[] =>
-  parseLicenseKey(licenseKey).addresses.map(({ handshakeKey }) => hex(handshakeKey).slice(0, 16));
+/** A hosted license keeps its state when it moves to another host, so its project counts as a server. */
+function serversOf({ licenseKey, hosted }: Options): string[] {
+  const { addresses, project } = parseLicenseKey(licenseKey);
+  return [...addresses.map(({ handshakeKey }) => hex(handshakeKey).slice(0, 16)), ...(hosted ? [`hosted-${project}`] : [])];
+}
 
 function storeOf(servers: string[], product: string, user?: string, named?: Bytes): Promise<SharedStore> {
   const uuid = user ? (sha256(utf8(`muster user v1\0${user}`)).slice(0, 16) as Bytes) : random(16);
@@ -93,7 +108,7 @@ export async function deviceCode(product: string, { user }: Pick<Options, "user"
 export async function open(options: Options): Promise<Client> {
   const { licenseKey, use, user } = options;
   const named = namedDevice(licenseKey);
-  const servers = named ? NO_SERVERS : serversOf(licenseKey);
+  const servers = named ? NO_SERVERS : serversOf(options);
   const store = await storeOf(servers, use.product, user, user ? undefined : named);
   const page = { ...platform(store), board: lockBoard(), sharedUuid: Boolean(user) };
   const client = await Client.start(options, page).catch(async (error) => {
@@ -137,7 +152,7 @@ async function sendFrom(database: IDBDatabase, options: Options, servers: string
   const of = (name: string) => name === options.use.product || name.replace(/ [0-9a-f]{32}$/, "") === options.use.product;
   const left = (await statesOf(database, servers)).filter(({ name, owner, state }) => name !== own && of(owner) && unsent(state) > 0);
   for (const { name, state } of left) {
-    const other = await Client.start({ ...options, onChange: undefined, onProblem: undefined },
+    const other = await Client.start({ ...options, onChange: undefined, onProblem: undefined, hosted: undefined },
       platform(new PageStore(await openDatabase(), name, state.uuid)));
     await other.close();
   }

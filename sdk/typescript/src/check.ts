@@ -12,12 +12,15 @@ import { parseVendorKeys, verifyProof } from "./grant.js";
 import { type Address, type LicenseKey, parseLicenseKey } from "./licensekey.js";
 import { Link, NotServing } from "./link.js";
 import { encodeProbe, type Use } from "./messages.js";
+import { findHosted, type Shelf } from "./purchase.js";
 import { CALL_TIMEOUT_MS } from "./timing.js";
 
 /** What the application asks for. What is left out fits any license. */
 export interface CheckOptions extends CallOptions, Partial<Use> {
   /** If it is given, it has to be the one that signed the license. */
   vendorKey?: string | string[];
+  /** As for `start`: the license key may then be a text with an activation code. */
+  portal?: string;
   /** Milliseconds for the whole check; the default is 10,000. */
   timeout?: number;
   /** Posts to the server in the place of the platform's own. */
@@ -33,12 +36,14 @@ export interface Way {
 }
 
 const [LIMIT_EXCEEDED, MORE_THAN_QUOTA] = [120, 130];
+const NO_SHELF: Shelf = { getItem: () => undefined, setItem: () => undefined };
 
 /** Tests all addresses at once, so that a silent one takes no time from the others. */
 export async function checkBy(way: Way, open: Opener, licenseKey: string, options: CheckOptions): Promise<Diagnosis> {
   if (isDeviceLicense(licenseKey)) return checkLicense(open, licenseKey, options);
   releaseDay(options);
-  const key = parseLicenseKey(licenseKey);
+  const hosted = await findHosted(licenseKey ?? "", "", NO_SHELF, options);
+  const key = parseLicenseKey(hosted?.purchase.licenseKey ?? licenseKey);
   const addresses = [...key.addresses.filter((a) => !a.standby), ...key.addresses.filter((a) => a.standby)];
   return diagnose(await Promise.all(addresses.map((address) => new AddressCheck(way, key, address, options).run())));
 }

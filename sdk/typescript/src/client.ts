@@ -2,6 +2,7 @@
 
 import { type CallOptions, throwIfAborted, unlessAborted } from "./abort.js";
 import { Adder } from "./adder.js";
+import { withPage } from "./buyer.js";
 import { hex, utf8 } from "./bytes.js";
 import { ServerClock, SLOT_MS } from "./clock.js";
 import { Counter, type Uses } from "./counter.js";
@@ -12,6 +13,7 @@ import { closed, MusterError } from "./errors.js";
 import { callSafely, type EventKind, Events, type Listener, type Situation } from "./events.js";
 import { type Grant, parseVendorKeys } from "./grant.js";
 import type { Holder } from "./holder.js";
+import type { Hosted } from "./hosted.js";
 import { parseLicenseKey } from "./licensekey.js";
 import { Link } from "./link.js";
 import type { Use } from "./messages.js";
@@ -45,6 +47,8 @@ export interface Options {
   onProblem?: (problem: MusterError) => void;
   /** Posts to the server in the place of the platform's own. */
   fetch?: typeof fetch;
+  /** For the SDK itself: `start` has got the license key for an activation code. */
+  hosted?: Hosted;
 }
 
 const PAUSE_MS = 300; // without a further use, before usage gets its number
@@ -83,7 +87,7 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
   if (isDeviceLicense(licenseKey)) return new Standalone(setup(), parseDeviceLicense(licenseKey));
   const listen = () => clock.listen();
   const link = new Link({ licenseKey: parseLicenseKey(licenseKey), uuid: state.uuid, listen, fetch });
-  return new Device(setup(), link, labelOf(options));
+  return new Device(setup(), link, labelOf(options), options.hosted);
 }
 
 export const keptForNextRun = (): MusterError =>
@@ -109,7 +113,7 @@ export class Client {
   readonly #leaving = new AbortController();
   readonly #schedule = new Schedule(() => this.now, () => void this.#work());
   readonly #queue = new SeatQueue({
-    contact: (work, signal) => this.#contact(work, signal),
+    contact: (work, signal, brief) => this.#contact(work, signal, brief),
     valid: () => this.valid,
     moved: () => this.#onChange(),
     closing: this.#leaving.signal,
@@ -215,7 +219,10 @@ export class Client {
   async #waitForSeat(options: CheckInOptions): Promise<Grant> {
     timeToWait(options); // throws if it is none
     this.#wanted ||= !options.signal?.aborted;
-    return this.#queue.wait(options);
+    const page = this.#served?.hosted?.page;
+    return this.#queue.wait(options).catch((error: MusterError) => {
+      throw page && isNoRoom(error) ? withPage(page, error.code, error.what, error.item) : error;
+    });
   }
 
   /** Under a device license, a check-in only says whether the license holds. */
@@ -326,7 +333,12 @@ export class Client {
   /** Sends what is counted, also by adders. It happens by itself once a slot of three minutes. */
   async send({ signal }: CallOptions = {}): Promise<void> {
     if (this.#adders.size > 0) await this.#flush();
-    if (this.#served) await this.#contact((device) => device.settle(), signal);
+    const send = async (device: Device) => {
+      const { grant } = device;
+      await device.settle();
+      if (device.hosted && grant && device.license.revoked) await device.checkIn(); // its refusal tells a refund from a move
+    };
+    if (this.#served) await this.#contact(send, signal);
   }
 
   /**
@@ -426,14 +438,20 @@ export class Client {
     for (const subscriber of this.#subscribers) callSafely(subscriber);
   }
 
-  /** Has one contact at a time, tells what comes of it, and plans the next. An abort is no problem. */
-  async #contact<T>(work: (device: Device) => Promise<T>, signal?: AbortSignal): Promise<T> {
+  /**
+   * Has one contact at a time, tells what comes of it, and plans the next. An abort is no problem. `brief` says that the
+   * work asks each server once.
+   */
+  async #contact<T>(work: (device: Device) => Promise<T>, signal?: AbortSignal, brief = false): Promise<T> {
     if (this.#closed) throw closed();
     const device = this.#served as Device; // a client with a device license makes no contact
     const { grant } = this; // a refusal may take it away
     this.#events.look(); // after a suspend, the end of the grant is the first event
+    const plain = () => work(device);
+    const asking = { signal, closing: this.#leaving.signal, patient: !brief };
+    const talk = () => device.hosted?.contact(device, plain, asking) ?? plain();
     try {
-      const result = await unlessAborted<T>(signal, this.#turn, () => device.link.until(signal, () => work(device)));
+      const result = await unlessAborted<T>(signal, this.#turn, () => device.link.until(signal, talk));
       [this.#problem, this.#failures] = [undefined, 0];
       return result;
     } catch (error) {
@@ -451,7 +469,7 @@ export class Client {
 
   #nextPause(): number {
     const lasts = (this.grant?.activeUntil.getTime() ?? 0) - this.now;
-    const refused = typeof this.#problem?.code === "number";
+    const refused = typeof this.#problem?.code === "number" || this.#problem?.code === "bad-code";
     if (refused) return Math.min(longPause(), lasts > 0 ? lasts + 1000 * Math.random() : Infinity);
     if (this.#failures > 0) return retryPause(this.#failures);
     const renewAt = this.#wanted && this.#served && !this.#queue.waits ? this.#served.renewAt : Infinity;
@@ -470,7 +488,8 @@ export class Client {
       else if (this.#wanted && !waits && device.stale) await device.refresh();
     };
     const once = (device: Device) => device.link.once(() => work(device), waits ? BRIEF_MS : undefined);
-    await this.#contact(this.#onProblem || waits ? once : work, signal).catch((error: unknown) => {
+    const brief = this.#onProblem !== undefined || waits;
+    await this.#contact(brief ? once : work, signal, brief).catch((error: unknown) => {
       this.#report(error);
       if (isNoRoom(error) && this.#wanted && !this.#closed) void this.#queueAgain();
     });

@@ -7,6 +7,7 @@ import { DAY_MS, nextStart } from "./days.js";
 import { MusterError, refusal } from "./errors.js";
 import { type Grant, peek, proofName, verifyGrant } from "./grant.js";
 import { Holder, type Setup } from "./holder.js";
+import type { Hosted } from "./hosted.js";
 import { type Link, serverClock } from "./link.js";
 import { machineToBind } from "./machine.js";
 import {
@@ -22,6 +23,7 @@ import { LOAN_RENEWAL_MS, PERIOD_SPREAD_MS, REFRESH_MS } from "./timing.js";
 
 const VAIN_MAX = 8; // answers in a row that settle no change
 const WRONG_PASSWORD = 102;
+const IDENTITY_BYTES = 97; // of the server, at the start of a proof
 
 const BORROW_NOT_LICENSED = 126;
 const BORROW_TRIES = 3;
@@ -58,7 +60,7 @@ export class Device extends Holder {
   #labelSent = false; // by this program
   #shownOn = 0; // the connection that has seen the position of the server's ledger
 
-  constructor(setup: Setup, readonly link: Link, readonly label: string) {
+  constructor(setup: Setup, readonly link: Link, readonly label: string, readonly hosted?: Hosted) {
     super(setup);
     this.#presence = new Presence(setup.state.uuid, setup.board);
     this.#sharedUuid = setup.sharedUuid === true;
@@ -77,7 +79,20 @@ export class Device extends Holder {
 
   get loss(): Loss {
     const { lost, revoked } = this.license;
-    return { seatLost: lost, revoked, taken: this.#taken, noRoom: this.#noRoom, quotaFull: this.#quotaFull };
+    return {
+      seatLost: lost, revoked, taken: this.#taken, noRoom: this.#noRoom, quotaFull: this.#quotaFull,
+      buyer: this.hosted,
+    };
+  }
+
+  /** Whether it has a grant whose time is not over. */
+  get active(): boolean {
+    return this.clock.now() < (this.grant?.activeUntil.getTime() ?? 0);
+  }
+
+  /** Whether it knows what its license counts. */
+  get knowsWay(): boolean {
+    return Boolean(this.#lastGrant ?? this.use.chargeWay);
   }
 
   get item(): number {
@@ -126,6 +141,7 @@ export class Device extends Holder {
     // Terms are missing from a stored grant that an earlier version of the SDK has asked for.
     const why = fault?.code === "not-genuine" ? new MusterError("no-license", fault.what, fault.remedy) : fault;
     if (grant) this.findParts(grant);
+    if (grant) this.hosted?.granted();
     if (grant) [this.#lastGrant, this.#noRoom] = [grant, undefined];
     this.#taken = this.grant !== undefined && license.grant.length === 0 && !license.lost && !this.#releasing;
     [this.grant, this.fault, this.#verified] = [grant, why, license.grant];
@@ -161,6 +177,7 @@ export class Device extends Holder {
           stream.keepCredit(s, found.license.item, found.credit);
           stream.keepRemaining(s, found.license.item, found.remaining);
           const own = this.#asks(change); // else it was for another page's needs
+          if (own && this.hosted) this.#follow(s, found.license, found.verified);
           if (own && !seat.releases(s, found.license.item)) stream.keepLicense(s, found.license);
         }
         if (answer.kind === "refused" && answer.labelMark) { // the next check-in sends the label if the server has another one
@@ -183,6 +200,20 @@ export class Device extends Holder {
     return result;
   }
 
+  /** A hosted license may have moved to another host. That one gets the usage that waits [HOST-4]. */
+  #follow(s: stream.State, { proof, item }: License, { modules }: Grant): void {
+    const former = stream.licenseOf(s, this.#of);
+    const server = (of: Bytes) => of.subarray(0, IDENTITY_BYTES);
+    if (former.of !== this.#of || equal(server(former.proof), server(proof))) return;
+    const ordinals = Object.entries(this.#lastGrant?.modules ?? {}).map(([name, old]) => [old, modules[name]] as const);
+    seat.moveUsage(s, former.item, item, new Map(ordinals));
+  }
+
+  /** Ends the grant, also for the next run. The background work goes on asking for one. */
+  async endGrant(): Promise<void> {
+    if (this.grant) await this.update((s) => seat.end(s, this.#of));
+  }
+
   /** A revision comes once for the whole stream, so reports bring it only while no other application checks in. */
   #noteReport(item: number): void {
     const [newest] = this.state.licenses?.slice(-1) ?? [];
@@ -197,8 +228,8 @@ export class Device extends Holder {
   }
 
   /**
-   * Asks for a revision [SOLD-4]. The grant is still valid, so a failure is no problem. It pings first: a check-in
-   * without an answer would wait in the state.
+   * Asks for a revision [SOLD-4]. The grant is still valid, so a failure is no problem, unless the license is hosted:
+   * then the portal has to be asked. It pings first: a check-in without an answer would wait in the state.
    */
   async refresh(): Promise<void> {
     const ask = async () => {
@@ -206,7 +237,7 @@ export class Device extends Holder {
       [this.#refreshed, this.#revisionAsked] = [this.clock.now(), seat.revisionOf(this.state, this.item)];
       await this.checkIn();
     };
-    await this.link.once(ask, REVISION_WAIT_MS).catch(() => undefined);
+    await this.link.once(ask, REVISION_WAIT_MS).catch((error: unknown) => this.hosted && Promise.reject(error));
   }
 
   #asks = ({ body }: stream.Change): boolean => body.kind === "check-in" && stream.sameUse(body.use, this.use);

@@ -7,6 +7,7 @@ import { NEXT_PERIOD, TEXTS, UNKNOWN } from "./texts.js";
 export type Code =
   | number
   | "license-key" // the license key can't be read, or names no address that a page can reach
+  | "bad-code" // the activation code is missing, mistyped or unknown, or for no hosted license: ask the user for it
   | "unreachable" // no server answered: work goes on while the grant is valid
   | "busy" // the server asks to come back later
   | "not-genuine" // the server's grant does not prove to come from the vendor

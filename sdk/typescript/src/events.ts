@@ -1,7 +1,8 @@
 /** The events of a client. Each comes when its condition begins, by the device's own clock. */
 
+import { withPage } from "./buyer.js";
 import { type Bytes, equal } from "./bytes.js";
-import { creditUsed, grantOver, lastDay, noGrant, type Standing } from "./reason.js";
+import { buyerReason, creditUsed, grantOver, lastDay, noGrant, type Standing } from "./reason.js";
 import { IN_GRACE, QUEUED, QUOTA_USED_UP, RENEWED } from "./sentences.js";
 import { later, type Timer } from "./timers.js";
 import { LOOK_MS } from "./timing.js";
@@ -34,21 +35,26 @@ export interface Situation extends Standing {
 
 const KINDS: EventKind[] = ["renewed", "in-grace", "ended", "used-up", "queued"];
 
-function inGrace({ grant, now }: Situation): string | undefined {
+/** Under a hosted license, the text names the buyer's page. */
+const told = (text: string, { buyer }: Situation): string => (buyer ? withPage(buyer.page, 0, text).message : text);
+
+function inGrace(situation: Situation): string | undefined {
+  const { grant, now } = situation;
   const { expires, graceUntil } = grant ?? {};
   if (!expires || !graceUntil || now < expires.getTime() || now >= graceUntil.getTime()) return undefined;
-  return IN_GRACE(lastDay(expires), lastDay(graceUntil));
+  return told(IN_GRACE(lastDay(expires), lastDay(graceUntil)), situation);
 }
 
 function ended(situation: Situation): string | undefined {
   const { grant, now, seatLost, taken } = situation;
-  if (!grant) return seatLost || taken ? noGrant(situation).what : undefined;
-  return now >= grant.activeUntil.getTime() ? grantOver(grant, situation).what : undefined;
+  if (grant ? now < grant.activeUntil.getTime() : !seatLost && !taken) return undefined;
+  const reason = grant ? grantOver(grant, situation) : noGrant(situation);
+  return buyerReason(reason, situation)?.message ?? reason.what;
 }
 
-function usedUp({ grant, left, noRoom, quotaFull, deviceCode }: Situation): string | undefined {
-  if (noRoom) return noRoom.what;
-  if (quotaFull) return QUOTA_USED_UP;
+function usedUp(situation: Situation): string | undefined {
+  const { grant, left, noRoom, quotaFull, deviceCode } = situation;
+  if (noRoom || quotaFull) return told(noRoom?.what ?? QUOTA_USED_UP, situation);
   return grant && left === 0 ? creditUsed(grant, deviceCode).what : undefined;
 }
 
@@ -83,12 +89,13 @@ export class Events {
   look(): boolean {
     if (this.#closed) return false;
     const situation = this.situation();
-    const { position } = situation;
+    const { position, revoked, buyer } = situation;
+    const early = revoked && buyer?.awaitsWords && !this.#holding.has("ended");
     this.#noteGrant(situation);
     this.#plan(situation);
     return [
       this.#note("in-grace", inGrace(situation)),
-      this.#note("ended", ended(situation)),
+      this.#note("ended", early ? undefined : ended(situation)),
       this.#note("used-up", usedUp(situation)),
       this.#note("queued", position > 0 ? QUEUED(position) : undefined, { position }),
     ].includes(true);

@@ -149,7 +149,8 @@ const THREAD = `import("node:worker_threads").then(({ workerData: order }) =>
 function startThread(all: Options[]): Int32Array | undefined {
   if (all.length === 0) return undefined;
   try {
-    const clients = all.map(({ dir, licenseKey, vendorKey, use, label }) => ({ dir, licenseKey, vendorKey, use, label }));
+    const clients = all.map(({ dir, licenseKey, hosted, vendorKey, use, label }) =>
+      ({ dir, licenseKey: hosted?.purchase.licenseKey ?? licenseKey, vendorKey, use, label }));
     const flags = new Int32Array(new SharedArrayBuffer(4 * (clients.length + 1)));
     const workerData: Order = { module: threadModule(), clients, flags, stoppedAt: Date.now() };
     new Worker(THREAD, { eval: true, execArgv: [], workerData }).on("error", () => undefined).unref();

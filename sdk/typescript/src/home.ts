@@ -33,7 +33,7 @@ export async function defaultFolder(licenseKey: string, product: string): Promis
 export async function makeDefaultFolder({ organization, project }: Owner, product: string): Promise<string> {
   const hash = createHash("sha256").update(`${product}\0${organization}\0${project}`).digest("hex").slice(0, 16);
   try {
-    const dir = join(stateHome(), "muster", `${product.replace(/[^A-Za-z0-9]+/g, "_").slice(0, 32)}-${hash}-node`);
+    const dir = join(defaultParent(), `${product.replace(/[^A-Za-z0-9]+/g, "_").slice(0, 32)}-${hash}-node`);
     await mkdir(dir, { recursive: true, mode: 0o700 });
     return dir;
   } catch (cause) {
@@ -42,6 +42,9 @@ export async function makeDefaultFolder({ organization, project }: Owner, produc
     throw new MusterError("not-kept", what, remedy, "", { cause });
   }
 }
+
+/** The folder that has the default folders. */
+export const defaultParent = (): string => join(stateHome(), "muster");
 
 /** Where the system's applications keep their state for this user and machine. */
 function stateHome(): string {

@@ -1,7 +1,9 @@
 /** The license key: one word that names project, password and servers (docs/internals/PROTOCOL.md, section 3). */
 
+import { findCode } from "./activationcode.js";
 import { type Bytes, Reader } from "./bytes.js";
 import { MusterError } from "./errors.js";
+import { CODE_NEEDS_PORTAL } from "./sentences.js";
 import { findWord, isNewer, lettersOf } from "./word.js";
 
 export interface Address {
@@ -30,6 +32,7 @@ export function parseLicenseKey(word: string): LicenseKey {
     throw broken("the license key or device license is missing", remedy);
   }
   const found = findWord(word);
+  if (!found && findCode(word)) throw broken(CODE_NEEDS_PORTAL, "call start with the option portal");
   if (!found && isNewer(word)) throw broken("the license key is of a later version", "update the application");
   if (found ? found.alone : !lettersOf(word).includes("muster1")) throw broken("this is no license key");
   try {

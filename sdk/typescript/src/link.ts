@@ -49,7 +49,7 @@ export interface LinkOptions {
 
 export class Link {
   readonly #options: LinkOptions;
-  readonly #addresses: Address[];
+  #addresses: Address[] = [];
   readonly #fetch: typeof fetch;
   #at = 0; // who answered last
   #connected: Address | undefined; // who answered last, and has not failed since
@@ -68,11 +68,17 @@ export class Link {
   constructor(options: LinkOptions) {
     this.#options = options;
     this.#fetch = options.fetch ?? ((...request) => fetch(...request));
-    const reachable = options.licenseKey.addresses.filter((a) => a.transport === "https" || a.transport === "http");
+    this.use(options.licenseKey);
+  }
+
+  /** Goes on with another license key of the same project. */
+  use(licenseKey: LicenseKey): void {
+    const reachable = licenseKey.addresses.filter((a) => a.transport === "https" || a.transport === "http");
     if (reachable.length === 0) {
       throw new MusterError("license-key", "the license key has no https or http address", "ask the operator to add one (muster address set) and for the new key");
     }
     this.#addresses = [...reachable.filter((a) => !a.standby), ...reachable.filter((a) => a.standby)];
+    [this.#options.licenseKey, this.#at, this.#session] = [licenseKey, 0, undefined];
   }
 
   /** Of the license key: an organization alone means its default project. */
@@ -130,12 +136,18 @@ export class Link {
   }
 
   /** Runs work in which each server is asked once. An exchange has so many milliseconds for all of them. */
-  async once<T>(work: () => Promise<T>, timeout = CALL_TIMEOUT_MS): Promise<T> {
-    [this.#asksOnce, this.#timeout] = [true, timeout];
+  once<T>(work: () => Promise<T>, timeout = CALL_TIMEOUT_MS): Promise<T> {
+    return this.limited(work, timeout, true);
+  }
+
+  /** Runs work in which an exchange has so many milliseconds. */
+  async limited<T>(work: () => Promise<T>, timeout: number, asksOnce = false): Promise<T> {
+    const before = [this.#asksOnce, this.#timeout] as const;
+    [this.#asksOnce, this.#timeout] = [asksOnce, timeout];
     try {
       return await work();
     } finally {
-      [this.#asksOnce, this.#timeout] = [false, CALL_TIMEOUT_MS];
+      [this.#asksOnce, this.#timeout] = before;
     }
   }
 

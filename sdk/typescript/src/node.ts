@@ -7,6 +7,7 @@
 import { hostname } from "node:os";
 import { type CheckOptions, checkBy } from "./check.js";
 import { type Client, checkProduct, isLabel, type Options as CommonOptions } from "./client.js";
+import { fileShelf } from "./codefile.js";
 import { deviceCodeOf, namedDevice, NO_PROJECT } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { sendAtExit } from "./exit.js";
@@ -68,7 +69,7 @@ export async function start(
     sendAtExit(client, all, handleSignals);
     return client;
   };
-  return startWith(opener, licenseKey, vendorKey, product, { label, ...options });
+  return startWith(opener, fileShelf(dir), licenseKey, vendorKey, product, { label, ...options });
 }
 
 /**

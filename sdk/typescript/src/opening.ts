@@ -37,7 +37,7 @@ export async function openDevice(options: Options, uuid?: Bytes): Promise<Client
 /** Sends the usage of devices that had the folder before it was deleted. After a failure, the next start tries again. */
 export async function sendFormer(options: Options): Promise<void> {
   if (isDeviceLicense(options.licenseKey)) return;
-  const quiet = { ...options, onChange: undefined, onProblem: undefined };
+  const quiet = { ...options, onChange: undefined, onProblem: undefined, hosted: undefined };
   for (const uuid of await formerDevices(options.dir).catch(() => [])) {
     await openDevice(quiet, uuid).then((client) => client.close()).catch(() => undefined);
   }

@@ -14,7 +14,7 @@ export const BRIEF_MS = 5_000;
 
 /** What the waits need of their client. */
 export interface Owner {
-  contact<T>(work: (device: Device) => Promise<T>, signal?: AbortSignal): Promise<T>;
+  contact<T>(work: (device: Device) => Promise<T>, signal?: AbortSignal, brief?: boolean): Promise<T>;
   valid(): boolean;
   /** The position of the background work has changed. */
   moved(): void;
@@ -79,7 +79,7 @@ export class SeatQueue {
   #requests(signal: AbortSignal | undefined, background = false): Requests {
     const { contact, closing, valid } = this.owner;
     const briefly = <T>(work: (device: Device) => Promise<T>): Promise<T> =>
-      contact((device) => device.link.once(() => work(device), BRIEF_MS), signal);
+      contact((device) => device.link.once(() => work(device), BRIEF_MS), signal, true);
     const queue = (wish: Wish) => (device: Device): Promise<Grant | Queued> =>
       device.checkIn(wish).catch((refusal) => (device.spot ? { ...device.spot, refusal } : Promise.reject(refusal)));
     return {

@@ -13,6 +13,7 @@ import type { Diagnosis } from "./diagnosis.js";
 import { checkGlobals } from "./mobile/globals.js";
 import { type KeyValueStorage, KeyValueStore, notePlace, placeOf } from "./mobile/storage.js";
 import { inTurn } from "./platform.js";
+import type { Shelf } from "./purchase.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 
 export * from "./public.js";
@@ -52,7 +53,11 @@ export async function start(
 ): Promise<Client> {
   const { storage, applicationId, deviceId, bootClock, ...common } = { ...options };
   const opener = (opened: CommonOptions) => open({ ...opened, storage, applicationId, deviceId, bootClock });
-  return startWith(opener, licenseKey, vendorKey, product, common);
+  const shelf: Shelf = {
+    getItem: (name) => storage.getItem(`muster.${name}`),
+    setItem: (name, text) => storage.setItem(`muster.${name}`, text),
+  };
+  return startWith(opener, shelf, licenseKey, vendorKey, product, common);
 }
 
 /** Opens the license state of a product and a project. It does not wait for a server. */

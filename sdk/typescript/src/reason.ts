@@ -1,11 +1,12 @@
 /** Why a client is not valid, and errors worded for the situation of the device. */
 
+import { type Buyer, buyerError, withPage } from "./buyer.js";
 import { LARGER_QUOTA, MusterError, textsOf } from "./errors.js";
 import type { Grant } from "./grant.js";
 import { sameMachine, unreadableFacts } from "./machine.js";
 import { CAUSE_REVOKED, type ChargeWay } from "./messages.js";
 import {
-  CLOCK_WAS_AHEAD, CLOCK_WAS_AHEAD_REMEDY,
+  BUYER_DEVICE_FREED, BUYER_REVOKED, CLOCK_WAS_AHEAD, CLOCK_WAS_AHEAD_REMEDY,
   CREDIT_USED, CREDIT_USED_REMEDY, DEVICE_LICENSE_ENDED, DEVICE_LICENSE_USED_UP, FACTS_UNREADABLE,
   FACTS_UNREADABLE_REMEDY, GRANT_ENDED, GRANT_ENDED_REMEDY, GRANT_TAKEN, LICENSE_ENDED, LICENSE_ENDED_REMEDY, NO_GRANT,
   NO_GRANT_REMEDY, OTHER_MACHINE, OTHER_MACHINE_REMEDY, QUEUED, QUEUED_REMEDY, SEAT_FREED as SEAT_WAS_FREED,
@@ -24,6 +25,8 @@ export interface Loss {
   noRoom?: MusterError;
   /** The answer to the last report said that the quota is used up. */
   quotaFull?: boolean;
+  /** Only under a hosted license. */
+  buyer?: Buyer;
 }
 
 /** What decides whether an application may work. */
@@ -61,8 +64,21 @@ export function noGrant({ seatLost, revoked, taken }: Standing): MusterError {
 const reworded = ({ code, item, cause }: MusterError, what: string, remedy: string): MusterError =>
   new MusterError(code, what, remedy, item, { cause });
 
+/** Rewords why there is no valid grant, for the buyer of a hosted license. Undefined where the usual words serve. */
+export function buyerReason({ code, what, remedy, item }: MusterError, { buyer, seatLost, revoked }: Standing): MusterError | undefined {
+  if (!buyer) return undefined;
+  const { page, refusal } = buyer;
+  const freed = seatLost && !revoked;
+  if (refusal) return buyerError(code, freed ? `${BUYER_DEVICE_FREED}, and ${refusal.what}` : refusal.what, refusal.remedy, item);
+  if (seatLost) return withPage(page, code, freed ? BUYER_DEVICE_FREED : BUYER_REVOKED);
+  return remedy === LICENSE_ENDED_REMEDY ? withPage(page, code, what, item) : undefined;
+}
+
 /** Adds why the server gives no new grant, and the position in its queue. */
-function withRefusal(reason: MusterError, { noRoom, seatLost, revoked, position }: Standing): MusterError {
+function withRefusal(reason: MusterError, standing: Standing): MusterError {
+  const { noRoom, seatLost, revoked, position } = standing;
+  const worded = position === 0 && buyerReason(reason, standing);
+  if (worded) return worded;
   if (revoked) return reason;
   const refused = noRoom && !seatLost ? reworded(reason, `${reason.what}, and ${noRoom.what}`, noRoom.remedy) : reason;
   return position > 0 ? reworded(reason, `${refused.what}; ${QUEUED(position)}`, QUEUED_REMEDY) : refused;
@@ -117,6 +133,7 @@ export const isNoRoom = (error: unknown): boolean => error instanceof MusterErro
 export function explain(error: MusterError, standing: Standing, asked?: ChargeWay): MusterError {
   const { code, what, remedy, item } = error;
   const { grant, now } = standing;
+  if (standing.buyer && (typeof code === "number" || error === standing.buyer.refusal)) return error; // it is worded
   if (code === LIMIT_EXCEEDED) return narrow(error, grant, asked);
   const ended = grant?.item === item && licenseEnd(grant, now);
   if (code === EXPIRED && ended) return reworded(error, ended, LICENSE_ENDED_REMEDY);

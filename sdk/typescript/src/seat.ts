@@ -71,6 +71,19 @@ export function revoke(s: State, item: number): void {
   for (const l of holding(s, item)) Object.assign(l, REVOKED);
 }
 
+/** Ends the grant of an application: its license is suspended or refunded. */
+export function end(s: State, of: string): void {
+  keepLicense(s, { ...licenseOf(s, of), of, ...REVOKED });
+}
+
+/** Gives waiting usage the numbers that its item and its modules have on another server. */
+export function moveUsage(s: State, from: number, to: number, modules: Map<number, number | undefined>): void {
+  const reports = s.changes.flatMap(({ body }) => (body.kind === "report" && body.item === from ? [body] : []));
+  const lines = s.lines.filter((line) => line.item === from);
+  for (const usage of [...lines, ...reports]) usage.item = to;
+  for (const line of [...lines, ...reports.flatMap((report) => report.lines)]) line.module = modules.get(line.module) ?? 0;
+}
+
 /** Ends the grant of an application if the refusal of its check-in names it. */
 export function endOlder(s: State, of: string, ended: EndedGrant[]): void {
   const own = licenseOf(s, of);

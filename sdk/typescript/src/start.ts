@@ -1,14 +1,24 @@
 /** What `start` does on every platform [SDK-9]. */
 
 import { throwIfAborted } from "./abort.js";
+import { hideCode } from "./buyer.js";
 import type { Client, Options } from "./client.js";
 import type { MusterError } from "./errors.js";
 import type { Use } from "./messages.js";
+import { findHosted, type Shelf } from "./purchase.js";
 import { LOG_EVERY_MS } from "./timing.js";
 import { type CheckInOptions, timeToWait } from "./waiting.js";
 
 export interface StartOptions
   extends CheckInOptions, Omit<Use, "product">, Pick<Options, "label" | "onChange" | "fetch"> {
+  /**
+   * The address of your customers' portal, if you host licenses. The license key may then be a text with an activation
+   * code, or empty for the code that was entered last. On the error "bad-code", ask the user for a code.
+   *
+   * Errors and events are then worded for the buyer. They may have the address of his page, which is as secret as the
+   * code: show them, and do not log them.
+   */
+  portal?: string;
   /**
    * Receives the errors that no call throws: those of the background work, and usage that stays stored at the end.
    * The default writes to `console.warn`, each kind at most once an hour.
@@ -19,20 +29,27 @@ export interface StartOptions
 /** Opens a client by a platform's `open`, and gets a grant for it. */
 export async function startWith(
   open: (options: Options) => Promise<Client>,
-  licenseKey: string,
+  shelf: Shelf,
+  text: string,
   vendorKey: string | string[],
   product: string,
-  { label, onChange, fetch, signal, waitForSeat, onPosition, onProblem = warnSeldom(), ...use }: StartOptions,
+  { label, onChange, fetch, portal, signal, waitForSeat, onPosition, onProblem = warnSeldom(), ...use }: StartOptions,
 ): Promise<Client> {
   throwIfAborted(signal);
   timeToWait({ waitForSeat });
-  const client = await open({ licenseKey, vendorKey, use: { product, ...use }, label, onChange, fetch, onProblem });
+  const hosted = await findHosted(text ?? "", product, shelf, { portal, fetch, signal });
+  const client = await open({
+    licenseKey: hosted?.purchase.licenseKey ?? text, vendorKey, use: { product, ...use }, label, onChange, fetch, onProblem,
+    hosted,
+  });
   try {
     await client.getGrant({ signal, waitForSeat, onPosition });
     return client;
   } catch (error) {
     await client.close(0);
     throw error;
+  } finally {
+    await hosted?.keepNew();
   }
 }
 
@@ -42,6 +59,6 @@ function warnSeldom(): (problem: MusterError) => void {
   return ({ code, message }) => {
     if (performance.now() - (warned.get(code) ?? -Infinity) < LOG_EVERY_MS) return;
     warned.set(code, performance.now());
-    console.warn(`muster: ${message}`);
+    console.warn(`muster: ${hideCode(message)}`);
   };
 }

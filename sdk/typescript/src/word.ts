@@ -28,7 +28,7 @@ export const isNewer = (text: string): boolean =>
 export function findWord(pasted: string): Word | undefined {
   if (pasted.length > CHARACTERS_MAX) throw notOne("is longer than 256 KiB");
   let one: Word | undefined;
-  for (let [text, reading] = [pasted, 0]; reading <= SCANNERS_MAX; reading++) {
+  for (const text of readingsOf(pasted)) {
     const parts = lettersOf(text).split(/muster(device)?1/);
     for (let i = 1; i < parts.length; i += 2) {
       const body = checkedStart(parts[i + 1] as string);
@@ -36,9 +36,14 @@ export function findWord(pasted: string): Word | undefined {
       if (one && !equal(one.body, body)) throw notOne("has two different ones");
       one = { alone: !!parts[i], body };
     }
-    text = text.replace(ESCAPE, (_, hex?: string) => (hex ? String.fromCharCode(Number.parseInt(hex, 16)) : "\n"));
   }
   return one;
+}
+
+/** A text as it is, and without each further layer of escapes. */
+export function readingsOf(text: string, layers = SCANNERS_MAX): string[] {
+  const plain = text.replace(ESCAPE, (_, hex?: string) => (hex ? String.fromCharCode(Number.parseInt(hex, 16)) : "\n"));
+  return layers === 0 || plain === text ? [text] : [text, ...readingsOf(plain, layers - 1)];
 }
 
 const notOne = (what: string): MusterError =>

@@ -21,8 +21,8 @@ const BLANK = `<!doctype html><script type="module">import * as muster from "/mu
 
 beforeAll(build);
 
-test("the bundle has at most 56 kB", () => {
-  expect(gzipSync(readFileSync(new URL("../dist/muster.min.js", import.meta.url))).length).toBeLessThanOrEqual(56_000);
+test("the bundle has at most 60 kB", () => {
+  expect(gzipSync(readFileSync(new URL("../dist/muster.min.js", import.meta.url))).length).toBeLessThanOrEqual(60_000);
 });
 
 describe.skipIf(!chromiumPath() && process.env["MUSTER_BROWSER"] !== "required")("in Chromium", () => {

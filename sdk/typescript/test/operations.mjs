@@ -3,6 +3,7 @@
 /** The words of this SDK under the names of muster.h. Numbers are the server's codes. */
 const NAMES = {
   "license-key": "BAD_LICENSE_KEY",
+  "bad-code": "BAD_CODE",
   unreachable: "UNREACHABLE",
   busy: "SERVER_BUSY",
   "not-genuine": "NOT_GENUINE",

@@ -7,13 +7,21 @@ import { ROOT } from "./chromium.js";
 
 export class TestServer {
   vendorKey = "";
-  readonly #process = spawn("go", ["run", "./sdk/testserver/serve"], { cwd: ROOT, stdio: ["pipe", "pipe", "inherit"] });
-  readonly #lines = createInterface({ input: this.#process.stdout })[Symbol.asyncIterator]();
+  /** Only "shop" has these two. */
+  portal = "";
+  code = "";
+  readonly #process;
+  readonly #lines;
 
-  static async start(): Promise<TestServer> {
-    const server = new TestServer();
-    server.vendorKey = JSON.parse(await server.#read()).vendorKey;
-    return server;
+  private constructor(command: string) {
+    this.#process = spawn("go", ["run", `./sdk/testserver/${command}`], { cwd: ROOT, stdio: ["pipe", "pipe", "inherit"] });
+    this.#lines = createInterface({ input: this.#process.stdout })[Symbol.asyncIterator]();
+  }
+
+  /** The command "shop" is a vendor who hosts. */
+  static async start(command: "serve" | "shop" = "serve"): Promise<TestServer> {
+    const server = new TestServer(command);
+    return Object.assign(server, JSON.parse(await server.#read()));
   }
 
   /** `go doc muster/sdk/testserver/serve` lists the commands. */

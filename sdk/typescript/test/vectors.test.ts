@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { gcm } from "@noble/ciphers/aes.js";
 import { describe, expect, test } from "vitest";
+import { findCode } from "../src/activationcode.js";
 import { type Bytes, hex } from "../src/bytes.js";
 import { agreeWith } from "../src/curve.js";
 import { encodeDeviceCode, isDeviceLicense, parseDeviceLicense } from "../src/devicelicense.js";
@@ -35,6 +36,12 @@ test("a license key or a device license is found in a pasted text", () => {
     expect([isDeviceLicense(text), parseDeviceLicense(text)], text).toEqual([true, parseDeviceLicense(v.device_license)]);
   }
   for (const text of v.with_two) expect(() => parseLicenseKey(text)).toThrow("two different ones");
+});
+
+test("an activation code is found in a pasted text", () => {
+  const v = vector("activation_code");
+  for (const text of Object.values<string>(v.with_code)) expect(findCode(text), text).toBe(v.code);
+  for (const text of Object.values<string>(v.refused)) expect(findCode(text), text).toBeUndefined();
 });
 
 test("a handshake", () => {

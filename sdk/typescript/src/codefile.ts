@@ -1,0 +1,25 @@
+/** Keeps an activation code in Node: in a private file, which is replaced as a whole. */
+
+import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { hex, random } from "./bytes.js";
+import { defaultParent } from "./home.js";
+import type { Shelf } from "./purchase.js";
+
+/** Without a folder of the application, the files are beside the default folders. */
+export function fileShelf(dir: string | undefined): Shelf {
+  const folder = () => dir ?? defaultParent();
+  return {
+    getItem: (name) => readFile(join(folder(), name), "utf8"),
+    async setItem(name, text) {
+      const draft = join(folder(), `${name}.${hex(random(8))}`);
+      await mkdir(folder(), { recursive: true, mode: 0o700 });
+      try {
+        await writeFile(draft, text, { mode: 0o600, flush: true });
+        await rename(draft, join(folder(), name));
+      } finally {
+        await rm(draft, { force: true });
+      }
+    },
+  };
+}
