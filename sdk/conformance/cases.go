@@ -89,6 +89,7 @@ var cases = []namedCase{
 	{"activation code: a refund", fifth(refund)},
 	{"activation code: suspended, and active again", fifth(suspension)},
 	{"activation code: a new password and a new address", fifth(newKey)},
+	{"activation code: another host", fifth(otherHost)},
 	{suspendCase, fourth(suspend)},
 }
 

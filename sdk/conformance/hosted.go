@@ -160,8 +160,8 @@ func fullLicense(s *shop) {
 func refund(s *shop) {
 	d := s.launched("d", s.sold.Code)
 	must(s.SetState(s.sold.License, api.Revoked))
-	d.do("add", "module", "", "count", 1)
-	d.try("send") // the background work may be faster
+	d.try("add", "module", "", "count", 1) // the background work may be faster
+	d.try("send")
 	d.hearsEnd("was refunded", s.page())
 	if d.valid() {
 		fail("valid after a refund")
@@ -219,4 +219,39 @@ func (s *shop) hosting() *api.Hosting {
 	var e api.Entitlement
 	must(s.Call(http.MethodGet, "entitlements/"+s.sold.License, nil, &e))
 	return e.Hosting
+}
+
+// otherHost: another server replaces the host. It gets the usage that waits, under its own number of the item. [HOST-4]
+func otherHost(s *shop) {
+	s.sell("pay-per-use", "100")
+	d := s.launched("d", s.sold.Code)
+	device := d.do("ownCode")["code"]
+
+	other, err := s.StartServer("other")
+	must(err)
+	s.Hosts = append(s.Hosts, other)
+	moved := s.sold
+	must(s.Call(http.MethodPatch, "hosts/host1", api.HostChange{Closed: true}, nil))
+	must(s.Connect("spare", other, false))
+	for range 2 { // they take the numbers that the items have had
+		s.sell(issue.Perpetual, "1")
+		must(s.SetState(s.sold.License, api.Revoked))
+	}
+	must(s.Call(http.MethodDelete, "hosts/spare", nil, nil))
+	must(s.Connect("host1", other, true))
+	s.sold = moved
+	until("the license arrives", func() bool { return s.hosting().Waiting.IsZero() })
+
+	must(s.Hosts[0].Stop())
+	d.do("add", "module", "", "count", 3)
+	d.do("checkIn")
+	d.do("send")
+	if used := s.use().Used; used != 3 {
+		fail("the new host has counted %d, want 3", used)
+	}
+	d.end()
+	must(s.StopPortal())
+	d = s.launched("d", "")
+	d.do("checkIn")
+	d.answers("ownCode", "code", device)
 }
