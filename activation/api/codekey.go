@@ -20,6 +20,8 @@ type CodeKey struct {
 	LicenseKey string `json:"licenseKey"`
 	Page       string `json:"page"` // of the buyer; its address contains the code
 	Vendor     string `json:"vendor"`
+	// Counts is "seats" or "uses", and missing for a license with both. A host's refusal does not say which are gone.
+	Counts string `json:"counts,omitempty"`
 }
 
 func codeKeyRoute() route {
@@ -60,11 +62,21 @@ func exchangeCode(r *http.Request, in Opening) (answer CodeKey, err error) {
 		return CodeKey{}, withAddress(err, "; you can ask for your code at ", x.CustomerURL())
 	}
 	typed, _ := code.Parse(in.Code) // it has opened the license
-	answer.Page = x.CustomerURL() + "c/" + typed
+	answer.Page, answer.Counts = x.CustomerURL()+"c/"+typed, h.counts()
 	if err = h.checkServed(answer.Vendor, x.unix()); err == nil {
 		answer.LicenseKey, err = h.key(x)
 	}
 	return answer, withAddress(err, "; your license is at ", answer.Page)
+}
+
+func (e *entitlement) counts() string {
+	switch e.meteredItems() {
+	case 0:
+		return "seats"
+	case len(e.Items):
+		return "uses"
+	}
+	return ""
 }
 
 // withAddress ends the remedy of a refusal with a page.

@@ -77,13 +77,15 @@ func (e *entitlement) itemsLeft(servers []license.UUID, now int64) (items []lice
 }
 
 // hasUses reports whether a move needs the counts of the server that the license leaves.
-func (e *entitlement) hasUses() bool {
+func (e *entitlement) hasUses() bool { return e.meteredItems() > 0 }
+
+func (e *entitlement) meteredItems() (n int) {
 	for _, item := range e.Items {
 		if way, err := license.ParseChargeWay(item["ChargeWay"]); err == nil && way.Metered() {
-			return true
+			n++
 		}
 	}
-	return false
+	return n
 }
 
 // leave notes the counts of the servers that the license leaves, by the ids of their items. Call it after the move was

@@ -54,7 +54,7 @@ func (s *Spool) wordRefusal(err error) *BuyerError {
 	if h == nil || !refused(err) || !errors.As(err, &refusal) {
 		return nil
 	}
-	page := h.purchase().Page
+	page, counts := h.purchase().Page, h.purchase().Counts
 	words := &BuyerError{refusal.What(), fmt.Sprintf(sentences.BuyerRemedy, page), err}
 	if text, ok := buyerTexts[refusal.Code]; ok {
 		words.What = text
@@ -62,8 +62,11 @@ func (s *Spool) wordRefusal(err error) *BuyerError {
 	switch {
 	case refusal.Code == protocol.SeatFreed && s.own().client.Revoked() != nil:
 		words.What = sentences.BuyerRevoked
-	case words.What == sentences.QuotaUsedUp && s.Grant() == nil && s.options.Use.ChargeWay == 0:
+	case words.What == sentences.QuotaUsedUp && s.Grant() == nil && s.options.Use.ChargeWay == 0 && counts != "uses":
 		words.What = sentences.BuyerSeatsOrQuota
+		if counts == "seats" {
+			words.What = sentences.SeatsTaken
+		}
 		fallthrough
 	case words.What == sentences.SeatsTaken:
 		words.Remedy = fmt.Sprintf(sentences.BuyerSeatsRemedy, page)

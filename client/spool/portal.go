@@ -45,6 +45,7 @@ func parsePortal(address string) (portal, error) {
 type portalAnswer struct {
 	LicenseKey string `json:"licenseKey"`
 	Page       string `json:"page"`
+	Counts     string `json:"counts"`
 	Type       string `json:"type"`
 	Detail     string `json:"detail"`
 }
@@ -98,7 +99,7 @@ func (p portal) fetch(ctx context.Context, code string) (purchase, *BuyerError) 
 	if _, err := parsePortal(page); err != nil {
 		page = string(p)
 	}
-	return purchase{Code: code, LicenseKey: key.String(), Page: page}, nil
+	return purchase{Code: code, LicenseKey: key.String(), Page: page, Counts: clean(answer.Counts, pageMax)}, nil
 }
 
 func (p portal) post(ctx context.Context, code string) (status int, answer portalAnswer, err error) {

@@ -28,7 +28,8 @@ func WithPortal(address string) Option { return func(o *StartOptions) { o.Portal
 type purchase struct {
 	Code       string `json:"code"`
 	LicenseKey string `json:"licenseKey"`
-	Page       string `json:"page"` // the buyer's, on the portal
+	Page       string `json:"page"`             // the buyer's, on the portal
+	Counts     string `json:"counts,omitempty"` // "seats" or "uses"; "" for both
 	// Asked is when the portal was last asked because no host answered, in unix seconds of the device.
 	Asked int64 `json:"asked,omitempty"`
 	// Former are the handshake keys of the hosts from which the license has moved.

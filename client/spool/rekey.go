@@ -54,7 +54,7 @@ func (s *Spool) takeKey(ctx context.Context, bought purchase) {
 		return
 	}
 	s.updatePurchase(func(p *purchase) {
-		p.LicenseKey, p.Page = key.text, bought.Page
+		p.LicenseKey, p.Page, p.Counts = key.text, bought.Page, bought.Counts
 		if moves {
 			p.Former = slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Former, old.servers))))
 		}

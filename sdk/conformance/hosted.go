@@ -148,7 +148,7 @@ func wrongCodes(s *shop) {
 func fullLicense(s *shop) {
 	s.launched("old", s.sold.Code).end()
 	d := s.device("new", s.sold.Code)
-	d.refusedWith("LIMIT_EXCEEDED", "launch", s.page())
+	d.refusedWith("LIMIT_EXCEEDED", "launch", sentences.SeatsTaken, s.page())
 	old := api.SeatToFree{Item: hostedtest.Item, Device: s.use().Seats.Holders[0].Device}
 	must(s.Buyer(s.sold.Code)(http.MethodPost, "licenses/"+s.sold.License+"/free-seat", old, nil))
 	d.options["licenseKey"] = "" // the code was right, so it was kept
@@ -231,7 +231,7 @@ func otherHost(s *shop) {
 	must(err)
 	s.Hosts = append(s.Hosts, other)
 	moved := s.sold
-	must(s.Call(http.MethodPatch, "hosts/host1", api.HostChange{Closed: true}, nil))
+	must(s.Call(http.MethodPatch, "hosts/host1", api.HostChange{Closed: new(true)}, nil))
 	must(s.Connect("spare", other, false))
 	for range 2 { // they take the numbers that the items have had
 		s.sell(issue.Perpetual, "1")

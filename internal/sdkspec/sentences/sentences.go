@@ -87,7 +87,7 @@ const (
 
 // A host's refusals for the buyer, in the place of texts that speak of operators, projects or items [HOST-4].
 const (
-	// BuyerSeatsOrQuota is for a device that has never had a grant: the refusal does not say what the license counts.
+	// BuyerSeatsOrQuota is for a license with seats and uses: the refusal does not say which are gone.
 	BuyerSeatsOrQuota = "all seats are taken, or the quota is used up"
 	BuyerDeviceFreed  = "this device was removed from the license"
 	BuyerNotAccepted  = "the license server does not accept this license now"

@@ -1,6 +1,7 @@
 /** Errors and events for the buyer of a hosted license, who has a page and no operator [HOST-4]. */
 
 import { type Code, MusterError, textsOf } from "./errors.js";
+import type { Purchase } from "./portal.js";
 import {
   BUYER_DEVICE_FREED, BUYER_EXPIRED, BUYER_NO_MODULES, BUYER_NOT_ACCEPTED, BUYER_OTHER_PRODUCT, BUYER_REMEDY,
   BUYER_REVOKED, BUYER_SEATS_OR_QUOTA, BUYER_SEATS_REMEDY, BUYER_SUSPENDED, QUOTA_USED_UP, SEATS_TAKEN,
@@ -37,8 +38,10 @@ export const withPage = (page: string, code: Code, what: string, item = ""): Mus
   buyerError(code, what, (what.startsWith(SEATS_TAKEN) ? BUYER_SEATS_REMEDY : BUYER_REMEDY)(page), item);
 
 /** Rewords a refusal of the host. `knowsWay` says that the device knows what its license counts. */
-export function buyerRefusal(page: string, { code, what, item }: MusterError, knowsWay: boolean): MusterError {
-  const plain = what === QUOTA_USED_UP && !knowsWay ? BUYER_SEATS_OR_QUOTA : what;
+export function buyerRefusal({ page, counts }: Purchase, error: MusterError, knowsWay: boolean): MusterError {
+  const { code, what, item } = error;
+  const full = counts === "seats" ? SEATS_TAKEN : BUYER_SEATS_OR_QUOTA;
+  const plain = what === QUOTA_USED_UP && !knowsWay && counts !== "uses" ? full : what;
   return withPage(page, code, TEXTS.find(([codes]) => codes.includes(code))?.[1] ?? plain, item);
 }
 

@@ -116,7 +116,7 @@ export class Hosted implements Buyer {
     if (!verdict && !refused) return error;
     const words = verdict
       ? buyerError(verdict.code, verdict.what, verdict.remedy, item)
-      : buyerRefusal(this.page, error, device.knowsWay);
+      : buyerRefusal(this.purchase, error, device.knowsWay);
     if (portalMayHelp(code) || !device.active) this.refusal = words;
     if (refused && (code === SUSPENDED || verdict?.code === SUSPENDED || verdict?.code === REVOKED)) await device.endGrant();
     return words;

@@ -15,6 +15,8 @@ export interface Purchase {
   licenseKey: string;
   /** The address of the buyer's page. */
   page: string;
+  /** "seats" or "uses"; missing for a license with both. */
+  counts?: string;
   /** When the portal was last asked because no host answered, by the device's clock. */
   asked?: number;
 }
@@ -85,11 +87,11 @@ export class Portal {
       method: "POST", body: utf8(JSON.stringify({ code })), headers: { "Content-Type": "application/json" },
       credentials: "omit", referrerPolicy: "no-referrer", redirect: "error", signal,
     });
-    const { licenseKey, page, type, detail } = JSON.parse(new TextDecoder().decode(await bodyOf(answer)));
+    const { licenseKey, page, counts, type, detail } = JSON.parse(new TextDecoder().decode(await bodyOf(answer)));
     if (answer.status === 200) {
       parseLicenseKey(licenseKey); // throws if it is none
       const shown = clean(page, PAGE_MAX);
-      return { purchase: { code, licenseKey, page: ADDRESS.test(shown) ? shown : address } };
+      return { purchase: { code, licenseKey, page: ADDRESS.test(shown) ? shown : address, counts } };
     }
     const kind = String(type).replace("urn:muster:problem:", "");
     const silent = answer.status === TOO_MANY_REQUESTS;

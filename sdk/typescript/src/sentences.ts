@@ -81,7 +81,7 @@ export const BUYER_SEATS_REMEDY = (a: string | number): string =>
 /** This follows any other refusal. It has the buyer's page. */
 export const BUYER_REMEDY = (a: string | number): string =>
   `see your license at ${a}`;
-/** This is for a device that has never had a grant: the refusal does not say what the license counts. */
+/** This is for a license with seats and uses: the refusal does not say which are gone. */
 export const BUYER_SEATS_OR_QUOTA = "all seats are taken, or the quota is used up";
 export const BUYER_DEVICE_FREED = "this device was removed from the license";
 export const BUYER_NOT_ACCEPTED = "the license server does not accept this license now";

@@ -2,17 +2,18 @@ package muster.client.internal;
 
 import muster.client.Code;
 import muster.client.MusterException;
+import muster.client.internal.store.Purchase;
 
 /** Words errors and events for the buyer of a hosted license, who has a page and no operator [HOST-4]. */
 final class Buyer {
-  private final String page;
+  private final Purchase purchase;
   /** Why the host gives no grant, in these words; null if that is not known. */
   private final MusterException refusal;
   /** A call is under way that may bring a better sentence. */
   final boolean awaitsWords;
 
-  Buyer(String page, MusterException refusal, boolean awaitsWords) {
-    this.page = page;
+  Buyer(Purchase purchase, MusterException refusal, boolean awaitsWords) {
+    this.purchase = purchase;
     this.refusal = refusal;
     this.awaitsWords = awaitsWords;
   }
@@ -20,8 +21,17 @@ final class Buyer {
   /** Rewords a refusal of the host. knowsWay says that the device knows what its license counts. */
   MusterException refusal(MusterException error, boolean knowsWay) {
     boolean unclear = !knowsWay && error.text().equals(Sentences.QUOTA_USED_UP);
-    String text = unclear ? Sentences.BUYER_SEATS_OR_QUOTA : textOf(error);
+    String text = unclear ? fullText() : textOf(error);
     return new MusterException(error.number(), text, remedyAfter(text), error.item());
+  }
+
+  /** Says that the license is full, by what the portal has told of it. */
+  private String fullText() {
+    switch (purchase.counts) {
+      case "seats": return Sentences.SEATS_TAKEN;
+      case "uses": return Sentences.QUOTA_USED_UP;
+      default: return Sentences.BUYER_SEATS_OR_QUOTA;
+    }
   }
 
   private static String textOf(MusterException error) {
@@ -42,7 +52,7 @@ final class Buyer {
 
   private String remedyAfter(String text) {
     boolean seats = text.startsWith(Sentences.SEATS_TAKEN);
-    return String.format(seats ? Sentences.BUYER_SEATS_REMEDY : Sentences.BUYER_REMEDY, page);
+    return String.format(seats ? Sentences.BUYER_SEATS_REMEDY : Sentences.BUYER_REMEDY, purchase.page);
   }
 
   /** Rewords why a device has no valid grant. The code stays. */

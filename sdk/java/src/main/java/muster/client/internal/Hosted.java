@@ -111,7 +111,7 @@ public final class Hosted {
   }
 
   Buyer buyer() {
-    return new Buyer(purchase.page, refusal, calling);
+    return new Buyer(purchase, refusal, calling);
   }
 
   /** Forgets what was refused before a new grant. */

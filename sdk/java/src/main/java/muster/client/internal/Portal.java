@@ -80,7 +80,8 @@ final class Portal {
     Setup.usableKey(answer.text("licenseKey")); // throws if it is none
     String page = clean(answer.text("page"), PAGE_MAX);
     Reply reply = new Reply();
-    reply.purchase = new Purchase(code, answer.text("licenseKey"), page.matches(ADDRESS) ? page : address);
+    reply.purchase = new Purchase(code, answer.text("licenseKey"), page.matches(ADDRESS) ? page : address,
+        answer.text("counts"));
     return reply;
   }
 

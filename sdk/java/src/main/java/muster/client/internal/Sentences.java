@@ -111,7 +111,7 @@ public final class Sentences {
   /** This follows any other refusal. It has the buyer's page. */
   public static final String BUYER_REMEDY =
       "see your license at %s";
-  /** This is for a device that has never had a grant: the refusal does not say what the license counts. */
+  /** This is for a license with seats and uses: the refusal does not say which are gone. */
   public static final String BUYER_SEATS_OR_QUOTA =
       "all seats are taken, or the quota is used up";
   public static final String BUYER_DEVICE_FREED =

@@ -24,25 +24,28 @@ public final class Purchase {
   public final String licenseKey;
   /** The address of the buyer's page. */
   public final String page;
+  /** "seats" or "uses"; empty for a license with both. */
+  public final String counts;
   /** When the portal was last asked because no host answered, in unix seconds of the device. */
   public final long asked;
   /** The keys of the hosts from which the license has moved. Native programs look for their usage by them. */
   private final List<String> former;
 
-  public Purchase(String code, String licenseKey, String page) {
-    this(code, licenseKey, page, 0, Collections.emptyList());
+  public Purchase(String code, String licenseKey, String page, String counts) {
+    this(code, licenseKey, page, counts, 0, Collections.emptyList());
   }
 
-  private Purchase(String code, String licenseKey, String page, long asked, List<String> former) {
+  private Purchase(String code, String licenseKey, String page, String counts, long asked, List<String> former) {
     this.code = code;
     this.licenseKey = licenseKey;
     this.page = page;
+    this.counts = counts;
     this.asked = asked;
     this.former = former;
   }
 
   public Purchase askedAt(long second) {
-    return new Purchase(code, licenseKey, page, second, former);
+    return new Purchase(code, licenseKey, page, counts, second, former);
   }
 
   /** This purchase with the portal's newer answer. */
@@ -52,7 +55,7 @@ public final class Purchase {
     if (Collections.disjoint(servers, LicenseKey.parse(newer.licenseKey).servers())) {
       left.addAll(servers);
     }
-    return new Purchase(code, newer.licenseKey, newer.page, asked, new ArrayList<>(left));
+    return new Purchase(code, newer.licenseKey, newer.page, newer.counts, asked, new ArrayList<>(left));
   }
 
   /** The file for a product and a portal. */
@@ -68,7 +71,8 @@ public final class Purchase {
       String code = json.text("code");
       LicenseKey.parse(json.text("licenseKey"));
       Malformed.unless(code.equals(ActivationCode.find(code)), "it has no code");
-      return new Purchase(code, json.text("licenseKey"), json.text("page"), json.number("asked"), json.texts("former"));
+      return new Purchase(code, json.text("licenseKey"), json.text("page"), json.text("counts"), json.number("asked"),
+          json.texts("former"));
     } catch (IOException | Malformed | MusterException | NumberFormatException e) {
       return null;
     }
@@ -77,7 +81,7 @@ public final class Purchase {
   /** Replaces the file in one step. Only this user can read it. */
   public void write(Path file) throws IOException {
     String json = "{\"code\":" + Json.quote(code) + ",\"licenseKey\":" + Json.quote(licenseKey) + ",\"page\":"
-        + Json.quote(page) + ",\"asked\":" + asked + ",\"former\":["
+        + Json.quote(page) + ",\"counts\":" + Json.quote(counts) + ",\"asked\":" + asked + ",\"former\":["
         + former.stream().map(Json::quote).collect(Collectors.joining(",")) + "]}";
     Disk.makeFolder(file.getParent());
     Path draft = Files.createTempFile(file.getParent(), "new-" + KIND, ""); // private, and this process's own
