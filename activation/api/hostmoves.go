@@ -159,10 +159,24 @@ func (x *apiRequest) statedUses(tx *store.Tx, e *entitlement) (map[string]uint64
 		return nil, conflict("the usage statement of license %s does not fit the one before; "+
 			"ask your vendor to move the license", e.License)
 	}
+	return e.usesIn(s, x.unix())
+}
+
+// usesIn are the counts of a statement, by item id, without those of a period that has ended since.
+func (e *entitlement) usesIn(s *ledger.Statement, now int64) (map[string]uint64, error) {
+	f, err := e.Draft(now)
+	if err != nil {
+		return nil, err
+	}
 	counted := map[string]uint64{}
 	for it := range s.Own() {
 		if id, own := strings.CutPrefix(it.Name, e.License+"/"); own {
 			counted[id] = it.Used()
+		}
+	}
+	for _, it := range f.Items {
+		if it.PeriodAt(s.Made).From < it.PeriodAt(now).From {
+			delete(counted, it.ID)
 		}
 	}
 	return counted, nil

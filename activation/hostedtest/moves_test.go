@@ -143,3 +143,18 @@ func TestSeatsMove(t *testing.T) {
 	b.must(b.moveBack(e))
 	b.checkIn(hosted, protocol.OK)
 }
+
+// A statement of yesterday can belong to the month before. Its uses take nothing from the new month.
+func TestMoveOnTheFirstOfAMonth(t *testing.T) {
+	b := newBed(t)
+	e := b.sold("pay-per-use", "it@example.org", "Quota", "100", "Every", "month")
+	own := b.ownServer("own", e)
+	key := own.activate()
+	year, month, _ := time.Now().UTC().Date()
+	b.ahead.Add(int64(time.Until(time.Date(year, month+2, 0, 20, 0, 0, 0, time.UTC))))
+	b.scan(b.licensed(key, ""), 95)
+	own.sendStatement()
+	b.ahead.Add(int64(10 * time.Hour))
+	b.must(b.moveBack(e))
+	b.wantLeft("the host", b.Hosts[0], 100)
+}
