@@ -151,15 +151,26 @@ func (x *apiRequest) statedUses(tx *store.Tx, e *entitlement) (map[string]uint64
 			return nil, err
 		}
 	}
-	if s.Made < x.unix()-statementAgeMax {
-		return nil, conflict("license %s moves with the quota that is left; first send a usage statement that your "+
-			"server has made today", e.License)
+	moved, err := lastMove(tx, e)
+	if err != nil {
+		return nil, err
+	}
+	if s.Made < max(x.unix()-statementAgeMax, moved) {
+		return nil, conflict("license %s moves with the quota that is left; first make a new usage statement on your "+
+			"server, and send it", e.License)
 	}
 	if view := (ledger.View{Findings: rows[0].V.Findings}); view.Wrong() && x.isCustomer() {
 		return nil, conflict("the usage statement of license %s does not fit the one before; "+
 			"ask your vendor to move the license", e.License)
 	}
 	return e.usesIn(s, x.unix())
+}
+
+// lastMove is when a license got its present servers, in unix seconds. An older statement is of an earlier stay there.
+func lastMove(tx *store.Tx, e *entitlement) (int64, error) {
+	issued, _, err := store.Value[int64](tx, "SELECT doc ->> '$.issued' FROM files WHERE license = ? AND "+
+		"doc ->> '$.changes[0].field' = 'ServerUUID' ORDER BY revision DESC LIMIT 1", e.License)
+	return issued, err
 }
 
 // usesIn are the counts of a statement, by item id, without those of a period that has ended since.

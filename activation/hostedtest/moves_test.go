@@ -158,3 +158,20 @@ func TestMoveOnTheFirstOfAMonth(t *testing.T) {
 	b.must(b.moveBack(e))
 	b.wantLeft("the host", b.Hosts[0], 100)
 }
+
+// The statement for the first way back does not serve for a second one.
+func TestEachMoveBackNeedsItsStatement(t *testing.T) {
+	b := newBed(t)
+	e := b.sold("pay-per-use", "it@example.org", "Quota", "100")
+	b.amend(e, api.Amendment{MovesMax: new(4)})
+	own := b.ownServer("own", e)
+	own.activate()
+	own.sendStatement()
+	b.must(b.moveBack(e))
+	b.ahead.Add(int64(time.Hour))
+	b.scan(b.licensed(own.activate(), ""), 90)
+	b.refused(b.moveBack(e), "conflict", "new usage statement")
+	own.sendStatement()
+	b.must(b.moveBack(e))
+	b.wantLeft("the host", b.Hosts[0], 10)
+}
