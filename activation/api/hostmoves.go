@@ -2,8 +2,10 @@ package api
 
 import (
 	"context"
+	"slices"
 	"strings"
 
+	"muster/activation/hosts"
 	"muster/activation/outbox"
 	"muster/activation/store"
 	"muster/internal/web/rest"
@@ -73,6 +75,9 @@ func (find finder) moveToHost(x *apiRequest, tx *store.Tx, read rest.Reader[Move
 	if err := e.checkMoveToHost(x.isCustomer()); err != nil {
 		return nil, err
 	}
+	if err := x.checkHostFor(tx, e); err != nil {
+		return nil, err
+	}
 	if err := checkMoveReason(reason); err != nil {
 		return nil, err
 	}
@@ -110,6 +115,21 @@ func (e *entitlement) checkMoveToHost(byCustomer bool) error {
 		return conflict("license %s has no move left; ask your vendor for one more", e.License)
 	}
 	return nil
+}
+
+// checkHostFor refuses a move that would end a license on its servers while no host can take it.
+func (x *apiRequest) checkHostFor(tx *store.Tx, e *entitlement) error {
+	if e.Hosting != nil && e.Hosting.Host != "" {
+		return nil
+	}
+	links, err := x.hosts.All(tx)
+	switch {
+	case err != nil || slices.ContainsFunc(links, func(l *hosts.Link) bool { return !l.Closed }):
+		return err
+	case x.isCustomer():
+		return conflict("your vendor can't host license %s at the moment, so it stays on your server; ask your vendor", e.License)
+	}
+	return conflict("no host takes new licenses, so license %s stays on its server; add a host, or open one", e.License)
 }
 
 // leaveServers takes a license from the customer's servers, and returns the file that revokes it there.

@@ -175,3 +175,17 @@ func TestEachMoveBackNeedsItsStatement(t *testing.T) {
 	b.must(b.moveBack(e))
 	b.wantLeft("the host", b.Hosts[0], 10)
 }
+
+func TestNoMoveWithoutAHost(t *testing.T) {
+	b := newBed(t)
+	e := b.sold("perpetual", "it@example.org", "Quota", "1")
+	b.ownServer("own", e).activate()
+	b.must(b.Call("DELETE", "hosts/host1", nil, nil))
+	in := api.MoveToHost{Reason: "online"}
+	b.refused(b.Buyer(e.Code)("POST", "licenses/"+e.License+"/hosting", in, nil), "conflict", "stays on your server")
+	b.refused(b.Call("POST", "entitlements/"+e.License+"/hosting", in, nil), "conflict", "add a host")
+	_, err := b.AddHost("host2")
+	b.must(err)
+	b.must(b.moveBack(e))
+	b.licensed(b.key(e), "")
+}
