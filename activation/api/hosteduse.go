@@ -168,10 +168,13 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 		return nil, err
 	}
 	counted, err := h.link.Items(ctx, h.project())
-	list := make([]ItemUse, len(portions))
+	list := []ItemUse{}
 	for i := 0; i < len(portions) && err == nil; i++ {
-		p, use := portions[i], &list[i]
-		*use = ItemUse{ItemSummary: h.words[i], Unit: buyerUnit(p.ChargeWay)[1], Quota: p.Quota, Used: p.elsewhere}
+		p := portions[i]
+		if p.Revoked && h.State == Active { // this item alone was taken back
+			continue
+		}
+		use := ItemUse{ItemSummary: h.words[i], Unit: buyerUnit(p.ChargeWay)[1], Quota: p.Quota, Used: p.elsewhere}
 		if next := p.NextPeriod(now); next != 0 {
 			use.NextPeriod = web.UnixTime(next).Format(time.DateOnly)
 		}
@@ -184,6 +187,7 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 			use.Used = counted[at].Usage.Held
 			use.Seats, err = h.seats(ctx, p.ID, search)
 		}
+		list = append(list, use)
 	}
 	return list, err
 }

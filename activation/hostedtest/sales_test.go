@@ -152,3 +152,15 @@ func TestSalesAreSpread(t *testing.T) {
 	}
 	b.refused(b.Call("DELETE", "hosts/host1", nil, nil), "conflict", "3 licenses in use")
 }
+
+func TestARevokedItemIsNotShown(t *testing.T) { // [HOST-5]
+	b := newBed(t)
+	e := b.sold("subscription", "a@example.org", "Quota", "1")
+	scans := signer.Terms{
+		"ItemId": "scans", "Product": Product, "ChargeWay": "scan", "Quota": "5", "Start": "2026-01-01", "Expiry": e.LastDay,
+	}
+	b.amend(e, api.Amendment{Items: []signer.Terms{scans, {"ItemId": Item, "Revoked": "true"}}})
+	if use := b.use(e); use.ID != "scans" || use.Unit != "scans" {
+		t.Errorf("the buyer's first item is %+v, want the scans", use)
+	}
+}
