@@ -118,6 +118,9 @@ func takeStatement(x *apiRequest, tx *store.Tx) (Statement, error) {
 func (x *apiRequest) takeStatement(tx *store.Tx, e *entitlement) (Statement, error) {
 	s := x.statement
 	server := s.Server.UUID()
+	if e.hosted() {
+		return Statement{}, invalid("statement", "license %s is hosted by the vendor, so it needs no usage statement", e.License)
+	}
 	if !slices.Contains(e.Servers, server) {
 		return Statement{}, invalid("statement", "this is a statement of server %s, and license %s is activated for %s", server, e.License, joinServers(e.Servers))
 	}

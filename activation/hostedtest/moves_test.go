@@ -189,3 +189,15 @@ func TestNoMoveWithoutAHost(t *testing.T) {
 	b.must(b.moveBack(e))
 	b.licensed(b.key(e), "")
 }
+
+func TestStatementAfterTheMoveBack(t *testing.T) {
+	b := newBed(t)
+	e := b.sold("perpetual", "it@example.org", "Quota", "1")
+	own := b.ownServer("own", e)
+	own.activate()
+	b.must(b.moveBack(e))
+	operator, staff := *own.admin, *b.staff
+	b.must(operator.Call(t.Context(), "POST", "/api/v1/statements", nil, nil))
+	err := staff.Send(t.Context(), "POST", "/api/v1/entitlements/"+e.License+"/statements", "text/plain", operator.Raw, nil)
+	b.refused(err, "invalid", "needs no usage statement")
+}
