@@ -155,7 +155,17 @@ func TestStaffTour(t *testing.T) {
 	b.Click("#set-logo")
 	b.Sees("Your customers see this logo now.")
 
-	e := bed.sold("floating", "it@example.org", "Quota", "3")
+	b.Open("catalog")
+	b.Click("#new-template")
+	b.Fill("#template-name", "Team")
+	browsertest.Eval[string](b, `document.querySelector("#template-for").value = "hosted"`)
+	browsertest.Eval[string](b, `document.querySelector("#template-model").value = "floating"`)
+	b.Click("details[open] form[action='catalog/templates'] > button.btn-primary")
+	b.Sees("The article is saved.")
+	e := bed.sold("Team", "it@example.org", "Quota", "3")
+	if !e.Hosted || e.MovesMax != 0 {
+		t.Errorf("the new article sells %+v, want a hosted license without moves", e)
+	}
 	bed.licensed(bed.key(e), "lab-7")
 	b.Open("entitlements/" + e.License)
 	b.Sees("lab-7")

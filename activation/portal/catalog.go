@@ -188,6 +188,9 @@ func (x *pageRequest) fillTemplate(t *api.Template) (err error) {
 			}
 		}
 	}
+	if t.Name == "" && form.Has("movesMax") && strings.TrimSpace(form.Get("movesMax")) == "" && !t.Hosted {
+		t.MovesMax = exampleTemplate.MovesMax // a hosted one gets none: no refund could stop it on a server without internet
+	}
 	if form.Has("supportMonths") {
 		if t.SupportMonths, err = x.Whole("supportMonths"); err != nil {
 			return err
