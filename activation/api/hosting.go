@@ -14,8 +14,8 @@ import (
 // A hosted entitlement is served by one of the vendor's hosts [HOST-1]. A change only notes that the host lacks
 // something, so it waits for neither host nor signer. hostsync.go then signs and delivers a license file.
 //
-// That file says everything: a suspension, an end, or a move to the customer's own server, revokes its items. So one number, the
-// host's revision, tells whether both sides agree.
+// That file says everything: a suspension, an end, or a move to the customer's own server revokes its items. So one
+// number, the host's revision, shows whether both sides agree.
 
 // hosting is the part of an entitlement that concerns its host.
 type hosting struct {
@@ -31,6 +31,7 @@ type hosting struct {
 	Signed  uint32 `json:"signed,omitempty"`
 	Arrived uint32 `json:"arrived,omitempty"`
 	NewKey  bool   `json:"newKey,omitempty"`  // the project needs a new password
+	Lost    bool   `json:"lost,omitempty"`    // the host lacks a file that had arrived
 	KeyFrom uint32 `json:"keyFrom,omitempty"` // the revision that brought the last one
 
 	Counts []movedCount      `json:"counts,omitempty"`
@@ -127,12 +128,21 @@ func (s *Server) lacksChange(tx *store.Tx, e *entitlement) {
 		h.Waiting = 0
 		return
 	}
-	h.Waiting, h.File, h.Error, h.Retry = cmp.Or(h.Waiting, s.unix()), nil, "", 0
+	h.Waiting, h.File, h.Error, h.Retry, h.Lost = cmp.Or(h.Waiting, s.unix()), nil, "", 0, false
 	tx.Done = append(tx.Done, s.wakeHosts)
 }
 
 // hasKey reports whether the host has the project with its present password.
 func (h *hosting) hasKey() bool { return !h.NewKey && h.Arrived > 0 && h.Arrived >= h.KeyFrom }
+
+// hostStock is the stock of the next file for the host. A file that sells nothing new takes from none: a signer that has
+// stopped must not hold up a refund, and a host that was replaced must not stop the signer.
+func (e *entitlement) hostStock() signer.Stock {
+	if e.Hosting.Lost || e.Hosting.Moved || e.State != Active {
+		return signer.Unlimited
+	}
+	return e.BuyerStock()
+}
 
 // hostedGrantMax is how long a refunded license can go on offline, unless the vendor names OfflineFor [HOST-6].
 const hostedGrantMax = 30 * day

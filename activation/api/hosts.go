@@ -76,13 +76,16 @@ func (s *Server) hostRoutes() []route {
 	}
 }
 
-func hostView(tx *store.Tx, link *hosts.Link) (v Host, err error) {
+func (s *Server) hostView(tx *store.Tx, link *hosts.Link) (v Host, err error) {
 	status := link.Status()
 	v = Host{
 		Name: link.Name, URLs: link.URLs, Trust: link.Trust, Server: link.Server, Closed: link.Closed, Up: link.Up(),
 		Version: status.Version, Items: status.Items().Used, ItemsMax: status.Items().Max,
 		NearlyFull: len(status.Full()) > 0, Addresses: append([]string{}, status.Addresses.Addresses...),
 		Warnings: slices.Concat(status.Full(), status.Addresses.Warnings, unprotected(link.URLs)),
+	}
+	if ahead := s.watches.of(link).ahead.Load(); ahead != nil {
+		v.Warnings = append(v.Warnings, *ahead)
 	}
 	if status.Err != nil {
 		v.Error = strings.TrimPrefix(status.Err.Error(), hosts.ErrAway.Error()+": ")
@@ -113,7 +116,7 @@ func listHosts(x *apiRequest, tx *store.Tx) (answer HostList, err error) {
 	links, err := x.hosts.All(tx)
 	answer.Hosts = make([]Host, len(links))
 	for i := 0; i < len(links) && err == nil; i++ {
-		answer.Hosts[i], err = hostView(tx, links[i])
+		answer.Hosts[i], err = x.hostView(tx, links[i])
 	}
 	if err != nil {
 		return answer, err
@@ -262,8 +265,8 @@ func (x *apiRequest) replaceHost(tx *store.Tx, h hosts.Host, confirmed bool) err
 		return web.RefuseField(http.StatusConflict, "conflict", "replace", "host %s is server %s, and this is another "+
 			"one; choose another name, or say that it replaces that one (replace): all counts then start at 0", h.Name, h.Server)
 	}
-	return tx.Run("UPDATE entitlements SET doc = json_remove(json_set(doc, '$.hosting.waiting', ?), '$.hosting.file', "+
-		"'$.hosting.arrived', '$.hosting.retry') WHERE host = ?", x.unix(), h.Name)
+	return tx.Run("UPDATE entitlements SET doc = json_remove(json_set(doc, '$.hosting.waiting', ?, "+
+		"'$.hosting.lost', json('true')), '$.hosting.file', '$.hosting.arrived', '$.hosting.retry') WHERE host = ?", x.unix(), h.Name)
 }
 
 // namedHost is the host that the path names.
@@ -289,7 +292,7 @@ func (x *apiRequest) hostAfter(work func(*hosts.Link) error) (v Host, err error)
 		return v, err
 	}
 	err = x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
-		v, err = hostView(tx, link)
+		v, err = x.hostView(tx, link)
 		return err
 	})
 	return v, err

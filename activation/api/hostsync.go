@@ -82,7 +82,7 @@ func (s *Server) logSync(ctx context.Context, err error) {
 	}
 }
 
-// keepHost does what is due for a host whose link the caller has locked, and unlocks it.
+// keepHost runs syncHost, and unlocks the link that the caller has locked.
 func (s *Server) keepHost(ctx context.Context, link *hosts.Link) {
 	worked, err := s.syncHost(ctx, link, false)
 	link.Syncing.Unlock()
@@ -245,8 +245,10 @@ func (s *Server) signForHost(tx *store.Tx, e *entitlement, host license.UUID) er
 		return err
 	}
 	h.Signed++
-	f, text, err := s.Signer.SignHosted(tx, &signer.Order{
-		Entitlement: terms, Servers: []license.UUID{host}, Revision: h.Signed, Activated: e.Activated, At: now, By: hostSigner,
+	stock := e.hostStock()
+	f, text, err := s.Signer.SignFrom(tx, stock, &signer.Order{
+		Entitlement: terms, Servers: []license.UUID{host}, Revision: h.Signed, Activated: e.Activated, At: now,
+		By: hostSigner,
 	})
 	if err != nil {
 		return err
@@ -255,7 +257,7 @@ func (s *Server) signForHost(tx *store.Tx, e *entitlement, host license.UUID) er
 	if h.NewKey {
 		h.KeyFrom = h.Signed
 	}
-	return s.tellIfStopped(tx, e.BuyerStock())
+	return s.tellIfStopped(tx, stock)
 }
 
 // note keeps the outcome of a delivery. The entitlement may have changed since the file was signed.

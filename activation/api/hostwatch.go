@@ -3,7 +3,11 @@ package api
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"muster/activation/hosts"
@@ -14,8 +18,8 @@ import (
 )
 
 // This file watches the hosts: whether they serve and have room, whether they still have what was delivered, and whose
-// quota runs out. It asks for all that. A host's own alerts can't do it: a message names at most 100 of them, and its one
-// webhook belongs to its operator.
+// quota runs out. It asks for all that. A host's own alerts can't do it: a message names at most 100 of them, and its
+// one webhook belongs to its operator.
 
 const (
 	// compareEvery is how often all licenses of a host are read. A restart of the host causes that too.
@@ -28,10 +32,12 @@ const (
 
 // hostWatch is what was last done for a host. It is lost with a restart, which repeats that once.
 type hostWatch struct {
-	compared time.Time
-	started  time.Time // of the host, at that time
-	toldAway bool
-	toldFull bool
+	compared  time.Time
+	started   time.Time // of the host, at that time
+	toldAway  bool
+	toldFull  bool
+	toldAhead bool
+	ahead     atomic.Pointer[string] // a warning, see aheadWarning; pages read it without the lock
 }
 
 // hostWatches has a *hostWatch for each *hosts.Link. The link's lock guards it.
@@ -57,7 +63,7 @@ func (s *Server) watchHost(ctx context.Context, link *hosts.Link, forced bool) e
 	if !forced && status.Started.Equal(watch.started) && time.Since(watch.compared) < compareEvery {
 		return nil
 	}
-	if err := s.findLost(ctx, link); err != nil {
+	if err := s.compare(ctx, link, watch); err != nil {
 		return err
 	}
 	watch.compared, watch.started = time.Now(), status.Started
@@ -74,34 +80,67 @@ func (s *Server) tellOnce(ctx context.Context, told *bool, holds bool, text stri
 	return err
 }
 
-// findLost finds the licenses of which a host has an older revision than it had, as after its restore from a backup.
-func (s *Server) findLost(ctx context.Context, link *hosts.Link) error {
+// compare holds the revisions of a host against the entitlements. What the host has lost, as with its restore from a
+// backup, is delivered again. What only the host has stays there, and the staff are warned.
+func (s *Server) compare(ctx context.Context, link *hosts.Link, watch *hostWatch) error {
 	has, err := link.Revisions(ctx)
 	if err != nil {
 		return err
 	}
-	var lost []int64
+	lost, ahead, err := s.differences(ctx, link, has)
+	for i := 0; i < len(lost) && err == nil; i++ {
+		err = s.editHosted(ctx, lost[i], link, func(tx *store.Tx, e *entitlement) error {
+			s.lacksChange(tx, e)
+			e.Hosting.Arrived, e.Hosting.Lost = has[e.License], true
+			return nil
+		})
+	}
+	if err != nil {
+		return err
+	}
+	warning := aheadWarning(ahead)
+	watch.ahead.Store(nil)
+	if len(ahead) > 0 {
+		watch.ahead.Store(&warning)
+	}
+	return s.tellOnce(ctx, &watch.toldAhead, len(ahead) > 0, "host "+link.Name+": "+warning)
+}
+
+// differences are the entitlements of which a host has an older revision, and the licenses of which it has a newer one.
+func (s *Server) differences(
+	ctx context.Context, link *hosts.Link, has map[string]uint32,
+) (lost []int64, ahead []string, err error) {
+	unknown := maps.Clone(has)
 	err = s.Store.Read(ctx, func(tx *store.Tx) error {
-		query := "SELECT id, license, coalesce(doc ->> '$.hosting.arrived', 0) FROM entitlements WHERE host = ?"
+		query := "SELECT id, license, coalesce(doc ->> '$.hosting.arrived', 0), coalesce(doc ->> '$.hosting.signed', 0) " +
+			"FROM entitlements WHERE host = ?"
 		return tx.Each(query, []any{link.Name}, func(scan func(...any) error) error {
 			var id int64
 			var name string
-			var arrived uint32
-			err := scan(&id, &name, &arrived)
+			var arrived, signed uint32
+			err := scan(&id, &name, &arrived, &signed)
 			if has[name] < arrived {
 				lost = append(lost, id)
+			}
+			if has[name] <= signed {
+				delete(unknown, name)
 			}
 			return err
 		})
 	})
-	for i := 0; i < len(lost) && err == nil; i++ {
-		err = s.editHosted(ctx, lost[i], link, func(tx *store.Tx, e *entitlement) error {
-			e.Hosting.Arrived = has[e.License]
-			s.lacksChange(tx, e)
-			return nil
-		})
+	return lost, slices.Sorted(maps.Keys(unknown)), err
+}
+
+// aheadNamed is how many licenses a warning names.
+const aheadNamed = 20
+
+func aheadWarning(licenses []string) string {
+	named := strings.Join(licenses[:min(len(licenses), aheadNamed)], ", ")
+	if more := len(licenses) - aheadNamed; more > 0 {
+		named += fmt.Sprintf(" and %d more", more)
 	}
-	return err
+	return "it has sales or changes that this activation server lacks, as after a restore: " + named +
+		"; enter them again, with the license id and the customer number that the host shows"
 }
 
 // tellBuyers mails the buyers whose scans or pages are nearly or wholly used up.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"muster/activation/api"
@@ -86,21 +87,32 @@ func TestRestoredActivationServer(t *testing.T) {
 	}
 	key := b.key(e)
 	b.amend(e, api.Amendment{Terms: signer.Terms{"Quota": "5"}})
+	forgotten := b.sold("perpetual", "b@example.org", "Quota", "1")
 
 	b.must(b.StopPortal())
 	b.must(os.RemoveAll(b.Data()))
 	b.must(store.Restore(t.Context(), backup, b.Data(), api.CheckFiles, api.Restored))
 	b.must(b.StartPortal())
-	if h := b.check("host1"); h.Up || !bytes.Contains([]byte(h.Error), []byte("add the host again")) {
+	if h := b.check("host1"); h.Up || !strings.Contains(h.Error, "add the host again") {
 		t.Fatalf("without its token, the host is %+v", h)
 	}
 	b.must(b.Connect("host1", b.Hosts[0], false))
-	b.check("host1")
-	if left := b.Hosts[0].left(b); left != 5 || b.key(e) != key {
-		t.Errorf("the restore has changed the key, or the host's quota of 5 to %d", left)
+	warnings := func() string { return strings.Join(b.check("host1").Warnings, "\n") }
+	if said := warnings(); !strings.Contains(said, e.License) || !strings.Contains(said, forgotten.License) {
+		t.Errorf("the staff are warned of %q, and not of both licenses", said)
+	}
+	if left := b.Hosts[0].left(b); left != 5+1 || b.key(e) != key {
+		t.Errorf("the restore has changed the key, or the host's quotas of 5 and 1 to %d", left)
 	}
 	b.amend(e, api.Amendment{Terms: signer.Terms{"Quota": "7"}})
-	b.wantLeft("the host", b.Hosts[0], 7)
+	customer := api.Customer{Organization: forgotten.Organization, Name: "B"}
+	again := api.Order{License: forgotten.License, Customer: customer, Template: "perpetual", Terms: signer.Terms{"Quota": "2"}}
+	b.must(b.Call("POST", "entitlements", again, nil))
+	b.must(b.Arrived(forgotten.License))
+	b.wantLeft("the host", b.Hosts[0], 7+2)
+	if said := warnings(); strings.Contains(said, "restore") {
+		t.Errorf("the warning stays: %s", said)
+	}
 }
 
 // A sale needs no signature at once. [HOST-3]
@@ -119,6 +131,30 @@ func TestLockedSigner(t *testing.T) {
 	b.must(b.Call("POST", "signer/unlock", api.Passphrase{Passphrase: passphrase}, nil))
 	b.must(b.Arrived(e.License))
 	b.licensed(b.key(e), "")
+}
+
+// A signer that has stopped holds up sales, but neither refunds nor the licenses of a replaced host.
+func TestStoppedSigner(t *testing.T) {
+	b := newBed(t)
+	kept, refunded := b.sold("trial", "a@example.org"), b.sold("trial", "b@example.org")
+	b.must(b.Call("PUT", "signer/limit", api.SignerLimit{Hourly: 1}, nil))
+	b.sold("trial", "c@example.org")
+	b.must(b.SetState(refunded.License, api.Revoked))
+	next, err := b.StartServer("next")
+	b.must(err)
+	b.Hosts = append(b.Hosts, next)
+	b.must(b.Connect("host1", next, true))
+	b.must(b.Arrived(kept.License))
+
+	late, err := b.Sell("trial", "d@example.org", nil)
+	b.must(err)
+	if err := b.Arrived(late.License); err == nil || !strings.Contains(err.Error(), "the signer has stopped") {
+		t.Fatalf("a further sale: %v", err)
+	}
+	b.must(b.Call("PUT", "signer/limit", api.SignerLimit{Hourly: 10}, nil))
+	if h := b.check("host1"); h.Waiting != 0 {
+		t.Errorf("after the signer was resumed, the host is %+v", h)
+	}
 }
 
 func TestQuotaEvents(t *testing.T) {

@@ -129,7 +129,7 @@ func (l *Link) Holders(ctx context.Context, p Project, item, search string) ([]H
 	err := l.get(ctx, "devices", query, &page)
 	holders := []Holder{}
 	for _, d := range page.Devices {
-		if h := d.in(p); search == "" || h.Label == d.OwnLabel { // else a match would tell of the hidden label
+		if h := d.in(p); search == "" || h.Label == d.OwnLabel { // else a match would reveal the hidden label
 			holders = append(holders, h)
 		}
 	}

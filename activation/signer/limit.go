@@ -21,6 +21,8 @@ type Stock string
 const (
 	General     Stock = "signer" // license files, and all licenses of trials
 	PaidDevices Stock = "signer-paid-devices"
+	// Unlimited is for files that permit nothing new. Nothing is drawn from it.
+	Unlimited Stock = "signer-unlimited"
 )
 
 // paidDevicesFactor is how many times larger the stock of paid device licenses is than the general one.
@@ -74,7 +76,7 @@ func (stock Stock) hourly(tx *store.Tx) (int64, error) {
 // draw takes a signature from a stock.
 func draw(tx *store.Tx, stock Stock, at int64) error {
 	l, err := LimitOf(tx, stock, at)
-	if err != nil {
+	if err != nil || stock == Unlimited {
 		return err
 	}
 	if l.Stopped {

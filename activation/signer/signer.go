@@ -50,15 +50,11 @@ type signature struct {
 
 // Sign makes and signs a license file, as part of a change that keeps it.
 func (s *Signer) Sign(tx *store.Tx, o *Order) (*license.File, []byte, error) {
-	return s.signFile(tx, General, o)
+	return s.SignFrom(tx, General, o)
 }
 
-// SignHosted is [Signer.Sign] for a host of the vendor.
-func (s *Signer) SignHosted(tx *store.Tx, o *Order) (*license.File, []byte, error) {
-	return s.signFile(tx, o.BuyerStock(), o)
-}
-
-func (s *Signer) signFile(tx *store.Tx, stock Stock, o *Order) (*license.File, []byte, error) {
+// SignFrom is [Signer.Sign] within the limit of another stock.
+func (s *Signer) SignFrom(tx *store.Tx, stock Stock, o *Order) (*license.File, []byte, error) {
 	if _, err := s.open(); err != nil {
 		return nil, nil, err
 	}

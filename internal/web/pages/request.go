@@ -17,7 +17,7 @@ import (
 	"muster/internal/web"
 )
 
-// Brand stands in the place of the site's name and of muster's mark, if it has a name.
+// Brand replaces the site's name and muster's mark, if it has a name.
 type Brand struct {
 	Name string
 	Logo string // its address; "" for none
