@@ -31,7 +31,7 @@ type process struct {
 	staff, customers, token string
 }
 
-func startProcess(t *testing.T, dir string) *process {
+func startProcess(t *testing.T, dir string, flags ...string) *process {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -42,6 +42,7 @@ func startProcess(t *testing.T, dir string) *process {
 		t.Fatal(err)
 	}
 	p := &process{Cmd: exec.Command(self, "serve", "--data", dir, "--vendor", "Acme Inc", "--passphrase-file", passphrase, "--listen", "127.0.0.1:0", "--customers", "127.0.0.1:0")}
+	p.Args = append(p.Args, flags...)
 	p.Env, p.Stderr = append(os.Environ(), asProgram+"=1"), os.Stderr
 	out, err := p.StdoutPipe()
 	if err != nil {
