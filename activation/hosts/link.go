@@ -188,12 +188,29 @@ func (l *Link) callNode(ctx context.Context, node int, r request, out any) (refu
 	switch {
 	case err != nil:
 		return nil, err
+	case answer.Header.Get(web.AsOfHeader) != "":
+		return nil, errors.New("the node sees no leader, so its answer may be out of date")
 	case answer.StatusCode/100 != 2:
 		return refusalOf(answer, body)
-	case out != nil && json.Unmarshal(body, out) != nil:
-		return nil, errors.New("the answer is not that of a muster server")
 	}
-	return nil, nil
+	return nil, decode(body, out)
+}
+
+// servingServer is the answer to a check. A node that does not serve fails it, so that the next node is asked.
+type servingServer struct{ Server }
+
+func decode(body []byte, out any) error {
+	server, isCheck := out.(*servingServer)
+	if isCheck {
+		*server = servingServer{}
+	}
+	switch {
+	case out != nil && json.Unmarshal(body, out) != nil:
+		return errors.New("the answer is not that of a muster server")
+	case isCheck && len(server.Limits) == 0:
+		return errors.New(server.StateText)
+	}
+	return nil
 }
 
 func (r request) to(ctx context.Context, base string) (*http.Request, error) {

@@ -87,21 +87,17 @@ func (l *Link) Identify(ctx context.Context) (s Server, err error) {
 
 // Check asks the host for its state, and keeps that as the status.
 func (l *Link) Check(ctx context.Context) error {
-	var s Server
+	var s servingServer
 	err := l.get(ctx, "server", nil, &s)
-	switch {
-	case err != nil:
-	case s.UUID != l.Server:
+	if err == nil && s.UUID != l.Server {
 		err = fmt.Errorf("%w: server %s answers in place of %s; if it replaces that one, add the host again under "+
 			"its name", ErrAway, s.UUID, l.Server)
-	case len(s.Limits) == 0:
-		err = fmt.Errorf("%w: %s", ErrAway, s.StateText)
 	}
 	l.Failed(err)
 	if err == nil {
 		l.mutex.Lock()
 		defer l.mutex.Unlock()
-		l.status.Server = s
+		l.status.Server = s.Server
 	}
 	return err
 }
