@@ -121,6 +121,9 @@ func (p *Pool) Close() {
 const (
 	// requestTimeout bounds a request to one node.
 	requestTimeout = 15 * time.Second
+	// probeEvery is how often a node that has not answered yet must show that it runs, and probeTimeout how soon.
+	probeEvery   = 500 * time.Millisecond
+	probeTimeout = 1500 * time.Millisecond
 	// answerMax bounds an answer, in bytes. The license files of a full host are listed in about 40 MiB.
 	answerMax = 128 << 20
 )
@@ -153,7 +156,11 @@ func (l *Link) call(ctx context.Context, r request, out any) error {
 	first := int(l.first.Load())
 	for i := range l.URLs {
 		node := (first + i) % len(l.URLs)
-		refusal, err := l.callNode(ctx, node, r, out)
+		ask := l.callWhileAlive
+		if i == len(l.URLs)-1 { // no other node is left
+			ask = l.callNode
+		}
+		refusal, err := ask(ctx, node, r, out)
 		if err != nil {
 			failures = append(failures, l.URLs[node]+": "+err.Error())
 			continue
@@ -165,6 +172,44 @@ func (l *Link) call(ctx context.Context, r request, out any) error {
 		return nil
 	}
 	return fmt.Errorf("%w: %s", ErrAway, strings.Join(failures, "; "))
+}
+
+var errSilent = errors.New("the node does not answer")
+
+// callWhileAlive is callNode that gives up on a silent node. A machine without power refuses no connection, and neither
+// a buyer nor the other deliveries can wait for requestTimeout.
+func (l *Link) callWhileAlive(ctx context.Context, node int, r request, out any) (*web.Problem, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(probeEvery):
+			}
+			if l.isSilent(ctx, node) {
+				cancel(errSilent)
+			}
+		}
+	}()
+	return l.callNode(ctx, node, r, out)
+}
+
+// isSilent takes any answer as a sign of life, and also a refused connection: a node that stops ends its requests first.
+func (l *Link) isSilent(ctx context.Context, node int) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	probe, err := http.NewRequestWithContext(ctx, http.MethodGet, l.URLs[node]+"/healthz", nil)
+	if err != nil {
+		return false
+	}
+	answer, err := l.clients[node].Do(probe)
+	if err != nil {
+		return errors.Is(err, context.DeadlineExceeded)
+	}
+	answer.Body.Close()
+	return false
 }
 
 // callNode returns an error if the node has not decided the request.

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"time"
 
 	"muster/internal/web"
 	"muster/license"
@@ -49,4 +50,25 @@ func TestNodeWithoutLeaderIsPassedOver(t *testing.T) {
 	if l := linkTo(t, cutOff, cutOff); l.Check(t.Context()) == nil || l.Up() {
 		t.Error("no node serves, but the host is up")
 	}
+}
+
+func TestSilentNodeIsPassedOver(t *testing.T) {
+	silent := func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
+	ctx, cancel := context.WithTimeout(t.Context(), requestTimeout-time.Second)
+	defer cancel()
+	wantKey(ctx, t, linkTo(t, silent, serving), "new")
+}
+
+func TestSlowNodeIsAwaited(t *testing.T) {
+	probed := make(chan struct{}, 100)
+	slow := func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/healthz" {
+			probed <- struct{}{}
+			return
+		}
+		<-probed
+		<-probed
+		fmt.Fprint(w, `{"licenseKey": "slow"}`)
+	}
+	wantKey(t.Context(), t, linkTo(t, slow, serving), "slow")
 }
