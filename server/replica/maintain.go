@@ -157,8 +157,18 @@ func (r *Replica) withoutDevices() (names []string) {
 	return names
 }
 
-// FindDevices implements [admin.Cluster].
+// askedRecently is for how long the nodes are not asked again for a license key. A host shows a key for each buyer.
+const askedRecently = time.Second
+
+// FindDevices implements [admin.Cluster]. It leaves the asking to the leader's regular rounds while a node is away, since
+// each key would wait for that node.
 func (r *Replica) FindDevices(ctx context.Context) (missing []string) {
+	last := r.askedForKey.Load()
+	recent := last != nil && time.Since(*last) < askedRecently
+	if len(r.withoutDevices()) == 0 && (recent || r.health.away.Load() > 0) {
+		return nil
+	}
+	r.askedForKey.Store(new(time.Now()))
 	if _, err := r.findDevices(ctx); err != nil {
 		r.server.Log.Debug("the addresses of nodes could not be noted", "error", err)
 	}

@@ -81,6 +81,8 @@ type Replica struct {
 	copies   refusedCopies
 	health   health
 	pair     pair
+
+	askedForKey atomic.Pointer[time.Time] // when the nodes were last asked for a license key
 }
 
 // ErrReceived is the cause where a state was sent.
