@@ -19,16 +19,21 @@ type Server struct {
 
 // StartServer starts a license server with the vendor's clock, and does not connect it. The caller stops it.
 func (v *Vendor) StartServer(name string) (*Server, error) {
-	ports, err := addresses(3)
+	c, err := v.serverConfig(name)
 	if err != nil {
 		return nil, err
 	}
+	s := &Server{Config: c}
+	return s, s.Start()
+}
+
+func (v *Vendor) serverConfig(name string) (server.Config, error) {
+	ports, err := addresses(3)
 	c := server.Default()
 	c.Data, c.Binding, c.Log, c.Loops, c.DiskFloor = filepath.Join(v.Dir, name), license.BindKey, v.Log, 1, 0
 	c.Listen, c.HTTP, c.Admin = ports[0], ports[1], ports[2]
 	c.Now, c.Boot = func() int64 { return v.Now().UnixNano() }, v.Boot
-	s := &Server{Config: c}
-	return s, s.Start()
+	return c, err
 }
 
 // Start starts the server.
