@@ -83,6 +83,7 @@ func (p *program) root() *cobra.Command {
 	root.SetVersionTemplate(build.Text("muster-bench"))
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.AddCommand(p.loadCommand(), p.diffCommand(), p.attackCommand(), p.widthCommand(), p.sizesCommand())
+	root.AddCommand(p.hostedCommand())
 	root.AddCommand(p.labCommands()...)
 	root.AddCommand(p.echoCommand(), p.udpEchoCommand(), p.httpEchoCommand(), p.brakeCommand(), p.attackerCommand())
 	return input.Commands(root)

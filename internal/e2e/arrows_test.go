@@ -109,7 +109,7 @@ var arrows = map[string][]string{
 	"activation/command":       {"internal/web", "activation", "activation/api", "activation/signer", "internal/input", "internal/outbound", "internal/remote", "internal/web/pages", "license/issue"},
 	"activation/customer":      {"activation/api", "internal/web", "internal/web/pages", "license"},
 	"activation/hosts":         {"activation/store", "internal/outbound", "internal/web", "license"},
-	"activation/hostedtest":    {"activation", "activation/api", "activation/signer", "admin", "internal/freeport", "internal/remote", "license", "license/issue", "server"},
+	"activation/hostedtest":    {"activation", "activation/api", "activation/signer", "admin", "engine/decider", "internal/freeport", "internal/machine", "internal/remote", "license", "license/issue", "server", "server/replica"},
 	"activation/outbox":        {"activation/store", "internal/outbound", "internal/web"},
 	"activation/outlook":       {"internal/forecast", "license", "license/ledger"},
 	"activation/portal":        {"activation/access", "activation/api", "activation/outbox", "activation/outlook", "activation/signer", "internal/chain", "internal/input", "internal/accounts/forms", "internal/outbound", "internal/web", "internal/web/pages", "license", "license/issue"},
@@ -134,6 +134,10 @@ var arrows = map[string][]string{
 	"bench/lab":                {"bench", "bench/pace", "client", "internal/build", "internal/input", "internal/uplot", "license", "protocol", "storage/journal"},
 	"bench/peer":               {"internal/datagram", "storage/journal"},
 	"bench/attack":             {"bench", "client", "protocol", "license"},
+	"bench/hosted": {
+		"activation/api", "activation/hostedtest", "activation/signer", "client", "client/spool", "internal/machine",
+		"license", "license/issue", "protocol", "server",
+	},
 	"bench/width": {
 		"admin", "bench", "client", "engine", "engine/catalog", "engine/decider", "internal/remote", "license",
 		"protocol", "server",
