@@ -129,16 +129,20 @@ func (c *Customer) ignored(given *Customer) (warnings []string) {
 	return warnings
 }
 
-// mailFilter selects the customers with a mail address that contains one of the texts.
-func mailFilter(texts ...string) (f filter) {
-	conditions := []string{"false"}
+// mailFilter selects the customers with a mail address that contains one of the texts. search is [matching] or
+// [wholeWords].
+func mailFilter(search func(string) string, texts ...string) (f filter) {
+	var conditions []string // a further "false OR" would make SQLite read all customers
 	for _, text := range texts {
-		if words := matching(mailKey(text)); words != "" {
+		if words := search(mailKey(text)); words != "" {
 			conditions = append(conditions, "id IN (SELECT rowid FROM customer_search WHERE customer_search MATCH ?) "+
 				"AND instr(lower(doc ->> '$.contacts'), lower(?))")
 			f.args = append(f.args, words, mailKey(text))
 		}
 	}
-	f.and("(" + strings.Join(conditions, " OR ") + ")")
+	f.and("(" + cmp.Or(strings.Join(conditions, " OR "), "false") + ")")
 	return f
 }
+
+// wholeWords is [matching] for a complete text. A search for words that begin with "com" would read most of the index.
+func wholeWords(text string) string { return strings.TrimSuffix(matching(text), "*") }

@@ -75,7 +75,7 @@ func (x *apiRequest) entitlementFilter() (search string, f filter, err error) {
 		return q.Get("search"), f, nil
 	}
 	// The search table of entitlements has no mail addresses, and an order number may have an @ too.
-	byMail := mailFilter(search)
+	byMail := mailFilter(matching, search)
 	f.and("id IN (SELECT id FROM entitlements WHERE organization IN (SELECT organization FROM customers WHERE "+
 		byMail.String()+") UNION SELECT rowid FROM entitlement_search WHERE entitlement_search MATCH ?)",
 		append(byMail.args, cmp.Or(matching(search), `""`))...)

@@ -24,7 +24,7 @@ func (s ItemSummary) Lasts() string {
 	if s.LastDay == issue.Never {
 		return "no end date"
 	}
-	return "until " + s.LastDay
+	return "until " + strings.Replace(s.LastDay, ", until ", ", ", 1) // that of a trial has a time
 }
 
 // units are what quotas count, one and several, by charge way.

@@ -132,7 +132,7 @@ func (x *apiRequest) customerOfOrder(tx *store.Tx, in *Customer) (Customer, erro
 
 // customerByMail finds a customer without a number by mail address, or makes a new one.
 func (x *apiRequest) customerByMail(tx *store.Tx, in Customer) (Customer, error) {
-	candidates, err := directoryOf(tx, mailFilter(in.Contacts[:min(len(in.Contacts), contactsMax)]...))
+	candidates, err := directoryOf(tx, mailFilter(wholeWords, in.Contacts[:min(len(in.Contacts), contactsMax)]...))
 	if err != nil {
 		return in, err
 	}
