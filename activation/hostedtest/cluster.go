@@ -157,7 +157,7 @@ func (n *node) start() error {
 	}
 	ctx, stop := context.WithCancelCause(context.Background())
 	n.stop, n.ended = stop, make(chan error, 1)
-	n.admin, err = localClient("http://"+n.config.Admin, filepath.Join(n.config.Data, admin.TokenFile))
+	n.admin, err = remote.Local("muster", "http://"+n.config.Admin, filepath.Join(n.config.Data, admin.TokenFile))
 	go func() { n.ended <- n.serve(ctx, s) }()
 	return err
 }

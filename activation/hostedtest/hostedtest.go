@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -112,7 +111,7 @@ func (v *Vendor) StartPortal() (err error) {
 		return err
 	}
 	v.Portal = v.server.CustomerURL
-	v.staff, err = localClient(v.server.StaffURL, filepath.Join(v.Data(), activation.TokenFile))
+	v.staff, err = remote.Local("muster-vendor", v.server.StaffURL, filepath.Join(v.Data(), activation.TokenFile))
 	return err
 }
 
@@ -202,14 +201,6 @@ func (v *Vendor) Buyer(code string) func(method, path string, in, out any) error
 	c := *v.staff
 	c.Base, c.Token = strings.TrimSuffix(v.Portal, "/"), code
 	return func(method, path string, in, out any) error { return call(c, method, path, in, out) }
-}
-
-func localClient(url, tokenFile string) (*remote.Client, error) {
-	token, err := os.ReadFile(tokenFile)
-	if err != nil {
-		return nil, err
-	}
-	return (&remote.Program{Name: "muster"}).At(url, strings.TrimSpace(string(token)), "")
 }
 
 func addresses(n int) (list []string, err error) {

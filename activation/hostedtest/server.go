@@ -41,7 +41,7 @@ func (s *Server) Start() (err error) {
 	if s.running, err = server.Open(s.Config); err != nil {
 		return err
 	}
-	s.admin, err = localClient(s.URL(), filepath.Join(s.Config.Data, admin.TokenFile))
+	s.admin, err = remote.Local("muster", s.URL(), filepath.Join(s.Config.Data, admin.TokenFile))
 	return err
 }
 

@@ -122,11 +122,7 @@ func (b *hostedBed) startHost() (err error) {
 	if err != nil {
 		return err
 	}
-	token, err := os.ReadFile(filepath.Join(data, admin.TokenFile))
-	if err != nil {
-		return err
-	}
-	b.admin, err = (&remote.Program{Name: "muster"}).At("http://"+b.ports[3], strings.TrimSpace(string(token)), "")
+	b.admin, err = remote.Local("muster", "http://"+b.ports[3], filepath.Join(data, admin.TokenFile))
 	return err
 }
 

@@ -68,6 +68,15 @@ var plainHTTP = &http.Client{
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
 
+// Local is a client of a server that the caller has started, with the token in a file of its data directory.
+func Local(program, base, tokenFile string) (*Client, error) {
+	token, err := os.ReadFile(tokenFile)
+	if err != nil {
+		return nil, err
+	}
+	return (&Program{Name: program}).At(base, strings.TrimSpace(string(token)), "")
+}
+
 // Path is a path below /api/v1. The parts are escaped.
 func Path(parts ...string) string {
 	path := "/api/v1"

@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -102,7 +101,7 @@ func (h *history) setUp(ctx context.Context, from seller) (err error) {
 	if err := os.WriteFile(h.server.Path(web.DemoFile), nil, 0o600); err != nil {
 		return err
 	}
-	if h.api, err = localClient("muster", h.server.Plane.URL, h.server.Path(admin.TokenFile)); err != nil {
+	if h.api, err = remote.Local("muster", h.server.Plane.URL, h.server.Path(admin.TokenFile)); err != nil {
 		return err
 	}
 	for _, p := range h.company.purchases {
@@ -117,15 +116,6 @@ func (h *history) setUp(ctx context.Context, from seller) (err error) {
 		}
 	}
 	return nil
-}
-
-// localClient calls the API of a program on this machine, with the token in a file.
-func localClient(program, url, tokenFile string) (*remote.Client, error) {
-	token, err := os.ReadFile(tokenFile)
-	if err != nil {
-		return nil, err
-	}
-	return (&remote.Program{Name: program}).At(url, strings.TrimSpace(string(token)), "")
 }
 
 // connect gives each device its client.
