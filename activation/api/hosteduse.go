@@ -76,7 +76,8 @@ type hostedLicense struct {
 func (find finder) hostedLicense(x *apiRequest) (h hostedLicense, err error) {
 	err = x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
 		row, err := find(x, tx)
-		if h.entitlement = row.V; err != nil || !h.hosted() {
+		h.entitlement = row.V
+		if err != nil || !h.hosted() {
 			return err
 		}
 		if h.words, err = h.summary(tx); err != nil {

@@ -186,7 +186,7 @@ func (x *apiRequest) statedUses(tx *store.Tx, e *entitlement) (map[string]uint64
 	return e.usesIn(s, x.unix())
 }
 
-// lastMove is when a license got its present servers, in unix seconds. An older statement is of an earlier stay there.
+// lastMove is when a license got its present servers, in unix seconds. An older statement lacks the uses since.
 func lastMove(tx *store.Tx, e *entitlement) (int64, error) {
 	issued, _, err := store.Value[int64](tx, "SELECT doc ->> '$.issued' FROM files WHERE license = ? AND "+
 		"doc ->> '$.changes[0].field' = 'ServerUUID' ORDER BY revision DESC LIMIT 1", e.License)

@@ -50,8 +50,11 @@ func TestOtherCustomers(t *testing.T) {
 		if strings.HasSuffix(r[1], "free-seat") {
 			in = seat
 		}
-		if err := asEve(r[0], r[1], in, nil); !strings.HasSuffix(r[1], "statements") { // its body is read first
+		err := asEve(r[0], r[1], in, nil)
+		if !strings.HasSuffix(r[1], "statements") { // its body is read first, see TestCustomersAccess in api
 			b.refused(err, "not-found", "is not open here")
+		} else if err == nil {
+			t.Errorf("%s %s was accepted", r[0], r[1])
 		}
 	}
 	for _, item := range []string{Item, "../" + maria.License + "/" + Item, maria.License + "/" + Item} {

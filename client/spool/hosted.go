@@ -229,7 +229,7 @@ func (s *Spool) judge(err error) error {
 }
 
 // endsGrant needs a refusal of the host, since the portal's answer is not signed. The host's 113 alone is not enough: a
-// restored host says so too, and a revocation ends the grant by itself.
+// restored host sends it too, and a revocation ends the grant by itself.
 func endsGrant(ofHost error, fromPortal bool, code protocol.Code) bool {
 	withdrawn := code == protocol.InvalidItem || code == protocol.ProjectDisabled
 	return client.CodeOf(ofHost) == protocol.ProjectDisabled || refused(ofHost) && fromPortal && withdrawn

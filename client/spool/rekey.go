@@ -139,7 +139,7 @@ func (s *Spool) carryUsage(ctx context.Context) {
 	}
 }
 
-// leftAt says whether a folder is of this application and of a former host.
+// leftAt says whether a folder belongs to this application and to a former host.
 func (s *Spool) leftAt(f *folder, former []string) bool {
 	state := &f.kept.State
 	ofFormer := slices.ContainsFunc(f.kept.Servers, func(key string) bool { return slices.Contains(former, key) })

@@ -144,7 +144,7 @@ func wrongCodes(s *shop) {
 	d.do("launch")
 }
 
-// fullLicense: a new PC is told where to free the old one. [HOST-5]
+// fullLicense: a new PC's error names the page that frees the old one. [HOST-5]
 func fullLicense(s *shop) {
 	s.launched("old", s.sold.Code).end()
 	d := s.device("new", s.sold.Code)

@@ -107,7 +107,7 @@ export class Hosted implements Buyer {
 
   /**
    * Words an error for the buyer, and ends the grant after a refund or a suspension. That needs a refusal of the host,
-   * since the portal's answer is not signed. The host's 113 alone is not enough: a restored host says so too.
+   * since the portal's answer is not signed. The host's 113 alone is not enough: a restored host sends it too.
    */
   async #judge(device: Device, error: MusterError): Promise<MusterError> {
     const { code, item } = error;

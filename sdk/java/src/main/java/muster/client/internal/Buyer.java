@@ -25,7 +25,7 @@ final class Buyer {
     return new MusterException(error.number(), text, remedyAfter(text), error.item());
   }
 
-  /** Says that the license is full, by what the portal has told of it. */
+  /** The text for a full license: seats, uses or both. */
   private String fullText() {
     switch (purchase.counts) {
       case "seats": return Sentences.SEATS_TAKEN;

@@ -213,7 +213,7 @@ public final class Hosted {
 
   /**
    * That needs a refusal of the host, since the portal's answer is not signed. The host's 113 alone is not enough: a
-   * restored host says so too, and a revocation ends the grant by itself.
+   * restored host sends it too, and a revocation ends the grant by itself.
    */
   private static boolean endsGrant(MusterException ofHost, Code ofPortal) {
     boolean withdrawn = ofPortal == Code.INVALID_ITEM || ofPortal == Code.PROJECT_DISABLED;

@@ -50,7 +50,7 @@ public final class Proof {
   /** The item's terms are those of version 1, although the license has more. */
   boolean lacksTerms;
 
-  /** Whether two encoded proofs are of one server. It verifies nothing. */
+  /** Whether two encoded proofs come from one server. It verifies nothing. */
   public static boolean sameServer(byte[] one, byte[] other) {
     return Arrays.equals(Arrays.copyOf(one, IDENTITY_BYTES), Arrays.copyOf(other, IDENTITY_BYTES));
   }
