@@ -157,20 +157,20 @@ func TestStaffTour(t *testing.T) { // [VEND-1] [VEND-6]
 	shoot(b, "staff-changed", 1280)
 
 	b.Open("messages")
-	b.Unfold("details:has(form[action$='license.issued'])")
+	b.Unfold("details:has(form[action*='license.issued?'])")
 	b.Fill("[id='text-license.issued-subject']", "Neue Lizenzdatei {lizenz}")
 	b.Expect("422", func() {
-		b.Click("form[action$='license.issued'] button")
+		b.Click("form[action*='license.issued?'] button")
 		b.Sees("There is no placeholder {lizenz}")
 	})
 	shoot(b, "staff-mail-text", 1280)
 	b.Fill("[id='text-license.issued-subject']", "Neue Lizenzdatei {license}")
-	b.Click("form[action$='license.issued'] button")
+	b.Click("form[action*='license.issued?'] button")
 	b.Sees("your words")
 	b.Check("mail texts")
-	b.Unfold("details:has(form[action$='license.issued'])")
+	b.Unfold("details:has(form[action*='license.issued?'])")
 	shoot(b, "staff-mail-text-own", 1280)
-	b.Click("form[action$='license.issued/reset'] button")
+	b.Click("form[action*='license.issued/reset'] button")
 	b.Sees("Mails have the original text again.")
 }
 

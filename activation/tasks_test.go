@@ -217,9 +217,9 @@ func TestTasksWithSettings(t *testing.T) {
 	})
 	p.task("change a mail text", 3, func() {
 		p.visit("messages")
-		p.click("details:has(form[action$='license.expiring']) > summary")
+		p.click("details:has(form[action*='license.expiring?']) > summary")
 		p.Fill("[id='text-license.expiring-text']", "Ihre Lizenz endet am {last-day}.")
-		p.click("form[action$='license.expiring'] button")
+		p.click("form[action*='license.expiring?'] button")
 		p.Sees("The text is saved.")
 	})
 	p.task("set the mail server", 3, func() {
