@@ -32,6 +32,9 @@ var causeTexts = map[int]text{
 	causeKey(protocol.LimitExceeded, protocol.CauseSetAside): {
 		"the rest of the quota, {amount}, is set aside for other devices", "try again later, or " + largerQuota,
 	},
+	causeKey(protocol.LimitExceeded, protocol.CauseIdle): {
+		"the seat goes to a waiting device, since it was not used for {amount} minutes", "wait for a seat, or try again later",
+	},
 	causeKey(protocol.MoreThanQuota, protocol.CauseCap): {
 		"more was asked for than the project's cap of {amount}",
 		"ask for fewer instances, or ask the operator to raise the cap",

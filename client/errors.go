@@ -133,9 +133,11 @@ var texts = map[protocol.Code]text{
 	protocol.BorrowNotLicensed:  {"the license does not allow borrowing a seat", "stay in reach of the license server, or ask the vendor for a license that allows it"},
 	protocol.BorrowTooLong:      {"the license does not allow borrowing a seat for so long", "choose an earlier day"},
 	protocol.MoreThanQuota:      {"more was asked for than the quota", "ask for fewer instances, or raise the quota with the vendor"},
+	protocol.TooManyMachines:    {"this user is on too many machines", "give the seat back on another machine, or ask the operator to free it"},
 	protocol.Clone:              {"this device was copied: another one presents the same identity", "reset one copy's client state, then have the operator clear the device"},
 	protocol.SeatFreed:          {"the operator freed this device's seat", "check in again"},
 	protocol.ClientBlocked:      {"this device is blocked", "ask the operator of the license server"},
 	protocol.ProjectDisabled:    {"the project is disabled", "ask the operator of the license server"},
 	protocol.BorrowForbidden:    {"the operator does not allow borrowing seats in this project", "ask the operator of the license server"},
+	protocol.NotAllowed:         {"this user or device is not on the project's allow list", "ask the operator of the license server"},
 }

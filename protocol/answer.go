@@ -58,6 +58,8 @@ type Answer struct {
 	// check-in. A check-in gets them only with [TermReasons].
 	Reason Reason
 	Ended  []EndedGrant
+	// Seats is set in SeatList only.
+	Seats *SeatList
 }
 
 // ReportFlags tell a device more about the item of its report. It ignores those that it does not know.
@@ -92,6 +94,8 @@ func AppendAnswer(dst []byte, a *Answer) []byte {
 		return appendUint(appendAnswerHead(dst, 3, a), a.Challenge)
 	case KindVerdict:
 		return appendVerdict(dst, a)
+	case KindSeatList:
+		return appendSeatList(dst, a)
 	}
 	return appendAnswerHead(dst, 2, a)
 }
@@ -248,6 +252,8 @@ func DecodeAnswer(b []byte, a *Answer) (rest []byte, err error) {
 		if fields > 7 {
 			known, a.Reason = 8, c.reason()
 		}
+	case KindSeatList:
+		known, a.Seats = 6, c.seatList()
 	case KindTooLarge:
 	default:
 		c.fail("type")

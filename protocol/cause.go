@@ -4,7 +4,7 @@ package protocol
 // the text of the code.
 type Cause uint8
 
-// The causes. All but CauseRevoked belong to [LimitExceeded]; CauseCap and CauseReserve also to [MoreThanQuota].
+// The causes. Those that name no code belong to [LimitExceeded]; CauseCap and CauseReserve also to [MoreThanQuota].
 const (
 	CauseQuota    Cause = iota + 1 // the item's quota is used up; Amount is the quota
 	CauseCap                       // the project has reached its cap; Amount is the cap
@@ -13,9 +13,10 @@ const (
 	CauseLoans                     // no more seats can be borrowed; Amount is the quota
 	CauseSetAside                  // the rest is set aside for other devices; Amount is that rest
 	CauseRevoked                   // of [SeatFreed]: the vendor has revoked the report's item
+	CauseIdle                      // the seat was not used while another device waits; Amount is the project's time, in minutes
 )
 
-var causeNames = []string{"", "quota", "cap", "reserve", "waiters", "loans", "set-aside", "revoked"}
+var causeNames = []string{"", "quota", "cap", "reserve", "waiters", "loans", "set-aside", "revoked", "idle"}
 
 // String is the cause's name in the API, "" for none or an unknown one.
 func (c Cause) String() string {

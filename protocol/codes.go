@@ -33,11 +33,13 @@ const (
 	BorrowNotLicensed  Code = 126
 	BorrowTooLong      Code = 127
 	MoreThanQuota      Code = 130
+	TooManyMachines    Code = 131
 	Clone              Code = 151
 	SeatFreed          Code = 160
 	ClientBlocked      Code = 161
 	ProjectDisabled    Code = 162
 	BorrowForbidden    Code = 163
+	NotAllowed         Code = 164
 )
 
 // codeNames are short names for logs, metrics and tools. The SDK renders the
@@ -68,11 +70,13 @@ var codeNames = map[Code]string{
 	BorrowNotLicensed:  "borrowing not licensed",
 	BorrowTooLong:      "borrowed for too long",
 	MoreThanQuota:      "more asked than the quota",
+	TooManyMachines:    "too many machines for one user",
 	Clone:              "clone detected",
 	SeatFreed:          "seat freed by the operator",
 	ClientBlocked:      "client blocked",
 	ProjectDisabled:    "project disabled",
 	BorrowForbidden:    "borrowing forbidden",
+	NotAllowed:         "not on the allow list",
 }
 
 // String returns the code's short name with its number.

@@ -50,6 +50,8 @@ const (
 	KindProbe uint8 = 6
 	// KindWait keeps a place in the queue for a seat, and asks whose turn it is [WAIT-1].
 	KindWait uint8 = 7
+	// KindSeats asks how many seats the project has, or who holds them [TOOL-2].
+	KindSeats uint8 = 8
 
 	KindGranted   uint8 = 33
 	KindAccepted  uint8 = 34
@@ -62,6 +64,7 @@ const (
 	KindReceipt   uint8 = 41 // accepted, with the receipt that was asked for
 	KindVerdict   uint8 = 42 // to a probe
 	KindWaiting   uint8 = 43 // to a Wait
+	KindSeatList  uint8 = 44 // to a Seats
 )
 
 // Limits a peer may rely on. Larger input is malformed.

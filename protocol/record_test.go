@@ -78,7 +78,7 @@ func TestFrozenValues(t *testing.T) {
 // Frozen: the numbers of domain section 6, and nothing between them.
 func TestCodes(t *testing.T) { // [ERR-1]
 	frozen := map[Code]bool{}
-	for _, c := range []Code{0, 100, 101, 102, 103, 104, 105, 106, 107, 108, 109, 111, 112, 113, 114, 115, 120, 121, 122, 123, 124, 125, 126, 127, 130, 151, 160, 161, 162, 163} {
+	for _, c := range []Code{0, 100, 101, 102, 103, 104, 105, 106, 107, 108, 109, 111, 112, 113, 114, 115, 120, 121, 122, 123, 124, 125, 126, 127, 130, 131, 151, 160, 161, 162, 163, 164} {
 		frozen[c] = true
 	}
 	seen := map[string]Code{}

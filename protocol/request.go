@@ -22,6 +22,8 @@ type Request struct {
 	UUID UUID
 	// Stream is the stream number the server gave, 0 at first contact [CLI-9].
 	Stream uint32
+	// From is where a Seats request goes on, see [SeatList.Next].
+	From uint32
 	// Token proves the stream: a PRF of (uuid, stream, generation).
 	Token uint64
 	// Seq is the sequence number of this change in its stream. A check-in with
@@ -40,6 +42,8 @@ type Request struct {
 	// connection shows it, for check-ins may be rare [HA-10]. A check-in has its position in CheckIn.
 	// Of a Wait, it is the place in the queue.
 	Position []byte
+	// UserMachine is in the check-ins and releases of a user, see the function of that name; 0 in others [USER-1].
+	UserMachine uint64
 	// CheckIn is set for a check-in and a probe only.
 	CheckIn *CheckIn
 	// Padding makes a check-in longer by a last field of so many bytes that is
@@ -92,6 +96,7 @@ const (
 	TermRemaining                   // it wants to know the remaining uses [VAL-1]
 	TermReasons                     // it reads the reason and the ended grants of a refusal [SOLD-2], [SOLD-4]
 	TermWholeSeat                   // of a release: no program of the device keeps a grant for the seat [SOLD-6]
+	TermLabel                       // it has a label, and checks in again with it at once after [NotAllowed] [USER-2]
 )
 
 // Domain is that of the page that asks: what it says of itself counts only where its browser
@@ -180,6 +185,11 @@ func (d *Decoder) Request(b []byte, r *Request) (rest []byte, err error) {
 		if fields > 8 {
 			known, r.Terms = 9, Terms(c.uint32("terms"))
 		}
+		if fields > 9 {
+			known, r.UserMachine = 10, c.uint("user machine")
+		}
+	case KindSeats:
+		known, r.Item, r.From = 4, c.uint32("item"), c.uint32("from")
 	case KindPing:
 	case KindProbe:
 		known = d.probe(&c, r, fields)
@@ -312,6 +322,9 @@ func (d *Decoder) checkIn(c *cursor, r *Request, fields int) (known int) {
 	if fields > 27 {
 		known, in.Place = 28, c.blob(MaxString, "place")
 	}
+	if fields > 28 {
+		known, r.UserMachine = 29, c.uint("user machine")
+	}
 	d.checkIns = append(d.checkIns, in)
 	r.CheckIn = &d.checkIns[len(d.checkIns)-1]
 	return known
@@ -329,6 +342,9 @@ func AppendRequest(dst []byte, r *Request) []byte {
 		return appendRelease(dst, r)
 	case KindProbe:
 		return appendProbe(dst, r)
+	case KindSeats:
+		dst = appendUint(append(appendArray(dst, 4), r.Kind), uint64(r.ID))
+		return appendUint(appendUint(dst, uint64(r.Item)), uint64(r.From))
 	case KindWait:
 		dst = appendUint(append(appendArray(dst, 4), r.Kind), uint64(r.ID))
 		return appendBin(appendBin(dst, r.UUID[:]), r.Position)
@@ -337,10 +353,20 @@ func AppendRequest(dst []byte, r *Request) []byte {
 }
 
 func appendRelease(dst []byte, r *Request) []byte {
-	if r.Terms == 0 {
-		return appendUint(appendChange(appendArray(dst, 8), r), uint64(r.Item))
+	fields := 8
+	switch {
+	case r.UserMachine != 0:
+		fields = 10
+	case r.Terms != 0:
+		fields = 9
 	}
-	return appendUint(appendUint(appendChange(appendArray(dst, 9), r), uint64(r.Item)), uint64(r.Terms))
+	if dst = appendUint(appendChange(appendArray(dst, fields), r), uint64(r.Item)); fields > 8 {
+		dst = appendUint(dst, uint64(r.Terms))
+	}
+	if fields > 9 {
+		dst = appendUint(dst, r.UserMachine)
+	}
+	return dst
 }
 
 func appendReport(dst []byte, r *Request) []byte {
@@ -409,7 +435,10 @@ func appendUse(dst []byte, in *CheckIn) []byte {
 
 func appendCheckIn(dst []byte, r *Request) []byte {
 	in, fields := r.CheckIn, 24
-	if in.Released != 0 || in.BorrowUntil != 0 || in.Wait != 0 || len(in.Place) > 0 {
+	switch {
+	case r.UserMachine != 0:
+		fields = 29
+	case in.Released != 0 || in.BorrowUntil != 0 || in.Wait != 0 || len(in.Place) > 0:
 		fields = 28
 	}
 	dst = appendUse(appendChange(appendArray(dst, fields), r), in)
@@ -425,7 +454,10 @@ func appendCheckIn(dst []byte, r *Request) []byte {
 		return dst
 	}
 	dst = appendUint(appendUint(dst, uint64(in.Released)), in.BorrowUntil)
-	return appendBin(appendUint(dst, uint64(in.Wait)), in.Place)
+	if dst = appendBin(appendUint(dst, uint64(in.Wait)), in.Place); fields > 28 {
+		dst = appendUint(dst, r.UserMachine)
+	}
+	return dst
 }
 
 // usualMax is the length of the longest usual report, and of what uint32At looks at behind it.
@@ -465,7 +497,7 @@ func (d *Decoder) usualReport(b []byte, r *Request) (n int) {
 	d.lines = append(d.lines, Line{slot, uint16(module), count})
 	r.Kind, r.ID, r.Stream, r.Token, r.Seq, r.Tag = KindReport, id, stream, token, seq, tag
 	r.Item, r.Lines = item, d.lines[len(d.lines)-1:len(d.lines):len(d.lines)]
-	r.Terms, r.Position, r.CheckIn, r.Padding = 0, nil, nil, 0
+	r.Terms, r.From, r.Position, r.UserMachine, r.CheckIn, r.Padding = 0, 0, nil, 0, nil, 0
 	return at
 }
 

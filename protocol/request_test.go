@@ -93,11 +93,11 @@ func TestRequestTrailingFieldsIgnored(t *testing.T) {
 	for _, e := range exampleRequests() {
 		switch e.message.Kind {
 		case KindCheckIn: // each gets its last known field
-			e.message.CheckIn.Wait = 1
+			e.message.UserMachine = 1
 		case KindReport:
 			e.message.Terms = TermRemaining
 		case KindRelease:
-			e.message.Terms = TermWholeSeat
+			e.message.UserMachine = 1
 		}
 		fields := append(values(t, AppendRequest(nil, &e.message)), newer...)
 		if diff := cmp.Diff(e.message, decodeRequest(t, encode(t, fields)), sameText); diff != "" {

@@ -26,11 +26,13 @@ export const TEXTS: Record<number, [what: string, remedy: string]> = {
   126: ["the license does not allow borrowing a seat", "stay in reach of the license server, or ask the vendor for a license that allows it"],
   127: ["the license does not allow borrowing a seat for so long", "choose an earlier day"],
   130: ["more was asked for than the quota", "ask for fewer instances, or raise the quota with the vendor"],
+  131: ["this user is on too many machines", "give the seat back on another machine, or ask the operator to free it"],
   151: ["this device was copied: another one presents the same identity", "reset one copy's client state, then have the operator clear the device"],
   160: ["the operator freed this device's seat", "check in again"],
   161: ["this device is blocked", "ask the operator of the license server"],
   162: ["the project is disabled", "ask the operator of the license server"],
   163: ["the operator does not allow borrowing seats in this project", "ask the operator of the license server"],
+  164: ["this user or device is not on the project's allow list", "ask the operator of the license server"],
   200120: ["the project has reached its cap of {amount}", "ask the operator to raise the cap"],
   200130: ["more was asked for than the project's cap of {amount}", "ask for fewer instances, or ask the operator to raise the cap"],
   300120: ["the rest of the quota is reserved for other projects", "ask the operator to lower their unused reserve of {amount}"],
@@ -39,6 +41,7 @@ export const TEXTS: Record<number, [what: string, remedy: string]> = {
   500120: ["no more seats can be borrowed from the quota of {amount}", "work without borrowing, or try again when a borrowed seat is returned"],
   600120: ["the rest of the quota, {amount}, is set aside for other devices", "try again later, or get a larger quota from the vendor"],
   700160: ["a new revision of the license has ended this grant", "check in again, or ask the operator for another license"],
+  800120: ["the seat goes to a waiting device, since it was not used for {amount} minutes", "wait for a seat, or try again later"],
 };
 
 export const UNKNOWN: [what: string, remedy: string] = ["the server refused", "ask the operator of the license server"];

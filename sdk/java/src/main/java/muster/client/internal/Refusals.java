@@ -55,6 +55,8 @@ final class Refusals {
         "choose an earlier day"};
       case 130: return new String[] {"more was asked for than the quota",
         "ask for fewer instances, or raise the quota with the vendor"};
+      case 131: return new String[] {"this user is on too many machines",
+        "give the seat back on another machine, or ask the operator to free it"};
       case 151: return new String[] {"this device was copied: another one presents the same identity",
         "reset one copy's client state, then have the operator clear the device"};
       case 160: return new String[] {"the operator freed this device's seat",
@@ -64,6 +66,8 @@ final class Refusals {
       case 162: return new String[] {"the project is disabled",
         "ask the operator of the license server"};
       case 163: return new String[] {"the operator does not allow borrowing seats in this project",
+        "ask the operator of the license server"};
+      case 164: return new String[] {"this user or device is not on the project's allow list",
         "ask the operator of the license server"};
       case 200120: return new String[] {"the project has reached its cap of {amount}",
         "ask the operator to raise the cap"};
@@ -81,6 +85,8 @@ final class Refusals {
         "try again later, or get a larger quota from the vendor"};
       case 700160: return new String[] {"a new revision of the license has ended this grant",
         "check in again, or ask the operator for another license"};
+      case 800120: return new String[] {"the seat goes to a waiting device, since it was not used for {amount} minutes",
+        "wait for a seat, or try again later"};
       default: return UNKNOWN;
     }
   }
