@@ -68,16 +68,17 @@ type Item struct {
 	Networks            []string          `json:"networks"`
 	Domains             []string          `json:"domains"`
 	ExtraSuffixes       []string          `json:"extraSuffixes"`
-	SeatsFreedByHandMax uint64            `json:"seatsFreedByHandMax"`      // in 30 days [DEV-4]
-	SlotCeiling         uint64            `json:"slotCeiling,omitempty"`    // scans or pages that one device counts in a slot; more is disputed [SCAN-3]
-	Credit              uint32            `json:"credit,omitempty"`         // scans or pages that are set aside for a device; it uses no more before it reports [SCAN-4]
-	MachineBound        bool              `json:"machineBound,omitempty"`   // a grant holds only on the machine that it was given to [CLI-13]
-	OveruseBudget       uint64            `json:"overuseBudget,omitempty"`  // device-slots or instance-slots, of items that count by slot [CDEV-2]
-	Values              map[string]string `json:"values,omitempty"`         // the vendor's own [VAL-1]
-	UpdatesUntil        string            `json:"updatesUntil,omitempty"`   // last day; later releases of the application are refused [OWN-1]
-	BorrowSeconds       int64             `json:"borrowSeconds,omitempty"`  // for how long a seat can be borrowed [BORROW-1]
-	Every               string            `json:"every,omitempty"`          // month or year: the quota starts again [PER-1]
-	DeviceLicenses      bool              `json:"deviceLicenses,omitempty"` // can be issued for it now [ALONE-2]
+	SeatsFreedByHandMax uint64            `json:"seatsFreedByHandMax"`       // in 30 days [DEV-4]
+	SlotCeiling         uint64            `json:"slotCeiling,omitempty"`     // scans or pages that one device counts in a slot; more is disputed [SCAN-3]
+	Credit              uint32            `json:"credit,omitempty"`          // scans or pages that are set aside for a device; it uses no more before it reports [SCAN-4]
+	MachineBound        bool              `json:"machineBound,omitempty"`    // a grant holds only on the machine that it was given to [CLI-13]
+	MachinesPerUser     uint8             `json:"machinesPerUser,omitempty"` // on which one person can have a seat [USER-1]
+	OveruseBudget       uint64            `json:"overuseBudget,omitempty"`   // device-slots or instance-slots, of items that count by slot [CDEV-2]
+	Values              map[string]string `json:"values,omitempty"`          // the vendor's own [VAL-1]
+	UpdatesUntil        string            `json:"updatesUntil,omitempty"`    // last day; later releases of the application are refused [OWN-1]
+	BorrowSeconds       int64             `json:"borrowSeconds,omitempty"`   // for how long a seat can be borrowed [BORROW-1]
+	Every               string            `json:"every,omitempty"`           // month or year: the quota starts again [PER-1]
+	DeviceLicenses      bool              `json:"deviceLicenses,omitempty"`  // can be issued for it now [ALONE-2]
 	Revoked             bool              `json:"revoked"`
 	Projects            []string          `json:"projects"`
 	Usage               Usage             `json:"usage"`
@@ -266,6 +267,7 @@ func (v *Item) setTerms(i *catalog.Item) {
 	v.Domains, v.ExtraSuffixes = append(v.Domains, i.Domains...), append(v.ExtraSuffixes, i.ExtraSuffixes...)
 	v.SeatsFreedByHandMax = i.FreeCapSeats()
 	v.SlotCeiling, v.Credit, v.MachineBound = i.Ceiling, i.Credit, i.MachineBound
+	v.MachinesPerUser = i.MachinesPerUser
 	v.Values, v.BorrowSeconds, v.Every = i.Values.Map(), i.Borrow, i.Every.String()
 	if i.UpdatesUntil != 0 {
 		v.UpdatesUntil = license.DayBefore(i.UpdatesUntil)

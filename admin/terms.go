@@ -57,6 +57,7 @@ func (i *Item) signed() license.Item {
 		DependsOn: i.DependsOn, Domains: i.Domains, ExtraSuffixes: i.ExtraSuffixes, Revoked: i.Revoked,
 		FreeCap: int64(i.SeatsFreedByHandMax), OveruseBudget: int64(i.OveruseBudget), SlotCeiling: int64(i.SlotCeiling),
 		Credit: i.Credit, ActiveTime: i.ActiveTimeSeconds, MachineBound: i.MachineBound, Borrow: i.BorrowSeconds,
+		MachinesPerUser: i.MachinesPerUser,
 	}
 	it.Every, _ = license.ParseEvery(i.Every)
 	it.UpdatesUntil, _ = license.ParseTime(i.UpdatesUntil, true)

@@ -13,10 +13,12 @@ import (
 
 // Limits of an item. Relations between them are asserted in TestLimits.
 const (
-	QuotaMax   = 1_000_000_000_000_000 // so that 1000 × quota fits an int64 [CDEV-2]
-	CreditMax  = 1_000_000_000         // so that it fits the 32 bits of a grant [SCAN-4]
-	ListMax    = 64                    // entries of Versions, Modules, Networks, ExtraSuffixes
-	DomainsMax = 256                   // entries of Domains
+	QuotaMax  = 1_000_000_000_000_000 // so that 1000 × quota fits an int64 [CDEV-2]
+	CreditMax = 1_000_000_000         // so that it fits the 32 bits of a grant [SCAN-4]
+	ListMax   = 64                    // entries of Versions, Modules, Networks, ExtraSuffixes
+	// MachinesPerUserMax leaves each machine of a user two of the 32 streams that a server remembers [USER-1].
+	MachinesPerUserMax = 16
+	DomainsMax         = 256 // entries of Domains
 )
 
 const (
@@ -78,6 +80,10 @@ type Item struct {
 	UpdatesUntil int64  `json:",omitempty"` // releases of the application from this unix second on are refused; 0: none is [OWN-1]
 	Borrow       int64  `json:",omitempty"` // server and concurrent ways: seconds for which a seat can be borrowed, whole days [BORROW-1]
 	Every        Every  `json:",omitempty"` // scan and page: how often the quota starts again [PER-1]
+
+	// MachinesPerUser limits the machines on which one person has a seat. With 0, that is one under MachineBound, and
+	// otherwise any number [USER-1].
+	MachinesPerUser uint8 `json:",omitempty"`
 
 	Revoked bool // withdrawn by the vendor: 113
 }
@@ -157,6 +163,15 @@ func (it Item) OfflineLimit() int64 { return it.OfflineFor }
 
 // BindsMachines reports whether the term "Machine: bound" can mean something for the item.
 func (it Item) BindsMachines() bool { return it.ChargeWay != Domain && it.Deployment != "browser" }
+
+// UserMachines is how many machines one user can have, 0 for any number. A seat that is bound to a machine stays so when
+// the application names a user [USER-1].
+func (it Item) UserMachines() int {
+	if it.MachinesPerUser == 0 && it.MachineBound {
+		return 1
+	}
+	return int(it.MachinesPerUser)
+}
 
 // SlotCeilingUses is how many scans or pages one device may count in a slot of three minutes: SlotCeiling, or else what no
 // machine can do. Gateways report for many devices, so a share of the quota would not tell honest use from other. What
@@ -269,6 +284,18 @@ var itemFields = []fieldRule[Item]{
 		name:  "Every",
 		read:  func(it *Item, s string) (err error) { it.Every, err = ParseEvery(s); return err },
 		write: func(it *Item) []string { return one(it.Every.String(), it.Every != 0) },
+	},
+	{
+		name: "MachinesPerUser",
+		read: func(it *Item, s string) error {
+			n, err := parseCountUpTo(s, MachinesPerUserMax)
+			if err == nil && n == 0 {
+				err = errors.New("is above zero; leave the line out for no limit")
+			}
+			it.MachinesPerUser = uint8(n)
+			return err
+		},
+		write: func(it *Item) []string { return one(strconv.Itoa(int(it.MachinesPerUser)), it.MachinesPerUser > 0) },
 	},
 	boolField("Revoked", func(it *Item) *bool { return &it.Revoked }),
 }

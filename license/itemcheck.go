@@ -189,6 +189,12 @@ func (c *itemCheck) chargeWayTerms() {
 	case c.Credit > CreditMax:
 		c.bad("Credit", "%d is above the largest credit, %d", c.Credit, uint64(CreditMax))
 	}
+	switch {
+	case c.MachinesPerUser > 0 && !way.countsDevices() && way != ConcurrentDevice:
+		c.bad("MachinesPerUser", "is for the device ways and concurrent-device only, not for %s", way)
+	case c.MachinesPerUser > MachinesPerUserMax:
+		c.bad("MachinesPerUser", "%d is not a number of machines from 1 to %d", c.MachinesPerUser, MachinesPerUserMax)
+	}
 	if way == Server {
 		c.duration("ActiveTime", c.ActiveTime, activeTimeMin)
 	} else if c.ActiveTime != 0 {

@@ -144,6 +144,12 @@ var termTable = []termRow{
 		loss:  "grants hold only {is}",
 	},
 	{
+		field: "MachinesPerUser", key: "machinesPerUser", name: "Machines of one user", since: Release5,
+		words: func(it *Item) string { return when(it.MachinesPerUser > 0, fmt.Sprint("up to ", it.MachinesPerUser)) },
+		less:  func(was, is *Item) bool { return limitFalls(int64(was.UserMachines()), int64(is.UserMachines())) },
+		loss:  "the machines of one user are limited further",
+	},
+	{
 		field: "Every", key: "every", name: "The quota starts again", since: Release4,
 		words: func(it *Item) string { return when(it.Every != 0, "every "+it.Every.String()) },
 		loss:  "the period of the quota changes from {was} to {is}",

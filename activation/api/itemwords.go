@@ -80,6 +80,15 @@ func buyerUnit(way license.ChargeWay) [2]string {
 	return units[way.String()]
 }
 
+// users is the quota of an item that is sold to people, such as "5 users, each on up to 3 machines".
+func users(it license.Item) string {
+	text := web.Plural(it.Quota, "user", "users")
+	if it.ChargeWay.BySlot() {
+		text += " at a time"
+	}
+	return text + ", each on up to " + web.Plural(int(it.MachinesPerUser), "machine", "machines")
+}
+
 func summaryOf(tx *store.Tx, it license.Item, hosted bool) (ItemSummary, error) {
 	row, _, err := products.One(tx, "code = ?", it.Product)
 	product := cmp.Or(row.V.Name, it.Product) // it may have been removed
@@ -92,6 +101,9 @@ func summaryOf(tx *store.Tx, it license.Item, hosted bool) (ItemSummary, error) 
 	quantity := Quantity(it.ChargeWay.String(), it.Quota, it.Every.String())
 	if unit := buyerUnit(it.ChargeWay); hosted && it.ChargeWay.Period() > 0 {
 		quantity = web.Plural(it.Quota, unit[0], unit[1])
+	}
+	if it.MachinesPerUser > 0 {
+		quantity = users(it)
 	}
 	s.Allows += ": " + quantity
 	if quotas := issue.Quotas(it); quotas != "" {

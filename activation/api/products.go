@@ -131,7 +131,7 @@ func checkProducts(tx *store.Tx, items []signer.Terms) error {
 type Template struct {
 	Name        string `json:"name"`
 	Description string `json:"description,omitempty"`
-	// Model is perpetual, subscription, floating, node-locked or pay-per-use; it fills in what the items leave
+	// Model is perpetual, subscription, floating, node-locked, named-user or pay-per-use; it fills in what the items leave
 	// out. The model trial does that too, and is kept as Trial.
 	Model string `json:"model,omitempty"`
 	// Items have the terms of the license text, but for Start and Expiry, which follow from

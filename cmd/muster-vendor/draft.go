@@ -49,6 +49,8 @@ var itemFlags = []fieldFlag{
 	{"slot-ceiling", "SlotCeiling", "how many scans or pages one device can count in 3 minutes (default: what a machine can do)"},
 	{"credit", "Credit", "how many scans or pages a device can use before it reports them; the quota then holds exactly (default: any number)"},
 	{"machine", "Machine", "bound or any: whether a grant holds only on the machine that it was given to (default: any)"},
+	{"machines-per-user", "MachinesPerUser", "on how many machines one user can have a seat, if the application names its user " +
+		"(default: 1 with --machine bound, otherwise any number)"},
 	{"overuse-budget", "OveruseBudget", "slots above the quota (default: 1000 times the quota)"},
 	{"active-time", "ActiveTime", "lease, for charge way server (default: 15m)"},
 	{"values", "Values", "your own terms, which the application reads, such as MaxCores=16,Region=EU"},

@@ -47,6 +47,15 @@ var Models = []Model{
 		defaults: []license.Field{{Name: "Tolerance", Value: "0"}},
 	},
 	{
+		Name: "named-user", Sells: "a number of people, each on a few machines", ChargeWay: license.DeviceMonthly,
+		ways: []license.ChargeWay{
+			license.DeviceYearly, license.DeviceQuarterly, license.DeviceMonthly, license.DeviceDaily,
+		},
+		defaults: []license.Field{
+			{Name: "MachinesPerUser", Value: "3"}, {Name: "Machine", Value: "bound"}, {Name: "Tolerance", Value: "0"},
+		},
+	},
+	{
 		Name: "pay-per-use", Sells: "a number of uses", ChargeWay: license.Scan,
 		ways: []license.ChargeWay{license.Scan, license.Page},
 	},
@@ -107,11 +116,22 @@ func (m Model) Terms(item []license.Field) ([]license.Field, error) {
 		}
 	}
 	for _, f := range m.defaults {
-		if f.Name != overuseBudget || way.BySlot() {
+		if applies(f, item, way) {
 			item = withDefault(item, f.Name, f.Value)
 		}
 	}
 	return item, nil
+}
+
+// applies says whether a default of a model can stand in an item.
+func applies(f license.Field, item []license.Field, way license.ChargeWay) bool {
+	switch f.Name {
+	case overuseBudget:
+		return way.BySlot()
+	case "Machine":
+		return fieldNamed(item, "Deployment").Value != "browser"
+	}
+	return true
 }
 
 // Gives says whether a term is one that the model adds. An item that changes its model leaves these behind.

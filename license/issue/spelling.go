@@ -30,7 +30,7 @@ func spelled(name, text string) string {
 	switch name {
 	case "Start", "Expiry", "UpdatesUntil":
 		return SpelledTime(text)
-	case "Quota", "Tolerance", "FreeCap", "OveruseBudget", "SlotCeiling", "Credit":
+	case "Quota", "Tolerance", "FreeCap", "OveruseBudget", "SlotCeiling", "Credit", "MachinesPerUser":
 		if n, err := input.Whole(text); err == nil {
 			return strconv.FormatUint(n, 10)
 		}

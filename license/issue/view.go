@@ -55,6 +55,7 @@ type ItemView struct {
 	OveruseSlots      uint64            `json:"overuse_slots,omitempty"`
 	Credit            uint32            `json:"credit,omitempty"`
 	MachineBound      bool              `json:"machine_bound,omitempty"`
+	MachinesPerUser   uint8             `json:"machines_per_user,omitempty"`
 	ActiveTimeSeconds int64             `json:"active_time_seconds,omitempty"`
 	Values            map[string]string `json:"values,omitempty"`
 	UpdatesUntil      string            `json:"updates_until,omitempty"` // the last day
@@ -90,6 +91,7 @@ func viewOfItem(it license.Item) ItemView {
 		Networks: it.Networks, Domains: it.Domains, ExtraSuffixes: it.ExtraSuffixes,
 		ActiveTimeSeconds: it.ActiveTime, Revoked: it.Revoked, Credit: it.Credit, MachineBound: it.MachineBound,
 		Values: it.Values.Map(), BorrowSeconds: it.Borrow, Every: it.Every.String(), Quotas: quotas(it),
+		MachinesPerUser: it.MachinesPerUser,
 	}
 	if it.UpdatesUntil != 0 {
 		v.UpdatesUntil = license.DayBefore(it.UpdatesUntil)
@@ -175,6 +177,9 @@ func writeItem(line func(name, format string, args ...any), it license.Item) {
 	}
 	if it.MachineBound {
 		line("  Machine", "grants hold on the machine that they were given to")
+	}
+	if it.MachinesPerUser > 0 {
+		line("  Machines", "up to %d for each user", it.MachinesPerUser)
 	}
 	if it.UpdatesUntil != 0 {
 		line("  Updates", "releases up to %s", license.DayBefore(it.UpdatesUntil))
