@@ -31,7 +31,11 @@ func (c *Core) checkIn(d *Decision) {
 		c.refuseOrQueue(d, p, m, stream)
 		return
 	}
-	if m.item.MachineBound {
+	if c.tooManyMachines(&d.Request, &seats, m.item) {
+		c.refuseCheckIn(d, refusing(protocol.TooManyMachines, m.item), stream)
+		return
+	}
+	if m.item.MachineBound && !protocol.IsUser(d.Request.UUID) {
 		var isCopy bool
 		if m.moving, isCopy = c.isCopy(d, &seats, stream); isCopy {
 			c.refuseCheckIn(d, refusing(protocol.Clone, m.item), stream)
@@ -45,6 +49,7 @@ func (c *Core) checkIn(d *Decision) {
 // refuseOrQueue refuses a check-in for which no item has room. One that will wait for a seat gets a place in the queue, and
 // counts as a denial only the first time [WAIT-1].
 func (c *Core) refuseOrQueue(d *Decision, p *catalog.Project, m match, stream uint32) {
+	c.noteYielded(m, d.Request.UUID)
 	var w *waiter
 	known := false
 	if in := d.Request.CheckIn; in.Wait > 0 && in.BorrowUntil == 0 && len(m.full) > 0 && c.Agreed() >= queuesSince {
@@ -85,9 +90,8 @@ func (c *Core) probe(d *Decision) {
 	}
 }
 
-// admit makes the checks that come before any item: the project, its password, its
-// validation fields, the client.
-func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.Code {
+// opens says whether a request's ticket still opens its project.
+func (c *Core) opens(p *catalog.Project, d *Decision) protocol.Code {
 	switch {
 	case p == nil:
 		return protocol.NoSuchProject
@@ -95,6 +99,18 @@ func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.C
 		return protocol.ProjectDisabled
 	case !p.GenerationValid(d.Generation, c.now):
 		return protocol.WrongPassword
+	}
+	return protocol.OK
+}
+
+// admit makes the checks that come before any item: the project, its password, its
+// validation fields, the client.
+func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.Code {
+	if code := c.opens(p, d); code != protocol.OK {
+		return code
+	}
+	if uuid := d.Request.UUID; protocol.IsUser(uuid) && !protocol.UserBelongs(uuid, p.Organization) {
+		return protocol.ProjectOfOther // or one customer could act for the users of another
 	}
 	if code := p.Validation.Admits(d.Request.CheckIn); code != protocol.OK {
 		return code
@@ -105,13 +121,18 @@ func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.C
 	if cl, ok := c.client(&d.Request.UUID); ok && cl.row.flags&flagBlocked != 0 {
 		return protocol.ClientBlocked
 	}
+	if !c.allowed(p, &d.Request) {
+		return protocol.NotAllowed
+	}
 	return protocol.OK
 }
 
 // refuseCheckIn refuses a check-in, and records the denial [STAT-4].
 func (c *Core) refuseCheckIn(d *Decision, m match, stream uint32) {
 	c.answerCheckIn(d, m, stream)
-	c.deny(d.Project, m.shortage, d.Reply.Detail.Item, d.Request.UUID)
+	if !asksForLabel(d.Request.CheckIn, m.code) {
+		c.deny(d.Project, m.shortage, d.Reply.Detail.Item, d.Request.UUID)
+	}
 }
 
 // answerCheckIn takes the number of a sequenced check-in and answers it with a code. A
@@ -168,7 +189,12 @@ func (c *Core) seatDevice(d *Decision, p *catalog.Project, m match, row uint32, 
 		c.noteMachine(d, proven)
 	}
 	c.dequeue(d, m)
-	st, new := c.takeSeat(d, p, m, proven)
+	c.watchIdle(p, m, d.Request.UUID)
+	take := c.takeSeat
+	if protocol.IsUser(d.Request.UUID) && m.item.TakesSeats() {
+		take = c.takeUserSeat
+	}
+	st, new := take(d, p, m, proven)
 	e := authorizedEffect{row: row, project: p.Ordinal, item: m.item.Ordinal, instances: st.instances(), scope: new}
 	e.find(c)
 	e.record = c.records.nextRecord(AuthorizationRecords, p.Ordinal)
@@ -369,7 +395,11 @@ func (c *Core) repeatAnswer(d *Decision, n uint32) bool {
 	if c.loanOf(&d.Request.UUID, held.Ordinal).borrowed < c.borrowing(d, held).borrowed { // the loan was refused
 		return false
 	}
-	if held.MachineBound && held.TakesSeats() && c.elsewhere(d, &seats) {
+	user := protocol.IsUser(d.Request.UUID)
+	if user && held.TakesSeats() && !c.hasMachine(&d.Request, &seats, held.Ordinal) { // this machine was refused
+		return false
+	}
+	if !user && held.MachineBound && held.TakesSeats() && c.elsewhere(d, &seats) {
 		c.answerRefused(d, protocol.Clone, held, n+1)
 		return true
 	}

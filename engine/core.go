@@ -40,17 +40,19 @@ type Core struct {
 
 	Edit *catalog.Edit // what operators change
 
-	counters      counters      // counters.go: all counters, by their keys
-	shares        shares        // shares.go: how many seats are held, until when
-	records       records       // details.go: the latest reports, authorizations and denials
-	ledger        ledgerState   // ledger.go: the minutes of the ledger
-	creditIndex   creditIndex   // credit.go
-	grants        grantBatch    // grants.go: the grants of the current batch
-	tokens        tokenKey      // streams.go
-	refusedLabels refusedLabels // labels.go
-	queues        queues        // queue.go: who waits for a seat
-	tally         tallies       // tallies.go
-	cluster       clusterState  // cluster.go: the epoch, and the release that all nodes run
+	counters      counters       // counters.go: all counters, by their keys
+	shares        shares         // shares.go: how many seats are held, until when
+	records       records        // details.go: the latest reports, authorizations and denials
+	ledger        ledgerState    // ledger.go: the minutes of the ledger
+	creditIndex   creditIndex    // credit.go
+	grants        grantBatch     // grants.go: the grants of the current batch
+	tokens        tokenKey       // streams.go
+	refusedLabels refusedLabels  // labels.go
+	queues        queues         // queue.go: who waits for a seat
+	idle          idleWatch      // idle.go: since when floating seats are held
+	seatLists     seatListBudget // seatlist.go
+	tally         tallies        // tallies.go
+	cluster       clusterState   // cluster.go: the epoch, and the release that all nodes run
 
 	config    Config
 	objects   catalog.Objects

@@ -143,6 +143,8 @@ func (c *Core) decide(d *Decision) {
 		c.probe(d)
 	case protocol.KindWait:
 		c.wait(d)
+	case protocol.KindSeats:
+		c.listSeats(d)
 	}
 }
 
@@ -158,6 +160,9 @@ func (c *Core) answerRefused(d *Decision, code protocol.Code, item *catalog.Item
 	a.Code = code
 	if item != nil {
 		a.Item, a.ItemName = item.Ordinal, []byte(item.Name())
+	}
+	if code == protocol.NotAllowed {
+		c.tellNotAllowed(d)
 	}
 	if stream != 0 {
 		row := c.device(stream - 1)

@@ -46,6 +46,7 @@ type SeatView struct {
 	ActiveUntil     int64  // unix seconds
 	LastUse         int64  // unix seconds, begin of the newest day that a report counted, 0: none
 	Instances       uint32 // concurrent-instance, else 0
+	Machines        int    // of a user, on a held seat [USER-1]
 	Held            bool
 	Released, Freed bool
 	// Until when the seat is borrowed, and until when it has a device license: unix seconds, 0 if it is not.
@@ -206,6 +207,7 @@ func (c *Core) Device(uuid [16]byte) (*DeviceView, error) {
 			v.Seats = append(v.Seats, SeatView{
 				Item: s.item, Project: uint32(s.project), ActiveUntil: int64(s.activeUntil),
 				LastUse: int64(s.lastDay) * 86400, Instances: s.instances(), Held: s.held(c.second),
+				Machines: c.machinesOn(&seats, s.item),
 				Released: s.flags&(seatReleased|seatLeaving) != 0, Freed: s.flags&seatFreed != 0,
 				SetAside: setAside, NotReported: notReported, Borrowed: int64(l.borrowed), Licensed: int64(l.licensed),
 			})

@@ -51,6 +51,7 @@
 //
 //   - stream: one application of a client UUID, with a sequence and a token [CLI-9].
 //   - seat: a client's place on one item through one project; held until it ends.
+//   - user: a client UUID that stands for a person, on several machines [USER-1].
 //   - share: what is used of an item through one project [PRJ-7].
 //   - credit: uses of an item that are set aside for a stream before they happen [SCAN-4].
 //   - loan: why a seat is held without contact: it is borrowed, or has a device license.
@@ -70,6 +71,7 @@
 //   - seats.go, shares.go, expiries.go, slots.go, peaks.go: who holds seats, and what counts against the quota
 //   - credit.go, pace.go, withdraw.go: uses that are set aside, above the ceiling, or rejected afterwards
 //   - queue.go, period.go, creditperiod.go: waiting for a seat, and quotas that start again
+//   - users.go, allow.go, idle.go, seatlist.go: seats of people, who may have one, idle ones, and their list
 //   - loans.go, borrowers.go, devicelicenses.go: seats that are held without contact, and device licenses
 //   - effect*.go: what the journal holds
 //   - ledger.go, statement.go, starts.go: the ledger, usage statements, other copies of the server's data

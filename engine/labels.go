@@ -133,7 +133,8 @@ func (c *Core) RefusedLabel(uuid [16]byte) string { return c.refusedLabels.label
 // operator allows labels.
 func (c *Core) keepRefusedLabel(d *Decision) {
 	p := c.catalog.ProjectAt(d.Project)
-	if _, known := c.client(&d.Request.UUID); known || p == nil || !p.DeviceLabels {
+	if _, known := c.client(&d.Request.UUID); known || p == nil || !p.DeviceLabels ||
+		d.Reply.Detail.Code == protocol.NotAllowed {
 		return
 	}
 	if label := d.Request.CheckIn.Label; label != nil && protocol.CheckLabel(string(label)) == nil {

@@ -66,6 +66,8 @@ type queue struct {
 
 	kept    uint64            // seats, for the first waiters
 	keptFor map[uint32]uint64 // the same by project
+
+	ending map[[16]byte]uint32 // idle seats that are not renewed, by their holders
 }
 
 // position is where a waiter stands, or would stand, from 0.

@@ -199,6 +199,8 @@ func (c *Core) roomFor(d *Decision, p *catalog.Project, item *catalog.Item, own 
 		return room, why
 	case !c.mayPass(p, item, d, own):
 		return roomNone, shortage{code: protocol.LimitExceeded, cause: protocol.CauseWaiters}
+	case own != nil && lent == loan{} && in.BorrowUntil == 0 && c.yieldsSeat(p, item, d.Request.UUID):
+		return roomNone, shortage{protocol.LimitExceeded, protocol.CauseIdle, uint64(p.IdleSeconds / 60)}
 	case in.BorrowUntil != 0 || lent.until() != 0 && grows:
 		return c.roomToLend(d, p, item, room)
 	}

@@ -137,7 +137,7 @@ func (c *Core) release(d *Decision) {
 		return
 	}
 	c.step(d, r.Stream-1)
-	if gives && !c.leaveLoan(r, at) {
+	if gives && !c.leaveLoan(r, at) && !c.leaveMachine(r, &seats) {
 		c.giveBack(at, *st)
 	}
 	d.Reply = Reply{Kind: protocol.KindAccepted, Seq: r.Seq}

@@ -141,7 +141,7 @@ func (c *Core) newStream(r *protocol.Request, project uint32) (n uint32, full bo
 		return n, !ok
 	}
 	c.makeRoom(cl)
-	if r.CheckIn.DeviceKey != c.deviceKey(&r.UUID) {
+	if r.CheckIn.DeviceKey != c.deviceKey(&r.UUID) && !protocol.IsUser(r.UUID) {
 		e.flags = flagUnproven
 	}
 	v := c.survey(cl)

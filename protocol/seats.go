@@ -1,7 +1,7 @@
 package protocol
 
 // SeatsMax bounds the items and the holders in one answer, so that it fits a record.
-const SeatsMax = 64
+const SeatsMax = 32
 
 // SeatList answers a [KindSeats] request [TOOL-2]. A request without an item gets Items, one with an item gets Holders.
 type SeatList struct {

@@ -239,8 +239,11 @@ type Project struct {
 	// NewDevicesMax is how many devices that were never here may come through it in a
 	// day of UTC, 0: any number.
 	NewDevicesMax uint64
-	DeviceLabels  bool // devices may send their labels
-	NoBorrowing   bool // the operator has forbidden it [BORROW-1]
+	DeviceLabels  bool      // devices may send their labels
+	NoBorrowing   bool      // the operator has forbidden it [BORROW-1]
+	Allow         AllowList // [USER-2]
+	IdleSeconds   int64     // without use, after which a floating seat goes to a waiter; 0: never [USER-3]
+	ShowHolders   bool      // to whoever has the license key [TOOL-2]
 	Disabled      bool
 	Archived      bool // disabled, and not to be listed
 	Default       bool // of its organization

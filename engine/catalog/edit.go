@@ -24,6 +24,9 @@ type ProjectEdit struct {
 	NewDevicesMax *uint64 // a day, 0: any number
 	DeviceLabels  *bool
 	Borrowing     *bool
+	Allow         []string // empty and not nil admits everyone
+	IdleSeconds   *int64
+	ShowHolders   *bool
 	Default       *bool
 	// Items sets the items and their usage order by ordinal [PRJ-6]; an empty
 	// Order with DefaultOrder set goes back to the default.
@@ -146,6 +149,9 @@ func (e *Edit) applyEdit(p *Project, o *projectObject, change ProjectEdit) error
 	if change.DeviceLabels != nil {
 		o.DeviceLabels = *change.DeviceLabels
 	}
+	if err := editSeatRules(o, change); err != nil {
+		return err
+	}
 	if change.Default != nil {
 		if !*change.Default && o.Default {
 			return Refuse(ErrInvalid, "default", "project %s is the default of organization %s: make another one the default instead", p.ID, p.Organization)
@@ -266,6 +272,7 @@ func (p *Project) object() *projectObject {
 		ID: p.ID, Name: p.Name, Organization: p.Organization, Custom: p.Custom,
 		Password: p.Password, Generation: p.Generation, Old: p.Old, Validation: p.Validation, Shares: p.Shares,
 		Disabled: p.Disabled, Archived: p.Archived, NewDevices: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, NoBorrowing: p.NoBorrowing, Default: p.Default, Created: p.Created,
+		Allow: p.Allow, IdleSeconds: p.IdleSeconds, ShowHolders: p.ShowHolders,
 	}
 	for _, item := range p.Items {
 		o.Items = append(o.Items, item.Ordinal)

@@ -30,6 +30,9 @@ var newerFields = []NewerField{
 	{ObjectAlertSettings, "monthly", license.Release3, "reports by mail"},
 	{ObjectAlertSettings, "thresholds.runsOutDays", license.Release3, "alerts before a quota runs out"},
 	{ObjectProject, "noBorrowing", license.Release4, "the setting for borrowing"},
+	{ObjectProject, "allow", license.Release5, "allow lists"},
+	{ObjectProject, "idleSeconds", license.Release5, "the setting for idle seats"},
+	{ObjectProject, "showHolders", license.Release5, "the setting that shows who holds seats"},
 }
 
 func (f NewerField) Error() string {

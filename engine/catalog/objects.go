@@ -41,6 +41,7 @@ const (
 	ObjectLoan          = ObjectAdmin + 17 // by the number of its seat's place, plus one
 	ObjectDeviceLicense = ObjectAdmin + 18 // by its serial number
 	ObjectBackups       = ObjectAdmin + 19 // the schedule and the last results; one, id 1
+	ObjectUserMachines  = ObjectAdmin + 20 // of a user, by the primary row
 )
 
 // ObjectKey names an object.
@@ -210,6 +211,9 @@ type (
 		NewDevices   uint64        `json:"newDevicesMax,omitempty"`
 		DeviceLabels bool          `json:"deviceLabels,omitempty"`
 		NoBorrowing  bool          `json:"noBorrowing,omitempty"`
+		Allow        AllowList     `json:"allow,omitempty"`
+		IdleSeconds  int64         `json:"idleSeconds,omitempty"`
+		ShowHolders  bool          `json:"showHolders,omitempty"`
 		Disabled     bool          `json:"disabled,omitempty"`
 		Archived     bool          `json:"archived,omitempty"`
 		Default      bool          `json:"default,omitempty"`

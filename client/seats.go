@@ -1,0 +1,181 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"muster/license"
+	"muster/protocol"
+)
+
+// SeatsOptions say what [Seats] asks. Only the license key is required.
+type SeatsOptions struct {
+	LicenseKey string
+	// Product leaves out the items of other products.
+	Product string
+	// Holders also asks who holds the seats. That takes a request for each 4,096 devices of the server.
+	Holders bool
+	// HTTP is as in [Options].
+	HTTP *http.Client
+	// Timeout bounds each request, default 10 s.
+	Timeout time.Duration
+}
+
+// SeatList has the items of a project that serve now, in their usage order.
+type SeatList struct {
+	// Named says that the project shows who holds its seats.
+	Named bool        `json:"named"`
+	Items []ItemSeats `json:"items"`
+}
+
+// ItemSeats says how much of an item is taken. Its numbers are seats, or scans and pages.
+type ItemSeats struct {
+	Name        string            `json:"name"` // LicenseId/ItemId
+	Description string            `json:"description"`
+	Product     string            `json:"product"`
+	ChargeWay   license.ChargeWay `json:"chargeWay"`
+	Quota       uint64            `json:"quota"`
+	Used        uint64            `json:"used"`    // through all projects
+	Free        uint64            `json:"free"`    // for this project, without tolerance and overuse
+	Waiting     uint64            `json:"waiting"` // devices in the queue
+	Holders     []Holder          `json:"holders,omitempty"`
+}
+
+// HasSeats says whether devices hold the item's quota, instead of using it up.
+func (it *ItemSeats) HasSeats() bool {
+	return !it.ChargeWay.Metered() && it.ChargeWay != license.Domain
+}
+
+// Holder is a device or user that holds a seat through the project.
+type Holder struct {
+	Label string    `json:"label"` // "" if it has none
+	Seats uint32    `json:"seats"`
+	Until time.Time `json:"until"` // unless it is renewed
+}
+
+// ErrOlderServer means that the server's version does not list seats.
+var ErrOlderServer = errors.New("the license server is too old to list its seats: ask the operator to upgrade it")
+
+// Seats asks how many seats a project has, and how many are held and waited for [TOOL-2]. It takes no seat and leaves no
+// device on the server. A refusal is an *Error; a device license gives [ErrNoServer].
+func Seats(ctx context.Context, o SeatsOptions) (*SeatList, error) {
+	key, alone, err := parseKey(o.LicenseKey)
+	if err != nil {
+		return nil, err
+	}
+	if alone != nil {
+		return nil, ErrNoServer
+	}
+	addresses, err := addressesOf(key)
+	if err != nil {
+		return nil, err
+	}
+	var failed faults
+	for _, address := range addresses {
+		if address.Transport == "udp" { // it gives no ticket
+			continue
+		}
+		list, err := seatsAt(ctx, &o, key, address)
+		if err == nil || final(err) || errors.Is(err, ErrOlderServer) || ctx.Err() != nil {
+			return list, err
+		}
+		failed = failed.with(address.String(), err)
+	}
+	return nil, failed
+}
+
+// seatAsker asks one server.
+type seatAsker struct {
+	conn    *Conn
+	timeout time.Duration
+}
+
+func seatsAt(ctx context.Context, o *SeatsOptions, key license.LicenseKey, address license.Address) (*SeatList, error) {
+	s := seatAsker{timeout: cmp.Or(o.Timeout, attemptDefault)}
+	greeting, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	n, err := connect(greeting, o.HTTP, address)
+	if err != nil {
+		return nil, err
+	}
+	defer n.Close()
+	s.conn = newConn(n, address, Ticket{})
+	release := s.conn.bound(greeting)
+	hello := &protocol.Hello{Project: key.ProjectID, Organization: key.OrganizationID, Password: key.Password}
+	err = s.conn.handshake(address.HandshakeKey, hello)
+	release()
+	if err != nil {
+		return nil, err
+	}
+	return s.list(ctx, o)
+}
+
+func (s *seatAsker) list(ctx context.Context, o *SeatsOptions) (*SeatList, error) {
+	all, err := s.pages(ctx, 0)
+	if err != nil {
+		return nil, err
+	}
+	list := &SeatList{Named: all.Named, Items: []ItemSeats{}}
+	for _, it := range all.Items {
+		if o.Product != "" && it.Product != o.Product {
+			continue
+		}
+		item := ItemSeats{
+			Name: it.Name, Description: it.Description, Product: it.Product, ChargeWay: license.ChargeWay(it.ChargeWay),
+			Quota: it.Quota, Used: it.Used, Free: it.Free, Waiting: it.Waiting,
+		}
+		if o.Holders && all.Named && item.HasSeats() && it.Used > 0 {
+			held, err := s.pages(ctx, it.Item)
+			if err != nil {
+				return nil, err
+			}
+			for _, h := range held.Holders {
+				item.Holders = append(item.Holders, Holder{h.Label, h.Seats, time.Unix(int64(h.Until), 0).UTC()})
+			}
+		}
+		list.Items = append(list.Items, item)
+	}
+	return list, nil
+}
+
+// pages joins all answers about the project's items, or about the holders of one.
+func (s *seatAsker) pages(ctx context.Context, item uint32) (all protocol.SeatList, err error) {
+	for from := uint32(0); ; {
+		page, err := s.page(ctx, item, from)
+		if err != nil {
+			return all, err
+		}
+		all.Named, all.Items, all.Holders = page.Named, append(all.Items, page.Items...), append(all.Holders, page.Holders...)
+		if page.Next <= from {
+			return all, nil
+		}
+		from = page.Next
+	}
+}
+
+// page asks again while the server is busy.
+func (s *seatAsker) page(ctx context.Context, item, from uint32) (*protocol.SeatList, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	for {
+		a, err := s.conn.ask(ctx, &protocol.Request{Kind: protocol.KindSeats, ID: random32(), Item: item, From: from})
+		switch {
+		case unknownMessage(err):
+			return nil, ErrOlderServer
+		case err != nil:
+			return nil, err
+		case a.Kind == protocol.KindSeatList:
+			return a.Seats, nil
+		case a.Kind == protocol.KindRefused:
+			return nil, refusalOf(a, nil)
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ErrServerBusy
+		case <-time.After(max(10, time.Duration(a.RetryAfter)) * time.Millisecond):
+		}
+	}
+}

@@ -1,0 +1,103 @@
+package catalog
+
+import (
+	"slices"
+	"strings"
+
+	"muster/protocol"
+)
+
+// AllowList says who may use a project [USER-2]. An entry is a client UUID, or a pattern for labels in which * stands
+// for any text, such as anna@* or *@build-*. Entries are in lower case. An empty list admits everyone.
+type AllowList []string
+
+// AllowMax bounds the entries of a list.
+const AllowMax = 10_000
+
+// Has says whether a label fits an entry. That of a user is NAME@MACHINE or NAME, and fits by the name alone too. That of
+// a device is taken for a machine's name.
+func (list AllowList) Has(label string, user bool) bool {
+	if label == "" {
+		return false
+	}
+	label = strings.ToLower(label)
+	forms := []string{label, "@" + label}
+	if user {
+		forms[1] = label + "@"
+		if at := strings.LastIndexByte(label, '@'); at > 0 {
+			forms = append(forms, label[:at])
+		}
+	}
+	return slices.ContainsFunc(list, func(pattern string) bool {
+		return slices.ContainsFunc(forms, func(form string) bool { return fitsPattern(pattern, form) })
+	})
+}
+
+// Names says whether a client UUID, in its usual form, is an entry.
+func (list AllowList) Names(uuid string) bool { return slices.Contains(list, strings.ToLower(uuid)) }
+
+// fitsPattern knows no other sign than *. Those of [path.Match] occur in names, as in DOMAIN\anna.
+func fitsPattern(pattern, text string) bool {
+	part, pattern, starred := strings.Cut(pattern, "*")
+	text, ok := strings.CutPrefix(text, part)
+	if !ok || !starred {
+		return ok && text == ""
+	}
+	for {
+		if part, pattern, starred = strings.Cut(pattern, "*"); !starred {
+			return strings.HasSuffix(text, part)
+		}
+		if _, text, ok = strings.Cut(text, part); !ok {
+			return false
+		}
+	}
+}
+
+// allowListOf checks what an operator wrote, and drops repeated entries.
+func allowListOf(entries []string) (list AllowList, err error) {
+	if len(entries) > AllowMax {
+		return nil, Refuse(ErrInvalid, "allow", "the allow list has %d entries, at most %d are allowed: use patterns with *",
+			len(entries), AllowMax)
+	}
+	seen := map[string]bool{}
+	for _, entry := range entries {
+		entry = strings.ToLower(strings.TrimSpace(entry))
+		if entry == "" || protocol.CheckLabel(entry) != nil {
+			return nil, Refuse(ErrInvalid, "allow", "%.120q can't be in the allow list: write a label, a pattern such as "+
+				"anna@* or a client UUID, in one line of at most %d bytes", entry, protocol.LabelMax)
+		}
+		if !seen[entry] {
+			seen[entry], list = true, append(list, entry)
+		}
+	}
+	return list, nil
+}
+
+// Limits of a project's time for idle seats [USER-3]. Use is reported some minutes after it happens.
+const (
+	IdleSecondsMin = 10 * 60
+	IdleSecondsMax = 24 * 60 * 60
+)
+
+// editSeatRules sets who may have seats, for how long without use, and who sees the holders.
+func editSeatRules(o *projectObject, change ProjectEdit) (err error) {
+	if change.Allow != nil {
+		if o.Allow, err = allowListOf(change.Allow); err != nil {
+			return err
+		}
+	}
+	if change.IdleSeconds != nil {
+		o.IdleSeconds = *change.IdleSeconds
+	}
+	if change.ShowHolders != nil {
+		o.ShowHolders = *change.ShowHolders
+	}
+	switch idle := o.IdleSeconds; {
+	case idle != 0 && (idle < IdleSecondsMin || idle > IdleSecondsMax):
+		return Refuse(ErrInvalid, "idleSeconds", "the time for idle seats is from 10 minutes to 24 hours, or 0 for never")
+	case !o.DeviceLabels && len(o.Allow) > 0:
+		return Refuse(ErrConflict, "deviceLabels",
+			"an allow list needs the labels of devices: allow labels too, or empty the list")
+	}
+	return nil
+}
