@@ -26,6 +26,8 @@ func causeText(cat *catalog.Catalog, project string, rec *engine.Record) string 
 		return "no more seats can be borrowed"
 	case protocol.CauseSetAside:
 		return "the rest of the quota is set aside for other devices"
+	case protocol.CauseIdle:
+		return "its seat was idle, and goes to a device that waits"
 	case protocol.CauseRevoked:
 		return "the vendor has revoked the item"
 	}

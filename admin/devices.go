@@ -12,6 +12,7 @@ import (
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
+	"muster/protocol"
 )
 
 // deviceAPI is single devices, and the search for them.
@@ -62,6 +63,7 @@ type Device struct {
 	UUID     license.UUID `json:"uuid"`
 	Label    string       `json:"label,omitempty"`    // that an operator gave it
 	OwnLabel string       `json:"ownLabel,omitempty"` // that its applications sent; of use where Label is empty
+	User     bool         `json:"user,omitempty"`     // the client UUID is that of a person, on any machine [USER-1]
 	Blocked  bool         `json:"blocked"`            // answered 161 [DEV-5]
 	Streams  []Stream     `json:"streams"`
 	Seats    []Seat       `json:"seats"` // held and ended ones
@@ -93,6 +95,7 @@ type Seat struct {
 	ActiveUntil time.Time `json:"activeUntil"`
 	LastUse     time.Time `json:"lastUse,omitzero"`      // newest day that a report counted
 	Instances   uint32    `json:"instances,omitempty"`   // of concurrent-instance items
+	Machines    int       `json:"machines,omitempty"`    // on which a user has the seat [USER-1]
 	SetAside    uint64    `json:"setAside,omitempty"`    // scans or pages that it may have used, and has time to report [SCAN-4]
 	NotReported uint64    `json:"notReported,omitempty"` // those that it had not reported when its grants ended
 	Released    bool      `json:"released"`              // given back by the device [CLI-6]
@@ -220,6 +223,7 @@ func clientUUID(r *http.Request) (license.UUID, error) {
 
 func deviceView(cat *catalog.Catalog, d *engine.DeviceView) Device {
 	view := Device{UUID: d.UUID, Label: d.Label, OwnLabel: d.OwnLabel, Blocked: d.Blocked, Streams: []Stream{}, Seats: []Seat{}}
+	view.User = protocol.IsUser(d.UUID)
 	for _, s := range d.Streams {
 		stream := Stream{
 			Number: s.Number, Changes: s.Changes, FirstSeen: web.UnixTime(s.FirstSeen), LastSeen: web.UnixTime(s.LastSeen),
@@ -234,7 +238,7 @@ func deviceView(cat *catalog.Catalog, d *engine.DeviceView) Device {
 		seat := Seat{
 			Held: s.Held, ActiveUntil: web.UnixTime(s.ActiveUntil),
 			LastUse: web.UnixTime(s.LastUse), Instances: s.Instances, Released: s.Released, Freed: s.Freed,
-			SetAside: s.SetAside, NotReported: s.NotReported,
+			SetAside: s.SetAside, NotReported: s.NotReported, Machines: s.Machines,
 			BorrowedUntil: web.UnixTime(s.Borrowed), LicensedUntil: web.UnixTime(s.Licensed),
 		}
 		if p := numbered(cat.Projects, s.Project); p != nil {

@@ -54,6 +54,9 @@ type Project struct {
 	NewDevicesMax    uint64     `json:"newDevicesMax,omitempty"` // devices that were never here, a day; 0: any number
 	DeviceLabels     bool       `json:"deviceLabels"`            // applications may send a label of their device
 	Borrowing        bool       `json:"borrowing"`               // applications may borrow seats, where their license allows it [BORROW-1]
+	Allow            []string   `json:"allow,omitempty"`         // who may use it; missing: everyone [USER-2]
+	IdleSeconds      int64      `json:"idleSeconds,omitempty"`   // without use, after which a floating seat goes to a waiter [USER-3]
+	ShowHolders      bool       `json:"showHolders,omitempty"`   // the license key shows who holds seats [TOOL-2]
 	Default          bool       `json:"default"`                 // of its organization
 	Created          time.Time  `json:"created"`
 	Warnings         []string   `json:"warnings,omitempty"` // in the answer to a change
@@ -89,6 +92,13 @@ type ProjectChange struct {
 	Default              *bool       `json:"default,omitempty"`       // only true: another project stops being it
 	Items                *[]string   `json:"items,omitempty"`         // names, all of them, in usage order [PRJ-6]
 	DefaultOrder         *bool       `json:"defaultOrder,omitempty"`  // only true: back to the default usage order
+
+	// Allow is the whole list of labels, patterns such as anna@* or *@build-*, and client UUIDs. An empty one admits
+	// everyone; any other needs deviceLabels [USER-2].
+	Allow       *[]string     `json:"allow,omitempty"`
+	AllowDevice *license.UUID `json:"allowDevice,omitempty"` // adds a device or user to the list, by its label if it has one
+	IdleSeconds *int64        `json:"idleSeconds,omitempty"` // 600 to 86,400; 0: idle seats are not taken back [USER-3]
+	ShowHolders *bool         `json:"showHolders,omitempty"`
 }
 
 // project is the one that a path names, with its catalog.
@@ -105,6 +115,7 @@ func (a *projectAPI) projectView(p *catalog.Project) Project {
 	view := Project{
 		ID: p.ID, Name: p.Name, OrganizationID: p.Organization, Items: []string{}, DefaultOrder: !p.Custom,
 		PasswordSet: p.Password != "", Validation: validationView(p.Validation), Disabled: p.Disabled, Archived: p.Archived, NewDevicesMax: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, Borrowing: !p.NoBorrowing, Default: p.Default, Created: web.UnixTime(p.Created),
+		Allow: p.Allow, IdleSeconds: p.IdleSeconds, ShowHolders: p.ShowHolders,
 	}
 	for _, item := range p.Items {
 		view.Items = append(view.Items, item.Name())
@@ -266,6 +277,9 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 		}
 		edit, err := in.edit(c.Edit.Current())
 		if err != nil {
+			return err
+		}
+		if err := in.editSeatRules(c, before, &edit); err != nil {
 			return err
 		}
 		if after, err = c.EditProject(before.ID, edit); err != nil {

@@ -184,7 +184,7 @@ type Record struct {
 	State   string    `json:"state,omitempty"`  // of a report: disputed, or rejected after it was counted
 	Text    string    `json:"text,omitempty"`   // what the code means
 
-	// Cause tells the reasons behind a code apart: quota, cap, reserve, waiters, loans, set-aside or revoked [SOLD-2].
+	// Cause tells the reasons behind a code apart: quota, cap, reserve, waiters, loans, set-aside, idle or revoked [SOLD-2].
 	Cause     string `json:"cause,omitempty"`
 	CauseText string `json:"causeText,omitempty"` // such as "Lab has reached its cap of 3"
 }

@@ -226,6 +226,12 @@ func projectBefore(e *chain.Entry) *ProjectChange {
 			in.Archived = &was.Archived
 		case "borrowing":
 			in.Borrowing = &was.Borrowing
+		case "allow":
+			in.Allow = new(append([]string{}, was.Allow...))
+		case "idleSeconds":
+			in.IdleSeconds = &was.IdleSeconds
+		case "showHolders":
+			in.ShowHolders = &was.ShowHolders
 		case "newDevicesMax":
 			in.NewDevicesMax = &was.NewDevicesMax
 		case "items":

@@ -89,7 +89,8 @@ func (s *Server) lookAtDecided(project uint32, code engine.Code, times uint64) {
 		id = list[project].ID
 	}
 	level := slog.LevelWarn
-	if code == protocol.SeatFreed || code == protocol.ClientBlocked || code == protocol.ProjectDisabled {
+	switch code {
+	case protocol.SeatFreed, protocol.ClientBlocked, protocol.ProjectDisabled, protocol.NotAllowed:
 		level = slog.LevelInfo // as the operator wanted it
 	}
 	s.Notices.Tell(level, "refused "+id+" "+code.String(), more, "devices were refused; \"muster records PROJECT denials\" lists them, and \"muster help CODE\" has the remedy", "project", id, "code", code.String())

@@ -25,6 +25,7 @@ func (p *Portal) deviceRoutes() []route {
 		{pattern: "POST /devices/{uuid}/block", handle: changeDevice("block", "The device is blocked: it gets error 161. What it still reports is counted.")},
 		{pattern: "POST /devices/{uuid}/unblock", handle: changeDevice("unblock", "The device is served again.")},
 		{pattern: "POST /devices/{uuid}/clear-clone", handle: changeDevice("clear-clone", "The clone is cleared: the device is served again.")},
+		{pattern: "POST /allow-device", handle: allowDevice},
 		{pattern: "POST /clear-clones", handle: clearClones},
 		{pattern: "POST /devices/{uuid}/label", handle: labelDevice},
 	}
@@ -214,13 +215,13 @@ func helpFor(rec *admin.Record) *pages.Finding {
 		return &pages.Finding{Name: "Open the project’s cap", Path: project.Path + "?tab=" + tabItems + "#shares-title"}
 	}
 	switch rec.Code {
-	case 151, 160, 161:
+	case 131, 151, 160, 161:
 		return nil
 	case noRoom:
 		return &pages.Finding{Name: "Open the item", Path: itemPath(rec.Item)}
 	case 102, 121, 122, 123:
 		project.Name, project.Path = "Get the current license key", project.Path+"?tab="+tabKey
-	case 103, 114:
+	case 103, 114, 164:
 		project.Name, project.Path = "Change who may use the project", project.Path+"?tab="+tabAccess
 	case 111, 112, 113:
 		if rec.Item != "" {

@@ -111,6 +111,7 @@ var tabOfForm = map[string]string{
 	"password": tabKey, "end-grace": tabKey,
 	"items": tabItems, "default-order": tabItems, "shares": tabItems, "validation": tabAccess,
 	"name": tabSettings, "device-labels": tabSettings, "borrowing": tabSettings,
+	"allow": tabAccess, "idle": tabSettings, "show-holders": tabSettings,
 }
 
 // projectTab is the part of a project that is asked for, or that has the form which was sent. Only who may change the

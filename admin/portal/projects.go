@@ -27,6 +27,9 @@ func (p *Portal) projectRoutes() []route {
 		{pattern: "POST /projects/{id}/validation", handle: setValidation},
 		{pattern: "POST /projects/{id}/device-labels", handle: allowLabels},
 		{pattern: "POST /projects/{id}/borrowing", handle: allowBorrowing},
+		{pattern: "POST /projects/{id}/allow", handle: setAllowList},
+		{pattern: "POST /projects/{id}/idle", handle: setIdleTime},
+		{pattern: "POST /projects/{id}/show-holders", handle: showHolders},
 		{pattern: "POST /projects/{id}/password", handle: setPassword},
 		{pattern: "POST /projects/{id}/end-grace", handle: endGrace},
 	}

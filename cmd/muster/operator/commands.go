@@ -39,7 +39,7 @@ func AddCommands(root *cobra.Command) {
 		a.statusCommand(), a.tokenCommands(), a.vendorKeyCommands(), a.addressCommands(), a.portalCommands(), a.ticketCommands(), a.clockCommands(), a.backupCommand(), a.clusterCommands(),
 		a.accountCommands(), a.sessionCommands(), a.resetAdminCommand(), a.loginLinkCommand(), a.auditCommands(),
 		a.statisticsCommand(), a.reportCommand(), a.recordsCommand(), a.alertCommands(), a.signOnCommands(), a.statementCommands(),
-		a.backupsCommands(), a.checkCommand(), verifyCommand(), restoreCommand(), recoverCommand(), certificateCommands(),
+		a.backupsCommands(), a.checkCommand(), a.freeSeatsCommand(), verifyCommand(), restoreCommand(), recoverCommand(), certificateCommands(),
 	)
 	a.completeNames(root)
 	remote.ExplainArgs(root)

@@ -9,6 +9,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/remote"
+	"muster/internal/web"
 	"muster/license"
 )
 
@@ -31,7 +32,7 @@ func (a *connection) deviceCommands() *cobra.Command {
 		a.deviceCommand("block", "Refuse a device (error 161), such as a stolen laptop"),
 		a.deviceCommand("unblock", "Serve a blocked device again"),
 		a.deviceCommand("remove", "Forget a device that holds no seat: its place is free for a new device after a day"),
-		a.clearCloneCommand(), free, a.rejectUseCommand(), a.tryDeviceCommand())
+		a.allowDeviceCommand(), a.clearCloneCommand(), free, a.rejectUseCommand(), a.tryDeviceCommand())
 }
 
 // clearCloneCommand serves clones again: one, or all of a fleet that was made from one
@@ -96,6 +97,9 @@ func showDevice(t *table, d *admin.Device) {
 	t.row("SEAT ON", "STATE", "PROJECT", "ACTIVE UNTIL", "LAST USE")
 	for _, s := range d.Seats {
 		t.row(s.Item, seatState(&s), s.Project, s.ActiveUntil, s.LastUse)
+		if s.Machines > 0 {
+			t.line("  on %s", web.Plural(s.Machines, "machine", "machines"))
+		}
 		if s.SetAside+s.NotReported > 0 {
 			t.line("  %d set aside, %d not reported", s.SetAside, s.NotReported)
 		}

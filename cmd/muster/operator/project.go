@@ -55,6 +55,7 @@ func showProject(t *table, p *admin.Project) {
 	t.row("archived", p.Archived)
 	t.row("device labels", p.DeviceLabels)
 	t.row("borrowing", p.Borrowing)
+	showSeatRules(t, p)
 	t.row("password", map[bool]string{true: "set", false: "none"}[p.PasswordSet])
 	t.row("old password until", p.OldPasswordUntil)
 	t.row("created", p.Created)
@@ -74,6 +75,7 @@ type projectFlags struct {
 	newDevices               uint64
 	validation               validationFlags
 	shares                   shareFlags
+	seatRules                seatRuleFlags
 }
 
 func (f *projectFlags) bind(cmd *cobra.Command) {
@@ -93,6 +95,7 @@ func (f *projectFlags) bind(cmd *cobra.Command) {
 	flags.BoolVar(&f.defaultWay, "default-order", false, "restore the default usage order")
 	f.validation.bind(flags)
 	f.shares.bind(flags)
+	f.seatRules.bind(flags)
 }
 
 // change is what the flags that were given say of a project; id is empty for
@@ -142,6 +145,9 @@ func (f *projectFlags) change(s *session, id string) (in admin.ProjectChange, er
 	}
 	if changed("default-order") {
 		in.DefaultOrder = &f.defaultWay
+	}
+	if err := f.seatRules.change(s.cmd.Flags(), &in); err != nil {
+		return in, err
 	}
 	if in.Validation, err = f.validation.change(s, id); err != nil {
 		return in, err

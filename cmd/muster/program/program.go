@@ -111,7 +111,7 @@ func Root() *cobra.Command {
 var helpGroups = []remote.Group{
 	{Title: "First steps", Commands: []string{"demo", "serve", "status", "import", "key"}},
 	{Title: "Licenses and projects", Commands: []string{"activate", "activation", "license", "item", "project", "vendor-key"}},
-	{Title: "Devices", Commands: []string{"check", "device", "device-license", "address", "ticket"}},
+	{Title: "Devices", Commands: []string{"check", "seats", "device", "device-license", "address", "ticket"}},
 	{Title: "Reports and alerts", Commands: []string{"report", "statistics", "records", "alerts", "statement"}},
 	{Title: "Portal and access", Commands: []string{
 		"portal", "login-link", "account", "reset-admin", "sign-on", "session", "token", "audit",

@@ -1,0 +1,73 @@
+package operator
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	sdk "muster/client"
+	"muster/internal/remote"
+	"muster/internal/words"
+	"muster/license"
+)
+
+// freeSeatsCommand asks with a license key alone how many seats are free, and who has them [TOOL-2].
+func (a *connection) freeSeatsCommand() *cobra.Command {
+	o := sdk.SeatsOptions{Holders: true}
+	var key string
+	cmd := &cobra.Command{
+		Use:   "seats",
+		Short: "Show how many seats are free, and who has them",
+		Long: `Show the quota of each item of a project, and how much of it is in use, free and waited for.
+It needs only the project's license key, and takes no seat. With --json, it suits a scheduler.
+
+Names are shown if the operator allows it: muster project edit PROJECT --show-holders --device-labels`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if o.LicenseKey, err = LicenseKey(cmd, key); err != nil {
+				return remote.UsageError{Err: err}
+			}
+			list, err := sdk.Seats(cmd.Context(), o)
+			switch {
+			case err != nil:
+				return err
+			case a.json:
+				return json.NewEncoder(cmd.OutOrStdout()).Encode(list)
+			}
+			return writeSeats(cmd.OutOrStdout(), list)
+		},
+	}
+	cmd.Flags().StringVar(&key, "key", "", "license key, or a file with it (MUSTER_LICENSE_KEY)")
+	cmd.Flags().StringVar(&o.Product, "product", "", "only the items of this product")
+	return cmd
+}
+
+func writeSeats(out io.Writer, list *sdk.SeatList) error {
+	if len(list.Items) == 0 {
+		_, err := fmt.Fprintln(out, "no license serves now")
+		return err
+	}
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	for _, it := range list.Items {
+		fmt.Fprintf(w, "%s (%s): %s\n", cmp.Or(it.Description, it.Product), it.Name, seatWords(&it))
+		for _, h := range it.Holders {
+			fmt.Fprintf(w, "  %s\t%s\n", cmp.Or(h.Label, "(no label)"), words.Plural(h.Seats, "seat", "seats"))
+		}
+	}
+	return w.Flush()
+}
+
+func seatWords(it *sdk.ItemSeats) string {
+	used, quota, free := words.Number(it.Used), words.Number(it.Quota), words.Number(it.Free)
+	switch {
+	case it.ChargeWay == license.Domain:
+		return "no limit"
+	case !it.HasSeats():
+		return fmt.Sprintf("%s of %s %ss used, %s left", used, quota, it.ChargeWay, free)
+	}
+	return fmt.Sprintf("%s of %s in use, %s free, %s waiting", used, quota, free, words.Number(it.Waiting))
+}
