@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/http"
@@ -126,17 +127,15 @@ func (a *serverAPI) setAddresses(r *http.Request, in NewAddresses) (Addresses, e
 	if in.Addresses == nil {
 		return Addresses{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "addresses", "addresses: give a list, such as [\"tcp://licenses.example.com:4808\"]; an empty one goes back to the default")
 	}
-	for i, typed := range in.Addresses {
-		in.Addresses[i] = a.completed(typed)
-	}
-	if err := checkAddresses(in.Addresses); err != nil {
+	addresses, err := a.checkedAddresses(in.Addresses)
+	if err := cmp.Or(a.addressesAreFree(), err); err != nil {
 		return Addresses{}, err
 	}
 	var changed bool
-	err := a.Do(r.Context(), func(c *engine.Core) error {
+	err = a.Do(r.Context(), func(c *engine.Core) error {
 		before := NewAddresses{c.Edit.Current().Addresses}
-		changed = !slices.Equal(before.Addresses, in.Addresses)
-		if err := c.Edit.SetAddresses(in.Addresses); err != nil {
+		changed = !slices.Equal(before.Addresses, addresses)
+		if err := c.Edit.SetAddresses(addresses); err != nil {
 			return err
 		}
 		return a.record(c, r, "server.addresses", "server", before, NewAddresses{c.Edit.Current().Addresses})
@@ -153,6 +152,15 @@ func (a *serverAPI) setAddresses(r *http.Request, in NewAddresses) (Addresses, e
 		answer.Warnings = append(answer.Warnings, keysChanged("every license key"))
 	}
 	return answer, nil
+}
+
+// checkedAddresses completes and checks addresses that a person wrote.
+func (a *shared) checkedAddresses(typed []string) ([]string, error) {
+	addresses := make([]string, len(typed))
+	for i := range typed {
+		addresses[i] = a.completed(typed[i])
+	}
+	return addresses, checkAddresses(addresses)
 }
 
 // completed adds tcp:// to an address without a transport, and the port of devices to one of TCP or UDP without a

@@ -70,6 +70,8 @@ type Config struct {
 	// AlertInterval is how often alerts are evaluated by RunAlerts.
 	AlertInterval time.Duration
 
+	Presets Presets // for RunPresets; may be empty
+
 	// MetricsToken asks for a token for /metrics from loopback too.
 	MetricsToken bool
 
@@ -85,6 +87,7 @@ type Admin struct {
 	alerting    *alerting
 	activations *activations
 	backups     *backupAPI
+	presets     *presets
 	keys        *shownKeys
 	events      *listeners
 	api         func() http.Handler // without the checks before it
@@ -112,12 +115,14 @@ func New(c Config) *Admin {
 	a := &Admin{shared: p, store: store, keys: keys, alerting: newAlerting(p, store), events: newListeners()}
 	a.api = sync.OnceValue(a.mux)
 	a.activations = &activations{shared: p, kind: objects.NewKind[activation](store, catalog.ObjectActivation)}
+	a.presets = &presets{activations: a.activations, settled: map[[32]byte]bool{}, links: map[string]*linkRetry{}}
 	a.backups = &backupAPI{shared: p, kind: objects.NewKind[backupState](store, catalog.ObjectBackups), zones: zones}
 	a.alerting.others = []measuring{a.backups.measures, a.activations.measures}
 	signOn := newSignOn(a.alerting, store)
 	a.alerting.first = signOn.warnOfMail
 	a.resources = []resource{
-		&healthAPI{p}, &accountAPI{p.access, zones}, &serverAPI{p, keys, a.backups}, zones, a.backups,
+		&healthAPI{p}, &accountAPI{p.access, zones}, &serverAPI{p, keys, a.backups, a.presets},
+		zones, a.backups,
 		&vendorKeyAPI{p}, &licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets},
 		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &auditAPI{p}, &undoAPI{p, a.api}, &statisticAPI{p},
 		&reportAPI{p}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},

@@ -2,7 +2,7 @@
 //
 // The caller makes an [Admin] with [New], serves [Admin.Handler], puts
 // [Admin.Guarded] before other pages of the same origin, runs [Admin.RunAlerts],
-// [Admin.RunUpdates] and [Admin.RunBackups] beside it, and calls [Admin.EndEvents] when it stops.
+// [Admin.RunUpdates], [Admin.RunPresets] and [Admin.RunBackups] beside it, and calls [Admin.EndEvents] when it stops.
 //
 // Everything under /api/v1 speaks JSON, except license files and vendor keys,
 // which are the texts that people send to each other. A refusal is a problem

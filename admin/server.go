@@ -18,6 +18,7 @@ type serverAPI struct {
 	*shared
 	keys    *shownKeys
 	backups *backupAPI
+	presets *presets
 }
 
 func (a *serverAPI) routes() []route {
@@ -54,6 +55,8 @@ type Server struct {
 	Counts          *Counts       `json:"counts,omitempty"` // missing while the server does not serve
 	Backup          *BackupStatus `json:"backup,omitempty"` // missing while the server starts or stops
 	Limits          []Limit       `json:"limits,omitempty"` // missing unless the server serves or follows
+	// PresetProblems are licenses and addresses of the settings that are not in force [TOOL-3].
+	PresetProblems []PresetProblem `json:"presetProblems,omitempty"`
 }
 
 // Clock is the time that everything is decided by.
@@ -80,6 +83,7 @@ func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 		State: condition.State, StateText: condition.Text, Ready: a.isReady(), Started: a.Started.UTC().Truncate(time.Second),
 		DeviceAddress: a.DeviceAddr(), HandshakeKey: hex.EncodeToString(a.HandshakeKey[:]), Moved: a.Moved,
 		DiskLow: a.DiskLow(), CheckpointFails: a.CheckpointFails(), Clock: a.clock(),
+		PresetProblems: a.presets.list(),
 	}
 	cat := a.Catalog()
 	answer.Addresses = a.addressesOf(cat, r)

@@ -6,6 +6,11 @@ data: /var/lib/muster
 # The device port, TCP and UDP:
 #listen: ":4808"
 
+# Licenses and addresses without a step by hand:
+#license-file: /etc/muster/licenses
+#trust: FINGERPRINT
+#device-address: tcp://licenses.example.com:4808
+
 # The portal is for this machine alone. "muster portal open NAME" adds a port for other PCs. Or move this one:
 #admin: ":48080"
 #admin-tls: true

@@ -87,6 +87,8 @@ type Config struct {
 	Offline        bool // no vendor is contacted [LINK-5]
 	MetricsToken   bool // /metrics asks for a token from this machine too
 	MetricsItems   *int // /metrics has series for so many of the fullest items, and for no project; nil: for all
+
+	Presets admin.Presets // licenses and addresses that come from the settings [TOOL-3]
 }
 
 // Default is a configuration with the defaults of every setting that has one.

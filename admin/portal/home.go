@@ -77,7 +77,7 @@ func showHome(x *pageRequest) error {
 		data.Server.Addresses.Warnings = nil
 	}
 	data.Attention = attentions(&data.Server, rows, denials, stated.Rewinds, x.Now())
-	data.Attention = slices.Concat(limitNews(data.Server.Limits), data.Attention,
+	data.Attention = slices.Concat(limitNews(data.Server.Limits), presetNews(data.Server.PresetProblems), data.Attention,
 		backupNews(data.Server.Backup), certificateNews(x))
 	data.Attention = worstFirst(append(data.Attention, vendorNews(activated.Activations, x.Now())...))
 	data.Attention, data.Pages = pages.PagedBy(homeRows, "./", x.R.URL.Query(), data.Attention)
@@ -248,6 +248,15 @@ func limitNews(limits []admin.Limit) (list []attention) {
 			text := fmt.Sprintf("This server uses %d %% of its %s %s", l.Percent(), web.Number(l.Max), l.Title)
 			list = append(list, attention{"bad", text, l.Warning, alerts.LimitsHelp})
 		}
+	}
+	return list
+}
+
+// presetNews are the licenses and addresses of the settings that are not in force [TOOL-3].
+func presetNews(problems []admin.PresetProblem) (list []attention) {
+	for _, p := range problems {
+		list = append(list, attention{"bad", "A setting is not in force: " + p.Source, pages.Sentence(p.Text),
+			"help/OPERATING#licenses-from-the-settings"})
 	}
 	return list
 }

@@ -6,6 +6,11 @@ x-server: &server
   image: muster:latest
   restart: unless-stopped # also after a reboot
   stop_grace_period: 60s
+  environment:
+    MUSTER_LICENSE_FILE: /etc/muster/licenses # license files, and files with activation links
+    MUSTER_VENDOR_KEY: /etc/muster # .pub files, only for license files that don't contain their key
+    MUSTER_TRUST: ${MUSTER_TRUST:-}
+    MUSTER_DEVICE_ADDRESS: ${MUSTER_DEVICE_ADDRESS:-}
 
 x-join: &join
   image: muster:latest
@@ -14,18 +19,18 @@ services:
   muster-1:
     <<: *server
     ports: ["4808:4808/tcp", "4808:4808/udp", "48080:48080"]
-    volumes: ["muster-1:/data", "./vendor.pub:/etc/muster/vendor.pub:ro,z"]
+    volumes: ["muster-1:/data", ".:/etc/muster:ro,z"]
 
   muster-2:
     <<: *server
     ports: ["4818:4808/tcp", "4818:4808/udp", "48081:48080"]
-    volumes: ["muster-2:/data", "./vendor.pub:/etc/muster/vendor.pub:ro,z"]
+    volumes: ["muster-2:/data", ".:/etc/muster:ro,z"]
     depends_on: {join-2: {condition: service_completed_successfully}}
 
   muster-3:
     <<: *server
     ports: ["4828:4808/tcp", "4828:4808/udp", "48082:48080"]
-    volumes: ["muster-3:/data", "./vendor.pub:/etc/muster/vendor.pub:ro,z"]
+    volumes: ["muster-3:/data", ".:/etc/muster:ro,z"]
     depends_on: {join-3: {condition: service_completed_successfully}}
 
   # A new node joins with its invitation. One that has joined is left alone.

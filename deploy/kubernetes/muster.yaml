@@ -73,6 +73,8 @@ spec:
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             # A directory of the server's own: the volume belongs to root.
             - {name: MUSTER_DATA, value: /data/muster}
+            - {name: MUSTER_LICENSE_FILE, value: /license-files/}
+            - {name: MUSTER_VENDOR_KEY, value: /etc/muster/}
           securityContext: &rights
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -84,6 +86,8 @@ spec:
         - name: muster
           image: *image
           env: *env
+          envFrom: # further settings, such as MUSTER_TRUST and MUSTER_DEVICE_ADDRESS
+            - configMapRef: {name: muster-settings, optional: true}
           securityContext: *rights
           ports:
             - {name: devices, containerPort: 4808}
@@ -102,10 +106,13 @@ spec:
             limits: {memory: 2Gi}
           volumeMounts:
             - {name: data, mountPath: /data}
+            - {name: licenses, mountPath: /license-files, readOnly: true}
             - {name: vendor-keys, mountPath: /etc/muster, readOnly: true}
       volumes:
-        - name: vendor-keys
-          configMap: {name: muster-vendor-keys}
+        - name: licenses # license files, and files with activation links
+          secret: {secretName: muster-licenses, optional: true}
+        - name: vendor-keys # only for license files that don't contain their key
+          configMap: {name: muster-vendor-keys, optional: true}
         - name: invitations
           secret: {secretName: muster-invitations, optional: true}
   volumeClaimTemplates:

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -49,7 +50,7 @@ func newPods(t *testing.T, n int) (pods []*pod) {
 		p := &pod{t: t, name: fmt.Sprintf("muster-%d", i), set: set}
 		p.network, p.dir = w.nodes[i], filepath.Join(dir, p.name)
 		p.fields = strings.NewReplacer("$(POD_NAME)", p.name, "$(POD_NAMESPACE)", "default")
-		p.places = strings.NewReplacer(append(names, "/data/", p.dir+"/data/", "/etc/muster/", dir+"/")...)
+		p.places = strings.NewReplacer(append(names, "/data/", p.dir+"/data/", "/etc/muster/", dir+"/", "/license-files/", dir+"/licenses/")...)
 		for name, value := range stage.env {
 			p.env = append(p.env, name+"="+p.place(value))
 		}
@@ -60,7 +61,7 @@ func newPods(t *testing.T, n int) (pods []*pod) {
 		err = os.WriteFile(filepath.Join(dir, "vendor.pub"), public, 0o600)
 	}
 	if err == nil {
-		err = os.Mkdir(filepath.Join(dir, "invitations"), 0o700)
+		err = errors.Join(os.Mkdir(filepath.Join(dir, "invitations"), 0o700), os.Mkdir(filepath.Join(dir, "licenses"), 0o700))
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -51,6 +51,7 @@ type Config struct {
 	AlertLinkLocal bool
 	Offline        bool // no vendor is contacted
 	Backups        *backups.Folder
+	Presets        admin.Presets
 }
 
 // Server is the admin plane of a license server: its API, portal and metrics.
@@ -106,6 +107,7 @@ func (a *Server) Note() error {
 		if err := errors.Join(a.API.RecordRestores(context.Background(), a.server.Restores()), a.offerSetup()); err != nil {
 			return err
 		}
+		a.API.ApplyPresets(context.Background()) // so that they are in force when the server says that it is ready
 	}
 	if losses := a.server.Identity.Losses; a.server.Dir.Fresh && len(losses) > 0 {
 		return a.API.RecordLoss(context.Background(), losses)
@@ -156,6 +158,7 @@ func (a *Server) open() error {
 	go a.API.RunAlerts(ctx)
 	go a.API.RunUpdates(ctx)
 	go a.API.RunBackups(ctx)
+	go a.API.RunPresets(ctx)
 	if a.config.Metrics == "" {
 		return nil
 	}
@@ -174,6 +177,7 @@ func (a *Server) apiConfig(token string) admin.Config {
 		HandshakeKey: public.HandshakeKey, ID: public.UUID(), Mode: public.Mode, Moved: a.server.Identity.Moved,
 		Hosts: a.config.Hosts, ProxiedFrom: a.config.Proxies, LocalToken: token, URL: a.URL, Backups: a.config.Backups,
 		AlertInterval: a.config.AlertInterval, AlertReach: outbound.Reach{LinkLocal: a.config.AlertLinkLocal, Flag: "--alert-link-local"},
+		Presets: a.config.Presets,
 		Offline: a.config.Offline, MetricsToken: a.config.MetricsToken, Metrics: a.newRegistry(), Log: a.server.Log,
 	}
 }

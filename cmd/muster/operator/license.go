@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -109,7 +111,7 @@ func (a *connection) vendorKeyCommands() *cobra.Command {
 func VendorKeys(paths []string) (*license.KeyRing, error) {
 	ring := &license.KeyRing{}
 	var faults []error
-	for _, path := range paths {
+	for _, path := range keyFiles(paths) {
 		text, err := input.File(path, vendorKeyMax)
 		if errors.Is(err, fs.ErrNotExist) {
 			err = errors.New("no such file; the vendor ships it as NAME.pub")
@@ -129,4 +131,20 @@ func VendorKeys(paths []string) (*license.KeyRing, error) {
 		}
 	}
 	return ring, errors.Join(faults...)
+}
+
+// keyFiles puts the .pub files of each folder in its place. An empty folder is no fault: a container's may be optional.
+func keyFiles(paths []string) (files []string) {
+	for _, path := range paths {
+		entries, err := os.ReadDir(path)
+		if err != nil {
+			files = append(files, path)
+		}
+		for _, entry := range entries {
+			if name := entry.Name(); strings.HasSuffix(name, ".pub") && name[0] != '.' && !entry.IsDir() {
+				files = append(files, filepath.Join(path, name))
+			}
+		}
+	}
+	return files
 }

@@ -22,6 +22,9 @@ func (a *connection) statusCommand() *cobra.Command {
 		}
 		s.notices(v.Addresses.Warnings)
 		s.notices(clockWarnings(v.Clock))
+		for _, p := range v.PresetProblems {
+			s.notices([]string{"a setting is not in force: " + p.Source + ": " + p.Text})
+		}
 		if v.CheckpointFails {
 			s.notices([]string{"the last checkpoint could not be written: nothing is lost, the journal keeps everything and grows; check the disk of the data directory and the server's log"})
 		}

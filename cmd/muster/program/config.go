@@ -56,8 +56,15 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.BoolVar(&c.AdminTLS, "admin-tls", false, "serve the admin API under TLS; without --admin-cert, the server creates a certificate for itself")
 	f.StringVar(&c.AdminCert, "admin-cert", "", "PEM file with the certificate and its chain for the admin API; read again when it changes")
 	f.StringVar(&c.AdminKey, "admin-key", "", "PEM file with the private key for --admin-cert")
-	f.StringSliceVar(&c.VendorKeys, "vendor-key", nil, "file with a vendor's public key to trust; can be given several times")
-	input.Names(f, "vendor-key")
+	f.StringSliceVar(&c.VendorKeys, "vendor-key", nil, "file with a vendor's public key to trust, or folder of .pub files; can be given several times")
+	f.StringSliceVar(&c.Presets.LicenseFiles, "license-file", nil, "license file, file with an activation link, or "+
+		"folder of them; imported at the start and when it changes, unless it permits less than before")
+	f.StringSliceVar(&c.Presets.Links, "activation-link", nil,
+		"link with which the server activates a license; it is never moved from another server")
+	f.StringSliceVar(&c.Presets.Trust, "trust", nil, "fingerprint of a vendor key to trust in --license-file")
+	f.StringSliceVar(&c.Presets.Addresses, "device-address", nil,
+		`address for license keys, such as tcp://licenses.example.com:4808 (default: see "muster address")`)
+	input.Names(f, "vendor-key", "license-file")
 	f.StringVar(&c.Binding, "binding", "hardware", "how a new server is bound: hardware, or key for containers and clusters")
 	f.IntVar(&c.Loops, "loops", c.Loops, "event loops for devices")
 	f.BoolVar(&c.UDP, "udp", true, "serve devices by UDP too, on the same port as TCP")
