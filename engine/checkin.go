@@ -31,10 +31,6 @@ func (c *Core) checkIn(d *Decision) {
 		c.refuseOrQueue(d, p, m, stream)
 		return
 	}
-	if c.tooManyMachines(&d.Request, &seats, m.item) {
-		c.refuseCheckIn(d, refusing(protocol.TooManyMachines, m.item), stream)
-		return
-	}
 	if m.item.MachineBound && !protocol.IsUser(d.Request.UUID) {
 		var isCopy bool
 		if m.moving, isCopy = c.isCopy(d, &seats, stream); isCopy {

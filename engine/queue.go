@@ -47,7 +47,8 @@ type waiter struct {
 	catalog  *catalog.Catalog // by which its queues were chosen
 	fits     []*catalog.Item  // that permit its use, now or at another time
 	use      uint64           // see useMark
-	mixed    bool             // programs with different uses share the place
+	machine  uint64           // of a user
+	mixed    bool             // programs with different uses or machines share the place
 	holds    bool             // it had a seat on one of its items when it checked in
 	returned bool             // from a queue of the former leader
 	queues   []*queue
@@ -247,7 +248,8 @@ func (c *Core) enqueue(d *Decision, p *catalog.Project, full []*catalog.Item) (w
 // noteUseOf keeps what the queue has to know of a waiter's check-in.
 func (c *Core) noteUseOf(w *waiter, d *Decision, p *catalog.Project) {
 	use, seats := useMark(d), c.clientSeats(&w.uuid)
-	w.mixed = w.mixed || w.use != 0 && w.use != use
+	w.mixed = w.mixed || w.use != 0 && (w.use != use || w.machine != d.Request.UserMachine)
+	w.machine = d.Request.UserMachine
 	w.project, w.use, w.catalog, w.asked = d.Project, use, c.catalog, c.now
 	w.fits, w.seats, w.holds = w.fits[:0], 1, false
 	for _, item := range p.Items {
@@ -408,6 +410,7 @@ func (c *Core) wait(d *Decision) {
 func (c *Core) staysQueued(w *waiter) bool {
 	p, seats, full := c.catalog.ProjectAt(w.project), c.clientSeats(&w.uuid), 0
 	d := Decision{Request: protocol.Request{UUID: w.uuid, CheckIn: &protocol.CheckIn{Instances: uint32(w.seats)}}}
+	d.Request.UserMachine = w.machine
 	for _, item := range w.fits {
 		if item.Validity(c.now) != protocol.OK || !p.HasRequirement(item, c.now) {
 			continue

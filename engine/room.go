@@ -187,6 +187,8 @@ func (c *Core) roomFor(d *Decision, p *catalog.Project, item *catalog.Item, own 
 	grows := own == nil || asked > uint64(own.weight())
 	room, why := c.room(p, item, in.Instances, own)
 	switch credit := c.creditLeft(stream, item); {
+	case c.tooManyMachines(&d.Request, item):
+		return roomNone, shortage{code: protocol.TooManyMachines}
 	case credit > 0 && room != roomFree && hardlyAny(credit, item):
 		return roomTolerated, shortage{}
 	case credit > 0:

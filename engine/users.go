@@ -66,12 +66,13 @@ func findMachine(list []userMachine, item uint32, mark uint64) (at, others int) 
 
 // tooManyMachines says whether a request comes from a further machine of a user who has all that the item allows. After
 // a revision with a lower limit, the oldest machines go on.
-func (c *Core) tooManyMachines(r *protocol.Request, seats *clientSeats, item *catalog.Item) bool {
+func (c *Core) tooManyMachines(r *protocol.Request, item *catalog.Item) bool {
 	most := item.UserMachines()
-	if most == 0 || !protocol.IsUser(r.UUID) {
+	if most == 0 || !protocol.IsUser(r.UUID) || r.Kind == protocol.KindProbe { // a probe names no machine
 		return false
 	}
-	list := c.userMachines(seats)
+	seats := c.clientSeats(&r.UUID)
+	list := c.userMachines(&seats)
 	at, before := findMachine(list, item.Ordinal, r.UserMachine)
 	if at >= 0 {
 		_, before = findMachine(list[:at], item.Ordinal, r.UserMachine)
