@@ -107,6 +107,10 @@ func oracleRequest(t *testing.T, data []byte) (r Request, left int) {
 			r.Terms = Terms(o.uint())
 			fields--
 		}
+		if fields > 8 {
+			r.UserMachine = o.uint()
+			fields--
+		}
 	}
 	if r.Kind == KindCheckIn && fields > 19 {
 		o.skip(1)
@@ -134,7 +138,10 @@ func oracleRequest(t *testing.T, data []byte) (r Request, left int) {
 		if fields > 27 {
 			r.CheckIn.Place = o.blob()
 		}
-		return r, o.left(max(fields-28, 0))
+		if fields > 28 {
+			r.UserMachine = o.uint()
+		}
+		return r, o.left(max(fields-29, 0))
 	}
 	o.skip(fields - map[uint8]int{KindCheckIn: 18, KindRelease: 8, KindPing: 2}[r.Kind])
 	return r, o.reader.Len()
