@@ -52,10 +52,12 @@ func isCode(text string) bool {
 }
 
 // DeviceCode is what a device license for this client UUID and machine is issued for [ALONE-1].
+// It is the same with any user.
 func (c *Client) DeviceCode() license.DeviceCode {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return deviceCode(c.state.UUID, c.machine)
+	device := c.state.device()
+	return deviceCode(device, markOf(device, c.options.Machine))
 }
 
 // DeviceCode is the code of a client UUID on a machine with these facts; zero: they are read.

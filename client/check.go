@@ -30,6 +30,8 @@ type CheckOptions struct {
 	Vendor *license.KeyRing
 	// UUID is the client UUID of a device, which may hold a seat already or be blocked. Zero: a new device.
 	UUID license.UUID
+	// User is as in [Options]. With one, the server is asked about this user instead of UUID.
+	User string
 	// OtherFacts leaves out whether a device license is for this machine: the application's SDK reads other facts.
 	OtherFacts bool
 	// HTTP is as in [Options].
@@ -49,7 +51,7 @@ func Check(ctx context.Context, o CheckOptions) (*Diagnosis, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := o.Use.Check(); err != nil {
+	if err := errors.Join(o.Use.Check(), CheckUser(o.User)); err != nil {
 		return nil, fmt.Errorf("client: %w", err)
 	}
 	if alone != nil {
@@ -93,6 +95,9 @@ func newChecks(key license.LicenseKey, o *CheckOptions) (checks []*addressCheck,
 	addresses, err := addressesOf(key)
 	if err != nil {
 		return nil, err
+	}
+	if o.User != "" {
+		o.UUID = license.UUID(protocol.UserUUID(key.OrganizationID, o.User))
 	}
 	if o.UUID == (license.UUID{}) {
 		rand.Read(o.UUID[:])

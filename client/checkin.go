@@ -103,9 +103,7 @@ func (c *Client) checkIn(use *Use) *protocol.CheckIn {
 	in.Terms |= protocol.TermExtended | protocol.TermRemaining | protocol.TermReasons
 	c.extras.addTo(in)
 	in.Machine, c.machineSent = protocol.MachineToBind(c.machine), true
-	if c.labelDue() {
-		in.Label, c.labelSent = []byte(c.options.Label), true
-	}
+	c.addLabel(in)
 	if len(c.state.Proof) > 0 {
 		in.KnownCert = license.ProofID(c.state.Proof)
 	}
@@ -124,12 +122,6 @@ func (c *Client) takeGrant(a *protocol.Answer) error {
 	c.state.Proof, c.state.Grant = proof, a.Grant
 	c.holdGrant(g)
 	return nil
-}
-
-// labelDue says whether the server wants a label and has another one than this application's.
-func (c *Client) labelDue() bool {
-	known := c.state.LabelMark
-	return known != 0 && known != protocol.LabelMark([]byte(c.options.Label)) && (c.options.Label != "" || c.state.Labelled)
 }
 
 // verify checks a grant against the embedded vendor keys alone, and that it is

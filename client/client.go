@@ -30,6 +30,12 @@ type Options struct {
 	// one that was sent before. At most [protocol.LabelMax] bytes, without control characters.
 	// It can be personal data: it goes only to a server whose operator has allowed that.
 	Label string
+	// User is the person who works with the application; "" is none. The seat then belongs to this name, on any
+	// machine, and the label is "user@label" [USER-1]. Under a device license it has no effect.
+	//
+	// Keep a State for each user. With one that was kept for another user or for none, the client begins without
+	// a grant; New returns [ErrWaits] while reports wait in it.
+	User string
 	// State is where a former client of this device left off; the zero value is
 	// a new device.
 	State State
@@ -70,6 +76,9 @@ type State struct {
 	Stream uint32       `json:"stream"`
 	Token  uint64       `json:"token"`
 	Seq    uint32       `json:"seq"` // last one the server has taken
+	// User is that of the options, if UUID is a user's. Device is then the client UUID without a user.
+	User   string       `json:"user,omitempty"`
+	Device license.UUID `json:"device,omitzero"`
 	// DeviceKey proves new streams to be of this device. The device's applications
 	// share it, and it is secret [CLI-10].
 	DeviceKey uint64 `json:"deviceKey,omitempty"`
@@ -157,6 +166,7 @@ type Client struct {
 	receipt       []byte // of the report that was counted last, if it asked for one
 	labelSent     bool   // in this run
 	machineSent   bool   // the same
+	labelAsked    bool   // by an allow list, in the call under way
 	extras        Extras // of the check-in under way
 
 	// Tests put their own in their place.
@@ -178,8 +188,14 @@ func New(o Options) (*Client, error) {
 	if o.Vendor == nil || len(o.Vendor.List()) == 0 {
 		return nil, errors.New("client: no vendor key: embed the vendor's public key in the application")
 	}
-	if err := protocol.CheckLabel(o.Label); err != nil {
+	if err := errors.Join(protocol.CheckLabel(o.Label), CheckUser(o.User)); err != nil {
 		return nil, fmt.Errorf("client: %w", err)
+	}
+	if alone != nil {
+		o.User = ""
+	}
+	if o.State, err = o.State.forUser(key.OrganizationID, o.User); err != nil {
+		return nil, err
 	}
 	if o.Timeout == 0 {
 		o.Timeout = timing.CallTimeout

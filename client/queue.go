@@ -100,6 +100,7 @@ func (c *Client) flush(ctx context.Context) error {
 func (c *Client) drain(ctx context.Context) error {
 	const tooMany = 8 // answers in a row that move the place instead of the queue
 	anew := false     // asked again after a new handshake
+	c.labelAsked = false
 	for lost := 0; len(c.state.Queue) > 0; {
 		before := len(c.state.Queue)
 		ch := &c.state.Queue[0]
@@ -108,11 +109,16 @@ func (c *Client) drain(ctx context.Context) error {
 		if err := c.store(); err != nil {
 			return err
 		}
-		a, err := c.exchange(ctx, c.request(ch))
+		r := c.request(ch)
+		a, err := c.exchange(ctx, r)
 		if err != nil {
 			return err
 		}
 		err = c.settle(ch, a)
+		if asksForLabel(r, a) {
+			c.askWithLabel(use)
+			continue
+		}
 		if CodeOf(err) == protocol.WrongPassword && !anew && c.options.Exchange == nil { // else the application makes the handshakes
 			anew, err = true, c.askAnew(ctx, use)
 		}
@@ -190,6 +196,9 @@ func (c *Client) request(ch *Change) *protocol.Request {
 	if ch.Kind == protocol.KindReport && (metered || c.state.Remaining.Item == ch.Item) {
 		r.Terms = protocol.TermRemaining
 	}
+	if ch.Kind != protocol.KindReport {
+		r.UserMachine = c.userMachine()
+	}
 	if ch.Use != nil {
 		r.CheckIn = c.checkIn(ch.Use)
 		r.CheckIn.Challenge = ch.challenge
@@ -241,8 +250,8 @@ func (c *Client) granted(a *protocol.Answer) error {
 	if len(a.Position) > 0 {
 		c.state.Position = bytes.Clone(a.Position)
 	}
-	if c.state.LabelMark = a.LabelMark; a.LabelMark == protocol.LabelMark([]byte(c.options.Label)) {
-		c.state.Labelled = c.options.Label != ""
+	if c.state.LabelMark = a.LabelMark; a.LabelMark == protocol.LabelMark(c.label()) {
+		c.state.Labelled = len(c.label()) > 0
 	}
 	c.state.Credit = Credit{}
 	if a.Limited {
@@ -294,7 +303,10 @@ func ends(a *protocol.Answer, ch *Change, g *license.Grant) bool {
 }
 
 // keepSeats are refusals after which a device may still have a seat.
-var keepSeats = []protocol.Code{protocol.NoSuchProject, protocol.WrongPassword, protocol.Clone, protocol.ClientBlocked, protocol.ProjectDisabled}
+var keepSeats = []protocol.Code{
+	protocol.NoSuchProject, protocol.WrongPassword, protocol.Clone, protocol.ClientBlocked, protocol.ProjectDisabled,
+	protocol.NotAllowed,
+}
 
 // dropReleases forgets seats that were to be given back. A device that has no place and gets no license has none, and each
 // try would ask for a license again.

@@ -45,6 +45,8 @@ var buyerTexts = map[protocol.Code]string{
 	protocol.InvalidItem:        sentences.BuyerRevoked,
 	protocol.SeatFreed:          sentences.BuyerDeviceFreed,
 	protocol.ProjectDisabled:    sentences.BuyerSuspended,
+	protocol.TooManyMachines:    sentences.BuyerTooManyMachines,
+	protocol.NotAllowed:         sentences.BuyerNotAllowed,
 	protocol.BorrowForbidden:    "the license does not allow borrowing a seat",
 }
 

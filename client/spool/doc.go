@@ -51,6 +51,7 @@
 //	hard-bound        the hard-bound UUID that the directory goes on with, where the machine has several
 //	uses              under a device license: what was used of it, and the latest time
 //	damaged/          what was set aside
+//	user-…/           the same for a user, without device, activation-… and hard-bound, see user.go
 //	machine-1/ …      the same for other machines, to which the directory was copied
 //
 // A file is replaced as a whole: written beside, synced, renamed, the directory

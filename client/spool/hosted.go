@@ -59,15 +59,18 @@ func (o *StartOptions) startHosted() (*Spool, error) {
 func (o *Options) exchangeTime() time.Duration { return cmp.Or(o.Timeout, timing.CallTimeout) }
 
 // keepNew keeps a code that was entered, unless the host has refused it, as one of another product. The code of a full
-// license is kept: the buyer frees a device, and starts again.
+// license is kept: the buyer frees a device, and starts again. So is one that only this user or machine can't use.
 func (h *hosted) keepNew() error {
 	refusal := h.lastRefusal()
-	if h.keeps || refusal != nil && client.CodeOf(refusal) != protocol.LimitExceeded {
+	if h.keeps || refusal != nil && !slices.Contains(noRoom, client.CodeOf(refusal)) {
 		return nil
 	}
 	h.keeps = true
 	return h.file.write(h.purchase())
 }
+
+// noRoom are refusals that say nothing against the code.
+var noRoom = []protocol.Code{protocol.LimitExceeded, protocol.TooManyMachines, protocol.NotAllowed}
 
 // updatePurchase changes the purchase, and its file. A code that another process has kept since stays there.
 func (s *Spool) updatePurchase(change func(*purchase)) {
@@ -141,7 +144,8 @@ func hostAway(err error) bool {
 // servedRefusals come from a host that serves the license.
 var servedRefusals = []protocol.Code{
 	protocol.LimitExceeded, protocol.MoreThanQuota, protocol.UpdatesEnded, protocol.Clone, protocol.ClientBlocked,
-	protocol.BorrowNotLicensed, protocol.BorrowTooLong, protocol.BorrowForbidden,
+	protocol.BorrowNotLicensed, protocol.BorrowTooLong, protocol.BorrowForbidden, protocol.TooManyMachines,
+	protocol.NotAllowed,
 }
 
 // portalMayHelp says whether the portal may have a new key or a reason after an error.

@@ -88,8 +88,9 @@ func (s *Spool) copyFiles(o *Options) (gone []string) {
 	if s.copies.files == nil {
 		s.copies.files = map[string][]byte{}
 	}
-	paths := []string{o.devicePath(), filepath.Join(o.Dir, hardBoundName), o.endingsPath(), s.loanPath()}
-	if o.hosted != nil && filepath.Dir(o.hosted.file.path) == filepath.Clean(o.Dir) {
+	home := o.home()
+	paths := []string{home.devicePath(), filepath.Join(home.Dir, hardBoundName), o.endingsPath(), s.loanPath()}
+	if o.hosted != nil && filepath.Dir(o.hosted.file.path) == filepath.Clean(home.Dir) {
 		paths = append(paths, o.hosted.file.path)
 	}
 	for _, path := range paths {
@@ -107,6 +108,13 @@ func (s *Spool) copyFiles(o *Options) (gone []string) {
 func (s *Spool) writeBack(o *Options, gone []string) (folder string, err error) {
 	if err := files.MakeDir(o.Disk, o.Dir); err != nil {
 		return "", err
+	}
+	if o.User != "" { // all users share the device's files
+		gate, err := o.home().gate(context.Background())
+		if err != nil {
+			return "", err
+		}
+		defer gate.Close()
 	}
 	gate, err := o.gate(context.Background())
 	if err != nil {

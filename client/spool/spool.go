@@ -28,6 +28,8 @@ type Options struct {
 	Use client.Use
 	// Label is that of [client.Options]; "" is none.
 	Label string
+	// User is that of [client.Options]; "" is none. Any number of users share Dir, each with a seat and a grant.
+	User string
 	// UUID is the client UUID, such as that of [client.HardBound]. Zero is a random
 	// one that is kept in Dir [CLI-4].
 	UUID license.UUID
@@ -42,6 +44,8 @@ type Options struct {
 	Disk files.Disk
 
 	current  *currentKey
+	homeDir  string        // with a user: the application's Dir. Dir is then the user's part of it
+	device   license.UUID  // with a user: the client UUID without one
 	hosted   *hosted       // under an activation code
 	machine  machine.Facts // with the parts that the directory knows
 	answered func(item uint32, a *protocol.Answer)
@@ -50,22 +54,23 @@ type Options struct {
 // Spool is the client of one process. Its methods may be called from any
 // goroutine; Add and what reads never wait for the network.
 type Spool struct {
-	options Options
-	working atomic.Pointer[stream] // that of this process
-	now     func() time.Time       // tests set it
-	drawn   bool                   // the client UUID is the directory's, not the application's
-	hurries atomic.Bool            // see Hurry
-	asked   atomic.Bool            // for a grant, in this run
-	sender  atomic.Pointer[stream] // of a shared folder, while it is not in use: see streamOf
-	newest  atomic.Pointer[stream] // that sent or sends from a shared folder
-	low     chan struct{}          // little is left of what was set aside, see sendEarly
-	unseen  atomic.Uint64          // without a folder of its own: uses that it has left in shared folders and not sent since
-	closed  atomic.Bool            // by Close
-	life    context.Context        // ends with Close
-	end     context.CancelFunc
-	waiting atomic.Int32 // calls that wait for a seat
-	queue   queue
-	alone   *tally // under a device license
+	options  Options
+	working  atomic.Pointer[stream] // that of this process
+	now      func() time.Time       // tests set it
+	drawn    bool                   // the client UUID is the directory's, not the application's
+	hurries  atomic.Bool            // see Hurry
+	asked    atomic.Bool            // for a grant, in this run
+	sender   atomic.Pointer[stream] // of a shared folder, while it is not in use: see streamOf
+	newest   atomic.Pointer[stream] // that sent or sends from a shared folder
+	low      chan struct{}          // little is left of what was set aside, see sendEarly
+	unseen   atomic.Uint64          // without a folder of its own: uses that it has left in shared folders and not sent since
+	closed   atomic.Bool            // by Close
+	life     context.Context        // ends with Close
+	end      context.CancelFunc
+	waiting  atomic.Int32 // calls that wait for a seat
+	queue    queue
+	ofOthers bool   // it only sends what another user has left, see adoptOthers
+	alone    *tally // under a device license
 	// works is false while the spool opens or releases: a grant that ends then is no event.
 	works    atomic.Bool
 	copies   copies
@@ -113,6 +118,9 @@ func Open(o Options) (s *Spool, err error) {
 	if err := client.CheckKey(o.LicenseKey); err != nil {
 		return nil, err
 	}
+	if err := client.CheckUser(o.User); err != nil {
+		return nil, fmt.Errorf("spool: %w", err)
+	}
 	o.current = &currentKey{}
 	o.current.Store(parseKey(o.LicenseKey))
 	if s, err = newSpool(o); err != nil {
@@ -120,7 +128,9 @@ func Open(o Options) (s *Spool, err error) {
 	}
 	enter := s.enter
 	if license.IsDeviceLicense(o.LicenseKey) {
-		enter = s.enterAlone
+		enter, s.options.User = s.enterAlone, ""
+	} else if o.User != "" {
+		enter = s.enterAsUser
 	}
 	if err := s.open(enter); err != nil {
 		return nil, err
@@ -255,7 +265,7 @@ func (s *Spool) Unsent() uint64 {
 	return own.unsent() + s.unseen.Load()
 }
 
-// UUID is the client UUID: what the operator's list of devices shows.
+// UUID is the client UUID, with a user that of the user: what the operator's list of devices shows.
 func (s *Spool) UUID() license.UUID { return s.own().client.State().UUID }
 
 // Valid says whether the application may work under the grant now, see [client.Client.Valid] and [Spool.Left].
@@ -503,6 +513,7 @@ func (s *Spool) sendInTurn(ctx context.Context, crowded bool) (refusals []error,
 	}
 	if err == nil {
 		s.unseen.Add(-unseen)
+		err = s.adoptOthers(ctx)
 	}
 	return refusals, err
 }
@@ -598,7 +609,7 @@ func (s *Spool) abandoned(ctx context.Context, number int) (*folder, error) {
 		return nil, nil
 	case err != nil:
 		return nil, err
-	case !f.waits() || !f.serves(s.options.key()):
+	case !f.waits() || !f.serves(s.options.key()) || s.ofOthers && !f.owes():
 		return nil, f.close()
 	}
 	return f, nil

@@ -45,7 +45,14 @@ func newStream(o *Options, f *folder) (*stream, error) {
 	if equal(f.kept.State.Use, &o.Use) {
 		f.kept.State.Use = &o.Use // with the day of this release
 	}
-	co := client.Options{LicenseKey: o.key().text, Vendor: o.Vendor, Label: o.Label, Timeout: o.Timeout, Exchange: o.Exchange, Terms: protocol.TermCredit, Machine: o.machine, State: f.kept.State, Keep: f.keep}
+	if o.User != "" {
+		f.kept.State.User, f.kept.State.Device = protocol.UserName(o.User), o.device
+	}
+	co := client.Options{
+		LicenseKey: o.key().text, Vendor: o.Vendor, Label: o.Label, Timeout: o.Timeout, Exchange: o.Exchange,
+		Terms: protocol.TermCredit, Machine: o.machine, State: f.kept.State, Keep: f.keep,
+		User: f.kept.State.User, // the folder may be that of another user
+	}
 	heard := &news{}
 	co.Answered, co.Decided = o.answered, heard.decided
 	c, err := client.New(co)

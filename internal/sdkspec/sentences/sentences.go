@@ -96,4 +96,7 @@ const (
 	BuyerExpired      = "the license has expired"
 	BuyerRevoked      = "the license is no longer valid"
 	BuyerSuspended    = "the license is suspended"
+	BuyerNotAllowed   = "this user or device may not use the license"
+
+	BuyerTooManyMachines = "this user has the license on too many computers"
 )

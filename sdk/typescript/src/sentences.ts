@@ -90,3 +90,5 @@ export const BUYER_NO_MODULES = "the license does not have the modules that this
 export const BUYER_EXPIRED = "the license has expired";
 export const BUYER_REVOKED = "the license is no longer valid";
 export const BUYER_SUSPENDED = "the license is suspended";
+export const BUYER_NOT_ALLOWED = "this user or device may not use the license";
+export const BUYER_TOO_MANY_MACHINES = "this user has the license on too many computers";

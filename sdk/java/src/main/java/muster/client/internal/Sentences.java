@@ -128,6 +128,10 @@ public final class Sentences {
       "the license is no longer valid";
   public static final String BUYER_SUSPENDED =
       "the license is suspended";
+  public static final String BUYER_NOT_ALLOWED =
+      "this user or device may not use the license";
+  public static final String BUYER_TOO_MANY_MACHINES =
+      "this user has the license on too many computers";
 
   private Sentences() {}
 }

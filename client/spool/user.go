@@ -1,0 +1,103 @@
+package spool
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"muster/client"
+	"muster/internal/files"
+	"muster/license"
+	"muster/protocol"
+)
+
+// Each user has a part of the directory, with folders, grants and locks of its own [USER-1]. So any number of users
+// take turns, and none of them finds the grant of another. The device's client UUID and the activation code stay in
+// the directory itself. A process also sends the usage that others have left, with or without a user.
+
+// userPrefix begins the name of a user's part. The user's client UUID follows, in hexadecimal.
+const userPrefix = "user-"
+
+// WithUser names the person who works with the application, see [Options].User.
+func WithUser(name string) Option { return func(o *StartOptions) { o.User = name } }
+
+// home is the directory without a user's part.
+func (o *Options) home() *Options {
+	return &Options{Dir: cmp.Or(o.homeDir, o.Dir), Disk: o.Disk}
+}
+
+// enterAsUser is enter in the user's part. The caller holds the gate of the directory.
+func (s *Spool) enterAsUser(o *Options) error {
+	user := protocol.UserUUID(o.key().OrganizationID, o.User)
+	o.homeDir, o.Dir = o.Dir, filepath.Join(o.Dir, userPrefix+hex.EncodeToString(user[:]))
+	o.device, o.UUID, s.drawn = o.UUID, license.UUID(user), false
+	if err := files.MakeDir(o.Disk, o.Dir); err != nil {
+		return fmt.Errorf("spool: %w", err)
+	}
+	gate, err := o.gate(context.Background())
+	if err != nil {
+		return fmt.Errorf("spool: %w", err)
+	}
+	defer gate.Close()
+	return s.enter(o)
+}
+
+// otherParts are the parts of the organization's other users. For a user, the directory itself is among them.
+func (o *Options) otherParts() []string {
+	home := o.home().Dir
+	parts := []string{home}
+	names, _ := o.Disk.List(home) // else the next Send finds them
+	for _, name := range names {
+		digits, isPart := strings.CutPrefix(name, userPrefix)
+		user, err := hex.DecodeString(digits)
+		if isPart && err == nil && len(user) == len(protocol.UUID{}) &&
+			protocol.UserBelongs(protocol.UUID(user), o.key().OrganizationID) {
+			parts = append(parts, filepath.Join(home, name))
+		}
+	}
+	return slices.DeleteFunc(parts, func(dir string) bool { return dir == o.Dir })
+}
+
+// adoptOthers is adopt for the other parts. Their refusals and files say nothing about this application's
+// license, so it fails only when no server answers.
+func (s *Spool) adoptOthers(ctx context.Context) error {
+	for _, dir := range s.options.otherParts() {
+		other := &Spool{options: s.options, ofOthers: true}
+		other.options.Dir, other.options.User, other.options.answered = dir, "", nil
+		if !other.options.owes() {
+			continue
+		}
+		other.working.Store(s.own())
+		other.hurries.Store(s.hurries.Load())
+		err := other.adopt(ctx)
+		other.closeSender()
+		s.damaged(other.Damaged())
+		if errors.Is(err, client.ErrNoAnswer) && !refused(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// owes says whether one of the folders does. It takes no lock, and writes nothing.
+func (o *Options) owes() bool {
+	for n := 1; n <= foldersAll; n++ {
+		f := folder{path: o.folderPath(n), disk: o.Disk}
+		if f.look() == nil && f.owes() {
+			return true
+		}
+	}
+	return false
+}
+
+// owes says whether a folder has usage or a release to send. An unanswered check-in does not count: it would take a
+// seat for a user who has left.
+func (f *folder) owes() bool {
+	releases := func(ch client.Change) bool { return ch.Kind == protocol.KindRelease }
+	return f.unsent() > 0 || slices.ContainsFunc(f.kept.State.Queue, releases)
+}
