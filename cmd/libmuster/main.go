@@ -221,7 +221,7 @@ func options(o *C.muster_options) native.Options {
 		Product: C.GoString(o.product), Version: uint32(o.version), Edition: C.GoString(o.edition),
 		Deployment: C.GoString(o.deployment), Modules: C.GoString(o.modules), ChargeWay: C.GoString(o.charge_way),
 		Validation: C.GoString(o.validation), Instances: uint32(o.instances), UUID: C.GoString(o.client_uuid), Copied: uint32(o.copied),
-		Label: C.GoString(o.label), Released: C.GoString(o.released),
+		Label: C.GoString(o.label), Released: C.GoString(o.released), User: C.GoString(o.user),
 	}
 }
 

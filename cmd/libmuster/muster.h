@@ -139,11 +139,13 @@ enum muster_code {
   MUSTER_BORROW_NOT_LICENSED = 126, /* the license does not allow borrowing a seat */
   MUSTER_BORROW_TOO_LONG = 127,     /* the license does not allow borrowing for so long */
   MUSTER_MORE_THAN_QUOTA = 130,     /* more instances than the quota has */
+  MUSTER_TOO_MANY_MACHINES = 131,   /* the user is on more machines than the license allows */
   MUSTER_CLONE = 151,               /* the directory was copied to another device */
   MUSTER_SEAT_FREED = 160,          /* the operator freed this device's seat: check in again */
   MUSTER_CLIENT_BLOCKED = 161,      /* the operator blocked this device */
   MUSTER_PROJECT_DISABLED = 162,    /* the operator disabled the project */
-  MUSTER_BORROW_FORBIDDEN = 163     /* the operator does not allow borrowing in the project */
+  MUSTER_BORROW_FORBIDDEN = 163,    /* the operator does not allow borrowing in the project */
+  MUSTER_NOT_ALLOWED = 164          /* the user or device is not on the project's allow list */
 };
 
 /* muster_code_name returns a code's name without MUSTER_, such as "LIMIT_EXCEEDED", and
@@ -206,6 +208,9 @@ typedef struct muster_options {
                               customers. The license key may then be a text with an activation code, or empty for the
                               code that was entered last. Errors and events are worded for the buyer. They may have the
                               address of his page, which is as secret as the code: show them, and do not log them */
+  const char *user;        /* the person who works with the application: at most 64 bytes, on one line. The seat then
+                              belongs to this name, on any machine, and the label is "user@label". Several users may
+                              share the directory. Under a device license it has no effect */
 } muster_options;
 
 /* muster_start_client licenses an application in one call. It opens a client, checks in unless a stored

@@ -88,6 +88,7 @@ var kinds = []struct {
 	{client.ErrCount, BadCount},
 	{client.ErrCredit, CreditUsed},
 	{client.ErrUse, BadOption},
+	{client.ErrUser, BadOption},
 	{client.ErrNoServer, BadOption},
 	{client.ErrServerClock, ServerClock},
 	{client.ErrServerBusy, ServerBusy},
@@ -279,11 +280,13 @@ var names = map[Code]string{
 	Code(protocol.BorrowNotLicensed):  "BORROW_NOT_LICENSED",
 	Code(protocol.BorrowTooLong):      "BORROW_TOO_LONG",
 	Code(protocol.MoreThanQuota):      "MORE_THAN_QUOTA",
+	Code(protocol.TooManyMachines):    "TOO_MANY_MACHINES",
 	Code(protocol.Clone):              "CLONE",
 	Code(protocol.SeatFreed):          "SEAT_FREED",
 	Code(protocol.ClientBlocked):      "CLIENT_BLOCKED",
 	Code(protocol.ProjectDisabled):    "PROJECT_DISABLED",
 	Code(protocol.BorrowForbidden):    "BORROW_FORBIDDEN",
+	Code(protocol.NotAllowed):         "NOT_ALLOWED",
 }
 
 // Name is the code's name, such as "LIMIT_EXCEEDED"; "UNKNOWN" for one that a newer

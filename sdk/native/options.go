@@ -29,6 +29,7 @@ type Options struct {
 	UUID   string
 	Copied uint32 // a spool.CopyChoice
 	Label  string
+	User   string // see [client.Options]
 	// Released is the day of the application's release, such as "2027-03-01".
 	Released string
 
@@ -51,7 +52,7 @@ func (o *Options) spool() (so spool.Options, bad *Fault) {
 	if bad != nil {
 		return so, bad
 	}
-	so.Vendor, so.Use, so.UUID = asks.Vendor, asks.Use, asks.UUID
+	so.Vendor, so.Use, so.UUID, so.User = asks.Vendor, asks.Use, asks.UUID, asks.User
 	if err := protocol.CheckLabel(o.Label); err != nil {
 		return so, fault(BadOption, err.Error())
 	}
@@ -75,7 +76,10 @@ func (o *Options) asks() (co client.CheckOptions, bad *Fault) {
 	if err := client.CheckKey(o.LicenseKey); err != nil && !o.takesCode {
 		return co, keyFault(err)
 	}
-	co.LicenseKey = o.LicenseKey
+	if err := protocol.CheckUser(o.User); o.User != "" && err != nil {
+		return co, fault(BadOption, err.Error())
+	}
+	co.LicenseKey, co.User = o.LicenseKey, o.User
 	if o.VendorKey != "" {
 		ring, err := spool.VendorKeys(o.VendorKey)
 		if err != nil {
@@ -111,7 +115,7 @@ func (o *Options) checkTexts(needed ...string) *Fault {
 		{"directory", o.Directory}, {"license key", o.LicenseKey}, {"vendor key", o.VendorKey},
 		{"product", o.Product}, {"edition", o.Edition}, {"deployment", o.Deployment},
 		{"modules", o.Modules}, {"charge way", o.ChargeWay}, {"validation", o.Validation},
-		{"client UUID", o.UUID}, {"label", o.Label}, {"day of the release", o.Released},
+		{"client UUID", o.UUID}, {"label", o.Label}, {"day of the release", o.Released}, {"user", o.User},
 	} {
 		switch {
 		case !utf8.ValidString(t.text):

@@ -143,6 +143,7 @@ struct Options {
   std::string released = {};    ///< the day of this application's release, such as "2027-03-01"
   SeatWait waitForSeat = {};    ///< for start. The background work then also queues for a seat that it loses
   std::string portal = {};      ///< for start: with the address of the customers' portal, it takes an activation code
+  std::string user = {};        ///< the person who has the seat, on any machine
 
 #ifdef MUSTER_FILESYSTEM
   /// Sets the directory in UTF-8, also on Windows.
@@ -596,6 +597,7 @@ class Client {
     options.quiet = o.quiet;
     options.start_timeout_ms = o.startTimeout.count();
     options.portal = o.portal.c_str();
+    options.user = o.user.c_str();
     options.released = o.released.c_str();
     options.wait_for_seat_ms = o.waitForSeat.time.count();
     return detail::call([&](muster_error* e) { return f(&options, e); });

@@ -107,6 +107,7 @@ static void launch(Object& q) {
   o.version = std::stoul(q["version"]);
   o.modules = {q["modules"]};
   o.portal = q["portal"];
+  o.user = q["user"];
   if (q.count("waitForSeat")) o.waitForSeat.time = std::chrono::seconds(std::stoll(q["waitForSeat"]));
   client = std::make_unique<muster::Client>(muster::start(q["licenseKey"], q["vendorKey"], q["product"], o));
   client->onEvent(hear);
@@ -147,6 +148,7 @@ static void open(Object& q) {
   o.chargeWay = q["chargeWay"];
   o.validation = q["validation"];
   o.label = q["label"];
+  o.user = q["user"];
   o.released = q["released"];
   o.instances = q.count("instances") ? std::stoul(q["instances"]) : 0;
   client = std::make_unique<muster::Client>(o);
@@ -245,7 +247,7 @@ static std::string time(Object& q) {
 
 static std::string answer(Object& q) {
   const std::string& op = q["op"];
-  if (op == "sdk") return R"({"name": "C and C++", "processes": 0, "version": 5, "datagrams": 1})";
+  if (op == "sdk") return R"({"name": "C and C++", "processes": 0, "version": 6, "datagrams": 1})";
   if (op == "valid") return valid();
   if (op == "grant") return grant();
   if (op == "remaining")

@@ -111,7 +111,7 @@ namespace Muster
                     Instances = o.Instances, Copied = (int)o.Copied, Label = texts.Add(o.Label),
                     NoLabel = o.Label == "" ? 1 : 0, Quiet = o.Quiet ? 1 : 0,
                     StartTimeout = Milliseconds(o.StartTimeout), WaitForSeat = Milliseconds(o.WaitForSeat),
-                    Portal = texts.Add(o.Portal),
+                    Portal = texts.Add(o.Portal), User = texts.Add(o.User),
                     Released = texts.Add(o.Released?.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture))
                 };
                 try

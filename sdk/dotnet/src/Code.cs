@@ -56,10 +56,12 @@ namespace Muster
         BORROW_NOT_LICENSED = 126,
         BORROW_TOO_LONG = 127,
         MORE_THAN_QUOTA = 130,
+        TOO_MANY_MACHINES = 131,
         CLONE = 151,
         SEAT_FREED = 160,
         CLIENT_BLOCKED = 161,
         PROJECT_DISABLED = 162,
-        BORROW_FORBIDDEN = 163
+        BORROW_FORBIDDEN = 163,
+        NOT_ALLOWED = 164
     }
 }

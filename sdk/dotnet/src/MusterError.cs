@@ -57,10 +57,12 @@ namespace Muster
         BorrowNotLicensed = Code.BORROW_NOT_LICENSED,
         BorrowTooLong = Code.BORROW_TOO_LONG,
         MoreThanQuota = Code.MORE_THAN_QUOTA,
+        TooManyMachines = Code.TOO_MANY_MACHINES,
         Clone = Code.CLONE,
         SeatFreed = Code.SEAT_FREED,
         ClientBlocked = Code.CLIENT_BLOCKED,
         ProjectDisabled = Code.PROJECT_DISABLED,
-        BorrowForbidden = Code.BORROW_FORBIDDEN
+        BorrowForbidden = Code.BORROW_FORBIDDEN,
+        NotAllowed = Code.NOT_ALLOWED
     }
 }

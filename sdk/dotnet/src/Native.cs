@@ -70,7 +70,7 @@ namespace Muster
             internal long StartTimeout;
             internal IntPtr Released;
             internal long WaitForSeat;
-            internal IntPtr Portal;
+            internal IntPtr Portal, User;
         }
 
         [StructLayout(LayoutKind.Sequential)]

@@ -82,5 +82,11 @@ namespace Muster
         /// as the license key, or "" for the code that was entered last. On MusterError.BadCode, ask the user for the code.
         /// </summary>
         public string Portal { get; set; }
+
+        /// <summary>
+        /// The person who works with the application, such as Environment.UserName. The seat then belongs to this name,
+        /// on any machine. Under a device license it has no effect.
+        /// </summary>
+        public string User { get; set; }
     }
 }

@@ -61,7 +61,7 @@ namespace Muster.Tests
             Func<string, int> number = name => q.ContainsKey(name) ? int.Parse(q[name]) : 0;
             switch (q["op"])
             {
-                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 5, \"datagrams\": 1}";
+                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 6, \"datagrams\": 1}";
                 case "valid":
                     if (client.IsValid) return "{\"valid\": 1}";
                     var reason = client.Reason;
@@ -87,6 +87,7 @@ namespace Muster.Tests
                         Product = text("product"), Version = number("version"), Modules = text("modules").Split(','),
                         ChargeWay = text("chargeWay"), Edition = text("edition"), Deployment = text("deployment"),
                         Validation = text("validation"), Instances = number("instances"), Label = text("label"),
+                        User = text("user"),
                         Released = text("released") == ""
                             ? (DateTime?)null : DateTime.Parse(text("released"), CultureInfo.InvariantCulture)
                     });
@@ -157,6 +158,7 @@ namespace Muster.Tests
             {
                 Directory = q["directory"], Version = int.Parse(q["version"]), Modules = q["modules"].Split(','),
                 Portal = q.ContainsKey("portal") ? q["portal"] : null,
+                User = q.ContainsKey("user") ? q["user"] : null,
                 WaitForSeat = TimeSpan.FromSeconds(q.ContainsKey("waitForSeat") ? int.Parse(q["waitForSeat"]) : 0)
             });
             client.LicenseChanged += (sender, e) =>

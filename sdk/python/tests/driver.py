@@ -44,14 +44,16 @@ def start():
     client.start()
 
 
-def launch(directory, vendorKey, product, version, licenseKey="", modules="", waitForSeat=0, handles=0, portal=""):
+def launch(
+    directory, vendorKey, product, version, licenseKey="", modules="", waitForSeat=0, handles=0, portal="", user="",
+):
     global client
     if handles:
         for number in signal.SIGTERM, signal.SIGINT:
             signal.signal(number, lambda number, frame: signals.append(number))
     client = muster.start(
         licenseKey, vendorKey, product, directory=directory, version=version, modules=modules.split(","),
-        wait_for_seat=waitForSeat, portal=portal)
+        wait_for_seat=waitForSeat, portal=portal, user=user)
     client.on_event(lambda e: heard.append(f"{e.kind.value}{f' {e.position}' if e.position else ''}: {e.text}"))
 
 
@@ -115,7 +117,7 @@ operations = {
     "ownCode": lambda: {"code": client.device_code().text},
     "load": load,
     "time": time_adds,
-    "sdk": lambda: {"name": "Python", "processes": 0, "version": 5, "datagrams": 1},
+    "sdk": lambda: {"name": "Python", "processes": 0, "version": 6, "datagrams": 1},
     "open": open_client,
     "checkIn": lambda: client.check_in() and None,
     "valid": valid,

@@ -41,6 +41,7 @@ def check(
     instances: int = 0,
     timeout: Optional[float] = None,
     released: Union[str, date] = "",
+    user: str = "",
 ) -> Diagnosis:
     """Test each address of a license key step by step. It takes no seat and counts nothing.
 
@@ -49,6 +50,7 @@ def check(
     options = _options(
         modules, vendor_key=vendor_key, product=product, version=version, edition=edition, deployment=deployment,
         charge_way=charge_way, validation=validation, client_uuid=client_uuid, instances=instances, released=released,
+        user=user,
     )
     d = _native.Diagnosis()
     _native.call("muster_check", _native.text(license_key), options, _native.milliseconds(timeout), d)

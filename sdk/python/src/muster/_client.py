@@ -76,6 +76,7 @@ class Client:
     ``label`` is what people call the device, such as ``socket.gethostname()``. It goes only to a
     server whose operator has allowed that. ``released`` is the day of the application's release, for
     licenses with updates until a day. The license key may be a device license, see `device_code`.
+    With ``user``, such as ``getpass.getuser()``, the seat belongs to that person, on any machine.
     """
 
     _id = 0
@@ -99,12 +100,13 @@ class Client:
         copied: Copied = Copied.CONTINUES,
         label: str = "",
         released: Union[str, date] = "",
+        user: str = "",
     ) -> None:
         """Open the directory. This does not connect."""
         options = _options(
             modules, version=version, directory=os.fspath(directory), license_key=license_key, vendor_key=vendor_key,
             product=product, edition=edition, deployment=deployment, charge_way=charge_way, validation=validation,
-            client_uuid=client_uuid, instances=instances, copied=copied, label=label, released=released,
+            client_uuid=client_uuid, instances=instances, copied=copied, label=label, released=released, user=user,
         )
         client = ctypes.c_uint64()
         _native.call("muster_open", options, client)
@@ -307,6 +309,7 @@ def start(
     wait_for_seat: Optional[Duration] = None,
     on_position: OnPosition = None,
     portal: str = "",
+    user: str = "",
 ) -> Client:
     """License an application in one call.
 
@@ -324,7 +327,7 @@ def start(
         license_key, vendor_key, product, version=version, modules=modules, directory=directory, label=label,
         quiet=quiet, edition=edition, deployment=deployment, charge_way=charge_way, validation=validation,
         client_uuid=client_uuid, instances=instances, copied=copied, timeout=timeout, released=released,
-        wait_for_seat=wait_for_seat, on_position=on_position, portal=portal,
+        wait_for_seat=wait_for_seat, on_position=on_position, portal=portal, user=user,
     )
     return _started(wait.follow())
 

@@ -61,11 +61,13 @@ class Code(IntEnum):
     BORROW_NOT_LICENSED = 126
     BORROW_TOO_LONG = 127
     MORE_THAN_QUOTA = 130
+    TOO_MANY_MACHINES = 131
     CLONE = 151
     SEAT_FREED = 160
     CLIENT_BLOCKED = 161
     PROJECT_DISABLED = 162
     BORROW_FORBIDDEN = 163
+    NOT_ALLOWED = 164
 
     @classmethod
     def _missing_(cls, value: object) -> "Code | None":

@@ -37,6 +37,7 @@ class Options(Struct):
         ("modules", c_char_p), ("charge_way", c_char_p), ("validation", c_char_p), ("client_uuid", c_char_p),
         ("instances", c_uint32), ("copied", c_uint32), ("label", c_char_p), ("no_label", c_uint32), ("quiet", c_uint32),
         ("start_timeout_ms", c_int64), ("released", c_char_p), ("wait_for_seat_ms", c_int64), ("portal", c_char_p),
+        ("user", c_char_p),
     ]
 
 

@@ -21,6 +21,7 @@ class _Asked(TypedDict, total=False):
     instances: int
     copied: Copied
     released: Union[str, date]
+    user: str
 
 
 class _Required(TypedDict):
