@@ -56,11 +56,13 @@ public enum Code {
   BORROW_NOT_LICENSED(126),
   BORROW_TOO_LONG(127),
   MORE_THAN_QUOTA(130),
+  TOO_MANY_MACHINES(131),
   CLONE(151),
   SEAT_FREED(160),
   CLIENT_BLOCKED(161),
   PROJECT_DISABLED(162),
   BORROW_FORBIDDEN(163),
+  NOT_ALLOWED(164),
   /** Of a newer server; {@link MusterException#number()} tells it. */
   UNKNOWN(-1);
 

@@ -36,6 +36,7 @@ public final class Options {
   private String chargeWay = "";
   private String validation = "";
   private String clientUuid = "";
+  private String user = "";
   private int instances;
   private Copied copied = Copied.CONTINUES;
   private String label;
@@ -133,6 +134,16 @@ public final class Options {
     return this;
   }
 
+  /**
+   * The person who works with the application: at most 64 bytes, on one line. The seat then belongs to this name, on
+   * any machine, and the label is "user@label". Several users may share the directory. Under a device license it has
+   * no effect.
+   */
+  public Options user(String name) {
+    user = text(name);
+    return this;
+  }
+
   /** Instances that this device runs, for licenses by instance. */
   public Options instances(int count) {
     instances = count;
@@ -206,6 +217,7 @@ public final class Options {
     map.put("chargeWay", chargeWay);
     map.put("validation", validation);
     map.put("clientUuid", clientUuid);
+    map.put("user", user);
     map.put("instances", String.valueOf(instances));
     map.put("copied", copied.name());
     map.put("label", startLabel());
@@ -219,7 +231,7 @@ public final class Options {
         .edition(map.get("edition")).deployment(map.get("deployment")).modules(map.get("modules"))
         .chargeWay(map.get("chargeWay")).validation(map.get("validation")).clientUuid(map.get("clientUuid"))
         .instances(Integer.parseInt(map.get("instances"))).copied(Copied.valueOf(map.get("copied")))
-        .label(map.get("label")).released(map.get("released")).portal(map.get("portal"));
+        .label(map.get("label")).released(map.get("released")).portal(map.get("portal")).user(map.get("user"));
   }
 
   /** Null is a text that is left out. */
@@ -239,7 +251,7 @@ public final class Options {
 
   private Setup setup(String key, Hosted hosted, String vendor, String productName) {
     String usedKey = hosted == null ? text(key) : hosted.licenseKey();
-    return new Setup(usedKey, text(vendor), use(text(productName)), clientUuid, platform()).under(hosted);
+    return new Setup(usedKey, text(vendor), use(text(productName)), clientUuid, platform()).under(hosted).as(user);
   }
 
   Setup toOpen() {

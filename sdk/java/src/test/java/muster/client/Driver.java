@@ -73,7 +73,7 @@ public final class Driver {
   private String answer(Map<String, String> q) {
     switch (q.get("op")) {
       case "sdk":
-        return object("name", name, "processes", 0, "version", 5, "datagrams", 1);
+        return object("name", name, "processes", 0, "version", 6, "datagrams", 1);
       case "valid":
         return client.reason().map(why -> object("valid", 0, "reason", why.code().name(), "text", why.getMessage()))
             .orElse(object("valid", 1));
@@ -234,7 +234,7 @@ public final class Driver {
     Options options = defaults.apply(new Options()).directory(Paths.get(q.get("directory")))
         .licenseKey(q.get("licenseKey")).vendorKey(q.get("vendorKey")).product(q.get("product"))
         .version(number(q, "version")).modules(q.get("modules")).chargeWay(q.get("chargeWay")).edition(q.get("edition"))
-        .instances(number(q, "instances")).label(q.get("label")).released(q.get("released"));
+        .instances(number(q, "instances")).label(q.get("label")).released(q.get("released")).user(q.get("user"));
     if (q.containsKey("deployment")) {
       options.deployment(q.get("deployment"));
     }

@@ -39,6 +39,25 @@ class UpgradeTest extends WithServer {
     assertEquals(15, server.uses());
   }
 
+  @Test
+  void aUserKeepsTheGrantAndTheUsageOfANativeProgram() throws Exception {
+    for (String name : List.of("anna", "bob")) {
+      try (Application program = Application.ofGo(server.reader(home).user(name))) {
+        program.add(2);
+      }
+    }
+    try (Client client = Client.open(server.reader(home))) {
+      assertFalse(client.isValid());
+      client.close(Duration.ZERO);
+    }
+    try (Client client = Client.open(server.reader(home).user("Anna"))) {
+      assertTrue(client.isValid());
+      client.add("QR", 1);
+      client.send();
+    }
+    assertEquals(5, server.uses());
+  }
+
   /** The folder is put back as it was while its report was under way. */
   @Test
   void aReportWhoseAnswerWasLostCountsOnce() throws Exception {

@@ -45,6 +45,8 @@ final class Buyer {
       case INVALID_ITEM: return Sentences.BUYER_REVOKED;
       case SEAT_FREED: return Sentences.BUYER_DEVICE_FREED;
       case PROJECT_DISABLED: return Sentences.BUYER_SUSPENDED;
+      case TOO_MANY_MACHINES: return Sentences.BUYER_TOO_MANY_MACHINES;
+      case NOT_ALLOWED: return Sentences.BUYER_NOT_ALLOWED;
       case BORROW_FORBIDDEN: return Refusals.of(Code.BORROW_NOT_LICENSED.number)[0];
       default: return error.text();
     }

@@ -66,7 +66,7 @@ public final class Check {
 
   private void probe(Setup setup, Route route, Ticket ticket) throws Setback {
     Request probe = new Request(Request.PROBE);
-    probe.uuid = setup.uuid == null ? Bytes.random(16) : setup.uuid;
+    probe.uuid = setup.clientUuid(setup.uuid == null ? Bytes.random(16) : setup.uuid);
     probe.use = setup.use;
     try {
       Answer verdict = route.ask(ticket, probe, Bytes.random32());

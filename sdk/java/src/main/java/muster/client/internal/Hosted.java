@@ -22,7 +22,9 @@ public final class Hosted {
   /** These come from a host that serves the license. */
   private static final Set<Code> SERVED = EnumSet.of(Code.LIMIT_EXCEEDED, Code.MORE_THAN_QUOTA, Code.UPDATES_ENDED,
       Code.CLONE, Code.SEAT_FREED, Code.CLIENT_BLOCKED, Code.BORROW_NOT_LICENSED, Code.BORROW_TOO_LONG,
-      Code.BORROW_FORBIDDEN);
+      Code.BORROW_FORBIDDEN, Code.TOO_MANY_MACHINES, Code.NOT_ALLOWED);
+  /** These say nothing against the code. */
+  private static final Set<Code> NO_ROOM = EnumSet.of(Code.LIMIT_EXCEEDED, Code.TOO_MANY_MACHINES, Code.NOT_ALLOWED);
 
   private final Portal portal;
   private final Path file;
@@ -87,7 +89,7 @@ public final class Hosted {
    */
   public synchronized void keepNew(Consumer<MusterException> problems) {
     MusterException refused = refusal;
-    if (!kept && (refused == null || refused.code() == Code.LIMIT_EXCEEDED)) {
+    if (!kept && (refused == null || NO_ROOM.contains(refused.code()))) {
       kept = true;
       write(problems);
     }
@@ -156,7 +158,7 @@ public final class Hosted {
     }
   }
 
-  private static boolean isRefusal(MusterException error) {
+  static boolean isRefusal(MusterException error) {
     return error.number() > Code.NOT_SERVING.number;
   }
 

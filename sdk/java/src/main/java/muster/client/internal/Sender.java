@@ -21,6 +21,7 @@ import muster.client.internal.wire.Malformed;
 import muster.client.internal.wire.Proof;
 import muster.client.internal.wire.Request;
 import muster.client.internal.wire.Use;
+import muster.client.internal.wire.User;
 import muster.client.internal.wire.VerifiedGrant;
 
 /** Sends the changes of one stream in order, and stores what the server answers. One thread uses it at a time. */
@@ -32,6 +33,7 @@ final class Sender {
   private final Device device;
   private final Link link;
   private final Stream stream;
+  private final String label;
   /** Refusals of reports, and of check-ins that no caller waits for. */
   private final List<MusterException> refusals = new ArrayList<>();
   /** The proof that the last request named. */
@@ -39,6 +41,8 @@ final class Sender {
   /** A check-in of this run has brought the label, and the mark of the machine. */
   volatile boolean labelSent;
   volatile boolean machineSent;
+  /** An allow list has refused the last check-in, which left the label out [USER-2]. */
+  private boolean labelAsked;
   /** The last exchange of this run that could bring a revision, and the newest revision that it has asked for. */
   private long refreshed;
   private long revisionAsked;
@@ -47,6 +51,7 @@ final class Sender {
     this.device = device;
     this.link = link;
     stream = new Stream(device.use);
+    label = device.setup.labelOf(device.uuid);
   }
 
   /** Asks for a grant, behind the changes that wait. */
@@ -58,6 +63,9 @@ final class Sender {
       long tag = device.update(call.remaining(), stream::checkIn);
       Answer answer = drain(call, state -> { }, tag, wish);
       if (answer != null && answer.type == Answer.REFUSED) {
+        if (labelAsked) {
+          continue;
+        }
         wish.note(answer);
         if (answer.code != Code.WRONG_PASSWORD.number || greeted) {
           throw refusal(answer);
@@ -163,7 +171,7 @@ final class Sender {
     link.exchange(call, new Request(Request.PING));
     device.leave(); // first, so that one of two programs that release together finds no other
     try {
-      change(call, state -> stream.release(state, device.programs, device.setup.uuid != null));
+      change(call, state -> stream.release(state, device.programs, device.setup.sharesUuid()));
     } catch (MusterException e) {
       device.join();
       throw e;
@@ -210,7 +218,7 @@ final class Sender {
         continue;
       }
       vain = 0;
-      if (request.tag == tag || answer.type == Answer.REFUSED && noteRefusal(request, answer)) {
+      if (request.tag == tag || answer.type == Answer.REFUSED && !labelAsked && noteRefusal(request, answer)) {
         return answer;
       }
     }
@@ -241,6 +249,9 @@ final class Sender {
     request.lines = change.lines;
     request.terms = change.terms;
     request.position = state.position; // in each report: datagrams do not show that the server has restarted [LEDG-3]
+    if (change.type != Request.REPORT && User.is(device.uuid)) {
+      request.userMachine = User.machine(device.uuid, device.setup.deviceUuid, Facts.toBind(device.machine));
+    }
     if (change.type == Request.CHECK_IN) {
       knownProof = state.license(change.use).proof;
       request.use = Use.decode(change.use);
@@ -248,8 +259,9 @@ final class Sender {
       request.bootClock = device.clock.boot();
       request.knownProof = Proof.nameOf(knownProof);
       request.deviceKey = state.deviceKey;
-      request.label = labelDue(state.labelMark, state.labelled) ? device.setup.label : null;
-      request.terms = Request.TERM_CREDIT | Request.TERM_ITEM_V2 | Request.TERM_REMAINING | Request.TERM_REASONS;
+      request.label = sendsLabel(state) ? label : null;
+      request.terms = Request.TERM_CREDIT | Request.TERM_ITEM_V2 | Request.TERM_REMAINING | Request.TERM_REASONS
+          | (label.isEmpty() ? 0 : Request.TERM_LABEL);
       request.machine = Facts.toBind(device.machine);
     } else if (change.type == Request.REPORT && isMetered(state, change.item)) {
       request.terms = Request.TERM_REMAINING;
@@ -262,14 +274,22 @@ final class Sender {
     return state.knowsRemaining(item) || grant != null && grant.item == item && Use.metered(grant.chargeWay);
   }
 
+  /** The server keeps one label for all machines of a user, so another machine may have replaced it. */
+  private boolean sendsLabel(DeviceState state) {
+    if (User.is(device.uuid)) {
+      return state.labelMark != 0 && !label.isEmpty();
+    }
+    return labelAsked || labelDue(state.labelMark, state.labelled);
+  }
+
   /** Whether the server wants a label, and has another one than this application's. */
   boolean labelDue(long known, boolean labelled) {
-    return known != 0 && known != labelMark() && (labelled || !device.setup.label.isEmpty());
+    return known != 0 && known != labelMark() && (labelled || !label.isEmpty());
   }
 
   private long labelMark() {
-    byte[] label = Bytes.utf8(device.setup.label);
-    return Math.max(1, Bytes.crc32(label, 0, label.length));
+    byte[] bytes = Bytes.utf8(label);
+    return Math.max(1, Bytes.crc32(bytes, 0, bytes.length));
   }
 
   /** Stores an answer, and returns whether it has decided the change. */
@@ -331,11 +351,15 @@ final class Sender {
     state.position = answer.position.length == 0 ? state.position : answer.position;
     if (answer.type == Answer.GRANTED || answer.labelMark != 0) {
       state.labelMark = answer.labelMark;
-      state.labelled = answer.labelMark == labelMark() ? !device.setup.label.isEmpty() : state.labelled;
+      state.labelled = answer.labelMark == labelMark() ? !label.isEmpty() : state.labelled;
     }
   }
 
   private void noteSent(Request request, Answer answer, boolean own) {
+    if (answer.type == Answer.GRANTED || answer.type == Answer.REFUSED) {
+      labelAsked = answer.code == Code.NOT_ALLOWED.number && answer.labelMark != 0 && request.label == null
+          && (request.terms & Request.TERM_LABEL) != 0;
+    }
     if (own && (answer.type == Answer.GRANTED || answer.type == Answer.REFUSED)) {
       labelSent = answer.type == Answer.GRANTED && (labelSent || request.label != null);
       machineSent = true;

@@ -2,6 +2,7 @@ package muster.client.internal;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -22,8 +23,10 @@ import muster.client.internal.store.Facts;
 import muster.client.internal.store.Restorer;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Crypto;
+import muster.client.internal.wire.DeviceLicense;
 import muster.client.internal.wire.Reader;
 import muster.client.internal.wire.Request;
+import muster.client.internal.wire.User;
 import muster.client.internal.wire.VerifiedGrant;
 
 /**
@@ -66,7 +69,9 @@ public final class Session {
     standing(); // verifies the stored grant, and keeps the time: the program may be killed
   }
 
-  private void become(byte[] uuid) throws IOException {
+  private void become(byte[] deviceUuid) throws IOException {
+    setup.deviceUuid = deviceUuid;
+    byte[] uuid = setup.clientUuid(deviceUuid);
     if (setup.hasDeviceLicense()) {
       device = new Standalone(setup, directory.machine, directory.open(uuid), uuid, clock);
       restorer = new Restorer(directory, device.store, device.programs);
@@ -127,6 +132,9 @@ public final class Session {
   }
 
   public String deviceCode() {
+    if (setup.user != null) { // a device license is for the device, whoever works there
+      return DeviceLicense.code(setup.deviceUuid, Facts.toBind(directory.machine.mark(setup.deviceUuid)));
+    }
     return withDevice(d -> d.code);
   }
 
@@ -239,7 +247,7 @@ public final class Session {
         try {
           checkIn.run();
         } catch (MusterException e) {
-          if (e.code() != Code.CLONE || setup.copied != Copied.IS_NEW || setup.uuid != null) {
+          if (e.code() != Code.CLONE || setup.copied != Copied.IS_NEW || setup.sharesUuid()) {
             throw e;
           }
           startOver(call);
@@ -301,10 +309,16 @@ public final class Session {
     directory.sendElsewhere(device.store, (store, uuid) -> {
       Link ownLink = new Link(setup.platform, setup.key, uuid, clock::listen);
       Sender other = new Sender(new Device(setup, directory.machine, store, uuid, clock), ownLink);
+      // The refusals of another user say nothing about this application's license.
+      boolean ours = Arrays.equals(uuid, device.uuid) || setup.user == null && !User.is(uuid);
       try {
         other.send(call);
+      } catch (MusterException e) {
+        if (ours || !Hosted.isRefusal(e)) {
+          throw e;
+        }
       } finally {
-        refusals.addAll(other.takeRefusals());
+        refusals.addAll(ours ? other.takeRefusals() : Collections.emptyList());
         ownLink.close();
         ownLink.hangUp();
       }

@@ -20,6 +20,7 @@ import muster.client.internal.wire.LicenseKey;
 import muster.client.internal.wire.Malformed;
 import muster.client.internal.wire.Proof;
 import muster.client.internal.wire.Use;
+import muster.client.internal.wire.User;
 import muster.client.internal.wire.VendorKeys;
 import muster.client.internal.wire.VerifiedGrant;
 
@@ -27,7 +28,6 @@ import muster.client.internal.wire.VerifiedGrant;
 public final class Setup {
   private static final int TEXT_MAX = 255;
   private static final int MODULES_MAX = 64;
-  private static final int LABEL_MAX = 100;
   /** Stands for the project and the servers of device licenses. No project has this id. */
   private static final String NO_PROJECT = "device license";
 
@@ -45,8 +45,12 @@ public final class Setup {
   final byte[] uuid;
   /** Where that is hard-bound, all hard-bound UUIDs of this machine. */
   private List<byte[]> hardBounds = Collections.emptyList();
+  /** Null for none, and under a device license. */
+  User user;
+  /** The client UUID that the device has without a user, once the directory is open. */
+  volatile byte[] deviceUuid;
   Path directory;
-  String label = "";
+  private String label = "";
   Copied copied;
   /** Null unless the license key came for an activation code. */
   Hosted hosted;
@@ -82,13 +86,41 @@ public final class Setup {
     return this;
   }
 
+  /** Adds the person who has the seat [USER-1]; "" for none. */
+  public Setup as(String name) {
+    User named = new User(name);
+    if (!name.isEmpty() && !named.valid()) {
+      throw Faults.of(Code.BAD_OPTION, "a user's name has 1 to " + User.NAME_MAX + " bytes, on one line");
+    }
+    user = name.isEmpty() || key == null ? null : named;
+    return this;
+  }
+
+  /** The client UUID that servers see of a device. */
+  byte[] clientUuid(byte[] device) {
+    return user == null ? device : user.uuid(key.organization);
+  }
+
+  /** Whether other directories may have the same client UUID. */
+  boolean sharesUuid() {
+    return uuid != null || user != null;
+  }
+
+  /** The label that goes with a client UUID of the directory. That of another user is not known here. */
+  String labelOf(byte[] client) {
+    if (user != null && Arrays.equals(client, user.uuid(key.organization))) {
+      return user.label(label);
+    }
+    return User.is(client) ? "" : label;
+  }
+
   /** Adds what a client needs beyond that. A directory that is null is the default one. */
   public Setup forClient(Path path, String text, Copied choice) {
     if (vendor == null) {
       throw Faults.missing("vendor key");
     }
     if (!isLabel(text)) {
-      throw Faults.of(Code.BAD_OPTION, "a label has at most " + LABEL_MAX + " bytes, on one line");
+      throw Faults.of(Code.BAD_OPTION, "a label has at most " + User.LABEL_MAX + " bytes, on one line");
     }
     label = text;
     return in(path, choice);
@@ -167,7 +199,7 @@ public final class Setup {
   }
 
   public static boolean isLabel(String text) {
-    return Bytes.utf8(text).length <= LABEL_MAX && text.chars().noneMatch(Character::isISOControl);
+    return Bytes.utf8(text).length <= User.LABEL_MAX && text.chars().noneMatch(Character::isISOControl);
   }
 
   private static Use checked(Use use) {

@@ -19,6 +19,7 @@ import muster.client.internal.Faults;
 import muster.client.internal.store.DeviceState.License;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Crypto;
+import muster.client.internal.wire.User;
 
 /** An application's directory: finds the state of this device for a license key, and usage that others have left. */
 public final class Directory {
@@ -74,12 +75,13 @@ public final class Directory {
     return HardBound.keep(home, possible, licensed, usedUuids());
   }
 
-  /** The client UUIDs of all states, the one that heard a server last in front. */
+  /** The client UUIDs of all states without a user, the one that heard a server last in front. */
   private List<byte[]> usedUuids() {
     List<DeviceState> known = new ArrayList<>();
     Disk.list(states, "").forEach(folder -> known.add(peek(folder)));
     NativeFolder.all(home, damage::add).forEach(folder -> known.add(folder.state));
-    return known.stream().filter(s -> !s.blank()).sorted(Comparator.comparingLong(s -> -s.times.heard))
+    known.removeIf(s -> s.blank() || User.is(s.uuid));
+    return known.stream().sorted(Comparator.comparingLong(s -> -s.times.heard))
         .map(s -> s.uuid).collect(Collectors.toList());
   }
 

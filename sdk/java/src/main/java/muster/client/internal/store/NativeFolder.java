@@ -62,11 +62,14 @@ final class NativeFolder {
     }
   }
 
+  /** The folders of a directory, and those of its users. */
   static List<Path> paths(Path directory) {
     List<Path> paths = new ArrayList<>();
     for (Path path : Disk.list(directory, "")) {
       if (path.getFileName().toString().matches("[0-9]{1,2}")) {
         paths.add(path);
+      } else if (path.getFileName().toString().matches("user-[0-9a-f]{32}")) {
+        paths.addAll(paths(path));
       }
     }
     return paths;

@@ -22,7 +22,8 @@ public final class Stream {
   private static final int REPORT_LINES = 64;
   /** Refusals after which a device without a stream may still have a seat. */
   private static final List<Integer> KEEP_SEATS = Arrays.asList(Code.NO_SUCH_PROJECT.number,
-      Code.WRONG_PASSWORD.number, Code.CLONE.number, Code.CLIENT_BLOCKED.number, Code.PROJECT_DISABLED.number);
+      Code.WRONG_PASSWORD.number, Code.CLONE.number, Code.CLIENT_BLOCKED.number, Code.PROJECT_DISABLED.number,
+      Code.NOT_ALLOWED.number);
 
   private final byte[] use;
   /** Tags of the changes that this process has numbered: no earlier copy of the state can have sent them. */

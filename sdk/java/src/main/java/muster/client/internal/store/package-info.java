@@ -6,8 +6,9 @@
  * hard-bound         the hard-bound client UUID in use, where the machine has several; shared too
  * activation-…       an activation code with its license key; shared too, and beside a default directory
  * 1/ … 28/           folders of the native SDKs, which earlier versions of this SDK used too
+ * user-…/1/ …        the same for a user
  * java/lock          held while the device file is written, or files are written back, see Restorer
- * java/0123abcd…/    the state for one client UUID and one license server, or for its device licenses
+ * java/0123abcd…/    the state for a device or a user and one license server, or for device licenses
  *   copy-1, copy-2   the same bytes twice, see StateFile
  *   left-…           usage that a process counted while another one stood still with the lock
  *   running-…        locked by a program that runs, see Programs

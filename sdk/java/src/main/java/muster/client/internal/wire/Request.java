@@ -24,6 +24,8 @@ public final class Request {
   public static final int TERM_REASONS = 8;
   /** Of a release: all programs of the device have lost their grants for the seat. */
   public static final int TERM_WHOLE_SEAT = 16;
+  /** It has a label, and checks in again with it at once when an allow list asks for it. */
+  public static final int TERM_LABEL = 32;
 
   public final int type;
   public byte[] uuid;
@@ -44,6 +46,8 @@ public final class Request {
   public String label;
   public long terms;
   public long machine;
+  /** In the check-ins and releases of a user, see {@link User#machine}. */
+  public long userMachine;
   /** In unix seconds. */
   public long borrowUntil;
   /** Seconds that the application will still wait for a seat. */
@@ -69,7 +73,7 @@ public final class Request {
         break;
       case RELEASE:
         fields.add(item);
-        if (terms != 0) {
+        if ((terms | userMachine) != 0) {
           fields.add(terms);
         }
         break;
@@ -81,6 +85,9 @@ public final class Request {
         break;
       default: // a ping has no further field
         break;
+    }
+    if (userMachine != 0) {
+      fields.add(userMachine);
     }
     return Msgpack.pack(fields.toArray());
   }
@@ -94,7 +101,7 @@ public final class Request {
     addUse(fields);
     Collections.addAll(fields, bootClock, knownProof, challenge, Bytes.NONE, deviceKey, orNil(position), label, terms,
         machine);
-    if ((use.released | borrowUntil | wait | place.length) != 0) {
+    if ((use.released | borrowUntil | wait | place.length | userMachine) != 0) {
       Collections.addAll(fields, use.released, borrowUntil, wait, orNil(place));
     }
   }

@@ -2,6 +2,7 @@ package muster.client.internal.wire;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -114,6 +115,7 @@ class VectorsTest {
     List<JsonElement> all = new ArrayList<>(vectors("requests").getAsJsonArray().asList());
     all.addAll(vectors("probe").getAsJsonObject().getAsJsonArray("requests").asList());
     all.addAll(vectors("terms").getAsJsonObject().getAsJsonArray("requests").asList());
+    all.addAll(vectors("user").getAsJsonObject().getAsJsonArray("requests").asList());
     for (JsonElement v : all) {
       JsonObject fields = v.getAsJsonObject().getAsJsonObject("fields");
       Request request = new Request(fields.remove("type").getAsInt());
@@ -131,6 +133,22 @@ class VectorsTest {
         assertEquals(text(v, "message"), Bytes.hex(request.encode(fields.get("request_id").getAsLong())),
             text(v, "name"));
       }
+    }
+  }
+
+  @Test
+  void users() throws Exception {
+    JsonObject all = vectors("user").getAsJsonObject();
+    for (JsonElement v : all.getAsJsonArray("users")) {
+      User user = new User(text(v, "given"));
+      byte[] uuid = user.uuid(text(v, "organization"));
+      long machine = User.machine(uuid, bytes(v, "device_uuid"), Long.parseUnsignedLong(text(v, "machine"), 16));
+      assertTrue(user.valid() && User.is(uuid) && !User.is(bytes(v, "device_uuid")), user.name);
+      assertEquals(List.of(text(v, "name"), text(v, "client_uuid"), text(v, "label"), text(v, "user_machine")),
+          List.of(user.name, Bytes.hex(uuid), user.label(text(v, "device_label")), String.format("%016x", machine)));
+    }
+    for (JsonElement name : all.getAsJsonArray("refused_names")) {
+      assertFalse(new User(name.getAsString()).valid(), name.toString());
     }
   }
 
