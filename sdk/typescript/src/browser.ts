@@ -19,6 +19,7 @@ import { lockBoard } from "./presence.js";
 import type { Shelf } from "./purchase.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 import { newState, type State, unsent } from "./state.js";
+import { userIn } from "./user.js";
 
 export * from "./public.js";
 
@@ -26,7 +27,7 @@ export interface Options extends CommonOptions {
   /**
    * Who is logged in to your site: the seat belongs to this user then, in all browsers, and also after a browser has deleted
    * what the site stored. Give an id that others can't guess, no name or address: whoever has it uses the same seat. The
-   * server gets a hash of it.
+   * server gets a hash of it. For a name that the operator sees, and that other SDKs share, see `namedUser`.
    */
   user?: string;
 }
@@ -109,8 +110,11 @@ export async function open(options: Options): Promise<Client> {
   const { licenseKey, use, user } = options;
   const named = namedDevice(licenseKey);
   const servers = named ? NO_SERVERS : serversOf(options);
-  const store = await storeOf(servers, use.product, user, user ? undefined : named);
-  const page = { ...platform(store), board: lockBoard(), sharedUuid: Boolean(user) };
+  const person = userIn(options);
+  const plain = await storeOf(servers, use.product, user, user ? undefined : named);
+  const ofUser = person && { name: person.name, device: (await plain.load().finally(() => plain.close())).uuid };
+  const store = person ? await openStore(servers, `${use.product} ${hex(person.uuid)}`, person.uuid) : plain;
+  const page = { ...platform(store), board: lockBoard(), sharedUuid: Boolean(user), user: ofUser };
   const client = await Client.start(options, page).catch(async (error) => {
     await store.close();
     throw error;

@@ -3,8 +3,9 @@
 import { type Code, MusterError, textsOf } from "./errors.js";
 import type { Purchase } from "./portal.js";
 import {
-  BUYER_DEVICE_FREED, BUYER_EXPIRED, BUYER_NO_MODULES, BUYER_NOT_ACCEPTED, BUYER_OTHER_PRODUCT, BUYER_REMEDY,
-  BUYER_REVOKED, BUYER_SEATS_OR_QUOTA, BUYER_SEATS_REMEDY, BUYER_SUSPENDED, QUOTA_USED_UP, SEATS_TAKEN,
+  BUYER_DEVICE_FREED, BUYER_EXPIRED, BUYER_NO_MODULES, BUYER_NOT_ACCEPTED, BUYER_NOT_ALLOWED, BUYER_OTHER_PRODUCT,
+  BUYER_REMEDY, BUYER_REVOKED, BUYER_SEATS_OR_QUOTA, BUYER_SEATS_REMEDY, BUYER_SUSPENDED, BUYER_TOO_MANY_MACHINES,
+  QUOTA_USED_UP, SEATS_TAKEN,
 } from "./sentences.js";
 
 /** What a device knows for its buyer. */
@@ -24,9 +25,11 @@ const TEXTS: [codes: Code[], what: string][] = [
   [[104], BUYER_NO_MODULES],
   [[111], BUYER_EXPIRED],
   [[113], BUYER_REVOKED],
+  [[131], BUYER_TOO_MANY_MACHINES],
   [[160], BUYER_DEVICE_FREED],
   [[162], BUYER_SUSPENDED],
   [[163], textsOf(126)[0]],
+  [[164], BUYER_NOT_ALLOWED],
 ];
 
 /** Its message is one sentence, without the numbers of the error and the item. */

@@ -14,11 +14,14 @@ import { Link, NotServing } from "./link.js";
 import { encodeProbe, type Use } from "./messages.js";
 import { findHosted, type Shelf } from "./purchase.js";
 import { CALL_TIMEOUT_MS } from "./timing.js";
+import { userUuid } from "./user.js";
 
 /** What the application asks for. What is left out fits any license. */
 export interface CheckOptions extends CallOptions, Partial<Use> {
   /** If it is given, it has to be the one that signed the license. */
   vendorKey?: string | string[];
+  /** As for `start`: the server is asked about this user, who may have a seat already. */
+  namedUser?: string;
   /** As for `start`: the license key may then be a text with an activation code. */
   portal?: string;
   /** Milliseconds for the whole check; the default is 10,000. */
@@ -51,12 +54,14 @@ export async function checkBy(way: Way, open: Opener, licenseKey: string, option
 /** The test of one address. It asks as a client does, and watches how far the requests come. */
 class AddressCheck {
   readonly #vendorKeys;
+  readonly #uuid;
   #response: Response | undefined; // to the last request
   #failure: unknown; // of the last request
   #greeted = false;
 
   constructor(readonly way: Way, readonly key: LicenseKey, readonly address: Address, readonly options: CheckOptions) {
     this.#vendorKeys = [options.vendorKey ?? []].flat().flatMap(parseVendorKeys);
+    this.#uuid = options.namedUser ? userUuid(key.organization, options.namedUser) : random(16);
   }
 
   async run(): Promise<AddressResult> {
@@ -83,7 +88,7 @@ class AddressCheck {
     link.hurry();
     const timer = setTimeout(() => link.close(), this.options.timeout ?? CALL_TIMEOUT_MS);
     const use = { product: "", ...this.options };
-    const ask = () => link.exchange((id) => encodeProbe(id, random(16), use));
+    const ask = () => link.exchange((id) => encodeProbe(id, this.#uuid, use));
     const { answer } = await link.until(this.options.signal, ask).finally(() => clearTimeout(timer));
     if (answer.kind === "refused") throw refusal(answer.code);
     if (answer.kind !== "verdict") throw new Error(`an answer of the kind ${answer.kind}`);

@@ -14,7 +14,7 @@ export type Opener = (options: Options) => Promise<Client>;
 
 export async function checkLicense(open: Opener, licenseKey: string, options: CheckOptions): Promise<Diagnosis> {
   const { proof } = parseDeviceLicense(licenseKey);
-  const { vendorKey, signal, timeout, fetch, portal, ...asked } = options;
+  const { vendorKey, signal, timeout, fetch, portal, namedUser, ...asked } = options;
   if (!vendorKey) return passed("the device license is whole; give the vendor key to verify it");
   const keys = [vendorKey].flat().flatMap(parseVendorKeys);
   try {

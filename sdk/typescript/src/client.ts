@@ -3,7 +3,7 @@
 import { type CallOptions, throwIfAborted, unlessAborted } from "./abort.js";
 import { Adder } from "./adder.js";
 import { withPage } from "./buyer.js";
-import { hex, utf8 } from "./bytes.js";
+import { equal, hex, utf8 } from "./bytes.js";
 import { ServerClock, SLOT_MS } from "./clock.js";
 import { Counter, type Uses } from "./counter.js";
 import { DAY_MS, releaseDay, startOfDay } from "./days.js";
@@ -27,6 +27,7 @@ import { needsServer, Standalone } from "./standalone.js";
 import { freeze, type State, unsent } from "./state.js";
 import { type Timer, within } from "./timers.js";
 import { ADDER_INTERVAL_MS, LAST_SEND_MS, START_RENEWAL_MS } from "./timing.js";
+import { isLabel, userLabel } from "./user.js";
 import { type CheckInOptions, timeToWait } from "./waiting.js";
 
 export interface Options {
@@ -38,6 +39,11 @@ export interface Options {
   use: Use;
   /** What people call this device, such as its host name: at most 100 bytes. It goes only to a server whose operator has allowed that. */
   label?: string;
+  /**
+   * The person who works with the application: at most 64 bytes, on one line. The seat then belongs to this name, on any
+   * machine, and the label is "user@label". Several users may share a device. Under a device license it has no effect.
+   */
+  namedUser?: string;
   /** Called when `valid`, `grant`, `problem` or `unsent` may have changed. */
   onChange?: (client: Client) => void;
   /**
@@ -54,12 +60,9 @@ export interface Options {
 const PAUSE_MS = 300; // without a further use, before usage gets its number
 const FROZEN_MAX = 8; // changes that wait; usage behind them is added up
 
-/** Whether servers keep a text as a label. */
-export const isLabel = (text: string): boolean => utf8(text).length <= 100 && !/[^ -~\u00a0-\uffff]/.test(text);
-
-function labelOf({ label = "" }: Options): string {
+function labelOf({ label = "" }: Options, { user }: State): string {
   if (!isLabel(label)) throw new RangeError("a label has at most 100 bytes, on one line");
-  return label;
+  return user ? userLabel(user.name, label) : label;
 }
 
 export function checkProduct(product: string): void {
@@ -82,12 +85,19 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
   const setup = () => ({
     store: platform.store, state, clock, vendorKeys: [vendorKey].flat().flatMap(parseVendorKeys),
     use: { deployment: platform.deployment, ...options.use }, machine: platform.machine,
-    board: platform.board, sharedUuid: platform.sharedUuid,
+    board: platform.board, sharedUuid: platform.sharedUuid || state.user !== undefined,
   });
   if (isDeviceLicense(licenseKey)) return new Standalone(setup(), parseDeviceLicense(licenseKey));
   const listen = () => clock.listen();
   const link = new Link({ licenseKey: parseLicenseKey(licenseKey), uuid: state.uuid, listen, fetch });
-  return new Device(setup(), link, labelOf(options), options.hosted);
+  return new Device(setup(), link, labelOf(options, state), options.hosted);
+}
+
+/** The state of a user notes whose it is: a program with another user may send its usage. */
+async function loadState({ store, user }: Platform): Promise<State> {
+  const state = await store.load();
+  if (!user || (state.user && equal(state.user.device, user.device))) return state;
+  return store.update((s) => Object.assign(s, { user }));
 }
 
 export const keptForNextRun = (): MusterError =>
@@ -121,7 +131,7 @@ export class Client {
 
   /** Applications call `open`. */
   static async start(options: Options, platform: Platform): Promise<Client> {
-    const client = new Client(options, platform, await platform.store.load());
+    const client = new Client(options, platform, await loadState(platform));
     await client.#device.adopt(client.#device.state);
     await client.#device.keepTime(SLOT_MS); // the program may be killed
     const license = client.#served?.license;
@@ -338,7 +348,9 @@ export class Client {
       await device.settle();
       if (device.hosted && grant && device.license.revoked) await device.checkIn(); // its refusal tells a refund from a move
     };
-    if (this.#served) await this.#contact(send, signal);
+    if (!this.#served) return;
+    await this.#contact(send, signal);
+    await this.#platform.sendOthers?.();
   }
 
   /**
@@ -493,6 +505,7 @@ export class Client {
       this.#report(error);
       if (isNoRoom(error) && this.#wanted && !this.#closed) void this.#queueAgain();
     });
+    if (!this.#problem && !this.#closed) void this.#platform.sendOthers?.();
   }
 
   async #queueAgain(): Promise<void> {

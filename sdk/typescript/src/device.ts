@@ -12,7 +12,7 @@ import { type Link, serverClock } from "./link.js";
 import { machineToBind } from "./machine.js";
 import {
   type Answer, type Body, CAUSE_REVOKED, type CheckIn, encodeChange, encodePing, encodeWait, isMetered, QUOTA_USED,
-  type Spot, TERM_CREDIT, TERM_ITEM_V2, TERM_REASONS, TERM_REMAINING, type Wish,
+  type Spot, TERM_CREDIT, TERM_ITEM_V2, TERM_LABEL, TERM_REASONS, TERM_REMAINING, type Wish,
 } from "./messages.js";
 import { Presence } from "./presence.js";
 import { LIMIT_EXCEEDED, type Loss, narrow, SEAT_FREED } from "./reason.js";
@@ -20,9 +20,10 @@ import * as seat from "./seat.js";
 import type { License } from "./state.js";
 import * as stream from "./state.js";
 import { LOAN_RENEWAL_MS, PERIOD_SPREAD_MS, REFRESH_MS } from "./timing.js";
+import { userMachine } from "./user.js";
 
 const VAIN_MAX = 8; // answers in a row that settle no change
-const WRONG_PASSWORD = 102;
+const [WRONG_PASSWORD, NOT_ALLOWED] = [102, 164];
 const IDENTITY_BYTES = 97; // of the server, at the start of a proof
 
 const BORROW_NOT_LICENSED = 126;
@@ -58,6 +59,7 @@ export class Device extends Holder {
   #verified: Bytes = new Uint8Array(0); // what grant was read from
   #news: { grant: Grant; from: Bytes } | undefined; // verified, and on its way into the state
   #labelSent = false; // by this program
+  #labelAsked = false; // by an allow list, which has refused the last check-in without it [USER-2]
   #shownOn = 0; // the connection that has seen the position of the server's ledger
 
   constructor(setup: Setup, readonly link: Link, readonly label: string, readonly hosted?: Hosted) {
@@ -165,7 +167,9 @@ export class Device extends Holder {
       tag = made;
       if (!sending) break;
       const { change } = sending;
-      const answer = await this.#exchange(sending, this.#complete(change.body, change.tag === tag ? wish : {}));
+      const body = this.#complete(change.body, change.tag === tag ? wish : {});
+      const answer = await this.#exchange(sending, body);
+      if (body.kind === "check-in") this.#noteLabelAsked(body, answer);
       const { found, fault } = answer.kind === "granted" ? await this.#genuine(answer) : {};
       if (answer.kind === "accepted" && change.body.kind === "report") {
         this.#quotaFull = ((answer.flags ?? 0) & QUOTA_USED) !== 0;
@@ -188,16 +192,22 @@ export class Device extends Holder {
         return s.changes.length + s.lines.length > 0;
       }, true);
       if (vain === VAIN_MAX) throw lost ?? inVain();
-      const homeless = answer.kind === "refused" && answer.stream === 0; // the device has no place in a stream, and gets none
+      const homeless = answer.kind === "refused" && answer.stream === 0 && !this.#labelAsked; // it gets no place in a stream
       const report = change.body.kind === "report";
       if (change.tag === tag) result = { answer, grant: found?.verified, fault };
       else if (answer.kind === "refused" && (homeless || (report && answer.code !== SEAT_FREED))) {
         lost = refusal(answer.code, answer.itemName, "", answer.reason);
       }
-      if (homeless) break; // what waits is kept for the next check-in
+      if (homeless || (this.#labelAsked && change.tag === tag)) break; // what waits is kept for the next check-in
     }
     if (lost) throw lost;
     return result;
+  }
+
+  #noteLabelAsked({ label }: CheckIn, answer: Answer): void {
+    if (answer.kind === "granted") this.#labelAsked = false;
+    if (answer.kind !== "refused") return;
+    this.#labelAsked = answer.code === NOT_ALLOWED && Boolean(answer.labelMark && this.label) && !label;
   }
 
   /** A hosted license may have moved to another host. That one gets the usage that waits [HOST-4]. */
@@ -255,8 +265,14 @@ export class Device extends Holder {
 
   /** A stored change as it goes out now. An earlier version of the SDK may have stored it, with fewer terms. */
   #complete(body: Body, wish: Wish): Body {
-    if (body.kind === "check-in") return { ...body, terms: TERMS, ...wish };
-    if (body.kind === "release") return body;
+    const { uuid, user, labelMark } = this.state;
+    const ofUser = user && { userMachine: userMachine(uuid, user.device, machineToBind(this.machine)) };
+    if (body.kind === "check-in") {
+      // The server keeps one label for all machines of a user, so another machine may have replaced it.
+      const label = this.#labelAsked || (user && labelMark) ? this.label : body.label;
+      return { ...body, label, terms: TERMS | (this.label ? TERM_LABEL : 0), ...wish, ...ofUser };
+    }
+    if (body.kind === "release") return { ...body, ...ofUser };
     const own = body.item === this.item && this.grant !== undefined && isMetered(this.grant.chargeWay);
     return own || stream.remaining(this.state, body.item) !== undefined ? { ...body, terms: TERM_REMAINING } : body;
   }
@@ -371,6 +387,7 @@ export class Device extends Holder {
         throw new MusterError("not-genuine", "the server's grant does not prove to come from the vendor", "ask the operator which license the server has, and whether it is for this application");
       }
       if (answer?.kind !== "refused") continue; // it was decided before, and has no grant now
+      if (this.#labelAsked) continue;
       if (answer.code === LIMIT_EXCEEDED && answer.spot?.place.length) {
         this.spot = { ...answer.spot, cause: answer.reason?.cause };
       }

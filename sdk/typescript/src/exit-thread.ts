@@ -2,7 +2,7 @@
 
 import { abandonLocks } from "./lock.js";
 import type { Options } from "./node.js";
-import { openDevice, sendFormer } from "./opening.js";
+import { openOwn, sendOthersOf } from "./opening.js";
 
 export interface Order {
   /** The URL of this module. */
@@ -18,9 +18,9 @@ export async function send({ clients, flags, stoppedAt }: Order): Promise<void> 
   abandonLocks(stoppedAt);
   await Promise.allSettled(clients.map(async (options, i) => {
     let sent = true;
-    const client = await openDevice({ ...options, onProblem: ({ code }) => (sent &&= code !== "unsent") });
+    const client = await openOwn({ ...options, onProblem: ({ code }) => (sent &&= code !== "unsent") });
     await client.close();
-    await sendFormer(options);
+    await sendOthersOf(options);
     Atomics.store(flags, i, Number(sent));
   }));
 }

@@ -15,6 +15,7 @@ import type { Order } from "./exit-thread.js";
 import { isStored, restoreNow } from "./folder.js";
 import { saveLeftovers } from "./leftovers.js";
 import type { Options } from "./node.js";
+import { ownFolder } from "./opening.js";
 
 interface Started {
   client: Client;
@@ -90,7 +91,7 @@ const sender: Sender = {
 
 /** Whether there was usage in memory, and it is on the disk now. */
 function save(entry: Started): boolean {
-  const { client, options: { dir } } = entry;
+  const [client, dir] = [entry.client, ownFolder(entry.options)];
   let written = false; // by a write whose end the client has not seen
   const uses = client.takeUnstored((state) => isStored(state) && (written = true));
   try {
@@ -149,8 +150,8 @@ const THREAD = `import("node:worker_threads").then(({ workerData: order }) =>
 function startThread(all: Options[]): Int32Array | undefined {
   if (all.length === 0) return undefined;
   try {
-    const clients = all.map(({ dir, licenseKey, hosted, vendorKey, use, label }) =>
-      ({ dir, licenseKey: hosted?.purchase.licenseKey ?? licenseKey, vendorKey, use, label }));
+    const clients = all.map(({ dir, licenseKey, hosted, vendorKey, use, label, namedUser }) =>
+      ({ dir, licenseKey: hosted?.purchase.licenseKey ?? licenseKey, vendorKey, use, label, namedUser }));
     const flags = new Int32Array(new SharedArrayBuffer(4 * (clients.length + 1)));
     const workerData: Order = { module: threadModule(), clients, flags, stoppedAt: Date.now() };
     new Worker(THREAD, { eval: true, execArgv: [], workerData }).on("error", () => undefined).unref();

@@ -42,10 +42,14 @@ export interface Folder extends Store {
 
 const opened = new Set<FolderStore>();
 
-/** Opens a folder, and makes it a device if it is none yet. `uuid` chooses a former device, if the folder has it. */
-export async function openFolder(dir: string, uuid?: Bytes): Promise<Folder> {
+/**
+ * Opens a folder, and makes it a device if it is none yet: with the client UUID `first`, or a random one. `former`
+ * chooses a former device, if the folder has it.
+ */
+export async function openFolder(dir: string, former?: Bytes, first?: Bytes): Promise<Folder> {
   await mkdir(dir, { recursive: true, mode: 0o700 });
-  const store = new FolderStore(dir, uuid && existsSync(join(dir, formerFile(uuid))) ? formerFile(uuid) : FILE);
+  const name = former && existsSync(join(dir, formerFile(former))) ? formerFile(former) : FILE;
+  const store = new FolderStore(dir, name, first);
   try {
     await store.load();
   } catch (error) {
@@ -73,9 +77,15 @@ const stored = new WeakSet<State>();
 /** Whether a changed state reaches the disk even if the event loop never runs again: its file is being renamed. */
 export const isStored = (state: State): boolean => stored.has(state);
 
+const peekState = (dir: string): Promise<State | undefined> => readFile(join(dir, FILE)).then(decodeState, () => undefined);
+
 /** The client UUID in a folder; undefined if there is none to read. */
-export async function uuidIn(dir: string): Promise<Uint8Array | undefined> {
-  return readFile(join(dir, FILE)).then((bytes) => decodeState(bytes)?.uuid, () => undefined);
+export const uuidIn = async (dir: string): Promise<Uint8Array | undefined> => (await peekState(dir))?.uuid;
+
+/** Whether the state in a folder has usage to send. */
+export async function hasUnsent(dir: string): Promise<boolean> {
+  const state = await peekState(dir);
+  return state !== undefined && unsent(state) > 0;
 }
 
 async function readBytes(path: string): Promise<Uint8Array | undefined> {
@@ -106,7 +116,7 @@ class FolderStore implements Folder {
   /** The path that was deleted, until the state is written back. */
   #deleted: string | undefined;
 
-  constructor(readonly dir: string, name: string) {
+  constructor(readonly dir: string, name: string, readonly first?: Bytes) {
     this.#name = name;
     this.#tally = new Tally(`${this.#path}.writes`);
   }
@@ -118,7 +128,7 @@ class FolderStore implements Folder {
   async update<T>(change: (state: State) => T): Promise<T> {
     for (let tries = 0; tries < TRIES_MAX; tries++) {
       const done = await this.#alone(async (lock) => {
-        const state = (await this.#read(lock)) ?? newState();
+        const state = (await this.#read(lock)) ?? newState(this.first);
         const result = change(state);
         return (await this.#write(state, lock)) ? { result } : undefined;
       });

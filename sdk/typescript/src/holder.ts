@@ -3,7 +3,7 @@
 import type { Bytes } from "./bytes.js";
 import type { ServerClock } from "./clock.js";
 import type { Uses } from "./counter.js";
-import { encodeDeviceCode } from "./devicelicense.js";
+import { deviceCodeOf, encodeDeviceCode } from "./devicelicense.js";
 import type { MusterError } from "./errors.js";
 import type { Grant } from "./grant.js";
 import { machineToBind, markOfParts, sameMachine } from "./machine.js";
@@ -41,7 +41,8 @@ export abstract class Holder {
   }
 
   get deviceCode(): string {
-    return encodeDeviceCode(this.state.uuid, machineToBind(this.machine));
+    const { uuid, user } = this.state; // a device license is for the device, whoever works there
+    return user ? deviceCodeOf(user.device, this.#parts) : encodeDeviceCode(uuid, machineToBind(this.machine));
   }
 
   /** Marks this machine by the disk and the network card that a grant is bound to, while it has them. */

@@ -14,7 +14,9 @@ import { CALL_TIMEOUT_MS, PORTAL_IDLE_MS, RETRY_MAX_MS } from "./timing.js";
 
 const [REVOKED, SUSPENDED] = [113, 162];
 /** These come from a host that serves the license. */
-const SERVED = [LIMIT_EXCEEDED, 125, 126, 127, 130, 151, SEAT_FREED, 161, 163];
+const SERVED = [LIMIT_EXCEEDED, 125, 126, 127, 130, 131, 151, SEAT_FREED, 161, 163, 164];
+/** These say nothing against the code. */
+const NO_ROOM: Code[] = [LIMIT_EXCEEDED, 131, 164];
 
 /** "license-key" says that another server answers at the key's address. */
 const hostAway = (code: Code): boolean => code === "unreachable" || code === "license-key";
@@ -44,7 +46,7 @@ export class Hosted implements Buyer {
    * license is kept: the buyer frees a device, and starts again.
    */
   async keepNew(): Promise<void> {
-    if (this.#kept || (this.refusal && this.refusal.code !== LIMIT_EXCEEDED)) return;
+    if (this.#kept || (this.refusal && !NO_ROOM.includes(this.refusal.code))) return;
     this.#kept = true;
     await this.keeper.write(this.purchase);
   }

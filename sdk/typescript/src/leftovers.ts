@@ -5,6 +5,7 @@
 
 import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { SLOT_MS } from "./clock.js";
 import type { Uses } from "./counter.js";
@@ -28,6 +29,9 @@ export function saveLeftovers(dir: string, all: Uses[], now: number): boolean {
   }
   return true;
 }
+
+export const hasLeftovers = (dir: string): Promise<boolean> =>
+  readdir(dir).then((names) => names.some((name) => NAME.test(name)), () => false);
 
 /**
  * Counts each file once: the state names a counted file for as long as that exists, and the files are listed under

@@ -90,10 +90,16 @@ export interface Spot {
   place: Bytes;
 }
 
+/** It is not stored either. */
+interface OfUser {
+  /** Tells the machines of a user apart. */
+  userMachine?: bigint;
+}
+
 export type Body =
-  | (CheckIn & Wish)
+  | (CheckIn & Wish & OfUser)
   | { kind: "report"; item: number; lines: Line[]; terms?: number }
-  | { kind: "release"; item: number; terms?: number };
+  | ({ kind: "release"; item: number; terms?: number } & OfUser);
 
 /** It uses no more than was set aside for it [SCAN-4]. */
 export const TERM_CREDIT = 1;
@@ -105,6 +111,8 @@ export const TERM_REMAINING = 4;
 export const TERM_REASONS = 8;
 /** Of a release: all programs of the device have lost their grants for the seat. */
 export const TERM_WHOLE_SEAT = 16;
+/** It has a label, and checks in again with it at once when an allow list asks for it [USER-2]. */
+export const TERM_LABEL = 32;
 
 export const [CAUSE_CAP, CAUSE_RESERVE, CAUSE_REVOKED] = [2, 3, 7];
 
@@ -133,7 +141,7 @@ export function encodeChange(id: number, at: Place, body: Body, challenge = 0n, 
   const type = { "check-in": 1, report: 2, release: 3 }[body.kind];
   const head = [type, id, at.uuid, at.stream, at.token, at.sequence, at.tag];
   if (body.kind === "check-in") return pack([...head, ...checkInFields(body, challenge), ...wishFields(body)]);
-  if (body.kind === "release") return pack([...head, body.item, ...(body.terms ? [body.terms] : [])]);
+  if (body.kind === "release") return pack([...head, body.item, ...lastFields([body.terms ?? 0], body)]);
   const shown = position?.length ? position : null;
   const appended = body.terms ? [shown, body.terms] : shown ? [shown] : [];
   return pack([...head, body.item, body.lines.map((l) => [l.slot, l.module, l.count]), ...appended]);
@@ -173,9 +181,14 @@ const checkInFields = ({ use, bootClock, knownProof, deviceKey, position, label,
   machine,
 ];
 
-/** These are sent only if one of them is set. */
-function wishFields({ use, borrowUntil = 0, wait = 0, place }: CheckIn & Wish): Field[] {
-  const fields = [releaseDay(use), borrowUntil, wait, place?.length ? place : null];
+function wishFields(body: CheckIn & Wish & OfUser): Field[] {
+  const { use, borrowUntil = 0, wait = 0, place } = body;
+  return lastFields([releaseDay(use), borrowUntil, wait, place?.length ? place : null], body);
+}
+
+/** These are sent only if one of them is set, or the machine of a user follows. */
+function lastFields(fields: Field[], { userMachine }: OfUser): Field[] {
+  if (userMachine) return [...fields, userMachine];
   return fields.some(Boolean) ? fields : [];
 }
 

@@ -6,18 +6,19 @@
 
 import { hostname } from "node:os";
 import { type CheckOptions, checkBy } from "./check.js";
-import { type Client, checkProduct, isLabel, type Options as CommonOptions } from "./client.js";
+import { type Client, checkProduct, type Options as CommonOptions } from "./client.js";
 import { fileShelf } from "./codefile.js";
-import { deviceCodeOf, namedDevice, NO_PROJECT } from "./devicelicense.js";
+import { deviceCodeOf, NO_PROJECT } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { sendAtExit } from "./exit.js";
 import { machineParts } from "./facts.js";
 import { openFolder } from "./folder.js";
 import { peek } from "./grant.js";
 import { defaultFolder, makeDefaultFolder } from "./home.js";
-import { openDevice, sendFormer } from "./opening.js";
+import { openOwn, sendOthersOf } from "./opening.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 import { licenseOf } from "./state.js";
+import { isLabel } from "./user.js";
 import { nodeWay } from "./way.js";
 
 export * from "./public.js";
@@ -29,8 +30,8 @@ export interface Options extends CommonOptions {
 
 /** Opens the license state in a folder. It does not wait for a server. */
 export async function open(options: Options): Promise<Client> {
-  const client = await openDevice(options, namedDevice(options.licenseKey));
-  void sendFormer(options);
+  const client = await openOwn(options);
+  void sendOthersOf(options);
   return client;
 }
 

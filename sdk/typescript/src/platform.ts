@@ -3,6 +3,7 @@
 import type { Bytes } from "./bytes.js";
 import type { Board } from "./presence.js";
 import { newState, type State } from "./state.js";
+import type { User } from "./user.js";
 
 /** Where a device keeps its state. */
 export interface Store {
@@ -34,6 +35,10 @@ export interface Platform {
   board?: Board;
   /** The application has chosen the client UUID, so other stores may have it too. */
   sharedUuid?: boolean;
+  /** Whose store it is, if the application names a user. */
+  user?: User;
+  /** Sends the usage that other users of the device have left. It does not fail. */
+  sendOthers?: () => Promise<void>;
   /** Has work done when the program has nothing more to do, and returns a function that cancels it. */
   atExit?: (work: () => void) => () => void;
 }

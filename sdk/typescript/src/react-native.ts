@@ -11,10 +11,11 @@ import { Client, checkProduct, type Options as CommonOptions } from "./client.js
 import { deviceCodeOf, namedDevice, NO_PROJECT, type Owner, ownerOf } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { checkGlobals } from "./mobile/globals.js";
-import { type KeyValueStorage, KeyValueStore, notePlace, placeOf } from "./mobile/storage.js";
-import { inTurn } from "./platform.js";
+import { type KeyValueStorage, KeyValueStore, notePlace, noteUser, othersWithUsage, placeOf } from "./mobile/storage.js";
+import { inTurn, type Platform } from "./platform.js";
 import type { Shelf } from "./purchase.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
+import { userIn } from "./user.js";
 
 export * from "./public.js";
 export type { KeyValueStorage };
@@ -68,9 +69,7 @@ export async function open(options: Options): Promise<Client> {
   if (!Number.isFinite(booted) || booted < 0) {
     throw new TypeError(`bootClock returned ${booted}: it has to return a number of milliseconds, without a promise`);
   }
-  const use = { validation: applicationId, ...options.use };
-  const platform = { store: await findStore(options), deployment: "mobile", bootClock, machine: [], turn: inTurn() };
-  const client = await Client.start({ ...options, use }, platform);
+  const client = await openOwn({ ...options, use: { validation: applicationId, ...options.use } });
   const subscription = AppState.addEventListener("change", (state) => {
     // In the background, timers may stand still at once.
     if (state === "background") void client.send().catch(() => undefined); // it is `problem` in any case
@@ -82,6 +81,28 @@ export async function open(options: Options): Promise<Client> {
     return close(wait);
   };
   return client;
+}
+
+const platformOf = (store: KeyValueStore, { bootClock = () => 0 }: Options): Platform =>
+  ({ store, deployment: "mobile", bootClock, machine: [], turn: inTurn() });
+
+/** Opens the state of the phone, or of its user. Each user has a separate state [USER-1]. */
+async function openOwn(options: Options): Promise<Client> {
+  const [named, plain] = [userIn(options), await findStore(options)];
+  const store = named ? await noteUser(plain, named.uuid) : plain;
+  const user = named && { name: named.name, device: (await plain.load()).uuid };
+  const sendOthers = () => sendOthersOf(options, plain, store).catch(() => undefined); // the next call tries again
+  const client = await Client.start(options, { ...platformOf(store, options), user, sendOthers });
+  if (!namedDevice(options.licenseKey)) void sendOthers();
+  return client;
+}
+
+/** Sends the usage that other users have left, or the app without a user. */
+async function sendOthersOf(options: Options, plain: KeyValueStore, own: KeyValueStore): Promise<void> {
+  const quiet = { ...options, onChange: undefined, onProblem: undefined, hosted: undefined };
+  for (const store of await othersWithUsage(plain, own)) {
+    await (await Client.start(quiet, platformOf(store, options))).close();
+  }
 }
 
 /** With a `deviceId`, all states of a phone have the same client UUID. */

@@ -10,7 +10,7 @@ import { LOG_EVERY_MS } from "./timing.js";
 import { type CheckInOptions, timeToWait } from "./waiting.js";
 
 export interface StartOptions
-  extends CheckInOptions, Omit<Use, "product">, Pick<Options, "label" | "onChange" | "fetch"> {
+  extends CheckInOptions, Omit<Use, "product">, Pick<Options, "label" | "namedUser" | "onChange" | "fetch"> {
   /**
    * The address of your customers' portal, if you host licenses. The license key may then be a text with an activation
    * code, or empty for the code that was entered last. On the error "bad-code", ask the user for a code.
@@ -33,14 +33,15 @@ export async function startWith(
   text: string,
   vendorKey: string | string[],
   product: string,
-  { label, onChange, fetch, portal, signal, waitForSeat, onPosition, onProblem = warnSeldom(), ...use }: StartOptions,
+  { portal, signal, waitForSeat, onPosition, ...options }: StartOptions,
 ): Promise<Client> {
+  const { label, namedUser, onChange, fetch, onProblem = warnSeldom(), ...use } = options;
   throwIfAborted(signal);
   timeToWait({ waitForSeat });
   const hosted = await findHosted(text ?? "", product, shelf, { portal, fetch, signal });
   const client = await open({
     licenseKey: hosted?.purchase.licenseKey ?? text, vendorKey, use: { product, ...use }, label, onChange, fetch, onProblem,
-    hosted,
+    hosted, namedUser,
   });
   try {
     await client.getGrant({ signal, waitForSeat, onPosition });

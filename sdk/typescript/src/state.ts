@@ -8,6 +8,7 @@
 
 import { type Bytes, crc32, random, random32, utf8 } from "./bytes.js";
 import type { Answer, Body, CheckIn, Line, Place, Use } from "./messages.js";
+import type { User } from "./user.js";
 
 export interface Change {
   /** In the stream; 0: not numbered yet. A check-in with 0 asks for a place in the stream. */
@@ -42,6 +43,8 @@ export interface License {
 export interface State {
   format: 1;
   uuid: Bytes;
+  /** Set if that is the client UUID of a named user. */
+  user?: User;
   /** In pages: names of the handshake keys of its license keys, the newest first. */
   servers?: string[];
   /** 0: none yet. */

@@ -21,8 +21,8 @@ const BLANK = `<!doctype html><script type="module">import * as muster from "/mu
 
 beforeAll(build);
 
-test("the bundle has at most 60 kB", () => {
-  expect(gzipSync(readFileSync(new URL("../dist/muster.min.js", import.meta.url))).length).toBeLessThanOrEqual(60_000);
+test("the bundle has at most 61 kB", () => {
+  expect(gzipSync(readFileSync(new URL("../dist/muster.min.js", import.meta.url))).length).toBeLessThanOrEqual(61_000);
 });
 
 describe.skipIf(!chromiumPath() && process.env["MUSTER_BROWSER"] !== "required")("in Chromium", () => {
@@ -346,6 +346,28 @@ describe.skipIf(!chromiumPath() && process.env["MUSTER_BROWSER"] !== "required")
     expect(await logIn(next, "u-000000")).toBe(120);
     expect(await logIn(next)).toBe(120);
     await Promise.all([page, next].map((p) => p.close()));
+  });
+
+  test("named users take turns in a page, each with a grant, and send what the others have left", async () => {
+    const page = await visit();
+    const logIn = (namedUser?: string) =>
+      page.evaluate(async ({ licenseKey, vendorKey, namedUser }) => {
+        await window.client.close(0);
+        const use = { product: "DBR", modules: ["QR"] };
+        const client = (window.client = await window.muster.open({ licenseKey, vendorKey, namedUser, use }));
+        const { valid, uuid, deviceCode } = client;
+        await client.checkIn();
+        return { valid, uuid, deviceCode };
+      }, { licenseKey: server.licenseKey, vendorKey: server.vendorKey, namedUser });
+    const { deviceCode } = await logIn();
+    await add(page, 2);
+    const anna = await logIn("Anna");
+    expect(anna).toEqual({ valid: false, uuid: expect.stringMatching(/75736572$/), deviceCode });
+    await add(page, 3);
+    expect((await logIn("bob")).valid).toBe(false);
+    await counted();
+    expect(await logIn("anna")).toEqual({ ...anna, valid: true });
+    await page.close();
   });
 
   test("a frame that may not store anything says so, and sends at once", async () => {

@@ -58,8 +58,10 @@ const openers = (sdk, place) => ({
   },
   async launch({ waitForSeat = 0, handles, ...question }) {
     if (handles) for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => signals++);
-    const { licenseKey, vendorKey, label, use: { product, ...use } } = optionsOf(question);
-    const options = { ...use, ...place(question.directory), label, waitForSeat: waitForSeat * 1000, onProblem() {} };
+    const { licenseKey, vendorKey, label, namedUser, use: { product, ...use } } = optionsOf(question);
+    const options = {
+      ...use, ...place(question.directory), label, namedUser, waitForSeat: waitForSeat * 1000, onProblem() {},
+    };
     client = await (await sdk()).start(licenseKey, vendorKey, product, options);
     launched = true;
     for (const kind of KINDS) {
@@ -68,9 +70,9 @@ const openers = (sdk, place) => ({
   },
 });
 
-function optionsOf({ op, directory, licenseKey, vendorKey, modules = "", chargeWay, label, ...use }) {
+function optionsOf({ op, directory, licenseKey, vendorKey, modules = "", chargeWay, label, user, ...use }) {
   use.modules = modules.split(",").filter(Boolean);
-  return { licenseKey, vendorKey, label, use: chargeWay ? { ...use, chargeWay } : use };
+  return { licenseKey, vendorKey, label, namedUser: user, use: chargeWay ? { ...use, chargeWay } : use };
 }
 
 function codeOf(error, op) {

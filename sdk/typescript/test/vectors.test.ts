@@ -12,6 +12,7 @@ import { parseLicenseKey } from "../src/licensekey.js";
 import { type Body, CHARGE_WAYS, decodeAnswers, encodeChange, encodeProbe, encodeWait } from "../src/messages.js";
 import { pack } from "../src/msgpack.js";
 import * as records from "../src/records.js";
+import { userLabel, userMachine, userName, userUuid } from "../src/user.js";
 
 const vector = (name: string) => JSON.parse(readFileSync(new URL(`../../../protocol/testdata/vectors/${name}.json`, import.meta.url), "utf8"));
 const bytes = (digits: string) => Uint8Array.from(Buffer.from(digits, "hex")) as Bytes;
@@ -66,8 +67,18 @@ test("records", () => {
   expect(gcm(session.down, bytes(v.reply.nonce)).encrypt(new Uint8Array(0))).toHaveLength(16);
 });
 
+test("what follows from the name of a user", () => {
+  const { users, refused_names } = vector("user");
+  for (const v of users) {
+    const [name, uuid] = [userName(v.given), userUuid(v.organization, v.given)];
+    expect([name, hex(uuid), userLabel(name, v.device_label), userMachine(uuid, bytes(v.device_uuid), big(v.machine))])
+      .toEqual([v.name, v.client_uuid, v.label, big(v.user_machine)]);
+  }
+  for (const name of refused_names) expect(() => userName(name), name).toThrow(RangeError);
+});
+
 describe("requests", () => {
-  for (const { name, fields: f, message } of [...vector("requests"), ...vector("terms").requests]) {
+  for (const { name, fields: f, message } of [...vector("requests"), ...vector("terms").requests, ...vector("user").requests]) {
     test(name, () => {
       if (f.type === 4) return expect(hex(pack([4, f.request_id]))).toBe(message);
       if (f.type === 7) {
@@ -91,7 +102,7 @@ describe("requests", () => {
         2: () => ({ kind: "report", item: f.item, lines: f.lines, terms: f.terms }),
         3: () => ({ kind: "release", item: f.item, terms: f.terms }),
       };
-      const body = bodies[f.type]?.() as Body;
+      const body = { ...bodies[f.type]?.(), userMachine: big(f.user_machine ?? "0") } as Body;
       expect(hex(encodeChange(f.request_id, place, body, f.challenge ? big(f.challenge) : 0n))).toBe(message);
     });
   }

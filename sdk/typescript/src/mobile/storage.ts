@@ -5,7 +5,7 @@ import { type Bytes, hex } from "../bytes.js";
 import { decodeState, encodeState } from "../encoding.js";
 import { MusterError } from "../errors.js";
 import { inTurn, type Store } from "../platform.js";
-import { newState, type State } from "../state.js";
+import { newState, type State, unsent } from "../state.js";
 
 /** Texts by key, as `expo-sqlite/kv-store` and AsyncStorage keep them. Only one process may use it for muster. */
 export interface KeyValueStorage {
@@ -91,6 +91,32 @@ export async function notePlace({ storage, key }: KeyValueStore, uuid: Bytes): P
 export async function placeOf(usual: KeyValueStore, uuid: Bytes): Promise<KeyValueStore> {
   const key = await usual.get(pointerOf(uuid));
   return key ? new KeyValueStore(usual.storage, key) : usual;
+}
+
+/** The key that lists the users of a device, since a storage can't be searched. */
+const usersKey = (plain: KeyValueStore): string => `${plain.key}.users`;
+
+const usersOf = async (plain: KeyValueStore): Promise<string[]> => (await plain.get(usersKey(plain)))?.split(",") ?? [];
+
+const storeOfUser = ({ storage, key }: KeyValueStore, user: string): KeyValueStore =>
+  new KeyValueStore(storage, `${key}.${user}`, hexToBytes(user) as Bytes);
+
+/** Adds a user to the list of a device, and returns the user's store. */
+export async function noteUser(plain: KeyValueStore, uuid: Bytes): Promise<KeyValueStore> {
+  const note = async () => {
+    const users = await usersOf(plain);
+    if (!users.includes(hex(uuid))) await plain.storage.setItem(usersKey(plain), [...users, hex(uuid)].join(","));
+  };
+  await turn(note).catch(() => undefined); // a full storage is no reason to stop: the next start tries again
+  return storeOfUser(plain, hex(uuid));
+}
+
+/** The stores of a device and of its users that have usage to send, except `own`. */
+export async function othersWithUsage(plain: KeyValueStore, own: KeyValueStore): Promise<KeyValueStore[]> {
+  const all = [plain, ...(await usersOf(plain)).map((user) => storeOfUser(plain, user))];
+  const others = all.filter(({ key }) => key !== own.key);
+  const states = await Promise.all(others.map(async (store) => parse((await store.get(store.key)) ?? "")));
+  return others.filter((_, i) => states[i] && unsent(states[i]) > 0);
 }
 
 function parse(text: string): State | undefined {
