@@ -90,6 +90,13 @@ var cases = []namedCase{
 	{"activation code: suspended, and active again", fifth(suspension)},
 	{"activation code: a new password and a new address", fifth(newKey)},
 	{"activation code: another host", fifth(otherHost)},
+	{"users: one seat in two directories; wrong names", sixth(oneSeatForUser)},
+	{"users: a machine too many", sixth(machinesOfUser)},
+	{"users: 30 take turns in one directory", sixth(usersTakeTurns)},
+	{"users: two at once in one directory", sixth(usersTogether)},
+	{"users: the first start under an allow list", sixth(allowList)},
+	{"users: a device license", sixth(userWithoutServer)},
+	{"users: an activation code", sixth(fifth(userWithCode))},
 	{suspendCase, fourth(suspend)},
 }
 

@@ -74,6 +74,9 @@
 //
 //	{"op": "launch", "portal": "http://…", "licenseKey": "Your code: 7KQ2M-…", "directory": …}
 //
+// A driver of "version": 6 also names users. For other drivers, the cases of users.go are absent. Its "open" and
+// "launch" may have "user". A wrong name fails with BAD_OPTION.
+//
 // Each case is one life of a device, against a server that was started for it. Lives (lives.go) are random ones,
 // each made from its seed: a bad network, processes that are killed, and at the end a count that has to be exact.
 package main

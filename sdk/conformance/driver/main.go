@@ -20,7 +20,7 @@ import (
 type question struct {
 	Op, Directory, LicenseKey, VendorKey, Product, Modules, ChargeWay, Edition, Deployment, Validation, Label, Module string
 
-	Code, Released, Portal string
+	Code, Released, Portal, User string
 
 	Version, Instances    uint32
 	Count, Until, Seconds int64
@@ -57,7 +57,7 @@ func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 	}
 	switch q.Op {
 	case "sdk":
-		answer["name"], answer["processes"], answer["version"], answer["datagrams"] = "Go", 0, 5, 1
+		answer["name"], answer["processes"], answer["version"], answer["datagrams"] = "Go", 0, 6, 1
 	case "open":
 		*s, err = open(q)
 	case "checkIn":
@@ -167,5 +167,7 @@ func open(q *question) (*spool.Spool, error) {
 			return nil, err
 		}
 	}
-	return spool.Open(spool.Options{Dir: q.Directory, LicenseKey: q.LicenseKey, Vendor: ring, Use: use, Label: q.Label})
+	return spool.Open(spool.Options{
+		Dir: q.Directory, LicenseKey: q.LicenseKey, Vendor: ring, Use: use, Label: q.Label, User: q.User,
+	})
 }

@@ -48,7 +48,7 @@ func launch(q *question) (*spool.App, error) {
 	options := []spool.Option{
 		spool.WithVersion(q.Version), spool.WithModules(strings.FieldsFunc(q.Modules, isComma)...),
 		spool.WithWaitForSeat(time.Duration(q.WaitForSeat)*time.Second, nil),
-		spool.WithPortal(q.Portal),
+		spool.WithPortal(q.Portal), spool.WithUser(q.User),
 		func(o *spool.StartOptions) { o.Dir = q.Directory },
 	}
 	if q.Handles == 1 {
