@@ -8,7 +8,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { type Bytes, equal, hex, random, utf8 } from "./bytes.js";
 import { type CheckOptions, checkBy, type Way } from "./check.js";
-import { Client, checkProduct, type Options as CommonOptions } from "./client.js";
+import { Client, checkProduct, forOthers, type Options as CommonOptions } from "./client.js";
 import { deviceCodeOf, namedDevice } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { withoutDoubtful } from "./doubt.js";
@@ -156,8 +156,7 @@ async function sendFrom(database: IDBDatabase, options: Options, servers: string
   const of = (name: string) => name === options.use.product || name.replace(/ [0-9a-f]{32}$/, "") === options.use.product;
   const left = (await statesOf(database, servers)).filter(({ name, owner, state }) => name !== own && of(owner) && unsent(state) > 0);
   for (const { name, state } of left) {
-    const other = await Client.start({ ...options, onChange: undefined, onProblem: undefined, hosted: undefined },
-      platform(new PageStore(await openDatabase(), name, state.uuid)));
+    const other = await Client.start(forOthers(options), platform(new PageStore(await openDatabase(), name, state.uuid)));
     await other.close();
   }
 }

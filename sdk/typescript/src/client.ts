@@ -55,7 +55,15 @@ export interface Options {
   fetch?: typeof fetch;
   /** For the SDK itself: `start` has got the license key for an activation code. */
   hosted?: Hosted;
+  /** For the SDK itself: the license is hosted, though this client asks no portal. See `forOthers`. */
+  mayMove?: boolean;
 }
+
+/** The options of a client that only sends what another user or device has left. */
+export const forOthers = ({ hosted, ...options }: Options): Options => ({
+  ...options, licenseKey: hosted?.purchase.licenseKey ?? options.licenseKey, mayMove: hosted !== undefined,
+  onChange: undefined, onProblem: undefined,
+});
 
 const PAUSE_MS = 300; // without a further use, before usage gets its number
 const FROZEN_MAX = 8; // changes that wait; usage behind them is added up
@@ -85,7 +93,7 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
   const setup = () => ({
     store: platform.store, state, clock, vendorKeys: [vendorKey].flat().flatMap(parseVendorKeys),
     use: { deployment: platform.deployment, ...options.use }, machine: platform.machine,
-    board: platform.board, sharedUuid: platform.sharedUuid || state.user !== undefined,
+    board: platform.board, sharedUuid: platform.sharedUuid || state.user !== undefined, mayMove: options.mayMove,
   });
   if (isDeviceLicense(licenseKey)) return new Standalone(setup(), parseDeviceLicense(licenseKey));
   const listen = () => clock.listen();

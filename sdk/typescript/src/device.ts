@@ -55,6 +55,7 @@ export class Device extends Holder {
   #revisionAsked = 0;
   readonly #presence: Presence;
   readonly #sharedUuid: boolean;
+  readonly #mayMove: boolean;
   readonly #of: string; // whose license it goes by
   #verified: Bytes = new Uint8Array(0); // what grant was read from
   #news: { grant: Grant; from: Bytes } | undefined; // verified, and on its way into the state
@@ -66,6 +67,7 @@ export class Device extends Holder {
     super(setup);
     this.#presence = new Presence(setup.state.uuid, setup.board);
     this.#sharedUuid = setup.sharedUuid === true;
+    this.#mayMove = setup.mayMove === true || hosted !== undefined;
     this.#of = JSON.stringify([link.project, { ...setup.use, released: undefined }]); // an update keeps the grant
   }
 
@@ -181,7 +183,7 @@ export class Device extends Holder {
           stream.keepCredit(s, found.license.item, found.credit);
           stream.keepRemaining(s, found.license.item, found.remaining);
           const own = this.#asks(change); // else it was for another page's needs
-          if (own && this.hosted) this.#follow(s, found.license, found.verified);
+          if (own && this.#mayMove) this.#follow(s, found.license, found.verified);
           if (own && !seat.releases(s, found.license.item)) stream.keepLicense(s, found.license);
         }
         if (answer.kind === "refused" && answer.labelMark) { // the next check-in sends the label if the server has another one

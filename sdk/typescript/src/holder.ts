@@ -17,6 +17,8 @@ export interface Setup extends Pick<Platform, "board" | "sharedUuid" | "machine"
   clock: ServerClock;
   vendorKeys: Bytes[];
   use: Use;
+  /** The license may move to another host. */
+  mayMove?: boolean;
 }
 
 export abstract class Holder {

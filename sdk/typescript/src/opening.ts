@@ -7,7 +7,7 @@ import { readdir } from "node:fs/promises";
 import { uptime } from "node:os";
 import { join } from "node:path";
 import { type Bytes, hex } from "./bytes.js";
-import { Client, type Options as CommonOptions } from "./client.js";
+import { Client, forOthers, type Options as CommonOptions } from "./client.js";
 import { isDeviceLicense, namedDevice } from "./devicelicense.js";
 import { whenIdle } from "./ending.js";
 import { callSafely } from "./events.js";
@@ -65,9 +65,8 @@ async function openDevice(options: CommonOptions, dir: string, { former, first, 
  */
 export async function sendOthersOf(options: Options): Promise<void> {
   if (isDeviceLicense(options.licenseKey)) return;
-  const quiet = { ...options, onChange: undefined, onProblem: undefined, hosted: undefined };
   const send = (dir: string, former?: Bytes) =>
-    openDevice(quiet, dir, { former }).then((client) => client.close()).catch(() => undefined);
+    openDevice(forOthers(options), dir, { former }).then((client) => client.close()).catch(() => undefined);
   for (const uuid of await formerDevices(options.dir).catch(() => [])) await send(options.dir, uuid);
   const users = (await readdir(options.dir).catch(() => [])).filter((name) => USER_FOLDER.test(name));
   const own = ownFolder(options);

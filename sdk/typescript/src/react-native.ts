@@ -7,7 +7,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { AppState } from "react-native";
 import { type Bytes, hex, utf8 } from "./bytes.js";
 import { type CheckOptions as CommonCheckOptions, checkBy, type Way } from "./check.js";
-import { Client, checkProduct, type Options as CommonOptions } from "./client.js";
+import { Client, checkProduct, forOthers, type Options as CommonOptions } from "./client.js";
 import { deviceCodeOf, namedDevice, NO_PROJECT, type Owner, ownerOf } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { checkGlobals } from "./mobile/globals.js";
@@ -99,9 +99,8 @@ async function openOwn(options: Options): Promise<Client> {
 
 /** Sends the usage that other users have left, or the app without a user. */
 async function sendOthersOf(options: Options, plain: KeyValueStore, own: KeyValueStore): Promise<void> {
-  const quiet = { ...options, onChange: undefined, onProblem: undefined, hosted: undefined };
   for (const store of await othersWithUsage(plain, own)) {
-    await (await Client.start(quiet, platformOf(store, options))).close();
+    await (await Client.start(forOthers(options), platformOf(store, options))).close();
   }
 }
 

@@ -64,6 +64,11 @@ test.each(["SIGTERM", "SIGINT", "SIGHUP"])("%s sends, and ends the program", asy
   expect(await run(`${COUNT} raise("${signal}");`)).toEqual({ end: signal, out: "", errors: "", sent: 11 });
 });
 
+test("process.exit sends the usage of a named user", async () => {
+  expect(await run(`${COUNT} process.exit(0);`, { options: 'namedUser: "anna"' }))
+    .toEqual({ end: 0, out: "", errors: "", sent: 11 });
+});
+
 test("a Ctrl-C that a launcher passes on again is one signal", async () => {
   expect(await run(`${COUNT} raise("SIGINT"); raise("SIGINT");`)).toMatchObject({ end: "SIGINT", sent: 11 });
 });
