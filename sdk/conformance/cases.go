@@ -95,6 +95,7 @@ var cases = []namedCase{
 	{"users: 30 take turns in one directory", sixth(usersTakeTurns)},
 	{"users: two at once in one directory", sixth(usersTogether)},
 	{"users: the first start under an allow list", sixth(allowList)},
+	{"users: an idle seat, and a waiter under an allow list", sixth(idleSeat)},
 	{"users: a device license", sixth(userWithoutServer)},
 	{"users: an activation code", sixth(fifth(userWithCode))},
 	{suspendCase, fourth(suspend)},

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"muster/engine"
 	"muster/engine/catalog"
@@ -63,7 +64,7 @@ func oneSeatForUser(w *world) {
 		d.rest()
 	}
 	d := w.device("desk")
-	for _, name := range []string{" ", "anna\tlee", strings.Repeat("ä", 33)} {
+	for _, name := range []string{" ", "anna\nlee", strings.Repeat("ä", 33)} {
 		d.refused("BAD_OPTION", "open", "user", name)
 	}
 }
@@ -154,6 +155,29 @@ func allowList(w *world) {
 		d.refused("NOT_ALLOWED", "checkIn")
 		d.rest()
 	}
+}
+
+// idleSeat: a holder that counts nothing works on to the end of its grant, and is told why it gets no other. The waiter's
+// first check-in passes an allow list. [USER-2] [USER-3]
+func idleSeat(w *world) {
+	project, err := w.server.Import("1002", testserver.Item("cad", "Cad", "concurrent-device", "1",
+		field("OveruseBudget", "0"), field("Tolerance", "0")))
+	must(err)
+	yes, idle := true, int64(catalog.IdleSecondsMin)
+	must(w.server.Edit(func(c *engine.Core) error {
+		_, err := c.EditProject(project, catalog.ProjectEdit{DeviceLabels: &yes, Allow: []string{"*"}, IdleSeconds: &idle})
+		return err
+	}))
+	key := w.key(func(k *license.LicenseKey) { k.ProjectID = project })
+	options := []any{"licenseKey", key, "product", "Cad", "modules", ""}
+	holder := w.checkedIn("holder", as("anna", options)...)
+	for range 6 {
+		must(w.server.Step(2 * time.Minute))
+		holder.do("checkIn")
+	}
+	w.queued("waiter", 1, as("bob", options)...)
+	holder.refusedSaying("LIMIT_EXCEEDED", "not used for 10 minutes", "checkIn")
+	holder.reason("")
 }
 
 // userWithoutServer: a user's client shows the code of the device, whose license serves all users.

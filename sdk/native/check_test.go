@@ -46,3 +46,22 @@ func TestCheck(t *testing.T) {
 	_, bad := native.Check(reader(t, s), native.Milliseconds(-1))
 	want(t, bad, native.BadTimeout)
 }
+
+// The users who have the two seats would be served, and no other. [USER-1]
+func TestCheckOfUser(t *testing.T) {
+	s := start(t)
+	o := native.Options{
+		Directory: t.TempDir(), LicenseKey: s.LicenseKey(), VendorKey: s.VendorKey, Product: "Desk", Version: 3,
+	}
+	for _, o.User = range []string{"anna", "bob"} {
+		id, bad := native.Start(native.StartOptions{Options: o})
+		want(t, bad, native.OK)
+		want(t, native.Close(id, 0), native.OK)
+	}
+	for user, served := range map[string]bool{"Anna": true, "carl": false, "": false} {
+		o.User = user
+		if d, bad := native.Check(o, 0); bad != nil || d.OK != served {
+			t.Errorf("the user %q is served: %v, want %v; %v", user, d.OK, served, bad)
+		}
+	}
+}
