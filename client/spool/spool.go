@@ -54,21 +54,22 @@ type Options struct {
 // Spool is the client of one process. Its methods may be called from any
 // goroutine; Add and what reads never wait for the network.
 type Spool struct {
-	options  Options
-	working  atomic.Pointer[stream] // that of this process
-	now      func() time.Time       // tests set it
-	drawn    bool                   // the client UUID is the directory's, not the application's
-	hurries  atomic.Bool            // see Hurry
-	asked    atomic.Bool            // for a grant, in this run
-	sender   atomic.Pointer[stream] // of a shared folder, while it is not in use: see streamOf
-	newest   atomic.Pointer[stream] // that sent or sends from a shared folder
-	low      chan struct{}          // little is left of what was set aside, see sendEarly
-	unseen   atomic.Uint64          // without a folder of its own: uses that it has left in shared folders and not sent since
-	closed   atomic.Bool            // by Close
-	life     context.Context        // ends with Close
-	end      context.CancelFunc
-	waiting  atomic.Int32 // calls that wait for a seat
-	queue    queue
+	options Options
+	working atomic.Pointer[stream] // that of this process
+	now     func() time.Time       // tests set it
+	drawn   bool                   // the client UUID is the directory's, not the application's
+	hurries atomic.Bool            // see Hurry
+	asked   atomic.Bool            // for a grant, in this run
+	sender  atomic.Pointer[stream] // of a shared folder, while it is not in use: see streamOf
+	newest  atomic.Pointer[stream] // that sent or sends from a shared folder
+	low     chan struct{}          // little is left of what was set aside, see sendEarly
+	unseen  atomic.Uint64          // without a folder of its own: uses that it has left in shared folders and not sent since
+	closed  atomic.Bool            // by Close
+	life    context.Context        // ends with Close
+	end     context.CancelFunc
+	waiting atomic.Int32 // calls that wait for a seat
+	queue   queue
+
 	ofOthers bool   // it only sends what another user has left, see adoptOthers
 	alone    *tally // under a device license
 	// works is false while the spool opens or releases: a grant that ends then is no event.

@@ -20,7 +20,8 @@ func openAs(t *testing.T, s *testServer, dir, user string) *spool.Spool {
 	return sp
 }
 
-// More users than a directory has folders each keep a grant and a credit, and one Send brings the usage of all. [USER-1]
+// More users than a directory has folders each keep a grant and a credit, and one Send brings the usage of all.
+// [USER-1]
 func TestManyUsersWithCredits(t *testing.T) {
 	s := startServer(license.Field{Name: "Credit", Value: "20"})
 	defer s.Close()

@@ -157,15 +157,16 @@ func allowList(w *world) {
 	}
 }
 
-// idleSeat: a holder that counts nothing works on to the end of its grant, and is told why it gets no other. The waiter's
-// first check-in passes an allow list. [USER-2] [USER-3]
+// idleSeat: a holder that counts nothing works on to the end of its grant, and is told why it gets no other. The
+// waiter's first check-in passes an allow list. [USER-2] [USER-3]
 func idleSeat(w *world) {
 	project, err := w.server.Import("1002", testserver.Item("cad", "Cad", "concurrent-device", "1",
 		field("OveruseBudget", "0"), field("Tolerance", "0")))
 	must(err)
 	yes, idle := true, int64(catalog.IdleSecondsMin)
 	must(w.server.Edit(func(c *engine.Core) error {
-		_, err := c.EditProject(project, catalog.ProjectEdit{DeviceLabels: &yes, Allow: []string{"*"}, IdleSeconds: &idle})
+		edit := catalog.ProjectEdit{DeviceLabels: &yes, Allow: []string{"*"}, IdleSeconds: &idle}
+		_, err := c.EditProject(project, edit)
 		return err
 	}))
 	key := w.key(func(k *license.LicenseKey) { k.ProjectID = project })

@@ -156,7 +156,8 @@ async function sendFrom(database: IDBDatabase, options: Options, servers: string
   const of = (name: string) => name === options.use.product || name.replace(/ [0-9a-f]{32}$/, "") === options.use.product;
   const left = (await statesOf(database, servers)).filter(({ name, owner, state }) => name !== own && of(owner) && unsent(state) > 0);
   for (const { name, state } of left) {
-    const other = await Client.start(forOthers(options), platform(new PageStore(await openDatabase(), name, state.uuid)));
+    const store = new PageStore(await openDatabase(), name, state.uuid);
+    const other = await Client.start(forOthers(options), platform(store));
     await other.close();
   }
 }

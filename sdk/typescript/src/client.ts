@@ -40,8 +40,8 @@ export interface Options {
   /** What people call this device, such as its host name: at most 100 bytes. It goes only to a server whose operator has allowed that. */
   label?: string;
   /**
-   * The person who works with the application: at most 64 bytes, on one line. The seat then belongs to this name, on any
-   * machine, and the label is "user@label". Several users may share a device. Under a device license it has no effect.
+   * The person who works with the application: at most 64 bytes, on one line. The seat then belongs to this name, on
+   * any machine, and the label is "user@label". Several users may share a device. A device license ignores it.
    */
   namedUser?: string;
   /** Called when `valid`, `grant`, `problem` or `unsent` may have changed. */

@@ -194,7 +194,7 @@ export class Device extends Holder {
         return s.changes.length + s.lines.length > 0;
       }, true);
       if (vain === VAIN_MAX) throw lost ?? inVain();
-      const homeless = answer.kind === "refused" && answer.stream === 0 && !this.#labelAsked; // it gets no place in a stream
+      const homeless = answer.kind === "refused" && answer.stream === 0 && !this.#labelAsked; // it gets no stream
       const report = change.body.kind === "report";
       if (change.tag === tag) result = { answer, grant: found?.verified, fault };
       else if (answer.kind === "refused" && (homeless || (report && answer.code !== SEAT_FREED))) {

@@ -77,7 +77,8 @@ const stored = new WeakSet<State>();
 /** Whether a changed state reaches the disk even if the event loop never runs again: its file is being renamed. */
 export const isStored = (state: State): boolean => stored.has(state);
 
-const peekState = (dir: string): Promise<State | undefined> => readFile(join(dir, FILE)).then(decodeState, () => undefined);
+const peekState = (dir: string): Promise<State | undefined> =>
+  readFile(join(dir, FILE)).then(decodeState, () => undefined);
 
 /** The client UUID in a folder; undefined if there is none to read. */
 export const uuidIn = async (dir: string): Promise<Uint8Array | undefined> => (await peekState(dir))?.uuid;

@@ -11,7 +11,9 @@ import { Client, checkProduct, forOthers, type Options as CommonOptions } from "
 import { deviceCodeOf, namedDevice, NO_PROJECT, type Owner, ownerOf } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { checkGlobals } from "./mobile/globals.js";
-import { type KeyValueStorage, KeyValueStore, notePlace, noteUser, othersWithUsage, placeOf } from "./mobile/storage.js";
+import {
+  type KeyValueStorage, KeyValueStore, notePlace, noteUser, othersWithUsage, placeOf,
+} from "./mobile/storage.js";
 import { inTurn, type Platform } from "./platform.js";
 import type { Shelf } from "./purchase.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";

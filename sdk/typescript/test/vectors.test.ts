@@ -78,7 +78,8 @@ test("what follows from the name of a user", () => {
 });
 
 describe("requests", () => {
-  for (const { name, fields: f, message } of [...vector("requests"), ...vector("terms").requests, ...vector("user").requests]) {
+  const all = [...vector("requests"), ...vector("terms").requests, ...vector("user").requests];
+  for (const { name, fields: f, message } of all) {
     test(name, () => {
       if (f.type === 4) return expect(hex(pack([4, f.request_id]))).toBe(message);
       if (f.type === 7) {
