@@ -28,6 +28,8 @@ type Config struct {
 	CountersMax uint32
 	// RecordsMax bounds the pages of records. The default (0) is [DetailPagesMax].
 	RecordsMax uint32
+	// LeaseMaxSeconds shortens the seats and grants of concurrent and server items; 0: it does not [TOOL-4].
+	LeaseMaxSeconds int64
 	// Alloc returns zeroed memory for pages, outside the Go heap if possible. Required.
 	Alloc func(bytes int) []byte
 }

@@ -293,6 +293,9 @@ func (c *Core) activeUntil(item *catalog.Item) uint32 {
 	if c.strict(item) { // the current and the next slot
 		until = int64(c.slot()+2) * protocol.SlotSeconds
 	}
+	if most := c.config.LeaseMaxSeconds; most > 0 && (item.ChargeWay.BySlot() || item.ChargeWay == license.Server) {
+		until = min(until, c.now+most)
+	}
 	return uint32(min(until, item.GrantsEnd(c.now)))
 }
 

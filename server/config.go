@@ -63,6 +63,9 @@ type Config struct {
 	// BulkLoad writes invented data quickly: changes are durable only after Close, and the passing of time begins no
 	// checkpoint. It is for the demo; no setting leads here.
 	BulkLoad bool
+	// LeaseMaxSeconds shortens the grants of concurrent and server items, which no term of a license makes short
+	// enough for a rehearsal. No setting leads here.
+	LeaseMaxSeconds int64
 	// Fronts is how many more pieces of work may wait for the decider than those of
 	// the port's loops.
 	Fronts int

@@ -131,6 +131,7 @@ func (s *Server) Recover() error {
 		Core: engine.Config{
 			Server: s.Identity.Public, Trusted: s.config.Trusted, TokenKey: s.Identity.TokenKey,
 			DevicesMax: s.config.DevicesMax, CountersMax: s.config.CountersMax, RecordsMax: s.config.RecordsMax,
+			LeaseMaxSeconds: s.config.LeaseMaxSeconds,
 		},
 		Log: s.Log, SegmentBytes: s.config.SegmentBytes, Unsynced: s.config.BulkLoad,
 		Alone: s.Replica != nil && s.Replica.Alone(),
