@@ -185,7 +185,7 @@ func New(o Options) (*Client, error) {
 	if err != nil && alone == nil {
 		return nil, err
 	}
-	if o.Vendor == nil || len(o.Vendor.List()) == 0 {
+	if o.Vendor.Empty() {
 		return nil, errors.New("client: no vendor key: embed the vendor's public key in the application")
 	}
 	if err := errors.Join(protocol.CheckLabel(o.Label), CheckUser(o.User)); err != nil {

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/crypto/argon2"
 
 	"muster/internal/hashcost"
+	"muster/internal/unsigned"
 )
 
 // PublicKey is a vendor key as servers and applications hold it.
@@ -164,8 +165,16 @@ func keyFields(text string, names []string) (fields []Field, bad *Error) {
 // KeyRing is the vendor keys that a server or an application trusts; the key id of a file picks one [FILE-5]. The zero
 // value and nil trust no vendor. Lookup and List may be called from several goroutines once all keys are added.
 type KeyRing struct {
-	byID map[string]PublicKey
+	byID      map[string]PublicKey
+	anyVendor bool
 }
+
+// AnyVendor is a ring under which the certificate of a grant needs no vendor's signature: the server is trusted. It
+// protects no license, and is for muster's own commands [TOOL-1]. Other modules can't name its argument.
+func AnyVendor(unsigned.Accepted) *KeyRing { return &KeyRing{anyVendor: true} }
+
+// Empty says whether no grant can verify under the ring.
+func (r *KeyRing) Empty() bool { return r == nil || len(r.byID) == 0 && !r.anyVendor }
 
 // Add trusts a key. Adding it a second time changes nothing; the same key under another vendor name is refused.
 func (r *KeyRing) Add(k PublicKey) error {
