@@ -66,6 +66,11 @@ func parseVendorKey(text string) (license.PublicKey, error) {
 // out: the application would lose its usage with it, and take another seat each time.
 var ErrNoHome = errors.New("there is no directory for the license state")
 
+// DefaultDir makes the directory in which [Start] keeps the state of a product, and returns its path.
+func DefaultDir(licenseKey, product string) (string, error) {
+	return makeDefaultDir(licenseKey, product)
+}
+
 // makeDefaultDir makes the directory of a product and a project. Its name does not depend on addresses,
 // passwords or vendor keys, so the device stays the same when they change.
 func makeDefaultDir(licenseKey, product string) (string, error) {
@@ -130,15 +135,18 @@ func hostLabel() string {
 // three minutes, so each kind is written at most once an hour.
 func logProblems() func(error) {
 	type kind struct {
-		code                     protocol.Code
-		damaged, unsent, deleted bool
+		code                            protocol.Code
+		damaged, unsent, deleted, grace bool
 	}
 	var mu sync.Mutex
 	logged := map[kind]time.Time{}
 	return func(err error) {
 		mu.Lock()
 		defer mu.Unlock()
-		k := kind{client.CodeOf(err), errors.Is(err, ErrDamaged), errors.Is(err, ErrUnsent), errors.Is(err, ErrDeleted)}
+		k := kind{
+			client.CodeOf(err), errors.Is(err, ErrDamaged), errors.Is(err, ErrUnsent), errors.Is(err, ErrDeleted),
+			errors.As(err, new(graceNotice)),
+		}
 		if time.Since(logged[k]) >= timing.LogEvery {
 			logged[k] = time.Now()
 			log.Print("muster: ", code.Hide(err.Error()))

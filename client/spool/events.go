@@ -275,8 +275,7 @@ func (s *Spool) noteTime() time.Duration {
 		return timing.Look
 	}
 	second, wait := now.Unix(), timing.Look
-	grace := fmt.Sprintf(sentences.InGrace, lastDay(g.Expires), lastDay(g.GraceUntil))
-	s.events.set(InGrace, g.Expires <= second && second < g.GraceUntil, grace)
+	s.events.set(InGrace, g.Expires <= second && second < g.GraceUntil, graceText(g))
 	s.events.set(Ended, second >= g.ActiveUntil, over.What)
 	for _, change := range []int64{g.Expires, g.ActiveUntil} {
 		if change > second {
@@ -284,6 +283,10 @@ func (s *Spool) noteTime() time.Duration {
 		}
 	}
 	return wait
+}
+
+func graceText(g *license.Grant) string {
+	return fmt.Sprintf(sentences.InGrace, lastDay(g.Expires), lastDay(g.GraceUntil))
 }
 
 // watch notes conditions at once, and then in the background until stop is called. It does not wait for the network.

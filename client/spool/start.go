@@ -10,6 +10,7 @@ import (
 	"muster/client"
 	"muster/internal/sdkspec/sentences"
 	"muster/internal/sdkspec/timing"
+	"muster/license"
 )
 
 // StartOptions are what [Start] works with. It fills in the defaults before it applies the options.
@@ -18,9 +19,9 @@ type StartOptions struct {
 	// the user for this product and project: below $XDG_STATE_HOME, or else below ~/.local/state,
 	// ~/Library/Application Support or %LOCALAPPDATA%.
 	Options
-	// Problem receives the errors that no call returns: those of the background work, damaged files, and
-	// usage that stays on disk at the end. The default writes to the standard logger, each kind of
-	// problem at most once an hour. nil drops them.
+	// Problem receives the errors that no call returns: those of the background work, damaged files, a start in
+	// the license's grace, and usage that stays on disk at the end. The default writes to the standard logger, each
+	// kind of problem at most once an hour. nil drops them.
 	Problem func(error)
 	// Manual leaves the background work to the application, see [Spool.Run].
 	Manual bool
@@ -86,6 +87,9 @@ func Start(licenseKey, vendorKey, product string, options ...Option) (*App, erro
 	if err != nil {
 		return nil, err
 	}
+	if g := s.Grant(); g != nil && g.Flags&license.GrantInGrace != 0 {
+		o.Problem(graceNotice(graceText(g)))
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	a := &App{Spool: s, problem: o.Problem, stop: stop}
 	s.queue.wanted.Store(o.Seat.For > 0)
@@ -97,6 +101,12 @@ func Start(licenseKey, vendorKey, product string, options ...Option) (*App, erro
 	}
 	return a, nil
 }
+
+// graceNotice is the problem of a start in the grace. Programs that read no events would work until its last day
+// without a warning.
+type graceNotice string
+
+func (n graceNotice) Error() string { return string(n) }
 
 // start opens a spool that has a grant.
 func (o *StartOptions) start() (*Spool, error) {

@@ -6,6 +6,8 @@ import type { Client, Options } from "./client.js";
 import type { MusterError } from "./errors.js";
 import type { Use } from "./messages.js";
 import { findHosted, type Shelf } from "./purchase.js";
+import { lastDay } from "./reason.js";
+import { IN_GRACE } from "./sentences.js";
 import { LOG_EVERY_MS } from "./timing.js";
 import { type CheckInOptions, timeToWait } from "./waiting.js";
 
@@ -21,7 +23,7 @@ export interface StartOptions
   portal?: string;
   /**
    * Receives the errors that no call throws: those of the background work, and usage that stays stored at the end.
-   * The default writes to `console.warn`, each kind at most once an hour.
+   * The default writes to `console.warn`, each kind at most once an hour. It also warns of a start in the grace.
    */
   onProblem?: (problem: MusterError) => void;
 }
@@ -35,16 +37,17 @@ export async function startWith(
   product: string,
   { portal, signal, waitForSeat, onPosition, ...options }: StartOptions,
 ): Promise<Client> {
-  const { label, namedUser, onChange, fetch, onProblem = warnSeldom(), ...use } = options;
+  const { label, namedUser, onChange, fetch, onProblem, ...use } = options;
   throwIfAborted(signal);
   timeToWait({ waitForSeat });
   const hosted = await findHosted(text ?? "", product, shelf, { portal, fetch, signal });
   const client = await open({
-    licenseKey: hosted?.purchase.licenseKey ?? text, vendorKey, use: { product, ...use }, label, onChange, fetch, onProblem,
-    hosted, namedUser,
+    licenseKey: hosted?.purchase.licenseKey ?? text, vendorKey, use: { product, ...use }, label, onChange, fetch,
+    onProblem: onProblem ?? warnSeldom(), hosted, namedUser,
   });
   try {
     await client.getGrant({ signal, waitForSeat, onPosition });
+    if (!onProblem) warnOfGrace(client);
     return client;
   } catch (error) {
     await client.close(0);
@@ -52,6 +55,12 @@ export async function startWith(
   } finally {
     await hosted?.keepNew();
   }
+}
+
+/** A program that reads no events would work until the last day of grace without a warning. */
+function warnOfGrace({ grant }: Client): void {
+  if (!grant?.inGrace || !grant.expires || !grant.graceUntil) return;
+  console.warn(`muster: ${IN_GRACE(lastDay(grant.expires), lastDay(grant.graceUntil))}`);
 }
 
 /** A device that is offline has the same problem again and again. */

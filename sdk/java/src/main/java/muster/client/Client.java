@@ -105,6 +105,7 @@ public final class Client implements AutoCloseable {
     if (!client.session.damage().isEmpty()) {
       client.problems.accept(new MusterException(Code.DISK_FAILED, client.session.damage(), "check the disk", ""));
     }
+    client.problems.warnOfGrace(client.standing());
     client.start();
     client.finishAtShutdown();
     return client;

@@ -105,9 +105,7 @@ public final class Events {
   private Map<Kind, Event> conditions(Standing standing) {
     Map<Kind, Event> conditions = new EnumMap<>(Kind.class);
     if (standing.inGrace()) {
-      long expiry = standing.grant.proof.expiry;
-      put(conditions, Kind.IN_GRACE, withPage(standing, String.format(Sentences.IN_GRACE, Standing.lastDay(expiry),
-          Standing.lastDay(expiry + standing.grant.proof.grace))));
+      put(conditions, Kind.IN_GRACE, withPage(standing, standing.graceText()));
     }
     boolean early = standing.revoked && standing.buyer != null && standing.buyer.awaitsWords
         && !holding.containsKey(Kind.ENDED);

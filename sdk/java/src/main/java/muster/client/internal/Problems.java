@@ -38,6 +38,13 @@ public final class Problems implements Consumer<MusterException> {
     }
   }
 
+  /** A program that reads no events would work until the last day of grace without a warning. */
+  public void warnOfGrace(Standing standing) {
+    if (prints && standing.inGrace()) {
+      System.err.println("muster: " + standing.graceText());
+    }
+  }
+
   public synchronized Optional<MusterException> take() {
     return Optional.ofNullable(unread.poll());
   }

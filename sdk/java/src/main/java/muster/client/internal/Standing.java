@@ -121,6 +121,11 @@ public final class Standing {
     return grant != null && now / 1000 >= grant.proof.expiry + grant.proof.grace;
   }
 
+  String graceText() {
+    long expiry = grant.proof.expiry;
+    return String.format(Sentences.IN_GRACE, lastDay(expiry), lastDay(expiry + grant.proof.grace));
+  }
+
   boolean inGrace() {
     return grant != null && now / 1000 >= grant.proof.expiry && !licenseOver();
   }
