@@ -178,7 +178,8 @@ func TestMisspelledFlag(t *testing.T) {
 
 // A newcomer finds five commands at the top, and every command has its group.
 func TestHelpHasGroups(t *testing.T) {
-	first := regexp.MustCompile(`\[command\]\n\nFirst steps:\n  demo .*\n  serve .*\n  status .*\n  import .*\n  key .*\n\n`)
+	first := regexp.MustCompile(
+		`\[command\]\n\nFirst steps:\n  demo .*\n  rehearse .*\n  serve .*\n  status .*\n  import .*\n  key .*\n\n`)
 	for _, args := range [][]string{{}, {"--help"}, {"help"}} {
 		var out strings.Builder
 		Run(t.Context(), args, &out, &out)

@@ -16,7 +16,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/cmd/muster/demo"
+	"muster/cmd/muster/job"
 	"muster/cmd/muster/operator"
+	"muster/cmd/muster/rehearse"
 	"muster/internal/build"
 	"muster/internal/input"
 	"muster/internal/remote"
@@ -58,7 +60,13 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		return ExitOK
 	}
+	if ended := job.Ended(0); errors.As(err, &ended) {
+		return int(ended)
+	}
 	fmt.Fprintln(stderr, "muster:", input.WithoutKeys(err))
+	if job.Owns(cmd) {
+		return job.ExitCode(err)
+	}
 	code := ExitCode(err)
 	if cmd.Name() == "serve" {
 		fmt.Fprintln(stderr, `"muster help the server does not start" lists causes and remedies`)
@@ -101,7 +109,8 @@ func Root() *cobra.Command {
 		return remote.Usage("%w%s", err, cmp.Or(remote.SimilarFlag(cmd, err), "; see --help"))
 	})
 	root.SetVersionTemplate(build.Text("muster"))
-	root.AddCommand(serveCommand(), demo.Command(), versionCommand())
+	root.AddCommand(serveCommand(), demo.Command(), rehearse.Command(), versionCommand())
+	root.AddCommand(job.RunCommand(), job.UseCommand())
 	root.AddCommand(serviceCommands()...)
 	operator.AddCommands(root)
 	remote.GroupCommands(root, helpGroups)
@@ -109,9 +118,10 @@ func Root() *cobra.Command {
 }
 
 var helpGroups = []remote.Group{
-	{Title: "First steps", Commands: []string{"demo", "serve", "status", "import", "key"}},
+	{Title: "First steps", Commands: []string{"demo", "rehearse", "serve", "status", "import", "key"}},
 	{Title: "Licenses and projects", Commands: []string{"activate", "activation", "license", "item", "project", "vendor-key"}},
-	{Title: "Devices", Commands: []string{"check", "seats", "device", "device-license", "address", "ticket"}},
+	{Title: "Jobs and scripts, with only a license key", Commands: []string{"run", "use", "seats"}},
+	{Title: "Devices", Commands: []string{"check", "device", "device-license", "address", "ticket"}},
 	{Title: "Reports and alerts", Commands: []string{"report", "statistics", "records", "alerts", "statement"}},
 	{Title: "Portal and access", Commands: []string{
 		"portal", "login-link", "account", "reset-admin", "sign-on", "session", "token", "audit",

@@ -1,0 +1,23 @@
+package job
+
+import (
+	"syscall"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+func endsWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: unix.SIGKILL} }
+
+// restoreDefault gives a signal its default action, without a core dump. After signal.Reset, Go would still ignore
+// some signals, and print its stacks at others.
+func restoreDefault(s syscall.Signal) bool {
+	if s == unix.SIGKILL {
+		return true
+	}
+	const maskBytes = 8
+	var action [4]uint64 // a struct sigaction of zeros is SIG_DFL
+	_, _, errno := unix.RawSyscall6(unix.SYS_RT_SIGACTION,
+		uintptr(s), uintptr(unsafe.Pointer(&action)), 0, maskBytes, 0, 0)
+	return errno == 0 && unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) == nil
+}
