@@ -43,9 +43,9 @@ func TestInstallFromGit(t *testing.T) {
 			}
 			l := tutorial.languages[slices.IndexFunc(tutorial.languages, func(l language) bool { return l.name == name })]
 			l.text = section(t, page, "Install from a git URL")
-			d.getKeys(commands(tutorial.before))
-			d.build(l)("")
-			d.sees(commands(tutorial.after)[0], tutorial.after)
+			d.rehearse(tutorial, "1h")
+			d.wants(d.build(l), true, "")
+			d.seesUses(tutorial, 3)
 		})
 	}
 }

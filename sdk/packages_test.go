@@ -6,6 +6,7 @@ package sdk_test
 
 import (
 	"bufio"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -66,28 +68,56 @@ func followReadme(t *testing.T, archive string) {
 }
 
 // followTutorial follows the tutorial in each language: in a directory that holds the files of a release and
-// nothing else, with a server of its own, online and offline. [SDK-9]
+// nothing else, with a server of its own, online and offline. The languages mostly wait, and run at once.
+// [SDK-9]
 func followTutorial(t *testing.T, programs, dist, version string) {
 	page := readTutorial(t)
-	for _, l := range page.languages {
-		t.Run(l.name, func(t *testing.T) {
-			t.Parallel()
-			d := newDeveloper(t, programs, "VERSION", version)
-			if err := os.CopyFS(d.dir, os.DirFS(dist)); err != nil {
-				t.Fatal(err)
-			}
-			d.getKeys(commands(page.before))
-			run := d.build(l)
-			list := commands(page.after)[0]
+	var all sync.WaitGroup
+	follow := func(t *testing.T, l language) {
+		d := newDeveloper(t, programs, "VERSION", version)
+		if err := os.CopyFS(d.dir, os.DirFS(dist)); err != nil {
+			t.Fatal(err)
+		}
+		d.rehearse(page, "1h") // no machine is too slow for the step offline
+		run := d.build(l)
+		d.wants(run, true, "")
+		d.seesUses(page, 3)
+		d.step("away")
+		if filepath.Ext(l.file) != ".html" {
+			d.wants(run, true, "usage is kept on disk for the next run")
+		} else if said, works := run(); !works { // a page does not end
+			t.Errorf("offline, the page fails: %s", said)
+		}
+		d.step("back")
+		d.wants(run, true, "")
+		d.seesUses(page, 9)
 
-			run("")
-			d.sees(list, page.after)
-			d.stopServer()
-			run("usage is kept on disk for the next run")
-			d.startServer()
-			run("")
-			d.sees(list, strings.Replace(page.after, " 3  ", " 9  ", 1))
-		})
+		d.rehearse(page, "2s") // with the directory that the first rehearsal has left
+		d.rebuild(l)
+		d.livesThroughSteps(page, run)
+	}
+	for _, l := range page.languages {
+		all.Go(func() { t.Run(l.name, func(t *testing.T) { follow(t, l) }) })
+	}
+	all.Wait()
+}
+
+var stepRow = regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (works|fails) \\| `(.*)` \\|$")
+
+// livesThroughSteps runs the program at each step of the tutorial's table, with a grant from before the step. [TOOL-4]
+func (d *developer) livesThroughSteps(page tutorial, run program) {
+	rows := stepRow.FindAllStringSubmatch(page.after, -1)
+	if len(rows) != 5 {
+		d.t.Fatalf("the tutorial has %d steps to rehearse, want 5", len(rows))
+	}
+	for _, row := range rows {
+		d.step("renew")
+		if said, works := run(); !works {
+			d.t.Fatalf("before %s, the program fails: %s", row[1], said)
+		}
+		d.step(row[1])
+		d.server.upTo("All earlier grants are over")
+		d.wants(run, row[2] == "works", row[3])
 	}
 }
 
@@ -108,19 +138,16 @@ type developer struct {
 	env        []string
 	places     []string // pairs: what the page says, and what it is here
 	web, pages string   // addresses of the server's HTTP port, and of the web server
-	serve      string   // the command that starts the server
-	stopServer func()
+	server     *process // the rehearsal
+	keys       []string // pairs as in places
 }
 
 // newDeveloper has the programs in a folder, and an empty directory. places are further pairs for the field.
 func newDeveloper(t *testing.T, bin string, places ...string) *developer {
 	d := &developer{t: t, dir: t.TempDir(), web: freeport.Must(t), pages: freeport.Must(t)}
 	d.env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "XDG_STATE_HOME="+t.TempDir(),
-		"MUSTER_ADMIN="+freeport.Must(t), "PYTHONUNBUFFERED=1", "GOFLAGS=", "CGO_ENABLED=")
-	d.places = append(places,
-		"127.0.0.1:4808", freeport.Must(t), "127.0.0.1:4880", d.web,
-		"http.server 8000", "http.server "+strings.TrimPrefix(d.pages, "127.0.0.1:"),
-	)
+		"PYTHONUNBUFFERED=1", "GOFLAGS=", "CGO_ENABLED=")
+	d.places = append(places, "http.server 8000", "http.server "+strings.TrimPrefix(d.pages, "127.0.0.1:"))
 	if python := os.Getenv("PYTHON"); python != "" {
 		d.places = append(d.places, "python3 -m venv", python+" -m venv")
 	}
@@ -148,58 +175,93 @@ func (d *developer) types(command string) (stdout, stderr string) {
 	return strings.TrimSpace(string(out)), said.String()
 }
 
-// starts runs a server until stop ends it, and returns what it prints up to a line that begins with ready.
-func (d *developer) starts(command, ready string) (said string, stop func()) {
+// process is a server that the developer has started.
+type process struct {
+	t    *testing.T
+	in   io.Writer
+	out  *bufio.Scanner
+	stop func()
+}
+
+func (d *developer) starts(command string) *process {
 	c := d.shell("exec " + command)
-	out, err := c.StdoutPipe()
-	if err == nil {
-		err = c.Start()
-	}
-	if err != nil {
+	in, _ := c.StdinPipe() // Start fails too
+	out, _ := c.StdoutPipe()
+	if err := c.Start(); err != nil {
 		d.t.Fatal(err)
 	}
-	stop = func() {
+	stop := func() {
 		_ = c.Process.Signal(syscall.SIGTERM) // it may have ended
 		_, _ = io.Copy(io.Discard, out)
 		_ = c.Wait()
 	}
 	d.t.Cleanup(stop)
-	for lines := bufio.NewScanner(out); lines.Scan(); {
-		if said += lines.Text() + "\n"; strings.HasPrefix(lines.Text(), ready) {
-			return said, stop
+	return &process{d.t, in, bufio.NewScanner(out), stop}
+}
+
+// upTo reads up to a line with a beginning, and returns its rest.
+func (p *process) upTo(begins string) string {
+	p.t.Helper()
+	for p.out.Scan() {
+		if rest, found := strings.CutPrefix(p.out.Text(), begins); found {
+			return strings.TrimSpace(rest)
 		}
 	}
-	d.t.Fatalf("$ %s ended:\n%s", command, said)
-	return "", nil
+	p.t.Fatalf("the server has ended without a line %q", begins)
+	return ""
 }
 
-func (d *developer) startServer() {
-	var said string
-	said, d.stopServer = d.starts(d.serve, "ready")
-	d.places = append(d.places, "UUID", regexp.MustCompile(`[0-9A-F-]{36}`).FindString(said))
-}
-
-// getKeys types the first commands. The last two print the keys.
-func (d *developer) getKeys(steps []string) {
-	var printed []string
-	for _, command := range steps {
-		if strings.HasPrefix(command, "muster serve ") {
-			d.serve = command
-			d.startServer()
-			continue
-		}
-		out, _ := d.types(command)
-		printed = append(printed, out)
+// rehearse types the tutorial's first command, and reads the keys. It ends an earlier rehearsal.
+func (d *developer) rehearse(page tutorial, grant string) {
+	if d.server != nil {
+		d.server.stop()
 	}
-	keys := printed[len(printed)-2:]
-	d.places = append(d.places, "LICENSE_KEY", keys[0], "VENDOR_KEY", keys[1])
+	d.server = d.starts(commands(page.before)[0] + " --grant " + grant + " --http " + d.web) // the browser knows d.web
+	d.keys = []string{"LICENSE_KEY", d.server.upTo("license key"), "VENDOR_KEY", d.server.upTo("vendor key")}
 }
 
-// build saves the program and types all commands but the last. run runs it: it prints a text, or nothing.
-func (d *developer) build(l language) (run func(prints string)) {
-	if err := os.WriteFile(filepath.Join(d.dir, l.file), []byte(d.here(l.program)), 0o600); err != nil {
+// step types a step into the rehearsal, and returns its answer.
+func (d *developer) step(name string) string {
+	fmt.Fprintln(d.server.in, name)
+	return name + ": " + d.server.upTo(name+":")
+}
+
+// seesUses asks for the status until it is that of the tutorial, with a number of uses: a page sends in the background.
+func (d *developer) seesUses(page tutorial, uses int) {
+	d.t.Helper()
+	shown := regexp.MustCompile(`status: .*`).FindString(page.after)
+	want := strings.Replace(shown, " 3 ", fmt.Sprint(" ", uses, " "), 1)
+	var got string
+	if !proof.Eventually(d.t.Context(), func() bool { got = d.step("status"); return got == want }) {
+		d.t.Fatalf("the rehearsal says %q, want %q", got, want)
+	}
+}
+
+// program runs the tutorial's program once.
+type program func() (said string, works bool)
+
+// wants runs a program, which works or fails. It says a text, or nothing.
+func (d *developer) wants(run program, works bool, says string) {
+	d.t.Helper()
+	said, worked := run()
+	if worked != works || !strings.Contains(said, says) || says == "" && said != "" {
+		d.t.Errorf("the program works: %t, and says %q; want %t and %q", worked, said, works, says)
+	}
+}
+
+func (d *developer) save(l language) {
+	text := strings.NewReplacer(d.keys...).Replace(l.program)
+	if filepath.Ext(l.file) == ".html" {
+		text += consoleCopy
+	}
+	if err := os.WriteFile(filepath.Join(d.dir, l.file), []byte(text), 0o600); err != nil {
 		d.t.Fatal(err)
 	}
+}
+
+// build saves the program, and types all commands but the last, which runs it.
+func (d *developer) build(l language) program {
+	d.save(l)
 	steps := commands(l.text)
 	last := steps[len(steps)-1]
 	for _, command := range steps[:len(steps)-1] {
@@ -208,38 +270,44 @@ func (d *developer) build(l language) (run func(prints string)) {
 	if filepath.Ext(l.file) == ".html" {
 		return d.browse(last)
 	}
-	return func(prints string) {
-		d.t.Helper()
-		stdout, stderr := d.types(last)
-		if said := stdout + stderr; !strings.Contains(said, prints) || prints == "" && said != "" {
-			d.t.Errorf("$ %s prints %q, want %q", last, said, prints)
+	return func() (string, bool) {
+		said, err := d.shell(last).CombinedOutput()
+		return string(said), err == nil
+	}
+}
+
+// rebuild saves the program with the present keys, and types the commands that compile or copy it.
+func (d *developer) rebuild(l language) {
+	d.save(l)
+	steps := commands(l.text)
+	for _, command := range steps[:len(steps)-1] {
+		if strings.Contains(command, l.file) {
+			d.types(command)
 		}
 	}
 }
 
-// browse starts a web server. A run opens its page, waits for the text, and hides it.
-func (d *developer) browse(webServer string) (run func(string)) {
-	d.starts(webServer, "Serving HTTP")
+// consoleCopy keeps the warnings and errors of a page for the test. It runs before the page's module.
+const consoleCopy = `<script>
+  var said = "", failed = false;
+  console.warn = (text) => said += text;
+  addEventListener("error", (event) => { said += event.message; failed = true; event.preventDefault(); });
+</script>`
+
+// browse starts a web server. A run opens its page, waits for the text or an error, and hides the page.
+func (d *developer) browse(webServer string) program {
+	d.starts(webServer).upTo("Serving HTTP")
 	browser := browsertest.New(d.t, "", "http://"+d.pages, "http://"+d.web)
 	browser.Allow("Failed to load resource") // there is no icon, and for a while no license server
-	return func(string) {
-		browser.Do(chromedp.Navigate("http://" + d.pages))
-		browser.Sees("3 scans counted")
+	runs := 0
+	return func() (string, bool) {
+		runs++
+		browser.Do(chromedp.Navigate(fmt.Sprint("http://", d.pages, "/?", runs))) // not from the cache
+		proof.Until(d.t, "the page counts or fails", func() bool {
+			return browsertest.Eval[bool](browser, `failed || document.body.innerText == "3 scans counted"`)
+		})
 		// A headless browser never hides a page.
 		browsertest.Eval[bool](browser, `document.dispatchEvent(new Event("visibilitychange"))`)
-	}
-}
-
-var day = regexp.MustCompile(`\d{4}-\d\d-\d\d(, until [0-9:]+)?`)
-
-// sees types a command until it prints what a text shows, apart from dates: a page sends in the background.
-func (d *developer) sees(command, text string) {
-	d.t.Helper()
-	alike := func(text string) string { return strings.Join(strings.Fields(day.ReplaceAllString(text, "DAY")), " ") }
-	_, want, _ := strings.Cut(text, "$ "+command+"\n")
-	want, _, _ = strings.Cut(want, "```")
-	var got string
-	if !proof.Eventually(d.t.Context(), func() bool { got, _ = d.types(command); return alike(got) == alike(want) }) {
-		d.t.Fatalf("$ %s prints\n%s\nand not\n%s", command, got, want)
+		return browsertest.Eval[string](browser, "said"), !browsertest.Eval[bool](browser, "failed")
 	}
 }

@@ -163,7 +163,7 @@ func (m *Manual) Topic(w io.Writer, topic string) bool {
 func (m *Manual) Topics(w io.Writer) {
 	for _, p := range m.pages {
 		if p.Path != indexPath && !p.moved() {
-			fmt.Fprintf(w, "  %-32s %s\n", p.Path, p.Title)
+			fmt.Fprintf(w, "  %-36s %s\n", p.Path, p.Title)
 		}
 	}
 }
