@@ -33,6 +33,8 @@ var functions = []function{
 		path: "/projects/{id}", shows: `"borrowing":false`},
 	{route: "PATCH /projects/{id}", body: `{"newDevicesMax":77,"deviceLabels":true}`,
 		path: "/projects/{id}", shows: `"newDevicesMax":77`},
+	{route: "PATCH /projects/{id}", body: `{"idleSeconds":1800,"showHolders":true}`, all: license.Release5,
+		path: "/projects/{id}", shows: `"idleSeconds":1800`},
 	{route: "POST /projects", body: `{"organizationId":"200001","name":"a mistake"}`, gives: "id"},
 	{route: "DELETE /projects/{given}"},
 	{route: "PATCH /license-files/{licenseId}", body: `{"archived":false}`},

@@ -29,6 +29,8 @@ type seat struct {
 	weight      int
 	latest      int // weight of the newest grant: a device has one number of instances [INST-1]
 	until, lent time.Time
+	taken, used time.Time
+	machines    map[string]time.Time // of a user: until when each may count
 }
 
 // report is a line of usage that the server has accepted.
@@ -156,7 +158,7 @@ func (it *item) mayHold(d *device) int {
 // hold notes that a device has got a seat, or has used it.
 func (it *item) hold(d *device, weight int, until time.Time) *seat {
 	if it.mayHold(d) == 0 {
-		it.seats[d] = &seat{}
+		it.seats[d] = &seat{taken: time.Now()}
 	}
 	s := it.seats[d]
 	s.weight, s.latest = max(s.weight, weight), cmp.Or(weight, s.latest)

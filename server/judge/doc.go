@@ -23,5 +23,6 @@
 //	revise a Quota=40 Every=           the next revision; an empty value removes a term
 //
 // The table in events_test.go has all events. Devices d1 to d3 are in project P, d4 and d5 in Q, and both projects have
-// all items. The programs cad and job ask for the same use; viewer is a later version with another module.
+// all items. The programs cad and job ask for the same use; viewer is a later version with another module. u1 to u3
+// are the machines of one user in project P; u0 names that user for the operator.
 package judge

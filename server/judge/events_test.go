@@ -19,7 +19,7 @@ type event struct {
 
 const (
 	anyDevice  = "d1|d1|d2|d3|d4|d5"
-	anyProgram = anyDevice + " cad|cad|cad|job|viewer"
+	anyProgram = anyDevice + "|u1|u2|u3 cad|cad|cad|job|viewer"
 )
 
 var events = []event{
@@ -38,8 +38,11 @@ var events = []event{
 	{"renew", 1, "ITEM Expiry=2028-03-31|Expiry=2029-04-09 Quota=1|Quota=2|Quota=20", (*world).revise},
 	{"share", 3, "P|Q ITEM cap|reserve 1|1|2|3", (*world).share},
 	{"no-borrowing", 1, "Q", (*world).forbidBorrowing},
+	{"allow", 1, "P|P|Q all|all|anna@*|*@u1 d*|d*|*@d1", (*world).allow},
+	{"idle", 2, "P|P|Q 10m", (*world).setIdle},
+	{"renew-all", 2, "", (*world).renewAll},
 	{"license", 5, "m1|m2|m4 ITEM 1d|2d|9d|60d", (*world).license},
-	{"free", 2, anyDevice + " ITEM", (*world).free},
+	{"free", 2, anyDevice + "|u0 ITEM", (*world).free},
 	{"block", 1, "d3|d5", (*world).block},
 	{"reject", 2, anyDevice, (*world).reject},
 	{"restart", 1, "", (*world).restartServer},

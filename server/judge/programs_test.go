@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"testing/synctest"
 	"time"
@@ -19,6 +20,7 @@ type device struct {
 	name, project    string
 	address          netip.Addr
 	disk             *disk
+	disks            map[string]*disk // of a user, by machine
 	uuid             license.UUID
 	offline, blocked bool
 	programs         []*program
@@ -33,10 +35,12 @@ func (d *device) forgetLoans() {
 
 type program struct {
 	*device
-	title string
-	key   string
-	use   client.Use
-	app   *spool.App // nil while it does not run
+	title   string
+	machine string
+	disk    *disk
+	key     string
+	use     client.Use
+	app     *spool.App // nil while it does not run
 
 	grant     *license.Grant // under which it said last that it may work
 	borrowed  *license.Grant // that it asked for, and has not returned
@@ -66,7 +70,7 @@ func useOf(title string) client.Use {
 		Product: "CAD", Version: 3, Edition: "pro", Deployment: "server", Modules: []string{"core"},
 		Validation: "shop.example.com", Released: "2027-01-15",
 	}
-	if title == "viewer" {
+	if strings.HasPrefix(title, "viewer") {
 		use.Version, use.Modules, use.Released = 4, []string{"ocr"}, "2027-03-01"
 	}
 	return use
@@ -81,6 +85,7 @@ func (d *device) program(title string) *program {
 		Addresses: []license.Address{{Transport: "tcp", HostPort: "127.0.0.1:1", HandshakeKey: [32]byte{1}}},
 	}
 	p := &program{device: d, title: title, use: useOf(title), key: key.String(), endWait: func() {}}
+	p.machine, p.disk = d.name, d.disk
 	d.programs = append(d.programs, p)
 	return p
 }
@@ -88,12 +93,18 @@ func (d *device) program(title string) *program {
 // options connect a program to its device's disk and to the server.
 func (w *world) options(p *program) spool.Option {
 	return func(o *spool.StartOptions) {
-		o.Dir, o.Disk, o.Use, o.Label, o.Problem, o.Manual = "state", p.disk, p.use, "", nil, true
+		o.Dir, o.Disk, o.Use, o.Label, o.Problem, o.Manual = "state", p.disk, p.use, p.machine, nil, true
+		if p.isUser() {
+			o.User = "anna"
+		}
 		o.Exchange = func(_ context.Context, r *protocol.Request) (*protocol.Answer, error) {
 			w.book.Lock()
 			defer w.book.Unlock()
 			if p.offline {
 				return nil, client.ErrNoAnswer
+			}
+			if r.UserMachine != 0 { // the SDK sees the test's machine
+				r.UserMachine = uint64(p.machine[1]) * 0x0001_0001_0001_0001
 			}
 			a := w.exchange(p.project, p.address, r)
 			if a.Kind == protocol.KindBusy {
@@ -118,7 +129,7 @@ func (w *world) launch(p *program, more ...spool.Option) error {
 // running makes an event of an action that a running program takes. The program is started if need be.
 func running(act func(*world, *program, string) bool) func(*world, []string) bool {
 	return func(w *world, args []string) bool {
-		p := w.device(args[0]).program(args[1])
+		p := w.program(args[0], args[1])
 		if p.waits {
 			return false
 		}
@@ -130,7 +141,7 @@ func running(act func(*world, *program, string) bool) func(*world, []string) boo
 }
 
 func (w *world) start(args []string) bool {
-	p := w.device(args[0]).program(args[1])
+	p := w.program(args[0], args[1])
 	p.stopFor(args[2])
 	return running(func(w *world, p *program, _ string) bool {
 		p.background()
@@ -190,7 +201,7 @@ func (w *world) borrow(p *program, length string) bool {
 
 // wait starts a program that waits for a seat, while other events go on.
 func (w *world) wait(args []string) bool {
-	p := w.device(args[0]).program(args[1])
+	p := w.program(args[0], args[1])
 	p.stopFor(args[2])
 	ctx, cancel := context.WithCancel(context.Background())
 	p.waits, p.endWait = true, cancel
@@ -224,7 +235,7 @@ func (it *item) noteRelease(p *program) {
 	if s == nil || it.terms["FreeCap"] != "" {
 		return
 	}
-	shared := slices.ContainsFunc(p.programs, func(p *program) bool { return p.worksOn(it) })
+	shared := slices.ContainsFunc(p.programs, func(p *program) bool { return p.worksOn(it) }) || it.otherMachines(p) > 0
 	returned := p.borrowed != nil && p.borrowed.ItemID == it.id && time.Now().Unix() < p.borrowed.ActiveUntil
 	if !shared && (returned || !s.lent.After(time.Now())) {
 		s.until, s.lent = time.Time{}, time.Time{}
@@ -232,7 +243,7 @@ func (it *item) noteRelease(p *program) {
 }
 
 func (w *world) stop(args []string) bool {
-	w.device(args[0]).program(args[1]).stop()
+	w.program(args[0], args[1]).stop()
 	return true
 }
 

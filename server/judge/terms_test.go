@@ -64,6 +64,7 @@ var generators = []generator{
 	{"Credit", metered, 60, "5 10"},
 	{"ActiveTime", []string{"server"}, 30, "5m 2h"},
 	{"Machine", machines, 20, "bound"},
+	{"MachinesPerUser", append([]string{concurrent[0]}, byDevice...), 40, "1 2"},
 	{"Values", allWays, 30, "MaxCores=16 MaxCores=64"},
 	{"UpdatesUntil", allWays, 15, "2026-12-31 2027-01-31 2027-12-31"},
 	{"Borrow", floating, 70, "3d 14d 14d"},

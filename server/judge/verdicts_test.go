@@ -22,6 +22,7 @@ func (w *world) observe(p *program, r *protocol.Request, a *protocol.Answer) {
 		w.meet(w.items[a.Item-1])
 	}
 	switch {
+	case a.Code == protocol.NotAllowed && r.CheckIn.Label == nil: // the SDK asks again, with its label
 	case a.Kind == protocol.KindGranted:
 		w.granted(p, a)
 	case r.CheckIn != nil && a.Kind == protocol.KindRefused, a.QueuePosition > 0:
@@ -47,7 +48,10 @@ func (w *world) meet(it *item) {
 
 func (it *item) noteReport(d *device, r *protocol.Request, a *protocol.Answer) {
 	if it.mayHold(d) > 0 {
-		it.hold(d, 0, time.Time{})
+		s := it.hold(d, 0, time.Time{})
+		for _, line := range r.Lines {
+			s.used = later(s.used, time.Unix(int64(line.Slot)*protocol.SlotSeconds, 0))
+		}
 	}
 	if !it.is(metered) {
 		return
@@ -89,7 +93,7 @@ func (w *world) fits(it *item, p *program) bool {
 			return false
 		}
 	}
-	return !p.blocked && w.permits(it, useOfRequest(&p.request))
+	return !p.blocked && w.mayUse(p) && w.permits(it, useOfRequest(&p.request))
 }
 
 // useOfRequest is the use of a check-in. A program also sends those that other programs have left in the directory.
@@ -112,7 +116,7 @@ func (w *world) hasRoom(it *item, p *program) bool {
 		servable := w.edited.After(waiter.queued) || it.couldServe(waiter, waiter.queuedFor)
 		return others && servable && time.Since(waiter.queued) < 32*time.Second
 	})
-	return !it.vague && !before && asked <= it.quota() && asked <= it.left(p.project, it.most(p.device), limit)
+	return !it.vague && !before && !it.mayLackMachine(p) && asked <= it.quota() && asked <= it.left(p.project, it.most(p.device), limit)
 }
 
 // couldServe says whether an item would have seats for a program if all were given back.
@@ -125,9 +129,11 @@ func (w *world) refused(p *program, a *protocol.Answer) {
 	if a.QueuePosition > 0 {
 		defer func() { p.queued, p.queuedFor = time.Now(), p.request.Instances }()
 	}
+	w.judgeIdle(p, a)
 	wish := time.Unix(int64(p.request.BorrowUntil), 0)
 	for _, it := range w.items {
 		switch {
+		case it.mayLackMachine(p):
 		case !w.fits(it, p) || time.Since(w.restarted) < 16*time.Second: // seats are kept for the former waiters
 		case p.request.BorrowUntil != 0 && (w.lentBeyond(p.device, it.expiry()) || w.lentBeyond(p.device, wish)):
 		case w.hasRoom(it, p) && a.Kind == protocol.KindWaiting:
@@ -174,6 +180,9 @@ func (w *world) granted(p *program, a *protocol.Answer) {
 		s := it.hold(p.device, weight, until)
 		if g.Flags&license.GrantBorrowed != 0 {
 			s.lent = later(s.lent, until)
+		}
+		if p.isUser() {
+			w.judgeMachine(p, it, s)
 		}
 	}
 }
@@ -262,7 +271,7 @@ func (w *world) judgeWords(p *program, err error) {
 
 // judgeRevision follows a program's report.
 func (w *world) judgeRevision(p *program, reported *item) {
-	if !p.reported || p.blocked || !p.app.Valid() || p.app.Grant().Revision == w.revision {
+	if !p.reported || p.blocked || !w.mayUse(p) || !p.app.Valid() || p.app.Grant().Revision == w.revision {
 		return
 	}
 	g := p.app.Grant()

@@ -25,9 +25,11 @@ type world struct {
 	revision    uint32
 	items       []*item
 	devices     []*device
-	forbidden   map[string]bool // projects without borrowing
-	serial      uint32          // of the last device license
-	edited      time.Time       // a share or a term; a waiter learns of that with its next request
+	forbidden   map[string]bool     // projects without borrowing
+	allowed     map[string][]string // allow lists, by project
+	idle        map[string]time.Duration
+	serial      uint32    // of the last device license
+	edited      time.Time // a share or a term; a waiter learns of that with its next request
 	wrongClocks int
 	outcome
 }
@@ -46,6 +48,7 @@ func play(t *testing.T, lines []string) (o outcome) {
 		time.Sleep(time.Until(beginning))
 		o = outcome{map[string]string{}, map[string]bool{}, map[string]bool{}}
 		w := &world{server: newServer(t), forbidden: map[string]bool{}, outcome: o}
+		w.allowed, w.idle = map[string][]string{}, map[string]time.Duration{}
 		for ; len(lines) > 0 && strings.HasPrefix(lines[0], "item "); lines = lines[1:] {
 			w.addItem(strings.Fields(lines[0])[1:])
 		}
@@ -120,6 +123,7 @@ func (w *world) device(name string) *device {
 		}
 	}
 	d := &device{name: name, project: "P", disk: newDisk(), address: netip.MustParseAddr("10.0.0." + name[1:])}
+	d.disks = map[string]*disk{}
 	if name[1] > '3' {
 		d.project = "Q"
 	}
