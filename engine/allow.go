@@ -11,17 +11,30 @@ func (c *Core) allowed(p *catalog.Project, r *protocol.Request) bool {
 	if len(p.Allow) == 0 {
 		return true
 	}
-	user, label, given := protocol.IsUser(r.UUID), string(r.CheckIn.Label), ""
-	if cl, known := c.client(&r.UUID); known {
-		given = c.label(cl.primary)
-		if r.CheckIn.Label == nil && (!user || r.Kind == protocol.KindProbe) {
-			label = c.ownLabel(cl.primary)
-		}
+	label, probe := string(r.CheckIn.Label), r.Kind == protocol.KindProbe
+	if r.CheckIn.Label == nil && (probe || !protocol.IsUser(r.UUID)) {
+		label = c.storedLabel(&r.UUID)
 	}
-	if label == "" && r.Kind == protocol.KindProbe { // it has none to tell
-		return true
+	return label == "" && probe || c.listed(p, &r.UUID, label) // a probe has no label to tell
+}
+
+func (c *Core) storedLabel(uuid *[16]byte) string {
+	if cl, known := c.client(uuid); known {
+		return c.ownLabel(cl.primary)
 	}
-	return p.Allow.Has(label, user) || p.Allow.Has(given, user) || p.Allow.Names(uuidText(r.UUID))
+	return ""
+}
+
+// listed says whether an allow list has a client: by a label of its own, by the operator's, or by its UUID.
+func (c *Core) listed(p *catalog.Project, uuid *[16]byte, label string) bool {
+	user := protocol.IsUser(*uuid)
+	cl, known := c.client(uuid)
+	return p.Allow.Has(label, user) || known && p.Allow.Has(c.label(cl.primary), user) || p.Allow.Names(uuidText(*uuid))
+}
+
+// mayBeUnlisted says whether the allow list may refuse a client's next check-in.
+func (c *Core) mayBeUnlisted(p *catalog.Project, uuid *[16]byte) bool {
+	return len(p.Allow) > 0 && !c.listed(p, uuid, c.storedLabel(uuid))
 }
 
 // asksForLabel says whether a refusal only makes the application check in again with its label. That is no denial.

@@ -70,6 +70,8 @@ func (c *Core) recallOutdated(d *Decision, row *deviceRow, p *catalog.Project) b
 		return false
 	case p.Disabled || !p.GenerationValid(d.Generation, c.now) || row.flags&flagClone != 0 || c.blocked(d):
 		return false
+	case c.mayBeUnlisted(p, &d.Request.UUID):
+		return false
 	case !c.mayServeAgain(p, item, own, d.Request.Stream) && !(c.revoked(item) && item.Credit > 0):
 		return false
 	case !c.recalls.allow(c.second):

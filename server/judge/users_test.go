@@ -80,6 +80,8 @@ func (w *world) allow(args []string) bool {
 	list := slices.Clone(args[1 : len(args)-1])
 	if list[0] == "all" {
 		list = []string{}
+	} else {
+		w.listed[args[0]] = time.Now().Unix()
 	}
 	w.allowed[args[0]], w.edited = list, time.Now()
 	return w.editProject(args[0], admin.ProjectChange{Allow: &list, DeviceLabels: new(true)})

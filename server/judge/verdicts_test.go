@@ -271,7 +271,7 @@ func (w *world) judgeWords(p *program, err error) {
 
 // judgeRevision follows a program's report.
 func (w *world) judgeRevision(p *program, reported *item) {
-	if !p.reported || p.blocked || !w.mayUse(p) || !p.app.Valid() || p.app.Grant().Revision == w.revision {
+	if !p.reported || p.blocked || !p.app.Valid() || p.app.Grant().Revision == w.revision {
 		return
 	}
 	g := p.app.Grant()
@@ -279,6 +279,7 @@ func (w *world) judgeRevision(p *program, reported *item) {
 	case g.Issued <= it.freed[p.device]: // the server no longer knows of this grant
 	case it.terms["Revoked"] != "":
 		w.breach("[SOLD-4] a revoked item ends at the next contact", "%v works on item %s", p, it.id)
+	case g.Issued <= w.listed[p.project]: // the server may not know its label yet, and leaves it to its next check-in
 	case it == reported && w.hasRoom(it, p) && it.terms["Networks"] == "":
 		w.breach("[SOLD-4] a revision arrives at the next contact",
 			"%v has revision %d of %d", p, g.Revision, w.revision)

@@ -27,6 +27,7 @@ type world struct {
 	devices     []*device
 	forbidden   map[string]bool     // projects without borrowing
 	allowed     map[string][]string // allow lists, by project
+	listed      map[string]int64    // when a project last got an allow list
 	idle        map[string]time.Duration
 	serial      uint32    // of the last device license
 	edited      time.Time // a share or a term; a waiter learns of that with its next request
@@ -48,6 +49,7 @@ func play(t *testing.T, lines []string) (o outcome) {
 		time.Sleep(time.Until(beginning))
 		o = outcome{map[string]string{}, map[string]bool{}, map[string]bool{}}
 		w := &world{server: newServer(t), forbidden: map[string]bool{}, outcome: o}
+		w.listed = map[string]int64{}
 		w.allowed, w.idle = map[string][]string{}, map[string]time.Duration{}
 		for ; len(lines) > 0 && strings.HasPrefix(lines[0], "item "); lines = lines[1:] {
 			w.addItem(strings.Fields(lines[0])[1:])
