@@ -6,7 +6,8 @@ import (
 )
 
 // allowed says whether a check-in is on its project's allow list [USER-2]. A device sends its label only after it was
-// asked for it, and then only when it changes; so a stored one counts too. That of a user may be from another machine.
+// asked for it, and then only when it changes; so a stored one counts too. A user's stored label does not count,
+// since it may be from another machine.
 func (c *Core) allowed(p *catalog.Project, r *protocol.Request) bool {
 	if len(p.Allow) == 0 {
 		return true

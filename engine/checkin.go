@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"math"
 
 	"muster/engine/catalog"
 	"muster/license"
@@ -51,7 +52,7 @@ func (c *Core) refuseOrQueue(d *Decision, p *catalog.Project, m match, stream ui
 	if in := d.Request.CheckIn; in.Wait > 0 && in.BorrowUntil == 0 && len(m.full) > 0 && c.Agreed() >= queuesSince {
 		w, known = c.enqueue(d, p, m.full)
 	}
-	if w != nil && m.item != m.full[0] {
+	if w != nil && m.item != m.full[0] && m.cause != protocol.CauseIdle {
 		m = refusing(protocol.LimitExceeded, m.full[0])
 	}
 	if known {
@@ -105,8 +106,8 @@ func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.C
 	if code := c.opens(p, d); code != protocol.OK {
 		return code
 	}
-	if uuid := d.Request.UUID; protocol.IsUser(uuid) && !protocol.UserBelongs(uuid, p.Organization) {
-		return protocol.ProjectOfOther // or one customer could act for the users of another
+	if code := admitsUser(p, &d.Request); code != protocol.OK {
+		return code
 	}
 	if code := p.Validation.Admits(d.Request.CheckIn); code != protocol.OK {
 		return code
@@ -391,9 +392,11 @@ func (c *Core) repeatAnswer(d *Decision, n uint32) bool {
 	if c.loanOf(&d.Request.UUID, held.Ordinal).borrowed < c.borrowing(d, held).borrowed { // the loan was refused
 		return false
 	}
-	user := protocol.IsUser(d.Request.UUID)
-	if user && held.TakesSeats() && !c.hasMachine(&d.Request, &seats, held.Ordinal) { // this machine was refused
-		return false
+	user, machineUntil := protocol.IsUser(d.Request.UUID), uint32(math.MaxUint32)
+	if user && held.TakesSeats() {
+		if machineUntil = c.machineUntil(&d.Request, &seats, held.Ordinal); machineUntil == 0 { // it was refused
+			return false
+		}
 	}
 	if !user && held.MachineBound && held.TakesSeats() && c.elsewhere(d, &seats) {
 		c.answerRefused(d, protocol.Clone, held, n+1)
@@ -404,6 +407,7 @@ func (c *Core) repeatAnswer(d *Decision, n uint32) bool {
 	if same.activeUntil = c.keptUntil(held, st); held.ChargeWay.Period() > 0 {
 		same.activeUntil = min(same.activeUntil, st.grantEnd())
 	}
+	same.activeUntil = min(same.activeUntil, machineUntil)
 	c.grant(d, p, held, n, same)
 	return true
 }

@@ -76,7 +76,7 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 			best.consider(c.candidate(d, item, own, room))
 			at = catalog.StageQuota
 		}
-		if why.code != protocol.OK && at > furthest {
+		if why.code != protocol.OK && at > furthest || why.cause == protocol.CauseIdle {
 			m, furthest = match{item: item, shortage: why}, at
 		}
 	}

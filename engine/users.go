@@ -27,6 +27,20 @@ func machinesKey(primary uint32) catalog.ObjectKey {
 	return catalog.ObjectKey{Kind: catalog.ObjectUserMachines, ID: primary}
 }
 
+// admitsUser refuses the user of another organization: one customer could otherwise act for another's people. It also
+// refuses a user who does not name the machine to which the grant is bound. That is an application without a user,
+// whose client UUID somebody has replaced, and all its copies would count as one machine.
+func admitsUser(p *catalog.Project, r *protocol.Request) protocol.Code {
+	switch bound := r.CheckIn.Machine; {
+	case !protocol.IsUser(r.UUID):
+	case !protocol.UserBelongs(r.UUID, p.Organization):
+		return protocol.ProjectOfOther
+	case r.Kind != protocol.KindProbe && (r.UserMachine == 0 || bound != 0 && bound != r.UserMachine):
+		return protocol.Clone
+	}
+	return protocol.OK
+}
+
 // userMachines are those that count now. The machines of a seat end with it.
 func (c *Core) userMachines(seats *clientSeats) (list []userMachine) {
 	if !seats.known {
@@ -80,10 +94,13 @@ func (c *Core) tooManyMachines(r *protocol.Request, item *catalog.Item) bool {
 	return before >= most
 }
 
-// hasMachine says whether a user's seat is on the machine of a request.
-func (c *Core) hasMachine(r *protocol.Request, seats *clientSeats, item uint32) bool {
-	at, _ := findMachine(c.userMachines(seats), item, r.UserMachine)
-	return at >= 0
+// machineUntil is until when the machine of a request has its user's seat; 0: it does not have it.
+func (c *Core) machineUntil(r *protocol.Request, seats *clientSeats, item uint32) uint32 {
+	list := c.userMachines(seats)
+	if at, _ := findMachine(list, item, r.UserMachine); at >= 0 {
+		return list[at].until
+	}
+	return 0
 }
 
 // takeUserSeat is takeSeat for a user.

@@ -114,6 +114,25 @@ func TestUserWithoutLimitKeepsABoundedList(t *testing.T) { // [USER-1]
 	}
 }
 
+func TestUserUUIDWithoutItsMachineIsRefused(t *testing.T) { // [USER-1] [CLI-13]
+	b := newBed(t)
+	w := b.user(b.imported("1", namedUsers("Machine", "bound")), "anna", 1)
+	for _, named := range []uint64{0, 7} {
+		r := w.request(protocol.KindCheckIn)
+		r.UserMachine = named
+		if a := w.send(r); a.Code != protocol.Clone {
+			t.Errorf("with the machine %d, the answer is %v", named, a.Code)
+		}
+	}
+}
+
+func TestServerOfAUserIsOneMachine(t *testing.T) { // [USER-1] [SRVR-1]
+	b := newBed(t)
+	p := b.imported("1", []string{"ChargeWay", "server", "Quota", "1"})
+	b.user(p, "anna", 1).gets(protocol.OK)
+	b.user(p, "anna", 2).gets(protocol.TooManyMachines)
+}
+
 func TestUserOfAnotherOrganizationIsRefused(t *testing.T) { // [USER-1] [CLI-10]
 	b := newBed(t)
 	w := b.user(b.imported("1", namedUsers()), "anna", 1)

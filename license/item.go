@@ -81,8 +81,7 @@ type Item struct {
 	Borrow       int64  `json:",omitempty"` // server and concurrent ways: seconds for which a seat can be borrowed, whole days [BORROW-1]
 	Every        Every  `json:",omitempty"` // scan and page: how often the quota starts again [PER-1]
 
-	// MachinesPerUser limits the machines on which one person has a seat. With 0, that is one under MachineBound, and
-	// otherwise any number [USER-1].
+	// MachinesPerUser limits the machines on which one person has a seat. 0: not named, see UserMachines [USER-1].
 	MachinesPerUser uint8 `json:",omitempty"`
 
 	Revoked bool // withdrawn by the vendor: 113
@@ -165,9 +164,9 @@ func (it Item) OfflineLimit() int64 { return it.OfflineFor }
 func (it Item) BindsMachines() bool { return it.ChargeWay != Domain && it.Deployment != "browser" }
 
 // UserMachines is how many machines one user can have, 0 for any number. A seat that is bound to a machine stays so when
-// the application names a user [USER-1].
+// the application names a user. So do servers and instances, which are sold by the machine [USER-1].
 func (it Item) UserMachines() int {
-	if it.MachinesPerUser == 0 && it.MachineBound {
+	if it.MachinesPerUser == 0 && (it.MachineBound || it.ChargeWay == Server || it.ChargeWay == ConcurrentInstance) {
 		return 1
 	}
 	return int(it.MachinesPerUser)

@@ -14,8 +14,8 @@ type AllowList []string
 // AllowMax bounds the entries of a list.
 const AllowMax = 10_000
 
-// Has says whether a label fits an entry. That of a user is NAME@MACHINE or NAME, and fits by the name alone too. That of
-// a device is taken for a machine's name.
+// Has says whether a label fits an entry. A user's label is NAME@MACHINE or NAME, and also fits by the name alone.
+// A device's label counts as the name of a machine.
 func (list AllowList) Has(label string, user bool) bool {
 	if label == "" {
 		return false

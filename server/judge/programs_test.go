@@ -105,6 +105,9 @@ func (w *world) options(p *program) spool.Option {
 			}
 			if r.UserMachine != 0 { // the SDK sees the test's machine
 				r.UserMachine = uint64(p.machine[1]) * 0x0001_0001_0001_0001
+				if r.CheckIn != nil {
+					r.CheckIn.Machine = 0
+				}
 			}
 			a := w.exchange(p.project, p.address, r)
 			if a.Kind == protocol.KindBusy {

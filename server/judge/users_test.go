@@ -30,7 +30,7 @@ func (p *program) isUser() bool { return p.name == anna }
 
 // machineLimit is how many machines a user may have, 0 for any number [USER-1].
 func (t terms) machineLimit() int {
-	if t["MachinesPerUser"] == "" && t["Machine"] == "bound" {
+	if t["MachinesPerUser"] == "" && (t["Machine"] == "bound" || t.is([]string{"server", "concurrent-instance"})) {
 		return 1
 	}
 	return number(t["MachinesPerUser"])
