@@ -42,6 +42,8 @@ func RunCommand() *cobra.Command {
 		Short: "Wait for a seat, run a program, and give the seat back",
 		Long: `Wait for a seat, hold it while a program runs, and give it back. Each job takes a seat of its own.
 Input, output, signals and the exit code pass through. In the program, "muster use" counts for the job.
+Signals go to the program, not to its children: in a shell script, start the last command with exec. In a
+terminal's foreground, SIGINT and SIGQUIT reach the program only from the keyboard.
 
 If the license is lost, as after a revocation or an outage that outlasts the grant, the program gets SIGTERM, and
 SIGKILL 10 seconds later. With --keep-running it goes on, and the job queues for a seat again.

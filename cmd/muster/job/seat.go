@@ -146,13 +146,13 @@ func (s *seat) slotCounter() func() bool {
 func (s *seat) watch(ctx context.Context, lost func(reason error)) {
 	had := true
 	every(ctx, look, func() {
-		has := s.spool.Valid()
+		has := mayGoOn(s.spool.Reason())
 		if had && !has {
 			last, cancel := context.WithTimeout(ctx, briefly)
 			defer cancel()
 			_, err := s.spool.CheckIn(last)
 			reason := s.spool.Reason()
-			has = reason == nil
+			has = mayGoOn(reason)
 			if !has && ctx.Err() == nil {
 				lost(cmp.Or(err, reason))
 			}
@@ -160,6 +160,9 @@ func (s *seat) watch(ctx context.Context, lost func(reason error)) {
 		had = has
 	})
 }
+
+// mayGoOn says whether a job keeps running. One whose credit is used up has paid for the work that it is doing.
+func mayGoOn(reason error) bool { return reason == nil || errors.Is(reason, client.ErrCredit) }
 
 // warnOfNew prints the problems of the background work. It leaves out those of the same kind as the last.
 func (s *seat) warnOfNew() func(error) {

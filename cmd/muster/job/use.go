@@ -87,7 +87,8 @@ func (c *counter) findDevice(ctx context.Context) (err error) {
 	return err
 }
 
-// joinJob takes over the directory of a job of the same project and product. Flags that are left out are the job's.
+// joinJob takes over the directory of a job of the same project and product. The job's version, edition and
+// modules fill in the flags that are left out.
 func (c *counter) joinJob(dir string) bool {
 	if dir == "" {
 		return false
@@ -155,12 +156,12 @@ func askServer(ctx context.Context, s *spool.Spool) error {
 	return nil
 }
 
-// finish sends the count. It gives back a floating seat that this call has taken.
+// finish sends the count. Outside of a job it gives back a floating seat, unless an application has borrowed it.
 func (c *counter) finish(s *spool.Spool) {
 	ctx, cancel := context.WithTimeout(context.Background(), timing.LastSend)
 	defer cancel()
 	err := s.Finish(ctx)
-	if g := s.Grant(); err == nil && !c.inJob && g != nil && g.ChargeWay.BySlot() {
+	if g := s.Grant(); err == nil && !c.inJob && g != nil && g.ChargeWay.BySlot() && !s.Borrowed() {
 		err = s.Release(ctx)
 	}
 	if err != nil && s.Unsent() > 0 {

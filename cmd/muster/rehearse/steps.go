@@ -86,8 +86,10 @@ func (r *rehearsal) full(ctx context.Context) error {
 		if err := r.revise(ctx, terms{"Quota": "0"}); err != nil {
 			return err
 		}
-		if err := r.freeSeats(ctx); err != nil {
-			return err
+		if !r.terms.way.BySlot() { // a floating seat is not renewed above the quota
+			if err := r.freeSeats(ctx); err != nil {
+				return err
+			}
 		}
 		r.expect("full: no seat is left for this device.", "stop or wait, and say why")
 		return nil

@@ -80,6 +80,8 @@ func (o *options) ownTerms(way license.ChargeWay, grantSeconds int64) terms {
 		t["FreeCap"], t["OfflineFor"] = "1000000", license.FormatDuration(grantSeconds)
 	case way.BySlot():
 		t["OveruseBudget"] = "0"
+	case way == license.Server:
+		t["FreeCap"], t["Borrow"] = "1000000", "1d" // servers have FreeCap only with Borrow
 	}
 	if o.quota > 0 {
 		t["Quota"] = strconv.FormatUint(o.quota, 10)
