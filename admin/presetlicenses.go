@@ -132,13 +132,18 @@ type linkRetry struct {
 	next    time.Time
 }
 
-// applyLink activates a link, unless a license was activated with its code. The daily contact takes over then.
+// applyLink activates a link, unless a license was activated with its code. The daily contact takes over then. If the
+// operator removes that activation, the link rests until the next start.
 func (p *presets) applyLink(ctx context.Context, text string, online bool) error {
 	link, err := vendorapi.ParseLink(text, "")
 	if err != nil {
 		return err
 	}
-	if done, err := p.hasCode(ctx, link.Code); done || err != nil {
+	hash := sha256.Sum256([]byte(link.Code))
+	if !p.settled[hash] {
+		p.settled[hash], err = p.hasCode(ctx, link.Code)
+	}
+	if p.settled[hash] || err != nil {
 		return err
 	}
 	if !p.isReady() {
@@ -148,7 +153,7 @@ func (p *presets) applyLink(ctx context.Context, text string, online bool) error
 	if online && !time.Now().Before(retry.next) {
 		retry.failure = p.activateLink(ctx, text)
 		retry.next, retry.pause = time.Now().Add(retry.pause), min(2*retry.pause, time.Hour)
-		p.links[link.Code] = retry
+		p.links[link.Code], p.settled[hash] = retry, retry.failure == nil
 	}
 	return retry.failure
 }

@@ -99,7 +99,7 @@ func TestViewerChangesNothing(t *testing.T) {
 			continue
 		}
 		path = strings.NewReplacer("{id}", project, "{uuid}", deviceName(1), "{name}", "admin").Replace(path)
-		if g := v.post(path, "name", "n", "license", "1001", "file", "bXVzdGVy", "do", "add", "grace", "0", "password", password, "again", password, "device", deviceName(1)); g.status != http.StatusForbidden {
+		if g := v.post(path, "name", "n", "license", "1001", "file", "bXVzdGVy", "do", "add", "grace", "0", "password", password, "again", password, "device", deviceName(1), "project", project); g.status != http.StatusForbidden {
 			t.Errorf("POST %s: %d", path, g.status)
 		}
 	}

@@ -8,9 +8,13 @@ x-server: &server
   stop_grace_period: 60s
   environment:
     MUSTER_LICENSE_FILE: /etc/muster/licenses # license files, and files with activation links
-    MUSTER_VENDOR_KEY: /etc/muster # .pub files, only for license files that don't contain their key
     MUSTER_TRUST: ${MUSTER_TRUST:-}
     MUSTER_DEVICE_ADDRESS: ${MUSTER_DEVICE_ADDRESS:-}
+
+# The file vendor.pub is needed only for license files that don't contain their key.
+x-mounts:
+  - &licenses ./licenses:/etc/muster/licenses:ro,z
+  - &vendor-key ./vendor.pub:/etc/muster/vendor.pub:ro,z
 
 x-join: &join
   image: muster:latest
@@ -19,18 +23,18 @@ services:
   muster-1:
     <<: *server
     ports: ["4808:4808/tcp", "4808:4808/udp", "48080:48080"]
-    volumes: ["muster-1:/data", ".:/etc/muster:ro,z"]
+    volumes: ["muster-1:/data", *licenses, *vendor-key]
 
   muster-2:
     <<: *server
     ports: ["4818:4808/tcp", "4818:4808/udp", "48081:48080"]
-    volumes: ["muster-2:/data", ".:/etc/muster:ro,z"]
+    volumes: ["muster-2:/data", *licenses, *vendor-key]
     depends_on: {join-2: {condition: service_completed_successfully}}
 
   muster-3:
     <<: *server
     ports: ["4828:4808/tcp", "4828:4808/udp", "48082:48080"]
-    volumes: ["muster-3:/data", ".:/etc/muster:ro,z"]
+    volumes: ["muster-3:/data", *licenses, *vendor-key]
     depends_on: {join-3: {condition: service_completed_successfully}}
 
   # A new node joins with its invitation. One that has joined is left alone.

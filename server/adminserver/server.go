@@ -62,13 +62,14 @@ type Server struct {
 	MetricsURL string       // of the port for health and metrics, "" without one
 	Ports      Ports        // still open after Pause
 
-	server   *parts.Parts
-	config   Config
-	served   []served
-	handler  http.Handler // of the API and the portal
-	remote   *remotePort
-	serving  atomic.Bool        // the server's state is recovered
-	endLoops context.CancelFunc // of what runs beside requests
+	server     *parts.Parts
+	config     Config
+	served     []served
+	handler    http.Handler // of the API and the portal
+	remote     *remotePort
+	serving    atomic.Bool        // the server's state is recovered
+	runPresets func()             // until endLoops
+	endLoops   context.CancelFunc // of what runs beside requests
 }
 
 // Open opens the admin port, and that of metrics if it has one of its own. The API answers 503
@@ -109,6 +110,7 @@ func (a *Server) Note() error {
 		}
 		a.API.ApplyPresets(context.Background()) // so that they are in force when the server says that it is ready
 	}
+	go a.runPresets()
 	if losses := a.server.Identity.Losses; a.server.Dir.Fresh && len(losses) > 0 {
 		return a.API.RecordLoss(context.Background(), losses)
 	}
@@ -158,7 +160,7 @@ func (a *Server) open() error {
 	go a.API.RunAlerts(ctx)
 	go a.API.RunUpdates(ctx)
 	go a.API.RunBackups(ctx)
-	go a.API.RunPresets(ctx)
+	a.runPresets = func() { a.API.RunPresets(ctx) }
 	if a.config.Metrics == "" {
 		return nil
 	}

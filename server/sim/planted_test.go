@@ -106,7 +106,7 @@ var plants = []plant{
 	},
 	{
 		"the client sends before it keeps", "client/queue.go",
-		"		if err := c.store(); err != nil {\n			return err\n		}\n		a, err", "		a, err",
+		"		if err := c.store(); err != nil {\n			return err\n		}\n		r := c.request", "		r := c.request",
 	},
 }
 
