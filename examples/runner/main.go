@@ -1,5 +1,5 @@
 // Command runner runs a job of a CI runner under a floating license: it waits for a seat, runs the job, and gives
-// the seat back. See docs/guides/waiting-for-a-seat.md.
+// the seat back. It shows how a Go program waits; for jobs, "muster run" does the same.
 //
 //	LICENSE_KEY=… VENDOR_KEY=… runner -product Compiler -dir state/slot-1 -wait 30m make all
 //

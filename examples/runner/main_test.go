@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -92,12 +91,4 @@ func TestJobsTakeTurns(t *testing.T) {
 	last := startJob(t, keys, "10m") // the signal has freed the seat
 	must(io.WriteString(last.input, "0\n"))
 	last.ends(0)
-}
-
-func TestGuideShowsThisCode(t *testing.T) {
-	guide, code := must(os.ReadFile("../../docs/guides/waiting-for-a-seat.md")), string(must(os.ReadFile("main.go")))
-	block := regexp.MustCompile("(?s)```go\n(.*?)```").FindSubmatch(guide)
-	if block == nil || !strings.Contains(code, string(block[1])) {
-		t.Errorf("the guide shows code that is not in main.go: %q", block)
-	}
 }

@@ -23,7 +23,7 @@ func TestHelpAnswers(t *testing.T) {
 		"port":                      {"PORTS AND FIREWALLS", "listen", "admin"},
 		"firewall":                  {"PORTS AND FIREWALLS", "4808"},
 		"exit codes":                {"EXIT CODES", "wrong flags or settings", "(Operating a server)"},
-		"seats":                     {"how much of it is in use", "--show-holders"},
+		"seats":                     {"Show the quota of each item", "--show-holders"},
 		"license key":               {"PROJECTS AND LICENSE KEYS", "muster key "},
 		"move to another machine":   {"THE MACHINE IS REPLACED", "muster restore", "new UUID"},
 		"uuid":                      {"WHICH SERVER"},
