@@ -68,7 +68,7 @@ func (a *shared) addressWarnings(in *Addresses) (warnings []string) {
 		host := web.HostOf(parsed.HostPort)
 		if web.IsLoopback(host) {
 			local = true
-			warnings = append(warnings, address+" is reached on the server's own machine only; set the address by which devices reach it (muster address set tcp://host:port)")
+			warnings = append(warnings, address+" is reached on the server's own machine only; set the address by which devices reach it "+a.howToSetAddresses())
 		}
 		if parsed.Transport == "http" && !inPrivate(host) {
 			warnings = append(warnings, address+" is not protected by TLS: what devices send is sealed, but others can see which server they use and keep them from it; outside of a private network use https")

@@ -131,6 +131,14 @@ func (p *presets) applyAddresses(ctx context.Context) error {
 	})
 }
 
+// howToSetAddresses ends a warning about the addresses.
+func (a *shared) howToSetAddresses() string {
+	if len(a.Presets.Addresses) > 0 {
+		return "in the setting device-address"
+	}
+	return "(muster address set tcp://host:port)"
+}
+
 // addressesAreFree refuses a change of the addresses that the settings would take back.
 func (a *shared) addressesAreFree() error {
 	if len(a.Presets.Addresses) == 0 {

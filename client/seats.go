@@ -16,7 +16,7 @@ type SeatsOptions struct {
 	LicenseKey string
 	// Product leaves out the items of other products.
 	Product string
-	// Holders also asks who holds the seats. That takes a request for each 4,096 devices of the server.
+	// Holders also fetches the holders of the seats, with one request for each 4,096 devices of the server.
 	Holders bool
 	// HTTP is as in [Options].
 	HTTP *http.Client

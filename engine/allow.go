@@ -43,7 +43,7 @@ func asksForLabel(in *protocol.CheckIn, code protocol.Code) bool {
 	return code == protocol.NotAllowed && in.Label == nil && in.Terms&protocol.TermLabel != 0
 }
 
-// tellNotAllowed keeps the label of a refused check-in for the operator, and has the device send it with the next one.
+// tellNotAllowed keeps the label of a refused check-in for the operator. It asks for the label in the next one.
 func (c *Core) tellNotAllowed(d *Decision) {
 	if label := d.Request.CheckIn.Label; label != nil && protocol.CheckLabel(string(label)) == nil {
 		c.refusedLabels.keep(d.Request.UUID, d.Project, string(label))

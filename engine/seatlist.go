@@ -16,8 +16,7 @@ type seatListBudget struct {
 	answered int
 }
 
-// listSeats tells whoever has a project's license key how many seats there are, or who holds them [TOOL-2]. It has no
-// effect.
+// listSeats answers with a project's items and their free seats, or with an item's holders [TOOL-2]. It has no effect.
 func (c *Core) listSeats(d *Decision) {
 	p := c.catalog.ProjectAt(d.Project)
 	if code := c.opens(p, d); code != protocol.OK {

@@ -63,7 +63,7 @@ func (c *Core) putUserMachines(primary uint32, list []userMachine) {
 	c.PutObject(machinesKey(primary), b)
 }
 
-// findMachine returns where a machine stands in a list, -1 if nowhere, and how many others have the item.
+// findMachine returns a machine's index in a list, or -1, and the number of other machines on the item.
 func findMachine(list []userMachine, item uint32, mark uint64) (at, others int) {
 	at = -1
 	for i, m := range list {

@@ -14,7 +14,7 @@ import (
 
 // Who may have a project's seats, for how long without use, and who sees the holders.
 
-// setAllowList also switches labels on, which a list needs; the form says so [USER-2].
+// setAllowList also allows labels, which a list needs. The form mentions that [USER-2].
 func setAllowList(x *pageRequest) error {
 	return x.editProject("allow", func() (in admin.ProjectChange, err error) {
 		list := append([]string{}, partsOf(x.R.PostForm.Get("allow"), betweenLines)...)

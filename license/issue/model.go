@@ -123,7 +123,7 @@ func (m Model) Terms(item []license.Field) ([]license.Field, error) {
 	return item, nil
 }
 
-// applies says whether a default of a model can stand in an item.
+// applies says whether a model's default is valid for an item.
 func applies(f license.Field, item []license.Field, way license.ChargeWay) bool {
 	switch f.Name {
 	case overuseBudget:
