@@ -180,8 +180,8 @@ func (u *upgrade) upgradeNode(node int, fleet *bench.Fleet) {
 func (u *upgrade) joinsOnlyIfItKnowsAll(p programs, r license.Release) {
 	u.t.Helper()
 	u.Upgrade(p.path("muster"))
-	if err := u.Join(u.ctx); (err == nil) != (r >= license.Release4) {
-		u.t.Errorf("a node of %s joins with the error %v; want it to join from %s on", r, err, license.Release4)
+	if err := u.Join(u.ctx); (err == nil) != (r >= license.Release5) {
+		u.t.Errorf("a node of %s joins with the error %v; want it to join from %s on", r, err, license.Release5)
 	}
 }
 
