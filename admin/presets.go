@@ -63,7 +63,8 @@ func (a *Admin) RunPresets(ctx context.Context) {
 			return
 		case <-time.After(wait):
 		}
-		if wait = min(presetsPoll, max(a.AlertInterval, time.Second)); !a.presets.apply(ctx, true) {
+		wait = min(presetsPoll, max(a.AlertInterval, time.Second))
+		if !a.presets.apply(ctx, true) {
 			wait = presetsPoll / 50
 		}
 	}

@@ -40,7 +40,8 @@ func (w workplace) gets(code protocol.Code) {
 func (w workplace) leaves(held uint64) {
 	w.b.t.Helper()
 	w.send(w.request(protocol.KindRelease))
-	if w.seq++; w.b.held(w.item) != held {
+	w.seq++
+	if w.b.held(w.item) != held {
 		w.b.t.Fatalf("after the release of machine %x, %d seats are held, not %d", w.machine, w.b.held(w.item), held)
 	}
 }

@@ -360,7 +360,8 @@ func appendRelease(dst []byte, r *Request) []byte {
 	case r.Terms != 0:
 		fields = 9
 	}
-	if dst = appendUint(appendChange(appendArray(dst, fields), r), uint64(r.Item)); fields > 8 {
+	dst = appendUint(appendChange(appendArray(dst, fields), r), uint64(r.Item))
+	if fields > 8 {
 		dst = appendUint(dst, uint64(r.Terms))
 	}
 	if fields > 9 {
@@ -454,7 +455,8 @@ func appendCheckIn(dst []byte, r *Request) []byte {
 		return dst
 	}
 	dst = appendUint(appendUint(dst, uint64(in.Released)), in.BorrowUntil)
-	if dst = appendBin(appendUint(dst, uint64(in.Wait)), in.Place); fields > 28 {
+	dst = appendBin(appendUint(dst, uint64(in.Wait)), in.Place)
+	if fields > 28 {
 		dst = appendUint(dst, r.UserMachine)
 	}
 	return dst

@@ -18,7 +18,8 @@ import (
 func setAllowList(x *pageRequest) error {
 	return x.editProject("allow", func() (in admin.ProjectChange, err error) {
 		list := append([]string{}, partsOf(x.R.PostForm.Get("allow"), betweenLines)...)
-		if in.Allow = &list; len(list) > 0 {
+		in.Allow = &list
+		if len(list) > 0 {
 			in.DeviceLabels = new(true)
 		}
 		return in, nil

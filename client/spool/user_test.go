@@ -47,7 +47,7 @@ func TestManyUsersWithCredits(t *testing.T) {
 	}
 }
 
-// A user who has left with an unanswered check-in gets no seat from the next one's Send.
+// Send skips another user's unanswered check-in, which would take a seat.
 func TestCheckInOfAnotherUserIsNotSent(t *testing.T) {
 	s := startServer()
 	defer s.Close()

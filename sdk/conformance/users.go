@@ -157,7 +157,7 @@ func allowList(w *world) {
 	}
 }
 
-// idleSeat: a holder that counts nothing works on to the end of its grant, and is told why it gets no other. The
+// idleSeat: an idle holder keeps its grant, and the refusal of its renewal names the cause. The
 // waiter's first check-in passes an allow list. [USER-2] [USER-3]
 func idleSeat(w *world) {
 	project, err := w.server.Import("1002", testserver.Item("cad", "Cad", "concurrent-device", "1",
