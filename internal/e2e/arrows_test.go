@@ -40,6 +40,7 @@ var arrows = map[string][]string{
 	"internal/deviceuses":          {"license", "protocol"},
 	"internal/pasted":              {},
 	"internal/words":               {},
+	"internal/itemwords":           {"internal/words", "license"},
 	"internal/hashcost":            {},
 	"internal/testing/mailed":      {},
 	"internal/testing/proof":       {},

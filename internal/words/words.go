@@ -1,4 +1,4 @@
-// Package words writes numbers and lengths of time for people.
+// Package words writes numbers, dates and lengths of time for people.
 package words
 
 import (

@@ -1,0 +1,93 @@
+package itemwords
+
+import (
+	"time"
+
+	"muster/internal/words"
+	"muster/license"
+)
+
+// Unit is what a quota counts.
+type Unit struct{ One, Many string }
+
+// Count is a number with the unit: "1 device", "2 devices".
+func (u Unit) Count(n any) string { return words.Plural(n, u.One, u.Many) }
+
+// UnitOf is what the quota of an item counts.
+func UnitOf(it *license.Item) Unit {
+	switch {
+	case it.MachinesPerUser > 0:
+		return Unit{"user", "users"}
+	case it.ChargeWay == license.Scan:
+		return Unit{"scan", "scans"}
+	case it.ChargeWay == license.Page:
+		return Unit{"page", "pages"}
+	case it.ChargeWay == license.Server:
+		return Unit{"server", "servers"}
+	case it.ChargeWay == license.ConcurrentInstance:
+		return Unit{"instance", "instances"}
+	}
+	return Unit{"device", "devices"}
+}
+
+// Quantity is the quota of an item: "25 devices", "3 devices at a time", "500 scans a month", "5 users, each on up to
+// 3 machines". It leaves out the time after which an unused seat is free, which would read like the license's end.
+func Quantity(it *license.Item) string {
+	if it.ChargeWay == license.Domain {
+		return "unlimited use"
+	}
+	text := UnitOf(it).Count(it.Quota)
+	switch {
+	case it.ChargeWay.BySlot():
+		text += " at a time"
+	case it.ChargeWay == license.DeviceDaily:
+		text += " a day"
+	case it.Every.String() != "":
+		text += " a " + it.Every.String()
+	}
+	if it.MachinesPerUser > 0 {
+		text += ", each on up to " + words.Plural(it.MachinesPerUser, "machine", "machines")
+	}
+	return text
+}
+
+// Counts tells the charge ways apart, for a person who chooses one: "devices used within 30 days".
+func Counts(way license.ChargeWay) string {
+	unit := UnitOf(&license.Item{ChargeWay: way}).Many
+	switch {
+	case way == license.Domain:
+		return "any use under a domain"
+	case way.BySlot():
+		return unit + " at a time"
+	case way.Period() > 0:
+		return unit + " used within " + words.Length(int64(way.Period()/time.Second))
+	}
+	return unit
+}
+
+// NoEnd stands in place of the last day of an item that never expires.
+const NoEnd = "no end date"
+
+// Endless reports whether a time, in Unix seconds, stands for "never".
+func Endless(end int64) bool { return time.Unix(end, 0).UTC().Year() >= 9999 }
+
+// LastDay is the last day before an end in Unix seconds: "25 Dec 2027", or [NoEnd]. Days are those of UTC. An end
+// within a day has its time: "25 Dec 2027, 19:25 UTC".
+func LastDay(end int64) string {
+	t := time.Unix(end, 0).UTC()
+	switch {
+	case Endless(end):
+		return NoEnd
+	case t.Equal(t.Truncate(24 * time.Hour)):
+		return words.Day(t.Add(-time.Second))
+	}
+	return words.Minute(t) + " UTC"
+}
+
+// Lasts is "until 25 Dec 2027" for an end in Unix seconds, or [NoEnd].
+func Lasts(end int64) string {
+	if Endless(end) {
+		return NoEnd
+	}
+	return "until " + LastDay(end)
+}
