@@ -137,7 +137,7 @@ func (d *dayPage) records(x *pageRequest) error {
 
 // keptUnder are the days of UTC under which records of this day are kept.
 func (d *dayPage) keptUnder() []string {
-	return slices.Compact([]string{pages.Day(d.From), pages.Day(d.To.Add(-time.Second))})
+	return slices.Compact([]string{dayIn(time.UTC, d.From.Unix()), dayIn(time.UTC, d.To.Unix()-1)})
 }
 
 // readRecords reads the records of a project on this day.

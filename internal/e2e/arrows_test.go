@@ -236,7 +236,8 @@ func checkImport(t *testing.T, from, to, path string) {
 		return
 	}
 	inner, ours := strings.CutPrefix(to, module)
-	if ours && inner != from && !slices.Contains(allowed, inner) && !strings.HasSuffix(path, "_test.go") {
+	isWords := inner == "internal/words" || inner == "internal/itemwords" && slices.Contains(allowed, "license")
+	if ours && inner != from && !isWords && !slices.Contains(allowed, inner) && !strings.HasSuffix(path, "_test.go") {
 		t.Errorf("%s: %s may not import %s, only %s", path, from, inner, strings.Join(allowed, ", "))
 	}
 	for library, rooms := range homes {

@@ -78,11 +78,22 @@ func LastDay(end int64) string {
 	switch {
 	case Endless(end):
 		return NoEnd
-	case t.Equal(t.Truncate(24 * time.Hour)):
+	case isMidnight(t):
 		return words.Day(t.Add(-time.Second))
 	}
 	return words.Minute(t) + " UTC"
 }
+
+// FirstDay is the day of a start in Unix seconds. A start within a day has its time, as in [LastDay].
+func FirstDay(start int64) string {
+	t := time.Unix(start, 0).UTC()
+	if isMidnight(t) {
+		return words.Day(t)
+	}
+	return words.Minute(t) + " UTC"
+}
+
+func isMidnight(t time.Time) bool { return t.Equal(t.Truncate(24 * time.Hour)) }
 
 // Lasts is "until 25 Dec 2027" for an end in Unix seconds, or [NoEnd].
 func Lasts(end int64) string {

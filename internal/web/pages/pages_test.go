@@ -259,7 +259,7 @@ func TestWords(t *testing.T) {
 		web.Number(1234567): "1,234,567", web.Number(12): "12", web.Number(-172800): "-172,800", Sentence("Ärzte"): "Ärzte.", Sentence("äh"): "Äh.", web.Plural(1, "device", "devices"): "1 device", web.Plural(1000, "device", "devices"): "1,000 devices",
 		web.Length(90061): "1 day 1 hour", web.Length(5 * 86400): "5 days", web.Length(0): "0 seconds", Rough(2 * 3600): "2 hours",
 		Sentence("no item"): "No item.", Sentence("is it?"): "Is it?", Sentence("tcp://a is wrong"): "tcp://a is wrong.", Sentence(""): "",
-		Day(time.Time{}): "–", Day(noon): "2026-11-23", Moment(noon): "2026-11-23 12:00:00",
+		Day(time.Time{}): "–", Day(noon): "23 Nov 2026", Moment(noon): "23 Nov 2026, 12:00:00",
 		Words("graceSeconds"): "grace seconds", Words("licenses.import"): "licenses.import", Label("ServerUUID"): "Server UUID", Label("ChargeWay"): "Charge way", Label("id"): "Id", Label(""): "",
 		At("items", "a/b", "ü"): "items/a%2Fb/%C3%BC", Query("a", "", "b", "1 2"): "?b=1+2", Query("a", ""): "",
 	} {

@@ -19,14 +19,15 @@ import (
 	"github.com/boombuler/barcode/qr"
 
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // functions are what templates can call.
 func functions() template.FuncMap {
 	return template.FuncMap{
 		"asset": kept().address, "icon": kept().icon,
-		"number": web.Number, "day": Day, "iso": iso, "plural": web.Plural,
-		"at": At, "query": url.QueryEscape, "join": strings.Join, "list": func(words ...any) []any { return words },
+		"number": web.Number, "day": Day, "date": words.Date, "iso": iso, "plural": web.Plural,
+		"at": At, "query": url.QueryEscape, "join": strings.Join, "list": func(all ...any) []any { return all },
 		"sentence": Sentence, "plain": plainText, "label": Label, "default": func(otherwise, text string) string { return cmp.Or(text, otherwise) },
 	}
 }
@@ -48,7 +49,7 @@ func Day(t time.Time) string {
 	if t.IsZero() {
 		return "–"
 	}
-	return t.UTC().Format(time.DateOnly)
+	return words.Day(t.UTC())
 }
 
 // Moment is a moment in UTC, to the second.
@@ -58,7 +59,7 @@ func momentIn(zone *time.Location, t time.Time) string {
 	if t.IsZero() {
 		return "–"
 	}
-	return t.In(zone).Format("2006-01-02 15:04:05")
+	return words.Second(t.In(zone))
 }
 
 // Moment is a moment in the page's time zone, to the second.
@@ -104,7 +105,7 @@ func (p *Page) Since(t time.Time) string {
 }
 
 // Minute is a moment in the page's time zone, to the minute.
-func (p *Page) Minute(t time.Time) string { return t.In(p.zone).Format("2006-01-02 15:04") }
+func (p *Page) Minute(t time.Time) string { return words.Minute(t.In(p.zone)) }
 
 // Time is a moment with how long ago that was.
 func (p *Page) Time(t time.Time) template.HTML {
