@@ -61,6 +61,8 @@ func (b *bed) accessTable(project string) []accessRow {
 		{"PUT", "/api/v1/server/portal/certificate", jsonBody(`{"certificate": ""}`), who, not, not, ok, 0},
 		{"DELETE", "/api/v1/server/portal/certificate", noBody, who, not, not, gone, 0},
 		{"PUT", "/api/v1/server/addresses", jsonBody(`{"addresses": []}`), who, not, not, ok, 0},
+		{"GET", "/api/v1/server/company", noBody, who, not, ok, ok, 0},
+		{"PUT", "/api/v1/server/company", jsonBody(`{"name": "Acme"}`), who, not, not, ok, 0},
 		{"GET", "/api/v1/server/zone", noBody, who, not, ok, ok, 0},
 		{"PUT", "/api/v1/server/zone", jsonBody(`{"zone": "UTC"}`), who, not, not, ok, 0},
 		{"GET", "/api/v1/server/portal", noBody, who, not, ok, ok, 0},

@@ -118,14 +118,15 @@ func New(c Config) *Admin {
 	a.presets = &presets{activations: a.activations, settled: map[[32]byte]bool{}, links: map[string]*linkRetry{}}
 	a.backups = &backupAPI{shared: p, kind: objects.NewKind[backupState](store, catalog.ObjectBackups), zones: zones}
 	a.alerting.others = []measuring{a.backups.measures, a.activations.measures}
+	company := &companyAPI{p, objects.NewKind[Company](store, catalog.ObjectCompany)}
 	signOn := newSignOn(a.alerting, store)
 	a.alerting.first = signOn.warnOfMail
 	a.resources = []resource{
 		&healthAPI{p}, &accountAPI{p.access, zones}, &serverAPI{p, keys, a.backups, a.presets},
-		zones, a.backups,
+		zones, company, a.backups,
 		&vendorKeyAPI{p}, &licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets},
 		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &auditAPI{p}, &undoAPI{p, a.api}, &statisticAPI{p},
-		&reportAPI{p}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},
+		&reportAPI{p, company}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},
 		a.activations, &remoteAPI{p}, &deviceLicenseAPI{p},
 	}
 	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{

@@ -16,6 +16,7 @@ import (
 	"muster/admin/alerts"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/itemwords"
 	"muster/license"
 )
 
@@ -153,9 +154,9 @@ func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) ([]a
 			if item.Removed || item.Revoked || item.Product == "" || item.License.Archived {
 				continue
 			}
-			o := l.renewOutlook(r, item)
+			o, peak := l.renewOutlook(r, item), r.floatingPeak(item)
 			r.afterTurn(func() {
-				measures := itemMeasures(item, r.now)
+				measures := itemMeasures(item, peak, r.now)
 				list = append(list, measures...)
 				if canRunOut(item) {
 					list = append(list, runsOut(item, measures[0], o, r.now))
@@ -214,12 +215,22 @@ func (r *reader) copies() alerts.Measure {
 	return m
 }
 
+// floatingPeak is the most seats of a floating item that were in use within 24 hours; 0 for other items. With it, an
+// item that is full every day causes one alert, and a short peak between two evaluations is seen.
+func (r *reader) floatingPeak(i *catalog.Item) uint64 {
+	if !itemwords.IsFloating(&i.Item) {
+		return 0
+	}
+	hour := engine.Hour.At(r.now)
+	return highest(r.values(engine.Scope{Item: i.Ordinal}, engine.Concurrency, engine.Hour, hour-24, hour))
+}
+
 // itemMeasures are an item's use, and its time [ALRT-1], [ALRT-2], [ALRT-3], [ALRT-5], [SCAN-3].
-func itemMeasures(i *catalog.Item, now int64) []alerts.Measure {
+func itemMeasures(i *catalog.Item, floatingPeak uint64, now int64) []alerts.Measure {
 	suspended := i.License.Suspended != ""
 	m := alerts.Measure{
-		Subject: i.Name(), Title: i.Description, Of: i.Quota, Value: i.Usage.Held.Load(),
-		Paused: suspended || now < i.Start || now >= i.End(),
+		Subject: i.Name(), Title: titleOf(i), Of: i.Quota, Value: i.Usage.Held.Load(),
+		Note: statusOf(i, now).Gauge.Text(), Paused: suspended || now < i.Start || now >= i.End(),
 	}
 	switch i.ChargeWay {
 	case license.DeviceYearly, license.DeviceQuarterly, license.DeviceMonthly, license.Server:
@@ -232,9 +243,15 @@ func itemMeasures(i *catalog.Item, now int64) []alerts.Measure {
 	case license.ConcurrentDevice, license.ConcurrentInstance:
 		m.Rule, m.Of, m.Value = alerts.Overuse, i.OveruseSlots(), i.Usage.Overuse.Load()
 	}
-	expiry := alerts.Measure{Rule: alerts.Expiry, Subject: i.Name(), Title: i.Description, Expiry: i.Expiry, End: i.End(), Paused: suspended || now >= i.End()}
+	if itemwords.IsFloating(&i.Item) {
+		m.Rule, m.Of, m.Value = alerts.Floating, i.Quota, i.Usage.Held.Load()
+		if floatingPeak > m.Value {
+			m.Value, m.Note = floatingPeak, itemwords.UseInPeriod(&i.Item, floatingPeak)+" within the last 24 hours"
+		}
+	}
+	expiry := alerts.Measure{Rule: alerts.Expiry, Subject: i.Name(), Title: m.Title, Expiry: i.Expiry, End: i.End(), Paused: suspended || now >= i.End()}
 	if i.Ceiling > 0 {
-		disputed := alerts.Measure{Rule: alerts.Disputed, Subject: i.Name(), Title: i.Description, Value: i.Usage.Disputed.Load()}
+		disputed := alerts.Measure{Rule: alerts.Disputed, Subject: i.Name(), Title: m.Title, Value: i.Usage.Disputed.Load()}
 		return []alerts.Measure{m, disputed, expiry}
 	}
 	if m.Rule == "" { // domain: unlimited

@@ -208,12 +208,12 @@ func (l *alerting) reportMonth(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	report, err := (&reportAPI{l.shared}).make(ctx, cat, period, cat.Items)
+	report, err := l.makeReport(ctx, cat, period, cat.Items, false)
 	if err != nil {
 		return err
 	}
 	m := newAlertMessage(l.now(), nil, []string{channelMail})
-	m.Report = report.message(last)
+	m.Report = report.message()
 	return l.store.Edit(ctx, func(c *engine.Core) error {
 		settings, err := l.settings.In(c)
 		if err != nil || len(settings) == 0 || !settings[0].V.Monthly || settings[0].V.Reported >= period {
@@ -232,32 +232,37 @@ func (l *alerting) reportMonth(ctx context.Context) error {
 }
 
 // message is the report as a mail has it.
-func (r *Report) message(month time.Time) *alerts.Report {
-	m := &alerts.Report{Period: r.Period, Title: month.Format("January 2006")}
+func (r *Report) message() *alerts.Report {
+	m := &alerts.Report{Period: r.Period, Title: r.Title}
 	for _, i := range r.Items[:min(len(r.Items), alerts.AlertsMax)] {
-		text := fmt.Sprintf("%s: %s used", i.Item, web.Number(i.Used))
-		if i.ChargeWay != license.Domain.String() && i.Every != "year" {
-			text = fmt.Sprintf("%s: %s of %s used", i.Item, web.Number(i.Used), web.Number(i.Quota))
-		}
-		if i.Every == "year" && i.Known("mostInPeriod") {
-			text = fmt.Sprintf("%s: %s of %s used this year, %s in this month", i.Item, web.Number(i.MostInPeriod), web.Number(i.Quota), web.Number(i.Used))
-		}
-		if !i.Known("used") {
-			text = i.Item + ": the use is " + NotKnown
-		}
-		if i.Queue != nil {
-			text += fmt.Sprintf(", devices waited %s", web.Plural(i.Queue.Waits, "time", "times"))
-		}
-		if i.Before != nil {
-			text += fmt.Sprintf(", %s the month before", web.Number(*i.Before))
-		}
-		if !i.Known("before") {
-			text += ", the month before is " + NotKnown
-		}
-		m.Lines = append(m.Lines, alerts.ReportLine{Item: i.Item, Text: text, Advice: i.Advice})
+		m.Lines = append(m.Lines, alerts.ReportLine{Item: i.Item, Text: i.line(), Advice: i.Advice})
 	}
 	m.More = len(r.Items) - len(m.Lines)
 	return m
+}
+
+// line is an item's month in a line.
+func (r *ItemReport) line() string {
+	text := r.Title + ": " + r.UsedText
+	way, _ := license.ParseChargeWay(r.ChargeWay)
+	switch {
+	case !r.Known("used"):
+		text = r.Title + ": the use is " + NotKnown
+	case r.Every == "year" && r.Known("mostInPeriod"):
+		text += fmt.Sprintf(", %s of %s this year", web.Number(r.MostInPeriod), web.Number(r.Quota))
+	case way.Metered():
+		text += ", of a quota of " + r.Sold
+	}
+	if r.Queue != nil {
+		text += ", devices waited " + web.Plural(r.Queue.Waits, "time", "times")
+	}
+	if r.Before != nil {
+		text += ", " + web.Number(*r.Before) + " the month before"
+	}
+	if !r.Known("before") {
+		text += ", the month before is " + NotKnown
+	}
+	return text
 }
 
 // The audit goes to the webhook too, if the operator wants that: every entry, in order, at

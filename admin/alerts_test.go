@@ -101,9 +101,9 @@ func TestAlerts(t *testing.T) { // [ALRT-2] [ALRT-5] [ALRT-6]
 	b.Time = time.Date(2027, 12, 2, 12, 0, 0, 0, time.UTC) // in the last 30 days
 	c := b.check()
 	want := []MetThreshold{
-		{alerts.Uses, "1001/scan", 60, "60 of 100 are used (60 %)", ""},
-		{alerts.Expiry, "1001/scan", 30, "expires in less than 30 days; its last day is 2027-12-31 UTC", ""},
-		{alerts.Expiry, "1001/device-yearly", 30, "expires in less than 30 days; its last day is 2027-12-31 UTC", ""},
+		{alerts.Uses, "1001/scan", 60, "60 of 100 scans used (60 %)", ""},
+		{alerts.Expiry, "1001/scan", 30, "ends in less than 30 days; its last day is 31 Dec 2027", ""},
+		{alerts.Expiry, "1001/device-yearly", 30, "ends in less than 30 days; its last day is 31 Dec 2027", ""},
 	}
 	if !slices.Equal(c.Alerts, want) || c.Message != 1 {
 		t.Fatalf("at 60 of 100: %+v", c)
@@ -121,7 +121,7 @@ func TestAlerts(t *testing.T) { // [ALRT-2] [ALRT-5] [ALRT-6]
 		t.Errorf("met %+v at %v", shown.Met, shown.Evaluated)
 	}
 	b.report(project, b.lastReport, 60)
-	if c := b.check(); len(c.Alerts) != 1 || c.Alerts[0] != (MetThreshold{alerts.Uses, "1001/scan", 105, "120 of 100 are used (120 %)", ""}) || len(h.events) != 2 {
+	if c := b.check(); len(c.Alerts) != 1 || c.Alerts[0] != (MetThreshold{alerts.Uses, "1001/scan", 105, "120 of 100 scans used (120 %)", ""}) || len(h.events) != 2 {
 		t.Errorf("at 120 of 100: %+v", c)
 	}
 }

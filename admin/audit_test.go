@@ -59,7 +59,7 @@ func TestAudit(t *testing.T) { // [OPS-1]
 		want           string // "what target before after", "" for no entry
 	}{
 		{"POST", "/api/v1/license-files", text(b.licenseText("1001", "2001")), ok, ""},
-		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"name": "Readers"}`), ok, `project.edit ` + project + ` {"name":"DM_1001_Date20261123"} {"name":"Readers"}`},
+		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"name": "Readers"}`), ok, `project.edit ` + project + ` {"name":"DBR"} {"name":"Readers"}`},
 		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"name": "Readers"}`), ok, ""},
 		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"password": "of devices"}`), ok, `project.edit ` + project + ` {"passwordGeneration":1,"passwordSet":false} {"passwordGeneration":2,"passwordSet":true}`},
 		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"name": " "}`), 422, ""},

@@ -75,18 +75,17 @@ func (a *disputeAPI) settle(r *http.Request, in givenDecision) (Disputes, error)
 		return Disputes{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "accept", "say true to count what is disputed, or false to leave it out")
 	}
 	var view Disputes
-	name := r.PathValue("licenseId") + "/" + r.PathValue("itemId")
 	err := a.Do(r.Context(), func(c *engine.Core) error {
-		item, ok := c.Edit.Current().ItemByName(name)
-		if !ok {
-			return catalog.Refuse(catalog.ErrNotFound, "", "no item %q: an item is named LicenseId/ItemId, see the list of items", name)
+		item, err := itemOf(c.Edit.Current(), r)
+		if err != nil {
+			return err
 		}
 		before := disputesOf(c, item)
 		if _, err := c.SettleDisputed(item.Ordinal, *in.Accept); err != nil {
 			return err
 		}
 		view = disputesOf(c, item)
-		return a.record(c, r, "item.disputed", name, before, view)
+		return a.record(c, r, "item.disputed", item.Name(), before, view)
 	})
 	if err != nil {
 		return Disputes{}, err

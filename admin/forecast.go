@@ -7,8 +7,10 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/forecast"
+	"muster/internal/itemwords"
 	"muster/internal/quota"
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Forecast says when the quota or the overuse budget of an item is used up, or all of its seats are held, if things go
@@ -44,7 +46,7 @@ func (p *itemPast) forecast() *Forecast {
 	}
 	f := &Forecast{Text: fmt.Sprintf("there is no forecast yet: it needs %d days of use", days)}
 	if from := p.knownFrom(grain, p.today()-days, p.today()); from > p.today()-days {
-		f.Text += ", and the use before " + dayText(from) + " is " + NotKnown
+		f.Text += ", and the use before " + words.Date(dayText(from)) + " is " + NotKnown
 	}
 	return f
 }
@@ -56,11 +58,9 @@ func usedUp(i *catalog.Item, now int64) string {
 	case restIsSetAside(i):
 		return "the rest of the quota is set aside for devices"
 	case i.NextPeriod(now) != 0:
-		return "the quota is used up; it starts again on " + FirstDay(web.UnixTime(i.NextPeriod(now)))
+		return "the quota is used up; it starts again on " + itemwords.FirstDay(i.NextPeriod(now))
 	case i.ChargeWay.Metered():
 		return "the quota is used up"
-	case i.ChargeWay.BySlot() && i.OveruseSlots() == 0:
-		return fmt.Sprintf(atMost, web.Number(i.Quota))
 	case i.ChargeWay.BySlot():
 		return "the overuse budget is spent: " + fmt.Sprintf(atMost, web.Number(i.Quota))
 	case held < i.Limit():
@@ -69,28 +69,28 @@ func usedUp(i *catalog.Item, now int64) string {
 	return "all seats are held"
 }
 
-// words are those of a forecast.
-type words struct{ method, lasts, barely, ends string }
+// forecastWords are the words for what runs out.
+type forecastWords struct{ method, lasts, barely, ends string }
 
 // atMost is what a spent overuse budget means.
 const atMost = "no more than %s can be used at a time, and further devices are refused"
 
 var (
-	quotaWords = words{
+	quotaWords = forecastWords{
 		"this follows from what was used on each day before, by weekday, trend and season; in four of five cases, the day lies within the range",
 		"the quota lasts", "the quota just lasts until %s; it may be used up from %s on", "the quota is used up",
 	}
-	seatWords = words{
+	seatWords = forecastWords{
 		"this follows from the most seats that were held in each week before; in four of five cases, the day lies within the range",
 		"there are seats left", "there are just seats left until %s; all may be held from %s on", "all seats are held",
 	}
-	overuseWords = words{
+	overuseWords = forecastWords{
 		fmt.Sprintf("this follows from what was in use above the quota on each of the last %d days; that is a short time, so the range is wide", overuseDays),
 		"the overuse budget lasts", "the overuse budget just lasts until %s; it may be spent from %s on", "the overuse budget is spent",
 	}
 )
 
-func wordsOf(i *catalog.Item) *words {
+func wordsOf(i *catalog.Item) *forecastWords {
 	switch {
 	case i.ChargeWay.Metered():
 		return &quotaWords
@@ -105,9 +105,10 @@ func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
 	w := wordsOf(i)
 	f := &Forecast{Method: w.method}
 	day := func(days int) string { return web.UnixTime(now + int64(days)*86400).Format(time.DateOnly) }
+	date := func(days int) string { return words.Date(day(days)) }
 	until, event := i.Expiry, "the license ends"
 	if again := i.NextPeriod(now); again != 0 {
-		until, event = again, "it starts again on "+FirstDay(web.UnixTime(again))
+		until, event = again, "it starts again on "+itemwords.FirstDay(again)
 	}
 	switch end := int((until - now) / 86400); {
 	case fullAtPeaks(i, o):
@@ -120,10 +121,10 @@ func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
 		f.Text = "at this pace, " + w.lasts + " for three years at least"
 		return f
 	case o.Days >= end:
-		f.Text = "at this pace, " + fmt.Sprintf(w.barely, event, day(o.Early))
+		f.Text = "at this pace, " + fmt.Sprintf(w.barely, event, date(o.Early))
 	default:
 		f.BeforeExpiry = true
-		f.Text = fmt.Sprintf("at this pace, %s on %s (%s to %s), before %s", w.ends, day(o.Days), day(o.Early), day(o.Late), event)
+		f.Text = fmt.Sprintf("at this pace, %s on %s (%s to %s), before %s", w.ends, date(o.Days), date(o.Early), date(o.Late), event)
 	}
 	if w == &overuseWords {
 		f.Text += "; from then on, " + fmt.Sprintf(atMost, web.Number(i.Quota))
@@ -165,8 +166,10 @@ func (a *shared) lastForecast(i *catalog.Item, now int64) *Forecast {
 	return forecastView(i, o.Outlook, o.at)
 }
 
-// canRunOut says whether something of an item can run out.
-func canRunOut(i *catalog.Item) bool { return i.ChargeWay.Metered() || i.TakesSeats() }
+// canRunOut says whether something of an item can run out. Floating seats come back every day.
+func canRunOut(i *catalog.Item) bool {
+	return i.ChargeWay.Metered() || i.TakesSeats() && !itemwords.IsFloating(&i.Item)
+}
 
 // leftOf is what is left of an item without tolerance: uses that are not set aside, seats, or slots of the overuse
 // budget.

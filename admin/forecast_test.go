@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/admin/alerts"
+	"muster/internal/words"
 	"muster/license"
 	"muster/protocol"
 )
@@ -130,7 +131,8 @@ func TestSeatsRunOut(t *testing.T) { // [PLAN-1]
 	if f == nil || !f.BeforeExpiry || f.Early > f.Day || f.Late < f.Day {
 		t.Fatalf("forecast %+v", f)
 	}
-	want := "80 of 100 seats are held; at this pace, it runs out around " + f.Day + " (" + f.Early + " to " + f.Late + ")"
+	want := "80 of 100 devices in use; at this pace, it runs out around " + words.Date(f.Day) +
+		" (" + words.Date(f.Early) + " to " + words.Date(f.Late) + ")"
 	if !slices.ContainsFunc(check.Alerts, func(a MetThreshold) bool { return a.Rule == alerts.RunsOut && strings.HasPrefix(a.Now, want) }) {
 		t.Errorf("%+v, want %q", check.Alerts, want)
 	}

@@ -115,7 +115,7 @@ func TestLostDays(t *testing.T) { // [SOLD-5]
 	if row := report.Items[0]; row.Known("used") || row.Before != nil {
 		t.Errorf("got %+v, want the use not known", row)
 	}
-	if line := report.message(b.Time).Lines[0].Text; !strings.Contains(line, "the use is not known") {
+	if line := report.message().Lines[0].Text; !strings.Contains(line, "the use is not known") {
 		t.Errorf("the mail says %q", line)
 	}
 	if row := answerOf[Report](b, "report?period=term").Items[0]; row.Used != 7 || !row.Known("used") {
@@ -144,7 +144,7 @@ func TestNoAdviceFromGaps(t *testing.T) { // [SOLD-5]
 	b := newBed(t)
 	b.imported()
 	today := dayAt(b.Time)
-	for ago, want := range map[uint32]string{10: "the use before 2026-11-14 is not known", 40: "used up on 2027-03-03"} {
+	for ago, want := range map[uint32]string{10: "the use before 14 Nov 2026 is not known", 40: "used up on 3 Mar 2027"} {
 		uses := slices.Repeat([]uint64{1}, 100)
 		clear(uses[50 : 101-ago])
 		history := lostDays{gap: engine.Gap{First: today - 50, Last: today - ago}}

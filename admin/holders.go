@@ -50,6 +50,9 @@ type SeatHolder struct {
 	Label    string       `json:"label,omitempty"`
 	LastUse  time.Time    `json:"lastUse,omitzero"` // newest day that a report counted
 	LastSeen time.Time    `json:"lastSeen"`
+	// The device works without contact until then: it has borrowed the seat, or has a device license.
+	BorrowedUntil time.Time `json:"borrowedUntil,omitzero"`
+	LicensedUntil time.Time `json:"licensedUntil,omitzero"`
 
 	unusedSince int64
 }
@@ -106,9 +109,12 @@ func (a *itemAPI) holdersOf(r *http.Request, item *catalog.Item, days []int, mos
 }
 
 func (h *holders) add(e *engine.Holder, item *catalog.Item, days []int, now int64) {
-	s := SeatHolder{Device: e.UUID, LastUse: web.UnixTime(e.LastUse), LastSeen: web.UnixTime(e.LastSeen)}
+	s := SeatHolder{
+		Device: e.UUID, LastUse: web.UnixTime(e.LastUse), LastSeen: web.UnixTime(e.LastSeen),
+		BorrowedUntil: web.UnixTime(e.Borrowed), LicensedUntil: web.UnixTime(e.Licensed),
+	}
 	switch {
-	case e.Lent: // it works without contact
+	case e.Borrowed != 0 || e.Licensed != 0: // it works without contact
 		s.unusedSince = now
 	case h.byUse:
 		s.unusedSince = max(e.LastUse, e.FirstSeen, item.Start) // no seat of it is older

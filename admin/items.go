@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"muster/admin/access"
@@ -22,8 +21,9 @@ type itemAPI struct{ *shared }
 func (a *itemAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/items", Needs: access.ScopeRead, Handler: rest.Gives(a.listItems),
-			Query:   []string{"project", "addable", "archived", "after", "limit"},
-			Summary: "List the license items: all, those of a project, or those that could be added to one"},
+			Query: []string{"project", "addable", "item", "archived", "after", "limit"},
+			Summary: "List the license items: all, those of a project, those that could be added to one, " +
+				"or one by its name"},
 		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}", Needs: access.ScopeRead,
 			Handler: rest.Gives(a.showItem), Summary: "Show a license item"},
 		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}/seats", Needs: access.ScopeRead,
@@ -48,6 +48,7 @@ type Item struct {
 	Description         string            `json:"description"`
 	State               string            `json:"state"`               // active, not yet effective, in grace, expired, revoked, suspended
 	Suspended           string            `json:"suspended,omitempty"` // why
+	Trial               bool              `json:"trial,omitempty"`     // its license is one
 	Removed             bool              `json:"removed,omitempty"`   // the newest revision no longer has it; the terms are those it had
 	Product             string            `json:"product"`
 	Versions            []uint16          `json:"versions"`
@@ -122,10 +123,7 @@ func (a *itemAPI) listItems(r *http.Request) (ItemList, error) {
 	if err != nil {
 		return ItemList{}, err
 	}
-	items, err := selectedItems(cat, r.URL.Query())
-	if err == nil && r.URL.Query().Get("project") == "" { // a project has all that it has
-		items, err = listed(r, items, func(i *catalog.Item) bool { return i.License.Archived })
-	}
+	items, err := itemsAskedFor(cat, r)
 	if err != nil {
 		return ItemList{}, err
 	}
@@ -145,6 +143,19 @@ func (a *itemAPI) listItems(r *http.Request) (ItemList, error) {
 		answer.Items = append(answer.Items, view)
 	}
 	return answer, nil
+}
+
+// itemsAskedFor are the items of a list by ordinal, nil for the others.
+func itemsAskedFor(cat *catalog.Catalog, r *http.Request) ([]*catalog.Item, error) {
+	q := r.URL.Query()
+	if q.Has("item") {
+		return namedItems(cat, r)
+	}
+	items, err := selectedItems(cat, q)
+	if err != nil || q.Get("project") != "" { // a project has all that it has
+		return items, err
+	}
+	return listed(r, items, func(i *catalog.Item) bool { return i.License.Archived })
 }
 
 // selectedItems are the items by ordinal that a query asks for, nil for the others:
@@ -201,19 +212,20 @@ func (a *itemAPI) showItem(r *http.Request) (Item, error) {
 
 // itemOf is the item that a path names.
 func itemOf(cat *catalog.Catalog, r *http.Request) (*catalog.Item, error) {
-	name := r.PathValue("licenseId") + "/" + r.PathValue("itemId")
-	if item, ok := cat.ItemByName(name); ok {
-		return item, nil
+	item, err := cat.FindItem(r.PathValue("licenseId") + "/" + r.PathValue("itemId"))
+	if err != nil {
+		return nil, web.Refuse(http.StatusNotFound, "not-found", "%s", err.Error())
 	}
-	return nil, web.Refuse(http.StatusNotFound, "not-found", "no item %q: an item is named LicenseId/ItemId, see the list of items", name)
+	return item, nil
 }
 
-// itemNamed is the item that a field of a request names.
+// itemNamed is the item that a field of a request names, by its id or its name.
 func itemNamed(cat *catalog.Catalog, name, field string) (*catalog.Item, error) {
-	if item, ok := cat.ItemByName(strings.TrimSpace(name)); ok {
-		return item, nil
+	item, err := cat.FindItem(name)
+	if err != nil {
+		return nil, web.RefuseField(http.StatusUnprocessableEntity, "unknown-item", field, "%s", err.Error())
 	}
-	return nil, web.RefuseField(http.StatusUnprocessableEntity, "unknown-item", field, "no item %q: an item is named LicenseId/ItemId, see the list of items", name)
+	return item, nil
 }
 
 // namedItems are the items by ordinal that the parameters "item" name, nil for the others. Without one they are all.
@@ -239,7 +251,7 @@ func namedItems(cat *catalog.Catalog, r *http.Request) ([]*catalog.Item, error) 
 func itemView(cat *catalog.Catalog, i *catalog.Item, now int64) Item {
 	view := Item{
 		Name: i.Name(), LicenseID: i.License.File.LicenseID, ItemID: i.ID, OrganizationID: i.License.File.OrganizationID,
-		State: i.State(now), Suspended: i.License.Suspended, Removed: i.Removed,
+		State: i.State(now), Suspended: i.License.Suspended, Removed: i.Removed, Trial: isTrial(i),
 		Versions: []uint16{}, Modules: []string{}, Networks: []string{}, Domains: []string{}, ExtraSuffixes: []string{},
 		Projects: []string{}, Usage: usageView(i),
 	}

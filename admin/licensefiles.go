@@ -42,6 +42,7 @@ func (a *licenseFileAPI) routes() []route {
 type LicenseFile struct {
 	LicenseID      string    `json:"licenseId"`
 	Alias          string    `json:"alias"`
+	Title          string    `json:"title"` // its name for people, and that of a new project for it
 	OrganizationID string    `json:"organizationId"`
 	Revision       uint32    `json:"revision"`
 	Trial          string    `json:"trial"` // none, first, extended [FILE-4]
@@ -70,7 +71,8 @@ type LicenseFileList struct {
 func licenseFileView(l *catalog.License) LicenseFile {
 	f := l.File
 	view := LicenseFile{
-		LicenseID: f.LicenseID, Alias: f.Alias, OrganizationID: f.OrganizationID, Revision: f.Revision,
+		LicenseID: f.LicenseID, Alias: f.Alias, Title: catalog.LicenseTitle(f),
+		OrganizationID: f.OrganizationID, Revision: f.Revision,
 		Trial: f.Trial.String(), Vendor: f.Vendor, KeyID: f.KeyID,
 		Issued: web.UnixTime(f.Issued), Activated: web.UnixTime(f.Activated), Imported: web.UnixTime(l.Imported),
 		ServerUUIDs: []string{}, Bindings: []string{}, Items: []string{}, Suspended: l.Suspended, Archived: l.Archived,

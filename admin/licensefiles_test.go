@@ -23,7 +23,7 @@ func TestImport(t *testing.T) { // [IMP-1] [FILE-3]
 	first := b.licenseText("1001", "2001")
 	var r ImportResult
 	b.call(localToken, "POST", files, text(first), created, &r)
-	if r.Outcome != "imported" || r.ProjectName != "DM_1001_Date20261123" || len(r.Items) != 2 || len(r.Added) != 2 { // [FILE-2]
+	if r.Outcome != "imported" || r.ProjectName != "DBR" || len(r.Items) != 2 || len(r.Added) != 2 { // [FILE-2]
 		t.Errorf("import %+v", r)
 	}
 	if got := r.Items[0].Projects; len(got) != 1 || got[0] != r.Project {
@@ -250,7 +250,7 @@ func TestLicenseFileViews(t *testing.T) {
 	var f LicenseFile
 	b.call(localToken, "GET", files+"/1001", noBody, ok, &f)
 	want := LicenseFile{
-		LicenseID: "1001", Alias: "DM_1001_Date20261123", OrganizationID: "2001", Revision: 1, Trial: "none", Vendor: "Acme Inc",
+		LicenseID: "1001", Alias: "DM_1001_Date20261123", Title: "DBR", OrganizationID: "2001", Revision: 1, Trial: "none", Vendor: "Acme Inc",
 		KeyID: b.Vendor.ID, Issued: admintest.Noon, Activated: admintest.Noon, Imported: admintest.Noon, ServerUUIDs: []string{b.Identity.UUID().String()},
 		Bindings: []string{"key"}, Items: []string{"1001/scan", "1001/device-yearly"},
 	}

@@ -1,19 +1,12 @@
 package admin
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
 	"muster/engine/catalog"
 	"muster/internal/web"
 )
-
-// Title is what people call the item: its description, or its name.
-func (i *Item) Title() string { return cmp.Or(i.Description, i.Name) }
-
-// InForce says whether the item serves devices.
-func (i *Item) InForce() bool { return i.State == "active" || i.State == "in grace" }
 
 // lossOf says what the devices of an item lose by its next revision; "" if nothing. before and after are their views.
 func lossOf(old, next *catalog.Item, before, after *Item) string {

@@ -29,7 +29,7 @@ func TestMonthlyReport(t *testing.T) {
 		t.Errorf("it goes out before it is wanted: %s", mails)
 	}
 	b.call(localToken, "PUT", "/api/v1/alerts/monthly", jsonBody(`{"mail": true}`), ok, nil)
-	if mails := run(); len(mails) != 1 || !strings.Contains(mails[0], "Subject: muster: report for November 2026") || !strings.Contains(mails[0], "1001/scan: 40 of 100 used") {
+	if mails := run(); len(mails) != 1 || !strings.Contains(mails[0], "Subject: muster: report for November 2026") || !strings.Contains(mails[0], "DBR (1001/scan): 40 scans used, of a quota of 100 scans") {
 		t.Errorf("%d mails: %s", len(mails), mails)
 	}
 	b.restarted()

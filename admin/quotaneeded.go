@@ -115,18 +115,17 @@ func (d *demand) needed() []uint64 {
 
 // quotaNeeded is nil if no seat was needed.
 func (d *demand) quotaNeeded() *QuotaNeeded {
-	refused := "each from its first refusal until it was served or had not asked for " +
-		lasting(int(patience(d.item)/60))
+	refused := "until it gets a seat, or for " + lasting(int(patience(d.item)/60)) + " after it last asked"
 	if d.grain == engine.Slot {
-		refused = "each in the three minutes in which it asked, until it was served"
+		refused = "for the three minutes in which it asked"
 	}
 	each := int(d.grain.Seconds() / 60)
 	steps := forecast.QuotaNeeded(d.needed(), 60/each, 8*60/each, 24*60/each, 7*24*60/each)
 	if steps == nil {
 		return nil
 	}
-	e := &QuotaNeeded{Method: fmt.Sprintf("this is what was in use at the same time in the last %d days, "+
-		"and devices that were refused for lack of quota, %s", quotaNeededDays, refused)}
+	e := &QuotaNeeded{Method: fmt.Sprintf("this counts the seats in use at a time in the last %d days, "+
+		"plus the devices that got none. A refused device counts %s", quotaNeededDays, refused)}
 	var parts []string
 	for n, s := range steps {
 		e.Steps = append(e.Steps, QuotaStep{s.Quota, s.Over * each})

@@ -26,10 +26,10 @@ func TestMonthlyQuota(t *testing.T) { // [PER-1]
 		return fmt.Sprint(state.Met)
 	}
 	b.scans(project, 104)
-	if f := item().Forecast; f.Text != "the quota is used up; it starts again on 2026-12-01 UTC" {
+	if f := item().Forecast; f.Text != "the quota is used up; it starts again on 1 Dec 2026" {
 		t.Errorf("the forecast is %+v", f)
 	}
-	if got := met(); !strings.Contains(got, "the quota starts again on 2026-12-01") {
+	if got := met(); !strings.Contains(got, "the quota starts again on 1 Dec 2026") {
 		t.Errorf("alerts: %s", got)
 	}
 
@@ -58,7 +58,7 @@ func TestMonthlyQuota(t *testing.T) { // [PER-1]
 		b.Time = b.Time.Add(24 * time.Hour)
 		b.scans(project, 2)
 	}
-	if f := item().Forecast; f.BeforeExpiry || !strings.Contains(f.Text, "until it starts again on 2027-02-01") {
+	if f := item().Forecast; f.BeforeExpiry || !strings.Contains(f.Text, "until it starts again on 1 Feb 2027") {
 		t.Errorf("the forecast in January is %+v", f)
 	}
 }

@@ -17,12 +17,15 @@ import (
 )
 
 // reportAPI is what was used in a period, and what follows from it [PLAN-4].
-type reportAPI struct{ *shared }
+type reportAPI struct {
+	*shared
+	company *companyAPI
+}
 
 func (a *reportAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/report", Needs: access.ScopeRead, Handler: rest.Plain(a.showReport, Report{}),
-			Query: []string{"period", "item", "after", "limit", "format"},
+			Query: []string{"period", "item", "byProject", "after", "limit", "format"},
 			Summary: "Report what was used in a month, a quarter, a year or the terms of the licenses, and what " +
 				"follows from it; item may be given several times"},
 	}
@@ -30,28 +33,37 @@ func (a *reportAPI) routes() []route {
 
 // Report is what was used of each item in a period.
 type Report struct {
-	Period string       `json:"period"`        // 2026-11, 2026-Q4, 2026 or term
-	From   time.Time    `json:"from,omitzero"` // first day; missing: each item since its start
-	To     time.Time    `json:"to"`            // last day
-	Made   time.Time    `json:"made"`
-	Items  []ItemReport `json:"items"`
-	Method string       `json:"method"`         // how the numbers were made [PLAN-6]
-	Next   uint32       `json:"next,omitempty"` // give it as "after" for more
+	Period  string       `json:"period"` // 2026-11, 2026-Q4, 2026 or term
+	Title   string       `json:"title"`  // the period for people, such as "November 2026"
+	Company string       `json:"company,omitempty"`
+	From    time.Time    `json:"from,omitzero"` // first day; missing: each item since its start
+	To      time.Time    `json:"to"`            // last day
+	Made    time.Time    `json:"made"`
+	Items   []ItemReport `json:"items"`
+	// Renewals are those that are due today, whatever the period. The first page has them for all pages.
+	Renewals []Renewal `json:"renewals,omitempty"`
+	Method   string    `json:"method"`         // how the numbers were made [PLAN-6]
+	Next     uint32    `json:"next,omitempty"` // give it as "after" for more
 }
 
 // ItemReport is what was used of an item.
 type ItemReport struct {
-	Item        string  `json:"item"` // LicenseId/ItemId
-	Description string  `json:"description,omitempty"`
-	Product     string  `json:"product"`
-	ChargeWay   string  `json:"chargeWay"`
-	Quota       uint64  `json:"quota"`
-	Used        uint64  `json:"used"`             // charged scans or pages, or the most in use at a time
-	Before      *uint64 `json:"before,omitempty"` // the same of the period before
-	Refused     int     `json:"refused"`          // devices that found no room, as far as it is known
-	LastDay     string  `json:"lastDay"`
-	Outlook     string  `json:"outlook,omitempty"` // when it runs out, as it looks today
-	Advice      string  `json:"advice"`            // what to do next
+	Item        string `json:"item"`  // LicenseId/ItemId
+	Title       string `json:"title"` // its name for people
+	Sold        string `json:"sold"`  // its quota in words
+	Description string `json:"description,omitempty"`
+	Product     string `json:"product"`
+	ChargeWay   string `json:"chargeWay"`
+	Quota       uint64 `json:"quota"`
+	// UsedText is Used in words, such as "up to 3 of 3 in use".
+	UsedText string    `json:"usedText"`
+	Used     uint64    `json:"used"`             // charged scans or pages, or the most in use at a time
+	Before   *uint64   `json:"before,omitempty"` // the same of the period before
+	Refused  int       `json:"refused"`          // devices that found no room, as far as it is known
+	LastDay  string    `json:"lastDay"`
+	Expiry   time.Time `json:"expiry"`
+	Outlook  string    `json:"outlook,omitempty"` // when it runs out, as it looks today
+	Advice   string    `json:"advice"`            // what to do next
 	// RefusedSince is the first day of which Refused is known; missing: it is known of the whole period.
 	RefusedSince string `json:"refusedSince,omitempty"`
 	// Rejected are the scans or pages of the period that an operator has rejected. RejectedUndated were rejected with an older
@@ -73,6 +85,8 @@ type ItemReport struct {
 	// NotKnown names the fields whose history is lost in part: used, before, earlier, mostInPeriod, queue, rejected,
 	// notReported or suggested. They are missing, or not reliable [SOLD-5].
 	NotKnown []string `json:"notKnown,omitempty"`
+
+	Projects []ProjectUse `json:"projects,omitempty"` // with byProject, those that used it, the busiest first
 
 	short       int  // those of Refused for which the quota was too small
 	runsOut     bool // before the license ends
@@ -112,9 +126,6 @@ func (r *ItemReport) RefusedText() string {
 	return "at least " + web.Number(r.Refused)
 }
 
-// renewSoon is how long before the end of a license it is time to renew it.
-const renewSoon = 60 * 24 * time.Hour
-
 func (a *reportAPI) showReport(w http.ResponseWriter, r *http.Request) error {
 	cat, err := a.catalog()
 	if err != nil {
@@ -124,21 +135,33 @@ func (a *reportAPI) showReport(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	items, next, err := listPage(r, items)
+	page, next, err := listPage(r, items)
 	if err != nil {
 		return err
 	}
-	report, err := a.make(r.Context(), cat, r.URL.Query().Get("period"), items)
+	q := r.URL.Query()
+	byProject, err := boolOf(q.Get("byProject"), "byProject")
 	if err != nil {
 		return err
 	}
-	report.Next = next
+	report, err := a.makeReport(r.Context(), cat, q.Get("period"), page, byProject)
+	if err != nil {
+		return err
+	}
+	company, err := a.company.company(r.Context())
+	if err != nil {
+		return err
+	}
+	report.Company, report.Next = company.Name, next
+	if q.Get("after") == "" {
+		report.Renewals = renewalsOf(items, report.Made)
+	}
 	return web.WriteTable(w, r, report, "muster-report-"+report.Period, true, report.rows)
 }
 
-// make is the report of a period, for some items.
-func (a *reportAPI) make(
-	ctx context.Context, cat *catalog.Catalog, period string, items []*catalog.Item,
+// makeReport is the report of a period, for some items.
+func (a *shared) makeReport(
+	ctx context.Context, cat *catalog.Catalog, period string, items []*catalog.Item, byProject bool,
 ) (*Report, error) {
 	now := web.UnixTime(a.now())
 	from, to, months, err := reportPeriod(period, now)
@@ -146,10 +169,11 @@ func (a *reportAPI) make(
 		return nil, err
 	}
 	report := &Report{
-		Period: period, From: from, To: to.AddDate(0, 0, -1), Made: now, Items: make([]ItemReport, 0, len(items)),
-		Method: fmt.Sprintf("Days are those of UTC, as for quotas. Scans and pages are added up, with those "+
-			"that were not reported and without rejected ones; of other items it is the most "+
-			"that was in use at the same time. Which devices were refused is known for up to %d days. %s",
+		Period: period, Title: periodTitle(from, months), From: from, To: to.AddDate(0, 0, -1), Made: now,
+		Items: make([]ItemReport, 0, len(items)),
+		Method: fmt.Sprintf("Days are those of UTC. For seats, the report shows the most in use at a time. "+
+			"For scans and pages, it shows the sum that counts against the quota. "+
+			"Refusals are kept for %d days. %s",
 			historyDays, suggestedMethod),
 	}
 	if period == "" {
@@ -157,7 +181,7 @@ func (a *reportAPI) make(
 	}
 	projects := projectsAround(cat, items)
 	return report, a.read(ctx, cat, func(r *reader) {
-		rows := reportRows{report: report, from: from, to: to, months: months}
+		rows := reportRows{report: report, from: from, to: to, months: months, byProject: byProject}
 		rows.refused = r.shortages(projects, dayAt(from))
 		for item := range catalog.All(items) {
 			if item.Product != "" && item.Start < to.Unix() {
@@ -184,6 +208,19 @@ func (r *Report) rows(row func(...string)) {
 			number("mostInPeriod", i.MostInPeriod), number("queue", queue.Waits), number("queue", queue.Seconds),
 			number("rejected", i.Rejected), i.Shown("suggested", suggested))
 	}
+}
+
+// periodTitle is a period as people say it.
+func periodTitle(from time.Time, months int) string {
+	switch months {
+	case 1:
+		return from.Format("January 2006")
+	case 3:
+		return fmt.Sprintf("Q%d %d", (from.Month()+2)/3, from.Year())
+	case 12:
+		return from.Format("2006")
+	}
+	return "since each license began"
 }
 
 // reportPeriod is what a period covers, the end excluded, and how many months it has. "" is
@@ -213,55 +250,4 @@ func reportPeriod(text string, now time.Time) (from, to time.Time, months int, e
 		to = tomorrow
 	}
 	return from, to, months, nil
-}
-
-// advice is what an operator can do next about an item.
-func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
-	left := web.UnixTime(i.Expiry).Sub(now)
-	metered := i.ChargeWay.Metered()
-	unused := leftOf(i)
-	switch {
-	case i.Revoked:
-		return "the vendor has revoked it: ask why, or archive its license"
-	case left <= 0:
-		return "it has expired: renew it, or archive its license"
-	case restIsSetAside(i):
-		return "the rest is set aside for devices: wait for their reports, or ask the vendor for a larger quota"
-	case metered && unused == 0 && i.NextPeriod(now.Unix()) != 0:
-		return "it is used up for this " + r.Every + ": wait until it starts again, or ask the vendor for a larger quota"
-	case metered && unused == 0:
-		return "it is used up: ask the vendor for a larger quota"
-	case r.short > 0:
-		return fmt.Sprintf("%s found no room: free seats that are not used, or ask for a larger quota",
-			r.devices(r.short))
-	case metered && r.Every == "" && r.Outlook == "" && float64(r.Suggested)*left.Hours()/(365*24) > float64(unused):
-		return "at the pace of the first weeks, the quota will not last until " + r.LastDay + ": plan to order more"
-	case r.runsOut && left < renewSoon:
-		return "order more before it is used up, and renew it before " + r.LastDay
-	case r.runsOut:
-		return "order more before it is used up"
-	case r.Refused > 0:
-		return "a project's cap or reserve refused " + r.devices(r.Refused) + ": check the shares"
-	case r.Known("used") && i.ChargeWay.BySlot() && i.OveruseSlots() > 0 && r.Used > i.Quota:
-		return fmt.Sprintf("up to %s were in use at a time: the item's budget of overuse pays for what is above the quota; see how much is left", web.Number(r.Used))
-	case i.TakesSeats() && r.Suggested > i.Quota:
-		return fmt.Sprintf("%s were needed in the last %d days: free seats that are not used, or ask for a larger quota", web.Number(r.Suggested), quotaNeededDays)
-	case left < renewSoon:
-		return "renew it before " + r.LastDay
-	case r.RefusedSince != "" && r.Known("used"):
-		return fmt.Sprintf("devices found no room before %s, but it is no longer known whether on this item: ask its users before you order", r.RefusedSince)
-	case !r.Known("used") || !r.Known("suggested"):
-		return "a part of its history is not known: ask its users before you order"
-	case i.TakesSeats() && !i.Perpetual() && r.Used > 0 && max(r.Used, r.Suggested)*10 < i.Quota*7:
-		return fmt.Sprintf("at most %s of %s were needed: a smaller quota may do at the next renewal", web.Number(max(r.Used, r.Suggested)), web.Number(i.Quota))
-	}
-	return "nothing to do"
-}
-
-// devices is a number of refused devices in words.
-func (r *ItemReport) devices(n int) string {
-	if r.RefusedSince != "" {
-		return "at least " + web.Plural(n, "device", "devices")
-	}
-	return web.Plural(n, "device", "devices")
 }

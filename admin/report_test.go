@@ -77,7 +77,7 @@ func TestReportOfFullItem(t *testing.T) {
 		f.Items[1].Quota, f.Items[1].Expiry = 1, time.Date(2027, 2, 2, 0, 0, 0, 0, time.UTC).Unix()
 	})), http.StatusCreated, &imported)
 	b.seated(imported.Project, 1)
-	for _, want := range []string{"nothing to do", "renew it before 2027-02-01 UTC"} {
+	for _, want := range []string{"nothing to do", "renew it by 1 Feb 2027"} {
 		var r Report
 		b.call(localToken, "GET", "/api/v1/report?period=term", noBody, ok, &r)
 		if i := r.Items[1]; i.Advice != want || i.Outlook != "all seats are held" {

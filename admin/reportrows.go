@@ -5,16 +5,18 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/itemwords"
 	"muster/internal/quota"
 	"muster/internal/web"
 )
 
 // reportRows makes the rows of a report.
 type reportRows struct {
-	report   *Report
-	from, to time.Time // the end is excluded
-	months   int       // 0: the whole term of each item
-	refused  *shortages
+	report    *Report
+	from, to  time.Time // the end is excluded
+	months    int       // 0: the whole term of each item
+	refused   *shortages
+	byProject bool
 }
 
 // begin is the first day of the period for an item, or of the one that lies so many periods back.
@@ -37,16 +39,25 @@ func (m *reportRows) read(r *reader, i *catalog.Item) {
 	if i.TakesSeats() && (m.refused.short.any(i, lately) || m.refused.knownFrom(i, lately, tomorrow) != 0) {
 		seats = r.demand(i, m.refused)
 	}
-	r.afterTurn(func() { m.add(past, queue, seats) })
+	var projects []ProjectUse
+	if m.byProject {
+		projects = r.useByProject(i, m.begin(i, 0), dayAt(m.to))
+	}
+	r.afterTurn(func() { m.add(past, queue, seats, projects) })
 }
 
-func (m *reportRows) add(p *itemPast, queue *Waits, seats *demand) {
+func (m *reportRows) add(p *itemPast, queue *Waits, seats *demand, projects []ProjectUse) {
 	i := p.item
 	row := ItemReport{
 		Item: i.Name(), Description: i.Description, Product: i.Product, ChargeWay: i.ChargeWay.String(), Quota: i.Quota,
-		LastDay: LastDay(web.UnixTime(i.Expiry)), Every: i.Every.String(),
+		LastDay: LastDay(web.UnixTime(i.Expiry)), Expiry: web.UnixTime(i.Expiry), Every: i.Every.String(),
+		Title: titleOf(i), Sold: itemwords.Quantity(&i.Item),
 	}
 	m.addUse(&row, p)
+	row.UsedText = row.Shown("used", itemwords.UseInPeriod(&i.Item, row.Used))
+	if m.byProject && p.known(m.begin(i, 0), dayAt(m.to)) {
+		row.setProjects(i, projects)
+	}
 	row.Before, row.Earlier = m.usedBefore(&row, p, "before", 1), m.usedBefore(&row, p, "earlier", 2)
 	m.addMostInPeriod(&row, p)
 	m.addRefused(&row, p)

@@ -22,8 +22,10 @@ func (a *statisticAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/statistics", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.showStatistics, Statistics{}),
-			Query:   []string{"measure", "grain", "project", "item", "from", "to", "days", "zone", "accumulated", "format"},
-			Summary: "Show a measure over time; format=spreadsheet-raw is a spreadsheet with the cells of csv"},
+			Query: []string{"measure", "grain", "project", "item", "from", "to", "days", "zone", "accumulated",
+				"metered", "format"},
+			Summary: "Show a measure over time; metered=true leaves out uses on items that count seats; " +
+				"format=spreadsheet-raw is a spreadsheet with the cells of csv"},
 		{Method: "GET", Path: "/api/v1/totals", Needs: access.ScopeRead, Handler: rest.Gives(a.showTotals),
 			Query: []string{"project", "item"}, Summary: "Show the sums of all history"},
 		{Method: "GET", Path: "/api/v1/projects/{id}/records/{kind}", Needs: access.ScopeRead,
@@ -92,6 +94,7 @@ type span struct {
 	grain       engine.Grain // of the counters that are read
 	scope       engine.Scope
 	items       func(ordinal uint32) bool // narrows the scope; may be nil
+	metered     bool                      // only uses on items that are charged by use
 	first, last uint32                    // intervals that are read
 	zone        *time.Location
 	times       []int64 // begin of each interval that is answered, unix seconds
@@ -172,8 +175,10 @@ func (r *reader) uses(s span) (lines []engine.Series, unmetered uint64) {
 		item := r.cat.ItemAt(ordinal)
 		return item != nil && !item.ChargeWay.Metered()
 	}
-	s.items = isUnmetered
-	lines = r.series(s)
+	if !s.metered {
+		s.items = isUnmetered
+		lines = r.series(s)
+	}
 	for _, line := range lines {
 		unmetered += sum(line.Values)
 	}
@@ -211,6 +216,9 @@ func (a *statisticAPI) spanOf(cat *catalog.Catalog, r *http.Request) (s span, er
 		return s, web.BadParameter("grain", q.Get("grain"), "day, hour or slot")
 	}
 	if s.scope, err = scopeOf(cat, r); err != nil {
+		return s, err
+	}
+	if s.metered, err = boolOf(q.Get("metered"), "metered"); err != nil {
 		return s, err
 	}
 	if s.zone, err = locationOf(q.Get("zone")); err != nil {

@@ -7,9 +7,8 @@ import (
 	"muster/license"
 )
 
-const suggestedMethod = "The suggested quota covers the seats that were needed in the last 30 days, or the scans and " +
-	"pages of a year: as many as in the last year, or more if the last 90 days were busier. " +
-	"Seats that will run out get room for the growth of a year"
+const suggestedMethod = "Suggested seats are those needed in the last 30 days, plus a year's growth if they will " +
+	"run out. Suggested scans and pages are those of the last year, or more if the last 90 days were busier"
 
 // The present pace of scans and pages is that of the last paceDays, or of at least paceDaysMin since the first use.
 const paceDays, paceDaysMin = 90, 14

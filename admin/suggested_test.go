@@ -69,7 +69,7 @@ func TestAdviceOfTheFirstWeeks(t *testing.T) {
 		b.Time = b.Time.AddDate(0, 0, 1)
 	}
 	var r Report
-	if b.call(localToken, "GET", "/api/v1/report", noBody, ok, &r); !strings.Contains(r.Items[0].Advice, "will not last") {
+	if b.call(localToken, "GET", "/api/v1/report", noBody, ok, &r); !strings.Contains(r.Items[0].Advice, "will be used up before") {
 		t.Errorf("%+v", r.Items[0])
 	}
 }

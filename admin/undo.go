@@ -189,6 +189,11 @@ func opposite(e *chain.Entry) *change {
 		if decode(e.Before, &before) {
 			return &change{http.MethodPut, "server/addresses", NewAddresses{append([]string{}, before.Addresses...)}}
 		}
+	case "server.company":
+		var before Company
+		if decode(e.Before, &before) {
+			return &change{http.MethodPut, "server/company", before}
+		}
 	case "server.zone":
 		before := Zone{}
 		if decode(e.Before, &before) {

@@ -52,7 +52,7 @@ func TestOneNumber(t *testing.T) { // [SOLD-3]
 		var state Alerts
 		b.check()
 		b.call(localToken, "GET", "/api/v1/alerts", noBody, ok, &state)
-		if want := "10 of 100 are used (10 %; at least 60 % with"; !strings.Contains(fmt.Sprint(state.Met), want) {
+		if want := "(10 %; at least 60 % with"; !strings.Contains(fmt.Sprint(state.Met), want) {
 			t.Errorf("the alerts are %v, want %q", state.Met, want)
 		}
 

@@ -353,7 +353,8 @@ type Holder struct {
 	FirstSeen int64 // unix seconds, the day's first
 	LastSeen  int64 // unix seconds, by any of its applications
 	LastUse   int64 // unix seconds, begin of the newest day that a report counted for the item, 0: none
-	Lent      bool  // the seat is borrowed or has a device license, so silence says nothing
+	// The ends of a loan and of a device license, in unix seconds; 0: none. With one, silence says nothing.
+	Borrowed, Licensed int64
 }
 
 // Holders visits the devices that hold a seat on an item, from a row of the device table
@@ -371,7 +372,8 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 		if held == nil {
 			continue
 		}
-		h := Holder{UUID: d.uuid, Lent: c.loanAt(at) != loan{}}
+		l := c.loanAt(at)
+		h := Holder{UUID: d.uuid, Borrowed: int64(l.borrowed), Licensed: int64(l.licensed)}
 		c.streams(seats.cl, func(_ uint32, d *deviceRow) bool {
 			if first := int64(d.firstSeen) * 86400; h.FirstSeen == 0 || first < h.FirstSeen {
 				h.FirstSeen = first

@@ -11,9 +11,9 @@ import (
 	"time"
 	"unicode"
 
+	"muster/internal/itemwords"
 	"muster/internal/outbound"
 	"muster/internal/words"
-	"muster/license"
 )
 
 // Message is a group of alerts that are sent together.
@@ -52,17 +52,25 @@ var mailText string
 var mailTemplate = template.Must(template.New("mail").Parse(mailText))
 
 // line is an alert in a message.
-type line struct{ Text, Advice, Link string }
+type line struct {
+	Text, Advice, Link string
+	Tone               string // "" in a report
+}
+
+// Color is the color of the line's mark in a mail.
+func (l line) Color() string {
+	return cmp.Or(map[string]string{itemwords.Near: "#d97706", itemwords.Bad: "#d63939"}[l.Tone], "#c8d0d8")
+}
 
 func (m *Message) lines() (list []line) {
 	if m.Report != nil {
 		for _, l := range m.Report.Lines {
-			list = append(list, line{oneLine(l.Text), oneLine(l.Advice), m.itemLink(l.Item)})
+			list = append(list, line{Text: oneLine(l.Text), Advice: oneLine(l.Advice), Link: m.itemLink(l.Item)})
 		}
 	}
 	for i := range m.Alerts {
 		a := &m.Alerts[i]
-		list = append(list, line{a.Text(), a.advice(), m.link(a)})
+		list = append(list, line{a.Text(), a.advice(), m.link(a), ToneOf(a.Rule, a.Threshold)})
 	}
 	return list
 }
@@ -99,7 +107,7 @@ func (m *Message) Letter() *outbound.Letter {
 	return r
 }
 
-func (m *Message) when() string { return m.Time.UTC().Format("2006-01-02 15:04 UTC") }
+func (m *Message) when() string { return words.Minute(m.Time.UTC()) + " UTC" }
 
 // Subject is the message in a line.
 func (m *Message) Subject() string {
@@ -152,36 +160,44 @@ func oneLine(text string) string {
 }
 
 // Text says what is met, in a sentence without its full stop.
-func (a *Alert) Text() string {
-	name := a.Subject
-	if a.Title != "" && a.Title != a.Subject {
-		name += " (" + a.Title + ")"
+func (a *Alert) Text() string { return oneLine(cmp.Or(a.Title, a.Subject) + ": " + a.Now()) }
+
+// ToneOf is the color of a threshold that is met: red if devices are refused or soon will be, else amber.
+func ToneOf(r Rule, threshold uint64) string {
+	urgent := threshold >= 100
+	switch r {
+	case Expiry, RunsOut:
+		urgent = threshold <= 7
+	case Copied, Limit, Backup:
+		urgent = true
 	}
-	return oneLine(name + ": " + a.Now())
+	return pick(urgent, itemwords.Bad, itemwords.Near)
 }
 
 // Now says how it stands, without what it is about.
 func (a *Alert) Now() string {
-	day := func(at int64) string { return time.Unix(at, 0).UTC().Format(time.DateOnly) }
+	day := func(at int64) string { return words.Day(time.Unix(at, 0).UTC()) }
 	share := fmt.Sprintf("%d %%", a.Value*100/max(a.Of, 1))
 	if a.Rule == Uses && a.Value < percent(a.Of, a.Threshold) {
 		share += fmt.Sprintf("; at least %d %% with those that are set aside for devices", a.Threshold)
 	}
 	switch a.Rule {
+	case Floating:
+		return a.Note
 	case Seats, DailySeats, Uses, Overuse:
-		return fmt.Sprintf("%s (%s)%s", a.spent(a.Rule), share, pick(a.Again != 0, "; the quota starts again on "+day(a.Again), ""))
+		return fmt.Sprintf("%s (%s)%s", a.spent(), share, pick(a.Again != 0, "; the quota starts again on "+day(a.Again), ""))
 	case Failures:
-		return fmt.Sprintf("%s of %s failed in 24 hours (%s), of %s", number(a.Value),
+		return fmt.Sprintf("%s of %s failed in 24 hours (%s), of %s", words.Number(a.Value),
 			words.Plural(a.Of, "authorization", "authorizations"), share, words.Plural(a.Devices, "device", "devices"))
 	case Disputed:
 		if a.Value == 1 {
 			return "1 use is disputed: a device reported more than one can use"
 		}
-		return fmt.Sprintf("%s uses are disputed: a device reported more than one can use", number(a.Value))
+		return fmt.Sprintf("%s uses are disputed: a device reported more than one can use", words.Number(a.Value))
 	case Copied:
 		return "another copy of this server's data served devices at the same time"
 	case Limit:
-		return fmt.Sprintf("the server uses %s of its %s %s (%s)", number(a.Value), number(a.Of), a.LimitTitle(), share)
+		return fmt.Sprintf("the server uses %s of its %s %s (%s)", words.Number(a.Value), words.Number(a.Of), a.LimitTitle(), share)
 	case Revision:
 		return a.Note
 	case Backup:
@@ -189,47 +205,29 @@ func (a *Alert) Now() string {
 	case Expiry:
 		return a.expiryText()
 	case RunsOut:
-		return fmt.Sprintf("%s; at this pace, it runs out around %s (%s to %s), before it %s", a.spent(a.Watched), day(a.UsedUp), day(a.Early), day(a.Late),
+		return fmt.Sprintf("%s; at this pace, it runs out around %s (%s to %s), before it %s", a.spent(), day(a.UsedUp), day(a.Early), day(a.Late),
 			pick(a.Again != 0, "starts again on "+day(a.Again), "expires"))
 	}
 	return ""
 }
 
-// spent says how much is used, held or spent, as a rule watches it.
-func (a *Alert) spent(r Rule) string {
-	of := number(a.Value) + " of " + number(a.Of)
-	switch r {
-	case Seats, DailySeats:
-		if a.Of == 1 {
-			return of + " seat is held"
-		}
-		return of + " seats are held"
-	case Overuse:
-		return of + " of the overuse budget are spent"
-	}
-	return of + " are used"
-}
-
-// number formats n with commas between its thousands.
-func number(n uint64) string {
-	if n < 1000 {
-		return fmt.Sprint(n)
-	}
-	return fmt.Sprintf("%s,%03d", number(n/1000), n%1000)
+// spent is the use of an item in words. An alert that an older release has stored lacks them.
+func (a *Alert) spent() string {
+	return cmp.Or(a.Note, words.Number(a.Value)+" of "+words.Number(a.Of)+" used")
 }
 
 func (a *Alert) expiryText() string {
 	switch {
 	case a.Threshold == 0 && a.End > a.Expiry:
-		return fmt.Sprintf("has expired; the last day of its grace is %s", license.LastDay(a.End))
+		return fmt.Sprintf("ended on %s and keeps working %s", itemwords.LastDay(a.Expiry), itemwords.Lasts(a.End))
 	case a.Threshold == 0:
-		return "has expired; its last day was " + license.LastDay(a.Expiry)
+		return "ended on " + itemwords.LastDay(a.Expiry)
 	}
 	days := "days"
 	if a.Threshold == 1 {
 		days = "day"
 	}
-	return fmt.Sprintf("expires in less than %d %s; its last day is %s", a.Threshold, days, license.LastDay(a.Expiry))
+	return fmt.Sprintf("ends in less than %d %s; its last day is %s", a.Threshold, days, itemwords.LastDay(a.Expiry))
 }
 
 // Warning is the advice that lists show beside an alert about the server itself. It is "" for other alerts.
@@ -246,6 +244,7 @@ func (a *Alert) advice() string {
 	return cmp.Or(map[Rule]string{
 		Seats:      pick(full, "The quota is used up: further devices come in within the tolerance only, then they get error 120. Free seats that are not needed, or ask your vendor for a larger quota.", "Ask your vendor for a larger quota before it is used up; further devices would get error 120."),
 		DailySeats: "More devices came today than the quota allows for: the next ones get error 120. If that is so every day, ask your vendor for a larger quota.",
+		Floating:   "While all seats are in use, further devices wait or get error 120. The report shows how many seats were needed.",
 		Uses:       pick(full, "The quota is used up: what the tolerance leaves is served, then every device gets error 120. Ask your vendor for a larger quota.", "Ask your vendor for a larger quota before it is used up; every device would get error 120."),
 		Overuse:    pick(full, "The budget is spent: no more than the quota is served at the same time, the next gets error 120.", "When the budget is spent, no more than the quota is served at the same time."),
 		Limit:      a.Warning(),

@@ -23,10 +23,12 @@ func message() *Message {
 	soon.Expiry, soon.End = at.Unix()+7*daySeconds, at.Unix()+14*daySeconds
 	grace := measure(Expiry, "100002/shop", "", 0, 0)
 	grace.Expiry, grace.End = at.Unix()-60, at.Unix()+7*daySeconds
+	seats := measure(Seats, "100001/readers", "Handheld readers", 22, 25)
+	seats.Note = "22 of 25 devices in use"
 	return &Message{
 		ID: "7.812830AF-52F7-3160-ADB9-837611A234A7@muster", Time: at, Server: "812830AF-52F7-3160-ADB9-837611A234A7", Portal: "https://licenses.example.com/",
 		Alerts: []Alert{
-			{measure(Seats, "100001/readers", "Handheld readers", 22, 25), 80},
+			{seats, 80},
 			{measure(Uses, "100001/scans", "Web & batch <scans>", 60000, 60000), 100},
 			{measure(Overuse, "100001/floor", "", 4000, 6000), 60},
 			{failures, 20}, {soon, 7}, {grace, 0},
@@ -78,7 +80,7 @@ func TestMessage(t *testing.T) {
 	l := m.Letter()
 	golden(t, "alerts.txt", l.Subject+"\n\n"+l.Plain+"\n"+l.HTML)
 	for _, text := range []string{l.Plain, l.HTML} {
-		for _, want := range []string{"22 of 25 seats", "https://licenses.example.com/items/100001/readers", "42 of 200 authorizations failed"} {
+		for _, want := range []string{"22 of 25 devices in use", "https://licenses.example.com/items/100001/readers", "42 of 200 authorizations failed"} {
 			if !strings.Contains(text, want) {
 				t.Errorf("%q is not in %s", want, text)
 			}
@@ -88,13 +90,5 @@ func TestMessage(t *testing.T) {
 	if a := e.Alerts[0]; e.Type != "alerts" || len(e.Alerts) != 6 || a.Rule != Seats || a.Subject != "100001/readers" || a.Threshold != 80 ||
 		a.URL != "https://licenses.example.com/items/100001/readers" || !strings.Contains(a.Text, "22 of 25") {
 		t.Errorf("event %+v", e)
-	}
-}
-
-func TestNumber(t *testing.T) {
-	for n, want := range map[uint64]string{0: "0", 999: "999", 1000: "1,000", 809622: "809,622", 1_000_000: "1,000,000"} {
-		if got := number(n); got != want {
-			t.Errorf("%d: %s", n, got)
-		}
 	}
 }

@@ -16,6 +16,7 @@ type Rule string
 const (
 	Seats      Rule = "seats"       // seats of a device or server item, of its quota [ALRT-1]
 	DailySeats Rule = "daily-seats" // the same of device-daily, whose seats come and go every day [ALRT-1]
+	Floating   Rule = "floating"    // the most floating seats in use within 24 hours, of the quota; with the thresholds of DailySeats [ALRT-1]
 	Uses       Rule = "uses"        // scans or pages, of the quota [ALRT-2]
 	Overuse    Rule = "overuse"     // device-slots or instance-slots, of the overuse budget [ALRT-3]
 	Failures   Rule = "failures"    // refused requests of a project, of all in 24 hours [ALRT-4]
@@ -65,7 +66,8 @@ const (
 
 func (t *Thresholds) byRule() map[Rule][]uint64 {
 	return map[Rule][]uint64{
-		Seats: t.Seats, DailySeats: t.DailySeats, Uses: t.Uses, Overuse: t.Overuse, Failures: t.Failures, Expiry: t.ExpiryDays, RunsOut: t.RunsOutDays,
+		Seats: t.Seats, DailySeats: t.DailySeats, Floating: t.DailySeats,
+		Uses: t.Uses, Overuse: t.Overuse, Failures: t.Failures, Expiry: t.ExpiryDays, RunsOut: t.RunsOutDays,
 		Disputed: {0}, Copied: {0}, Revision: {0}, Backup: {0}, // any; no setting
 		Limit: {limitPercent, 100},
 	}
@@ -117,7 +119,7 @@ type Measure struct {
 	Early   int64  `json:"early,omitempty"`
 	Late    int64  `json:"late,omitempty"`
 	Again   int64  `json:"again,omitempty"` // unix second at which the quota starts again, of Uses and RunsOut [PER-1]
-	Note    string `json:"note,omitempty"`  // of Revision: what it changes; of Backup: why it failed
+	Note    string `json:"note,omitempty"`  // of an item: its use in words; of Revision: what it changes; of Backup: why it failed
 	// SetAside are uses that other devices cannot get. They count for thresholds, but are not used yet [SCAN-4].
 	SetAside uint64 `json:"-"`
 	// Paused: devices cannot use it at present, so alerts neither begin nor end.

@@ -246,6 +246,7 @@ var Deeds = map[string]string{
 	"device.remove": "removed the device", "device.clear-clone": "cleared the clone", "device.free-seat": "freed a seat of the device", "device.reject-use": "rejected what was reported by the device", "device.label": "labelled the device",
 	"item.disputed":       "settled what was disputed of the item",
 	"license-file.import": "imported the license", "project.create": "made the project", "project.key": "read the license key or password of", "project.edit": "changed the project", "project.delete": "deleted the project", "license-file.edit": "archived or listed the license",
+	"server.company":   "set the company name of the",
 	"server.addresses": "set the addresses of the", "server.clock": "accepted the clock of the", "server.zone": "set the time zone of the", "server.backup": "made a backup of the", "server.restore": "restored a backup of the", "statement.export": "made a usage statement of the",
 	"server.recover": "accepted the loss of all counts of the", "server.ticket-keys": "rotated the ticket keys of the",
 	"activation.add": "used the activation code of the license", "activation.edit": "set the updates of the license",

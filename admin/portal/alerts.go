@@ -117,24 +117,21 @@ func metRows(met []admin.MetThreshold) (rows []metRow) {
 }
 
 func rowOfMet(m admin.MetThreshold) metRow {
-	row := metRow{Subject: m.Subject, Link: itemPath(m.Subject), Now: m.Now, Tone: "near"}
+	row := metRow{Subject: m.Subject, Link: itemPath(m.Subject), Now: m.Now, Tone: alerts.ToneOf(m.Rule, m.Threshold)}
 	if m.Rule == alerts.Failures {
 		row.Link = pages.At("projects", m.Subject)
 	}
 	if m.Rule == alerts.Copied {
-		row.Link, row.Tone = "statements", "bad"
+		row.Link = "statements"
 	}
 	if m.Rule == alerts.Limit {
-		row.Subject, row.Link, row.Tone, row.Advice = "This server", alerts.LimitsHelp, "bad", m.Advice
+		row.Subject, row.Link, row.Advice = "This server", alerts.LimitsHelp, m.Advice
 	}
 	if m.Rule == alerts.Backup {
-		row.Subject, row.Link, row.Tone, row.Advice = "This server", "settings/backup", "bad", m.Advice
+		row.Subject, row.Link, row.Advice = "This server", "settings/backup", m.Advice
 	}
 	if m.Rule == alerts.Revision {
 		row.Link = vendorsPath
-	}
-	if inDays := m.Rule == alerts.Expiry || m.Rule == alerts.RunsOut; inDays && m.Threshold <= 7 || !inDays && m.Threshold >= 100 {
-		row.Tone = "bad"
 	}
 	return row
 }
@@ -142,7 +139,7 @@ func rowOfMet(m admin.MetThreshold) metRow {
 func thresholdFields(t *alerts.Thresholds) []thresholdField {
 	return []thresholdField{
 		{"seats", "seats", "Devices and servers, % of the quota", listed(t.Seats)},
-		{"dailySeats", "dailySeats", "Devices by day, % of the quota", listed(t.DailySeats)},
+		{"dailySeats", "dailySeats", "Floating seats and devices by day, % of the quota", listed(t.DailySeats)},
 		{"uses", "uses", "Scans and pages, % of the quota", listed(t.Uses)},
 		{"overuse", "overuse", "Concurrent use, % of the overuse budget", listed(t.Overuse)},
 		{"failures", "failures", "Failed authorizations of a project, % in 24 hours", listed(t.Failures)},

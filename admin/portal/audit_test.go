@@ -79,7 +79,7 @@ func TestAuditFilter(t *testing.T) {
 	}
 	v.page("/audit?from=soon").has("a day such as")
 	v.cookies[zoneCookie] = "Europe/Berlin" // there it is the 25th
-	v.page("/audit?who=admin&from=2026-11-25").has("2026-11-25 00:30:00")
+	v.page("/audit?who=admin&from=2026-11-25").has("25 Nov 2026, 00:30:00")
 	v.cookies[zoneCookie] = "../x"
 	v.page("/audit").has("Time, UTC")
 

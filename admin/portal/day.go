@@ -210,3 +210,8 @@ type recordTable struct {
 func recordsOf(page *pages.Page, title string, list []admin.Record) recordTable {
 	return recordTable{Page: page, ID: "records-" + strings.ToLower(title), Title: title, Records: list, Kinds: title == "History"}
 }
+
+// dayIn is the day of a moment in a zone.
+func dayIn(zone *time.Location, unix int64) string {
+	return time.Unix(unix, 0).In(zone).Format(time.DateOnly)
+}

@@ -28,7 +28,7 @@ func TestAddDeviceByHand(t *testing.T) { // [ALONE-2] [ALONE-4]
 		t.Errorf("the download: %v", err)
 	}
 	g.has(strings.TrimSpace(file.body))
-	v.page("/devices?state=offline").has("&lt;Press 4&gt;", "device license until 2027-03-31")
+	v.page("/devices?state=offline").has("&lt;Press 4&gt;", "device license until 31 Mar 2027")
 	v.page("/devices/" + code.Client.String()).lacks("/free-seat")
 	if g := b.as(access.RoleViewer).get("/device-licenses/1/file"); g.status != http.StatusForbidden {
 		t.Errorf("a viewer's download: %d", g.status)
@@ -47,7 +47,7 @@ func TestQueueAndBorrowedSeats(t *testing.T) { // [WAIT-1] [BORROW-1]
 	v := b.as(access.RoleAdmin)
 	v.page("/items/1001/server").has("1 device waits for a seat", license.UUID{2}.String())
 	v.page("/devices?state=refused").has("waits for a seat, position 1")
-	v.page("/devices?state=offline").has(license.UUID{1}.String(), "borrowed until 2026-11-25")
+	v.page("/devices?state=offline").has(license.UUID{1}.String(), "borrowed until 25 Nov 2026")
 	v.page("/report?period=2026-11").has("waited for a seat 1 time")
 	v.done("/projects/"+imported.Project+"/borrowing", "allowed", "no").has("Borrowing is forbidden.", "Allow borrowing")
 }

@@ -85,7 +85,7 @@ func TestDevice(t *testing.T) { // [DEV-4] [DEV-5]
 	b, _ := stocked(t)
 	v := b.as(access.RoleAdmin)
 	path := "/devices/" + deviceName(2)
-	v.page(path).has("1001/device-yearly", "held", "2027-11-23 12:00:00", "in order", "authorized")
+	v.page(path).has("1001/device-yearly", "held", "23 Nov 2027, 12:00:00", "in order", "authorized")
 	v.done(path+"/label", "label", "Gate 3").has("The label is saved", "<h1>Gate 3</h1>")
 	v.page("/devices?search=gate").has("Gate 3", deviceName(2))
 	v.done(path+"/block").has("gets error 161", "blocked", "Unblock")

@@ -19,12 +19,12 @@ func TestFloatingGauge(t *testing.T) {
 
 	b.uses(r.Project, license.ConcurrentDevice, 1, 0)
 	item := v.page("/items/1001/planner")
-	item.has("1 of 2 seats are in use.", "50 %", "meter-good")
+	item.has("1 of 2 in use.", "50 %", "meter-good")
 	item.lacks("overuse")
 
 	b.uses(r.Project, license.ConcurrentDevice, 2, 0)
-	v.page("/items/1001/planner").has("2 of 2 seats are in use, so new devices are refused.", "meter-full")
+	v.page("/items/1001/planner").has("2 of 2 in use. The next device has to wait.", "meter-full")
 	home := v.page("/")
-	home.has("Planner: all seats are in use", "2 of 2 in use", "See who holds the seats")
+	home.has("Planner: 2 of 2 in use", "See who holds the seats")
 	home.lacks("overuse")
 }

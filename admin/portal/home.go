@@ -29,6 +29,7 @@ type homePage struct {
 	Items     []*itemRow // the fullest ones
 	More      int        // items that are not shown
 	Today     today
+	Metered   bool         // an item counts scans or pages
 	Carried   carriedFiles // none: for the form of the first import
 	Chart     *pages.Chart
 }
@@ -85,6 +86,7 @@ func showHome(x *pageRequest) error {
 	if err := data.guide(x, len(rows)); err != nil {
 		return err
 	}
+	data.Metered = slices.ContainsFunc(rows, func(r itemRow) bool { return r.Way().Metered() })
 	data.Items = fullest(rows)
 	data.More = len(rows) - len(data.Items)
 	return x.Show("home", "Home", &data)
@@ -105,7 +107,7 @@ func fullest(rows []itemRow) (list []*itemRow) {
 func (d *homePage) count(x *pageRequest) (denials admin.Statistics, err error) {
 	zone := x.Zone.String()
 	var uses, authorizations admin.Statistics
-	if err = x.api.Get("statistics"+pages.Query("measure", "uses", "days", "14", "zone", zone), &uses); err != nil {
+	if err = x.api.Get("statistics"+pages.Query("measure", "uses", "metered", "true", "days", "14", "zone", zone), &uses); err != nil {
 		return denials, err
 	}
 	if err = x.api.Get("statistics"+pages.Query("measure", "authorizations", "days", "1", "zone", zone), &authorizations); err != nil {
@@ -189,12 +191,6 @@ func (a attention) Do() string {
 	return cmp.Or(map[string]string{"help": "What to do", "cluster": "Cluster", "statements": "Statements"}[page], "Open")
 }
 
-// Times before an expiry at which it is worth saying, as for alerts [ALRT-5].
-const (
-	expirySoon   = 30 * 24 * time.Hour
-	expiryUrgent = 7 * 24 * time.Hour
-)
-
 // rewindShown is how long a rewind is shown on the home page; statements have it for good.
 const rewindShown = 7 * 24 * time.Hour
 
@@ -220,12 +216,7 @@ func attentions(server *admin.Server, rows []itemRow, denials admin.Statistics, 
 			"Set it right, or, if it is right now, run “muster clock accept”.", "help/OPERATING#jumps-of-more-than-an-hour"})
 	}
 	for i := range rows {
-		r := &rows[i]
-		list = append(list, validity(r, now)...)
-		list = append(list, fullness(r)...)
-		if n := r.Usage.Disputed; n > 0 {
-			list = append(list, attention{"near", fmt.Sprintf("%s: %s for your decision", r.Title, web.Plural(n, "disputed use waits", "disputed uses wait")), "Devices reported more than one machine can do. These uses don’t count until you accept them.", itemPath(r.Name) + "#disputed"})
-		}
+		list = append(list, itemNews(&rows[i], now)...)
 	}
 	for _, warning := range forPortal(server.Addresses.Warnings) {
 		list = append(list, attention{"near", "Devices may not reach this server", warning, addressesPath})
@@ -272,63 +263,6 @@ func worstFirst(list []attention) []attention {
 		byRank[at] = append(byRank[at], a)
 	}
 	return slices.Concat(byRank[:]...)
-}
-
-// validity is what is to be said of an item's time.
-func validity(r *itemRow, now time.Time) []attention {
-	say := func(tone, format string, args ...any) []attention {
-		return []attention{{tone, fmt.Sprintf(format, args...), r.Permits(), itemPath(r.Name)}}
-	}
-	left := r.Expiry.Sub(now)
-	switch {
-	case r.Removed:
-		return nil
-	case r.State == "revoked" && len(r.Projects) > 0 && left > 0:
-		a := say("bad", "%s: revoked by the vendor, so devices get error 113", r.Title)
-		a[0].Detail = "Ask your vendor why. This notice goes when you archive the license, or remove the item from its projects."
-		return a
-	case r.State == "suspended":
-		a := say("bad", "%s: suspended", r.Title)
-		a[0].Detail = r.Suspended
-		return a
-	case r.State == "in grace":
-		return say("bad", "%s: expired, and %s is the last day of its grace", r.Title, admin.LastDay(r.End))
-	case r.State == "expired" && now.Sub(r.End) < expirySoon && len(r.Projects) > 0:
-		return say("near", "%s: expired, the last day was %s; devices get error 111", r.Title, admin.LastDay(r.Expiry))
-	case r.State == "active" && left < expiryUrgent:
-		return say("bad", "%s: expires in %s", r.Title, pages.Rough(int64(left/time.Second)))
-	case r.State == "active" && left < expirySoon:
-		return say("near", "%s: expires in %s", r.Title, pages.Rough(int64(left/time.Second)))
-	}
-	return nil
-}
-
-// fullness is what is to be said of an item's quota.
-func fullness(r *itemRow) []attention {
-	g := &r.Gauge
-	if f := r.Forecast; r.InForce() && g.Tone == "good" && f != nil && f.BeforeExpiry && f.Early != "" {
-		return []attention{{"near", r.Title + ": will be used up before it expires", pages.Sentence(f.Text), itemPath(r.Name)}}
-	}
-	if !r.InForce() || g.Tone == "good" {
-		return nil
-	}
-	a := attention{"near", fmt.Sprintf("%s: %d %% used", r.Title, g.Percent), fmt.Sprintf("%s of %s %s", web.Number(g.Used), web.Number(g.Quota), g.Unit), itemPath(r.Name)}
-	switch {
-	case g.Full && r.Usage.Waiting > 0:
-		a.Tone, a.Text, a.Link = "bad", r.Title+": full, and "+waiting(&r.Item), itemPath(r.Name)+"/seats"
-	case g.Full && isFloating(&r.Item):
-		a.Tone, a.Text, a.Link = "bad", r.Title+": all seats are in use", itemPath(r.Name)+"/seats"
-	case hasBudget(&r.Item) && g.Used >= g.Quota:
-		a.Tone, a.Text = "bad", r.Title+": the overuse budget is spent"
-		a.Detail = fmt.Sprintf("Only %s can be used at a time now. Further devices get error 120.", web.Number(r.Quota))
-	case g.Full && !r.Way().Metered():
-		a.Tone, a.Text, a.Link = "bad", r.Title+": all seats are held, and new devices are refused", itemPath(r.Name)+"/seats"
-	case g.Full:
-		a.Tone, a.Text = "bad", r.Title+": used up, and new devices are refused"
-	case g.Used >= g.Quota:
-		a.Text = r.Title + ": above the quota, within the tolerance"
-	}
-	return []attention{a}
 }
 
 // denied sums the denials up.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"muster/admin"
+	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/pages"
 	"muster/license"
@@ -170,7 +171,7 @@ func (x *pageRequest) showPreview(files admin.ImportFiles) (err error) {
 	if _, err := x.api.Send(m, &data.Preview); err != nil {
 		return err
 	}
-	if data.Target, err = x.projectChoice(data.Preview.Projects, data.Preview.LicenseFile.Alias); err != nil {
+	if data.Target, err = x.projectChoice(data.Preview.Projects, data.Preview.LicenseFile.Title); err != nil {
 		return err
 	}
 	for i := range data.Preview.Items {
@@ -224,7 +225,7 @@ func importFile(x *pageRequest) error {
 
 // imported says what an import did, and goes on to where its items are.
 func (x *pageRequest) imported(result *admin.ImportResult) error {
-	file, doubts := result.LicenseFile.LicenseID+", "+result.LicenseFile.Alias, doubtsOf(result.Items)
+	file, doubts := result.LicenseFile.LicenseID+", "+result.LicenseFile.Title, doubtsOf(result.Items)
 	useless := len(doubts) == len(result.Items)
 	if more := len(doubts) - doubtsMax; more > 0 {
 		doubts = append(doubts[:doubtsMax], web.Plural(more, "more item permits", "more items permit")+" nothing.")
@@ -253,11 +254,14 @@ func lastDayOf(items []admin.Item) string {
 		return ""
 	}
 	byEnd := func(a, b admin.Item) int { return a.Expiry.Compare(b.Expiry) }
-	first, last := admin.LastDay(slices.MinFunc(items, byEnd).Expiry), admin.LastDay(slices.MaxFunc(items, byEnd).Expiry)
-	if first == last {
-		return " Its last day is " + last + "."
+	first, last := slices.MinFunc(items, byEnd).Expiry, slices.MaxFunc(items, byEnd).Expiry
+	switch {
+	case itemwords.Endless(first.Unix()):
+		return " It has " + itemwords.NoEnd + "."
+	case lastDay(first) == lastDay(last):
+		return " Its last day is " + lastDay(last) + "."
 	}
-	return " Its items end between " + first + " and " + last + "."
+	return " Its first item ends on " + lastDay(first) + "."
 }
 
 // doubtsMax is how many a notice lists: a browser stores no long ones.
@@ -270,7 +274,7 @@ func doubtsOf(items []admin.Item) (doubts []string) {
 		case i.Revoked:
 			doubts = append(doubts, "Item "+i.Title()+" is revoked: its devices get error 113. Ask your vendor why.")
 		case i.State == "expired":
-			doubts = append(doubts, "Item "+i.Title()+" has ended: its last day was "+admin.LastDay(i.Expiry)+". Ask your vendor for a newer license.")
+			doubts = append(doubts, "Item "+i.Title()+" has ended: its last day was "+lastDay(i.Expiry)+". Ask your vendor for a newer license.")
 		case i.Quota == 0:
 			doubts = append(doubts, "Item "+i.Title()+" has a quota of 0, so nobody can use it. Ask your vendor for another license.")
 		}

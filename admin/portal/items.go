@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"muster/admin"
+	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -104,11 +106,14 @@ func (r *itemRow) matches(search string, nameOf func(id string) string) bool {
 	if search == "" {
 		return true
 	}
-	words := slices.Concat([]string{r.Name, r.Description, r.Product, r.Edition, r.Deployment, r.ChargeWay, r.OrganizationID, r.State}, r.Modules, r.Projects)
-	for _, id := range r.Projects {
-		words = append(words, nameOf(id))
+	terms := slices.Concat([]string{r.Name, r.Description, r.Product, r.Edition, r.Deployment, r.ChargeWay, r.OrganizationID, r.State, r.Badge.Text}, r.Modules, r.Projects)
+	if r.Usage.Waiting > 0 {
+		terms = append(terms, "waiting")
 	}
-	text := strings.ToLower(strings.Join(words, " "))
+	for _, id := range r.Projects {
+		terms = append(terms, nameOf(id))
+	}
+	text := strings.ToLower(strings.Join(terms, " "))
 	for _, word := range strings.Fields(strings.ToLower(search)) {
 		if !strings.Contains(text, word) {
 			return false
@@ -198,21 +203,14 @@ func (p *itemPage) Disputes() []admin.Record {
 
 // Outlook is the forecast, nil if the quota is used already: the sentence below the title says that.
 func (p *itemPage) Outlook() *admin.Forecast {
-	if p.Item.Gauge.Tone == "full" {
+	if p.Item.Gauge.Spent() {
 		return nil
 	}
 	return p.Item.Forecast
 }
 
-// HasBudget says whether the item may be used above its quota.
-func (p *itemPage) HasBudget() bool { return hasBudget(&p.Item.Item) }
-
-// Bar is the item's gauge without its note: the sentence below the title says the same.
-func (p *itemPage) Bar() gauge {
-	bar := p.Item.Gauge
-	bar.Note = ""
-	return bar
-}
+// Counts says what the item's charge way counts.
+func (p *itemPage) Counts() string { return itemwords.Counts(p.Item.Way()) }
 
 // Ended says that the item no longer serves devices, so its license may go to the archive.
 func (p *itemPage) Ended() bool { return !p.Item.InForce() && p.Item.State != "not yet effective" }
@@ -242,7 +240,7 @@ type ahead struct {
 func aheadOf(rows []itemRow, now time.Time) (list []ahead) {
 	add := func(at time.Time, r *itemRow, tone, text string) {
 		if days := int(at.Sub(now).Hours()) / 24; !at.Before(now) && days <= aheadDays {
-			list = append(list, ahead{at.Format(time.DateOnly), text, days, 900 * days / aheadDays, r.Name, r.Title, tone})
+			list = append(list, ahead{words.Day(at), text, days, 900 * days / aheadDays, r.Name, r.Title, tone})
 		}
 	}
 	for i := range rows {

@@ -11,13 +11,14 @@ import (
 
 	"muster/admin"
 	"muster/admin/access"
+	"muster/internal/words"
 	"muster/license"
 )
 
 func TestItemsAreSearched(t *testing.T) { // [OPS-1]
 	b, _ := stocked(t)
 	v := b.as(access.RoleViewer)
-	v.page("/items").has("1001/scan", "1001/device-yearly", "of 100", "2027-12-31")
+	v.page("/items").has("1001/scan", "1001/device-yearly", "of 100", "31 Dec 2027")
 	g := v.page("/items?search=device-YEARLY+nowhere")
 	g.has("No item matches")
 	g = v.page("/items?search=device-YEARLY+dbr+warehouse")
@@ -52,12 +53,12 @@ func TestItemRunsOut(t *testing.T) {
 		b.uses(project, license.Scan, 1, 1)
 	}
 	// 70 of 100 are used, and one more each day.
-	b.as(access.RoleViewer).page(path).has("At this pace, the quota is used up on "+b.Time.AddDate(0, 0, 30).Format(time.DateOnly), "before the license ends.", "by weekday, trend and season")
+	b.as(access.RoleViewer).page(path).has("At this pace, the quota is used up on "+words.Day(b.Time.AddDate(0, 0, 30)), "before the license ends.", "by weekday, trend and season")
 	v := b.as(access.RoleAdmin)
 	v.post("/alerts/check")
-	v.page("/alerts").has("at this pace, it runs out around " + b.Time.AddDate(0, 0, 30).Format(time.DateOnly))
+	v.page("/alerts").has("at this pace, it runs out around " + words.Day(b.Time.AddDate(0, 0, 30)))
 	b.uses(project, license.Scan, 1, 30)
-	b.as(access.RoleViewer).page(path).has("100 of 100 scans are used")
+	b.as(access.RoleViewer).page(path).has("100 of 100 scans used. The license tolerates up to 105.")
 }
 
 // What one device can't have used waits for a decision [SCAN-3].
@@ -80,20 +81,20 @@ func TestAttentions(t *testing.T) {
 	v := b.as(access.RoleViewer)
 	v.page("/").has("1 authorization was refused in the last 24 hours", "charge way")
 	b.uses(project, license.Scan, 1, 55)
-	v.page("/").has("1001/scan: 85 % used")
+	v.page("/").has("DBR (1001/scan): 85 of 100 scans used", "15 are left.")
 	b.uses(project, license.Scan, 1, 16)
-	v.page("/").has("1001/scan: above the quota, within the tolerance")
+	v.page("/").has("101 of 100 scans used", "The license tolerates up to 105.")
 	b.uses(project, license.Scan, 1, 10)
-	v.page("/").has("1001/scan: used up, and new devices are refused")
+	v.page("/").has("DBR (1001/scan): 111 of 100 scans used", "Devices are refused.")
 	b.Time = b.Time.AddDate(1, 0, 0)
 	v = b.as(access.RoleViewer)
 	g := v.page("/")
-	g.has("1001/scan: used up, and new devices are refused")
+	g.has("DBR (1001/scan): 111 of 100 scans used", "Devices are refused.")
 	g.lacks("authorization was refused")
 	b.Time = b.Time.AddDate(0, 0, 20)
-	b.as(access.RoleViewer).page("/").has("1001/scan: expires in 18 days")
+	b.as(access.RoleViewer).page("/").has("DBR (1001/scan): ends in 18 days")
 	b.Time = b.Time.AddDate(0, 0, 20)
-	b.as(access.RoleViewer).page("/").has(": expired, and 2028-01-07 UTC is the last day of its grace")
+	b.as(access.RoleViewer).page("/").has(": in its grace", "ended on 31 Dec 2027 and keeps working until 7 Jan 2028.")
 }
 
 // The portal shows an import before it is made. The items go to a new project or to
@@ -106,7 +107,7 @@ func TestImport(t *testing.T) {
 	if g.status != http.StatusOK {
 		t.Fatalf("%d\n%s", g.status, g.body)
 	}
-	g.has("A new license", "signed by Acme Inc", "1001/scan", `value="DM_1001_Date20261123"`)
+	g.has("A new license", "signed by Acme Inc", "1001/scan", `value="DBR"`)
 	g.lacks("An existing project")
 	typed := strings.ReplaceAll(string(b.licenseText("1001", 1, "100", "scan")), "\n", "\r\n\r\n") // as a scanner does that ends what it types
 	v.post("/items/import", "text", typed).has("A new license", "signed by Acme Inc")
@@ -130,7 +131,7 @@ func TestImport(t *testing.T) {
 	if g := v.page("/items/1001/scan"); !strings.Contains(g.body, "of 250") {
 		t.Error("the quota was not raised")
 	}
-	v.upload(b.licenseText("1001", 3, "250", "page")).has("1001/scan: no longer in the license")
+	v.upload(b.licenseText("1001", 3, "250", "page")).has("DBR (1001/scan): no longer in the license")
 }
 
 // Items that permit nothing are named after the import.
@@ -144,13 +145,13 @@ func TestImportOfNothing(t *testing.T) {
 	ended := itemOf("old", "scan", "100")
 	ended[len(ended)-1].Value = "2026-01-31"
 	g := imported("1001", ended, itemOf("none", "page", "0"))
-	g.has("Item 1001/old has ended: its last day was 2026-01-31", "Item 1001/none has a quota of 0")
+	g.has("Item DBR (1001/old) has ended: its last day was 31 Jan 2026", "Item DBR (1001/none) has a quota of 0")
 	g.lacks("Applications can use")
 	var many [][]license.Field
 	for i := range 20 {
 		many = append(many, itemOf(strconv.Itoa(i), "page", "0"))
 	}
-	imported("1002", append(many, itemOf("good", "scan", "1"))...).has("Applications can use", "1002/3 has a quota of 0", "16 more items permit nothing")
+	imported("1002", append(many, itemOf("good", "scan", "1"))...).has("Applications can use", "DBR (1002/3) has a quota of 0", "16 more items permit nothing")
 }
 
 var hiddenFile = regexp.MustCompile(`name="file" value="([^"]+)"`)

@@ -48,12 +48,16 @@ var places = []pages.Place[accounts.Role]{
 		Words: "scripts metrics Prometheus"},
 	{Name: "Devices that are refused", Path: "devices?state=refused", Needs: access.RoleViewer,
 		Words: "denied denials errors"},
+	{Name: "Devices that have borrowed a seat", Path: "devices?state=offline", Needs: access.RoleViewer,
+		Words: "borrow borrowed borrowing loans lent offline"},
+	{Name: "Items with devices that wait for a seat", Path: "items?search=waiting", Needs: access.RoleViewer,
+		Words: "waiting waits queue line floating"},
 	{Name: "Add a device without a network", Path: "device-licenses", Needs: access.RoleAdmin,
 		Words: "offline by hand license"},
 	{Name: "Who changed what", Path: "audit", Needs: access.RoleViewer,
 		Words: "undo history log changes"},
 	{Name: "What to order next", Path: "report", Needs: access.RoleViewer,
-		Words: "suggested quota renewal spreadsheet Excel export usage"},
+		Words: "suggested quota renewal spreadsheet Excel export usage print PDF company"},
 }
 
 func (x *pageRequest) placesFor(text string) []pages.Finding {
@@ -78,7 +82,7 @@ func remedies(text string, items []itemRow) (list []pages.Finding) {
 		if !r.causes(code) || len(list) == foundMax {
 			continue
 		}
-		remedy := pages.Finding{Name: r.Title, More: r.Now(), Path: itemPath(r.Name)}
+		remedy := pages.Finding{Name: r.Title, More: r.Status.Sentence(), Path: itemPath(r.Name)}
 		if code == noRoom && !r.Way().Metered() {
 			remedy.Path += "/seats"
 		}
@@ -93,6 +97,6 @@ func (r *itemRow) causes(code int) bool {
 	if len(r.Projects) == 0 {
 		return false
 	}
-	budgetSpent := r.InForce() && hasBudget(&r.Item) && r.Gauge.Used >= r.Gauge.Quota
+	budgetSpent := r.InForce() && r.HasBudget() && r.Gauge.Spent()
 	return code == states[r.State] || code == noRoom && (r.Gauge.Full || budgetSpent)
 }

@@ -69,7 +69,8 @@ func siteOf(c Config, handbook *manual.Manual) pages.SiteConfig {
 		Nav: menu, NavFoot: []pages.Section{settings, {Path: "help", Title: "Help", Icon: "help-circle"}},
 		Functions: template.FuncMap{
 			"itemPath": itemPath, "gigabytes": gigabytes, "helpOn": remembered(handbook.Link),
-			"firstDay": admin.FirstDay, "lastDay": admin.LastDay, "recordsOf": recordsOf,
+			"firstDay": firstDay, "lastDay": lastDay, "lasts": lasts, "offerLasts": offerLasts,
+			"reportTone": reportTone, "recordsOf": recordsOf,
 			"itemChoices": itemChoices, "projectChoices": projectChoices, "wordChoices": wordChoices,
 			"firstIDs":    firstOf[string],
 			"recordsNote": admin.RecordsNote, "limitsHelp": func() string { return alerts.LimitsHelp },

@@ -195,7 +195,7 @@ func (d *projectPage) shares() {
 		if item == nil || item.Way() == license.Domain || len(item.Projects) < 2 && i < 0 {
 			continue
 		}
-		row := shareRow{Name: name, Unit: item.Gauge.Unit, Quota: item.Quota, Used: *item.UsedByProject}
+		row := shareRow{Name: name, Unit: item.Unit().Many, Quota: item.Quota, Used: *item.UsedByProject}
 		if item.Way().BySlot() {
 			row.Unit = "at a time"
 		}

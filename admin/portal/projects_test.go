@@ -77,23 +77,23 @@ func TestUsageOrder(t *testing.T) {
 		}
 	}
 	post("items", a, "items", c, "items", d).has("The usage order is set")
-	post("do", "up "+d).has("1001/server is number 2 of 3 now")
+	post("do", "up "+d).has("DBR (1001/server) is number 2 of 3 now")
 	order(a, d, c)
-	post("do", "down "+a).has("1001/page is number 2 of 3 now")
+	post("do", "down "+a).has("DBR (1001/page) is number 2 of 3 now")
 	order(d, a, c)
 	post("items", c, "items", d, "items", a).has("The usage order is set") // dragged
 	order(c, d, a)
-	post("do", "remove "+d).has("1001/server is no longer in the project")
+	post("do", "remove "+d).has("DBR (1001/server) is no longer in the project")
 	order(c, a)
-	post("do", "add", "add", d).has("1001/server is added")
+	post("do", "add", "add", d).has("DBR (1001/server) is added")
 	order(c, a, d)
-	post("do", "move", "from", "3", "to", "1").has("1001/server is number 1 of 3 now")
+	post("do", "move", "from", "3", "to", "1").has("DBR (1001/server) is number 1 of 3 now")
 	order(d, c, a)
 	v.done("/projects/" + project + "/default-order").has("default order")
 	if p := b.projectView(project); !p.DefaultOrder {
 		t.Error("the order is not the default one")
 	}
-	post("do", "up "+d).has("1001/server is number 1 of 3 now") // the first stays the first
+	post("do", "up "+d).has("DBR (1001/server) is number 1 of 3 now") // the first stays the first
 	for _, item := range []string{a, c, d} {
 		post("do", "remove "+item)
 	}
@@ -123,9 +123,9 @@ func TestLongProject(t *testing.T) {
 		t.Errorf("the page has %d bytes", len(g.body))
 	}
 	page := "/projects/" + project + "/items?page=3"
-	v.done(page, "do", "up 1001/i100").has("1001/i100 is number 100 of 1,000 now", "101 to 150 of 1,000")
+	v.done(page, "do", "up 1001/i100").has("DBR (1001/i100) is number 100 of 1,000 now", "101 to 150 of 1,000")
 	v.done(page, "items", "1001/i102", "items", "1001/i101").has("The usage order is set")
-	v.done(page, "do", "move", "from", "1000", "to", "1").has("1001/i999 is number 1 of 1,000 now")
+	v.done(page, "do", "move", "from", "1000", "to", "1").has("DBR (1001/i999) is number 1 of 1,000 now")
 	order := b.projectView(project).Items
 	if got := fmt.Sprint(order[0], order[100:104], len(order)); got != "1001/i999[1001/i100 1001/i099 1001/i102 1001/i101] 1000" {
 		t.Errorf("order %s", got)
@@ -212,7 +212,7 @@ func TestSessionPassword(t *testing.T) { // [PRJ-3]
 	v.post(path, "password", strings.Repeat("p", 129), "grace", "0").has(`id="password-password-error"`)
 	v.done(path, "password", "hush hush", "grace", "0").has("The session password is set", "The license key of "+project+" changed")
 	g := v.done(path, "password", "quiet now", "grace", "86400")
-	g.has("The old password is valid until 2026-11-24 12:00:00")
+	g.has("The old password is valid until 24 Nov 2026, 12:00:00")
 	g.lacks("hush hush", "quiet now")
 	g.has("End it now")
 	v.done("/projects/"+project+"/end-grace").lacks("The old password is valid until", "End it now")

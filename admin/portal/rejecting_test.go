@@ -46,7 +46,7 @@ func TestRejectAllReports(t *testing.T) {
 	if g := v.post(path, sure...); g.status != http.StatusUnprocessableEntity {
 		t.Errorf("rejected twice: %d", g.status)
 	}
-	v.page("/report?period=2026-11").has(`<td class="num">5<div class="row-more">42 rejected`)
+	v.page("/report?period=2026-11").has("5 scans used", "42 rejected")
 	v.page("/statistics").has("Rejected</dt><dd>42", "Not charged</dt><dd>6")
 	b.Time = b.Time.AddDate(0, 2, 0) // the records are gone
 	for period, want := range map[string]uint64{"2026-11": 5, "2026-12": 0, "term": 5} {

@@ -1,96 +1,178 @@
 package portal
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
-	"strings"
+	"slices"
 	"time"
 
 	"muster/admin"
-	"muster/internal/web"
+	"muster/internal/itemwords"
 	"muster/internal/web/pages"
+	"muster/license"
 )
 
 func (p *Portal) reportRoutes() []route {
-	return []route{{pattern: "GET /report", handle: showReport}}
+	return []route{
+		{pattern: "GET /report", handle: showReport},
+		{pattern: "POST /report/company", handle: setCompany},
+	}
 }
 
 // reportPage is what was used in a period, and the periods that can be chosen.
 type reportPage struct {
 	admin.Report
-	Periods []reportPeriod
-	Later   bool // this is not the first page
+	Periods   []reportPeriod
+	Later     bool // this is not the first page
+	Due       cut[renewalRow]
+	Charts    []itemChart
+	ByProject cut[projectUseRow]
 }
 
 type reportPeriod struct{ Value, Text string }
 
-// reportRows is how many items a page of the report covers.
-const reportRows = 200
+type renewalRow struct {
+	admin.Renewal
+	Badge badge
+}
+
+// itemChart is the use of an item by day.
+type itemChart struct {
+	Title, Of string
+	Chart     *pages.Chart
+}
+
+type projectUseRow struct {
+	admin.ProjectUse
+	Item *admin.ItemReport
+}
+
+const (
+	reportRows   = 200 // items on a page of the report, and rows of its other tables
+	reportCharts = 4
+)
 
 func showReport(x *pageRequest) error {
 	q := x.R.URL.Query()
-	data := reportPage{Later: q.Get("after") != ""}
-	query := pages.Query("period", q.Get("period"), "after", q.Get("after"), "limit", fmt.Sprint(reportRows))
-	if err := x.api.Get("report"+query, &data.Report); err != nil {
+	data := reportPage{Later: q.Get("after") != "", Periods: reportPeriods(x.Now())}
+	err := data.read(x, q.Get("period"))
+	if err == nil && q.Get("period") == "" && !data.hasUse() { // a new server has no last month
+		err = data.read(x, data.Periods[0].Value)
+	}
+	if err != nil {
 		return err
 	}
-	month := time.Date(x.Now().Year(), x.Now().Month(), 1, 0, 0, 0, 0, time.UTC)
+	data.Due, data.ByProject = firstOf(reportRows, renewalRows(data.Renewals)), firstOf(reportRows, data.projectRows())
+	if err := data.draw(x); err != nil {
+		return err
+	}
+	x.Place = "report"
+	return x.Show("report", "Report, "+data.Title, &data)
+}
+
+func (d *reportPage) read(x *pageRequest, period string) error {
+	d.Report = admin.Report{}
+	query := pages.Query("period", period, "byProject", "true", "after", x.R.URL.Query().Get("after"),
+		"limit", fmt.Sprint(reportRows))
+	return x.api.Get("report"+query, &d.Report)
+}
+
+func (d *reportPage) hasUse() bool {
+	return d.Next != 0 || slices.ContainsFunc(d.Items, func(i admin.ItemReport) bool {
+		return i.Used > 0 || i.Refused > 0 || !i.Known("used")
+	})
+}
+
+// reportPeriods are the months, quarters and years up to now, the present month first.
+func reportPeriods(now time.Time) (list []reportPeriod) {
+	month := time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC)
 	for back := range 12 {
 		m := month.AddDate(0, -back, 0)
-		data.Periods = append(data.Periods, reportPeriod{m.Format("2006-01"), m.Format("January 2006")})
+		list = append(list, reportPeriod{m.Format("2006-01"), m.Format("January 2006")})
 	}
 	for back := range 4 {
 		m := month.AddDate(0, -3*back, 0)
 		quarter := fmt.Sprintf("%d-Q%d", m.Year(), (int(m.Month())+2)/3)
-		data.Periods = append(data.Periods, reportPeriod{quarter, quarter[5:] + " " + quarter[:4]})
+		list = append(list, reportPeriod{quarter, quarter[5:] + " " + quarter[:4]})
 	}
 	for back := range 2 {
 		year := fmt.Sprint(month.Year() - back)
-		data.Periods = append(data.Periods, reportPeriod{year, year})
+		list = append(list, reportPeriod{year, year})
 	}
-	data.Periods = append(data.Periods, reportPeriod{"term", "since each license began"})
-	return x.Show("report", "Report", &data)
+	return append(list, reportPeriod{"term", "since each license began"})
 }
 
-func (p *Portal) statementRoutes() []route {
-	return []route{
-		{pattern: "GET /statements", handle: showStatements},
-		{pattern: "POST /statements", handle: exportStatement},
+func renewalRows(due []admin.Renewal) (rows []renewalRow) {
+	for _, r := range due {
+		row := renewalRow{r, badge{itemwords.Bad, r.State}}
+		if r.State == itemwords.Active {
+			row.Badge = badge{itemwords.Near, "ends soon"}
+		}
+		rows = append(rows, row)
 	}
+	return rows
 }
 
-func showStatements(x *pageRequest) error {
-	var data admin.StatementList
-	if err := x.api.Get("statements", &data); err != nil {
-		return err
-	}
-	return x.Show("statements", "Statements", &data)
+// reportTone is the color of an item's bar: it says how near the period came to the quota.
+func reportTone(i admin.ItemReport) string {
+	return itemwords.Gauge{Serves: true, Percent: cmp.Or(i.MostInPeriod, i.Used) * 100 / max(i.Quota, 1)}.Tone()
 }
 
-// exportStatement makes a usage statement, which the browser saves as a file [LEDG-2].
-func exportStatement(x *pageRequest) error {
-	return x.submit("export", showStatements, func() error {
-		text, err := x.api.Send(pages.Message{Method: http.MethodPost, Path: "statements" + pages.Query("vendor", x.R.PostForm.Get("vendor"))}, nil)
+func (d *reportPage) projectRows() (rows []projectUseRow) {
+	for i := range d.Items {
+		for _, use := range d.Items[i].Projects {
+			rows = append(rows, projectUseRow{use, &d.Items[i]})
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b projectUseRow) int { return cmp.Compare(a.Name, b.Name) })
+	return rows
+}
+
+// draw reads the days of the items that used the largest part of their quota.
+func (d *reportPage) draw(x *pageRequest) error {
+	items := slices.DeleteFunc(slices.Clone(d.Items), func(i admin.ItemReport) bool { return i.Used == 0 })
+	share := func(i admin.ItemReport) float64 { return float64(i.Used) / float64(max(i.Quota, 1)) }
+	slices.SortStableFunc(items, func(a, b admin.ItemReport) int { return -cmp.Compare(share(a), share(b)) })
+	for _, i := range items[:min(len(items), reportCharts)] {
+		chart, err := d.chartOf(x, &i)
 		if err != nil {
 			return err
 		}
-		x.W.Header().Set("Content-Disposition", text.Header().Get("Content-Disposition"))
-		return web.WriteText(x.W, http.StatusOK, text.Body())
-	})
+		if chart.Chart != nil {
+			d.Charts = append(d.Charts, chart)
+		}
+	}
+	return nil
 }
 
-// setZone sets the time zone in which this account sees times.
-func setZone(x *pageRequest) error {
-	return x.submit("zone", showSecurity, func() error {
-		var set admin.Zone
-		if err := x.api.Change(http.MethodPut, "session/zone", admin.Zone{Zone: x.R.PostForm.Get("zone")}, &set); err != nil {
+func (d *reportPage) chartOf(x *pageRequest, i *admin.ItemReport) (itemChart, error) {
+	c, measure := itemChart{Title: i.Title, Of: "most in use at a time"}, "concurrency"
+	way, _ := license.ParseChargeWay(i.ChargeWay)
+	if way.Metered() {
+		c.Of, measure = i.ChargeWay+"s by day", "uses"
+	}
+	days := []string{"days", "all"}
+	if !d.From.IsZero() {
+		days = []string{"from", d.From.Format(time.DateOnly), "to", d.To.Format(time.DateOnly)}
+	}
+	var s admin.Statistics
+	if err := x.api.Get("statistics"+pages.Query(append(days, "measure", measure, "item", i.Item)...), &s); err != nil {
+		return c, err
+	}
+	c.Chart = x.chartOf(&s)
+	if c.Chart != nil && !way.Metered() {
+		c.Chart.Quota = i.Quota
+	}
+	return c, nil
+}
+
+func setCompany(x *pageRequest) error {
+	return x.submit("company", showReport, func() error {
+		in := admin.Company{Name: x.R.PostForm.Get("name")}
+		if err := x.api.Change(http.MethodPut, "server/company", in, nil); err != nil {
 			return err
 		}
-		return x.Done("security", "You see times of "+strings.ReplaceAll(set.Zone, "_", " ")+" now. Quotas and what is billed go by UTC, as before.")
+		return x.Done("report"+pages.Query("period", x.R.PostForm.Get("period")), "The company name is saved.")
 	})
-}
-
-// dayIn is the day of a moment in a zone.
-func dayIn(zone *time.Location, unix int64) string {
-	return time.Unix(unix, 0).In(zone).Format(time.DateOnly)
 }

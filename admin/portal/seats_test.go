@@ -42,7 +42,7 @@ func TestFreeAndBlock(t *testing.T) { // [DEV-4]
 	v.page("/items/1001/gates/seats").has("in contact")
 	path := "/devices/" + deviceName(1) + "/free-seat"
 	v.page(path+"?item=1001/gates").has("Free the seat of gate-1?", "it will take the seat again", deviceName(5),
-		"the last seat that you can free until 2026-12-23", `btn-primary" name="block"`)
+		"the last seat that you can free until 23 Dec 2026", `btn-primary" name="block"`)
 	g := v.post(path, "item", "1001/gates", "block", "yes", "to", "items/1001/gates/seats")
 	if to := g.header.Get("Location"); to != "../../items/1001/gates/seats#seats" {
 		t.Errorf("it goes on to %q", to)
@@ -56,7 +56,7 @@ func TestFreeAndBlock(t *testing.T) { // [DEV-4]
 
 	path = "/devices/" + deviceName(2) + "/free-seat"
 	g = v.page(path + "?item=1001/gates")
-	g.has("No further seat may be freed until 2026-12-23")
+	g.has("No further seat may be freed until 23 Dec 2026")
 	g.lacks(`id="free"`)
 	v.post(path, "item", "1001/gates", "block", "yes").has("its license allows 1")
 	v.page("/devices/" + deviceName(2)).lacks("Unblock")

@@ -2,6 +2,7 @@ package portal
 
 import (
 	"net/http"
+	"strings"
 
 	"muster/admin"
 	"muster/admin/access"
@@ -90,5 +91,16 @@ func rotateTickets(x *pageRequest) error {
 			return x.Done(accountsPath, "There is a new ticket key, and all sessions of devices have ended: they make new handshakes.")
 		}
 		return x.Done(accountsPath, "There is a new ticket key.")
+	})
+}
+
+// setZone sets the time zone in which this account sees times.
+func setZone(x *pageRequest) error {
+	return x.submit("zone", showSecurity, func() error {
+		var set admin.Zone
+		if err := x.api.Change(http.MethodPut, "session/zone", admin.Zone{Zone: x.R.PostForm.Get("zone")}, &set); err != nil {
+			return err
+		}
+		return x.Done("security", "You see times of "+strings.ReplaceAll(set.Zone, "_", " ")+" now. Quotas and what is billed go by UTC, as before.")
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"muster/admin"
 	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -320,7 +321,7 @@ func peak(s *admin.Statistics) (most uint64, when string) {
 			}
 		}
 		if n > most {
-			most, when = n, dayIn(zone, s.Times[t])
+			most, when = n, words.Date(dayIn(zone, s.Times[t]))
 		}
 	}
 	return most, when

@@ -64,7 +64,7 @@ func TestStatisticsShowWhatWasCounted(t *testing.T) {
 		t.Errorf("concurrency %+v", c)
 	}
 	c = chartOn(t, v.page("/statistics?measure=concurrency&days=7"))
-	if len(c.Series) != 1 || c.Series[0].Name != "1001/device-yearly" || c.Series[0].Values[6] != 1 {
+	if len(c.Series) != 1 || c.Series[0].Name != "DBR (1001/device-yearly)" || c.Series[0].Values[6] != 1 {
 		t.Errorf("concurrency of a project %+v", c)
 	}
 	v.page("/statistics?measure=uses&days=range&from=2026-11-23&to=2026-11-23").has(">30<")
@@ -86,14 +86,14 @@ func TestDaysOfAZone(t *testing.T) {
 		t.Errorf("no zone: %d", g.status)
 	}
 	v.done("/security/zone", "zone", "Europe/Berlin").has("You see times of Europe/Berlin now", `value="Europe/Berlin"`)
-	v.page("/audit").has("Time, Europe/Berlin", "2026-11-24 00:30:00")
-	b.as(access.RoleAdmin).page("/audit").has("Time, UTC", "2026-11-23 23:30:00")
+	v.page("/audit").has("Time, Europe/Berlin", "24 Nov 2026, 00:30:00")
+	b.as(access.RoleAdmin).page("/audit").has("Time, UTC", "23 Nov 2026, 23:30:00")
 	g := v.page("/statistics?days=7")
 	if c := chartOn(t, g); c.Zone != "Europe/Berlin" || c.Series[0].Values[6] != 30 || c.Times[6] != b.Time.Unix()-1800 {
 		t.Errorf("chart %+v", c)
 	}
 	g.has(`day=2026-11-24`)
-	v.page("/statistics/day?day=2026-11-24").has("hours of Europe/Berlin", "00:00", deviceName(1), "(2026-11-23 UTC)")
+	v.page("/statistics/day?day=2026-11-24").has("hours of Europe/Berlin", "00:00", deviceName(1), "(23 Nov 2026 UTC)")
 	v.page("/statistics/day?day=2026-11-23").has("No usage on this day", "No report arrived on this day")
 	v.page("/statistics?measure=devices&project=" + project).has("days of UTC")
 

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"muster/internal/itemwords"
 	"muster/license"
 	"muster/protocol"
 )
@@ -155,17 +156,11 @@ func (i *Item) GrantsEnd(now int64) int64 {
 func (i *Item) State(now int64) string {
 	switch {
 	case i.License.Suspended != "":
-		return "suspended"
-	case i.Revoked || i.Removed:
-		return "revoked"
-	case now < i.Start:
-		return "not yet effective"
-	case now < i.Expiry:
-		return "active"
-	case now < i.End():
-		return "in grace"
+		return itemwords.Suspended
+	case i.Removed:
+		return itemwords.Revoked
 	}
-	return "expired"
+	return itemwords.StateAt(&i.Item, now)
 }
 
 // Usage is an item's shard of counters: written by the decider once a batch,

@@ -252,7 +252,18 @@ func projectName(file *license.File, target ImportTarget) string {
 	if target.NewProject != "" {
 		return target.NewProject
 	}
-	return file.Alias
+	return LicenseTitle(file)
+}
+
+// LicenseTitle is what people call a license: the alias that its vendor chose, or else the name of its first item.
+func LicenseTitle(file *license.File) string {
+	if file.Alias != license.DefaultAlias(file.LicenseID, file.Activated) || len(file.Items) == 0 {
+		return file.Alias
+	}
+	if first := &file.Items[0]; checkName(first.Description) == nil {
+		return first.Description
+	}
+	return file.Items[0].Product
 }
 
 // ModulesMax bounds the module names that a server ever had: grants and counters hold their ordinals in 16 bits.

@@ -42,6 +42,7 @@ const (
 	ObjectDeviceLicense = ObjectAdmin + 18 // by its serial number
 	ObjectBackups       = ObjectAdmin + 19 // the schedule and the last results; one, id 1
 	ObjectUserMachines  = ObjectAdmin + 20 // of a user, by the primary row
+	ObjectCompany       = ObjectAdmin + 21 // the name on reports; one, id 1
 )
 
 // ObjectKey names an object.

@@ -1,13 +1,18 @@
 package e2e
 
 import (
+	"bytes"
 	"io"
+	"mime"
+	"mime/multipart"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/mail"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/emersion/go-smtp"
@@ -16,10 +21,16 @@ import (
 	"muster/internal/outbound"
 )
 
-// mailServer takes every mail. It returns its port.
-func mailServer(t *testing.T) int {
+// mailbox is a mail server that takes every mail, and keeps the last one.
+type mailbox struct {
+	port int
+	last atomic.Pointer[[]byte]
+}
+
+func newMailbox(t *testing.T) *mailbox {
 	t.Helper()
-	server := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return mailSink{}, nil }))
+	box := &mailbox{}
+	server := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return box, nil }))
 	server.Domain = "localhost"
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -27,18 +38,42 @@ func mailServer(t *testing.T) int {
 	}
 	go func() { _ = server.Serve(l) }() // ends with Close
 	t.Cleanup(func() { _ = server.Close() })
-	return l.Addr().(*net.TCPAddr).Port
+	box.port = l.Addr().(*net.TCPAddr).Port
+	return box
 }
 
-type mailSink struct{}
+// mailServer takes every mail. It returns its port.
+func mailServer(t *testing.T) int { return newMailbox(t).port }
 
-func (mailSink) Mail(string, *smtp.MailOptions) error { return nil }
-func (mailSink) Rcpt(string, *smtp.RcptOptions) error { return nil }
-func (mailSink) Reset()                               {}
-func (mailSink) Logout() error                        { return nil }
-func (mailSink) Data(r io.Reader) error {
-	_, err := io.Copy(io.Discard, r)
+func (*mailbox) Mail(string, *smtp.MailOptions) error { return nil }
+func (*mailbox) Rcpt(string, *smtp.RcptOptions) error { return nil }
+func (*mailbox) Reset()                               {}
+func (*mailbox) Logout() error                        { return nil }
+func (m *mailbox) Data(r io.Reader) error {
+	text, err := io.ReadAll(r)
+	m.last.Store(&text)
 	return err
+}
+
+// lastHTML is the HTML part of the last mail; "" if there is none.
+func (m *mailbox) lastHTML() string {
+	text := m.last.Load()
+	if text == nil {
+		return ""
+	}
+	message, err := mail.ReadMessage(bytes.NewReader(*text))
+	if err != nil {
+		return ""
+	}
+	_, parameters, _ := mime.ParseMediaType(message.Header.Get("Content-Type"))
+	parts := multipart.NewReader(message.Body, parameters["boundary"])
+	for part, err := parts.NextPart(); err == nil; part, err = parts.NextPart() {
+		if strings.HasPrefix(part.Header.Get("Content-Type"), "text/html") {
+			html, _ := io.ReadAll(part)
+			return string(html)
+		}
+	}
+	return ""
 }
 
 // hook is a receiver of webhooks.

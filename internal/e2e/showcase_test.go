@@ -69,8 +69,13 @@ func terms(id, product, way, quota string, days int, more ...license.Field) []li
 // licenseFile is a signed and activated license file.
 func (w *world) licenseFile(id, organization string, revision uint32, items ...[]license.Field) []byte {
 	w.t.Helper()
-	now := time.Now().Unix()
 	header := []license.Field{{Name: "LicenseId", Value: id}, {Name: "OrganizationID", Value: organization}, {Name: "Bindings", Value: "key"}}
+	return w.signedFile(header, revision, items...)
+}
+
+func (w *world) signedFile(header []license.Field, revision uint32, items ...[]license.Field) []byte {
+	w.t.Helper()
+	now := time.Now().Unix()
 	file, err := license.Draft(header, items, now)
 	if err != nil {
 		w.t.Fatal(err)

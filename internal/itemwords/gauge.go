@@ -26,13 +26,17 @@ func IsFloating(it *license.Item) bool { return it.ChargeWay.BySlot() && it.Over
 func HasBudget(it *license.Item) bool { return it.ChargeWay.BySlot() && it.OveruseSlots() > 0 }
 
 func gaugeOf(it *license.Item, f Facts) Gauge {
-	g := Gauge{Used: f.Used, Quota: it.Quota, Words: UnitOf(it).Many + " in use", Waiting: f.Waiting, Serves: f.Serves()}
+	unit, seats := UnitOf(it).Many, "user seats"
+	if it.Quota == 1 {
+		unit, seats = UnitOf(it).One, "user seat"
+	}
+	g := Gauge{Used: f.Used, Quota: it.Quota, Words: unit + " in use", Waiting: f.Waiting, Serves: f.Serves()}
 	full := f.Used >= it.Limit()
 	switch {
 	case it.ChargeWay == license.Domain:
-		g.Unlimited, full = true, false
+		g.Words, g.Unlimited, full = "devices in use", true, false
 	case it.ChargeWay.Metered():
-		g.Words = UnitOf(it).Many + " used"
+		g.Words = unit + " used"
 		if every := it.Every.String(); every != "" {
 			g.Words += " this " + every
 		}
@@ -41,7 +45,7 @@ func gaugeOf(it *license.Item, f Facts) Gauge {
 	case IsFloating(it):
 		g.Words, full = "in use", f.Used >= it.Quota // no tolerance counts here
 	case it.MachinesPerUser > 0:
-		g.Words = "user seats taken"
+		g.Words = seats + " taken"
 	}
 	if g.Quota > 0 && !g.Unlimited {
 		g.Percent = g.Used * 100 / g.Quota
@@ -77,6 +81,24 @@ func (g Gauge) Rest() string {
 	text := "of " + words.Number(g.Quota) + " " + g.Words
 	if g.Waiting > 0 {
 		text += ", " + words.Number(g.Waiting) + " waiting"
+	}
+	return text
+}
+
+// UseInPeriod is the use of a past period in words: "up to 3 of 3 in use", "755 scans used". For seats, used is the
+// most at a time.
+func UseInPeriod(it *license.Item, used uint64) string {
+	switch {
+	case it.ChargeWay.Metered():
+		return UnitOf(it).Count(used) + " used"
+	case it.ChargeWay == license.Domain:
+		return "no limit"
+	}
+	peak := *it
+	peak.OveruseBudget = 0 // the seats are meant, not the budget
+	text := gaugeOf(&peak, Facts{Used: used}).Text()
+	if used > 0 {
+		return "up to " + text
 	}
 	return text
 }

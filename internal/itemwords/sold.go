@@ -7,6 +7,17 @@ import (
 	"muster/license"
 )
 
+// Title is what people call an item: its description, or else its product with its id, LicenseId/ItemId.
+func Title(description, product, id string) string {
+	switch {
+	case description != "":
+		return description
+	case product == "": // its license file can't be read
+		return id
+	}
+	return product + " (" + id + ")"
+}
+
 // Unit is what a quota counts.
 type Unit struct{ One, Many string }
 

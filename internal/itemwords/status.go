@@ -86,7 +86,7 @@ func StatusOf(it *license.Item, f Facts) Status {
 	return s
 }
 
-// Sentence is the whole status: "3 of 3 in use, 2 waiting. The license runs until 25 Dec 2027."
+// Sentence is the whole status: "2 of 3 in use. The license runs until 25 Dec 2027."
 func (s Status) Sentence() string {
 	if !s.Gauge.Serves {
 		return s.Time
@@ -100,8 +100,10 @@ func (s Status) Sentence() string {
 func effectOf(it *license.Item, g Gauge) string {
 	unit := UnitOf(it)
 	switch {
-	case g.Unlimited || g.Waiting > 0:
+	case g.Unlimited:
 		return ""
+	case g.Waiting > 0:
+		return "Seats go to those who wait, in order."
 	case HasBudget(it) && g.Spent():
 		return "Only " + Quantity(it) + " can be used now."
 	case HasBudget(it):

@@ -86,6 +86,8 @@ var functions = []function{
 	{route: "POST /alerts/check"},
 
 	{route: "PUT /server/zone", body: `{"zone":"Europe/Berlin"}`, path: "/server/zone", shows: "Europe/Berlin"},
+	{route: "PUT /server/company", body: `{"name":"Northwind"}`, leader: license.Release5,
+		path: "/server/company", shows: "Northwind"},
 	{route: "PUT /server/addresses", body: `{"addresses":[]}`},
 	{route: "POST /server/ticket-keys", body: `{}`},
 	{route: "PATCH /projects/{id}", body: `{"name":"renamed"}`},

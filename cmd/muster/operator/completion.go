@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 
@@ -44,11 +45,11 @@ var namesOf = map[string]func(*session) ([]string, error){
 		}
 		return names, err
 	},
-	"LICENSE/ITEM": func(s *session) (names []string, err error) {
+	"ITEM": func(s *session) (names []string, err error) {
 		var list admin.ItemList
 		err = s.call(http.MethodGet, remote.Path("items"), nil, &list)
 		for _, i := range list.Items {
-			names = append(names, cobra.CompletionWithDesc(i.Name, i.Product))
+			names = append(names, cobra.CompletionWithDesc(i.Name, cmp.Or(i.Description, i.Product)))
 		}
 		return names, err
 	},

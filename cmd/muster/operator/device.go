@@ -18,7 +18,7 @@ func (a *connection) deviceCommands() *cobra.Command {
 		return s.device(http.MethodGet, args[0], "", nil)
 	})
 	var block bool
-	free := a.command("free-seat UUID LICENSE/ITEM", "Free a device's seat, as often as the item allows", cobra.ExactArgs(2), func(s *session, args []string) error {
+	free := a.command("free-seat UUID ITEM", "Free a device's seat, as often as the item allows", cobra.ExactArgs(2), func(s *session, args []string) error {
 		return s.device(http.MethodPost, args[0], "free-seat", &admin.SeatToFree{Item: args[1], Block: block})
 	})
 	free.Flags().BoolVar(&block, "block", false, "also block the device, so that it can't take the seat again")

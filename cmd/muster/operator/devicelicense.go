@@ -47,7 +47,7 @@ func (a *connection) issueDeviceLicenseCommand() *cobra.Command {
 		})
 	})
 	f := cmd.Flags()
-	f.StringVar(&in.Item, "item", "", "LICENSE/ITEM (default: the only item that can have device licenses)")
+	f.StringVar(&in.Item, "item", "", "name or LICENSE/ITEM (default: the only item that can have device licenses)")
 	f.StringVar(&in.Project, "project", "", "project that it counts for (default: the first one with the item)")
 	f.StringVar(&in.LastDay, "last-day", "", "such as 2027-12-31 (default: in a year, or when the item or its period ends); "+
 		"a day in the next period takes the uses from that period")

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -233,7 +234,7 @@ func (s *session) showPreview(p *admin.ImportPreview) error {
 		l := &p.LicenseFile
 		outcome := map[string]string{"imported": "is new here", "updated": "is a newer revision",
 			"unchanged": "is here already"}[p.Outcome]
-		t.line("license %s (%s) of %s, organization %s, revision %d %s", l.LicenseID, l.Alias, l.Vendor,
+		t.line("license %s (%s) of %s, organization %s, revision %d %s", l.LicenseID, cmp.Or(l.Title, l.Alias), l.Vendor,
 			l.OrganizationID, l.Revision, outcome)
 		t.row("ITEM", "STATE", "PRODUCT", "CHARGE WAY", "QUOTA", "LAST DAY", "CHANGES")
 		for _, i := range p.Items {
@@ -274,7 +275,7 @@ func showImport(t *table, r *admin.ImportResult) {
 		"updated":   "updated to revision " + fmt.Sprint(r.LicenseFile.Revision),
 		"unchanged": "is here already, nothing changed",
 	}[r.Outcome]
-	t.line("license %s (%s) %s", r.LicenseFile.LicenseID, r.LicenseFile.Alias, what)
+	t.line("license %s (%s) %s", r.LicenseFile.LicenseID, cmp.Or(r.LicenseFile.Title, r.LicenseFile.Alias), what)
 	showItems(t, r.Items)
 	var projects []string
 	for _, i := range r.Items {

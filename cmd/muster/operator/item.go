@@ -1,8 +1,10 @@
 package operator
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -26,8 +28,8 @@ func (a *connection) itemCommands() *cobra.Command {
 		}
 		return s.show(func(t *table) { showItems(t, list.Items) })
 	})
-	show := a.command("show LICENSE/ITEM", "Show a license item", cobra.ExactArgs(1), func(s *session, args []string) error {
-		path, err := itemPath(args[0])
+	show := a.command("show ITEM", "Show a license item", cobra.ExactArgs(1), func(s *session, args []string) error {
+		path, err := s.itemPath(args[0])
 		if err != nil {
 			return err
 		}
@@ -38,18 +40,31 @@ func (a *connection) itemCommands() *cobra.Command {
 		a.disputeCommand("reject-disputed", "Reject disputed usage: it does not count", false))
 }
 
-// itemPath is the API's path of an item and of what is below it.
-func itemPath(name string, below ...string) (string, error) {
-	licenseID, itemID, ok := strings.Cut(name, "/")
-	if !ok {
-		return "", remote.Usage("item %q: expected LICENSE/ITEM as \"muster item list\" shows it", name)
+// itemPath is the API's path of an item and of what is below it. The server also finds a name with a slash by this path.
+func (s *session) itemPath(name string, below ...string) (string, error) {
+	id, err := s.itemID(name)
+	licenseID, itemID, _ := strings.Cut(id, "/")
+	return remote.Path(append([]string{"items", licenseID, itemID}, below...)...), err
+}
+
+// itemID asks the server for the id of an item with a name. A text with a slash is taken for an id.
+func (s *session) itemID(name string) (string, error) {
+	if strings.Contains(name, "/") {
+		return name, nil
 	}
-	return remote.Path(append([]string{"items", licenseID, itemID}, below...)...), nil
+	var list admin.ItemList
+	if err := s.call(http.MethodGet, remote.Path("items")+"?item="+url.QueryEscape(name), nil, &list); err != nil {
+		return "", err
+	}
+	if len(list.Items) != 1 {
+		return "", remote.Usage("item %q: expected a name or LICENSE/ITEM as \"muster item list\" shows them", name)
+	}
+	return list.Items[0].Name, nil
 }
 
 func (a *connection) seatsCommand() *cobra.Command {
-	cmd := a.command("seats LICENSE/ITEM", "Show who holds the seats of an item, unused the longest first", cobra.ExactArgs(1), func(s *session, args []string) error {
-		path, err := itemPath(args[0], "seats")
+	cmd := a.command("seats ITEM", "Show who holds the seats of an item, unused the longest first", cobra.ExactArgs(1), func(s *session, args []string) error {
+		path, err := s.itemPath(args[0], "seats")
 		if err != nil {
 			return err
 		}
@@ -71,8 +86,8 @@ func (a *connection) seatsCommand() *cobra.Command {
 }
 
 func (a *connection) queueCommand() *cobra.Command {
-	cmd := a.command("queue LICENSE/ITEM", "Show who waits for a seat of an item", cobra.ExactArgs(1), func(s *session, args []string) error {
-		path, err := itemPath(args[0], "queue")
+	cmd := a.command("queue ITEM", "Show who waits for a seat of an item", cobra.ExactArgs(1), func(s *session, args []string) error {
+		path, err := s.itemPath(args[0], "queue")
 		if err != nil {
 			return err
 		}
@@ -91,8 +106,8 @@ func (a *connection) queueCommand() *cobra.Command {
 
 func (a *connection) freeUnusedCommand() *cobra.Command {
 	var days int
-	cmd := a.command("free-seats LICENSE/ITEM --unused-days N", "Free the seats that were not used for some days, as many as the license allows", cobra.ExactArgs(1), func(s *session, args []string) error {
-		path, err := itemPath(args[0], "free-seats")
+	cmd := a.command("free-seats ITEM --unused-days N", "Free the seats that were not used for some days, as many as the license allows", cobra.ExactArgs(1), func(s *session, args []string) error {
+		path, err := s.itemPath(args[0], "free-seats")
 		if err != nil {
 			return err
 		}
@@ -106,9 +121,10 @@ func (a *connection) freeUnusedCommand() *cobra.Command {
 }
 
 func showItems(t *table, items []admin.Item) {
-	t.row("ITEM", "STATE", "PRODUCT", "CHARGE WAY", "QUOTA", "USES", "HELD", "LAST DAY", "PROJECTS")
+	t.row("ITEM", "STATE", "PRODUCT", "CHARGE WAY", "QUOTA", "USES", "HELD", "LAST DAY", "PROJECTS", "NOW")
 	for _, i := range items {
-		t.row(i.Name, i.State, i.Product, i.ChargeWay, i.Quota, i.Usage.Used(), i.Usage.Held, admin.LastDay(i.Expiry), few(i.Projects))
+		t.row(i.Name, i.State, i.Product, i.ChargeWay, i.Quota, i.Usage.Used(), i.Usage.Held, admin.LastDay(i.Expiry), few(i.Projects),
+			cmp.Or(i.Description, i.Product)+": "+i.Status().Gauge.Text())
 	}
 }
 
@@ -124,6 +140,8 @@ func few(words []string) any {
 func showTerms(t *table, i *admin.Item) {
 	t.row("item", i.Name)
 	t.row("description", i.Description)
+	t.row("sold", i.Sold())
+	t.row("now", i.Status().Sentence())
 	t.row("state", i.State)
 	t.row("suspended", i.Suspended)
 	t.row("organization", i.OrganizationID)
@@ -202,8 +220,8 @@ func showUse(t *table, i *admin.Item) {
 
 // disputeCommand settles what devices reported above an item's ceiling [SCAN-3].
 func (a *connection) disputeCommand(name, short string, accept bool) *cobra.Command {
-	return a.command(name+" LICENSE/ITEM", short, cobra.ExactArgs(1), func(s *session, args []string) error {
-		path, err := itemPath(args[0], "disputed")
+	return a.command(name+" ITEM", short, cobra.ExactArgs(1), func(s *session, args []string) error {
+		path, err := s.itemPath(args[0], "disputed")
 		if err != nil {
 			return err
 		}
@@ -252,7 +270,7 @@ func (a *connection) rejectUseCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&from, "from", "", "first day or moment at which the reports came, UTC, such as 2026-12-21 or 2026-12-21T08:00:00Z")
 	f.StringVar(&to, "to", "", "last day, or the moment until which they came (default: now)")
-	f.StringVar(&in.Item, "item", "", "only of this item, LICENSE/ITEM")
+	f.StringVar(&in.Item, "item", "", "only of this item, by its name or LICENSE/ITEM")
 	f.StringVar(&in.Reason, "reason", "", "reason, for the audit")
 	return cmd
 }

@@ -91,7 +91,7 @@ func (f *projectFlags) bind(cmd *cobra.Command) {
 	flags.BoolVar(&f.deviceLabels, "device-labels", false, "let applications send a label of their device, such as its host name; =false deletes what they sent")
 	flags.BoolVar(&f.borrowing, "borrowing", false, "let applications borrow seats where the license allows it, as new projects do; =false forbids it")
 	flags.BoolVar(&f.isDefault, "default", false, "make this the default project of its organization")
-	flags.StringSliceVar(&f.items, "items", nil, "all items of the project, LICENSE/ITEM, in usage order; \"\" removes all")
+	flags.StringSliceVar(&f.items, "items", nil, "all items of the project, by name or LICENSE/ITEM, in usage order; \"\" removes all")
 	flags.BoolVar(&f.defaultWay, "default-order", false, "restore the default usage order")
 	f.validation.bind(flags)
 	f.shares.bind(flags)
@@ -227,8 +227,8 @@ func (a *connection) keyCommand() *cobra.Command {
 type shareFlags struct{ reserve, cap []string }
 
 func (f *shareFlags) bind(flags *pflag.FlagSet) {
-	flags.StringArrayVar(&f.reserve, "reserve", nil, "reserve this much of an item for the project, LICENSE/ITEM=N; 0 removes the reserve; repeat for more items")
-	flags.StringArrayVar(&f.cap, "cap", nil, "limit the project to this much of an item, LICENSE/ITEM=N; \"none\" removes the cap; repeat for more items")
+	flags.StringArrayVar(&f.reserve, "reserve", nil, "reserve this much of an item for the project, ITEM=N; 0 removes the reserve; repeat for more items")
+	flags.StringArrayVar(&f.cap, "cap", nil, "limit the project to this much of an item, ITEM=N; \"none\" removes the cap; repeat for more items")
 }
 
 // change is the project's shares with those that were given replaced, nil if
@@ -244,39 +244,53 @@ func (f *shareFlags) change(s *session, id string) (*[]admin.Share, error) {
 		}
 	}
 	shares := p.Shares
-	of := func(item string) *admin.Share {
+	set := func(name string, change func(*admin.Share)) error {
+		item, err := s.itemID(name)
+		if err != nil {
+			return err
+		}
 		i := slices.IndexFunc(shares, func(s admin.Share) bool { return s.Item == item })
 		if i < 0 {
 			i = len(shares)
 			shares = append(shares, admin.Share{Item: item})
 		}
-		return &shares[i]
+		change(&shares[i])
+		return nil
 	}
 	for _, given := range f.reserve {
 		item, n, err := itemNumber("reserve", given)
+		if err == nil {
+			err = set(item, func(s *admin.Share) { s.Reserve = n })
+		}
 		if err != nil {
 			return nil, err
 		}
-		of(item).Reserve = n
 	}
 	for _, given := range f.cap {
-		if item, ok := strings.CutSuffix(given, "=none"); ok {
-			of(item).Cap = nil
-			continue
+		item, limit, err := itemCap(given)
+		if err == nil {
+			err = set(item, func(s *admin.Share) { s.Cap = limit })
 		}
-		item, n, err := itemNumber("cap", given)
 		if err != nil {
 			return nil, err
 		}
-		of(item).Cap = &n
 	}
 	return &shares, nil // those that reserve and cap nothing go when the server has seen their items
+}
+
+// itemCap reads a value of --cap; the limit is nil for "none".
+func itemCap(given string) (item string, limit *uint64, err error) {
+	if item, ok := strings.CutSuffix(given, "=none"); ok {
+		return item, nil, nil
+	}
+	item, n, err := itemNumber("cap", given)
+	return item, &n, err
 }
 
 func itemNumber(flag, given string) (item string, n uint64, err error) {
 	item, number, _ := strings.Cut(given, "=")
 	if n, err = input.Whole(number); err != nil {
-		return "", 0, remote.Usage("--%s %q: expected LICENSE/ITEM=N, such as 100001/item-1=50", flag, given)
+		return "", 0, remote.Usage("--%s %q: expected ITEM=N, such as PhotoFix=50 or 100001/item-1=50", flag, given)
 	}
 	return item, n, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	sdk "muster/client"
+	"muster/internal/itemwords"
 	"muster/internal/remote"
 	"muster/internal/words"
 	"muster/license"
@@ -62,12 +63,16 @@ func writeSeats(out io.Writer, list *sdk.SeatList) error {
 }
 
 func seatWords(it *sdk.ItemSeats) string {
-	used, quota, free := words.Number(it.Used), words.Number(it.Quota), words.Number(it.Free)
+	terms := license.Item{ChargeWay: it.ChargeWay, Quota: it.Quota}
+	if it.HasSeats() { // the server does not say whether users or devices hold them, and these words fit both
+		terms.ChargeWay = license.ConcurrentDevice
+	}
+	gauge := itemwords.StatusOf(&terms, itemwords.Facts{Used: it.Used, Waiting: it.Waiting}).Gauge
 	switch {
-	case it.ChargeWay == license.Domain:
+	case gauge.Unlimited:
 		return "no limit"
 	case !it.HasSeats():
-		return fmt.Sprintf("%s of %s %ss used, %s left", used, quota, it.ChargeWay, free)
+		return gauge.Text() + ", " + words.Number(it.Free) + " left"
 	}
-	return fmt.Sprintf("%s of %s in use, %s free, %s waiting", used, quota, free, words.Number(it.Waiting))
+	return gauge.Text() + ", " + words.Number(it.Free) + " free"
 }

@@ -140,52 +140,6 @@ func (s *session) records(path string) error {
 	})
 }
 
-// reportCommand prints what was used in a period, and what follows from it [PLAN-4].
-func (a *connection) reportCommand() *cobra.Command {
-	cmd := a.command("report", "Report the usage of a month, quarter or year, with recommendations", cobra.NoArgs, func(s *session, _ []string) error {
-		path := remote.Path("report") + remote.Query(s.cmd.Flags(), "period", "format")
-		if format, _ := s.cmd.Flags().GetString("format"); format != "" {
-			return s.printed(path)
-		}
-		return showAnswer(s, http.MethodGet, path, nil, func(t *table, r *admin.Report) {
-			t.row("period", r.Period)
-			t.line("")
-			t.row("ITEM", "CHARGE WAY", "QUOTA", "USED", "BEFORE", "REFUSED", "LAST DAY", "ADVICE")
-			for _, i := range r.Items {
-				before := any("-")
-				if i.Before != nil {
-					before = *i.Before
-				}
-				t.row(i.Item, i.ChargeWay, i.Quota, ifKnown(i.Known("used"), i.Used), ifKnown(i.Known("before"), before),
-					i.RefusedText(), i.LastDay, i.Advice)
-			}
-			for _, i := range r.Items {
-				if i.NotReported > 0 {
-					t.line("%s: %d of the uses were set aside and not reported", i.Item, i.NotReported)
-				}
-				if i.Rejected > 0 {
-					t.line("%s: %d more were reported and rejected", i.Item, i.Rejected)
-				}
-				if i.Suggested > 0 {
-					t.line("%s: suggested quota %d", i.Item, i.Suggested)
-				}
-				if !i.Known("suggested") {
-					t.line("%s: the suggested quota is %s", i.Item, admin.NotKnown)
-				}
-				if i.Every != "" && i.Known("mostInPeriod") {
-					t.line("%s: the quota is for a %s; up to %d were used in one", i.Item, i.Every, i.MostInPeriod)
-				}
-				if i.Queue != nil {
-					t.line("%s: %s", i.Item, i.Queue)
-				}
-			}
-		})
-	})
-	cmd.Flags().String("period", "", "2026-11, 2026-Q4, 2026, or term: since the start of each license (default: the last whole month)")
-	cmd.Flags().String("format", "", formats)
-	return cmd
-}
-
 // statementCommands make usage statements for the vendor [LEDG-2].
 func (a *connection) statementCommands() *cobra.Command {
 	export := a.command("export FILE", "Write a usage statement for the vendor, signed by the server", cobra.ExactArgs(1), func(s *session, args []string) error {

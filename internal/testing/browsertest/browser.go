@@ -324,11 +324,18 @@ func (b *Browser) KeepPasskeys() {
 	}
 }
 
+// Fits gives the window a width, and fails unless the open page comes to fit into it.
+func (b *Browser) Fits(what string, width int64) {
+	b.T.Helper()
+	b.Do(chromedp.EmulateViewport(width, 800))
+	b.Holds(fmt.Sprintf("document.documentElement.scrollWidth <= innerWidth /* %s fits */", what))
+}
+
 // Capture makes a picture of the page that is open.
 func (b *Browser) Capture(dir, name string, width int64) {
 	b.T.Helper()
 	Eval[bool](b, `document.fonts.ready.then(() => true)`)
-	height := Eval[int64](b, `Math.max(document.querySelector(".main, .bare, .visit").scrollHeight + (innerWidth < 600 ? 60 : 0), 760)`)
+	height := Eval[int64](b, `Math.max((document.querySelector(".main, .bare, .visit") ?? document.body).scrollHeight + (innerWidth < 600 ? 60 : 0), 760)`)
 	b.Do(chromedp.EmulateViewport(width, min(height, 2400)))
 	Eval[bool](b, `new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(() => drawn(true))))`)
 	picture, err := png.Decode(bytes.NewReader(Result(b, chromedp.CaptureScreenshot())))

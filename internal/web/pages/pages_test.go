@@ -71,7 +71,7 @@ func TestFrame(t *testing.T) {
 		t.Fatal(err)
 	}
 	has(t, w, "<title>Order 5 · Acme</title>", `<base href="../">`, `href="orders" aria-current="page"`, "Overview", "<h1>FIVE</h1>",
-		"<strong>ann</strong><small>clerk</small><small>session 7</small>", ">5 minutes ago</time>")
+		"<strong>ann</strong><small>clerk</small>", ">5 minutes ago</time>")
 	if strings.Contains(w.Body.String(), "muster<") || strings.Contains(w.Body.String(), "Projects") {
 		t.Errorf("another portal's frame:\n%s", w.Body)
 	}

@@ -72,7 +72,7 @@ func (p *Page) Ago(t time.Time) string {
 	if t.IsZero() {
 		return "never"
 	}
-	d := int64(p.now.Sub(t) / time.Second)
+	d := p.now.Unix() - t.Unix()
 	switch {
 	case d >= 0 && d < 60:
 		return "just now"

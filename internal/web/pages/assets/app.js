@@ -98,6 +98,7 @@
     let hit;
     if ((hit = on("[data-copy]"))) copy(hit);
     if (on("[data-theme-switch]")) switchTheme();
+    if (on("[data-print]")) window.print();
     if (on(".skip")) {
       document.getElementById("main").focus();
       event.preventDefault(); // the link has the address from before the last filter
@@ -243,7 +244,7 @@
       legend: { live: true },
       scales: {
         x: { range: (_, min, max) => [min - step * 0.6, max + step * 0.6] },
-        y: { range: (_, __, max) => [0, Math.max(max || 0, chart.quota || 0, 1) * 1.08] },
+        y: { range: (_, __, max) => [0, Math.max(max || 0, (chart.quota || 0) * 1.15, 1) * 1.08] },
       },
       axes: [{ ...axis, size: 34, grid: { show: false }, splits: ({ width }) => some(chart.times, width / 70), values: (_, at) => at.map((t) => stamp(t, chart, chart.times.length)) },
         { ...axis, size: 58, values: (_, at) => at.map((n) => (Number.isInteger(n) ? short(n) : "")) }],
@@ -255,10 +256,12 @@
   // stamp is a time in the chart's zone: on an axis as short as its place allows, in a legend whole.
   const stamp = (t, { grain, zone }, points) => {
     const at = new Date(t * 1e3);
-    if (grain === "day" && points) return at.toLocaleDateString("en", { month: "short", day: "numeric", timeZone: zone });
-    const iso = at.toLocaleString("sv", { timeZone: zone }); // 2026-11-24 15:00:00
-    if (grain === "day") return iso.slice(0, 10);
-    return points ? iso.slice(11, 16) : iso.slice(0, 16);
+    const part = (options) => at.toLocaleString("en-US", { ...options, timeZone: zone });
+    const day = `${part({ day: "numeric" })} ${part({ month: "short" })}`;
+    const date = `${day} ${part({ year: "numeric" })}`;
+    if (grain === "day") return points ? day : date;
+    const time = part({ hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+    return points ? time : `${date}, ${time}`;
   };
 
   // some are at most so many of the times, evenly spread, the last one among them.

@@ -1,0 +1,47 @@
+package admin
+
+import (
+	"slices"
+	"time"
+
+	"muster/engine/catalog"
+	"muster/internal/itemwords"
+	"muster/internal/web"
+)
+
+// Renewal is an item that ends soon, or has ended lately.
+type Renewal struct {
+	Item   string    `json:"item"`  // LicenseId/ItemId
+	Title  string    `json:"title"` // its name for people
+	Sold   string    `json:"sold"`  // its quota in words
+	Vendor string    `json:"vendor"`
+	State  string    `json:"state"` // active, in grace or expired
+	Expiry time.Time `json:"expiry"`
+}
+
+// A renewal is due from renewSoon before the expiry until renewLate after the grace.
+const (
+	renewSoon = 60 * 24 * time.Hour
+	renewLate = 30 * 24 * time.Hour
+)
+
+func renewalIsDue(i *catalog.Item, now time.Time) bool {
+	if i.Product == "" || i.Removed || i.Revoked || i.License.Archived || now.Unix() < i.Start {
+		return false
+	}
+	return web.UnixTime(i.Expiry).Sub(now) < renewSoon && now.Sub(web.UnixTime(i.End())) < renewLate
+}
+
+// renewalsOf lists the renewals that are due, the earliest first.
+func renewalsOf(items []*catalog.Item, now time.Time) (list []Renewal) {
+	for i := range catalog.All(items) {
+		if renewalIsDue(i, now) {
+			list = append(list, Renewal{
+				Item: i.Name(), Title: titleOf(i), Sold: itemwords.Quantity(&i.Item), Vendor: i.License.File.Vendor,
+				State: itemwords.StateAt(&i.Item, now.Unix()), Expiry: web.UnixTime(i.Expiry),
+			})
+		}
+	}
+	slices.SortStableFunc(list, func(a, b Renewal) int { return a.Expiry.Compare(b.Expiry) })
+	return list
+}

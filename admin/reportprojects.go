@@ -1,0 +1,62 @@
+package admin
+
+import (
+	"cmp"
+	"slices"
+
+	"muster/engine"
+	"muster/engine/catalog"
+	"muster/internal/itemwords"
+	"muster/internal/quota"
+)
+
+// ProjectUse is what was used of an item through one project.
+type ProjectUse struct {
+	Project  string `json:"project,omitempty"` // id; missing for projects that no longer have the item
+	Name     string `json:"name"`
+	Used     uint64 `json:"used"`     // like the item's. The peaks of projects may add up to more than the item's peak
+	UsedText string `json:"usedText"` // such as "up to 3 of 10 in use"
+}
+
+// useByProject reads the use of an item through each of its projects, from one day until the day before another.
+func (r *reader) useByProject(i *catalog.Item, from, to uint32) (list []ProjectUse) {
+	from = max(from, engine.Day.At(r.beginning-engine.LateSeconds))
+	if from >= to {
+		return nil
+	}
+	for _, ordinal := range r.cat.ItemProjects(i) {
+		daily := func(m engine.Measure) []uint64 {
+			return r.values(engine.Scope{Project: ordinal, Item: i.Ordinal}, m, engine.Day, from, to-1)
+		}
+		p := r.cat.ProjectAt(ordinal)
+		use := ProjectUse{Project: p.ID, Name: p.Name}
+		if i.ChargeWay.Metered() {
+			use.Used = quota.Use{
+				Counted: sum(daily(engine.Uses)), NotReported: sum(daily(engine.NotReported)),
+				Rejected: sum(daily(engine.Rejected)),
+			}.Used()
+		} else {
+			use.Used = highest(daily(engine.Concurrency))
+		}
+		if use.Used > 0 {
+			list = append(list, use)
+		}
+	}
+	return list
+}
+
+// setProjects sorts the projects by their use. Scans and pages of former projects get a row of their own.
+func (r *ItemReport) setProjects(i *catalog.Item, list []ProjectUse) {
+	slices.SortStableFunc(list, func(a, b ProjectUse) int { return -cmp.Compare(a.Used, b.Used) })
+	rest := r.Used
+	for _, p := range list {
+		rest = quota.Above(rest, p.Used)
+	}
+	if rest > 0 && i.ChargeWay.Metered() {
+		list = append(list, ProjectUse{Name: "Former projects", Used: rest})
+	}
+	for n := range list {
+		list[n].UsedText = itemwords.UseInPeriod(&i.Item, list[n].Used)
+	}
+	r.Projects = list
+}

@@ -1,0 +1,107 @@
+package operator
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"muster/admin"
+	"muster/internal/itemwords"
+	"muster/internal/remote"
+)
+
+// reportCommand prints what was used in a period, and what follows from it [PLAN-4].
+func (a *connection) reportCommand() *cobra.Command {
+	var byProject bool
+	const short = "Report the usage of a month, quarter or year, with recommendations"
+	cmd := a.command("report", short, cobra.NoArgs, func(s *session, _ []string) error {
+		path := remote.Path("report") + remote.Query(s.cmd.Flags(), "period", "format")
+		if format, _ := s.cmd.Flags().GetString("format"); format != "" {
+			return s.printed(path)
+		}
+		if byProject {
+			path = withParameter(path, "byProject=true")
+		}
+		return showAnswer(s, http.MethodGet, path, nil, showReport)
+	})
+	f := cmd.Flags()
+	f.String("period", "", "2026-11, 2026-Q4, 2026, or term: since the start of each license (default: the last whole month)")
+	f.String("format", "", formats)
+	f.BoolVar(&byProject, "by-project", false, "add the use of each project")
+	cmd.MarkFlagsMutuallyExclusive("format", "by-project")
+	cmd.AddCommand(a.companyCommand())
+	return cmd
+}
+
+func withParameter(path, parameter string) string {
+	if strings.Contains(path, "?") {
+		return path + "&" + parameter
+	}
+	return path + "?" + parameter
+}
+
+func (a *connection) companyCommand() *cobra.Command {
+	const short = "Show or set the company name on reports"
+	return a.command("company [NAME]", short, cobra.MaximumNArgs(1), func(s *session, args []string) error {
+		method, in := http.MethodGet, any(nil)
+		if len(args) == 1 {
+			method, in = http.MethodPut, admin.Company{Name: args[0]}
+		}
+		return showAnswer(s, method, remote.Path("server", "company"), in, func(t *table, c *admin.Company) {
+			t.row("company", c.Name)
+		})
+	})
+}
+
+func showReport(t *table, r *admin.Report) {
+	t.row("period", r.Period)
+	if r.Company != "" {
+		t.row("company", r.Company)
+	}
+	t.line("")
+	t.row("ITEM", "CHARGE WAY", "QUOTA", "USED", "BEFORE", "REFUSED", "LAST DAY", "ADVICE")
+	for _, i := range r.Items {
+		before := any("-")
+		if i.Before != nil {
+			before = *i.Before
+		}
+		t.row(i.Item, i.ChargeWay, i.Quota, ifKnown(i.Known("used"), i.Used), ifKnown(i.Known("before"), before),
+			i.RefusedText(), i.LastDay, i.Advice)
+	}
+	for _, i := range r.Items {
+		showReportNotes(t, &i)
+	}
+	for _, due := range r.Renewals {
+		t.line("renewal due: %s, %s, last day %s", due.Title, due.Sold, itemwords.LastDay(due.Expiry.Unix()))
+	}
+}
+
+// showReportNotes prints what has no column.
+func showReportNotes(t *table, i *admin.ItemReport) {
+	if i.UsedText != "" { // servers up to 0.3.0 send none
+		t.line("%s: %s: %s", i.Item, cmp.Or(i.Description, i.Product), i.UsedText)
+	}
+	for _, p := range i.Projects {
+		t.line("%s: project %s: %s", i.Item, p.Name, p.UsedText)
+	}
+	if i.NotReported > 0 {
+		t.line("%s: %d of the uses were set aside and not reported", i.Item, i.NotReported)
+	}
+	if i.Rejected > 0 {
+		t.line("%s: %d more were reported and rejected", i.Item, i.Rejected)
+	}
+	if i.Suggested > 0 {
+		t.line("%s: suggested quota %d", i.Item, i.Suggested)
+	}
+	if !i.Known("suggested") {
+		t.line("%s: the suggested quota is %s", i.Item, admin.NotKnown)
+	}
+	if i.Every != "" && i.Known("mostInPeriod") {
+		t.line("%s: the quota is for a %s; up to %d were used in one", i.Item, i.Every, i.MostInPeriod)
+	}
+	if i.Queue != nil {
+		t.line("%s: %s", i.Item, i.Queue)
+	}
+}
