@@ -66,7 +66,7 @@ type Waits struct {
 // String is a sentence without its full stop.
 func (w *Waits) String() string {
 	return fmt.Sprintf("devices waited for a seat %s, for %s together; up to %s waited at a time, and %s gave up",
-		web.Plural(w.Waits, "time", "times"), web.Plural((w.Seconds+59)/60, "minute", "minutes"),
+		web.Plural(w.Waits, "time", "times"), web.Plural(max(1, (w.Seconds+59)/60), "minute", "minutes"),
 		web.Number(w.LongestQueue), web.Number(w.GivenUp))
 }
 

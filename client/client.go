@@ -166,7 +166,7 @@ type Client struct {
 	receipt       []byte // of the report that was counted last, if it asked for one
 	labelSent     bool   // in this run
 	machineSent   bool   // the same
-	labelAsked    bool   // by an allow list, in the call under way
+	labelAsked    bool   // by a refusal, in the call under way
 	extras        Extras // of the check-in under way
 
 	// Tests put their own in their place.

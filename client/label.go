@@ -28,10 +28,11 @@ func (c *Client) addLabel(in *protocol.CheckIn) {
 	}
 }
 
-// asksForLabel says whether an allow list has refused a check-in that left out the label [USER-2].
+// asksForLabel says whether the server has refused a check-in that left out the label, and wants it: for an allow list
+// [USER-2], or to show the operator who is refused.
 func asksForLabel(r *protocol.Request, a *protocol.Answer) bool {
 	leftOut := r.CheckIn != nil && r.CheckIn.Terms&protocol.TermLabel != 0 && len(r.CheckIn.Label) == 0
-	return leftOut && a.Code == protocol.NotAllowed && a.LabelMark != 0
+	return leftOut && a.Kind == protocol.KindRefused && a.LabelMark == protocol.LabelMark(nil)
 }
 
 // askWithLabel follows such a refusal. A check-in with changes behind it has only asked for their place, and they

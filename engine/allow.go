@@ -38,11 +38,6 @@ func (c *Core) mayBeUnlisted(p *catalog.Project, uuid *[16]byte) bool {
 	return len(p.Allow) > 0 && !c.listed(p, uuid, c.storedLabel(uuid))
 }
 
-// asksForLabel says whether a refusal only makes the application check in again with its label. That is no denial.
-func asksForLabel(in *protocol.CheckIn, code protocol.Code) bool {
-	return code == protocol.NotAllowed && in.Label == nil && in.Terms&protocol.TermLabel != 0
-}
-
 // tellNotAllowed keeps the label of a refused check-in for the operator. It asks for the label in the next one.
 func (c *Core) tellNotAllowed(d *Decision) {
 	if label := d.Request.CheckIn.Label; label != nil && protocol.CheckLabel(string(label)) == nil {

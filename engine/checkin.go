@@ -55,12 +55,13 @@ func (c *Core) refuseOrQueue(d *Decision, p *catalog.Project, m match, stream ui
 	if w != nil && m.item != m.full[0] && m.cause != protocol.CauseIdle {
 		m = refusing(protocol.LimitExceeded, m.full[0])
 	}
-	if known {
-		c.answerCheckIn(d, m, stream)
-	} else {
+	if w == nil {
 		c.refuseCheckIn(d, m, stream)
-	}
-	if w != nil {
+	} else {
+		c.answerCheckIn(d, m, stream)
+		if !known {
+			c.deny(d.Project, m.shortage, d.Reply.Detail.Item, d.Request.UUID)
+		}
 		c.tellPlace(d.Reply.Detail, w)
 	}
 	if d.Request.CheckIn.Terms&protocol.TermReasons != 0 {
@@ -124,10 +125,11 @@ func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.C
 	return protocol.OK
 }
 
-// refuseCheckIn refuses a check-in, and records the denial [STAT-4].
+// refuseCheckIn refuses a check-in, and records the denial [STAT-4]. If the refusal asks for the label, the next
+// check-in is the one that counts.
 func (c *Core) refuseCheckIn(d *Decision, m match, stream uint32) {
 	c.answerCheckIn(d, m, stream)
-	if !asksForLabel(d.Request.CheckIn, m.code) {
+	if !asksForLabel(d) {
 		c.deny(d.Project, m.shortage, d.Reply.Detail.Item, d.Request.UUID)
 	}
 }

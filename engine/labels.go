@@ -142,3 +142,9 @@ func (c *Core) keepRefusedLabel(d *Decision) {
 	}
 	d.Reply.Detail.LabelMark = protocol.LabelMark([]byte(c.RefusedLabel(d.Request.UUID)))
 }
+
+// asksForLabel reports whether a refusal makes the application check in again at once, with its label.
+func asksForLabel(d *Decision) bool {
+	in := d.Request.CheckIn
+	return d.Reply.Detail.LabelMark == protocol.LabelMark(nil) && in.Label == nil && in.Terms&protocol.TermLabel != 0
+}

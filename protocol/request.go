@@ -96,7 +96,7 @@ const (
 	TermRemaining                   // it wants to know the remaining uses [VAL-1]
 	TermReasons                     // it reads the reason and the ended grants of a refusal [SOLD-2], [SOLD-4]
 	TermWholeSeat                   // of a release: no program of the device keeps a grant for the seat [SOLD-6]
-	TermLabel                       // it has a label, and checks in again with it at once after [NotAllowed] [USER-2]
+	TermLabel                       // it has a label, and checks in again with it at once after a refusal that asks for it
 )
 
 // Domain is that of the page that asks: what it says of itself counts only where its browser

@@ -97,7 +97,7 @@ func newModelLife(t *testing.T, model issue.Model) *modelLife {
 		fmt.Fprint(w, l.mails.lastHTML())
 	}))
 	t.Cleanup(reader.Close)
-	l.mailPage = reader.URL + "/"
+	l.mailPage = reader.URL
 	l.b = &browser{browsertest.New(t, "", l.p.Plane.URL, l.mailPage)}
 	l.account("admin", access.RoleAdmin)
 	l.b.logIn("admin", showcasePassword)
@@ -182,8 +182,14 @@ func (l *modelLife) isInUse() {
 func (l *modelLife) isFull() {
 	l.state = "full"
 	l.work(115)
+	l.call(http.MethodPatch, "projects/PhotoFix", map[string]any{"deviceLabels": true}, nil)
 	if _, err := l.startApp(); client.CodeOf(err) != 120 {
 		l.t.Fatalf("the fourth application gets %v, want error 120", err)
+	}
+	var refused admin.RefusedDevices
+	l.call(http.MethodGet, "refused-devices", nil, &refused)
+	if d := refused.Devices; len(d) != 1 || !strings.HasSuffix(d[0].Label, "PC 4") || d[0].Times != 1 {
+		l.t.Errorf("the refused are %+v, want PC 4, once", d)
 	}
 	if l.model.Name == "floating" {
 		defer l.twoWait()()
@@ -228,7 +234,7 @@ func (l *modelLife) hasEnded() {
 
 func (l *modelLife) isRevoked() {
 	l.state = "ended"
-	l.importRevision(license.Field{Name: "Expiry", Value: "9999-12-31"}, license.Field{Name: "Revoked", Value: "yes"})
+	l.importRevision(license.Field{Name: "Expiry", Value: "9999-12-31"}, license.Field{Name: "Revoked", Value: "true"})
 	l.item("The vendor has revoked the license.", "bad", "idle")
 	l.home("No item is active", "")
 	l.attention("PhotoFix: revoked by the vendor", "bad")
@@ -275,7 +281,6 @@ func (l *modelLife) work(uses uint32) {
 
 // twoWait makes two applications wait for a seat, until stop is called.
 func (l *modelLife) twoWait() (stop func()) {
-	l.call(http.MethodPatch, "projects/PhotoFix", map[string]any{"deviceLabels": true}, nil)
 	ctx, cancel := context.WithCancel(l.t.Context())
 	var waiting sync.WaitGroup
 	for n := range 2 {

@@ -562,20 +562,18 @@ func labelOfRefused(w *world) {
 	w.edit(catalog.ProjectEdit{DeviceLabels: &yes})
 	d := w.device("d", "label", "Tor 3, Süd 🙂", "product", "Unknown", "modules", "")
 	d.do("open")
-	for range 2 { // the first refusal has told that a label is wanted
-		d.refused("PRODUCT_MISMATCH", "checkIn")
-	}
+	d.refused("PRODUCT_MISMATCH", "checkIn")
 	d.end()
-	label := ""
+	var labels []string
 	must(w.server.Edit(func(c *engine.Core) error {
 		p, _ := c.Edit.Current().Project(w.server.Project())
 		for _, denial := range c.Records(engine.DenialRecords, p.Ordinal, uint32(c.Unix()/86400)) {
-			label = c.RefusedLabel(denial.UUID)
+			labels = append(labels, c.RefusedLabel(denial.UUID))
 		}
 		return nil
 	}))
-	if label != "Tor 3, Süd 🙂" {
-		fail("the server knows the refused device as %q", label)
+	if len(labels) != 1 || labels[0] != "Tor 3, Süd 🙂" {
+		fail("the server has denials of %q, want one with the label", labels)
 	}
 }
 

@@ -23,7 +23,8 @@ import { LOAN_RENEWAL_MS, PERIOD_SPREAD_MS, REFRESH_MS } from "./timing.js";
 import { userMachine } from "./user.js";
 
 const VAIN_MAX = 8; // answers in a row that settle no change
-const [WRONG_PASSWORD, NOT_ALLOWED] = [102, 164];
+const WRONG_PASSWORD = 102;
+const NO_LABEL_MARK = 1; // the server wants a label, and has none
 const IDENTITY_BYTES = 97; // of the server, at the start of a proof
 
 const BORROW_NOT_LICENSED = 126;
@@ -60,7 +61,7 @@ export class Device extends Holder {
   #verified: Bytes = new Uint8Array(0); // what grant was read from
   #news: { grant: Grant; from: Bytes } | undefined; // verified, and on its way into the state
   #labelSent = false; // by this program
-  #labelAsked = false; // by an allow list, which has refused the last check-in without it [USER-2]
+  #labelAsked = false; // the server has refused the last check-in, which lacked the label, and wants it [USER-2]
   #shownOn = 0; // the connection that has seen the position of the server's ledger
 
   constructor(setup: Setup, readonly link: Link, readonly label: string, readonly hosted?: Hosted) {
@@ -209,7 +210,7 @@ export class Device extends Holder {
   #noteLabelAsked({ label }: CheckIn, answer: Answer): void {
     if (answer.kind === "granted") this.#labelAsked = false;
     if (answer.kind !== "refused") return;
-    this.#labelAsked = answer.code === NOT_ALLOWED && Boolean(answer.labelMark && this.label) && !label;
+    this.#labelAsked = answer.labelMark === NO_LABEL_MARK && Boolean(this.label) && !label;
   }
 
   /** A hosted license may have moved to another host. That one gets the usage that waits [HOST-4]. */

@@ -302,8 +302,9 @@
     ctx.stroke();
     ctx.fillStyle = color("--bad");
     ctx.font = `${12 * devicePixelRatio}px Inter, sans-serif`;
-    ctx.textAlign = "right";
-    ctx.fillText(`quota ${counted(quota)}`, bbox.left + bbox.width, y - 7 * devicePixelRatio);
+    ctx.textAlign = "left";
+    ctx.textBaseline = "bottom";
+    ctx.fillText(`quota ${counted(quota)}`, bbox.left, y - 3 * devicePixelRatio);
     ctx.restore();
   };
 

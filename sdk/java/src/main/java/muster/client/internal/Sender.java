@@ -29,6 +29,8 @@ final class Sender {
   /** Answers in a row that decide nothing. Other processes of the device cause some. */
   private static final int VAIN_MAX = 32;
   private static final int BORROW_TRIES = 3;
+  /** The server wants a label, and has none. */
+  private static final long NO_LABEL_MARK = 1;
 
   private final Device device;
   private final Link link;
@@ -41,7 +43,7 @@ final class Sender {
   /** A check-in of this run has brought the label, and the mark of the machine. */
   volatile boolean labelSent;
   volatile boolean machineSent;
-  /** An allow list has refused the last check-in, which left the label out [USER-2]. */
+  /** The server has refused the last check-in, which left the label out, and wants the label [USER-2]. */
   private boolean labelAsked;
   /** The last exchange of this run that could bring a revision, and the newest revision that it has asked for. */
   private long refreshed;
@@ -357,7 +359,7 @@ final class Sender {
 
   private void noteSent(Request request, Answer answer, boolean own) {
     if (answer.type == Answer.GRANTED || answer.type == Answer.REFUSED) {
-      labelAsked = answer.code == Code.NOT_ALLOWED.number && answer.labelMark != 0 && request.label == null
+      labelAsked = answer.type == Answer.REFUSED && answer.labelMark == NO_LABEL_MARK && request.label == null
           && (request.terms & Request.TERM_LABEL) != 0;
     }
     if (own && (answer.type == Answer.GRANTED || answer.type == Answer.REFUSED)) {
