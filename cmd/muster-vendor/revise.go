@@ -20,6 +20,11 @@ type revision struct {
 	terms                  []license.Field
 }
 
+// isEmpty says that no flag asks for a change.
+func (r revision) isEmpty() bool {
+	return r.alias+r.addFrom+r.standby == "" && len(r.items)+len(r.uuids)+len(r.bindings)+len(r.terms) == 0
+}
+
 // termFlags are the item flags of a draft but for those whose answer stays.
 func termFlags() []fieldFlag {
 	return slices.DeleteFunc(slices.Clone(itemFlags), func(f fieldFlag) bool { return f.field == "ItemId" || f.field == "ChargeWay" })
@@ -74,6 +79,10 @@ func (p *program) reviseFile(s signing, r revision, in string) error {
 	signer, f, err := p.readOwn(s, in)
 	if err != nil {
 		return err
+	}
+	if r.preview && r.isEmpty() {
+		p.previewUnchanged(f, license.Release(s.server))
+		return nil
 	}
 	next, err := issue.Revise(f, change, at)
 	if fault := (*issue.Fault)(nil); errors.As(err, &fault) {
@@ -174,11 +183,25 @@ func (p *program) previewRevision(before, after *license.File, server license.Re
 	}
 	p.warn(after)
 	fmt.Fprint(p.stdout, quotaLines(after), needsLine(after))
-	for _, d := range issue.Newer(after.Items) {
-		if server == 0 || d.KnownTo(server) {
-			p.previewDefault(d)
-		}
+	for _, d := range furtherTerms(after, server) {
+		p.previewDefault(d)
 	}
+}
+
+// previewUnchanged says only which terms a license could have besides its own.
+func (p *program) previewUnchanged(f *license.File, server license.Release) {
+	terms := furtherTerms(f, server)
+	if len(terms) == 0 {
+		fmt.Fprintf(p.stdout, "There are no further terms to suggest for license %s.\n", f.LicenseID)
+	}
+	for _, d := range terms {
+		p.previewDefault(d)
+	}
+}
+
+// furtherTerms are the terms that a license lacks, and that the customer's server knows. server is its release, or 0.
+func furtherTerms(f *license.File, server license.Release) []issue.Default {
+	return slices.DeleteFunc(issue.Newer(f.Items), func(d issue.Default) bool { return server != 0 && !d.KnownTo(server) })
 }
 
 // previewDefault says which term a license could have.
