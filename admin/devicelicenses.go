@@ -217,7 +217,8 @@ func (in *NewDeviceLicense) item(c *engine.Core) (*catalog.Item, error) {
 	}
 	if len(found) != 1 {
 		return nil, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "item",
-			"%d items can have device licenses; name one as LicenseId/ItemId, see the list of items", len(found))
+			"%d items can have device licenses; name one as LicenseId/ItemId (in a command, with --item), "+
+				"see the list of items", len(found))
 	}
 	return found[0], nil
 }

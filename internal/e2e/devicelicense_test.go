@@ -99,6 +99,7 @@ func TestDeviceLicenseOfOperator(t *testing.T) { // [ALONE-2] [ALONE-3]
 		t.Fatal(err)
 	}
 	runsAlone(t, string(public), func(code string) string {
+		c.fails(1, "with --item", "device-license", "issue", code)
 		c.fails(1, "can't be taken back; add --yes", "device-license", "issue", code, "--item", "1001/seats")
 		text := c.ok(words("device-license issue " + code + " --item 1001/seats --label Press --yes")).stdout
 		c.ok(words("device-license list"), "Press", "1001/seats")
