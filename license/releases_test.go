@@ -40,7 +40,7 @@ func TestReleasesInManual(t *testing.T) {
 				fields = append(fields, rule.name)
 			}
 		}
-		row := "| `" + strings.Join(fields, "`, `") + "` | " + r.String() + " |\n"
+		row := "| `" + strings.Join(fields, "`, `") + "` | " + releases[r].version + " |\n"
 		if len(fields) > 0 && !strings.Contains(string(manual), row) {
 			t.Errorf("docs/LICENSING.md lacks the row %s", row)
 		}
