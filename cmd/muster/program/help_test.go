@@ -56,6 +56,14 @@ func TestHelpAnswers(t *testing.T) {
 		"no license server answered (tcp://a:4808): check the network": {"UNREACHABLE", "connection-problems"},
 		"listen tcp :4808: bind: address already in use":               {"address already in use", "stop the program"},
 		"autocompletion": {"Commands", "muster completion"},
+
+		"second project":  {"CREATE A SECOND PROJECT", "muster project create"},
+		"default project": {"THE DEFAULT PROJECT", "star"},
+		"individuals":     {"SELL TO INDIVIDUALS"},
+		"refund":          {"RENEW AND REFUND FROM A SHOP", "--refund"},
+		"page renewals":   {"THE PAGE RENEWALS", "muster-vendor renew"},
+		"borrowing":       {"LET USERS BORROW A SEAT", "--borrowing=false"},
+		"drop-in":         {"A DROP-IN", "--url"},
 	} {
 		var out strings.Builder
 		code := Run(t.Context(), append([]string{"help"}, strings.Fields(question)...), &out, &out)
