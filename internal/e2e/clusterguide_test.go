@@ -145,7 +145,7 @@ func (s *clusterStory) steps(r guideRow) map[string]func() *bench.Server {
 			s.do(s.c.Servers[4].Restart(s.with(s.c.Servers[4], "--http", "127.0.0.1:0", "--http-cert", "none.crt", "--http-key", "none.key")))
 			return s.c.Servers[0]
 		},
-		"a node came, or has another device port": func() *bench.Server {
+		"a node joined, or has another device port": func() *bench.Server {
 			s.do(s.c.Servers[4].Stop(30 * time.Second))
 			s.do(s.c.Servers[4].Restart(s.with(s.c.Servers[4], "--listen", "127.0.0.1:0")))
 			return s.c.Servers[0]
