@@ -8,16 +8,14 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"muster/admin"
 	"muster/admin/access"
 	"muster/admin/alerts"
-	"muster/docs"
-	"muster/internal/manual"
 	"muster/internal/web"
+	"muster/internal/web/help"
 	"muster/internal/web/pages"
 )
 
@@ -33,18 +31,15 @@ type Config struct {
 // Portal serves the pages.
 type Portal struct {
 	Config
-	site   *pages.Site
-	manual *manual.Manual
-	mux    *http.ServeMux
+	site *pages.Site
+	help *help.Help
+	mux  *http.ServeMux
 }
 
 // New makes a portal. What is wrong with a template shows here, at the start.
 func New(c Config) *Portal {
-	handbook, err := manual.Open(docs.Files)
-	if err != nil {
-		panic("portal: " + err.Error())
-	}
-	p := &Portal{Config: c, site: pages.NewSite(siteOf(c, handbook)), manual: handbook, mux: http.NewServeMux()}
+	handbook := help.New("")
+	p := &Portal{Config: c, site: pages.NewSite(siteOf(c, handbook)), help: handbook, mux: http.NewServeMux()}
 	p.site.AddTo(p.mux)
 	for _, rt := range p.routes() {
 		p.mux.HandleFunc(rt.pattern, p.serve(rt))
@@ -59,14 +54,14 @@ func New(c Config) *Portal {
 var templateFiles embed.FS
 
 // siteOf is what the operator's pages have in common.
-func siteOf(c Config, handbook *manual.Manual) pages.SiteConfig {
+func siteOf(c Config, handbook *help.Help) pages.SiteConfig {
 	templates, err := fs.Sub(templateFiles, "templates")
 	if err != nil {
 		panic("portal: " + err.Error())
 	}
 	return pages.SiteConfig{
 		Name: "muster", Foot: "muster, a self-hosted license server", Templates: templates, Now: c.Now, Log: c.Log, Demo: c.Demo,
-		Nav: menu, NavFoot: []pages.Section{settings, {Path: "help", Title: "Help", Icon: "help-circle"}},
+		Nav: menu, NavFoot: []pages.Section{settings, help.Section},
 		Functions: template.FuncMap{
 			"itemPath": itemPath, "gigabytes": gigabytes, "helpOn": remembered(handbook.Link),
 			"firstDay": firstDay, "lastDay": lastDay, "lasts": lasts, "offerLasts": offerLasts,
@@ -140,53 +135,10 @@ func (p *Portal) serve(rt route) http.HandlerFunc {
 	}
 }
 
-func (p *Portal) helpRoutes() []route {
-	return []route{
-		{pattern: "GET /help", handle: p.showHelp},
-		{pattern: "GET /help/{page...}", handle: p.showHelp},
+func (p *Portal) helpRoutes() (routes []route) {
+	show := func(x *pageRequest) error { return p.help.Show(&x.Request) }
+	for _, pattern := range help.Patterns {
+		routes = append(routes, route{pattern: pattern, handle: show})
 	}
-}
-
-// helpPage is a page of the manual, or what a search found in it [PKG-4].
-type helpPage struct {
-	Search string
-	Hits   []manual.Hit
-	Text   template.HTML
-	Index  bool
-}
-
-func (p *Portal) showHelp(x *pageRequest) error {
-	name := x.R.PathValue("page")
-	if strings.HasPrefix(name, "img/") {
-		return picture(x, name)
-	}
-	data := helpPage{Search: strings.TrimSpace(x.R.URL.Query().Get("search")), Index: name == ""}
-	if data.Search != "" {
-		data.Hits = p.manual.Search(data.Search)
-		return x.Show("help", "Help", &data)
-	}
-	if data.Index {
-		name = "README"
-	}
-	page := p.manual.Page(name)
-	if page == nil {
-		return pages.Problem(http.StatusNotFound, "not-found", "", "The manual has no such page.")
-	}
-	var err error
-	if data.Text, err = p.manual.HTML(page); err != nil {
-		return err
-	}
-	return x.Show("help", page.Title, &data)
-}
-
-// picture serves a picture of the manual.
-func picture(x *pageRequest, name string) error {
-	data, err := fs.ReadFile(docs.Files, name)
-	if err != nil {
-		return pages.Problem(http.StatusNotFound, "not-found", "", "The manual has no such picture.")
-	}
-	x.W.Header().Set("Content-Type", "image/png")
-	x.W.Header().Set("Cache-Control", "private, max-age=86400")
-	_, err = x.W.Write(data)
-	return err
+	return routes
 }

@@ -39,7 +39,7 @@ func (p *Portal) search(x *pageRequest) error {
 		someOf("Devices", devices, "devices"+pages.Query("search", text)),
 	}
 	tasks := pages.Found{Title: "Tasks", List: append(remedies(text, items), x.placesFor(text)...)}
-	help := someOf("Help", p.helpOn(text), "help"+pages.Query("search", text))
+	help := someOf("Help", p.help.Find(text), "help"+pages.Query("search", text))
 	return x.ShowFound(text, append(exactFirst(text, append([]pages.Found{tasks}, things...)), help)...)
 }
 
@@ -100,14 +100,4 @@ func (x *pageRequest) devicesLike(text string) (list []pages.Finding, err error)
 		})
 	}
 	return list, err
-}
-
-func (p *Portal) helpOn(text string) (list []pages.Finding) {
-	if topic := p.manual.Link(text); topic != "" {
-		list = append(list, pages.Finding{Name: text, More: "in the manual", Path: topic})
-	}
-	for _, hit := range p.manual.Search(text) {
-		list = append(list, pages.Finding{Name: hit.Title, More: hit.PageTitle, Path: "help/" + hit.Page + "#" + hit.Anchor})
-	}
-	return list
 }
