@@ -59,7 +59,7 @@ func TestMachineTick(t *testing.T) {
 		b.call("GET", "entitlements?limit=1", "", &list)
 		return list.Entitlements[0].Items[0], page
 	}
-	const needs = "Servers need muster 0.3.0-pre2 (e7f8a17) or newer, because of Machine: bound of item"
+	const needs = "Servers need muster 0.3.0-pre2 or newer, because of Machine: bound of item"
 	for _, c := range []struct {
 		article, tick, want string
 	}{{"reader-pro", "bound", "bound"}, {"reader-pro", "any", ""}, {"tick", "bound", "bound"}, {"tick", "any", ""}, {"none", "any", ""}, {"none", "bound", "bound"}} {
@@ -77,7 +77,7 @@ func TestMachineTick(t *testing.T) {
 
 	// the server of the customer does not know the term
 	for _, article := range []string{"tick", "none"} {
-		if sold, page := sell(article, "machine", "bound", "serverVersion", "0.2.0"); sold["Machine"] != "" || strings.Contains(page, needs) || !strings.Contains(page, "0.2.0 (ec3f8f0)") || !strings.Contains(page, "does not know it: Machine: bound") {
+		if sold, page := sell(article, "machine", "bound", "serverVersion", "0.2.0"); sold["Machine"] != "" || strings.Contains(page, needs) || !strings.Contains(page, "<dd>0.2.0</dd>") || !strings.Contains(page, "does not know it: Machine: bound") {
 			t.Errorf("%s for an old server: %v\n%s", article, sold, page)
 		}
 	}
@@ -93,13 +93,13 @@ func TestNeedsInPortals(t *testing.T) {
 	e := b.sold("Acme")
 	path := "entitlements/" + e.License
 	b.call("PATCH", path, `{"terms": {"Machine": "any"}}`, nil)
-	if page := v.sends(path, 200, "terms", "Machine: bound"); !strings.Contains(page, "Servers need muster 0.3.0-pre2 (e7f8a17) or newer") {
+	if page := v.sends(path, 200, "terms", "Machine: bound"); !strings.Contains(page, "Servers need muster 0.3.0-pre2 or newer") {
 		t.Errorf("the preview:\n%s", page)
 	}
-	if page := v.sends(path, 200, "quota", "30"); !strings.Contains(page, "The customer’s server then needs muster 0.3.0-pre2 (e7f8a17) or newer.") {
+	if page := v.sends(path, 200, "quota", "30"); !strings.Contains(page, "The customer’s server then needs muster 0.3.0-pre2 or newer.") {
 		t.Errorf("the offer in a preview:\n%s", page)
 	}
-	const sentence = "Your server needs muster 0.3.0-pre2 (e7f8a17) or newer."
+	const sentence = "Your server needs muster 0.3.0-pre2 or newer."
 	v.opens(e.Link)
 	if page := v.opens(b.CustomerURL + "licenses/" + e.License); strings.Contains(page, "Your server needs") {
 		t.Error("a license that all servers read asks for a new one")

@@ -59,7 +59,7 @@ func ParseRelease(s string) (Release, error) {
 		if name == of.version || len(name) >= len(of.commit) && strings.HasPrefix(name, of.commit) {
 			return r, nil
 		}
-		known = append(known, r.String())
+		known = append(known, of.version)
 	}
 	if isAfter(name, releases[Today-1].version) {
 		return Today, nil

@@ -38,7 +38,7 @@ func TestServerVersion(t *testing.T) {
 	// what somebody asks for is not left out silently
 	order := `{"customer": {"organization": "200001"}, "template": "reader", "serverVersion": "0.3.0-pre", "terms": {"Quota": 5%s}%s}`
 	for _, in := range []string{fmt.Sprintf(order, `, "Machine": "bound"`, ""), fmt.Sprintf(order, "", `, "items": [{"ItemId": "readers", "Machine": "bound"}]`)} {
-		if said := b.refused(b.staff, localToken, "POST", "entitlements", in, "invalid"); !strings.Contains(said, "muster 0.3.0-pre (ee6f649) does not know Machine: bound of item readers") || !strings.Contains(said, "upgrade to muster 0.3.0-pre2 (e7f8a17) or newer") {
+		if said := b.refused(b.staff, localToken, "POST", "entitlements", in, "invalid"); !strings.Contains(said, "muster 0.3.0-pre does not know Machine: bound of item readers") || !strings.Contains(said, "upgrade to muster 0.3.0-pre2 or newer") {
 			t.Errorf("%s: %s", in, said)
 		}
 	}

@@ -26,7 +26,7 @@ type Default struct {
 // KnownTo reports whether the servers of a release read the term.
 func (d Default) KnownTo(server license.Release) bool { return d.since <= server }
 
-// Version is what the customer's server then needs, such as "muster 0.3.0-pre2 (e7f8a17) or newer"; "" for any.
+// Version is what the customer's server then needs, such as "muster 0.3.0-pre2 or newer"; "" for any.
 func (d Default) Version() string {
 	if d.Needs == "" {
 		return ""

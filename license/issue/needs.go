@@ -35,12 +35,18 @@ func (n Needs) String() string {
 	return fmt.Sprintf("Servers need %s, because of %s.", n.Version(), joined(n.Terms))
 }
 
-// Version is "muster 0.3.0-pre2 (e7f8a17) or newer".
+// Version is "muster 0.3.0-pre2 or newer".
 func (n Needs) Version() string {
 	if n.Release == license.Today.String() {
 		return n.Release + " of muster"
 	}
-	return "muster " + n.Release + " or newer"
+	return "muster " + VersionOf(n.Release) + " or newer"
+}
+
+// VersionOf is the name of a release without its commit: "0.3.0-pre2" for "0.3.0-pre2 (e7f8a17)".
+func VersionOf(release string) string {
+	version, _, _ := strings.Cut(release, " (")
+	return version
 }
 
 // CheckFor refuses a license that the servers of a release would refuse. Its error is a [*Fault] that says why; the
@@ -50,7 +56,7 @@ func CheckFor(r license.Release, newer []license.NewerTerm) error {
 		return nil
 	}
 	return fault(0, newer[0].Field.Name, "muster %s does not know %s, and would refuse the whole license file",
-		r, joined(Named(newer)))
+		VersionOf(r.String()), joined(Named(newer)))
 }
 
 // itemsNamed is how many items a sentence names.
