@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/internal/files"
+	"muster/internal/itemwords"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -151,10 +152,10 @@ func (p *program) issueDevice(d deviceFlags, signer *issue.Signer, f *license.Fi
 		return fmt.Errorf("device license %d is in the register, but: %w; print it with --again %[1]d", entry.Serial, err)
 	}
 	it, _ := entry.Device().ItemOf(f)
-	fmt.Fprintf(p.stderr, "Device license %d of %s/%s, last day %s; %d of %d left. It can't be taken back.\n",
-		entry.Serial, f.LicenseID, it.ID, license.LastDay(entry.Until), register.Left(it, max(at, entry.Ahead)), it.Quota)
+	fmt.Fprintf(p.stderr, "Device license %d of %s/%s, %s; %d of %d left. It can't be taken back.\n",
+		entry.Serial, f.LicenseID, it.ID, itemwords.Lasts(entry.Until), register.Left(it, max(at, entry.Ahead)), it.Quota)
 	if entry.Ahead != 0 {
-		fmt.Fprintf(p.stderr, "It works at once. Its uses count in the period from %s.\n", license.FirstDay(entry.Ahead))
+		fmt.Fprintf(p.stderr, "It works at once. Its uses count in the period from %s.\n", itemwords.FirstDay(entry.Ahead))
 	}
 	if known {
 		fmt.Fprintln(p.stderr, "It was issued before, so it takes nothing more. If the machine's clock was ahead, add --reissue.")
@@ -173,7 +174,7 @@ func (p *program) listDevices(f *license.File, register issue.Register, at int64
 	fmt.Fprintln(t, "NUMBER\tITEM\tDEVICE\tLABEL\tUSES\tLAST DAY\tREPLACES")
 	for _, l := range register {
 		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\t%s\n", l.Serial, l.Item, l.Code.Client, cmp.Or(l.Label, "-"),
-			numberOrNone(l.Uses), license.LastDay(l.Until), numberOrNone(l.Replaces))
+			numberOrNone(l.Uses), itemwords.LastDay(l.Until), numberOrNone(l.Replaces))
 	}
 	fmt.Fprintln(t)
 	for _, it := range f.Items {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/internal/itemwords"
 	"muster/internal/remote"
 	"muster/internal/words"
 	"muster/license"
@@ -140,7 +141,7 @@ func (p *program) makeTrial(s signing, header, item []license.Field, uuids []str
 }
 
 func trialSummary(f *license.File) string {
-	return fmt.Sprintf("trial %s, revision %d, last day %s", f.LicenseID, f.Revision, license.LastDay(f.Items[0].Expiry))
+	return fmt.Sprintf("trial %s, revision %d, %s", f.LicenseID, f.Revision, itemwords.Lasts(f.Items[0].Expiry))
 }
 
 func (p *program) extendTrial() *cobra.Command {
@@ -178,7 +179,7 @@ func (r *release) String() string {
 	if *r == 0 {
 		return ""
 	}
-	return license.Release(*r).String()
+	return issue.VersionOf(license.Release(*r).String())
 }
 
 // Set implements [pflag.Value].

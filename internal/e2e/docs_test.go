@@ -124,12 +124,14 @@ func consoles(text string) (blocks []string) {
 var (
 	uuidText    = regexp.MustCompile(`[0-9A-F]{8}(-[0-9A-F]{4}){3}-[0-9A-F]{12}`)
 	versionText = regexp.MustCompile(`(?m)^muster \S+$`)
+	dayText     = regexp.MustCompile(`\b\d+ [A-Z][a-z]{2} \d{4}\b`)
 	variesText  = regexp.MustCompile(`\b[2-9A-Z]{5}(-[2-9A-Z]{5}){4}\b|\b[a-z2-7]{32}\b|\b[0-9a-f]{16}\b|[0-9]+`)
 )
 
 // alike is an output without what differs from run to run.
 func alike(text string) string {
 	text = versionText.ReplaceAllString(uuidText.ReplaceAllString(text, "UUID"), "muster VERSION")
+	text = dayText.ReplaceAllString(text, "DAY")
 	return strings.Join(strings.Fields(variesText.ReplaceAllString(text, "#")), " ")
 }
 
