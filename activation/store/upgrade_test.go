@@ -1,9 +1,11 @@
 package store
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 )
 
@@ -84,5 +86,32 @@ func TestUpgradeWithoutBackup(t *testing.T) {
 	}
 	if format, known := formatOf(t, filepath.Join(dir, File)); format <= 2 || known != 1 {
 		t.Errorf("the database has format %d and %d customers", format, known)
+	}
+}
+
+// The charts of the first page include what earlier versions sold.
+func TestUpgradeCountsSales(t *testing.T) {
+	dir := older(t)
+	db, err := connect(filepath.Join(dir, File), "rw")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, fields := range []string{
+		`"state": "active", "revision": 1, "activated": 172800`, `"state": "ended", "revision": 0`,
+		`"state": "active", "revision": 0, "trial": "first"`, `"state": "draft", "revision": 0`,
+	} {
+		const doc = `{"license": "L%d", "codeHash": "%[1]d", "organization": "200001", "created": 86400, "expires": 0, %s}`
+		if _, err := db.Exec("INSERT INTO entitlements (doc) VALUES (?)", fmt.Sprintf(doc, i, fields)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	db.Close()
+	var got []string
+	err = open(t, dir).Read(t.Context(), func(tx *Tx) (err error) {
+		got, err = Values[string](tx, "SELECT concat_ws(' ', day, kind, n) FROM daily_sales ORDER BY day, kind")
+		return err
+	})
+	if want := []string{"1 sold 2", "1 trial 1", "2 activated 1"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("days, kinds and counts are %q, want %q (%v)", got, want, err)
 	}
 }
