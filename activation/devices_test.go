@@ -1,6 +1,7 @@
 package activation
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -104,7 +105,7 @@ func TestStaffSeesQuotas(t *testing.T) { // [PER-2]
 	b.call("POST", "entitlements", `{"customer": {"name": "Shop"}, "template": "reader-pro", "terms": {"Quota": 5},
 		"items": [{"ItemId": "scans", "Product": "DBR", "ChargeWay": "scan", "Every": "year"}]}`, &e)
 	page := b.owner().opens(b.StaffURL + "/entitlements/" + e.License)
-	if want := "5 scans a year, 1 quota in all"; !strings.Contains(page, want) {
+	if want := `for 5 scans a year, until [^<]* \(1 quota in all\)`; !regexp.MustCompile(want).MatchString(page) {
 		t.Errorf("the page lacks %q", want)
 	}
 }

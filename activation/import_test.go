@@ -51,7 +51,7 @@ func TestStaffImport(t *testing.T) {
 		"A-7,Maria Rossi,maria@example.org,reader-pro,5,1/15/2134,1/14/2135,49\nTotal,,,,5,,,49\n")
 	b.Sees(`Column "Valid till" is not used, but may have the last day`)
 	b.Sees("Columns that are not used: Valid till, Price")
-	b.Sees("5 devices in 365 days, order A-7")
+	b.Sees("5 devices, order A-7")
 	b.Sees("2134-01-15")
 	b.Check("preview of orders")
 	shoot(b, "staff-import-orders", 1280)

@@ -42,7 +42,7 @@ func TestNumbers(t *testing.T) {
 	load, _ := os.ReadFile("/proc/loadavg")
 	t.Logf("other work on the machine: load %s", load)
 	for _, path := range []string{
-		"", "entitlements", "entitlements?search=customer+77", "entitlements?search=l000123", "entitlements?search=c", "entitlements?state=active&search=many", "entitlements?show=expiring",
+		"", "?period=year", "entitlements", "entitlements?search=customer+77", "entitlements?search=l000123", "entitlements?search=c", "entitlements?state=active&search=many", "entitlements?show=expiring",
 		"entitlements?sort=lastDay", "entitlements?sort=customer", "entitlements?sort=customer&search=c", "customers?sort=name",
 		"entitlements/L0001234", "customers", "customers?search=99999", "customers/M4242", "audit",
 	} {
@@ -75,7 +75,7 @@ func (b *bed) multiply(seed string) {
 				}
 			}
 			return tx.Run(numbers+`INSERT INTO entitlements (doc) SELECT json_set(doc, '$.license', printf('L%07d', i), '$.organization', 'M' || (i % ?), '$.order', 'many-' || i, '$.codeHash', 'x' || i,
-				'$.expires', expires + (i % 700 - 350) * 86400) FROM n, entitlements WHERE license = ?`, from, from+10_000, *manyCustomers, seed)
+				'$.expires', expires + (i % 700 - 350) * 86400, '$.created', (doc ->> '$.created') - i % 700 * 86400) FROM n, entitlements WHERE license = ?`, from, from+10_000, *manyCustomers, seed)
 		})
 		if err != nil {
 			b.t.Fatal(err)

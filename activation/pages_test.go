@@ -123,11 +123,14 @@ func TestStaffTour(t *testing.T) { // [VEND-1] [VEND-6]
 	b.Open("catalog")
 	b.Click("#new-template")
 	b.Fill("#template-name", "trial")
-	b.Fill("#template-lasts", "30")
-	b.Do(chromedp.Evaluate[chromedp.Void](`document.querySelector("#template-unit").value = "days"`))
-	b.Click("input[name=trial]")
+	b.Holds(`[...document.querySelectorAll("form[action='catalog/templates'] label")].filter((l) => l.checkVisibility())
+		.map((l) => l.textContent).join() === "Name,Product,Model,Quantity,Term"`)
+	shoot(b, "staff-article", 1280)
+	shoot(b, "staff-article-phone", 390)
+	b.Do(chromedp.Evaluate[chromedp.Void](`document.querySelector("#template-model").value = "trial"`))
 	b.Click("form[action='catalog/templates'] button")
 	b.Sees("The article is saved.")
+	b.Sees("30 days")
 
 	b.Open("new-entitlement")
 	b.Fill("#new-customer", "Röntgen & Söhne GmbH")
@@ -191,7 +194,8 @@ func TestStaffPages(t *testing.T) {
 	}
 	bed.call("PUT", "webhooks/shop", `{"url": "https://127.0.0.1:9/muster", "secret": "a secret of sixteen", "events": ["license.moved"]}`, nil)
 	bed.endsIn(bed.sold("Soon Ltd"), 20)
-	pages := []string{"", "search?q=mail", "entitlements?search=gen", "entitlements/" + e.License, "new-entitlement", "customers", "customers/C000001", "tables", "catalog", "catalog?product=DBR", "catalog?template=reader-pro", "renewals", "usage", "messages?webhook=shop", "signer", "audit", "security"}
+	pages := []string{"", "search?q=mail", "entitlements?search=gen", "entitlements/" + e.License, "new-entitlement", "customers", "customers/C000001", "tables", "catalog", "catalog?product=DBR", "catalog?template=reader-pro", "renewals", "usage", "messages?webhook=shop", "signer", "audit", "security",
+		"settings", "settings/logo", "settings/backup", "help", "?period=year"}
 	for _, theme := range []string{"light", "dark"} {
 		b := browsertest.New(t, "", bed.StaffURL)
 		if theme == "light" {

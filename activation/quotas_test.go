@@ -9,6 +9,7 @@ import (
 
 	"muster/activation/api"
 	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license/ledger/ledgertest"
 )
 
@@ -31,7 +32,7 @@ func TestQuotaOfEachItem(t *testing.T) {
 	v := b.owner()
 	b.call("PUT", "templates/demo", demoTemplate, nil)
 	page := v.opens(b.StaffURL + "/new-entitlement?template=demo&customer=Acme")
-	for _, want := range []string{`name="quota-seats" type="text" value="300"`, `name="quota-scans" type="text" value="1000000000"`, "devices in 30 days", `value="Acme"`} {
+	for _, want := range []string{`name="quota-seats" type="text" value="300"`, `name="quota-scans" type="text" value="1000000000"`, ">devices<", `value="Acme"`} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the form lacks %s", want)
 		}
@@ -86,7 +87,7 @@ func TestRenewalDraft(t *testing.T) {
 		t.Fatalf("%+v; the page:\n%s", usage, page)
 	}
 	for _, u := range usage.Usage {
-		if button := "with " + web.Number(u.Renewal) + ` until <span class="nowrap">` + u.RenewedUntil; !strings.Contains(page, button) {
+		if button := "with " + web.Number(u.Renewal) + ` until <span class="nowrap">` + words.Date(u.RenewedUntil); !strings.Contains(page, button) {
 			t.Errorf("the page lacks %q:\n%s", button, page)
 		}
 	}
@@ -123,7 +124,7 @@ func TestLicenseInSentences(t *testing.T) {
 	b.call("POST", "entitlements/"+e.License+"/statements", string(server.Sign(server.Statement())), nil)
 	page := v.opens(b.StaffURL + "/entitlements/" + e.License)
 	before, terms, _ := strings.Cut(page, `id="all-terms"`)
-	for _, want := range []string{"Barcode Reader: 300 devices in 30 days, until 2099-12-31.", "1,000,000,000 scans", "any use under example.com"} {
+	for _, want := range []string{"Barcode Reader for 300 devices, until 31 Dec 2099", "1,000,000,000 scans", "any use under example.com"} {
 		if !strings.Contains(before, want) {
 			t.Errorf("the page lacks %q", want)
 		}

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-var rowNames = regexp.MustCompile(`class="row-name"[^>]*>([^<]*)<`)
+// rowNames finds the customer or the license that a row leads to.
+var rowNames = regexp.MustCompile(`class="row-name" href="\w+/([^"]*)"`)
 
 // Lists are sorted by a click on the head of a column, and say how many there are.
 func TestSortedLists(t *testing.T) {

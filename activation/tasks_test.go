@@ -213,9 +213,10 @@ func TestTasksWithSettings(t *testing.T) {
 		p.Fill("#template-quota-2", "50,000")
 		p.inspect("article")
 		p.click("form[action='catalog/templates'] button")
-		p.Sees("Barcode Reader: 50,000 scans")
+		p.Sees("Barcode Reader for 50,000 scans")
 	})
-	p.task("change a mail text", 3, func() {
+	p.task("change a mail text", 4, func() {
+		p.visit("settings")
 		p.visit("messages")
 		p.click("details:has(form[action*='license.expiring?']) > summary")
 		p.Fill("[id='text-license.expiring-text']", "Ihre Lizenz endet am {last-day}.")
@@ -233,7 +234,7 @@ func TestTasksWithSettings(t *testing.T) {
 		p.Sees("The mail server is saved.")
 	})
 	p.task("download a backup", 1, func() {
-		p.find("backup", "Download a backup")
+		p.find("backup", "Backup")
 		p.Downloads("#download-backup")
 	})
 }
@@ -297,7 +298,7 @@ func TestTasksOfCustomers(t *testing.T) { // [VEND-3]
 	}
 	p.task("activate", 3, func() {
 		phone()
-		p.Sees("Barcode Reader with 1D, QR: 25 devices in 365 days")
+		p.Sees("Handheld readers (Barcode Reader) with 1D, QR for 25 devices, until ")
 		p.Fill("#servers-servers", one)
 		p.click("form button.btn-primary")
 		p.Sees("Is this your server?")

@@ -31,6 +31,7 @@ func accessTable(license string) []accessRow {
 		{"GET", "session", nil, access.Auditor}, {"GET", "session/account", nil, access.Auditor}, {"PUT", "session/password", accounts.PasswordChange{}, access.Auditor}, {"DELETE", "session", nil, access.Auditor},
 		{"POST", "session/app", nil, access.Auditor}, {"PUT", "session/app", accounts.AppConfirmation{}, access.Auditor}, {"DELETE", "session/app", nil, access.Auditor},
 		{"POST", "passkey-request", nil, access.Auditor}, {"POST", "passkeys", accounts.PasskeyAnswer{}, access.Auditor}, {"DELETE", "passkeys/0", nil, access.Auditor},
+		{"GET", "sales", nil, access.Auditor},
 		{"GET", "summary", nil, access.Auditor}, {"GET", "usage", nil, access.Auditor}, {"GET", "audit", nil, access.Auditor}, {"GET", "audit/export", nil, access.Auditor},
 		{"GET", "signer", nil, access.Auditor}, {"GET", "signer/key", nil, access.Auditor}, {"GET", "signatures", nil, access.Auditor}, {"GET", "signatures/export", nil, access.Auditor},
 		{"GET", "messages", nil, access.Auditor}, {"GET", "webhooks", nil, access.Auditor}, {"GET", "mail", nil, access.Auditor},

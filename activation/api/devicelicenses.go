@@ -13,6 +13,7 @@ import (
 	"muster/activation/outbox"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
@@ -58,6 +59,9 @@ type DeviceLicense struct {
 	Replaces uint32       `json:"replaces,omitempty"`
 	Reason   string       `json:"reason,omitempty"`
 	Text     string       `json:"text,omitempty"` // for the application, in place of a license key; missing in lists
+	// Lasts is such as "until 25 Dec 2027". Grace is the time from then to LastDay: "keeps working until 1 Jan 2028".
+	Lasts string `json:"lasts,omitempty"`
+	Grace string `json:"grace,omitempty"`
 	// IssuedBefore says that an order got an existing license, and took nothing more.
 	IssuedBefore bool `json:"issuedBefore,omitempty"`
 	// CountsFrom is the start of the period that has its uses, if it was issued ahead.
@@ -132,10 +136,23 @@ func (l *deviceLicense) view(holders []issue.Registered) DeviceLicense {
 	}
 }
 
+// shown is the view with the license's time in words. The days after its item's last day are a grace.
+func (l *deviceLicense) shown(e *entitlement, holders []issue.Registered) DeviceLicense {
+	v, end := l.view(holders), l.Until
+	if i := slices.IndexFunc(e.Items, func(item signer.Terms) bool { return item["ItemId"] == l.Item }); i >= 0 {
+		end = min(end, spanOf(e.Items[i:i+1]).expiry)
+	}
+	v.Lasts = itemwords.Lasts(end)
+	if end < l.Until {
+		v.Grace = itemwords.KeepsWorking(l.Until)
+	}
+	return v
+}
+
 // whole is a device license with its text.
-func (r *register) whole(tx *store.Tx, serial uint32, now int64) (v DeviceLicense, err error) {
+func (r *register) whole(tx *store.Tx, e *entitlement, serial uint32, now int64) (v DeviceLicense, err error) {
 	row := &r.rows[serial-1]
-	v = row.V.view(r.Holders(row.V.Item, now))
+	v = row.V.shown(e, r.Holders(row.V.Item, now))
 	v.Text, err = deviceText(tx, row.ID)
 	return v, err
 }
@@ -171,7 +188,7 @@ func (find finder) list(x *apiRequest, tx *store.Tx) (DeviceLicenseList, error) 
 	}
 	rows := r.rows[:min(uint64(len(r.rows)), before-1)] // 0 wraps: all
 	for _, l := range slices.Backward(rows[len(rows)-min(len(rows), int(limit)):]) {
-		answer.Licenses = append(answer.Licenses, l.V.view(holders))
+		answer.Licenses = append(answer.Licenses, l.V.shown(&row.V, holders))
 	}
 	if len(rows) > int(limit) {
 		answer.Next = answer.Licenses[limit-1].Serial
@@ -195,7 +212,7 @@ func (r *register) items(tx *store.Tx, e *entitlement, code string, now int64) (
 	for _, it := range f.Items {
 		if e.Devices && it.HasDeviceLicenses() && !it.Revoked && now < it.End() {
 			item := r.item(f, it, device, now)
-			if item.ItemSummary, err = summaryOf(tx, it, false); err != nil {
+			if item.ItemSummary, err = summaryOf(tx, &it); err != nil {
 				return nil, err
 			}
 			list = append(list, item)
@@ -225,7 +242,7 @@ func (find finder) show(x *apiRequest, tx *store.Tx) (DeviceLicense, error) {
 	if err != nil || serial < 1 || serial > len(r.rows) {
 		return DeviceLicense{}, notFound("license %s has no device license %q", row.V.License, x.r.PathValue("serial"))
 	}
-	return r.whole(tx, uint32(serial), x.unix())
+	return r.whole(tx, &row.V, uint32(serial), x.unix())
 }
 
 func (find finder) issue(x *apiRequest, tx *store.Tx, read rest.Reader[NewDeviceLicense]) (DeviceLicense, error) {
@@ -244,7 +261,7 @@ func (find finder) issue(x *apiRequest, tx *store.Tx, read rest.Reader[NewDevice
 	if err != nil {
 		return DeviceLicense{}, err
 	}
-	issued, err := r.whole(tx, next.Serial, x.unix())
+	issued, err := r.whole(tx, &row.V, next.Serial, x.unix())
 	issued.IssuedBefore = known
 	return issued, err
 }

@@ -13,6 +13,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/hosts"
 	"muster/activation/store"
+	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
@@ -26,11 +27,34 @@ type HostedUse struct {
 // ItemUse is the use of an item against its quota.
 type ItemUse struct {
 	ItemSummary
-	Unit       string `json:"unit,omitempty"` // such as devices or scans; missing for unlimited use
-	Quota      uint64 `json:"quota"`
-	Used       uint64 `json:"used"`                 // seats now, or scans and pages, also those before a move
-	NextPeriod string `json:"nextPeriod,omitempty"` // day on which the quota starts again
-	Seats      *Seats `json:"seats,omitempty"`      // missing for scans, pages and domains
+	Unit       string    `json:"unit,omitempty"` // such as devices or scans; missing for unlimited use
+	Quota      uint64    `json:"quota"`
+	Used       uint64    `json:"used"`                 // seats now, or scans and pages, also those before a move
+	NextPeriod string    `json:"nextPeriod,omitempty"` // day on which the quota starts again
+	Seats      *Seats    `json:"seats,omitempty"`      // missing for scans, pages and domains
+	Status     UseStatus `json:"status"`
+}
+
+// UseStatus is the use of an item in the words and colors of all portals.
+type UseStatus struct {
+	Text   string `json:"text"`             // such as "active" or "full"
+	Tone   string `json:"tone"`             // good, near, bad or idle
+	Effect string `json:"effect,omitempty"` // such as "The next device has to wait."
+	Value  uint64 `json:"value"`            // of the gauge
+	Rest   string `json:"rest"`             // the words after Value, such as "of 3 in use, 2 waiting"
+	Max    uint64 `json:"max"`              // 0 for unlimited use
+	Bar    string `json:"bar"`              // color of the gauge: good, near, full or idle
+}
+
+func useStatusOf(it *license.Item, facts itemwords.Facts) UseStatus {
+	s := itemwords.StatusOf(it, facts)
+	status := UseStatus{
+		Text: s.Badge, Tone: s.Tone, Effect: s.Effect, Value: s.Gauge.Used, Rest: s.Gauge.Rest(), Bar: s.Gauge.Tone(),
+	}
+	if !s.Gauge.Unlimited {
+		status.Max = s.Gauge.Quota
+	}
+	return status
 }
 
 // Seats are the devices that hold the seats of an item.
@@ -175,7 +199,11 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 		if p.Revoked && h.State == Active { // this item alone was taken back
 			continue
 		}
-		use := ItemUse{ItemSummary: h.words[i], Unit: buyerUnit(p.ChargeWay)[1], Quota: p.Quota, Used: p.elsewhere}
+		use := ItemUse{ItemSummary: h.words[i], Quota: p.Quota, Used: p.elsewhere}
+		facts := itemwords.Facts{State: h.stateOf(&p.Item, now), Trial: h.Trial != ""}
+		if p.ChargeWay != license.Domain {
+			use.Unit = itemwords.UnitOf(&p.Item).Many
+		}
 		if next := p.NextPeriod(now); next != 0 {
 			use.NextPeriod = web.UnixTime(next).Format(time.DateOnly)
 		}
@@ -186,11 +214,25 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 			use.Used += counted[at].Usage.Charged
 		default:
 			use.Used = counted[at].Usage.Held
+			facts.Waiting, facts.Overuse = counted[at].Usage.Waiting, counted[at].Usage.Overuse
 			use.Seats, err = h.seats(ctx, p.ID, search)
 		}
+		facts.Used = use.Used
+		use.Status = useStatusOf(&p.Item, facts)
 		list = append(list, use)
 	}
 	return list, err
+}
+
+// stateOf is the state of an item on the host, which serves active licenses alone.
+func (h *hostedLicense) stateOf(it *license.Item, now int64) string {
+	switch h.State {
+	case Suspended:
+		return itemwords.Suspended
+	case Ended:
+		return itemwords.Expired
+	}
+	return itemwords.StateAt(it, now)
 }
 
 func (h *hostedLicense) seats(ctx context.Context, item, search string) (*Seats, error) {

@@ -2,10 +2,12 @@ package api
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
+	"muster/activation/signer"
 	"muster/activation/store"
-	"muster/internal/web"
+	"muster/internal/itemwords"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -14,45 +16,11 @@ import (
 type ItemSummary struct {
 	ID      string `json:"id"`
 	Title   string `json:"title"`   // its description, or else the name of its product
-	Allows  string `json:"allows"`  // such as "Barcode Reader with QR: 25 devices in 365 days"
-	Text    string `json:"text"`    // the description and what it allows
-	LastDay string `json:"lastDay"` // such as 2027-12-31
-}
-
-// Lasts says until when, such as "until 2027-12-31" or "no end date".
-func (s ItemSummary) Lasts() string {
-	if s.LastDay == issue.Never {
-		return "no end date"
-	}
-	return "until " + strings.Replace(s.LastDay, ", until ", ", ", 1) // that of a trial has a time
-}
-
-// units are what quotas count, one and several, by charge way.
-var units = map[string][2]string{
-	license.Scan.String():               {"scan", "scans"},
-	license.Page.String():               {"page", "pages"},
-	license.DeviceYearly.String():       {"device in 365 days", "devices in 365 days"},
-	license.DeviceQuarterly.String():    {"device in 90 days", "devices in 90 days"},
-	license.DeviceMonthly.String():      {"device in 30 days", "devices in 30 days"},
-	license.DeviceDaily.String():        {"device in 24 hours", "devices in 24 hours"},
-	license.ConcurrentDevice.String():   {"device at a time", "devices at a time"},
-	license.Server.String():             {"server", "servers"},
-	license.ConcurrentInstance.String(): {"instance at a time", "instances at a time"},
-}
-
-// Counted is what a charge way counts, such as "devices at a time". It is empty for a domain, which has no limit.
-func Counted(chargeWay string) string { return units[chargeWay][1] }
-
-// Quantity is a quota in words, such as "500 scans a month". every is month, year or empty.
-func Quantity(chargeWay string, quota any, every string) string {
-	unit, counted := units[chargeWay]
-	if !counted {
-		return "unlimited use"
-	}
-	if every != "" {
-		every = " a " + every
-	}
-	return web.Plural(quota, unit[0], unit[1]) + every
+	Allows  string `json:"allows"`  // such as "Barcode Reader with QR for 25 devices"
+	Text    string `json:"text"`    // the same, beginning with the title
+	LastDay string `json:"lastDay"` // such as "2027-12-31 UTC", or "never"
+	// Sentence is for pages and mails, such as "PhotoFix for 1 device, until 25 Dec 2027".
+	Sentence string `json:"sentence"`
 }
 
 // summary is what an entitlement allows, in words.
@@ -62,7 +30,7 @@ func (e *entitlement) summary(tx *store.Tx) (list []ItemSummary, err error) {
 		return nil, err
 	}
 	for _, it := range f.Items {
-		s, err := summaryOf(tx, it, e.hosted())
+		s, err := summaryOf(tx, &it)
 		if err != nil {
 			return nil, err
 		}
@@ -71,49 +39,79 @@ func (e *entitlement) summary(tx *store.Tx) (list []ItemSummary, err error) {
 	return list, nil
 }
 
-// buyerUnit is what a quota counts, one and several. A buyer of a hosted license frees seats himself, so the time after
-// which an unused seat is free would only read like a limit.
-func buyerUnit(way license.ChargeWay) [2]string {
-	if way.Period() > 0 {
-		return [2]string{"device", "devices"}
-	}
-	return units[way.String()]
+func summaryOf(tx *store.Tx, it *license.Item) (ItemSummary, error) {
+	product, err := productName(tx, it.Product)
+	return SummaryOf(it, product), err
 }
 
-// users is the quota of an item that is sold to people, such as "5 users, each on up to 3 machines".
-func users(it license.Item) string {
-	text := web.Plural(it.Quota, "user", "users")
-	if it.ChargeWay.BySlot() {
-		text += " at a time"
-	}
-	return text + ", each on up to " + web.Plural(int(it.MachinesPerUser), "machine", "machines")
+// productName is the code itself for a product that was removed.
+func productName(tx *store.Tx, code string) (string, error) {
+	row, _, err := products.One(tx, "code = ?", code)
+	return cmp.Or(row.V.Name, code), err
 }
 
-func summaryOf(tx *store.Tx, it license.Item, hosted bool) (ItemSummary, error) {
-	row, _, err := products.One(tx, "code = ?", it.Product)
-	product := cmp.Or(row.V.Name, it.Product) // it may have been removed
-	s := ItemSummary{
-		ID: it.ID, Title: cmp.Or(it.Description, product), Allows: product, LastDay: license.LastDay(it.Expiry),
+// SummaryOf describes an item, given the name of its product.
+func SummaryOf(it *license.Item, product string) ItemSummary {
+	title := cmp.Or(it.Description, product)
+	name := title
+	if !strings.Contains(strings.ToLower(title), strings.ToLower(product)) {
+		name += " (" + product + ")"
 	}
-	if len(it.Modules) > 0 {
-		s.Allows += " with " + strings.Join(it.Modules, ", ")
-	}
-	quantity := Quantity(it.ChargeWay.String(), it.Quota, it.Every.String())
-	if unit := buyerUnit(it.ChargeWay); hosted && it.ChargeWay.Period() > 0 {
-		quantity = web.Plural(it.Quota, unit[0], unit[1])
-	}
-	if it.MachinesPerUser > 0 {
-		quantity = users(it)
-	}
-	s.Allows += ": " + quantity
-	if quotas := issue.Quotas(it); quotas != "" {
-		s.Allows += ", " + quotas
+	more := ""
+	if quotas := issue.Quotas(*it); quotas != "" {
+		more = ", " + quotas
 	}
 	if it.UpdatesUntil != 0 {
-		s.Allows += ", updates until " + license.DayBefore(it.UpdatesUntil)
+		more += ", updates until " + license.DayBefore(it.UpdatesUntil)
 	}
-	if s.Text = s.Allows; it.Description != "" {
-		s.Text = it.Description + " (" + s.Allows + ")"
+	return ItemSummary{
+		ID: it.ID, Title: title, Allows: itemwords.Allows(product, it) + more, Text: itemwords.Allows(name, it) + more,
+		LastDay: license.LastDay(it.Expiry), Sentence: itemwords.Sold(name, it),
 	}
-	return s, err
+}
+
+// name gives a new license and its items the name of their article, which the customer's server shows. Items that
+// have a description keep it. Items of several products are named after those.
+func (e *entitlement) name(tx *store.Tx) error {
+	otherProduct := func(item signer.Terms) bool { return item["Product"] != e.Items[0]["Product"] }
+	bundle := slices.ContainsFunc(e.Items, otherProduct)
+	if isName(e.Template) && !isCode(e.Template) {
+		e.Alias = e.Template
+	}
+	article := e.Alias
+	for _, item := range e.Items {
+		name, err := productName(tx, item["Product"])
+		if err != nil {
+			return err
+		}
+		if article != "" && !bundle {
+			name = article
+		}
+		if !isName(name) {
+			continue
+		}
+		e.Alias = cmp.Or(e.Alias, name)
+		if item["Description"] == "" && (name == article || name != item["Product"]) {
+			item["Description"] = name
+		}
+	}
+	return nil
+}
+
+// isName reports whether a license file can hold a text as its alias, and so as a description.
+func isName(text string) bool { return (&license.File{Status: license.New}).SetAlias(text) == nil }
+
+// isCode reports whether the name of an article is meant for a shop, such as "reader-pro" or "SKU_17". Buyers then see
+// the name of the product.
+func isCode(name string) bool {
+	return productCode.MatchString(name) && (name == strings.ToLower(name) || name == strings.ToUpper(name))
+}
+
+// changeLabels are the terms whose names in the license text are unclear to buyers.
+var changeLabels = map[string]string{"Expiry": "Last day", "Start": "First day", "Quota": "Quantity"}
+
+// InWords is the change for pages and mails, with dates as people write them.
+func (c TermChange) InWords() TermChange {
+	field := cmp.Or(changeLabels[c.Field], c.Field)
+	return TermChange{c.Item, field, itemwords.Dates(c.Before), itemwords.Dates(c.After)}
 }

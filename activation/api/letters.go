@@ -69,7 +69,8 @@ func (s *Server) letter(tx *store.Tx, e *outbox.Event, _ string) (*outbound.Lett
 	}
 	if len(data.License.Files) > 0 {
 		for _, c := range data.License.Files[0].Changes {
-			data.Changes = append(data.Changes, c.String())
+			c.Item = data.License.Title(c.Item)
+			data.Changes = append(data.Changes, c.InWords().line())
 		}
 	}
 	if data.ActivationCode, err = s.codeOf(tx, &row.V); err != nil { // after a restore without secrets.key
@@ -95,6 +96,14 @@ func (c TermChange) String() string {
 		return fmt.Sprintf("%s: no longer %s", name, c.Before)
 	}
 	return fmt.Sprintf("%s: %s instead of %s", name, c.After, c.Before)
+}
+
+// line is the change in a mail, where Item is the item's title.
+func (c TermChange) line() string {
+	if c.Item != "" {
+		c.Item += ","
+	}
+	return c.String()
 }
 
 func newLetter(subject string, paragraphs []string) *outbound.Letter {
@@ -133,16 +142,17 @@ type letterData struct {
 
 var placeholders = []Placeholder{
 	{"{license}", "number of the license", func(d *letterData) string { return d.License.License }},
+	{"{article}", "name of what was sold", func(d *letterData) string { return d.License.Name }},
 	{"{vendor}", "your name", func(d *letterData) string { return d.License.Vendor }},
 	{"{customer}", "the customer's name", func(d *letterData) string { return d.License.Customer }},
 	{"{items}", "what the license allows, a line for each item", func(d *letterData) string {
 		lines := make([]string, len(d.License.Items))
 		for i, item := range d.License.Items {
-			lines[i] = item.Text + ", " + item.Lasts()
+			lines[i] = item.Sentence
 		}
 		return bullets(lines)
 	}},
-	{"{last-day}", "last day of the license", func(d *letterData) string { return d.License.LastDay }},
+	{"{last-day}", "last day of the license", func(d *letterData) string { return d.License.Standing.LastDay }},
 	{"{revision}", "number of the newest license file", func(d *letterData) string { return strconv.FormatUint(uint64(d.License.Revision), 10) }},
 	{"{changes}", "what is new in it, a line for each change", func(d *letterData) string { return bullets(d.Changes) }},
 	{"{link}", "page where the customer activates and downloads", func(d *letterData) string { return d.KeyLink }},
@@ -159,10 +169,11 @@ func bullets(lines []string) string {
 // exampleLetter has invented names: it shows how a text will look.
 var exampleLetter = letterData{
 	License: License{
-		License: "100001", Vendor: "Example Software", Customer: "Acme", LastDay: "2027-12-31", Revision: 2,
-		Items: []ItemSummary{{Text: "Barcode Reader: 50 devices in 365 days", LastDay: "2027-12-31"}},
+		License: "100001", Name: "Barcode Reader", Vendor: "Example Software", Customer: "Acme", Revision: 2,
+		Standing: Standing{LastDay: "31 Dec 2027"},
+		Items:    []ItemSummary{{Sentence: "Barcode Reader for 50 devices, until 31 Dec 2027"}},
 	},
-	Changes:        []string{"readers Quota: 50 instead of 25"},
+	Changes:        []string{"Barcode Reader, Quantity: 50 instead of 25"},
 	ActivationCode: ActivationCode{Code: "ABCDE-FGHJK-MNPQR-STVWX-YZ234", KeyLink: "https://activate.example.com/open"},
 }
 
@@ -172,7 +183,7 @@ func (d *letterData) fill(t *MailText) *outbound.Letter {
 	for _, p := range placeholders {
 		pairs = append(pairs, p.Name, p.value(d))
 	}
-	pairs = append(pairs, "{last day}", d.License.LastDay) // earlier versions stored texts with this mistake
+	pairs = append(pairs, "{last day}", d.License.Standing.LastDay) // earlier versions stored texts with this mistake
 	values := strings.NewReplacer(pairs...)
 	var paragraphs []string
 	for paragraph := range strings.SplitSeq(strings.ReplaceAll(t.Text, "\r\n", "\n"), "\n\n") {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -19,10 +20,12 @@ import (
 // License is an entitlement as its customer sees it.
 type License struct {
 	License      string         `json:"license"`
+	Name         string         `json:"name"` // of what was sold, such as "PhotoFix Pro"
 	Vendor       string         `json:"vendor"`
 	Organization string         `json:"organization"`
 	Customer     string         `json:"customer"`
 	State        State          `json:"state"` // active, suspended, revoked or ended
+	Standing     Standing       `json:"standing"`
 	Trial        string         `json:"trial,omitempty"`
 	Items        []ItemSummary  `json:"items"`
 	Devices      bool           `json:"devices,omitempty"`   // it is for single devices, not for servers
@@ -99,6 +102,7 @@ func (s *Server) licenseView(tx *store.Tx, row *store.Row[entitlement]) (v Licen
 	if v.Items, err = e.summary(tx); err != nil {
 		return v, err
 	}
+	v.Name, v.Standing = cmp.Or(e.Alias, v.Items[0].Title), all.Standing(s.unix())
 	v.Files, err = filesOf(tx, e.License)
 	for i := range v.Files {
 		v.Files[i].By = ""
@@ -330,4 +334,12 @@ func (x *apiRequest) openedEntitlement(tx *store.Tx) (store.Row[entitlement], er
 		err = notFound("license %q is not open here; type in its activation code", license)
 	}
 	return row, err
+}
+
+// Title names an item for people, given its id.
+func (l License) Title(id string) string {
+	if i := slices.IndexFunc(l.Items, func(item ItemSummary) bool { return item.ID == id }); i >= 0 {
+		return l.Items[i].Title
+	}
+	return id
 }

@@ -30,7 +30,7 @@ func TestLife(t *testing.T) {
 	}
 	var binding Binding
 	customer("activation-preview", `{"servers": "my server: `+strings.ToLower(one)+`"}`, 200, &binding)
-	if binding.Outcome != outcomeActivated || binding.File != nil || binding.Items[0].Text != "Barcode Reader with 1D, QR: 25 devices in 365 days" {
+	if binding.Outcome != outcomeActivated || binding.File != nil || binding.Items[0].Text != "Barcode Reader with 1D, QR for 25 devices" {
 		t.Errorf("%+v", binding)
 	}
 	customer("activation", `{"servers": ["`+one+`"]}`, 200, &binding)

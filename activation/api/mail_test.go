@@ -98,9 +98,9 @@ func TestLetters(t *testing.T) { // [VEND-3] [VEND-4]
 	b.call("POST", "messages/test", nil, 204, nil)
 	deliver()
 	for i, want := range [][]string{
-		{"Subject: Activate your license " + e.License, e.Code, e.Link, "Acme &lt;GmbH&gt;", "devices in 365 days, until 2027-12-16 UTC"},
-		{"Subject: A new license file", "readers Quota: 30 instead of 25", `<a href="` + e.KeyLink + `">`},
-		{"is 2027-12-16", e.Link},
+		{"Subject: Activate Barcode Reader", e.License, e.Code, e.Link, "Acme &lt;GmbH&gt;", "devices, until 16 Dec 2027"},
+		{"Subject: A new license file", "Barcode Reader, Quantity: 30 instead of 25", `<a href="` + e.KeyLink + `">`},
+		{"is 16 Dec 2027", e.Link},
 		{"Subject: muster-vendor: this is a test"},
 	} {
 		at := i * 2 // there are two contacts
@@ -260,7 +260,7 @@ func TestMailTexts(t *testing.T) {
 
 	var set MailText
 	b.call("PUT", "mail-texts/license.issued", `{"subject": "Neue Datei für {customer}", "text": "Das ist neu:\n\n{changes}\r\n\r\n{link}\n"}`, 200, &set)
-	if want := "Neue Datei für Acme\n\nDas ist neu:\n\n- readers Quota: 50 instead of 25\n\nhttps://"; !set.Own || !strings.HasPrefix(set.Example, want) {
+	if want := "Neue Datei für Acme\n\nDas ist neu:\n\n- Barcode Reader, Quantity: 50 instead of 25\n\nhttps://"; !set.Own || !strings.HasPrefix(set.Example, want) {
 		t.Errorf("own %v, example %q", set.Own, set.Example)
 	}
 	e := b.sold("200001", "")
@@ -355,7 +355,7 @@ func TestPlaceholderWithABlank(t *testing.T) {
 	for text, status := range map[string]int{"{last day}": 422, "{ license }": 422, "{last-day}, {a: 1}": 200} {
 		b.call("PUT", "mail-texts/license.issued", NewMailText{"Subject", text}, status, nil)
 	}
-	if letter := exampleLetter.fill(&MailText{Text: "{last day}"}); letter.Plain != "2027-12-31\n" {
+	if letter := exampleLetter.fill(&MailText{Text: "{last day}"}); letter.Plain != "31 Dec 2027\n" {
 		t.Errorf("a text that an earlier version stored is mailed as %q", letter.Plain)
 	}
 }

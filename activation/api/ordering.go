@@ -184,6 +184,9 @@ func (e *entitlement) begin(tx *store.Tx, in *Order) error {
 			return invalid("Quota", "the article has no quota for item %s; give a quantity (the term Quota), such as 50", item["ItemId"])
 		}
 	}
+	if err := e.name(tx); err != nil {
+		return err
+	}
 	if err := e.completeItems(&t); err != nil {
 		return err
 	}

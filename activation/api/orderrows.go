@@ -10,6 +10,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/input"
+	"muster/internal/itemwords"
 	"muster/license"
 )
 
@@ -162,7 +163,8 @@ func isThere(tx *store.Tx, in *Order, buyer *Customer) (bool, error) {
 func (e *entitlement) sale(buyer *Customer) *ImportedSale {
 	var quantities []string
 	for _, item := range e.Items {
-		quantities = append(quantities, Quantity(item["ChargeWay"], item["Quota"], item["Every"]))
+		it, _ := license.ParseItem(item.Fields()) // the order was checked
+		quantities = append(quantities, itemwords.Quantity(&it))
 	}
 	firstDay, _, _ := strings.Cut(e.Items[0]["Start"], "T")
 	return &ImportedSale{

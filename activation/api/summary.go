@@ -40,6 +40,8 @@ func (s *Server) summaryRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/summary", Needs: access.Auditor, Handler: view(showSummary),
 			Summary: "Show how things stand"},
+		{Method: "GET", Path: "/api/v1/sales", Needs: access.Auditor, Handler: view(showSales), Query: []string{"days"},
+			Summary: "Count the sales and activations of each of the last days"},
 	}
 }
 

@@ -14,25 +14,10 @@ import (
 // hostedPage is the page of a buyer whose license the vendor hosts [HOST-5].
 type hostedPage struct {
 	*licensePage
-	Uses   []itemUse
+	Uses   []api.ItemUse
 	Away   string // why there is no use to show
 	Search string
 	Key    string // once it was asked for
-}
-
-type itemUse struct{ api.ItemUse }
-
-// Tone is that of the item's meter. All seats in use is what a buyer has paid for.
-func (u itemUse) Tone() string {
-	switch {
-	case u.Seats != nil:
-		return "good"
-	case u.Used >= u.Quota:
-		return "full"
-	case float64(u.Used) >= 0.8*float64(u.Quota):
-		return "near"
-	}
-	return "good"
 }
 
 // searchFrom is the number of devices from which the page has a search.
@@ -48,12 +33,9 @@ func (p *hostedPage) Searchable() bool {
 	return p.Search != ""
 }
 
-// Name is what the buyer has bought.
-func (p *hostedPage) Name() string { return p.Items[0].Title }
-
 func (x *pageRequest) showHosted(l *licensePage, key string) error {
 	p := &hostedPage{licensePage: l, Search: strings.TrimSpace(x.R.URL.Query().Get("search")), Key: key}
-	if l.State == api.Active {
+	if l.Usable() {
 		var use api.HostedUse
 		err := x.api.Get(pages.At("licenses", l.License.License, "use")+pages.Query("search", p.Search), &use)
 		if problem := (*web.Problem)(nil); errors.As(err, &problem) {
@@ -61,11 +43,9 @@ func (x *pageRequest) showHosted(l *licensePage, key string) error {
 		} else if err != nil {
 			return err
 		}
-		for _, u := range use.Items {
-			p.Uses = append(p.Uses, itemUse{u})
-		}
+		p.Uses = use.Items
 	}
-	return x.Show("hosted", p.Name(), p)
+	return x.Show("hosted", p.Name, p)
 }
 
 func freeSeat(x *pageRequest) error {

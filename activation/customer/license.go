@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"muster/activation/api"
+	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/pages"
 )
@@ -29,21 +30,28 @@ func (p *licensePage) Leaving() (list []string) {
 	return list
 }
 
-// Title names an item for people, given its id.
-func (p *licensePage) Title(id string) string {
-	if i := slices.IndexFunc(p.Items, func(item api.ItemSummary) bool { return item.ID == id }); i >= 0 {
-		return p.Items[i].Title
+// Advice is what the buyer can do about a license that is not simply active.
+func (p *licensePage) Advice() string {
+	over := p.Standing.Text == string(api.Ended) || p.Standing.Text == itemwords.InGrace
+	switch {
+	case over && p.Trial != "":
+		return "Buy a license from " + p.Vendor + " to go on."
+	case over && p.Hosted:
+		return "Renew it with " + p.Vendor + ", and the program goes on with the same activation code."
+	case over:
+		return "Renew it with " + p.Vendor + " to go on."
+	case p.State == api.Active:
+		return ""
+	case p.Hosted:
+		return "The program does not start. Ask " + p.Vendor + " about it."
 	}
-	return id
+	return "It can’t be activated or moved now. Ask " + p.Vendor + " about it."
 }
 
-type badge struct{ Tone, Text string }
-
-// states in words.
-var states = map[api.State]badge{api.Active: {"good", "Active"}, api.Suspended: {"near", "Suspended"}, api.Revoked: {"bad", "Revoked"}, api.Ended: {"idle", "Ended"}}
-
-// Badge is the state in words.
-func (p *licensePage) Badge() badge { return states[p.State] }
+// Usable reports whether the license can be activated and moved. Its state may be an hour behind its end.
+func (p *licensePage) Usable() bool {
+	return p.State == api.Active && p.Standing.Text != string(api.Ended)
+}
 
 func (x *pageRequest) license() (*licensePage, error) {
 	p := new(licensePage)
@@ -64,7 +72,7 @@ func showLicense(x *pageRequest) error {
 			return err
 		}
 	}
-	return x.Show("license", "License "+p.License.License, p)
+	return x.Show("license", p.Name, p)
 }
 
 // previewActivation shows what will be bound, before anything is.

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"muster/activation/api"
+	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/pages"
 )
@@ -87,7 +88,8 @@ func New(c Config) *Portal {
 }
 
 var functions = template.FuncMap{
-	"inc": func(n int) int { return n + 1 },
+	"dates": itemwords.Dates,
+	"inc":   func(n int) int { return n + 1 },
 	"serversHint": func(most int) string {
 		if most == 1 {
 			return "Paste it as it is."
@@ -165,7 +167,7 @@ func loseCode(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, "lost-code", api.LostCode{Mail: x.R.PostForm.Get("mail")}, nil); err != nil {
 			return err
 		}
-		return x.Done("", "If your vendor has this address, the codes are on their way to it.")
+		return x.Done("", "If "+x.Brand.Name+" has this address, the codes are on their way to it.")
 	})
 }
 

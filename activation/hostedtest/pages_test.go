@@ -3,6 +3,7 @@ package hostedtest
 import (
 	"bytes"
 	"flag"
+	"fmt"
 	"image"
 	"image/color"
 	"image/png"
@@ -10,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
@@ -81,7 +83,7 @@ func TestBuyerTour(t *testing.T) {
 	b.Do(chromedp.EmulateViewport(390, 760))
 	b.Open(key.Page) // the first tap
 	b.Sees("Maria's laptop")
-	b.Sees("No end date")
+	b.Sees("PhotoFix for 1 device, no end date")
 	shoot(b, "buyer-phone", 390)
 	b.Holds(`document.documentElement.scrollWidth <= 390 && document.querySelector("img.logo").naturalWidth == 80`)
 	b.Holds(`document.title == "PhotoFix · Acme Inc" && !/muster/i.test(document.body.innerText)`)
@@ -149,6 +151,7 @@ func TestStaffTour(t *testing.T) {
 	b.Fill("#host-token", token)
 	b.Click("#connect")
 	b.Sees("Host host2 is connected.")
+	b.Open("settings/logo")
 	file := filepath.Join(t.TempDir(), "logo.png")
 	bed.must(os.WriteFile(file, logo(), 0o600))
 	b.Do(chromedp.SetUploadFiles("#logo-file", []string{file}))
@@ -158,6 +161,7 @@ func TestStaffTour(t *testing.T) {
 	b.Open("catalog")
 	b.Click("#new-template")
 	b.Fill("#template-name", "Team")
+	b.Click("#article-delivery")
 	browsertest.Eval[string](b, `document.querySelector("#template-for").value = "hosted"`)
 	browsertest.Eval[string](b, `document.querySelector("#template-model").value = "floating"`)
 	b.Click("details[open] form[action='catalog/templates'] > button.btn-primary")
@@ -190,4 +194,53 @@ func TestStaffTour(t *testing.T) {
 	b.Open("messages?for=hosted")
 	b.Sees("When the quota is used up")
 	shoot(b, "staff-messages", 1280)
+}
+
+// A page of each kind passes axe-core and fits a phone: new, full, in its grace and ended.
+func TestPagesOfEachState(t *testing.T) {
+	proof.Long(t)
+	bed := newBed(t)
+	bed.must(bed.Call("PUT", "accounts/ada", accounts.AccountChange{Role: "owner", Password: ownerPassword}, nil))
+	own, hosted := bed.sellModel("subscription", api.ForServers), bed.sellModel("floating", api.Hosted)
+	devices := bed.sellModel("node-locked", api.ForDevices)
+	bed.sellModel("trial", api.Hosted)
+	bed.reader().fill(hosted)
+	code := license.DeviceCode{Client: license.UUID{1}, Machine: 0x0101_0101_0101_0101}
+	machine := api.NewDeviceLicense{Code: code.String(), Label: "Studio PC"}
+	bed.must(bed.Call("POST", "entitlements/"+devices.License+"/device-licenses", machine, nil))
+
+	b := browsertest.New(t, "", bed.StaffURL(), strings.TrimSuffix(bed.Portal, "/"))
+	look := func(name, address, selector, words string) {
+		t.Helper()
+		b.Do(chromedp.EmulateViewport(390, 760))
+		b.Open(address)
+		b.Holds(fmt.Sprintf(`document.querySelector(%q)?.innerText.includes(%q)`, selector, words))
+		b.Holds(`document.documentElement.scrollWidth <= 390`)
+		shoot(b, name+"-phone", 390)
+		if *screenshots != "" {
+			shoot(b, name, 1280)
+		}
+	}
+	logIn := func() {
+		var link struct{ Path string }
+		bed.must(bed.Call("POST", "accounts/ada/login-link", nil, &link))
+		b.Open(link.Path)
+		b.Click("form button")
+		b.Sees("Needs attention")
+	}
+	logIn()
+	look("home", "", "#sales", "3 sold, and 1 trial")
+	look("own-new", own.Link, ".sold", own.sentence)
+	look("hosted-full", hosted.Link, ".use .state-bad", "full")
+	look("staff-full", "entitlements/"+hosted.License, ".use .state-bad", "full")
+	look("devices-new", devices.Link, "#device-licenses", "keeps working until "+devices.graceEnd)
+	look("device-license", bed.Portal+"licenses/"+devices.License+"/device-licenses/1", ".head",
+		"For Studio PC, until "+devices.lastDay+". After that, it keeps working until "+devices.graceEnd+".")
+
+	bed.ahead.Store(int64(368 * 24 * time.Hour))
+	logIn()
+	look("hosted-grace", hosted.Link, ".head .state-near", "In grace")
+	look("staff-grace", "entitlements/"+own.License, ".head .state-near", "in grace")
+	bed.ahead.Store(int64(380 * 24 * time.Hour))
+	look("own-ended", own.Link, ".head .state-bad", "Ended")
 }

@@ -45,8 +45,9 @@ func TestAYearOfUpdates(t *testing.T) { // [OWN-1]
 	var e api.Entitlement
 	b.must(b.Call("POST", "entitlements", api.Order{Customer: api.Customer{Name: "Ada"}, Template: "own", FirstDay: "2026-03-01"}, &e))
 	b.must(b.Arrived(e.License))
-	if use := b.use(e); use.Text != "PhotoFix: 1 device, updates until 2027-02-28" || use.Lasts() != "no end date" {
-		t.Errorf("the buyer reads %q, %s", use.Text, use.Lasts())
+	const want = "PhotoFix for 1 device, no end date, with updates up to 28 Feb 2027"
+	if use := b.use(e); use.Sentence != want || use.LastDay != "never" {
+		t.Errorf("the buyer reads %q, and programs the last day %q; want %q", use.Sentence, use.LastDay, want)
 	}
 }
 

@@ -21,6 +21,8 @@ type Item struct {
 		Charged    uint64 // scans or pages that count against the quota
 		SetAside   uint64 // for devices, which may have used them
 		Held       uint64 // seats
+		Waiting    uint64 // devices in the queue
+		Overuse    uint64 // units drawn from the overuse budget
 		PeriodFrom time.Time
 		NextPeriod time.Time
 	}

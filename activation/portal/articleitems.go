@@ -1,7 +1,6 @@
 package portal
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
@@ -13,6 +12,7 @@ import (
 	"muster/activation/api"
 	"muster/activation/signer"
 	"muster/internal/input"
+	"muster/internal/itemwords"
 	"muster/internal/web/pages"
 	"muster/license"
 	"muster/license/issue"
@@ -168,7 +168,7 @@ type chargeWay struct{ Name, Counts string }
 
 func chargeWays() (list []chargeWay) {
 	for w := license.Scan; w <= license.ConcurrentInstance; w++ {
-		list = append(list, chargeWay{w.String(), cmp.Or(api.Counted(w.String()), "any use under a domain")})
+		list = append(list, chargeWay{w.String(), itemwords.Counts(w)})
 	}
 	return list
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"muster/activation/api"
@@ -207,8 +208,11 @@ func (x *pageRequest) fillTemplate(t *api.Template) (err error) {
 	if form.Has("model") {
 		t.Model = form.Get("model")
 	}
-	if t.Model == issue.Perpetual { // the form says that it ignores the length then
+	switch t.Model {
+	case issue.Perpetual: // the form says that it ignores the length then
 		t.Months, t.Days = 0, 0
+	case issue.TrialModel: // it lasts days, 30 unless the form gives fewer
+		t.Months = 0
 	}
 	if form.Has("product") {
 		err = fillItems(t, form)
@@ -222,9 +226,12 @@ func modelOf(t api.Template) issue.Model {
 	return model
 }
 
-// models are the choices in the form. A trial has a tick of its own, since it goes with any of them.
-func models() []issue.Model {
-	return slices.DeleteFunc(slices.Clone(issue.Models), func(m issue.Model) bool { return m.Name == issue.TrialModel })
+// numberOrNone is the text of a field that is empty for 0.
+func numberOrNone(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return strconv.Itoa(n)
 }
 
 // lasting is the length in a form, in months or else in days.

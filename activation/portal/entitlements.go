@@ -1,6 +1,7 @@
 package portal
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,6 +14,7 @@ import (
 	"muster/internal/input"
 	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/license/issue"
 )
 
 var entitlementRoutes = map[string]handler{
@@ -94,6 +96,9 @@ func (p *entitlementPage) Title(id string) string {
 	return titleIn(p.Products, p.Items, strings.TrimPrefix(id, p.License+"/"))
 }
 
+// Name is that of the article, or else of the first item.
+func (p *entitlementPage) Name() string { return cmp.Or(p.Template, p.Title(p.Items[0]["ItemId"])) }
+
 func showEntitlement(x *pageRequest) error { return x.entitlement(nil, nil, nil) }
 
 func (x *pageRequest) entitlement(code *api.ActivationCode, preview *api.Amended, sent map[string]string) error {
@@ -131,7 +136,7 @@ func (x *pageRequest) entitlement(code *api.ActivationCode, preview *api.Amended
 	if err := x.handOver(&data); err != nil {
 		return err
 	}
-	return x.Show("entitlement", "License "+data.License, &data)
+	return x.Show("entitlement", data.Name()+" for "+data.Customer, &data)
 }
 
 // takeStatement sends a usage statement that was chosen to the API.
@@ -223,7 +228,8 @@ func changeEntitlement(x *pageRequest) error {
 		if in.Items, err = quotasIn(x.R.PostForm, quotasOf(products, before.Items)); err != nil {
 			return err
 		}
-		if version, given := sent["serverVersion"]; given && version != before.ServerVersion {
+		version, given := sent["serverVersion"]
+		if given && issue.VersionOf(version) != issue.VersionOf(before.ServerVersion) {
 			in.ServerVersion = &version
 		}
 		in.Preview = x.R.PostForm.Get("seen") == ""

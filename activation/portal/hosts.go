@@ -21,12 +21,11 @@ type hostsPage struct {
 	api.HostList
 	Host    api.Host // that the form changes; one without a name is new
 	Summary api.Summary
-	Brand   api.Brand
 }
 
 func showHosts(x *pageRequest) error {
 	var data hostsPage
-	for path, into := range map[string]any{"hosts": &data.HostList, "summary": &data.Summary, "brand": &data.Brand} {
+	for path, into := range map[string]any{"hosts": &data.HostList, "summary": &data.Summary} {
 		if err := x.api.Get(path, into); err != nil {
 			return err
 		}
@@ -112,17 +111,17 @@ func setLogo(x *pageRequest) error {
 		_, err = x.api.Send(pages.Message{Method: http.MethodPut, Path: "logo", ContentType: "image/png", Body: picture}, nil)
 	}
 	if x.Refuse("logo", err) {
-		return showHosts(x)
+		return showLogo(x)
 	}
 	if err != nil {
 		return err
 	}
-	return x.Done("hosts", "Your customers see this logo now.")
+	return x.Done(logoPath, "Your customers see this logo now.")
 }
 
 func removeLogo(x *pageRequest) error {
 	if err := x.api.Change(http.MethodDelete, "logo", nil, nil); err != nil {
 		return err
 	}
-	return x.Done("hosts", "The logo is removed.")
+	return x.Done(logoPath, "The logo is removed.")
 }

@@ -20,7 +20,10 @@ import (
 	"muster/activation/api"
 	"muster/internal/accounts/forms"
 	"muster/internal/chain"
+	"muster/internal/itemwords"
+	"muster/internal/web/help"
 	"muster/internal/web/pages"
+	"muster/license/issue"
 )
 
 // Config is what a portal is made of; all fields but Demo are required.
@@ -48,25 +51,15 @@ func New(c Config) *Portal {
 		panic("portal: " + err.Error())
 	}
 	p := &Portal{Config: c, mux: http.NewServeMux(), site: pages.NewSite(pages.SiteConfig{
-		Name: "muster-vendor", Foot: "muster-vendor, an activation server for muster", Templates: templates, Functions: functions, Now: c.Now, Log: c.Log, Demo: c.Demo,
-		Nav: []pages.Section{
-			{Path: "", Title: "Home", Icon: "home"},
-			{Path: "entitlements", Title: "Licenses", Icon: "certificate"},
-			{Path: "customers", Title: "Customers", Icon: "user"},
-			{Path: "catalog", Title: "Products", Icon: "folders"},
-			{Path: "hosts", Title: "Hosts", Icon: "server-2"},
-			{Path: "renewals", Title: "Renewals", Icon: "refresh"},
-			{Path: "usage", Title: "Usage", Icon: "chart-bar"},
-			{Path: "messages", Title: "Messages", Icon: "bell"},
-			{Path: "signer", Title: "Signing key", Icon: "key"},
-			{Path: "audit", Title: "Audit", Icon: "history"},
-			{Path: "security", Title: "Security", Icon: "shield-lock"},
-		},
+		Name: "muster-vendor", Foot: "muster-vendor, an activation server for muster", Templates: templates,
+		Functions: functions(c.Now), Now: c.Now, Log: c.Log, Demo: c.Demo,
+		Nav: menu, NavFoot: []pages.Section{settings, help.Section},
 	})}
 	p.site.AddTo(p.mux)
 	for _, routes := range []map[string]handler{
 		homeRoutes, entitlementRoutes, sellingRoutes, customerRoutes, catalogRoutes, messageRoutes, signerRoutes,
-		securityRoutes, searchRoutes, usageRoutes, tableRoutes, renewalRoutes, hostRoutes,
+		securityRoutes, usageRoutes, tableRoutes, renewalRoutes, hostRoutes, settingRoutes,
+		searchRoutes(help.New(helpStart)),
 	} {
 		for pattern, handle := range maps.All(routes) {
 			p.mux.HandleFunc(pattern, p.serve(false, handle))
@@ -83,14 +76,22 @@ func New(c Config) *Portal {
 
 type handler func(*pageRequest) error
 
-var functions = template.FuncMap{
-	"holds": func(role, wanted string) bool { return access.Role(role).Holds(access.Role(wanted)) },
-	"badge": badgeOf, "fit": fitBadge, "nextStates": nextStates, "mailValue": mailValue, "itemRows": itemRows, "chargeWays": chargeWays, "soldQuota": soldQuota, "changedQuota": changedQuota, "renewalDraft": renewalDraft, "lasting": lasting, "itemSentence": itemSentence, "entitlementColumns": entitlementColumns, "machineNeeds": machineNeeds, "leftOutSentence": leftOutSentence,
-	"inc":     func(n int) int { return n + 1 },
-	"counted": api.Counted, "articleItem": articleItem, "anyBound": anyBound, "occasion": occasion,
-	"models": models, "modelOf": modelOf,
-	"nextRevision": func(revision uint32) uint32 { return revision + 1 },
-	"sessionOf":    func(number uint32) int64 { return int64(number) },
+// functions are what the templates can call.
+func functions(now func() time.Time) template.FuncMap {
+	return template.FuncMap{
+		"holds":        func(role, wanted string) bool { return access.Role(role).Holds(access.Role(wanted)) },
+		"standing":     func(e api.Entitlement) api.Standing { return e.Standing(now().Unix()) },
+		"inc":          func(n int) int { return n + 1 },
+		"nextRevision": func(revision uint32) uint32 { return revision + 1 },
+		"sessionOf":    func(number uint32) int64 { return int64(number) },
+
+		"dates": itemwords.Dates, "version": issue.VersionOf, "numberOrNone": numberOrNone, "counted": counted,
+		"fit": fitBadge, "nextStates": nextStates, "mailValue": mailValue, "occasion": occasion,
+		"itemRows": itemRows, "chargeWays": chargeWays, "articleItem": articleItem, "modelOf": modelOf,
+		"models": func() []issue.Model { return issue.Models }, "anyBound": anyBound, "machineNeeds": machineNeeds,
+		"soldQuota": soldQuota, "changedQuota": changedQuota, "renewalDraft": renewalDraft, "lasting": lasting,
+		"itemSentence": itemSentence, "entitlementColumns": entitlementColumns, "leftOutSentence": leftOutSentence,
+	}
 }
 
 // ServeHTTP serves the pages; it comes after the checks of the API.
@@ -124,27 +125,6 @@ func (p *Portal) serve(open bool, handle handler) http.HandlerFunc {
 			x.Fail(err, x.forms().Entrance)
 		}
 	}
-}
-
-var homeRoutes = map[string]handler{"GET /{$}": showHome, "GET /audit": showAudit}
-
-type homePage struct {
-	api.Summary
-	Newest   []api.Entitlement
-	Products int
-}
-
-func showHome(x *pageRequest) error {
-	var data homePage
-	var list api.EntitlementList
-	var products api.ProductList
-	for path, into := range map[string]any{"summary": &data.Summary, "entitlements?limit=8": &list, "products": &products} {
-		if err := x.api.Get(path, into); err != nil {
-			return err
-		}
-	}
-	data.Newest, data.Products = list.Entitlements, len(products.Products)
-	return x.Show("home", "Home", &data)
 }
 
 // deeds describe the kinds of audit entries in words.

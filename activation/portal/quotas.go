@@ -2,6 +2,7 @@ package portal
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"muster/activation/outlook"
 	"muster/activation/signer"
 	"muster/internal/input"
+	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/pages"
 	"muster/license"
@@ -27,7 +29,7 @@ type quota struct {
 	What  string // what it counts
 	Value string
 
-	chargeWay string
+	quantity string // Value with its unit
 }
 
 // unlimited reports whether a quota means nothing for an item.
@@ -37,10 +39,10 @@ func unlimited(item signer.Terms) bool { return item["ChargeWay"] == license.Dom
 func quotasOf(products map[string]string, items []signer.Terms) (list []quota) {
 	for _, item := range items {
 		if !unlimited(item) {
-			id := item["ItemId"]
+			id, it := item["ItemId"], countedItem(item)
 			list = append(list, quota{
 				Name: "quota-" + id, Item: id, Title: titleIn(products, items, id),
-				What: api.Counted(item["ChargeWay"]), Value: item["Quota"], chargeWay: item["ChargeWay"],
+				What: unitOf(it), Value: item["Quota"], quantity: itemwords.Quantity(it),
 			})
 		}
 	}
@@ -92,7 +94,7 @@ func soldQuota(f *pages.Form, q quota) pages.Field {
 // changedQuota is the field where a license is changed; empty, the quota stays.
 func changedQuota(f *pages.Form, q quota, draft url.Values) pages.Field {
 	value := cmp.Or(draft.Get(q.Name), draft.Get("quota-"+q.Item))
-	now := "Now " + api.Quantity(q.chargeWay, q.Value, "")
+	now := "Now " + q.quantity
 	if q.Sole {
 		return q.field(f, "Quantity", value, now)
 	}
@@ -156,31 +158,45 @@ func articleItem(products []api.Product, item signer.Terms) string {
 		text = products[i].Name
 	}
 	text = cmp.Or(item["Description"], text)
+	it := countedItem(item)
 	if item["Quota"] == "" && !unlimited(item) {
-		return text + ": " + api.Counted(item["ChargeWay"]) + ", as ordered"
+		return text + ": " + unitOf(it) + ", as ordered"
 	}
-	return text + ": " + api.Quantity(item["ChargeWay"], item["Quota"], item["Every"])
+	return itemwords.Allows(text, it)
 }
 
-// itemSentence says what an item allows, given the names of products by their code.
+// countedItem is an item of a license or an article, for its quantity. An article leaves out what the order gives.
+func countedItem(item signer.Terms) *license.Item {
+	whole := signer.Terms{"Quota": "2", "Start": "2026-01-01", "Expiry": "2026-01-02"}
+	maps.Copy(whole, item)
+	it, _ := license.ParseItem(whole.Fields()) // the API has checked it
+	return &it
+}
+
+// unitOf is an item's quantity without the number, such as "devices at a time".
+func unitOf(it *license.Item) string {
+	several := *it
+	several.Quota = 2
+	return strings.TrimPrefix(itemwords.Quantity(&several), "2 ")
+}
+
+// counted is what a charge way counts, given its name. It is empty for a domain, which has no limit.
+func counted(chargeWay string) string {
+	way, err := license.ParseChargeWay(chargeWay)
+	if err != nil || way == license.Domain {
+		return ""
+	}
+	return unitOf(&license.Item{ChargeWay: way})
+}
+
+// itemSentence says what an item allows as its buyer reads it, given the names of products by their code.
 func itemSentence(products map[string]string, item signer.Terms) string {
-	text := cmp.Or(products[item["Product"]], item["Product"])
-	if modules := item["Modules"]; modules != "" {
-		text += " with " + modules
+	it := countedItem(item)
+	text := api.SummaryOf(it, cmp.Or(products[it.Product], it.Product)).Sentence
+	if quotas := issue.Quotas(*it); quotas != "" && !it.Revoked {
+		text += " (" + quotas + ")"
 	}
-	switch {
-	case item["Revoked"] == "true":
-		return text + ": revoked."
-	case unlimited(item):
-		text += ": any use under " + cmp.Or(strings.TrimSpace(item["Domains"]), "its domains")
-	default:
-		text += ": " + api.Quantity(item["ChargeWay"], item["Quota"], item["Every"])
-	}
-	it, err := license.ParseItem(item.Fields())
-	if err == nil && issue.Quotas(it) != "" {
-		text += ", " + issue.Quotas(it)
-	}
-	return text + ", until " + item["Expiry"] + "."
+	return text
 }
 
 var usageRoutes = map[string]handler{"GET /usage": showUsage}

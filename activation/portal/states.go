@@ -10,13 +10,6 @@ import (
 // badge is a state in words.
 type badge struct{ Tone, Text string }
 
-func badgeOf(s api.State) badge {
-	tones := map[api.State]string{
-		api.Draft: "idle", api.Active: "good", api.Suspended: "near", api.Revoked: "bad", api.Ended: "idle",
-	}
-	return badge{tones[s], string(s)}
-}
-
 // step is a state that a license can be given, as a button says it.
 type step struct {
 	State    api.State

@@ -85,7 +85,7 @@ func (b *buyer) compareHTML(ctx context.Context) error {
 	}
 	want := fmt.Sprintf("<strong>%d</strong> of %d ", b.used(), b.quota())
 	if b.refunded() { // this page has no counts
-		want = "This license was refunded"
+		want = "This license was revoked"
 	}
 	if !strings.Contains(strings.ReplaceAll(string(page), ",", ""), want) {
 		return fmt.Errorf("the page lacks %q: %s", want, page)

@@ -172,7 +172,7 @@ func TestDemoWithVendor(t *testing.T) {
 	}
 	defer answer.Body.Close()
 	buyer, _ := io.ReadAll(answer.Body)
-	wantAll(t, "the buyer's page", string(buyer), "Maria Rossi", "Old desktop", "<strong>2</strong> of 2 in use")
+	wantAll(t, "the buyer's page", string(buyer), "Maria Rossi", "Old desktop", "<strong>2</strong> of 2 devices in use")
 	d.waitForStatus()
 	rest, err := d.interrupt()
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 
 // deviceLicensePage is one device license of the activation server, to take to its machine.
 type deviceLicensePage struct {
-	Serial, Uses                       uint32
-	Item, Device, Label, LastDay, Text string
+	Serial, Uses                      uint32
+	Device, Label, Lasts, Grace, Text string
 
 	License string
 	QR      template.URL

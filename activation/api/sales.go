@@ -1,0 +1,51 @@
+package api
+
+import (
+	"cmp"
+	"strconv"
+	"time"
+
+	"muster/activation/store"
+	"muster/internal/web"
+)
+
+// Sales is the answer to GET sales.
+type Sales struct {
+	Days []DayOfSales `json:"days"` // each one, the oldest first and today last
+}
+
+// DayOfSales counts the licenses of a day in UTC.
+type DayOfSales struct {
+	Day       time.Time `json:"day"`       // its beginning
+	Sold      uint64    `json:"sold"`      // without trials and drafts
+	Trials    uint64    `json:"trials"`    // that were handed out
+	Activated uint64    `json:"activated"` // for the first time; a hosted license counts when it gets its host
+}
+
+// salesDaysMax bounds the days of an answer.
+const salesDaysMax = 1000
+
+func showSales(x *apiRequest, tx *store.Tx) (Sales, error) {
+	text := cmp.Or(x.r.URL.Query().Get("days"), "30")
+	days, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || days < 1 || days > salesDaysMax {
+		return Sales{}, invalid("days", "days %q: expected 1 to %d", text, salesDaysMax)
+	}
+	today := x.unix() / day
+	first, list := today-days+1, make([]DayOfSales, days)
+	for i := range days {
+		list[i].Day = web.UnixTime((first + i) * day)
+	}
+	const query = `SELECT day, sum(n * (kind = 'sold')), sum(n * (kind = 'trial')), sum(n * (kind = 'activated'))
+		FROM daily_sales WHERE day BETWEEN ? AND ? GROUP BY day`
+	return Sales{list}, tx.Each(query, []any{first, today}, func(scan func(...any) error) error {
+		var number int64
+		var d DayOfSales
+		if err := scan(&number, &d.Sold, &d.Trials, &d.Activated); err != nil {
+			return err
+		}
+		d.Day = list[number-first].Day
+		list[number-first] = d
+		return nil
+	})
+}
