@@ -52,7 +52,7 @@ func TestStaffImport(t *testing.T) {
 	b.Sees(`Column "Valid till" is not used, but may have the last day`)
 	b.Sees("Columns that are not used: Valid till, Price")
 	b.Sees("5 devices, order A-7")
-	b.Sees("2134-01-15")
+	b.Sees("15 Jan 2134")
 	b.Check("preview of orders")
 	shoot(b, "staff-import-orders", 1280)
 	shoot(b, "staff-import-orders-phone", 390)

@@ -13,6 +13,7 @@ import (
 
 	"muster/activation/api"
 	"muster/internal/input"
+	"muster/internal/itemwords"
 	"muster/internal/web/pages"
 )
 
@@ -74,11 +75,21 @@ func printRows(w *tabwriter.Writer, list json.RawMessage, columns []string) erro
 	for _, row := range rows {
 		cells := make([]string, len(columns))
 		for i, name := range columns {
-			cells[i] = pages.PlainField(name, row[name])
+			cells[i] = plainField(name, row[name])
 		}
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
 	return nil
+}
+
+// plainField is a value as people read it. A last day that stands for "never" gets words; other days stay as flags
+// take them.
+func plainField(name string, value json.RawMessage) string {
+	text := pages.PlainField(name, value)
+	if name == "lastDay" && itemwords.Dates(text) == itemwords.NoEnd {
+		return itemwords.NoEnd
+	}
+	return text
 }
 
 // printObject prints the fields of an object in their order, one a line.
@@ -102,7 +113,7 @@ func printObject(w *tabwriter.Writer, indent string, object []byte) error {
 func linesOf(name string, value json.RawMessage) (lines []string) {
 	var objects []json.RawMessage
 	if value[0] != '[' || json.Unmarshal(value, &objects) != nil || len(objects) == 0 || objects[0][0] != '{' {
-		if text := pages.PlainField(name, value); text != "" {
+		if text := plainField(name, value); text != "" {
 			return []string{text}
 		}
 		return nil

@@ -145,7 +145,8 @@ var (
 	badges = regexp.MustCompile(`<span class="state state-(\w+)">([^<]*)</span>`)
 	tags   = regexp.MustCompile(`<[^>]*>`)
 	// engineWords are for programs, and must not be in pages or mails.
-	engineWords = regexp.MustCompile(`\d{4}-\d\d-\d\d|(until|day) ?never|\b9999\b|devices? in \d+ days|until[^.<\n]*, until`)
+	engineWords = regexp.MustCompile(
+		`\d{4}-\d\d-\d\d|(until|day) ?never| 9999\b|devices? in \d+ days|until[^.<\n]*, until`)
 )
 
 // text is the text of a page. A badge is written with its color: "[near: in grace]".

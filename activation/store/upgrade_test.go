@@ -100,7 +100,8 @@ func TestUpgradeCountsSales(t *testing.T) {
 		`"state": "active", "revision": 1, "activated": 172800`, `"state": "ended", "revision": 0`,
 		`"state": "active", "revision": 0, "trial": "first"`, `"state": "draft", "revision": 0`,
 	} {
-		const doc = `{"license": "L%d", "codeHash": "%[1]d", "organization": "200001", "created": 86400, "expires": 0, %s}`
+		const doc = `{"license": "L%d", "codeHash": "%[1]d", "organization": "200001",
+			"created": 86400, "expires": 0, %s}`
 		if _, err := db.Exec("INSERT INTO entitlements (doc) VALUES (?)", fmt.Sprintf(doc, i, fields)); err != nil {
 			t.Fatal(err)
 		}

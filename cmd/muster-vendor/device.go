@@ -153,9 +153,11 @@ func (p *program) issueDevice(d deviceFlags, signer *issue.Signer, f *license.Fi
 	}
 	it, _ := entry.Device().ItemOf(f)
 	fmt.Fprintf(p.stderr, "Device license %d of %s/%s, %s; %d of %d left. It can't be taken back.\n",
-		entry.Serial, f.LicenseID, it.ID, itemwords.Lasts(entry.Until), register.Left(it, max(at, entry.Ahead)), it.Quota)
+		entry.Serial, f.LicenseID, it.ID, itemwords.Lasts(entry.Until),
+		register.Left(it, max(at, entry.Ahead)), it.Quota)
 	if entry.Ahead != 0 {
-		fmt.Fprintf(p.stderr, "It works at once. Its uses count in the period from %s.\n", itemwords.FirstDay(entry.Ahead))
+		fmt.Fprintf(p.stderr, "It works at once. Its uses count in the period from %s.\n",
+			itemwords.FirstDay(entry.Ahead))
 	}
 	if known {
 		fmt.Fprintln(p.stderr, "It was issued before, so it takes nothing more. If the machine's clock was ahead, add --reissue.")

@@ -111,7 +111,7 @@ var arrows = map[string][]string{
 	"activation/access":        {"activation/store", "internal/accounts", "internal/chain", "internal/web"},
 	"activation/api":           {"activation/access", "activation/code", "activation/hosts", "activation/outbox", "activation/outlook", "activation/signer", "activation/store", "internal/chain", "internal/forecast", "internal/input", "internal/accounts", "internal/notices", "internal/outbound", "internal/web", "internal/web/rest", "license", "license/issue", "license/ledger", "internal/itemwords"},
 	"activation/code":          {"internal/pasted"},
-	"activation/command":       {"internal/web", "activation", "activation/api", "activation/signer", "internal/input", "internal/outbound", "internal/remote", "internal/web/pages", "license/issue"},
+	"activation/command":       {"internal/web", "activation", "activation/api", "activation/signer", "internal/input", "internal/outbound", "internal/remote", "internal/web/pages", "license/issue", "internal/itemwords"},
 	"activation/customer":      {"activation/api", "internal/web", "internal/web/pages", "license", "internal/itemwords"},
 	"activation/hosts":         {"activation/store", "internal/outbound", "internal/web", "license"},
 	"activation/hostedtest":    {"activation", "activation/api", "activation/signer", "admin", "engine/decider", "internal/freeport", "internal/machine", "internal/remote", "license", "license/issue", "server", "server/replica"},
