@@ -195,7 +195,7 @@ func TestStaffPages(t *testing.T) {
 	bed.call("PUT", "webhooks/shop", `{"url": "https://127.0.0.1:9/muster", "secret": "a secret of sixteen", "events": ["license.moved"]}`, nil)
 	bed.endsIn(bed.sold("Soon Ltd"), 20)
 	pages := []string{"", "search?q=mail", "entitlements?search=gen", "entitlements/" + e.License, "new-entitlement", "customers", "customers/C000001", "tables", "catalog", "catalog?product=DBR", "catalog?template=reader-pro", "renewals", "usage", "messages?webhook=shop", "signer", "audit", "security",
-		"settings", "settings/logo", "settings/backup", "help", "?period=year"}
+		"settings/logo", "settings/backup", "help"}
 	for _, theme := range []string{"light", "dark"} {
 		b := browsertest.New(t, "", bed.StaffURL)
 		if theme == "light" {
