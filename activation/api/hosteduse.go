@@ -51,6 +51,10 @@ func useStatusOf(it *license.Item, facts itemwords.Facts) UseStatus {
 	status := UseStatus{
 		Text: s.Badge, Tone: s.Tone, Effect: s.Effect, Value: s.Gauge.Used, Rest: s.Gauge.Rest(), Bar: s.Gauge.Tone(),
 	}
+	if facts.State == itemwords.Active && !it.ChargeWay.Metered() && facts.Waiting == 0 && !itemwords.HasBudget(it) {
+		// A buyer has paid to use all seats, and can free one: that is no warning.
+		status.Text, status.Tone, status.Bar = itemwords.Active, itemwords.Good, itemwords.Good
+	}
 	if !s.Gauge.Unlimited {
 		status.Max = s.Gauge.Quota
 	}
@@ -200,7 +204,7 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 			continue
 		}
 		use := ItemUse{ItemSummary: h.words[i], Quota: p.Quota, Used: p.elsewhere}
-		facts := itemwords.Facts{State: h.stateOf(&p.Item, now), Trial: h.Trial != ""}
+		facts := itemwords.Facts{State: stateOf(h.State, &p.Item, now), Trial: h.Trial != ""}
 		if p.ChargeWay != license.Domain {
 			use.Unit = itemwords.UnitOf(&p.Item).Many
 		}
@@ -222,17 +226,6 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 		list = append(list, use)
 	}
 	return list, err
-}
-
-// stateOf is the state of an item on the host, which serves active licenses alone.
-func (h *hostedLicense) stateOf(it *license.Item, now int64) string {
-	switch h.State {
-	case Suspended:
-		return itemwords.Suspended
-	case Ended:
-		return itemwords.Expired
-	}
-	return itemwords.StateAt(it, now)
 }
 
 func (h *hostedLicense) seats(ctx context.Context, item, search string) (*Seats, error) {

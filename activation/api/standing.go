@@ -10,7 +10,7 @@ import (
 type Standing struct {
 	Text string `json:"text"` // active, not started, in grace, ended, revoked, suspended or draft
 	Tone string `json:"tone"` // good, near, bad or idle
-	// Notice says why the license is not simply active, such as "This license ended on 25 Dec 2027."
+	// Notice says why the license is not simply active, such as "The license ended on 25 Dec 2027."
 	Notice  string `json:"notice,omitempty"`
 	LastDay string `json:"lastDay"`         // such as "25 Dec 2027", or "no end date"
 	Grace   string `json:"grace,omitempty"` // such as "keeps working until 1 Jan 2028"
@@ -41,34 +41,40 @@ func spanOf(items []signer.Terms) span {
 	return spans[true]
 }
 
+// standingOf describes a license like one item that lasts for its whole span.
 func standingOf(state State, trial bool, t span, now int64) Standing {
-	s := Standing{Text: string(state), Tone: itemwords.Bad, LastDay: itemwords.LastDay(t.expiry)}
-	subject := "This license"
-	if trial {
-		subject = "This trial"
+	whole := &license.Item{Start: t.start, Expiry: t.expiry, Grace: t.end - t.expiry}
+	facts := itemwords.Facts{State: stateOf(state, whole, now), Trial: trial}
+	s := Standing{Text: facts.State, Tone: itemwords.ToneOf(facts.State), LastDay: itemwords.LastDay(t.expiry)}
+	if facts.State != itemwords.Active {
+		s.Notice = itemwords.TimeOf(whole, facts)
 	}
-	if t.end > t.expiry {
+	if whole.Grace > 0 && facts.State != itemwords.Expired && facts.State != itemwords.Revoked {
 		s.Grace = itemwords.KeepsWorking(t.end)
 	}
 	switch {
 	case state == Draft:
-		s.Tone = itemwords.Idle
-	case state == Revoked:
-		s.Notice, s.Grace = subject+" was revoked.", ""
-	case now >= t.end: // the state follows within an hour
-		s.Text, s.Notice, s.Grace = string(Ended), subject+" ended on "+s.LastDay+".", ""
-	case state == Ended:
-		s.Notice, s.Grace = subject+" was ended early.", ""
-	case state == Suspended:
-		s.Tone, s.Notice = itemwords.Near, subject+" is suspended."
-	case now >= t.expiry:
-		s.Text, s.Tone = itemwords.InGrace, itemwords.Near
-		s.Notice = subject + " ended on " + s.LastDay + " and " + s.Grace + "."
-	case now < t.start:
-		s.Text, s.Tone = "not started", itemwords.Idle
-		s.Notice = subject + " starts on " + itemwords.FirstDay(t.start) + "."
-	default:
-		s.Tone = itemwords.Good
+		s.Text, s.Tone, s.Notice = string(Draft), itemwords.Idle, ""
+	case facts.State == itemwords.Expired && now < t.end:
+		s.Text, s.Notice = string(Ended), "The license was ended early."
+	case facts.State == itemwords.Expired:
+		s.Text = string(Ended)
+	case facts.State == itemwords.NotYet:
+		s.Text = "not started"
 	}
 	return s
+}
+
+// stateOf is the state of an item, in the terms of package itemwords, given that of its license. The license's state
+// may be an hour behind its end.
+func stateOf(state State, it *license.Item, now int64) string {
+	switch {
+	case state == Revoked:
+		return itemwords.Revoked
+	case state == Ended || now >= it.End():
+		return itemwords.Expired
+	case state == Suspended:
+		return itemwords.Suspended
+	}
+	return itemwords.StateAt(it, now)
 }

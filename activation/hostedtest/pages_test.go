@@ -231,16 +231,16 @@ func TestPagesOfEachState(t *testing.T) {
 	logIn()
 	look("home", "", "#sales", "3 sold, and 1 trial")
 	look("own-new", own.Link, ".sold", own.sentence)
-	look("hosted-full", hosted.Link, ".use .state-bad", "full")
-	look("staff-full", "entitlements/"+hosted.License, ".use .state-bad", "full")
+	look("hosted-full", hosted.Link, ".use", "New devices are refused.")
+	look("staff-full", "entitlements/"+hosted.License, ".use", "New devices are refused.")
 	look("devices-new", devices.Link, "#device-licenses", "keeps working until "+devices.graceEnd)
 	look("device-license", bed.Portal+"licenses/"+devices.License+"/device-licenses/1", ".head",
 		"For Studio PC, until "+devices.lastDay+". After that, it keeps working until "+devices.graceEnd+".")
 
 	bed.ahead.Store(int64(368 * 24 * time.Hour))
 	logIn()
-	look("hosted-grace", hosted.Link, ".head .state-near", "In grace")
-	look("staff-grace", "entitlements/"+own.License, ".head .state-near", "in grace")
+	look("hosted-grace", hosted.Link, ".head .state-bad", "In grace")
+	look("staff-grace", "entitlements/"+own.License, ".head .state-bad", "in grace")
 	bed.ahead.Store(int64(380 * 24 * time.Hour))
-	look("own-ended", own.Link, ".head .state-bad", "Ended")
+	look("own-ended", own.Link, ".head .state-idle", "Ended")
 }

@@ -32,13 +32,13 @@ import (
 
 // modelWords are what buyers and staff read about two units of each model.
 var modelWords = map[string]struct{ allows, gauge, full string }{
-	"perpetual":    {"2 devices", "devices in use", "full"},
-	"subscription": {"2 devices", "devices in use", "full"},
-	"floating":     {"2 devices at a time", "in use", "full"},
-	"node-locked":  {"2 devices", "devices in use", "full"},
-	"named-user":   {"2 users, each on up to 3 machines", "user seats taken", "full"},
-	"pay-per-use":  {"2 scans", "scans used", "used up"},
-	"trial":        {"2 devices", "devices in use", "full"},
+	"perpetual":    {"2 devices", "devices in use", "[good: active]"},
+	"subscription": {"2 devices", "devices in use", "[good: active]"},
+	"floating":     {"2 devices at a time", "in use", "[good: active]"},
+	"node-locked":  {"2 devices", "devices in use", "[good: active]"},
+	"named-user":   {"2 users, each on up to 3 machines", "user seats taken", "[good: active]"},
+	"pay-per-use":  {"2 scans", "scans used", "[bad: used up]"},
+	"trial":        {"2 devices", "devices in use", "[good: active]"},
 }
 
 const ownerPassword = "a long password of Ada"
@@ -149,7 +149,7 @@ var (
 		`\d{4}-\d\d-\d\d|(until|day) ?never| 9999\b|devices? in \d+ days|until[^.<\n]*, until`)
 )
 
-// text is the text of a page. A badge is written with its color: "[near: in grace]".
+// text is the text of a page. A badge is written with its color: "[bad: in grace]".
 func (r *reader) text(answer *http.Response, err error) string {
 	r.t.Helper()
 	r.must(err)
@@ -213,7 +213,7 @@ func (r *reader) fill(s sale) {
 	r.useOne(s, key, "Maria's laptop")
 	r.reads(s, "1 of 2 "+words.gauge, "[good: active]")
 	r.useOne(s, key, "Studio PC")
-	r.reads(s, "2 of 2 "+words.gauge, "[bad: "+words.full+"]")
+	r.reads(s, "2 of 2 "+words.gauge, words.full)
 }
 
 // Mails, the buyer's page and the staff's page say the same about a license, with the same color, all its life.
@@ -244,10 +244,10 @@ func TestWordsOfEachModel(t *testing.T) {
 		case issue.Perpetual:
 			r.reads(s, s.sentence, "[good: active]")
 		case issue.TrialModel: // it has no grace
-			r.reads(s, s.sentence, "[bad: ended]", "This trial ended on "+s.lastDay+".")
+			r.reads(s, s.sentence, "[idle: ended]", "The trial ended on "+s.lastDay+".")
 		default:
-			notice := "This license ended on " + s.lastDay + " and keeps working until " + s.graceEnd + "."
-			r.reads(s, s.sentence, "[near: in grace]", notice)
+			notice := "The license ended on " + s.lastDay + " and keeps working until " + s.graceEnd + "."
+			r.reads(s, s.sentence, "[bad: in grace]", notice)
 		}
 	}
 
@@ -255,14 +255,14 @@ func TestWordsOfEachModel(t *testing.T) {
 	r = b.reader()
 	for _, s := range sales {
 		if s.model != issue.Perpetual {
-			r.reads(s, s.sentence, "[bad: ended]", " ended on "+s.lastDay+".")
+			r.reads(s, s.sentence, "[idle: ended]", " ended on "+s.lastDay+".")
 			continue
 		}
 		b.must(b.SetState(s.License, api.Revoked))
-		r.reads(s, "PhotoFix perpetual for 2 devices, revoked", "[bad: revoked]", "This license was revoked.")
+		r.reads(s, "PhotoFix perpetual for 2 devices, revoked", "[bad: revoked]", "The vendor has revoked the license.")
 		b.must(b.SetState(s.License, api.Active))
 		b.must(b.SetState(s.License, api.Ended))
-		r.reads(s, "[bad: ended]", "This license was ended early.")
+		r.reads(s, "[idle: ended]", "The license was ended early.")
 	}
 	for _, path := range []string{"", "entitlements", "renewals", "catalog", "messages"} {
 		b.says("the page /"+path, r.text(r.Get(b.StaffURL()+"/"+path)))

@@ -219,7 +219,7 @@ func (a *Alert) spent() string {
 func (a *Alert) expiryText() string {
 	switch {
 	case a.Threshold == 0 && a.End > a.Expiry:
-		return fmt.Sprintf("ended on %s and keeps working %s", itemwords.LastDay(a.Expiry), itemwords.Lasts(a.End))
+		return fmt.Sprintf("ended on %s and %s", itemwords.LastDay(a.Expiry), itemwords.KeepsWorking(a.End))
 	case a.Threshold == 0:
 		return "ended on " + itemwords.LastDay(a.Expiry)
 	}

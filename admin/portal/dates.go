@@ -1,11 +1,9 @@
 package portal
 
 import (
-	"strings"
 	"time"
 
 	"muster/internal/itemwords"
-	"muster/internal/words"
 )
 
 // The dates of licenses, for the times of the API. A zero time is missing there.
@@ -26,9 +24,5 @@ func offerLasts(day string) string {
 	if day == "never" {
 		return "No end date"
 	}
-	date, rest, _ := strings.Cut(strings.TrimSuffix(day, " UTC"), ", until")
-	if rest != "" {
-		rest = "," + rest + " UTC"
-	}
-	return "Until " + words.Date(date) + rest
+	return "Until " + itemwords.Dates(day)
 }

@@ -14,6 +14,7 @@ import (
 	"muster/admin"
 	"muster/admin/access"
 	"muster/admin/alerts"
+	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/help"
 	"muster/internal/web/pages"
@@ -64,7 +65,7 @@ func siteOf(c Config, handbook *help.Help) pages.SiteConfig {
 		Nav: menu, NavFoot: []pages.Section{settings, help.Section},
 		Functions: template.FuncMap{
 			"itemPath": itemPath, "gigabytes": gigabytes, "helpOn": remembered(handbook.Link),
-			"firstDay": firstDay, "lastDay": lastDay, "lasts": lasts, "offerLasts": offerLasts,
+			"firstDay": firstDay, "lastDay": lastDay, "lasts": lasts, "offerLasts": offerLasts, "dates": itemwords.Dates,
 			"reportTone": reportTone, "recordsOf": recordsOf,
 			"itemChoices": itemChoices, "projectChoices": projectChoices, "wordChoices": wordChoices,
 			"firstIDs":    firstOf[string],

@@ -38,6 +38,17 @@ const (
 	Idle = "idle" // gray
 )
 
+// ToneOf is the color of a state. It is red while somebody has to act, and gray before and after an item's time.
+func ToneOf(state string) string {
+	switch state {
+	case Active:
+		return Good
+	case NotYet, Expired:
+		return Idle
+	}
+	return Bad
+}
+
 // Facts are what the words for an item depend on, beside its terms.
 type Facts struct {
 	State   string
@@ -62,15 +73,12 @@ type Status struct {
 
 // StatusOf describes an item.
 func StatusOf(it *license.Item, f Facts) Status {
-	s := Status{Gauge: gaugeOf(it, f), Badge: f.State, Tone: Good, Time: timeOf(it, f)}
+	s := Status{Gauge: gaugeOf(it, f), Badge: f.State, Tone: ToneOf(f.State), Time: TimeOf(it, f)}
 	if f.Serves() {
 		s.Effect = effectOf(it, s.Gauge)
 	}
 	switch {
-	case f.State == NotYet || f.State == Expired:
-		s.Tone = Idle
 	case f.State != Active:
-		s.Tone = Bad
 	case s.Gauge.Full:
 		s.Badge, s.Tone = "full", Bad
 		if it.ChargeWay.Metered() {
@@ -126,7 +134,8 @@ func effectOf(it *license.Item, g Gauge) string {
 	return ""
 }
 
-func timeOf(it *license.Item, f Facts) string {
+// TimeOf is the sentence about an item's time: "The trial ended on 25 Jan 2027."
+func TimeOf(it *license.Item, f Facts) string {
 	subject := "The license"
 	if f.Trial {
 		subject = "The trial"
@@ -141,7 +150,7 @@ func timeOf(it *license.Item, f Facts) string {
 	case f.State == Expired:
 		return subject + " ended on " + LastDay(it.Expiry) + "."
 	case f.State == InGrace:
-		return subject + " ended on " + LastDay(it.Expiry) + " and keeps working " + Lasts(it.End()) + "."
+		return subject + " ended on " + LastDay(it.Expiry) + " and " + KeepsWorking(it.End()) + "."
 	case Endless(it.Expiry):
 		return subject + " has " + NoEnd + "."
 	}
