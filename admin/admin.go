@@ -16,6 +16,7 @@ import (
 	"muster/admin/backups"
 	"muster/admin/metrics"
 	"muster/admin/objects"
+	"muster/admin/usage"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/accounts"
@@ -235,7 +236,7 @@ type shared struct {
 	audit   *audit.Log
 	access  *access.Control
 
-	outlooks sync.Map // by ordinal of the item: see lastForecast
+	outlooks usage.Outlooks
 }
 
 // catalog is the published catalog, or the error while there is none.
@@ -244,6 +245,11 @@ func (a *shared) catalog() (*catalog.Catalog, error) {
 		return c, nil
 	}
 	return nil, ErrUnavailable
+}
+
+// read calls f with a reader of the usage. If it returns an error, the results of f are void.
+func (a *shared) read(ctx context.Context, cat *catalog.Catalog, f func(*usage.Reader)) error {
+	return usage.Read(ctx, a, cat, a.now(), f)
 }
 
 // Do implements [objects.Decider]. It refuses a caller who has lost access since the request was let in.

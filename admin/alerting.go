@@ -21,7 +21,6 @@ import (
 	"muster/internal/chain"
 	"muster/internal/outbound"
 	"muster/internal/web"
-	"muster/license"
 )
 
 // alerting evaluates alerts and delivers messages.
@@ -208,12 +207,12 @@ func (l *alerting) reportMonth(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	report, err := l.makeReport(ctx, cat, period, cat.Items, false)
+	report, err := l.readReport(ctx, cat, period, cat.Items, false)
 	if err != nil {
 		return err
 	}
 	m := newAlertMessage(l.now(), nil, []string{channelMail})
-	m.Report = report.message()
+	m.Report = report.Mail()
 	return l.store.Edit(ctx, func(c *engine.Core) error {
 		settings, err := l.settings.In(c)
 		if err != nil || len(settings) == 0 || !settings[0].V.Monthly || settings[0].V.Reported >= period {
@@ -229,40 +228,6 @@ func (l *alerting) reportMonth(ctx context.Context) error {
 		}
 		return l.audit.Record(c, alertsName, "alerts.message", strconv.Itoa(int(number)), nil, m.view(number))
 	}, l.settings, l.messages)
-}
-
-// message is the report as a mail has it.
-func (r *Report) message() *alerts.Report {
-	m := &alerts.Report{Period: r.Period, Title: r.Title}
-	for _, i := range r.Items[:min(len(r.Items), alerts.AlertsMax)] {
-		m.Lines = append(m.Lines, alerts.ReportLine{Item: i.Item, Text: i.line(), Advice: i.Advice})
-	}
-	m.More = len(r.Items) - len(m.Lines)
-	return m
-}
-
-// line is an item's month in a line.
-func (r *ItemReport) line() string {
-	text := r.Title + ": " + r.UsedText
-	way, _ := license.ParseChargeWay(r.ChargeWay)
-	switch {
-	case !r.Known("used"):
-		text = r.Title + ": the use is " + NotKnown
-	case r.Every == "year" && r.Known("mostInPeriod"):
-		text += fmt.Sprintf(", %s of %s this year", web.Number(r.MostInPeriod), web.Number(r.Quota))
-	case way.Metered():
-		text += ", of a quota of " + r.Sold
-	}
-	if r.Queue != nil {
-		text += ", devices waited " + web.Plural(r.Queue.Waits, "time", "times")
-	}
-	if r.Before != nil {
-		text += ", " + web.Number(*r.Before) + " the month before"
-	}
-	if !r.Known("before") {
-		text += ", the month before is " + NotKnown
-	}
-	return text
 }
 
 // The audit goes to the webhook too, if the operator wants that: every entry, in order, at

@@ -13,9 +13,6 @@ import (
 	"muster/protocol"
 )
 
-// NotAllowed reports whether the allow list of its project refused the device [USER-2].
-func (r Record) NotAllowed() bool { return r.Code == int(protocol.NotAllowed) }
-
 // editSeatRules adds to an edit who may have seats, and for how long without use.
 func (in *ProjectChange) editSeatRules(c *engine.Core, p *catalog.Project, edit *catalog.ProjectEdit) error {
 	edit.IdleSeconds, edit.ShowHolders = in.IdleSeconds, in.ShowHolders

@@ -96,7 +96,7 @@ const listPageMax = 1000
 // listed are the objects that a list has, nil for the others: those in the archive if
 // "archived" is true, else all but them.
 func listed[T any](r *http.Request, objects []*T, archived func(*T) bool) ([]*T, error) {
-	of, err := flagOf(r, "archived")
+	of, err := web.Flag(r.URL.Query(), "archived")
 	if err != nil {
 		return nil, err
 	}
@@ -107,15 +107,6 @@ func listed[T any](r *http.Request, objects []*T, archived func(*T) bool) ([]*T,
 		}
 	}
 	return list, nil
-}
-
-// flagOf is a parameter that is true, or false if it is missing.
-func flagOf(r *http.Request, name string) (bool, error) {
-	text := r.URL.Query().Get(name)
-	if text != "" && text != "true" && text != "false" {
-		return false, web.BadParameter(name, text, "true or false")
-	}
-	return text == "true", nil
 }
 
 // listPage is the page that a request asks for of objects by ordinal, some of

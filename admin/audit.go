@@ -10,6 +10,7 @@ import (
 
 	"muster/admin/access"
 	"muster/admin/audit"
+	"muster/admin/usage"
 	"muster/internal/chain"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -50,7 +51,7 @@ func (a *auditAPI) listAudit(r *http.Request) (chain.Page, error) {
 		if p, ok := cat.Project(e.Target); ok {
 			return audit.Sentence(e) + " " + p.Name
 		}
-		return audit.Sentence(e) + " " + descriptionIn(cat)(e.Target)
+		return audit.Sentence(e) + " " + usage.DescriptionIn(cat)(e.Target)
 	}
 	page, err := a.audit.Search(r.Context(), &filter, below, limit)
 	if err == nil {

@@ -16,6 +16,7 @@ import (
 	"muster/admin/access"
 	"muster/admin/backups"
 	"muster/admin/objects"
+	"muster/admin/usage"
 	"muster/engine"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -138,7 +139,7 @@ func (a *backupAPI) status(ctx context.Context) *BackupStatus {
 // localTime is the time in the server's zone.
 func (a *backupAPI) localTime(ctx context.Context) time.Time {
 	zone, _ := a.zones.zone(ctx) // UTC after an error
-	location, err := locationOf(zone.Zone)
+	location, err := usage.LocationOf(zone.Zone)
 	if err != nil {
 		location = time.UTC
 	}
@@ -196,7 +197,7 @@ func (a *backupAPI) setSchedule(r *http.Request, in backups.Schedule) (backups.S
 const BackupTimeMax = time.Hour
 
 func (a *backupAPI) backUpNow(w http.ResponseWriter, r *http.Request) error {
-	newFolder, err := flagOf(r, "newFolder")
+	newFolder, err := web.Flag(r.URL.Query(), "newFolder")
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/admin/access"
+	"muster/admin/usage"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/input"
@@ -75,7 +76,7 @@ type DeviceLicenseList struct {
 func deviceLicenseView(c *engine.Core, l engine.DeviceLicense) DeviceLicense {
 	cat := c.Edit.Current()
 	return DeviceLicense{
-		Serial: l.Serial, Device: l.Code.Client, Label: deviceLabel(c, l.Code.Client), MachineKnown: l.Code.Machine != 0,
+		Serial: l.Serial, Device: l.Code.Client, Label: usage.DeviceLabel(c, l.Code.Client), MachineKnown: l.Code.Machine != 0,
 		Item: cat.ItemAt(l.Item).Name(), Project: cat.ProjectAt(l.Project).ID, Uses: l.Uses, Instances: l.Instances,
 		Issued: web.UnixTime(l.Issued), Until: web.UnixTime(l.Until), Ended: l.Until <= c.Unix(),
 		CountsFrom: web.UnixTime(l.Ahead), IssuedBefore: l.Repeated,
@@ -207,7 +208,7 @@ func (in *NewDeviceLicense) order(c *engine.Core) (l engine.DeviceLicense, err e
 func (in *NewDeviceLicense) item(c *engine.Core) (*catalog.Item, error) {
 	cat := c.Edit.Current()
 	if in.Item != "" {
-		return itemNamed(cat, in.Item, "item")
+		return usage.ItemNamed(cat, in.Item, "item")
 	}
 	var found []*catalog.Item
 	for item := range catalog.All(cat.Items) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/admin/access"
+	"muster/admin/usage"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
@@ -148,7 +149,7 @@ func (a *deviceAPI) freeSeat(r *http.Request, in SeatToFree) (view Device, err e
 		if _, err := c.Device(uuid); err != nil { // what the path names comes first
 			return err
 		}
-		item, err := itemNamed(c.Edit.Current(), in.Item, "item")
+		item, err := usage.ItemNamed(c.Edit.Current(), in.Item, "item")
 		if err != nil {
 			return err
 		}

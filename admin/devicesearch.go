@@ -1,13 +1,13 @@
 package admin
 
 import (
-	"maps"
 	"math"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
+	"muster/admin/usage"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
@@ -96,9 +96,9 @@ func (a *deviceAPI) countDevices(r *http.Request) (DeviceCounts, error) {
 		return DeviceCounts{}, err
 	}
 	var counts engine.DeviceCounts
-	err = a.read(r.Context(), cat, func(rd *reader) {
+	err = a.read(r.Context(), cat, func(rd *usage.Reader) {
 		next := uint32(0)
-		rd.steps(func(c *engine.Core) bool {
+		rd.Steps(func(c *engine.Core) bool {
 			next = c.CountDevices(filter, next, &counts)
 			return next == 0
 		})
@@ -162,7 +162,7 @@ func deviceFilter(cat *catalog.Catalog, r *http.Request) (*engine.DeviceFilter, 
 	if begin := strings.ToUpper(strings.ReplaceAll(text, "-", "")); len(begin) <= 32 && strings.Trim(begin, "0123456789ABCDEF") == "" {
 		f.Prefix = begin
 	}
-	scope, err := scopeOf(cat, r)
+	scope, err := usage.ScopeOf(cat, r.URL.Query())
 	if err != nil {
 		return nil, err
 	}
@@ -196,9 +196,9 @@ func (a *deviceAPI) showHistory(r *http.Request) (RecordList, error) {
 	if err != nil {
 		return RecordList{}, err
 	}
-	days := uint64(historyDays)
+	days := uint64(usage.HistoryDays)
 	if text := r.URL.Query().Get("days"); text != "" {
-		if days, err = strconv.ParseUint(text, 10, 16); err != nil || days == 0 || days > historyDays {
+		if days, err = strconv.ParseUint(text, 10, 16); err != nil || days == 0 || days > usage.HistoryDays {
 			return RecordList{}, web.BadParameter("days", text, "1 to 35")
 		}
 	}
@@ -206,32 +206,9 @@ func (a *deviceAPI) showHistory(r *http.Request) (RecordList, error) {
 	if err != nil {
 		return RecordList{}, err
 	}
-	answer := RecordList{Records: []Record{}}
-	err = a.read(r.Context(), cat, func(rd *reader) {
-		first := rd.today() + 1 - uint32(days)
-		answer.KnownFrom = dayText(rd.recordsFrom(first, slices.Collect(maps.Values(recordKinds))...))
-		for _, project := range projects {
-			answer.addDevice(rd, project, uuid, first)
-		}
-		rd.do(func(c *engine.Core) { answer.Label = c.RefusedLabel(uuid) })
-	})
-	slices.SortStableFunc(answer.Records, func(a, b Record) int { return b.Time.Compare(a.Time) })
+	var answer RecordList
+	err = a.read(r.Context(), cat, func(rd *usage.Reader) { answer = rd.DeviceRecords(uuid, projects, uint32(days)) })
 	return answer, err
-}
-
-// addDevice adds the records of a device in a project, from the day first on.
-func (l *RecordList) addDevice(r *reader, p *catalog.Project, uuid [16]byte, first uint32) {
-	for day := r.today(); day >= first; day-- {
-		for _, kind := range recordKinds {
-			var records []engine.Record
-			r.do(func(c *engine.Core) { records = c.DeviceRecords(kind, p.Ordinal, day, uuid) })
-			r.afterTurn(func() {
-				for i := range records {
-					l.Records = append(l.Records, recordView(r.cat, p.ID, kind, &records[i]))
-				}
-			})
-		}
-	}
 }
 
 // projectsFor are the projects whose records are looked through: the one that the request

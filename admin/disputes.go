@@ -3,10 +3,10 @@ package admin
 import (
 	"errors"
 	"net/http"
-	"slices"
 	"time"
 
 	"muster/admin/access"
+	"muster/admin/usage"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
@@ -55,18 +55,8 @@ func (a *disputeAPI) listDisputed(r *http.Request) (RecordList, error) {
 	if err != nil {
 		return RecordList{}, err
 	}
-	answer := RecordList{Records: []Record{}}
-	err = a.read(r.Context(), cat, func(rd *reader) {
-		answer.KnownFrom = dayText(rd.recordsFrom(rd.today()-historyDays, engine.ReportRecords))
-		for p := range catalog.All(cat.Projects) {
-			var reports []engine.Record
-			rd.do(func(c *engine.Core) { reports = c.DisputedReports(p.Ordinal, item.Ordinal) })
-			for i := range reports {
-				answer.Records = append(answer.Records, rd.labeled(p, engine.ReportRecords, &reports[i]))
-			}
-		}
-	})
-	slices.SortStableFunc(answer.Records, func(a, b Record) int { return b.Time.Compare(a.Time) })
+	var answer RecordList
+	err = a.read(r.Context(), cat, func(rd *usage.Reader) { answer = rd.Disputed(item) })
 	return answer, err
 }
 
@@ -108,26 +98,12 @@ type UseToReject struct {
 	Reports []ChosenReport `json:"reports,omitempty"`
 }
 
-// ChosenReport names one report by the fields that the device's history shows.
-type ChosenReport struct {
-	Time   time.Time `json:"time"`
-	Item   string    `json:"item"` // LicenseId/ItemId
-	Slot   time.Time `json:"slot"`
-	Count  uint32    `json:"count"`
-	Module string    `json:"module"`
-}
-
-// Choice names the report of a record.
-func (r *Record) Choice() ChosenReport {
-	return ChosenReport{r.Time, r.Item, r.Slot, r.Count, r.Module}
-}
-
 // chooser says which reports are meant. A chosen report stands for one record, also if several are alike.
 func (in *UseToReject) chooser(cat *catalog.Catalog) (func(engine.Record) bool, error) {
 	var only *catalog.Item
 	if in.Item != "" {
 		var err error
-		if only, err = itemNamed(cat, in.Item, "item"); err != nil {
+		if only, err = usage.ItemNamed(cat, in.Item, "item"); err != nil {
 			return nil, err
 		}
 	}
@@ -137,9 +113,9 @@ func (in *UseToReject) chooser(cat *catalog.Catalog) (func(engine.Record) bool, 
 		left[report]++
 	}
 	return func(rec engine.Record) bool {
-		view := recordView(cat, "", engine.ReportRecords, &rec)
-		left[view.Choice()]--
-		return (only == nil || rec.Item == only.Ordinal) && (in.Reports == nil || left[view.Choice()] >= 0)
+		choice := usage.ChoiceOf(cat, &rec)
+		left[choice]--
+		return (only == nil || rec.Item == only.Ordinal) && (in.Reports == nil || left[choice] >= 0)
 	}, nil
 }
 
@@ -182,8 +158,7 @@ func (a *deviceAPI) rejectUse(r *http.Request, read rest.Reader[UseToReject]) (R
 		if err != nil {
 			return err
 		}
-		past := timeline{c.Unix(), beginning(c.Edit.Current(), c.Unix()), c.History()}
-		answer.KnownFrom = dayText(past.recordsFrom(dayAt(in.From), engine.ReportRecords))
+		answer.KnownFrom = usage.ReportsKnownFrom(c, in.From)
 		list, err := c.Withdraw(uuid, in.From.Unix(), in.To.Unix(), chosen)
 		if errors.Is(err, catalog.ErrConflict) && answer.KnownFrom != "" {
 			return catalog.Refuse(catalog.ErrConflict, "", "%v; %s", err, RecordsNote(answer.KnownFrom))

@@ -20,7 +20,7 @@
 // access control.
 //
 // These have packages of their own: who may do what (access), what was done (audit),
-// alert rules and messages (alerts), metrics (metrics), the client of a vendor's activation
+// statistics, reports and forecasts (usage), alert rules and messages (alerts), metrics (metrics), the client of a vendor's activation
 // server (vendorapi), the folder of backups (backups), and the objects that these keep in the engine (objects).
 //
 // # Before a route
@@ -37,6 +37,21 @@
 // A change runs in the decider, by shared.Do, as one edit of the engine, which
 // checks everything before it changes anything; the answer leaves when the change
 // is durable. The same edit writes the audit entry: who, what, old and new value. Reads use the published catalog and do not wait, except for single
-// devices, which the decider alone knows. The package reads no clock: Config.Now is
+// devices, which the decider alone knows. The package reads no clock: [LicenseServer] has
 // its time.
+//
+// # Files
+//
+//   - admin.go, answers.go: the API as a whole, and its errors and pages; upgrading.go: functions that wait for all nodes
+//   - server.go, limits.go, addresses.go, zone.go, company.go, remote.go: the server and its settings
+//   - presets.go, presetlicenses.go: licenses and addresses from the program's settings
+//   - licensefiles.go, importing.go, preview.go, losses.go, vendorkeys.go: license files, their import, and whose they may be
+//   - vendor_activate.go, vendor_links.go, vendor_updates.go, uploads.go: activation by code, and the daily contact
+//   - items.go, terms.go, itemstatus.go: items, and their words; holders.go, queue.go, disputes.go: their seats and use
+//   - projects.go, allow.go, key.go, secrets.go: projects, their license keys, and who has read these
+//   - devices.go, devicesearch.go, devicelicenses.go: devices
+//   - statistics.go, records.go, report.go, statements.go: what was used; usagetypes.go: the types of these answers
+//   - alerts.go, alerting.go, alertcheck.go, alertdelivery.go: the settings of alerts, their evaluation and delivery
+//   - accounts.go, signon.go, audit.go, undo.go: who may do what, and what was done
+//   - backup.go, backupwatch.go, cluster.go: backups, and the nodes of a cluster
 package admin

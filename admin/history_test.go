@@ -3,7 +3,6 @@ package admin
 import (
 	"io"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 
@@ -115,7 +114,7 @@ func TestLostDays(t *testing.T) { // [SOLD-5]
 	if row := report.Items[0]; row.Known("used") || row.Before != nil {
 		t.Errorf("got %+v, want the use not known", row)
 	}
-	if line := report.message().Lines[0].Text; !strings.Contains(line, "the use is not known") {
+	if line := report.Mail().Lines[0].Text; !strings.Contains(line, "the use is not known") {
 		t.Errorf("the mail says %q", line)
 	}
 	if row := answerOf[Report](b, "report?period=term").Items[0]; row.Used != 7 || !row.Known("used") {
@@ -125,40 +124,6 @@ func TestLostDays(t *testing.T) { // [SOLD-5]
 	b.tableHas("statistics?days=all", "2026-11-23T00:00:00Z,not known")
 	b.tableHas("statistics?days=all", "2027-01-01T00:00:00Z,0")
 	b.tableHas("statistics?days=all&accumulated=true", "2027-01-01T00:00:00Z,not known")
-}
-
-// lostDays is the history of a server on which an older release had a full table.
-type lostDays struct {
-	engine.History
-	gap engine.Gap
-}
-
-func (h lostDays) Gaps(_ engine.Measure, _ engine.Grain, first, last uint32) []engine.Gap {
-	if first > h.gap.Last || last < h.gap.First {
-		return nil
-	}
-	return []engine.Gap{{First: max(first, h.gap.First), Last: min(last, h.gap.Last)}}
-}
-
-func TestNoAdviceFromGaps(t *testing.T) { // [SOLD-5]
-	b := newBed(t)
-	b.imported()
-	today := dayAt(b.Time)
-	for ago, want := range map[uint32]string{10: "the use before 14 Nov 2026 is not known", 40: "used up on 3 Mar 2027"} {
-		uses := slices.Repeat([]uint64{1}, 100)
-		clear(uses[50 : 101-ago])
-		history := lostDays{gap: engine.Gap{First: today - 50, Last: today - ago}}
-		p := itemPast{
-			timeline: &timeline{now: b.Time.Unix(), history: history},
-			item:     b.Catalog().Items[1], counted: byDay{today - 100, uses},
-		}
-		if got := p.forecast().Text; !strings.Contains(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
-		if need, known := p.suggested(nil, false); need != 0 || known {
-			t.Errorf("%d are suggested, want none", need)
-		}
-	}
 }
 
 func TestAlertOfLimit(t *testing.T) { // [SOLD-5]

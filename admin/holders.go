@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/admin/usage"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
@@ -88,15 +89,15 @@ func (a *itemAPI) holdersOf(r *http.Request, item *catalog.Item, days []int, mos
 		return h, err
 	}
 	h.byUse, h.unused = item.Usage.Reports.Load() > 0, make([]int, len(days))
-	err = a.read(r.Context(), cat, func(rd *reader) {
-		for next, more := uint32(0), true; more; more = next != 0 && rd.err == nil {
+	err = a.read(r.Context(), cat, func(rd *usage.Reader) {
+		for next, more := uint32(0), true; more; more = next != 0 && !rd.Failed() {
 			var found []engine.Holder
-			rd.do(func(c *engine.Core) {
+			rd.Do(func(c *engine.Core) {
 				next = c.Holders(item.Ordinal, next, func(e *engine.Holder) { found = append(found, *e) })
 			})
-			rd.afterTurn(func() {
+			rd.AfterTurn(func() {
 				for i := range found {
-					h.add(&found[i], item, days, rd.now)
+					h.add(&found[i], item, days, rd.Now())
 				}
 				if len(h.longest) > 2*most+10_000 {
 					h.sort(most)

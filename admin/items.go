@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/admin/access"
+	"muster/admin/usage"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/quota"
@@ -136,7 +137,7 @@ func (a *itemAPI) listItems(r *http.Request) (ItemList, error) {
 	now := a.now()                                        // a system call
 	for _, item := range page {
 		view := itemView(cat, item, now)
-		view.Forecast = a.lastForecast(item, now)
+		view.Forecast = a.outlooks.Forecast(item, now)
 		if p != nil {
 			view.UsedByProject = new(item.UsedBy(p))
 		}
@@ -198,13 +199,11 @@ func (a *itemAPI) showItem(r *http.Request) (Item, error) {
 		return Item{}, err
 	}
 	view := itemView(cat, item, a.now())
-	err = a.read(r.Context(), cat, func(rd *reader) {
-		past := rd.past(item, rd.today())
-		rd.afterTurn(func() { view.Forecast = past.forecast() })
+	err = a.read(r.Context(), cat, func(rd *usage.Reader) {
+		rd.Forecast(item, func(f *Forecast) { view.Forecast = f })
 		if item.Product != "" && item.TakesSeats() {
-			seats := rd.demand(item, rd.shortages(cat.ItemProjects(item), rd.today()))
-			rd.afterTurn(func() { view.QuotaNeeded = seats.quotaNeeded() })
-			rd.do(func(c *engine.Core) { view.Freeing = new(freeingOf(c, item)) })
+			rd.QuotaNeeded(item, func(q *QuotaNeeded) { view.QuotaNeeded = q })
+			rd.Do(func(c *engine.Core) { view.Freeing = new(freeingOf(c, item)) })
 		}
 	})
 	return view, err
@@ -215,15 +214,6 @@ func itemOf(cat *catalog.Catalog, r *http.Request) (*catalog.Item, error) {
 	item, err := cat.FindItem(r.PathValue("licenseId") + "/" + r.PathValue("itemId"))
 	if err != nil {
 		return nil, web.Refuse(http.StatusNotFound, "not-found", "%s", err.Error())
-	}
-	return item, nil
-}
-
-// itemNamed is the item that a field of a request names, by its id or its name.
-func itemNamed(cat *catalog.Catalog, name, field string) (*catalog.Item, error) {
-	item, err := cat.FindItem(name)
-	if err != nil {
-		return nil, web.RefuseField(http.StatusUnprocessableEntity, "unknown-item", field, "%s", err.Error())
 	}
 	return item, nil
 }
@@ -239,7 +229,7 @@ func namedItems(cat *catalog.Catalog, r *http.Request) ([]*catalog.Item, error) 
 		if name == "" {
 			continue
 		}
-		item, err := itemNamed(cat, name, "item")
+		item, err := usage.ItemNamed(cat, name, "item")
 		if err != nil {
 			return nil, err
 		}
@@ -251,7 +241,7 @@ func namedItems(cat *catalog.Catalog, r *http.Request) ([]*catalog.Item, error) 
 func itemView(cat *catalog.Catalog, i *catalog.Item, now int64) Item {
 	view := Item{
 		Name: i.Name(), LicenseID: i.License.File.LicenseID, ItemID: i.ID, OrganizationID: i.License.File.OrganizationID,
-		State: i.State(now), Suspended: i.License.Suspended, Removed: i.Removed, Trial: isTrial(i),
+		State: i.State(now), Suspended: i.License.Suspended, Removed: i.Removed, Trial: i.IsTrial(),
 		Versions: []uint16{}, Modules: []string{}, Networks: []string{}, Domains: []string{}, ExtraSuffixes: []string{},
 		Projects: []string{}, Usage: usageView(i),
 	}
@@ -348,7 +338,7 @@ func (in *ProjectChange) editShares(cat *catalog.Catalog, edit *catalog.ProjectE
 	}
 	edit.Shares = []catalog.Share{} // none, not unchanged
 	for _, s := range *in.Shares {
-		item, err := itemNamed(cat, s.Item, "shares.item")
+		item, err := usage.ItemNamed(cat, s.Item, "shares.item")
 		if err != nil {
 			return err
 		}

@@ -1,9 +1,7 @@
 package admin
 
 import (
-	"muster/engine/catalog"
 	"muster/internal/itemwords"
-	"muster/license"
 )
 
 // Title is what people call the item.
@@ -33,13 +31,3 @@ func (i *Item) facts() itemwords.Facts {
 	}
 	return f
 }
-
-// statusOf is [Item.Status] for an item of the catalog, at a Unix second.
-func statusOf(i *catalog.Item, now int64) itemwords.Status {
-	view := Item{State: i.State(now), Trial: isTrial(i), ChargeWay: i.ChargeWay.String(), Usage: usageView(i)}
-	return itemwords.StatusOf(&i.Item, view.facts())
-}
-
-func titleOf(i *catalog.Item) string { return itemwords.Title(i.Description, i.Product, i.Name()) }
-
-func isTrial(i *catalog.Item) bool { return i.License.File.Trial != license.NotTrial }

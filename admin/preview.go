@@ -9,8 +9,11 @@ import (
 	"slices"
 	"time"
 
+	"muster/admin/usage"
 	"muster/engine/catalog"
 	"muster/internal/chain"
+	"muster/internal/quota"
+	"muster/internal/web"
 	"muster/license"
 )
 
@@ -52,7 +55,7 @@ type TermChange struct {
 }
 
 func (a *licenseFileAPI) previewLicenseFile(r *http.Request) (ImportPreview, error) {
-	newKey, err := flagOf(r, "newKey")
+	newKey, err := web.Flag(r.URL.Query(), "newKey")
 	if err != nil {
 		return ImportPreview{}, err
 	}
@@ -180,4 +183,15 @@ func LastDay(expiry time.Time) string {
 		return ""
 	}
 	return license.LastDay(expiry.Unix())
+}
+
+// useUnder is what would count against an item's quota if a revision gave it another period.
+func (a *shared) useUnder(
+	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, period license.QuotaPeriod,
+) (use quota.Use, err error) {
+	if period == i.PeriodAt(a.now()) {
+		return i.Usage.Use(), nil
+	}
+	err = a.read(ctx, cat, func(r *usage.Reader) { use = r.UseIn(i, period) })
+	return use, err
 }

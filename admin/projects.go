@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/admin/access"
+	"muster/admin/usage"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/input"
@@ -345,7 +346,7 @@ func (in *ProjectChange) edit(cat *catalog.Catalog) (catalog.ProjectEdit, error)
 	}
 	edit.Items = []uint32{} // of no items, not unchanged
 	for _, name := range *in.Items {
-		item, err := itemNamed(cat, name, "items")
+		item, err := usage.ItemNamed(cat, name, "items")
 		if err != nil {
 			return edit, err
 		}

@@ -24,8 +24,8 @@ func (b *bed) statistics(query string) (s Statistics) {
 	return s
 }
 
-// total is the sum of all lines of a statistic.
-func (s *Statistics) total() (n uint64) {
+// totalOf is the sum of all lines of a statistic.
+func totalOf(s Statistics) (n uint64) {
 	for _, line := range s.Series {
 		n += line.Total
 	}
@@ -59,7 +59,7 @@ func TestStatistics(t *testing.T) { // [STAT-1] [STAT-2] [STAT-3]
 		"measure=authorizations": 1, "measure=denials": 1, "measure=denials&days=1": 0,
 	} {
 		s := b.statistics(query)
-		if got := s.total(); got != want {
+		if got := totalOf(s); got != want {
 			t.Errorf("%s: %d, want %d", query, got, want)
 		}
 		for _, line := range s.Series {
@@ -68,7 +68,7 @@ func TestStatistics(t *testing.T) { // [STAT-1] [STAT-2] [STAT-3]
 			}
 		}
 	}
-	if s := b.statistics("to=" + long); len(s.Times) != daysDefault {
+	if s := b.statistics("to=" + long); len(s.Times) != 30 {
 		t.Errorf("%d days until %s", len(s.Times), long)
 	}
 	s := b.statistics("days=3&accumulated=true")
@@ -80,7 +80,7 @@ func TestStatistics(t *testing.T) { // [STAT-1] [STAT-2] [STAT-3]
 	}
 	var totals Totals
 	b.call(localToken, "GET", "/api/v1/totals?project="+project, noBody, ok, &totals)
-	if totals.Uses[0] != (DataTotal{"QR", "", 12}) || totals.Devices != 1 || totals.Authorizations != 1 || totals.Denials[0].Total != 1 {
+	if totals.Uses[0] != (DataTotal{Name: "QR", Text: "", Total: 12}) || totals.Devices != 1 || totals.Authorizations != 1 || totals.Denials[0].Total != 1 {
 		t.Errorf("totals %+v", totals)
 	}
 }
@@ -109,11 +109,11 @@ func TestStatisticsByZone(t *testing.T) {
 		if zone == "Europe/Berlin" {
 			want = "2026-11-22 23:00:00 [0 12]"
 		}
-		if got := fmt.Sprint(day(s, 0), " ", s.Series[0].Values); got != want || s.Zone != zone || s.total() != 12 {
+		if got := fmt.Sprint(day(s, 0), " ", s.Series[0].Values); got != want || s.Zone != zone || totalOf(s) != 12 {
 			t.Errorf("%s: %s, want %s", zone, got, want)
 		}
-		if all := b.statistics("days=all&zone=" + zone); all.total() != 12 {
-			t.Errorf("%s: %d in all", zone, all.total())
+		if all := b.statistics("days=all&zone=" + zone); totalOf(all) != 12 {
+			t.Errorf("%s: %d in all", zone, totalOf(all))
 		}
 	}
 	for _, query := range []string{"zone=Mars", "zone=Local", "zone=Europe/Berlin&measure=devices&project=" + project, "zone=Europe/Berlin&days=401"} {

@@ -107,7 +107,7 @@ func (a *vendorKeyAPI) addVendorKey(r *http.Request) (AddedVendorKey, error) {
 }
 
 func (a *vendorKeyAPI) removeVendorKey(r *http.Request) error {
-	suspend, err := flagOf(r, "suspend")
+	suspend, err := web.Flag(r.URL.Query(), "suspend")
 	if err != nil {
 		return err
 	}

@@ -152,6 +152,12 @@ func (i *Item) GrantsEnd(now int64) int64 {
 	return i.End()
 }
 
+// Title is what people call the item.
+func (i *Item) Title() string { return itemwords.Title(i.Description, i.Product, i.Name()) }
+
+// IsTrial reports whether the item's license is a trial.
+func (i *Item) IsTrial() bool { return i.License.File.Trial != license.NotTrial }
+
 // State is the item's state at a unix second, in the words of the domain.
 func (i *Item) State(now int64) string {
 	switch {

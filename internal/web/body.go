@@ -9,6 +9,7 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"net/url"
 	"reflect"
 	"strconv"
 	"strings"
@@ -206,4 +207,13 @@ func Joined(list []string, conjunction string) string {
 		return strings.Join(list, "")
 	}
 	return strings.Join(list[:last], ", ") + " " + conjunction + " " + list[last]
+}
+
+// Flag reads a parameter that is true or false; a missing one is false.
+func Flag(q url.Values, name string) (bool, error) {
+	text := q.Get(name)
+	if text != "" && text != "true" && text != "false" {
+		return false, BadParameter(name, text, "true or false")
+	}
+	return text == "true", nil
 }

@@ -1,7 +1,8 @@
-package admin
+package usage
 
 import (
 	"fmt"
+	"sync"
 	"time"
 
 	"muster/engine"
@@ -24,6 +25,12 @@ type Forecast struct {
 	Early        string `json:"early,omitempty"`
 	Late         string `json:"late,omitempty"`
 	BeforeExpiry bool   `json:"beforeExpiry"` // the quota ends before the license does, or before it starts again
+}
+
+// Forecast reads the forecast of an item, and gives it to use after the reader's turn.
+func (r *Reader) Forecast(i *catalog.Item, use func(*Forecast)) {
+	past := r.past(i, r.today())
+	r.AfterTurn(func() { use(past.forecast()) })
 }
 
 // forecast is nil for items of which nothing runs out, or that are over.
@@ -152,10 +159,15 @@ func (o *outlook) holds(i *catalog.Item, now int64) bool {
 // outlookSeconds is how long an outlook counts. Of a cluster, the node that leads makes them, every day.
 const outlookSeconds = 2 * 86400
 
-// lastForecast is the forecast of an item by the last evaluation of alerts, nil if there is
+// Outlooks keeps the outlook of each item from one evaluation of alerts to the next. The zero value is empty.
+type Outlooks struct {
+	byItem sync.Map // *outlook, by the item's ordinal
+}
+
+// Forecast is the forecast of an item by the last evaluation of alerts, nil if there is
 // none: lists of items have no time to make them all.
-func (a *shared) lastForecast(i *catalog.Item, now int64) *Forecast {
-	last, ok := a.outlooks.Load(i.Ordinal)
+func (all *Outlooks) Forecast(i *catalog.Item, now int64) *Forecast {
+	last, ok := all.byItem.Load(i.Ordinal)
 	if !ok || i.Removed || i.Revoked || now >= i.Expiry {
 		return nil
 	}

@@ -19,7 +19,7 @@ import (
 	"muster/license"
 )
 
-// activations are the licenses that were activated by code. activating.go has the activation, and updating.go the
+// activations are the licenses that were activated by code. vendor_activate.go has the activation, and vendor_updates.go the
 // daily contact with the vendor.
 type activations struct {
 	*shared

@@ -1,4 +1,4 @@
-package admin
+package usage
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ type ProjectUse struct {
 }
 
 // useByProject reads the use of an item through each of its projects, from one day until the day before another.
-func (r *reader) useByProject(i *catalog.Item, from, to uint32) (list []ProjectUse) {
+func (r *Reader) useByProject(i *catalog.Item, from, to uint32) (list []ProjectUse) {
 	from = max(from, engine.Day.At(r.beginning-engine.LateSeconds))
 	if from >= to {
 		return nil

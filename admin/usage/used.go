@@ -1,7 +1,6 @@
-package admin
+package usage
 
 import (
-	"context"
 	"slices"
 
 	"muster/engine"
@@ -51,11 +50,11 @@ type itemPast struct {
 	ever                           quota.Use // includes the uses that older releases did not date
 	counted, notReported, rejected byDay     // of scans and pages
 	peaks                          byDay     // of other items
-	overuse                        []uint64  // of items that count by slot; see [reader.overuse]
+	overuse                        []uint64  // of items that count by slot; see [Reader.overuse]
 }
 
 // past reads the days of an item from first on, and at least those that its forecast needs.
-func (r *reader) past(i *catalog.Item, first uint32) *itemPast {
+func (r *Reader) past(i *catalog.Item, first uint32) *itemPast {
 	p := &itemPast{timeline: &r.timeline, item: i}
 	if !i.ChargeWay.Metered() {
 		p.peaks = r.peaks(i, min(first, r.today()-seatHistoryDays))
@@ -76,14 +75,14 @@ func (r *reader) past(i *catalog.Item, first uint32) *itemPast {
 	return p
 }
 
-func (r *reader) useEver(i *catalog.Item) (use quota.Use) {
-	r.do(func(c *engine.Core) { use = c.Ever(i.Ordinal).Use() })
+func (r *Reader) useEver(i *catalog.Item) (use quota.Use) {
+	r.Do(func(c *engine.Core) { use = c.Ever(i.Ordinal).Use() })
 	return use
 }
 
 // peaks reads the most in use on each day from first until today. Days before the server's beginning are read only
 // if they may have values, after the clock was set back.
-func (r *reader) peaks(i *catalog.Item, first uint32) byDay {
+func (r *Reader) peaks(i *catalog.Item, first uint32) byDay {
 	read := func(from uint32) byDay {
 		return byDay{from, r.values(engine.Scope{Item: i.Ordinal}, engine.Concurrency, engine.Day, from, r.today())}
 	}
@@ -97,7 +96,7 @@ func (r *reader) peaks(i *catalog.Item, first uint32) byDay {
 
 // daysOfTotal reads backwards until the days add up to their total: most items are younger than the day first. If the
 // total grows meanwhile, it reads on to the server's beginning.
-func (r *reader) daysOfTotal(i *catalog.Item, m engine.Measure, first uint32, total func() uint64) byDay {
+func (r *Reader) daysOfTotal(i *catalog.Item, m engine.Measure, first uint32, total func() uint64) byDay {
 	const daysAtOnce = 48
 	d := byDay{first: r.today() + 2} // a device's clock may be in tomorrow
 	before, found := total(), uint64(0)
@@ -119,10 +118,10 @@ func (r *reader) daysOfTotal(i *catalog.Item, m engine.Measure, first uint32, to
 }
 
 // overuseDays is for how many whole days single slots are kept.
-const overuseDays = historyDays - 1
+const overuseDays = HistoryDays - 1
 
 // overuse is what an item used above its quota on each known day until yesterday, since it was first used.
-func (r *reader) overuse(p *itemPast) (daily []uint64) {
+func (r *Reader) overuse(p *itemPast) (daily []uint64) {
 	for day := p.knownFrom(engine.Slot, r.today()-overuseDays, r.today()); day < r.today(); day++ {
 		peak, over := p.usedIn(day, day+1), uint64(0)
 		if peak > p.item.Quota {
@@ -136,7 +135,7 @@ func (r *reader) overuse(p *itemPast) (daily []uint64) {
 }
 
 // overuseOn reads only the slots of hours whose peak was above the quota.
-func (r *reader) overuseOn(i *catalog.Item, day uint32) (over uint64) {
+func (r *Reader) overuseOn(i *catalog.Item, day uint32) (over uint64) {
 	scope, slots := engine.Scope{Item: i.Ordinal}, engine.Slot.At(3600)
 	for hour, peak := range r.values(scope, engine.Concurrency, engine.Hour, day*24, day*24+23) {
 		if peak <= i.Quota {
@@ -195,19 +194,11 @@ func (p *itemPast) daily(days uint32) []uint64 {
 	return used
 }
 
-// useUnder is what would count against an item's quota if a revision gave it another period.
-func (a *shared) useUnder(
-	ctx context.Context, cat *catalog.Catalog, i *catalog.Item, period license.QuotaPeriod,
-) (use quota.Use, err error) {
-	if period == i.PeriodAt(a.now()) {
-		return i.Usage.Use(), nil
+// UseIn is what would count against an item's quota in a period; the zero period is the item's whole life.
+func (r *Reader) UseIn(i *catalog.Item, period license.QuotaPeriod) quota.Use {
+	if period == (license.QuotaPeriod{}) {
+		return r.useEver(i)
 	}
-	err = a.read(ctx, cat, func(r *reader) {
-		use = r.useEver(i)
-		if period != (license.QuotaPeriod{}) {
-			from := engine.Day.At(period.From)
-			use = r.past(i, from).useIn(from, engine.Day.At(period.To))
-		}
-	})
-	return use, err
+	from := engine.Day.At(period.From)
+	return r.past(i, from).useIn(from, engine.Day.At(period.To))
 }

@@ -1,4 +1,4 @@
-package admin
+package usage
 
 import (
 	"cmp"
@@ -42,8 +42,14 @@ type demand struct {
 	incomplete bool
 }
 
+// QuotaNeeded reads the demand for an item with seats, and gives the result to use after the reader's turn.
+func (r *Reader) QuotaNeeded(i *catalog.Item, use func(*QuotaNeeded)) {
+	seats := r.demand(i, r.shortages(r.cat.ItemProjects(i), r.today()))
+	r.AfterTurn(func() { use(seats.quotaNeeded()) })
+}
+
 // demand reads it for an item with seats.
-func (r *reader) demand(i *catalog.Item, refused *shortages) *demand {
+func (r *Reader) demand(i *catalog.Item, refused *shortages) *demand {
 	d := &demand{item: i, grain: engine.Hour, devices: refused.short[i.Ordinal]}
 	scope, from := engine.Scope{Item: i.Ordinal}, r.now-quotaNeededDays*86400
 	d.inUse = r.values(scope, engine.Concurrency, engine.Hour, engine.Hour.At(from), engine.Hour.At(r.now))
@@ -60,7 +66,7 @@ func (r *reader) demand(i *catalog.Item, refused *shortages) *demand {
 
 // addServed adds when the refused devices were served. A device that holds a seat now was served after its last
 // refusal: of a busy day, not every authorization has a record.
-func (r *reader) addServed(d *demand) {
+func (r *Reader) addServed(d *demand) {
 	var holders [][16]byte
 	firstDays := map[uint32]uint32{} // by project: of the first refusal of a device that it has served
 	for uuid, all := range d.devices {
@@ -78,7 +84,7 @@ func (r *reader) addServed(d *demand) {
 	for project, first := range firstDays {
 		r.addAuthorizations(d, project, first)
 	}
-	r.afterTurn(func() {
+	r.AfterTurn(func() {
 		for _, all := range d.devices {
 			slices.SortStableFunc(all, byTime)
 		}
@@ -89,7 +95,7 @@ func (r *reader) addServed(d *demand) {
 	})
 }
 
-func (r *reader) addAuthorizations(d *demand, project, first uint32) {
+func (r *Reader) addAuthorizations(d *demand, project, first uint32) {
 	d.incomplete = d.incomplete || r.recordsFrom(first, engine.AuthorizationRecords) != 0
 	for day := first; day <= r.today(); day++ {
 		for _, rec := range r.records(engine.AuthorizationRecords, project, day) {

@@ -1,4 +1,4 @@
-package admin
+package usage
 
 import (
 	"slices"
@@ -7,7 +7,7 @@ import (
 	"muster/engine/catalog"
 )
 
-// shortages are the check-ins that found no room, by the records of the last historyDays.
+// shortages are the check-ins that found no room, by the records of the last HistoryDays.
 type shortages struct {
 	cat   *catalog.Catalog
 	all   askedBy
@@ -49,9 +49,9 @@ func (a askedBy) any(i *catalog.Item, from uint32) bool {
 }
 
 // shortages reads those of some projects. It finds lost records back to the day first.
-func (r *reader) shortages(projects []uint32, first uint32) *shortages {
+func (r *Reader) shortages(projects []uint32, first uint32) *shortages {
 	found := &shortages{cat: r.cat, all: askedBy{}, short: askedBy{}, lost: map[uint32][]uint32{}}
-	first = min(max(first, engine.Day.At(r.beginning)), r.today()-historyDays)
+	first = min(max(first, engine.Day.At(r.beginning)), r.today()-HistoryDays)
 	for _, project := range projects {
 		lost := r.denials(project, engine.NoRoom, first, func(rec *engine.Record) {
 			found.all.add(rec)

@@ -1,4 +1,4 @@
-package admin
+package usage
 
 import (
 	"slices"
@@ -32,12 +32,12 @@ func renewalIsDue(i *catalog.Item, now time.Time) bool {
 	return web.UnixTime(i.Expiry).Sub(now) < renewSoon && now.Sub(web.UnixTime(i.End())) < renewLate
 }
 
-// renewalsOf lists the renewals that are due, the earliest first.
-func renewalsOf(items []*catalog.Item, now time.Time) (list []Renewal) {
+// RenewalsOf lists the renewals that are due, the earliest first.
+func RenewalsOf(items []*catalog.Item, now time.Time) (list []Renewal) {
 	for i := range catalog.All(items) {
 		if renewalIsDue(i, now) {
 			list = append(list, Renewal{
-				Item: i.Name(), Title: titleOf(i), Sold: itemwords.Quantity(&i.Item), Vendor: i.License.File.Vendor,
+				Item: i.Name(), Title: i.Title(), Sold: itemwords.Quantity(&i.Item), Vendor: i.License.File.Vendor,
 				State: itemwords.StateAt(&i.Item, now.Unix()), Expiry: web.UnixTime(i.Expiry),
 			})
 		}

@@ -1,20 +1,18 @@
-package admin
+package usage
 
 import (
-	"time"
-
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/itemwords"
 	"muster/internal/quota"
 	"muster/internal/web"
+	"muster/license"
 )
 
 // reportRows makes the rows of a report.
 type reportRows struct {
+	Period
 	report    *Report
-	from, to  time.Time // the end is excluded
-	months    int       // 0: the whole term of each item
 	refused   *shortages
 	byProject bool
 }
@@ -28,7 +26,7 @@ func (m *reportRows) begin(i *catalog.Item, back int) uint32 {
 }
 
 // read reads the history of an item. Its row is added after the reader's turn.
-func (m *reportRows) read(r *reader, i *catalog.Item) {
+func (m *reportRows) read(r *Reader, i *catalog.Item) {
 	first := m.begin(i, 2)
 	if period := i.PeriodAt(max(m.from.Unix(), i.Start, 1)); period.From != 0 {
 		first = min(first, engine.Day.At(period.From))
@@ -43,15 +41,15 @@ func (m *reportRows) read(r *reader, i *catalog.Item) {
 	if m.byProject {
 		projects = r.useByProject(i, m.begin(i, 0), dayAt(m.to))
 	}
-	r.afterTurn(func() { m.add(past, queue, seats, projects) })
+	r.AfterTurn(func() { m.add(past, queue, seats, projects) })
 }
 
 func (m *reportRows) add(p *itemPast, queue *Waits, seats *demand, projects []ProjectUse) {
 	i := p.item
 	row := ItemReport{
 		Item: i.Name(), Description: i.Description, Product: i.Product, ChargeWay: i.ChargeWay.String(), Quota: i.Quota,
-		LastDay: LastDay(web.UnixTime(i.Expiry)), Expiry: web.UnixTime(i.Expiry), Every: i.Every.String(),
-		Title: titleOf(i), Sold: itemwords.Quantity(&i.Item),
+		LastDay: license.LastDay(i.Expiry), Expiry: web.UnixTime(i.Expiry), Every: i.Every.String(),
+		Title: i.Title(), Sold: itemwords.Quantity(&i.Item),
 	}
 	m.addUse(&row, p)
 	row.UsedText = row.Shown("used", itemwords.UseInPeriod(&i.Item, row.Used))
@@ -134,7 +132,7 @@ func (m *reportRows) addRefused(row *ItemReport, p *itemPast) {
 	from, to := dayAt(m.from), dayAt(m.to)
 	row.Refused, row.short = m.refused.all.devices(p.item, from, to), m.refused.short.devices(p.item, from, to)
 	if day := m.refused.knownFrom(p.item, from, to); day != 0 {
-		row.RefusedSince = dayText(max(day, p.today()-historyDays))
+		row.RefusedSince = dayText(max(day, p.today()-HistoryDays))
 	}
 }
 

@@ -1,4 +1,4 @@
-package admin
+package usage
 
 import (
 	"cmp"
@@ -13,14 +13,14 @@ import (
 	"muster/internal/web"
 )
 
-// write answers with the statistic, its largest series first. CSV is for programs, and keeps the names and times of
+// Write answers with the statistic, its largest series first. CSV is for programs, and keeps the names and times of
 // the API. A spreadsheet is for people. A raw spreadsheet has the cells of the CSV, for workbooks that name them.
-func (s *Statistics) write(w http.ResponseWriter, r *http.Request, cat *catalog.Catalog) error {
+func (s *Statistics) Write(w http.ResponseWriter, r *http.Request, cat *catalog.Catalog) error {
 	slices.SortFunc(s.Series, func(a, b DataLine) int { return cmp.Or(-cmp.Compare(a.Total, b.Total), cmp.Compare(a.Name, b.Name)) })
 	file, first, layout := "muster-"+s.Measure, "time", time.RFC3339
 	column := func(line *DataLine) string { return line.Name }
 	if r.URL.Query().Get("format") == "spreadsheet" {
-		file, column = s.fileName(cat), func(line *DataLine) string { return s.Label(line, descriptionIn(cat)) }
+		file, column = s.fileName(cat), func(line *DataLine) string { return s.Label(line, DescriptionIn(cat)) }
 		if s.Grain == "day" {
 			first, layout = "day", time.DateOnly
 		}
@@ -53,7 +53,7 @@ func (s *Statistics) rows(layout string, row func(...string)) {
 
 // Location is the time zone of its days.
 func (s *Statistics) Location() *time.Location {
-	zone, err := locationOf(s.Zone)
+	zone, err := LocationOf(s.Zone)
 	if err != nil {
 		return time.UTC
 	}
@@ -81,8 +81,8 @@ func (s *Statistics) Label(line *DataLine, itemTitle func(name string) string) s
 	return itemTitle(line.Name)
 }
 
-// descriptionIn returns a function that gives an item's description, or its name if it has none.
-func descriptionIn(cat *catalog.Catalog) func(name string) string {
+// DescriptionIn returns a function that gives an item's description, or its name if it has none.
+func DescriptionIn(cat *catalog.Catalog) func(name string) string {
 	return func(name string) string {
 		if item, ok := cat.ItemByName(name); ok && item.Description != "" {
 			return item.Description
@@ -95,7 +95,7 @@ var notInFileName = regexp.MustCompile(`[^A-Za-z0-9]+`)
 
 // fileName says what the statistic is about, and its period.
 func (s *Statistics) fileName(cat *catalog.Catalog) string {
-	parts := []string{"muster", s.Measure, descriptionIn(cat)(s.Item)}
+	parts := []string{"muster", s.Measure, DescriptionIn(cat)(s.Item)}
 	if p, err := cat.FindProject(s.Project); err == nil {
 		parts = append(parts, p.Name)
 	}

@@ -1,4 +1,4 @@
-package admin
+package usage
 
 import (
 	"fmt"
@@ -58,3 +58,6 @@ func (r Record) Reason() string {
 	}
 	return r.Text + " (" + r.CauseText + ")"
 }
+
+// NotAllowed reports whether the allow list of its project refused the device [USER-2].
+func (r Record) NotAllowed() bool { return r.Code == int(protocol.NotAllowed) }

@@ -1,9 +1,10 @@
-package admin
+package usage
 
 import (
 	"context"
 	"time"
 
+	"muster/admin/objects"
 	"muster/engine"
 	"muster/engine/catalog"
 )
@@ -11,12 +12,12 @@ import (
 // turnTime is how long a reader keeps the decider. Devices wait meanwhile.
 const turnTime = time.Millisecond
 
-// reader makes many small reads of the engine in few turns of the decider. A turn is costly: it waits for a batch of
+// Reader makes many small reads of the engine in few turns of the decider. A turn is costly: it waits for a batch of
 // devices. So the decider lends its core to the reader, which gives it back after turnTime and asks again.
 //
 // The decider also waits between two reads. Code there must be short, and must not call Do or wait for anything else.
-// Long computations go to [reader.afterTurn].
-type reader struct {
+// Long computations go to [Reader.AfterTurn].
+type Reader struct {
 	timeline
 	cat *catalog.Catalog
 
@@ -29,25 +30,31 @@ type reader struct {
 	err     error // after the first one, all reads find nothing, and nothing is computed
 }
 
-// read calls f with a reader. If it returns an error, the results of f are void.
-func (a *shared) read(ctx context.Context, cat *catalog.Catalog, f func(*reader)) error {
-	r := &reader{
+// Read calls f with a reader at a unix second. If it returns an error, the results of f are void.
+func Read(ctx context.Context, d objects.Decider, cat *catalog.Catalog, now int64, f func(*Reader)) error {
+	r := &Reader{
 		cat: cat, back: make(chan struct{}), ended: make(chan error),
-		decide: func(turn func(*engine.Core) error) error { return a.Do(ctx, turn) },
+		decide: func(turn func(*engine.Core) error) error { return d.Do(ctx, turn) },
 	}
-	r.now = a.now()
+	r.now = now
 	r.beginning = beginning(cat, r.now)
 	defer r.giveBack() // after a panic
-	r.do(func(c *engine.Core) { r.history = c.History() })
+	r.Do(func(c *engine.Core) { r.history = c.History() })
 	if r.err == nil {
 		f(r)
 	}
-	r.endTurn()
+	r.EndTurn()
 	return r.err
 }
 
-// do makes one short read. It must change nothing.
-func (r *reader) do(read func(*engine.Core)) {
+// Now is the unix second of the reading.
+func (r *Reader) Now() int64 { return r.now }
+
+// Failed reports whether a read has failed, so that all further ones find nothing.
+func (r *Reader) Failed() bool { return r.err != nil }
+
+// Do makes one short read. It must change nothing.
+func (r *Reader) Do(read func(*engine.Core)) {
 	r.endLongTurn()
 	if r.core == nil && r.err == nil {
 		r.borrow()
@@ -57,27 +64,28 @@ func (r *reader) do(read func(*engine.Core)) {
 	}
 }
 
-// steps repeats a short read until it is done.
-func (r *reader) steps(step func(*engine.Core) (done bool)) {
+// Steps repeats a short read until it is done.
+func (r *Reader) Steps(step func(*engine.Core) (done bool)) {
 	for done := false; !done && r.err == nil; {
-		r.do(func(c *engine.Core) { done = step(c) })
+		r.Do(func(c *engine.Core) { done = step(c) })
 	}
 }
 
-// afterTurn runs computations in their order, while the decider serves devices. They must not use the reader.
+// AfterTurn runs computations in their order, while the decider serves devices. They must not use the reader.
 // It may end the turn, so it is not called within a read.
-func (r *reader) afterTurn(compute func()) {
+func (r *Reader) AfterTurn(compute func()) {
 	r.pending = append(r.pending, compute)
 	r.endLongTurn()
 }
 
-func (r *reader) endLongTurn() {
+func (r *Reader) endLongTurn() {
 	if r.core != nil && time.Since(r.began) >= turnTime {
-		r.endTurn()
+		r.EndTurn()
 	}
 }
 
-func (r *reader) endTurn() {
+// EndTurn gives the core back, and runs the computations that wait.
+func (r *Reader) EndTurn() {
 	r.giveBack()
 	for _, compute := range r.pending {
 		if r.err == nil {
@@ -87,7 +95,7 @@ func (r *reader) endTurn() {
 	r.pending = nil
 }
 
-func (r *reader) borrow() {
+func (r *Reader) borrow() {
 	lent := make(chan *engine.Core)
 	go func() {
 		r.ended <- r.decide(func(c *engine.Core) error {
@@ -103,7 +111,7 @@ func (r *reader) borrow() {
 	}
 }
 
-func (r *reader) giveBack() {
+func (r *Reader) giveBack() {
 	if r.core != nil {
 		r.core = nil
 		r.back <- struct{}{}
@@ -112,18 +120,18 @@ func (r *reader) giveBack() {
 }
 
 // series reads a statistic.
-func (r *reader) series(s span) []engine.Series { return r.addSeries(nil, s) }
+func (r *Reader) series(s span) []engine.Series { return r.addSeries(nil, s) }
 
 // addSeries adds a statistic to lines of the same measure and intervals.
-func (r *reader) addSeries(lines []engine.Series, s span) []engine.Series {
+func (r *Reader) addSeries(lines []engine.Series, s span) []engine.Series {
 	q := engine.NewSeriesQuery(s.scope, s.measure, s.grain, s.first, s.last)
 	q.Lines, q.Items = lines, s.items
-	r.steps(q.Step)
+	r.Steps(q.Step)
 	return q.Lines
 }
 
 // values reads a measure from the interval first to last, with all its modules or codes added up.
-func (r *reader) values(scope engine.Scope, m engine.Measure, g engine.Grain, first, last uint32) []uint64 {
+func (r *Reader) values(scope engine.Scope, m engine.Measure, g engine.Grain, first, last uint32) []uint64 {
 	lines := r.series(span{scope: scope, measure: m, grain: g, first: first, last: last})
 	if len(lines) == 0 {
 		return make([]uint64, last-first+1)
@@ -137,13 +145,13 @@ func (r *reader) values(scope engine.Scope, m engine.Measure, g engine.Grain, fi
 }
 
 // records reads the latest records of a project on a day, newest first.
-func (r *reader) records(kind engine.RecordKind, project, day uint32) (list []engine.Record) {
-	r.do(func(c *engine.Core) { list = c.Records(kind, project, day) })
+func (r *Reader) records(kind engine.RecordKind, project, day uint32) (list []engine.Record) {
+	r.Do(func(c *engine.Core) { list = c.Records(kind, project, day) })
 	return list
 }
 
 // device is nil for a device that was never served.
-func (r *reader) device(uuid [16]byte) (d *engine.DeviceView) {
-	r.do(func(c *engine.Core) { d, _ = c.Device(uuid) })
+func (r *Reader) device(uuid [16]byte) (d *engine.DeviceView) {
+	r.Do(func(c *engine.Core) { d, _ = c.Device(uuid) })
 	return d
 }

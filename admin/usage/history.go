@@ -1,4 +1,4 @@
-package admin
+package usage
 
 import (
 	"slices"
@@ -12,8 +12,8 @@ import (
 // NotKnown replaces a number whose history the server no longer has.
 const NotKnown = "not known"
 
-// historyDays is for how many days single records are kept.
-const historyDays = 35
+// HistoryDays is for how many days single records are kept.
+const HistoryDays = 35
 
 // busyDay is from how many records on a project's day may lack some.
 const busyDay = 1000
@@ -54,7 +54,7 @@ func (t *timeline) gaps(m engine.Measure, g engine.Grain, first, last uint32) []
 
 // recordsFrom is the first day with all records of some kinds. It is 0 if none are missing since the day first.
 func (t *timeline) recordsFrom(first uint32, kinds ...engine.RecordKind) uint32 {
-	from := t.today() - historyDays
+	from := t.today() - HistoryDays
 	for _, kind := range kinds {
 		from = max(from, t.history.RecordsFrom(kind))
 	}
@@ -64,17 +64,9 @@ func (t *timeline) recordsFrom(first uint32, kinds ...engine.RecordKind) uint32 
 	return from
 }
 
-// RecordsNote is a sentence, without its stop, about the field knownFrom of an answer; "" if that is missing.
-func RecordsNote(knownFrom string) string {
-	if knownFrom == "" {
-		return ""
-	}
-	return "the server no longer has all single records from before " + knownFrom + " UTC, so there may have been more"
-}
-
 // denials visits the denials of a project from the day first until today, oldest first: those with a code, or with 0
 // all. It returns the days on which some have no record any more. The counters show these days, and the empty ones.
-func (r *reader) denials(project uint32, code engine.Code, first uint32, visit func(*engine.Record)) (lost []uint32) {
+func (r *Reader) denials(project uint32, code engine.Code, first uint32, visit func(*engine.Record)) (lost []uint32) {
 	today, scope := r.today(), engine.Scope{Project: project}
 	lines := r.series(span{scope: scope, measure: engine.Denials, grain: engine.Day, first: first, last: today})
 	lines = slices.DeleteFunc(lines, func(l engine.Series) bool { return code != 0 && l.Code != code })
@@ -89,7 +81,7 @@ func (r *reader) denials(project uint32, code engine.Code, first uint32, visit f
 		}
 		exact := !slices.ContainsFunc(gaps, func(g engine.Gap) bool { return g.First <= day && day <= g.Last })
 		var records []engine.Record
-		if (counted > 0 || !exact) && day >= today-historyDays {
+		if (counted > 0 || !exact) && day >= today-HistoryDays {
 			records = r.records(engine.DenialRecords, project, day)
 		}
 		for i := range slices.Backward(records) {
@@ -103,4 +95,15 @@ func (r *reader) denials(project uint32, code engine.Code, first uint32, visit f
 		}
 	}
 	return lost
+}
+
+// knownFromText is the field knownFrom of an answer with records of some kinds since the day first.
+func (t *timeline) knownFromText(first uint32, kinds ...engine.RecordKind) string {
+	return dayText(t.recordsFrom(first, kinds...))
+}
+
+// ReportsKnownFrom is the field knownFrom of an answer about the reports since a moment. It is for edits in the decider.
+func ReportsKnownFrom(c *engine.Core, since time.Time) string {
+	past := timeline{c.Unix(), beginning(c.Edit.Current(), c.Unix()), c.History()}
+	return past.knownFromText(dayAt(since), engine.ReportRecords)
 }

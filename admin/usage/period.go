@@ -1,19 +1,16 @@
-package admin
+package usage
 
 import (
-	"context"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
 	_ "time/tzdata" // a container or Windows may have none
 
-	"muster/admin/access"
-	"muster/admin/objects"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
-	"muster/internal/web/rest"
 )
 
 // daysDefault is the period of a statistic that names none.
@@ -25,23 +22,22 @@ const hoursKept = 400
 // periodOf reads from when (unix seconds) to when, excluded: days back from today with
 // today, or all, or from and to, which are days, both included. Without from it begins
 // daysDefault before to. Days are those of a zone.
-func (a *statisticAPI) periodOf(cat *catalog.Catalog, r *http.Request, zone *time.Location) (from, to int64, err error) {
-	q := r.URL.Query()
-	tomorrow := midnight(a.now(), zone, 1)
-	from, to = midnight(a.now(), zone, 1-daysDefault), tomorrow
+func periodOf(cat *catalog.Catalog, q url.Values, zone *time.Location, now int64) (from, to int64, err error) {
+	tomorrow := midnight(now, zone, 1)
+	from, to = midnight(now, zone, 1-daysDefault), tomorrow
 	switch days := q.Get("days"); {
 	case days != "" && (q.Has("from") || q.Has("to")):
 		return 0, 0, web.RefuseField(http.StatusBadRequest, "bad-parameter", "days", "give days, or from and to, not both")
 	case days == "all" && zone != time.UTC:
-		return max(midnight(beginning(cat, a.now()), zone, 0), midnight(a.now(), zone, 1-hoursKept)), tomorrow, nil
+		return max(midnight(beginning(cat, now), zone, 0), midnight(now, zone, 1-hoursKept)), tomorrow, nil
 	case days == "all":
-		return beginning(cat, a.now()), tomorrow, nil
+		return beginning(cat, now), tomorrow, nil
 	case days != "":
 		n, err := strconv.ParseUint(days, 10, 16)
 		if err != nil || n == 0 {
 			return 0, 0, web.BadParameter("days", days, "a number of days such as 7, or all")
 		}
-		return max(0, midnight(a.now(), zone, 1-int(n))), tomorrow, nil
+		return max(0, midnight(now, zone, 1-int(n))), tomorrow, nil
 	}
 	if text := q.Get("from"); text != "" {
 		if from, err = dayOf("from", text, zone, 0); err != nil {
@@ -86,6 +82,9 @@ func dayOf(name, text string, zone *time.Location, days int) (second int64, err 
 	}
 	return beginOf(t, zone, days), nil
 }
+
+// ParseDay reads a parameter that names a day of UTC, as the unix second at which it begins.
+func ParseDay(name, text string) (int64, error) { return dayOf(name, text, time.UTC, 0) }
 
 // beginning is the first day that anything can be counted for: of the first license or project, less the time that reports
 // may be late. A revision resets the day on which its license was imported.
@@ -148,81 +147,6 @@ func (s *span) fold(lines []engine.Series) {
 	}
 }
 
-// zoneAPI is the time zone of the server: in the portal times are shown in it, unless an account has its own, and
-// the CLI shows days in it. What is billed goes by days of UTC, whatever is set.
-type zoneAPI struct {
-	*shared
-	display *objects.Kind[Zone]
-}
-
-func (a *zoneAPI) routes() []route {
-	return []route{
-		{Method: "GET", Path: "/api/v1/server/zone", Needs: access.ScopeRead, Handler: rest.Gives(a.showZone),
-			Summary: "Show the time zone in which the CLI shows days, and the portal times for accounts without " +
-				"their own"},
-		{Method: "PUT", Path: "/api/v1/server/zone", Needs: access.ScopeWrite, Handler: rest.JSON(a.setZone),
-			Summary: "Set the time zone in which the CLI shows days, and the portal times for accounts without " +
-				"their own"},
-	}
-}
-
-// Zone is a time zone.
-type Zone struct {
-	Zone string `json:"zone"` // as the IANA names it, such as "Europe/Berlin"; "UTC" is the default
-}
-
-// zoneID is the number of the one object of its kind.
-const zoneID = 1
-
-func (a *zoneAPI) zone(ctx context.Context) (Zone, error) {
-	zone, _, err := a.chosenZone(ctx)
-	return zone, err
-}
-
-// chosenZone also says whether somebody has set the zone.
-func (a *zoneAPI) chosenZone(ctx context.Context) (zone Zone, chosen bool, err error) {
-	list, err := a.display.All(ctx)
-	if err != nil || len(list) == 0 {
-		return Zone{"UTC"}, false, err
-	}
-	return list[0].V, true, nil
-}
-
-func (a *zoneAPI) showZone(r *http.Request) (Zone, error) {
-	return a.zone(r.Context())
-}
-
-func (a *zoneAPI) setZone(r *http.Request, in Zone) (Zone, error) {
-	location, err := zoneIn(in)
-	if err != nil {
-		return Zone{}, err
-	}
-	in.Zone = location.String()
-	before, err := a.zone(r.Context())
-	if err != nil {
-		return Zone{}, err
-	}
-	err = a.display.Edit(r.Context(), func(c *engine.Core, _ []objects.Object[Zone]) error {
-		if err := a.display.Put(c, zoneID, &in); err != nil {
-			return err
-		}
-		return a.record(c, r, "server.zone", "server", before, in)
-	})
-	if err != nil {
-		return Zone{}, err
-	}
-	return in, nil
-}
-
-// zoneIn is the time zone that a request names.
-func zoneIn(in Zone) (*time.Location, error) {
-	location, err := locationOf(in.Zone)
-	if err != nil {
-		err = web.RefuseField(http.StatusUnprocessableEntity, "invalid", "zone", "%s", err.Error())
-	}
-	return location, err
-}
-
 // unknownZone says which names there are.
 type unknownZone string
 
@@ -230,8 +154,8 @@ func (z unknownZone) Error() string {
 	return "there is no time zone \"" + string(z) + "\"; expected a name such as Europe/Berlin, America/New_York or UTC"
 }
 
-// locationOf is the time zone of a name; "" is UTC.
-func locationOf(name string) (*time.Location, error) {
+// LocationOf is the time zone of a name; "" is UTC.
+func LocationOf(name string) (*time.Location, error) {
 	if name = strings.TrimSpace(name); strings.EqualFold(name, "local") { // that of the machine, which readers of the page do not know
 		return nil, unknownZone(name)
 	}

@@ -1,0 +1,73 @@
+package admin
+
+import (
+	"net/http"
+
+	"muster/admin/usage"
+	"muster/engine"
+	"muster/internal/web"
+)
+
+func (a *deviceAPI) showRefused(w http.ResponseWriter, r *http.Request) error {
+	cat, err := a.catalog()
+	if err != nil {
+		return err
+	}
+	scope, err := usage.ScopeOf(cat, r.URL.Query())
+	if err != nil {
+		return err
+	}
+	_, limit, err := web.PageOf(r, 50, 500)
+	if err != nil {
+		return err
+	}
+	var answer RefusedDevices
+	search := r.URL.Query().Get("search")
+	err = a.read(r.Context(), cat, func(rd *usage.Reader) { answer = rd.Refused(scope, search, int(limit)) })
+	if err != nil {
+		return err
+	}
+	return web.WriteTable(w, r, &answer, "muster-refused-devices", true, answer.Rows)
+}
+
+func (a *statisticAPI) showRecords(w http.ResponseWriter, r *http.Request) error {
+	cat, p, err := a.project(r)
+	if err != nil {
+		return err
+	}
+	name := r.PathValue("kind")
+	kind, ok := usage.RecordKinds[name]
+	if !ok {
+		return web.Refuse(http.StatusNotFound, "not-found", "there are no records %q; there are reports, authorizations and denials", name)
+	}
+	day := a.now() / 86400 * 86400
+	if text := r.URL.Query().Get("day"); text != "" {
+		if day, err = usage.ParseDay("day", text); err != nil {
+			return err
+		}
+	}
+	scope, err := usage.ScopeOf(cat, r.URL.Query())
+	if err != nil {
+		return err
+	}
+	_, limit, err := web.PageOf(r, 100, 2000)
+	if err != nil {
+		return err
+	}
+	var answer RecordList
+	err = a.read(r.Context(), cat, func(rd *usage.Reader) {
+		answer = rd.DayRecords(p, kind, engine.Day.At(day), scope.Item, int(limit))
+	})
+	if err != nil {
+		return err
+	}
+	return web.WriteTable(w, r, &answer, "muster-"+name, true, answer.Rows)
+}
+
+// RecordsNote is a sentence, without its stop, about the field knownFrom of an answer; "" if that is missing.
+func RecordsNote(knownFrom string) string {
+	if knownFrom == "" {
+		return ""
+	}
+	return "the server no longer has all single records from before " + knownFrom + " UTC, so there may have been more"
+}

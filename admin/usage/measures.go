@@ -1,0 +1,158 @@
+package usage
+
+import (
+	"cmp"
+
+	"muster/admin/alerts"
+	"muster/engine"
+	"muster/engine/catalog"
+	"muster/internal/itemwords"
+	"muster/license"
+)
+
+// The measures that alerts look at.
+
+// ItemMeasures reads the measures of an item, and gives them to use after the reader's turn. It renews the item's outlook.
+func (r *Reader) ItemMeasures(i *catalog.Item, outlooks *Outlooks, use func(...alerts.Measure)) {
+	o, peak := outlooks.renew(r, i), r.floatingPeak(i)
+	r.AfterTurn(func() {
+		measures := itemMeasures(i, peak, r.now)
+		if canRunOut(i) {
+			measures = append(measures, runsOut(i, measures[0], o, r.now))
+		}
+		use(measures...)
+	})
+}
+
+// renew returns an item's outlook, which is ready after the reader's turn. It is empty for an item that cannot
+// run out at present.
+func (all *Outlooks) renew(r *Reader, i *catalog.Item) *outlook {
+	o := &outlook{at: r.now, terms: i.Terms, left: leftOf(i)}
+	if !canRunOut(i) || o.left == 0 || i.License.Suspended != "" || r.now < i.Start || r.now >= i.Expiry {
+		return o
+	}
+	if last, ok := all.byItem.Load(i.Ordinal); ok && last.(*outlook).holds(i, r.now) {
+		return last.(*outlook)
+	}
+	past := r.past(i, r.today())
+	r.AfterTurn(func() {
+		o.Outlook, o.enough = past.outlook()
+		all.byItem.Store(i.Ordinal, o)
+	})
+	return o
+}
+
+// runsOut turns the measure of an item's use into when it will run out [PLAN-1]. Without a forecast, no alert begins
+// or ends.
+func runsOut(i *catalog.Item, m alerts.Measure, o *outlook, now int64) alerts.Measure {
+	m.Watched, m.Rule, m.Expiry, m.Paused = m.Rule, alerts.RunsOut, cmp.Or(m.Again, i.Expiry), true
+	if o.enough {
+		m.UsedUp, m.Early, m.Late = now+int64(o.Days)*86400, now+int64(o.Early)*86400, now+int64(o.Late)*86400
+		m.Paused = fullAtPeaks(i, o.Outlook) // the alerts of seats tell that
+	}
+	return m
+}
+
+// Copies measures the other copies of this server's data that have served devices in the last day.
+func (r *Reader) Copies() alerts.Measure {
+	m := alerts.Measure{Rule: alerts.Copied, Subject: "server"}
+	r.Do(func(c *engine.Core) {
+		for _, other := range c.Copies() {
+			if r.now-max(other.Served, other.Found) < 86400 {
+				m.Value++
+			}
+		}
+	})
+	return m
+}
+
+// floatingPeak is the most seats of a floating item that were in use within 24 hours; 0 for other items. With it, an
+// item that is full every day causes one alert, and a short peak between two evaluations is seen.
+func (r *Reader) floatingPeak(i *catalog.Item) uint64 {
+	if !itemwords.IsFloating(&i.Item) {
+		return 0
+	}
+	hour := engine.Hour.At(r.now)
+	return highest(r.values(engine.Scope{Item: i.Ordinal}, engine.Concurrency, engine.Hour, hour-24, hour))
+}
+
+// itemMeasures are an item's use, and its time [ALRT-1], [ALRT-2], [ALRT-3], [ALRT-5], [SCAN-3].
+func itemMeasures(i *catalog.Item, floatingPeak uint64, now int64) []alerts.Measure {
+	suspended := i.License.Suspended != ""
+	m := alerts.Measure{
+		Subject: i.Name(), Title: i.Title(), Of: i.Quota, Value: i.Usage.Held.Load(),
+		Note: gaugeOf(i, now).Text(), Paused: suspended || now < i.Start || now >= i.End(),
+	}
+	switch i.ChargeWay {
+	case license.DeviceYearly, license.DeviceQuarterly, license.DeviceMonthly, license.Server:
+		m.Rule = alerts.Seats
+	case license.DeviceDaily:
+		m.Rule = alerts.DailySeats
+	case license.Scan, license.Page:
+		m.Rule, m.Again = alerts.Uses, i.NextPeriod(now)
+		m.Value, m.SetAside = i.Usage.Use().Used(), i.Usage.SetAside.Load()
+	case license.ConcurrentDevice, license.ConcurrentInstance:
+		m.Rule, m.Of, m.Value = alerts.Overuse, i.OveruseSlots(), i.Usage.Overuse.Load()
+	}
+	if itemwords.IsFloating(&i.Item) {
+		m.Rule, m.Of, m.Value = alerts.Floating, i.Quota, i.Usage.Held.Load()
+		if floatingPeak > m.Value {
+			m.Value, m.Note = floatingPeak, itemwords.UseInPeriod(&i.Item, floatingPeak)+" within the last 24 hours"
+		}
+	}
+	expiry := alerts.Measure{Rule: alerts.Expiry, Subject: i.Name(), Title: m.Title, Expiry: i.Expiry, End: i.End(), Paused: suspended || now >= i.End()}
+	if i.Ceiling > 0 {
+		disputed := alerts.Measure{Rule: alerts.Disputed, Subject: i.Name(), Title: m.Title, Value: i.Usage.Disputed.Load()}
+		return []alerts.Measure{m, disputed, expiry}
+	}
+	if m.Rule == "" { // domain: unlimited
+		return []alerts.Measure{expiry}
+	}
+	return []alerts.Measure{m, expiry}
+}
+
+// failureHours is the time that failures are looked at: the present hour and the
+// 23 before it [ALRT-4].
+const failureHours = 24
+
+// Failures measures a project's refused requests among all [ALRT-4].
+func (r *Reader) Failures(p *catalog.Project) alerts.Measure {
+	scope, last := engine.Scope{Project: p.Ordinal}, engine.Hour.At(r.now)
+	first := last - failureHours + 1
+	m := alerts.Measure{
+		Rule: alerts.Failures, Subject: p.ID, Title: p.Name,
+		Value:  sum(r.values(scope, engine.Denials, engine.Hour, first, last)),
+		Paused: p.Disabled || len(r.gaps(engine.Denials, engine.Hour, first, last)) > 0,
+	}
+	if m.Value > 0 {
+		m.Of = m.Value + sum(r.values(scope, engine.Authorizations, engine.Hour, first, last))
+		m.Devices = r.devicesAsking(p)
+	}
+	return m
+}
+
+// devicesAsking counts the distinct devices among the latest authorizations and
+// denials of 24 hours, of which about 1,000 a day are kept.
+func (r *Reader) devicesAsking(p *catalog.Project) uint64 {
+	devices := map[[16]byte]struct{}{}
+	for _, kind := range []engine.RecordKind{engine.AuthorizationRecords, engine.DenialRecords} {
+		for _, day := range []uint32{r.today() - 1, r.today()} {
+			for _, rec := range r.records(kind, p.Ordinal, day) {
+				if rec.Time > r.now-86400 && rec.UUID != [16]byte{} {
+					devices[rec.UUID] = struct{}{}
+				}
+			}
+		}
+	}
+	return uint64(len(devices))
+}
+
+func gaugeOf(i *catalog.Item, now int64) itemwords.Gauge {
+	f := itemwords.Facts{
+		State: i.State(now), Used: i.Usage.Held.Load(), Waiting: i.Usage.Waiting.Load(), Overuse: i.Usage.Overuse.Load(),
+	}
+	if i.ChargeWay.Metered() {
+		f.Used = i.Usage.Use().Used()
+	}
+	return itemwords.StatusOf(&i.Item, f).Gauge
+}

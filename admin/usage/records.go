@@ -1,0 +1,183 @@
+package usage
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"muster/engine"
+	"muster/engine/catalog"
+	"muster/internal/web"
+	"muster/license"
+)
+
+// labeled is a record with the label of its device.
+func (r *Reader) labeled(p *catalog.Project, kind engine.RecordKind, rec *engine.Record) Record {
+	view := recordView(r.cat, p.ID, kind, rec)
+	r.Do(func(c *engine.Core) { view.Label = DeviceLabel(c, rec.UUID) })
+	return view
+}
+
+// DeviceLabel is the name by which people know a device, also one that was never served.
+func DeviceLabel(c *engine.Core, uuid [16]byte) string {
+	if d, err := c.Device(uuid); err == nil {
+		return d.Name()
+	}
+	return c.RefusedLabel(uuid)
+}
+
+// Record is one of the latest reports, authorizations or denials of a project
+// and day; about 1,000 of each are kept, for 35 days [STAT-1], [STAT-4].
+type Record struct {
+	Time    time.Time `json:"time"`
+	Kind    string    `json:"kind"` // report, authorization, denial
+	Project string    `json:"project"`
+	Device  string    `json:"device"`          // client UUID; of a refused handshake it may be unknown
+	Label   string    `json:"label,omitempty"` // by which people know the device
+	Item    string    `json:"item,omitempty"`
+	Slot    time.Time `json:"slot,omitzero"`    // of a report's first line
+	Count   uint32    `json:"count,omitempty"`  // scans or pages of a report, instances of an authorization
+	Module  string    `json:"module,omitempty"` // of a report
+	Code    int       `json:"code,omitempty"`   // of a denial
+	State   string    `json:"state,omitempty"`  // of a report: disputed, or rejected after it was counted
+	Text    string    `json:"text,omitempty"`   // what the code means
+
+	// Cause tells the reasons behind a code apart: quota, cap, reserve, waiters, loans, set-aside, idle or revoked [SOLD-2].
+	Cause     string `json:"cause,omitempty"`
+	CauseText string `json:"causeText,omitempty"` // such as "Lab has reached its cap of 3"
+}
+
+// RecordList is the answer to GET records, newest first.
+type RecordList struct {
+	Label   string   `json:"label,omitempty"` // that a device sent which was refused each time
+	Records []Record `json:"records"`
+	// KnownFrom is given if records of earlier days were given up: there may have been more [SOLD-5].
+	KnownFrom string `json:"knownFrom,omitempty"`
+}
+
+// RecordKinds by the names that paths have for them.
+var RecordKinds = map[string]engine.RecordKind{
+	"reports": engine.ReportRecords, "authorizations": engine.AuthorizationRecords, "denials": engine.DenialRecords,
+}
+
+// DayRecords lists up to limit records of a project on a day. item narrows them, unless it is 0.
+func (r *Reader) DayRecords(p *catalog.Project, kind engine.RecordKind, day, item uint32, limit int) RecordList {
+	answer := RecordList{Records: []Record{}, KnownFrom: r.knownFromText(day, kind)}
+	for _, rec := range r.records(kind, p.Ordinal, day) {
+		if (item == 0 || rec.Item == item) && len(answer.Records) < limit {
+			answer.Records = append(answer.Records, r.labeled(p, kind, &rec))
+		}
+	}
+	return answer
+}
+
+// DeviceRecords lists the records of a device in some projects over the last days, newest first.
+func (r *Reader) DeviceRecords(uuid [16]byte, projects []*catalog.Project, days uint32) RecordList {
+	first := r.today() + 1 - days
+	answer := RecordList{Records: []Record{}, KnownFrom: r.knownFromText(first, slices.Collect(maps.Values(RecordKinds))...)}
+	for _, project := range projects {
+		answer.addDevice(r, project, uuid, first)
+	}
+	r.Do(func(c *engine.Core) { answer.Label = c.RefusedLabel(uuid) })
+	r.EndTurn()
+	answer.sort()
+	return answer
+}
+
+// addDevice adds the records of a device in a project, from the day first on.
+func (l *RecordList) addDevice(r *Reader, p *catalog.Project, uuid [16]byte, first uint32) {
+	for day := r.today(); day >= first; day-- {
+		for _, kind := range RecordKinds {
+			var records []engine.Record
+			r.Do(func(c *engine.Core) { records = c.DeviceRecords(kind, p.Ordinal, day, uuid) })
+			r.AfterTurn(func() {
+				for i := range records {
+					l.Records = append(l.Records, recordView(r.cat, p.ID, kind, &records[i]))
+				}
+			})
+		}
+	}
+}
+
+// Disputed lists the disputed reports of an item, newest first.
+func (r *Reader) Disputed(item *catalog.Item) RecordList {
+	answer := RecordList{Records: []Record{}, KnownFrom: r.knownFromText(r.today()-HistoryDays, engine.ReportRecords)}
+	for p := range catalog.All(r.cat.Projects) {
+		var reports []engine.Record
+		r.Do(func(c *engine.Core) { reports = c.DisputedReports(p.Ordinal, item.Ordinal) })
+		for i := range reports {
+			answer.Records = append(answer.Records, r.labeled(p, engine.ReportRecords, &reports[i]))
+		}
+	}
+	r.EndTurn()
+	answer.sort()
+	return answer
+}
+
+func (l *RecordList) sort() {
+	slices.SortStableFunc(l.Records, func(a, b Record) int { return b.Time.Compare(a.Time) })
+}
+
+// ChosenReport names one report by the fields that the device's history shows.
+type ChosenReport struct {
+	Time   time.Time `json:"time"`
+	Item   string    `json:"item"` // LicenseId/ItemId
+	Slot   time.Time `json:"slot"`
+	Count  uint32    `json:"count"`
+	Module string    `json:"module"`
+}
+
+// Choice names the report of a record.
+func (r *Record) Choice() ChosenReport {
+	return ChosenReport{r.Time, r.Item, r.Slot, r.Count, r.Module}
+}
+
+// ChoiceOf names the report of one of the engine's records.
+func ChoiceOf(cat *catalog.Catalog, rec *engine.Record) ChosenReport {
+	view := recordView(cat, "", engine.ReportRecords, rec)
+	return view.Choice()
+}
+
+func recordView(cat *catalog.Catalog, project string, kind engine.RecordKind, rec *engine.Record) Record {
+	view := Record{
+		Time: web.UnixTime(rec.Time), Project: project, Count: rec.Count, Slot: web.UnixTime(int64(rec.Slot) * engine.Slot.Seconds()),
+		Kind: map[engine.RecordKind]string{engine.ReportRecords: "report", engine.AuthorizationRecords: "authorization", engine.DenialRecords: "denial"}[kind],
+	}
+	if rec.UUID != ([16]byte{}) {
+		view.Device = license.UUID(rec.UUID).String()
+	}
+	if item := cat.ItemAt(rec.Item); item != nil {
+		view.Item = item.Name()
+	}
+	if kind == engine.ReportRecords {
+		view.Module = moduleName(cat, rec.Module)
+		switch {
+		case rec.Disputed:
+			view.State = "disputed"
+		case rec.Withdrawn:
+			view.State = "rejected"
+		}
+	}
+	if rec.Code != 0 {
+		view.Code, view.Text = int(rec.Code), codeText(rec.Code)
+		view.Cause, view.CauseText = rec.Cause.String(), causeText(cat, project, rec)
+	}
+	return view
+}
+
+// Rows gives the list as a table.
+func (l *RecordList) Rows(row func(...string)) {
+	row("time", "kind", "project", "device", "item", "slot", "count", "module", "code", "text", "label", "cause")
+	for _, rec := range l.Records {
+		slot, code := "", ""
+		if !rec.Slot.IsZero() {
+			slot = rec.Slot.Format(time.RFC3339)
+		}
+		if rec.Code != 0 {
+			code = strconv.Itoa(rec.Code)
+		}
+		row(rec.Time.Format(time.RFC3339), rec.Kind, rec.Project, rec.Device, rec.Item, slot,
+			strconv.FormatUint(uint64(rec.Count), 10), rec.Module, code, rec.Text, rec.Label, rec.Cause)
+	}
+}

@@ -1,0 +1,205 @@
+package usage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"muster/engine/catalog"
+	"muster/internal/web"
+)
+
+// Report is what was used of each item in a period.
+type Report struct {
+	Period  string       `json:"period"` // 2026-11, 2026-Q4, 2026 or term
+	Title   string       `json:"title"`  // the period for people, such as "November 2026"
+	Company string       `json:"company,omitempty"`
+	From    time.Time    `json:"from,omitzero"` // first day; missing: each item since its start
+	To      time.Time    `json:"to"`            // last day
+	Made    time.Time    `json:"made"`
+	Items   []ItemReport `json:"items"`
+	// Renewals are those that are due today, whatever the period. The first page has them for all pages.
+	Renewals []Renewal `json:"renewals,omitempty"`
+	Method   string    `json:"method"`         // how the numbers were made [PLAN-6]
+	Next     uint32    `json:"next,omitempty"` // give it as "after" for more
+}
+
+// ItemReport is what was used of an item.
+type ItemReport struct {
+	Item        string `json:"item"`  // LicenseId/ItemId
+	Title       string `json:"title"` // its name for people
+	Sold        string `json:"sold"`  // its quota in words
+	Description string `json:"description,omitempty"`
+	Product     string `json:"product"`
+	ChargeWay   string `json:"chargeWay"`
+	Quota       uint64 `json:"quota"`
+	// UsedText is Used in words, such as "up to 3 of 3 in use".
+	UsedText string    `json:"usedText"`
+	Used     uint64    `json:"used"`             // charged scans or pages, or the most in use at a time
+	Before   *uint64   `json:"before,omitempty"` // the same of the period before
+	Refused  int       `json:"refused"`          // devices that found no room, as far as it is known
+	LastDay  string    `json:"lastDay"`
+	Expiry   time.Time `json:"expiry"`
+	Outlook  string    `json:"outlook,omitempty"` // when it runs out, as it looks today
+	Advice   string    `json:"advice"`            // what to do next
+	// RefusedSince is the first day of which Refused is known; missing: it is known of the whole period.
+	RefusedSince string `json:"refusedSince,omitempty"`
+	// Rejected are the scans or pages of the period that an operator has rejected. RejectedUndated were rejected with an older
+	// release, which kept no day: only the report "term" leaves them out of Used.
+	Rejected        uint64 `json:"rejected,omitempty"`
+	RejectedUndated uint64 `json:"rejectedUndated,omitempty"`
+	// NotReported is the part of Used that was set aside for devices and never reported [SCAN-4].
+	NotReported uint64 `json:"notReported,omitempty"`
+	// Suggested is the quota to order next, by recent use, whatever the period; missing if that is not known.
+	Suggested uint64 `json:"suggested,omitempty"`
+
+	// Every is month or year if the quota starts again. MostInPeriod is then the use of the busiest such period that the
+	// report touches, also on days outside of the report [PER-1].
+	Every        string `json:"every,omitempty"`
+	MostInPeriod uint64 `json:"mostInPeriod,omitempty"`
+	Queue        *Waits `json:"queue,omitempty"` // missing if no device waited for a seat [WAIT-1]
+
+	Earlier *uint64 `json:"earlier,omitempty"` // like Before, of the period before that one
+	// NotKnown names the fields whose history is lost in part: used, before, earlier, mostInPeriod, queue, rejected,
+	// notReported or suggested. They are missing, or not reliable [SOLD-5].
+	NotKnown []string `json:"notKnown,omitempty"`
+
+	Projects []ProjectUse `json:"projects,omitempty"` // with byProject, those that used it, the busiest first
+
+	short       int  // those of Refused for which the quota was too small
+	runsOut     bool // before the license ends
+	paceUnknown bool // the days have rejected use in them
+}
+
+// UsedBefore is Before, 0 if it is missing.
+func (r *ItemReport) UsedBefore() uint64 {
+	if r.Before == nil {
+		return 0
+	}
+	return *r.Before
+}
+
+// Known says whether the field with a name in JSON can be relied on.
+func (r *ItemReport) Known(field string) bool { return !slices.Contains(r.NotKnown, field) }
+
+// Shown is the text for a field's value, or [NotKnown].
+func (r *ItemReport) Shown(field, text string) string {
+	if r.Known(field) {
+		return text
+	}
+	return NotKnown
+}
+
+// UsedEarlier is Earlier, 0 if it is missing.
+func (r *ItemReport) UsedEarlier() uint64 { return *cmp.Or(r.Earlier, new(uint64)) }
+
+// RefusedText is Refused, and whether there may be more.
+func (r *ItemReport) RefusedText() string {
+	switch {
+	case r.RefusedSince == "":
+		return web.Number(r.Refused)
+	case r.Refused == 0:
+		return NotKnown
+	}
+	return "at least " + web.Number(r.Refused)
+}
+
+// Period is the time that a report covers.
+type Period struct {
+	name     string
+	from, to time.Time // the end is excluded
+	months   int       // 0: the whole term of each item
+}
+
+// ParsePeriod reads 2026-11, 2026-Q4, 2026 or term, at a unix second. "" is the last whole month.
+func ParsePeriod(text string, now int64) (p Period, err error) {
+	p.from, p.to, p.months, err = reportPeriod(text, web.UnixTime(now))
+	p.name = cmp.Or(text, p.from.Format("2006-01"))
+	return p, err
+}
+
+// Report reads the use of some items. The report is whole when [Read] returns.
+func (r *Reader) Report(p Period, items []*catalog.Item, byProject bool) *Report {
+	report := &Report{
+		Period: p.name, Title: periodTitle(p.from, p.months), From: p.from, To: p.to.AddDate(0, 0, -1),
+		Made:  web.UnixTime(r.now),
+		Items: make([]ItemReport, 0, len(items)),
+		Method: fmt.Sprintf("Days are those of UTC. For seats, the report shows the most in use at a time. "+
+			"For scans and pages, it shows the sum that counts against the quota. "+
+			"Refusals are kept for %d days. %s",
+			HistoryDays, suggestedMethod),
+	}
+	rows := reportRows{report: report, Period: p, byProject: byProject}
+	rows.refused = r.shortages(projectsAround(r.cat, items), dayAt(p.from))
+	for item := range catalog.All(items) {
+		if item.Product != "" && item.Start < p.to.Unix() {
+			rows.read(r, item)
+		}
+	}
+	return report
+}
+
+// Rows gives the report as a table.
+func (r *Report) Rows(row func(...string)) {
+	row("item", "description", "product", "charge way", "quota", "used", "before", "refused", "last day", "outlook", "advice",
+		"quota per", "most in a period", "waits", "seconds waited", "rejected", "suggested quota")
+	for _, i := range r.Items {
+		before, suggested, queue := "", "", cmp.Or(i.Queue, &Waits{})
+		if i.Suggested > 0 {
+			suggested = strconv.FormatUint(i.Suggested, 10)
+		}
+		if i.Before != nil {
+			before = strconv.FormatUint(*i.Before, 10)
+		}
+		number := func(field string, n uint64) string { return i.Shown(field, strconv.FormatUint(n, 10)) }
+		row(i.Item, i.Description, i.Product, i.ChargeWay, number("quota", i.Quota), number("used", i.Used),
+			i.Shown("before", before), i.RefusedText(), i.LastDay, i.Outlook, i.Advice, i.Every,
+			number("mostInPeriod", i.MostInPeriod), number("queue", queue.Waits), number("queue", queue.Seconds),
+			number("rejected", i.Rejected), i.Shown("suggested", suggested))
+	}
+}
+
+// periodTitle is a period as people say it.
+func periodTitle(from time.Time, months int) string {
+	switch months {
+	case 1:
+		return from.Format("January 2006")
+	case 3:
+		return fmt.Sprintf("Q%d %d", (from.Month()+2)/3, from.Year())
+	case 12:
+		return from.Format("2006")
+	}
+	return "since each license began"
+}
+
+// reportPeriod is what a period covers, the end excluded, and how many months it has. "" is
+// the last whole month; of the terms of licenses the begin is missing.
+func reportPeriod(text string, now time.Time) (from, to time.Time, months int, err error) {
+	tomorrow := now.Truncate(24*time.Hour).AddDate(0, 0, 1)
+	if text == "term" {
+		return time.Time{}, tomorrow, 0, nil
+	}
+	year, quarter := 0, 0
+	months = 1
+	if text == "" {
+		to = time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC)
+		return to.AddDate(0, -1, 0), to, 1, nil
+	}
+	if from, err = time.Parse("2006-01", text); err != nil {
+		if from, err = time.Parse("2006", text); err == nil {
+			months = 12
+		} else if n, scanErr := fmt.Sscanf(strings.ToUpper(text), "%4d-Q%1d", &year, &quarter); scanErr == nil && n == 2 && len(text) == 7 && quarter >= 1 && quarter <= 4 {
+			from, months, err = time.Date(year, time.Month(3*quarter-2), 1, 0, 0, 0, 0, time.UTC), 3, nil
+		}
+	}
+	if err != nil || from.Year() < 1971 || !from.Before(tomorrow) {
+		return from, to, 0, web.BadParameter("period", text, "a month such as 2026-11, a quarter such as 2026-Q4, a year, or term; none to come")
+	}
+	if to = from.AddDate(0, months, 0); to.After(tomorrow) {
+		to = tomorrow
+	}
+	return from, to, months, nil
+}

@@ -1,0 +1,43 @@
+package usage
+
+import (
+	"fmt"
+
+	"muster/admin/alerts"
+	"muster/internal/web"
+	"muster/license"
+)
+
+// Mail is the report as a mail has it.
+func (r *Report) Mail() *alerts.Report {
+	m := &alerts.Report{Period: r.Period, Title: r.Title}
+	for _, i := range r.Items[:min(len(r.Items), alerts.AlertsMax)] {
+		m.Lines = append(m.Lines, alerts.ReportLine{Item: i.Item, Text: i.line(), Advice: i.Advice})
+	}
+	m.More = len(r.Items) - len(m.Lines)
+	return m
+}
+
+// line is an item's month in a line.
+func (r *ItemReport) line() string {
+	text := r.Title + ": " + r.UsedText
+	way, _ := license.ParseChargeWay(r.ChargeWay)
+	switch {
+	case !r.Known("used"):
+		text = r.Title + ": the use is " + NotKnown
+	case r.Every == "year" && r.Known("mostInPeriod"):
+		text += fmt.Sprintf(", %s of %s this year", web.Number(r.MostInPeriod), web.Number(r.Quota))
+	case way.Metered():
+		text += ", of a quota of " + r.Sold
+	}
+	if r.Queue != nil {
+		text += ", devices waited " + web.Plural(r.Queue.Waits, "time", "times")
+	}
+	if r.Before != nil {
+		text += ", " + web.Number(*r.Before) + " the month before"
+	}
+	if !r.Known("before") {
+		text += ", the month before is " + NotKnown
+	}
+	return text
+}

@@ -1,0 +1,298 @@
+package usage
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"muster/engine"
+	"muster/engine/catalog"
+	"muster/internal/web"
+)
+
+// Statistics is a measure over time [STAT-1]. The numbers are the counters that
+// quotas are held to [STAT-3].
+type Statistics struct {
+	Measure     string     `json:"measure"`
+	Grain       string     `json:"grain"`
+	Project     string     `json:"project,omitempty"`
+	Item        string     `json:"item,omitempty"`
+	Zone        string     `json:"zone"` // whose days they are
+	Accumulated bool       `json:"accumulated"`
+	Times       []int64    `json:"times"` // begin of each interval, unix seconds
+	Series      []DataLine `json:"series"`
+	// Unmetered are those of the uses that came on items which are not charged by use.
+	Unmetered uint64 `json:"unmetered,omitempty"`
+	// NotKnown are the times whose history is lost. Their values are not reliable, nor are the totals [SOLD-5].
+	NotKnown []TimeRange `json:"notKnown,omitempty"`
+}
+
+// TimeRange names some of a statistic's times. Both ends are included.
+type TimeRange struct {
+	First int64 `json:"first"`
+	Last  int64 `json:"last"`
+}
+
+// Known says whether the values at an index of Times can be relied on.
+func (s *Statistics) Known(i int) bool {
+	at := s.Times[i]
+	return !slices.ContainsFunc(s.NotKnown, func(r TimeRange) bool { return r.First <= at && at <= r.Last })
+}
+
+// DataLine is one line of a statistic.
+type DataLine struct {
+	// Name is the module of uses, the code of denials, the item of a project's
+	// concurrency, else the measure.
+	Name   string   `json:"name"`
+	Text   string   `json:"text,omitempty"` // what the code means
+	Values []uint64 `json:"values"`
+	// Total is the sum of the values; of peaks, which add up to nothing, the highest.
+	Total uint64 `json:"total"`
+	// Number belongs to the module, code or item for good, so that all charts can give it the same color.
+	Number uint32 `json:"number,omitempty"`
+}
+
+// measures by the names that the API has for them.
+var measures = map[string]engine.Measure{
+	"uses": engine.Uses, "devices": engine.Devices, "new-devices": engine.NewDevices,
+	"concurrency": engine.Concurrency, "authorizations": engine.Authorizations, "denials": engine.Denials,
+	"rejected": engine.Rejected, "not-reported": engine.NotReported,
+}
+
+var grains = map[string]engine.Grain{"slot": engine.Slot, "hour": engine.Hour, "day": engine.Day}
+
+// intervalsMax bounds the intervals of one answer: 35 days of slots.
+const intervalsMax = 35 * 480
+
+// span is what a statistic covers.
+type span struct {
+	measure     engine.Measure
+	grain       engine.Grain // of the counters that are read
+	scope       engine.Scope
+	items       func(ordinal uint32) bool // narrows the scope; may be nil
+	metered     bool                      // only uses on items that are charged by use
+	first, last uint32                    // intervals that are read
+	zone        *time.Location
+	times       []int64 // begin of each interval that is answered, unix seconds
+}
+
+// Query asks for a statistic.
+type Query struct {
+	span
+	head Statistics // the answer without its lines
+}
+
+// ParseQuery reads the parameters of a statistic, at a unix second.
+func ParseQuery(cat *catalog.Catalog, q url.Values, now int64) (*Query, error) {
+	s, err := spanOf(cat, q, now)
+	if err != nil {
+		return nil, err
+	}
+	accumulated, err := web.Flag(q, "accumulated")
+	if err != nil {
+		return nil, err
+	}
+	return &Query{s, Statistics{
+		Measure: cmp.Or(q.Get("measure"), "uses"), Grain: cmp.Or(q.Get("grain"), "day"),
+		Project: q.Get("project"), Item: q.Get("item"), Zone: s.zone.String(), Accumulated: accumulated && !s.byItem(),
+		Times: s.times, Series: []DataLine{},
+	}}, nil
+}
+
+// byItem reports whether the statistic has a line for each item.
+func (s *span) byItem() bool { return s.measure == engine.Concurrency && s.scope.Item == 0 }
+
+// Statistics reads a statistic.
+func (r *Reader) Statistics(q *Query) *Statistics {
+	answer := q.head
+	answer.setGaps(q.grain, r.gaps(q.measure, q.grain, q.first, q.last))
+	if q.byItem() {
+		answer.readPeaks(r, q.span)
+	} else {
+		answer.readLines(r, q.span)
+	}
+	if len(answer.Series) == 0 && (q.byItem() || answer.NotKnown != nil) { // a table needs a column
+		answer.Series = append(answer.Series, DataLine{Name: answer.Measure, Values: make([]uint64, len(q.times))})
+	}
+	return &answer
+}
+
+// setGaps marks the times that a gap touches. Accumulated values depend on all times before them.
+func (s *Statistics) setGaps(g engine.Grain, gaps []engine.Gap) {
+	timeOf := func(interval uint32) int64 {
+		after, _ := slices.BinarySearch(s.Times, int64(interval)*g.Seconds()+1)
+		return s.Times[max(after-1, 0)]
+	}
+	for _, gap := range gaps {
+		if s.Accumulated {
+			s.NotKnown = []TimeRange{{timeOf(gap.First), s.Times[len(s.Times)-1]}}
+			return
+		}
+		s.NotKnown = append(s.NotKnown, TimeRange{timeOf(gap.First), timeOf(gap.Last)})
+	}
+}
+
+func (s *Statistics) readLines(r *Reader, of span) {
+	var lines []engine.Series
+	if of.measure == engine.Uses {
+		lines, s.Unmetered = r.uses(of)
+	} else {
+		lines = r.series(of)
+	}
+	r.EndTurn()
+	of.fold(lines)
+	for _, line := range lines {
+		shown := dataLine(r.cat, s.Measure, of.measure, &line, s.Accumulated)
+		if shown.Total > 0 || !split(of.measure) {
+			s.Series = append(s.Series, shown)
+		}
+	}
+}
+
+// uses reads the uses of a span, and the sum of those on items that are not charged by use.
+func (r *Reader) uses(s span) (lines []engine.Series, unmetered uint64) {
+	isUnmetered := func(ordinal uint32) bool {
+		item := r.cat.ItemAt(ordinal)
+		return item != nil && !item.ChargeWay.Metered()
+	}
+	if !s.metered {
+		s.items = isUnmetered
+		lines = r.series(s)
+	}
+	for _, line := range lines {
+		unmetered += sum(line.Values)
+	}
+	s.items = func(ordinal uint32) bool { return !isUnmetered(ordinal) }
+	return r.addSeries(lines, s), unmetered
+}
+
+// readPeaks reads the concurrent use of each of a project's items: what
+// is used of different items at a time belongs to different quotas.
+func (s *Statistics) readPeaks(r *Reader, of span) {
+	project := r.cat.ProjectAt(of.scope.Project)
+	for item := range catalog.All(r.cat.Items) {
+		if item.License.File.OrganizationID != project.Organization && item.Product != "" {
+			continue // the project can never have had it
+		}
+		of.scope.Item = item.Ordinal
+		lines := []engine.Series{{Values: r.values(of.scope, of.measure, of.grain, of.first, of.last)}}
+		of.fold(lines)
+		if line := dataLine(r.cat, item.Name(), of.measure, &lines[0], false); line.Total > 0 {
+			line.Number = item.Ordinal
+			s.Series = append(s.Series, line)
+		}
+	}
+}
+
+// spanOf reads what is asked for.
+func spanOf(cat *catalog.Catalog, q url.Values, now int64) (s span, err error) {
+	var ok bool
+	if s.measure, ok = measures[cmp.Or(q.Get("measure"), "uses")]; !ok {
+		return s, web.BadParameter("measure", q.Get("measure"),
+			"uses, devices, new-devices, concurrency, authorizations, denials, rejected or not-reported")
+	}
+	if s.grain, ok = grains[cmp.Or(q.Get("grain"), "day")]; !ok {
+		return s, web.BadParameter("grain", q.Get("grain"), "day, hour or slot")
+	}
+	if s.scope, err = ScopeOf(cat, q); err != nil {
+		return s, err
+	}
+	if s.metered, err = web.Flag(q, "metered"); err != nil {
+		return s, err
+	}
+	if s.zone, err = LocationOf(q.Get("zone")); err != nil {
+		return s, web.RefuseField(http.StatusBadRequest, "bad-parameter", "zone", "%s", err.Error())
+	}
+	daily := s.measure == engine.Devices || s.measure == engine.NewDevices
+	dated := s.measure == engine.Rejected || s.measure == engine.NotReported
+	switch {
+	case dated && (s.zone != time.UTC || s.grain != engine.Day):
+		return s, web.BadParameter("measure", q.Get("measure"), "with days of UTC: such use is counted by these")
+	case daily && s.zone != time.UTC:
+		return s, web.BadParameter("zone", q.Get("zone"), "UTC: distinct devices are counted by days of UTC")
+	case daily && s.grain != engine.Day:
+		return s, web.BadParameter("grain", q.Get("grain"), "day: distinct devices are counted by day")
+	case (daily || s.measure == engine.Concurrency) && s.scope == engine.Scope{}:
+		return s, web.RefuseField(http.StatusBadRequest, "bad-parameter", "project", "%s is counted for a project or an item: give one of them", q.Get("measure"))
+	}
+	from, to, err := periodOf(cat, q, s.zone, now)
+	if err != nil {
+		return s, err
+	}
+	if s.zone != time.UTC && s.grain == engine.Day && from < midnight(now, s.zone, 1-hoursKept) {
+		return s, web.RefuseField(http.StatusBadRequest, "bad-parameter", "zone", "days of %s reach back %d days, for as long as hours are kept; take a shorter period, or UTC", s.zone, hoursKept)
+	}
+	return s, s.cover(from, to)
+}
+
+// ScopeOf reads which project and item are asked about.
+func ScopeOf(cat *catalog.Catalog, q url.Values) (s engine.Scope, err error) {
+	if id := q.Get("project"); id != "" {
+		p, err := cat.FindProject(id)
+		if err != nil {
+			return s, err
+		}
+		s.Project = p.Ordinal
+	}
+	if name := q.Get("item"); name != "" {
+		item, err := ItemNamed(cat, name, "item")
+		if err != nil {
+			return s, err
+		}
+		s.Item = item.Ordinal
+	}
+	return s, nil
+}
+
+func dataLine(cat *catalog.Catalog, name string, m engine.Measure, s *engine.Series, accumulated bool) DataLine {
+	line := DataLine{Name: name, Values: s.Values}
+	switch m {
+	case engine.Uses:
+		line.Name, line.Number = moduleName(cat, s.Module), uint32(s.Module)
+	case engine.Denials:
+		line.Name, line.Text, line.Number = strconv.Itoa(int(s.Code)), codeText(s.Code), uint32(s.Code)
+	}
+	for i, v := range line.Values {
+		if m == engine.Concurrency {
+			line.Total = max(line.Total, v)
+			continue
+		}
+		line.Total += v
+		if accumulated {
+			line.Values[i] = line.Total
+		}
+	}
+	return line
+}
+
+// split says whether a measure is split: then a line without a count is no news.
+func split(m engine.Measure) bool { return m == engine.Uses || m == engine.Denials }
+
+// codeText is what a code means, without its number.
+func codeText(code engine.Code) string {
+	_, text, _ := strings.Cut(code.String(), " ")
+	return text
+}
+
+// noModule names uses that were reported for no module in particular.
+const noModule = "(none)"
+
+func moduleName(cat *catalog.Catalog, ordinal uint16) string {
+	if ordinal == 0 || int(ordinal) >= len(cat.Modules) {
+		return noModule
+	}
+	return cat.Modules[ordinal]
+}
+
+// ItemNamed is the item that a field of a request names, by its id or its name.
+func ItemNamed(cat *catalog.Catalog, name, field string) (*catalog.Item, error) {
+	item, err := cat.FindItem(name)
+	if err != nil {
+		return nil, web.RefuseField(http.StatusUnprocessableEntity, "unknown-item", field, "%s", err.Error())
+	}
+	return item, nil
+}
