@@ -19,4 +19,15 @@
 // field that this version does not know is refused, since it would be a signed term that is not enforced.
 //
 // The package is pure: it opens no file, reads no clock, and takes randomness as an argument.
+//
+// # Files
+//
+//   - file.go, status.go, item.go, itemcheck.go, fields.go: a license file and its items, their grammar and their checks
+//   - chargeway.go, period.go, values.go, offline.go: the terms that have rules of their own
+//   - termtable.go, extends.go, releases.go: each term in words, what a revision takes away, and which release knows a term
+//   - sign.go, parse.go, text.go, vendorkey.go, enclosed.go: making and reading signed files, and the vendor's keys
+//   - decoding.go, repair.go, rebuild.go: undoing what mail and editors did to a text
+//   - certificate.go, terms.go, merkle.go, grant.go, binary.go: what a device verifies, and its binary forms
+//   - devicecode.go, devicelicense.go, peek.go: licenses for machines without a server
+//   - identity.go, licensekey.go, word.go: the UUIDs of servers and clients, and license keys
 package license
