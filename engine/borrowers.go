@@ -35,11 +35,11 @@ func useMark(d *Decision) uint64 {
 }
 
 // borrowers are those of a seat, the newest first.
-func (c *Core) borrowers(at place) (list []borrower) {
-	if c.loanAt(at).borrowed == 0 {
+func (s *loans) borrowers(at place) (list []borrower) {
+	if s.at(at).borrowed == 0 {
 		return nil
 	}
-	for r := (reader{b: c.Object(loanKey(at))[loanBytes:]}); len(r.b) > 0 && !r.short; {
+	for r := (reader{b: s.object(loanKey(at))[loanBytes:]}); len(r.b) > 0 && !r.short; {
 		list = append(list, borrower{r.u32(), r.u64()})
 	}
 	return list
@@ -57,7 +57,7 @@ func useOf(list []borrower, stream uint32) (use uint64, known bool) {
 func (c *Core) noteBorrower(d *Decision, item, stream uint32) {
 	seats := c.clientSeats(&d.Request.UUID)
 	at, _ := seats.held(item)
-	list, next := c.borrowers(at), borrower{stream, useMark(d)}
+	list, next := c.loans.borrowers(at), borrower{stream, useMark(d)}
 	if use, _ := useOf(list, stream); use == next.use || len(list) == 0 && d.Request.CheckIn.BorrowUntil == 0 {
 		return
 	}
@@ -67,25 +67,25 @@ func (c *Core) noteBorrower(d *Decision, item, stream uint32) {
 	if len(list) > borrowersMax {
 		list = append(list[:borrowersMax-1], unknownBorrowers)
 	}
-	c.putLoan(at, c.loanAt(at), list)
+	c.putLoan(at, c.loans.at(at), list)
 }
 
 // needsUse says whether a release comes from a stream whose use the loan does not know. It may have taken the borrowed
 // grant from its directory, or have an ordinary one from before the loan.
-func (c *Core) needsUse(r *protocol.Request, at place) bool {
-	list := c.borrowers(at)
+func (s *loans) needsUse(r *protocol.Request, at place) bool {
+	list := s.borrowers(at)
 	_, known := useOf(list, r.Stream)
 	return len(list) > 0 && !known && r.Terms&protocol.TermWholeSeat == 0
 }
 
 // leaveLoan takes the use of a release off the list, and says whether others keep the loan.
 func (c *Core) leaveLoan(r *protocol.Request, at place) (kept bool) {
-	list := c.borrowers(at)
+	list := c.loans.borrowers(at)
 	use, known := useOf(list, r.Stream)
 	list = slices.DeleteFunc(list, func(b borrower) bool { return known && b.use == use })
 	if len(list) == 0 || r.Terms&protocol.TermWholeSeat != 0 {
 		return false
 	}
-	c.putLoan(at, c.loanAt(at), list)
+	c.putLoan(at, c.loans.at(at), list)
 	return true
 }

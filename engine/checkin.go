@@ -62,7 +62,7 @@ func (c *Core) refuseOrQueue(d *Decision, p *catalog.Project, m match, stream ui
 		if !known {
 			c.deny(d.Project, m.shortage, d.Reply.Detail.Item, d.Request.UUID)
 		}
-		c.tellPlace(d.Reply.Detail, w)
+		c.queues.tellPlace(d.Reply.Detail, w)
 	}
 	if d.Request.CheckIn.Terms&protocol.TermReasons != 0 {
 		d.Reply.Detail.Reason, d.Reply.Detail.Ended = c.reason(m), c.endedGrants(d, p)

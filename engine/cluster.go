@@ -98,7 +98,7 @@ const ReadBy = license.Release3
 // Needs is the oldest release that serves this state as it is meant: with its settings, terms and loans.
 func (c *Core) Needs() license.Release {
 	needs := c.objects.Needs()
-	if c.hadLoans() || c.objects.NextID(catalog.ObjectDeviceLicense) > 1 {
+	if c.loans.everAny() || c.objects.NextID(catalog.ObjectDeviceLicense) > 1 {
 		needs = max(needs, DeviceLicensesSince)
 	}
 	full := c.counters.rowsTaken() >= c.counters.limit || c.deviceTable.Rows() >= c.config.DevicesMax

@@ -51,6 +51,7 @@ type Core struct {
 	tokens        tokenKey       // streams.go
 	refusedLabels refusedLabels  // labels.go
 	queues        queues         // queue.go: who waits for a seat
+	loans         loans          // loans.go: the seats that are held without contact
 	idle          idleWatch      // idle.go: since when floating seats are held
 	seatLists     seatListBudget // seatlist.go
 	tally         tallies        // tallies.go
@@ -64,14 +65,11 @@ type Core struct {
 	// Derived from the tables, see derive.
 	byUUID    *table.Index
 	slotIndex slotIndex
-	loanIndex loanIndex
 	labelRows map[uint32]uint32 // first row of a device's label, by its primary row
 	waiting   []place           // see releaseWaiting
 	starts    []serverStart     // see starts.go
 	recalls   recalls           // see revisions.go
 	periodsOf periodsMark       // see period.go
-	loanSlot  uint32            // for which loansDue was made
-	loansDue  []place           // see passLoans
 	floor     setBackFloor      // see maySetBackBefore
 
 	// For check-ins that ask for a stream.
@@ -102,6 +100,8 @@ func New(config Config) *Core {
 		c.config.DevicesMax = DevicesMax
 	}
 	c.counters.state, c.shares.state, c.records.state, c.ledger.state = &c.state, &c.state, &c.state, &c.state
+	c.queues = queues{state: &c.state, key: &c.config.TokenKey}
+	c.loans = loans{state: &c.state, objects: &c.objects}
 	c.counters.limit, c.counters.oldLimit = cmp.Or(config.CountersMax, CounterRowsMax), CounterRowsMax
 	c.records.limit = cmp.Or(config.RecordsMax, DetailPagesMax)
 	c.counters.shares, c.records.counters, c.shares.byScope = &c.shares, &c.counters, map[Scope]*share{}
@@ -174,7 +174,10 @@ func (c *Core) Follow(last uint64) error {
 }
 
 // StopLeading says that entries are replayed again from now on, and no more decided.
-func (c *Core) StopLeading() { c.making, c.body, c.queues = false, nil, queues{} }
+func (c *Core) StopLeading() {
+	c.making, c.body = false, nil
+	c.queues.clear()
+}
 
 // ErrFollows is what a method that changes a core panics with while the core follows: edits
 // and questions of operators come by the same way, and only a change can tell them apart.
@@ -218,8 +221,9 @@ func (c *Core) derive() {
 	c.indexDevices()
 	c.indexShares()
 	c.indexCredits()
-	c.indexLoans()
-	c.queues, c.loanSlot, c.census, c.periodsOf = queues{}, 0, census{}, periodsMark{}
+	c.loans.indexAll()
+	c.queues.clear()
+	c.census, c.periodsOf = census{}, periodsMark{}
 	c.turnPeriods()
 }
 
@@ -279,7 +283,7 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 
 // HasChores says that Begin has left work for further batches. They should follow soon, also without requests.
 func (c *Core) HasChores() bool {
-	waiting := len(c.shares.unopened) + len(c.loansDue) + len(c.ledger.unhashed)
+	waiting := len(c.shares.unopened) + len(c.loans.due) + len(c.ledger.unhashed)
 	return c.making && (waiting > 0 || c.creditIndex.anyEnded(c.second))
 }
 

@@ -238,11 +238,11 @@ func (c *Core) orderOf(l DeviceLicense) deviceuses.Order {
 
 // roomForDeviceLicense forgets the oldest device license that has ended, if there are as many as there may be.
 func (c *Core) roomForDeviceLicense() bool {
-	if len(c.loanIndex.licenseEnds) < DeviceLicensesMax {
+	if len(c.loans.licenseEnds) < DeviceLicensesMax {
 		return true
 	}
 	for _, serial := range c.DeviceLicenses() {
-		if c.loanIndex.licenseEnds[serial] <= c.now {
+		if c.loans.licenseEnds[serial] <= c.now {
 			c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectDeviceLicense, ID: serial}, nil)
 			return true
 		}
@@ -252,7 +252,7 @@ func (c *Core) roomForDeviceLicense() bool {
 
 // deviceLicensesInUse counts those that have not ended.
 func (c *Core) deviceLicensesInUse() (n uint32) {
-	for _, until := range c.loanIndex.licenseEnds {
+	for _, until := range c.loans.licenseEnds {
 		if until > c.now {
 			n++
 		}

@@ -119,7 +119,7 @@ func (c *Core) CountDevices(f *DeviceFilter, from uint32, counts *DeviceCounts) 
 }
 
 func (c *Core) fits(f *DeviceFilter, cl client) bool {
-	if f.Lent && !c.hadLoans() || f.Blocked && cl.row.flags&flagBlocked == 0 || !c.called(f, cl) {
+	if f.Lent && !c.loans.everAny() || f.Blocked && cl.row.flags&flagBlocked == 0 || !c.called(f, cl) {
 		return false
 	}
 	if f.Clone {
@@ -138,7 +138,7 @@ func (c *Core) fits(f *DeviceFilter, cl client) bool {
 	seats, found := clientSeats{c, cl, true}, false
 	seats.each(func(at place, s *seat) bool {
 		found = s.item != 0 && (f.Item == 0 || s.item == f.Item) && (f.Project == 0 || uint32(s.project) == f.Project) &&
-			(!f.Held || s.held(c.second)) && (!f.Lent || c.loanAt(at) != loan{})
+			(!f.Held || s.held(c.second)) && (!f.Lent || c.loans.at(at) != loan{})
 		return !found
 	})
 	return found
@@ -203,7 +203,7 @@ func (c *Core) Device(uuid [16]byte) (*DeviceView, error) {
 	seats.each(func(at place, s *seat) bool {
 		if s.item != 0 {
 			setAside, notReported := c.creditsOf(cl, s)
-			l := c.loanAt(at)
+			l := c.loans.at(at)
 			v.Seats = append(v.Seats, SeatView{
 				Item: s.item, Project: uint32(s.project), ActiveUntil: int64(s.activeUntil),
 				LastUse: int64(s.lastDay) * 86400, Instances: s.instances(), Held: s.held(c.second),
@@ -266,9 +266,9 @@ func (c *Core) FreeSeat(uuid [16]byte, item uint32) error {
 	switch {
 	case held == nil:
 		return catalog.Refuse(catalog.ErrConflict, "item", "device %s holds no seat on item %s now", uuidText(uuid), i.Name())
-	case c.loanAt(heldAt).licensed != 0:
+	case c.loans.at(heldAt).licensed != 0:
 		return catalog.Refuse(catalog.ErrConflict, "item", "device %s has a device license for item %s, which can't be taken back: its seat is free after %s",
-			uuidText(uuid), i.Name(), license.LastDay(int64(c.loanAt(heldAt).licensed)))
+			uuidText(uuid), i.Name(), license.LastDay(int64(c.loans.at(heldAt).licensed)))
 	case i.Removed:
 		return catalog.Refuse(catalog.ErrInvalid, "item", "item %s is no longer in its license file: its seats are not in use", i.Name())
 	case !i.TakesSeats():
@@ -372,7 +372,7 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 		if held == nil {
 			continue
 		}
-		l := c.loanAt(at)
+		l := c.loans.at(at)
 		h := Holder{UUID: d.uuid, Borrowed: int64(l.borrowed), Licensed: int64(l.licensed)}
 		c.streams(seats.cl, func(_ uint32, d *deviceRow) bool {
 			if first := int64(d.firstSeen) * 86400; h.FirstSeen == 0 || first < h.FirstSeen {

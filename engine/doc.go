@@ -70,9 +70,10 @@
 //   - limits.go, retention.go, reuse.go, aging.go: which rows a full table reuses; history.go: what is missing then
 //   - seats.go, shares.go, expiries.go, slots.go, peaks.go: who holds seats, and what counts against the quota
 //   - credit.go, pace.go, withdraw.go: uses that are set aside, above the ceiling, or rejected afterwards
-//   - queue.go, period.go, creditperiod.go: waiting for a seat, and quotas that start again
+//   - queue.go, waiting.go, offers.go: the queues, what check-ins do with them, and the seats that are kept for waiters
+//   - period.go, creditperiod.go: quotas that start again
 //   - users.go, allow.go, idle.go, seatlist.go: seats of people, who may have one, idle ones, and their list
-//   - loans.go, borrowers.go, devicelicenses.go: seats that are held without contact, and device licenses
+//   - loans.go, lending.go, borrowers.go, devicelicenses.go: seats that are held without contact, and device licenses
 //   - effect*.go: what the journal holds
 //   - ledger.go, statement.go, starts.go: the ledger, usage statements, other copies of the server's data
 //   - cluster.go, uncounted.go: epochs, upgrades node by node, counts of a part that was cut off

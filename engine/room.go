@@ -232,8 +232,8 @@ func (c *Core) lendable(item *catalog.Item, p *catalog.Project, uuid *[16]byte, 
 		return shortage{}
 	}
 	by := map[uint32]uint64{}
-	for at := range c.loanIndex.ofItem[item.Ordinal] {
-		if l, st := c.loanAt(at), c.seatAt(at); l.uuid != *uuid && l.until() > after {
+	for at := range c.loans.ofItem[item.Ordinal] {
+		if l, st := c.loans.at(at), c.seatAt(at); l.uuid != *uuid && l.until() > after {
 			by[uint32(st.project)] += uint64(st.weight())
 		}
 	}

@@ -132,7 +132,7 @@ func (c *Core) release(d *Decision) {
 	seats := c.clientSeats(&r.UUID)
 	at, st := seats.held(r.Item)
 	gives := st != nil && st.flags&seatLeaving == 0 && (row.flags&flagUnproven == 0 || st.flags&seatUnproven != 0)
-	if gives && !d.resumed && c.needsUse(r, at) {
+	if gives && !d.resumed && c.loans.needsUse(r, at) {
 		c.recall(d, row)
 		return
 	}
@@ -144,7 +144,7 @@ func (c *Core) release(d *Decision) {
 }
 
 func (c *Core) giveBack(at place, st seat) {
-	switch l, item := c.loanAt(at), c.catalog.ItemAt(st.item); {
+	switch l, item := c.loans.at(at), c.catalog.ItemAt(st.item); {
 	case l.licensed != 0: // its device license goes on [ALONE-4]
 		return
 	case l.borrowed != 0 && item.FreeCap >= 0 && !c.freeEarly(item):

@@ -1,0 +1,201 @@
+package engine
+
+import (
+	"slices"
+
+	"muster/engine/catalog"
+	"muster/protocol"
+)
+
+// What check-ins and waits do with the queues, and what is counted of it [WAIT-1].
+
+// Values of a row of spanQueue, of an item.
+const (
+	queueLength  = iota
+	queueJoined  // waiters since the beginning
+	queueGaveUp  // of these, those that left without a seat
+	queueSeconds // total waiting time of the waiters that have left
+)
+
+func queueKey(item uint32) counterKey { return counterKey{item: item, span: spanQueue} }
+
+// queues says whether a device can wait for the end of a shortage.
+func (why shortage) queues(item *catalog.Item) bool {
+	return why.code == protocol.LimitExceeded && item.TakesSeats()
+}
+
+// enqueue keeps or gives a place to a check-in for which some items have no seat. It returns nil if the queue is full. known
+// says that the client was waiting before, so that this is no new denial.
+func (c *Core) enqueue(d *Decision, p *catalog.Project, full []*catalog.Item) (w *waiter, known bool) {
+	in := d.Request.CheckIn
+	if w = c.queues.waiter(d.Request.UUID, full...); w == nil {
+		w = &waiter{uuid: d.Request.UUID, turn: c.index<<24 | uint64(len(c.body)), since: c.now} // an entry is below 16 MiB
+		if at, ok := c.queues.formerPlace(d.Request.UUID, in.Place, full); ok {
+			w.turn, w.since, w.returned = at.turn, int64(at.since), true
+		}
+	}
+	known = w.returned || len(w.queues) > 0
+	c.noteUseOf(w, d, p)
+	w.deadline = max(w.deadline, c.now+int64(in.Wait)+1)
+	for _, q := range slices.Clone(w.queues) {
+		if !slices.ContainsFunc(full, func(item *catalog.Item) bool { return item.Ordinal == q.item }) {
+			c.leaveQueue(w, q)
+		}
+	}
+	for _, item := range full {
+		c.joinQueue(w, item.Ordinal)
+	}
+	c.queues.offerOf = offerMark{}
+	if len(w.queues) == 0 {
+		return nil, false
+	}
+	return w, known
+}
+
+// noteUseOf keeps what the queue has to know of a waiter's check-in.
+func (c *Core) noteUseOf(w *waiter, d *Decision, p *catalog.Project) {
+	use, seats := useMark(d), c.clientSeats(&w.uuid)
+	w.mixed = w.mixed || w.use != 0 && (w.use != use || w.machine != d.Request.UserMachine)
+	w.machine = d.Request.UserMachine
+	w.project, w.use, w.catalog, w.asked = d.Project, use, c.catalog, c.now
+	w.fits, w.seats, w.holds = w.fits[:0], 1, false
+	for _, item := range p.Items {
+		if at, _ := p.Permits(item, d.Request.CheckIn, d.Client, c.now); at >= catalog.StageValidity {
+			_, own := seats.held(item.Ordinal)
+			w.fits, w.holds = append(w.fits, item), w.holds || own != nil
+			w.seats = max(w.seats, seatsAsked(item, d.Request.CheckIn.Instances))
+		}
+	}
+}
+
+// joinQueue adds a waiter to an item's queue, and counts it.
+func (c *Core) joinQueue(w *waiter, item uint32) {
+	if !c.queues.join(w, item) {
+		return
+	}
+	c.count(queueKey(item), queueLength, 1)
+	c.count(queueKey(item), queueJoined, 1)
+	c.countCell(c.counters.series(0, item, 0, Waits, Day, c.day()), 1)
+	peak := c.counters.series(0, item, 0, QueuePeak, Day, c.day())
+	if length := c.QueueLength(item); c.below(peak, length) {
+		c.countCell(peak, length-c.counter(peak.row).values[peak.at])
+	}
+}
+
+// leaveQueue takes a waiter out of one queue, and counts its time.
+func (c *Core) leaveQueue(w *waiter, q *queue) {
+	c.queues.leave(w, q)
+	c.countLeft(q.item, 1, w.waited(c.now))
+}
+
+// dequeue ends the wait of a client that has got a seat. One that renews fewer instances than it waits for stays.
+func (c *Core) dequeue(d *Decision, m match) {
+	if len(c.queues.list) == 0 {
+		return
+	}
+	w := c.queues.waiter(d.Request.UUID, append(m.full, m.item)...)
+	if w != nil && !(m.holds && seatsAsked(m.item, d.Request.CheckIn.Instances) < seatsAsked(m.item, uint32(w.seats))) {
+		c.takeOffer(w, d.Project, m.item)
+		for len(w.queues) > 0 {
+			c.leaveQueue(w, w.queues[0])
+		}
+	}
+}
+
+// countLeft counts waiters that have left a queue, after so many seconds together.
+func (c *Core) countLeft(item uint32, n, seconds uint64) {
+	c.count(queueKey(item), queueLength, -n)
+	c.count(queueKey(item), queueSeconds, seconds)
+	c.countCell(c.counters.series(0, item, 0, WaitSeconds, Day, c.day()), seconds)
+}
+
+// sweepQueues drops the waiters that have stopped asking, once a second.
+func (c *Core) sweepQueues() {
+	if c.queues.led == 0 {
+		c.queues.expect(c.catalog.Items, c.QueueLength)
+	}
+	c.queues.sweep(func(item uint32, n, seconds uint64) {
+		c.countLeft(item, n, seconds)
+		c.count(queueKey(item), queueGaveUp, n)
+		c.countCell(c.counters.series(0, item, 0, WaitsGivenUp, Day, c.day()), n)
+	})
+}
+
+// wait answers a Wait. Position 0 sends the client to a check-in: that may end otherwise than its last one, or this
+// node does not know it.
+func (c *Core) wait(d *Decision) {
+	a := d.detail(protocol.KindWaiting)
+	at, ok := c.queues.readPlace(d.Request.UUID, d.Request.Position)
+	q := c.queues.of(at.item)
+	if !ok || q == nil || q.byUUID[d.Request.UUID] == nil {
+		return
+	}
+	w := q.byUUID[d.Request.UUID]
+	w.asked = c.now
+	if w.catalog == c.catalog && !w.mixed && c.staysQueued(w) {
+		c.queues.tellPlace(a, w)
+	}
+}
+
+// staysQueued says whether a waiter's check-in would find no room, and the same queues. Time alone can change that: an
+// item or a period begins, or a budget is spent.
+func (c *Core) staysQueued(w *waiter) bool {
+	p, seats, full := c.catalog.ProjectAt(w.project), c.clientSeats(&w.uuid), 0
+	d := Decision{Request: protocol.Request{UUID: w.uuid, CheckIn: &protocol.CheckIn{Instances: uint32(w.seats)}}}
+	d.Request.UserMachine = w.machine
+	for _, item := range w.fits {
+		if item.Validity(c.now) != protocol.OK || !p.HasRequirement(item, c.now) {
+			continue
+		}
+		_, own := seats.held(item.Ordinal)
+		room, why := c.roomFor(&d, p, item, own, 0)
+		queued := c.queues.waiter(w.uuid, item) == w
+		if room != roomNone || queued != why.queues(item) {
+			return false
+		}
+		if queued {
+			full++
+		}
+	}
+	return full == len(w.queues)
+}
+
+func (c *Core) publishQueue(st *itemState) {
+	v := c.counters.valuesOf(queueKey(st.ordinal))
+	st.usage.Waiting.Store(v[queueLength])
+	st.usage.Waits.Store(v[queueJoined])
+	st.usage.WaitsGivenUp.Store(v[queueGaveUp])
+	st.usage.WaitSeconds.Store(v[queueSeconds])
+}
+
+// QueueLength is how many devices wait for an item.
+func (c *Core) QueueLength(item uint32) uint64 { return c.counters.value(queueKey(item), queueLength) }
+
+// Waiter is a device in an item's queue.
+type Waiter struct {
+	UUID         [16]byte
+	Project      uint32 // ordinal
+	Seats        uint64
+	Since, Until int64 // unix seconds: when it came, and when it will give up
+}
+
+// Waiters are the first devices in an item's queue. Only the node that leads knows them.
+func (c *Core) Waiters(item uint32, limit int) (list []Waiter) {
+	c.MustLead()
+	q := c.queues.of(item)
+	if q == nil {
+		return nil
+	}
+	for _, w := range q.waiters[:min(limit, len(q.waiters))] {
+		list = append(list, Waiter{w.uuid, w.project, w.seats, w.since, w.deadline})
+	}
+	return list
+}
+
+// QueuePosition is where a device waits for an item, from 1; 0 if it does not, or if another node leads.
+func (c *Core) QueuePosition(uuid [16]byte, item uint32) int {
+	if q := c.queues.of(item); q != nil && q.byUUID[uuid] != nil {
+		return q.position(q.byUUID[uuid]) + 1
+	}
+	return 0
+}
