@@ -6,6 +6,7 @@ import (
 	"muster/admin/usage"
 	"muster/engine"
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 func (a *deviceAPI) showRefused(w http.ResponseWriter, r *http.Request) error {
@@ -69,5 +70,5 @@ func RecordsNote(knownFrom string) string {
 	if knownFrom == "" {
 		return ""
 	}
-	return "the server no longer has all single records from before " + knownFrom + " UTC, so there may have been more"
+	return "the server no longer has all single records from before " + words.Date(knownFrom) + ", so there may have been more"
 }
