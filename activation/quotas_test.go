@@ -8,7 +8,6 @@ import (
 	"golang.org/x/net/html"
 
 	"muster/activation/api"
-	"muster/internal/web"
 	"muster/internal/words"
 	"muster/license/ledger/ledgertest"
 )
@@ -87,7 +86,7 @@ func TestRenewalDraft(t *testing.T) {
 		t.Fatalf("%+v; the page:\n%s", usage, page)
 	}
 	for _, u := range usage.Usage {
-		if button := "with " + web.Number(u.Renewal) + ` until <span class="nowrap">` + words.Date(u.RenewedUntil); !strings.Contains(page, button) {
+		if button := "with " + words.Number(u.Renewal) + ` until <span class="nowrap">` + words.Date(u.RenewedUntil); !strings.Contains(page, button) {
 			t.Errorf("the page lacks %q:\n%s", button, page)
 		}
 	}

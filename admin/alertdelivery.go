@@ -19,6 +19,7 @@ import (
 	"muster/internal/accounts"
 	"muster/internal/outbound"
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Ways to tell the operator.
@@ -128,7 +129,7 @@ func (l *alerting) addMessage(c *engine.Core, m *alertMessage) (uint32, error) {
 }
 
 func (m *alertMessage) view(number uint32) AlertMessage {
-	v := AlertMessage{Number: number, Time: web.UnixTime(m.Time), Test: m.Test, Alerts: []AlertLine{}, More: m.More, Deliveries: []AlertDelivery{}}
+	v := AlertMessage{Number: number, Time: words.UnixTime(m.Time), Test: m.Test, Alerts: []AlertLine{}, More: m.More, Deliveries: []AlertDelivery{}}
 	if m.Report != nil {
 		v.Report = m.Report.Period
 	}
@@ -137,7 +138,7 @@ func (m *alertMessage) view(number uint32) AlertMessage {
 		v.Alerts = append(v.Alerts, AlertLine{at.Rule, at.Subject, at.Threshold, at.Text(), at.Now()})
 	}
 	for _, d := range m.Deliveries {
-		v.Deliveries = append(v.Deliveries, AlertDelivery{d.Channel, d.State, d.Attempts, web.UnixTime(d.Last), web.UnixTime(d.Next), d.Error})
+		v.Deliveries = append(v.Deliveries, AlertDelivery{d.Channel, d.State, d.Attempts, words.UnixTime(d.Last), words.UnixTime(d.Next), d.Error})
 	}
 	return v
 }
@@ -247,7 +248,7 @@ func (l *alerting) logTry(m objects.Object[alertMessage], d *delivery, err error
 // send brings a message to a channel.
 func (l *alerting) send(ctx context.Context, s *alertSettings, m objects.Object[alertMessage], channel string) error {
 	msg := &alerts.Message{
-		ID: fmt.Sprintf("%d.%d.%s@muster", m.ID, m.V.Time, l.ID), Test: m.V.Test, Time: web.UnixTime(m.V.Time),
+		ID: fmt.Sprintf("%d.%d.%s@muster", m.ID, m.V.Time, l.ID), Test: m.V.Test, Time: words.UnixTime(m.V.Time),
 		Server: l.ID.String(), Portal: l.portalURL(s), Alerts: m.V.Alerts, More: m.V.More, Report: m.V.Report,
 	}
 	switch {

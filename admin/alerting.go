@@ -21,6 +21,7 @@ import (
 	"muster/internal/chain"
 	"muster/internal/outbound"
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // alerting evaluates alerts and delivers messages.
@@ -197,7 +198,7 @@ func (a *alertAPI) setMonthly(r *http.Request, in MonthlyReport) (MonthlyReport,
 // reportMonth makes the message with the report of the last month, once.
 func (l *alerting) reportMonth(ctx context.Context) error {
 	s, err := l.alertSettings(ctx)
-	now := web.UnixTime(l.now())
+	now := words.UnixTime(l.now())
 	last := time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC).AddDate(0, -1, 0)
 	period := last.Format("2006-01")
 	if err != nil || !s.Monthly || s.Mail == nil || s.Reported >= period {
@@ -330,7 +331,7 @@ func (f *auditFeeder) store(ctx context.Context, sent uint64) error {
 func (f *auditFeeder) attempt(hook *outbound.Webhook, entries []chain.Entry) outbound.Attempt {
 	last := &entries[len(entries)-1]
 	event := AuditEvent{
-		ID: fmt.Sprintf("audit.%d.%s@muster", last.Number, f.ID), Type: "audit", Time: web.UnixTime(f.now()),
+		ID: fmt.Sprintf("audit.%d.%s@muster", last.Number, f.ID), Type: "audit", Time: words.UnixTime(f.now()),
 		Server: f.ID.String(), Text: "muster: " + audit.Sentence(last), Entries: entries,
 	}
 	return outbound.Attempt{

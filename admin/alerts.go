@@ -14,6 +14,7 @@ import (
 	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 )
 
 // What an operator sets and sees of usage alerts (docs/ALERTS.md). When they
@@ -206,7 +207,7 @@ func (s *alertSettings) mailView() *AlertMail {
 	m := s.Mail
 	return &AlertMail{
 		Host: m.Host, Port: m.Port, TLS: m.TLS, Trust: m.Trust, From: m.From, To: m.To, CC: m.CC, BCC: m.BCC,
-		User: m.User, OAuth: m.OAuth, PasswordSet: web.UnixTime(s.PasswordSet),
+		User: m.User, OAuth: m.OAuth, PasswordSet: words.UnixTime(s.PasswordSet),
 	}
 }
 
@@ -214,7 +215,7 @@ func (s *alertSettings) webhookView() *AlertWebhook {
 	if s.Webhook == nil {
 		return nil
 	}
-	return &AlertWebhook{URL: s.Webhook.Shown(), URLSet: web.UnixTime(s.URLSet), Trust: s.Webhook.Trust, SecretSet: web.UnixTime(s.SecretSet), Audit: s.Audit}
+	return &AlertWebhook{URL: s.Webhook.Shown(), URLSet: words.UnixTime(s.URLSet), Trust: s.Webhook.Trust, SecretSet: words.UnixTime(s.SecretSet), Audit: s.Audit}
 }
 
 // alertView is what the audit compares.
@@ -239,7 +240,7 @@ func (a *alertAPI) showAlerts(r *http.Request) (Alerts, error) {
 		Met: []MetThreshold{}, Thresholds: s.thresholds(), Mail: s.mailView(), Webhook: a.webhookFor(r, &s), Portal: a.portalURL(&s), Monthly: MonthlyReport{s.Monthly},
 	}
 	if last := a.last.Load(); last != nil {
-		answer.Evaluated = web.UnixTime(last.at)
+		answer.Evaluated = words.UnixTime(last.at)
 		answer.Met = last.view()
 	}
 	return answer, nil

@@ -20,6 +20,7 @@ import (
 	"muster/engine"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 )
 
 // backupAPI sends backups, and writes them into the server's folder: on request and by schedule [OPS-5].
@@ -226,7 +227,7 @@ func (a *backupAPI) write(ctx context.Context, who string, scheduled bool) (back
 		return backups.File{}, err
 	}
 	_ = a.Backups.Trim(s.Keep, a.earlierClock()) // Write reports a folder that can't be used
-	file, err := a.Backups.Write(ctx, web.UnixTime(a.now()), scheduled, a.Backup)
+	file, err := a.Backups.Write(ctx, words.UnixTime(a.now()), scheduled, a.Backup)
 	if err != nil {
 		return file, web.Refuse(http.StatusConflict, "conflict", "no backup was written to %s: %v", a.Backups.Path, err)
 	}
@@ -287,7 +288,7 @@ func (a *backupAPI) backUpIfDue(ctx context.Context) {
 
 func (a *backupAPI) noteFailure(ctx context.Context, err error) {
 	a.Log.Error("the scheduled backup failed; it is tried again in an hour", "error", err)
-	failure := &BackupFailure{web.UnixTime(a.now()), err.Error()}
+	failure := &BackupFailure{words.UnixTime(a.now()), err.Error()}
 	a.failure.Store(failure)
 	_ = a.edit(ctx, func(_ *engine.Core, s *backupState) error { // if this fails too, only this node shows the failure
 		s.Failure = failure
@@ -311,7 +312,7 @@ func (a *backupAPI) sendFile(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (a *backupAPI) sendBackup(w http.ResponseWriter, r *http.Request) error {
-	began := web.UnixTime(a.now())
+	began := words.UnixTime(a.now())
 	if err := a.send(w, r, "muster-backup.tar.zst", a.Backup); err != nil || a.Leader() != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"muster/internal/input"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 	"muster/protocol"
 )
@@ -78,8 +79,8 @@ func deviceLicenseView(c *engine.Core, l engine.DeviceLicense) DeviceLicense {
 	return DeviceLicense{
 		Serial: l.Serial, Device: l.Code.Client, Label: usage.DeviceLabel(c, l.Code.Client), MachineKnown: l.Code.Machine != 0,
 		Item: cat.ItemAt(l.Item).Name(), Project: cat.ProjectAt(l.Project).ID, Uses: l.Uses, Instances: l.Instances,
-		Issued: web.UnixTime(l.Issued), Until: web.UnixTime(l.Until), Ended: l.Until <= c.Unix(),
-		CountsFrom: web.UnixTime(l.Ahead), IssuedBefore: l.Repeated,
+		Issued: words.UnixTime(l.Issued), Until: words.UnixTime(l.Until), Ended: l.Until <= c.Unix(),
+		CountsFrom: words.UnixTime(l.Ahead), IssuedBefore: l.Repeated,
 	}
 }
 

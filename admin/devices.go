@@ -12,6 +12,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 	"muster/protocol"
 )
@@ -227,7 +228,7 @@ func deviceView(cat *catalog.Catalog, d *engine.DeviceView) Device {
 	view.User = protocol.IsUser(d.UUID)
 	for _, s := range d.Streams {
 		stream := Stream{
-			Number: s.Number, Changes: s.Changes, FirstSeen: web.UnixTime(s.FirstSeen), LastSeen: web.UnixTime(s.LastSeen),
+			Number: s.Number, Changes: s.Changes, FirstSeen: words.UnixTime(s.FirstSeen), LastSeen: words.UnixTime(s.LastSeen),
 			Clone: s.Clone, Forgiven: s.Forgiven, Retired: s.Retired, Stranger: s.Unproven,
 		}
 		if p := numbered(cat.Projects, s.Project); p != nil {
@@ -237,10 +238,10 @@ func deviceView(cat *catalog.Catalog, d *engine.DeviceView) Device {
 	}
 	for _, s := range d.Seats {
 		seat := Seat{
-			Held: s.Held, ActiveUntil: web.UnixTime(s.ActiveUntil),
-			LastUse: web.UnixTime(s.LastUse), Instances: s.Instances, Released: s.Released, Freed: s.Freed,
+			Held: s.Held, ActiveUntil: words.UnixTime(s.ActiveUntil),
+			LastUse: words.UnixTime(s.LastUse), Instances: s.Instances, Released: s.Released, Freed: s.Freed,
 			SetAside: s.SetAside, NotReported: s.NotReported, Machines: s.Machines,
-			BorrowedUntil: web.UnixTime(s.Borrowed), LicensedUntil: web.UnixTime(s.Licensed),
+			BorrowedUntil: words.UnixTime(s.Borrowed), LicensedUntil: words.UnixTime(s.Licensed),
 		}
 		if p := numbered(cat.Projects, s.Project); p != nil {
 			seat.Project = p.ID

@@ -11,6 +11,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -109,7 +110,7 @@ func (in *UseToReject) chooser(cat *catalog.Catalog) (func(engine.Record) bool, 
 	}
 	left := map[ChosenReport]int{}
 	for _, report := range in.Reports {
-		report.Time, report.Slot = web.UnixTime(report.Time.Unix()), web.UnixTime(report.Slot.Unix())
+		report.Time, report.Slot = words.UnixTime(report.Time.Unix()), words.UnixTime(report.Slot.Unix())
 		left[report]++
 	}
 	return func(rec engine.Record) bool {

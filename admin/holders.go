@@ -12,6 +12,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -36,7 +37,7 @@ type Freeing struct {
 func freeingOf(c *engine.Core, item *catalog.Item) Freeing {
 	freed, again := c.FreedSeats(item.Ordinal)
 	most := item.FreeCapSeats()
-	return Freeing{most, most - min(freed, most), web.UnixTime(again)}
+	return Freeing{most, most - min(freed, most), words.UnixTime(again)}
 }
 
 // UnusedSeats is how many seats were not used for some days.
@@ -111,8 +112,8 @@ func (a *itemAPI) holdersOf(r *http.Request, item *catalog.Item, days []int, mos
 
 func (h *holders) add(e *engine.Holder, item *catalog.Item, days []int, now int64) {
 	s := SeatHolder{
-		Device: e.UUID, LastUse: web.UnixTime(e.LastUse), LastSeen: web.UnixTime(e.LastSeen),
-		BorrowedUntil: web.UnixTime(e.Borrowed), LicensedUntil: web.UnixTime(e.Licensed),
+		Device: e.UUID, LastUse: words.UnixTime(e.LastUse), LastSeen: words.UnixTime(e.LastSeen),
+		BorrowedUntil: words.UnixTime(e.Borrowed), LicensedUntil: words.UnixTime(e.Licensed),
 	}
 	switch {
 	case e.Borrowed != 0 || e.Licensed != 0: // it works without contact

@@ -13,6 +13,7 @@ import (
 	"muster/internal/quota"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -260,7 +261,7 @@ func (v *Item) setTerms(i *catalog.Item) {
 	v.Description, v.Product, v.Edition, v.Deployment = i.Description, i.Product, i.Edition, i.Deployment
 	v.Versions, v.Modules = append(v.Versions, i.Versions...), append(v.Modules, i.Modules...)
 	v.ChargeWay, v.Quota, v.TolerancePercent = i.ChargeWay.String(), i.Quota, i.TolerancePercent()
-	v.Start, v.Expiry, v.End, v.GraceSeconds = web.UnixTime(i.Start), web.UnixTime(i.Expiry), web.UnixTime(i.End()), i.Grace
+	v.Start, v.Expiry, v.End, v.GraceSeconds = words.UnixTime(i.Start), words.UnixTime(i.Expiry), words.UnixTime(i.End()), i.Grace
 	v.OfflineForSeconds, v.ActiveTimeSeconds, v.ActiveFromFirstUse = i.OfflineLimit(), i.ActiveTime, i.FromFirstUse
 	v.DependsOn, v.Revoked = i.DependsOn, i.Revoked
 	for _, network := range i.Networks {
@@ -288,8 +289,8 @@ func usageView(i *catalog.Item) Usage {
 		Waiting: i.Usage.Waiting.Load(),
 	}
 	if from := i.Usage.PeriodFrom.Load(); from != 0 {
-		u.PeriodFrom, u.PeriodTo, u.AllUses = web.UnixTime(from), web.UnixTime(i.PeriodAt(from).To), i.Usage.AllUses.Load()
-		u.NextPeriod = web.UnixTime(i.NextPeriod(from))
+		u.PeriodFrom, u.PeriodTo, u.AllUses = words.UnixTime(from), words.UnixTime(i.PeriodAt(from).To), i.Usage.AllUses.Load()
+		u.NextPeriod = words.UnixTime(i.NextPeriod(from))
 	}
 	u.setUse(i, i.Usage.Use())
 	if i.Product != "" {

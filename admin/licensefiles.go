@@ -9,6 +9,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 )
 
 // licenseFileAPI is license files and their import.
@@ -74,7 +75,7 @@ func licenseFileView(l *catalog.License) LicenseFile {
 		LicenseID: f.LicenseID, Alias: f.Alias, Title: catalog.LicenseTitle(f),
 		OrganizationID: f.OrganizationID, Revision: f.Revision,
 		Trial: f.Trial.String(), Vendor: f.Vendor, KeyID: f.KeyID,
-		Issued: web.UnixTime(f.Issued), Activated: web.UnixTime(f.Activated), Imported: web.UnixTime(l.Imported),
+		Issued: words.UnixTime(f.Issued), Activated: words.UnixTime(f.Activated), Imported: words.UnixTime(l.Imported),
 		ServerUUIDs: []string{}, Bindings: []string{}, Items: []string{}, Suspended: l.Suspended, Archived: l.Archived,
 	}
 	for _, uuid := range f.ServerUUIDs {

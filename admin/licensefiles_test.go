@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"muster/admin/admintest"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -278,7 +278,7 @@ func TestItemViews(t *testing.T) {
 	want := Item{
 		Name: "1001/scan", LicenseID: "1001", ItemID: "scan", OrganizationID: "2001", State: "active", Product: "DBR",
 		Versions: []uint16{}, Modules: []string{"QR"}, ChargeWay: "scan", Quota: 100, TolerancePercent: 5,
-		Start: admintest.Noon.AddDate(0, -10, -22).Add(-12 * 3600e9), Expiry: web.UnixTime(1830297600), End: web.UnixTime(1830297600 + 7*86400),
+		Start: admintest.Noon.AddDate(0, -10, -22).Add(-12 * 3600e9), Expiry: words.UnixTime(1830297600), End: words.UnixTime(1830297600 + 7*86400),
 		GraceSeconds: 7 * 86400, OfflineForSeconds: 7 * 86400, Networks: []string{}, Domains: []string{}, ExtraSuffixes: []string{},
 		SeatsFreedByHandMax: 10, SlotCeiling: 1_800_000, DeviceLicenses: true, Projects: []string{project},
 		Usage:    Usage{Uses: 7, Charged: 7, Held: 1, Authorizations: 1, Reports: 1, Limit: 105}, // [SCAN-2]

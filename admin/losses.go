@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"muster/engine/catalog"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // lossOf says what the devices of an item lose by its next revision; "" if nothing. before and after are their views.
@@ -27,7 +27,7 @@ func lossOf(old, next *catalog.Item, before, after *Item) string {
 	}
 	if used := after.Usage.Charged; used > before.Usage.Charged {
 		losses = append(losses, fmt.Sprintf("earlier uses count again: %s of %s are then used",
-			web.Number(used), web.Number(after.Quota)))
+			words.Number(used), words.Number(after.Quota)))
 	}
 	if len(losses) == 0 {
 		return ""
@@ -44,7 +44,7 @@ func shortage(before, after *Item) string {
 	if used < after.Quota {
 		return ""
 	}
-	return fmt.Sprintf(", but %s %s, so new devices may be refused", web.Number(used), unit)
+	return fmt.Sprintf(", but %s %s, so new devices may be refused", words.Number(used), unit)
 }
 
 // ended says that an item stops serving devices, and how many.
@@ -53,5 +53,5 @@ func ended(i *Item, state string) string {
 	if i.Usage.Held == 0 {
 		return text + ", so no device can use it"
 	}
-	return text + ", so " + web.Plural(i.Usage.Held, "device loses its license", "devices lose their license")
+	return text + ", so " + words.Plural(i.Usage.Held, "device loses its license", "devices lose their license")
 }

@@ -13,6 +13,7 @@ import (
 	"muster/internal/input"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -115,7 +116,7 @@ func (a *shared) project(r *http.Request) (*catalog.Catalog, *catalog.Project, e
 func (a *projectAPI) projectView(p *catalog.Project) Project {
 	view := Project{
 		ID: p.ID, Name: p.Name, OrganizationID: p.Organization, Items: []string{}, DefaultOrder: !p.Custom,
-		PasswordSet: p.Password != "", Validation: validationView(p.Validation), Disabled: p.Disabled, Archived: p.Archived, NewDevicesMax: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, Borrowing: !p.NoBorrowing, Default: p.Default, Created: web.UnixTime(p.Created),
+		PasswordSet: p.Password != "", Validation: validationView(p.Validation), Disabled: p.Disabled, Archived: p.Archived, NewDevicesMax: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, Borrowing: !p.NoBorrowing, Default: p.Default, Created: words.UnixTime(p.Created),
 		Allow: p.Allow, IdleSeconds: p.IdleSeconds, ShowHolders: p.ShowHolders,
 	}
 	for _, item := range p.Items {
@@ -123,7 +124,7 @@ func (a *projectAPI) projectView(p *catalog.Project) Project {
 	}
 	view.Shares = shareViews(p)
 	for _, old := range p.Old {
-		if until := web.UnixTime(old.Until); old.Until > a.now() && until.After(view.OldPasswordUntil) {
+		if until := words.UnixTime(old.Until); old.Until > a.now() && until.After(view.OldPasswordUntil) {
 			view.OldPasswordUntil = until
 		}
 	}
@@ -259,9 +260,9 @@ func organizationFor(cat *catalog.Catalog, given string) (string, error) {
 	case given == "" && len(here) == 1:
 		return here[0], nil
 	case given == "":
-		return invalid("there are licenses of the organizations %s; say which one the project is for", web.Joined(here, "and"))
+		return invalid("there are licenses of the organizations %s; say which one the project is for", words.Joined(here, "and"))
 	}
-	return invalid("no license of organization %q is here, only of %s", given, web.Joined(here, "and"))
+	return invalid("no license of organization %q is here, only of %s", given, words.Joined(here, "and"))
 }
 
 func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, error) {

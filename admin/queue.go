@@ -7,6 +7,7 @@ import (
 	"muster/admin/usage"
 	"muster/engine"
 	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -42,7 +43,7 @@ func (a *itemAPI) showQueue(r *http.Request) (Queue, error) {
 		for i, w := range c.Waiters(item.Ordinal, int(limit)) {
 			view := Waiter{
 				Position: i + 1, Device: w.UUID, Label: usage.DeviceLabel(c, w.UUID), Seats: w.Seats,
-				Since: web.UnixTime(w.Since), Until: web.UnixTime(w.Until),
+				Since: words.UnixTime(w.Since), Until: words.UnixTime(w.Until),
 			}
 			if p := c.Edit.Current().ProjectAt(w.Project); p != nil {
 				view.Project = p.ID

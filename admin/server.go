@@ -11,6 +11,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 )
 
 // serverAPI is the server itself.
@@ -177,7 +178,7 @@ type Loss struct {
 func (a *Admin) RecordLoss(ctx context.Context, accepted []int64) error {
 	var loss Loss
 	for _, at := range accepted {
-		loss.Accepted = append(loss.Accepted, web.UnixTime(at))
+		loss.Accepted = append(loss.Accepted, words.UnixTime(at))
 	}
 	return a.Do(ctx, func(c *engine.Core) error {
 		return a.audit.Record(c, "local", "server.recover", "server", nil, loss)

@@ -10,6 +10,7 @@ import (
 	"muster/engine"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license/ledger"
 )
 
@@ -64,14 +65,14 @@ func (a *statementAPI) list(r *http.Request) (StatementList, error) {
 	answer.Vendors = append([]string{}, engine.Vendors(a.Catalog())...)
 	for i := range s.Earlier {
 		e := &s.Earlier[len(s.Earlier)-1-i]
-		answer.Statements = append(answer.Statements, Statement{web.UnixTime(e.Made), e.Minutes})
+		answer.Statements = append(answer.Statements, Statement{words.UnixTime(e.Made), e.Minutes})
 	}
 	for i := range s.Rewinds {
 		f := s.Explain(&s.Rewinds[i])
-		answer.Rewinds = append(answer.Rewinds, RewindView{Found: web.UnixTime(s.Rewinds[i].Found), Text: f.Text, Explained: !f.Wrong})
+		answer.Rewinds = append(answer.Rewinds, RewindView{Found: words.UnixTime(s.Rewinds[i].Found), Text: f.Text, Explained: !f.Wrong})
 	}
 	for i := range s.Copies {
-		answer.Rewinds = append(answer.Rewinds, RewindView{Found: web.UnixTime(s.Copies[i].Found), Text: s.Copies[i].Text(), Copy: true})
+		answer.Rewinds = append(answer.Rewinds, RewindView{Found: words.UnixTime(s.Copies[i].Found), Text: s.Copies[i].Text(), Copy: true})
 	}
 	return answer, nil
 }
@@ -79,12 +80,12 @@ func (a *statementAPI) list(r *http.Request) (StatementList, error) {
 func (a *statementAPI) export(w http.ResponseWriter, r *http.Request) error {
 	q := engine.StatementQuery{Vendor: r.URL.Query().Get("vendor")}
 	text, err := a.statement(r.Context(), &q, func(c *engine.Core) error {
-		return a.record(c, r, "statement.export", "server", nil, Statement{web.UnixTime(q.Made), q.Minutes})
+		return a.record(c, r, "statement.export", "server", nil, Statement{words.UnixTime(q.Made), q.Minutes})
 	})
 	if err != nil {
 		return err
 	}
-	name := "muster-statement-" + web.UnixTime(q.Made).Format("2006-01-02-1504") + ".txt"
+	name := "muster-statement-" + words.UnixTime(q.Made).Format("2006-01-02-1504") + ".txt"
 	w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
 	return web.WriteText(w, http.StatusOK, text)
 }
@@ -153,7 +154,7 @@ func (a *Admin) RecordRestores(ctx context.Context, list []ledger.Restore) error
 			if !c.NoteRestore(r) || r.Backup == 0 {
 				continue // a loss has an entry of its own
 			}
-			entry := Restored{web.UnixTime(r.Time), web.UnixTime(r.Backup), r.Reason}
+			entry := Restored{words.UnixTime(r.Time), words.UnixTime(r.Backup), r.Reason}
 			if err := a.audit.Record(c, "local", "server.restore", "server", nil, entry); err != nil {
 				return err
 			}

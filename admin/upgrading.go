@@ -15,6 +15,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -29,7 +30,7 @@ func (a *shared) allKnow(ctx context.Context, since license.Release, what string
 	}
 	nodes := "node " + older[0] + " runs"
 	if len(older) > 1 {
-		nodes = "nodes " + web.Joined(older, "and") + " run"
+		nodes = "nodes " + words.Joined(older, "and") + " run"
 	}
 	return web.Refuse(http.StatusConflict, "conflict", "%s a muster that does not know %s, or can't be reached: "+
 		"upgrade all nodes first, or remove those that are gone; then try again", nodes, what)

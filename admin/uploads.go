@@ -7,7 +7,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // statementTimeout bounds the upload of a statement, which may have megabytes.
@@ -118,7 +118,7 @@ func (a *activations) newUpload(ctx context.Context, v *activation, to recipient
 	var err error
 	u, q := &upload{To: v.Address}, engine.StatementQuery{Vendor: to.vendor}
 	u.text, err = a.statement(ctx, &q, func(c *engine.Core) error {
-		u.Statement = Statement{web.UnixTime(q.Made), q.Minutes}
+		u.Statement = Statement{words.UnixTime(q.Made), q.Minutes}
 		return a.audit.Record(c, updatesName, "statement.send", v.License, nil, u)
 	})
 	if err == nil {

@@ -14,6 +14,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/outbound"
 	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -78,11 +79,11 @@ func (p *ActivationPreview) Move() string {
 	for _, u := range p.MovesFrom {
 		from = append(from, u.String())
 	}
-	now := "This code was used before: the license is active on server " + web.Joined(from, "and")
+	now := "This code was used before: the license is active on server " + words.Joined(from, "and")
 	if len(from) == 0 {
 		now = "Your vendor hosts this license, and applications with its activation code stop when it moves"
 	}
-	return now + ". If it moves here, " + web.Plural(p.MovesLeft, "further move is", "further moves are") + " left."
+	return now + ". If it moves here, " + words.Plural(p.MovesLeft, "further move is", "further moves are") + " left."
 }
 
 // activationPlan is a preview with what is needed to carry it out.

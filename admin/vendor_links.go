@@ -16,6 +16,7 @@ import (
 	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -218,7 +219,7 @@ func (a *activations) edit(ctx context.Context, id string, change func(*engine.C
 func (a *activations) view(cat *catalog.Catalog, v activation) Activation {
 	view := Activation{
 		License: v.License, ActivationSettings: v.ActivationSettings, Certificate: v.Certificate, Error: v.Error,
-		Answered: web.UnixTime(v.Answered), Stated: web.UnixTime(v.Stated),
+		Answered: words.UnixTime(v.Answered), Stated: words.UnixTime(v.Stated),
 	}
 	l, ok := cat.License(v.License)
 	if !ok {
@@ -226,7 +227,7 @@ func (a *activations) view(cat *catalog.Catalog, v activation) Activation {
 	}
 	view.Vendor, view.Revision = l.File.Vendor, l.File.Revision
 	if !a.Offline && !l.Archived {
-		view.Next = web.UnixTime(v.Next)
+		view.Next = words.UnixTime(v.Next)
 	}
 	if v.Offer.Revision > view.Revision && !l.Archived {
 		view.Offer = &v.Offer

@@ -8,7 +8,7 @@ import (
 	"muster/activation/store"
 	"muster/internal/accounts"
 	"muster/internal/chain"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // sqlStore is the [accounts.Store] over the database.
@@ -35,7 +35,7 @@ func (s *sqlStore) tx(tx *store.Tx) accounts.Tx {
 		Accounts: accountTable.in(tx), Sessions: sessionTable.in(tx), Tokens: tokenTable.in(tx),
 		Record: func(e accounts.Entry) error {
 			before, after := audited(e)
-			entry := chain.Entry{Time: web.UnixTime(s.now() / 1e9), Who: e.Who, What: e.What, Target: e.Target}
+			entry := chain.Entry{Time: words.UnixTime(s.now() / 1e9), Who: e.Who, What: e.What, Target: e.Target}
 			return store.Audit.Record(tx, entry, before, after)
 		},
 	}

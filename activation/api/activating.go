@@ -9,8 +9,8 @@ import (
 	"muster/activation/access"
 	"muster/activation/outbox"
 	"muster/activation/store"
-	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -160,7 +160,7 @@ func (e *entitlement) bind(text Servers) (*Binding, error) {
 		return nil, err
 	}
 	if len(servers) > e.ServersMax {
-		return nil, invalid("servers", "these are %d servers, and license %s is for %s; ask your vendor if you need more", len(servers), e.License, web.Plural(e.ServersMax, "server", "servers"))
+		return nil, invalid("servers", "these are %d servers, and license %s is for %s; ask your vendor if you need more", len(servers), e.License, words.Plural(e.ServersMax, "server", "servers"))
 	}
 	b := &Binding{License: e.License, Servers: servers, Last: e.Servers, Revision: e.nextRevision(), Outcome: outcomeActivated, Warnings: e.doubts(servers)}
 	if b.Last == nil {
@@ -185,7 +185,7 @@ func (e *entitlement) bind(text Servers) (*Binding, error) {
 	}
 	if b.Moves > 0 && b.Left < 0 {
 		return nil, conflict("license %s can't leave %s: that needs %s, and %d of %s left; ask your vendor for more", e.License,
-			web.Plural(b.Moves, "server", "servers"), web.Plural(b.Moves, "move", "moves"), max(e.MovesMax-e.Moves, 0), web.Plural(e.MovesMax, "is", "are"))
+			words.Plural(b.Moves, "server", "servers"), words.Plural(b.Moves, "move", "moves"), max(e.MovesMax-e.Moves, 0), words.Plural(e.MovesMax, "is", "are"))
 	}
 	return b, nil
 }

@@ -14,6 +14,7 @@ import (
 	"muster/internal/chain"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 )
 
 // replayedHeader says that an answer was given before.
@@ -200,6 +201,6 @@ func (x *apiRequest) keepAnswer(tx *store.Tx, key string, answer *reply) error {
 
 // record writes an entry of the audit, as part of a change.
 func (x *apiRequest) record(tx *store.Tx, what, target string, before, after any) error {
-	entry := chain.Entry{Time: web.UnixTime(x.unix()), Who: x.who.Who(), What: what, Target: target}
+	entry := chain.Entry{Time: words.UnixTime(x.unix()), Who: x.who.Who(), What: what, Target: target}
 	return store.Audit.Record(tx, entry, before, after)
 }

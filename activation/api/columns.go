@@ -9,6 +9,7 @@ import (
 
 	"muster/internal/input"
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // titles splits a list with commas. Case, accents and punctuation don't matter in a title.
@@ -96,7 +97,7 @@ func (t *tableKind) layoutOf(query url.Values) (l input.Layout, err error) {
 	}
 	for _, name := range l.Chosen {
 		if name != "" && !slices.Contains(t.names(), name) {
-			return l, web.BadParameter("columns", name, "for each column nothing, or "+web.Joined(t.names(), "or"))
+			return l, web.BadParameter("columns", name, "for each column nothing, or "+words.Joined(t.names(), "or"))
 		}
 	}
 	return l, nil

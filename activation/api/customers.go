@@ -9,8 +9,8 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/store"
-	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 )
 
 // Customer is a buyer of licenses.
@@ -140,7 +140,7 @@ func (x *apiRequest) putCustomer(tx *store.Tx, in Customer) (Customer, error) {
 	if err := in.check(); err != nil {
 		return Customer{}, err
 	}
-	in.Created = web.UnixTime(x.unix())
+	in.Created = words.UnixTime(x.unix())
 	if old, found, err := customers.One(tx, "organization = ?", in.Organization); err != nil {
 		return Customer{}, err
 	} else if found {
@@ -176,7 +176,7 @@ func removeCustomer(x *apiRequest, tx *store.Tx) error {
 		return err
 	}
 	if n > 0 {
-		return conflict("customer %s has %s, whose history is kept; end them instead", organization, web.Plural(n, "license", "licenses"))
+		return conflict("customer %s has %s, whose history is kept; end them instead", organization, words.Plural(n, "license", "licenses"))
 	}
 	return remove(x, tx, customers, "organization = ?", organization, "customer")
 }

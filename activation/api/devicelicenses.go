@@ -16,6 +16,7 @@ import (
 	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -130,8 +131,8 @@ func registerOf(tx *store.Tx, license string) (r register, err error) {
 
 func (l *deviceLicense) view(holders []issue.Registered) DeviceLicense {
 	return DeviceLicense{
-		Serial: l.Serial, Item: l.Item, Device: l.Code.Client, Label: l.Label, Uses: l.Uses, Issued: web.UnixTime(l.Issued),
-		LastDay: license.LastDay(l.Until), Replaces: l.Replaces, Reason: l.Reason, CountsFrom: web.UnixTime(l.Ahead),
+		Serial: l.Serial, Item: l.Item, Device: l.Code.Client, Label: l.Label, Uses: l.Uses, Issued: words.UnixTime(l.Issued),
+		LastDay: license.LastDay(l.Until), Replaces: l.Replaces, Reason: l.Reason, CountsFrom: words.UnixTime(l.Ahead),
 		Holds: l.Uses == 0 && slices.ContainsFunc(holders, func(h issue.Registered) bool { return h.Serial == l.Serial }),
 	}
 }
@@ -392,7 +393,7 @@ func (x *apiRequest) checkPace(tx *store.Tx, r *register) error {
 	if err == nil && len(r.rows) >= most && r.rows[len(r.rows)-most].V.Issued > x.unix()-3600 {
 		err = web.Refuse(http.StatusTooManyRequests, "too-many",
 			"this license got %s within an hour, which is the limit; try again later, or ask your vendor",
-			web.Plural(most, "device license", "device licenses"))
+			words.Plural(most, "device license", "device licenses"))
 	}
 	return err
 }

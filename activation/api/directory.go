@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"muster/activation/store"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // directory finds customers. A number or a mail address identifies a customer. A name does not, for people share names.
@@ -124,7 +124,7 @@ func (c *Customer) ignored(given *Customer) (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("the customer is called %q, not %q", c.Name, given.Name))
 	}
 	if others := slices.DeleteFunc(slices.Clone(given.Contacts), c.HasMail); len(others) > 0 {
-		warnings = append(warnings, "no mail goes to "+web.Joined(others, "or")+" until you add that to the customer")
+		warnings = append(warnings, "no mail goes to "+words.Joined(others, "or")+" until you add that to the customer")
 	}
 	return warnings
 }

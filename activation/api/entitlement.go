@@ -8,7 +8,7 @@ import (
 
 	"muster/activation/signer"
 	"muster/activation/store"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -115,7 +115,7 @@ func (e *entitlement) view(customer string) Entitlement {
 	v := Entitlement{
 		License: e.License, Organization: e.Organization, Customer: customer, State: e.State, Template: e.Template, Order: e.Order, Note: e.Note,
 		Trial: e.Trial, Bindings: e.Bindings, Items: e.Items, ServersMax: e.ServersMax, MovesMax: e.MovesMax, Moves: e.Moves,
-		Servers: e.Servers, Revision: e.Revision, Activated: web.UnixTime(e.Activated), Created: web.UnixTime(e.Created), LastDay: lastDay(e.Expires),
+		Servers: e.Servers, Revision: e.Revision, Activated: words.UnixTime(e.Activated), Created: words.UnixTime(e.Created), LastDay: lastDay(e.Expires),
 		Needs: issue.NeedsFor(newerTerms(e.Items, license.Release1)), ServerVersion: e.ServerVersion, LeftOut: e.leftOut,
 		ServerContacts: e.ServerContacts, Devices: e.Devices, Hosted: e.hosted(), Hosting: e.hostingView(),
 	}

@@ -9,6 +9,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/store"
 	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license/issue"
 )
 
@@ -226,9 +227,9 @@ func setState(x *apiRequest, tx *store.Tx, in NewState) (*Amended, error) {
 }
 
 func joinStates(states []State) string {
-	words := make([]string, len(states))
+	names := make([]string, len(states))
 	for i, s := range states {
-		words[i] = string(s)
+		names[i] = string(s)
 	}
-	return web.Joined(words, "or")
+	return words.Joined(names, "or")
 }

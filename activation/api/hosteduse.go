@@ -16,6 +16,7 @@ import (
 	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -209,7 +210,7 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 			use.Unit = itemwords.UnitOf(&p.Item).Many
 		}
 		if next := p.NextPeriod(now); next != 0 {
-			use.NextPeriod = web.UnixTime(next).Format(time.DateOnly)
+			use.NextPeriod = words.UnixTime(next).Format(time.DateOnly)
 		}
 		at := slices.IndexFunc(counted, func(it hosts.Item) bool { return it.ItemID == p.servedAs })
 		switch {

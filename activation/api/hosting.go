@@ -7,7 +7,7 @@ import (
 	"muster/activation/hosts"
 	"muster/activation/signer"
 	"muster/activation/store"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -51,7 +51,7 @@ func (e *entitlement) hostingView() *Hosting {
 	if h == nil {
 		return nil
 	}
-	v := &Hosting{Host: h.Host, Waiting: web.UnixTime(h.Waiting), Error: h.Error}
+	v := &Hosting{Host: h.Host, Waiting: words.UnixTime(h.Waiting), Error: h.Error}
 	if h.Host != "" {
 		v.Project = e.project().ID()
 	}

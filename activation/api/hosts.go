@@ -16,6 +16,7 @@ import (
 	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -343,7 +344,7 @@ func removeHost(x *apiRequest, tx *store.Tx) error {
 	}
 	if serving > 0 {
 		return conflict("host %s has %s; close it for new sales, or add another server under its name",
-			link.Name, web.Plural(serving, "license in use", "licenses in use"))
+			link.Name, words.Plural(serving, "license in use", "licenses in use"))
 	}
 	// A license that goes on later gets another host.
 	if err := tx.Run("UPDATE entitlements SET doc = json_remove(json_set(doc, '$.hosting.host', ''), '$.hosting.file', "+

@@ -13,7 +13,7 @@ import (
 	"muster/activation/hosts"
 	"muster/activation/outbox"
 	"muster/activation/store"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -57,7 +57,7 @@ func (s *Server) watchHost(ctx context.Context, link *hosts.Link, forced bool) e
 	}
 	full := status.Full()
 	if err := s.tellOnce(ctx, &watch.toldFull, len(full) > 0,
-		fmt.Sprintf("host %s is nearly full: %s; add another host", link.Name, web.Joined(full, "and"))); err != nil {
+		fmt.Sprintf("host %s is nearly full: %s; add another host", link.Name, words.Joined(full, "and"))); err != nil {
 		return err
 	}
 	if !forced && status.Started.Equal(watch.started) && time.Since(watch.compared) < compareEvery {

@@ -13,6 +13,7 @@ import (
 	"muster/internal/input"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 )
 
 // Imported is what an import did or, with dryRun, what it would do.
@@ -185,7 +186,7 @@ func (x *apiRequest) repeatImport(key string) (answered bool, err error) {
 		}
 		x.w.Header().Del(replayedHeader)
 		return false, conflict("an earlier version imported only the first %s of this table; "+
-			"send the other rows with a new %s", web.Plural(rows.Done, "row", "rows"), rest.KeyHeader)
+			"send the other rows with a new %s", words.Plural(rows.Done, "row", "rows"), rest.KeyHeader)
 	}
 	x.answer(kept)
 	return true, nil

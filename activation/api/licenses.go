@@ -13,6 +13,7 @@ import (
 	"muster/internal/accounts"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -95,7 +96,7 @@ func (s *Server) licenseView(tx *store.Tx, row *store.Row[entitlement]) (v Licen
 	all := e.view("")
 	v = License{
 		License: e.License, Vendor: key.Vendor, Organization: e.Organization, Customer: customer.Name, State: e.State, Trial: e.Trial,
-		Devices: e.Devices, ServersMax: e.ServersMax, MovesLeft: max(e.MovesMax-e.Moves, 0), Servers: all.Servers, Revision: e.Revision, Activated: web.UnixTime(e.Activated),
+		Devices: e.Devices, ServersMax: e.ServersMax, MovesLeft: max(e.MovesMax-e.Moves, 0), Servers: all.Servers, Revision: e.Revision, Activated: words.UnixTime(e.Activated),
 		LastDay: all.LastDay, SupportEnd: all.SupportEnd, Needs: all.Needs, VendorKey: key.Public,
 		Hosted: e.hosted(), WasHosted: e.Hosting != nil && e.Hosting.Moved,
 	}

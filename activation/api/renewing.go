@@ -10,7 +10,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/signer"
 	"muster/activation/store"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -90,7 +90,7 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 		}
 	}
 	if !in.Preview && answer.Signatures > 0 && int64(answer.Signatures) >= answer.Left { // the last one stops the signer
-		return nil, conflict("this needs %s, and the signer has %d left now and stops at the last one; renew fewer, or have an owner raise the limit on the page Signing key", web.Plural(answer.Signatures, "signature", "signatures"), answer.Left)
+		return nil, conflict("this needs %s, and the signer has %d left now and stops at the last one; renew fewer, or have an owner raise the limit on the page Signing key", words.Plural(answer.Signatures, "signature", "signatures"), answer.Left)
 	}
 	for i := range rows {
 		before, err := withCustomer(tx, &rows[i].V)

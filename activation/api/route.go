@@ -20,6 +20,7 @@ import (
 	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 	"muster/license/ledger"
@@ -225,7 +226,7 @@ func (x *apiRequest) sortedBy(known columns) (p sortedPage, err error) {
 	column := known[name]
 	if column == "" {
 		names := slices.Sorted(maps.Keys(known))
-		return p, web.BadParameter("sort", sort, web.Joined(names, "or")+", or one of them after a -")
+		return p, web.BadParameter("sort", sort, words.Joined(names, "or")+", or one of them after a -")
 	}
 	if p.order = column + ", id"; descending {
 		p.order = column + " DESC, id DESC"

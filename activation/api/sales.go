@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"muster/activation/store"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Sales is the answer to GET sales.
@@ -34,7 +34,7 @@ func showSales(x *apiRequest, tx *store.Tx) (Sales, error) {
 	today := x.unix() / day
 	first, list := today-days+1, make([]DayOfSales, days)
 	for i := range days {
-		list[i].Day = web.UnixTime((first + i) * day)
+		list[i].Day = words.UnixTime((first + i) * day)
 	}
 	const query = `SELECT day, sum(n * (kind = 'sold')), sum(n * (kind = 'trial')), sum(n * (kind = 'activated'))
 		FROM daily_sales WHERE day BETWEEN ? AND ? GROUP BY day`

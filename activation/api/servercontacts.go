@@ -7,8 +7,8 @@ import (
 	"unicode"
 
 	"muster/activation/store"
-	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -41,7 +41,7 @@ func noteServerContact(x *apiRequest, tx *store.Tx, read rest.Reader[ServerConta
 	if len(in.Version) > versionMax || strings.ContainsFunc(in.Version, unicode.IsControl) {
 		return in, invalid("version", "expected one line of at most %d bytes", versionMax)
 	}
-	in.Time = web.UnixTime(x.unix())
+	in.Time = words.UnixTime(x.unix())
 	others := slices.DeleteFunc(row.V.ServerContacts, func(c ServerContact) bool { return c.Server == in.Server })
 	row.V.ServerContacts = append([]ServerContact{in}, others[:min(len(others), serverContactsMax-1)]...)
 	return in, entitlements.Put(tx, &row)

@@ -12,6 +12,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -49,7 +50,7 @@ type FileList struct {
 
 func (f *file) view() File {
 	sum := sha256.Sum256([]byte(f.Text))
-	return File{f.Revision, web.UnixTime(f.Issued), f.By, f.Reason, f.Servers, f.KeyID, hex.EncodeToString(sum[:]), f.Changes}
+	return File{f.Revision, words.UnixTime(f.Issued), f.By, f.Reason, f.Servers, f.KeyID, hex.EncodeToString(sum[:]), f.Changes}
 }
 
 func (s *Server) fileRoutes() []route {
@@ -98,7 +99,7 @@ func (s *Server) tellIfStopped(tx *store.Tx, stock signer.Stock) error {
 		return err
 	}
 	return s.tellStaff(tx, outbox.Stopped, "the signer has stopped after "+
-		web.Plural(limit.Hourly, "signature", "signatures")+" within an hour; an owner has to look and resume it")
+		words.Plural(limit.Hourly, "signature", "signatures")+" within an hour; an owner has to look and resume it")
 }
 
 func filesOf(tx *store.Tx, license string) ([]File, error) {

@@ -9,6 +9,7 @@ import (
 	"muster/activation/store"
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/ledger"
 )
@@ -65,7 +66,7 @@ func (st *statement) view() (v Statement, err error) {
 	if err != nil {
 		return v, err
 	}
-	v = Statement{web.UnixTime(st.Received), *s.View(nil), st.Past}
+	v = Statement{words.UnixTime(st.Received), *s.View(nil), st.Past}
 	v.Statement.Findings = st.Findings
 	return v, nil
 }
@@ -192,7 +193,7 @@ func (st *statement) past(next []ledger.Finding) []PastFinding {
 	list := []PastFinding{}
 	for _, f := range st.Findings {
 		if f.Wrong || f.Kind == ledger.KindRestored {
-			list = append(list, PastFinding{web.UnixTime(st.Received), f.Text})
+			list = append(list, PastFinding{words.UnixTime(st.Received), f.Text})
 		}
 	}
 	list = slices.DeleteFunc(append(list, st.Past...), func(p PastFinding) bool {

@@ -9,7 +9,7 @@ import (
 	"muster/activation/outbox"
 	"muster/activation/outlook"
 	"muster/activation/store"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license/ledger"
 	"muster/license/ledger/ledgertest"
 )
@@ -70,7 +70,7 @@ func TestStatements(t *testing.T) {
 		t.Fatalf("%+v", list)
 	}
 	got := list.Statements[0]
-	if got.Statement.Wrong() || len(got.Past) != 2 || !strings.Contains(got.Past[1].Text, "does not know any more") || got.Statement.Items[0].Used != 7*521 || !got.Received.Equal(web.UnixTime(b.now.Unix())) {
+	if got.Statement.Wrong() || len(got.Past) != 2 || !strings.Contains(got.Past[1].Text, "does not know any more") || got.Statement.Items[0].Used != 7*521 || !got.Received.Equal(words.UnixTime(b.now.Unix())) {
 		t.Errorf("%+v", got)
 	}
 	var messages MessageList

@@ -11,7 +11,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/chain"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Summary is how things stand: what wants attention, and how much there is.
@@ -145,7 +145,7 @@ func (s *Server) signerState(tx *store.Tx) (state SignerState, err error) {
 	state.Ready = !state.Locked && !state.Stopped
 	keys, err := signer.Keys(tx)
 	for _, k := range keys {
-		state.Keys = append(state.Keys, SigningKey{k.ID, k.Vendor, k.Public, web.UnixTime(k.Created), k.Private == ""})
+		state.Keys = append(state.Keys, SigningKey{k.ID, k.Vendor, k.Public, words.UnixTime(k.Created), k.Private == ""})
 	}
 	return state, err
 }
@@ -222,7 +222,7 @@ func (s *Server) end(tx *store.Tx) (int, error) {
 		if err = entitlements.Put(tx, &rows[i]); err != nil {
 			break
 		}
-		entry := chain.Entry{Time: web.UnixTime(now), Who: "server", What: "entitlement.change", Target: e.License}
+		entry := chain.Entry{Time: words.UnixTime(now), Who: "server", What: "entitlement.change", Target: e.License}
 		if err = store.Audit.Record(tx, entry, map[string]State{"state": was}, map[string]State{"state": Ended}); err == nil {
 			err = s.tell(tx, outbox.Changed, e, "has ended")
 		}

@@ -15,6 +15,7 @@ import (
 	"muster/activation/store"
 	"muster/internal/forecast"
 	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/ledger"
 )
@@ -275,7 +276,7 @@ func (j *judged) view(tx *store.Tx) (Usage, error) {
 		License: j.License, Organization: row.V.Organization, Customer: customer.Name,
 		Item: j.Item.Item, Description: item["Description"], Product: item["Product"],
 		ChargeWay: j.ChargeWay, Quota: j.Quota, Used: j.Used, Partial: j.Partial,
-		Fit: j.fit, Why: j.why(), Made: web.UnixTime(j.Made), LastDay: lastDay(j.end), Renewal: j.renewal(), RenewedUntil: lastDay(j.renewed()), Sole: len(row.V.Items) == 1,
+		Fit: j.fit, Why: j.why(), Made: words.UnixTime(j.Made), LastDay: lastDay(j.end), Renewal: j.renewal(), RenewedUntil: lastDay(j.renewed()), Sole: len(row.V.Items) == 1,
 	}, err
 }
 
@@ -289,7 +290,7 @@ func (j *judged) why() string {
 
 func (j *judged) reason() string {
 	date := func(days int) string { return time.Unix(j.reached(days), 0).UTC().Format(time.DateOnly) }
-	quota := web.Number(j.Quota)
+	quota := words.Number(j.Quota)
 	switch {
 	case j.Unlimited():
 		return "its use is unlimited"
@@ -297,11 +298,11 @@ func (j *judged) reason() string {
 		return fmt.Sprintf("only the %d fullest items of a server get a forecast", outlook.ForecastsMax)
 	case j.Every != "" && j.fit != outlook.Unknown:
 		return fmt.Sprintf("up to %s of %s a %s were used in the last 90 days; at this pace, a %[3]s needs %s",
-			web.Number(j.Used), quota, j.Every, web.Number(j.InPeriod()))
+			words.Number(j.Used), quota, j.Every, words.Number(j.InPeriod()))
 	case j.fit == outlook.Full && j.Metered:
 		return "all " + quota + " are used"
 	case j.fit == outlook.Full:
-		return fmt.Sprintf("%s of %s were in use at a time in the last 90 days", web.Number(j.Used), quota)
+		return fmt.Sprintf("%s of %s were in use at a time in the last 90 days", words.Number(j.Used), quota)
 	case j.fit == outlook.Unknown && j.Metered:
 		return fmt.Sprintf("its statement has less than %d days of use, too few to look ahead", forecast.HistoryMin)
 	case j.fit == outlook.Unknown:
@@ -309,9 +310,9 @@ func (j *judged) reason() string {
 	case j.fit == outlook.Outgrows:
 		return fmt.Sprintf("at the pace of the last weeks it reaches its quota on %s (%s to %s)", date(j.Days), date(j.Early), date(j.Late))
 	case !j.Metered:
-		return fmt.Sprintf("at most %s of %s were in use at a time in the last 90 days", web.Number(j.Used), quota)
+		return fmt.Sprintf("at most %s of %s were in use at a time in the last 90 days", words.Number(j.Used), quota)
 	case j.fit == outlook.Unused:
-		return fmt.Sprintf("%s of %s are used, and a year needs %s at this pace", web.Number(j.Used), quota, web.Number(j.Year))
+		return fmt.Sprintf("%s of %s are used, and a year needs %s at this pace", words.Number(j.Used), quota, words.Number(j.Year))
 	}
 	return "at the pace of the last weeks its quota lasts until it ends"
 }

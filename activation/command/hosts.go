@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"muster/activation/api"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 var hosted = field{"hosted", "hosted", truth, "a host of yours serves it: buyers need only their activation code"}
@@ -42,7 +42,7 @@ func noteUnplaced(_ map[string]any, answer []byte) string {
 	if json.Unmarshal(answer, &list) != nil || list.Unplaced == 0 {
 		return ""
 	}
-	return "Note: " + web.Plural(list.Unplaced, "license waits", "licenses wait") +
+	return "Note: " + words.Plural(list.Unplaced, "license waits", "licenses wait") +
 		" for a host that answers, is open and has room.\n"
 }
 

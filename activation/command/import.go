@@ -16,7 +16,7 @@ import (
 	"muster/activation/api"
 	"muster/internal/input"
 	"muster/internal/remote"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // tables say what the rows of an import are, by the group of commands that has one.
@@ -99,7 +99,7 @@ func (t *tableImport) print(out io.Writer, done *api.Imported) error {
 		printCells(w, doubt+", or give --columns")
 	}
 	fmt.Fprintf(w, "%s: %s, %d new, %d changed, %d unchanged, %d refused\n",
-		outcome, web.Plural(done.Rows, "row", "rows"), done.New, done.Changed, done.Unchanged, done.Refused)
+		outcome, words.Plural(done.Rows, "row", "rows"), done.New, done.Changed, done.Unchanged, done.Refused)
 	return w.Flush()
 }
 

@@ -10,6 +10,7 @@ import (
 	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 )
 
 // licensePage is a license, and what an activation would do.
@@ -100,7 +101,7 @@ func activate(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, pages.At("licenses", license, "activation"), in, &done); err != nil {
 			return err
 		}
-		return x.Done(pages.At("licenses", license), "Your license is ready for "+web.Plural(len(done.Servers), "server", "servers")+". Download the file and import it there.")
+		return x.Done(pages.At("licenses", license), "Your license is ready for "+words.Plural(len(done.Servers), "server", "servers")+". Download the file and import it there.")
 	})
 }
 

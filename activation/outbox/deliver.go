@@ -22,7 +22,7 @@ import (
 
 	"muster/activation/store"
 	"muster/internal/outbound"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Outbox delivers events. New makes it.
@@ -154,7 +154,7 @@ func (o *Outbox) attempt(tx *store.Tx, d *store.Row[Delivery]) (outbound.Attempt
 		if err != nil || hook == nil {
 			return a, err
 		}
-		body := Message{ID: id, Type: e.Type, Time: web.UnixTime(e.At), License: e.License, Text: e.Text, Data: e.Data}
+		body := Message{ID: id, Type: e.Type, Time: words.UnixTime(e.At), License: e.License, Text: e.Text, Data: e.Data}
 		a.URL = hook.URL
 		a.Send = func(ctx context.Context) error {
 			return hook.Send(ctx, id, body, time.Unix(0, o.now()), outbound.Reach{})
@@ -169,7 +169,7 @@ func (o *Outbox) attempt(tx *store.Tx, d *store.Row[Delivery]) (outbound.Attempt
 	case err != nil:
 		a.Send = func(context.Context) error { return fmt.Errorf("%w: %w", outbound.ErrUnwritable, err) }
 	case letter != nil:
-		letter.ID, letter.Time = id, web.UnixTime(e.At)
+		letter.ID, letter.Time = id, words.UnixTime(e.At)
 		if e.License != "" { // else it is for the staff, at all addresses of the settings
 			letter.To = d.V.Mail
 		}

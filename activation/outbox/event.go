@@ -9,7 +9,7 @@ import (
 
 	"muster/activation/store"
 	"muster/internal/outbound"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Type is what an event tells. The names are frozen: webhooks hold them.
@@ -135,12 +135,12 @@ func Messages(tx *store.Tx, below, limit uint64) (list []Message, next uint64, e
 		if err != nil {
 			break
 		}
-		m := Message{ID: idOf(row.ID, &row.V), Type: row.V.Type, Time: web.UnixTime(row.V.At), License: row.V.License, Text: row.V.Text, Deliveries: []DeliveryResult{}}
+		m := Message{ID: idOf(row.ID, &row.V), Type: row.V.Type, Time: words.UnixTime(row.V.At), License: row.V.License, Text: row.V.Text, Deliveries: []DeliveryResult{}}
 		var ways []store.Row[Delivery]
 		ways, err = deliveries.All(tx, "event = ? ORDER BY id", row.ID)
 		for _, way := range ways {
 			d := way.V
-			m.Deliveries = append(m.Deliveries, DeliveryResult{d.Webhook + d.Mail, d.State, d.Attempts, web.UnixTime(d.Last), web.UnixTime(d.Next), d.Error})
+			m.Deliveries = append(m.Deliveries, DeliveryResult{d.Webhook + d.Mail, d.State, d.Attempts, words.UnixTime(d.Last), words.UnixTime(d.Next), d.Error})
 		}
 		list = append(list, m)
 		next = uint64(row.ID)

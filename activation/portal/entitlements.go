@@ -12,8 +12,8 @@ import (
 	"muster/activation/api"
 	"muster/activation/signer"
 	"muster/internal/input"
-	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 	"muster/license/issue"
 )
 
@@ -254,7 +254,7 @@ func mailCode(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, path+"/code-mail", nil, &sent); err != nil {
 			return err
 		}
-		return x.Done(path, "The code is being mailed to "+web.Joined(sent.To, "and")+".")
+		return x.Done(path, "The code is being mailed to "+words.Joined(sent.To, "and")+".")
 	})
 }
 

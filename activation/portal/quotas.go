@@ -14,8 +14,8 @@ import (
 	"muster/activation/signer"
 	"muster/internal/input"
 	"muster/internal/itemwords"
-	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -131,7 +131,7 @@ func severalItems(fields []quota) error {
 	for i, q := range fields {
 		names[i] = q.Title
 	}
-	return pages.Problem(http.StatusUnprocessableEntity, "invalid", "quota", "One quantity can’t be for several items. Give each its own: "+web.Joined(names, "and")+".")
+	return pages.Problem(http.StatusUnprocessableEntity, "invalid", "quota", "One quantity can’t be for several items. Give each its own: "+words.Joined(names, "and")+".")
 }
 
 // titleIn names an item for people: by its description, or else by its product. The id tells equal ones apart.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"muster/activation/api"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 var renewalRoutes = map[string]handler{"GET /renewals": showRenewals, "POST /renewals": renew}
@@ -76,6 +76,6 @@ func renew(x *pageRequest) error {
 		} else if err != nil {
 			return err
 		}
-		return x.Done("renewals", web.Plural(len(done.Entitlements), "license is", "licenses are")+" renewed.")
+		return x.Done("renewals", words.Plural(len(done.Entitlements), "license is", "licenses are")+" renewed.")
 	})
 }

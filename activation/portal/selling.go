@@ -12,6 +12,7 @@ import (
 	"muster/activation/signer"
 	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -137,7 +138,7 @@ func leftOutOf(form url.Values, made *api.Entitlement) (warnings []string) {
 
 // leftOutSentence names terms that the customer's server does not know.
 func leftOutSentence(terms []string) string {
-	return "Left out, since the customer’s server does not know it: " + web.Joined(terms, "and") + "."
+	return "Left out, since the customer’s server does not know it: " + words.Joined(terms, "and") + "."
 }
 
 // soldItems are the quotas and the tick in the form, as changes of the article's items.

@@ -14,6 +14,7 @@ import (
 	"muster/internal/input"
 	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 )
 
 var tableRoutes = map[string]handler{
@@ -49,7 +50,7 @@ type tablesPage struct {
 
 // Limits says how large a table may be.
 func (tablesPage) Limits() string {
-	return web.Number(api.ImportRowsMax) + " rows and " + web.Number(api.ImportMax>>20) + " MB"
+	return words.Number(api.ImportRowsMax) + " rows and " + words.Number(api.ImportMax>>20) + " MB"
 }
 
 // importPreview is a table that can be imported, and what that would do.
@@ -128,9 +129,9 @@ func (x *pageRequest) sendTable(file []byte) (err error) {
 
 // outcome says what an import did.
 func (p *importPreview) outcome() string {
-	text := web.Plural(p.New+p.Changed, "row is", "rows are") + " imported."
+	text := words.Plural(p.New+p.Changed, "row is", "rows are") + " imported."
 	if p.Unchanged > 0 {
-		text += " " + web.Plural(p.Unchanged, "row was", "rows were") + " there already."
+		text += " " + words.Plural(p.Unchanged, "row was", "rows were") + " there already."
 	}
 	return text
 }

@@ -12,6 +12,7 @@ import (
 	"muster/activation/store"
 	"muster/internal/chain"
 	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -93,7 +94,7 @@ func (s *Signer) sign(tx *store.Tx, stock Stock, o *Order, f *license.File, devi
 		return nil, err
 	}
 	sum := sha256.Sum256(text)
-	entry := chain.Entry{Time: web.UnixTime(o.At), Who: o.By, What: "license.sign", Target: f.LicenseID}
+	entry := chain.Entry{Time: words.UnixTime(o.At), Who: o.By, What: "license.sign", Target: f.LicenseID}
 	return text, store.Signatures.Record(tx, entry, nil,
 		signature{f.OrganizationID, f.Revision, f.ServerUUIDs, f.KeyID, hex.EncodeToString(sum[:]), device})
 }

@@ -28,7 +28,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/chain"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 const (
@@ -64,7 +64,7 @@ func (l *Log) Write(c *engine.Core, who, what, target string, before, after any)
 	if err := l.find(c); err != nil {
 		return nil, err
 	}
-	line, next, err := l.head.Append(chain.Entry{Time: web.UnixTime(c.Unix()), Who: who, What: what, Target: target}, before, after)
+	line, next, err := l.head.Append(chain.Entry{Time: words.UnixTime(c.Unix()), Who: who, What: what, Target: target}, before, after)
 	if err != nil {
 		return nil, fmt.Errorf("audit: %w", err)
 	}

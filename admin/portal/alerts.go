@@ -11,8 +11,8 @@ import (
 	"muster/admin"
 	"muster/admin/alerts"
 	"muster/internal/outbound"
-	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 )
 
 func (p *Portal) alertRoutes() []route {
@@ -179,9 +179,9 @@ func checkAlerts(x *pageRequest) error {
 		case len(v.Alerts) == 0:
 			return x.Done("alerts", "Nothing is newly met.")
 		case v.Message == 0:
-			return x.Done("alerts", web.Plural(len(v.Alerts), "alert is", "alerts are")+" newly met.", "Nobody is notified yet: set up a mail server or a webhook.")
+			return x.Done("alerts", words.Plural(len(v.Alerts), "alert is", "alerts are")+" newly met.", "Nobody is notified yet: set up a mail server or a webhook.")
 		}
-		return x.Done("alerts", web.Plural(len(v.Alerts), "alert is", "alerts are")+" newly met; a message is on its way.")
+		return x.Done("alerts", words.Plural(len(v.Alerts), "alert is", "alerts are")+" newly met; a message is on its way.")
 	})
 }
 

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"muster/admin"
-	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 )
 
 func (p *Portal) deviceRoutes() []route {
@@ -316,7 +316,7 @@ func changeDevices(x *pageRequest) error {
 			}
 		}
 		from := devicesPage{deviceSearch: deviceSearchOf(x.R.URL.Query()), After: x.R.URL.Query().Get("after")}
-		return x.Tell("devices"+from.Place(), pages.Notice{Text: web.Plural(len(chosen), "device is", "devices are") + " " + done + "."})
+		return x.Tell("devices"+from.Place(), pages.Notice{Text: words.Plural(len(chosen), "device is", "devices are") + " " + done + "."})
 	})
 }
 
@@ -329,7 +329,7 @@ func clearClones(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, "clear-clones"+filter, nil, &cleared); err != nil {
 			return err
 		}
-		return x.Done("devices", web.Plural(cleared.Devices, "device is", "devices are")+" served again.")
+		return x.Done("devices", words.Plural(cleared.Devices, "device is", "devices are")+" served again.")
 	})
 }
 
@@ -391,7 +391,7 @@ func showDeviceTabs(x *pageRequest) error {
 	}
 	tabs := search.Tabs()
 	for i, n := range []uint64{counts.Devices, counts.Held, uint64(len(refused.Devices)), counts.Blocked, counts.Clones, counts.Offline} {
-		tabs[i].Count = web.Number(n)
+		tabs[i].Count = words.Number(n)
 	}
 	if len(refused.Devices) == refusedMax || refused.KnownFrom != "" {
 		tabs[2].Count += "+"

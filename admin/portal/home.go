@@ -9,8 +9,8 @@ import (
 
 	"muster/admin"
 	"muster/admin/alerts"
-	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 )
 
 func (p *Portal) homeRoutes() []route {
@@ -236,7 +236,7 @@ func attentions(server *admin.Server, rows []itemRow, denials admin.Statistics, 
 func limitNews(limits []admin.Limit) (list []attention) {
 	for _, l := range limits {
 		if l.Warning != "" {
-			text := fmt.Sprintf("This server uses %d %% of its %s %s", l.Percent(), web.Number(l.Max), l.Title)
+			text := fmt.Sprintf("This server uses %d %% of its %s %s", l.Percent(), words.Number(l.Max), l.Title)
 			list = append(list, attention{"bad", text, l.Warning, alerts.LimitsHelp})
 		}
 	}
@@ -273,13 +273,13 @@ func denied(denials admin.Statistics) []attention {
 	slices.SortStableFunc(lines, func(a, b admin.DataLine) int { return -cmp.Compare(a.Total, b.Total) })
 	for _, s := range lines {
 		if total += s.Total; s.Total > 0 {
-			reasons = append(reasons, fmt.Sprintf("%s × %s (%s)", web.Number(s.Total), s.Text, s.Name))
+			reasons = append(reasons, fmt.Sprintf("%s × %s (%s)", words.Number(s.Total), s.Text, s.Name))
 		}
 	}
 	if total == 0 {
 		return nil
 	}
-	text := web.Number(total) + " authorizations were refused in the last 24 hours"
+	text := words.Number(total) + " authorizations were refused in the last 24 hours"
 	if total == 1 {
 		text = "1 authorization was refused in the last 24 hours"
 	}

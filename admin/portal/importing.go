@@ -10,6 +10,7 @@ import (
 	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -228,13 +229,13 @@ func (x *pageRequest) imported(result *admin.ImportResult) error {
 	file, doubts := result.LicenseFile.LicenseID+", "+result.LicenseFile.Title, doubtsOf(result.Items)
 	useless := len(doubts) == len(result.Items)
 	if more := len(doubts) - doubtsMax; more > 0 {
-		doubts = append(doubts[:doubtsMax], web.Plural(more, "more item permits", "more items permit")+" nothing.")
+		doubts = append(doubts[:doubtsMax], words.Plural(more, "more item permits", "more items permit")+" nothing.")
 	}
 	switch {
 	case result.Outcome == "unchanged":
 		return x.Done("items", "License "+file+" was already imported; nothing changed.", doubts...)
 	case result.Outcome == "updated" && len(result.Added) == 0:
-		return x.Done("items?show=all&search="+result.LicenseFile.LicenseID, "License "+file+" was updated to revision "+web.Number(result.LicenseFile.Revision)+"."+lastDayOf(result.Items), doubts...)
+		return x.Done("items?show=all&search="+result.LicenseFile.LicenseID, "License "+file+" was updated to revision "+words.Number(result.LicenseFile.Revision)+"."+lastDayOf(result.Items), doubts...)
 	}
 	to := pages.At("projects", result.Project)
 	if x.R.PostForm.Get("target") != "new" { // it may have given its key to applications before

@@ -10,7 +10,6 @@ import (
 
 	"muster/admin"
 	"muster/internal/itemwords"
-	"muster/internal/web"
 	"muster/internal/web/pages"
 	"muster/internal/words"
 	"muster/license"
@@ -264,7 +263,7 @@ func (a *ahead) In() string {
 	if a.Days == 0 {
 		return "today"
 	}
-	return "in " + web.Plural(a.Days, "day", "days")
+	return "in " + words.Plural(a.Days, "day", "days")
 }
 
 // settleDisputed accepts or rejects what devices reported above an item's ceiling
@@ -277,7 +276,7 @@ func settleDisputed(x *pageRequest) error {
 		shown, _ := strconv.ParseUint(x.R.PostForm.Get("uses"), 10, 64)
 		if now := item.Usage.Disputed; err == nil && (now == 0 || now > 2*shown) { // some more may come at any time
 			return x.Done(path, "Nothing was decided.",
-				web.Plural(now, "use is", "uses are")+" disputed now, and not "+web.Number(shown)+": look at it again.")
+				words.Plural(now, "use is", "uses are")+" disputed now, and not "+words.Number(shown)+": look at it again.")
 		}
 		if err := x.api.Change(http.MethodPost, path+"/disputed", admin.Decision{Accept: accept}, nil); err != nil {
 			return err

@@ -12,8 +12,8 @@ import (
 
 	"muster/admin"
 	"muster/internal/input"
-	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 )
 
 // editProject makes a change of the project that the path names, for the state
@@ -174,7 +174,7 @@ func reordered(items []string, form url.Values, nameOf func(string) string) (aft
 	if do == "remove" {
 		return after, nameOf(item) + " is no longer in the project. Its statistics stay.", nil
 	}
-	return slices.Insert(after, place, item), fmt.Sprintf("%s is number %s of %s now.", nameOf(item), web.Number(place+1), web.Number(len(items))), nil
+	return slices.Insert(after, place, item), fmt.Sprintf("%s is number %s of %s now.", nameOf(item), words.Number(place+1), words.Number(len(items))), nil
 }
 
 // rearranged puts the items that were shown into their new order, each in a place that

@@ -12,6 +12,7 @@ import (
 	"muster/internal/input"
 	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 )
 
 func (p *Portal) rejectRoutes() []route {
@@ -158,7 +159,7 @@ func (x *pageRequest) reject(p *rejectPage, reason string) error {
 	for _, i := range rejected.Items {
 		uses += i.Uses
 	}
-	return x.Done(path, web.Plural(uses, "scan or page is rejected. It draws", "scans or pages are rejected. They draw")+
+	return x.Done(path, words.Plural(uses, "scan or page is rejected. It draws", "scans or pages are rejected. They draw")+
 		" no quota any more.")
 }
 

@@ -7,8 +7,8 @@ import (
 
 	"muster/admin"
 	"muster/internal/input"
-	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -63,7 +63,7 @@ func setIdleTime(x *pageRequest) error {
 		if after.IdleSeconds == 0 {
 			return "Idle seats are not taken back."
 		}
-		return "A seat without use for " + web.Plural(after.IdleSeconds/60, "minute", "minutes") +
+		return "A seat without use for " + words.Plural(after.IdleSeconds/60, "minute", "minutes") +
 			" goes to a device that waits."
 	})
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"muster/admin"
-	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 )
 
 func (p *Portal) seatRoutes() []route {
@@ -59,9 +59,9 @@ func freeUnused(x *pageRequest) error {
 		}
 		var more []string
 		if freed.Left > 0 {
-			more = append(more, web.Plural(freed.Left, "seat", "seats")+" more could be freed, but the license allows no more in 30 days.")
+			more = append(more, words.Plural(freed.Left, "seat", "seats")+" more could be freed, but the license allows no more in 30 days.")
 		}
-		return x.Done(path+"/seats#seats", web.Plural(freed.Freed, "seat is", "seats are")+" free.", more...)
+		return x.Done(path+"/seats#seats", words.Plural(freed.Freed, "seat is", "seats are")+" free.", more...)
 	})
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"muster/admin"
-	"muster/internal/web"
 	"muster/internal/web/pages"
 	"muster/internal/words"
 	"muster/license"
@@ -233,7 +232,7 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 		return n
 	}
 	highest, when := peak(s)
-	most, total := web.Number(highest), web.Number(d.total(s))
+	most, total := words.Number(highest), words.Number(d.total(s))
 	if s.NotKnown != nil {
 		most, when, total = admin.NotKnown, "", admin.NotKnown
 	}
@@ -244,28 +243,28 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 			return err
 		}
 		add("Busiest day", most, when)
-		add("All time", web.Number(allOf(ever.Uses)), "since the first import")
+		add("All time", words.Number(allOf(ever.Uses)), "since the first import")
 	case "devices":
 		name := "Busiest day"
 		if d.Asked.Accumulated {
 			name = "Most new devices in a day"
 		}
 		add(name, most, when)
-		add("Authorized, all time", web.Number(ever.Devices), "")
+		add("Authorized, all time", words.Number(ever.Devices), "")
 	case "concurrency":
 		add("Peak in this period", most, when)
 		if quota := d.quota(); quota > 0 {
-			add("Quota", web.Number(quota), "")
+			add("Quota", words.Number(quota), "")
 		}
 		if ever.OveruseSlots > 0 {
-			add("Overuse units used", web.Number(ever.OveruseSlots), "all time")
+			add("Overuse units used", words.Number(ever.OveruseSlots), "all time")
 		}
 	case "authorizations":
 		add("In this period", total, "")
-		add("All time", web.Number(ever.Authorizations), "")
+		add("All time", words.Number(ever.Authorizations), "")
 	case "denials":
 		add("In this period", total, "")
-		add("All time", web.Number(allOf(ever.Denials)), "")
+		add("All time", words.Number(allOf(ever.Denials)), "")
 	}
 	return nil
 }
@@ -284,11 +283,11 @@ func (d *statisticsPage) notCharged(x *pageRequest, s *admin.Statistics) error {
 			return err
 		}
 		if n := d.total(&days); n > 0 && days.NotKnown == nil {
-			d.Tiles = append(d.Tiles, tile{part.name, web.Number(n), part.more})
+			d.Tiles = append(d.Tiles, tile{part.name, words.Number(n), part.more})
 		}
 	}
 	if n := s.Unmetered; n > 0 && s.NotKnown == nil {
-		d.Tiles = append(d.Tiles, tile{"Not charged", web.Number(n), "their items count no uses"})
+		d.Tiles = append(d.Tiles, tile{"Not charged", words.Number(n), "their items count no uses"})
 	}
 	return nil
 }

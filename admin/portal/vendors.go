@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"muster/admin"
-	"muster/internal/web"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 )
 
 func (p *Portal) vendorRoutes() []route {
@@ -95,7 +95,7 @@ func checkVendor(x *pageRequest) error {
 		if v.Offer != nil {
 			return x.Done(vendorsPath, "License "+id+": "+v.Offer.Text+".")
 		}
-		return x.Done(vendorsPath, "License "+id+" is up to date, in revision "+web.Number(v.Revision)+".")
+		return x.Done(vendorsPath, "License "+id+" is up to date, in revision "+words.Number(v.Revision)+".")
 	})
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/protocol"
 )
 
@@ -40,7 +40,7 @@ func capText(cat *catalog.Catalog, project string, item *catalog.Item) string {
 	if err != nil || item == nil || item.UsedBy(p) < p.CapOf(item) {
 		return "the project's cap left no room"
 	}
-	return fmt.Sprintf("%s has reached its cap of %s", p.Name, web.Number(p.CapOf(item)))
+	return fmt.Sprintf("%s has reached its cap of %s", p.Name, words.Number(p.CapOf(item)))
 }
 
 // byShare reports whether the operator's own cap or reserve refused a device. That is no reason to buy more.

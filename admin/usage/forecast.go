@@ -10,7 +10,6 @@ import (
 	"muster/internal/forecast"
 	"muster/internal/itemwords"
 	"muster/internal/quota"
-	"muster/internal/web"
 	"muster/internal/words"
 )
 
@@ -69,9 +68,9 @@ func usedUp(i *catalog.Item, now int64) string {
 	case i.ChargeWay.Metered():
 		return "the quota is used up"
 	case i.ChargeWay.BySlot():
-		return "the overuse budget is spent: " + fmt.Sprintf(atMost, web.Number(i.Quota))
+		return "the overuse budget is spent: " + fmt.Sprintf(atMost, words.Number(i.Quota))
 	case held < i.Limit():
-		return fmt.Sprintf("the quota is held, and the license tolerates %s more", web.Plural(int(i.Limit()-held), "seat", "seats"))
+		return fmt.Sprintf("the quota is held, and the license tolerates %s more", words.Plural(int(i.Limit()-held), "seat", "seats"))
 	}
 	return "all seats are held"
 }
@@ -111,7 +110,7 @@ func wordsOf(i *catalog.Item) *forecastWords {
 func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
 	w := wordsOf(i)
 	f := &Forecast{Method: w.method}
-	day := func(days int) string { return web.UnixTime(now + int64(days)*86400).Format(time.DateOnly) }
+	day := func(days int) string { return words.UnixTime(now + int64(days)*86400).Format(time.DateOnly) }
 	date := func(days int) string { return words.Date(day(days)) }
 	until, event := i.Expiry, "the license ends"
 	if again := i.NextPeriod(now); again != 0 {
@@ -134,7 +133,7 @@ func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
 		f.Text = fmt.Sprintf("at this pace, %s on %s (%s to %s), before %s", w.ends, date(o.Days), date(o.Early), date(o.Late), event)
 	}
 	if w == &overuseWords {
-		f.Text += "; from then on, " + fmt.Sprintf(atMost, web.Number(i.Quota))
+		f.Text += "; from then on, " + fmt.Sprintf(atMost, words.Number(i.Quota))
 	}
 	f.Day, f.Early, f.Late = day(o.Days), day(o.Early), day(o.Late)
 	return f

@@ -10,7 +10,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/forecast"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // QuotaNeeded says how large a quota would have been enough [PLAN-2].
@@ -136,10 +136,10 @@ func (d *demand) quotaNeeded() *QuotaNeeded {
 	for n, s := range steps {
 		e.Steps = append(e.Steps, QuotaStep{s.Quota, s.Over * each})
 		if n > 0 {
-			parts = append(parts, fmt.Sprintf("with %s, more were needed for %s", web.Number(s.Quota), lasting(s.Over*each)))
+			parts = append(parts, fmt.Sprintf("with %s, more were needed for %s", words.Number(s.Quota), lasting(s.Over*each)))
 		}
 	}
-	e.Text = strings.Join(append([]string{web.Number(steps[0].Quota) + " would have been enough for all"}, parts...), "; ")
+	e.Text = strings.Join(append([]string{words.Number(steps[0].Quota) + " would have been enough for all"}, parts...), "; ")
 	if d.incomplete {
 		e.Incomplete, e.Text = true, "the quota that would have been enough is "+NotKnown
 		e.Method = fmt.Sprintf("the server no longer has all uses and refusals of the last %d days", quotaNeededDays)
@@ -151,11 +151,11 @@ func (d *demand) quotaNeeded() *QuotaNeeded {
 func lasting(minutes int) string {
 	switch {
 	case minutes < 120:
-		return web.Plural(minutes, "minute", "minutes")
+		return words.Plural(minutes, "minute", "minutes")
 	case minutes < 2*24*60:
-		return web.Plural((minutes+30)/60, "hour", "hours")
+		return words.Plural((minutes+30)/60, "hour", "hours")
 	}
-	return web.Plural((minutes+12*60)/(24*60), "day", "days")
+	return words.Plural((minutes+12*60)/(24*60), "day", "days")
 }
 
 // wait is the time in which a device needed a seat and had none, in unix seconds.

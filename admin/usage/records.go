@@ -8,7 +8,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -141,7 +141,7 @@ func ChoiceOf(cat *catalog.Catalog, rec *engine.Record) ChosenReport {
 
 func recordView(cat *catalog.Catalog, project string, kind engine.RecordKind, rec *engine.Record) Record {
 	view := Record{
-		Time: web.UnixTime(rec.Time), Project: project, Count: rec.Count, Slot: web.UnixTime(int64(rec.Slot) * engine.Slot.Seconds()),
+		Time: words.UnixTime(rec.Time), Project: project, Count: rec.Count, Slot: words.UnixTime(int64(rec.Slot) * engine.Slot.Seconds()),
 		Kind: map[engine.RecordKind]string{engine.ReportRecords: "report", engine.AuthorizationRecords: "authorization", engine.DenialRecords: "denial"}[kind],
 	}
 	if rec.UUID != ([16]byte{}) {

@@ -9,7 +9,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // RefusedDevices is the answer to GET refused-devices, newest first.
@@ -128,7 +128,7 @@ func (r *Reader) seenSince(denial *engine.Record) bool {
 func (r *Reader) refusedView(run *refusalRun) RefusedDevice {
 	d := RefusedDevice{
 		Record: r.labeled(run.project, engine.DenialRecords, &run.last),
-		Since:  web.UnixTime(run.since), Times: run.times,
+		Since:  words.UnixTime(run.since), Times: run.times,
 	}
 	if d.Item != "" {
 		r.Do(func(c *engine.Core) { d.QueuePosition = c.QueuePosition(run.last.UUID, run.last.Item) })

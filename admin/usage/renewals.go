@@ -6,7 +6,7 @@ import (
 
 	"muster/engine/catalog"
 	"muster/internal/itemwords"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Renewal is an item that ends soon, or has ended lately.
@@ -29,7 +29,7 @@ func renewalIsDue(i *catalog.Item, now time.Time) bool {
 	if i.Product == "" || i.Removed || i.Revoked || i.License.Archived || now.Unix() < i.Start {
 		return false
 	}
-	return web.UnixTime(i.Expiry).Sub(now) < renewSoon && now.Sub(web.UnixTime(i.End())) < renewLate
+	return words.UnixTime(i.Expiry).Sub(now) < renewSoon && now.Sub(words.UnixTime(i.End())) < renewLate
 }
 
 // RenewalsOf lists the renewals that are due, the earliest first.
@@ -38,7 +38,7 @@ func RenewalsOf(items []*catalog.Item, now time.Time) (list []Renewal) {
 		if renewalIsDue(i, now) {
 			list = append(list, Renewal{
 				Item: i.Name(), Title: i.Title(), Sold: itemwords.Quantity(&i.Item), Vendor: i.License.File.Vendor,
-				State: itemwords.StateAt(&i.Item, now.Unix()), Expiry: web.UnixTime(i.Expiry),
+				State: itemwords.StateAt(&i.Item, now.Unix()), Expiry: words.UnixTime(i.Expiry),
 			})
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Report is what was used of each item in a period.
@@ -100,11 +101,11 @@ func (r *ItemReport) UsedEarlier() uint64 { return *cmp.Or(r.Earlier, new(uint64
 func (r *ItemReport) RefusedText() string {
 	switch {
 	case r.RefusedSince == "":
-		return web.Number(r.Refused)
+		return words.Number(r.Refused)
 	case r.Refused == 0:
 		return NotKnown
 	}
-	return "at least " + web.Number(r.Refused)
+	return "at least " + words.Number(r.Refused)
 }
 
 // Period is the time that a report covers.
@@ -116,7 +117,7 @@ type Period struct {
 
 // ParsePeriod reads 2026-11, 2026-Q4, 2026 or term, at a unix second. "" is the last whole month.
 func ParsePeriod(text string, now int64) (p Period, err error) {
-	p.from, p.to, p.months, err = reportPeriod(text, web.UnixTime(now))
+	p.from, p.to, p.months, err = reportPeriod(text, words.UnixTime(now))
 	p.name = cmp.Or(text, p.from.Format("2006-01"))
 	return p, err
 }
@@ -125,7 +126,7 @@ func ParsePeriod(text string, now int64) (p Period, err error) {
 func (r *Reader) Report(p Period, items []*catalog.Item, byProject bool) *Report {
 	report := &Report{
 		Period: p.name, Title: periodTitle(p.from, p.months), From: p.from, To: p.to.AddDate(0, 0, -1),
-		Made:  web.UnixTime(r.now),
+		Made:  words.UnixTime(r.now),
 		Items: make([]ItemReport, 0, len(items)),
 		Method: fmt.Sprintf("Days are those of UTC. For seats, the report shows the most in use at a time. "+
 			"For scans and pages, it shows the sum that counts against the quota. "+

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"muster/admin/alerts"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -26,15 +26,15 @@ func (r *ItemReport) line() string {
 	case !r.Known("used"):
 		text = r.Title + ": the use is " + NotKnown
 	case r.Every == "year" && r.Known("mostInPeriod"):
-		text += fmt.Sprintf(", %s of %s this year", web.Number(r.MostInPeriod), web.Number(r.Quota))
+		text += fmt.Sprintf(", %s of %s this year", words.Number(r.MostInPeriod), words.Number(r.Quota))
 	case way.Metered():
 		text += ", of a quota of " + r.Sold
 	}
 	if r.Queue != nil {
-		text += ", devices waited " + web.Plural(r.Queue.Waits, "time", "times")
+		text += ", devices waited " + words.Plural(r.Queue.Waits, "time", "times")
 	}
 	if r.Before != nil {
-		text += ", " + web.Number(*r.Before) + " the month before"
+		text += ", " + words.Number(*r.Before) + " the month before"
 	}
 	if !r.Known("before") {
 		text += ", the month before is " + NotKnown

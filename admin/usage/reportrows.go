@@ -5,7 +5,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/itemwords"
 	"muster/internal/quota"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -20,7 +20,7 @@ type reportRows struct {
 // begin is the first day of the period for an item, or of the one that lies so many periods back.
 func (m *reportRows) begin(i *catalog.Item, back int) uint32 {
 	if m.months == 0 {
-		return dayAt(web.UnixTime(i.Start))
+		return dayAt(words.UnixTime(i.Start))
 	}
 	return dayAt(m.from.AddDate(0, -back*m.months, 0))
 }
@@ -48,7 +48,7 @@ func (m *reportRows) add(p *itemPast, queue *Waits, seats *demand, projects []Pr
 	i := p.item
 	row := ItemReport{
 		Item: i.Name(), Description: i.Description, Product: i.Product, ChargeWay: i.ChargeWay.String(), Quota: i.Quota,
-		LastDay: license.LastDay(i.Expiry), Expiry: web.UnixTime(i.Expiry), Every: i.Every.String(),
+		LastDay: license.LastDay(i.Expiry), Expiry: words.UnixTime(i.Expiry), Every: i.Every.String(),
 		Title: i.Title(), Sold: itemwords.Quantity(&i.Item),
 	}
 	m.addUse(&row, p)

@@ -5,7 +5,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Waits sums up the queue of an item over some days.
@@ -19,8 +19,8 @@ type Waits struct {
 // String is a sentence without its full stop.
 func (w *Waits) String() string {
 	return fmt.Sprintf("devices waited for a seat %s, for %s together; up to %s waited at a time, and %s gave up",
-		web.Plural(w.Waits, "time", "times"), web.Plural(max(1, (w.Seconds+59)/60), "minute", "minutes"),
-		web.Number(w.LongestQueue), web.Number(w.GivenUp))
+		words.Plural(w.Waits, "time", "times"), words.Plural(max(1, (w.Seconds+59)/60), "minute", "minutes"),
+		words.Number(w.LongestQueue), words.Number(w.GivenUp))
 }
 
 // waitsIn is nil if no device waited for an item between two days.

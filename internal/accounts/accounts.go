@@ -15,6 +15,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // AccountsMax bounds the list that a login looks through.
@@ -49,11 +50,11 @@ type AccountChange struct {
 // View is the account as the API and the audit show it.
 func (a *StoredAccount) View() Account {
 	view := Account{
-		Name: a.Name, Role: a.Role, Created: web.UnixTime(a.Created), PasswordChanged: web.UnixTime(a.Changed),
+		Name: a.Name, Role: a.Role, Created: words.UnixTime(a.Created), PasswordChanged: words.UnixTime(a.Changed),
 		App: a.App != "", SignsOn: a.Subject != "", Zone: a.Zone, Passkeys: []Passkey{},
 	}
 	for _, p := range a.Passkeys {
-		view.Passkeys = append(view.Passkeys, Passkey{Name: p.Name, Created: web.UnixTime(p.Created)})
+		view.Passkeys = append(view.Passkeys, Passkey{Name: p.Name, Created: words.UnixTime(p.Created)})
 	}
 	return view
 }

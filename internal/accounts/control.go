@@ -11,6 +11,7 @@ import (
 
 	"muster/internal/notices"
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Scope is what a caller may do. A route with the empty scope is open to everybody.
@@ -197,5 +198,5 @@ func oneOf[T ~string](field string, value T, list []T) error {
 	for _, name := range list {
 		names = append(names, string(name))
 	}
-	return invalid(field, "%s %q: expected %s", field, value, web.Joined(names, "or"))
+	return invalid(field, "%s %q: expected %s", field, value, words.Joined(names, "or"))
 }

@@ -10,6 +10,7 @@ import (
 
 	"muster/internal/web"
 	"muster/internal/web/rest"
+	"muster/internal/words"
 )
 
 const (
@@ -49,7 +50,7 @@ type NewSession struct {
 func (c *Control) sessionView(s *StoredSession, of *StoredAccount) Session {
 	return Session{
 		ID: s.ID, Account: s.Account, Scope: c.policy.ScopeOf(of.Role),
-		Created: web.UnixTime(s.Created), Expires: web.UnixTime(s.Expires), Zone: of.Zone,
+		Created: words.UnixTime(s.Created), Expires: words.UnixTime(s.Expires), Zone: of.Zone,
 	}
 }
 

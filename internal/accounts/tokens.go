@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // TokensMax bounds the list that every request of a program is compared with.
@@ -43,7 +44,7 @@ func (t *StoredToken) expired(now int64) bool { return t.Expires != 0 && now >= 
 func (t *StoredToken) view(now int64) Token {
 	return Token{
 		ID: t.ID, Name: t.Name, Scope: t.Scope,
-		Created: web.UnixTime(t.Created), Expires: web.UnixTime(t.Expires), Expired: t.expired(now),
+		Created: words.UnixTime(t.Created), Expires: words.UnixTime(t.Expires), Expired: t.expired(now),
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"muster/client"
-	"muster/internal/web"
+	inwords "muster/internal/words"
 	"muster/server"
 )
 
@@ -40,7 +40,7 @@ func TestLimitsAreVisible(t *testing.T) {
 		if l.Name == "slots" {
 			l.Max /= uint64(w.config.DevicesMax)
 		}
-		if !regexp.MustCompile(`\| ` + web.Number(l.Max) + "[ ;].*\\| `" + l.Name + "` \\|").MatchString(table) {
+		if !regexp.MustCompile(`\| ` + inwords.Number(l.Max) + "[ ;].*\\| `" + l.Name + "` \\|").MatchString(table) {
 			t.Errorf("the table Limits has no row for %s with %d", l.Name, l.Max)
 		}
 	}

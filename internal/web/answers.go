@@ -7,17 +7,7 @@ import (
 	"strconv"
 
 	"muster/internal/input"
-	"muster/internal/words"
 )
-
-// Number is [words.Number].
-func Number(n any) string { return words.Number(n) }
-
-// Length is [words.Length].
-func Length(seconds int64) string { return words.Length(seconds) }
-
-// Plural is [words.Plural].
-func Plural(n any, one, more string) string { return words.Plural(n, one, more) }
 
 // WriteTable answers with JSON; with CSV for format=csv, which programs read; or with a table
 // for Excel and LibreOffice for format=spreadsheet. dates says that these may take dates for

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"muster/internal/words"
 )
 
 // ReadJSON reads the body into v, strictly: one value, no field that v lacks.
@@ -85,7 +87,7 @@ func CheckContentType(r *http.Request, wanted ...string) error {
 			return nil
 		}
 	}
-	return Refuse(http.StatusUnsupportedMediaType, "unsupported-media-type", "Content-Type %q: send %s", given, Joined(wanted, "or"))
+	return Refuse(http.StatusUnsupportedMediaType, "unsupported-media-type", "Content-Type %q: send %s", given, words.Joined(wanted, "or"))
 }
 
 // ReadText reads a text/plain body.
@@ -173,14 +175,6 @@ func WriteText(w http.ResponseWriter, status int, text []byte) error {
 	return nil
 }
 
-// UnixTime is a moment as answers have it: RFC 3339 in UTC; 0 is left out.
-func UnixTime(seconds int64) time.Time {
-	if seconds == 0 {
-		return time.Time{}
-	}
-	return time.Unix(seconds, 0).UTC()
-}
-
 // units of a duration as people write it, in the letters of license files.
 var units = map[byte]time.Duration{'s': time.Second, 'm': time.Minute, 'h': time.Hour, 'd': 24 * time.Hour}
 
@@ -198,15 +192,6 @@ func ParseDuration(s string) (time.Duration, error) {
 		}
 	}
 	return 0, fmt.Errorf("duration %q: expected a whole number and d, h, m or s, such as 90d, at most 100 years", s)
-}
-
-// Joined is a list as a sentence has it: "a, b or c".
-func Joined(list []string, conjunction string) string {
-	last := len(list) - 1
-	if last < 1 {
-		return strings.Join(list, "")
-	}
-	return strings.Join(list[:last], ", ") + " " + conjunction + " " + list[last]
 }
 
 // Flag reads a parameter that is true or false; a missing one is false.

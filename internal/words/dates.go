@@ -19,3 +19,11 @@ func Date(iso string) string {
 	}
 	return Day(t)
 }
+
+// UnixTime is a moment as answers have it: RFC 3339 in UTC; 0 is left out.
+func UnixTime(seconds int64) time.Time {
+	if seconds == 0 {
+		return time.Time{}
+	}
+	return time.Unix(seconds, 0).UTC()
+}

@@ -45,3 +45,12 @@ func Plural(n any, one, more string) string {
 	}
 	return Number(n) + " " + more
 }
+
+// Joined is a list as a sentence has it: "a, b or c".
+func Joined(list []string, conjunction string) string {
+	last := len(list) - 1
+	if last < 1 {
+		return strings.Join(list, "")
+	}
+	return strings.Join(list[:last], ", ") + " " + conjunction + " " + list[last]
+}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"muster/admin"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/storage/cluster"
 )
 
@@ -108,7 +108,7 @@ func (v view) problems() (list []string) {
 	for i := range v.Nodes {
 		n := &v.Nodes[i]
 		if from := v.cantReach(v.members.Nodes[i].ID); len(from) > 0 {
-			say("%s can't connect to node %s at %s: open that port. Until then it takes part over connections of its own, and can't be sent the whole state if it falls far behind", web.Joined(from, "and"), n.Name, n.Address)
+			say("%s can't connect to node %s at %s: open that port. Until then it takes part over connections of its own, and can't be sent the whole state if it falls far behind", words.Joined(from, "and"), n.Name, n.Address)
 		}
 		switch {
 		case n.Connected:
@@ -128,7 +128,7 @@ func (v view) problems() (list []string) {
 			say("the clock of node %s is %+.1f s off: have all nodes follow a time server", n.Name, clocks[i])
 		case n.Behind > behindMuch:
 			say("node %s is %s behind: it catches up by itself, if its disk and network can keep up",
-				n.Name, web.Plural(n.Behind, "entry", "entries"))
+				n.Name, words.Plural(n.Behind, "entry", "entries"))
 		}
 	}
 	for i := range v.infos {
@@ -138,7 +138,7 @@ func (v view) problems() (list []string) {
 	}
 	for i := range v.Nodes {
 		if n := &v.Nodes[i]; len(n.ForeignLicenses) > 0 {
-			say("node %s can't serve license %s, since it is not among its servers: ask your vendor for a revision that also names server UUID %s", n.Name, web.Joined(n.ForeignLicenses, "and"), n.Server)
+			say("node %s can't serve license %s, since it is not among its servers: ask your vendor for a revision that also names server UUID %s", n.Name, words.Joined(n.ForeignLicenses, "and"), n.Server)
 		}
 	}
 	if n := len(v.members.Group.Voters); !v.isPair() && (n == 2 || n == 1 && len(v.Nodes) > 1) {
@@ -246,7 +246,7 @@ func (v view) notes() (list []string) {
 	if n := len(v.members.Left); n > 0 && v.over == nil {
 		list = append(list, fmt.Sprintf("this cluster went on without %s, in epoch %d. "+
 			"A node that was left out and gets power again stops serving at its first contact. %s",
-			web.Plural(n, "node", "nodes"), v.members.Epoch, CarryOver))
+			words.Plural(n, "node", "nodes"), v.members.Epoch, CarryOver))
 	}
 	return list
 }

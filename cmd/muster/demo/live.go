@@ -17,7 +17,7 @@ import (
 	"muster/client"
 	"muster/internal/accounts"
 	"muster/internal/remote"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/protocol"
 )
 
@@ -294,7 +294,7 @@ func (l *live) status(ctx context.Context, rate float64) (string, error) {
 	}
 	_, latency := l.fleet.Latency().Quantiles(99)
 	return fmt.Sprintf("%s requests/s, p99 %v, %s held, %s scans counted",
-		web.Number(int(rate+0.5)), latency[0].Round(100*time.Microsecond), web.Plural(seats, "seat", "seats"), web.Number(scans)), err
+		words.Number(int(rate+0.5)), latency[0].Round(100*time.Microsecond), words.Plural(seats, "seat", "seats"), words.Number(scans)), err
 }
 
 // explainLoss says what is known when the server went away, and keeps its data.

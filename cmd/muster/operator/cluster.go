@@ -20,7 +20,7 @@ import (
 	"muster/internal/input"
 	"muster/internal/machine"
 	"muster/internal/remote"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/server/replica"
 	"muster/storage"
 	"muster/storage/cluster"
@@ -230,7 +230,7 @@ func showCluster(t *table, v *admin.ClusterStatus) {
 			t.row(n.Name, role, "", "", "", "", "", n.Address)
 			continue
 		}
-		t.row(n.Name, n.Role, web.Number(n.Behind), fmt.Sprintf("%.1f GB", float64(n.DiskFree)/1e9), fmt.Sprintf("%+.2f s", n.ClockOffset), n.Version, n.Started, n.Address)
+		t.row(n.Name, n.Role, words.Number(n.Behind), fmt.Sprintf("%.1f GB", float64(n.DiskFree)/1e9), fmt.Sprintf("%+.2f s", n.ClockOffset), n.Version, n.Started, n.Address)
 	}
 	t.line("%s", v.Summary)
 }
@@ -380,7 +380,7 @@ func (a *connection) clusterImportCommand() *cobra.Command {
 			fmt.Fprintf(s.out, "1 use of node %s was missing, and counts now\n", in.Node)
 			return nil
 		}
-		fmt.Fprintf(s.out, "%s uses of node %s were missing, and count now\n", web.Number(out.Uses), in.Node)
+		fmt.Fprintf(s.out, "%s uses of node %s were missing, and count now\n", words.Number(out.Uses), in.Node)
 		return nil
 	})
 }

@@ -9,7 +9,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/remote"
-	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -98,7 +98,7 @@ func showDevice(t *table, d *admin.Device) {
 	for _, s := range d.Seats {
 		t.row(s.Item, seatState(&s), s.Project, s.ActiveUntil, s.LastUse)
 		if s.Machines > 0 {
-			t.line("  on %s", web.Plural(s.Machines, "machine", "machines"))
+			t.line("  on %s", words.Plural(s.Machines, "machine", "machines"))
 		}
 		if s.SetAside+s.NotReported > 0 {
 			t.line("  %d set aside, %d not reported", s.SetAside, s.NotReported)

@@ -9,7 +9,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/remote"
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 func (a *connection) deviceLicenseCommands() *cobra.Command {
@@ -66,7 +66,7 @@ func (s *session) confirmDeviceLicense(in *admin.NewDeviceLicense) error {
 	takes := fmt.Sprintf("holds a seat of %s until %s", l.Item, admin.LastDay(l.Until))
 	if l.Uses > 0 {
 		takes = fmt.Sprintf("takes %s of %s, for use until %s",
-			web.Plural(l.Uses, "use", "uses"), l.Item, admin.LastDay(l.Until))
+			words.Plural(l.Uses, "use", "uses"), l.Item, admin.LastDay(l.Until))
 	}
 	if !l.CountsFrom.IsZero() {
 		takes += ", counts in the period from " + admin.FirstDay(l.CountsFrom)

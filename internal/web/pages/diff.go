@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode"
 
-	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // DiffLine is one field that changed; nil values were not there.
@@ -104,7 +104,7 @@ func plainValue(v any) string {
 		}
 		return "no"
 	case json.Number:
-		return web.Number(v)
+		return words.Number(v)
 	case string:
 		return plainText(v)
 	case []any:

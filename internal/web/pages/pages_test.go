@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
@@ -256,8 +257,8 @@ func TestPaged(t *testing.T) {
 
 func TestWords(t *testing.T) {
 	for got, want := range map[string]string{
-		web.Number(1234567): "1,234,567", web.Number(12): "12", web.Number(-172800): "-172,800", Sentence("Ärzte"): "Ärzte.", Sentence("äh"): "Äh.", web.Plural(1, "device", "devices"): "1 device", web.Plural(1000, "device", "devices"): "1,000 devices",
-		web.Length(90061): "1 day 1 hour", web.Length(5 * 86400): "5 days", web.Length(0): "0 seconds", Rough(2 * 3600): "2 hours",
+		words.Number(1234567): "1,234,567", words.Number(12): "12", words.Number(-172800): "-172,800", Sentence("Ärzte"): "Ärzte.", Sentence("äh"): "Äh.", words.Plural(1, "device", "devices"): "1 device", words.Plural(1000, "device", "devices"): "1,000 devices",
+		words.Length(90061): "1 day 1 hour", words.Length(5 * 86400): "5 days", words.Length(0): "0 seconds", Rough(2 * 3600): "2 hours",
 		Sentence("no item"): "No item.", Sentence("is it?"): "Is it?", Sentence("tcp://a is wrong"): "tcp://a is wrong.", Sentence(""): "",
 		Day(time.Time{}): "–", Day(noon): "23 Nov 2026", Moment(noon): "23 Nov 2026, 12:00:00",
 		Words("graceSeconds"): "grace seconds", Words("licenses.import"): "licenses.import", Label("ServerUUID"): "Server UUID", Label("ChargeWay"): "Charge way", Label("id"): "Id", Label(""): "",

@@ -18,7 +18,6 @@ import (
 	"github.com/boombuler/barcode"
 	"github.com/boombuler/barcode/qr"
 
-	"muster/internal/web"
 	"muster/internal/words"
 )
 
@@ -26,7 +25,7 @@ import (
 func functions() template.FuncMap {
 	return template.FuncMap{
 		"asset": kept().address, "icon": kept().icon,
-		"number": web.Number, "day": Day, "date": words.Date, "iso": iso, "plural": web.Plural,
+		"number": words.Number, "day": Day, "date": words.Date, "iso": iso, "plural": words.Plural,
 		"at": At, "query": url.QueryEscape, "join": strings.Join, "list": func(all ...any) []any { return all },
 		"sentence": Sentence, "plain": plainText, "label": Label, "default": func(otherwise, text string) string { return cmp.Or(text, otherwise) },
 	}
@@ -86,22 +85,22 @@ func (p *Page) Ago(t time.Time) string {
 func Rough(seconds int64) string {
 	switch {
 	case seconds >= 2*365*86400:
-		return web.Plural(seconds/(365*86400), "year", "years")
+		return words.Plural(seconds/(365*86400), "year", "years")
 	case seconds >= 90*86400:
-		return web.Plural(seconds/(30*86400), "month", "months")
+		return words.Plural(seconds/(30*86400), "month", "months")
 	case seconds >= 2*86400:
-		return web.Plural(seconds/86400, "day", "days")
+		return words.Plural(seconds/86400, "day", "days")
 	case seconds >= 2*3600:
-		return web.Plural(seconds/3600, "hour", "hours")
+		return words.Plural(seconds/3600, "hour", "hours")
 	case seconds >= 60:
-		return web.Plural(seconds/60, "minute", "minutes")
+		return words.Plural(seconds/60, "minute", "minutes")
 	}
-	return web.Plural(seconds, "second", "seconds")
+	return words.Plural(seconds, "second", "seconds")
 }
 
 // Since is how long a time has lasted.
 func (p *Page) Since(t time.Time) string {
-	return cmp.Or(web.Length(int64(p.now.Sub(t)/time.Second)), "0 seconds")
+	return cmp.Or(words.Length(int64(p.now.Sub(t)/time.Second)), "0 seconds")
 }
 
 // Minute is a moment in the page's time zone, to the minute.

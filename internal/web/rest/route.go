@@ -18,6 +18,7 @@ import (
 	"slices"
 
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Route is one operation of an API whose callers have roles of type Role.
@@ -76,7 +77,7 @@ func known(parameters []string) string {
 	if len(parameters) == 0 {
 		return "it takes none"
 	}
-	return "it takes " + web.Joined(parameters, "and")
+	return "it takes " + words.Joined(parameters, "and")
 }
 
 // Mux serves routes; serve wraps each in the server's checks. An unknown method or path gets a
@@ -101,7 +102,7 @@ func methodNotAllowed(path string, allowed []string) Handler {
 			Header(r).Add("Allow", method)
 		}
 		return web.Refuse(http.StatusMethodNotAllowed, "method-not-allowed",
-			"%s does not take %s; it takes %s", path, r.Method, web.Joined(allowed, "and"))
+			"%s does not take %s; it takes %s", path, r.Method, words.Joined(allowed, "and"))
 	})
 }
 
