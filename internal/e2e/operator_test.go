@@ -122,7 +122,7 @@ func words(line string) []string { return strings.Fields(line) }
 func TestAPIJourney(t *testing.T) { // [IMP-1] [PRJ-3] [FILE-3]
 	c := newCLI(t)
 	c.ok(words("status"), c.p.Identity.Public.UUID().String(), "serving", "127.0.0.1")
-	c.ok(words("import "+c.file), "license 1001 (DM_1001_", "1001/scans", "device-yearly", "next: muster key 2001-")
+	c.ok(words("import "+c.file), "license 1001 (DBR)", "1001/scans", "device-yearly", "next: muster key 2001-")
 	c.ok(words("import "+c.file), "here already, nothing changed", "next: muster key 2001-")
 	c.okWith(string(c.license("1001", 2)), words("import -"), "updated to revision 2")
 	id := c.p.Store.Core.Catalog().Projects[1].ID

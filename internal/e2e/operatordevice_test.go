@@ -164,7 +164,7 @@ func TestAPIProjectShares(t *testing.T) { // [PRJ-7]
 	c.seated()
 	c.ok(words("project edit "+id+" --cap 1001/seats=none"), "reserved 5, no cap, used 1")
 	c.fails(program.ExitFailed, "its quota is 50", words("project edit "+id+" --reserve 1001/seats=51")...)
-	c.fails(program.ExitUsage, "LICENSE/ITEM=N", words("project edit "+id+" --reserve 1001/seats")...)
+	c.fails(program.ExitUsage, "ITEM=N", words("project edit "+id+" --reserve 1001/seats")...)
 	c.fails(program.ExitFailed, `no item "1001/none"`, words("project edit "+id+" --reserve 1001/none=1")...)
 	c.ok(words("project edit " + id + " --reserve 1001/seats=0"))
 	if p, _ := c.p.Store.Core.Catalog().Project(id); len(p.Shares) != 0 {

@@ -102,11 +102,11 @@ func TestPortalImportAndProject(t *testing.T) {
 	b.Click(".tab-row a[href$='tab=items']")
 	b.Sees("Items in usage order")
 	b.Do(chromedp.Focus(chromedp.CSS("[id='up-1001/scans']")), chromedp.KeyEvent("\r"))
-	b.Sees("1001/scans is number 2 of 3 now.")
+	b.Sees("DBR (1001/scans) is number 2 of 3 now.")
 	order("1001/servers", "1001/scans", "1001/seats")
 	b.Holds(`document.activeElement.id === "up-1001/scans"`) // the keyboard goes on where it was
 	b.Do(chromedp.KeyEvent("\r"))
-	b.Sees("1001/scans is number 1 of 3 now.")
+	b.Sees("DBR (1001/scans) is number 1 of 3 now.")
 	order("1001/scans", "1001/servers", "1001/seats")
 	b.Do(chromedp.ScrollIntoView(chromedp.CSS("[data-order]")),
 		chromedp.DragAndDrop(chromedp.CSS("[data-order] > li:nth-child(1) .grip"), chromedp.CSS("[data-order] > li:nth-child(3) .row-more")))
@@ -114,10 +114,10 @@ func TestPortalImportAndProject(t *testing.T) {
 	order("1001/servers", "1001/seats", "1001/scans")
 
 	b.Click("button[value='remove 1001/seats']")
-	b.Sees("Remove 1001/seats from this project?")
+	b.Sees("Remove DBR (1001/seats) from this project?")
 	order("1001/servers", "1001/seats", "1001/scans") // nothing happens before the answer
 	b.Click("#confirm-yes")
-	b.Sees("1001/seats is")
+	b.Sees("DBR (1001/seats) is")
 	order("1001/servers", "1001/scans")
 }
 

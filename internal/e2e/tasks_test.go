@@ -89,7 +89,7 @@ func TestTasks(t *testing.T) {
 	}
 	task("what ends next", 0, func(func(string)) {
 		b.Sees("Scanner app ends in 12 days")
-		b.Sees("Gate servers: expires in 25 days")
+		b.Sees("Gate servers: ends in 25 days")
 	})
 	task("which item is full, and what to do", 1, func(click func(string)) {
 		click(`#ahead-title + a`)
