@@ -2,6 +2,7 @@ package portal
 
 import (
 	"testing"
+	"time"
 
 	"muster/admin"
 	"muster/admin/access"
@@ -27,4 +28,37 @@ func TestFloatingGauge(t *testing.T) {
 	home := v.page("/")
 	home.has("Planner: 2 of 2 in use", "See who holds the seats")
 	home.lacks("overuse")
+}
+
+// Seats that fill up every day cause one alert, and another one only after a day with room.
+func TestFloatingAlert(t *testing.T) { // [ALRT-1]
+	b := newBed(t)
+	var r admin.ImportResult
+	planner := append(itemOf("planner", "concurrent-device", "1"), license.Field{Name: "OveruseBudget", Value: "0"})
+	b.call("POST", "license-files", b.signed("1001", 1, [][]license.Field{planner}), &r)
+	b.call("PUT", "alerts/webhook", admin.NewAlertWebhook{URL: "http://127.0.0.1:1/never-asked"}, nil)
+	for n, step := range []struct {
+		hours int
+		use   bool
+		want  string
+	}{
+		{0, false, ""}, {1, true, "up to 1 of 1 in use within the last 24 hours"}, {12, false, ""}, {10, true, ""},
+		{30, false, ""}, {1, true, "up to 1 of 1 in use within the last 24 hours"},
+	} {
+		b.Time = b.Time.Add(time.Duration(step.hours) * time.Hour)
+		if step.use {
+			b.uses(r.Project, license.ConcurrentDevice, 1, 1)
+		}
+		b.Time = b.Time.Add(9 * time.Minute) // the seat is free again
+		b.call("PUT", "server/zone", admin.Zone{Zone: "UTC"}, nil)
+		var check admin.AlertCheck
+		b.call("POST", "alerts/check", nil, &check)
+		got := ""
+		for _, a := range check.Alerts {
+			got += a.Now
+		}
+		if got != step.want {
+			t.Errorf("step %d: the alerts say %q, want %q", n, got, step.want)
+		}
+	}
 }

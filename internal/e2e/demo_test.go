@@ -121,7 +121,7 @@ func TestDemoShowsCompany(t *testing.T) {
 	proof.Until(t, "two devices wait", func() bool { return strings.Contains(page(""), "Route Planner: 8 of 8 in use, 2 waiting") })
 	home := page("")
 	wantAll(t, "Home", home, "This is a demo", "8 of 8 in use", "Label Designer: ", "New devices are refused.",
-		"Parcel scans: will be used up before it expires", "The next 90 days", "pages this month")
+		"Parcel scans: will be used up before it expires", "The next 90 days", "pages used this month")
 	if strings.Contains(home, "may not reach this server") {
 		t.Error("Home warns of the demo's own address")
 	}

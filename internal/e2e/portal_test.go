@@ -159,7 +159,7 @@ func TestPortalShowsWhatDevicesReport(t *testing.T) {
 	b.Sees("90 %")
 	b.Open("statistics?days=7")
 	row := browsertest.Eval[string](b.Browser, `document.querySelector("#statistics-table tbody tr").innerText.replace(/\s+/g, " ")`)
-	if want := time.Now().UTC().Format(time.DateOnly) + " 780 120 900"; row != want {
+	if want := time.Now().UTC().Format("2 Jan 2006") + " 780 120 900"; row != want {
 		t.Errorf("today is %q, want %q", row, want)
 	}
 	drawn := browsertest.Eval[string](b.Browser, `JSON.stringify(JSON.parse(document.querySelector("[data-chart]").dataset.chart).series.map((line) => [line.name, line.values.at(-1)]))`)

@@ -37,6 +37,7 @@ func newShowcase(t *testing.T) *showcase {
 	s.project("Web shop", s.licenseFile("100002", "200001", 1, terms("shop", "DBR", "domain", "1", 300, license.Field{Name: "Domains", Value: "example.com"}, license.Field{Name: "Description", Value: "Shop website"}),
 		terms("scanner-app", "DBR", "page", "20000", 12, license.Field{Name: "Modules", Value: "core, ocr"}, license.Field{Name: "Description", Value: "Scanner app"})))
 	s.call(http.MethodPut, "server/addresses", admin.NewAddresses{Addresses: []string{"tcp://licenses.example.lan:4808", "udp://licenses.example.lan:4808"}}, nil)
+	s.call(http.MethodPut, "server/company", admin.Company{Name: "Brandt Logistics"}, nil)
 	shared := []string{"100001/readers", "100001/floor", "100001/scans", "100001/gates"}
 	s.call(http.MethodPatch, "projects/"+s.projects[0], admin.ProjectChange{Items: &shared}, nil)
 	more := []string{"100002/shop", "100002/scanner-app", "100001/scans"}

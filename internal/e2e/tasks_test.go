@@ -93,12 +93,12 @@ func TestTasks(t *testing.T) {
 	})
 	task("which item is full, and what to do", 1, func(click func(string)) {
 		click(`#ahead-title + a`)
-		b.Holds(`[...document.querySelectorAll(".main tr")].some((row) => row.innerText.includes("Gate servers") && row.cells[6].innerText.length > 20)`)
+		b.Holds(`[...document.querySelectorAll("#use tr")].some((row) => row.innerText.includes("Gate servers") && row.cells[5].innerText.length > 20)`)
 	})
 	task("how many terminals were in use at a time", 1, func(click func(string)) {
 		click(`.main a[href="items/100001/floor"]`)
 		b.Holds(`document.querySelector("[data-chart] canvas")`)
-		b.Sees("6 can be used at a time")
+		b.Sees("Use above 6 devices at a time")
 	})
 	task("what was used last month, for the books", 1, func(click func(string)) {
 		nav(click, "report")
@@ -179,7 +179,7 @@ func TestTasks(t *testing.T) {
 	})
 	task("seats for next year", 1, func(click func(string)) {
 		nav(click, "report")
-		b.Holds(`[...document.querySelectorAll(".main tr")].some((row) => row.innerText.includes("Gate servers") && row.cells[5].innerText > 4)`)
+		b.Holds(`[...document.querySelectorAll("#use tr")].some((row) => row.innerText.includes("Gate servers") && row.cells[4].innerText > 4)`)
 	})
 	task("undo a removed item", 6, func(click func(string)) {
 		nav(click, "projects")
@@ -222,7 +222,7 @@ func TestTasks(t *testing.T) {
 	task("a renewed license", 2, func(click func(string)) {
 		revision(click, 2, s.items())
 		click("#import")
-		b.Sees("Its items end between")
+		b.Sees("Its first item ends on")
 	})
 	task("a file that revokes an item", 3, func(click func(string)) {
 		items := s.items()

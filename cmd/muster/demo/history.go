@@ -115,7 +115,7 @@ func (h *history) setUp(ctx context.Context, from seller) (err error) {
 			return err
 		}
 	}
-	return nil
+	return h.api.Call(ctx, http.MethodPut, remote.Path("server", "company"), admin.Company{Name: companyName}, nil)
 }
 
 // connect gives each device its client.

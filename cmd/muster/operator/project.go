@@ -245,14 +245,18 @@ func (f *shareFlags) change(s *session, id string) (*[]admin.Share, error) {
 	}
 	shares := p.Shares
 	set := func(name string, change func(*admin.Share)) error {
-		item, err := s.itemID(name)
+		var item admin.Item // the shares have its id
+		path, err := s.itemPath(name)
+		if err == nil {
+			err = s.call(http.MethodGet, path, nil, &item)
+		}
 		if err != nil {
 			return err
 		}
-		i := slices.IndexFunc(shares, func(s admin.Share) bool { return s.Item == item })
+		i := slices.IndexFunc(shares, func(s admin.Share) bool { return s.Item == item.Name })
 		if i < 0 {
 			i = len(shares)
-			shares = append(shares, admin.Share{Item: item})
+			shares = append(shares, admin.Share{Item: item.Name})
 		}
 		change(&shares[i])
 		return nil

@@ -304,7 +304,12 @@
     ctx.font = `${12 * devicePixelRatio}px Inter, sans-serif`;
     ctx.textAlign = "left";
     ctx.textBaseline = "bottom";
-    ctx.fillText(`quota ${counted(quota)}`, bbox.left, y - 3 * devicePixelRatio);
+    const label = [`quota ${counted(quota)}`, bbox.left, y - 4 * devicePixelRatio];
+    ctx.setLineDash([]);
+    ctx.strokeStyle = color("--surface"); // keeps it readable in front of the data
+    ctx.lineWidth = 4 * devicePixelRatio;
+    ctx.strokeText(...label);
+    ctx.fillText(...label);
     ctx.restore();
   };
 
