@@ -5,7 +5,7 @@ import { buildSync } from "esbuild";
 import type { BrowserContext } from "playwright-core";
 import { afterAll, beforeAll, test } from "vitest";
 import type * as muster from "../src/browser.js";
-import { build, Chromium, ROOT, serveFiles } from "./chromium.js";
+import { Chromium, ROOT, serveFiles } from "./chromium.js";
 import { freePort, Server } from "./server.js";
 
 const VISITS = 41;
@@ -18,7 +18,6 @@ let server: Server;
 let context: BrowserContext;
 const browser = new Chromium();
 beforeAll(async () => {
-  build();
   server = await Server.start();
   context = await browser.start();
 });

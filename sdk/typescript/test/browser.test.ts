@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import type { BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type * as muster from "../src/browser.js";
-import { build, Chromium, chromiumPath, Gate, serveFiles } from "./chromium.js";
+import { Chromium, chromiumPath, Gate, serveFiles } from "./chromium.js";
 import { freePort, Server } from "./server.js";
 
 declare global {
@@ -18,8 +18,6 @@ declare global {
 }
 
 const BLANK = `<!doctype html><script type="module">import * as muster from "/muster.min.js"; window.muster = muster;</script>`;
-
-beforeAll(build);
 
 test("the bundle has at most 61 kB", () => {
   expect(gzipSync(readFileSync(new URL("../dist/muster.min.js", import.meta.url))).length).toBeLessThanOrEqual(61_000);

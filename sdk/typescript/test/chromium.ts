@@ -1,6 +1,6 @@
 // Debian's Chromium as a process of ours, so that a test can kill it, and what pages need around them.
 
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { createServer, request, type Server as HTTPServer } from "node:http";
@@ -9,10 +9,11 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type Browser, type BrowserContext, chromium } from "playwright-core";
 
-/** Where Chromium is: MUSTER_CHROMIUM, or that of the PATH; undefined if there is none. */
+/** Where Chromium is: MUSTER_CHROMIUM, or that of the PATH; undefined if there is none. Its headless shell is quicker. */
 export function chromiumPath(): string | undefined {
   if (process.env["MUSTER_CHROMIUM"]) return process.env["MUSTER_CHROMIUM"];
-  return (process.env["PATH"] ?? "").split(":").map((dir) => join(dir, "chromium")).find(existsSync);
+  const dirs = (process.env["PATH"] ?? "").split(":");
+  return ["chromium-headless-shell", "chromium"].flatMap((name) => dirs.map((dir) => join(dir, name))).find(existsSync);
 }
 
 /** A browser with a profile of its own, which outlives its process. */
@@ -92,5 +93,3 @@ export class Gate {
     }).listen(port, "127.0.0.1");
   }
 }
-
-export const build = (): void => void execFileSync("npm", ["run", "build"], { cwd: join(ROOT, "sdk/typescript"), stdio: "pipe" });

@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { build, ROOT } from "./chromium.js";
+import { ROOT } from "./chromium.js";
 import { Server } from "./server.js";
 
 const SDK = join(ROOT, "sdk/typescript");
@@ -15,7 +15,6 @@ const SIGNAL_EXIT = JSON.stringify(join(SDK, "node_modules/signal-exit/dist/mjs/
 
 let server: Server;
 beforeAll(async () => {
-  build();
   server = await Server.start();
 });
 afterAll(() => server?.close());

@@ -4,14 +4,13 @@ import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { build, Chromium, chromiumPath, ROOT } from "./chromium.js";
+import { Chromium, chromiumPath, ROOT } from "./chromium.js";
 import { BIN, freePort, Server } from "./server.js";
 
 let server: Server;
 let browser: Chromium | undefined;
 const running: ChildProcess[] = [];
 beforeAll(async () => {
-  build();
   server = await Server.start();
   server.cli("address", "clear");
   for (const name of ["sdk", "examples"]) symlinkSync(join(ROOT, name), join(server.home, name));

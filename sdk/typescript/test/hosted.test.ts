@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import type * as page from "../src/browser.js";
 import { check, type StartOptions, start } from "../src/node.js";
 import { Portal } from "../src/portal.js";
-import { build, Chromium, chromiumPath, serveFiles } from "./chromium.js";
+import { Chromium, chromiumPath, serveFiles } from "./chromium.js";
 import { freePort } from "./server.js";
 import { TestServer } from "./testserver.js";
 
@@ -77,7 +77,6 @@ describe("with a vendor who hosts", () => {
   });
 
   test.skipIf(!chromiumPath() && process.env["MUSTER_BROWSER"] !== "required")("a page keeps the code", async () => {
-    build();
     const [port, browser] = [await freePort(), new Chromium()];
     const files = serveFiles({ "/blank": `<script type="module">window.muster = await import("/muster.min.js");</script>` }, port);
     onTestFinished(() => browser.close().finally(() => files.close()));

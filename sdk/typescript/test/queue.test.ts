@@ -8,7 +8,7 @@ import { Client } from "../src/client.js";
 import { inTurn, MemoryStore } from "../src/platform.js";
 import { longPause, retryPause } from "../src/schedule.js";
 import { RETRY_MAX_MS } from "../src/timing.js";
-import { build, ROOT } from "./chromium.js";
+import { ROOT } from "./chromium.js";
 import { Server } from "./server.js";
 
 const item = (name: string) => `
@@ -67,7 +67,6 @@ test("a release ends that wait", async () => {
 });
 
 test("that wait keeps no program from ending", async () => {
-  build();
   const cli = [join(ROOT, "bin/muster"), server.data].map((text) => JSON.stringify(text));
   const program = `import { start } from ${JSON.stringify(join(ROOT, "sdk/typescript/dist/node.js"))};
     import { execFileSync } from "node:child_process";

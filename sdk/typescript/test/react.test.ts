@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { build, Chromium, chromiumPath, ROOT, serveFiles } from "./chromium.js";
+import { Chromium, chromiumPath, ROOT, serveFiles } from "./chromium.js";
 import { freePort, Server } from "./server.js";
 
 const COMPONENT = join(ROOT, "examples/react/Scanner.jsx");
@@ -20,7 +20,6 @@ const APP = `
 let server: Server;
 let browser: Chromium | undefined;
 beforeAll(async () => {
-  build();
   server = await Server.start();
 });
 afterAll(async () => {

@@ -6,12 +6,11 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type MusterError, start } from "../src/node.js";
-import { build, ROOT } from "./chromium.js";
+import { ROOT } from "./chromium.js";
 import { Server } from "./server.js";
 
 let server: Server;
 beforeAll(async () => {
-  build();
   server = await Server.start();
 });
 afterAll(() => server?.close());

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import { type Client, check, deviceCode, type MusterError, type StartOptions, start } from "../src/node.js";
 import { qrContent, qrSvg, qrText } from "../src/qr.js";
-import { build, Chromium, chromiumPath, ROOT, serveFiles } from "./chromium.js";
+import { Chromium, chromiumPath, ROOT, serveFiles } from "./chromium.js";
 import { freePort } from "./server.js";
 import { TestServer } from "./testserver.js";
 
@@ -121,7 +121,6 @@ test("the QR code as text has the modules of the image", () => {
 });
 
 test.skipIf(!chromiumPath())("the page of the guide shows its code, and works with a device license", async () => {
-  build();
   const licenseKey = await server.ask("item page Reader scan 100");
   const guide = readFileSync(join(ROOT, "docs/guides/browsers.md"), "utf8");
   const program = /## Without a server.*?```js\n(.*?)```/s.exec(guide)![1]!

@@ -2,6 +2,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { ROOT } from "./chromium.js";
 
@@ -14,7 +15,7 @@ export class TestServer {
   readonly #lines;
 
   private constructor(command: string) {
-    this.#process = spawn("go", ["run", `./sdk/testserver/${command}`], { cwd: ROOT, stdio: ["pipe", "pipe", "inherit"] });
+    this.#process = spawn(join(process.env["MUSTER_TEST_SERVERS"] as string, command), { cwd: ROOT, stdio: ["pipe", "pipe", "inherit"] });
     this.#lines = createInterface({ input: this.#process.stdout })[Symbol.asyncIterator]();
   }
 
