@@ -100,7 +100,7 @@ func rulesTest(name string, rest, state scraped, fire []string) string {
 	fmt.Fprintf(&b, "  - name: %s\n    interval: 1m\n    input_series:\n", name)
 	all := maps.Clone(rest)
 	maps.Copy(all, state)
-	for _, series := range slices.Sorted(maps.Keys(all)) {
+	for _, series := range readByRules(all) {
 		values := ""
 		for _, at := range []scraped{rest, state, rest} {
 			v, there := at[series]
@@ -315,7 +315,7 @@ func lostInPair(ctx context.Context, t *testing.T) (rest, standbyLost, mainLost 
 func failedScrapeTest(rest scraped, instance string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "  - name: one scrape of %s fails\n    interval: 1m\n    input_series:\n", instance)
-	for _, series := range slices.Sorted(maps.Keys(rest)) {
+	for _, series := range readByRules(rest) {
 		missed := rest[series]
 		if strings.Contains(series, fmt.Sprintf("instance=%q", instance)) {
 			missed = "stale"
@@ -347,6 +347,15 @@ func runRules(t *testing.T, tool string, write func(*strings.Builder) (tested []
 }
 
 const rulesFile = "../../deploy/prometheus/rules.yml"
+
+// readByRules are the series whose metric the rules name. Promtool would spend most of its time on the others.
+func readByRules(s scraped) []string {
+	rules, _ := os.ReadFile(rulesFile) // runRules reports the error
+	return filter(slices.Sorted(maps.Keys(s)), func(series string) bool {
+		metric, _, _ := strings.Cut(series, "{")
+		return strings.Contains(string(rules), metric)
+	})
+}
 
 // promtool runs tests of the rules, which it evaluates that often.
 func promtool(t *testing.T, tool, every, tests string) {
