@@ -67,5 +67,7 @@ func ownModuleCache(t *testing.T) (env []string) {
 		t.Fatal(err)
 	}
 	cache, proxy, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
-	return []string{"GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw", "GOPROXY=file://" + cache + "/cache/download," + proxy}
+	return []string{
+		"GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw -trimpath", "GOPROXY=file://" + cache + "/cache/download," + proxy,
+	}
 }
