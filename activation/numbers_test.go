@@ -100,7 +100,7 @@ func (b *bed) page(path string) string {
 	b.t.Helper()
 	var took []time.Duration
 	before := spent()
-	for range 100 {
+	for range proof.Size(100, 5) {
 		r, err := http.NewRequest("GET", b.StaffURL+"/"+path, nil)
 		if err != nil {
 			b.t.Fatal(err)
@@ -132,15 +132,16 @@ func quantiles(took []time.Duration) string {
 	return fmt.Sprintf("p50 %s, p99 %s", at(50), at(99))
 }
 
-// activations has customers activate at the same time, for ten seconds.
+// activations has customers activate at the same time, for some seconds.
 func (b *bed) activations() (rate float64, latency string) {
 	b.t.Helper()
-	const at, seconds = 64, 10
+	const at = 64
+	lasts := proof.Size(10*time.Second, 2*time.Second)
 	all := make([]api.Entitlement, at)
 	for i := range all {
 		b.callAs("POST", b.StaffURL, "entitlements", `{"customer": {"organization": "M1"}, "template": "reader-pro", "terms": {"Quota": 25}, "serversMax": 1, "movesMax": 1000}`, &all[i])
 	}
-	ctx, cancel := context.WithTimeout(b.t.Context(), seconds*time.Second)
+	ctx, cancel := context.WithTimeout(b.t.Context(), lasts)
 	defer cancel()
 	began, before := time.Now(), spent()
 	var mutex sync.Mutex

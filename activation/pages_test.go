@@ -196,8 +196,9 @@ func TestStaffPages(t *testing.T) {
 	bed.endsIn(bed.sold("Soon Ltd"), 20)
 	pages := []string{"", "search?q=mail", "entitlements?search=gen", "entitlements/" + e.License, "new-entitlement", "customers", "customers/C000001", "tables", "catalog", "catalog?product=DBR", "catalog?template=reader-pro", "renewals", "usage", "messages?webhook=shop", "signer", "audit", "security",
 		"settings/logo", "settings/backup", "help"}
-	for _, theme := range []string{"light", "dark"} {
-		b := browsertest.New(t, "", bed.StaffURL)
+	dealt := proof.Deal(pages, 2)
+	for i, theme := range []string{"light", "dark"} {
+		b, pages := browsertest.New(t, "", bed.StaffURL), dealt[i]
 		if theme == "light" {
 			setUp(b, bed.SetupCode)
 		} else {

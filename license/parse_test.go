@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"muster/internal/testing/proof"
 )
 
 // edited signs the example with one part of its text replaced, as a vendor with a careless tool would.
@@ -116,7 +118,7 @@ func TestParseFrameFaults(t *testing.T) {
 func TestParseEveryChangedByte(t *testing.T) {
 	signed := mustSign(t, exampleFile(t))
 	ring := ringOf(t, acmeKey())
-	for i := range signed {
+	for _, i := range proof.Sample(len(signed), 100) {
 		for _, mask := range []byte{1, 2, 0x10, 0x20, 0x80} {
 			changed := bytes.Clone(signed)
 			changed[i] ^= mask
@@ -130,7 +132,7 @@ func TestParseEveryChangedByte(t *testing.T) {
 			}
 		}
 	}
-	for i := range len(signed) - len("-----\n") { // the dashes at the end are layout
+	for _, i := range proof.Sample(len(signed)-len("-----\n"), 100) { // the dashes at the end are layout
 		if _, err := Parse(signed[:i], ring); err == nil {
 			t.Fatalf("the first %d bytes pass for the file", i)
 		}

@@ -62,7 +62,7 @@ func TestKilledWhileRenewing(t *testing.T) {
 	proof.Long(t)
 	const renewsAfter = wornBytes / (2 << 20) // checkpoints
 	b := &bed{t: t, path: filepath.Join(t.TempDir(), "data"), segment: 4 << 20}
-	for range 6 {
+	for range proof.Size(6, 2) {
 		cmd := exec.Command(os.Args[0], "-test.run=^TestKilledWhileRenewing$")
 		cmd.Env = append(os.Environ(), victimDir+"="+b.path)
 		out, err := cmd.StdoutPipe()

@@ -3,7 +3,8 @@
 Unicode true
 Target amd64-unicode
 ManifestDPIAware true
-SetCompressor /SOLID lzma
+!define /ifndef COMPRESSOR lzma ; zlib is quicker, for tests
+SetCompressor /SOLID ${COMPRESSOR}
 
 !define UNINSTALL "Software\Microsoft\Windows\CurrentVersion\Uninstall\muster"
 Name "muster"

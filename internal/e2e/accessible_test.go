@@ -34,9 +34,10 @@ func TestPortalIsAccessible(t *testing.T) {
 	b.Check("login")
 	b.logIn("admin", showcasePassword)
 	pages := s.allPages()
-	for _, theme := range []string{"light", "dark"} {
+	dealt := proof.Deal(pages, 2)
+	for i, theme := range []string{"light", "dark"} {
 		b.Theme(theme)
-		for _, path := range pages {
+		for _, path := range dealt[i] {
 			b.Open(path)
 			b.Check(path + " (" + theme + ")")
 		}

@@ -196,7 +196,8 @@ func (w *wine) testInstaller(t *testing.T) {
 	source, setup := t.TempDir(), filepath.Join(t.TempDir(), "muster-setup.exe")
 	w.must("../../deploy/manual.sh", source)
 	w.must("cp", w.exe, source)
-	w.must("makensis", "-V2", "-WX", "-DVERSION=1.0.0", "-DSOURCE="+source, "-DOUT="+setup, "../../deploy/windows/muster.nsi")
+	w.must("makensis", "-V2", "-WX", "-DVERSION=1.0.0", "-DSOURCE="+source, "-DOUT="+setup,
+		"-DCOMPRESSOR="+proof.Size("lzma", "zlib"), "../../deploy/windows/muster.nsi")
 	w.settings("ProgramData/muster", `C:\ProgramData\muster\data`)
 	var uuids []string
 	for _, options := range [][]string{{"/S", `/D=C:\licenses`}, {"/S"}} { // an upgrade finds the directory

@@ -15,7 +15,7 @@ import (
 // application gets an error, and each scan counts once. [FLEET-2]
 func TestMoreApplicationsThanConnections(t *testing.T) {
 	proof.Long(t)
-	for release := license.Release1; release < license.Today; release++ {
+	for _, release := range sampledReleases() {
 		t.Run(commitOf(release), func(t *testing.T) {
 			sdk, old := programsOf(t, release)
 			if !old {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 
@@ -25,6 +26,15 @@ func export(commit, tree string) error {
 		return fmt.Errorf("git has no commit %s here: %w: %s", commit, err, out)
 	}
 	return nil
+}
+
+// sampledReleases are all earlier releases. With a budget of time, they are the last one and one of the others.
+func sampledReleases() (sample []license.Release) {
+	last := license.Today - 1
+	for _, n := range proof.Sample(int(last-license.Release1), 1) {
+		sample = append(sample, license.Release1+license.Release(n))
+	}
+	return append(sample, last)
 }
 
 var building sync.Mutex

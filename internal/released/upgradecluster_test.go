@@ -18,7 +18,7 @@ import (
 // devices use every function, under a new leader and under an old one. [HA-7]
 func TestUpgrade(t *testing.T) {
 	proof.Long(t)
-	for release := license.Release1; release < license.Today; release++ {
+	for _, release := range sampledReleases() {
 		t.Run(commitOf(release), func(t *testing.T) {
 			p, old := programsOf(t, release)
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)

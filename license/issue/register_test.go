@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 
@@ -28,7 +29,9 @@ func codeOf(machine int) license.DeviceCode {
 // of the licenses that were handed out, since none can be taken back. [ALONE-4]
 func TestMachinesHoldNoMoreThanWasSold(t *testing.T) {
 	const machines, quota = 1000, 300
-	for seed, movesMax := range []int{0, 5, 200} {
+	limits := []int{0, 5, 200}
+	for _, seed := range proof.Sample(len(limits), 1) {
+		movesMax := limits[seed]
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		f := draftOf(t, "ChargeWay", "device-yearly", "Quota", "300")
 		var register Register

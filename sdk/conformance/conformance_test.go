@@ -13,7 +13,7 @@ import (
 // TestGo runs the suite against the Go SDK.
 func TestGo(t *testing.T) {
 	t.Chdir("../..")
-	s := &suite{lives: 40, seed: 1}
+	s := &suite{lives: proof.Size(40, 10), seed: 1}
 	if testing.Short() {
 		s.lives, s.only = 10, "lives"
 	}

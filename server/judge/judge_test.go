@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"muster/internal/machine"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 
@@ -39,7 +40,9 @@ func TestPromises(t *testing.T) {
 	}
 	unmet, broken := allPairs(), map[string]int{}
 	pairs := len(unmet)
-	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
+	played := proof.Sample(int(count), int(cmp.Or(*seeds, count/5)))
+	for _, n := range played {
+		seed := *firstSeed + uint64(n)
 		o := play(t, draw(seed))
 		maps.DeleteFunc(unmet, func(p pair, _ bool) bool { return o.terms[p.term] && (o.terms[p.with] || o.events[p.with]) })
 		for rule := range o.broken {
@@ -53,7 +56,7 @@ func TestPromises(t *testing.T) {
 	for _, rule := range slices.Sorted(maps.Keys(broken)) {
 		t.Errorf("%d seeds break: %s", broken[rule], rule)
 	}
-	t.Logf("%d seeds met %d of %d pairs", count, pairs-len(unmet), pairs)
+	t.Logf("%d seeds met %d of %d pairs", len(played), pairs-len(unmet), pairs)
 	if count >= coveringSeeds && len(unmet) > 0 {
 		t.Errorf("these pairs were never met: %v", slices.Collect(maps.Keys(unmet)))
 	}

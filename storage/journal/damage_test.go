@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/internal/testing/proof"
 	"muster/storage/journal"
 	"muster/storage/journal/simdisk"
 )
@@ -181,7 +182,7 @@ func TestEveryBitFlip(t *testing.T) {
 		all := places(base)
 		last := all[len(all)-1]
 		for _, file := range []string{segmentName(1), segmentName(2)} {
-			for bit := range smallSegment * 8 {
+			for _, bit := range proof.Sample(smallSegment*8, smallSegment) {
 				if testing.Short() && bit%17 != 0 {
 					continue
 				}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"muster/internal/testing/proof"
 	"muster/storage/journal"
 	"muster/storage/journal/simdisk"
 	"muster/storage/raftlog"
@@ -84,13 +85,13 @@ func opened(disk *simdisk.Disk, from uint64) (*raftlog.Log, []final, error) {
 // A log that entries are replaced in is, after any power cut, what it was when Append
 // returned last, or when it would have returned next.
 func TestLogAgainstSlice(t *testing.T) {
-	seeds := uint64(150)
+	seeds := 150
 	if testing.Short() {
 		seeds = 30
 	}
-	for seed := range seeds {
+	for _, seed := range proof.Sample(seeds, seeds/5) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			r := rand.New(rand.NewPCG(seed, 3))
+			r := rand.New(rand.NewPCG(uint64(seed), 3))
 			disk := simdisk.New()
 			single, err := journal.Open(journal.Options{Disk: disk, Inline: true, SegmentBytes: 64 << 10}, 0, nil)
 			if err != nil {
