@@ -61,12 +61,20 @@ proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
 
 # admin/portal is left out: its tests send one request at a time, and internal/e2e several.
 CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal)
-# The race detector needs cgo; the programs that tests build do not.
+# SQLite is translated from C, and keeps its data outside Go's heap, where the detector sees nothing. Its checks would
+# only make it many times slower.
+RACE = -race -gcflags=modernc.org/...=-race=false
+# The race detector needs cgo; the programs that tests build do not. The packages that wait the longest come first.
 race: ## the quick tests under the race detector, of packages that start goroutines; simulations for TIME=20s each
-	MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) -race -exec 'env CGO_ENABLED=0' $(CONCURRENT)
+	MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) $(RACE) -exec 'env CGO_ENABLED=0' \
+	  -p $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )) ./internal/e2e ./server/replica $(CONCURRENT)
+
+.PHONY: race-flags
+race-flags: # for other go commands that are to share the build cache with "make race"
+	@echo $(RACE)
 
 race-compile: # fill the build cache for "make race"
-	CGO_ENABLED=1 $(GO) list -race -tags quick -export -test $(CONCURRENT) >/dev/null
+	CGO_ENABLED=1 $(GO) list $(RACE) -tags quick -export -test $(CONCURRENT) >/dev/null
 
 STATICCHECK = $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 lint: typecheck ## gofmt, go vet, staticcheck, the Go packages against each release, and the types for every platform
@@ -75,6 +83,11 @@ lint: typecheck ## gofmt, go vet, staticcheck, the Go packages against each rele
 	$(STATICCHECK) ./...
 	if command -v gcc >/dev/null; then export CGO_ENABLED=1; $(GO) vet ./cmd/libmuster && $(STATICCHECK) ./cmd/libmuster; fi
 	internal/released/apidiff.sh
+	$(GO) run ./internal/released/publicnames
+
+.PHONY: public-names
+public-names: # write the list of the Go packages' public names, which "make lint" compares them with
+	$(GO) run ./internal/released/publicnames -update
 
 lint-workflows: # the files for a hosted CI
 	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
@@ -88,7 +101,7 @@ fuzz: ## every fuzz target for FUZZTIME
 	  done; \
 	done
 
-# TIME=2m gives each random proof a budget of time instead of a number of rounds.
+# TIME=2m gives each random proof a budget of time instead of a number of rounds, and long sweeps take a sample.
 TIME  ?=
 export MUSTER_PROOF_TIME := $(TIME)
 
@@ -121,9 +134,12 @@ compare: build ## measure what requests cost the server, beside that of another 
 	rm -r bin/compare
 	bin/muster-bench releases 'bin/muster-$(WITH)'
 
+SDK_PARTS = sdk-c sdk-python sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-typescript sdk-react-native sdk-tutorial conformance
+# Parts to leave out, such as sdk-c after "make proofs", which has the same tests.
+WITHOUT ?=
 sdks: build ## build and test the SDKs that this machine has tools for
 	@builds=$$(mktemp -d) && trap 'rm -rf "$$builds"' EXIT && LIBMUSTER_BUILDS=$$builds \
-	  $(MAKE) --no-print-directory sdk-c sdk-python sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-typescript sdk-react-native sdk-tutorial conformance
+	  $(MAKE) --no-print-directory $(filter-out $(WITHOUT),$(SDK_PARTS))
 
 # What is missing is said; SDKS=required makes it a failure.
 SDKS ?=
@@ -171,8 +187,8 @@ sdk-publish: # publishing, to registries on this machine; it takes minutes, and 
 	PYTHON=$(PYTHON) $(GO) test -count=1 -timeout 30m -tags publish -run 'TestPublish|TestSourceDistribution' ./sdk
 
 LIVES ?= 20
-conformance: # every SDK against a real server: cases, and LIVES random lives of a device
-	SDKS=$(SDKS) PYTHON=$(PYTHON) $(GO) run ./sdk/conformance --lives $(LIVES)
+conformance: # every SDK against a real server: cases, and LIVES random lives of a device, those after SEED
+	SDKS=$(SDKS) PYTHON=$(PYTHON) $(GO) run ./sdk/conformance --lives $(LIVES) --seed $$(( $(SEED) + 1 ))
 
 OTHER_PLATFORMS = $(filter-out $(shell $(GO) env GOOS)/$(shell $(GO) env GOARCH),$(or $(PLATFORMS),linux/amd64 linux/arm64 darwin/arm64 windows/amd64))
 cross: # compile for the other platforms
