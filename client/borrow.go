@@ -23,7 +23,7 @@ func (c *Client) Borrow(ctx context.Context, use Use, until time.Time) (g *licen
 }
 
 // BorrowBy is [Client.Borrow] for a caller that makes the check-in itself, as client/spool does. checkIn has to
-// pass its extras to [Client.CheckInWith].
+// pass its extras to [Client.CheckInWith]. It is only for muster itself.
 func (c *Client) BorrowBy(until time.Time, checkIn func(Extras) (*license.Grant, error)) error {
 	switch {
 	case c.alone != nil:

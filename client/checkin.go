@@ -65,7 +65,7 @@ func (c *Client) CheckIn(ctx context.Context, use Use) (*license.Grant, error) {
 	return c.CheckInWith(ctx, use, Extras{})
 }
 
-// CheckInWith is [Client.CheckIn] with the extras of [Client.Await] or [Client.BorrowBy].
+// CheckInWith is [Client.CheckIn] with the extras of [Client.Await] or [Client.BorrowBy]. It is only for muster itself.
 func (c *Client) CheckInWith(ctx context.Context, use Use, extras Extras) (*license.Grant, error) {
 	if err := use.Check(); err != nil {
 		return nil, fmt.Errorf("client: %w", err)
@@ -312,6 +312,7 @@ func (c *Client) release(ctx context.Context, terms protocol.Terms) error {
 
 // MarkSeatFreed tells the client that the operator has freed the seat of its grant, as another client of
 // this device was told. If the next check-in is refused, the grant ends as after a release [DEV-4].
+// It is only for muster itself.
 func (c *Client) MarkSeatFreed() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -22,7 +22,7 @@ type Wait struct {
 }
 
 // Extras are what one check-in asks for beyond its [Use]. They are not stored: a check-in that a later call
-// sends again is an ordinary one.
+// sends again is an ordinary one. It is only for muster itself.
 type Extras struct {
 	borrowUntil time.Time
 	wait        time.Duration
@@ -68,7 +68,7 @@ func (c *Client) WaitForSeat(ctx context.Context, use Use, wait Wait) (g *licens
 }
 
 // Await is [Client.WaitForSeat] for a caller that makes the check-ins itself, as client/spool does. checkIn has
-// to pass its extras to [Client.CheckInWith].
+// to pass its extras to [Client.CheckInWith]. It is only for muster itself.
 func (c *Client) Await(ctx context.Context, wait Wait, checkIn func(Extras) error) error {
 	w := &waiter{Wait: wait, client: c, checkIn: checkIn, began: c.clock()}
 	pause, err := w.tryCheckIn()

@@ -53,13 +53,13 @@ func ParseDeviceLicense(text string) (DeviceLicense, error) {
 }
 
 // DeviceRepeatSeconds is the time in which a second order for the same uses on the same machine is the first one again,
-// as after a double click or a lost answer.
+// as after a double click or a lost answer. It is only for muster itself.
 const DeviceRepeatSeconds = 60
 
 // HasDeviceLicenses is false for items that are for web pages, or for certain networks.
 func (it Item) HasDeviceLicenses() bool { return it.BindsMachines() && len(it.Networks) == 0 }
 
-// FitsDevice refuses a device license that an item can't have, at a unix second.
+// FitsDevice refuses a device license that an item can't have, at a unix second. It is only for muster itself.
 func (it Item) FitsDevice(code DeviceCode, at int64) error {
 	switch {
 	case !it.HasDeviceLicenses():
@@ -78,6 +78,7 @@ func (it Item) FitsDevice(code DeviceCode, at int64) error {
 }
 
 // FitsDeviceUses refuses the uses of a device license: they are for scan and page items, and all of these need some.
+// It is only for muster itself.
 func (it Item) FitsDeviceUses(uses uint64) error {
 	switch most := min(it.Quota, CreditMax); {
 	case it.ChargeWay.Metered() && (uses == 0 || uses > most):

@@ -7,7 +7,7 @@ import (
 )
 
 // Extends reports whether a revision permits all that an earlier one does [LINK-3]. It may add items and servers,
-// and change terms in ways that [Item.Compare] finds no loss in.
+// and change terms in ways that [Item.Compare] finds no loss in. It is only for muster itself.
 func (f *File) Extends(before *File) bool {
 	if f.Standby != before.Standby || !containsAll(f.ServerUUIDs, before.ServerUUIDs) ||
 		!containsAll(f.Bindings, before.Bindings) {

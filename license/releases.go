@@ -8,7 +8,7 @@ import (
 )
 
 // Release is a version of muster that servers run, in the order in which they came out. A server refuses a license file
-// with a term that it does not know, since it would not enforce it.
+// with a term that it does not know, since it would not enforce it. It is only for muster itself.
 type Release uint8
 
 // The releases. Their numbers are stored, and never change.
@@ -21,7 +21,7 @@ const (
 )
 
 // Today is the release that this source is, or will become. It moves on after each release, so a feature is tied to the
-// numbered constant of its first release, never to Today.
+// numbered constant of its first release, never to Today. It is only for muster itself.
 const Today = Release5
 
 // releases are their names, and the header fields that each of them was the first one to know; termTable has the
@@ -46,7 +46,7 @@ func (r Release) String() string {
 }
 
 // ParseRelease finds a release by what "muster --version" prints: its version, or the commit that it was built from. A
-// version after the last release is Today.
+// version after the last release is Today. It is only for muster itself.
 func ParseRelease(s string) (Release, error) {
 	name := ""
 	if words := strings.Fields(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(s)), "muster ")); len(words) > 0 {
@@ -91,7 +91,7 @@ func splitVersion(version string) (numbers [3]uint64, suffix string, ok bool) {
 	return numbers, suffix, true
 }
 
-// Since is the first release that knows a field of the license text.
+// Since is the first release that knows a field of the license text. It is only for muster itself.
 func Since(field string) Release {
 	for r := Release2; r <= Today; r++ {
 		if slices.Contains(releases[r].fields, field) {
@@ -101,7 +101,7 @@ func Since(field string) Release {
 	return termRowOf(field).since
 }
 
-// NewerTerm is a term that an older release does not know.
+// NewerTerm is a term that an older release does not know. It is only for muster itself.
 type NewerTerm struct {
 	Item      string // "" for one of the whole license
 	Field     Field
@@ -126,6 +126,7 @@ func (n NewerTerm) String() string {
 }
 
 // NewerThan are the terms of the file that a release does not know. Its servers refuse the file unless there are none.
+// It is only for muster itself.
 func (f *File) NewerThan(r Release) (list []NewerTerm) {
 	add := func(item string, way ChargeWay, fields []Field) {
 		for _, field := range fields {
@@ -142,7 +143,7 @@ func (f *File) NewerThan(r Release) (list []NewerTerm) {
 	return list
 }
 
-// Needs is the oldest release whose servers read the file.
+// Needs is the oldest release whose servers read the file. It is only for muster itself.
 func (f *File) Needs() Release {
 	r := Release1
 	for _, n := range f.NewerThan(r) {

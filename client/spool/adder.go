@@ -94,6 +94,7 @@ func (a *Adder) AddCode(module, code string) (counted bool, err error) {
 
 // Attach lets code in another language count a module by itself until the next write, as libmuster does. That
 // write calls take once, for the sum. With false take is never called, and each use has to go through Add.
+// It is only for muster itself.
 func (a *Adder) Attach(module string, take func() uint64) bool {
 	g := a.spool.Grant()
 	if _, err := checkCount(g, module, 1); err != nil || g.Credit > 0 {
@@ -184,7 +185,7 @@ func (a *Adder) Close() error {
 	return err
 }
 
-// FlushAdders writes the sums of all adders.
+// FlushAdders writes the sums of all adders. It is only for muster itself.
 func (s *Spool) FlushAdders() error { return s.adders.each((*Adder).Flush) }
 
 // adders are those of a spool that may have sums.

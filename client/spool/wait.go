@@ -21,6 +21,7 @@ func (s *Spool) WaitForSeat(ctx context.Context, wait client.Wait) (*license.Gra
 }
 
 // WaitWithin is [Spool.WaitForSeat] whose first check-in has at most reach to find a server; 0 is Options.Timeout.
+// It is only for muster itself.
 func (s *Spool) WaitWithin(ctx context.Context, wait client.Wait, reach time.Duration) (g *license.Grant, err error) {
 	s.waiting.Add(1)
 	defer s.waiting.Add(-1)
