@@ -152,6 +152,8 @@ var arrows = map[string][]string{
 		"protocol", "license", "internal/machine", "internal/datagram", "storage/journal", "storage/journal/simdisk", "storage",
 		"engine", "engine/catalog", "engine/table", "engine/decider", "engine/front", "engine/session", "server", "client", "client/spool", "internal/files", "admin", "admin/alerts", "bench", "bench/peer",
 	},
+
+	"internal/released/publicnames": {},
 }
 
 // homes says where alone each large library is used.
