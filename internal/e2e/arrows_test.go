@@ -42,6 +42,7 @@ var arrows = map[string][]string{
 	"internal/words":               {},
 	"internal/itemwords":           {"internal/words", "license"},
 	"internal/hashcost":            {},
+	"internal/testing/links":       {},
 	"internal/testing/mailed":      {},
 	"internal/testing/proof":       {},
 	"internal/testing/stored":      {},

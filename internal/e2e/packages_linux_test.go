@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/internal/testing/links"
 	"muster/internal/testing/proof"
 )
 
@@ -41,7 +42,7 @@ func TestPackages(t *testing.T) { // [PKG-2]
 	if out, err := exec.Command("dpkg", "--extract", filepath.Join(dir, "new.deb"), unpacked).CombinedOutput(); err != nil {
 		t.Fatalf("dpkg: %v\n%s", err, out)
 	}
-	followLinks(t, filepath.Join(unpacked, "usr", "share", "doc", "muster"))
+	links.Follow(t, filepath.Join(unpacked, "usr", "share", "doc", "muster"))
 	build := exec.Command("go", "build", "-o", dir, "muster/cmd/muster-vendor", "muster/examples/scanner")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {

@@ -17,6 +17,7 @@ import (
 
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
+	kubernetes "sigs.k8s.io/yaml"
 
 	"muster/internal/testing/proof"
 )
@@ -36,12 +37,28 @@ type pod struct {
 // place is a text of the manifest as it holds in the test.
 func (p *pod) place(text string) string { return p.places.Replace(p.fields.Replace(text)) }
 
+// statefulSet is the one of deploy/kubernetes.
+func statefulSet(t *testing.T) (set *apps.StatefulSet) {
+	t.Helper()
+	for document := range strings.SplitSeq(readFile(t, "../../deploy/kubernetes/muster.yaml"), "\n---\n") {
+		if !strings.Contains(document, "\nkind: StatefulSet\n") {
+			continue
+		}
+		if err := kubernetes.UnmarshalStrict([]byte(document), &set); err != nil {
+			t.Fatal(err)
+		}
+		return set
+	}
+	t.Fatal("the manifests have no StatefulSet")
+	return nil
+}
+
 // newPods makes a network with so many pods.
 func newPods(t *testing.T, n int) (pods []*pod) {
 	t.Helper()
 	proof.Long(t)
 	w := newNetworks(t, n)
-	set, stage, dir := manifests(t)["StatefulSet"].(*apps.StatefulSet), lastStage(t), t.TempDir()
+	set, stage, dir := statefulSet(t), lastStage(t), t.TempDir()
 	names := []string{"/invitations/", dir + "/invitations/"}
 	for i := range n {
 		names = append(names, fmt.Sprintf("muster-%d.muster-nodes.default.svc", i), fmt.Sprintf("10.99.0.1%d", i))
