@@ -1,6 +1,6 @@
 //go:build !quick
 
-package e2e
+package lint
 
 import (
 	"bytes"

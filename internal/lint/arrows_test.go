@@ -1,4 +1,4 @@
-package e2e
+package lint
 
 import (
 	"go/parser"
@@ -202,7 +202,7 @@ func TestImportArrows(t *testing.T) {
 		from := filepath.ToSlash(rel)
 		if arrows[from] == nil && !importsAll(from) {
 			if !seen[from] {
-				t.Errorf("add package %s to the table arrows in internal/e2e/arrows_test.go, with what it may import", from)
+				t.Errorf("add package %s to the table arrows in internal/lint/arrows_test.go, with what it may import", from)
 			}
 			seen[from] = true
 			return nil
@@ -232,7 +232,9 @@ func TestImportArrows(t *testing.T) {
 }
 
 // importsAll says whether a package without a row in arrows may import everything.
-func importsAll(from string) bool { return strings.HasPrefix(from, "cmd/") || from == "internal/e2e" }
+func importsAll(from string) bool {
+	return strings.HasPrefix(from, "cmd/") || from == "internal/e2e" || from == "internal/lint"
+}
 
 func checkImport(t *testing.T, from, to, path string) {
 	t.Helper()

@@ -1,4 +1,4 @@
-package e2e
+package lint
 
 import (
 	"os/exec"

@@ -1,7 +1,8 @@
-package e2e
+package lint
 
 import (
 	"io/fs"
+	"os"
 	"os/exec"
 	"path"
 	"regexp"
@@ -133,4 +134,13 @@ func TestMemoryFigureAgrees(t *testing.T) {
 			t.Errorf("%s lacks the figure %q", name, figure)
 		}
 	}
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }
