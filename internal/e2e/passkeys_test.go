@@ -52,7 +52,7 @@ func TestPasskeyWithUntrustedCertificate(t *testing.T) {
 	name := strings.Replace(address, "127.0.0.1", browsertest.Host, 1)
 	c.ok([]string{"portal", "open", name, "--listen", address})
 	portal := "https://" + name
-	b := browsertest.New(t, "", portal)
+	b := browsertest.NewFull(t, "", portal)
 	b.Allow("ERR_CERT_")
 	if chromedp.Do(b.Context, chromedp.Navigate(portal+"/login")) == nil {
 		t.Fatal("the browser trusts the server's own certificate")

@@ -55,9 +55,23 @@ const Host = "licenses.test"
 // MUSTER_BROWSER=required says that there has to be one.
 func New(t *testing.T, key string, origins ...string) *Browser {
 	t.Helper()
-	path := ""
 	// The headless shell is Chromium without its own user interface, and needs half the processor time.
-	for _, name := range []string{"chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"} {
+	return start(t, append([]string{"chromium-headless-shell"}, fullBrowsers...), key, origins)
+}
+
+// NewFull is [New] for a test that needs the browser's own pages, such as its warning about a certificate.
+func NewFull(t *testing.T, key string, origins ...string) *Browser {
+	t.Helper()
+	return start(t, fullBrowsers, key, origins)
+}
+
+var fullBrowsers = []string{"chromium", "chromium-browser", "google-chrome"}
+
+// start starts the first of the programs that is installed.
+func start(t *testing.T, programs []string, key string, origins []string) *Browser {
+	t.Helper()
+	path := ""
+	for _, name := range programs {
 		if found, err := exec.LookPath(name); err == nil {
 			path = found
 			break
