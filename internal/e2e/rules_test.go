@@ -215,6 +215,7 @@ func TestRules(t *testing.T) {
 	recovered := until("the others serve nobody any more", func(s scraped) bool {
 		return has(s, "muster_cluster_over", "1") == 2 && has(s, "muster_cluster_nodes", "0") == 0 && has(s, "muster_cluster_sees_leader", "1") == 3
 	})
+	c.Kill() // promtool takes long, and needs no server
 
 	type scenario struct {
 		state scraped
