@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -250,9 +251,10 @@ func everyOperation(t *testing.T, do func(t *testing.T, s *testServer, at int, a
 	s := startServer()
 	defer s.Close()
 	for _, after := range []bool{false, true} {
-		last := 0
+		step := proof.Size(1, 3) // a sample is every third operation
+		last := -rand.IntN(step)
 		for more := true; more; {
-			last++
+			last += step
 			t.Run(fmt.Sprintf("operation %d, done %v", last, after), func(t *testing.T) { more = do(t, s, last, after) })
 		}
 		if last < 12 {

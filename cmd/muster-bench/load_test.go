@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -220,7 +221,13 @@ func TestLab(t *testing.T) {
 				t.Skip("redis-server (the Debian package) is not installed")
 			}
 			file := filepath.Join(t.TempDir(), "report.json")
-			cmd := exec.Command(filepath.Join(dir, "muster-bench"), append(args, "--rounds", "1", "--time", "1s", "--only", only, "--json", file)...)
+			chosen := only
+			if name == "releases" { // a sample is one of its loads
+				loads := []string{"report, 16", "1 a record", "1,000 × depth 1", "on schedule", "UDP", "check-in"}
+				chosen = proof.Size(only, loads[rand.IntN(len(loads))])
+			}
+			args = append(args, "--rounds", "1", "--time", "1s", "--only", chosen, "--json", file)
+			cmd := exec.Command(filepath.Join(dir, "muster-bench"), args...)
 			if out, err := cmd.CombinedOutput(); err != nil {
 				t.Fatalf("%v\n%s", err, out)
 			}
