@@ -146,7 +146,7 @@ type developer struct {
 func newDeveloper(t *testing.T, bin string, places ...string) *developer {
 	d := &developer{t: t, dir: t.TempDir(), web: freeport.Must(t), pages: freeport.Must(t)}
 	d.env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "XDG_STATE_HOME="+t.TempDir(),
-		"PYTHONUNBUFFERED=1", "GOFLAGS=-trimpath", "CGO_ENABLED=") // without -trimpath, Go compiles its library again
+		"PYTHONUNBUFFERED=1", "GOFLAGS=-trimpath", "CGO_ENABLED=") // -trimpath shares the build cache
 	d.places = append(places, "http.server 8000", "http.server "+strings.TrimPrefix(d.pages, "127.0.0.1:"))
 	if python := os.Getenv("PYTHON"); python != "" {
 		d.places = append(d.places, "python3 -m venv", python+" -m venv")

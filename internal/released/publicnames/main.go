@@ -54,8 +54,9 @@ func run(update bool) error {
 	return compare(exported, strings.Fields(string(listed)))
 }
 
-const advice = `A public name has to stay once it is released. If applications don't need a new one, keep it private or move it
-into internal/. If another package of muster needs it, end its comment with "It is only for muster itself."
+const advice = `A public name has to stay once it is released. If applications don't need a new one, keep it
+private or move it into internal/. If another package of muster needs it, end its comment with
+"It is only for muster itself."
 Then update the list with "make public-names", and commit it.`
 
 // compare returns an error that names each difference.

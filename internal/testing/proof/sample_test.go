@@ -26,7 +26,8 @@ func TestSamplesDiffer(t *testing.T) {
 		}
 		seen[got[0]], seen[got[1]] = true, true
 		hands := Deal(all, 2)
-		if dealt := slices.Concat(hands...); len(hands[0]) != 3 || !slices.Equal(slices.Sorted(slices.Values(dealt)), all) {
+		dealt := slices.Sorted(slices.Values(slices.Concat(hands...)))
+		if len(hands[0]) != 3 || !slices.Equal(dealt, all) {
 			t.Fatalf("Deal gives %v, want each of %v once, in even parts", hands, all)
 		}
 	}
