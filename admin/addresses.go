@@ -125,7 +125,7 @@ func (a *shared) nodesMissing(in *Addresses) (missing []string) {
 
 func (a *serverAPI) setAddresses(r *http.Request, in NewAddresses) (Addresses, error) {
 	if in.Addresses == nil {
-		return Addresses{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "addresses", "addresses: give a list, such as [\"tcp://licenses.example.com:4808\"]; an empty one goes back to the default")
+		return Addresses{}, web.Invalid("addresses", "addresses: give a list, such as [\"tcp://licenses.example.com:4808\"]; an empty one goes back to the default")
 	}
 	addresses, err := a.checkedAddresses(in.Addresses)
 	if err := cmp.Or(a.addressesAreFree(), err); err != nil {

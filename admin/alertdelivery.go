@@ -271,7 +271,7 @@ func (a *alertAPI) sendTest(r *http.Request) (AlertMessage, error) {
 	}
 	channels := settings.channels()
 	if len(channels) == 0 {
-		return AlertMessage{}, web.Refuse(http.StatusConflict, "conflict", "there is nobody to tell: set a mail server or a webhook first (muster alerts mail, muster alerts webhook)")
+		return AlertMessage{}, web.Conflict("there is nobody to tell: set a mail server or a webhook first (muster alerts mail, muster alerts webhook)")
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), testTimeout)
 	defer cancel()

@@ -354,7 +354,7 @@ func (a *alertAPI) removeChannel(r *http.Request, what string, remove func(*aler
 func (a *alertAPI) setAlertPortal(r *http.Request, in AlertPortal) (AlertPortal, error) {
 	u, err := url.Parse(in.URL)
 	if in.URL != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || len(in.URL) > 500 || strings.ContainsFunc(in.URL, unicode.IsControl)) {
-		return AlertPortal{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "url", "url %q: expected the address of the portal, such as https://licenses.example.com/; \"\" for %s", in.URL, a.URL)
+		return AlertPortal{}, web.Invalid("url", "url %q: expected the address of the portal, such as https://licenses.example.com/; \"\" for %s", in.URL, a.URL)
 	}
 	s, err := a.editAlerts(r, "alerts.portal", func(s *alertSettings, _ int64) error { s.Portal = in.URL; return nil })
 	if err != nil {

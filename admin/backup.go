@@ -177,11 +177,11 @@ func (s *backupState) next(now time.Time) time.Time {
 
 func (a *backupAPI) setSchedule(r *http.Request, in backups.Schedule) (backups.Schedule, error) {
 	if !slices.Contains([]string{backups.Off, backups.Daily, backups.Weekly}, in.Every) {
-		return in, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "every",
+		return in, web.Invalid("every",
 			"%q is no schedule of backups; choose off, daily or weekly", in.Every)
 	}
 	if in.Keep < 0 || in.Keep > backups.KeepMax {
-		return in, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "keep",
+		return in, web.Invalid("keep",
 			"the server can't keep %d backups; choose 1 to %d", in.Keep, backups.KeepMax)
 	}
 	err := a.edit(r.Context(), func(c *engine.Core, s *backupState) error {
@@ -203,7 +203,7 @@ func (a *backupAPI) backUpNow(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if !a.writing.TryLock() {
-		return web.Refuse(http.StatusConflict, "conflict", "another backup is being written; wait until it is in the list")
+		return web.Conflict("another backup is being written; wait until it is in the list")
 	}
 	defer a.writing.Unlock()
 	if newFolder {
@@ -229,7 +229,7 @@ func (a *backupAPI) write(ctx context.Context, who string, scheduled bool) (back
 	_ = a.Backups.Trim(s.Keep, a.earlierClock()) // Write reports a folder that can't be used
 	file, err := a.Backups.Write(ctx, words.UnixTime(a.now()), scheduled, a.Backup)
 	if err != nil {
-		return file, web.Refuse(http.StatusConflict, "conflict", "no backup was written to %s: %v", a.Backups.Path, err)
+		return file, web.Conflict("no backup was written to %s: %v", a.Backups.Path, err)
 	}
 	keep := 0
 	err = a.edit(ctx, func(c *engine.Core, s *backupState) error {
@@ -300,7 +300,7 @@ func (a *backupAPI) sendFile(w http.ResponseWriter, r *http.Request) error {
 	name := r.PathValue("name")
 	file, err := a.Backups.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return web.Refuse(http.StatusNotFound, "not-found", "there is no backup %q; take a name from the list", name)
+		return web.NotFound("there is no backup %q; take a name from the list", name)
 	} else if err != nil {
 		return err
 	}

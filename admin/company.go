@@ -52,7 +52,7 @@ func (a *companyAPI) showCompany(r *http.Request) (Company, error) { return a.co
 func (a *companyAPI) setCompany(r *http.Request, in Company) (Company, error) {
 	in.Name = strings.TrimSpace(in.Name)
 	if utf8.RuneCountInString(in.Name) > companyNameMax || strings.ContainsFunc(in.Name, unicode.IsControl) {
-		return Company{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "name",
+		return Company{}, web.Invalid("name",
 			"name: give one line of at most %d characters", companyNameMax)
 	}
 	return in, a.kind.Edit(r.Context(), func(c *engine.Core, stored []objects.Object[Company]) error {

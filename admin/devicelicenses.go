@@ -179,7 +179,7 @@ func (a *deviceLicenseAPI) signed(
 // order is the request as the engine takes it.
 func (in *NewDeviceLicense) order(c *engine.Core) (l engine.DeviceLicense, err error) {
 	invalid := func(field string, err error) error {
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", field, "%v", err)
+		return web.Invalid(field, "%v", err)
 	}
 	l = engine.DeviceLicense{Uses: in.Uses, Instances: in.Instances}
 	if l.Code, err = license.ParseDeviceCode(in.Code); err != nil {
@@ -218,7 +218,7 @@ func (in *NewDeviceLicense) item(c *engine.Core) (*catalog.Item, error) {
 		}
 	}
 	if len(found) != 1 {
-		return nil, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "item",
+		return nil, web.Invalid("item",
 			"%d items can have device licenses; name one as LicenseId/ItemId (in a command, with --item), "+
 				"see the list of items", len(found))
 	}

@@ -218,7 +218,7 @@ func audited(d Device) Device {
 func clientUUID(r *http.Request) (license.UUID, error) {
 	uuid, err := license.PastedUUID(r.PathValue("uuid"))
 	if err != nil {
-		return uuid, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "uuid", "client UUID %v", err)
+		return uuid, web.Invalid("uuid", "client UUID %v", err)
 	}
 	return uuid, nil
 }

@@ -63,7 +63,7 @@ func (a *disputeAPI) listDisputed(r *http.Request) (RecordList, error) {
 
 func (a *disputeAPI) settle(r *http.Request, in givenDecision) (Disputes, error) {
 	if in.Accept == nil {
-		return Disputes{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "accept", "say true to count what is disputed, or false to leave it out")
+		return Disputes{}, web.Invalid("accept", "say true to count what is disputed, or false to leave it out")
 	}
 	var view Disputes
 	err := a.Do(r.Context(), func(c *engine.Core) error {
@@ -148,7 +148,7 @@ func (a *deviceAPI) rejectUse(r *http.Request, read rest.Reader[UseToReject]) (R
 		in.To = time.Unix(a.now()+1, 0).UTC()
 	}
 	if in.From.IsZero() || !in.From.Before(in.To) {
-		return RejectedUse{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "from", "say from when on the reports are rejected, before the time until which they are")
+		return RejectedUse{}, web.Invalid("from", "say from when on the reports are rejected, before the time until which they are")
 	}
 	if err := a.allKnow(r.Context(), license.Release3, "rejected use"); err != nil {
 		return RejectedUse{}, err

@@ -198,7 +198,7 @@ func (a *itemAPI) freeUnused(r *http.Request, read rest.Reader[UnusedSeatsToFree
 		return FreedSeats{}, err
 	}
 	if in.UnusedDays < 1 || in.UnusedDays > unusedDaysMax {
-		return FreedSeats{}, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "unusedDays", "say for how many days the seats were not used, from 1 to %d", unusedDaysMax)
+		return FreedSeats{}, web.Invalid("unusedDays", "say for how many days the seats were not used, from 1 to %d", unusedDaysMax)
 	}
 	holders, err := a.holdersOf(r, item, []int{in.UnusedDays}, int(item.FreeCapSeats())+freedMeanwhile)
 	if err != nil {

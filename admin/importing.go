@@ -93,7 +93,7 @@ func (f *ImportFiles) Add(text []byte) error {
 		}
 	}
 	if f.License != nil {
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", "file",
+		return web.Invalid("file",
 			"the second file is no vendor's key file (NAME.pub); import one license file at a time")
 	}
 	f.License = append([]byte{}, text...)

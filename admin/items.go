@@ -214,7 +214,7 @@ func (a *itemAPI) showItem(r *http.Request) (Item, error) {
 func itemOf(cat *catalog.Catalog, r *http.Request) (*catalog.Item, error) {
 	item, err := cat.FindItem(r.PathValue("licenseId") + "/" + r.PathValue("itemId"))
 	if err != nil {
-		return nil, web.Refuse(http.StatusNotFound, "not-found", "%s", err.Error())
+		return nil, web.NotFound("%s", err.Error())
 	}
 	return item, nil
 }

@@ -117,7 +117,7 @@ func (a *licenseFileAPI) license(r *http.Request) (*catalog.License, error) {
 func licenseOf(cat *catalog.Catalog, r *http.Request) (*catalog.License, error) {
 	l, ok := cat.License(r.PathValue("licenseId"))
 	if !ok {
-		return nil, web.Refuse(http.StatusNotFound, "not-found", "no license file %q is imported; see the list of license files", r.PathValue("licenseId"))
+		return nil, web.NotFound("no license file %q is imported; see the list of license files", r.PathValue("licenseId"))
 	}
 	return l, nil
 }

@@ -225,7 +225,7 @@ func (in NewProject) organization(cat *catalog.Catalog) (string, error) {
 		return organizationFor(cat, in.OrganizationID)
 	}
 	if !license.ProjectBelongs(in.OrganizationID+"-1", in.OrganizationID) {
-		return "", web.RefuseField(http.StatusUnprocessableEntity, "invalid", "organizationId",
+		return "", web.Invalid("organizationId",
 			"organization %q: expected 1 to 32 of A-Z a-z 0-9 _ -", in.OrganizationID)
 	}
 	return in.OrganizationID, nil
@@ -252,7 +252,7 @@ func organizationFor(cat *catalog.Catalog, given string) (string, error) {
 		here[organizationsNamed] = "others"
 	}
 	invalid := func(format string, args ...any) (string, error) {
-		return "", web.RefuseField(http.StatusUnprocessableEntity, "invalid", "organizationId", format, args...)
+		return "", web.Invalid("organizationId", format, args...)
 	}
 	switch {
 	case len(here) == 0:
@@ -308,7 +308,7 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 // check refuses a change whose parts do not go together.
 func (in *ProjectChange) check() error {
 	invalid := func(field, format string, args ...any) error {
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", field, format, args...)
+		return web.Invalid(field, format, args...)
 	}
 	switch {
 	case *in == ProjectChange{}:

@@ -39,7 +39,7 @@ func (a *statisticAPI) showRecords(w http.ResponseWriter, r *http.Request) error
 	name := r.PathValue("kind")
 	kind, ok := usage.RecordKinds[name]
 	if !ok {
-		return web.Refuse(http.StatusNotFound, "not-found", "there are no records %q; there are reports, authorizations and denials", name)
+		return web.NotFound("there are no records %q; there are reports, authorizations and denials", name)
 	}
 	day := a.now() / 86400 * 86400
 	if text := r.URL.Query().Get("day"); text != "" {

@@ -159,14 +159,14 @@ func (s RemoteSetting) complete() (RemoteSetting, error) {
 		}
 	}
 	if name == "" || strings.Contains(name, "*") || net.ParseIP(name).IsUnspecified() {
-		return s, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "name",
+		return s, web.Invalid("name",
 			"%q is no host name; give the name "+
 				"or IP address by which people reach this server, such as licenses.example.com", s.Name)
 	}
 	listen := cmp.Or(s.Listen, ":"+cmp.Or(u.Port(), RemotePortDefault))
 	_, port, err := net.SplitHostPort(listen)
 	if n, bad := strconv.ParseUint(port, 10, 16); err != nil || bad != nil || n == 0 || cmp.Or(u.Port(), port) != port {
-		return s, web.RefuseField(http.StatusUnprocessableEntity, "invalid", "listen",
+		return s, web.Invalid("listen",
 			"%q: expected host:port, with one port from 1 to 65535 for the name and the address", listen)
 	}
 	return RemoteSetting{name, listen}, nil

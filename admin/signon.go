@@ -95,7 +95,7 @@ func signOnView(s *signon.Settings) *SignOn {
 func (a *signOnAPI) inForce(r *http.Request) (*signon.Settings, error) {
 	list, err := a.provided.All(r.Context())
 	if err == nil && len(list) == 0 {
-		err = web.Refuse(http.StatusNotFound, "not-found", "no single sign-on is set; see \"muster sign-on set --help\"")
+		err = web.NotFound("no single sign-on is set; see \"muster sign-on set --help\"")
 	}
 	if err != nil {
 		return nil, err

@@ -39,14 +39,14 @@ func (a *undoAPI) routes() []route {
 func (a *undoAPI) undo(w http.ResponseWriter, r *http.Request) error {
 	number, err := strconv.ParseUint(r.PathValue("number"), 10, 64)
 	if err != nil {
-		return web.Refuse(http.StatusNotFound, "not-found", "no entry %q: entries of the audit are named by their numbers", r.PathValue("number"))
+		return web.NotFound("no entry %q: entries of the audit are named by their numbers", r.PathValue("number"))
 	}
 	entry, err := a.audit.Entry(r.Context(), number)
 	if err != nil {
 		return err
 	}
 	if entry == nil {
-		return web.Refuse(http.StatusNotFound, "not-found", "there is no entry %d in the audit, or it is not kept any more", number)
+		return web.NotFound("there is no entry %d in the audit, or it is not kept any more", number)
 	}
 	back := opposite(entry)
 	if back == nil {

@@ -32,7 +32,7 @@ func (a *shared) allKnow(ctx context.Context, since license.Release, what string
 	if len(older) > 1 {
 		nodes = "nodes " + words.Joined(older, "and") + " run"
 	}
-	return web.Refuse(http.StatusConflict, "conflict", "%s a muster that does not know %s, or can't be reached: "+
+	return web.Conflict("%s a muster that does not know %s, or can't be reached: "+
 		"upgrade all nodes first, or remove those that are gone; then try again", nodes, what)
 }
 

@@ -160,7 +160,7 @@ func (a *activations) serversFor(ctx context.Context, offered *vendorapi.License
 		}
 		uuid, err := license.ParseUUID(node.Server)
 		if err != nil {
-			return nil, web.Refuse(http.StatusConflict, "conflict", "node %s does not answer, and the license has to "+
+			return nil, web.Conflict("node %s does not answer, and the license has to "+
 				"name all nodes: start it or remove it from the cluster, then try again", node.Name)
 		}
 		if !slices.Contains(own, uuid) {

@@ -62,7 +62,7 @@ const (
 
 func (u Updates) check() error {
 	if !slices.Contains([]Updates{"", UpdatesTell, UpdatesExtensions, UpdatesAll}, u) {
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", "updates",
+		return web.Invalid("updates",
 			"updates %q: expected tell, extensions or all", u)
 	}
 	return nil
@@ -148,7 +148,7 @@ func (a *activations) clientOf(v *activation) *vendorapi.Client {
 
 func (a *activations) mayContact() error {
 	if a.Offline {
-		return web.Refuse(http.StatusConflict, "conflict", "this server contacts no vendor, since its setting "+
+		return web.Conflict("this server contacts no vendor, since its setting " +
 			"contact-vendors is false; open the activation link in a browser and import the file")
 	}
 	return nil

@@ -83,7 +83,7 @@ func (a *zoneAPI) setZone(r *http.Request, in Zone) (Zone, error) {
 func zoneIn(in Zone) (*time.Location, error) {
 	location, err := usage.LocationOf(in.Zone)
 	if err != nil {
-		err = web.RefuseField(http.StatusUnprocessableEntity, "invalid", "zone", "%s", err.Error())
+		err = web.Invalid("zone", "%s", err.Error())
 	}
 	return location, err
 }

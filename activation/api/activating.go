@@ -9,6 +9,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/outbox"
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
 	"muster/license"
@@ -148,19 +149,19 @@ func (e *entitlement) bind(text Servers) (*Binding, error) {
 	switch e.State {
 	case Active:
 	case Draft:
-		return nil, conflict("license %s is not ready yet; your vendor has to hand it out first", e.License)
+		return nil, web.Conflict("license %s is not ready yet; your vendor has to hand it out first", e.License)
 	default:
-		return nil, conflict("license %s is %s, so it can't be activated or moved; ask your vendor", e.License, e.State)
+		return nil, web.Conflict("license %s is %s, so it can't be activated or moved; ask your vendor", e.License, e.State)
 	}
 	if e.Devices {
-		return nil, conflict("license %s is for single devices, not for a server; open its link in a browser, or ask your vendor to change it", e.License)
+		return nil, web.Conflict("license %s is for single devices, not for a server; open its link in a browser, or ask your vendor to change it", e.License)
 	}
 	servers, err := issue.ParseServers(string(text))
 	if err != nil {
 		return nil, err
 	}
 	if len(servers) > e.ServersMax {
-		return nil, invalid("servers", "these are %d servers, and license %s is for %s; ask your vendor if you need more", len(servers), e.License, words.Plural(e.ServersMax, "server", "servers"))
+		return nil, web.Invalid("servers", "these are %d servers, and license %s is for %s; ask your vendor if you need more", len(servers), e.License, words.Plural(e.ServersMax, "server", "servers"))
 	}
 	b := &Binding{License: e.License, Servers: servers, Last: e.Servers, Revision: e.nextRevision(), Outcome: outcomeActivated, Warnings: e.doubts(servers)}
 	if b.Last == nil {
@@ -180,11 +181,11 @@ func (e *entitlement) bind(text Servers) (*Binding, error) {
 	}
 	b.Left = e.MovesMax - e.Moves - b.Moves
 	if e.hosted() && b.Left < 0 {
-		return nil, conflict("license %s is hosted by your vendor, and has no move left; paste its activation code "+
+		return nil, web.Conflict("license %s is hosted by your vendor, and has no move left; paste its activation code "+
 			"into the application, or ask your vendor to allow a server of your own", e.License)
 	}
 	if b.Moves > 0 && b.Left < 0 {
-		return nil, conflict("license %s can't leave %s: that needs %s, and %d of %s left; ask your vendor for more", e.License,
+		return nil, web.Conflict("license %s can't leave %s: that needs %s, and %d of %s left; ask your vendor for more", e.License,
 			words.Plural(b.Moves, "server", "servers"), words.Plural(b.Moves, "move", "moves"), max(e.MovesMax-e.Moves, 0), words.Plural(e.MovesMax, "is", "are"))
 	}
 	return b, nil
@@ -237,9 +238,9 @@ func (x *apiRequest) othersServers(
 		}
 		switch {
 		case found && staff:
-			return conflict("server %s has a license of customer %s; if they share it, say so (shared)", u, other)
+			return web.Conflict("server %s has a license of customer %s; if they share it, say so (shared)", u, other)
 		case found:
-			return conflict("server %s has a license of another organization; compare the UUID with the home page of your server, and ask your vendor if it is right", u)
+			return web.Conflict("server %s has a license of another organization; compare the UUID with the home page of your server, and ask your vendor if it is right", u)
 		}
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"muster/activation/outbox"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -70,7 +71,7 @@ func (x *apiRequest) amend(
 ) (*Amended, error) {
 	e := &row.V
 	if len(a.Reason) > noteMax {
-		return nil, invalid("reason", "a reason has at most %d bytes", noteMax)
+		return nil, web.Invalid("reason", "a reason has at most %d bytes", noteMax)
 	}
 	if err := checkLasting(a.Months, max(a.Days, -a.Days)); err != nil {
 		return nil, err
@@ -196,7 +197,7 @@ func (e *entitlement) allow(a *Amendment) (err error) {
 		return err
 	}
 	if len(e.Servers) > e.ServersMax {
-		return conflict("license %s is activated for %d servers; move it to fewer servers first", e.License, len(e.Servers))
+		return web.Conflict("license %s is activated for %d servers; move it to fewer servers first", e.License, len(e.Servers))
 	}
 	for _, c := range []struct{ to, from *string }{{&e.Order, a.Order}, {&e.Note, a.Note}} {
 		if c.from != nil {

@@ -13,6 +13,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/internal/web/rest"
 )
 
@@ -73,7 +74,7 @@ func sendLogo(x *apiRequest) error {
 		return err
 	}
 	if picture == nil {
-		return notFound("there is no logo")
+		return web.NotFound("there is no logo")
 	}
 	x.w.Header().Set("Content-Type", "image/png")
 	_, _ = x.w.Write(picture)
@@ -84,11 +85,11 @@ func sendLogo(x *apiRequest) error {
 func redrawLogo(x *apiRequest) error {
 	size, _, err := image.DecodeConfig(bytes.NewReader(x.body))
 	if err != nil {
-		return invalid("file", "the logo is no PNG, JPEG or GIF picture; save it as PNG. SVG is refused, "+
+		return web.Invalid("file", "the logo is no PNG, JPEG or GIF picture; save it as PNG. SVG is refused, "+
 			"since it can contain scripts")
 	}
 	if size.Width > logoSideMax || size.Height > logoSideMax {
-		return invalid("file", "the logo has %d by %d pixels; scale it down to at most %d by %[3]d",
+		return web.Invalid("file", "the logo has %d by %d pixels; scale it down to at most %d by %[3]d",
 			size.Width, size.Height, logoSideMax)
 	}
 	picture, _, err := image.Decode(bytes.NewReader(x.body))
@@ -97,10 +98,10 @@ func redrawLogo(x *apiRequest) error {
 		err = png.Encode(&drawn, picture)
 	}
 	if err != nil {
-		return invalid("file", "the logo's file is damaged (%v); save it again", err)
+		return web.Invalid("file", "the logo's file is damaged (%v); save it again", err)
 	}
 	if drawn.Len() > LogoMax {
-		return invalid("file", "the logo has more than 2 MiB as PNG; scale it down, 400 pixels of width are enough")
+		return web.Invalid("file", "the logo has more than 2 MiB as PNG; scale it down, 400 pixels of width are enough")
 	}
 	x.body = drawn.Bytes()
 	return nil
@@ -124,7 +125,7 @@ func removeLogo(x *apiRequest, tx *store.Tx) error {
 		return err
 	}
 	if before.Logo == "" {
-		return notFound("there is no logo")
+		return web.NotFound("there is no logo")
 	}
 	if err := errors.Join(tx.Set(logoSetting, nil), tx.Set(logoNameSetting, nil)); err != nil {
 		return err

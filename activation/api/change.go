@@ -178,7 +178,7 @@ func (x *apiRequest) keptAnswer(tx *store.Tx, key string) (*reply, error) {
 		return nil, web.RefuseField(http.StatusUnprocessableEntity, "idempotency-key-reused", rest.KeyHeader, "%s %q was used for another request; take a new key for a new request", rest.KeyHeader, key)
 	}
 	if kept.body, err = x.Store.Vault.Open(sealed); err != nil {
-		return nil, conflict("this request was answered before, but %v; look for what it made", err)
+		return nil, web.Conflict("this request was answered before, but %v; look for what it made", err)
 	}
 	if len(kept.body) == 0 {
 		kept.body = nil

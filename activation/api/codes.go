@@ -53,7 +53,7 @@ func (s *Server) withLinks(tx *store.Tx, code string) (ActivationCode, error) {
 func (s *Server) codeOf(tx *store.Tx, e *entitlement) (ActivationCode, error) {
 	plain, err := s.Store.Vault.Open(e.Code)
 	if err != nil {
-		return ActivationCode{}, conflict("the code of %s can't be shown: %v; the customer's code still works, or make a new one", e.License, err)
+		return ActivationCode{}, web.Conflict("the code of %s can't be shown: %v; the customer's code still works, or make a new one", e.License, err)
 	}
 	return s.withLinks(tx, string(plain))
 }
@@ -146,11 +146,11 @@ func (x *apiRequest) checkCodeMail(tx *store.Tx, e *entitlement, customer *Custo
 	case err != nil:
 		return err
 	case e.State == Draft:
-		return conflict("license %s is a draft, so its code opens nothing; hand it out first", e.License)
+		return web.Conflict("license %s is a draft, so its code opens nothing; hand it out first", e.License)
 	case mail == nil:
-		return conflict("no mail server is set; set one on the page Messages, or send the link yourself")
+		return web.Conflict("no mail server is set; set one on the page Messages, or send the link yourself")
 	case len(customer.Contacts) == 0:
-		return conflict("%s has no mail address; add one to the customer first", customer.Name)
+		return web.Conflict("%s has no mail address; add one to the customer first", customer.Name)
 	}
 	_, err := x.codeOf(tx, e)
 	return err
@@ -174,7 +174,7 @@ func mailLostCodes(r *http.Request, in LostCode) error {
 	x := requestOf(r)
 	address := strings.TrimSpace(in.Mail)
 	if len(address) > 254 || strings.Count(address, "@") != 1 {
-		return invalid("mail", "%q is no mail address; give the one that your vendor writes to", address)
+		return web.Invalid("mail", "%q is no mail address; give the one that your vendor writes to", address)
 	}
 	if err := x.codes.Enter(web.SourceOf(r).String(), x.Now()); err != nil {
 		return err
@@ -185,7 +185,7 @@ func mailLostCodes(r *http.Request, in LostCode) error {
 			return err
 		}
 		if mail == nil {
-			return conflict("your vendor's server sends no mails; ask your vendor for the code")
+			return web.Conflict("your vendor's server sends no mails; ask your vendor for the code")
 		}
 		customers, err := customerRows(tx, address, 1<<62, pageRowsMax) // they have its words, in any order
 		for i, left := 0, lostCodesMax; i < len(customers) && left > 0 && err == nil; i++ {

@@ -117,20 +117,20 @@ func (t *tableKind) read(body []byte, query url.Values) (*input.Table, error) {
 	}
 	table, err := input.ReadTable(body, layout)
 	if fault := (*input.TableError)(nil); errors.As(err, &fault) {
-		refused := problemOf(invalid("rows", "%v; nothing was imported", fault))
+		refused := problemOf(web.Invalid("rows", "%v; nothing was imported", fault))
 		refused.Line = fault.Line
 		return nil, refused
 	} else if err != nil {
-		return nil, invalid("rows", "%v; nothing was imported", err)
+		return nil, web.Invalid("rows", "%v; nothing was imported", err)
 	}
 	names := strings.Join(t.names(), ", ")
 	if len(table.Columns) == 0 {
-		return nil, invalid("columns", "the table is empty; its first line has the names of the columns: %s", names)
+		return nil, web.Invalid("columns", "the table is empty; its first line has the names of the columns: %s", names)
 	}
 	for _, name := range unusedOf(table) {
 		ofOrders := slices.Contains(entitlementColumns, name) || name == forColumn
 		if table.Exact && ofOrders && !slices.Contains(t.names(), name) {
-			return nil, invalid("columns", "the column %q belongs to a table of licenses; "+
+			return nil, web.Invalid("columns", "the column %q belongs to a table of licenses; "+
 				"the columns of customers are %s", name, names)
 		}
 	}

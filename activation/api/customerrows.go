@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"muster/internal/input"
+	"muster/internal/web"
 )
 
 // customerIn is what a row says of its customer. nameField is the field that has the name.
@@ -41,7 +42,7 @@ func (p *importPlan) customerRow(row *input.Row) (ImportedRow, error) {
 		return shown, err
 	}
 	if old != nil && given.Organization == "" && !c.sameName(old) {
-		return shown, invalid("contacts", "customer %s, %q, has this address; "+
+		return shown, web.Invalid("contacts", "customer %s, %q, has this address; "+
 			"give that number to rename the customer, or another number for a new one", old.Organization, old.Name)
 	}
 	if err := p.checkCustomer(c); err != nil {
@@ -143,7 +144,7 @@ func (p *importPlan) claimCustomer(line int, c *Customer) (repeated bool, err er
 }
 
 func repeatedCustomer(id identity, first plannedCustomer) error {
-	return invalid(id.field, "line %d has the customer %q too, as %q; "+
+	return web.Invalid(id.field, "line %d has the customer %q too, as %q; "+
 		"remove one of the rows, or give each its own customer number", first.line, id.text, first.Name)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
 )
@@ -116,7 +117,7 @@ func showCustomer(x *apiRequest, tx *store.Tx) (Customer, error) {
 func customerOf(tx *store.Tx, organization string) (Customer, error) {
 	row, found, err := customers.One(tx, "organization = ?", organization)
 	if err == nil && !found {
-		err = notFound("no customer %q; see the list of customers", organization)
+		err = web.NotFound("no customer %q; see the list of customers", organization)
 	}
 	return row.V, err
 }
@@ -176,7 +177,7 @@ func removeCustomer(x *apiRequest, tx *store.Tx) error {
 		return err
 	}
 	if n > 0 {
-		return conflict("customer %s has %s, whose history is kept; end them instead", organization, words.Plural(n, "license", "licenses"))
+		return web.Conflict("customer %s has %s, whose history is kept; end them instead", organization, words.Plural(n, "license", "licenses"))
 	}
 	return remove(x, tx, customers, "organization = ?", organization, "customer")
 }
@@ -191,18 +192,18 @@ const (
 
 func (c *Customer) check() error {
 	if !organizationID.MatchString(c.Organization) {
-		return invalid("organization", "organization %q: expected 1 to 32 of A-Z a-z 0-9 _ -; it stands in the license files", c.Organization)
+		return web.Invalid("organization", "organization %q: expected 1 to 32 of A-Z a-z 0-9 _ -; it stands in the license files", c.Organization)
 	}
 	if c.Name = strings.TrimSpace(c.Name); c.Name == "" || len(c.Name) > nameMax {
-		return invalid("name", "a customer has a name of 1 to %d bytes", nameMax)
+		return web.Invalid("name", "a customer has a name of 1 to %d bytes", nameMax)
 	}
 	if len(c.Note) > noteMax || len(c.Contacts) > contactsMax {
-		return invalid("contacts", "at most %d contacts, and a note of %d bytes", contactsMax, noteMax)
+		return web.Invalid("contacts", "at most %d contacts, and a note of %d bytes", contactsMax, noteMax)
 	}
 	for i, contact := range c.Contacts {
 		address, err := netmail.ParseAddress(strings.TrimSpace(contact))
 		if err != nil {
-			return invalid("contacts", "%q is no mail address", contact)
+			return web.Invalid("contacts", "%q is no mail address", contact)
 		}
 		c.Contacts[i] = address.Address
 	}

@@ -5,6 +5,7 @@ import (
 
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/license/issue"
 )
 
@@ -24,7 +25,7 @@ func serverDefaults(tx *store.Tx) (issue.Defaults, error) {
 // replaces, so a script that stores it at each deployment never changes what it sells.
 func (t *Template) fillDefaults(tx *store.Tx) error {
 	if err := t.Defaults.Check(); err != nil {
-		return invalid("defaults", "%v", err)
+		return web.Invalid("defaults", "%v", err)
 	}
 	if t.Defaults != nil {
 		return nil

@@ -202,7 +202,7 @@ func (r *register) items(tx *store.Tx, e *entitlement, code string, now int64) (
 	var device license.DeviceCode
 	if code != "" {
 		if device, err = license.ParseDeviceCode(code); err != nil {
-			return nil, invalid("code", "%v", err)
+			return nil, web.Invalid("code", "%v", err)
 		}
 	}
 	f, err := e.Draft(e.Created)
@@ -241,7 +241,7 @@ func (find finder) show(x *apiRequest, tx *store.Tx) (DeviceLicense, error) {
 	}
 	serial, err := strconv.Atoi(x.r.PathValue("serial"))
 	if err != nil || serial < 1 || serial > len(r.rows) {
-		return DeviceLicense{}, notFound("license %s has no device license %q", row.V.License, x.r.PathValue("serial"))
+		return DeviceLicense{}, web.NotFound("license %s has no device license %q", row.V.License, x.r.PathValue("serial"))
 	}
 	return r.whole(tx, &row.V, uint32(serial), x.unix())
 }
@@ -270,12 +270,12 @@ func (find finder) issue(x *apiRequest, tx *store.Tx, read rest.Reader[NewDevice
 func (r *register) plan(e *entitlement, in *NewDeviceLicense, now int64) (next issue.Registered, known bool, err error) {
 	switch {
 	case e.State != Active:
-		return next, false, conflict("license %s is %s, so it gets no device licenses; ask your vendor", e.License, e.State)
+		return next, false, web.Conflict("license %s is %s, so it gets no device licenses; ask your vendor", e.License, e.State)
 	case e.hosted():
-		return next, false, conflict("license %s is hosted, so it needs no device license; "+
+		return next, false, web.Conflict("license %s is hosted, so it needs no device license; "+
 			"paste its activation code into the application", e.License)
 	case !e.Devices:
-		return next, false, conflict("license %s is for a license server, which issues its device licenses; "+
+		return next, false, web.Conflict("license %s is for a license server, which issues its device licenses; "+
 			"the vendor can change that while it is not activated", e.License)
 	}
 	order := issue.DeviceOrder{
@@ -283,7 +283,7 @@ func (r *register) plan(e *entitlement, in *NewDeviceLicense, now int64) (next i
 		Replaces: in.Replaces, MovesLeft: e.MovesMax - e.Moves, Reissue: in.Reissue,
 	}
 	if order.Code, err = license.ParseDeviceCode(in.Code); err != nil {
-		return next, false, invalid("code", "%v", err)
+		return next, false, web.Invalid("code", "%v", err)
 	}
 	if in.LastDay != "" {
 		if order.Until, err = parseDay("lastDay", in.LastDay, true); err != nil {
@@ -297,7 +297,7 @@ func (r *register) plan(e *entitlement, in *NewDeviceLicense, now int64) (next i
 	next, known, err = r.Plan(f, order, now)
 	in.Reason = strings.TrimSpace(in.Reason)
 	if err == nil && !known && (next.Replaces != 0 && len(in.Reason) < 3 || len(in.Reason) > noteMax) {
-		err = invalid("reason", "say in a few words why the license moves, such as \"new hardware\"")
+		err = web.Invalid("reason", "say in a few words why the license moves, such as \"new hardware\"")
 	}
 	return next, known, err
 }

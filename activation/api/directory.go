@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/internal/words"
 )
 
@@ -89,7 +90,7 @@ func (d *directory) find(given *Customer) (*Customer, error) {
 	case len(namesakes) == 1 && (len(given.Contacts) == 0 || len(namesakes[0].Contacts) == 0):
 		return namesakes[0], nil
 	case len(namesakes) > 1 && len(given.Contacts) == 0:
-		return nil, invalid("name", "%d customers are called %q; give the customer number, such as %s or %s",
+		return nil, web.Invalid("name", "%d customers are called %q; give the customer number, such as %s or %s",
 			len(namesakes), given.Name, namesakes[0].Organization, namesakes[1].Organization)
 	}
 	return nil, nil

@@ -8,6 +8,7 @@ import (
 
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
@@ -175,7 +176,7 @@ func (e *entitlement) adopt(f *license.File) {
 func entitlementOf(tx *store.Tx, license string) (store.Row[entitlement], error) {
 	row, found, err := entitlements.One(tx, "license = ?", license)
 	if err == nil && !found {
-		err = notFound("no entitlement %q; see the list of entitlements", license)
+		err = web.NotFound("no entitlement %q; see the list of entitlements", license)
 	}
 	return row, err
 }
@@ -217,13 +218,13 @@ func laterEnd(at int64, months, days int) int64 {
 // checkLasting refuses a length that is out of bounds, or given twice.
 func checkLasting(months, days int) error {
 	if months < 0 || months > monthsMax {
-		return invalid("months", "months %d: expected 0 to %d", months, monthsMax)
+		return web.Invalid("months", "months %d: expected 0 to %d", months, monthsMax)
 	}
 	if days < 0 || days > daysMax {
-		return invalid("days", "days %d: expected 0 to %d", days, daysMax)
+		return web.Invalid("days", "days %d: expected 0 to %d", days, daysMax)
 	}
 	if months > 0 && days > 0 {
-		return invalid("days", "%d months and %d days: give one of them, and 0 for the other", months, days)
+		return web.Invalid("days", "%d months and %d days: give one of them, and 0 for the other", months, days)
 	}
 	return nil
 }
@@ -290,7 +291,7 @@ func (e *entitlement) setServerVersion(text string) error {
 	}
 	release, err := license.ParseRelease(text)
 	if err != nil {
-		return invalid("serverVersion", "%v", err)
+		return web.Invalid("serverVersion", "%v", err)
 	}
 	if e.ServerVersion = release.String(); release == license.Today {
 		e.ServerVersion = strings.Fields(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "muster "))[0]
@@ -319,7 +320,7 @@ func (e *entitlement) fitServer(all signer.Terms, items []signer.Terms, at int64
 		return all[t.Field.Name] == "" && !slices.ContainsFunc(items, func(item signer.Terms) bool { return item["ItemId"] == t.Item && item[t.Field.Name] != "" })
 	})
 	if err := issue.CheckFor(server, asked); err != nil {
-		return invalid(asked[0].Field.Name, "%v; leave the term out, or have the customer upgrade to %s, and then give the new version", err, issue.NeedsFor(asked).Version())
+		return web.Invalid(asked[0].Field.Name, "%v; leave the term out, or have the customer upgrade to %s, and then give the new version", err, issue.NeedsFor(asked).Version())
 	}
 	for _, t := range newer {
 		i := slices.IndexFunc(e.Items, func(item signer.Terms) bool { return item["ItemId"] == t.Item })

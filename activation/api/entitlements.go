@@ -200,9 +200,9 @@ func setState(x *apiRequest, tx *store.Tx, in NewState) (*Amended, error) {
 	was := row.V.State
 	if !slices.Contains(steps[was], in.State) {
 		if was == Ended {
-			return nil, conflict("license %s has ended; extend it with a later last day instead", row.V.License)
+			return nil, web.Conflict("license %s has ended; extend it with a later last day instead", row.V.License)
 		}
-		return nil, conflict("license %s is %s and can't become %q; it can become %s", row.V.License, was, in.State, joinStates(steps[was]))
+		return nil, web.Conflict("license %s is %s and can't become %q; it can become %s", row.V.License, was, in.State, joinStates(steps[was]))
 	}
 	before, err := withCustomer(tx, &row.V)
 	if err != nil {

@@ -131,7 +131,7 @@ func (h *hostedLicense) ask(x *apiRequest, requests func(context.Context) error)
 	away := notReady("the license server does not answer at the moment; try again in a few minutes")
 	switch {
 	case !h.hosted():
-		return conflict("license %s is not hosted; its own server has its use and its key", h.License)
+		return web.Conflict("license %s is not hosted; its own server has its use and its key", h.License)
 	case h.link != nil && h.link.Status().Err != nil:
 		return away
 	case h.link == nil || !h.Hosting.hasKey():
@@ -154,7 +154,7 @@ const searchMax = 200
 func (find finder) showUse(r *http.Request) (use HostedUse, err error) {
 	x, search := requestOf(r), r.URL.Query().Get("search")
 	if len(search) > searchMax {
-		return use, invalid("search", "the name of a device has at most %d bytes; type a part of it", searchMax)
+		return use, web.Invalid("search", "the name of a device has at most %d bytes; type a part of it", searchMax)
 	}
 	h, err := find.hostedLicense(x)
 	if err != nil {
@@ -254,7 +254,7 @@ func (find finder) freeSeat(r *http.Request, in SeatToFree) error {
 		return web.Refuse(http.StatusNotFound, "no-seat", "this device does not use your license; it may have been "+
 			"freed already")
 	case errors.Is(err, hosts.ErrCap):
-		return conflict("this license has freed as many devices as it allows in 30 days; wait, or ask your vendor")
+		return web.Conflict("this license has freed as many devices as it allows in 30 days; wait, or ask your vendor")
 	case err != nil:
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"muster/activation/hosts"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/internal/words"
 	"muster/license"
 )
@@ -103,10 +104,10 @@ func (e *entitlement) changeDelivery(devices, hosted bool, askedDevices, askedHo
 	case devices == e.Devices && hosted == e.hosted():
 		return nil
 	case e.Revision > 0 && devices != e.Devices:
-		return conflict("license %s is in use, so it can't change between servers and single devices; "+
+		return web.Conflict("license %s is in use, so it can't change between servers and single devices; "+
 			"sell another license", e.License)
 	case e.Revision > 0:
-		return conflict("license %s is in use; move it between your host and the customer's server instead", e.License)
+		return web.Conflict("license %s is in use; move it between your host and the customer's server instead", e.License)
 	}
 	e.Devices, e.Hosting = devices, nil
 	if hosted {
@@ -115,7 +116,7 @@ func (e *entitlement) changeDelivery(devices, hosted bool, askedDevices, askedHo
 	return nil
 }
 
-var errDevicesAndHosted = invalid("hosted", "a license is hosted or for single devices without a server, not both; "+
+var errDevicesAndHosted = web.Invalid("hosted", "a license is hosted or for single devices without a server, not both; "+
 	"leave one of them out")
 
 // lacksChange notes that the host has to get a new file, as part of a change that stores the entitlement.

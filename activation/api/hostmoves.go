@@ -8,6 +8,7 @@ import (
 	"muster/activation/hosts"
 	"muster/activation/outbox"
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
 	"muster/license/ledger"
@@ -44,7 +45,7 @@ func (x *apiRequest) leaveHost(tx *store.Tx, e *entitlement) error {
 			return err
 		}
 	} else if e.hasUses() && e.Hosting.Arrived > 0 {
-		return conflict("license %s has changed meanwhile; try again", e.License)
+		return web.Conflict("license %s has changed meanwhile; try again", e.License)
 	}
 	e.Hosting.Moved = true
 	x.lacksChange(tx, e)
@@ -104,15 +105,15 @@ func (find finder) moveToHost(x *apiRequest, tx *store.Tx, read rest.Reader[Move
 func (e *entitlement) checkMoveToHost(byCustomer bool) error {
 	switch {
 	case e.hosted():
-		return conflict("license %s is hosted already", e.License)
+		return web.Conflict("license %s is hosted already", e.License)
 	case e.State != Active:
-		return conflict("license %s is %s, so it can't be moved; ask your vendor", e.License, e.State)
+		return web.Conflict("license %s is %s, so it can't be moved; ask your vendor", e.License, e.State)
 	case e.Hosting == nil && byCustomer:
-		return conflict("license %s was not sold as a hosted one; ask your vendor to host it", e.License)
+		return web.Conflict("license %s was not sold as a hosted one; ask your vendor to host it", e.License)
 	case len(e.Servers) == 0:
-		return conflict("license %s is on no server; change what it is for instead", e.License)
+		return web.Conflict("license %s is on no server; change what it is for instead", e.License)
 	case e.Moves >= e.MovesMax:
-		return conflict("license %s has no move left; ask your vendor for one more", e.License)
+		return web.Conflict("license %s has no move left; ask your vendor for one more", e.License)
 	}
 	return nil
 }
@@ -127,9 +128,9 @@ func (x *apiRequest) checkHostFor(tx *store.Tx, e *entitlement) error {
 	case err != nil || slices.ContainsFunc(links, func(l *hosts.Link) bool { return !l.Closed }):
 		return err
 	case x.isCustomer():
-		return conflict("your vendor can't host license %s at the moment, so it stays on your server; ask your vendor", e.License)
+		return web.Conflict("your vendor can't host license %s at the moment, so it stays on your server; ask your vendor", e.License)
 	}
-	return conflict("no host takes new licenses, so license %s stays on its server; add a host, or open one", e.License)
+	return web.Conflict("no host takes new licenses, so license %s stays on its server; add a host, or open one", e.License)
 }
 
 // leaveServers takes a license from the customer's servers, and returns the file that revokes it there.
@@ -176,11 +177,11 @@ func (x *apiRequest) statedUses(tx *store.Tx, e *entitlement) (map[string]uint64
 		return nil, err
 	}
 	if s.Made < max(x.unix()-statementAgeMax, moved) {
-		return nil, conflict("license %s moves with the quota that is left; first make a new usage statement on your "+
+		return nil, web.Conflict("license %s moves with the quota that is left; first make a new usage statement on your "+
 			"server, and send it", e.License)
 	}
 	if view := (ledger.View{Findings: rows[0].V.Findings}); view.Wrong() && x.isCustomer() {
-		return nil, conflict("the usage statement of license %s does not fit the one before; "+
+		return nil, web.Conflict("the usage statement of license %s does not fit the one before; "+
 			"ask your vendor to move the license", e.License)
 	}
 	return e.usesIn(s, x.unix())
@@ -215,7 +216,7 @@ func (e *entitlement) usesIn(s *ledger.Statement, now int64) (map[string]uint64,
 
 func checkMoveReason(reason string) error {
 	if len(reason) < 3 || len(reason) > noteMax {
-		return invalid("reason", "say in a few words why the license moves, such as \"new hardware\"")
+		return web.Invalid("reason", "say in a few words why the license moves, such as \"new hardware\"")
 	}
 	return nil
 }

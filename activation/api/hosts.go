@@ -164,13 +164,13 @@ func addHost(r *http.Request, in NewHost) (Host, error) {
 	x := requestOf(r)
 	h, token := hosts.Host{Name: r.PathValue("name"), URLs: in.URLs, Trust: in.Trust}, strings.TrimSpace(in.Token)
 	if !productCode.MatchString(h.Name) {
-		return Host{}, invalid("name", "host name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -", h.Name)
+		return Host{}, web.Invalid("name", "host name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -", h.Name)
 	}
 	if err := h.Check(); err != nil {
 		return Host{}, err
 	}
 	if token == "" || len(token) > tokenMax || strings.ContainsFunc(token, notInToken) {
-		return Host{}, invalid("token", "give only the token that \"muster token create\" prints on the host")
+		return Host{}, web.Invalid("token", "give only the token that \"muster token create\" prints on the host")
 	}
 	var err error
 	if h.Server, err = identifyHost(r, h, token); err != nil {
@@ -196,20 +196,20 @@ func identifyHost(r *http.Request, h hosts.Host, token string) (uuid license.UUI
 		server, err := link.Identify(r.Context())
 		link.Close()
 		if err != nil && !errors.Is(err, hosts.ErrAway) {
-			return uuid, invalid("urls", "%s is not the portal of a license server; \"muster serve\" prints that address", address)
+			return uuid, web.Invalid("urls", "%s is not the portal of a license server; \"muster serve\" prints that address", address)
 		}
 		if err != nil {
 			return uuid, web.Refuse(http.StatusFailedDependency, "host-away", "%v; nothing was changed", err)
 		}
 		if release, err := license.ParseRelease(server.Version); err == nil && release < license.Today {
-			return uuid, conflict("%s has muster %s, which can't be a host; upgrade it", address, release)
+			return uuid, web.Conflict("%s has muster %s, which can't be a host; upgrade it", address, release)
 		}
 		if server.Binding != license.BindKey.String() {
-			return uuid, conflict("%s is bound to its hardware, so its licenses would stop on another machine; "+
+			return uuid, web.Conflict("%s is bound to its hardware, so its licenses would stop on another machine; "+
 				"start a new server with \"muster serve --binding key\"", address)
 		}
 		if i > 0 && server.UUID != uuid {
-			return uuid, invalid("urls", "%s and %s are not nodes of one cluster; add each as a host of its own",
+			return uuid, web.Invalid("urls", "%s and %s are not nodes of one cluster; add each as a host of its own",
 				h.URLs[0], address)
 		}
 		uuid = server.UUID
@@ -226,7 +226,7 @@ func (x *apiRequest) putHost(tx *store.Tx, h hosts.Host, replace bool) error {
 		return err
 	}
 	if taken {
-		return conflict("this server is host %s already; use that name to change it", other.V.Name)
+		return web.Conflict("this server is host %s already; use that name to change it", other.V.Name)
 	}
 	row, found, err := hosts.Stored.One(tx, "name = ?", h.Name)
 	if err != nil {
@@ -274,7 +274,7 @@ func (x *apiRequest) replaceHost(tx *store.Tx, h hosts.Host, confirmed bool) err
 func (x *apiRequest) namedHost(tx *store.Tx) (*hosts.Link, error) {
 	link, err := x.hosts.Named(tx, x.r.PathValue("name"))
 	if err == nil && link == nil {
-		err = notFound("no host %q; see the list of hosts", x.r.PathValue("name"))
+		err = web.NotFound("no host %q; see the list of hosts", x.r.PathValue("name"))
 	}
 	return link, err
 }
@@ -322,7 +322,7 @@ func changeHost(x *apiRequest, tx *store.Tx, in HostChange) (HostChange, error) 
 		return in, err
 	}
 	if in.Closed == nil {
-		return in, invalid("closed", "say whether host %s is closed for new sales", link.Name)
+		return in, web.Invalid("closed", "say whether host %s is closed for new sales", link.Name)
 	}
 	if err := tx.Run("UPDATE hosts SET doc = json_set(doc, '$.closed', json(?)) WHERE name = ?",
 		strconv.FormatBool(*in.Closed), link.Name); err != nil {
@@ -343,7 +343,7 @@ func removeHost(x *apiRequest, tx *store.Tx) error {
 		return err
 	}
 	if serving > 0 {
-		return conflict("host %s has %s; close it for new sales, or add another server under its name",
+		return web.Conflict("host %s has %s; close it for new sales, or add another server under its name",
 			link.Name, words.Plural(serving, "license in use", "licenses in use"))
 	}
 	// A license that goes on later gets another host.

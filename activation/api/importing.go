@@ -185,7 +185,7 @@ func (x *apiRequest) repeatImport(key string) (answered bool, err error) {
 			return false, err
 		}
 		x.w.Header().Del(replayedHeader)
-		return false, conflict("an earlier version imported only the first %s of this table; "+
+		return false, web.Conflict("an earlier version imported only the first %s of this table; "+
 			"send the other rows with a new %s", words.Plural(rows.Done, "row", "rows"), rest.KeyHeader)
 	}
 	x.answer(kept)

@@ -7,6 +7,7 @@ import (
 
 	"muster/activation/store"
 	"muster/internal/input"
+	"muster/internal/web"
 )
 
 // importPlan is what an import will write. The preview and the import use the same plan.
@@ -84,7 +85,7 @@ func (p *importPlan) addRow(kind *tableKind, row *input.Row) error {
 // refusal says why the plan can't be written, nil if it can.
 func (p *importPlan) refusal() error {
 	if len(p.answer.Doubts) > 0 {
-		return invalid("columns", "%s, or choose the meaning of each column; nothing was imported", p.answer.Doubts[0])
+		return web.Invalid("columns", "%s, or choose the meaning of each column; nothing was imported", p.answer.Doubts[0])
 	}
 	if i := slices.IndexFunc(p.answer.List, func(r ImportedRow) bool { return r.State == RowRefused }); i >= 0 {
 		return p.answer.List[i].refusal("nothing was imported")

@@ -332,7 +332,7 @@ func (x *apiRequest) openedEntitlement(tx *store.Tx) (store.Row[entitlement], er
 	license := x.r.PathValue("license")
 	row, found, err := entitlements.One(tx, "license = ?", license)
 	if err == nil && (!found || !slices.Contains(x.opened, row.ID)) {
-		err = notFound("license %q is not open here; type in its activation code", license)
+		err = web.NotFound("license %q is not open here; type in its activation code", license)
 	}
 	return row, err
 }

@@ -133,7 +133,7 @@ const (
 // checkLength refuses a text that is blank or too long.
 func checkLength(field, text string, most int) error {
 	if n := utf8.RuneCountInString(strings.TrimSpace(text)); n == 0 || n > most {
-		return invalid(field, "the %s has %d characters: expected 1 to %d", field, n, most)
+		return web.Invalid(field, "the %s has %d characters: expected 1 to %d", field, n, most)
 	}
 	return nil
 }
@@ -155,7 +155,7 @@ func (t *NewMailText) check() error {
 	for field, text := range map[string]string{"subject": t.Subject, "text": t.Text} {
 		for _, name := range inBraces.FindAllString(text, -1) {
 			if !slices.Contains(names, name) {
-				return invalid(field, "there is no placeholder %s; there are %s", name, strings.Join(names, " "))
+				return web.Invalid(field, "there is no placeholder %s; there are %s", name, strings.Join(names, " "))
 			}
 		}
 	}
@@ -187,7 +187,7 @@ func (x *apiRequest) changeMailText(
 	}
 	before, ok := own.of(event, kinds[0])
 	if !ok {
-		return MailText{}, notFound("customers are not mailed at an event %q; see the list", event)
+		return MailText{}, web.NotFound("customers are not mailed at an event %q; see the list", event)
 	}
 	for _, kind := range kinds {
 		change(own, textKey(event, kind))

@@ -71,7 +71,7 @@ func testMessage(x *apiRequest, tx *store.Tx) error {
 		return err
 	}
 	if mail == nil && len(hooks) == 0 {
-		return conflict("there is nobody to tell; set a mail server or a webhook first")
+		return web.Conflict("there is nobody to tell; set a mail server or a webhook first")
 	}
 	var to []string
 	if mail != nil {
@@ -97,11 +97,11 @@ func listWebhooks(_ *apiRequest, tx *store.Tx) (answer WebhookList, err error) {
 func setWebhook(x *apiRequest, tx *store.Tx, in outbox.Webhook) (outbox.Webhook, error) {
 	in.Name = x.r.PathValue("name")
 	if !productCode.MatchString(in.Name) {
-		return outbox.Webhook{}, invalid("name", "webhook name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -", in.Name)
+		return outbox.Webhook{}, web.Invalid("name", "webhook name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -", in.Name)
 	}
 	for _, t := range in.Events {
 		if !slices.Contains(outbox.Types, t) {
-			return outbox.Webhook{}, invalid("events", "there is no event %q; leave the list empty for all of them", t)
+			return outbox.Webhook{}, web.Invalid("events", "there is no event %q; leave the list empty for all of them", t)
 		}
 	}
 	old, err := outbox.WebhookOf(tx, in.Name)
@@ -138,7 +138,7 @@ func removeWebhook(x *apiRequest, tx *store.Tx) error {
 		return err
 	}
 	if old == nil {
-		return notFound("no webhook %q; see the list", name)
+		return web.NotFound("no webhook %q; see the list", name)
 	}
 	if err := outbox.RemoveWebhook(tx, name); err != nil {
 		return err
@@ -178,7 +178,7 @@ func setMail(x *apiRequest, tx *store.Tx, in outbound.Mail) (MailState, error) {
 		return MailState{}, err
 	}
 	if old != nil && old.Password != "" && in.Password == "" && in.User != "" {
-		return MailState{}, invalid("password", "the password is kept for the same server and user alone; give it again, or leave the user empty for no login")
+		return MailState{}, web.Invalid("password", "the password is kept for the same server and user alone; give it again, or leave the user empty for no login")
 	}
 	if err := outbox.SetMail(tx, &in); err != nil {
 		return MailState{}, err

@@ -10,6 +10,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/input"
+	"muster/internal/web"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -104,7 +105,7 @@ func (x *apiRequest) ordered(tx *store.Tx, in *Order, organization string) (enti
 	e.Warned = warnedAt(e.Expires, e.Created)
 	_, taken, err := entitlements.One(tx, "license = ?", e.License)
 	if taken {
-		err = conflict("there is a license %q already, and this would not change it; renew or change it by itself, or leave the id out to sell one more", e.License)
+		err = web.Conflict("there is a license %q already, and this would not change it; renew or change it by itself, or leave the id out to sell one more", e.License)
 	}
 	return e, err
 }
@@ -125,7 +126,7 @@ func (x *apiRequest) customerOfOrder(tx *store.Tx, in *Customer) (Customer, erro
 		return row.V, err
 	}
 	if in.Name == "" {
-		return *in, invalid("customer.name", "there is no customer %q yet; give a name to make one", in.Organization)
+		return *in, web.Invalid("customer.name", "there is no customer %q yet; give a name to make one", in.Organization)
 	}
 	return x.putCustomer(tx, *in)
 }
@@ -151,7 +152,7 @@ func templateOfOrder(tx *store.Tx, name string) (Template, error) {
 	}
 	row, found, err := templates.One(tx, "name = ?", name)
 	if err == nil && !found {
-		err = invalid("template", "there is no template %q; see the list of templates", name)
+		err = web.Invalid("template", "there is no template %q; see the list of templates", name)
 	}
 	return row.V, err
 }
@@ -181,7 +182,7 @@ func (e *entitlement) begin(tx *store.Tx, in *Order) error {
 	}
 	for _, item := range e.Items {
 		if item["Quota"] == "" {
-			return invalid("Quota", "the article has no quota for item %s; give a quantity (the term Quota), such as 50", item["ItemId"])
+			return web.Invalid("Quota", "the article has no quota for item %s; give a quantity (the term Quota), such as 50", item["ItemId"])
 		}
 	}
 	if err := e.name(tx); err != nil {
@@ -252,7 +253,7 @@ func parseDay(field, text string, last bool) (int64, error) {
 	at, err := license.ParseTime(dayOf(text), last)
 	if err != nil {
 		_, why := input.Day(text)
-		return 0, invalid(field, "%s: %v", field, why)
+		return 0, web.Invalid(field, "%s: %v", field, why)
 	}
 	return at, nil
 }
@@ -291,7 +292,7 @@ func (e *entitlement) date(in *Order, t *Template) error {
 			item["Expiry"] = last
 		}
 		if item["Expiry"] == "" {
-			return invalid("lastDay", "item %s has no last day; give one, such as 2027-12-31, or take an article that says how long it lasts", item["ItemId"])
+			return web.Invalid("lastDay", "item %s has no last day; give one, such as 2027-12-31, or take an article that says how long it lasts", item["ItemId"])
 		}
 	}
 	support := dayOf(in.SupportEnd)

@@ -11,6 +11,7 @@ import (
 	"muster/activation/store"
 	"muster/internal/input"
 	"muster/internal/itemwords"
+	"muster/internal/web"
 	"muster/license"
 )
 
@@ -70,17 +71,17 @@ func (p *importPlan) buyer(line int, given *Customer) (*Customer, error) {
 	case planned && given.Name != "" && !given.sameName(first.Customer):
 		return nil, repeatedCustomer(id, first)
 	case c != nil && given.Organization == "" && len(given.Contacts) > 0 && len(c.Contacts) == 0:
-		return nil, invalid("name", "customer %s has this name, but no mail address; "+
+		return nil, web.Invalid("name", "customer %s has this name, but no mail address; "+
 			"give that number for the same customer, or another number for a new one", c.Organization)
 	case c != nil || err != nil:
 		return c, err
 	case given.Organization != "" && given.Name == "":
 		return nil, cmp.Or(p.ids.checkOrganization(given.Organization),
-			invalid("organization", "there is no customer %q; give a name to make one", given.Organization))
+			web.Invalid("organization", "there is no customer %q; give a name to make one", given.Organization))
 	case given.Organization == "" && len(given.Contacts) == 0 && given.Name == "":
-		return nil, invalid("organization", "the row has no customer; give a customer number, a mail address or a name")
+		return nil, web.Invalid("organization", "the row has no customer; give a customer number, a mail address or a name")
 	case given.Organization == "" && len(given.Contacts) == 0:
-		return nil, invalid("name", "no customer is called %q; give a mail address or a number to make one", given.Name)
+		return nil, web.Invalid("name", "no customer is called %q; give a mail address or a number to make one", given.Name)
 	}
 	given.nameByMail()
 	if err := p.checkCustomer(given); err != nil {
@@ -107,10 +108,10 @@ func (p *importPlan) orderIn(row *input.Row) (in *Order, err error) {
 	case Hosted:
 		in.Hosted = new(true)
 	default:
-		return nil, invalid(forColumn, "%q is not known; write devices or hosted, or leave it empty", row.Text(forColumn))
+		return nil, web.Invalid(forColumn, "%q is not known; write devices or hosted, or leave it empty", row.Text(forColumn))
 	}
 	if rounded.MatchString(in.Order) {
-		return nil, invalid("order", "a spreadsheet has rounded this to %s; give the column the format Text", in.Order)
+		return nil, web.Invalid("order", "a spreadsheet has rounded this to %s; give the column the format Text", in.Order)
 	}
 	if in.FirstDay, err = p.dayIn(row, "first day"); err != nil {
 		return nil, err
@@ -123,7 +124,7 @@ func (p *importPlan) orderIn(row *input.Row) (in *Order, err error) {
 	}
 	n, err := row.Whole("quota")
 	if err != nil {
-		return nil, invalid("quota", "%v", err)
+		return nil, web.Invalid("quota", "%v", err)
 	}
 	in.Terms = signer.Terms{"Quota": strconv.FormatUint(n, 10)}
 	return in, nil
@@ -137,7 +138,7 @@ func (p *importPlan) dayIn(row *input.Row, field string) (string, error) {
 	}
 	day, err := p.table.Day(text)
 	if err != nil {
-		return "", invalid(field, "%v", err)
+		return "", web.Invalid(field, "%v", err)
 	}
 	return day, nil
 }

@@ -9,6 +9,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -55,7 +56,7 @@ var productCode = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 func setProduct(x *apiRequest, tx *store.Tx, in Product) (Product, error) {
 	in.Code = x.r.PathValue("code")
 	if !productCode.MatchString(in.Code) {
-		return Product{}, invalid("code", "product code %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; applications pass it to their license server", in.Code)
+		return Product{}, web.Invalid("code", "product code %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; applications pass it to their license server", in.Code)
 	}
 	if in.Name = strings.TrimSpace(in.Name); in.Name == "" {
 		in.Name = in.Code
@@ -94,7 +95,7 @@ func remove[T any](x *apiRequest, tx *store.Tx, kind store.Kind[T], condition, n
 		return err
 	}
 	if !found {
-		return notFound("no %s %q; see the list", word, name)
+		return web.NotFound("no %s %q; see the list", word, name)
 	}
 	if err := kind.Remove(tx, "id = ?", row.ID); err != nil {
 		return err
@@ -111,7 +112,7 @@ func checkProducts(tx *store.Tx, items []signer.Terms) error {
 			return err
 		}
 		if !found {
-			return invalid("Product", "item %s: there is no product %q; see the list of products", item["ItemId"], item["Product"])
+			return web.Invalid("Product", "item %s: there is no product %q; see the list of products", item["ItemId"], item["Product"])
 		}
 		for _, c := range []struct {
 			field, word string
@@ -119,7 +120,7 @@ func checkProducts(tx *store.Tx, items []signer.Terms) error {
 		}{{"Versions", "version", row.V.Versions}, {"Edition", "edition", row.V.Editions}, {"Modules", "module", row.V.Modules}} {
 			for _, value := range strings.Split(item[c.field], ",") {
 				if value = strings.TrimSpace(value); value != "" && len(c.known) > 0 && !slices.Contains(c.known, value) {
-					return invalid(c.field, "item %s: the product %s has no %s %q; it has %s", item["ItemId"], row.V.Code, c.word, value, strings.Join(c.known, ", "))
+					return web.Invalid(c.field, "item %s: the product %s has no %s %q; it has %s", item["ItemId"], row.V.Code, c.word, value, strings.Join(c.known, ", "))
 				}
 			}
 		}
@@ -192,18 +193,18 @@ var templateName = regexp.MustCompile(`^[\pL\pN]([\pL\pM\pN ._+&()-]{0,62}[\pL\p
 func (t *Template) applyModel() error {
 	model, err := issue.ParseModel(t.Model)
 	if err != nil {
-		return invalid("model", "%v", err)
+		return web.Invalid("model", "%v", err)
 	}
 	switch t.Model = model.Name; {
 	case t.Model == issue.TrialModel:
 		t.Model, t.Trial, t.Days = "", true, cmp.Or(t.Days, license.TrialDays)
 	case t.Model == issue.Perpetual && (t.Trial || t.Months != 0 || t.Days != 0):
-		return invalid("model", "a perpetual license has no end; leave out months, days and trial, or choose subscription")
+		return web.Invalid("model", "a perpetual license has no end; leave out months, days and trial, or choose subscription")
 	}
 	for _, item := range t.Items {
 		fields, err := model.Terms(item.Fields())
 		if err != nil {
-			return invalid("model", "item %s: %v", item["ItemId"], err)
+			return web.Invalid("model", "item %s: %v", item["ItemId"], err)
 		}
 		if item == nil {
 			continue // checkTemplateItem refuses it
@@ -218,7 +219,7 @@ func (t *Template) applyModel() error {
 func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 	in.Name = x.r.PathValue("name")
 	if !productCode.MatchString(in.Name) && !templateName.MatchString(in.Name) {
-		return Template{}, invalid("name", "name %q: use up to 64 letters, digits, blanks and . _ - + & ( ), "+
+		return Template{}, web.Invalid("name", "name %q: use up to 64 letters, digits, blanks and . _ - + & ( ), "+
 			"and begin with a letter or a digit", in.Name)
 	}
 	for i, item := range in.Items {
@@ -241,13 +242,13 @@ func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 		return Template{}, err
 	}
 	if in.UpdatesMonths < 0 || in.UpdatesMonths > monthsMax {
-		return Template{}, invalid("updatesMonths", "months of updates %d: expected 0 to %d", in.UpdatesMonths, monthsMax)
+		return Template{}, web.Invalid("updatesMonths", "months of updates %d: expected 0 to %d", in.UpdatesMonths, monthsMax)
 	}
 	if in.Trial && (in.Months > 0 || in.Days > license.TrialDays) {
-		return Template{}, invalid("days", "a trial lasts at most %d days", license.TrialDays)
+		return Template{}, web.Invalid("days", "a trial lasts at most %d days", license.TrialDays)
 	}
 	if len(in.Items) == 0 {
-		return Template{}, invalid("items", "a template has at least one item, such as {\"ItemId\": \"readers\", \"Product\": \"DBR\", \"ChargeWay\": \"device-yearly\"}")
+		return Template{}, web.Invalid("items", "a template has at least one item, such as {\"ItemId\": \"readers\", \"Product\": \"DBR\", \"ChargeWay\": \"device-yearly\"}")
 	}
 	for _, item := range in.Items {
 		if err := checkTemplateItem(item); err != nil {
@@ -269,10 +270,10 @@ func removeTemplate(x *apiRequest, tx *store.Tx) error {
 
 func checkAllowance(servers, moves int) error {
 	if servers < 1 || servers > license.ServersMax {
-		return invalid("serversMax", "serversMax %d: a license is for 1 to %d servers", servers, license.ServersMax)
+		return web.Invalid("serversMax", "serversMax %d: a license is for 1 to %d servers", servers, license.ServersMax)
 	}
 	if moves < 0 || moves > movesMax {
-		return invalid("movesMax", "movesMax %d: expected 0 to %d", moves, movesMax)
+		return web.Invalid("movesMax", "movesMax %d: expected 0 to %d", moves, movesMax)
 	}
 	return nil
 }
@@ -282,7 +283,7 @@ func checkTemplateItem(item signer.Terms) error {
 	whole := signer.Terms{"Quota": "1", "Start": "2026-01-01", "Expiry": "2026-01-02"}
 	for name, value := range item {
 		if name == "Start" || name == "Expiry" {
-			return invalid(name, "item %s: %s follows from the order; say how long the article lasts instead", item["ItemId"], name)
+			return web.Invalid(name, "item %s: %s follows from the order; say how long the article lasts instead", item["ItemId"], name)
 		}
 		if strings.TrimSpace(value) != "" {
 			whole[name] = value

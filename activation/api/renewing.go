@@ -10,6 +10,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/internal/words"
 	"muster/license"
 )
@@ -67,10 +68,10 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 		return nil, err
 	}
 	if in.Months+in.Days == 0 {
-		return nil, invalid("months", "say how much longer they last, such as 12 months")
+		return nil, web.Invalid("months", "say how much longer they last, such as 12 months")
 	}
 	if in.Licenses != nil && len(in.Licenses) == 0 {
-		return nil, invalid("licenses", "no license is chosen; choose at least one")
+		return nil, web.Invalid("licenses", "no license is chosen; choose at least one")
 	}
 	rows, err := in.due(x, tx)
 	if err != nil {
@@ -90,7 +91,7 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 		}
 	}
 	if !in.Preview && answer.Signatures > 0 && int64(answer.Signatures) >= answer.Left { // the last one stops the signer
-		return nil, conflict("this needs %s, and the signer has %d left now and stops at the last one; renew fewer, or have an owner raise the limit on the page Signing key", words.Plural(answer.Signatures, "signature", "signatures"), answer.Left)
+		return nil, web.Conflict("this needs %s, and the signer has %d left now and stops at the last one; renew fewer, or have an owner raise the limit on the page Signing key", words.Plural(answer.Signatures, "signature", "signatures"), answer.Left)
 	}
 	for i := range rows {
 		before, err := withCustomer(tx, &rows[i].V)
@@ -143,7 +144,7 @@ func (in *Renewal) due(x *apiRequest, tx *store.Tx) ([]store.Row[entitlement], e
 	f.and("coalesce(doc ->> '$.trial', '') = ''")
 	rows, err := entitlements.All(tx, f.String()+" ORDER BY expires, id LIMIT ?", append(f.args, renewalsMax+1)...)
 	if len(rows) > renewalsMax {
-		return nil, conflict("more than %d licenses expire until then; choose an earlier day, or one customer or article", renewalsMax)
+		return nil, web.Conflict("more than %d licenses expire until then; choose an earlier day, or one customer or article", renewalsMax)
 	}
 	return rows, err
 }

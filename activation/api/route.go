@@ -132,20 +132,8 @@ func problemOfTerms(err error) *web.Problem {
 	return nil
 }
 
-func invalid(field, format string, args ...any) error {
-	return web.RefuseField(http.StatusUnprocessableEntity, "invalid", field, format, args...)
-}
-
-func conflict(format string, args ...any) error {
-	return web.Refuse(http.StatusConflict, "conflict", format, args...)
-}
-
 func tooLarge(format string, args ...any) *web.Problem {
 	return web.Refuse(http.StatusRequestEntityTooLarge, "too-large", format, args...)
-}
-
-func notFound(format string, args ...any) error {
-	return web.Refuse(http.StatusNotFound, "not-found", format, args...)
 }
 
 // list reads an answer in one state of the store, and sends it.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/internal/words"
 )
 
@@ -29,7 +30,7 @@ func showSales(x *apiRequest, tx *store.Tx) (Sales, error) {
 	text := cmp.Or(x.r.URL.Query().Get("days"), "30")
 	days, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || days < 1 || days > salesDaysMax {
-		return Sales{}, invalid("days", "days %q: expected 1 to %d", text, salesDaysMax)
+		return Sales{}, web.Invalid("days", "days %q: expected 1 to %d", text, salesDaysMax)
 	}
 	today := x.unix() / day
 	first, list := today-days+1, make([]DayOfSales, days)

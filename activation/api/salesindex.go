@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"muster/activation/store"
+	"muster/internal/web"
 )
 
 // salesIndex keeps an import from selling twice. It knows the licenses that were sold before, and the earlier rows of
@@ -80,7 +81,7 @@ func (s *salesIndex) claim(
 		return false, s.sellsMore(key.purchase), s.claimLicense(line, in.License)
 	}
 	if first := s.rows[key]; first > 0 && in.Order != "" {
-		return false, "", invalid("order", "line %d has order %s too, with the same terms; "+
+		return false, "", web.Invalid("order", "line %d has order %s too, with the same terms; "+
 			"remove one of the rows, or give each its own order number", first, in.Order)
 	}
 	s.rows[key] = line
@@ -102,7 +103,7 @@ func (s *salesIndex) claimPosition(line int, p purchase) (note string, err error
 		s.firsts[p.orderedArticle] = plannedOrder{line: line, buyer: p.buyer}
 		return "", nil
 	case first.buyer != p.buyer && (first.buyer.isNew() || p.buyer.isNew()):
-		return "", invalid("order", "line %d has order %s too, for %q; give each customer's order its own number",
+		return "", web.Invalid("order", "line %d has order %s too, for %q; give each customer's order its own number",
 			first.line, p.order, first.buyer.Name)
 	}
 	return fmt.Sprintf("line %d has this article of order %s too; both are sold", first.line, p.order), nil
@@ -110,7 +111,7 @@ func (s *salesIndex) claimPosition(line int, p purchase) (note string, err error
 
 func (s *salesIndex) claimLicense(line int, id string) error {
 	if first := s.licenses[id]; first > 0 {
-		return conflict("line %d has the license id %q too; leave one out to have it made", first, id)
+		return web.Conflict("line %d has the license id %q too; leave one out to have it made", first, id)
 	}
 	s.licenses[id] = line
 	return nil
@@ -140,7 +141,7 @@ func (s *salesIndex) take(key saleKey) string {
 func (s *salesIndex) checkUnsold(p purchase) error {
 	const remedy = "change that license, or give the row a new order number or license number"
 	if license := s.bought[p]; license != "" {
-		return invalid("order", "order %s was sold already with other terms, as license %s; %s",
+		return web.Invalid("order", "order %s was sold already with other terms, as license %s; %s",
 			p.order, license, remedy)
 	}
 	if p.order == "" || !p.buyer.isNew() {
@@ -150,7 +151,7 @@ func (s *salesIndex) checkUnsold(p purchase) error {
 		return err
 	}
 	if other, sold := s.orders[p.orderedArticle]; sold {
-		return invalid("order", "order %s was sold already to customer %s, as license %s; %s",
+		return web.Invalid("order", "order %s was sold already to customer %s, as license %s; %s",
 			p.order, other.organization, other.license, remedy)
 	}
 	return nil

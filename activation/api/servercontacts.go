@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"muster/activation/store"
+	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
 	"muster/license"
@@ -36,10 +37,10 @@ func noteServerContact(x *apiRequest, tx *store.Tx, read rest.Reader[ServerConta
 		return in, err
 	}
 	if in.Server == (license.UUID{}) {
-		return in, invalid("server", "give the UUID of the server")
+		return in, web.Invalid("server", "give the UUID of the server")
 	}
 	if len(in.Version) > versionMax || strings.ContainsFunc(in.Version, unicode.IsControl) {
-		return in, invalid("version", "expected one line of at most %d bytes", versionMax)
+		return in, web.Invalid("version", "expected one line of at most %d bytes", versionMax)
 	}
 	in.Time = words.UnixTime(x.unix())
 	others := slices.DeleteFunc(row.V.ServerContacts, func(c ServerContact) bool { return c.Server == in.Server })

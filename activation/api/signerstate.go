@@ -120,7 +120,7 @@ func unlockSigner(r *http.Request, in Passphrase) (SignerState, error) {
 		return SignerState{}, web.RefuseField(http.StatusForbidden, kind.String(), "passphrase", "%s", err)
 	}
 	if err != nil {
-		return SignerState{}, conflict("the signing key did not open: %v", err)
+		return SignerState{}, web.Conflict("the signing key did not open: %v", err)
 	}
 	var state SignerState
 	err = x.Store.Write(r.Context(), func(tx *store.Tx) (err error) {
@@ -134,7 +134,7 @@ func unlockSigner(r *http.Request, in Passphrase) (SignerState, error) {
 
 func limitSigner(x *apiRequest, tx *store.Tx, in SignerLimit) (SignerState, error) {
 	if in.Hourly < 1 || in.Hourly > signer.HourlyMax {
-		return SignerState{}, invalid("hourly", "hourly %d: expected 1 to %d signatures", in.Hourly, signer.HourlyMax)
+		return SignerState{}, web.Invalid("hourly", "hourly %d: expected 1 to %d signatures", in.Hourly, signer.HourlyMax)
 	}
 	before, err := x.signerState(tx)
 	if err != nil {

@@ -146,7 +146,7 @@ func textOf(tx *store.Tx, license, revision string) (string, error) {
 	}
 	row, found, err := files.One(tx, condition, args...)
 	if err == nil && !found {
-		err = notFound("license %s has no file of revision %q; it may not be activated yet", license, revision)
+		err = web.NotFound("license %s has no file of revision %q; it may not be activated yet", license, revision)
 	}
 	return row.V.Text, err
 }

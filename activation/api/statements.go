@@ -102,7 +102,7 @@ func readStatement(x *apiRequest) (err error) {
 		return err
 	}
 	if x.statement, err = ledger.Parse(x.body); err != nil {
-		return invalid("statement", "%v", err)
+		return web.Invalid("statement", "%v", err)
 	}
 	x.outlook, err = x.readOutlook(x.r.Context(), x.statement)
 	return err
@@ -120,10 +120,10 @@ func (x *apiRequest) takeStatement(tx *store.Tx, e *entitlement) (Statement, err
 	s := x.statement
 	server := s.Server.UUID()
 	if e.hosted() {
-		return Statement{}, invalid("statement", "license %s is hosted by the vendor, so it needs no usage statement", e.License)
+		return Statement{}, web.Invalid("statement", "license %s is hosted by the vendor, so it needs no usage statement", e.License)
 	}
 	if !slices.Contains(e.Servers, server) {
-		return Statement{}, invalid("statement", "this is a statement of server %s, and license %s is activated for %s", server, e.License, joinServers(e.Servers))
+		return Statement{}, web.Invalid("statement", "this is a statement of server %s, and license %s is activated for %s", server, e.License, joinServers(e.Servers))
 	}
 	rows, err := statementsOf(tx, e)
 	if err != nil {
@@ -138,7 +138,7 @@ func (x *apiRequest) takeStatement(tx *store.Tx, e *entitlement) (Statement, err
 	}
 	findings := s.View(last).Findings
 	if len(findings) > 0 && findings[0].Kind == ledger.KindOlder {
-		return Statement{}, conflict("%s Nothing was changed.", findings[0].Text)
+		return Statement{}, web.Conflict("%s Nothing was changed.", findings[0].Text)
 	}
 	next := statement{Server: server, Received: x.unix(), Text: string(s.Text), Findings: findings, Past: []PastFinding{}}
 	if own == nil {

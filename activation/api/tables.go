@@ -119,7 +119,7 @@ func (t *knownIDs) checkOrganization(id string) error {
 	if twin == "" {
 		return nil
 	}
-	return invalid("organization", "there is no customer %q, but %q, which a spreadsheet turns into that; give the column the format Text, or make the customer on the page Customers", id, twin)
+	return web.Invalid("organization", "there is no customer %q, but %q, which a spreadsheet turns into that; give the column the format Text, or make the customer on the page Customers", id, twin)
 }
 
 // checkLicense refuses a new license whose id a spreadsheet made of another one: it would be sold twice.
@@ -128,5 +128,5 @@ func (t *knownIDs) checkLicense(id string) error {
 	if twin == "" {
 		return nil
 	}
-	return invalid("license", "there is no license %q, but %q, which a spreadsheet turns into that; give the column the format Text, or leave the id out to sell another one", id, twin)
+	return web.Invalid("license", "there is no license %q, but %q, which a spreadsheet turns into that; give the column the format Text, or leave the id out to sell another one", id, twin)
 }

@@ -90,7 +90,7 @@ func listUsage(x *apiRequest) error {
 	}
 	fit := outlook.Fit(x.r.URL.Query().Get("fit"))
 	if fit != "" && !slices.Contains(outlook.AllFits, fit) {
-		return invalid("fit", "fit %q: expected full, outgrows, unused, fits or unknown", fit)
+		return web.Invalid("fit", "fit %q: expected full, outgrows, unused, fits or unknown", fit)
 	}
 	if x.asTable() {
 		limit = 1 << 62

@@ -170,7 +170,7 @@ func readDay(text, field string, day *time.Time) error {
 	}
 	written, err := input.Day(text)
 	if err != nil {
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", field, "%v", err)
+		return web.Invalid(field, "%v", err)
 	}
 	*day, err = time.Parse(time.DateOnly, written)
 	return err

@@ -94,11 +94,11 @@ func (c *Control) CheckName(name string) error {
 		if like := NameLike(name); like != "" {
 			proposal = fmt.Sprintf("; take %q", like)
 		}
-		return invalid("name", "account name %q: expected 1 to 63 of a to z, 0 to 9, point, hyphen and underline%s",
+		return web.Invalid("name", "account name %q: expected 1 to 63 of a to z, 0 to 9, point, hyphen and underline%s",
 			name, proposal)
 	}
 	if name == Local || name == Anonymous || slices.Contains(c.policy.Reserved, name) {
-		return invalid("name", "account name %q: in the audit that is the server itself; take another", name)
+		return web.Invalid("name", "account name %q: in the audit that is the server itself; take another", name)
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func (c *Control) changed(tx Tx, name string, in AccountChange, hash string) (*S
 		return nil, web.Refuse(http.StatusConflict, "signs-on",
 			"%q logs in by single sign-on: password and role are set there", name)
 	case account.ID == 0 && hash == "":
-		return nil, invalid("password", "account %q is new; give it a password", name)
+		return nil, web.Invalid("password", "account %q is new; give it a password", name)
 	}
 	account.Role = cmp.Or(in.Role, account.Role)
 	if hash != "" {
@@ -217,7 +217,7 @@ func (c *Control) RemoveAccount(r *http.Request) error {
 			return err
 		}
 		if account == nil {
-			return notFound("no account %q; see the list of accounts", name)
+			return web.NotFound("no account %q; see the list of accounts", name)
 		}
 		if err := c.checkOtherAdmin(tx, name); err != nil {
 			return err

@@ -181,14 +181,6 @@ func unauthorized(format string, args ...any) error {
 	return web.Refuse(http.StatusUnauthorized, "unauthorized", format, args...)
 }
 
-func invalid(field, format string, args ...any) error {
-	return web.RefuseField(http.StatusUnprocessableEntity, "invalid", field, format, args...)
-}
-
-func notFound(format string, args ...any) error {
-	return web.Refuse(http.StatusNotFound, "not-found", format, args...)
-}
-
 // oneOf refuses a value of a field that is not in a list.
 func oneOf[T ~string](field string, value T, list []T) error {
 	if slices.Contains(list, value) {
@@ -198,5 +190,5 @@ func oneOf[T ~string](field string, value T, list []T) error {
 	for _, name := range list {
 		names = append(names, string(name))
 	}
-	return invalid(field, "%s %q: expected %s", field, value, words.Joined(names, "or"))
+	return web.Invalid(field, "%s %q: expected %s", field, value, words.Joined(names, "or"))
 }

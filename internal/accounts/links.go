@@ -39,10 +39,10 @@ func (c *Control) NewLink(r *http.Request) (LoginLink, error) {
 
 func (c *Control) noAccountForLink(tx Tx, name string) error {
 	if all, err := tx.Accounts.All(); err == nil && len(all) == 0 {
-		return notFound("there is no account yet: %q on the server's machine makes one, "+
+		return web.NotFound("there is no account yet: %q on the server's machine makes one, "+
 			"and so does the first visit to the portal", c.policy.ResetCommand)
 	}
-	return notFound("no account %q: see the list of accounts", name)
+	return web.NotFound("no account %q: see the list of accounts", name)
 }
 
 // followLink uses up a login link, and begins a session.

@@ -128,14 +128,14 @@ func (c *Control) RemovePasskey(r *http.Request) error {
 	number := r.PathValue("number")
 	i, err := strconv.Atoi(number)
 	if err != nil {
-		return notFound("no passkey %q: passkeys are numbered from 0, in the order of your account", number)
+		return web.NotFound("no passkey %q: passkeys are numbered from 0, in the order of your account", number)
 	}
 	return c.changeOwn(r.Context(), func(account *StoredAccount) error {
 		if err := account.checkLocal(); err != nil {
 			return err
 		}
 		if i < 0 || i >= len(account.Passkeys) {
-			return notFound("you have no passkey number %d", i)
+			return web.NotFound("you have no passkey number %d", i)
 		}
 		account.Passkeys = slices.Delete(account.Passkeys, i, i+1)
 		return nil

@@ -152,7 +152,7 @@ func (c *Control) EndSession(r *http.Request) error {
 		all, err := tx.Sessions.All()
 		i := slices.IndexFunc(all, func(s StoredSession) bool { return fmt.Sprint(s.ID) == id })
 		if err != nil || i < 0 {
-			return cmp.Or(err, notFound("no session %s: it has ended already, see the list of sessions", id))
+			return cmp.Or(err, web.NotFound("no session %s: it has ended already, see the list of sessions", id))
 		}
 		if err := tx.Sessions.Remove(all[i].ID); err != nil {
 			return err

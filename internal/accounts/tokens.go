@@ -78,7 +78,7 @@ func (c *Control) Tokens(r *http.Request) (TokenList, error) {
 // MakeToken makes and stores a token.
 func (c *Control) MakeToken(r *http.Request, in NewToken) (Token, error) {
 	if strings.TrimSpace(in.Name) == "" || len(in.Name) > 100 || strings.ContainsFunc(in.Name, unicode.IsControl) {
-		return Token{}, invalid("name", "token name %q: expected 1 to 100 printable characters", in.Name)
+		return Token{}, web.Invalid("name", "token name %q: expected 1 to 100 printable characters", in.Name)
 	}
 	if err := oneOf(c.policy.ScopeWord, in.Scope, c.policy.Scopes); err != nil {
 		return Token{}, err
@@ -87,7 +87,7 @@ func (c *Control) MakeToken(r *http.Request, in NewToken) (Token, error) {
 	if in.ExpiresIn != "" {
 		life, err := web.ParseDuration(in.ExpiresIn)
 		if err != nil || life == 0 {
-			return Token{}, invalid("expiresIn", "expiresIn %q: expected a duration such as 90d or 12h; "+
+			return Token{}, web.Invalid("expiresIn", "expiresIn %q: expected a duration such as 90d or 12h; "+
 				"leave it out for a token that does not expire", in.ExpiresIn)
 		}
 		t.Expires = t.Created + int64(life/time.Second)
@@ -136,7 +136,7 @@ func (c *Control) RevokeToken(r *http.Request) error {
 		all, err := tx.Tokens.All()
 		i := slices.IndexFunc(all, func(t StoredToken) bool { return fmt.Sprint(t.ID) == id })
 		if err != nil || i < 0 {
-			return cmp.Or(err, notFound("no token %s: it was revoked, or never made; see the list of tokens", id))
+			return cmp.Or(err, web.NotFound("no token %s: it was revoked, or never made; see the list of tokens", id))
 		}
 		return c.removeToken(tx, &all[i], who)
 	})

@@ -84,6 +84,21 @@ func RefuseFor(seconds int64, status int, kind, format string, args ...any) *Pro
 	return p
 }
 
+// Invalid refuses the value of a field of the request's body.
+func Invalid(field, format string, args ...any) error {
+	return RefuseField(http.StatusUnprocessableEntity, "invalid", field, format, args...)
+}
+
+// Conflict refuses a request that does not fit the present state.
+func Conflict(format string, args ...any) error {
+	return Refuse(http.StatusConflict, "conflict", format, args...)
+}
+
+// NotFound refuses a request for something that does not exist.
+func NotFound(format string, args ...any) error {
+	return Refuse(http.StatusNotFound, "not-found", format, args...)
+}
+
 // BadParameter refuses a parameter of the query.
 func BadParameter(name, value, expected string) *Problem {
 	return RefuseField(http.StatusBadRequest, "bad-parameter", name, "%s=%q: expected %s", name, value, expected)

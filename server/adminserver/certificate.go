@@ -55,7 +55,7 @@ func (p *remotePort) SetCertificate(text []byte) error {
 		}
 		file, err := certificate.Checked(text, p.Name(), p.plane.server.Now())
 		if err != nil {
-			return web.RefuseField(http.StatusUnprocessableEntity, "invalid", "certificate", "%v", err)
+			return web.Invalid("certificate", "%v", err)
 		}
 		return storage.WriteFile(path, file)
 	})

@@ -93,7 +93,7 @@ func TestRefusedForm(t *testing.T) {
 	if err := x.Parse(); err != nil {
 		t.Fatal(err)
 	}
-	if !x.Refuse("order", web.RefuseField(http.StatusUnprocessableEntity, "invalid", "uuid", "that is no UUID")) {
+	if !x.Refuse("order", web.Invalid("uuid", "that is no UUID")) {
 		t.Fatal("the refusal was not kept")
 	}
 	if err := x.Show("order", "Order", order{}); err != nil {
@@ -116,7 +116,7 @@ func TestRefusedForm(t *testing.T) {
 // A reason that no field is meant by stands below the fields.
 func TestRefusedWithoutField(t *testing.T) {
 	x, w := visit(post("/orders", nil), inside)
-	x.Refuse("order", web.Refuse(http.StatusConflict, "conflict", "there are too many"))
+	x.Refuse("order", web.Conflict("there are too many"))
 	if err := x.Show("order", "Order", order{}); err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func TestFail(t *testing.T) {
 	}{
 		"not inside":  {web.Refuse(http.StatusUnauthorized, "unauthorized", "x"), http.StatusTeapot, "this way"},
 		"unavailable": {web.Refuse(http.StatusServiceUnavailable, "not-ready", "it starts"), http.StatusServiceUnavailable, "It starts."},
-		"not found":   {web.Refuse(http.StatusNotFound, "not-found", "no order 9"), http.StatusNotFound, "No order 9."},
+		"not found":   {web.NotFound("no order 9"), http.StatusNotFound, "No order 9."},
 		"internal":    {errors.New("the disk burns"), http.StatusInternalServerError, "The server could not handle this request"},
 	} {
 		x, w := visit(get("/orders/9"), inside)
