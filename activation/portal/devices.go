@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"muster/activation/api"
+	"muster/internal/itemwords"
 	"muster/internal/web/pages"
 	"muster/license"
 )
@@ -26,8 +27,7 @@ func licenseDevice(x *pageRequest) error {
 			*to = uint32(min(uint64(n), math.MaxUint32))
 		}
 		if code, err := license.ParseDeviceCode(in.Code); err == nil && code.Machine == 0 && !form.Has("anyMachine") {
-			return invalidField("anyMachine", "This code does not identify a machine, so a copy of the "+
-				"application’s files could use the license too. Nothing is issued yet.")
+			return invalidField("anyMachine", pages.Sentence(itemwords.UnknownMachine)+" Nothing is issued yet.")
 		}
 		var issued api.DeviceLicense
 		if err := x.api.Change(http.MethodPost, path, in, &issued); err != nil {

@@ -68,8 +68,9 @@ func siteOf(c Config, handbook *help.Help) pages.SiteConfig {
 			"firstDay": firstDay, "lastDay": lastDay, "lasts": lasts, "offerLasts": offerLasts, "dates": itemwords.Dates,
 			"reportTone": reportTone, "recordsOf": recordsOf,
 			"itemChoices": itemChoices, "projectChoices": projectChoices, "wordChoices": wordChoices,
-			"firstIDs":    firstOf[string],
-			"recordsNote": admin.RecordsNote, "limitsHelp": func() string { return alerts.LimitsHelp },
+			"firstIDs":       firstOf[string],
+			"unknownMachine": func() string { return itemwords.UnknownMachine },
+			"recordsNote":    admin.RecordsNote, "limitsHelp": func() string { return alerts.LimitsHelp },
 			"statisticsOf": func(project, item string) string { return pages.Query("project", project, "item", item) },
 		},
 	}

@@ -165,7 +165,7 @@ func (p *program) issueDevice(d deviceFlags, signer *issue.Signer, f *license.Fi
 		fmt.Fprintf(p.stderr, "It is the first one in %s. Keep that file beside the draft and its revisions.\n", d.register)
 	}
 	if entry.Code.Machine == 0 {
-		fmt.Fprintln(p.stderr, "Warning: this code does not identify a machine, so a copy of the application's files could use the license too.")
+		fmt.Fprintln(p.stderr, "Warning: "+itemwords.UnknownMachine+".")
 	}
 	fmt.Fprintln(p.stderr, "Next: give it to the application on that machine, in place of a license key.")
 	return nil

@@ -32,6 +32,10 @@ func Sold(name string, it *license.Item) string {
 	return text
 }
 
+// UnknownMachine warns whoever issues a device license for a code without a machine's mark. It has no period.
+const UnknownMachine = "this code does not identify a machine, " +
+	"so a copy of the application's files could use the license too"
+
 // KeepsWorking names a grace, given its end in Unix seconds: "keeps working until 1 Jan 2028".
 func KeepsWorking(end int64) string { return "keeps working " + Lasts(end) }
 

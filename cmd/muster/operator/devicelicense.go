@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/itemwords"
 	"muster/internal/remote"
 	"muster/internal/words"
 )
@@ -81,7 +82,7 @@ func (s *session) confirmDeviceLicense(in *admin.NewDeviceLicense) error {
 
 func (s *session) warnOfUnknownMachine(l *admin.DeviceLicense) {
 	if !l.MachineKnown {
-		s.notices([]string{"this code does not identify a machine, so a copy of the application's files could use the license too"})
+		s.notices([]string{itemwords.UnknownMachine})
 	}
 }
 
