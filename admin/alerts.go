@@ -79,7 +79,7 @@ type MetThreshold struct {
 	Rule      alerts.Rule `json:"rule"`
 	Subject   string      `json:"subject"`          // item, project or limit
 	Threshold uint64      `json:"threshold"`        // percent; of expiry days before
-	Now       string      `json:"now"`              // the measure at the evaluation, such as "4 of 5 are used (80 %)"
+	Now       string      `json:"now"`              // the measure at the evaluation, such as "4 of 5 scans used (80 %)"
 	Advice    string      `json:"advice,omitempty"` // of the rules limit and backup: what happens, and what to do
 }
 

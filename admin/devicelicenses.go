@@ -219,7 +219,7 @@ func (in *NewDeviceLicense) item(c *engine.Core) (*catalog.Item, error) {
 	}
 	if len(found) != 1 {
 		return nil, web.Invalid("item",
-			"%d items can have device licenses; name one as LicenseId/ItemId (in a command, with --item), "+
+			"%d items can have device licenses; name one (in a command, with --item), "+
 				"see the list of items", len(found))
 	}
 	return found[0], nil

@@ -150,7 +150,10 @@ func (a *itemAPI) listItems(r *http.Request) (ItemList, error) {
 // itemsAskedFor are the items of a list by ordinal, nil for the others.
 func itemsAskedFor(cat *catalog.Catalog, r *http.Request) ([]*catalog.Item, error) {
 	q := r.URL.Query()
-	if q.Has("item") {
+	switch {
+	case q.Has("item") && (q.Has("project") || q.Has("addable")):
+		return nil, web.BadParameter("item", q.Get("item"), "either item, project or addable")
+	case q.Has("item"):
 		return namedItems(cat, r)
 	}
 	items, err := selectedItems(cat, q)

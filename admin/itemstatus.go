@@ -11,7 +11,12 @@ func (i *Item) Title() string { return itemwords.Title(i.Description, i.Product,
 func (i *Item) InForce() bool { return itemwords.Facts{State: i.State}.Serves() }
 
 // Sold is the item's quota in words, such as "3 devices at a time".
-func (i *Item) Sold() string { return itemwords.Quantity(new(i.signed())) }
+func (i *Item) Sold() string {
+	if i.Product == "" {
+		return "its license file can't be read"
+	}
+	return itemwords.Quantity(new(i.signed()))
+}
 
 // Unit is what the item's quota counts.
 func (i *Item) Unit() itemwords.Unit { return itemwords.UnitOf(new(i.signed())) }
@@ -25,6 +30,7 @@ func (i *Item) Status() itemwords.Status { return itemwords.StatusOf(new(i.signe
 func (i *Item) facts() itemwords.Facts {
 	f := itemwords.Facts{
 		State: i.State, Trial: i.Trial, Used: i.Usage.Held, Waiting: i.Usage.Waiting, Overuse: i.Usage.Overuse,
+		SetAside: i.Usage.SetAside,
 	}
 	if i.Way().Metered() {
 		f.Used = i.Usage.Used()

@@ -43,7 +43,7 @@ func (a *licenseFileAPI) routes() []route {
 type LicenseFile struct {
 	LicenseID      string    `json:"licenseId"`
 	Alias          string    `json:"alias"`
-	Title          string    `json:"title"` // its name for people, and that of a new project for it
+	Title          string    `json:"title"` // its name for people
 	OrganizationID string    `json:"organizationId"`
 	Revision       uint32    `json:"revision"`
 	Trial          string    `json:"trial"` // none, first, extended [FILE-4]

@@ -29,6 +29,8 @@ type ImportPreview struct {
 	Removed []string `json:"removed"`
 	// Projects are those that the file's items may be added to.
 	Projects []string `json:"projects"`
+	// ProjectName is the name that a new project for them gets, unless the import gives one.
+	ProjectName string `json:"projectName"`
 	// Losses say in sentences what devices lose by the import: an item that ends early, or a quota below its use.
 	Losses []string `json:"losses,omitempty"`
 	// NewKey is the key of the file, if the import has to trust it first.
@@ -85,7 +87,7 @@ func (a *shared) previewView(
 	items, now := file.Items(), a.now()
 	view := ImportPreview{
 		Outcome: string(p.Outcome), LicenseFile: licenseFileView(items[0].License), Items: []PreviewItem{}, Removed: []string{},
-		Projects: projectIDs(cat, file.File.OrganizationID),
+		Projects: projectIDs(cat, file.File.OrganizationID), ProjectName: cat.ProjectNameFor(file.File),
 	}
 	if p.Before != nil {
 		before := licenseFileView(p.Before)

@@ -54,7 +54,7 @@ func (a *reportAPI) showReport(w http.ResponseWriter, r *http.Request) error {
 	}
 	report.Company, report.Next = company.Name, next
 	if q.Get("after") == "" {
-		report.Renewals = usage.RenewalsOf(items, report.Made)
+		report.Renewals = usage.RenewalsOf(cat, items, report.Made)
 	}
 	return web.WriteTable(w, r, report, "muster-report-"+report.Period, true, report.Rows)
 }

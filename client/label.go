@@ -32,7 +32,7 @@ func (c *Client) addLabel(in *protocol.CheckIn) {
 // [USER-2], or to show the operator who is refused.
 func asksForLabel(r *protocol.Request, a *protocol.Answer) bool {
 	leftOut := r.CheckIn != nil && r.CheckIn.Terms&protocol.TermLabel != 0 && len(r.CheckIn.Label) == 0
-	return leftOut && a.Kind == protocol.KindRefused && a.LabelMark == protocol.LabelMark(nil)
+	return leftOut && a.Kind == protocol.KindRefused && a.LabelMark == protocol.LabelNow
 }
 
 // askWithLabel follows such a refusal. A check-in with changes behind it has only asked for their place, and they

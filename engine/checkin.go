@@ -129,7 +129,7 @@ func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.C
 // check-in is the one that counts.
 func (c *Core) refuseCheckIn(d *Decision, m match, stream uint32) {
 	c.answerCheckIn(d, m, stream)
-	if !asksForLabel(d) {
+	if d.Reply.Detail.LabelMark != protocol.LabelNow {
 		c.deny(d.Project, m.shortage, d.Reply.Detail.Item, d.Request.UUID)
 	}
 }
@@ -146,6 +146,7 @@ func (c *Core) answerCheckIn(d *Decision, m match, stream uint32) {
 	if stream == 0 {
 		c.keepRefusedLabel(d)
 	}
+	askForLabel(d)
 }
 
 // authorize grants: stream, seat, counters, and a leaf in the batch's tree.

@@ -143,8 +143,11 @@ func (c *Core) keepRefusedLabel(d *Decision) {
 	d.Reply.Detail.LabelMark = protocol.LabelMark([]byte(c.RefusedLabel(d.Request.UUID)))
 }
 
-// asksForLabel reports whether a refusal makes the application check in again at once, with its label.
-func asksForLabel(d *Decision) bool {
-	in := d.Request.CheckIn
-	return d.Reply.Detail.LabelMark == protocol.LabelMark(nil) && in.Label == nil && in.Terms&protocol.TermLabel != 0
+// askForLabel makes an application that can do so repeat a refused check-in at once, if the server wants its label
+// and has none.
+func askForLabel(d *Decision) {
+	in, a := d.Request.CheckIn, d.Reply.Detail
+	if a.LabelMark == protocol.LabelMark(nil) && in.Label == nil && in.Terms&protocol.TermLabel != 0 {
+		a.LabelMark = protocol.LabelNow
+	}
 }

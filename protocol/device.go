@@ -31,6 +31,10 @@ func CheckLabel(label string) error {
 // remember what it sent, to which server.
 func LabelMark(label []byte) uint32 { return max(1, crc32.ChecksumIEEE(label)) }
 
+// LabelNow is the mark with which a refusal asks for the same check-in again at once, with the label. Only check-ins
+// with [TermLabel] get it, and only the second one counts as a denial.
+const LabelNow = 2
+
 // machineMarkBits are those of one fact in a mark, MachineFacts how many facts there are, and
 // machineFactsLeast how many a mark needs: with two, one that changes would be half of them.
 const (

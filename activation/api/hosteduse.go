@@ -40,7 +40,7 @@ type ItemUse struct {
 type UseStatus struct {
 	Text   string `json:"text"`             // such as "active" or "full"
 	Tone   string `json:"tone"`             // good, near, bad or idle
-	Effect string `json:"effect,omitempty"` // such as "The next device has to wait."
+	Effect string `json:"effect,omitempty"` // such as "New devices are refused."
 	Value  uint64 `json:"value"`            // of the gauge
 	Rest   string `json:"rest"`             // the words after Value, such as "of 3 in use, 2 waiting"
 	Max    uint64 `json:"max"`              // 0 for unlimited use
@@ -220,6 +220,7 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 		default:
 			use.Used = counted[at].Usage.Held
 			facts.Waiting, facts.Overuse = counted[at].Usage.Waiting, counted[at].Usage.Overuse
+			facts.SetAside = counted[at].Usage.SetAside
 			use.Seats, err = h.seats(ctx, p.ID, search)
 		}
 		facts.Used = use.Used

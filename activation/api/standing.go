@@ -22,7 +22,10 @@ func (e Entitlement) Standing(now int64) Standing {
 }
 
 // span is the time from the first start of a license's items to their last expiry and the end of their last grace.
-type span struct{ start, expiry, end int64 }
+type span struct {
+	start, expiry, end int64
+	revoked            bool // all items are
+}
 
 // spanOf leaves out revoked items, unless all are revoked.
 func spanOf(items []signer.Terms) span {
@@ -33,7 +36,7 @@ func spanOf(items []signer.Terms) span {
 		if !known {
 			s.start = it.Start
 		}
-		spans[it.Revoked] = span{min(s.start, it.Start), max(s.expiry, it.Expiry), max(s.end, it.End())}
+		spans[it.Revoked] = span{min(s.start, it.Start), max(s.expiry, it.Expiry), max(s.end, it.End()), it.Revoked}
 	}
 	if s, serves := spans[false]; serves {
 		return s
@@ -43,7 +46,7 @@ func spanOf(items []signer.Terms) span {
 
 // standingOf describes a license like one item that lasts for its whole span.
 func standingOf(state State, trial bool, t span, now int64) Standing {
-	whole := &license.Item{Start: t.start, Expiry: t.expiry, Grace: t.end - t.expiry}
+	whole := &license.Item{Start: t.start, Expiry: t.expiry, Grace: t.end - t.expiry, Revoked: t.revoked}
 	facts := itemwords.Facts{State: stateOf(state, whole, now), Trial: trial}
 	s := Standing{Text: facts.State, Tone: itemwords.ToneOf(facts.State), LastDay: itemwords.LastDay(t.expiry)}
 	if facts.State != itemwords.Active {
@@ -59,6 +62,8 @@ func standingOf(state State, trial bool, t span, now int64) Standing {
 		s.Text, s.Notice = string(Ended), "The license was ended early."
 	case facts.State == itemwords.Expired:
 		s.Text = string(Ended)
+	case facts.State == itemwords.Revoked:
+		s.Notice = "The vendor has revoked the license."
 	case facts.State == itemwords.NotYet:
 		s.Text = "not started"
 	}

@@ -66,11 +66,16 @@ const (
 
 func (t *Thresholds) byRule() map[Rule][]uint64 {
 	return map[Rule][]uint64{
-		Seats: t.Seats, DailySeats: t.DailySeats, Floating: t.DailySeats,
+		Seats: t.Seats, DailySeats: t.DailySeats, Floating: upTo100(t.DailySeats),
 		Uses: t.Uses, Overuse: t.Overuse, Failures: t.Failures, Expiry: t.ExpiryDays, RunsOut: t.RunsOutDays,
 		Disputed: {0}, Copied: {0}, Revision: {0}, Backup: {0}, // any; no setting
 		Limit: {limitPercent, 100},
 	}
+}
+
+// upTo100 leaves out the thresholds that floating seats can't reach.
+func upTo100(thresholds []uint64) []uint64 {
+	return slices.DeleteFunc(slices.Clone(thresholds), func(percent uint64) bool { return percent > 100 })
 }
 
 // Check says what is wrong with thresholds, as a [outbound.Fault]. An empty list switches

@@ -24,7 +24,7 @@ func TestFloatingGauge(t *testing.T) {
 	item.lacks("overuse")
 
 	b.uses(r.Project, license.ConcurrentDevice, 2, 0)
-	v.page("/items/1001/planner").has("2 of 2 in use. The next device has to wait.", "meter-full")
+	v.page("/items/1001/planner").has("2 of 2 in use. Further devices wait or are refused.", "meter-full")
 	home := v.page("/")
 	home.has("Planner: 2 of 2 in use", "See who holds the seats")
 	home.lacks("overuse")

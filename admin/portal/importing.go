@@ -172,7 +172,7 @@ func (x *pageRequest) showPreview(files admin.ImportFiles) (err error) {
 	if _, err := x.api.Send(m, &data.Preview); err != nil {
 		return err
 	}
-	if data.Target, err = x.projectChoice(data.Preview.Projects, data.Preview.LicenseFile.Title); err != nil {
+	if data.Target, err = x.projectChoice(data.Preview.Projects, data.Preview.ProjectName); err != nil {
 		return err
 	}
 	for i := range data.Preview.Items {

@@ -59,7 +59,7 @@ func fullness(r *itemRow) attention {
 		a.Tone, a.Link = itemwords.Bad, "/seats"
 	case g.Full || g.Spent() && r.HasBudget():
 		a.Tone = itemwords.Bad
-	case g.Tone() != itemwords.Good:
+	case r.Status.Tone == itemwords.Near || g.Tone() != itemwords.Good:
 	case f != nil && f.BeforeExpiry && f.Early != "":
 		a.Text, a.Detail = "will be used up before it expires", pages.Sentence(f.Text)
 	default:

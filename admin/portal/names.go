@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"muster/admin"
+	"muster/internal/itemwords"
 	"muster/internal/web/pages"
 	"muster/license"
 )
@@ -62,16 +63,14 @@ func (x *pageRequest) itemsBy(query string) ([]itemRow, error) {
 	if err != nil {
 		return nil, err
 	}
-	described := map[string]int{}
+	titles := itemwords.Titles{}
 	for i := range list.Items {
-		described[list.Items[i].Description]++
+		titles[list.Items[i].Description]++
 	}
 	rows := make([]itemRow, 0, len(list.Items))
 	for _, i := range list.Items {
 		row := rowOf(i)
-		if i.Description != "" && described[i.Description] > 1 {
-			row.Title += " (" + i.Name + ")"
-		}
+		row.Title = titles.Of(i.Description, i.Product, i.Name)
 		x.setName(i.Name, row.Title)
 		rows = append(rows, row)
 	}

@@ -12,11 +12,17 @@ import (
 
 // The measures that alerts look at.
 
+// floatingAlertsSince is the first release that has words for the rule [alerts.Floating].
+const floatingAlertsSince = license.Release5
+
 // ItemMeasures reads the measures of an item, and gives them to use after the reader's turn. It renews the item's outlook.
 func (r *Reader) ItemMeasures(i *catalog.Item, outlooks *Outlooks, use func(...alerts.Measure)) {
 	o, peak := outlooks.renew(r, i), r.floatingPeak(i)
 	r.AfterTurn(func() {
-		measures := itemMeasures(i, peak, r.now)
+		measures := itemMeasures(i, r.titles()(i), peak, r.now)
+		if measures[0].Rule == alerts.Floating && r.agreed < floatingAlertsSince {
+			measures[0].Paused = true
+		}
 		if canRunOut(i) {
 			measures = append(measures, runsOut(i, measures[0], o, r.now))
 		}
@@ -77,10 +83,10 @@ func (r *Reader) floatingPeak(i *catalog.Item) uint64 {
 }
 
 // itemMeasures are an item's use, and its time [ALRT-1], [ALRT-2], [ALRT-3], [ALRT-5], [SCAN-3].
-func itemMeasures(i *catalog.Item, floatingPeak uint64, now int64) []alerts.Measure {
+func itemMeasures(i *catalog.Item, title string, floatingPeak uint64, now int64) []alerts.Measure {
 	suspended := i.License.Suspended != ""
 	m := alerts.Measure{
-		Subject: i.Name(), Title: i.Title(), Of: i.Quota, Value: i.Usage.Held.Load(),
+		Subject: i.Name(), Title: title, Of: i.Quota, Value: i.Usage.Held.Load(),
 		Note: gaugeOf(i, now).Text(), Paused: suspended || now < i.Start || now >= i.End(),
 	}
 	switch i.ChargeWay {

@@ -2,11 +2,14 @@ package usage
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"muster/admin/objects"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/itemwords"
+	"muster/license"
 )
 
 // turnTime is how long a reader keeps the decider. Devices wait meanwhile.
@@ -19,7 +22,9 @@ const turnTime = time.Millisecond
 // Long computations go to [Reader.AfterTurn].
 type Reader struct {
 	timeline
-	cat *catalog.Catalog
+	cat    *catalog.Catalog
+	titles func() func(*catalog.Item) string // made at the first use
+	agreed license.Release                   // that all nodes of the cluster run
 
 	decide  func(func(*engine.Core) error) error
 	core    *engine.Core // nil between turns
@@ -36,10 +41,11 @@ func Read(ctx context.Context, d objects.Decider, cat *catalog.Catalog, now int6
 		cat: cat, back: make(chan struct{}), ended: make(chan error),
 		decide: func(turn func(*engine.Core) error) error { return d.Do(ctx, turn) },
 	}
+	r.titles = sync.OnceValue(func() func(*catalog.Item) string { return titlesOf(cat) })
 	r.now = now
 	r.beginning = beginning(cat, r.now)
 	defer r.giveBack() // after a panic
-	r.Do(func(c *engine.Core) { r.history = c.History() })
+	r.Do(func(c *engine.Core) { r.history, r.agreed = c.History(), c.Agreed() })
 	if r.err == nil {
 		f(r)
 	}
@@ -154,4 +160,15 @@ func (r *Reader) records(kind engine.RecordKind, project, day uint32) (list []en
 func (r *Reader) device(uuid [16]byte) (d *engine.DeviceView) {
 	r.Do(func(c *engine.Core) { d, _ = c.Device(uuid) })
 	return d
+}
+
+// titlesOf returns a function that gives an item's name for people.
+func titlesOf(cat *catalog.Catalog) func(*catalog.Item) string {
+	titles := itemwords.Titles{}
+	for i := range catalog.All(cat.Items) {
+		if !i.License.Archived {
+			titles[i.Description]++
+		}
+	}
+	return func(i *catalog.Item) string { return titles.Of(i.Description, i.Product, i.Name()) }
 }

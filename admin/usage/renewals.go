@@ -33,11 +33,12 @@ func renewalIsDue(i *catalog.Item, now time.Time) bool {
 }
 
 // RenewalsOf lists the renewals that are due, the earliest first.
-func RenewalsOf(items []*catalog.Item, now time.Time) (list []Renewal) {
+func RenewalsOf(cat *catalog.Catalog, items []*catalog.Item, now time.Time) (list []Renewal) {
+	title := titlesOf(cat)
 	for i := range catalog.All(items) {
 		if renewalIsDue(i, now) {
 			list = append(list, Renewal{
-				Item: i.Name(), Title: i.Title(), Sold: itemwords.Quantity(&i.Item), Vendor: i.License.File.Vendor,
+				Item: i.Name(), Title: title(i), Sold: itemwords.Quantity(&i.Item), Vendor: i.License.File.Vendor,
 				State: itemwords.StateAt(&i.Item, now.Unix()), Expiry: words.UnixTime(i.Expiry),
 			})
 		}

@@ -22,6 +22,8 @@ type Report struct {
 	To      time.Time    `json:"to"`            // last day
 	Made    time.Time    `json:"made"`
 	Items   []ItemReport `json:"items"`
+	// ProjectsLeftOut says that some items lack their projects, as there are too many: ask for fewer items.
+	ProjectsLeftOut bool `json:"projectsLeftOut,omitempty"`
 	// Renewals are those that are due today, whatever the period. The first page has them for all pages.
 	Renewals []Renewal `json:"renewals,omitempty"`
 	Method   string    `json:"method"`         // how the numbers were made [PLAN-6]

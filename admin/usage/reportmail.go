@@ -33,7 +33,7 @@ func (r *ItemReport) line() string {
 	if r.Queue != nil {
 		text += ", devices waited " + words.Plural(r.Queue.Waits, "time", "times")
 	}
-	if r.Before != nil {
+	if r.Before != nil && way != license.Domain {
 		text += ", " + words.Number(*r.Before) + " the month before"
 	}
 	if !r.Known("before") {

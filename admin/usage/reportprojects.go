@@ -18,12 +18,28 @@ type ProjectUse struct {
 	UsedText string `json:"usedText"` // such as "up to 3 of 10 in use"
 }
 
-// useByProject reads the use of an item through each of its projects, from one day until the day before another.
-func (r *Reader) useByProject(i *catalog.Item, from, to uint32) (list []ProjectUse) {
-	from = max(from, engine.Day.At(r.beginning-engine.LateSeconds))
-	if from >= to {
+// projectPairsMax bounds the pairs of a project and an item that one report reads.
+const projectPairsMax = 20_000
+
+// readProjects reads the use of an item by project. It is nil if that was not asked for, is not known, or is too much.
+func (m *reportRows) readProjects(r *Reader, p *itemPast) []ProjectUse {
+	from, to := m.begin(p.item, 0), dayAt(m.to)
+	if !m.byProject || p.usedIn(from, to) == 0 || !p.known(from, to) {
 		return nil
 	}
+	pairs := m.pairs + len(r.cat.ItemProjects(p.item))
+	if pairs > projectPairsMax {
+		m.report.ProjectsLeftOut = true
+		return nil
+	}
+	m.pairs = pairs
+	return r.useByProject(p.item, from, to)
+}
+
+// useByProject reads the use of an item through each of its projects, from one day until the day before another.
+func (r *Reader) useByProject(i *catalog.Item, from, to uint32) []ProjectUse {
+	list := []ProjectUse{}
+	from = min(max(from, engine.Day.At(r.beginning-engine.LateSeconds)), to-1)
 	for _, ordinal := range r.cat.ItemProjects(i) {
 		daily := func(m engine.Measure) []uint64 {
 			return r.values(engine.Scope{Project: ordinal, Item: i.Ordinal}, m, engine.Day, from, to-1)
@@ -47,6 +63,9 @@ func (r *Reader) useByProject(i *catalog.Item, from, to uint32) (list []ProjectU
 
 // setProjects sorts the projects by their use. Scans and pages of former projects get a row of their own.
 func (r *ItemReport) setProjects(i *catalog.Item, list []ProjectUse) {
+	if list == nil {
+		return
+	}
 	slices.SortStableFunc(list, func(a, b ProjectUse) int { return -cmp.Compare(a.Used, b.Used) })
 	rest := r.Used
 	for _, p := range list {

@@ -15,6 +15,7 @@ type reportRows struct {
 	report    *Report
 	refused   *shortages
 	byProject bool
+	pairs     int // of a project and an item, that were read
 }
 
 // begin is the first day of the period for an item, or of the one that lies so many periods back.
@@ -37,25 +38,20 @@ func (m *reportRows) read(r *Reader, i *catalog.Item) {
 	if i.TakesSeats() && (m.refused.short.any(i, lately) || m.refused.knownFrom(i, lately, tomorrow) != 0) {
 		seats = r.demand(i, m.refused)
 	}
-	var projects []ProjectUse
-	if m.byProject {
-		projects = r.useByProject(i, m.begin(i, 0), dayAt(m.to))
-	}
-	r.AfterTurn(func() { m.add(past, queue, seats, projects) })
+	projects := m.readProjects(r, past)
+	r.AfterTurn(func() { m.add(past, r.titles()(i), queue, seats, projects) })
 }
 
-func (m *reportRows) add(p *itemPast, queue *Waits, seats *demand, projects []ProjectUse) {
+func (m *reportRows) add(p *itemPast, title string, queue *Waits, seats *demand, projects []ProjectUse) {
 	i := p.item
 	row := ItemReport{
 		Item: i.Name(), Description: i.Description, Product: i.Product, ChargeWay: i.ChargeWay.String(), Quota: i.Quota,
 		LastDay: license.LastDay(i.Expiry), Expiry: words.UnixTime(i.Expiry), Every: i.Every.String(),
-		Title: i.Title(), Sold: itemwords.Quantity(&i.Item),
+		Title: title, Sold: itemwords.Quantity(&i.Item),
 	}
 	m.addUse(&row, p)
 	row.UsedText = row.Shown("used", itemwords.UseInPeriod(&i.Item, row.Used))
-	if m.byProject && p.known(m.begin(i, 0), dayAt(m.to)) {
-		row.setProjects(i, projects)
-	}
+	row.setProjects(i, projects)
 	row.Before, row.Earlier = m.usedBefore(&row, p, "before", 1), m.usedBefore(&row, p, "earlier", 2)
 	m.addMostInPeriod(&row, p)
 	m.addRefused(&row, p)

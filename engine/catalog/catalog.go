@@ -152,9 +152,6 @@ func (i *Item) GrantsEnd(now int64) int64 {
 	return i.End()
 }
 
-// Title is what people call the item.
-func (i *Item) Title() string { return itemwords.Title(i.Description, i.Product, i.Name()) }
-
 // IsTrial reports whether the item's license is a trial.
 func (i *Item) IsTrial() bool { return i.License.File.Trial != license.NotTrial }
 

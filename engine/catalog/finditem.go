@@ -1,24 +1,19 @@
 package catalog
 
 import (
-	"slices"
 	"strings"
 )
 
-// FindItem finds an item by its id, LicenseId/ItemId, or else by its description or its product, in any case. Of
-// several with one name, those that were removed or archived count only if all were.
+// FindItem finds an item by its id, LicenseId/ItemId, or else by its description or its product, in any case. Items
+// that were removed or archived count only if no other has the name.
 func (c *Catalog) FindItem(text string) (*Item, error) {
 	text = strings.TrimSpace(text)
 	if item, ok := c.ItemByName(text); ok {
 		return item, nil
 	}
-	found := c.itemsCalled(text, func(i *Item) string { return i.Description })
+	found := c.itemsCalled(text, false)
 	if len(found) == 0 {
-		found = c.itemsCalled(text, func(i *Item) string { return i.Product })
-	}
-	gone := func(i *Item) bool { return i.Removed || i.License.Archived }
-	if listed := slices.DeleteFunc(slices.Clone(found), gone); len(listed) > 0 {
-		found = listed
+		found = c.itemsCalled(text, true)
 	}
 	switch len(found) {
 	case 0:
@@ -31,11 +26,20 @@ func (c *Catalog) FindItem(text string) (*Item, error) {
 		"several items have the name %q, such as %s and %s; give the id", text, found[0].Name(), found[1].Name())
 }
 
-func (c *Catalog) itemsCalled(text string, name func(*Item) string) (found []*Item) {
+// itemsCalled are the items with a description, or else those of a product: the listed ones, or those that are gone.
+func (c *Catalog) itemsCalled(text string, gone bool) []*Item {
+	var described, ofProduct []*Item
 	for i := range All(c.Items) {
-		if text != "" && strings.EqualFold(name(i), text) {
-			found = append(found, i)
+		switch {
+		case text == "" || gone != (i.Removed || i.License.Archived):
+		case strings.EqualFold(i.Description, text):
+			described = append(described, i)
+		case strings.EqualFold(i.Product, text):
+			ofProduct = append(ofProduct, i)
 		}
 	}
-	return found
+	if len(described) > 0 {
+		return described
+	}
+	return ofProduct
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"muster/license"
 )
@@ -134,8 +135,12 @@ func (e *Edit) takeOver(parsed *ParsedLicense, before *License, project *Project
 		return nil, Refuse(ErrConflict, "", "this server has had %d items and can have no more", ItemsMax)
 	}
 	if project == nil && (len(joining) > 0 || target.NewProject != "") {
+		name := target.NewProject
+		if name == "" {
+			name = e.Current().ProjectNameFor(file)
+		}
 		var err error
-		if project, err = e.CreateProject(file.OrganizationID, "", projectName(file, target)); err != nil {
+		if project, err = e.CreateProject(file.OrganizationID, "", name); err != nil {
 			return nil, err
 		}
 	}
@@ -248,11 +253,16 @@ func (c *Catalog) inUse(item uint32) *Project {
 	return nil
 }
 
-func projectName(file *license.File, target ImportTarget) string {
-	if target.NewProject != "" {
-		return target.NewProject
+// ProjectNameFor is the name of a new project for a license: its title, with its id if a project has that name.
+func (c *Catalog) ProjectNameFor(file *license.File) string {
+	title := LicenseTitle(file)
+	longer := title + " (" + file.LicenseID + ")"
+	for p := range All(c.Projects) {
+		if strings.EqualFold(p.Name, title) && checkName(longer) == nil {
+			return longer
+		}
 	}
-	return LicenseTitle(file)
+	return title
 }
 
 // LicenseTitle is what people call a license: the alias that its vendor chose, or else the name of its first item.

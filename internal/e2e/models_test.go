@@ -235,7 +235,7 @@ func (l *modelLife) hasEnded() {
 func (l *modelLife) isRevoked() {
 	l.state = "ended"
 	l.importRevision(license.Field{Name: "Expiry", Value: "9999-12-31"}, license.Field{Name: "Revoked", Value: "true"})
-	l.item("The vendor has revoked the license.", "bad", "idle")
+	l.item("The vendor has revoked this item.", "bad", "idle")
 	l.home("No item is active", "")
 	l.attention("PhotoFix: revoked by the vendor", "bad")
 	l.report("The vendor has revoked it")

@@ -62,7 +62,7 @@ func (g Gauge) Tone() string {
 	switch {
 	case !g.Serves:
 		return Idle
-	case g.Spent():
+	case g.Spent() || g.Full:
 		return "full"
 	case g.Percent >= NearPercent:
 		return Near

@@ -40,23 +40,25 @@ const UnknownMachine = "this code does not identify a machine, " +
 func KeepsWorking(end int64) string { return "keeps working " + Lasts(end) }
 
 // writtenDate matches a day or a moment of a license text, and the results of [license.FirstDay] and
-// [license.LastDay]. Its groups are the day and the minute.
-var writtenDate = regexp.MustCompile(`\b(\d{4}-\d\d-\d\d)(?:(?:T|, from |, until )(\d\d:\d\d):\d\dZ?)?(?: UTC)?\b`)
+// [license.LastDay]. Its groups are what stands before it, the day and the minute. A date within an id or a value
+// is no match.
+var writtenDate = regexp.MustCompile(`(^|[ (])(\d{4}-\d\d-\d\d)(?:(?:T|, from |, until )(\d\d:\d\d):\d\dZ?)?(?: UTC)?\b`)
 
 // Dates rewrites the dates in a text that was made for programs or terminals: "2027-12-25 UTC" becomes "25 Dec 2027",
 // and "9999-12-31" becomes [NoEnd].
 func Dates(text string) string {
 	return writtenDate.ReplaceAllStringFunc(text, func(date string) string {
 		parts := writtenDate.FindStringSubmatch(date)
-		day, err := time.Parse(time.DateOnly, parts[1])
+		before := parts[1]
+		day, err := time.Parse(time.DateOnly, parts[2])
 		switch {
 		case err != nil:
 			return date
 		case Endless(day.Unix()):
-			return NoEnd
-		case parts[2] != "":
-			return words.Day(day) + ", " + parts[2] + " UTC"
+			return before + NoEnd
+		case parts[3] != "":
+			return before + words.Day(day) + ", " + parts[3] + " UTC"
 		}
-		return words.Day(day)
+		return before + words.Day(day)
 	})
 }

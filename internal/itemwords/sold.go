@@ -18,6 +18,17 @@ func Title(description, product, id string) string {
 	return product + " (" + id + ")"
 }
 
+// Titles counts the descriptions of a server's items, to tell those with the same one apart.
+type Titles map[string]int
+
+// Of is [Title], with the id if several items have the description.
+func (t Titles) Of(description, product, id string) string {
+	if description != "" && t[description] > 1 {
+		return description + " (" + id + ")"
+	}
+	return Title(description, product, id)
+}
+
 // Unit is what a quota counts.
 type Unit struct{ One, Many string }
 

@@ -51,11 +51,12 @@ func ToneOf(state string) string {
 
 // Facts are what the words for an item depend on, beside its terms.
 type Facts struct {
-	State   string
-	Trial   bool
-	Used    uint64 // seats held, or scans or pages charged
-	Waiting uint64 // devices in the queue
-	Overuse uint64 // units drawn from the overuse budget
+	State    string
+	Trial    bool
+	Used     uint64 // seats held, or scans or pages charged
+	SetAside uint64 // scans or pages that only the devices which hold them can use [SCAN-4]
+	Waiting  uint64 // devices in the queue
+	Overuse  uint64 // units drawn from the overuse budget
 }
 
 // Serves reports whether devices can use the item.
@@ -75,7 +76,7 @@ type Status struct {
 func StatusOf(it *license.Item, f Facts) Status {
 	s := Status{Gauge: gaugeOf(it, f), Badge: f.State, Tone: ToneOf(f.State), Time: TimeOf(it, f)}
 	if f.Serves() {
-		s.Effect = effectOf(it, s.Gauge)
+		s.Effect = effectOf(it, s.Gauge, f.SetAside)
 	}
 	switch {
 	case f.State != Active:
@@ -88,6 +89,8 @@ func StatusOf(it *license.Item, f Facts) Status {
 		s.Badge, s.Tone = "budget spent", Bad
 	case s.Gauge.Spent():
 		s.Badge, s.Tone = "on tolerance", Near
+	case f.SetAside > 0 && f.Used+f.SetAside >= it.Quota:
+		s.Badge, s.Tone = "all set aside", Near
 	case s.Gauge.Percent >= NearPercent:
 		s.Badge, s.Tone = "nearly full", Near
 	}
@@ -105,7 +108,7 @@ func (s Status) Sentence() string {
 	return s.Gauge.Text() + ". " + s.Effect + " " + s.Time
 }
 
-func effectOf(it *license.Item, g Gauge) string {
+func effectOf(it *license.Item, g Gauge, setAside uint64) string {
 	unit := UnitOf(it)
 	switch {
 	case g.Unlimited:
@@ -117,13 +120,17 @@ func effectOf(it *license.Item, g Gauge) string {
 	case HasBudget(it):
 		return "Use above " + Quantity(it) + " draws on them."
 	case g.Full && IsFloating(it):
-		return "The next " + unit.One + " has to wait."
+		return "Further " + unit.Many + " wait or are refused."
 	case g.Full && it.ChargeWay.Metered():
 		return "Devices are refused."
 	case g.Full:
 		return "New " + unit.Many + " are refused."
 	case g.Spent():
 		return "The license tolerates up to " + words.Number(it.Limit()) + "."
+	case setAside > 0 && g.Used+setAside >= g.Quota:
+		return "The rest is set aside for devices, so further ones are refused."
+	case setAside > 0:
+		return words.Plural(g.Quota-g.Used-setAside, "is", "are") + " left, and " + words.Number(setAside) + " set aside."
 	case it.ChargeWay.Metered():
 		return words.Plural(g.Quota-g.Used, "is", "are") + " left."
 	case it.MachinesPerUser > 0:
@@ -142,7 +149,7 @@ func TimeOf(it *license.Item, f Facts) string {
 	}
 	switch {
 	case f.State == Revoked:
-		return "The vendor has revoked the license."
+		return "The vendor has revoked this item."
 	case f.State == Suspended:
 		return subject + " is suspended."
 	case f.State == NotYet:

@@ -124,8 +124,16 @@ func showItems(t *table, items []admin.Item) {
 	t.row("ITEM", "STATE", "PRODUCT", "CHARGE WAY", "QUOTA", "USES", "HELD", "LAST DAY", "PROJECTS", "NOW")
 	for _, i := range items {
 		t.row(i.Name, i.State, i.Product, i.ChargeWay, i.Quota, i.Usage.Used(), i.Usage.Held, admin.LastDay(i.Expiry), few(i.Projects),
-			cmp.Or(i.Description, i.Product)+": "+i.Status().Gauge.Text())
+			nowOf(&i))
 	}
+}
+
+// nowOf is an item's name and use in words.
+func nowOf(i *admin.Item) string {
+	if i.Product == "" {
+		return i.Sold()
+	}
+	return cmp.Or(i.Description, i.Product) + ": " + i.Status().Gauge.Text()
 }
 
 // few is a list that fits into a cell: its words, or how many there are.

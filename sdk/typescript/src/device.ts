@@ -24,7 +24,7 @@ import { userMachine } from "./user.js";
 
 const VAIN_MAX = 8; // answers in a row that settle no change
 const WRONG_PASSWORD = 102;
-const NO_LABEL_MARK = 1; // the server wants a label, and has none
+const LABEL_NOW = 2; // the label mark of a refusal that asks for the check-in again, with the label
 const IDENTITY_BYTES = 97; // of the server, at the start of a proof
 
 const BORROW_NOT_LICENSED = 126;
@@ -210,7 +210,7 @@ export class Device extends Holder {
   #noteLabelAsked({ label }: CheckIn, answer: Answer): void {
     if (answer.kind === "granted") this.#labelAsked = false;
     if (answer.kind !== "refused") return;
-    this.#labelAsked = answer.labelMark === NO_LABEL_MARK && Boolean(this.label) && !label;
+    this.#labelAsked = answer.labelMark === LABEL_NOW && Boolean(this.label) && !label;
   }
 
   /** A hosted license may have moved to another host. That one gets the usage that waits [HOST-4]. */

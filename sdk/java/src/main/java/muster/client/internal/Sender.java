@@ -29,8 +29,8 @@ final class Sender {
   /** Answers in a row that decide nothing. Other processes of the device cause some. */
   private static final int VAIN_MAX = 32;
   private static final int BORROW_TRIES = 3;
-  /** The server wants a label, and has none. */
-  private static final long NO_LABEL_MARK = 1;
+  /** The label mark of a refusal that asks for the check-in again, with the label. */
+  private static final long LABEL_NOW = 2;
 
   private final Device device;
   private final Link link;
@@ -359,7 +359,7 @@ final class Sender {
 
   private void noteSent(Request request, Answer answer, boolean own) {
     if (answer.type == Answer.GRANTED || answer.type == Answer.REFUSED) {
-      labelAsked = answer.type == Answer.REFUSED && answer.labelMark == NO_LABEL_MARK && request.label == null
+      labelAsked = answer.type == Answer.REFUSED && answer.labelMark == LABEL_NOW && request.label == null
           && (request.terms & Request.TERM_LABEL) != 0;
     }
     if (own && (answer.type == Answer.GRANTED || answer.type == Answer.REFUSED)) {

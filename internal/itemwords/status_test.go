@@ -1,0 +1,43 @@
+package itemwords
+
+import (
+	"testing"
+	"time"
+
+	"muster/license"
+)
+
+// The models in their usual states are in TestPortalSpeaksOfModels. These are the other terms and states.
+func TestStatusOf(t *testing.T) {
+	end := time.Date(2027, 12, 26, 0, 0, 0, 0, time.UTC).Unix()
+	scans := license.Item{ChargeWay: license.Scan, Quota: 100, Tolerance: 5}
+	budget := license.Item{ChargeWay: license.ConcurrentDevice, Quota: 3, OveruseBudget: 50}
+	for _, c := range []struct {
+		item            license.Item
+		facts           Facts
+		want, tone, bar string
+	}{
+		{scans, Facts{Used: 10, SetAside: 30}, "10 of 100 scans used. 60 are left, and 30 set aside.", Good, Good},
+		{scans, Facts{SetAside: 100},
+			"0 of 100 scans used. The rest is set aside for devices, so further ones are refused.", Near, Good},
+		{scans, Facts{Used: 102}, "102 of 100 scans used. The license tolerates up to 105.", Near, "full"},
+		{budget, Facts{Used: 9, Overuse: 40},
+			"40 of 50 overuse units used. Use above 3 devices at a time draws on them.", Near, Near},
+		{budget, Facts{Overuse: 50}, "50 of 50 overuse units used. Only 3 devices at a time can be used now.", Bad, "full"},
+		{license.Item{ChargeWay: license.Domain, Quota: 1}, Facts{Used: 7}, "7 devices in use, no limit.", Good, Good},
+		{license.Item{ChargeWay: license.Server}, Facts{}, "0 of 0 servers in use. New servers are refused.", Bad, "full"},
+	} {
+		c.item.Expiry, c.facts.State = end, Active
+		s, want := StatusOf(&c.item, c.facts), c.want+" The license runs until 25 Dec 2027."
+		if s.Sentence() != want || s.Tone != c.tone || s.Gauge.Tone() != c.bar {
+			t.Errorf("got %q, %s, bar %s; want %q, %s, bar %s", s.Sentence(), s.Tone, s.Gauge.Tone(), want, c.tone, c.bar)
+		}
+	}
+}
+
+func TestDatesLeavesIDs(t *testing.T) {
+	const text = "cutoff=2027-01-31 of ACME-2026-01-15"
+	if got := Dates(text); got != text {
+		t.Errorf("got %q, want %q", got, text)
+	}
+}
