@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"muster/engine"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -94,7 +95,7 @@ func TestLostReports(t *testing.T) { // [SOLD-5]
 	p := b.refused(localToken, "POST", reject, firstDay, http.StatusConflict, "conflict")
 	var rejected RejectedUse
 	b.call(localToken, "POST", reject, jsonBody(`{"from": "2026-11-23T00:00:00Z"}`), ok, &rejected)
-	if rejected.KnownFrom == "" || !strings.Contains(p.Detail, rejected.KnownFrom) {
+	if rejected.KnownFrom == "" || !strings.Contains(p.Detail, words.Date(rejected.KnownFrom)) {
 		t.Errorf("got %+v and %q, want the first complete day in both", rejected, p.Detail)
 	}
 }

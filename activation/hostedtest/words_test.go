@@ -290,7 +290,8 @@ func TestArrivesUnderTheArticlesName(t *testing.T) {
 	for _, it := range items.Items {
 		names = append(names, it.Description)
 	}
-	if got, want := strings.Join(names, ","), strings.Repeat(",PhotoFix floating", 4)[1:]; got != want {
+	const want = `^PhotoFix floating,PhotoFix floating \(L[^)]+\),PhotoFix floating,PhotoFix floating$`
+	if got := strings.Join(names, ","); !regexp.MustCompile(want).MatchString(got) {
 		t.Errorf("the projects and items are %s, want %s", got, want)
 	}
 }

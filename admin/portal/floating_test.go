@@ -36,7 +36,8 @@ func TestFloatingAlert(t *testing.T) { // [ALRT-1]
 	var r admin.ImportResult
 	planner := append(itemOf("planner", "concurrent-device", "1"), license.Field{Name: "OveruseBudget", Value: "0"})
 	b.call("POST", "license-files", b.signed("1001", 1, [][]license.Field{planner}), &r)
-	b.call("PUT", "alerts/webhook", admin.NewAlertWebhook{URL: "http://127.0.0.1:1/never-asked"}, nil)
+	hook := admin.NewAlertWebhook{URL: "http://127.0.0.1:1/", Secret: new("nothing is delivered here")}
+	b.call("PUT", "alerts/webhook", hook, nil)
 	for n, step := range []struct {
 		hours int
 		use   bool

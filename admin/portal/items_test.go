@@ -194,7 +194,7 @@ func TestUnusedSeats(t *testing.T) { // [PLAN-3]
 	const item = "/items/1001/device-yearly"
 	v := b.as(access.RoleAdmin)
 	v.page(item).has(`hx-get="items/1001/device-yearly/seats?limit=5"`)
-	v.page(item+"/seats").has("Who holds the seats", "Unused for 30 days")
+	v.page(item+"/seats").has("Who holds the seats", "Seats you can still free")
 	b.Time = b.Time.Add(40 * 24 * time.Hour)
 	v = b.as(access.RoleAdmin) // the session has ended
 	held := regexp.MustCompile(`\d+ seats? (is|are) held`)

@@ -28,8 +28,8 @@ func TestCommandsTakeNames(t *testing.T) {
 	c.fails(program.ExitFailed, "several items have the name \"Viewer\", such as 1001/c and 1001/d", "item", "show", "Viewer")
 	c.fails(program.ExitFailed, "no item \"Paint\"", "item", "show", "Paint")
 
-	second := c.licenseFile("1002", "2001", 1, named("a", "PhotoFix Pro"))
-	c.send(http.MethodPost, "license-files?project=new", "text/plain", second, nil)
+	second := c.licenseFile("1002", "2002", 1, named("a", "PhotoFix Pro"))
+	c.send(http.MethodPost, "license-files", "text/plain", second, nil)
 	c.ok(words("project list"), "PhotoFix Pro (1002)")
 
 	c.ok([]string{"report", "company", "Northwind Ltd"}, "Northwind Ltd")

@@ -13,8 +13,8 @@ func TestCommandsShowLostHistory(t *testing.T) { // [SOLD-5]
 	for _, c := range []struct{ command, answer, want string }{
 		{"report", `{"items": [{"notKnown": ["used"]}]}`, "not known"},
 		{"statistics", `{"times": [0], "series": [{"values": [0]}], "notKnown": [{}]}`, "not known"},
-		{"records p denials", lost, "before 2026-11-24"},
-		{"device refused", lost, "before 2026-11-24"},
+		{"records p denials", lost, "before 24 Nov 2026"},
+		{"device refused", lost, "before 24 Nov 2026"},
 		{"status", `{"ready": true, "limits": [{"warning": "Raise it."}]}`, "Raise it."},
 		{"alerts show", `{"met": [{"advice": "Raise it."}]}`, "Raise it."},
 	} {
