@@ -40,7 +40,7 @@ type ItemUse struct {
 type UseStatus struct {
 	Text   string `json:"text"`             // such as "active" or "full"
 	Tone   string `json:"tone"`             // good, near, bad or idle
-	Effect string `json:"effect,omitempty"` // such as "New devices are refused."
+	Effect string `json:"effect,omitempty"` // such as "245 are left."
 	Value  uint64 `json:"value"`            // of the gauge
 	Rest   string `json:"rest"`             // the words after Value, such as "of 3 in use, 2 waiting"
 	Max    uint64 `json:"max"`              // 0 for unlimited use
@@ -55,6 +55,9 @@ func useStatusOf(it *license.Item, facts itemwords.Facts) UseStatus {
 	if facts.State == itemwords.Active && !it.ChargeWay.Metered() && facts.Waiting == 0 && !itemwords.HasBudget(it) {
 		// A buyer has paid to use all seats, and can free one: that is no warning.
 		status.Text, status.Tone, status.Bar = itemwords.Active, itemwords.Good, itemwords.Good
+		if s.Gauge.Full {
+			status.Effect = ""
+		}
 	}
 	if !s.Gauge.Unlimited {
 		status.Max = s.Gauge.Quota

@@ -231,8 +231,8 @@ func TestPagesOfEachState(t *testing.T) {
 	logIn()
 	look("home", "", "#sales", "3 sold, and 1 trial")
 	look("own-new", own.Link, ".sold", own.sentence)
-	look("hosted-full", hosted.Link, ".use", "New devices are refused.")
-	look("staff-full", "entitlements/"+hosted.License, ".use", "New devices are refused.")
+	look("hosted-full", hosted.Link, ".use", "2 of 2 in use")
+	look("staff-full", "entitlements/"+hosted.License, ".use", "2 of 2 in use")
 	look("devices-new", devices.Link, "#device-licenses", "keeps working until "+devices.graceEnd)
 	look("device-license", bed.Portal+"licenses/"+devices.License+"/device-licenses/1", ".head",
 		"For Studio PC, until "+devices.lastDay+". After that, it keeps working until "+devices.graceEnd+".")
