@@ -84,8 +84,11 @@ func (b *buyer) compareHTML(ctx context.Context) error {
 		return err
 	}
 	want := fmt.Sprintf("<strong>%d</strong> of %d ", b.used(), b.quota())
-	if b.refunded() { // this page has no counts
-		want = "This license was revoked"
+	switch { // these pages have no counts
+	case b.refunded():
+		want = "The vendor has revoked the license"
+	case b.run.today >= b.end():
+		want = " ended on "
 	}
 	if !strings.Contains(strings.ReplaceAll(string(page), ",", ""), want) {
 		return fmt.Errorf("the page lacks %q: %s", want, page)
