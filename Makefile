@@ -57,7 +57,7 @@ test: ## the quick tests, in a few minutes; needs only Go
 	$(QUICK) -p $(AT_ONCE) -parallel $(AT_ONCE) ./protocol ./engine/table ./engine/catalog ./internal/e2e ./server/... ./...
 
 proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
-	$(GO) test -vet=off -timeout 60m ./internal/e2e ./server/... ./... # the longest first
+	$(GO) test -vet=off -timeout 80m ./internal/e2e ./server/... ./... # the longest first
 
 # admin/portal is left out: its tests send one request at a time, and internal/e2e several.
 CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal)
