@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -56,10 +57,14 @@ var wordsOfModels = map[string]modelWords{
 
 // Home, the item's page, the report and the alert mails of each model, from its first day to its end. The buyer's
 // pages are in the tests of the activation server. With -screenshots, there is a picture and a check by axe-core of
-// each page; without, only the floating license is checked.
+// each page; without, only the floating license is checked. With a budget of time, it takes that and three models.
 func TestPortalSpeaksOfModels(t *testing.T) {
 	proof.Long(t)
-	for _, model := range issue.Models {
+	sample := proof.Sample(len(issue.Models), 3)
+	for n, model := range issue.Models {
+		if model.Name != "floating" && !slices.Contains(sample, n) {
+			continue
+		}
 		t.Run(model.Name, func(t *testing.T) {
 			l := newModelLife(t, model)
 			l.isNew()
