@@ -87,7 +87,7 @@ func Counts(way license.ChargeWay) string {
 	return unit
 }
 
-// NoEnd stands in place of the last day of an item that never expires.
+// NoEnd is the text for the last day of a perpetual item.
 const NoEnd = "no end date"
 
 // Endless reports whether a time, in Unix seconds, stands for "never".
