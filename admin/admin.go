@@ -166,7 +166,7 @@ func (a *Admin) Guarded(next http.Handler) http.Handler {
 func (a *Admin) serve(rt *route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		who, err := a.enter(rt, w, r)
-		if leader := a.leaderFor(rt); err == nil && leader != nil {
+		if leader := a.leaderFor(rt, r); err == nil && leader != nil {
 			a.forward(w, r, rt, who, leader)
 			return
 		}
@@ -178,7 +178,7 @@ func (a *Admin) serve(rt *route) http.HandlerFunc {
 			}
 			err = rt.Serve(w, r)
 		}
-		if leader := a.leaderFor(rt); errors.Is(err, ErrHandedOver) && leader != nil {
+		if leader := a.leaderFor(rt, r); errors.Is(err, ErrHandedOver) && leader != nil {
 			a.forward(w, r, rt, who, leader)
 			return
 		}

@@ -345,9 +345,10 @@ const (
 
 // leaderFor is how a request to a route reaches the node that leads, nil if it is answered
 // here. Routes of write scope leave a mark in the audit, whatever their method.
-func (a *Admin) leaderFor(rt *route) http.RoundTripper {
+func (a *Admin) leaderFor(rt *route, r *http.Request) http.RoundTripper {
 	reads := rt.Method == http.MethodGet || rt.Method == "" || rt.ReadOnly
-	if rt.Local || reads && !rt.OnLeader && rt.Needs != access.ScopeWrite {
+	onLeader := rt.OnLeader || r.Header.Get(web.LeaderHeader) != ""
+	if rt.Local || reads && !onLeader && rt.Needs != access.ScopeWrite {
 		return nil
 	}
 	if rt.Leaderless && a.leaderless() {

@@ -112,6 +112,9 @@ const UndoHeader = "Muster-Undo"
 // changes, as in RFC 3339.
 const AsOfHeader = "Muster-As-Of"
 
+// LeaderHeader is a header of a read that the leader of a cluster has to answer. A follower may be behind.
+const LeaderHeader = "Muster-Ask-Leader"
+
 // AsOf says in words what the header of an answer says, "" if it has none.
 func AsOf(answer http.Header, zone *time.Location) string {
 	at, err := time.Parse(time.RFC3339, answer.Get(AsOfHeader))
