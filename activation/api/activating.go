@@ -102,6 +102,11 @@ func (x *apiRequest) activate(
 	if err := x.othersServers(tx, row, missing(b.Servers, e.Servers), staff && in.Shared, staff); err != nil {
 		return nil, err
 	}
+	if !staff && b.Outcome != outcomeUnchanged {
+		if err := e.checkNoNewer(tx); err != nil {
+			return nil, err
+		}
+	}
 	b.Warnings = append(b.Warnings, e.warnings(x.unix())...)
 	if preview {
 		b.Items, err = e.summary(tx)

@@ -30,6 +30,7 @@ type Amendment struct {
 	// ServerVersion is that of the customer's server, as its "muster --version" says; "" for any. Terms that it does not know
 	// are left out from now on.
 	ServerVersion *string `json:"serverVersion,omitempty"`
+	OverwriteHost bool    `json:"overwriteHost,omitempty"` // after a restore: replace a newer file that its host has
 	Order         *string `json:"order,omitempty"`
 	Note          *string `json:"note,omitempty"`
 	Reason        string  `json:"reason,omitempty"`  // for the customer and the history
@@ -93,41 +94,59 @@ func (x *apiRequest) amend(
 		e.State = Active // renewed
 	}
 	answer := &Amended{Entitlement: e.view(before.Customer), Changes: termChanges(before.Items, e.Items)}
+	if e.hosted() && (!before.Hosted || slices.ContainsFunc(answer.Changes, changesDependency)) { // never for a refund
+		if err := e.checkAddOns(); err != nil {
+			return nil, err
+		}
+	}
 	if a.Preview {
 		return answer, e.addAdvice(answer, before.Items, x.unix())
 	}
 	if e.Expires != expires || before.State == Draft {
 		e.Warned = warnedAt(e.Expires, x.unix())
 	}
-	switch {
-	case e.hosted():
-		if len(answer.Changes) > 0 || e.State != before.State || !before.Hosted {
-			x.lacksChange(tx, e)
-			answer.Entitlement = e.view(before.Customer)
-		}
-	case len(answer.Changes) == 0 || e.Revision == 0:
-	case e.Devices: // each machine gets the new terms when it asks again
-		e.Revision = e.nextRevision()
-		answer.Entitlement = e.view(before.Customer)
-	default:
-		file, err := x.sign(tx, e, e.Servers, a.Reason, answer.Changes)
-		if err != nil {
-			return nil, err
-		}
-		answer.File, answer.Entitlement = file, e.view(before.Customer)
+	if err := x.issueAmended(tx, e, &before, a, answer); err != nil {
+		return nil, err
 	}
+	answer.Entitlement = e.view(before.Customer)
 	if err := entitlements.Put(tx, row); err != nil {
 		return nil, err
 	}
 	after := struct {
 		Entitlement
-		Reason string `json:"reason,omitempty"`
-	}{answer.Entitlement, a.Reason}
+		Reason        string `json:"reason,omitempty"`
+		OverwriteHost bool   `json:"overwriteHost,omitempty"`
+	}{answer.Entitlement, a.Reason, a.OverwriteHost}
 	if err := x.record(tx, "entitlement.change", e.License, before, after); err != nil {
 		return nil, err
 	}
 	answer.Entitlement.Warnings = e.warnings(x.unix())
 	return answer, x.tellAmended(tx, e, before.State, answer)
+}
+
+func changesDependency(c TermChange) bool { return c.Field == "DependsOn" }
+
+// issueAmended brings a change to the host, the devices or the servers of an entitlement.
+func (x *apiRequest) issueAmended(
+	tx *store.Tx, e *entitlement, before *Entitlement, a *licenseEdit, answer *Amended,
+) (err error) {
+	if a.OverwriteHost {
+		if err := x.overwriteHost(tx, e); err != nil {
+			return err
+		}
+	}
+	switch {
+	case e.hosted():
+		if len(answer.Changes) > 0 || e.State != before.State || !before.Hosted {
+			err = x.deliverChange(tx, e)
+		}
+	case len(answer.Changes) == 0 || e.Revision == 0:
+	case e.Devices: // each machine gets the new terms when it asks again
+		e.Revision = e.nextRevision()
+	default:
+		answer.File, err = x.sign(tx, e, e.Servers, a.Reason, answer.Changes)
+	}
+	return err
 }
 
 // addAdvice completes a preview: warnings, losses against the items before, and further terms.

@@ -1,8 +1,12 @@
 package api
 
 import (
+	"context"
 	"errors"
+	"hash/crc32"
 	"net/http"
+	"sync/atomic"
+	"time"
 
 	"muster/activation/code"
 	"muster/activation/signer"
@@ -65,8 +69,40 @@ func exchangeCode(r *http.Request, in Opening) (answer CodeKey, err error) {
 	answer.Page, answer.Counts = x.CustomerURL()+"c/"+typed, h.counts()
 	if err = h.checkServed(answer.Vendor, x.unix()); err == nil {
 		answer.LicenseKey, err = h.key(x)
+		if err != nil && h.stalled(x.unix()) {
+			x.repeats.slow(r.Context(), answer.Page+web.SourceOf(r).String())
+		}
 	}
 	return answer, withAddress(err, "; your license is at ", answer.Page)
+}
+
+// stalled reports whether a license is unlikely to have its key within the next seconds.
+func (h *hostedLicense) stalled(now int64) bool {
+	away := h.link != nil && h.link.Status().Err != nil
+	return away || h.Hosting.Error != "" || h.Hosting.Waiting != 0 && h.Hosting.Waiting < now-lateAfter
+}
+
+// The SDKs repeat an exchange four times a second while it is "not-ready". That suits a sale on its way. For a stalled
+// license, the first answer comes at once, and each repetition waits.
+const (
+	repeatWithin = 500 * time.Millisecond
+	repeatDelay  = 2 * time.Second
+)
+
+// repeats has the time of the last answer, in Unix nanoseconds, by a hash of the caller and the license.
+type repeats [4096]atomic.Int64
+
+// slow waits if the same request was answered a moment ago.
+func (r *repeats) slow(ctx context.Context, request string) {
+	last := &r[crc32.ChecksumIEEE([]byte(request))%uint32(len(r))]
+	if time.Since(time.Unix(0, last.Load())) < repeatWithin {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(repeatDelay):
+		}
+	}
+	last.Store(time.Now().UnixNano())
 }
 
 func (e *entitlement) counts() string {

@@ -101,7 +101,7 @@ func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
 	made := x.newCode(&row.V)
 	if h := row.V.Hosting; h != nil { // the old code has given the license key away
 		h.NewKey = true
-		x.lacksChange(tx, &row.V)
+		x.deliverAgain(tx, &row.V)
 	}
 	if err := entitlements.Put(tx, &row); err != nil {
 		return ActivationCode{}, err

@@ -212,7 +212,11 @@ func (c *Customer) check() error {
 
 // newOrganization is an id for a customer whose order gives none.
 func newOrganization(tx *store.Tx) (string, error) {
-	last, _, err := store.Value[int64](tx, "SELECT coalesce(max(id), 0) FROM customers")
+	var skipped int64
+	if err := tx.Setting(skippedSetting, &skipped); err != nil {
+		return "", err
+	}
+	last, _, err := store.Value[int64](tx, "SELECT coalesce(max(id), 0) + ? FROM customers", skipped)
 	for err == nil {
 		last++
 		id := fmt.Sprintf("C%06d", last)

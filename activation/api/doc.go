@@ -18,7 +18,8 @@
 // # Hosted entitlements
 //
 // An entitlement is for the customer's servers, for single devices, or hosted. hosting.go has the state of a hosted one,
-// hostsync.go and hostwatch.go keep the hosts equal to it, and codekey.go and hosteduse.go serve its buyer.
+// hostplacing.go gives it a host, hostsync.go and hostwatch.go keep the hosts equal to it, and codekey.go and
+// hosteduse.go serve its buyer. hostrestore.go has the rules for hosts that are ahead of a restored backup.
 //
 // # Changes
 //

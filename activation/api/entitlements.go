@@ -162,6 +162,9 @@ func showEntitlement(x *apiRequest, tx *store.Tx) (answer Entitlement, err error
 	}
 	answer, err = withCustomer(tx, &row.V)
 	answer.Warnings = row.V.warnings(x.unix())
+	if err == nil && answer.Hosting != nil {
+		answer.Hosting.Newer, err = row.V.hostHasNewer(tx)
+	}
 	return answer, err
 }
 

@@ -219,7 +219,7 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 		switch {
 		case at < 0 || p.ChargeWay == license.Domain: // it is on its way, or has no quota
 		case p.ChargeWay.Metered():
-			use.Used += counted[at].Usage.Charged
+			use.Used += counted[at].ChargedAt(now)
 		default:
 			use.Used = counted[at].Usage.Held
 			facts.Waiting, facts.Overuse = counted[at].Usage.Waiting, counted[at].Usage.Overuse

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"muster/activation/hosts"
@@ -23,17 +24,20 @@ type hosting struct {
 	Host  string `json:"host"`            // "" until it is placed
 	Moved bool   `json:"moved,omitempty"` // to the customer's own servers [HOST-7]
 
-	Waiting int64       `json:"waiting,omitempty"` // since when the host lacks a change, unix seconds
-	File    *hosts.File `json:"file,omitempty"`    // with all changes, from its signature until it has arrived
-	Error   string      `json:"error,omitempty"`   // why it was refused
-	Retry   int64       `json:"retry,omitempty"`   // when it is tried again after that
+	Waiting  int64       `json:"waiting,omitempty"`  // since when the host lacks a change, unix seconds
+	File     *hosts.File `json:"file,omitempty"`     // with all changes, from its signature until it has arrived
+	Reserved bool        `json:"reserved,omitempty"` // the next signature takes nothing more from the signer's stock
+	Failures int         `json:"failures,omitempty"` // of its deliveries in a row
+	Error    string      `json:"error,omitempty"`    // why the last one failed
+	Retry    int64       `json:"retry,omitempty"`    // when it is tried again after that
 
 	// The revisions of a host's files count apart from those of the customer's own servers.
-	Signed  uint32 `json:"signed,omitempty"`
-	Arrived uint32 `json:"arrived,omitempty"`
-	NewKey  bool   `json:"newKey,omitempty"`  // the project needs a new password
-	Lost    bool   `json:"lost,omitempty"`    // the host lacks a file that had arrived
-	KeyFrom uint32 `json:"keyFrom,omitempty"` // the revision that brought the last one
+	Signed     uint32 `json:"signed,omitempty"`
+	Arrived    uint32 `json:"arrived,omitempty"`
+	NewKey     bool   `json:"newKey,omitempty"`     // the project needs a new password
+	KeyFrom    uint32 `json:"keyFrom,omitempty"`    // the revision that brought the last one
+	LeftBehind uint32 `json:"leftBehind,omitempty"` // the last revision on a host that was removed
+	Overwrite  bool   `json:"overwrite,omitempty"`  // the next file replaces a newer one of the host
 
 	Counts []movedCount      `json:"counts,omitempty"`
 	Told   map[string]string `json:"told,omitempty"` // the last mail about each item's quota, see quotaAlert
@@ -45,6 +49,9 @@ type Hosting struct {
 	Project string    `json:"project,omitempty"` // its id on the host
 	Waiting time.Time `json:"waiting,omitzero"`  // since when the host lacks a change; missing if it has all
 	Error   string    `json:"error,omitempty"`   // why the change was refused
+	// Newer says that the host has a file that this server does not know, as after a restore. Only GET of one
+	// entitlement has it.
+	Newer bool `json:"newer,omitempty"`
 }
 
 func (e *entitlement) hostingView() *Hosting {
@@ -129,8 +136,44 @@ func (s *Server) lacksChange(tx *store.Tx, e *entitlement) {
 		h.Waiting = 0
 		return
 	}
-	h.Waiting, h.File, h.Error, h.Retry, h.Lost = cmp.Or(h.Waiting, s.unix()), nil, "", 0, false
+	h.Waiting, h.File = cmp.Or(h.Waiting, s.unix()), nil
+	h.Error, h.Retry, h.Failures = "", 0, 0
 	tx.Done = append(tx.Done, s.wakeHosts)
+}
+
+// deliverChange is lacksChange for a sale or a change of it. The signature is taken from the signer's stock now.
+// Else the changes that have waited for a host or for the key would stop the signer when they are signed at once.
+func (s *Server) deliverChange(tx *store.Tx, e *entitlement) error {
+	s.lacksChange(tx, e)
+	if e.Hosting == nil || e.hostStock() == signer.Unlimited {
+		return nil
+	}
+	reserved, err := signer.Reserve(tx, e.BuyerStock(), s.unix())
+	if err != nil || !reserved {
+		return err
+	}
+	e.Hosting.Reserved = true
+	return s.tellIfStopped(tx, e.BuyerStock())
+}
+
+// deliverAgain is lacksChange for a file with the same terms. It needs a signature from the stock only if a change that
+// waits already needs one.
+func (s *Server) deliverAgain(tx *store.Tx, e *entitlement) {
+	h := e.Hosting
+	h.Reserved = h.Reserved || h.Signed > 0 && (h.Waiting == 0 || h.File != nil)
+	s.lacksChange(tx, e)
+}
+
+// checkAddOns refuses to host an item that needs an item of another license. That one is in another project [HOST-2].
+func (e *entitlement) checkAddOns() error {
+	for _, item := range e.Items {
+		other, _, named := strings.Cut(item["DependsOn"], "/")
+		if named && other != e.License && item["Revoked"] == "" {
+			return web.Invalid("DependsOn", "item %s depends on another license, which a hosted license can't; "+
+				"add the item to license %s instead", item["ItemId"], other)
+		}
+	}
+	return nil
 }
 
 // hasKey reports whether the host has the project with its present password.
@@ -139,7 +182,7 @@ func (h *hosting) hasKey() bool { return !h.NewKey && h.Arrived > 0 && h.Arrived
 // hostStock is the stock of the next file for the host. A file that sells nothing new takes from none: a signer that has
 // stopped must not hold up a refund, and a host that was replaced must not stop the signer.
 func (e *entitlement) hostStock() signer.Stock {
-	if e.Hosting.Lost || e.Hosting.Moved || e.State != Active {
+	if e.Hosting.Reserved || e.Hosting.Moved || e.State != Active {
 		return signer.Unlimited
 	}
 	return e.BuyerStock()

@@ -16,10 +16,27 @@ import (
 
 // A hosted license moves to the customer's own servers by an activation, and back by the route "hosting" [HOST-7].
 
-// hostCounts are the uses of a license that its host has counted, by the ids of the items there.
+// hostCounts are the uses that a host has counted.
 type hostCounts struct {
 	server license.UUID
-	uses   map[string]uint64
+	uses   map[string]map[string]uint64 // by license, and by the id of the item there
+}
+
+func newHostCounts(server license.UUID) *hostCounts {
+	return &hostCounts{server, map[string]map[string]uint64{}}
+}
+
+// add counts an item's uses, and the credit that devices hold.
+func (c *hostCounts) add(it hosts.Item, now int64) {
+	if c.uses[it.LicenseID] == nil {
+		c.uses[it.LicenseID] = map[string]uint64{}
+	}
+	c.uses[it.LicenseID][it.ItemID] = it.ChargedAt(now) + it.Usage.SetAside
+}
+
+// leave notes the counts in a license that leaves the host.
+func (c *hostCounts) leave(e *entitlement, now int64) error {
+	return e.leave([]license.UUID{c.server}, c.uses[e.License], now)
 }
 
 // readHostCounts prepares an activation: it asks the host of a hosted license, outside of the transaction.
@@ -30,9 +47,9 @@ func (find finder) readHostCounts(x *apiRequest) error {
 	}
 	return h.ask(x, func(ctx context.Context) error {
 		items, err := h.link.Items(ctx, h.project())
-		x.hostCounts = &hostCounts{h.link.Server, map[string]uint64{}}
+		x.hostCounts = newHostCounts(h.link.Server)
 		for _, it := range items {
-			x.hostCounts.uses[it.ItemID] = it.Usage.Charged + it.Usage.SetAside
+			x.hostCounts.add(it, x.unix())
 		}
 		return err
 	})
@@ -40,8 +57,8 @@ func (find finder) readHostCounts(x *apiRequest) error {
 
 // leaveHost takes a license from its host, as part of its activation.
 func (x *apiRequest) leaveHost(tx *store.Tx, e *entitlement) error {
-	if c := x.hostCounts; c != nil {
-		if err := e.leave([]license.UUID{c.server}, c.uses, x.unix()); err != nil {
+	if x.hostCounts != nil {
+		if err := x.hostCounts.leave(e, x.unix()); err != nil {
 			return err
 		}
 	} else if e.hasUses() && e.Hosting.Arrived > 0 {
@@ -115,7 +132,7 @@ func (e *entitlement) checkMoveToHost(byCustomer bool) error {
 	case e.Moves >= e.MovesMax:
 		return web.Conflict("license %s has no move left; ask your vendor for one more", e.License)
 	}
-	return nil
+	return e.checkAddOns()
 }
 
 // checkHostFor refuses a move that would end a license on its servers while no host can take it.
@@ -149,15 +166,18 @@ func (x *apiRequest) leaveServers(tx *store.Tx, e *entitlement, reason string) (
 	e.Hosting.Moved = false
 	change := TermChange{Field: "ServerUUID", Before: joinServers(e.Servers)}
 	file, err := x.sign(tx, e, e.Servers, reason, []TermChange{change})
+	if err != nil {
+		return nil, err
+	}
 	e.Servers = nil
-	x.lacksChange(tx, e)
-	return file, err
+	return file, x.deliverChange(tx, e)
 }
 
 // statementAgeMax is how old the usage statement for a move may be, in seconds.
 const statementAgeMax = day
 
-// statedUses are the counts of the customer's servers, by their newest usage statement.
+// statedUses are the counts of the customer's servers, by their usage statements. The servers of one license hold
+// copies of one count, and a spare or a standby may be behind. So the highest count holds.
 func (x *apiRequest) statedUses(tx *store.Tx, e *entitlement) (map[string]uint64, error) {
 	if !e.hasUses() {
 		return nil, nil
@@ -166,17 +186,26 @@ func (x *apiRequest) statedUses(tx *store.Tx, e *entitlement) (map[string]uint64
 	if err != nil {
 		return nil, err
 	}
-	s := &ledger.Statement{}
-	if len(rows) > 0 {
-		if s, err = ledger.Parse([]byte(rows[0].V.Text)); err != nil {
+	counted, newest := map[string]uint64{}, int64(0)
+	for _, row := range rows {
+		s, err := ledger.Parse([]byte(row.V.Text))
+		if err != nil {
 			return nil, err
 		}
+		uses, err := e.usesIn(s, x.unix())
+		if err != nil {
+			return nil, err
+		}
+		for id, n := range uses {
+			counted[id] = max(counted[id], n)
+		}
+		newest = max(newest, s.Made)
 	}
 	moved, err := lastMove(tx, e)
 	if err != nil {
 		return nil, err
 	}
-	if s.Made < max(x.unix()-statementAgeMax, moved) {
+	if newest < max(x.unix()-statementAgeMax, moved) {
 		return nil, web.Conflict("license %s moves with the quota that is left; first make a new usage statement on your "+
 			"server, and send it", e.License)
 	}
@@ -184,7 +213,7 @@ func (x *apiRequest) statedUses(tx *store.Tx, e *entitlement) (map[string]uint64
 		return nil, web.Conflict("the usage statement of license %s does not fit the one before; "+
 			"ask your vendor to move the license", e.License)
 	}
-	return e.usesIn(s, x.unix())
+	return counted, nil
 }
 
 // lastMove is when a license got its present servers, in unix seconds. An older statement lacks the uses since.

@@ -16,7 +16,6 @@ import (
 	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/internal/web/rest"
-	"muster/internal/words"
 	"muster/license"
 )
 
@@ -70,7 +69,7 @@ func (s *Server) hostRoutes() []route {
 			Summary: "Connect a host, or give it other addresses or another token"},
 		{Method: "PATCH", Path: one, Needs: access.Owner, Handler: change(changeHost),
 			Summary: "Close a host for new sales, or open it"},
-		{Method: "DELETE", Path: one, Needs: access.Owner, Handler: changeOnly(removeHost),
+		{Method: "DELETE", Path: one, Needs: access.Owner, Handler: changeAfter(readAllCounts, removeHost),
 			Summary: "Remove a host that serves no license"},
 		{Method: "POST", Path: one + "/check", Needs: access.Support, Handler: rest.Gives(checkHost),
 			Summary: "Compare a host with what was sold now, and deliver what it lacks"},
@@ -85,11 +84,18 @@ func (s *Server) hostView(tx *store.Tx, link *hosts.Link) (v Host, err error) {
 		NearlyFull: len(status.Full()) > 0, Addresses: append([]string{}, status.Addresses.Addresses...),
 		Warnings: slices.Concat(status.Full(), status.Addresses.Warnings, unprotected(link.URLs)),
 	}
-	if ahead := s.watches.of(link).ahead.Load(); ahead != nil {
-		v.Warnings = append(v.Warnings, *ahead)
+	if failure := s.watches.of(link).compareFailure.Load(); failure != nil {
+		v.Warnings = append(v.Warnings, *failure)
+	}
+	newer, err := newerOn(tx, link.Name)
+	if err != nil {
+		return v, err
+	}
+	if len(newer) > 0 {
+		v.Warnings = append(v.Warnings, newerWarning(newer))
 	}
 	if status.Err != nil {
-		v.Error = strings.TrimPrefix(status.Err.Error(), hosts.ErrAway.Error()+": ")
+		v.Error = awayCause(status.Err)
 	}
 	if v.Licenses, _, err = store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE host = ?", v.Name); err != nil {
 		return v, err
@@ -152,8 +158,7 @@ func (s *Server) hostSummary(tx *store.Tx) (v HostSummary, err error) {
 		}
 	}
 	v.Count = len(links)
-	v.Late, _, err = store.Value[int](tx, "SELECT count(*) FROM entitlements INDEXED BY entitlements_waiting "+
-		"WHERE waiting < ?", s.unix()-lateAfter)
+	v.Late, err = waitingBefore(tx, s.unix()-lateAfter)
 	return v, err
 }
 
@@ -267,7 +272,8 @@ func (x *apiRequest) replaceHost(tx *store.Tx, h hosts.Host, confirmed bool) err
 			"one; choose another name, or say that it replaces that one (replace): all counts then start at 0", h.Name, h.Server)
 	}
 	return tx.Run("UPDATE entitlements SET doc = json_remove(json_set(doc, '$.hosting.waiting', ?, "+
-		"'$.hosting.lost', json('true')), '$.hosting.file', '$.hosting.arrived', '$.hosting.retry') WHERE host = ?", x.unix(), h.Name)
+		"'$.hosting.reserved', json('true')), '$.hosting.file', '$.hosting.arrived', '$.hosting.retry', "+
+		"'$.hosting.failures', '$.hosting.error') WHERE host = ?", x.unix(), h.Name)
 }
 
 // namedHost is the host that the path names.
@@ -302,16 +308,9 @@ func (x *apiRequest) hostAfter(work func(*hosts.Link) error) (v Host, err error)
 func checkHost(r *http.Request) (Host, error) {
 	x := requestOf(r)
 	return x.hostAfter(func(link *hosts.Link) error {
-		err := x.Store.Write(r.Context(), func(tx *store.Tx) error {
-			return tx.Run("UPDATE entitlements SET doc = json_remove(doc, '$.hosting.retry') "+
-				"WHERE host = ? AND waiting IS NOT NULL", link.Name)
-		})
-		if err != nil {
-			return err
-		}
 		link.Syncing.Lock()
 		defer link.Syncing.Unlock()
-		_, err = x.syncHost(context.WithoutCancel(r.Context()), link, true) // a closed page is no fault of the host
+		_, err := x.syncHost(context.WithoutCancel(r.Context()), link, true) // a closed page is no fault of the host
 		return err
 	})
 }
@@ -330,29 +329,4 @@ func changeHost(x *apiRequest, tx *store.Tx, in HostChange) (HostChange, error) 
 	}
 	tx.Done = append(tx.Done, x.wakeHosts)
 	return in, x.record(tx, "host.change", link.Name, HostChange{&link.Closed}, in)
-}
-
-func removeHost(x *apiRequest, tx *store.Tx) error {
-	link, err := x.namedHost(tx)
-	if err != nil {
-		return err
-	}
-	serving, _, err := store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE host = ? AND "+
-		"state IN ('active', 'suspended') AND doc ->> '$.hosting.moved' IS NULL", link.Name)
-	if err != nil {
-		return err
-	}
-	if serving > 0 {
-		return web.Conflict("host %s has %s; close it for new sales, or add another server under its name",
-			link.Name, words.Plural(serving, "license in use", "licenses in use"))
-	}
-	// A license that goes on later gets another host.
-	if err := tx.Run("UPDATE entitlements SET doc = json_remove(json_set(doc, '$.hosting.host', ''), '$.hosting.file', "+
-		"'$.hosting.arrived', '$.hosting.waiting') WHERE host = ?", link.Name); err != nil {
-		return err
-	}
-	if err := hosts.Stored.Remove(tx, "name = ?", link.Name); err != nil {
-		return err
-	}
-	return x.record(tx, "host.remove", link.Name, withoutToken(link.Host), nil)
 }

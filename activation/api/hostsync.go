@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"muster/activation/hosts"
-	"muster/activation/outbox"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/license"
@@ -22,15 +21,21 @@ import (
 const (
 	// hostsEvery is how often the loop looks for work that no change has woken it for.
 	hostsEvery = 500 * time.Millisecond
+	// noHostsEvery is the same for a vendor without hosts.
+	noHostsEvery = time.Minute
 	// deliveriesAtOnce lets licenses share the commits of both servers.
 	deliveriesAtOnce = 8
 	// deliveryBatch is how many licenses are read at once.
 	deliveryBatch = 200
-	// refusedPause is the time until a refused license is tried again, in seconds.
-	refusedPause = 60
+	// lostAnswersMax is how often in a row a delivery may go unanswered, as in a failover, before that is shown.
+	lostAnswersMax = 3
 	// hostSigner is the name in the log of signatures.
 	hostSigner = "server"
 )
+
+// retryPauses are the seconds between the tries of a license that fails. The last one repeats. The first is 0, since
+// the license may have changed during the try.
+var retryPauses = []int64{0, 1, 4, 15, 60, 240}
 
 func (s *Server) wakeHosts() {
 	select {
@@ -44,26 +49,27 @@ func (s *Server) keepHosts(ctx context.Context) {
 	defer s.hosts.Close()
 	var running sync.WaitGroup
 	defer running.Wait()
+	var late lateWatch
 	for {
 		links, err := s.hostLinks(ctx)
 		if err == nil && len(links) > 0 {
 			err = s.place(ctx, links)
 		}
-		s.logSync(ctx, err)
+		s.logSync(ctx, errors.Join(err, s.tellLate(ctx, &late)))
 		for _, link := range links {
 			if link.Syncing.TryLock() {
 				running.Go(func() { s.keepHost(ctx, link) })
 			}
 		}
-		var again <-chan time.Time
+		pause := noHostsEvery
 		if len(links) > 0 || err != nil {
-			again = time.After(hostsEvery)
+			pause = hostsEvery
 		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-s.hostWork:
-		case <-again:
+		case <-time.After(pause):
 		}
 	}
 }
@@ -110,76 +116,11 @@ func (s *Server) syncHost(ctx context.Context, link *hosts.Link, forced bool) (w
 	return worked && err == nil, err
 }
 
-// place gives each waiting license without a host the one with the most room, among those that answer. It is durable
-// before any host hears of the license, so no license is on two hosts.
-func (s *Server) place(ctx context.Context, links []*hosts.Link) error {
-	var room map[string]int
-	err := s.Store.Read(ctx, func(tx *store.Tx) error {
-		_, waiting, err := store.Value[int](tx, "SELECT 1 FROM entitlements WHERE "+unplaced+" LIMIT 1")
-		if waiting {
-			room, err = roomOf(tx, links)
-		}
-		return err
-	})
-	if err != nil || len(room) == 0 {
-		return err
-	}
-	return s.Store.Write(ctx, func(tx *store.Tx) error {
-		rows, err := entitlements.All(tx, unplaced+" ORDER BY waiting LIMIT ?", deliveryBatch)
-		for i := 0; i < len(rows) && err == nil; i++ {
-			err = s.placeOne(tx, &rows[i], room)
-		}
-		return err
-	})
-}
-
-const unplaced = "host = '' AND waiting IS NOT NULL"
-
-// roomOf is the room of the hosts that take sales, less that of the licenses on their way.
-func roomOf(tx *store.Tx, links []*hosts.Link) (map[string]int, error) {
-	room := map[string]int{}
-	for _, link := range links {
-		coming, _, err := store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE host = ? AND waiting IS NOT NULL",
-			link.Name)
-		if err != nil {
-			return nil, err
-		}
-		if status := link.Status(); link.Up() && !link.Closed && status.Room() > coming {
-			room[link.Name] = status.Room() - coming
-		}
-	}
-	return room, nil
-}
-
-func (s *Server) placeOne(tx *store.Tx, row *store.Row[entitlement], room map[string]int) error {
-	e, best := &row.V, ""
-	for name, free := range room {
-		if free > room[best] || free == room[best] && name < best {
-			best = name
-		}
-	}
-	_, there, err := hosts.Stored.One(tx, "name = ?", best)
-	if err != nil || !there || room[best] < len(e.Items) {
-		return err
-	}
-	room[best] -= len(e.Items)
-	e.Hosting.Host = best
-	first := e.Revision == 0
-	if first {
-		e.Revision, e.Activated = e.nextRevision(), s.unix()
-	}
-	tx.Done = append(tx.Done, s.wakeHosts) // more may wait
-	if err := entitlements.Put(tx, row); err != nil || !first {
-		return err
-	}
-	return s.tell(tx, outbox.Activated, e, "was activated on host "+best)
-}
-
 // deliverWaiting delivers a batch of the licenses that a host lacks, and returns how many it has tried.
 func (s *Server) deliverWaiting(ctx context.Context, link *hosts.Link) (int, error) {
-	var ids []int64
+	var rows []store.Row[entitlement]
 	err := s.Store.Read(ctx, func(tx *store.Tx) (err error) {
-		ids, err = store.Values[int64](tx, "SELECT id FROM entitlements WHERE host = ? AND waiting IS NOT NULL AND "+
+		rows, err = entitlements.All(tx, "host = ? AND waiting IS NOT NULL AND "+
 			"coalesce(doc ->> '$.hosting.retry', 0) <= ? ORDER BY waiting LIMIT ?", link.Name, s.unix(), deliveryBatch)
 		return err
 	})
@@ -188,37 +129,55 @@ func (s *Server) deliverWaiting(ctx context.Context, link *hosts.Link) (int, err
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(deliveriesAtOnce)
-	for _, id := range ids {
-		group.Go(func() error { return s.deliver(ctx, link, id) })
+	for i := range rows {
+		group.Go(func() error { return s.deliver(ctx, link, &rows[i]) })
 	}
-	return len(ids), group.Wait()
+	return len(rows), group.Wait()
 }
 
-// deliver signs the file of a license unless it has one, brings it to the host, and notes the outcome.
-func (s *Server) deliver(ctx context.Context, link *hosts.Link, id int64) error {
+// deliver tries to bring a license to its host, and notes the outcome. A failure counts against the license, unless the
+// host fails its check too. So one license can't hold up the others.
+func (s *Server) deliver(ctx context.Context, link *hosts.Link, row *store.Row[entitlement]) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	var signed entitlement
-	outcome := s.editHosted(ctx, id, link, func(tx *store.Tx, e *entitlement) (err error) {
-		if e.Hosting.File == nil {
-			err = s.signForHost(tx, e, link.Server)
-		}
-		signed = *e
-		return err
-	})
-	var sent hosts.File
-	if outcome == nil && signed.Hosting != nil {
-		sent = *signed.Hosting.File
-		outcome = link.Deliver(ctx, signed.project(), sent, signed.Hosting.KeyFrom)
-	}
+	sent, outcome := s.send(ctx, link, row)
 	if errors.Is(outcome, hosts.ErrAway) {
-		return outcome
+		if err := link.Check(ctx); err != nil {
+			return err
+		}
 	}
-	return s.editHosted(ctx, id, link, func(_ *store.Tx, e *entitlement) error {
+	return s.editHosted(ctx, row.ID, link, func(tx *store.Tx, e *entitlement) error {
 		e.Hosting.note(sent, outcome, s.unix())
+		if errors.Is(outcome, errHostHasNewer) {
+			return addNewer(tx, link.Name, e.License)
+		}
 		return nil
 	})
+}
+
+// send signs the file of a license unless it has one, and imports it. It asks for the host's revision first: a revision
+// that was signed without asking could pass one that a restore has lost.
+func (s *Server) send(ctx context.Context, link *hosts.Link, row *store.Row[entitlement]) (hosts.File, error) {
+	project := row.V.project()
+	there, err := link.Revision(ctx, project)
+	var newer *license.File
+	if err == nil && there > row.V.Hosting.Signed {
+		newer, err = link.File(ctx, project)
+	}
+	if err != nil {
+		return hosts.File{}, err
+	}
+	var signed hosting
+	err = s.editHosted(ctx, row.ID, link, func(tx *store.Tx, e *entitlement) error {
+		err := s.signForHost(tx, e, link.Server, newer)
+		signed = *e.Hosting
+		return err
+	})
+	if err != nil || signed.File == nil {
+		return hosts.File{}, err
+	}
+	return *signed.File, link.Deliver(ctx, project, *signed.File, there < signed.KeyFrom)
 }
 
 // editHosted changes an entitlement, unless the link is no longer that of its host.
@@ -238,10 +197,14 @@ func (s *Server) editHosted(
 	})
 }
 
-func (s *Server) signForHost(tx *store.Tx, e *entitlement, host license.UUID) error {
+// signForHost gives an entitlement the file with all its changes. newer is the host's file if it is an unknown one.
+func (s *Server) signForHost(tx *store.Tx, e *entitlement, host license.UUID, newer *license.File) error {
 	h, now := e.Hosting, s.unix()
 	terms, err := e.forHost(host, now)
-	if err != nil {
+	if err == nil && newer != nil && newer.Revision > h.Signed {
+		err = e.followNewer(tx, newer, terms.Items)
+	}
+	if err != nil || h.File != nil {
 		return err
 	}
 	h.Signed++
@@ -254,6 +217,7 @@ func (s *Server) signForHost(tx *store.Tx, e *entitlement, host license.UUID) er
 		return err
 	}
 	h.File = &hosts.File{Text: string(text), Revision: h.Signed, KeyID: f.KeyID}
+	h.Reserved, h.Overwrite = false, false
 	if h.NewKey {
 		h.KeyFrom = h.Signed
 	}
@@ -262,15 +226,31 @@ func (s *Server) signForHost(tx *store.Tx, e *entitlement, host license.UUID) er
 
 // note keeps the outcome of a delivery. The entitlement may have changed since the file was signed.
 func (h *hosting) note(sent hosts.File, outcome error, now int64) {
-	var ahead *hosts.AheadError
 	switch {
-	case errors.As(outcome, &ahead):
-		h.Signed, h.File = max(h.Signed, ahead.Revision), nil
 	case outcome != nil:
-		h.Error, h.Retry = outcome.Error(), now+refusedPause
+		h.noteFailure(outcome, now)
 	case h.File != nil && *h.File == sent:
-		h.Arrived, h.Waiting, h.File, h.NewKey, h.Error, h.Retry = sent.Revision, 0, nil, false, "", 0
+		h.Arrived, h.Waiting, h.File, h.NewKey = sent.Revision, 0, nil, false
+		h.Error, h.Retry, h.Failures = "", 0, 0
 	default:
 		h.Arrived = max(h.Arrived, sent.Revision)
 	}
+}
+
+func (h *hosting) noteFailure(failure error, now int64) {
+	h.Retry = now + retryPauses[min(h.Failures, len(retryPauses)-1)]
+	h.Failures++
+	if !errors.Is(failure, hosts.ErrAway) || h.Failures > lostAnswersMax {
+		h.Error = awayCause(failure)
+	}
+	if errors.Is(failure, hosts.ErrRevisionTaken) {
+		h.File = nil
+	}
+}
+
+// retryNow ends the pauses of a host's failed deliveries, or with "" those of all hosts.
+func (s *Server) retryNow(tx *store.Tx, host string) error {
+	tx.Done = append(tx.Done, s.wakeHosts)
+	return tx.Run("UPDATE entitlements INDEXED BY entitlements_waiting SET doc = json_remove(doc, '$.hosting.retry') "+
+		"WHERE waiting IS NOT NULL AND ? IN ('', host) AND doc ->> '$.hosting.retry' IS NOT NULL", host)
 }

@@ -72,7 +72,9 @@ func (x *apiRequest) sell(tx *store.Tx, in *Order, customer *Customer) (made Ent
 	if err != nil {
 		return made, err
 	}
-	x.lacksChange(tx, &e)
+	if err := x.deliverChange(tx, &e); err != nil {
+		return made, err
+	}
 	if _, err := entitlements.Add(tx, &e); err != nil {
 		return made, err
 	}
@@ -101,6 +103,11 @@ func (x *apiRequest) ordered(tx *store.Tx, in *Order, organization string) (enti
 	}
 	if err := e.begin(tx, in); err != nil {
 		return e, err
+	}
+	if e.hosted() {
+		if err := e.checkAddOns(); err != nil {
+			return e, err
+		}
 	}
 	e.Warned = warnedAt(e.Expires, e.Created)
 	_, taken, err := entitlements.One(tx, "license = ?", e.License)

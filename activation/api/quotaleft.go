@@ -15,11 +15,19 @@ import (
 
 // movedCount is what a server had counted of a scan or page item when the license left it.
 type movedCount struct {
-	Item   string       `json:"item"`
-	Server license.UUID `json:"server"`
-	Uses   uint64       `json:"uses"`
-	Period int64        `json:"period,omitempty"` // its start, if the quota starts again
-	Move   int          `json:"move"`             // number of the move
+	Item   string         `json:"item"`
+	Server license.UUID   `json:"server"`
+	Copies []license.UUID `json:"copies,omitempty"` // the further servers of the license, which have the same count
+	Uses   uint64         `json:"uses"`
+	Period int64          `json:"period,omitempty"` // its start, if the quota starts again
+	Move   int            `json:"move"`             // number of the move, or a higher one
+}
+
+// isOn reports whether one of some servers has the count itself.
+func (c *movedCount) isOn(servers []license.UUID) bool {
+	return slices.ContainsFunc(servers, func(u license.UUID) bool {
+		return u == c.Server || slices.Contains(c.Copies, u)
+	})
 }
 
 // portion is a sold item as some servers count it now.
@@ -37,7 +45,10 @@ func (e *entitlement) portions(servers []license.UUID, now int64) ([]portion, er
 	list := make([]portion, len(f.Items))
 	for i, it := range f.Items {
 		list[i] = portion{Item: it, servedAs: it.ID}
-		needed := slices.ContainsFunc(f.Items, func(other license.Item) bool { return other.DependsOn == it.ID })
+		needed := slices.ContainsFunc(f.Items, func(other license.Item) bool {
+			required, here := f.Required(other)
+			return here && required.ID == it.ID
+		})
 		if e.Hosting != nil && (it.Every == 0 || !needed) { // an item that others depend on must stay valid
 			list[i].deduct(e.Hosting.Counts, servers, now)
 		}
@@ -52,7 +63,7 @@ func (p *portion) deduct(counts []movedCount, servers []license.UUID, now int64)
 		case p.Every != 0:
 			p.elsewhere += c.Uses
 			p.servedAs = fmt.Sprintf("%.22s-rest-%d", p.ID, c.Move)
-		case !slices.Contains(servers, c.Server):
+		case !c.isOn(servers):
 			p.elsewhere += c.Uses
 		}
 	}
@@ -92,14 +103,17 @@ func (e *entitlement) meteredItems() (n int) {
 // counted.
 func (e *entitlement) leave(servers []license.UUID, counted map[string]uint64, now int64) error {
 	portions, err := e.portions(servers, now)
-	h := e.Hosting
+	h, move := e.Hosting, e.Moves
+	for _, c := range h.Counts {
+		move = max(move, c.Move+1) // the removal of a host is no move, and needs a new item id too
+	}
 	for _, p := range portions {
-		next := movedCount{p.ID, servers[0], counted[p.servedAs], p.PeriodAt(now).From, e.Moves}
+		next := movedCount{p.ID, servers[0], servers[1:], counted[p.servedAs], p.PeriodAt(now).From, move}
 		if !p.ChargeWay.Metered() || next.Uses == 0 {
 			continue
 		}
 		h.Counts = slices.DeleteFunc(h.Counts, func(c movedCount) bool {
-			included := c.Item == p.ID && p.Every == 0 && c.Period == 0 && slices.Contains(servers, c.Server)
+			included := c.Item == p.ID && p.Every == 0 && c.Period == 0 && c.isOn(servers)
 			if included {
 				next.Uses = max(next.Uses, c.Uses) // a server that was restored gains nothing
 			}

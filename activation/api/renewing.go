@@ -85,13 +85,12 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 	if answer.LeftOut, err = in.leftOut(x, tx); err != nil {
 		return nil, err
 	}
-	for i := range rows {
-		if rows[i].V.Revision > 0 && !rows[i].V.Devices && !rows[i].V.hosted() {
-			answer.Signatures++
+	needed := signaturesFor(rows)
+	answer.Signatures = needed[signer.General]
+	if !in.Preview {
+		if err := x.checkStocks(tx, needed); err != nil {
+			return nil, err
 		}
-	}
-	if !in.Preview && answer.Signatures > 0 && int64(answer.Signatures) >= answer.Left { // the last one stops the signer
-		return nil, web.Conflict("this needs %s, and the signer has %d left now and stops at the last one; renew fewer, or have an owner raise the limit on the page Signing key", words.Plural(answer.Signatures, "signature", "signatures"), answer.Left)
 	}
 	for i := range rows {
 		before, err := withCustomer(tx, &rows[i].V)
@@ -109,6 +108,36 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 		})
 	}
 	return answer, nil
+}
+
+// signaturesFor counts what the renewal of entitlements takes from each of the signer's stocks.
+func signaturesFor(rows []store.Row[entitlement]) map[signer.Stock]int {
+	needed := map[signer.Stock]int{}
+	for i := range rows {
+		switch e := &rows[i].V; {
+		case e.hosted():
+			needed[e.BuyerStock()]++
+		case e.Revision > 0 && !e.Devices:
+			needed[signer.General]++
+		}
+	}
+	return needed
+}
+
+// checkStocks refuses signatures that would stop the signer.
+func (x *apiRequest) checkStocks(tx *store.Tx, needed map[signer.Stock]int) error {
+	for stock, n := range needed {
+		limit, err := signer.LimitOf(tx, stock, x.unix())
+		if err != nil {
+			return err
+		}
+		if n >= int(limit.Left) {
+			return web.Conflict("this needs %s, and the signer has %d left now and stops at the last one; "+
+				"renew fewer, or have an owner raise the limit on the page Signing key",
+				words.Plural(n, "signature", "signatures"), int(limit.Left))
+		}
+	}
+	return nil
 }
 
 // quotaNote says of which items a renewal leaves the quota as it is although it is used up over time.

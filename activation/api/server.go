@@ -57,6 +57,7 @@ type Server struct {
 	hosts    hosts.Pool
 	watches  hostWatches
 	useTurns turns
+	repeats  repeats
 	hostWork chan struct{} // wakes keepHosts
 
 	outgrown atomic.Pointer[outgrownCount]

@@ -143,6 +143,9 @@ func limitSigner(x *apiRequest, tx *store.Tx, in SignerLimit) (SignerState, erro
 	if err := signer.Resume(tx, in.Hourly, x.unix()); err != nil {
 		return SignerState{}, err
 	}
+	if err := x.retryNow(tx, ""); err != nil {
+		return SignerState{}, err
+	}
 	after, err := x.signerState(tx)
 	if err != nil {
 		return SignerState{}, err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"net/http"
 	"time"
 
@@ -163,6 +164,10 @@ const lostRevisions = 100
 // Restored is for a database that was restored from a backup: files that were issued since are
 // not in it, and customers have them. The next ones get higher revisions, or their servers
 // would refuse them: also the first one of a license that the backup has as not activated.
+// Hosts have newer files too, and customers have newer numbers.
 func Restored(tx *store.Tx) error {
+	if err := errors.Join(forgetComparisons(tx), skipCustomerNumbers(tx)); err != nil {
+		return err
+	}
 	return tx.Run("UPDATE entitlements SET doc = json_set(doc, '$.floor', max(doc ->> '$.revision', coalesce(doc ->> '$.floor', 0)) + ?)", lostRevisions)
 }

@@ -117,6 +117,7 @@ var groups = []group{
 				devices,
 				hosted,
 				{"moves", "movesMax", number, "how often it may move, in total"},
+				{"overwrite-host", "overwriteHost", truth, "after a restore: replace a newer file on its host"},
 				{"preview", "preview", truth, "only say what would change"},
 				reason,
 			}},

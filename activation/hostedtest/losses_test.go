@@ -74,7 +74,7 @@ func TestReplacedHost(t *testing.T) {
 	b.licensed(b.key(e), "")
 }
 
-// A backup has no token that can be read. After its restore, the next change replaces what the host got meanwhile.
+// A backup has no token that can be read. After its restore, a confirmed change replaces what the host got meanwhile.
 func TestRestoredActivationServer(t *testing.T) {
 	b := newBed(t)
 	token, err := b.Hosts[0].NewToken()
@@ -104,7 +104,7 @@ func TestRestoredActivationServer(t *testing.T) {
 	if left := b.Hosts[0].left(b); left != 5+1 || b.key(e) != key {
 		t.Errorf("the restore has changed the key, or the host's quotas of 5 and 1 to %d", left)
 	}
-	b.amend(e, api.Amendment{Terms: signer.Terms{"Quota": "7"}})
+	b.amend(e, api.Amendment{Terms: signer.Terms{"Quota": "7"}, OverwriteHost: true})
 	customer := api.Customer{Organization: forgotten.Organization, Name: "B"}
 	again := api.Order{License: forgotten.License, Customer: customer, Template: "perpetual", Terms: signer.Terms{"Quota": "2"}}
 	b.must(b.Call("POST", "entitlements", again, nil))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/activation/api"
+	"muster/activation/outbox"
 	"muster/activation/signer"
 	"muster/admin"
 	"muster/license"
@@ -127,7 +128,6 @@ func TestSeatsMove(t *testing.T) {
 	e, metered := b.sold("perpetual", "it@example.org", "Quota", "1"), b.sold("pay-per-use", "it@example.org", "Quota", "9")
 	hosted := b.licensed(b.key(e), "")
 	b.must(b.Hosts[0].Stop())
-	elsewhere := api.Activation{Servers: "1124F01D-61BD-9F64-7FA6-477D77F24A7D", Reason: "offline"}
 	b.refused(b.Buyer(metered.Code)("POST", "licenses/"+metered.License+"/activation", elsewhere, nil), "not-ready", "try again")
 	b.must(b.Buyer(e.Code)("POST", "licenses/"+e.License+"/activation", elsewhere, nil))
 	b.must(b.Hosts[0].Start())
@@ -200,4 +200,55 @@ func TestStatementAfterTheMoveBack(t *testing.T) {
 	b.must(operator.Call(t.Context(), "POST", "/api/v1/statements", nil, nil))
 	err := staff.Send(t.Context(), "POST", "/api/v1/entitlements/"+e.License+"/statements", "text/plain", operator.Raw, nil)
 	b.refused(err, "invalid", "needs no usage statement")
+}
+
+// No device has reached the host in the new month.
+func TestMoveFromAnIdleHost(t *testing.T) {
+	b := newBed(t)
+	e := b.sold("pay-per-use", "it@example.org", "Quota", "100", "Every", "month")
+	b.scan(b.licensed(b.key(e), ""), 95)
+	b.ahead.Add(int64(32 * 24 * time.Hour))
+	own := b.ownServer("own", e)
+	own.activate()
+	b.wantLeft("the own server", own.Server, 100)
+}
+
+// The second server is a spare, which has counted nothing.
+func TestMoveBackFromTwoServers(t *testing.T) {
+	b := newBed(t)
+	e := b.sold("pay-per-use", "it@example.org", "Quota", "100")
+	b.amend(e, api.Amendment{ServersMax: new(2), MovesMax: new(4)})
+	spare, main := b.ownServer("spare", e), b.ownServer("main", e)
+	both := api.Activation{Servers: spare.uuid() + "\n" + main.uuid(), Reason: "no internet"}
+	b.must(b.Buyer(e.Code)("POST", "licenses/"+e.License+"/activation", both, nil))
+	spare.activate()
+	b.scan(b.licensed(main.activate(), ""), 60)
+	main.sendStatement()
+	b.ahead.Add(int64(time.Minute))
+	spare.sendStatement()
+	b.must(b.moveBack(e))
+	b.wantLeft("the host", b.Hosts[0], 40)
+	main.activate()
+	b.wantLeft("the main server, now alone", main.Server, 40)
+}
+
+func (s *ownServer) uuid() api.Servers {
+	var server admin.Server
+	s.b.must(s.Call("GET", "server", nil, &server))
+	return api.Servers(server.UUID)
+}
+
+// The mail is about the quota that was sold, not about the rest that the host has.
+func TestQuotaMailAfterAMove(t *testing.T) {
+	b := newBed(t)
+	e := b.sold("pay-per-use", "it@example.org", "Quota", "100", "Every", "year")
+	own := b.ownServer("own", e)
+	b.scan(b.licensed(own.activate(), ""), 70)
+	own.sendStatement()
+	b.must(b.moveBack(e))
+	b.scan(b.licensed(b.key(e), ""), 10)
+	b.check("host1")
+	if !b.hasMessage(outbox.QuotaLow, "80 % of the quota of item "+Item) {
+		t.Error("80 of 100 scans are used, and the buyer gets no mail")
+	}
 }

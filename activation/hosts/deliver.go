@@ -10,6 +10,7 @@ import (
 	"net/url"
 
 	"muster/internal/web"
+	"muster/license"
 )
 
 // Project is the part of a host that belongs to one license.
@@ -27,37 +28,44 @@ type File struct {
 	KeyID    string `json:"keyId"`
 }
 
-// AheadError means that the host has a file that this activation server does not know, as after its restore.
-type AheadError struct{ Revision uint32 }
-
-// Error names the revision.
-func (e *AheadError) Error() string {
-	return fmt.Sprintf("the host has revision %d already", e.Revision)
-}
-
-// Deliver makes the host serve a license file. A host with a revision below keyFrom first gets the project with a new
-// password, so that no item is ever served without one, or under one that was withdrawn.
-//
-// The import is the last step, and the host's revision tells whether it has happened. So Deliver can be repeated after
-// a crash or a lost answer at any point.
-func (l *Link) Deliver(ctx context.Context, p Project, f File, keyFrom uint32) error {
+// Revision returns the revision of a license on the host, or 0 if the host lacks it.
+func (l *Link) Revision(ctx context.Context, p Project) (uint32, error) {
 	var there struct{ Revision uint32 }
 	err := l.get(ctx, pathOf("license-files", p.License), nil, &there)
-	switch {
-	case err != nil && !refused(err, http.StatusNotFound):
-		return err
-	case there.Revision > f.Revision:
-		return &AheadError{there.Revision}
-	case there.Revision < keyFrom:
+	if refused(err, http.StatusNotFound) {
+		return 0, nil
+	}
+	return there.Revision, err
+}
+
+// File returns the license file that the host has. Its signature is not checked.
+func (l *Link) File(ctx context.Context, p Project) (*license.File, error) {
+	var text []byte
+	if err := l.get(ctx, pathOf("license-files", p.License, "text"), nil, &text); err != nil {
+		return nil, err
+	}
+	return license.ParseUnverified(text)
+}
+
+// ErrRevisionTaken means that the host has another file with the same revision, or a higher one.
+var ErrRevisionTaken = errors.New("the host has got another license file meanwhile; a new one is signed")
+
+// Deliver makes the host serve a license file. With newKey, it first gets the project with a new password, so that no
+// item is ever served without one, or under one that was withdrawn.
+//
+// The import is the last step, and [Link.Revision] tells whether it has happened. So Deliver can be repeated after
+// a crash or a lost answer at any point.
+func (l *Link) Deliver(ctx context.Context, p Project, f File, newKey bool) error {
+	if newKey {
 		if err := l.protect(ctx, p); err != nil {
 			return err
 		}
 	}
 	var imported struct{ Added []string }
 	query := url.Values{"project": {p.ID()}, "trust": {f.KeyID}}
-	err = l.call(ctx, request{http.MethodPost, "license-files", query, f.Text}, &imported)
+	err := l.call(ctx, request{http.MethodPost, "license-files", query, f.Text}, &imported)
 	if refusal := (*web.Problem)(nil); errors.As(err, &refusal) && refusal.Field == "Revision" {
-		return &AheadError{f.Revision}
+		return ErrRevisionTaken
 	}
 	l.took(len(imported.Added))
 	return err
@@ -77,20 +85,24 @@ func (l *Link) protect(ctx context.Context, p Project) error {
 	return l.call(ctx, request{method: http.MethodPatch, path: pathOf("projects", p.ID()), body: settings}, nil)
 }
 
-// Revisions returns the revision of each license on the host, by its id.
+// Revisions returns the revision of each license on the host by its id, also of those in the archive.
 func (l *Link) Revisions(ctx context.Context) (map[string]uint32, error) {
-	var list struct {
-		LicenseFiles []struct {
-			LicenseID string
-			Revision  uint32
+	revisions := map[string]uint32{}
+	for _, archived := range []string{"false", "true"} {
+		var list struct {
+			LicenseFiles []struct {
+				LicenseID string
+				Revision  uint32
+			}
+		}
+		if err := l.get(ctx, "license-files", url.Values{"archived": {archived}}, &list); err != nil {
+			return nil, err
+		}
+		for _, f := range list.LicenseFiles {
+			revisions[f.LicenseID] = f.Revision
 		}
 	}
-	err := l.get(ctx, "license-files", nil, &list)
-	revisions := make(map[string]uint32, len(list.LicenseFiles))
-	for _, f := range list.LicenseFiles {
-		revisions[f.LicenseID] = f.Revision
-	}
-	return revisions, err
+	return revisions, nil
 }
 
 // LicenseKey returns the key of a project, with the addresses that the host has now.

@@ -128,6 +128,9 @@ const (
 	answerMax = 128 << 20
 )
 
+// serverPath is about the node that answers, not about licenses.
+const serverPath = "server"
+
 // request is a request of the admin API.
 type request struct {
 	method string
@@ -221,6 +224,9 @@ func (l *Link) callNode(ctx context.Context, node int, r request, out any) (refu
 		return nil, err
 	}
 	sent.Header.Set("Authorization", "Bearer "+l.token)
+	if r.path != serverPath {
+		sent.Header.Set(web.LeaderHeader, "true") // a follower may lack the last delivery, or the last uses
+	}
 	answer, err := l.clients[node].Do(sent)
 	if outer := (*url.Error)(nil); errors.As(err, &outer) {
 		return nil, outer.Err
@@ -245,6 +251,10 @@ func (l *Link) callNode(ctx context.Context, node int, r request, out any) (refu
 type servingServer struct{ Server }
 
 func decode(body []byte, out any) error {
+	if text, isText := out.(*[]byte); isText {
+		*text = body
+		return nil
+	}
 	server, isCheck := out.(*servingServer)
 	if isCheck {
 		*server = servingServer{}

@@ -52,6 +52,17 @@ func TestNodeWithoutLeaderIsPassedOver(t *testing.T) {
 	}
 }
 
+func TestLaggingFollowerIsNotBelieved(t *testing.T) {
+	follower := func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get(web.LeaderHeader) == "" {
+			fmt.Fprint(w, `{"licenseKey": "old"}`)
+			return
+		}
+		serving(w, r)
+	}
+	wantKey(t.Context(), t, linkTo(t, follower), "new")
+}
+
 func TestSilentNodeIsPassedOver(t *testing.T) {
 	silent := func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 	ctx, cancel := context.WithTimeout(t.Context(), requestTimeout-time.Second)

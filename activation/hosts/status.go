@@ -79,7 +79,7 @@ func (l *Link) Status() Status {
 
 // Identify asks which server answers, and whether the token may change it.
 func (l *Link) Identify(ctx context.Context) (s Server, err error) {
-	if err := l.get(ctx, "server", nil, &s); err != nil {
+	if err := l.get(ctx, serverPath, nil, &s); err != nil {
 		return s, err
 	}
 	return s, l.get(ctx, "tokens", nil, nil)
@@ -88,7 +88,7 @@ func (l *Link) Identify(ctx context.Context) (s Server, err error) {
 // Check asks the host for its state, and keeps that as the status.
 func (l *Link) Check(ctx context.Context) error {
 	var s servingServer
-	err := l.get(ctx, "server", nil, &s)
+	err := l.get(ctx, serverPath, nil, &s)
 	if err == nil && s.UUID != l.Server {
 		err = fmt.Errorf("%w: server %s answers in place of %s; if it replaces that one, add the host again under "+
 			"its name", ErrAway, s.UUID, l.Server)

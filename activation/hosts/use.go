@@ -28,6 +28,14 @@ type Item struct {
 	}
 }
 
+// ChargedAt is the count at a Unix second. A host shows the count of a period that is over until it has begun the next.
+func (it *Item) ChargedAt(now int64) uint64 {
+	if !it.Usage.NextPeriod.IsZero() && it.Usage.NextPeriod.Unix() <= now {
+		return 0
+	}
+	return it.Usage.Charged
+}
+
 // Items returns the items of a project.
 func (l *Link) Items(ctx context.Context, p Project) (items []Item, err error) {
 	err = l.eachItem(ctx, url.Values{"project": {p.ID()}}, func(it Item) {

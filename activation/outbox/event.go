@@ -29,7 +29,7 @@ const (
 	Stopped        Type = "signer.stopped" // after an unusual number of signatures
 	QuotaLow       Type = "quota.low"      // of a hosted license: 80 % of its scans or pages are used
 	QuotaUsedUp    Type = "quota.used-up"
-	HostWarning    Type = "host.warning" // a host is nearly full, or has been away for a while
+	HostWarning    Type = "host.warning" // a host is nearly full or away, or a change does not reach it
 	Test           Type = "test"
 )
 

@@ -27,6 +27,7 @@ var entitlementRoutes = map[string]handler{
 	"GET /entitlements/{license}/device-licenses/{serial}/file": downloadDeviceLicense,
 	"POST /entitlements/{license}/code-mail":                    mailCode,
 	"POST /entitlements/{license}/free-seat":                    freeSeat,
+	"POST /entitlements/{license}/overwrite-host":               overwriteHost,
 	"POST /entitlements/{license}/hosting":                      moveToHost,
 }
 

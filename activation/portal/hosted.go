@@ -52,6 +52,16 @@ func moveToHost(x *pageRequest) error {
 	})
 }
 
+func overwriteHost(x *pageRequest) error {
+	return x.submit("overwrite", showEntitlement, func() error {
+		path := pages.At("entitlements", x.R.PathValue("license"))
+		if err := x.api.Change(http.MethodPatch, path, api.Amendment{OverwriteHost: true}, nil); err != nil {
+			return err
+		}
+		return x.Done(path, "The host gets the license as this page shows it.")
+	})
+}
+
 // deliveryIn reads the field of the template "delivery".
 func deliveryIn(form url.Values) (devices, hosted bool) {
 	chosen := api.Delivery(form.Get("for"))

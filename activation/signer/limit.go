@@ -21,7 +21,7 @@ type Stock string
 const (
 	General     Stock = "signer" // license files, and all licenses of trials
 	PaidDevices Stock = "signer-paid-devices"
-	// Unlimited is for files that permit nothing new. Nothing is drawn from it.
+	// Unlimited is for files that permit nothing new, or that were reserved. Nothing is drawn from it.
 	Unlimited Stock = "signer-unlimited"
 )
 
@@ -86,6 +86,16 @@ func draw(tx *store.Tx, stock Stock, at int64) error {
 	l.Left--
 	l.Stopped = l.Left < 1
 	return tx.Set(string(stock), l)
+}
+
+// Reserve takes a signature from a stock for a file that is signed later, from [Unlimited]. It reports false if the
+// stock has stopped.
+func Reserve(tx *store.Tx, stock Stock, at int64) (bool, error) {
+	l, err := LimitOf(tx, stock, at)
+	if err != nil || l.Stopped {
+		return false, err
+	}
+	return true, draw(tx, stock, at)
 }
 
 // Resume fills all stocks, also of a signer that had stopped, and sets how many signatures an hour are usual.

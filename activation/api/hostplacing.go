@@ -1,0 +1,118 @@
+package api
+
+import (
+	"context"
+
+	"muster/activation/hosts"
+	"muster/activation/outbox"
+	"muster/activation/store"
+)
+
+// A license gets its host in a change of its own. That is durable before any host hears of the license, so no license
+// is on two hosts.
+
+// Conditions for entitlements without a host.
+const (
+	// unplaced ones wait for any host.
+	unplaced = "host = '' AND waiting IS NOT NULL AND license NOT IN (SELECT license FROM newer_files)"
+	// foundOnHost ones are on a host already, which a restore has lost. The plus sign makes SQLite start at newer_files.
+	foundOnHost = "+host = '' AND +state <> 'draft' AND license IN (SELECT license FROM newer_files)"
+)
+
+// place gives each waiting license without a host the one with the most room, among those that answer. After a
+// restore it waits until all hosts were compared, since any of them may have the license.
+func (s *Server) place(ctx context.Context, links []*hosts.Link) error {
+	var room map[string]int
+	var found bool
+	err := s.Store.Read(ctx, func(tx *store.Tx) (err error) {
+		if found, err = anyEntitlement(tx, foundOnHost); err != nil {
+			return err
+		}
+		waiting, err := anyEntitlement(tx, unplaced)
+		if waiting {
+			room, err = roomOf(tx, links)
+		}
+		return err
+	})
+	if err == nil && found {
+		err = s.Store.Write(ctx, s.placeFound)
+	}
+	if err != nil || len(room) == 0 {
+		return err
+	}
+	return s.Store.Write(ctx, func(tx *store.Tx) error {
+		rows, err := entitlements.All(tx, unplaced+" ORDER BY waiting LIMIT ?", deliveryBatch)
+		for i := 0; i < len(rows) && err == nil; i++ {
+			err = s.placeOne(tx, &rows[i], room)
+		}
+		return err
+	})
+}
+
+func anyEntitlement(tx *store.Tx, condition string) (bool, error) {
+	_, found, err := store.Value[int](tx, "SELECT 1 FROM entitlements WHERE "+condition+" LIMIT 1")
+	return found, err
+}
+
+// roomOf is the room of the hosts that take sales, less that of the licenses on their way.
+func roomOf(tx *store.Tx, links []*hosts.Link) (map[string]int, error) {
+	known, err := allCompared(tx, "")
+	if err != nil || !known {
+		return nil, err
+	}
+	room := map[string]int{}
+	for _, link := range links {
+		coming, err := waitingFor(tx, link.Name)
+		if err != nil {
+			return nil, err
+		}
+		status := link.Status()
+		free := status.Room() - coming
+		if link.Up() && !link.Closed && free > 0 {
+			room[link.Name] = free
+		}
+	}
+	return room, nil
+}
+
+func (s *Server) placeOne(tx *store.Tx, row *store.Row[entitlement], room map[string]int) error {
+	best := ""
+	for name, free := range room {
+		if free > room[best] || free == room[best] && name < best {
+			best = name
+		}
+	}
+	_, there, err := hosts.Stored.One(tx, "name = ?", best)
+	if err != nil || !there || room[best] < len(row.V.Items) {
+		return err
+	}
+	room[best] -= len(row.V.Items)
+	return s.placeOn(tx, row, best)
+}
+
+// placeFound gives licenses the host that has them already. A refunded one needs it too.
+func (s *Server) placeFound(tx *store.Tx) error {
+	rows, err := entitlements.All(tx, foundOnHost+" LIMIT ?", deliveryBatch)
+	for i := 0; i < len(rows) && err == nil; i++ {
+		var host string
+		host, _, err = store.Value[string](tx, "SELECT min(host) FROM newer_files WHERE license = ?", rows[i].V.License)
+		if err == nil {
+			err = s.placeOn(tx, &rows[i], host)
+		}
+	}
+	return err
+}
+
+func (s *Server) placeOn(tx *store.Tx, row *store.Row[entitlement], host string) error {
+	e := &row.V
+	e.Hosting.Host = host
+	s.lacksChange(tx, e)
+	first := e.Revision == 0
+	if first {
+		e.Revision, e.Activated = e.nextRevision(), s.unix()
+	}
+	if err := entitlements.Put(tx, row); err != nil || !first {
+		return err
+	}
+	return s.tell(tx, outbox.Activated, e, "was activated on host "+host)
+}

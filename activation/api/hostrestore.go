@@ -1,0 +1,174 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"muster/activation/hosts"
+	"muster/activation/outbox"
+	"muster/activation/signer"
+	"muster/activation/store"
+	"muster/internal/web"
+	"muster/license"
+)
+
+// After a restore of the activation server, its hosts can have newer files: sales, changes, refunds and moves that the
+// backup lacks. The table newer_files lists them. Until the staff have entered them again, such a license stays on
+// its host, its customer can't move it, and no delivery undoes what the host has.
+
+// comparedSetting names the hosts that were compared since the last restore. It is missing if there was no restore.
+const comparedSetting = "hosts-compared"
+
+// forgetComparisons is part of a restore. The database may still have an older format, so it only writes a setting.
+func forgetComparisons(tx *store.Tx) error { return tx.Set(comparedSetting, []string{}) }
+
+// comparedSinceRestore reports whether the newer files of a host are known.
+func comparedSinceRestore(tx *store.Tx, host string) (bool, error) {
+	var names []string
+	err := tx.Setting(comparedSetting, &names)
+	return names == nil || slices.Contains(names, host), err
+}
+
+func noteCompared(tx *store.Tx, host string) error {
+	var names []string
+	err := tx.Setting(comparedSetting, &names)
+	if err != nil || names == nil || slices.Contains(names, host) {
+		return err
+	}
+	return tx.Set(comparedSetting, append(names, host))
+}
+
+// newerOn lists the licenses of which a host has a newer file.
+func newerOn(tx *store.Tx, host string) ([]string, error) {
+	return store.Values[string](tx, "SELECT license FROM newer_files WHERE host = ? ORDER BY license", host)
+}
+
+func addNewer(tx *store.Tx, host, license string) error {
+	return tx.Run("INSERT OR IGNORE INTO newer_files (license, host) VALUES (?, ?)", license, host)
+}
+
+// hostHasNewer reports whether the entitlement's host has a newer file.
+func (e *entitlement) hostHasNewer(tx *store.Tx) (bool, error) {
+	_, found, err := store.Value[int](tx, "SELECT 1 FROM newer_files WHERE license = ? AND host = ?",
+		e.License, e.Hosting.Host)
+	return found, err
+}
+
+// keepNewer stores the result of a comparison, and warns the staff if it has a license that the last one had not.
+func (s *Server) keepNewer(tx *store.Tx, link *hosts.Link, licenses []string) error {
+	_, current, err := hosts.Stored.One(tx, "name = ? AND server = ?", link.Name, link.Server.String())
+	if err != nil || !current { // it was removed or replaced meanwhile
+		return err
+	}
+	if err := noteCompared(tx, link.Name); err != nil {
+		return err
+	}
+	known, err := newerOn(tx, link.Name)
+	if err != nil || slices.Equal(known, licenses) {
+		return err
+	}
+	err = tx.Run("DELETE FROM newer_files WHERE host = ?", link.Name)
+	news := false
+	for i := 0; i < len(licenses) && err == nil; i++ {
+		_, told := slices.BinarySearch(known, licenses[i])
+		news, err = news || !told, addNewer(tx, link.Name, licenses[i])
+	}
+	if err != nil || !news {
+		return err
+	}
+	return s.warnStaff(tx, "host "+link.Name+": "+newerWarning(licenses))
+}
+
+// warnStaff writes a warning about the hosts into the log, and sends it to the staff.
+func (s *Server) warnStaff(tx *store.Tx, text string) error {
+	tx.Done = append(tx.Done, func() { s.Log.Warn(text) })
+	return s.tellStaff(tx, outbox.HostWarning, text)
+}
+
+// newerNamed is how many licenses a warning names.
+const newerNamed = 20
+
+func newerWarning(licenses []string) string {
+	named := strings.Join(licenses[:min(len(licenses), newerNamed)], ", ")
+	if more := len(licenses) - newerNamed; more > 0 {
+		named += fmt.Sprintf(" and %d more", more)
+	}
+	return "it has sales or changes that this activation server lacks, as after a restore: " + named +
+		"; enter them again, with the license id and the customer number that the host shows"
+}
+
+// checkNoNewer refuses a customer's move while the license may have been refunded or moved after the backup.
+func (e *entitlement) checkNoNewer(tx *store.Tx) error {
+	if e.Hosting == nil {
+		return nil
+	}
+	known, err := allCompared(tx, e.Hosting.Host)
+	if err != nil {
+		return err
+	}
+	_, newer, err := store.Value[int](tx, "SELECT 1 FROM newer_files WHERE license = ? LIMIT 1", e.License)
+	if err != nil || known && !newer {
+		return err
+	}
+	return web.Conflict("your vendor has to check license %s before it can move; ask your vendor", e.License)
+}
+
+// allCompared reports whether the newer files of a host are known, or with "" those of all hosts.
+func allCompared(tx *store.Tx, host string) (known bool, err error) {
+	names, err := store.Values[string](tx, "SELECT name FROM hosts WHERE ? IN ('', name)", host)
+	known = true
+	for i := 0; i < len(names) && known && err == nil; i++ {
+		known, err = comparedSinceRestore(tx, names[i])
+	}
+	return known, err
+}
+
+// errHostHasNewer is the outcome of a delivery that is held back.
+var errHostHasNewer = errors.New("the host has a newer license file, which may be a refund or a move that a restore " +
+	"has lost; look at the license on the host and enter that change again, or replace the file with " +
+	"\"muster-vendor entitlement change --overwrite-host\"")
+
+// followNewer lets the next file follow a newer one of the host, if that undoes nothing or the staff have confirmed it.
+func (e *entitlement) followNewer(tx *store.Tx, newer *license.File, next []signer.Terms) error {
+	h, has := e.Hosting, make([]signer.Terms, len(newer.Items))
+	for i, it := range newer.Items {
+		has[i] = signer.TermsOf(it)
+	}
+	soldAgain := h.Signed == 0 && newer.Revision == 1 && servesAny(has) // the host has only the sale itself
+	if !h.Overwrite && !soldAgain && servesAny(next) && !slices.EqualFunc(has, next, maps.Equal) {
+		return errHostHasNewer
+	}
+	h.Signed, h.File = newer.Revision, nil
+	return tx.Run("DELETE FROM newer_files WHERE license = ? AND host = ?", e.License, h.Host)
+}
+
+func servesAny(items []signer.Terms) bool {
+	return slices.ContainsFunc(items, func(t signer.Terms) bool { return t["Revoked"] == "" })
+}
+
+// overwriteHost confirms that the entitlement replaces whatever file its host has.
+func (s *Server) overwriteHost(tx *store.Tx, e *entitlement) error {
+	if e.Hosting == nil || e.Hosting.Host == "" {
+		return web.Invalid("overwriteHost", "license %s is on no host; leave overwriteHost out", e.License)
+	}
+	e.Hosting.Overwrite = true
+	s.deliverAgain(tx, e)
+	return nil
+}
+
+// customerNumbersLost is how many customers may have been added after a backup.
+const customerNumbersLost = 100_000
+
+// skippedSetting is how many customer numbers restores have skipped. Hosts and license files have those numbers.
+const skippedSetting = "customer-numbers-skipped"
+
+func skipCustomerNumbers(tx *store.Tx) error {
+	var skipped int64
+	if err := tx.Setting(skippedSetting, &skipped); err != nil {
+		return err
+	}
+	return tx.Set(skippedSetting, skipped+customerNumbersLost)
+}
