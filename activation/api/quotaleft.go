@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"hash/crc32"
 	"slices"
 
 	"muster/license"
@@ -50,19 +51,28 @@ func (e *entitlement) portions(servers []license.UUID, now int64) ([]portion, er
 			return here && required.ID == it.ID
 		})
 		if e.Hosting != nil && (it.Every == 0 || !needed) { // an item that others depend on must stay valid
-			list[i].deduct(e.Hosting.Counts, servers, now)
+			list[i].deduct(e.Hosting.Counts, stemOf(it.ID, f.Items), servers, now)
 		}
 	}
 	return list, nil
 }
 
-func (p *portion) deduct(counts []movedCount, servers []license.UUID, now int64) {
+// stemOf shortens an item's id, so that the id of the item for the rest of a period fits. No other item has this stem.
+func stemOf(id string, items []license.Item) string {
+	short := func(id string) string { return fmt.Sprintf("%.22s", id) }
+	if slices.ContainsFunc(items, func(it license.Item) bool { return it.ID != id && short(it.ID) == short(id) }) {
+		return fmt.Sprintf("%.13s-%08x", id, crc32.ChecksumIEEE([]byte(id)))
+	}
+	return short(id)
+}
+
+func (p *portion) deduct(counts []movedCount, stem string, servers []license.UUID, now int64) {
 	for _, c := range counts {
 		switch {
 		case c.Item != p.ID || c.Period != p.PeriodAt(now).From:
 		case p.Every != 0:
 			p.elsewhere += c.Uses
-			p.servedAs = fmt.Sprintf("%.22s-rest-%d", p.ID, c.Move)
+			p.servedAs = fmt.Sprintf("%s-rest-%d", stem, c.Move)
 		case !c.isOn(servers):
 			p.elsewhere += c.Uses
 		}

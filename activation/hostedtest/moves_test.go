@@ -1,6 +1,7 @@
 package hostedtest
 
 import (
+	"maps"
 	"testing"
 	"time"
 
@@ -251,4 +252,18 @@ func TestQuotaMailAfterAMove(t *testing.T) {
 	if !b.hasMessage(outbox.QuotaLow, "80 % of the quota of item "+Item) {
 		t.Error("80 of 100 scans are used, and the buyer gets no mail")
 	}
+}
+
+func TestItemsWithSimilarIDsMove(t *testing.T) {
+	b := newBed(t)
+	e := b.sold("pay-per-use", "it@example.org", "Quota", "100", "Every", "month")
+	first, second := maps.Clone(e.Items[0]), maps.Clone(e.Items[0])
+	first["ItemId"], second["ItemId"] = "scans-of-the-warehouse-east", "scans-of-the-warehouse-west"
+	b.amend(e, api.Amendment{Items: []signer.Terms{first, second}})
+	for _, scans := range []uint32{100, 100, 30} { // one item after the other
+		b.scan(b.licensed(b.key(e), ""), scans)
+	}
+	own := b.ownServer("own", e)
+	own.activate()
+	b.wantLeft("the own server", own.Server, 70)
 }
