@@ -138,7 +138,9 @@ func (e *entitlement) followNewer(tx *store.Tx, newer *license.File, next []sign
 		has[i] = signer.TermsOf(it)
 	}
 	soldAgain := h.Signed == 0 && newer.Revision == 1 && servesAny(has) // the host has only the sale itself
-	if !h.Overwrite && !soldAgain && servesAny(next) && !slices.EqualFunc(has, next, maps.Equal) {
+	undoes := servesAny(next) && !slices.EqualFunc(has, next, maps.Equal)
+	hidesRefund := e.State == Suspended && !servesAny(has) // the end of the suspension would undo it
+	if !h.Overwrite && !soldAgain && (undoes || hidesRefund) {
 		return errHostHasNewer
 	}
 	h.Signed, h.File = newer.Revision, nil

@@ -167,3 +167,16 @@ func TestStaffReplaceANewerFile(t *testing.T) {
 	b.must(b.Arrived(e.License))
 	b.licensed(b.key(e), "")
 }
+
+func TestSuspensionAfterRestoreUndoesNoRefund(t *testing.T) {
+	b := newBed(t)
+	e := b.sold("subscription", "a@example.org", "Quota", "1")
+	key, restore := b.key(e), b.backup()
+	b.must(b.SetState(e.License, api.Revoked))
+	restore()
+	for _, state := range []api.State{api.Suspended, api.Active} {
+		b.must(b.Call("POST", "entitlements/"+e.License+"/state", api.NewState{State: state}, nil))
+		b.wantHeld(e)
+	}
+	b.checkIn(b.device(key, "", license.UUID{}), protocol.InvalidItem)
+}
