@@ -99,6 +99,8 @@ func choose(o *Options) (chosen *folder, damage, err error) {
 		return nil, damage, ErrTaken
 	}
 	switch best {
+	case fitsWell:
+		chosen.rejoinSeat(o)
 	case fitsBlank, fitsBare:
 		chosen.kept.State = o.firstState() // it can work before a server answers
 		chosen.begun = false               // what is on disk may be of another server

@@ -42,6 +42,8 @@ type kept struct {
 	Taken uint64 `json:"taken"`
 	// Dropped counts what was too old to be sent.
 	Dropped uint64 `json:"dropped,omitempty"`
+	// LeftSeat says that a release has ended the grant of this folder only: the seat has stayed with other programs.
+	LeftSeat bool `json:"leftSeat,omitempty"`
 }
 
 // sheet is usage that waits: the lines of one report.
@@ -303,7 +305,7 @@ func (f *folder) keep(state client.State) error {
 	next := f.kept
 	next.State = state
 	if len(state.Grant) > 0 {
-		f.grant, f.proof = nil, nil
+		f.grant, f.proof, next.LeftSeat = nil, nil, false
 	} else if len(f.grant) > 0 {
 		next.State.Grant, next.State.Proof = f.grant, f.proof
 	}

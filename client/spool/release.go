@@ -29,6 +29,7 @@ func (s *Spool) Release(ctx context.Context) error {
 	if err := s.FlushAdders(); err != nil && s.Grant() != nil {
 		return err
 	}
+	s.carryUsage(ctx)
 	s.seat.Lock()
 	defer s.seat.Unlock()
 	s.queue.leave()
@@ -89,6 +90,7 @@ func (s *Spool) leaveSeat(ctx context.Context, in *stream, g *license.Grant, now
 	}
 	if s.othersRun(all, g.Item, now) {
 		defer s.showPresence()
+		s.own().noteLeftSeat()
 		if in != s.own() {
 			err = s.own().dropGrant(false)
 		}
@@ -96,6 +98,25 @@ func (s *Spool) leaveSeat(ctx context.Context, in *stream, g *license.Grant, now
 	}
 	all.add(o, ending{Item: g.Item, At: now})
 	return 0, o.replace(o.endingsPath(), endingsKind, all)
+}
+
+// noteLeftSeat takes effect when the state is stored without its grant.
+func (f *folder) noteLeftSeat() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.kept.LeftSeat = true
+}
+
+// rejoinSeat follows a release that has left the seat to other programs: the folder gets their grant, if they still
+// have one. The caller holds the gate.
+func (f *folder) rejoinSeat(o *Options) {
+	if !f.kept.LeftSeat || len(f.kept.State.Grant) > 0 {
+		return
+	}
+	others := o.firstState()
+	if len(others.Grant) > 0 {
+		f.kept.State.Grant, f.kept.State.Proof, f.begun = others.Grant, others.Proof, false
+	}
 }
 
 // othersRun says whether another process works under a valid grant of an item. Its lock shows that it runs.
