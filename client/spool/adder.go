@@ -26,7 +26,13 @@ type Adder struct {
 	closed   bool
 	sums     map[string]uint64 // by module
 	counters []counter
-	grants   map[string]*license.Grant // by module: the last one that it was counted under
+	grants   map[string]keyedGrant // by module: the last one that it was counted under
+}
+
+// keyedGrant is a grant with the license key of its server. Its numbers mean nothing to another server.
+type keyedGrant struct {
+	grant *license.Grant
+	key   *parsedKey
 }
 
 // counter is one outside of the adder, see [Adder.Attach].
@@ -42,7 +48,7 @@ func (s *Spool) Adder(interval time.Duration) *Adder {
 		interval = timing.AdderInterval
 	}
 	a := &Adder{spool: s, done: make(chan struct{}), sums: map[string]uint64{}}
-	a.grants = map[string]*license.Grant{}
+	a.grants = map[string]keyedGrant{}
 	if a.closed = !s.adders.add(a); !a.closed {
 		go a.run(interval)
 	}
@@ -67,7 +73,7 @@ func (a *Adder) run(interval time.Duration) {
 // Add counts usage of a module, with the errors of [Spool.Add] for a wrong module or count. Where the license
 // limits unreported usage, it writes at once, so that the limit holds.
 func (a *Adder) Add(module string, count uint32) error {
-	g := a.spool.Grant()
+	key, g := a.spool.options.key(), a.spool.Grant()
 	if _, err := checkCount(g, module, count); err != nil || count == 0 {
 		return err
 	}
@@ -75,7 +81,7 @@ func (a *Adder) Add(module string, count uint32) error {
 	closed := a.closed
 	if !closed && g.Credit == 0 {
 		a.sums[module] += uint64(count)
-		a.grants[module] = g
+		a.grants[module] = keyedGrant{g, key}
 	}
 	a.mu.Unlock()
 	switch {
@@ -96,7 +102,7 @@ func (a *Adder) AddCode(module, code string) (counted bool, err error) {
 // write calls take once, for the sum. With false take is never called, and each use has to go through Add.
 // It is only for muster itself.
 func (a *Adder) Attach(module string, take func() uint64) bool {
-	g := a.spool.Grant()
+	key, g := a.spool.options.key(), a.spool.Grant()
 	if _, err := checkCount(g, module, 1); err != nil || g.Credit > 0 {
 		return false
 	}
@@ -104,7 +110,7 @@ func (a *Adder) Attach(module string, take func() uint64) bool {
 	defer a.mu.Unlock()
 	if !a.closed {
 		a.counters = append(a.counters, counter{module, take})
-		a.grants[module] = g
+		a.grants[module] = keyedGrant{g, key}
 	}
 	return !a.closed
 }
@@ -154,7 +160,7 @@ func (a *Adder) write(module string, sum uint64) (rest uint64, err error) {
 }
 
 // store counts under the present grant. If a revision has ended that or taken the module away, it counts under the
-// grant that allowed the use.
+// grant that allowed the use. After a move to another host, the uses wait for a grant of that host.
 func (a *Adder) store(module string, count uint32) error {
 	s := a.spool
 	err := s.Add(module, count)
@@ -162,11 +168,14 @@ func (a *Adder) store(module string, count uint32) error {
 		return err
 	}
 	a.mu.Lock()
-	g := a.grants[module]
+	last := a.grants[module]
 	a.mu.Unlock()
 	s.adding.RLock()
 	defer s.adding.RUnlock()
-	return s.count(g, module, count)
+	if !s.options.knows(last.key.servers) {
+		return err
+	}
+	return s.count(last.grant, module, count)
 }
 
 // Close writes the sums, and ends the adder: Add returns [ErrClosed] then. If the write fails, the spool

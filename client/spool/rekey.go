@@ -3,6 +3,7 @@ package spool
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync/atomic"
 
@@ -42,7 +43,7 @@ func (s *Spool) takeKey(ctx context.Context, bought purchase) {
 	case key.text == old.text:
 	case !moves:
 		err = s.rekey(key)
-	case s.own().client.Valid() && !answers(ctx, key, s.UUID()): // the grant of the old host serves until then
+	case s.own().client.Valid() && !s.grantedAt(ctx, key): // the grant of the former host serves until then
 		return
 	default:
 		err = s.moveTo(ctx, key)
@@ -61,13 +62,34 @@ func (s *Spool) takeKey(ctx context.Context, bought purchase) {
 	})
 }
 
-// answers says whether a server accepts a license key.
-func answers(ctx context.Context, key *parsedKey, uuid license.UUID) bool {
-	conn, err := client.Dial(ctx, key.LicenseKey, protocol.UUID(uuid), client.Ticket{})
-	if err == nil {
-		_ = conn.Close()
+// grantedAt checks in at another host, and says whether that has given a grant. It uses a second folder, so the
+// application works on meanwhile. The grant waits there for moveTo.
+func (s *Spool) grantedAt(ctx context.Context, key *parsedKey) bool {
+	other, err := s.openAt(ctx, key)
+	if err != nil {
+		s.report(err)
+		return false
+	}
+	defer other.Close()
+	_, err = other.checkInAtHost(ctx, client.Extras{})
+	if refused(err) {
+		s.report(fmt.Errorf("the license has moved to another server, which gives no grant yet: %w", err))
 	}
 	return err == nil
+}
+
+// openAt opens the same device once more, with another license key.
+func (s *Spool) openAt(ctx context.Context, key *parsedKey) (*Spool, error) {
+	o := *s.here()
+	o.current, o.hosted = &currentKey{}, nil
+	o.current.Store(key)
+	gate, err := o.gate(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer gate.Close()
+	other := spoolOf(o)
+	return other, other.enter(&other.options)
 }
 
 // rekey goes on with another key of the same host, in the same folder.

@@ -163,12 +163,17 @@ func newSpool(o Options) (s *Spool, err error) {
 		}
 	}
 	o.machine = readMachine()
-	s = &Spool{options: o, low: make(chan struct{}, 1), problems: make(chan error, 1)}
+	return spoolOf(o), nil
+}
+
+// spoolOf makes a spool that has no folder yet.
+func spoolOf(o Options) *Spool {
+	s := &Spool{options: o, low: make(chan struct{}, 1), problems: make(chan error, 1)}
 	s.events.init()
 	s.events.hosted = o.hosted
 	s.options.answered = s.events.answered
 	s.life, s.end = context.WithCancel(context.Background())
-	return s, nil
+	return s
 }
 
 // open finds the client UUID and calls enter, alone among the processes that look for a folder.
