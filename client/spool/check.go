@@ -46,6 +46,22 @@ func Check(ctx context.Context, o client.CheckOptions, dir string) (*client.Diag
 	return d, nil
 }
 
+// CheckWithPortal is [Check] for an application that starts [WithPortal]. The license key may then be a text with an
+// activation code, or empty for the code that is kept for the product. A new code is not kept.
+//
+// A code that gives no license key is a [*BuyerError].
+func CheckWithPortal(ctx context.Context, o client.CheckOptions, dir, portal string) (*client.Diagnosis, error) {
+	start := StartOptions{Options: Options{Dir: dir, LicenseKey: o.LicenseKey, Use: o.Use, Timeout: o.Timeout}}
+	start.Portal = portal
+	asking, cancel := context.WithTimeout(ctx, start.exchangeTime())
+	defer cancel()
+	if err := start.activate(asking); err != nil {
+		return nil, err
+	}
+	o.LicenseKey = start.LicenseKey
+	return Check(ctx, o, dir)
+}
+
 // place is where an application keeps its state under a device license.
 type place struct {
 	dir    string       // "": it was not found

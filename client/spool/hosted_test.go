@@ -301,3 +301,24 @@ func TestSuspensionWithoutThePortal(t *testing.T) {
 		t.Errorf("got the event %v and the reason %v", e, app.Reason())
 	}
 }
+
+func TestCheckTakesACode(t *testing.T) {
+	p := newPortal(t)
+	try := func(text string) (*client.Diagnosis, error) {
+		o := client.CheckOptions{LicenseKey: text, Use: client.Use{Product: "Reader"}}
+		return spool.CheckWithPortal(t.Context(), o, "", p.URL)
+	}
+	for _, text := range []string{"Your code: " + p.code, p.host.LicenseKey()} {
+		if d := must(try(text)); !d.OK {
+			t.Errorf("with %.20q: %s", text, d)
+		}
+	}
+	if _, err := try(""); !errors.Is(err, spool.ErrBadCode) {
+		t.Errorf("before a start has kept the code: %v, want ErrBadCode", err)
+	}
+	p.start(t, p.code)
+	if d := must(try("")); !d.OK {
+		t.Errorf("with the kept code: %s", d)
+	}
+	p.wantAsked(t, 2)
+}

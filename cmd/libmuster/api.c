@@ -153,7 +153,6 @@ static void finish_at_exit(void) {
   static int registered;
   if (!__atomic_exchange_n(&registered, 1, __ATOMIC_SEQ_CST)) atexit(finish);
 #endif
-  muster_watch_end();
 }
 
 /* start makes a client in one call, or a wait for that. */

@@ -51,9 +51,6 @@ void muster_done(struct muster_request *request);
 const struct muster_core *muster_core_now(void);
 const struct muster_core *muster_core_load(const char **reason);
 
-/* muster_watch_end makes the signals that end the process send first; see end_unix.c and end_windows.c. */
-void muster_watch_end(void);
-
 /* muster_forks says how often this process was forked since the library was loaded. */
 uint32_t muster_forks(void);
 

@@ -3,6 +3,9 @@
 /* Sends the waiting usage when a signal ends the process, as from "docker stop" or an uncaught C++ exception. Only
  * signals with their default action get the handler, and they still end the process.
  *
+ * The program has to ask for the handler, because others can see it. SDL and ncurses set theirs only over a default
+ * action, and a handler that calls its predecessor expects this one to end the process.
+ *
  * The handler may have interrupted anything, so it only talks to the Go side over a socket, with a time-out. It blocks
  * its thread meanwhile: the program must not see a signal that it never asked for. */
 #include <poll.h>
@@ -39,7 +42,7 @@ static void at_signal(int number) {
   _exit(128 + number); /* the first process of a container ignores it */
 }
 
-void muster_watch_end(void) {
+void muster_finish_at_signals(void) {
   static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGABRT};
   const struct muster_core *core = muster_core_now();
   struct muster_request r = {.operation = OP_END_SOCKET};

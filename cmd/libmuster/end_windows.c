@@ -10,7 +10,7 @@ static BOOL WINAPI at_control(DWORD kind) {
   return FALSE;
 }
 
-void muster_watch_end(void) {
+void muster_finish_at_signals(void) {
   static int registered;
   if (!__atomic_exchange_n(&registered, 1, __ATOMIC_SEQ_CST)) SetConsoleCtrlHandler(at_control, TRUE);
 }

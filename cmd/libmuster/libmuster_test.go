@@ -121,6 +121,7 @@ func TestGuest(t *testing.T) {
 		{"leave", 7, 7, func(n int) int { return n }},
 		{"twice", 20, 5, func(n int) int { return 2 * n }},
 		{"signals-before", 50, 10, func(int) int { return 0 }},
+		{"defaults", 1, 1, func(int) int { return 0 }},
 		{"alarms", 200, 50, func(n int) int { return n }},
 		{"signals-after", 50, 10, func(int) int { return 0 }},
 	} {

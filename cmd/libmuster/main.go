@@ -8,7 +8,7 @@
 //
 //   - Threads of the host run no Go code (ask_linux.c), and signals for the process go to them
 //     alone (signals_linux.c).
-//   - A signal that would end the process sends first (end_unix.c, end_windows.c).
+//   - On request, a signal that would end the process sends first (end_unix.c, end_windows.c).
 //   - After fork, a child gets an error, or a runtime of its own (fork_linux.c).
 //   - Adders count without a call to the Go side (counters.c).
 //   - Threads are few: two run Go code at a time, however many processors there are.
@@ -269,7 +269,8 @@ func nextEvent(c *native.Client, timeout time.Duration, to *C.muster_event) *nat
 }
 
 func check(r *C.struct_muster_request) *native.Fault {
-	d, bad := native.Check(options((*C.muster_options)(r.structure)), native.Milliseconds(int64(r.number)))
+	o := (*C.muster_options)(r.structure)
+	d, bad := native.Check(options(o), C.GoString(o.portal), native.Milliseconds(int64(r.number)))
 	to := r.diagnosis
 	if to.code = C.int32_t(d.Failure.Code); d.OK {
 		to.ok = 1

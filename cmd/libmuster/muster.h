@@ -204,10 +204,11 @@ typedef struct muster_options {
   int64_t wait_for_seat_ms; /* for muster_start_client and muster_wait_start: how long to wait in the server's queue
                               while all seats are taken, at most a day. 0: a refusal comes at once. With a time, the
                               background work also queues for a seat that it loses: see MUSTER_EVENT_QUEUED */
-  const char *portal;      /* for muster_start_client and muster_wait_start: the address of the vendor's portal for
-                              customers. The license key may then be a text with an activation code, or empty for the
-                              code that was entered last. Errors and events are worded for the buyer. They may have the
-                              address of his page, which is as secret as the code: show them, and do not log them */
+  const char *portal;      /* for muster_start_client, muster_wait_start and muster_check: the address of the vendor's
+                              portal for customers. The license key may then be a text with an activation code, or empty
+                              for the code that was entered last. Errors and events are worded for the buyer. They may
+                              have the address of his page, which is as secret as the code: show them, and do not log
+                              them */
   const char *user;        /* the person who works with the application: at most 64 bytes, on one line. The seat then
                               belongs to this name, on any machine, and the label is "user@label". Several users may
                               share the directory. Under a device license it has no effect */
@@ -229,11 +230,16 @@ MUSTER_API int32_t muster_start_client(const char *license_key, const char *vend
  * muster_start_client, and sends what waits, for at most 5 seconds. They stay open, so other threads can still
  * count; the next run sends that.
  *
- * On Linux and macOS, exit() and the end of main call it. So do SIGTERM, SIGINT, SIGHUP and SIGABRT, if they had their
- * default action when a client was started or an adder opened; the signal then ends the process. A handler of yours
- * stays in place, and one that you set later replaces the library's. On Windows call it yourself, or muster_close, but
- * not from DllMain. Ctrl-C and a closed console call muster_send_all there, and then reach your handlers. */
+ * On Linux and macOS, exit() and the end of main call it. On Windows call it yourself, or muster_close, but not from
+ * DllMain. */
 MUSTER_API void muster_finish(void);
+
+/* muster_finish_at_signals makes SIGTERM, SIGINT, SIGHUP and SIGABRT call muster_finish, if they have their default
+ * action. The signal then ends the process. On Windows, Ctrl-C and a closed console call muster_send_all, and then
+ * reach your handlers.
+ *
+ * Call it after you have started a client, and after other libraries have set their handlers. Those stay in place. */
+MUSTER_API void muster_finish_at_signals(void);
 
 /* muster_send_all writes and sends as muster_finish does, but the background work goes on. It is for a program that
  * may be about to end. */

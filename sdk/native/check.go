@@ -21,8 +21,10 @@ type Diagnosis struct {
 
 // Check tests each address of the options' license key step by step, see [spool.Check]. It reads what
 // the application asks for and the vendor key, which may all be left out. A failed step is no fault.
-func Check(o Options, timeout time.Duration) (Diagnosis, *Fault) {
-	if bad := o.checkTexts("license key"); bad != nil {
+// With a portal, the license key may be an activation code, see [spool.CheckWithPortal].
+func Check(o Options, portal string, timeout time.Duration) (Diagnosis, *Fault) {
+	o.takesCode = portal != ""
+	if bad := o.checkTexts(o.withKey()...); bad != nil {
 		return Diagnosis{}, bad
 	}
 	options, bad := o.asks()
@@ -32,15 +34,22 @@ func Check(o Options, timeout time.Duration) (Diagnosis, *Fault) {
 	if options.Timeout = timeout; timeout < 0 {
 		return Diagnosis{}, fault(BadTimeout, "a time-out that is out of range")
 	}
-	found, err := spool.Check(context.Background(), options, o.Directory)
+	found, err := diagnose(options, o.Directory, portal)
 	if err != nil {
-		return Diagnosis{}, faultOf(err, BadOption)
+		return Diagnosis{}, explain(err, BadOption)
 	}
 	d := Diagnosis{OK: found.OK, Summary: printable(found.Summary), Report: printable(found.String())}
 	if !d.OK {
 		d.Failure = furthestFailure(found.Addresses)
 	}
 	return d, nil
+}
+
+func diagnose(o client.CheckOptions, dir, portal string) (*client.Diagnosis, error) {
+	if portal == "" {
+		return spool.Check(context.Background(), o, dir)
+	}
+	return spool.CheckWithPortal(context.Background(), o, dir, portal)
 }
 
 // stepOrder has the steps by how far an address has come when one fails.

@@ -29,7 +29,7 @@ func TestCheck(t *testing.T) {
 		"another vendor":     {byOther, client.StepProject, 0},
 		"the furthest fault": {unlicensed, client.StepProject, protocol.ProductMismatch},
 	} {
-		d, bad := native.Check(test.options, 0)
+		d, bad := native.Check(test.options, "", 0)
 		want(t, bad, native.OK)
 		if d.OK != (test.step == "") || d.Failure.Name != test.step || d.Failure.Code != test.code ||
 			!strings.Contains(d.Report, d.Summary) {
@@ -40,10 +40,10 @@ func TestCheck(t *testing.T) {
 		native.BadOption: {}, native.BadLicenseKey: {LicenseKey: "nonsense"},
 		native.BadVendorKey: {LicenseKey: s.LicenseKey(), VendorKey: "nonsense"},
 	} {
-		_, bad := native.Check(o, 0)
+		_, bad := native.Check(o, "", 0)
 		want(t, bad, code)
 	}
-	_, bad := native.Check(reader(t, s), native.Milliseconds(-1))
+	_, bad := native.Check(reader(t, s), "", native.Milliseconds(-1))
 	want(t, bad, native.BadTimeout)
 }
 
@@ -60,7 +60,7 @@ func TestCheckOfUser(t *testing.T) {
 	}
 	for user, served := range map[string]bool{"Anna": true, "carl": false, "": false} {
 		o.User = user
-		if d, bad := native.Check(o, 0); bad != nil || d.OK != served {
+		if d, bad := native.Check(o, "", 0); bad != nil || d.OK != served {
 			t.Errorf("the user %q is served: %v, want %v; %v", user, d.OK, served, bad)
 		}
 	}

@@ -31,5 +31,8 @@ func TestFaultsOfCodes(t *testing.T) {
 		if _, f := Start(StartOptions{Options: o, Portal: c.portal}); f == nil || f.Code != c.want || !strings.Contains(f.Error(), c.says) {
 			t.Errorf("%.12q with the portal %q: %#v, want %s with %q", c.text, c.portal, f, c.want.Name(), c.says)
 		}
+		if _, f := Check(o, c.portal, 0); f == nil || f.Code != c.want {
+			t.Errorf("the check of %.12q with the portal %q: %#v, want %s", c.text, c.portal, f, c.want.Name())
+		}
 	}
 }

@@ -197,7 +197,10 @@ func keyFault(err error) *Fault {
 }
 
 // Explain gives the code of an error of the Go SDK, also of one about a license key.
-func Explain(err error) *Fault {
+func Explain(err error) *Fault { return explain(err, Unreachable) }
+
+// explain is faultOf for an error that may be about the license key.
+func explain(err error, otherwise Code) *Fault {
 	if f := (*Fault)(nil); errors.As(err, &f) {
 		return f
 	}
@@ -205,7 +208,7 @@ func Explain(err error) *Fault {
 	if errors.As(err, &bad) && slices.Contains(keyFields, bad.Field) && !errors.Is(err, client.ErrNoAnswer) {
 		return keyFault(err)
 	}
-	return faultOf(err, Unreachable)
+	return faultOf(err, otherwise)
 }
 
 // Code says what is wrong. Those from 100 on are the license server's [protocol.Code];

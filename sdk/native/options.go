@@ -33,19 +33,23 @@ type Options struct {
 	// Released is the day of the application's release, such as "2027-03-01".
 	Released string
 
-	takesCode bool // LicenseKey may be any text: the start reads it
+	takesCode bool // LicenseKey may be any text: package spool reads it
 }
 
 // HardBound as a UUID derives it from the machine, see [client.HardBound].
 const HardBound = "hard-bound"
 
+// withKey adds the license key to the names of needed texts, unless a kept activation code can replace it.
+func (o *Options) withKey(needed ...string) []string {
+	if o.takesCode {
+		return needed
+	}
+	return append(needed, "license key")
+}
+
 // spool checks the options and converts them.
 func (o *Options) spool() (so spool.Options, bad *Fault) {
-	needed := []string{"license key", "vendor key", "product"}
-	if o.takesCode {
-		needed = needed[1:]
-	}
-	if bad := o.checkTexts(needed...); bad != nil {
+	if bad := o.checkTexts(o.withKey("vendor key", "product")...); bad != nil {
 		return so, bad
 	}
 	asks, bad := o.asks()

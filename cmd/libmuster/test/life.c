@@ -313,6 +313,22 @@ static void die(const char *directory) {
     raise(number);
 }
 
+/* Other libraries find the default actions, until the program asks for the handler. */
+static void defaults(const char *directory) {
+  static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGABRT};
+  enum { COUNT = sizeof numbers / sizeof *numbers };
+  muster_options o = reader(directory);
+  muster_client c;
+  muster_adder adder;
+  struct sigaction action;
+  for (int i = 0; i < COUNT; i++) signal(numbers[i], SIG_DFL);
+  WANT(MUSTER_OK, muster_start_client(o.license_key, o.vendor_key, o.product, &o, &c, &error));
+  WANT(MUSTER_OK, muster_adder_open(c, 0, &adder, &error));
+  for (int i = 0; i < COUNT; i++) CHECK(!sigaction(numbers[i], NULL, &action) && action.sa_handler == SIG_DFL);
+  muster_finish_at_signals();
+  for (int i = 0; i < COUNT; i++) CHECK(!sigaction(numbers[i], NULL, &action) && action.sa_handler != SIG_DFL);
+}
+
 int main(int argc, char **argv) {
   CHECK(argc == 4);
   number = atoi(argv[3]);
@@ -324,6 +340,7 @@ int main(int argc, char **argv) {
   else if (!strcmp(argv[1], "twice")) twice(argv[2]);
   else if (!strcmp(argv[1], "signals-before")) signals(argv[2], 1);
   else if (!strcmp(argv[1], "signals-after")) signals(argv[2], 0);
+  else if (!strcmp(argv[1], "defaults")) defaults(argv[2]);
   else if (!strcmp(argv[1], "alarms")) alarms(argv[2]);
   else if (!strcmp(argv[1], "stops")) stops(argv[2]);
   else if (!strcmp(argv[1], "die")) die(argv[2]);

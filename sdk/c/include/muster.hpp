@@ -142,7 +142,7 @@ struct Options {
   Milliseconds startTimeout{};  ///< for start: how long it tries to get a grant; 0 is 10 seconds
   std::string released = {};    ///< the day of this application's release, such as "2027-03-01"
   SeatWait waitForSeat = {};    ///< for start. The background work then also queues for a seat that it loses
-  std::string portal = {};      ///< for start: with the address of the customers' portal, it takes an activation code
+  std::string portal = {};      ///< with the address of the customers' portal, start and check take a code
   std::string user = {};        ///< the person who has the seat, on any machine
 
 #ifdef MUSTER_FILESYSTEM

@@ -110,6 +110,7 @@ static void launch(Object& q) {
   o.user = q["user"];
   if (q.count("waitForSeat")) o.waitForSeat.time = std::chrono::seconds(std::stoll(q["waitForSeat"]));
   client = std::make_unique<muster::Client>(muster::start(q["licenseKey"], q["vendorKey"], q["product"], o));
+  muster_finish_at_signals();
   client->onEvent(hear);
 }
 

@@ -52,6 +52,7 @@ namespace Muster
                 Native.Bytes(licenseKey), Native.Bytes(vendorKey), Native.Bytes(product), ref o, out made, error);
             ProgramEnd.Watch();
             var started = SeatWait.Follow(Open(options ?? new Options(), start), options?.OnPosition, cancellation);
+            Native.muster_finish_at_signals();
             return new Client(new ClientHandle(started, owns: false));
         }
 
@@ -231,6 +232,7 @@ namespace Muster
             ulong adder = 0;
             ProgramEnd.Watch();
             Call(error => Native.muster_adder_open(handle, Milliseconds(interval), out adder, error));
+            Native.muster_finish_at_signals();
             return new Adder(adder, this);
         }
 

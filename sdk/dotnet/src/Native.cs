@@ -13,6 +13,7 @@ namespace Muster
         [DllImport(Library)] internal static extern int muster_open(ref OptionsStruct options, out IntPtr client, byte[] error);
         [DllImport(Library)] internal static extern void muster_finish();
         [DllImport(Library)] internal static extern void muster_send_all();
+        [DllImport(Library)] internal static extern void muster_finish_at_signals();
         [DllImport(Library)] internal static extern int muster_check(
             byte[] licenseKey, ref OptionsStruct options, long timeout, ref DiagnosisStruct diagnosis, byte[] error);
         [DllImport(Library)] internal static extern int muster_check_in(ClientHandle client, long timeout, byte[] error);

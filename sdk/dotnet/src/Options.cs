@@ -78,8 +78,9 @@ namespace Muster
         public Action<int> OnPosition { get; set; }
 
         /// <summary>
-        /// The address of the vendor's portal for customers. With it, Client.Start takes a text with an activation code
-        /// as the license key, or "" for the code that was entered last. On MusterError.BadCode, ask the user for the code.
+        /// The address of the vendor's portal for customers. With it, Client.Start and Client.Check take a text with an
+        /// activation code as the license key, or "" for the code that was entered last. On MusterError.BadCode, ask
+        /// the user for the code.
         /// </summary>
         public string Portal { get; set; }
 

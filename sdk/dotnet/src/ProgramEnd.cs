@@ -12,7 +12,7 @@ namespace Muster
     {
         private static int watching;
 
-        /// <summary>Call it before the library starts a client, so that the library leaves the signals to .NET.</summary>
+        /// <summary>Call it before muster_finish_at_signals, so that the library leaves the signals to .NET.</summary>
         internal static void Watch()
         {
             if (Interlocked.Exchange(ref watching, 1) != 0) return;

@@ -78,3 +78,9 @@ def test_device_code(cad):
         assert client.device_code("https://acme.example") == code
     with pytest.raises(muster.MusterError, match="license key of a server, or a device license"):
         muster.Client(**{**cad, "license_key": ""})
+
+
+def test_check_takes_an_activation_code(tmp_path) -> None:
+    with pytest.raises(muster.MusterError) as raised:
+        muster.check("", portal="http://127.0.0.1:1", directory=tmp_path)  # without a code, the portal is not asked
+    assert raised.value.code == muster.Code.BAD_CODE

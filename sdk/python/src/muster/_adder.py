@@ -25,6 +25,7 @@ class Adder:
     def __init__(self, client: Client, interval: float) -> None:
         number = ctypes.c_uint64()
         _native.call("muster_adder_open", client._id, _native.milliseconds(interval), number)
+        _native.library().muster_finish_at_signals()
         self._client = client  # which closes with its last reference
         self._add = _native.library().muster_adder_add
         self._id = number.value

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from dataclasses import dataclass
 from datetime import date
 from typing import Iterable, Optional, Union
@@ -42,15 +43,19 @@ def check(
     timeout: Optional[float] = None,
     released: Union[str, date] = "",
     user: str = "",
+    portal: str = "",
+    directory: Union[str, "os.PathLike[str]"] = "",
 ) -> Diagnosis:
     """Test each address of a license key step by step. It takes no seat and counts nothing.
 
     What is left out fits any license. A failed step is no error. The time-out is in seconds; the default is 10.
+    With ``portal``, the license key may be an activation code, or "" for the one that `start` has kept for the product
+    and the ``directory``.
     """
     options = _options(
         modules, vendor_key=vendor_key, product=product, version=version, edition=edition, deployment=deployment,
         charge_way=charge_way, validation=validation, client_uuid=client_uuid, instances=instances, released=released,
-        user=user,
+        user=user, portal=portal, directory=os.fspath(directory),
     )
     d = _native.Diagnosis()
     _native.call("muster_check", _native.text(license_key), options, _native.milliseconds(timeout), d)

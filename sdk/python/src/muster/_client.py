@@ -351,6 +351,7 @@ def _begin_start(
 def _started(number: int) -> Client:
     client = Client.__new__(Client)
     client._id, client._started, client._readers = number, True, _Readers(number)
+    _native.library().muster_finish_at_signals()
     return client
 
 

@@ -146,6 +146,7 @@ def library() -> ctypes.CDLL:
     loaded.muster_version.restype = c_char_p
     loaded.muster_code_name.restype = c_char_p
     loaded.muster_finish.restype = None
+    loaded.muster_finish_at_signals.restype = None
     atexit.register(loaded.muster_finish)
     return loaded
 
