@@ -212,6 +212,19 @@ class Device {
     return false;
   }
 
+  /** Counts the uses of an earlier grant. If the license has moved since, they get the numbers of the new host. */
+  boolean addUnder(VerifiedGrant earlier, String module, long count) {
+    if (setup.hosted == null) {
+      return add(earlier, module, count);
+    }
+    standing(); // verifies a grant that another process has got
+    VerifiedGrant newest = lastGrant;
+    if (newest.proof.sameServer(earlier.proof)) {
+      return add(earlier, module, count);
+    }
+    return add(newest, newest.modules.containsKey(module) ? module : "", count);
+  }
+
   private boolean count(DeviceState state, VerifiedGrant under, String module, long count) {
     Line line = line(under, module, count, state.times.seen);
     if (under.credit > 0 && state.left(state.license(use)) < count) {

@@ -104,6 +104,13 @@ public final class Hosted {
     }
   }
 
+  /** Writes the file again if it was deleted with the directory. */
+  synchronized void restore(Consumer<MusterException> problems) {
+    if (kept && Purchase.read(file) == null) {
+      write(problems);
+    }
+  }
+
   private void write(Consumer<MusterException> problems) {
     try {
       purchase.write(file);

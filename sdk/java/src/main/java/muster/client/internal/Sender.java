@@ -182,6 +182,11 @@ final class Sender {
     drain(call, state -> { });
   }
 
+  /** The link has got the license key of another host. */
+  void changeHost() {
+    stream.changeHost();
+  }
+
   /** The refusals since the last call. */
   List<MusterException> takeRefusals() {
     List<MusterException> taken = new ArrayList<>(refusals);
@@ -301,11 +306,12 @@ final class Sender {
     VerifiedGrant former = device.lastGrant;
     MusterException forged = own && answer.type == Answer.GRANTED ? faultOf(answer.grant, proof) : null;
     boolean decided = device.update(call.remaining(), state -> {
+      List<Change> sent = stream.sentToFormerHost(state);
       if (stream.settle(state, request, answer) && request.type == Request.CHECK_IN) {
         keepNews(state, answer);
         if (own && answer.type == Answer.GRANTED && forged == null && !state.releases(answer.item)) {
           if (device.setup.hosted != null && answer.token != request.token) {
-            followMove(state, former, proof);
+            followMove(state, sent, former, proof);
           }
           state.keepGrant(device.use, answer.grant, proof, answer.item);
         }
@@ -324,17 +330,18 @@ final class Sender {
   }
 
   /** A hosted license may have moved to another host. That one gets the usage that waits [HOST-4]. */
-  private void followMove(DeviceState state, VerifiedGrant former, byte[] proof) {
+  private void followMove(DeviceState state, List<Change> sent, VerifiedGrant former, byte[] proof) {
     DeviceState.License license = state.license(device.use);
     VerifiedGrant present = device.lastGrant;
-    if (Proof.sameServer(license.proof, proof)) {
+    boolean revokedHere = license.revoked() && former != null && former.proof.sameServer(present.proof);
+    if (revokedHere || Proof.sameServer(license.proof, proof)) { // a revoked license keeps no proof
       return;
     }
     Map<Integer, Integer> modules = new HashMap<>();
     if (former != null) {
       former.modules.forEach((name, ordinal) -> modules.put(ordinal, present.modules.getOrDefault(name, 0)));
     }
-    state.moveUsage(license, present.item, ordinal -> modules.getOrDefault(ordinal, 0));
+    state.moveUsage(license, sent, present.item, ordinal -> modules.getOrDefault(ordinal, 0));
   }
 
   private MusterException faultOf(byte[] grant, byte[] proof) {

@@ -100,6 +100,9 @@ public final class Session {
   /** Writes back what somebody has deleted of the directory. */
   private void restore() {
     if (withDevice(d -> !closed && restorer.restore())) {
+      if (setup.hosted != null) {
+        setup.hosted.restore(problems);
+      }
       String text = String.format(Sentences.DIRECTORY_DELETED, setup.directory);
       problems.accept(new MusterException(Code.BAD_DIRECTORY, text, Sentences.DIRECTORY_DELETED_REMEDY, ""));
     }
@@ -124,7 +127,7 @@ public final class Session {
   /** Counts uses that an adder has taken under a grant, which may be gone by now. */
   public void addUnder(VerifiedGrant grant, String module, long count) {
     restore();
-    withDevice(d -> d.add(grant, module, count));
+    withDevice(d -> d.addUnder(grant, module, count));
   }
 
   public String uuid() {
@@ -375,8 +378,12 @@ public final class Session {
 
   /** Goes on with a newer license key of the same project. The caller has the turn. */
   void rekey(String licenseKey) {
+    List<String> former = setup.key.servers();
     setup.key = Setup.usableKey(licenseKey);
     link.use(setup.key);
+    if (Collections.disjoint(former, setup.key.servers())) {
+      sender.changeHost();
+    }
   }
 
   /** Ends the grant, also for other processes and the next run, as a revocation does [HOST-6]. */

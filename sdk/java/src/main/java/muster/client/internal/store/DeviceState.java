@@ -133,10 +133,18 @@ public final class DeviceState {
     }
   }
 
-  /** Gives the waiting usage of a license the numbers that its item and its modules have on another server. */
-  public void moveUsage(License from, long item, IntUnaryOperator module) {
+  /**
+   * Gives the waiting usage of a license the numbers that its item and its modules have on another server. It drops the
+   * reports that the former server may have counted, and usage under a credit, which that server has charged.
+   */
+  public void moveUsage(License from, List<Change> sent, long item, IntUnaryOperator module) {
     if (!licenses.contains(from)) {
       return;
+    }
+    queue.removeAll(sent);
+    if (from.credit > 0) {
+      lines.removeIf(line -> line.item == from.item);
+      queue.removeIf(change -> change.type == Request.REPORT && change.item == from.item);
     }
     lines.replaceAll(l -> l.item == from.item ? new Line(item, l.slot, module.applyAsInt(l.module), l.count) : l);
     for (Change change : queue) {

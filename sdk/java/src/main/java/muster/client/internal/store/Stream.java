@@ -165,6 +165,18 @@ public final class Stream {
     return answer.type == Answer.ACCEPTED && answer.sequence > Math.max(first.number, state.taken) && isNew(first);
   }
 
+  /** The license has moved to another host. Changes that have their numbers may have reached the former one. */
+  public void changeHost() {
+    numberedHere.clear();
+  }
+
+  /** The reports that a former host may have counted. Ask before the answer of the new host is settled. */
+  public List<Change> sentToFormerHost(DeviceState state) {
+    List<Change> reports = new ArrayList<>(state.queue);
+    reports.removeIf(change -> change.type != Request.REPORT || !change.numbered || isNew(change));
+    return reports;
+  }
+
   /** Whether a change was numbered since the state may have been restored. */
   private boolean isNew(Change change) {
     return change.collided || numberedHere.contains(change.tag);

@@ -55,6 +55,10 @@ public final class Proof {
     return Arrays.equals(Arrays.copyOf(one, IDENTITY_BYTES), Arrays.copyOf(other, IDENTITY_BYTES));
   }
 
+  public boolean sameServer(Proof other) {
+    return Arrays.equals(serverUuid, other.serverUuid);
+  }
+
   /** Verifies a proof. It throws {@link Malformed}, or says that the vendor's key is another one. */
   public Proof(byte[] bytes, VendorKeys vendor) {
     Reader in = new Reader(bytes);
