@@ -85,8 +85,9 @@ export class Adder {
   }
 
   #keep(uses: Uses): void {
-    const { item, module, count } = uses;
-    const sum = this.#sums.find((s) => s.item === item && s.module === module && s.count + count <= COUNT_MAX);
+    const { item, module, name, count } = uses;
+    const sum = this.#sums.find((s) =>
+      s.item === item && s.module === module && s.name === name && s.count + count <= COUNT_MAX);
     if (sum) sum.count += count;
     else this.#sums.push(uses);
     if (!this.#closed) this.#timer ??= later(this.#interval, this.#flushQuietly);

@@ -47,10 +47,13 @@ export function start(
   return startWith((common) => open({ ...common, user }), shelf, licenseKey, vendorKey, product, options);
 }
 
-/** Texts are kept among the states. Their names have no owner, so nothing takes them for one. */
+/**
+ * Texts are kept among the states. Their names have no owner, so nothing takes them for one. A private window may keep
+ * none.
+ */
 const shelf: Shelf = {
-  getItem: (name) => withStates((states) => states.get(name)),
-  setItem: (name, text) => withStates((states) => states.put(text, name)),
+  getItem: (name) => withStates((states) => states.get(name)).catch(() => undefined),
+  setItem: (name, text) => withStates((states) => states.put(text, name)).catch(() => undefined),
 };
 
 async function withStates<T>(ask: (states: IDBObjectStore) => IDBRequest<T>): Promise<T> {
@@ -77,7 +80,7 @@ const pageWay: Way = {
 export const check = (
   licenseKey: string,
   { user, ...options }: CheckOptions & Pick<Options, "user"> = {},
-): Promise<Diagnosis> => checkBy(pageWay, (common) => open({ ...common, user }), licenseKey, options);
+): Promise<Diagnosis> => checkBy(pageWay, (common) => open({ ...common, user }), shelf, licenseKey, options);
 
 /** Stands for the servers in the state of device licenses. */
 const NO_SERVERS = ["device-license"];

@@ -22,7 +22,7 @@ export interface CheckOptions extends CallOptions, Partial<Use> {
   vendorKey?: string | string[];
   /** As for `start`: the server is asked about this user, who may have a seat already. */
   namedUser?: string;
-  /** As for `start`: the license key may then be a text with an activation code. */
+  /** As for `start`: the license key may then be a text with an activation code, or empty for the kept code. */
   portal?: string;
   /** Milliseconds for the whole check; the default is 10,000. */
   timeout?: number;
@@ -39,13 +39,18 @@ export interface Way {
 }
 
 const [LIMIT_EXCEEDED, MORE_THAN_QUOTA] = [120, 130];
-const NO_SHELF: Shelf = { getItem: () => undefined, setItem: () => undefined };
 
 /** Tests all addresses at once, so that a silent one takes no time from the others. */
-export async function checkBy(way: Way, open: Opener, licenseKey: string, options: CheckOptions): Promise<Diagnosis> {
+export async function checkBy(
+  way: Way,
+  open: Opener,
+  shelf: Shelf,
+  licenseKey: string,
+  options: CheckOptions,
+): Promise<Diagnosis> {
   if (isDeviceLicense(licenseKey)) return checkLicense(open, licenseKey, options);
   releaseDay(options);
-  const hosted = await findHosted(licenseKey ?? "", "", NO_SHELF, options);
+  const hosted = await findHosted(licenseKey ?? "", options.product ?? "", shelf, options);
   const key = parseLicenseKey(hosted?.purchase.licenseKey ?? licenseKey);
   const addresses = [...key.addresses.filter((a) => !a.standby), ...key.addresses.filter((a) => a.standby)];
   return diagnose(await Promise.all(addresses.map((address) => new AddressCheck(way, key, address, options).run())));

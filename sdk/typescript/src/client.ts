@@ -59,10 +59,10 @@ export interface Options {
   mayMove?: boolean;
 }
 
-/** The options of a client that only sends what another user or device has left. */
+/** The options of a client that only sends what another user or device has left, or a program that is ending. */
 export const forOthers = ({ hosted, ...options }: Options): Options => ({
-  ...options, licenseKey: hosted?.purchase.licenseKey ?? options.licenseKey, mayMove: hosted !== undefined,
-  onChange: undefined, onProblem: undefined,
+  ...options, licenseKey: hosted?.purchase.licenseKey ?? options.licenseKey,
+  mayMove: options.mayMove || hosted !== undefined, onChange: undefined, onProblem: undefined,
 });
 
 const PAUSE_MS = 300; // without a further use, before usage gets its number
@@ -94,6 +94,7 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
     store: platform.store, state, clock, vendorKeys: [vendorKey].flat().flatMap(parseVendorKeys),
     use: { deployment: platform.deployment, ...options.use }, machine: platform.machine,
     board: platform.board, sharedUuid: platform.sharedUuid || state.user !== undefined, mayMove: options.mayMove,
+    isPage: platform.deployment === "browser",
   });
   if (isDeviceLicense(licenseKey)) return new Standalone(setup(), parseDeviceLicense(licenseKey));
   const listen = () => clock.listen();
@@ -385,7 +386,8 @@ export class Client {
   /** For the SDK itself: the uses that only memory holds, because the program ends. A credit can't be checked then. */
   takeUnstored(isStored: (state: State) => boolean): Uses[] {
     const pending = [...this.#counter.pending].filter(([uses, state]) => !uses.limited && !(state && isStored(state)));
-    return [...pending.map(([uses]) => uses), ...[...this.#adders].flatMap((adder) => adder.takeSums())];
+    const all = [...pending.map(([uses]) => uses), ...[...this.#adders].flatMap((adder) => adder.takeSums())];
+    return all.map((uses) => this.#served?.atPresentHost(uses) ?? uses);
   }
 
   /** Goes by what another tab has changed. */

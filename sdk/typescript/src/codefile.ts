@@ -10,7 +10,8 @@ import type { Shelf } from "./purchase.js";
 export function fileShelf(dir: string | undefined): Shelf {
   const folder = () => dir ?? defaultParent();
   return {
-    getItem: (name) => readFile(join(folder(), name), "utf8"),
+    getItem: (name) => readFile(join(folder(), name), "utf8")
+      .catch((error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? undefined : Promise.reject(error))),
     async setItem(name, text) {
       const draft = join(folder(), `${name}.${hex(random(8))}`);
       await mkdir(folder(), { recursive: true, mode: 0o700 });

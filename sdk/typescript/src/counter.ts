@@ -1,5 +1,6 @@
 /** Checks uses against the grant, and writes them into the state. */
 
+import type { Bytes } from "./bytes.js";
 import { MusterError } from "./errors.js";
 import type { Holder } from "./holder.js";
 import { creditUsed } from "./reason.js";
@@ -12,6 +13,10 @@ export interface Uses {
   count: number;
   /** The license has a credit: no more than is left may be counted. */
   limited: boolean;
+  /** The name of the module. */
+  name: string;
+  /** Of the grant: it names the server whose numbers these are. */
+  proof?: Bytes;
 }
 
 export class Counter {
@@ -25,7 +30,7 @@ export class Counter {
 
   /** Throws if the uses can't be counted under the grant. */
   check(module: string, uses: number): Uses {
-    const { grant, item } = this.device;
+    const { grant, item, proof } = this.device;
     if (!Number.isInteger(uses) || uses < 1 || uses > COUNT_MAX) {
       throw new RangeError(`${uses} uses: it is a whole number from 1 on`);
     }
@@ -34,7 +39,7 @@ export class Counter {
     if (typeof ordinal !== "number") {
       throw new MusterError("module", `the grant has no module ${module}`, "name one of its modules", grant.item);
     }
-    return { item, module: ordinal, count: uses, limited: grant.credit > 0 };
+    return { item, module: ordinal, count: uses, limited: grant.credit > 0, name: module, proof };
   }
 
   /** Stores uses durably. What is added while the disk is busy is written together. */

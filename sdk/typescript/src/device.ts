@@ -33,6 +33,9 @@ const TERMS = TERM_CREDIT | TERM_ITEM_V2 | TERM_REMAINING | TERM_REASONS;
 /** How long a check-in that the application does not need waits for a server. */
 const REVISION_WAIT_MS = 2_000;
 
+const sameServer = (one: Bytes, other: Bytes): boolean =>
+  equal(one.subarray(0, IDENTITY_BYTES), other.subarray(0, IDENTITY_BYTES));
+
 /** What became of a change. A grant that does not verify may have a fault that says why. */
 interface Outcome {
   answer?: Answer;
@@ -57,6 +60,8 @@ export class Device extends Holder {
   readonly #presence: Presence;
   readonly #sharedUuid: boolean;
   readonly #mayMove: boolean;
+  readonly #leftByPage: number[]; // tags of the changes that an earlier page may have sent when it closed
+  #pinged = false; // before the first report of this program
   readonly #of: string; // whose license it goes by
   #verified: Bytes = new Uint8Array(0); // what grant was read from
   #news: { grant: Grant; from: Bytes } | undefined; // verified, and on its way into the state
@@ -69,6 +74,7 @@ export class Device extends Holder {
     this.#presence = new Presence(setup.state.uuid, setup.board);
     this.#sharedUuid = setup.sharedUuid === true;
     this.#mayMove = setup.mayMove === true || hosted !== undefined;
+    this.#leftByPage = setup.isPage ? setup.state.changes.map(({ tag }) => tag) : [];
     this.#of = JSON.stringify([link.project, { ...setup.use, released: undefined }]); // an update keeps the grant
   }
 
@@ -116,13 +122,22 @@ export class Device extends Holder {
 
   count(s: stream.State, entries: Uses[]): boolean[] {
     const slot = this.clock.slot();
-    const counted = entries.map(({ item, module, count, limited }) => {
+    const counted = entries.map((uses) => {
+      const { item, module, count, limited } = this.atPresentHost(uses, s);
       const fits = !limited || count <= stream.left(s, item);
       if (fits) stream.count(s, item, slot, module, count);
       return fits;
     });
     if (this.inStep && s.changes.length === 0) stream.freeze(s); // a page may leave right after its first use
     return counted;
+  }
+
+  /** Uses that memory has held while the license moved get the numbers of the new host. */
+  atPresentHost(uses: Uses, s = this.state): Uses {
+    const { proof, item } = stream.licenseOf(s, this.#of);
+    if (!this.#mayMove || !uses.proof || sameServer(uses.proof, proof)) return uses;
+    const verified = this.proof && sameServer(this.proof, proof); // else another program has just got the grant
+    return { ...uses, item, module: (verified && this.#lastGrant?.modules[uses.name]) || 0 };
   }
 
   async adopt(state: stream.State): Promise<void> {
@@ -147,7 +162,7 @@ export class Device extends Holder {
     const why = fault?.code === "not-genuine" ? new MusterError("no-license", fault.what, fault.remedy) : fault;
     if (grant) this.findParts(grant);
     if (grant) this.hosted?.granted();
-    if (grant) [this.#lastGrant, this.#noRoom] = [grant, undefined];
+    if (grant) [this.#lastGrant, this.proof, this.#noRoom] = [grant, license.proof, undefined];
     this.#taken = this.grant !== undefined && license.grant.length === 0 && !license.lost && !this.#releasing;
     [this.grant, this.fault, this.#verified] = [grant, why, license.grant];
   }
@@ -165,6 +180,7 @@ export class Device extends Holder {
     let result: Outcome = {};
     let lost: MusterError | undefined;
     let tag: number | undefined;
+    await this.#pingFirst();
     for (let vain = 0, more = true; more; ) {
       const [made, sending] = await this.update((s) => [tag ?? first?.(s), stream.next(s, () => this.#ask(s))] as const, this.state.stream === 0);
       tag = made;
@@ -179,12 +195,13 @@ export class Device extends Holder {
         this.#noteReport(change.body.item);
       }
       more = await this.update((s) => {
+        const sent = s.changes.filter((c) => (c.sent && c.number !== 0) || this.#leftByPage.includes(c.tag));
         if (this.#apply(s, sending, answer) && found) {
+          const own = this.#asks(change); // else it was for another page's needs
+          if (own && this.#mayMove) this.#follow(s, sent, found.license, found.verified);
           Object.assign(s, found.news);
           stream.keepCredit(s, found.license.item, found.credit);
           stream.keepRemaining(s, found.license.item, found.remaining);
-          const own = this.#asks(change); // else it was for another page's needs
-          if (own && this.#mayMove) this.#follow(s, found.license, found.verified);
           if (own && !seat.releases(s, found.license.item)) stream.keepLicense(s, found.license);
         }
         if (answer.kind === "refused" && answer.labelMark) { // the next check-in sends the label if the server has another one
@@ -207,6 +224,13 @@ export class Device extends Holder {
     return result;
   }
 
+  /** A report that has gone out can't follow its license to another host. So the first one waits for a host. */
+  async #pingFirst(): Promise<void> {
+    if (!this.#mayMove || this.#pinged || stream.unsent(this.state) === 0) return;
+    await this.link.exchange(encodePing);
+    this.#pinged = true;
+  }
+
   #noteLabelAsked({ label }: CheckIn, answer: Answer): void {
     if (answer.kind === "granted") this.#labelAsked = false;
     if (answer.kind !== "refused") return;
@@ -214,10 +238,10 @@ export class Device extends Holder {
   }
 
   /** A hosted license may have moved to another host. That one gets the usage that waits [HOST-4]. */
-  #follow(s: stream.State, { proof, item }: License, { modules }: Grant): void {
+  #follow(s: stream.State, sent: stream.Change[], { proof, item }: License, { modules }: Grant): void {
     const former = stream.licenseOf(s, this.#of);
-    const server = (of: Bytes) => of.subarray(0, IDENTITY_BYTES);
-    if (former.of !== this.#of || equal(server(former.proof), server(proof))) return;
+    if (former.of !== this.#of || sameServer(former.proof, proof)) return;
+    seat.dropCharged(s, former.item, sent);
     const ordinals = Object.entries(this.#lastGrant?.modules ?? {}).map(([name, old]) => [old, modules[name]] as const);
     seat.moveUsage(s, former.item, item, new Map(ordinals));
   }

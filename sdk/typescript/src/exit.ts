@@ -7,7 +7,7 @@
 
 import { existsSync } from "node:fs";
 import { Worker } from "node:worker_threads";
-import { type Client, keptForNextRun } from "./client.js";
+import { type Client, forOthers, keptForNextRun } from "./client.js";
 import { isDeviceLicense } from "./devicelicense.js";
 import { ending, type Sender, whenIdle } from "./ending.js";
 import { MusterError } from "./errors.js";
@@ -150,8 +150,7 @@ const THREAD = `import("node:worker_threads").then(({ workerData: order }) =>
 function startThread(all: Options[]): Int32Array | undefined {
   if (all.length === 0) return undefined;
   try {
-    const clients = all.map(({ dir, licenseKey, hosted, vendorKey, use, label, namedUser }) =>
-      ({ dir, licenseKey: hosted?.purchase.licenseKey ?? licenseKey, vendorKey, use, label, namedUser }));
+    const clients = all.map((options) => ({ ...forOthers(options), dir: options.dir }));
     const flags = new Int32Array(new SharedArrayBuffer(4 * (clients.length + 1)));
     const workerData: Order = { module: threadModule(), clients, flags, stoppedAt: Date.now() };
     new Worker(THREAD, { eval: true, execArgv: [], workerData }).on("error", () => undefined).unref();

@@ -19,6 +19,8 @@ export interface Setup extends Pick<Platform, "board" | "sharedUuid" | "machine"
   use: Use;
   /** The license may move to another host. */
   mayMove?: boolean;
+  /** A page sends its changes when it closes, and can't note that. */
+  isPage?: boolean;
 }
 
 export abstract class Holder {
@@ -31,6 +33,8 @@ export abstract class Holder {
   machine: bigint;
   /** As this program saw it last. */
   state: State;
+  /** Of the grant of a license server. */
+  proof: Bytes | undefined;
   /** Verified. */
   grant: Grant | undefined;
   /** Why there is no grant, where the device has one that it can't use. */

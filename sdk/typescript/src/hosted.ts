@@ -51,10 +51,14 @@ export class Hosted implements Buyer {
     await this.keeper.write(this.purchase);
   }
 
-  /** A code that another program has kept since stays there. */
-  async #update(news: Partial<Purchase>): Promise<void> {
+  /**
+   * Stores news. Without any, it only writes back a purchase that was deleted. A code that another program has kept
+   * since stays there.
+   */
+  async #update(news?: Partial<Purchase>): Promise<void> {
     const { code } = Object.assign(this.purchase, news);
-    if (this.#kept && ((await this.keeper.read())?.code ?? code) === code) await this.keeper.write(this.purchase);
+    const replaces = (there?: Purchase) => !there || (news !== undefined && there.code === code);
+    if (this.#kept && (await this.keeper.read().then(replaces, () => false))) await this.keeper.write(this.purchase);
   }
 
   /** Forgets what was refused before a new grant. */
@@ -83,6 +87,7 @@ export class Hosted implements Buyer {
     } catch (error) {
       throw error instanceof MusterError ? await this.#judge(device, error) : error;
     } finally {
+      await this.#update();
       this.awaitsWords = false;
     }
   }

@@ -5,6 +5,7 @@
  */
 
 import { hostname } from "node:os";
+import { resolve } from "node:path";
 import { type CheckOptions, checkBy } from "./check.js";
 import { type Client, checkProduct, type Options as CommonOptions } from "./client.js";
 import { fileShelf } from "./codefile.js";
@@ -16,6 +17,7 @@ import { openFolder } from "./folder.js";
 import { peek } from "./grant.js";
 import { defaultFolder, makeDefaultFolder } from "./home.js";
 import { openOwn, sendOthersOf } from "./opening.js";
+import { withRemedies } from "./shelf.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 import { licenseOf } from "./state.js";
 import { isLabel } from "./user.js";
@@ -28,8 +30,12 @@ export interface Options extends CommonOptions {
   dir: string;
 }
 
+/** The program may change its working directory later. */
+const absolute = <Dir extends string | undefined>(dir: Dir): Dir => (dir && resolve(dir)) as Dir;
+
 /** Opens the license state in a folder. It does not wait for a server. */
-export async function open(options: Options): Promise<Client> {
+export async function open(given: Options): Promise<Client> {
+  const options = { ...given, dir: absolute(given.dir) };
   const client = await openOwn(options);
   void sendOthersOf(options);
   return client;
@@ -46,7 +52,7 @@ export interface StartOptions extends CommonStartOptions {
 }
 
 const inFolder = async (dir: string | undefined, options: CommonOptions): Promise<Options> =>
-  ({ ...options, dir: dir ?? (await defaultFolder(options.licenseKey, options.use.product)) });
+  ({ ...options, dir: absolute(dir) ?? (await defaultFolder(options.licenseKey, options.use.product)) });
 
 const openIn = (dir: string | undefined) => async (options: CommonOptions): Promise<Client> =>
   open(await inFolder(dir, options));
@@ -70,7 +76,8 @@ export async function start(
     sendAtExit(client, all, handleSignals);
     return client;
   };
-  return startWith(opener, fileShelf(dir), licenseKey, vendorKey, product, { label, ...options });
+  const shelf = withRemedies(fileShelf(absolute(dir)), options.onProblem);
+  return startWith(opener, shelf, licenseKey, vendorKey, product, { label, ...options });
 }
 
 /**
@@ -91,4 +98,4 @@ export async function deviceCode(product: string, { dir }: Pick<StartOptions, "d
 export const check = (
   licenseKey: string,
   { dir, ...options }: CheckOptions & Pick<StartOptions, "dir"> = {},
-): Promise<Diagnosis> => checkBy(nodeWay, openIn(dir), licenseKey, options);
+): Promise<Diagnosis> => checkBy(nodeWay, openIn(dir), withRemedies(fileShelf(dir)), licenseKey, options);

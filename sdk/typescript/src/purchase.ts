@@ -12,7 +12,10 @@ import type { StartOptions } from "./start.js";
 import { CALL_TIMEOUT_MS } from "./timing.js";
 import { findWord } from "./word.js";
 
-/** Where a platform keeps small texts by name. */
+/**
+ * Where a platform keeps small texts by name. `getItem` gives no text for a name that is missing. `setItem` does not
+ * throw: work goes on without the text.
+ */
 export interface Shelf {
   getItem(name: string): unknown;
   setItem(name: string, text: string): unknown;
@@ -29,10 +32,11 @@ export class Keeper {
     this.#name = `activation-${hex(sha256(utf8(`${product}\0${portal}`))).slice(0, 16)}.json`;
   }
 
-  /** A text that is damaged, or can't be read, is none. */
+  /** A text that is damaged is none. It throws if the storage can't be read: the code may be there later. */
   async read(): Promise<Purchase | undefined> {
+    const text = await this.shelf.getItem(this.#name);
     try {
-      const kept: Purchase = JSON.parse((await this.shelf.getItem(this.#name)) as string);
+      const kept: Purchase = JSON.parse(text as string);
       parseLicenseKey(kept.licenseKey);
       return findCode(kept.code) && kept.page ? kept : undefined;
     } catch {
@@ -41,11 +45,7 @@ export class Keeper {
   }
 
   async write(purchase: Purchase): Promise<void> {
-    try {
-      await this.shelf.setItem(this.#name, JSON.stringify(purchase));
-    } catch {
-      // Work goes on. The state is kept in the same place, and its errors tell what is wrong there.
-    }
+    await this.shelf.setItem(this.#name, JSON.stringify(purchase));
   }
 }
 
@@ -65,7 +65,7 @@ export async function findHosted(
   if (!code && KEY.test(text)) return undefined;
   if (!code && text.trim()) throw buyerError("bad-code", CODE_MISTYPED, CODE_MISTYPED_REMEDY(portal.address));
   const keeper = new Keeper(shelf, product, portal.address);
-  const kept = await keeper.read();
+  const kept = await keeper.read().catch((error: unknown) => (code ? undefined : Promise.reject(error)));
   if (kept && (!code || code === kept.code)) return new Hosted(portal, keeper, kept);
   if (!code) throw buyerError("bad-code", CODE_MISSING, CODE_MISSING_REMEDY);
   const began = performance.now();

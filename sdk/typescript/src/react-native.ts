@@ -12,10 +12,11 @@ import { deviceCodeOf, namedDevice, NO_PROJECT, type Owner, ownerOf } from "./de
 import type { Diagnosis } from "./diagnosis.js";
 import { checkGlobals } from "./mobile/globals.js";
 import {
-  type KeyValueStorage, KeyValueStore, notePlace, noteUser, othersWithUsage, placeOf,
+  checkStorage, type KeyValueStorage, KeyValueStore, notePlace, noteUser, othersWithUsage, placeOf,
 } from "./mobile/storage.js";
 import { inTurn, type Platform } from "./platform.js";
 import type { Shelf } from "./purchase.js";
+import { withRemedies } from "./shelf.js";
 import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
 import { userIn } from "./user.js";
 
@@ -56,12 +57,14 @@ export async function start(
 ): Promise<Client> {
   const { storage, applicationId, deviceId, bootClock, ...common } = { ...options };
   const opener = (opened: CommonOptions) => open({ ...opened, storage, applicationId, deviceId, bootClock });
-  const shelf: Shelf = {
-    getItem: (name) => storage.getItem(`muster.${name}`),
-    setItem: (name, text) => storage.setItem(`muster.${name}`, text),
-  };
-  return startWith(opener, shelf, licenseKey, vendorKey, product, common);
+  checkStorage(storage);
+  return startWith(opener, withRemedies(shelfIn(storage), common.onProblem), licenseKey, vendorKey, product, common);
 }
+
+const shelfIn = (storage: KeyValueStorage | undefined): Shelf => ({
+  getItem: (name) => storage?.getItem(`muster.${name}`),
+  setItem: (name, text) => storage?.setItem(`muster.${name}`, text),
+});
 
 /** Opens the license state of a product and a project. It does not wait for a server. */
 export async function open(options: Options): Promise<Client> {
@@ -158,5 +161,6 @@ export async function check(licenseKey: string, options: CheckOptions = {}): Pro
   const { storage, applicationId, deviceId, bootClock, ...common } = options;
   const opener = (opened: CommonOptions) =>
     open({ ...opened, storage: storage as KeyValueStorage, deviceId, bootClock }); // it says if that is missing
-  return checkBy(appWay, opener, licenseKey, { deployment: "mobile", validation: applicationId, ...common });
+  const asked = { deployment: "mobile", validation: applicationId, ...common };
+  return checkBy(appWay, opener, withRemedies(shelfIn(storage)), licenseKey, asked);
 }

@@ -2,7 +2,9 @@
 
 import { peek } from "./grant.js";
 import { type CheckIn, type EndedGrant, TERM_WHOLE_SEAT } from "./messages.js";
-import { keepLicense, type License, licenseOf, loseSeat, NO_LICENSE, push, type State } from "./state.js";
+import {
+  type Change, keepLicense, type License, licenseOf, loseSeat, NO_LICENSE, push, renumber, type State,
+} from "./state.js";
 
 const NO_GRANT = NO_LICENSE.grant;
 const REVOKED = { grant: NO_GRANT, freed: false, lost: true, revoked: true };
@@ -74,6 +76,18 @@ export function revoke(s: State, item: number): void {
 /** Ends the grant of an application: its license is suspended or refunded. */
 export function end(s: State, of: string): void {
   keepLicense(s, { ...licenseOf(s, of), of, ...REVOKED });
+}
+
+/**
+ * Drops the usage of an item that the former host of a license may have charged: the reports that were `sent` there,
+ * and all usage under a credit.
+ */
+export function dropCharged(s: State, item: number, sent: Change[]): void {
+  const credited = s.credits?.some((credit) => credit.item === item && credit.uses > 0);
+  const charged = (c: Change) => c.body.kind === "report" && c.body.item === item && (credited || sent.includes(c));
+  s.changes = s.changes.filter((c) => !charged(c));
+  if (credited) s.lines = s.lines.filter((line) => line.item !== item);
+  renumber(s);
 }
 
 /** Gives waiting usage the numbers that its item and its modules have on another server. */

@@ -64,7 +64,7 @@ function warnOfGrace({ grant }: Client): void {
 }
 
 /** A device that is offline has the same problem again and again. */
-function warnSeldom(): (problem: MusterError) => void {
+export function warnSeldom(): (problem: MusterError) => void {
   const warned = new Map<MusterError["code"], number>();
   return ({ code, message }) => {
     if (performance.now() - (warned.get(code) ?? -Infinity) < LOG_EVERY_MS) return;

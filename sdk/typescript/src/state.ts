@@ -286,7 +286,7 @@ function take(s: State, sequence: number): void {
 }
 
 /** Numbers what waits from the last number taken on. What gets another number has not been sent under it. */
-function renumber(s: State): void {
+export function renumber(s: State): void {
   s.changes.forEach((c, i) => {
     const number = s.taken + 1 + i;
     c.sent &&= c.number === number;

@@ -68,6 +68,14 @@ test("process.exit sends the usage of a named user", async () => {
     .toEqual({ end: 0, out: "", errors: "", sent: 11 });
 });
 
+test("a relative folder stays the same when the program changes its directory", async () => {
+  const [first, second] = [newDir(), newDir()];
+  const enter = (dir: string) => `process.chdir(${JSON.stringify(dir)});`;
+  expect(await run(`${enter(first)} ${COUNT} ${enter(second)} process.exit(0);`, { dir: "state" }))
+    .toEqual({ end: 0, out: "", errors: "", sent: 11 });
+  expect(readdirSync(second)).toEqual([]);
+});
+
 test("a Ctrl-C that a launcher passes on again is one signal", async () => {
   expect(await run(`${COUNT} raise("SIGINT"); raise("SIGINT");`)).toMatchObject({ end: "SIGINT", sent: 11 });
 });

@@ -1,7 +1,7 @@
 // What is this SDK's own about activation codes. sdk/conformance has the cases of all SDKs. [HOST-4]
 
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -74,6 +74,19 @@ describe("with a vendor who hosts", () => {
 
   test("check takes a code", async () => {
     expect((await check(shop.code, { portal: shop.portal })).ok).toBe(true);
+    await begin(shop.code, "checked");
+    expect((await check("", { portal: shop.portal, product: "PhotoFix", dir: join(home, "checked") })).ok).toBe(true);
+  });
+
+  test("a code that can't be kept is a problem, and one that can't be read is not missing", async () => {
+    await (await begin(shop.code, "blocked")).close();
+    const name = readdirSync(join(home, "blocked")).find((name) => name.startsWith("activation-")) as string;
+    rmSync(join(home, "blocked", name));
+    mkdirSync(join(home, "blocked", name));
+    await expect(begin("", "blocked")).rejects.toMatchObject({ code: "not-kept" });
+    const problems: string[] = [];
+    await begin(shop.code, "blocked", { onProblem: ({ what }) => problems.push(what) });
+    expect(problems).toEqual(["the activation code can't be kept"]);
   });
 
   test.skipIf(!chromiumPath() && process.env["MUSTER_BROWSER"] !== "required")("a page keeps the code", async () => {

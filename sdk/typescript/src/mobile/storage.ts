@@ -18,16 +18,26 @@ export interface KeyValueStorage {
 /** Shared by all clients: an app may start twice, as it does at each Fast Refresh. */
 const turn = inTurn();
 
+/**
+ * The newest text of each device in this app, by key and client UUID. It comes back when the app clears its storage. An
+ * older copy may have usage that another client has sent since.
+ */
+const newest = new Map<string, string>();
+
+export function checkStorage(storage: KeyValueStorage): void {
+  if (typeof storage?.getItem !== "function" || typeof storage.setItem !== "function") {
+    throw new TypeError("the option storage is missing: give an object with getItem and setItem");
+  }
+}
+
 export class KeyValueStore implements Store {
   readonly keeps = true;
-  /** What this client read or wrote last: it comes back when the app clears its storage. */
-  #last: string | undefined;
+  /** The entry of `newest` for the device that this client has seen. */
+  #device = "";
 
   /** @param uuid that of a new device; the default is a random one */
   constructor(readonly storage: KeyValueStorage, readonly key: string, readonly uuid?: Bytes) {
-    if (typeof storage?.getItem !== "function" || typeof storage.setItem !== "function") {
-      throw new TypeError("the option storage is missing: give an object with getItem and setItem");
-    }
+    checkStorage(storage);
   }
 
   update<T>(change: (state: State) => T): Promise<T> {
@@ -36,7 +46,7 @@ export class KeyValueStore implements Store {
       const result = change(state);
       const text = hex(encodeState(state));
       await this.#ask("store", () => this.storage.setItem(this.key, text));
-      this.#last = text;
+      this.#remember(state, text);
       return result;
     });
   }
@@ -55,15 +65,20 @@ export class KeyValueStore implements Store {
   }
 
   async #read(): Promise<State | undefined> {
-    const text = (await this.get(this.key)) ?? this.#last;
+    const text = (await this.get(this.key)) ?? newest.get(this.#device);
     if (text === undefined) return undefined;
     const state = parse(text);
     if (!state) {
       const remedy = "remove it to start as a new device; usage in it that was not sent is lost";
       throw new MusterError("not-kept", `the stored item "${this.key}" is damaged, or of a later version`, remedy);
     }
-    this.#last = text;
+    this.#remember(state, text);
     return state;
+  }
+
+  #remember({ uuid }: State, text: string): void {
+    this.#device = `${this.key} ${hex(uuid)}`;
+    newest.set(this.#device, text);
   }
 
   async #ask<T>(verb: string, call: () => T | Promise<T>): Promise<T> {
