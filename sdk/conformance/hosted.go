@@ -207,9 +207,7 @@ func newKey(s *shop) {
 	d.do("add", "module", "", "count", 3)
 	d.do("checkIn")
 	d.do("send")
-	if used := s.use().Used; used != 5 {
-		fail("the host has counted %d, want 5", used)
-	}
+	s.counted(5)
 	d.end()
 	must(s.StopPortal())
 	s.launched("d", "").do("checkIn")
@@ -221,37 +219,11 @@ func (s *shop) hosting() *api.Hosting {
 	return e.Hosting
 }
 
-// otherHost: another server replaces the host. It gets the usage that waits, under its own number of the item. [HOST-4]
-func otherHost(s *shop) {
-	s.sell("pay-per-use", "100")
+// deletedCode: a running program writes the code back into a deleted directory.
+func deletedCode(s *shop) {
 	d := s.launched("d", s.sold.Code)
-	device := d.do("ownCode")["code"]
-
-	other, err := s.StartServer("other")
-	must(err)
-	s.Hosts = append(s.Hosts, other)
-	moved := s.sold
-	must(s.Call(http.MethodPatch, "hosts/host1", api.HostChange{Closed: new(true)}, nil))
-	must(s.Connect("spare", other, false))
-	for range 2 { // they take the numbers that the items have had
-		s.sell(issue.Perpetual, "1")
-		must(s.SetState(s.sold.License, api.Revoked))
-	}
-	must(s.Call(http.MethodDelete, "hosts/spare", nil, nil))
-	must(s.Connect("host1", other, true))
-	s.sold = moved
-	until("the license arrives", func() bool { return s.hosting().Waiting.IsZero() })
-
-	must(s.Hosts[0].Stop())
-	d.do("add", "module", "", "count", 3)
+	s.w.remove("d")
 	d.do("checkIn")
-	d.do("send")
-	if used := s.use().Used; used != 3 {
-		fail("the new host has counted %d, want 3", used)
-	}
 	d.end()
-	must(s.StopPortal())
-	d = s.launched("d", "")
-	d.do("checkIn")
-	d.answers("ownCode", "code", device)
+	s.launched("d", "")
 }

@@ -17,6 +17,7 @@ type network struct {
 	random   *rand.Rand
 	bad      float64 // the share of messages that something happens to, 0 to 1
 	down     bool    // no message gets through
+	deaf     bool    // no answer gets through
 	connects map[net.Conn]bool
 
 	listeners []net.Listener
@@ -69,6 +70,13 @@ func (n *network) set(bad float64, down bool) {
 			c.Close()
 		}
 	}
+}
+
+// loseAnswers lets all further messages arrive, and loses their answers.
+func (n *network) loseAnswers() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.deaf = true
 }
 
 func (n *network) serve(l net.Listener, to string) {
@@ -140,6 +148,9 @@ func (n *network) leave(c net.Conn) {
 func (n *network) draw() (fate, time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if n.deaf {
+		return unheard, 10 * time.Millisecond
+	}
 	if n.random.Float64() >= n.bad {
 		return arrives, 0
 	}

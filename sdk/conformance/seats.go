@@ -222,3 +222,34 @@ func loanBesideItem(w *world) {
 	d.answers("grant", "item", "1002/b", "borrowed", 1, "activeUntil", end)
 	d.end()
 }
+
+// grantOutlastsRelease: the seat has stayed with another program, so the next program can work offline. [SOLD-6]
+func grantOutlastsRelease(w *world) {
+	if w.sdk.processes == 1 {
+		panic(cannot{errors.New("a directory has one process")})
+	}
+	options := w.oneSeat()
+	stays, leaves := w.device("d", options...), w.device("d", options...)
+	for _, d := range []*device{stays, leaves} {
+		d.do("open")
+		d.do("checkIn")
+	}
+	leaves.do("release")
+	leaves.end()
+	w.network.set(0, true)
+	beside := w.device("d", options...)
+	beside.do("open")
+	beside.reason("")
+	beside.end()
+	stays.end()
+	after := w.device("d", options...)
+	after.do("open")
+	after.reason("")
+
+	w.network.set(0, false)
+	after.do("release")
+	after.end()
+	last := w.device("d", options...)
+	last.do("open")
+	last.reason("NO_GRANT")
+}
