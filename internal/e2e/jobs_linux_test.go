@@ -156,6 +156,19 @@ func TestRunPassesThrough(t *testing.T) { // [TOOL-1]
 	}
 }
 
+func TestRunEndsChildren(t *testing.T) { // [TOOL-1]
+	t.Parallel()
+	h := newJobHost(t, newWorld(t).importItems(floatingSeats("1")))
+	j := h.start(`muster run sh -c "sh -c 'echo \$\$; exec cat'; true"`)
+	child := j.pid()
+	if !isRunning(child) {
+		t.Fatalf("the child does not run: %s", &j.stderr)
+	}
+	_ = j.Process.Signal(syscall.SIGTERM)
+	proof.Until(t, "the child ends", func() bool { return !isRunning(child) })
+	j.wantEnd(t, "signal: terminated")
+}
+
 func TestRunFailures(t *testing.T) { // [TOOL-1]
 	t.Parallel()
 	w := newWorld(t)
@@ -178,6 +191,9 @@ func TestRunFailures(t *testing.T) { // [TOOL-1]
 	h.ends(0, "", "muster run --product OCR true")
 	h.ends(125, "not trusted", "muster run --product OCR --vendor-key "+word(stranger)+" true")
 	h.ends(0, "", "muster run --product DBR --vendor-key "+word(w.vendor)+" true")
+	inJob := "muster run --product DBR --vendor-key " + word(w.vendor) + " -- "
+	h.ends(0, "", inJob+`sh -c 'test -n "$MUSTER_JOB_VENDOR_KEYS" && muster use'`)
+	h.ends(125, "not trusted", inJob+"env MUSTER_JOB_VENDOR_KEYS="+word(stranger)+" muster use")
 
 	holder := h.start("muster run --product DBR " + waitingProgram)
 	holder.pid()

@@ -2,6 +2,7 @@ package job
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -94,6 +95,15 @@ func vendorRing(given []string) (*license.KeyRing, error) {
 		return nil, remote.Usage("--vendor-key is empty: give the key, or leave the flag out")
 	}
 	return ring, nil
+}
+
+// vendorWords has each key of --vendor-key as one word, since the program may not find their files.
+func (r *request) vendorWords() string {
+	var words []string
+	for _, key := range r.vendor.List() {
+		words = append(words, base64.StdEncoding.EncodeToString(key.Key))
+	}
+	return strings.Join(words, " ")
 }
 
 // findProduct fills in the project's only product, unless one is named. It remembers the answer, for the times when

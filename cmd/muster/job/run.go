@@ -18,6 +18,8 @@ import (
 const (
 	// jobVariable has the job's directory, for "muster use".
 	jobVariable = "MUSTER_JOB"
+	// vendorVariable has the job's vendor keys for "muster use", with blanks between them.
+	vendorVariable = "MUSTER_JOB_VENDOR_KEYS"
 	// stopTime is how long a program has to end after its license was lost.
 	stopTime = 10 * time.Second
 	// noLimit is the wait without --wait.
@@ -42,8 +44,8 @@ func RunCommand() *cobra.Command {
 		Short: "Wait for a seat, run a program, and give the seat back",
 		Long: `Wait for a seat, hold it while a program runs, and give it back. Each job takes a seat of its own.
 Input, output, signals and the exit code pass through. In the program, "muster use" counts for the job.
-Signals go to the program, not to its children: in a shell script, start the last command with exec. In a
-terminal's foreground, SIGINT and SIGQUIT reach the program only from the keyboard.
+Signals go to the program. On Linux, if SIGTERM ends it, its children then get SIGTERM too. Elsewhere, start a script's
+last command with exec. In a terminal's foreground, SIGINT and SIGQUIT reach the program only from the keyboard.
 
 If the license is lost, as after a revocation or an outage that outlasts the grant, the program gets SIGTERM, and
 SIGKILL 10 seconds later. With --keep-running it goes on, and the job queues for a seat again.
@@ -139,7 +141,8 @@ func (r *runner) runProgram(s *seat) (os.Signal, error) {
 	defer runtime.UnlockOSThread()
 	lost := make(chan error, 1)
 	defer s.hold(func(reason error) { r.noteLoss(reason, lost) })()
-	r.program.Env = append(os.Environ(), keyVariable+"="+r.key, jobVariable+"="+s.dir.path)
+	r.program.Env = append(os.Environ(), keyVariable+"="+r.key, jobVariable+"="+s.dir.path,
+		vendorVariable+"="+r.vendorWords())
 	untie, err := tie(r.program, s.dir.lock)
 	if err != nil {
 		return nil, fmt.Errorf("the program can't be tied to its seat: %w", err)
@@ -170,17 +173,21 @@ func (r *runner) accompany(lost <-chan error) (err error) {
 	ended := make(chan error, 1)
 	go func() { ended <- r.program.Wait() }()
 	var kill <-chan time.Time
+	below := children{}
 	for process := r.program.Process; ; {
 		select {
 		case signal := <-r.signals:
+			below.note(process.Pid)
 			passOn(signal, process)
 		case reason := <-lost:
 			err = failure{fmt.Errorf("the program was ended, because its license is lost: %w", reason), ExitLost}
+			below.note(process.Pid)
 			askToEnd(process)
 			lost, kill = nil, time.After(stopTime)
 		case <-kill:
 			_ = process.Kill() // it may just have ended
 		case waited := <-ended:
+			below.follow(r.program.ProcessState, err != nil)
 			if err == nil && !errors.As(waited, new(*exec.ExitError)) {
 				return waited
 			}

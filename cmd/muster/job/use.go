@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -78,12 +79,21 @@ func (c *counter) run(cmd *cobra.Command, args []string) error {
 // findDevice chooses the directory of the surrounding job, or else the one that SDKs use for the product.
 func (c *counter) findDevice(ctx context.Context) (err error) {
 	if c.inJob = c.joinJob(os.Getenv(jobVariable)); c.inJob {
-		return nil
+		return c.inheritVendor()
 	}
 	if err := c.findProduct(ctx); err != nil {
 		return err
 	}
 	c.dir, err = spool.DefaultDir(c.key, c.use.Product)
+	return err
+}
+
+// inheritVendor trusts only the vendor keys of the job, unless the command has its own.
+func (c *counter) inheritVendor() (err error) {
+	words := strings.Fields(os.Getenv(vendorVariable))
+	if len(c.vendorKeys) == 0 && len(words) > 0 {
+		c.vendor, err = vendorRing(words)
+	}
 	return err
 }
 
