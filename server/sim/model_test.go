@@ -12,6 +12,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/engine/table"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 )
@@ -28,14 +29,14 @@ const (
 // [SCAN-1] [SCAN-2] [PAGE-1] [DEV-1] [DEV-2] [DEV-3] [DEV-4] [DEV-5] [CDEV-1] [CDEV-2] [CDEV-3] [SRVR-1] [INST-1] [INST-2]
 // [INST-3] [EXH-1] [EXH-2] [EXH-3] [GRANT-1] [SLOT-1] [PRJ-2] [PRJ-6] [PRJ-7] [FILE-3] [CLI-3] [CLI-6] [CLI-9] [ERR-1] [STAT-1] [STAT-3] [STAT-4]
 func TestModel(t *testing.T) {
-	seeds := uint64(modelSeeds)
+	seeds := modelSeeds
 	if testing.Short() {
 		seeds /= 10
 	}
-	for seed := range seeds {
+	for _, seed := range proof.Sample(seeds, modelSeeds/10) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
-			newModel(t, seed).run(modelSteps)
+			newModel(t, uint64(seed)).run(modelSteps)
 		})
 	}
 }
