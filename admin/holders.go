@@ -10,6 +10,7 @@ import (
 	"muster/admin/usage"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
@@ -124,7 +125,7 @@ func (h *holders) add(e *engine.Holder, item *catalog.Item, days []int, now int6
 		s.unusedSince = e.LastSeen
 	}
 	for i := range days {
-		if s.unusedSince <= now-int64(days[i])*86400 {
+		if s.unusedSince <= now-int64(days[i])*calendar.DaySeconds {
 			h.unused[i]++
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"muster/admin/usage"
 	"muster/engine"
+	"muster/internal/calendar"
 	"muster/internal/web"
 	"muster/internal/words"
 )
@@ -41,7 +42,7 @@ func (a *statisticAPI) showRecords(w http.ResponseWriter, r *http.Request) error
 	if !ok {
 		return web.NotFound("there are no records %q; there are reports, authorizations and denials", name)
 	}
-	day := a.now() / 86400 * 86400
+	day := a.now() / calendar.DaySeconds * calendar.DaySeconds
 	if text := r.URL.Query().Get("day"); text != "" {
 		if day, err = usage.ParseDay("day", text); err != nil {
 			return err

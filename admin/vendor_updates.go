@@ -13,6 +13,7 @@ import (
 	"muster/admin/vendorapi"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/license"
 )
 
@@ -33,9 +34,9 @@ const (
 )
 
 const (
-	contactEvery = 24 * 60 * 60 // seconds
-	retryFirst   = 10 * 60      // seconds after a failure; it doubles with each further one
-	contactsPoll = time.Minute  // how often due contacts are looked for
+	contactEvery = calendar.DaySeconds
+	retryFirst   = 10 * 60     // seconds after a failure; it doubles with each further one
+	contactsPoll = time.Minute // how often due contacts are looked for
 )
 
 // nextContact is the license's own time of day, so that a vendor's customers do not all ask at once. After a failure

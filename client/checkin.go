@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"muster/internal/calendar"
 	"muster/internal/machine"
 	"muster/internal/sdkspec/timing"
 	"muster/license"
@@ -36,7 +37,7 @@ func (u *Use) releasedDay() uint32 {
 	if err != nil {
 		return 0
 	}
-	return uint32(max(0, day.Unix()/86400))
+	return uint32(max(0, day.Unix()/calendar.DaySeconds))
 }
 
 // ErrUse means that what an application asks for can't be asked: a text is too long, or there

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/license"
 )
 
@@ -75,12 +76,12 @@ func (c *Core) countedStep(to int64) (int64, error) {
 	if before := slices.IndexFunc(days, func(last int64) bool { return last <= second }); before >= 0 {
 		days = days[:before]
 	}
-	served := min(step, int64(len(days))*86400)
+	served := min(step, int64(len(days))*calendar.DaySeconds)
 	if served > left {
 		return 0, catalog.Refuse(catalog.ErrConflict, "", "the machine's clock says %s, but the server has served "+
 			"devices on %d or more later days, and it can take back only %d. If that clock is wrong, correct it. "+
 			"If it is right, restore a backup from before the server's time was wrong",
-			license.FormatTime(second), len(days), left/86400)
+			license.FormatTime(second), len(days), left/calendar.DaySeconds)
 	}
 	return served, c.Edit.ProvePresent(second)
 }
@@ -92,7 +93,7 @@ const setBackDays = int(SetBackMax / (24 * time.Hour))
 // minute. The list ends with the first day that no step back can take away.
 func (s *state) servedDays() (days []int64) {
 	for n := s.Minutes() - 1; n >= 0 && len(days) <= setBackDays; n-- {
-		if at := s.minute(n).time; len(days) == 0 || at/86400 != days[len(days)-1]/86400 {
+		if at := s.minute(n).time; len(days) == 0 || at/calendar.DaySeconds != days[len(days)-1]/calendar.DaySeconds {
 			days = append(days, at)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"unsafe"
 
+	"muster/internal/calendar"
 	"muster/protocol"
 )
 
@@ -250,7 +251,9 @@ const (
 )
 
 // Seconds is the length of an interval.
-func (g Grain) Seconds() int64 { return [Grains]int64{protocol.SlotSeconds, 3600, 86400}[g] }
+func (g Grain) Seconds() int64 {
+	return [Grains]int64{protocol.SlotSeconds, 3600, calendar.DaySeconds}[g]
+}
 
 // At is the interval of a unix second.
 func (g Grain) At(second int64) uint32 { return uint32(second / g.Seconds()) }

@@ -4,6 +4,7 @@ import (
 	"container/heap"
 
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/quota"
 	"muster/protocol"
 )
@@ -44,7 +45,7 @@ func (r *creditRow) charges() (setAside, notReported uint64) {
 }
 
 // lastDay is the day to which the credit is charged if it is not reported.
-func (r *creditRow) lastDay() uint32 { return (r.until - 1) / 86400 }
+func (r *creditRow) lastDay() uint32 { return (r.until - 1) / calendar.DaySeconds }
 
 // creditOf finds what is set aside of an item for a stream; nil if nothing ever was.
 func (c *Core) creditOf(stream, item uint32) (row uint32, r *creditRow) {

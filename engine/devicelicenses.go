@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/deviceuses"
 	"muster/license"
 	"muster/protocol"
@@ -37,7 +38,7 @@ type DeviceLicense struct {
 // one. It is 0 if the item can't have one. Seats of servers and concurrent items leave the server only as far as they can be
 // borrowed.
 func DeviceLicenseEnd(item *catalog.Item, now int64) int64 {
-	end := min(deviceuses.LatestEnd(item.Item, now), (now/86400+deviceLicenseDaysMax)*86400)
+	end := min(deviceuses.LatestEnd(item.Item, now), (now/calendar.DaySeconds+deviceLicenseDaysMax)*calendar.DaySeconds)
 	switch {
 	case item.Validity(now) != protocol.OK || !item.HasDeviceLicenses():
 		return 0
@@ -63,7 +64,8 @@ func latestDeviceEnd(p *catalog.Project, item *catalog.Item, now int64) int64 {
 
 // usualDeviceEnd is the end of a device license whose order names no last day.
 func usualDeviceEnd(p *catalog.Project, item *catalog.Item, now int64) int64 {
-	return min(latestDeviceEnd(p, item, now), item.DeviceEnd(now), (now/86400+deviceLicenseDays+1)*86400)
+	usual := (now/calendar.DaySeconds + deviceLicenseDays + 1) * calendar.DaySeconds
+	return min(latestDeviceEnd(p, item, now), item.DeviceEnd(now), usual)
 }
 
 // PlanDeviceLicense checks a device license and fills in what was left open: Until 0 is a year, or as long as the item

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/words"
 	"muster/license"
 )
@@ -194,7 +195,8 @@ func (c *Core) Device(uuid [16]byte) (*DeviceView, error) {
 	v := &DeviceView{UUID: uuid, Label: c.label(cl.primary), OwnLabel: c.ownLabel(cl.primary), Blocked: cl.row.flags&flagBlocked != 0}
 	c.streams(cl, func(n uint32, d *deviceRow) bool {
 		v.Streams = append(v.Streams, StreamView{
-			Number: n + 1, Changes: d.lastSeq, FirstSeen: int64(d.firstSeen) * 86400, LastSeen: int64(d.lastSeen), Project: uint32(d.project),
+			Number: n + 1, Changes: d.lastSeq, FirstSeen: int64(d.firstSeen) * calendar.DaySeconds,
+			LastSeen: int64(d.lastSeen), Project: uint32(d.project),
 			Forgiven: d.flags&flagForgiven != 0, Clone: d.flags&flagClone != 0, Retired: d.flags&flagRetired != 0, Unproven: d.flags&flagUnproven != 0,
 		})
 		return true
@@ -206,7 +208,7 @@ func (c *Core) Device(uuid [16]byte) (*DeviceView, error) {
 			l := c.loans.at(at)
 			v.Seats = append(v.Seats, SeatView{
 				Item: s.item, Project: uint32(s.project), ActiveUntil: int64(s.activeUntil),
-				LastUse: int64(s.lastDay) * 86400, Instances: s.instances(), Held: s.held(c.second),
+				LastUse: int64(s.lastDay) * calendar.DaySeconds, Instances: s.instances(), Held: s.held(c.second),
 				Machines: c.machinesOn(&seats, s.item),
 				Released: s.flags&(seatReleased|seatLeaving) != 0, Freed: s.flags&seatFreed != 0,
 				SetAside: setAside, NotReported: notReported, Borrowed: int64(l.borrowed), Licensed: int64(l.licensed),
@@ -292,7 +294,7 @@ func (c *Core) FreeSeat(uuid [16]byte, item uint32) error {
 	return nil
 }
 
-func (s *state) day() uint32 { return uint32(s.now / 86400) }
+func (s *state) day() uint32 { return uint32(s.now / calendar.DaySeconds) }
 
 // DevicesBySeen collects the devices that were seen last, or not for the longest time.
 type DevicesBySeen struct {
@@ -375,7 +377,7 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 		l := c.loans.at(at)
 		h := Holder{UUID: d.uuid, Borrowed: int64(l.borrowed), Licensed: int64(l.licensed)}
 		c.streams(seats.cl, func(_ uint32, d *deviceRow) bool {
-			if first := int64(d.firstSeen) * 86400; h.FirstSeen == 0 || first < h.FirstSeen {
+			if first := int64(d.firstSeen) * calendar.DaySeconds; h.FirstSeen == 0 || first < h.FirstSeen {
 				h.FirstSeen = first
 			}
 			h.LastSeen = max(h.LastSeen, int64(d.lastSeen))
@@ -383,7 +385,7 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 		})
 		seats.each(func(_ place, s *seat) bool { // also uses through other projects
 			if s.item == item {
-				h.LastUse = max(h.LastUse, int64(s.lastDay)*86400)
+				h.LastUse = max(h.LastUse, int64(s.lastDay)*calendar.DaySeconds)
 			}
 			return true
 		})
@@ -400,7 +402,7 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 func (c *Core) FreedSeats(item uint32) (n uint64, again int64) {
 	for back := range uint32(freeDays) {
 		if freed := c.counters.value(counterKey{item: item, bucket: c.day() - back, span: spanFreed}, 0); freed > 0 {
-			n, again = n+freed, int64(c.day()-back+freeDays)*86400
+			n, again = n+freed, int64(c.day()-back+freeDays)*calendar.DaySeconds
 		}
 	}
 	return n, again

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/protocol"
 )
 
@@ -41,7 +42,7 @@ const (
 	// far below a millisecond.
 	CheckpointPages = 64
 	// LateSeconds is how far back a report line's slot may lie [SLOT-1].
-	LateSeconds = 30 * 86400
+	LateSeconds = 30 * calendar.DaySeconds
 	// AheadSeconds is how far ahead of the server's clock a slot may lie [SLOT-1].
 	AheadSeconds = 300
 	// busyTableFull is the retry-after of a full table, in milliseconds.

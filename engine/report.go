@@ -2,6 +2,7 @@ package engine
 
 import (
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/license"
 	"muster/protocol"
 )
@@ -210,7 +211,7 @@ func (c *Core) nameModules(lines []protocol.Line) {
 func (c *Core) countDays(at place, st *seat, uuid *[16]byte, lines []protocol.Line) {
 	for i := range lines {
 		day := uint16(lines[i].Slot / slotsPerDay)
-		if st.usedOn(day) || uint32(day)+LateSeconds/86400 < c.day() { // so far back only by dateByCredit
+		if st.usedOn(day) || uint32(day)+LateSeconds/calendar.DaySeconds < c.day() { // so far back only by dateByCredit
 			continue
 		}
 		e := dayUseEffect{place: at, day: day, project: uint32(st.project), item: st.item}

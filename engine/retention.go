@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"muster/internal/calendar"
 	"muster/internal/quota"
 	"muster/protocol"
 )
@@ -28,14 +29,17 @@ type retention struct {
 	least  int64 // in a full table
 }
 
-const forEver = 1 << 62
+const (
+	oneDay  = calendar.DaySeconds
+	forEver = 1 << 62
+)
 
 var retentions = [tiers]retention{
-	tierUseSlots:  {counterValues * protocol.SlotSeconds, 35 * 86400, 86400},
-	tierHours:     {counterValues * 3600, 400 * 86400, 35 * 86400}, // a late report of a strict item reads its hour
-	tierDays:      {counterValues * 86400, forEver, 800 * 86400},   // a year's report compares two years
-	tierSeatSlots: {counterValues * protocol.SlotSeconds, 35 * 86400, 35 * 86400},
-	tierFreed:     {86400, 450 * 86400, 450 * 86400}, // freeDays, and SetBackMax
+	tierUseSlots:  {counterValues * protocol.SlotSeconds, 35 * oneDay, oneDay},
+	tierHours:     {counterValues * 3600, 400 * oneDay, 35 * oneDay}, // a late report of a strict item reads its hour
+	tierDays:      {counterValues * oneDay, forEver, 800 * oneDay},   // a year's report compares two years
+	tierSeatSlots: {counterValues * protocol.SlotSeconds, 35 * oneDay, 35 * oneDay},
+	tierFreed:     {oneDay, 450 * oneDay, 450 * oneDay}, // freeDays, and SetBackMax
 }
 
 // firstAt is the first bucket that does not end before a unix second.

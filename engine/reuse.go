@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 )
 
 // Rows of the device table are used again: devices that keep coming and going can't fill it for good.
@@ -15,7 +16,7 @@ const (
 	reuseSeconds = LateSeconds
 	// removeSeconds is the same for a client that the operator has removed. No entry
 	// that a start may have to replay is so old: applying one reads whose the row is.
-	removeSeconds = 86400
+	removeSeconds = calendar.DaySeconds
 	// newDevicesMin is what every project may add in a day to a table that is nearly full.
 	newDevicesMin = 10_000
 	// reuseRows is how many rows are looked at for a new stream, and for a census.

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/protocol"
 )
 
@@ -63,7 +64,8 @@ func (st *seat) held(now uint32) bool { return st.activeUntil > now && st.flags&
 // idle says that a place can be given to another item: its grant ended so long
 // ago that no device keeps a report under it, and its days are over [SLOT-1].
 func (st *seat) idle(now uint32) bool {
-	return st.item == 0 || st.activeUntil+LateSeconds < now && (uint32(st.lastDay)+2)*86400+LateSeconds < now
+	return st.item == 0 ||
+		st.activeUntil+LateSeconds < now && (uint32(st.lastDay)+2)*calendar.DaySeconds+LateSeconds < now
 }
 
 // usedOn says whether a report counted on a day; what is too far back to tell
@@ -201,7 +203,7 @@ func (c *Core) releaseWaiting() {
 // noteGrant remembers when a grant on an item that counts devices ends.
 func (s *seat) noteGrant(until uint32) {
 	s.flags |= seatSingle
-	s.detail = uint16((until - 1) / 86400)
+	s.detail = uint16((until - 1) / calendar.DaySeconds)
 }
 
 // grantEnd is when the client's newest grant for the seat has ended for sure, to the
@@ -210,7 +212,7 @@ func (s *seat) grantEnd() uint32 {
 	if s.flags&seatSingle == 0 {
 		return s.activeUntil
 	}
-	return min(s.activeUntil, (uint32(s.detail)+1)*86400)
+	return min(s.activeUntil, (uint32(s.detail)+1)*calendar.DaySeconds)
 }
 
 // grantUntil is when a grant that is given now for a seat ends: with the seat, or

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 )
 
 // itemState is what the decider derives for an item: who holds seats until
@@ -136,7 +137,7 @@ func (st *itemState) publish(uses uint64) {
 	st.life.Counted = uses
 	now := st.use(st.period)
 	show(&st.usage.AllUses, uses)
-	st.usage.PeriodFrom.Store(int64(st.period.first) * 86400)
+	st.usage.PeriodFrom.Store(int64(st.period.first) * calendar.DaySeconds)
 	show(&st.usage.Uses, now.Counted)
 	show(&st.usage.NotReported, now.NotReported)
 	show(&st.usage.Withdrawn, now.Rejected)

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/quota"
 	"muster/protocol"
 )
@@ -101,7 +102,7 @@ func (s *state) date(lines []protocol.Line) (undated uint64) {
 func (s *state) slot() uint32 { return uint32(s.now / protocol.SlotSeconds) }
 
 // slotsPerDay is how many slots a day of UTC has.
-const slotsPerDay = 86400 / protocol.SlotSeconds
+const slotsPerDay = calendar.DaySeconds / protocol.SlotSeconds
 
 // countSlots counts a seat once in each slot of a report, however many lines
 // and reports there are for it.

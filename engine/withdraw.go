@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/quota"
 )
 
@@ -36,7 +37,8 @@ func (c *Core) Withdraw(uuid [16]byte, from, to int64, chosen func(Record) bool)
 	seats.each(func(_ place, s *seat) bool {
 		if s.item != 0 && !done[s.project] {
 			done[s.project] = true
-			for day := max(from/86400, c.now/86400-detailDays); day <= min(to, c.now)/86400; day++ {
+			first := max(from/calendar.DaySeconds, c.now/calendar.DaySeconds-detailDays)
+			for day := first; day <= min(to, c.now)/calendar.DaySeconds; day++ {
 				list = c.withdrawDay(list, ringKey{uint32(s.project), uint16(day), ReportRecords}, &uuid, from, to, chosen, days)
 			}
 		}
@@ -87,7 +89,7 @@ func (c *Core) withdrawDay(
 type chargedDays map[Scope][]uint64
 
 // rejectableDays reach back to the oldest use that a record can stand for.
-const rejectableDays = detailDays + LateSeconds/86400 + 2
+const rejectableDays = detailDays + LateSeconds/calendar.DaySeconds + 2
 
 func (c *Core) chargedSince(s Scope, first uint32) []uint64 {
 	days := make([]uint64, rejectableDays)

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"muster/internal/calendar"
 )
 
 // Limits of an item. Relations between them are asserted in TestLimits.
@@ -22,7 +24,7 @@ const (
 )
 
 const (
-	day = 24 * 60 * 60 // seconds
+	day = calendar.DaySeconds
 
 	durationMax       = 3650 * day
 	activeTimeMin     = 30 // seconds; below it a lease would end between two check-ins

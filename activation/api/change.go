@@ -11,6 +11,7 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/store"
+	"muster/internal/calendar"
 	"muster/internal/chain"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -21,7 +22,7 @@ import (
 const replayedHeader = "Idempotency-Replayed"
 
 // answersKept is how long answers are kept for requests that are sent again.
-const answersKept = 7 * 86400 // seconds
+const answersKept = 7 * calendar.DaySeconds
 
 // reply is the answer to a change.
 type reply struct {

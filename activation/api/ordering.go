@@ -9,6 +9,7 @@ import (
 	"muster/activation/outbox"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/calendar"
 	"muster/internal/input"
 	"muster/internal/web"
 	"muster/license"
@@ -50,7 +51,7 @@ func (in *Order) devices() *bool {
 	return &in.Devices
 }
 
-const day = 86400 // seconds
+const day = calendar.DaySeconds
 
 func makeEntitlement(x *apiRequest, tx *store.Tx, in Order) (Entitlement, error) {
 	customer, err := x.customerOfOrder(tx, &in.Customer)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/activation/store"
+	"muster/internal/calendar"
 	"muster/internal/outbound"
 	"muster/internal/words"
 )
@@ -152,7 +153,7 @@ func Messages(tx *store.Tx, below, limit uint64) (list []Message, next uint64, e
 }
 
 // keepSeconds is how long events are kept.
-const keepSeconds = 90 * 86400
+const keepSeconds = 90 * calendar.DaySeconds
 
 // Tidy forgets old events with their deliveries.
 func Tidy(tx *store.Tx, now int64) error {

@@ -9,14 +9,14 @@ import (
 	"slices"
 	"strings"
 
+	"muster/internal/calendar"
 	"muster/internal/forecast"
 	"muster/license"
 	"muster/license/ledger"
 )
 
 const (
-	daySeconds = 86400
-	year       = 365
+	year = 365
 	// hardly is the part of a quota below which it is hardly used: a fourth.
 	hardly = 4
 	// ForecastsMax is how many items of a statement get a forecast: each takes up to 20 ms.
@@ -71,7 +71,7 @@ func Read(s *ledger.Statement, active map[string]bool) []Item {
 	for n, c := range chosen {
 		c.Skipped = n >= ForecastsMax
 		if !c.Skipped {
-			c.lookAhead(daily(c.of, s.Made/daySeconds, s.NotKnown), c.of.Used())
+			c.lookAhead(daily(c.of, s.Made/calendar.DaySeconds, s.NotKnown), c.of.Used())
 		}
 		items = append(items, c.Item)
 	}
@@ -83,13 +83,13 @@ func (i *Item) filled() float64 { return float64(i.Used) / float64(max(i.Quota, 
 // readUse reads an item without a forecast.
 func readUse(s *ledger.Statement, of *ledger.Item) Item {
 	licenseID, name, _ := strings.Cut(of.Name, "/")
-	since := s.Made - recently*daySeconds
+	since := s.Made - recently*calendar.DaySeconds
 	i := Item{
 		License: licenseID, Item: name, ChargeWay: of.ChargeWay.String(), Metered: of.ChargeWay.Metered(),
 		Quota: of.Quota, Used: of.Used(), Every: of.Every.String(), Made: s.Made, Partial: s.Partial(of, since),
 	}
 	if !i.Metered {
-		i.Used = peakIn(of, since/daySeconds, s.Made/daySeconds+1)
+		i.Used = peakIn(of, since/calendar.DaySeconds, s.Made/calendar.DaySeconds+1)
 	}
 	for _, p := range of.Periods() {
 		if p.To > since {
@@ -175,7 +175,7 @@ var AllFits = []Fit{Full, Outgrows, Unused, Fits, Unknown}
 // Judge says how an item fits, given since when its license is activated and when it ends, in unix
 // seconds.
 func (i *Item) Judge(activated, end int64) Fit {
-	days := max(0, (end-i.Made)/daySeconds)
+	days := max(0, (end-i.Made)/calendar.DaySeconds)
 	most := i.Year // until the end, at this pace
 	outgrows := int64(i.Days) < days && i.Days < forecast.DaysMax
 	if i.Every != "" {
@@ -188,7 +188,7 @@ func (i *Item) Judge(activated, end int64) Fit {
 		return Fits
 	case i.Used >= i.Quota:
 		return Full
-	case i.Used == 0 && !i.Partial && i.Made-activated >= recently*daySeconds: // no use, no history
+	case i.Used == 0 && !i.Partial && i.Made-activated >= recently*calendar.DaySeconds: // no use, no history
 		return Unused
 	case !i.Known:
 		return Unknown
@@ -248,5 +248,5 @@ func (i *Item) InPeriod() uint64 {
 
 // until is how much is used from the statement to a time, in unix seconds, at this pace.
 func (i *Item) until(end int64) uint64 {
-	return uint64(float64(i.Year) * float64(max(0, (end-i.Made)/daySeconds)) / year)
+	return uint64(float64(i.Year) * float64(max(0, (end-i.Made)/calendar.DaySeconds)) / year)
 }

@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"testing"
 
+	"muster/internal/calendar"
 	"muster/license"
 	"muster/license/ledger"
 )
+
+const daySeconds = calendar.DaySeconds
 
 const today = 20_000 // days since 1970
 

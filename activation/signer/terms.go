@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/internal/calendar"
 	"muster/internal/input"
 	"muster/license"
 	"muster/license/issue"
@@ -127,7 +128,7 @@ func TermsOf(it license.Item) Terms {
 	for _, f := range it.Fields() {
 		t[f.Name] = f.Value
 	}
-	const day = 86400
+	const day = calendar.DaySeconds
 	if it.Start%day == 0 {
 		t["Start"] = time.Unix(it.Start, 0).UTC().Format(time.DateOnly)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster/internal/calendar"
 	"muster/internal/outbound"
 )
 
@@ -186,14 +187,12 @@ func (m *Measure) furthest(thresholds []uint64) uint64 {
 	return slices.Max(thresholds)
 }
 
-const daySeconds = 86400
-
 func (m *Measure) meets(threshold uint64, now int64, t *Thresholds) bool {
 	switch {
 	case m.Rule == Expiry:
-		return now >= m.Expiry-int64(threshold)*daySeconds
+		return now >= m.Expiry-int64(threshold)*calendar.DaySeconds
 	case m.Rule == RunsOut:
-		return m.UsedUp < m.Expiry && now >= m.UsedUp-int64(threshold)*daySeconds
+		return m.UsedUp < m.Expiry && now >= m.UsedUp-int64(threshold)*calendar.DaySeconds
 	case m.Rule.isEvent():
 		return m.Value > threshold
 	case m.Rule == Failures && m.Devices < t.FailureDevicesMin:
@@ -210,7 +209,7 @@ func (m *Measure) rearms(threshold uint64, now int64, t *Thresholds) bool {
 		return !m.meets(threshold, now, t)
 	}
 	if m.Rule == RunsOut { // a forecast changes a little from day to day
-		return now < m.UsedUp-int64(threshold)*daySeconds*3/2
+		return now < m.UsedUp-int64(threshold)*calendar.DaySeconds*3/2
 	}
 	low := percent(m.Of, threshold-min(threshold, rearmPoints))
 	taken := m.Value + m.SetAside

@@ -5,8 +5,11 @@ import (
 	"slices"
 	"testing"
 
+	"muster/internal/calendar"
 	"muster/internal/outbound"
 )
+
+const daySeconds = calendar.DaySeconds
 
 // told runs the values of one measure through the rules, one after the other, and
 // returns what was told at each; 0 stands for nothing.

@@ -7,6 +7,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/forecast"
 	"muster/internal/itemwords"
 	"muster/internal/quota"
@@ -110,13 +111,15 @@ func wordsOf(i *catalog.Item) *forecastWords {
 func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
 	w := wordsOf(i)
 	f := &Forecast{Method: w.method}
-	day := func(days int) string { return words.UnixTime(now + int64(days)*86400).Format(time.DateOnly) }
+	day := func(days int) string {
+		return words.UnixTime(now + int64(days)*calendar.DaySeconds).Format(time.DateOnly)
+	}
 	date := func(days int) string { return words.Date(day(days)) }
 	until, event := i.Expiry, "the license ends"
 	if again := i.NextPeriod(now); again != 0 {
 		until, event = again, "it starts again on "+itemwords.FirstDay(again)
 	}
-	switch end := int((until - now) / 86400); {
+	switch end := int((until - now) / calendar.DaySeconds); {
 	case fullAtPeaks(i, o):
 		f.Text, f.BeforeExpiry = "at the busiest times, all seats are held already", true
 		return f
@@ -152,11 +155,12 @@ type outlook struct {
 // remaining quota.
 func (o *outlook) holds(i *catalog.Item, now int64) bool {
 	left := leftOf(i)
-	return o.at/86400 == now/86400 && o.terms == i.Terms && left <= o.left && o.left-left <= o.left/forecast.DaysMax
+	return o.at/calendar.DaySeconds == now/calendar.DaySeconds && o.terms == i.Terms &&
+		left <= o.left && o.left-left <= o.left/forecast.DaysMax
 }
 
 // outlookSeconds is how long an outlook counts. Of a cluster, the node that leads makes them, every day.
-const outlookSeconds = 2 * 86400
+const outlookSeconds = 2 * calendar.DaySeconds
 
 // Outlooks keeps the outlook of each item from one evaluation of alerts to the next. The zero value is empty.
 type Outlooks struct {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/engine"
+	"muster/internal/calendar"
 )
 
 // Shortened history is shown as "not known", never as zero [SOLD-5].
@@ -40,7 +41,7 @@ func dayText(day uint32) string {
 	if day == 0 {
 		return ""
 	}
-	return time.Unix(int64(day)*86400, 0).UTC().Format(time.DateOnly)
+	return time.Unix(int64(day)*calendar.DaySeconds, 0).UTC().Format(time.DateOnly)
 }
 
 // gaps are the unknown intervals from first to last.

@@ -6,6 +6,7 @@ import (
 	"muster/admin/alerts"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/itemwords"
 	"muster/license"
 )
@@ -53,7 +54,8 @@ func (all *Outlooks) renew(r *Reader, i *catalog.Item) *outlook {
 func runsOut(i *catalog.Item, m alerts.Measure, o *outlook, now int64) alerts.Measure {
 	m.Watched, m.Rule, m.Expiry, m.Paused = m.Rule, alerts.RunsOut, cmp.Or(m.Again, i.Expiry), true
 	if o.enough {
-		m.UsedUp, m.Early, m.Late = now+int64(o.Days)*86400, now+int64(o.Early)*86400, now+int64(o.Late)*86400
+		after := func(days int) int64 { return now + int64(days)*calendar.DaySeconds }
+		m.UsedUp, m.Early, m.Late = after(o.Days), after(o.Early), after(o.Late)
 		m.Paused = fullAtPeaks(i, o.Outlook) // the alerts of seats tell that
 	}
 	return m
@@ -64,7 +66,7 @@ func (r *Reader) Copies() alerts.Measure {
 	m := alerts.Measure{Rule: alerts.Copied, Subject: "server"}
 	r.Do(func(c *engine.Core) {
 		for _, other := range c.Copies() {
-			if r.now-max(other.Served, other.Found) < 86400 {
+			if r.now-max(other.Served, other.Found) < calendar.DaySeconds {
 				m.Value++
 			}
 		}
@@ -144,7 +146,7 @@ func (r *Reader) devicesAsking(p *catalog.Project) uint64 {
 	for _, kind := range []engine.RecordKind{engine.AuthorizationRecords, engine.DenialRecords} {
 		for _, day := range []uint32{r.today() - 1, r.today()} {
 			for _, rec := range r.records(kind, p.Ordinal, day) {
-				if rec.Time > r.now-86400 && rec.UUID != [16]byte{} {
+				if rec.Time > r.now-calendar.DaySeconds && rec.UUID != [16]byte{} {
 					devices[rec.UUID] = struct{}{}
 				}
 			}

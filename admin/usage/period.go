@@ -10,6 +10,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/web"
 )
 
@@ -96,7 +97,7 @@ func beginning(cat *catalog.Catalog, now int64) int64 {
 	for p := range catalog.All(cat.Projects) {
 		first = min(first, p.Created)
 	}
-	return first/86400*86400 - engine.LateSeconds
+	return first/calendar.DaySeconds*calendar.DaySeconds - engine.LateSeconds
 }
 
 // cover sets the intervals of a period. Days of another zone than UTC are made of

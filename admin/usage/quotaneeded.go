@@ -9,6 +9,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/forecast"
 	"muster/internal/words"
 )
@@ -51,7 +52,7 @@ func (r *Reader) QuotaNeeded(i *catalog.Item, use func(*QuotaNeeded)) {
 // demand reads it for an item with seats.
 func (r *Reader) demand(i *catalog.Item, refused *shortages) *demand {
 	d := &demand{item: i, grain: engine.Hour, devices: refused.short[i.Ordinal]}
-	scope, from := engine.Scope{Item: i.Ordinal}, r.now-quotaNeededDays*86400
+	scope, from := engine.Scope{Item: i.Ordinal}, r.now-quotaNeededDays*calendar.DaySeconds
 	d.inUse = r.values(scope, engine.Concurrency, engine.Hour, engine.Hour.At(from), engine.Hour.At(r.now))
 	if i.ChargeWay.BySlot() {
 		d.grain, d.hours = engine.Slot, d.inUse
@@ -166,7 +167,7 @@ type wait struct {
 
 // patience is for how many seconds a refused device is taken to need a seat after it asked: no longer than it would
 // have held one.
-func patience(i *catalog.Item) int64 { return min(refusedDays*86400, i.Span) }
+func patience(i *catalog.Item) int64 { return min(refusedDays*calendar.DaySeconds, i.Span) }
 
 // asked is a check-in of a device that needs a seat.
 type asked struct {

@@ -3,6 +3,7 @@ package usage
 import (
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/itemwords"
 	"muster/internal/quota"
 	"muster/internal/words"
@@ -104,7 +105,7 @@ func (m *reportRows) addUse(row *ItemReport, p *itemPast) {
 // usedBefore is the use so many periods back; nil if the item began later, or if the use is not known.
 func (m *reportRows) usedBefore(row *ItemReport, p *itemPast, field string, back int) *uint64 {
 	from, to := m.begin(p.item, back), m.begin(p.item, back-1)
-	if m.months == 0 || p.item.Start >= int64(to)*86400 || !row.check(field, p.known(from, to)) {
+	if m.months == 0 || p.item.Start >= int64(to)*calendar.DaySeconds || !row.check(field, p.known(from, to)) {
 		return nil
 	}
 	return new(p.usedIn(from, to))

@@ -5,6 +5,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/internal/forecast"
 	"muster/internal/quota"
 	"muster/license"
@@ -151,7 +152,7 @@ func (r *Reader) overuseOn(i *catalog.Item, day uint32) (over uint64) {
 
 // knownFrom is the day after the last gap in the item's use between two days, or from if there is none.
 func (p *itemPast) knownFrom(g engine.Grain, from, to uint32) uint32 {
-	measure, perDay := engine.Concurrency, g.At(86400)
+	measure, perDay := engine.Concurrency, g.At(calendar.DaySeconds)
 	if p.item.ChargeWay.Metered() {
 		measure = engine.Uses
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/calendar"
 	"muster/internal/machine"
 	"muster/license"
 	"muster/protocol"
@@ -15,7 +16,7 @@ import (
 
 // lateSeconds is how long usage is kept [CLI-3]: the server does not count older
 // in its own slot [SLOT-1].
-const lateSeconds = 30 * 86400
+const lateSeconds = 30 * calendar.DaySeconds
 
 // stream is a folder and the client that goes on from its state.
 type stream struct {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster/internal/calendar"
 	"muster/protocol"
 )
 
@@ -76,7 +77,7 @@ func allowListOf(entries []string) (list AllowList, err error) {
 // Limits of a project's time for idle seats [USER-3]. Use is reported some minutes after it happens.
 const (
 	IdleSecondsMin = 10 * 60
-	IdleSecondsMax = 24 * 60 * 60
+	IdleSecondsMax = calendar.DaySeconds
 )
 
 // editSeatRules sets who may have seats, for how long without use, and who sees the holders.

@@ -3,6 +3,7 @@ package catalog
 import (
 	"slices"
 
+	"muster/internal/calendar"
 	"muster/license"
 )
 
@@ -47,7 +48,7 @@ func unproven(l *License, present, wrong int64) error {
 
 // proves says whether a file shows that it is present, while the server's time is wrong. Both are unix seconds.
 func (l *License) proves(present, wrong int64) bool {
-	const life = proofDays * 86400
+	const life = proofDays * calendar.DaySeconds
 	justIssued := l.File.Issued <= present && present <= l.File.Issued+life
 	justImported := l.Imported > present && l.Imported >= wrong-life
 	return justIssued && justImported && !l.Unverified

@@ -40,6 +40,7 @@ var arrows = map[string][]string{
 	"internal/deviceuses":          {"license", "protocol"},
 	"internal/pasted":              {},
 	"internal/words":               {},
+	"internal/calendar":            {},
 	"internal/itemwords":           {"internal/words", "license"},
 	"internal/hashcost":            {},
 	"internal/testing/links":       {},
@@ -243,8 +244,9 @@ func checkImport(t *testing.T, from, to, path string) {
 		return
 	}
 	inner, ours := strings.CutPrefix(to, module)
-	isWords := inner == "internal/words" || inner == "internal/itemwords" && slices.Contains(allowed, "license")
-	if ours && inner != from && !isWords && !slices.Contains(allowed, inner) && !strings.HasSuffix(path, "_test.go") {
+	forAll := inner == "internal/words" || inner == "internal/calendar" ||
+		inner == "internal/itemwords" && slices.Contains(allowed, "license")
+	if ours && inner != from && !forAll && !slices.Contains(allowed, inner) && !strings.HasSuffix(path, "_test.go") {
 		t.Errorf("%s: %s may not import %s, only %s", path, from, inner, strings.Join(allowed, ", "))
 	}
 	for library, rooms := range homes {

@@ -4,6 +4,8 @@ package words
 import (
 	"fmt"
 	"strings"
+
+	"muster/internal/calendar"
 )
 
 // Number formats n with commas between its thousands.
@@ -23,7 +25,7 @@ func Length(seconds int64) string {
 	units := []struct {
 		seconds   int64
 		one, more string
-	}{{86400, "day", "days"}, {3600, "hour", "hours"}, {60, "minute", "minutes"}, {1, "second", "seconds"}}
+	}{{calendar.DaySeconds, "day", "days"}, {3600, "hour", "hours"}, {60, "minute", "minutes"}, {1, "second", "seconds"}}
 	for i, u := range units {
 		n := seconds / u.seconds
 		if n == 0 {

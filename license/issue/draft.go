@@ -187,8 +187,6 @@ func valuesOf(mapping *yaml.Node) (string, error) {
 	return strings.Join(entries, ", "), nil
 }
 
-const dayInSeconds = 24 * 60 * 60
-
 // Trial makes a trial of one item, of status New and revision 1 [FILE-4]. It lasts
 // license.TrialDays from its Start, without grace. An item that leaves them out is
 // called trial, is charged by device-monthly, has the largest quota that a trial

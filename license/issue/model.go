@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"muster/internal/calendar"
 	"muster/license"
 )
 
@@ -152,7 +153,7 @@ func (m Model) dated(item []license.Field) ([]license.Field, error) {
 		if err != nil {
 			return nil, fault(given.Line, given.Name, "%s: %v", given.Name, err)
 		}
-		item = withDefault(item, "Expiry", license.FormatTime(start+license.TrialDays*dayInSeconds))
+		item = withDefault(item, "Expiry", license.FormatTime(start+license.TrialDays*calendar.DaySeconds))
 	}
 	expiry := fieldNamed(item, "Expiry")
 	switch endless := SpelledTime(expiry.Value) == SpelledTime(Never); {

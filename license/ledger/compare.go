@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"muster/internal/calendar"
 	"muster/internal/words"
 )
 
@@ -144,7 +145,7 @@ func (s *Statement) Notes() (list []Finding) {
 	if s.Clock.Count > 0 {
 		list = append(list, Finding{KindClockBack, false, fmt.Sprintf("The operator has accepted an earlier clock: "+
 			"the server's time went back %s, by %.1f days in all. Licenses may have lasted that much longer.",
-			words.Plural(s.Clock.Count, "time", "times"), float64(s.Clock.Seconds)/daySeconds)})
+			words.Plural(s.Clock.Count, "time", "times"), float64(s.Clock.Seconds)/calendar.DaySeconds)})
 	}
 	for item := range s.Own() {
 		if item.Disputed+item.Accepted+item.Rejected > 0 {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"muster/internal/calendar"
 )
 
 // Gap is a run of days whose use is not known [SOLD-5]: the server's statistics were full, or the statement had no room
@@ -24,7 +26,9 @@ func (gaps *Gaps) Add(day int64) {
 
 // Overlap says whether a day from one unix second until before another is not known.
 func (gaps Gaps) Overlap(from, to int64) bool {
-	return slices.ContainsFunc(gaps, func(g Gap) bool { return g.First*daySeconds < to && from < (g.Last+1)*daySeconds })
+	return slices.ContainsFunc(gaps, func(g Gap) bool {
+		return g.First*calendar.DaySeconds < to && from < (g.Last+1)*calendar.DaySeconds
+	})
 }
 
 // GapView is a [Gap] with dates, such as 2026-12-31.
@@ -40,7 +44,9 @@ func (gaps Gaps) views() (list []GapView) {
 	return list
 }
 
-func dateOf(day int64) string { return time.Unix(day*daySeconds, 0).UTC().Format(time.DateOnly) }
+func dateOf(day int64) string {
+	return time.Unix(day*calendar.DaySeconds, 0).UTC().Format(time.DateOnly)
+}
 
 func (gaps Gaps) findings() (list []Finding) {
 	for _, g := range gaps.views() {

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"muster/internal/calendar"
 	"muster/license"
 )
 
@@ -344,7 +345,7 @@ func (l *line) gap(gaps *Gaps) {
 	if len(l.words) == 0 || l.word("remark") != KindNotKnown {
 		return
 	}
-	*gaps = append(*gaps, Gap{l.time("day") / daySeconds, l.time("day") / daySeconds})
+	*gaps = append(*gaps, Gap{l.time("day") / calendar.DaySeconds, l.time("day") / calendar.DaySeconds})
 	if len(*gaps) > DaysMax {
 		l.fail("day", "is one too many")
 	}
@@ -367,7 +368,7 @@ func (l *line) period(item *Item) {
 // dayCounts adds the rest of the line to the days of a total, unless they are nil.
 func (l *line) dayCounts(days *[]DayCount) {
 	for days != nil && len(l.words) > 0 && l.fault == nil {
-		*days = append(*days, DayCount{l.time("day") / daySeconds, l.count("number")})
+		*days = append(*days, DayCount{l.time("day") / calendar.DaySeconds, l.count("number")})
 		if len(*days) > DaysMax {
 			l.fail("day", "is one too many")
 		}
@@ -410,7 +411,7 @@ func (l *line) use() (u Use) {
 // week adds weeks to a use.
 func (l *line) week(u *Use) {
 	monday, err := time.Parse(time.DateOnly, l.word("day"))
-	day := monday.Unix() / daySeconds
+	day := monday.Unix() / calendar.DaySeconds
 	if len(u.Days) == 0 {
 		u.First = day
 	}

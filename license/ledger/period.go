@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"muster/internal/calendar"
 	"muster/internal/quota"
 	"muster/license"
 )
@@ -21,17 +22,17 @@ func (i *Item) Periods() (list []PeriodUse) {
 	if i.Every == 0 {
 		return nil
 	}
-	first := i.Period / daySeconds
+	first := i.Period / calendar.DaySeconds
 	for _, u := range i.Uses {
-		first = max(i.Period/daySeconds-DaysMax, min(first, u.First))
+		first = max(i.Period/calendar.DaySeconds-DaysMax, min(first, u.First))
 	}
 	for _, d := range i.NotReportedDays {
-		first = max(i.Period/daySeconds-DaysMax, min(first, d.Day))
+		first = max(i.Period/calendar.DaySeconds-DaysMax, min(first, d.Day))
 	}
 	list = append(list, i.presentPeriod())
-	for p := list[0].QuotaPeriod; p.From > first*daySeconds; {
+	for p := list[0].QuotaPeriod; p.From > first*calendar.DaySeconds; {
 		p = i.Every.PeriodAt(i.Period, p.From-1)
-		list = append(list, PeriodUse{p, i.UsedIn(p.From/daySeconds, p.To/daySeconds)})
+		list = append(list, PeriodUse{p, i.UsedIn(p.From/calendar.DaySeconds, p.To/calendar.DaySeconds)})
 	}
 	return list
 }
@@ -39,7 +40,7 @@ func (i *Item) Periods() (list []PeriodUse) {
 func (i *Item) presentPeriod() PeriodUse {
 	p := i.Every.PeriodAt(i.Period, i.Period)
 	p.To = max(p.To, i.PeriodEnd)
-	return PeriodUse{p, cmp.Or(i.PeriodUsed, i.UsedIn(p.From/daySeconds, p.To/daySeconds))}
+	return PeriodUse{p, cmp.Or(i.PeriodUsed, i.UsedIn(p.From/calendar.DaySeconds, p.To/calendar.DaySeconds))}
 }
 
 // UsedIn returns the scans or pages that are charged from one day until the day before another [SOLD-3]. Days are

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/internal/calendar"
 	"muster/internal/words"
 	"muster/license"
 )
@@ -107,8 +108,6 @@ type Use struct {
 
 // DaysMax is how many days a statement goes back at most; the totals cover all history.
 const DaysMax = 400
-
-const daySeconds = 86400
 
 // last is the minute that the statement closed.
 func (s *Statement) last() *Minute {
@@ -212,7 +211,8 @@ func (s *Statement) View(last *Statement) *View {
 		item := ItemView{Name: i.Name, ChargeWay: i.ChargeWay.String(), Quota: i.Quota, Every: i.Every.String(), Used: i.Used(), Totals: i.Totals, Uses: []UseView{}}
 		item.Partial = s.Partial(i, i.Period)
 		for _, u := range i.Uses {
-			item.Uses = append(item.Uses, UseView{u.Project, u.Module, u.Peak, u.Total, time.Unix(u.First*daySeconds, 0).UTC(), u.Days})
+			first := time.Unix(u.First*calendar.DaySeconds, 0).UTC()
+			item.Uses = append(item.Uses, UseView{u.Project, u.Module, u.Peak, u.Total, first, u.Days})
 		}
 		v.Items = append(v.Items, item)
 	}

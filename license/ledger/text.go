@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"muster/internal/calendar"
 	"muster/license"
 )
 
@@ -252,7 +253,8 @@ func (u *Use) weeks(w *writer) {
 			w.text = append(w.text, "Next:"...)
 		default:
 			line = len(w.text)
-			w.text = time.Unix(monday*daySeconds, 0).UTC().AppendFormat(append(w.text, "Week: "...), time.DateOnly)
+			start := time.Unix(monday*calendar.DaySeconds, 0).UTC()
+			w.text = start.AppendFormat(append(w.text, "Week: "...), time.DateOnly)
 		}
 		w.text = append(append(w.text, week...), '\n')
 	}

@@ -14,6 +14,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/license"
 	"muster/sdk/testserver"
 )
@@ -574,7 +575,7 @@ func labelOfRefused(w *world) {
 	var labels []string
 	must(w.server.Edit(func(c *engine.Core) error {
 		p, _ := c.Edit.Current().Project(w.server.Project())
-		for _, denial := range c.Records(engine.DenialRecords, p.Ordinal, uint32(c.Unix()/86400)) {
+		for _, denial := range c.Records(engine.DenialRecords, p.Ordinal, uint32(c.Unix()/calendar.DaySeconds)) {
 			labels = append(labels, c.RefusedLabel(denial.UUID))
 		}
 		return nil

@@ -139,7 +139,7 @@ var (
 var latePlants = []plant{
 	{
 		"a full table gives up the slots of floating seats", "engine/retention.go",
-		"35 * 86400, 35 * 86400}", "35 * 86400, 86400}",
+		"35 * oneDay, 35 * oneDay}", "35 * oneDay, oneDay}",
 	},
 	{
 		"a row of slots is reused while reports can name it", "engine/slots.go",

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/windows/svc/eventlog"
 	"golang.org/x/sys/windows/svc/mgr"
 
+	"muster/internal/calendar"
 	"muster/internal/private"
 	"muster/internal/remote"
 	"muster/server"
@@ -101,7 +102,7 @@ var restarts = []mgr.RecoveryAction{
 }
 
 const (
-	failuresForgotten = 24 * 60 * 60 // seconds
+	failuresForgotten = calendar.DaySeconds
 	// stopTime is what Windows gives the service to write all when the machine shuts down.
 	stopTime = time.Minute
 )

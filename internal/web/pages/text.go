@@ -18,6 +18,7 @@ import (
 	"github.com/boombuler/barcode"
 	"github.com/boombuler/barcode/qr"
 
+	"muster/internal/calendar"
 	"muster/internal/words"
 )
 
@@ -84,12 +85,12 @@ func (p *Page) Ago(t time.Time) string {
 // Rough is a time that passes in one unit.
 func Rough(seconds int64) string {
 	switch {
-	case seconds >= 2*365*86400:
-		return words.Plural(seconds/(365*86400), "year", "years")
-	case seconds >= 90*86400:
-		return words.Plural(seconds/(30*86400), "month", "months")
-	case seconds >= 2*86400:
-		return words.Plural(seconds/86400, "day", "days")
+	case seconds >= 2*365*calendar.DaySeconds:
+		return words.Plural(seconds/(365*calendar.DaySeconds), "year", "years")
+	case seconds >= 90*calendar.DaySeconds:
+		return words.Plural(seconds/(30*calendar.DaySeconds), "month", "months")
+	case seconds >= 2*calendar.DaySeconds:
+		return words.Plural(seconds/calendar.DaySeconds, "day", "days")
 	case seconds >= 2*3600:
 		return words.Plural(seconds/3600, "hour", "hours")
 	case seconds >= 60:

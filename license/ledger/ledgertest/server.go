@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"muster/internal/calendar"
 	"muster/license"
 	"muster/license/ledger"
 )
@@ -26,7 +27,7 @@ type Server struct {
 	key ed25519.PrivateKey
 }
 
-const day = 86400
+const day = calendar.DaySeconds
 
 // New makes a server; another seed makes another one.
 func New(t testing.TB, seed byte) *Server {
