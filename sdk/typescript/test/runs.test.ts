@@ -26,7 +26,8 @@ test.each(["closes", "is killed"])("a grant ends by the time that a program has 
     if (end === "closes") await client.close();
   };
   const start = Date.now();
-  vi.useFakeTimers({ now: start, toFake: ["Date", "setTimeout", "clearTimeout"] }); // a killed process does nothing any more
+  // A killed process does nothing any more.
+  vi.useFakeTimers({ now: start, toFake: ["Date", "setTimeout", "clearTimeout", "setInterval", "clearInterval"] });
   let lasts = 0;
   await run(HOUR, async (client) => void (lasts = (await client.checkIn()).activeUntil.getTime() - start), true);
   let days = 0;
