@@ -56,10 +56,8 @@ AT_ONCE = $$(( 2 * $$(getconf _NPROCESSORS_ONLN) ))
 test: ## the quick tests, in a few minutes; needs only Go
 	$(QUICK) -p $(AT_ONCE) -parallel $(AT_ONCE) ./protocol ./engine/table ./engine/catalog ./internal/e2e ./server/... ./...
 
-# Packages and flags of "go test" for a part of the proofs. By default all packages, the longest first.
-PART ?= ./internal/e2e ./server/... ./...
 proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
-	$(GO) test -vet=off -timeout 80m $(PART)
+	$(GO) test -vet=off -timeout 80m ./internal/e2e ./server/... ./... # the longest first
 
 # admin/portal is left out: its tests send one request at a time, and internal/e2e several.
 CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal)
