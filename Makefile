@@ -64,7 +64,7 @@ CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Paralle
 # SQLite is translated from C, and keeps its data outside Go's heap, where the detector sees nothing. Its checks would
 # only make it many times slower. Its driver keeps them: a package without checks lends its copy of generic code, such
 # as that of sync.Map, to the whole program, and the detector then reports races that are none.
-RACE = -race -gcflags=modernc.org/sqlite/lib=-race=false
+RACE = -race -gcflags=modernc.org/sqlite/lib=-race=false -gcflags=modernc.org/libc=-race=false
 # The race detector needs cgo; the programs that tests build do not. The packages that wait the longest come first.
 race: ## the quick tests under the race detector, of packages that start goroutines; simulations for TIME=20s each
 	MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) $(RACE) -exec 'env CGO_ENABLED=0' \
