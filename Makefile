@@ -66,8 +66,10 @@ CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Paralle
 # as that of sync.Map, to the whole program, and the detector then reports races that are none.
 RACE = -race -gcflags=modernc.org/sqlite/lib=-race=false -gcflags=modernc.org/libc=-race=false
 # The race detector needs cgo; the programs that tests build do not. The packages that wait the longest come first.
+# ONLY chooses tests by a flag of "go test", such as -run=Queue.
+ONLY ?=
 race: ## the quick tests under the race detector, of packages that start goroutines; simulations for TIME=20s each
-	MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) $(RACE) -exec 'env CGO_ENABLED=0' \
+	MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) $(RACE) $(if $(ONLY),'$(ONLY)') -exec 'env CGO_ENABLED=0' \
 	  -p $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )) ./internal/e2e ./server/replica $(CONCURRENT)
 
 .PHONY: race-flags
