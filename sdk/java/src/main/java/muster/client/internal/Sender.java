@@ -311,7 +311,7 @@ final class Sender {
         keepNews(state, answer);
         if (own && answer.type == Answer.GRANTED && forged == null && !state.releases(answer.item)) {
           if (device.setup.hosted != null && answer.token != request.token) {
-            followMove(state, sent, former, proof);
+            followMove(state, sent, former, answer.grant, proof);
           }
           state.keepGrant(device.use, answer.grant, proof, answer.item);
         }
@@ -330,9 +330,10 @@ final class Sender {
   }
 
   /** A hosted license may have moved to another host. That one gets the usage that waits [HOST-4]. */
-  private void followMove(DeviceState state, List<Change> sent, VerifiedGrant former, byte[] proof) {
+  private void followMove(DeviceState state, List<Change> sent, VerifiedGrant former, byte[] grant, byte[] proof) {
     DeviceState.License license = state.license(device.use);
-    VerifiedGrant present = device.lastGrant;
+    // Not lastGrant: until the new grant is stored, any thread that reads the state sets that back to the old one.
+    VerifiedGrant present = device.verify(grant, proof);
     boolean revokedHere = license.revoked() && former != null && former.proof.sameServer(present.proof);
     if (revokedHere || Proof.sameServer(license.proof, proof)) { // a revoked license keeps no proof
       return;
