@@ -18,9 +18,9 @@ PYTHON  ?= /usr/bin/python3
 SHELL   := /bin/bash -o pipefail
 
 # Other settings would make Go compile everything again. So tests, tools and the programs that tests build get those
-# of "make build". Linking is quicker without symbols.
+# of "make build". Compiling and linking are quicker without what only a debugger needs.
 export CGO_ENABLED = 0
-export GOFLAGS := -trimpath -ldflags=-s $(shell $(GO) env GOFLAGS 2>/dev/null)
+export GOFLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-s $(shell $(GO) env GOFLAGS 2>/dev/null)
 
 .PHONY: judge compare outages faults help build install demo test proofs race race-compile lint lint-workflows fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross typecheck sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
 

@@ -68,7 +68,7 @@ func ownModuleCache(t *testing.T) (env []string) {
 	}
 	cache, proxy, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
 	return []string{
-		"GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw -trimpath",
+		"GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw " + cacheFlags,
 		"GOPROXY=file://" + cache + "/cache/download," + proxy,
 	}
 }

@@ -142,11 +142,14 @@ type developer struct {
 	keys       []string // pairs as in places
 }
 
+// cacheFlags let a developer's go commands share the build cache with make.
+const cacheFlags = "-trimpath -gcflags=all=-dwarf=false"
+
 // newDeveloper has the programs in a folder, and an empty directory. places are further pairs for the field.
 func newDeveloper(t *testing.T, bin string, places ...string) *developer {
 	d := &developer{t: t, dir: t.TempDir(), web: freeport.Must(t), pages: freeport.Must(t)}
 	d.env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "XDG_STATE_HOME="+t.TempDir(),
-		"PYTHONUNBUFFERED=1", "GOFLAGS=-trimpath", "CGO_ENABLED=") // -trimpath shares the build cache
+		"PYTHONUNBUFFERED=1", "GOFLAGS="+cacheFlags, "CGO_ENABLED=")
 	d.places = append(places, "http.server 8000", "http.server "+strings.TrimPrefix(d.pages, "127.0.0.1:"))
 	if python := os.Getenv("PYTHON"); python != "" {
 		d.places = append(d.places, "python3 -m venv", python+" -m venv")
