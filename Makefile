@@ -8,7 +8,8 @@ LDFLAGS  = -s -w -X muster/internal/build.version=$(VERSION) -X muster/internal/
 # Static, and the same bytes wherever it is built: no paths, no C compiler, no
 # stamp of Go's own beside version and commit.
 BUILDFLAGS = -trimpath -buildvcs=false -ldflags '$(LDFLAGS)'
-BUILD    = $(GO) build $(BUILDFLAGS)
+# The compiler is quicker with more memory.
+BUILD    = GOGC=400 $(GO) build $(BUILDFLAGS)
 BIN      = bin
 # Such as 'linux/amd64 windows/amd64', for release, lint and cross. Each has its own default.
 PLATFORMS ?=

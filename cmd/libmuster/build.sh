@@ -50,7 +50,7 @@ build() { # MODE FILE [LINKER FLAG...]
   mode=$1 file=$2 quoted=
   shift 2
   for flag; do quoted="$quoted \"$flag\""; done # Go splits them at blanks, which paths may have
-  (cd "$here" && $go build -trimpath -buildvcs=false -tags "$tags" -buildmode="$mode" \
+  (cd "$here" && GOGC=400 $go build -trimpath -buildvcs=false -tags "$tags" -buildmode="$mode" \
     -ldflags "$flags -extldflags '$quoted'" -o "$out/$file" .)
 }
 
