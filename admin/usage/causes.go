@@ -43,8 +43,8 @@ func capText(cat *catalog.Catalog, project string, item *catalog.Item) string {
 	return fmt.Sprintf("%s has reached its cap of %s", p.Name, words.Number(p.CapOf(item)))
 }
 
-// byShare reports whether the operator's own cap or reserve refused a device. That is no reason to buy more.
-func byShare(rec *engine.Record) bool {
+// refusedByShare reports whether the operator's own cap or reserve refused a device. That is no reason to buy more.
+func refusedByShare(rec *engine.Record) bool {
 	return rec.Cause == protocol.CauseCap || rec.Cause == protocol.CauseReserve
 }
 

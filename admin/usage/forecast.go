@@ -39,8 +39,8 @@ func (p *itemPast) forecast() *Forecast {
 	if !canRunOut(i) || now < i.Start || now >= i.Expiry || i.Removed || i.Revoked {
 		return nil
 	}
-	if leftOf(i) == 0 {
-		return &Forecast{Text: usedUp(i, now), BeforeExpiry: true}
+	if remaining(i) == 0 {
+		return &Forecast{Text: usedUpText(i, now), BeforeExpiry: true}
 	}
 	if o, enough := p.outlook(); enough {
 		return forecastView(i, o, now)
@@ -58,8 +58,8 @@ func (p *itemPast) forecast() *Forecast {
 	return f
 }
 
-// usedUp says what is used up of an item, and what follows.
-func usedUp(i *catalog.Item, now int64) string {
+// usedUpText describes an item that has nothing left.
+func usedUpText(i *catalog.Item, now int64) string {
 	held := i.Usage.Held.Load()
 	switch {
 	case restIsSetAside(i):
@@ -69,18 +69,18 @@ func usedUp(i *catalog.Item, now int64) string {
 	case i.ChargeWay.Metered():
 		return "the quota is used up"
 	case i.ChargeWay.BySlot():
-		return "the overuse budget is spent: " + fmt.Sprintf(atMost, words.Number(i.Quota))
+		return "the overuse budget is spent: " + fmt.Sprintf(spentBudgetFormat, words.Number(i.Quota))
 	case held < i.Limit():
 		return fmt.Sprintf("the quota is held, and the license tolerates %s more", words.Plural(int(i.Limit()-held), "seat", "seats"))
 	}
 	return "all seats are held"
 }
 
-// forecastWords are the words for what runs out.
-type forecastWords struct{ method, lasts, barely, ends string }
+// forecastWords are the phrases of a forecast for one kind of limit: a quota, seats or an overuse budget.
+type forecastWords struct{ method, lasts, barelyLasts, ends string }
 
-// atMost is what a spent overuse budget means.
-const atMost = "no more than %s can be used at a time, and further devices are refused"
+// spentBudgetFormat describes the result of a spent overuse budget. Its argument is the quota.
+const spentBudgetFormat = "no more than %s can be used at a time, and further devices are refused"
 
 var (
 	quotaWords = forecastWords{
@@ -107,7 +107,7 @@ func wordsOf(i *catalog.Item) *forecastWords {
 	return &seatWords
 }
 
-// forecastView says when an item runs out, by an outlook that was made at a time.
+// forecastView puts an outlook into words. now is the unix second at which the outlook was computed.
 func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
 	w := wordsOf(i)
 	f := &Forecast{Method: w.method}
@@ -126,40 +126,40 @@ func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
 	case o.Early >= end:
 		f.Text = "at this pace, " + w.lasts + " until " + event
 		return f
-	case o.Days >= forecast.DaysMax: // it looks no further
+	case o.Days >= forecast.DaysMax: // the forecast ends there
 		f.Text = "at this pace, " + w.lasts + " for three years at least"
 		return f
 	case o.Days >= end:
-		f.Text = "at this pace, " + fmt.Sprintf(w.barely, event, date(o.Early))
+		f.Text = "at this pace, " + fmt.Sprintf(w.barelyLasts, event, date(o.Early))
 	default:
 		f.BeforeExpiry = true
 		f.Text = fmt.Sprintf("at this pace, %s on %s (%s to %s), before %s", w.ends, date(o.Days), date(o.Early), date(o.Late), event)
 	}
 	if w == &overuseWords {
-		f.Text += "; from then on, " + fmt.Sprintf(atMost, words.Number(i.Quota))
+		f.Text += "; from then on, " + fmt.Sprintf(spentBudgetFormat, words.Number(i.Quota))
 	}
 	f.Day, f.Early, f.Late = day(o.Days), day(o.Early), day(o.Late)
 	return f
 }
 
-// outlook is when an item runs out, as it looked at a time.
+// outlook is a computed forecast of an item, with the inputs that decide how long it stays valid.
 type outlook struct {
 	at int64 // unix seconds
 	forecast.Outlook
-	enough bool           // history for it
-	terms  *catalog.Terms // of the item then
-	left   uint64         // likewise; see leftOf
+	enoughHistory bool
+	terms         *catalog.Terms // the item's terms at that time
+	left          uint64         // its remaining quota at that time
 }
 
-// holds says whether a new outlook would differ by a day at most. It follows from the days before, and from the
-// remaining quota.
-func (o *outlook) holds(i *catalog.Item, now int64) bool {
-	left := leftOf(i)
+// stillValid reports whether a new outlook would differ by a day at most. An outlook depends only on the past days,
+// the terms and the remaining quota.
+func (o *outlook) stillValid(i *catalog.Item, now int64) bool {
+	left := remaining(i)
 	return o.at/calendar.DaySeconds == now/calendar.DaySeconds && o.terms == i.Terms &&
 		left <= o.left && o.left-left <= o.left/forecast.DaysMax
 }
 
-// outlookSeconds is how long an outlook counts. Of a cluster, the node that leads makes them, every day.
+// outlookSeconds is how long an outlook is shown. In a cluster, only the leader renews them, every day.
 const outlookSeconds = 2 * calendar.DaySeconds
 
 // Outlooks keeps the outlook of each item from one evaluation of alerts to the next. The zero value is empty.
@@ -175,7 +175,7 @@ func (all *Outlooks) Forecast(i *catalog.Item, now int64) *Forecast {
 		return nil
 	}
 	o := last.(*outlook)
-	if !o.enough || leftOf(i) == 0 || now-o.at > outlookSeconds || o.at < i.PeriodAt(now).From {
+	if !o.enoughHistory || remaining(i) == 0 || now-o.at > outlookSeconds || o.at < i.PeriodAt(now).From {
 		return nil
 	}
 	return forecastView(i, o.Outlook, o.at)
@@ -186,9 +186,9 @@ func canRunOut(i *catalog.Item) bool {
 	return i.ChargeWay.Metered() || i.TakesSeats() && !itemwords.IsFloating(&i.Item)
 }
 
-// leftOf is what is left of an item without tolerance: uses that are not set aside, seats, or slots of the overuse
+// remaining is an item's unused quota, without tolerance: uses that are not set aside, seats, or slots of the overuse
 // budget.
-func leftOf(i *catalog.Item) uint64 {
+func remaining(i *catalog.Item) uint64 {
 	switch {
 	case i.ChargeWay.Metered():
 		return quota.Above(i.Quota, i.Usage.Use().Used()+i.Usage.SetAside.Load())
@@ -200,7 +200,7 @@ func leftOf(i *catalog.Item) uint64 {
 
 // restIsSetAside reports whether a quota is not used up yet, but devices hold all of its remaining uses [SCAN-4].
 func restIsSetAside(i *catalog.Item) bool {
-	return i.ChargeWay.Metered() && leftOf(i) == 0 && i.Usage.Use().Used() < i.Quota
+	return i.ChargeWay.Metered() && remaining(i) == 0 && i.Usage.Use().Used() < i.Quota
 }
 
 // seatHistoryDays is the history that a forecast of seats reads.
@@ -210,9 +210,9 @@ const seatHistoryDays = 400
 func (p *itemPast) outlook() (o forecast.Outlook, enough bool) {
 	switch {
 	case p.item.ChargeWay.Metered():
-		return forecast.RunOut(p.daily(forecast.DaysMax), leftOf(p.item))
+		return forecast.RunOut(p.daily(forecast.DaysMax), remaining(p.item))
 	case p.item.ChargeWay.BySlot():
-		return forecast.Spent(p.overuse, leftOf(p.item))
+		return forecast.Spent(p.overuse, remaining(p.item))
 	}
 	return forecast.Full(p.daily(seatHistoryDays), p.item.Quota)
 }

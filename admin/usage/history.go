@@ -16,8 +16,8 @@ const NotKnown = "not known"
 // HistoryDays is for how many days single records are kept.
 const HistoryDays = 35
 
-// busyDay is from how many records on a project's day may lack some.
-const busyDay = 1000
+// fullDayRecords is the number of records from which a project's day may be incomplete.
+const fullDayRecords = 1000
 
 // timeline says which part of the past is known at a moment.
 type timeline struct {
@@ -65,8 +65,8 @@ func (t *timeline) recordsFrom(first uint32, kinds ...engine.RecordKind) uint32 
 	return from
 }
 
-// denials visits the denials of a project from the day first until today, oldest first: those with a code, or with 0
-// all. It returns the days on which some have no record any more. The counters show these days, and the empty ones.
+// denials visits the denials of a project from the day first until today, oldest first. code selects them; 0 selects
+// all. It returns the days that have lost records. The counters reveal those days, and the days without denials.
 func (r *Reader) denials(project uint32, code engine.Code, first uint32, visit func(*engine.Record)) (lost []uint32) {
 	today, scope := r.today(), engine.Scope{Project: project}
 	lines := r.series(span{scope: scope, measure: engine.Denials, grain: engine.Day, first: first, last: today})
@@ -91,7 +91,7 @@ func (r *Reader) denials(project uint32, code engine.Code, first uint32, visit f
 				visit(&records[i])
 			}
 		}
-		if found < counted || !exact && (len(records) >= busyDay || r.recordsFrom(day, engine.DenialRecords) != 0) {
+		if found < counted || !exact && (len(records) >= fullDayRecords || r.recordsFrom(day, engine.DenialRecords) != 0) {
 			lost = append(lost, day)
 		}
 	}

@@ -34,16 +34,16 @@ func (r *Reader) ItemMeasures(i *catalog.Item, outlooks *Outlooks, use func(...a
 // renew returns an item's outlook, which is ready after the reader's turn. It is empty for an item that cannot
 // run out at present.
 func (all *Outlooks) renew(r *Reader, i *catalog.Item) *outlook {
-	o := &outlook{at: r.now, terms: i.Terms, left: leftOf(i)}
+	o := &outlook{at: r.now, terms: i.Terms, left: remaining(i)}
 	if !canRunOut(i) || o.left == 0 || i.License.Suspended != "" || r.now < i.Start || r.now >= i.Expiry {
 		return o
 	}
-	if last, ok := all.byItem.Load(i.Ordinal); ok && last.(*outlook).holds(i, r.now) {
+	if last, ok := all.byItem.Load(i.Ordinal); ok && last.(*outlook).stillValid(i, r.now) {
 		return last.(*outlook)
 	}
 	past := r.past(i, r.today())
 	r.AfterTurn(func() {
-		o.Outlook, o.enough = past.outlook()
+		o.Outlook, o.enoughHistory = past.outlook()
 		all.byItem.Store(i.Ordinal, o)
 	})
 	return o
@@ -53,10 +53,10 @@ func (all *Outlooks) renew(r *Reader, i *catalog.Item) *outlook {
 // or ends.
 func runsOut(i *catalog.Item, m alerts.Measure, o *outlook, now int64) alerts.Measure {
 	m.Watched, m.Rule, m.Expiry, m.Paused = m.Rule, alerts.RunsOut, cmp.Or(m.Again, i.Expiry), true
-	if o.enough {
+	if o.enoughHistory {
 		after := func(days int) int64 { return now + int64(days)*calendar.DaySeconds }
 		m.UsedUp, m.Early, m.Late = after(o.Days), after(o.Early), after(o.Late)
-		m.Paused = fullAtPeaks(i, o.Outlook) // the alerts of seats tell that
+		m.Paused = fullAtPeaks(i, o.Outlook) // the alerts for seats cover this case
 	}
 	return m
 }
@@ -119,11 +119,11 @@ func itemMeasures(i *catalog.Item, title string, floatingPeak uint64, now int64)
 	return []alerts.Measure{m, expiry}
 }
 
-// failureHours is the time that failures are looked at: the present hour and the
+// failureHours is the period in which failures count: the present hour and the
 // 23 before it [ALRT-4].
 const failureHours = 24
 
-// Failures measures a project's refused requests among all [ALRT-4].
+// Failures measures the share of a project's requests that were refused [ALRT-4].
 func (r *Reader) Failures(p *catalog.Project) alerts.Measure {
 	scope, last := engine.Scope{Project: p.Ordinal}, engine.Hour.At(r.now)
 	first := last - failureHours + 1

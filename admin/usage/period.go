@@ -14,15 +14,15 @@ import (
 	"muster/internal/web"
 )
 
-// daysDefault is the period of a statistic that names none.
+// daysDefault is the default period of a statistic.
 const daysDefault = 30
 
-// hoursKept is for how many days hours are kept, of which days of a zone are made.
+// hoursKept is for how many days hourly counts are kept. Days of other zones than UTC are summed from them.
 const hoursKept = 400
 
-// periodOf reads from when (unix seconds) to when, excluded: days back from today with
-// today, or all, or from and to, which are days, both included. Without from it begins
-// daysDefault before to. Days are those of a zone.
+// periodOf reads the period of a query, in unix seconds with the end excluded. The parameter days is a number of days
+// up to and including today, or "all". Alternatively, from and to name the first and the last day; from defaults to
+// daysDefault before to. Days begin at midnight in zone.
 func periodOf(cat *catalog.Catalog, q url.Values, zone *time.Location, now int64) (from, to int64, err error) {
 	tomorrow := midnight(now, zone, 1)
 	from, to = midnight(now, zone, 1-daysDefault), tomorrow
@@ -60,14 +60,14 @@ func periodOf(cat *catalog.Catalog, q url.Values, zone *time.Location, now int64
 	return from, to, nil
 }
 
-// midnight is the begin of the day of a moment, so many days on; unix seconds.
+// midnight returns the start of the day that contains at, moved by days. Both times are unix seconds.
 func midnight(at int64, zone *time.Location, days int) int64 {
-	return beginOf(time.Unix(at, 0).In(zone), zone, days)
+	return startOfDay(time.Unix(at, 0).In(zone), zone, days)
 }
 
-// beginOf is the first second of the day of a date, or of one so many days on. Where clocks go forward at midnight, as in
+// startOfDay is the first second of a date, moved by days. Where clocks go forward at midnight, as in
 // Santiago, that is one o'clock, and [time.Date] gives 11 p.m. of the day before.
-func beginOf(date time.Time, zone *time.Location, days int) int64 {
+func startOfDay(date time.Time, zone *time.Location, days int) int64 {
 	begin := time.Date(date.Year(), date.Month(), date.Day()+days, 0, 0, 0, 0, zone)
 	if begin.Hour() > 12 {
 		begin = begin.Add(time.Hour)
@@ -75,13 +75,13 @@ func beginOf(date time.Time, zone *time.Location, days int) int64 {
 	return begin.Unix()
 }
 
-// dayOf is the begin of a day that a parameter names, or of one so many days on.
+// dayOf returns the start of the day that a parameter names, moved by days.
 func dayOf(name, text string, zone *time.Location, days int) (second int64, err error) {
 	t, err := time.Parse(time.DateOnly, text)
 	if err != nil || t.Year() < 1971 || t.Year() > 2099 {
 		return 0, web.BadParameter(name, text, "a day such as 2026-11-24")
 	}
-	return beginOf(t, zone, days), nil
+	return startOfDay(t, zone, days), nil
 }
 
 // ParseDay reads a parameter that names a day of UTC, as the unix second at which it begins.
@@ -100,10 +100,9 @@ func beginning(cat *catalog.Catalog, now int64) int64 {
 	return first/calendar.DaySeconds*calendar.DaySeconds - engine.LateSeconds
 }
 
-// cover sets the intervals of a period. Days of another zone than UTC are made of
-// hours; one that spans midnight, where a zone is half an hour off, counts for the day
-// in which it begins.
-func (s *span) cover(from, to int64) error {
+// setIntervals sets the intervals of a period. Days of other zones than UTC are summed from hours. In a zone that is
+// half an hour off, the hour around midnight counts for the day in which it begins.
+func (s *span) setIntervals(from, to int64) error {
 	days := s.grain == engine.Day && s.zone != time.UTC
 	if days {
 		s.grain = engine.Hour
@@ -116,7 +115,8 @@ func (s *span) cover(from, to int64) error {
 	}
 	for at, next := from, int64(0); days && at < to; at = next {
 		s.times = append(s.times, at)
-		if next = midnight(at, s.zone, 1); next <= at { // Samoa had no 30 December in 2011
+		next = midnight(at, s.zone, 1)
+		if next <= at { // Samoa had no 30 December in 2011
 			next = midnight(at, s.zone, 2)
 		}
 	}
@@ -126,8 +126,7 @@ func (s *span) cover(from, to int64) error {
 	return nil
 }
 
-// fold adds the intervals that were read up to those that are answered; of peaks it
-// takes the highest.
+// fold sums the hours that were read into the days of the answer. For peaks, it takes the highest.
 func (s *span) fold(lines []engine.Series) {
 	if len(s.times) == int(s.last-s.first)+1 {
 		return
@@ -148,7 +147,7 @@ func (s *span) fold(lines []engine.Series) {
 	}
 }
 
-// unknownZone says which names there are.
+// unknownZone is the error for a name that is no time zone.
 type unknownZone string
 
 func (z unknownZone) Error() string {
@@ -157,10 +156,11 @@ func (z unknownZone) Error() string {
 
 // LocationOf is the time zone of a name; "" is UTC.
 func LocationOf(name string) (*time.Location, error) {
-	if name = strings.TrimSpace(name); strings.EqualFold(name, "local") { // that of the machine, which readers of the page do not know
+	name = strings.TrimSpace(name)
+	if strings.EqualFold(name, "local") { // the server's zone, which readers of the page do not know
 		return nil, unknownZone(name)
 	}
-	location, err := time.LoadLocation(strings.ReplaceAll(name, " ", "_")) // as people write them
+	location, err := time.LoadLocation(strings.ReplaceAll(name, " ", "_")) // accepts "America/New York"
 	if err != nil {
 		return nil, unknownZone(name)
 	}

@@ -39,7 +39,7 @@ type demand struct {
 	first      uint32 // interval of inUse[0]
 	inUse      []uint64
 	hours      []uint64 // the same by hour, if the grain is a slot
-	devices    map[[16]byte][]asked
+	devices    map[[16]byte][]attempt
 	incomplete bool
 }
 
@@ -49,9 +49,9 @@ func (r *Reader) QuotaNeeded(i *catalog.Item, use func(*QuotaNeeded)) {
 	r.AfterTurn(func() { use(seats.quotaNeeded()) })
 }
 
-// demand reads it for an item with seats.
+// demand reads the demand for an item with seats.
 func (r *Reader) demand(i *catalog.Item, refused *shortages) *demand {
-	d := &demand{item: i, grain: engine.Hour, devices: refused.short[i.Ordinal]}
+	d := &demand{item: i, grain: engine.Hour, devices: refused.overQuota[i.Ordinal]}
 	scope, from := engine.Scope{Item: i.Ordinal}, r.now-quotaNeededDays*calendar.DaySeconds
 	d.inUse = r.values(scope, engine.Concurrency, engine.Hour, engine.Hour.At(from), engine.Hour.At(r.now))
 	if i.ChargeWay.BySlot() {
@@ -65,11 +65,11 @@ func (r *Reader) demand(i *catalog.Item, refused *shortages) *demand {
 	return d
 }
 
-// addServed adds when the refused devices were served. A device that holds a seat now was served after its last
-// refusal: of a busy day, not every authorization has a record.
+// addServed adds the times at which refused devices were served. A busy day lacks the records of some authorizations,
+// so a device that holds a seat now counts as served right after its last refusal.
 func (r *Reader) addServed(d *demand) {
 	var holders [][16]byte
-	firstDays := map[uint32]uint32{} // by project: of the first refusal of a device that it has served
+	firstDays := map[uint32]uint32{} // by project: the earliest day on which one of its devices was refused
 	for uuid, all := range d.devices {
 		day := engine.Day.At(slices.MinFunc(all, byTime).at)
 		for _, seat := range cmp.Or(r.device(uuid), &engine.DeviceView{}).Seats {
@@ -91,7 +91,7 @@ func (r *Reader) addServed(d *demand) {
 		}
 		for _, uuid := range holders {
 			all := d.devices[uuid]
-			d.devices[uuid] = append(all, asked{all[len(all)-1].at, true})
+			d.devices[uuid] = append(all, attempt{all[len(all)-1].at, true})
 		}
 	})
 }
@@ -101,7 +101,7 @@ func (r *Reader) addAuthorizations(d *demand, project, first uint32) {
 	for day := first; day <= r.today(); day++ {
 		for _, rec := range r.records(engine.AuthorizationRecords, project, day) {
 			if all, ok := d.devices[rec.UUID]; ok && d.metBy(r.cat.ItemAt(rec.Item)) {
-				d.devices[rec.UUID] = append(all, asked{rec.Time, true})
+				d.devices[rec.UUID] = append(all, attempt{rec.Time, true})
 			}
 		}
 	}
@@ -122,7 +122,7 @@ func (d *demand) needed() []uint64 {
 
 // quotaNeeded is nil if no seat was needed.
 func (d *demand) quotaNeeded() *QuotaNeeded {
-	refused := "until it gets a seat, or for " + lasting(int(patience(d.item)/60)) + " after it last asked"
+	refused := "until it gets a seat, or for " + minutesText(int(patienceSeconds(d.item)/60)) + " after it last asked"
 	if d.grain == engine.Slot {
 		refused = "for the three minutes in which it asked"
 	}
@@ -137,7 +137,7 @@ func (d *demand) quotaNeeded() *QuotaNeeded {
 	for n, s := range steps {
 		e.Steps = append(e.Steps, QuotaStep{s.Quota, s.Over * each})
 		if n > 0 {
-			parts = append(parts, fmt.Sprintf("with %s, more were needed for %s", words.Number(s.Quota), lasting(s.Over*each)))
+			parts = append(parts, fmt.Sprintf("with %s, more were needed for %s", words.Number(s.Quota), minutesText(s.Over*each)))
 		}
 	}
 	e.Text = strings.Join(append([]string{words.Number(steps[0].Quota) + " would have been enough for all"}, parts...), "; ")
@@ -148,8 +148,8 @@ func (d *demand) quotaNeeded() *QuotaNeeded {
 	return e
 }
 
-// lasting is a number of minutes as people say it.
-func lasting(minutes int) string {
+// minutesText formats minutes as rounded minutes, hours or days.
+func minutesText(minutes int) string {
 	switch {
 	case minutes < 120:
 		return words.Plural(minutes, "minute", "minutes")
@@ -165,20 +165,20 @@ type wait struct {
 	served   bool // at its end; else the device gave up, or still waits
 }
 
-// patience is for how many seconds a refused device is taken to need a seat after it asked: no longer than it would
+// patienceSeconds is for how many seconds a refused device is taken to need a seat after it asked: no longer than it would
 // have held one.
-func patience(i *catalog.Item) int64 { return min(refusedDays*calendar.DaySeconds, i.Span) }
+func patienceSeconds(i *catalog.Item) int64 { return min(refusedDays*calendar.DaySeconds, i.Span) }
 
-// asked is a check-in of a device that needs a seat.
-type asked struct {
+// attempt is a check-in of a device that needs a seat.
+type attempt struct {
 	at     int64 // unix seconds
 	served bool
 }
 
-func byTime(a, b asked) int { return cmp.Compare(a.at, b.at) }
+func byTime(a, b attempt) int { return cmp.Compare(a.at, b.at) }
 
-// waitsOf are the waits of a device, given what it asked, oldest first.
-func waitsOf(all []asked, patience int64) (waits []wait) {
+// waitsOf derives the waits of a device from its attempts, which are sorted by time.
+func waitsOf(all []attempt, patience int64) (waits []wait) {
 	waiting := false
 	for _, ask := range all {
 		if waiting && ask.at > waits[len(waits)-1].to {
@@ -201,7 +201,7 @@ func waitsOf(all []asked, patience int64) (waits []wait) {
 func (d *demand) withWaits() []uint64 {
 	i, first, held, hours := d.item, d.first, d.inUse, slices.Clone(d.inUse)
 	for _, all := range d.devices {
-		for _, w := range waitsOf(all, patience(i)) {
+		for _, w := range waitsOf(all, patienceSeconds(i)) {
 			from, to := int(engine.Hour.At(w.from))-int(first), int(engine.Hour.At(w.to))-int(first)
 			if from == to && from >= 0 && from < len(held) && w.served && held[from] < i.Limit() {
 				continue // a larger quota came in the same hour: the device is among those that held a seat
@@ -235,7 +235,7 @@ func (d *demand) withAttempts() []uint64 {
 }
 
 // waitsBySlot has one wait for each slot in which a device was refused. It ends with the slot at the latest.
-func waitsBySlot(all []asked) map[uint32]wait {
+func waitsBySlot(all []attempt) map[uint32]wait {
 	waits := map[uint32]wait{}
 	for _, ask := range all {
 		slot := engine.Slot.At(ask.at)
@@ -252,7 +252,7 @@ func waitsBySlot(all []asked) map[uint32]wait {
 // neededInSlot counts each device once. A waiter that was served is part of inUse, so it adds to the need only
 // while it waited, beside the seats that were held then.
 func neededInSlot(inUse, held uint64, waits []wait) uint64 {
-	steps := map[int64]int{} // of the number of waiters, by second
+	steps := map[int64]int{} // change in the number of waiters, by second
 	var unserved, waiting, most int
 	for _, w := range waits {
 		steps[w.from]++

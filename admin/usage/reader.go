@@ -24,21 +24,21 @@ type Reader struct {
 	timeline
 	cat    *catalog.Catalog
 	titles func() func(*catalog.Item) string // made at the first use
-	agreed license.Release                   // that all nodes of the cluster run
+	agreed license.Release                   // the release that all nodes of the cluster run
 
-	decide  func(func(*engine.Core) error) error
-	core    *engine.Core // nil between turns
-	began   time.Time    // of the turn
-	back    chan struct{}
-	ended   chan error
-	pending []func()
-	err     error // after the first one, all reads find nothing, and nothing is computed
+	decide   func(func(*engine.Core) error) error
+	core     *engine.Core  // nil between turns
+	began    time.Time     // of the turn
+	returned chan struct{} // the reader has given the core back
+	ended    chan error    // the result of the turn
+	pending  []func()      // see AfterTurn
+	err      error         // after the first one, all reads find nothing, and nothing is computed
 }
 
 // Read calls f with a reader at a unix second. If it returns an error, the results of f are void.
 func Read(ctx context.Context, d objects.Decider, cat *catalog.Catalog, now int64, f func(*Reader)) error {
 	r := &Reader{
-		cat: cat, back: make(chan struct{}), ended: make(chan error),
+		cat: cat, returned: make(chan struct{}), ended: make(chan error),
 		decide: func(turn func(*engine.Core) error) error { return d.Do(ctx, turn) },
 	}
 	r.titles = sync.OnceValue(func() func(*catalog.Item) string { return titlesOf(cat) })
@@ -106,7 +106,7 @@ func (r *Reader) borrow() {
 	go func() {
 		r.ended <- r.decide(func(c *engine.Core) error {
 			lent <- c
-			<-r.back
+			<-r.returned
 			return nil
 		})
 	}()
@@ -120,7 +120,7 @@ func (r *Reader) borrow() {
 func (r *Reader) giveBack() {
 	if r.core != nil {
 		r.core = nil
-		r.back <- struct{}{}
+		r.returned <- struct{}{}
 		r.err = <-r.ended
 	}
 }

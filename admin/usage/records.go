@@ -50,13 +50,13 @@ type Record struct {
 
 // RecordList is the answer to GET records, newest first.
 type RecordList struct {
-	Label   string   `json:"label,omitempty"` // that a device sent which was refused each time
+	Label   string   `json:"label,omitempty"` // the label of a device that was never served
 	Records []Record `json:"records"`
 	// KnownFrom is given if records of earlier days were given up: there may have been more [SOLD-5].
 	KnownFrom string `json:"knownFrom,omitempty"`
 }
 
-// RecordKinds by the names that paths have for them.
+// RecordKinds maps the names in API paths to the kinds of records.
 var RecordKinds = map[string]engine.RecordKind{
 	"reports": engine.ReportRecords, "authorizations": engine.AuthorizationRecords, "denials": engine.DenialRecords,
 }

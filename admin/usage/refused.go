@@ -14,7 +14,7 @@ import (
 
 // RefusedDevices is the answer to GET refused-devices, newest first.
 type RefusedDevices struct {
-	Days    int             `json:"days"` // that were looked at
+	Days    int             `json:"days"` // how many days the list covers
 	Devices []RefusedDevice `json:"devices"`
 	// KnownFrom is given if records of earlier days were given up: there may have been more [SOLD-5].
 	KnownFrom string `json:"knownFrom,omitempty"`
@@ -23,13 +23,13 @@ type RefusedDevices struct {
 // RefusedDevice is a device that was refused, and not authorized since through the same project.
 type RefusedDevice struct {
 	Record           // the newest refusal
-	Since  time.Time `json:"since"` // for the same reason
+	Since  time.Time `json:"since"` // the first of the latest refusals with this code
 	Times  int       `json:"times"`
 	// QueuePosition is where it waits for a seat of the item now, from 1 [WAIT-1].
 	QueuePosition int `json:"queuePosition,omitempty"`
 }
 
-// refusedDays is how far back devices are listed that are refused.
+// refusedDays is how many days the list of refused devices covers.
 const refusedDays = 7
 
 // Refused lists up to limit devices that are refused, and whose label or UUID contains a text.
@@ -102,7 +102,7 @@ func (r *Reader) refusedBy(p *catalog.Project) (runs map[[16]byte]*refusalRun, l
 	incomplete := r.recordsFrom(first, engine.AuthorizationRecords) != 0
 	for day := first; day <= r.today() && len(runs) > 0; day++ {
 		records := r.records(engine.AuthorizationRecords, p.Ordinal, day)
-		incomplete = incomplete || len(records) >= busyDay
+		incomplete = incomplete || len(records) >= fullDayRecords
 		for _, rec := range records {
 			if run := runs[rec.UUID]; run != nil && rec.Time >= run.last.Time {
 				delete(runs, rec.UUID)
@@ -117,8 +117,8 @@ func (r *Reader) refusedBy(p *catalog.Project) (runs map[[16]byte]*refusalRun, l
 	return runs, lost
 }
 
-// seenSince says whether a device was here again after it was refused last. Then it was served: a refusal would be
-// among the records.
+// seenSince reports whether a device made contact after its last refusal. If so, it was served: another refusal would
+// be among the records.
 func (r *Reader) seenSince(denial *engine.Record) bool {
 	d := r.device(denial.UUID)
 	return d != nil && slices.ContainsFunc(d.Streams, func(s engine.StreamView) bool { return s.LastSeen > denial.Time })

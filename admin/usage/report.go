@@ -42,7 +42,7 @@ type ItemReport struct {
 	// UsedText is Used in words, such as "up to 3 of 3 in use".
 	UsedText string    `json:"usedText"`
 	Used     uint64    `json:"used"`             // charged scans or pages, or the most in use at a time
-	Before   *uint64   `json:"before,omitempty"` // the same of the period before
+	Before   *uint64   `json:"before,omitempty"` // Used in the period before
 	Refused  int       `json:"refused"`          // devices that found no room, as far as it is known
 	LastDay  string    `json:"lastDay"`
 	Expiry   time.Time `json:"expiry"`
@@ -72,9 +72,9 @@ type ItemReport struct {
 
 	Projects []ProjectUse `json:"projects,omitempty"` // with byProject, those that used it, the busiest first
 
-	short       int  // those of Refused for which the quota was too small
-	runsOut     bool // before the license ends
-	paceUnknown bool // the days have rejected use in them
+	overQuota   int  // devices among Refused for which the quota was too small
+	runsOut     bool // the forecast ends before the license does
+	paceUnknown bool // the daily counts include rejected uses that have no date
 }
 
 // UsedBefore is Before, 0 if it is missing.
@@ -136,7 +136,7 @@ func (r *Reader) Report(p Period, items []*catalog.Item, byProject bool) *Report
 			HistoryDays, suggestedMethod),
 	}
 	rows := reportRows{report: report, Period: p, byProject: byProject}
-	rows.refused = r.shortages(projectsAround(r.cat, items), dayAt(p.from))
+	rows.refused = r.shortages(projectsOfOrganizations(r.cat, items), dayAt(p.from))
 	for item := range catalog.All(items) {
 		if item.Product != "" && item.Start < p.to.Unix() {
 			rows.read(r, item)
@@ -178,8 +178,8 @@ func periodTitle(from time.Time, months int) string {
 	return "since each license began"
 }
 
-// reportPeriod is what a period covers, the end excluded, and how many months it has. "" is
-// the last whole month; of the terms of licenses the begin is missing.
+// reportPeriod returns the start, the excluded end and the months of a period. "" is the last whole month.
+// For "term", from is the zero time.
 func reportPeriod(text string, now time.Time) (from, to time.Time, months int, err error) {
 	tomorrow := now.Truncate(24*time.Hour).AddDate(0, 0, 1)
 	if text == "term" {
@@ -201,7 +201,8 @@ func reportPeriod(text string, now time.Time) (from, to time.Time, months int, e
 	if err != nil || from.Year() < 1971 || !from.Before(tomorrow) {
 		return from, to, 0, web.BadParameter("period", text, "a month such as 2026-11, a quarter such as 2026-Q4, a year, or term; none to come")
 	}
-	if to = from.AddDate(0, months, 0); to.After(tomorrow) {
+	to = from.AddDate(0, months, 0)
+	if to.After(tomorrow) {
 		to = tomorrow
 	}
 	return from, to, months, nil

@@ -30,7 +30,7 @@ func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
 
 // shortage is the advice for an item whose quota is too small, or will be; "" for other items.
 func (r *ItemReport) shortage(i *catalog.Item, now time.Time) string {
-	metered, unused := i.ChargeWay.Metered(), leftOf(i)
+	metered, unused := i.ChargeWay.Metered(), remaining(i)
 	yearsLeft := float64(i.Expiry-now.Unix()) / (365 * 24 * time.Hour).Seconds()
 	const freeOrOrder = "free seats that are not used, or ask for a larger quota"
 	switch {
@@ -40,8 +40,8 @@ func (r *ItemReport) shortage(i *catalog.Item, now time.Time) string {
 		return "it is used up for this " + r.Every + ": wait until it starts again, or ask the vendor for a larger quota"
 	case metered && unused == 0:
 		return "it is used up: ask the vendor for a larger quota"
-	case r.short > 0:
-		return r.devices(r.short) + " found no room: " + freeOrOrder
+	case r.overQuota > 0:
+		return r.devices(r.overQuota) + " found no room: " + freeOrOrder
 	case metered && r.Every == "" && r.Outlook == "" && float64(r.Suggested)*yearsLeft > float64(unused):
 		return "at the pace of the first weeks, the quota will be used up before the license ends: plan to order more"
 	case r.runsOut:

@@ -8,7 +8,7 @@ import (
 	"muster/license"
 )
 
-// Mail is the report as a mail has it.
+// Mail returns the report's content for a mail.
 func (r *Report) Mail() *alerts.Report {
 	m := &alerts.Report{Period: r.Period, Title: r.Title}
 	for _, i := range r.Items[:min(len(r.Items), alerts.AlertsMax)] {
@@ -18,7 +18,7 @@ func (r *Report) Mail() *alerts.Report {
 	return m
 }
 
-// line is an item's month in a line.
+// line summarizes an item's month in one line.
 func (r *ItemReport) line() string {
 	text := r.Title + ": " + r.UsedText
 	way, _ := license.ParseChargeWay(r.ChargeWay)

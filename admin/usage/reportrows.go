@@ -16,7 +16,7 @@ type reportRows struct {
 	report    *Report
 	refused   *shortages
 	byProject bool
-	pairs     int // of a project and an item, that were read
+	pairs     int // pairs of project and item read so far; see projectPairsMax
 }
 
 // begin is the first day of the period for an item, or of the one that lies so many periods back.
@@ -36,7 +36,7 @@ func (m *reportRows) read(r *Reader, i *catalog.Item) {
 	past, queue := r.past(i, first), r.waitsIn(i, m.begin(i, 0), dayAt(m.to))
 	var seats *demand
 	lately, tomorrow := r.today()-quotaNeededDays, r.today()+1
-	if i.TakesSeats() && (m.refused.short.any(i, lately) || m.refused.knownFrom(i, lately, tomorrow) != 0) {
+	if i.TakesSeats() && (m.refused.overQuota.refusedSince(i, lately) || m.refused.knownFrom(i, lately, tomorrow) != 0) {
 		seats = r.demand(i, m.refused)
 	}
 	projects := m.readProjects(r, past)
@@ -56,7 +56,7 @@ func (m *reportRows) add(p *itemPast, title string, queue *Waits, seats *demand,
 	row.Before, row.Earlier = m.usedBefore(&row, p, "before", 1), m.usedBefore(&row, p, "earlier", 2)
 	m.addMostInPeriod(&row, p)
 	m.addRefused(&row, p)
-	if i.Usage.Waits.Load() > 0 && row.check("queue", p.known(m.begin(i, 0), dayAt(m.to))) {
+	if i.Usage.Waits.Load() > 0 && row.noteKnown("queue", p.known(m.begin(i, 0), dayAt(m.to))) {
 		row.Queue = queue
 	}
 	row.addOutlook(p)
@@ -67,7 +67,7 @@ func (m *reportRows) add(p *itemPast, title string, queue *Waits, seats *demand,
 	if !gone && !row.paceUnknown {
 		var known bool
 		row.Suggested, known = p.suggested(seats, row.runsOut)
-		row.check("suggested", known)
+		row.noteKnown("suggested", known)
 	}
 	if !gone {
 		row.Advice = row.advice(i, m.report.Made)
@@ -75,8 +75,8 @@ func (m *reportRows) add(p *itemPast, title string, queue *Waits, seats *demand,
 	m.report.Items = append(m.report.Items, row)
 }
 
-// check notes a field that is not known, and returns known.
-func (r *ItemReport) check(field string, known bool) bool {
+// noteKnown adds the field to NotKnown unless known is true. It returns known.
+func (r *ItemReport) noteKnown(field string, known bool) bool {
 	if !known {
 		r.NotKnown = append(r.NotKnown, field)
 	}
@@ -93,19 +93,19 @@ func (m *reportRows) addUse(row *ItemReport, p *itemPast) {
 	}
 	from, to := m.begin(p.item, 0), dayAt(m.to)
 	row.Used, row.RejectedUndated = p.usedIn(from, to), undated
-	if row.check("used", p.known(from, to)) {
+	if row.noteKnown("used", p.known(from, to)) {
 		use := p.useIn(from, to)
 		row.NotReported, row.Rejected = use.NotReported, use.Rejected
 		return
 	}
-	row.check("notReported", p.ever.NotReported == 0)
-	row.check("rejected", p.ever.Rejected == 0)
+	row.noteKnown("notReported", p.ever.NotReported == 0)
+	row.noteKnown("rejected", p.ever.Rejected == 0)
 }
 
 // usedBefore is the use so many periods back; nil if the item began later, or if the use is not known.
 func (m *reportRows) usedBefore(row *ItemReport, p *itemPast, field string, back int) *uint64 {
 	from, to := m.begin(p.item, back), m.begin(p.item, back-1)
-	if m.months == 0 || p.item.Start >= int64(to)*calendar.DaySeconds || !row.check(field, p.known(from, to)) {
+	if m.months == 0 || p.item.Start >= int64(to)*calendar.DaySeconds || !row.noteKnown(field, p.known(from, to)) {
 		return nil
 	}
 	return new(p.usedIn(from, to))
@@ -122,12 +122,12 @@ func (m *reportRows) addMostInPeriod(row *ItemReport, p *itemPast) {
 		from, to := engine.Day.At(max(period.From, 0)), engine.Day.At(period.To)
 		row.MostInPeriod, known = max(row.MostInPeriod, p.usedIn(from, to)), known && p.known(from, to)
 	}
-	row.check("mostInPeriod", known)
+	row.noteKnown("mostInPeriod", known)
 }
 
 func (m *reportRows) addRefused(row *ItemReport, p *itemPast) {
 	from, to := dayAt(m.from), dayAt(m.to)
-	row.Refused, row.short = m.refused.all.devices(p.item, from, to), m.refused.short.devices(p.item, from, to)
+	row.Refused, row.overQuota = m.refused.all.devices(p.item, from, to), m.refused.overQuota.devices(p.item, from, to)
 	if day := m.refused.knownFrom(p.item, from, to); day != 0 {
 		row.RefusedSince = dayText(max(day, p.today()-HistoryDays))
 	}

@@ -14,18 +14,18 @@ import (
 	"muster/internal/web"
 )
 
-// Statistics is a measure over time [STAT-1]. The numbers are the counters that
-// quotas are held to [STAT-3].
+// Statistics is a measure over time [STAT-1]. It reads the same counters
+// that enforce quotas [STAT-3].
 type Statistics struct {
 	Measure     string     `json:"measure"`
 	Grain       string     `json:"grain"`
 	Project     string     `json:"project,omitempty"`
 	Item        string     `json:"item,omitempty"`
-	Zone        string     `json:"zone"` // whose days they are
+	Zone        string     `json:"zone"` // the time zone of the days
 	Accumulated bool       `json:"accumulated"`
 	Times       []int64    `json:"times"` // begin of each interval, unix seconds
 	Series      []DataLine `json:"series"`
-	// Unmetered are those of the uses that came on items which are not charged by use.
+	// Unmetered is the part of the uses on items that are not charged by use.
 	Unmetered uint64 `json:"unmetered,omitempty"`
 	// NotKnown are the times whose history is lost. Their values are not reliable, nor are the totals [SOLD-5].
 	NotKnown []TimeRange `json:"notKnown,omitempty"`
@@ -50,7 +50,7 @@ type DataLine struct {
 	Name   string   `json:"name"`
 	Text   string   `json:"text,omitempty"` // what the code means
 	Values []uint64 `json:"values"`
-	// Total is the sum of the values; of peaks, which add up to nothing, the highest.
+	// Total is the sum of the values, or the highest one if they are peaks.
 	Total uint64 `json:"total"`
 	// Number belongs to the module, code or item for good, so that all charts can give it the same color.
 	Number uint32 `json:"number,omitempty"`
@@ -147,7 +147,7 @@ func (s *Statistics) readLines(r *Reader, of span) {
 	of.fold(lines)
 	for _, line := range lines {
 		shown := dataLine(r.cat, s.Measure, of.measure, &line, s.Accumulated)
-		if shown.Total > 0 || !split(of.measure) {
+		if shown.Total > 0 || !hasSeveralLines(of.measure) {
 			s.Series = append(s.Series, shown)
 		}
 	}
@@ -170,8 +170,8 @@ func (r *Reader) uses(s span) (lines []engine.Series, unmetered uint64) {
 	return r.addSeries(lines, s), unmetered
 }
 
-// readPeaks reads the concurrent use of each of a project's items: what
-// is used of different items at a time belongs to different quotas.
+// readPeaks reads one line of concurrent use for each of a project's items. The lines are not summed, because each
+// item has its own quota.
 func (s *Statistics) readPeaks(r *Reader, of span) {
 	project := r.cat.ProjectAt(of.scope.Project)
 	for item := range catalog.All(r.cat.Items) {
@@ -188,7 +188,7 @@ func (s *Statistics) readPeaks(r *Reader, of span) {
 	}
 }
 
-// spanOf reads what is asked for.
+// spanOf parses the parameters of a statistic.
 func spanOf(cat *catalog.Catalog, q url.Values, now int64) (s span, err error) {
 	var ok bool
 	if s.measure, ok = measures[cmp.Or(q.Get("measure"), "uses")]; !ok {
@@ -226,7 +226,7 @@ func spanOf(cat *catalog.Catalog, q url.Values, now int64) (s span, err error) {
 	if s.zone != time.UTC && s.grain == engine.Day && from < midnight(now, s.zone, 1-hoursKept) {
 		return s, web.RefuseField(http.StatusBadRequest, "bad-parameter", "zone", "days of %s reach back %d days, for as long as hours are kept; take a shorter period, or UTC", s.zone, hoursKept)
 	}
-	return s, s.cover(from, to)
+	return s, s.setIntervals(from, to)
 }
 
 // ScopeOf reads which project and item are asked about.
@@ -269,8 +269,8 @@ func dataLine(cat *catalog.Catalog, name string, m engine.Measure, s *engine.Ser
 	return line
 }
 
-// split says whether a measure is split: then a line without a count is no news.
-func split(m engine.Measure) bool { return m == engine.Uses || m == engine.Denials }
+// hasSeveralLines reports whether a measure has a line for each module or code. Empty ones are then left out.
+func hasSeveralLines(m engine.Measure) bool { return m == engine.Uses || m == engine.Denials }
 
 // codeText is what a code means, without its number.
 func codeText(code engine.Code) string {

@@ -60,7 +60,7 @@ func (s *Statistics) Location() *time.Location {
 	return zone
 }
 
-// measureLabels are for the measures that are not split.
+// measureLabels are for the measures that have a single line.
 var measureLabels = map[string]string{
 	"devices": "Devices", "new-devices": "New devices", "concurrency": "Concurrent use", "authorizations": "Authorizations",
 	"rejected": "Rejected", "not-reported": "Not reported",

@@ -39,7 +39,7 @@ func (p *itemPast) suggested(seats *demand, runsOut bool) (need uint64, known bo
 // usesNeeded is the quota of scans or pages that recent use needs.
 func (p *itemPast) usesNeeded() (need uint64, known bool) {
 	daily, days := p.daily(365), 365
-	if leftOf(p.item) == 0 { // the days since then say nothing about the need
+	if remaining(p.item) == 0 { // the days after the quota ran out say nothing about the need
 		for len(daily) > 0 && daily[len(daily)-1] == 0 {
 			daily = daily[:len(daily)-1]
 		}
@@ -50,7 +50,7 @@ func (p *itemPast) usesNeeded() (need uint64, known bool) {
 	return usesFor(days, daily), p.known(p.today()-uint32(max(days, paceDays)), p.today())
 }
 
-// usesFor is what so many days will need, rounded up to two digits; 0 with too little history.
+// usesFor estimates the uses in so many days, rounded up to two significant digits; 0 with too little history.
 func usesFor(days int, daily []uint64) uint64 {
 	first := slices.IndexFunc(daily, func(n uint64) bool { return n > 0 })
 	if first < 0 || len(daily)-first < paceDaysMin {

@@ -18,7 +18,7 @@ type Totals struct {
 	OveruseSlots   uint64      `json:"overuseSlots"` // drawn from the budget; of an item [CDEV-2]
 }
 
-// DataTotal is a sum with what it is of.
+// DataTotal is the sum for one module or error code.
 type DataTotal struct {
 	Name  string `json:"name"`
 	Text  string `json:"text,omitempty"`

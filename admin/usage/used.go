@@ -11,7 +11,7 @@ import (
 	"muster/license"
 )
 
-// The use of the past. The present one comes from catalog.Usage.Use [SOLD-3].
+// Past use. Current use comes from catalog.Usage.Use [SOLD-3].
 
 // byDay is a measure on each day from first on. Other days have 0.
 type byDay struct {
@@ -19,7 +19,7 @@ type byDay struct {
 	values []uint64
 }
 
-// in are the values from one day until the day before another, as far as there are any.
+// in returns the stored values between two days; to is excluded.
 func (d byDay) in(from, to uint32) []uint64 {
 	from, to = max(from, d.first), min(to, d.first+uint32(len(d.values)))
 	if from >= to {
@@ -59,7 +59,7 @@ func (r *Reader) past(i *catalog.Item, first uint32) *itemPast {
 	p := &itemPast{timeline: &r.timeline, item: i}
 	if !i.ChargeWay.Metered() {
 		p.peaks = r.peaks(i, min(first, r.today()-seatHistoryDays))
-		if i.ChargeWay.BySlot() && leftOf(i) > 0 {
+		if i.ChargeWay.BySlot() && remaining(i) > 0 {
 			p.overuse = r.overuse(p)
 		}
 		return p
@@ -95,8 +95,8 @@ func (r *Reader) peaks(i *catalog.Item, first uint32) byDay {
 	return d
 }
 
-// daysOfTotal reads backwards until the days add up to their total: most items are younger than the day first. If the
-// total grows meanwhile, it reads on to the server's beginning.
+// daysOfTotal reads days backwards from today, at most to the day first. It stops when they add up to their total,
+// because most items are younger than that. If the total grows meanwhile, it reads on to the server's beginning.
 func (r *Reader) daysOfTotal(i *catalog.Item, m engine.Measure, first uint32, total func() uint64) byDay {
 	const daysAtOnce = 48
 	d := byDay{first: r.today() + 2} // a device's clock may be in tomorrow

@@ -12,7 +12,7 @@ import (
 type Waits struct {
 	Waits        uint64 `json:"waits"`   // how often a device began to wait
 	GivenUp      uint64 `json:"givenUp"` // how often one stopped without a seat
-	Seconds      uint64 `json:"seconds"` // that all have waited together
+	Seconds      uint64 `json:"seconds"` // total waiting time
 	LongestQueue uint64 `json:"longestQueue"`
 }
 
