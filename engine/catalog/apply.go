@@ -42,10 +42,10 @@ type Edit struct {
 	shown  *Catalog                  // what readers may have: next as it was last shown
 	ready  map[string]*ParsedLicense // by text: parsed before the decider saw them
 
-	needs    map[uint32]license.Release // of each license, by ordinal
-	standing standing
-	changed  bool
-	stale    map[uint32]bool // projects whose items have changed
+	needs      map[uint32]license.Release // of each license, by ordinal
+	membership membership
+	changed    bool
+	stale      map[uint32]bool // projects whose items have changed
 	// own are the lists that no reader has.
 	own struct{ items, licenses, projects, licensed, served, reserved bool }
 	// names are the indexes, to be changed.
@@ -105,7 +105,7 @@ func (e *Edit) Apply(o Object) (err error) {
 	id := o.Key.ID
 	switch o.Key.Kind {
 	case ObjectMembers:
-		err = decode(o.Data, e.putStanding)
+		err = decode(o.Data, e.putMembership)
 	case ObjectSettings:
 		err = decode(o.Data, e.putSettings)
 	case ObjectVendorKey:
@@ -216,7 +216,7 @@ func (e *Edit) suspension(l *License) string {
 	if err := l.File.CheckImport(e.next.Server, e.next.Mode); err != nil {
 		return err.Error()
 	}
-	return e.standing.forbidden(l.File.Standby, l.Imported)
+	return e.membership.suspension(l.File.Standby, l.Imported)
 }
 
 // unverified reads a license file that was verified at its import and can't be now. Its items are

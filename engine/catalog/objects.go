@@ -12,7 +12,7 @@ import (
 // JSON, replaced as a whole.
 type ObjectKind uint8
 
-// The kinds, frozen. Kinds from ObjectAdmin on are none of the catalog's.
+// The numbers of the kinds are stored, and never change. Kinds from ObjectAdmin on are not part of the catalog.
 const (
 	ObjectLicense   ObjectKind = 1
 	ObjectItem      ObjectKind = 2
@@ -29,19 +29,19 @@ const (
 	ObjectAlertState    = ObjectAdmin + 5 // one, id 1
 	ObjectAlertMessage  = ObjectAdmin + 6
 	ObjectDisplay       = ObjectAdmin + 7  // one, id 1
-	ObjectMembers       = ObjectAdmin + 8  // the nodes of a cluster, see standing; one, id 1
-	ObjectTicketKeys    = ObjectAdmin + 9  // that all nodes of a cluster have; one, id 1
-	ObjectLabel         = ObjectAdmin + 10 // that an operator gave to a device, by its primary row
+	ObjectMembers       = ObjectAdmin + 8  // the nodes of a cluster, see membership; one, id 1
+	ObjectTicketKeys    = ObjectAdmin + 9  // the ticket keys that the nodes of a cluster share; one, id 1
+	ObjectLabel         = ObjectAdmin + 10 // an operator's label for a device, by its primary row
 	ObjectAuditFeed     = ObjectAdmin + 11 // one, id 1
 	ObjectSignOn        = ObjectAdmin + 12 // one, id 1
 	ObjectLedger        = ObjectAdmin + 13 // facts that the ledger repeats
 	ObjectShownKey      = ObjectAdmin + 14 // the addresses with which the license key of a project was shown
 	ObjectAgreement     = ObjectAdmin + 15 // the release that all nodes of a cluster run at least; one, id 1
-	ObjectActivation    = ObjectAdmin + 16 // of a license by code
+	ObjectActivation    = ObjectAdmin + 16 // the activation of a license by code
 	ObjectLoan          = ObjectAdmin + 17 // by the number of its seat's place, plus one
 	ObjectDeviceLicense = ObjectAdmin + 18 // by its serial number
 	ObjectBackups       = ObjectAdmin + 19 // the schedule and the last results; one, id 1
-	ObjectUserMachines  = ObjectAdmin + 20 // of a user, by the primary row
+	ObjectUserMachines  = ObjectAdmin + 20 // the machines of a user, by the primary row
 	ObjectCompany       = ObjectAdmin + 21 // the name on reports; one, id 1
 )
 
@@ -70,24 +70,25 @@ type objectsOfKind struct {
 	all   []*object
 	live  []uint32 // ids of those that are not deleted, ascending
 	dirty int      // how many have changed since the last checkpoint began
-	spare []object // new objects lie side by side, so that a checkpoint reads them quickly
-	whole bool     // all count as changed
+	spare []object // allocated in blocks, so that a checkpoint reads adjacent memory
+
+	allDirty bool // all objects count as changed
 }
 
 type object struct {
 	Object
 	loaded uint64 // index it had in the checkpoint, 0: it was not there
 	dirty  bool
-	needs  license.Release
+	needs  license.Release // the oldest release that knows all of its fields
 }
 
 func (t *Objects) find(key ObjectKey) *object { return t.kinds[key.Kind].byID[key.ID] }
 
-// Load takes over an object of a checkpoint.
+// Load stores an object from a checkpoint.
 func (t *Objects) Load(o Object) { t.kinds[o.Key.Kind].put(o).loaded = o.Index }
 
-// Set takes over what a journal entry writes. It returns false when the checkpoint
-// holds what this entry wrote, or something newer.
+// Set stores an object from a journal entry. It returns false if the checkpoint
+// already has this version of the object, or a newer one.
 func (t *Objects) Set(o Object) bool {
 	if before := t.find(o.Key); before != nil && o.Index <= before.loaded {
 		return false
@@ -131,8 +132,8 @@ func (k *objectsOfKind) add(id uint32) *object {
 	return k.all[at]
 }
 
-// Get returns an object; ok is false if there never was one. Of a deleted one there
-// is no Data. It is not to be changed.
+// Get returns an object; ok is false if there never was one. A deleted object
+// has no Data. The caller must not change Data.
 func (t *Objects) Get(key ObjectKey) (o Object, ok bool) {
 	if found := t.find(key); found != nil {
 		return found.Object, true
@@ -140,7 +141,7 @@ func (t *Objects) Get(key ObjectKey) (o Object, ok bool) {
 	return o, false
 }
 
-// IDs are those of a kind's objects, ascending; deleted ones are not among them.
+// IDs lists the ids of a kind's objects in ascending order, without the deleted ones.
 func (t *Objects) IDs(kind ObjectKind) []uint32 { return append([]uint32{}, t.kinds[kind].live...) }
 
 // NextID is an id that no object of the kind ever had, deleted ones included, so
@@ -155,12 +156,12 @@ func (t *Objects) NextID(kind ObjectKind) uint32 {
 // MarkAll makes TakeDirty return every object.
 func (t *Objects) MarkAll() {
 	for kind := range t.kinds {
-		t.kinds[kind].whole = true
+		t.kinds[kind].allDirty = true
 		t.kinds[kind].dirty = len(t.kinds[kind].all)
 	}
 }
 
-// TakeDirty returns what has changed since it was called before, by kind and id.
+// TakeDirty returns the objects that have changed since its last call, sorted by kind and id.
 func (t *Objects) TakeDirty() []Object {
 	n := 0
 	for kind := range t.kinds {
@@ -175,16 +176,16 @@ func (t *Objects) TakeDirty() []Object {
 
 func (k *objectsOfKind) takeDirty(changed []Object) []Object {
 	for i := 0; i < len(k.all) && k.dirty > 0; i++ {
-		if o := k.all[i]; o.dirty || k.whole {
+		if o := k.all[i]; o.dirty || k.allDirty {
 			o.dirty = false
 			changed = append(changed, o.Object)
 		}
 	}
-	k.dirty, k.whole = 0, false
+	k.dirty, k.allDirty = 0, false
 	return changed
 }
 
-// What the objects hold.
+// The JSON of the catalog's objects.
 type (
 	licenseObject struct {
 		Text     string `json:"text"`
@@ -230,26 +231,26 @@ type (
 	}
 )
 
-// standing is what licenses have to do with the cluster that a server belongs to [HA-5].
-type standing struct {
-	Nodes []struct{} `json:"nodes"`
-	Alone int64      `json:"alone"` // when a node last went on without the others, unix seconds; 0: never
+// membership is the part of [ObjectMembers] that the term Standby of a license depends on [HA-5].
+type membership struct {
+	Nodes       []struct{} `json:"nodes"`
+	WentOnAlone int64      `json:"alone"` // when a node last went on without the others, unix seconds; 0: never
 }
 
-// forbidden says why a license that was imported then does not hold here, "" if it does.
-func (s *standing) forbidden(allowed license.Standby, imported int64) string {
+// suspension says why this cluster may not serve a license, or "" if it may. imported is the unix second of its import.
+func (s *membership) suspension(allowed license.Standby, imported int64) string {
 	switch {
 	case allowed == license.StandbyNone && len(s.Nodes) > 1:
 		return fmt.Sprintf("the vendor allows this license on one server alone, and this is a cluster of %d nodes; remove the others, or ask the vendor for a revision that allows a cluster", len(s.Nodes))
-	case allowed == license.StandbyQuorum && s.Alone > imported:
+	case allowed == license.StandbyQuorum && s.WentOnAlone > imported:
 		return "a node went on without the others since this license was imported, which the vendor does not allow; ask the vendor for a new revision"
 	}
 	return ""
 }
 
-// putStanding takes over the nodes, and holds the licenses against them that care.
-func (e *Edit) putStanding(v *standing) {
-	e.standing = *v
+// putMembership stores the membership, and suspends or resumes the licenses that restrict clusters.
+func (e *Edit) putMembership(v *membership) {
+	e.membership = *v
 	for _, l := range e.next.Licenses {
 		if l == nil || l.Unverified || l.File.Standby == license.StandbyManual {
 			continue
