@@ -172,7 +172,7 @@ func (e *objectEffect) apply(c *Core) {
 	if !c.objects.Set(o) || !c.derived {
 		return
 	}
-	c.loans.follow(e.key, before)
+	c.loans.reindex(e.key, before)
 	if err := c.Edit.Apply(o); err != nil {
 		c.fault = err
 	}

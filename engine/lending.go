@@ -70,8 +70,8 @@ func (l *loan) fitGrant(g *license.Grant, ordinary uint32) {
 // passLoans goes through the loans once in each slot: obsolete ones go, and those of concurrent items count as used.
 // With many, it takes several batches.
 func (c *Core) passLoans() {
-	if c.loans.slotPassed != c.slot() {
-		c.loans.slotPassed, c.loans.due = c.slot(), c.loans.places()
+	if c.loans.visitedSlot != c.slot() {
+		c.loans.visitedSlot, c.loans.due = c.slot(), c.loans.places()
 	}
 	for range min(choresPerBatch, len(c.loans.due)) {
 		at := c.loans.due[0]

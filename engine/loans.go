@@ -7,7 +7,7 @@ import (
 )
 
 // Seats that are held without contact: borrowed by an application [BORROW-1], or taken by a device license [ALONE-2]. Such
-// a seat is an ordinary one that ends late. Its loan says why, and is kept beside it as an object, since few seats have one.
+// a seat is an ordinary one that ends late. Its loan records the reason. Loans are objects, since few seats have one.
 
 // loan is why a seat is held without contact. The zero value is none.
 type loan struct {
@@ -44,8 +44,8 @@ type loans struct {
 	ofItem      map[uint32]map[place]bool
 	licenseEnds map[uint32]int64 // unix seconds, by serial number
 
-	slotPassed uint32  // the slot for which due was made
-	due        []place // the loans that passLoans has yet to visit in it
+	visitedSlot uint32  // the slot in which passLoans last filled due
+	due         []place // the loans that passLoans has yet to visit in that slot
 }
 
 func (s *loans) object(key catalog.ObjectKey) []byte {
@@ -62,7 +62,7 @@ func (s *loans) stored(at place) loan {
 	return l
 }
 
-// at is the loan of a seat, as far as it lasts now.
+// at returns the current loan of a seat. A borrowing or device license that has ended is left out.
 func (s *loans) at(at place) loan {
 	l := s.stored(at)
 	if l.until() <= s.second || !s.seatAt(at).held(s.second) {
@@ -77,10 +77,10 @@ func (s *loans) at(at place) loan {
 	return l
 }
 
-// everAny spares the search for loans on a server that never had one.
+// everAny reports whether the server ever had a loan. If not, callers skip the search for one.
 func (s *loans) everAny() bool { return s.objects.NextID(catalog.ObjectLoan) > 1 }
 
-// places are those of all seats that have a loan, or an ended one that is still kept.
+// places lists the seats that have a stored loan, current or ended.
 func (s *loans) places() []place {
 	ids := s.objects.IDs(catalog.ObjectLoan)
 	places := make([]place, len(ids))
@@ -91,16 +91,16 @@ func (s *loans) places() []place {
 }
 
 func (s *loans) indexAll() {
-	s.ofItem, s.licenseEnds, s.slotPassed = map[uint32]map[place]bool{}, map[uint32]int64{}, 0
+	s.ofItem, s.licenseEnds, s.visitedSlot = map[uint32]map[place]bool{}, map[uint32]int64{}, 0
 	for _, kind := range []catalog.ObjectKind{catalog.ObjectLoan, catalog.ObjectDeviceLicense} {
 		for _, id := range s.objects.IDs(kind) {
-			s.follow(catalog.ObjectKey{Kind: kind, ID: id}, nil)
+			s.reindex(catalog.ObjectKey{Kind: kind, ID: id}, nil)
 		}
 	}
 }
 
-// follow follows an object that was written, of any kind.
-func (s *loans) follow(key catalog.ObjectKey, before []byte) {
+// reindex updates the indexes after an object of any kind was written. before is its previous content.
+func (s *loans) reindex(key catalog.ObjectKey, before []byte) {
 	switch key.Kind {
 	case catalog.ObjectDeviceLicense:
 		delete(s.licenseEnds, key.ID)

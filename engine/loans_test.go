@@ -26,7 +26,8 @@ func TestLoansOutlastAClockSetBack(t *testing.T) { // [BORROW-1] [ALONE-4]
 	b.recover()
 	b.tick(until.Sub(b.now) - time.Second)
 	b.device(p).refused(want("DBR"), protocol.LimitExceeded)
-	if b.tick(time.Second); b.held(1) != 0 {
+	b.tick(time.Second)
+	if b.held(1) != 0 {
 		t.Errorf("%d seats are held after their day", b.held(1))
 	}
 }

@@ -50,7 +50,7 @@ func (c *Core) seatsLeft(q *queue, item *catalog.Item, p *catalog.Project) uint6
 // needs is how many seats of an item a waiter lacks.
 func (c *Core) needs(w *waiter, item *catalog.Item) uint64 {
 	asked := seatsAsked(item, uint32(w.seats))
-	if !w.holds {
+	if !w.holdsSeat {
 		return asked
 	}
 	seats := c.clientSeats(&w.uuid)
@@ -65,13 +65,13 @@ func (c *Core) needs(w *waiter, item *catalog.Item) uint64 {
 func (c *Core) offerSeats() {
 	s := &c.queues
 	mark := c.offerMark()
-	if s.offerOf == mark {
+	if s.offersMark == mark {
 		return
 	}
 	for _, w := range s.offers {
 		w.offered = nil
 	}
-	s.offerOf, s.offers = mark, s.offers[:0]
+	s.offersMark, s.offers = mark, s.offers[:0]
 	for _, q := range s.list {
 		c.offerSeatsOf(q)
 	}
@@ -106,12 +106,12 @@ func (c *Core) offerSeatsOf(q *queue) {
 // queue drains without a new division after each grant.
 func (c *Core) takeOffer(w *waiter, project uint32, item *catalog.Item) {
 	s, q := &c.queues, w.offered
-	if s.offerOf != c.offerMark() || q == nil || q.item != item.Ordinal || len(w.queues) > 1 || w.project != project ||
-		len(c.catalog.Reserves(item)) > 0 || w.holds {
-		s.offerOf = offerMark{}
+	if s.offersMark != c.offerMark() || q == nil || q.item != item.Ordinal || len(w.queues) > 1 || w.project != project ||
+		len(c.catalog.Reserves(item)) > 0 || w.holdsSeat {
+		s.offersMark = offerMark{}
 		return
 	}
 	q.kept -= w.kept
 	q.keptFor[project] -= w.kept
-	s.offerOf.moved += w.kept
+	s.offersMark.moved += w.kept
 }

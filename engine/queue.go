@@ -13,39 +13,42 @@ import (
 // Waiting for a seat [WAIT-1]. A check-in that names a time to wait, and finds all seats taken, joins the queue of each item
 // that could serve it. Free seats are offered to the waiters in the order in which they came; others get only the rest.
 //
-// No request stays open: a waiter asks again every few seconds, and that has no effect. The queues are memory of the node
-// that leads; only their lengths are in the journal. A waiter carries its place, which says when it came. After a restart
+// No request stays open: a waiter asks again every few seconds, which writes no effect. The queues are only in the
+// leader's memory; the journal has their lengths. A waiter carries its place, which says when it joined. After a restart
 // or a failover, an item gives out no seat until its waiters have brought their places back, or have lost them.
 
 const (
 	// placeSeconds is how long a waiter keeps its place without asking.
 	placeSeconds = 15
-	// A waiter asks again after askMin milliseconds, and askStep more for each one before it, up to askMax.
-	askMin, askStep, askMax = 1000, 50, 5000
+	// A waiter asks again after askMinMillis, plus askStepMillis for each waiter ahead of it, up to askMaxMillis.
+	askMinMillis, askStepMillis, askMaxMillis = 1000, 50, 5000
 )
 
 // waiter is a client that waits for a seat on one of some items.
 type waiter struct {
-	uuid     [16]byte
-	project  uint32
-	seats    uint64           // that it needs: its instances, or one
-	turn     uint64           // where in the journal it joined: so no clock decides the order
-	since    int64            // unix seconds
-	deadline int64            // unix seconds
-	asked    int64            // last, unix seconds
-	catalog  *catalog.Catalog // by which its queues were chosen
-	fits     []*catalog.Item  // that permit its use, now or at another time
-	use      uint64           // see useMark
-	machine  uint64           // of a user
-	mixed    bool             // programs with different uses or machines share the place
-	holds    bool             // it had a seat on one of its items when it checked in
-	returned bool             // from a queue of the former leader
-	queues   []*queue
-	offered  *queue // whose seat is kept for it
-	kept     uint64 // seats of that offer
+	uuid      [16]byte
+	project   uint32
+	seats     uint64 // seats that it needs: one, or the number of its instances
+	turn      uint64 // journal position at which it joined; it orders the queue without a clock
+	since     int64  // unix seconds
+	deadline  int64  // unix seconds
+	lastAsked int64  // unix seconds
+	queues    []*queue
+
+	catalog    *catalog.Catalog // the catalog at its last check-in
+	permitting []*catalog.Item  // items that permit its use, now or at another time
+	use        uint64           // see useMark
+	machine    uint64           // the machine that asks, if the client is a user
+
+	mixedUses        bool // programs with different uses or machines share the place
+	holdsSeat        bool // it had a seat on one of its items when it checked in
+	fromFormerLeader bool // it brought a place in a queue of the former leader
+
+	offered *queue // the queue that keeps seats for it, or nil
+	kept    uint64 // number of those seats
 }
 
-func (w *waiter) gone(now int64) bool { return now >= min(w.deadline, w.asked+placeSeconds) }
+func (w *waiter) expired(now int64) bool { return now >= min(w.deadline, w.lastAsked+placeSeconds) }
 
 // queue has the waiters of one item.
 type queue struct {
@@ -54,10 +57,10 @@ type queue struct {
 	byUUID  map[[16]byte]*waiter
 	missing uint64 // waiters of the former leader that have not come back yet
 
-	kept    uint64            // seats, for the first waiters
-	keptFor map[uint32]uint64 // the same by project
+	kept    uint64            // free seats that are kept for the first waiters
+	keptFor map[uint32]uint64 // the kept seats by project
 
-	ending map[[16]byte]uint32 // idle seats that are not renewed, by their holders
+	ending map[[16]byte]uint32 // number of idle seats that will not be renewed, by holder
 }
 
 // position is where a waiter stands, or would stand, from 0.
@@ -71,13 +74,15 @@ type queues struct {
 	*state
 	key *[16]byte // of the places' MAC
 
-	list    []*queue // by item
-	places  int      // in all of them
-	swept   int64    // unix second
-	led     int64    // unix second at which this node began to lead, 0: not yet
-	former  int64    // unix second of the last entry before that
-	offers  []*waiter
-	offerOf offerMark // for which the offers hold
+	list    []*queue // sorted by item
+	places  int      // total length of all queues
+	sweptAt int64    // unix second of the last sweep
+
+	leadingSince    int64 // unix second at which this node began to lead, 0: not yet
+	formerLeaderEnd int64 // unix second of the former leader's last entry
+
+	offers     []*waiter // waiters for which seats are kept
+	offersMark offerMark // the state for which the offers were computed
 }
 
 // clear forgets all waiters.
@@ -123,11 +128,11 @@ func (s *queues) formerPlace(uuid [16]byte, carried []byte, full []*catalog.Item
 		return at, false
 	}
 	at, ok = s.readPlace(uuid, carried)
-	return at, ok && int64(at.asked)+2*placeSeconds >= s.former // the last answer may have been lost
+	return at, ok && int64(at.asked)+2*placeSeconds >= s.formerLeaderEnd // the last answer may have been lost
 }
 
-// join adds a waiter to an item's queue, unless it is there or the queue is full. It reports whether the waiter is
-// new, and not one of the former leader.
+// join adds a waiter to an item's queue, unless it is there or the queue is full. It reports whether the waiter
+// has to be counted: a waiter of the former leader was counted before.
 func (s *queues) join(w *waiter, item uint32) (isNew bool) {
 	q := s.open(item)
 	if q.byUUID[w.uuid] != nil || len(q.waiters) >= QueueMax || s.places >= QueuesMax {
@@ -136,7 +141,7 @@ func (s *queues) join(w *waiter, item uint32) (isNew bool) {
 	q.waiters = slices.Insert(q.waiters, q.position(w), w)
 	q.byUUID[w.uuid], w.queues = w, append(w.queues, q)
 	s.places++
-	if q.missing > 0 && w.returned {
+	if q.missing > 0 && w.fromFormerLeader {
 		q.missing--
 		return false
 	}
@@ -151,9 +156,9 @@ func (s *queues) leave(w *waiter, q *queue) {
 	s.places--
 }
 
-// expect opens the queues that had waiters when this node began to lead.
-func (s *queues) expect(items []*catalog.Item, length func(item uint32) uint64) {
-	s.led, s.former = s.now, min(s.now, (*metaRow)(s.metaTable.At(0)).time/1e9)
+// expectFormerWaiters opens the queues that had waiters when this node began to lead.
+func (s *queues) expectFormerWaiters(items []*catalog.Item, length func(item uint32) uint64) {
+	s.leadingSince, s.formerLeaderEnd = s.now, min(s.now, (*metaRow)(s.metaTable.At(0)).time/1e9)
 	for item := range catalog.All(items) {
 		if n := length(item.Ordinal); n > 0 {
 			s.open(item.Ordinal).missing = n
@@ -164,28 +169,28 @@ func (s *queues) expect(items []*catalog.Item, length func(item uint32) uint64) 
 // sweep drops the waiters that have stopped asking, once a second. gaveUp gets their number and their total waiting
 // time, for each item that had some.
 func (s *queues) sweep(gaveUp func(item uint32, n, seconds uint64)) {
-	if len(s.list) == 0 || s.swept == s.now {
+	if len(s.list) == 0 || s.sweptAt == s.now {
 		return
 	}
-	s.swept = s.now
+	s.sweptAt = s.now
 	for _, q := range s.list {
-		if n, seconds := s.dropGone(q); n > 0 {
+		if n, seconds := s.dropExpired(q); n > 0 {
 			gaveUp(q.item, n, seconds)
 		}
 	}
 	s.list = slices.DeleteFunc(s.list, func(q *queue) bool { return len(q.waiters) == 0 && q.missing == 0 })
 }
 
-func (s *queues) dropGone(q *queue) (n, seconds uint64) {
+func (s *queues) dropExpired(q *queue) (n, seconds uint64) {
 	q.waiters = slices.DeleteFunc(q.waiters, func(w *waiter) bool {
-		if w.gone(s.now) {
-			n, seconds = n+1, seconds+w.waited(min(w.deadline, w.asked+askMax/1000, s.now))
+		if w.expired(s.now) {
+			n, seconds = n+1, seconds+w.waited(min(w.deadline, w.lastAsked+askMaxMillis/1000, s.now))
 			delete(q.byUUID, w.uuid)
 		}
-		return w.gone(s.now)
+		return w.expired(s.now)
 	})
 	s.places -= int(n)
-	if s.now >= s.led+placeSeconds { // the former leader's waiters had their time
+	if s.now >= s.leadingSince+placeSeconds { // missing waiters of the former leader lose their places
 		n, q.missing = n+q.missing, 0
 	}
 	return n, seconds
@@ -199,13 +204,13 @@ func (s *queues) tellPlace(a *protocol.Answer, w *waiter) {
 	for _, q := range w.queues {
 		before = min(before, q.position(w))
 	}
-	a.QueuePosition, a.RetryAfter = uint32(before+1), uint32(min(askMin+before*askStep, askMax))
+	a.QueuePosition, a.RetryAfter = uint32(before+1), uint32(min(askMinMillis+before*askStepMillis, askMaxMillis))
 	a.Place = s.appendPlace(make([]byte, 0, placeBytes), w.uuid, queuePlace{w.queues[0].item, s.second, uint32(w.since), w.turn})
 }
 
 // queuePlace is what a waiter carries, with a MAC over it and its client UUID.
 type queuePlace struct {
-	item  uint32 // of one of its queues
+	item  uint32 // item of the waiter's first queue
 	asked uint32 // unix seconds
 	since uint32 // unix seconds
 	turn  uint64

@@ -31,10 +31,10 @@ func (c *Core) enqueue(d *Decision, p *catalog.Project, full []*catalog.Item) (w
 	if w = c.queues.waiter(d.Request.UUID, full...); w == nil {
 		w = &waiter{uuid: d.Request.UUID, turn: c.index<<24 | uint64(len(c.body)), since: c.now} // an entry is below 16 MiB
 		if at, ok := c.queues.formerPlace(d.Request.UUID, in.Place, full); ok {
-			w.turn, w.since, w.returned = at.turn, int64(at.since), true
+			w.turn, w.since, w.fromFormerLeader = at.turn, int64(at.since), true
 		}
 	}
-	known = w.returned || len(w.queues) > 0
+	known = w.fromFormerLeader || len(w.queues) > 0
 	c.noteUseOf(w, d, p)
 	w.deadline = max(w.deadline, c.now+int64(in.Wait)+1)
 	for _, q := range slices.Clone(w.queues) {
@@ -45,7 +45,7 @@ func (c *Core) enqueue(d *Decision, p *catalog.Project, full []*catalog.Item) (w
 	for _, item := range full {
 		c.joinQueue(w, item.Ordinal)
 	}
-	c.queues.offerOf = offerMark{}
+	c.queues.offersMark = offerMark{}
 	if len(w.queues) == 0 {
 		return nil, false
 	}
@@ -55,14 +55,14 @@ func (c *Core) enqueue(d *Decision, p *catalog.Project, full []*catalog.Item) (w
 // noteUseOf keeps what the queue has to know of a waiter's check-in.
 func (c *Core) noteUseOf(w *waiter, d *Decision, p *catalog.Project) {
 	use, seats := useMark(d), c.clientSeats(&w.uuid)
-	w.mixed = w.mixed || w.use != 0 && (w.use != use || w.machine != d.Request.UserMachine)
+	w.mixedUses = w.mixedUses || w.use != 0 && (w.use != use || w.machine != d.Request.UserMachine)
 	w.machine = d.Request.UserMachine
-	w.project, w.use, w.catalog, w.asked = d.Project, use, c.catalog, c.now
-	w.fits, w.seats, w.holds = w.fits[:0], 1, false
+	w.project, w.use, w.catalog, w.lastAsked = d.Project, use, c.catalog, c.now
+	w.permitting, w.seats, w.holdsSeat = w.permitting[:0], 1, false
 	for _, item := range p.Items {
 		if at, _ := p.Permits(item, d.Request.CheckIn, d.Client, c.now); at >= catalog.StageValidity {
 			_, own := seats.held(item.Ordinal)
-			w.fits, w.holds = append(w.fits, item), w.holds || own != nil
+			w.permitting, w.holdsSeat = append(w.permitting, item), w.holdsSeat || own != nil
 			w.seats = max(w.seats, seatsAsked(item, d.Request.CheckIn.Instances))
 		}
 	}
@@ -111,8 +111,8 @@ func (c *Core) countLeft(item uint32, n, seconds uint64) {
 
 // sweepQueues drops the waiters that have stopped asking, once a second.
 func (c *Core) sweepQueues() {
-	if c.queues.led == 0 {
-		c.queues.expect(c.catalog.Items, c.QueueLength)
+	if c.queues.leadingSince == 0 {
+		c.queues.expectFormerWaiters(c.catalog.Items, c.QueueLength)
 	}
 	c.queues.sweep(func(item uint32, n, seconds uint64) {
 		c.countLeft(item, n, seconds)
@@ -131,8 +131,8 @@ func (c *Core) wait(d *Decision) {
 		return
 	}
 	w := q.byUUID[d.Request.UUID]
-	w.asked = c.now
-	if w.catalog == c.catalog && !w.mixed && c.staysQueued(w) {
+	w.lastAsked = c.now
+	if w.catalog == c.catalog && !w.mixedUses && c.staysQueued(w) {
 		c.queues.tellPlace(a, w)
 	}
 }
@@ -143,7 +143,7 @@ func (c *Core) staysQueued(w *waiter) bool {
 	p, seats, full := c.catalog.ProjectAt(w.project), c.clientSeats(&w.uuid), 0
 	d := Decision{Request: protocol.Request{UUID: w.uuid, CheckIn: &protocol.CheckIn{Instances: uint32(w.seats)}}}
 	d.Request.UserMachine = w.machine
-	for _, item := range w.fits {
+	for _, item := range w.permitting {
 		if item.Validity(c.now) != protocol.OK || !p.HasRequirement(item, c.now) {
 			continue
 		}
