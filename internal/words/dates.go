@@ -20,7 +20,7 @@ func Date(iso string) string {
 	return Day(t)
 }
 
-// UnixTime is a moment as answers have it: RFC 3339 in UTC; 0 is left out.
+// UnixTime converts unix seconds to a time in UTC. 0 becomes the zero time, which JSON fields with omitzero leave out.
 func UnixTime(seconds int64) time.Time {
 	if seconds == 0 {
 		return time.Time{}

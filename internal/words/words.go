@@ -20,20 +20,21 @@ func Number(n any) string {
 	return digits
 }
 
-// Length is a time that passes, in its largest unit or two; "" for none.
+// Length formats a duration in its largest unit, such as "5 days"; "" for 0. Below three days or three hours, it adds
+// the next smaller unit: "2 days 4 hours".
 func Length(seconds int64) string {
 	units := []struct {
-		seconds   int64
-		one, more string
+		seconds          int64
+		singular, plural string
 	}{{calendar.DaySeconds, "day", "days"}, {3600, "hour", "hours"}, {60, "minute", "minutes"}, {1, "second", "seconds"}}
 	for i, u := range units {
 		n := seconds / u.seconds
 		if n == 0 {
 			continue
 		}
-		text := Plural(n, u.one, u.more)
+		text := Plural(n, u.singular, u.plural)
 		if rest := seconds % u.seconds; n < 3 && i < 2 && rest >= units[i+1].seconds {
-			text += " " + Plural(rest/units[i+1].seconds, units[i+1].one, units[i+1].more)
+			text += " " + Plural(rest/units[i+1].seconds, units[i+1].singular, units[i+1].plural)
 		}
 		return text
 	}
@@ -41,14 +42,14 @@ func Length(seconds int64) string {
 }
 
 // Plural is a number with its word: "1 device", "2 devices".
-func Plural(n any, one, more string) string {
+func Plural(n any, singular, plural string) string {
 	if fmt.Sprint(n) == "1" {
-		return "1 " + one
+		return "1 " + singular
 	}
-	return Number(n) + " " + more
+	return Number(n) + " " + plural
 }
 
-// Joined is a list as a sentence has it: "a, b or c".
+// Joined formats a list for a sentence: "a, b or c".
 func Joined(list []string, conjunction string) string {
 	last := len(list) - 1
 	if last < 1 {
