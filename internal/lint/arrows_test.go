@@ -158,8 +158,8 @@ var arrows = map[string][]string{
 	"internal/released/publicnames": {},
 }
 
-// homes says where alone each large library is used.
-var homes = map[string][]string{
+// libraryImporters lists the only packages that may import each large library.
+var libraryImporters = map[string][]string{
 	"github.com/panjf2000/gnet/v2":        {"engine/front", "bench/peer"},
 	"github.com/dgraph-io/badger/v4":      {"storage"},
 	"github.com/vmihailenco/msgpack/v5":   {"protocol"},
@@ -167,7 +167,7 @@ var homes = map[string][]string{
 	"github.com/wneessen/go-mail":         {"internal/outbound"},
 	"modernc.org/sqlite":                  {"activation/store"},
 	"github.com/go-webauthn/webauthn":     {"internal/accounts"},
-	"github.com/pquerna/otp":              {"internal/accounts", "activation/access", "admin/access", "admin/portal", "internal/released"}, // the others in tests alone
+	"github.com/pquerna/otp":              {"internal/accounts", "activation/access", "admin/access", "admin/portal", "internal/released"}, // all but the first only in tests
 	"github.com/boombuler/barcode":        {"internal/web/pages", "client/deviceqr"},
 	"github.com/yuin/goldmark":            {"internal/manual"},
 	"github.com/cloudflare/circl":         {"engine/session"},
@@ -175,7 +175,7 @@ var homes = map[string][]string{
 	"github.com/google/go-tpm":            {"internal/machine/tpm"},
 	"go.etcd.io/raft/v3":                  {"storage/cluster"},
 	"golang.org/x/mod":                    {"license/ledger"},
-	// What people bring is read by one package; license/issue walks its YAML, and bench has a
+	// internal/input reads the files that users supply; license/issue walks its YAML, and bench has a
 	// file format of its own.
 	"encoding/csv":       {"internal/input", "internal/web", "admin"},
 	"go.yaml.in/yaml/v3": {"internal/input", "license/issue", "bench/lab"},
@@ -244,14 +244,14 @@ func checkImport(t *testing.T, from, to, path string) {
 		return
 	}
 	inner, ours := strings.CutPrefix(to, module)
-	forAll := inner == "internal/words" || inner == "internal/calendar" ||
+	alwaysAllowed := inner == "internal/words" || inner == "internal/calendar" ||
 		inner == "internal/itemwords" && slices.Contains(allowed, "license")
-	if ours && inner != from && !forAll && !slices.Contains(allowed, inner) && !strings.HasSuffix(path, "_test.go") {
+	if ours && inner != from && !alwaysAllowed && !slices.Contains(allowed, inner) && !strings.HasSuffix(path, "_test.go") {
 		t.Errorf("%s: %s may not import %s, only %s", path, from, inner, strings.Join(allowed, ", "))
 	}
-	for library, rooms := range homes {
-		if (to == library || strings.HasPrefix(to, library+"/")) && !slices.Contains(rooms, from) {
-			t.Errorf("%s: %s may be imported by %s only", path, library, strings.Join(rooms, ", "))
+	for library, importers := range libraryImporters {
+		if (to == library || strings.HasPrefix(to, library+"/")) && !slices.Contains(importers, from) {
+			t.Errorf("%s: %s may be imported by %s only", path, library, strings.Join(importers, ", "))
 		}
 	}
 }

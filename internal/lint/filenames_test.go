@@ -9,7 +9,7 @@ import (
 	gomodule "golang.org/x/mod/module"
 )
 
-// A clone is whole on macOS and Windows, whose disks ignore case, and Go accepts it as a module.
+// Every file can be checked out on macOS and Windows, whose disks ignore case, and Go accepts its name in a module.
 func TestFileNamesFitEverySystem(t *testing.T) {
 	files, err := exec.Command("git", "-C", "../..", "ls-files", "-z", "--cached", "--others", "--exclude-standard").Output()
 	if err != nil {

@@ -106,7 +106,7 @@ func TestNamedPagesExist(t *testing.T) {
 	}
 }
 
-// The messages that pages tell people to look for are those of the sources. Those of a start have a test of their own.
+// The messages that pages tell people to look for exist in the sources. Startup errors have a test of their own.
 func TestQuotedMessagesExist(t *testing.T) {
 	pages, quote := userPages(t), regexp.MustCompile("`([^`]+)`")
 	var texts string
