@@ -79,7 +79,8 @@ func (f *shortages) knownFrom(i *catalog.Item, from, to uint32) (day uint32) {
 	return day
 }
 
-// projectsOfOrganizations are the projects of the items' organizations: an item may have left the project that refused devices.
+// projectsOfOrganizations are the projects of the items' organizations: an item may have left the project that
+// refused devices.
 func projectsOfOrganizations(cat *catalog.Catalog, items []*catalog.Item) (projects []uint32) {
 	organizations := map[string]bool{}
 	for item := range catalog.All(items) {
