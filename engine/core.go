@@ -63,14 +63,14 @@ type Core struct {
 	published atomic.Pointer[catalog.Catalog] // that other goroutines read
 
 	// Derived from the tables, see derive.
-	byUUID    *table.Index
-	slotIndex slotIndex
-	labelRows map[uint32]uint32 // first row of a device's label, by its primary row
-	waiting   []place           // see releaseWaiting
-	starts    []serverStart     // see starts.go
-	recalls   recalls           // see revisions.go
-	periodsOf periodsMark       // see period.go
-	floor     setBackFloor      // see maySetBackBefore
+	byUUID       *table.Index
+	slotIndex    slotIndex
+	labelRows    map[uint32]uint32 // first row of a device's label, by its primary row
+	leavingSeats []place           // see releaseLeavingSeats
+	starts       []serverStart     // see starts.go
+	recalls      recalls           // see revisions.go
+	periodsOf    periodsMark       // see period.go
+	floor        setBackFloor      // see maySetBackBefore
 
 	// For check-ins that ask for a stream.
 	reuseAt     uint32 // row at which the search for a reusable one goes on
@@ -158,7 +158,7 @@ func (c *Core) Start(last uint64) error {
 func (c *Core) Follow(last uint64) error {
 	c.tables.EndReplay()
 	c.index = last
-	c.derived, c.making = true, false
+	c.derived, c.leading = true, false
 	if c.metaTable.Rows() == 0 {
 		c.metaTable.Grow(0)
 	}
@@ -175,7 +175,7 @@ func (c *Core) Follow(last uint64) error {
 
 // StopLeading says that entries are replayed again from now on, and no more decided.
 func (c *Core) StopLeading() {
-	c.making, c.body = false, nil
+	c.leading, c.body = false, nil
 	c.queues.clear()
 }
 
@@ -186,13 +186,13 @@ var ErrFollows = errors.New("another node of the cluster leads now; try again")
 // MustLead panics with [ErrFollows] while the core follows. Whoever changes something beside
 // the core calls it before.
 func (c *Core) MustLead() {
-	if !c.making {
+	if !c.leading {
 		panic(ErrFollows)
 	}
 }
 
 // Leads says whether entries are decided here.
-func (c *Core) Leads() bool { return c.making }
+func (c *Core) Leads() bool { return c.leading }
 
 // Look gives a core that follows a time for questions about it; nothing else passes.
 func (c *Core) Look(wall int64) { c.begin(c.index, max(wall, c.time)) }
@@ -202,7 +202,7 @@ func (c *Core) Changed() bool { return len(c.body) > 0 }
 
 // Lead says that entries are decided here from now on, and no more replayed.
 func (c *Core) Lead() {
-	c.making, c.started = true, c.index+1
+	c.leading, c.started = true, c.index+1
 	c.counters.separatedAt, c.counters.notesFrom = uint32(c.counters.value(separatedAtKey, 0)), 0
 	c.shares.resumePeaks()
 	clear(c.refusedAsks)
@@ -213,7 +213,7 @@ func (c *Core) derive() {
 	c.shares.hour, c.shares.passed = 0, c.second
 	c.ledger.forget()
 	c.shares.forgetSeats()
-	c.waiting = nil
+	c.leavingSeats = nil
 	c.counters.indexCounters()
 	c.records.indexDetails()
 	c.indexSlots()
@@ -267,14 +267,14 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 	c.grants.reset()
 	c.closeMinute()
 	c.followPeriods()
-	if c.making {
+	if c.leading {
 		c.upgradeHistory()
 	}
 	c.passSeats()
-	if len(c.waiting) > 0 && c.making {
-		c.releaseWaiting()
+	if len(c.leavingSeats) > 0 && c.leading {
+		c.releaseLeavingSeats()
 	}
-	if c.making {
+	if c.leading {
 		c.endCredits()
 		c.sweepQueues()
 		c.passLoans()
@@ -284,7 +284,7 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 // HasChores says that Begin has left work for further batches. They should follow soon, also without requests.
 func (c *Core) HasChores() bool {
 	waiting := len(c.shares.unopened) + len(c.loans.due) + len(c.ledger.unhashed)
-	return c.making && (waiting > 0 || c.creditIndex.anyEnded(c.second))
+	return c.leading && (waiting > 0 || c.creditIndex.anyEnded(c.second))
 }
 
 // Close ends the batch and returns its effects, the body of one journal entry;

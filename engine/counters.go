@@ -161,7 +161,7 @@ func (c *counters) rowOf(k counterKey) uint32 {
 		return noRow
 	case ok:
 		return row
-	case c.making && !c.givenUp(k):
+	case c.leading && !c.givenUp(k):
 		return c.giveRow(c.nextCounter(), k)
 	case k.span < spanSeries:
 		c.fault = errNoRow

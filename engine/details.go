@@ -204,7 +204,7 @@ func (r *ring) step(n uint32) {
 // editRecord is a record for an effect to write. Where entries are followed, its ring
 // learns from it where the next one goes.
 func (l *records) editRecord(at uint32) *record {
-	if l.derived && !l.making {
+	if l.derived && !l.leading {
 		o := l.detailsOwner(at / recordsPerPage)
 		l.rings.of(o.ring()).step(uint32(o.part)*recordsPerPage + at%recordsPerPage)
 	}

@@ -41,8 +41,8 @@
 // An effect says what was decided, not what was asked, so replay needs no clock, no
 // catalog and no randomness. Every change of a row or an object is an effect's apply,
 // in life and in replay alike; see effect.go. Two fields say
-// what an apply does besides: with derived it updates indexes and sums too, and with making it
-// makes rows that are missing. While a start replays the journal, both are false; on a node that
+// what an apply does besides: with derived it updates indexes and sums too, and with leading it
+// creates rows that are missing. While a start replays the journal, both are false; on a node that
 // follows another one, only derived is true.
 // No apply reads one page to decide what to write to another: so a checkpoint is correct although
 // rows change while it is copied ([muster/engine/table]).

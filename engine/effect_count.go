@@ -48,7 +48,7 @@ func (e *counterEffect) apply(c *Core) { e.applyTo(&c.counters) }
 
 func (e *counterEffect) applyTo(c *counters) {
 	r := c.editCounter(e.row)
-	if !c.making || r.key != (counterKey{}) { // cells of the row's former key
+	if !c.leading || r.key != (counterKey{}) { // cells of the row's former key
 		c.lineCache = lineCache{}
 	}
 	if c.derived && r.key != (counterKey{}) {

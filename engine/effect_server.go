@@ -176,7 +176,7 @@ func (e *objectEffect) apply(c *Core) {
 	if err := c.Edit.Apply(o); err != nil {
 		c.fault = err
 	}
-	if c.making && e.key.Kind == catalog.ObjectItem { // so that its quota's row stands among the first
+	if c.leading && e.key.Kind == catalog.ObjectItem { // so that its quota's row stands among the first
 		c.counters.rowOf(counterKey{item: e.key.ID})
 	}
 }

@@ -31,7 +31,7 @@ type state struct {
 	detailTable, minuteTable, labelTable, creditTable, machineTable table.Table
 
 	derived bool   // what follows from rows and objects is kept up
-	making  bool   // rows that are missing are made: entries are decided, not replayed
+	leading bool   // entries are decided here, not replayed, so missing rows are created
 	fault   error  // what a replayed effect rests on is not there
 	index   uint64 // of the entry being decided or replayed
 	time    int64  // of the batch, unix nanoseconds

@@ -37,7 +37,7 @@ var plants = []plant{
 	},
 	{
 		"sequence outside the entry: replay does not bring it back", "engine/effect_device.go",
-		"	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.seq,", "	if !c.making {\n		return d\n	}\n	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.seq,",
+		"	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.seq,", "	if !c.leading {\n		return d\n	}\n	d.lastSeq, d.lastTag, d.project, d.lastSeen = e.seq,",
 	},
 	{
 		"checkpoint one entry short", "storage/checkpoint.go",
@@ -127,7 +127,7 @@ var limitPlants = []plant{
 var (
 	noSeriesPlant = plant{
 		"a full table records no more series", "engine/counters.go",
-		"c.making && !c.givenUp(k):", "c.making && (k.span < spanSeries || c.rowsTaken() < c.limit):",
+		"c.leading && !c.givenUp(k):", "c.leading && (k.span < spanSeries || c.rowsTaken() < c.limit):",
 	}
 	noReservePlant = plant{
 		"a full table has no stream for a known device", "engine/streams.go",
