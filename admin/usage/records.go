@@ -1,7 +1,6 @@
 package usage
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -61,6 +60,9 @@ var RecordKinds = map[string]engine.RecordKind{
 	"reports": engine.ReportRecords, "authorizations": engine.AuthorizationRecords, "denials": engine.DenialRecords,
 }
 
+// deviceKinds is the order of a device's records within a second. Newest first, a report comes before its check-in.
+var deviceKinds = []engine.RecordKind{engine.ReportRecords, engine.AuthorizationRecords, engine.DenialRecords}
+
 // DayRecords lists up to limit records of a project on a day. item narrows them, unless it is 0.
 func (r *Reader) DayRecords(p *catalog.Project, kind engine.RecordKind, day, item uint32, limit int) RecordList {
 	answer := RecordList{Records: []Record{}, KnownFrom: r.knownFromText(day, kind)}
@@ -75,7 +77,7 @@ func (r *Reader) DayRecords(p *catalog.Project, kind engine.RecordKind, day, ite
 // DeviceRecords lists the records of a device in some projects over the last days, newest first.
 func (r *Reader) DeviceRecords(uuid [16]byte, projects []*catalog.Project, days uint32) RecordList {
 	first := r.today() + 1 - days
-	answer := RecordList{Records: []Record{}, KnownFrom: r.knownFromText(first, slices.Collect(maps.Values(RecordKinds))...)}
+	answer := RecordList{Records: []Record{}, KnownFrom: r.knownFromText(first, deviceKinds...)}
 	for _, project := range projects {
 		answer.addDevice(r, project, uuid, first)
 	}
@@ -88,7 +90,7 @@ func (r *Reader) DeviceRecords(uuid [16]byte, projects []*catalog.Project, days 
 // addDevice adds the records of a device in a project, from the day first on.
 func (l *RecordList) addDevice(r *Reader, p *catalog.Project, uuid [16]byte, first uint32) {
 	for day := r.today(); day >= first; day-- {
-		for _, kind := range RecordKinds {
+		for _, kind := range deviceKinds {
 			var records []engine.Record
 			r.Do(func(c *engine.Core) { records = c.DeviceRecords(kind, p.Ordinal, day, uuid) })
 			r.AfterTurn(func() {
