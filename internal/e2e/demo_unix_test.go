@@ -178,7 +178,7 @@ func TestDemoWithVendor(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
-	wantAll(t, "the end", rest, "both sides agree", "the vendor reads", "100005/pages     page")
+	wantAll(t, "the end", rest, "both sides agree", "the vendor reads", "Delivery notes     page")
 }
 
 // The demo prints the processes of its nodes, so a visitor may kill the leader before the demo does.

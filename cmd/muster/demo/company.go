@@ -109,6 +109,19 @@ func purchases(seats, scans string, now time.Time) []purchase {
 	}
 }
 
+// itemTitle is the name that the portal shows for an item, such as "Parcel scans" for 100001/scans.
+// An item that the demo has not bought keeps its id.
+func itemTitle(id string) string {
+	for _, p := range purchases("", "", time.Time{}) {
+		for _, item := range p.items {
+			if p.license+"/"+item["ItemId"] == id {
+				return item["Description"]
+			}
+		}
+	}
+	return id
+}
+
 // sign makes the license file of a purchase, as a vendor without an activation server does.
 func (p *purchase) sign(key license.PrivateKey, server license.UUID, firstDay time.Time) ([]byte, error) {
 	expiry := "9999-12-31"

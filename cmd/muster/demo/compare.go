@@ -59,18 +59,18 @@ func (l *live) finish(ctx context.Context, changesAtStart uint64) error {
 // compare prints what the devices were told beside what the server counts. Answers that were out of order
 // count as a difference.
 func (d *demo) compare(told map[string]bench.ToldItem, outOfOrder uint64, counted []bench.Counted) (equal bool) {
-	d.screen.printf("\n%-16s %-15s %15s %15s\n", "item", "", "devices told", "server counts")
+	d.screen.printf("\n%-18s %-13s %15s %15s\n", "item", "", "devices told", "server counts")
 	equal = outOfOrder == 0
 	row := func(item, what string, told, counted uint64) {
 		mark := ""
 		if told != counted {
 			mark, equal = "   differs", false
 		}
-		d.screen.printf("%-16s %-15s %15d %15d%s\n", item, what, told, counted, mark)
+		d.screen.printf("%-18s %-13s %15d %15d%s\n", item, what, told, counted, mark)
 	}
 	for _, c := range counted {
 		t, uses := told[c.Name], max(c.Usage.Uses, c.Usage.AllUses)
-		row(c.Name, "check-ins", t.Granted, c.Usage.Authorizations)
+		row(itemTitle(c.Name), "check-ins", t.Granted, c.Usage.Authorizations)
 		if c.Name == seatsItem || c.Name == scansItem {
 			row("", "seats", t.Seats, c.Usage.Held)
 			row("", "scans", t.Uses, uses)

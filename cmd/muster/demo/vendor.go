@@ -239,7 +239,7 @@ func (s *shop) showStatement(ctx context.Context, server *bench.Server) error {
 	}
 	s.screen.printf("\nthe vendor reads in a usage statement that the server has signed:\n")
 	for _, item := range items {
-		s.screen.printf("%-16s %-17s %13d\n", item.Name, item.ChargeWay, item.Used)
+		s.screen.printf("%-18s %-17s %11d\n", itemTitle(item.Name), item.ChargeWay, item.Used)
 	}
 	return nil
 }
