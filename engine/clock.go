@@ -6,7 +6,7 @@ import (
 
 	"muster/engine/catalog"
 	"muster/internal/calendar"
-	"muster/license"
+	"muster/internal/words"
 )
 
 // SetBack takes the time back to an earlier one, in unix nanoseconds, as part of
@@ -78,10 +78,10 @@ func (c *Core) countedStep(to int64) (int64, error) {
 	}
 	served := min(step, int64(len(days))*calendar.DaySeconds)
 	if served > left {
-		return 0, catalog.Refuse(catalog.ErrConflict, "", "the machine's clock says %s, but the server has served "+
+		return 0, catalog.Refuse(catalog.ErrConflict, "", "the machine's clock says %s UTC, but the server has served "+
 			"devices on %d or more later days, and it can take back only %d. If that clock is wrong, correct it. "+
 			"If it is right, restore a backup from before the server's time was wrong",
-			license.FormatTime(second), len(days), left/calendar.DaySeconds)
+			words.Minute(words.UnixTime(second)), len(days), left/calendar.DaySeconds)
 	}
 	return served, c.Edit.ProvePresent(second)
 }

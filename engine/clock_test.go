@@ -163,6 +163,7 @@ func TestClockFarAheadHasAWayBack(t *testing.T) {
 	b.tick(tenYears)
 	b.tick(time.Hour)
 	b.staysAhead(truth, askVendor) // the file that was here proves nothing
+	b.staysAhead(truth, truth.UTC().Format("clock says 2 Jan 2006, 15:04 UTC,"))
 	b.staysAhead(truth.Add(-time.Hour), askVendor)
 
 	proof := b.revisionAt(truth, 2)
@@ -211,5 +212,6 @@ func TestFileThatWasHeldBackGainsNoTime(t *testing.T) {
 		d.mustCheckIn()
 	}
 	b.importing(heldBack)
+	b.staysAhead(issued, issued.UTC().Format("clock says 2 Jan 2006, 15:04 UTC,"))
 	b.staysAhead(issued, "has served devices on 401 or more later days")
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"muster/internal/words"
 )
 
 // Draft makes an unsigned file of status New and revision 1 [FILE-4]. The header may give LicenseId, Alias,
@@ -56,7 +58,7 @@ func (f *File) SetAlias(alias string) error {
 // it gets DefaultAlias.
 func Activate(f *File, servers []UUID, at int64) (*File, error) {
 	if f.Status != New {
-		return nil, fault(AlreadyActivated, "LicenseStatus", "license %s was activated at %s; to bind it to other servers, make a new revision of it", f.LicenseID, FormatTime(f.Activated))
+		return nil, fault(AlreadyActivated, "LicenseStatus", "license %s was activated on %s; to bind it to other servers, make a new revision of it", f.LicenseID, words.Day(words.UnixTime(f.Activated)))
 	}
 	next := f.unsigned()
 	next.Status, next.Activated, next.ServerUUIDs = Activated, at, slices.Clone(servers)

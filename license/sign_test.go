@@ -60,8 +60,9 @@ func TestActivate(t *testing.T) {
 	if draft.Status != New || draft.Alias != "" {
 		t.Error("the draft was changed")
 	}
-	if _, err := Activate(f, twoServers, at); KindOf(err) != AlreadyActivated {
-		t.Errorf("%v, want already activated", err)
+	_, err = Activate(f, twoServers, at)
+	if KindOf(err) != AlreadyActivated || !strings.Contains(err.Error(), "activated on 10 Feb 2026;") {
+		t.Errorf("%v, want already activated on 10 Feb 2026", err)
 	}
 	for _, servers := range [][]UUID{nil, make([]UUID, 6), make([]UUID, 2)} { // none, too many, one twice
 		if _, err := Activate(draft, servers, at); err == nil {

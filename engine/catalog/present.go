@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"muster/internal/calendar"
-	"muster/license"
+	"muster/internal/words"
 )
 
 // proofDays is how long a license file proves the present, from its issue and from its import.
@@ -39,11 +39,12 @@ func (e *Edit) ProvePresent(second int64) error {
 }
 
 func unproven(l *License, present, wrong int64) error {
-	return Refuse(ErrConflict, "", "the machine's clock says %s, and the server's time is %s: so large a step back "+
-		"needs the vendor's proof of the date. If that clock is wrong, correct it. If it is right, ask %s for a new "+
-		`revision of license %s, with any change. Import it, and run "muster clock accept" within %d days of its `+
-		"issue. Or restore a backup from before the time was wrong",
-		license.FormatTime(present), license.FormatTime(wrong), l.File.Vendor, l.File.LicenseID, proofDays)
+	return Refuse(ErrConflict, "", "the machine's clock says %s UTC, and the server's time is %s UTC: "+
+		"so large a step back needs the vendor's proof of the date. If that clock is wrong, correct it. "+
+		"If it is right, ask %s for a new revision of license %s, with any change. Import it, and run "+
+		`"muster clock accept" within %d days of its issue. Or restore a backup from before the time was wrong`,
+		words.Minute(words.UnixTime(present)), words.Minute(words.UnixTime(wrong)),
+		l.File.Vendor, l.File.LicenseID, proofDays)
 }
 
 // proves says whether a file shows that it is present, while the server's time is wrong. Both are unix seconds.

@@ -73,7 +73,7 @@ var arrows = map[string][]string{
 	"storage/raftlog":              {"storage/journal"},
 	"storage/cluster":              {"internal/accept", "internal/errno", "internal/notices", "storage/raftlog"},
 	"engine/table":                 {},
-	"engine/catalog":               {"protocol", "license", "internal/quota"},
+	"engine/catalog":               {"protocol", "license", "internal/quota", "internal/words"},
 	"engine":                       {"engine/catalog", "engine/table", "internal/quota", "license/ledger", "protocol", "license", "internal/deviceuses", "internal/words"},
 	"engine/decider":               {"engine", "engine/catalog", "engine/table", "protocol"},
 	"engine/session":               {"engine", "engine/catalog", "engine/decider", "internal/notices", "internal/priority", "protocol"},
