@@ -64,13 +64,13 @@ func (s *session) confirmDeviceLicense(in *admin.NewDeviceLicense) error {
 	if err := s.call(http.MethodPost, remote.Path("device-license-preview"), in, &l); err != nil {
 		return err
 	}
-	takes := fmt.Sprintf("holds a seat of %s until %s", l.Item, admin.LastDay(l.Until))
+	lasts := itemwords.Lasts(l.Until.Unix())
+	takes := fmt.Sprintf("holds a seat of %s (%s)", l.Item, lasts)
 	if l.Uses > 0 {
-		takes = fmt.Sprintf("takes %s of %s, for use until %s",
-			words.Plural(l.Uses, "use", "uses"), l.Item, admin.LastDay(l.Until))
+		takes = fmt.Sprintf("takes %s of %s (%s)", words.Plural(l.Uses, "use", "uses"), l.Item, lasts)
 	}
 	if !l.CountsFrom.IsZero() {
-		takes += ", counts in the period from " + admin.FirstDay(l.CountsFrom)
+		takes += ", counts in the period from " + itemwords.FirstDay(l.CountsFrom.Unix())
 	}
 	takes = "license " + takes + ", and can't be taken back"
 	s.warnOfUnknownMachine(&l)
