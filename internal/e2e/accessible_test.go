@@ -3,6 +3,8 @@ package e2e
 import (
 	"testing"
 
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
 	"muster/internal/testing/browsertest"
@@ -55,4 +57,30 @@ func TestPortalIsAccessible(t *testing.T) {
 	b.Check("on a phone")
 	b.Click("[data-menu]")
 	b.Holds(`document.querySelector(".side-nav a").offsetParent !== null`)
+}
+
+// The printed report has all its columns on A4 paper, no tabs, and dark text also if the screen is dark.
+func TestReportFitsOnPaper(t *testing.T) {
+	proof.Long(t)
+	s := newShowcase(t)
+	b := newBrowser(t, s.world)
+	b.Theme("dark")
+	b.logIn("admin", showcasePassword)
+	b.Open("report?period=term")
+	b.Do(chromedp.Evaluate[chromedp.Void](`addEventListener("beforeprint", () => {
+		window.printedTheme = document.documentElement.dataset.bsTheme;
+	})`))
+	if _, err := chromedp.Call(b.Context, page.PrintToPDF, page.PrintToPDFParams{}); err != nil {
+		t.Fatal(err)
+	}
+	b.Holds(`printedTheme === "light" && document.documentElement.dataset.bsTheme === "dark"`)
+
+	const a4WithoutMargins = 718 // pixels
+	paper := emulation.SetEmulatedMediaParams{Media: "print"}
+	if _, err := chromedp.Call(b.Context, emulation.SetEmulatedMedia, paper); err != nil {
+		t.Fatal(err)
+	}
+	b.Do(chromedp.EmulateViewport(a4WithoutMargins, 1000))
+	b.Holds(`document.querySelector("#use table").getBoundingClientRect().right <= innerWidth`)
+	b.Holds(`document.querySelector(".tab-row-page").offsetParent === null`)
 }

@@ -12,10 +12,11 @@
   const chosenTheme = () => {
     try { return localStorage.getItem("muster-theme"); } catch { return null; }
   };
-  const showTheme = () => {
-    root.dataset.bsTheme = chosenTheme() || (dark.matches ? "dark" : "light");
+  const setTheme = (theme) => {
+    root.dataset.bsTheme = theme;
     redrawCharts();
   };
+  const showTheme = () => setTheme(chosenTheme() || (dark.matches ? "dark" : "light"));
   const switchTheme = () => {
     try { localStorage.setItem("muster-theme", root.dataset.bsTheme === "dark" ? "light" : "dark"); } catch { return; }
     showTheme();
@@ -547,5 +548,8 @@
   document.addEventListener("htmx:beforeSwap", ({ detail }) => { if (detail.shouldSwap) document.getElementById("failed")?.remove(); });
 
   dark.addEventListener("change", showTheme);
+  // Paper is white.
+  addEventListener("beforeprint", () => { if (root.dataset.bsTheme === "dark") setTheme("light"); });
+  addEventListener("afterprint", showTheme);
   showTheme();
 })();
