@@ -31,7 +31,10 @@ func TestRestoredNodeInStatements(t *testing.T) {
 		if err := node.Stop(30 * time.Second); err != nil {
 			t.Fatal(err)
 		}
-		mustMuster(t, "restore", backup, "--data", data, "--replace", "--reason", reason, "--vendor-key", node.VendorKey())
+		said := mustMuster(t, "restore", backup, "--data", data, "--replace", "--reason", reason, "--vendor-key", node.VendorKey())
+		if !strings.Contains(said, "muster cluster recover") {
+			t.Errorf("got %q, want the next step, muster cluster recover", said)
+		}
 		mustMuster(t, "cluster", "recover", "--data", data, "--name", "a", "--address", address, "--listen", address)
 		if err := c.Restart(0); err != nil {
 			t.Fatal(err)

@@ -75,6 +75,11 @@ func restore(cmd *cobra.Command, file, identity, data string, replace bool, opt 
 			fmt.Fprintf(out, "the server's backups are in %s; move them before you remove that directory\n", folder)
 		}
 	}
+	if storage.IsReplicated(data) {
+		fmt.Fprintf(out, "%s is restored in %s. It is a cluster's backup: if that cluster is gone, "+
+			"run \"muster cluster recover --data %s\" before you start the server\n", file, data, data)
+		return nil
+	}
 	start := "muster serve --data " + data
 	if data == server.ServiceData && remote.Exists("/run/systemd/system") {
 		start = "systemctl start muster"
