@@ -17,6 +17,7 @@ import (
 	"muster/engine"
 	"muster/internal/input"
 	"muster/internal/remote"
+	"muster/internal/words"
 	"muster/server"
 	"muster/storage"
 )
@@ -169,7 +170,7 @@ func verify(w io.Writer, path string, opt storage.Options) error {
 		t.row("checkpoint", fmt.Sprintf("at entry %d: %d pages, %d catalog objects", found.Checkpoint, found.Pages, found.Objects))
 	}
 	j := found.Journal
-	t.row("journal", fmt.Sprintf("%d segments, entries %d to %d", j.Segments, j.FirstIndex, j.LastIndex))
+	t.row("journal", fmt.Sprintf("%s, entries %d to %d", words.Plural(j.Segments, "segment", "segments"), j.FirstIndex, j.LastIndex))
 	switch {
 	case j.Torn.Bytes > 0:
 		t.row("end", fmt.Sprintf("an entry that was never acknowledged, %s at %d, as after a kill: a start drops it", j.Torn.File, j.Torn.Offset))
