@@ -35,7 +35,8 @@ check_development() {
   fi
 }
 
-# A release is one commit: the one that has its tag, or else the one that wrote its version.
+# A release has the sources of one commit: the one that has its tag, or else the one that wrote its version.
+# A merge of that commit passes too, since hosted CIs test such merges.
 check_release() {
   local commit
   [[ $(grep -m 1 '^## \[' CHANGELOG.md) = "## [$version]"* ]] ||
@@ -46,7 +47,7 @@ check_release() {
       fail "a shallow clone can't tell which commit that is; run \"git fetch --unshallow --tags\""
     commit=$(git log -1 --format=%H -- $file)
   fi
-  [ "$commit" = "$(git rev-parse HEAD)" ] ||
+  git diff --quiet "$commit" HEAD ||
     fail "that is commit ${commit:0:8}; give later sources a later version with \"make version RELEASE=…-dev\""
 }
 

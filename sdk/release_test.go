@@ -32,6 +32,8 @@ func TestReleaseChecksFirst(t *testing.T) {
 	in(`git reset -q HEAD~1 && sed -i '0,/^## \[.*/s//## [98.0.0] - 2030-01-01/' CHANGELOG.md`)
 	refused("", "files have changed")
 	in(commit + ` && deploy/version.sh check 98.0.0`)
+	in(`git reset -q $(git -c user.name=test -c user.email=test@example.org commit-tree -m merge -p HEAD~1 -p HEAD 'HEAD^{tree}')
+		deploy/version.sh check 98.0.0`)
 	in(`echo >>README.md && ` + commit)
 	refused("", "give later sources a later version")
 
