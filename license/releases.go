@@ -18,11 +18,12 @@ const (
 	Release3
 	Release4
 	Release5
+	Release6
 )
 
 // Today is the release that this source is, or will become. It moves on after each release, so a feature is tied to the
 // numbered constant of its first release, never to Today. It is only for muster itself.
-const Today = Release5
+const Today = Release6
 
 // releases are their names, and the header fields that each of them was the first one to know; termTable has the
 // fields of items. The last row gets its version and commit when it is released.
@@ -34,7 +35,8 @@ var releases = []struct {
 	Release2: {"0.3.0-pre", "ee6f649", []string{"Standby"}},
 	Release3: {"0.3.0-pre2", "e7f8a17", nil},
 	Release4: {"0.3.0", "235858c", nil},
-	Release5: {},
+	Release5: {"1.0.0", "df6643f", nil},
+	Release6: {},
 }
 
 // String names a release as its programs do, for people.
@@ -45,8 +47,8 @@ func (r Release) String() string {
 	return fmt.Sprintf("%s (%s)", releases[r].version, releases[r].commit)
 }
 
-// ParseRelease finds a release by what "muster --version" prints: its version, or the commit that it was built from. A
-// version after the last release is Today. It is only for muster itself.
+// ParseRelease finds a release by what "muster --version" prints: its version, or the commit that it was built from.
+// Any other version after 0.3.0, such as 1.0.0-dev, is the release that follows it, or Today. It is only for muster itself.
 func ParseRelease(s string) (Release, error) {
 	name := ""
 	if words := strings.Fields(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(s)), "muster ")); len(words) > 0 {
@@ -61,8 +63,10 @@ func ParseRelease(s string) (Release, error) {
 		}
 		known = append(known, of.version)
 	}
-	if isAfter(name, releases[Today-1].version) {
-		return Today, nil
+	for r := Today; r >= Release5; r-- {
+		if isAfter(name, releases[r-1].version) {
+			return r, nil
+		}
 	}
 	return 0, fmt.Errorf("%q is no release of muster that this program knows; it knows %s. For a newer server, give no version", name, strings.Join(known, ", "))
 }

@@ -206,7 +206,7 @@ func identifyHost(r *http.Request, h hosts.Host, token string) (uuid license.UUI
 		if err != nil {
 			return uuid, web.Refuse(http.StatusFailedDependency, "host-away", "%v; nothing was changed", err)
 		}
-		if release, err := license.ParseRelease(server.Version); err == nil && release < license.Today {
+		if release, err := license.ParseRelease(server.Version); err == nil && release < license.Release5 {
 			return uuid, web.Conflict("%s has muster %s, which can't be a host; upgrade it", address, release)
 		}
 		if server.Binding != license.BindKey.String() {

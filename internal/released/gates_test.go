@@ -9,13 +9,14 @@ import (
 	"testing"
 )
 
-// announcement matches the uses of license.Today with which a node says what it runs.
+// announcement matches the uses of license.Today with which a node says what it runs, and those that stand for a
+// customer's server of an unknown or newer version.
 var announcement = regexp.MustCompile(
-	`(Release: |agreed = |putAgreement\(core, |all, before := )license\.Today`)
+	`(Release: |agreed = |putAgreement\(core, |all, before := |; release == |return )license\.Today`)
 
-// A feature of the server that is tied to license.Today would be turned off during the upgrade to the next release.
+// A feature of a server that is tied to license.Today would be turned off during the upgrade to the next release.
 func TestNoFeatureIsTiedToToday(t *testing.T) {
-	for _, top := range []string{"admin", "engine", "server", "storage"} {
+	for _, top := range []string{"activation", "admin", "engine", "server", "storage"} {
 		err := fs.WalkDir(os.DirFS(todaysTree), top, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err

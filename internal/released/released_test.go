@@ -142,6 +142,8 @@ func (s *server) scans(t *testing.T) uint64 {
 func TestSurface(t *testing.T) {
 	s := restored(t, releases(t)[0], "backup.tar.zst")
 	s.converse(t, readJSON[[]exchange](t, filepath.Join(releases(t)[0], "messages.json"))) // some metrics are there then
+	// Those of backups would come only after a minute.
+	s.port(t).get(t, "/api/v1/backups")
 	now := surfaces(t, s, filepath.Join("..", ".."))
 	for _, release := range releases(t) {
 		accepted := acceptedOf(t, release)

@@ -102,7 +102,13 @@ func (u *upgrade) goesBack(older programs) {
 	u.Kill()
 	var log bytes.Buffer
 	if err := s.Restart(bench.ServerOptions{Binary: older.path("muster"), CPU: -1, Stderr: &log}); err == nil {
-		defer s.Kill()
+		defer u.Kill()
+		u.Upgrade(older.path("muster"))
+		for node := 1; node < len(u.Servers); node++ { // some changes show only with a leader
+			if err := u.Restart(node); err != nil {
+				u.t.Fatal(err)
+			}
+		}
 		if after := u.itemStates(0); !slices.Equal(after, before) {
 			u.t.Fatalf("the older program opens the directory and shows the items\n%v, want\n%v", after, before)
 		}
