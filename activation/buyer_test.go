@@ -17,7 +17,6 @@ func TestNamesakes(t *testing.T) {
 	}{
 		{"Maria Rossi", "maria@example.org", false, 200, "customers/C000001"},
 		{"maria rossi", "MARIA@example.org", false, 200, "customers/C000001"},
-		{"M. Rossi", "maria@example.org", false, 200, "the customer is called"},
 		{"maria@example.org", "", false, 200, "customers/C000001"},
 		{"Maria Rossi", "", false, 200, "customers/C000001"},
 		{"Maria Rossi", "m.rossi@other.example", false, 422, `name="namesake"`},
@@ -26,6 +25,8 @@ func TestNamesakes(t *testing.T) {
 		{"Maria Rossi", "m.rossi@other.example", false, 200, "customers/C000002"},
 		{"Maria Rossi", "", false, 422, "More than one customer"},
 		{"li@example.org", "", false, 200, "customers/C000003"},
+		{"M. Rossi", "maria@example.org", false, 200, "has the address maria@example.org too"},
+		{"M. Rossi", "maria@example.org", false, 200, "customers/C000004"},
 	} {
 		form := []string{"customer", c.customer, "contact", c.contact, "template", "reader-pro", "quota", "1"}
 		if c.ticked {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	netmail "net/mail"
-	"slices"
 	"strings"
 
 	"muster/internal/input"
@@ -41,7 +40,7 @@ func (p *importPlan) customerRow(row *input.Row) (ImportedRow, error) {
 	if err != nil {
 		return shown, err
 	}
-	if old != nil && given.Organization == "" && !c.sameName(old) {
+	if old != nil && !old.isNew() && given.Organization == "" && !c.sameName(old) {
 		return shown, web.Invalid("contacts", "customer %s, %q, has this address; "+
 			"give that number to rename the customer, or another number for a new one", old.Organization, old.Name)
 	}
@@ -58,7 +57,10 @@ func (p *importPlan) customerRow(row *input.Row) (ImportedRow, error) {
 	case old != nil:
 		shown.State, shown.Detail = RowChanged, difference(old, c)
 	default:
-		shown.State, shown.Detail = RowNew, p.lookalikeOf(c)
+		shown.State, shown.Detail = RowNew, p.customers.lookalikeOf(c)
+		if c.Organization == "" {
+			p.customers.add(c) // for the hints of later rows
+		}
 	}
 	p.puts = append(p.puts, plannedCustomer{row.Line, c})
 	return shown, nil
@@ -90,34 +92,22 @@ func (p *importPlan) checkCustomer(c *Customer) error {
 	return numbered.check()
 }
 
-// lookalikeOf points out that a new customer has the name or the mail address of a known one, "" if not.
-func (p *importPlan) lookalikeOf(c *Customer) string {
-	if c.Organization != "" {
-		return ""
-	}
-	for _, contact := range c.Contacts {
-		if owners := p.customers.byMail[mailKey(contact)]; len(owners) > 0 && owners[0] != c {
-			return fmt.Sprintf("another customer, %q, has this mail address too", owners[0].Name)
-		}
-	}
-	if namesakes := p.customers.byName[nameKey(c.Name)]; len(namesakes) > 0 {
-		return "customer " + namesakes[0].Organization + " has the same name, but not this mail address"
-	}
-	return ""
-}
-
-// identity is what makes two rows the same customer: a number, or else a mail address, or else a name.
-type identity struct{ field, text string }
+// identity is what makes two rows the same customer: a number, or else a mail address with a name, or else a name.
+type identity struct{ field, text, name string }
 
 func identitiesOf(c *Customer) (list []identity) {
 	switch {
 	case c.Organization != "":
-		return []identity{{"organization", c.Organization}}
+		return []identity{{field: "organization", text: c.Organization}}
 	case len(c.Contacts) == 0:
-		return []identity{{"name", nameKey(c.Name)}}
+		return []identity{{field: "name", text: nameKey(c.Name)}}
 	}
-	for _, contact := range c.Contacts {
-		list = append(list, identity{"contacts", mailKey(contact)})
+	name := nameKey(c.Name)
+	if !c.hasName() {
+		name = c.contactsKey()
+	}
+	for _, mail := range c.mailKeys() {
+		list = append(list, identity{"contacts", mail, name})
 	}
 	return list
 }
@@ -126,12 +116,11 @@ func identitiesOf(c *Customer) (list []identity) {
 // harmless copy. Rows that have only a name may be two people, so they are no copies.
 func (p *importPlan) claimCustomer(line int, c *Customer) (repeated bool, err error) {
 	identities := identitiesOf(c)
-	claimed := func(id identity) bool {
-		first, found := p.claims[id]
-		return found && (id.field != "contacts" || c.similarName(first.Customer))
-	}
-	if i := slices.IndexFunc(identities, claimed); i >= 0 {
-		id, first := identities[i], p.claims[identities[i]]
+	for _, id := range identities {
+		first, claimed := p.claims[id]
+		if !claimed {
+			continue
+		}
 		if id.field != "name" && difference(first.Customer, c) == "" {
 			return true, nil
 		}

@@ -12,12 +12,14 @@ import (
 	"muster/internal/words"
 )
 
-// directory finds customers. A number or a mail address identifies a customer. A name does not, for people share names.
+// directory finds customers [ACT-4]. A number identifies a customer, and so does a name together with a mail address.
+// People share names, and a reseller gives one address for many buyers.
 type directory struct {
 	byNumber map[string]*Customer
 	byMail   map[string][]*Customer  // by mailKey, oldest first
 	byName   map[string][]*Customer  // by nameKey
 	byBoth   map[[2]string]*Customer // by mailKey and nameKey, the oldest
+	nameless map[string]*Customer    // by contactsKey, the oldest
 }
 
 func nameKey(name string) string { return strings.ToLower(strings.Join(strings.Fields(name), " ")) }
@@ -29,11 +31,23 @@ func mailKey(contact string) string {
 	return strings.ToLower(contact)
 }
 
+// mailKeys are the customer's addresses, sorted and each once.
+func (c *Customer) mailKeys() []string {
+	keys := make([]string, len(c.Contacts))
+	for i, contact := range c.Contacts {
+		keys[i] = mailKey(contact)
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+func (c *Customer) contactsKey() string { return strings.Join(c.mailKeys(), "\n") }
+
 // directoryOf reads the customers that meet a condition.
 func directoryOf(tx *store.Tx, f filter) (*directory, error) {
 	d := &directory{
 		byNumber: map[string]*Customer{}, byMail: map[string][]*Customer{}, byName: map[string][]*Customer{},
-		byBoth: map[[2]string]*Customer{},
+		byBoth: map[[2]string]*Customer{}, nameless: map[string]*Customer{},
 	}
 	rows, err := customers.All(tx, f.String()+" ORDER BY id", f.args...)
 	for i := range rows {
@@ -49,32 +63,58 @@ func (d *directory) add(c *Customer) {
 	if c.Organization != "" {
 		d.byNumber[c.Organization] = c
 	}
-	for _, contact := range c.Contacts {
-		mail := mailKey(contact)
+	if !c.hasName() {
+		key := c.contactsKey()
+		d.nameless[key] = cmp.Or(d.nameless[key], c)
+	}
+	for _, mail := range c.mailKeys() {
 		d.byMail[mail] = append(d.byMail[mail], c)
 		both := [2]string{mail, nameKey(c.Name)}
 		d.byBoth[both] = cmp.Or(d.byBoth[both], c)
 	}
 }
 
-// ownersCompared bounds the customers of one address whose names are compared word by word.
-const ownersCompared = 10
-
-// withMail is the customer who has one of the given addresses, nil for none. A reseller gives one address for
-// several companies, so a wholly different name means another customer.
+// withMail is the customer who has the given name and one of the given addresses, nil for none.
 func (d *directory) withMail(given *Customer) *Customer {
-	var owners []*Customer
+	if !given.hasName() {
+		return d.withMailAlone(given)
+	}
 	for _, contact := range given.Contacts {
-		mail := mailKey(contact)
-		if c := d.byBoth[[2]string{mail, nameKey(given.Name)}]; c != nil {
+		if c := d.byBoth[[2]string{mailKey(contact), nameKey(given.Name)}]; c != nil {
 			return c
 		}
-		owners = append(owners, d.byMail[mail][:min(len(d.byMail[mail]), ownersCompared)]...)
-	}
-	if i := slices.IndexFunc(owners, given.similarName); i >= 0 {
-		return owners[i]
 	}
 	return nil
+}
+
+// withMailAlone finds a customer without the help of a name. That is the one who was created with just these
+// addresses, or else one who has all of them and shares at least one with nobody.
+func (d *directory) withMailAlone(given *Customer) *Customer {
+	if c := d.nameless[given.contactsKey()]; c != nil {
+		return c
+	}
+	for _, mail := range given.mailKeys() {
+		if owners := d.byMail[mail]; len(owners) == 1 && len(owners[0].missingMails(given)) == 0 {
+			return owners[0]
+		}
+	}
+	return nil
+}
+
+// lookalikeOf points out that a new customer has the name or the mail address of a known one, "" if not.
+func (d *directory) lookalikeOf(c *Customer) string {
+	if c.Organization != "" {
+		return ""
+	}
+	for _, mail := range c.mailKeys() {
+		if owners := d.byMail[mail]; len(owners) > 0 && owners[0] != c {
+			return fmt.Sprintf("%q is a new customer, but %q has the address %s too", c.Name, owners[0].Name, mail)
+		}
+	}
+	if namesakes := d.byName[nameKey(c.Name)]; len(namesakes) > 0 {
+		return "customer " + namesakes[0].Organization + " has the same name, but not this mail address"
+	}
+	return ""
 }
 
 // find is the customer that a row of a table means, nil for a new one. The name decides only where the row or the
@@ -98,25 +138,17 @@ func (d *directory) find(given *Customer) (*Customer, error) {
 
 func (c *Customer) sameName(other *Customer) bool { return nameKey(c.Name) == nameKey(other.Name) }
 
-// legalForms are words that the names of different companies share.
-var legalForms = strings.Fields("inc ltd llc llp plc corp co company limited group the and of " +
-	"gmbh ag kg ug und sa sas sarl srl spa sl bv nv ab as oy pty")
-
-// similarName reports whether two names may be those of one customer, as "M. Rossi" and "Maria Rossi" are: they
-// share a word, or one of them is missing.
-func (c *Customer) similarName(other *Customer) bool {
-	if c.Name == "" || c.HasMail(c.Name) || other.HasMail(other.Name) || c.sameName(other) {
-		return true
-	}
-	others := word.FindAllString(nameKey(other.Name), -1)
-	return slices.ContainsFunc(word.FindAllString(nameKey(c.Name), -1), func(w string) bool {
-		return len(w) > 1 && !slices.Contains(legalForms, w) && slices.Contains(others, w)
-	})
-}
+// hasName is false also for a customer who is called by a mail address; see [Customer.nameByMail].
+func (c *Customer) hasName() bool { return c.Name != "" && !c.HasMail(c.Name) }
 
 // HasMail reports whether the customer has a mail address, in any case.
 func (c *Customer) HasMail(address string) bool {
 	return slices.ContainsFunc(c.Contacts, func(contact string) bool { return mailKey(contact) == mailKey(address) })
+}
+
+// missingMails are the given addresses that the customer does not have.
+func (c *Customer) missingMails(given *Customer) []string {
+	return slices.DeleteFunc(slices.Clone(given.Contacts), c.HasMail)
 }
 
 // ignored says what an order gives that its customer does not have: an order changes no customer.
@@ -124,7 +156,7 @@ func (c *Customer) ignored(given *Customer) (warnings []string) {
 	if given.Name != "" && !c.sameName(given) {
 		warnings = append(warnings, fmt.Sprintf("the customer is called %q, not %q", c.Name, given.Name))
 	}
-	if others := slices.DeleteFunc(slices.Clone(given.Contacts), c.HasMail); len(others) > 0 {
+	if others := c.missingMails(given); len(others) > 0 {
 		warnings = append(warnings, "no mail goes to "+words.Joined(others, "or")+" until you add that to the customer")
 	}
 	return warnings

@@ -47,9 +47,12 @@ func TestCustomerTables(t *testing.T) {
 		{"a known number twice", numbered + "1,Gamma,\n1,Delta,\n", "", "line 3: "},
 		{"a row twice", numbered + "7,Gamma,\n7,Gamma,\n", "7 Gamma []\n", ""},
 		{"by number and by address", numbered + "1,Maria,\n,Maria Rossi,maria@example.org\n", "", "line 3: "},
-		{"an address twice", zeta + "Zeta Ltd,IT@zeta.example\n", "", `line 3: column "Email": line 2 has`},
+		{"an address twice", zeta + "ZETA,IT@zeta.example\n", "", `line 3: column "Email": line 2 has`},
+		{"a similar name", zeta + "Zeta Ltd,it@zeta.example\n", onlyZeta + "C000004 Zeta Ltd [it@zeta.example]\n", ""},
 		{"a reseller's address", zeta + "Eta,it@zeta.example\n", onlyZeta + "C000004 Eta [it@zeta.example]\n", ""},
-		{"a known address, and a changed name", mails + "M. Rossi,maria@example.org\n", "", `line 2: column "Email"`},
+		{"a known address, and a changed name", mails + "M. Rossi,maria@example.org\n",
+			"C000003 M. Rossi [maria@example.org]\n", ""},
+		{"a known address, and no name", mails + ",maria@example.org\n", "", `line 2: column "Email"`},
 		{"a namesake", mails + "Maria Rossi,m@other.example\n", "C000003 Maria Rossi [m@other.example]\n", ""},
 		{"two namesakes", mails + "Li,a@example.org\nLi,b@example.org\n",
 			"C000003 Li [a@example.org]\nC000004 Li [b@example.org]\n", ""},
@@ -129,9 +132,10 @@ func TestOrderTables(t *testing.T) {
 		{"other columns", "Customer no,Article,Order date,Price\n1,one,2026-12-01,49\n", "1 1" + year, ""},
 		{"a total", seats + "1,one,5\nTotal,,5\n", "1 5" + year, ""},
 
-		{"new customers", orders + "A,Li,li@example.org,one,2\nB,Li Na,LI@example.org,one,3\nC,Li,x@example.org,one,4\n",
+		{"new customers", orders + "A,Li,li@example.org,one,2\nB,li,LI@example.org,one,3\nC,Li,x@example.org,one,4\n",
 			"C000003 2" + year + "C000003 3" + year + "C000004 4" + year, ""},
-		{"a known address", orders + "A,M. Rossi,Maria@Example.org,one,2\n", "1 2" + year, ""},
+		{"a known address", orders + "A,maria rossi,Maria@Example.org,one,2\n", "1 2" + year, ""},
+		{"a similar name", orders + "A,M. Rossi,Maria@Example.org,one,2\n", "C000003 2" + year, ""},
 		{"a namesake", orders + "A,Maria Rossi,m@other.example,one,2\n", "C000003 2" + year, ""},
 		{"a namesake without an address", orders + "A,Beta,b@example.org,one,2\n", "", "customer 2 has this name"},
 		{"a new name alone", orders + "A,Li,,one,2\n", "", `line 2: column "Name"`},
@@ -164,7 +168,7 @@ func TestOrdersFindCustomersByMail(t *testing.T) {
 	b.tableOK("customer-import", "organization,name,contacts\n3,Gamma AG,it@shared.example\n4,Delta,it@shared.example\n")
 	for _, c := range []struct{ customer, want string }{
 		{`"name": "Maria Rossi", "contacts": ["maria@example.org"]`, "1"},
-		{`"name": "M. Rossi", "contacts": [" MARIA@example.org"]`, "1"},
+		{`"name": "maria  ROSSI", "contacts": [" MARIA@example.org"]`, "1"},
 		{`"contacts": ["Maria <maria@example.org>"]`, "1"},
 		{`"organization": "maria@example.org"`, "1"},
 		{`"organization": "2", "contacts": ["maria@example.org"]`, "2"},
@@ -174,6 +178,9 @@ func TestOrdersFindCustomersByMail(t *testing.T) {
 		{`"name": "Eta AG", "contacts": ["it@shared.example"]`, "C000007"},
 		{`"organization": "li+shop@example.org", "name": "Li"`, "C000008"},
 		{`"name": "Li", "contacts": ["li+shop@example.org"]`, "C000008"},
+		{`"name": "M. Rossi", "contacts": ["maria@example.org"]`, "C000009"},
+		{`"contacts": ["maria@example.org"]`, "C000010"}, // two customers have it now
+		{`"contacts": ["maria@example.org"]`, "C000010"},
 	} {
 		var e Entitlement
 		b.call("POST", "entitlements", `{"template": "one", "customer": {`+c.customer+`}}`, 201, &e)

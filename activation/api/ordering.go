@@ -19,7 +19,7 @@ import (
 // Order makes an entitlement: of a template, of items, or of a template with changes.
 type Order struct {
 	// Customer is found by the organization, and made if it is not there. Without an
-	// organization it is found by its mail address, or else made.
+	// organization it is found by its name and mail address, or else made.
 	Customer Customer `json:"customer"`
 	Template string   `json:"template,omitempty"`
 	// Terms are for all items, such as {"Quota": 50}; Items are changes of the template's
@@ -54,12 +54,12 @@ func (in *Order) devices() *bool {
 const day = calendar.DaySeconds
 
 func makeEntitlement(x *apiRequest, tx *store.Tx, in Order) (Entitlement, error) {
-	customer, err := x.customerOfOrder(tx, &in.Customer)
+	customer, warnings, err := x.customerOfOrder(tx, &in.Customer)
 	if err != nil {
 		return Entitlement{}, err
 	}
 	made, err := x.sell(tx, &in, &customer)
-	made.Warnings = append(made.Warnings, customer.ignored(&in.Customer)...)
+	made.Warnings = append(made.Warnings, warnings...)
 	return made, err
 }
 
@@ -119,7 +119,7 @@ func (x *apiRequest) ordered(tx *store.Tx, in *Order, organization string) (enti
 }
 
 // customerOfOrder returns the customer of an order. An existing one is not changed.
-func (x *apiRequest) customerOfOrder(tx *store.Tx, in *Customer) (Customer, error) {
+func (x *apiRequest) customerOfOrder(tx *store.Tx, in *Customer) (c Customer, warnings []string, err error) {
 	if strings.Contains(in.Organization, "@") { // many shops know their customers by that alone
 		if !in.HasMail(in.Organization) {
 			in.Contacts = append(in.Contacts, in.Organization)
@@ -131,25 +131,30 @@ func (x *apiRequest) customerOfOrder(tx *store.Tx, in *Customer) (Customer, erro
 	}
 	row, found, err := customers.One(tx, "organization = ?", in.Organization)
 	if err != nil || found {
-		return row.V, err
+		return row.V, row.V.ignored(in), err
 	}
 	if in.Name == "" {
-		return *in, web.Invalid("customer.name", "there is no customer %q yet; give a name to make one", in.Organization)
+		return c, nil, web.Invalid("customer.name", "there is no customer %q yet; give a name to make one", in.Organization)
 	}
-	return x.putCustomer(tx, *in)
+	c, err = x.putCustomer(tx, *in)
+	return c, nil, err
 }
 
-// customerByMail finds a customer without a number by mail address, or makes a new one.
-func (x *apiRequest) customerByMail(tx *store.Tx, in Customer) (Customer, error) {
+// customerByMail finds a customer without a number by name and mail address, or makes a new one.
+func (x *apiRequest) customerByMail(tx *store.Tx, in Customer) (c Customer, warnings []string, err error) {
 	candidates, err := directoryOf(tx, mailFilter(wholeWords, in.Contacts[:min(len(in.Contacts), contactsMax)]...))
 	if err != nil {
-		return in, err
+		return c, nil, err
 	}
-	if c := candidates.withMail(&in); c != nil {
-		return *c, nil
+	if known := candidates.withMail(&in); known != nil {
+		return *known, known.ignored(&in), nil
 	}
 	in.nameByMail()
-	return x.putNumbered(tx, in)
+	if hint := candidates.lookalikeOf(&in); hint != "" {
+		warnings = append(warnings, hint)
+	}
+	c, err = x.putNumbered(tx, in)
+	return c, warnings, err
 }
 
 // templateOfOrder finds a template by its name. An order without one gets an empty template with the server's defaults.

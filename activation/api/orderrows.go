@@ -56,7 +56,7 @@ func (p *importPlan) orderRow(row *input.Row) (ImportedRow, error) {
 	}
 	notes := append(buyer.ignored(given), e.warnings(p.x.unix())...)
 	if shown.Sale.NewCustomer {
-		notes = append(notes, p.lookalikeOf(buyer))
+		notes = append(notes, p.customers.lookalikeOf(buyer))
 	}
 	shown.State, shown.Detail = RowNew, joinNotes(append(notes, note))
 	p.orders = append(p.orders, plannedOrder{row.Line, buyer, in})
@@ -66,7 +66,7 @@ func (p *importPlan) orderRow(row *input.Row) (ImportedRow, error) {
 // buyer finds the customer of a row, or plans a new one. A name alone makes no customer: it may be a typing fault.
 func (p *importPlan) buyer(line int, given *Customer) (*Customer, error) {
 	c, err := p.customers.find(given)
-	id := identity{"organization", given.Organization}
+	id := identity{field: "organization", text: given.Organization}
 	switch first, planned := p.claims[id]; {
 	case planned && given.Name != "" && !given.sameName(first.Customer):
 		return nil, repeatedCustomer(id, first)

@@ -27,7 +27,7 @@ func buyerProblem(field, format string, args ...any) error {
 }
 
 // buyer is the customer of a sale. The field "customer" has one of the list, an id, a mail address or a name. The API
-// finds a customer without an id by mail address, or makes a new one.
+// finds a customer without an id by name and mail address, or makes a new one.
 func (x *pageRequest) buyer(form url.Values) (api.Customer, error) {
 	text := strings.TrimSpace(form.Get("customer"))
 	contacts := strings.FieldsFunc(form.Get("contact"), func(r rune) bool { return strings.ContainsRune(";, ", r) })

@@ -66,7 +66,8 @@ func TestShop(t *testing.T) {
 		t.Errorf("%s; %s; %s; the license is %s until %s", renewed, again, refunded, after.State, after.LastDay)
 	}
 	buy("A-1002", "Röntgen & Söhne", "it@example.com", "reader-pro", "5", "200001")
-	if said := buy("A-1003", "Beta", "it@example.com", "reader-pro", "5"); !strings.HasPrefix(said, p.customers+"c/") {
+	said := buy("A-1003", "Beta", "it@example.com", "reader-pro", "5")
+	if !strings.HasPrefix(said, p.customers+"c/") || !strings.Contains(said, `warning: "Beta" is a new customer`) {
 		t.Errorf("without the customer's number: %s", said)
 	}
 	var buyers api.CustomerList

@@ -8,10 +8,11 @@ Call it from your shop, with MUSTER_VENDOR_URL and MUSTER_VENDOR_TOKEN in the en
     paid_order.py --refund ORDER                            its money went back
 
 CUSTOMER is the customer's number in your shop: all orders with it belong to one customer.
-Without it, the customer is found by MAIL, or made.
+Without it, the customer is found by NAME and MAIL together, or made.
 
-A sale prints the customer's link, which contains the activation code. Each call may be
-repeated, for example after a timeout: it takes effect once. It needs Python alone.
+A sale prints the customer's link, which contains the activation code. Its warnings go to
+standard error. Each call may be repeated, for example after a timeout: it takes effect once.
+It needs Python alone.
 """
 
 from __future__ import annotations
@@ -85,7 +86,10 @@ def main(args: list[str]) -> None:
         sys.exit(__doc__)
     try:
         if command == "--sell":
-            print(entitle(*args)["keyLink"])
+            sold = entitle(*args)
+            print(sold["keyLink"], flush=True)
+            for warning in sold.get("warnings", []):
+                print(f"order {args[0]}: warning: {warning}", file=sys.stderr)
         else:
             print(renew(*args) if command == "--renew" else refund(*args))
     except (RuntimeError, OSError, ValueError) as error:
