@@ -45,8 +45,9 @@ export interface StartOptions extends CommonStartOptions {
   /** A folder on a local disk. The default is one of the user, for this product and project. */
   dir?: string;
   /**
-   * False leaves SIGTERM, SIGINT and SIGHUP alone. Choose it for a program that counts and then computes for long
-   * without returning to the event loop: Node calls no listener meanwhile, so even Ctrl-C would have to wait.
+   * True also sends the usage at SIGTERM, SIGINT and SIGHUP, unless the application handles that signal. Node calls no
+   * listener during synchronous work, so even Ctrl-C then waits for the event loop. The default is false, except in the
+   * first process of a container, which would ignore these signals otherwise.
    */
   handleSignals?: boolean;
 }
@@ -59,8 +60,8 @@ const openIn = (dir: string | undefined) => async (options: CommonOptions): Prom
 
 /**
  * Licenses an application in one call. It checks in unless a stored grant is valid, and renews and sends in the
- * background. When the program ends, it sends for 5 seconds at most: also at `process.exit`, an uncaught error, and a
- * signal that the application does not handle. The label is the host name, unless the options say another; "" is none.
+ * background. When the program ends, it sends for 5 seconds at most, also at `process.exit` and an uncaught error. For
+ * signals, see `handleSignals`. The label is the host name, unless the options say another; "" is none.
  *
  * With the option `fetch`, or in a bundle, `process.exit` and uncaught errors only store the usage for the next start.
  */
@@ -68,12 +69,12 @@ export async function start(
   licenseKey: string,
   vendorKey: string | string[],
   product: string,
-  { dir, handleSignals = true, label = isLabel(hostname()) ? hostname() : "", ...options }: StartOptions = {},
+  { dir, handleSignals, label = isLabel(hostname()) ? hostname() : "", ...options }: StartOptions = {},
 ): Promise<Client> {
   const opener = async (common: CommonOptions) => {
     const all = await inFolder(dir, common);
     const client = await open(all);
-    sendAtExit(client, all, handleSignals);
+    sendAtExit(client, all, handleSignals ?? process.pid === 1);
     return client;
   };
   const shelf = withRemedies(fileShelf(absolute(dir)), options.onProblem);

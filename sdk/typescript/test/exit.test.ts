@@ -32,16 +32,20 @@ interface Setting {
   dir?: string;
   sdk?: string;
   options?: string;
+  /** The value of the option. These tests ask for signals, unless they say otherwise. */
+  handleSignals?: "true" | "false" | "undefined";
   /** A command that runs Node. */
   under?: string[];
 }
 
 /** Runs lines in which `begin()` starts a client, and `raise(signal)` signals the program. */
-function launch(lines: string, { dir = newDir(), sdk = DIST, options = "", under = [] }: Setting = {}) {
+function launch(lines: string, setting: Setting = {}) {
+  const { dir = newDir(), sdk = DIST, options = "", handleSignals = "true", under = [] } = setting;
   const keys = `${JSON.stringify(server.licenseKey)}, ${JSON.stringify(server.vendorKey)}`;
   const file = join(newDir(), "program.mjs");
   writeFileSync(file, `import * as sdk from ${JSON.stringify(sdk)};
-    const begin = ({ start } = sdk, dir = ${JSON.stringify(dir)}) => start(${keys}, "DBR", { dir, ${options} });
+    const begin = ({ start } = sdk, dir = ${JSON.stringify(dir)}) =>
+      start(${keys}, "DBR", { dir, handleSignals: ${handleSignals}, ${options} });
     const raise = (signal) => process.kill(process.pid, signal);
     ${lines}`);
   const [command, ...args] = [...under, process.execPath, file];
@@ -132,7 +136,8 @@ test("two copies of the SDK both send", async () => {
 const CONTAINER = ["unshare", "--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc"];
 
 test.skipIf(spawnSync(CONTAINER[0]!, [...CONTAINER.slice(1), "true"]).status !== 0)("process 1 ends too", async () => {
-  expect(await run(`${COUNT} console.log(process.pid); raise("SIGTERM");`, { under: CONTAINER }))
+  const setting: Setting = { under: CONTAINER, handleSignals: "undefined" };
+  expect(await run(`${COUNT} console.log(process.pid); raise("SIGTERM");`, setting))
     .toEqual({ end: 143, out: "1\n", errors: "", sent: 11 });
 });
 
@@ -194,7 +199,16 @@ test("a silent server does not keep the program, and a second signal does not wa
 test("a signal ends an endless loop before any counting, and with handleSignals: false", async () => {
   const loop = `raise("SIGINT"); for (;;);`;
   expect((await run(`await begin(); ${loop}`)).end).toBe("SIGINT");
-  expect((await run(COUNT + loop, { options: "handleSignals: false" })).end).toBe("SIGINT");
+  expect((await run(COUNT + loop, { handleSignals: "false" })).end).toBe("SIGINT");
+});
+
+test.each(["SIGTERM", "SIGINT", "SIGHUP"])("by default, %s ends synchronous work, and the next run sends", async (signal) => {
+  const setting: Setting = { dir: newDir(), handleSignals: "undefined" };
+  const before = server.uses("scans");
+  const work = "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10_000); process.exit(0);";
+  expect((await run(`await (await begin()).add("QR"); raise("${signal}"); ${work}`, setting)).end).toBe(signal);
+  await run("await begin();", setting);
+  expect(server.uses("scans") - before).toBe(1);
 });
 
 test.each([["clearInterval(busy)", 0], ["process.exit(7)", 7]])("a worker thread sends at %s", async (line, code) => {

@@ -61,6 +61,7 @@ const openers = (sdk, place) => ({
     const { licenseKey, vendorKey, label, namedUser, use: { product, ...use } } = optionsOf(question);
     const options = {
       ...use, ...place(question.directory), label, namedUser, waitForSeat: waitForSeat * 1000, onProblem() {},
+      handleSignals: true,
     };
     client = await (await sdk()).start(licenseKey, vendorKey, product, options);
     launched = true;
