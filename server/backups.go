@@ -25,6 +25,7 @@ func (s *Server) backupFolder() *backups.Folder {
 	}
 	return &backups.Folder{
 		Path: path, Server: s.Identity.Public.UUID().String()[:8], Memo: s.Path(backupMemoFile), Room: s.roomForBackup,
+		Default: s.config.BackupDir == "",
 	}
 }
 

@@ -28,6 +28,8 @@ type Folder struct {
 	Server string       // the beginning of the server's UUID, which is a part of each file's name
 	Memo   string       // file outside the folder, by which the server recognizes it; "" for none. See memo.go
 	Room   func() error // fails when the disk is too full to go on writing; nil for no check
+	// Default says that no setting names the folder. It then needs no memo, unless it leads to another disk.
+	Default bool
 }
 
 // File is a complete backup in the folder.
@@ -64,9 +66,6 @@ func (f *Folder) parse(name string) (file File, ok bool) {
 // List returns the backups, newest first. A folder that does not exist yet has none. The error may be [ErrReplaced].
 func (f *Folder) List() ([]File, error) {
 	list := []File{}
-	if err := f.checkSame(); err != nil {
-		return list, err
-	}
 	entries, err := os.ReadDir(f.Path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return list, f.withRemedy(err)
@@ -79,6 +78,9 @@ func (f *Folder) List() ([]File, error) {
 		}
 	}
 	slices.SortStableFunc(list, func(a, b File) int { return b.Time.Compare(a.Time) })
+	if err := f.checkSame(list); err != nil {
+		return []File{}, err
+	}
 	return list, nil
 }
 
@@ -101,7 +103,8 @@ func (f *Folder) Write(ctx context.Context, at time.Time, scheduled bool, backup
 	if err := f.checkSandbox(); err != nil {
 		return File{}, err
 	}
-	if err := f.checkSame(); err != nil {
+	earlier, err := f.List()
+	if err != nil {
 		return File{}, err
 	}
 	if err := files.MakeDir(files.OS{}, f.Path); err != nil {
@@ -117,7 +120,7 @@ func (f *Folder) Write(ctx context.Context, at time.Time, scheduled bool, backup
 		return File{}, f.withRemedy(err)
 	}
 	file.Bytes = n
-	if err := f.Remember(); err != nil {
+	if err := f.remember(append(earlier, file)); err != nil {
 		return File{}, f.withRemedy(err)
 	}
 	return file, files.OS{}.SyncDir(f.Path)

@@ -111,7 +111,7 @@ func TestServerBacksItselfUp(t *testing.T) { // [OPS-5]
 	if !strings.Contains(home, "The scheduled backup failed") || !strings.Contains(home, "free space") {
 		t.Errorf("the home page does not show the failure:\n%s", home)
 	}
-	if left, _ := os.ReadDir(list.Folder); len(left) != 2 || left[1].Name() != list.Files[0].Name { // and its mark
+	if left, _ := os.ReadDir(list.Folder); len(left) != 1 || left[0].Name() != list.Files[0].Name {
 		t.Errorf("the folder holds %v", left)
 	}
 
