@@ -152,7 +152,10 @@ var placeholders = []Placeholder{
 		}
 		return bullets(lines)
 	}},
-	{"{last-day}", "last day of the license", func(d *letterData) string { return d.License.Standing.LastDay }},
+	{"{last-day}", "last day of the license, as YYYY-MM-DD", func(d *letterData) string { return d.License.LastDay }},
+	{"{last-day-in-english}", "last day of the license, as in 31 Dec 2027, or “no end date”", func(d *letterData) string {
+		return d.License.Standing.LastDay
+	}},
 	{"{revision}", "number of the newest license file", func(d *letterData) string { return strconv.FormatUint(uint64(d.License.Revision), 10) }},
 	{"{changes}", "what is new in it, a line for each change", func(d *letterData) string { return bullets(d.Changes) }},
 	{"{link}", "page where the customer activates and downloads", func(d *letterData) string { return d.KeyLink }},
@@ -170,6 +173,7 @@ func bullets(lines []string) string {
 var exampleLetter = letterData{
 	License: License{
 		License: "100001", Name: "Barcode Reader", Vendor: "Example Software", Customer: "Acme", Revision: 2,
+		LastDay:  "2027-12-31",
 		Standing: Standing{LastDay: "31 Dec 2027"},
 		Items:    []ItemSummary{{Sentence: "Barcode Reader for 50 devices, until 31 Dec 2027"}},
 	},
@@ -183,7 +187,7 @@ func (d *letterData) fill(t *MailText) *outbound.Letter {
 	for _, p := range placeholders {
 		pairs = append(pairs, p.Name, p.value(d))
 	}
-	pairs = append(pairs, "{last day}", d.License.Standing.LastDay) // earlier versions stored texts with this mistake
+	pairs = append(pairs, "{last day}", d.License.LastDay) // earlier versions stored texts with this mistake
 	values := strings.NewReplacer(pairs...)
 	var paragraphs []string
 	for paragraph := range strings.SplitSeq(strings.ReplaceAll(t.Text, "\r\n", "\n"), "\n\n") {

@@ -355,7 +355,23 @@ func TestPlaceholderWithABlank(t *testing.T) {
 	for text, status := range map[string]int{"{last day}": 422, "{ license }": 422, "{last-day}, {a: 1}": 200} {
 		b.call("PUT", "mail-texts/license.issued", NewMailText{"Subject", text}, status, nil)
 	}
-	if letter := exampleLetter.fill(&MailText{Text: "{last day}"}); letter.Plain != "31 Dec 2027\n" {
+	if letter := exampleLetter.fill(&MailText{Text: "{last day}"}); letter.Plain != "2027-12-31\n" {
 		t.Errorf("a text that an earlier version stored is mailed as %q", letter.Plain)
+	}
+}
+
+// A vendor's own text may be in any language, so its day is a number unless it asks for English.
+func TestLastDayInOwnText(t *testing.T) {
+	b := newBed(t)
+	box, mail := openPostbox(t)
+	b.call("PUT", "mail", mail, 200, nil)
+	b.call("PUT", "customers/200001", `{"name": "Acme", "contacts": ["ann@acme.example"]}`, 200, nil)
+	b.call("PUT", "mail-texts/entitlement.created", NewMailText{"Lizenz", "{last-day}, {last-day-in-english}"}, 200, nil)
+	b.sold("200001", `, "lastDay": "2028-05-31"`)
+	if err := b.outbox.Deliver(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if want := "2028-05-31, 31 May 2028"; len(box.mails) != 1 || !strings.Contains(box.mails[0], want) {
+		t.Errorf("mailed %q, want %q", box.mails, want)
 	}
 }
