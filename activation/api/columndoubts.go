@@ -19,6 +19,10 @@ var termHints = map[string]*regexp.Regexp{
 // otherTime is a title of days that are not those of the license.
 var otherTime = regexp.MustCompile(`(?i)support|maintenance|wartung|due|fällig|card|end.(user|customer)`)
 
+// shopEvent is a title of something that the shop will do. Its day is in the future without being a last day.
+var shopEvent = regexp.MustCompile(
+	`(?i)\bnext|bill|invoice|payment|charge|deliver|\bship|remind|follow|nächste|rechnung|zahlung|liefer|versand`)
+
 // doubts are the columns that may have been misunderstood. There are none once a person has chosen the columns.
 func (p *importPlan) doubts(kind *tableKind) (doubts []string) {
 	if p.table.Chosen() {
@@ -56,14 +60,18 @@ func (p *importPlan) doubtOfUnused(kind *tableKind, c input.Column) string {
 	return ""
 }
 
-// mayMean reports whether a column looks like a term of an order. Any day in the future may be a last day.
+// mayMean reports whether a column looks like a term of an order. A day in the future may be a last day, unless its
+// title says what it is.
 func (p *importPlan) mayMean(c input.Column, field string) bool {
 	hint := termHints[field]
 	if hint == nil || otherTime.MatchString(c.Title) {
 		return false
 	}
+	if hint.MatchString(c.Title) {
+		return true
+	}
 	day, err := p.table.Day(c.Example)
-	return hint.MatchString(c.Title) || field == "last day" && err == nil && day > lastDay(p.x.unix()+1)
+	return field == "last day" && err == nil && day > lastDay(p.x.unix()+1) && !shopEvent.MatchString(c.Title)
 }
 
 // companyName is what hardly anybody takes as a customer number.

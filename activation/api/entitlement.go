@@ -51,6 +51,8 @@ type entitlement struct {
 	Warned         int             `json:"warned,omitempty"`         // days before the end of which the customer was told last
 	CodeMailed     int64           `json:"codeMailed,omitempty"`     // when the customer asked for it last
 	ServerContacts []ServerContact `json:"serverContacts,omitempty"` // newest first
+	// Row is the digest of the row from which an import sold this, see [rowDigest]; "" if it is not known.
+	Row string `json:"row,omitempty"`
 	// Replaced are the terms that the end or the revocation of the license has changed, by ItemId.
 	Replaced map[string]formerTerms `json:"replaced,omitempty"`
 	// ServerVersion is the release of the customer's server; "" if it is not known.

@@ -127,6 +127,8 @@ func TestOrderTables(t *testing.T) {
 			"1 1 2026-12-17 2032-12-31\n", ""},
 		{"an unknown title of a day", "Customer no,Article,Ważne do\n1,one,2032-12-31\n", "", `column "Ważne do"`},
 		{"an unknown title of a quantity", "Customer no,Article,Seats bought\n1,one,9\n", "", `column "Seats bought"`},
+		{"days of the shop", "Customer no,Article,Next billing,Delivery date\n1,one,2032-12-31,2032-12-31\n", "1 1" + year, ""},
+		{"the end of a billing period", "Customer no,Article,Billing ends\n1,one,2032-12-31\n", "", `column "Billing ends"`},
 		{"a length", "Customer no,Article,Term (months)\n1,one,36\n", "", `column "Term (months)"`},
 		{"another title beside ours", "organization,template,qty\n1,one,9\n", "", `column "qty"`},
 		{"other columns", "Customer no,Article,Order date,Price\n1,one,2026-12-01,49\n", "1 1" + year, ""},

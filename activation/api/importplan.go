@@ -60,26 +60,32 @@ func (x *apiRequest) plan(tx *store.Tx, kind *tableKind, table *input.Table) (p 
 	}
 	p.answer = Imported{Rows: len(table.Rows), Unused: unusedOf(table), Skipped: linesOf(table.Skipped)}
 	p.answer.Doubts = p.doubts(kind)
-	for i := range table.Rows {
-		if err := p.addRow(kind, &table.Rows[i]); err != nil {
+	rows := make([]ImportedRow, len(table.Rows))
+	for i := range rows {
+		if rows[i], err = p.planRow(kind, &table.Rows[i]); err != nil {
 			return nil, err
 		}
+	}
+	for _, row := range rows {
+		if err := p.sales.checkDated(row.Line); err != nil {
+			row.refuse(table, err)
+		}
+		p.answer.add(row)
 	}
 	return p, nil
 }
 
-// addRow plans or refuses a row. Its error is a failure of the server.
-func (p *importPlan) addRow(kind *tableKind, row *input.Row) error {
+// planRow plans or refuses a row. Its error is a failure of the server.
+func (p *importPlan) planRow(kind *tableKind, row *input.Row) (ImportedRow, error) {
 	shown, err := kind.row(p, row)
 	if err != nil {
 		shown.refuse(p.table, err)
 		if shown.problem.Status >= http.StatusInternalServerError {
-			return err
+			return shown, err
 		}
 	}
 	shown.Line = row.Line
-	p.answer.add(shown)
-	return nil
+	return shown, nil
 }
 
 // refusal says why the plan can't be written, nil if it can.

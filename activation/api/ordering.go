@@ -41,6 +41,8 @@ type Order struct {
 	Bindings      string `json:"bindings,omitempty"` // key, hardware or both; "" for both
 	Note          string `json:"note,omitempty"`
 	Draft         bool   `json:"draft,omitempty"` // don't hand it out yet
+
+	row string // see [entitlement.Row]
 }
 
 // devices is nil unless the order asks for single devices.
@@ -96,6 +98,7 @@ func (x *apiRequest) sell(tx *store.Tx, in *Order, customer *Customer) (made Ent
 func (x *apiRequest) ordered(tx *store.Tx, in *Order, organization string) (entitlement, error) {
 	e := entitlement{State: Active, Template: in.Template, Order: in.Order, Note: in.Note, Created: x.unix(), ServersMax: in.ServersMax}
 	e.License, e.Organization, e.Bindings = cmp.Or(in.License, issue.NewLicenseID(x.unix())), organization, in.Bindings
+	e.Row = in.row
 	if in.Draft {
 		e.State = Draft
 	}

@@ -44,12 +44,13 @@ func (p *importPlan) orderRow(row *input.Row) (ImportedRow, error) {
 	if same, err := isThere(p.tx, in, buyer); err != nil || same {
 		return shown, err
 	}
+	in.row = rowDigest(row)
 	e, err := p.x.ordered(p.tx, in, cmp.Or(buyer.Organization, "new")) // any valid number
 	if err != nil {
 		return shown, err
 	}
 	shown.Sale = e.sale(buyer)
-	repeated, note, err := p.sales.claim(row.Line, buyer, in, &e)
+	repeated, note, err := p.sales.claim(row, buyer, in, &e)
 	if err != nil || repeated {
 		shown.Detail = note
 		return shown, err

@@ -1,14 +1,29 @@
 package api
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
+	"slices"
+	"strings"
 
 	"muster/activation/store"
+	"muster/internal/input"
 	"muster/internal/web"
 )
 
 // salesIndex keeps an import from selling twice. It knows the licenses that were sold before, and the earlier rows of
 // the table.
+//
+// A row repeats a sale if their terms and their [rowDigest] are equal [ACT-4]. If only the terms are equal, the row is:
+//
+//	the row has            the sale has another digest   the sale has no digest
+//	an order number        refused                       a repetition
+//	days                   refused                       a repetition
+//	neither, unused cells  sold                          refused
+//	none of these          sold                          a repetition
+//
+// A sale has no digest if it came from no table, or was imported by 1.0.0 or earlier.
 type salesIndex struct {
 	tx  *store.Tx
 	now int64
@@ -21,6 +36,7 @@ type salesIndex struct {
 	rows     map[saleKey]int                 // lines
 	firsts   map[orderedArticle]plannedOrder // the first row that sells a position
 	licenses map[string]int                  // lines, by the license id that they give
+	dated    map[int]saleKey                 // new rows with days and without an order number, by line
 }
 
 // orderedArticle is a position of an order.
@@ -40,10 +56,43 @@ type saleKey struct {
 	purchase
 	quota, firstDay, lastDay string
 	note                     string // only where there is no order number
+	row                      string // a digest, "" or anyRow
+}
+
+// anyRow makes a key find the sales of all rows with its terms.
+const anyRow = "*"
+
+func (k saleKey) withRow(row string) saleKey {
+	k.row = row
+	return k
+}
+
+func (k saleKey) hasDays() bool { return k.firstDay != "" || k.lastDay != "" }
+
+// rowDigest stands for the cells that tell two rows with equal terms apart. Without an order number, any cell may be
+// what identifies the sale. With one, unused cells don't count: a later export may show the order in another state.
+func rowDigest(row *input.Row) string {
+	if row.Text("order") != "" {
+		return digestOf(row.Text("note"), strings.ToLower(row.Text(forColumn)))
+	}
+	return wholeRowDigest(row)
+}
+
+// wholeRowDigest stands for all cells beside a row's terms, whatever the titles and the order of their columns.
+func wholeRowDigest(row *input.Row) string {
+	unused := row.Unused()
+	slices.Sort(unused)
+	contacts := customerIn(row, "customer").contactsKey()
+	return digestOf(append(unused, row.Text("note"), strings.ToLower(row.Text(forColumn)), contacts)...)
+}
+
+func digestOf(cells ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(cells, "\x00")))
+	return hex.EncodeToString(sum[:16])
 }
 
 func keyOf(buyer *Customer, e *entitlement, hasFirstDay, hasLastDay bool) saleKey {
-	key := saleKey{purchase: purchase{buyer, orderedArticle{e.Order, e.Template}}, quota: e.Items[0]["Quota"]}
+	key := saleKey{purchase: purchase{buyer, orderedArticle{e.Order, e.Template}}, quota: e.Items[0]["Quota"], row: e.Row}
 	if hasFirstDay {
 		key.firstDay = e.Items[0]["Start"]
 	}
@@ -64,42 +113,103 @@ func newSalesIndex(tx *store.Tx, now int64) *salesIndex {
 	return &salesIndex{
 		tx: tx, now: now, read: map[*Customer]bool{}, sold: map[saleKey][]string{}, claimed: map[string]bool{},
 		bought: map[purchase]string{}, rows: map[saleKey]int{}, licenses: map[string]int{},
-		firsts: map[orderedArticle]plannedOrder{},
+		firsts: map[orderedArticle]plannedOrder{}, dated: map[int]saleKey{},
 	}
 }
 
 // claim decides whether a row repeats an earlier sale, and refuses a row that may do so. e is what the row would sell.
 // A row with a new license id is always a new sale. note is for the preview.
 func (s *salesIndex) claim(
-	line int, buyer *Customer, in *Order, e *entitlement,
+	row *input.Row, buyer *Customer, in *Order, e *entitlement,
 ) (repeated bool, note string, err error) {
 	if err := s.readSales(buyer); err != nil {
 		return false, "", err
 	}
 	key := keyOf(buyer, e, in.FirstDay != "", in.LastDay != "")
 	if in.License != "" {
-		return false, s.sellsMore(key.purchase), s.claimLicense(line, in.License)
+		return false, s.sellsMore(key.purchase), s.claimLicense(row.Line, in.License)
 	}
-	if first := s.rows[key]; first > 0 && in.Order != "" {
-		return false, "", web.Invalid("order", "line %d has order %s too, with the same terms; "+
-			"remove one of the rows, or give each its own order number", first, in.Order)
+	if err := s.checkNoCopy(row, key); err != nil {
+		return false, "", err
 	}
-	s.rows[key] = line
-	if license := s.take(key); license != "" {
+	license, err := s.repeatedSale(row, key)
+	if err != nil {
+		return false, "", err
+	}
+	if license != "" {
+		s.claimed[license] = true
 		return true, "sold already, as license " + license + "; a new order number sells one more", nil
+	}
+	if key.order == "" {
+		return false, s.claimUnnumbered(row.Line, key), nil
 	}
 	if err := s.checkUnsold(key.purchase); err != nil {
 		return false, "", err
 	}
-	note, err = s.claimPosition(line, key.purchase)
+	note, err = s.claimPosition(row.Line, key.purchase)
 	return false, note, err
+}
+
+// checkNoCopy refuses a row of an order that the table has twice. Rows that differ in any cell are two positions.
+func (s *salesIndex) checkNoCopy(row *input.Row, key saleKey) error {
+	if key.order == "" {
+		return nil
+	}
+	key = key.withRow(wholeRowDigest(row))
+	if first := s.rows[key]; first > 0 {
+		return web.Invalid("order", "line %d has order %s too, with the same cells; "+
+			"remove one of the rows, or give them different notes to sell both", first, key.order)
+	}
+	s.rows[key] = row.Line
+	return nil
+}
+
+// repeatedSale is the license that a row repeats, "" for none.
+func (s *salesIndex) repeatedSale(row *input.Row, key saleKey) (license string, err error) {
+	if license = s.unclaimed(key); license != "" {
+		return license, nil
+	}
+	license = s.unclaimed(key.withRow(""))
+	if license != "" && key.order == "" && !key.hasDays() && len(row.Unused()) > 0 {
+		return "", mayRepeat(license)
+	}
+	return license, nil
+}
+
+// claimUnnumbered notes a new row without an order number, and points out a sale with the same terms.
+func (s *salesIndex) claimUnnumbered(line int, key saleKey) (note string) {
+	if key.hasDays() {
+		s.dated[line] = key
+	}
+	if license := s.unclaimed(key.withRow(anyRow)); license != "" {
+		return "license " + license + " has the same terms, but its row had other cells; this sells one more"
+	}
+	return ""
+}
+
+// checkDated refuses a new row that has the terms and the days of a sale, unless another row stands for that sale. It
+// may be the same row with a changed cell. Call it after all rows were claimed.
+func (s *salesIndex) checkDated(line int) error {
+	key, dated := s.dated[line]
+	if !dated {
+		return nil
+	}
+	if license := s.unclaimed(key.withRow(anyRow)); license != "" {
+		return mayRepeat(license)
+	}
+	return nil
+}
+
+func mayRepeat(license string) error {
+	return web.Invalid("order", "license %s was sold to this customer with the same terms; "+
+		"remove the row if it is that sale, or give it an order number to sell one more", license)
 }
 
 // claimPosition points out a second row for an article of an order. It refuses one that would make a second customer.
 func (s *salesIndex) claimPosition(line int, p purchase) (note string, err error) {
 	first, repeated := s.firsts[p.orderedArticle]
 	switch {
-	case !repeated || p.order == "":
+	case !repeated:
 		s.firsts[p.orderedArticle] = plannedOrder{line: line, buyer: p.buyer}
 		return "", nil
 	case first.buyer != p.buyer && (first.buyer.isNew() || p.buyer.isNew()):
@@ -124,27 +234,25 @@ func (s *salesIndex) sellsMore(p purchase) string {
 	return fmt.Sprintf("order %s was sold already, as license %s; this sells one more", p.order, s.bought[p])
 }
 
-// take finds a license that fits a row and that no earlier row stands for, "" for none.
-func (s *salesIndex) take(key saleKey) string {
+// unclaimed finds a license that fits a key and that no earlier row stands for, "" for none.
+func (s *salesIndex) unclaimed(key saleKey) string {
 	for len(s.sold[key]) > 0 {
-		license := s.sold[key][0]
-		s.sold[key] = s.sold[key][1:]
-		if !s.claimed[license] {
-			s.claimed[license] = true
+		if license := s.sold[key][0]; !s.claimed[license] {
 			return license
 		}
+		s.sold[key] = s.sold[key][1:]
 	}
 	return ""
 }
 
 // checkUnsold refuses an order that was imported before its terms or its customer were corrected.
 func (s *salesIndex) checkUnsold(p purchase) error {
-	const remedy = "change that license, or give the row a new order number or license number"
+	const remedy = "remove the row if it is that sale, or give it a new order number or license number to sell one more"
 	if license := s.bought[p]; license != "" {
-		return web.Invalid("order", "order %s was sold already with other terms, as license %s; %s",
+		return web.Invalid("order", "order %s was sold already with other terms or another note, as license %s; %s",
 			p.order, license, remedy)
 	}
-	if p.order == "" || !p.buyer.isNew() {
+	if !p.buyer.isNew() {
 		return nil
 	}
 	if err := s.readOrders(); err != nil {
@@ -178,6 +286,10 @@ func (s *salesIndex) addSale(buyer *Customer, e *entitlement) {
 	}
 	for _, key := range keys {
 		s.sold[key] = append(s.sold[key], e.License)
+		if e.Order == "" {
+			key = key.withRow(anyRow)
+			s.sold[key] = append(s.sold[key], e.License)
+		}
 	}
 	if e.Order != "" {
 		s.bought[undated.purchase] = e.License

@@ -84,6 +84,16 @@ func (r *Row) Cell(field string) (text string, given bool) {
 	return strings.Join(parts, " "), given
 }
 
+// Unused are the row's values in the columns without a field.
+func (r *Row) Unused() (values []string) {
+	for i, c := range r.table.Columns {
+		if c.Field == "" && i < len(r.cells) && r.cells[i] != "" {
+			values = append(values, r.cells[i])
+		}
+	}
+	return values
+}
+
 // TableError is a fault in a line of a table.
 type TableError struct {
 	Line int
