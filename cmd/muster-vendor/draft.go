@@ -129,8 +129,7 @@ For several items, use a YAML description (--from) with the field names of the l
       Product: barcode-reader
       ChargeWay: device-monthly
       Quota: 50
-      Start: 2026-01-01
-      Expiry: 2026-12-31
+      Expiry: never # or the last day, as YYYY-MM-DD
       Modules: [1D, QR]
       Values: {MaxCores: 16}`,
 		Args: cobra.NoArgs,

@@ -87,7 +87,7 @@ From nothing to a license that a customer can import:
 
   muster-vendor keygen --vendor "Acme Inc" --out acme.key
   muster-vendor draft --key acme.key --organization 100200300 --product barcode-reader \
-      --model subscription --quota 50 --expiry 2027-12-31 -o draft.lic
+      --model subscription --quota 50 --expiry YYYY-MM-DD -o draft.lic
   muster-vendor activate --key acme.key --uuid SERVER-UUID draft.lic -o license.lic`,
 		Args:          remote.OnlyCommands,
 		SilenceErrors: true,

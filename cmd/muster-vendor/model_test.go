@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/license/issue"
 )
@@ -32,11 +33,12 @@ func TestTableOfModels(t *testing.T) {
 	}
 	run("keygen --vendor Acme --out acme.key")
 	common := regexp.MustCompile("`…` stands for `(.+?)`").FindSubmatch(manual)[1]
+	filled := strings.NewReplacer("…", string(common), "DAY", time.Now().AddDate(1, 0, 0).Format(time.DateOnly))
 	for i, row := range rows {
 		if m, err := issue.ParseModel(row[1]); m.Name != issue.Models[i].Name || !strings.Contains(row[0], m.Sells) {
 			t.Errorf("row %d is not that of %+v: %s, %v", i+1, issue.Models[i], row[0], err)
 		}
-		text := run(strings.Replace(row[4], "…", string(common), 1))
+		text := run(filled.Replace(row[4]))
 		terms := "`ChargeWay: " + row[2] + "`" + row[3]
 		for _, term := range regexp.MustCompile("`(.+?)`").FindAllStringSubmatch(terms, -1) {
 			if !strings.Contains(text, term[1]+"\n") {

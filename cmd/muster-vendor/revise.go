@@ -40,7 +40,7 @@ func (p *program) revise() *cobra.Command {
 You can change every term of an item except its id and its charge way. An empty value, as in --tolerance '', restores the default.
 If the license leaves out a term, the default from its day of issue applies. --preview also shows which terms you could add.
 
-  muster-vendor revise --key acme.key --item readers --quota 80 --expiry 2028-12-31 license.lic -o license-2.lic
+  muster-vendor revise --key acme.key --item readers --quota 80 --expiry YYYY-MM-DD license.lic -o license-2.lic
   muster-vendor revise --key acme.key --modules 1D,QR,PDF417 --offline-for 30d license.lic -o license-3.lic
   muster-vendor revise --key acme.key --uuid NEW-SERVER-UUID license.lic -o license-4.lic`,
 		Args: cobra.ExactArgs(1),
