@@ -48,9 +48,13 @@ demo: ## a server with a company's history and DEVICES live devices, until Ctrl-
 	@$(BUILD) -o bin/ ./cmd/muster $(if $(VENDOR),./cmd/muster-vendor)
 	@bin/muster demo $(if $(VENDOR),--vendor) --devices $(DEVICES) $(if $(DURATION),--duration $(DURATION))
 
+# DAY=+400 or DAY=2028-02-29 runs test, proofs or race on another day. The first time compiles everything again.
+DAY     =
+GO_TEST = $(if $(DAY),$(GO) run ./internal/testing/onday '$(DAY)' )$(GO) test
+
 # Most of the time goes into compiling. So the tag "quick" leaves out tests that need a large library or a second
 # build of everything, and go vet is left to "make lint". Each process is short, and need not collect its garbage often.
-QUICK = GOGC=400 $(GO) test -short -tags quick -vet=off -timeout 60m
+QUICK = GOGC=400 $(GO_TEST) -short -tags quick -vet=off -timeout 60m
 # Many tests wait for something, so twice as many run at a time as there are processors. The first packages give a
 # result soon; then come those that wait the longest.
 AT_ONCE = $$(( 2 * $$(getconf _NPROCESSORS_ONLN) ))
@@ -58,7 +62,7 @@ test: ## the quick tests, in a few minutes; needs only Go
 	$(QUICK) -p $(AT_ONCE) -parallel $(AT_ONCE) ./protocol ./engine/table ./engine/catalog ./internal/e2e ./server/... ./...
 
 proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
-	$(GO) test -vet=off -timeout 80m ./internal/e2e ./server/... ./... # the longest first
+	$(GO_TEST) -vet=off -timeout 80m ./internal/e2e ./server/... ./... # the longest first
 
 # admin/portal is left out: its tests send one request at a time, and internal/e2e several.
 CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal)

@@ -19,6 +19,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/outbound"
+	"muster/internal/testing/testclock"
 	"muster/internal/testing/walk"
 )
 
@@ -318,7 +319,7 @@ func TestRenewalsOfCustomer(t *testing.T) {
 	b := newBed(t)
 	v := b.owner()
 	acme, other := b.sold("Acme"), b.sold("Other")
-	form := []string{"until", "2099-12-31", "lasts", "12"}
+	form := []string{"until", testclock.FarDay, "lasts", "12"}
 	for _, customer := range []string{"acme", acme.Organization, "Acme (" + acme.Organization + ")"} {
 		page := v.sends("renewals", 200, append(form, "customer", customer)...)
 		if !strings.Contains(page, acme.License) || strings.Contains(page, other.License) || !strings.Contains(page, `name="organization" value="`+acme.Organization+`"`) {

@@ -72,7 +72,7 @@ func TestCustomerTour(t *testing.T) {
 	shoot(b, "customer-print", 1280)
 	b.Open("licenses/" + e.License)
 	b.Click("#move-title")
-	server := ledgertest.New(t, 1)
+	server := ledgertest.NewAt(t, 1, aMonthAgo())
 	b.Fill("#servers-servers", server.Identity.UUID().String())
 	b.Click("details[open] button.btn-primary")
 	b.Sees("Why does it move?")
@@ -183,7 +183,7 @@ func TestStaffPages(t *testing.T) {
 	proof.Long(t)
 	bed := newBed(t)
 	e := bed.sold("Röntgen & Söhne GmbH")
-	server := ledgertest.New(t, 1)
+	server := ledgertest.NewAt(t, 1, aMonthAgo())
 	bed.call("POST", "entitlements/"+e.License+"/activation", `{"servers": "`+server.Identity.UUID().String()+`"}`, nil)
 	server.Item.Name, server.Item.Quota = e.License+"/readers", 10_000
 	server.Worked(60, 100)

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/net/html"
 
 	"muster/activation/api"
+	"muster/internal/testing/testclock"
 	"muster/internal/words"
 	"muster/license/ledger/ledgertest"
 )
@@ -71,7 +72,7 @@ func TestRenewalDraft(t *testing.T) {
 	b.call("PUT", "templates/demo", demoTemplate, nil)
 	var e api.Entitlement
 	b.call("POST", "entitlements", `{"customer": {"name": "Acme"}, "template": "demo"}`, &e)
-	servers := map[string]*ledgertest.Server{"seats": ledgertest.New(t, 1), "scans": ledgertest.New(t, 2)}
+	servers := map[string]*ledgertest.Server{"seats": ledgertest.NewAt(t, 1, aMonthAgo()), "scans": ledgertest.NewAt(t, 2, aMonthAgo())}
 	b.call("POST", "entitlements/"+e.License+"/activation", `{"servers": ["`+servers["seats"].Identity.UUID().String()+`", "`+servers["scans"].Identity.UUID().String()+`"]}`, nil)
 	for item, uses := range map[string]uint64{"seats": 10, "scans": 100} {
 		s := servers[item]
@@ -115,15 +116,15 @@ func TestLicenseInSentences(t *testing.T) {
 	v := b.owner()
 	b.call("PUT", "templates/demo", demoTemplate, nil)
 	var e api.Entitlement
-	b.call("POST", "entitlements", `{"customer": {"name": "Acme"}, "template": "demo", "lastDay": "2099-12-31"}`, &e)
-	server := ledgertest.New(t, 1)
+	b.call("POST", "entitlements", `{"customer": {"name": "Acme"}, "template": "demo", "lastDay": "`+testclock.FarDay+`"}`, &e)
+	server := ledgertest.NewAt(t, 1, aMonthAgo())
 	b.call("POST", "entitlements/"+e.License+"/activation", `{"servers": ["`+server.Identity.UUID().String()+`"]}`, nil)
 	server.Item.Name, server.Item.Quota = e.License+"/scans", 25
 	server.Worked(1, 28)
 	b.call("POST", "entitlements/"+e.License+"/statements", string(server.Sign(server.Statement())), nil)
 	page := v.opens(b.StaffURL + "/entitlements/" + e.License)
 	before, terms, _ := strings.Cut(page, `id="all-terms"`)
-	for _, want := range []string{"Barcode Reader for 300 devices, until 31 Dec 2099", "1,000,000,000 scans", "any use under example.com"} {
+	for _, want := range []string{"Barcode Reader for 300 devices, until 31 Dec " + testclock.FarYear, "1,000,000,000 scans", "any use under example.com"} {
 		if !strings.Contains(before, want) {
 			t.Errorf("the page lacks %q", want)
 		}

@@ -7,8 +7,10 @@ import (
 	"net/http/cookiejar"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/activation/api"
+	"muster/internal/testing/testclock"
 	"muster/license/ledger/ledgertest"
 )
 
@@ -32,7 +34,7 @@ func (b *bed) staffPage(c *http.Client, path string) string {
 func TestStaffFinds(t *testing.T) {
 	b := newBed(t)
 	e := b.sold("Röntgen GmbH")
-	server := ledgertest.New(t, 1)
+	server := ledgertest.NewAt(t, 1, aMonthAgo())
 	server.Item.Name, server.Item.Quota = e.License+"/readers", 10_000
 	server.Worked(60, 100)
 	b.call("PATCH", "entitlements/"+e.License, `{"terms": {"Quota": "10000"}}`, nil)
@@ -75,7 +77,7 @@ func TestStaffFinds(t *testing.T) {
 		"help/ACTIVATION":       `class="card-body manual"`,
 		"usage?fit=outgrows":    `quota=` + quota + `#change-title`,
 		"usage":                 `href="api/v1/usage?format=spreadsheet"`,
-		"entitlements/" + e.License + "?lastDay=2028-12-31&quota=" + quota: `value="` + quota + `"`,
+		"entitlements/" + e.License + "?lastDay=" + testclock.FarDay + "&quota=" + quota: `value="` + quota + `"`,
 	} {
 		if page := b.staffPage(ann, path); !strings.Contains(page, want) {
 			t.Errorf("%s lacks %s:\n%s", path, want, page)
@@ -85,4 +87,10 @@ func TestStaffFinds(t *testing.T) {
 	if page := b.staffPage(ann, "usage?fit=outgrows"); strings.Contains(page, e.License) {
 		t.Error("a license that was renewed with more is proposed again, since its statement is older")
 	}
+}
+
+// aMonthAgo is the time of a customer's statement. It is at noon, so that the work before it stays within one day.
+func aMonthAgo() time.Time {
+	const day = 24 * time.Hour
+	return time.Now().Truncate(day).Add(-30*day + day/2)
 }

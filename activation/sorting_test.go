@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"muster/internal/testing/testclock"
 )
 
 // rowNames finds the customer or the license that a row leads to.
@@ -13,8 +15,8 @@ var rowNames = regexp.MustCompile(`class="row-name" href="\w+/([^"]*)"`)
 func TestSortedLists(t *testing.T) {
 	b := newBed(t)
 	v := b.owner()
-	for license, order := range map[string][2]string{"L1": {"beta", "2099-03-31"}, "L2": {"Alpha", "2099-02-28"}, "L3": {"Gamma", "2099-01-31"}} {
-		b.call("POST", "entitlements", `{"customer": {"organization": "`+order[0]+`", "name": "`+order[0]+`"}, "template": "reader-pro", "terms": {"Quota": 5}, "license": "`+license+`", "lastDay": "`+order[1]+`"}`, nil)
+	for license, order := range map[string][2]string{"L1": {"beta", "-03-31"}, "L2": {"Alpha", "-02-28"}, "L3": {"Gamma", "-01-31"}} {
+		b.call("POST", "entitlements", `{"customer": {"organization": "`+order[0]+`", "name": "`+order[0]+`"}, "template": "reader-pro", "terms": {"Quota": 5}, "license": "`+license+`", "lastDay": "`+testclock.FarYear+order[1]+`"}`, nil)
 	}
 	for path, want := range map[string]string{
 		"customers?sort=name":                         "Alpha beta Gamma",

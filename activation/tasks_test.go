@@ -134,7 +134,7 @@ func (b *bed) entitlement(e api.Entitlement) (now api.Entitlement) {
 func TestTasksWithLicenses(t *testing.T) {
 	proof.Long(t)
 	bed := newBed(t)
-	e, server := bed.sold("Röntgen & Söhne GmbH"), ledgertest.New(t, 1)
+	e, server := bed.sold("Röntgen & Söhne GmbH"), ledgertest.NewAt(t, 1, aMonthAgo())
 	bed.call("POST", "entitlements/"+e.License+"/activation", `{"servers": "`+server.Identity.UUID().String()+`"}`, nil)
 	server.Item.Name, server.Item.Quota = e.License+"/readers", 10_000
 	server.Worked(60, 100)

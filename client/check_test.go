@@ -17,6 +17,7 @@ import (
 
 	"muster/client"
 	"muster/engine"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/protocol"
 	"muster/server/sim"
@@ -258,6 +259,6 @@ func TestCheckOfProjectAndQuota(t *testing.T) {
 func (s *checked) license(product string, terms ...license.Field) {
 	s.importItems("1002", product, append([]license.Field{
 		{Name: "ItemId", Value: "one"}, {Name: "Product", Value: product}, {Name: "ChargeWay", Value: "device-yearly"},
-		{Name: "Quota", Value: "1"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+		{Name: "Quota", Value: "1"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
 	}, terms...))
 }

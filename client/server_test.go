@@ -6,6 +6,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/server/sim"
 )
@@ -56,7 +57,7 @@ func (s *testServer) importLicense() {
 		return []license.Field{
 			{Name: "ItemId", Value: id}, {Name: "Product", Value: "Reader"}, {Name: "Modules", Value: "1D, QR"},
 			{Name: "ChargeWay", Value: way}, {Name: "Quota", Value: quota},
-			{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+			{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
 		}
 	}
 	s.importItems("1001", "Warehouse", item("seats", "device-yearly", "100"), item("scans", "scan", "100000"))

@@ -15,6 +15,7 @@ import (
 	"muster/engine"
 	"muster/internal/files"
 	"muster/internal/testing/proof"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/sdk/testserver"
 )
@@ -36,8 +37,8 @@ func itemServer(t *testing.T, way, quota string, terms ...string) (*testserver.S
 
 // TestGrantTerms: the grant tells the end of the license and its quota.
 func TestGrantTerms(t *testing.T) {
-	end := time.Date(2090, 2, 1, 0, 0, 0, 0, time.UTC).Unix()
-	for expiry, want := range map[string][2]int64{"2090-01-31": {end, end + 86400}, "9999-12-31T23:59:59Z": {}} {
+	end := must(time.Parse(time.DateOnly, testclock.FarDay)).AddDate(0, 0, 1).Unix()
+	for expiry, want := range map[string][2]int64{testclock.FarDay: {end, end + 86400}, "9999-12-31T23:59:59Z": {}} {
 		terms := []string{"Expiry: " + expiry}
 		if want[0] != 0 {
 			terms = append(terms, "Grace: 1d")
@@ -52,13 +53,13 @@ func TestGrantTerms(t *testing.T) {
 
 // TestLicenseEnds: reason and refusal say that the license itself is over, and give the one remedy.
 func TestLicenseEnds(t *testing.T) {
-	s, key := itemServer(t, "scan", "500", "Expiry: 2090-01-31", "Grace: 1d")
+	s, key := itemServer(t, "scan", "500", "Expiry: "+testclock.FarDay, "Grace: 1d")
 	sp := openLicensed(t, s, key, t.TempDir())
 	must(sp.CheckIn(t.Context()))
-	check(s.Step(time.Until(time.Date(2090, 3, 1, 0, 0, 0, 0, time.UTC))))
+	check(s.Step(time.Until(must(time.Parse(time.DateOnly, testclock.FarDay)).AddDate(0, 1, 0))))
 	check(sp.Add("", 1))
 	check(sp.Send(t.Context())) // which brings the server's time
-	if err := sp.Reason(); !errors.Is(err, spool.ErrGrantOver) || err.Error() != "the license ended on 2090-01-31" {
+	if err := sp.Reason(); !errors.Is(err, spool.ErrGrantOver) || err.Error() != "the license ended on "+testclock.FarDay {
 		t.Errorf("the reason is %v", err)
 	}
 	if _, err := sp.CheckIn(t.Context()); err == nil || strings.Contains(err.Error(), "network") {

@@ -13,6 +13,7 @@ import (
 	"muster/client/spool"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/server/sim"
 )
@@ -42,7 +43,7 @@ func startServer(more ...license.Field) *testServer {
 		return append(more, []license.Field{
 			{Name: "ItemId", Value: id}, {Name: "Product", Value: "Reader"}, {Name: "Modules", Value: "1D, QR"},
 			{Name: "ChargeWay", Value: way}, {Name: "Quota", Value: quota},
-			{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+			{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
 		}...)
 	}
 	text := must(vendor.Issue(sim.Terms{

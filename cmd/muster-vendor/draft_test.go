@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"muster/internal/testing/testclock"
 )
 
 // A description is read to its end, also behind more than 1 MiB of comments.
@@ -12,7 +14,7 @@ func TestLongDescription(t *testing.T) {
 	dir := t.TempDir()
 	key, from := filepath.Join(dir, "acme.key"), filepath.Join(dir, "from.yaml")
 	item := func(id string) string {
-		return "  - {ItemId: " + id + ", Product: p, ChargeWay: scan, Quota: 1, Start: 2026-01-01, Expiry: 2099-12-31}\n"
+		return "  - {ItemId: " + id + ", Product: p, ChargeWay: scan, Quota: 1, Start: 2026-01-01, Expiry: " + testclock.FarDay + "}\n"
 	}
 	text := "OrganizationID: 1\nItems:\n" + item("first") + strings.Repeat("# a comment\n", 100_000) + item("last")
 	if err := os.WriteFile(from, []byte(text), 0o600); err != nil {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"muster/internal/testing/testclock"
+
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
@@ -28,6 +30,10 @@ func TestScripts(t *testing.T) {
 		Dir:                 "testdata/script",
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
+		Setup: func(env *testscript.Env) error {
+			env.Setenv("FAR_DAY", testclock.FarDay)
+			return nil
+		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits":   exits,
 			"replace": replace,

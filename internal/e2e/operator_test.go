@@ -14,6 +14,7 @@ import (
 	"muster/admin"
 	"muster/cmd/muster/operator"
 	"muster/cmd/muster/program"
+	"muster/internal/testing/testclock"
 	"muster/license"
 )
 
@@ -139,7 +140,7 @@ func TestAPIJourney(t *testing.T) { // [IMP-1] [PRJ-3] [FILE-3]
 	if r := c.ok(words("license show 1001 --text")); r.stdout != string(c.p.Store.Core.Catalog().Licenses[1].Text) {
 		t.Errorf("text %q", r.stdout)
 	}
-	c.ok(words("item list"), "1001/seats", "active", "2099-12-31")
+	c.ok(words("item list"), "1001/seats", "active", testclock.FarDay)
 	c.ok(words("item show 1001/scans"), "1D, QR", "1050", "7d")
 	c.fails(program.ExitFailed, "no item", words("item show 1001/none")...)
 	c.fails(program.ExitFailed, "no license file", words("license show 1002")...)
@@ -267,6 +268,8 @@ func TestVendorKeyForgotten(t *testing.T) { // [FILE-5]
 		t.Errorf("restore says %q", said)
 	}
 	c.config.Trusted = &license.KeyRing{}
+	age := time.Since(time.Date(2026, 11, 24, 23, 0, 0, 0, time.UTC)) // of the backup, whose license lasts a year
+	c.config.Now = func() int64 { return time.Now().Add(-age).UnixNano() }
 	c.start()
 	var said strings.Builder
 	program.Announce(&said, c.p, c.config.Data)

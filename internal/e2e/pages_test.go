@@ -31,6 +31,7 @@ import (
 	"muster/internal/accounts"
 	"muster/internal/machine"
 	"muster/internal/testing/proof"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/protocol"
 	"muster/server/sim"
@@ -120,7 +121,7 @@ func (h *history) setUp(t *testing.T, vendor license.PrivateKey) []*catalog.Proj
 	for _, way := range []string{"device-yearly", "scan", "concurrent-device", "device-monthly"} {
 		items = append(items, []license.Field{
 			{Name: "ItemId", Value: way}, {Name: "Product", Value: "DBR"}, {Name: "ChargeWay", Value: way}, {Name: "Quota", Value: "1000000000"}, {Name: "Modules", Value: "1D, QR"},
-			{Name: "Start", Value: "2020-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+			{Name: "Start", Value: "2020-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
 		})
 	}
 	file, err := license.Draft(header, items, h.at.Unix())

@@ -18,6 +18,7 @@ import (
 	"muster/internal/freeport"
 	"muster/internal/hashcost"
 	"muster/internal/testing/proof"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/server"
 	"muster/server/sim"
@@ -149,7 +150,7 @@ func (w *world) client(key string, state client.State) *client.Client {
 func item(id, way string, quota string, more ...license.Field) []license.Field {
 	return append([]license.Field{
 		{Name: "ItemId", Value: id}, {Name: "Product", Value: "DBR"}, {Name: "ChargeWay", Value: way}, {Name: "Quota", Value: quota},
-		{Name: "Modules", Value: "1D, QR"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+		{Name: "Modules", Value: "1D, QR"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
 	}, more...)
 }
 

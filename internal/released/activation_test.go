@@ -95,7 +95,7 @@ func TestActivationServers(t *testing.T) {
 			continue
 		}
 		t.Run(filepath.Base(release), func(t *testing.T) {
-			p, dir := todays(t), t.TempDir()
+			p, dir := atRecording(t, release), t.TempDir()
 			p.must(t, dir, "muster-vendor", "restore", backup, "--data", "vendor")
 			calls := readJSON[[]call](t, filepath.Join(release, "vendor-calls.json"))
 			api, _ := startActivation(t, p, dir)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"muster/bench"
+	"muster/internal/testing/testclock"
 	"muster/license"
 )
 
@@ -80,7 +81,7 @@ func scanServer(t *testing.T, p programs, terms ...license.Field) *server {
 	t.Helper()
 	item := append([]license.Field{
 		{Name: "ItemId", Value: "scan"}, {Name: "Product", Value: "scan"}, {Name: "ChargeWay", Value: "scan"},
-		{Name: "Quota", Value: "5000"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+		{Name: "Quota", Value: "5000"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
 		{Name: "Modules", Value: "QR"},
 	}, terms...)
 	started, err := bench.StartServer(t.Context(), bench.ServerOptions{

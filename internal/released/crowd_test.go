@@ -7,6 +7,7 @@ import (
 
 	"muster/bench"
 	"muster/internal/testing/proof"
+	"muster/internal/testing/testclock"
 	"muster/license"
 )
 
@@ -41,7 +42,7 @@ func serveCrowd(t *testing.T, sdk programs, by bench.Load) {
 		Items: [][]license.Field{{
 			{Name: "ItemId", Value: "scan"}, {Name: "Product", Value: "scan"}, {Name: "Modules", Value: "QR"},
 			{Name: "ChargeWay", Value: "scan"}, {Name: "Quota", Value: "10000"},
-			{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+			{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
 		}},
 	})
 	if err != nil {

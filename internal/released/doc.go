@@ -20,6 +20,7 @@
 // mean something else today than on their own server.
 //
 // The tests restore the data, start today's server with the settings of the release and say
-// and ask the same again. "make keep" adds a release. Anything that a release had and that was
+// and ask the same again. For that, today's programs are built with a clock that shows the time of the recording.
+// "make keep" adds a release. Anything that a release had and that was
 // removed on purpose is listed in the file "accepted" of its surface.
 package released

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/protocol"
 )
@@ -72,7 +73,7 @@ func (u *upgrade) imports(node int, id string, items [][]license.Field, needs li
 var newerTerms = map[license.Release][]license.Field{
 	license.Release3: {{Name: "Machine", Value: "bound"}, {Name: "Credit", Value: "5"}},
 	license.Release4: {
-		{Name: "Values", Value: "MaxCores=16"}, {Name: "UpdatesUntil", Value: "2099-12-31"},
+		{Name: "Values", Value: "MaxCores=16"}, {Name: "UpdatesUntil", Value: testclock.FarDay},
 		{Name: "Borrow", Value: "14d"}, {Name: "Every", Value: "year"},
 	},
 }
@@ -115,7 +116,7 @@ func itemOf(way license.ChargeWay, quota string) []license.Field {
 	return []license.Field{
 		{Name: "ItemId", Value: way.String()}, {Name: "Product", Value: way.String()},
 		{Name: "ChargeWay", Value: way.String()}, {Name: "Quota", Value: quota},
-		{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+		{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
 	}
 }
 

@@ -134,7 +134,7 @@ func TestUpgradesUseEveryFunction(t *testing.T) {
 		route, _, _ := strings.Cut(f.route, "?")
 		listed = append(listed, placeholder.ReplaceAllString(route, "{}"))
 	}
-	_, text := restored(t, releases(t)[0], "backup.tar.zst").port(t).get(t, "/api/v1/openapi.json")
+	_, text := scanServer(t, todays(t)).port(t).get(t, "/api/v1/openapi.json")
 	var api struct{ Paths map[string]map[string]any }
 	if err := json.Unmarshal(text, &api); err != nil {
 		t.Fatal(err)

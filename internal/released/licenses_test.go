@@ -14,6 +14,7 @@ import (
 
 	"muster/bench"
 	"muster/internal/testing/proof"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/protocol"
 )
@@ -72,7 +73,7 @@ func TestLicensesOnServers(t *testing.T) {
 				continue
 			}
 			id := fmt.Sprintf("%d%02d", tool, i)
-			args := strings.Fields("draft --key vendor.key --organization 200001 --bindings key --product reader --quota 5000 --start 2026-01-01 --expiry 2099-12-31 -o draft.lic --license-id " + id + " " + f.terms)
+			args := strings.Fields("draft --key vendor.key --organization 200001 --bindings key --product reader --quota 5000 --start 2026-01-01 --expiry " + testclock.FarDay + " -o draft.lic --license-id " + id + " " + f.terms)
 			os.Remove(filepath.Join(dir, "draft.lic"))
 			p.must(t, dir, "muster-vendor", args...)
 			var cells []string

@@ -64,10 +64,10 @@ func TestClusters(t *testing.T) {
 	}
 }
 
-// restored starts today's server on a backup of a release, with the settings of then.
+// restored starts today's server on a backup of a release, with the settings and the time of then.
 func restored(t *testing.T, release, file string) *server {
 	t.Helper()
-	p, dir := todays(t), t.TempDir()
+	p, dir := atRecording(t, release), t.TempDir()
 	started := &bench.Server{Dir: dir}
 	write(t, started.VendorKey(), read(t, filepath.Join(release, "vendor.pub")))
 	backup, err := filepath.Abs(filepath.Join(release, file))
@@ -112,7 +112,7 @@ func (s *server) imports(t *testing.T, release string) {
 // unsent has the release's application send what it had left on disk: all of it, once.
 func (s *server) unsent(t *testing.T, release string) {
 	t.Helper()
-	if err := buildIn(s.Dir, ".", "./"+filepath.ToSlash(filepath.Join(release, "program"))); err != nil {
+	if err := buildShifted(s.Dir, ".", "./"+filepath.ToSlash(filepath.Join(release, "program"))); err != nil {
 		t.Fatalf("a program for the Go packages of the release does not build: %v", err)
 	}
 	spool := filepath.Join(s.Dir, "spool")

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"muster/internal/testing/proof"
+	"muster/internal/testing/testclock"
 	"muster/license"
 )
 
@@ -55,10 +56,10 @@ func (s shop) deploy(t *testing.T) {
 // sell returns the terms that orders get, a line for each.
 func (s shop) sell(t *testing.T, orders ...string) (terms string) {
 	t.Helper()
-	const common = `{"customer": {"name": "Customer"}, "firstDay": "2090-01-01", "lastDay": "2090-01-20", %s}`
+	const common = `{"customer": {"name": "Customer"}, "firstDay": "%[1]s-01-01", "lastDay": "%[1]s-01-20", %[2]s}`
 	for _, order := range orders {
 		var sold struct{ Items []map[string]string }
-		s.must(t, "POST", "entitlements", fmt.Sprintf(common, order), &sold)
+		s.must(t, "POST", "entitlements", fmt.Sprintf(common, testclock.FarYear, order), &sold)
 		terms += fmt.Sprintln(sold.Items)
 	}
 	return terms

@@ -9,6 +9,7 @@ import (
 
 	"muster/bench"
 	"muster/internal/testing/proof"
+	"muster/internal/testing/testclock"
 	"muster/license"
 )
 
@@ -32,7 +33,7 @@ func TestSDKsInOneDirectory(t *testing.T) {
 			o := upgradeServer(t, todays(t))
 			o.Items = [][]license.Field{{
 				{Name: "ItemId", Value: "scan"}, {Name: "Product", Value: "scan"}, {Name: "Modules", Value: "QR"}, {Name: "ChargeWay", Value: "scan"}, {Name: "Quota", Value: "10000"},
-				{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+				{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
 				{Name: "Values", Value: "MaxCores=16"}, {Name: "UpdatesUntil", Value: "2026-06-30"}, {Name: "Every", Value: "year"},
 			}}
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

@@ -5,6 +5,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/sdk/testserver"
 )
@@ -25,7 +26,7 @@ var refusals = []struct {
 	{"DEPLOYMENT_MISMATCH", testserver.Item("phone", "Phone", "scan", "10", field("Deployment", "mobile")), []any{"deployment", "server"}},
 	{"EDITION_MISMATCH", testserver.Item("pro", "Pro", "scan", "10", field("Edition", "pro")), []any{"edition", "home"}},
 	{"EXPIRED", testserver.Item("over", "Over", "scan", "10", field("Expiry", "2026-01-31"), field("Grace", "1d")), nil},
-	{"NOT_YET_EFFECTIVE", testserver.Item("soon", "Soon", "scan", "10", field("Start", "2090-01-01")), nil},
+	{"NOT_YET_EFFECTIVE", testserver.Item("soon", "Soon", "scan", "10", field("Start", testclock.FarYear+"-01-01")), nil},
 	{"INVALID_ITEM", testserver.Item("void", "Void", "scan", "10", field("Revoked", "true")), nil},
 	{"CHARGE_WAY_MISMATCH", testserver.Item("scans", "Paper", "scan", "10"), []any{"chargeWay", "page"}},
 	{"LIMIT_EXCEEDED", testserver.Item("none", "None", "device-yearly", "0", field("Tolerance", "0")), nil},

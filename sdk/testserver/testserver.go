@@ -25,6 +25,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/license/issue"
 	"muster/protocol"
@@ -50,7 +51,7 @@ type Server struct {
 // LicenseID is the id of the license.
 const LicenseID = "1001"
 
-var term = []license.Field{{Name: "Versions", Value: "3"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"}}
+var term = []license.Field{{Name: "Versions", Value: "3"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay}}
 
 var items = [][]license.Field{
 	item("scans", "Reader", "scan", "1000000000000", license.Field{Name: "Modules", Value: "1D, QR, PDF417"}, license.Field{Name: "OfflineFor", Value: "30d"},
@@ -190,7 +191,7 @@ func (s *Server) DeviceLicense(d issue.Device) (license.DeviceLicense, error) {
 	return signer.DeviceLicense(file, d, s.Now().Unix())
 }
 
-// Item makes the fields of an item. It has version 3 and is served from 2026 to 2099, unless
+// Item makes the fields of an item. It has version 3 and is served for twenty more years, unless
 // more says something else.
 func Item(id, product, way, quota string, more ...license.Field) []license.Field {
 	return item(id, product, way, quota, more...)

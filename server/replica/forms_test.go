@@ -247,7 +247,7 @@ func TestPromotionAfterStandbyWasOff(t *testing.T) {
 	a.end()
 	b.start()
 	_, err := plane(b).Promote(t.Context(), "test", 0)
-	if err == nil || !strings.Contains(err.Error(), "has everything that node a acknowledged until 20") || !strings.Contains(err.Error(), "more may be lost") {
+	if err == nil || !strings.Contains(err.Error(), "has everything that node a acknowledged until 2") || !strings.Contains(err.Error(), "more may be lost") {
 		t.Fatalf("a promotion that loses seconds, where none are accepted: %v", err)
 	}
 	if status := plane(b).Status(t.Context()); status.PromotionLoss == 0 || !strings.Contains(status.Promotion, "is lost") {

@@ -9,6 +9,7 @@ import (
 	"muster/client"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/protocol"
 	"muster/server/sim"
@@ -32,7 +33,7 @@ func (s *site) quota(revision uint32, seats int) {
 		Header: []license.Field{{Name: "LicenseId", Value: fmt.Sprint(1000 + s.id)}, {Name: "OrganizationID", Value: "2001"}, {Name: "Bindings", Value: "key"}},
 		Items: [][]license.Field{{
 			{Name: "ItemId", Value: "seats"}, {Name: "Product", Value: "Desk"}, {Name: "ChargeWay", Value: "device-yearly"}, {Name: "Quota", Value: fmt.Sprint(seats)},
-			{Name: "Tolerance", Value: "0"}, {Name: "Versions", Value: "3"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2099-12-31"},
+			{Name: "Tolerance", Value: "0"}, {Name: "Versions", Value: "3"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
 		}},
 		Servers: []license.UUID{s.Identity.UUID()}, Revision: revision, Activated: began, Issued: began + int64(revision),
 	})

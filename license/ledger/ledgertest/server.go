@@ -6,6 +6,7 @@ import (
 	"crypto/ed25519"
 	"slices"
 	"testing"
+	"time"
 
 	"muster/internal/calendar"
 	"muster/license"
@@ -30,9 +31,12 @@ type Server struct {
 const day = calendar.DaySeconds
 
 // New makes a server; another seed makes another one.
-func New(t testing.TB, seed byte) *Server {
+func New(t testing.TB, seed byte) *Server { return NewAt(t, seed, time.Unix(1_796_000_000, 0)) }
+
+// NewAt is [New] for a server whose clock shows a given time. Tests on the real clock need that: statements age.
+func NewAt(t testing.TB, seed byte, now time.Time) *Server {
 	key := ed25519.NewKeyFromSeed(slices.Repeat([]byte{seed}, 32))
-	s := &Server{t: t, key: key, Now: 1_796_000_000}
+	s := &Server{t: t, key: key, Now: now.Unix()}
 	s.Identity = license.ServerIdentity{Mode: license.BindKey, SigningKey: key.Public().(ed25519.PublicKey), HandshakeKey: [32]byte{seed}}
 	s.Item = ledger.Item{
 		ItemTotals: ledger.ItemTotals{Item: 1}, Name: "LIC-1/reader", ChargeWay: license.Scan, Quota: 1_000_000,

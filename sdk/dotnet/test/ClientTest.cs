@@ -245,7 +245,8 @@ namespace Muster.Tests
                 Assert.AreEqual(MusterError.NoGrant, client.Reason.Error);
                 var grant = client.CheckIn();
                 Assert.IsTrue(client.Reason == null && client.Left == 2 && grant.Quota == 1000);
-                Assert.IsTrue(grant.Expires.Value.Year == 2100 && grant.GraceUntil > grant.Expires);
+                Assert.AreEqual(int.Parse(server.Ask("last-year")) + 1, grant.Expires.Value.Year);
+                Assert.IsTrue(grant.GraceUntil > grant.Expires);
                 var told = new TaskCompletionSource<LicenseEventArgs>();
                 EventHandler<LicenseEventArgs> removed = (sender, e) => told.SetCanceled();
                 client.LicenseChanged += (sender, e) => throw new InvalidOperationException();

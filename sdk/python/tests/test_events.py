@@ -15,7 +15,8 @@ def test_what_a_client_knows(server, reader):
         assert str(client.reason) == "nothing was granted yet: check in first"
         grant = client.check_in()
         assert (client.reason, client.last_grant, client.left) == (None, grant, 5)
-        assert (grant.expires, grant.quota) == (datetime(2100, 1, 1, tzinfo=timezone.utc), 1000)
+        expires = datetime(int(server.ask("last-year")) + 1, 1, 1, tzinfo=timezone.utc)
+        assert (grant.expires, grant.quota) == (expires, 1000)
         assert grant.grace_until > grant.expires
 
 

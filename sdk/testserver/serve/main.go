@@ -3,6 +3,7 @@
 // lines of its standard input, until that ends:
 //
 //	uses ITEM        how much the server has counted of an item
+//	last-year        the year with whose end the items expire
 //	suspend, resume  devices are answered 100 meanwhile: ok
 //	credit N         imports the item "few" of Reader, 1,000 scans with a Credit of N, into a project of its own:
 //	                 its license key
@@ -30,6 +31,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/license/issue"
 	"muster/sdk/testserver"
@@ -64,6 +66,9 @@ func answer(s *testserver.Server, line string) error {
 			return err
 		}
 		fmt.Println(uses)
+		return nil
+	case "last-year":
+		fmt.Println(testclock.FarYear)
 		return nil
 	case "credit":
 		few := testserver.Item("few", "Reader", "scan", "1000", license.Field{Name: "Credit", Value: item})

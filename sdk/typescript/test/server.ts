@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const BIN = fileURLToPath(new URL("../../../bin/", import.meta.url));
-const TERM = "Start: 2026-01-01, Expiry: 2099-12-31";
+const TERM = `Start: 2026-01-01, Expiry: ${new Date().getUTCFullYear() + 20}-12-31`;
 const LICENSE = `
 LicenseId: "100001"
 OrganizationID: "200001"

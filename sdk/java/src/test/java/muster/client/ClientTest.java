@@ -160,7 +160,7 @@ class ClientTest extends WithServer {
       client.addListener(events::add);
       assertEquals(Code.NO_GRANT, client.reason().get().code());
       assertEquals(1000, client.checkIn().quota);
-      assertEquals(Instant.parse("2100-01-01T00:00:00Z"), client.grant().expires);
+      assertEquals(Instant.parse(server.ask("last-year") + "-12-31T23:59:59Z").plusSeconds(1), client.grant().expires);
       client.adder().add("", 5);
       assertEquals(0, client.left().getAsLong());
       server.close();
