@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -37,14 +38,15 @@ type Site struct {
 	Log        *slog.Logger
 
 	now       func() time.Time
-	templates map[string]*template.Template
+	templates func() map[string]*template.Template
 }
 
-// NewSite makes a site. What is wrong with a template shows here, at the start.
+// NewSite makes a site. Its first page parses all templates, which would take more than half of an empty server's start.
+// So the test of any page shows what is wrong with one of them.
 func NewSite(c SiteConfig) *Site {
 	return &Site{
 		Name: c.Name, Foot: c.Foot, Nav: c.Nav, NavFoot: c.NavFoot, Frame: c.Frame, Demo: c.Demo, Log: c.Log,
-		now: c.Now, templates: parseTemplates(c),
+		now: c.Now, templates: sync.OnceValue(func() map[string]*template.Template { return parseTemplates(c) }),
 	}
 }
 
