@@ -58,8 +58,14 @@ QUICK = GOGC=400 $(GO_TEST) -short -tags quick -vet=off -timeout 60m
 # Many tests wait for something, so twice as many run at a time as there are processors. The first packages give a
 # result soon; then come those that wait the longest.
 AT_ONCE = $$(( 2 * $$(getconf _NPROCESSORS_ONLN) ))
-test: ## the quick tests, in a few minutes; needs only Go
-	$(QUICK) -p $(AT_ONCE) -parallel $(AT_ONCE) ./protocol ./engine/table ./engine/catalog ./internal/e2e ./server/... ./...
+# SLOW=run adds the tests that take seconds: those that call proof.Slow, and the packages that have hardly any others.
+SLOW = skip
+SLOW_PACKAGES = server/replica server/judge activation/hostedtest internal/released cmd/muster-bench sdk/conformance
+QUICK_PACKAGES = $(GO) list -tags quick -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' \
+  ./protocol ./engine/table ./engine/catalog ./internal/e2e ./client/... ./server/... ./storage/... ./... \
+  $(if $(filter skip,$(SLOW)),| grep -vx $(SLOW_PACKAGES:%=-e muster/%))
+test: ## the quick tests, in a few minutes; needs only Go. DAY=+400 runs them on another day
+	@packages=$$($(QUICK_PACKAGES)) && MUSTER_SLOW_TESTS=$(SLOW) $(QUICK) -p $(AT_ONCE) -parallel $(AT_ONCE) $$packages
 
 proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
 	$(GO_TEST) -vet=off -timeout 80m ./internal/e2e ./server/... ./... # the longest first

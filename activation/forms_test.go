@@ -19,6 +19,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/outbound"
+	"muster/internal/testing/proof"
 	"muster/internal/testing/testclock"
 	"muster/internal/testing/walk"
 )
@@ -261,6 +262,7 @@ func TestLeavingServers(t *testing.T) {
 
 // A file that is too large is called so, in both portals.
 func TestLargeFile(t *testing.T) {
+	proof.Slow(t)
 	b := newBed(t)
 	e := b.sold("Acme")
 	v := b.owner()

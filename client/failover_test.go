@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 )
@@ -66,6 +67,7 @@ func mustReport(t *testing.T, c *client.Client) {
 // TestStandbyServes: whatever is wrong with the main, the same call is served by
 // the standby. [CLI-7]
 func TestStandbyServes(t *testing.T) {
+	proof.Slow(t)
 	s := startServer()
 	defer s.Close()
 	otherKey := s.Address(s.Main)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 
@@ -72,6 +73,7 @@ func (r *relay) address(a license.Address) license.Address {
 
 // A device that was in another network meanwhile reaches its server within the same call.
 func TestForgottenConnection(t *testing.T) {
+	proof.Slow(t)
 	s := startServer()
 	defer s.Close()
 	r := newRelay(t, s.Main.Addr().String())
@@ -88,6 +90,7 @@ func TestForgottenConnection(t *testing.T) {
 // A program that begins asks where the one before was answered, and does not wait for
 // addresses that lead nowhere.
 func TestBeginsWhereItWasAnswered(t *testing.T) {
+	proof.Slow(t)
 	s := startServer()
 	defer s.Close()
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // takes connections, and says nothing

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 
@@ -188,6 +189,7 @@ func (p *lossyProxy) pass(send func()) {
 // TestLedgerInAStorm: 30 % loss, 10 % duplication, 25 % reordering, up to half a
 // second of delay each way, and the ledger is exact. [CLI-3] [STAT-3]
 func TestLedgerInAStorm(t *testing.T) {
+	proof.Slow(t)
 	t.Parallel()
 	s := startServer()
 	defer s.Close()

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"muster/engine/catalog"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 
@@ -74,6 +75,7 @@ func differ(a, b []string) string {
 // An edit changes the catalog by what it touches, a start makes it of all objects:
 // both come to the same. What readers hold of older ones never changes.
 func TestEditsComeToWhatAStartMakes(t *testing.T) {
+	proof.Slow(t)
 	for seed := range uint64(30) {
 		b, r := newBed(t), rand.New(rand.NewPCG(seed, 1))
 		revision, other := map[string]uint32{}, newBed(t).vendor

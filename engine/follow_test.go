@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"muster/engine/catalog"
+	"muster/internal/testing/proof"
 )
 
 // followed is what a core derives from rows and objects, in a form to compare.
@@ -86,6 +87,7 @@ func (c *Core) followed(t *testing.T) followed {
 // A core that follows a journal has the same state as the one that writes it, derived
 // state included, and can take over after any entry. [HA-1]
 func TestFollowerTakesOverAfterAnyEntry(t *testing.T) {
+	proof.Slow(t)
 	for seed := range uint64(12) {
 		b := newBed(t)
 		b.limit(limitsOf(seed))

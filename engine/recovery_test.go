@@ -10,6 +10,7 @@ import (
 
 	"muster/engine/catalog"
 	"muster/engine/table"
+	"muster/internal/testing/proof"
 	"muster/protocol"
 )
 
@@ -83,6 +84,7 @@ func TestReadsAheadOfReports(t *testing.T) {
 // TestRecoverAtAnyMoment drives random traffic with fuzzy checkpoints, stops at
 // random moments, in the middle of a pass too, and wants the very same pages.
 func TestRecoverAtAnyMoment(t *testing.T) {
+	proof.Slow(t)
 	for seed := range uint64(20) {
 		b := newBed(t)
 		b.limit(limitsOf(seed))

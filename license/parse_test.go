@@ -116,6 +116,7 @@ func TestParseFrameFaults(t *testing.T) {
 // Any changed byte is an error, whichever byte it is and whatever it becomes, but for the layout: then it is the same
 // license, to the byte. [FILE-1]
 func TestParseEveryChangedByte(t *testing.T) {
+	proof.Slow(t)
 	signed := mustSign(t, exampleFile(t))
 	ring := ringOf(t, acmeKey())
 	for _, i := range proof.Sample(len(signed), 100) {

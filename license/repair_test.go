@@ -8,12 +8,15 @@ import (
 	"strings"
 	"testing"
 
+	"muster/internal/testing/proof"
+
 	"github.com/google/go-cmp/cmp"
 )
 
 // Each thing that mail and editors do to a text, and any two of them, are undone: the file is the one that was signed, to
 // the byte. [FILE-1]
 func TestLicenseFileIsRestored(t *testing.T) {
+	proof.Slow(t)
 	f := mailedFile(t)
 	signed := mustSign(t, f)
 	ring := ringOf(t, acmeKey())

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"muster/engine"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/storage/journal"
 )
@@ -258,6 +259,7 @@ func TestCloseWaitsForBackups(t *testing.T) {
 // A backup that was cut short or altered, or that the check refuses, replaces
 // nothing.
 func TestRestoreRefuses(t *testing.T) {
+	proof.Slow(t)
 	b := newBed(t)
 	b.put(kind, 1, "one")
 	b.pass()

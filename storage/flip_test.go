@@ -132,6 +132,7 @@ func TestEveryBitOfBadgersFiles(t *testing.T) {
 // Badger has not yet made a table of, and of the values, where the pages are. Of
 // the bits that are written it is every 3,989th.
 func TestBadgersLogs(t *testing.T) {
+	proof.Slow(t)
 	t.Parallel()
 	b := newBed(t)
 	b.put(kind, 1, "one")
@@ -208,6 +209,7 @@ func (p *flipped) Scan(prefix byte, visit func(Item) error) error {
 // TestEveryBitOfPagesAndObjects flips every bit of what is stored in Badger: pages
 // and objects, as they are before Badger adds its checksums.
 func TestEveryBitOfPagesAndObjects(t *testing.T) {
+	proof.Slow(t)
 	t.Parallel()
 	path, opt := fixture(t)
 	want := numbers(must(Verify(path, opt)).Core)

@@ -18,6 +18,7 @@ import (
 
 	"muster/engine/catalog"
 	"muster/engine/table"
+	"muster/internal/testing/proof"
 	"muster/storage/journal"
 	"muster/storage/journal/simdisk"
 )
@@ -75,6 +76,7 @@ func framed(pairs ...*pb.KV) []byte {
 // A backup that somebody has made to do harm is refused: nothing in it makes a restore
 // panic, or ask for memory that the backup does not fill.
 func TestHostileBackups(t *testing.T) {
+	proof.Slow(t)
 	b := newBed(t)
 	b.put(kind, 1, "one")
 	b.pass()

@@ -186,6 +186,7 @@ func TestReopenedWithinACheckpoint(t *testing.T) {
 
 // Badger writes still when it was given up, because the disk refuses new files: they stay until it has ended.
 func TestFilesStayUntilBadgerHasEnded(t *testing.T) {
+	proof.Slow(t)
 	slow := &closing{done: make(chan struct{})}
 	db := &badgerPages{path: t.TempDir(), log: &badgerLog{log: quiet()}, lost: errors.New("not closed in time"), closing: slow}
 	if db.replace() {

@@ -10,10 +10,12 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"muster/engine/table"
+	"muster/internal/testing/proof"
 )
 
 // A large state is read in parts, with Badger closed in between. Each page comes once and in order.
 func TestScanInBackground(t *testing.T) {
+	proof.Slow(t)
 	db, err := openBadger(t.TempDir(), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)

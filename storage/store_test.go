@@ -16,6 +16,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/machine"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 
@@ -174,6 +175,7 @@ func TestForeignDirectoryIsRefused(t *testing.T) {
 // alike, with different errors for a newer version's and for another program's files. Nothing in
 // the directory is touched.
 func TestFormatGate(t *testing.T) {
+	proof.Slow(t)
 	b := newBed(t)
 	b.close()
 	path := filepath.Join(b.path, "FORMAT")

@@ -12,12 +12,14 @@ import (
 
 	"muster/internal/files"
 	"muster/internal/machine"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 
 // TestUpgrade: a directory of an older format gets the newest one at its first start, and
 // holds a backup with which the older program can go on.
 func TestUpgrade(t *testing.T) {
+	proof.Slow(t)
 	for _, keep := range []bool{true, false} {
 		path, opt := fixture(t)
 		want := numbers(must(Verify(path, opt)).Core)
@@ -63,6 +65,7 @@ func TestUpgrade(t *testing.T) {
 
 // TestTwoVerify: looking takes no exclusive lock, which NFS refuses where a file is only read.
 func TestTwoVerify(t *testing.T) {
+	proof.Slow(t)
 	b := newBed(t)
 	b.close()
 	first := must(files.LockDir(b.path, true))

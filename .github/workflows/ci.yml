@@ -62,7 +62,7 @@ jobs:
           java-version: 17
       - if: runner.os == 'Windows'
         run: choco install make --no-progress
-      - run: make test
+      - run: make test SLOW=run
       - if: ${{ !cancelled() }}
         run: go run ./sdk/conformance --sdk go,java,typescript
         env:

@@ -14,6 +14,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -105,16 +106,25 @@ func (b *bed) send(h http.Handler, r *http.Request) *httptest.ResponseRecorder {
 	return w
 }
 
+// patterns finds the route of a request. All servers have the same routes.
+var (
+	patterns     http.ServeMux
+	patternsOnce sync.Once
+)
+
 func (b *bed) asDescribed(r *http.Request, w *httptest.ResponseRecorder) {
 	b.t.Helper()
 	all := slices.Concat(b.staffRoutes(), b.customerRoutes())
-	mux := http.NewServeMux()
-	for _, rt := range all {
-		if _, pattern := mux.Handler(httptest.NewRequest(rt.Method, "http://x"+strings.NewReplacer("{", "", "}", "").Replace(rt.Path), nil)); pattern == "" {
-			mux.HandleFunc(rt.Method+" "+rt.Path, func(http.ResponseWriter, *http.Request) {})
+	patternsOnce.Do(func() {
+		added := map[string]bool{} // both ports have some routes
+		for _, rt := range all {
+			if pattern := rt.Method + " " + rt.Path; !added[pattern] {
+				added[pattern] = true
+				patterns.Handle(pattern, http.NotFoundHandler())
+			}
 		}
-	}
-	_, pattern := mux.Handler(r)
+	})
+	_, pattern := patterns.Handler(r)
 	i := slices.IndexFunc(all, func(rt route) bool { return rt.Method+" "+rt.Path == pattern })
 	if i < 0 {
 		return

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"muster/internal/testing/proof"
 )
 
 // tableCase is a table, and either what the store holds after its import or a part of the refusal.
@@ -40,6 +42,7 @@ func (b *bed) importTwice(path string, c tableCase, stored func() string) {
 }
 
 func TestCustomerTables(t *testing.T) {
+	proof.Slow(t)
 	const numbered, mails = "Customer no,Company,Email\n", "Company,Email\n"
 	const zeta, onlyZeta = mails + "Zeta,it@zeta.example\n", "C000003 Zeta [it@zeta.example]\n"
 	for _, c := range []tableCase{
@@ -92,6 +95,7 @@ func bedWithCustomers(t *testing.T) *bed {
 }
 
 func TestOrderTables(t *testing.T) {
+	proof.Slow(t)
 	const (
 		days     = "Customer no,Article,Start date,End date\n"
 		seats    = "Customer no,Article,Qty\n"

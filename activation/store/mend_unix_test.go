@@ -6,15 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"muster/internal/testing/tamper"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"muster/internal/testing/proof"
+	"muster/internal/testing/tamper"
 )
 
 // Each file of an open store is deleted, moved and replaced, one at a time. No second process gets the directory, and
 // after a kill or a clean stop all that was written is there.
 func TestTamperedFiles(t *testing.T) {
+	proof.Slow(t)
 	for how, harm := range tamper.Ways {
 		for _, name := range []string{File, File + "-wal", File + "-shm", vaultFile, "lock"} {
 			t.Run(name+" "+how, func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"muster/internal/accounts"
+	"muster/internal/testing/proof"
 	"muster/internal/web/rest"
 )
 
@@ -55,6 +56,7 @@ func TestParallelGuesses(t *testing.T) {
 // An account that is guessed at from everywhere is protected, and so is its owner: a
 // browser that has logged in before is not held back by anybody.
 func TestAccountGuessedAtFromEverywhere(t *testing.T) {
+	proof.Slow(t)
 	b := newBed(t)
 	b.account("admin", RoleAdmin)
 	b.account("viewer", RoleViewer)

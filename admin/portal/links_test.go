@@ -8,11 +8,13 @@ import (
 
 	"muster/admin/access"
 	"muster/internal/accounts"
+	"muster/internal/testing/proof"
 	"muster/internal/testing/walk"
 )
 
 // Every link of every page leads to a page, and every button works, for each role.
 func TestEveryLinkAndButton(t *testing.T) {
+	proof.Slow(t)
 	roles := []accounts.Role{access.RoleViewer, access.RoleAdmin}
 	if testing.Short() {
 		roles = roles[1:]

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"muster/docs"
+	"muster/internal/testing/proof"
 )
 
 // The portal shows the programs of the tutorial, which the tests of the SDKs run.
@@ -48,6 +49,7 @@ var compilers = map[string]struct {
 }
 
 func TestSnippetsWithOddValues(t *testing.T) {
+	proof.Slow(t)
 	odd := sample{LicenseKey: "muster1key", VendorKey: "a+b=", Product: `Q"uoted`, Version: 11, Module: `a\b`}
 	for _, s := range snippets(odd, nil) {
 		t.Run(s.Language, func(t *testing.T) {

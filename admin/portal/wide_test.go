@@ -10,6 +10,7 @@ import (
 	"muster/admin"
 	"muster/admin/access"
 	"muster/engine"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 )
@@ -37,6 +38,7 @@ func newWideBed(t *testing.T, customers int) *bed {
 
 // No page takes a turn of the decider for each customer, or lists all of them.
 func TestPagesOfManyCustomers(t *testing.T) {
+	proof.Slow(t)
 	synctest.Test(t, func(t *testing.T) { // the clock stands still, so no turn ends by its time
 		const customers = choicesMax + 20
 		b := newWideBed(t, customers)

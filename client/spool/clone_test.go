@@ -13,6 +13,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/files"
 	"muster/internal/machine"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 )
@@ -152,6 +153,7 @@ func TestFleetOfOneImage(t *testing.T) {
 // TestCopyDiesAtEveryOperation: a copy that is killed at its first start is a new device
 // all the same after the next one, and sends nothing that was on the image. [CLI-5]
 func TestCopyDiesAtEveryOperation(t *testing.T) {
+	proof.Slow(t)
 	everyOperation(t, func(t *testing.T, s *testServer, at int, after bool) bool {
 		spool.SetMachine(t, here)
 		dir := copyOf(t, imaged(t, s))
@@ -198,6 +200,7 @@ func TestCopyAsks(t *testing.T) {
 // containers of one image, are refused with 151 and become devices of their own. What
 // each of them counts, counts once. [CLI-5]
 func TestCloneBecomesNew(t *testing.T) {
+	proof.Slow(t)
 	t.Run("with a folder", func(t *testing.T) { cloneBecomesNew(t, 0) })
 	t.Run("without", func(t *testing.T) { cloneBecomesNew(t, spool.FoldersMax) })
 }

@@ -120,6 +120,7 @@ func TestCreditOfSeveralProcesses(t *testing.T) {
 
 // [SCAN-4] A pool of processes has no more set aside than one, when all begin at the same time, too. Each use counts once.
 func TestCreditOfAPool(t *testing.T) {
+	proof.Slow(t)
 	s, key := creditServer(t, "1000")
 	dir, added := t.TempDir(), uint64(0)
 	for round := range 3 {
@@ -167,6 +168,7 @@ func mustAside(t *testing.T, s *testserver.Server, uses, aside uint64) {
 
 // [SCAN-4] Usage that is deleted before it is sent was taken from the quota at the check-in.
 func TestCreditOfADeletedDirectory(t *testing.T) {
+	proof.Slow(t)
 	s, key := creditServer(t, "100")
 	used := uint64(0)
 	for range 6 {

@@ -11,6 +11,7 @@ import (
 
 	"muster/client/spool"
 	"muster/internal/files"
+	"muster/internal/testing/proof"
 )
 
 // TestEveryBitIsSeen: no bit of a file can turn, and no end of it can be missing,
@@ -69,6 +70,7 @@ func inDoubt(t *testing.T, s *testServer, dir string) {
 // TestDamageNeverCountsTwice: damage to any file, at places over all of it, leads to
 // a report of it and to nothing that counts twice; what was not damaged counts.
 func TestDamageNeverCountsTwice(t *testing.T) {
+	proof.Slow(t)
 	s := startServer()
 	defer s.Close()
 	damages := map[string]func(b []byte, i, n int) []byte{
@@ -165,6 +167,7 @@ func TestSheetsThatWereTaken(t *testing.T) {
 
 // TestTornWrite: a write that stopped at any byte is nothing, and goes away.
 func TestTornWrite(t *testing.T) {
+	proof.Slow(t)
 	s := startServer()
 	defer s.Close()
 	dir := t.TempDir()

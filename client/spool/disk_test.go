@@ -125,7 +125,10 @@ func (l *ledger) work(sp *spool.Spool, again bool) error {
 
 // TestEveryOperationFails: the disk is full once, at each operation in turn. The
 // application tries again, and the ledger is exact. [CLI-3]
-func TestEveryOperationFails(t *testing.T) { everyOperationFails(t, (*testing.T).TempDir) }
+func TestEveryOperationFails(t *testing.T) {
+	proof.Slow(t)
+	everyOperationFails(t, (*testing.T).TempDir)
+}
 
 // TestEveryOperationFailsToGuests is the same where the process has no folder of its own.
 func TestEveryOperationFailsToGuests(t *testing.T) {
@@ -181,7 +184,10 @@ func everyOperationFails(t *testing.T, newDir func(*testing.T) string) {
 
 // TestDiesAtEveryOperation: the process ends at each operation of the disk in turn,
 // and another one goes on. [CLI-3]
-func TestDiesAtEveryOperation(t *testing.T) { diesAtEveryOperation(t, (*testing.T).TempDir) }
+func TestDiesAtEveryOperation(t *testing.T) {
+	proof.Slow(t)
+	diesAtEveryOperation(t, (*testing.T).TempDir)
+}
 
 // TestGuestDiesAtEveryOperation is the same where neither of them has a folder of its own.
 func TestGuestDiesAtEveryOperation(t *testing.T) {

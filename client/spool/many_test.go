@@ -7,12 +7,14 @@ import (
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 
 // TestManyProcesses: more processes share a directory than it has folders, as the workers of a
 // web server do while a reload doubles them. Each use counts once. [SDK-4]
 func TestManyProcesses(t *testing.T) {
+	proof.Slow(t)
 	s := startServer()
 	defer s.Close()
 	dir := t.TempDir()
@@ -66,6 +68,7 @@ func TestSendWaitsForOthers(t *testing.T) {
 
 // TestManyEndTogether: more processes than a device has live streams send in a hurry, and none fails.
 func TestManyEndTogether(t *testing.T) {
+	proof.Slow(t)
 	s := startServer()
 	defer s.Close()
 	dir := t.TempDir()

@@ -10,6 +10,7 @@ import (
 	"muster/client"
 	"muster/client/spool"
 	"muster/internal/files"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 
@@ -72,6 +73,7 @@ func TestCloseDuringCheckIn(t *testing.T) {
 
 // Where a folder can't be moved, as on Windows while another program looks into it, its grant is still that of its application.
 func TestFolderStays(t *testing.T) {
+	proof.Slow(t)
 	s, key := creditServer(t, "1000")
 	ring := &license.KeyRing{}
 	check(ring.Add(must(license.ParsePublicKey([]byte(s.VendorKey)))))

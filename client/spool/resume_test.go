@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/client/spool"
+	"muster/internal/testing/proof"
 	"muster/protocol"
 )
 
@@ -51,6 +52,7 @@ func (s *seller) loseResume(t *testing.T, dir string) {
 
 // TestLateCopyOfRecalledReport counts once, and makes no clone of the device. [CLI-3] [SOLD-4]
 func TestLateCopyOfRecalledReport(t *testing.T) {
+	proof.Slow(t)
 	for name, meanwhile := range map[string]func(*seller) error{
 		"at once":         func(*seller) error { return nil },
 		"after a restart": func(s *seller) error { return s.Restart() },

@@ -10,6 +10,7 @@ import (
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 	"muster/sdk/testserver"
@@ -116,6 +117,7 @@ func TestRunAfterRelease(t *testing.T) {
 // TestReleaseOffline: a release that reaches no server changes nothing: the server still holds the
 // seat, and the user goes on, also in the next run. [CLI-6]
 func TestReleaseOffline(t *testing.T) {
+	proof.Slow(t)
 	s := must(testserver.Start())
 	dir := t.TempDir()
 	sp := openLicensed(t, s, s.LicenseKey(), dir)

@@ -11,6 +11,7 @@ import (
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 	"muster/sdk/testserver"
@@ -80,6 +81,7 @@ var errLost = &net.OpError{Op: "read", Err: errors.New("the answer was lost")}
 
 // TestStartWaits: Start returns with the seat, although requests fail meanwhile. [WAIT-1]
 func TestStartWaits(t *testing.T) {
+	proof.Slow(t)
 	s := oneSeat(t)
 	newUser(t)
 	holder, failed := s.holder(t), map[uint8]bool{}
@@ -278,6 +280,7 @@ func TestLaterRelease(t *testing.T) {
 
 // A client that waits for its seats queues for a lost one, and a release takes it out of the queue. [WAIT-1]
 func TestQueueAgainUntilRelease(t *testing.T) {
+	proof.Slow(t)
 	s := sell(t, "server", "1", "Tolerance", "0")
 	app := startReader(t, s.Server, s.key, in(t.TempDir()), spool.WithWaitForSeat(time.Minute, nil))
 	check(s.Step(time.Hour))

@@ -11,12 +11,14 @@ import (
 
 	"muster/client/spool"
 	"muster/internal/files"
+	"muster/internal/testing/proof"
 	"muster/internal/testing/tamper"
 )
 
 // Each file of a device's directory is deleted, moved and replaced while a process works, one at a time, and a second
 // process starts. Each use counts once, and the server takes neither for a clone.
 func TestTamperedFiles(t *testing.T) {
+	proof.Slow(t)
 	for how, harm := range tamper.Ways {
 		t.Run(how, func(t *testing.T) {
 			for _, name := range workingFiles(t) {

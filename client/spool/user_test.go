@@ -9,6 +9,7 @@ import (
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 )
@@ -23,6 +24,7 @@ func openAs(t *testing.T, s *testServer, dir, user string) *spool.Spool {
 // More users than a directory has folders each keep a grant and a credit, and one Send brings the usage of all.
 // [USER-1]
 func TestManyUsersWithCredits(t *testing.T) {
+	proof.Slow(t)
 	s := startServer(license.Field{Name: "Credit", Value: "20"})
 	defer s.Close()
 	const users = 30

@@ -10,6 +10,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/api"
 	"muster/internal/hashcost"
+	"muster/internal/testing/proof"
 )
 
 func init() { hashcost.Lower() }
@@ -17,6 +18,7 @@ func init() { hashcost.Lower() }
 // The script of the guide "Connecting a shop" sells, renews and refunds an order once, however
 // often it is called. [VEND-7]
 func TestShop(t *testing.T) {
+	proof.Slow(t)
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("Python is not installed: the shop's script is not tested (Debian: apt-get install python3)")

@@ -308,6 +308,7 @@ func TestUsedCode(t *testing.T) {
 // The server asks by itself once a day, sends statements only with consent, and is silent with contact-vendors off.
 // [LINK-3] [LINK-4] [LINK-5]
 func TestDailyContact(t *testing.T) {
+	proof.Slow(t)
 	c, v := newCLI(t), newVendorSite(t)
 	var ahead atomic.Int64
 	restart := func(offline bool) {
@@ -503,6 +504,7 @@ func TestRevisionWarnsOfLosses(t *testing.T) {
 
 // After one start with a clock ten years ahead, a new revision proves the present.
 func TestClockWasFarAhead(t *testing.T) {
+	proof.Slow(t)
 	c, v := newCLI(t), newVendorSite(t)
 	c.ok(words("activate " + v.sell().KeyLink))
 	for _, years := range []int{10, 0} {

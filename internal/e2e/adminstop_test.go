@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/testing/proof"
 )
 
 // However many connections are held open, whoever watches the server is answered, on
@@ -42,6 +44,7 @@ func TestIdleConnectionsKeepNobodyOut(t *testing.T) {
 // connected: idle connections are not waited for, and one in the middle of a
 // request is cut off in the end. Neither is a failure.
 func TestStopWithOpenConnections(t *testing.T) {
+	proof.Slow(t)
 	for name, says := range map[string]string{
 		"browser's spare connection": "",
 		"request that never ends":    "POST /api/v1/session HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: 99\r\nExpect: 100-continue\r\n\r\n",

@@ -61,6 +61,7 @@ func readSecret(path string) (string, error) {
 // The admin plane under TLS. Only the CLI on the same machine trusts the server's own
 // certificate. The operator's certificate is read again when it changes.
 func TestAdminTLS(t *testing.T) { // [OPS-2]
+	proof.Slow(t)
 	c := newCLI(t)
 	c.stop()
 	c.config.AdminTLS = true

@@ -170,6 +170,7 @@ func makeFixture(ctx context.Context, t *testing.T, fixture, vendor string) {
 // What stands in a backup belongs to the server wherever it runs: no token, no setup
 // code and no key of the admin port, and none is restored from a backup that held them.
 func TestBackupHoldsNoWayIn(t *testing.T) { // [OPS-5]
+	proof.Slow(t)
 	c := newCLI(t)
 	c.stop()
 	c.config.AdminTLS = true

@@ -16,6 +16,7 @@ import (
 // A node of a cluster is restored from the same backup twice, and goes on alone each time. The audit and the next
 // statement have all of it, though no device bears witness. [LEDG-3] [HA-10]
 func TestRestoredNodeInStatements(t *testing.T) {
+	proof.Slow(t)
 	server := crashServer(t, t.TempDir())
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"muster/bench"
+	"muster/internal/testing/proof"
 	"muster/license"
 )
 
@@ -59,6 +60,7 @@ func (a *application) do(question map[string]any) (code string) {
 // A customer uses scans, deletes the application's directory before they are sent, and does so
 // again. Without the term Credit that costs nothing; with it, he has what he paid for. [SCAN-4]
 func TestDeletedUsage(t *testing.T) {
+	proof.Slow(t)
 	program := filepath.Join(t.TempDir(), "application")
 	if out, err := exec.Command("go", "build", "-o", program, "muster/sdk/conformance/driver").CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)

@@ -24,6 +24,7 @@ import (
 // The demo goes on while connections to killed nodes break, which also raises SIGPIPE. It ends
 // when its reader stops, with the server that it has started.
 func TestDemoAndBrokenPipes(t *testing.T) {
+	proof.Slow(t)
 	for name, stops := range map[string]bool{"a broken connection": false, "a reader that stops": true} {
 		t.Run(name, func(t *testing.T) {
 			args := []string{"demo", "--devices", "20", "--rate", "100"}
@@ -76,6 +77,7 @@ func TestDemoAndBrokenPipes(t *testing.T) {
 
 // Ctrl-C while the devices of the demo check in is no fault.
 func TestDemoStoppedEarly(t *testing.T) {
+	proof.Slow(t)
 	cmd := exec.CommandContext(t.Context(), built(t), "demo", "--devices", "100000")
 	var faults strings.Builder
 	cmd.Stderr = &faults

@@ -14,6 +14,7 @@ import (
 
 	"muster/client"
 	"muster/internal/freeport"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
 	"muster/server"
@@ -63,6 +64,7 @@ func startHAProxy(w *world, header string) (device string) {
 // What docs/PROXY.md says of HAProxy works with Debian's: the server knows devices
 // by their own addresses, and takes a proxy's word alone.
 func TestHAProxy(t *testing.T) {
+	proof.Slow(t)
 	w := newWorld(t)
 	w.stop()
 	w.config.Guards.ProxiedFrom = []netip.Prefix{netip.MustParsePrefix(proxyHost + "/32")}
@@ -113,6 +115,7 @@ func TestHAProxy(t *testing.T) {
 // Pages post by HTTPS to HAProxy, and the server knows them by their own addresses: with the
 // setting for that port, and without it by that of the device port. [WEB-1]
 func TestHAProxyForPages(t *testing.T) {
+	proof.Slow(t)
 	proxy := []netip.Prefix{netip.MustParsePrefix(proxyHost + "/32")}
 	t.Run("http-proxied-from", func(t *testing.T) { postByHAProxy(t, func(c *server.Config) { c.HTTPProxies = proxy }) })
 	t.Run("proxied-from", func(t *testing.T) { postByHAProxy(t, func(c *server.Config) { c.Guards.ProxiedFrom = proxy }) })

@@ -163,6 +163,7 @@ func TestAlteredRecordIsRejected(t *testing.T) {
 // TestConnectionLimit: of a full house the strangers make room; among devices
 // that have shown themselves, the one that has been idle longest does. [FLEET-2]
 func TestConnectionLimit(t *testing.T) {
+	proof.Slow(t)
 	w := newWorld(t)
 	key := w.importItems(item("scans", "scan", "1000"))
 	w.stop()
@@ -506,6 +507,7 @@ func TestWrongPasswordsAreSlowed(t *testing.T) { // [PRJ-3]
 // TestIdentityWithoutItsJournal: an identity put into an empty directory would restart
 // all counters without a word. It is refused, and an honest loss is accepted for good.
 func TestIdentityWithoutItsJournal(t *testing.T) {
+	proof.Slow(t)
 	t.Run("only the identity is left", func(t *testing.T) {
 		identityWithoutItsJournal(t, func(name string) bool { return name == "identity.json" || name == "FORMAT" })
 	})

@@ -170,6 +170,7 @@ func TestRunEndsChildren(t *testing.T) { // [TOOL-1]
 }
 
 func TestRunFailures(t *testing.T) { // [TOOL-1]
+	proof.Slow(t)
 	t.Parallel()
 	w := newWorld(t)
 	other := item("other", "scan", "5")
@@ -246,6 +247,7 @@ func TestRunKilled(t *testing.T) { // [TOOL-1]
 }
 
 func TestRunLosesLicense(t *testing.T) { // [TOOL-1]
+	proof.Slow(t)
 	t.Parallel()
 	runTogether(t, []string{"revoke", "away"}, func(t *testing.T, step string) {
 		r := rehearse(t, "--model=floating", "--grant=3s")

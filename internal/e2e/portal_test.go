@@ -27,6 +27,7 @@ import (
 // The first visit, with the code that the server wrote at its first start
 // [OPS-2].
 func TestPortalFirstVisit(t *testing.T) {
+	proof.Slow(t)
 	w := newWorld(t)
 	code, err := readSecret(w.p.Path(adminserver.SetupFile))
 	if err != nil {

@@ -46,6 +46,7 @@ func (c *cli) revision(id string) uint32 {
 }
 
 func TestLicenseFilesFromSettings(t *testing.T) { // [TOOL-3]
+	proof.Slow(t)
 	c, folder := newCLI(t), t.TempDir()
 	put := func(name string, text []byte) {
 		hidden := filepath.Join(folder, ".new")

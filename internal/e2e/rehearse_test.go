@@ -95,6 +95,7 @@ func (r *rehearsal) start(dir string) (problems string, err error) {
 
 // TestRehearsalSteps: under each way of counting, each step reaches a program that starts with a stored grant.
 func TestRehearsalSteps(t *testing.T) { // [TOOL-4]
+	proof.Slow(t)
 	t.Parallel()
 	codes := map[string]protocol.Code{
 		"full": protocol.LimitExceeded, "revoke": protocol.InvalidItem, "expire": protocol.Expired,
@@ -122,6 +123,7 @@ func TestRehearsalSteps(t *testing.T) { // [TOOL-4]
 
 // TestSecondRehearsal: the directory of an earlier rehearsal, with its grant and unsent usage, does no harm.
 func TestSecondRehearsal(t *testing.T) { // [TOOL-4]
+	proof.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
 	for range 2 {
@@ -140,6 +142,7 @@ func TestSecondRehearsal(t *testing.T) { // [TOOL-4]
 
 // TestRehearsalEnds: it serves on when its input is closed, and leaves no files behind.
 func TestRehearsalEnds(t *testing.T) { // [TOOL-4]
+	proof.Slow(t)
 	t.Parallel()
 	for name, end := range map[string]func(*rehearsal){
 		"quit": func(r *rehearsal) {

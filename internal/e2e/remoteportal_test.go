@@ -16,6 +16,7 @@ import (
 	"muster/admin"
 	"muster/cmd/muster/program"
 	"muster/internal/freeport"
+	"muster/internal/testing/proof"
 )
 
 // visit opens the portal as another PC does that resolves each name to an address, and trusts the server's certificate.
@@ -38,6 +39,7 @@ func visit(access admin.RemoteAccess, url, address string) (status int, fingerpr
 }
 
 func TestPortalFromAnotherPC(t *testing.T) {
+	proof.Slow(t)
 	c, address := newCLI(t), freeport.Must(t)
 	open := func(name string) (access admin.RemoteAccess) {
 		t.Helper()

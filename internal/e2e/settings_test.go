@@ -85,6 +85,7 @@ func TestBackupsOfACluster(t *testing.T) { // [OPS-5]
 }
 
 func TestServerBacksItselfUp(t *testing.T) { // [OPS-5]
+	proof.Slow(t)
 	c := newCLI(t)
 	c.ok(words("import " + c.file))
 	c.ok(words("backup " + filepath.Join(t.TempDir(), "own")))

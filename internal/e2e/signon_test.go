@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"muster/internal/testing/proof"
+
 	"github.com/zitadel/oidc/v3/example/server/storage"
 	"github.com/zitadel/oidc/v3/pkg/oidc"
 	"github.com/zitadel/oidc/v3/pkg/op"
@@ -204,6 +206,7 @@ func TestSingleSignOn(t *testing.T) {
 // Providers differ in how they name groups. Each is set here as the guide says, and a refusal names
 // what is missing.
 func TestSignOnByProvider(t *testing.T) {
+	proof.Slow(t)
 	for _, provider := range []struct {
 		name, options string
 		flaw, why     string // what is left out of the options or the account, and what the refusal says

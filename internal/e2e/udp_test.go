@@ -270,6 +270,7 @@ func TestDatagramsAfterRestart(t *testing.T) {
 
 // TestFloodOfDatagramsIsNotToldBusy: what is more than a batch takes waits with the kernel.
 func TestFloodOfDatagramsIsNotToldBusy(t *testing.T) {
+	proof.Slow(t)
 	w := newWorld(t)
 	d := w.udp(w.importItems(item("scans", "scan", "1000")))
 	socket, err := net.Dial("udp", w.p.Port.Addr().String())

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster/internal/input"
+	"muster/internal/testing/proof"
 )
 
 // wide is a text in UTF-16.
@@ -278,6 +279,7 @@ func TestSettings(t *testing.T) {
 
 // What is exported for spreadsheets comes back from LibreOffice as it was.
 func TestSheetThroughLibreOffice(t *testing.T) {
+	proof.Slow(t)
 	office, err := exec.LookPath("soffice")
 	if err != nil {
 		t.Skip("needs LibreOffice Calc (the Debian package libreoffice-calc)")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"muster/internal/testing/links"
+	"muster/internal/testing/proof"
 )
 
 // TestLinks follows every link between our own documents.
@@ -16,6 +17,7 @@ func TestLinks(t *testing.T) { links.Follow(t, filepath.Join("..", "..")) }
 // Archives and packages have every page, picture and example that the pages for users link to. Only the links of
 // contributors' pages to sources become plain text. [PKG-4]
 func TestLinksOfRelease(t *testing.T) {
+	proof.Slow(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("releases are made on Linux, with the tools of GNU")
 	}

@@ -28,6 +28,7 @@ func codeOf(machine int) license.DeviceCode {
 // Machines ask for licenses, renew them, get new parts, are cloned and replace each other. The test keeps its own list
 // of the licenses that were handed out, since none can be taken back. [ALONE-4]
 func TestMachinesHoldNoMoreThanWasSold(t *testing.T) {
+	proof.Slow(t)
 	const machines, quota = 1000, 300
 	limits := []int{0, 5, 200}
 	for _, seed := range proof.Sample(len(limits), 1) {

@@ -12,6 +12,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/files"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/sdk/native"
 	"muster/sdk/testserver"
@@ -128,6 +129,7 @@ func TestBackground(t *testing.T) {
 
 // TestReleaseFails: the background goes on after a release that failed, also where nothing was granted yet.
 func TestReleaseFails(t *testing.T) {
+	proof.Slow(t)
 	s := start(t)
 	_, c := open(t, reader(t, s))
 	s.Suspend()
@@ -165,6 +167,7 @@ func TestVendorKeys(t *testing.T) {
 
 // TestNothingWaits: closing without a server is no error when there is no usage.
 func TestNothingWaits(t *testing.T) {
+	proof.Slow(t)
 	s := start(t)
 	for _, uses := range []int64{0, 1} {
 		o := reader(t, s)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/client/spool"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/sdk/native"
 	"muster/sdk/testserver"
@@ -50,6 +51,7 @@ func TestFinish(t *testing.T) {
 }
 
 func TestFinishOffline(t *testing.T) {
+	proof.Slow(t)
 	s := start(t)
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	loud, quiet := started(t, s, false), started(t, s, true)
@@ -83,6 +85,7 @@ func TestStartWithoutHome(t *testing.T) {
 // TestStartedGoesOn: the background work renews after a signal that the program survives, and after a release and a
 // new check-in.
 func TestStartedGoesOn(t *testing.T) {
+	proof.Slow(t)
 	s := start(t)
 	key, err := s.License(testserver.Item("short", "Reader", "scan", "10", license.Field{Name: "OfflineFor", Value: "2s"}))
 	if err != nil {

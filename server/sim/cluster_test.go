@@ -20,6 +20,7 @@ import (
 // leader answers after its successor has, and nodes at the same entry have the same pages,
 // byte for byte. [HA-1] [HA-2] [HA-3]
 func TestCluster(t *testing.T) {
+	proof.Slow(t)
 	began, total, seeds, first := time.Now(), clusterTally{}, 0, proof.FirstSeed(t, *simFirst)
 	wanted := int(*simSeeds)
 	if raceFactor > 1 {

@@ -29,6 +29,7 @@ const (
 // [SCAN-1] [SCAN-2] [PAGE-1] [DEV-1] [DEV-2] [DEV-3] [DEV-4] [DEV-5] [CDEV-1] [CDEV-2] [CDEV-3] [SRVR-1] [INST-1] [INST-2]
 // [INST-3] [EXH-1] [EXH-2] [EXH-3] [GRANT-1] [SLOT-1] [PRJ-2] [PRJ-6] [PRJ-7] [FILE-3] [CLI-3] [CLI-6] [CLI-9] [ERR-1] [STAT-1] [STAT-3] [STAT-4]
 func TestModel(t *testing.T) {
+	proof.Slow(t)
 	seeds := modelSeeds
 	if testing.Short() {
 		seeds /= 10

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"muster/engine"
+	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/server/sim"
 )
@@ -27,6 +28,9 @@ func TestScenarios(t *testing.T) {
 	for name, list := range scenarioFiles(t) {
 		for world, open := range worlds {
 			t.Run(world+"/"+name, func(t *testing.T) {
+				if world == "server" {
+					proof.Slow(t)
+				}
 				t.Parallel()
 				play(t, list, open)
 			})

@@ -38,6 +38,7 @@ var (
 // goroutine. After each crash and at the end, all that was acknowledged is there,
 // nothing is there twice, and the naive model says the same. [CLI-3]
 func TestSimulation(t *testing.T) {
+	proof.Slow(t)
 	began, total, seeds, first := time.Now(), simTally{}, 0, proof.FirstSeed(t, *simFirst)
 	for n := range proof.Rounds(int(*simSeeds)) {
 		seed := first + uint64(n)

@@ -64,6 +64,7 @@ func TestOutdatedNodeNotesThatFirst(t *testing.T) {
 
 // A node that is reached at another address than its listed one is misplaced, until that address leads to it. [HA-9]
 func TestDetourEnds(t *testing.T) {
+	proof.Slow(t)
 	t.Parallel()
 	seeds := [2][]byte{NewSeed(), NewSeed()}
 	node, other := echoing(t, seeds[0], 1), echoing(t, seeds[1], 2)

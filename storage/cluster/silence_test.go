@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"muster/internal/testing/proof"
 )
 
 // gateway is a way to another node that can swallow what travels on the connections which it has, as
@@ -85,6 +87,7 @@ func (f faults) Handle(_ context.Context, r slog.Record) error {
 // Messages reach a node again soon after its connection has died without a word. When the node connects by itself,
 // that is noticed at once, also if it was away for a moment only. [HA-9]
 func TestSilentConnectionIsReplaced(t *testing.T) {
+	proof.Slow(t)
 	t.Parallel()
 	f := faults{slog.DiscardHandler, make(chan error, 1000)}
 	seeds, got := [2][]byte{NewSeed(), NewSeed()}, make(chan string, 1000)

@@ -73,6 +73,7 @@ func mustExamine(t testing.TB, disk *simdisk.Disk) outcome {
 // One of the last three entries loses its bytes from some byte on, while those
 // behind it stay: only the last one may be taken for torn.
 func TestTornAtEveryByte(t *testing.T) {
+	proof.Slow(t)
 	for _, bodyBytes := range []int{30, 700} {
 		base := unsealed(t, 7, bodyBytes)
 		all := places(base)
@@ -172,6 +173,7 @@ func TestTruncatedFileIsDamage(t *testing.T) {
 // Every bit of a small journal is flipped in turn. Only a flip within the final
 // entry may cost that entry; all others are damage or change nothing.
 func TestEveryBitFlip(t *testing.T) {
+	proof.Slow(t)
 	for _, sealed := range []bool{false, true} {
 		base := unsealed(t, 11, 30)
 		if sealed {

@@ -15,6 +15,15 @@ func Long(t testing.TB) {
 	}
 }
 
+// Slow skips a test in "make test", because it takes seconds. Unlike a [Long] one, it runs in "make race" and with
+// go test -short.
+func Slow(t testing.TB) {
+	t.Helper()
+	if os.Getenv("MUSTER_SLOW_TESTS") == "skip" {
+		t.Skip("a slow test: \"make proofs\" runs it")
+	}
+}
+
 // BuildEnv is the environment in which tests build programs: without C, as "make build" makes
 // them. The quick tests build them as they are built themselves, so that nothing is compiled twice.
 func BuildEnv() []string {
