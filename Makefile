@@ -67,8 +67,11 @@ QUICK_PACKAGES = $(GO) list -tags quick -f '{{if or .TestGoFiles .XTestGoFiles}}
 test: ## the quick tests, in a few minutes; needs only Go. DAY=+400 runs them on another day
 	@packages=$$($(QUICK_PACKAGES)) && MUSTER_SLOW_TESTS=$(SLOW) $(QUICK) -p $(AT_ONCE) -parallel $(AT_ONCE) $$packages
 
+# ONLY chooses tests of proofs and race by a flag of "go test", such as -run=Queue.
+ONLY ?=
 proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
-	$(GO_TEST) -vet=off -timeout 80m ./internal/e2e ./server/... ./... # the longest first
+	$(GO_TEST) -vet=off -timeout 80m $(if $(ONLY),'$(ONLY)') ./internal/e2e ./internal/released \
+	  ./sdk/conformance ./server/... ./... # the longest first
 
 # admin/portal is left out: its tests send one request at a time, and internal/e2e several.
 CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal)
@@ -77,9 +80,7 @@ CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Paralle
 # as that of sync.Map, to the whole program, and the detector then reports races that are none.
 RACE = -race -gcflags=modernc.org/sqlite/lib=-race=false -gcflags=modernc.org/libc=-race=false
 # The race detector needs cgo; the programs that tests build do not. The packages that wait the longest come first.
-# ONLY chooses tests by a flag of "go test", such as -run=Queue.
-ONLY ?=
-race: ## the quick tests under the race detector, of packages that start goroutines; simulations for TIME=20s each
+race: ## the quick and the slow tests under the race detector, of packages that start goroutines; simulations for TIME=20s each
 	MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) $(RACE) $(if $(ONLY),'$(ONLY)') -exec 'env CGO_ENABLED=0' \
 	  -p $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )) ./internal/e2e ./server/replica $(CONCURRENT)
 
@@ -201,8 +202,10 @@ sdk-publish: # publishing, to registries on this machine; it takes minutes, and 
 	PYTHON=$(PYTHON) $(GO) test -count=1 -timeout 30m -tags publish -run 'TestPublish|TestSourceDistribution' ./sdk
 
 LIVES ?= 20
+# Further flags, such as '--sdk java --sample 3'.
+CONFORMANCE ?=
 conformance: # every SDK against a real server: cases, and LIVES random lives of a device, those after SEED
-	SDKS=$(SDKS) PYTHON=$(PYTHON) $(GO) run ./sdk/conformance --lives $(LIVES) --seed $$(( $(SEED) + 1 ))
+	SDKS=$(SDKS) PYTHON=$(PYTHON) $(GO) run ./sdk/conformance --lives $(LIVES) --seed $$(( $(SEED) + 1 )) $(CONFORMANCE)
 
 OTHER_PLATFORMS = $(filter-out $(shell $(GO) env GOOS)/$(shell $(GO) env GOARCH),$(or $(PLATFORMS),linux/amd64 linux/arm64 darwin/arm64 windows/amd64))
 cross: # compile for the other platforms

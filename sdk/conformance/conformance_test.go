@@ -32,9 +32,27 @@ func TestFindsFaults(t *testing.T) {
 	}
 	for _, fault := range []string{"forgets", "doubles"} {
 		s := &suite{only: "lives", lives: 4, seed: 1}
-		column, err := s.test("env FAULT="+fault+" "+lines[0], os.Stdout)
+		column, err := s.test("env FAULT="+fault+" "+lines[0], nil, os.Stdout)
 		if err != nil || len(column.failures) == 0 {
 			t.Errorf("a driver that %s is found in %d of 4 lives; %v", fault, len(column.failures), err)
+		}
+	}
+}
+
+// Three SDKs with a third of the cases each run every case once, and so does one SDK with three seeds.
+func TestSamplesCoverAllCases(t *testing.T) {
+	bySDK, bySeed := map[string]int{}, map[string]int{}
+	for i := range 3 {
+		for _, one := range (&suite{sample: 3}).casesOf(i) {
+			bySDK[one.name]++
+		}
+		for _, one := range (&suite{sample: 3, seed: uint64(i)}).casesOf(0) {
+			bySeed[one.name]++
+		}
+	}
+	for _, one := range cases {
+		if bySDK[one.name] != 1 || bySeed[one.name] != 1 {
+			t.Errorf("%q runs %d and %d times, want once", one.name, bySDK[one.name], bySeed[one.name])
 		}
 	}
 }

@@ -23,6 +23,7 @@ func main() {
 	flag.StringVar(&s.only, "case", "", "run only cases with this `text` in their name; \"lives\" are the random ones")
 	flag.IntVar(&s.lives, "lives", 20, "how many random lives, each from its seed")
 	flag.Uint64Var(&s.seed, "seed", 1, "the first seed")
+	flag.UintVar(&s.sample, "sample", 1, "run only every `n`th case, other ones for each seed and SDK")
 	table := flag.String("table", "", "write the result as a table into this Markdown `file`")
 	flag.BoolVar(&s.measure, "measure", false, "measure what the SDK costs its host, instead of testing it")
 	flag.StringVar(&s.directory, "directory", "", "`directory` for the clients that are measured; the default is in memory")
@@ -74,6 +75,7 @@ type suite struct {
 	only    string
 	lives   int
 	seed    uint64
+	sample  uint
 	columns []column
 
 	measure   bool
@@ -111,7 +113,7 @@ func (s *suite) testAll(lines []string) error {
 			if len(lines) == 1 {
 				out = os.Stdout
 			}
-			s.columns[i], errs[i] = s.test(line, out)
+			s.columns[i], errs[i] = s.test(line, s.casesOf(i), out)
 			fmt.Print(held.String())
 		})
 	}
@@ -119,8 +121,19 @@ func (s *suite) testAll(lines []string) error {
 	return errors.Join(errs...)
 }
 
-// test runs all that was chosen against one SDK.
-func (s *suite) test(line string, out io.Writer) (column, error) {
+// casesOf are the chosen cases for the SDK in a column.
+func (s *suite) casesOf(column int) (chosen []namedCase) {
+	for i, one := range cases {
+		sampled := s.sample <= 1 || (s.seed+uint64(column+i))%uint64(s.sample) == 0
+		if sampled && strings.Contains(one.name, s.only) {
+			chosen = append(chosen, one)
+		}
+	}
+	return chosen
+}
+
+// test runs cases and the random lives against one SDK.
+func (s *suite) test(line string, chosen []namedCase, out io.Writer) (column, error) {
 	c := column{results: map[string]string{}}
 	var err error
 	if c.sdk, err = introduce(line); err != nil {
@@ -128,13 +141,10 @@ func (s *suite) test(line string, out io.Writer) (column, error) {
 	}
 	fmt.Fprintf(out, "%s\n", c.sdk.name)
 	suspended := make(chan error, 1)
-	if strings.Contains(suspendCase, s.only) {
+	if slices.ContainsFunc(chosen, func(one namedCase) bool { return one.name == suspendCase }) {
 		go func() { suspended <- runCase(c.sdk, fourth(suspend)) }()
 	}
-	for _, one := range cases {
-		if !strings.Contains(one.name, s.only) {
-			continue
-		}
+	for _, one := range chosen {
 		began := time.Now()
 		if one.name == suspendCase {
 			err = <-suspended
