@@ -88,7 +88,7 @@ func (d *directory) withMail(given *Customer) *Customer {
 }
 
 // withMailAlone finds a customer without the help of a name. That is the one who was created with just these
-// addresses, or else one who has all of them and shares at least one with nobody.
+// addresses, or else one who has all of them and is the only owner of at least one.
 func (d *directory) withMailAlone(given *Customer) *Customer {
 	if c := d.nameless[given.contactsKey()]; c != nil {
 		return c
@@ -99,6 +99,18 @@ func (d *directory) withMailAlone(given *Customer) *Customer {
 		}
 	}
 	return nil
+}
+
+// sharersMax bounds the work for an address that many customers have. 1.0.0 joined only so many of them.
+const sharersMax = 10
+
+// sharingMail are the oldest other customers with one of a customer's addresses.
+func (d *directory) sharingMail(c *Customer) (others []*Customer) {
+	for _, mail := range c.mailKeys() {
+		owners := d.byMail[mail]
+		others = append(others, owners[:min(len(owners), sharersMax)]...)
+	}
+	return slices.DeleteFunc(others, func(other *Customer) bool { return other == c })
 }
 
 // lookalikeOf points out that a new customer has the name or the mail address of a known one, "" if not.

@@ -48,7 +48,6 @@ func storeVersion(tx *store.Tx) (int64, error) {
 // plan looks at all rows as they would be written. It writes nothing.
 func (x *apiRequest) plan(tx *store.Tx, kind *tableKind, table *input.Table) (p *importPlan, err error) {
 	p = &importPlan{x: x, tx: tx, table: table, claims: map[identity]plannedCustomer{}}
-	p.sales = newSalesIndex(tx, x.unix())
 	if p.version, err = storeVersion(tx); err != nil {
 		return nil, err
 	}
@@ -58,6 +57,7 @@ func (x *apiRequest) plan(tx *store.Tx, kind *tableKind, table *input.Table) (p 
 	if p.ids, err = knownIDsOf(tx); err != nil {
 		return nil, err
 	}
+	p.sales = newSalesIndex(tx, x.unix(), p.customers)
 	p.answer = Imported{Rows: len(table.Rows), Unused: unusedOf(table), Skipped: linesOf(table.Skipped)}
 	p.answer.Doubts = p.doubts(kind)
 	rows := make([]ImportedRow, len(table.Rows))

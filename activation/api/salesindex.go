@@ -1,11 +1,7 @@
 package api
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"slices"
-	"strings"
 
 	"muster/activation/store"
 	"muster/internal/input"
@@ -25,8 +21,9 @@ import (
 //
 // A sale has no digest if it came from no table, or was imported by 1.0.0 or earlier.
 type salesIndex struct {
-	tx  *store.Tx
-	now int64
+	tx        *store.Tx
+	now       int64
+	customers *directory
 
 	read     map[*Customer]bool              // whose licenses are in sold
 	sold     map[saleKey][]string            // licenses, under each key that a row for them can have
@@ -69,28 +66,6 @@ func (k saleKey) withRow(row string) saleKey {
 
 func (k saleKey) hasDays() bool { return k.firstDay != "" || k.lastDay != "" }
 
-// rowDigest stands for the cells that tell two rows with equal terms apart. Without an order number, any cell may be
-// what identifies the sale. With one, unused cells don't count: a later export may show the order in another state.
-func rowDigest(row *input.Row) string {
-	if row.Text("order") != "" {
-		return digestOf(row.Text("note"), strings.ToLower(row.Text(forColumn)))
-	}
-	return wholeRowDigest(row)
-}
-
-// wholeRowDigest stands for all cells beside a row's terms, whatever the titles and the order of their columns.
-func wholeRowDigest(row *input.Row) string {
-	unused := row.Unused()
-	slices.Sort(unused)
-	contacts := customerIn(row, "customer").contactsKey()
-	return digestOf(append(unused, row.Text("note"), strings.ToLower(row.Text(forColumn)), contacts)...)
-}
-
-func digestOf(cells ...string) string {
-	sum := sha256.Sum256([]byte(strings.Join(cells, "\x00")))
-	return hex.EncodeToString(sum[:16])
-}
-
 func keyOf(buyer *Customer, e *entitlement, hasFirstDay, hasLastDay bool) saleKey {
 	key := saleKey{purchase: purchase{buyer, orderedArticle{e.Order, e.Template}}, quota: e.Items[0]["Quota"], row: e.Row}
 	if hasFirstDay {
@@ -109,9 +84,10 @@ func keyOf(buyer *Customer, e *entitlement, hasFirstDay, hasLastDay bool) saleKe
 // After that, it is the customer's next purchase.
 const repeatWindow = 7 * day
 
-func newSalesIndex(tx *store.Tx, now int64) *salesIndex {
+func newSalesIndex(tx *store.Tx, now int64, customers *directory) *salesIndex {
 	return &salesIndex{
-		tx: tx, now: now, read: map[*Customer]bool{}, sold: map[saleKey][]string{}, claimed: map[string]bool{},
+		tx: tx, now: now, customers: customers,
+		read: map[*Customer]bool{}, sold: map[saleKey][]string{}, claimed: map[string]bool{},
 		bought: map[purchase]string{}, rows: map[saleKey]int{}, licenses: map[string]int{},
 		firsts: map[orderedArticle]plannedOrder{}, dated: map[int]saleKey{},
 	}
@@ -141,7 +117,7 @@ func (s *salesIndex) claim(
 		return true, "sold already, as license " + license + "; a new order number sells one more", nil
 	}
 	if key.order == "" {
-		return false, s.claimUnnumbered(row.Line, key), nil
+		return false, s.claimUnnumbered(row.Line, key), s.checkSharedAddress(key)
 	}
 	if err := s.checkUnsold(key.purchase); err != nil {
 		return false, "", err
@@ -200,6 +176,30 @@ func (s *salesIndex) checkDated(line int) error {
 	return nil
 }
 
+// checkSharedAddress refuses a row without numbers that makes a new customer, but may have been sold to one of the
+// others with its address: by 1.0.0, which joined similar names, or while the address alone still found that customer.
+func (s *salesIndex) checkSharedAddress(key saleKey) error {
+	buyer := key.buyer
+	if buyer.Organization != "" {
+		return nil
+	}
+	for _, other := range s.customers.sharingMail(buyer) {
+		if err := s.readSales(other); err != nil {
+			return err
+		}
+		key.buyer = other
+		license := s.unclaimed(key.withRow(""))
+		if license == "" && !buyer.hasName() {
+			license = s.unclaimed(key)
+		}
+		if license != "" {
+			return web.Invalid("contacts", "customer %s has this address, and license %s with the same terms; "+
+				"remove the row if it is that sale, or give it an order number to sell one more", other.Organization, license)
+		}
+	}
+	return nil
+}
+
 func mayRepeat(license string) error {
 	return web.Invalid("order", "license %s was sold to this customer with the same terms; "+
 		"remove the row if it is that sale, or give it an order number to sell one more", license)
@@ -247,7 +247,8 @@ func (s *salesIndex) unclaimed(key saleKey) string {
 
 // checkUnsold refuses an order that was imported before its terms or its customer were corrected.
 func (s *salesIndex) checkUnsold(p purchase) error {
-	const remedy = "remove the row if it is that sale, or give it a new order number or license number to sell one more"
+	const remedy = "change that license and remove the row, " +
+		"or give the row a new order number or license number to sell one more"
 	if license := s.bought[p]; license != "" {
 		return web.Invalid("order", "order %s was sold already with other terms or another note, as license %s; %s",
 			p.order, license, remedy)

@@ -12,6 +12,8 @@ func TestRowsAfterASale(t *testing.T) {
 		dated    = "Customer no,Article,End,Receipt,Order no\n"
 		orders   = "Customer no,Article,Order no,Note,Status\n"
 		mails    = "Customer no,Article,Email\n"
+		names    = "Name,Email,Article,Order no\n"
+		maria    = ",maria@example.org,one"
 	)
 	for _, c := range []struct {
 		name     string
@@ -30,6 +32,9 @@ func TestRowsAfterASale(t *testing.T) {
 		{"an order with another note", orders + "1,one,A,north", orders + "1,one,A,south", orders + "1,one,A2,south", 2},
 		{"two notes", orders + "1,one,A", orders + "1,one,B\n1,one,B", orders + "1,one,B,north\n1,one,B,south", 3},
 		{"two unused cells", orders + "1,one,A", "", orders + "1,one,B,,first\n1,one,B,,second", 3},
+		{"two buyers at one address", names + "Bern" + maria, "", names + "Basel" + maria, 2},
+		{"an address that is shared since", names + maria + "\nLi" + maria, names + maria, names + maria + ",B", 3},
+		{"by hand, and a similar name", "", names + "M. Rossi" + maria, names + "M. Rossi" + maria + ",B", 2},
 		{"by hand, and a receipt", "", receipts + "1,one,R-1", receipts + "1,one,R-1,B", 2},
 		{"by hand, and no further cell", "", "", receipts + "1,one", 1},
 		{"by hand, with an order number", `, "order": "A"`, "", orders + "1,one,A,north,paid", 1},
