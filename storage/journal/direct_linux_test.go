@@ -12,10 +12,7 @@ import (
 // What is appended is not in the page cache, nor are a segment's zeros, nor what a
 // start has read.
 func TestAroundThePageCache(t *testing.T) {
-	path := t.TempDir()
-	if !hasDirect(t, filepath.Join(path, "probe")) {
-		t.Skip("this file system has no writes around the page cache: set TMPDIR to a directory on a disk")
-	}
+	path := dirOnDisk(t)
 	j, err := Open(Options{Disk: Dir(path), SegmentBytes: 1 << 20}, 0, func(Entry) error { return nil })
 	if err != nil {
 		t.Fatal(err)
@@ -43,6 +40,23 @@ func TestAroundThePageCache(t *testing.T) {
 	if cached := cachedPages(t, file); cached > 0 {
 		t.Errorf("%d pages of %s are in the page cache, want none after it was read", cached, file)
 	}
+}
+
+// dirOnDisk makes a temporary directory whose files can be written around the page cache. The usual place is often in
+// memory, while /var/tmp has to survive a reboot.
+func dirOnDisk(t *testing.T) string {
+	for _, parent := range []string{os.TempDir(), "/var/tmp"} {
+		dir, err := os.MkdirTemp(parent, "muster-journal-")
+		if err != nil {
+			continue
+		}
+		t.Cleanup(func() { os.RemoveAll(dir) })
+		if hasDirect(t, filepath.Join(dir, "probe")) {
+			return dir
+		}
+	}
+	t.Skip("no temporary directory has writes around the page cache: set TMPDIR to a directory on a disk")
+	return ""
 }
 
 // hasDirect reports whether a file there can be written around the page cache. A file
