@@ -227,11 +227,13 @@ func TestOnlyCopyOfChangesIsKept(t *testing.T) {
 			}
 			proof.Until(t, "both have it", func() bool { return noted1(a) == "new 4" && noted1(b) == "new 4" })
 			b.end()
+			term := a.node().Replica.Term()
 			a.end()
 			putBack(t, b, old)
 			b.start()
 			c.start()
 			rest := []*member{b, c}
+			reachTerm(t, rest, term) // with a higher term, a would be elected, and the other two would end
 			tell(t, rest, "without the new ones")
 			if far {
 				leaveBehind(t, rest)
@@ -251,6 +253,19 @@ func TestOnlyCopyOfChangesIsKept(t *testing.T) {
 				t.Errorf("it has %q", text)
 			}
 		})
+	}
+}
+
+// reachTerm restarts the leader of some nodes until they have one of at least the given term.
+func reachTerm(t *testing.T, nodes []*member, term uint64) {
+	t.Helper()
+	for {
+		leader := leaderOf(t, nodes)
+		if leader.node().Replica.Term() >= term {
+			return
+		}
+		leader.end()
+		leader.start()
 	}
 }
 

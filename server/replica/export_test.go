@@ -61,3 +61,9 @@ func (r *Replica) Address() string { return *r.address.Load() }
 func (r *Replica) MayJoin(of license.Release) error {
 	return r.mayJoin(joinAsk{Name: "d", Release: of})
 }
+
+// Term is the node's term of Raft.
+func (r *Replica) Term() (term uint64) {
+	r.with(func(m *cluster.Member) { m.Ask(func(x *cluster.Raft) { term = x.Term() }) })
+	return term
+}
