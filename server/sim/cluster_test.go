@@ -23,7 +23,7 @@ func TestCluster(t *testing.T) {
 	proof.Slow(t)
 	began, total, seeds, first := time.Now(), clusterTally{}, 0, proof.FirstSeed(t, *simFirst)
 	wanted := int(*simSeeds)
-	if raceFactor > 1 {
+	if proof.Race {
 		wanted = min(wanted, 10)
 	}
 	for n := range proof.Rounds(wanted) {

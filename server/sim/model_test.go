@@ -20,7 +20,7 @@ import (
 // Operations are divided over seeds; together with TestModel's two kinds of time
 // they are a million. The race detector makes each about ten times dearer.
 const (
-	modelSeeds = 100 / raceFactor
+	modelSeeds = 100
 	modelSteps = 10_000
 )
 
@@ -31,10 +31,14 @@ const (
 func TestModel(t *testing.T) {
 	proof.Slow(t)
 	seeds := modelSeeds
-	if testing.Short() {
+	if proof.Race {
 		seeds /= 10
 	}
-	for _, seed := range proof.Sample(seeds, modelSeeds/10) {
+	sample := seeds / 10
+	if testing.Short() {
+		seeds = sample
+	}
+	for _, seed := range proof.Sample(seeds, sample) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			newModel(t, uint64(seed)).run(modelSteps)

@@ -239,7 +239,7 @@ func TestPlantedBugs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the product a dozen times")
 	}
-	if raceFactor > 1 {
+	if proof.Race {
 		t.Skip("the simulation under the race detector is TestSimulation")
 	}
 	type search struct {
