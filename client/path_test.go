@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"fmt"
 	"errors"
 	"net"
 	"testing"
@@ -382,6 +383,33 @@ func TestLargeDatagramsAreLost(t *testing.T) {
 	*now = now.Add(client.LossRest)
 	hangUp(t, c)
 	mustRenewBy(t, c, "udp")
+}
+
+// A grant that fits no datagram is renewed on a connection, and renewals by datagram get a rest.
+func TestGrantTooLargeForDatagram(t *testing.T) {
+	s := startServer()
+	defer s.Close()
+	modules := "1D, QR"
+	for n := range license.ListMax - 2 {
+		modules += fmt.Sprintf(", Module%020d", n)
+	}
+	s.importItems("1002", "Wide", []license.Field{
+		{Name: "ItemId", Value: "wide"}, {Name: "Product", Value: "Reader"}, {Name: "Modules", Value: modules},
+		{Name: "ChargeWay", Value: "scan"}, {Name: "Quota", Value: "1000"},
+		{Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
+	})
+	c := clientFor(t, s, s.Address(s.Main))
+	mustWork(t, c)
+	for range client.LossesMax {
+		hangUp(t, c)
+		mustRenewBy(t, c, "tcp")
+	}
+	hangUp(t, c)
+	tried := s.Main.UDP.TooLarge.Load()
+	mustRenewBy(t, c, "tcp")
+	if all := s.Main.UDP.TooLarge.Load(); tried < client.LossesMax || all != tried {
+		t.Errorf("%d answers were too large, and %d during the rest; want %d and 0", tried, all-tried, client.LossesMax)
+	}
 }
 
 // A renewal that is refused by datagram is repeated on a connection, and later ones take that way at once.
