@@ -10,8 +10,6 @@ import (
 
 	"github.com/panjf2000/gnet/v2"
 	"golang.org/x/sys/unix"
-
-	"muster/internal/accept"
 )
 
 // Package net accepts connections, and gnet reads, writes and closes them. gnet's own listener accepts without a
@@ -41,7 +39,7 @@ type registration struct {
 // registered as a group, so they share the wake-ups of threads. After a full group, the next one follows at once.
 func (s *gnetSockets) acceptAll(socket syscall.RawConn) {
 	defer close(s.accepted)
-	listener := accept.Patiently(s.listener, s.port.notOpened)
+	listener := s.port.accepting(s.listener)
 	var group []*registration
 	for full := false; ; {
 		c, err := listener.Accept()

@@ -43,19 +43,26 @@ func (gone) Append(uint8, uint64, int64, []byte) (uint64, error) {
 	return 0, errors.New("the disk is gone")
 }
 
+// attachDecider gives a service a decider without a disk. It does not run yet.
+func attachDecider(t *testing.T, service *session.Service, log *slog.Logger) *decider.Decider {
+	core := engine.New(engine.Config{
+		Server:  license.ServerIdentity{Mode: license.BindKey, SigningKey: make([]byte, 32)},
+		Trusted: &license.KeyRing{}, Alloc: func(bytes int) []byte { return make([]byte, bytes) },
+	})
+	if err := core.Start(0); err != nil {
+		t.Fatal(err)
+	}
+	now := func() int64 { return time.Now().UnixNano() }
+	d := decider.New(decider.Config{Log: log, Cycle: decider.CycleConfig{Core: core, Journal: gone{}, Now: now}})
+	service.Attach(core, d)
+	return d
+}
+
 // A request by HTTP is answered also while the decider waits for a disk that hangs [WEB-4].
 func TestHungDecider(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		service, log := newService(t)
-		core := engine.New(engine.Config{
-			Server:  license.ServerIdentity{Mode: license.BindKey, SigningKey: make([]byte, 32)},
-			Trusted: &license.KeyRing{}, Alloc: func(bytes int) []byte { return make([]byte, bytes) },
-		})
-		if err := core.Start(0); err != nil {
-			t.Fatal(err)
-		}
-		d := decider.New(decider.Config{Log: log, Cycle: decider.CycleConfig{Core: core, Journal: gone{}, Now: func() int64 { return time.Now().UnixNano() }}})
-		service.Attach(core, d)
+		d := attachDecider(t, service, log)
 		h := NewHTTP(service, HTTPConfig{Log: log})
 		x, began := h.idle.Get().(*httpBatch), time.Now()
 		if h.decide(x) || time.Since(began) < answerTime {

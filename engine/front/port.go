@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"muster/engine/session"
+	"muster/internal/accept"
 	"muster/internal/errno"
 	"muster/protocol"
 )
@@ -46,6 +47,7 @@ type Port struct {
 	loops    map[executor]*loop
 	addr     net.Addr
 	udp      []*udpLoop
+	priority atomic.Pointer[priorityBatch] // the latest one
 	stopping atomic.Bool
 }
 
@@ -273,6 +275,11 @@ func listenTCP(address string) (net.Listener, error) {
 	config := net.ListenConfig{KeepAlive: -1}
 	config.SetMultipathTCP(false)
 	return config.Listen(context.Background(), "tcp", address)
+}
+
+// accepting wraps the port's listener: it yields to datagrams, and fails only when it is closed.
+func (p *Port) accepting(l net.Listener) net.Listener {
+	return accept.Patiently(yieldingListener{l, &p.priority}, p.notOpened)
 }
 
 // notOpened notes why a device could not connect.

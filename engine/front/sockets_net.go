@@ -9,8 +9,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"muster/internal/accept"
 )
 
 // netSockets are those of package net. A goroutine reads each connection and passes the
@@ -47,7 +45,7 @@ func (s *netSockets) serve(p *Port, address string) (err error) {
 		}
 	})
 	p.listens()
-	s.acceptAll(accept.Patiently(s.listener, p.notOpened))
+	s.acceptAll(p.accepting(s.listener))
 	close(closing)
 	for _, l := range s.loops {
 		l.end()

@@ -36,6 +36,7 @@ type udpLoop struct {
 
 	// Of its goroutine alone, but for the batch while the decider has it.
 	batch    datagramBatch
+	priority *priorityBatch // nil while the batch has none
 	sessions session.Cache
 	derived  protocol.Session // of the last ticket that was not in the cache
 	forgedAt int64            // the last second of uptime with an invented ticket
@@ -96,6 +97,7 @@ func newUDPLoop(p *Port, socket *datagram.Socket) *udpLoop {
 
 // run serves the socket until it is closed.
 func (l *udpLoop) run() {
+	defer l.releasePriority()
 	b := &l.batch
 	for pauses := (accept.Pauses{}); ; {
 		err := l.fill()
@@ -122,6 +124,7 @@ func (l *udpLoop) run() {
 		select {
 		case <-l.answered:
 			l.reply()
+			l.releasePriority()
 			b.Reset()
 			b.records = b.records[:0]
 			l.unsent.Add(-1)
@@ -152,6 +155,7 @@ func (l *udpLoop) fill() error {
 			return err
 		}
 		l.take(packets)
+		l.claimPriority()
 		if n += len(packets); len(packets) < datagram.Max {
 			break
 		}
