@@ -1,6 +1,7 @@
 package session
 
 import (
+	"bytes"
 	"net/netip"
 	"testing"
 
@@ -44,6 +45,26 @@ func TestNothingStaysOfWhatIsNotDecided(t *testing.T) {
 				t.Fatal(name, taken, err)
 			}
 			s.ready.Store(row.serving)
+		}
+	}
+}
+
+func TestOneClockReadingForTheRecordsPings(t *testing.T) {
+	var readings int64
+	s := Service{now: func() int64 {
+		readings++
+		return readings * 1e6
+	}}
+	b := NewBatch(new(Backoff), 256)
+	for record := uint64(1); record <= 2; record++ {
+		start, want := b.End(), protocol.BeginReply(nil)
+		for range 3 {
+			b.Plain = protocol.AppendRequest(b.Plain, &protocol.Request{Kind: protocol.KindPing})
+			want = protocol.AppendAnswer(want, &protocol.Answer{Kind: protocol.KindPong, Time: record})
+		}
+		_, got, err := s.Gather(&b, start, new(protocol.Ticket), netip.Addr{}, 0, nil)
+		if err != nil || !bytes.Equal(got, want) {
+			t.Errorf("record %d: answers %x, %v; want %x", record, got, err, want)
 		}
 	}
 }

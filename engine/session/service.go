@@ -310,6 +310,7 @@ func (b *Batch) Cut(at BatchEnd) {
 // stays: a batch without decisions goes nowhere, and could grow.
 func (s *Service) Gather(b *Batch, start BatchEnd, ticket *protocol.Ticket, client netip.Addr, room int, now []byte) (taken int, answered []byte, err error) {
 	plain, serving := b.Plain[start.plain:], s.ready.Load()
+	clock := pongClock{now: s.now}
 	for n := 0; len(plain) > 0 || n == 0; n++ {
 		b.Decisions = append(b.Decisions, engine.Decision{})
 		d := &b.Decisions[len(b.Decisions)-1]
@@ -323,7 +324,7 @@ func (s *Service) Gather(b *Batch, start BatchEnd, ticket *protocol.Ticket, clie
 			break
 		}
 		if d.Request.Kind == protocol.KindPing || taken >= room || len(b.Decisions) > BatchRequests || !serving {
-			now = s.immediate(now, b, &d.Request, serving)
+			now = s.immediate(now, b, &d.Request, serving, &clock)
 			b.Decisions = b.Decisions[:len(b.Decisions)-1]
 			continue
 		}
@@ -338,15 +339,28 @@ func (s *Service) Gather(b *Batch, start BatchEnd, ticket *protocol.Ticket, clie
 	return taken, now, err
 }
 
+// pongClock reads the server's clock once for the pings of a record: there may be hundreds, and it takes a system call.
+type pongClock struct {
+	now    func() int64
+	millis uint64
+}
+
+func (c *pongClock) read() uint64 {
+	if c.millis == 0 {
+		c.millis = uint64(c.now() / 1e6)
+	}
+	return c.millis
+}
+
 // immediate appends an answer that rests on nothing: a pong, busy, or not serving.
-func (s *Service) immediate(out []byte, b *Batch, r *protocol.Request, serving bool) []byte {
+func (s *Service) immediate(out []byte, b *Batch, r *protocol.Request, serving bool, clock *pongClock) []byte {
 	if len(out) == 0 {
 		out = protocol.BeginReply(out)
 	}
 	a := protocol.Answer{ID: r.ID}
 	switch {
 	case r.Kind == protocol.KindPing:
-		a.Kind, a.Time = protocol.KindPong, uint64(s.now()/1e6)
+		a.Kind, a.Time = protocol.KindPong, clock.read()
 	case !serving:
 		a.Kind, a.Code = protocol.KindRefused, protocol.NotServing
 		if at := s.served.Load(); at != nil {
