@@ -20,6 +20,7 @@ import (
 	"muster/client"
 	"muster/internal/testing/browsertest"
 	"muster/internal/testing/proof"
+	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/server/adminserver"
 )
@@ -140,6 +141,7 @@ func (b *browser) drop(path string) {
 // and items follow without being loaded again.
 func TestPortalShowsWhatDevicesReport(t *testing.T) {
 	proof.Long(t)
+	testclock.AvoidMidnight()
 	w := newWorld(t)
 	w.account("admin", access.RoleAdmin)
 	w.account("eyes", access.RoleViewer)

@@ -8,6 +8,7 @@ import (
 
 	"muster/bench"
 	"muster/internal/testing/proof"
+	"muster/internal/testing/testclock"
 	"muster/license"
 )
 
@@ -20,6 +21,7 @@ func TestSpreadsheets(t *testing.T) {
 		if !old {
 			return // programsOf has said why
 		}
+		testclock.AvoidMidnight()
 		s := scanServer(t, p)
 		p.must(t, s.Dir, "released-app", "leave", "spool", s.Key, s.VendorKey())
 		day := time.Now().UTC().Format(time.DateOnly)

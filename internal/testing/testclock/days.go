@@ -9,3 +9,13 @@ var (
 	// FarDay is the last day of FarYear.
 	FarDay = FarYear + "-12-31"
 )
+
+// AvoidMidnight waits for the next day in UTC if the present one has less than two minutes left. It is for tests that
+// count something on the real clock, and then read the figures of today.
+func AvoidMidnight() {
+	const day = 24 * time.Hour
+	left := time.Until(time.Now().Truncate(day).Add(day))
+	if left < 2*time.Minute {
+		time.Sleep(left)
+	}
+}
