@@ -38,6 +38,9 @@ type Reason struct {
 // this one ends [SOLD-4].
 type EndedGrant struct{ Item, Revision uint32 }
 
+// EveryRevision is the revision of an [EndedGrant] whose seat was freed [SEAT-2].
+const EveryRevision = 1<<32 - 1
+
 // MaxEndedGrants bounds the list in one answer.
 const MaxEndedGrants = 64
 
