@@ -69,8 +69,9 @@ test: ## the quick tests, in a few minutes; needs only Go. DAY=+400 runs them on
 
 # ONLY chooses tests of proofs and race by a flag of "go test", such as -run=Queue.
 ONLY ?=
+# With TIME, as in CI, a test that hangs prints its goroutines before the run is cut off.
 proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
-	$(GO_TEST) -vet=off -timeout 80m $(if $(ONLY),'$(ONLY)') ./internal/e2e ./internal/released \
+	$(GO_TEST) -vet=off -timeout $(if $(TIME),55m,80m) $(if $(ONLY),'$(ONLY)') ./internal/e2e ./internal/released \
 	  ./sdk/conformance ./server/... ./... # the longest first
 
 .PHONY: portable

@@ -38,9 +38,8 @@ func TestFailedCalls(t *testing.T) {
 		if f.Moment == "under orders" {
 			<-time.After(300 * time.Millisecond) // any moment will do
 		}
-		_ = p.Process.Signal(syscall.SIGTERM)
+		p.stopTraced(t)
 		shops.Wait()
-		_ = p.Wait() // with an error or without
 		if detach() {
 			failed++
 		}
@@ -51,5 +50,16 @@ func TestFailedCalls(t *testing.T) {
 	t.Logf("%d of %d calls failed; %d entitlements and %d license files are there", failed, len(calls), len(to.sold), len(to.files))
 	if failed == 0 && rounds >= 30 { // some calls are rare, and a slow machine makes few rounds
 		t.Error("no call has failed")
+	}
+}
+
+// stopTraced ends the server, with an error or without.
+func (p *process) stopTraced(t *testing.T) {
+	defer faults.RepeatSIGTERM(p.Process.Pid)()
+	hangs := time.AfterFunc(90*time.Second, func() { _ = p.Process.Signal(syscall.SIGQUIT) })
+	_ = p.Process.Signal(syscall.SIGTERM)
+	_ = p.Wait()
+	if !hangs.Stop() {
+		t.Error("the server does not end; its goroutines are printed above")
 	}
 }

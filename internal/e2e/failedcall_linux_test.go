@@ -185,6 +185,7 @@ func (w *failingWorld) during(f faults.Call) (happened bool) {
 			w.t.Errorf("the backup fails without a word: %v", err)
 		}
 	case "at the stop":
+		defer faults.RepeatSIGTERM(w.server.PID())()
 		w.stop()
 	}
 	return detach()

@@ -146,3 +146,22 @@ func (c Call) Attach(pid int) (detach func() bool, err error) {
 		return <-ended
 	}, nil
 }
+
+// RepeatSIGTERM sends a process that signal every ten seconds, until stop is called. It is for a process that was just
+// told to end: strace loses a signal that arrives while it detaches.
+func RepeatSIGTERM(pid int) (stop func()) {
+	p, _ := os.FindProcess(pid) // never fails on Linux, and keeps the number from meaning another process
+	ctx, stop := context.WithCancel(context.Background())
+	go func() {
+		defer p.Release()
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(10 * time.Second):
+				_ = p.Signal(syscall.SIGTERM)
+			}
+		}
+	}()
+	return stop
+}
