@@ -70,14 +70,19 @@ func (a *connection) seatsCommand() *cobra.Command {
 		}
 		return showAnswer(s, http.MethodGet, path+remote.Query(s.cmd.Flags(), "limit"), nil, func(t *table, seats *admin.SeatHolders) {
 			t.row("held", seats.Held)
+			if seats.Surplus > 0 {
+				t.row("over the limit", seats.Surplus)
+			}
 			for _, u := range seats.Unused {
 				t.row(fmt.Sprintf("unused for %d days", u.Days), u.Seats)
 			}
 			t.row("may be freed now", seats.FreeLeft)
 			t.line("")
-			t.row("DEVICE", "LABEL", "LAST USE", "LAST CONTACT")
+			t.row("DEVICE", "LABEL", "LAST USE", "LAST CONTACT", "STATE")
 			for _, h := range seats.Longest {
-				t.row(h.Device, h.Label, h.LastUse, h.LastSeen)
+				t.row(h.Device, h.Label, h.LastUse, h.LastSeen, seatState(&admin.Seat{
+					Held: true, Freed: h.Freed, Surplus: h.Surplus, BorrowedUntil: h.BorrowedUntil, LicensedUntil: h.LicensedUntil,
+				}))
 			}
 		})
 	})
@@ -113,6 +118,9 @@ func (a *connection) freeUnusedCommand() *cobra.Command {
 		}
 		return showAnswer(s, http.MethodPost, path, admin.UnusedSeatsToFree{UnusedDays: days}, func(t *table, freed *admin.FreedSeats) {
 			t.row("freed", freed.Freed)
+			if freed.Deferred > 0 {
+				t.row("of these, taken until their grants end", freed.Deferred)
+			}
 			t.row("left, for the license allows no more in 30 days", freed.Left)
 		})
 	})
@@ -199,6 +207,9 @@ func showUse(t *table, i *admin.Item) {
 	}
 	if !i.Usage.PeriodTo.IsZero() {
 		t.row("uses of all periods", i.Usage.AllUses)
+	}
+	if i.Usage.Surplus > 0 {
+		t.row("over the limit", i.Usage.Surplus)
 	}
 	if i.Usage.Waiting > 0 {
 		t.row("waiting", i.Usage.Waiting)
