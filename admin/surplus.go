@@ -33,8 +33,17 @@ func surplusItems(cat *catalog.Catalog, now int64) (list []ItemSurplus) {
 	return list
 }
 
-// surplusNamesMax is how many devices a sentence names.
-const surplusNamesMax = 5
+// namedMax is how many things a sentence names.
+const namedMax = 5
+
+// someOf lists the first names of a number of things.
+func someOf(names []string, all int) string {
+	names = names[:min(len(names), namedMax)]
+	if all == len(names) {
+		return strings.Join(names, ", ")
+	}
+	return strings.Join(names, ", ") + " and " + words.Number(all-len(names)) + " more"
+}
 
 // surplusText says how many seats an item's terms leave as surplus, and whose; "" if none. The terms may be those of a
 // revision that is not imported yet.
@@ -45,11 +54,8 @@ func (a *shared) surplusText(ctx context.Context, cat *catalog.Catalog, item *ca
 	}
 	names, devices, err := a.surplusNames(ctx, cat, item)
 	text := itemwords.Surplus(seats)
-	if devices > len(names) {
-		names = append(names, "and "+words.Number(devices-len(names))+" more")
-	}
 	if len(names) > 0 {
-		text += " (" + strings.Join(names, ", ") + ")"
+		text += " (" + someOf(names, devices) + ")"
 	}
 	return text, err
 }
@@ -61,7 +67,7 @@ func (a *shared) surplusNames(
 	var last [][16]byte
 	note := func(uuid [16]byte) {
 		devices++
-		last = append(last[max(0, len(last)+1-surplusNamesMax):], uuid)
+		last = append(last[max(0, len(last)+1-namedMax):], uuid)
 	}
 	err = a.read(ctx, cat, func(r *usage.Reader) {
 		var ranking *engine.Ranking
