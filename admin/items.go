@@ -267,7 +267,7 @@ func (v *Item) setTerms(i *catalog.Item) {
 	v.Versions, v.Modules = append(v.Versions, i.Versions...), append(v.Modules, i.Modules...)
 	v.ChargeWay, v.Quota, v.TolerancePercent = i.ChargeWay.String(), i.Quota, i.TolerancePercent()
 	v.Start, v.Expiry, v.End, v.GraceSeconds = words.UnixTime(i.Start), words.UnixTime(i.Expiry), words.UnixTime(i.End()), i.Grace
-	v.OfflineForSeconds, v.ActiveTimeSeconds, v.ActiveFromFirstUse = i.OfflineLimit(), i.ActiveTime, i.FromFirstUse
+	v.OfflineForSeconds, v.ActiveTimeSeconds, v.ActiveFromFirstUse = min(i.OfflineLimit(), i.GrantSeconds()), i.ActiveTime, i.FromFirstUse
 	v.DependsOn, v.Revoked = i.DependsOn, i.Revoked
 	for _, network := range i.Networks {
 		v.Networks = append(v.Networks, network.String())

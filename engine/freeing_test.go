@@ -106,6 +106,7 @@ func TestCapIsNoWayAroundFreeCap(t *testing.T) { // [SEAT-1] [SOLD-1]
 
 func TestFreeingAfterTheGrantIsNotCounted(t *testing.T) { // [DEV-6]
 	b := newBed(t)
+	b.tick(60 * 24 * time.Hour) // older files ignore OfflineFor
 	_, d := b.fullItem(slices.Concat(nodeLocked, []string{"OfflineFor", "1d"}), 2)
 	b.tick(48 * time.Hour)
 	b.freeSeatOf(d[0])

@@ -14,6 +14,7 @@ import (
 	"muster/admin"
 	"muster/internal/input"
 	"muster/internal/remote"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -173,16 +174,24 @@ func showTerms(t *table, i *admin.Item) {
 	t.row("start", i.Start)
 	t.row("expiry", i.Expiry)
 	t.row("end of grace", i.End)
-	if i.OfflineForSeconds > 0 {
-		t.row("offline for", license.FormatDuration(i.OfflineForSeconds))
-	}
 	var further []string
 	for _, term := range i.FurtherTerms() {
+		if term.Field == "offlineForSeconds" {
+			t.row("offline for", offlineFor(i, term))
+		}
 		if !slices.Contains(shownTerms, term.Field) {
 			further = append(further, strings.ToLower(term.Name)+": "+term.Value)
 		}
 	}
 	t.row("further terms", strings.Join(further, "; "))
+}
+
+// offlineFor is a length that scripts can read, unless it takes words to say what applies.
+func offlineFor(i *admin.Item, term admin.Term) string {
+	if term.Value == words.Length(i.OfflineForSeconds) {
+		return license.FormatDuration(i.OfflineForSeconds)
+	}
+	return term.Value
 }
 
 // shownTerms have rows of their own, which scripts may read.
