@@ -600,6 +600,9 @@ func (s *Spool) abandoned(ctx context.Context, number int) (*folder, error) {
 		return nil, nil
 	}
 	if number <= foldersMax {
+		if readIdle(path, s.options.Disk) != nil {
+			return nil, nil
+		}
 		gate, err := s.options.gate(ctx)
 		if err != nil {
 			return nil, err
