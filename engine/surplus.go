@@ -33,10 +33,18 @@ func (w *surplusWatch) reset() { *w = surplusWatch{byShare: map[*share]*overdraf
 
 // overdraft is a share that holds more seats than it may.
 type overdraft struct {
-	share *share
-	stock quota.Stock // at the last ranking
-	due   bool        // a limit has changed, or a seat is about to go
-	pause uint32      // until this second, other changes wait: a ranking reads the whole device table
+	share  *share
+	stock  quota.Stock // at the last ranking
+	limits shareLimits // likewise
+	due    bool        // a limit has changed, or a seat is about to go
+	pause  uint32      // until this second, other changes wait: a ranking reads the whole device table
+}
+
+// shareLimits are all that the catalog says about the seats of a share.
+type shareLimits struct{ limit, cap, ownReserve, allReserves uint64 }
+
+func limitsOf(sh *share, s quota.Stock) shareLimits {
+	return shareLimits{s.Limit, s.Cap, sh.reserve, sh.of.reserves.all}
 }
 
 const sharesPerBatch = 2048
@@ -94,7 +102,7 @@ func (c *Core) checkShare(sh *share) {
 	w, s := &c.surplus, c.holdersStock(sh.of.ordinal, sh.project)
 	switch o := w.byShare[sh]; {
 	case o != nil:
-		o.due = o.due || s.Limit != o.stock.Limit || s.Cap != o.stock.Cap || s.Reserved != o.stock.Reserved
+		o.due = o.due || limitsOf(sh, s) != o.limits
 	case s.Overdrawn():
 		w.byShare[sh] = &overdraft{share: sh, due: true}
 		w.overdrawn = append(w.overdrawn, w.byShare[sh])
@@ -130,7 +138,8 @@ func (c *Core) beginRanking() bool {
 	pause := c.second + c.deviceTable.Rows()/rankingStep
 	for _, o := range w.overdrawn {
 		if o.share.of == due.share.of {
-			*o = overdraft{share: o.share, stock: c.holdersStock(o.share.of.ordinal, o.share.project), pause: pause}
+			s := c.holdersStock(o.share.of.ordinal, o.share.project)
+			*o = overdraft{share: o.share, stock: s, limits: limitsOf(o.share, s), pause: pause}
 		}
 		if o.settled() {
 			delete(w.byShare, o.share)

@@ -147,6 +147,9 @@ func (c *Core) leaveMachine(r *protocol.Request, seats *clientSeats) (kept bool)
 		return false
 	}
 	list, item := c.userMachines(seats), c.catalog.ItemAt(r.Item)
+	if !item.TakesSeats() { // its machines are not listed, and a revision has to reach the others [SOLD-4]
+		return true
+	}
 	at, others := findMachine(list, r.Item, r.UserMachine)
 	if at < 0 || others == 0 {
 		return others > 0

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -14,7 +15,7 @@ import (
 
 // observe judges an answer of the server, and enters it in the book.
 func (w *world) observe(p *program, r *protocol.Request, a *protocol.Answer) {
-	p.uuid = r.UUID
+	p.uuid = cmp.Or(r.UUID, p.uuid) // a ping has none
 	if r.CheckIn != nil {
 		p.request, p.answer = *r.CheckIn, *a
 	}
