@@ -76,6 +76,11 @@ func (c *Client) CheckInWith(ctx context.Context, use Use, extras Extras) (*lice
 	if c.alone != nil {
 		return c.checkInAlone(&use)
 	}
+	if extras.timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, extras.timeout)
+		defer cancel()
+	}
 	c.extras = extras
 	defer func() { c.extras = Extras{} }()
 	if err := c.askForGrant(ctx, &use); err != nil {

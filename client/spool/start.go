@@ -28,7 +28,7 @@ type StartOptions struct {
 	// Wait is how long Start tries to get a grant when it has none that is valid. 0: as long as one
 	// exchange may take, Options.Timeout.
 	Wait time.Duration
-	// Seat is how Start waits for a seat once a server has answered, see [Spool.WaitForSeat].
+	// Seat is how Start waits for a seat, and for a server that is away, see [Spool.WaitForSeat].
 	// With a time, the background work also queues for a seat that it loses. It reports the position as [Queued].
 	Seat client.Wait
 	// AtSignal is set by [WithCloseAtSignal].
