@@ -14,9 +14,10 @@ const (
 	CauseSetAside                  // the rest is set aside for other devices; Amount is that rest
 	CauseRevoked                   // of [SeatFreed]: the vendor has revoked the report's item
 	CauseIdle                      // the seat was not used while another device waits; Amount is the project's time, in minutes
+	CauseSeats                     // CauseQuota of an item that counts seats, in answers to devices
 )
 
-var causeNames = []string{"", "quota", "cap", "reserve", "waiters", "loans", "set-aside", "revoked", "idle"}
+var causeNames = []string{"", "quota", "cap", "reserve", "waiters", "loans", "set-aside", "revoked", "idle", "seats"}
 
 // String is the cause's name in the API, "" for none or an unknown one.
 func (c Cause) String() string {

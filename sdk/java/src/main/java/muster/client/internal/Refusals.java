@@ -87,6 +87,8 @@ final class Refusals {
         "check in again, or ask the operator for another license"};
       case 800120: return new String[] {"the seat goes to a waiting device, since it was not used for {amount} minutes",
         "wait for a seat, or try again later"};
+      case 900120: return new String[] {"all seats are taken",
+        "wait for a seat, have the operator free seats, or get a larger quota from the vendor"};
       default: return UNKNOWN;
     }
   }
