@@ -34,7 +34,7 @@ var causeTexts = map[int]text{
 		"work without borrowing, or try again when a borrowed seat is returned",
 	},
 	causeKey(protocol.LimitExceeded, protocol.CauseSetAside): {
-		"the rest of the quota, {amount}, is set aside for other devices", "try again later, or " + largerQuota,
+		"the rest of the quota, {amount}, is set aside for other devices", largerQuota,
 	},
 	causeKey(protocol.LimitExceeded, protocol.CauseIdle): {
 		"the seat goes to a waiting device, since it was not used for {amount} minutes", "wait for a seat, or try again later",

@@ -64,7 +64,7 @@ const (
 	WorkGoesOn = "work goes on while the grant is valid"
 	// SeatKept follows a release beyond the license's FreeCap. Its code is LIMIT_EXCEEDED.
 	SeatKept       = "the seat stays taken until its grant would have ended, as too many were freed in 30 days"
-	SeatKeptRemedy = "have the operator free it later, or ask the vendor for a larger FreeCap"
+	SeatKeptRemedy = "have the operator free it later, or as soon as the vendor has raised FreeCap"
 	// DirectoryDeleted has the path. The running program has written its state back.
 	DirectoryDeleted       = "%s was deleted, and this program wrote its state back; other usage in it is lost"
 	DirectoryDeletedRemedy = "keep cleaning tools away from this directory"

@@ -61,7 +61,7 @@ export const UNSENT = "usage is kept on disk for the next run";
 export const WORK_GOES_ON = "work goes on while the grant is valid";
 /** This follows a release beyond the license's FreeCap. Its code is LIMIT_EXCEEDED. */
 export const SEAT_KEPT = "the seat stays taken until its grant would have ended, as too many were freed in 30 days";
-export const SEAT_KEPT_REMEDY = "have the operator free it later, or ask the vendor for a larger FreeCap";
+export const SEAT_KEPT_REMEDY = "have the operator free it later, or as soon as the vendor has raised FreeCap";
 /** This has the path. The running program has written its state back. */
 export const DIRECTORY_DELETED = (a: string | number): string =>
   `${a} was deleted, and this program wrote its state back; other usage in it is lost`;

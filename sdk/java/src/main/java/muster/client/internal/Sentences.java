@@ -88,7 +88,7 @@ public final class Sentences {
   public static final String SEAT_KEPT =
       "the seat stays taken until its grant would have ended, as too many were freed in 30 days";
   public static final String SEAT_KEPT_REMEDY =
-      "have the operator free it later, or ask the vendor for a larger FreeCap";
+      "have the operator free it later, or as soon as the vendor has raised FreeCap";
   /** This has the path. The running program has written its state back. */
   public static final String DIRECTORY_DELETED =
       "%s was deleted, and this program wrote its state back; other usage in it is lost";
