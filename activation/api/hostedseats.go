@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"time"
 
 	"muster/activation/hosts"
 	"muster/activation/signer"
@@ -33,7 +34,7 @@ func (find finder) freeSeat(r *http.Request, in SeatToFree) error {
 		return web.Refuse(http.StatusNotFound, "no-seat", "this device does not use your license; it may have been "+
 			"freed already")
 	case errors.Is(err, hosts.ErrCap):
-		return h.refuseBeyondCap(x)
+		return h.refuseBeyondCap(x, in.Item)
 	case err != nil:
 		return err
 	}
@@ -66,11 +67,11 @@ func (s *Server) signWaiver(ctx context.Context, o signer.WaiverOrder) (w *licen
 }
 
 // refuseBeyondCap names the remedy. If the host has refused a waiver, it gets a license file of the present key.
-func (h *hostedLicense) refuseBeyondCap(x *apiRequest) error {
+func (h *hostedLicense) refuseBeyondCap(x *apiRequest, item string) error {
 	const spent = "this license has freed as many devices as it allows in 30 days"
 	switch {
 	case x.isCustomer():
-		return web.Conflict("%s; wait, or ask your vendor", spent)
+		return web.Conflict("%s; %s", spent, h.buyersRemedy(x, item))
 	case !x.Signer.Ready():
 		return web.Conflict("%s, and an exception needs the signing key; an owner unlocks it on the page Signing key, "+
 			"or with \"muster-vendor signer unlock\"", spent)
@@ -84,6 +85,19 @@ func (h *hostedLicense) refuseBeyondCap(x *apiRequest) error {
 	}
 	return web.Conflict("%s, and host %s has not accepted the exception. It now gets a license file of the present "+
 		"signing key: try again in a minute. If the host runs muster 1.0, upgrade it first", spent, h.link.Name)
+}
+
+// buyersRemedy advises waiting only if the host names a day on which a seat can be freed.
+func (h *hostedLicense) buyersRemedy(x *apiRequest, item string) string {
+	var freeing hosts.Freeing
+	err := h.ask(x, func(ctx context.Context) (err error) {
+		freeing, err = h.link.Freeing(ctx, h.project(), item)
+		return err
+	})
+	if err != nil || freeing.FreeNext.IsZero() {
+		return "ask your vendor"
+	}
+	return "wait until " + freeing.FreeNext.Format(time.DateOnly) + ", or ask your vendor"
 }
 
 // freeSeatsOfOldKey is the last step of a delivery with a new key, before anybody gets that key.
