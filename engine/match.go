@@ -95,6 +95,9 @@ func (c *Core) reason(m match) protocol.Reason {
 	if m.cause == 0 {
 		return protocol.Reason{}
 	}
+	if m.cause == protocol.CauseQuota && m.item.TakesSeats() { // a new device does not know what the item counts
+		m.cause = protocol.CauseSeats
+	}
 	return protocol.Reason{Cause: m.cause, Amount: m.amount, NextPeriod: m.item.NextPeriod(c.now)}
 }
 

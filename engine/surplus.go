@@ -43,7 +43,7 @@ type overdraft struct {
 // shareLimits are all that the catalog says about the seats of a share.
 type shareLimits struct{ limit, cap, ownReserve, allReserves uint64 }
 
-func limitsOf(sh *share, s quota.Stock) shareLimits {
+func limitsOfShare(sh *share, s quota.Stock) shareLimits {
 	return shareLimits{s.Limit, s.Cap, sh.reserve, sh.of.reserves.all}
 }
 
@@ -102,7 +102,7 @@ func (c *Core) checkShare(sh *share) {
 	w, s := &c.surplus, c.holdersStock(sh.of.ordinal, sh.project)
 	switch o := w.byShare[sh]; {
 	case o != nil:
-		o.due = o.due || limitsOf(sh, s) != o.limits
+		o.due = o.due || limitsOfShare(sh, s) != o.limits
 	case s.Overdrawn():
 		w.byShare[sh] = &overdraft{share: sh, due: true}
 		w.overdrawn = append(w.overdrawn, w.byShare[sh])
@@ -139,7 +139,7 @@ func (c *Core) beginRanking() bool {
 	for _, o := range w.overdrawn {
 		if o.share.of == due.share.of {
 			s := c.holdersStock(o.share.of.ordinal, o.share.project)
-			*o = overdraft{share: o.share, stock: s, limits: limitsOf(o.share, s), pause: pause}
+			*o = overdraft{share: o.share, stock: s, limits: limitsOfShare(o.share, s), pause: pause}
 		}
 		if o.settled() {
 			delete(w.byShare, o.share)
