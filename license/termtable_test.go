@@ -33,7 +33,7 @@ func TestEveryFieldHasARow(t *testing.T) {
 		if row.less == nil && (there[0].Loss == "" || back[0].Loss == "") {
 			t.Errorf("%s has no rule, but a change is no loss", field.Name)
 		}
-		if there[0].Loss+back[0].Loss == "" && field.Name != "Description" && field.Name != "FromFirstUse" {
+		if there[0].Loss+back[0].Loss == "" && field.Name != "Description" {
 			t.Errorf("%s: a change is no loss in either direction", field.Name)
 		}
 	}

@@ -161,14 +161,10 @@ func setTemplate(x *pageRequest) error {
 		if err := x.fillTemplate(&in); err != nil {
 			return err
 		}
-		var saved api.Template
-		if err := x.api.Change(http.MethodPut, pages.At("templates", name), in, &saved); err != nil {
+		if err := x.api.Change(http.MethodPut, pages.At("templates", name), in, nil); err != nil {
 			return err
 		}
-		for i, warning := range saved.Warnings {
-			saved.Warnings[i] = pages.Sentence(warning)
-		}
-		return x.Done("catalog", "The article is saved.", saved.Warnings...)
+		return x.Done("catalog", "The article is saved.")
 	})
 }
 

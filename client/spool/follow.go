@@ -49,26 +49,22 @@ func (s *Spool) followEndings(own *stream) {
 	}
 	own.checked, own.endings = g, data
 	if e := o.endings().of(o, &o.Use, own.client.State().Grant); e != nil {
-		s.loseGrant(own, *e)
+		s.loseGrant(own, e.Revoked)
 	}
 }
 
 // loseGrant drops a grant that another process has ended. The caller has the stream's turn.
-func (s *Spool) loseGrant(own *stream, why ending) {
-	_ = own.dropGrant(why) // it holds in memory, also if the disk refuses
-	switch {
-	case why.Revoked || !s.works.Load():
-	case why.Freed:
-		s.noteFreed()
-	default:
+func (s *Spool) loseGrant(own *stream, revoked bool) {
+	_ = own.dropGrant(revoked) // it holds in memory, also if the disk refuses
+	if !revoked && s.works.Load() {
 		s.events.grantTaken()
 	}
 	s.wake() // an application that runs needs another grant
 }
 
-func (s *stream) dropGrant(why ending) error {
+func (s *stream) dropGrant(revoked bool) error {
 	state := s.client.State()
-	state.Grant, state.Revoked, state.Freed = nil, why.Revoked, why.Freed
+	state.Grant, state.Revoked = nil, revoked
 	return s.client.ShareGrant(state)
 }
 

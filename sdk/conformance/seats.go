@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"muster/internal/sdkspec/sentences"
 	"muster/license"
 	"muster/sdk/testserver"
 )
@@ -90,7 +89,7 @@ func waitEnds(w *world) {
 	w.checkedIn("holder", options...).rest()
 	d := w.device("d", options...)
 	d.do("open")
-	d.refusedSaying("LIMIT_EXCEEDED", sentences.SeatsTaken, "checkIn")
+	d.refused("LIMIT_EXCEEDED", "checkIn")
 	d.do("wait", "seconds", 1)
 	until("the time to wait is over", func() bool { _, code := d.try("waiting"); return code != "" })
 	d.refusedSaying("LIMIT_EXCEEDED", "position 1", "waiting")

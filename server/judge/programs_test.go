@@ -23,7 +23,6 @@ type device struct {
 	disks            map[string]*disk // of a user, by machine
 	uuid             license.UUID
 	offline, blocked bool
-	heard            contact
 	programs         []*program
 	borrowers        [5]bool // the versions that have ever borrowed
 }
@@ -48,11 +47,9 @@ type program struct {
 	ending    bool           // by a revision; the SDK takes a second to learn that from another program
 	released  bool
 	request   protocol.CheckIn // its last one
-	answer    protocol.Answer  // to that check-in
-	refusals  int
-	queued    time.Time // when it was last told a position
-	queuedFor uint32    // instances
-	reported  bool      // in the present event
+	queued    time.Time        // when it was last told a position
+	queuedFor uint32           // instances
+	reported  bool             // in the present event
 	waits     bool
 	waiting   sync.WaitGroup
 	endWait   context.CancelFunc
@@ -190,10 +187,8 @@ func (w *world) work(p *program, count string) bool {
 }
 
 func (w *world) checkIn(p *program, _ string) bool {
-	p.answer = protocol.Answer{}
 	_, err := p.app.CheckIn(context.Background())
 	p.released = false
-	w.judgeFreed(p)
 	w.judgeWords(p, err)
 	return err == nil
 }

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -15,13 +14,9 @@ import (
 
 // observe judges an answer of the server, and enters it in the book.
 func (w *world) observe(p *program, r *protocol.Request, a *protocol.Answer) {
-	p.uuid = cmp.Or(r.UUID, p.uuid) // a ping has none
+	p.uuid = r.UUID
 	if r.CheckIn != nil {
-		p.request, p.answer = *r.CheckIn, *a
-	}
-	p.heard.latest = time.Now()
-	if a.Kind == protocol.KindGranted && r.Seq != 0 {
-		p.heard.earliest = time.Now()
+		p.request = *r.CheckIn
 	}
 	if a.Item != 0 {
 		w.meet(w.items[a.Item-1])
@@ -121,11 +116,7 @@ func (w *world) hasRoom(it *item, p *program) bool {
 		servable := w.edited.After(waiter.queued) || it.couldServe(waiter, waiter.queuedFor)
 		return others && servable && time.Since(waiter.queued) < 32*time.Second
 	})
-	taken := it.most(p.device)
-	if s := it.seats[p.device]; s != nil && s.freed { // that seat is not renewed
-		taken = it.most(nil)
-	}
-	return !it.vague && !before && !it.mayLackMachine(p) && asked <= it.quota() && asked <= it.left(p.project, taken, limit)
+	return !it.vague && !before && !it.mayLackMachine(p) && asked <= it.quota() && asked <= it.left(p.project, it.most(p.device), limit)
 }
 
 // couldServe says whether an item would have seats for a program if all were given back.
@@ -135,7 +126,6 @@ func (it *item) couldServe(p *program, instances uint32) bool {
 }
 
 func (w *world) refused(p *program, a *protocol.Answer) {
-	p.refusals++
 	if a.QueuePosition > 0 {
 		defer func() { p.queued, p.queuedFor = time.Now(), p.request.Instances }()
 	}
@@ -176,7 +166,6 @@ func (w *world) granted(p *program, a *protocol.Answer) {
 	if !w.fits(it, p) {
 		w.breach("[SOLD-1] a grant is within the terms", "%v got item %s", p, it.id)
 	}
-	w.noteSuccessor(it, p.device)
 	more := weight > it.mayHold(p.device) && it.credits[stream{p.device, a.Stream}].n == 0 && !it.is(domain)
 	if more && weight > it.left(p.project, it.least(p.device), it.seatLimit()) {
 		w.breach("[SOLD-1] no grant without room for "+it.unit(), "%v got item %s beside %v", p, it.id, it.least(p.device))
@@ -189,7 +178,6 @@ func (w *world) granted(p *program, a *protocol.Answer) {
 	}
 	if it.is(seats) {
 		s := it.hold(p.device, weight, until)
-		s.freed = false
 		if g.Flags&license.GrantBorrowed != 0 {
 			s.lent = later(s.lent, until)
 		}
