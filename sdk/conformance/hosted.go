@@ -197,13 +197,9 @@ func newKey(s *shop) {
 	must(host.Call(http.MethodPatch, "projects/"+s.hosting().Project, password, nil))
 	d.do("checkIn")
 
-	must(host.Stop())
-	for _, address := range []*string{&host.Config.Listen, &host.Config.HTTP} {
-		free, err := freeport.Address()
-		must(err)
-		*address = free
-	}
-	must(host.Start())
+	d.suspend() // an SDK that asks the portal during the move does not ask again for an hour
+	s.moveHost()
+	d.resume()
 	d.do("add", "module", "", "count", 3)
 	d.do("checkIn")
 	d.do("send")
@@ -211,6 +207,19 @@ func newKey(s *shop) {
 	d.end()
 	must(s.StopPortal())
 	s.launched("d", "").do("checkIn")
+}
+
+// moveHost restarts the host at other addresses, and returns when the portal knows that it is up.
+func (s *shop) moveHost() {
+	host := s.Hosts[0]
+	must(host.Stop())
+	for _, address := range []*string{&host.Config.Listen, &host.Config.HTTP} {
+		free, err := freeport.Address()
+		must(err)
+		*address = free
+	}
+	must(host.Start())
+	must(s.Call(http.MethodPost, "hosts/"+s.hosting().Host+"/check", nil, nil))
 }
 
 func (s *shop) hosting() *api.Hosting {
