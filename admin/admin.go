@@ -132,7 +132,7 @@ func New(c Config) *Admin {
 	}
 	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{
 		Catalog: c.Catalog, Tallies: c.Tallies, Alerts: a.alerting.alertMetrics, Selection: c.Metrics.Selection,
-		Backups: a.backups.backupMetrics,
+		Backups: a.backups.backupMetrics, Now: p.now,
 	}))
 	return a
 }

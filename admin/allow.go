@@ -2,10 +2,12 @@ package admin
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"slices"
 	"strings"
 
+	"muster/admin/usage"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
@@ -39,11 +41,47 @@ func allowEntry(c *engine.Core, p *catalog.Project, uuid license.UUID) string {
 	if d, err := c.Device(uuid); err == nil {
 		label = cmp.Or(label, d.OwnLabel)
 	}
-	if label == "" || strings.Contains(label, "*") || label != strings.TrimSpace(label) {
+	if label == "" || strings.Contains(label, "*") || catalog.AllowEntries(label)[0] != strings.ToLower(label) {
 		return uuid.String()
 	}
 	if at := strings.LastIndexByte(label, '@'); at > 0 && protocol.UserUUID(p.Organization, label[:at]) == uuid {
 		return label[:at] + "@*"
 	}
 	return label
+}
+
+// allowWarnings follow a change of the allow list. The change is made, so nothing here is an error.
+func (a *shared) allowWarnings(ctx context.Context, p *catalog.Project) (list []string) {
+	if odd := p.Allow.Doubtful(); len(odd) > 0 {
+		list = append(list, "the allow list takes commas, semicolons, quotes, ? and # as they are, so these entries may fit "+
+			"nobody: "+someOf(odd, len(odd))+"; give each name as an entry of its own, with * for any text")
+	}
+	if out := a.holdersShutOut(ctx, p); len(out) > 0 {
+		list = append(list, "the allow list shuts out devices that work now: "+someOf(out, len(out))+
+			"; add those that should go on")
+	}
+	return list
+}
+
+// checkedHoldersMax is how many holders are compared with a new allow list.
+const checkedHoldersMax = 1000
+
+// holdersShutOut names the holders that an allow list lacks. A device that has not sent its label yet is left out.
+func (a *shared) holdersShutOut(ctx context.Context, p *catalog.Project) (names []string) {
+	var holders []engine.DeviceView
+	filter, next := &engine.DeviceFilter{Project: p.Ordinal, Held: true}, uint32(0)
+	_ = a.read(ctx, a.Catalog(), func(r *usage.Reader) {
+		r.Steps(func(c *engine.Core) bool {
+			var found []engine.DeviceView
+			found, next = c.FindDevices(filter, next, devicesPage)
+			holders = append(holders, found...)
+			return next == 0 || len(holders) >= checkedHoldersMax
+		})
+	})
+	for _, d := range holders {
+		if d.OwnLabel != "" && !p.Allow.Admits(d.UUID, d.OwnLabel, d.Label) {
+			names = append(names, d.OwnLabel)
+		}
+	}
+	return names
 }

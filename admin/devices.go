@@ -56,7 +56,7 @@ func (a *deviceAPI) routes() []route {
 			Handler: rest.Reads(a.rejectUse),
 			Summary: "Reject what a device reported in a time, after it was counted: it draws no quota any more"},
 		{Method: "POST", Path: "/api/v1/devices/{uuid}/free-seat", Needs: access.ScopeWrite,
-			Handler: rest.JSON(a.freeSeat), Summary: "Free a seat by hand, under the cap of its item"},
+			Handler: rest.JSON(a.freeSeat), Summary: "Free a seat by hand"},
 	}
 }
 
@@ -73,6 +73,16 @@ type Device struct {
 
 // Name is the label by which people know the device, an operator's first; "" if it has none.
 func (d *Device) Name() string { return cmp.Or(d.Label, d.OwnLabel) }
+
+// SeatOn is the seat that the device holds on an item, nil if it holds none.
+func (d *Device) SeatOn(item string) *Seat {
+	for i, s := range d.Seats {
+		if s.Held && s.Item == item {
+			return &d.Seats[i]
+		}
+	}
+	return nil
+}
 
 // Stream is one of the applications that share a client UUID [CLI-9].
 type Stream struct {
@@ -101,7 +111,11 @@ type Seat struct {
 	SetAside    uint64    `json:"setAside,omitempty"`    // scans or pages that it may have used, and has time to report [SCAN-4]
 	NotReported uint64    `json:"notReported,omitempty"` // those that it had not reported when its grants ended
 	Released    bool      `json:"released"`              // given back by the device [CLI-6]
-	Freed       bool      `json:"freed"`                 // by hand [DEV-4]
+	Freed       bool      `json:"freed"`                 // by hand; if it is still held, it is free at ActiveUntil [SEAT-3]
+	Surplus     bool      `json:"surplus,omitempty"`     // beyond a limit, and not renewed [SEAT-1]
+	// Freeing is what freeing it would do: counted (against FreeCap), uncounted, or deferred (until its grant ends).
+	// It is missing if the seat can't be freed now.
+	Freeing engine.FreeingWay `json:"freeing,omitempty"`
 	// Until when the seat is borrowed [BORROW-1], and until when it has a device license [ALONE-2].
 	BorrowedUntil time.Time `json:"borrowedUntil,omitzero"`
 	LicensedUntil time.Time `json:"licensedUntil,omitzero"`
@@ -122,6 +136,8 @@ type SeatToFree struct {
 	Item string `json:"item"` // LicenseId/ItemId
 	// Block also blocks the device, in the same step, so that it can't take the seat again.
 	Block bool `json:"block,omitempty"`
+	// Waiver frees the seat beyond FreeCap. An activation server sends it to its hosts.
+	Waiver *license.Waiver `json:"waiver,omitempty"`
 }
 
 func block(c *engine.Core, uuid [16]byte) error   { return c.BlockDevice(uuid, true) }
@@ -153,6 +169,9 @@ func (a *deviceAPI) freeSeat(r *http.Request, in SeatToFree) (view Device, err e
 		item, err := usage.ItemNamed(c.Edit.Current(), in.Item, "item")
 		if err != nil {
 			return err
+		}
+		if in.Waiver != nil {
+			return c.FreeSeatForVendor(uuid, item.Ordinal, *in.Waiver)
 		}
 		return c.FreeSeat(uuid, item.Ordinal)
 	}
@@ -240,7 +259,7 @@ func deviceView(cat *catalog.Catalog, d *engine.DeviceView) Device {
 		seat := Seat{
 			Held: s.Held, ActiveUntil: words.UnixTime(s.ActiveUntil),
 			LastUse: words.UnixTime(s.LastUse), Instances: s.Instances, Released: s.Released, Freed: s.Freed,
-			SetAside: s.SetAside, NotReported: s.NotReported, Machines: s.Machines,
+			SetAside: s.SetAside, NotReported: s.NotReported, Machines: s.Machines, Surplus: s.Surplus, Freeing: s.Freeing,
 			BorrowedUntil: words.UnixTime(s.Borrowed), LicensedUntil: words.UnixTime(s.Licensed),
 		}
 		if p := numbered(cat.Projects, s.Project); p != nil {

@@ -42,7 +42,7 @@ func TestShowDevice(t *testing.T) { // [CLI-9] [DEV-1]
 	want := Device{
 		UUID:    license.UUID{0: 0xAB, 15: 1},
 		Streams: []Stream{{Number: got.Streams[0].Number, Project: project, FirstSeen: admintest.Noon.Truncate(24 * time.Hour), LastSeen: admintest.Noon}},
-		Seats:   []Seat{{Item: "1001/device-yearly", Project: project, Held: true, ActiveUntil: admintest.Noon.Add(365 * 24 * time.Hour)}},
+		Seats:   []Seat{{Item: "1001/device-yearly", Project: project, Held: true, Freeing: "counted", ActiveUntil: admintest.Noon.Add(365 * 24 * time.Hour)}},
 	}
 	if diff := cmp.Diff(want, got); diff != "" || got.Streams[0].Number == 0 {
 		t.Error(diff)

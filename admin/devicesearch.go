@@ -177,8 +177,10 @@ func deviceFilter(cat *catalog.Catalog, r *http.Request) (*engine.DeviceFilter, 
 		f.Clone = true
 	case "offline":
 		f.Lent = true
+	case "surplus":
+		f.Surplus = true
 	default:
-		return nil, web.BadParameter("state", state, "held, offline, blocked or clone")
+		return nil, web.BadParameter("state", state, "held, surplus, offline, blocked or clone")
 	}
 	return f, nil
 }

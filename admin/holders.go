@@ -11,6 +11,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/calendar"
+	"muster/internal/quota"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
@@ -19,12 +20,13 @@ import (
 
 // SeatHolders lists the holders of the seats of an item [PLAN-3].
 type SeatHolders struct {
-	Held int `json:"held"`
+	Held    int `json:"held"`
+	Surplus int `json:"surplus,omitempty"` // of these devices, those that are not renewed [SEAT-1]
 	// ByUse: a seat is unused when no use was reported for the item. Else, where applications
 	// report none, when the device was not in contact.
 	ByUse   bool          `json:"byUse"`
 	Unused  []UnusedSeats `json:"unused"`  // for 30, 60 and 90 days
-	Longest []SeatHolder  `json:"longest"` // unused, the longest first
+	Longest []SeatHolder  `json:"longest"` // the surplus, then the others; unused the longest first
 	Freeing
 }
 
@@ -36,15 +38,16 @@ type Freeing struct {
 }
 
 func freeingOf(c *engine.Core, item *catalog.Item) Freeing {
-	freed, again := c.FreedSeats(item.Ordinal)
+	freed, again := c.FreedSeats(item)
 	most := item.FreeCapSeats()
 	return Freeing{most, most - min(freed, most), words.UnixTime(again)}
 }
 
 // UnusedSeats is how many seats were not used for some days.
 type UnusedSeats struct {
-	Days  int `json:"days"`
-	Seats int `json:"seats"`
+	Days     int `json:"days"`
+	Seats    int `json:"seats"`
+	Freeable int `json:"freeable"` // of them, now
 }
 
 // SeatHolder is a device that holds a seat.
@@ -56,6 +59,10 @@ type SeatHolder struct {
 	// The device works without contact until then: it has borrowed the seat, or has a device license.
 	BorrowedUntil time.Time `json:"borrowedUntil,omitzero"`
 	LicensedUntil time.Time `json:"licensedUntil,omitzero"`
+	// As in [Seat].
+	Surplus bool              `json:"surplus,omitempty"`
+	Freed   bool              `json:"freed,omitempty"`
+	Freeing engine.FreeingWay `json:"freeing,omitempty"`
 
 	unusedSince int64
 }
@@ -67,8 +74,9 @@ type UnusedSeatsToFree struct {
 
 // FreedSeats is what became of them.
 type FreedSeats struct {
-	Freed int `json:"freed"`
-	Left  int `json:"left"` // unused as long, but the license allows no more in 30 days
+	Freed    int `json:"freed"`
+	Left     int `json:"left"`               // unused as long, but the license allows no more in 30 days
+	Deferred int `json:"deferred,omitempty"` // of the freed ones, those that stay taken until their grants end
 }
 
 var unusedDays = []int{30, 60, 90}
@@ -77,10 +85,11 @@ const unusedDaysMax = 10_000
 
 // holders are those of an item's seats. There may be millions.
 type holders struct {
-	held    int
-	byUse   bool         // see [SeatHolders]
-	unused  []int        // seats that were not used for so many days as were asked for
-	longest []SeatHolder // the seats that are unused the longest, in that order
+	held, surplus int
+	byUse         bool         // see [SeatHolders]
+	unused        []int        // seats that were not used for so many days as were asked for
+	counted       []int        // of these, the seats that can only be freed within FreeCap
+	longest       []SeatHolder // the seats that are unused the longest, in that order
 }
 
 // holdersOf looks at all seats of an item: how many were not used for some numbers of days, and which are unused the
@@ -90,7 +99,7 @@ func (a *itemAPI) holdersOf(r *http.Request, item *catalog.Item, days []int, mos
 	if err != nil {
 		return h, err
 	}
-	h.byUse, h.unused = item.Usage.Reports.Load() > 0, make([]int, len(days))
+	h.byUse, h.unused, h.counted = item.Usage.Reports.Load() > 0, make([]int, len(days)), make([]int, len(days))
 	err = a.read(r.Context(), cat, func(rd *usage.Reader) {
 		for next, more := uint32(0), true; more; more = next != 0 && !rd.Failed() {
 			var found []engine.Holder
@@ -115,6 +124,7 @@ func (h *holders) add(e *engine.Holder, item *catalog.Item, days []int, now int6
 	s := SeatHolder{
 		Device: e.UUID, LastUse: words.UnixTime(e.LastUse), LastSeen: words.UnixTime(e.LastSeen),
 		BorrowedUntil: words.UnixTime(e.Borrowed), LicensedUntil: words.UnixTime(e.Licensed),
+		Surplus: e.Surplus, Freed: e.Freed, Freeing: e.Freeing,
 	}
 	switch {
 	case e.Borrowed != 0 || e.Licensed != 0: // it works without contact
@@ -125,17 +135,36 @@ func (h *holders) add(e *engine.Holder, item *catalog.Item, days []int, now int6
 		s.unusedSince = e.LastSeen
 	}
 	for i := range days {
-		if s.unusedSince <= now-int64(days[i])*calendar.DaySeconds {
-			h.unused[i]++
+		if !s.unusedFor(days[i], now) {
+			continue
 		}
+		h.unused[i]++
+		if s.Freeing == engine.FreeingCounted || s.Freeing == engine.FreeingRefused {
+			h.counted[i]++
+		}
+	}
+	if s.Surplus {
+		h.surplus++
 	}
 	h.held++
 	h.longest = append(h.longest, s)
 }
 
-// sort leaves the seats that are unused the longest.
+func (s *SeatHolder) unusedFor(days int, now int64) bool {
+	return s.unusedSince <= now-int64(days)*calendar.DaySeconds
+}
+
+// sort leaves the surplus, and the seats that are unused the longest.
 func (h *holders) sort(most int) {
-	slices.SortStableFunc(h.longest, func(a, b SeatHolder) int { return cmp.Compare(a.unusedSince, b.unusedSince) })
+	slices.SortStableFunc(h.longest, func(a, b SeatHolder) int {
+		switch {
+		case a.Surplus == b.Surplus:
+			return cmp.Compare(a.unusedSince, b.unusedSince)
+		case a.Surplus:
+			return -1
+		}
+		return 1
+	})
 	h.longest = h.longest[:min(len(h.longest), most)]
 }
 
@@ -165,10 +194,8 @@ func (a *itemAPI) showHolders(r *http.Request) (SeatHolders, error) {
 	if err != nil {
 		return SeatHolders{}, err
 	}
-	answer := SeatHolders{Held: holders.held, ByUse: holders.byUse, Longest: append([]SeatHolder{}, holders.longest...)}
-	for i, days := range unusedDays {
-		answer.Unused = append(answer.Unused, UnusedSeats{days, holders.unused[i]})
-	}
+	answer := SeatHolders{Held: holders.held, Surplus: holders.surplus, ByUse: holders.byUse}
+	answer.Longest = append([]SeatHolder{}, holders.longest...)
 	err = a.Do(r.Context(), func(c *engine.Core) error {
 		for i := range answer.Longest {
 			if d, err := c.Device(answer.Longest[i].Device); err == nil {
@@ -181,11 +208,15 @@ func (a *itemAPI) showHolders(r *http.Request) (SeatHolders, error) {
 	if err != nil {
 		return SeatHolders{}, err
 	}
+	for i, days := range unusedDays {
+		beyondCap := int(quota.Above(uint64(holders.counted[i]), answer.FreeLeft))
+		answer.Unused = append(answer.Unused, UnusedSeats{days, holders.unused[i], holders.unused[i] - beyondCap})
+	}
 	return answer, nil
 }
 
-// freedMeanwhile is for how many seats another one is freed, which their devices give back while it is looked.
-const freedMeanwhile = 100
+// freedBesideCap is how many seats one request tries beyond FreeCap: not every freeing counts.
+const freedBesideCap = 10_000
 
 // freeUnused frees the seats that were not used for some days, the longest unused first, as
 // many as the license allows. Each has its entry in the audit.
@@ -201,38 +232,36 @@ func (a *itemAPI) freeUnused(r *http.Request, read rest.Reader[UnusedSeatsToFree
 	if in.UnusedDays < 1 || in.UnusedDays > unusedDaysMax {
 		return FreedSeats{}, web.Invalid("unusedDays", "say for how many days the seats were not used, from 1 to %d", unusedDaysMax)
 	}
-	holders, err := a.holdersOf(r, item, []int{in.UnusedDays}, int(item.FreeCapSeats())+freedMeanwhile)
+	holders, err := a.holdersOf(r, item, []int{in.UnusedDays}, int(item.FreeCapSeats())+freedBesideCap)
 	if err != nil {
 		return FreedSeats{}, err
 	}
-	unused, answer := holders.longest[:min(len(holders.longest), holders.unused[0])], FreedSeats{}
-	free := func(c *engine.Core, uuid [16]byte) error { return c.FreeSeat(uuid, item.Ordinal) }
+	now, answer := a.now(), FreedSeats{}
+	unused := slices.DeleteFunc(holders.longest, func(h SeatHolder) bool { return !h.unusedFor(in.UnusedDays, now) })
 	for batch := range slices.Chunk(unused, devicesPage) {
-		allowed := true
-		err := a.Do(r.Context(), func(c *engine.Core) error {
-			for _, h := range batch {
-				if freed, _ := c.FreedSeats(item.Ordinal); freed >= item.FreeCapSeats() {
-					allowed = false
-					return nil
-				}
-				_, err := (&deviceAPI{a.shared}).changed(c, r, h.Device, "device.free-seat", free)
-				if errors.Is(err, catalog.ErrConflict) { // the device gave it back meanwhile
-					continue
-				}
-				if err != nil {
-					return err
-				}
-				answer.Freed++
-			}
-			return nil
-		})
+		err := a.Do(r.Context(), func(c *engine.Core) error { return a.freeEach(c, r, item, batch, &answer) })
 		if err != nil {
 			return FreedSeats{}, err
 		}
-		if !allowed {
-			break
+	}
+	answer.Left = max(0, holders.unused[0]-answer.Freed)
+	return answer, nil
+}
+
+func (a *itemAPI) freeEach(c *engine.Core, r *http.Request, item *catalog.Item, list []SeatHolder, sum *FreedSeats) error {
+	free := func(c *engine.Core, uuid [16]byte) error { return c.FreeSeat(uuid, item.Ordinal) }
+	for _, h := range list {
+		device, err := (&deviceAPI{a.shared}).changed(c, r, h.Device, "device.free-seat", free)
+		if errors.Is(err, catalog.ErrConflict) { // FreeCap is spent, or the device gave the seat back meanwhile
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		sum.Freed++
+		if device.SeatOn(item.Name()) != nil {
+			sum.Deferred++
 		}
 	}
-	answer.Left = holders.unused[0] - answer.Freed
-	return answer, nil
+	return nil
 }

@@ -43,14 +43,14 @@ func TestUnusedSeats(t *testing.T) { // [PLAN-3] [DEV-4]
 	if got := free("200"); got != (FreedSeats{}) {
 		t.Errorf("none is unused for 200 days: %+v", got)
 	}
-	if got := free("60"); got != (FreedSeats{10, 2}) {
+	if got := free("60"); got != (FreedSeats{Freed: 10, Left: 2}) {
 		t.Errorf("freed %+v", got)
 	}
 	if s := show(); s.Held != 7 || s.FreeLeft != 0 || !s.FreeNext.Equal(b.Time.Truncate(day).Add(30*day)) || s.Longest[0].Device[15] != 10 {
 		t.Errorf("after: %+v", s)
 	}
 	b.Time = b.Time.Add(30 * day)
-	if got := free("60"); got != (FreedSeats{6, 0}) {
+	if got := free("60"); got != (FreedSeats{Freed: 6}) {
 		t.Errorf("a month later %+v", got)
 	}
 	b.refused(localToken, "POST", item+"/free-seats", jsonBody(`{}`), 422, "invalid")

@@ -26,6 +26,7 @@ type ImportResult struct {
 	Added       []string    `json:"added"`             // names of those that were not known before
 	Project     string      `json:"project,omitempty"` // id of the project that new items went to
 	ProjectName string      `json:"projectName,omitempty"`
+	Warnings    []string    `json:"warnings,omitempty"`
 }
 
 // NewKey is the key that signed a license file, if the server does not trust it yet [LINK-0].
@@ -298,5 +299,18 @@ func importView(cat *catalog.Catalog, result *catalog.ImportResult, now int64) I
 	if p := result.Project; p != nil {
 		view.Project, view.ProjectName = p.ID, p.Name
 	}
+	if result.Outcome == catalog.Imported {
+		view.Warnings = renewalWarnings(cat, result.License.File)
+	}
 	return view
+}
+
+// renewalWarnings name the projects that a new license would have renewed, if it went to another one.
+func renewalWarnings(cat *catalog.Catalog, f *license.File) []string {
+	ids := cat.ProjectsAwaiting(f)
+	if len(ids) == 0 {
+		return nil
+	}
+	return []string{"the applications of project " + someOf(ids, len(ids)) + " don't get this license, and theirs ends " +
+		"before it; if it is their renewal, add its items there (muster project edit " + ids[0] + " --items OLD,NEW)"}
 }

@@ -106,6 +106,7 @@ type Usage struct {
 	Overuse        uint64 `json:"overuse"`               // device-slots or instance-slots drawn from the budget [CDEV-2]
 	Limit          uint64 `json:"limit"`                 // quota with tolerance: from there on devices get 120 [SCAN-2], [DEV-3]
 	Waiting        uint64 `json:"waiting,omitempty"`     // devices in the queue for a seat [WAIT-1]
+	Surplus        uint64 `json:"surplus,omitempty"`     // seats beyond the quota, a cap or a reserve: they are not renewed [SEAT-1]
 
 	// Of a quota that starts again: its period, the end excluded, and the uses of all periods [PER-1].
 	PeriodFrom time.Time `json:"periodFrom,omitzero"`
@@ -254,6 +255,7 @@ func itemView(cat *catalog.Catalog, i *catalog.Item, now int64) Item {
 	}
 	if i.Product != "" { // else its license file can't be read, see Suspended
 		view.setTerms(i)
+		view.Usage.Surplus = cat.Surplus(i, now)
 		view.DeviceLicenses = engine.DeviceLicenseEnd(i, now) != 0
 	}
 	return view
@@ -265,7 +267,7 @@ func (v *Item) setTerms(i *catalog.Item) {
 	v.Versions, v.Modules = append(v.Versions, i.Versions...), append(v.Modules, i.Modules...)
 	v.ChargeWay, v.Quota, v.TolerancePercent = i.ChargeWay.String(), i.Quota, i.TolerancePercent()
 	v.Start, v.Expiry, v.End, v.GraceSeconds = words.UnixTime(i.Start), words.UnixTime(i.Expiry), words.UnixTime(i.End()), i.Grace
-	v.OfflineForSeconds, v.ActiveTimeSeconds, v.ActiveFromFirstUse = i.OfflineLimit(), i.ActiveTime, i.FromFirstUse
+	v.OfflineForSeconds, v.ActiveTimeSeconds, v.ActiveFromFirstUse = min(i.OfflineLimit(), i.GrantSeconds()), i.ActiveTime, i.FromFirstUse
 	v.DependsOn, v.Revoked = i.DependsOn, i.Revoked
 	for _, network := range i.Networks {
 		v.Networks = append(v.Networks, network.String())

@@ -30,7 +30,7 @@ func (i *Item) Status() itemwords.Status { return itemwords.StatusOf(new(i.signe
 func (i *Item) facts() itemwords.Facts {
 	f := itemwords.Facts{
 		State: i.State, Trial: i.Trial, Used: i.Usage.Held, Waiting: i.Usage.Waiting, Overuse: i.Usage.Overuse,
-		SetAside: i.Usage.SetAside,
+		SetAside: i.Usage.SetAside, Surplus: i.Usage.Surplus,
 	}
 	if i.Way().Metered() {
 		f.Used = i.Usage.Used()

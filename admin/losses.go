@@ -8,8 +8,9 @@ import (
 	"muster/internal/words"
 )
 
-// lossOf says what the devices of an item lose by its next revision; "" if nothing. before and after are their views.
-func lossOf(old, next *catalog.Item, before, after *Item) string {
+// lossOf says what the devices of an item lose by its next revision; "" if nothing. before and after are their views,
+// and surplus names the seats that it would take.
+func lossOf(old, next *catalog.Item, before, after *Item, surplus string) string {
 	if after.Revoked && !before.Revoked || before.InForce() && !after.InForce() {
 		return ended(before, after.State)
 	}
@@ -18,12 +19,15 @@ func lossOf(old, next *catalog.Item, before, after *Item) string {
 	}
 	var losses []string
 	for _, c := range next.Compare(old.Item) {
-		if c.Field == "Quota" && c.Loss != "" {
+		if c.Field == "Quota" && c.Loss != "" && surplus == "" {
 			c.Loss += shortage(before, after)
 		}
 		if c.Loss != "" {
 			losses = append(losses, c.Loss)
 		}
+	}
+	if surplus != "" {
+		losses = append(losses, surplus+"; to keep them, free other seats after the import")
 	}
 	if used := after.Usage.Charged; used > before.Usage.Charged {
 		losses = append(losses, fmt.Sprintf("earlier uses count again: %s of %s are then used",

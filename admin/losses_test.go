@@ -54,6 +54,9 @@ func TestItemViewHasEveryTerm(t *testing.T) {
 	}
 	var view Item
 	view.setTerms(&catalog.Item{Terms: &catalog.Terms{Item: all, Ceiling: 10}})
+	var scans Item // a concurrent item ignores two of the terms
+	scans.setTerms(&catalog.Item{Terms: &catalog.Terms{Item: license.Item{ChargeWay: license.Scan, OfflineFor: 6, Tolerance: 7}}})
+	view.OfflineForSeconds, view.TolerancePercent = scans.OfflineForSeconds, scans.TolerancePercent
 	back := view.signed()
 	if !reflect.DeepEqual(back, all) {
 		t.Errorf("the view changes %v", back.Compare(all))

@@ -76,11 +76,14 @@ func (p *presets) applyText(ctx context.Context, text []byte, online bool) error
 		return err
 	}
 	due, err := dueImport(p.Catalog(), file)
-	if due && p.isReady() {
+	switch {
+	case due && p.isReady():
 		err = p.Do(ctx, func(c *engine.Core) error { return p.importDue(c, file) })
-		due = false
+	case due:
+		err = fmt.Errorf("license %s is not imported yet, since only the node that leads imports files; "+
+			`give the file to every node, or run "muster import"`, file.File.LicenseID)
 	}
-	p.settled[hash] = err == nil && !due
+	p.settled[hash] = err == nil
 	return err
 }
 
@@ -119,10 +122,28 @@ func dueImport(cat *catalog.Catalog, file incomingLicense) (bool, error) {
 // importDue is a part of an edit. It judges the file again, since another import may have come between.
 func (p *presets) importDue(c *engine.Core, file incomingLicense) error {
 	due, err := dueImport(c.Edit.Current(), file)
-	if due {
-		_, err = p.importLicense(c, settingsName, file, catalog.ImportTarget{})
+	if !due {
+		return err
+	}
+	target, err := presetTarget(c.Edit.Current(), file.File)
+	if err == nil {
+		_, err = p.importLicense(c, settingsName, file, target)
 	}
 	return err
+}
+
+// presetTarget is the project that a license with a new id renews. Any other new license gets a project of its own.
+func presetTarget(cat *catalog.Catalog, f *license.File) (target catalog.ImportTarget, err error) {
+	_, known := cat.License(f.LicenseID)
+	switch ids := cat.ProjectsAwaiting(f); {
+	case known || len(ids) == 0:
+	case len(ids) == 1:
+		target.Project = ids[0]
+	default:
+		err = fmt.Errorf("license %s may renew any of the projects %s, so it was not imported; "+
+			"import or activate it by hand, and choose the project", f.LicenseID, someOf(ids, len(ids)))
+	}
+	return target, err
 }
 
 // linkRetry spares the vendor a link that fails: the pause doubles, up to an hour.

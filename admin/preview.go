@@ -137,7 +137,14 @@ func (a *shared) previewItem(ctx context.Context, cat *catalog.Catalog, item *ca
 		return view, err
 	}
 	view.Usage.setUse(item, use)
-	view.Loss = lossOf(old, item, &before, &view.Item)
+	view.Usage.Surplus = cat.Surplus(old.RevisedTo(item), now)
+	surplus := ""
+	if view.Usage.Surplus > before.Usage.Surplus {
+		if surplus, err = a.surplusText(ctx, cat, old.RevisedTo(item)); err != nil {
+			return view, err
+		}
+	}
+	view.Loss = lossOf(old, item, &before, &view.Item, surplus)
 	termsBefore, termsAfter := before.Terms(), view.Terms()
 	view.Usage.Held = before.Usage.Held
 	view.Usage.Authorizations, view.Usage.Reports = before.Usage.Authorizations, before.Usage.Reports

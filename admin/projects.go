@@ -297,6 +297,12 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 	if before.Password != after.Password {
 		view[0].Warnings = append(view[0].Warnings, keysChanged("the license key of "+after.ID))
 	}
+	if in.Allow != nil {
+		view[0].Warnings = append(view[0].Warnings, a.allowWarnings(r.Context(), after)...)
+	}
+	if in.Shares != nil {
+		view[0].Warnings = append(view[0].Warnings, a.surplusWarnings(r.Context(), after)...)
+	}
 	if in.Password == nil { // else the caller knows it
 		a.secrets.addPasswords(r, view, []*catalog.Project{after})
 	} else if toPrograms(r) {

@@ -58,6 +58,7 @@ type Server struct {
 	Limits          []Limit       `json:"limits,omitempty"` // missing unless the server serves or follows
 	// PresetProblems are licenses and addresses of the settings that are not in force [TOOL-3].
 	PresetProblems []PresetProblem `json:"presetProblems,omitempty"`
+	Surplus        []ItemSurplus   `json:"surplus,omitempty"` // the first 20 items that have one
 }
 
 // Clock is the time that everything is decided by.
@@ -92,6 +93,9 @@ func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 	answer.Backup = a.backups.status(r.Context())
 	if answer.Ready || condition.State == StateFollowing { // else the decider may wait for its disk or other nodes
 		answer.Limits = a.limits(r.Context())
+	}
+	if cat != nil {
+		answer.Surplus = surplusItems(cat, a.now())
 	}
 	if cat != nil && answer.Ready { // at a stop the rest is still answered
 		counts, err := a.counts(r.Context(), cat)

@@ -3,15 +3,20 @@ package bench
 import (
 	"bytes"
 
+	"muster/internal/sdkspec/timing"
 	"muster/protocol"
 )
 
-// RequestsPerSlot is how many requests a device makes in a slot: its report, and the renewal of a floating seat.
+// RequestsPerSlot is how many requests a device would make in a slot, at the rate of the slot's busiest part: its
+// report, and the renewal of a floating seat. The SDKs make both early in the slot; those of 1.0.0 spread them.
 func (l *Load) RequestsPerSlot() float64 {
-	if l.Floating != "" {
-		return 2
+	switch l.Floating {
+	case "":
+		return 1
+	case Datagram:
+		return 2 * protocol.SlotSeconds / (timing.RenewalLead - timing.RenewalMargin).Seconds()
 	}
-	return 1
+	return 2
 }
 
 // floatingAct lets a device with a floating seat renew and report in turn. Neighbors are one step apart,

@@ -5,16 +5,20 @@ import (
 	"strings"
 	"time"
 
+	"muster/internal/sdkspec/sentences"
 	"muster/protocol"
 )
 
 const largerQuota = "get a larger quota from the vendor"
+
+var seatsTaken = text{sentences.SeatsTaken, sentences.SeatsTakenRemedy}
 
 // causeKey is one number for a code and a cause. No code is as large.
 func causeKey(code protocol.Code, cause protocol.Cause) int { return 100_000*int(cause) + int(code) }
 
 // causeTexts replace the text of a code where the server names the cause [SOLD-2].
 var causeTexts = map[int]text{
+	causeKey(protocol.LimitExceeded, protocol.CauseSeats): seatsTaken,
 	causeKey(protocol.LimitExceeded, protocol.CauseCap): {
 		"the project has reached its cap of {amount}", "ask the operator to raise the cap",
 	},
@@ -30,7 +34,7 @@ var causeTexts = map[int]text{
 		"work without borrowing, or try again when a borrowed seat is returned",
 	},
 	causeKey(protocol.LimitExceeded, protocol.CauseSetAside): {
-		"the rest of the quota, {amount}, is set aside for other devices", "try again later, or " + largerQuota,
+		"the rest of the quota, {amount}, is set aside for other devices", largerQuota,
 	},
 	causeKey(protocol.LimitExceeded, protocol.CauseIdle): {
 		"the seat goes to a waiting device, since it was not used for {amount} minutes", "wait for a seat, or try again later",
@@ -81,4 +85,15 @@ func (c *Client) Revoked() *Error {
 		return nil
 	}
 	return &Error{Code: protocol.SeatFreed, reason: protocol.Reason{Cause: protocol.CauseRevoked}}
+}
+
+// SeatKept returns a notice with the code 120 if the last release was beyond the license's FreeCap, or nil. The grant
+// has ended then, but the seat stays taken [DEV-6].
+func (c *Client) SeatKept() *Error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.seatKept {
+		return nil
+	}
+	return &Error{Code: protocol.LimitExceeded, narrowed: text{sentences.SeatKept, sentences.SeatKeptRemedy}}
 }

@@ -76,9 +76,15 @@ func (c *Client) CheckInWith(ctx context.Context, use Use, extras Extras) (*lice
 	if c.alone != nil {
 		return c.checkInAlone(&use)
 	}
+	if extras.timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, extras.timeout)
+		defer cancel()
+	}
 	c.extras = extras
 	defer func() { c.extras = Extras{} }()
 	if err := c.askForGrant(ctx, &use); err != nil {
+		c.planRetry(err)
 		return nil, err
 	}
 	return c.grant, nil
@@ -198,6 +204,7 @@ func (c *Client) shareGrant(from *State) (err error) {
 	s := &c.state
 	s.Grant, s.Proof, s.Credit, s.Position, s.DeviceKey = from.Grant, from.Proof, from.Credit, from.Position, from.DeviceKey
 	s.LabelMark, s.Labelled, s.Revoked = from.LabelMark, from.Labelled, from.Revoked && g == nil
+	s.Freed, c.seatKept = from.Freed && g == nil, false
 	c.grant, c.renewAt, c.unkept, c.labelSent, c.machineSent = nil, time.Time{}, true, true, true
 	if c.freed = false; g != nil {
 		c.holdGrant(g)
@@ -291,7 +298,7 @@ func (c *Client) Flush(ctx context.Context) error {
 }
 
 // Release gives the seat back [CLI-6]. The grant ends then. While no server answers it fails, and the
-// grant stays.
+// grant stays. See also [Client.SeatKept].
 func (c *Client) Release(ctx context.Context) error {
 	c.turn.Lock()
 	defer c.turn.Unlock()
@@ -341,10 +348,12 @@ func (c *Client) forgetGrant() {
 	c.grant, c.state.Grant, c.renewAt = nil, nil, time.Time{}
 }
 
-// RenewAt says when to check in again, by the clock of [Client.Now]: a moment in
-// the second half of the grant, another one on every device, so that a fleet does
-// not come all at once [GRANT-1]. It stays the same until the next grant, over
-// runs of the application too. For a borrowed grant it is in the last 5 minutes. Where the quota starts again, it
+// RenewAt says when to check in again, by the clock of [Client.Now]: a moment late in the grant, another one on every
+// device, so that a fleet does not come all at once [GRANT-1]. A grant of more than 3 minutes has at least 150 seconds
+// left then [SEAT-4]. The moment stays the same until the next grant, over runs of the application too. Only if a
+// renewal gets no answer in the grant's last minutes, it moves to the next try.
+//
+// For a borrowed grant it is in the last 5 minutes. Where the quota starts again, it
 // is in the first 10 minutes of the next month at the latest. It is the zero time, so at once:
 //   - when there is no grant, or it belongs to another project than the license key, or for
 //     another machine;
@@ -395,29 +404,51 @@ func nextStart(g *license.Grant, after time.Time) (first time.Time, ok bool) {
 	return first, g.Every != 0 && (g.Expires == 0 || first.Unix() < g.Expires)
 }
 
-// renewal draws the moment between half of the grant and its end, less the time
-// of an exchange, but no more than a quarter: a strict grant lasts minutes only.
-// The draw is a hash of the signed grant, which no two devices have in common
+// renewalWindow is when a grant is renewed: from its middle, or earlier, until only the margin for an outage is left.
+// A grant that is too short for that leaves the time of an exchange, but no more than a quarter.
+func renewalWindow(g *license.Grant, exchange time.Duration) (from time.Time, room time.Duration) {
+	issued, end := time.Unix(g.Issued, 0), time.Unix(g.ActiveUntil, 0)
+	life := end.Sub(issued)
+	if life <= timing.RenewalLead {
+		return issued.Add(life / 2), life/2 - min(exchange, life/4)
+	}
+	lead := max(life/2, timing.RenewalLead)
+	if g.Flags&license.GrantBorrowed != 0 {
+		lead = min(lead, timing.LoanRenewal)
+	}
+	return issued.Add(life - lead), lead - timing.RenewalMargin
+}
+
+// renewal draws the moment. The draw is a hash of the signed grant, which no two devices have in common
 // and which is kept with the grant.
 func renewal(g *license.Grant, signed []byte, exchange time.Duration) time.Time {
-	issued, end := time.Unix(g.Issued, 0), time.Unix(g.ActiveUntil, 0)
-	if last := end.Add(-2 * timing.LoanRenewal); g.Flags&license.GrantBorrowed != 0 && last.After(issued) {
-		issued = last
-	}
-	life := end.Sub(issued)
-	room := life/2 - min(exchange, life/4)
+	from, room := renewalWindow(g, exchange)
 	if room <= 0 {
-		return end
+		return time.Unix(g.ActiveUntil, 0)
 	}
 	sum := sha256.Sum256(signed)
 	draw := binary.BigEndian.Uint64(sum[:])
-	at := issued.Add(life/2 + time.Duration(draw%uint64(room)))
-	first, ok := nextStart(g, issued)
+	at := from.Add(time.Duration(draw % uint64(room))).Truncate(time.Millisecond) // as the clock
+	first, ok := nextStart(g, time.Unix(g.Issued, 0))
 	early := first.Add(time.Duration(draw % uint64(timing.PeriodSpread)))
-	if ok && early.Before(at) {
+	if ok && early.Before(at) && g.Flags&license.GrantBorrowed == 0 {
 		return early
 	}
 	return at
+}
+
+// planRetry moves a renewal that got no answer to its next try, if the next slot could be too late.
+func (c *Client) planRetry(err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.time.now()
+	if final(err) || c.grant == nil || c.renewAt.IsZero() || now.Before(c.renewAt) {
+		return
+	}
+	left := time.Unix(c.grant.ActiveUntil, 0).Sub(now)
+	if left > 0 && left < 2*timing.RetryMax {
+		c.renewAt = now.Add(min(left, timing.RetryLimit(left))).Truncate(time.Millisecond) // as the clock
+	}
 }
 
 // holdGrant goes by a verified grant, that of the state.

@@ -46,7 +46,7 @@ type Options struct {
 	// not call what talks to the server. Package client/spool does all that.
 	Keep func(State) error
 	// Timeout bounds one exchange, default 10 s: a change and its answer, over all
-	// addresses of the license key and the waits between them.
+	// addresses of the license key and the waits between them. Near a grant's end, it is at most the default.
 	Timeout time.Duration
 	// Terms are those of a license that this application holds to by itself. An application
 	// with [protocol.TermCredit] uses nothing beyond [State].Credit, as client/spool does.
@@ -99,6 +99,8 @@ type State struct {
 	Queue     []Change  `json:"queue,omitempty"` // not answered yet
 	// Revoked says that a new revision of the license has ended the last grant.
 	Revoked bool `json:"revoked,omitempty"`
+	// Freed says that the last grant has ended because its seat was freed [SEAT-2].
+	Freed bool `json:"freed,omitempty"`
 	// Clock is the latest time that the server ever said, unix milliseconds: the device's
 	// clock does not go back behind it. Times say how much has passed since.
 	Clock uint64 `json:"clock,omitempty"`
@@ -144,6 +146,8 @@ type Client struct {
 	renewAt time.Time
 	machine uint64 // mark of this machine
 	freed   bool   // see MarkSeatFreed
+
+	seatKept bool // see SeatKept; mu guards it
 
 	// turn is held while a call talks to the server. It guards all that follows.
 	turn      sync.Mutex

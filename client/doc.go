@@ -15,7 +15,7 @@
 //
 //	for {
 //		wait := 3 * time.Minute
-//		if left := c.RenewAt().Sub(c.Now()); left > 0 { // else a renewal failed: the next slot will do
+//		if left := c.RenewAt().Sub(c.Now()); left > 0 { // else the next slot will do
 //			wait = min(wait, left)
 //		}
 //		select {

@@ -49,7 +49,7 @@ func (e *Error) narrow(use *Use, g *license.Grant, now int64) {
 	case e.Code == protocol.LimitExceeded && way.Metered():
 		e.narrowed = text{texts[e.Code].what, largerQuota}
 	case e.Code == protocol.LimitExceeded && (way != 0 && way != license.Domain || e.queued.place != ""):
-		e.narrowed = text{sentences.SeatsTaken, texts[e.Code].remedy}
+		e.narrowed = seatsTaken
 	case e.Code == protocol.Expired && known && g.Expires != 0 && now >= g.GraceUntil:
 		e.narrowed = text{"the license has expired", sentences.LicenseEndedRemedy}
 	}

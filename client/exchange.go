@@ -31,7 +31,7 @@ func (c *Client) exchange(ctx context.Context, r *protocol.Request) (*protocol.A
 	if c.alone != nil {
 		return nil, fmt.Errorf("client: %w", ErrNoServer)
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, c.exchangeTime())
 	defer cancel()
 	c.nextID++
 	r.ID = c.nextID
@@ -50,6 +50,18 @@ func (c *Client) exchange(ctx context.Context, r *protocol.Request) (*protocol.A
 	answer, err := c.rounds(ctx, r)
 	c.hangUpLater(answer)
 	return answer, err
+}
+
+// lastTries is the time that a grant has left, at least, after an outage of two minutes.
+const lastTries = timing.RenewalMargin - 2*time.Minute
+
+// exchangeTime keeps a long Options.Timeout from spending the rest of a grant on one lost request [SEAT-4].
+func (c *Client) exchangeTime() time.Duration {
+	if c.options.Timeout <= timing.CallTimeout || !c.Valid() {
+		return c.options.Timeout
+	}
+	left := time.Unix(c.grant.ActiveUntil, 0).Sub(c.Now())
+	return min(c.options.Timeout, max(timing.CallTimeout, left-lastTries))
 }
 
 // rounds repeats the round over all addresses, with growing waits in between.

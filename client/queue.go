@@ -243,7 +243,7 @@ func (c *Client) settle(ch *Change, a *protocol.Answer) error {
 func (c *Client) granted(a *protocol.Answer) error {
 	c.pop()
 	c.takeStream(a)
-	c.freed, c.state.Revoked = false, false
+	c.freed, c.seatKept, c.state.Revoked, c.state.Freed = false, false, false, false
 	if a.DeviceKey != 0 {
 		c.state.DeviceKey = a.DeviceKey
 	}
@@ -286,14 +286,26 @@ func (c *Client) refused(ch *Change, a *protocol.Answer) error {
 	refusal := refusalOf(a, ch.Use)
 	refusal.narrow(ch.Use, c.grant, c.time.now().Unix())
 	switch {
+	case c.grant != nil && frees(a, c.grant):
+		c.loseSeat()
 	case c.grant != nil && ends(a, ch, c.grant):
 		c.grant, c.state.Grant, c.renewAt, c.state.Revoked = nil, nil, time.Time{}, true
 	case a.Code == protocol.SeatFreed && c.grant != nil && c.grant.Item == ch.Item:
 		c.freed = true
 	case c.freed && ch.Use != nil && a.Code != protocol.NotServing: // another device may have the seat [DEV-4]
-		c.grant, c.state.Grant, c.renewAt = nil, nil, time.Time{}
+		c.loseSeat()
 	}
 	return refusal
+}
+
+// frees says whether a refusal ends a grant because its seat was freed [SEAT-2].
+func frees(a *protocol.Answer, g *license.Grant) bool {
+	return slices.Contains(a.Ended, protocol.EndedGrant{Item: g.Item, Revision: protocol.EveryRevision})
+}
+
+func (c *Client) loseSeat() {
+	c.state.Freed = c.state.Freed || c.grant != nil
+	c.grant, c.state.Grant, c.renewAt = nil, nil, time.Time{}
 }
 
 // ends says whether the refusal of a change ends a grant, because the license has a new revision [SOLD-4].
@@ -329,6 +341,9 @@ func (c *Client) accepted(ch *Change, a *protocol.Answer) error {
 	}
 	if ch.Kind == protocol.KindRelease && c.grant != nil && c.grant.Item == ch.Item { // of a check-in that had to ask for a place first
 		c.grant, c.state.Grant, c.renewAt = nil, nil, time.Time{}
+	}
+	if ch.Kind == protocol.KindRelease {
+		c.seatKept = a.Flags&protocol.SeatKept != 0
 	}
 	if a.HasRemaining && ch.Kind == protocol.KindReport {
 		c.noteRemaining(ch.Item, a)

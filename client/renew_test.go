@@ -41,11 +41,11 @@ func TestRenewalIsDrawnOncePerGrant(t *testing.T) {
 	}
 }
 
-// TestRenewalOfShortGrants: however short a grant is, the moment lies in its
-// second half and leaves time for the exchange; the half is used in full. [GRANT-1]
+// TestRenewalOfShortGrants: a grant of more than a slot leaves time for an outage, and a shorter one for the
+// exchange. A strict grant is renewed in its last slot. The window is used in full. [GRANT-1] [SEAT-4]
 func TestRenewalOfShortGrants(t *testing.T) {
 	const exchange = 10 * time.Second
-	for _, seconds := range []int64{1, 2, 60, 180, 360, 3600, 365 * 86400, 1 << 40} {
+	for _, seconds := range []int64{1, 2, 60, 180, 181, 270, 360, 900, 3600, 365 * 86400, 1 << 40} {
 		g := license.Grant{Issued: 1_700_000_000, ActiveUntil: 1_700_000_000 + seconds}
 		issued, end := time.Unix(g.Issued, 0), time.Unix(g.ActiveUntil, 0)
 		life := end.Sub(issued)
@@ -59,11 +59,14 @@ func TestRenewalOfShortGrants(t *testing.T) {
 				last = at
 			}
 		}
-		latest := issued.Add(life - min(exchange, life/4))
-		if first.Before(issued.Add(life/2)) || last.After(latest) {
+		earliest, latest := issued.Add(life/2), issued.Add(life-min(exchange, life/4))
+		if seconds > protocol.SlotSeconds {
+			earliest, latest = issued.Add(min(life/2, life-3*time.Minute)), issued.Add(life-150*time.Second)
+		}
+		if first.Before(earliest) || last.After(latest) {
 			t.Errorf("a grant of %v: renewals from %v to %v after its issue", life, first.Sub(issued), last.Sub(issued))
 		}
-		if latest.Sub(last) > life/50 || first.Sub(issued) > life/2+life/50 {
+		if latest.Sub(last) > life/50 || first.Sub(earliest) > life/50 {
 			t.Errorf("a grant of %v: renewals only from %v to %v after its issue", life, first.Sub(issued), last.Sub(issued))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strconv"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 
 // Wait says how an application waits for a seat [WAIT-1].
 type Wait struct {
-	// For is how long it waits. With 0, a refusal comes at once.
+	// For is how long it waits, also for a server that is away. With 0, a refusal comes at once.
 	For time.Duration
 	// Position, if set, gets the position in the queue, from 1, when it changes. It runs in the goroutine that waits.
 	Position func(position int)
@@ -30,6 +31,7 @@ type Extras struct {
 	borrowUntil time.Time
 	wait        time.Duration
 	place       string
+	timeout     time.Duration // 0: only Options.Timeout
 }
 
 func (e Extras) addTo(in *protocol.CheckIn) {
@@ -62,6 +64,7 @@ func keepsPlace(r *protocol.Request) bool {
 
 // WaitForSeat is [Client.CheckIn] that waits in the server's queue while all seats are taken. When the time is
 // over, the error has the code 120. So has a refusal without a place in the queue, which comes at once.
+// It also waits for a server that is away. If none has answered in that time, the error is that of the last try.
 func (c *Client) WaitForSeat(ctx context.Context, use Use, wait Wait) (g *license.Grant, err error) {
 	err = c.Await(ctx, wait, func(extras Extras) (err error) {
 		g, err = c.CheckInWith(ctx, use, extras)
@@ -75,33 +78,39 @@ func (c *Client) WaitForSeat(ctx context.Context, use Use, wait Wait) (g *licens
 func (c *Client) Await(ctx context.Context, wait Wait, checkIn func(Extras) error) error {
 	w := &waiter{Wait: wait, client: c, checkIn: checkIn, began: c.clock()}
 	pause, err := w.tryCheckIn()
-	if w.place == "" {
-		return err
-	}
-	for goesOn(err) && w.left() > 0 {
+	for w.goesOn(err) && w.left() > 0 {
+		if !final(err) {
+			pause = jittered(timing.QueueRetry)
+		}
 		if c.sleep(ctx, min(pause, w.left())); ctx.Err() != nil {
 			return fmt.Errorf("the wait for a seat was ended: %w", ctx.Err())
 		}
 		if w.left() <= 0 {
 			break
 		}
-		if pause, err = w.ask(ctx); err != nil && !final(err) {
-			pause = jittered(timing.QueueRetry)
-		}
+		pause, err = w.ask(ctx)
 	}
-	if goesOn(err) {
+	if w.place != "" && w.goesOn(err) {
 		return w.timeOver(err)
 	}
 	return err
 }
 
 // goesOn says whether a wait goes on after an error: the device is in the queue, or a request has failed.
-func goesOn(err error) bool {
+// Without a place, only a server that is away is worth the wait.
+func (w *waiter) goesOn(err error) bool {
 	if refusal := (*Error)(nil); final(err) && errors.As(err, &refusal) {
 		return refusal.queued.place != ""
 	}
 	return err != nil && !errors.Is(err, license.ErrGrant) && !errors.Is(err, ErrNotKept) &&
-		!errors.Is(err, ErrServerClock)
+		!errors.Is(err, ErrServerClock) && (w.place != "" || serverAway(err))
+}
+
+// serverAway says whether an error is that of a server which is stopped, starting or busy, also behind a proxy.
+func serverAway(err error) bool {
+	response := (*responseError)(nil)
+	return errors.Is(err, ErrNoAnswer) || errors.Is(err, ErrServerBusy) || CodeOf(err) == protocol.NotServing ||
+		errors.As(err, &response) && response.code >= http.StatusInternalServerError
 }
 
 // waiter is one call that waits for a seat.
@@ -140,6 +149,9 @@ func (w *waiter) tryCheckIn() (pause time.Duration, err error) {
 	extras := Extras{place: w.place}
 	if w.For > 0 {
 		extras.wait = max(w.left(), time.Second)
+	}
+	if w.due && w.place == "" { // a server that stays away must not prolong the wait
+		extras.timeout = max(w.left(), timing.StartRenewal)
 	}
 	err = w.checkIn(extras)
 	refusal := (*Error)(nil)

@@ -28,9 +28,10 @@ func (c *Core) storedLabel(uuid *[16]byte) string {
 
 // listed says whether an allow list has a client: by a label of its own, by the operator's, or by its UUID.
 func (c *Core) listed(p *catalog.Project, uuid *[16]byte, label string) bool {
-	user := protocol.IsUser(*uuid)
-	cl, known := c.client(uuid)
-	return p.Allow.Has(label, user) || known && p.Allow.Has(c.label(cl.primary), user) || p.Allow.Names(uuidText(*uuid))
+	if cl, known := c.client(uuid); known {
+		return p.Allow.Admits(*uuid, label, c.label(cl.primary))
+	}
+	return p.Allow.Admits(*uuid, label)
 }
 
 // mayBeUnlisted says whether the allow list may refuse a client's next check-in.

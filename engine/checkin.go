@@ -65,7 +65,7 @@ func (c *Core) refuseOrQueue(d *Decision, p *catalog.Project, m match, stream ui
 		c.queues.tellPlace(d.Reply.Detail, w)
 	}
 	if d.Request.CheckIn.Terms&protocol.TermReasons != 0 {
-		d.Reply.Detail.Reason, d.Reply.Detail.Ended = c.reason(m), c.endedGrants(d, p)
+		d.Reply.Detail.Reason, d.Reply.Detail.Ended = c.reason(m), c.appendRevised(d.Reply.Detail.Ended, d, p)
 	}
 }
 
@@ -185,6 +185,12 @@ func (c *Core) authorize(d *Decision, p *catalog.Project, m match, stream uint32
 
 // seatDevice gives a client its seat, and counts the authorization for the stream in a row.
 func (c *Core) seatDevice(d *Decision, p *catalog.Project, m match, row uint32, proven bool) seat {
+	if !m.holds {
+		c.noteReturn(d, m.item)
+	}
+	if former := m.replaces; former != nil {
+		c.vacate(former.item, former.at, former.vacancy)
+	}
 	if m.item.MachineBound {
 		c.noteMachine(d, proven)
 	}
@@ -256,6 +262,12 @@ func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (
 			c.setSeat(at, st)
 			at, st = heldAt, *held
 			st.flags &^= seatLeaving
+		}
+	}
+	if m.item.TakesSeats() {
+		st.flags &^= seatDismissed
+		if !m.holds || !c.isSurplus(held) { // else it is borrowed, and ends with the loan
+			st.flags &^= seatSurplus
 		}
 	}
 	st.activeUntil = until
@@ -373,7 +385,7 @@ func (c *Core) repeatAnswer(d *Decision, n uint32) bool {
 	for _, item := range p.Items {
 		_, code := p.Permits(item, d.Request.CheckIn, d.Client, c.now)
 		_, st := seats.held(item.Ordinal)
-		if st == nil || code != protocol.OK || uint64(st.instances()) > item.Quota {
+		if st == nil || code != protocol.OK || uint64(st.instances()) > item.Quota || c.isFreed(st) || c.isSurplus(st) {
 			continue
 		}
 		room, _ := c.room(p, item, 1, st)

@@ -53,6 +53,7 @@ type Core struct {
 	queues        queues         // queue.go: who waits for a seat
 	loans         loans          // loans.go: the seats that are held without contact
 	idle          idleWatch      // idle.go: since when floating seats are held
+	surplus       surplusWatch   // surplus.go: the seats beyond a limit
 	seatLists     seatListBudget // seatlist.go
 	tally         tallies        // tallies.go
 	cluster       clusterState   // cluster.go: the epoch, and the release that all nodes run
@@ -83,6 +84,7 @@ type Core struct {
 	recent      client // found last: a check-in asks for its client several times
 	renewal     renewal
 	full        []*catalog.Item // of the check-in being decided, see match
+	vacancyList []vacancy
 	replayLines []protocol.Line
 	cells       []lineCells // of the report being decided or replayed
 	above       []dayCount  // what the ceiling took out of that report
@@ -206,6 +208,7 @@ func (c *Core) Lead() {
 	c.counters.separatedAt, c.counters.notesFrom = uint32(c.counters.value(separatedAtKey, 0)), 0
 	c.shares.resumePeaks()
 	clear(c.refusedAsks)
+	c.surplus.reset()
 }
 
 // derive builds everything that follows from rows.
@@ -223,6 +226,7 @@ func (c *Core) derive() {
 	c.indexCredits()
 	c.loans.indexAll()
 	c.queues.clear()
+	c.surplus.reset()
 	c.census, c.periodsOf = census{}, periodsMark{}
 	c.turnPeriods()
 }
@@ -278,13 +282,14 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 		c.endCredits()
 		c.sweepQueues()
 		c.passLoans()
+		c.markSurplus()
 	}
 }
 
 // HasChores says that Begin has left work for further batches. They should follow soon, also without requests.
 func (c *Core) HasChores() bool {
 	waiting := len(c.shares.unopened) + len(c.loans.due) + len(c.ledger.unhashed)
-	return c.leading && (waiting > 0 || c.creditIndex.anyEnded(c.second))
+	return c.leading && (waiting > 0 || c.creditIndex.anyEnded(c.second) || c.hasSurplusChores())
 }
 
 // Close ends the batch and returns its effects, the body of one journal entry;

@@ -164,6 +164,9 @@ func (c *Core) answerRefused(d *Decision, code protocol.Code, item *catalog.Item
 	if code == protocol.NotAllowed {
 		c.tellNotAllowed(d)
 	}
+	if r := &d.Request; r.Kind == protocol.KindCheckIn && r.CheckIn.Terms&protocol.TermReasons != 0 && code != protocol.NotServing {
+		a.Ended = c.freedGrants(&r.UUID)
+	}
 	if stream != 0 {
 		row := c.device(stream - 1)
 		a.Seq, a.Stream, a.Token = row.lastSeq, stream, c.token(row, stream)

@@ -8,8 +8,6 @@ import (
 
 	"muster/engine/catalog"
 	"muster/internal/calendar"
-	"muster/internal/words"
-	"muster/license"
 )
 
 // The operator's views and edits of single devices. They run in the decider.
@@ -50,6 +48,8 @@ type SeatView struct {
 	Machines        int    // of a user, on a held seat [USER-1]
 	Held            bool
 	Released, Freed bool
+	Surplus         bool // held, and not renewed [SEAT-1]
+	Freeing         FreeingWay
 	// Until when the seat is borrowed, and until when it has a device license: unix seconds, 0 if it is not.
 	Borrowed, Licensed int64
 	// Scans or pages that are set aside for the client's streams, and those whose grants are over [SCAN-4].
@@ -67,6 +67,7 @@ type DeviceFilter struct {
 	Blocked bool
 	Clone   bool
 	Lent    bool // whose seat is borrowed or has a device license
+	Surplus bool // whose seat is beyond a limit
 }
 
 // deviceScanRows is how many rows of the device table a step looks at: some
@@ -133,13 +134,14 @@ func (c *Core) fits(f *DeviceFilter, cl client) bool {
 			return false
 		}
 	}
-	if f.Item == 0 && f.Project == 0 && !f.Held && !f.Lent {
+	if f.Item == 0 && f.Project == 0 && !f.Held && !f.Lent && !f.Surplus {
 		return true
 	}
 	seats, found := clientSeats{c, cl, true}, false
 	seats.each(func(at place, s *seat) bool {
 		found = s.item != 0 && (f.Item == 0 || s.item == f.Item) && (f.Project == 0 || uint32(s.project) == f.Project) &&
-			(!f.Held || s.held(c.second)) && (!f.Lent || c.loans.at(at) != loan{})
+			(!f.Held || s.held(c.second)) && (!f.Lent || c.loans.at(at) != loan{}) &&
+			(!f.Surplus || c.isSurplus(s))
 		return !found
 	})
 	return found
@@ -210,7 +212,8 @@ func (c *Core) Device(uuid [16]byte) (*DeviceView, error) {
 				Item: s.item, Project: uint32(s.project), ActiveUntil: int64(s.activeUntil),
 				LastUse: int64(s.lastDay) * calendar.DaySeconds, Instances: s.instances(), Held: s.held(c.second),
 				Machines: c.machinesOn(&seats, s.item),
-				Released: s.flags&(seatReleased|seatLeaving) != 0, Freed: s.flags&seatFreed != 0,
+				Released: s.flags&(seatReleased|seatLeaving) != 0, Freed: c.isFreed(s),
+				Surplus: c.isSurplus(s), Freeing: c.freeingWayOf(at),
 				SetAside: setAside, NotReported: notReported, Borrowed: int64(l.borrowed), Licensed: int64(l.licensed),
 			})
 		}
@@ -252,48 +255,6 @@ func (c *Core) ClearClone(uuid [16]byte) error {
 	return nil
 }
 
-// FreeSeat frees a held seat by hand [DEV-4]. The device may still run offline
-// on its grant, so an item caps how many seats are freed or given back in 30 days,
-// counted by days of UTC; the device is answered 160 to its next report, and checks in again.
-func (c *Core) FreeSeat(uuid [16]byte, item uint32) error {
-	if _, err := c.knownClient(uuid); err != nil {
-		return err
-	}
-	i := c.Edit.Current().ItemAt(item)
-	if i == nil {
-		return catalog.Refuse(catalog.ErrNotFound, "item", "no item %d", item)
-	}
-	seats := c.clientSeats(&uuid)
-	heldAt, held := seats.held(item)
-	switch {
-	case held == nil:
-		return catalog.Refuse(catalog.ErrConflict, "item", "device %s holds no seat on item %s now", uuidText(uuid), i.Name())
-	case c.loans.at(heldAt).licensed != 0:
-		return catalog.Refuse(catalog.ErrConflict, "item", "device %s has a device license for item %s, which can't be taken back: its seat is free after %s",
-			uuidText(uuid), i.Name(), license.LastDay(int64(c.loans.at(heldAt).licensed)))
-	case i.Removed:
-		return catalog.Refuse(catalog.ErrInvalid, "item", "item %s is no longer in its license file: its seats are not in use", i.Name())
-	case !i.TakesSeats():
-		return catalog.Refuse(catalog.ErrInvalid, "item", "item %s has no seats: it is charged by %v", i.Name(), i.ChargeWay)
-	}
-	if n, most := c.counters.freedEarly(item), i.FreeCapSeats(); n >= most {
-		return catalog.Refuse(catalog.ErrConflict, "item", "item %s: %s freed or given back in %d days, "+
-			"its license allows %d; wait, or ask the vendor for a higher FreeCap",
-			i.Name(), words.Plural(n, "seat was", "seats were"), freeDays, most)
-	}
-	c.countFreed(item)
-	c.endLoan(heldAt)
-	seats.each(func(at place, st *seat) bool { // for every application of the device
-		if st.item == item {
-			freed := *st
-			freed.flags |= seatFreed
-			c.setSeat(at, freed)
-		}
-		return true
-	})
-	return nil
-}
-
 func (s *state) day() uint32 { return uint32(s.now / calendar.DaySeconds) }
 
 // DevicesBySeen collects the devices that were seen last, or not for the longest time.
@@ -315,17 +276,22 @@ func (c *Core) SortDevices(f *DeviceFilter, from uint32, by *DevicesBySeen) (nex
 		if cl.row.flags&flagSecondary != 0 || !c.fits(f, cl) {
 			continue
 		}
-		seen := uint32(0)
-		c.streams(cl, func(_ uint32, d *deviceRow) bool {
-			seen = max(seen, d.lastSeen)
-			return true
-		})
-		if by.rows = append(by.rows, seenRow{n, seen}); len(by.rows) >= 2*by.Limit {
+		by.rows = append(by.rows, seenRow{n, c.lastSeen(cl)})
+		if len(by.rows) >= 2*by.Limit {
 			by.cut()
 		}
 	}
 	by.cut()
 	return 0
+}
+
+// lastSeen is the unix second of a client's last contact, by any of its applications.
+func (c *Core) lastSeen(cl client) (seen uint32) {
+	c.streams(cl, func(_ uint32, d *deviceRow) bool {
+		seen = max(seen, d.lastSeen)
+		return true
+	})
+	return seen
 }
 
 // cut leaves those that come first.
@@ -357,13 +323,15 @@ type Holder struct {
 	LastUse   int64 // unix seconds, begin of the newest day that a report counted for the item, 0: none
 	// The ends of a loan and of a device license, in unix seconds; 0: none. With one, silence says nothing.
 	Borrowed, Licensed int64
+	Surplus, Freed     bool // the seat is not renewed
+	Freeing            FreeingWay
 }
 
 // Holders visits the devices that hold a seat on an item, from a row of the device table
 // on. It looks at a bounded number of rows, so that decisions go on: next is where to go
 // on, 0 when it is through.
 func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
-	end := min(from+deviceScanRows, c.deviceTable.Rows())
+	end, early := min(from+deviceScanRows, c.deviceTable.Rows()), c.mayFreeEarly(c.catalog.ItemAt(item))
 	for n := from; n < end; n++ {
 		d := c.device(n)
 		if d.flags&flagSecondary != 0 {
@@ -376,6 +344,7 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 		}
 		l := c.loans.at(at)
 		h := Holder{UUID: d.uuid, Borrowed: int64(l.borrowed), Licensed: int64(l.licensed)}
+		h.Surplus, h.Freed, h.Freeing = c.isSurplus(held), c.isFreed(held), c.freeingWay(at, early)
 		c.streams(seats.cl, func(_ uint32, d *deviceRow) bool {
 			if first := int64(d.firstSeen) * calendar.DaySeconds; h.FirstSeen == 0 || first < h.FirstSeen {
 				h.FirstSeen = first
@@ -395,15 +364,4 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 		return 0
 	}
 	return end
-}
-
-// FreedSeats says how many seats of an item were freed or given back early in the last 30
-// days, and from when on one of them does not count any more, unix seconds; 0: there are none.
-func (c *Core) FreedSeats(item uint32) (n uint64, again int64) {
-	for back := range uint32(freeDays) {
-		if freed := c.counters.value(counterKey{item: item, bucket: c.day() - back, span: spanFreed}, 0); freed > 0 {
-			n, again = n+freed, int64(c.day()-back+freeDays)*calendar.DaySeconds
-		}
-	}
-	return n, again
 }

@@ -75,7 +75,7 @@ func TestStrangerMovesNoSeat(t *testing.T) {
 			t.Errorf("the stranger is answered %+v, want 151", a)
 		}
 	}
-	if n, _ := b.core.FreedSeats(1); n != 0 {
+	if n, _ := b.core.FreedSeats(b.core.Catalog().ItemAt(1)); n != 0 {
 		t.Errorf("%d seats were freed early", n)
 	}
 	b.keys[d.uuid] = key
@@ -105,7 +105,7 @@ func TestBusyMovesNoSeat(t *testing.T) {
 	if a := second.checkIn(on(0x0005_0006_0007_0008)); a.Kind != protocol.KindBusy {
 		t.Fatalf("%+v from a full server", a)
 	}
-	if n, _ := b.core.FreedSeats(1); n != 0 {
+	if n, _ := b.core.FreedSeats(b.core.Catalog().ItemAt(1)); n != 0 {
 		t.Errorf("%d seats count as freed", n)
 	}
 }

@@ -11,9 +11,10 @@ type match struct {
 	holds bool // the client holds an active seat on it
 	shortage
 	// moving are the items whose seats come along from another machine, see isCopy.
-	moving []uint32
-	full   []*catalog.Item // that would serve but for their seats; valid until the next check-in
-	loan   loan            // with which the seat is taken
+	moving   []uint32
+	full     []*catalog.Item // that would serve but for their seats; valid until the next check-in
+	loan     loan            // with which the seat is taken
+	replaces *predecessor    // that loses its seat for this one
 }
 
 // refusing is the match of a check-in that is refused. item may be nil.
@@ -82,6 +83,8 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 	}
 	if best.item != nil && best.borrowed >= longest { // a refusal leaves the device its longer loan
 		m = match{item: best.item, holds: best.holds}
+	} else if former := c.findPredecessor(d, p, c.full); former != nil {
+		m = match{item: former.item, replaces: former}
 	}
 	m.full = c.full
 	return m
@@ -91,6 +94,9 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 func (c *Core) reason(m match) protocol.Reason {
 	if m.cause == 0 {
 		return protocol.Reason{}
+	}
+	if m.cause == protocol.CauseQuota && m.item.TakesSeats() { // a new device does not know what the item counts
+		m.cause = protocol.CauseSeats
 	}
 	return protocol.Reason{Cause: m.cause, Amount: m.amount, NextPeriod: m.item.NextPeriod(c.now)}
 }
@@ -151,7 +157,7 @@ func (c *Core) isCopy(d *Decision, seats *clientSeats, stream uint32) (moving []
 			return false
 		}
 		moving = append(moving, st.item)
-		return !proven || !item.ProtectsSeats() || c.counters.freedEarly(st.item) >= item.FreeCapSeats() ||
+		return !proven || !item.ProtectsSeats() || !c.mayFreeEarly(item) ||
 			c.loanOf(&d.Request.UUID, st.item).licensed != 0
 	})
 	return moving, stays != nil

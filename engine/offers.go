@@ -24,7 +24,7 @@ func (c *Core) mayPass(p *catalog.Project, item *catalog.Item, d *Decision, own 
 		return true
 	}
 	needed := seatsAsked(item, d.Request.CheckIn.Instances)
-	if own != nil {
+	if renewable(own) != nil {
 		needed = quota.Above(needed, uint64(own.weight()))
 	}
 	if needed == 0 {
@@ -54,7 +54,7 @@ func (c *Core) needs(w *waiter, item *catalog.Item) uint64 {
 		return asked
 	}
 	seats := c.clientSeats(&w.uuid)
-	if _, own := seats.held(item.Ordinal); own != nil {
+	if _, own := seats.held(item.Ordinal); renewable(own) != nil {
 		return quota.Above(asked, uint64(own.weight()))
 	}
 	return asked

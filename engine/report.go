@@ -32,7 +32,7 @@ func (c *Core) report(d *Decision) {
 		c.refuseReport(d)
 		return
 	}
-	freed, project := st.flags&seatFreed != 0, uint32(st.project)
+	freed, project := st.flags&(seatFreed|seatDismissed) != 0 && c.isFreed(st), uint32(st.project)
 	item, uses := c.countReport(d, at, st)
 	if first { // without what was disputed: countReport has taken that out of the lines
 		c.noteFirst(r, project)
@@ -244,7 +244,7 @@ func (c *Core) firstIn(uuid *[16]byte, st *seat, counted func(place, *seat) bool
 // refreshed is a held seat's new end after use [DEV-1]; an ended one stays ended
 // [EXH-1], and that of a device which gets no further grant too.
 func (c *Core) refreshed(d *Decision, st *seat) uint32 {
-	if st.activeUntil <= c.second || st.flags&(seatReleased|seatLeaving) != 0 {
+	if st.activeUntil <= c.second || st.flags&(seatReleased|seatLeaving|seatSurplus|seatDismissed) != 0 {
 		return st.activeUntil
 	}
 	until := c.renewal.until(c, st.item, uint32(st.project))

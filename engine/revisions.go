@@ -116,9 +116,9 @@ func (c *Core) tellRevoked(d *Decision) bool {
 	return true
 }
 
-// endedGrants are the items on which a client may have a grant, and whose terms no longer permit its check-in. A
+// appendRevised adds the items on which a client may have a grant, and whose terms no longer permit its check-in. A
 // suspended license is a fault of the server, and another network is no change of terms: both end no grant.
-func (c *Core) endedGrants(d *Decision, p *catalog.Project) (list []protocol.EndedGrant) {
+func (c *Core) appendRevised(list []protocol.EndedGrant, d *Decision, p *catalog.Project) []protocol.EndedGrant {
 	seats := c.clientSeats(&d.Request.UUID)
 	seats.each(func(_ place, st *seat) bool {
 		item := c.catalog.ItemAt(st.item)
@@ -129,7 +129,7 @@ func (c *Core) endedGrants(d *Decision, p *catalog.Project) (list []protocol.End
 		if at < catalog.StageBorrow && at != catalog.StageNetwork {
 			list = append(list, protocol.EndedGrant{Item: st.item, Revision: item.License.File.Revision})
 		}
-		return len(list) < protocol.MaxEndedGrants
+		return true
 	})
-	return list
+	return list[:min(len(list), protocol.MaxEndedGrants)]
 }

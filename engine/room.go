@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"math"
-
 	"muster/engine/catalog"
 	"muster/internal/quota"
 	"muster/license"
@@ -28,16 +26,12 @@ type shortage struct {
 	amount uint64 // see [protocol.Reason]
 }
 
-// limit is how much of an item can be taken. A concurrent item has no limit until its overuse budget is spent
-// [CDEV-1], [CDEV-3], [INST-1], [INST-3].
+// limit is how much of an item can be taken now.
 func (c *Core) limit(item *catalog.Item) uint64 {
-	switch {
-	case !item.ChargeWay.BySlot():
+	if !item.ChargeWay.BySlot() { // spares the search for the counter
 		return item.Limit()
-	case c.strict(item):
-		return item.Quota
 	}
-	return math.MaxUint64
+	return item.LimitAt(c.counters.overuse(item.Ordinal))
 }
 
 // stock is an item's stock for a project, as if a client had given back its own seat. own may be nil.
@@ -133,13 +127,20 @@ func seatsAsked(item *catalog.Item, instances uint32) uint64 {
 // seat on the item, nil if it has none.
 func (c *Core) room(p *catalog.Project, item *catalog.Item, instances uint32, own *seat) (room, shortage) {
 	bySlot, asked := item.ChargeWay.BySlot(), seatsAsked(item, instances)
-	if item.ChargeWay == license.Domain || own != nil && item.TakesSeats() && !bySlot {
+	if item.ChargeWay == license.Domain {
 		return roomFree, shortage{}
 	}
 	if item.ChargeWay == license.ConcurrentInstance {
 		if why := c.beyondReach(item, p, asked); why.code != protocol.OK {
 			return roomNone, why
 		}
+	}
+	own = renewable(own)
+	if own != nil && item.TakesSeats() {
+		if asked <= uint64(own.weight()) && !c.isSurplus(own) {
+			return roomFree, shortage{}
+		}
+		p = c.catalog.ProjectAt(uint32(own.project)) // in which the seat stays [CLI-9]
 	}
 	switch s := c.stock(item, p, own); {
 	case !s.Has(asked):
@@ -184,7 +185,7 @@ func (c *Core) shortageOf(item *catalog.Item, s quota.Stock, asked uint64) short
 func (c *Core) roomFor(d *Decision, p *catalog.Project, item *catalog.Item, own *seat, stream uint32) (room, shortage) {
 	in := d.Request.CheckIn
 	asked, lent := seatsAsked(item, in.Instances), c.loanOf(&d.Request.UUID, item.Ordinal)
-	grows := own == nil || asked > uint64(own.weight())
+	grows := renewable(own) == nil || asked > uint64(own.weight())
 	room, why := c.room(p, item, in.Instances, own)
 	switch credit := c.creditLeft(stream, item); {
 	case c.tooManyMachines(&d.Request, item):

@@ -37,8 +37,12 @@ func TestCauses(t *testing.T) {
 			t.Errorf("%v: an older SDK got %v with %+v, want 120 alone", c.cause, a.Code, a.Reason)
 		}
 		in.Terms = protocol.TermReasons
-		if got := b.device(p).checkIn(in).Reason; got.Cause != c.cause || got.Amount != c.amount {
-			t.Errorf("the reason is %+v, want %v with %d", got, c.cause, c.amount)
+		told := c.cause
+		if told == protocol.CauseQuota {
+			told = protocol.CauseSeats
+		}
+		if got := b.device(p).checkIn(in).Reason; got.Cause != told || got.Amount != c.amount {
+			t.Errorf("the reason is %+v, want %v with %d", got, told, c.amount)
 		}
 		b.recover()
 		if r := b.core.Records(DenialRecords, p.Ordinal, b.core.day())[0]; r.Cause != c.cause || r.Item != 1 {

@@ -66,8 +66,10 @@ const (
 	seatSingle
 	seatLeaving // given back by the device, and held until its grant ends [DEV-6]
 	// paceFlags are, of scans and pages, no flags but the end of the pace.
-	paceFlags    = 0xffc0
-	seatUnproven = 1 << 6 // of other items: taken by a stream that has not proved to be of the device
+	paceFlags     = 0xffc0
+	seatUnproven  = 1 << 6 // of other items: taken by a stream that has not proved to be of the device
+	seatSurplus   = 1 << 7 // of other items: beyond a limit, and not renewed [SEAT-1]
+	seatDismissed = 1 << 8 // of other items: freed by the operator, and held until its grant ends [SEAT-3]
 
 	// seatEnded are those with which a seat is not held, though its grant may last.
 	seatEnded = seatReleased | seatFreed | seatBeside

@@ -72,7 +72,7 @@ func (c *Core) listHolders(list *protocol.SeatList, p *catalog.Project, item, fr
 			list.Next = n
 			return
 		}
-		seats := clientSeats{c, client{n, c.device(n)}, c.device(n).flags&flagSecondary == 0}
+		seats := c.seatsOfRow(n)
 		if _, held := seats.held(item); held != nil && uint32(held.project) == p.Ordinal {
 			label := cmp.Or(c.label(n), c.ownLabel(n))
 			list.Holders = append(list.Holders, protocol.Holder{Label: label, Seats: held.weight(), Until: held.activeUntil})

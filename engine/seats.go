@@ -18,6 +18,12 @@ func (c *Core) clientSeats(uuid *[16]byte) clientSeats {
 	return clientSeats{c, cl, ok}
 }
 
+// seatsOfRow are the places in a row of the device table. Only a primary row has any.
+func (c *Core) seatsOfRow(n uint32) clientSeats {
+	row := c.device(n)
+	return clientSeats{c, client{n, row}, row.flags&flagSecondary == 0}
+}
+
 // each calls visit for every place, free ones too, until it returns false.
 func (s *clientSeats) each(visit func(p place, st *seat) bool) {
 	if !s.known || !visit(place(s.cl.primary), &s.cl.row.seat) {
@@ -139,43 +145,48 @@ func (c *Core) release(d *Decision) {
 		return
 	}
 	c.step(d, r.Stream-1)
-	if gives && !c.leaveLoan(r, at) && !c.leaveMachine(r, &seats) {
-		c.giveBack(at, *st)
-	}
 	d.Reply = Reply{Kind: protocol.KindAccepted, Seq: r.Seq}
+	if !gives || c.leaveLoan(r, at) || c.leaveMachine(r, &seats) {
+		return
+	}
+	if kept := c.giveBack(at, *st); kept {
+		a := d.detail(protocol.KindAccepted)
+		a.Seq, a.Flags = r.Seq, protocol.SeatKept
+	}
 }
 
-func (c *Core) giveBack(at place, st seat) {
+// giveBack reports whether FreeCap keeps the seat taken.
+func (c *Core) giveBack(at place, st seat) (kept bool) {
 	switch l, item := c.loans.at(at), c.catalog.ItemAt(st.item); {
 	case l.licensed != 0: // its device license goes on [ALONE-4]
-		return
+		return false
 	case l.borrowed != 0 && item.FreeCap >= 0 && !c.freeEarly(item):
-		return
+		return true
 	}
 	c.endLoan(at)
-	if c.freeAtOnce(&st) {
-		st.flags |= seatReleased
-	} else {
-		st.flags |= seatLeaving
-		st.activeUntil = st.grantEnd()
+	if !c.freeAtOnce(&st) {
+		c.endWithGrant(at, seatLeaving)
+		c.reconsider(st.item)
+		return true
 	}
+	st.flags |= seatReleased
 	c.setSeat(at, st)
+	return false
 }
 
 // freeAtOnce says whether a seat that is given back may go to another client before
 // its grant ends, and counts it.
 func (c *Core) freeAtOnce(st *seat) bool {
 	item := c.catalog.ItemAt(st.item)
-	return item == nil || !item.ProtectsSeats() || st.grantEnd() <= c.second || c.freeEarly(item)
+	return item == nil || !item.ProtectsSeats() || c.freesAtNoCost(item, st) || c.freeEarly(item)
 }
 
-// freeEarly counts a seat that is free before its grant ends, if the item's cap allows one more.
-func (c *Core) freeEarly(item *catalog.Item) bool {
-	if c.counters.freedEarly(item.Ordinal) >= item.FreeCapSeats() {
-		return false
-	}
-	c.countFreed(item.Ordinal)
-	return true
+// endWithGrant flags a held seat that is not renewed. Reports may have refreshed it beyond its grant.
+func (c *Core) endWithGrant(at place, flag uint16) {
+	st, l := *c.seatAt(at), c.loans.at(at)
+	st.flags |= flag
+	st.activeUntil = max(st.grantEnd(), l.until())
+	c.setSeat(at, st)
 }
 
 // noteWaiting remembers a seat that was loaded and waits for the end of its grant.
@@ -222,20 +233,4 @@ func (c *Core) grantUntil(item *catalog.Item, st *seat) uint32 {
 		return uint32(min(int64(st.activeUntil), c.now+most))
 	}
 	return st.activeUntil
-}
-
-// freeDays is the time over which seats that are free early are capped [DEV-4].
-const freeDays = 30
-
-func (c *Core) countFreed(item uint32) {
-	c.count(counterKey{item: item, bucket: c.day(), span: spanFreed}, 0, 1)
-}
-
-// freedEarly counts the seats of an item that were free before their grants ended,
-// freed by hand or given back, today and in the 29 days before.
-func (c *counters) freedEarly(item uint32) (n uint64) {
-	for back := range uint32(freeDays) {
-		n += c.value(counterKey{item: item, bucket: c.day() - back, span: spanFreed}, 0)
-	}
-	return n
 }

@@ -42,13 +42,20 @@ func admitsUser(p *catalog.Project, r *protocol.Request) protocol.Code {
 }
 
 // userMachines are those that count now. The machines of a seat end with it.
-func (c *Core) userMachines(seats *clientSeats) (list []userMachine) {
+func (c *Core) userMachines(seats *clientSeats) []userMachine {
+	return slices.DeleteFunc(c.storedMachines(seats), func(m userMachine) bool {
+		_, held := seats.held(m.item)
+		return held == nil
+	})
+}
+
+// storedMachines also has the machines of a seat that was just freed.
+func (c *Core) storedMachines(seats *clientSeats) (list []userMachine) {
 	if !seats.known {
 		return nil
 	}
 	for r := (reader{b: c.Object(machinesKey(seats.cl.primary))}); len(r.b) > 0 && !r.short; {
-		m := userMachine{r.u32(), r.u32(), r.u64()}
-		if _, held := seats.held(m.item); held != nil && m.until > c.second {
+		if m := (userMachine{r.u32(), r.u32(), r.u64()}); m.until > c.second {
 			list = append(list, m)
 		}
 	}
@@ -140,6 +147,9 @@ func (c *Core) leaveMachine(r *protocol.Request, seats *clientSeats) (kept bool)
 		return false
 	}
 	list, item := c.userMachines(seats), c.catalog.ItemAt(r.Item)
+	if !item.TakesSeats() { // its machines are not listed, and a revision has to reach the others [SOLD-4]
+		return true
+	}
 	at, others := findMachine(list, r.Item, r.UserMachine)
 	if at < 0 || others == 0 {
 		return others > 0

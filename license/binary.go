@@ -121,6 +121,8 @@ const (
 	tagVendorKeyID = "muster vendor key id 1\x00"
 	tagServerUUID  = "muster server uuid 1\x00"
 	tagDeviceCode  = "muster device code 1\x00"
+	tagWaiver      = "muster seat waiver 1\x00"
+	tagWaiverOfAll = "muster waiver of all seats 1\x00"
 )
 
 func tagged(tag string, parts ...[]byte) []byte {

@@ -31,7 +31,8 @@ const (
 	defaultGrace      = 7 * day
 	defaultOfflineFor = 7 * day
 	defaultActiveTime = 15 * 60
-	ownDefault        = -1 // of Tolerance, FreeCap, OveruseBudget and SlotCeiling
+	concurrentGrant   = 3600 // while the overuse budget lasts
+	ownDefault        = -1   // of Tolerance, FreeCap, OveruseBudget and SlotCeiling
 
 	// usesPerSecond is more than any machine scans or prints, so a device that reports more is not honest.
 	usesPerSecond = 10_000
@@ -61,7 +62,7 @@ type Item struct {
 	OfflineFor int64
 	Tolerance  int16 // percent over the quota; -1 = the charge way's own: see TolerancePercent
 
-	FromFirstUse bool   // device ways: active time starts at first use, not at authorization [DEV-1]
+	FromFirstUse bool   // device ways: it only flags grants before the first report, since every use renews a seat
 	DependsOn    string // id of an item of the same file, or "LicenseId/ItemId" [ERR-1]
 
 	Networks      []netip.Prefix // client networks that are served; empty = all
@@ -121,6 +122,8 @@ func (it Item) Perpetual() bool { return it.Expiry == timeMax }
 // ways [DEV-3], 0 for all others. With Credit it is 0: uses are taken from the quota before they happen [SCAN-4].
 func (it Item) TolerancePercent() uint64 {
 	switch {
+	case it.ChargeWay.BySlot() || it.ChargeWay == Domain: // these have an overuse budget, or no limit
+		return 0
 	case it.Tolerance >= 0:
 		return uint64(it.Tolerance)
 	case it.Credit > 0:
@@ -160,7 +163,28 @@ func (it Item) FreeCapSeats() uint64 {
 func freeCapDefault(quota uint64) uint64 { return max(1, quota/10) }
 
 // OfflineLimit is after how many seconds without contact a grant ends at the latest; 0: with the seat [GRANT-1], [DEV-6].
-func (it Item) OfflineLimit() int64 { return it.OfflineFor }
+func (it Item) OfflineLimit() int64 {
+	if it.ChargeWay.lends() { // these ways ignore OfflineFor
+		return it.GrantSeconds()
+	}
+	return it.OfflineFor
+}
+
+// GrantSeconds is how long a grant lasts without contact at most, unless its seat is borrowed [GRANT-1].
+func (it Item) GrantSeconds() int64 {
+	period := int64(it.ChargeWay.Period() / time.Second)
+	switch {
+	case it.ChargeWay == Server:
+		return it.ActiveTime
+	case it.ChargeWay.BySlot() && it.OveruseSlots() == 0:
+		return 2 * slotSeconds
+	case it.ChargeWay.BySlot():
+		return concurrentGrant
+	case period > 0 && (it.OfflineFor == 0 || it.OfflineFor > period):
+		return period
+	}
+	return it.OfflineFor
+}
 
 // BindsMachines reports whether the term "Machine: bound" can mean something for the item.
 func (it Item) BindsMachines() bool { return it.ChargeWay != Domain && it.Deployment != "browser" }
@@ -207,6 +231,11 @@ func (it Item) BorrowEnd(at int64) int64 { return ((at+it.Borrow)/day + 1) * day
 
 func always(*Item) bool { return true }
 
+// namesOffline leaves the default out where it does not say how long grants last.
+func namesOffline(it *Item) bool {
+	return it.OfflineFor != it.ChargeWay.defaultOfflineFor() || !it.ChargeWay.countsDevices() && !it.ChargeWay.lends()
+}
+
 func parseText(s string) (string, error) { return s, nil }
 
 // itemFields is the grammar of one license item.
@@ -235,7 +264,7 @@ var itemFields = []fieldRule[Item]{
 	timeField("Start", required, false, func(it *Item) *int64 { return &it.Start }),
 	timeField("Expiry", required, true, func(it *Item) *int64 { return &it.Expiry }),
 	durationField("Grace", func(it *Item) *int64 { return &it.Grace }, always),
-	durationField("OfflineFor", func(it *Item) *int64 { return &it.OfflineFor }, func(it *Item) bool { return it.OfflineFor != 0 || !it.ChargeWay.countsDevices() }),
+	durationField("OfflineFor", func(it *Item) *int64 { return &it.OfflineFor }, namesOffline),
 	countField("Tolerance", 100, func(it *Item) *int16 { return &it.Tolerance }),
 	boolField("FromFirstUse", func(it *Item) *bool { return &it.FromFirstUse }),
 	textField("DependsOn", optional, func(it *Item) *string { return &it.DependsOn }),

@@ -64,10 +64,10 @@ func TestParseFaults(t *testing.T) {
 		{"no field", "  Quota:", "  Quota", Syntax, 22, ""},
 		{"control character", "Barcode reader", "Barcode\areader", Syntax, 15, ""},
 		{"not UTF-8", "Barcode reader", "Barcode\xffreader", Syntax, 15, ""},
-		{"dependency that is not there", "DependsOn: scan-2026", "DependsOn: scan-2025", BadValue, 37, "DependsOn"},
-		{"dependency on itself", "DependsOn: scan-2026", "DependsOn: server-2026", BadValue, 37, "DependsOn"},
-		{"dependency on itself by license", "DependsOn: scan-2026", "DependsOn: ACME-2026-001/server-2026", BadValue, 37, "DependsOn"},
-		{"network", "10.0.0.0/8", "10.1.0.0/8", BadValue, 38, "Networks"},
+		{"dependency that is not there", "DependsOn: scan-2026", "DependsOn: scan-2025", BadValue, 36, "DependsOn"},
+		{"dependency on itself", "DependsOn: scan-2026", "DependsOn: server-2026", BadValue, 36, "DependsOn"},
+		{"dependency on itself by license", "DependsOn: scan-2026", "DependsOn: ACME-2026-001/server-2026", BadValue, 36, "DependsOn"},
+		{"network", "10.0.0.0/8", "10.1.0.0/8", BadValue, 37, "Networks"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -96,17 +96,18 @@ var termTable = []termRow{
 	},
 	{
 		field: "FromFirstUse", key: "activeFromFirstUse", name: "Active time starts", since: Release1,
-		words: func(it *Item) string { return when(it.FromFirstUse, "at first use") },
+		words: func(it *Item) string { return when(it.FromFirstUse, "anew with every use") },
+		less:  func(_, _ *Item) bool { return false },
 	},
 	{
 		field: "OfflineFor", key: "offlineForSeconds", name: "Offline use", since: Release1,
-		words: func(it *Item) string { return when(!it.ChargeWay.lends(), words.Length(it.OfflineFor)) },
+		words: offlineWords,
 		less:  shorterOffline,
 		loss:  "offline use is limited to {is}",
 	},
 	{
 		field: "Grace", key: "graceSeconds", name: "Grace after expiry", since: Release1,
-		words: func(it *Item) string { return cmp.Or(words.Length(it.Grace), "none") },
+		words: func(it *Item) string { return when(!it.Perpetual(), cmp.Or(words.Length(it.Grace), "none")) },
 		less:  func(was, is *Item) bool { return is.Grace < was.Grace && is.End() < was.End() },
 	},
 	{
@@ -119,7 +120,8 @@ var termTable = []termRow{
 	{
 		field: "FreeCap", key: "seatsFreedByHandMax", name: "Seats freed early", since: Release1,
 		words: func(it *Item) string {
-			return when(it.FreeCapSeats() > 0, words.Number(it.FreeCapSeats())+" in 30 days")
+			hasSeats := it.ChargeWay.countsDevices() || it.ChargeWay.lends()
+			return when(hasSeats && it.FreeCapSeats() > 0, words.Number(it.FreeCapSeats())+" in 30 days")
 		},
 		less: func(was, is *Item) bool { return was.FreeCap == ownDefault || is.FreeCapSeats() < was.FreeCapSeats() },
 		loss: "seats that are freed or given back early are limited to {is}",
@@ -225,6 +227,21 @@ func (it Item) InWords() (list []Term) {
 func toleranceWords(it *Item) string {
 	upTo := when(it.Limit() > 0, ", up to "+words.Number(it.Limit()))
 	return when(it.TolerancePercent() > 0, fmt.Sprintf("%d %%%s", it.TolerancePercent(), upTo))
+}
+
+// offlineWords is the time that really applies [ACT-5]. A strict grant is renewed while two minutes are left [SEAT-4].
+func offlineWords(it *Item) string {
+	const strict = "2 to 6 minutes"
+	switch length := words.Length(it.GrantSeconds()); {
+	case it.ChargeWay.BySlot() && it.OveruseSlots() == 0:
+		return strict
+	case it.ChargeWay.BySlot():
+		return "up to " + length + ", or " + strict + " once the overuse budget is spent"
+	case it.ChargeWay == Server:
+		return "up to " + length
+	default:
+		return when(it.OfflineFor != 0, length)
+	}
 }
 
 // startsLater also counts an earlier start that moves the years of a quota: past uses may then count again.

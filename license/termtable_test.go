@@ -33,7 +33,7 @@ func TestEveryFieldHasARow(t *testing.T) {
 		if row.less == nil && (there[0].Loss == "" || back[0].Loss == "") {
 			t.Errorf("%s has no rule, but a change is no loss", field.Name)
 		}
-		if there[0].Loss+back[0].Loss == "" && field.Name != "Description" {
+		if there[0].Loss+back[0].Loss == "" && field.Name != "Description" && field.Name != "FromFirstUse" {
 			t.Errorf("%s: a change is no loss in either direction", field.Name)
 		}
 	}

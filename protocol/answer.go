@@ -68,6 +68,9 @@ type ReportFlags uint32
 // QuotaUsedUp says that the quota of a scan or page item is used up. The grant stays valid [SCAN-2].
 const QuotaUsedUp ReportFlags = 1 << 0
 
+// SeatKept answers a release beyond the license's FreeCap: the seat stays taken until its grant would have ended [DEV-6].
+const SeatKept ReportFlags = 1 << 1
+
 // AppendAnswer appends a as a message.
 func AppendAnswer(dst []byte, a *Answer) []byte {
 	switch a.Kind {

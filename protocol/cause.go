@@ -14,9 +14,10 @@ const (
 	CauseSetAside                  // the rest is set aside for other devices; Amount is that rest
 	CauseRevoked                   // of [SeatFreed]: the vendor has revoked the report's item
 	CauseIdle                      // the seat was not used while another device waits; Amount is the project's time, in minutes
+	CauseSeats                     // CauseQuota of an item that counts seats, in answers to devices
 )
 
-var causeNames = []string{"", "quota", "cap", "reserve", "waiters", "loans", "set-aside", "revoked", "idle"}
+var causeNames = []string{"", "quota", "cap", "reserve", "waiters", "loans", "set-aside", "revoked", "idle", "seats"}
 
 // String is the cause's name in the API, "" for none or an unknown one.
 func (c Cause) String() string {
@@ -37,6 +38,9 @@ type Reason struct {
 // EndedGrant says that an item no longer permits the use of a check-in. A grant for that item from a revision before
 // this one ends [SOLD-4].
 type EndedGrant struct{ Item, Revision uint32 }
+
+// EveryRevision is the revision of an [EndedGrant] whose seat was freed [SEAT-2].
+const EveryRevision = 1<<32 - 1
 
 // MaxEndedGrants bounds the list in one answer.
 const MaxEndedGrants = 64

@@ -141,7 +141,7 @@ func (e *entitlement) warnings(now int64) []string {
 	if err != nil || e.State == Revoked || e.State == Ended {
 		return nil
 	}
-	return issue.Doubts(f, now)
+	return issue.DoubtsOfNamed(f, now, namedIn(e.Items))
 }
 
 // lastDay is the last day that begins before a moment.

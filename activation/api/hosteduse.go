@@ -52,7 +52,8 @@ func useStatusOf(it *license.Item, facts itemwords.Facts) UseStatus {
 	status := UseStatus{
 		Text: s.Badge, Tone: s.Tone, Effect: s.Effect, Value: s.Gauge.Used, Rest: s.Gauge.Rest(), Bar: s.Gauge.Tone(),
 	}
-	if facts.State == itemwords.Active && !it.ChargeWay.Metered() && facts.Waiting == 0 && !itemwords.HasBudget(it) {
+	fits := facts.Waiting == 0 && facts.Surplus == 0
+	if facts.State == itemwords.Active && !it.ChargeWay.Metered() && fits && !itemwords.HasBudget(it) {
 		// A buyer has paid to use all seats, and can free one: that is no warning.
 		status.Text, status.Tone, status.Bar = itemwords.Active, itemwords.Good, itemwords.Good
 		if s.Gauge.Full {
@@ -73,10 +74,14 @@ type Seats struct {
 	FreeNext string         `json:"freeNext,omitempty"` // day on which one more can
 }
 
-// SeatToFree names the seat of a device.
-type SeatToFree struct {
-	Item   string       `json:"item"` // ItemId
-	Device license.UUID `json:"device"`
+// AnySurplus says whether one of the holders is beyond the quota.
+func (s *Seats) AnySurplus() bool {
+	return slices.ContainsFunc(s.Holders, func(h hosts.Holder) bool { return h.Surplus })
+}
+
+// AnyFreeable says whether the buyer can free one of the holders.
+func (s *Seats) AnyFreeable() bool {
+	return slices.ContainsFunc(s.Holders, func(h hosts.Holder) bool { return h.Freeable })
 }
 
 // HostedKey licenses applications in place of the activation code. It can't free seats.
@@ -90,7 +95,7 @@ func hostedRoutes(resource string, find finder, supports, issues access.Role) []
 		{Method: "GET", Path: path + "/use", Needs: supports, Handler: rest.Gives(find.showUse), Query: []string{"search"},
 			Summary: "Ask the host of a hosted license for its use and its devices"},
 		{Method: "POST", Path: path + "/free-seat", Needs: supports, Handler: rest.Takes(find.freeSeat),
-			Summary: "Free the seat of a device, within the license's FreeCap"},
+			Summary: "Free the seat of a device; a customer does so within the license's FreeCap"},
 		{Method: "GET", Path: path + "/key", Needs: supports, Handler: rest.Gives(find.showKey),
 			Summary: "Show the license key of a hosted license"},
 		{Method: "POST", Path: path + "/hosting", Needs: issues, Handler: changeReading(find.moveToHost),
@@ -101,6 +106,7 @@ func hostedRoutes(resource string, find finder, supports, issues access.Role) []
 // hostedLicense is an entitlement with the link to its host, or nil without one.
 type hostedLicense struct {
 	entitlement
+	id    int64 // of its row
 	link  *hosts.Link
 	words []ItemSummary
 }
@@ -108,7 +114,7 @@ type hostedLicense struct {
 func (find finder) hostedLicense(x *apiRequest) (h hostedLicense, err error) {
 	err = x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
 		row, err := find(x, tx)
-		h.entitlement = row.V
+		h.entitlement, h.id = row.V, row.ID
 		if err != nil || !h.hosted() {
 			return err
 		}
@@ -223,7 +229,7 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 		default:
 			use.Used = counted[at].Usage.Held
 			facts.Waiting, facts.Overuse = counted[at].Usage.Waiting, counted[at].Usage.Overuse
-			facts.SetAside = counted[at].Usage.SetAside
+			facts.SetAside, facts.Surplus = counted[at].Usage.SetAside, counted[at].Usage.Surplus
 			use.Seats, err = h.seats(ctx, p.ID, search)
 		}
 		facts.Used = use.Used
@@ -243,28 +249,10 @@ func (h *hostedLicense) seats(ctx context.Context, item, search string) (*Seats,
 		s.FreeNext = freeing.FreeNext.Format(time.DateOnly)
 	}
 	s.Holders, err = h.link.Holders(ctx, h.project(), item, search)
+	for i := range s.Holders {
+		s.Holders[i].Freeable = s.Holders[i].Freeable || s.FreeLeft > 0
+	}
 	return s, err
-}
-
-func (find finder) freeSeat(r *http.Request, in SeatToFree) error {
-	x := requestOf(r)
-	h, err := find.hostedLicense(x)
-	if err != nil {
-		return err
-	}
-	err = h.ask(x, func(ctx context.Context) error { return h.link.FreeSeat(ctx, h.project(), in.Item, in.Device) })
-	switch {
-	case errors.Is(err, hosts.ErrNoSeat):
-		return web.Refuse(http.StatusNotFound, "no-seat", "this device does not use your license; it may have been "+
-			"freed already")
-	case errors.Is(err, hosts.ErrCap):
-		return web.Conflict("this license has freed as many devices as it allows in 30 days; wait, or ask your vendor")
-	case err != nil:
-		return err
-	}
-	return x.Store.Write(r.Context(), func(tx *store.Tx) error {
-		return x.record(tx, "license.free-seat", h.License, nil, in)
-	})
 }
 
 func (find finder) showKey(r *http.Request) (HostedKey, error) {

@@ -177,7 +177,11 @@ func (s *Server) send(ctx context.Context, link *hosts.Link, row *store.Row[enti
 	if err != nil || signed.File == nil {
 		return hosts.File{}, err
 	}
-	return *signed.File, link.Deliver(ctx, project, *signed.File, there < signed.KeyFrom)
+	err = link.Deliver(ctx, project, *signed.File, there < signed.KeyFrom)
+	if err == nil && signed.NewKey && signed.Arrived > 0 {
+		err = s.freeSeatsOfOldKey(ctx, link, project)
+	}
+	return *signed.File, err
 }
 
 // editHosted changes an entitlement, unless the link is no longer that of its host.

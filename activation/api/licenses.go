@@ -225,7 +225,8 @@ func (x *apiRequest) open(tx *store.Tx, typed string) (row store.Row[entitlement
 		return row, err
 	}
 	if replaced {
-		return row, web.RefuseField(http.StatusForbidden, "replaced-code", "code", "this activation code was replaced by a newer one; look for a later mail of your vendor, or ask for the code again")
+		return row, web.RefuseField(http.StatusForbidden, "replaced-code", "code", "this activation code was replaced by a newer one, "+
+			"which the buyer gets from the vendor")
 	}
 	if err := x.codes.Enter(web.SourceOf(x.r).String(), x.Now()); err != nil {
 		return row, err

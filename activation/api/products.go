@@ -155,6 +155,8 @@ type Template struct {
 	Trial      bool `json:"trial,omitempty"`   // at most 30 days [FILE-4]
 	Devices    bool `json:"devices,omitempty"` // for single devices without a server: device licenses [ALONE-2]
 	Hosted     bool `json:"hosted,omitempty"`  // on a host of yours: buyers need only their activation code [HOST-1]
+
+	Warnings []string `json:"warnings,omitempty"` // in the answer to a change; never stored
 }
 
 // TemplateList is the answer to GET templates.
@@ -250,10 +252,9 @@ func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 	if len(in.Items) == 0 {
 		return Template{}, web.Invalid("items", "a template has at least one item, such as {\"ItemId\": \"readers\", \"Product\": \"DBR\", \"ChargeWay\": \"device-yearly\"}")
 	}
-	for _, item := range in.Items {
-		if err := checkTemplateItem(item); err != nil {
-			return Template{}, err
-		}
+	warnings, err := checkTemplateItems(in.Items)
+	if err != nil {
+		return Template{}, err
 	}
 	if err := checkProducts(tx, in.Items); err != nil {
 		return Template{}, err
@@ -261,7 +262,25 @@ func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 	if err := in.fillDefaults(tx); err != nil {
 		return Template{}, err
 	}
-	return put(x, tx, templates, "name = ?", in.Name, "template", &in)
+	in.Warnings = nil
+	saved, err := put(x, tx, templates, "name = ?", in.Name, "template", &in)
+	saved.Warnings = warnings
+	return saved, err
+}
+
+// checkTemplateItems also warns of terms without an effect [ACT-5].
+func checkTemplateItems(items []signer.Terms) (warnings []string, err error) {
+	sample := license.File{Items: make([]license.Item, len(items))}
+	for i, item := range items {
+		if sample.Items[i], err = checkTemplateItem(item); err != nil {
+			return nil, err
+		}
+	}
+	return issue.DoubtsOfNamed(&sample, 0, namedIn(items)), nil
+}
+
+func namedIn(items []signer.Terms) func(item int, field string) bool {
+	return func(item int, field string) bool { return items[item][field] != "" }
 }
 
 func removeTemplate(x *apiRequest, tx *store.Tx) error {
@@ -279,16 +298,16 @@ func checkAllowance(servers, moves int) error {
 }
 
 // checkTemplateItem finds what no order could mend: it fills in what orders may give.
-func checkTemplateItem(item signer.Terms) error {
+func checkTemplateItem(item signer.Terms) (license.Item, error) {
 	whole := signer.Terms{"Quota": "1", "Start": "2026-01-01", "Expiry": "2026-01-02"}
 	for name, value := range item {
 		if name == "Start" || name == "Expiry" {
-			return web.Invalid(name, "item %s: %s follows from the order; say how long the article lasts instead", item["ItemId"], name)
+			return license.Item{}, web.Invalid(name, "item %s: %s follows from the order; say how long the article "+
+				"lasts instead", item["ItemId"], name)
 		}
 		if strings.TrimSpace(value) != "" {
 			whole[name] = value
 		}
 	}
-	_, err := license.ParseItem(whole.Fields())
-	return err
+	return license.ParseItem(whole.Fields())
 }

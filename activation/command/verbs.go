@@ -128,7 +128,8 @@ var groups = []group{
 			}},
 		{use: "code LICENSE", short: "Show the activation code, and the link for the customer",
 			method: "GET", path: "entitlements/%s/code"},
-		{use: "new-code LICENSE", short: "Replace the activation code", method: "POST", path: "entitlements/%s/code"},
+		{use: "new-code LICENSE", short: "Replace the activation code, and free all hosted seats",
+			method: "POST", path: "entitlements/%s/code"},
 		{use: "mail-code LICENSE", short: "Mail the activation code to the customer again",
 			method: "POST", path: "entitlements/%s/code-mail"},
 		{use: "activate LICENSE", short: "Activate for servers, or move to others",
@@ -139,7 +140,7 @@ var groups = []group{
 			}},
 		{use: "use LICENSE", short: "Show the use and the devices of a hosted license",
 			method: "GET", path: "entitlements/%s/use", query: []string{"search"}, table: printUse},
-		{use: "free-seat LICENSE", short: "Free a seat of a hosted license, within its FreeCap",
+		{use: "free-seat LICENSE", short: "Free a seat of a hosted license, also beyond its FreeCap",
 			method: "POST", path: "entitlements/%s/free-seat", fields: []field{
 				{"item", "item", text, "item id (required)"},
 				{"device", "device", text, "UUID of the device, as \"entitlement use\" shows it (required)"},

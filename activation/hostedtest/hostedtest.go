@@ -31,6 +31,9 @@ const (
 	Item       = "app"
 )
 
+// Passphrase unlocks the signing key.
+const Passphrase = "a passphrase"
+
 // Config is what a vendor is made of. Only Dir is required.
 type Config struct {
 	Dir        string
@@ -74,7 +77,7 @@ func (v *Vendor) setUp() error {
 	}
 	v.activation = activation.Config{
 		Data: v.Data(), Listen: ports[0], Customers: ports[1], Vendor: VendorName,
-		Passphrase: []byte("a passphrase"), SigningKey: v.SigningKey, Now: v.Now, Log: v.Log,
+		Passphrase: []byte(Passphrase), SigningKey: v.SigningKey, Now: v.Now, Log: v.Log,
 	}
 	if err := v.StartPortal(); err != nil {
 		return err
@@ -123,6 +126,15 @@ func (v *Vendor) StopPortal() error {
 		return nil
 	}
 	return running.Close()
+}
+
+// RestartPortal starts the activation server again, with changed settings.
+func (v *Vendor) RestartPortal(change func(*activation.Config)) error {
+	if err := v.StopPortal(); err != nil {
+		return err
+	}
+	change(&v.activation)
+	return v.StartPortal()
 }
 
 // Close stops all servers.

@@ -84,7 +84,7 @@ func TestChangesReachTheProgram(t *testing.T) { // [HOST-3], [HOST-6]
 		b.refused(err, "replaced-code", b.Portal)
 	}
 	e.Code = replaced.Code
-	b.checkIn(b.device(b.key(e), "", license.UUID{}), protocol.LimitExceeded)
+	b.checkIn(b.device(b.key(e), "", license.UUID{}), protocol.OK)
 }
 
 func TestCodesWithoutAKey(t *testing.T) { // [HOST-4]

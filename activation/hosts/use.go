@@ -2,8 +2,6 @@ package hosts
 
 import (
 	"context"
-	"errors"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -16,11 +14,13 @@ import (
 type Item struct {
 	LicenseID, ItemID string
 	ChargeWay, State  string
+	Removed           bool
 	Quota             uint64
 	Usage             struct {
 		Charged    uint64 // scans or pages that count against the quota
 		SetAside   uint64 // for devices, which may have used them
 		Held       uint64 // seats
+		Surplus    uint64 // seats beyond the quota
 		Waiting    uint64 // devices in the queue
 		Overuse    uint64 // units drawn from the overuse budget
 		PeriodFrom time.Time
@@ -89,6 +89,9 @@ type Holder struct {
 	Device   license.UUID `json:"device"`
 	Label    string       `json:"label,omitempty"` // the name that its application sent, usually that of the computer
 	LastSeen time.Time    `json:"lastSeen,omitzero"`
+	Surplus  bool         `json:"surplus,omitempty"`  // it is beyond the quota, and not renewed
+	Freed    bool         `json:"freed,omitempty"`    // its seat is free when its grant ends
+	Freeable bool         `json:"freeable,omitempty"` // by the buyer
 }
 
 // device is a client UUID as the host knows it, in all projects.
@@ -104,14 +107,26 @@ type device struct {
 }
 
 type seat struct {
-	Item, Project string
-	Held          bool
+	Item, Project        string
+	Held, Surplus, Freed bool
+	Freeing              string // "" if it can't be freed; a host with muster 1.0 does not say
+}
+
+// seatOn is the seat that the device holds on an item, the zero value if it holds none.
+func (d *device) seatOn(p Project, item string) seat {
+	for _, s := range d.Seats {
+		if s.Held && s.Item == p.License+"/"+item && s.Project == p.ID() {
+			return s
+		}
+	}
+	return seat{}
 }
 
 // in is what a project's buyer may know of a device. Anybody can check in under another buyer's client UUID, so the
 // label is shown only if an application has proved to be of the device [CLI-10].
-func (d *device) in(p Project) Holder {
-	h := Holder{Device: d.UUID}
+func (d *device) in(p Project, item string) Holder {
+	st := d.seatOn(p, item)
+	h := Holder{Device: d.UUID, Surplus: st.Surplus, Freed: st.Freed, Freeable: st.Freeing != "" && !st.Freed}
 	for _, s := range d.Streams {
 		if s.Project != p.ID() {
 			continue
@@ -139,45 +154,10 @@ func (l *Link) Holders(ctx context.Context, p Project, item, search string) ([]H
 	err := l.get(ctx, "devices", query, &page)
 	holders := []Holder{}
 	for _, d := range page.Devices {
-		if h := d.in(p); search == "" || h.Label == d.OwnLabel { // else a match would reveal the hidden label
+		if h := d.in(p, item); search == "" || h.Label == d.OwnLabel { // else a match would reveal the hidden label
 			holders = append(holders, h)
 		}
 	}
 	slices.SortStableFunc(holders, func(a, b Holder) int { return a.LastSeen.Compare(b.LastSeen) })
 	return holders, err
-}
-
-// Errors of [Link.FreeSeat].
-var (
-	ErrNoSeat = errors.New("the device has no seat of this license")
-	ErrCap    = errors.New("no more seats can be freed now")
-)
-
-// FreeSeat frees the seat of a device. A device of another buyer gets the same error as an unknown one.
-func (l *Link) FreeSeat(ctx context.Context, p Project, item string, uuid license.UUID) error {
-	held, err := l.holds(ctx, p, item, uuid)
-	if err != nil {
-		return err
-	}
-	if !held {
-		return ErrNoSeat
-	}
-	path, body := pathOf("devices", uuid.String(), "free-seat"), map[string]string{"item": p.License + "/" + item}
-	err = l.call(ctx, request{method: http.MethodPost, path: path, body: body}, nil)
-	if !refused(err, http.StatusConflict) {
-		return err
-	}
-	if held, err = l.holds(ctx, p, item, uuid); held { // else another node has freed it, and its answer was lost
-		return ErrCap
-	}
-	return err
-}
-
-func (l *Link) holds(ctx context.Context, p Project, item string, uuid license.UUID) (bool, error) {
-	var d device
-	err := l.get(ctx, pathOf("devices", uuid.String()), nil, &d)
-	if refused(err, http.StatusNotFound) {
-		return false, nil
-	}
-	return slices.Contains(d.Seats, seat{p.License + "/" + item, p.ID(), true}), err
 }

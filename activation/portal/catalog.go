@@ -161,10 +161,14 @@ func setTemplate(x *pageRequest) error {
 		if err := x.fillTemplate(&in); err != nil {
 			return err
 		}
-		if err := x.api.Change(http.MethodPut, pages.At("templates", name), in, nil); err != nil {
+		var saved api.Template
+		if err := x.api.Change(http.MethodPut, pages.At("templates", name), in, &saved); err != nil {
 			return err
 		}
-		return x.Done("catalog", "The article is saved.")
+		for i, warning := range saved.Warnings {
+			saved.Warnings[i] = pages.Sentence(warning)
+		}
+		return x.Done("catalog", "The article is saved.", saved.Warnings...)
 	})
 }
 

@@ -1,4 +1,4 @@
-// Package signer signs license files for the activation server, and nothing else.
+// Package signer signs license files for the activation server, waivers for its hosts, and nothing else.
 //
 // It takes an [Entitlement] and the UUIDs of servers, never a text that somebody else
 // made: it signs only licenses of this vendor, checked term by term. Each signature

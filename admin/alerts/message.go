@@ -168,7 +168,7 @@ func ToneOf(r Rule, threshold uint64) string {
 	switch r {
 	case Expiry, RunsOut:
 		urgent = threshold <= 7
-	case Copied, Limit, Backup:
+	case Copied, Limit, Backup, Surplus:
 		urgent = true
 	}
 	return pick(urgent, itemwords.Bad, itemwords.Near)
@@ -194,6 +194,8 @@ func (a *Alert) Now() string {
 			return "1 use is disputed: a device reported more than one can use"
 		}
 		return fmt.Sprintf("%s uses are disputed: a device reported more than one can use", words.Number(a.Value))
+	case Surplus:
+		return itemwords.Surplus(a.Value)
 	case Copied:
 		return "another copy of this server's data served devices at the same time"
 	case Limit:
@@ -250,6 +252,7 @@ func (a *Alert) advice() string {
 		Limit:      a.Warning(),
 		Failures:   "The statistics of the project show which errors these were.",
 		Disputed:   "They draw no quota until you accept or reject them on the item's page. The latest reports show which device it was.",
+		Surplus:    "The item's page lists their devices. To keep them, free other seats, or raise the quota or cap.",
 		Copied:     "Each copy serves the whole quota, and the next usage statement tells the vendor. Stop one of them. To have two servers, make them a cluster.",
 		Revision:   "Devices are served by the imported revision. The portal shows the changes before you import them.",
 		Backup:     a.Warning(),

@@ -22,6 +22,7 @@ const (
 	Overuse    Rule = "overuse"     // device-slots or instance-slots, of the overuse budget [ALRT-3]
 	Failures   Rule = "failures"    // refused requests of a project, of all in 24 hours [ALRT-4]
 	Disputed   Rule = "disputed"    // scans or pages above the ceiling of a device, until the operator decides [SCAN-3]
+	Surplus    Rule = "surplus"     // seats beyond the quota, a cap or a reserve [SEAT-1]
 	Copied     Rule = "copied"      // other copies of the server's data that served devices in the last day
 	Revision   Rule = "revision"    // a newer revision at the vendor that was not imported [LINK-3]
 	Backup     Rule = "backup"      // the scheduled backup failed, or is overdue [OPS-5]
@@ -31,7 +32,9 @@ const (
 )
 
 // isEvent says whether any value above 0 meets the rule.
-func (r Rule) isEvent() bool { return r == Disputed || r == Copied || r == Revision || r == Backup }
+func (r Rule) isEvent() bool {
+	return r == Disputed || r == Surplus || r == Copied || r == Revision || r == Backup
+}
 
 // Thresholds say when to tell. Those of Expiry are days, the others percents.
 type Thresholds struct {
@@ -69,7 +72,7 @@ func (t *Thresholds) byRule() map[Rule][]uint64 {
 	return map[Rule][]uint64{
 		Seats: t.Seats, DailySeats: t.DailySeats, Floating: upTo100(t.DailySeats),
 		Uses: t.Uses, Overuse: t.Overuse, Failures: t.Failures, Expiry: t.ExpiryDays, RunsOut: t.RunsOutDays,
-		Disputed: {0}, Copied: {0}, Revision: {0}, Backup: {0}, // any; no setting
+		Disputed: {0}, Surplus: {0}, Copied: {0}, Revision: {0}, Backup: {0}, // any; no setting
 		Limit: {limitPercent, 100},
 	}
 }

@@ -49,6 +49,7 @@ var (
 	descNotReported = itemDesc("muster_item_not_reported", "Scans or pages that were set aside when grants ended; they count as used; of items that name a Credit.")
 	descPeriodEnd   = itemDesc("muster_item_period_end_timestamp_seconds",
 		"When the quota starts again; of items that have a next period.")
+	descSurplus = itemDesc("muster_item_surplus_seats", "Seats beyond the quota, a cap or a reserve; of items that have some.")
 	descWaiting = itemDesc("muster_item_waiting", "Devices in the queue for a seat; of items that devices have waited for.")
 	descWaits   = itemDesc("muster_item_waits_total", "How often a device began to wait for a seat.")
 	descGivenUp = itemDesc("muster_item_waits_given_up_total", "How often a device stopped waiting without a seat.")
@@ -91,6 +92,7 @@ type Source struct {
 	// Tallies counts decisions, as engine.Core.Tallies does; it is called only while
 	// there is a catalog.
 	Tallies   func(visit func(project uint32, code engine.Code, n uint64))
+	Now       func() int64 // unix seconds
 	Alerts    func() Alerts
 	Backups   func() *Backups // returns nil while they are not known
 	Selection *Selection
@@ -128,7 +130,7 @@ type collector struct{ Source }
 func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descDecisions, descItem, descUses, descQuota, descLimit, descSeats, descSpent, descBudget, descDisputed, descSetAside, descNotReported, descExpiry, descEnd,
-		descUsed, descPeriodEnd, descWaiting, descWaits, descGivenUp, descWaited,
+		descUsed, descPeriodEnd, descSurplus, descWaiting, descWaits, descGivenUp, descWaited,
 		descProjectUses, descProjectSeats, descMet, descEvaluated, descDeliveries, descUndelivered,
 		descBackupLast, descBackupInterval, descBackupFailed,
 	} {
@@ -144,8 +146,12 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	}
 	projects := c.Selection.projects(cat)
 	c.collectDecisions(projects, ch)
+	now := c.Now()
 	for _, item := range c.Selection.items(cat) {
 		collectItem(item, ch)
+		if n := cat.Surplus(item, now); n > 0 {
+			ch <- prometheus.MustNewConstMetric(descSurplus, prometheus.GaugeValue, float64(n), item.Name())
+		}
 	}
 	for p := range catalog.All(projects) {
 		collectProject(p, ch)

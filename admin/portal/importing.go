@@ -245,7 +245,7 @@ func (x *pageRequest) imported(result *admin.ImportResult) error {
 	if useless {
 		next = ""
 	}
-	return x.Done(to, "License "+file+" is imported."+next, doubts...)
+	return x.Done(to, "License "+file+" is imported."+next, append(doubts, forPortal(result.Warnings)...)...)
 }
 
 // lastDayOf says when the first of the items in force ends; "" if none is in force.

@@ -55,7 +55,7 @@ func fullness(r *itemRow) attention {
 	switch {
 	case !r.InForce():
 		return attention{}
-	case g.Full && !r.Way().Metered():
+	case g.Full && !r.Way().Metered() || r.Usage.Surplus > 0:
 		a.Tone, a.Link = itemwords.Bad, "/seats"
 	case g.Full || g.Spent() && r.HasBudget():
 		a.Tone = itemwords.Bad

@@ -42,3 +42,15 @@ func TestIdleTimeAndHolders(t *testing.T) { // [USER-3] [TOOL-2]
 	v.done(path+"/idle", "minutes", "").has("Idle seats are not taken back.")
 	v.done(path+"/show-holders", "shown", "yes").has("Hide the holders")
 }
+
+func TestAllowListNamesWhomItShutsOut(t *testing.T) { // [USER-2]
+	b, project := stocked(t)
+	v, path := b.as(access.RoleAdmin), "/projects/"+project+"/allow"
+	v.done(path, "allow", "anna@*, *@build-*").lacks("may fit nobody")
+	in := &protocol.CheckIn{Product: []byte("DBR"), Version: 11, Label: []byte("build-1.corp.example")}
+	if a := b.device(project, protocol.Request{Kind: protocol.KindCheckIn, UUID: [16]byte{80}, CheckIn: in}); a.Code != 0 {
+		t.Fatalf("the second entry is refused with %v", a.Code)
+	}
+	v.done(path, "allow", "*@build-1\nlab-??").has("devices that work now: build-1.corp.example;", "may fit nobody: lab-??;")
+	v.done(path, "allow", "*@build-1.*").lacks("shuts out")
+}

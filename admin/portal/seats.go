@@ -3,7 +3,6 @@ package portal
 import (
 	"cmp"
 	"net/http"
-	"slices"
 	"time"
 
 	"muster/admin"
@@ -29,9 +28,6 @@ type seatsPage struct {
 	admin.SeatHolders
 	now time.Time
 }
-
-// Free says how many seats may be freed of so many.
-func (p *seatsPage) Free(seats int) int { return int(min(uint64(seats), p.FreeLeft)) }
 
 // InContact is [inContact] for a row.
 func (p *seatsPage) InContact(lastSeen time.Time) bool { return inContact(lastSeen, p.now) }
@@ -61,7 +57,10 @@ func freeUnused(x *pageRequest) error {
 		if freed.Left > 0 {
 			more = append(more, words.Plural(freed.Left, "seat", "seats")+" more could be freed, but the license allows no more in 30 days.")
 		}
-		return x.Done(path+"/seats#seats", words.Plural(freed.Freed, "seat is", "seats are")+" free.", more...)
+		if freed.Deferred > 0 {
+			more = append(more, words.Plural(freed.Deferred, "more is free when its grant ends.", "more are free when their grants end."))
+		}
+		return x.Done(path+"/seats#seats", words.Plural(freed.Freed-freed.Deferred, "seat is", "seats are")+" free.", more...)
 	})
 }
 
@@ -69,7 +68,7 @@ func freeUnused(x *pageRequest) error {
 type freeSeatPage struct {
 	Device    deviceRow
 	Item      admin.Item
-	Holds     bool // the device still holds the seat
+	Seat      *admin.Seat // nil if the device no longer holds it
 	InContact bool
 	Next      string    // the device that is first in the queue
 	Refused   []string  // devices that found no room, if none waits: the first ones
@@ -88,7 +87,7 @@ func askToFree(x *pageRequest) error {
 	}
 	data := freeSeatPage{Device: deviceRowOf(device), Back: cmp.Or(pages.NextPage(x.R.FormValue("to")), path)}
 	name := x.R.FormValue("item")
-	data.Holds = slices.ContainsFunc(data.Device.Held, func(s admin.Seat) bool { return s.Item == name })
+	data.Seat = device.SeatOn(name)
 	if err := x.api.Get(itemPath(name), &data.Item); err != nil {
 		return err
 	}
@@ -130,10 +129,15 @@ func freeSeat(x *pageRequest) error {
 	return x.submit("free-seat", askToFree, func() error {
 		path, form := pages.At("devices", x.R.PathValue("uuid")), x.R.PostForm
 		in := admin.SeatToFree{Item: form.Get("item"), Block: form.Get("block") == "yes"}
-		if err := x.api.Change(http.MethodPost, path+"/free-seat", in, nil); err != nil {
+		var device admin.Device
+		if err := x.api.Change(http.MethodPost, path+"/free-seat", in, &device); err != nil {
 			return err
 		}
 		notice := "The seat on " + x.nameOf(in.Item) + " is free."
+		if seat := device.SeatOn(in.Item); seat != nil {
+			notice = "The seat on " + x.nameOf(in.Item) + " is not renewed. It is free when its grant ends, in " +
+				pages.Rough(int64(seat.ActiveUntil.Sub(x.Now()).Seconds())) + "."
+		}
 		if in.Block {
 			notice += " " + x.nameOf(x.R.PathValue("uuid")) + " is blocked until you unblock it."
 		}

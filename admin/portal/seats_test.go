@@ -41,7 +41,7 @@ func TestFreeAndBlock(t *testing.T) { // [DEV-4]
 	v := b.as(access.RoleAdmin)
 	v.page("/items/1001/gates/seats").has("in contact")
 	path := "/devices/" + deviceName(1) + "/free-seat"
-	v.page(path+"?item=1001/gates").has("Free the seat of gate-1?", "it will take the seat again", deviceName(5),
+	v.page(path+"?item=1001/gates").has("Free the seat of gate-1?", "it takes a seat again", deviceName(5),
 		"the last seat that you can free until 23 Dec 2026", `btn-primary" name="block"`)
 	g := v.post(path, "item", "1001/gates", "block", "yes", "to", "items/1001/gates/seats")
 	if to := g.header.Get("Location"); to != "../../items/1001/gates/seats#seats" {
@@ -64,7 +64,7 @@ func TestFreeAndBlock(t *testing.T) { // [DEV-4]
 	b.Time = b.Time.Add(31 * 24 * time.Hour)
 	g = b.as(access.RoleAdmin).page(path + "?item=1001/gates")
 	g.has(`btn-primary" id="free"`)
-	g.lacks("take the seat again")
+	g.lacks("takes a seat again")
 }
 
 func TestImportSaysWhatIsLost(t *testing.T) { // [IMP-1]
@@ -72,7 +72,7 @@ func TestImportSaysWhatIsLost(t *testing.T) { // [IMP-1]
 	v := b.as(access.RoleAdmin)
 	g := v.upload(b.gateLicense(2, "9"))
 	g.lacks(`id="losses"`, "data-confirm=")
-	v.upload(b.gateLicense(2, "1")).has(`id="losses"`, "Gate servers: the quota falls from 2 to 1, but 2 seats are held")
+	v.upload(b.gateLicense(2, "1")).has(`id="losses"`, "Gate servers: the quota falls from 2 to 1; 1 seat is over the limit")
 	v.upload(b.gateLicense(2, "1", license.Field{Name: "Modules", Value: "1D"})).has("devices are limited to the modules 1D; the quota falls")
 	g = v.upload(b.gateLicense(2, "2", license.Field{Name: "Revoked", Value: "true"}))
 	g.has(`alert-danger" role="alert" id="losses"`, "Gate servers: revoked, so 2 devices lose their license.", `data-confirm="Import this file?"`, "diff-loss")

@@ -27,6 +27,9 @@ func (r *Reader) ItemMeasures(i *catalog.Item, outlooks *Outlooks, use func(...a
 		if canRunOut(i) {
 			measures = append(measures, runsOut(i, measures[0], o, r.now))
 		}
+		if n := r.cat.Surplus(i, r.now); n > 0 {
+			measures = append(measures, alerts.Measure{Rule: alerts.Surplus, Subject: i.Name(), Title: measures[0].Title, Value: n})
+		}
 		use(measures...)
 	})
 }

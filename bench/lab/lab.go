@@ -288,7 +288,7 @@ func (p *Plan) Check() error {
 	return errors.Join(faults...)
 }
 
-// natural is the rate at which every device makes its requests once a slot.
+// natural is the peak rate of devices that make their requests once a slot.
 func (p *Plan) natural() float64 {
 	return p.RequestsPerSlot() * float64(p.Devices) / protocol.SlotSeconds
 }

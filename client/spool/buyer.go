@@ -105,10 +105,12 @@ func (s *Spool) wordReason(reason *NotValid) *NotValid {
 		words = s.wordRefusal(revoked)
 	}
 	switch {
-	case words != nil && lost.dropped && words.What != sentences.BuyerDeviceFreed:
+	case words != nil && s.seatLost() && words.What != sentences.BuyerDeviceFreed:
 		reason.What, reason.Remedy = sentences.BuyerDeviceFreed+", and "+words.What, words.Remedy
 	case words != nil:
 		reason.What, reason.Remedy = words.What, words.Remedy
+	case s.seatLost():
+		reason.What, reason.Remedy = sentences.BuyerDeviceFreed, fmt.Sprintf(sentences.BuyerRemedy, h.purchase().Page)
 	case reason.Remedy == sentences.LicenseEndedRemedy || refused(reason):
 		reason.Remedy = fmt.Sprintf(sentences.BuyerRemedy, h.purchase().Page)
 	}
@@ -120,10 +122,22 @@ func (s *Spool) wordReason(reason *NotValid) *NotValid {
 func (s *Spool) noteRevoked(revoked *client.Error) {
 	h := s.options.hosted
 	if h == nil {
-		s.events.revoked(revoked.What())
+		s.events.ended(revoked.What())
 	} else if h.calls.Load() == 0 {
 		reason := s.wordReason(&NotValid{})
-		s.events.revoked(reason.What + "; " + reason.Remedy)
+		s.events.ended(reason.What + "; " + reason.Remedy)
+	}
+}
+
+// noteFreed emits the event if the grant has ended because its seat was freed.
+func (s *Spool) noteFreed() {
+	switch {
+	case !s.seatLost():
+	case s.options.hosted == nil:
+		s.events.ended(sentences.SeatFreed)
+	default:
+		reason := s.wordReason(&NotValid{What: sentences.BuyerDeviceFreed, Remedy: sentences.QueuedRemedy})
+		s.events.ended(reason.What + "; " + reason.Remedy)
 	}
 }
 
@@ -131,8 +145,6 @@ func (s *Spool) noteRevoked(revoked *client.Error) {
 func (h *hosted) wordEvent(e Event) Event {
 	remedy := sentences.BuyerRemedy
 	switch {
-	case e.Text == sentences.SeatFreed:
-		e.Text = sentences.BuyerDeviceFreed
 	case e.Text == sentences.SeatsTaken:
 		remedy = sentences.BuyerSeatsRemedy
 	case e.Kind != InGrace && (e.Kind != UsedUp || e.Text == sentences.CreditUsed):

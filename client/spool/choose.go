@@ -76,10 +76,10 @@ func choose(o *Options) (chosen *folder, damage, err error) {
 		if _, err := o.Disk.List(o.folderPath(n)); missing(err) && best <= fitsBlank {
 			break // they are made one after the other
 		}
-		if err := files.MakeDir(o.Disk, o.folderPath(n)); err != nil {
+		if err := o.Disk.MakeDir(o.folderPath(n)); err != nil {
 			return nil, damage, errors.Join(err, closeFolder(chosen))
 		}
-		f, bad, err := openFolder(o.folderPath(n), o.asidePath(), o.Disk)
+		f, bad, err := openToCompare(o.folderPath(n), o.asidePath(), o.Disk)
 		damage = errors.Join(damage, bad)
 		switch {
 		case errors.Is(err, files.ErrLocked):
@@ -97,6 +97,10 @@ func choose(o *Options) (chosen *folder, damage, err error) {
 	}
 	if chosen == nil {
 		return nil, damage, ErrTaken
+	}
+	// A killed process may have left the folder or its state without a sync.
+	if err := errors.Join(o.Disk.SyncDir(o.Dir), o.Disk.SyncDir(chosen.path)); err != nil {
+		return nil, damage, errors.Join(err, chosen.close())
 	}
 	switch best {
 	case fitsWell:

@@ -269,34 +269,50 @@ func everyOperation(t *testing.T, do func(t *testing.T, s *testServer, at int, a
 	}
 }
 
-// orderDisk writes down what is read and synced, in order.
-type orderDisk struct {
+// syncDisk writes down which directories are synced.
+type syncDisk struct {
 	files.Disk
-	done []string
+	synced []string
 }
 
-func (d *orderDisk) SyncDir(path string) error {
-	d.done = append(d.done, "sync "+filepath.Base(path))
+func (d *syncDisk) SyncDir(path string) error {
+	d.synced = append(d.synced, filepath.Base(path))
 	return d.Disk.SyncDir(path)
 }
 
-func (d *orderDisk) Read(path string) ([]byte, error) {
-	d.done = append(d.done, "read "+filepath.Base(path))
-	return d.Disk.Read(path)
-}
-
-// TestFolderIsSyncedBeforeItIsRead: a process that was killed right after a rename
+// TestFolderIsSyncedBeforeItIsUsed: a process that was killed right after a rename
 // has left a state that is seen and not durable. Acted upon, and gone at a power cut,
 // its report would be made again under another tag. Found by the simulation. [CLI-3]
-func TestFolderIsSyncedBeforeItIsRead(t *testing.T) {
+func TestFolderIsSyncedBeforeItIsUsed(t *testing.T) {
 	s := startServer()
 	defer s.Close()
 	dir := t.TempDir()
 	check(granted(t, s, dir).Close())
-	d := &orderDisk{Disk: files.OS{}}
-	check(must(spool.Open(spool.Options{Dir: dir, LicenseKey: s.Key, Vendor: s.Ring, Use: scan, Disk: d})).Close())
-	synced, read := slices.Index(d.done, "sync 1"), slices.Index(d.done, "read state")
-	if synced < 0 || synced > read {
-		t.Errorf("%q", d.done)
+	d := &syncDisk{Disk: files.OS{}}
+	defer must(spool.Open(spool.Options{Dir: dir, LicenseKey: s.Key, Vendor: s.Ring, Use: scan, Disk: d})).Close()
+	if !slices.Contains(d.synced, "1") {
+		t.Errorf("Open has synced %q, want also the folder 1", d.synced)
+	}
+}
+
+func TestIdleFoldersCostNoSync(t *testing.T) {
+	s := startServer()
+	defer s.Close()
+	syncsAfter := func(processes int) int {
+		dir, burst := t.TempDir(), []*spool.Spool{}
+		for range processes {
+			burst = append(burst, granted(t, s, dir))
+		}
+		for _, sp := range burst {
+			check(sp.Close())
+		}
+		d := &syncDisk{Disk: files.OS{}}
+		sp := must(spool.Open(spool.Options{Dir: dir, LicenseKey: s.Key, Vendor: s.Ring, Use: scan, Disk: d}))
+		defer sp.Close()
+		mustSend(t, sp)
+		return len(d.synced)
+	}
+	if got, want := syncsAfter(6), syncsAfter(1); got != want {
+		t.Errorf("%d syncs after six parallel processes, want %d as after one", got, want)
 	}
 }

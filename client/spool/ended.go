@@ -38,6 +38,7 @@ type ending struct {
 	Item    uint32   `json:"item"`
 	Use     string   `json:"use,omitempty"` // see digest; "": all uses
 	Revoked bool     `json:"revoked,omitempty"`
+	Freed   bool     `json:"freed,omitempty"` // by the operator or the buyer [SEAT-2]
 	// Revision, if set, is the first revision whose grants go on. Otherwise the time decides.
 	Revision uint32 `json:"revision,omitempty"`
 	// At is the last unix second whose grants end. Later has the digests of grants that came after the ending
@@ -165,6 +166,10 @@ func (n *news) decided(ch client.Change, a *protocol.Answer) {
 		end(ending{Item: ch.Item})
 	}
 	for _, e := range a.Ended {
+		if e.Revision == protocol.EveryRevision {
+			end(ending{Item: e.Item, Freed: true})
+			continue
+		}
 		end(ending{Item: e.Item, Use: digest(ch.Use), Revoked: true, Revision: e.Revision})
 	}
 }
@@ -190,7 +195,7 @@ func (s *stream) talk() (done func()) {
 func (s *stream) publish(o *Options, all *endings, before uint64) {
 	state, now, others := s.client.State(), s.client.Now().Unix(), all.Serial
 	for _, e := range s.news.endings {
-		if e.Revoked || len(o.loans(all, e.Item, now)) == 0 { // the seat of a loan outlasts the release of one use
+		if e.Revoked || e.Freed || len(o.loans(all, e.Item, now)) == 0 { // a loan outlasts the release of one use
 			e.At = now + 1 // the device's clock is a little behind the server's
 			all.add(o, e)
 		}

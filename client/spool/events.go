@@ -67,7 +67,6 @@ type events struct {
 
 	reported uint32 // the item of the last accepted report
 	freed    uint32 // the item whose seat the operator has freed
-	dropped  bool   // its grant, after a refused check-in
 	taken    bool   // the grant, by another program
 	lapsed   bool   // Ended was told since the last grant
 	position int    // of the background work in the server's queue
@@ -124,7 +123,7 @@ func (e *events) answered(item uint32, a *protocol.Answer) {
 		e.reported = item
 	}
 	switch {
-	case a.Reason.Cause == protocol.CauseRevoked: // see revoked
+	case a.Reason.Cause == protocol.CauseRevoked: // see noteRevoked
 	case a.Code == protocol.SeatFreed:
 		e.freed = item
 	case a.Flags&protocol.QuotaUsedUp != 0:
@@ -151,8 +150,8 @@ func (e *events) forgetItems() {
 	e.reported, e.freed, e.flagged = 0, 0, 0
 }
 
-// revoked notes that a revision has ended the grant.
-func (e *events) revoked(text string) {
+// ended notes that the grant has ended before its time.
+func (e *events) ended(text string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.set(Ended, true, text)
@@ -188,15 +187,15 @@ func (e *events) forgetWait() {
 
 // loss is what the events know of a grant that is gone or over.
 type loss struct {
-	dropped, taken, lapsed bool
-	refused                *client.Error
-	position               int
+	taken, lapsed bool
+	refused       *client.Error
+	position      int
 }
 
 func (e *events) loss() loss {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return loss{e.dropped, e.taken, e.lapsed, e.refused, e.position}
+	return loss{e.taken, e.lapsed, e.refused, e.position}
 }
 
 func (e *events) isFreed(item uint32) bool {
@@ -216,7 +215,10 @@ func (e *events) close() {
 
 // noteCheckIn notes how a check-in has ended, and which grant there was before it.
 func (s *Spool) noteCheckIn(before *license.Grant, err error) {
-	e, g := &s.events, s.Grant()
+	if before != nil && client.CodeOf(err) == protocol.LimitExceeded { // Ended comes before UsedUp
+		s.noteFreed()
+	}
+	e := &s.events
 	left, limited := s.Left()
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -229,7 +231,7 @@ func (s *Spool) noteCheckIn(before *license.Grant, err error) {
 			e.emit(Event{Kind: Renewed, Text: sentences.Renewed})
 		}
 		e.freed, e.flagged, e.refused = 0, 0, nil
-		e.dropped, e.taken, e.lapsed, e.holds[Ended] = false, false, false, false
+		e.taken, e.lapsed, e.holds[Ended] = false, false, false
 		e.checkIns.Add(1)
 		select {
 		case e.granted <- struct{}{}:
@@ -239,10 +241,6 @@ func (s *Spool) noteCheckIn(before *license.Grant, err error) {
 		e.refused = nil
 		if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Code == protocol.LimitExceeded {
 			e.refused = refusal
-		}
-		if before != nil && g == nil && e.freed == before.Item {
-			e.dropped = true
-			e.set(Ended, true, sentences.SeatFreed)
 		}
 	}
 	e.noCredit = limited && left == 0

@@ -102,6 +102,10 @@ func openFolder(path, aside string, d files.Disk) (f *folder, damage, err error)
 	if err != nil {
 		return nil, nil, err
 	}
+	return readLocked(path, aside, d, lock)
+}
+
+func readLocked(path, aside string, d files.Disk, lock files.DirLock) (f *folder, damage, err error) {
 	f = &folder{path: path, disk: d, lock: lock, sending: free{}}
 	// What a process that was killed has just renamed is seen, and may not be durable.
 	if err = d.SyncDir(path); err == nil {
@@ -111,6 +115,39 @@ func openFolder(path, aside string, d files.Disk) (f *folder, damage, err error)
 		return nil, nil, errors.Join(err, lock.Close())
 	}
 	return f, damage, nil
+}
+
+// readIdle reads a folder that has nothing to send, to repair or to remove; nil if it has. It needs no lock and no
+// sync: if a power cut brings back an earlier state, a later process sends that.
+func readIdle(path string, d files.Disk) *folder {
+	names, err := d.List(path)
+	needsWork := func(name string) bool {
+		return strings.HasPrefix(name, "sheet-") || strings.HasSuffix(name, files.BesideSuffix)
+	}
+	if err != nil || slices.ContainsFunc(names, needsWork) {
+		return nil
+	}
+	f := &folder{path: path, disk: d, sending: free{}}
+	err = read(d, f.file(stateName), stateName, &f.kept)
+	if err != nil && !missing(err) || f.waits() {
+		return nil
+	}
+	f.begun = err == nil
+	return f
+}
+
+// openToCompare is openFolder without the sync of an idle folder. The caller syncs the folder that it goes on with.
+func openToCompare(path, aside string, d files.Disk) (f *folder, damage, err error) {
+	lock, err := d.LockDir(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	f = readIdle(path, d)
+	if f == nil {
+		return readLocked(path, aside, d, lock)
+	}
+	f.lock = lock
+	return f, nil, nil
 }
 
 func (f *folder) file(name string) string { return filepath.Join(f.path, name) }

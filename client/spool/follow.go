@@ -49,22 +49,26 @@ func (s *Spool) followEndings(own *stream) {
 	}
 	own.checked, own.endings = g, data
 	if e := o.endings().of(o, &o.Use, own.client.State().Grant); e != nil {
-		s.loseGrant(own, e.Revoked)
+		s.loseGrant(own, *e)
 	}
 }
 
 // loseGrant drops a grant that another process has ended. The caller has the stream's turn.
-func (s *Spool) loseGrant(own *stream, revoked bool) {
-	_ = own.dropGrant(revoked) // it holds in memory, also if the disk refuses
-	if !revoked && s.works.Load() {
+func (s *Spool) loseGrant(own *stream, why ending) {
+	_ = own.dropGrant(why) // it holds in memory, also if the disk refuses
+	switch {
+	case why.Revoked || !s.works.Load():
+	case why.Freed:
+		s.noteFreed()
+	default:
 		s.events.grantTaken()
 	}
 	s.wake() // an application that runs needs another grant
 }
 
-func (s *stream) dropGrant(revoked bool) error {
+func (s *stream) dropGrant(why ending) error {
 	state := s.client.State()
-	state.Grant, state.Revoked = nil, revoked
+	state.Grant, state.Revoked, state.Freed = nil, why.Revoked, why.Freed
 	return s.client.ShareGrant(state)
 }
 

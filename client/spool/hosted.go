@@ -97,6 +97,9 @@ func (h *hosted) purchase() purchase {
 // withPortal makes a call to the license server. Under an activation code, it asks the portal if the call fails, and
 // calls again with a new key.
 func (s *Spool) withPortal(ctx context.Context, call func(context.Context) error) error {
+	if s.Grant() != nil {
+		defer s.noteFreed() // last, with the portal's sentence
+	}
 	h := s.options.hosted
 	if h == nil {
 		return call(ctx)
@@ -207,7 +210,7 @@ func (s *Spool) noteAsked(after protocol.Code) {
 	h.asked[after] = time.Now()
 }
 
-// judge words the error of a call for the buyer, and ends the grant after a refund or a suspension.
+// judge words the error of a call for the buyer, and ends the grant after a refund, a suspension or a new code.
 func (s *Spool) judge(err error) error {
 	if err == nil {
 		return nil
@@ -226,7 +229,7 @@ func (s *Spool) judge(err error) error {
 	if words == nil {
 		return err
 	}
-	if endsGrant(err, words == verdict, client.CodeOf(words)) {
+	if endsGrant(err, words == verdict && h.withdraws(verdict)) {
 		s.endGrant()
 	}
 	return words
@@ -234,9 +237,19 @@ func (s *Spool) judge(err error) error {
 
 // endsGrant needs a refusal of the host, since the portal's answer is not signed. The host's 113 alone is not enough: a
 // restored host sends it too, and a revocation ends the grant by itself.
-func endsGrant(ofHost error, fromPortal bool, code protocol.Code) bool {
-	withdrawn := code == protocol.InvalidItem || code == protocol.ProjectDisabled
-	return client.CodeOf(ofHost) == protocol.ProjectDisabled || refused(ofHost) && fromPortal && withdrawn
+func endsGrant(ofHost error, withdrawn bool) bool {
+	return client.CodeOf(ofHost) == protocol.ProjectDisabled || refused(ofHost) && withdrawn
+}
+
+// withdraws says whether a refusal of the portal takes the license from this device. Once another process has kept a
+// new code, the device's grant may be that code's.
+func (h *hosted) withdraws(verdict *BuyerError) bool {
+	if errors.Is(verdict, errReplaced) {
+		there, ok := h.file.read()
+		return !ok || there.Code == h.purchase().Code
+	}
+	code := client.CodeOf(verdict)
+	return code == protocol.InvalidItem || code == protocol.ProjectDisabled
 }
 
 // granted forgets what was refused before a new grant.
@@ -258,5 +271,5 @@ func (s *Spool) endGrant() {
 	}
 	o, e := s.here(), ending{Item: g.Item, Revoked: true, At: s.Now().Unix() + 1}
 	_ = o.editEndings(func(all *endings) { all.add(o, e) }) // else each process asks by itself
-	_ = own.dropGrant(true)                                 // it holds in memory, also if the disk refuses
+	_ = own.dropGrant(e)                                    // it holds in memory, also if the disk refuses
 }

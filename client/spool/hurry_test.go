@@ -40,6 +40,7 @@ func TestSendBehindAStoppedProcess(t *testing.T) {
 	sp := granted(t, s, dir)
 	for _, ended := range []string{"2", "3"} {
 		check(os.MkdirAll(filepath.Join(dir, ended), 0o700))
+		check(os.WriteFile(filepath.Join(dir, ended, "sheet-1"), nil, 0o600)) // an idle folder needs no lock
 	}
 	defer must(files.OS{}.Lock(filepath.Join(dir, "lock"))).Close()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -163,7 +163,7 @@ func (s *Spool) followLoan(own *stream) {
 	case g != nil && g.Issued > l.Issued || bytes.Equal(l.Grant, state.Grant):
 	case peek(l.Grant) != nil && replaces(g, peek(l.Grant), s.Now()):
 	case len(l.Grant) == 0 && isBorrowed(g):
-		s.loseGrant(own, false)
+		s.loseGrant(own, ending{})
 	case s.Now().Unix() < l.Until && o.endings().of(o, &o.Use, l.Grant) == nil:
 		state.Use, state.Proof, state.Grant = &s.options.Use, l.Proof, l.Grant
 		_ = own.client.ShareGrant(state) // one that does not verify changes nothing

@@ -53,11 +53,14 @@ type portalAnswer struct {
 // errNotReady means that the host does not have the license yet.
 var errNotReady = fmt.Errorf("%w", client.ErrNoAnswer)
 
+// errReplaced means that the vendor has given the license a new code.
+var errReplaced = fmt.Errorf("%w", ErrBadCode)
+
 // problemCauses are the causes of a [BuyerError], by the kind of the portal's problem.
 var problemCauses = map[string]error{
 	"mistyped-code": ErrBadCode,
 	"unknown-code":  ErrBadCode,
-	"replaced-code": ErrBadCode,
+	"replaced-code": errReplaced,
 	"not-hosted":    ErrBadCode,
 	"revoked":       &client.Error{Code: protocol.InvalidItem},
 	"suspended":     &client.Error{Code: protocol.ProjectDisabled},

@@ -57,7 +57,7 @@ func (s *Spool) reason() *NotValid {
 		return &NotValid{"", revoked.What(), revoked.Remedy(), client.ErrNoGrant}
 	case g == nil && unfit != nil && s.events.checkIns.Load() == 0:
 		return dropped(unfit)
-	case g == nil && lost.dropped:
+	case s.seatLost():
 		return lost.addQueue(&NotValid{"", sentences.SeatFreed, sentences.SeatFreedRemedy, client.ErrNoGrant})
 	case g == nil && lost.taken:
 		return lost.addRefusal(&NotValid{"", sentences.GrantTaken, sentences.GrantEndedRemedy, client.ErrNoGrant})
@@ -76,6 +76,9 @@ func (s *Spool) reason() *NotValid {
 	}
 	return nil
 }
+
+// seatLost says whether the device has no grant because its seat was freed [SEAT-2].
+func (s *Spool) seatLost() bool { return s.Grant() == nil && s.own().client.State().Freed }
 
 // addRefusal adds why the server gives no new grant, if it has no room.
 func (l loss) addRefusal(reason *NotValid) *NotValid {

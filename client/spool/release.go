@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"muster/internal/files"
+	"muster/internal/sdkspec/sentences"
 	"muster/license"
 	"muster/protocol"
 )
@@ -20,7 +21,33 @@ import (
 //
 // The seat stays with other programs of the directory that still run under it: the last one gives it back. A borrowed
 // seat is returned for all programs, but only by the use that has called [Spool.Borrow] [SOLD-6].
+//
+// A release beyond the license's FreeCap succeeds too. [Spool.SeatKept] is then reported as a problem.
 func (s *Spool) Release(ctx context.Context) error {
+	s.seatKept.Store(nil)
+	err := s.release(ctx)
+	notice := s.SeatKept()
+	if notice != nil && s.runs.Load() {
+		s.report(notice)
+	} else if notice != nil && s.problem != nil {
+		s.problem(notice)
+	}
+	return err
+}
+
+// SeatKept is nil unless the last [Spool.Release] has left the seat taken, see [client.Client.SeatKept].
+func (s *Spool) SeatKept() error {
+	notice := s.seatKept.Load()
+	switch {
+	case notice == nil:
+		return nil
+	case s.options.hosted != nil:
+		return &BuyerError{notice.What(), sentences.BuyerSeatKeptRemedy, notice}
+	}
+	return notice
+}
+
+func (s *Spool) release(ctx context.Context) error {
 	if s.alone != nil {
 		return s.own().client.Release(ctx)
 	}
@@ -71,7 +98,9 @@ func (s *Spool) giveBack(ctx context.Context, in *stream) error {
 	if err != nil {
 		return err
 	}
-	return in.client.ReleaseWith(ctx, terms)
+	err = in.client.ReleaseWith(ctx, terms)
+	s.seatKept.Store(in.client.SeatKept())
+	return err
 }
 
 // leaveSeat ends the grants that a release ends, and returns its terms. If the seat stays with other programs, the
@@ -92,9 +121,9 @@ func (s *Spool) leaveSeat(ctx context.Context, in *stream, g *license.Grant, now
 		defer s.showPresence()
 		s.own().noteLeftSeat()
 		if in != s.own() {
-			err = s.own().dropGrant(false)
+			err = s.own().dropGrant(ending{})
 		}
-		return 0, errors.Join(err, in.dropGrant(false))
+		return 0, errors.Join(err, in.dropGrant(ending{}))
 	}
 	all.add(o, ending{Item: g.Item, At: now})
 	return 0, o.replace(o.endingsPath(), endingsKind, all)

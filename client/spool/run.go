@@ -16,7 +16,8 @@ const slot = protocol.SlotSeconds * time.Second
 // when RenewAt has come, until ctx ends or the spool is closed. After a Release meanwhile it checks in no more before the
 // application has. It passes errors to failed, and tries again in the next slot: the work goes on
 // while Valid. Where no server answers and the work would have to stop before that, it tries again after a
-// second, two, four, and so on. It also watches the clock for [Spool.Events], and asks for a new revision after a
+// second, two, four, and so on, and more often again towards the grant's end.
+// It also watches the clock for [Spool.Events], and asks for a new revision after a
 // day without contact. It writes a deleted directory back. After [Spool.WaitForSeat] has got a seat, it waits in the
 // server's queue whenever that seat is lost.
 func (s *Spool) Run(ctx context.Context, failed func(error)) {
@@ -24,6 +25,7 @@ func (s *Spool) Run(ctx context.Context, failed func(error)) {
 	s.setHurry(false, (*client.Client).Relax)
 	defer s.watch(ctx)()
 	defer s.queue.leave()
+	defer s.takeProblems(failed)()
 	if s.alone != nil {
 		s.runAlone(ctx, failed)
 		return
@@ -55,6 +57,19 @@ func (s *Spool) Run(ctx context.Context, failed func(error)) {
 	}
 }
 
+// takeProblems notes that Run reads the problems. Its result passes on one that is left at the end.
+func (s *Spool) takeProblems(failed func(error)) (done func()) {
+	s.runs.Store(true)
+	return func() {
+		s.runs.Store(false)
+		select {
+		case err := <-s.problems:
+			failed(err)
+		default:
+		}
+	}
+}
+
 // renew checks in if it is time for that.
 func (s *Spool) renew(ctx context.Context, extras client.Extras) error {
 	s.seat.Lock()
@@ -76,11 +91,14 @@ func (s *Spool) renew(ctx context.Context, extras client.Extras) error {
 func (s *Spool) rest(ctx context.Context, low <-chan struct{}, asked time.Time, away int, failed func(error)) {
 	began, then := time.Now(), s.Now()
 	g, wait, again := s.Grant(), slot, retryAfter(away)
+	if g != nil {
+		again = min(again, timing.RetryLimit(time.Unix(g.ActiveUntil, 0).Sub(then)))
+	}
 	if due := s.RenewAt(); due.After(asked) || due.After(then) { // it may have come since, as in a suspend
 		wait = min(wait, due.Sub(then))
 	} else if g != nil { // the renewal failed, or the license ends: another one may follow
 		if left := time.Unix(g.ActiveUntil, 0).Sub(then); left > 0 {
-			wait = min(wait, left+rand.N(time.Second))
+			wait = min(wait, retryAtEnd(left))
 		}
 	}
 	for {
@@ -112,6 +130,15 @@ func (s *Spool) rest(ctx context.Context, low <-chan struct{}, asked time.Time, 
 func retryAfter(away int) time.Duration {
 	wait := min(timing.RetryFirst<<min(max(away-1, 0), 8), timing.RetryMax)
 	return min(wait+rand.N(wait/2), timing.RetryMax)
+}
+
+// retryAtEnd is the pause after a refused renewal: until shortly before the grant's end, when there may be room
+// again, and then until that end.
+func retryAtEnd(left time.Duration) time.Duration {
+	if left > 2*timing.CallTimeout {
+		left -= timing.CallTimeout
+	}
+	return left + rand.N(time.Second)
 }
 
 // pressing says that the application can't work now, or may have to stop before the next slot.

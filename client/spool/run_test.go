@@ -29,7 +29,7 @@ func runs(t *testing.T, sp *spool.Spool) {
 
 // contacts are the moments within an hour at which Run tries to reach a server that is away.
 func contacts(t *testing.T, key string, ring *license.KeyRing, use client.Use, dir string) (at []time.Duration) {
-	synctest.Test(t, func(t *testing.T) {
+	simulated(t, func(t *testing.T) {
 		began := time.Now()
 		sp := must(spool.Open(spool.Options{
 			Dir: dir, LicenseKey: key, Vendor: ring, Use: use,

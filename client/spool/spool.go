@@ -75,7 +75,10 @@ type Spool struct {
 	// works is false while the spool opens or releases: a grant that ends then is no event.
 	works    atomic.Bool
 	copies   copies
-	problems chan error // that no call returns, for Run
+	problems chan error                   // that no call returns, for Run
+	runs     atomic.Bool                  // Run reads them
+	problem  func(error)                  // that of Start, or nil
+	seatKept atomic.Pointer[client.Error] // by the last Release
 
 	held   [foldersAll + 1]atomic.Bool // shared folders that a stopped process has locked
 	passes atomic.Bool                 // over a process that has stopped while it sends
@@ -600,6 +603,9 @@ func (s *Spool) abandoned(ctx context.Context, number int) (*folder, error) {
 		return nil, nil
 	}
 	if number <= foldersMax {
+		if readIdle(path, s.options.Disk) != nil {
+			return nil, nil
+		}
 		gate, err := s.options.gate(ctx)
 		if err != nil {
 			return nil, err

@@ -28,7 +28,7 @@ type StartOptions struct {
 	// Wait is how long Start tries to get a grant when it has none that is valid. 0: as long as one
 	// exchange may take, Options.Timeout.
 	Wait time.Duration
-	// Seat is how Start waits for a seat once a server has answered, see [Spool.WaitForSeat].
+	// Seat is how Start waits for a seat, and for a server that is away, see [Spool.WaitForSeat].
 	// With a time, the background work also queues for a seat that it loses. It reports the position as [Queued].
 	Seat client.Wait
 	// AtSignal is set by [WithCloseAtSignal].
@@ -92,6 +92,7 @@ func Start(licenseKey, vendorKey, product string, options ...Option) (*App, erro
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	a := &App{Spool: s, problem: o.Problem, stop: stop}
+	s.problem = o.Problem
 	s.queue.wanted.Store(o.Seat.For > 0)
 	if !o.Manual {
 		a.running.Go(func() { s.Run(ctx, o.Problem) })
@@ -166,10 +167,12 @@ func (s *Spool) getGrant(o *StartOptions) error {
 		ctx, cancel := context.WithTimeout(o.Context, timing.StartRenewal)
 		defer cancel()
 		err := s.renew(ctx, client.Extras{})
-		if s.own().client.Revoked() != nil || o.hosted != nil && s.Grant() == nil {
+		if s.Grant() != nil {
+			return nil // the background work tries again, and reports what fails
+		}
+		if err != nil && o.Seat.For <= 0 {
 			return err
 		}
-		return nil // the background work tries again, and reports what fails
 	}
 	ctx, cancel := within(o.Context, o.Wait) // Options.Timeout ends each exchange
 	defer cancel()

@@ -16,6 +16,7 @@ import (
 // WaitForSeat is [Spool.CheckIn] that waits in the server's queue while all seats are taken [WAIT-1]. When the
 // time is over, the error has the code 120. The end of ctx and [Spool.Close] end the wait. Other calls and other
 // processes go on meanwhile. From then on, [Spool.Run] waits in the same way when the seat is lost.
+// The time also covers a server that is away, see [client.Client.WaitForSeat].
 func (s *Spool) WaitForSeat(ctx context.Context, wait client.Wait) (*license.Grant, error) {
 	return s.WaitWithin(ctx, wait, 0)
 }
@@ -28,16 +29,16 @@ func (s *Spool) WaitWithin(ctx context.Context, wait client.Wait, reach time.Dur
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.life, cancel)()
-	first := true
+	answered := false
 	err = s.own().client.Await(ctx, wait, func(extras client.Extras) (err error) {
-		if !first {
+		if answered {
 			g, err = s.checkIn(ctx, extras)
 			return err
 		}
-		first = false
 		ctx, cancel := within(ctx, reach)
 		defer cancel()
 		g, err = s.checkInAnew(ctx, extras)
+		answered, reach = refused(err), 0
 		return err
 	})
 	if err == nil && wait.For > 0 {
@@ -88,23 +89,12 @@ func (s *Spool) queueAgain(ctx context.Context) {
 	}()
 }
 
-// waitInBackground also tries again if the check-in that asks for a place gets no answer.
 func (s *Spool) waitInBackground(ctx context.Context) error {
 	wait := client.Wait{For: timing.QueueAgain, Position: s.events.queued}
-	for away := 1; ; away++ {
-		err := s.own().client.Await(ctx, wait, func(extras client.Extras) error {
-			_, err := s.checkIn(ctx, extras)
-			return err
-		})
-		if !errors.Is(err, client.ErrNoAnswer) {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(retryAfter(away)):
-		}
-	}
+	return s.own().client.Await(ctx, wait, func(extras client.Extras) error {
+		_, err := s.checkIn(ctx, extras)
+		return err
+	})
 }
 
 // leave ends the wait, if there is one.

@@ -277,7 +277,7 @@ MUSTER_API int32_t muster_add_code(muster_client client, const char *module, con
 MUSTER_API int32_t muster_send(muster_client client, int64_t timeout_ms, muster_error *error);
 
 /* muster_start begins to work in the background, on threads of the library: it renews the
- * grant in the second half of its time, and sends usage every 3 minutes. It ends with
+ * grant well before its end, and sends usage every 3 minutes. It ends with
  * muster_release and muster_close. A second call does nothing. */
 MUSTER_API int32_t muster_start(muster_client client, muster_error *error);
 
@@ -289,7 +289,8 @@ MUSTER_API int32_t muster_problem(muster_client client, muster_error *error);
 
 /* muster_release ends the background work, sends what was added and gives the device's seat
  * back, unless other programs still use it. The grant can't be used after that. If it fails,
- * the seat is kept and the background work goes on. */
+ * the seat is kept and the background work goes on. Beyond the license's FreeCap it succeeds,
+ * and muster_problem says that the seat stays taken. */
 MUSTER_API int32_t muster_release(muster_client client, int64_t timeout_ms, muster_error *error);
 
 /* muster_close sends what was added, for at most timeout_ms (0: it sends nothing), and closes
@@ -304,7 +305,8 @@ MUSTER_API int32_t muster_close(muster_client client, int64_t timeout_ms, muster
 typedef uint64_t muster_wait;
 
 /* muster_wait_check_in begins a check-in that waits for a seat for at most wait_ms, up to a day. timeout_ms is the
- * time to reach a server at first. muster_close of the client ends the wait with MUSTER_CLOSED. */
+ * time for the first try to reach a server; further ones follow until wait_ms is over.
+ * muster_close of the client ends the wait with MUSTER_CLOSED. */
 MUSTER_API int32_t muster_wait_check_in(muster_client client, int64_t wait_ms, int64_t timeout_ms, muster_wait *wait,
                                         muster_error *error);
 

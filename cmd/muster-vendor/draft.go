@@ -37,9 +37,10 @@ var itemFlags = []fieldFlag{
 	{"start", "Start", "first day or moment (default: now)"},
 	{"expiry", "Expiry", "last day, or the moment at which the item expires"},
 	{"grace", "Grace", "how long the item serves after its expiry, such as 7d (default: 7d)"},
-	{"offline-for", "OfflineFor", "how long a grant lasts offline (default: 7d; for device charge ways their active time)"},
-	{"tolerance", "Tolerance", "percent above the quota (default: the charge way's)"},
-	{"from-first-use", "FromFirstUse", "true: the active time begins at the first use"},
+	{"offline-for", "OfflineFor", "how long a grant lasts offline (default: 7d; for device charge ways their active time); " +
+		"not for floating and server items, see --borrow"},
+	{"tolerance", "Tolerance", "percent above the quota (default: the charge way's); not for concurrent and domain items"},
+	{"from-first-use", "FromFirstUse", "has no effect: every use starts the active time anew"},
 	{"depends-on", "DependsOn", "item that must be in the same project and in force, ItemId or LicenseId/ItemId"},
 	{"networks", "Networks", "client networks that the item serves (default: all)"},
 	{"domains", "Domains", "licensed domains, for charge way domain"},

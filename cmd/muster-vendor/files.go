@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -197,7 +198,11 @@ func quotaLines(f *license.File) (lines string) {
 
 // warn says what is odd about a license.
 func (p *program) warn(f *license.File) {
-	for _, doubt := range issue.Doubts(f, time.Now().Unix()) {
+	named := func(_ int, field string) bool {
+		sets := func(t license.Field) bool { return t.Name == field && t.Value != "" }
+		return len(f.Items) == 1 && slices.ContainsFunc(p.terms, sets)
+	}
+	for _, doubt := range issue.DoubtsOfNamed(f, time.Now().Unix(), named) {
 		fmt.Fprintf(p.stderr, "Warning: %s.\n", doubt)
 	}
 }

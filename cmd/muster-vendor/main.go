@@ -25,6 +25,7 @@ import (
 	"muster/internal/build"
 	"muster/internal/input"
 	"muster/internal/remote"
+	"muster/license"
 )
 
 // Exit codes.
@@ -69,7 +70,8 @@ func Run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 type program struct {
 	stdin          io.Reader
 	stdout, stderr io.Writer
-	started        bool // the command line was right so far, and an operation began
+	started        bool            // the command line was right so far, and an operation began
+	terms          []license.Field // that flags have given
 }
 
 // usageError is a mistake in the command line that is found after an operation began.
@@ -139,8 +141,8 @@ func helpCommand() *cobra.Command {
 
 // operation marks where the command line ends and the work begins.
 func (p *program) operation(work func(args []string) error) func(*cobra.Command, []string) error {
-	return func(_ *cobra.Command, args []string) error {
-		p.started = true
+	return func(c *cobra.Command, args []string) error {
+		p.started, p.terms = true, givenFields(c, itemFlags)
 		return work(args)
 	}
 }

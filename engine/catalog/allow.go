@@ -1,10 +1,13 @@
 package catalog
 
 import (
+	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"muster/internal/calendar"
+	"muster/license"
 	"muster/protocol"
 )
 
@@ -34,8 +37,43 @@ func (list AllowList) Has(label string, user bool) bool {
 	})
 }
 
-// Names says whether a client UUID, in its usual form, is an entry.
-func (list AllowList) Names(uuid string) bool { return slices.Contains(list, strings.ToLower(uuid)) }
+// Admits says whether the list has a client, by its UUID or by one of its labels.
+func (list AllowList) Admits(uuid license.UUID, labels ...string) bool {
+	fits := func(label string) bool { return list.Has(label, protocol.IsUser(uuid)) }
+	return len(list) == 0 || slices.ContainsFunc(labels, fits) || slices.Contains(list, strings.ToLower(uuid.String()))
+}
+
+// Doubtful are the entries with a sign that has a meaning in other lists. A label may have it too, as in "Doe, Jane".
+func (list AllowList) Doubtful() []string {
+	return slices.DeleteFunc(slices.Clone(list), func(entry string) bool { return !strings.ContainsAny(entry, `,;?#"`) })
+}
+
+// AllowEntries reads a pasted text: without a byte order mark and enclosing quotes, and split where it can only be a
+// list, such as anna@*,ben@*.
+func AllowEntries(text string) []string {
+	text = unquoted(strings.ToLower(text))
+	parts := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ';' })
+	if len(parts) == 0 || slices.ContainsFunc(parts, func(part string) bool { return !strings.ContainsAny(part, "@*") }) {
+		parts = []string{text}
+	}
+	for i := range parts {
+		parts[i] = unquoted(parts[i])
+	}
+	if slices.Contains(parts, "*") { // "doe*, *" must not admit everyone
+		return []string{text}
+	}
+	return parts
+}
+
+func unquoted(text string) string {
+	text = strings.TrimFunc(text, func(r rune) bool { return unicode.In(r, unicode.White_Space, unicode.Cf) })
+	if m := quoted.FindStringSubmatch(text); m != nil {
+		return m[1]
+	}
+	return text
+}
+
+var quoted = regexp.MustCompile(`^["'“‘]([^"'“”‘’]+)["'”’]$`)
 
 // fitsPattern knows no other sign than *. Those of [path.Match] occur in names, as in DOMAIN\anna.
 func fitsPattern(pattern, text string) bool {
@@ -55,14 +93,17 @@ func fitsPattern(pattern, text string) bool {
 }
 
 // allowListOf checks what an operator wrote, and drops repeated entries.
-func allowListOf(entries []string) (list AllowList, err error) {
+func allowListOf(texts []string) (list AllowList, err error) {
+	var entries []string
+	for _, text := range texts {
+		entries = append(entries, AllowEntries(text)...)
+	}
 	if len(entries) > AllowMax {
 		return nil, Refuse(ErrInvalid, "allow", "the allow list has %d entries, at most %d are allowed: use patterns with *",
 			len(entries), AllowMax)
 	}
 	seen := map[string]bool{}
 	for _, entry := range entries {
-		entry = strings.ToLower(strings.TrimSpace(entry))
 		if entry == "" || protocol.CheckLabel(entry) != nil {
 			return nil, Refuse(ErrInvalid, "allow", "%.120q can't be in the allow list: write a label, a pattern such as "+
 				"anna@* or a client UUID, in one line of at most %d bytes", entry, protocol.LabelMax)

@@ -41,3 +41,14 @@ func TestAllowList(t *testing.T) { // [USER-2]
 		}
 	}
 }
+
+func TestAllowEntries(t *testing.T) {
+	for text, want := range map[string]string{
+		"anna@*,Ben@*": "anna@*|ben@*", `"anna@*"; "lab-*";`: "anna@*|lab-*", "'anna@*, ben@*'": "anna@*|ben@*",
+		"\ufeffanna": "anna", "Doe, Jane@*": "doe, jane@*", "doe*, *": "doe*, *", "james' pc": "james' pc", ",": ",",
+	} {
+		if got := strings.Join(AllowEntries(text), "|"); got != want {
+			t.Errorf("%q is read as %q, want %q", text, got, want)
+		}
+	}
+}

@@ -43,6 +43,7 @@ const (
 	ObjectBackups       = ObjectAdmin + 19 // the schedule and the last results; one, id 1
 	ObjectUserMachines  = ObjectAdmin + 20 // the machines of a user, by the primary row
 	ObjectCompany       = ObjectAdmin + 21 // the name on reports; one, id 1
+	ObjectVacancies     = ObjectAdmin + 22 // the seats of an item that were freed lately, by its ordinal
 )
 
 // ObjectKey names an object.

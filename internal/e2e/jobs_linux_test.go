@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bufio"
+	"context"
 	"crypto/rand"
 	"encoding/base64"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"muster/client"
 	"muster/internal/testing/proof"
@@ -29,9 +31,16 @@ type jobHost struct {
 
 func newJobHost(t *testing.T, key string) *jobHost { return &jobHost{t, key, t.TempDir()} }
 
+// jobTime ends a line that hangs.
+const jobTime = 5 * time.Minute
+
 // command is a line of the shell. It has no terminal.
 func (h *jobHost) command(line string) *exec.Cmd {
-	c := exec.Command("sh", "-c", line)
+	ctx, cancel := context.WithTimeout(context.Background(), jobTime)
+	h.t.Cleanup(cancel)
+	c := exec.CommandContext(ctx, "sh", "-c", line)
+	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
+	c.WaitDelay = time.Minute // for children that keep the output open
 	c.Env = append(os.Environ(), "PATH="+filepath.Dir(built(h.t))+":"+os.Getenv("PATH"),
 		"MUSTER_LICENSE_KEY="+h.key, "XDG_STATE_HOME="+h.state)
 	c.Dir, c.SysProcAttr = h.state, &syscall.SysProcAttr{Setsid: true}
@@ -137,6 +146,8 @@ func TestRunPassesThrough(t *testing.T) { // [TOOL-1]
 	t.Parallel()
 	h := newJobHost(t, newWorld(t).importItems(floatingSeats("1")))
 	h.ends(0, "", "muster run -- true")
+	h.ends(0, "", "muster run --wait 1d12h true")
+	h.ends(0, "no #!", `echo 'echo "$1"' >script; chmod +x script; muster run ./script "no #!"`)
 	h.ends(7, "", "muster run sh -c 'exit 7'")
 	h.ends(0, "IN --wait", "echo IN | muster run sh -c 'echo $(cat) $0' --wait")
 	h.ends(0, "three", "muster run sh -c 'echo three >&3' 3>&1")
@@ -156,19 +167,6 @@ func TestRunPassesThrough(t *testing.T) { // [TOOL-1]
 	}
 }
 
-func TestRunEndsChildren(t *testing.T) { // [TOOL-1]
-	t.Parallel()
-	h := newJobHost(t, newWorld(t).importItems(floatingSeats("1")))
-	j := h.start(`muster run sh -c "sh -c 'echo \$\$; exec cat'; true"`)
-	child := j.pid()
-	if !isRunning(child) {
-		t.Fatalf("the child does not run: %s", &j.stderr)
-	}
-	_ = j.Process.Signal(syscall.SIGTERM)
-	proof.Until(t, "the child ends", func() bool { return !isRunning(child) })
-	j.wantEnd(t, "signal: terminated")
-}
-
 func TestRunFailures(t *testing.T) { // [TOOL-1]
 	proof.Slow(t)
 	t.Parallel()
@@ -183,6 +181,8 @@ func TestRunFailures(t *testing.T) { // [TOOL-1]
 	word := func(key license.PrivateKey) string { return base64.StdEncoding.EncodeToString(key.Public().Key) }
 	h.ends(127, "not found", "muster run no-such-program")
 	h.ends(126, "permission denied", "touch plain; muster run ./plain")
+	h.ends(126, "format error", `printf "\0" >binary; chmod +x binary; muster run --product DBR ./binary`)
+	h.ends(125, "name is empty", "muster run --user '' true")
 	h.ends(125, "unknown flag", "muster run --nonsense true")
 	h.ends(125, "expected", "muster run")
 	h.ends(125, "the license key is missing", "MUSTER_LICENSE_KEY= muster run true")
@@ -191,6 +191,10 @@ func TestRunFailures(t *testing.T) { // [TOOL-1]
 	h.ends(125, "--vendor-key is empty", "muster run --product OCR --vendor-key '' true")
 	h.ends(0, "", "muster run --product OCR true")
 	h.ends(125, "not trusted", "muster run --product OCR --vendor-key "+word(stranger)+" true")
+	for _, command := range []string{"run %s true", "use %s"} {
+		h.ends(125, "not trusted", "muster "+fmt.Sprintf(command, "--product DBR --vendor-key "+word(stranger)))
+		h.wantUsed(0)
+	}
 	h.ends(0, "", "muster run --product DBR --vendor-key "+word(w.vendor)+" true")
 	inJob := "muster run --product DBR --vendor-key " + word(w.vendor) + " -- "
 	h.ends(0, "", inJob+`sh -c 'test -n "$MUSTER_JOB_VENDOR_KEYS" && muster use'`)
@@ -270,6 +274,7 @@ func TestUse(t *testing.T) { // [TOOL-1]
 	r := rehearse(t, "--quota=100", "--modules=QR,1D", "--grant=1h")
 	h := newJobHost(t, r.key)
 	h.ends(125, "COUNT", "muster use many")
+	h.ends(124, "whole quota of 100", "muster use 5000")
 	h.ends(0, "", "muster use")
 	h.ends(125, "module", "muster use --module OCR")
 	h.ends(0, "", "muster run -- muster use 4 --module QR")

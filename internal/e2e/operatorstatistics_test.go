@@ -56,5 +56,5 @@ func TestAPIStatistics(t *testing.T) {
 	c.ok(words("device history "+uuid), "report", "authorization")
 	failsAPI(t, program.ExitFailed, "expected a number of days", "statistics", "--days", "many")
 	failsAPI(t, program.ExitFailed, "there are reports, authorizations and denials", "records", project.ID, "refunds")
-	failsAPI(t, program.ExitFailed, "expected held, offline, blocked or clone", "device", "find", "--state", "lost")
+	failsAPI(t, program.ExitFailed, "expected held, surplus, offline, blocked or clone", "device", "find", "--state", "lost")
 }

@@ -110,3 +110,36 @@ func TestActivationLinkFromSettings(t *testing.T) { // [TOOL-3]
 		t.Errorf("the vendor has revision %d, and the log says:\n%s", e.Revision, second.log.String())
 	}
 }
+
+// Next year's license has a new id, and the applications keep their key.
+func TestRenewalWithNewID(t *testing.T) { // [TOOL-3] [ACT-1]
+	c, folder := newCLI(t), t.TempDir()
+	year := func(id string, from int) string {
+		f, err := license.ParseUnverified(c.license(id, 1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		start := time.Now().AddDate(from, -1, 0)
+		f.Items = f.Items[:1]
+		f.Items[0].Start, f.Items[0].Expiry = start.Unix(), start.AddDate(1, 0, 0).Unix()
+		text, _ := f.Sign(c.vendor)
+		path := filepath.Join(folder, id+".lic")
+		if err := os.WriteFile(path, text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	year("1001", -1)
+	year("1002", 0)
+	year("1003", 0) // a further purchase
+	presets := admin.Presets{LicenseFiles: []string{folder}, Trust: []string{c.vendor.ID}}
+	c.restartWith(presets)
+	if err := c.checkIn(c.vendor); err != nil {
+		t.Errorf("with last year's key: %v", err)
+	}
+	next := year("1004", 1)
+	c.restartWith(presets)
+	c.untilProblems("may renew any of the projects 2001-100001, 2001-100002")
+	c.ok(words("import "+next+" --project 2001-100001"), "applications of project 2001-100002 don't get this license")
+	c.untilProblems()
+}

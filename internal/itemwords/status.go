@@ -56,6 +56,7 @@ type Facts struct {
 	Used     uint64 // seats held, or scans or pages charged
 	SetAside uint64 // scans or pages that only the devices which hold them can use [SCAN-4]
 	Waiting  uint64 // devices in the queue
+	Surplus  uint64 // seats beyond a limit [SEAT-1]
 	Overuse  uint64 // units drawn from the overuse budget
 }
 
@@ -79,6 +80,8 @@ func StatusOf(it *license.Item, f Facts) Status {
 		s.Effect = effectOf(it, s.Gauge, f.SetAside)
 	}
 	switch {
+	case f.Surplus > 0 && f.Serves():
+		s.Badge, s.Tone, s.Effect = "over the limit", Bad, Surplus(f.Surplus)+"."
 	case f.State != Active:
 	case s.Gauge.Full:
 		s.Badge, s.Tone = "full", Bad
@@ -95,6 +98,11 @@ func StatusOf(it *license.Item, f Facts) Status {
 		s.Badge, s.Tone = "nearly full", Near
 	}
 	return s
+}
+
+// Surplus says what happens to seats beyond a quota, a cap or a reserve.
+func Surplus(seats uint64) string {
+	return words.Plural(seats, "seat is", "seats are") + " over the limit and will not be renewed"
 }
 
 // Sentence is the whole status: "2 of 3 in use. The license runs until 25 Dec 2027."

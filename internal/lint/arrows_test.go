@@ -138,7 +138,7 @@ var arrows = map[string][]string{
 	"sdk/testserver/shop":      {"activation/api", "activation/hostedtest", "activation/signer", "client/spool", "internal/hashcost"},
 	"sdk/testserver/serve":     {"internal/testing/testclock", "engine", "engine/catalog", "license", "license/issue", "sdk/testserver"},
 	"sdk/typescript/test/peer": {"protocol"},
-	"bench":                    {"bench/pace", "client", "internal/datagram", "internal/freeport", "internal/remote", "internal/web", "license", "protocol"},
+	"bench":                    {"bench/pace", "client", "internal/datagram", "internal/freeport", "internal/remote", "internal/sdkspec/timing", "internal/web", "license", "protocol"},
 	"bench/pace":               {},
 	"bench/lab":                {"bench", "bench/pace", "client", "internal/build", "internal/input", "internal/uplot", "license", "protocol", "storage/journal"},
 	"bench/peer":               {"internal/datagram", "storage/journal"},
@@ -235,7 +235,8 @@ func TestImportArrows(t *testing.T) {
 
 // importsAll says whether a package without a row in arrows may import everything.
 func importsAll(from string) bool {
-	return strings.HasPrefix(from, "cmd/") || from == "internal/e2e" || from == "internal/lint"
+	return strings.HasPrefix(from, "cmd/") || from == "internal/e2e" || from == "internal/lint" ||
+		from == "internal/remedies"
 }
 
 func checkImport(t *testing.T, from, to, path string) {

@@ -23,6 +23,11 @@ func (s Stock) Left() uint64 {
 // Has reports whether there is room for n more.
 func (s Stock) Has(n uint64) bool { return n <= s.Left() }
 
+// Overdrawn reports whether the project has taken something, and more is taken than the limits leave.
+func (s Stock) Overdrawn() bool {
+	return s.Own > 0 && (s.Taken+s.Reserved > s.Limit || s.Capped && s.Own > s.Cap)
+}
+
 // Within is the stock under another limit, such as the quota without its tolerance.
 func (s Stock) Within(limit uint64) Stock {
 	s.Limit = limit

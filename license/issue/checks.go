@@ -30,25 +30,6 @@ func fault(line int, field, format string, args ...any) *Fault {
 	return &Fault{Line: line, Field: field, Text: fmt.Sprintf(format, args...)}
 }
 
-// Doubts are what a vendor hardly means: items that permit nothing, and terms without an effect. at is in unix seconds.
-func Doubts(f *license.File, at int64) (doubts []string) {
-	for _, it := range f.Items {
-		switch {
-		case it.Revoked: // on purpose
-		case it.Expiry <= at:
-			doubts = append(doubts, fmt.Sprintf("item %s has ended: its last day was %s", it.ID, license.LastDay(it.Expiry)))
-		case it.Quota == 0 && it.ChargeWay == license.Domain:
-			doubts = append(doubts, fmt.Sprintf("item %s is unlimited also with a quota of 0; to end it, revoke it", it.ID))
-		case it.Quota == 0:
-			doubts = append(doubts, fmt.Sprintf("item %s has a quota of 0, so nobody can use it", it.ID))
-		}
-		if !it.Revoked {
-			doubts = append(doubts, doubtsOfValues(it)...)
-		}
-	}
-	return doubts
-}
-
 // serverUUID finds a UUID however it was written: with other hyphens or none, broken into
 // pieces, with O for 0 and I or L for 1.
 var serverUUID = regexp.MustCompile(`(?:^|[^0-9A-Z])([0-9A-FOIL]{8})[ \n-]*([0-9A-FOIL]{4})[ \n-]*([0-9A-FOIL]{4})[ \n-]*([0-9A-FOIL]{4})[ \n-]*([0-9A-FOIL]{12})(?:$|[^0-9A-Z])`)

@@ -72,6 +72,12 @@ var cases = []namedCase{
 	{"seats: a release that leaves the seat keeps the device's grant", third(grantOutlastsRelease)},
 	{"seats: a loan with two versions of the application", third(loanOfTwoVersions)},
 	{"seats: a loan beside a second item", third(loanBesideItem)},
+	{"changes: a freed device that counts nothing", fourth(freedWithoutReports)},
+	{"changes: a device that the buyer has freed", fifth(freedByBuyer)},
+	{"changes: a replaced activation code", fifth(replacedCode)},
+	{"changes: a release beyond FreeCap", fourth(seatKept)},
+	{"changes: a smaller quota", third(smallerQuota)},
+	{"changes: an outage of two minutes at each tenth of a slot", third(outages)},
 	{"device license: valid without a server; damaged text", third(aloneValid)},
 	{"device license: uses, over kill -9 and in two processes", third(aloneUses)},
 	{"device license: a copy on another machine", third(aloneCopied)},
@@ -106,11 +112,15 @@ var cases = []namedCase{
 	{"users: an idle seat, and a waiter under an allow list", sixth(idleSeat)},
 	{"users: a device license", sixth(userWithoutServer)},
 	{"users: an activation code", sixth(fifth(userWithCode))},
+	{awayCase, third(waitForServer)},
 	{suspendCase, fourth(suspend)},
 }
 
-// suspendCase waits for a minute, so it runs beside the others.
-const suspendCase = "started: a suspend, and the queue for the lost seat"
+// These cases wait in real time, so they run beside the others.
+const (
+	awayCase    = "changes: a wait for a server that is away"
+	suspendCase = "started: a suspend, and the queue for the lost seat"
+)
 
 const week = 7 * 24 * time.Hour
 

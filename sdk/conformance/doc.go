@@ -67,6 +67,7 @@
 //
 // "launch" has the fields of "open". It may have "waitForSeat", in seconds. With "handles": 1, the driver first sets a
 // handler for SIGTERM and SIGINT that only counts. At the end of its input, the driver ends as an application does.
+// The problems of a launched client go to the standard error, except on phones.
 //
 // A driver of "version": 5 also takes activation codes. For other drivers, the cases of hosted.go are absent. Its
 // "launch" may have "portal", the address of the customers' portal. "licenseKey" is then any pasted text, or empty.

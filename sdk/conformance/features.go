@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"muster/engine"
 	"muster/license"
 	"muster/sdk/testserver"
 )
@@ -176,13 +175,9 @@ func quotaUsedUp(w *world) {
 
 // freedSeat: a device in contact does not go on beside the one that got its seat. [DEV-4]
 func freedSeat(w *world) {
-	options := w.licensed("1002", testserver.Item("one", "Till", "device-monthly", "1",
-		field("Tolerance", "0"), field("FreeCap", "5")))
+	options := w.oneDeviceSeat("5")
 	d := w.checkedIn("d", options...)
-	must(w.server.Edit(func(c *engine.Core) error {
-		found, _ := c.FindDevices(&engine.DeviceFilter{}, 0, 1)
-		return c.FreeSeat(found[0].UUID, found[0].Seats[0].Item)
-	}))
+	w.freeSeat()
 	other := w.checkedIn("other", options...)
 	d.do("add", "module", "", "count", 3)
 	d.do("start")

@@ -132,6 +132,19 @@ func (s *suite) casesOf(column int) (chosen []namedCase) {
 	return chosen
 }
 
+// startBeside starts the cases that wait in real time, and returns where their results arrive.
+func startBeside(of sdk, chosen []namedCase) map[string]chan error {
+	results := map[string]chan error{}
+	for _, one := range chosen {
+		if one.name == awayCase || one.name == suspendCase {
+			ended := make(chan error, 1)
+			results[one.name] = ended
+			go func() { ended <- runCase(of, one.run) }()
+		}
+	}
+	return results
+}
+
 // test runs cases and the random lives against one SDK.
 func (s *suite) test(line string, chosen []namedCase, out io.Writer) (column, error) {
 	c := column{results: map[string]string{}}
@@ -140,14 +153,11 @@ func (s *suite) test(line string, chosen []namedCase, out io.Writer) (column, er
 		return c, err
 	}
 	fmt.Fprintf(out, "%s\n", c.sdk.name)
-	suspended := make(chan error, 1)
-	if slices.ContainsFunc(chosen, func(one namedCase) bool { return one.name == suspendCase }) {
-		go func() { suspended <- runCase(c.sdk, fourth(suspend)) }()
-	}
+	beside := startBeside(c.sdk, chosen)
 	for _, one := range chosen {
 		began := time.Now()
-		if one.name == suspendCase {
-			err = <-suspended
+		if ended := beside[one.name]; ended != nil {
+			err = <-ended
 		} else {
 			err = runCase(c.sdk, one.run)
 		}

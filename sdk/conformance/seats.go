@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/internal/sdkspec/sentences"
 	"muster/license"
 	"muster/sdk/testserver"
 )
@@ -89,7 +90,7 @@ func waitEnds(w *world) {
 	w.checkedIn("holder", options...).rest()
 	d := w.device("d", options...)
 	d.do("open")
-	d.refused("LIMIT_EXCEEDED", "checkIn")
+	d.refusedSaying("LIMIT_EXCEEDED", sentences.SeatsTaken, "checkIn")
 	d.do("wait", "seconds", 1)
 	until("the time to wait is over", func() bool { _, code := d.try("waiting"); return code != "" })
 	d.refusedSaying("LIMIT_EXCEEDED", "position 1", "waiting")

@@ -236,6 +236,9 @@ func (c *Client) Release(timeout time.Duration) *Fault {
 	return c.call(timeout, func(ctx context.Context) error {
 		worked, had := c.background.stop(), c.spool.Grant() != nil
 		err := c.spool.Release(ctx)
+		if notice := c.spool.SeatKept(); notice != nil {
+			c.background.add(c.serverFault(notice))
+		}
 		if lost := had && c.spool.Grant() == nil; err != nil && worked && !lost { // of a lost release only the answer is missing
 			c.Start()
 		}

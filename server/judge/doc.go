@@ -1,4 +1,5 @@
-// Package judge tests the promises that hold under every license, [SOLD-1] to [SOLD-6], from the outside.
+// Package judge tests the promises that hold under every license, [SOLD-1] to [SOLD-6] and [SEAT-1] to [SEAT-4],
+// from the outside.
 //
 // The model of package sim repeats the engine's rules, so it agrees with a wrong rule. The judge knows only what was
 // sold and what applications did. From that it computes the least and the most that can be in use. A grant is wrong

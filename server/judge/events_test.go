@@ -22,7 +22,12 @@ const (
 	anyProgram = anyDevice + "|u1|u2|u3 cad|cad|cad|job|viewer"
 )
 
-var events = []event{
+// events is set in init, since some events consist of others.
+var events []event
+
+func init() { events = allEvents }
+
+var allEvents = []event{
 	{"start", 8, anyProgram + " N", (*world).start},
 	{"use", 20, anyProgram + " 1|3|5|10", running((*world).work)},
 	{"check-in", 5, anyProgram, running((*world).checkIn)},
@@ -43,6 +48,10 @@ var events = []event{
 	{"renew-all", 2, "", (*world).renewAll},
 	{"license", 5, "m1|m2|m4 ITEM 1d|2d|9d|60d", (*world).license},
 	{"free", 2, anyDevice + "|u0 ITEM", (*world).free},
+	{"replace", 2, "d1|d2 ITEM d1|d2|d3", (*world).replace},
+	{"crowd", 2, "12345|31524|4213|21", (*world).crowd},
+	{"lower", 3, "ITEM quota|quota|cap|reserve 1|1|2|3", (*world).lower},
+	{"outage", 1, anyProgram + " 3s|45s|90s|135s|3m|225s|270s", running((*world).outage)},
 	{"block", 1, "d3|d5", (*world).block},
 	{"reject", 2, anyDevice, (*world).reject},
 	{"restart", 1, "", (*world).restartServer},

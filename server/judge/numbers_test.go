@@ -34,6 +34,7 @@ func (w *world) judgeUse() {
 		it.overuse = int(shown.Overuse)
 		if it.is(seats) {
 			w.judgeSeats(it, int(shown.Held))
+			w.judgeFreeCap(it)
 		} else if it.is(metered) && !it.vague {
 			w.judgeUses(it, int(shown.Charged))
 		}

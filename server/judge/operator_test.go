@@ -92,17 +92,6 @@ func (w *world) block(args []string) bool {
 	return d.blocked
 }
 
-func (w *world) free(args []string) bool {
-	d, it := w.device(args[0]), w.item(args[1])
-	if it == nil || !w.editDevice(d, "free-seat", admin.SeatToFree{Item: it.name()}) {
-		return false
-	}
-	it.seats[d] = &seat{}
-	it.freed[d] = time.Now().Unix()
-	d.forgetLoans()
-	return true
-}
-
 // reject rejects what a device has reported in the last day.
 func (w *world) reject(args []string) bool {
 	d, from := w.device(args[0]), time.Now().Add(-day).Truncate(time.Second)

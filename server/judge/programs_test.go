@@ -23,6 +23,7 @@ type device struct {
 	disks            map[string]*disk // of a user, by machine
 	uuid             license.UUID
 	offline, blocked bool
+	heard            contact
 	programs         []*program
 	borrowers        [5]bool // the versions that have ever borrowed
 }
@@ -47,9 +48,11 @@ type program struct {
 	ending    bool           // by a revision; the SDK takes a second to learn that from another program
 	released  bool
 	request   protocol.CheckIn // its last one
-	queued    time.Time        // when it was last told a position
-	queuedFor uint32           // instances
-	reported  bool             // in the present event
+	answer    protocol.Answer  // to that check-in
+	refusals  int
+	queued    time.Time // when it was last told a position
+	queuedFor uint32    // instances
+	reported  bool      // in the present event
 	waits     bool
 	waiting   sync.WaitGroup
 	endWait   context.CancelFunc
@@ -187,8 +190,10 @@ func (w *world) work(p *program, count string) bool {
 }
 
 func (w *world) checkIn(p *program, _ string) bool {
+	p.answer = protocol.Answer{}
 	_, err := p.app.CheckIn(context.Background())
 	p.released = false
+	w.judgeFreed(p)
 	w.judgeWords(p, err)
 	return err == nil
 }

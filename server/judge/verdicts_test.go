@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -14,9 +15,13 @@ import (
 
 // observe judges an answer of the server, and enters it in the book.
 func (w *world) observe(p *program, r *protocol.Request, a *protocol.Answer) {
-	p.uuid = r.UUID
+	p.uuid = cmp.Or(r.UUID, p.uuid) // a ping has none
 	if r.CheckIn != nil {
-		p.request = *r.CheckIn
+		p.request, p.answer = *r.CheckIn, *a
+	}
+	p.heard.latest = time.Now()
+	if a.Kind == protocol.KindGranted && r.Seq != 0 {
+		p.heard.earliest = time.Now()
 	}
 	if a.Item != 0 {
 		w.meet(w.items[a.Item-1])
@@ -116,7 +121,11 @@ func (w *world) hasRoom(it *item, p *program) bool {
 		servable := w.edited.After(waiter.queued) || it.couldServe(waiter, waiter.queuedFor)
 		return others && servable && time.Since(waiter.queued) < 32*time.Second
 	})
-	return !it.vague && !before && !it.mayLackMachine(p) && asked <= it.quota() && asked <= it.left(p.project, it.most(p.device), limit)
+	taken := it.most(p.device)
+	if s := it.seats[p.device]; s != nil && s.freed { // that seat is not renewed
+		taken = it.most(nil)
+	}
+	return !it.vague && !before && !it.mayLackMachine(p) && asked <= it.quota() && asked <= it.left(p.project, taken, limit)
 }
 
 // couldServe says whether an item would have seats for a program if all were given back.
@@ -126,6 +135,7 @@ func (it *item) couldServe(p *program, instances uint32) bool {
 }
 
 func (w *world) refused(p *program, a *protocol.Answer) {
+	p.refusals++
 	if a.QueuePosition > 0 {
 		defer func() { p.queued, p.queuedFor = time.Now(), p.request.Instances }()
 	}
@@ -166,6 +176,7 @@ func (w *world) granted(p *program, a *protocol.Answer) {
 	if !w.fits(it, p) {
 		w.breach("[SOLD-1] a grant is within the terms", "%v got item %s", p, it.id)
 	}
+	w.noteSuccessor(it, p.device)
 	more := weight > it.mayHold(p.device) && it.credits[stream{p.device, a.Stream}].n == 0 && !it.is(domain)
 	if more && weight > it.left(p.project, it.least(p.device), it.seatLimit()) {
 		w.breach("[SOLD-1] no grant without room for "+it.unit(), "%v got item %s beside %v", p, it.id, it.least(p.device))
@@ -178,6 +189,7 @@ func (w *world) granted(p *program, a *protocol.Answer) {
 	}
 	if it.is(seats) {
 		s := it.hold(p.device, weight, until)
+		s.freed = false
 		if g.Flags&license.GrantBorrowed != 0 {
 			s.lent = later(s.lent, until)
 		}

@@ -43,7 +43,10 @@ type outcome struct {
 }
 
 // play runs a scenario.
-func play(t *testing.T, lines []string) (o outcome) {
+func play(t *testing.T, lines []string) outcome { return playAndLook(t, lines, func(*world) {}) }
+
+// playAndLook also shows the world at the end, unless the scenario's license is not valid.
+func playAndLook(t *testing.T, lines []string, look func(*world)) (o outcome) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 1)
 		time.Sleep(time.Until(beginning))
@@ -62,6 +65,7 @@ func play(t *testing.T, lines []string) (o outcome) {
 		for _, line := range append(slices.Clip(lines), "roll-call", "audit") {
 			w.step(strings.Fields(line))
 		}
+		look(w)
 	})
 	return o
 }

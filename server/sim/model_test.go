@@ -228,6 +228,9 @@ func sortedKeys[V any](m map[string]V) (keys []string) {
 // batch runs f as a batch of its own in the engine, at the same time in the model.
 func (m *model) batch(f func()) {
 	m.naive.at(m.wall)
+	if m.naive.anySurplus() {
+		m.naive.markSurplus(contactsOf(m.core))
+	}
 	m.core.Begin(m.wall*1e9, nil)
 	f()
 	if body := m.core.Close(); body != nil {

@@ -40,6 +40,7 @@ type naive struct {
 	naiveQueues
 
 	hourPeaks map[naiveSlot]uint64
+	vacancies map[string][]*naiveVacancy // by item
 }
 
 type naiveItem struct {
@@ -91,6 +92,7 @@ type naiveSeat struct {
 	leaving bool   // given back, and held until then
 	strange bool   // taken by an application that did not prove to be of the device
 
+	surplus, dismissed bool   // not renewed: beyond a limit, or freed by hand
 	borrowed, licensed int64  // until when it is held without contact
 	machine            uint64 // that has the device license
 	borrowers          []naiveBorrower
@@ -120,6 +122,7 @@ func newNaive() *naive {
 		overuse: map[string]uint64{}, peaks: map[naiveCount]uint64{}, freed: map[string][]int64{},
 		undated: map[string]uint64{}, replaced: map[string]bool{}, labels: map[int]naiveLabel{},
 		credits: map[naiveCredits]*naiveCredit{}, machines: map[int]uint64{}, hourPeaks: map[naiveSlot]uint64{},
+		vacancies: map[string][]*naiveVacancy{},
 	}
 }
 
@@ -211,17 +214,18 @@ func (m *naive) end(i *naiveItem) int64 {
 	return i.over
 }
 
-func (m *naive) until(i *naiveItem) int64 {
-	end := m.end(i)
-	span := i.period()
+func (i *naiveItem) span() int64 {
 	switch {
 	case i.way == license.Server:
-		span = i.lease
+		return i.lease
 	case i.bySlot():
-		span = 3600
-	case span == 0:
-		span = i.offline
+		return 3600
 	}
+	return cmp.Or(i.period(), i.offline)
+}
+
+func (m *naive) until(i *naiveItem) int64 {
+	end, span := m.end(i), i.span()
 	if m.strict(i) {
 		return min((m.now/180+2)*180, end)
 	}
@@ -271,6 +275,12 @@ func (m *naive) checkIn(client int, stream uint32, machine uint64, strange bool,
 	p := m.projects[project]
 	v, full := m.decide(client, stream, p, product, way, n)
 	known := false
+	var former *naiveVacancy
+	for _, name := range full {
+		if found := m.predecessor(client, p, m.items[name], n); found != nil && v.code != protocol.OK {
+			v, former = naiveVerdict{item: name}, found
+		}
+	}
 	if v.code != protocol.OK && m.ask.wait > 0 && len(full) > 0 {
 		var w *naiveWaiter
 		w, known = m.wait(client, project, full)
@@ -287,6 +297,9 @@ func (m *naive) checkIn(client int, stream uint32, machine uint64, strange bool,
 		return v
 	}
 	i := m.items[v.item]
+	if former != nil {
+		m.vacate(former.client, i, true)
+	}
 	until := m.until(i)
 	if m.ask.borrow != 0 {
 		until = min(m.ask.borrow, m.end(i))
@@ -321,12 +334,17 @@ func (m *naive) take(client int, machine uint64, strange bool, project string, i
 		k := naiveKey{client, i.name, ""}
 		s := m.seats[k]
 		if s == nil || s.until <= m.now {
+			m.comeBack(client, machine, i)
 			s = &naiveSeat{project: project, strange: strange}
 			m.seats[k] = s
 		}
 		if m.lent(s) {
 			n = max(n, s.n)
 		}
+		if g := m.grants[naiveKey{client, i.name, s.project}]; g != nil {
+			g.freed = false
+		}
+		s.dismissed, s.surplus = false, s.surplus && m.holdsTooMany(i, s.project)
 		s.strange = s.strange && strange
 		s.until = max(s.until, until, s.licensed)
 		s.n, until, s.leaving = n, s.until, false
@@ -435,16 +453,26 @@ func (m *naive) check(i *naiveItem, product string, way license.ChargeWay) (stag
 
 // room says whether one more fits: "own", "free", "tolerated" or "".
 func (m *naive) room(i *naiveItem, client int, p *naiveProject, n uint64) (string, protocol.Code) {
-	own := m.seats[naiveKey{client, i.name, ""}]
-	if own != nil && own.until <= m.now {
-		own = nil
+	own := m.seatOf(client, i.name)
+	if own == nil || !own.dismissed {
+		return m.roomWith(i, own, p, n)
 	}
+	room, code := m.roomWith(i, nil, p, n)
+	if room != "" {
+		room = "own"
+	}
+	return room, code
+}
+
+func (m *naive) roomWith(i *naiveItem, own *naiveSeat, p *naiveProject, n uint64) (string, protocol.Code) {
 	most, capped := p.most[i.name]
-	if i.bySlot() {
+	switch {
+	case i.bySlot():
 		return m.roomBySlot(i, p, own, n)
-	}
-	if i.seated() && own != nil {
+	case m.renews(i, own):
 		return "own", protocol.OK
+	case own != nil:
+		return "", protocol.LimitExceeded
 	}
 	if capped && m.used(i, p.id) >= most {
 		return "", protocol.LimitExceeded
@@ -466,6 +494,13 @@ func (m *naive) roomBySlot(i *naiveItem, p *naiveProject, own *naiveSeat, n uint
 		}
 	} else {
 		n = 1
+	}
+	if own != nil {
+		if n <= own.n && m.renews(i, own) {
+			return "own", protocol.OK
+		}
+		p = m.projects[own.project]
+		most, capped = p.most[i.name]
 	}
 	all, here := m.held(i, ""), m.held(i, p.id)
 	if own != nil {
@@ -501,7 +536,7 @@ func (m *naive) report(client int, stream uint32, project, item string, lines []
 		return protocol.InvalidItem
 	}
 	s := m.seats[naiveKey{client, item, ""}]
-	if s != nil && s.until > m.now && !s.leaving && i.period() > 0 && m.state(i) == protocol.OK && !m.blocked[client] && !m.projects[s.project].disabled {
+	if s != nil && s.until > m.now && !s.leaving && !s.surplus && !s.dismissed && i.period() > 0 && m.state(i) == protocol.OK && !m.blocked[client] && !m.projects[s.project].disabled {
 		s.until = max(s.until, m.until(i))
 	}
 	for _, l := range m.dated(i, stream, project, lines) {
@@ -590,7 +625,7 @@ func (m *naive) release(client int, stream uint32, strange bool, item string) {
 	}
 	runs := min(s.until, (s.grant+1)*86400)
 	switch {
-	case !i.protected() || runs <= m.now:
+	case !i.protected() || runs <= m.now || m.beyondLimit(i, m.held(i, "")):
 	case m.freedEarly(item) >= i.freeCap():
 		s.until, s.leaving = runs, true
 		m.endWithSeat(client, item)
@@ -644,20 +679,4 @@ func (m *naive) freedEarly(item string) (n uint64) {
 		}
 	}
 	return n
-}
-
-// free frees a seat by hand; it says whether that is allowed [DEV-4].
-func (m *naive) free(client int, item string) bool {
-	i, s := m.items[item], m.seats[naiveKey{client, item, ""}]
-	if s == nil || s.until <= m.now || !i.seated() || s.licensed > m.now || m.replaced[item] || m.freedEarly(item) >= i.freeCap() {
-		return false
-	}
-	m.freed[item] = append(m.freed[item], m.now/86400)
-	s.until = m.now
-	for k, g := range m.grants {
-		if k.client == client && k.item == item {
-			g.freed = true
-		}
-	}
-	return true
 }

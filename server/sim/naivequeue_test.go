@@ -121,7 +121,7 @@ func (m *naive) passes(i *naiveItem, client int, project string, n uint64) bool 
 		return true
 	}
 	o, needed := m.offers(), int64(i.seats(n))
-	if own := m.seatOf(client, i.name); own != nil {
+	if own := m.seatOf(client, i.name); own != nil && !own.dismissed {
 		needed -= int64(own.n)
 	}
 	if w := m.waiterOf(client, i.name); w != nil && o.to[w] == i.name && w.project == project {
@@ -178,7 +178,7 @@ func (m *naive) noteUse(w *naiveWaiter, product string, way license.ChargeWay, n
 
 // needs is how many seats of an item a waiter lacks.
 func (m *naive) needs(w *naiveWaiter, i *naiveItem) uint64 {
-	if own := m.seatOf(w.client, i.name); own != nil && w.holds {
+	if own := m.seatOf(w.client, i.name); own != nil && !own.dismissed && w.holds {
 		return i.seats(w.n) - min(i.seats(w.n), own.n)
 	}
 	return i.seats(w.n)

@@ -76,11 +76,11 @@ func (m *naive) reach(i *naiveItem, p *naiveProject) uint64 {
 func (m *naive) roomBesideOthers(i *naiveItem, client int, p *naiveProject, n uint64) (string, protocol.Code) {
 	own := m.seatOf(client, i.name)
 	room, code := m.room(i, client, p, n)
-	lends := m.ask.borrow != 0 || m.lent(own) && i.seats(n) > own.n
+	lends := m.ask.borrow != 0 || m.lent(own) && (i.seats(n) > own.n || own.dismissed)
 	switch {
 	case m.lent(own) && i.way == license.ConcurrentInstance && own.n > i.quota:
 		return "", protocol.MoreThanQuota
-	case own != nil && own.borrowed > m.now && i.seats(n) <= own.n && m.ask.borrow <= own.borrowed:
+	case own != nil && !own.dismissed && own.borrowed > m.now && i.seats(n) <= own.n && m.ask.borrow <= own.borrowed:
 		return "own", protocol.OK
 	case room != "" && (!m.passes(i, client, p.id, n) || lends && !m.lends(i, client, p, i.seats(n), i.limit(), m.now)):
 		return "", protocol.LimitExceeded

@@ -402,9 +402,22 @@ type simBatch struct {
 	requests  []protocol.Request // as they came
 }
 
+// simBegin is the first work of each cycle: the model does what the engine has done at the beginning of the batch.
+type simBegin struct{ sim *simulation }
+
+func (b simBegin) Decide(y *decider.Cycle) {
+	if y.Core().Changed() && b.sim.naive.anySurplus() {
+		contacts := contactsOf(y.Core())
+		b.sim.record(func(m *naive) { m.markSurplus(contacts) })
+	}
+}
+
+func (simBegin) Answer() {}
+func (simBegin) Refuse() {}
+
 // runCycle hands all that has arrived to the decider's cycle, in up to three batches.
 func (s *simulation) runCycle() {
-	var work []decider.Work
+	work := []decider.Work{simBegin{s}}
 	for range 3 {
 		n := s.r.IntN(len(s.inbox) + 1)
 		if n > 0 {
@@ -736,7 +749,7 @@ func (s *simulation) finish() {
 }
 
 func (s *simulation) stop() {
-	if err := s.cycle.Run(nil); err != nil {
+	if err := s.cycle.Run([]decider.Work{simBegin{s}}); err != nil {
 		s.fail("cycle: %w", err)
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/client"
+	"muster/license"
 	"muster/protocol"
 )
 
@@ -45,11 +46,45 @@ func ExitCode(err error) int {
 	if f := (failure{}); errors.As(err, &f) {
 		return f.code
 	}
-	if client.CodeOf(err) == protocol.LimitExceeded || errors.Is(err, client.ErrCredit) {
+	if noRoom(err) {
 		return ExitNoRoom
 	}
 	return ExitFailed
 }
+
+// noRoom says whether all seats are taken, or the quota or the credit is used up.
+func noRoom(err error) bool {
+	return client.CodeOf(err) == protocol.LimitExceeded || errors.Is(err, client.ErrCredit)
+}
+
+// refused says whether a server has decided against a request. After other errors, a stored grant still serves.
+func refused(err error) bool {
+	code := client.CodeOf(err)
+	return code != protocol.OK && code != protocol.NotServing
+}
+
+// needsOtherItem says whether an item of another charge way may have what a check-in has asked for.
+func needsOtherItem(err error) bool {
+	code := client.CodeOf(err)
+	return code == protocol.ChargeWayMismatch || code == protocol.NothingFits
+}
+
+// unanswered marks the error of a request that no server has decided. A proxy may have answered in its place.
+type unanswered struct{ error }
+
+func (u unanswered) Unwrap() error { return u.error }
+
+// markUnanswered takes the error of a request, which may be nil.
+func markUnanswered(err error) error {
+	local := errors.Is(err, license.ErrGrant) || errors.Is(err, client.ErrNotKept) ||
+		errors.Is(err, client.ErrServerClock)
+	if err == nil || refused(err) || local {
+		return err
+	}
+	return unanswered{err}
+}
+
+func serverAway(err error) bool { return errors.As(err, new(unanswered)) }
 
 // owned marks the commands of this package.
 const owned = "job"

@@ -15,19 +15,24 @@ import (
 	"muster/internal/files"
 )
 
-// pool is the folder with the directories of a product's jobs. There are as many as jobs ever ran or waited at once.
+// pool is the folder of a product's jobs. It has as many entries as jobs ever ran or waited at once.
 //
-//	1/ 2/ …        a device each, see client/spool
-//	1.lock         held while a job has the directory
-//	1.use          what the job asks for. It stays until the seat was given back
+//	1/ 2/ …        the device of a job with a seat of its own, see client/spool
+//	1.lock         held while a job has the entry
+//	1.use          the job's [record]. It stays until the seat was given back
+//	1.checked      the directory has no device seat or credit, see former.go
+//	1/nested-…     held by a job that runs inside of that job
+//	shared-1.…     lock and record of a job on the device of its machine or its parent
+//	borrowed.…     lock and record of the one job on the machine's borrowed seat
 //	reaper.lock    held by the one waiting job that looks for abandoned directories
 //
-// A directory is abandoned if it has a file .use and its lock is free: its job was killed, and may still have a seat.
+// A directory is abandoned if it has a record and its lock is free: its job was killed, and may still have a seat.
 type pool string
 
 const (
-	lockSuffix = ".lock"
-	useSuffix  = ".use"
+	lockSuffix   = ".lock"
+	useSuffix    = ".use"
+	nestedPrefix = "nested-"
 )
 
 func openPool(key, product string) (pool, error) {
@@ -35,68 +40,147 @@ func openPool(key, product string) (pool, error) {
 	return pool(dir), err
 }
 
-// jobDir is a directory of the pool that this process has locked.
-type jobDir struct {
+// record describes a job to the commands inside of it, and to the job that finds it abandoned.
+type record struct {
+	client.Use
+	Dir    string `json:"dir,omitempty"` // of its device, relative to the pool; "" is that of the entry
+	User   string `json:"user,omitempty"`
+	Person bool   `json:"person,omitempty"` // see [device]
+	PID    int    `json:"pid,omitempty"`    // of its "muster run"
+}
+
+// entry is a place in the pool that this process has locked.
+type entry struct {
 	path string
 	lock io.Closer
 }
 
-func (p pool) lock(name string) (*jobDir, error) {
-	path := filepath.Join(string(p), name)
-	lock, err := files.OS{}.Lock(path + lockSuffix)
-	return &jobDir{path, lock}, err
+func (p pool) path(name string) string { return filepath.Join(string(p), name) }
+
+func (p pool) lock(name string) (*entry, error) {
+	lock, err := files.OS{}.Lock(p.path(name) + lockSuffix)
+	if err != nil {
+		return nil, err
+	}
+	if hasNestedJob(p.path(name)) {
+		return nil, errors.Join(files.ErrLocked, lock.Close())
+	}
+	return &entry{p.path(name), lock}, nil
 }
 
-// take locks a directory for a job. It prefers an abandoned one, whose seat the job then takes over.
-func (p pool) take(use client.Use) (d *jobDir, err error) {
-	d = p.abandoned()
-	for n := 1; d == nil || errors.Is(err, files.ErrLocked); n++ {
-		d, err = p.lock(strconv.Itoa(n))
+// lockNumbered locks the first free entry with a prefix.
+func (p pool) lockNumbered(prefix string) (*entry, error) {
+	for n := 1; ; n++ {
+		e, err := p.lock(prefix + strconv.Itoa(n))
+		if err == nil {
+			return e, nil
+		}
+		if !errors.Is(err, files.ErrLocked) {
+			return nil, fmt.Errorf("no directory for the job: %w", err)
+		}
 	}
-	if err != nil {
-		return nil, fmt.Errorf("no directory for the job: %w", err)
+}
+
+// takeOwn locks an entry with a directory. It prefers an abandoned one, whose seat the job then takes over.
+func (p pool) takeOwn() (*entry, error) {
+	if e := p.abandoned(); e != nil {
+		return e, nil
 	}
-	text, err := json.Marshal(use)
-	if err == nil {
-		err = os.WriteFile(d.path+useSuffix, text, 0o600)
+	e, err := p.lockNumbered("")
+	if err == nil && !exists(e.path) {
+		markChecked(e.path)
 	}
-	if err != nil {
-		return nil, errors.Join(err, d.lock.Close())
+	return e, err
+}
+
+// numbered lists the entries with a directory of their own that have a file with a suffix.
+func (p pool) numbered(suffix string) (names []string) {
+	all, _ := files.OS{}.List(string(p))
+	for _, file := range all {
+		name, has := strings.CutSuffix(file, suffix)
+		if _, err := strconv.Atoi(name); has && err == nil {
+			names = append(names, name)
+		}
 	}
-	return d, nil
+	return names
 }
 
 // abandoned locks an abandoned directory; nil if there is none.
-func (p pool) abandoned() *jobDir {
-	entries, _ := os.ReadDir(string(p))
-	for _, entry := range entries {
-		name, used := strings.CutSuffix(entry.Name(), useSuffix)
-		if !used {
-			continue
-		}
-		d, err := p.lock(name)
+func (p pool) abandoned() *entry {
+	for _, name := range p.numbered(useSuffix) {
+		e, err := p.lock(name)
 		if err != nil {
 			continue
 		}
-		if _, err := os.Stat(d.path + useSuffix); err == nil { // else its job has just ended
-			return d
+		if exists(e.path + useSuffix) { // else its job has just ended
+			return e
 		}
-		_ = d.lock.Close()
+		_ = e.lock.Close()
 	}
 	return nil
 }
 
-// useOf is what the job of a directory asks for.
-func useOf(dir string) (use client.Use, err error) {
-	text, err := os.ReadFile(dir + useSuffix)
-	if err == nil {
-		err = json.Unmarshal(text, &use)
-	}
-	return use, err
+// lockNested keeps other jobs out of a directory, in case that this job outlives its parent.
+func (e *entry) lockNested(dir string) (io.Closer, error) {
+	return files.OS{}.Lock(filepath.Join(dir, nestedPrefix+filepath.Base(e.path)))
 }
 
-// leave unlocks the directory. If it may still have a seat, it is abandoned from now on.
-func (d *jobDir) leave(seatless bool) (free bool) {
-	defer d.lock.Close()
-	return seatless && os.Remove(d.path+useSuffix) == nil
+func hasNestedJob(dir string) bool {
+	names, _ := files.OS{}.List(dir)
+	for _, name := range names {
+		if strings.HasPrefix(name, nestedPrefix) && isLocked(filepath.Join(dir, name)) {
+			return true
+		}
+	}
+	return false
+}
+
+// write records that this process runs a job on a device.
+func (e *entry) write(d device) error {
+	dir, err := filepath.Rel(filepath.Dir(e.path), d.dir)
+	if err != nil {
+		return err
+	}
+	text, err := json.Marshal(record{d.use, dir, d.user, d.person, os.Getpid()})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(e.path+useSuffix, text, 0o600)
+}
+
+// readJob reads the record of an entry.
+func readJob(path string) (d device, pid int, err error) {
+	text, err := os.ReadFile(path + useSuffix)
+	if err != nil {
+		return d, 0, err
+	}
+	r := record{Dir: filepath.Base(path)}
+	err = json.Unmarshal(text, &r)
+	d = device{kind: parentDevice, dir: filepath.Join(filepath.Dir(path), r.Dir)}
+	d.use, d.user, d.person = r.Use, r.User, r.Person
+	return d, r.PID, err
+}
+
+// leave unlocks the entry. If it may still have a seat, it is abandoned from now on.
+func (e *entry) leave(seatless bool) (free bool) {
+	defer e.lock.Close()
+	return seatless && os.Remove(e.path+useSuffix) == nil
+}
+
+func isLocked(path string) bool {
+	lock, err := files.OS{}.Lock(path)
+	if err == nil {
+		_ = lock.Close()
+	}
+	return errors.Is(err, files.ErrLocked)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+func isEmpty(dir string) bool {
+	names, _ := files.OS{}.List(dir)
+	return len(names) == 0
 }

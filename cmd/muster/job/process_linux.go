@@ -1,6 +1,8 @@
 package job
 
 import (
+	"os"
+	"os/signal"
 	"syscall"
 	"unsafe"
 
@@ -8,6 +10,16 @@ import (
 )
 
 func endsWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: unix.SIGKILL} }
+
+// adoptOrphans keeps the job's processes below this one when their parents end. The channel reports ended children.
+func adoptOrphans() <-chan os.Signal {
+	if hasProcessList() { // collecting them needs the list
+		_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // some emulators lack it
+	}
+	ended := make(chan os.Signal, 1)
+	signal.Notify(ended, unix.SIGCHLD)
+	return ended
+}
 
 // restoreDefault gives a signal its default action, without a core dump. After signal.Reset, Go would still ignore
 // some signals, and print its stacks at others.

@@ -13,6 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+const shell = "/bin/sh"
+
 // interruptIgnored is read before main catches the signal. A shell starts its background jobs so.
 var interruptIgnored = signal.Ignored(os.Interrupt)
 
@@ -33,16 +35,10 @@ func catchSignals() <-chan os.Signal {
 	return signals
 }
 
-// passOn sends a signal to the program. A terminal has already sent its keys to both processes.
-func passOn(s os.Signal, program *os.Process) {
-	if (s == unix.SIGINT || s == unix.SIGQUIT) && inForeground(program) {
-		return
-	}
-	_ = program.Signal(s) // it may just have ended
-}
+// fromTerminal says whether a signal is that of a key, which the terminal has sent to the whole process group.
+func fromTerminal(s os.Signal) bool { return (s == unix.SIGINT || s == unix.SIGQUIT) && inForeground() }
 
-// inForeground says whether this process and the program get the signals of a terminal's keys.
-func inForeground(program *os.Process) bool {
+func inForeground() bool {
 	terminal, err := unix.Open("/dev/tty", unix.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return false
@@ -50,9 +46,21 @@ func inForeground(program *os.Process) bool {
 	defer unix.Close(terminal)
 	foreground, err := unix.IoctlGetInt(terminal, unix.TIOCGPGRP)
 	own, _ := unix.Getpgid(0)
-	its, _ := unix.Getpgid(program.Pid)
-	return err == nil && foreground == own && foreground == its
+	return err == nil && foreground == own
 }
+
+func inOwnGroup(pid int) bool {
+	own, _ := unix.Getpgid(0)
+	its, err := unix.Getpgid(pid)
+	return err == nil && its == own
+}
+
+// send signals a process, which may just have ended.
+func send(pid int, s syscall.Signal) { _ = unix.Kill(pid, s) }
+
+func resume(pid int) { send(pid, unix.SIGCONT) }
+
+func collectZombie(pid int) { _, _ = unix.Wait4(pid, nil, unix.WNOHANG, nil) }
 
 func askToEnd(program *os.Process) { _ = program.Signal(unix.SIGTERM) }
 
@@ -68,6 +76,9 @@ func tie(program *exec.Cmd, lock io.Closer) (untie func(), err error) {
 
 // fatalSignal is the signal that has ended a process, or nil.
 func fatalSignal(state *os.ProcessState) os.Signal {
+	if state == nil {
+		return nil
+	}
 	if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return status.Signal()
 	}

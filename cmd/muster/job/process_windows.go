@@ -20,13 +20,22 @@ func catchSignals() <-chan os.Signal {
 	return signals
 }
 
-// passOn does nothing: the console sends its events to all of its processes.
-func passOn(os.Signal, *os.Process) {}
+// The console sends its events to all of its processes, and the job object of tie ends the children. So the
+// supervisor needs no witness, and passes nothing on.
+
+const shell = ""
+
+func fromTerminal(os.Signal) bool    { return true }
+func inOwnGroup(int) bool            { return true }
+func adoptOrphans() <-chan os.Signal { return nil }
+func send(int, syscall.Signal)       {}
+func resume(int)                     {}
+func collectZombie(int)              {}
 
 // askToEnd kills the program: Windows has no signal for one process.
 func askToEnd(program *os.Process) { _ = program.Kill() }
 
-// tie puts this process into a job object, which the program and its children inherit. If this process is killed,
+// tie puts this process into a job object, which the program and its children inherit. If this process ends,
 // Windows closes the object and ends them all. After untie, it lets them go on.
 func tie(*exec.Cmd, io.Closer) (untie func(), err error) {
 	object, err := windows.CreateJobObject(nil, nil)

@@ -2,7 +2,6 @@ package job
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,12 +15,10 @@ import (
 )
 
 const (
-	// jobVariable has the job's directory, for "muster use".
+	// jobVariable has the job's entry in the pool, for the commands inside of the job.
 	jobVariable = "MUSTER_JOB"
-	// vendorVariable has the job's vendor keys for "muster use", with blanks between them.
+	// vendorVariable has the job's vendor keys for them, with blanks between them.
 	vendorVariable = "MUSTER_JOB_VENDOR_KEYS"
-	// stopTime is how long a program has to end after its license was lost.
-	stopTime = 10 * time.Second
 	// noLimit is the wait without --wait.
 	noLimit = 365 * 24 * time.Hour
 )
@@ -30,6 +27,7 @@ const (
 type runner struct {
 	request
 	wait        time.Duration
+	waitGiven   bool
 	keepRunning bool
 
 	program *exec.Cmd
@@ -42,13 +40,21 @@ func RunCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run [flags] -- PROGRAM [ARGUMENT...]",
 		Short: "Wait for a seat, run a program, and give the seat back",
-		Long: `Wait for a seat, hold it while a program runs, and give it back. Each job takes a seat of its own.
-Input, output, signals and the exit code pass through. In the program, "muster use" counts for the job.
-Signals go to the program. On Linux, if SIGTERM ends it, its children then get SIGTERM too. Elsewhere, start a script's
-last command with exec. In a terminal's foreground, SIGINT and SIGQUIT reach the program only from the keyboard.
+		Long: `Wait for a seat, hold it while a program runs, and give it back.
+Input, output and the exit code pass through. In the program, "muster use" and "muster run" belong to the job.
 
-If the license is lost, as after a revocation or an outage that outlasts the grant, the program gets SIGTERM, and
-SIGKILL 10 seconds later. With --keep-running it goes on, and the job queues for a seat again.
+Under floating and server licenses, each job takes a seat of its own. One job at a time can use a seat that an
+application has borrowed on this machine, if the flags ask for the same version and modules.
+Under all other licenses, a machine's jobs are one device, which keeps its seat. With --user, that seat is the person's.
+
+Signals go to the program, and on Linux SIGTERM also goes to its children. If the program ends after a signal, its
+children get SIGTERM, and SIGKILL 10 seconds later; the job holds the seat until then. After an ordinary end they go on
+without a seat. On macOS, start a script's last command with exec.
+A signal to the whole job arrives once. It can arrive twice without /bin/sh, or in a process that has left the process
+group. In a terminal's foreground, SIGINT and SIGQUIT reach the program only from the keyboard.
+
+If the license is lost, as after a revocation or an outage that outlasts the grant, the job gets SIGTERM, and
+SIGKILL 10 seconds later. With --keep-running it goes on, and queues for a seat again.
 
 If "muster run" is killed, Linux kills the program but not its children, and Windows ends them all. On macOS they go
 on. Once all have ended, the next job on this machine takes over the seat. Otherwise the seat ends with its grant.
@@ -66,7 +72,8 @@ Own exit codes:
 	r.addFlags(cmd)
 	f := cmd.Flags()
 	f.SetInterspersed(false) // flags after the program are its own
-	f.DurationVar(&r.wait, "wait", 0, "how long to wait for a seat; 0s means not at all (default: no limit)")
+	f.DurationVar(&r.wait, "wait", 0,
+		"how long to wait for a seat and for the server; 0s means not at all (default: only for a seat, without limit)")
 	f.BoolVar(&r.keepRunning, "keep-running", false, "let the program go on if the license is lost")
 	return cmd
 }
@@ -94,21 +101,31 @@ func (r *runner) prepare(cmd *cobra.Command, args []string) error {
 	if r.wait < 0 {
 		return remote.Usage("--wait is a time such as 30m, or 0s")
 	}
-	if !cmd.Flags().Changed("wait") {
+	r.waitGiven = cmd.Flags().Changed("wait")
+	if !r.waitGiven {
 		r.wait = noLimit
 	}
 	if err := r.readKeys(cmd); err != nil {
 		return err
 	}
 	if license.IsDeviceLicense(r.key) {
-		return remote.Usage("each job is a device of its own, so a device license does not fit: give a license key")
+		return remote.Usage("a job needs a license server, so a device license does not fit: give a license key")
 	}
 	path, err := exec.LookPath(args[0])
 	if err != nil {
 		return cannotStart(err)
 	}
 	r.program = &exec.Cmd{Path: path, Args: args, Stdin: cmd.InOrStdin(), Stdout: cmd.OutOrStdout(), Stderr: r.stderr}
-	return nil
+	return r.joinParent()
+}
+
+// joinParent makes a nested job a part of its parent. The variable alone is no proof: sbatch copies it to other jobs.
+func (r *runner) joinParent() error {
+	parent, pid, found := r.surroundingJob()
+	if !found || !runsBelow(pid) {
+		return nil
+	}
+	return r.join(parent)
 }
 
 // getSeat waits for a seat, unless a signal comes first. The caller leaves a seat that is not nil, in any case.
@@ -118,12 +135,8 @@ func (r *runner) getSeat() (s *seat, signal os.Signal, err error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if err = r.findProduct(ctx); err != nil {
-			return
-		}
-		if s, err = newSeat(&r.request); err == nil {
-			err = s.await(ctx, r.wait)
-		}
+		f := search{request: &r.request, began: time.Now(), wait: r.wait, patient: r.waitGiven}
+		s, err = f.find(ctx)
 	}()
 	select {
 	case signal = <-r.signals:
@@ -141,20 +154,28 @@ func (r *runner) runProgram(s *seat) (os.Signal, error) {
 	defer runtime.UnlockOSThread()
 	lost := make(chan error, 1)
 	defer s.hold(func(reason error) { r.noteLoss(reason, lost) })()
-	r.program.Env = append(os.Environ(), keyVariable+"="+r.key, jobVariable+"="+s.dir.path,
+	r.program.Env = append(os.Environ(), keyVariable+"="+r.key, jobVariable+"="+s.entry.path,
 		vendorVariable+"="+r.vendorWords())
-	untie, err := tie(r.program, s.dir.lock)
+	untie, err := tie(r.program, s.entry.lock)
 	if err != nil {
 		return nil, fmt.Errorf("the program can't be tied to its seat: %w", err)
 	}
-	defer untie()
-	if err := r.program.Start(); err != nil {
-		return nil, cannotStart(err)
+	return r.supervise(lost, untie)
+}
+
+func (r *runner) supervise(lost <-chan error, untie func()) (os.Signal, error) {
+	v := &supervisor{program: r.program, signals: r.signals, lost: lost}
+	leftBehind, err := v.run()
+	if !v.interrupted {
+		untie()
 	}
-	if err := r.accompany(lost); err != nil {
+	if len(leftBehind) > 0 {
+		r.say(`the program's children %v go on without a seat: if they need one, end the script with "wait"`, leftBehind)
+	}
+	if err != nil {
 		return nil, err
 	}
-	return outcome(r.program.ProcessState)
+	return outcome(v.program.ProcessState)
 }
 
 func (r *runner) noteLoss(reason error, lost chan<- error) {
@@ -165,34 +186,6 @@ func (r *runner) noteLoss(reason error, lost chan<- error) {
 	select {
 	case lost <- reason:
 	default:
-	}
-}
-
-// accompany passes signals on until the program has ended. It ends the program if the license is lost.
-func (r *runner) accompany(lost <-chan error) (err error) {
-	ended := make(chan error, 1)
-	go func() { ended <- r.program.Wait() }()
-	var kill <-chan time.Time
-	below := children{}
-	for process := r.program.Process; ; {
-		select {
-		case signal := <-r.signals:
-			below.note(process.Pid)
-			passOn(signal, process)
-		case reason := <-lost:
-			err = failure{fmt.Errorf("the program was ended, because its license is lost: %w", reason), ExitLost}
-			below.note(process.Pid)
-			askToEnd(process)
-			lost, kill = nil, time.After(stopTime)
-		case <-kill:
-			_ = process.Kill() // it may just have ended
-		case waited := <-ended:
-			below.follow(r.program.ProcessState, err != nil)
-			if err == nil && !errors.As(waited, new(*exec.ExitError)) {
-				return waited
-			}
-			return err
-		}
 	}
 }
 

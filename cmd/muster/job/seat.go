@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"sync"
 	"time"
 
@@ -18,28 +19,68 @@ import (
 // look is how often a job checks its grant, and a waiting one the pool.
 const look = time.Second / 2
 
-// seat is a job's device. Under a license that counts uses, it has a grant and takes no seat.
+// seat is a job's open device. Under a license that counts uses, it has a grant and takes no seat.
 type seat struct {
 	*request
-	pool  pool
-	dir   *jobDir
-	spool *spool.Spool
+	device device
+	entry  *entry
+	nested io.Closer // the lock in the parent's directory, or nil
+	spool  *spool.Spool
+	queues bool // the spool queues by itself for a lost seat, as it does after a wait
 }
 
-// newSeat takes a directory of the pool. It contacts no server.
-func newSeat(r *request) (s *seat, err error) {
-	s = &seat{request: r}
-	if s.pool, err = openPool(r.key, r.use.Product); err != nil {
+// takeSeat gets a grant for a device, and waits for at most a time. After an error, it holds nothing.
+func (r *request) takeSeat(ctx context.Context, d device, wait time.Duration) (*seat, error) {
+	s := &seat{request: r, device: d, queues: wait > 0}
+	if err := s.lockEntry(); err != nil {
 		return nil, err
 	}
-	if s.dir, err = s.pool.take(r.use); err != nil {
+	if err := s.openDevice(ctx); err != nil {
+		s.unlock(false)
 		return nil, err
 	}
-	if s.spool, err = r.open(s.dir.path, r.use); err != nil {
-		s.dir.leave(false)
-		return nil, err
+	err := s.await(ctx, wait)
+	if err == nil {
+		return s, nil
 	}
-	return s, nil
+	settled := s.close()
+	if errors.Is(err, license.ErrGrant) {
+		r.releaseUntrusted(s.device)
+	}
+	s.unlock(settled)
+	return nil, err
+}
+
+func (s *seat) lockEntry() (err error) {
+	switch s.device.kind {
+	case ownDevice:
+		s.entry, err = s.pool.takeOwn()
+	case borrowedDevice:
+		s.entry, err = s.pool.lock("borrowed")
+	default:
+		s.entry, err = s.pool.lockNumbered("shared-")
+	}
+	return err
+}
+
+func (s *seat) openDevice(ctx context.Context) (err error) {
+	s.device.dir = cmp.Or(s.device.dir, s.entry.path)
+	if s.device.kind == parentDevice && !s.onMachine() {
+		s.nested, err = s.entry.lockNested(s.device.dir)
+		if err != nil {
+			return err
+		}
+	}
+	if err := s.entry.write(s.device); err != nil {
+		return err
+	}
+	s.spool, err = s.open(ctx, s.device)
+	return err
+}
+
+// onMachine says whether other jobs of the machine may be the same device.
+func (s *seat) onMachine() bool {
+	return s.device.kind == machineDevice || s.device.dir == s.machineDir
 }
 
 // await gets a grant, and waits in the server's queue for at most a time. A stored grant serves if no server answers.
@@ -57,17 +98,34 @@ func (s *seat) await(ctx context.Context, most time.Duration) error {
 	if s.spool.Valid() {
 		reach = briefly
 	}
+	isNew := s.spool.Grant() == nil
 	_, err := s.spool.WaitWithin(ctx, wait, reach)
 	if err != nil && (refused(err) || !s.spool.Valid()) {
-		return err
+		return markUnanswered(err)
 	}
-	s.warnOfGrace(s.spool.Grant())
+	return s.accept(s.spool.Grant(), isNew)
+}
+
+// accept checks that a grant fits the device, and prints what the user has to know about it.
+func (s *seat) accept(g *license.Grant, isNew bool) error {
+	if g == nil { // another process has just ended it; watch asks again
+		return nil
+	}
+	onLoan := s.device.kind != machineDevice && s.spool.Borrowed()
+	if s.onMachine() && seatPerJob(g.ChargeWay) && !onLoan {
+		return wrongDevice(g.ChargeWay)
+	}
+	if isNew && g.ChargeWay.Period() > 0 && !s.device.person {
+		s.say("this machine keeps its seat of %s/%s after the job; in a container, set XDG_STATE_HOME to a volume",
+			g.LicenseID, g.ItemID)
+	}
+	s.warnOfGrace(g)
 	return nil
 }
 
 // reapWhileWaiting gives back the seats of killed jobs. They would be taken until their grants end.
 func (s *seat) reapWhileWaiting(ctx context.Context) {
-	var reaper *jobDir
+	var reaper *entry
 	every(ctx, look, func() {
 		if reaper == nil {
 			if locked, err := s.pool.lock("reaper"); err == nil {
@@ -90,21 +148,16 @@ func (s *seat) reapAll(ctx context.Context) {
 
 // reap gives back the seat of one abandoned directory, and says whether it did.
 func (s *seat) reap(ctx context.Context) (done bool) {
-	dir := s.pool.abandoned()
-	if dir == nil {
+	e := s.pool.abandoned()
+	if e == nil {
 		return false
 	}
-	defer func() { done = dir.leave(done) }()
-	use, err := useOf(dir.path)
+	d, _, err := readJob(e.path)
 	if err != nil { // its job was killed before it had asked for anything
-		use = s.use
+		d = device{dir: e.path, use: s.device.use}
 	}
-	left, err := s.open(dir.path, use)
-	if err != nil {
-		return false
-	}
-	defer left.Close()
-	return giveBack(ctx, left) == nil
+	s.inspect(d, func(left *spool.Spool) { done = giveBack(ctx, left) == nil })
+	return e.leave(done)
 }
 
 // hold renews the grant and reports use until stop is called. lost gets the reason each time the grant is gone.
@@ -155,10 +208,19 @@ func (s *seat) watch(ctx context.Context, lost func(reason error)) {
 			has = mayGoOn(reason)
 			if !has && ctx.Err() == nil {
 				lost(cmp.Or(err, reason))
+				s.queueAgain(ctx)
 			}
 		}
 		had = has
 	})
+}
+
+// queueAgain waits for a lost seat. After a failure, the background work still checks in once a slot.
+func (s *seat) queueAgain(ctx context.Context) {
+	if !s.queues && !s.onMachine() {
+		_, err := s.spool.WaitForSeat(ctx, client.Wait{For: noLimit})
+		s.queues = err == nil
+	}
 }
 
 // mayGoOn says whether a job keeps running. One whose credit is used up has paid for the work that it is doing.
@@ -176,28 +238,45 @@ func (s *seat) warnOfNew() func(error) {
 	}
 }
 
-// leave gives the seat back, also those of killed jobs, and the directory to the next job.
+// leave gives the seat back, also those of killed jobs, and the entry to the next job.
 func (s *seat) leave() {
+	had := s.spool.Valid()
+	settled := s.close()
+	s.unlock(settled)
+	if had && settled {
+		s.reapAll(context.Background())
+	}
+}
+
+// close gives the seat back, and says whether the server has everything.
+func (s *seat) close() (settled bool) {
+	defer func() { s.warn(s.spool.Close()) }()
+	if s.onMachine() && s.spool.Grant() == nil { // an unanswered check-in must not take a device seat now
+		return true
+	}
 	had := s.spool.Valid()
 	if !had {
 		s.spool.Hurry() // only a check-in whose answer was lost can have brought a seat
 	}
 	err := giveBack(context.Background(), s.spool)
-	if err != nil && had {
+	if err != nil && had && !s.spool.Borrowed() {
 		s.warn(fmt.Errorf("the next job on this machine sends the usage and takes over the seat: %w", err))
 	}
-	s.warn(s.spool.Close())
-	s.dir.leave(err == nil)
-	if had && err == nil {
-		s.reapAll(context.Background())
-	}
+	return err == nil
 }
 
-// giveBack sends the usage, and releases a seat. A grant without a seat stays, for work offline.
+func (s *seat) unlock(settled bool) {
+	if s.nested != nil {
+		_ = s.nested.Close()
+	}
+	s.entry.leave(settled || s.device.kind != ownDevice)
+}
+
+// giveBack sends the usage, and releases a job's seat. Every other grant stays, also for work offline.
 func giveBack(ctx context.Context, s *spool.Spool) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, timing.CallTimeout)
 	defer cancel()
-	if g := s.Grant(); g != nil && !takesSeat(g) {
+	if s.Grant() != nil && !holdsJobSeat(s) {
 		err = s.Finish(ctx)
 	} else if err = s.Release(ctx); err == nil {
 		err = s.Send(ctx) // what a killed "muster use" has left
@@ -214,12 +293,17 @@ func takesSeat(g *license.Grant) bool {
 
 // every calls f after each pause, until ctx ends.
 func every(ctx context.Context, pause time.Duration, f func()) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-			f()
-		}
+	for sleep(ctx, pause) {
+		f()
+	}
+}
+
+// sleep returns false if ctx ends first.
+func sleep(ctx context.Context, pause time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(pause):
+		return true
 	}
 }

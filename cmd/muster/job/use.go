@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,17 +15,18 @@ import (
 	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/internal/sdkspec/timing"
+	"muster/license"
 	"muster/protocol"
 )
+
+// creditTime is how long a call competes with the others of its machine for their common credit.
+const creditTime = time.Minute
 
 // counter is one "muster use".
 type counter struct {
 	request
 	module string
 	count  uint32
-
-	dir   string
-	inJob bool // dir is that of a running job
 }
 
 // UseCommand makes the command "muster use".
@@ -40,9 +39,10 @@ func UseCommand() *cobra.Command {
 
 With exit code 0, the uses count exactly once. If no server answers, a stored grant serves, and the uses wait on disk
 for the next call. Calls succeed while any quota is left, so the last ones can exceed it, unless the license has Credit.
+A COUNT above the whole quota, or above the Credit, is refused.
 
 With another exit code, nothing was counted:
-  124  the quota is used up, or all seats are taken
+  124  the quota is used up, COUNT is too large for the license, or all seats are taken
   125  no license, no server and no stored grant, or a wrong flag`,
 		Example: "  export MUSTER_LICENSE_KEY=muster1...\n  muster use 12 --module ocr && ./read-pages letter.pdf",
 		Args:    cobra.MaximumNArgs(1),
@@ -64,80 +64,145 @@ func (c *counter) run(cmd *cobra.Command, args []string) error {
 	if err := c.readKeys(cmd); err != nil {
 		return err
 	}
-	if err := c.findDevice(cmd.Context()); err != nil {
+	if parent, _, found := c.surroundingJob(); found {
+		if err := c.join(parent); err != nil {
+			return err
+		}
+	}
+	return c.countModule(cmd.Context())
+}
+
+func (c *counter) countModule(ctx context.Context) error {
+	if err := c.findDirectories(ctx); err != nil {
 		return err
 	}
-	err := c.countOnce(cmd.Context())
+	err := c.countOnce(ctx)
 	if errors.Is(err, client.ErrNoModule) && !slices.Contains(c.use.Modules, c.module) {
 		// Another item may have the module. Asking for it from the start would need a stored grant for each module.
 		c.use.Modules = []string{c.module}
-		return c.countOnce(cmd.Context())
+		return c.countOnce(ctx)
 	}
 	return err
 }
 
-// findDevice chooses the directory of the surrounding job, or else the one that SDKs use for the product.
-func (c *counter) findDevice(ctx context.Context) (err error) {
-	if c.inJob = c.joinJob(os.Getenv(jobVariable)); c.inJob {
-		return c.inheritVendor()
-	}
-	if err := c.findProduct(ctx); err != nil {
-		return err
-	}
-	c.dir, err = spool.DefaultDir(c.key, c.use.Product)
-	return err
-}
-
-// inheritVendor trusts only the vendor keys of the job, unless the command has its own.
-func (c *counter) inheritVendor() (err error) {
-	words := strings.Fields(os.Getenv(vendorVariable))
-	if len(c.vendorKeys) == 0 && len(words) > 0 {
-		c.vendor, err = vendorRing(words)
-	}
-	return err
-}
-
-// joinJob takes over the directory of a job of the same project and product. The job's version, edition and
-// modules fill in the flags that are left out.
-func (c *counter) joinJob(dir string) bool {
-	if dir == "" {
-		return false
-	}
-	its, err := useOf(dir)
-	if err != nil || cmp.Or(c.use.Product, its.Product) != its.Product {
-		return false
-	}
-	p, err := openPool(c.key, its.Product)
-	if err != nil || filepath.Base(string(p)) != filepath.Base(filepath.Dir(dir)) {
-		return false
-	}
-	u := &c.use
-	u.Product, u.Version, u.Edition = its.Product, cmp.Or(u.Version, its.Version), cmp.Or(u.Edition, its.Edition)
-	u.Deployment, u.Validation = cmp.Or(u.Deployment, its.Deployment), cmp.Or(u.Validation, its.Validation)
-	if u.Modules == nil {
-		u.Modules = its.Modules
-	}
-	c.dir = dir
-	return true
-}
-
-// countOnce returns nil if and only if the count is on disk.
+// countOnce counts for the surrounding job, or else for the machine.
+// It returns nil if and only if the count is on disk.
 func (c *counter) countOnce(ctx context.Context) error {
-	s, err := c.open(c.dir, c.use)
+	count := func(d device) error { return c.countFor(ctx, d) }
+	if c.parent != nil {
+		err := c.countForJob(count)
+		if !needsOtherItem(err) {
+			return err
+		}
+	}
+	return c.orFormer(c.machine(0), count)
+}
+
+func (c *counter) countForJob(count func(device) error) error {
+	d := *c.parent
+	d.use = c.use
+	if seatPerJob(d.use.ChargeWay) {
+		return count(d)
+	}
+	return c.orFormer(d, count)
+}
+
+func (c *counter) countFor(ctx context.Context, d device) error {
+	s, err := c.open(ctx, d)
 	if err != nil {
 		return err
 	}
-	defer func() { c.warn(s.Close()) }()
-	if err := askServer(ctx, s); err != nil {
-		return err
+	err = askServer(ctx, s)
+	if err == nil {
+		err = c.add(ctx, s)
+		c.finish(s, d)
 	}
-	defer c.finish(s)
-	if err := s.Add(c.module, c.count); err != nil {
-		return err
+	c.warn(s.Close())
+	if errors.Is(err, license.ErrGrant) && d.kind == machineDevice {
+		c.releaseUntrusted(d)
 	}
-	c.warnOfGrace(s.Grant())
+	return err
+}
+
+func (c *counter) add(ctx context.Context, s *spool.Spool) error {
+	if err := c.checkCount(ctx, s); err != nil {
+		return failure{err, ExitNoRoom}
+	}
+	err := s.Add(c.module, c.count)
+	if errors.Is(err, client.ErrCredit) && !license.IsDeviceLicense(c.key) {
+		err = c.addWithNewCredit(ctx, s)
+	}
+	if err == nil {
+		c.warnOfGrace(s.Grant())
+	}
+	return err
+}
+
+// checkCount refuses a count that can never fit the license.
+func (c *counter) checkCount(ctx context.Context, s *spool.Spool) error {
+	g := s.Grant()
+	if g == nil || license.IsDeviceLicense(c.key) {
+		return nil
+	}
+	if _, has := g.ModuleOrdinal(c.module); !has { // another item will count it
+		return nil
+	}
+	if g.Credit > 0 && c.count > g.Credit {
+		return fmt.Errorf("the license's Credit allows at most %d uses at once: count the %d in smaller parts",
+			g.Credit, c.count)
+	}
+	if left, known := s.Remaining(); known && uint64(c.count) > left {
+		return c.checkQuota(ctx)
+	}
 	return nil
 }
+
+// checkQuota compares with the whole quota. The rest is no limit: the server allows a tolerance, and goes on with the
+// next item only when one is used up.
+func (c *counter) checkQuota(ctx context.Context) error {
+	items, _ := c.listItems(ctx, true) // offline, the stored grant decides
+	quota := uint64(0)
+	for _, it := range items {
+		if it.ChargeWay.Metered() {
+			quota += it.Quota
+		}
+	}
+	if quota > 0 && uint64(c.count) > quota {
+		return fmt.Errorf("%d uses are more than the whole quota of %d: check COUNT, or ask the vendor for more",
+			c.count, quota)
+	}
+	return nil
+}
+
+// addWithNewCredit sends the waiting usage, which renews the credit. Parallel calls may take the new credit first.
+func (c *counter) addWithNewCredit(ctx context.Context, s *spool.Spool) error {
+	ctx, cancel := context.WithTimeout(ctx, creditTime)
+	defer cancel()
+	for {
+		if err := s.Send(ctx); err != nil {
+			return errors.Join(client.ErrCredit, err)
+		}
+		err := s.Add(c.module, c.count)
+		if !errors.Is(err, client.ErrCredit) {
+			return err
+		}
+		if left, _ := s.Remaining(); left < uint64(c.count) {
+			return tooFewLeft(c.count)
+		}
+		if !sleep(ctx, look/10) {
+			return err
+		}
+	}
+}
+
+// tooFewLeft is a [client.ErrCredit] that sending does not mend. Its value is the count.
+type tooFewLeft uint32
+
+func (n tooFewLeft) Error() string {
+	return fmt.Sprintf("the rest of the quota is less than %d: count fewer uses, or ask the vendor for more", uint32(n))
+}
+
+func (tooFewLeft) Unwrap() error { return client.ErrCredit }
 
 // askServer checks in also under a stored grant, which would hide for days that the quota is used up. The waiting
 // usage goes first, since it may be what uses it up.
@@ -158,20 +223,20 @@ func askServer(ctx context.Context, s *spool.Spool) error {
 	switch reason := s.Reason(); {
 	case ctx.Err() != nil || refused(err):
 		return cmp.Or(err, ctx.Err())
-	case reason != nil && s.Grant() != nil && errors.Is(reason, client.ErrCredit):
-		return errors.Join(reason, err)
+	case s.Grant() != nil && errors.Is(reason, client.ErrCredit):
+		return nil // add asks for new credit
 	case reason != nil:
-		return cmp.Or(err, reason)
+		return cmp.Or(markUnanswered(err), reason)
 	}
 	return nil
 }
 
 // finish sends the count. Outside of a job it gives back a floating seat, unless an application has borrowed it.
-func (c *counter) finish(s *spool.Spool) {
+func (c *counter) finish(s *spool.Spool, d device) {
 	ctx, cancel := context.WithTimeout(context.Background(), timing.LastSend)
 	defer cancel()
 	err := s.Finish(ctx)
-	if g := s.Grant(); err == nil && !c.inJob && g != nil && g.ChargeWay.BySlot() && !s.Borrowed() {
+	if g := s.Grant(); err == nil && d.kind == machineDevice && g != nil && g.ChargeWay.BySlot() && !s.Borrowed() {
 		err = s.Release(ctx)
 	}
 	if err != nil && s.Unsent() > 0 {

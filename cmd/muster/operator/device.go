@@ -18,7 +18,7 @@ func (a *connection) deviceCommands() *cobra.Command {
 		return s.device(http.MethodGet, args[0], "", nil)
 	})
 	var block bool
-	free := a.command("free-seat UUID ITEM", "Free a device's seat, as often as the item allows", cobra.ExactArgs(2), func(s *session, args []string) error {
+	free := a.command("free-seat UUID ITEM", "Free a device's seat; the device loses its grant at its next contact", cobra.ExactArgs(2), func(s *session, args []string) error {
 		return s.device(http.MethodPost, args[0], "free-seat", &admin.SeatToFree{Item: args[1], Block: block})
 	})
 	free.Flags().BoolVar(&block, "block", false, "also block the device, so that it can't take the seat again")
@@ -121,6 +121,10 @@ func streamState(s *admin.Stream) []string {
 
 func seatState(s *admin.Seat) string {
 	switch {
+	case s.Held && s.Freed:
+		return "freed, ends with its grant"
+	case s.Surplus:
+		return "over the limit, not renewed"
 	case !s.LicensedUntil.IsZero():
 		return "device license"
 	case !s.BorrowedUntil.IsZero():
@@ -169,7 +173,7 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 	f.String("search", "", "a part of the label, or the first characters of the client UUID")
 	f.String("project", "", "only devices that used this project")
 	f.String("item", "", "only devices that have or had a seat on this item, LicenseId/ItemId")
-	f.String("state", "", "held (has a seat now), offline (has borrowed it, or has a device license), blocked or clone")
+	f.String("state", "", "held (has a seat now), surplus (its seat is over a limit), offline (has borrowed it, or has a device license), blocked or clone")
 	f.Uint32("after", 0, "continue after this number, from the end of the previous list")
 	f.Uint64("limit", 50, "maximum number of devices")
 	return cmd

@@ -287,6 +287,9 @@ func showImport(t *table, r *admin.ImportResult) {
 		}
 		projects = append(projects, i.Projects...)
 	}
+	for _, warning := range r.Warnings {
+		t.line("%s", warning)
+	}
 	slices.Sort(projects)
 	for _, id := range slices.Compact(projects) {
 		t.line("next: muster key %s", id)

@@ -14,6 +14,7 @@ import (
 	"muster/admin"
 	"muster/internal/input"
 	"muster/internal/remote"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -70,14 +71,19 @@ func (a *connection) seatsCommand() *cobra.Command {
 		}
 		return showAnswer(s, http.MethodGet, path+remote.Query(s.cmd.Flags(), "limit"), nil, func(t *table, seats *admin.SeatHolders) {
 			t.row("held", seats.Held)
+			if seats.Surplus > 0 {
+				t.row("over the limit", seats.Surplus)
+			}
 			for _, u := range seats.Unused {
 				t.row(fmt.Sprintf("unused for %d days", u.Days), u.Seats)
 			}
 			t.row("may be freed now", seats.FreeLeft)
 			t.line("")
-			t.row("DEVICE", "LABEL", "LAST USE", "LAST CONTACT")
+			t.row("DEVICE", "LABEL", "LAST USE", "LAST CONTACT", "STATE")
 			for _, h := range seats.Longest {
-				t.row(h.Device, h.Label, h.LastUse, h.LastSeen)
+				t.row(h.Device, h.Label, h.LastUse, h.LastSeen, seatState(&admin.Seat{
+					Held: true, Freed: h.Freed, Surplus: h.Surplus, BorrowedUntil: h.BorrowedUntil, LicensedUntil: h.LicensedUntil,
+				}))
 			}
 		})
 	})
@@ -113,6 +119,9 @@ func (a *connection) freeUnusedCommand() *cobra.Command {
 		}
 		return showAnswer(s, http.MethodPost, path, admin.UnusedSeatsToFree{UnusedDays: days}, func(t *table, freed *admin.FreedSeats) {
 			t.row("freed", freed.Freed)
+			if freed.Deferred > 0 {
+				t.row("of these, taken until their grants end", freed.Deferred)
+			}
 			t.row("left, for the license allows no more in 30 days", freed.Left)
 		})
 	})
@@ -165,16 +174,24 @@ func showTerms(t *table, i *admin.Item) {
 	t.row("start", i.Start)
 	t.row("expiry", i.Expiry)
 	t.row("end of grace", i.End)
-	if i.OfflineForSeconds > 0 {
-		t.row("offline for", license.FormatDuration(i.OfflineForSeconds))
-	}
 	var further []string
 	for _, term := range i.FurtherTerms() {
+		if term.Field == "offlineForSeconds" {
+			t.row("offline for", offlineFor(i, term))
+		}
 		if !slices.Contains(shownTerms, term.Field) {
 			further = append(further, strings.ToLower(term.Name)+": "+term.Value)
 		}
 	}
 	t.row("further terms", strings.Join(further, "; "))
+}
+
+// offlineFor is a length that scripts can read, unless it takes words to say what applies.
+func offlineFor(i *admin.Item, term admin.Term) string {
+	if term.Value == words.Length(i.OfflineForSeconds) {
+		return license.FormatDuration(i.OfflineForSeconds)
+	}
+	return term.Value
 }
 
 // shownTerms have rows of their own, which scripts may read.
@@ -199,6 +216,9 @@ func showUse(t *table, i *admin.Item) {
 	}
 	if !i.Usage.PeriodTo.IsZero() {
 		t.row("uses of all periods", i.Usage.AllUses)
+	}
+	if i.Usage.Surplus > 0 {
+		t.row("over the limit", i.Usage.Surplus)
 	}
 	if i.Usage.Waiting > 0 {
 		t.row("waiting", i.Usage.Waiting)

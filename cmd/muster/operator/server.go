@@ -10,6 +10,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/certificate"
+	"muster/internal/itemwords"
 	"muster/internal/remote"
 	"muster/server"
 )
@@ -24,6 +25,10 @@ func (a *connection) statusCommand() *cobra.Command {
 		s.notices(clockWarnings(v.Clock))
 		for _, p := range v.PresetProblems {
 			s.notices([]string{"a setting is not in force: " + p.Source + ": " + p.Text})
+		}
+		for _, over := range v.Surplus {
+			s.notices([]string{fmt.Sprintf("item %s: %s; \"muster item seats %[1]s\" lists the devices",
+				over.Item, itemwords.Surplus(over.Seats))})
 		}
 		if v.CheckpointFails {
 			s.notices([]string{"the last checkpoint could not be written: nothing is lost, the journal keeps everything and grows; check the disk of the data directory and the server's log"})

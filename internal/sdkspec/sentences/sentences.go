@@ -12,7 +12,8 @@ const (
 	// QuotaUsedUp is the event when the answer to a report has that flag.
 	QuotaUsedUp = "the license's quota is used up"
 	// SeatsTaken replaces the general text of LIMIT_EXCEEDED where the item is known to count seats.
-	SeatsTaken = "all seats are taken"
+	SeatsTaken       = "all seats are taken"
+	SeatsTakenRemedy = "wait for a seat, have the operator free seats, or get a larger quota from the vendor"
 	// Queued has the position, from 1.
 	Queued = "this device waits for a seat, at position %s of the queue"
 	// QueuedRemedy is for a client that is not valid while it is in the queue.
@@ -61,6 +62,9 @@ const (
 	Unsent = "usage is kept on disk for the next run"
 	// WorkGoesOn follows the remedy of UNREACHABLE while the client is valid.
 	WorkGoesOn = "work goes on while the grant is valid"
+	// SeatKept follows a release beyond the license's FreeCap. Its code is LIMIT_EXCEEDED.
+	SeatKept       = "the seat stays taken until its grant would have ended, as too many were freed in 30 days"
+	SeatKeptRemedy = "have the operator free it later, or as soon as the vendor has raised FreeCap"
 	// DirectoryDeleted has the path. The running program has written its state back.
 	DirectoryDeleted       = "%s was deleted, and this program wrote its state back; other usage in it is lost"
 	DirectoryDeletedRemedy = "keep cleaning tools away from this directory"
@@ -81,6 +85,8 @@ const (
 	PortalAwayRemedy = "connect to the internet, and try again"
 	// BuyerSeatsRemedy follows SeatsTaken. It has the buyer's page.
 	BuyerSeatsRemedy = "free a device at %s"
+	// BuyerSeatKeptRemedy follows SeatKept.
+	BuyerSeatKeptRemedy = "ask the vendor to free it"
 	// BuyerRemedy follows any other refusal. It has the buyer's page.
 	BuyerRemedy = "see your license at %s"
 )

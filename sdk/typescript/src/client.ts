@@ -2,7 +2,7 @@
 
 import { type CallOptions, throwIfAborted, unlessAborted } from "./abort.js";
 import { Adder } from "./adder.js";
-import { withPage } from "./buyer.js";
+import { buyerError, withPage } from "./buyer.js";
 import { equal, hex, utf8 } from "./bytes.js";
 import { ServerClock, SLOT_MS } from "./clock.js";
 import { Counter, type Uses } from "./counter.js";
@@ -19,9 +19,9 @@ import { Link } from "./link.js";
 import type { Use } from "./messages.js";
 import type { Platform } from "./platform.js";
 import { BRIEF_MS, SeatQueue } from "./queue.js";
-import { explain, isAway, isNoRoom, reasonOf } from "./reason.js";
-import { longPause, retryPause, Schedule } from "./schedule.js";
-import { UNSENT } from "./sentences.js";
+import { explain, isAway, isNoRoom, LIMIT_EXCEEDED, reasonOf } from "./reason.js";
+import { longPause, retryAtEnd, retryLimit, retryPause, Schedule } from "./schedule.js";
+import { BUYER_SEAT_KEPT_REMEDY, SEAT_KEPT, SEAT_KEPT_REMEDY, UNSENT } from "./sentences.js";
 import { Sightings } from "./sightings.js";
 import { needsServer, Standalone } from "./standalone.js";
 import { freeze, type State, unsent } from "./state.js";
@@ -274,7 +274,8 @@ export class Client {
     if (!this.valid) await this.checkIn(options);
     else if (this.#isDue()) await within(START_RENEWAL_MS, this.#work(options.signal));
     throwIfAborted(options.signal);
-    if (this.#served?.license.revoked) throw this.#problem ?? this.reason;
+    if (!this.grant && timeToWait(options) > 0) await this.checkIn(options); // the renewal has ended the grant
+    if (this.#served?.license.lost) throw this.#problem ?? this.reason;
     this.#queue.wanted ||= timeToWait(options) > 0;
   }
 
@@ -364,7 +365,8 @@ export class Client {
 
   /**
    * Sends what is counted and gives the device's seat back, unless other programs still use it. The grant ends then.
-   * When it fails before, the seat is kept, and renewed.
+   * When it fails before, the seat is kept, and renewed. Beyond the license's FreeCap it succeeds, and a problem with
+   * the code 120 says that the seat stays taken.
    */
   release({ signal }: CallOptions = {}): Promise<void> {
     if (!this.#served) return Promise.reject(needsServer("release"));
@@ -372,10 +374,18 @@ export class Client {
     this.#wanted = false;
     this.#queue.leave();
     const release = (device: Device) => device.release();
-    return this.#flush().then(() => this.#contact(release, signal)).catch((error: unknown) => {
+    const released = this.#flush().then(() => this.#contact(release, signal));
+    return released.then(() => this.#noteSeatKept(), (error: unknown) => {
       if (this.grant) this.#wanted ||= wanted;
       throw error;
     });
+  }
+
+  #noteSeatKept(): void {
+    if (!this.#served?.seatKept) return;
+    this.#failed(this.#served.hosted
+      ? buyerError(LIMIT_EXCEEDED, SEAT_KEPT, BUYER_SEAT_KEPT_REMEDY)
+      : new MusterError(LIMIT_EXCEEDED, SEAT_KEPT, SEAT_KEPT_REMEDY));
   }
 
   /** Sends what it can without waiting: the page is closing. */
@@ -492,8 +502,8 @@ export class Client {
   #nextPause(): number {
     const lasts = (this.grant?.activeUntil.getTime() ?? 0) - this.now;
     const refused = typeof this.#problem?.code === "number" || this.#problem?.code === "bad-code";
-    if (refused) return Math.min(longPause(), lasts > 0 ? lasts + 1000 * Math.random() : Infinity);
-    if (this.#failures > 0) return retryPause(this.#failures);
+    if (refused) return Math.min(longPause(), lasts > 0 ? retryAtEnd(lasts) : Infinity);
+    if (this.#failures > 0) return Math.min(retryPause(this.#failures), retryLimit(lasts));
     const renewAt = this.#wanted && this.#served && !this.#queue.waits ? this.#served.renewAt : Infinity;
     return Math.min(longPause(), Math.max(1000, renewAt - this.now));
   }

@@ -13,14 +13,15 @@ import { type Link, serverClock } from "./link.js";
 import { machineToBind } from "./machine.js";
 import {
   type Answer, type Body, CAUSE_REVOKED, type CheckIn, encodeChange, encodePing, encodeWait, isMetered, QUOTA_USED,
-  type Spot, TERM_CREDIT, TERM_ITEM_V2, TERM_LABEL, TERM_REASONS, TERM_REMAINING, type Wish,
+  SEAT_STAYS, type Spot, TERM_CREDIT, TERM_ITEM_V2, TERM_LABEL, TERM_REASONS, TERM_REMAINING, type Wish,
 } from "./messages.js";
 import { Presence } from "./presence.js";
 import { LIMIT_EXCEEDED, type Loss, narrow, SEAT_FREED } from "./reason.js";
+import { renewal } from "./schedule.js";
 import * as seat from "./seat.js";
 import type { License } from "./state.js";
 import * as stream from "./state.js";
-import { LOAN_RENEWAL_MS, PERIOD_SPREAD_MS, REFRESH_MS } from "./timing.js";
+import { PERIOD_SPREAD_MS, REFRESH_MS } from "./timing.js";
 import { userMachine } from "./user.js";
 
 const VAIN_MAX = 8; // answers in a row that settle no change
@@ -49,6 +50,8 @@ export class Device extends Holder {
   spot: (Spot & { cause?: number }) | undefined;
   /** The server has answered this program: the state kept here is as new as the server's. */
   inStep = false;
+  /** The last release has left the seat taken [DEV-6]. */
+  seatKept = false;
   #quotaFull = false; // by the last report
   #noRoom: MusterError | undefined; // by the last check-in
   #lastGrant: Grant | undefined; // also after it is gone
@@ -196,6 +199,7 @@ export class Device extends Holder {
         this.#quotaFull = ((answer.flags ?? 0) & QUOTA_USED) !== 0;
         this.#noteReport(change.body.item);
       }
+      if (answer.kind === "accepted") this.seatKept ||= ((answer.flags ?? 0) & SEAT_STAYS) !== 0;
       more = await this.update((s) => {
         const sent = s.changes.filter((c) => this.#mayBeAtFormerHost(c));
         if (this.#apply(s, sending, answer) && found) {
@@ -376,6 +380,7 @@ export class Device extends Holder {
 
   #endGrants(s: stream.State, change: stream.Change, { reason, ended }: Answer & { kind: "refused" }): void {
     if (reason?.cause === CAUSE_REVOKED && change.body.kind === "report") seat.revoke(s, change.body.item);
+    if (ended) seat.endFreed(s, ended);
     if (ended && this.#asks(change)) seat.endOlder(s, this.#of, ended);
   }
 
@@ -448,7 +453,7 @@ export class Device extends Holder {
 
   /** Gives the seat back: the grant ends the moment that this is sent. It stays while no server answers. */
   async release(): Promise<void> {
-    [this.#releasing, this.#taken] = [true, false];
+    [this.#releasing, this.#taken, this.seatKept] = [true, false, false];
     await this.#release().finally(() => (this.#releasing = false));
   }
 
@@ -483,7 +488,7 @@ export class Device extends Holder {
   }
 
   /**
-   * When to check in again: a moment in the second half of the grant's time, another one for each device [GRANT-1]. At
+   * When to check in again: a moment late in the grant's time, another one for each device [GRANT-1]. At
    * once when the operator has freed the seat, when the grant is another application's or for another license key, and, once
    * only, when the server wants the label: grants may last for months. A borrowed grant waits for its last minutes.
    */
@@ -492,12 +497,11 @@ export class Device extends Holder {
     const { borrowed } = this.grant;
     const labelDue = !this.#labelSent && stream.newLabel(this.state, this.label) !== undefined;
     if (!stream.hasLicense(this.state, this.#of) || (labelDue && !borrowed)) return 0;
-    const [from, to] = [this.grant.issued.getTime(), this.grant.activeUntil.getTime()];
+    const from = this.grant.issued.getTime();
     if (from > this.clock.now() + DAY_MS) return 0; // the server's clock was ahead
     const part = ((from / 1000) * 40503 + new DataView(this.state.uuid.buffer, this.state.uuid.byteOffset).getUint32(0)) % 65536;
     const newPeriod = nextStart(this.grant, from) + (PERIOD_SPREAD_MS * part) / 65536;
-    const moment = Math.min(from + (to - from) * (0.5 + part / 131072), newPeriod);
-    return Math.max(moment, borrowed ? to - LOAN_RENEWAL_MS : 0);
+    return Math.min(renewal(this.grant, part / 65536), borrowed ? Infinity : newPeriod);
   }
 }
 

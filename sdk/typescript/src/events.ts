@@ -89,8 +89,8 @@ export class Events {
   look(): boolean {
     if (this.#closed) return false;
     const situation = this.situation();
-    const { position, revoked, buyer } = situation;
-    const early = revoked && buyer?.awaitsWords && !this.#holding.has("ended");
+    const { position, revoked, seatLost, noRoom, buyer } = situation;
+    const early = (revoked || (seatLost && !noRoom)) && buyer?.awaitsWords && !this.#holding.has("ended");
     this.#noteGrant(situation);
     this.#plan(situation);
     return [

@@ -27,6 +27,7 @@ export class Hosted implements Buyer {
   awaitsWords = false;
   /** The portal's refusal since the last grant. */
   #verdict: MusterError | undefined;
+  #replaced: boolean | undefined; // the code, by that refusal
   /** When the portal was asked since the last grant, by the server's clock. The key is the host's error. */
   readonly #asked = new Map<Code, number>();
   #kept: boolean;
@@ -104,8 +105,8 @@ export class Hosted implements Buyer {
     if (!portalMayHelp(after) || !this.#mayAsk(device, after)) return false;
     this.#asked.set(after, device.clock.now());
     if (hostAway(after)) await this.#update({ asked: Date.now() });
-    const { purchase, error, silent } = await this.portal.ask(this.purchase.code, asking);
-    if (!silent) this.#verdict = error;
+    const { purchase, error, silent, replaced } = await this.portal.ask(this.purchase.code, asking);
+    if (!silent) [this.#verdict, this.#replaced] = [error, replaced];
     if (!purchase || purchase.licenseKey === this.purchase.licenseKey) return false;
     device.link.use(parseLicenseKey(purchase.licenseKey));
     await this.#update(purchase);
@@ -113,8 +114,8 @@ export class Hosted implements Buyer {
   }
 
   /**
-   * Words an error for the buyer, and ends the grant after a refund or a suspension. That needs a refusal of the host,
-   * since the portal's answer is not signed. The host's 113 alone is not enough: a restored host sends it too.
+   * Words an error for the buyer, and ends the grant after a refund, a suspension or a new code. That needs a refusal
+   * of the host, since the portal's answer is not signed. Its 113 alone is not enough: a restored host sends it too.
    */
   async #judge(device: Device, error: MusterError): Promise<MusterError> {
     const { code, item } = error;
@@ -125,7 +126,14 @@ export class Hosted implements Buyer {
       ? buyerError(verdict.code, verdict.what, verdict.remedy, item)
       : buyerRefusal(this.purchase, error, device.knowsWay);
     if (portalMayHelp(code) || !device.active) this.refusal = words;
-    if (refused && (code === SUSPENDED || verdict?.code === SUSPENDED || verdict?.code === REVOKED)) await device.endGrant();
+    if (refused && (code === SUSPENDED || (verdict && (await this.#withdraws(verdict))))) await device.endGrant();
     return words;
+  }
+
+  /** Once another program has kept a new code, the device's grant may be that code's. */
+  async #withdraws({ code }: MusterError): Promise<boolean> {
+    if (!this.#replaced) return code === SUSPENDED || code === REVOKED;
+    const there = await this.keeper.read().catch(() => undefined);
+    return !there || there.code === this.purchase.code;
   }
 }

@@ -132,6 +132,10 @@ export interface EndedGrant {
 
 /** A flag of Accepted: the quota of the report's item is used up. */
 export const QUOTA_USED = 1;
+/** A flag of an accepted release: it was beyond the license's FreeCap. */
+export const SEAT_STAYS = 2;
+/** The revision of an ended grant whose seat was freed. */
+export const EVERY_REVISION = 2 ** 32 - 1;
 
 /**
  * The bytes of a change. `challenge` is what NoStream answered to it, else 0. `position` is the ledger's, for the first report

@@ -29,6 +29,8 @@ interface Reply {
   silent?: boolean;
   /** The host does not have the license yet. */
   notReady?: boolean;
+  /** The vendor has given the license a new code. */
+  replaced?: boolean;
 }
 
 export interface Asking extends CallOptions {
@@ -98,7 +100,8 @@ export class Portal {
     const known = silent ? "unreachable" : CODES.get(kind);
     const [what, ...remedy] = clean(detail, DETAIL_MAX).split("; ");
     if (!known || !what) throw new Error(`status ${answer.status}`);
-    return { error: buyerError(known, what, remedy.join("; ") || BUYER_REMEDY(address)), silent, notReady: kind === "not-ready" };
+    const error = buyerError(known, what, remedy.join("; ") || BUYER_REMEDY(address));
+    return { error, silent, notReady: kind === "not-ready", replaced: kind === "replaced-code" };
   }
 }
 

@@ -10,7 +10,7 @@ import {
   CREDIT_USED, CREDIT_USED_REMEDY, DEVICE_LICENSE_ENDED, DEVICE_LICENSE_USED_UP, FACTS_UNREADABLE,
   FACTS_UNREADABLE_REMEDY, GRANT_ENDED, GRANT_ENDED_REMEDY, GRANT_TAKEN, LICENSE_ENDED, LICENSE_ENDED_REMEDY, NO_GRANT,
   NO_GRANT_REMEDY, OTHER_MACHINE, OTHER_MACHINE_REMEDY, QUEUED, QUEUED_REMEDY, SEAT_FREED as SEAT_WAS_FREED,
-  SEAT_FREED_REMEDY, SEATS_TAKEN, WORK_GOES_ON,
+  SEAT_FREED_REMEDY, SEATS_TAKEN, SEATS_TAKEN_REMEDY, WORK_GOES_ON,
 } from "./sentences.js";
 
 /** What a device knows of a grant that is gone, or was refused. */
@@ -152,11 +152,5 @@ export function narrow(error: MusterError, last?: Grant, asked?: ChargeWay, hasP
   const way = last?.item === error.item ? last.chargeWay : asked;
   if (error.what !== what || error.remedy !== remedy) return error;
   if (way === "scan" || way === "page" || way === "domain") return reworded(error, what, LARGER_QUOTA);
-  if (way) return reworded(error, SEATS_TAKEN, moreSeats(way));
-  return hasPlace ? reworded(error, SEATS_TAKEN, remedy) : error;
-}
-
-function moreSeats(way: ChargeWay): string {
-  if (way.startsWith("concurrent-")) return `try again when fewer are at work, or ${LARGER_QUOTA}`;
-  return `have the operator free seats, or ${LARGER_QUOTA}`;
+  return way || hasPlace ? reworded(error, SEATS_TAKEN, SEATS_TAKEN_REMEDY) : error;
 }

@@ -1,7 +1,10 @@
 /** When the background work has its next round. */
 
+import type { Grant } from "./grant.js";
 import { later, type Timer } from "./timers.js";
-import { LOOK_MS, RETRY_FIRST_MS, RETRY_MAX_MS } from "./timing.js";
+import {
+  CALL_TIMEOUT_MS, LOAN_RENEWAL_MS, LOOK_MS, RENEWAL_LEAD_MS, RENEWAL_MARGIN_MS, RETRY_FIRST_MS, RETRY_MAX_MS,
+} from "./timing.js";
 
 /** The pause after a round that a server has answered. The random part spreads a fleet over the time. */
 export const longPause = (): number => RETRY_MAX_MS * (1 - Math.random() / 4);
@@ -9,6 +12,26 @@ export const longPause = (): number => RETRY_MAX_MS * (1 - Math.random() / 4);
 /** The pause after so many rounds in a row without an answer. */
 export const retryPause = (failures: number): number =>
   Math.min(RETRY_FIRST_MS * 2 ** (failures - 1) * (1 + Math.random() / 2), longPause());
+
+/** The longest such pause. It shrinks towards the grant's end, and then grows again [SEAT-4]. */
+export const retryLimit = (left: number): number =>
+  Math.max(2 * RETRY_FIRST_MS, left / 4, -left) * (1 - Math.random() / 4);
+
+/** After a refusal: until shortly before the grant's end, when there may be room again, and then until that end. */
+export const retryAtEnd = (left: number): number =>
+  left - (left > 2 * CALL_TIMEOUT_MS ? CALL_TIMEOUT_MS : 0) + RETRY_FIRST_MS * Math.random();
+
+/**
+ * A moment from the grant's middle, or earlier, until only the margin for an outage is left. A grant that is too short
+ * for that leaves the time of a call, but no more than a quarter. `draw` is from 0 to 1.
+ */
+export function renewal({ issued, activeUntil, borrowed }: Grant, draw: number): number {
+  const life = activeUntil.getTime() - issued.getTime();
+  const [lead, margin] = life > RENEWAL_LEAD_MS
+    ? [Math.max(RENEWAL_LEAD_MS, Math.min(life / 2, borrowed ? LOAN_RENEWAL_MS : life)), RENEWAL_MARGIN_MS]
+    : [life / 2, Math.min(CALL_TIMEOUT_MS, life / 4)];
+  return activeUntil.getTime() - lead + draw * (lead - margin);
+}
 
 /** A timer that also goes by the server's clock: timers stand still while a machine sleeps. */
 export class Schedule {

@@ -1,7 +1,7 @@
 /** How grants end for the applications of one device: by a release [SOLD-6], or by a revision [SOLD-4]. */
 
 import { peek } from "./grant.js";
-import { type CheckIn, type EndedGrant, TERM_WHOLE_SEAT } from "./messages.js";
+import { type CheckIn, type EndedGrant, EVERY_REVISION, TERM_WHOLE_SEAT } from "./messages.js";
 import {
   type Change, keepLicense, type License, licenseOf, loseSeat, NO_LICENSE, push, renumber, type State,
 } from "./state.js";
@@ -73,7 +73,7 @@ export function revoke(s: State, item: number): void {
   for (const l of holding(s, item)) Object.assign(l, REVOKED);
 }
 
-/** Ends the grant of an application: its license is suspended or refunded. */
+/** Ends the grant of an application: its license is suspended or refunded, or has a new code. */
 export function end(s: State, of: string): void {
   keepLicense(s, { ...licenseOf(s, of), of, ...REVOKED });
 }
@@ -96,6 +96,12 @@ export function moveUsage(s: State, from: number, to: number, modules: Map<numbe
   const lines = s.lines.filter((line) => line.item === from);
   for (const usage of [...lines, ...reports]) usage.item = to;
   for (const line of [...lines, ...reports.flatMap((report) => report.lines)]) line.module = modules.get(line.module) ?? 0;
+}
+
+/** Ends the grants of all applications whose seat was freed, as the refusal of a check-in says [SEAT-2]. */
+export function endFreed(s: State, ended: EndedGrant[]): void {
+  const freed = ended.flatMap(({ item, revision }) => (revision === EVERY_REVISION ? holding(s, item) : []));
+  for (const l of freed) Object.assign(l, REVOKED, { revoked: false });
 }
 
 /** Ends the grant of an application if the refusal of its check-in names it. */

@@ -9,6 +9,7 @@ export const IN_GRACE = (a: string | number, b: string | number): string =>
 export const QUOTA_USED_UP = "the license's quota is used up";
 /** This replaces the general text of LIMIT_EXCEEDED where the item is known to count seats. */
 export const SEATS_TAKEN = "all seats are taken";
+export const SEATS_TAKEN_REMEDY = "wait for a seat, have the operator free seats, or get a larger quota from the vendor";
 /** This has the position, from 1. */
 export const QUEUED = (a: string | number): string =>
   `this device waits for a seat, at position ${a} of the queue`;
@@ -58,6 +59,9 @@ export const DEVICE_LICENSE_USED_UP = "the device license has no uses left";
 export const UNSENT = "usage is kept on disk for the next run";
 /** This follows the remedy of UNREACHABLE while the client is valid. */
 export const WORK_GOES_ON = "work goes on while the grant is valid";
+/** This follows a release beyond the license's FreeCap. Its code is LIMIT_EXCEEDED. */
+export const SEAT_KEPT = "the seat stays taken until its grant would have ended, as too many were freed in 30 days";
+export const SEAT_KEPT_REMEDY = "have the operator free it later, or as soon as the vendor has raised FreeCap";
 /** This has the path. The running program has written its state back. */
 export const DIRECTORY_DELETED = (a: string | number): string =>
   `${a} was deleted, and this program wrote its state back; other usage in it is lost`;
@@ -78,6 +82,8 @@ export const PORTAL_AWAY_REMEDY = "connect to the internet, and try again";
 /** This follows SeatsTaken. It has the buyer's page. */
 export const BUYER_SEATS_REMEDY = (a: string | number): string =>
   `free a device at ${a}`;
+/** This follows SeatKept. */
+export const BUYER_SEAT_KEPT_REMEDY = "ask the vendor to free it";
 /** This follows any other refusal. It has the buyer's page. */
 export const BUYER_REMEDY = (a: string | number): string =>
   `see your license at ${a}`;

@@ -39,9 +39,10 @@ export const TEXTS: Record<number, [what: string, remedy: string]> = {
   300130: ["more was asked for than the reserves of other projects leave", "ask for fewer instances, or ask the operator to lower their unused reserve of {amount}"],
   400120: ["the free seats are kept for devices that wait", "wait for a seat, or try again later"],
   500120: ["no more seats can be borrowed from the quota of {amount}", "work without borrowing, or try again when a borrowed seat is returned"],
-  600120: ["the rest of the quota, {amount}, is set aside for other devices", "try again later, or get a larger quota from the vendor"],
+  600120: ["the rest of the quota, {amount}, is set aside for other devices", "get a larger quota from the vendor"],
   700160: ["a new revision of the license has ended this grant", "check in again, or ask the operator for another license"],
   800120: ["the seat goes to a waiting device, since it was not used for {amount} minutes", "wait for a seat, or try again later"],
+  900120: ["all seats are taken", "wait for a seat, have the operator free seats, or get a larger quota from the vendor"],
 };
 
 export const UNKNOWN: [what: string, remedy: string] = ["the server refused", "ask the operator of the license server"];

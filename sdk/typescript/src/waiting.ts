@@ -15,6 +15,7 @@ export interface CheckInOptions extends CallOptions {
    * Milliseconds to wait in the server's queue if all seats are taken. After that the call fails with code 120. The
    * default is 0: a refusal comes at once. Once a client has started or got its seat with this option, the
    * background work waits in the queue whenever the seat is lost, and the event `queued` tells the position.
+   * The time also covers a server that is away.
    */
   waitForSeat?: number;
   /** Called with the position in the queue, from 1, whenever it changes during this call. */
@@ -49,23 +50,21 @@ export class Waiter {
   readonly #began = performance.now();
   #place: Spot["place"] = new Uint8Array(0);
   #position = 0;
-  #refused: Queued | undefined; // the last check-in after the first
-  #checksIn = false; // the next request is a check-in
+  #refused: Queued | undefined; // the last check-in
+  #away: MusterError | undefined; // the last failure
+  #checksIn = true; // the next request is a check-in
   #pause = 0; // before the next request
 
   constructor(readonly requests: Requests, readonly options: CheckInOptions) {}
 
-  /** The first check-in fails like any other. Only a client with a place waits for a server that is away. */
+  /** If no server answers within the time, it throws the last failure. */
   async run(): Promise<Grant> {
-    const first = await this.requests.checkIn(this.#wish(), false);
-    if (!("refusal" in first)) return first;
-    this.#note(first);
-    while (this.#left() > 0) {
-      await this.requests.pause(Math.min(this.#pause, this.#left()));
-      const grant = await this.#step().catch((error: unknown) => this.#failed(error));
+    for (let brief = false; ; brief = true) {
+      const grant = await this.#step(brief).catch((error: unknown) => this.#failed(error));
       if (grant) return grant;
+      if (this.#left() === 0) throw this.#refused ? this.#gaveUp(this.#refused) : this.#away;
+      await this.requests.pause(Math.min(this.#pause, this.#left()));
     }
-    throw this.#gaveUp(this.#refused ?? first);
   }
 
   #left(): number {
@@ -76,10 +75,10 @@ export class Waiter {
     return { wait: Math.min(SECONDS_MAX, Math.max(1, Math.ceil(this.#left() / 1000))), place: this.#place };
   }
 
-  async #step(): Promise<Grant | undefined> {
+  async #step(brief: boolean): Promise<Grant | undefined> {
     if (!this.#checksIn) this.#note(await this.requests.ask(this.#place));
     if (!this.#checksIn) return undefined;
-    const outcome = await this.requests.checkIn(this.#wish(), true);
+    const outcome = await this.requests.checkIn(this.#wish(), brief);
     if (!("refusal" in outcome)) return outcome;
     this.#refused = outcome;
     this.#note(outcome);
@@ -99,6 +98,7 @@ export class Waiter {
   #failed(error: unknown): undefined {
     throwIfAborted(this.options.signal);
     if (!(error instanceof MusterError) || !isAway(error)) throw error;
+    this.#away = error;
     this.#checksIn ||= error.cause instanceof Rejected;
     this.#pause = QUEUE_RETRY_MS * (1 + Math.random() / 2);
     return undefined;

@@ -60,7 +60,8 @@ const openers = (sdk, place) => ({
     if (handles) for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => signals++);
     const { licenseKey, vendorKey, label, namedUser, use: { product, ...use } } = optionsOf(question);
     const options = {
-      ...use, ...place(question.directory), label, namedUser, waitForSeat: waitForSeat * 1000, onProblem() {},
+      ...use, ...place(question.directory), label, namedUser, waitForSeat: waitForSeat * 1000,
+      onProblem: ({ message }) => globalThis.process?.stderr?.write(`${message}\n`),
       handleSignals: true,
     };
     client = await (await sdk()).start(licenseKey, vendorKey, product, options);

@@ -42,17 +42,19 @@ async function afterSuspend(product: string) {
   for (const kind of ["ended", "used-up", "queued", "renewed"] as const) {
     client.on(kind, ({ position = "" }) => events.push(`${kind}${position}`));
   }
+  const adder = client.adder(3_600_000);
+  await adder.add(""); // a freed device has no grant to count under
   server.cli("device", "free-seat", client.uuid, `100001/${product}`);
   await holder.checkIn();
   slept = activeUntil.getTime() - client.now + 10_000;
   await expect.poll(() => events).toEqual(["ended", "used-up", "queued1"]);
-  return { client, holder, events, onPosition };
+  return { client, adder, holder, events, onPosition };
 }
 
 test("a client that wakes up without its seat waits in the queue, and sends meanwhile", async () => {
-  const { client, holder, events, onPosition } = await afterSuspend("sleeps");
-  expect(client.reason?.what).toMatch(/, and all seats are taken; this device waits for a seat, at position 1 /);
-  await client.add("");
+  const { client, adder, holder, events, onPosition } = await afterSuspend("sleeps");
+  expect(client.reason?.what).toMatch(/gave it no new one; this device waits for a seat, at position 1 /);
+  await adder.flush();
   client.wake();
   await expect.poll(() => client.unsent).toBe(0);
   await holder.release();

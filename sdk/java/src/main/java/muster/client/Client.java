@@ -117,8 +117,7 @@ public final class Client implements AutoCloseable {
       session.waitForLostSeats();
     }
     Standing standing = standing();
-    Waiter waiter =
-        new Waiter(session, standing.valid() ? Duration.ZERO : options.waitForSeat, options.onPosition, problems);
+    Waiter waiter = new Waiter(session, options.waitForSeat, options.onPosition, problems);
     if (standing.valid() && standing.now < session.renewAt(standing)) {
       return;
     }
@@ -127,11 +126,15 @@ public final class Client implements AutoCloseable {
       if (standing.left == 0) {
         session.send(call); // a report brings new credit
       }
-      if (standing.left != 0 || !isValid()) {
+      if (standing.valid()) {
+        new Waiter(session, Duration.ZERO, null, problems).checkIn(call);
+      } else if (standing.left != 0 || !isValid()) {
         waiter.checkIn(call);
       }
     } catch (MusterException e) {
-      if (!isValid()) { // else the background work tries again, and reports what fails
+      if (standing.valid() && !isValid() && !options.waitForSeat.isZero()) { // the renewal has ended the grant
+        waiter.checkIn(new Call(millis, millis));
+      } else if (!isValid()) { // else the background work tries again, and reports what fails
         throw e;
       }
     }
@@ -220,7 +223,7 @@ public final class Client implements AutoCloseable {
    * {@link Code#LIMIT_EXCEEDED}. Closing the client or interrupting the thread ends the wait with {@link Code#CLOSED}.
    * Once such a call has got a seat, the background work waits in the queue whenever the seat is lost.
    *
-   * @param timeout for reaching a server at first
+   * @param timeout for the first try to reach a server; further ones follow until waitForSeat is over
    * @param onPosition gets the position in the queue, from 1, whenever it changes; it may be null
    */
   public Grant checkIn(Duration timeout, Duration waitForSeat, IntConsumer onPosition) {

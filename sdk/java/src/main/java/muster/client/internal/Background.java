@@ -114,7 +114,7 @@ public final class Background {
 
   private synchronized void enterQueue() {
     if (!stopped) {
-      queue.enter(this::hurry);
+      queue.enter();
     }
   }
 
@@ -142,8 +142,8 @@ public final class Background {
     long due = session.renewAt(standing);
     if (answered && askedAt < due && due <= standing.now) { // it came due during the round, as in a suspend
       due = standing.now + 1;
-    } else if (due <= standing.now && standing.grant != null) { // the renewal has failed: try again when the grant ends
-      due = standing.grant.activeUntil * 1000 + ThreadLocalRandom.current().nextLong(Timing.RETRY_FIRST_MILLIS);
+    } else if (due <= standing.now && standing.grant != null) { // the renewal has failed
+      due = standing.now + Pauses.retryAtEnd(standing.grant.activeUntil * 1000 - standing.now);
     }
     long pause = due > standing.now ? due - standing.now : slot;
     int failed = countFailure(answered);
@@ -151,6 +151,9 @@ public final class Background {
     if (!answered && !safe) {
       long least = Timing.RETRY_FIRST_MILLIS << Math.min(failed - 1, 8);
       pause = least + ThreadLocalRandom.current().nextLong(least / 2);
+    }
+    if (!answered && standing.grant != null) {
+      pause = Math.min(pause, Pauses.retryLimit(standing.grant.activeUntil * 1000 - standing.now));
     }
     return standing.now + Math.max(Timing.RETRY_FIRST_MILLIS, Math.min(pause, slot));
   }
@@ -186,7 +189,10 @@ public final class Background {
   /** Two processes may each find the other's grant outdated. They must not replace it in turns without a pause. */
   private long dueAfterChange(Standing standing) {
     long due = session.renewAt(standing);
-    return due > 0 || standing.grant == null ? due : (standing.now + standing.grant.activeUntil * 1000) / 2;
+    if (due > 0 || standing.grant == null) {
+      return due;
+    }
+    return Math.max(standing.now + Timing.RETRY_FIRST_MILLIS, Pauses.renewal(standing.grant, 0));
   }
 
   /** False if the pause has to end. */

@@ -107,8 +107,8 @@ public final class Events {
     if (standing.inGrace()) {
       put(conditions, Kind.IN_GRACE, withPage(standing, standing.graceText()));
     }
-    boolean early = standing.revoked && standing.buyer != null && standing.buyer.awaitsWords
-        && !holding.containsKey(Kind.ENDED);
+    boolean early = (standing.revoked || standing.seatLost && standing.noRoom == null)
+        && standing.buyer != null && standing.buyer.awaitsWords && !holding.containsKey(Kind.ENDED);
     if ((standing.over() || standing.seatLost || standing.taken) && !early) {
       put(conditions, Kind.ENDED, endOf(standing));
     }

@@ -39,14 +39,14 @@ public final class Faults {
 
   /** The same, worded by the cause that the server names [SOLD-2]. */
   static MusterException refusal(Answer answer) {
-    return refusal(answer, Refusals.of(answer.code)[0]);
+    return refusal(answer, Refusals.of(answer.code));
   }
 
-  /** The same, with a text in place of the code's general one. A cause that the server names still goes first. */
-  static MusterException refusal(Answer answer, String narrowed) {
+  /** The same, with texts in place of the code's general ones. A cause that the server names still goes first. */
+  static MusterException refusal(Answer answer, String[] narrowed) {
     String[] ofCause = texts(answer.code, answer.cause);
     boolean known = answer.cause != 0 && !Arrays.equals(ofCause, Refusals.UNKNOWN);
-    String[] texts = known ? ofCause : new String[] {narrowed, Refusals.of(answer.code)[1]};
+    String[] texts = known ? ofCause : narrowed;
     String text = texts[0].replace("{amount}", Long.toString(answer.amount));
     String remedy = texts[1].replace("{amount}", Long.toString(answer.amount));
     if (answer.nextPeriod != 0) {

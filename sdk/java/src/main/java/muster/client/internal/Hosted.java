@@ -33,8 +33,8 @@ public final class Hosted {
   private volatile boolean kept;
   /** When the portal was asked since the last grant, by the server's clock. The key is the host's refusal. */
   private final Map<Code, Long> asked = new ConcurrentHashMap<>();
-  /** Since the last grant: the portal's refusal, and why the host gives no grant in the buyer's words. */
-  private volatile MusterException verdict;
+  /** Since the last grant: the portal's reply, and why the host gives no grant in the buyer's words. */
+  private volatile Portal.Reply verdict;
   private volatile MusterException refusal;
   private volatile boolean calling;
   private volatile boolean closing;
@@ -194,7 +194,7 @@ public final class Hosted {
       update(purchase.askedAt(System.currentTimeMillis() / 1000), session.problems);
     }
     Portal.Reply reply = portal.ask(call, Math.min(Timing.CALL_TIMEOUT_MILLIS, call.remaining()) / 2, purchase.code);
-    verdict = reply.isSilent() ? verdict : reply.error;
+    verdict = reply.isSilent() ? verdict : reply;
     if (reply.purchase == null || reply.purchase.licenseKey.equals(purchase.licenseKey)) {
       return false;
     }
@@ -203,9 +203,10 @@ public final class Hosted {
     return true;
   }
 
-  /** Words a failure for the buyer, and ends the grant after a refund or a suspension. */
+  /** Words a failure for the buyer, and ends the grant after a refund, a suspension or a new code. */
   private MusterException judge(Session session, MusterException failure) {
-    MusterException ofPortal = portalMayHelp(failure) ? verdict : null;
+    Portal.Reply reply = portalMayHelp(failure) ? verdict : null;
+    MusterException ofPortal = reply == null ? null : reply.error;
     if (ofPortal == null && !isRefusal(failure)) {
       return failure;
     }
@@ -214,7 +215,7 @@ public final class Hosted {
     if (portalMayHelp(failure) || failure.code() != Code.SEAT_FREED && !session.standing().valid()) {
       refusal = words;
     }
-    if (endsGrant(failure, ofPortal == null ? Code.OK : ofPortal.code())) {
+    if (endsGrant(failure, ofPortal != null && withdraws(reply))) {
       session.endGrant();
     }
     return words;
@@ -224,8 +225,16 @@ public final class Hosted {
    * That needs a refusal of the host, since the portal's answer is not signed. The host's 113 alone is not enough: a
    * restored host sends it too, and a revocation ends the grant by itself.
    */
-  private static boolean endsGrant(MusterException ofHost, Code ofPortal) {
-    boolean withdrawn = ofPortal == Code.INVALID_ITEM || ofPortal == Code.PROJECT_DISABLED;
+  private static boolean endsGrant(MusterException ofHost, boolean withdrawn) {
     return ofHost.code() == Code.PROJECT_DISABLED || isRefusal(ofHost) && withdrawn;
+  }
+
+  /** Once another process has kept a new code, the device's grant may be that code's. */
+  private boolean withdraws(Portal.Reply reply) {
+    if (reply.replaced) {
+      Purchase there = Purchase.read(file);
+      return there == null || there.code.equals(purchase.code);
+    }
+    return reply.error.code() == Code.INVALID_ITEM || reply.error.code() == Code.PROJECT_DISABLED;
   }
 }

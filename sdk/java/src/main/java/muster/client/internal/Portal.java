@@ -32,6 +32,8 @@ final class Portal {
     MusterException error;
     /** The host does not have the license yet. */
     boolean notReady;
+    /** The vendor has given the license a new code. */
+    boolean replaced;
 
     /** Whether the portal has said nothing about the code. */
     boolean isSilent() {
@@ -93,6 +95,7 @@ final class Portal {
     Malformed.unless(code != null && !parts[0].isEmpty(), "status " + status);
     Reply reply = new Reply();
     reply.notReady = kind.equals("not-ready");
+    reply.replaced = kind.equals("replaced-code");
     reply.error = new MusterException(code, parts[0],
         parts.length > 1 ? parts[1] : String.format(Sentences.BUYER_REMEDY, address), "");
     return reply;

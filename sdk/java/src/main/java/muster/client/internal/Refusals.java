@@ -82,11 +82,13 @@ final class Refusals {
       case 500120: return new String[] {"no more seats can be borrowed from the quota of {amount}",
         "work without borrowing, or try again when a borrowed seat is returned"};
       case 600120: return new String[] {"the rest of the quota, {amount}, is set aside for other devices",
-        "try again later, or get a larger quota from the vendor"};
+        "get a larger quota from the vendor"};
       case 700160: return new String[] {"a new revision of the license has ended this grant",
         "check in again, or ask the operator for another license"};
       case 800120: return new String[] {"the seat goes to a waiting device, since it was not used for {amount} minutes",
         "wait for a seat, or try again later"};
+      case 900120: return new String[] {"all seats are taken",
+        "wait for a seat, have the operator free seats, or get a larger quota from the vendor"};
       default: return UNKNOWN;
     }
   }

@@ -23,12 +23,12 @@ final class SeatQueue {
     this.threads = threads;
   }
 
-  /** Begins to wait. The runnable is called if no server gave the device a place, because none answered. */
-  synchronized void enter(Runnable unanswered) {
+  /** Begins to wait. */
+  synchronized void enter() {
     if (waiter == null) {
       Waiter entered = new Waiter(session, Duration.ofMillis(Timing.QUEUE_AGAIN_MILLIS), this::moveTo, problems);
       waiter = entered;
-      threads.create("muster queue", () -> await(entered, unanswered)).start();
+      threads.create("muster queue", () -> await(entered)).start();
     }
   }
 
@@ -39,12 +39,10 @@ final class SeatQueue {
     }
   }
 
-  private void await(Waiter entered, Runnable unanswered) {
-    boolean away = false;
+  private void await(Waiter entered) {
     try {
       entered.checkIn(new Call(Timing.CALL_TIMEOUT_MILLIS, 0));
     } catch (MusterException e) {
-      away = Faults.isAway(e);
       if (e.code() != Code.CLOSED && e.code() != Code.LIMIT_EXCEEDED) { // the refusal was reported before the wait
         problems.accept(e);
       }
@@ -52,9 +50,6 @@ final class SeatQueue {
       end();
     }
     changed.run();
-    if (away) {
-      unanswered.run();
-    }
   }
 
   private void moveTo(int position) {

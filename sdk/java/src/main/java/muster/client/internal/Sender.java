@@ -50,6 +50,8 @@ final class Sender {
   /** The last exchange of this run that could bring a revision, and the newest revision that it has asked for. */
   private long refreshed;
   private long revisionAsked;
+  /** By the answer to the last release. */
+  private boolean seatKept;
 
   Sender(Device device, Link link) {
     this.device = device;
@@ -174,13 +176,14 @@ final class Sender {
     });
   }
 
-  /** Gives the seat back. While no server answers it fails, and the grant stays. */
-  void release(Call call) {
+  /** Gives the seat back. While no server answers it fails, and the grant stays. True: it stays taken [DEV-6]. */
+  boolean release(Call call) {
     VerifiedGrant grant = device.standing().grant;
     if (grant == null) {
       device.leave();
-      return;
+      return false;
     }
+    seatKept = false;
     link.exchange(call, new Request(Request.PING));
     device.leave(); // first, so that one of two programs that release together finds no other
     try {
@@ -191,6 +194,7 @@ final class Sender {
     }
     change(call, state -> device.programs.forgetBorrowers(state, grant.item));
     drain(call, state -> { });
+    return seatKept;
   }
 
   /** The link has got the license key of another host. */
@@ -390,6 +394,8 @@ final class Sender {
     } else if (request.type == Request.REPORT && answer.type == Answer.ACCEPTED) {
       device.quotaUsedUp = answer.quotaUsedUp;
       noteReport(request.item);
+    } else if (request.type == Request.RELEASE) {
+      seatKept = answer.seatKept;
     }
   }
 
@@ -409,8 +415,9 @@ final class Sender {
     MusterException general = Faults.refusal(answer);
     boolean explained = !general.remedy().equals(Refusals.of(answer.code)[1]);
     Standing standing = device.standing();
-    boolean known = standing.grant != null && standing.grant.itemName().equals(answer.itemName);
-    int way = known ? standing.grant.chargeWay : device.setup.use.chargeWay;
+    VerifiedGrant last = device.lastGrant; // the refusal may have ended it
+    boolean known = last != null && last.itemName().equals(answer.itemName);
+    int way = known ? last.chargeWay : device.setup.use.chargeWay;
     boolean seats = Use.countsSeats(way) || !Use.metered(way) && answer.place.length > 0;
     if (general.code() == Code.PRODUCT_MISMATCH) {
       String text = "the project has no license for \"" + device.setup.use.product + '"';
@@ -418,7 +425,7 @@ final class Sender {
     } else if (general.code() == Code.LIMIT_EXCEEDED && Use.metered(way) && !explained) {
       return new MusterException(general.code(), general.text(), Faults.LARGER_QUOTA, general.item());
     } else if (general.code() == Code.LIMIT_EXCEEDED && seats) {
-      return Faults.refusal(answer, Sentences.SEATS_TAKEN);
+      return Faults.refusal(answer, new String[] {Sentences.SEATS_TAKEN, Sentences.SEATS_TAKEN_REMEDY});
     } else if (general.code() == Code.EXPIRED && known && standing.licenseOver()) {
       return new MusterException(general.code(), "the license has expired", Sentences.LICENSE_ENDED_REMEDY,
           general.item());

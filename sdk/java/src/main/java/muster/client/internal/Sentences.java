@@ -15,6 +15,8 @@ public final class Sentences {
   /** This replaces the general text of LIMIT_EXCEEDED where the item is known to count seats. */
   public static final String SEATS_TAKEN =
       "all seats are taken";
+  public static final String SEATS_TAKEN_REMEDY =
+      "wait for a seat, have the operator free seats, or get a larger quota from the vendor";
   /** This has the position, from 1. */
   public static final String QUEUED =
       "this device waits for a seat, at position %s of the queue";
@@ -82,6 +84,11 @@ public final class Sentences {
   /** This follows the remedy of UNREACHABLE while the client is valid. */
   public static final String WORK_GOES_ON =
       "work goes on while the grant is valid";
+  /** This follows a release beyond the license's FreeCap. Its code is LIMIT_EXCEEDED. */
+  public static final String SEAT_KEPT =
+      "the seat stays taken until its grant would have ended, as too many were freed in 30 days";
+  public static final String SEAT_KEPT_REMEDY =
+      "have the operator free it later, or as soon as the vendor has raised FreeCap";
   /** This has the path. The running program has written its state back. */
   public static final String DIRECTORY_DELETED =
       "%s was deleted, and this program wrote its state back; other usage in it is lost";
@@ -108,6 +115,9 @@ public final class Sentences {
   /** This follows SeatsTaken. It has the buyer's page. */
   public static final String BUYER_SEATS_REMEDY =
       "free a device at %s";
+  /** This follows SeatKept. */
+  public static final String BUYER_SEAT_KEPT_REMEDY =
+      "ask the vendor to free it";
   /** This follows any other refusal. It has the buyer's page. */
   public static final String BUYER_REMEDY =
       "see your license at %s";

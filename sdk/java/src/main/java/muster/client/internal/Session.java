@@ -38,7 +38,7 @@ public final class Session {
   final Set<Waiter> waiters = Collections.newSetFromMap(new ConcurrentHashMap<>());
   /** The application waits for its seats, so the background work does that too. */
   volatile boolean waitsForSeats;
-  /** Gets the problems of the directory. */
+  /** Gets the problems of the directory, and that of a seat which a release leaves taken. */
   final Consumer<MusterException> problems;
   private final Setup setup;
   private final Directory directory;
@@ -186,15 +186,13 @@ public final class Session {
     } else if (grant.issued * 1000 > standing.now + ServerClock.BACK_MAX) { // the server's clock was ahead
       return 0;
     }
-    long life = (grant.activeUntil - grant.issued) * 1000;
-    long room = Math.max(1, life / 2 - Math.min(Timing.CALL_TIMEOUT_MILLIS, life / 4));
     long draw = new Reader(Crypto.sha256(grant.signed)).u64() >>> 1;
-    long moment = grant.issued * 1000 + life / 2 + draw % room;
+    long moment = Pauses.renewal(grant, draw);
     long first = standing.nextStart(grant.issued);
-    if (first < moment) {
+    if (first < moment && !grant.borrowed) {
       moment = Math.min(moment, first + draw % Timing.PERIOD_SPREAD_MILLIS);
     }
-    return grant.borrowed ? Math.max(moment, grant.activeUntil * 1000 - Timing.LOAN_RENEWAL_MILLIS) : moment;
+    return moment;
   }
 
   /** Whether a check-in would tell the server something. Grants may last for months. */
@@ -337,7 +335,10 @@ public final class Session {
         refusals.addAll(sender.takeRefusals());
         refusals.removeIf(refusal -> refusal.code() == Code.LIMIT_EXCEEDED);
       }
-      sender.release(call);
+      if (sender.release(call)) {
+        String remedy = setup.hosted == null ? Sentences.SEAT_KEPT_REMEDY : Sentences.BUYER_SEAT_KEPT_REMEDY;
+        problems.accept(new MusterException(Code.LIMIT_EXCEEDED, Sentences.SEAT_KEPT, remedy, ""));
+      }
     });
     refusals.removeIf(refusal -> refusal.code() == Code.SEAT_FREED); // the seat is gone either way
     if (!refusals.isEmpty()) {

@@ -43,7 +43,7 @@ public final class Waiter {
     millis = (time.compareTo(LONGEST) > 0 ? LONGEST : time).toMillis();
   }
 
-  /** The first check-in fails like any other. Only a client with a place waits for a server that is away. */
+  /** The time also covers a server that is away. If none answers within it, the last failure is thrown. */
   public void checkIn(Call first) {
     if (millis == 0) {
       session.checkIn(first, problems);
@@ -52,9 +52,7 @@ public final class Waiter {
     began = System.nanoTime();
     session.waiters.add(this);
     try {
-      if (!granted(begin(first))) {
-        waitInQueue();
-      }
+      waitInQueue(first);
       session.waitForLostSeats();
     } finally {
       session.waiters.remove(this);
@@ -89,27 +87,34 @@ public final class Waiter {
     }
   }
 
-  private void waitInQueue() {
-    for (long pause = askAgain(); left() > 0; ) {
-      pause(Math.min(pause, left()));
+  private void waitInQueue(Call first) {
+    for (Call call = first; ; call = null) {
+      long pause;
       try {
-        if (isTurn() && granted(begin(new Call(REQUEST_MILLIS, 0)))) {
+        if (isTurn() && granted(begin(call == null ? new Call(REQUEST_MILLIS, 0) : call))) {
           return;
         }
         pause = askAgain();
       } catch (MusterException e) {
-        if (!Faults.isAway(e)) {
+        if (!Faults.isAway(e) || refusal == null && left() == 0) {
           throw e;
         }
         pause = Timing.QUEUE_RETRY_MILLIS + ThreadLocalRandom.current().nextLong(Timing.QUEUE_RETRY_MILLIS / 2);
       }
+      if (refusal != null && left() == 0) {
+        throw timeOver();
+      }
+      pause(Math.min(pause, left()));
     }
+  }
+
+  private MusterException timeOver() {
     String waited = String.valueOf(Math.round(millis / 100.0) / 10.0).replaceFirst("\\.0$", "");
     String cause = wish.limitsProject ? "; " + refusal.text() : "";
     String remedy = wish.limitsProject ? "or " + refusal.remedy()
         : "have the operator free seats, or " + Faults.LARGER_QUOTA;
     String text = String.format(Sentences.NO_SEAT_CAME_FREE, waited, position) + cause;
-    throw session.forBuyer(new MusterException(Code.LIMIT_EXCEEDED, text, "wait longer, " + remedy, refusal.item()));
+    return session.forBuyer(new MusterException(Code.LIMIT_EXCEEDED, text, "wait longer, " + remedy, refusal.item()));
   }
 
   private long left() {

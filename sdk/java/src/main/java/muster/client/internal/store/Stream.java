@@ -213,6 +213,12 @@ public final class Stream {
   }
 
   private static void refused(DeviceState state, License license, Answer answer) {
+    for (License any : state.licenses) {
+      if (any.grant.length > 0 && answer.frees(any.item)) {
+        any.grant = Bytes.NONE;
+        any.freed = true;
+      }
+    }
     if (answer.ends(license.item, new GrantSummary(license.grant).revision)) {
       license.revoke();
     } else if (license.freed && !license.revoked()) {

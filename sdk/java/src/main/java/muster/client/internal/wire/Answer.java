@@ -16,6 +16,8 @@ public final class Answer {
   public static final int CAUSE_CAP = 2;
   public static final int CAUSE_RESERVE = 3;
   public static final int CAUSE_REVOKED = 7;
+  /** The revision of an ended grant whose seat was freed. */
+  private static final long EVERY_REVISION = 0xffffffffL;
 
   public final int type;
   public final long id;
@@ -37,6 +39,8 @@ public final class Answer {
   /** Uses that are left of the quota; -1 where the answer does not say. */
   public long remaining = -1;
   public boolean quotaUsedUp;
+  /** A release was beyond the license's FreeCap. */
+  public boolean seatKept;
   public long challenge;
   /** Milliseconds. */
   public long retryAfter;
@@ -67,6 +71,7 @@ public final class Answer {
         sequence = fields.number(2);
         credit = fields.optional(3);
         quotaUsedUp = fields.has(4) && (fields.number(4) & 1) != 0;
+        seatKept = fields.has(4) && (fields.number(4) & 2) != 0;
         remaining = fields.optional(5);
         break;
       case OUT_OF_STEP:
@@ -144,6 +149,11 @@ public final class Answer {
       }
     }
     return false;
+  }
+
+  /** Whether this refusal of a check-in says that the seat of an item was freed [SEAT-2]. */
+  public boolean frees(long grantedItem) {
+    return ends(grantedItem, EVERY_REVISION - 1);
   }
 
   private void readQueue(Msgpack fields, int first) {

@@ -1,0 +1,37 @@
+package catalog
+
+import (
+	"slices"
+
+	"muster/internal/calendar"
+	"muster/license"
+)
+
+// renewalOverlap is how long before the end of a license its successor may start. A license that starts earlier is a
+// further purchase.
+const renewalOverlap = 92 * calendar.DaySeconds
+
+// ProjectsAwaiting are the ids of the projects that a license would renew, and that lack it. Their applications have
+// license keys that lead to no other project.
+func (c *Catalog) ProjectsAwaiting(f *license.File) (ids []string) {
+	for p := range All(c.Projects) {
+		if p.Organization != f.OrganizationID || p.Disabled {
+			continue
+		}
+		if slices.ContainsFunc(f.Items, func(next license.Item) bool { return p.awaits(f.Vendor, &next) }) {
+			ids = append(ids, p.ID)
+		}
+	}
+	return ids
+}
+
+// awaits says whether the project has an item's product, and all of that ends by about the item's start.
+func (p *Project) awaits(vendor string, next *license.Item) bool {
+	end := int64(0)
+	for _, item := range p.Items {
+		if item.Product == next.Product && item.License.File.Vendor == vendor && !item.Revoked && !item.Removed {
+			end = max(end, item.Expiry)
+		}
+	}
+	return end > 0 && end < next.Expiry && end <= next.Start+renewalOverlap && !next.Revoked
+}

@@ -1,0 +1,129 @@
+package engine
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"muster/engine/catalog"
+	"muster/protocol"
+)
+
+var (
+	nodeLocked    = []string{"ChargeWay", "device-yearly", "Tolerance", "0", "FreeCap", "1"}
+	floatingSeats = []string{"ChargeWay", "concurrent-device", "OveruseBudget", "0"}
+	serverSeats   = []string{"ChargeWay", "server"}
+)
+
+// fullItem imports an item, and fills it with devices that come a second apart.
+func (b *bed) fullItem(terms []string, quota int) (*catalog.Project, []*unit) {
+	p := b.imported("1", slices.Concat(terms, []string{"Quota", strconv.Itoa(quota)}))
+	var holders []*unit
+	for i := range quota {
+		holders = append(holders, b.device(p))
+		holders[i].mustCheckIn()
+		b.tick(time.Second)
+	}
+	return p, holders
+}
+
+func (b *bed) reviseQuota(terms []string, quota int) {
+	next := b.licenseOf("1", slices.Concat(terms, []string{"Quota", strconv.Itoa(quota)}))
+	next.Revision = b.item(1).License.File.Revision + 1
+	b.edit(func(c *Core) error {
+		_, err := importText(c, b.sign(next), catalog.ImportTarget{})
+		return err
+	})
+}
+
+func (b *bed) capAt(p *catalog.Project, most uint64) {
+	b.edit(func(c *Core) error {
+		_, err := c.EditProject(p.ID, catalog.ProjectEdit{Shares: []catalog.Share{{Item: 1, Cap: &most}}})
+		return err
+	})
+}
+
+// wantServed lets devices check in. The pattern has + for a grant, and - for a refusal.
+func (b *bed) wantServed(pattern string, devices ...*unit) {
+	b.t.Helper()
+	got := ""
+	for _, d := range devices {
+		got += map[bool]string{true: "+", false: "-"}[d.checkIn(want("DBR")).Kind == protocol.KindGranted]
+	}
+	if got != pattern {
+		b.t.Fatalf("the devices are served as %s, want %s", got, pattern)
+	}
+}
+
+func TestSmallerLimitTakesTheSurplus(t *testing.T) { // [SEAT-1]
+	for _, terms := range [][]string{nodeLocked, floatingSeats, serverSeats} {
+		b := newBed(t)
+		p, d := b.fullItem(terms, 4)
+		d[0].mustCheckIn()
+		b.capAt(p, 3)
+		b.wantServed("+-++-", append(d, b.device(p))...)
+
+		b.tick(time.Second)
+		b.wantServed("+-+", d[0], d[1], d[3])
+		b.reviseQuota(terms, 2)
+		b.recover() // as at an upgrade: the new surplus has no flag yet
+		b.wantServed("+--+", d...)
+
+		b.reviseQuota(terms, 4)
+		b.capAt(p, 4)
+		b.wantServed("++++", d...)
+	}
+}
+
+func TestReportsKeepNoSurplusSeat(t *testing.T) {
+	b, terms := newBed(t), []string{"ChargeWay", "device-daily"}
+	p, d := b.fullItem(terms, 2)
+	b.capAt(p, 1)
+	for range 3 {
+		b.tick(9 * time.Hour)
+		d[0].report(1)
+		d[1].report(1)
+	}
+	if b.held(1) != 1 {
+		t.Errorf("%d seats are held after a day, want 1", b.held(1))
+	}
+}
+
+func TestFreeingOthersSavesTheSurplus(t *testing.T) {
+	b := newBed(t)
+	_, d := b.fullItem(nodeLocked, 4)
+	b.reviseQuota(nodeLocked, 2)
+	b.wantServed("--++", d...)
+	b.freeSeatOf(d[3])
+	b.wantServed("+-+-", d...)
+	d[2].release()
+	b.wantServed("++--", d...)
+	b.wantFreed(0)
+}
+
+// A ranking of a large fleet takes several batches.
+func TestSurplusOfLargeFleet(t *testing.T) {
+	const fleet = rankingStep + 1000
+	b := newBed(t)
+	b.limit(Config{DevicesMax: 2 * fleet})
+	p := b.imported("1", slices.Concat(nodeLocked, []string{"Quota", strconv.Itoa(fleet)}))
+	requests := make([]Decision, fleet)
+	for i := range requests {
+		r := protocol.Request{Kind: protocol.KindCheckIn, UUID: b.device(p).uuid, CheckIn: want("DBR")}
+		requests[i] = Decision{Request: r, Project: p.Ordinal, Generation: p.Generation, Greeted: true}
+	}
+	b.batch(func() { b.core.Decide(requests) })
+	b.reviseQuota(nodeLocked, 3000)
+	batches := 0
+	for ; b.core.HasChores() && batches < 100; batches++ {
+		b.batch(func() {})
+	}
+	var counts DeviceCounts
+	for next, more := uint32(0), true; more; more = next != 0 {
+		next = b.core.CountDevices(&DeviceFilter{Surplus: true}, next, &counts)
+	}
+	if counts.All != fleet-3000 || batches < 10 || batches == 100 {
+		t.Errorf("%d of %d seats are surplus after %d batches", counts.All, b.held(1), batches)
+	}
+}
