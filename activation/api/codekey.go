@@ -59,6 +59,9 @@ func exchangeCode(r *http.Request, in Opening) (answer CodeKey, err error) {
 			return store.Row[entitlement]{}, err
 		}
 		answer.Vendor = key.Vendor
+		if err := x.checkReplaced(tx, in.Code, key.Vendor); err != nil {
+			return store.Row[entitlement]{}, err
+		}
 		return x.open(tx, in.Code)
 	})
 	h, err := byCode.hostedLicense(x)
@@ -74,6 +77,17 @@ func exchangeCode(r *http.Request, in Opening) (answer CodeKey, err error) {
 		}
 	}
 	return answer, withAddress(err, "; your license is at ", answer.Page)
+}
+
+// checkReplaced refuses a replaced code of a refunded license as refunded. Only that ends the grant in the SDKs of
+// muster 1.0 [HOST-6].
+func (x *apiRequest) checkReplaced(tx *store.Tx, typed, vendor string) error {
+	read, _ := code.Parse(typed) // a mistyped one finds nothing
+	row, found, err := entitlements.One(tx, "id = (SELECT entitlement FROM replaced_codes WHERE hash = ?)", codeHash(read))
+	if err != nil || !found || row.V.State != Revoked {
+		return err
+	}
+	return row.V.checkServed(vendor, x.unix())
 }
 
 // stalled reports whether a license is unlikely to have its key within the next seconds.

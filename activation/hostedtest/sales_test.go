@@ -83,8 +83,13 @@ func TestChangesReachTheProgram(t *testing.T) { // [HOST-3], [HOST-6]
 		_, err := b.exchange(e.Code)
 		b.refused(err, "replaced-code", b.Portal)
 	}
+	old := e.Code
 	e.Code = replaced.Code
 	b.checkIn(b.device(b.key(e), "", license.UUID{}), protocol.OK)
+
+	b.must(b.SetState(e.License, api.Revoked))
+	_, refusal := b.exchange(old)
+	b.refused(refusal, string(api.Revoked), "was refunded")
 }
 
 func TestCodesWithoutAKey(t *testing.T) { // [HOST-4]
