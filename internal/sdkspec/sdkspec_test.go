@@ -84,6 +84,9 @@ func (e entry) comment(indent string) string {
 	if e.doc == "" {
 		return ""
 	}
+	if strings.Contains(e.doc, "\n") {
+		return indent + "/**" + strings.ReplaceAll("\n"+e.doc, "\n", "\n"+indent+" * ") + "\n" + indent + " */\n"
+	}
 	return indent + "/** " + e.doc + " */\n"
 }
 

@@ -32,11 +32,15 @@ export const PORTAL_RETRY_MS = 250;
 export const PORTAL_IDLE_MS = 3600000;
 /** This is the longest step of a device's time that a newer device license does not take back [CLI-11]. */
 export const LEAP_MS = 604800000;
-/** This is how long before a grant's end its renewals begin at the latest. It is one slot: a strict grant
-ends with the next slot, so an earlier renewal would bring the same end. */
+/**
+ * This is how long before a grant's end its renewals begin at the latest. It is one slot: a strict grant
+ * ends with the next slot, so an earlier renewal would bring the same end.
+ */
 export const RENEWAL_LEAD_MS = 180000;
-/** This is what a grant has left at its renewal, at least: an outage of two minutes, a request that was
-lost just before the server's return, a pause, and the next request [SEAT-4]. */
+/**
+ * This is what a grant has left at its renewal, at least: an outage of two minutes, a request that was
+ * lost just before the server's return, a pause, and the next request [SEAT-4].
+ */
 export const RENEWAL_MARGIN_MS = 150000;
 /** This is how long before its end a borrowed grant may be renewed. */
 export const LOAN_RENEWAL_MS = 300000;

@@ -35,11 +35,15 @@ public final class Timing {
   public static final long PORTAL_IDLE_MILLIS = 3600000;
   /** This is the longest step of a device's time that a newer device license does not take back [CLI-11]. */
   public static final long LEAP_MILLIS = 604800000;
-  /** This is how long before a grant's end its renewals begin at the latest. It is one slot: a strict grant
-ends with the next slot, so an earlier renewal would bring the same end. */
+  /**
+   * This is how long before a grant's end its renewals begin at the latest. It is one slot: a strict grant
+   * ends with the next slot, so an earlier renewal would bring the same end.
+   */
   public static final long RENEWAL_LEAD_MILLIS = 180000;
-  /** This is what a grant has left at its renewal, at least: an outage of two minutes, a request that was
-lost just before the server's return, a pause, and the next request [SEAT-4]. */
+  /**
+   * This is what a grant has left at its renewal, at least: an outage of two minutes, a request that was
+   * lost just before the server's return, a pause, and the next request [SEAT-4].
+   */
   public static final long RENEWAL_MARGIN_MILLIS = 150000;
   /** This is how long before its end a borrowed grant may be renewed. */
   public static final long LOAN_RENEWAL_MILLIS = 300000;
