@@ -185,11 +185,11 @@ func (c *Core) authorize(d *Decision, p *catalog.Project, m match, stream uint32
 
 // seatDevice gives a client its seat, and counts the authorization for the stream in a row.
 func (c *Core) seatDevice(d *Decision, p *catalog.Project, m match, row uint32, proven bool) seat {
-	if !m.holds {
-		c.noteReturn(d, m.item)
-	}
 	if former := m.replaces; former != nil {
 		c.vacate(former.item, former.at, former.vacancy)
+	}
+	if !m.holds {
+		c.noteReturn(d, m.item)
 	}
 	if m.item.MachineBound {
 		c.noteMachine(d, proven)
@@ -258,7 +258,7 @@ func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (
 			until = max(until, held.activeUntil)
 		}
 		if held != before {
-			st.activeUntil, st.flags = until, st.flags|seatBeside
+			st.activeUntil, st.flags = until, st.flags&^seatDismissed|seatBeside
 			c.setSeat(at, st)
 			at, st = heldAt, *held
 			st.flags &^= seatLeaving

@@ -156,10 +156,32 @@ func (c *Core) checkDeviceRoom(l *DeviceLicense, p *catalog.Project, item *catal
 		}
 		return nil
 	}
-	if !c.hasLicenseSeat(l.decision(), p, item, uint32(l.Until)) {
-		return catalog.Refuse(catalog.ErrConflict, "item", "item %s has no free seat for project %s: free one, or get a larger quota from the vendor", item.Name(), p.ID)
+	if _, found := c.licenseSeat(l, p, item); !found {
+		return catalog.Refuse(catalog.ErrConflict, "item", "item %s has no free seat for project %s: free one, or %s",
+			item.Name(), p.ID, c.remedyForSeats(l, p, item))
 	}
 	return nil
+}
+
+// licenseSeat looks for a free seat, and else for that of a predecessor.
+func (c *Core) licenseSeat(l *DeviceLicense, p *catalog.Project, item *catalog.Item) (former *predecessor, found bool) {
+	d := l.decision()
+	if c.hasLicenseSeat(d, p, item, uint32(l.Until)) {
+		return nil, true
+	}
+	former = c.predecessorOf(successor{&d.Request, p, item, item.Quota})
+	return former, former != nil
+}
+
+func (c *Core) remedyForSeats(l *DeviceLicense, p *catalog.Project, item *catalog.Item) string {
+	why := c.shortageOf(item, c.stock(item, p, nil).Within(item.Quota), seatsAsked(item, l.Instances))
+	switch {
+	case why.cause == protocol.CauseCap:
+		return "raise the project's cap"
+	case why.cause == protocol.CauseReserve && why.amount > 0:
+		return "lower the reserves of other projects"
+	}
+	return "get a larger quota from the vendor"
 }
 
 // decision is the check-in that the device would have made.
@@ -207,6 +229,7 @@ func (c *Core) IssueDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
 	m := match{item: item}
 	if _, held := seats.held(l.Item); item.TakesSeats() {
 		m.holds, m.loan = held != nil, loan{uuid: d.Request.UUID, item: l.Item, licensed: uint32(l.Until), machine: l.Code.Machine}
+		m.replaces, _ = c.licenseSeat(&l, p, item)
 	}
 	c.seatDevice(d, p, m, row, true)
 	c.countAccepted(lineKey{project: l.Project, item: l.Item, slot: Slot.At(cmp.Or(l.Ahead, c.now))}, l.Uses)

@@ -107,8 +107,8 @@ func (c *Core) seatToFree(uuid [16]byte, ordinal uint32) (*catalog.Item, place, 
 	case item == nil:
 		err = catalog.Refuse(catalog.ErrNotFound, "item", "no item %d", ordinal)
 	case held == nil:
-		err = catalog.Refuse(catalog.ErrConflict, "item", "device %s holds no seat on item %s now",
-			uuidText(uuid), item.Name())
+		err = catalog.Refuse(catalog.ErrConflict, "item", "device %s holds no seat on item %s now; choose one from "+
+			"the list of the item's seats", uuidText(uuid), item.Name())
 	case c.loans.at(at).licensed != 0:
 		err = catalog.Refuse(catalog.ErrConflict, "item", "device %s has a device license for item %s, which can't be "+
 			"taken back: its seat is free after %s",

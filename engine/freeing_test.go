@@ -55,6 +55,18 @@ func TestFreedDeviceGivesWay(t *testing.T) { // [SEAT-2]
 	b.wantServed("-+", b.device(p), next)
 }
 
+func TestFreedMachineOfUserGivesWay(t *testing.T) { // [SEAT-2] [USER-1]
+	b := newBed(t)
+	p := b.imported("1", namedUsers("MachinesPerUser", "1", "FreeCap", "3"))
+	old, next := b.user(p, "anna", 1), b.user(p, "anna", 2)
+	old.gets(protocol.OK)
+	b.freeSeatOf(old.unit)
+	old.gets(protocol.OK)
+	next.gets(protocol.OK)
+	old.gets(protocol.TooManyMachines)
+	b.wantFreed(1)
+}
+
 func TestCopyOfFreedDeviceIsCounted(t *testing.T) { // [SEAT-2] [CLI-13]
 	b := newBed(t)
 	d := b.device(b.imported("1", slices.Concat(nodeLocked, []string{"Quota", "1", "Machine", "bound"})))

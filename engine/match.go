@@ -83,7 +83,7 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 	}
 	if best.item != nil && best.borrowed >= longest { // a refusal leaves the device its longer loan
 		m = match{item: best.item, holds: best.holds}
-	} else if former := c.findPredecessor(d, p, c.full); former != nil {
+	} else if former := c.findPredecessor(d, p, &m); former != nil && longest == 0 {
 		m = match{item: former.item, replaces: former}
 	}
 	m.full = c.full

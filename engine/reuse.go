@@ -167,12 +167,23 @@ func (c *Core) RemoveDevice(uuid [16]byte) error {
 		return err
 	}
 	seats := clientSeats{c, cl, true}
-	if _, held := seats.find(func(s *seat) bool { return s.item != 0 && s.held(c.second) }); held != nil {
-		return catalog.Refuse(catalog.ErrConflict, "", "device %s holds a seat or a grant until %s: free the seat first, or wait", uuidText(uuid), time.Unix(int64(held.activeUntil), 0).UTC().Format(time.DateTime))
+	at, held := seats.find(func(s *seat) bool { return s.item != 0 && s.held(c.second) })
+	if held != nil {
+		return c.errStillHeld(uuid, at)
 	}
 	if cl.row.flags&flagRemoved == 0 {
 		c.forgetLabels(cl.primary)
 		c.setFlags(cl.primary, cl.row.flags|flagRemoved)
 	}
 	return nil
+}
+
+func (c *Core) errStillHeld(uuid [16]byte, at place) error {
+	remedy := "stop its applications, and wait until then"
+	if way := c.freeingWayOf(at); way == FreeingCounted || way == FreeingUncounted {
+		remedy = "free the seat first, or wait"
+	}
+	until := time.Unix(int64(c.seatAt(at).activeUntil), 0).UTC()
+	return catalog.Refuse(catalog.ErrConflict, "", "device %s holds a seat or a grant until %s: %s",
+		uuidText(uuid), until.Format(time.DateTime), remedy)
 }

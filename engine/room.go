@@ -213,15 +213,19 @@ func (c *Core) roomFor(d *Decision, p *catalog.Project, item *catalog.Item, own 
 // hardlyAny says that so little of a credit is left that a device is better off with an item that has more.
 func hardlyAny(left uint32, item *catalog.Item) bool { return 4*left < item.Credit }
 
-// roomToLend narrows the room of an ordinary check-in to that of a loan. Concurrent items serve any number of devices
-// while their budget lasts, but lend as if they were strict.
-func (c *Core) roomToLend(d *Decision, p *catalog.Project, item *catalog.Item, ordinary room) (room, shortage) {
-	most := item.Limit()
+// lendingLimit is how many seats can be borrowed. Concurrent items serve any number of devices while their budget
+// lasts, but lend as if they were strict.
+func lendingLimit(item *catalog.Item) uint64 {
 	if item.ChargeWay.BySlot() {
-		most = item.Quota
+		return item.Quota
 	}
+	return item.Limit()
+}
+
+// roomToLend narrows the room of an ordinary check-in to that of a loan.
+func (c *Core) roomToLend(d *Decision, p *catalog.Project, item *catalog.Item, ordinary room) (room, shortage) {
 	asked := seatsAsked(item, d.Request.CheckIn.Instances)
-	if why := c.lendable(item, p, &d.Request.UUID, asked, most, c.second); why.code != protocol.OK {
+	if why := c.lendable(item, p, &d.Request.UUID, asked, lendingLimit(item), c.second); why.code != protocol.OK {
 		return roomNone, why
 	}
 	return ordinary, shortage{}

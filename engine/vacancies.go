@@ -14,8 +14,8 @@ import (
 // room, and its freeing is then not counted. But it keeps no successor out [SEAT-2]. The states of a vacancy:
 //
 //   - open: the seat was freed.
-//   - retaken: the freed device has a seat again. A device of the same project that finds no room gets that seat, and
-//     the vacancy is open again. That holds for the item's active time from the freeing on.
+//   - retaken: the freed device has a seat again. A device that finds no room gets that seat, and the vacancy is open
+//     again. That holds for the item's active time from the freeing on, see predecessors.go.
 //   - forgotten: after 30 days.
 
 // vacancy is a seat that was freed by hand. An object has those of an item, the oldest first.
@@ -116,41 +116,4 @@ func (c *Core) changesMachines(d *Decision, item *catalog.Item, former uint64) b
 	seats := c.clientSeats(&d.Request.UUID)
 	at, others := findMachine(c.storedMachines(&seats), item.Ordinal, d.Request.UserMachine)
 	return item.UserMachines() > 0 && (at < 0 || others > 0)
-}
-
-// predecessor is a device with a retaken seat, which gives way to a check-in.
-type predecessor struct {
-	item *catalog.Item
-	at   place
-	vacancy
-}
-
-// findPredecessor looks for one among the items that have no seat for a check-in. A freed device can only follow one
-// that was freed later, so that two do not take turns. Waiters come first, and a loan needs a free seat.
-func (c *Core) findPredecessor(d *Decision, p *catalog.Project, full []*catalog.Item) *predecessor {
-	for _, item := range full {
-		if d.Request.CheckIn.BorrowUntil != 0 || c.QueueLength(item.Ordinal) > 0 {
-			continue
-		}
-		list := c.vacancies(item)
-		for _, v := range list[slices.IndexFunc(list, ofClient(d.Request.UUID))+1:] {
-			if at, ok := c.givesWay(d, p, item, v); ok {
-				return &predecessor{item, at, vacancy{uuid: v.uuid, counted: !v.waived, waived: v.waived}}
-			}
-		}
-	}
-	return nil
-}
-
-func (c *Core) givesWay(d *Decision, p *catalog.Project, item *catalog.Item, v vacancy) (place, bool) {
-	if !v.retaken || c.now >= int64(v.since)+item.Span || c.holds(seatKey{d.Request.UUID, item.Ordinal}) {
-		return 0, false
-	}
-	seats := c.clientSeats(&v.uuid)
-	at, held := seats.held(item.Ordinal)
-	if held == nil || uint32(held.project) != p.Ordinal || c.loans.at(at) != (loan{}) {
-		return 0, false
-	}
-	helps := c.stock(item, p, held).Has(seatsAsked(item, d.Request.CheckIn.Instances))
-	return at, helps && (v.waived || c.mayFreeEarly(item))
 }

@@ -253,7 +253,8 @@ func (e *Edit) checkShare(p *Project, o *projectObject, item *Item, s Share, twi
 	case item.ChargeWay == license.Domain:
 		return Refuse(ErrInvalid, "shares.item", "item %s is charged by domain: it is unlimited, and nothing of it can be reserved or capped", item.Name())
 	case s.Cap != nil && *s.Cap < s.Reserve:
-		return Refuse(ErrInvalid, "shares.cap", "item %s: %d reserved is more than the cap of %d", item.Name(), s.Reserve, *s.Cap)
+		return Refuse(ErrInvalid, "shares.cap", "item %s: %d reserved is more than the cap of %d; raise the cap, or "+
+			"reserve less", item.Name(), s.Reserve, *s.Cap)
 	}
 	sum := s.Reserve
 	for _, r := range e.Current().Reserves(item) {
@@ -262,7 +263,8 @@ func (e *Edit) checkShare(p *Project, o *projectObject, item *Item, s Share, twi
 		}
 	}
 	if sum > item.Quota || sum < s.Reserve {
-		return Refuse(ErrConflict, "shares.reserve", "item %s: %d would be reserved in all projects, its quota is %d", item.Name(), sum, item.Quota)
+		return Refuse(ErrConflict, "shares.reserve", "item %s: %d would be reserved in all projects, its quota is %d; "+
+			"lower a reserve, or get a larger quota", item.Name(), sum, item.Quota)
 	}
 	return nil
 }

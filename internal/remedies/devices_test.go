@@ -184,7 +184,6 @@ const slot = 3 * time.Minute
 
 var quotaRows = []row{{
 	name: "device seats", code: protocol.LimitExceeded, cause: protocol.CauseSeats,
-	use:   client.Use{ChargeWay: license.DeviceYearly},
 	given: all(another(works), wait(61*day)), says: "all seats are taken",
 	advice: remedies{
 		"wait for a seat":              wait(305 * day),
@@ -197,19 +196,23 @@ var quotaRows = []row{{
 	},
 }, {
 	name: "floating seats", code: protocol.LimitExceeded, cause: protocol.CauseSeats, terms: floating,
-	use:   client.Use{ChargeWay: license.ConcurrentDevice},
 	given: another(works), says: "all seats are taken",
 	advice: remedies{
 		"wait for a seat":              waitForSeat(theOther(release)),
-		"have the operator free seats": all(freeOther, theOther(checkIn)), // the freed device still runs
+		"have the operator free seats": freeRunning,
 		"get a larger quota":           revise("Quota=2"),
 	},
 }, {
 	name: "floating seats beyond FreeCap", code: protocol.LimitExceeded, terms: floating, given: freeCapSpent,
 	manual: remedies{"it is free when its grant ends": all(freeOther, refused(theOther(checkIn)), wait(2*slot))},
 }, {
+	name: "no seat to borrow", code: protocol.LimitExceeded, terms: floating + "Borrow=7d",
+	given: another(works), try: borrow(day),
+	advice: remedies{"have the operator free seats": freeRunning},
+}, {
 	name: "seats of another project", code: protocol.LimitExceeded, terms: floating,
-	given: all(labProject, another(handOut("key Lab"), works)),
+	given:  all(labProject, another(handOut("key Lab"), works)),
+	advice: remedies{"have the operator free seats": freeRunning},
 	manual: remedies{
 		"--cap ITEM=": all(muster("project edit Lab --cap ITEM=0"), refused(theOther(checkIn)), wait(2*slot)),
 	},

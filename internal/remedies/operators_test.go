@@ -5,6 +5,8 @@ package remedies
 var (
 	// freeCapSpent leaves the only seat with another device, after a first one was freed.
 	freeCapSpent = all(another(works), freeOther, another(works))
+	// freeRunning frees another device, which still runs and takes the seat again.
+	freeRunning = all(freeOther, theOther(checkIn))
 	// twoHolders are the application and another device. The application was silent longer.
 	twoHolders    = all(works, wait(day), another(works))
 	deviceLicense = handOut("device-license issue CODE --yes")
@@ -23,16 +25,16 @@ var freeingRows = []row{{
 }, {
 	name: "freeing no seat", terms: "FreeCap=2",
 	given: all(works, release, another(works)), try: muster("device free-seat UUID ITEM"),
-	advice: remedies{"holds no seat": all(shows("item seats ITEM", "OTHER"), freeOther)}, then: works,
+	advice: remedies{"list of the item's seats": all(shows("item seats ITEM", "OTHER"), freeOther)}, then: works,
 }, {
 	name: "removing a holder", given: another(works), try: muster("device remove OTHER"),
 	advice: remedies{"free the seat first": freeOther, "or wait": waitAsTold},
 }, {
 	name: "removing a floating holder", terms: floating, given: freeCapSpent, try: muster("device remove OTHER"),
-	advice: remedies{"wait": waitAsTold},
+	advice: remedies{"wait until then": waitAsTold},
 }, {
 	name: "removing a device that scans", terms: scans, given: another(works), try: muster("device remove OTHER"),
-	advice: remedies{"wait": waitAsTold},
+	advice: remedies{"wait until then": waitAsTold},
 }}
 
 var limitRows = []row{{
@@ -53,19 +55,22 @@ var limitRows = []row{{
 	advice: remedies{"lists the devices": all(shows("item seats ITEM", "UUID.*over the limit"), freeOther)},
 }, {
 	name: "reserve over the cap", terms: "Quota=3", given: edit("--cap ITEM=1"), try: edit("--reserve ITEM=2"),
-	advice: remedies{"more than the cap of 1": edit("--cap ITEM=2")},
+	advice: remedies{"raise the cap": edit("--cap ITEM=2")},
 }, {
 	name: "reserves over the quota", given: all(labProject, labReserves(1)), try: edit("--reserve ITEM=1"),
-	advice: remedies{"reserved in all projects": labReserves(0), "its quota is 1": revise("Quota=2")},
+	advice: remedies{"lower a reserve": labReserves(0), "get a larger quota": revise("Quota=2")},
 }}
 
 var deviceLicenseRows = []row{{
 	name: "device license without a seat", given: another(works), try: deviceLicense,
-	advice: remedies{"free one": freeOther, "get a larger quota": revise("Quota=2")},
+	advice: remedies{"free one": freeRunning, "get a larger quota": revise("Quota=2")},
 }, {
 	name: "device license over a cap", terms: "Quota=3", given: all(edit("--cap ITEM=1"), another(works)),
 	try:    deviceLicense,
-	advice: remedies{"free one": freeOther},
+	advice: remedies{"free one": freeOther, "raise the project's cap": edit("--cap ITEM=2")},
+}, {
+	name: "device license beside a reserve", given: all(labProject, labReserves(1)), try: deviceLicense,
+	advice: remedies{"lower the reserves of other projects": labReserves(0)},
 }, {
 	name: "device license of a floating seat", terms: floating,
 	try:    handOut("device-license issue CODE --yes --item ITEM"),

@@ -268,19 +268,14 @@ type naiveVerdict struct {
 	until int64
 
 	borrowed bool
-	position uint32 // in the queue
+	position uint32        // in the queue
+	former   *naiveVacancy // that gives way
 }
 
 func (m *naive) checkIn(client int, stream uint32, machine uint64, strange bool, project, product string, way license.ChargeWay, n uint64) naiveVerdict {
 	p := m.projects[project]
 	v, full := m.decide(client, stream, p, product, way, n)
 	known := false
-	var former *naiveVacancy
-	for _, name := range full {
-		if found := m.predecessor(client, p, m.items[name], n); found != nil && v.code != protocol.OK {
-			v, former = naiveVerdict{item: name}, found
-		}
-	}
 	if v.code != protocol.OK && m.ask.wait > 0 && len(full) > 0 {
 		var w *naiveWaiter
 		w, known = m.wait(client, project, full)
@@ -297,8 +292,9 @@ func (m *naive) checkIn(client int, stream uint32, machine uint64, strange bool,
 		return v
 	}
 	i := m.items[v.item]
-	if former != nil {
-		m.vacate(former.client, i, true)
+	if v.former != nil {
+		m.vacate(v.former.client, i, true)
+		v.former = nil
 	}
 	until := m.until(i)
 	if m.ask.borrow != 0 {
@@ -434,6 +430,11 @@ func (m *naive) decide(client int, stream uint32, p *naiveProject, product strin
 	for _, room := range []string{"own", "free", "tolerated", "own in grace", "free in grace", "tolerated in grace"} {
 		if found[room] != "" && longest >= has {
 			return naiveVerdict{item: found[room]}, full
+		}
+	}
+	for _, name := range full {
+		if former := m.predecessorAtCheckIn(client, p, m.items[name], n, has); former != nil {
+			return naiveVerdict{item: name, former: former}, full
 		}
 	}
 	return best, full

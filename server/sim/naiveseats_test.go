@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"muster/engine"
@@ -205,25 +206,39 @@ func (m *naive) comeBack(client int, machine uint64, i *naiveItem) {
 	v.counted, v.retaken = false, true
 }
 
-// predecessor is a freed client that came back, and gives way to another one; nil if there is none.
-func (m *naive) predecessor(client int, p *naiveProject, i *naiveItem, n uint64) *naiveVacancy {
-	if m.ask.borrow != 0 || m.queueLength(i.name) > 0 || m.seatOf(client, i.name) != nil ||
-		m.freedEarly(i.name) >= i.freeCap() {
+// predecessor is a freed client that came back, and gives way to another one; nil if there is none. most is a further
+// limit of the item's seats.
+func (m *naive) predecessor(client int, p *naiveProject, i *naiveItem, n, most uint64) *naiveVacancy {
+	if m.queueLength(i.name) > 0 || m.seatOf(client, i.name) != nil || m.freedEarly(i.name) >= i.freeCap() {
 		return nil
+	}
+	fits := func() bool {
+		room, _ := m.room(i, client, p, n)
+		return room != "" && m.held(i, "")+m.reserved(i, p.id)+i.seats(n) <= most
 	}
 	for _, v := range m.vacancies[i.name][m.vacancyOf(client, i)+1:] {
 		s := m.seatOf(v.client, i.name)
 		recent := m.vacancyOf(v.client, i) >= 0 && m.now < v.since+i.span()
-		if v.retaken && recent && s != nil && s.project == p.id && !m.lent(s) && m.roomWithout(s, i, client, p, n) {
+		if v.retaken && recent && s != nil && !m.lent(s) && m.without(s, fits) {
 			return v
 		}
 	}
 	return nil
 }
 
-func (m *naive) roomWithout(s *naiveSeat, i *naiveItem, client int, p *naiveProject, n uint64) bool {
+// predecessorAtCheckIn finds none for a borrower that has a loan.
+func (m *naive) predecessorAtCheckIn(client int, p *naiveProject, i *naiveItem, n uint64, loan int64) *naiveVacancy {
+	switch {
+	case m.ask.borrow == 0:
+		return m.predecessor(client, p, i, n, math.MaxUint64)
+	case loan > m.now:
+		return nil
+	}
+	return m.predecessor(client, p, i, n, i.limit())
+}
+
+func (m *naive) without(s *naiveSeat, ask func() bool) bool {
 	defer func(until int64) { s.until = until }(s.until)
 	s.until = m.now
-	room, _ := m.room(i, client, p, n)
-	return room != ""
+	return ask()
 }

@@ -244,7 +244,11 @@ func (m *naive) license(l naiveLicense) bool {
 	}
 	if room, _ := m.room(i, l.client, m.projects[l.project], l.n); i.seated() &&
 		(room != "own" && room != "free" || !m.passes(i, l.client, l.project, l.n) || !m.licenses(l, own)) {
-		return false
+		former := m.predecessor(l.client, m.projects[l.project], i, l.n, i.quota)
+		if former == nil {
+			return false
+		}
+		m.vacate(former.client, i, true)
 	}
 	if i.seated() {
 		m.served(l.client, i, l.n, l.item)

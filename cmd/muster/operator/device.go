@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/engine"
 	"muster/internal/remote"
 	"muster/internal/words"
 	"muster/license"
@@ -97,6 +98,9 @@ func showDevice(t *table, d *admin.Device) {
 	t.row("SEAT ON", "STATE", "PROJECT", "ACTIVE UNTIL", "LAST USE")
 	for _, s := range d.Seats {
 		t.row(s.Item, seatState(&s), s.Project, s.ActiveUntil, s.LastUse)
+		if s.Held && s.Freed && s.Freeing == engine.FreeingCounted {
+			t.line("  to have it free now, free it once more; that counts against FreeCap")
+		}
 		if s.Machines > 0 {
 			t.line("  on %s", words.Plural(s.Machines, "machine", "machines"))
 		}
