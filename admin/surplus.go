@@ -13,7 +13,7 @@ import (
 	"muster/internal/words"
 )
 
-// What operators are told of the seats beyond a limit [SEAT-1].
+// What operators see of the seats beyond a limit [SEAT-1].
 
 // ItemSurplus is an item that has more holders than its quota, the caps and the reserves allow.
 type ItemSurplus struct {

@@ -23,7 +23,7 @@ func (i *Item) LimitAt(overuse uint64) uint64 {
 // there is. Such reserves take no seat away.
 func (i *Item) HonorsReserves(sum uint64) bool { return sum <= i.Quota }
 
-// Allotment hands an item's seats to their holders anew, within its limit, the caps and the reserves. The holders that
+// Allotment hands an item's seats to their holders again, within its limit, the caps and the reserves. The holders that
 // get none are the surplus [SEAT-1].
 type Allotment struct {
 	catalog         *Catalog
