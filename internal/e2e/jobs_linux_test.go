@@ -269,6 +269,13 @@ func TestRunLosesLicense(t *testing.T) { // [TOOL-1]
 	})
 }
 
+func TestUseMayExceedTheQuotaAtOnce(t *testing.T) { // [TOOL-1]
+	t.Parallel()
+	h := newJobHost(t, rehearse(t, "--quota=100").key)
+	h.ends(0, "", "muster use 105")
+	h.wantUsed(105)
+}
+
 func TestUse(t *testing.T) { // [TOOL-1]
 	t.Parallel()
 	r := rehearse(t, "--quota=100", "--modules=QR,1D", "--grant=1h")

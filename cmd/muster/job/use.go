@@ -39,7 +39,7 @@ func UseCommand() *cobra.Command {
 
 With exit code 0, the uses count exactly once. If no server answers, a stored grant serves, and the uses wait on disk
 for the next call. Calls succeed while any quota is left, so the last ones can exceed it, unless the license has Credit.
-A COUNT above the whole quota, or above the Credit, is refused.
+A COUNT above twice the quota, or above the Credit, is refused.
 
 With another exit code, nothing was counted:
   124  the quota is used up, COUNT is too large for the license, or all seats are taken
@@ -157,8 +157,8 @@ func (c *counter) checkCount(ctx context.Context, s *spool.Spool) error {
 	return nil
 }
 
-// checkQuota compares with the whole quota. The rest is no limit: the server allows a tolerance, and goes on with the
-// next item only when one is used up.
+// checkQuota compares with twice the whole quota: a device does not know the tolerance, which is at most 100 %. The
+// rest is no limit, since the server goes on with the next item only when one is used up.
 func (c *counter) checkQuota(ctx context.Context) error {
 	items, _ := c.listItems(ctx, true) // offline, the stored grant decides
 	quota := uint64(0)
@@ -167,7 +167,7 @@ func (c *counter) checkQuota(ctx context.Context) error {
 			quota += it.Quota
 		}
 	}
-	if quota > 0 && uint64(c.count) > quota {
+	if quota > 0 && uint64(c.count) > 2*quota {
 		return fmt.Errorf("%d uses are more than the whole quota of %d: check COUNT, or ask the vendor for more",
 			c.count, quota)
 	}
