@@ -27,7 +27,7 @@ func lossOf(old, next *catalog.Item, before, after *Item, surplus string) string
 		}
 	}
 	if surplus != "" {
-		losses = append(losses, surplus+"; to keep them, free other seats after the import")
+		losses = append(losses, surplus+"; to prevent that, free other seats after the import")
 	}
 	if used := after.Usage.Charged; used > before.Usage.Charged {
 		losses = append(losses, fmt.Sprintf("earlier uses count again: %s of %s are then used",

@@ -93,7 +93,7 @@ func (a *shared) surplusWarnings(ctx context.Context, p *catalog.Project) (list 
 	for _, share := range p.Shares {
 		item := cat.ItemAt(share.Item)
 		if text, _ := a.surplusText(ctx, cat, item); text != "" {
-			list = append(list, "item "+item.Name()+": "+text+"; to keep them, undo this change, or free other seats")
+			list = append(list, "item "+item.Name()+": "+text+"; to prevent that, undo this change, or free other seats")
 		}
 	}
 	return list

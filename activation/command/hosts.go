@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"text/tabwriter"
@@ -44,6 +45,21 @@ func noteUnplaced(_ map[string]any, answer []byte) string {
 	}
 	return "Note: " + words.Plural(list.Unplaced, "license waits", "licenses wait") +
 		" for a host that answers, is open and has room.\n"
+}
+
+// noteSurplus names the devices of a hosted license that will stop [SEAT-1].
+func noteSurplus(_ map[string]any, answer []byte) (note string) {
+	var use api.HostedUse
+	_ = json.Unmarshal(answer, &use) // printUse reports a failure
+	for _, it := range use.Items {
+		for _, h := range cmp.Or(it.Seats, &api.Seats{}).Holders {
+			if h.Surplus {
+				note += fmt.Sprintf("Note: device %s is over the limit of item %s, and will not be renewed. "+
+					"To keep it, free another seat.\n", h.Device, it.ID)
+			}
+		}
+	}
+	return note
 }
 
 // printUse prints the items of a hosted license, and then its devices.

@@ -129,7 +129,7 @@ var groups = []group{
 		{use: "code LICENSE", short: "Show the activation code, and the link for the customer",
 			method: "GET", path: "entitlements/%s/code"},
 		{use: "new-code LICENSE", short: "Replace the activation code, and free all hosted seats",
-			method: "POST", path: "entitlements/%s/code"},
+			method: "POST", path: "entitlements/%s/code", note: noteNotMailed},
 		{use: "mail-code LICENSE", short: "Mail the activation code to the customer again",
 			method: "POST", path: "entitlements/%s/code-mail"},
 		{use: "activate LICENSE", short: "Activate for servers, or move to others",
@@ -139,7 +139,7 @@ var groups = []group{
 				{"shared", "shared", truth, "the server has licenses of another customer too"},
 			}},
 		{use: "use LICENSE", short: "Show the use and the devices of a hosted license",
-			method: "GET", path: "entitlements/%s/use", query: []string{"search"}, table: printUse},
+			method: "GET", path: "entitlements/%s/use", query: []string{"search"}, table: printUse, note: noteSurplus},
 		{use: "free-seat LICENSE", short: "Free a seat of a hosted license, also beyond its FreeCap",
 			method: "POST", path: "entitlements/%s/free-seat", fields: []field{
 				{"item", "item", text, "item id (required)"},
@@ -321,3 +321,7 @@ func otherServer(before, object map[string]any) {
 }
 
 var devices = field{"devices", "devices", truth, "it is for single devices without a server: device licenses"}
+
+func noteNotMailed(map[string]any, []byte) string {
+	return "Note: the customer does not have the new code yet. \"entitlement mail-code\" sends it.\n"
+}

@@ -36,7 +36,7 @@ func TestSurplusIsShownUntilItIsOver(t *testing.T) { // [SEAT-1] [ACT-3]
 	}
 
 	path := "/devices/" + deviceName(2) + "/free-seat"
-	v.page(path + "?item=1001/gates").has("does not count")
+	v.page(path+"?item=1001/gates").has("does not count", "No new device")
 	v.done(path, "item", "1001/gates")
 	v.page("/").lacks("over the limit")
 	v.page("/items/1001/gates/seats").lacks("not renewed")

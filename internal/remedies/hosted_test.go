@@ -28,6 +28,11 @@ var hostedRows = []row{{
 	name: "replaced code", hosted: true, given: all(start, staff("entitlement new-code LICENSE"), delivered),
 	advice: remedies{"a newer one, which the buyer gets from the vendor": all(currentCode, start)},
 }, {
+	name: "staff see a surplus", hosted: true, terms: "Quota=2", try: staffNoted("entitlement use LICENSE"),
+	given: all(start, wait(day), another(start), staff("entitlement change LICENSE --term Quota=1"), delivered,
+		refused(checkIn)),
+	advice: remedies{"free another seat": staffFree},
+}, {
 	name: "staff with a locked key", hosted: true, try: staffFree,
 	given:  all(buyersCapSpent, lockKey),
 	advice: remedies{"muster-vendor signer unlock": staff("signer unlock --passphrase-file PASSPHRASE")},

@@ -1,7 +1,9 @@
 package remedies
 
 import (
+	"errors"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -59,14 +61,28 @@ func currentCode(s *scene) error {
 
 // staff runs a command line of muster-vendor.
 func staff(line string) step {
+	return func(s *scene) error { return s.runVendor(line, io.Discard) }
+}
+
+// staffNoted fails with the command's note, if it has one.
+func staffNoted(line string) step {
 	return func(s *scene) error {
-		root := &cobra.Command{Use: "muster-vendor"}
-		command.Add(root, func() {})
-		root.SetArgs(append(s.expand(line), "--data", s.vendor.Data()))
-		root.SetOut(io.Discard)
-		root.SetErr(io.Discard)
-		return root.ExecuteContext(s.t.Context())
+		var out strings.Builder
+		s.must(s.runVendor(line, &out))
+		if _, note, found := strings.Cut(out.String(), "Note: "); found {
+			return errors.New(note)
+		}
+		return nil
 	}
+}
+
+func (s *scene) runVendor(line string, out io.Writer) error {
+	root := &cobra.Command{Use: "muster-vendor"}
+	command.Add(root, func() {})
+	root.SetArgs(append(s.expand(line), "--data", s.vendor.Data()))
+	root.SetOut(out)
+	root.SetErr(out)
+	return root.ExecuteContext(s.t.Context())
 }
 
 var staffFree = staff("entitlement free-seat LICENSE --item app --device OTHER")
