@@ -207,7 +207,8 @@ func listen(port **net.TCPListener, flag, address string) (*lent, error) {
 		}
 		*port = l.(*net.TCPListener)
 	}
-	return &lent{TCPListener: *port, closed: make(chan struct{})}, (*port).SetDeadline(time.Time{})
+	l := &lent{TCPListener: *port, parked: make(chan struct{}), closed: make(chan struct{})}
+	return l, l.SetDeadline(time.Time{})
 }
 
 // lent is a port as an HTTP server has it, which leaves it open at its end.
@@ -215,6 +216,8 @@ type lent struct {
 	*net.TCPListener
 	accepting sync.Mutex
 	rests     atomic.Bool
+	parking   sync.Once
+	parked    chan struct{} // the server has taken over its last connection, and waits in Accept
 	closing   sync.Once
 	closed    chan struct{}
 }
@@ -224,6 +227,7 @@ func (l *lent) Accept() (net.Conn, error) {
 	if c, err := l.accept(); c != nil || err != nil {
 		return c, err
 	}
+	l.parking.Do(func() { close(l.parked) })
 	<-l.closed
 	return nil, net.ErrClosed
 }
@@ -250,6 +254,15 @@ func (l *lent) stopAccepting() {
 	_ = l.SetDeadline(time.Unix(1, 0)) // wakes Accept
 	l.accepting.Lock()                 // until it has ended
 	defer l.accepting.Unlock()
+}
+
+// awaitParked follows stopAccepting. Until it returns, the server may not know of the last connection.
+func (l *lent) awaitParked(ctx context.Context) {
+	select {
+	case <-l.parked:
+	case <-l.closed:
+	case <-ctx.Done():
+	}
 }
 
 // Close implements [net.Listener].
@@ -335,6 +348,7 @@ func (a *Server) Pause(ctx context.Context) error {
 		s.port.stopAccepting()
 	}
 	for _, s := range a.served {
+		s.port.awaitParked(ctx)
 		s.connections.AwaitRequests()
 		err := s.server.Shutdown(ctx)
 		if errors.Is(err, context.DeadlineExceeded) {
