@@ -54,7 +54,7 @@ func TestTasks(t *testing.T) {
 	task("error 120: free the oldest seat, for the device that is refused", 3, func(click func(string)) {
 		click(`.attention a[href="items/100001/gates/seats"]`)
 		click(`#seats a[href*="` + s.uuid("gate-1") + `/free-seat"]`)
-		b.Sees("it will take the seat again")
+		b.Sees("it takes a seat again")
 		b.Sees("Refused for lack of a seat")
 		click("#free-and-block")
 		b.Sees("gate-1 is blocked")
