@@ -1,6 +1,10 @@
 package client
 
-import "muster/protocol"
+import (
+	"slices"
+
+	"muster/protocol"
+)
 
 // label is that of the options, behind the user's name if there is one.
 func (c *Client) label() []byte {
@@ -35,13 +39,14 @@ func asksForLabel(r *protocol.Request, a *protocol.Answer) bool {
 	return leftOut && a.Kind == protocol.KindRefused && a.LabelMark == protocol.LabelNow
 }
 
-// askWithLabel follows such a refusal. A check-in with changes behind it has only asked for their place, and they
-// ask again by themselves.
+// askWithLabel follows such a refusal. A check-in with changes behind it has only asked for their place. Without
+// one, they ask again by themselves. Reports that have got it don't, and the check-in may be for a revision [SOLD-4].
 func (c *Client) askWithLabel(use *Use) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.labelAsked = true
-	if len(c.state.Queue) == 0 {
+	onlyReports := !slices.ContainsFunc(c.state.Queue, func(ch Change) bool { return ch.Kind != protocol.KindReport })
+	if len(c.state.Queue) == 0 || onlyReports && c.state.Stream != 0 {
 		c.askLast(use)
 	}
 }

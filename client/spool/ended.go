@@ -135,6 +135,16 @@ func (all *endings) of(o *Options, use *client.Use, signed []byte) *ending {
 	return nil
 }
 
+// revisionOf is the newest revision that has ended any use's grant on an item, or 0.
+func (all *endings) revisionOf(o *Options, item uint32) (revision uint32) {
+	for _, e := range all.List {
+		if e.Item == item && o.knows(e.Servers) {
+			revision = max(revision, e.Revision)
+		}
+	}
+	return revision
+}
+
 func (e *ending) ends(o *Options, use *client.Use, signed []byte) bool {
 	g := peek(signed)
 	switch {

@@ -48,9 +48,17 @@ func (s *Spool) followEndings(own *stream) {
 		return
 	}
 	own.checked, own.endings = g, data
-	if e := o.endings().of(o, &o.Use, own.client.State().Grant); e != nil {
+	all := o.endings()
+	if e := all.of(o, &o.Use, own.client.State().Grant); e != nil {
 		s.loseGrant(own, *e)
+		return
 	}
+	s.seeRevision(all.revisionOf(o, g.Item))
+}
+
+// seeRevision notes a revision that another use has met. Its stream may carry this program's reports, see refresh.
+func (s *Spool) seeRevision(revision uint32) {
+	s.revisionSeen.Store(max(s.revisionSeen.Load(), revision))
 }
 
 // loseGrant drops a grant that another process has ended. The caller has the stream's turn.
@@ -100,8 +108,8 @@ func (s *Spool) followRevision() {
 		if other == nil || !replaces(peek(other.Grant), g, s.Now()) {
 			continue
 		}
-		if !equal(other.Use, &o.Use) { // its stream may carry this program's reports, see refresh
-			s.revisionSeen.Store(max(s.revisionSeen.Load(), peek(other.Grant).Revision))
+		if !equal(other.Use, &o.Use) {
+			s.seeRevision(peek(other.Grant).Revision)
 			continue
 		}
 		limited := other.Credit.Item != 0
