@@ -73,6 +73,9 @@ func (w *world) judgeFreed(p *program) {
 // are the same, the operator frees the seat once more.
 func (w *world) replace(args []string) bool {
 	d, it := w.device(args[0]), w.item(args[1])
+	if it != nil && it.is(seats) && w.holder(it, d) == nil {
+		w.step([]string{"check-in", d.name, "cad"})
+	}
 	if it == nil || w.holder(it, d) == nil || it.exceeds(it.most(nil)) {
 		return false
 	}

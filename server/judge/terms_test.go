@@ -56,7 +56,7 @@ var generators = []generator{
 	{"DependsOn", allWays, 10, "a"},
 	{"Networks", allWays, 10, "10.0.0.0/8 10.0.0.0/30"},
 	{"Domains", domain, 100, "shop.example.com shop.example.com example.org"},
-	{"ExtraSuffixes", domain, 30, "example.com"},
+	{"ExtraSuffixes", domain, 80, "example.com"},
 	{"FreeCap", byDevice, 30, "0 1 5"},
 	{"FreeCap", floating, 0, "0 1"}, // only with Borrow, so only by a revision
 	{"OveruseBudget", concurrent, 80, "0 0 0 2"},
