@@ -22,6 +22,8 @@ type item struct {
 	made    int  // uses that programs were allowed
 	reports []*report
 	credits map[stream]credit
+
+	userMayMove bool // to another machine, once after each freeing
 }
 
 // seat is one that a device may still hold.

@@ -40,6 +40,7 @@ func (w *world) shownAsHeld(it *item, d *device) bool {
 // noteFreed enters a freed seat in the book. It may stay taken until its grant ends.
 func (w *world) noteFreed(it *item, d *device) {
 	it.freed[d] = time.Now().Unix()
+	it.userMayMove = it.userMayMove || d.name == anna
 	if w.shownAsHeld(it, d) {
 		it.seats[d].freed = true
 	} else {

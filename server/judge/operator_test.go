@@ -130,6 +130,7 @@ func (w *world) license(args []string) bool {
 	if !w.call("POST", "/api/v1/device-licenses", order, &issued) {
 		return false
 	}
+	w.noteSuccessor(it, p.device)
 	w.judgeDeviceLicense(p, it, order, issued)
 	p.stop()
 	p.key = issued.Text

@@ -55,6 +55,9 @@ func (it *item) mayLackMachine(p *program) bool {
 
 // judgeMachine follows a grant to the user.
 func (w *world) judgeMachine(p *program, it *item, s *seat) {
+	if it.userMayMove && it.machineLimit() == 1 && it.mayLackMachine(p) { // the old machine gives way [SEAT-2]
+		it.freed[p.device], it.userMayMove = time.Now().Unix(), false
+	}
 	working := map[string]bool{p.machine: true}
 	for _, other := range p.programs {
 		if other.worksOn(it) && other.grant.Issued > it.freed[p.device] && other.grant.Revision == w.revision {
