@@ -195,7 +195,9 @@ func (b *hostedBed) checkAgreement(t *testing.T, o *order, change shopRequest) {
 }
 
 func (b *hostedBed) signatures(t *testing.T, o *order) (count uint32) {
-	var log struct{ Entries []struct{ What, Target string } }
+	var log struct {
+		Entries []struct{ What, Target string }
+	}
 	b.get(t, "signatures?limit=20", &log)
 	for _, entry := range log.Entries {
 		if entry.Target == o.License && entry.What != "waiver.sign" {
