@@ -35,6 +35,7 @@ import (
 	"muster/activation/portal"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/accept"
 	"muster/internal/accounts"
 	"muster/internal/build"
 	"muster/internal/certificate"
@@ -289,12 +290,12 @@ func (s *Server) listen() error {
 	}
 	staff, err := net.Listen("tcp", s.config.Listen)
 	if err != nil {
-		return fmt.Errorf("the staff's port: %w; choose another address (--listen)", err)
+		return accept.ListenError("the staff's port, --listen", s.config.Listen, err)
 	}
 	customers, err := net.Listen("tcp", s.config.Customers)
 	if err != nil {
 		staff.Close()
-		return fmt.Errorf("the customers' port: %w; choose another address (--customers)", err)
+		return accept.ListenError("the customers' port, --customers", s.config.Customers, err)
 	}
 	s.StaffURL = scheme + web.Reachable(staff.Addr().String())
 	s.CustomerURL = scheme + web.Reachable(customers.Addr().String()) + "/"

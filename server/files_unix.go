@@ -9,6 +9,8 @@ const (
 	DataDefault = "./muster-data"
 	// ServiceData is that of the service that the packages install.
 	ServiceData = "/var/lib/muster"
+	// ServiceSettings is the file with that service's settings.
+	ServiceSettings = "/etc/muster/muster.yaml"
 )
 
 // openFilesMax raises the limit of open files as far as it goes and returns it;

@@ -9,6 +9,9 @@ import (
 // ServiceData is the data directory of the service.
 var ServiceData = filepath.Join(cmp.Or(os.Getenv("ProgramData"), `C:\ProgramData`), "muster", "data")
 
+// ServiceSettings is the file with the service's settings.
+var ServiceSettings = filepath.Join(filepath.Dir(ServiceData), "muster.yaml")
+
 // DataDefault is the data directory unless another one is given.
 var DataDefault = ServiceData
 

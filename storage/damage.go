@@ -111,7 +111,7 @@ func (d *Dir) AcceptLoss(now time.Time) error {
 	case err != nil:
 		return err
 	case !d.Fresh:
-		return fmt.Errorf("data directory %s has a journal: nothing is lost, start it with \"muster serve\"", d.Path)
+		return fmt.Errorf("data directory %s has a journal: nothing is lost, start the server", d.Path)
 	case f.New:
 		return fmt.Errorf("data directory %s: its server has not begun yet, nothing is lost", d.Path)
 	case d.Replicated:

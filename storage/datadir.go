@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/internal/files"
+	"muster/internal/owner"
 	"muster/internal/private"
 	"muster/storage/journal"
 )
@@ -30,6 +31,7 @@ type Dir struct {
 	WasOpen bool
 	lock    files.DirLock
 	small   *files.Copies // see PutBack
+	written bool          // it is open for writing
 }
 
 // OpenDir opens or makes the data directory at path and locks it.
@@ -63,6 +65,7 @@ func OpenDir(path string) (*Dir, error) {
 	if err != nil {
 		return nil, errors.Join(unusable(path, err), d.Close())
 	}
+	d.written = true
 	return d, nil
 }
 
@@ -114,7 +117,7 @@ func unusable(path string, err error) error {
 	remedy := ""
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		remedy = "; run muster as the user that owns it, give it to this user (chown -R), or name another directory with --data"
+		remedy = "; " + owner.Remedy(path) + "; or name another directory with --data"
 	case errors.Is(err, syscall.ENOTDIR):
 		remedy = "; name a directory with --data"
 	case errors.Is(err, syscall.EROFS):
@@ -127,8 +130,14 @@ func unusable(path string, err error) error {
 
 func (d *Dir) file(name string) string { return filepath.Join(d.Path, name) }
 
-// Close gives the lock back.
-func (d *Dir) Close() error { return d.lock.Close() }
+// Close gives the lock back. Files that root has written go to the directory's owner.
+func (d *Dir) Close() error {
+	var err error
+	if d.written && exists(d.Path) {
+		err = owner.Hand(d.Path, d.Path)
+	}
+	return errors.Join(err, d.lock.Close())
+}
 
 // WriteFile replaces a file, readable by its owner only, so that after a crash
 // either the old or the new content is there, whole.

@@ -78,7 +78,7 @@ func (d *Dir) LoadIdentity(mode license.Binding, here machine.Facts) (*Identity,
 		return nil, err
 	}
 	if d.Fresh && !f.New {
-		return nil, fmt.Errorf("data directory %s: %w; restore a backup, or, if there is none, go on at zero with \"muster recover --accept-loss\"", d.Path, ErrLost)
+		return nil, fmt.Errorf("data directory %s: %w; restore a backup, or, if there is none, go on at zero with \"muster recover --accept-loss --data %[1]s\"", d.Path, ErrLost)
 	}
 	digest, moved, changed, err := recordMachine(&f, here)
 	if err != nil {
@@ -95,6 +95,17 @@ func (d *Dir) LoadIdentity(mode license.Binding, here machine.Facts) (*Identity,
 		id.Losses, id.Restores = f.Losses, f.Restores
 	}
 	return id, err
+}
+
+// CheckMachine says whether a server could bind itself to this machine. It records nothing: the server's user may read
+// other facts than the caller.
+func (d *Dir) CheckMachine(here machine.Facts) error {
+	f, err := d.readIdentity()
+	if err != nil {
+		return err
+	}
+	_, _, _, err = recordMachine(&f, here)
+	return err
 }
 
 func (d *Dir) writeIdentity(f *identityFile) error {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -18,8 +17,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"muster/internal/owner"
 	"muster/storage/journal"
-	"muster/storage/raftlog"
 )
 
 // ErrNotABackup means that a file is no backup of this format, or was cut short.
@@ -28,9 +27,10 @@ var ErrNotABackup = errors.New("not a whole muster backup")
 // Restore makes a data directory at path of a backup. It is unpacked beside path
 // and handed to check, which may refuse it; only then it takes its place. What
 // was there before, if replace says that it may be replaced, is kept under the
-// name that is returned, "" if there was nothing.
+// name that is returned, "" if there was nothing. If path is a link, its target is replaced.
+// The new files belong to the owner of the former directory, or else of its parent.
 func Restore(r io.Reader, path string, replace bool, opt Options, check func(unpacked string) error) (before string, err error) {
-	path = filepath.Clean(path)
+	path = linkTarget(path)
 	held, err := vacant(path, replace)
 	if err != nil {
 		return "", err
@@ -53,6 +53,9 @@ func Restore(r io.Reader, path string, replace bool, opt Options, check func(unp
 	if err = noteRestore(unpacked, held, u.info.Made, opt); err != nil {
 		return "", err
 	}
+	if err := handOver(unpacked, path); err != nil {
+		return "", err
+	}
 	if held != nil {
 		before = beforeRestore(path)
 		if err := os.Rename(path, before); err != nil {
@@ -68,6 +71,36 @@ func Restore(r io.Reader, path string, replace bool, opt Options, check func(unp
 		return before, err
 	}
 	return before, journal.Dir(filepath.Dir(path)).SyncDir()
+}
+
+// linksMax is how many links are followed, as by Linux.
+const linksMax = 40
+
+// linkTarget follows the links at the end of a path. The target need not exist: a restore may have moved it away.
+func linkTarget(path string) string {
+	path = filepath.Clean(path)
+	for range linksMax {
+		target, err := os.Readlink(path)
+		if err != nil {
+			break
+		}
+		if !filepath.IsAbs(target) {
+			parent, _ := filepath.EvalSymlinks(filepath.Dir(path)) // it holds the link
+			target = filepath.Join(parent, target)
+		}
+		path = filepath.Clean(target)
+	}
+	return path
+}
+
+// handOver gives an unpacked backup the owner of the directory that it replaces.
+func handOver(unpacked, path string) error {
+	for _, former := range []string{path, beforeRestore(path)} { // the second after an interrupted restore
+		if exists(former) {
+			return owner.Hand(unpacked, former)
+		}
+	}
+	return owner.Hand(unpacked, filepath.Dir(path))
 }
 
 // noteRestore writes into the identity that it comes from a backup: a device may know more.
@@ -92,7 +125,7 @@ func noteRestore(unpacked string, held *Dir, made time.Time, opt Options) error 
 }
 
 // beforeRestore is the path of the former directory after a backup has replaced it.
-func beforeRestore(path string) string { return filepath.Clean(path) + ".before-restore" }
+func beforeRestore(path string) string { return linkTarget(path) + ".before-restore" }
 
 // checkRestored refuses to begin a new directory in the place of one that a restore
 // has moved away, and was killed before it put the restored one there.
@@ -113,6 +146,8 @@ func checkRestored(path string) error {
 func vacant(path string, replace bool) (*Dir, error) {
 	entries, err := os.ReadDir(path)
 	switch {
+	case isMount(path):
+		return nil, errMount(path)
 	case errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0:
 		return nil, nil
 	case err != nil:
@@ -123,10 +158,10 @@ func vacant(path string, replace bool) (*Dir, error) {
 	if before := beforeRestore(path); exists(before) {
 		return nil, fmt.Errorf("%s has what an earlier restore replaced, and any backups of that server: move it away, then restore again", before)
 	}
-	if isMount(path) {
-		return nil, errMount(path)
-	}
 	d := &Dir{Path: path}
+	if mounted := d.file("journal"); isMount(mounted) { // after a reboot, the old journal would hide the restored one
+		return nil, fmt.Errorf("a disk is mounted at %s: unmount it, take it out of /etc/fstab, and restore again", mounted)
+	}
 	if !exists(d.file("FORMAT")) {
 		return nil, fmt.Errorf("%s is no muster data directory", path)
 	}
@@ -139,7 +174,7 @@ func vacant(path string, replace bool) (*Dir, error) {
 func exists(path string) bool { _, err := os.Lstat(path); return err == nil }
 
 func errMount(path string) error {
-	return fmt.Errorf("%s is where a disk or volume is mounted, which can't be replaced as a whole: restore into a new directory on it, such as %s, and have the server use that", path, filepath.Join(path, "restored"))
+	return fmt.Errorf("%s is where a disk or volume is mounted, which can't be replaced as a whole: restore into a new directory on it, such as %s, and name that in the setting data", path, filepath.Join(path, "restored"))
 }
 
 // A backup may come from anywhere, so the sizes in it are not trusted.
@@ -189,9 +224,9 @@ func (u *unpacking) run(r io.Reader, opt Options) error {
 }
 
 // files writes the backup's files to the directory, and the state to in.
-func (u *unpacking) files(files *tar.Reader, in io.Writer) error {
+func (u *unpacking) files(archive *tar.Reader, in io.Writer) error {
 	for first := true; ; first = false {
-		h, err := files.Next()
+		h, err := archive.Next()
 		if err == io.EOF {
 			break
 		}
@@ -202,9 +237,9 @@ func (u *unpacking) files(files *tar.Reader, in io.Writer) error {
 			return err
 		}
 		if first {
-			err = u.begin(h, files)
+			err = u.begin(h, archive)
 		} else {
-			err = u.file(h, files, in)
+			err = u.file(h, archive, in)
 		}
 		if err != nil {
 			return err
@@ -262,76 +297,4 @@ func (u *unpacking) file(h *tar.Header, r io.Reader, in io.Writer) error {
 		err = fmt.Errorf("%w: %s: %w", ErrNotABackup, h.Name, err)
 	}
 	return errors.Join(err, f.Sync(), f.Close())
-}
-
-// A node of a cluster that is far behind gets the whole state of the one that leads, as a
-// backup. It is unpacked in a directory inside the data directory while the node goes on;
-// when that has stopped, its files take the places of those that are there. A crash at any
-// moment leaves either state, whole.
-
-const (
-	receivedDir  = "received"
-	receivedFile = "complete" // in it: the state is whole, and takes its place at the next start
-)
-
-// replacedFiles are what a state consists of.
-var replacedFiles = []string{manifestName, "journal", "state"}
-
-// Receive unpacks a state that another node sends.
-func (d *Dir) Receive(r io.Reader, opt Options) error {
-	if err := os.RemoveAll(d.file(receivedDir)); err != nil {
-		return err
-	}
-	u := &unpacking{dir: d.file(receivedDir)}
-	if err := u.run(r, opt); err != nil {
-		return fmt.Errorf("the state that another node sends: %w", err)
-	}
-	return nil
-}
-
-// Replace puts a received state in the place of this one, whose log had this state and this
-// end. The store is closed, and opened again afterwards.
-func (d *Dir) Replace(own raftlog.State, end raftlog.End) error {
-	options := journal.Options{Disk: journal.Dir(filepath.Join(d.file(receivedDir), "journal"))}
-	m, err := readManifest(journal.Dir(d.file(receivedDir)))
-	if err != nil {
-		return err
-	}
-	log, err := raftlog.Open(options, m.begin, m.begin, func(uint64, raftlog.Content) error { return nil })
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(log.Succeed(own, end), log.Close()); err != nil {
-		return err
-	}
-	if err := WriteFile(filepath.Join(d.file(receivedDir), receivedFile), nil); err != nil {
-		return err
-	}
-	return d.finishReplace()
-}
-
-// finishReplace puts the files of a complete received state in their places, also where
-// that was begun before.
-func (d *Dir) finishReplace() error {
-	if _, err := os.Stat(filepath.Join(d.file(receivedDir), receivedFile)); errors.Is(err, fs.ErrNotExist) {
-		return os.RemoveAll(d.file(receivedDir)) // it was not whole
-	} else if err != nil {
-		return err
-	}
-	for _, name := range replacedFiles {
-		from := filepath.Join(d.file(receivedDir), name)
-		if _, err := os.Stat(from); errors.Is(err, fs.ErrNotExist) {
-			continue // it is in its place
-		}
-		if err := os.RemoveAll(d.file(name)); err != nil {
-			return err
-		}
-		if err := os.Rename(from, d.file(name)); err != nil {
-			return err
-		}
-	}
-	if err := journal.Dir(d.Path).SyncDir(); err != nil {
-		return err
-	}
-	return os.RemoveAll(d.file(receivedDir))
 }

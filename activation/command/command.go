@@ -35,6 +35,9 @@ var server = remote.Program{Name: "muster-vendor", Env: "MUSTER_VENDOR", URLFile
 // serviceData is the data directory of the service that docs/ACTIVATION.md sets up.
 const serviceData = "/var/lib/muster-vendor"
 
+// Service finds the installed activation server.
+func Service() remote.Service { return server.Service() }
+
 // DataDefault is the data directory unless another one is named.
 const DataDefault = "./muster-vendor-data"
 

@@ -13,6 +13,7 @@ import (
 
 	"muster/internal/chain"
 	"muster/internal/files"
+	"muster/internal/owner"
 )
 
 // Backup writes one state of a directory's database to a new file and checks it, while a
@@ -65,7 +66,7 @@ func Restore(ctx context.Context, backup, dir string, further, restored func(*Tx
 	if err := Check(ctx, backup, further); err != nil {
 		return err
 	}
-	if err := files.MakeDir(files.OS{}, dir); err != nil {
+	if err := owner.MakeDir(dir); err != nil {
 		return err
 	}
 	lock, err := lockDir(dir) // a server whose database was deleted would write it again, over the backup
@@ -73,7 +74,7 @@ func Restore(ctx context.Context, backup, dir string, further, restored func(*Tx
 		return err
 	}
 	defer lock.Close()
-	if err := files.Hand(filepath.Join(dir, files.LockName), dir); err != nil {
+	if err := owner.Hand(filepath.Join(dir, files.LockName), dir); err != nil {
 		return err
 	}
 	to := filepath.Join(dir, File)
@@ -90,7 +91,7 @@ func Restore(ctx context.Context, backup, dir string, further, restored func(*Tx
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(files.Replace(files.OS{}, to, data), files.Hand(to, dir)); err != nil {
+	if err := errors.Join(files.Replace(files.OS{}, to, data), owner.Hand(to, dir)); err != nil {
 		return err
 	}
 	p, err := newPool(to, "rw", 1)
@@ -106,7 +107,7 @@ func Restore(ctx context.Context, backup, dir string, further, restored func(*Tx
 	if err != nil {
 		return errors.Join(err, os.Remove(to))
 	}
-	return nil
+	return owner.Hand(dir, dir) // also a secrets.key that root has copied there
 }
 
 // Check says what is wrong with a database file: with its pages, references, search

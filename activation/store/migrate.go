@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"muster/internal/files"
+	"muster/internal/owner"
 )
 
 //go:embed migrations
@@ -91,7 +92,7 @@ func keepFormer(dir string, format int) (backup string, err error) {
 	if err := Backup(context.Background(), dir, fresh); err != nil {
 		return "", err
 	}
-	if err := errors.Join(files.Hand(fresh, dir), (files.OS{}).Rename(fresh, backup)); err != nil {
+	if err := errors.Join(owner.Hand(fresh, dir), (files.OS{}).Rename(fresh, backup)); err != nil {
 		return "", errors.Join(err, os.RemoveAll(fresh))
 	}
 	return backup, (files.OS{}).SyncDir(dir)

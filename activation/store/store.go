@@ -13,6 +13,7 @@ import (
 	_ "modernc.org/sqlite" // the driver
 
 	"muster/internal/files"
+	"muster/internal/owner"
 )
 
 // File is the name of the database in its directory.
@@ -101,6 +102,9 @@ func (s *Store) Close() error {
 			errs = append(errs, (*p).close())
 			*p = nil // closing twice does nothing
 		}
+	}
+	if _, err := os.Stat(s.path); err == nil { // root may have served the directory of a service
+		errs = append(errs, owner.Hand(filepath.Dir(s.path), filepath.Dir(s.path)))
 	}
 	return errors.Join(append(errs, s.lock.Close())...)
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,8 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/input"
+	"muster/internal/owner"
+	"muster/internal/remote"
 	"muster/internal/systemd"
 	"muster/license"
 	"muster/license/issue"
@@ -149,9 +152,11 @@ func (p *program) runServer(s *serving) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	ctx, stopHangups := systemd.HandleHangup(ctx, s.Log)
+	defer stopHangups()
 	server, err := activation.Start(s.Config)
 	if err != nil {
-		return err
+		return owner.Explain(s.Data, err)
 	}
 	p.announce(server, s.Data)
 	if err := systemd.Ready(); err != nil {
@@ -190,15 +195,19 @@ func (p *program) backup() *cobra.Command {
 
 To encrypt the file for transport, use a tool such as age.`,
 		Args: cobra.ExactArgs(1),
-		RunE: p.operation(func(args []string) error {
-			if err := store.Backup(context.Background(), data, args[0]); err != nil {
-				return err
-			}
-			fmt.Fprintf(p.stdout, "%s: a complete backup of %s, checked\n", args[0], data)
-			return nil
-		}),
 	}
-	c.Flags().StringVar(&data, "data", command.DataDefault, "data directory of the activation server")
+	c.RunE = p.operation(func(args []string) error {
+		if !c.Flags().Changed("data") && !remote.Exists(data) {
+			data = cmp.Or(input.Variable("MUSTER_VENDOR_DATA"), command.Service().OrExisting(data))
+		}
+		if err := store.Backup(context.Background(), data, args[0]); err != nil {
+			return owner.Explain(data, err)
+		}
+		fmt.Fprintf(p.stdout, "%s: a complete backup of %s, checked\n", args[0], data)
+		return nil
+	})
+	c.Flags().StringVar(&data, "data", command.DataDefault,
+		"data directory (without the default one: MUSTER_VENDOR_DATA, or the installed service's directory)")
 	return c
 }
 
@@ -213,9 +222,13 @@ Your customers' activation codes keep working. They can't be shown again after a
 		Args: cobra.ExactArgs(1),
 		RunE: p.operation(func(args []string) error {
 			if err := store.Restore(context.Background(), args[0], data, api.CheckFiles, api.Restored); err != nil {
-				return fmt.Errorf("nothing was restored: %w", err)
+				return fmt.Errorf("nothing was restored: %w", owner.Explain(data, err))
 			}
-			fmt.Fprintf(p.stdout, "%s: restored from %s\nNext: muster-vendor serve --data %s\n", data, args[0], data)
+			start, err := command.Service().Adopt(data)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(p.stdout, "%s: restored from %s\nNext: %s\n", data, args[0], start)
 			return nil
 		}),
 	}

@@ -91,7 +91,7 @@ func NewHTTP(service *session.Service, c HTTPConfig) *HTTP {
 func (h *HTTP) Start() error {
 	l, err := net.Listen("tcp", h.config.Listen)
 	if err != nil {
-		return ListenError("--http", h.config.Listen, err)
+		return accept.ListenError("--http", h.config.Listen, err)
 	}
 	h.addr = l.Addr()
 	connections := &web.Connections{

@@ -102,11 +102,11 @@ const anyPortTries = 16
 func (p *Port) listen() error {
 	addr, err := bindable(p.config.Listen)
 	if err != nil {
-		return ListenError("--listen", p.config.Listen, err)
+		return accept.ListenError("--listen", p.config.Listen, err)
 	}
 	p.addr = addr
 	if err := p.openUDP(); err != nil {
-		return ListenError("--listen", addr.String()+" (UDP)", err)
+		return accept.ListenError("--listen", addr.String()+" (UDP)", err)
 	}
 	gone := make(chan struct{})
 	p.gone = gone
@@ -121,7 +121,7 @@ func (p *Port) listen() error {
 		return nil
 	case <-gone:
 		p.forgetUDP()
-		return ListenError("--listen", addr.String(), p.goneErr)
+		return accept.ListenError("--listen", addr.String(), p.goneErr)
 	}
 }
 
@@ -245,27 +245,6 @@ type barrier chan struct{}
 func (b barrier) Run(context.Context) error {
 	close(b)
 	return nil
-}
-
-// ListenError says why a port could not be opened and what to do; setting is the
-// flag that names the address.
-func ListenError(setting, address string, err error) error {
-	if op := (*net.OpError)(nil); errors.As(err, &op) {
-		err = op.Err // without the address once more
-	}
-	remedy := "choose another address"
-	var unknown *net.DNSError
-	switch {
-	case errors.Is(err, errno.InUse):
-		remedy = "another program, perhaps another muster, has this port: stop that, or choose another port"
-	case errors.Is(err, errno.NotAvailable):
-		remedy = "this machine does not have that address: give one that it has, or leave out the host for all of them (:PORT)"
-	case errors.Is(err, errno.Forbidden):
-		remedy = "ports below 1024 are for privileged programs: choose a higher one, or grant CAP_NET_BIND_SERVICE"
-	case errors.As(err, &unknown):
-		remedy = "give an IP address of this machine, or leave out the host for all of them (:PORT)"
-	}
-	return fmt.Errorf("%s %s: %w; %s", setting, address, err, remedy)
 }
 
 // listenTCP opens the port. Package net makes a socket for all addresses one for IPv4 too,

@@ -1,6 +1,7 @@
 // Package accept keeps a server open whatever accept(2) says. Its manual page lists what has
 // happened to one connection, and a lack of files or memory that another program may have
 // caused: all of that passes. Package net/http goes on after some of these errors alone.
+// [ListenError] explains why a port can't be opened at all.
 package accept
 
 import (

@@ -63,6 +63,9 @@ type Setting struct {
 	IsList bool
 }
 
+// SettingsMax bounds a file of settings, in bytes: a server has some fifty.
+const SettingsMax = 64 << 10
+
 // Settings reads a YAML file with one level of names. Each stands once and has a value, which a comment may follow
 // with or without a blank behind the #.
 func Settings(data []byte) (all []Setting, err error) {

@@ -35,9 +35,9 @@ type Program struct {
 
 	URLFile, TokenFile, CertFile, CertPathFile string
 
-	// ServiceData is the data directory of the installed service: commands without a
-	// given server, and without one in the default directory, talk to that one. "": there is none.
-	ServiceData string
+	// ServiceData is the data directory of the installed service, unless its unit or the file ServiceSettings names
+	// another. Commands without a given server, and without one in the default directory, talk to that service.
+	ServiceData, ServiceSettings string
 
 	// NoAPI says of a data directory why its server has no API, if it has none and that is
 	// right. It may be nil.
@@ -188,7 +188,7 @@ func (c *Client) unreachable(err error) error {
 	if errors.Is(err, errno.Refused) {
 		start := fmt.Sprintf("start it with \"%s serve\", or name another with --url or --data", c.program.Name)
 		if c.source != "" {
-			start = cmp.Or(c.program.service(filepath.Dir(c.source)), start)
+			start = cmp.Or(c.program.serviceDown(filepath.Dir(c.source)), start)
 		}
 		return awayError("no server answers at " + where + ": " + start)
 	}

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"time"
 
@@ -61,8 +62,10 @@ func (p *Program) connect(f Flags) (*Client, error) {
 	base, token, data := input.Plain(cmp.Or(f.URL, env("URL"))), input.Plain(cmp.Or(f.Token, env("TOKEN"))), input.Path(f.Data)
 	if env("DATA") != "" && !f.DataGiven {
 		data = env("DATA")
-	} else if !f.DataGiven && p.ServiceData != "" && !Exists(filepath.Join(data, p.URLFile)) && Exists(p.ServiceData) {
-		data = p.ServiceData
+	} else if !f.DataGiven && base == "" && !Exists(filepath.Join(data, p.URLFile)) {
+		if service := p.Service().Data; mayExist(service) {
+			data = service
+		}
 	}
 	c := &Client{Base: base, Token: token, program: p, http: plainHTTP}
 	var err error
@@ -105,6 +108,9 @@ func (p *Program) ownCertificate(data string) string {
 // Exists says whether there is something at a path.
 func Exists(path string) bool { _, err := os.Stat(path); return err == nil }
 
+// mayExist is [Exists], but also true in a directory that this user may not look into.
+func mayExist(path string) bool { _, err := os.Stat(path); return !errors.Is(err, fs.ErrNotExist) }
+
 // readFile reads what a server left in its data directory for its own machine.
 func (p *Program) readFile(data, name string) (string, error) {
 	path := filepath.Join(data, name)
@@ -116,13 +122,20 @@ func (p *Program) readFile(data, name string) (string, error) {
 				return "", err
 			}
 		}
-		return "", &missingError{data, cmp.Or(p.service(data), fmt.Sprintf("no server runs in %s (there is no %s): start one with \"%s serve\", name its directory with --data, or give --url and --token", data, name, p.Name))}
+		return "", &missingError{data, cmp.Or(p.serviceDown(data), fmt.Sprintf("no server runs in %s (there is no %s): start one with \"%s serve\", name its directory with --data, or give --url and --token", data, name, p.Name))}
 	case errors.Is(err, fs.ErrPermission):
-		return "", fmt.Errorf("%s: permission denied: run this as the user that runs the server, or give --url and --token", path)
+		return "", fmt.Errorf("%s: permission denied: run this %s, or give --url and --token", path, privileged())
 	case err != nil:
 		return "", err
 	}
 	return strings.TrimSpace(string(text)), nil
+}
+
+func privileged() string {
+	if runtime.GOOS == "windows" {
+		return "as an administrator"
+	}
+	return "with sudo"
 }
 
 // check tells a wrong address before anything is sent to it.
@@ -232,15 +245,4 @@ func (c *Client) await(ctx context.Context, request func() error) error {
 			c.Base = strings.TrimSpace(string(base))
 		}
 	}
-}
-
-// systemd is there where systemd runs the services.
-var systemd = "/run/systemd/system"
-
-// service says how the installed service is looked at, "" where the server is started by hand.
-func (p *Program) service(data string) string {
-	if data != p.ServiceData || !Exists(systemd) {
-		return ""
-	}
-	return "the service does not run, or is starting still: \"systemctl status " + p.Name + "\" shows its state, and \"journalctl -u " + p.Name + "\" why"
 }

@@ -1,4 +1,4 @@
-// Package systemd tells a service manager how a server stands.
+// Package systemd is a server's side of its service manager: it reports readiness, and handles SIGHUP.
 package systemd
 
 import (

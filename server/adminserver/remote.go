@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 
 	"muster/admin"
+	"muster/internal/accept"
 	"muster/internal/certificate"
 	"muster/internal/files"
 	"muster/internal/web"
@@ -116,7 +117,7 @@ func (p *remotePort) listen(setting admin.RemoteSetting, store bool) (*remoteSta
 	l, err := net.Listen("tcp", setting.Listen)
 	if err != nil {
 		return nil, nil, web.RefuseField(http.StatusConflict, "conflict", "listen",
-			"the server can't listen at %s: %v; choose another port", setting.Listen, errors.Unwrap(err))
+			"%v", accept.ListenError("the server can't listen at", setting.Listen, err))
 	}
 	state, err := p.prepare(setting, store)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"muster/admin/backups"
 	"muster/admin/metrics"
 	"muster/admin/portal"
-	"muster/engine/front"
+	"muster/internal/accept"
 	"muster/internal/accounts"
 	"muster/internal/build"
 	"muster/internal/outbound"
@@ -203,7 +203,7 @@ func listen(port **net.TCPListener, flag, address string) (*lent, error) {
 	if *port == nil {
 		l, err := net.Listen("tcp", address)
 		if err != nil {
-			return nil, front.ListenError(flag, address, err)
+			return nil, accept.ListenError(flag, address, err)
 		}
 		*port = l.(*net.TCPListener)
 	}

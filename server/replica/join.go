@@ -8,11 +8,13 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"os"
 	"time"
 
 	"muster/admin"
 	"muster/engine"
 	"muster/internal/machine"
+	"muster/internal/owner"
 	"muster/license"
 	"muster/storage"
 	"muster/storage/cluster"
@@ -63,7 +65,7 @@ const (
 )
 
 // Join makes an empty data directory that of a new node. It is served as any other.
-func Join(ctx context.Context, data string, n Self, invitation string, facts machine.Facts) error {
+func Join(ctx context.Context, data string, n Self, invitation string, facts machine.Facts) (err error) {
 	invite, err := cluster.ParseInvitation(invitation)
 	if err != nil {
 		return err
@@ -72,11 +74,14 @@ func Join(ctx context.Context, data string, n Self, invitation string, facts mac
 	if err != nil {
 		return err
 	}
+	if err := owner.MakeDir(data); err != nil {
+		return owner.Explain(data, err)
+	}
 	dir, err := storage.OpenDir(data)
 	if err != nil {
 		return err
 	}
-	defer dir.Close()
+	defer func() { err = errors.Join(err, dir.Close()) }()
 	if !dir.Fresh || dir.Replicated {
 		return fmt.Errorf("%s holds a server already: a new node needs an empty data directory", data)
 	}
@@ -92,8 +97,7 @@ func Join(ctx context.Context, data string, n Self, invitation string, facts mac
 	if err := errors.Join(dir.Share(answer.Identity), f.write(data), dir.Replicate()); err != nil {
 		return err
 	}
-	_, err = dir.LoadIdentity(license.Binding(0), facts) // its faults are reported now
-	return err
+	return dir.CheckMachine(facts)
 }
 
 // askLeader asks a node, and then the one that it names as the leader, which may change meanwhile.
@@ -243,18 +247,21 @@ const underWayTime = 5 * time.Second
 // Recover makes the node of a data directory go on without the others, as a cluster
 // of one, from its next start on. It refuses while another one leads, or when the node has no place in
 // its cluster any more, unless forced.
-func Recover(ctx context.Context, data string, n Self, force bool) error {
+func Recover(ctx context.Context, data string, n Self, force bool) (err error) {
 	next, err := n.file()
 	if err != nil {
 		return err
+	}
+	if _, err := os.Stat(data); err != nil {
+		return fmt.Errorf("%w; name the node's data directory with --data", err)
 	}
 	dir, err := storage.OpenDir(data)
 	if err != nil {
 		return err
 	}
-	defer dir.Close()
+	defer func() { err = errors.Join(err, dir.Close()) }()
 	if !dir.Replicated {
-		return fmt.Errorf("%s is that of a single server: start it with \"muster serve\"", data)
+		return fmt.Errorf("%s is that of a single server: start it as usual", data)
 	}
 	before, err := readClusterFile(data)
 	if err == nil && before.Over != nil {

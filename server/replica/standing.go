@@ -150,7 +150,7 @@ func (f clusterFile) refuseRecovery(ctx context.Context, peer cluster.Peer, run 
 	case err != nil:
 		return nil // nothing answers there
 	case a.Standing == standsMember:
-		return errors.New("the cluster has a leader, and this node is a member: start it with \"muster serve\"")
+		return errors.New("the cluster has a leader, and this node is a member: start it as usual")
 	}
 	return fmt.Errorf("the node at %s runs, and this one is no member of its cluster any more: remove the data directory, and join this machine again; with --force this node takes over, and the others stop serving when they hear of it", peer.Address)
 }

@@ -9,7 +9,7 @@ import (
 	"net/http"
 
 	"muster/admin/metrics"
-	"muster/engine/front"
+	"muster/internal/accept"
 	"muster/internal/build"
 	"muster/internal/web"
 	"muster/server/parts"
@@ -140,7 +140,7 @@ func (w *Witness) openMetrics() error {
 	}
 	l, err := net.Listen("tcp", w.config.Metrics)
 	if err != nil {
-		return front.ListenError("--metrics-listen", w.config.Metrics, err)
+		return accept.ListenError("--metrics-listen", w.config.Metrics, err)
 	}
 	w.MetricsURL = "http://" + web.Reachable(l.Addr().String())
 	registry := metrics.NewRegistry(build.Version())

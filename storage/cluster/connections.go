@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"muster/internal/accept"
 	"muster/internal/notices"
 )
 
@@ -151,7 +152,7 @@ func Listen(c ConnectionsConfig) (*Connections, error) {
 		return nil, err
 	}
 	if l.listener, err = net.Listen("tcp", c.Listen); err != nil {
-		return nil, err
+		return nil, accept.ListenError("address", c.Listen, err)
 	}
 	l.quit, l.stop = context.WithCancel(context.Background())
 	l.running.Go(l.accept)

@@ -20,7 +20,7 @@ type client = remote.Client
 // program is the server that these commands talk to.
 var program = remote.Program{
 	Name: "muster", Env: "MUSTER", URLFile: admin.URLFile, TokenFile: admin.TokenFile, CertFile: admin.CertFile, CertPathFile: admin.CertPathFile,
-	ServiceData: server.ServiceData, NoAPI: witness,
+	ServiceData: server.ServiceData, ServiceSettings: server.ServiceSettings, NoAPI: witness,
 }
 
 // witness says why a witness has no API.

@@ -110,7 +110,7 @@ func (a *connection) clusterInviteCommand() *cobra.Command {
 		if err := s.call(http.MethodPost, remote.Path("cluster", "invitations"), nil, &v); err != nil {
 			return err
 		}
-		fmt.Fprintf(s.notice, "good for one node, until %s; on the new machine:\n", cellText(v.Expires))
+		fmt.Fprintf(s.notice, "good for one node, until %s; on the new machine (for a service, add its --data):\n", cellText(v.Expires))
 		return s.show(func(t *table) { t.line("muster cluster join %s", v.Invitation) })
 	})
 }
@@ -120,13 +120,13 @@ func (a *connection) clusterJoinCommand() *cobra.Command {
 	var from unattended
 	var witness, standby bool
 	cmd := &cobra.Command{
-		Use: "join [INVITATION]", Short: "Join a cluster with an empty data directory; then start it with \"muster serve\"",
+		Use: "join [INVITATION]", Short: "Join a cluster with an empty data directory; then start the server",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := completeNode(&in); err != nil {
 				return err
 			}
-			data := a.dataDir(cmd)
+			data := dataDir(cmd, a.Data)
 			invitation, reason, err := from.invitation(args, data, in.Name)
 			if reason != "" {
 				fmt.Fprintln(cmd.OutOrStdout(), reason)
@@ -144,7 +144,11 @@ func (a *connection) clusterJoinCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s belongs to node %s of the cluster now\nstart it: muster serve --data %s\n", data, in.Name, data)
+			start, err := program.Service().Adopt(data)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(cmd.OutOrStdout(), "%s belongs to node %s of the cluster now\n%s\n", data, in.Name, start)
 			return nil
 		},
 	}
@@ -189,16 +193,6 @@ func (u unattended) invitation(args []string, data, name string) (invitation, re
 		return "", "", fmt.Errorf("%s has no invitation: %w", u.file, cmp.Or(err, io.EOF))
 	}
 	return words[len(words)-1], "", nil
-}
-
-// dataDir is the data directory that a command without a server works on.
-func (a *connection) dataDir(cmd *cobra.Command) string { return dataDir(cmd, a.Data) }
-
-func dataDir(cmd *cobra.Command, flag string) string {
-	if env := input.Variable("MUSTER_DATA"); !cmd.Flags().Changed("data") {
-		return cmp.Or(env, flag)
-	}
-	return input.Path(flag)
 }
 
 func (a *connection) clusterStatusCommand() *cobra.Command {
@@ -324,7 +318,7 @@ func (a *connection) clusterRecoverCommand() *cobra.Command {
 			if err := completeNode(&in); err != nil {
 				return err
 			}
-			data := a.dataDir(cmd)
+			data := existingDataDir(cmd, a.Data)
 			if err := replica.Recover(cmd.Context(), data, replica.Self{Name: in.Name, Address: in.Address, Listen: in.Listen}, force); err != nil {
 				return err
 			}

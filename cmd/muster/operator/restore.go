@@ -16,6 +16,7 @@ import (
 
 	"muster/engine"
 	"muster/internal/input"
+	"muster/internal/owner"
 	"muster/internal/remote"
 	"muster/internal/words"
 	"muster/server"
@@ -68,25 +69,36 @@ func restore(cmd *cobra.Command, file, identity, data string, replace bool, opt 
 		return err
 	}
 	if err != nil {
-		return fmt.Errorf("nothing was restored: %s: %w", file, err)
+		return fmt.Errorf("nothing was restored: %s: %w", file, owner.Explain(data, err))
 	}
 	if before != "" {
-		fmt.Fprintf(out, "the old content of %s is in %s now\n", data, before)
-		if folder := filepath.Join(before, server.BackupsFolder); remote.Exists(folder) {
-			fmt.Fprintf(out, "the server's backups are in %s; move them before you remove that directory\n", folder)
-		}
+		showReplaced(out, data, before)
+	}
+	start, err := program.Service().Adopt(data)
+	if err != nil {
+		return err
 	}
 	if storage.IsReplicated(data) {
 		fmt.Fprintf(out, "%s is restored in %s. It is a cluster's backup: if that cluster is gone, "+
-			"run \"muster cluster recover --data %s\" before you start the server\n", file, data, data)
+			"run \"muster cluster recover --data %[2]s\". Then %s\n", file, data, start)
 		return nil
 	}
-	start := "muster serve --data " + data
-	if data == server.ServiceData && remote.Exists("/run/systemd/system") {
-		start = "systemctl start muster"
-	}
-	fmt.Fprintf(out, "%s is restored in %s; start it with \"%s\"\n", file, data, start)
+	fmt.Fprintf(out, "%s is restored in %s; %s\n", file, data, start)
 	return nil
+}
+
+// showReplaced says what the former data directory still holds.
+func showReplaced(out io.Writer, data, before string) {
+	fmt.Fprintf(out, "the old content of %s is in %s now\n", data, before)
+	if folder := filepath.Join(before, server.BackupsFolder); remote.Exists(folder) {
+		fmt.Fprintf(out, "the server's backups are in %s; move them before you remove that directory\n", folder)
+	}
+	entries, _ := os.ReadDir(before) // it was read a moment ago
+	for _, e := range entries {
+		if target, err := os.Readlink(filepath.Join(before, e.Name())); err == nil {
+			fmt.Fprintf(out, "%s was a link to %s; the restored server does not use that place\n", e.Name(), target)
+		}
+	}
 }
 
 // recoverCommand lets a server begin again whose journal is lost. It needs no server.
@@ -100,7 +112,7 @@ func recoverCommand() *cobra.Command {
 			if !accept {
 				return remote.Usage("all counts, projects and devices of this server are gone after this: restore a backup if there is one, else give --accept-loss")
 			}
-			path := dataDir(cmd, data)
+			path := existingDataDir(cmd, data)
 			if _, err := os.Stat(path); err != nil {
 				return err
 			}
@@ -115,7 +127,7 @@ func recoverCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&data, "data", server.DataDefault, "data directory (MUSTER_DATA)")
+	cmd.Flags().StringVar(&data, "data", server.DataDefault, existingDataUsage)
 	cmd.Flags().BoolVar(&accept, "accept-loss", false, "accept the loss of all counts")
 	return cmd
 }

@@ -11,6 +11,7 @@ import (
 	"muster/admin"
 	"muster/internal/certificate"
 	"muster/internal/itemwords"
+	"muster/internal/owner"
 	"muster/internal/remote"
 	"muster/server"
 )
@@ -157,20 +158,17 @@ seconds. Clients that trust a copy of admin.crt need a copy of the new one; "mus
 keeps working.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			path := dataDir(cmd, data)
-			if path == server.DataDefault && !remote.Exists(path) && remote.Exists(server.ServiceData) {
-				path = server.ServiceData
-			}
+			path := existingDataDir(cmd, data)
 			cert := filepath.Join(path, admin.CertFile)
 			fingerprint, err := certificate.Renew(cert, filepath.Join(path, server.CertKeyFile), time.Now())
 			if err != nil {
-				return fmt.Errorf("certificate: %w", err)
+				return fmt.Errorf("certificate: %w", owner.Explain(path, err))
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s is renewed; give a copy to clients that trust it\nfingerprint: %s\n", cert, fingerprint)
 			return nil
 		},
 	}
-	renew.Flags().StringVar(&data, "data", server.DataDefault, "data directory (MUSTER_DATA; if the default has no server, the installed service's directory)")
+	renew.Flags().StringVar(&data, "data", server.DataDefault, existingDataUsage)
 	cmd := group("certificate", "Manage the certificate that the server made for its admin address", renew)
 	cmd.Long = cmd.Short + `.
 To use your own certificate for the portal on other PCs, see "muster portal certificate".`

@@ -133,7 +133,7 @@ func (c *serveConfig) readFile(f *pflag.FlagSet) error {
 	if c.ConfigFile == "" {
 		return nil
 	}
-	data, err := input.File(c.ConfigFile, configFileMax)
+	data, err := input.File(c.ConfigFile, input.SettingsMax)
 	if err != nil {
 		return fmt.Errorf("--config: %w", err)
 	}
@@ -171,9 +171,6 @@ func settingNames(f *pflag.FlagSet) (names []string) {
 	})
 	return names
 }
-
-// configFileMax bounds the file of settings: there are some fifty.
-const configFileMax = 64 << 10
 
 // The highest settings allow tables of 16 GiB.
 const countersMost, recordsMost = 1 << 28, 1 << 22

@@ -19,6 +19,7 @@ import (
 	"muster/internal/build"
 	"muster/internal/machine"
 	"muster/internal/machine/tpm"
+	"muster/internal/owner"
 	"muster/internal/remote"
 	"muster/internal/systemd"
 	"muster/server"
@@ -57,6 +58,8 @@ func serve(ctx context.Context, config serveConfig, stdout, stderr io.Writer) er
 		return err
 	}
 	config.Log, config.Facts = config.logger(stderr), machine.Read()
+	ctx, stop := systemd.HandleHangup(ctx, config.Log)
+	defer stop()
 	if key, err := tpm.Read(); err == nil {
 		config.Facts.Set(machine.TPM, key)
 	} else {
@@ -72,7 +75,7 @@ func serve(ctx context.Context, config serveConfig, stdout, stderr io.Writer) er
 		}
 		s, err := server.Open(config.Config)
 		if err != nil {
-			return err
+			return owner.Explain(config.Data, err)
 		}
 		Announce(stdout, s, config.Data)
 		if err := systemd.Ready(); err != nil {
@@ -97,7 +100,7 @@ func serve(ctx context.Context, config serveConfig, stdout, stderr io.Writer) er
 func witness(ctx context.Context, config serveConfig, stdout io.Writer) error {
 	w, err := replica.OpenWitness(config.Witness())
 	if err != nil {
-		return err
+		return owner.Explain(config.Data, err)
 	}
 	fmt.Fprintf(stdout, "muster %s\n  witness       node %s of a cluster\n  other nodes   %s\n", build.Version(), w.Name, w.Address)
 	if w.MetricsURL != "" {

@@ -47,9 +47,6 @@ func serviceCommands() []*cobra.Command {
 	return []*cobra.Command{group}
 }
 
-// settingsFile is where the service has its settings.
-var settingsFile = filepath.Join(filepath.Dir(server.ServiceData), "muster.yaml")
-
 const settingsText = `# Settings of the muster server. Every flag of "muster serve" can stand here, without
 # the dashes. After a change, run "muster service stop" and "muster service start".
 data: '%s'
@@ -81,7 +78,7 @@ func installCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&settings, "config", settingsFile, "YAML file with the settings of the server; created if there is none")
+	cmd.Flags().StringVar(&settings, "config", server.ServiceSettings, "YAML file with the settings of the server; created if there is none")
 	cmd.Flags().BoolVar(&firewall, "firewall", false, "let the firewall of Windows pass connections to the server")
 	return cmd
 }
@@ -161,7 +158,7 @@ func prepareFiles(settings string) error {
 	if err := os.MkdirAll(config.Data, 0o700); err != nil {
 		return err
 	}
-	if home == filepath.Dir(settingsFile) { // another one may hold anything
+	if home == filepath.Dir(server.ServiceSettings) { // another one may hold anything
 		if err := private.Give(home, account); err != nil {
 			return err
 		}
@@ -233,7 +230,7 @@ func removeService(s *mgr.Service, out io.Writer) error {
 	}
 	_ = eventlog.Remove(serviceName)
 	_ = netsh("delete", "rule", "name="+serviceName).Run() // there may be none
-	fmt.Fprintf(out, "the service is removed; the server's keys, licenses and counts stay in %s\n", filepath.Dir(settingsFile))
+	fmt.Fprintf(out, "the service is removed; the server's keys, licenses and counts stay in %s\n", filepath.Dir(server.ServiceSettings))
 	return nil
 }
 

@@ -1,0 +1,28 @@
+package operator
+
+import (
+	"cmp"
+
+	"github.com/spf13/cobra"
+
+	"muster/internal/input"
+)
+
+// dataDir is the data directory that a command without a server creates or replaces. It is the installed service's
+// only if the caller names that: scripts check backups by restoring them into the default directory.
+func dataDir(cmd *cobra.Command, flag string) string {
+	if cmd.Flags().Changed("data") {
+		return input.Path(flag)
+	}
+	return cmp.Or(input.Variable("MUSTER_DATA"), flag)
+}
+
+// existingDataDir is the data directory that a command without a server changes.
+func existingDataDir(cmd *cobra.Command, flag string) string {
+	if cmd.Flags().Changed("data") || input.Variable("MUSTER_DATA") != "" {
+		return dataDir(cmd, flag)
+	}
+	return program.Service().OrExisting(flag)
+}
+
+const existingDataUsage = "data directory (MUSTER_DATA; without the default one, the installed service's directory)"

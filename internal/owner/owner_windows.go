@@ -1,0 +1,10 @@
+package owner
+
+// Hand does nothing: files inherit their folder's rights.
+func Hand(string, string) error { return nil }
+
+// HandToUser does nothing, like [Hand].
+func HandToUser(string, string) error { return nil }
+
+// Remedy says how this process gets a data directory that it may not use.
+func Remedy(string) string { return "run this as an administrator, or as the user that owns it" }
