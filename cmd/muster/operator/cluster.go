@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -93,7 +94,7 @@ func (s *session) awaitLeader() error {
 	for {
 		var v admin.ClusterStatus
 		err := s.call(http.MethodGet, remote.Path("cluster"), nil, &v)
-		if err == nil && v.Leader != "" {
+		if err == nil && slices.ContainsFunc(v.Nodes, leadsAndAnswers) {
 			return nil
 		}
 		select {
@@ -103,6 +104,9 @@ func (s *session) awaitLeader() error {
 		}
 	}
 }
+
+// leadsAndAnswers is false for a lost main, which its standby names as the leader for a moment after the promotion.
+func leadsAndAnswers(n admin.NodeStatus) bool { return n.Role == admin.NodeLeads && n.Reachable }
 
 func (a *connection) clusterInviteCommand() *cobra.Command {
 	return a.command("invite", "Print an invitation for one new node", cobra.NoArgs, func(s *session, _ []string) error {
