@@ -61,10 +61,12 @@ func (s *gnetSockets) serve(p *Port, address string) error {
 		gnet.WithLogger(gnetLog{p}), gnet.WithLogLevel(logging.WarnLevel))
 }
 
+const unusedName = "muster-"
+
 // unusedSocket is an address for the listener that gnet insists on. Linux has names for
 // sockets that are no files.
 func unusedSocket() string {
-	name := "muster-" + rand.Text()
+	name := unusedName + rand.Text()
 	if runtime.GOOS == "linux" {
 		return "./@" + name // gnet takes the text before an @ for a user, and cleans the path
 	}
@@ -184,7 +186,11 @@ func (s *gnetSockets) OnTraffic(g gnet.Conn) gnet.Action {
 type gnetLog struct{ port *Port }
 
 func (l gnetLog) tell(level slog.Level, format string, a []any) {
-	l.port.service.Notices.Tell(level, format, 1, "gnet: "+fmt.Sprintf(format, a...))
+	text := fmt.Sprintf(format, a...)
+	if strings.Contains(text, "@"+unusedName) { // gnet removes it like a file, which fails in a read-only folder
+		level = slog.LevelDebug
+	}
+	l.port.service.Notices.Tell(level, level.String()+format, 1, "gnet: "+text)
 	for _, v := range a {
 		if err, ok := v.(error); ok { // a loop that could not wake itself reports that only here
 			l.port.noteAsleep(err)
