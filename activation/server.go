@@ -41,6 +41,7 @@ import (
 	"muster/internal/certificate"
 	"muster/internal/files"
 	"muster/internal/notices"
+	"muster/internal/problems"
 	"muster/internal/web"
 	"muster/license"
 )
@@ -53,13 +54,14 @@ type Server struct {
 	Locked      bool   // the signing key needs its passphrase
 	Fingerprint string // SHA-256 of the certificate; "" without TLS
 
-	config  Config
-	store   *store.Store
-	api     *api.Server
-	notices *notices.Log
-	ports   []*http.Server
-	end     context.CancelFunc // of what runs beside requests
-	ended   chan struct{}      // when that is over
+	config   Config
+	store    *store.Store
+	api      *api.Server
+	notices  *notices.Log
+	problems problems.Board
+	ports    []*http.Server
+	end      context.CancelFunc // of what runs beside requests
+	ended    chan struct{}      // when that is over
 }
 
 func (s *Server) path(name string) string { return filepath.Join(s.config.Data, name) }
@@ -100,7 +102,7 @@ func (s *Server) open() (err error) {
 	s.api = api.New(api.Config{
 		Store: s.store, Signer: key, Token: s.openToken(), CustomerURL: func() string { return s.CustomerURL }, Backup: s.backup, Version: build.Version(),
 		Hosts: s.config.Hosts, ProxiedFrom: s.config.ProxiedFrom, LocalToken: token, SetupCode: s.setupCode,
-		SetupDone: func() error { return os.Remove(s.path(SetupFile)) }, Now: s.now, Log: s.config.Log,
+		SetupDone: func() error { return os.Remove(s.path(SetupFile)) }, Now: s.now, Log: s.config.Log, Problems: &s.problems,
 	})
 	if err := s.listen(); err != nil {
 		return err
@@ -316,7 +318,12 @@ func (s *Server) customerURL() string {
 		s.config.Log.Warn("the customers' address (--url) has no scheme: links in mails begin with https://", "url", text)
 	}
 	if u, err := url.Parse(text); err != nil || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
-		s.config.Log.Warn("links in mails will not work: give the customers' address (--url) as https://activate.example.com", "url", text)
+		p := problems.Lasting{
+			Kind: problems.Setting, Subject: "url", Urgent: true, Text: "links in mails will not work",
+			Advice: "give the customers' address (--url) as https://activate.example.com",
+		}
+		s.config.Log.Warn(p.String(), "url", text)
+		s.problems.Add(p)
 	}
 	return text + "/"
 }
@@ -331,7 +338,7 @@ func (s *Server) tls() (secure *tls.Config, err error) {
 	}
 	c := certificate.Config{
 		Cert: s.config.Cert, Key: s.config.Key, Own: s.config.Cert == "", Hosts: s.config.Hosts, Listen: s.config.Listen,
-		Port: "the activation server", Now: s.now, Log: s.config.Log, Notices: s.notices,
+		Port: "the activation server", Now: s.now, Log: s.config.Log, Notices: s.notices, Problems: &s.problems,
 	}
 	if c.Own {
 		c.Cert, c.Key = s.path(CertFile), s.path(keyFile)

@@ -107,16 +107,16 @@ func newBed(t *testing.T) *bed {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := s.Close(); err != nil {
-			t.Error(err)
-		}
-	})
 	token, err := os.ReadFile(s.path(TokenFile))
 	if err != nil {
 		t.Fatal(err)
 	}
 	b := &bed{s, t, strings.TrimSpace(string(token))}
+	t.Cleanup(func() {
+		if err := b.Close(); err != nil {
+			t.Error(err)
+		}
+	})
 	b.call("PUT", "products/DBR", `{"name": "Barcode Reader", "modules": ["1D", "QR", "PDF417"], "versions": ["10", "11"]}`, nil)
 	b.call("PUT", "templates/reader-pro", `{"description": "Readers, a year", "items": [{"ItemId": "readers", "Description": "Handheld readers", "Product": "DBR", "ChargeWay": "device-yearly", "Modules": ["1D", "QR"]}], "days": 365, "serversMax": 2, "movesMax": 2}`, nil)
 	return b

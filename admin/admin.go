@@ -22,6 +22,7 @@ import (
 	"muster/internal/accounts"
 	"muster/internal/notices"
 	"muster/internal/outbound"
+	"muster/internal/problems"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
@@ -57,7 +58,7 @@ type Config struct {
 	HandshakeKey [32]byte
 	ID           license.UUID // of the server
 	Mode         license.Binding
-	Moved        bool // the hardware changed since the last start [SRV-2]
+	Problems     *problems.Board // of the server's parts; the API adds its own. May be nil
 
 	Hosts       []string       // names, beside loopback ones and IP addresses, under which the API is reached
 	ProxiedFrom []netip.Prefix // of proxies whose X-Forwarded-For is believed
@@ -89,6 +90,7 @@ type Admin struct {
 	activations *activations
 	backups     *backupAPI
 	presets     *presets
+	problems    *problemList
 	keys        *shownKeys
 	events      *listeners
 	api         func() http.Handler // without the checks before it
@@ -101,6 +103,9 @@ type resource interface{ routes() []route }
 func New(c Config) *Admin {
 	if c.Metrics == nil {
 		c.Metrics = metrics.Empty()
+	}
+	if c.Problems == nil {
+		c.Problems = &problems.Board{}
 	}
 	p := &shared{Config: c, notices: notices.New(c.Log)}
 	store, secrets := objects.NewStore(p), newSecrets(p)
@@ -118,12 +123,13 @@ func New(c Config) *Admin {
 	a.activations = &activations{shared: p, kind: objects.NewKind[activation](store, catalog.ObjectActivation)}
 	a.presets = &presets{activations: a.activations, settled: map[[32]byte]bool{}, links: map[string]*linkRetry{}}
 	a.backups = &backupAPI{shared: p, kind: objects.NewKind[backupState](store, catalog.ObjectBackups), zones: zones}
-	a.alerting.others = []measuring{a.backups.measures, a.activations.measures}
+	a.problems = &problemList{alerting: a.alerting, backups: a.backups, presets: a.presets}
+	a.alerting.others = []measuring{a.problems.measures, a.backups.measures, a.activations.measures}
 	company := &companyAPI{p, objects.NewKind[Company](store, catalog.ObjectCompany)}
 	signOn := newSignOn(a.alerting, store)
 	a.alerting.first = signOn.warnOfMail
 	a.resources = []resource{
-		&healthAPI{p}, &accountAPI{p.access, zones}, &serverAPI{p, keys, a.backups, a.presets},
+		&healthAPI{p}, &accountAPI{p.access, zones}, &serverAPI{p, keys, a.backups, a.presets, a.problems},
 		zones, company, a.backups,
 		&vendorKeyAPI{p}, &licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets},
 		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &auditAPI{p}, &undoAPI{p, a.api}, &statisticAPI{p},
@@ -132,7 +138,7 @@ func New(c Config) *Admin {
 	}
 	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{
 		Catalog: c.Catalog, Tallies: c.Tallies, Alerts: a.alerting.alertMetrics, Selection: c.Metrics.Selection,
-		Backups: a.backups.backupMetrics, Now: p.now,
+		Backups: a.backups.backupMetrics, Problems: a.problems.list, Now: p.now,
 	}))
 	return a
 }
@@ -209,6 +215,9 @@ func (a *Admin) RunUpdates(ctx context.Context) { a.activations.run(ctx) }
 
 // RunBackups makes the scheduled backups, until ctx ends.
 func (a *Admin) RunBackups(ctx context.Context) { a.backups.run(ctx) }
+
+// RunProblems keeps the list of lasting problems up to date, until ctx ends.
+func (a *Admin) RunProblems(ctx context.Context) { a.problems.run(ctx) }
 
 // EndEvents ends the streams of events, for they don't end by themselves when an
 // http.Server shuts down.

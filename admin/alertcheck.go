@@ -81,6 +81,10 @@ func (l *alerting) checkAlerts(ctx context.Context, who string) (AlertCheck, err
 func (l *alerting) logAlerts(fresh []alerts.Alert) {
 	const seeAll = `; "muster alerts show" lists all that are`
 	for _, f := range fresh[:min(len(fresh), alerts.AlertsMax)] {
+		if f.Rule == alerts.Problem {
+			l.notices.Tell(slog.LevelWarn, "problem "+f.Subject, 1, f.Title+": "+f.Note)
+			continue
+		}
 		about := []any{"rule", f.Rule, "subject", f.Subject, "threshold", f.Threshold}
 		if f.Rule == alerts.Expiry {
 			about = append(about, "expiry", time.Unix(f.Expiry, 0).UTC())
@@ -135,7 +139,7 @@ func (l *alerting) putAlertState(
 	return number, err
 }
 
-// alertMeasures are the numbers that alerts look at. The server's limits come first: a long message is cut.
+// alertMeasures are the numbers that alerts look at. The server's own come first: a long message is cut.
 func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) ([]alerts.Measure, error) {
 	var others []alerts.Measure
 	for _, measure := range l.others {
@@ -148,6 +152,7 @@ func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) ([]a
 	list := make([]alerts.Measure, 0, 4*len(cat.Items)+len(cat.Projects))
 	err := l.read(ctx, cat, func(r *usage.Reader) {
 		r.Do(func(c *engine.Core) { list = append(list, limitMeasures(c)...) })
+		list = append(list, others...)
 		for item := range catalog.All(cat.Items) {
 			if item.Removed || item.Revoked || item.Product == "" || item.License.Archived {
 				continue
@@ -155,7 +160,7 @@ func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) ([]a
 			r.ItemMeasures(item, &l.outlooks, func(measures ...alerts.Measure) { list = append(list, measures...) })
 		}
 		r.EndTurn()
-		list = append(append(list, r.Copies()), others...)
+		list = append(list, r.Copies())
 		for p := range catalog.All(cat.Projects) {
 			m := r.Failures(p)
 			r.AfterTurn(func() { list = append(list, m) })

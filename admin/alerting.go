@@ -20,6 +20,7 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/chain"
 	"muster/internal/outbound"
+	"muster/internal/problems"
 	"muster/internal/web"
 	"muster/internal/words"
 )
@@ -37,7 +38,7 @@ type alerting struct {
 	feeder   auditFeeder
 	queue    outbound.Queue
 	first    func(context.Context) error // runs before the first evaluation
-	others   []measuring                 // backups, and newer revisions that wait
+	others   []measuring                 // lasting problems, backups, and newer revisions that wait
 }
 
 // measuring gives the measures of another part of the API.
@@ -99,12 +100,15 @@ func (l *alerting) run(ctx context.Context) {
 	defer tick.Stop()
 	begun := false
 	for {
-		if l.isReady() {
+		if l.mayAlert() {
 			if !begun {
 				l.tellFailure(ctx, l.first(ctx))
 				begun = true
 			}
 			l.runAlerts(ctx, &running)
+		} else { // another node may do this work now
+			l.Problems.Remove(evaluationFails)
+			l.Problems.Remove(auditFeedFails)
 		}
 		select {
 		case <-ctx.Done():
@@ -115,12 +119,30 @@ func (l *alerting) run(ctx context.Context) {
 	}
 }
 
+// mayAlert is true on a server that serves, and on a single one whose disk is nearly full: the space that it keeps free
+// is enough for the alert about that. In a cluster, the new leader sends it.
+func (l *alerting) mayAlert() bool {
+	return l.isReady() || l.DiskLow() && !l.Clustered && l.Catalog() != nil
+}
+
+var (
+	evaluationFails = problems.Lasting{
+		Kind: problems.Alerts, Subject: "evaluation", Text: "alerts can't be evaluated",
+		Advice: "the server tries again by itself; if it lasts, report it with the log",
+	}
+	auditFeedFails = problems.Lasting{
+		Kind: problems.Alerts, Subject: "audit", Page: "alerts", Text: "the audit does not reach the webhook",
+		Advice: `"muster alerts test" shows the reason; the server tries again by itself`,
+	}
+)
+
 // runAlerts evaluates if it is time to, and starts to deliver what is due.
 func (l *alerting) runAlerts(ctx context.Context, running *sync.WaitGroup) {
 	var err error
 	last, now := l.last.Load(), l.now()
 	if last == nil || now < last.at || now-last.at >= int64(l.AlertInterval/time.Second) {
 		_, err = l.checkAlerts(ctx, alertsName)
+		l.Problems.Note(evaluationFails, err)
 	}
 	if err == nil {
 		err = l.reportMonth(ctx)
@@ -280,6 +302,7 @@ func (f *auditFeeder) eachDue(ctx context.Context, try func(outbound.Attempt) bo
 	case !wanted && len(list) == 0, wanted && f.now() < f.next:
 		return nil
 	case !wanted:
+		f.Problems.Remove(auditFeedFails)
 		return f.sent.Edit(ctx, func(c *engine.Core, _ []objects.Object[auditFeed]) error {
 			f.sent.Remove(c, list[0].ID)
 			return nil
@@ -347,8 +370,10 @@ func (f *auditFeeder) attempt(hook *outbound.Webhook, entries []chain.Entry) out
 func (f *auditFeeder) note(ctx context.Context, last uint64, sent error) error {
 	if sent == nil {
 		f.pause = 0
+		f.Problems.Remove(auditFeedFails)
 		return f.store(ctx, last)
 	}
+	f.Problems.Add(auditFeedFails)
 	if f.pause == 0 {
 		f.notices.Tell(slog.LevelWarn, "audit feed", 1,
 			"entries of the audit did not reach the webhook; they are tried again", "error", sent)

@@ -18,6 +18,7 @@ import (
 	"muster/admin/objects"
 	"muster/admin/usage"
 	"muster/engine"
+	"muster/internal/problems"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
@@ -242,10 +243,17 @@ func (a *backupAPI) write(ctx context.Context, who string, scheduled bool) (back
 	if err != nil {
 		return file, err
 	}
-	if err := a.Backups.Prune(file, keep, a.earlierClock()); err != nil {
+	err = a.Backups.Prune(file, keep, a.earlierClock())
+	a.Problems.Note(pruningFails, err)
+	if err != nil {
 		a.Log.Warn("old backups could not be removed; remove them by hand", "error", err)
 	}
 	return file, nil
+}
+
+var pruningFails = problems.Lasting{
+	Kind: problems.DataDirectory, Subject: "backups", Page: "settings/backup", Text: "old backups can't be removed",
+	Advice: `remove them by hand, and run "muster backups now"`,
 }
 
 // earlierClock is the server's time, or the machine's while that is behind. Backups with a later date may have it from

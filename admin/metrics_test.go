@@ -73,6 +73,20 @@ muster_item_used{item="1001/scan"} 62
 # TYPE muster_item_uses gauge
 muster_item_uses{item="1001/device-yearly"} 0
 muster_item_uses{item="1001/scan"} 62
+# HELP muster_problems Lasting problems of the server, by kind. "muster status" says what to do.
+# TYPE muster_problems gauge
+muster_problems{kind="alerts"} 0
+muster_problems{kind="backup"} 0
+muster_problems{kind="certificate"} 0
+muster_problems{kind="checkpoint"} 0
+muster_problems{kind="clock"} 0
+muster_problems{kind="cluster"} 0
+muster_problems{kind="copy"} 0
+muster_problems{kind="data-directory"} 0
+muster_problems{kind="disk-low"} 0
+muster_problems{kind="hardware-changed"} 0
+muster_problems{kind="items-suspended"} 0
+muster_problems{kind="setting"} 0
 # HELP muster_project_item_seats Seats of the item that devices hold through the project.
 # TYPE muster_project_item_seats gauge
 muster_project_item_seats{item="1001/device-yearly",project="2001-100001"} 0

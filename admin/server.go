@@ -9,6 +9,7 @@ import (
 	"muster/admin/access"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/problems"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
@@ -17,9 +18,10 @@ import (
 // serverAPI is the server itself.
 type serverAPI struct {
 	*shared
-	keys    *shownKeys
-	backups *backupAPI
-	presets *presets
+	keys     *shownKeys
+	backups  *backupAPI
+	presets  *presets
+	problems *problemList
 }
 
 func (a *serverAPI) routes() []route {
@@ -46,7 +48,7 @@ type Server struct {
 	Started       time.Time `json:"started"`
 	DeviceAddress string    `json:"deviceAddress"` // host:port where devices are served
 	HandshakeKey  string    `json:"handshakeKey"`  // hexadecimal, 32 bytes
-	Moved         bool      `json:"moved"`         // it woke on another machine: licenses bound to the old UUID are suspended
+	Moved         bool      `json:"moved"`         // it is on another machine: licenses bound to the old UUID are suspended
 	DiskLow       bool      `json:"diskLow"`       // the disk is nearly full: devices are not served
 	// CheckpointFails says that the last checkpoint could not be written: the journal keeps
 	// everything, and grows.
@@ -59,6 +61,8 @@ type Server struct {
 	// PresetProblems are licenses and addresses of the settings that are not in force [TOOL-3].
 	PresetProblems []PresetProblem `json:"presetProblems,omitempty"`
 	Surplus        []ItemSurplus   `json:"surplus,omitempty"` // the first 20 items that have one
+	// Problems are those of the server that last, the urgent ones first [ACT-3].
+	Problems []problems.Lasting `json:"problems,omitempty"`
 }
 
 // Clock is the time that everything is decided by.
@@ -83,7 +87,7 @@ func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 	answer := Server{
 		UUID: a.ID.String(), Binding: a.Mode.String(), Version: a.Version,
 		State: condition.State, StateText: condition.Text, Ready: a.isReady(), Started: a.Started.UTC().Truncate(time.Second),
-		DeviceAddress: a.DeviceAddr(), HandshakeKey: hex.EncodeToString(a.HandshakeKey[:]), Moved: a.Moved,
+		DeviceAddress: a.DeviceAddr(), HandshakeKey: hex.EncodeToString(a.HandshakeKey[:]),
 		DiskLow: a.DiskLow(), CheckpointFails: a.CheckpointFails(), Clock: a.clock(),
 		PresetProblems: a.presets.list(),
 	}
@@ -91,6 +95,7 @@ func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 	answer.Addresses = a.addressesOf(cat, r)
 	answer.Addresses.Warnings = append(answer.Addresses.Warnings, a.keys.stale(r.Context())...)
 	answer.Backup = a.backups.status(r.Context())
+	answer.setProblems(a.problems.current(r.Context()))
 	if answer.Ready || condition.State == StateFollowing { // else the decider may wait for its disk or other nodes
 		answer.Limits = a.limits(r.Context())
 	}
@@ -105,6 +110,19 @@ func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 		answer.Counts = counts
 	}
 	return answer, nil
+}
+
+func (s *Server) setProblems(list []problems.Lasting) {
+	s.Problems = list
+	for _, p := range list {
+		if p.Kind != problems.ItemsSuspended {
+			continue
+		}
+		s.Moved = s.Moved || p.Subject == SubjectMoved
+		if s.Ready {
+			s.StateText = "the server answers, but refuses the devices of suspended licenses"
+		}
+	}
 }
 
 // TicketRotation asks for a new ticket key.
@@ -134,7 +152,7 @@ func (a *serverAPI) rotateTickets(r *http.Request, in TicketRotation) (TicketKey
 	return TicketKey{Epoch: epoch}, nil
 }
 
-func (a *serverAPI) clock() Clock {
+func (a *shared) clock() Clock {
 	return Clock{Time: time.Unix(0, a.Now()).UTC().Truncate(time.Second), OffsetSeconds: int64(a.ClockOffset().Round(time.Second) / time.Second)}
 }
 

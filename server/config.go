@@ -176,7 +176,7 @@ func (s *Server) httpTLS() (*tls.Config, error) {
 func (s *Server) serverTLS(port, cert, key string) (*tls.Config, error) {
 	c := certificate.Config{
 		Cert: cert, Key: key, Own: cert == "", Hosts: s.config.AdminHosts, Listen: s.config.Admin, Port: port, Renew: "run \"muster certificate renew\"",
-		Now: s.config.Now, Log: s.Log, Notices: s.Notices,
+		Now: s.config.Now, Log: s.Log, Notices: s.Notices, Problems: &s.Problems,
 		Late: cert != "" && s.Replica != nil, // its cluster needs this node, also without the port
 	}
 	if c.Own {

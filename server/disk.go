@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/engine/decider"
+	"muster/internal/problems"
 )
 
 // watching is the goroutine that looks at the disk. It stops serving before that is full: what is
@@ -55,6 +56,7 @@ func (s *Server) stopDisk() {
 // lookAtDisk suspends serving below the floor, and resumes it a tenth above.
 func (s *Server) lookAtDisk() {
 	free, err := s.free()
+	s.Problems.Note(spaceUnknown, err)
 	if err != nil {
 		s.Notices.Tell(slog.LevelWarn, "disk", 1, "can't see how much room there is on the disk, so a full one would go unnoticed; see that the data directory is there and can be read", "error", err)
 		return
@@ -87,14 +89,30 @@ func (s *Server) lookAtFiles() {
 			return nil
 		})
 	}
+	s.Problems.Note(filesGone("files"), err)
 	s.tellGone(gone, err)
 	if s.Store.Log == nil { // the other nodes of a cluster have the entries, too
 		s.Decider.Between(func(*decider.Cycle) error {
-			if name, err := s.Store.Journal.PutBack(); name != "" {
+			name, err := s.Store.Journal.PutBack()
+			s.Problems.Note(filesGone("journal"), err)
+			if name != "" {
 				s.tellGone([]string{name}, err)
 			}
 			return nil
 		})
+	}
+}
+
+var spaceUnknown = problems.Lasting{
+	Kind: problems.DataDirectory, Subject: "space", Text: "a full disk would go unnoticed",
+	Advice: "check that the data directory is there and can be read",
+}
+
+func filesGone(subject string) problems.Lasting {
+	return problems.Lasting{
+		Kind: problems.DataDirectory, Subject: subject, Urgent: true,
+		Text:   "files of the data directory are gone, and can't be written again",
+		Advice: "let the server write into its data directory, and take a backup before it stops",
 	}
 }
 

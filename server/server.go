@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/ed25519"
 	"errors"
+	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"muster/engine/front"
 	"muster/engine/session"
 	"muster/internal/notices"
+	"muster/internal/problems"
 	"muster/server/adminserver"
 	"muster/server/parts"
 	"muster/server/replica"
@@ -81,6 +83,8 @@ func (s *Server) listen() (err error) {
 	}
 	if bound := s.Identity.Public.Mode; s.config.BindingGiven && s.config.Binding != bound {
 		s.Log.Warn("--binding is for a new server: the one in this data directory stays bound as it is; leave the setting out", "binding", s.config.Binding, "bound", bound)
+		s.Problems.Add(problems.NotInForce("binding", fmt.Sprintf(
+			"it is for a new server, and this one keeps its %s binding; leave the setting out, and restart", bound)))
 	}
 	if s.Identity.Moved {
 		s.Log.Warn("this data directory wakes on another machine: the server has a new UUID, and the licenses bound to the old one are suspended (error 113) until the vendor rebinds them", "uuid", s.Identity.Public.UUID())
@@ -162,6 +166,7 @@ func (s *Server) Recover() error {
 		"devices", store.Core.Streams(), "took", time.Since(began).Round(time.Millisecond).String())
 	s.Service.Attach(store.Core, s.Decider)
 	go s.Decider.Run()
+	s.watchLicenses()
 	s.Plane.Recovered()
 	if s.Replica != nil {
 		s.Replica.TakePart()
@@ -239,6 +244,7 @@ func (s *Server) openPort() error {
 		return err
 	}
 	s.Service = session.New(session.Config{Key: key, Tickets: tickets, Rates: s.config.Rates, Now: s.Clock.Now, Log: s.Log})
+	s.Problems.Watch(s.Service.Problems.List)
 	connections := s.connectionsMax()
 	s.Port = front.New(s.Service, front.Config{
 		Listen: s.config.Listen, Loops: s.config.Loops, UDPLoops: s.config.UDPLoops,
@@ -288,6 +294,9 @@ func (s *Server) connectionsMax() int {
 	level := slog.LevelWarn
 	if s.config.ConnectionsMax == front.ConnectionsMax { // that many were not asked for
 		level = s.routineLevel()
+	} else {
+		s.Problems.Add(problems.NotInForce("connections-max", fmt.Sprintf(
+			"the limit of open files allows %d connections; raise LimitNOFILE or ulimit -n, and restart", allowed)))
 	}
 	s.Log.Log(context.Background(), level, "the limit of open files allows fewer device connections than set (ulimit -n, LimitNOFILE)", "connections-max", s.config.ConnectionsMax, "open files", files, "connections", allowed)
 	return allowed

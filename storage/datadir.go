@@ -102,7 +102,7 @@ func (d *Dir) keepPrivate() (err error) {
 	entries, err := os.ReadDir(d.Path)
 	for _, e := range entries {
 		if _, err := private.Keep(d.file(e.Name())); err != nil {
-			return fmt.Errorf("data directory %s: other users of this machine can read it, and that can't be changed: %w; run \"%s\" as its owner, or mount it so that only this user can read it", d.Path, err, fmt.Sprintf(private.Remedy, d.Path))
+			return fmt.Errorf("data directory %s: other users of this machine can read it, and that can't be changed: %w; run \"%s\" as an administrator, or mount it so that only this user can read it", d.Path, err, private.Remedy(d.Path))
 		}
 	}
 	d.WasOpen = false

@@ -4,14 +4,11 @@ import (
 	"crypto/ecdh"
 	"crypto/ed25519"
 	"crypto/rand"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"runtime"
-	"strings"
 
 	"muster/internal/fips"
 	"muster/internal/machine"
@@ -27,6 +24,11 @@ type Identity struct {
 	Public       license.ServerIdentity
 	// Moved says that this start found another machine than the ones before.
 	Moved bool
+	// Changed names the facts that differ from those in the UUID. The next difference gives the server a new UUID.
+	Changed []string
+	// NextUUID is that new UUID, nil if it can't be known beforehand.
+	NextUUID *license.UUID
+	former   map[license.UUID][]string // the facts that differ, by the UUIDs on other machines
 	// Losses are when the operator accepted that the counters were lost, unix seconds.
 	Losses []int64
 	// Restores are the backups that this directory was made of, one after the other.
@@ -52,6 +54,9 @@ type identityFile struct {
 	// Replaced are, by the hex digest of a machine that was recorded with a placeholder for
 	// its serial number, its facts without that. The UUID still comes from the digest.
 	Replaced map[string]machine.Facts `json:"replaced,omitempty"`
+	// Next is the last reading with one changed fact. The server takes it at a second change, so a license can name
+	// the new UUID in time.
+	Next *machine.Facts `json:"next,omitempty"`
 	// New says that no journal was begun yet under this identity. Without it a missing
 	// journal is a loss.
 	New bool `json:"new,omitempty"`
@@ -84,6 +89,9 @@ func (d *Dir) LoadIdentity(mode license.Binding, here machine.Facts) (*Identity,
 	if err != nil {
 		return nil, err
 	}
+	if f.recordNext(digest, here) {
+		changed = true
+	}
 	begun := f.New && !d.Fresh
 	if f.New = f.New && d.Fresh; changed || made || begun {
 		if err := d.writeIdentity(&f); err != nil {
@@ -93,6 +101,7 @@ func (d *Dir) LoadIdentity(mode license.Binding, here machine.Facts) (*Identity,
 	id, err := f.identity(digest, moved)
 	if err == nil {
 		id.Losses, id.Restores = f.Losses, f.Restores
+		id.compare(&f, here)
 	}
 	return id, err
 }
@@ -201,65 +210,4 @@ func newIdentity(mode license.Binding) identityFile {
 	rand.Read(f.HandshakeKey)
 	rand.Read(f.TokenKey)
 	return f
-}
-
-// findMachine finds this machine among those recorded.
-func findMachine(f *identityFile, here machine.Facts) (digest [32]byte, found, changed bool) {
-	for _, recorded := range f.Machines {
-		digest := recorded.Digest()
-		name := hex.EncodeToString(digest[:])
-		replaced, known := f.Replaced[name]
-		switch {
-		case known && replaced.Same(here):
-			return digest, true, false
-		case known:
-		case !recorded.HasPlaceholder():
-			if recorded.Same(here) {
-				return digest, true, false
-			}
-		case recorded.SameBut(here):
-			if here.Known() < factsNeeded { // nothing better is known
-				return digest, true, false
-			}
-			if f.Replaced == nil {
-				f.Replaced = map[string]machine.Facts{}
-			}
-			f.Replaced[name] = here
-			return digest, true, true
-		}
-	}
-	for _, recorded := range f.Machines { // with a network card that is still there, beside a new one
-		if !recorded.HasPlaceholder() && recorded.Same(machine.Present().Like(recorded, here)) {
-			return recorded.Digest(), true, false
-		}
-	}
-	return digest, false, false
-}
-
-// recordMachine finds this machine among those recorded, or records it [SRV-2].
-// The digest is that of the recorded reading, so that the UUID stays the same
-// when one fact has changed.
-func recordMachine(f *identityFile, here machine.Facts) (digest [32]byte, moved, changed bool, err error) {
-	if f.Mode == license.BindKey {
-		return digest, false, false, nil
-	}
-	if digest, found, changed := findMachine(f, here); found {
-		return digest, false, changed, nil
-	}
-	if here.Known() < factsNeeded {
-		remedy := "begin with key binding (--binding key, or \"binding: key\" in the settings)"
-		if runtime.GOOS == "linux" { // on other systems no user can read more
-			remedy = "run as a user who may read them, or, in a container, " + remedy
-		}
-		return digest, false, false, fmt.Errorf("hardware binding needs %d of machine-id, CPU, board serial and MAC of a network card, and here is no %s: %s",
-			factsNeeded, strings.Join(here.Missing(), " and no "), remedy)
-	}
-	for _, recorded := range f.Machines {
-		if chip := recorded[machine.TPM]; here[machine.TPM] == (machine.Fact{}) && chip != (machine.Fact{}) && recorded.Matching(here) >= machine.Least {
-			return digest, false, false, errors.New("this server is bound to the machine's TPM, which can't be read: let its user read and write /dev/tpmrm0 (deploy/muster.service says how)")
-		}
-	}
-	moved = len(f.Machines) > 0
-	f.Machines = append(f.Machines, here)
-	return here.Digest(), moved, true, nil
 }

@@ -57,7 +57,7 @@ func TestDataDirectoryOfAnotherUser(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(path, "identity.json"), nil, 0o644); err != nil { // root's
 		t.Fatal(err)
 	}
-	if err := open(); err == nil || !strings.Contains(err.Error(), "chmod -R go=") {
+	if err := open(); err == nil || !strings.Contains(err.Error(), "chown -R") {
 		t.Errorf("a file that others can read: %v", err)
 	}
 }

@@ -162,7 +162,7 @@ func vacant(path string, replace bool) (*Dir, error) {
 	if mounted := d.file("journal"); isMount(mounted) { // after a reboot, the old journal would hide the restored one
 		return nil, fmt.Errorf("a disk is mounted at %s: unmount it, take it out of /etc/fstab, and restore again", mounted)
 	}
-	if !exists(d.file("FORMAT")) {
+	if !exists(d.file("FORMAT")) && !exists(d.file("identity.json")) {
 		return nil, fmt.Errorf("%s is no muster data directory", path)
 	}
 	if err = d.take(false); err != nil { // that is all: it may be damaged, or of a newer version

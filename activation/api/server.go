@@ -19,6 +19,7 @@ import (
 	"muster/activation/store"
 	"muster/internal/accounts"
 	"muster/internal/notices"
+	"muster/internal/problems"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
@@ -42,8 +43,9 @@ type Config struct {
 	SetupCode   func() string  // the one-time code, "" when it is used up
 	SetupDone   func() error   // uses it up
 
-	Now func() int64 // unix nanoseconds
-	Log *slog.Logger
+	Now      func() int64 // unix nanoseconds
+	Log      *slog.Logger
+	Problems *problems.Board // of the server around the API, which adds its own. May be nil
 }
 
 // Server is the API over one store.
@@ -65,6 +67,9 @@ type Server struct {
 
 // New makes the API.
 func New(c Config) *Server {
+	if c.Problems == nil {
+		c.Problems = &problems.Board{}
+	}
 	s := &Server{Config: c, outbox: outbox.New(c.Store, c.Now, c.Log), notices: notices.New(c.Log), codes: web.Backoff{Free: codesFree}}
 	s.outbox.Letter = s.letter
 	s.hosts.Vault, s.hostWork, s.useTurns = c.Store.Vault, make(chan struct{}, 1), newTurns()
@@ -83,10 +88,14 @@ func (s *Server) Run(ctx context.Context) {
 	defer deliveries.Wait()
 	tick := time.NewTicker(sweepEvery)
 	defer tick.Stop()
+	var told map[string]bool
 	for {
-		if err := s.Sweep(ctx); err != nil && ctx.Err() == nil {
+		err := s.Sweep(ctx)
+		s.Problems.Note(sweepFails, err)
+		if err != nil && ctx.Err() == nil {
 			s.Log.Error("licenses that expire could not be looked for; it is tried again", "error", err)
 		}
+		told = s.tellProblems(ctx, told)
 		select {
 		case <-ctx.Done():
 			return

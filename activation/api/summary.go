@@ -27,7 +27,8 @@ type Summary struct {
 	MailRefused bool        `json:"mailRefused,omitempty"` // it refused the login, and all mails wait
 	Hosts       HostSummary `json:"hosts"`
 	Signer      SignerState `json:"signer"`
-	CustomerURL string      `json:"customerUrl"` // of the customers' portal
+	CustomerURL string      `json:"customerUrl"`        // of the customers' portal
+	Problems    []string    `json:"problems,omitempty"` // lasting ones of the server itself, each with its remedy
 }
 
 // Count is how many entitlements have a state.
@@ -47,6 +48,9 @@ func (s *Server) summaryRoutes() []route {
 
 func showSummary(x *apiRequest, tx *store.Tx) (answer Summary, err error) {
 	answer = Summary{Version: x.Version, States: []Count{}, CustomerURL: x.CustomerURL()}
+	for _, p := range x.Problems.List() {
+		answer.Problems = append(answer.Problems, p.String())
+	}
 	if err := answer.count(tx); err != nil {
 		return answer, err
 	}

@@ -30,14 +30,15 @@ const (
 	Stopped        Type = "signer.stopped" // after an unusual number of signatures
 	QuotaLow       Type = "quota.low"      // of a hosted license: 80 % of its scans or pages are used
 	QuotaUsedUp    Type = "quota.used-up"
-	HostWarning    Type = "host.warning" // a host is nearly full or away, or a change does not reach it
+	HostWarning    Type = "host.warning"   // a host is nearly full or away, or a change does not reach it
+	ServerWarning  Type = "server.warning" // a lasting problem of this server, such as a certificate that ends
 	Test           Type = "test"
 )
 
 // Types are all of them.
 var Types = []Type{
 	Created, Changed, Activated, Moved, Issued, DeviceLicensed, Expiring, Requested, Stated, Stopped,
-	QuotaLow, QuotaUsedUp, HostWarning, Test,
+	QuotaLow, QuotaUsedUp, HostWarning, ServerWarning, Test,
 }
 
 // Event is something that happened, as it is stored.

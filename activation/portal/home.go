@@ -35,7 +35,9 @@ type homePage struct {
 }
 
 // Urgent reports whether customers are kept waiting. The page then begins with what needs attention.
-func (p *homePage) Urgent() bool { return !p.Signer.Ready || p.MailRefused || len(p.Hosts.Away) > 0 }
+func (p *homePage) Urgent() bool {
+	return !p.Signer.Ready || p.MailRefused || len(p.Hosts.Away) > 0 || len(p.Problems) > 0
+}
 
 // period is a time that the charts can show.
 type period struct {

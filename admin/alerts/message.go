@@ -140,6 +140,9 @@ func (m *Message) link(a *Alert) string {
 	if a.Rule == Backup {
 		return m.Portal + "settings/backup"
 	}
+	if a.Rule == Problem {
+		return m.Portal
+	}
 	return m.itemLink(a.Subject)
 }
 
@@ -160,7 +163,12 @@ func oneLine(text string) string {
 }
 
 // Text says what is met, in a sentence without its full stop.
-func (a *Alert) Text() string { return oneLine(cmp.Or(a.Title, a.Subject) + ": " + a.Now()) }
+func (a *Alert) Text() string {
+	if a.Rule == Problem {
+		return oneLine(a.Title)
+	}
+	return oneLine(cmp.Or(a.Title, a.Subject) + ": " + a.Now())
+}
 
 // ToneOf is the color of a threshold that is met: red if devices are refused or soon will be, else amber.
 func ToneOf(r Rule, threshold uint64) string {
@@ -170,6 +178,8 @@ func ToneOf(r Rule, threshold uint64) string {
 		urgent = threshold <= 7
 	case Copied, Limit, Backup, Surplus:
 		urgent = true
+	case Problem:
+		urgent = threshold > 0
 	}
 	return pick(urgent, itemwords.Bad, itemwords.Near)
 }
@@ -200,6 +210,8 @@ func (a *Alert) Now() string {
 		return "another copy of this server's data served devices at the same time"
 	case Limit:
 		return fmt.Sprintf("the server uses %s of its %s %s (%s)", words.Number(a.Value), words.Number(a.Of), a.LimitTitle(), share)
+	case Problem:
+		return a.Title
 	case Revision:
 		return a.Note
 	case Backup:
@@ -237,6 +249,9 @@ func (a *Alert) Warning() string {
 	if a.Rule == Backup {
 		return oneLine("It is tried again every hour. The last error: " + a.Note)
 	}
+	if a.Rule == Problem {
+		return oneLine(words.Sentence(a.Note))
+	}
 	return a.LimitWarning()
 }
 
@@ -256,6 +271,7 @@ func (a *Alert) advice() string {
 		Copied:     "Each copy serves the whole quota, and the next usage statement tells the vendor. Stop one of them. To have two servers, make them a cluster.",
 		Revision:   "Devices are served by the imported revision. The portal shows the changes before you import them.",
 		Backup:     a.Warning(),
+		Problem:    a.Warning(),
 		RunsOut:    "Ask your vendor for a larger quota in time. The page of the item says how the forecast was made.",
 		Expiry:     pick(a.Threshold == 0, "When its time is over, devices get error 111. Import a renewed license file.", "Ask your vendor for a renewed license file and import it in time."),
 	}[a.Rule], "See the portal.")

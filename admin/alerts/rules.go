@@ -8,6 +8,7 @@ import (
 
 	"muster/internal/calendar"
 	"muster/internal/outbound"
+	"muster/internal/problems"
 )
 
 // Rule is what a measure is held against.
@@ -29,11 +30,12 @@ const (
 	RunsOut    Rule = "runs-out"    // days until uses, seats or the overuse budget run out, if that is before the item expires [PLAN-1]
 	Expiry     Rule = "expiry"      // days until an item expires; 0: its grace begins [ALRT-5]
 	Limit      Rule = "limit"       // rows of one of the server's tables, of its limit [SOLD-5]
+	Problem    Rule = "problem"     // a lasting problem of the server: 1, or 2 when it is urgent [ACT-3]
 )
 
 // isEvent says whether any value above 0 meets the rule.
 func (r Rule) isEvent() bool {
-	return r == Disputed || r == Surplus || r == Copied || r == Revision || r == Backup
+	return r == Disputed || r == Surplus || r == Copied || r == Revision || r == Backup || r == Problem
 }
 
 // Thresholds say when to tell. Those of Expiry are days, the others percents.
@@ -73,7 +75,7 @@ func (t *Thresholds) byRule() map[Rule][]uint64 {
 		Seats: t.Seats, DailySeats: t.DailySeats, Floating: upTo100(t.DailySeats),
 		Uses: t.Uses, Overuse: t.Overuse, Failures: t.Failures, Expiry: t.ExpiryDays, RunsOut: t.RunsOutDays,
 		Disputed: {0}, Surplus: {0}, Copied: {0}, Revision: {0}, Backup: {0}, // any; no setting
-		Limit: {limitPercent, 100},
+		Limit: {limitPercent, 100}, Problem: {0, 1},
 	}
 }
 
@@ -133,6 +135,16 @@ type Measure struct {
 	SetAside uint64 `json:"-"`
 	// Paused: devices cannot use it at present, so alerts neither begin nor end.
 	Paused bool `json:"-"`
+}
+
+// MeasureOf makes a lasting problem alert when it begins, and again when it becomes urgent. Its text is the title,
+// which an older node of the cluster can send too, and its advice is the note.
+func MeasureOf(p problems.Lasting) Measure {
+	m := Measure{Rule: Problem, Subject: p.ID(), Title: p.Text, Value: 1, Note: p.Advice}
+	if p.Urgent {
+		m.Value = 2
+	}
+	return m
 }
 
 func (m *Measure) key() string { return string(m.Rule) + " " + m.Subject }

@@ -11,6 +11,7 @@ import (
 	"muster/admin/alerts"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/problems"
 	"muster/license"
 )
 
@@ -84,8 +85,9 @@ func source() Source {
 	}
 	cat.Items = append(cat.Items, &catalog.Item{Terms: &catalog.Terms{Item: license.Item{ID: "gone"}}, License: &catalog.License{File: file}, Usage: &catalog.Usage{}, Removed: true})
 	return Source{
-		Now:     func() int64 { return 0 },
-		Catalog: func() *catalog.Catalog { return cat },
+		Problems: func() []problems.Lasting { return nil },
+		Now:      func() int64 { return 0 },
+		Catalog:  func() *catalog.Catalog { return cat },
 		Tallies: func(visit func(uint32, engine.Code, uint64)) {
 			visit(1, 0, 5)
 			visit(0, 101, 1)

@@ -26,6 +26,7 @@ import (
 	"muster/admin/alerts"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/problems"
 )
 
 // What is shown of the ledger. Labels are bounded by what the operator and the
@@ -49,14 +50,15 @@ var (
 	descNotReported = itemDesc("muster_item_not_reported", "Scans or pages that were set aside when grants ended; they count as used; of items that name a Credit.")
 	descPeriodEnd   = itemDesc("muster_item_period_end_timestamp_seconds",
 		"When the quota starts again; of items that have a next period.")
-	descSurplus = itemDesc("muster_item_surplus_seats", "Seats beyond the quota, a cap or a reserve; of items that have some.")
-	descWaiting = itemDesc("muster_item_waiting", "Devices in the queue for a seat; of items that devices have waited for.")
-	descWaits   = itemDesc("muster_item_waits_total", "How often a device began to wait for a seat.")
-	descGivenUp = itemDesc("muster_item_waits_given_up_total", "How often a device stopped waiting without a seat.")
-	descWaited  = itemDesc("muster_item_wait_seconds_total", "How long the devices have waited that left the queue.")
-	descBudget  = itemDesc("muster_item_overuse_budget_slots", "The overuse budget; of items that count by slot.")
-	descExpiry  = itemDesc("muster_item_expiry_timestamp_seconds", "When the item expires, before its grace.")
-	descEnd     = itemDesc("muster_item_end_timestamp_seconds", "When the item's grace ends: from then on devices get error 111.")
+	descSurplus   = itemDesc("muster_item_surplus_seats", "Seats beyond the quota, a cap or a reserve; of items that have some.")
+	descSuspended = itemDesc("muster_item_suspended", "Always 1; of items that answer error 113 whatever their quota.")
+	descWaiting   = itemDesc("muster_item_waiting", "Devices in the queue for a seat; of items that devices have waited for.")
+	descWaits     = itemDesc("muster_item_waits_total", "How often a device began to wait for a seat.")
+	descGivenUp   = itemDesc("muster_item_waits_given_up_total", "How often a device stopped waiting without a seat.")
+	descWaited    = itemDesc("muster_item_wait_seconds_total", "How long the devices have waited that left the queue.")
+	descBudget    = itemDesc("muster_item_overuse_budget_slots", "The overuse budget; of items that count by slot.")
+	descExpiry    = itemDesc("muster_item_expiry_timestamp_seconds", "When the item expires, before its grace.")
+	descEnd       = itemDesc("muster_item_end_timestamp_seconds", "When the item's grace ends: from then on devices get error 111.")
 
 	descProjectUses  = projectDesc("muster_project_item_uses", "Scans or pages of the item that came through the project.")
 	descProjectSeats = projectDesc("muster_project_item_seats", "Seats of the item that devices hold through the project.")
@@ -68,6 +70,9 @@ var (
 	descDeliveries = prometheus.NewDesc("muster_alert_deliveries_total",
 		"Tries to deliver alert messages since the process started, by channel and outcome (delivered, failed).", []string{"channel", "outcome"}, nil)
 	descUndelivered = prometheus.NewDesc("muster_alert_deliveries_pending", "Deliveries of alert messages that are still to be made.", nil, nil)
+
+	descProblems = prometheus.NewDesc("muster_problems",
+		`Lasting problems of the server, by kind. "muster status" says what to do.`, []string{"kind"}, nil)
 
 	descBackupLast = prometheus.NewDesc("muster_backup_last_timestamp_seconds",
 		"When the last complete backup was made, by schedule, by hand or as a download; 0: none is known.", nil, nil)
@@ -95,6 +100,7 @@ type Source struct {
 	Now       func() int64 // unix seconds
 	Alerts    func() Alerts
 	Backups   func() *Backups // returns nil while they are not known
+	Problems  func() []problems.Lasting
 	Selection *Selection
 }
 
@@ -132,7 +138,7 @@ func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 		descDecisions, descItem, descUses, descQuota, descLimit, descSeats, descSpent, descBudget, descDisputed, descSetAside, descNotReported, descExpiry, descEnd,
 		descUsed, descPeriodEnd, descSurplus, descWaiting, descWaits, descGivenUp, descWaited,
 		descProjectUses, descProjectSeats, descMet, descEvaluated, descDeliveries, descUndelivered,
-		descBackupLast, descBackupInterval, descBackupFailed,
+		descBackupLast, descBackupInterval, descBackupFailed, descProblems, descSuspended,
 	} {
 		ch <- d
 	}
@@ -157,8 +163,19 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		collectProject(p, ch)
 	}
 	c.collectAlerts(ch)
+	collectProblems(c.Problems(), ch)
 	if b := c.Backups(); b != nil {
 		collectBackups(b, ch)
+	}
+}
+
+func collectProblems(list []problems.Lasting, ch chan<- prometheus.Metric) {
+	counts := map[problems.Kind]float64{}
+	for _, p := range list {
+		counts[p.Kind]++
+	}
+	for _, kind := range problems.Kinds {
+		ch <- prometheus.MustNewConstMetric(descProblems, prometheus.GaugeValue, counts[kind], string(kind))
 	}
 }
 
@@ -241,6 +258,9 @@ func collectItem(i *catalog.Item, ch chan<- prometheus.Metric) {
 	gauge(descQuota, float64(i.Quota))
 	gauge(descLimit, float64(i.Limit()))
 	gauge(descSeats, float64(i.Usage.Held.Load()))
+	if i.License.Suspended != "" {
+		gauge(descSuspended, 1)
+	}
 	if i.ChargeWay.BySlot() {
 		gauge(descSpent, float64(i.Usage.Overuse.Load()))
 		gauge(descBudget, float64(i.OveruseSlots()))

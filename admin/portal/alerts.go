@@ -130,6 +130,9 @@ func rowOfMet(m admin.MetThreshold) metRow {
 	if m.Rule == alerts.Backup {
 		row.Subject, row.Link, row.Advice = "This server", "settings/backup", m.Advice
 	}
+	if m.Rule == alerts.Problem {
+		row.Subject, row.Link, row.Advice = "This server", "./", m.Advice
+	}
 	if m.Rule == alerts.Revision {
 		row.Link = vendorsPath
 	}

@@ -67,11 +67,3 @@ func setBackupSchedule(x *pageRequest) error {
 		return x.Done("settings/backup", "The server backs itself up "+in.Every+".")
 	})
 }
-
-// backupNews is what the home page says about a scheduled backup that failed.
-func backupNews(status *admin.BackupStatus) []attention {
-	if status == nil || status.Failure == nil {
-		return nil
-	}
-	return []attention{{"bad", "The scheduled backup failed", pages.Sentence(status.Failure.Error), "settings/backup"}}
-}

@@ -9,6 +9,7 @@ import (
 
 	"muster/admin"
 	"muster/admin/alerts"
+	"muster/internal/problems"
 	"muster/internal/web/pages"
 	"muster/internal/words"
 )
@@ -35,7 +36,14 @@ type homePage struct {
 }
 
 // Urgent says whether something is wrong that even a server without a license has to show.
-func (d homePage) Urgent() bool { return len(d.Attention) > 0 && d.Attention[0].Tone == "bad" }
+func (d homePage) Urgent() bool {
+	return len(d.Server.Problems) > 0 || len(d.Attention) > 0 && d.Attention[0].Tone == "bad"
+}
+
+// Suspended says whether the server refuses the devices of some license.
+func (d homePage) Suspended() bool {
+	return slices.ContainsFunc(d.Server.Problems, func(p problems.Lasting) bool { return p.Kind == problems.ItemsSuspended })
+}
 
 // today has the counts since midnight in the configured time zone, and the denials of the last 24 hours.
 type today struct {
@@ -78,8 +86,7 @@ func showHome(x *pageRequest) error {
 		data.Server.Addresses.Warnings = nil
 	}
 	data.Attention = attentions(&data.Server, rows, denials, stated.Rewinds, x.Now())
-	data.Attention = slices.Concat(limitNews(data.Server.Limits), presetNews(data.Server.PresetProblems), data.Attention,
-		backupNews(data.Server.Backup), certificateNews(x))
+	data.Attention = slices.Concat(problemNews(data.Server.Problems), limitNews(data.Server.Limits), data.Attention)
 	data.Attention = worstFirst(append(data.Attention, vendorNews(activated.Activations, x.Now())...))
 	data.Attention, data.Pages = pages.PagedBy(homeRows, "./", x.R.URL.Query(), data.Attention)
 	data.Ahead = firstOf(homeRows, aheadOf(rows, x.Now()))
@@ -196,24 +203,8 @@ const rewindShown = 7 * 24 * time.Hour
 
 // attentions is what wants to be looked at.
 func attentions(server *admin.Server, rows []itemRow, denials admin.Statistics, rewinds []admin.RewindView, now time.Time) (list []attention) {
-	if server.Moved {
-		list = append(list, attention{"bad", "This server was moved to another machine and has a new UUID",
-			"Licenses bound to the old one are suspended (error 113) until the vendor rebinds them with a new revision.", "items?show=all"})
-	}
-	if server.CheckpointFails {
-		list = append(list, attention{"bad", "The last checkpoint could not be written", "Nothing is lost: the journal keeps everything, and grows. It is tried again. Check the disk of the data directory and the server’s log.", "help/OPERATING#mustercheckpointfails"})
-	}
 	if server.State == admin.StateNotServing && !server.DiskLow {
 		list = append(list, attention{"bad", "This server does not serve devices", pages.Sentence(server.StateText), "cluster"})
-	}
-	if server.DiskLow && server.State == admin.StateFollowing {
-		list = append(list, attention{"near", "The disk is nearly full", pages.Sentence(server.StateText), "help/OPERATING#when-the-disk-is-nearly-full"})
-	} else if server.DiskLow {
-		list = append(list, attention{"bad", "The disk is nearly full: devices are not served", "They are served again when more than disk-floor (1 GiB, or an eighth of a small disk, unless set) is free on the disk of the data directory.", "help/OPERATING#when-the-disk-is-nearly-full"})
-	}
-	if off := server.Clock.OffsetSeconds; off != 0 {
-		list = append(list, attention{"bad", "The machine’s clock jumped to " + pages.Moment(server.Clock.Time.Add(time.Duration(off)*time.Second)) + " and is not followed",
-			"Set it right, or, if it is right now, run “muster clock accept”.", "help/OPERATING#jumps-of-more-than-an-hour"})
 	}
 	for i := range rows {
 		list = append(list, itemNews(&rows[i], now)...)
@@ -243,11 +234,17 @@ func limitNews(limits []admin.Limit) (list []attention) {
 	return list
 }
 
-// presetNews are the licenses and addresses of the settings that are not in force [TOOL-3].
-func presetNews(problems []admin.PresetProblem) (list []attention) {
-	for _, p := range problems {
-		list = append(list, attention{"bad", "A setting is not in force: " + p.Source, pages.Sentence(p.Text),
-			"help/OPERATING#licenses-from-the-settings"})
+// problemNews are the server's lasting problems [ACT-3]. Copies of the server and single items have their own notices.
+func problemNews(lasting []problems.Lasting) (list []attention) {
+	for _, p := range lasting {
+		if p.Kind == problems.Copy || p.Kind == problems.ItemsSuspended && p.Subject != admin.SubjectMoved {
+			continue
+		}
+		a := attention{"near", words.Capital(p.Text), words.Sentence(p.Advice), p.Link()}
+		if p.Urgent {
+			a.Tone = "bad"
+		}
+		list = append(list, a)
 	}
 	return list
 }

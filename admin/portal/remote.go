@@ -2,7 +2,6 @@ package portal
 
 import (
 	"net/http"
-	"time"
 
 	"muster/admin"
 	"muster/internal/input"
@@ -82,21 +81,4 @@ func removeCertificate(x *pageRequest) error {
 		}
 		return x.Done("settings/portal", "The portal uses the server’s certificate again.")
 	})
-}
-
-// certificateNews is what the home page says about an uploaded certificate that ends. Nobody else renews it.
-func certificateNews(x *pageRequest) []attention {
-	var access admin.RemoteAccess
-	if err := x.api.Get("server/portal", &access); err != nil || !access.Uploaded || access.Facts == nil {
-		return nil
-	}
-	const remedy = "Upload a renewed one. Browsers refuse a certificate that has ended."
-	switch left := access.Facts.Expiry.Sub(x.Now()); {
-	case left <= 0:
-		return []attention{{"bad", "The portal’s certificate has ended", remedy, "settings/portal"}}
-	case left < expirySoon:
-		text := "The portal’s certificate ends in " + pages.Rough(int64(left/time.Second))
-		return []attention{{"near", text, remedy, "settings/portal"}}
-	}
-	return nil
 }

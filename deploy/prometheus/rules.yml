@@ -24,6 +24,20 @@ groups:
         annotations:
           summary: "muster at {{ $labels.instance }} restarted {{ $value }} times in 30 minutes"
           remedy: "muster help MusterRestarts"
+      - alert: MusterItemsSuspended
+        expr: muster_problems{kind="items-suspended"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "muster at {{ $labels.instance }} has suspended licenses, and refuses their devices (113)"
+          remedy: "muster help MusterItemsSuspended"
+      - alert: MusterProblem
+        # These kinds have alarms of their own.
+        expr: muster_problems{kind!~"items-suspended|disk-low|checkpoint|backup|clock|cluster"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "muster at {{ $labels.instance }} has a lasting problem: {{ $labels.kind }}; muster status says what to do"
+          remedy: "muster help MusterProblem"
       - alert: MusterClockJumped
         expr: muster_clock_offset_seconds != 0
         labels: {severity: critical}
@@ -175,7 +189,7 @@ groups:
           summary: "muster at {{ $labels.instance }} has nearly no open files left"
           remedy: "muster help MusterFilesShort"
       - alert: MusterThresholdMet
-        expr: muster_alert_met
+        expr: muster_alert_met{rule!="problem"}
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.subject }}: {{ $labels.rule }} met the threshold {{ $labels.threshold }}"

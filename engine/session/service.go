@@ -12,6 +12,7 @@ import (
 	"muster/engine"
 	"muster/engine/decider"
 	"muster/internal/notices"
+	"muster/internal/problems"
 	"muster/protocol"
 )
 
@@ -27,8 +28,9 @@ type Config struct {
 // Service is what every front shares: tickets and handshakes, limits by source,
 // and the decider that requests go to. Any goroutine may call its methods.
 type Service struct {
-	Stats   Stats
-	Notices *notices.Log
+	Stats    Stats
+	Notices  *notices.Log
+	Problems problems.Board
 
 	key     *protocol.HandshakeKey
 	tickets *TicketKeys
@@ -153,6 +155,11 @@ func (s *Service) allowed(ok bool) bool {
 	return ok
 }
 
+var rotationFails = problems.Lasting{
+	Kind: problems.DataDirectory, Subject: "ticket-keys", Text: "the key of device sessions can't be renewed",
+	Advice: "let the server write into its data directory",
+}
+
 // keepTime keeps the coarse clocks, and the ticket keys young, until Close.
 func (s *Service) keepTime() {
 	tick := time.NewTicker(ClockTick)
@@ -163,7 +170,9 @@ func (s *Service) keepTime() {
 		case <-s.quit:
 			return
 		}
-		if err := s.tickets.RotateIfDue(time.Unix(0, s.readClocks())); err != nil {
+		err := s.tickets.RotateIfDue(time.Unix(0, s.readClocks()))
+		s.Problems.Note(rotationFails, err)
+		if err != nil {
 			s.Notices.Tell(slog.LevelError, "ticket keys", 1, "ticket keys could not be rotated; the old one stays in use: see that the data directory can be written", "error", err)
 		}
 	}

@@ -31,6 +31,7 @@ import (
 	"muster/internal/files"
 	"muster/internal/input"
 	"muster/internal/notices"
+	"muster/internal/problems"
 )
 
 // Config says which certificate a port is served with.
@@ -46,10 +47,13 @@ type Config struct {
 	// Late makes the port refuse connections until the operator's certificate can be read, instead of failing
 	// the start.
 	Late bool
+	// UploadPage is the portal's page where the certificate was uploaded, "" if it was not.
+	UploadPage string
 
-	Now     func() int64 // unix nanoseconds
-	Log     *slog.Logger
-	Notices *notices.Log
+	Now      func() int64 // unix nanoseconds
+	Log      *slog.Logger
+	Notices  *notices.Log
+	Problems *problems.Board // gets those of the certificate; may be nil
 }
 
 // TLS is the configuration of a port, and the fingerprint of its certificate as browsers
@@ -64,12 +68,16 @@ func (c Config) TLS() (*tls.Config, string, error) {
 	}
 	secure := &tls.Config{GetCertificate: kept.get, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
 	err := kept.open()
-	if err != nil && c.Late {
+	if err != nil && !c.Late {
+		return nil, "", err
+	}
+	if c.Problems != nil {
+		defer c.Problems.Watch(kept.problems)
+	}
+	if err != nil {
 		kept.miss(err)
 		c.Log.Error(kept.missing.Error())
 		return secure, "", nil
-	} else if err != nil {
-		return nil, "", err
 	}
 	if !c.Own {
 		kept.checkGiven(time.Unix(0, c.Now()))
@@ -86,6 +94,7 @@ type certificate struct {
 	mu      sync.Mutex
 	loaded  *tls.Certificate
 	missing error        // why there is none yet
+	unread  error        // why the changed files can't be read
 	stamp   [2]time.Time // of the files when they were read
 	looked  time.Time
 }
@@ -159,9 +168,11 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	}
 	stamp := c.stamps()
 	if stamp == c.stamp {
+		c.unread = nil
 		return c.loaded, nil
 	}
 	loaded, err := load(c.Cert, c.Key)
+	c.unread = err
 	if err != nil {
 		c.Notices.Tell(slog.LevelWarn, "certificate of "+c.Port, 1, "the changed certificate of "+c.Port+" can't be read; the one before stays in use: put files in PEM form that belong together", "error", err)
 		return c.loaded, nil
@@ -187,7 +198,7 @@ func (c *certificate) keepOwn(now time.Time) {
 		if err := c.own.renew(now); err != nil {
 			c.Notices.Tell(slog.LevelWarn, "renewal", 1, "the certificate of "+c.Port+" can't be renewed; see that the data directory can be written", "error", err)
 		}
-	} else if now.After(end.Add(-ownWarned)) {
+	} else if c.endsSoon(now) {
 		c.Notices.Tell(slog.LevelWarn, "certificate end", 1, "the certificate of "+c.Port+" ends soon, and clients that trust a copy of it then need the new one: "+c.Renew+" at a time that suits you", "file", c.Cert, "end", end)
 	}
 }

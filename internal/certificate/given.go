@@ -97,14 +97,12 @@ func (c *certificate) checkGiven(now time.Time) {
 	}
 }
 
-// warnGiven warns when the operator's certificate is not valid, and from the last fifth of its life on: programs such as
-// certbot renew after two thirds.
+// warnGiven warns when the operator's certificate is not valid, or ends soon.
 func (c *certificate) warnGiven(now time.Time) {
 	leaf := c.loaded.Leaf
-	warned := min(ownWarned, leaf.NotAfter.Sub(leaf.NotBefore)/5)
 	if flaw := flawOfTime(leaf, now); flaw != "" {
 		c.Notices.Tell(slog.LevelWarn, "flaw of "+c.Cert, 1, "clients don't trust the certificate of "+c.Port+": "+flaw, "file", c.Cert)
-	} else if now.After(leaf.NotAfter.Add(-warned)) {
+	} else if c.endsSoon(now) {
 		c.Notices.Tell(slog.LevelWarn, "end of "+c.Cert, 1, "the certificate of "+c.Port+" ends soon, and clients then refuse the connection: put a renewed one into its file", "file", c.Cert, "end", leaf.NotAfter)
 	}
 }

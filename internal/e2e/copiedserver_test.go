@@ -65,6 +65,10 @@ func TestCopiedServer(t *testing.T) {
 	if err := a.call(t.Context(), "POST", "alerts/check", nil, &check); err != nil || len(check.Alerts) != 1 || check.Alerts[0].Rule != "copied" {
 		t.Errorf("the alerts are %+v, %v", check.Alerts, err)
 	}
+	var status admin.Server
+	if err := a.call(t.Context(), "GET", "server", nil, &status); err != nil || len(status.Problems) != 1 || status.Problems[0].Kind != "copy" {
+		t.Errorf("the status has the problems %+v, %v", status.Problems, err)
+	}
 	var statements admin.StatementList
 	if err := a.call(t.Context(), "GET", "statements", nil, &statements); err != nil || len(statements.Rewinds) == 0 || !strings.Contains(statements.Rewinds[len(statements.Rewinds)-1].Text, "Another copy") {
 		t.Errorf("the portal gets %+v, %v", statements.Rewinds, err)

@@ -209,8 +209,8 @@ var writtenIn = map[string]string{
 	"is cut short":                                       "storage/store.go",
 	"of its manifest":                                    "storage/store.go",
 	"of the manifest are there":                          "storage/store.go",
-	"hardware binding needs":                             "storage/identity.go",
-	"bound to the machine's TPM":                         "storage/identity.go",
+	"hardware binding needs":                             "storage/binding.go",
+	"bound to the machine's TPM":                         "storage/binding.go",
 	"no room for the next journal segment":               "storage/journal/open.go",
 	"the limit of open files is too low":                 "engine/front/port.go",
 	"this data directory wakes on another machine":       "server/server.go",
@@ -228,7 +228,7 @@ func TestStartFaultsAreDocumented(t *testing.T) {
 			pieces = append(pieces, m[1])
 		}
 	}
-	system := []string{syscall.EACCES.Error(), syscall.ENOSPC.Error(), syscall.EROFS.Error()}
+	system := []string{syscall.EACCES.Error(), syscall.ENOSPC.Error(), syscall.EROFS.Error(), syscall.EMFILE.Error()}
 	for _, piece := range pieces {
 		if file := writtenIn[piece]; file != "" {
 			if text, err := os.ReadFile("../../" + file); err != nil || !bytes.Contains(text, []byte(piece)) {
@@ -265,7 +265,7 @@ func TestStartFaultsAreDocumented(t *testing.T) {
 			}
 		}
 	}
-	for _, path := range []string{"storage/datadir.go", "storage/format.go", "storage/identity.go", "storage/store.go", "storage/badger.go", "storage/manifest.go", "server/server.go", "server/adminserver/server.go", "server/config.go", "cmd/muster/program/serve.go"} {
+	for _, path := range []string{"storage/datadir.go", "storage/format.go", "storage/identity.go", "storage/binding.go", "storage/store.go", "storage/badger.go", "storage/manifest.go", "server/server.go", "server/adminserver/server.go", "server/config.go", "cmd/muster/program/serve.go"} {
 		for _, text := range errorTexts(t, "../../"+path) {
 			// An error that wraps another one leaves the remedy to that.
 			if !strings.Contains(text, "%w") && !slices.ContainsFunc(pieces, func(p string) bool { return strings.Contains(text, p) }) {

@@ -224,6 +224,9 @@ func TestRules(t *testing.T) {
 	edit := func(alert string, values map[string]string) scenario {
 		return scenario{rest.with(values), []string{alert}}
 	}
+	problem := func(kind string) map[string]string {
+		return map[string]string{`muster_problems{instance="node-a",job="muster",kind="` + kind + `"}`: "1"}
+	}
 	decisions := `muster_decisions_total{code="120",instance="node-a",job="muster",project="200001-1"}`
 	items := `muster_limit_used{instance="node-a",job="muster",limit="items"}`
 	scenarios := map[string]scenario{
@@ -242,6 +245,8 @@ func TestRules(t *testing.T) {
 			`muster_backup_last_timestamp_seconds{instance="alone",job="muster"}`: "-100000",
 			`muster_backup_interval_seconds{instance="alone",job="muster"}`:       "86400",
 		}),
+		"licenses are suspended":   edit("MusterItemsSuspended", problem("items-suspended")),
+		"the hardware changed":     edit("MusterProblem", problem("hardware-changed")),
 		"a table is nearly full":   edit("MusterLimitNear", map[string]string{items: "60000"}),
 		"a node is behind":         edit("MusterClusterBehind", map[string]string{"muster_cluster_behind_entries": "20000"}),
 		"the clocks are apart":     edit("MusterClusterClocksApart", map[string]string{"muster_cluster_clocks_apart_seconds": "2.5"}),

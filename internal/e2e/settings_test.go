@@ -214,7 +214,7 @@ func TestSettingsTasks(t *testing.T) {
 	}
 	b.Sees(fingerprint)
 	b.Open("")
-	b.Sees("The portal’s certificate ends in")
+	b.Sees("The certificate of the portal's remote port ends on")
 	b.inspect("settings/portal", "portal-open")
 	b.Click("#remove-certificate")
 	b.Click("#confirm-yes")

@@ -95,6 +95,16 @@ func (f Facts) Matching(other Facts) (n int) {
 	return n
 }
 
+// Changed names the known facts that differ in a later reading, or can't be read there.
+func (f Facts) Changed(later Facts) (changed []string) {
+	for i := range f {
+		if f[i] != (Fact{}) && f[i] != later[i] && (i != BoardSerial || !f.HasPlaceholder()) {
+			changed = append(changed, names[i])
+		}
+	}
+	return changed
+}
+
 // Other says whether two readings belong to different machines: at least two of the facts that
 // both know differ. One alone changes when a network card is replaced, when the
 // operating system is installed again, or when a container is made again.

@@ -2,10 +2,13 @@
 
 package private
 
-import "os"
+import (
+	"fmt"
+	"os"
+)
 
-// Remedy is the command by which an owner does what Keep could not; %s is the path.
-const Remedy = `chmod -R go= %s`
+// Remedy is the command by which an administrator mends a directory for which Keep fails.
+func Remedy(dir string) string { return fmt.Sprintf("chown -R %d %s/", os.Geteuid(), dir) }
 
 // Keep takes a file or directory from everybody but its owner, and says whether others
 // could get at it.

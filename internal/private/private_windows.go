@@ -10,8 +10,10 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Remedy is the command by which an owner does what Keep could not; %s is the path.
-const Remedy = `icacls "%s" /inheritance:r /grant "*S-1-5-32-544:(OI)(CI)F" /T`
+// Remedy is the command by which an administrator mends a directory for which Keep fails.
+func Remedy(dir string) string {
+	return `icacls "` + dir + `" /inheritance:r /grant "*S-1-5-32-544:(OI)(CI)F" /T`
+}
 
 // trusted always have access: the system, administrators, and a file's creator and owner.
 var trusted = []string{"S-1-5-18", "S-1-5-32-544", "S-1-3-0", "S-1-3-4"}

@@ -31,7 +31,7 @@ type Service struct {
 func (p *Program) Service() Service {
 	unit := showUnit(p.Name)
 	s := Service{name: p.Name, standard: p.ServiceData, installed: strings.Contains(unit, "argv[]=")}
-	s.Data = cmp.Or(pathAfter(` --data[ =]`, unit), pathAfter(`[ =]`+p.Env+`_DATA=`, unit))
+	s.Data = cmp.Or(pathAfter(` --data[ =]`, unit), pathAfter(`[ ="]`+p.Env+`_DATA=`, unit))
 	if s.Data == "" {
 		s.settings = cmp.Or(pathAfter(` --config[ =]`, unit), p.ServiceSettings)
 		s.Data = cmp.Or(dataSetting(s.settings), p.ServiceData)
@@ -51,7 +51,7 @@ func showUnit(name string) string {
 // pathAfter finds an absolute path behind a pattern. systemctl prints arguments without quotes, so a path ends
 // before the next flag, field or variable.
 func pathAfter(pattern, text string) string {
-	found := regexp.MustCompile(`(?m)` + pattern + `(/.*?)(?: -| ;| "?\w+=|$)`).FindStringSubmatch(text)
+	found := regexp.MustCompile(`(?m)` + pattern + `(/.*?)(?: -| ;| ?"| \w+=|$)`).FindStringSubmatch(text)
 	if found == nil {
 		return ""
 	}
@@ -118,7 +118,7 @@ func (s Service) startAdvice(data, whole string) string {
 	case s.Uses(whole):
 		return asService
 	case s.mayWrite(whole) && s.settings != "":
-		return fmt.Sprintf(`set "data: %s" in %s, and %s`, whole, s.settings, asService)
+		return fmt.Sprintf(`the service uses %s, so set "data: %s" in %s, and %s`, s.Data, whole, s.settings, asService)
 	}
 	return fmt.Sprintf("%s. The installed service does not use this directory, but %s", byHand, s.Data)
 }

@@ -4,6 +4,8 @@ package words
 import (
 	"fmt"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"muster/internal/calendar"
 )
@@ -56,4 +58,22 @@ func Joined(list []string, conjunction string) string {
 		return strings.Join(list, "")
 	}
 	return strings.Join(list[:last], ", ") + " " + conjunction + " " + list[last]
+}
+
+// Capital begins a text with a capital letter, unless it begins with a URL.
+func Capital(text string) string {
+	first, _, _ := strings.Cut(text, " ")
+	if text == "" || strings.Contains(first, "://") {
+		return text
+	}
+	letter, n := utf8.DecodeRuneInString(text)
+	return string(unicode.ToUpper(letter)) + text[n:]
+}
+
+// Sentence makes a sentence of a text that is written like an error.
+func Sentence(text string) string {
+	if text != "" && !strings.ContainsAny(text[len(text)-1:], ".:!?") {
+		text += "."
+	}
+	return Capital(text)
 }

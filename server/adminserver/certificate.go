@@ -26,7 +26,7 @@ func (p *remotePort) certificateOf(name, address string) certificate.Config {
 	}
 	uploaded := server.Path(uploadedFile)
 	if _, err := os.Stat(uploaded); err == nil {
-		c.Cert, c.Key = uploaded, uploaded
+		c.Cert, c.Key, c.UploadPage = uploaded, uploaded, remotePage
 	}
 	if c.Own = c.Cert == ""; c.Own {
 		c.Cert, c.Key = server.Path(remoteCertFile), server.Path(remoteKeyFile)

@@ -17,6 +17,7 @@ import (
 	"muster/internal/accept"
 	"muster/internal/certificate"
 	"muster/internal/files"
+	"muster/internal/problems"
 	"muster/internal/web"
 	"muster/server/parts"
 	"muster/storage"
@@ -47,8 +48,12 @@ type remotePort struct {
 // remoteState is what a remote port was opened with.
 type remoteState struct {
 	admin.RemoteAccess
-	tls *tls.Config
+	tls      *tls.Config
+	problems *problems.Board // of its certificate; nil while it is closed
 }
+
+// remotePage is the portal's page for this port.
+const remotePage = "settings/portal"
 
 func newRemotePort(plane *Server) *remotePort {
 	p := &remotePort{plane: plane}
@@ -65,6 +70,20 @@ func (p *remotePort) Access() admin.RemoteAccess {
 	access.Facts = certificate.FactsOf(state.tls, state.Name, now)
 	access.AdminURL, access.AdminFacts = p.plane.URL, certificate.FactsOf(p.plane.config.TLS, "", now)
 	return access
+}
+
+// problems says why other computers don't reach the portal.
+func (p *remotePort) problems() []problems.Lasting {
+	switch state := p.current.Load(); {
+	case state.Error != "":
+		return []problems.Lasting{{
+			Kind: problems.Setting, Subject: "portal", Page: remotePage, Text: "the portal is not open to other computers",
+			Advice: state.Error + `. Then run "muster portal open" again, or else "muster portal close"`,
+		}}
+	case state.problems != nil:
+		return state.problems.List()
+	}
+	return nil
 }
 
 // Name implements [admin.RemotePort].
@@ -137,6 +156,7 @@ func (p *remotePort) prepare(setting admin.RemoteSetting, store bool) (*remoteSt
 			return nil, err
 		}
 	}
+	c.Problems = &problems.Board{}
 	secure, _, err := c.TLS()
 	if err == nil && store {
 		data, _ := json.Marshal(setting) // two strings
@@ -150,7 +170,7 @@ func (p *remotePort) prepare(setting admin.RemoteSetting, store bool) (*remoteSt
 	if access.Uploaded = c.Cert == server.Path(uploadedFile); access.Uploaded {
 		access.Certificate = "" // people give that file to clients, and this one holds the key
 	}
-	return &remoteState{access, secure}, nil
+	return &remoteState{access, secure, c.Problems}, nil
 }
 
 func (p *remotePort) serve(l net.Listener, secure *tls.Config) {

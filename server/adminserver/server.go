@@ -147,6 +147,7 @@ func (a *Server) open() error {
 	}
 	a.URL = scheme + web.Reachable(a.Address)
 	a.remote = newRemotePort(a)
+	a.server.Problems.Watch(a.remote.problems)
 	a.API = admin.New(a.apiConfig(token))
 	a.API.Metrics.MustRegister(metrics.NewRuntimeCollector(a.runtimeSource()), metrics.LimitsCollector(a.limits))
 	ctx, cancel := context.WithCancel(context.Background())
@@ -160,6 +161,7 @@ func (a *Server) open() error {
 	go a.API.RunAlerts(ctx)
 	go a.API.RunUpdates(ctx)
 	go a.API.RunBackups(ctx)
+	go a.API.RunProblems(ctx)
 	a.runPresets = func() { a.API.RunPresets(ctx) }
 	if a.config.Metrics == "" {
 		return nil
@@ -176,7 +178,7 @@ func (a *Server) apiConfig(token string) admin.Config {
 	public := a.server.Identity.Public
 	return admin.Config{
 		LicenseServer: licenseServer{a}, Cluster: a.config.Cluster, Remote: a.remote, Clustered: a.config.Replica != nil, Version: build.Version(), Started: a.server.Started,
-		HandshakeKey: public.HandshakeKey, ID: public.UUID(), Mode: public.Mode, Moved: a.server.Identity.Moved,
+		HandshakeKey: public.HandshakeKey, ID: public.UUID(), Mode: public.Mode, Problems: &a.server.Problems,
 		Hosts: a.config.Hosts, ProxiedFrom: a.config.Proxies, LocalToken: token, URL: a.URL, Backups: a.config.Backups,
 		AlertInterval: a.config.AlertInterval, AlertReach: outbound.Reach{LinkLocal: a.config.AlertLinkLocal, Flag: "--alert-link-local"},
 		Presets: a.config.Presets,

@@ -13,6 +13,7 @@ import (
 	"muster/engine/front"
 	"muster/engine/session"
 	"muster/internal/notices"
+	"muster/internal/problems"
 	"muster/license/ledger"
 	"muster/storage"
 )
@@ -23,6 +24,7 @@ type Parts struct {
 	Started  time.Time
 	Log      *slog.Logger
 	Notices  *notices.Log
+	Problems problems.Board // of this process, its machine and its licenses
 	Clock    *decider.Clock
 	Dir      *storage.Dir
 	Identity *storage.Identity

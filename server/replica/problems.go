@@ -132,7 +132,7 @@ func (v view) problems() (list []string) {
 		}
 	}
 	for i := range v.infos {
-		for _, why := range v.infos[i].Refusing {
+		for _, why := range slices.Concat(v.infos[i].Refusing, v.infos[i].Problems) {
 			say("node %s: %s", v.Nodes[i].Name, why)
 		}
 	}

@@ -14,7 +14,9 @@ import (
 	"muster/admin/metrics"
 	"muster/engine/catalog"
 	"muster/internal/build"
+	"muster/internal/problems"
 	"muster/license"
+	"muster/server/parts"
 	"muster/storage/cluster"
 )
 
@@ -46,6 +48,8 @@ type nodeInfo struct {
 	Stuck    bool `json:"stuck,omitempty"`
 	// Refusing says why clients can't connect to some of its ports.
 	Refusing []string `json:"refusing,omitempty"`
+	// Problems are the other lasting problems of its machine, since only the leader sends alerts.
+	Problems []string `json:"problems,omitempty"`
 	// Reigns are those that its cluster has had.
 	Reigns []cluster.Reign `json:"reigns,omitempty"`
 	others                 // and the node itself
@@ -74,7 +78,7 @@ func (r *Replica) info() (i nodeInfo, ok bool) {
 	licensed := n.Store.Core.Catalog()
 	return nodeInfo{
 		Server: licensed.Server.String(), Foreign: foreignLicenses(licensed), Misplaced: r.connections.Misplaced(),
-		Outdated: outdated, Stuck: stuck, Reigns: reigns,
+		Outdated: outdated, Stuck: stuck, Reigns: reigns, Problems: ownProblems(n),
 		Unreached: r.connections.Unreached(), Copies: r.copies.at(n.Now()), Refusing: refusing(n.Secure),
 		others: others{append(slices.Clone(known.Peers), self), known.At}, Posts: posts, Devices: devicesAt(r.config.Listen, *r.address.Load(), n.Port.Addr()), Handshake: n.Identity.Public.HandshakeKey,
 		Version: build.Version(), Release: license.Today, Started: n.Started, Time: n.Clock.Now(), Leads: r.leads.Load(), Alone: member.Alone(), Index: n.Decider.Stats.Index.Load(),
@@ -87,6 +91,17 @@ func refusing(ports []*tls.Config) (list []string) {
 	for _, port := range ports {
 		if _, err := port.GetCertificate(&tls.ClientHelloInfo{}); err != nil {
 			list = append(list, err.Error())
+		}
+	}
+	return list
+}
+
+// ownProblems leaves out suspended licenses and unreadable certificates, which nodeInfo has in other fields.
+func ownProblems(n *parts.Parts) (list []string) {
+	refused := refusing(n.Secure)
+	for _, p := range n.Problems.List() {
+		if p.Kind != problems.ItemsSuspended && !slices.Contains(refused, p.Advice) {
+			list = append(list, p.String())
 		}
 	}
 	return list
@@ -124,6 +139,7 @@ func (r *Replica) view(ctx context.Context) view {
 			began := r.server.Clock.Now()
 			if n.ID == r.file.ID {
 				infos[i], s.Reachable = r.info()
+				infos[i].Problems = nil // this server's status has them
 			} else {
 				infos[i], s.Reachable = r.ask(ctx, cluster.Peer{ID: n.ID, Address: n.Address, Key: n.Key})
 			}

@@ -51,7 +51,7 @@ func (a *connection) resetAdminCommand() *cobra.Command {
 		}
 		return s.setAccount(access.AdminAccount, &access.AccountChange{Role: access.RoleAdmin, Password: password})
 	})
-	cmd.Long = "Replace a lost password. Run this on the server's machine, as the user that runs the server. " +
+	cmd.Long = "Replace a lost password. Run this on the server's machine, for a service with sudo. " +
 		"The command asks for the password, or reads it from standard input if that is not a terminal. " +
 		"It creates the account if it does not exist, and ends its sessions." + passwordResets
 	return cmd

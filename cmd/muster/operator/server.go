@@ -12,6 +12,7 @@ import (
 	"muster/internal/certificate"
 	"muster/internal/itemwords"
 	"muster/internal/owner"
+	"muster/internal/problems"
 	"muster/internal/remote"
 	"muster/server"
 )
@@ -22,38 +23,23 @@ func (a *connection) statusCommand() *cobra.Command {
 		if err := s.call(http.MethodGet, remote.Path("server"), nil, &v); err != nil {
 			return err
 		}
+		s.problems(v.AllProblems())
 		s.notices(v.Addresses.Warnings)
-		s.notices(clockWarnings(v.Clock))
-		for _, p := range v.PresetProblems {
-			s.notices([]string{"a setting is not in force: " + p.Source + ": " + p.Text})
-		}
 		for _, over := range v.Surplus {
 			s.notices([]string{fmt.Sprintf("item %s: %s; \"muster item seats %[1]s\" lists the devices",
 				over.Item, itemwords.Surplus(over.Seats))})
 		}
-		if v.CheckpointFails {
-			s.notices([]string{"the last checkpoint could not be written: nothing is lost, the journal keeps everything and grows; check the disk of the data directory and the server's log"})
-		}
 		if v.State == admin.StateNotServing {
 			s.notices([]string{v.StateText})
-		}
-		if v.DiskLow {
-			s.notices([]string{"the disk is nearly full: this server serves no devices until more than disk-floor (1 GiB, or an eighth of a small disk, unless set) is free on the disk of the data directory"})
-		}
-		if v.Moved {
-			s.notices([]string{"the server woke on another machine: licenses bound to its old UUID are suspended until the vendor rebinds them"})
 		}
 		return s.show(func(t *table) { showServer(t, &v) })
 	})
 }
 
-// clockWarnings say that the machine's clock is not followed.
-func clockWarnings(c admin.Clock) []string {
-	if c.OffsetSeconds == 0 {
-		return nil
+func (s *session) problems(list []problems.Lasting) {
+	for _, p := range list {
+		s.notices([]string{p.String()})
 	}
-	return []string{fmt.Sprintf("the machine's clock jumped to %v and is not followed; set it right, or, if it is right now, run \"muster clock accept\"",
-		c.Time.Add(time.Duration(c.OffsetSeconds)*time.Second).Format(time.DateTime))}
 }
 
 func (a *connection) clockCommands() *cobra.Command {
@@ -62,7 +48,7 @@ func (a *connection) clockCommands() *cobra.Command {
 		if err := s.call(http.MethodPost, remote.Path("server", "clock"), nil, &c); err != nil {
 			return err
 		}
-		s.notices(clockWarnings(c))
+		s.problems(c.Problems())
 		return s.show(func(t *table) { t.row("time", c.Time) })
 	})
 	zone := a.command("zone [NAME]", "Show or set the time zone in which statistics show days", cobra.MaximumNArgs(1), func(s *session, args []string) error {

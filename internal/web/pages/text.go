@@ -12,8 +12,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/boombuler/barcode"
 	"github.com/boombuler/barcode/qr"
@@ -33,16 +31,7 @@ func functions() template.FuncMap {
 }
 
 // Sentence makes a sentence of a reason that the API gives.
-func Sentence(text string) string {
-	if first, _, _ := strings.Cut(text, " "); text != "" && !strings.Contains(first, "://") {
-		letter, n := utf8.DecodeRuneInString(text)
-		text = string(unicode.ToUpper(letter)) + text[n:]
-	}
-	if text != "" && !strings.ContainsAny(text[len(text)-1:], ".:!?") {
-		text += "."
-	}
-	return text
-}
+func Sentence(text string) string { return words.Sentence(text) }
 
 // Day is a day in UTC.
 func Day(t time.Time) string {

@@ -1,0 +1,116 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+
+	"muster/admin"
+	"muster/engine/catalog"
+	"muster/internal/problems"
+	"muster/internal/words"
+	"muster/storage"
+)
+
+// Lasting problems of the licenses and of the machine that they are bound to [ACT-3] [SRV-2].
+
+// watchLicenses logs these problems at each start, and keeps them in the server's list.
+func (s *Server) watchLicenses() {
+	for _, p := range s.licenseProblems() {
+		s.Log.Warn(p.String())
+	}
+	s.Problems.Watch(s.licenseProblems)
+}
+
+func (s *Server) licenseProblems() (list []problems.Lasting) {
+	var serving, moved, suspended []*catalog.License
+	for _, l := range currentLicenses(s.Store.Core.Catalog(), s.Now().Unix()) {
+		switch {
+		case l.Suspended == "":
+			serving = append(serving, l)
+		case s.Identity.ChangedSince(l.File.ServerUUIDs) != nil:
+			moved = append(moved, l)
+		default:
+			suspended = append(suspended, l)
+		}
+	}
+	return slices.Concat(movedProblem(s.Identity, moved), suspendedProblem(suspended), hardwareProblem(s.Identity, serving))
+}
+
+// currentLicenses are those with an item that should serve now or later.
+func currentLicenses(cat *catalog.Catalog, now int64) (list []*catalog.License) {
+	isCurrent := func(ordinal uint32) bool {
+		i := cat.Items[ordinal]
+		return i.Product == "" || !i.Removed && !i.Revoked && now < i.End() // without a product, its file can't be read
+	}
+	for l := range catalog.All(cat.Licenses) {
+		if !l.Archived && slices.ContainsFunc(cat.LicenseItems(l), isCurrent) {
+			list = append(list, l)
+		}
+	}
+	return list
+}
+
+const archiveAdvice = `. If you no longer need it, run "muster license archive %s"`
+
+func movedProblem(id *storage.Identity, moved []*catalog.License) []problems.Lasting {
+	if len(moved) == 0 {
+		return nil
+	}
+	first := moved[0].File
+	return []problems.Lasting{{
+		Kind: problems.ItemsSuspended, Subject: admin.SubjectMoved, Urgent: true, Page: "help/guides/new-machine",
+		Text: "this server is on another machine and has a new UUID, so " + areSuspended(moved),
+		Advice: fmt.Sprintf("its %s changed. Put the former hardware back and restart the server, "+
+			"or ask your vendor for a revision for the UUID %s"+archiveAdvice,
+			words.Joined(id.ChangedSince(first.ServerUUIDs), "and"), id.Public.UUID(), first.LicenseID),
+	}}
+}
+
+func suspendedProblem(suspended []*catalog.License) []problems.Lasting {
+	if len(suspended) == 0 {
+		return nil
+	}
+	first := suspended[0]
+	return []problems.Lasting{{
+		Kind: problems.ItemsSuspended, Urgent: true, Page: "items?show=all", Text: areSuspended(suspended),
+		Advice: first.Suspended + fmt.Sprintf(archiveAdvice, first.File.LicenseID),
+	}}
+}
+
+func areSuspended(licenses []*catalog.License) string {
+	if len(licenses) == 1 {
+		return nameLicenses(licenses) + " is suspended (error 113)"
+	}
+	return nameLicenses(licenses) + " are suspended (error 113)"
+}
+
+func nameLicenses(licenses []*catalog.License) string {
+	first := "license " + licenses[0].File.LicenseID
+	if len(licenses) == 1 {
+		return first
+	}
+	return first + " and " + words.Plural(len(licenses)-1, "other", "others")
+}
+
+// hardwareProblem warns of a changed fact while some license would not survive the next change.
+func hardwareProblem(id *storage.Identity, serving []*catalog.License) []problems.Lasting {
+	if len(id.Changed) == 0 {
+		return nil
+	}
+	atRisk := slices.DeleteFunc(serving, func(l *catalog.License) bool {
+		return id.NextUUID != nil && slices.Contains(l.File.ServerUUIDs, *id.NextUUID)
+	})
+	if len(atRisk) == 0 {
+		return nil
+	}
+	advice := "it can't be read now; let the server read it again, and restart the server"
+	if id.NextUUID != nil {
+		advice = fmt.Sprintf("put the former value back and restart the server, or ask your vendor for a revision "+
+			"that also names the UUID %s, which this server gets at the next change", id.NextUUID)
+	}
+	return []problems.Lasting{{
+		Kind: problems.HardwareChanged, Page: "help/guides/new-machine#a-part-of-the-machine-changed", Advice: advice,
+		Text: fmt.Sprintf("this machine's %s changed, and one more change will suspend %s",
+			words.Joined(id.Changed, "and"), nameLicenses(atRisk)),
+	}}
+}
