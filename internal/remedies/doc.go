@@ -7,8 +7,13 @@
 //  3. follows the advice with the real commands and the Go SDK;
 //  4. repeats the attempt, and sees the application work.
 //
-// The rows are grouped by their reader: devices_test.go, operators_test.go and hosted_test.go. Every error code and
-// every cause of package protocol needs a row. To see the texts of one:
+// The rows are grouped by their reader: devices_test.go, operators_test.go and hosted_test.go; for the server itself,
+// starts_test.go, problems_test.go and alarms_test.go. Every error code, cause, refusal to start and alarm needs a row.
+//
+// procedures_test.go runs the manual's procedures as they are printed. They and some rows need an installed service
+// with its own user, and so Linux, root and sudo.
+//
+// To see the texts of a row:
 //
 //	go test ./internal/remedies -v -run TestRemedies/a_cap
 package remedies

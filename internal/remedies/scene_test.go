@@ -30,11 +30,15 @@ type scene struct {
 	vendor  *hostedtest.Vendor
 	server  *hostedtest.Server
 	ahead   atomic.Int64      // of the servers' clock
+	jumped  atomic.Int64      // of their wall clock alone
 	file    *license.File     // the newest revision, unless the license is hosted
 	names   map[string]string // the values of PROJECT, ITEM and the like in command lines
 	refusal string
 
 	hosted bool
+
+	hosts map[byte]*host // with installed services, by the last letter of their names
+	host  *host          // where commands run
 
 	device // of the application
 	other  device
@@ -50,14 +54,26 @@ type device struct {
 // step is something that a person or a program does.
 type step func(*scene) error
 
+func emptyScene(t *testing.T) *scene {
+	return &scene{t: t, names: map[string]string{"ITEM": "1001/app"}, hosts: map[byte]*host{}}
+}
+
 func newScene(t *testing.T, r row) *scene {
-	s := &scene{t: t, hosted: r.hosted, names: map[string]string{"ITEM": "1001/app"}}
+	s := emptyScene(t)
+	if r.installed {
+		s.take("the installation", inUse)
+		return s
+	}
+	s.hosted = r.hosted
 	s.options = spool.Options{Dir: t.TempDir(), Use: r.use, Label: "anna@pc"}
 	s.options.Use.Product = hostedtest.Product
 	if r.hosted {
 		s.sellHosted(r.terms)
 	} else {
 		s.startServer()
+		if r.problem != "" {
+			s.take("the binding", bindToHardware)
+		}
 		s.take("the first import", all(buy(r.terms), currentKey))
 	}
 	return s
@@ -70,7 +86,7 @@ func (s *scene) config() hostedtest.Config {
 	elapsed := func() time.Duration { return time.Since(began) + time.Duration(s.ahead.Load()) }
 	return hostedtest.Config{
 		Dir: s.t.TempDir(), SigningKey: s.newSigningKey(), Log: slog.New(slog.DiscardHandler),
-		Now: func() time.Time { return noon.Add(elapsed()) }, Boot: elapsed,
+		Now: func() time.Time { return noon.Add(elapsed() + time.Duration(s.jumped.Load())) }, Boot: elapsed,
 	}
 }
 

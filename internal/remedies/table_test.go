@@ -1,7 +1,9 @@
 package remedies
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"os"
 	"regexp"
@@ -10,28 +12,33 @@ import (
 	"testing"
 
 	"muster/client"
+	"muster/internal/problems"
 	"muster/internal/testing/proof"
 	"muster/protocol"
 )
 
 var table = slices.Concat(keyRows, termRows, projectRows, quotaRows, serverRows,
-	freeingRows, limitRows, deviceLicenseRows, hostedRows)
+	freeingRows, limitRows, deviceLicenseRows, hostedRows, startRows, problemRows, alarmRows, clusterAlarmRows)
 
 // row is one trouble.
 type row struct {
-	name  string
-	code  protocol.Code  // of a device's refusal
-	cause protocol.Cause // which the SDK shows only by its words, see says
+	name    string
+	code    protocol.Code  // of a device's refusal
+	cause   protocol.Cause // which the SDK shows only by its words, see says
+	start   string         // words of a refusal to start, from its line in "The server does not start"
+	alarm   string         // in deploy/prometheus/rules.yml
+	problem problems.Kind
 
-	hosted bool
-	terms  string     // of the license, where they differ from usualTerms
-	use    client.Use // of the application
-	given  step
-	try    step   // the attempt; by default the application's check-in
-	says   string // a part of the refusal
+	hosted    bool
+	installed bool       // the server is a service, see inUse
+	terms     string     // of the license, where they differ from usualTerms
+	use       client.Use // of the application
+	given     step
+	try       step   // the attempt; by default the application's check-in
+	says      string // a part of the refusal
 
 	advice remedies // by words of the refusal
-	manual remedies // by words of the code's line in "Error codes", or of a guide that this line names
+	manual remedies // by words of the trouble's line in OPERATING.md, or of a guide that this line names
 	then   step     // shows that the trouble is over; by default the attempt, and then the application works
 }
 
@@ -48,7 +55,7 @@ func TestRemedies(t *testing.T) { // [ACT-2]
 		}
 		for words, remedy := range r.manual {
 			t.Run(r.name+"/manual: "+words, func(t *testing.T) {
-				wantWords(t, manualOf(t, r.code), words)
+				wantWords(t, r.manualLine(t), words)
 				r.follow(t, "", remedy)
 			})
 		}
@@ -57,23 +64,44 @@ func TestRemedies(t *testing.T) { // [ACT-2]
 
 func (r row) follow(t *testing.T, words string, remedy step) {
 	t.Parallel()
+	r.complete()
 	s := newScene(t, r)
-	if r.try == nil {
-		r.try = checkIn
-	}
-	if r.then == nil {
-		r.then = all(r.try, works)
-	}
 	r.provoke(s)
 	wantWords(t, s.refusal, words)
 	s.take("the remedy", remedy)
 	s.take("after the remedy", r.then)
 }
 
-func (r row) provoke(s *scene) {
-	if r.given != nil {
-		s.take("before the attempt", r.given)
+// complete fills in the usual steps of the row's kind of trouble.
+func (r *row) complete() {
+	if r.given == nil {
+		r.given = all()
 	}
+	switch {
+	case r.start != "":
+		r.installed, r.says, r.given, r.try = true, r.start, all(stopService, r.given), startService
+	case r.problem != "":
+		r.try = shownEverywhere(r.problem)
+	case r.try == nil && r.alarm != "":
+		r.try = alarm(r.alarm)
+	case r.try == nil:
+		r.try = checkIn
+	}
+	over, usable := r.try, step(works)
+	if r.alarm != "" { // it comes and goes by itself, a moment later
+		r.given = all(r.given, eventually(refused(alarm(r.alarm))))
+		over = all(eventually(alarm(r.alarm)), r.try)
+	}
+	if r.installed {
+		usable = countsOn(1)
+	}
+	if r.then == nil {
+		r.then = all(over, usable)
+	}
+}
+
+func (r row) provoke(s *scene) {
+	s.take("before the attempt", r.given)
 	err := r.try(s)
 	if err == nil || client.CodeOf(err) != r.code {
 		s.t.Fatalf("got %v; want a refusal with code %d", err, r.code)
@@ -90,13 +118,15 @@ func wantWords(t *testing.T, text, words string) {
 	}
 }
 
-// manualOf is a code's line in the table "Error codes", with the guide that it names.
-func manualOf(t *testing.T, code protocol.Code) string {
-	name := fmt.Sprint(uint16(code))
-	if code == protocol.OK {
+// manualLine is the trouble's line in a table of OPERATING.md, with the guide that it names.
+func (r row) manualLine(t *testing.T) string {
+	name := fmt.Sprint("[0-9, ]*", uint16(r.code))
+	if words := cmp.Or(r.start, r.alarm); words != "" {
+		name = "[^|]*`" + regexp.QuoteMeta(words) + "`"
+	} else if r.code == protocol.OK {
 		name = "busy"
 	}
-	line := regexp.MustCompile(`(?m)^\| [0-9, ]*` + name + `.*`).FindString(readPage(t, "OPERATING"))
+	line := regexp.MustCompile(`(?m)^\| ` + name + `.*`).FindString(readPage(t, "OPERATING"))
 	guide := regexp.MustCompile(`muster help ([a-z-]+)`).FindStringSubmatch(line)
 	if guide == nil {
 		return line
@@ -128,6 +158,27 @@ func TestEveryCodeAndCauseHasARow(t *testing.T) {
 	for cause := range protocol.Cause(math.MaxUint8) {
 		if !causes[cause] && cause.String() != "" {
 			t.Errorf("the cause %q has no row", cause)
+		}
+	}
+}
+
+func TestEveryRefusalToStartHasARow(t *testing.T) {
+	known := slices.Collect(maps.Keys(startsElsewhere))
+	for _, r := range table {
+		known = append(known, r.start)
+	}
+	_, section, _ := strings.Cut(readPage(t, "OPERATING"), "## The server does not start")
+	for _, line := range regexp.MustCompile("(?m)^\\| `[^|]*").FindAllString(section, -1) {
+		if !slices.ContainsFunc(known, func(words string) bool { return strings.Contains(line, "`"+words+"`") }) {
+			t.Errorf("no row for: %s", line)
+		}
+	}
+}
+
+func TestEveryAlarmHasARow(t *testing.T) {
+	for name := range alarmRules(t) {
+		if slices.ContainsFunc(table, func(r row) bool { return r.alarm == name }) == (alarmsWithoutRow[name] != "") {
+			t.Errorf("%s needs either a row, or a reason in alarmsWithoutRow", name)
 		}
 	}
 }

@@ -1,0 +1,160 @@
+package remedies
+
+import (
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"muster/admin"
+	"muster/internal/certificate"
+	"muster/internal/freeport"
+	"muster/internal/machine"
+	"muster/internal/problems"
+	"muster/license"
+	"muster/license/issue"
+	"muster/server"
+)
+
+// Lasting problems of a license server [ACT-3]. Most rows restart it, which must not hide them.
+
+var problemRows = []row{{
+	name: "one changed value", problem: problems.HardwareChanged, alarm: "MusterProblem", says: "CPU changed",
+	given: all(onHardware("cpu 2", "board 1"), reboot),
+	advice: remedies{
+		"put the former value back": onHardware("cpu 1", "board 1"),
+		"a revision that also names": all(rebindAsTold, shownEverywhere(problems.HardwareChanged),
+			onHardware("cpu 2", "board 2"), works, onHardware("cpu 2", "board 1")),
+	},
+}, {
+	name: "one unreadable value", problem: problems.HardwareChanged, alarm: "MusterProblem", says: "board serial",
+	given: onHardware("cpu 1", ""), advice: remedies{"let the server read it again": onHardware("cpu 1", "board 1")},
+}, {
+	name: "two changed values", problem: problems.ItemsSuspended, alarm: "MusterItemsSuspended",
+	given: all(onHardware("cpu 2", "board 2"), reboot, shows("status --json", `"moved": true`), shows("status", "refuses")),
+	says:  "CPU and board serial changed",
+	advice: remedies{
+		"Put the former hardware back": onHardware("cpu 2", "board 1"),
+		"a revision for the UUID":      all(rebindAsTold, shows("status --json", `"moved": false`)),
+		"muster license archive 1001":  all(muster("license archive 1001"), buyAnother("")),
+	},
+}, {
+	name: "untrusted vendor key", problem: problems.ItemsSuspended, alarm: "MusterItemsSuspended",
+	given:  all(distrustVendor, reboot),
+	advice: remedies{"muster vendor-key add": muster("vendor-key add PUB")},
+}, {
+	name: "nearly full disk", problem: problems.DiskLow, alarm: "MusterDiskLow",
+	given:  all(webhook(http.StatusOK), freeSpace(1<<30), eventually(shows("alerts log", "delivered"))),
+	manual: remedies{"free space": freeSpace(1 << 41)},
+}, {
+	name: "failed backup", problem: problems.Backup, alarm: "MusterBackupFails", given: backupsFail,
+	manual: remedies{"muster backups list": all(unblockBackups, muster("backups now"))},
+}, {
+	name: "clock jumped", problem: problems.Clock, alarm: "MusterClockJumped", given: jumpClock(2 * time.Hour),
+	advice: remedies{"set it right": jumpClock(0), "muster clock accept": muster("clock accept")},
+}, {
+	name: "certificate ends", problem: problems.Certificate, alarm: "MusterProblem", says: "HTTP port ends on",
+	given:  all(restartServer(func(c *server.Config) { c.HTTPTLS = true }), oldCertificate, reboot),
+	advice: remedies{"muster certificate renew": muster("certificate renew")},
+}, {
+	name: "binding after the first start", problem: problems.Setting, alarm: "MusterProblem",
+	given:  restartServer(func(c *server.Config) { c.Binding, c.BindingGiven = license.BindKey, true }),
+	advice: remedies{"leave the setting out": restartServer(func(c *server.Config) { c.BindingGiven = false })},
+}, {
+	name: "remote port is taken", problem: problems.Setting, alarm: "MusterProblem", given: losePortalPort,
+	advice: remedies{"muster portal open": openPortal, "muster portal close": muster("portal close")},
+}, {
+	name: "webhook refuses", problem: problems.Alerts, alarm: "MusterProblem",
+	given:  all(alertsFail, reboot, muster("status")),
+	advice: remedies{"muster alerts test": all(webhook(http.StatusOK), muster("alerts test"))},
+}}
+
+var (
+	// reboot also makes the server look after its work every second.
+	reboot      = restartServer(func(c *server.Config) { c.AlertInterval = time.Second })
+	alertsFail  = all(webhook(http.StatusBadGateway), works, muster("alerts check"), eventually(shows("alerts log", "502")))
+	backupsFail = all(blockBackups, muster("backups schedule daily"), reboot)
+)
+
+func hardware(cpu, board string) (facts machine.Facts) {
+	for i, value := range []string{machine.MachineID: "id", machine.CPU: cpu, machine.BoardSerial: board, machine.MAC: "card"} {
+		facts.Set(i, value)
+	}
+	return facts
+}
+
+// bindToHardware replaces a server that has no license yet.
+var bindToHardware = restartServer(func(c *server.Config) {
+	c.Data, c.Binding, c.Facts = c.Data+"-bound", license.BindHardware, hardware("cpu 1", "board 1")
+})
+
+func onHardware(cpu, board string) step {
+	return restartServer(func(c *server.Config) { c.Facts = hardware(cpu, board) })
+}
+
+// rebindAsTold imports a revision that also names the refusal's UUID.
+func rebindAsTold(s *scene) error {
+	uuid, err := license.ParseUUID(regexp.MustCompile(`[0-9A-F-]{36}`).FindString(s.refusal))
+	s.must(err)
+	s.file, err = issue.Revise(s.file, issue.Revision{Servers: append(s.file.ServerUUIDs, uuid)}, s.vendor.Now().Unix())
+	s.must(err)
+	s.send(s.file)
+	return muster("import FILE --yes")(s)
+}
+
+func distrustVendor(s *scene) error {
+	key := s.vendor.SigningKey.Public()
+	text, err := key.MarshalText()
+	s.must(err)
+	s.write("PUB", text)
+	return muster("vendor-key remove --suspend " + key.ID)(s)
+}
+
+// webhook sends the alerts to a receiver that answers with a status.
+func webhook(status int) step {
+	return func(s *scene) error {
+		receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
+		s.t.Cleanup(receiver.Close)
+		s.write("SECRET", []byte(strings.Repeat("secret", 5)))
+		return muster("alerts webhook set --secret-file SECRET " + receiver.URL)(s)
+	}
+}
+
+func (s *scene) dataFile(name string) string { return filepath.Join(s.server.Config.Data, name) }
+
+func blockBackups(s *scene) error { return os.WriteFile(s.dataFile(server.BackupsFolder), nil, 0o600) }
+
+func unblockBackups(s *scene) error { return os.Remove(s.dataFile(server.BackupsFolder)) }
+
+func jumpClock(by time.Duration) step {
+	return func(s *scene) error {
+		s.jumped.Store(int64(by))
+		return nil
+	}
+}
+
+// oldCertificate leaves ten days of the server's own certificate.
+func oldCertificate(s *scene) error {
+	_, err := certificate.Renew(s.dataFile(admin.CertFile), s.dataFile(server.CertKeyFile), s.vendor.Now().Add(-720*day))
+	return err
+}
+
+func openPortal(s *scene) (err error) {
+	s.names["PORT"], err = freeport.Address()
+	s.must(err)
+	return muster("portal open licenses.example.com --listen PORT")(s)
+}
+
+// losePortalPort lets another program take the port while the server is stopped.
+func losePortalPort(s *scene) error {
+	s.must(openPortal(s))
+	s.must(s.server.Stop())
+	other, err := net.Listen("tcp", s.names["PORT"])
+	s.must(err)
+	s.t.Cleanup(func() { other.Close() })
+	return s.server.Start()
+}

@@ -1,0 +1,116 @@
+package remedies
+
+import (
+	"os/exec"
+	"testing"
+
+	"muster/internal/testing/proof"
+)
+
+// The manual's procedures, with each service under its own user and the commands under sudo.
+
+var (
+	moveData      = asPrinted("OPERATING", "### Move the data directory")
+	restoreOnDisk = asPrinted("OPERATING", "### Restore onto a mounted disk")
+	newDisk       = all(stopService, sudo("mount -t tmpfs -o mode=755 tmpfs /var/lib/muster"))
+	linkedData    = all(stopService, sudo("mv /var/lib/muster /srv/; ln -s /srv/muster /var/lib/"), startService)
+)
+
+var procedures = map[string]step{
+	"restore, twice": all(inUse, use, restore, said("systemctl start muster"), countsOn(1),
+		refused(restore), sudo("rm -r /var/lib/muster.before-restore"), restore, countsOn(1)),
+	"restore of a lost directory": all(inUse, stopService, sudo("rm -r /var/lib/muster"), restore, countsOn(1)),
+	"restore onto a new disk": all(inUse, newDisk, refused(restore), said("/var/lib/muster/restored"),
+		restoreOnDisk, said(`set "data: /var/lib/muster/restored" in /etc/muster/muster.yaml`), countsOn(1)),
+	"restore through a link": all(inUse, linkedData, use, restore,
+		sudo("test -L /var/lib/muster -a -d /srv/muster.before-restore"), countsOn(1)),
+	"restore with the journal on its own disk": all(inUse, stopService, sudo("mount -t tmpfs tmpfs /var/lib/muster/journal"),
+		refused(restore), said("unmount it"), sudo("umount /var/lib/muster/journal"), restore, countsOn(1)),
+	"move the data": all(inUse, moveData, countsOn(1),
+		restore, said("the service uses /srv/muster"),
+		asPrinted("OPERATING", "### Restore\n", "/var/lib/muster", "/srv/muster"), countsOn(1)),
+	"serve as root once": all(inUse, stopService, otherServer(data+" --admin-tls"), use, stopOtherServer,
+		setting("admin-tls: true"), startService, sudo("muster certificate renew"), countsOn(2)),
+	"SIGHUP": all(inUse, hangUp("muster"), countsOn(1), stopService, refused(sudo("grep level=ERROR /run/muster.log"))),
+	"new machine": all(inUse, stopService, on('b'), install(today), carry('a', tuesday), restore, restartService,
+		prints("muster status", "its machine-id and board serial changed"),
+		keepUUID("SECOND"), revisionFor("--uuid SECOND", 'b'), handOutKey, countsOn(1)),
+
+	"join and recover a cluster": all(inUse, threeNodes, countsOn(1), on('c'), handOutKey, countsOn(2),
+		on('a'), stopService, on('b'), stopService, recoverOn('c'), countsOn(3)),
+	"promote a standby": all(inUse, withStandby, on('b'), keepUUID("SECOND"), revisionFor("--uuid FIRST --uuid SECOND", 'a'),
+		on('b'), setting("binding: key"), restartService, on('a'), clusterSays("node license-b: a setting is not in force"),
+		clusterSays("can be promoted"), stopService, on('b'), eventually(sudo("muster cluster promote --yes")), handOutKey, countsOn(1)),
+	"restore a cluster": all(inUse, clusterBackup, use, refused(restore), said("muster cluster recover"),
+		recoverOn('a'), countsOn(1)),
+
+	"activation server: restore": all(selling(today), vendorBackup, vendorRestore, said("systemctl start muster-vendor"),
+		hangUp("muster-vendor"), sellsOn),
+	"activation server: new machine": all(selling(today), vendorBackup, on('b'), installVendor(today),
+		carry('a', "/backups/activation.db"), carry('a', "/backups/secrets.key"), vendorRestore, sellsOn),
+	"activation server: move the data": all(selling(today), sudo(`systemctl stop muster-vendor
+		mv /var/lib/muster-vendor /srv/; cd /etc/systemd/system; mkdir muster-vendor.service.d
+		grep ^ExecStart muster-vendor.service | sed 's|/var/lib|/srv|; a ReadWritePaths=/srv/muster-vendor' >muster-vendor.service.d/data.conf
+		systemctl start muster-vendor`), activates, prints("muster-vendor backup moved.db", "backup of /srv/muster-vendor")),
+	"activation server: backup while it is stopped": all(selling(today), sudo("systemctl stop muster-vendor"),
+		vendorBackup, sudo("systemctl start muster-vendor"), sellsOn),
+}
+
+func TestProcedures(t *testing.T) {
+	proof.Long(t)
+	for name, procedure := range procedures {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			emptyScene(t).take(name, procedure)
+		})
+	}
+}
+
+// TestUpgradeAndBack begins with the last release whose formats differ from today's.
+func TestUpgradeAndBack(t *testing.T) {
+	proof.Long(t)
+	const old = "235858ce"
+	if exec.Command("git", "cat-file", "-e", old).Run() != nil {
+		t.Skip("it needs git's history")
+	}
+	upgrade := all(stopService, replacePrograms(today), startService)
+	emptyScene(t).take("the license server", all(on('a'), install(old), firstLicense, upgrade, countsOn(0),
+		stopService, replacePrograms(old), refused(startService), asPrinted("OPERATING", "### Going back"),
+		sudo("install programs/today/muster /usr/local/bin/new"), withoutSudo("new use 1 --key key --product App"), nightlyBackup,
+		upgrade, countsOn(1)))
+
+	restartVendor := sudo("systemctl restart muster-vendor")
+	emptyScene(t).take("the activation server", all(selling(old), replacePrograms(today), restartVendor, vendorBackup,
+		replacePrograms(old), refused(restartVendor),
+		asPrinted("ACTIVATION", "### Restore the", "/backups/activation.db", "/var/lib/muster-vendor/format-5.backup"),
+		sudo("muster-vendor entitlement show 1001"), replacePrograms(today), restartVendor, sellsOn))
+}
+
+var clusterBackup = all(initCluster, sudo("rm "+tuesday+"; muster backup "+tuesday))
+
+func hangUp(service string) step {
+	return all(sudo("systemctl kill -s HUP "+service), eventually(prints("cat /run/"+service+".log", "SIGHUP")))
+}
+
+// installVendor stores the passphrase without systemd's encryption.
+func installVendor(version string) step {
+	return all(unpack(version), asPrinted("ACTIVATION", "As a service",
+		"systemd-ask-password -n | systemd-creds encrypt --name=passphrase -", "echo correct horse battery >"))
+}
+
+// selling is an activation server that has sold one license.
+func selling(version string) step {
+	return all(on('a'), installVendor(version), sudo(`muster-vendor product set App
+		echo 'Items: [{ItemId: app, Product: App, ChargeWay: scan, Quota: 100}]' >items.yaml
+		muster-vendor template set scans --items items.yaml --days 365
+		muster-vendor entitlement create --organization 2001 --name Beta --template scans --license 1001`))
+}
+
+var (
+	vendorBackup  = all(sudo("rm -f /backups/activation.db"), asPrinted("ACTIVATION", "## Back up the activation server"))
+	vendorRestore = asPrinted("ACTIVATION", "### Restore the activation server")
+	sellsOn       = all(activates, vendorBackup)
+	// activates activates that license by its link, and uses it.
+	activates = all(install(today), keep("LINK", `http\S+$`, "muster-vendor entitlement code 1001"),
+		sudo("muster activate --yes 'LINK'"), handOutKey, countsOn(0))
+)
