@@ -9,6 +9,7 @@ import (
 	"muster/admin/access"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/itemwords"
 	"muster/internal/problems"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -95,6 +96,9 @@ func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 	answer.Addresses = a.addressesOf(cat, r)
 	answer.Addresses.Warnings = append(answer.Addresses.Warnings, a.keys.stale(r.Context())...)
 	answer.Backup = a.backups.status(r.Context())
+	if answer.Ready && cat != nil && noneInForce(cat, a.now()) {
+		answer.StateText = "the server answers, but refuses all devices: none of its items is in force"
+	}
 	answer.setProblems(a.problems.current(r.Context()))
 	if answer.Ready || condition.State == StateFollowing { // else the decider may wait for its disk or other nodes
 		answer.Limits = a.limits(r.Context())
@@ -110,6 +114,16 @@ func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 		answer.Counts = counts
 	}
 	return answer, nil
+}
+
+// noneInForce says whether a server has items, and none of them serves.
+func noneInForce(cat *catalog.Catalog, now int64) bool {
+	for item := range catalog.All(cat.Items) {
+		if (itemwords.Facts{State: item.State(now)}).Serves() {
+			return false
+		}
+	}
+	return count(cat.Items) > 0
 }
 
 func (s *Server) setProblems(list []problems.Lasting) {

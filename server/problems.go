@@ -50,7 +50,7 @@ func currentLicenses(cat *catalog.Catalog, now int64) (list []*catalog.License) 
 	return list
 }
 
-const archiveAdvice = `. If you no longer need it, run "muster license archive %s"`
+const archiveAdvice = `. If you no longer need the license, run "muster license archive %s"`
 
 func movedProblem(id *storage.Identity, moved []*catalog.License) []problems.Lasting {
 	if len(moved) == 0 {

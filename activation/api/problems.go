@@ -15,7 +15,7 @@ var sweepFails = problems.Lasting{
 	Advice: "check the disk of the data directory; the server tries again every hour",
 }
 
-// tellProblems sends the staff each problem whose text is not among those told. It returns the texts that are told now.
+// tellProblems sends the staff each problem whose text was not sent before. It returns the texts for its next call.
 func (s *Server) tellProblems(ctx context.Context, told map[string]bool) map[string]bool {
 	now := map[string]bool{}
 	for _, p := range s.Problems.List() {

@@ -208,6 +208,8 @@ func (m *Measure) meets(threshold uint64, now int64, t *Thresholds) bool {
 		return now >= m.Expiry-int64(threshold)*calendar.DaySeconds
 	case m.Rule == RunsOut:
 		return m.UsedUp < m.Expiry && now >= m.UsedUp-int64(threshold)*calendar.DaySeconds
+	case m.Rule == Problem:
+		return m.Value == threshold+1
 	case m.Rule.isEvent():
 		return m.Value > threshold
 	case m.Rule == Failures && m.Devices < t.FailureDevicesMin:

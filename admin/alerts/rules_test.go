@@ -2,11 +2,13 @@ package alerts
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
 	"muster/internal/calendar"
 	"muster/internal/outbound"
+	"muster/internal/problems"
 )
 
 const daySeconds = calendar.DaySeconds
@@ -164,6 +166,21 @@ func TestThresholdFaults(t *testing.T) {
 		var f *outbound.Fault
 		if err := bad.Check(); !errors.As(err, &f) || f.Field != field {
 			t.Errorf("%s: %v", field, err)
+		}
+	}
+}
+
+func TestProblemAlertsWhenItBeginsAndWhenItIsUrgent(t *testing.T) { // [ACT-3]
+	var state State
+	for i, step := range []struct {
+		urgent bool
+		alerts int
+	}{{false, 1}, {false, 0}, {true, 1}, {true, 0}} {
+		p := problems.Lasting{Kind: problems.Certificate, Urgent: step.urgent, Text: fmt.Sprint("text ", i)}
+		var fresh []Alert
+		state, fresh = Evaluate(Defaults(), 0, []Measure{MeasureOf(p)}, state)
+		if len(fresh) != step.alerts || len(state.List()) != 1 {
+			t.Errorf("step %d: got %v with the state %v, want %d alerts and one met threshold", i, fresh, state, step.alerts)
 		}
 	}
 }

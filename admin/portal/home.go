@@ -42,7 +42,8 @@ func (d homePage) Urgent() bool {
 
 // Suspended says whether the server refuses the devices of some license.
 func (d homePage) Suspended() bool {
-	return slices.ContainsFunc(d.Server.Problems, func(p problems.Lasting) bool { return p.Kind == problems.ItemsSuspended })
+	isSuspension := func(p problems.Lasting) bool { return p.Kind == problems.ItemsSuspended }
+	return d.Server.Ready && slices.ContainsFunc(d.Server.Problems, isSuspension)
 }
 
 // today has the counts since midnight in the configured time zone, and the denials of the last 24 hours.

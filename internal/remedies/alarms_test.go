@@ -24,7 +24,7 @@ var alarmRows = []row{{
 	manual: remedies{"muster alerts show": all(shows("alerts show", "ITEM"), revise("Quota=10"))},
 }, {
 	name: "item in its grace", alarm: "MusterItemExpired", terms: "Expiry=DAY+1", given: wait(3 * day),
-	manual: remedies{"import a renewal": revise("Expiry=DAY+365")},
+	manual: remedies{"import a renewal": all(wait(30*day), shows("status", "refuses all"), revise("Expiry=DAY+365"))},
 }, {
 	name: "undelivered alerts", alarm: "MusterAlertsUndelivered", given: all(reboot, alertsFail),
 	manual: remedies{"muster alerts log": all(webhook(http.StatusOK), wait(time.Hour))},
@@ -32,8 +32,10 @@ var alarmRows = []row{{
 
 var clusterAlarmRows = []row{{
 	name: "node is away", alarm: "MusterClusterNodeAway", installed: true,
-	given:  all(threeNodes, on('c'), stopService, on('a'), eventually(prints("muster status", "license-c .* does not answer"))),
-	manual: remedies{"`muster cluster remove`, `invite`, `join`": all(sudo("muster cluster remove license-c"), join('c', ""))},
+	given: all(threeNodes, on('c'), stopService, on('a'),
+		eventually(prints("muster status", "license-c .* does not answer"))),
+	manual: remedies{"`muster cluster remove`, `invite`, `join`": all(sudo("muster cluster remove license-c"),
+		join('c', ""))},
 }, {
 	name: "no node to spare", alarm: "MusterClusterAtItsLast", installed: true, given: all(threeNodes, on('c'), stopService),
 	manual: remedies{"start the missing node": all(startService, on('a'))},
@@ -52,7 +54,8 @@ var clusterAlarmRows = []row{{
 	name: "node was left behind", alarm: "MusterClusterOver", installed: true,
 	given: all(threeNodes, on('b'), stopService, on('c'), stopService, recoverOn('a'), on('c'), startService),
 	manual: remedies{"muster cluster export": all(sudo("muster cluster export /backups/uncounted.json"),
-		on('a'), carry('c', "/backups/uncounted.json"), sudo("muster cluster import /backups/uncounted.json"), join('c', ""))},
+		on('a'), carry('c', "/backups/uncounted.json"), sudo("muster cluster import /backups/uncounted.json"),
+		join('c', ""))},
 }}
 
 var withStandby = all(initCluster, on('b'), install(today), join('b', "--standby"), clusterSays("can be promoted"),

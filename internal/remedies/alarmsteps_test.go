@@ -69,7 +69,7 @@ func alarm(name string) step {
 
 var sample = regexp.MustCompile(`(?m)^(\w+)\{?(.*?)\}? (\S+)$`)
 
-// series are the samples that an expression reads, in promtool's form. Its clock stands at 1970.
+// series are the samples that an expression reads, in promtool's form. Its time begins in 1970.
 func (s *scene) series(expression string) (list string) {
 	for instance, metrics := range s.scrape() {
 		for _, m := range sample.FindAllStringSubmatch(metrics, -1) {
@@ -80,7 +80,8 @@ func (s *scene) series(expression string) (list string) {
 			if strings.HasSuffix(m[1], "_timestamp_seconds") {
 				value -= float64(s.vendor.Now().Unix())
 			}
-			list += fmt.Sprintf("  - {series: '%s{job=\"muster\",instance=\"%d\",%s}', values: '%f'}\n", m[1], instance, m[2], value)
+			list += fmt.Sprintf("  - {series: '%s{job=\"muster\",instance=\"%d\",%s}', values: '%f'}\n",
+				m[1], instance, m[2], value)
 		}
 	}
 	return list

@@ -81,7 +81,7 @@ var (
 )
 
 func hardware(cpu, board string) (facts machine.Facts) {
-	for i, value := range []string{machine.MachineID: "id", machine.CPU: cpu, machine.BoardSerial: board, machine.MAC: "card"} {
+	for i, value := range []string{"id", cpu, board, "card"} {
 		facts.Set(i, value)
 	}
 	return facts
@@ -117,7 +117,9 @@ func distrustVendor(s *scene) error {
 // webhook sends the alerts to a receiver that answers with a status.
 func webhook(status int) step {
 	return func(s *scene) error {
-		receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
+		receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(status)
+		}))
 		s.t.Cleanup(receiver.Close)
 		s.write("SECRET", []byte(strings.Repeat("secret", 5)))
 		return muster("alerts webhook set --secret-file SECRET " + receiver.URL)(s)

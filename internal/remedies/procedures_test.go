@@ -40,7 +40,8 @@ var procedures = map[string]step{
 		on('a'), stopService, on('b'), stopService, recoverOn('c'), countsOn(3)),
 	"promote a standby": all(inUse, withStandby, on('b'), keepUUID("SECOND"), revisionFor("--uuid FIRST --uuid SECOND", 'a'),
 		on('b'), setting("binding: key"), restartService, on('a'), clusterSays("node license-b: a setting is not in force"),
-		clusterSays("can be promoted"), stopService, on('b'), eventually(sudo("muster cluster promote --yes")), handOutKey, countsOn(1)),
+		clusterSays("can be promoted"), stopService, on('b'), eventually(sudo("muster cluster promote --yes")),
+		handOutKey, countsOn(1)),
 	"restore a cluster": all(inUse, clusterBackup, use, refused(restore), said("muster cluster recover"),
 		recoverOn('a'), countsOn(1)),
 
@@ -50,7 +51,8 @@ var procedures = map[string]step{
 		carry('a', "/backups/activation.db"), carry('a', "/backups/secrets.key"), vendorRestore, sellsOn),
 	"activation server: move the data": all(selling(today), sudo(`systemctl stop muster-vendor
 		mv /var/lib/muster-vendor /srv/; cd /etc/systemd/system; mkdir muster-vendor.service.d
-		grep ^ExecStart muster-vendor.service | sed 's|/var/lib|/srv|; a ReadWritePaths=/srv/muster-vendor' >muster-vendor.service.d/data.conf
+		grep ^ExecStart muster-vendor.service |
+			sed 's|/var/lib|/srv|; a ReadWritePaths=/srv/muster-vendor' >muster-vendor.service.d/data.conf
 		systemctl start muster-vendor`), activates, prints("muster-vendor backup moved.db", "backup of /srv/muster-vendor")),
 	"activation server: backup while it is stopped": all(selling(today), sudo("systemctl stop muster-vendor"),
 		vendorBackup, sudo("systemctl start muster-vendor"), sellsOn),
@@ -76,8 +78,8 @@ func TestUpgradeAndBack(t *testing.T) {
 	upgrade := all(stopService, replacePrograms(today), startService)
 	emptyScene(t).take("the license server", all(on('a'), install(old), firstLicense, upgrade, countsOn(0),
 		stopService, replacePrograms(old), refused(startService), asPrinted("OPERATING", "### Going back"),
-		sudo("install programs/today/muster /usr/local/bin/new"), withoutSudo("new use 1 --key key --product App"), nightlyBackup,
-		upgrade, countsOn(1)))
+		sudo("install programs/today/muster /usr/local/bin/new"), withoutSudo("new use 1 --key key --product App"),
+		nightlyBackup, upgrade, countsOn(1)))
 
 	restartVendor := sudo("systemctl restart muster-vendor")
 	emptyScene(t).take("the activation server", all(selling(old), replacePrograms(today), restartVendor, vendorBackup,

@@ -112,7 +112,8 @@ var (
 	handOutKey     = sudo("muster key 2001-100001 >key")
 
 	firstLicense = all(keepUUID("FIRST"), sudo(`./muster-vendor keygen --vendor Acme --out acme.key
-		./muster-vendor trial --key acme.key --uuid FIRST --license-id 1001 --item-id app --organization 2001 --product App -o acme.lic
+		./muster-vendor trial --key acme.key --uuid FIRST --license-id 1001 --item-id app \
+			--organization 2001 --product App -o acme.lic
 		muster vendor-key add acme.key.pub
 		muster import acme.lic --new-project Office`), handOutKey)
 

@@ -41,8 +41,10 @@ var startRows = []row{{
 	given:  all(sudo("mv "+data+" /srv/"), withoutSetting("data"), setting("data: /srv/muster")),
 	advice: remedies{"add ReadWritePaths": dropInAsTold},
 }, {
-	name: "foreign directory", start: "it is not a muster data directory", given: sudo("rm -r " + data + "*; touch " + data + "notes"),
-	advice: remedies{"name an empty or new one": all(withoutSetting("data"), setting("data: "+data+"new"))}, then: beginsAnew,
+	name: "foreign directory", start: "it is not a muster data directory",
+	given:  sudo("rm -r " + data + "*; touch " + data + "notes"),
+	advice: remedies{"name an empty or new one": all(withoutSetting("data"), setting("data: "+data+"new"))},
+	then:   beginsAnew,
 }, {
 	name: "cluster's backup", start: "and not which node it is", given: all(startService, clusterBackup, refused(restore)),
 	advice: remedies{"muster cluster recover": recoverOn('a')},
@@ -55,11 +57,13 @@ var startRows = []row{{
 		"; cp -a /srv/muster/. " + data + "; cat /dev/zero >" + data + "filler || true"),
 	manual: remedies{"free some space": sudo("rm " + data + "filler")},
 }, {
-	name: "lost identity", start: "restore it from a backup", given: all(startService, use, stopService, sudo("rm "+data+"identity.json")),
+	name: "lost identity", start: "restore it from a backup",
+	given:  all(startService, use, stopService, sudo("rm "+data+"identity.json")),
 	manual: remedies{identityBack: sudo("muster restore " + tuesday + " --data spare; " + identityBack)},
 	then:   all(startService, countsOn(2)),
 }, {
-	name: "damaged ticket keys", start: "remove the file to make new ones", given: sudo("echo { >" + data + "ticket-keys.json"),
+	name: "damaged ticket keys", start: "remove the file to make new ones",
+	given:  sudo("echo { >" + data + "ticket-keys.json"),
 	advice: remedies{"remove the file": sudo("rm " + data + "ticket-keys.json")},
 }, {
 	name: "lost journal", start: "its journal is missing", given: sudo("rm -r " + data + "journal"),
@@ -73,7 +77,7 @@ var startRows = []row{{
 	advice: remedies{"a machine that shows them": sudo("mv /sys/dmi /sys/class/")},
 }, {
 	name: "root's certificate", start: "files in PEM form that belong together",
-	given: all(sudo("openssl req -x509 -newkey ed25519 -nodes -subj /CN=x -keyout /etc/muster/privkey.pem -out /etc/muster/fullchain.pem"),
+	given: all(sudo("cd /etc/muster; openssl req -x509 -newkey ed25519 -nodes -subj /CN=x -keyout privkey.pem -out fullchain.pem"),
 		setting("admin-cert: /etc/muster/fullchain.pem"), setting("admin-key: /etc/muster/privkey.pem")),
 	manual: remedies{"that the server's user can read": sudo("chown muster /etc/muster/*.pem")},
 }, {

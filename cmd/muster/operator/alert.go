@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -73,17 +72,23 @@ func showAlerts(t *table, v *admin.Alerts) {
 func showMet(t *table, list []admin.MetThreshold) {
 	t.row("MET", "ITEM OR PROJECT", "THRESHOLD", "NOW")
 	for _, m := range list {
-		unit := "%"
-		if m.Rule == alerts.Expiry || m.Rule == alerts.RunsOut {
-			unit = "days"
-		}
-		t.row(m.Rule, m.Subject, strconv.FormatUint(m.Threshold, 10)+" "+unit, m.Now)
+		t.row(m.Rule, m.Subject, thresholdText(m), m.Now)
 	}
 	for i, m := range list {
 		if m.Advice != "" && (i == 0 || list[i-1].Advice != m.Advice) {
 			t.line("%s: %s", m.Subject, m.Advice)
 		}
 	}
+}
+
+func thresholdText(m admin.MetThreshold) string {
+	switch m.Rule {
+	case alerts.Problem:
+		return ""
+	case alerts.Expiry, alerts.RunsOut:
+		return fmt.Sprint(m.Threshold, " days")
+	}
+	return fmt.Sprint(m.Threshold, " %")
 }
 
 // undelivered makes a test that did not arrive everywhere fail.
