@@ -67,6 +67,23 @@ func TestStatisticsOfOneProject(t *testing.T) {
 	g.lacks(`id="by-item"`)
 }
 
+// The page drops a project that it chose itself as soon as it needs none. The user's own choice stays.
+func TestStatisticsDropAutomaticProject(t *testing.T) {
+	b, _ := gates(t)
+	var yard admin.Project
+	var list admin.ItemList
+	b.call("POST", "projects", admin.NewProject{Name: "Yard"}, &yard)
+	b.call("GET", "items", nil, &list)
+	v, selected := b.as(access.RoleViewer), `value="`+yard.ID+`" selected`
+	for _, measure := range []string{"uses", "devices", "concurrency"} {
+		path := "/statistics?measure=" + measure + "&item=" + list.Items[0].Name + "&project=" + yard.ID
+		v.page(path+"&chosen="+yard.ID).lacks(selected, `id="narrowed"`)
+		own := v.page(path + "&chosen=another")
+		own.has(selected)
+		own.lacks(`name="chosen"`)
+	}
+}
+
 func TestModuleKeepsItsColor(t *testing.T) {
 	x := &pageRequest{}
 	colors := func(lines ...admin.DataLine) map[string]int {

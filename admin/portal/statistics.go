@@ -62,13 +62,18 @@ func accumulates(measure string) bool { return measure != "concurrency" }
 // by days of UTC.
 func byZone(measure string) bool { return measure != "devices" }
 
+// NeedsProject reports whether the measure is only counted by project or item, and no item is selected.
+func (a statisticsQuery) NeedsProject() bool {
+	return a.Item == "" && (a.Measure == "devices" || a.Measure == "concurrency")
+}
+
 func statisticsQueryOf(q url.Values) statisticsQuery {
 	a := statisticsQuery{
 		Measure: cmp.Or(q.Get("measure"), "uses"), Project: q.Get("project"), Item: q.Get("item"),
 		Days: cmp.Or(q.Get("days"), "30"), From: q.Get("from"), To: q.Get("to"),
 	}
-	if a.Chosen = q.Get("chosen"); a.Chosen == a.Project && a.Measure != "devices" && a.Measure != "concurrency" {
-		a.Project, a.Chosen = "", "" // the page chose that project, not the user
+	if q.Get("chosen") == a.Project { // the page chose it, and does so again while it needs one
+		a.Project = ""
 	}
 	a.Accumulated = q.Get("accumulated") == "true" && accumulates(a.Measure)
 	return a
@@ -133,7 +138,7 @@ func showStatistics(x *pageRequest) error {
 // scope chooses a project where the measure needs one and none is given.
 func (d *statisticsPage) scope() {
 	a := &d.Asked
-	if a.Project == "" && a.Item == "" && (a.Measure == "devices" || a.Measure == "concurrency") && len(d.Projects) > 0 {
+	if a.Project == "" && a.NeedsProject() && len(d.Projects) > 0 {
 		a.Project = d.Projects[max(slices.IndexFunc(d.Projects, func(p admin.Project) bool { return p.Default }), 0)].ID
 		a.Chosen = a.Project
 	}
