@@ -80,3 +80,19 @@ func TestPerpetualSeatsHaveNoRenewal(t *testing.T) {
 		t.Errorf("got %+v, want one seat and nothing to do", seats)
 	}
 }
+
+// A monthly quota that is used up is never suggested lower, also if most of it was used today.
+func TestSuggestedCoversThePresentPeriod(t *testing.T) {
+	b := newBed(t)
+	project := b.importedWith(func(scans, _ *license.Item) { scans.Every = license.EveryMonth })
+	for range 30 {
+		b.scans(project, 1)
+		b.Time = b.Time.AddDate(0, 0, 1)
+	}
+	b.scans(project, 80)
+	var r Report
+	b.call(localToken, "GET", "/api/v1/report", noBody, ok, &r)
+	if scans := r.Items[0]; scans.Suggested <= scans.Quota {
+		t.Errorf("got %+v, want a suggestion above the quota", scans)
+	}
+}

@@ -19,7 +19,7 @@ const (
 	year = 365
 	// hardly is the part of a quota below which it is hardly used: a fourth.
 	hardly = 4
-	// ForecastsMax is how many items of a statement get a forecast: each takes up to 20 ms.
+	// ForecastsMax is how many items of a statement get a forecast, which takes milliseconds for each.
 	ForecastsMax = 100
 	// recently is how many days the peak of seats is taken from.
 	recently = 90
@@ -118,10 +118,7 @@ func yearOf(i *Item, days []uint64) uint64 {
 	if !i.Metered {
 		return max(i.Used, forecast.Level(days, year))
 	}
-	return forecast.Need(year, func(amount uint64) int {
-		o, _ := forecast.RunOut(days, amount)
-		return o.Days
-	})
+	return forecast.Amount(days, year)
 }
 
 // daily returns the use of each whole day before today, a number of days since 1970-01-01. It begins after the last
@@ -231,11 +228,7 @@ func (i *Item) Renewal(until int64) uint64 {
 	case i.Metered: // earlier uses count in the new quota too
 		need = i.Used + i.until(until)
 	}
-	step := uint64(1)
-	for need/step >= 100 {
-		step *= 10
-	}
-	return (need + step - 1) / step * step
+	return forecast.RoundUp(need)
 }
 
 // InPeriod is what one period of a quota that starts again needs, at this pace.

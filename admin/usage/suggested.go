@@ -3,12 +3,14 @@ package usage
 import (
 	"slices"
 
+	"muster/internal/calendar"
 	"muster/internal/forecast"
 	"muster/license"
 )
 
 const suggestedMethod = "Suggested seats are those needed in the last 30 days, plus a year's growth if they will " +
-	"run out. Suggested scans and pages are those of the last year, or more if the last 90 days were busier"
+	"run out. Suggested scans and pages are those of the last year, or more if the last 90 days were busier " +
+	"or the forecast is higher"
 
 // The present pace of scans and pages is that of the last paceDays, or of at least paceDaysMin since the first use.
 const paceDays, paceDaysMin = 90, 14
@@ -38,7 +40,7 @@ func (p *itemPast) suggested(seats *demand, runsOut bool) (need uint64, known bo
 
 // usesNeeded is the quota of scans or pages that recent use needs.
 func (p *itemPast) usesNeeded() (need uint64, known bool) {
-	daily, days := p.daily(365), 365
+	daily, days := p.daily(forecast.DaysMax), 365
 	if remaining(p.item) == 0 { // the days after the quota ran out say nothing about the need
 		for len(daily) > 0 && daily[len(daily)-1] == 0 {
 			daily = daily[:len(daily)-1]
@@ -47,7 +49,21 @@ func (p *itemPast) usesNeeded() (need uint64, known bool) {
 	if p.item.Every == license.EveryMonth {
 		days = 31
 	}
-	return usesFor(days, daily), p.known(p.today()-uint32(max(days, paceDays)), p.today())
+	need = usesFor(days, daily)
+	if need > 0 {
+		need = max(need, p.usesOfPeriod(daily))
+	}
+	return need, p.known(p.today()-uint32(max(days, paceDays)), p.today())
+}
+
+// usesOfPeriod estimates the uses of the whole present period of a quota that starts again; 0 for other quotas.
+func (p *itemPast) usesOfPeriod(daily []uint64) uint64 {
+	next := p.item.NextPeriod(p.now)
+	if next == 0 {
+		return 0
+	}
+	rest := forecast.Amount(daily, int((next-p.now)/calendar.DaySeconds))
+	return forecast.RoundUp(p.item.Usage.Use().Used() + rest)
 }
 
 // usesFor estimates the uses in so many days, rounded up to two significant digits; 0 with too little history.
@@ -57,10 +73,6 @@ func usesFor(days int, daily []uint64) uint64 {
 		return 0
 	}
 	lately := daily[max(first, len(daily)-paceDays):]
-	need := max(sum(daily[max(len(daily)-days, 0):]), sum(lately)*uint64(days)/uint64(len(lately)))
-	unit := uint64(1)
-	for need/unit >= 100 {
-		unit *= 10
-	}
-	return (need + unit - 1) / unit * unit
+	before, atPace := sum(daily[max(len(daily)-days, 0):]), sum(lately)*uint64(days)/uint64(len(lately))
+	return forecast.RoundUp(max(before, atPace, forecast.Amount(daily, days)))
 }

@@ -32,11 +32,40 @@ type Outlook struct {
 // RunOut says when an amount is used up, given the uses of each whole day until yesterday.
 // enough is false if there is less history than HistoryMin days.
 func RunOut(daily []uint64, left uint64) (o Outlook, enough bool) {
+	return runOut(history(daily), left)
+}
+
+// Amount is what will be used in so many days, by the methods of [RunOut]; 0 with too little history.
+func Amount(daily []uint64, days int) uint64 {
+	uses := history(daily)
+	if len(uses) < HistoryMin {
+		return 0
+	}
+	mix, _ := test(uses, days)
+	next, shape, amount := mix.next(uses), weekdays(uses), 0.0
+	for day := range min(days, DaysMax) {
+		amount += next(day) * shape[day%week]
+	}
+	const roundingError = 1e-3
+	return uint64(math.Ceil(max(0, amount-roundingError)))
+}
+
+// history leaves out the days before the first use, and limits outliers.
+func history(daily []uint64) []float64 {
 	first := slices.IndexFunc(daily, func(n uint64) bool { return n > 0 })
 	if first < 0 {
-		return o, false
+		return nil
 	}
-	return runOut(capOutliers(floats(daily[first:])), left) // days before the first use say nothing
+	return capOutliers(floats(daily[first:]))
+}
+
+// RoundUp rounds an estimate up to two significant digits.
+func RoundUp(n uint64) uint64 {
+	unit := uint64(1)
+	for n/unit >= 100 {
+		unit *= 10
+	}
+	return (n + unit - 1) / unit * unit
 }
 
 // Spent is [RunOut] for a budget that may be touched on few days: all days count, also those before its first use.
