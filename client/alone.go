@@ -63,7 +63,7 @@ func (c *Client) DeviceCode() license.DeviceCode {
 // DeviceCode is the code of a client UUID on a machine with these facts; zero: they are read.
 func DeviceCode(uuid license.UUID, facts machine.Facts) license.DeviceCode {
 	if facts == (machine.Facts{}) {
-		facts = machine.Device()
+		facts = machine.Application()
 	}
 	return deviceCode(uuid, markOf(uuid, facts))
 }
@@ -127,7 +127,20 @@ func holdsFor(g *license.Grant, uuid license.UUID, facts machine.Facts) error {
 		return fmt.Errorf("%w (%s); restore the directory, or get a license for this device's code, %v",
 			ErrOtherDevice, sentences.OtherDirectory, own)
 	}
-	return fmt.Errorf("%w; get one for this device's code, %v", ErrOtherDevice, own)
+	return fmt.Errorf("%w; get one for this device's code, %v", otherDevice(g.Machine, mark), own)
+}
+
+var errOtherParts = fmt.Errorf("%w (the network address and the board or disk differ; "+
+	"on Linux, only root can read the board's serial)", ErrOtherDevice)
+
+// otherDevice is the [ErrOtherDevice] for the marks of two machines. If they agree in system id and processor, they
+// may be one machine with a new network address, read by root and by another user.
+func otherDevice(known, now uint64) error {
+	same := func(i int) bool { return factOf(known, i) != 0 && factOf(known, i) == factOf(now, i) }
+	if same(machine.MachineID) && same(machine.CPU) {
+		return errOtherParts
+	}
+	return ErrOtherDevice
 }
 
 // unreadableError is an [ErrOtherDevice] on a machine that may be the right one.

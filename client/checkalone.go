@@ -27,7 +27,7 @@ func checkAlone(device *license.DeviceLicense, o *CheckOptions) *Diagnosis {
 		d.FailLicense(refusal.What(), refusal.Remedy())
 	case errors.As(err, new(unreadableError)):
 		d.FailLicense(err.Error(), sentences.FactsUnreadableRemedy)
-	case err == ErrOtherDevice: // without a code, for the client UUID is not known
+	case err == ErrOtherDevice, err == errOtherParts: // without a code, for the client UUID is not known
 		d.FailLicense(err.Error(), getLicense+". In Node, a browser or a phone app, only the application's own check can tell")
 	case err != nil:
 		d.FailLicense(err.Error(), getLicense)
@@ -56,12 +56,12 @@ func describeAlone(device *license.DeviceLicense, o *CheckOptions) (string, erro
 		return "", err
 	}
 	uuid := sameHardBound(cmp.Or(o.UUID, license.UUID(g.Client)), g.Client)
-	facts := boundFacts(g, machine.Device())
+	facts := boundFacts(g, machine.Application())
 	mark := markOf(uuid, facts)
 	switch err := holdsFor(g, uuid, facts); {
 	case err == nil, o.OtherFacts:
 	case o.UUID == license.UUID{} && unreadable(g.Machine, mark) == "":
-		return "", ErrOtherDevice
+		return "", otherDevice(g.Machine, mark)
 	default:
 		return "", err
 	}

@@ -218,7 +218,7 @@ func New(o Options) (*Client, error) {
 		rand.Read(c.state.UUID[:])
 	}
 	if c.options.Machine == (machine.Facts{}) {
-		c.options.Machine = machine.Device()
+		c.options.Machine = machine.Application()
 	}
 	c.keepHardBound()
 	c.markMachine()

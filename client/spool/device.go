@@ -47,7 +47,7 @@ type device struct {
 
 const deviceName = "device"
 
-var readMachine = machine.Device // tests put their own in its place
+var readMachine = machine.Application // tests put their own in its place
 
 func (o *Options) devicePath() string { return filepath.Join(o.Dir, deviceName) }
 

@@ -67,7 +67,7 @@ func EditState(t *testing.T, dir string, edit func(*client.State)) {
 // SetMachine makes this machine another one, until the test ends.
 func SetMachine(t *testing.T, facts machine.Facts) {
 	readMachine = func() machine.Facts { return facts }
-	t.Cleanup(func() { readMachine = machine.Device })
+	t.Cleanup(func() { readMachine = machine.Application })
 }
 
 // SetArchitecture sets that of hard-bound UUIDs, until the test ends.

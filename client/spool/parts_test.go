@@ -55,7 +55,7 @@ func TestDockAndRenumberedDisks(t *testing.T) {
 	check(startReader(t, s.Server, text, alone(t, text), in(t.TempDir()), own).Close())
 
 	for parts, want := range map[[2]string]string{
-		{"C D", "a-dock other"}: "is for another device",
+		{"C D", "a-dock other"}: "is for another device (the network address and the board or disk differ",
 		{"", ""}:                "board or disk and network card, which can't be read",
 	} {
 		playPC(t, parts[0], parts[1])

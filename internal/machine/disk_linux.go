@@ -19,3 +19,6 @@ func diskSerials() (serials []string) {
 	}
 	return serials
 }
+
+// publicSerial is the first serial number that every user may read: that of an ARM board, or of a disk.
+func publicSerial() string { return serial(firstOf(deviceTreeSerial), first(diskSerials())) }

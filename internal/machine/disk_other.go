@@ -3,3 +3,5 @@
 package machine
 
 func diskSerials() []string { return nil }
+
+func publicSerial() string { return "" }

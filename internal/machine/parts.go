@@ -17,6 +17,8 @@ type Parts struct {
 	all [count][]Fact
 	// HostNames are digests of host names. Releases up to 0.3 took the host name for the id of a Mac.
 	HostNames []Fact
+	// publicSerial is what [Device] has as BoardSerial for a user other than root. Only Linux has one.
+	publicSerial Fact
 }
 
 // partsMax is how many values of one fact count.
@@ -29,6 +31,7 @@ var Present = sync.OnceValue(func() Parts {
 		p.Add(i, value)
 	}
 	p.Add(BoardSerial, diskSerials()...)
+	p.addPublicSerial(publicSerial())
 	p.Add(MAC, cards()...)
 	if name, err := os.Hostname(); err == nil && runtime.GOOS != "linux" && runtime.GOOS != "windows" {
 		var f Facts

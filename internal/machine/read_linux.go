@@ -8,13 +8,15 @@ import (
 	"strings"
 )
 
+const deviceTreeSerial = "/proc/device-tree/serial-number"
+
 func read() [count]string {
 	return [count]string{
 		MachineID: firstOf("/etc/machine-id", "/var/lib/dbus/machine-id"),
 		CPU:       cpu(),
 		BoardSerial: serial(
 			firstOf(credential("board-serial"), "/sys/class/dmi/id/board_serial"),
-			firstOf(credential("product-uuid"), "/sys/class/dmi/id/product_uuid"), firstOf("/proc/device-tree/serial-number"),
+			firstOf(credential("product-uuid"), "/sys/class/dmi/id/product_uuid"), firstOf(deviceTreeSerial),
 		),
 		MAC: first(cards()),
 	}

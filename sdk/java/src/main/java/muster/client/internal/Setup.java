@@ -67,7 +67,7 @@ public final class Setup {
     this.use = checked(use);
     this.platform = platform;
     Host host = platform instanceof Host ? (Host) platform : null;
-    machine = host == null ? Facts.of(platform.facts()) : Facts.of(host.facts(), host.disks(), host.cards());
+    machine = host == null ? Facts.of(platform.facts()) : Facts.of(host.facts(), host.serials(), host.cards());
     unreadable = host == null ? null : host.unreadable();
     uuid = uuidOf(clientUuid);
   }

@@ -64,8 +64,10 @@ final class Standalone extends Device {
       throw unreadable;
     }
     boolean moved = hasMachineOf(grant);
+    String parts = !Facts.sameSystem(grant.machine, machine) ? ""
+        : " (the network address and the board or disk differ; on Linux, only root can read the board's serial)";
     throw new MusterException(Code.COPIED, "the device license is for another device"
-        + (moved ? " (" + Sentences.OTHER_DIRECTORY + ")" : "") + "; this one has the code " + code,
+        + (moved ? " (" + Sentences.OTHER_DIRECTORY + ")" : parts) + "; this one has the code " + code,
         (moved ? "restore the directory, or " : "") + "get a device license for this code", grant.itemName());
   }
 

@@ -36,7 +36,8 @@ public class Host implements Platform {
     } else if (SYSTEM.startsWith("Mac")) {
       return new MacHost("/usr/sbin/ioreg");
     }
-    return SYSTEM.equals("Linux") ? new LinuxHost("/sys") : new Host();
+    boolean sudo = !System.getenv().getOrDefault("SUDO_UID", "").isEmpty();
+    return SYSTEM.equals("Linux") ? new LinuxHost("/sys", sudo) : new Host();
   }
 
   /** OpenJDK counts this from the start of the machine. */
@@ -65,8 +66,8 @@ public class Host implements Platform {
     return null;
   }
 
-  /** The serial numbers of all fixed disks. */
-  public List<String> disks() {
+  /** The serial numbers of the board and all fixed disks, the preferred one first. */
+  public List<String> serials() {
     return Collections.emptyList();
   }
 

@@ -18,16 +18,18 @@ final class LinuxHost extends Host {
       "vendor_id", "cpu family", "model", "model name", "stepping", "CPU implementer", "CPU part", "Serial");
 
   private final String sys;
+  private final boolean sudo;
   private List<String> facts;
-  private List<String> disks;
+  private List<String> serials;
   private List<String> cards;
   /** The boot clock less Java's monotonic one, which stands still while the machine sleeps. */
   private long asleep = Long.MIN_VALUE;
   private long readAt;
   private long readAtWall;
 
-  /** The argument is where sysfs is mounted. */
-  LinuxHost(String sys) {
+  /** The arguments are where sysfs is mounted, and whether sudo has started the process. */
+  LinuxHost(String sys, boolean sudo) {
+    this.sudo = sudo;
     this.sys = sys;
   }
 
@@ -65,7 +67,7 @@ final class LinuxHost extends Host {
   public synchronized List<String> facts() {
     if (facts == null) {
       String card = cards().isEmpty() ? "" : cards().get(0);
-      facts = Arrays.asList(first("/etc/machine-id", "/var/lib/dbus/machine-id"), processor(), board(), card);
+      facts = Arrays.asList(first("/etc/machine-id", "/var/lib/dbus/machine-id"), processor(), serial(serials()), card);
     }
     return facts;
   }
@@ -81,22 +83,24 @@ final class LinuxHost extends Host {
     return String.join(";", entries);
   }
 
-  /** Applications usually may not read the board's serial number: then a disk's is used. */
-  private String board() {
-    List<String> serials = new ArrayList<>(Arrays.asList(first(sys + "/class/dmi/id/board_serial"),
-        first(sys + "/class/dmi/id/product_uuid"), first("/proc/device-tree/serial-number")));
-    serials.addAll(disks());
-    return serial(serials);
+  /** Only root may read the board's serial number. Under sudo it comes last, so that a device code fits the user. */
+  @Override
+  public synchronized List<String> serials() {
+    if (serials == null) {
+      String dmi = sys + "/class/dmi/id/";
+      String board = serial(Arrays.asList(first(dmi + "board_serial"), first(dmi + "product_uuid")));
+      serials = new ArrayList<>(disks());
+      serials.add(0, first("/proc/device-tree/serial-number"));
+      serials.add(sudo ? serials.size() : 0, board);
+      serials.removeIf(Host::isPlaceholder);
+    }
+    return serials;
   }
 
-  @Override
-  public synchronized List<String> disks() {
-    if (disks == null) {
-      disks = entries(sys + "/block/").stream().filter(disk -> !first(disk + "/removable").equals("1"))
-          .map(disk -> first(disk + "/device/wwid", disk + "/wwid", disk + "/device/serial", disk + "/serial"))
-          .filter(serial -> !isPlaceholder(serial)).collect(Collectors.toList());
-    }
-    return disks;
+  private List<String> disks() {
+    return entries(sys + "/block/").stream().filter(disk -> !first(disk + "/removable").equals("1"))
+        .map(disk -> first(disk + "/device/wwid", disk + "/wwid", disk + "/device/serial", disk + "/serial"))
+        .collect(Collectors.toList());
   }
 
   /** Java's own list lacks cards that have no IP address. */

@@ -180,6 +180,15 @@ public final class Facts {
     return differing(known, present) <= 1;
   }
 
+  /** Whether both marks have the same system id and processor. */
+  public static boolean sameSystem(long known, long present) {
+    return sameFact(known, present, SYSTEM_ID) && sameFact(known, present, PROCESSOR);
+  }
+
+  private static boolean sameFact(long known, long present, int fact) {
+    return factOf(known, fact) != 0 && factOf(known, fact) == factOf(present, fact);
+  }
+
   /** How many of the facts that a mark knows are different in another one. */
   private static int differing(long known, long other) {
     int count = 0;

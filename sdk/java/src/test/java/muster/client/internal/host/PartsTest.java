@@ -25,6 +25,9 @@ class PartsTest {
   private static final String DOCK = "00:e0:4c:00:00:01";
 
   @TempDir Path home;
+  /** Empty for a user who may not read it. */
+  private String board = "";
+  private boolean sudo;
 
   @AfterEach
   void restoreArchitecture() {
@@ -40,10 +43,11 @@ class PartsTest {
       Path device = Files.createDirectories(sys.resolve("class/net/eth" + i + "/device"));
       Files.writeString(device.resolveSibling("address"), cards[i]);
     }
-    LinuxHost linux = new LinuxHost(sys.toString());
+    Files.writeString(Files.createDirectories(sys.resolve("class/dmi/id")).resolve("board_serial"), board);
+    LinuxHost linux = new LinuxHost(sys.toString(), sudo);
     Host host = new Host() { // the machine that runs the test may have no id
       @Override public List<String> facts() { return List.of("id", "cpu", linux.facts().get(2), linux.facts().get(3)); }
-      @Override public List<String> disks() { return linux.disks(); }
+      @Override public List<String> serials() { return linux.serials(); }
       @Override public List<String> cards() { return linux.cards(); }
     };
     return new Options().platform(host).directory(home.resolve("state")).version(3).product("Reader");
@@ -90,6 +94,22 @@ class PartsTest {
         assertEquals(Code.COPIED, hidden.code());
         assertEquals(String.format(Sentences.FACTS_UNREADABLE, "board or disk and network card"), hidden.text());
       }
+    }
+  }
+
+  @Test
+  void aCodeMadeWithSudoFitsTheUser() throws Exception {
+    String uuid = "00000000-0000-0000-0000-000000000001";
+    String ofUser = code(plain().clientUuid(uuid));
+    try (Server server = new Server()) {
+      board = "PF2ABCDE";
+      String ofRoot = server.ask("device scans " + code(plain().clientUuid(uuid)) + " 5");
+      sudo = true;
+      assertEquals(ofUser, code(plain().clientUuid(uuid)));
+      assertEquals(null, reason(server, ofRoot, on(List.of("eui.a"), DOCK).clientUuid(uuid)));
+      board = "";
+      String text = reason(server, ofRoot, on(List.of("eui.a"), DOCK).clientUuid(uuid)).text();
+      assertTrue(text.contains("only root can read the board's serial"), text);
     }
   }
 
