@@ -74,7 +74,10 @@ func TestRecord(t *testing.T) { // [OPS-1]
 		{view{"a", 1}, view{"b", 1}, `{"name":"a"} {"name":"b"}`},
 		{view{"b", 1}, view{"b", 1}, ""},
 		{view{"b", 1}, nil, `{"name":"b","size":1} `},
-		{nil, map[string]string{"long": strings.Repeat("x", 16<<10)}, fmt.Sprintf(` {"longerThanKept":%d,"fields":1}`, 16<<10+len(`{"long":""}`))},
+		{nil, map[string]any{"hook": map[string]string{"url": "u", "ca": strings.Repeat("x", 20_000)}},
+			` {"hook":{"ca":{"longerThanKept":20002},"url":"u"}}`},
+		{nil, map[string]string{"a": strings.Repeat("x", 8<<10), "b": strings.Repeat("x", 8<<10)},
+			fmt.Sprintf(` {"longerThanKept":%d,"fields":2}`, 16<<10+len(`{"a":"","b":""}`))},
 	} {
 		was := b.page(0, 1)
 		b.record(c.before, c.after)

@@ -104,6 +104,7 @@ func difference(before, after any) (was, is json.RawMessage, err error) {
 		if len(fields) == 0 {
 			return nil, nil
 		}
+		shorten(fields)
 		data, err := json.Marshal(fields) // names in alphabetical order
 		if len(data) > valueMax {
 			data = fmt.Appendf(nil, `{"longerThanKept":%d,"fields":%d}`, len(data), len(fields))
@@ -119,6 +120,27 @@ func difference(before, after any) (was, is json.RawMessage, err error) {
 
 // valueMax bounds before and after, in bytes; a longer one says only how long it was.
 const valueMax = 16 << 10
+
+// shorten replaces each text or list beyond valueMax with its length, also in nested objects. So a bundle of
+// certificates does not hide the address that was changed with it.
+func shorten(fields map[string]json.RawMessage) {
+	for name, value := range fields {
+		if len(value) > valueMax {
+			fields[name] = shortened(value)
+		}
+	}
+}
+
+func shortened(value json.RawMessage) json.RawMessage {
+	var fields map[string]json.RawMessage
+	err := json.Unmarshal(value, &fields)
+	if err != nil { // it is no object
+		return fmt.Appendf(nil, `{"longerThanKept":%d}`, len(value))
+	}
+	shorten(fields)
+	data, _ := json.Marshal(fields) // all values are valid JSON
+	return data
+}
 
 func fieldsOf(view any) (map[string]json.RawMessage, error) {
 	if view == nil {
