@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -198,7 +197,7 @@ func (a *Admin) serve(rt *route) http.HandlerFunc {
 
 // enter checks what all routes have in common.
 func (a *Admin) enter(rt *route, w http.ResponseWriter, r *http.Request) (accounts.Caller, error) {
-	r.Body = http.MaxBytesReader(w, r.Body, cmp.Or(rt.BodyMax, textMax))
+	r.Body = http.MaxBytesReader(w, r.Body, rt.Limit(textMax))
 	who, err := a.access.Authorize(rt.Needs, r)
 	if err != nil {
 		return who, err

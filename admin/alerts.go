@@ -42,11 +42,11 @@ func (a *alertAPI) routes() []route {
 		{Method: "PUT", Path: "/api/v1/alerts/thresholds", Needs: access.ScopeWrite,
 			Handler: rest.Reads(a.setThresholds), Summary: "Set the thresholds"},
 		{Method: "PUT", Path: "/api/v1/alerts/mail", Needs: access.ScopeWrite, Handler: rest.JSON(a.setMail),
-			Summary: "Set through which server and to whom mails go"},
+			Summary: "Set through which server and to whom mails go", Bulk: outbound.TrustLimit},
 		{Method: "DELETE", Path: "/api/v1/alerts/mail", Needs: access.ScopeWrite, Handler: rest.Does(a.removeMail),
 			Summary: "Send no mails any more"},
 		{Method: "PUT", Path: "/api/v1/alerts/webhook", Needs: access.ScopeWrite, Handler: rest.JSON(a.setWebhook),
-			Summary: "Set where webhooks go"},
+			Summary: "Set where webhooks go", Bulk: outbound.TrustLimit},
 		{Method: "DELETE", Path: "/api/v1/alerts/webhook", Needs: access.ScopeWrite,
 			Handler: rest.Does(a.removeWebhook), Summary: "Send no webhooks any more"},
 		{Method: "PUT", Path: "/api/v1/alerts/portal", Needs: access.ScopeWrite, Handler: rest.JSON(a.setAlertPortal),
@@ -277,6 +277,9 @@ func (a *alertAPI) setThresholds(r *http.Request, read rest.Reader[AlertThreshol
 }
 
 func (a *alertAPI) setMail(r *http.Request, in NewAlertMail) (*AlertMail, error) {
+	if err := in.Trust.Check(); err != nil { // before the edit, during which devices wait
+		return nil, err
+	}
 	s, err := a.editAlerts(r, "alerts.mail", func(s *alertSettings, now int64) error {
 		m := &outbound.Mail{
 			Host: in.Host, Port: in.Port, TLS: in.TLS, Trust: in.Trust, From: in.From, To: in.To, CC: in.CC, BCC: in.BCC, User: in.User, OAuth: in.OAuth,
@@ -305,6 +308,9 @@ func (a *alertAPI) removeMail(r *http.Request) error {
 }
 
 func (a *alertAPI) setWebhook(r *http.Request, in NewAlertWebhook) (*AlertWebhook, error) {
+	if err := in.Trust.Check(); err != nil { // before the edit, during which devices wait
+		return nil, err
+	}
 	s, err := a.editAlerts(r, auditWebhookSet, func(s *alertSettings, now int64) error { return s.setWebhook(&in, now, a.AlertReach) })
 	if err != nil {
 		return nil, err

@@ -11,9 +11,13 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 	"muster/protocol"
 )
+
+// allowLimit is for the operator whose change of a project is too large.
+var allowLimit = "an allow list may have " + words.Number(catalog.AllowMax) + " entries; use patterns with *"
 
 // editSeatRules adds to an edit who may have seats, and for how long without use.
 func (in *ProjectChange) editSeatRules(c *engine.Core, p *catalog.Project, edit *catalog.ProjectEdit) error {

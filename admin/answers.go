@@ -36,15 +36,12 @@ var editKinds = []editKind{
 // problemOf turns an error into the answer for the caller; ok is false when it is
 // none of the caller's business.
 func problemOf(err error) (p *web.Problem, ok bool) {
-	var tooLarge *http.MaxBytesError
 	var fault *license.Error
 	var setting *outbound.Fault
 	var edit *catalog.EditError
 	switch {
 	case errors.As(err, &p):
 		return p, true
-	case errors.As(err, &tooLarge):
-		return web.Refuse(http.StatusRequestEntityTooLarge, "too-large", "the request's body has more than %d bytes, which is the limit here", tooLarge.Limit), true
 	case errors.As(err, &fault):
 		return problemOfLicense(err, fault), true
 	case errors.As(err, &setting):

@@ -34,7 +34,8 @@ func TestBadRequests(t *testing.T) {
 		{"no object", "PATCH", project, jsonBody(`["name"]`), 400, "bad-json"},
 		{"fraction", "PATCH", project, jsonBody(`{"password": "p", "passwordGraceSeconds": 1.5}`), 400, "bad-json"},
 		{"unknown field", "PATCH", project, jsonBody(`{"nmae": "n"}`), 400, "unknown-field"},
-		{"too large", "PATCH", project, jsonBody(`{"name": "%s"}`, strings.Repeat("n", textMax)), 413, "too-large"},
+		{"too large", "POST", "/api/v1/projects", jsonBody(`{"name": "%s"}`, strings.Repeat("n", textMax)),
+			413, "too-large"},
 		{"too large key", "POST", "/api/v1/vendor-keys", text(make([]byte, textMax+1)), 413, "too-large"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

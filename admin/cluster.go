@@ -392,6 +392,7 @@ func (a *Admin) forward(
 		},
 		ModifyResponse: func(answer *http.Response) error { return explainOlderLeader(rt, answer) },
 		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
+			err = rt.Explain(err)
 			if problem, ok := errors.AsType[*web.Problem](err); ok {
 				problem.Write(w)
 				return

@@ -11,6 +11,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/accounts"
+	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 )
@@ -31,7 +32,7 @@ func (a *signOnAPI) routes() []route {
 		{Method: "GET", Path: "/api/v1/sign-on", Needs: access.ScopeWrite, Handler: rest.Gives(a.show),
 			Summary: "Show the single sign-on"},
 		{Method: "PUT", Path: "/api/v1/sign-on", Needs: access.ScopeWrite, Handler: rest.JSON(a.set),
-			Summary: "Set the single sign-on"},
+			Summary: "Set the single sign-on", Bulk: outbound.TrustLimit},
 		{Method: "DELETE", Path: "/api/v1/sign-on", Needs: access.ScopeWrite, Handler: rest.Does(a.remove),
 			Summary: "End the single sign-on"},
 		{Method: "GET", Path: "/api/v1/sign-on/offer", Handler: rest.Gives(a.offer),
@@ -148,6 +149,9 @@ func (a *signOnAPI) offer(r *http.Request) (SignOnOffer, error) {
 }
 
 func (a *signOnAPI) set(r *http.Request, in NewSignOn) (*SignOn, error) {
+	if err := in.Trust.Check(); err != nil { // before the edit, during which devices wait
+		return nil, err
+	}
 	after := in.Settings
 	err := a.change(r, func(c *engine.Core, before *signon.Settings) (*signon.Settings, error) {
 		if err := after.Check(); err != nil {

@@ -33,13 +33,16 @@ func (a *activations) routes() []route {
 	const one = "/api/v1/activations/{licenseId}"
 	return []route{
 		{Method: "POST", Path: "/api/v1/activation-preview", Needs: access.ScopeWrite, ReadOnly: true,
-			Handler: rest.JSON(a.previewActivation), Summary: "Ask the vendor what an activation would do"},
+			Handler: rest.JSON(a.previewActivation), Summary: "Ask the vendor what an activation would do",
+			Bulk: outbound.TrustLimit},
 		{Method: "POST", Path: "/api/v1/activations", Needs: access.ScopeWrite, MayCreate: true,
-			Handler: rest.JSON(a.activate), Summary: "Activate a license with its code, and import it"},
+			Handler: rest.JSON(a.activate), Summary: "Activate a license with its code, and import it",
+			Bulk: outbound.TrustLimit},
 		{Method: "GET", Path: "/api/v1/activations", Needs: access.ScopeRead, Handler: rest.Gives(a.listActivations),
 			Summary: "List the licenses that were activated by code"},
 		{Method: "PATCH", Path: one, Needs: access.ScopeWrite, Handler: rest.JSON(a.changeActivation),
-			Summary: "Choose automatic imports, usage statements, and the vendor's address and certificate"},
+			Summary: "Choose automatic imports, usage statements, and the vendor's address and certificate",
+			Bulk:    outbound.TrustLimit},
 		{Method: "DELETE", Path: one, Needs: access.ScopeWrite, Handler: rest.Does(a.removeActivation),
 			Summary: "End all contact with the vendor about a license, and delete its code; the license stays"},
 		{Method: "POST", Path: one + "/check", Needs: access.ScopeWrite, Handler: rest.Gives(a.checkNow),
@@ -133,6 +136,14 @@ type ActivationChange struct {
 	// same request gives it.
 	Address     string          `json:"address,omitempty"`
 	Certificate *outbound.Trust `json:"certificate,omitempty"` // of the vendor, or of a firewall that inspects TLS
+}
+
+func (in *ActivationChange) check() error {
+	err := in.Updates.check()
+	if err != nil || in.Certificate == nil {
+		return err
+	}
+	return in.Certificate.Check()
 }
 
 // vendorTimeout bounds the requests to a vendor that one step needs. Clients of this API wait longer.
@@ -263,7 +274,7 @@ func (a *activations) show(r *http.Request) (Activation, error) {
 }
 
 func (a *activations) changeActivation(r *http.Request, in ActivationChange) (Activation, error) {
-	if err := in.Updates.check(); err != nil {
+	if err := in.check(); err != nil {
 		return Activation{}, err
 	}
 	err := a.edit(r.Context(), r.PathValue("licenseId"), func(c *engine.Core, v *activation) error {
@@ -286,9 +297,6 @@ func (a *activations) changeActivation(r *http.Request, in ActivationChange) (Ac
 // reroute changes the vendor's address and certificate, and makes the next contact due.
 func (v *activation) reroute(in ActivationChange, now int64) error {
 	if in.Certificate != nil {
-		if err := in.Certificate.Check(); err != nil {
-			return err
-		}
 		v.Certificate, v.Next = *in.Certificate, now
 	}
 	if in.Address == "" {

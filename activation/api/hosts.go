@@ -66,7 +66,7 @@ func (s *Server) hostRoutes() []route {
 		{Method: "GET", Path: "/api/v1/hosts", Needs: access.Auditor, Handler: view(listHosts),
 			Summary: "List the hosts, with the licenses that have not arrived there"},
 		{Method: "PUT", Path: one, Needs: access.Owner, Handler: rest.JSON(addHost),
-			Summary: "Connect a host, or give it other addresses or another token"},
+			Summary: "Connect a host, or give it other addresses or another token", Bulk: outbound.TrustLimit},
 		{Method: "PATCH", Path: one, Needs: access.Owner, Handler: change(changeHost),
 			Summary: "Close a host for new sales, or open it"},
 		{Method: "DELETE", Path: one, Needs: access.Owner, Handler: changeAfter(readAllCounts, removeHost),

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -150,7 +149,7 @@ func (s *Server) serve(rt *route) http.HandlerFunc {
 
 // enter checks what all routes have in common.
 func (x *apiRequest) enter() (err error) {
-	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, cmp.Or(x.route.BodyMax, bodyMax))
+	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, x.route.Limit(bodyMax))
 	if x.route.Needs == codeHolder {
 		err = x.enterCustomer()
 	} else if x.who, err = x.access.Authorize(accounts.Scope(x.route.Needs), x.r); err == nil {
@@ -186,12 +185,9 @@ func (x *apiRequest) logged(err error) *web.Problem {
 
 func problemOf(err error) *web.Problem {
 	var p *web.Problem
-	var cut *http.MaxBytesError
 	switch {
 	case errors.As(err, &p):
 		return p
-	case errors.As(err, &cut):
-		return tooLarge("the request's body has more than %d bytes, which is the limit here", cut.Limit)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return web.Refuse(http.StatusServiceUnavailable, "canceled", "the request ended before it was decided; look whether it took effect, and send it again if not")
 	}

@@ -14,6 +14,7 @@ import (
 
 	"muster/activation"
 	"muster/internal/hashcost"
+	"muster/internal/testing/bundle"
 )
 
 func init() { hashcost.Lower() }
@@ -94,6 +95,7 @@ func TestSetKeepsWhatIsNotNamed(t *testing.T) {
 	defer certified.Close()
 	ca := filepath.Join(t.TempDir(), "ca.pem")
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certified.Certificate().Raw})
+	text = append(text, bundle.Of(t, 1000<<10)...)
 	if err := os.WriteFile(ca, append([]byte("\ufeff"), text...), 0o600); err != nil {
 		t.Fatal(err)
 	}

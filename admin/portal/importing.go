@@ -17,13 +17,10 @@ import (
 func (p *Portal) importRoutes() []route {
 	return []route{
 		{pattern: "GET /items/import", handle: showImport},
-		{pattern: "POST /items/import", bodyMax: importMax, handle: previewImport},
-		{pattern: "POST /items/import/now", bodyMax: importMax, handle: importFile},
+		{pattern: "POST /items/import", handle: previewImport},
+		{pattern: "POST /items/import/now", handle: importFile},
 	}
 }
-
-// importMax is what an import may send: a license file, one more in base64, and some.
-const importMax = 3 << 20
 
 // importPage is where a license file is chosen, or an activation code entered.
 type importPage struct {

@@ -92,8 +92,7 @@ func remembered(find func(topic string) string) func(string) string {
 // route is a page, or a change that is made on one.
 type route struct {
 	pattern string
-	open    bool  // to those who are not logged in
-	bodyMax int64 // bytes; 0 for formMax
+	open    bool // to those who are not logged in
 	handle  func(x *pageRequest) error
 }
 
@@ -111,7 +110,17 @@ func (p *Portal) routes() []route {
 var listsOldKeys = map[string]bool{"/": true, "/cluster": true, "/" + addressesPath: true}
 
 // Limits of what a form may hold, in bytes.
-const formMax = 256 << 10
+const (
+	formMax     = 3 << 20   // two files of 1 MiB, such as licenses or certificates, as a browser encodes them
+	openFormMax = 256 << 10 // before the login
+)
+
+func (rt *route) limit() int64 {
+	if rt.open {
+		return openFormMax
+	}
+	return formMax
+}
 
 // ServeHTTP serves the pages; it comes after the checks of package admin.
 func (p *Portal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -123,7 +132,7 @@ func (p *Portal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (p *Portal) serve(rt route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		x := &pageRequest{Request: pages.Request{Site: p.site, W: w, R: r}, api: pages.API{Handler: p.API, Browser: r, Cookies: w.Header(), Carried: []string{access.SessionCookie, access.BrowserCookie}}}
-		r.Body = http.MaxBytesReader(w, r.Body, max(rt.bodyMax, formMax))
+		r.Body = http.MaxBytesReader(w, r.Body, rt.limit())
 		err := x.enter(rt.open)
 		if err == nil && !rt.open && !listsOldKeys[r.URL.Path] {
 			x.Lasts = append(x.Lasts, forPortal(p.OldKeys(r.Context()))...)

@@ -14,7 +14,7 @@ func (p *Portal) remoteRoutes() []route {
 		{pattern: "GET /settings/portal", handle: showRemote},
 		{pattern: "POST /settings/portal", handle: openRemote},
 		{pattern: "POST /settings/portal/close", handle: closeRemote},
-		{pattern: "POST /settings/portal/certificate", handle: uploadCertificate, bodyMax: 3 * admin.CertificateMax},
+		{pattern: "POST /settings/portal/certificate", handle: uploadCertificate},
 		{pattern: "POST /settings/portal/certificate/remove", handle: removeCertificate},
 	}
 }

@@ -109,11 +109,27 @@ func findPEM(data []byte) (certificates, keys pemBlocks, err error) {
 }
 
 func blocksIn(data []byte) (certificates, keys pemBlocks) {
+	certificates.blocks = plainCertificates(data)
+	if !certificates.isAbsent() {
+		return certificates, keys
+	}
 	certificates.blocks, keys.blocks = certificatesInDER(data), keyInDER(data)
 	if certificates.isAbsent() && keys.isAbsent() {
 		return markedBlocks(plainPEM(data))
 	}
 	return certificates, keys
+}
+
+// plainCertificates reads a text exactly as [CertificatesPEM] writes it, and returns nil for any other. Servers check
+// such a bundle again while devices wait, and the search for damage takes ten times as long.
+func plainCertificates(data []byte) (blocks []*pem.Block) {
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+		blocks = append(blocks, certificatesInDER(block.Bytes)...)
+	}
+	if encodePEM(blocks) != string(data) {
+		return nil
+	}
+	return blocks
 }
 
 // pemMarker is the line before or behind a block. Word processors change its dashes, and mail wraps and quotes it.

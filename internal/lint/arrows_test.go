@@ -62,6 +62,7 @@ var arrows = map[string][]string{
 	"internal/web":                 {"internal/accept", "internal/certificate", "internal/chain", "internal/input", "internal/notices", "internal/words"},
 	"internal/testing/browsertest": {},
 	"internal/certificate":         {"internal/files", "internal/input", "internal/notices", "internal/problems"},
+	"internal/testing/bundle":      {"internal/outbound"},
 	"internal/chain":               {},
 	"internal/accounts":            {"internal/files", "internal/hashcost", "internal/notices", "internal/web", "internal/web/rest", "internal/fips"},
 	"internal/accounts/forms":      {"internal/accounts", "internal/web", "internal/web/pages"},

@@ -135,8 +135,9 @@ type Trust struct {
 	Pin  string    `json:"sha256,omitempty"` // of the certificate, hexadecimal; it may contain colons
 }
 
-// caMax bounds the certificates of a CA file, bytes.
-const caMax = 32 << 10
+// TrustLimit is [input.PEMMax] for the user who gave more certificates.
+const TrustLimit = "certificates to trust may have 1 MiB in PEM, which is about 700 of them; " +
+	"give only the issuers of the server's certificate"
 
 // Check completes the mode and says what is wrong, as a [Fault].
 func (t *Trust) Check() error {
@@ -164,11 +165,11 @@ func (t *Trust) Check() error {
 // pasted with them must not be stored and shown.
 func (t *Trust) checkCA() error {
 	text, err := input.CertificatesPEM([]byte(t.CA))
+	if max(len(t.CA), len(text)) > input.PEMMax {
+		return NewFault("trust.ca", TrustLimit)
+	}
 	if err != nil {
 		return NewFault("trust.ca", "%v", err)
-	}
-	if len(text) > caMax {
-		return NewFault("trust.ca", "the certificates have more than %d bytes; give only that of the issuer", caMax)
 	}
 	t.CA = text
 	return nil
@@ -176,6 +177,9 @@ func (t *Trust) checkCA() error {
 
 // Same reports whether both trust the same certificates. Older releases stored them as they were given.
 func (t Trust) Same(other Trust) bool {
+	if t == other {
+		return true
+	}
 	_, _ = t.Check(), other.Check() // a faulty one stays as it is
 	return t == other
 }

@@ -12,7 +12,9 @@
 package rest
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"reflect"
 	"slices"
@@ -32,11 +34,39 @@ type Route[Role ~string] struct {
 	Status       int      // of a successful answer; 0 for 200, or for 204 if the answer has no body
 	MayCreate    bool     // it answers 201 instead after [Created]
 
+	// Bulk is set if the JSON may have a long list or a bundle of certificates, in up to [BulkMax] bytes. It tells the
+	// limit in the user's words, for the refusal of a larger request.
+	Bulk string
+
 	// In a cluster, each node answers reads and passes changes on to the leader. These are the exceptions.
 	ReadOnly   bool // it changes nothing, whatever its method
 	Local      bool // it is about the node that gets the request
 	OnLeader   bool // the leader answers although it is a read
 	Leaderless bool // the node that gets the request answers while the cluster has no leader
+}
+
+// BulkMax has room for 1 MiB of text with the escapes of JSON.
+const BulkMax = 1536 << 10
+
+// Limit is how many bytes the body of a request may have, given the server's default.
+func (rt *Route[Role]) Limit(usual int64) int64 {
+	if rt.Bulk != "" {
+		return BulkMax
+	}
+	return cmp.Or(rt.BodyMax, usual)
+}
+
+// Explain turns the error of a body beyond its limit into a refusal. It returns other errors unchanged.
+func (rt *Route[Role]) Explain(err error) error {
+	cut, ok := errors.AsType[*http.MaxBytesError](err)
+	if !ok {
+		return err
+	}
+	if rt.Bulk != "" {
+		return web.Refuse(http.StatusRequestEntityTooLarge, "too-large", "the request is too large: %s", rt.Bulk)
+	}
+	return web.Refuse(http.StatusRequestEntityTooLarge, "too-large",
+		"the request's body has more than %d bytes, which is the limit here", cut.Limit)
 }
 
 // Statuses are those of successful answers, the usual one first.
@@ -55,7 +85,7 @@ func (rt *Route[Role]) Statuses() []int {
 // Serve runs the route's handler. After an error, the caller writes the answer.
 func (rt *Route[Role]) Serve(w http.ResponseWriter, r *http.Request) error {
 	a := &answer{w: w, status: rt.Statuses()[0]}
-	return rt.Handler.Serve(w, r.WithContext(a.in(r.Context())))
+	return rt.Explain(rt.Handler.Serve(w, r.WithContext(a.in(r.Context()))))
 }
 
 // Check refuses a parameter that the route does not know.
