@@ -1,225 +1,155 @@
 package e2e
 
 import (
-	"bytes"
-	_ "embed"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
-	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/chromedp/chromedp"
-
-	"muster/internal/testing/browsertest"
-	"muster/internal/uplot"
+	"muster/internal/testing/proof"
+	"muster/license"
 )
 
-var (
-	dashboardPictures = flag.String("dashboards", "", "directory for pictures of the dashboards; empty: none are made")
-	dashboardTime     = flag.Duration("dashboards-time", 6*time.Minute, "for how long a server is watched for them")
-)
-
-// panelPicture is a panel with what Prometheus has for it, for testdata/dashboard.html.
-type panelPicture struct {
-	Title   string         `json:"title"`
-	Type    string         `json:"type"`
-	Unit    string         `json:"unit"`
-	Grid    map[string]int `json:"grid"`
-	Times   []float64      `json:"times"`
-	Series  []panelSeries  `json:"series"`
-	Columns []string       `json:"columns"`
-	Rows    [][]string     `json:"rows"`
+// dashboard is what the tests read of one of Grafana's. internal/testing/grafana checks its schema and colors.
+type dashboard struct {
+	Title  string
+	Panels []dashboardPanel
 }
 
-type panelSeries struct {
-	Name   string     `json:"name"`
-	Values []*float64 `json:"values"` // nil where there is none
+type dashboardPanel struct {
+	Title, Type string
+	Targets     []struct{ Expr string }
 }
 
-// TestDashboardPictures draws every panel of the dashboards as a real Prometheus
-// answers for it: go test ./internal/e2e -run '^TestDashboardPictures$' -dashboards $PWD/docs/img. Grafana itself is not among Debian's packages.
-func TestDashboardPictures(t *testing.T) {
-	if *dashboardPictures == "" {
-		t.Skip("makes pictures only when -dashboards names a directory")
-	}
-	prometheusPath(t)
-	s := newShowcase(t)
-	s.tellByMailAndWebhook()
-	load := s.metricsLoad()
-	p := startPrometheus(s.world)
-	from := time.Now()
-	for n := 0; time.Since(from) < *dashboardTime; n++ {
-		for range 1 + n/20%8 { // more and less, so that the lines move
-			load()
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
-	pages := http.FileServer(http.Dir("../../internal/web/pages/assets/kept"))
-	var shown string
-	mux := http.NewServeMux()
-	mux.Handle("/kept/", http.StripPrefix("/kept", pages))
-	for name, file := range map[string][]byte{"uplot.js": uplot.Script, "uplot.css": uplot.Style} {
-		mux.HandleFunc("/kept/"+name, func(w http.ResponseWriter, r *http.Request) {
-			http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(file))
-		})
-	}
-	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, shown) })
-	mux.HandleFunc("/favicon.ico", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
-	site := httptest.NewServer(mux)
-	defer site.Close()
-	b := &browser{browsertest.New(t, "", site.URL)}
-	paths, err := filepath.Glob("../../deploy/grafana/*.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, path := range paths {
-		d := readDashboard(t, path)
-		panels := []panelPicture{}
-		for _, panel := range d.Panels {
-			panels = append(panels, p.picture(panel, from))
-		}
-		data, err := json.Marshal(map[string]any{"title": d.Title, "panels": panels})
-		if err != nil {
-			t.Fatal(err)
-		}
-		shown = strings.Replace(dashboardPage, "DATA", string(data), 1)
-		b.Do(chromedp.EmulateViewport(1280, 760), chromedp.Navigate(site.URL+"/"))
-		b.Holds("window.drawn")
-		name := "dashboards-" + strings.TrimSuffix(filepath.Base(path), ".json")
-		b.Capture(*dashboardPictures, name, 1280)
-	}
-}
+// dashboardVariables are what Grafana puts into expressions.
+var dashboardVariables = strings.NewReplacer(
+	"$instance", ".*", "$project", ".*", "$item", ".*", "$__rate_interval", "30s")
 
-//go:embed testdata/dashboard.html
-var dashboardPage string
-
-var legendLabel = regexp.MustCompile(`\{\{(\w+)\}\}`)
-
-// picture asks for everything that a panel shows.
-func (p *prometheusServer) picture(panel dashboardPanel, from time.Time) panelPicture {
-	out := panelPicture{Title: panel.Title, Type: panel.Type, Unit: panel.FieldConfig.Defaults.Unit, Grid: panel.GridPos, Series: []panelSeries{}}
-	to := time.Now()
-	const step = 2
-	for at := from.Unix(); at <= to.Unix(); at += step {
-		out.Times = append(out.Times, float64(at))
-	}
-	if panel.Type == "table" {
-		p.tabulate(panel, &out)
-		return out
-	}
-	for _, target := range panel.Targets {
-		var data struct {
-			Result []struct {
-				Metric map[string]string
-				Values [][2]any
-			}
-		}
-		query := url.Values{"query": {dashboardVariables.Replace(target.Expr)}, "start": {fmt.Sprint(from.Unix())}, "end": {fmt.Sprint(to.Unix())}, "step": {fmt.Sprint(step)}}
-		if !p.api("query_range", query, &data) {
-			p.t.Fatalf("%s: no answer", panel.Title)
-		}
-		for _, r := range data.Result {
-			name := legendLabel.ReplaceAllStringFunc(target.LegendFormat, func(m string) string { return r.Metric[m[2:len(m)-2]] })
-			line := panelSeries{Name: name, Values: make([]*float64, len(out.Times))}
-			for _, v := range r.Values {
-				n, err := strconv.ParseFloat(v[1].(string), 64)
-				i := (int64(v[0].(float64)) - from.Unix()) / step
-				if err == nil && n == n && i >= 0 && i < int64(len(line.Values)) {
-					line.Values[i] = &n
-				}
-			}
-			out.Series = append(out.Series, line)
-		}
-	}
-	return out
-}
-
-// tabulate fills a table, with the columns that its transformation leaves.
-func (p *prometheusServer) tabulate(panel dashboardPanel, out *panelPicture) {
-	var organize struct {
-		ExcludeByName map[string]bool
-		RenameByName  map[string]string
-	}
-	for _, t := range panel.Transformations {
-		if t.ID == "organize" {
-			if err := json.Unmarshal(t.Options, &organize); err != nil {
-				p.t.Fatal(err)
-			}
-		}
-	}
-	rows := map[string]map[string]string{} // by labels, in the order in which they came
-	var order []string
-	for i, target := range panel.Targets {
-		value := "Value"
-		if len(panel.Targets) > 1 {
-			value += " #" + string(rune('A'+i))
-		}
-		var data struct {
-			Result []struct {
-				Metric map[string]string
-				Value  [2]any
-			}
-		}
-		p.api("query", url.Values{"query": {dashboardVariables.Replace(target.Expr)}}, &data)
-		for _, r := range data.Result {
-			delete(r.Metric, "__name__")
-			key := fmt.Sprint(r.Metric)
-			if rows[key] == nil {
-				rows[key] = r.Metric
-				order = append(order, key)
-			}
-			rows[key][value] = r.Value[1].(string)
-		}
-	}
-	names := map[string]bool{}
-	for _, row := range rows {
-		for name := range row {
-			names[name] = !organize.ExcludeByName[name]
-		}
-	}
-	var columns []string
-	for name, is := range names {
-		if is {
-			columns = append(columns, name)
-		}
-	}
-	slices.SortFunc(columns, func(a, b string) int { // labels, then values
-		return strings.Compare(strings.Replace(a, "Value", "~", 1), strings.Replace(b, "Value", "~", 1))
-	})
-	for _, name := range columns {
-		title := name
-		if renamed := organize.RenameByName[name]; renamed != "" {
-			title = renamed
-		}
-		out.Columns = append(out.Columns, title)
-	}
-	for _, key := range order {
-		var cells []string
-		for _, name := range columns {
-			cells = append(cells, rows[key][name])
-		}
-		out.Rows = append(out.Rows, cells)
-	}
-}
-
-func readDashboard(t *testing.T, path string) (d dashboard) {
+func readDashboard(t *testing.T, name string) (d dashboard) {
 	t.Helper()
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
+	data, err := os.ReadFile("../../deploy/grafana/" + name + ".json")
+	if err == nil {
+		err = json.Unmarshal(data, &d)
 	}
-	if err := json.Unmarshal(data, &d); err != nil {
-		t.Fatalf("%s: %v", path, err)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
 	}
 	return d
+}
+
+// query joins the first expressions of the panels with a title or a type.
+func (d dashboard) query(titleOrType string) string {
+	var list []string
+	for _, panel := range d.Panels {
+		if panel.Title == titleOrType || panel.Type == titleOrType {
+			list = append(list, dashboardVariables.Replace(panel.Targets[0].Expr))
+		}
+	}
+	return "(" + strings.Join(list, " or ") + ")"
+}
+
+// ofItem narrows a query to an item.
+func ofItem(query, id string) string {
+	return fmt.Sprintf(`(%s and on (item) muster_item_info{item=~".*/%s"})`, query, id)
+}
+
+// A real Prometheus scrapes the demo and a server under load: every expression of every panel has data, and every rule
+// is evaluated without an error.
+func TestDashboards(t *testing.T) {
+	proof.Long(t)
+	prometheusPath(t)
+	s, demo := newShowcase(t), startDemo(t, "--devices", "20")
+	mustMuster(t, "backup", filepath.Join(t.TempDir(), "backup.tar.zst"), "--data", demo.facts["data"])
+	s.call(http.MethodPost, "alerts/check", nil, nil)
+	load := s.metricsLoad()
+	p := startPrometheus(t, []string{s.p.Plane.URL, demo.facts["admin API"]})
+	p.has("the first scrape", "count(muster_checkpoint_pause_seconds_count) == 2", load)
+	s.untilCheckpoint()
+	for _, name := range []string{"overview", "licensing", "internals"} {
+		p.fills(readDashboard(t, name), load)
+	}
+	overview := readDashboard(t, "overview")
+	p.has("the demo's full item", ofItem(overview.query("Quota in use"), "planner")+" == 1", load)
+	p.has("the demo's queue", overview.query("Waiting for a seat")+" == 2", load)
+	p.checkRules()
+}
+
+// fills checks that each expression has data. Its metrics must exist too, for "or" hides a wrong name.
+func (p *prometheusServer) fills(d dashboard, load func()) {
+	metric := regexp.MustCompile(`muster_[a-z_]+`)
+	for _, panel := range d.Panels {
+		where := fmt.Sprintf("%s, %q", d.Title, panel.Title)
+		for _, target := range panel.Targets {
+			p.has(where, dashboardVariables.Replace(target.Expr), load)
+			for _, name := range metric.FindAllString(target.Expr, -1) {
+				if name != "muster_cluster_info" { // single servers have none
+					p.has(where, name, load)
+				}
+			}
+		}
+	}
+}
+
+// An item of each charge way has a gauge in both dashboards. A domain item has no limit, so it has only a line.
+func TestDashboardsShowEveryModel(t *testing.T) {
+	proof.Long(t)
+	prometheusPath(t)
+	w, items := &showcase{world: newWorld(t)}, itemOfEachModel()
+	w.project("All", w.licenseFile("100001", "200001", 1, items...))
+	p, noLoad := startPrometheus(t, []string{w.p.Plane.URL}), func() {}
+	proof.Until(t, "the first scrape", func() bool { return p.series("muster_item_info") > 0 })
+	overview, licensing := readDashboard(t, "overview"), readDashboard(t, "licensing")
+	for _, fields := range items {
+		id := fields[0].Value
+		p.has("the seats of "+id, ofItem(licensing.query("Seats of items"), id), noLoad)
+		for _, d := range []dashboard{overview, licensing} {
+			got, want := p.series(ofItem(d.query("bargauge"), id)) > 0, id != license.Domain.String()
+			if got != want {
+				t.Errorf("%s has a gauge for %s: %v, want %v", d.Title, id, got, want)
+			}
+		}
+	}
+}
+
+func itemOfEachModel() (items [][]license.Field) {
+	for way := license.Scan; ; way++ {
+		_, err := way.MarshalText()
+		if err != nil {
+			return items
+		}
+		fields := terms(way.String(), "DBR", way.String(), "1", 30)
+		if way == license.Domain {
+			fields = append(fields, license.Field{Name: "Domains", Value: "example.com"})
+		}
+		items = append(items, fields)
+		if way.BySlot() {
+			noBudget := license.Field{Name: "OveruseBudget", Value: "0"}
+			items = append(items, terms("floating-"+way.String(), "DBR", way.String(), "1", 30, noBudget))
+		}
+	}
+}
+
+// The panels that show a state as a word have the right one, also when the server is down.
+func TestDashboardStates(t *testing.T) {
+	proof.Long(t)
+	_, tool := prometheusPath(t)
+	const server, day = `{instance="alone",job="muster"}`, "86400"
+	tests := overviewTest(t, scraped{"up" + server: "0"}, map[string]string{"Serving": "0", "Servers down": "1"})
+	for state, backup := range []struct{ interval, last, failed string }{
+		{day, "1", "0"},       // OK
+		{"0", "-100000", "0"}, // Off
+		{day, "-100000", "0"}, // Too old
+		{day, "-100000", "1"}, // Failed
+	} {
+		tests += overviewTest(t, scraped{
+			"muster_backup_interval_seconds" + server:       backup.interval,
+			"muster_backup_last_timestamp_seconds" + server: backup.last,
+			"muster_backup_failed" + server:                 backup.failed,
+		}, map[string]string{"Scheduled backup": fmt.Sprint(state)})
+	}
+	promtool(t, tool, "1m", tests)
 }

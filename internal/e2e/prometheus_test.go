@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -40,7 +39,7 @@ func prometheusPath(t *testing.T) (server, tool string) {
 	return server, tool
 }
 
-// prometheusServer is a real Prometheus that scrapes a world.
+// prometheusServer is a real Prometheus that scrapes servers.
 type prometheusServer struct {
 	t   *testing.T
 	url string
@@ -48,15 +47,15 @@ type prometheusServer struct {
 
 // startPrometheus runs one with the example configuration and the rules, sped up,
 // and with more arguments.
-func startPrometheus(w *world, more ...string) *prometheusServer {
-	t := w.t
+func startPrometheus(t *testing.T, urls []string, more ...string) *prometheusServer {
 	server, tool := prometheusPath(t)
 	dir := t.TempDir()
 	config, err := os.ReadFile("../../deploy/prometheus/prometheus.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := strings.ReplaceAll(string(config), "127.0.0.1:48080", strings.TrimPrefix(w.p.Plane.URL, "http://"))
+	targets := strings.ReplaceAll(strings.Join(urls, `", "`), "http://", "")
+	text := strings.ReplaceAll(string(config), "127.0.0.1:48080", targets)
 	text = strings.ReplaceAll(text, "_interval: 15s", "_interval: 1s")
 	rules, err := os.ReadFile("../../deploy/prometheus/rules.yml")
 	if err != nil {
@@ -123,26 +122,6 @@ func (p *prometheusServer) series(expression string) (n int) {
 	return n
 }
 
-// dashboard is what the test reads of one of Grafana's.
-type dashboard struct {
-	Title  string
-	Panels []dashboardPanel
-}
-
-type dashboardPanel struct {
-	Title, Type     string
-	GridPos         map[string]int
-	FieldConfig     struct{ Defaults struct{ Unit string } }
-	Transformations []struct {
-		ID      string
-		Options json.RawMessage
-	}
-	Targets []struct{ Expr, LegendFormat string }
-}
-
-// dashboardVariables are what Grafana puts into expressions.
-var dashboardVariables = strings.NewReplacer("$instance", ".*", "$project", ".*", "$item", ".*", "$__rate_interval", "30s")
-
 // metricsLoad are devices that are served, by UDP, and refused, some of each a call.
 func (s *showcase) metricsLoad() func() {
 	key := s.key(s.projects[0])
@@ -197,32 +176,6 @@ func (s *showcase) untilCheckpoint() {
 // dashboardTries bounds how often an expression is asked for before it counts as empty.
 const dashboardTries = 60
 
-// A real Prometheus scrapes a server under load: every expression of every panel
-// has data, and every rule is evaluated without an error.
-func TestDashboards(t *testing.T) {
-	proof.Long(t)
-	prometheusPath(t)
-	s := newShowcase(t)
-	s.call(http.MethodPost, "alerts/check", nil, nil)
-	load := s.metricsLoad()
-	p := startPrometheus(s.world)
-	p.has("the first scrape", "muster_checkpoint_pause_seconds_count", load)
-	s.untilCheckpoint()
-	paths, err := filepath.Glob("../../deploy/grafana/*.json")
-	if err != nil || len(paths) != 3 {
-		t.Fatalf("%v: %v", paths, err)
-	}
-	for _, path := range paths {
-		d := readDashboard(t, path)
-		for _, panel := range d.Panels {
-			for _, target := range panel.Targets {
-				p.has(fmt.Sprintf("%s, %q", d.Title, panel.Title), dashboardVariables.Replace(target.Expr), load)
-			}
-		}
-	}
-	p.checkRules()
-}
-
 // value is what an expression comes to; ok is false while it has no series, or more
 // than one.
 func (p *prometheusServer) value(expression string) (v float64, ok bool) {
@@ -242,7 +195,7 @@ func TestNativeHistograms(t *testing.T) {
 	proof.Long(t)
 	prometheusPath(t)
 	s := newShowcase(t)
-	p := startPrometheus(s.world, "--enable-feature=native-histograms")
+	p := startPrometheus(t, []string{s.p.Plane.URL}, "--enable-feature=native-histograms")
 	load := s.metricsLoad()
 	for range 100 {
 		load()

@@ -129,16 +129,16 @@ func rulesTest(name string, rest, state scraped, fire []string) string {
 	return b.String()
 }
 
-// overviewTest is promtool's test that panels of a dashboard show a cluster at rest as one server.
+// overviewTest is promtool's test that panels of the dashboard Overview have these values, by their titles.
 func overviewTest(t *testing.T, rest scraped, want map[string]string) string {
 	t.Helper()
 	var b strings.Builder
-	b.WriteString("  - name: the dashboard of a cluster\n    interval: 1m\n    input_series:\n")
+	b.WriteString("  - name: the dashboard Overview\n    interval: 1m\n    input_series:\n")
 	for _, series := range slices.Sorted(maps.Keys(rest)) {
 		fmt.Fprintf(&b, "      - series: '%s'\n        values: '%sx%d'\n", series, rest[series], phase-1)
 	}
 	b.WriteString("    promql_expr_test:\n")
-	for _, panel := range readDashboard(t, "../../deploy/grafana/overview.json").Panels {
+	for _, panel := range readDashboard(t, "overview").Panels {
 		if value := want[panel.Title]; value != "" {
 			fmt.Fprintf(&b, "      - eval_time: 30m\n        expr: '%s'\n        exp_samples: [{labels: '{}', value: %s}]\n", dashboardVariables.Replace(panel.Targets[0].Expr), value)
 			delete(want, panel.Title)
