@@ -41,6 +41,7 @@ var arrows = map[string][]string{
 	"internal/calendar":            {},
 	"internal/itemwords":           {"internal/words", "license"},
 	"internal/hashcost":            {},
+	"internal/testing/grafana":     {},
 	"internal/testing/links":       {},
 	"internal/testing/mailed":      {},
 	"internal/testing/testclock":   {},
