@@ -133,8 +133,8 @@ func (d *Dir) file(name string) string { return filepath.Join(d.Path, name) }
 // Close gives the lock back. Files that root has written go to the directory's owner.
 func (d *Dir) Close() error {
 	var err error
-	if d.written && exists(d.Path) {
-		err = owner.Hand(d.Path, d.Path)
+	if d.written { // the journal may be a link to another disk
+		err = errors.Join(owner.HandInside(d.Path), owner.HandInside(d.file("journal")))
 	}
 	return errors.Join(err, d.lock.Close())
 }

@@ -30,6 +30,9 @@ var ErrNotABackup = errors.New("not a whole muster backup")
 // name that is returned, "" if there was nothing. If path is a link, its target is replaced.
 // The new files belong to the owner of the former directory, or else of its parent.
 func Restore(r io.Reader, path string, replace bool, opt Options, check func(unpacked string) error) (before string, err error) {
+	if err := owner.CheckLink(path); err != nil {
+		return "", err
+	}
 	path = linkTarget(path)
 	held, err := vacant(path, replace)
 	if err != nil {

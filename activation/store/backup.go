@@ -107,7 +107,7 @@ func Restore(ctx context.Context, backup, dir string, further, restored func(*Tx
 	if err != nil {
 		return errors.Join(err, os.Remove(to))
 	}
-	return owner.Hand(dir, dir) // also a secrets.key that root has copied there
+	return owner.HandInside(dir) // also a secrets.key that root has copied there
 }
 
 // Check says what is wrong with a database file: with its pages, references, search

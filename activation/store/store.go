@@ -103,9 +103,7 @@ func (s *Store) Close() error {
 			*p = nil // closing twice does nothing
 		}
 	}
-	if _, err := os.Stat(s.path); err == nil { // root may have served the directory of a service
-		errs = append(errs, owner.Hand(filepath.Dir(s.path), filepath.Dir(s.path)))
-	}
+	errs = append(errs, owner.HandInside(filepath.Dir(s.path))) // root may have served the directory of a service
 	return errors.Join(append(errs, s.lock.Close())...)
 }
 

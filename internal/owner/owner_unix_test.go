@@ -21,7 +21,7 @@ func TestHandStaysInTheDirectory(t *testing.T) {
 		err = errors.Join(err, os.WriteFile(name, nil, 0o600))
 	}
 	err = errors.Join(err, os.Chown("data/foreign", other, other), os.Symlink("../outside", "data/link"),
-		os.Link("outside/linked", "data/hard"), Hand("data", "data"), MakeDir(filepath.Join("data", "new", "deep")))
+		os.Link("outside/linked", "data/hard"), HandInside("data"), MakeDir(filepath.Join("data", "new", "deep")))
 	if err != nil {
 		t.Fatal(err)
 	}
