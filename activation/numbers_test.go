@@ -60,7 +60,7 @@ func TestNumbers(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Logf("start: %s", time.Since(began).Round(time.Millisecond))
-	*bed.Server = *again
+	bed.Server = again
 }
 
 // multiply makes many customers and entitlements of one, by SQL: that is not measured.

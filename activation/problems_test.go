@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"muster/activation/api"
+	"muster/activation/outbox"
+	"muster/activation/store"
 	"muster/internal/testing/proof"
 )
 
@@ -32,5 +34,17 @@ func TestLastingProblem(t *testing.T) { // [ACT-3]
 			b.call("GET", "messages", "", &messages)
 			return want == 0 || strings.Contains(string(messages), "links in mails will not work")
 		})
+		for _, text := range summary.Problems { // so the next start sends nothing
+			err = b.store.Read(t.Context(), func(tx *store.Tx) error {
+				sent, err := outbox.SentSince(tx, text, 1)
+				if !sent {
+					t.Errorf("%q does not count as sent", text)
+				}
+				return err
+			})
+		}
+		if err != nil {
+			t.Error(err)
+		}
 	}
 }

@@ -2,10 +2,12 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"regexp"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -25,7 +27,7 @@ type problemList struct {
 	presets *presets
 
 	stored  atomic.Pointer[[]problems.Lasting] // those that only the decider knows, as of the last refresh
-	cluster atomic.Pointer[[]problems.Lasting] // as of the last two looks at the other nodes
+	cluster atomic.Pointer[[]problems.Lasting] // as of the last two looks at the other nodes; nil before
 }
 
 // problemsPoll is how often the decider and the other nodes are asked.
@@ -50,12 +52,20 @@ func (l *problemList) current(ctx context.Context) []problems.Lasting {
 
 // run keeps the list up to date, until ctx ends.
 func (l *problemList) run(ctx context.Context) {
-	var before []problems.Lasting
+	var before *[]problems.Lasting
 	l.poll(ctx, problemsPoll, func(ctx context.Context) {
 		l.refresh(ctx)
+		if l.Leader() != nil { // that node makes the backups now
+			l.Problems.Remove(pruningFails)
+		}
+		if !l.Clustered || l.Catalog() == nil {
+			return
+		}
 		now := l.ofCluster(ctx)
-		l.cluster.Store(new(inBoth(before, now))) // an election or the restart of a node is no lasting problem
-		before = now
+		if before != nil { // an election or the restart of a node is no lasting problem
+			l.cluster.Store(new(inBoth(*before, now)))
+		}
+		before = &now
 	})
 }
 
@@ -72,25 +82,37 @@ func (l *problemList) refresh(ctx context.Context) {
 	if state := l.Condition().State; state != StateServing && state != StateFollowing {
 		return
 	}
-	undelivered, err := l.ofDeliveries(ctx)
-	if err != nil {
-		return // the server stops, or the caller has left
-	}
-	copies, err := l.ofCopies(ctx)
-	if err == nil {
-		l.stored.Store(new(append(undelivered, copies...)))
+	undelivered, deliveriesErr := l.ofDeliveries(ctx)
+	copies, copiesErr := l.ofCopies(ctx)
+	silent, vendorsErr := l.ofVendors(ctx)
+	if errors.Join(deliveriesErr, copiesErr, vendorsErr) == nil { // else the server stops, or the caller has left
+		l.stored.Store(new(slices.Concat(undelivered, copies, silent)))
 	}
 }
 
 // measures has the problems for alerts. Backups and copies have rules of their own, and an alert about
 // undelivered alerts would wait behind them.
-func (l *problemList) measures(ctx context.Context) (list []alerts.Measure, _ error) {
+func (l *problemList) measures(ctx context.Context) (list []alerts.Measure, err error) {
+	if l.Clustered && l.cluster.Load() == nil {
+		list, err = l.formerOfCluster(ctx)
+	}
 	for _, p := range l.current(ctx) {
 		if p.Kind != problems.Backup && p.Kind != problems.Copy && p.Kind != problems.Alerts {
 			list = append(list, alerts.MeasureOf(p))
 		}
 	}
-	return list, nil
+	return list, err
+}
+
+// formerOfCluster keeps the alerts about the cluster while it is not known yet. Else each start would send them again.
+func (l *problemList) formerOfCluster(ctx context.Context) (list []alerts.Measure, err error) {
+	_, state, err := l.alertState(ctx)
+	for _, m := range state.List() {
+		if m.Rule == alerts.Problem && strings.HasPrefix(m.Subject, string(problems.Cluster)) {
+			list = append(list, alerts.Measure{Rule: m.Rule, Subject: m.Subject, Title: clusterText, Paused: true})
+		}
+	}
+	return list, err
 }
 
 func (l *problemList) ofMachine() (list []problems.Lasting) {
@@ -184,7 +206,8 @@ func (l *problemList) ofDeliveries(ctx context.Context) (list []problems.Lasting
 
 func undelivered(channel string) problems.Lasting {
 	return problems.Lasting{
-		Kind: problems.Alerts, Subject: channel, Page: "alerts", Text: "the last alert did not arrive by " + channel,
+		Kind: problems.Alerts, Subject: channel, Page: "alerts",
+		Text:   "the last alert by " + channel + " did not reach every recipient",
 		Advice: `"muster alerts log" has the reason; correct that, and run "muster alerts test"`,
 	}
 }
@@ -205,17 +228,34 @@ func (l *problemList) ofCopies(ctx context.Context) ([]problems.Lasting, error) 
 	}}, nil
 }
 
+// vendorSilence is how long the contacts with a vendor may fail before that is a problem.
+const vendorSilence = 3 * 24 * time.Hour
+
+func (l *problemList) ofVendors(ctx context.Context) (list []problems.Lasting, err error) {
+	activated, err := l.presets.activations.list(ctx)
+	for _, v := range activated {
+		if v.Error != "" && !v.Next.IsZero() && time.Unix(l.now(), 0).Sub(v.Answered) > vendorSilence {
+			list = append(list, problems.Lasting{
+				Kind: problems.Vendor, Subject: v.License, Page: "items/vendors",
+				Text: "the vendor of license " + v.License + " can't be asked for new revisions",
+				Advice: fmt.Sprintf(`%s. Then run "muster activation check %s", or end the contact with `+
+					`"muster activation stop %[2]s"`, v.Error, v.License),
+			})
+		}
+	}
+	return list, err
+}
+
+const clusterText = "the cluster needs attention"
+
 // measured finds the numbers in a sentence, which change while its problem lasts.
 var measured = regexp.MustCompile(` [-+]?[0-9][0-9.,:]*`)
 
 func (l *problemList) ofCluster(ctx context.Context) (list []problems.Lasting) {
-	if !l.Clustered || l.Catalog() == nil {
-		return nil
-	}
 	for _, text := range l.Cluster.Status(ctx).Problems {
 		subject := fmt.Sprintf("%08x", crc32.ChecksumIEEE(measured.ReplaceAll([]byte(text), nil)))
 		list = append(list, problems.Lasting{
-			Kind: problems.Cluster, Subject: subject, Page: "cluster", Text: "the cluster needs attention", Advice: text,
+			Kind: problems.Cluster, Subject: subject, Page: "cluster", Text: clusterText, Advice: text,
 		})
 	}
 	return list

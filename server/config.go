@@ -39,6 +39,7 @@ type Config struct {
 	Binding license.Binding  // of a new server; Default: hardware [SRV-2]
 	// BindingGiven says that Binding was asked for, and is no default: a server with another binding then logs that.
 	BindingGiven bool
+	Rebind       *license.UUID        // that the server takes if it fits this machine; nil: it keeps its own
 	Facts        machine.Facts        // of this machine
 	Log          *slog.Logger         // nil: nowhere
 	Now          func() int64         // wall clock, unix nanoseconds; nil: this machine's

@@ -92,25 +92,29 @@ func nameLicenses(licenses []*catalog.License) string {
 	return first + " and " + words.Plural(len(licenses)-1, "other", "others")
 }
 
-// hardwareProblem warns of a changed fact while some license would not survive the next change.
+// hardwareProblem warns of a changed fact while there is a license to lose.
 func hardwareProblem(id *storage.Identity, serving []*catalog.License) []problems.Lasting {
-	if len(id.Changed) == 0 {
+	if len(id.Changed) == 0 || len(serving) == 0 {
 		return nil
-	}
-	atRisk := slices.DeleteFunc(serving, func(l *catalog.License) bool {
-		return id.NextUUID != nil && slices.Contains(l.File.ServerUUIDs, *id.NextUUID)
-	})
-	if len(atRisk) == 0 {
-		return nil
-	}
-	advice := "it can't be read now; let the server read it again, and restart the server"
-	if id.NextUUID != nil {
-		advice = fmt.Sprintf("put the former value back and restart the server, or ask your vendor for a revision "+
-			"that also names the UUID %s, which this server gets at the next change", id.NextUUID)
 	}
 	return []problems.Lasting{{
-		Kind: problems.HardwareChanged, Page: "help/guides/new-machine#a-part-of-the-machine-changed", Advice: advice,
-		Text: fmt.Sprintf("this machine's %s changed, and one more change will suspend %s",
-			words.Joined(id.Changed, "and"), nameLicenses(atRisk)),
+		Kind: problems.HardwareChanged, Page: "help/guides/new-machine#a-part-of-the-machine-changed",
+		Text: fmt.Sprintf("this machine's %s changed or can't be read, and one more change will suspend %s",
+			words.Joined(id.Changed, "and"), nameLicenses(serving)),
+		Advice: fmt.Sprintf("put the former value back and restart the server. Or move to the present hardware: "+
+			"ask your vendor for a revision for the UUID %s, then give that UUID in the setting rebind, restart, "+
+			"and import the revision", id.PresentUUID),
 	}}
+}
+
+// rebind follows the setting of that name. A failure leaves the server its UUID.
+func (s *Server) rebind() {
+	if s.config.Rebind == nil {
+		return
+	}
+	err := s.Dir.Rebind(*s.config.Rebind, s.config.Facts)
+	s.Problems.Note(problems.NotInForce("rebind", "correct or remove the setting, and restart"), err)
+	if err != nil {
+		s.Log.Warn("the setting rebind is not in force", "uuid", s.config.Rebind, "error", err)
+	}
 }

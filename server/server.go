@@ -78,6 +78,7 @@ func (s *Server) listen() (err error) {
 	if s.Dir.WasOpen && !s.Fresh {
 		s.Log.Warn("other users of this machine could read the data directory, with the server's keys; now only its owner can: if somebody may have copied it, see \"muster help after a leak\"", "data", s.config.Data)
 	}
+	s.rebind()
 	if s.Identity, err = s.Dir.LoadIdentity(s.config.Binding, s.config.Facts); err != nil {
 		return err
 	}

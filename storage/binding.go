@@ -74,9 +74,6 @@ func recordMachine(f *identityFile, here machine.Facts) (digest [32]byte, moved,
 		}
 	}
 	moved = len(f.Machines) > 0
-	if f.Next != nil && f.Next.Same(machine.Present().Like(*f.Next, here)) {
-		here = *f.Next
-	}
 	f.Machines = append(f.Machines, here)
 	return here.Digest(), moved, true, nil
 }
@@ -90,31 +87,13 @@ func (f *identityFile) changes(recorded, here machine.Facts) []string {
 	return recorded.Changed(machine.Present().Like(recorded, here))
 }
 
-// recordNext keeps a reading that differs from the recorded machine, if it has a fact to spare itself. It says
-// whether the file has changed.
-func (f *identityFile) recordNext(digest [32]byte, here machine.Facts) bool {
-	at := slices.IndexFunc(f.Machines, func(m machine.Facts) bool { return m.Digest() == digest })
-	if at < 0 || len(f.changes(f.Machines[at], here)) == 0 || here.Known() <= factsNeeded || f.isNext(here) {
-		return false
-	}
-	f.Next = &here
-	return true
-}
-
-func (f *identityFile) isNext(here machine.Facts) bool {
-	return f.Next != nil && len(f.changes(*f.Next, here)) == 0
-}
-
 // compare notes how this machine differs from the recorded ones.
 func (id *Identity) compare(f *identityFile, here machine.Facts) {
 	id.former = map[license.UUID][]string{}
 	for _, recorded := range f.Machines {
 		id.former[id.uuidOn(recorded)] = f.changes(recorded, here)
 	}
-	id.Changed = id.former[id.Public.UUID()]
-	if len(id.Changed) > 0 && f.isNext(here) {
-		id.NextUUID = new(id.uuidOn(*f.Next))
-	}
+	id.Changed, id.PresentUUID = id.former[id.Public.UUID()], id.uuidOn(here)
 }
 
 func (id *Identity) uuidOn(facts machine.Facts) license.UUID {

@@ -26,9 +26,9 @@ type Identity struct {
 	Moved bool
 	// Changed names the facts that differ from those in the UUID. The next difference gives the server a new UUID.
 	Changed []string
-	// NextUUID is that new UUID, nil if it can't be known beforehand.
-	NextUUID *license.UUID
-	former   map[license.UUID][]string // the facts that differ, by the UUIDs on other machines
+	// PresentUUID is the UUID of the hardware as it is now, which [Dir.Rebind] gives the server.
+	PresentUUID license.UUID
+	former      map[license.UUID][]string // the facts that differ, by the UUIDs on other machines
 	// Losses are when the operator accepted that the counters were lost, unix seconds.
 	Losses []int64
 	// Restores are the backups that this directory was made of, one after the other.
@@ -49,14 +49,11 @@ type identityFile struct {
 	HandshakeKey []byte          `json:"handshakeKey"` // X25519, 32 bytes
 	TokenKey     []byte          `json:"tokenKey"`     // 16 bytes
 	// Machines are the machines this directory has run on, hardware mode only.
-	// Coming back to one of them brings its UUID back.
+	// Coming back to one of them brings its UUID back; the first one that fits counts.
 	Machines []machine.Facts `json:"machines,omitempty"`
 	// Replaced are, by the hex digest of a machine that was recorded with a placeholder for
 	// its serial number, its facts without that. The UUID still comes from the digest.
 	Replaced map[string]machine.Facts `json:"replaced,omitempty"`
-	// Next is the last reading with one changed fact. The server takes it at a second change, so a license can name
-	// the new UUID in time.
-	Next *machine.Facts `json:"next,omitempty"`
 	// New says that no journal was begun yet under this identity. Without it a missing
 	// journal is a loss.
 	New bool `json:"new,omitempty"`
@@ -88,9 +85,6 @@ func (d *Dir) LoadIdentity(mode license.Binding, here machine.Facts) (*Identity,
 	digest, moved, changed, err := recordMachine(&f, here)
 	if err != nil {
 		return nil, err
-	}
-	if f.recordNext(digest, here) {
-		changed = true
 	}
 	begun := f.New && !d.Fresh
 	if f.New = f.New && d.Fresh; changed || made || begun {

@@ -15,16 +15,19 @@ var sweepFails = problems.Lasting{
 	Advice: "check the disk of the data directory; the server tries again every hour",
 }
 
-// tellProblems sends the staff each problem whose text was not sent before. It returns the texts for its next call.
-func (s *Server) tellProblems(ctx context.Context, told map[string]bool) map[string]bool {
-	now := map[string]bool{}
+// problemRepeat is the time after which the staff gets a problem again, in seconds.
+const problemRepeat = 7 * day
+
+// tellProblems sends the staff the lasting problems. After a failure, its next call tries again.
+func (s *Server) tellProblems(ctx context.Context) {
 	for _, p := range s.Problems.List() {
-		if told[p.Text] {
-			now[p.Text] = true
-			continue
+		var sent bool
+		err := s.Store.Read(ctx, func(tx *store.Tx) (err error) {
+			sent, err = outbox.SentSince(tx, p.String(), s.unix()-problemRepeat)
+			return err
+		})
+		if err == nil && !sent {
+			_ = s.Store.Write(ctx, func(tx *store.Tx) error { return s.tellStaff(tx, outbox.ServerWarning, p.String()) })
 		}
-		err := s.Store.Write(ctx, func(tx *store.Tx) error { return s.tellStaff(tx, outbox.ServerWarning, p.String()) })
-		now[p.Text] = err == nil // else it is tried again
 	}
-	return now
 }

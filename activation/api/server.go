@@ -87,14 +87,13 @@ func (s *Server) Run(ctx context.Context) {
 	defer deliveries.Wait()
 	tick := time.NewTicker(sweepEvery)
 	defer tick.Stop()
-	var told map[string]bool
 	for {
 		err := s.Sweep(ctx)
 		s.Problems.Note(sweepFails, err)
 		if err != nil && ctx.Err() == nil {
 			s.Log.Error("licenses that expire could not be looked for; it is tried again", "error", err)
 		}
-		told = s.tellProblems(ctx, told)
+		s.tellProblems(ctx)
 		select {
 		case <-ctx.Done():
 			return

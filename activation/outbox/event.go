@@ -101,6 +101,12 @@ func (o *Outbox) Tell(tx *store.Tx, e Event, mails ...string) error {
 	return nil
 }
 
+// SentSince says whether an event with this text is newer than a unix second. It reads all events that are kept.
+func SentSince(tx *store.Tx, text string, since int64) (bool, error) {
+	_, found, err := events.One(tx, "doc ->> '$.at' > ? AND doc ->> '$.text' = ?", since, text)
+	return found, err
+}
+
 // idOf is the id of an event at every try.
 func idOf(id int64, e *Event) string { return fmt.Sprintf("%d.%d@muster-vendor", id, e.At) }
 

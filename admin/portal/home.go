@@ -88,7 +88,7 @@ func showHome(x *pageRequest) error {
 	}
 	data.Attention = attentions(&data.Server, rows, denials, stated.Rewinds, x.Now())
 	data.Attention = slices.Concat(problemNews(data.Server.Problems), limitNews(data.Server.Limits), data.Attention)
-	data.Attention = worstFirst(append(data.Attention, vendorNews(activated.Activations, x.Now())...))
+	data.Attention = worstFirst(append(data.Attention, vendorNews(activated.Activations)...))
 	data.Attention, data.Pages = pages.PagedBy(homeRows, "./", x.R.URL.Query(), data.Attention)
 	data.Ahead = firstOf(homeRows, aheadOf(rows, x.Now()))
 	if err := data.guide(x, len(rows)); err != nil {

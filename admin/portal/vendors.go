@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"muster/admin"
 	"muster/internal/web/pages"
@@ -136,24 +135,18 @@ func stopContact(x *pageRequest) error {
 	})
 }
 
-// vendorSilence is how long contacts may fail before the home page shows it.
-const vendorSilence = 3 * 24 * time.Hour
-
-// vendorNews are newer revisions that wait, and vendors who have not answered for long.
-func vendorNews(activations []admin.Activation, now time.Time) (list []attention) {
+// vendorNews are newer revisions that wait.
+func vendorNews(activations []admin.Activation) (list []attention) {
 	for _, v := range activations {
-		name := "License " + v.License + " of " + v.Vendor
-		switch {
-		case v.Offer != nil:
-			news := attention{"near", name + " has a newer revision", pages.Sentence(v.Offer.Text), vendorsPath}
-			if v.Offer.Kind == "extends" {
-				news.Tone = "idle"
-			}
-			list = append(list, news)
-		case v.Error != "" && !v.Next.IsZero() && now.Sub(v.Answered) > vendorSilence:
-			list = append(list,
-				attention{"idle", name + ": the vendor can’t be asked", pages.Sentence(v.Error), vendorsPath})
+		if v.Offer == nil {
+			continue
 		}
+		text := "License " + v.License + " of " + v.Vendor + " has a newer revision"
+		news := attention{"near", text, pages.Sentence(v.Offer.Text), vendorsPath}
+		if v.Offer.Kind == "extends" {
+			news.Tone = "idle"
+		}
+		list = append(list, news)
 	}
 	return list
 }

@@ -21,6 +21,8 @@ func (c *certificate) problems() []problems.Lasting {
 		p.Urgent, p.Text, p.Advice = true, p.Text+" can't be read", c.missing.Error()
 	case isOver(c.loaded.Leaf, now):
 		p.Urgent, p.Text, p.Advice = true, p.Text+" has ended", "clients refuse it; "+c.renewal()
+	case now.Before(c.loaded.Leaf.NotBefore):
+		p.Urgent, p.Text, p.Advice = true, p.Text+" is not valid yet", flawOfTime(c.loaded.Leaf, now)
 	case c.unread != nil:
 		p.Text, p.Advice = p.Text+" was changed, and can't be read", c.renewal()
 	case c.endsSoon(now):

@@ -27,6 +27,7 @@ const (
 	Certificate     Kind = "certificate"
 	Setting         Kind = "setting" // one that is not in force
 	Alerts          Kind = "alerts"  // they don't arrive
+	Vendor          Kind = "vendor"  // the contact for new revisions fails
 	Copy            Kind = "copy"    // another copy of the data serves devices
 	Cluster         Kind = "cluster"
 )
@@ -34,7 +35,7 @@ const (
 // Kinds lists all kinds.
 var Kinds = []Kind{
 	ItemsSuspended, HardwareChanged, DiskLow, Checkpoint, DataDirectory, Backup, Clock, Certificate, Setting, Alerts,
-	Copy, Cluster,
+	Vendor, Copy, Cluster,
 }
 
 // Lasting is one problem. Text and Advice are written like errors: in lower case, without a full stop.

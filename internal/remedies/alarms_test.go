@@ -58,8 +58,7 @@ var clusterAlarmRows = []row{{
 		join('c', ""))},
 }}
 
-var withStandby = all(initCluster, on('b'), install(today), join('b', "--standby"), clusterSays("can be promoted"),
-	sudo("muster cluster wait 1s"))
+var withStandby = all(initCluster, on('b'), install(today), join('b', "--standby"), clusterSays("can be promoted"))
 
 const (
 	needsLoad     = "it needs more load than a test should make"

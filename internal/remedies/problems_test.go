@@ -1,6 +1,7 @@
 package remedies
 
 import (
+	"encoding/json"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/activation/hostedtest"
 	"muster/admin"
 	"muster/internal/certificate"
 	"muster/internal/freeport"
@@ -27,12 +29,17 @@ var problemRows = []row{{
 	given: all(onHardware("cpu 2", "board 1"), reboot),
 	advice: remedies{
 		"put the former value back": onHardware("cpu 1", "board 1"),
-		"a revision that also names": all(rebindAsTold, shownEverywhere(problems.HardwareChanged),
-			onHardware("cpu 2", "board 2"), works, onHardware("cpu 2", "board 1")),
+		"the setting rebind": all(takeNamedUUID, rebindAsTold, restartServer(func(c *server.Config) { c.Rebind = nil }),
+			onHardware("cpu 2", "board 2"), works, onHardware("cpu 1", "board 1"), works, onHardware("cpu 2", "board 1")),
+		"restart": all(takeNamedUUID, refused(checkIn), takeLicensedUUID, works, onHardware("cpu 1", "board 1")),
 	},
 }, {
 	name: "one unreadable value", problem: problems.HardwareChanged, alarm: "MusterProblem", says: "board serial",
-	given: onHardware("cpu 1", ""), advice: remedies{"let the server read it again": onHardware("cpu 1", "board 1")},
+	given: onHardware("cpu 1", ""), advice: remedies{"the setting rebind": all(takeNamedUUID, rebindAsTold)},
+}, {
+	name: "rebind to another machine's UUID", problem: problems.Setting, alarm: "MusterProblem", says: "does not fit",
+	given:  all(onHardware("cpu 2", "board 2"), takeLicensedUUID, refused(checkIn)),
+	advice: remedies{"remove the setting": all(restartServer(func(c *server.Config) { c.Rebind = nil }), buyAnother(""))},
 }, {
 	name: "two changed values", problem: problems.ItemsSuspended, alarm: "MusterItemsSuspended",
 	given: all(onHardware("cpu 2", "board 2"), reboot, shows("status --json", `"moved": true`), shows("status", "refuses")),
@@ -68,6 +75,10 @@ var problemRows = []row{{
 	name: "remote port is taken", problem: problems.Setting, alarm: "MusterProblem", given: losePortalPort,
 	advice: remedies{"muster portal open": openPortal, "muster portal close": muster("portal close")},
 }, {
+	name: "vendor is silent", problem: problems.Vendor, alarm: "MusterProblem",
+	given:  all(activateAndLoseVendor, wait(4*day), reboot),
+	advice: remedies{"muster activation stop": muster("activation stop LICENSE")},
+}, {
 	name: "webhook refuses", problem: problems.Alerts, alarm: "MusterProblem",
 	given:  all(alertsFail, reboot, muster("status")),
 	advice: remedies{"muster alerts test": all(webhook(http.StatusOK), muster("alerts test"))},
@@ -96,14 +107,41 @@ func onHardware(cpu, board string) step {
 	return restartServer(func(c *server.Config) { c.Facts = hardware(cpu, board) })
 }
 
-// rebindAsTold imports a revision that also names the refusal's UUID.
-func rebindAsTold(s *scene) error {
+func (s *scene) namedUUID() license.UUID {
 	uuid, err := license.ParseUUID(regexp.MustCompile(`[0-9A-F-]{36}`).FindString(s.refusal))
 	s.must(err)
-	s.file, err = issue.Revise(s.file, issue.Revision{Servers: append(s.file.ServerUUIDs, uuid)}, s.vendor.Now().Unix())
+	return uuid
+}
+
+func takeNamedUUID(s *scene) error {
+	return restartServer(func(c *server.Config) { c.Rebind = new(s.namedUUID()) })(s)
+}
+
+func takeLicensedUUID(s *scene) error {
+	return restartServer(func(c *server.Config) { c.Rebind = &s.file.ServerUUIDs[0] })(s)
+}
+
+// rebindAsTold imports a revision for the refusal's UUID.
+func rebindAsTold(s *scene) (err error) {
+	s.file, err = issue.Revise(s.file, issue.Revision{Servers: []license.UUID{s.namedUUID()}}, s.vendor.Now().Unix())
 	s.must(err)
 	s.send(s.file)
 	return muster("import FILE --yes")(s)
+}
+
+// activateAndLoseVendor activates a second license by its code, at an activation server that then stops.
+func activateAndLoseVendor(s *scene) error {
+	vendor, err := hostedtest.Start(s.config())
+	s.must(err)
+	defer vendor.Close()
+	order := json.RawMessage(`{"customer": {"name": "Beta"},
+		"items": [{"ItemId": "more", "Product": "` + hostedtest.Product + `", "ChargeWay": "scan", "Quota": 5,
+		"Expiry": "` + s.valueOf("DAY+365") + `"}]}`)
+	var sold struct{ License, KeyLink string }
+	s.must(vendor.Call("POST", "entitlements", order, &sold))
+	s.must(vendor.Call("GET", "entitlements/"+sold.License+"/code", nil, &sold))
+	s.names["LICENSE"], s.names["LINK"] = sold.License, sold.KeyLink
+	return muster("activate --yes LINK --trust " + vendor.SigningKey.Public().ID)(s)
 }
 
 func distrustVendor(s *scene) error {

@@ -24,6 +24,8 @@ var procedures = map[string]step{
 		restoreOnDisk, said(`set "data: /var/lib/muster/restored" in /etc/muster/muster.yaml`), countsOn(1)),
 	"restore through a link": all(inUse, linkedData, use, restore,
 		sudo("test -L /var/lib/muster -a -d /srv/muster.before-restore"), countsOn(1)),
+	"restore through the service's own link": all(inUse, sudo("runuser -u muster -- ln -s /etc/new "+data+"restored"),
+		refused(restoreOnDisk), said("another user's link"), sudo("test ! -e /etc/new"), startService, countsOn(1)),
 	"restore with the journal on its own disk": all(inUse, stopService, sudo("mount -t tmpfs tmpfs /var/lib/muster/journal"),
 		refused(restore), said("unmount it"), sudo("umount /var/lib/muster/journal"), restore, countsOn(1)),
 	"move the data": all(inUse, moveData, countsOn(1),
@@ -35,6 +37,11 @@ var procedures = map[string]step{
 	"new machine": all(inUse, stopService, on('b'), install(today), carry('a', tuesday), restore, restartService,
 		prints("muster status", "its machine-id and board serial changed"),
 		keepUUID("SECOND"), revisionFor("--uuid SECOND", 'b'), handOutKey, countsOn(1)),
+
+	"a part of the machine changed": all(selling(today), sudo("mkdir -p /sys/class/net/eth0/device"), activates,
+		sudo("echo another >/etc/machine-id"), restartService, keep("NEW", `[0-9A-F-]{36}`, "muster status 2>&1 | grep rebind"),
+		setting("rebind: NEW"), restartService, sudo(`muster activate --yes 'LINK' --reason "new hardware"`),
+		refused(sudo("muster status 2>&1 | grep -e changed -e suspended")), countsOn(1)),
 
 	"join and recover a cluster": all(inUse, threeNodes, countsOn(1), on('c'), handOutKey, countsOn(2),
 		on('a'), stopService, on('b'), stopService, recoverOn('c'), countsOn(3)),
@@ -104,7 +111,7 @@ func installVendor(version string) step {
 func selling(version string) step {
 	return all(on('a'), installVendor(version), sudo(`muster-vendor product set App
 		echo 'Items: [{ItemId: app, Product: App, ChargeWay: scan, Quota: 100}]' >items.yaml
-		muster-vendor template set scans --items items.yaml --days 365
+		muster-vendor template set scans --items items.yaml --days 365 --moves 1
 		muster-vendor entitlement create --organization 2001 --name Beta --template scans --license 1001`))
 }
 

@@ -2,6 +2,7 @@ package remedies
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -83,14 +84,17 @@ func (r *row) complete() {
 	case r.problem != "":
 		r.try = shownEverywhere(r.problem)
 	case r.try == nil && r.alarm != "":
-		r.try = alarm(r.alarm)
+		r.try = func(*scene) error { return errors.New(r.alarm) } // see below: a second look could meet an election
 	case r.try == nil:
 		r.try = checkIn
 	}
 	over, usable := r.try, step(works)
 	if r.alarm != "" { // it comes and goes by itself, a moment later
 		r.given = all(r.given, eventually(refused(alarm(r.alarm))))
-		over = all(eventually(alarm(r.alarm)), r.try)
+		over = eventually(alarm(r.alarm))
+	}
+	if r.problem != "" {
+		over = all(over, r.try)
 	}
 	if r.installed {
 		usable = countsOn(1)

@@ -28,6 +28,7 @@ type serveConfig struct {
 	server.Config
 	VendorKeys       []string // files
 	Binding          string
+	Rebind           string
 	UDP              bool
 	ContactVendors   bool
 	ProxiedFrom      []string
@@ -66,6 +67,7 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 		`address for license keys, such as tcp://licenses.example.com:4808 (default: see "muster address")`)
 	input.Names(f, "vendor-key", "license-file")
 	f.StringVar(&c.Binding, "binding", "hardware", "how a new server is bound: hardware, or key for containers and clusters")
+	f.StringVar(&c.Rebind, "rebind", "", `UUID to take after a part of the machine has changed; "muster status" names it`)
 	f.IntVar(&c.Loops, "loops", c.Loops, "event loops for devices")
 	f.BoolVar(&c.UDP, "udp", true, "serve devices by UDP too, on the same port as TCP")
 	f.IntVar(&c.ConnectionsMax, "connections-max", c.ConnectionsMax, "maximum number of open device connections")
@@ -236,6 +238,13 @@ func (c *serveConfig) resolve(f *pflag.FlagSet) error {
 		faults = append(faults, fmt.Errorf("--binding %q: expected hardware or key", c.Binding))
 	}
 	c.BindingGiven = f.Changed("binding")
+	if c.Rebind != "" {
+		uuid, err := license.ParseUUID(c.Rebind)
+		if err != nil {
+			faults = append(faults, fmt.Errorf("--rebind %q: expected a server UUID", c.Rebind))
+		}
+		c.Config.Rebind = &uuid
+	}
 	networks := func(flag string, texts []string) (list []netip.Prefix) {
 		for _, text := range texts {
 			network, err := netip.ParsePrefix(text)
