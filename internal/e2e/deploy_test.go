@@ -70,8 +70,8 @@ func TestSystemdUnits(t *testing.T) {
 // node's place in its cluster, and containers also after a reboot. A Go program ends with 2 after a panic.
 func TestServersAreStartedAgain(t *testing.T) {
 	for file, words := range map[string][]string{
-		"../../deploy/muster.service":        {"WantedBy=multi-user.target\n", "Restart=on-failure\n", fmt.Sprintf("RestartPreventExitStatus=%d %d\n", program.ExitSettings, program.ExitRemoved)},
-		"../../deploy/muster-vendor.service": {"WantedBy=multi-user.target\n", "Restart=on-failure\n", fmt.Sprintf("RestartPreventExitStatus=%d\n", program.ExitSettings)},
+		"../../deploy/muster.service":        {"WantedBy=multi-user.target\n", "Restart=always\n", fmt.Sprintf("RestartPreventExitStatus=%d %d\n", program.ExitSettings, program.ExitRemoved)},
+		"../../deploy/muster-vendor.service": {"WantedBy=multi-user.target\n", "Restart=always\n", fmt.Sprintf("RestartPreventExitStatus=%d\n", program.ExitSettings)},
 		"../../deploy/compose/compose.yaml":  {"restart: unless-stopped"},
 		"../../docs/INSTALL.md":              {"docker run -d --restart unless-stopped"},
 	} {
