@@ -1,6 +1,7 @@
 # A static binary in an empty image, run by a user without rights:
 #   docker build -f deploy/Dockerfile --build-arg COMMIT=$(git rev-parse HEAD) -t muster .
-#   docker run --restart unless-stopped -v muster:/data -v ./acme.key.pub:/etc/muster/vendor.pub:ro -p 4808:4808/tcp -p 4808:4808/udp -p 48080:48080 muster
+#   docker run --restart unless-stopped -v muster:/data -v ./acme.key.pub:/etc/muster/vendor.pub:ro \
+#     -e MUSTER_ADMIN_HOST=HOST -p 4808:4808/tcp -p 4808:4808/udp -p 48080:48080 muster
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY go.mod go.sum ./

@@ -75,6 +75,18 @@ spec:
             - {name: MUSTER_DATA, value: /data/muster}
             - {name: MUSTER_LICENSE_FILE, value: /license-files/}
             - {name: MUSTER_VENDOR_KEY, value: /etc/muster/}
+            # The host names of portal, API and metrics. The last entry adds those from muster-settings.
+            # If there are none, Kubernetes leaves it as it is written, and it matches no host.
+            - name: MUSTER_ADMIN_HOST
+              value: "muster,\
+                muster.$(POD_NAMESPACE),\
+                muster.$(POD_NAMESPACE).svc,\
+                muster.$(POD_NAMESPACE).svc.cluster.local,\
+                $(POD_NAME).muster-nodes,\
+                $(POD_NAME).muster-nodes.$(POD_NAMESPACE),\
+                $(POD_NAME).muster-nodes.$(POD_NAMESPACE).svc,\
+                $(POD_NAME).muster-nodes.$(POD_NAMESPACE).svc.cluster.local,\
+                $(MUSTER_ADMIN_HOST)"
           securityContext: &rights
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -14,3 +14,8 @@ scrape_configs:
     #   muster token create --name prometheus --scope metrics
     # authorization:
     #   credentials_file: /etc/prometheus/muster.token
+    # A target's host name must be in the server's setting admin-host (MUSTER_ADMIN_HOST).
+    # For a container, or with admin-tls, also copy admin.crt from the server's data directory:
+    # scheme: https
+    # tls_config:
+    #   ca_file: /etc/prometheus/admin.crt

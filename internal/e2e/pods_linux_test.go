@@ -61,7 +61,8 @@ func newPods(t *testing.T, n int) (pods []*pod) {
 	set, stage, dir := statefulSet(t), lastStage(t), t.TempDir()
 	names := []string{"/invitations/", dir + "/invitations/"}
 	for i := range n {
-		names = append(names, fmt.Sprintf("muster-%d.muster-nodes.default.svc", i), fmt.Sprintf("10.99.0.1%d", i))
+		address := fmt.Sprintf("muster-%d.muster-nodes.default.svc:4809", i)
+		names = append(names, address, fmt.Sprintf("10.99.0.1%d:4809", i))
 	}
 	for i := range n {
 		p := &pod{t: t, name: fmt.Sprintf("muster-%d", i), set: set}
@@ -148,6 +149,26 @@ func (p *pod) muster(args ...string) string {
 	return string(out)
 }
 
+func (p *pod) adminPort() adminPort {
+	return adminPort{p.t, "/run/netns/" + p.network, p.place("/data/muster")}
+}
+
+// answersByName asks the pod by the names that the two Services give it.
+func (p *pod) answersByName() {
+	for _, domain := range []string{"", ".default", ".default.svc", ".default.svc.cluster.local"} {
+		p.adminPort().answersAs("muster"+domain, p.name+".muster-nodes"+domain)
+	}
+}
+
+// A variable of the manifest overrides the ConfigMap muster-settings, so it has to include the names from there.
+func TestPodKeepsOperatorsHostNames(t *testing.T) {
+	p := newPods(t, 1)[0]
+	p.fields = strings.NewReplacer("$(POD_NAME)", p.name, "$(POD_NAMESPACE)", "default",
+		"$(MUSTER_ADMIN_HOST)", "licenses.test,portal.test")
+	p.serve()
+	p.adminPort().answersAs("muster.default.svc", "licenses.test", "portal.test")
+}
+
 // TestPods follows docs/guides/containers.md with the containers of the StatefulSet [PKG-3].
 func TestPods(t *testing.T) {
 	pods := newPods(t, 3)
@@ -179,6 +200,9 @@ func TestPods(t *testing.T) {
 		if time.Now().After(end) {
 			t.Fatalf("the cluster is not complete:\n%s", status)
 		}
+	}
+	for _, p := range pods {
+		p.answersByName()
 	}
 	if out, err := pods[2].join(); err != nil || !strings.Contains(out, "belongs to a node already") {
 		t.Errorf("a node that starts again: %v: %s", err, out)
