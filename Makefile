@@ -102,8 +102,8 @@ race-compile: # fill the build cache for "make race"
 STATICCHECK = $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 lint: typecheck ## gofmt, go vet, staticcheck, the Go packages against each release, and the types for every platform
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "gofmt would change these files"; exit 1; }
-	$(GO) vet ./...
-	$(STATICCHECK) ./...
+	$(GO) vet -tags guest ./...
+	$(STATICCHECK) -tags guest ./...
 	if command -v gcc >/dev/null; then export CGO_ENABLED=1; $(GO) vet ./cmd/libmuster && $(STATICCHECK) ./cmd/libmuster; fi
 	internal/released/apidiff.sh
 	$(GO) run ./internal/released/publicnames
@@ -145,6 +145,10 @@ outages: ## how soon a cluster leads again after two minutes without a network, 
 
 faults: ## every system call that may fail, one at a time, of a server, an activation server and a device: all, or as many as fit into TIME=1h each; Linux, with strace
 	MUSTER_FAULTS=all $(GO) test ./internal/e2e ./cmd/muster-vendor ./client/spool -p 1 -count=1 -v -timeout 0 -run '^TestFailedCalls$$' | grep --line-buffered -v -e '^=== '
+
+.PHONY: guest
+guest: ## install, upgrade, reboot and restore the Debian package under systemd, in qemu; Debian on amd64, as root
+	$(GO) test -tags guest ./internal/guest -count=1 -v -vet=off -timeout 2h
 
 bench: build ## measure what a report costs the server, beside bare echoes
 	bin/muster-bench

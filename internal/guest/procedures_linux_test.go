@@ -1,0 +1,41 @@
+//go:build guest
+
+package guest
+
+import "testing"
+
+// procedures are functions of testdata/procedures.sh. Each continues with the machine as the one before left it.
+var procedures = []struct {
+	name        string
+	rebootFirst bool
+}{
+	{name: "install_released"},
+	{name: "upgrade"},
+	{name: "install_vendor"},
+	{name: "serve_after_reboot", rebootFirst: true},
+	{name: "send_signals"},
+	{name: "restore_vendor"},
+	{name: "restore_in_place"},
+	{name: "restore_onto_disk"},
+	{name: "move_data"},
+	{name: "open_port_443"},
+	{name: "serve_moved_after_reboot", rebootFirst: true},
+	{name: "purge"},
+	{name: "install_fresh"},
+}
+
+func TestProcedures(t *testing.T) {
+	m := boot(t)
+	m.run(t, "sudo tar -xf /dev/nvme0n2")
+	for _, p := range procedures {
+		passed := t.Run(p.name, func(t *testing.T) {
+			if p.rebootFirst {
+				m.reboot(t)
+			}
+			m.run(t, "./procedures.sh "+p.name)
+		})
+		if !passed {
+			return
+		}
+	}
+}

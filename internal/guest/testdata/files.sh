@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# files.sh FILE: writes a tar file with all that the guest needs: released.deb, today.deb, the activation server
+# with its unit, the manual and procedures.sh.
+set -euo pipefail
+released=df6643fe # 1.0.0
+archive=$(realpath "$1")
+cd "$(dirname "$0")/../../.."
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+# package SOURCES NAME: builds NAME.deb with the scripts of these sources.
+package() {
+  go build -C "$1" -o "$work/muster" ./cmd/muster
+  "$1/deploy/packages/build.sh" "$(<"$1/internal/build/VERSION")" amd64 "$work/muster" "$work"
+  mv "$work"/muster_*.deb "$work/$2.deb"
+}
+
+git archive --prefix=released/ $released | tar -x -C "$work"
+package "$work/released" released
+package . today
+go build -o "$work/" ./cmd/muster-vendor
+tar -cf "$archive" docs/*.md deploy/muster-vendor.service -C internal/guest/testdata procedures.sh \
+  -C "$work" released.deb today.deb muster-vendor

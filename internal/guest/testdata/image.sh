@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# image.sh DIR: writes a small Debian 12 with systemd into the new directory DIR, as root.img and vmlinuz.
+# It needs root, on Debian for amd64. MIRROR chooses another Debian mirror.
+set -euo pipefail
+image=$(realpath -m "$1")
+mkdir -p "$(dirname "$image")"
+work=$(mktemp -d "$image.XXXXXX")
+trap 'rm -rf --one-file-system "$work"' EXIT
+cd "$work"
+units=root/etc/systemd/system
+
+# The mounts of debootstrap end with their namespace, also after an interruption.
+install_debian() {
+  unshare --mount debootstrap --variant=minbase --include=systemd,systemd-sysv,udev,dbus,sudo,adduser,curl \
+    bookworm root ${MIRROR:+"$MIRROR"}
+  rm -f root/var/cache/apt/archives/*.deb root/var/lib/apt/lists/*_* root/etc/{apt/sources.list,resolv.conf}
+  echo guest >root/etc/hostname
+  echo '127.0.0.1 localhost guest licenses.test' >root/etc/hosts
+  echo '/dev/nvme0n1 / ext4 defaults 0 0' >root/etc/fstab
+  chroot root useradd --create-home --shell /bin/bash alice
+  echo 'alice ALL=(ALL) NOPASSWD: ALL' >root/etc/sudoers.d/alice
+}
+
+# The cloud kernel has NVMe and ext4 built in, so it needs no initrd.
+fetch_kernel() {
+  apt-get download "$(apt-cache depends linux-image-cloud-amd64 | awk '/Depends: linux-image/ { print $2 }')"
+  dpkg-deb --fsys-tarfile linux-image-*.deb | tar -xO --wildcards './boot/vmlinuz-*' >result/vmlinuz
+}
+
+# The second serial port takes one command in a line, and runs it as alice. The line "@@exit CODE" follows the output.
+add_serial_shell() {
+  install /dev/stdin root/usr/local/sbin/serial-shell <<'END'
+#!/bin/bash
+exec <>/dev/ttyS1 >&0 2>&0
+stty raw -echo
+cd /home/alice
+printf '\n@@exit 0\n'
+while read -r command; do
+  setsid --wait setpriv --reuid alice --regid alice --init-groups --reset-env bash -c "$command" </dev/null 2>&1 | cat
+  printf '\n@@exit %d\n' "${PIPESTATUS[0]}"
+done
+END
+  printf '[Service]\nExecStart=/usr/local/sbin/serial-shell\n' >$units/serial-shell.service
+  ln -s ../serial-shell.service $units/multi-user.target.wants/
+}
+
+# Emulation is slow, so the guest does no housekeeping and gets longer time limits.
+adapt_to_emulation() {
+  local unit
+  for unit in serial-getty@ttyS0.service getty.target timers.target e2scrub_reap.service; do
+    ln -sf /dev/null $units/$unit
+  done
+  printf '%s\n' DefaultTimeoutStartSec=900 DefaultDeviceTimeoutSec=900 >>root/etc/systemd/system.conf
+}
+
+mkdir result
+fetch_kernel
+install_debian
+add_serial_shell
+adapt_to_emulation
+mke2fs -q -t ext4 -d root result/root.img 8G
+mv -T result "$image"
