@@ -13,7 +13,8 @@ var (
 	moveData      = asPrinted("OPERATING", "### Move the data directory")
 	restoreOnDisk = asPrinted("OPERATING", "### Restore onto a mounted disk")
 	newDisk       = all(stopService, sudo("mount -t tmpfs -o mode=755 tmpfs /var/lib/muster"))
-	linkedData    = all(stopService, sudo("mv /var/lib/muster /srv/; ln -s /srv/muster /var/lib/"), startService)
+	linkedData    = all(moveData, stopService, sudo("mv /srv/muster /srv/disk; ln -s disk /srv/muster"), startService)
+	restoreMoved  = asPrinted("OPERATING", "### Restore\n", "/var/lib/muster", "/srv/muster")
 )
 
 var procedures = map[string]step{
@@ -22,15 +23,14 @@ var procedures = map[string]step{
 	"restore of a lost directory": all(inUse, stopService, sudo("rm -r /var/lib/muster"), restore, countsOn(1)),
 	"restore onto a new disk": all(inUse, newDisk, refused(restore), said("/var/lib/muster/restored"),
 		restoreOnDisk, said(`set "data: /var/lib/muster/restored" in /etc/muster/muster.yaml`), countsOn(1)),
-	"restore through a link": all(inUse, linkedData, use, restore,
-		sudo("test -L /var/lib/muster -a -d /srv/muster.before-restore"), countsOn(1)),
+	"restore through a link": all(inUse, linkedData, use, restoreMoved,
+		sudo("test -L /srv/muster -a -d /srv/disk.before-restore"), countsOn(1)),
 	"restore through the service's own link": all(inUse, sudo("runuser -u muster -- ln -s /etc/new "+data+"restored"),
 		refused(restoreOnDisk), said("another user's link"), sudo("test ! -e /etc/new"), startService, countsOn(1)),
 	"restore with the journal on its own disk": all(inUse, stopService, sudo("mount -t tmpfs tmpfs /var/lib/muster/journal"),
 		refused(restore), said("unmount it"), sudo("umount /var/lib/muster/journal"), restore, countsOn(1)),
 	"move the data": all(inUse, moveData, countsOn(1),
-		restore, said("the service uses /srv/muster"),
-		asPrinted("OPERATING", "### Restore\n", "/var/lib/muster", "/srv/muster"), countsOn(1)),
+		restore, said("the service uses /srv/muster"), restoreMoved, countsOn(1)),
 	"serve as root once": all(inUse, stopService, otherServer(data+" --admin-tls"), use, stopOtherServer,
 		setting("admin-tls: true"), startService, sudo("muster certificate renew"), countsOn(2)),
 	"SIGHUP": all(inUse, hangUp("muster"), countsOn(1), stopService, refused(sudo("grep level=ERROR /run/muster.log"))),
