@@ -132,10 +132,6 @@ func problemOfTerms(err error) *web.Problem {
 	return nil
 }
 
-func tooLarge(format string, args ...any) *web.Problem {
-	return web.Refuse(http.StatusRequestEntityTooLarge, "too-large", format, args...)
-}
-
 // list reads an answer in one state of the store, and sends it.
 func (x *apiRequest) list(answer any, read func(*store.Tx) error) error {
 	if err := x.Store.Read(x.r.Context(), read); err != nil {

@@ -13,7 +13,7 @@ import (
 	"muster/internal/testing/proof"
 )
 
-// No client connects in this test: a port that nobody visits has to warn too.
+// No client connects in this test: an idle port has to warn too.
 func TestProblemsOfGivenCertificate(t *testing.T) { // [ACT-3]
 	t.Chdir(t.TempDir())
 	now, log := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC), slog.New(slog.DiscardHandler)
