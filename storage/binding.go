@@ -84,7 +84,7 @@ func (f *identityFile) changes(recorded, here machine.Facts) []string {
 	if replaced, known := f.Replaced[hex.EncodeToString(digest[:])]; known {
 		recorded = replaced
 	}
-	return recorded.Changed(machine.Present().Like(recorded, here))
+	return machine.Changed(recorded, machine.Present().Like(recorded, here))
 }
 
 // compare notes how this machine differs from the recorded ones.

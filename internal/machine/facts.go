@@ -95,8 +95,8 @@ func (f Facts) Matching(other Facts) (n int) {
 	return n
 }
 
-// Changed names the known facts that differ in a later reading, or can't be read there.
-func (f Facts) Changed(later Facts) (changed []string) {
+// Changed names the known facts of f that differ in a later reading, or can't be read there.
+func Changed(f, later Facts) (changed []string) {
 	for i := range f {
 		if f[i] != (Fact{}) && f[i] != later[i] && (i != BoardSerial || !f.HasPlaceholder()) {
 			changed = append(changed, names[i])
