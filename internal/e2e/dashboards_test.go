@@ -73,7 +73,7 @@ func TestDashboards(t *testing.T) {
 		p.fills(readDashboard(t, name), load)
 	}
 	overview := readDashboard(t, "overview")
-	p.has("the demo's full item", ofItem(overview.query("Quota in use"), "planner")+" == 1", load)
+	p.has("the demo's full item", ofItem(overview.query("Quota in use"), "planner")+" == 100", load)
 	p.has("the demo's queue", overview.query("Waiting for a seat")+" == 2", load)
 	p.checkRules()
 }
