@@ -33,7 +33,7 @@ func (s *Server) licenseProblems() (list []problems.Lasting) {
 			suspended = append(suspended, l)
 		}
 	}
-	return slices.Concat(movedProblem(s.Identity, moved), suspendedProblem(suspended), hardwareProblem(s.Identity, serving))
+	return slices.Concat(s.movedProblem(moved), suspendedProblem(suspended), hardwareProblem(s.Identity, serving))
 }
 
 // currentLicenses are those with an item that should serve now or later.
@@ -52,17 +52,20 @@ func currentLicenses(cat *catalog.Catalog, now int64) (list []*catalog.License) 
 
 const archiveAdvice = `. If you no longer need the license, run "muster license archive %s"`
 
-func movedProblem(id *storage.Identity, moved []*catalog.License) []problems.Lasting {
+func (s *Server) movedProblem(moved []*catalog.License) []problems.Lasting {
 	if len(moved) == 0 {
 		return nil
 	}
-	first := moved[0].File
+	id, first, undo := s.Identity, moved[0].File, "Put the former hardware back"
+	if s.config.Rebind != nil && *s.config.Rebind == id.Public.UUID() { // that UUID fits the former hardware too
+		undo = "Set rebind to the former UUID"
+	}
 	return []problems.Lasting{{
 		Kind: problems.ItemsSuspended, Subject: admin.SubjectMoved, Urgent: true, Page: "help/guides/new-machine",
 		Text: "this server is on another machine and has a new UUID, so " + areSuspended(moved),
-		Advice: fmt.Sprintf("its %s changed. Put the former hardware back and restart the server, "+
+		Advice: fmt.Sprintf("its %s changed. %s and restart the server, "+
 			"or ask your vendor for a revision for the UUID %s"+archiveAdvice,
-			words.Joined(id.ChangedSince(first.ServerUUIDs), "and"), id.Public.UUID(), first.LicenseID),
+			words.Joined(id.ChangedSince(first.ServerUUIDs), "and"), undo, id.Public.UUID(), first.LicenseID),
 	}}
 }
 

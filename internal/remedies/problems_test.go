@@ -31,8 +31,11 @@ var problemRows = []row{{
 		"put the former value back": onHardware("cpu 1", "board 1"),
 		"the setting rebind": all(takeNamedUUID, rebindAsTold, restartServer(func(c *server.Config) { c.Rebind = nil }),
 			onHardware("cpu 2", "board 2"), works, onHardware("cpu 1", "board 1"), works, onHardware("cpu 2", "board 1")),
-		"restart": all(takeNamedUUID, refused(checkIn), takeLicensedUUID, works, onHardware("cpu 1", "board 1")),
 	},
+}, {
+	name: "rebind before the revision", problem: problems.ItemsSuspended, alarm: "MusterItemsSuspended",
+	given:  all(onHardware("cpu 2", "board 1"), readHardwareWarning, takeNamedUUID, refused(checkIn)),
+	advice: remedies{"Set rebind to the former UUID": takeLicensedUUID, "a revision for the UUID": rebindAsTold},
 }, {
 	name: "one unreadable value", problem: problems.HardwareChanged, alarm: "MusterProblem", says: "board serial",
 	given: onHardware("cpu 1", ""), advice: remedies{"the setting rebind": all(takeNamedUUID, rebindAsTold)},
@@ -111,6 +114,11 @@ func (s *scene) namedUUID() license.UUID {
 	uuid, err := license.ParseUUID(regexp.MustCompile(`[0-9A-F-]{36}`).FindString(s.refusal))
 	s.must(err)
 	return uuid
+}
+
+func readHardwareWarning(s *scene) (err error) {
+	_, s.refusal, err = s.run("status")
+	return err
 }
 
 func takeNamedUUID(s *scene) error {
