@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"muster/activation/code"
+	"muster/internal/code"
 	"muster/internal/machine"
 	"muster/internal/sdkspec/sentences"
 	"muster/license"

@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"muster/activation/code"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/code"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 )

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"muster/activation/access"
-	"muster/activation/code"
 	"muster/activation/outbox"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/accounts"
+	"muster/internal/code"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 )

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"muster/activation/code"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/accounts"
+	"muster/internal/code"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"

@@ -1,39 +1,18 @@
-package code
+package code_test
 
 import (
 	"strings"
 	"testing"
+
+	"muster/activation/code"
 )
 
-// Every wrong sign and every two that changed places are found. [VEND-3]
-func TestTypingFaults(t *testing.T) {
-	made := New()
-	if read, err := Parse(" " + strings.ToLower(strings.ReplaceAll(made, "-", " ")) + "\n"); err != nil || read != made {
-		t.Fatalf("%s reads as %s, %v", made, read, err)
+func TestReleasedImportPath(t *testing.T) {
+	made := code.New()
+	if read, err := code.Parse(strings.ToLower(made)); read != made || err != nil {
+		t.Errorf("read %q, %v; want %q", read, err, made)
 	}
-	plain := strings.ReplaceAll(made, "-", "")
-	for i := range plain {
-		for _, sign := range signs {
-			if wrong := plain[:i] + string(sign) + plain[i+1:]; wrong != plain {
-				refused(t, wrong)
-			}
-		}
-		for j := i + 1; j < len(plain); j++ {
-			swapped := []byte(plain)
-			swapped[i], swapped[j] = swapped[j], swapped[i]
-			if string(swapped) != plain {
-				refused(t, string(swapped))
-			}
-		}
-	}
-	for _, wrong := range []string{"", "-", plain[1:], plain + "2", "O" + plain[1:], "é" + plain[1:]} {
-		refused(t, wrong)
-	}
-}
-
-func refused(t *testing.T, wrong string) {
-	t.Helper()
-	if read, err := Parse(wrong); err == nil {
-		t.Errorf("%s is read as %s", wrong, read)
+	if shown := code.Hide("https://example.com/c/" + made); strings.Contains(shown, made) {
+		t.Errorf("%q shows the code", shown)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"muster/activation/code"
+	"muster/internal/code"
 	"muster/internal/outbound"
 	"muster/internal/pasted"
 	"muster/internal/web"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"muster/activation/code"
+	"muster/internal/code"
 	"muster/internal/pasted"
 	"muster/internal/testing/mailed"
 )

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
-	"muster/activation/code"
 	"muster/client"
+	"muster/internal/code"
 	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"

@@ -19,11 +19,11 @@ import (
 	"testing"
 	"time"
 
-	"muster/activation/code"
 	"muster/client"
 	"muster/client/spool"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/code"
 	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"muster/activation/code"
 	"muster/client"
+	"muster/internal/code"
 	"muster/internal/files"
 	"muster/internal/sdkspec/sentences"
 	"muster/license"

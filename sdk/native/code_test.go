@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"muster/activation/code"
+	"muster/internal/code"
 	"muster/sdk/testserver"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"muster/activation/code"
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/code"
 	"muster/internal/sdkspec/sentences"
 	"muster/license"
 	"muster/protocol"

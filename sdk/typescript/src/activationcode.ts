@@ -1,4 +1,4 @@
-/** Finds an activation code in a pasted text, as the Go package activation/code does [HOST-4]. */
+/** Finds an activation code in a pasted text, as the Go package internal/code does [HOST-4]. */
 
 import { lettersOf, readingsOf } from "./word.js";
 

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds an activation code in a pasted text, as the Go package activation/code does [HOST-4]. */
+/** Finds an activation code in a pasted text, as the Go package internal/code does [HOST-4]. */
 public final class ActivationCode {
   private static final String SIGNS = "23456789ABCDEFGHJKMNPQRSTUVWXYZ";
   private static final int LENGTH = 25;

@@ -83,7 +83,7 @@ func TestVectors(t *testing.T) {
 		}
 	}
 	if got, err := os.ReadFile(vectorsPath); err != nil || !bytes.Equal(got, want) {
-		t.Errorf("%s is out of date (%v); run go test ./activation/code -update", vectorsPath, err)
+		t.Errorf("%s is out of date (%v); run go test ./internal/code -update", vectorsPath, err)
 	}
 }
 
