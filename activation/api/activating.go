@@ -103,7 +103,7 @@ func (x *apiRequest) activate(
 		return nil, err
 	}
 	if !staff && b.Outcome != outcomeUnchanged {
-		if err := e.checkNoNewer(tx); err != nil {
+		if err := checkNoNewer(tx, e); err != nil {
 			return nil, err
 		}
 	}
@@ -134,7 +134,7 @@ func (x *apiRequest) activate(
 		}
 	}
 	change := TermChange{Field: "ServerUUID", Before: joinServers(b.Last), After: joinServers(b.Servers)}
-	if b.File, err = x.sign(tx, e, b.Servers, in.Reason, []TermChange{change}); err != nil {
+	if b.File, err = x.clerk().sign(tx, e, b.Servers, in.Reason, []TermChange{change}); err != nil {
 		return nil, err
 	}
 	if err := entitlements.Put(tx, row); err != nil {
@@ -144,9 +144,9 @@ func (x *apiRequest) activate(
 		return nil, err
 	}
 	if b.Outcome == outcomeActivated {
-		return b, x.tell(tx, outbox.Activated, e, "was activated")
+		return b, x.office.tell(tx, outbox.Activated, e, "was activated")
 	}
-	return b, x.tell(tx, outbox.Moved, e, "was moved to other servers")
+	return b, x.office.tell(tx, outbox.Moved, e, "was moved to other servers")
 }
 
 // bind says what binding an entitlement to servers would mean, or why that can't be.

@@ -54,7 +54,12 @@ const (
 )
 
 func changeEntitlement(x *apiRequest, tx *store.Tx, in Amendment) (*Amended, error) {
-	row, err := entitlementOf(tx, x.r.PathValue("license"))
+	return x.clerk().changeSale(tx, x.r.PathValue("license"), in)
+}
+
+// changeSale changes what a license allows.
+func (cl clerk) changeSale(tx *store.Tx, id string, in Amendment) (*Amended, error) {
+	row, err := entitlementOf(tx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -62,12 +67,12 @@ func changeEntitlement(x *apiRequest, tx *store.Tx, in Amendment) (*Amended, err
 	if err != nil {
 		return nil, err
 	}
-	return x.amend(tx, &row, before, &licenseEdit{in, noTransition})
+	return cl.amend(tx, &row, before, &licenseEdit{in, noTransition})
 }
 
 // amend changes an entitlement, as part of a change; one that is activated gets its next
 // license file when its terms change. before is how it was shown.
-func (x *apiRequest) amend(
+func (cl clerk) amend(
 	tx *store.Tx, row *store.Row[entitlement], before Entitlement, a *licenseEdit,
 ) (*Amended, error) {
 	e := &row.V
@@ -81,16 +86,16 @@ func (x *apiRequest) amend(
 		return nil, err
 	}
 	expires := e.Expires
-	if err := e.revise(tx, a, x.unix()); err != nil {
+	if err := e.revise(tx, a, cl.unix()); err != nil {
 		return nil, err
 	}
-	if err := e.fitServer(a.Terms, a.Items, x.unix()); err != nil {
+	if err := e.fitServer(a.Terms, a.Items, cl.unix()); err != nil {
 		return nil, err
 	}
 	if err := checkProducts(tx, renamed(before.Items, e.Items)); err != nil {
 		return nil, err
 	}
-	if e.Expires > x.unix() && (e.Expires > expires || e.resumes(a)) && e.State == Ended && before.State == Ended {
+	if e.Expires > cl.unix() && (e.Expires > expires || e.resumes(a)) && e.State == Ended && before.State == Ended {
 		e.State = Active // renewed
 	}
 	answer := &Amended{Entitlement: e.view(before.Customer), Changes: termChanges(before.Items, e.Items)}
@@ -100,12 +105,12 @@ func (x *apiRequest) amend(
 		}
 	}
 	if a.Preview {
-		return answer, e.addAdvice(answer, before.Items, x.unix())
+		return answer, e.addAdvice(answer, before.Items, cl.unix())
 	}
 	if e.Expires != expires || before.State == Draft {
-		e.Warned = warnedAt(e.Expires, x.unix())
+		e.Warned = warnedAt(e.Expires, cl.unix())
 	}
-	if err := x.issueAmended(tx, e, &before, a, answer); err != nil {
+	if err := cl.issueAmended(tx, e, &before, a, answer); err != nil {
 		return nil, err
 	}
 	answer.Entitlement = e.view(before.Customer)
@@ -117,34 +122,34 @@ func (x *apiRequest) amend(
 		Reason        string `json:"reason,omitempty"`
 		OverwriteHost bool   `json:"overwriteHost,omitempty"`
 	}{answer.Entitlement, a.Reason, a.OverwriteHost}
-	if err := x.record(tx, "entitlement.change", e.License, before, after); err != nil {
+	if err := cl.audit(tx, "entitlement.change", e.License, before, after); err != nil {
 		return nil, err
 	}
-	answer.Entitlement.Warnings = e.warnings(x.unix())
-	return answer, x.tellAmended(tx, e, before.State, answer)
+	answer.Entitlement.Warnings = e.warnings(cl.unix())
+	return answer, cl.tellAmended(tx, e, before.State, answer)
 }
 
 func changesDependency(c TermChange) bool { return c.Field == "DependsOn" }
 
 // issueAmended brings a change to the host, the devices or the servers of an entitlement.
-func (x *apiRequest) issueAmended(
+func (cl clerk) issueAmended(
 	tx *store.Tx, e *entitlement, before *Entitlement, a *licenseEdit, answer *Amended,
 ) (err error) {
 	if a.OverwriteHost {
-		if err := x.overwriteHost(tx, e); err != nil {
+		if err := cl.overwriteHost(tx, e); err != nil {
 			return err
 		}
 	}
 	switch {
 	case e.hosted():
 		if len(answer.Changes) > 0 || e.State != before.State || !before.Hosted {
-			err = x.deliverChange(tx, e)
+			err = cl.deliverChange(tx, e)
 		}
 	case len(answer.Changes) == 0 || e.Revision == 0:
 	case e.Devices: // each machine gets the new terms when it asks again
 		e.Revision = e.nextRevision()
 	default:
-		answer.File, err = x.sign(tx, e, e.Servers, a.Reason, answer.Changes)
+		answer.File, err = cl.sign(tx, e, e.Servers, a.Reason, answer.Changes)
 	}
 	return err
 }
@@ -180,7 +185,7 @@ func renamed(before, after []signer.Terms) (list []signer.Terms) {
 	return list
 }
 
-func (x *apiRequest) tellAmended(tx *store.Tx, e *entitlement, was State, answer *Amended) error {
+func (cl clerk) tellAmended(tx *store.Tx, e *entitlement, was State, answer *Amended) error {
 	issued, what := answer.File != nil, "has a new license file"
 	if e.Devices {
 		issued, what = e.Revision > 0 && len(answer.Changes) > 0 && e.State == Active, "has new terms for its devices"
@@ -189,15 +194,15 @@ func (x *apiRequest) tellAmended(tx *store.Tx, e *entitlement, was State, answer
 		issued, what = was != Draft && len(answer.Changes) > 0 && e.State == Active, "has new terms"
 	}
 	if issued {
-		if err := x.tell(tx, outbox.Issued, e, what); err != nil {
+		if err := cl.tell(tx, outbox.Issued, e, what); err != nil {
 			return err
 		}
 	}
 	switch {
 	case was == Draft && e.State == Active:
-		return x.tell(tx, outbox.Created, e, "may be activated")
+		return cl.tell(tx, outbox.Created, e, "may be activated")
 	case was != e.State || !issued && len(answer.Changes) > 0:
-		return x.tell(tx, outbox.Changed, e, "was changed, and is "+string(e.State))
+		return cl.tell(tx, outbox.Changed, e, "was changed, and is "+string(e.State))
 	}
 	return nil
 }

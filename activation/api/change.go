@@ -12,10 +12,8 @@ import (
 	"muster/activation/access"
 	"muster/activation/store"
 	"muster/internal/calendar"
-	"muster/internal/chain"
 	"muster/internal/web"
 	"muster/internal/web/rest"
-	"muster/internal/words"
 )
 
 // replayedHeader says that an answer was given before.
@@ -202,6 +200,5 @@ func (x *apiRequest) keepAnswer(tx *store.Tx, key string, answer *reply) error {
 
 // record writes an entry of the audit, as part of a change.
 func (x *apiRequest) record(tx *store.Tx, what, target string, before, after any) error {
-	entry := chain.Entry{Time: words.UnixTime(x.unix()), Who: x.who.Who(), What: what, Target: target}
-	return store.Audit.Record(tx, entry, before, after)
+	return x.clerk().audit(tx, what, target, before, after)
 }

@@ -33,16 +33,16 @@ type ActivationCode struct {
 func codeHash(code string) string { return hex.EncodeToString(accounts.HashOf(code)) }
 
 // newCode gives an entitlement a new code.
-func (s *Server) newCode(e *entitlement) string {
+func (o *office) newCode(e *entitlement) string {
 	made := code.New()
-	e.CodeHash, e.Code = codeHash(made), s.Store.Seal([]byte(made))
+	e.CodeHash, e.Code = codeHash(made), o.Store.Seal([]byte(made))
 	return made
 }
 
 // withLinks adds the links to a code.
-func (s *Server) withLinks(tx *store.Tx, code string) (ActivationCode, error) {
+func (o *office) withLinks(tx *store.Tx, code string) (ActivationCode, error) {
 	key, err := signer.Current(tx)
-	link := s.CustomerURL() + "c/" + code
+	link := o.CustomerURL() + "c/" + code
 	if errors.Is(err, signer.ErrNoKey) {
 		return ActivationCode{code, link, link}, nil
 	}
@@ -50,12 +50,12 @@ func (s *Server) withLinks(tx *store.Tx, code string) (ActivationCode, error) {
 }
 
 // codeOf is the code of an entitlement in clear.
-func (s *Server) codeOf(tx *store.Tx, e *entitlement) (ActivationCode, error) {
-	plain, err := s.Store.Vault.Open(e.Code)
+func (o *office) codeOf(tx *store.Tx, e *entitlement) (ActivationCode, error) {
+	plain, err := o.Store.Vault.Open(e.Code)
 	if err != nil {
 		return ActivationCode{}, web.Conflict("the code of %s can't be shown: %v; the customer's code still works, or make a new one", e.License, err)
 	}
-	return s.withLinks(tx, string(plain))
+	return o.withLinks(tx, string(plain))
 }
 
 func (s *Server) codeRoutes() []route {
@@ -79,7 +79,7 @@ func showCode(r *http.Request) (ActivationCode, error) {
 		if err != nil {
 			return err
 		}
-		if answer, err = x.codeOf(tx, &row.V); err != nil {
+		if answer, err = x.office.codeOf(tx, &row.V); err != nil {
 			return err
 		}
 		return x.record(tx, "entitlement.code", row.V.License, nil, map[string]bool{"shown": true})
@@ -98,10 +98,10 @@ func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
 	if err := tx.Run("INSERT INTO replaced_codes (hash, entitlement) VALUES (?, ?)", row.V.CodeHash, row.ID); err != nil {
 		return ActivationCode{}, err
 	}
-	made := x.newCode(&row.V)
+	made := x.office.newCode(&row.V)
 	if h := row.V.Hosting; h != nil { // the old code has given the license key away
 		h.NewKey = true
-		x.deliverAgain(tx, &row.V)
+		x.office.deliverAgain(tx, &row.V)
 	}
 	if err := entitlements.Put(tx, &row); err != nil {
 		return ActivationCode{}, err
@@ -113,7 +113,7 @@ func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
 	if err := x.record(tx, "entitlement.code", row.V.License, nil, map[string]bool{"replaced": true}); err != nil {
 		return ActivationCode{}, err
 	}
-	return x.withLinks(tx, made)
+	return x.office.withLinks(tx, made)
 }
 
 // CodeMail says who gets an activation code by mail.
@@ -138,7 +138,7 @@ func mailCode(x *apiRequest, tx *store.Tx) (sent CodeMail, err error) {
 		return sent, err
 	}
 	sent.To = customer.Contacts
-	return sent, x.tellTo(tx, outbox.Requested, e, customer.Name, "has its activation code mailed again", sent.To...)
+	return sent, x.office.tellTo(tx, outbox.Requested, e, customer.Name, "has its activation code mailed again", sent.To...)
 }
 
 func (x *apiRequest) checkCodeMail(tx *store.Tx, e *entitlement, customer *Customer) error {
@@ -152,7 +152,7 @@ func (x *apiRequest) checkCodeMail(tx *store.Tx, e *entitlement, customer *Custo
 	case len(customer.Contacts) == 0:
 		return web.Conflict("%s has no mail address; add one to the customer first", customer.Name)
 	}
-	_, err := x.codeOf(tx, e)
+	_, err := x.office.codeOf(tx, e)
 	return err
 }
 
@@ -206,7 +206,7 @@ func (x *apiRequest) mailCodesOf(tx *store.Tx, c *Customer, address string, most
 		e := &rows[i].V
 		e.CodeMailed = x.unix()
 		if err = entitlements.Put(tx, &rows[i]); err == nil {
-			err = x.tellTo(tx, outbox.Requested, e, c.Name, "has its activation code mailed again", address)
+			err = x.office.tellTo(tx, outbox.Requested, e, c.Name, "has its activation code mailed again", address)
 		}
 	}
 	return len(rows), err

@@ -71,7 +71,7 @@ func (p *importPlan) mayMean(c input.Column, field string) bool {
 		return true
 	}
 	day, err := p.table.Day(c.Example)
-	return field == "last day" && err == nil && day > lastDay(p.x.unix()+1) && !shopEvent.MatchString(c.Title)
+	return field == "last day" && err == nil && day > lastDay(p.clerk.unix()+1) && !shopEvent.MatchString(c.Title)
 }
 
 // companyName is what hardly anybody takes as a customer number.

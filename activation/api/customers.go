@@ -133,31 +133,31 @@ func setCustomer(x *apiRequest, tx *store.Tx, read rest.Reader[Customer]) (Custo
 		return Customer{}, err
 	}
 	in.Organization = organization
-	return x.putCustomer(tx, in)
+	return x.clerk().putCustomer(tx, in)
 }
 
 // putCustomer checks and stores a customer.
-func (x *apiRequest) putCustomer(tx *store.Tx, in Customer) (Customer, error) {
+func (cl clerk) putCustomer(tx *store.Tx, in Customer) (Customer, error) {
 	if err := in.check(); err != nil {
 		return Customer{}, err
 	}
-	in.Created = words.UnixTime(x.unix())
+	in.Created = words.UnixTime(cl.unix())
 	if old, found, err := customers.One(tx, "organization = ?", in.Organization); err != nil {
 		return Customer{}, err
 	} else if found {
 		in.Created = old.V.Created
 	}
-	return put(x, tx, customers, "organization = ?", in.Organization, "customer", &in)
+	return put(cl, tx, customers, "organization = ?", in.Organization, "customer", &in)
 }
 
-// putNumbered is [apiRequest.putCustomer] for a customer who may need a new number.
-func (x *apiRequest) putNumbered(tx *store.Tx, in Customer) (_ Customer, err error) {
+// putNumbered is [clerk.putCustomer] for a customer who may need a new number.
+func (cl clerk) putNumbered(tx *store.Tx, in Customer) (_ Customer, err error) {
 	if in.Organization == "" {
 		if in.Organization, err = newOrganization(tx); err != nil {
 			return in, err
 		}
 	}
-	return x.putCustomer(tx, in)
+	return cl.putCustomer(tx, in)
 }
 
 // nameByMail calls a customer without a name by the first mail address.

@@ -327,8 +327,8 @@ func (x *apiRequest) addDeviceLicense(tx *store.Tx, row *store.Row[entitlement],
 		tx.Run("INSERT INTO device_license_texts (id, text) VALUES (?, ?)", id, text.String()),
 		entitlements.Put(tx, row),
 		x.record(tx, "license.device", e.License, nil, l.view(nil)),
-		x.tell(tx, outbox.DeviceLicensed, e, "has a new device license"),
-		x.tellIfStopped(tx, e.BuyerStock()),
+		x.office.tell(tx, outbox.DeviceLicensed, e, "has a new device license"),
+		x.office.tellIfStopped(tx, e.BuyerStock()),
 	)
 }
 

@@ -163,7 +163,7 @@ func showEntitlement(x *apiRequest, tx *store.Tx) (answer Entitlement, err error
 	answer, err = withCustomer(tx, &row.V)
 	answer.Warnings = row.V.warnings(x.unix())
 	if err == nil && answer.Hosting != nil {
-		answer.Hosting.Newer, err = row.V.hostHasNewer(tx)
+		answer.Hosting.Newer, err = hostHasNewer(tx, &row.V)
 	}
 	return answer, err
 }
@@ -196,7 +196,12 @@ var steps = map[State][]State{
 }
 
 func setState(x *apiRequest, tx *store.Tx, in NewState) (*Amended, error) {
-	row, err := entitlementOf(tx, x.r.PathValue("license"))
+	return x.clerk().changeState(tx, x.r.PathValue("license"), in)
+}
+
+// changeState hands out, suspends, revokes or ends a license, or makes it active again.
+func (cl clerk) changeState(tx *store.Tx, id string, in NewState) (*Amended, error) {
+	row, err := entitlementOf(tx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -213,7 +218,7 @@ func setState(x *apiRequest, tx *store.Tx, in NewState) (*Amended, error) {
 	}
 	a := licenseEdit{Amendment: Amendment{Reason: in.Reason}}
 	if in.State == Revoked || in.State == Ended {
-		if err := row.V.keepTerms(x.unix()); err != nil {
+		if err := row.V.keepTerms(cl.unix()); err != nil {
 			return nil, err
 		}
 	}
@@ -222,11 +227,11 @@ func setState(x *apiRequest, tx *store.Tx, in NewState) (*Amended, error) {
 		a.transition = revoking
 	case was == Revoked:
 		a.transition = reinstating
-	case in.State == Ended && was != Draft && row.V.Expires > x.unix():
-		a.LastDay, a.transition = lastDay(x.unix()+1), ending
+	case in.State == Ended && was != Draft && row.V.Expires > cl.unix():
+		a.LastDay, a.transition = lastDay(cl.unix()+1), ending
 	}
 	row.V.State = in.State
-	return x.amend(tx, &row, before, &a)
+	return cl.amend(tx, &row, before, &a)
 }
 
 func joinStates(states []State) string {

@@ -46,7 +46,7 @@ func (find finder) freeSeat(r *http.Request, in SeatToFree) error {
 func (h *hostedLicense) freeSeat(ctx context.Context, x *apiRequest, in SeatToFree) error {
 	if !x.isCustomer() && x.Signer.Ready() {
 		order := signer.WaiverOrder{License: h.License, Host: h.link.Server, Device: &in.Device, By: x.who.Who()}
-		w, err := x.signWaiver(ctx, order)
+		w, err := x.keeper.signWaiver(ctx, order)
 		if err == nil {
 			err = h.link.FreeSeat(ctx, h.project(), in.Item, in.Device, w)
 		}
@@ -57,10 +57,10 @@ func (h *hostedLicense) freeSeat(ctx context.Context, x *apiRequest, in SeatToFr
 	return h.link.FreeSeat(ctx, h.project(), in.Item, in.Device, nil)
 }
 
-func (s *Server) signWaiver(ctx context.Context, o signer.WaiverOrder) (w *license.Waiver, err error) {
-	o.At = s.unix()
-	err = s.Store.Write(ctx, func(tx *store.Tx) (err error) {
-		w, err = s.Signer.SignWaiver(tx, o)
+func (k *keeper) signWaiver(ctx context.Context, o signer.WaiverOrder) (w *license.Waiver, err error) {
+	o.At = k.unix()
+	err = k.Store.Write(ctx, func(tx *store.Tx) (err error) {
+		w, err = k.Signer.SignWaiver(tx, o)
 		return err
 	})
 	return w, err
@@ -76,8 +76,8 @@ func (h *hostedLicense) refuseBeyondCap(x *apiRequest, item string) error {
 		return web.Conflict("%s, and an exception needs the signing key; an owner unlocks it on the page Signing key, "+
 			"or with \"muster-vendor signer unlock\"", spent)
 	}
-	err := x.editHosted(x.r.Context(), h.id, h.link, func(tx *store.Tx, e *entitlement) error {
-		x.deliverAgain(tx, e)
+	err := x.keeper.editHosted(x.r.Context(), h.id, h.link, func(tx *store.Tx, e *entitlement) error {
+		x.office.deliverAgain(tx, e)
 		return nil
 	})
 	if err != nil {
@@ -101,8 +101,8 @@ func (h *hostedLicense) buyersRemedy(x *apiRequest, item string) string {
 }
 
 // freeSeatsOfOldKey is the last step of a delivery with a new key, before anybody gets that key.
-func (s *Server) freeSeatsOfOldKey(ctx context.Context, link *hosts.Link, p hosts.Project) error {
-	w, err := s.signWaiver(ctx, signer.WaiverOrder{License: p.License, Host: link.Server, By: hostSigner})
+func (k *keeper) freeSeatsOfOldKey(ctx context.Context, link *hosts.Link, p hosts.Project) error {
+	w, err := k.signWaiver(ctx, signer.WaiverOrder{License: p.License, Host: link.Server, By: hostSigner})
 	if err != nil {
 		return err
 	}

@@ -121,7 +121,7 @@ func (find finder) hostedLicense(x *apiRequest) (h hostedLicense, err error) {
 		if h.words, err = h.summary(tx); err != nil {
 			return err
 		}
-		h.link, err = x.hosts.Named(tx, h.Hosting.Host)
+		h.link, err = x.keeper.Links.Named(tx, h.Hosting.Host)
 		return err
 	})
 	return h, err

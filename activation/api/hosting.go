@@ -127,7 +127,7 @@ var errDevicesAndHosted = web.Invalid("hosted", "a license is hosted or for sing
 	"leave one of them out")
 
 // lacksChange notes that the host has to get a new file, as part of a change that stores the entitlement.
-func (s *Server) lacksChange(tx *store.Tx, e *entitlement) {
+func (o *office) lacksChange(tx *store.Tx, e *entitlement) {
 	h := e.Hosting
 	if h == nil {
 		return
@@ -136,32 +136,32 @@ func (s *Server) lacksChange(tx *store.Tx, e *entitlement) {
 		h.Waiting = 0
 		return
 	}
-	h.Waiting, h.File = cmp.Or(h.Waiting, s.unix()), nil
+	h.Waiting, h.File = cmp.Or(h.Waiting, o.unix()), nil
 	h.Error, h.Retry, h.Failures = "", 0, 0
-	tx.Done = append(tx.Done, s.wakeHosts)
+	tx.Done = append(tx.Done, o.wakeHosts)
 }
 
 // deliverChange is lacksChange for a sale or a change of it. The signature is taken from the signer's stock now.
 // Else the changes that have waited for a host or for the key would stop the signer when they are signed at once.
-func (s *Server) deliverChange(tx *store.Tx, e *entitlement) error {
-	s.lacksChange(tx, e)
+func (o *office) deliverChange(tx *store.Tx, e *entitlement) error {
+	o.lacksChange(tx, e)
 	if e.Hosting == nil || e.hostStock() == signer.Unlimited {
 		return nil
 	}
-	reserved, err := signer.Reserve(tx, e.BuyerStock(), s.unix())
+	reserved, err := signer.Reserve(tx, e.BuyerStock(), o.unix())
 	if err != nil || !reserved {
 		return err
 	}
 	e.Hosting.Reserved = true
-	return s.tellIfStopped(tx, e.BuyerStock())
+	return o.tellIfStopped(tx, e.BuyerStock())
 }
 
 // deliverAgain is lacksChange for a file with the same terms. It needs a signature from the stock only if a change that
 // waits already needs one.
-func (s *Server) deliverAgain(tx *store.Tx, e *entitlement) {
+func (o *office) deliverAgain(tx *store.Tx, e *entitlement) {
 	h := e.Hosting
 	h.Reserved = h.Reserved || h.Signed > 0 && (h.Waiting == 0 || h.File != nil)
-	s.lacksChange(tx, e)
+	o.lacksChange(tx, e)
 }
 
 // checkAddOns refuses to host an item that needs an item of another license. That one is in another project [HOST-2].

@@ -23,21 +23,21 @@ type lateWatch struct {
 }
 
 // tellLate warns if another change has waited for longer than awayPatience.
-func (s *Server) tellLate(ctx context.Context, watch *lateWatch) error {
-	now := s.unix()
+func (k *keeper) tellLate(ctx context.Context, watch *lateWatch) error {
+	now := k.unix()
 	upTo := now - int64(awayPatience/time.Second)
 	if now < watch.toldAt+lateWarningPause {
 		return nil
 	}
 	var text string
-	err := s.Store.Read(ctx, func(tx *store.Tx) (err error) {
-		text, err = s.lateWarning(tx, watch.toldUpTo, upTo)
+	err := k.Store.Read(ctx, func(tx *store.Tx) (err error) {
+		text, err = k.lateWarning(tx, watch.toldUpTo, upTo)
 		return err
 	})
 	if err != nil || text == "" {
 		return err
 	}
-	if err := s.Store.Write(ctx, func(tx *store.Tx) error { return s.warnStaff(tx, text) }); err != nil {
+	if err := k.Store.Write(ctx, func(tx *store.Tx) error { return k.warnStaff(tx, text) }); err != nil {
 		return err
 	}
 	*watch = lateWatch{now, upTo}
@@ -45,7 +45,7 @@ func (s *Server) tellLate(ctx context.Context, watch *lateWatch) error {
 }
 
 // lateWarning names a license whose change began to wait between two moments, or is "" if there is none.
-func (s *Server) lateWarning(tx *store.Tx, from, upTo int64) (string, error) {
+func (k *keeper) lateWarning(tx *store.Tx, from, upTo int64) (string, error) {
 	row, found, err := entitlements.One(tx, "id = (SELECT id FROM entitlements INDEXED BY entitlements_waiting "+
 		"WHERE waiting >= ? AND waiting < ? LIMIT 1)", from, upTo)
 	if err != nil || !found {
@@ -55,7 +55,7 @@ func (s *Server) lateWarning(tx *store.Tx, from, upTo int64) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	cause, err := s.whyLate(tx, row.V.Hosting)
+	cause, err := k.whyLate(tx, row.V.Hosting)
 	waited := words.Plural(count, "license has waited", "licenses have waited")
 	return fmt.Sprintf("%s for more than %.0f minutes to reach a host, such as %s: %s",
 		waited, awayPatience.Minutes(), row.V.License, cause), err
@@ -68,8 +68,8 @@ func waitingBefore(tx *store.Tx, moment int64) (int, error) {
 	return n, err
 }
 
-func (s *Server) whyLate(tx *store.Tx, h *hosting) (string, error) {
-	link, err := s.hosts.Named(tx, h.Host)
+func (k *keeper) whyLate(tx *store.Tx, h *hosting) (string, error) {
+	link, err := k.Links.Named(tx, h.Host)
 	if err != nil {
 		return "", err
 	}
@@ -79,7 +79,7 @@ func (s *Server) whyLate(tx *store.Tx, h *hosting) (string, error) {
 		return "after a restore, new sales wait until every host has answered; see the page Hosts", err
 	case link == nil:
 		return "no host answers, is open and has room; see the page Hosts", err
-	case !s.Signer.Ready():
+	case !k.Signer.Ready():
 		return "the signing key is locked; an owner unlocks it on the page Signing key", err
 	case link.Status().Err != nil:
 		return "host " + h.Host + " can't be used: " + awayCause(link.Status().Err), err

@@ -65,7 +65,7 @@ func (x *apiRequest) leaveHost(tx *store.Tx, e *entitlement) error {
 		return web.Conflict("license %s has changed meanwhile; try again", e.License)
 	}
 	e.Hosting.Moved = true
-	x.lacksChange(tx, e)
+	x.office.lacksChange(tx, e)
 	return nil
 }
 
@@ -116,7 +116,7 @@ func (find finder) moveToHost(x *apiRequest, tx *store.Tx, read rest.Reader[Move
 	if x.isCustomer() {
 		file.By = ""
 	}
-	return &MovedToHost{e.MovesMax - e.Moves, file}, x.tell(tx, outbox.Moved, e, "was moved to a host")
+	return &MovedToHost{e.MovesMax - e.Moves, file}, x.office.tell(tx, outbox.Moved, e, "was moved to a host")
 }
 
 func (e *entitlement) checkMoveToHost(byCustomer bool) error {
@@ -140,7 +140,7 @@ func (x *apiRequest) checkHostFor(tx *store.Tx, e *entitlement) error {
 	if e.Hosting != nil && e.Hosting.Host != "" {
 		return nil
 	}
-	links, err := x.hosts.All(tx)
+	links, err := x.keeper.Links.All(tx)
 	switch {
 	case err != nil || slices.ContainsFunc(links, func(l *hosts.Link) bool { return !l.Closed }):
 		return err
@@ -165,12 +165,12 @@ func (x *apiRequest) leaveServers(tx *store.Tx, e *entitlement, reason string) (
 	}
 	e.Hosting.Moved = false
 	change := TermChange{Field: "ServerUUID", Before: joinServers(e.Servers)}
-	file, err := x.sign(tx, e, e.Servers, reason, []TermChange{change})
+	file, err := x.clerk().sign(tx, e, e.Servers, reason, []TermChange{change})
 	if err != nil {
 		return nil, err
 	}
 	e.Servers = nil
-	return file, x.deliverChange(tx, e)
+	return file, x.office.deliverChange(tx, e)
 }
 
 // statementAgeMax is how old the usage statement for a move may be, in seconds.

@@ -21,10 +21,10 @@ const (
 
 // place gives each waiting license without a host the one with the most room, among those that answer. After a
 // restore it waits until all hosts were compared, since any of them may have the license.
-func (s *Server) place(ctx context.Context, links []*hosts.Link) error {
+func (k *keeper) place(ctx context.Context, links []*hosts.Link) error {
 	var room map[string]int
 	var found bool
-	err := s.Store.Read(ctx, func(tx *store.Tx) (err error) {
+	err := k.Store.Read(ctx, func(tx *store.Tx) (err error) {
 		if found, err = anyEntitlement(tx, foundOnHost); err != nil {
 			return err
 		}
@@ -35,15 +35,15 @@ func (s *Server) place(ctx context.Context, links []*hosts.Link) error {
 		return err
 	})
 	if err == nil && found {
-		err = s.Store.Write(ctx, s.placeFound)
+		err = k.Store.Write(ctx, k.placeFound)
 	}
 	if err != nil || len(room) == 0 {
 		return err
 	}
-	return s.Store.Write(ctx, func(tx *store.Tx) error {
+	return k.Store.Write(ctx, func(tx *store.Tx) error {
 		rows, err := entitlements.All(tx, unplaced+" ORDER BY waiting LIMIT ?", deliveryBatch)
 		for i := 0; i < len(rows) && err == nil; i++ {
-			err = s.placeOne(tx, &rows[i], room)
+			err = k.placeOne(tx, &rows[i], room)
 		}
 		return err
 	})
@@ -75,7 +75,7 @@ func roomOf(tx *store.Tx, links []*hosts.Link) (map[string]int, error) {
 	return room, nil
 }
 
-func (s *Server) placeOne(tx *store.Tx, row *store.Row[entitlement], room map[string]int) error {
+func (k *keeper) placeOne(tx *store.Tx, row *store.Row[entitlement], room map[string]int) error {
 	best := ""
 	for name, free := range room {
 		if free > room[best] || free == room[best] && name < best {
@@ -87,32 +87,32 @@ func (s *Server) placeOne(tx *store.Tx, row *store.Row[entitlement], room map[st
 		return err
 	}
 	room[best] -= len(row.V.Items)
-	return s.placeOn(tx, row, best)
+	return k.placeOn(tx, row, best)
 }
 
 // placeFound gives licenses the host that has them already. A refunded one needs it too.
-func (s *Server) placeFound(tx *store.Tx) error {
+func (k *keeper) placeFound(tx *store.Tx) error {
 	rows, err := entitlements.All(tx, foundOnHost+" LIMIT ?", deliveryBatch)
 	for i := 0; i < len(rows) && err == nil; i++ {
 		var host string
 		host, _, err = store.Value[string](tx, "SELECT min(host) FROM newer_files WHERE license = ?", rows[i].V.License)
 		if err == nil {
-			err = s.placeOn(tx, &rows[i], host)
+			err = k.placeOn(tx, &rows[i], host)
 		}
 	}
 	return err
 }
 
-func (s *Server) placeOn(tx *store.Tx, row *store.Row[entitlement], host string) error {
+func (k *keeper) placeOn(tx *store.Tx, row *store.Row[entitlement], host string) error {
 	e := &row.V
 	e.Hosting.Host = host
-	s.lacksChange(tx, e)
+	k.lacksChange(tx, e)
 	first := e.Revision == 0
 	if first {
-		e.Revision, e.Activated = e.nextRevision(), s.unix()
+		e.Revision, e.Activated = e.nextRevision(), k.unix()
 	}
 	if err := entitlements.Put(tx, row); err != nil || !first {
 		return err
 	}
-	return s.tell(tx, outbox.Activated, e, "was activated on host "+host)
+	return k.tell(tx, outbox.Activated, e, "was activated on host "+host)
 }

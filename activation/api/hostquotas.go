@@ -15,9 +15,9 @@ import (
 const lowPercent = 80
 
 // tellBuyers mails the buyers whose scans or pages are nearly or wholly used up.
-func (s *Server) tellBuyers(ctx context.Context, link *hosts.Link) error {
-	now := s.unix()
-	moved, err := s.movedPortions(ctx, link, now)
+func (k *keeper) tellBuyers(ctx context.Context, link *hosts.Link) error {
+	now := k.unix()
+	moved, err := k.movedPortions(ctx, link, now)
 	if err != nil {
 		return err
 	}
@@ -35,15 +35,15 @@ func (s *Server) tellBuyers(ctx context.Context, link *hosts.Link) error {
 		}
 	})
 	for i := 0; i < len(low) && err == nil; i++ {
-		err = s.Store.Write(ctx, func(tx *store.Tx) error { return s.quotaAlert(tx, link, low[i]) })
+		err = k.Store.Write(ctx, func(tx *store.Tx) error { return k.quotaAlert(tx, link, low[i]) })
 	}
 	return err
 }
 
 // movedPortions are the items of the licenses that other servers have counted for, by their names on the host.
-func (s *Server) movedPortions(ctx context.Context, link *hosts.Link, now int64) (map[string]portion, error) {
+func (k *keeper) movedPortions(ctx context.Context, link *hosts.Link, now int64) (map[string]portion, error) {
 	moved := map[string]portion{}
-	return moved, s.Store.Read(ctx, func(tx *store.Tx) error {
+	return moved, k.Store.Read(ctx, func(tx *store.Tx) error {
 		rows, err := entitlements.All(tx, "host = ? AND doc -> '$.hosting.counts' IS NOT NULL", link.Name)
 		for i := 0; i < len(rows) && err == nil; i++ {
 			var portions []portion
@@ -57,7 +57,7 @@ func (s *Server) movedPortions(ctx context.Context, link *hosts.Link, now int64)
 }
 
 // quotaAlert mails once for each threshold, quota and period.
-func (s *Server) quotaAlert(tx *store.Tx, link *hosts.Link, it hosts.Item) error {
+func (k *keeper) quotaAlert(tx *store.Tx, link *hosts.Link, it hosts.Item) error {
 	row, found, err := entitlements.One(tx, "license = ? AND host = ? AND state = 'active'", it.LicenseID, link.Name)
 	if err != nil || !found || !row.V.hosted() {
 		return err
@@ -77,5 +77,5 @@ func (s *Server) quotaAlert(tx *store.Tx, link *hosts.Link, it hosts.Item) error
 	if err := entitlements.Put(tx, &row); err != nil {
 		return err
 	}
-	return s.tell(tx, event, &row.V, what)
+	return k.tell(tx, event, &row.V, what)
 }

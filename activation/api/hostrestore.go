@@ -51,14 +51,14 @@ func addNewer(tx *store.Tx, host, license string) error {
 }
 
 // hostHasNewer reports whether the entitlement's host has a newer file.
-func (e *entitlement) hostHasNewer(tx *store.Tx) (bool, error) {
+func hostHasNewer(tx *store.Tx, e *entitlement) (bool, error) {
 	_, found, err := store.Value[int](tx, "SELECT 1 FROM newer_files WHERE license = ? AND host = ?",
 		e.License, e.Hosting.Host)
 	return found, err
 }
 
 // keepNewer stores the result of a comparison, and warns the staff if it has a license that the last one had not.
-func (s *Server) keepNewer(tx *store.Tx, link *hosts.Link, licenses []string) error {
+func (k *keeper) keepNewer(tx *store.Tx, link *hosts.Link, licenses []string) error {
 	_, current, err := hosts.Stored.One(tx, "name = ? AND server = ?", link.Name, link.Server.String())
 	if err != nil || !current { // it was removed or replaced meanwhile
 		return err
@@ -79,13 +79,13 @@ func (s *Server) keepNewer(tx *store.Tx, link *hosts.Link, licenses []string) er
 	if err != nil || !news {
 		return err
 	}
-	return s.warnStaff(tx, "host "+link.Name+": "+newerWarning(licenses))
+	return k.warnStaff(tx, "host "+link.Name+": "+newerWarning(licenses))
 }
 
 // warnStaff writes a warning about the hosts into the log, and sends it to the staff.
-func (s *Server) warnStaff(tx *store.Tx, text string) error {
-	tx.Done = append(tx.Done, func() { s.Log.Warn(text) })
-	return s.tellStaff(tx, outbox.HostWarning, text)
+func (k *keeper) warnStaff(tx *store.Tx, text string) error {
+	tx.Done = append(tx.Done, func() { k.log.Warn(text) })
+	return k.tellStaff(tx, outbox.HostWarning, text)
 }
 
 // newerNamed is how many licenses a warning names.
@@ -101,7 +101,7 @@ func newerWarning(licenses []string) string {
 }
 
 // checkNoNewer refuses a customer's move while the license may have been refunded or moved after the backup.
-func (e *entitlement) checkNoNewer(tx *store.Tx) error {
+func checkNoNewer(tx *store.Tx, e *entitlement) error {
 	if e.Hosting == nil {
 		return nil
 	}
@@ -132,7 +132,7 @@ var errHostHasNewer = errors.New("the host has a newer license file, which may b
 	"\"muster-vendor entitlement change --overwrite-host\"")
 
 // followNewer lets the next file follow a newer one of the host, if that undoes nothing or the staff have confirmed it.
-func (e *entitlement) followNewer(tx *store.Tx, newer *license.File, next []signer.Terms) error {
+func followNewer(tx *store.Tx, e *entitlement, newer *license.File, next []signer.Terms) error {
 	h, has := e.Hosting, make([]signer.Terms, len(newer.Items))
 	for i, it := range newer.Items {
 		has[i] = signer.TermsOf(it)
@@ -152,12 +152,12 @@ func servesAny(items []signer.Terms) bool {
 }
 
 // overwriteHost confirms that the entitlement replaces whatever file its host has.
-func (s *Server) overwriteHost(tx *store.Tx, e *entitlement) error {
+func (o *office) overwriteHost(tx *store.Tx, e *entitlement) error {
 	if e.Hosting == nil || e.Hosting.Host == "" {
 		return web.Invalid("overwriteHost", "license %s is on no host; leave overwriteHost out", e.License)
 	}
 	e.Hosting.Overwrite = true
-	s.deliverAgain(tx, e)
+	o.deliverAgain(tx, e)
 	return nil
 }
 

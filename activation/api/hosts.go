@@ -84,16 +84,11 @@ func (s *Server) hostView(tx *store.Tx, link *hosts.Link) (v Host, err error) {
 		NearlyFull: len(status.Full()) > 0, Addresses: append([]string{}, status.Addresses.Addresses...),
 		Warnings: slices.Concat(status.Full(), status.Addresses.Warnings, unprotected(link.URLs)),
 	}
-	if failure := s.watches.of(link).compareFailure.Load(); failure != nil {
-		v.Warnings = append(v.Warnings, *failure)
-	}
-	newer, err := newerOn(tx, link.Name)
+	compared, err := s.keeper.comparisonWarnings(tx, link)
 	if err != nil {
 		return v, err
 	}
-	if len(newer) > 0 {
-		v.Warnings = append(v.Warnings, newerWarning(newer))
-	}
+	v.Warnings = append(v.Warnings, compared...)
 	if status.Err != nil {
 		v.Error = awayCause(status.Err)
 	}
@@ -120,7 +115,7 @@ func unprotected(addresses []string) (warnings []string) {
 }
 
 func listHosts(x *apiRequest, tx *store.Tx) (answer HostList, err error) {
-	links, err := x.hosts.All(tx)
+	links, err := x.keeper.Links.All(tx)
 	answer.Hosts = make([]Host, len(links))
 	for i := 0; i < len(links) && err == nil; i++ {
 		answer.Hosts[i], err = x.hostView(tx, links[i])
@@ -144,7 +139,7 @@ type HostSummary struct {
 const lateAfter = 10
 
 func (s *Server) hostSummary(tx *store.Tx) (v HostSummary, err error) {
-	links, err := s.hosts.All(tx)
+	links, err := s.keeper.Links.All(tx)
 	if err != nil {
 		return v, err
 	}
@@ -187,7 +182,7 @@ func addHost(r *http.Request, in NewHost) (Host, error) {
 	}
 	return x.hostAfter(func(link *hosts.Link) error {
 		_ = link.Check(r.Context()) // the answer shows a failure
-		x.wakeHosts()
+		x.office.wakeHosts()
 		return nil
 	})
 }
@@ -278,7 +273,7 @@ func (x *apiRequest) replaceHost(tx *store.Tx, h hosts.Host, confirmed bool) err
 
 // namedHost is the host that the path names.
 func (x *apiRequest) namedHost(tx *store.Tx) (*hosts.Link, error) {
-	link, err := x.hosts.Named(tx, x.r.PathValue("name"))
+	link, err := x.keeper.Links.Named(tx, x.r.PathValue("name"))
 	if err == nil && link == nil {
 		err = web.NotFound("no host %q; see the list of hosts", x.r.PathValue("name"))
 	}
@@ -310,7 +305,7 @@ func checkHost(r *http.Request) (Host, error) {
 	return x.hostAfter(func(link *hosts.Link) error {
 		link.Syncing.Lock()
 		defer link.Syncing.Unlock()
-		_, err := x.syncHost(context.WithoutCancel(r.Context()), link, true) // a closed page is no fault of the host
+		_, err := x.keeper.syncHost(context.WithoutCancel(r.Context()), link, true) // a closed page is no fault of the host
 		return err
 	})
 }
@@ -327,6 +322,6 @@ func changeHost(x *apiRequest, tx *store.Tx, in HostChange) (HostChange, error) 
 		strconv.FormatBool(*in.Closed), link.Name); err != nil {
 		return in, err
 	}
-	tx.Done = append(tx.Done, x.wakeHosts)
+	tx.Done = append(tx.Done, x.office.wakeHosts)
 	return in, x.record(tx, "host.change", link.Name, HostChange{&link.Closed}, in)
 }

@@ -12,6 +12,7 @@ import (
 	"muster/activation/hosts"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/notices"
 	"muster/license"
 )
 
@@ -37,28 +38,44 @@ const (
 // the license may have changed during the try.
 var retryPauses = []int64{0, 1, 4, 15, 60, 240}
 
-func (s *Server) wakeHosts() {
+// keeper keeps the hosts equal to what was sold.
+type keeper struct {
+	*office
+	Links hosts.Pool
+
+	log     *slog.Logger
+	notices *notices.Log
+	watches hostWatches
+}
+
+// newKeeper makes a keeper for the sales of an office.
+func newKeeper(o *office, log *slog.Logger, repeated *notices.Log) *keeper {
+	return &keeper{office: o, Links: hosts.Pool{Vault: o.Store.Vault}, log: log, notices: repeated}
+}
+
+// wakeHosts says that a host may lack a change.
+func (o *office) wakeHosts() {
 	select {
-	case s.hostWork <- struct{}{}:
+	case o.HostWork <- struct{}{}:
 	default:
 	}
 }
 
 // keepHosts runs until ctx ends. Each host has a goroutine of its own, so that a slow one delays no other.
-func (s *Server) keepHosts(ctx context.Context) {
-	defer s.hosts.Close()
+func (k *keeper) keepHosts(ctx context.Context) {
+	defer k.Links.Close()
 	var running sync.WaitGroup
 	defer running.Wait()
 	var late lateWatch
 	for {
-		links, err := s.hostLinks(ctx)
+		links, err := k.hostLinks(ctx)
 		if err == nil && len(links) > 0 {
-			err = s.place(ctx, links)
+			err = k.place(ctx, links)
 		}
-		s.logSync(ctx, errors.Join(err, s.tellLate(ctx, &late)))
+		k.logSync(ctx, errors.Join(err, k.tellLate(ctx, &late)))
 		for _, link := range links {
 			if link.Syncing.TryLock() {
-				running.Go(func() { s.keepHost(ctx, link) })
+				running.Go(func() { k.keepHost(ctx, link) })
 			}
 		}
 		pause := noHostsEvery
@@ -68,45 +85,45 @@ func (s *Server) keepHosts(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.hostWork:
+		case <-k.HostWork:
 		case <-time.After(pause):
 		}
 	}
 }
 
-func (s *Server) hostLinks(ctx context.Context) (links []*hosts.Link, err error) {
-	err = s.Store.Read(ctx, func(tx *store.Tx) error {
-		links, err = s.hosts.All(tx)
+func (k *keeper) hostLinks(ctx context.Context) (links []*hosts.Link, err error) {
+	err = k.Store.Read(ctx, func(tx *store.Tx) error {
+		links, err = k.Links.All(tx)
 		return err
 	})
 	return links, err
 }
 
-func (s *Server) logSync(ctx context.Context, err error) {
+func (k *keeper) logSync(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil {
-		s.notices.Tell(slog.LevelError, "hosts", 1, "hosts could not be updated; it is tried again", "error", err)
+		k.notices.Tell(slog.LevelError, "hosts", 1, "hosts could not be updated; it is tried again", "error", err)
 	}
 }
 
 // keepHost runs syncHost, and unlocks the link that the caller has locked.
-func (s *Server) keepHost(ctx context.Context, link *hosts.Link) {
-	worked, err := s.syncHost(ctx, link, false)
+func (k *keeper) keepHost(ctx context.Context, link *hosts.Link) {
+	worked, err := k.syncHost(ctx, link, false)
 	link.Syncing.Unlock()
 	if worked { // a change may have come meanwhile
-		s.wakeHosts()
+		k.wakeHosts()
 	}
-	s.logSync(ctx, err)
+	k.logSync(ctx, err)
 }
 
 // syncHost checks and compares a host if that is due or forced, and delivers what it lacks. That the host is away is no
 // error: its link keeps that.
-func (s *Server) syncHost(ctx context.Context, link *hosts.Link, forced bool) (worked bool, err error) {
+func (k *keeper) syncHost(ctx context.Context, link *hosts.Link, forced bool) (worked bool, err error) {
 	if forced || link.CheckIsDue() {
-		worked, err = true, s.watchHost(ctx, link, forced)
+		worked, err = true, k.watchHost(ctx, link, forced)
 	}
-	for more := true; more && err == nil && link.Up() && s.Signer.Ready(); {
+	for more := true; more && err == nil && link.Up() && k.Signer.Ready(); {
 		var n int
-		n, err = s.deliverWaiting(ctx, link)
+		n, err = k.deliverWaiting(ctx, link)
 		worked, more = worked || n > 0, n == deliveryBatch
 	}
 	if errors.Is(err, hosts.ErrAway) {
@@ -117,11 +134,11 @@ func (s *Server) syncHost(ctx context.Context, link *hosts.Link, forced bool) (w
 }
 
 // deliverWaiting delivers a batch of the licenses that a host lacks, and returns how many it has tried.
-func (s *Server) deliverWaiting(ctx context.Context, link *hosts.Link) (int, error) {
+func (k *keeper) deliverWaiting(ctx context.Context, link *hosts.Link) (int, error) {
 	var rows []store.Row[entitlement]
-	err := s.Store.Read(ctx, func(tx *store.Tx) (err error) {
+	err := k.Store.Read(ctx, func(tx *store.Tx) (err error) {
 		rows, err = entitlements.All(tx, "host = ? AND waiting IS NOT NULL AND "+
-			"coalesce(doc ->> '$.hosting.retry', 0) <= ? ORDER BY waiting LIMIT ?", link.Name, s.unix(), deliveryBatch)
+			"coalesce(doc ->> '$.hosting.retry', 0) <= ? ORDER BY waiting LIMIT ?", link.Name, k.unix(), deliveryBatch)
 		return err
 	})
 	if err != nil {
@@ -130,25 +147,25 @@ func (s *Server) deliverWaiting(ctx context.Context, link *hosts.Link) (int, err
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(deliveriesAtOnce)
 	for i := range rows {
-		group.Go(func() error { return s.deliver(ctx, link, &rows[i]) })
+		group.Go(func() error { return k.deliver(ctx, link, &rows[i]) })
 	}
 	return len(rows), group.Wait()
 }
 
 // deliver tries to bring a license to its host, and notes the outcome. A failure counts against the license, unless the
 // host fails its check too. So one license can't hold up the others.
-func (s *Server) deliver(ctx context.Context, link *hosts.Link, row *store.Row[entitlement]) error {
+func (k *keeper) deliver(ctx context.Context, link *hosts.Link, row *store.Row[entitlement]) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	sent, outcome := s.send(ctx, link, row)
+	sent, outcome := k.send(ctx, link, row)
 	if errors.Is(outcome, hosts.ErrAway) {
 		if err := link.Check(ctx); err != nil {
 			return err
 		}
 	}
-	return s.editHosted(ctx, row.ID, link, func(tx *store.Tx, e *entitlement) error {
-		e.Hosting.note(sent, outcome, s.unix())
+	return k.editHosted(ctx, row.ID, link, func(tx *store.Tx, e *entitlement) error {
+		noteDelivery(e.Hosting, sent, outcome, k.unix())
 		if errors.Is(outcome, errHostHasNewer) {
 			return addNewer(tx, link.Name, e.License)
 		}
@@ -158,7 +175,7 @@ func (s *Server) deliver(ctx context.Context, link *hosts.Link, row *store.Row[e
 
 // send signs the file of a license unless it has one, and imports it. It asks for the host's revision first: a revision
 // that was signed without asking could pass one that a restore has lost.
-func (s *Server) send(ctx context.Context, link *hosts.Link, row *store.Row[entitlement]) (hosts.File, error) {
+func (k *keeper) send(ctx context.Context, link *hosts.Link, row *store.Row[entitlement]) (hosts.File, error) {
 	project := row.V.project()
 	there, err := link.Revision(ctx, project)
 	var newer *license.File
@@ -169,8 +186,8 @@ func (s *Server) send(ctx context.Context, link *hosts.Link, row *store.Row[enti
 		return hosts.File{}, err
 	}
 	var signed hosting
-	err = s.editHosted(ctx, row.ID, link, func(tx *store.Tx, e *entitlement) error {
-		err := s.signForHost(tx, e, link.Server, newer)
+	err = k.editHosted(ctx, row.ID, link, func(tx *store.Tx, e *entitlement) error {
+		err := k.signForHost(tx, e, link.Server, newer)
 		signed = *e.Hosting
 		return err
 	})
@@ -179,16 +196,16 @@ func (s *Server) send(ctx context.Context, link *hosts.Link, row *store.Row[enti
 	}
 	err = link.Deliver(ctx, project, *signed.File, there < signed.KeyFrom)
 	if err == nil && signed.NewKey && signed.Arrived > 0 {
-		err = s.freeSeatsOfOldKey(ctx, link, project)
+		err = k.freeSeatsOfOldKey(ctx, link, project)
 	}
 	return *signed.File, err
 }
 
 // editHosted changes an entitlement, unless the link is no longer that of its host.
-func (s *Server) editHosted(
+func (k *keeper) editHosted(
 	ctx context.Context, id int64, link *hosts.Link, edit func(*store.Tx, *entitlement) error,
 ) error {
-	return s.Store.Write(ctx, func(tx *store.Tx) error {
+	return k.Store.Write(ctx, func(tx *store.Tx) error {
 		row, found, err := entitlements.One(tx, "id = ? AND host = (SELECT name FROM hosts WHERE server = ?)",
 			id, link.Server.String())
 		if err != nil || !found {
@@ -202,18 +219,18 @@ func (s *Server) editHosted(
 }
 
 // signForHost gives an entitlement the file with all its changes. newer is the host's file if it is an unknown one.
-func (s *Server) signForHost(tx *store.Tx, e *entitlement, host license.UUID, newer *license.File) error {
-	h, now := e.Hosting, s.unix()
+func (k *keeper) signForHost(tx *store.Tx, e *entitlement, host license.UUID, newer *license.File) error {
+	h, now := e.Hosting, k.unix()
 	terms, err := e.forHost(host, now)
 	if err == nil && newer != nil && newer.Revision > h.Signed {
-		err = e.followNewer(tx, newer, terms.Items)
+		err = followNewer(tx, e, newer, terms.Items)
 	}
 	if err != nil || h.File != nil {
 		return err
 	}
 	h.Signed++
 	stock := e.hostStock()
-	f, text, err := s.Signer.SignFrom(tx, stock, &signer.Order{
+	f, text, err := k.Signer.SignFrom(tx, stock, &signer.Order{
 		Entitlement: terms, Servers: []license.UUID{host}, Revision: h.Signed, Activated: e.Activated, At: now,
 		By: hostSigner,
 	})
@@ -225,14 +242,14 @@ func (s *Server) signForHost(tx *store.Tx, e *entitlement, host license.UUID, ne
 	if h.NewKey {
 		h.KeyFrom = h.Signed
 	}
-	return s.tellIfStopped(tx, stock)
+	return k.tellIfStopped(tx, stock)
 }
 
-// note keeps the outcome of a delivery. The entitlement may have changed since the file was signed.
-func (h *hosting) note(sent hosts.File, outcome error, now int64) {
+// noteDelivery keeps the outcome of a delivery. The entitlement may have changed since the file was signed.
+func noteDelivery(h *hosting, sent hosts.File, outcome error, now int64) {
 	switch {
 	case outcome != nil:
-		h.noteFailure(outcome, now)
+		noteFailure(h, outcome, now)
 	case h.File != nil && *h.File == sent:
 		h.Arrived, h.Waiting, h.File, h.NewKey = sent.Revision, 0, nil, false
 		h.Error, h.Retry, h.Failures = "", 0, 0
@@ -241,7 +258,7 @@ func (h *hosting) note(sent hosts.File, outcome error, now int64) {
 	}
 }
 
-func (h *hosting) noteFailure(failure error, now int64) {
+func noteFailure(h *hosting, failure error, now int64) {
 	h.Retry = now + retryPauses[min(h.Failures, len(retryPauses)-1)]
 	h.Failures++
 	if !errors.Is(failure, hosts.ErrAway) || h.Failures > lostAnswersMax {
@@ -253,8 +270,8 @@ func (h *hosting) noteFailure(failure error, now int64) {
 }
 
 // retryNow ends the pauses of a host's failed deliveries, or with "" those of all hosts.
-func (s *Server) retryNow(tx *store.Tx, host string) error {
-	tx.Done = append(tx.Done, s.wakeHosts)
+func (k *keeper) retryNow(tx *store.Tx, host string) error {
+	tx.Done = append(tx.Done, k.wakeHosts)
 	return tx.Run("UPDATE entitlements INDEXED BY entitlements_waiting SET doc = json_remove(doc, '$.hosting.retry') "+
 		"WHERE waiting IS NOT NULL AND ? IN ('', host) AND doc ->> '$.hosting.retry' IS NOT NULL", host)
 }

@@ -46,39 +46,39 @@ func (w *hostWatches) of(link *hosts.Link) *hostWatch {
 	return watch.(*hostWatch)
 }
 
-func (s *Server) watchHost(ctx context.Context, link *hosts.Link, forced bool) error {
+func (k *keeper) watchHost(ctx context.Context, link *hosts.Link, forced bool) error {
 	wasUp := link.Up()
 	away := link.Check(ctx) != nil
-	watch, status := s.watches.of(link), link.Status()
-	if err := s.tellOnce(ctx, &watch.toldAway, away && time.Since(status.AwaySince) > awayPatience,
+	watch, status := k.watches.of(link), link.Status()
+	if err := k.tellOnce(ctx, &watch.toldAway, away && time.Since(status.AwaySince) > awayPatience,
 		fmt.Sprintf("host %s serves no sales or changes: %v", link.Name, status.Err)); err != nil || away {
 		return err
 	}
 	full := status.Full()
-	if err := s.tellOnce(ctx, &watch.toldFull, len(full) > 0,
+	if err := k.tellOnce(ctx, &watch.toldFull, len(full) > 0,
 		fmt.Sprintf("host %s is nearly full: %s; add another host", link.Name, words.Joined(full, "and"))); err != nil {
 		return err
 	}
 	restarted := !status.Started.Equal(watch.started)
 	if forced || restarted || !wasUp {
-		if err := s.Store.Write(ctx, func(tx *store.Tx) error { return s.retryNow(tx, link.Name) }); err != nil {
+		if err := k.Store.Write(ctx, func(tx *store.Tx) error { return k.retryNow(tx, link.Name) }); err != nil {
 			return err
 		}
 	}
-	if !forced && !restarted && s.unix() < watch.nextCompare {
+	if !forced && !restarted && k.unix() < watch.nextCompare {
 		return nil
 	}
 	watch.started = status.Started
-	failure := s.compare(ctx, link)
+	failure := k.compare(ctx, link)
 	if failure == nil {
-		failure = s.tellBuyers(ctx, link)
+		failure = k.tellBuyers(ctx, link)
 	}
-	return s.noteComparison(ctx, link, failure)
+	return k.noteComparison(ctx, link, failure)
 }
 
 // noteComparison plans the next comparison. A failure holds up no delivery, and the staff hear of it if it lasts.
-func (s *Server) noteComparison(ctx context.Context, link *hosts.Link, failure error) error {
-	watch, now := s.watches.of(link), s.unix()
+func (k *keeper) noteComparison(ctx context.Context, link *hosts.Link, failure error) error {
+	watch, now := k.watches.of(link), k.unix()
 	if failure == nil {
 		watch.nextCompare, watch.failingSince, watch.toldFailing = now+compareEvery, 0, false
 		watch.compareFailure.Store(nil)
@@ -89,13 +89,25 @@ func (s *Server) noteComparison(ctx context.Context, link *hosts.Link, failure e
 	watch.nextCompare = now + min(failing, compareEvery)
 	warning := "its licenses can't be compared with what was sold: " + awayCause(failure)
 	watch.compareFailure.Store(&warning)
-	return s.tellOnce(ctx, &watch.toldFailing, failing > int64(awayPatience/time.Second), "host "+link.Name+": "+warning)
+	return k.tellOnce(ctx, &watch.toldFailing, failing > int64(awayPatience/time.Second), "host "+link.Name+": "+warning)
+}
+
+// comparisonWarnings say what the last comparison of a host has found, or why it failed.
+func (k *keeper) comparisonWarnings(tx *store.Tx, link *hosts.Link) (warnings []string, err error) {
+	if failure := k.watches.of(link).compareFailure.Load(); failure != nil {
+		warnings = append(warnings, *failure)
+	}
+	newer, err := newerOn(tx, link.Name)
+	if len(newer) > 0 {
+		warnings = append(warnings, newerWarning(newer))
+	}
+	return warnings, err
 }
 
 // tellOnce tells the staff when a condition begins to hold.
-func (s *Server) tellOnce(ctx context.Context, told *bool, holds bool, text string) (err error) {
+func (k *keeper) tellOnce(ctx context.Context, told *bool, holds bool, text string) (err error) {
 	if holds && !*told {
-		err = s.Store.Write(ctx, func(tx *store.Tx) error { return s.warnStaff(tx, text) })
+		err = k.Store.Write(ctx, func(tx *store.Tx) error { return k.warnStaff(tx, text) })
 	}
 	*told = holds && err == nil
 	return err
@@ -103,15 +115,15 @@ func (s *Server) tellOnce(ctx context.Context, told *bool, holds bool, text stri
 
 // compare holds the revisions of a host against the entitlements. What the host has lost, as with its restore from a
 // backup, is delivered again. What only the host has stays there, see hostrestore.go.
-func (s *Server) compare(ctx context.Context, link *hosts.Link) error {
+func (k *keeper) compare(ctx context.Context, link *hosts.Link) error {
 	has, err := link.Revisions(ctx)
 	if err != nil {
 		return err
 	}
-	lost, newer, err := s.differences(ctx, link, has)
+	lost, newer, err := k.differences(ctx, link, has)
 	for i := 0; i < len(lost) && err == nil; i++ {
-		err = s.editHosted(ctx, lost[i], link, func(tx *store.Tx, e *entitlement) error {
-			s.deliverAgain(tx, e)
+		err = k.editHosted(ctx, lost[i], link, func(tx *store.Tx, e *entitlement) error {
+			k.deliverAgain(tx, e)
 			e.Hosting.Arrived = has[e.License]
 			return nil
 		})
@@ -119,17 +131,17 @@ func (s *Server) compare(ctx context.Context, link *hosts.Link) error {
 	if err != nil {
 		return err
 	}
-	return s.Store.Write(ctx, func(tx *store.Tx) error { return s.keepNewer(tx, link, newer) })
+	return k.Store.Write(ctx, func(tx *store.Tx) error { return k.keepNewer(tx, link, newer) })
 }
 
 // differences are the entitlements of which a host has an older revision, and the licenses of which it has a newer one.
-func (s *Server) differences(
+func (k *keeper) differences(
 	ctx context.Context, link *hosts.Link, has map[string]uint32,
 ) (lost []int64, newer []string, err error) {
 	const query = "SELECT id, license, coalesce(doc ->> '$.hosting.arrived', 0), " +
 		"coalesce(doc ->> '$.hosting.signed', 0) FROM entitlements WHERE host = ?"
 	unknown := maps.Clone(has)
-	err = s.Store.Read(ctx, func(tx *store.Tx) error {
+	err = k.Store.Read(ctx, func(tx *store.Tx) error {
 		err := tx.Each(query, []any{link.Name}, func(scan func(...any) error) error {
 			var id int64
 			var name string

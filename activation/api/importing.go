@@ -135,28 +135,27 @@ func (x *apiRequest) importTable(t *tableKind) (err error) {
 	}
 	var p *importPlan
 	err = x.Store.Read(x.r.Context(), func(tx *store.Tx) (err error) {
-		p, err = x.plan(tx, t, table)
+		p, err = plan(x.clerk(), tx, t, table)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	if dry {
-		p.answer.describe(table)
-		return web.WriteJSON(x.w, http.StatusOK, p.answer)
+		return web.WriteJSON(x.w, http.StatusOK, p.preview())
 	}
 	if err := p.refusal(); err != nil {
 		return err
 	}
 	web.AnswerWithin(x.w, ImportTimeMax)
-	return x.commit(key, func(tx *store.Tx) (any, error) { return x.writePlan(tx, t, p) })
+	return x.commit(key, func(tx *store.Tx) (any, error) { return p.writePlan(tx, t) })
 }
 
 // writePlan writes a plan. It plans again if the store has changed since, such as by an import of the same table.
-func (x *apiRequest) writePlan(tx *store.Tx, t *tableKind, p *importPlan) (*Imported, error) {
+func (p *importPlan) writePlan(tx *store.Tx, t *tableKind) (*Imported, error) {
 	version, err := storeVersion(tx)
 	if err == nil && version != p.version {
-		p, err = x.plan(tx, t, p.table)
+		p, err = plan(p.clerk, tx, t, p.table)
 	}
 	if err != nil {
 		return nil, err

@@ -12,7 +12,7 @@ import (
 
 // importPlan is what an import will write. The preview and the import use the same plan.
 type importPlan struct {
-	x     *apiRequest
+	clerk clerk
 	tx    *store.Tx // only while the plan is made
 	table *input.Table
 
@@ -46,8 +46,8 @@ func storeVersion(tx *store.Tx) (int64, error) {
 }
 
 // plan looks at all rows as they would be written. It writes nothing.
-func (x *apiRequest) plan(tx *store.Tx, kind *tableKind, table *input.Table) (p *importPlan, err error) {
-	p = &importPlan{x: x, tx: tx, table: table, claims: map[identity]plannedCustomer{}}
+func plan(c clerk, tx *store.Tx, kind *tableKind, table *input.Table) (p *importPlan, err error) {
+	p = &importPlan{clerk: c, tx: tx, table: table, claims: map[identity]plannedCustomer{}}
 	if p.version, err = storeVersion(tx); err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (x *apiRequest) plan(tx *store.Tx, kind *tableKind, table *input.Table) (p 
 	if p.ids, err = knownIDsOf(tx); err != nil {
 		return nil, err
 	}
-	p.sales = newSalesIndex(tx, x.unix(), p.customers)
+	p.sales = newSalesIndex(tx, c.unix(), p.customers)
 	p.answer = Imported{Rows: len(table.Rows), Unused: unusedOf(table), Skipped: linesOf(table.Skipped)}
 	p.answer.Doubts = p.doubts(kind)
 	rows := make([]ImportedRow, len(table.Rows))
@@ -88,6 +88,12 @@ func (p *importPlan) planRow(kind *tableKind, row *input.Row) (ImportedRow, erro
 	return shown, nil
 }
 
+// preview is what the import would do, and how the table was read.
+func (p *importPlan) preview() Imported {
+	p.answer.describe(p.table)
+	return p.answer
+}
+
 // refusal says why the plan can't be written, nil if it can.
 func (p *importPlan) refusal() error {
 	if len(p.answer.Doubts) > 0 {
@@ -105,18 +111,17 @@ func (p *importPlan) write(tx *store.Tx) error {
 	numbered := slices.DeleteFunc(slices.Clone(p.puts), func(c plannedCustomer) bool { return c.Organization == "" })
 	others := slices.DeleteFunc(p.puts, func(c plannedCustomer) bool { return c.Organization != "" })
 	for _, c := range append(numbered, others...) {
-		stored, err := p.x.putNumbered(tx, *c.Customer)
+		stored, err := p.clerk.putNumbered(tx, *c.Customer)
 		if err != nil {
 			return p.failedAt(c.line, err)
 		}
 		*c.Customer = stored
 	}
 	for _, o := range p.orders {
-		if _, err := p.x.sell(tx, o.Order, o.buyer); err != nil {
+		if _, err := p.clerk.sell(tx, o.Order, o.buyer); err != nil {
 			return p.failedAt(o.line, err)
 		}
 	}
-	p.x.location = "" // that of the last row
 	return nil
 }
 

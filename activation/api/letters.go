@@ -14,30 +14,30 @@ import (
 
 // tell tells webhooks and the customer's contacts what happened to an entitlement, as part
 // of a change.
-func (s *Server) tell(tx *store.Tx, kind outbox.Type, e *entitlement, what string) error {
+func (o *office) tell(tx *store.Tx, kind outbox.Type, e *entitlement, what string) error {
 	customer, err := customerOf(tx, e.Organization)
 	if err != nil {
 		return err
 	}
 	var to []string
-	if _, ok := originalText(kind, e.delivery()); ok {
+	if o.IsMailed(kind, e.delivery()) {
 		to = customer.Contacts
 	}
-	return s.tellTo(tx, kind, e, customer.Name, what, to...)
+	return o.tellTo(tx, kind, e, customer.Name, what, to...)
 }
 
 // tellTo is tell for some mail addresses alone.
-func (s *Server) tellTo(tx *store.Tx, kind outbox.Type, e *entitlement, customer, what string, to ...string) error {
+func (o *office) tellTo(tx *store.Tx, kind outbox.Type, e *entitlement, customer, what string, to ...string) error {
 	data, err := json.Marshal(e.view(customer))
 	if err != nil {
 		return err
 	}
 	text := fmt.Sprintf("license %s of %s %s", e.License, customer, what)
-	return s.outbox.Tell(tx, outbox.Event{Type: kind, At: s.unix(), License: e.License, Text: text, Data: data}, to...)
+	return o.Outbox.Tell(tx, outbox.Event{Type: kind, At: o.unix(), License: e.License, Text: text, Data: data}, to...)
 }
 
 // tellStaff tells webhooks and the staff's mail address about the server itself, as part of a change.
-func (s *Server) tellStaff(tx *store.Tx, kind outbox.Type, text string) error {
+func (o *office) tellStaff(tx *store.Tx, kind outbox.Type, text string) error {
 	mail, err := outbox.MailOf(tx)
 	if err != nil {
 		return err
@@ -46,7 +46,7 @@ func (s *Server) tellStaff(tx *store.Tx, kind outbox.Type, text string) error {
 	if mail != nil {
 		to = []string{mail.To}
 	}
-	return s.outbox.Tell(tx, outbox.Event{Type: kind, At: s.unix(), Text: text}, to...)
+	return o.Outbox.Tell(tx, outbox.Event{Type: kind, At: o.unix(), Text: text}, to...)
 }
 
 // letter is what a mail about an event says. The activation code in it is looked up when
@@ -73,7 +73,7 @@ func (s *Server) letter(tx *store.Tx, e *outbox.Event, _ string) (*outbound.Lett
 			data.Changes = append(data.Changes, c.InWords().line())
 		}
 	}
-	if data.ActivationCode, err = s.codeOf(tx, &row.V); err != nil { // after a restore without secrets.key
+	if data.ActivationCode, err = s.office.codeOf(tx, &row.V); err != nil { // after a restore without secrets.key
 		data.ActivationCode = ActivationCode{Code: "the one that you have", KeyLink: s.CustomerURL()} // from an earlier mail
 		if e.Type == outbox.Requested {
 			data.Code = "not known here any more: ask " + data.License.Vendor + " for a new one"

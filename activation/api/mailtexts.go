@@ -49,6 +49,11 @@ func originalText(event outbox.Type, kind Delivery) (t MailText, ok bool) {
 	return MailText{Event: event, For: kind, Subject: subject, Text: text}, err == nil
 }
 
+func isMailed(event outbox.Type, kind Delivery) bool {
+	_, ok := originalText(event, kind)
+	return ok
+}
+
 func textKey(event outbox.Type, kind Delivery) string { return string(kind) + "/" + string(event) }
 
 // mailTextsSetting holds those of the vendor.

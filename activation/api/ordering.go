@@ -56,48 +56,54 @@ func (in *Order) devices() *bool {
 const day = calendar.DaySeconds
 
 func makeEntitlement(x *apiRequest, tx *store.Tx, in Order) (Entitlement, error) {
-	customer, warnings, err := x.customerOfOrder(tx, &in.Customer)
+	made, err := x.clerk().takeOrder(tx, in)
+	x.location = "/api/v1/entitlements/" + made.License
+	return made, err
+}
+
+// takeOrder sells what an order asks for, and makes its customer if need be.
+func (cl clerk) takeOrder(tx *store.Tx, in Order) (Entitlement, error) {
+	customer, warnings, err := cl.customerOfOrder(tx, &in.Customer)
 	if err != nil {
 		return Entitlement{}, err
 	}
-	made, err := x.sell(tx, &in, &customer)
+	made, err := cl.sell(tx, &in, &customer)
 	made.Warnings = append(made.Warnings, warnings...)
 	return made, err
 }
 
 // sell makes the entitlement of an order for a stored customer, as part of a change.
-func (x *apiRequest) sell(tx *store.Tx, in *Order, customer *Customer) (made Entitlement, err error) {
-	e, err := x.ordered(tx, in, customer.Organization)
+func (cl clerk) sell(tx *store.Tx, in *Order, customer *Customer) (made Entitlement, err error) {
+	e, err := cl.ordered(tx, in, customer.Organization)
 	if err != nil {
 		return made, err
 	}
-	code, err := x.withLinks(tx, x.newCode(&e))
+	code, err := cl.withLinks(tx, cl.newCode(&e))
 	if err != nil {
 		return made, err
 	}
-	if err := x.deliverChange(tx, &e); err != nil {
+	if err := cl.deliverChange(tx, &e); err != nil {
 		return made, err
 	}
 	if _, err := entitlements.Add(tx, &e); err != nil {
 		return made, err
 	}
 	made = e.view(customer.Name)
-	if err := x.record(tx, "entitlement.create", e.License, nil, made); err != nil {
+	if err := cl.audit(tx, "entitlement.create", e.License, nil, made); err != nil {
 		return made, err
 	}
 	if e.State == Active {
-		err = x.tell(tx, outbox.Created, &e, "may be activated")
+		err = cl.tell(tx, outbox.Created, &e, "may be activated")
 	}
-	made.Code, made.Link, made.KeyLink, made.Warnings = code.Code, code.Link, code.KeyLink, e.warnings(x.unix())
+	made.Code, made.Link, made.KeyLink, made.Warnings = code.Code, code.Link, code.KeyLink, e.warnings(cl.unix())
 	made.Unbound, made.Warnings = e.unbound, append(made.Warnings, e.ignored...)
-	x.location = "/api/v1/entitlements/" + e.License
 	return made, err
 }
 
 // ordered is the entitlement that an order asks for. It writes nothing.
-func (x *apiRequest) ordered(tx *store.Tx, in *Order, organization string) (entitlement, error) {
-	e := entitlement{State: Active, Template: in.Template, Order: in.Order, Note: in.Note, Created: x.unix(), ServersMax: in.ServersMax}
-	e.License, e.Organization, e.Bindings = cmp.Or(in.License, issue.NewLicenseID(x.unix())), organization, in.Bindings
+func (cl clerk) ordered(tx *store.Tx, in *Order, organization string) (entitlement, error) {
+	e := entitlement{State: Active, Template: in.Template, Order: in.Order, Note: in.Note, Created: cl.unix(), ServersMax: in.ServersMax}
+	e.License, e.Organization, e.Bindings = cmp.Or(in.License, issue.NewLicenseID(cl.unix())), organization, in.Bindings
 	e.Row = in.row
 	if in.Draft {
 		e.State = Draft
@@ -122,7 +128,7 @@ func (x *apiRequest) ordered(tx *store.Tx, in *Order, organization string) (enti
 }
 
 // customerOfOrder returns the customer of an order. An existing one is not changed.
-func (x *apiRequest) customerOfOrder(tx *store.Tx, in *Customer) (c Customer, warnings []string, err error) {
+func (cl clerk) customerOfOrder(tx *store.Tx, in *Customer) (c Customer, warnings []string, err error) {
 	if strings.Contains(in.Organization, "@") { // many shops know their customers by that alone
 		if !in.HasMail(in.Organization) {
 			in.Contacts = append(in.Contacts, in.Organization)
@@ -130,7 +136,7 @@ func (x *apiRequest) customerOfOrder(tx *store.Tx, in *Customer) (c Customer, wa
 		in.Organization = ""
 	}
 	if in.Organization == "" {
-		return x.customerByMail(tx, *in)
+		return cl.customerByMail(tx, *in)
 	}
 	row, found, err := customers.One(tx, "organization = ?", in.Organization)
 	if err != nil || found {
@@ -139,12 +145,12 @@ func (x *apiRequest) customerOfOrder(tx *store.Tx, in *Customer) (c Customer, wa
 	if in.Name == "" {
 		return c, nil, web.Invalid("customer.name", "there is no customer %q yet; give a name to make one", in.Organization)
 	}
-	c, err = x.putCustomer(tx, *in)
+	c, err = cl.putCustomer(tx, *in)
 	return c, nil, err
 }
 
 // customerByMail finds a customer without a number by name and mail address, or makes a new one.
-func (x *apiRequest) customerByMail(tx *store.Tx, in Customer) (c Customer, warnings []string, err error) {
+func (cl clerk) customerByMail(tx *store.Tx, in Customer) (c Customer, warnings []string, err error) {
 	candidates, err := directoryOf(tx, mailFilter(wholeWords, in.Contacts[:min(len(in.Contacts), contactsMax)]...))
 	if err != nil {
 		return c, nil, err
@@ -156,7 +162,7 @@ func (x *apiRequest) customerByMail(tx *store.Tx, in Customer) (c Customer, warn
 	if hint := candidates.lookalikeOf(&in); hint != "" {
 		warnings = append(warnings, hint)
 	}
-	c, err = x.putNumbered(tx, in)
+	c, err = cl.putNumbered(tx, in)
 	return c, warnings, err
 }
 

@@ -45,17 +45,17 @@ func (p *importPlan) orderRow(row *input.Row) (ImportedRow, error) {
 		return shown, err
 	}
 	in.row = rowDigest(row)
-	e, err := p.x.ordered(p.tx, in, cmp.Or(buyer.Organization, "new")) // any valid number
+	e, err := p.clerk.ordered(p.tx, in, cmp.Or(buyer.Organization, "new")) // any valid number
 	if err != nil {
 		return shown, err
 	}
-	shown.Sale = e.sale(buyer)
+	shown.Sale = saleOf(&e, buyer)
 	repeated, note, err := p.sales.claim(row, buyer, in, &e)
 	if err != nil || repeated {
 		shown.Detail = note
 		return shown, err
 	}
-	notes := append(buyer.ignored(given), e.warnings(p.x.unix())...)
+	notes := append(buyer.ignored(given), e.warnings(p.clerk.unix())...)
 	if shown.Sale.NewCustomer {
 		notes = append(notes, p.customers.lookalikeOf(buyer))
 	}
@@ -161,8 +161,8 @@ func isThere(tx *store.Tx, in *Order, buyer *Customer) (bool, error) {
 		e.Template == in.Template && e.Order == in.Order && e.Note == in.Note, nil
 }
 
-// sale is an entitlement as a preview shows it.
-func (e *entitlement) sale(buyer *Customer) *ImportedSale {
+// saleOf is an entitlement as a preview shows it.
+func saleOf(e *entitlement, buyer *Customer) *ImportedSale {
 	var quantities []string
 	for _, item := range e.Items {
 		it, _ := license.ParseItem(item.Fields()) // the order was checked

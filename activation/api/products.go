@@ -55,13 +55,18 @@ var productCode = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 
 func setProduct(x *apiRequest, tx *store.Tx, in Product) (Product, error) {
 	in.Code = x.r.PathValue("code")
+	return x.clerk().putProduct(tx, in)
+}
+
+// putProduct checks and stores a product.
+func (cl clerk) putProduct(tx *store.Tx, in Product) (Product, error) {
 	if !productCode.MatchString(in.Code) {
 		return Product{}, web.Invalid("code", "product code %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; applications pass it to their license server", in.Code)
 	}
 	if in.Name = strings.TrimSpace(in.Name); in.Name == "" {
 		in.Name = in.Code
 	}
-	return put(x, tx, products, "code = ?", in.Code, "product", &in)
+	return put(cl, tx, products, "code = ?", in.Code, "product", &in)
 }
 
 func removeProduct(x *apiRequest, tx *store.Tx) error {
@@ -69,7 +74,7 @@ func removeProduct(x *apiRequest, tx *store.Tx) error {
 }
 
 // put stores an object in place of the one with its name, and records that in the audit.
-func put[T any](x *apiRequest, tx *store.Tx, kind store.Kind[T], condition, name, word string, v *T) (T, error) {
+func put[T any](cl clerk, tx *store.Tx, kind store.Kind[T], condition, name, word string, v *T) (T, error) {
 	row, found, err := kind.One(tx, condition, name)
 	if err != nil {
 		return *v, err
@@ -85,7 +90,7 @@ func put[T any](x *apiRequest, tx *store.Tx, kind store.Kind[T], condition, name
 	if err != nil {
 		return *v, err
 	}
-	return *v, x.record(tx, word+".set", name, before, *v)
+	return *v, cl.audit(tx, word+".set", name, before, *v)
 }
 
 // remove removes an object by its name, and records that in the audit.
@@ -220,6 +225,11 @@ func (t *Template) applyModel() error {
 
 func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 	in.Name = x.r.PathValue("name")
+	return x.clerk().putTemplate(tx, in)
+}
+
+// putTemplate checks and stores a template.
+func (cl clerk) putTemplate(tx *store.Tx, in Template) (Template, error) {
 	if !productCode.MatchString(in.Name) && !templateName.MatchString(in.Name) {
 		return Template{}, web.Invalid("name", "name %q: use up to 64 letters, digits, blanks and . _ - + & ( ), "+
 			"and begin with a letter or a digit", in.Name)
@@ -263,7 +273,7 @@ func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 		return Template{}, err
 	}
 	in.Warnings = nil
-	saved, err := put(x, tx, templates, "name = ?", in.Name, "template", &in)
+	saved, err := put(cl, tx, templates, "name = ?", in.Name, "template", &in)
 	saved.Warnings = warnings
 	return saved, err
 }

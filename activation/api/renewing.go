@@ -98,7 +98,7 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 			return nil, err
 		}
 		longer := Amendment{Months: in.Months, Days: in.Days, Reason: in.Reason, Preview: in.Preview}
-		after, err := x.amend(tx, &rows[i], before, &licenseEdit{longer, noTransition})
+		after, err := x.clerk().amend(tx, &rows[i], before, &licenseEdit{longer, noTransition})
 		if err != nil {
 			return nil, problemOfLicense(before.License, err)
 		}

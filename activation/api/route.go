@@ -51,6 +51,9 @@ type apiRequest struct {
 
 func (x *apiRequest) isCustomer() bool { return len(x.opened) > 0 }
 
+// clerk makes changes in the caller's name.
+func (x *apiRequest) clerk() clerk { return clerk{office: x.office, Who: x.who.Who()} }
+
 type requestKey struct{}
 
 // requestOf returns what [Server.serve] has put into the context of a request.

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"muster/activation/access"
-	"muster/activation/hosts"
 	"muster/activation/outbox"
 	"muster/activation/signer"
 	"muster/activation/store"
@@ -55,11 +54,10 @@ type Server struct {
 	notices *notices.Log
 	codes   web.Backoff // delays guesses at activation codes
 
-	hosts    hosts.Pool
-	watches  hostWatches
+	office   *office
+	keeper   *keeper
 	useTurns turns
 	repeats  repeats
-	hostWork chan struct{} // wakes keepHosts
 
 	outgrown atomic.Pointer[outgrownCount]
 }
@@ -71,7 +69,11 @@ func New(c Config) *Server {
 	}
 	s := &Server{Config: c, outbox: outbox.New(c.Store, c.Now, c.Log), notices: notices.New(c.Log), codes: web.Backoff{Free: codesFree}}
 	s.outbox.Letter = s.letter
-	s.hosts.Vault, s.hostWork, s.useTurns = c.Store.Vault, make(chan struct{}, 1), newTurns()
+	s.office = &office{
+		Store: c.Store, Signer: c.Signer, Outbox: s.outbox, Now: c.Now, CustomerURL: c.CustomerURL, IsMailed: isMailed,
+		HostWork: make(chan struct{}, 1),
+	}
+	s.keeper, s.useTurns = newKeeper(s.office, c.Log, s.notices), newTurns()
 	s.access = access.New(c.Store, accounts.Config{
 		Notices: s.notices, Now: c.Now, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
 	})
@@ -83,7 +85,7 @@ func New(c Config) *Server {
 func (s *Server) Run(ctx context.Context) {
 	var deliveries sync.WaitGroup
 	deliveries.Go(func() { s.outbox.Run(ctx) })
-	deliveries.Go(func() { s.keepHosts(ctx) })
+	deliveries.Go(func() { s.keeper.keepHosts(ctx) })
 	defer deliveries.Wait()
 	tick := time.NewTicker(sweepEvery)
 	defer tick.Stop()
@@ -182,6 +184,7 @@ func (x *apiRequest) logged(err error) *web.Problem {
 	return p
 }
 
+// problemOf is an error as callers are told it.
 func problemOf(err error) *web.Problem {
 	var p *web.Problem
 	switch {

@@ -143,7 +143,7 @@ func limitSigner(x *apiRequest, tx *store.Tx, in SignerLimit) (SignerState, erro
 	if err := signer.Resume(tx, in.Hourly, x.unix()); err != nil {
 		return SignerState{}, err
 	}
-	if err := x.retryNow(tx, ""); err != nil {
+	if err := x.keeper.retryNow(tx, ""); err != nil {
 		return SignerState{}, err
 	}
 	after, err := x.signerState(tx)

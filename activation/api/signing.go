@@ -68,38 +68,38 @@ func (e *entitlement) nextRevision() uint32 { return max(e.Revision, e.Floor) + 
 
 // sign issues the next license file of an entitlement, as part of a change that stores the
 // entitlement.
-func (x *apiRequest) sign(
+func (cl clerk) sign(
 	tx *store.Tx, e *entitlement, servers []license.UUID, reason string, changes []TermChange,
 ) (*File, error) {
-	now := x.unix()
+	now := cl.unix()
 	e.Revision = e.nextRevision()
 	e.Activated = cmp.Or(e.Activated, now)
 	terms, err := e.forServers(servers, now)
 	if err != nil {
 		return nil, err
 	}
-	signed, text, err := x.Signer.Sign(tx, &signer.Order{
-		Entitlement: terms, Servers: servers, Revision: e.Revision, Activated: e.Activated, At: now, By: x.who.Who(),
+	signed, text, err := cl.Signer.Sign(tx, &signer.Order{
+		Entitlement: terms, Servers: servers, Revision: e.Revision, Activated: e.Activated, At: now, By: cl.Who,
 	})
 	if err != nil {
 		return nil, err
 	}
 	e.Servers = servers
-	f := file{e.License, e.Revision, now, x.who.Who(), reason, servers, signed.KeyID, changes, string(text)}
+	f := file{e.License, e.Revision, now, cl.Who, reason, servers, signed.KeyID, changes, string(text)}
 	if _, err := files.Add(tx, &f); err != nil {
 		return nil, err
 	}
 	view := f.view()
-	return &view, x.tellIfStopped(tx, signer.General)
+	return &view, cl.tellIfStopped(tx, signer.General)
 }
 
 // tellIfStopped tells the vendor if the last signature has emptied its stock.
-func (s *Server) tellIfStopped(tx *store.Tx, stock signer.Stock) error {
-	limit, err := signer.LimitOf(tx, stock, s.unix())
+func (o *office) tellIfStopped(tx *store.Tx, stock signer.Stock) error {
+	limit, err := signer.LimitOf(tx, stock, o.unix())
 	if err != nil || !limit.Stopped {
 		return err
 	}
-	return s.tellStaff(tx, outbox.Stopped, "the signer has stopped after "+
+	return o.tellStaff(tx, outbox.Stopped, "the signer has stopped after "+
 		words.Plural(limit.Hourly, "signature", "signatures")+" within an hour; an owner has to look and resume it")
 }
 

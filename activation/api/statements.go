@@ -164,7 +164,7 @@ func (x *apiRequest) takeStatement(tx *store.Tx, e *entitlement) (Statement, err
 	if err := x.record(tx, "statement.keep", server.String(), nil, kept); err != nil {
 		return Statement{}, err
 	}
-	return v, x.tell(tx, outbox.Stated, e, "has a new usage statement")
+	return v, x.office.tell(tx, outbox.Stated, e, "has a new usage statement")
 }
 
 // lastOf is the statement that a new one has to go on from: the newest of its server, or of

@@ -166,7 +166,7 @@ const sweepMax = 500
 // Sweep tells customers of licenses that expire soon, ends those whose time is over, and
 // forgets old messages.
 func (s *Server) Sweep(ctx context.Context) error {
-	for _, step := range []func(*store.Tx) (int, error){s.warn, s.end} {
+	for _, step := range []func(*store.Tx) (int, error){s.office.warn, s.office.end} {
 		for more := true; more; {
 			err := s.Store.Write(ctx, func(tx *store.Tx) error {
 				n, err := step(tx)
@@ -185,8 +185,8 @@ func (s *Server) Sweep(ctx context.Context) error {
 }
 
 // warn tells customers once for each of the warnDays.
-func (s *Server) warn(tx *store.Tx) (int, error) {
-	now := s.unix()
+func (o *office) warn(tx *store.Tx) (int, error) {
+	now := o.unix()
 	condition := "state = 'active' AND expires > ? AND expires <= ? AND coalesce(doc ->> '$.warned', 999) > (CASE WHEN expires <= ? THEN 1 WHEN expires <= ? THEN 7 ELSE 30 END) ORDER BY expires LIMIT ?"
 	rows, err := entitlements.All(tx, condition, now, now+30*day, now+day, now+7*day, sweepMax)
 	for i := range rows {
@@ -196,7 +196,7 @@ func (s *Server) warn(tx *store.Tx) (int, error) {
 		e := &rows[i].V
 		e.Warned = warnedAt(e.Expires, now)
 		if err = entitlements.Put(tx, &rows[i]); err == nil {
-			err = s.tell(tx, outbox.Expiring, e, "has its last day on "+lastDay(e.Expires))
+			err = o.tell(tx, outbox.Expiring, e, "has its last day on "+lastDay(e.Expires))
 		}
 	}
 	return len(rows), err
@@ -213,8 +213,8 @@ func warnedAt(expires, now int64) int {
 }
 
 // end ends entitlements of which no item is served any more.
-func (s *Server) end(tx *store.Tx) (int, error) {
-	now := s.unix()
+func (o *office) end(tx *store.Tx) (int, error) {
+	now := o.unix()
 	rows, err := entitlements.All(tx, "state IN ('active', 'suspended') AND expires <= ? AND doc ->> '$.graceEnd' <= ? ORDER BY expires LIMIT ?", now, now, sweepMax)
 	for i := range rows {
 		if err != nil {
@@ -228,7 +228,7 @@ func (s *Server) end(tx *store.Tx) (int, error) {
 		}
 		entry := chain.Entry{Time: words.UnixTime(now), Who: "server", What: "entitlement.change", Target: e.License}
 		if err = store.Audit.Record(tx, entry, map[string]State{"state": was}, map[string]State{"state": Ended}); err == nil {
-			err = s.tell(tx, outbox.Changed, e, "has ended")
+			err = o.tell(tx, outbox.Changed, e, "has ended")
 		}
 	}
 	return len(rows), err
