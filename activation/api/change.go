@@ -200,5 +200,5 @@ func (x *apiRequest) keepAnswer(tx *store.Tx, key string, answer *reply) error {
 
 // record writes an entry of the audit, as part of a change.
 func (x *apiRequest) record(tx *store.Tx, what, target string, before, after any) error {
-	return x.clerk().audit(tx, what, target, before, after)
+	return x.clerk().Audit(tx, what, target, before, after)
 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/code"
@@ -53,14 +54,14 @@ func forEveryOrigin(next http.Handler) http.Handler {
 
 func exchangeCode(r *http.Request, in Opening) (answer CodeKey, err error) {
 	x := requestOf(r)
-	byCode := finder(func(x *apiRequest, tx *store.Tx) (store.Row[entitlement], error) {
+	byCode := finder(func(x *apiRequest, tx *store.Tx) (store.Row[sale.Record], error) {
 		key, err := signer.Current(tx)
 		if err != nil {
-			return store.Row[entitlement]{}, err
+			return store.Row[sale.Record]{}, err
 		}
 		answer.Vendor = key.Vendor
 		if err := x.checkReplaced(tx, in.Code, key.Vendor); err != nil {
-			return store.Row[entitlement]{}, err
+			return store.Row[sale.Record]{}, err
 		}
 		return x.open(tx, in.Code)
 	})
@@ -69,8 +70,8 @@ func exchangeCode(r *http.Request, in Opening) (answer CodeKey, err error) {
 		return CodeKey{}, withAddress(err, "; you can ask for your code at ", x.CustomerURL())
 	}
 	typed, _ := code.Parse(in.Code) // it has opened the license
-	answer.Page, answer.Counts = x.CustomerURL()+"c/"+typed, h.counts()
-	if err = h.checkServed(answer.Vendor, x.unix()); err == nil {
+	answer.Page, answer.Counts = x.CustomerURL()+"c/"+typed, h.Counts()
+	if err = h.CheckServed(answer.Vendor, x.unix()); err == nil {
 		answer.LicenseKey, err = h.key(x)
 		if err != nil && h.stalled(x.unix()) {
 			x.repeats.slow(r.Context(), answer.Page+web.SourceOf(r).String())
@@ -83,11 +84,11 @@ func exchangeCode(r *http.Request, in Opening) (answer CodeKey, err error) {
 // muster 1.0 [HOST-6].
 func (x *apiRequest) checkReplaced(tx *store.Tx, typed, vendor string) error {
 	read, _ := code.Parse(typed) // a mistyped one finds nothing
-	row, found, err := entitlements.One(tx, "id = (SELECT entitlement FROM replaced_codes WHERE hash = ?)", codeHash(read))
+	row, found, err := sale.Records.One(tx, "id = (SELECT entitlement FROM replaced_codes WHERE hash = ?)", sale.CodeHash(read))
 	if err != nil || !found || row.V.State != Revoked {
 		return err
 	}
-	return row.V.checkServed(vendor, x.unix())
+	return row.V.CheckServed(vendor, x.unix())
 }
 
 // stalled reports whether a license is unlikely to have its key within the next seconds.
@@ -119,16 +120,6 @@ func (r *repeats) slow(ctx context.Context, request string) {
 	last.Store(time.Now().UnixNano())
 }
 
-func (e *entitlement) counts() string {
-	switch e.meteredItems() {
-	case 0:
-		return "seats"
-	case len(e.Items):
-		return "uses"
-	}
-	return ""
-}
-
 // withAddress ends the remedy of a refusal with a page.
 func withAddress(err error, before, address string) error {
 	var p *web.Problem
@@ -138,26 +129,4 @@ func withAddress(err error, before, address string) error {
 	longer := *p
 	longer.Detail += before + address
 	return &longer
-}
-
-// checkServed says in the buyer's words why no host serves the license.
-func (e *entitlement) checkServed(vendor string, now int64) error {
-	refuse := func(kind State, format string, args ...any) error {
-		return web.Refuse(http.StatusForbidden, string(kind), format, args...)
-	}
-	switch {
-	case e.State == Revoked:
-		return refuse(Revoked, "this license was refunded or canceled; ask %s about it", vendor)
-	case e.State == Suspended:
-		return refuse(Suspended, "this license is suspended; ask %s about it", vendor)
-	case e.State == Ended || e.GraceEnd <= now:
-		return refuse(Ended, "this license ended on %s; renew it with %s", lastDay(e.Expires), vendor)
-	case e.Devices:
-		return web.Refuse(http.StatusConflict, "not-hosted", "this license is for devices without a server; "+
-			"get a device license for this device")
-	case !e.hosted():
-		return web.Refuse(http.StatusConflict, "not-hosted", "this license is for your organization's own license "+
-			"server; ask its operator for the license key")
-	}
-	return nil
 }

@@ -1,18 +1,14 @@
 package api
 
 import (
-	"encoding/hex"
-	"errors"
 	"net/http"
 	"slices"
 	"strings"
 
 	"muster/activation/access"
 	"muster/activation/outbox"
-	"muster/activation/signer"
+	"muster/activation/sale"
 	"muster/activation/store"
-	"muster/internal/accounts"
-	"muster/internal/code"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 )
@@ -20,43 +16,6 @@ import (
 // codesFree is how many wrong activation codes a network may try before it has to wait. A
 // code has 118 random bits: the waits keep the log short, not the codes safe.
 const codesFree = 10
-
-// ActivationCode opens an entitlement for a customer.
-type ActivationCode struct {
-	Code string `json:"code"`
-	Link string `json:"link"` // opens it too
-	// KeyLink is the link with the fingerprint of the signing key, so that "muster activate" need not ask for it
-	// [LINK-2]. Customers get this one. Link stays without it, since scripts read the code at its end.
-	KeyLink string `json:"keyLink"`
-}
-
-func codeHash(code string) string { return hex.EncodeToString(accounts.HashOf(code)) }
-
-// newCode gives an entitlement a new code.
-func (o *office) newCode(e *entitlement) string {
-	made := code.New()
-	e.CodeHash, e.Code = codeHash(made), o.Store.Seal([]byte(made))
-	return made
-}
-
-// withLinks adds the links to a code.
-func (o *office) withLinks(tx *store.Tx, code string) (ActivationCode, error) {
-	key, err := signer.Current(tx)
-	link := o.CustomerURL() + "c/" + code
-	if errors.Is(err, signer.ErrNoKey) {
-		return ActivationCode{code, link, link}, nil
-	}
-	return ActivationCode{code, link, link + "/" + key.ID}, err
-}
-
-// codeOf is the code of an entitlement in clear.
-func (o *office) codeOf(tx *store.Tx, e *entitlement) (ActivationCode, error) {
-	plain, err := o.Store.Vault.Open(e.Code)
-	if err != nil {
-		return ActivationCode{}, web.Conflict("the code of %s can't be shown: %v; the customer's code still works, or make a new one", e.License, err)
-	}
-	return o.withLinks(tx, string(plain))
-}
 
 func (s *Server) codeRoutes() []route {
 	return []route{
@@ -75,11 +34,11 @@ func showCode(r *http.Request) (ActivationCode, error) {
 	x := requestOf(r)
 	var answer ActivationCode
 	err := x.Store.Write(r.Context(), func(tx *store.Tx) error {
-		row, err := entitlementOf(tx, r.PathValue("license"))
+		row, err := sale.RecordOf(tx, r.PathValue("license"))
 		if err != nil {
 			return err
 		}
-		if answer, err = x.office.codeOf(tx, &row.V); err != nil {
+		if answer, err = x.office.CodeOf(tx, &row.V); err != nil {
 			return err
 		}
 		return x.record(tx, "entitlement.code", row.V.License, nil, map[string]bool{"shown": true})
@@ -91,19 +50,19 @@ func showCode(r *http.Request) (ActivationCode, error) {
 }
 
 func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
-	row, err := entitlementOf(tx, x.r.PathValue("license"))
+	row, err := sale.RecordOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return ActivationCode{}, err
 	}
 	if err := tx.Run("INSERT INTO replaced_codes (hash, entitlement) VALUES (?, ?)", row.V.CodeHash, row.ID); err != nil {
 		return ActivationCode{}, err
 	}
-	made := x.office.newCode(&row.V)
+	made := x.office.NewCode(&row.V)
 	if h := row.V.Hosting; h != nil { // the old code has given the license key away
 		h.NewKey = true
-		x.office.deliverAgain(tx, &row.V)
+		x.office.DeliverAgain(tx, &row.V)
 	}
-	if err := entitlements.Put(tx, &row); err != nil {
+	if err := sale.Records.Put(tx, &row); err != nil {
 		return ActivationCode{}, err
 	}
 	// Browsers that were let in by the old code are out too.
@@ -113,7 +72,7 @@ func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
 	if err := x.record(tx, "entitlement.code", row.V.License, nil, map[string]bool{"replaced": true}); err != nil {
 		return ActivationCode{}, err
 	}
-	return x.office.withLinks(tx, made)
+	return x.office.WithLinks(tx, made)
 }
 
 // CodeMail says who gets an activation code by mail.
@@ -122,12 +81,12 @@ type CodeMail struct {
 }
 
 func mailCode(x *apiRequest, tx *store.Tx) (sent CodeMail, err error) {
-	row, err := entitlementOf(tx, x.r.PathValue("license"))
+	row, err := sale.RecordOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return sent, err
 	}
 	e := &row.V
-	customer, err := customerOf(tx, e.Organization)
+	customer, err := sale.CustomerOf(tx, e.Organization)
 	if err == nil {
 		err = x.checkCodeMail(tx, e, &customer)
 	}
@@ -138,10 +97,10 @@ func mailCode(x *apiRequest, tx *store.Tx) (sent CodeMail, err error) {
 		return sent, err
 	}
 	sent.To = customer.Contacts
-	return sent, x.office.tellTo(tx, outbox.Requested, e, customer.Name, "has its activation code mailed again", sent.To...)
+	return sent, x.office.TellTo(tx, outbox.Requested, e, customer.Name, "has its activation code mailed again", sent.To...)
 }
 
-func (x *apiRequest) checkCodeMail(tx *store.Tx, e *entitlement, customer *Customer) error {
+func (x *apiRequest) checkCodeMail(tx *store.Tx, e *sale.Record, customer *Customer) error {
 	switch mail, err := outbox.MailOf(tx); {
 	case err != nil:
 		return err
@@ -152,7 +111,7 @@ func (x *apiRequest) checkCodeMail(tx *store.Tx, e *entitlement, customer *Custo
 	case len(customer.Contacts) == 0:
 		return web.Conflict("%s has no mail address; add one to the customer first", customer.Name)
 	}
-	_, err := x.office.codeOf(tx, e)
+	_, err := x.office.CodeOf(tx, e)
 	return err
 }
 
@@ -201,12 +160,12 @@ func mailLostCodes(r *http.Request, in LostCode) error {
 
 // mailCodesOf mails the codes of a customer's newest licenses, and returns how many.
 func (x *apiRequest) mailCodesOf(tx *store.Tx, c *Customer, address string, most int) (int, error) {
-	rows, err := entitlements.All(tx, "organization = ? AND state <> 'draft' AND (state <> 'ended' OR coalesce(doc ->> '$.revision', 0) > 0) AND coalesce(doc ->> '$.codeMailed', 0) <= ? ORDER BY state IN ('active', 'suspended') DESC, id DESC LIMIT ?", c.Organization, x.unix()-lostCodeEvery, most)
+	rows, err := sale.Records.All(tx, "organization = ? AND state <> 'draft' AND (state <> 'ended' OR coalesce(doc ->> '$.revision', 0) > 0) AND coalesce(doc ->> '$.codeMailed', 0) <= ? ORDER BY state IN ('active', 'suspended') DESC, id DESC LIMIT ?", c.Organization, x.unix()-lostCodeEvery, most)
 	for i := 0; i < len(rows) && err == nil; i++ {
 		e := &rows[i].V
 		e.CodeMailed = x.unix()
-		if err = entitlements.Put(tx, &rows[i]); err == nil {
-			err = x.office.tellTo(tx, outbox.Requested, e, c.Name, "has its activation code mailed again", address)
+		if err = sale.Records.Put(tx, &rows[i]); err == nil {
+			err = x.office.TellTo(tx, outbox.Requested, e, c.Name, "has its activation code mailed again", address)
 		}
 	}
 	return len(rows), err

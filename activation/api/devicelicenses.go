@@ -11,6 +11,7 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/outbox"
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/itemwords"
@@ -90,10 +91,10 @@ type DeviceItem struct {
 }
 
 // finder finds the entitlement of a request: any one for the staff, an open one for a customer.
-type finder func(*apiRequest, *store.Tx) (store.Row[entitlement], error)
+type finder func(*apiRequest, *store.Tx) (store.Row[sale.Record], error)
 
-func namedEntitlement(x *apiRequest, tx *store.Tx) (store.Row[entitlement], error) {
-	return entitlementOf(tx, x.r.PathValue("license"))
+func namedEntitlement(x *apiRequest, tx *store.Tx) (store.Row[sale.Record], error) {
+	return sale.RecordOf(tx, x.r.PathValue("license"))
 }
 
 func (s *Server) deviceLicenseRoutes() []route {
@@ -138,10 +139,10 @@ func (l *deviceLicense) view(holders []issue.Registered) DeviceLicense {
 }
 
 // shown is the view with the license's time in words. The days after its item's last day are a grace.
-func (l *deviceLicense) shown(e *entitlement, holders []issue.Registered) DeviceLicense {
+func (l *deviceLicense) shown(e *sale.Record, holders []issue.Registered) DeviceLicense {
 	v, end := l.view(holders), l.Until
 	if i := slices.IndexFunc(e.Items, func(item signer.Terms) bool { return item["ItemId"] == l.Item }); i >= 0 {
-		end = min(end, spanOf(e.Items[i:i+1]).expiry)
+		end = min(end, sale.SpanOf(e.Items[i:i+1]).Expiry)
 	}
 	v.Lasts = itemwords.Lasts(end)
 	if end < l.Until {
@@ -151,7 +152,7 @@ func (l *deviceLicense) shown(e *entitlement, holders []issue.Registered) Device
 }
 
 // whole is a device license with its text.
-func (r *register) whole(tx *store.Tx, e *entitlement, serial uint32, now int64) (v DeviceLicense, err error) {
+func (r *register) whole(tx *store.Tx, e *sale.Record, serial uint32, now int64) (v DeviceLicense, err error) {
 	row := &r.rows[serial-1]
 	v = row.V.shown(e, r.Holders(row.V.Item, now))
 	v.Text, err = deviceText(tx, row.ID)
@@ -163,7 +164,7 @@ func deviceText(tx *store.Tx, id int64) (string, error) {
 	return text, err
 }
 
-func (find finder) register(x *apiRequest, tx *store.Tx) (row store.Row[entitlement], r register, err error) {
+func (find finder) register(x *apiRequest, tx *store.Tx) (row store.Row[sale.Record], r register, err error) {
 	if row, err = find(x, tx); err == nil {
 		r, err = registerOf(tx, row.V.License)
 	}
@@ -198,7 +199,7 @@ func (find finder) list(x *apiRequest, tx *store.Tx) (DeviceLicenseList, error) 
 }
 
 // items are those of an entitlement that machines can get. code may be empty.
-func (r *register) items(tx *store.Tx, e *entitlement, code string, now int64) (list []DeviceItem, err error) {
+func (r *register) items(tx *store.Tx, e *sale.Record, code string, now int64) (list []DeviceItem, err error) {
 	var device license.DeviceCode
 	if code != "" {
 		if device, err = license.ParseDeviceCode(code); err != nil {
@@ -213,7 +214,7 @@ func (r *register) items(tx *store.Tx, e *entitlement, code string, now int64) (
 	for _, it := range f.Items {
 		if e.Devices && it.HasDeviceLicenses() && !it.Revoked && now < it.End() {
 			item := r.item(f, it, device, now)
-			if item.ItemSummary, err = summaryOf(tx, &it); err != nil {
+			if item.ItemSummary, err = sale.SummaryIn(tx, &it); err != nil {
 				return nil, err
 			}
 			list = append(list, item)
@@ -267,11 +268,11 @@ func (find finder) issue(x *apiRequest, tx *store.Tx, read rest.Reader[NewDevice
 	return issued, err
 }
 
-func (r *register) plan(e *entitlement, in *NewDeviceLicense, now int64) (next issue.Registered, known bool, err error) {
+func (r *register) plan(e *sale.Record, in *NewDeviceLicense, now int64) (next issue.Registered, known bool, err error) {
 	switch {
 	case e.State != Active:
 		return next, false, web.Conflict("license %s is %s, so it gets no device licenses; ask your vendor", e.License, e.State)
-	case e.hosted():
+	case e.IsHosted():
 		return next, false, web.Conflict("license %s is hosted, so it needs no device license; "+
 			"paste its activation code into the application", e.License)
 	case !e.Devices:
@@ -286,7 +287,7 @@ func (r *register) plan(e *entitlement, in *NewDeviceLicense, now int64) (next i
 		return next, false, web.Invalid("code", "%v", err)
 	}
 	if in.LastDay != "" {
-		if order.Until, err = parseDay("lastDay", in.LastDay, true); err != nil {
+		if order.Until, err = sale.ParseDay("lastDay", in.LastDay, true); err != nil {
 			return next, false, err
 		}
 	}
@@ -296,20 +297,20 @@ func (r *register) plan(e *entitlement, in *NewDeviceLicense, now int64) (next i
 	}
 	next, known, err = r.Plan(f, order, now)
 	in.Reason = strings.TrimSpace(in.Reason)
-	if err == nil && !known && (next.Replaces != 0 && len(in.Reason) < 3 || len(in.Reason) > noteMax) {
+	if err == nil && !known && (next.Replaces != 0 && len(in.Reason) < 3 || len(in.Reason) > sale.NoteMax) {
 		err = web.Invalid("reason", "say in a few words why the license moves, such as \"new hardware\"")
 	}
 	return next, known, err
 }
 
 // addDeviceLicense signs a device license that was planned, and enters it.
-func (x *apiRequest) addDeviceLicense(tx *store.Tx, row *store.Row[entitlement], r *register, l deviceLicense) error {
+func (x *apiRequest) addDeviceLicense(tx *store.Tx, row *store.Row[sale.Record], r *register, l deviceLicense) error {
 	e := &row.V
 	if err := x.checkPace(tx, r); err != nil {
 		return err
 	}
 	if e.Revision == 0 {
-		e.Revision, e.Activated = e.nextRevision(), l.Issued
+		e.Revision, e.Activated = e.NextRevision(), l.Issued
 	}
 	text, err := x.Signer.SignDevice(tx, &signer.Order{Entitlement: e.Entitlement, Revision: e.Revision, At: l.Issued, By: l.By}, l.Device())
 	if err != nil {
@@ -325,10 +326,10 @@ func (x *apiRequest) addDeviceLicense(tx *store.Tx, row *store.Row[entitlement],
 	r.Register, r.rows = append(r.Register, l.Registered), append(r.rows, store.Row[deviceLicense]{ID: id, V: l})
 	return cmp.Or(
 		tx.Run("INSERT INTO device_license_texts (id, text) VALUES (?, ?)", id, text.String()),
-		entitlements.Put(tx, row),
+		sale.Records.Put(tx, row),
 		x.record(tx, "license.device", e.License, nil, l.view(nil)),
-		x.office.tell(tx, outbox.DeviceLicensed, e, "has a new device license"),
-		x.office.tellIfStopped(tx, e.BuyerStock()),
+		x.office.Tell(tx, outbox.DeviceLicensed, e, "has a new device license"),
+		x.office.TellIfStopped(tx, e.BuyerStock()),
 	)
 }
 

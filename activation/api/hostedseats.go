@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/activation/hosts"
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/web"
@@ -46,24 +47,15 @@ func (find finder) freeSeat(r *http.Request, in SeatToFree) error {
 func (h *hostedLicense) freeSeat(ctx context.Context, x *apiRequest, in SeatToFree) error {
 	if !x.isCustomer() && x.Signer.Ready() {
 		order := signer.WaiverOrder{License: h.License, Host: h.link.Server, Device: &in.Device, By: x.who.Who()}
-		w, err := x.keeper.signWaiver(ctx, order)
+		w, err := x.keeper.SignWaiver(ctx, order)
 		if err == nil {
-			err = h.link.FreeSeat(ctx, h.project(), in.Item, in.Device, w)
+			err = h.link.FreeSeat(ctx, h.Project(), in.Item, in.Device, w)
 		}
 		if !errors.Is(err, hosts.ErrWaiver) {
 			return err
 		}
 	}
-	return h.link.FreeSeat(ctx, h.project(), in.Item, in.Device, nil)
-}
-
-func (k *keeper) signWaiver(ctx context.Context, o signer.WaiverOrder) (w *license.Waiver, err error) {
-	o.At = k.unix()
-	err = k.Store.Write(ctx, func(tx *store.Tx) (err error) {
-		w, err = k.Signer.SignWaiver(tx, o)
-		return err
-	})
-	return w, err
+	return h.link.FreeSeat(ctx, h.Project(), in.Item, in.Device, nil)
 }
 
 // refuseBeyondCap names the remedy. If the host has refused a waiver, it gets a license file of the present key.
@@ -76,8 +68,8 @@ func (h *hostedLicense) refuseBeyondCap(x *apiRequest, item string) error {
 		return web.Conflict("%s, and an exception needs the signing key; an owner unlocks it on the page Signing key, "+
 			"or with \"muster-vendor signer unlock\"", spent)
 	}
-	err := x.keeper.editHosted(x.r.Context(), h.id, h.link, func(tx *store.Tx, e *entitlement) error {
-		x.office.deliverAgain(tx, e)
+	err := x.keeper.EditHosted(x.r.Context(), h.id, h.link, func(tx *store.Tx, e *sale.Record) error {
+		x.office.DeliverAgain(tx, e)
 		return nil
 	})
 	if err != nil {
@@ -91,20 +83,11 @@ func (h *hostedLicense) refuseBeyondCap(x *apiRequest, item string) error {
 func (h *hostedLicense) buyersRemedy(x *apiRequest, item string) string {
 	var freeing hosts.Freeing
 	err := h.ask(x, func(ctx context.Context) (err error) {
-		freeing, err = h.link.Freeing(ctx, h.project(), item)
+		freeing, err = h.link.Freeing(ctx, h.Project(), item)
 		return err
 	})
 	if err != nil || freeing.FreeNext.IsZero() {
 		return "ask your vendor"
 	}
 	return "wait until " + freeing.FreeNext.Format(time.DateOnly) + ", or ask your vendor"
-}
-
-// freeSeatsOfOldKey is the last step of a delivery with a new key, before anybody gets that key.
-func (k *keeper) freeSeatsOfOldKey(ctx context.Context, link *hosts.Link, p hosts.Project) error {
-	w, err := k.signWaiver(ctx, signer.WaiverOrder{License: p.License, Host: link.Server, By: hostSigner})
-	if err != nil {
-		return err
-	}
-	return link.FreeAll(ctx, p, w)
 }

@@ -12,6 +12,7 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/hosts"
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/itemwords"
 	"muster/internal/web"
@@ -105,7 +106,7 @@ func hostedRoutes(resource string, find finder, supports, issues access.Role) []
 
 // hostedLicense is an entitlement with the link to its host, or nil without one.
 type hostedLicense struct {
-	entitlement
+	sale.Record
 	id    int64 // of its row
 	link  *hosts.Link
 	words []ItemSummary
@@ -114,11 +115,11 @@ type hostedLicense struct {
 func (find finder) hostedLicense(x *apiRequest) (h hostedLicense, err error) {
 	err = x.Store.Read(x.r.Context(), func(tx *store.Tx) error {
 		row, err := find(x, tx)
-		h.entitlement, h.id = row.V, row.ID
-		if err != nil || !h.hosted() {
+		h.Record, h.id = row.V, row.ID
+		if err != nil || !h.IsHosted() {
 			return err
 		}
-		if h.words, err = h.summary(tx); err != nil {
+		if h.words, err = h.Summary(tx); err != nil {
 			return err
 		}
 		h.link, err = x.keeper.Links.Named(tx, h.Hosting.Host)
@@ -139,11 +140,11 @@ func notReady(text string) error {
 func (h *hostedLicense) ask(x *apiRequest, requests func(context.Context) error) error {
 	away := notReady("the license server does not answer at the moment; try again in a few minutes")
 	switch {
-	case !h.hosted():
+	case !h.IsHosted():
 		return web.Conflict("license %s is not hosted; its own server has its use and its key", h.License)
 	case h.link != nil && h.link.Status().Err != nil:
 		return away
-	case h.link == nil || !h.Hosting.hasKey():
+	case h.link == nil || !h.Hosting.HasKey():
 		return notReady("the license is still being set up; try again in a minute")
 	}
 	ctx, cancel := context.WithTimeout(x.r.Context(), buyerTimeout)
@@ -202,26 +203,26 @@ func (t *turns) take(ctx context.Context, license string) (done func(), err erro
 }
 
 func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]ItemUse, error) {
-	portions, err := h.portions([]license.UUID{h.link.Server}, now)
+	portions, err := h.Portions([]license.UUID{h.link.Server}, now)
 	if err != nil {
 		return nil, err
 	}
-	counted, err := h.link.Items(ctx, h.project())
+	counted, err := h.link.Items(ctx, h.Project())
 	list := []ItemUse{}
 	for i := 0; i < len(portions) && err == nil; i++ {
 		p := portions[i]
 		if p.Revoked && h.State == Active { // this item alone was taken back
 			continue
 		}
-		use := ItemUse{ItemSummary: h.words[i], Quota: p.Quota, Used: p.elsewhere}
-		facts := itemwords.Facts{State: stateOf(h.State, &p.Item, now), Trial: h.Trial != ""}
+		use := ItemUse{ItemSummary: h.words[i], Quota: p.Quota, Used: p.Elsewhere}
+		facts := itemwords.Facts{State: sale.StateOf(h.State, &p.Item, now), Trial: h.Trial != ""}
 		if p.ChargeWay != license.Domain {
 			use.Unit = itemwords.UnitOf(&p.Item).Many
 		}
 		if next := p.NextPeriod(now); next != 0 {
 			use.NextPeriod = words.UnixTime(next).Format(time.DateOnly)
 		}
-		at := slices.IndexFunc(counted, func(it hosts.Item) bool { return it.ItemID == p.servedAs })
+		at := slices.IndexFunc(counted, func(it hosts.Item) bool { return it.ItemID == p.ServedAs })
 		switch {
 		case at < 0 || p.ChargeWay == license.Domain: // it is on its way, or has no quota
 		case p.ChargeWay.Metered():
@@ -240,7 +241,7 @@ func (h *hostedLicense) use(ctx context.Context, search string, now int64) ([]It
 }
 
 func (h *hostedLicense) seats(ctx context.Context, item, search string) (*Seats, error) {
-	freeing, err := h.link.Freeing(ctx, h.project(), item)
+	freeing, err := h.link.Freeing(ctx, h.Project(), item)
 	if err != nil {
 		return nil, err
 	}
@@ -248,7 +249,7 @@ func (h *hostedLicense) seats(ctx context.Context, item, search string) (*Seats,
 	if !freeing.FreeNext.IsZero() {
 		s.FreeNext = freeing.FreeNext.Format(time.DateOnly)
 	}
-	s.Holders, err = h.link.Holders(ctx, h.project(), item, search)
+	s.Holders, err = h.link.Holders(ctx, h.Project(), item, search)
 	for i := range s.Holders {
 		s.Holders[i].Freeable = s.Holders[i].Freeable || s.FreeLeft > 0
 	}
@@ -272,7 +273,7 @@ func (find finder) showKey(r *http.Request) (HostedKey, error) {
 
 func (h *hostedLicense) key(x *apiRequest) (key string, err error) {
 	err = h.ask(x, func(ctx context.Context) (err error) {
-		key, err = h.link.LicenseKey(ctx, h.project())
+		key, err = h.link.LicenseKey(ctx, h.Project())
 		return err
 	})
 	return key, err

@@ -7,6 +7,7 @@ import (
 
 	"muster/activation/hosts"
 	"muster/activation/outbox"
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -35,18 +36,18 @@ func (c *hostCounts) add(it hosts.Item, now int64) {
 }
 
 // leave notes the counts in a license that leaves the host.
-func (c *hostCounts) leave(e *entitlement, now int64) error {
-	return e.leave([]license.UUID{c.server}, c.uses[e.License], now)
+func (c *hostCounts) leave(e *sale.Record, now int64) error {
+	return e.Leave([]license.UUID{c.server}, c.uses[e.License], now)
 }
 
 // readHostCounts prepares an activation: it asks the host of a hosted license, outside of the transaction.
 func (find finder) readHostCounts(x *apiRequest) error {
 	h, err := find.hostedLicense(x)
-	if err != nil || !h.hosted() || !h.hasUses() || h.Hosting.Arrived == 0 || h.State != Active {
+	if err != nil || !h.IsHosted() || !h.HasUses() || h.Hosting.Arrived == 0 || h.State != Active {
 		return nil // the transaction refuses what is wrong
 	}
 	return h.ask(x, func(ctx context.Context) error {
-		items, err := h.link.Items(ctx, h.project())
+		items, err := h.link.Items(ctx, h.Project())
 		x.hostCounts = newHostCounts(h.link.Server)
 		for _, it := range items {
 			x.hostCounts.add(it, x.unix())
@@ -56,16 +57,16 @@ func (find finder) readHostCounts(x *apiRequest) error {
 }
 
 // leaveHost takes a license from its host, as part of its activation.
-func (x *apiRequest) leaveHost(tx *store.Tx, e *entitlement) error {
+func (x *apiRequest) leaveHost(tx *store.Tx, e *sale.Record) error {
 	if x.hostCounts != nil {
 		if err := x.hostCounts.leave(e, x.unix()); err != nil {
 			return err
 		}
-	} else if e.hasUses() && e.Hosting.Arrived > 0 {
+	} else if e.HasUses() && e.Hosting.Arrived > 0 {
 		return web.Conflict("license %s has changed meanwhile; try again", e.License)
 	}
 	e.Hosting.Moved = true
-	x.office.lacksChange(tx, e)
+	x.office.LacksChange(tx, e)
 	return nil
 }
 
@@ -90,7 +91,7 @@ func (find finder) moveToHost(x *apiRequest, tx *store.Tx, read rest.Reader[Move
 		return nil, err
 	}
 	e, reason := &row.V, strings.TrimSpace(in.Reason)
-	if err := e.checkMoveToHost(x.isCustomer()); err != nil {
+	if err := e.CheckMoveToHost(x.isCustomer()); err != nil {
 		return nil, err
 	}
 	if err := x.checkHostFor(tx, e); err != nil {
@@ -99,7 +100,7 @@ func (find finder) moveToHost(x *apiRequest, tx *store.Tx, read rest.Reader[Move
 	if err := checkMoveReason(reason); err != nil {
 		return nil, err
 	}
-	before, err := withCustomer(tx, e)
+	before, err := sale.WithCustomer(tx, e)
 	if err != nil {
 		return nil, err
 	}
@@ -107,36 +108,20 @@ func (find finder) moveToHost(x *apiRequest, tx *store.Tx, read rest.Reader[Move
 	if err != nil {
 		return nil, err
 	}
-	if err := entitlements.Put(tx, &row); err != nil {
+	if err := sale.Records.Put(tx, &row); err != nil {
 		return nil, err
 	}
-	if err := x.record(tx, "license."+outcomeMoved, e.License, before, e.view(before.Customer)); err != nil {
+	if err := x.record(tx, "license."+sale.OutcomeMoved, e.License, before, e.View(before.Customer)); err != nil {
 		return nil, err
 	}
 	if x.isCustomer() {
 		file.By = ""
 	}
-	return &MovedToHost{e.MovesMax - e.Moves, file}, x.office.tell(tx, outbox.Moved, e, "was moved to a host")
-}
-
-func (e *entitlement) checkMoveToHost(byCustomer bool) error {
-	switch {
-	case e.hosted():
-		return web.Conflict("license %s is hosted already", e.License)
-	case e.State != Active:
-		return web.Conflict("license %s is %s, so it can't be moved; ask your vendor", e.License, e.State)
-	case e.Hosting == nil && byCustomer:
-		return web.Conflict("license %s was not sold as a hosted one; ask your vendor to host it", e.License)
-	case len(e.Servers) == 0:
-		return web.Conflict("license %s is on no server; change what it is for instead", e.License)
-	case e.Moves >= e.MovesMax:
-		return web.Conflict("license %s has no move left; ask your vendor for one more", e.License)
-	}
-	return e.checkAddOns()
+	return &MovedToHost{e.MovesMax - e.Moves, file}, x.office.Tell(tx, outbox.Moved, e, "was moved to a host")
 }
 
 // checkHostFor refuses a move that would end a license on its servers while no host can take it.
-func (x *apiRequest) checkHostFor(tx *store.Tx, e *entitlement) error {
+func (x *apiRequest) checkHostFor(tx *store.Tx, e *sale.Record) error {
 	if e.Hosting != nil && e.Hosting.Host != "" {
 		return nil
 	}
@@ -151,26 +136,26 @@ func (x *apiRequest) checkHostFor(tx *store.Tx, e *entitlement) error {
 }
 
 // leaveServers takes a license from the customer's servers, and returns the file that revokes it there.
-func (x *apiRequest) leaveServers(tx *store.Tx, e *entitlement, reason string) (*File, error) {
+func (x *apiRequest) leaveServers(tx *store.Tx, e *sale.Record, reason string) (*File, error) {
 	counted, err := x.statedUses(tx, e)
 	if err != nil {
 		return nil, err
 	}
 	if e.Hosting == nil {
-		e.Hosting = &hosting{NewKey: true}
+		e.Hosting = &sale.HostState{NewKey: true}
 	}
 	e.Moves++
-	if err := e.leave(e.Servers, counted, x.unix()); err != nil {
+	if err := e.Leave(e.Servers, counted, x.unix()); err != nil {
 		return nil, err
 	}
 	e.Hosting.Moved = false
-	change := TermChange{Field: "ServerUUID", Before: joinServers(e.Servers)}
-	file, err := x.clerk().sign(tx, e, e.Servers, reason, []TermChange{change})
+	change := TermChange{Field: "ServerUUID", Before: sale.JoinServers(e.Servers)}
+	file, err := x.clerk().Sign(tx, e, e.Servers, reason, []TermChange{change})
 	if err != nil {
 		return nil, err
 	}
 	e.Servers = nil
-	return file, x.office.deliverChange(tx, e)
+	return file, x.office.DeliverChange(tx, e)
 }
 
 // statementAgeMax is how old the usage statement for a move may be, in seconds.
@@ -178,8 +163,8 @@ const statementAgeMax = day
 
 // statedUses are the counts of the customer's servers, by their usage statements. The servers of one license hold
 // copies of one count, and a spare or a standby may be behind. So the highest count holds.
-func (x *apiRequest) statedUses(tx *store.Tx, e *entitlement) (map[string]uint64, error) {
-	if !e.hasUses() {
+func (x *apiRequest) statedUses(tx *store.Tx, e *sale.Record) (map[string]uint64, error) {
+	if !e.HasUses() {
 		return nil, nil
 	}
 	rows, err := statementsOf(tx, e)
@@ -192,7 +177,7 @@ func (x *apiRequest) statedUses(tx *store.Tx, e *entitlement) (map[string]uint64
 		if err != nil {
 			return nil, err
 		}
-		uses, err := e.usesIn(s, x.unix())
+		uses, err := e.UsesIn(s, x.unix())
 		if err != nil {
 			return nil, err
 		}
@@ -217,34 +202,14 @@ func (x *apiRequest) statedUses(tx *store.Tx, e *entitlement) (map[string]uint64
 }
 
 // lastMove is when a license got its present servers, in unix seconds. An older statement lacks the uses since.
-func lastMove(tx *store.Tx, e *entitlement) (int64, error) {
+func lastMove(tx *store.Tx, e *sale.Record) (int64, error) {
 	issued, _, err := store.Value[int64](tx, "SELECT doc ->> '$.issued' FROM files WHERE license = ? AND "+
 		"doc ->> '$.changes[0].field' = 'ServerUUID' ORDER BY revision DESC LIMIT 1", e.License)
 	return issued, err
 }
 
-// usesIn are the counts of a statement, by item id, without those of a period that has ended since.
-func (e *entitlement) usesIn(s *ledger.Statement, now int64) (map[string]uint64, error) {
-	f, err := e.Draft(now)
-	if err != nil {
-		return nil, err
-	}
-	counted := map[string]uint64{}
-	for it := range s.Own() {
-		if id, own := strings.CutPrefix(it.Name, e.License+"/"); own {
-			counted[id] = it.Used()
-		}
-	}
-	for _, it := range f.Items {
-		if it.PeriodAt(s.Made).From < it.PeriodAt(now).From {
-			delete(counted, it.ID)
-		}
-	}
-	return counted, nil
-}
-
 func checkMoveReason(reason string) error {
-	if len(reason) < 3 || len(reason) > noteMax {
+	if len(reason) < 3 || len(reason) > sale.NoteMax {
 		return web.Invalid("reason", "say in a few words why the license moves, such as \"new hardware\"")
 	}
 	return nil

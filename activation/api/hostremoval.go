@@ -4,6 +4,8 @@ import (
 	"net/http"
 
 	"muster/activation/hosts"
+	"muster/activation/hostsync"
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/web"
 	"muster/internal/words"
@@ -27,7 +29,7 @@ func checkRemovable(tx *store.Tx, host string) error {
 		return web.Conflict("host %s has %s; close it for new sales, or add another server under its name",
 			host, words.Plural(inUse, "license in use", "licenses in use"))
 	}
-	waiting, err := waitingFor(tx, host)
+	waiting, err := hostsync.WaitingFor(tx, host)
 	if err != nil || waiting == 0 {
 		return err
 	}
@@ -36,8 +38,8 @@ func checkRemovable(tx *store.Tx, host string) error {
 }
 
 // meteredOn lists the licenses whose scans or pages a host has counted last.
-func meteredOn(tx *store.Tx, host string) ([]store.Row[entitlement], error) {
-	return entitlements.All(tx, "host = ? AND doc ->> '$.hosting.moved' IS NULL AND EXISTS "+
+func meteredOn(tx *store.Tx, host string) ([]store.Row[sale.Record], error) {
+	return sale.Records.All(tx, "host = ? AND doc ->> '$.hosting.moved' IS NULL AND EXISTS "+
 		"(SELECT 1 FROM json_each(doc, '$.items') WHERE value ->> 'ChargeWay' IN (?, ?))",
 		host, license.Scan.String(), license.Page.String())
 }
@@ -45,7 +47,7 @@ func meteredOn(tx *store.Tx, host string) ([]store.Row[entitlement], error) {
 // readAllCounts prepares a removal: it asks the host outside of the transaction.
 func readAllCounts(x *apiRequest) error {
 	var link *hosts.Link
-	var metered []store.Row[entitlement]
+	var metered []store.Row[sale.Record]
 	err := x.Store.Read(x.r.Context(), func(tx *store.Tx) (err error) {
 		if link, err = x.namedHost(tx); err != nil {
 			return err
@@ -64,7 +66,7 @@ func readAllCounts(x *apiRequest) error {
 	if err != nil {
 		return web.Refuse(http.StatusFailedDependency, "host-away",
 			"host %s has the counts of %s, and can't be asked (%s); start it, or %s",
-			link.Name, words.Plural(len(metered), "license", "licenses"), awayCause(err), replaceRemedy)
+			link.Name, words.Plural(len(metered), "license", "licenses"), hostsync.AwayCause(err), replaceRemedy)
 	}
 	return nil
 }
@@ -99,7 +101,7 @@ func (x *apiRequest) keepCounts(tx *store.Tx, link *hosts.Link) error {
 	}
 	for i := 0; i < len(rows) && err == nil; i++ {
 		if err = x.hostCounts.leave(&rows[i].V, x.unix()); err == nil {
-			err = entitlements.Put(tx, &rows[i])
+			err = sale.Records.Put(tx, &rows[i])
 		}
 	}
 	return err

@@ -12,6 +12,8 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/hosts"
+	"muster/activation/hostsync"
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/outbound"
 	"muster/internal/web"
@@ -84,25 +86,19 @@ func (s *Server) hostView(tx *store.Tx, link *hosts.Link) (v Host, err error) {
 		NearlyFull: len(status.Full()) > 0, Addresses: append([]string{}, status.Addresses.Addresses...),
 		Warnings: slices.Concat(status.Full(), status.Addresses.Warnings, unprotected(link.URLs)),
 	}
-	compared, err := s.keeper.comparisonWarnings(tx, link)
+	compared, err := s.keeper.ComparisonWarnings(tx, link)
 	if err != nil {
 		return v, err
 	}
 	v.Warnings = append(v.Warnings, compared...)
 	if status.Err != nil {
-		v.Error = awayCause(status.Err)
+		v.Error = hostsync.AwayCause(status.Err)
 	}
 	if v.Licenses, _, err = store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE host = ?", v.Name); err != nil {
 		return v, err
 	}
-	v.Waiting, err = waitingFor(tx, v.Name)
+	v.Waiting, err = hostsync.WaitingFor(tx, v.Name)
 	return v, err
-}
-
-// waitingFor counts the licenses that a host lacks, or with "" those without a host.
-func waitingFor(tx *store.Tx, host string) (int, error) {
-	n, _, err := store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE host = ? AND waiting IS NOT NULL", host)
-	return n, err
 }
 
 func unprotected(addresses []string) (warnings []string) {
@@ -123,7 +119,7 @@ func listHosts(x *apiRequest, tx *store.Tx) (answer HostList, err error) {
 	if err != nil {
 		return answer, err
 	}
-	answer.Unplaced, err = waitingFor(tx, "")
+	answer.Unplaced, err = hostsync.WaitingFor(tx, "")
 	return answer, err
 }
 
@@ -153,7 +149,7 @@ func (s *Server) hostSummary(tx *store.Tx) (v HostSummary, err error) {
 		}
 	}
 	v.Count = len(links)
-	v.Late, err = waitingBefore(tx, s.unix()-lateAfter)
+	v.Late, err = hostsync.WaitingBefore(tx, s.unix()-lateAfter)
 	return v, err
 }
 
@@ -163,7 +159,7 @@ const tokenMax = 500
 func addHost(r *http.Request, in NewHost) (Host, error) {
 	x := requestOf(r)
 	h, token := hosts.Host{Name: r.PathValue("name"), URLs: in.URLs, Trust: in.Trust}, strings.TrimSpace(in.Token)
-	if !productCode.MatchString(h.Name) {
+	if !sale.ProductCode.MatchString(h.Name) {
 		return Host{}, web.Invalid("name", "host name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -", h.Name)
 	}
 	if err := h.Check(); err != nil {
@@ -182,7 +178,7 @@ func addHost(r *http.Request, in NewHost) (Host, error) {
 	}
 	return x.hostAfter(func(link *hosts.Link) error {
 		_ = link.Check(r.Context()) // the answer shows a failure
-		x.office.wakeHosts()
+		x.office.WakeHosts()
 		return nil
 	})
 }
@@ -305,7 +301,7 @@ func checkHost(r *http.Request) (Host, error) {
 	return x.hostAfter(func(link *hosts.Link) error {
 		link.Syncing.Lock()
 		defer link.Syncing.Unlock()
-		_, err := x.keeper.syncHost(context.WithoutCancel(r.Context()), link, true) // a closed page is no fault of the host
+		_, err := x.keeper.Sync(context.WithoutCancel(r.Context()), link, true) // a closed page is no fault of the host
 		return err
 	})
 }
@@ -322,6 +318,6 @@ func changeHost(x *apiRequest, tx *store.Tx, in HostChange) (HostChange, error) 
 		strconv.FormatBool(*in.Closed), link.Name); err != nil {
 		return in, err
 	}
-	tx.Done = append(tx.Done, x.office.wakeHosts)
+	tx.Done = append(tx.Done, x.office.WakeHosts)
 	return in, x.record(tx, "host.change", link.Name, HostChange{&link.Closed}, in)
 }

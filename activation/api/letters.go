@@ -1,53 +1,15 @@
 package api
 
 import (
-	"encoding/json"
-	"fmt"
 	"html"
 	"strconv"
 	"strings"
 
 	"muster/activation/outbox"
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/outbound"
 )
-
-// tell tells webhooks and the customer's contacts what happened to an entitlement, as part
-// of a change.
-func (o *office) tell(tx *store.Tx, kind outbox.Type, e *entitlement, what string) error {
-	customer, err := customerOf(tx, e.Organization)
-	if err != nil {
-		return err
-	}
-	var to []string
-	if o.IsMailed(kind, e.delivery()) {
-		to = customer.Contacts
-	}
-	return o.tellTo(tx, kind, e, customer.Name, what, to...)
-}
-
-// tellTo is tell for some mail addresses alone.
-func (o *office) tellTo(tx *store.Tx, kind outbox.Type, e *entitlement, customer, what string, to ...string) error {
-	data, err := json.Marshal(e.view(customer))
-	if err != nil {
-		return err
-	}
-	text := fmt.Sprintf("license %s of %s %s", e.License, customer, what)
-	return o.Outbox.Tell(tx, outbox.Event{Type: kind, At: o.unix(), License: e.License, Text: text, Data: data}, to...)
-}
-
-// tellStaff tells webhooks and the staff's mail address about the server itself, as part of a change.
-func (o *office) tellStaff(tx *store.Tx, kind outbox.Type, text string) error {
-	mail, err := outbox.MailOf(tx)
-	if err != nil {
-		return err
-	}
-	var to []string
-	if mail != nil {
-		to = []string{mail.To}
-	}
-	return o.Outbox.Tell(tx, outbox.Event{Type: kind, At: o.unix(), Text: text}, to...)
-}
 
 // letter is what a mail about an event says. The activation code in it is looked up when
 // it is sent: it is in clear text nowhere else.
@@ -55,7 +17,7 @@ func (s *Server) letter(tx *store.Tx, e *outbox.Event, _ string) (*outbound.Lett
 	if e.License == "" {
 		return newLetter("muster-vendor: "+e.Text, []string{"This is a message of your activation server: " + e.Text + "."}), nil
 	}
-	row, err := entitlementOf(tx, e.License)
+	row, err := sale.RecordOf(tx, e.License)
 	if err != nil {
 		return nil, err
 	}
@@ -70,40 +32,20 @@ func (s *Server) letter(tx *store.Tx, e *outbox.Event, _ string) (*outbound.Lett
 	if len(data.License.Files) > 0 {
 		for _, c := range data.License.Files[0].Changes {
 			c.Item = data.License.Title(c.Item)
-			data.Changes = append(data.Changes, c.InWords().line())
+			data.Changes = append(data.Changes, c.InWords().Line())
 		}
 	}
-	if data.ActivationCode, err = s.office.codeOf(tx, &row.V); err != nil { // after a restore without secrets.key
+	if data.ActivationCode, err = s.office.CodeOf(tx, &row.V); err != nil { // after a restore without secrets.key
 		data.ActivationCode = ActivationCode{Code: "the one that you have", KeyLink: s.CustomerURL()} // from an earlier mail
 		if e.Type == outbox.Requested {
 			data.Code = "not known here any more: ask " + data.License.Vendor + " for a new one"
 		}
 	}
-	text, ok := own.of(e.Type, row.V.delivery())
+	text, ok := own.of(e.Type, row.V.Delivery())
 	if !ok { // it has left its host since
 		text, _ = own.of(e.Type, Hosted)
 	}
 	return data.fill(&text), nil
-}
-
-// String is the change as people read it.
-func (c TermChange) String() string {
-	name := strings.TrimSpace(c.Item + " " + c.Field)
-	switch {
-	case c.Before == "":
-		return fmt.Sprintf("%s: %s", name, c.After)
-	case c.After == "":
-		return fmt.Sprintf("%s: no longer %s", name, c.Before)
-	}
-	return fmt.Sprintf("%s: %s instead of %s", name, c.After, c.Before)
-}
-
-// line is the change in a mail, where Item is the item's title.
-func (c TermChange) line() string {
-	if c.Item != "" {
-		c.Item += ","
-	}
-	return c.String()
 }
 
 func newLetter(subject string, paragraphs []string) *outbound.Letter {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/accounts"
@@ -83,9 +84,9 @@ func (s *Server) customerRoutes() []route {
 
 // licenseView is an entitlement as its customer sees it: without the names of those who
 // issued the files.
-func (s *Server) licenseView(tx *store.Tx, row *store.Row[entitlement]) (v License, err error) {
+func (s *Server) licenseView(tx *store.Tx, row *store.Row[sale.Record]) (v License, err error) {
 	e := &row.V
-	customer, err := customerOf(tx, e.Organization)
+	customer, err := sale.CustomerOf(tx, e.Organization)
 	if err != nil {
 		return v, err
 	}
@@ -93,14 +94,14 @@ func (s *Server) licenseView(tx *store.Tx, row *store.Row[entitlement]) (v Licen
 	if err != nil {
 		return v, err
 	}
-	all := e.view("")
+	all := e.View("")
 	v = License{
 		License: e.License, Vendor: key.Vendor, Organization: e.Organization, Customer: customer.Name, State: e.State, Trial: e.Trial,
 		Devices: e.Devices, ServersMax: e.ServersMax, MovesLeft: max(e.MovesMax-e.Moves, 0), Servers: all.Servers, Revision: e.Revision, Activated: words.UnixTime(e.Activated),
 		LastDay: all.LastDay, SupportEnd: all.SupportEnd, Needs: all.Needs, VendorKey: key.Public,
-		Hosted: e.hosted(), WasHosted: e.Hosting != nil && e.Hosting.Moved,
+		Hosted: e.IsHosted(), WasHosted: e.Hosting != nil && e.Hosting.Moved,
 	}
-	if v.Items, err = e.summary(tx); err != nil {
+	if v.Items, err = e.Summary(tx); err != nil {
 		return v, err
 	}
 	v.Name, v.Standing = cmp.Or(e.Alias, v.Items[0].Title), all.Standing(s.unix())
@@ -114,7 +115,7 @@ func (s *Server) licenseView(tx *store.Tx, row *store.Row[entitlement]) (v Licen
 func listLicenses(x *apiRequest, tx *store.Tx) (answer LicenseList, err error) {
 	answer = LicenseList{Licenses: []License{}}
 	for _, id := range x.opened {
-		row, found, err := entitlements.One(tx, "id = ?", id)
+		row, found, err := sale.Records.One(tx, "id = ?", id)
 		if err != nil || !found {
 			return answer, err
 		}
@@ -208,19 +209,19 @@ type Opening struct {
 // open finds the entitlement of a code that somebody typed in. A wrong guess causes a delay; a
 // typing fault or a replaced code is no guess. A right code is never held back, for many customers
 // may come from one address, and guessing cannot find 118 random bits.
-func (x *apiRequest) open(tx *store.Tx, typed string) (row store.Row[entitlement], err error) {
+func (x *apiRequest) open(tx *store.Tx, typed string) (row store.Row[sale.Record], err error) {
 	read, err := code.Parse(typed)
 	if err != nil {
 		return row, web.RefuseField(http.StatusUnprocessableEntity, "mistyped-code", "code", "%v", err)
 	}
-	row, found, err := entitlements.One(tx, "code = ?", codeHash(read))
+	row, found, err := sale.Records.One(tx, "code = ?", sale.CodeHash(read))
 	if err != nil {
 		return row, err
 	}
 	if found && row.V.State != Draft {
 		return row, nil
 	}
-	_, replaced, err := store.Value[int](tx, "SELECT 1 FROM replaced_codes WHERE hash = ?", codeHash(read))
+	_, replaced, err := store.Value[int](tx, "SELECT 1 FROM replaced_codes WHERE hash = ?", sale.CodeHash(read))
 	if err != nil {
 		return row, err
 	}
@@ -248,7 +249,7 @@ func (x *apiRequest) enterCustomer() error {
 		if cookie == nil {
 			return closed()
 		}
-		found, ok, err := visits.One(tx, "hash = ? AND expires > ?", codeHash(cookie.Value), x.unix())
+		found, ok, err := visits.One(tx, "hash = ? AND expires > ?", sale.CodeHash(cookie.Value), x.unix())
 		if err != nil {
 			return err
 		}
@@ -256,7 +257,7 @@ func (x *apiRequest) enterCustomer() error {
 			return closed()
 		}
 		x.opened = found.V.Entitlements
-		row, _, err := entitlements.One(tx, "id = ?", x.opened[0])
+		row, _, err := sale.Records.One(tx, "id = ?", x.opened[0])
 		x.who = callerOfCustomer(row.V.Organization)
 		return err
 	})
@@ -270,7 +271,7 @@ func callerOfCustomer(organization string) accounts.Caller {
 	return accounts.Caller{Name: "customer " + organization}
 }
 
-func (x *apiRequest) welcome(row *store.Row[entitlement]) {
+func (x *apiRequest) welcome(row *store.Row[sale.Record]) {
 	x.opened, x.who = []int64{row.ID}, callerOfCustomer(row.V.Organization)
 }
 
@@ -284,9 +285,9 @@ func beginVisit(r *http.Request, in Opening) (License, error) {
 		if err != nil {
 			return err
 		}
-		v := visit{Hash: codeHash(secret), Expires: x.unix() + int64(visitLife/time.Second), Entitlements: []int64{row.ID}}
+		v := visit{Hash: sale.CodeHash(secret), Expires: x.unix() + int64(visitLife/time.Second), Entitlements: []int64{row.ID}}
 		if cookie, err := r.Cookie(VisitCookie); err == nil {
-			before, found, err := visits.One(tx, "hash = ? AND expires > ?", codeHash(cookie.Value), x.unix())
+			before, found, err := visits.One(tx, "hash = ? AND expires > ?", sale.CodeHash(cookie.Value), x.unix())
 			if err != nil {
 				return err
 			}
@@ -294,7 +295,7 @@ func beginVisit(r *http.Request, in Opening) (License, error) {
 				others := slices.DeleteFunc(before.V.Entitlements, func(id int64) bool { return id == row.ID })
 				v.Entitlements = append(v.Entitlements, others[:min(len(others), openedMax-1)]...)
 			}
-			if err := visits.Remove(tx, "hash = ?", codeHash(cookie.Value)); err != nil {
+			if err := visits.Remove(tx, "hash = ?", sale.CodeHash(cookie.Value)); err != nil {
 				return err
 			}
 		}
@@ -320,7 +321,7 @@ func endVisit(r *http.Request) error {
 	if err != nil {
 		return closed()
 	}
-	err = x.Store.Write(r.Context(), func(tx *store.Tx) error { return visits.Remove(tx, "hash = ?", codeHash(cookie.Value)) })
+	err = x.Store.Write(r.Context(), func(tx *store.Tx) error { return visits.Remove(tx, "hash = ?", sale.CodeHash(cookie.Value)) })
 	if err == nil {
 		rest.SetCookies(r, accounts.Cookie(r, VisitCookie, "", -time.Second))
 	}
@@ -329,9 +330,9 @@ func endVisit(r *http.Request) error {
 
 // openedEntitlement is an entitlement that the customer opened. Any other one is as if it
 // were not there.
-func (x *apiRequest) openedEntitlement(tx *store.Tx) (store.Row[entitlement], error) {
+func (x *apiRequest) openedEntitlement(tx *store.Tx) (store.Row[sale.Record], error) {
 	license := x.r.PathValue("license")
-	row, found, err := entitlements.One(tx, "license = ?", license)
+	row, found, err := sale.Records.One(tx, "license = ?", license)
 	if err == nil && (!found || !slices.Contains(x.opened, row.ID)) {
 		err = web.NotFound("license %q is not open here; type in its activation code", license)
 	}

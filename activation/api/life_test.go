@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/activation/sale"
 	"muster/internal/web/rest"
 	"muster/license"
 )
@@ -30,7 +31,7 @@ func TestLife(t *testing.T) {
 	}
 	var binding Binding
 	customer("activation-preview", `{"servers": "my server: `+strings.ToLower(one)+`"}`, 200, &binding)
-	if binding.Outcome != outcomeActivated || binding.File != nil || binding.Items[0].Text != "Barcode Reader with 1D, QR for 25 devices" {
+	if binding.Outcome != sale.OutcomeActivated || binding.File != nil || binding.Items[0].Text != "Barcode Reader with 1D, QR for 25 devices" {
 		t.Errorf("%+v", binding)
 	}
 	customer("activation", `{"servers": ["`+one+`"]}`, 200, &binding)
@@ -39,15 +40,15 @@ func TestLife(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 	customer("activation", `{"servers": ["`+one+`"]}`, 200, &binding) // the same file again
-	if binding.Outcome != outcomeUnchanged || binding.File.Revision != 1 {
+	if binding.Outcome != sale.OutcomeUnchanged || binding.File.Revision != 1 {
 		t.Errorf("%+v", binding)
 	}
 	customer("activation", `{"servers": ["`+one+`", "`+two+`"]}`, 200, &binding)
-	if binding.Outcome != outcomeAdded || binding.Left != 1 {
+	if binding.Outcome != sale.OutcomeAdded || binding.Left != 1 {
 		t.Errorf("%+v", binding)
 	}
 	customer("activation", `{"servers": ["`+two+`", "`+three+`"], "reason": "the first one broke"}`, 200, &binding)
-	if binding.Outcome != outcomeMoved || binding.Left != 0 || binding.Revision != 3 {
+	if binding.Outcome != sale.OutcomeMoved || binding.Left != 0 || binding.Revision != 3 {
 		t.Errorf("%+v", binding)
 	}
 
@@ -189,7 +190,7 @@ func TestLater(t *testing.T) {
 		{"2027-01-31", 1, 0, "2027-02-28"}, {"2028-02-29", 12, 0, "2029-02-28"}, {"2027-12-15", 1, 0, "2028-01-15"},
 		{"2027-03-01", 12, 0, "2028-03-01"}, {"2027-03-01", 0, 365, "2028-02-29"}, {"2027-08-31", 18, 0, "2029-02-28"},
 	} {
-		if got := later(at(c.from), c.months, c.days); got != at(c.want) {
+		if got := sale.Later(at(c.from), c.months, c.days); got != at(c.want) {
 			t.Errorf("%s, %d months and %d days later: %s, want %s", c.from, c.months, c.days, license.FormatTime(got), c.want)
 		}
 	}
@@ -208,7 +209,7 @@ func TestLaterEnd(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := lastDay(laterEnd(end, c.months, 0)); got != c.want {
+		if got := sale.LastDay(sale.LaterEnd(end, c.months, 0)); got != c.want {
 			t.Errorf("%d months after %s: %s, want %s", c.months, c.last, got, c.want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/outbox"
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/outbound"
 	"muster/internal/web"
@@ -96,7 +97,7 @@ func listWebhooks(_ *apiRequest, tx *store.Tx) (answer WebhookList, err error) {
 
 func setWebhook(x *apiRequest, tx *store.Tx, in outbox.Webhook) (outbox.Webhook, error) {
 	in.Name = x.r.PathValue("name")
-	if !productCode.MatchString(in.Name) {
+	if !sale.ProductCode.MatchString(in.Name) {
 		return outbox.Webhook{}, web.Invalid("name", "webhook name %q: expected 1 to 64 of A-Z a-z 0-9 . _ -", in.Name)
 	}
 	for _, t := range in.Events {

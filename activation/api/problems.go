@@ -27,7 +27,7 @@ func (s *Server) tellProblems(ctx context.Context) {
 			return err
 		})
 		if err == nil && !sent {
-			_ = s.Store.Write(ctx, func(tx *store.Tx) error { return s.office.tellStaff(tx, outbox.ServerWarning, p.String()) })
+			_ = s.Store.Write(ctx, func(tx *store.Tx) error { return s.office.TellStaff(tx, outbox.ServerWarning, p.String()) })
 		}
 	}
 }

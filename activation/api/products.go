@@ -1,34 +1,16 @@
 package api
 
 import (
-	"cmp"
-	"regexp"
-	"slices"
-	"strings"
-
 	"muster/activation/access"
-	"muster/activation/signer"
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/web"
-	"muster/license"
-	"muster/license/issue"
 )
-
-// Product is what the vendor licenses. An empty list allows anything.
-type Product struct {
-	Code     string   `json:"code"` // that applications pass
-	Name     string   `json:"name"`
-	Versions []string `json:"versions,omitempty"` // major versions
-	Editions []string `json:"editions,omitempty"`
-	Modules  []string `json:"modules,omitempty"`
-}
 
 // ProductList is the answer to GET products.
 type ProductList struct {
 	Products []Product `json:"products"`
 }
-
-var products = store.Kind[Product]{Table: "products"}
 
 func (s *Server) productRoutes() []route {
 	return []route{
@@ -43,54 +25,20 @@ func (s *Server) productRoutes() []route {
 
 func listProducts(_ *apiRequest, tx *store.Tx) (answer ProductList, err error) {
 	answer = ProductList{Products: []Product{}}
-	rows, err := products.All(tx, "true ORDER BY code")
+	rows, err := sale.Products.All(tx, "true ORDER BY code")
 	for _, row := range rows {
 		answer.Products = append(answer.Products, row.V)
 	}
 	return answer, err
 }
 
-// productCode is what license items may name as their product.
-var productCode = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
-
 func setProduct(x *apiRequest, tx *store.Tx, in Product) (Product, error) {
 	in.Code = x.r.PathValue("code")
-	return x.clerk().putProduct(tx, in)
-}
-
-// putProduct checks and stores a product.
-func (cl clerk) putProduct(tx *store.Tx, in Product) (Product, error) {
-	if !productCode.MatchString(in.Code) {
-		return Product{}, web.Invalid("code", "product code %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; applications pass it to their license server", in.Code)
-	}
-	if in.Name = strings.TrimSpace(in.Name); in.Name == "" {
-		in.Name = in.Code
-	}
-	return put(cl, tx, products, "code = ?", in.Code, "product", &in)
+	return x.clerk().PutProduct(tx, in)
 }
 
 func removeProduct(x *apiRequest, tx *store.Tx) error {
-	return remove(x, tx, products, "code = ?", x.r.PathValue("code"), "product")
-}
-
-// put stores an object in place of the one with its name, and records that in the audit.
-func put[T any](cl clerk, tx *store.Tx, kind store.Kind[T], condition, name, word string, v *T) (T, error) {
-	row, found, err := kind.One(tx, condition, name)
-	if err != nil {
-		return *v, err
-	}
-	var before any
-	if found {
-		before = row.V
-		row.V = *v
-		err = kind.Put(tx, &row)
-	} else {
-		_, err = kind.Add(tx, v)
-	}
-	if err != nil {
-		return *v, err
-	}
-	return *v, cl.audit(tx, word+".set", name, before, *v)
+	return remove(x, tx, sale.Products, "code = ?", x.r.PathValue("code"), "product")
 }
 
 // remove removes an object by its name, and records that in the audit.
@@ -108,68 +56,10 @@ func remove[T any](x *apiRequest, tx *store.Tx, kind store.Kind[T], condition, n
 	return x.record(tx, word+".remove", name, row.V, nil)
 }
 
-// checkProducts refuses terms that name what a product does not have: a typing fault there
-// would be found by the customer's applications.
-func checkProducts(tx *store.Tx, items []signer.Terms) error {
-	for _, item := range items {
-		row, found, err := products.One(tx, "code = ?", item["Product"])
-		if err != nil {
-			return err
-		}
-		if !found {
-			return web.Invalid("Product", "item %s: there is no product %q; see the list of products", item["ItemId"], item["Product"])
-		}
-		for _, c := range []struct {
-			field, word string
-			known       []string
-		}{{"Versions", "version", row.V.Versions}, {"Edition", "edition", row.V.Editions}, {"Modules", "module", row.V.Modules}} {
-			for _, value := range strings.Split(item[c.field], ",") {
-				if value = strings.TrimSpace(value); value != "" && len(c.known) > 0 && !slices.Contains(c.known, value) {
-					return web.Invalid(c.field, "item %s: the product %s has no %s %q; it has %s", item["ItemId"], row.V.Code, c.word, value, strings.Join(c.known, ", "))
-				}
-			}
-		}
-	}
-	return nil
-}
-
-// Template is what a new entitlement begins as: an article of the vendor's price list.
-type Template struct {
-	Name        string `json:"name"`
-	Description string `json:"description,omitempty"`
-	// Model is perpetual, subscription, floating, node-locked, named-user or pay-per-use; it fills in what the items leave
-	// out. The model trial does that too, and is kept as Trial.
-	Model string `json:"model,omitempty"`
-	// Items have the terms of the license text, but for Start and Expiry, which follow from
-	// the order. What is left out there, such as Quota, the order has to give.
-	Items []signer.Terms `json:"items"`
-	// Defaults complete the items of each sale: free-cap, free-cap-unless-offline-for, machine-bound and
-	// trial-without-grace. If they are missing, an existing template keeps its own, and a new one gets the server's.
-	Defaults issue.Defaults `json:"defaults,omitzero"`
-	// How long it lasts, and for how long there is support, in months or days. Neither: the order
-	// says, and there is no support.
-	Months        int `json:"months,omitempty"`
-	Days          int `json:"days"`
-	SupportMonths int `json:"supportMonths,omitempty"`
-	SupportDays   int `json:"supportDays,omitempty"`
-	// UpdatesMonths gives each sale the term UpdatesUntil, so many months after its first day.
-	UpdatesMonths int `json:"updatesMonths,omitempty"`
-
-	ServersMax int  `json:"serversMax"`        // 1 to 5
-	MovesMax   int  `json:"movesMax"`          // to other servers
-	Trial      bool `json:"trial,omitempty"`   // at most 30 days [FILE-4]
-	Devices    bool `json:"devices,omitempty"` // for single devices without a server: device licenses [ALONE-2]
-	Hosted     bool `json:"hosted,omitempty"`  // on a host of yours: buyers need only their activation code [HOST-1]
-
-	Warnings []string `json:"warnings,omitempty"` // in the answer to a change; never stored
-}
-
 // TemplateList is the answer to GET templates.
 type TemplateList struct {
 	Templates []Template `json:"templates"`
 }
-
-var templates = store.Kind[Template]{Table: "templates"}
 
 func (s *Server) templateRoutes() []route {
 	return []route{
@@ -184,140 +74,18 @@ func (s *Server) templateRoutes() []route {
 
 func listTemplates(_ *apiRequest, tx *store.Tx) (answer TemplateList, err error) {
 	answer = TemplateList{Templates: []Template{}}
-	rows, err := templates.All(tx, "true ORDER BY name")
+	rows, err := sale.Templates.All(tx, "true ORDER BY name")
 	for _, row := range rows {
 		answer.Templates = append(answer.Templates, row.V)
 	}
 	return answer, err
 }
 
-const movesMax = 1000
-
-// templateName is a name for people, such as "Reader Pro". Orders name it, so it ends with no blank.
-var templateName = regexp.MustCompile(`^[\pL\pN]([\pL\pM\pN ._+&()-]{0,62}[\pL\pM\pN._+&()-])?$`)
-
-// applyModel fills in what the template's model says.
-func (t *Template) applyModel() error {
-	model, err := issue.ParseModel(t.Model)
-	if err != nil {
-		return web.Invalid("model", "%v", err)
-	}
-	switch t.Model = model.Name; {
-	case t.Model == issue.TrialModel:
-		t.Model, t.Trial, t.Days = "", true, cmp.Or(t.Days, license.TrialDays)
-	case t.Model == issue.Perpetual && (t.Trial || t.Months != 0 || t.Days != 0):
-		return web.Invalid("model", "a perpetual license has no end; leave out months, days and trial, or choose subscription")
-	}
-	for _, item := range t.Items {
-		fields, err := model.Terms(item.Fields())
-		if err != nil {
-			return web.Invalid("model", "item %s: %v", item["ItemId"], err)
-		}
-		if item == nil {
-			continue // checkTemplateItem refuses it
-		}
-		for _, f := range fields {
-			item[f.Name] = f.Value
-		}
-	}
-	return nil
-}
-
 func setTemplate(x *apiRequest, tx *store.Tx, in Template) (Template, error) {
 	in.Name = x.r.PathValue("name")
-	return x.clerk().putTemplate(tx, in)
-}
-
-// putTemplate checks and stores a template.
-func (cl clerk) putTemplate(tx *store.Tx, in Template) (Template, error) {
-	if !productCode.MatchString(in.Name) && !templateName.MatchString(in.Name) {
-		return Template{}, web.Invalid("name", "name %q: use up to 64 letters, digits, blanks and . _ - + & ( ), "+
-			"and begin with a letter or a digit", in.Name)
-	}
-	for i, item := range in.Items {
-		in.Items[i] = item.Spelled()
-	}
-	if err := in.applyModel(); err != nil {
-		return Template{}, err
-	}
-	if in.Devices && in.Hosted {
-		return Template{}, errDevicesAndHosted
-	}
-	in.ServersMax = cmp.Or(in.ServersMax, 1)
-	if err := checkAllowance(in.ServersMax, in.MovesMax); err != nil {
-		return Template{}, err
-	}
-	if err := checkLasting(in.Months, in.Days); err != nil {
-		return Template{}, err
-	}
-	if err := checkLasting(in.SupportMonths, in.SupportDays); err != nil {
-		return Template{}, err
-	}
-	if in.UpdatesMonths < 0 || in.UpdatesMonths > monthsMax {
-		return Template{}, web.Invalid("updatesMonths", "months of updates %d: expected 0 to %d", in.UpdatesMonths, monthsMax)
-	}
-	if in.Trial && (in.Months > 0 || in.Days > license.TrialDays) {
-		return Template{}, web.Invalid("days", "a trial lasts at most %d days", license.TrialDays)
-	}
-	if len(in.Items) == 0 {
-		return Template{}, web.Invalid("items", "a template has at least one item, such as {\"ItemId\": \"readers\", \"Product\": \"DBR\", \"ChargeWay\": \"device-yearly\"}")
-	}
-	warnings, err := checkTemplateItems(in.Items)
-	if err != nil {
-		return Template{}, err
-	}
-	if err := checkProducts(tx, in.Items); err != nil {
-		return Template{}, err
-	}
-	if err := in.fillDefaults(tx); err != nil {
-		return Template{}, err
-	}
-	in.Warnings = nil
-	saved, err := put(cl, tx, templates, "name = ?", in.Name, "template", &in)
-	saved.Warnings = warnings
-	return saved, err
-}
-
-// checkTemplateItems also warns of terms without an effect [ACT-5].
-func checkTemplateItems(items []signer.Terms) (warnings []string, err error) {
-	sample := license.File{Items: make([]license.Item, len(items))}
-	for i, item := range items {
-		if sample.Items[i], err = checkTemplateItem(item); err != nil {
-			return nil, err
-		}
-	}
-	return issue.DoubtsOfNamed(&sample, 0, namedIn(items)), nil
-}
-
-func namedIn(items []signer.Terms) func(item int, field string) bool {
-	return func(item int, field string) bool { return items[item][field] != "" }
+	return x.clerk().PutTemplate(tx, in)
 }
 
 func removeTemplate(x *apiRequest, tx *store.Tx) error {
-	return remove(x, tx, templates, "name = ?", x.r.PathValue("name"), "template")
-}
-
-func checkAllowance(servers, moves int) error {
-	if servers < 1 || servers > license.ServersMax {
-		return web.Invalid("serversMax", "serversMax %d: a license is for 1 to %d servers", servers, license.ServersMax)
-	}
-	if moves < 0 || moves > movesMax {
-		return web.Invalid("movesMax", "movesMax %d: expected 0 to %d", moves, movesMax)
-	}
-	return nil
-}
-
-// checkTemplateItem finds what no order could mend: it fills in what orders may give.
-func checkTemplateItem(item signer.Terms) (license.Item, error) {
-	whole := signer.Terms{"Quota": "1", "Start": "2026-01-01", "Expiry": "2026-01-02"}
-	for name, value := range item {
-		if name == "Start" || name == "Expiry" {
-			return license.Item{}, web.Invalid(name, "item %s: %s follows from the order; say how long the article "+
-				"lasts instead", item["ItemId"], name)
-		}
-		if strings.TrimSpace(value) != "" {
-			whole[name] = value
-		}
-	}
-	return license.ParseItem(whole.Fields())
+	return remove(x, tx, sale.Templates, "name = ?", x.r.PathValue("name"), "template")
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"muster/activation/access"
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/web"
@@ -64,7 +65,7 @@ func (s *Server) renewalRoutes() []route {
 }
 
 func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
-	if err := checkLasting(in.Months, in.Days); err != nil {
+	if err := sale.CheckLasting(in.Months, in.Days); err != nil {
 		return nil, err
 	}
 	if in.Months+in.Days == 0 {
@@ -93,12 +94,12 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 		}
 	}
 	for i := range rows {
-		before, err := withCustomer(tx, &rows[i].V)
+		before, err := sale.WithCustomer(tx, &rows[i].V)
 		if err != nil {
 			return nil, err
 		}
 		longer := Amendment{Months: in.Months, Days: in.Days, Reason: in.Reason, Preview: in.Preview}
-		after, err := x.clerk().amend(tx, &rows[i], before, &licenseEdit{longer, noTransition})
+		after, err := x.clerk().Amend(tx, before.License, longer)
 		if err != nil {
 			return nil, problemOfLicense(before.License, err)
 		}
@@ -111,11 +112,11 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 }
 
 // signaturesFor counts what the renewal of entitlements takes from each of the signer's stocks.
-func signaturesFor(rows []store.Row[entitlement]) map[signer.Stock]int {
+func signaturesFor(rows []store.Row[sale.Record]) map[signer.Stock]int {
 	needed := map[signer.Stock]int{}
 	for i := range rows {
 		switch e := &rows[i].V; {
-		case e.hosted():
+		case e.IsHosted():
 			needed[e.BuyerStock()]++
 		case e.Revision > 0 && !e.Devices:
 			needed[signer.General]++
@@ -156,22 +157,22 @@ func quotaNote(items []signer.Terms) string {
 
 // problemOfLicense says which of the licenses can't be renewed, so that none is.
 func problemOfLicense(license string, err error) error {
-	p := *problemOf(err)
+	p := *sale.ProblemOf(err)
 	p.Detail = fmt.Sprintf("license %s: %s; nothing was renewed", license, p.Detail)
 	return errors.Join(&p, err) // the log has the cause
 }
 
 // due are the entitlements to renew.
-func (in *Renewal) due(x *apiRequest, tx *store.Tx) ([]store.Row[entitlement], error) {
-	until, err := parseDay("until", in.Until, true)
+func (in *Renewal) due(x *apiRequest, tx *store.Tx) ([]store.Row[sale.Record], error) {
+	until, err := sale.ParseDay("until", in.Until, true)
 	if err != nil {
 		return nil, err
 	}
-	var f filter
+	var f store.Filter
 	in.choose(&f)
-	f.and("state = 'active' AND expires BETWEEN ? AND ?", x.unix()-expiringSeconds, min(until, noEnd-1))
-	f.and("coalesce(doc ->> '$.trial', '') = ''")
-	rows, err := entitlements.All(tx, f.String()+" ORDER BY expires, id LIMIT ?", append(f.args, renewalsMax+1)...)
+	f.And("state = 'active' AND expires BETWEEN ? AND ?", x.unix()-expiringSeconds, min(until, sale.NoEnd-1))
+	f.And("coalesce(doc ->> '$.trial', '') = ''")
+	rows, err := sale.Records.All(tx, f.String()+" ORDER BY expires, id LIMIT ?", append(f.Args, renewalsMax+1)...)
 	if len(rows) > renewalsMax {
 		return nil, web.Conflict("more than %d licenses expire until then; choose an earlier day, or one customer or article", renewalsMax)
 	}
@@ -179,40 +180,40 @@ func (in *Renewal) due(x *apiRequest, tx *store.Tx) ([]store.Row[entitlement], e
 }
 
 // choose narrows a search down to the customer, the licenses and the template that a renewal is for.
-func (in *Renewal) choose(f *filter) {
+func (in *Renewal) choose(f *store.Filter) {
 	if in.Organization != "" {
-		f.and("organization = ?", in.Organization)
+		f.And("organization = ?", in.Organization)
 	}
 	if in.Licenses != nil {
 		list, _ := json.Marshal(in.Licenses) // can't fail for texts
-		f.and("license IN (SELECT value FROM json_each(?))", string(list))
+		f.And("license IN (SELECT value FROM json_each(?))", string(list))
 	}
 	if in.Template != "" {
-		f.and("doc ->> '$.template' = ?", in.Template)
+		f.And("doc ->> '$.template' = ?", in.Template)
 	}
 }
 
 // leftOut are entitlements that end until then and are not renewed, with the reason: trials,
 // suspended ones, drafts, those that ended in the last year, and those without an end.
 func (in *Renewal) leftOut(x *apiRequest, tx *store.Tx) ([]NotRenewed, error) {
-	until, err := parseDay("until", in.Until, true)
+	until, err := sale.ParseDay("until", in.Until, true)
 	if err != nil {
 		return nil, err
 	}
-	var f filter
+	var f store.Filter
 	in.choose(&f)
-	f.and("expires BETWEEN ? AND ? AND state IN ('draft', 'active', 'suspended', 'ended')", x.unix()-365*day, until)
-	f.and("(state != 'active' OR expires < ? OR expires = ? OR coalesce(doc ->> '$.trial', '') != '')", x.unix()-expiringSeconds, int64(noEnd))
-	rows, err := entitlements.All(tx, f.String()+" ORDER BY expires, id LIMIT ?", append(f.args, renewalsMax)...)
+	f.And("expires BETWEEN ? AND ? AND state IN ('draft', 'active', 'suspended', 'ended')", x.unix()-365*day, until)
+	f.And("(state != 'active' OR expires < ? OR expires = ? OR coalesce(doc ->> '$.trial', '') != '')", x.unix()-expiringSeconds, int64(sale.NoEnd))
+	rows, err := sale.Records.All(tx, f.String()+" ORDER BY expires, id LIMIT ?", append(f.Args, renewalsMax)...)
 	list := []NotRenewed{}
 	for i := range rows {
-		e, err := withCustomer(tx, &rows[i].V)
+		e, err := sale.WithCustomer(tx, &rows[i].V)
 		if err != nil {
 			return nil, err
 		}
 		left := NotRenewed{e.License, e.Customer, e.LastDay, "it is " + string(e.State)}
 		switch {
-		case e.State == Active && rows[i].V.Expires == noEnd:
+		case e.State == Active && rows[i].V.Expires == sale.NoEnd:
 			left.Why = "it has no end"
 		case e.State == Ended || e.State == Active && e.Trial == "":
 			left.Why = "it has ended"

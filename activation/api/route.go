@@ -1,11 +1,9 @@
 package api
 
 import (
-	"errors"
 	"maps"
 	"net/http"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,18 +11,20 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/outlook"
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/accounts"
+	"muster/internal/calendar"
 	"muster/internal/chain"
-	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
 	"muster/license"
-	"muster/license/issue"
 	"muster/license/ledger"
 )
+
+const day = calendar.DaySeconds
 
 // route is one operation of the API.
 type route = rest.Route[access.Role]
@@ -52,7 +52,7 @@ type apiRequest struct {
 func (x *apiRequest) isCustomer() bool { return len(x.opened) > 0 }
 
 // clerk makes changes in the caller's name.
-func (x *apiRequest) clerk() clerk { return clerk{office: x.office, Who: x.who.Who()} }
+func (x *apiRequest) clerk() sale.Clerk { return sale.Clerk{Office: x.office, Who: x.who.Who()} }
 
 type requestKey struct{}
 
@@ -116,25 +116,6 @@ func newSchemas() *rest.Schemas {
 		map[reflect.Type]string{reflect.TypeFor[chain.Page](): "AuditPage", reflect.TypeFor[ledger.View](): "Use"})
 }
 
-// problemOfTerms is what is wrong with the terms of a license, a server UUID or a setting,
-// nil for any other error.
-func problemOfTerms(err error) *web.Problem {
-	var terms *license.Error
-	var fault *issue.Fault
-	var setting *outbound.Fault
-	switch {
-	case errors.As(err, &terms):
-		p := web.Refuse(http.StatusUnprocessableEntity, terms.Kind.String(), "%s", err)
-		p.Item, p.Field = terms.Item, terms.Field
-		return p
-	case errors.As(err, &fault):
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", fault.Field, "%s", fault.Text)
-	case errors.As(err, &setting):
-		return web.RefuseField(http.StatusUnprocessableEntity, "invalid", setting.Field, "%s", setting.Error())
-	}
-	return nil
-}
-
 // list reads an answer in one state of the store, and sends it.
 func (x *apiRequest) list(answer any, read func(*store.Tx) error) error {
 	if err := x.Store.Read(x.r.Context(), read); err != nil {
@@ -147,35 +128,6 @@ const (
 	pageRows    = 100
 	pageRowsMax = 1000
 )
-
-// filter is a condition in SQL.
-type filter struct {
-	conditions []string
-	args       []any
-}
-
-func (f *filter) and(condition string, args ...any) {
-	f.conditions = append(f.conditions, condition)
-	f.args = append(f.args, args...)
-}
-
-func (f *filter) String() string { return strings.Join(append(f.conditions, "true"), " AND ") }
-
-var word = regexp.MustCompile(`[\p{L}\p{N}]+`)
-
-// wordsMax bounds a search.
-const wordsMax = 10
-
-// matching is what people type into a search field, for a search table: rows that have all
-// of these words, and one that begins with the last, which may be on its way. "" matches
-// none.
-func matching(text string) string {
-	words := word.FindAllString(text, wordsMax)
-	if len(words) == 0 {
-		return ""
-	}
-	return `"` + strings.Join(words, `" "`) + `"*`
-}
 
 // pageOf reads the parameters of a page: newest first, below a number.
 func (x *apiRequest) pageOf() (before, limit uint64, err error) {
@@ -224,16 +176,16 @@ func (x *apiRequest) sortedBy(known columns) (p sortedPage, err error) {
 
 // sortedRows are the rows of a page, and what asks for the next one as "before". They are chosen first and read then,
 // since an index has what most lists are sorted by.
-func sortedRows[T any](tx *store.Tx, kind store.Kind[T], searchTable, search string, f filter, p sortedPage) (rows []store.Row[T], next int64, err error) {
+func sortedRows[T any](tx *store.Tx, kind store.Kind[T], searchTable, search string, f store.Filter, p sortedPage) (rows []store.Row[T], next int64, err error) {
 	if search != "" {
-		words := matching(search)
+		words := store.Matching(search)
 		if words == "" {
 			return nil, 0, nil
 		}
-		f.and("id IN (SELECT rowid FROM "+searchTable+" WHERE "+searchTable+" MATCH ?)", words)
+		f.And("id IN (SELECT rowid FROM "+searchTable+" WHERE "+searchTable+" MATCH ?)", words)
 	}
 	chosen := "SELECT id FROM " + kind.Table + " WHERE " + f.String() + " ORDER BY " + p.order + " LIMIT ? OFFSET ?"
-	rows, err = kind.All(tx, "id IN ("+chosen+") ORDER BY "+p.order, append(f.args, p.limit, p.after)...)
+	rows, err = kind.All(tx, "id IN ("+chosen+") ORDER BY "+p.order, append(f.Args, p.limit, p.after)...)
 	if uint64(len(rows)) == p.limit {
 		next = int64(p.after + p.limit)
 	}

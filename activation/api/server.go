@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -12,7 +11,9 @@ import (
 	"time"
 
 	"muster/activation/access"
+	"muster/activation/hostsync"
 	"muster/activation/outbox"
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/accounts"
@@ -54,8 +55,8 @@ type Server struct {
 	notices *notices.Log
 	codes   web.Backoff // delays guesses at activation codes
 
-	office   *office
-	keeper   *keeper
+	office   *sale.Office
+	keeper   *hostsync.Keeper
 	useTurns turns
 	repeats  repeats
 
@@ -69,11 +70,11 @@ func New(c Config) *Server {
 	}
 	s := &Server{Config: c, outbox: outbox.New(c.Store, c.Now, c.Log), notices: notices.New(c.Log), codes: web.Backoff{Free: codesFree}}
 	s.outbox.Letter = s.letter
-	s.office = &office{
+	s.office = &sale.Office{
 		Store: c.Store, Signer: c.Signer, Outbox: s.outbox, Now: c.Now, CustomerURL: c.CustomerURL, IsMailed: isMailed,
 		HostWork: make(chan struct{}, 1),
 	}
-	s.keeper, s.useTurns = newKeeper(s.office, c.Log, s.notices), newTurns()
+	s.keeper, s.useTurns = hostsync.New(s.office, c.Log, s.notices), newTurns()
 	s.access = access.New(c.Store, accounts.Config{
 		Notices: s.notices, Now: c.Now, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
 	})
@@ -85,7 +86,7 @@ func New(c Config) *Server {
 func (s *Server) Run(ctx context.Context) {
 	var deliveries sync.WaitGroup
 	deliveries.Go(func() { s.outbox.Run(ctx) })
-	deliveries.Go(func() { s.keeper.keepHosts(ctx) })
+	deliveries.Go(func() { s.keeper.Run(ctx) })
 	defer deliveries.Wait()
 	tick := time.NewTicker(sweepEvery)
 	defer tick.Stop()
@@ -171,7 +172,7 @@ func (x *apiRequest) breakOff(err error) {
 
 // logged is the problem that an error is for the caller; one of the server's own is logged.
 func (x *apiRequest) logged(err error) *web.Problem {
-	p := problemOf(err)
+	p := sale.ProblemOf(err)
 	if p.Kind() == "internal" {
 		x.notices.Tell(slog.LevelError, "request "+x.r.Pattern, 1,
 			"a request failed; if it lasts, please report this line as a bug",
@@ -182,19 +183,4 @@ func (x *apiRequest) logged(err error) *web.Problem {
 			"your activation code stays valid, so try again later, or ask your vendor")
 	}
 	return p
-}
-
-// problemOf is an error as callers are told it.
-func problemOf(err error) *web.Problem {
-	var p *web.Problem
-	switch {
-	case errors.As(err, &p):
-		return p
-	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return web.Refuse(http.StatusServiceUnavailable, "canceled", "the request ended before it was decided; look whether it took effect, and send it again if not")
-	}
-	if p := problemOfTerms(err); p != nil {
-		return p
-	}
-	return web.Refuse(http.StatusInternalServerError, "internal", "the server failed at this request; its log says why")
 }

@@ -3,24 +3,15 @@ package api
 import (
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
 	"muster/license"
 )
-
-// ServerContact is what a license server says after it has asked for newer revisions [LINK-6]. It is not
-// signed: anybody with the activation code can send it.
-type ServerContact struct {
-	Server   license.UUID `json:"server"`
-	Revision uint32       `json:"revision"`          // that the server has imported
-	Version  string       `json:"version,omitempty"` // of its muster
-	Time     time.Time    `json:"time,omitzero"`     // set by the activation server
-}
 
 const (
 	serverContactsMax = 20 // servers of one license; the one that was silent longest is dropped
@@ -45,5 +36,5 @@ func noteServerContact(x *apiRequest, tx *store.Tx, read rest.Reader[ServerConta
 	in.Time = words.UnixTime(x.unix())
 	others := slices.DeleteFunc(row.V.ServerContacts, func(c ServerContact) bool { return c.Server == in.Server })
 	row.V.ServerContacts = append([]ServerContact{in}, others[:min(len(others), serverContactsMax-1)]...)
-	return in, entitlements.Put(tx, &row)
+	return in, sale.Records.Put(tx, &row)
 }

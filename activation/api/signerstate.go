@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"muster/activation/access"
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/chain"
@@ -143,7 +144,7 @@ func limitSigner(x *apiRequest, tx *store.Tx, in SignerLimit) (SignerState, erro
 	if err := signer.Resume(tx, in.Hourly, x.unix()); err != nil {
 		return SignerState{}, err
 	}
-	if err := x.keeper.retryNow(tx, ""); err != nil {
+	if err := x.keeper.RetryNow(tx, ""); err != nil {
 		return SignerState{}, err
 	}
 	after, err := x.signerState(tx)
@@ -194,7 +195,7 @@ func CheckFiles(tx *store.Tx) error {
 		return err
 	}
 	for after := int64(0); ; {
-		rows, err := files.All(tx, "id > ? ORDER BY id LIMIT ?", after, pageRowsMax)
+		rows, err := sale.Files.All(tx, "id > ? ORDER BY id LIMIT ?", after, pageRowsMax)
 		if err != nil || len(rows) == 0 {
 			return err
 		}

@@ -6,6 +6,7 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/outbox"
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -73,7 +74,7 @@ func (st *statement) view() (v Statement, err error) {
 
 func listStatements(x *apiRequest, tx *store.Tx) (answer StatementList, err error) {
 	answer = StatementList{Statements: []Statement{}}
-	row, err := entitlementOf(tx, x.r.PathValue("license"))
+	row, err := sale.RecordOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return answer, err
 	}
@@ -87,7 +88,7 @@ func listStatements(x *apiRequest, tx *store.Tx) (answer StatementList, err erro
 }
 
 // statementsOf are the statements of an entitlement's servers, the newest first.
-func statementsOf(tx *store.Tx, e *entitlement) ([]store.Row[statement], error) {
+func statementsOf(tx *store.Tx, e *sale.Record) ([]store.Row[statement], error) {
 	return statements.All(tx, "server IN (SELECT value FROM json_each((SELECT doc FROM entitlements WHERE license = ?), '$.servers')) ORDER BY doc ->> '$.received' DESC, id DESC", e.License)
 }
 
@@ -109,21 +110,21 @@ func readStatement(x *apiRequest) (err error) {
 }
 
 func takeStatement(x *apiRequest, tx *store.Tx) (Statement, error) {
-	row, err := entitlementOf(tx, x.r.PathValue("license"))
+	row, err := sale.RecordOf(tx, x.r.PathValue("license"))
 	if err != nil {
 		return Statement{}, err
 	}
 	return x.takeStatement(tx, &row.V)
 }
 
-func (x *apiRequest) takeStatement(tx *store.Tx, e *entitlement) (Statement, error) {
+func (x *apiRequest) takeStatement(tx *store.Tx, e *sale.Record) (Statement, error) {
 	s := x.statement
 	server := s.Server.UUID()
-	if e.hosted() {
+	if e.IsHosted() {
 		return Statement{}, web.Invalid("statement", "license %s is hosted by the vendor, so it needs no usage statement", e.License)
 	}
 	if !slices.Contains(e.Servers, server) {
-		return Statement{}, web.Invalid("statement", "this is a statement of server %s, and license %s is activated for %s", server, e.License, joinServers(e.Servers))
+		return Statement{}, web.Invalid("statement", "this is a statement of server %s, and license %s is activated for %s", server, e.License, sale.JoinServers(e.Servers))
 	}
 	rows, err := statementsOf(tx, e)
 	if err != nil {
@@ -164,7 +165,7 @@ func (x *apiRequest) takeStatement(tx *store.Tx, e *entitlement) (Statement, err
 	if err := x.record(tx, "statement.keep", server.String(), nil, kept); err != nil {
 		return Statement{}, err
 	}
-	return v, x.office.tell(tx, outbox.Stated, e, "has a new usage statement")
+	return v, x.office.Tell(tx, outbox.Stated, e, "has a new usage statement")
 }
 
 // lastOf is the statement that a new one has to go on from: the newest of its server, or of

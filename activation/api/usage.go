@@ -11,6 +11,7 @@ import (
 
 	"muster/activation/access"
 	"muster/activation/outlook"
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/forecast"
@@ -252,22 +253,22 @@ func (s *Server) countOutgrown(tx *store.Tx) (int, error) {
 func (j *judged) reached(days int) int64 { return j.Made + int64(days)*day }
 
 // renewed is when the license ends if it is renewed for a year.
-func (j *judged) renewed() int64 { return laterEnd(j.end, 12, 0) }
+func (j *judged) renewed() int64 { return sale.LaterEnd(j.end, 12, 0) }
 
 // renewal is the quota that the license needs then. Of one without an end, it is that for a year from now.
 func (j *judged) renewal() uint64 {
-	if j.end == noEnd {
+	if j.end == sale.NoEnd {
 		return j.Renewal(j.Made + 365*day)
 	}
 	return j.Renewal(j.renewed())
 }
 
 func (j *judged) view(tx *store.Tx) (Usage, error) {
-	row, err := entitlementOf(tx, j.License)
+	row, err := sale.RecordOf(tx, j.License)
 	if err != nil {
 		return Usage{}, err
 	}
-	customer, err := customerOf(tx, row.V.Organization)
+	customer, err := sale.CustomerOf(tx, row.V.Organization)
 	var item signer.Terms
 	if i := slices.IndexFunc(row.V.Items, func(t signer.Terms) bool { return t["ItemId"] == j.Item.Item }); i >= 0 {
 		item = row.V.Items[i]
@@ -276,7 +277,7 @@ func (j *judged) view(tx *store.Tx) (Usage, error) {
 		License: j.License, Organization: row.V.Organization, Customer: customer.Name,
 		Item: j.Item.Item, Description: item["Description"], Product: item["Product"],
 		ChargeWay: j.ChargeWay, Quota: j.Quota, Used: j.Used, Partial: j.Partial,
-		Fit: j.fit, Why: j.why(), Made: words.UnixTime(j.Made), LastDay: lastDay(j.end), Renewal: j.renewal(), RenewedUntil: lastDay(j.renewed()), Sole: len(row.V.Items) == 1,
+		Fit: j.fit, Why: j.why(), Made: words.UnixTime(j.Made), LastDay: sale.LastDay(j.end), Renewal: j.renewal(), RenewedUntil: sale.LastDay(j.renewed()), Sole: len(row.V.Items) == 1,
 	}, err
 }
 

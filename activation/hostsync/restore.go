@@ -1,4 +1,4 @@
-package api
+package hostsync
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 
 	"muster/activation/hosts"
 	"muster/activation/outbox"
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/web"
@@ -22,8 +23,8 @@ import (
 // comparedSetting names the hosts that were compared since the last restore. It is missing if there was no restore.
 const comparedSetting = "hosts-compared"
 
-// forgetComparisons is part of a restore. The database may still have an older format, so it only writes a setting.
-func forgetComparisons(tx *store.Tx) error { return tx.Set(comparedSetting, []string{}) }
+// ForgetComparisons is part of a restore. The database may still have an older format, so it only writes a setting.
+func ForgetComparisons(tx *store.Tx) error { return tx.Set(comparedSetting, []string{}) }
 
 // comparedSinceRestore reports whether the newer files of a host are known.
 func comparedSinceRestore(tx *store.Tx, host string) (bool, error) {
@@ -50,15 +51,15 @@ func addNewer(tx *store.Tx, host, license string) error {
 	return tx.Run("INSERT OR IGNORE INTO newer_files (license, host) VALUES (?, ?)", license, host)
 }
 
-// hostHasNewer reports whether the entitlement's host has a newer file.
-func hostHasNewer(tx *store.Tx, e *entitlement) (bool, error) {
+// HostHasNewer reports whether the entitlement's host has a newer file.
+func HostHasNewer(tx *store.Tx, e *sale.Record) (bool, error) {
 	_, found, err := store.Value[int](tx, "SELECT 1 FROM newer_files WHERE license = ? AND host = ?",
 		e.License, e.Hosting.Host)
 	return found, err
 }
 
 // keepNewer stores the result of a comparison, and warns the staff if it has a license that the last one had not.
-func (k *keeper) keepNewer(tx *store.Tx, link *hosts.Link, licenses []string) error {
+func (k *Keeper) keepNewer(tx *store.Tx, link *hosts.Link, licenses []string) error {
 	_, current, err := hosts.Stored.One(tx, "name = ? AND server = ?", link.Name, link.Server.String())
 	if err != nil || !current { // it was removed or replaced meanwhile
 		return err
@@ -83,9 +84,9 @@ func (k *keeper) keepNewer(tx *store.Tx, link *hosts.Link, licenses []string) er
 }
 
 // warnStaff writes a warning about the hosts into the log, and sends it to the staff.
-func (k *keeper) warnStaff(tx *store.Tx, text string) error {
+func (k *Keeper) warnStaff(tx *store.Tx, text string) error {
 	tx.Done = append(tx.Done, func() { k.log.Warn(text) })
-	return k.tellStaff(tx, outbox.HostWarning, text)
+	return k.TellStaff(tx, outbox.HostWarning, text)
 }
 
 // newerNamed is how many licenses a warning names.
@@ -100,8 +101,8 @@ func newerWarning(licenses []string) string {
 		"; enter them again, with the license id and the customer number that the host shows"
 }
 
-// checkNoNewer refuses a customer's move while the license may have been refunded or moved after the backup.
-func checkNoNewer(tx *store.Tx, e *entitlement) error {
+// CheckNoNewer refuses a customer's move while the license may have been refunded or moved after the backup.
+func CheckNoNewer(tx *store.Tx, e *sale.Record) error {
 	if e.Hosting == nil {
 		return nil
 	}
@@ -132,14 +133,14 @@ var errHostHasNewer = errors.New("the host has a newer license file, which may b
 	"\"muster-vendor entitlement change --overwrite-host\"")
 
 // followNewer lets the next file follow a newer one of the host, if that undoes nothing or the staff have confirmed it.
-func followNewer(tx *store.Tx, e *entitlement, newer *license.File, next []signer.Terms) error {
+func followNewer(tx *store.Tx, e *sale.Record, newer *license.File, next []signer.Terms) error {
 	h, has := e.Hosting, make([]signer.Terms, len(newer.Items))
 	for i, it := range newer.Items {
 		has[i] = signer.TermsOf(it)
 	}
 	soldAgain := h.Signed == 0 && newer.Revision == 1 && servesAny(has) // the host has only the sale itself
 	undoes := servesAny(next) && !slices.EqualFunc(has, next, maps.Equal)
-	hidesRefund := e.State == Suspended && !servesAny(has) // the end of the suspension would undo it
+	hidesRefund := e.State == sale.Suspended && !servesAny(has) // the end of the suspension would undo it
 	if !h.Overwrite && !soldAgain && (undoes || hidesRefund) {
 		return errHostHasNewer
 	}
@@ -149,28 +150,4 @@ func followNewer(tx *store.Tx, e *entitlement, newer *license.File, next []signe
 
 func servesAny(items []signer.Terms) bool {
 	return slices.ContainsFunc(items, func(t signer.Terms) bool { return t["Revoked"] == "" })
-}
-
-// overwriteHost confirms that the entitlement replaces whatever file its host has.
-func (o *office) overwriteHost(tx *store.Tx, e *entitlement) error {
-	if e.Hosting == nil || e.Hosting.Host == "" {
-		return web.Invalid("overwriteHost", "license %s is on no host; leave overwriteHost out", e.License)
-	}
-	e.Hosting.Overwrite = true
-	o.deliverAgain(tx, e)
-	return nil
-}
-
-// customerNumbersLost is how many customers may have been added after a backup.
-const customerNumbersLost = 100_000
-
-// skippedSetting is how many customer numbers restores have skipped. Hosts and license files have those numbers.
-const skippedSetting = "customer-numbers-skipped"
-
-func skipCustomerNumbers(tx *store.Tx) error {
-	var skipped int64
-	if err := tx.Setting(skippedSetting, &skipped); err != nil {
-		return err
-	}
-	return tx.Set(skippedSetting, skipped+customerNumbersLost)
 }

@@ -1,4 +1,4 @@
-package api
+package hostsync
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 
 	"muster/activation/hosts"
 	"muster/activation/outbox"
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/words"
 	"muster/license"
@@ -15,8 +16,8 @@ import (
 const lowPercent = 80
 
 // tellBuyers mails the buyers whose scans or pages are nearly or wholly used up.
-func (k *keeper) tellBuyers(ctx context.Context, link *hosts.Link) error {
-	now := k.unix()
+func (k *Keeper) tellBuyers(ctx context.Context, link *hosts.Link) error {
+	now := k.Unix()
 	moved, err := k.movedPortions(ctx, link, now)
 	if err != nil {
 		return err
@@ -25,7 +26,7 @@ func (k *keeper) tellBuyers(ctx context.Context, link *hosts.Link) error {
 	err = link.EachItem(ctx, func(it hosts.Item) {
 		it.Usage.Charged = it.ChargedAt(now)
 		if p, has := moved[it.LicenseID+"/"+it.ItemID]; has { // the host has only the rest of the quota
-			it.ItemID, it.Quota, it.Usage.Charged = p.ID, p.Quota, it.Usage.Charged+p.elsewhere
+			it.ItemID, it.Quota, it.Usage.Charged = p.ID, p.Quota, it.Usage.Charged+p.Elsewhere
 			it.Usage.PeriodFrom = words.UnixTime(p.PeriodAt(now).From)
 		}
 		way, _ := license.ParseChargeWay(it.ChargeWay) // an unknown one is not metered
@@ -41,15 +42,15 @@ func (k *keeper) tellBuyers(ctx context.Context, link *hosts.Link) error {
 }
 
 // movedPortions are the items of the licenses that other servers have counted for, by their names on the host.
-func (k *keeper) movedPortions(ctx context.Context, link *hosts.Link, now int64) (map[string]portion, error) {
-	moved := map[string]portion{}
+func (k *Keeper) movedPortions(ctx context.Context, link *hosts.Link, now int64) (map[string]sale.Portion, error) {
+	moved := map[string]sale.Portion{}
 	return moved, k.Store.Read(ctx, func(tx *store.Tx) error {
-		rows, err := entitlements.All(tx, "host = ? AND doc -> '$.hosting.counts' IS NOT NULL", link.Name)
+		rows, err := sale.Records.All(tx, "host = ? AND doc -> '$.hosting.counts' IS NOT NULL", link.Name)
 		for i := 0; i < len(rows) && err == nil; i++ {
-			var portions []portion
-			portions, err = rows[i].V.portions([]license.UUID{link.Server}, now)
+			var portions []sale.Portion
+			portions, err = rows[i].V.Portions([]license.UUID{link.Server}, now)
 			for _, p := range portions {
-				moved[rows[i].V.License+"/"+p.servedAs] = p
+				moved[rows[i].V.License+"/"+p.ServedAs] = p
 			}
 		}
 		return err
@@ -57,9 +58,9 @@ func (k *keeper) movedPortions(ctx context.Context, link *hosts.Link, now int64)
 }
 
 // quotaAlert mails once for each threshold, quota and period.
-func (k *keeper) quotaAlert(tx *store.Tx, link *hosts.Link, it hosts.Item) error {
-	row, found, err := entitlements.One(tx, "license = ? AND host = ? AND state = 'active'", it.LicenseID, link.Name)
-	if err != nil || !found || !row.V.hosted() {
+func (k *Keeper) quotaAlert(tx *store.Tx, link *hosts.Link, it hosts.Item) error {
+	row, found, err := sale.Records.One(tx, "license = ? AND host = ? AND state = 'active'", it.LicenseID, link.Name)
+	if err != nil || !found || !row.V.IsHosted() {
 		return err
 	}
 	event, what := outbox.QuotaLow, fmt.Sprintf("has used %d %% of the quota of item %s", lowPercent, it.ItemID)
@@ -74,8 +75,8 @@ func (k *keeper) quotaAlert(tx *store.Tx, link *hosts.Link, it hosts.Item) error
 		h.Told = map[string]string{}
 	}
 	h.Told[it.ItemID] = alert
-	if err := entitlements.Put(tx, &row); err != nil {
+	if err := sale.Records.Put(tx, &row); err != nil {
 		return err
 	}
-	return k.tell(tx, event, &row.V, what)
+	return k.Tell(tx, event, &row.V, what)
 }

@@ -1,11 +1,14 @@
-package api
+package sale
 
 import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"strings"
 
+	"muster/internal/web"
 	"muster/license"
+	"muster/license/ledger"
 )
 
 // A license moves between a host and the customer's servers with the quota that is left [HOST-7]. Each server counts
@@ -31,21 +34,22 @@ func (c *movedCount) isOn(servers []license.UUID) bool {
 	})
 }
 
-// portion is a sold item as some servers count it now.
-type portion struct {
+// Portion is a sold item as some servers count it now.
+type Portion struct {
 	license.Item
-	servedAs  string // id of the item that counts there
-	elsewhere uint64 // counted by other servers, or under earlier ids
+	ServedAs  string // id of the item that counts there
+	Elsewhere uint64 // counted by other servers, or under earlier ids
 }
 
-func (e *entitlement) portions(servers []license.UUID, now int64) ([]portion, error) {
+// Portions are the items as some servers count them now.
+func (e *Record) Portions(servers []license.UUID, now int64) ([]Portion, error) {
 	f, err := e.Draft(now)
 	if err != nil {
 		return nil, err
 	}
-	list := make([]portion, len(f.Items))
+	list := make([]Portion, len(f.Items))
 	for i, it := range f.Items {
-		list[i] = portion{Item: it, servedAs: it.ID}
+		list[i] = Portion{Item: it, ServedAs: it.ID}
 		needed := slices.ContainsFunc(f.Items, func(other license.Item) bool {
 			required, here := f.Required(other)
 			return here && required.ID == it.ID
@@ -66,26 +70,26 @@ func stemOf(id string, items []license.Item) string {
 	return short(id)
 }
 
-func (p *portion) deduct(counts []movedCount, stem string, servers []license.UUID, now int64) {
+func (p *Portion) deduct(counts []movedCount, stem string, servers []license.UUID, now int64) {
 	for _, c := range counts {
 		switch {
 		case c.Item != p.ID || c.Period != p.PeriodAt(now).From:
 		case p.Every != 0:
-			p.elsewhere += c.Uses
-			p.servedAs = fmt.Sprintf("%s-rest-%d", stem, c.Move)
+			p.Elsewhere += c.Uses
+			p.ServedAs = fmt.Sprintf("%s-rest-%d", stem, c.Move)
 		case !c.isOn(servers):
-			p.elsewhere += c.Uses
+			p.Elsewhere += c.Uses
 		}
 	}
 }
 
 // itemsLeft are the items of a license file for some servers.
-func (e *entitlement) itemsLeft(servers []license.UUID, now int64) (items []license.Item, err error) {
-	portions, err := e.portions(servers, now)
+func (e *Record) itemsLeft(servers []license.UUID, now int64) (items []license.Item, err error) {
+	portions, err := e.Portions(servers, now)
 	for _, p := range portions {
 		left := p.Item
-		left.ID, left.Quota = p.servedAs, p.Quota-min(p.elsewhere, p.Quota)
-		if p.servedAs != p.ID {
+		left.ID, left.Quota = p.ServedAs, p.Quota-min(p.Elsewhere, p.Quota)
+		if p.ServedAs != p.ID {
 			left.Every = 0
 			if next := p.NextPeriod(now); next != 0 {
 				left.Expiry, left.Grace, p.Start = next, 0, next
@@ -97,10 +101,10 @@ func (e *entitlement) itemsLeft(servers []license.UUID, now int64) (items []lice
 	return items, err
 }
 
-// hasUses reports whether a move needs the counts of the server that the license leaves.
-func (e *entitlement) hasUses() bool { return e.meteredItems() > 0 }
+// HasUses reports whether a move needs the counts of the server that the license leaves.
+func (e *Record) HasUses() bool { return e.meteredItems() > 0 }
 
-func (e *entitlement) meteredItems() (n int) {
+func (e *Record) meteredItems() (n int) {
 	for _, item := range e.Items {
 		if way, err := license.ParseChargeWay(item["ChargeWay"]); err == nil && way.Metered() {
 			n++
@@ -109,16 +113,16 @@ func (e *entitlement) meteredItems() (n int) {
 	return n
 }
 
-// leave notes the counts of the servers that the license leaves, by the ids of their items. Call it after the move was
+// Leave notes the counts of the servers that the license leaves, by the ids of their items. Call it after the move was
 // counted.
-func (e *entitlement) leave(servers []license.UUID, counted map[string]uint64, now int64) error {
-	portions, err := e.portions(servers, now)
+func (e *Record) Leave(servers []license.UUID, counted map[string]uint64, now int64) error {
+	portions, err := e.Portions(servers, now)
 	h, move := e.Hosting, e.Moves
 	for _, c := range h.Counts {
 		move = max(move, c.Move+1) // the removal of a host is no move, and needs a new item id too
 	}
 	for _, p := range portions {
-		next := movedCount{p.ID, servers[0], servers[1:], counted[p.servedAs], p.PeriodAt(now).From, move}
+		next := movedCount{p.ID, servers[0], servers[1:], counted[p.ServedAs], p.PeriodAt(now).From, move}
 		if !p.ChargeWay.Metered() || next.Uses == 0 {
 			continue
 		}
@@ -132,4 +136,52 @@ func (e *entitlement) leave(servers []license.UUID, counted map[string]uint64, n
 		h.Counts = append(h.Counts, next)
 	}
 	return err
+}
+
+// Counts is "seats", "uses", or "" for a license with both.
+func (e *Record) Counts() string {
+	switch e.meteredItems() {
+	case 0:
+		return "seats"
+	case len(e.Items):
+		return "uses"
+	}
+	return ""
+}
+
+// UsesIn are the counts of a statement, by item id, without those of a period that has ended since.
+func (e *Record) UsesIn(s *ledger.Statement, now int64) (map[string]uint64, error) {
+	f, err := e.Draft(now)
+	if err != nil {
+		return nil, err
+	}
+	counted := map[string]uint64{}
+	for it := range s.Own() {
+		if id, own := strings.CutPrefix(it.Name, e.License+"/"); own {
+			counted[id] = it.Used()
+		}
+	}
+	for _, it := range f.Items {
+		if it.PeriodAt(s.Made).From < it.PeriodAt(now).From {
+			delete(counted, it.ID)
+		}
+	}
+	return counted, nil
+}
+
+// CheckMoveToHost refuses a move from the customer's servers that the license does not allow.
+func (e *Record) CheckMoveToHost(byCustomer bool) error {
+	switch {
+	case e.IsHosted():
+		return web.Conflict("license %s is hosted already", e.License)
+	case e.State != Active:
+		return web.Conflict("license %s is %s, so it can't be moved; ask your vendor", e.License, e.State)
+	case e.Hosting == nil && byCustomer:
+		return web.Conflict("license %s was not sold as a hosted one; ask your vendor to host it", e.License)
+	case len(e.Servers) == 0:
+		return web.Conflict("license %s is on no server; change what it is for instead", e.License)
+	case e.Moves >= e.MovesMax:
+		return web.Conflict("license %s has no move left; ask your vendor for one more", e.License)
+	}
+	return e.checkAddOns()
 }

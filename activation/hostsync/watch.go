@@ -1,4 +1,4 @@
-package api
+package hostsync
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"muster/activation/hosts"
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/words"
 )
@@ -46,7 +47,7 @@ func (w *hostWatches) of(link *hosts.Link) *hostWatch {
 	return watch.(*hostWatch)
 }
 
-func (k *keeper) watchHost(ctx context.Context, link *hosts.Link, forced bool) error {
+func (k *Keeper) watchHost(ctx context.Context, link *hosts.Link, forced bool) error {
 	wasUp := link.Up()
 	away := link.Check(ctx) != nil
 	watch, status := k.watches.of(link), link.Status()
@@ -61,11 +62,11 @@ func (k *keeper) watchHost(ctx context.Context, link *hosts.Link, forced bool) e
 	}
 	restarted := !status.Started.Equal(watch.started)
 	if forced || restarted || !wasUp {
-		if err := k.Store.Write(ctx, func(tx *store.Tx) error { return k.retryNow(tx, link.Name) }); err != nil {
+		if err := k.Store.Write(ctx, func(tx *store.Tx) error { return k.RetryNow(tx, link.Name) }); err != nil {
 			return err
 		}
 	}
-	if !forced && !restarted && k.unix() < watch.nextCompare {
+	if !forced && !restarted && k.Unix() < watch.nextCompare {
 		return nil
 	}
 	watch.started = status.Started
@@ -77,8 +78,8 @@ func (k *keeper) watchHost(ctx context.Context, link *hosts.Link, forced bool) e
 }
 
 // noteComparison plans the next comparison. A failure holds up no delivery, and the staff hear of it if it lasts.
-func (k *keeper) noteComparison(ctx context.Context, link *hosts.Link, failure error) error {
-	watch, now := k.watches.of(link), k.unix()
+func (k *Keeper) noteComparison(ctx context.Context, link *hosts.Link, failure error) error {
+	watch, now := k.watches.of(link), k.Unix()
 	if failure == nil {
 		watch.nextCompare, watch.failingSince, watch.toldFailing = now+compareEvery, 0, false
 		watch.compareFailure.Store(nil)
@@ -87,13 +88,13 @@ func (k *keeper) noteComparison(ctx context.Context, link *hosts.Link, failure e
 	watch.failingSince = cmp.Or(watch.failingSince, now)
 	failing := now - watch.failingSince
 	watch.nextCompare = now + min(failing, compareEvery)
-	warning := "its licenses can't be compared with what was sold: " + awayCause(failure)
+	warning := "its licenses can't be compared with what was sold: " + AwayCause(failure)
 	watch.compareFailure.Store(&warning)
 	return k.tellOnce(ctx, &watch.toldFailing, failing > int64(awayPatience/time.Second), "host "+link.Name+": "+warning)
 }
 
-// comparisonWarnings say what the last comparison of a host has found, or why it failed.
-func (k *keeper) comparisonWarnings(tx *store.Tx, link *hosts.Link) (warnings []string, err error) {
+// ComparisonWarnings say what the last comparison of a host has found, or why it failed.
+func (k *Keeper) ComparisonWarnings(tx *store.Tx, link *hosts.Link) (warnings []string, err error) {
 	if failure := k.watches.of(link).compareFailure.Load(); failure != nil {
 		warnings = append(warnings, *failure)
 	}
@@ -105,7 +106,7 @@ func (k *keeper) comparisonWarnings(tx *store.Tx, link *hosts.Link) (warnings []
 }
 
 // tellOnce tells the staff when a condition begins to hold.
-func (k *keeper) tellOnce(ctx context.Context, told *bool, holds bool, text string) (err error) {
+func (k *Keeper) tellOnce(ctx context.Context, told *bool, holds bool, text string) (err error) {
 	if holds && !*told {
 		err = k.Store.Write(ctx, func(tx *store.Tx) error { return k.warnStaff(tx, text) })
 	}
@@ -114,16 +115,16 @@ func (k *keeper) tellOnce(ctx context.Context, told *bool, holds bool, text stri
 }
 
 // compare holds the revisions of a host against the entitlements. What the host has lost, as with its restore from a
-// backup, is delivered again. What only the host has stays there, see hostrestore.go.
-func (k *keeper) compare(ctx context.Context, link *hosts.Link) error {
+// backup, is delivered again. What only the host has stays there, see restore.go.
+func (k *Keeper) compare(ctx context.Context, link *hosts.Link) error {
 	has, err := link.Revisions(ctx)
 	if err != nil {
 		return err
 	}
 	lost, newer, err := k.differences(ctx, link, has)
 	for i := 0; i < len(lost) && err == nil; i++ {
-		err = k.editHosted(ctx, lost[i], link, func(tx *store.Tx, e *entitlement) error {
-			k.deliverAgain(tx, e)
+		err = k.EditHosted(ctx, lost[i], link, func(tx *store.Tx, e *sale.Record) error {
+			k.DeliverAgain(tx, e)
 			e.Hosting.Arrived = has[e.License]
 			return nil
 		})
@@ -135,7 +136,7 @@ func (k *keeper) compare(ctx context.Context, link *hosts.Link) error {
 }
 
 // differences are the entitlements of which a host has an older revision, and the licenses of which it has a newer one.
-func (k *keeper) differences(
+func (k *Keeper) differences(
 	ctx context.Context, link *hosts.Link, has map[string]uint32,
 ) (lost []int64, newer []string, err error) {
 	const query = "SELECT id, license, coalesce(doc ->> '$.hosting.arrived', 0), " +

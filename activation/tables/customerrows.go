@@ -1,4 +1,4 @@
-package api
+package tables
 
 import (
 	"cmp"
@@ -6,13 +6,14 @@ import (
 	netmail "net/mail"
 	"strings"
 
+	"muster/activation/sale"
 	"muster/internal/input"
 	"muster/internal/web"
 )
 
 // customerIn is what a row says of its customer. nameField is the field that has the name.
-func customerIn(row *input.Row, nameField string) *Customer {
-	return &Customer{
+func customerIn(row *input.Row, nameField string) *sale.Customer {
+	return &sale.Customer{
 		Organization: row.Text("organization"), Name: row.Text(nameField), Contacts: contactsIn(row.Text("contacts")),
 	}
 }
@@ -32,15 +33,15 @@ func contactsIn(text string) (contacts []string) {
 }
 
 // customerRow plans a row of a table of customers.
-func (p *importPlan) customerRow(row *input.Row) (ImportedRow, error) {
+func (p *Plan) customerRow(row *input.Row) (ImportedRow, error) {
 	given := customerIn(row, "name")
-	old, err := p.customers.find(given)
+	old, err := p.customers.Find(given)
 	c := customerAfter(row, given, old)
 	shown := ImportedRow{Name: cmp.Or(c.Name, c.Organization), Organization: c.Organization, Contacts: c.Contacts}
 	if err != nil {
 		return shown, err
 	}
-	if old != nil && !old.isNew() && given.Organization == "" && !c.sameName(old) {
+	if old != nil && !old.IsNew() && given.Organization == "" && !c.SameName(old) {
 		return shown, web.Invalid("contacts", "customer %s, %q, has this address; "+
 			"give that number to rename the customer, or another number for a new one", old.Organization, old.Name)
 	}
@@ -57,9 +58,9 @@ func (p *importPlan) customerRow(row *input.Row) (ImportedRow, error) {
 	case old != nil:
 		shown.State, shown.Detail = RowChanged, difference(old, c)
 	default:
-		shown.State, shown.Detail = RowNew, p.customers.lookalikeOf(c)
+		shown.State, shown.Detail = RowNew, p.customers.LookalikeOf(c)
 		if c.Organization == "" {
-			p.customers.add(c) // for the hints of later rows
+			p.customers.Add(c) // for the hints of later rows
 		}
 	}
 	p.puts = append(p.puts, plannedCustomer{row.Line, c})
@@ -67,7 +68,7 @@ func (p *importPlan) customerRow(row *input.Row) (ImportedRow, error) {
 }
 
 // customerAfter is the customer as a row leaves it. A column that the table does not have changes nothing.
-func customerAfter(row *input.Row, given, old *Customer) *Customer {
+func customerAfter(row *input.Row, given, old *sale.Customer) *sale.Customer {
 	c := *cmp.Or(old, given)
 	for name, to := range map[string]*string{"name": &c.Name, "note": &c.Note} {
 		if text, has := row.Cell(name); has {
@@ -81,32 +82,32 @@ func customerAfter(row *input.Row, given, old *Customer) *Customer {
 }
 
 // checkCustomer checks a customer that is to be stored. It may still lack its number.
-func (p *importPlan) checkCustomer(c *Customer) error {
-	if p.customers.byNumber[c.Organization] == nil {
+func (p *Plan) checkCustomer(c *sale.Customer) error {
+	if p.customers.ByNumber[c.Organization] == nil {
 		if err := p.ids.checkOrganization(c.Organization); err != nil {
 			return err
 		}
 	}
 	numbered := *c
 	numbered.Organization = cmp.Or(c.Organization, "new") // any valid one
-	return numbered.check()
+	return numbered.Check()
 }
 
 // identity is what makes two rows the same customer: a number, or else a mail address with a name, or else a name.
 type identity struct{ field, text, name string }
 
-func identitiesOf(c *Customer) (list []identity) {
+func identitiesOf(c *sale.Customer) (list []identity) {
 	switch {
 	case c.Organization != "":
 		return []identity{{field: "organization", text: c.Organization}}
 	case len(c.Contacts) == 0:
-		return []identity{{field: "name", text: nameKey(c.Name)}}
+		return []identity{{field: "name", text: sale.NameKey(c.Name)}}
 	}
-	name := nameKey(c.Name)
-	if !c.hasName() {
-		name = c.contactsKey()
+	name := sale.NameKey(c.Name)
+	if !c.HasName() {
+		name = c.ContactsKey()
 	}
-	for _, mail := range c.mailKeys() {
+	for _, mail := range c.MailKeys() {
 		list = append(list, identity{"contacts", mail, name})
 	}
 	return list
@@ -114,7 +115,7 @@ func identitiesOf(c *Customer) (list []identity) {
 
 // claimCustomer refuses a second row for a customer, which would replace the first one. repeated is true for a
 // harmless copy. Rows that have only a name may be two people, so they are no copies.
-func (p *importPlan) claimCustomer(line int, c *Customer) (repeated bool, err error) {
+func (p *Plan) claimCustomer(line int, c *sale.Customer) (repeated bool, err error) {
 	identities := identitiesOf(c)
 	for _, id := range identities {
 		first, claimed := p.claims[id]
@@ -138,7 +139,7 @@ func repeatedCustomer(id identity, first plannedCustomer) error {
 }
 
 // difference says what changes of a customer.
-func difference(old, c *Customer) string {
+func difference(old, c *sale.Customer) string {
 	var changes []string
 	for _, f := range [][3]string{
 		{"name", old.Name, c.Name}, {"contacts", strings.Join(old.Contacts, "; "), strings.Join(c.Contacts, "; ")},

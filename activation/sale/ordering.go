@@ -1,4 +1,4 @@
-package api
+package sale
 
 import (
 	"cmp"
@@ -9,8 +9,6 @@ import (
 	"muster/activation/outbox"
 	"muster/activation/signer"
 	"muster/activation/store"
-	"muster/internal/calendar"
-	"muster/internal/input"
 	"muster/internal/web"
 	"muster/license"
 	"muster/license/issue"
@@ -42,7 +40,7 @@ type Order struct {
 	Note          string `json:"note,omitempty"`
 	Draft         bool   `json:"draft,omitempty"` // don't hand it out yet
 
-	row string // see [entitlement.Row]
+	Row string `json:"-"` // see [Record.Row]
 }
 
 // devices is nil unless the order asks for single devices.
@@ -53,58 +51,50 @@ func (in *Order) devices() *bool {
 	return &in.Devices
 }
 
-const day = calendar.DaySeconds
-
-func makeEntitlement(x *apiRequest, tx *store.Tx, in Order) (Entitlement, error) {
-	made, err := x.clerk().takeOrder(tx, in)
-	x.location = "/api/v1/entitlements/" + made.License
-	return made, err
-}
-
-// takeOrder sells what an order asks for, and makes its customer if need be.
-func (cl clerk) takeOrder(tx *store.Tx, in Order) (Entitlement, error) {
+// TakeOrder sells what an order asks for, and makes its customer if need be.
+func (cl Clerk) TakeOrder(tx *store.Tx, in Order) (Entitlement, error) {
 	customer, warnings, err := cl.customerOfOrder(tx, &in.Customer)
 	if err != nil {
 		return Entitlement{}, err
 	}
-	made, err := cl.sell(tx, &in, &customer)
+	made, err := cl.Sell(tx, &in, &customer)
 	made.Warnings = append(made.Warnings, warnings...)
 	return made, err
 }
 
-// sell makes the entitlement of an order for a stored customer, as part of a change.
-func (cl clerk) sell(tx *store.Tx, in *Order, customer *Customer) (made Entitlement, err error) {
-	e, err := cl.ordered(tx, in, customer.Organization)
+// Sell makes the entitlement of an order for a stored customer, as part of a change.
+func (cl Clerk) Sell(tx *store.Tx, in *Order, customer *Customer) (made Entitlement, err error) {
+	e, err := cl.Ordered(tx, in, customer.Organization)
 	if err != nil {
 		return made, err
 	}
-	code, err := cl.withLinks(tx, cl.newCode(&e))
+	code, err := cl.WithLinks(tx, cl.NewCode(&e))
 	if err != nil {
 		return made, err
 	}
-	if err := cl.deliverChange(tx, &e); err != nil {
+	if err := cl.DeliverChange(tx, &e); err != nil {
 		return made, err
 	}
-	if _, err := entitlements.Add(tx, &e); err != nil {
+	if _, err := Records.Add(tx, &e); err != nil {
 		return made, err
 	}
-	made = e.view(customer.Name)
-	if err := cl.audit(tx, "entitlement.create", e.License, nil, made); err != nil {
+	made = e.View(customer.Name)
+	if err := cl.Audit(tx, "entitlement.create", e.License, nil, made); err != nil {
 		return made, err
 	}
 	if e.State == Active {
-		err = cl.tell(tx, outbox.Created, &e, "may be activated")
+		err = cl.Tell(tx, outbox.Created, &e, "may be activated")
 	}
-	made.Code, made.Link, made.KeyLink, made.Warnings = code.Code, code.Link, code.KeyLink, e.warnings(cl.unix())
+	made.Code, made.Link, made.KeyLink, made.Warnings = code.Code, code.Link, code.KeyLink, e.Warnings(cl.Unix())
 	made.Unbound, made.Warnings = e.unbound, append(made.Warnings, e.ignored...)
 	return made, err
 }
 
-// ordered is the entitlement that an order asks for. It writes nothing.
-func (cl clerk) ordered(tx *store.Tx, in *Order, organization string) (entitlement, error) {
-	e := entitlement{State: Active, Template: in.Template, Order: in.Order, Note: in.Note, Created: cl.unix(), ServersMax: in.ServersMax}
-	e.License, e.Organization, e.Bindings = cmp.Or(in.License, issue.NewLicenseID(cl.unix())), organization, in.Bindings
-	e.Row = in.row
+// Ordered is the entitlement that an order asks for. It writes nothing.
+func (cl Clerk) Ordered(tx *store.Tx, in *Order, organization string) (Record, error) {
+	e := Record{State: Active, Template: in.Template, Order: in.Order, Note: in.Note, Created: cl.Unix(), ServersMax: in.ServersMax}
+	e.License, e.Organization, e.Bindings = cmp.Or(in.License, issue.NewLicenseID(cl.Unix())), organization, in.Bindings
+	e.Row = in.Row
 	if in.Draft {
 		e.State = Draft
 	}
@@ -114,56 +104,17 @@ func (cl clerk) ordered(tx *store.Tx, in *Order, organization string) (entitleme
 	if err := e.begin(tx, in); err != nil {
 		return e, err
 	}
-	if e.hosted() {
+	if e.IsHosted() {
 		if err := e.checkAddOns(); err != nil {
 			return e, err
 		}
 	}
 	e.Warned = warnedAt(e.Expires, e.Created)
-	_, taken, err := entitlements.One(tx, "license = ?", e.License)
+	_, taken, err := Records.One(tx, "license = ?", e.License)
 	if taken {
 		err = web.Conflict("there is a license %q already, and this would not change it; renew or change it by itself, or leave the id out to sell one more", e.License)
 	}
 	return e, err
-}
-
-// customerOfOrder returns the customer of an order. An existing one is not changed.
-func (cl clerk) customerOfOrder(tx *store.Tx, in *Customer) (c Customer, warnings []string, err error) {
-	if strings.Contains(in.Organization, "@") { // many shops know their customers by that alone
-		if !in.HasMail(in.Organization) {
-			in.Contacts = append(in.Contacts, in.Organization)
-		}
-		in.Organization = ""
-	}
-	if in.Organization == "" {
-		return cl.customerByMail(tx, *in)
-	}
-	row, found, err := customers.One(tx, "organization = ?", in.Organization)
-	if err != nil || found {
-		return row.V, row.V.ignored(in), err
-	}
-	if in.Name == "" {
-		return c, nil, web.Invalid("customer.name", "there is no customer %q yet; give a name to make one", in.Organization)
-	}
-	c, err = cl.putCustomer(tx, *in)
-	return c, nil, err
-}
-
-// customerByMail finds a customer without a number by name and mail address, or makes a new one.
-func (cl clerk) customerByMail(tx *store.Tx, in Customer) (c Customer, warnings []string, err error) {
-	candidates, err := directoryOf(tx, mailFilter(wholeWords, in.Contacts[:min(len(in.Contacts), contactsMax)]...))
-	if err != nil {
-		return c, nil, err
-	}
-	if known := candidates.withMail(&in); known != nil {
-		return *known, known.ignored(&in), nil
-	}
-	in.nameByMail()
-	if hint := candidates.lookalikeOf(&in); hint != "" {
-		warnings = append(warnings, hint)
-	}
-	c, err = cl.putNumbered(tx, in)
-	return c, warnings, err
 }
 
 // templateOfOrder finds a template by its name. An order without one gets an empty template with the server's defaults.
@@ -172,7 +123,7 @@ func templateOfOrder(tx *store.Tx, name string) (Template, error) {
 		defaults, err := serverDefaults(tx)
 		return Template{Defaults: defaults}, err
 	}
-	row, found, err := templates.One(tx, "name = ?", name)
+	row, found, err := Templates.One(tx, "name = ?", name)
 	if err == nil && !found {
 		err = web.Invalid("template", "there is no template %q; see the list of templates", name)
 	}
@@ -180,7 +131,7 @@ func templateOfOrder(tx *store.Tx, name string) (Template, error) {
 }
 
 // begin gives an entitlement the terms that were ordered.
-func (e *entitlement) begin(tx *store.Tx, in *Order) error {
+func (e *Record) begin(tx *store.Tx, in *Order) error {
 	t, err := templateOfOrder(tx, in.Template)
 	if err != nil {
 		return err
@@ -220,7 +171,7 @@ func (e *entitlement) begin(tx *store.Tx, in *Order) error {
 }
 
 // completeItems adds the template's defaults to the ordered items, and checks their terms.
-func (e *entitlement) completeItems(t *Template) error {
+func (e *Record) completeItems(t *Template) error {
 	var given [][]license.Field
 	for i, item := range e.Items {
 		given = append(given, item.Fields())
@@ -261,47 +212,28 @@ func merged(items, changes []signer.Terms, all signer.Terms) (list []signer.Term
 	return list
 }
 
-// dayOf is the last day of something as a day, also where a shop writes its midnight: that
-// is no moment at which it ends. Another text is left to its reader.
-func dayOf(text string) string {
-	if day, err := input.DayOrMidnight(text); err == nil {
-		return day
-	}
-	return issue.SpelledTime(text)
-}
-
-// parseDay reads a day or a moment in a field of a request. A last day gives the moment at which it is over.
-func parseDay(field, text string, last bool) (int64, error) {
-	at, err := license.ParseTime(dayOf(text), last)
-	if err != nil {
-		_, why := input.Day(text)
-		return 0, web.Invalid(field, "%s: %v", field, why)
-	}
-	return at, nil
-}
-
 // date says when items start and expire that don't say it, and when updates and support end.
-func (e *entitlement) date(in *Order, t *Template) error {
+func (e *Record) date(in *Order, t *Template) error {
 	start := e.Created
 	if in.FirstDay != "" {
 		var err error
-		if start, err = parseDay("firstDay", in.FirstDay, false); err != nil {
+		if start, err = ParseDay("firstDay", in.FirstDay, false); err != nil {
 			return err
 		}
 	}
-	lasting := func(months, days int) string { return lastDay(laterEnd(start/day*day, months, days)) }
-	last := dayOf(in.LastDay)
-	if _, err := parseDay("lastDay", last, true); err != nil && last != "" {
+	lasting := func(months, days int) string { return LastDay(LaterEnd(start/day*day, months, days)) }
+	last := DayOf(in.LastDay)
+	if _, err := ParseDay("lastDay", last, true); err != nil && last != "" {
 		return err
 	}
 	if last == "" && t.Trial && t.Months+t.Days > 0 {
-		last = license.FormatTime(later(start, t.Months, t.Days)) // whole days [FILE-4]
+		last = license.FormatTime(Later(start, t.Months, t.Days)) // whole days [FILE-4]
 	}
 	if last == "" && t.Months+t.Days > 0 {
 		last = lasting(t.Months, t.Days)
 	}
 	if last == "" && t.Model == issue.Perpetual {
-		last = dayOf(issue.Never)
+		last = DayOf(issue.Never)
 	}
 	for _, item := range e.Items {
 		if item["Start"] == "" {
@@ -317,7 +249,7 @@ func (e *entitlement) date(in *Order, t *Template) error {
 			return web.Invalid("lastDay", "item %s has no last day; give one, such as 2027-12-31, or take an article that says how long it lasts", item["ItemId"])
 		}
 	}
-	support := dayOf(in.SupportEnd)
+	support := DayOf(in.SupportEnd)
 	if support == "" && t.SupportMonths+t.SupportDays > 0 {
 		support = lasting(t.SupportMonths, t.SupportDays)
 	}
@@ -325,6 +257,6 @@ func (e *entitlement) date(in *Order, t *Template) error {
 		return nil
 	}
 	var err error
-	e.SupportEnd, err = parseDay("supportEnd", support, true)
+	e.SupportEnd, err = ParseDay("supportEnd", support, true)
 	return err
 }

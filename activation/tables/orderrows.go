@@ -1,4 +1,4 @@
-package api
+package tables
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/input"
@@ -28,7 +29,7 @@ type ImportedSale struct {
 }
 
 // orderRow plans a row of a table of orders.
-func (p *importPlan) orderRow(row *input.Row) (ImportedRow, error) {
+func (p *Plan) orderRow(row *input.Row) (ImportedRow, error) {
 	given := customerIn(row, "customer")
 	buyer, err := p.buyer(row.Line, given)
 	c := cmp.Or(buyer, given)
@@ -44,8 +45,8 @@ func (p *importPlan) orderRow(row *input.Row) (ImportedRow, error) {
 	if same, err := isThere(p.tx, in, buyer); err != nil || same {
 		return shown, err
 	}
-	in.row = rowDigest(row)
-	e, err := p.clerk.ordered(p.tx, in, cmp.Or(buyer.Organization, "new")) // any valid number
+	in.Row = rowDigest(row)
+	e, err := p.clerk.Ordered(p.tx, in, cmp.Or(buyer.Organization, "new")) // any valid number
 	if err != nil {
 		return shown, err
 	}
@@ -55,9 +56,9 @@ func (p *importPlan) orderRow(row *input.Row) (ImportedRow, error) {
 		shown.Detail = note
 		return shown, err
 	}
-	notes := append(buyer.ignored(given), e.warnings(p.clerk.unix())...)
+	notes := append(buyer.Ignored(given), e.Warnings(p.clerk.Unix())...)
 	if shown.Sale.NewCustomer {
-		notes = append(notes, p.customers.lookalikeOf(buyer))
+		notes = append(notes, p.customers.LookalikeOf(buyer))
 	}
 	shown.State, shown.Detail = RowNew, joinNotes(append(notes, note))
 	p.orders = append(p.orders, plannedOrder{row.Line, buyer, in})
@@ -65,11 +66,11 @@ func (p *importPlan) orderRow(row *input.Row) (ImportedRow, error) {
 }
 
 // buyer finds the customer of a row, or plans a new one. A name alone makes no customer: it may be a typing fault.
-func (p *importPlan) buyer(line int, given *Customer) (*Customer, error) {
-	c, err := p.customers.find(given)
+func (p *Plan) buyer(line int, given *sale.Customer) (*sale.Customer, error) {
+	c, err := p.customers.Find(given)
 	id := identity{field: "organization", text: given.Organization}
 	switch first, planned := p.claims[id]; {
-	case planned && given.Name != "" && !given.sameName(first.Customer):
+	case planned && given.Name != "" && !given.SameName(first.Customer):
 		return nil, repeatedCustomer(id, first)
 	case c != nil && given.Organization == "" && len(given.Contacts) > 0 && len(c.Contacts) == 0:
 		return nil, web.Invalid("name", "customer %s has this name, but no mail address; "+
@@ -84,11 +85,11 @@ func (p *importPlan) buyer(line int, given *Customer) (*Customer, error) {
 	case given.Organization == "" && len(given.Contacts) == 0:
 		return nil, web.Invalid("name", "no customer is called %q; give a mail address or a number to make one", given.Name)
 	}
-	given.nameByMail()
+	given.NameByMail()
 	if err := p.checkCustomer(given); err != nil {
 		return nil, err
 	}
-	p.customers.add(given)
+	p.customers.Add(given)
 	p.puts = append(p.puts, plannedCustomer{line, given})
 	_, err = p.claimCustomer(line, given)
 	return given, err
@@ -98,18 +99,18 @@ func (p *importPlan) buyer(line int, given *Customer) (*Customer, error) {
 var rounded = regexp.MustCompile(`^[0-9]([.,][0-9]+)?E\+[0-9]+$`)
 
 // orderIn is the order in a row, without its customer.
-func (p *importPlan) orderIn(row *input.Row) (in *Order, err error) {
-	in = &Order{
+func (p *Plan) orderIn(row *input.Row) (in *sale.Order, err error) {
+	in = &sale.Order{
 		Template: row.Text("template"), Order: row.Text("order"), License: row.Text("license"), Note: row.Text("note"),
 	}
-	switch Delivery(strings.ToLower(row.Text(forColumn))) {
+	switch sale.Delivery(strings.ToLower(row.Text(ForColumn))) {
 	case "":
-	case ForDevices:
+	case sale.ForDevices:
 		in.Devices = true
-	case Hosted:
+	case sale.Hosted:
 		in.Hosted = new(true)
 	default:
-		return nil, web.Invalid(forColumn, "%q is not known; write devices or hosted, or leave it empty", row.Text(forColumn))
+		return nil, web.Invalid(ForColumn, "%q is not known; write devices or hosted, or leave it empty", row.Text(ForColumn))
 	}
 	if rounded.MatchString(in.Order) {
 		return nil, web.Invalid("order", "a spreadsheet has rounded this to %s; give the column the format Text", in.Order)
@@ -132,8 +133,8 @@ func (p *importPlan) orderIn(row *input.Row) (in *Order, err error) {
 }
 
 // dayIn is the day in a field, or a moment in the form of the license text, as an export has it.
-func (p *importPlan) dayIn(row *input.Row, field string) (string, error) {
-	text := dayOf(row.Text(field))
+func (p *Plan) dayIn(row *input.Row, field string) (string, error) {
+	text := sale.DayOf(row.Text(field))
 	if _, err := license.ParseTime(text, true); err == nil || text == "" {
 		return text, nil
 	}
@@ -146,23 +147,23 @@ func (p *importPlan) dayIn(row *input.Row, field string) (string, error) {
 
 // isThere reports whether a row is an entitlement that was exported and did not change since.
 // Empty cells stand for what the article says.
-func isThere(tx *store.Tx, in *Order, buyer *Customer) (bool, error) {
+func isThere(tx *store.Tx, in *sale.Order, buyer *sale.Customer) (bool, error) {
 	if in.License == "" {
 		return false, nil
 	}
-	row, found, err := entitlements.One(tx, "license = ?", in.License)
+	row, found, err := sale.Records.One(tx, "license = ?", in.License)
 	if err != nil || !found {
 		return false, err
 	}
 	e, first := row.V, row.V.Items[0]
 	fits := func(cell, sold string) bool { return cell == "" || cell == sold }
 	return e.Organization == buyer.Organization && fits(in.Terms["Quota"], first["Quota"]) &&
-		fits(in.FirstDay, dayOf(first["Start"])) && fits(in.LastDay, lastDay(e.Expires)) &&
+		fits(in.FirstDay, sale.DayOf(first["Start"])) && fits(in.LastDay, sale.LastDay(e.Expires)) &&
 		e.Template == in.Template && e.Order == in.Order && e.Note == in.Note, nil
 }
 
 // saleOf is an entitlement as a preview shows it.
-func saleOf(e *entitlement, buyer *Customer) *ImportedSale {
+func saleOf(e *sale.Record, buyer *sale.Customer) *ImportedSale {
 	var quantities []string
 	for _, item := range e.Items {
 		it, _ := license.ParseItem(item.Fields()) // the order was checked
@@ -170,8 +171,8 @@ func saleOf(e *entitlement, buyer *Customer) *ImportedSale {
 	}
 	firstDay, _, _ := strings.Cut(e.Items[0]["Start"], "T")
 	return &ImportedSale{
-		Template: e.Template, Quantity: strings.Join(quantities, ", "), FirstDay: firstDay, LastDay: lastDay(e.Expires),
-		Order: e.Order, Devices: e.Devices, Hosted: e.hosted(), NewCustomer: buyer.isNew(),
+		Template: e.Template, Quantity: strings.Join(quantities, ", "), FirstDay: firstDay, LastDay: sale.LastDay(e.Expires),
+		Order: e.Order, Devices: e.Devices, Hosted: e.IsHosted(), NewCustomer: buyer.IsNew(),
 	}
 }
 

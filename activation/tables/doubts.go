@@ -1,4 +1,4 @@
-package api
+package tables
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster/activation/sale"
 	"muster/internal/input"
 )
 
@@ -24,7 +25,7 @@ var shopEvent = regexp.MustCompile(
 	`(?i)\bnext|bill|invoice|payment|charge|deliver|\bship|remind|follow|nächste|rechnung|zahlung|liefer|versand`)
 
 // doubts are the columns that may have been misunderstood. There are none once a person has chosen the columns.
-func (p *importPlan) doubts(kind *tableKind) (doubts []string) {
+func (p *Plan) doubts(kind *Kind) (doubts []string) {
 	if p.table.Chosen() {
 		return nil
 	}
@@ -43,7 +44,7 @@ func (p *importPlan) doubts(kind *tableKind) (doubts []string) {
 	return doubts
 }
 
-func (p *importPlan) doubtOfUnused(kind *tableKind, c input.Column) string {
+func (p *Plan) doubtOfUnused(kind *Kind, c input.Column) string {
 	for _, f := range kind.fields {
 		used := p.table.Title(f.Name)
 		if used != "" && strings.EqualFold(used, c.Title) {
@@ -62,7 +63,7 @@ func (p *importPlan) doubtOfUnused(kind *tableKind, c input.Column) string {
 
 // mayMean reports whether a column looks like a term of an order. A day in the future may be a last day, unless its
 // title says what it is.
-func (p *importPlan) mayMean(c input.Column, field string) bool {
+func (p *Plan) mayMean(c input.Column, field string) bool {
 	hint := termHints[field]
 	if hint == nil || otherTime.MatchString(c.Title) {
 		return false
@@ -71,7 +72,7 @@ func (p *importPlan) mayMean(c input.Column, field string) bool {
 		return true
 	}
 	day, err := p.table.Day(c.Example)
-	return field == "last day" && err == nil && day > lastDay(p.clerk.unix()+1) && !shopEvent.MatchString(c.Title)
+	return field == "last day" && err == nil && day > sale.LastDay(p.clerk.Unix()+1) && !shopEvent.MatchString(c.Title)
 }
 
 // companyName is what hardly anybody takes as a customer number.
@@ -79,14 +80,14 @@ var companyName = regexp.MustCompile(`^\p{Lu}\p{Ll}\D*$| `)
 
 // companyAsNumber is a name that would become a customer number, "" for none. muster's own tables have numbers under
 // the title "organization", and other programs have companies there.
-func (p *importPlan) companyAsNumber() string {
+func (p *Plan) companyAsNumber() string {
 	title := p.table.Title("organization")
 	if !strings.EqualFold(title, "organization") || title == "organization" && len(unusedOf(p.table)) == 0 {
 		return ""
 	}
 	i := slices.IndexFunc(p.table.Rows, func(row input.Row) bool {
 		number := row.Text("organization")
-		return companyName.MatchString(number) && p.customers.byNumber[number] == nil
+		return companyName.MatchString(number) && p.customers.ByNumber[number] == nil
 	})
 	if i < 0 {
 		return ""

@@ -1,4 +1,4 @@
-package api
+package hostsync
 
 import (
 	"context"
@@ -10,14 +10,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"muster/activation/hosts"
+	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/notices"
 	"muster/license"
 )
-
-// This file keeps the hosts equal to what was sold [HOST-3]. All of its state is in the entitlements, and each step can
-// be repeated. So a crash of either side needs no recovery of its own.
 
 const (
 	// hostsEvery is how often the loop looks for work that no change has woken it for.
@@ -38,9 +36,9 @@ const (
 // the license may have changed during the try.
 var retryPauses = []int64{0, 1, 4, 15, 60, 240}
 
-// keeper keeps the hosts equal to what was sold.
-type keeper struct {
-	*office
+// Keeper keeps the hosts equal to what was sold.
+type Keeper struct {
+	*sale.Office
 	Links hosts.Pool
 
 	log     *slog.Logger
@@ -48,21 +46,13 @@ type keeper struct {
 	watches hostWatches
 }
 
-// newKeeper makes a keeper for the sales of an office.
-func newKeeper(o *office, log *slog.Logger, repeated *notices.Log) *keeper {
-	return &keeper{office: o, Links: hosts.Pool{Vault: o.Store.Vault}, log: log, notices: repeated}
+// New makes a keeper for the sales of an office.
+func New(o *sale.Office, log *slog.Logger, repeated *notices.Log) *Keeper {
+	return &Keeper{Office: o, Links: hosts.Pool{Vault: o.Store.Vault}, log: log, notices: repeated}
 }
 
-// wakeHosts says that a host may lack a change.
-func (o *office) wakeHosts() {
-	select {
-	case o.HostWork <- struct{}{}:
-	default:
-	}
-}
-
-// keepHosts runs until ctx ends. Each host has a goroutine of its own, so that a slow one delays no other.
-func (k *keeper) keepHosts(ctx context.Context) {
+// Run runs until ctx ends. Each host has a goroutine of its own, so that a slow one delays no other.
+func (k *Keeper) Run(ctx context.Context) {
 	defer k.Links.Close()
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -91,7 +81,7 @@ func (k *keeper) keepHosts(ctx context.Context) {
 	}
 }
 
-func (k *keeper) hostLinks(ctx context.Context) (links []*hosts.Link, err error) {
+func (k *Keeper) hostLinks(ctx context.Context) (links []*hosts.Link, err error) {
 	err = k.Store.Read(ctx, func(tx *store.Tx) error {
 		links, err = k.Links.All(tx)
 		return err
@@ -99,25 +89,25 @@ func (k *keeper) hostLinks(ctx context.Context) (links []*hosts.Link, err error)
 	return links, err
 }
 
-func (k *keeper) logSync(ctx context.Context, err error) {
+func (k *Keeper) logSync(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil {
 		k.notices.Tell(slog.LevelError, "hosts", 1, "hosts could not be updated; it is tried again", "error", err)
 	}
 }
 
 // keepHost runs syncHost, and unlocks the link that the caller has locked.
-func (k *keeper) keepHost(ctx context.Context, link *hosts.Link) {
-	worked, err := k.syncHost(ctx, link, false)
+func (k *Keeper) keepHost(ctx context.Context, link *hosts.Link) {
+	worked, err := k.Sync(ctx, link, false)
 	link.Syncing.Unlock()
 	if worked { // a change may have come meanwhile
-		k.wakeHosts()
+		k.WakeHosts()
 	}
 	k.logSync(ctx, err)
 }
 
-// syncHost checks and compares a host if that is due or forced, and delivers what it lacks. That the host is away is no
+// Sync checks and compares a host if that is due or forced, and delivers what it lacks. That the host is away is no
 // error: its link keeps that.
-func (k *keeper) syncHost(ctx context.Context, link *hosts.Link, forced bool) (worked bool, err error) {
+func (k *Keeper) Sync(ctx context.Context, link *hosts.Link, forced bool) (worked bool, err error) {
 	if forced || link.CheckIsDue() {
 		worked, err = true, k.watchHost(ctx, link, forced)
 	}
@@ -134,11 +124,11 @@ func (k *keeper) syncHost(ctx context.Context, link *hosts.Link, forced bool) (w
 }
 
 // deliverWaiting delivers a batch of the licenses that a host lacks, and returns how many it has tried.
-func (k *keeper) deliverWaiting(ctx context.Context, link *hosts.Link) (int, error) {
-	var rows []store.Row[entitlement]
+func (k *Keeper) deliverWaiting(ctx context.Context, link *hosts.Link) (int, error) {
+	var rows []store.Row[sale.Record]
 	err := k.Store.Read(ctx, func(tx *store.Tx) (err error) {
-		rows, err = entitlements.All(tx, "host = ? AND waiting IS NOT NULL AND "+
-			"coalesce(doc ->> '$.hosting.retry', 0) <= ? ORDER BY waiting LIMIT ?", link.Name, k.unix(), deliveryBatch)
+		rows, err = sale.Records.All(tx, "host = ? AND waiting IS NOT NULL AND "+
+			"coalesce(doc ->> '$.hosting.retry', 0) <= ? ORDER BY waiting LIMIT ?", link.Name, k.Unix(), deliveryBatch)
 		return err
 	})
 	if err != nil {
@@ -154,7 +144,7 @@ func (k *keeper) deliverWaiting(ctx context.Context, link *hosts.Link) (int, err
 
 // deliver tries to bring a license to its host, and notes the outcome. A failure counts against the license, unless the
 // host fails its check too. So one license can't hold up the others.
-func (k *keeper) deliver(ctx context.Context, link *hosts.Link, row *store.Row[entitlement]) error {
+func (k *Keeper) deliver(ctx context.Context, link *hosts.Link, row *store.Row[sale.Record]) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -164,8 +154,8 @@ func (k *keeper) deliver(ctx context.Context, link *hosts.Link, row *store.Row[e
 			return err
 		}
 	}
-	return k.editHosted(ctx, row.ID, link, func(tx *store.Tx, e *entitlement) error {
-		noteDelivery(e.Hosting, sent, outcome, k.unix())
+	return k.EditHosted(ctx, row.ID, link, func(tx *store.Tx, e *sale.Record) error {
+		noteDelivery(e.Hosting, sent, outcome, k.Unix())
 		if errors.Is(outcome, errHostHasNewer) {
 			return addNewer(tx, link.Name, e.License)
 		}
@@ -175,8 +165,8 @@ func (k *keeper) deliver(ctx context.Context, link *hosts.Link, row *store.Row[e
 
 // send signs the file of a license unless it has one, and imports it. It asks for the host's revision first: a revision
 // that was signed without asking could pass one that a restore has lost.
-func (k *keeper) send(ctx context.Context, link *hosts.Link, row *store.Row[entitlement]) (hosts.File, error) {
-	project := row.V.project()
+func (k *Keeper) send(ctx context.Context, link *hosts.Link, row *store.Row[sale.Record]) (hosts.File, error) {
+	project := row.V.Project()
 	there, err := link.Revision(ctx, project)
 	var newer *license.File
 	if err == nil && there > row.V.Hosting.Signed {
@@ -185,8 +175,8 @@ func (k *keeper) send(ctx context.Context, link *hosts.Link, row *store.Row[enti
 	if err != nil {
 		return hosts.File{}, err
 	}
-	var signed hosting
-	err = k.editHosted(ctx, row.ID, link, func(tx *store.Tx, e *entitlement) error {
+	var signed sale.HostState
+	err = k.EditHosted(ctx, row.ID, link, func(tx *store.Tx, e *sale.Record) error {
 		err := k.signForHost(tx, e, link.Server, newer)
 		signed = *e.Hosting
 		return err
@@ -201,12 +191,12 @@ func (k *keeper) send(ctx context.Context, link *hosts.Link, row *store.Row[enti
 	return *signed.File, err
 }
 
-// editHosted changes an entitlement, unless the link is no longer that of its host.
-func (k *keeper) editHosted(
-	ctx context.Context, id int64, link *hosts.Link, edit func(*store.Tx, *entitlement) error,
+// EditHosted changes an entitlement, unless the link is no longer that of its host.
+func (k *Keeper) EditHosted(
+	ctx context.Context, id int64, link *hosts.Link, edit func(*store.Tx, *sale.Record) error,
 ) error {
 	return k.Store.Write(ctx, func(tx *store.Tx) error {
-		row, found, err := entitlements.One(tx, "id = ? AND host = (SELECT name FROM hosts WHERE server = ?)",
+		row, found, err := sale.Records.One(tx, "id = ? AND host = (SELECT name FROM hosts WHERE server = ?)",
 			id, link.Server.String())
 		if err != nil || !found {
 			return err
@@ -214,14 +204,14 @@ func (k *keeper) editHosted(
 		if err := edit(tx, &row.V); err != nil {
 			return err
 		}
-		return entitlements.Put(tx, &row)
+		return sale.Records.Put(tx, &row)
 	})
 }
 
 // signForHost gives an entitlement the file with all its changes. newer is the host's file if it is an unknown one.
-func (k *keeper) signForHost(tx *store.Tx, e *entitlement, host license.UUID, newer *license.File) error {
-	h, now := e.Hosting, k.unix()
-	terms, err := e.forHost(host, now)
+func (k *Keeper) signForHost(tx *store.Tx, e *sale.Record, host license.UUID, newer *license.File) error {
+	h, now := e.Hosting, k.Unix()
+	terms, err := e.ForHost(host, now)
 	if err == nil && newer != nil && newer.Revision > h.Signed {
 		err = followNewer(tx, e, newer, terms.Items)
 	}
@@ -229,7 +219,7 @@ func (k *keeper) signForHost(tx *store.Tx, e *entitlement, host license.UUID, ne
 		return err
 	}
 	h.Signed++
-	stock := e.hostStock()
+	stock := e.HostStock()
 	f, text, err := k.Signer.SignFrom(tx, stock, &signer.Order{
 		Entitlement: terms, Servers: []license.UUID{host}, Revision: h.Signed, Activated: e.Activated, At: now,
 		By: hostSigner,
@@ -242,11 +232,11 @@ func (k *keeper) signForHost(tx *store.Tx, e *entitlement, host license.UUID, ne
 	if h.NewKey {
 		h.KeyFrom = h.Signed
 	}
-	return k.tellIfStopped(tx, stock)
+	return k.TellIfStopped(tx, stock)
 }
 
 // noteDelivery keeps the outcome of a delivery. The entitlement may have changed since the file was signed.
-func noteDelivery(h *hosting, sent hosts.File, outcome error, now int64) {
+func noteDelivery(h *sale.HostState, sent hosts.File, outcome error, now int64) {
 	switch {
 	case outcome != nil:
 		noteFailure(h, outcome, now)
@@ -258,20 +248,39 @@ func noteDelivery(h *hosting, sent hosts.File, outcome error, now int64) {
 	}
 }
 
-func noteFailure(h *hosting, failure error, now int64) {
+func noteFailure(h *sale.HostState, failure error, now int64) {
 	h.Retry = now + retryPauses[min(h.Failures, len(retryPauses)-1)]
 	h.Failures++
 	if !errors.Is(failure, hosts.ErrAway) || h.Failures > lostAnswersMax {
-		h.Error = awayCause(failure)
+		h.Error = AwayCause(failure)
 	}
 	if errors.Is(failure, hosts.ErrRevisionTaken) {
 		h.File = nil
 	}
 }
 
-// retryNow ends the pauses of a host's failed deliveries, or with "" those of all hosts.
-func (k *keeper) retryNow(tx *store.Tx, host string) error {
-	tx.Done = append(tx.Done, k.wakeHosts)
+// RetryNow ends the pauses of a host's failed deliveries, or with "" those of all hosts.
+func (k *Keeper) RetryNow(tx *store.Tx, host string) error {
+	tx.Done = append(tx.Done, k.WakeHosts)
 	return tx.Run("UPDATE entitlements INDEXED BY entitlements_waiting SET doc = json_remove(doc, '$.hosting.retry') "+
 		"WHERE waiting IS NOT NULL AND ? IN ('', host) AND doc ->> '$.hosting.retry' IS NOT NULL", host)
+}
+
+// SignWaiver signs an exception from FreeCap.
+func (k *Keeper) SignWaiver(ctx context.Context, o signer.WaiverOrder) (w *license.Waiver, err error) {
+	o.At = k.Unix()
+	err = k.Store.Write(ctx, func(tx *store.Tx) (err error) {
+		w, err = k.Signer.SignWaiver(tx, o)
+		return err
+	})
+	return w, err
+}
+
+// freeSeatsOfOldKey is the last step of a delivery with a new key, before anybody gets that key.
+func (k *Keeper) freeSeatsOfOldKey(ctx context.Context, link *hosts.Link, p hosts.Project) error {
+	w, err := k.SignWaiver(ctx, signer.WaiverOrder{License: p.License, Host: link.Server, By: hostSigner})
+	if err != nil {
+		return err
+	}
+	return link.FreeAll(ctx, p, w)
 }

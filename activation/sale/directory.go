@@ -1,4 +1,4 @@
-package api
+package sale
 
 import (
 	"cmp"
@@ -12,17 +12,18 @@ import (
 	"muster/internal/words"
 )
 
-// directory finds customers [ACT-4]. A number identifies a customer, and so does a name together with a mail address.
+// Directory finds customers [ACT-4]. A number identifies a customer, and so does a name together with a mail address.
 // People share names, and a reseller gives one address for many buyers.
-type directory struct {
-	byNumber map[string]*Customer
+type Directory struct {
+	ByNumber map[string]*Customer
 	byMail   map[string][]*Customer  // by mailKey, oldest first
 	byName   map[string][]*Customer  // by nameKey
 	byBoth   map[[2]string]*Customer // by mailKey and nameKey, the oldest
 	nameless map[string]*Customer    // by contactsKey, the oldest
 }
 
-func nameKey(name string) string { return strings.ToLower(strings.Join(strings.Fields(name), " ")) }
+// NameKey is a name as it is compared.
+func NameKey(name string) string { return strings.ToLower(strings.Join(strings.Fields(name), " ")) }
 
 func mailKey(contact string) string {
 	if address, err := netmail.ParseAddress(strings.TrimSpace(contact)); err == nil {
@@ -31,8 +32,8 @@ func mailKey(contact string) string {
 	return strings.ToLower(contact)
 }
 
-// mailKeys are the customer's addresses, sorted and each once.
-func (c *Customer) mailKeys() []string {
+// MailKeys are the customer's addresses, sorted and each once.
+func (c *Customer) MailKeys() []string {
 	keys := make([]string, len(c.Contacts))
 	for i, contact := range c.Contacts {
 		keys[i] = mailKey(contact)
@@ -41,46 +42,47 @@ func (c *Customer) mailKeys() []string {
 	return slices.Compact(keys)
 }
 
-func (c *Customer) contactsKey() string { return strings.Join(c.mailKeys(), "\n") }
+// ContactsKey is equal for customers with the same addresses.
+func (c *Customer) ContactsKey() string { return strings.Join(c.MailKeys(), "\n") }
 
-// directoryOf reads the customers that meet a condition.
-func directoryOf(tx *store.Tx, f filter) (*directory, error) {
-	d := &directory{
-		byNumber: map[string]*Customer{}, byMail: map[string][]*Customer{}, byName: map[string][]*Customer{},
+// DirectoryOf reads the customers that meet a condition.
+func DirectoryOf(tx *store.Tx, f store.Filter) (*Directory, error) {
+	d := &Directory{
+		ByNumber: map[string]*Customer{}, byMail: map[string][]*Customer{}, byName: map[string][]*Customer{},
 		byBoth: map[[2]string]*Customer{}, nameless: map[string]*Customer{},
 	}
-	rows, err := customers.All(tx, f.String()+" ORDER BY id", f.args...)
+	rows, err := Customers.All(tx, f.String()+" ORDER BY id", f.Args...)
 	for i := range rows {
 		c := &rows[i].V
-		d.add(c)
-		d.byName[nameKey(c.Name)] = append(d.byName[nameKey(c.Name)], c)
+		d.Add(c)
+		d.byName[NameKey(c.Name)] = append(d.byName[NameKey(c.Name)], c)
 	}
 	return d, err
 }
 
-// add makes a customer known by number and mail addresses.
-func (d *directory) add(c *Customer) {
+// Add makes a customer known by number and mail addresses.
+func (d *Directory) Add(c *Customer) {
 	if c.Organization != "" {
-		d.byNumber[c.Organization] = c
+		d.ByNumber[c.Organization] = c
 	}
-	if !c.hasName() {
-		key := c.contactsKey()
+	if !c.HasName() {
+		key := c.ContactsKey()
 		d.nameless[key] = cmp.Or(d.nameless[key], c)
 	}
-	for _, mail := range c.mailKeys() {
+	for _, mail := range c.MailKeys() {
 		d.byMail[mail] = append(d.byMail[mail], c)
-		both := [2]string{mail, nameKey(c.Name)}
+		both := [2]string{mail, NameKey(c.Name)}
 		d.byBoth[both] = cmp.Or(d.byBoth[both], c)
 	}
 }
 
 // withMail is the customer who has the given name and one of the given addresses, nil for none.
-func (d *directory) withMail(given *Customer) *Customer {
-	if !given.hasName() {
+func (d *Directory) withMail(given *Customer) *Customer {
+	if !given.HasName() {
 		return d.withMailAlone(given)
 	}
 	for _, contact := range given.Contacts {
-		if c := d.byBoth[[2]string{mailKey(contact), nameKey(given.Name)}]; c != nil {
+		if c := d.byBoth[[2]string{mailKey(contact), NameKey(given.Name)}]; c != nil {
 			return c
 		}
 	}
@@ -89,11 +91,11 @@ func (d *directory) withMail(given *Customer) *Customer {
 
 // withMailAlone finds a customer without the help of a name. That is the one who was created with just these
 // addresses, or else one who has all of them and is the only owner of at least one.
-func (d *directory) withMailAlone(given *Customer) *Customer {
-	if c := d.nameless[given.contactsKey()]; c != nil {
+func (d *Directory) withMailAlone(given *Customer) *Customer {
+	if c := d.nameless[given.ContactsKey()]; c != nil {
 		return c
 	}
-	for _, mail := range given.mailKeys() {
+	for _, mail := range given.MailKeys() {
 		if owners := d.byMail[mail]; len(owners) == 1 && len(owners[0].missingMails(given)) == 0 {
 			return owners[0]
 		}
@@ -104,41 +106,41 @@ func (d *directory) withMailAlone(given *Customer) *Customer {
 // sharersMax bounds the work for an address that many customers have. 1.0.0 joined only so many of them.
 const sharersMax = 10
 
-// sharingMail are the oldest other customers with one of a customer's addresses.
-func (d *directory) sharingMail(c *Customer) (others []*Customer) {
-	for _, mail := range c.mailKeys() {
+// SharingMail are the oldest other customers with one of a customer's addresses.
+func (d *Directory) SharingMail(c *Customer) (others []*Customer) {
+	for _, mail := range c.MailKeys() {
 		owners := d.byMail[mail]
 		others = append(others, owners[:min(len(owners), sharersMax)]...)
 	}
 	return slices.DeleteFunc(others, func(other *Customer) bool { return other == c })
 }
 
-// lookalikeOf points out that a new customer has the name or the mail address of a known one, "" if not.
-func (d *directory) lookalikeOf(c *Customer) string {
+// LookalikeOf points out that a new customer has the name or the mail address of a known one, "" if not.
+func (d *Directory) LookalikeOf(c *Customer) string {
 	if c.Organization != "" {
 		return ""
 	}
-	for _, mail := range c.mailKeys() {
+	for _, mail := range c.MailKeys() {
 		if owners := d.byMail[mail]; len(owners) > 0 && owners[0] != c {
 			return fmt.Sprintf("%q is a new customer, but %q has the address %s too", c.Name, owners[0].Name, mail)
 		}
 	}
-	if namesakes := d.byName[nameKey(c.Name)]; len(namesakes) > 0 {
+	if namesakes := d.byName[NameKey(c.Name)]; len(namesakes) > 0 {
 		return "customer " + namesakes[0].Organization + " has the same name, but not this mail address"
 	}
 	return ""
 }
 
-// find is the customer that a row of a table means, nil for a new one. The name decides only where the row or the
+// Find is the customer that a row of a table means, nil for a new one. The name decides only where the row or the
 // customer has no mail address.
-func (d *directory) find(given *Customer) (*Customer, error) {
+func (d *Directory) Find(given *Customer) (*Customer, error) {
 	if given.Organization != "" {
-		return d.byNumber[given.Organization], nil
+		return d.ByNumber[given.Organization], nil
 	}
 	if c := d.withMail(given); c != nil {
 		return c, nil
 	}
-	switch namesakes := d.byName[nameKey(given.Name)]; {
+	switch namesakes := d.byName[NameKey(given.Name)]; {
 	case len(namesakes) == 1 && (len(given.Contacts) == 0 || len(namesakes[0].Contacts) == 0):
 		return namesakes[0], nil
 	case len(namesakes) > 1 && len(given.Contacts) == 0:
@@ -148,10 +150,11 @@ func (d *directory) find(given *Customer) (*Customer, error) {
 	return nil, nil
 }
 
-func (c *Customer) sameName(other *Customer) bool { return nameKey(c.Name) == nameKey(other.Name) }
+// SameName compares names without regard to case and blanks.
+func (c *Customer) SameName(other *Customer) bool { return NameKey(c.Name) == NameKey(other.Name) }
 
-// hasName is false also for a customer who is called by a mail address; see [Customer.nameByMail].
-func (c *Customer) hasName() bool { return c.Name != "" && !c.HasMail(c.Name) }
+// HasName is false also for a customer who is called by a mail address; see [Customer.NameByMail].
+func (c *Customer) HasName() bool { return c.Name != "" && !c.HasMail(c.Name) }
 
 // HasMail reports whether the customer has a mail address, in any case.
 func (c *Customer) HasMail(address string) bool {
@@ -163,9 +166,9 @@ func (c *Customer) missingMails(given *Customer) []string {
 	return slices.DeleteFunc(slices.Clone(given.Contacts), c.HasMail)
 }
 
-// ignored says what an order gives that its customer does not have: an order changes no customer.
-func (c *Customer) ignored(given *Customer) (warnings []string) {
-	if given.Name != "" && !c.sameName(given) {
+// Ignored says what an order gives that its customer does not have: an order changes no customer.
+func (c *Customer) Ignored(given *Customer) (warnings []string) {
+	if given.Name != "" && !c.SameName(given) {
 		warnings = append(warnings, fmt.Sprintf("the customer is called %q, not %q", c.Name, given.Name))
 	}
 	if others := c.missingMails(given); len(others) > 0 {
@@ -174,20 +177,17 @@ func (c *Customer) ignored(given *Customer) (warnings []string) {
 	return warnings
 }
 
-// mailFilter selects the customers with a mail address that contains one of the texts. search is [matching] or
-// [wholeWords].
-func mailFilter(search func(string) string, texts ...string) (f filter) {
+// MailFilter selects the customers with a mail address that contains one of the texts. search is
+// [store.Matching] or [store.WholeWords].
+func MailFilter(search func(string) string, texts ...string) (f store.Filter) {
 	var conditions []string // a further "false OR" would make SQLite read all customers
 	for _, text := range texts {
 		if words := search(mailKey(text)); words != "" {
 			conditions = append(conditions, "id IN (SELECT rowid FROM customer_search WHERE customer_search MATCH ?) "+
 				"AND instr(lower(doc ->> '$.contacts'), lower(?))")
-			f.args = append(f.args, words, mailKey(text))
+			f.Args = append(f.Args, words, mailKey(text))
 		}
 	}
-	f.and("(" + cmp.Or(strings.Join(conditions, " OR "), "false") + ")")
+	f.And("(" + cmp.Or(strings.Join(conditions, " OR "), "false") + ")")
 	return f
 }
-
-// wholeWords is [matching] for a complete text. A search for words that begin with "com" would read most of the index.
-func wholeWords(text string) string { return strings.TrimSuffix(matching(text), "*") }

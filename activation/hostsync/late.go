@@ -1,4 +1,4 @@
-package api
+package hostsync
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/activation/hosts"
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/words"
 )
@@ -23,8 +24,8 @@ type lateWatch struct {
 }
 
 // tellLate warns if another change has waited for longer than awayPatience.
-func (k *keeper) tellLate(ctx context.Context, watch *lateWatch) error {
-	now := k.unix()
+func (k *Keeper) tellLate(ctx context.Context, watch *lateWatch) error {
+	now := k.Unix()
 	upTo := now - int64(awayPatience/time.Second)
 	if now < watch.toldAt+lateWarningPause {
 		return nil
@@ -45,13 +46,13 @@ func (k *keeper) tellLate(ctx context.Context, watch *lateWatch) error {
 }
 
 // lateWarning names a license whose change began to wait between two moments, or is "" if there is none.
-func (k *keeper) lateWarning(tx *store.Tx, from, upTo int64) (string, error) {
-	row, found, err := entitlements.One(tx, "id = (SELECT id FROM entitlements INDEXED BY entitlements_waiting "+
+func (k *Keeper) lateWarning(tx *store.Tx, from, upTo int64) (string, error) {
+	row, found, err := sale.Records.One(tx, "id = (SELECT id FROM entitlements INDEXED BY entitlements_waiting "+
 		"WHERE waiting >= ? AND waiting < ? LIMIT 1)", from, upTo)
 	if err != nil || !found {
 		return "", err
 	}
-	count, err := waitingBefore(tx, upTo)
+	count, err := WaitingBefore(tx, upTo)
 	if err != nil {
 		return "", err
 	}
@@ -61,14 +62,14 @@ func (k *keeper) lateWarning(tx *store.Tx, from, upTo int64) (string, error) {
 		waited, awayPatience.Minutes(), row.V.License, cause), err
 }
 
-// waitingBefore counts the licenses whose change began to wait before a moment.
-func waitingBefore(tx *store.Tx, moment int64) (int, error) {
+// WaitingBefore counts the licenses whose change began to wait before a moment.
+func WaitingBefore(tx *store.Tx, moment int64) (int, error) {
 	n, _, err := store.Value[int](tx, "SELECT count(*) FROM entitlements INDEXED BY entitlements_waiting "+
 		"WHERE waiting < ?", moment)
 	return n, err
 }
 
-func (k *keeper) whyLate(tx *store.Tx, h *hosting) (string, error) {
+func (k *Keeper) whyLate(tx *store.Tx, h *sale.HostState) (string, error) {
 	link, err := k.Links.Named(tx, h.Host)
 	if err != nil {
 		return "", err
@@ -82,12 +83,12 @@ func (k *keeper) whyLate(tx *store.Tx, h *hosting) (string, error) {
 	case !k.Signer.Ready():
 		return "the signing key is locked; an owner unlocks it on the page Signing key", err
 	case link.Status().Err != nil:
-		return "host " + h.Host + " can't be used: " + awayCause(link.Status().Err), err
+		return "host " + h.Host + " can't be used: " + AwayCause(link.Status().Err), err
 	case h.Error != "":
 		return h.Error, err
 	}
 	return "see the page Hosts", err
 }
 
-// awayCause is the text of an error without the words of [hosts.ErrAway].
-func awayCause(err error) string { return strings.TrimPrefix(err.Error(), hosts.ErrAway.Error()+": ") }
+// AwayCause is the text of an error without the words of [hosts.ErrAway].
+func AwayCause(err error) string { return strings.TrimPrefix(err.Error(), hosts.ErrAway.Error()+": ") }

@@ -1,4 +1,4 @@
-package api
+package sale
 
 import (
 	"cmp"
@@ -14,13 +14,13 @@ import (
 )
 
 // A hosted entitlement is served by one of the vendor's hosts [HOST-1]. A change only notes that the host lacks
-// something, so it waits for neither host nor signer. hostsync.go then signs and delivers a license file.
+// something, so it waits for neither host nor signer. Package hostsync then signs and delivers a license file.
 //
 // That file says everything: a suspension, an end, or a move to the customer's own server revokes its items. So one
 // number, the host's revision, shows whether both sides agree.
 
-// hosting is the part of an entitlement that concerns its host.
-type hosting struct {
+// HostState is the part of an entitlement that concerns its host.
+type HostState struct {
 	Host  string `json:"host"`            // "" until it is placed
 	Moved bool   `json:"moved,omitempty"` // to the customer's own servers [HOST-7]
 
@@ -40,7 +40,7 @@ type hosting struct {
 	Overwrite  bool   `json:"overwrite,omitempty"`  // the next file replaces a newer one of the host
 
 	Counts []movedCount      `json:"counts,omitempty"`
-	Told   map[string]string `json:"told,omitempty"` // the last mail about each item's quota, see quotaAlert
+	Told   map[string]string `json:"told,omitempty"` // the last mail about each item's quota, see package hostsync
 }
 
 // Hosting is how a hosted entitlement stands.
@@ -54,14 +54,14 @@ type Hosting struct {
 	Newer bool `json:"newer,omitempty"`
 }
 
-func (e *entitlement) hostingView() *Hosting {
+func (e *Record) hostingView() *Hosting {
 	h := e.Hosting
 	if h == nil {
 		return nil
 	}
 	v := &Hosting{Host: h.Host, Waiting: words.UnixTime(h.Waiting), Error: h.Error}
 	if h.Host != "" {
-		v.Project = e.project().ID()
+		v.Project = e.Project().ID()
 	}
 	return v
 }
@@ -79,26 +79,28 @@ const (
 // Deliveries are all ways.
 var Deliveries = []Delivery{Hosted, ForServers, ForDevices}
 
-func (e *entitlement) delivery() Delivery {
+// Delivery is the way in which the license reaches applications now.
+func (e *Record) Delivery() Delivery {
 	switch {
 	case e.Devices:
 		return ForDevices
-	case e.hosted():
+	case e.IsHosted():
 		return Hosted
 	}
 	return ForServers
 }
 
-// hosted reports whether a host is to serve the entitlement now.
-func (e *entitlement) hosted() bool { return e.Hosting != nil && !e.Hosting.Moved }
+// IsHosted reports whether a host is to serve the entitlement now.
+func (e *Record) IsHosted() bool { return e.Hosting != nil && !e.Hosting.Moved }
 
-func (e *entitlement) project() hosts.Project {
+// Project is the license's part of its host.
+func (e *Record) Project() hosts.Project {
 	return hosts.Project{License: e.License, Organization: e.Organization}
 }
 
 // changeDelivery says whether an entitlement is for single devices, hosted, or else for the customer's servers. What a
 // request asks for replaces the usual answers; nil asks for nothing.
-func (e *entitlement) changeDelivery(devices, hosted bool, askedDevices, askedHosted *bool) error {
+func (e *Record) changeDelivery(devices, hosted bool, askedDevices, askedHosted *bool) error {
 	if askedDevices != nil {
 		devices, hosted = *askedDevices, hosted && !*askedDevices
 	}
@@ -108,7 +110,7 @@ func (e *entitlement) changeDelivery(devices, hosted bool, askedDevices, askedHo
 	switch {
 	case devices && hosted:
 		return errDevicesAndHosted
-	case devices == e.Devices && hosted == e.hosted():
+	case devices == e.Devices && hosted == e.IsHosted():
 		return nil
 	case e.Revision > 0 && devices != e.Devices:
 		return web.Conflict("license %s is in use, so it can't change between servers and single devices; "+
@@ -118,7 +120,7 @@ func (e *entitlement) changeDelivery(devices, hosted bool, askedDevices, askedHo
 	}
 	e.Devices, e.Hosting = devices, nil
 	if hosted {
-		e.Hosting = &hosting{NewKey: true}
+		e.Hosting = &HostState{NewKey: true}
 	}
 	return nil
 }
@@ -126,8 +128,8 @@ func (e *entitlement) changeDelivery(devices, hosted bool, askedDevices, askedHo
 var errDevicesAndHosted = web.Invalid("hosted", "a license is hosted or for single devices without a server, not both; "+
 	"leave one of them out")
 
-// lacksChange notes that the host has to get a new file, as part of a change that stores the entitlement.
-func (o *office) lacksChange(tx *store.Tx, e *entitlement) {
+// LacksChange notes that the host has to get a new file, as part of a change that stores the entitlement.
+func (o *Office) LacksChange(tx *store.Tx, e *Record) {
 	h := e.Hosting
 	if h == nil {
 		return
@@ -136,36 +138,36 @@ func (o *office) lacksChange(tx *store.Tx, e *entitlement) {
 		h.Waiting = 0
 		return
 	}
-	h.Waiting, h.File = cmp.Or(h.Waiting, o.unix()), nil
+	h.Waiting, h.File = cmp.Or(h.Waiting, o.Unix()), nil
 	h.Error, h.Retry, h.Failures = "", 0, 0
-	tx.Done = append(tx.Done, o.wakeHosts)
+	tx.Done = append(tx.Done, o.WakeHosts)
 }
 
-// deliverChange is lacksChange for a sale or a change of it. The signature is taken from the signer's stock now.
+// DeliverChange is lacksChange for a sale or a change of it. The signature is taken from the signer's stock now.
 // Else the changes that have waited for a host or for the key would stop the signer when they are signed at once.
-func (o *office) deliverChange(tx *store.Tx, e *entitlement) error {
-	o.lacksChange(tx, e)
-	if e.Hosting == nil || e.hostStock() == signer.Unlimited {
+func (o *Office) DeliverChange(tx *store.Tx, e *Record) error {
+	o.LacksChange(tx, e)
+	if e.Hosting == nil || e.HostStock() == signer.Unlimited {
 		return nil
 	}
-	reserved, err := signer.Reserve(tx, e.BuyerStock(), o.unix())
+	reserved, err := signer.Reserve(tx, e.BuyerStock(), o.Unix())
 	if err != nil || !reserved {
 		return err
 	}
 	e.Hosting.Reserved = true
-	return o.tellIfStopped(tx, e.BuyerStock())
+	return o.TellIfStopped(tx, e.BuyerStock())
 }
 
-// deliverAgain is lacksChange for a file with the same terms. It needs a signature from the stock only if a change that
+// DeliverAgain is lacksChange for a file with the same terms. It needs a signature from the stock only if a change that
 // waits already needs one.
-func (o *office) deliverAgain(tx *store.Tx, e *entitlement) {
+func (o *Office) DeliverAgain(tx *store.Tx, e *Record) {
 	h := e.Hosting
 	h.Reserved = h.Reserved || h.Signed > 0 && (h.Waiting == 0 || h.File != nil)
-	o.lacksChange(tx, e)
+	o.LacksChange(tx, e)
 }
 
 // checkAddOns refuses to host an item that needs an item of another license. That one is in another project [HOST-2].
-func (e *entitlement) checkAddOns() error {
+func (e *Record) checkAddOns() error {
 	for _, item := range e.Items {
 		other, _, named := strings.Cut(item["DependsOn"], "/")
 		if named && other != e.License && item["Revoked"] == "" {
@@ -176,12 +178,12 @@ func (e *entitlement) checkAddOns() error {
 	return nil
 }
 
-// hasKey reports whether the host has the project with its present password.
-func (h *hosting) hasKey() bool { return !h.NewKey && h.Arrived > 0 && h.Arrived >= h.KeyFrom }
+// HasKey reports whether the host has the project with its present password.
+func (h *HostState) HasKey() bool { return !h.NewKey && h.Arrived > 0 && h.Arrived >= h.KeyFrom }
 
-// hostStock is the stock of the next file for the host. A file that sells nothing new takes from none: a signer that has
+// HostStock is the stock of the next file for the host. A file that sells nothing new takes from none: a signer that has
 // stopped must not hold up a refund, and a host that was replaced must not stop the signer.
-func (e *entitlement) hostStock() signer.Stock {
+func (e *Record) HostStock() signer.Stock {
 	if e.Hosting.Reserved || e.Hosting.Moved || e.State != Active {
 		return signer.Unlimited
 	}
@@ -191,8 +193,8 @@ func (e *entitlement) hostStock() signer.Stock {
 // hostedGrantMax is how long a refunded license can go on offline, unless the vendor names OfflineFor [HOST-6].
 const hostedGrantMax = 30 * day
 
-// forHost is the entitlement as the file for a host has it.
-func (e *entitlement) forHost(host license.UUID, now int64) (signer.Entitlement, error) {
+// ForHost is the entitlement as the file for a host has it.
+func (e *Record) ForHost(host license.UUID, now int64) (signer.Entitlement, error) {
 	items, err := e.itemsLeft([]license.UUID{host}, now)
 	for i := range items {
 		it := &items[i]
@@ -207,22 +209,32 @@ func (e *entitlement) forHost(host license.UUID, now int64) (signer.Entitlement,
 }
 
 // forServers is the entitlement as the file for the customer's servers has it: revoked if it has moved to a host.
-func (e *entitlement) forServers(servers []license.UUID, now int64) (signer.Entitlement, error) {
+func (e *Record) forServers(servers []license.UUID, now int64) (signer.Entitlement, error) {
 	if e.Hosting == nil {
 		return e.Entitlement, nil
 	}
 	items, err := e.itemsLeft(servers, now)
 	for i := range items {
-		items[i].Revoked = items[i].Revoked || e.hosted()
+		items[i].Revoked = items[i].Revoked || e.IsHosted()
 	}
 	return e.withItems(items), err
 }
 
-func (e *entitlement) withItems(items []license.Item) signer.Entitlement {
+func (e *Record) withItems(items []license.Item) signer.Entitlement {
 	other := e.Entitlement
 	other.Items = make([]signer.Terms, len(items))
 	for i, it := range items {
 		other.Items[i] = signer.TermsOf(it)
 	}
 	return other
+}
+
+// overwriteHost confirms that the entitlement replaces whatever file its host has.
+func (o *Office) overwriteHost(tx *store.Tx, e *Record) error {
+	if e.Hosting == nil || e.Hosting.Host == "" {
+		return web.Invalid("overwriteHost", "license %s is on no host; leave overwriteHost out", e.License)
+	}
+	e.Hosting.Overwrite = true
+	o.DeliverAgain(tx, e)
+	return nil
 }

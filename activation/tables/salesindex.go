@@ -1,9 +1,15 @@
-package api
+package tables
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
+	"slices"
+	"strings"
 
+	"muster/activation/sale"
 	"muster/activation/store"
+	"muster/internal/calendar"
 	"muster/internal/input"
 	"muster/internal/web"
 )
@@ -23,9 +29,9 @@ import (
 type salesIndex struct {
 	tx        *store.Tx
 	now       int64
-	customers *directory
+	customers *sale.Directory
 
-	read     map[*Customer]bool              // whose licenses are in sold
+	read     map[*sale.Customer]bool         // whose licenses are in sold
 	sold     map[saleKey][]string            // licenses, under each key that a row for them can have
 	claimed  map[string]bool                 // licenses that an earlier row stands for
 	orders   map[orderedArticle]soldSale     // of all customers, the newest
@@ -44,7 +50,7 @@ type soldSale struct{ license, organization string }
 
 // purchase is a position of one customer's order: two customers may use the same order number.
 type purchase struct {
-	buyer *Customer
+	buyer *sale.Customer
 	orderedArticle
 }
 
@@ -66,13 +72,13 @@ func (k saleKey) withRow(row string) saleKey {
 
 func (k saleKey) hasDays() bool { return k.firstDay != "" || k.lastDay != "" }
 
-func keyOf(buyer *Customer, e *entitlement, hasFirstDay, hasLastDay bool) saleKey {
+func keyOf(buyer *sale.Customer, e *sale.Record, hasFirstDay, hasLastDay bool) saleKey {
 	key := saleKey{purchase: purchase{buyer, orderedArticle{e.Order, e.Template}}, quota: e.Items[0]["Quota"], row: e.Row}
 	if hasFirstDay {
 		key.firstDay = e.Items[0]["Start"]
 	}
 	if hasLastDay {
-		key.lastDay = lastDay(e.Expires)
+		key.lastDay = sale.LastDay(e.Expires)
 	}
 	if e.Order == "" {
 		key.note = e.Note
@@ -82,12 +88,12 @@ func keyOf(buyer *Customer, e *entitlement, hasFirstDay, hasLastDay bool) saleKe
 
 // repeatWindow is how long a row without an order number and without days counts as a repetition of an equal sale.
 // After that, it is the customer's next purchase.
-const repeatWindow = 7 * day
+const repeatWindow = 7 * calendar.DaySeconds
 
-func newSalesIndex(tx *store.Tx, now int64, customers *directory) *salesIndex {
+func newSalesIndex(tx *store.Tx, now int64, customers *sale.Directory) *salesIndex {
 	return &salesIndex{
 		tx: tx, now: now, customers: customers,
-		read: map[*Customer]bool{}, sold: map[saleKey][]string{}, claimed: map[string]bool{},
+		read: map[*sale.Customer]bool{}, sold: map[saleKey][]string{}, claimed: map[string]bool{},
 		bought: map[purchase]string{}, rows: map[saleKey]int{}, licenses: map[string]int{},
 		firsts: map[orderedArticle]plannedOrder{}, dated: map[int]saleKey{},
 	}
@@ -96,7 +102,7 @@ func newSalesIndex(tx *store.Tx, now int64, customers *directory) *salesIndex {
 // claim decides whether a row repeats an earlier sale, and refuses a row that may do so. e is what the row would sell.
 // A row with a new license id is always a new sale. note is for the preview.
 func (s *salesIndex) claim(
-	row *input.Row, buyer *Customer, in *Order, e *entitlement,
+	row *input.Row, buyer *sale.Customer, in *sale.Order, e *sale.Record,
 ) (repeated bool, note string, err error) {
 	if err := s.readSales(buyer); err != nil {
 		return false, "", err
@@ -183,13 +189,13 @@ func (s *salesIndex) checkSharedAddress(key saleKey) error {
 	if buyer.Organization != "" {
 		return nil
 	}
-	for _, other := range s.customers.sharingMail(buyer) {
+	for _, other := range s.customers.SharingMail(buyer) {
 		if err := s.readSales(other); err != nil {
 			return err
 		}
 		key.buyer = other
 		license := s.unclaimed(key.withRow(""))
-		if license == "" && !buyer.hasName() {
+		if license == "" && !buyer.HasName() {
 			license = s.unclaimed(key)
 		}
 		if license != "" {
@@ -212,7 +218,7 @@ func (s *salesIndex) claimPosition(line int, p purchase) (note string, err error
 	case !repeated:
 		s.firsts[p.orderedArticle] = plannedOrder{line: line, buyer: p.buyer}
 		return "", nil
-	case first.buyer != p.buyer && (first.buyer.isNew() || p.buyer.isNew()):
+	case first.buyer != p.buyer && (first.buyer.IsNew() || p.buyer.IsNew()):
 		return "", web.Invalid("order", "line %d has order %s too, for %q; give each customer's order its own number",
 			first.line, p.order, first.buyer.Name)
 	}
@@ -253,7 +259,7 @@ func (s *salesIndex) checkUnsold(p purchase) error {
 		return web.Invalid("order", "order %s was sold already with other terms or another note, as license %s; %s",
 			p.order, license, remedy)
 	}
-	if !p.buyer.isNew() {
+	if !p.buyer.IsNew() {
 		return nil
 	}
 	if err := s.readOrders(); err != nil {
@@ -267,19 +273,19 @@ func (s *salesIndex) checkUnsold(p purchase) error {
 }
 
 // readSales reads the licenses of a customer, once.
-func (s *salesIndex) readSales(buyer *Customer) error {
-	if s.read[buyer] || buyer.isNew() {
+func (s *salesIndex) readSales(buyer *sale.Customer) error {
+	if s.read[buyer] || buyer.IsNew() {
 		return nil
 	}
 	s.read[buyer] = true
-	rows, err := entitlements.All(s.tx, "organization = ? ORDER BY id", buyer.Organization)
+	rows, err := sale.Records.All(s.tx, "organization = ? ORDER BY id", buyer.Organization)
 	for i := range rows {
 		s.addSale(buyer, &rows[i].V)
 	}
 	return err
 }
 
-func (s *salesIndex) addSale(buyer *Customer, e *entitlement) {
+func (s *salesIndex) addSale(buyer *sale.Customer, e *sale.Record) {
 	undated := keyOf(buyer, e, false, false)
 	keys := []saleKey{keyOf(buyer, e, true, true), keyOf(buyer, e, true, false), keyOf(buyer, e, false, true)}
 	if e.Order != "" || e.Created > s.now-repeatWindow {
@@ -312,4 +318,26 @@ func (s *salesIndex) readOrders() error {
 		s.orders[of] = sold
 		return err
 	})
+}
+
+// rowDigest stands for the cells that tell two rows with equal terms apart. Without an order number, any cell may be
+// what identifies the sale. With one, unused cells don't count: a later export may show the order in another state.
+func rowDigest(row *input.Row) string {
+	if row.Text("order") != "" {
+		return digestOf(row.Text("note"), strings.ToLower(row.Text(ForColumn)))
+	}
+	return wholeRowDigest(row)
+}
+
+// wholeRowDigest stands for all cells beside a row's terms, whatever the titles and the order of their columns.
+func wholeRowDigest(row *input.Row) string {
+	unused := row.Unused()
+	slices.Sort(unused)
+	contacts := customerIn(row, "customer").ContactsKey()
+	return digestOf(append(unused, row.Text("note"), strings.ToLower(row.Text(ForColumn)), contacts)...)
+}
+
+func digestOf(cells ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(cells, "\x00")))
+	return hex.EncodeToString(sum[:16])
 }

@@ -1,4 +1,4 @@
-package api
+package tables
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"muster/activation/sale"
 	"muster/internal/input"
 	"muster/internal/web"
 	"muster/internal/words"
@@ -62,7 +63,7 @@ var OrderFields = []input.Field{
 		"Auftragsnummer, Auftragsnr, commande, pedido, ordine, ordernummer, 注文番号, 订单号")},
 	{Name: "license", Label: "License number", Titles: titles("license id, Lizenznummer, Lizenznr")},
 	noteField,
-	{Name: forColumn, Label: "For devices"},
+	{Name: ForColumn, Label: "For devices"},
 }
 
 // columnFields are the fields of a table of orders, by the names that refusals of an order give them.
@@ -85,7 +86,7 @@ type TableLine struct {
 }
 
 // layoutOf reads the parameters with which a caller chooses the header and the columns.
-func (t *tableKind) layoutOf(query url.Values) (l input.Layout, err error) {
+func (t *Kind) layoutOf(query url.Values) (l input.Layout, err error) {
 	l = input.Layout{Fields: t.fields, RowsMax: ImportRowsMax}
 	if header := query.Get("header"); header == "none" {
 		l.Header = input.NoHeader
@@ -103,21 +104,22 @@ func (t *tableKind) layoutOf(query url.Values) (l input.Layout, err error) {
 	return l, nil
 }
 
-func (t *tableKind) names() (names []string) {
+func (t *Kind) names() (names []string) {
 	for _, f := range t.fields {
 		names = append(names, f.Name)
 	}
 	return names
 }
 
-func (t *tableKind) read(body []byte, query url.Values) (*input.Table, error) {
+// Read reads a table. The parameters header and columns choose its layout.
+func (t *Kind) Read(body []byte, query url.Values) (*input.Table, error) {
 	layout, err := t.layoutOf(query)
 	if err != nil {
 		return nil, err
 	}
 	table, err := input.ReadTable(body, layout)
 	if fault := (*input.TableError)(nil); errors.As(err, &fault) {
-		refused := problemOf(web.Invalid("rows", "%v; nothing was imported", fault))
+		refused := sale.ProblemOf(web.Invalid("rows", "%v; nothing was imported", fault))
 		refused.Line = fault.Line
 		return nil, refused
 	} else if err != nil {
@@ -128,7 +130,7 @@ func (t *tableKind) read(body []byte, query url.Values) (*input.Table, error) {
 		return nil, web.Invalid("columns", "the table is empty; its first line has the names of the columns: %s", names)
 	}
 	for _, name := range unusedOf(table) {
-		ofOrders := slices.Contains(entitlementColumns, name) || name == forColumn
+		ofOrders := slices.Contains(EntitlementColumns, name) || name == ForColumn
 		if table.Exact && ofOrders && !slices.Contains(t.names(), name) {
 			return nil, web.Invalid("columns", "the column %q belongs to a table of licenses; "+
 				"the columns of customers are %s", name, names)
@@ -141,7 +143,7 @@ func (t *tableKind) read(body []byte, query url.Values) (*input.Table, error) {
 func unusedOf(table *input.Table) (unused []string) {
 	for i, c := range table.Columns {
 		title := strings.ToLower(c.Name(i))
-		if c.Field == "" && c.Title+c.Example != "" && !slices.Contains(resultColumns, title) {
+		if c.Field == "" && c.Title+c.Example != "" && !slices.Contains(ResultColumns, title) {
 			unused = append(unused, title)
 		}
 	}
@@ -172,3 +174,15 @@ func (answer *Imported) UnusedColumns() (titles []string) {
 	}
 	return titles
 }
+
+// Tables go out and come in with the same columns.
+var (
+	CustomerColumns    = []string{"organization", "name", "contacts", "note"}
+	EntitlementColumns = []string{"organization", "template", "quota", "first day", "last day", "order", "license", "note"}
+	// ResultColumns of exported entitlements are not read when the table comes back.
+	ResultColumns = []string{"state", "servers", "revision"}
+)
+
+// ForColumn says "devices" for an entitlement of single devices, or "hosted". It is the last one, so that the others
+// keep their places.
+const ForColumn = "for"

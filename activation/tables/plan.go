@@ -1,22 +1,23 @@
-package api
+package tables
 
 import (
 	"errors"
 	"net/http"
 	"slices"
 
+	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/input"
 	"muster/internal/web"
 )
 
-// importPlan is what an import will write. The preview and the import use the same plan.
-type importPlan struct {
-	clerk clerk
+// Plan is what an import will write. The preview and the import use the same plan.
+type Plan struct {
+	clerk sale.Clerk
 	tx    *store.Tx // only while the plan is made
 	table *input.Table
 
-	customers *directory
+	customers *sale.Directory
 	ids       *knownIDs
 	sales     *salesIndex
 	claims    map[identity]plannedCustomer // the first row of each customer
@@ -30,13 +31,13 @@ type importPlan struct {
 // plannedCustomer is a customer to store. A new one may get its number only then.
 type plannedCustomer struct {
 	line int
-	*Customer
+	*sale.Customer
 }
 
 type plannedOrder struct {
 	line  int
-	buyer *Customer
-	*Order
+	buyer *sale.Customer
+	*sale.Order
 }
 
 // storeVersion grows with every change of customers, articles and licenses.
@@ -45,19 +46,19 @@ func storeVersion(tx *store.Tx) (int64, error) {
 	return n, err
 }
 
-// plan looks at all rows as they would be written. It writes nothing.
-func plan(c clerk, tx *store.Tx, kind *tableKind, table *input.Table) (p *importPlan, err error) {
-	p = &importPlan{clerk: c, tx: tx, table: table, claims: map[identity]plannedCustomer{}}
+// NewPlan looks at all rows as they would be written. It writes nothing.
+func NewPlan(c sale.Clerk, tx *store.Tx, kind *Kind, table *input.Table) (p *Plan, err error) {
+	p = &Plan{clerk: c, tx: tx, table: table, claims: map[identity]plannedCustomer{}}
 	if p.version, err = storeVersion(tx); err != nil {
 		return nil, err
 	}
-	if p.customers, err = directoryOf(tx, filter{}); err != nil {
+	if p.customers, err = sale.DirectoryOf(tx, store.Filter{}); err != nil {
 		return nil, err
 	}
 	if p.ids, err = knownIDsOf(tx); err != nil {
 		return nil, err
 	}
-	p.sales = newSalesIndex(tx, c.unix(), p.customers)
+	p.sales = newSalesIndex(tx, c.Unix(), p.customers)
 	p.answer = Imported{Rows: len(table.Rows), Unused: unusedOf(table), Skipped: linesOf(table.Skipped)}
 	p.answer.Doubts = p.doubts(kind)
 	rows := make([]ImportedRow, len(table.Rows))
@@ -76,7 +77,7 @@ func plan(c clerk, tx *store.Tx, kind *tableKind, table *input.Table) (p *import
 }
 
 // planRow plans or refuses a row. Its error is a failure of the server.
-func (p *importPlan) planRow(kind *tableKind, row *input.Row) (ImportedRow, error) {
+func (p *Plan) planRow(kind *Kind, row *input.Row) (ImportedRow, error) {
 	shown, err := kind.row(p, row)
 	if err != nil {
 		shown.refuse(p.table, err)
@@ -88,14 +89,14 @@ func (p *importPlan) planRow(kind *tableKind, row *input.Row) (ImportedRow, erro
 	return shown, nil
 }
 
-// preview is what the import would do, and how the table was read.
-func (p *importPlan) preview() Imported {
+// Preview is what the import would do, and how the table was read.
+func (p *Plan) Preview() Imported {
 	p.answer.describe(p.table)
 	return p.answer
 }
 
-// refusal says why the plan can't be written, nil if it can.
-func (p *importPlan) refusal() error {
+// Refusal says why the plan can't be written, nil if it can.
+func (p *Plan) Refusal() error {
 	if len(p.answer.Doubts) > 0 {
 		return web.Invalid("columns", "%s, or choose the meaning of each column; nothing was imported", p.answer.Doubts[0])
 	}
@@ -106,28 +107,55 @@ func (p *importPlan) refusal() error {
 }
 
 // write stores the customers, and sells the orders.
-func (p *importPlan) write(tx *store.Tx) error {
+func (p *Plan) write(tx *store.Tx) error {
 	// Customers with a number come first, so that no new number is that of a later row.
 	numbered := slices.DeleteFunc(slices.Clone(p.puts), func(c plannedCustomer) bool { return c.Organization == "" })
 	others := slices.DeleteFunc(p.puts, func(c plannedCustomer) bool { return c.Organization != "" })
 	for _, c := range append(numbered, others...) {
-		stored, err := p.clerk.putNumbered(tx, *c.Customer)
+		stored, err := p.clerk.PutNumbered(tx, *c.Customer)
 		if err != nil {
 			return p.failedAt(c.line, err)
 		}
 		*c.Customer = stored
 	}
 	for _, o := range p.orders {
-		if _, err := p.clerk.sell(tx, o.Order, o.buyer); err != nil {
+		if _, err := p.clerk.Sell(tx, o.Order, o.buyer); err != nil {
 			return p.failedAt(o.line, err)
 		}
 	}
 	return nil
 }
 
-func (p *importPlan) failedAt(line int, err error) error {
+func (p *Plan) failedAt(line int, err error) error {
 	failed := ImportedRow{Line: line}
 	failed.refuse(p.table, err)
 	refusal := failed.refusal("no row was imported; mend this one, and send the table again")
 	return errors.Join(refusal, err) // the log has the cause
 }
+
+// Write writes a plan. It plans again if the store has changed since, such as by an import of the same table.
+func (p *Plan) Write(tx *store.Tx, t *Kind) (*Imported, error) {
+	version, err := storeVersion(tx)
+	if err == nil && version != p.version {
+		p, err = NewPlan(p.clerk, tx, t, p.table)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := p.Refusal(); err != nil {
+		return nil, err
+	}
+	p.answer.List = nil
+	return &p.answer, p.write(tx)
+}
+
+// Kind is what rows become.
+type Kind struct {
+	fields []input.Field
+	row    func(*Plan, *input.Row) (ImportedRow, error) // adds a row to the plan
+}
+
+var (
+	Customers = Kind{CustomerFields, (*Plan).customerRow}
+	Orders    = Kind{OrderFields, (*Plan).orderRow}
+)

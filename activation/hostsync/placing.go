@@ -1,10 +1,11 @@
-package api
+package hostsync
 
 import (
 	"context"
 
 	"muster/activation/hosts"
 	"muster/activation/outbox"
+	"muster/activation/sale"
 	"muster/activation/store"
 )
 
@@ -21,7 +22,7 @@ const (
 
 // place gives each waiting license without a host the one with the most room, among those that answer. After a
 // restore it waits until all hosts were compared, since any of them may have the license.
-func (k *keeper) place(ctx context.Context, links []*hosts.Link) error {
+func (k *Keeper) place(ctx context.Context, links []*hosts.Link) error {
 	var room map[string]int
 	var found bool
 	err := k.Store.Read(ctx, func(tx *store.Tx) (err error) {
@@ -41,7 +42,7 @@ func (k *keeper) place(ctx context.Context, links []*hosts.Link) error {
 		return err
 	}
 	return k.Store.Write(ctx, func(tx *store.Tx) error {
-		rows, err := entitlements.All(tx, unplaced+" ORDER BY waiting LIMIT ?", deliveryBatch)
+		rows, err := sale.Records.All(tx, unplaced+" ORDER BY waiting LIMIT ?", deliveryBatch)
 		for i := 0; i < len(rows) && err == nil; i++ {
 			err = k.placeOne(tx, &rows[i], room)
 		}
@@ -62,7 +63,7 @@ func roomOf(tx *store.Tx, links []*hosts.Link) (map[string]int, error) {
 	}
 	room := map[string]int{}
 	for _, link := range links {
-		coming, err := waitingFor(tx, link.Name)
+		coming, err := WaitingFor(tx, link.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -75,7 +76,7 @@ func roomOf(tx *store.Tx, links []*hosts.Link) (map[string]int, error) {
 	return room, nil
 }
 
-func (k *keeper) placeOne(tx *store.Tx, row *store.Row[entitlement], room map[string]int) error {
+func (k *Keeper) placeOne(tx *store.Tx, row *store.Row[sale.Record], room map[string]int) error {
 	best := ""
 	for name, free := range room {
 		if free > room[best] || free == room[best] && name < best {
@@ -91,8 +92,8 @@ func (k *keeper) placeOne(tx *store.Tx, row *store.Row[entitlement], room map[st
 }
 
 // placeFound gives licenses the host that has them already. A refunded one needs it too.
-func (k *keeper) placeFound(tx *store.Tx) error {
-	rows, err := entitlements.All(tx, foundOnHost+" LIMIT ?", deliveryBatch)
+func (k *Keeper) placeFound(tx *store.Tx) error {
+	rows, err := sale.Records.All(tx, foundOnHost+" LIMIT ?", deliveryBatch)
 	for i := 0; i < len(rows) && err == nil; i++ {
 		var host string
 		host, _, err = store.Value[string](tx, "SELECT min(host) FROM newer_files WHERE license = ?", rows[i].V.License)
@@ -103,16 +104,22 @@ func (k *keeper) placeFound(tx *store.Tx) error {
 	return err
 }
 
-func (k *keeper) placeOn(tx *store.Tx, row *store.Row[entitlement], host string) error {
+func (k *Keeper) placeOn(tx *store.Tx, row *store.Row[sale.Record], host string) error {
 	e := &row.V
 	e.Hosting.Host = host
-	k.lacksChange(tx, e)
+	k.LacksChange(tx, e)
 	first := e.Revision == 0
 	if first {
-		e.Revision, e.Activated = e.nextRevision(), k.unix()
+		e.Revision, e.Activated = e.NextRevision(), k.Unix()
 	}
-	if err := entitlements.Put(tx, row); err != nil || !first {
+	if err := sale.Records.Put(tx, row); err != nil || !first {
 		return err
 	}
-	return k.tell(tx, outbox.Activated, e, "was activated on host "+host)
+	return k.Tell(tx, outbox.Activated, e, "was activated on host "+host)
+}
+
+// WaitingFor counts the licenses that a host lacks, or with "" those without a host.
+func WaitingFor(tx *store.Tx, host string) (int, error) {
+	n, _, err := store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE host = ? AND waiting IS NOT NULL", host)
+	return n, err
 }

@@ -1,0 +1,252 @@
+package sale
+
+import (
+	"slices"
+
+	"muster/activation/outbox"
+	"muster/activation/signer"
+	"muster/activation/store"
+	"muster/internal/web"
+	"muster/license"
+	"muster/license/issue"
+)
+
+// Amendment changes what an entitlement allows. What is left out stays as it is.
+type Amendment struct {
+	// Terms are for all items, such as {"Quota": 80}; Items are changes by ItemId, and
+	// further items. An empty value goes back to the default. ItemId and ChargeWay stay.
+	Terms       signer.Terms   `json:"terms,omitempty"`
+	Items       []signer.Terms `json:"items,omitempty"`
+	LastDay     string         `json:"lastDay,omitempty"`     // of all items: a renewal
+	Months      int            `json:"months,omitempty"`      // or so much more
+	Days        int            `json:"days,omitempty"`        // the same in days
+	ExtendTrial bool           `json:"extendTrial,omitempty"` // by 15 days, once
+	ServersMax  *int           `json:"serversMax,omitempty"`
+	Devices     *bool          `json:"devices,omitempty"` // for single devices, or for servers; only while it is not in use
+	Hosted      *bool          `json:"hosted,omitempty"`  // on a host of yours; likewise
+	MovesMax    *int           `json:"movesMax,omitempty"`
+	SupportEnd  *string        `json:"supportEnd,omitempty"` // last day; "" for no support
+	// ServerVersion is that of the customer's server, as its "muster --version" says; "" for any. Terms that it does not know
+	// are left out from now on.
+	ServerVersion *string `json:"serverVersion,omitempty"`
+	OverwriteHost bool    `json:"overwriteHost,omitempty"` // after a restore: replace a newer file that its host has
+	Order         *string `json:"order,omitempty"`
+	Note          *string `json:"note,omitempty"`
+	Reason        string  `json:"reason,omitempty"`  // for the customer and the history
+	Preview       bool    `json:"preview,omitempty"` // say what would change, and change nothing
+}
+
+// licenseEdit is an amendment, together with the change of state that it is made for.
+type licenseEdit struct {
+	Amendment
+	transition transition
+}
+
+// transition is a change of an entitlement's state that changes the terms of all its items.
+type transition int
+
+const (
+	noTransition transition = iota
+	revoking
+	reinstating // takes a revocation back
+	ending      // today, without grace
+)
+
+// Amend changes what a license allows.
+func (cl Clerk) Amend(tx *store.Tx, id string, in Amendment) (*Amended, error) {
+	row, err := RecordOf(tx, id)
+	if err != nil {
+		return nil, err
+	}
+	before, err := WithCustomer(tx, &row.V)
+	if err != nil {
+		return nil, err
+	}
+	return cl.edit(tx, &row, before, &licenseEdit{in, noTransition})
+}
+
+// edit changes an entitlement, as part of a change; one that is activated gets its next
+// license file when its terms change. before is how it was shown.
+func (cl Clerk) edit(
+	tx *store.Tx, row *store.Row[Record], before Entitlement, a *licenseEdit,
+) (*Amended, error) {
+	e := &row.V
+	if len(a.Reason) > NoteMax {
+		return nil, web.Invalid("reason", "a reason has at most %d bytes", NoteMax)
+	}
+	if err := CheckLasting(a.Months, max(a.Days, -a.Days)); err != nil {
+		return nil, err
+	}
+	if err := e.allow(&a.Amendment); err != nil {
+		return nil, err
+	}
+	expires := e.Expires
+	if err := e.revise(tx, a, cl.Unix()); err != nil {
+		return nil, err
+	}
+	if err := e.fitServer(a.Terms, a.Items, cl.Unix()); err != nil {
+		return nil, err
+	}
+	if err := checkProducts(tx, renamed(before.Items, e.Items)); err != nil {
+		return nil, err
+	}
+	if e.Expires > cl.Unix() && (e.Expires > expires || e.resumes(a)) && e.State == Ended && before.State == Ended {
+		e.State = Active // renewed
+	}
+	answer := &Amended{Entitlement: e.View(before.Customer), Changes: termChanges(before.Items, e.Items)}
+	if e.IsHosted() && (!before.Hosted || slices.ContainsFunc(answer.Changes, changesDependency)) { // never for a refund
+		if err := e.checkAddOns(); err != nil {
+			return nil, err
+		}
+	}
+	if a.Preview {
+		return answer, e.addAdvice(answer, before.Items, cl.Unix())
+	}
+	if e.Expires != expires || before.State == Draft {
+		e.Warned = warnedAt(e.Expires, cl.Unix())
+	}
+	if err := cl.issueAmended(tx, e, &before, a, answer); err != nil {
+		return nil, err
+	}
+	answer.Entitlement = e.View(before.Customer)
+	if err := Records.Put(tx, row); err != nil {
+		return nil, err
+	}
+	after := struct {
+		Entitlement
+		Reason        string `json:"reason,omitempty"`
+		OverwriteHost bool   `json:"overwriteHost,omitempty"`
+	}{answer.Entitlement, a.Reason, a.OverwriteHost}
+	if err := cl.Audit(tx, "entitlement.change", e.License, before, after); err != nil {
+		return nil, err
+	}
+	answer.Entitlement.Warnings = e.Warnings(cl.Unix())
+	return answer, cl.tellAmended(tx, e, before.State, answer)
+}
+
+func changesDependency(c TermChange) bool { return c.Field == "DependsOn" }
+
+// issueAmended brings a change to the host, the devices or the servers of an entitlement.
+func (cl Clerk) issueAmended(
+	tx *store.Tx, e *Record, before *Entitlement, a *licenseEdit, answer *Amended,
+) (err error) {
+	if a.OverwriteHost {
+		if err := cl.overwriteHost(tx, e); err != nil {
+			return err
+		}
+	}
+	switch {
+	case e.IsHosted():
+		if len(answer.Changes) > 0 || e.State != before.State || !before.Hosted {
+			err = cl.DeliverChange(tx, e)
+		}
+	case len(answer.Changes) == 0 || e.Revision == 0:
+	case e.Devices: // each machine gets the new terms when it asks again
+		e.Revision = e.NextRevision()
+	default:
+		answer.File, err = cl.Sign(tx, e, e.Servers, a.Reason, answer.Changes)
+	}
+	return err
+}
+
+// addAdvice completes a preview: warnings, losses against the items before, and further terms.
+func (e *Record) addAdvice(preview *Amended, before []signer.Terms, at int64) error {
+	f, err := e.Draft(at)
+	if err != nil {
+		return err
+	}
+	was := make([]license.Item, len(before))
+	for i := range before {
+		if was[i], err = license.ParseItem(before[i].Fields()); err != nil {
+			return err
+		}
+	}
+	preview.Entitlement.Warnings, preview.Losses = e.Warnings(at), issue.Losses(was, f.Items)
+	preview.Newer = slices.DeleteFunc(issue.Newer(f.Items), func(d issue.Default) bool { return !d.KnownTo(e.server()) })
+	return nil
+}
+
+// renamed are the items that are new, or name something else of a product than before. The
+// others go on when their product is removed.
+func renamed(before, after []signer.Terms) (list []signer.Terms) {
+	for _, is := range after {
+		same := func(was signer.Terms) bool {
+			return !slices.ContainsFunc([]string{"ItemId", "Product", "Versions", "Edition", "Modules"}, func(name string) bool { return was[name] != is[name] })
+		}
+		if !slices.ContainsFunc(before, same) {
+			list = append(list, is)
+		}
+	}
+	return list
+}
+
+func (cl Clerk) tellAmended(tx *store.Tx, e *Record, was State, answer *Amended) error {
+	issued, what := answer.File != nil, "has a new license file"
+	if e.Devices {
+		issued, what = e.Revision > 0 && len(answer.Changes) > 0 && e.State == Active, "has new terms for its devices"
+	}
+	if e.IsHosted() {
+		issued, what = was != Draft && len(answer.Changes) > 0 && e.State == Active, "has new terms"
+	}
+	if issued {
+		if err := cl.Tell(tx, outbox.Issued, e, what); err != nil {
+			return err
+		}
+	}
+	switch {
+	case was == Draft && e.State == Active:
+		return cl.Tell(tx, outbox.Created, e, "may be activated")
+	case was != e.State || !issued && len(answer.Changes) > 0:
+		return cl.Tell(tx, outbox.Changed, e, "was changed, and is "+string(e.State))
+	}
+	return nil
+}
+
+// allow takes over what an amendment says beside the terms.
+func (e *Record) allow(a *Amendment) (err error) {
+	for _, c := range []struct{ to, from *int }{{&e.ServersMax, a.ServersMax}, {&e.MovesMax, a.MovesMax}} {
+		if c.from != nil {
+			*c.to = *c.from
+		}
+	}
+	if err := checkAllowance(e.ServersMax, e.MovesMax); err != nil {
+		return err
+	}
+	if err := e.changeDelivery(e.Devices, e.IsHosted(), a.Devices, a.Hosted); err != nil {
+		return err
+	}
+	if len(e.Servers) > e.ServersMax {
+		return web.Conflict("license %s is activated for %d servers; move it to fewer servers first", e.License, len(e.Servers))
+	}
+	for _, c := range []struct{ to, from *string }{{&e.Order, a.Order}, {&e.Note, a.Note}} {
+		if c.from != nil {
+			*c.to = *c.from
+		}
+	}
+	if a.ServerVersion != nil {
+		if err := e.setServerVersion(*a.ServerVersion); err != nil {
+			return err
+		}
+	}
+	if a.SupportEnd == nil {
+		return nil
+	}
+	if e.SupportEnd = 0; *a.SupportEnd != "" {
+		if e.SupportEnd, err = ParseDay("supportEnd", *a.SupportEnd, true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Amended is an entitlement after a change.
+type Amended struct {
+	Entitlement Entitlement  `json:"entitlement"`
+	Changes     []TermChange `json:"changes"`        // of the terms
+	File        *File        `json:"file,omitempty"` // the license file that the change made
+	// Losses say, in a preview, what the change takes away from the customer.
+	Losses []string `json:"losses,omitempty"`
+	// Newer are, in a preview, terms that the license could have, and a new one would have unless they are on request. It goes
+	// on without them unless a change names them.
+	Newer []issue.Default `json:"newer,omitempty"`
+}

@@ -1,0 +1,184 @@
+package sale
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"muster/activation/signer"
+	"muster/activation/store"
+	"muster/license"
+	"muster/license/issue"
+)
+
+// revise changes the terms by the rules that revisions of a license have [FILE-3].
+func (e *Record) revise(tx *store.Tx, a *licenseEdit, at int64) error {
+	f, err := e.Draft(at)
+	if err == nil && a.ExtendTrial {
+		f, err = license.ExtendTrial(f, at)
+	}
+	if err != nil {
+		return err
+	}
+	added, err := a.addedItems(tx, f.Items)
+	if err != nil {
+		return err
+	}
+	next, err := license.Revise(f, license.Change{Items: e.itemChanges(a, f.Items, at), Add: added}, at)
+	if license.KindOf(err) == license.NoChange {
+		next = f
+	} else if err != nil {
+		return err
+	}
+	e.adopt(next)
+	if e.resumes(a) {
+		e.Replaced = nil
+	}
+	return nil
+}
+
+// addedItems are the items of an edit that the license does not have yet.
+func (a *licenseEdit) addedItems(tx *store.Tx, items []license.Item) (added []license.Item, err error) {
+	for _, t := range a.Items {
+		if slices.ContainsFunc(items, func(it license.Item) bool { return it.ID == t["ItemId"] }) {
+			continue
+		}
+		defaults, err := serverDefaults(tx)
+		if err != nil {
+			return nil, err
+		}
+		it, err := license.ParseItem(defaults.Apply(t.Fields()))
+		if err != nil {
+			return nil, err
+		}
+		added = append(added, it)
+	}
+	return added, nil
+}
+
+// itemChanges are the changes of the items that the license has. Each item gets three layers, and a later one wins:
+// the changes for all items, the terms that it had before an end or a revocation, and the changes for it alone.
+func (e *Record) itemChanges(a *licenseEdit, items []license.Item, at int64) (changes []license.ItemChange) {
+	end := licenseEnd(items)
+	for _, it := range items {
+		var fields []license.Field
+		restored := e.restored(a, &it)
+		staysRevoked := it.Revoked && len(restored) == 0 && a.transition != revoking && a.transition != reinstating
+		if !staysRevoked {
+			fields = a.commonFields(it, e.isLeft(&it, end, at), at)
+		}
+		fields = overlay(overlay(fields, restored), a.ownFields(it.ID))
+		if len(fields) > 0 {
+			changes = append(changes, license.ItemChange{ID: it.ID, Fields: fields})
+		}
+	}
+	return changes
+}
+
+// licenseEnd is the latest expiry among the items that are not revoked.
+func licenseEnd(items []license.Item) (end int64) {
+	for _, it := range items {
+		if !it.Revoked {
+			end = max(end, it.Expiry)
+		}
+	}
+	return end
+}
+
+// overlay adds fields, each in place of those with its name.
+func overlay(fields, over []license.Field) []license.Field {
+	for _, f := range over {
+		fields = append(slices.DeleteFunc(fields, func(old license.Field) bool { return old.Name == f.Name }), f)
+	}
+	return fields
+}
+
+// ownFields are the changes for one item alone.
+func (a *licenseEdit) ownFields(id string) []license.Field {
+	i := slices.IndexFunc(a.Items, func(t signer.Terms) bool { return t["ItemId"] == id })
+	if i < 0 {
+		return nil
+	}
+	isID := func(f license.Field) bool { return f.Name == "ItemId" }
+	return slices.DeleteFunc(issue.Spelled(a.Items[i].Fields()), isID)
+}
+
+// commonFields are the changes for all items, as they apply to one. An item that ended earlier (left) is not renewed.
+func (a *licenseEdit) commonFields(it license.Item, left bool, at int64) (fields []license.Field) {
+	switch {
+	case a.transition == ending && it.Expiry <= at:
+		return nil // it has ended already
+	case a.transition == ending && it.Start > at:
+		return []license.Field{{Name: "Revoked", Value: "true"}} // it has no last day before its first
+	case a.Months+a.Days != 0 && left:
+		return issue.Spelled(a.Terms.Fields())
+	}
+	last := DayOf(a.LastDay)
+	if last == "" && a.Months+a.Days != 0 {
+		last = LastDay(LaterEnd(it.Expiry, a.Months, a.Days))
+	}
+	if last != "" {
+		fields = append(fields, license.Field{Name: "Expiry", Value: last})
+	}
+	switch a.transition {
+	case ending:
+		fields = append(fields, license.Field{Name: "Grace", Value: "0s"})
+	case revoking:
+		fields = append(fields, license.Field{Name: "Revoked", Value: "true"})
+	case reinstating:
+		fields = append(fields, license.Field{Name: "Revoked"}) // back to the default
+	}
+	return append(fields, issue.Spelled(a.Terms.Fields())...)
+}
+
+// TermChange is a term that changed, under its name in the license text.
+type TermChange struct {
+	Item   string `json:"item,omitempty"` // id; missing for a term of the whole license
+	Field  string `json:"field"`
+	Before string `json:"before,omitempty"`
+	After  string `json:"after,omitempty"`
+}
+
+func termChanges(before, after []signer.Terms) []TermChange {
+	list := []TermChange{}
+	for _, is := range after {
+		id := is["ItemId"]
+		var was signer.Terms
+		if i := slices.IndexFunc(before, func(t signer.Terms) bool { return t["ItemId"] == id }); i >= 0 {
+			was = before[i]
+		}
+		for name, value := range is {
+			if was[name] != value {
+				list = append(list, TermChange{id, name, was[name], value})
+			}
+		}
+		for name, value := range was {
+			if _, there := is[name]; !there {
+				list = append(list, TermChange{id, name, value, ""})
+			}
+		}
+	}
+	slices.SortStableFunc(list, func(a, b TermChange) int { return cmp.Or(cmp.Compare(a.Item, b.Item), cmp.Compare(a.Field, b.Field)) })
+	return list
+}
+
+// String is the change as people read it.
+func (c TermChange) String() string {
+	name := strings.TrimSpace(c.Item + " " + c.Field)
+	switch {
+	case c.Before == "":
+		return fmt.Sprintf("%s: %s", name, c.After)
+	case c.After == "":
+		return fmt.Sprintf("%s: no longer %s", name, c.Before)
+	}
+	return fmt.Sprintf("%s: %s instead of %s", name, c.After, c.Before)
+}
+
+// Line is the change in a mail, where Item is the item's title.
+func (c TermChange) Line() string {
+	if c.Item != "" {
+		c.Item += ","
+	}
+	return c.String()
+}

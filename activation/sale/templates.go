@@ -1,0 +1,266 @@
+package sale
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"muster/activation/signer"
+	"muster/activation/store"
+	"muster/internal/web"
+	"muster/license"
+	"muster/license/issue"
+)
+
+// Template is what a new entitlement begins as: an article of the vendor's price list.
+type Template struct {
+	Name        string `json:"name"`
+	Description string `json:"description,omitempty"`
+	// Model is perpetual, subscription, floating, node-locked, named-user or pay-per-use; it fills in what the items leave
+	// out. The model trial does that too, and is kept as Trial.
+	Model string `json:"model,omitempty"`
+	// Items have the terms of the license text, but for Start and Expiry, which follow from
+	// the order. What is left out there, such as Quota, the order has to give.
+	Items []signer.Terms `json:"items"`
+	// Defaults complete the items of each sale: free-cap, free-cap-unless-offline-for, machine-bound and
+	// trial-without-grace. If they are missing, an existing template keeps its own, and a new one gets the server's.
+	Defaults issue.Defaults `json:"defaults,omitzero"`
+	// How long it lasts, and for how long there is support, in months or days. Neither: the order
+	// says, and there is no support.
+	Months        int `json:"months,omitempty"`
+	Days          int `json:"days"`
+	SupportMonths int `json:"supportMonths,omitempty"`
+	SupportDays   int `json:"supportDays,omitempty"`
+	// UpdatesMonths gives each sale the term UpdatesUntil, so many months after its first day.
+	UpdatesMonths int `json:"updatesMonths,omitempty"`
+
+	ServersMax int  `json:"serversMax"`        // 1 to 5
+	MovesMax   int  `json:"movesMax"`          // to other servers
+	Trial      bool `json:"trial,omitempty"`   // at most 30 days [FILE-4]
+	Devices    bool `json:"devices,omitempty"` // for single devices without a server: device licenses [ALONE-2]
+	Hosted     bool `json:"hosted,omitempty"`  // on a host of yours: buyers need only their activation code [HOST-1]
+
+	Warnings []string `json:"warnings,omitempty"` // in the answer to a change; never stored
+}
+
+// Templates are all articles.
+var Templates = store.Kind[Template]{Table: "templates"}
+
+const movesMax = 1000
+
+// templateName is a name for people, such as "Reader Pro". Orders name it, so it ends with no blank.
+var templateName = regexp.MustCompile(`^[\pL\pN]([\pL\pM\pN ._+&()-]{0,62}[\pL\pM\pN._+&()-])?$`)
+
+// applyModel fills in what the template's model says.
+func (t *Template) applyModel() error {
+	model, err := issue.ParseModel(t.Model)
+	if err != nil {
+		return web.Invalid("model", "%v", err)
+	}
+	switch t.Model = model.Name; {
+	case t.Model == issue.TrialModel:
+		t.Model, t.Trial, t.Days = "", true, cmp.Or(t.Days, license.TrialDays)
+	case t.Model == issue.Perpetual && (t.Trial || t.Months != 0 || t.Days != 0):
+		return web.Invalid("model", "a perpetual license has no end; leave out months, days and trial, or choose subscription")
+	}
+	for _, item := range t.Items {
+		fields, err := model.Terms(item.Fields())
+		if err != nil {
+			return web.Invalid("model", "item %s: %v", item["ItemId"], err)
+		}
+		if item == nil {
+			continue // checkTemplateItem refuses it
+		}
+		for _, f := range fields {
+			item[f.Name] = f.Value
+		}
+	}
+	return nil
+}
+
+// PutTemplate checks and stores a template.
+func (cl Clerk) PutTemplate(tx *store.Tx, in Template) (Template, error) {
+	if !ProductCode.MatchString(in.Name) && !templateName.MatchString(in.Name) {
+		return Template{}, web.Invalid("name", "name %q: use up to 64 letters, digits, blanks and . _ - + & ( ), "+
+			"and begin with a letter or a digit", in.Name)
+	}
+	for i, item := range in.Items {
+		in.Items[i] = item.Spelled()
+	}
+	if err := in.applyModel(); err != nil {
+		return Template{}, err
+	}
+	if in.Devices && in.Hosted {
+		return Template{}, errDevicesAndHosted
+	}
+	in.ServersMax = cmp.Or(in.ServersMax, 1)
+	if err := checkAllowance(in.ServersMax, in.MovesMax); err != nil {
+		return Template{}, err
+	}
+	if err := CheckLasting(in.Months, in.Days); err != nil {
+		return Template{}, err
+	}
+	if err := CheckLasting(in.SupportMonths, in.SupportDays); err != nil {
+		return Template{}, err
+	}
+	if in.UpdatesMonths < 0 || in.UpdatesMonths > monthsMax {
+		return Template{}, web.Invalid("updatesMonths", "months of updates %d: expected 0 to %d", in.UpdatesMonths, monthsMax)
+	}
+	if in.Trial && (in.Months > 0 || in.Days > license.TrialDays) {
+		return Template{}, web.Invalid("days", "a trial lasts at most %d days", license.TrialDays)
+	}
+	if len(in.Items) == 0 {
+		return Template{}, web.Invalid("items", "a template has at least one item, such as {\"ItemId\": \"readers\", \"Product\": \"DBR\", \"ChargeWay\": \"device-yearly\"}")
+	}
+	warnings, err := checkTemplateItems(in.Items)
+	if err != nil {
+		return Template{}, err
+	}
+	if err := checkProducts(tx, in.Items); err != nil {
+		return Template{}, err
+	}
+	if err := in.fillDefaults(tx); err != nil {
+		return Template{}, err
+	}
+	in.Warnings = nil
+	saved, err := put(cl, tx, Templates, "name = ?", in.Name, "template", &in)
+	saved.Warnings = warnings
+	return saved, err
+}
+
+// checkTemplateItems also warns of terms without an effect [ACT-5].
+func checkTemplateItems(items []signer.Terms) (warnings []string, err error) {
+	sample := license.File{Items: make([]license.Item, len(items))}
+	for i, item := range items {
+		if sample.Items[i], err = checkTemplateItem(item); err != nil {
+			return nil, err
+		}
+	}
+	return issue.DoubtsOfNamed(&sample, 0, namedIn(items)), nil
+}
+
+func namedIn(items []signer.Terms) func(item int, field string) bool {
+	return func(item int, field string) bool { return items[item][field] != "" }
+}
+
+func checkAllowance(servers, moves int) error {
+	if servers < 1 || servers > license.ServersMax {
+		return web.Invalid("serversMax", "serversMax %d: a license is for 1 to %d servers", servers, license.ServersMax)
+	}
+	if moves < 0 || moves > movesMax {
+		return web.Invalid("movesMax", "movesMax %d: expected 0 to %d", moves, movesMax)
+	}
+	return nil
+}
+
+// checkTemplateItem finds what no order could mend: it fills in what orders may give.
+func checkTemplateItem(item signer.Terms) (license.Item, error) {
+	whole := signer.Terms{"Quota": "1", "Start": "2026-01-01", "Expiry": "2026-01-02"}
+	for name, value := range item {
+		if name == "Start" || name == "Expiry" {
+			return license.Item{}, web.Invalid(name, "item %s: %s follows from the order; say how long the article "+
+				"lasts instead", item["ItemId"], name)
+		}
+		if strings.TrimSpace(value) != "" {
+			whole[name] = value
+		}
+	}
+	return license.ParseItem(whole.Fields())
+}
+
+// serverDefaults are the defaults of new templates, and of items that are sold without a template.
+func serverDefaults(tx *store.Tx) (issue.Defaults, error) {
+	var binds bool
+	if err := tx.Setting(store.BindsMachines, &binds); err != nil {
+		return nil, err
+	}
+	if binds {
+		return append(issue.Usual(), issue.MachineBound), nil
+	}
+	return issue.Usual(), nil
+}
+
+// fillDefaults completes a template that is about to be stored. It inherits the defaults of the template that it
+// replaces, so a script that stores it at each deployment never changes what it sells.
+func (t *Template) fillDefaults(tx *store.Tx) error {
+	if err := t.Defaults.Check(); err != nil {
+		return web.Invalid("defaults", "%v", err)
+	}
+	if t.Defaults != nil {
+		return nil
+	}
+	former, found, err := Templates.One(tx, "name = ?", t.Name)
+	if err != nil {
+		return err
+	}
+	if found {
+		t.Defaults = former.V.Defaults
+		return nil
+	}
+	t.Defaults, err = serverDefaults(tx)
+	return err
+}
+
+// soldItem is an item of an order with the template's defaults.
+func (t *Template) soldItem(item signer.Terms) signer.Terms {
+	sold := signer.Terms{}
+	for _, f := range t.Defaults.Apply(item.Fields()) {
+		sold[f.Name] = f.Value
+	}
+	if t.Trial && sold["Grace"] == "" && slices.Contains(t.Defaults, issue.TrialWithoutGrace) {
+		sold["Grace"] = "0s"
+	}
+	return sold
+}
+
+// Product is what the vendor licenses. An empty list allows anything.
+type Product struct {
+	Code     string   `json:"code"` // that applications pass
+	Name     string   `json:"name"`
+	Versions []string `json:"versions,omitempty"` // major versions
+	Editions []string `json:"editions,omitempty"`
+	Modules  []string `json:"modules,omitempty"`
+}
+
+// Products are all products.
+var Products = store.Kind[Product]{Table: "products"}
+
+// ProductCode is what license items may name as their product.
+var ProductCode = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
+
+// PutProduct checks and stores a product.
+func (cl Clerk) PutProduct(tx *store.Tx, in Product) (Product, error) {
+	if !ProductCode.MatchString(in.Code) {
+		return Product{}, web.Invalid("code", "product code %q: expected 1 to 64 of A-Z a-z 0-9 . _ -; applications pass it to their license server", in.Code)
+	}
+	if in.Name = strings.TrimSpace(in.Name); in.Name == "" {
+		in.Name = in.Code
+	}
+	return put(cl, tx, Products, "code = ?", in.Code, "product", &in)
+}
+
+// checkProducts refuses terms that name what a product does not have: a typing fault there
+// would be found by the customer's applications.
+func checkProducts(tx *store.Tx, items []signer.Terms) error {
+	for _, item := range items {
+		row, found, err := Products.One(tx, "code = ?", item["Product"])
+		if err != nil {
+			return err
+		}
+		if !found {
+			return web.Invalid("Product", "item %s: there is no product %q; see the list of products", item["ItemId"], item["Product"])
+		}
+		for _, c := range []struct {
+			field, word string
+			known       []string
+		}{{"Versions", "version", row.V.Versions}, {"Edition", "edition", row.V.Editions}, {"Modules", "module", row.V.Modules}} {
+			for _, value := range strings.Split(item[c.field], ",") {
+				if value = strings.TrimSpace(value); value != "" && len(c.known) > 0 && !slices.Contains(c.known, value) {
+					return web.Invalid(c.field, "item %s: the product %s has no %s %q; it has %s", item["ItemId"], row.V.Code, c.word, value, strings.Join(c.known, ", "))
+				}
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,99 @@
+package tables
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"muster/activation/sale"
+	"muster/internal/input"
+	"muster/internal/web"
+)
+
+// Imported is what an import did or, with dryRun, what it would do.
+type Imported struct {
+	Rows      int           `json:"rows"`
+	New       int           `json:"new"`
+	Changed   int           `json:"changed"`
+	Unchanged int           `json:"unchanged"`
+	Refused   int           `json:"refused,omitempty"` // with dryRun; otherwise nothing is imported then
+	Unused    []string      `json:"unused,omitempty"`  // columns that mean nothing here
+	Skipped   []TableLine   `json:"skipped,omitempty"` // totals and footers
+	List      []ImportedRow `json:"list,omitempty"`    // with dryRun
+	// Doubts are, with dryRun, columns that may have been misunderstood. The import then needs the parameter columns.
+	Doubts []string `json:"doubts,omitempty"`
+
+	// How the table was read, with dryRun. The parameters header and columns choose otherwise.
+	Header  int              `json:"header,omitempty"` // line of the titles; missing: there is none
+	Top     []TableLine      `json:"top,omitempty"`
+	Columns []ImportedColumn `json:"columns,omitempty"`
+}
+
+// RowState is what an import does with a row.
+type RowState string
+
+// The states of a row.
+const (
+	RowNew       RowState = "new"
+	RowChanged   RowState = "changed"
+	RowUnchanged RowState = "unchanged"
+	RowRefused   RowState = "refused"
+)
+
+// ImportedRow is a row of a table.
+type ImportedRow struct {
+	Line   int      `json:"line"` // in the file
+	Name   string   `json:"name"` // of the customer
+	State  RowState `json:"state"`
+	Detail string   `json:"detail,omitempty"` // what changes, or why the row is refused
+	Column string   `json:"column,omitempty"` // title of the column that is refused
+
+	Organization string        `json:"organization,omitempty"` // missing: the import makes one
+	Contacts     []string      `json:"contacts,omitempty"`     // of the customer
+	Sale         *ImportedSale `json:"sale,omitempty"`         // in a table of orders
+
+	problem *web.Problem
+}
+
+func (answer *Imported) add(row ImportedRow) {
+	answer.List = append(answer.List, row)
+	switch row.State {
+	case RowNew:
+		answer.New++
+	case RowChanged:
+		answer.Changed++
+	case RowUnchanged:
+		answer.Unchanged++
+	case RowRefused:
+		answer.Refused++
+	}
+}
+
+// refuse marks a row as refused, and finds the column that the error is about.
+func (r *ImportedRow) refuse(table *input.Table, err error) {
+	r.State, r.problem = RowRefused, sale.ProblemOf(err)
+	r.Detail = r.problem.Detail
+	r.Column = cmp.Or(table.Title(r.problem.Field), table.Title(columnFields[r.problem.Field]))
+}
+
+// refusal is the answer to an import that one row makes impossible.
+func (r *ImportedRow) refusal(outcome string) *web.Problem {
+	refused := *r.problem
+	refused.Line, refused.Detail = r.Line, fmt.Sprintf("line %d: %s; %s", r.Line, r.Reason(), outcome)
+	return &refused
+}
+
+// Reason is the detail of a row, with the column that it is about.
+func (r ImportedRow) Reason() string {
+	if r.Column == "" {
+		return r.Detail
+	}
+	return fmt.Sprintf("column %q: %s", r.Column, r.Detail)
+}
+
+const (
+	// ImportRowsMax bounds a table, and with it the time for which other changes wait.
+	ImportRowsMax = 10_000
+	// ImportTimeMax replaces the server's time limit for an answer.
+	ImportTimeMax = 10 * time.Minute
+)
