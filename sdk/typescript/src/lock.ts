@@ -3,6 +3,7 @@
 import { link, readdir, readFile, readlink, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { hex, random } from "./bytes.js";
 import { DAY_MS } from "./days.js";
 import { MusterError } from "./errors.js";
 import { inTurn } from "./platform.js";
@@ -11,12 +12,16 @@ import { type Board, RUNNING } from "./presence.js";
 export interface Lock {
   dir: string;
   number: number;
-  /** Its process has released it. */
-  free: boolean;
+  /** Random. After somebody has deleted the files, numbers begin again, and two locks can have the same one. */
+  id: bigint;
 }
 
+/** The lock that this thread took last, by its path. The file names only the process, which may have two clients. */
+const takenLast = new Map<string, Lock>();
+const pathOf = ({ dir, number }: Lock): string => join(dir, `lock-${number}`);
+
 /** What is written under a lock, until it gets its name. It goes when another process takes the lock over. */
-export const draftName = ({ number }: Lock): string => `state.${number}.new`;
+export const draftName = ({ id }: Lock): string => `state.${id}.new`;
 const DRAFT = /^state\.(\d+|muster)\.new$/; // the second is that of earlier versions
 
 /**
@@ -40,15 +45,20 @@ export async function takeLock(dir: string): Promise<Lock> {
       await writeFile(mine, await me()).catch((error) => {
         if (!isFull(error)) throw error; // a lock without a name is one, too
       });
-      const next = { dir, number: last.number + 1, free: false };
-      const path = join(dir, `lock-${next.number}`);
+      const next = { dir, number: last.number + 1, id: BigInt(`0x${hex(random(8))}`) };
+      const path = pathOf(next);
       const made = await link(mine, path).then(() => true, (error) => error.code !== "EEXIST" && Promise.reject(error));
       if (!made) continue;
+      takenLast.set(path, next);
       try {
         const first = (await newestLock(dir)).number === next.number; // else it was taken and released since we looked
         for (const old of first ? [before, join(dir, `free-${last.number}`)] : [path]) await rm(old, { force: true });
-        if (first && (!last.free || last.number === 0)) await dropDrafts(dir); // else somebody may have deleted the locks
-        if (first) return next;
+        if (!first) {
+          forget(next);
+          continue;
+        }
+        await dropDrafts(dir); // also after a released lock: somebody may have deleted a newer one
+        return next;
       } catch (error) {
         await release(next); // it names this process, which goes on
         throw error;
@@ -64,9 +74,14 @@ export async function takeLock(dir: string): Promise<Lock> {
  * lock loses its name, and ends by its age.
  */
 export async function release(lock: Lock): Promise<void> {
-  if (!(await holds(lock))) return;
-  const path = join(lock.dir, `lock-${lock.number}`);
+  const held = await holds(lock).finally(() => forget(lock));
+  if (!held) return;
+  const path = pathOf(lock);
   await link(path, join(lock.dir, `free-${lock.number}`)).catch(() => truncate(path).catch(() => undefined));
+}
+
+function forget(lock: Lock): void {
+  if (takenLast.get(pathOf(lock)) === lock) takenLast.delete(pathOf(lock));
 }
 
 const WAIT_MS = 40_000;
@@ -104,10 +119,11 @@ async function isHeld(path: string): Promise<boolean> {
   return Math.abs(age) < patience; // a small computer without a clock may have started with an earlier time
 }
 
-/** Whether a lock is still the newest one, and this process's: after somebody has deleted the files, numbers begin again. */
+/** Whether a lock is still the newest one, and its file is the one that was made for it. */
 export async function holds(lock: Lock): Promise<boolean> {
-  const owner = await readFile(join(lock.dir, `lock-${lock.number}`), "utf8").catch(() => undefined);
-  return (owner === "" || owner === (await me())) && (await newestLock(lock.dir)).number === lock.number;
+  const owner = await readFile(pathOf(lock), "utf8").catch(() => undefined);
+  const newest = (owner === "" || owner === (await me())) && (await newestLock(lock.dir)).number === lock.number;
+  return newest && takenLast.get(pathOf(lock)) === lock;
 }
 
 /** Takes away what a process has written that had the lock before: its rename fails from now on. Old names of killed processes go too. */
@@ -159,8 +175,9 @@ async function keepIfAlive(path: string): Promise<boolean> {
 /** Numbers of processes mean something in here alone. */
 const processSpace = (): Promise<string> => readlink("/proc/self/ns/pid").catch(() => "");
 
-async function newestLock(dir: string): Promise<Lock> {
-  const newest = { dir, number: 0, free: true };
+/** `free`: its process has released it. */
+async function newestLock(dir: string): Promise<{ number: number; free: boolean }> {
+  const newest = { number: 0, free: true };
   for (const name of await readdir(dir)) {
     const [, state, digits] = /^(lock|free)-(\d+)$/.exec(name) ?? [];
     const number = Number(digits ?? -1);

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { openFolder } from "../src/folder.js";
+import { draftName, holds, release, takeLock } from "../src/lock.js";
 
 const folder = (): string => mkdtempSync(join(tmpdir(), "muster-folder-"));
 
@@ -28,4 +29,15 @@ test("a lock of the future is taken over", async () => {
   writeFileSync(join(dir, "lock-1"), "");
   utimesSync(join(dir, "lock-1"), Date.now() / 1000, Date.now() / 1000 + 3600);
   await (await openFolder(dir)).close();
+});
+
+test("a lock whose file was deleted shares nothing with the next one of its number", async () => {
+  const dir = folder();
+  const first = await takeLock(dir);
+  rmSync(join(dir, `lock-${first.number}`));
+  const second = await takeLock(dir);
+  expect(second.number).toBe(first.number);
+  expect(draftName(second)).not.toBe(draftName(first));
+  await release(first);
+  expect([await holds(first), await holds(second), readdirSync(dir)]).toEqual([false, true, ["lock-1"]]);
 });
