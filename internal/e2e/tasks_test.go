@@ -69,6 +69,7 @@ func TestTasks(t *testing.T) {
 		b.Sees("unused the longest first")
 		click(`#seats a[href*="/free-seat"]`)
 		click("#free")
+		b.Holds(`!location.pathname.endsWith("/free-seat") && document.readyState === "complete"`) // that page says it too
 		b.Sees("is free")
 	})
 	task("why is dock-9 refused, mend it", 4, func(click func(string)) {
