@@ -188,7 +188,7 @@ func notInToken(r rune) bool { return r > unicode.MaxASCII || !unicode.IsGraphic
 // identifyHost asks each address which server it is, and refuses one that can't be a host.
 func identifyHost(r *http.Request, h hosts.Host, token string) (uuid license.UUID, err error) {
 	for i, address := range h.URLs {
-		link := hosts.NewLink(hosts.Host{URLs: []string{address}, Trust: h.Trust}, token)
+		link := requestOf(r).keeper.Links.NewLink(hosts.Host{URLs: []string{address}, Trust: h.Trust}, token)
 		server, err := link.Identify(r.Context())
 		link.Close()
 		if err != nil && !errors.Is(err, hosts.ErrAway) {

@@ -34,6 +34,8 @@ type Config struct {
 	CustomerURL func() string
 	// Backup makes a backup in a file, which the caller removes.
 	Backup func(ctx context.Context) (*os.File, error)
+	// HostTransport carries the requests to hosts. It is nil, except in muster's own simulation.
+	HostTransport http.RoundTripper
 
 	Version     string
 	Hosts       []string       // names, beside loopback ones and IP addresses, by which the server is reached
@@ -75,6 +77,7 @@ func New(c Config) *Server {
 		HostWork: make(chan struct{}, 1),
 	}
 	s.keeper, s.useTurns = hostsync.New(s.office, c.Log, s.notices), newTurns()
+	s.keeper.Links.Transport = c.HostTransport
 	s.access = access.New(c.Store, accounts.Config{
 		Notices: s.notices, Now: c.Now, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
 	})

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -63,10 +64,20 @@ func (l *Link) Close() {
 
 // Pool keeps one link for each stored host.
 type Pool struct {
-	Vault store.Vault
+	Vault     store.Vault
+	Transport http.RoundTripper // replaces the network in a simulation
 
 	mutex sync.Mutex
 	links map[string]*Link
+}
+
+// NewLink is [NewLink] over the pool's transport. The pool does not keep it.
+func (p *Pool) NewLink(h Host, token string) *Link {
+	l := NewLink(h, token)
+	if p.Transport != nil {
+		l.clients = slices.Repeat([]*http.Client{{Transport: p.Transport}}, len(h.URLs))
+	}
+	return l
 }
 
 // All returns the links of all hosts, by name. A host that was changed gets a new link.
@@ -98,7 +109,7 @@ func (p *Pool) link(h Host) *Link {
 		l.Close()
 	}
 	token, err := p.Vault.Open(h.Token)
-	l := NewLink(h, string(token))
+	l := p.NewLink(h, string(token))
 	if err != nil {
 		l.broken = errors.New("its token is not in backups; add the host again under its name, with a token")
 	}
