@@ -59,6 +59,7 @@ type Project struct {
 	Allow            []string   `json:"allow,omitempty"`         // who may use it; missing: everyone [USER-2]
 	IdleSeconds      int64      `json:"idleSeconds,omitempty"`   // without use, after which a floating seat goes to a waiter [USER-3]
 	ShowHolders      bool       `json:"showHolders,omitempty"`   // the license key shows who holds seats [TOOL-2]
+	Receipt          string     `json:"receipt,omitempty"`       // on a host: by it, the activation server finds the sale [SALE-1]
 	Default          bool       `json:"default"`                 // of its organization
 	Created          time.Time  `json:"created"`
 	Warnings         []string   `json:"warnings,omitempty"` // in the answer to a change
@@ -101,6 +102,7 @@ type ProjectChange struct {
 	AllowDevice *license.UUID `json:"allowDevice,omitempty"` // adds a device or user to the list, by its label if it has one
 	IdleSeconds *int64        `json:"idleSeconds,omitempty"` // 600 to 86,400; 0: idle seats are not taken back [USER-3]
 	ShowHolders *bool         `json:"showHolders,omitempty"`
+	Receipt     *string       `json:"receipt,omitempty"` // set by the activation server; at most 1,000 bytes
 }
 
 // project is the one that a path names, with its catalog.
@@ -117,7 +119,7 @@ func (a *projectAPI) projectView(p *catalog.Project) Project {
 	view := Project{
 		ID: p.ID, Name: p.Name, OrganizationID: p.Organization, Items: []string{}, DefaultOrder: !p.Custom,
 		PasswordSet: p.Password != "", Validation: validationView(p.Validation), Disabled: p.Disabled, Archived: p.Archived, NewDevicesMax: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, Borrowing: !p.NoBorrowing, Default: p.Default, Created: words.UnixTime(p.Created),
-		Allow: p.Allow, IdleSeconds: p.IdleSeconds, ShowHolders: p.ShowHolders,
+		Allow: p.Allow, IdleSeconds: p.IdleSeconds, ShowHolders: p.ShowHolders, Receipt: p.Receipt,
 	}
 	for _, item := range p.Items {
 		view.Items = append(view.Items, item.Name())
@@ -135,6 +137,7 @@ func (a *projectAPI) projectView(p *catalog.Project) Project {
 // number alone.
 func (a *projectAPI) audited(p *catalog.Project) any {
 	view := a.projectView(p)
+	view.Receipt = "" // it changes with each license file, which has its own entry
 	for i := range view.Shares {
 		view.Shares[i].Used = 0 // no setting
 	}
@@ -281,6 +284,7 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 		if err != nil {
 			return err
 		}
+		edit.Receipt = in.Receipt
 		if err := in.editSeatRules(c, before, &edit); err != nil {
 			return err
 		}

@@ -242,6 +242,7 @@ type Project struct {
 	Allow         AllowList // [USER-2]
 	IdleSeconds   int64     // without use, after which a floating seat goes to a waiter; 0: never [USER-3]
 	ShowHolders   bool      // to whoever has the license key [TOOL-2]
+	Receipt       string    // of the vendor's activation server; it means nothing here
 	Disabled      bool
 	Archived      bool // disabled, and not to be listed
 	Default       bool // of its organization

@@ -27,6 +27,7 @@ type ProjectEdit struct {
 	Allow         []string // empty and not nil admits everyone
 	IdleSeconds   *int64
 	ShowHolders   *bool
+	Receipt       *string
 	Default       *bool
 	// Items sets the items and their usage order by ordinal [PRJ-6]; an empty
 	// Order with DefaultOrder set goes back to the default.
@@ -110,8 +111,17 @@ func (e *Edit) EditProject(id string, change ProjectEdit) (*Project, error) {
 	return e.Current().Projects[p.Ordinal], nil
 }
 
+// receiptMax bounds a project's receipt, in bytes.
+const receiptMax = 1000
+
 // applyEdit changes the object that will be written; it checks before it returns.
 func (e *Edit) applyEdit(p *Project, o *projectObject, change ProjectEdit) error {
+	if change.Receipt != nil {
+		if len(*change.Receipt) > receiptMax {
+			return Refuse(ErrInvalid, "receipt", "a receipt has at most %d bytes; leave it to the activation server", receiptMax)
+		}
+		o.Receipt = *change.Receipt
+	}
 	if change.Name != nil {
 		if err := checkName(*change.Name); err != nil {
 			return err
@@ -274,7 +284,7 @@ func (p *Project) object() *projectObject {
 		ID: p.ID, Name: p.Name, Organization: p.Organization, Custom: p.Custom,
 		Password: p.Password, Generation: p.Generation, Old: p.Old, Validation: p.Validation, Shares: p.Shares,
 		Disabled: p.Disabled, Archived: p.Archived, NewDevices: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, NoBorrowing: p.NoBorrowing, Default: p.Default, Created: p.Created,
-		Allow: p.Allow, IdleSeconds: p.IdleSeconds, ShowHolders: p.ShowHolders,
+		Allow: p.Allow, IdleSeconds: p.IdleSeconds, ShowHolders: p.ShowHolders, Receipt: p.Receipt,
 	}
 	for _, item := range p.Items {
 		o.Items = append(o.Items, item.Ordinal)

@@ -33,6 +33,7 @@ var newerFields = []NewerField{
 	{ObjectProject, "allow", license.Release5, "allow lists"},
 	{ObjectProject, "idleSeconds", license.Release5, "the setting for idle seats"},
 	{ObjectProject, "showHolders", license.Release5, "the setting that shows who holds seats"},
+	{ObjectProject, "receipt", license.Release6, "the receipts of hosted sales"},
 }
 
 func (f NewerField) Error() string {

@@ -217,6 +217,7 @@ type (
 		Allow        AllowList     `json:"allow,omitempty"`
 		IdleSeconds  int64         `json:"idleSeconds,omitempty"`
 		ShowHolders  bool          `json:"showHolders,omitempty"`
+		Receipt      string        `json:"receipt,omitempty"`
 		Disabled     bool          `json:"disabled,omitempty"`
 		Archived     bool          `json:"archived,omitempty"`
 		Default      bool          `json:"default,omitempty"`
