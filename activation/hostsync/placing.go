@@ -55,7 +55,7 @@ func anyEntitlement(tx *store.Tx, condition string) (bool, error) {
 	return found, err
 }
 
-// roomOf is the room of the hosts that take sales, less that of the licenses on their way.
+// roomOf is for how many more items each host that takes sales has room.
 func roomOf(tx *store.Tx, links []*hosts.Link) (map[string]int, error) {
 	known, err := allCompared(tx, "")
 	if err != nil || !known {
@@ -63,7 +63,7 @@ func roomOf(tx *store.Tx, links []*hosts.Link) (map[string]int, error) {
 	}
 	room := map[string]int{}
 	for _, link := range links {
-		coming, err := WaitingFor(tx, link.Name)
+		coming, err := itemsComing(tx, link.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -74,6 +74,13 @@ func roomOf(tx *store.Tx, links []*hosts.Link) (map[string]int, error) {
 		}
 	}
 	return room, nil
+}
+
+// itemsComing counts the items of the licenses that are on their way to a host for the first time.
+func itemsComing(tx *store.Tx, host string) (int, error) {
+	n, _, err := store.Value[int](tx, "SELECT coalesce(sum(json_array_length(doc, '$.items')), 0) FROM entitlements "+
+		"WHERE host = ? AND waiting IS NOT NULL AND doc ->> '$.hosting.arrived' IS NULL", host)
+	return n, err
 }
 
 func (k *Keeper) placeOne(tx *store.Tx, row *store.Row[sale.Record], room map[string]int) error {
