@@ -45,6 +45,7 @@ func accessTable(license string) []accessRow {
 		{"PUT", "templates/x", Template{}, access.Issuer}, {"DELETE", "templates/x", nil, access.Issuer}, {"DELETE", "customers/x", nil, access.Issuer},
 		{"POST", "entitlements", Order{}, access.Issuer}, {"PATCH", e, Amendment{}, access.Issuer}, {"POST", e + "/state", NewState{}, access.Issuer},
 		{"POST", e + "/activation", `{"servers": "` + one + `"}`, access.Issuer}, {"POST", "renewals", Renewal{}, access.Issuer},
+		{"POST", "sale-facts", Facts{}, access.Issuer},
 		{"POST", "customer-import", "", access.Issuer}, {"POST", "entitlement-import", "", access.Issuer},
 		{"POST", "signer/unlock", Passphrase{}, access.Owner}, {"PUT", "signer/limit", SignerLimit{}, access.Owner}, {"GET", "backup", nil, access.Owner},
 		{"POST", "messages/test", nil, access.Owner}, {"PUT", "webhooks/x", `{}`, access.Owner}, {"DELETE", "webhooks/x", nil, access.Owner},

@@ -41,7 +41,7 @@ func TestRenewalNamesLicense(t *testing.T) {
 	}
 }
 
-// A license without an end is left out of a renewal, and stays without one.
+// A license without an end is left out of a renewal, and has nothing to renew.
 func TestRenewalWithoutEnd(t *testing.T) {
 	b := newBed(t)
 	endless := b.sold("200001", `, "lastDay": "never"`)
@@ -51,10 +51,7 @@ func TestRenewalWithoutEnd(t *testing.T) {
 	if len(done.Entitlements) != 1 || done.Entitlements[0].After != "2028-01-31" || len(done.LeftOut) != 1 || done.LeftOut[0].License != endless.License || done.LeftOut[0].Why != "it has no end" {
 		t.Errorf("%+v", done)
 	}
-	var a Amended
-	if b.call("PATCH", "entitlements/"+endless.License, `{"months": 12}`, 200, &a); len(a.Changes) != 0 || a.Entitlement.LastDay != "9999-12-31" {
-		t.Errorf("%+v", a)
-	}
+	b.refused(b.staff, localToken, "PATCH", "entitlements/"+endless.License, `{"months": 12}`, "conflict")
 }
 
 // A renewal leaves the signer running, whose last signature of the hour stops it.

@@ -54,7 +54,7 @@ func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
 	if err != nil {
 		return ActivationCode{}, err
 	}
-	if err := tx.Run("INSERT INTO replaced_codes (hash, entitlement) VALUES (?, ?)", row.V.CodeHash, row.ID); err != nil {
+	if err := x.clerk().RetireCodes(tx, &row); err != nil {
 		return ActivationCode{}, err
 	}
 	made := x.office.NewCode(&row.V)
@@ -63,13 +63,6 @@ func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
 		x.office.DeliverAgain(tx, &row.V)
 	}
 	if err := sale.Records.Put(tx, &row); err != nil {
-		return ActivationCode{}, err
-	}
-	// Browsers that were let in by the old code are out too.
-	if err := visits.Remove(tx, "EXISTS (SELECT 1 FROM json_each(doc, '$.entitlements') WHERE value = ?)", row.ID); err != nil {
-		return ActivationCode{}, err
-	}
-	if err := x.record(tx, "entitlement.code", row.V.License, nil, map[string]bool{"replaced": true}); err != nil {
 		return ActivationCode{}, err
 	}
 	return x.office.WithLinks(tx, made)
@@ -87,6 +80,7 @@ func mailCode(x *apiRequest, tx *store.Tx) (sent CodeMail, err error) {
 	}
 	e := &row.V
 	customer, err := sale.CustomerOf(tx, e.Organization)
+	customer.Contacts = e.Recipients(&customer)
 	if err == nil {
 		err = x.checkCodeMail(tx, e, &customer)
 	}
@@ -146,27 +140,40 @@ func mailLostCodes(r *http.Request, in LostCode) error {
 		if mail == nil {
 			return web.Conflict("your vendor's server sends no mails; ask your vendor for the code")
 		}
-		customers, err := customerRows(tx, address, 1<<62, pageRowsMax) // they have its words, in any order
-		for i, left := 0, lostCodesMax; i < len(customers) && left > 0 && err == nil; i++ {
-			c, n := &customers[i].V, 0
-			if at := slices.IndexFunc(c.Contacts, func(contact string) bool { return strings.EqualFold(contact, address) }); at >= 0 {
-				n, err = x.mailCodesOf(tx, c, c.Contacts[at], left)
-			}
-			left -= n
-		}
-		return err
+		return x.mailCodesTo(tx, address)
 	})
 }
 
-// mailCodesOf mails the codes of a customer's newest licenses, and returns how many.
-func (x *apiRequest) mailCodesOf(tx *store.Tx, c *Customer, address string, most int) (int, error) {
-	rows, err := sale.Records.All(tx, "organization = ? AND state <> 'draft' AND (state <> 'ended' OR coalesce(doc ->> '$.revision', 0) > 0) AND coalesce(doc ->> '$.codeMailed', 0) <= ? ORDER BY state IN ('active', 'suspended') DESC, id DESC LIMIT ?", c.Organization, x.unix()-lostCodeEvery, most)
-	for i := 0; i < len(rows) && err == nil; i++ {
-		e := &rows[i].V
-		e.CodeMailed = x.unix()
-		if err = sale.Records.Put(tx, &rows[i]); err == nil {
-			err = x.office.TellTo(tx, outbox.Requested, e, c.Name, "has its activation code mailed again", address)
+// mailCodesTo mails the codes of the newest licenses whose mails go to an address.
+func (x *apiRequest) mailCodesTo(tx *store.Tx, address string) error {
+	customers := sale.MailFilter(store.WholeWords, address)
+	customers.And("EXISTS (SELECT 1 FROM json_each(doc, '$.contacts') WHERE value = ? COLLATE NOCASE)", address)
+	var f store.Filter
+	f.And("("+sale.WithOwnContact+" OR doc -> '$.contacts' IS NULL AND organization IN "+
+		"(SELECT organization FROM customers WHERE "+customers.String()+"))", append([]any{address}, customers.Args...)...)
+	f.And("state <> 'draft' AND (state <> 'ended' OR revision > 0)")
+	f.And("coalesce(doc ->> '$.codeMailed', 0) <= ?", x.unix()-lostCodeEvery)
+	const newest = " ORDER BY state IN ('active', 'suspended') DESC, id DESC LIMIT ?"
+	rows, err := sale.Records.All(tx, f.String()+newest, append(f.Args, lostCodesMax)...)
+	for i := range rows {
+		if err := x.mailLostCode(tx, &rows[i], address); err != nil {
+			return err
 		}
 	}
-	return len(rows), err
+	return err
+}
+
+// mailLostCode writes to the address as it is stored.
+func (x *apiRequest) mailLostCode(tx *store.Tx, row *store.Row[sale.Record], address string) error {
+	e := &row.V
+	customer, err := sale.CustomerOf(tx, e.Organization)
+	if err != nil {
+		return err
+	}
+	e.CodeMailed = x.unix()
+	if err := sale.Records.Put(tx, row); err != nil {
+		return err
+	}
+	to := slices.DeleteFunc(slices.Clone(e.Recipients(&customer)), func(c string) bool { return !strings.EqualFold(c, address) })
+	return x.office.TellTo(tx, outbox.Requested, e, customer.Name, "has its activation code mailed again", to...)
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 func (s *Server) entitlementRoutes() []route {
@@ -20,11 +22,13 @@ func (s *Server) entitlementRoutes() []route {
 			Query:   []string{"search", "organization", "order", "host", "state", "show", "sort", "before", "limit", "format"},
 			Summary: "List or search entitlements, newest first"},
 		{Method: "POST", Path: "/api/v1/entitlements", Needs: access.Issuer, Handler: change(makeEntitlement),
-			Status: 201, Summary: "Make an entitlement, and its customer if need be"},
+			Status: 201, Summary: "Make an entitlement, and its customer if need be; an order that was sold before gets that one"},
+		{Method: "POST", Path: "/api/v1/sale-facts", Needs: access.Issuer, Handler: change(takeFacts),
+			Summary: "State the present facts of a sale: its license is made, or made equal to them. Older facts change nothing"},
 		{Method: "GET", Path: "/api/v1/entitlements/{license}", Needs: access.Auditor, Handler: view(showEntitlement),
 			Summary: "Show an entitlement"},
 		{Method: "PATCH", Path: "/api/v1/entitlements/{license}", Needs: access.Issuer,
-			Handler: change(changeEntitlement),
+			Handler: changeReadingAfter(readPackUses, changeEntitlement),
 			Summary: "Change what an entitlement allows; an activated one gets its next license file"},
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/state", Needs: access.Issuer, Handler: change(setState),
 			Summary: "Hand out, suspend, revoke or end an entitlement, or make it active again"},
@@ -41,6 +45,9 @@ const (
 // expiringSeconds is what "soon" is.
 const expiringSeconds = 30 * day
 
+// expiringBetween selects the licenses that need a renewal between two moments.
+const expiringBetween = "state = 'active' AND expires BETWEEN ? AND ? AND NOT " + sale.RenewsItself
+
 func (x *apiRequest) entitlementFilter() (search string, f store.Filter, err error) {
 	q := x.r.URL.Query()
 	if organization := q.Get("organization"); organization != "" {
@@ -48,9 +55,6 @@ func (x *apiRequest) entitlementFilter() (search string, f store.Filter, err err
 	}
 	if order := q.Get("order"); order != "" {
 		f.And("doc ->> '$.order' = ?", order)
-		if words := store.Matching(order); words != "" { // the search table is the order's index
-			f.And("id IN (SELECT rowid FROM entitlement_search WHERE entitlement_search MATCH ?)", words)
-		}
 	}
 	if host := q.Get("host"); host != "" {
 		f.And("host = ?", host)
@@ -64,7 +68,7 @@ func (x *apiRequest) entitlementFilter() (search string, f store.Filter, err err
 	switch show := q.Get("show"); show {
 	case "":
 	case showExpiring:
-		f.And("state = 'active' AND expires BETWEEN ? AND ?", x.unix(), x.unix()+expiringSeconds)
+		f.And(expiringBetween, x.unix(), x.unix()+expiringSeconds)
 	case showUnactivated:
 		f.And("state = 'active' AND revision = 0")
 	case showWaiting:
@@ -78,8 +82,9 @@ func (x *apiRequest) entitlementFilter() (search string, f store.Filter, err err
 	// The search table of entitlements has no mail addresses, and an order number may have an @ too.
 	byMail := sale.MailFilter(store.Matching, search)
 	f.And("id IN (SELECT id FROM entitlements WHERE organization IN (SELECT organization FROM customers WHERE "+
-		byMail.String()+") UNION SELECT rowid FROM entitlement_search WHERE entitlement_search MATCH ?)",
-		append(byMail.Args, cmp.Or(store.Matching(search), `""`))...)
+		byMail.String()+") UNION SELECT rowid FROM entitlement_search WHERE entitlement_search MATCH ? "+
+		"UNION SELECT id FROM entitlements WHERE "+sale.WithOwnContact+")",
+		append(byMail.Args, cmp.Or(store.Matching(search), `""`), search)...)
 	return "", f, nil
 }
 
@@ -178,8 +183,33 @@ func makeEntitlement(x *apiRequest, tx *store.Tx, in Order) (Entitlement, error)
 	return made, err
 }
 
-func changeEntitlement(x *apiRequest, tx *store.Tx, in Amendment) (*Amended, error) {
+func takeFacts(x *apiRequest, tx *store.Tx, in Facts) (FactsTaken, error) {
+	return x.clerk().TakeFacts(tx, in)
+}
+
+func changeEntitlement(x *apiRequest, tx *store.Tx, read rest.Reader[Amendment]) (*Amended, error) {
+	in := Amendment{Used: x.packUses}
+	if err := read(&in); err != nil {
+		return nil, err
+	}
 	return x.clerk().Amend(tx, x.r.PathValue("license"), in)
+}
+
+// readPackUses asks the host how much of a pack is used. A change does not depend on the host, so it never fails.
+func readPackUses(x *apiRequest) error {
+	h, err := finder(namedEntitlement).hostedLicense(x)
+	if err != nil || !h.IsHosted() || !h.IsPack() {
+		return nil
+	}
+	_ = h.ask(x, func(ctx context.Context) error {
+		items, err := h.use(ctx, "", x.unix())
+		x.packUses = map[string]uint64{}
+		for _, item := range items {
+			x.packUses[item.ID] = item.Used
+		}
+		return err
+	})
+	return nil
 }
 
 // EntitlementList is the answer to GET entitlements, newest first unless it is sorted.

@@ -29,6 +29,7 @@ type License struct {
 	State        State          `json:"state"` // active, suspended, revoked or ended
 	Standing     Standing       `json:"standing"`
 	Trial        string         `json:"trial,omitempty"`
+	Recurring    bool           `json:"recurring,omitempty"` // it renews with each payment, and is not canceled
 	Items        []ItemSummary  `json:"items"`
 	Devices      bool           `json:"devices,omitempty"`   // it is for single devices, not for servers
 	Hosted       bool           `json:"hosted,omitempty"`    // the vendor's host serves it
@@ -99,7 +100,7 @@ func (s *Server) licenseView(tx *store.Tx, row *store.Row[sale.Record]) (v Licen
 		License: e.License, Vendor: key.Vendor, Organization: e.Organization, Customer: customer.Name, State: e.State, Trial: e.Trial,
 		Devices: e.Devices, ServersMax: e.ServersMax, MovesLeft: max(e.MovesMax-e.Moves, 0), Servers: all.Servers, Revision: e.Revision, Activated: words.UnixTime(e.Activated),
 		LastDay: all.LastDay, SupportEnd: all.SupportEnd, Needs: all.Needs, VendorKey: key.Public,
-		Hosted: e.IsHosted(), WasHosted: e.Hosting != nil && e.Hosting.Moved,
+		Hosted: e.IsHosted(), WasHosted: e.Hosting != nil && e.Hosting.Moved, Recurring: e.Recurring && !e.Canceled,
 	}
 	if v.Items, err = e.Summary(tx); err != nil {
 		return v, err
@@ -214,7 +215,7 @@ func (x *apiRequest) open(tx *store.Tx, typed string) (row store.Row[sale.Record
 	if err != nil {
 		return row, web.RefuseField(http.StatusUnprocessableEntity, "mistyped-code", "code", "%v", err)
 	}
-	row, found, err := sale.Records.One(tx, "code = ?", sale.CodeHash(read))
+	row, found, err := sale.RecordOfCode(tx, read)
 	if err != nil {
 		return row, err
 	}

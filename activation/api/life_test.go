@@ -54,7 +54,7 @@ func TestLife(t *testing.T) {
 
 	var amended Amended
 	b.call("PATCH", "entitlements/"+e.License, `{"terms": {"Quota": 80}, "lastDay": "2028-12-31", "reason": "renewed", "preview": true}`, 200, &amended)
-	if amended.File != nil || len(amended.Changes) != 3 || amended.Changes[0] != (TermChange{"readers", "Expiry", "2027-12-16", "2028-12-31"}) {
+	if amended.File != nil || len(amended.Changes) != 3 || amended.Changes[0] != (TermChange{Item: "readers", Field: "Expiry", Before: "2027-12-16", After: "2028-12-31"}) {
 		t.Errorf("%+v", amended)
 	}
 	b.call("PATCH", "entitlements/"+e.License, `{"terms": {"Quota": 80}, "lastDay": "2028-12-31", "reason": "renewed"}`, 200, &amended)
@@ -103,7 +103,7 @@ func TestTrial(t *testing.T) {
 func TestOrderTwice(t *testing.T) {
 	b := newBed(t)
 	order := func(key, quota string) *http.Request {
-		r := request("POST", "entitlements", `{"customer": {"organization": "200001", "name": "Acme"}, "template": "reader", "terms": {"Quota": `+quota+`}, "order": "A-1001"}`)
+		r := request("POST", "entitlements", `{"customer": {"organization": "200001", "name": "Acme"}, "template": "reader", "terms": {"Quota": `+quota+`}, "order": "`+key+`"}`)
 		r.Header.Set("Authorization", "Bearer "+localToken)
 		r.Header.Set(rest.KeyHeader, key)
 		return r
@@ -122,7 +122,7 @@ func TestOrderTwice(t *testing.T) {
 		t.Errorf("%d %s", mended.Code, mended.Body)
 	}
 	var list EntitlementList
-	b.call("GET", "entitlements?search=a-1001", nil, 200, &list)
+	b.call("GET", "entitlements?search=a-100", nil, 200, &list)
 	if len(list.Entitlements) != 2 { // of the first key, and of the mended request
 		t.Errorf("%d entitlements", len(list.Entitlements))
 	}

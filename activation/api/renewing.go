@@ -170,7 +170,7 @@ func (in *Renewal) due(x *apiRequest, tx *store.Tx) ([]store.Row[sale.Record], e
 	}
 	var f store.Filter
 	in.choose(&f)
-	f.And("state = 'active' AND expires BETWEEN ? AND ?", x.unix()-expiringSeconds, min(until, sale.NoEnd-1))
+	f.And(expiringBetween, x.unix()-expiringSeconds, min(until, sale.NoEnd-1))
 	f.And("coalesce(doc ->> '$.trial', '') = ''")
 	rows, err := sale.Records.All(tx, f.String()+" ORDER BY expires, id LIMIT ?", append(f.Args, renewalsMax+1)...)
 	if len(rows) > renewalsMax {

@@ -46,7 +46,8 @@ type apiRequest struct {
 	statement *ledger.Statement // that the body is
 	outlook   []outlook.Item    // of the statement
 
-	hostCounts *hostCounts // of a license that leaves its host
+	hostCounts *hostCounts       // of a license that leaves its host
+	packUses   map[string]uint64 // of a hosted pack that is changed, by item
 }
 
 func (x *apiRequest) isCustomer() bool { return len(x.opened) > 0 }

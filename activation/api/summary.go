@@ -59,7 +59,7 @@ func showSummary(x *apiRequest, tx *store.Tx) (answer Summary, err error) {
 		query string
 		args  []any
 	}{
-		{&answer.Expiring, "SELECT count(*) FROM entitlements WHERE state = 'active' AND expires BETWEEN ? AND ?", []any{now, now + expiringSeconds}},
+		{&answer.Expiring, "SELECT count(*) FROM entitlements WHERE " + expiringBetween, []any{now, now + expiringSeconds}},
 		{&answer.Undelivered, "SELECT count(*) FROM deliveries WHERE state = 'failed' AND doc ->> '$.last' > ?", []any{now - 7*day}},
 	} {
 		if *c.to, _, err = store.Value[int](tx, c.query, c.args...); err != nil {

@@ -14,6 +14,8 @@ type (
 	Customer       = sale.Customer
 	Delivery       = sale.Delivery
 	Entitlement    = sale.Entitlement
+	Facts          = sale.Facts
+	FactsTaken     = sale.FactsTaken
 	File           = sale.File
 	Hosting        = sale.Hosting
 	ItemSummary    = sale.ItemSummary

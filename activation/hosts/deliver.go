@@ -26,6 +26,7 @@ type File struct {
 	Text     string `json:"text"`
 	Revision uint32 `json:"revision"`
 	KeyID    string `json:"keyId"`
+	Receipt  string `json:"receipt,omitempty"` // the host keeps it with the project
 }
 
 // Revision returns the revision of a license on the host, or 0 if the host lacks it.
@@ -60,6 +61,9 @@ func (l *Link) Deliver(ctx context.Context, p Project, f File, newKey bool) erro
 		if err := l.protect(ctx, p); err != nil {
 			return err
 		}
+	}
+	if err := l.keepReceipt(ctx, p, f.Receipt); err != nil {
+		return err
 	}
 	var imported struct{ Added []string }
 	query := url.Values{"project": {p.ID()}, "trust": {f.KeyID}}
@@ -103,6 +107,28 @@ func (l *Link) Revisions(ctx context.Context) (map[string]uint32, error) {
 		}
 	}
 	return revisions, nil
+}
+
+// keepReceipt stores a text with the project. A host with a node of muster 1.0 refuses that, and serves without it.
+func (l *Link) keepReceipt(ctx context.Context, p Project, receipt string) error {
+	change := map[string]string{"receipt": receipt}
+	err := l.call(ctx, request{method: http.MethodPatch, path: pathOf("projects", p.ID()), body: change}, nil)
+	if refused(err, http.StatusBadRequest) || refused(err, http.StatusConflict) {
+		return nil
+	}
+	return err
+}
+
+// Receipts returns the receipts of all projects that have one.
+func (l *Link) Receipts(ctx context.Context) (receipts []string, err error) {
+	var list struct{ Projects []struct{ Receipt string } }
+	err = l.get(ctx, "projects", nil, &list)
+	for _, p := range list.Projects {
+		if p.Receipt != "" {
+			receipts = append(receipts, p.Receipt)
+		}
+	}
+	return receipts, err
 }
 
 // LicenseKey returns the key of a project, with the addresses that the host has now.

@@ -2,6 +2,7 @@ package hostsync
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"sync"
@@ -184,7 +185,7 @@ func (k *Keeper) send(ctx context.Context, link *hosts.Link, row *store.Row[sale
 	if err != nil || signed.File == nil {
 		return hosts.File{}, err
 	}
-	err = link.Deliver(ctx, project, *signed.File, there < signed.KeyFrom)
+	err = link.Deliver(ctx, project, *signed.File, there < max(signed.KeyFrom, 1))
 	if err == nil && signed.NewKey && signed.Arrived > 0 {
 		err = k.freeSeatsOfOldKey(ctx, link, project)
 	}
@@ -227,7 +228,11 @@ func (k *Keeper) signForHost(tx *store.Tx, e *sale.Record, host license.UUID, ne
 	if err != nil {
 		return err
 	}
-	h.File = &hosts.File{Text: string(text), Revision: h.Signed, KeyID: f.KeyID}
+	receipt, err := json.Marshal(e.Receipt())
+	if err != nil {
+		return err
+	}
+	h.File = &hosts.File{Text: string(text), Revision: h.Signed, KeyID: f.KeyID, Receipt: string(receipt)}
 	h.Reserved, h.Overwrite = false, false
 	if h.NewKey {
 		h.KeyFrom = h.Signed

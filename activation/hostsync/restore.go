@@ -1,6 +1,8 @@
 package hostsync
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -17,7 +19,7 @@ import (
 )
 
 // After a restore of the activation server, its hosts can have newer files: sales, changes, refunds and moves that the
-// backup lacks. The table newer_files lists them. Until the staff have entered them again, such a license stays on
+// backup lacks. The table newer_files lists them. Until the shop or the staff have repeated them, such a license stays on
 // its host, its customer can't move it, and no delivery undoes what the host has.
 
 // comparedSetting names the hosts that were compared since the last restore. It is missing if there was no restore.
@@ -83,6 +85,37 @@ func (k *Keeper) keepNewer(tx *store.Tx, link *hosts.Link, licenses []string) er
 	return k.warnStaff(tx, "host "+link.Name+": "+newerWarning(licenses))
 }
 
+// receiptsOf reads the receipts of some licenses, which are sorted. It leaves out a text that is no receipt.
+func receiptsOf(ctx context.Context, link *hosts.Link, licenses []string) (map[string]string, error) {
+	if len(licenses) == 0 {
+		return nil, nil
+	}
+	texts, err := link.Receipts(ctx)
+	receipts := map[string]string{}
+	for _, text := range texts {
+		var r sale.Receipt
+		if json.Unmarshal([]byte(text), &r) != nil || len(r.Codes) == 0 {
+			continue
+		}
+		if _, wanted := slices.BinarySearch(licenses, r.License); wanted {
+			receipts[r.License] = text
+		}
+	}
+	return receipts, err
+}
+
+func (k *Keeper) keepReceipts(tx *store.Tx, host string, receipts map[string]string) error {
+	if len(receipts) == 0 {
+		return nil
+	}
+	for id, text := range receipts {
+		if err := tx.Run("UPDATE newer_files SET receipt = ? WHERE license = ? AND host = ?", text, id, host); err != nil {
+			return err
+		}
+	}
+	return k.FollowReceipts(tx, host)
+}
+
 // warnStaff writes a warning about the hosts into the log, and sends it to the staff.
 func (k *Keeper) warnStaff(tx *store.Tx, text string) error {
 	tx.Done = append(tx.Done, func() { k.log.Warn(text) })
@@ -98,7 +131,8 @@ func newerWarning(licenses []string) string {
 		named += fmt.Sprintf(" and %d more", more)
 	}
 	return "it has sales or changes that this activation server lacks, as after a restore: " + named +
-		"; enter them again, with the license id and the customer number that the host shows"
+		"; have your shop send its messages since the backup again, and enter other sales with the license id and " +
+		"the customer number that the host shows"
 }
 
 // CheckNoNewer refuses a customer's move while the license may have been refunded or moved after the backup.
@@ -132,8 +166,13 @@ var errHostHasNewer = errors.New("the host has a newer license file, which may b
 	"has lost; look at the license on the host and enter that change again, or replace the file with " +
 	"\"muster-vendor entitlement change --overwrite-host\"")
 
-// followNewer lets the next file follow a newer one of the host, if that undoes nothing or the staff have confirmed it.
+// followNewer lets the next file follow a newer one of the host, if that undoes nothing, the shop's facts have
+// caught up, or the staff have confirmed it.
 func followNewer(tx *store.Tx, e *sale.Record, newer *license.File, next []signer.Terms) error {
+	receipt, err := e.NewerReceipt(tx)
+	if err != nil {
+		return err
+	}
 	h, has := e.Hosting, make([]signer.Terms, len(newer.Items))
 	for i, it := range newer.Items {
 		has[i] = signer.TermsOf(it)
@@ -141,7 +180,8 @@ func followNewer(tx *store.Tx, e *sale.Record, newer *license.File, next []signe
 	soldAgain := h.Signed == 0 && newer.Revision == 1 && servesAny(has) // the host has only the sale itself
 	undoes := servesAny(next) && !slices.EqualFunc(has, next, maps.Equal)
 	hidesRefund := e.State == sale.Suspended && !servesAny(has) // the end of the suspension would undo it
-	if !h.Overwrite && !soldAgain && (undoes || hidesRefund) {
+	unsafe := e.IsOutdatedBy(receipt) || !soldAgain && (undoes || hidesRefund)
+	if unsafe && !h.Overwrite && !e.Supersedes(receipt) {
 		return errHostHasNewer
 	}
 	h.Signed, h.File = newer.Revision, nil

@@ -132,7 +132,16 @@ func (k *Keeper) compare(ctx context.Context, link *hosts.Link) error {
 	if err != nil {
 		return err
 	}
-	return k.Store.Write(ctx, func(tx *store.Tx) error { return k.keepNewer(tx, link, newer) })
+	receipts, err := receiptsOf(ctx, link, newer)
+	if err != nil {
+		return err
+	}
+	return k.Store.Write(ctx, func(tx *store.Tx) error {
+		if err := k.keepNewer(tx, link, newer); err != nil {
+			return err
+		}
+		return k.keepReceipts(tx, link.Name, receipts)
+	})
 }
 
 // differences are the entitlements of which a host has an older revision, and the licenses of which it has a newer one.

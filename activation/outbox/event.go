@@ -107,6 +107,11 @@ func SentSince(tx *store.Tx, text string, since int64) (bool, error) {
 	return found, err
 }
 
+// RenameLicense gives the events of a license its new id, so that their mails can still be written.
+func RenameLicense(tx *store.Tx, from, to string) error {
+	return tx.Run("UPDATE events SET doc = json_set(doc, '$.license', ?) WHERE doc ->> '$.license' = ?", to, from)
+}
+
 // idOf is the id of an event at every try.
 func idOf(id int64, e *Event) string { return fmt.Sprintf("%d.%d@muster-vendor", id, e.At) }
 

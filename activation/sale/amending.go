@@ -13,12 +13,17 @@ import (
 
 // Amendment changes what an entitlement allows. What is left out stays as it is.
 type Amendment struct {
+	// Template is another article, whose terms the license gets. Its code, its devices and the paid time stay.
+	Template string    `json:"template,omitempty"`
+	Articles int       `json:"articles,omitempty"` // how many of it
+	Canceled *bool     `json:"canceled,omitempty"` // a recurring license then ends with its paid day
+	Contacts *[]string `json:"contacts,omitempty"` // addresses that get its mails; empty: those of the customer
 	// Terms are for all items, such as {"Quota": 80}; Items are changes by ItemId, and
 	// further items. An empty value goes back to the default. ItemId and ChargeWay stay.
 	Terms       signer.Terms   `json:"terms,omitempty"`
 	Items       []signer.Terms `json:"items,omitempty"`
 	LastDay     string         `json:"lastDay,omitempty"`     // of all items: a renewal
-	Months      int            `json:"months,omitempty"`      // or so much more
+	Months      int            `json:"months,omitempty"`      // or so much more; of updates, if it has no end
 	Days        int            `json:"days,omitempty"`        // the same in days
 	ExtendTrial bool           `json:"extendTrial,omitempty"` // by 15 days, once
 	ServersMax  *int           `json:"serversMax,omitempty"`
@@ -34,6 +39,8 @@ type Amendment struct {
 	Note          *string `json:"note,omitempty"`
 	Reason        string  `json:"reason,omitempty"`  // for the customer and the history
 	Preview       bool    `json:"preview,omitempty"` // say what would change, and change nothing
+
+	Used map[string]uint64 `json:"-"` // of each item of a pack; nil if it is not known
 }
 
 // licenseEdit is an amendment, together with the change of state that it is made for.
@@ -80,19 +87,50 @@ func (cl Clerk) edit(
 	if err := e.allow(&a.Amendment); err != nil {
 		return nil, err
 	}
-	expires := e.Expires
-	if err := e.revise(tx, a, cl.Unix()); err != nil {
+	if err := e.changeContacts(tx, a.Contacts); err != nil {
 		return nil, err
 	}
-	if err := e.fitServer(a.Terms, a.Items, cl.Unix()); err != nil {
+	if err := e.changeTerms(tx, &before, a, cl.Unix()); err != nil {
 		return nil, err
+	}
+	e.Stated = false
+	if e.Order != before.Order { // it is another sale now
+		e.Line, e.NamedLine, e.Facts = "", false, nil
+	}
+	return cl.conclude(tx, row, before, a)
+}
+
+// changeTerms gives an entitlement its new article, terms and time. One that has ended may go on by that.
+func (e *Record) changeTerms(tx *store.Tx, before *Entitlement, a *licenseEdit, at int64) error {
+	end := e.Expires
+	if err := e.changeArticle(tx, &a.Amendment, a.LastDay, at); err != nil {
+		return err
+	}
+	if err := checkOneQuota(e.Items, a.Terms, a.Articles); err != nil {
+		return err
+	}
+	if err := e.revise(tx, a, at); err != nil {
+		return err
+	}
+	if err := e.keepPaying(tx, before, a, at); err != nil {
+		return err
+	}
+	if err := e.fitServer(a.Terms, a.Items, at); err != nil {
+		return err
 	}
 	if err := checkProducts(tx, renamed(before.Items, e.Items)); err != nil {
-		return nil, err
+		return err
 	}
-	if e.Expires > cl.Unix() && (e.Expires > expires || e.resumes(a)) && e.State == Ended && before.State == Ended {
-		e.State = Active // renewed
+	goesOn := e.Expires > end || e.resumes(a) || before.Canceled && !e.Canceled
+	if e.GraceEnd > at && goesOn && e.State == Ended && before.State == Ended {
+		e.State = Active
 	}
+	return e.checkDelivers(before, a, at)
+}
+
+// conclude issues, stores and tells what an edit has changed, or shows it in a preview.
+func (cl Clerk) conclude(tx *store.Tx, row *store.Row[Record], before Entitlement, a *licenseEdit) (*Amended, error) {
+	e := &row.V
 	answer := &Amended{Entitlement: e.View(before.Customer), Changes: termChanges(before.Items, e.Items)}
 	if e.IsHosted() && (!before.Hosted || slices.ContainsFunc(answer.Changes, changesDependency)) { // never for a refund
 		if err := e.checkAddOns(); err != nil {
@@ -102,9 +140,11 @@ func (cl Clerk) edit(
 	if a.Preview {
 		return answer, e.addAdvice(answer, before.Items, cl.Unix())
 	}
-	if e.Expires != expires || before.State == Draft {
-		e.Warned = warnedAt(e.Expires, cl.Unix())
+	if LastDay(e.Expires) != before.LastDay || before.State == Draft {
+		e.Warned = firstWarned(e.Expires, cl.Unix())
 	}
+	handsOut := before.State == Draft && e.State == Active || e.CodeOwed && e.MailsCode(cl.Unix())
+	e.CodeOwed = e.CodeOwed && !handsOut
 	if err := cl.issueAmended(tx, e, &before, a, answer); err != nil {
 		return nil, err
 	}
@@ -121,7 +161,7 @@ func (cl Clerk) edit(
 		return nil, err
 	}
 	answer.Entitlement.Warnings = e.Warnings(cl.Unix())
-	return answer, cl.tellAmended(tx, e, before.State, answer)
+	return answer, cl.tellAmended(tx, e, before.State, answer, handsOut)
 }
 
 func changesDependency(c TermChange) bool { return c.Field == "DependsOn" }
@@ -137,7 +177,7 @@ func (cl Clerk) issueAmended(
 	}
 	switch {
 	case e.IsHosted():
-		if len(answer.Changes) > 0 || e.State != before.State || !before.Hosted {
+		if len(answer.Changes) > 0 || e.State != before.State || !before.Hosted || e.Order != before.Order {
 			err = cl.DeliverChange(tx, e)
 		}
 	case len(answer.Changes) == 0 || e.Revision == 0:
@@ -151,7 +191,8 @@ func (cl Clerk) issueAmended(
 
 // addAdvice completes a preview: warnings, losses against the items before, and further terms.
 func (e *Record) addAdvice(preview *Amended, before []signer.Terms, at int64) error {
-	f, err := e.Draft(at)
+	file := e.withRetired(e.Entitlement)
+	f, err := file.Draft(at)
 	if err != nil {
 		return err
 	}
@@ -180,7 +221,7 @@ func renamed(before, after []signer.Terms) (list []signer.Terms) {
 	return list
 }
 
-func (cl Clerk) tellAmended(tx *store.Tx, e *Record, was State, answer *Amended) error {
+func (cl Clerk) tellAmended(tx *store.Tx, e *Record, was State, answer *Amended, handsOut bool) error {
 	issued, what := answer.File != nil, "has a new license file"
 	if e.Devices {
 		issued, what = e.Revision > 0 && len(answer.Changes) > 0 && e.State == Active, "has new terms for its devices"
@@ -189,17 +230,25 @@ func (cl Clerk) tellAmended(tx *store.Tx, e *Record, was State, answer *Amended)
 		issued, what = was != Draft && len(answer.Changes) > 0 && e.State == Active, "has new terms"
 	}
 	if issued {
-		if err := cl.Tell(tx, outbox.Issued, e, what); err != nil {
+		if err := cl.tellIssued(tx, e, answer, what, handsOut); err != nil {
 			return err
 		}
 	}
 	switch {
-	case was == Draft && e.State == Active:
+	case handsOut:
 		return cl.Tell(tx, outbox.Created, e, "may be activated")
 	case was != e.State || !issued && len(answer.Changes) > 0:
 		return cl.Tell(tx, outbox.Changed, e, "was changed, and is "+string(e.State))
 	}
 	return nil
+}
+
+// tellIssued mails no routine payment, and nothing beside the mail with the code.
+func (cl Clerk) tellIssued(tx *store.Tx, e *Record, answer *Amended, what string, handsOut bool) error {
+	if handsOut || e.isQuiet(answer.Changes) {
+		return cl.TellTo(tx, outbox.Issued, e, answer.Entitlement.Customer, what)
+	}
+	return cl.Tell(tx, outbox.Issued, e, what)
 }
 
 // allow takes over what an amendment says beside the terms.

@@ -26,8 +26,49 @@ func CodeHash(code string) string { return hex.EncodeToString(accounts.HashOf(co
 // NewCode gives an entitlement a new code.
 func (o *Office) NewCode(e *Record) string {
 	made := code.New()
-	e.CodeHash, e.Code = CodeHash(made), o.Store.Seal([]byte(made))
+	e.CodeHash, e.Code, e.OtherCodes = CodeHash(made), o.Store.Seal([]byte(made)), nil
 	return made
+}
+
+// codes are the hashes of all codes that open the entitlement.
+func (e *Record) codes() []string { return append([]string{e.CodeHash}, e.OtherCodes...) }
+
+// RecordOfCode is the entitlement that a code opens, and whether there is one.
+func RecordOfCode(tx *store.Tx, code string) (store.Row[Record], bool, error) {
+	row, found, err := Records.One(tx, "code = ?", CodeHash(code))
+	if err != nil || found {
+		return row, found, err
+	}
+	return Records.One(tx, "doc -> '$.otherCodes' > '' AND instr(doc -> '$.otherCodes', ?)", CodeHash(code))
+}
+
+// RetireCodes notes that the codes of an entitlement are replaced. Browsers that they have let in are out too.
+func (cl Clerk) RetireCodes(tx *store.Tx, row *store.Row[Record]) error {
+	for _, hash := range row.V.codes() {
+		if err := tx.Run("INSERT OR IGNORE INTO replaced_codes (hash, entitlement) VALUES (?, ?)", hash, row.ID); err != nil {
+			return err
+		}
+	}
+	const visited = "EXISTS (SELECT 1 FROM json_each(doc, '$.entitlements') WHERE value = ?)"
+	if err := tx.Run("DELETE FROM visits WHERE "+visited, row.ID); err != nil {
+		return err
+	}
+	return cl.Audit(tx, "entitlement.code", row.V.License, nil, map[string]bool{"replaced": true})
+}
+
+// withCode is an entitlement as the answer to its order has it. A code that can't be shown is a warning.
+func (o *Office) withCode(tx *store.Tx, e *Record) (Entitlement, error) {
+	v, err := WithCustomer(tx, e)
+	if err != nil {
+		return v, err
+	}
+	code, err := o.CodeOf(tx, e)
+	v.Code, v.Link, v.KeyLink, v.Warnings = code.Code, code.Link, code.KeyLink, e.Warnings(o.Unix())
+	if sealed := (*web.Problem)(nil); errors.As(err, &sealed) {
+		v.Warnings = append(v.Warnings, sealed.Detail)
+		return v, nil
+	}
+	return v, err
 }
 
 // WithLinks adds the links to a code.

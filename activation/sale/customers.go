@@ -41,10 +41,15 @@ func (cl Clerk) PutCustomer(tx *store.Tx, in Customer) (Customer, error) {
 		return Customer{}, err
 	}
 	in.Created = words.UnixTime(cl.Unix())
-	if old, found, err := Customers.One(tx, "organization = ?", in.Organization); err != nil {
+	old, found, err := Customers.One(tx, "organization = ?", in.Organization)
+	if err != nil {
 		return Customer{}, err
-	} else if found {
+	}
+	if found {
 		in.Created = old.V.Created
+	}
+	if err := dropContacts(tx, &old.V, &in); err != nil {
+		return Customer{}, err
 	}
 	return put(cl, tx, Customers, "organization = ?", in.Organization, "customer", &in)
 }
@@ -131,21 +136,44 @@ func SkipCustomerNumbers(tx *store.Tx) error {
 	return tx.Set(skippedSetting, skipped+customerNumbersLost)
 }
 
+// madeNumber is the form of the numbers that newOrganization makes.
+var madeNumber = regexp.MustCompile(`^C[0-9]{6,}$`)
+
+func isMadeNumber(organization string) bool { return madeNumber.MatchString(organization) }
+
+func (c *Customer) isEmpty() bool {
+	return c.Organization == "" && c.Name == "" && len(c.Contacts) == 0
+}
+
+// mailAsNumber moves an address from the number to the contacts. Many shops know their customers by that alone.
+func (c *Customer) mailAsNumber() {
+	if !strings.Contains(c.Organization, "@") {
+		return
+	}
+	if !c.HasMail(c.Organization) {
+		c.Contacts = append(c.Contacts, c.Organization)
+	}
+	c.Organization = ""
+}
+
+// sharingMailWith reads the customers who may have one of the given addresses.
+func sharingMailWith(tx *store.Tx, given *Customer) (*Directory, error) {
+	return DirectoryOf(tx, MailFilter(store.WholeWords, given.Contacts[:min(len(given.Contacts), contactsMax)]...))
+}
+
 // customerOfOrder returns the customer of an order. An existing one is not changed.
 func (cl Clerk) customerOfOrder(tx *store.Tx, in *Customer) (c Customer, warnings []string, err error) {
-	if strings.Contains(in.Organization, "@") { // many shops know their customers by that alone
-		if !in.HasMail(in.Organization) {
-			in.Contacts = append(in.Contacts, in.Organization)
-		}
-		in.Organization = ""
-	}
 	if in.Organization == "" {
 		return cl.customerByMail(tx, *in)
 	}
 	row, found, err := Customers.One(tx, "organization = ?", in.Organization)
-	if err != nil || found {
-		return row.V, row.V.Ignored(in), err
+	if err != nil {
+		return c, nil, err
 	}
+	if found {
+		return row.V, row.V.Ignored(in), row.V.CheckIs(in)
+	}
+	in.NameByMail()
 	if in.Name == "" {
 		return c, nil, web.Invalid("customer.name", "there is no customer %q yet; give a name to make one", in.Organization)
 	}
@@ -155,7 +183,7 @@ func (cl Clerk) customerOfOrder(tx *store.Tx, in *Customer) (c Customer, warning
 
 // customerByMail finds a customer without a number by name and mail address, or makes a new one.
 func (cl Clerk) customerByMail(tx *store.Tx, in Customer) (c Customer, warnings []string, err error) {
-	candidates, err := DirectoryOf(tx, MailFilter(store.WholeWords, in.Contacts[:min(len(in.Contacts), contactsMax)]...))
+	candidates, err := sharingMailWith(tx, &in)
 	if err != nil {
 		return c, nil, err
 	}

@@ -172,7 +172,8 @@ func (c *Customer) Ignored(given *Customer) (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("the customer is called %q, not %q", c.Name, given.Name))
 	}
 	if others := c.missingMails(given); len(others) > 0 {
-		warnings = append(warnings, "no mail goes to "+words.Joined(others, "or")+" until you add that to the customer")
+		warnings = append(warnings, "the customer does not have "+words.Joined(others, "or")+
+			"; the mails about this license go to the addresses of the order")
 	}
 	return warnings
 }

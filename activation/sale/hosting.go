@@ -23,6 +23,8 @@ import (
 type HostState struct {
 	Host  string `json:"host"`            // "" until it is placed
 	Moved bool   `json:"moved,omitempty"` // to the customer's own servers [HOST-7]
+	// Organization is the customer's number on the host, if the sale was found again after a restore.
+	Organization string `json:"organization,omitempty"`
 
 	Waiting  int64       `json:"waiting,omitempty"`  // since when the host lacks a change, unix seconds
 	File     *hosts.File `json:"file,omitempty"`     // with all changes, from its signature until it has arrived
@@ -95,7 +97,7 @@ func (e *Record) IsHosted() bool { return e.Hosting != nil && !e.Hosting.Moved }
 
 // Project is the license's part of its host.
 func (e *Record) Project() hosts.Project {
-	return hosts.Project{License: e.License, Organization: e.Organization}
+	return hosts.Project{License: e.License, Organization: cmp.Or(e.Hosting.Organization, e.Organization)}
 }
 
 // changeDelivery says whether an entitlement is for single devices, hosted, or else for the customer's servers. What a
@@ -201,9 +203,13 @@ func (e *Record) ForHost(host license.UUID, now int64) (signer.Entitlement, erro
 		if it.OfflineFor == 0 && it.ChargeWay.Period() > hostedGrantMax*time.Second {
 			it.OfflineFor = hostedGrantMax
 		}
+		if e.Recurring {
+			it.Expiry, it.Grace = min(it.End(), NoEnd), 0
+		}
 		it.Revoked = it.Revoked || e.State != Active || e.Hosting.Moved
 	}
 	file := e.withItems(items)
+	file.Organization = e.Project().Organization
 	file.Bindings = "" // the vendor's choice is for his customers' servers
 	return file, err
 }
@@ -211,7 +217,7 @@ func (e *Record) ForHost(host license.UUID, now int64) (signer.Entitlement, erro
 // forServers is the entitlement as the file for the customer's servers has it: revoked if it has moved to a host.
 func (e *Record) forServers(servers []license.UUID, now int64) (signer.Entitlement, error) {
 	if e.Hosting == nil {
-		return e.Entitlement, nil
+		return e.withRetired(e.Entitlement), nil
 	}
 	items, err := e.itemsLeft(servers, now)
 	for i := range items {
@@ -226,7 +232,7 @@ func (e *Record) withItems(items []license.Item) signer.Entitlement {
 	for i, it := range items {
 		other.Items[i] = signer.TermsOf(it)
 	}
-	return other
+	return e.withRetired(other)
 }
 
 // overwriteHost confirms that the entitlement replaces whatever file its host has.

@@ -49,7 +49,7 @@ func (o *Office) Tell(tx *store.Tx, kind outbox.Type, e *Record, what string) er
 	}
 	var to []string
 	if o.IsMailed(kind, e.Delivery()) {
-		to = customer.Contacts
+		to = e.Recipients(&customer)
 	}
 	return o.TellTo(tx, kind, e, customer.Name, what, to...)
 }

@@ -20,6 +20,8 @@ type Order struct {
 	// organization it is found by its name and mail address, or else made.
 	Customer Customer `json:"customer"`
 	Template string   `json:"template,omitempty"`
+	Articles int      `json:"articles,omitempty"` // how many of it: each of its quotas counts so many times
+	Line     string   `json:"line,omitempty"`     // names the line of the order; "": the template does
 	// Terms are for all items, such as {"Quota": 50}; Items are changes of the template's
 	// items by ItemId, and further items.
 	Terms      signer.Terms   `json:"terms,omitempty"`
@@ -40,7 +42,11 @@ type Order struct {
 	Note          string `json:"note,omitempty"`
 	Draft         bool   `json:"draft,omitempty"` // don't hand it out yet
 
-	Row string `json:"-"` // see [Record.Row]
+	Row      string   `json:"-"` // see [Record.Row]
+	Contacts []string `json:"-"` // that the order gives; none: those of the stored customer
+	NoMail   bool     `json:"-"`
+
+	facts *keptFacts // that it comes from; nil for none
 }
 
 // devices is nil unless the order asks for single devices.
@@ -51,13 +57,26 @@ func (in *Order) devices() *bool {
 	return &in.Devices
 }
 
-// TakeOrder sells what an order asks for, and makes its customer if need be.
+// TakeOrder sells what an order asks for, unless that was done before.
 func (cl Clerk) TakeOrder(tx *store.Tx, in Order) (Entitlement, error) {
+	in.Customer.mailAsNumber()
+	switch e, err := repeatedSale(tx, &in); {
+	case err != nil:
+		return Entitlement{}, err
+	case e != nil:
+		return cl.soldBefore(tx, e)
+	}
+	return cl.sellToBuyer(tx, &in)
+}
+
+// sellToBuyer finds or makes the customer of an order, and sells.
+func (cl Clerk) sellToBuyer(tx *store.Tx, in *Order) (Entitlement, error) {
 	customer, warnings, err := cl.customerOfOrder(tx, &in.Customer)
 	if err != nil {
 		return Entitlement{}, err
 	}
-	made, err := cl.Sell(tx, &in, &customer)
+	in.Contacts = in.Customer.Contacts
+	made, err := cl.Sell(tx, in, &customer)
 	made.Warnings = append(made.Warnings, warnings...)
 	return made, err
 }
@@ -68,40 +87,79 @@ func (cl Clerk) Sell(tx *store.Tx, in *Order, customer *Customer) (made Entitlem
 	if err != nil {
 		return made, err
 	}
-	code, err := cl.WithLinks(tx, cl.NewCode(&e))
-	if err != nil {
+	if err := e.setContacts(in.Contacts, customer); err != nil {
 		return made, err
 	}
-	if err := cl.DeliverChange(tx, &e); err != nil {
+	cl.giveCode(&e)
+	e.CodeOwed = e.State != Draft && !e.MailsCode(cl.Unix()) && !in.NoMail
+	if err := cl.add(tx, &e, customer, !in.NoMail && !e.CodeOwed); err != nil {
 		return made, err
 	}
-	if _, err := Records.Add(tx, &e); err != nil {
-		return made, err
-	}
-	made = e.View(customer.Name)
-	if err := cl.Audit(tx, "entitlement.create", e.License, nil, made); err != nil {
-		return made, err
-	}
-	if e.State == Active {
-		err = cl.Tell(tx, outbox.Created, &e, "may be activated")
-	}
-	made.Code, made.Link, made.KeyLink, made.Warnings = code.Code, code.Link, code.KeyLink, e.Warnings(cl.Unix())
+	made, err = cl.withCode(tx, &e)
 	made.Unbound, made.Warnings = e.unbound, append(made.Warnings, e.ignored...)
 	return made, err
 }
 
-// Ordered is the entitlement that an order asks for. It writes nothing.
-func (cl Clerk) Ordered(tx *store.Tx, in *Order, organization string) (Record, error) {
-	e := Record{State: Active, Template: in.Template, Order: in.Order, Note: in.Note, Created: cl.Unix(), ServersMax: in.ServersMax}
+// add stores a new license, and tells of it.
+func (cl Clerk) add(tx *store.Tx, e *Record, customer *Customer, mails bool) error {
+	if err := cl.DeliverChange(tx, e); err != nil {
+		return err
+	}
+	if _, err := Records.Add(tx, e); err != nil {
+		return err
+	}
+	switch err := cl.Audit(tx, "entitlement.create", e.License, nil, e.View(customer.Name)); {
+	case err != nil || e.State != Active:
+		return err
+	case mails:
+		return cl.Tell(tx, outbox.Created, e, "may be activated")
+	}
+	return cl.TellTo(tx, outbox.Created, e, customer.Name, "may be activated")
+}
+
+// newRecord is the entitlement of an order, without its terms. A sale that a restore has lost keeps its day.
+func (cl Clerk) newRecord(tx *store.Tx, in *Order, organization string) (e Record, err error) {
+	e = Record{
+		State: Active, Template: in.Template, Order: in.Order, Note: in.Note, Created: cl.Unix(), Row: in.Row,
+		Ordered: in.digest(), OwnID: in.License != "",
+	}
 	e.License, e.Organization, e.Bindings = cmp.Or(in.License, issue.NewLicenseID(cl.Unix())), organization, in.Bindings
-	e.Row = in.Row
+	e.nameLine(in.Line)
 	if in.Draft {
 		e.State = Draft
 	}
-	if err := e.setServerVersion(in.ServerVersion); err != nil {
+	if e.lost, err = e.lostSale(tx); err != nil {
 		return e, err
 	}
-	if err := e.begin(tx, in); err != nil {
+	if e.lost != nil {
+		e.Created = e.lost.Created
+	}
+	return e, e.setServerVersion(in.ServerVersion)
+}
+
+// takeTerms gives a new entitlement the terms of its order, or of the shop's facts.
+func (e *Record) takeTerms(tx *store.Tx, in *Order, now int64) error {
+	t, err := templateOfOrder(tx, in.Template)
+	if err != nil {
+		return err
+	}
+	if in.facts == nil {
+		return e.begin(tx, in, &t)
+	}
+	in.dateByFacts(&t, e.Created)
+	if err := e.begin(tx, in, &t); err != nil {
+		return err
+	}
+	return e.follow(tx, in.facts, now)
+}
+
+// Ordered is the entitlement that an order asks for. It writes nothing.
+func (cl Clerk) Ordered(tx *store.Tx, in *Order, organization string) (Record, error) {
+	e, err := cl.newRecord(tx, in, organization)
+	if err != nil {
+		return e, err
+	}
+	if err := e.takeTerms(tx, in, cl.Unix()); err != nil {
 		return e, err
 	}
 	if e.IsHosted() {
@@ -109,7 +167,7 @@ func (cl Clerk) Ordered(tx *store.Tx, in *Order, organization string) (Record, e
 			return e, err
 		}
 	}
-	e.Warned = warnedAt(e.Expires, e.Created)
+	e.Warned = firstWarned(e.Expires, cl.Unix())
 	_, taken, err := Records.One(tx, "license = ?", e.License)
 	if taken {
 		err = web.Conflict("there is a license %q already, and this would not change it; renew or change it by itself, or leave the id out to sell one more", e.License)
@@ -131,11 +189,7 @@ func templateOfOrder(tx *store.Tx, name string) (Template, error) {
 }
 
 // begin gives an entitlement the terms that were ordered.
-func (e *Record) begin(tx *store.Tx, in *Order) error {
-	t, err := templateOfOrder(tx, in.Template)
-	if err != nil {
-		return err
-	}
+func (e *Record) begin(tx *store.Tx, in *Order, t *Template) error {
 	e.ServersMax, e.MovesMax = cmp.Or(in.ServersMax, t.ServersMax, 1), t.MovesMax
 	if in.MovesMax != nil {
 		e.MovesMax = *in.MovesMax
@@ -147,10 +201,37 @@ func (e *Record) begin(tx *store.Tx, in *Order) error {
 		return err
 	}
 	if t.Trial {
-		e.Trial = license.TrialFirst.String()
+		e.Trial = cmp.Or(e.Trial, license.TrialFirst.String())
 	}
-	e.Items = merged(t.Items, in.Items, in.Terms)
-	if err := e.date(in, &t); err != nil {
+	if err := e.orderItems(in, t); err != nil {
+		return err
+	}
+	if err := e.name(tx); err != nil {
+		return err
+	}
+	if err := e.completeItems(t); err != nil {
+		return err
+	}
+	if err := e.fitServer(in.Terms, in.Items, e.Created); err != nil {
+		return err
+	}
+	if err := e.setCanceled(false, e.Created); err != nil {
+		return err
+	}
+	return checkProducts(tx, e.Items)
+}
+
+// orderItems gives an entitlement the items of its article, with the order's quantity, terms and days.
+func (e *Record) orderItems(in *Order, t *Template) error {
+	if err := checkOneQuota(t.Items, in.Terms, in.Articles); err != nil {
+		return err
+	}
+	items, err := t.itemsFor(in.Articles)
+	if err != nil {
+		return err
+	}
+	e.Items, e.Articles, e.Recurring = merged(items, in.Items, in.Terms), in.Articles, t.Recurring
+	if err := e.date(in, t); err != nil {
 		return err
 	}
 	for _, item := range e.Items {
@@ -158,16 +239,7 @@ func (e *Record) begin(tx *store.Tx, in *Order) error {
 			return web.Invalid("Quota", "the article has no quota for item %s; give a quantity (the term Quota), such as 50", item["ItemId"])
 		}
 	}
-	if err := e.name(tx); err != nil {
-		return err
-	}
-	if err := e.completeItems(&t); err != nil {
-		return err
-	}
-	if err := e.fitServer(in.Terms, in.Items, e.Created); err != nil {
-		return err
-	}
-	return checkProducts(tx, e.Items)
+	return nil
 }
 
 // completeItems adds the template's defaults to the ordered items, and checks their terms.
@@ -221,7 +293,7 @@ func (e *Record) date(in *Order, t *Template) error {
 			return err
 		}
 	}
-	lasting := func(months, days int) string { return LastDay(LaterEnd(start/day*day, months, days)) }
+	lasting := func(months, days int) string { return LastDay(periodEnd(start, months, days, t.Recurring)) }
 	last := DayOf(in.LastDay)
 	if _, err := ParseDay("lastDay", last, true); err != nil && last != "" {
 		return err

@@ -106,7 +106,7 @@ func (e *Record) HasUses() bool { return e.meteredItems() > 0 }
 
 func (e *Record) meteredItems() (n int) {
 	for _, item := range e.Items {
-		if way, err := license.ParseChargeWay(item["ChargeWay"]); err == nil && way.Metered() {
+		if isMetered(item) {
 			n++
 		}
 	}

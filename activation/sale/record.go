@@ -49,6 +49,21 @@ type Record struct {
 	Warned         int             `json:"warned,omitempty"`         // days before the end of which the customer was told last
 	CodeMailed     int64           `json:"codeMailed,omitempty"`     // when the customer asked for it last
 	ServerContacts []ServerContact `json:"serverContacts,omitempty"` // newest first
+	// Line is the shop's name for the line of the order if NamedLine, or the first article after a change of it.
+	Line       string         `json:"line,omitempty"`
+	NamedLine  bool           `json:"namedLine,omitempty"`
+	Ordered    string         `json:"ordered,omitempty"`  // a digest of the order's terms
+	OwnID      bool           `json:"ownId,omitempty"`    // the order gave the id of the license
+	Articles   int            `json:"articles,omitempty"` // how many were sold; 0 if the order did not say
+	Retired    []signer.Terms `json:"retired,omitempty"`  // items of former articles
+	Recurring  bool           `json:"recurring,omitempty"`
+	Canceled   bool           `json:"canceled,omitempty"`
+	Facts      *keptFacts     `json:"facts,omitempty"`      // nil unless a shop has stated some
+	Stated     bool           `json:"stated,omitempty"`     // they were the last change
+	Contacts   []string       `json:"contacts,omitempty"`   // in place of the customer's
+	CodeOwed   bool           `json:"codeOwed,omitempty"`   // it was over when it was sold, so no code was mailed
+	OtherCodes []string       `json:"otherCodes,omitempty"` // hashes of codes that a restore had lost
+	lost       *Receipt       // of this order, see lostSale
 	// Row is the digest of the row from which an import sold this; "" if it is not known.
 	Row string `json:"row,omitempty"`
 	// Replaced are the terms that the end or the revocation of the license has changed, by ItemId.
@@ -90,6 +105,13 @@ type Entitlement struct {
 	LastDay      string         `json:"lastDay"`              // of the items, such as 2027-12-31
 	SupportEnd   string         `json:"supportEnd,omitempty"` // last day of support
 	Warnings     []string       `json:"warnings,omitempty"`   // what you hardly mean, such as a quota of 0; missing in lists
+	// Line names the line of the order, if the template does not: by the shop's name, or by the first article.
+	Line      string   `json:"line,omitempty"`
+	Articles  int      `json:"articles,omitempty"`  // how many were sold, if the order said so
+	Recurring bool     `json:"recurring,omitempty"` // LastDay is the paid day; it works a week longer unless it is canceled
+	Canceled  bool     `json:"canceled,omitempty"`
+	Contacts  []string `json:"contacts,omitempty"` // addresses that get its mails; missing: those of the customer
+	Repeated  bool     `json:"repeated,omitempty"` // in the answer to an order that was sold before
 	// Needs says which servers read the license; missing if all do. ServerVersion is that of the customer's server, if
 	// somebody gave it, and LeftOut the terms that an order or a change left out because that server does not know them.
 	Needs          *issue.Needs    `json:"needs,omitempty"`
@@ -113,6 +135,7 @@ func (e *Record) View(customer string) Entitlement {
 		Servers: e.Servers, Revision: e.Revision, Activated: words.UnixTime(e.Activated), Created: words.UnixTime(e.Created), LastDay: LastDay(e.Expires),
 		Needs: issue.NeedsFor(newerTerms(e.Items, license.Release1)), ServerVersion: e.ServerVersion, LeftOut: e.leftOut,
 		ServerContacts: e.ServerContacts, Devices: e.Devices, Hosted: e.IsHosted(), Hosting: e.hostingView(),
+		Line: e.Line, Articles: e.Articles, Recurring: e.Recurring, Canceled: e.Canceled, Contacts: e.Contacts,
 	}
 	if e.Devices || e.IsHosted() {
 		v.Needs = nil

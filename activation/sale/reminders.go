@@ -18,7 +18,7 @@ const SweepMax = 500
 // Remind tells customers once for each of the warnDays.
 func (o *Office) Remind(tx *store.Tx) (int, error) {
 	now := o.Unix()
-	condition := "state = 'active' AND expires > ? AND expires <= ? AND coalesce(doc ->> '$.warned', 999) > (CASE WHEN expires <= ? THEN 1 WHEN expires <= ? THEN 7 ELSE 30 END) ORDER BY expires LIMIT ?"
+	condition := "state = 'active' AND NOT " + RenewsItself + " AND expires > ? AND expires <= ? AND coalesce(doc ->> '$.warned', 999) > (CASE WHEN expires <= ? THEN 1 WHEN expires <= ? THEN 7 ELSE 30 END) ORDER BY expires LIMIT ?"
 	rows, err := Records.All(tx, condition, now, now+30*day, now+day, now+7*day, SweepMax)
 	for i := range rows {
 		if err != nil {
@@ -33,8 +33,7 @@ func (o *Office) Remind(tx *store.Tx) (int, error) {
 	return len(rows), err
 }
 
-// warnedAt is which of the warnDays is reached, 0 for none. A license begins with it, so that the
-// customer gets no mail about its end right after buying it.
+// warnedAt is which of the warnDays is reached, 0 for none.
 func warnedAt(expires, now int64) int {
 	left := (expires - now + day - 1) / day
 	if i := slices.IndexFunc(warnDays, func(days int) bool { return left <= int64(days) }); i >= 0 {
@@ -42,6 +41,10 @@ func warnedAt(expires, now int64) int {
 	}
 	return 0
 }
+
+// firstWarned is how a license begins after its sale or renewal. Reminders in the first third of its time count as
+// sent, so a monthly license gets none on its second day.
+func firstWarned(expires, now int64) int { return warnedAt(expires, now+(expires-now)/3) }
 
 // EndExpired ends entitlements of which no item is served any more.
 func (o *Office) EndExpired(tx *store.Tx) (int, error) {

@@ -66,7 +66,7 @@ func (e *Record) itemChanges(a *licenseEdit, items []license.Item, at int64) (ch
 		restored := e.restored(a, &it)
 		staysRevoked := it.Revoked && len(restored) == 0 && a.transition != revoking && a.transition != reinstating
 		if !staysRevoked {
-			fields = a.commonFields(it, e.isLeft(&it, end, at), at)
+			fields = e.commonFields(a, it, e.isLeft(&it, end, at), at)
 		}
 		fields = overlay(overlay(fields, restored), a.ownFields(it.ID))
 		if len(fields) > 0 {
@@ -105,7 +105,7 @@ func (a *licenseEdit) ownFields(id string) []license.Field {
 }
 
 // commonFields are the changes for all items, as they apply to one. An item that ended earlier (left) is not renewed.
-func (a *licenseEdit) commonFields(it license.Item, left bool, at int64) (fields []license.Field) {
+func (e *Record) commonFields(a *licenseEdit, it license.Item, left bool, at int64) (fields []license.Field) {
 	switch {
 	case a.transition == ending && it.Expiry <= at:
 		return nil // it has ended already
@@ -114,12 +114,10 @@ func (a *licenseEdit) commonFields(it license.Item, left bool, at int64) (fields
 	case a.Months+a.Days != 0 && left:
 		return issue.Spelled(a.Terms.Fields())
 	}
-	last := DayOf(a.LastDay)
-	if last == "" && a.Months+a.Days != 0 {
-		last = LastDay(LaterEnd(it.Expiry, a.Months, a.Days))
-	}
-	if last != "" {
-		fields = append(fields, license.Field{Name: "Expiry", Value: last})
+	if a.LastDay != "" {
+		fields = []license.Field{{Name: "Expiry", Value: DayOf(a.LastDay)}}
+	} else if a.Months+a.Days != 0 {
+		fields = e.renewed(&it, &a.Amendment, at)
 	}
 	switch a.transition {
 	case ending:
@@ -129,7 +127,7 @@ func (a *licenseEdit) commonFields(it license.Item, left bool, at int64) (fields
 	case reinstating:
 		fields = append(fields, license.Field{Name: "Revoked"}) // back to the default
 	}
-	return append(fields, issue.Spelled(a.Terms.Fields())...)
+	return overlay(fields, issue.Spelled(a.Terms.Fields()))
 }
 
 // TermChange is a term that changed, under its name in the license text.
@@ -157,6 +155,11 @@ func termChanges(before, after []signer.Terms) []TermChange {
 			if _, there := is[name]; !there {
 				list = append(list, TermChange{id, name, value, ""})
 			}
+		}
+	}
+	for _, was := range before {
+		if !hasItem(after, was["ItemId"]) { // it was part of another article
+			list = append(list, TermChange{was["ItemId"], "Revoked", "", "true"})
 		}
 	}
 	slices.SortStableFunc(list, func(a, b TermChange) int { return cmp.Or(cmp.Compare(a.Item, b.Item), cmp.Compare(a.Field, b.Field)) })

@@ -40,6 +40,9 @@ type Template struct {
 	Trial      bool `json:"trial,omitempty"`   // at most 30 days [FILE-4]
 	Devices    bool `json:"devices,omitempty"` // for single devices without a server: device licenses [ALONE-2]
 	Hosted     bool `json:"hosted,omitempty"`  // on a host of yours: buyers need only their activation code [HOST-1]
+	// Recurring is for a hosted article that is paid by itself, such as monthly by card. Its licenses work for a week
+	// after the paid day, and their buyers get no reminders and no mails about payments [SALE-4].
+	Recurring bool `json:"recurring,omitempty"`
 
 	Warnings []string `json:"warnings,omitempty"` // in the answer to a change; never stored
 }
@@ -118,6 +121,9 @@ func (cl Clerk) PutTemplate(tx *store.Tx, in Template) (Template, error) {
 		return Template{}, err
 	}
 	if err := checkProducts(tx, in.Items); err != nil {
+		return Template{}, err
+	}
+	if err := in.checkRecurring(); err != nil {
 		return Template{}, err
 	}
 	if err := in.fillDefaults(tx); err != nil {

@@ -1,0 +1,243 @@
+package sale
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"muster/activation/signer"
+	"muster/activation/store"
+	"muster/internal/web"
+	"muster/license"
+	"muster/license/issue"
+)
+
+// Facts are what a shop knows about a line of an order at one moment [SALE-2]. The newest facts count, so they may come
+// late, twice and in any order.
+type Facts struct {
+	Order string `json:"order"` // number of the order or the subscription in your shop
+	// Line names the line within the order, and stays when its article changes. "": the article names it.
+	Line     string   `json:"line,omitempty"`
+	Customer Customer `json:"customer,omitzero"`  // as in an [Order]; only a new sale needs it
+	Template string   `json:"template"`           // the present article
+	Articles int      `json:"articles,omitempty"` // how many of it; missing: 1
+	// PaidUntil is the last paid day, or a moment in it. For a perpetual article, it is the last day of updates. A
+	// recurring article needs it.
+	PaidUntil string    `json:"paidUntil,omitempty"`
+	State     Payment   `json:"state"` // paid, canceled or refunded
+	AsOf      time.Time `json:"asOf"`  // when the shop knew this: the time of its event, not of the request
+}
+
+// Payment is how a sale stands in the shop.
+type Payment string
+
+// The states of a payment.
+const (
+	Paid     Payment = "paid"
+	Canceled Payment = "canceled" // it ends with the paid day
+	Refunded Payment = "refunded" // it ends at once
+)
+
+// payments are in the order in which they replace each other within one moment.
+var payments = []Payment{Paid, Canceled, Refunded}
+
+// FactsTaken is the answer to [Facts].
+type FactsTaken struct {
+	Outcome     string      `json:"outcome"`     // sold, changed, unchanged, or outdated: newer facts are known
+	Entitlement Entitlement `json:"entitlement"` // with its code
+}
+
+// keptFacts are the newest facts of a sale.
+type keptFacts struct {
+	AsOf     time.Time `json:"asOf"`
+	State    Payment   `json:"state"`
+	PaidDay  string    `json:"paidDay,omitempty"`
+	Template string    `json:"template"`
+	Articles int       `json:"articles,omitempty"`
+}
+
+// compare orders all facts, also those of one moment: shops often count whole seconds.
+func (f *keptFacts) compare(other *keptFacts) int {
+	return cmp.Or(f.AsOf.Compare(other.AsOf), slices.Index(payments, f.State)-slices.Index(payments, other.State),
+		cmp.Compare(f.PaidDay, other.PaidDay), f.Articles-other.Articles, cmp.Compare(f.Template, other.Template))
+}
+
+// shopAheadMax is how far a shop's clock may be ahead, in seconds. Facts of the future would outdate all true ones.
+const shopAheadMax = 3600
+
+func (in *Facts) checked(now int64) (*keptFacts, error) {
+	switch {
+	case in.Order == "":
+		return nil, web.Invalid("order", "the facts have no order; give the number of the order or the subscription")
+	case in.Template == "":
+		return nil, web.Invalid("template", "the facts have no article; give the name of its template")
+	case !slices.Contains(payments, in.State):
+		return nil, web.Invalid("state", "state %q: expected paid, canceled or refunded", in.State)
+	case in.AsOf.Unix() <= 0:
+		return nil, web.Invalid("asOf", "the facts have no time; give that of the shop's event, such as 2027-03-31T10:41:00Z")
+	case in.AsOf.Unix() > now+shopAheadMax:
+		return nil, web.Invalid("asOf", "asOf %s is in the future; give the time of the shop's event, and check both clocks",
+			in.AsOf.Format(time.RFC3339))
+	}
+	paidDay, err := paidDayOf(in.PaidUntil)
+	return &keptFacts{in.AsOf.UTC(), in.State, paidDay, in.Template, in.Articles}, err
+}
+
+func paidDayOf(text string) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	if moment, err := time.Parse(time.RFC3339, text); err == nil {
+		text = moment.UTC().Format(time.DateOnly)
+	}
+	end, err := ParseDay("paidUntil", text, true)
+	return LastDay(end), err
+}
+
+// TakeFacts makes a license equal to the facts of its sale, and sells it if need be.
+func (cl Clerk) TakeFacts(tx *store.Tx, in Facts) (FactsTaken, error) {
+	f, err := in.checked(cl.Unix())
+	if err != nil {
+		return FactsTaken{}, err
+	}
+	order := &Order{Order: in.Order, Line: in.Line, Customer: in.Customer, Template: in.Template, facts: f}
+	order.Customer.mailAsNumber()
+	switch rows, err := earlierSales(tx, order); {
+	case err != nil:
+		return FactsTaken{}, err
+	case len(rows) > 1:
+		return FactsTaken{}, web.Conflict("licenses %s and %s both have this article of order %s; give one of them "+
+			"another order number, and send the facts again", rows[0].V.License, rows[1].V.License, in.Order)
+	case len(rows) == 1:
+		return cl.updateSale(tx, &rows[0], in.Line, f)
+	}
+	order.Articles = cmp.Or(f.Articles, 1)
+	sold, err := cl.sellToBuyer(tx, order)
+	return FactsTaken{"sold", sold}, err
+}
+
+func (cl Clerk) updateSale(tx *store.Tx, row *store.Row[Record], line string, f *keptFacts) (taken FactsTaken, err error) {
+	switch e := &row.V; {
+	case e.Facts == nil || f.compare(e.Facts) > 0:
+		e.nameLine(line)
+		taken.Outcome, err = cl.takeNewer(tx, row, f)
+	case f.compare(e.Facts) == 0:
+		taken.Outcome = "unchanged"
+	default:
+		taken.Outcome = "outdated"
+	}
+	if err != nil {
+		return taken, err
+	}
+	taken.Entitlement, err = cl.withCode(tx, &row.V)
+	return taken, err
+}
+
+func (e *Record) nameLine(line string) {
+	if line != "" {
+		e.Line, e.NamedLine = line, true
+	}
+}
+
+func (cl Clerk) takeNewer(tx *store.Tx, row *store.Row[Record], f *keptFacts) (outcome string, err error) {
+	e := &row.V
+	before, err := WithCustomer(tx, e)
+	if err != nil {
+		return "", err
+	}
+	if err := e.follow(tx, f, cl.Unix()); err != nil {
+		return "", err
+	}
+	if err := cl.catchUpHost(tx, e); err != nil {
+		return "", err
+	}
+	if e.State == before.State && e.Template == before.Template && len(termChanges(before.Items, e.Items)) == 0 {
+		return "unchanged", Records.Put(tx, row)
+	}
+	_, err = cl.conclude(tx, row, before, &licenseEdit{})
+	return "changed", err
+}
+
+// follow makes terms and state equal to the facts. Only a refund changes a license that the staff have stopped.
+func (e *Record) follow(tx *store.Tx, f *keptFacts, at int64) error {
+	stopped := e.stoppedByStaff()
+	if stopped && f.State == Paid && e.State != Ended {
+		return web.Conflict("your staff have made license %s %s, so its buyer would get nothing; make it active, "+
+			"and send the facts again", e.License, e.State)
+	}
+	e.Facts, e.Stated = f, !stopped || f.State != Canceled
+	if !e.Stated {
+		return nil
+	}
+	if err := e.followTerms(tx, f, at); err != nil {
+		return err
+	}
+	switch {
+	case f.State == Refunded:
+		return e.revoke(tx, at)
+	case e.GraceEnd <= at:
+		e.State = Ended
+	default:
+		e.State = Active
+	}
+	return nil
+}
+
+func (e *Record) stoppedByStaff() bool {
+	refunded := e.Facts != nil && e.Facts.State == Refunded
+	return e.State == Draft || e.State == Suspended || e.State == Revoked && !refunded || e.State == Ended && e.Replaced != nil
+}
+
+func (e *Record) followTerms(tx *store.Tx, f *keptFacts, at int64) error {
+	if e.State == Revoked {
+		if err := e.revise(tx, &licenseEdit{transition: reinstating}, at); err != nil {
+			return err
+		}
+	}
+	// A license that was sold by its quota keeps that, unless the facts have a number.
+	article := Amendment{Template: f.Template, Articles: cmp.Or(f.Articles, min(e.Articles, 1))}
+	if err := e.changeArticle(tx, &article, f.PaidDay, at); err != nil {
+		return err
+	}
+	if err := e.followRecurring(tx); err != nil {
+		return err
+	}
+	if err := e.payUntil(tx, f, at); err != nil {
+		return err
+	}
+	return e.setCanceled(f.State != Paid, at)
+}
+
+// payUntil sets the last day, or that of the updates.
+func (e *Record) payUntil(tx *store.Tx, f *keptFacts, at int64) error {
+	paid := Amendment{LastDay: f.PaidDay}
+	switch {
+	case f.PaidDay == "" && e.Recurring && f.State != Refunded:
+		return web.Invalid("paidUntil", "article %s is recurring; say until which day it is paid", e.Template)
+	case f.PaidDay == "":
+		return nil
+	case e.Expires == NoEnd && e.Items[0]["UpdatesUntil"] == "":
+		return web.Invalid("paidUntil", "article %s has no end, and includes all updates; leave paidUntil out", e.Template)
+	case e.Expires == NoEnd:
+		paid = Amendment{Terms: signer.Terms{"UpdatesUntil": f.PaidDay}}
+	case e.Items[0]["Start"] > f.PaidDay:
+		paid.Terms = signer.Terms{"Start": f.PaidDay}
+	}
+	return e.revise(tx, &licenseEdit{Amendment: paid}, at)
+}
+
+func (e *Record) revoke(tx *store.Tx, at int64) error {
+	if err := e.keepTerms(at); err != nil {
+		return err
+	}
+	e.State = Revoked
+	return e.revise(tx, &licenseEdit{transition: revoking}, at)
+}
+
+// dateByFacts lets a new sale begin when the shop made it, however late its facts come.
+func (in *Order) dateByFacts(t *Template, now int64) {
+	in.FirstDay = license.FormatTime(min(in.facts.AsOf.Unix(), now))
+	if in.facts.PaidDay != "" && t.Model != issue.Perpetual {
+		in.FirstDay, in.LastDay = min(in.FirstDay, in.facts.PaidDay), in.facts.PaidDay
+	}
+}

@@ -1,0 +1,142 @@
+package sale
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"muster/activation/store"
+	"muster/internal/web"
+)
+
+// Order and article identify a sale [SALE-1]. The article is the one that was ordered first, or else the shop's name for
+// the line of the order. Companies bring their own order numbers, so two customers may have the same one.
+
+// OrderedAs is the line of the order: the shop's name for it, or the first article.
+func (e *Record) OrderedAs() string { return cmp.Or(e.Line, e.Template) }
+
+// salesOf are the licenses of an order's line. An order without a line also finds a license by its present article. One
+// with a line also finds a sale of its article that was entered without.
+func salesOf(tx *store.Tx, in *Order) (found []store.Row[Record], err error) {
+	if in.Order == "" {
+		return nil, nil
+	}
+	rows, err := Records.All(tx, "doc ->> '$.order' = ? AND ? IN ('', license) ORDER BY id", in.Order, in.License)
+	var byArticle []store.Row[Record]
+	for _, row := range rows {
+		switch e := &row.V; {
+		case e.OrderedAs() == cmp.Or(in.Line, in.Template):
+			found = append(found, row)
+		case e.Template == in.Template && (in.Line == "" || !e.NamedLine):
+			byArticle = append(byArticle, row)
+		}
+	}
+	if len(found) == 0 {
+		return byArticle, err
+	}
+	return found, err
+}
+
+// earlierSales are the licenses that an order's line has given to its buyer. It refuses an order that may be the sale of
+// another customer, sent again with a corrected name or address.
+func earlierSales(tx *store.Tx, in *Order) (own []store.Row[Record], err error) {
+	rows, err := salesOf(tx, in)
+	if err != nil || len(rows) == 0 {
+		return nil, err
+	}
+	for _, row := range rows {
+		same, err := row.V.isSoldTo(tx, in)
+		if err != nil {
+			return nil, err
+		}
+		if same {
+			own = append(own, row)
+		}
+	}
+	if len(own) > 0 || in.Customer.Organization != "" {
+		return own, nil
+	}
+	return nil, checkKnownBuyer(tx, in, &rows[0].V)
+}
+
+// isSoldTo reports whether an order names the license's customer: by number, or by name and address [ACT-4]. A shop
+// that has stated a sale before need not name its customer as it did then.
+func (e *Record) isSoldTo(tx *store.Tx, in *Order) (bool, error) {
+	given := &in.Customer
+	if given.Organization == e.Organization || in.facts != nil && (e.Facts != nil || given.isEmpty()) {
+		return true, nil
+	}
+	known, err := CustomerOf(tx, e.Organization)
+	known.Contacts = append(known.Contacts, e.Contacts...)
+	named := !given.HasName() || !known.HasName() || known.SameName(given)
+	numbered := given.Organization != "" && !isMadeNumber(e.Organization)
+	return named && !numbered && slices.ContainsFunc(given.Contacts, known.HasMail), err
+}
+
+func checkKnownBuyer(tx *store.Tx, in *Order, other *Record) error {
+	candidates, err := sharingMailWith(tx, &in.Customer)
+	if err != nil || candidates.withMail(&in.Customer) != nil {
+		return err
+	}
+	return web.RefuseField(http.StatusConflict, "conflict", "order", "order %s was sold already to customer %s, as "+
+		"license %s; for another buyer, give another order number or that buyer's customer number",
+		in.Order, other.Organization, other.License)
+}
+
+// repeatedSale is the license that an order has made before, nil for none.
+func repeatedSale(tx *store.Tx, in *Order) (*Record, error) {
+	rows, err := earlierSales(tx, in)
+	if err != nil || len(rows) == 0 {
+		return nil, err
+	}
+	i := slices.IndexFunc(rows, func(row store.Row[Record]) bool { return row.V.fulfills(in) })
+	switch {
+	case i < 0 && in.Template == "" && in.Line == "": // other items are another article
+		return nil, nil
+	case i < 0:
+		return nil, web.RefuseField(http.StatusConflict, "conflict", "order", "order %s was sold already with other "+
+			"terms, as license %s; change that license, or give another order number or line to sell one more",
+			in.Order, rows[0].V.License)
+	case rows[i].V.State == Draft && !in.Draft:
+		return nil, web.Conflict("order %s is license %s, which is a draft; hand it out", in.Order, rows[i].V.License)
+	}
+	return &rows[i].V, nil
+}
+
+// fulfills reports whether the license was ordered with these terms, or has all of them now.
+func (e *Record) fulfills(in *Order) bool {
+	if e.Ordered == in.digest() {
+		return true
+	}
+	firstDay, _, _ := strings.Cut(e.Items[0]["Start"], "T")
+	fits := func(asked, sold string) bool { return asked == "" || DayOf(asked) == sold }
+	return (in.Template == e.Template || in.Template == e.Line) && (in.Articles == 0 || in.Articles == max(e.Articles, 1)) &&
+		fits(in.FirstDay, firstDay) && fits(in.LastDay, LastDay(e.Expires)) &&
+		slices.EqualFunc(merged(e.Items, in.Items, in.Terms), merged(e.Items, nil, nil), maps.Equal)
+}
+
+// digest stands for what an order asks for.
+func (in *Order) digest() string {
+	return digestOf(in.Template, max(in.Articles, 1), in.Terms, in.Items, in.FirstDay, in.LastDay)
+}
+
+func digestOf(values ...any) string {
+	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%q", values)))
+}
+
+// soldBefore is the answer to an order that is sent again.
+func (cl Clerk) soldBefore(tx *store.Tx, e *Record) (Entitlement, error) {
+	sold, err := cl.withCode(tx, e)
+	sold.Repeated = true
+	if e.State != Active && e.State != Draft {
+		sold.Warnings = append(sold.Warnings, fmt.Sprintf("order %s was sold before, and its license is %s", e.Order, e.State))
+	}
+	if err != nil {
+		return sold, err
+	}
+	return sold, cl.Audit(tx, "entitlement.code", e.License, nil, map[string]bool{"shown": true})
+}
