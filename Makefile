@@ -23,7 +23,7 @@ SHELL   := /bin/bash -o pipefail
 export CGO_ENABLED = 0
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-s $(shell $(GO) env GOFLAGS 2>/dev/null)
 
-.PHONY: judge compare outages faults help build install demo test proofs race race-compile lint lint-workflows fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross typecheck sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
+.PHONY: judge lives compare outages faults help build install demo test proofs race race-compile lint lint-workflows fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross typecheck sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
 
 help:
 	@grep -E '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 10
@@ -135,6 +135,9 @@ sim: ## seeded simulations of crashes, lost messages and bad disks, of a server 
 
 judge: ## the promises of every license, over 10,000 random ones from SEED on
 	$(GO) test ./server/judge -count=1 -v -timeout 0 -seeds 10000 -seed $(SEED)
+
+lives: ## 1,000 buyers over three years, from SEED on: whoever has paid works, and nobody else
+	$(GO) test ./server/judge -count=1 -v -timeout 0 -run TestLives -lives 1000 -seed $(SEED)
 
 CYCLES ?= 200
 crash: ## kill -9, power cuts and partitions of a real server and a cluster under load: CYCLES, or for TIME=1m each; Linux, as root

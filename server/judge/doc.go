@@ -26,4 +26,16 @@
 // The table in events_test.go has all events. Devices d1 to d3 are in project P, d4 and d5 in Q, and both projects have
 // all items. The programs cad and job ask for the same use; viewer is a later version with another module. u1 to u3
 // are the machines of one user in project P; u0 names that user for the operator.
+//
+// # Lives of buyers
+//
+// TestLives holds [SALE-1] to [SALE-5] against what was paid. A shop, the real activation server with its database, a host
+// and the buyers' programs share the simulated clock. Buyers pay, fail to pay, cancel, get refunds, change their article
+// and their PC, and go offline. The shop's messages come late, twice and out of order, and either server is restored from
+// a backup. Each start of a program is judged, and each mail.
+//
+//	go test ./server/judge -run TestLives -lives 1000   also demands that all events were met
+//
+// After a restore, people do what the manual says. The shop sends its messages again, the staff confirm renewals by
+// months, and a buyer frees his old PC again.
 package judge

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/internal/hashcost"
 	"muster/internal/machine"
 	"muster/internal/testing/proof"
 	"muster/license"
@@ -29,6 +30,7 @@ const coveringSeeds = 10_000
 
 func TestMain(m *testing.M) {
 	machine.BootClock = func() time.Duration { return time.Since(beginning) + time.Hour }
+	hashcost.Lower()
 	debug.SetGCPercent(800) // the heap is a few megabytes
 	m.Run()
 }

@@ -112,7 +112,7 @@ func (w *world) options(p *program) spool.Option {
 					r.CheckIn.Machine = 0
 				}
 			}
-			a := w.exchange(p.project, p.address, r)
+			a := w.exchange(projectID(p.project), p.address, r)
 			if a.Kind == protocol.KindBusy {
 				w.judgeBusy(p, r.UUID)
 				return nil, client.ErrServerBusy

@@ -43,6 +43,7 @@ type (
 )
 
 func (single) Follows() bool                                   { return false }
+func (single) FindDevices(context.Context) []string            { return nil }
 func (single) AsOf() time.Time                                 { return time.Time{} }
 func (single) Older(context.Context, license.Release) []string { return nil }
 
@@ -116,7 +117,7 @@ func (s *server) restart() {
 	check(s.Core.Start(uint64(len(s.journal))))
 }
 
-// exchange answers a device of a project.
+// exchange answers a device, given the id of its project.
 func (s *server) exchange(project string, from netip.Addr, r *protocol.Request) *protocol.Answer {
 	if r.Kind == protocol.KindPing {
 		return &protocol.Answer{Kind: protocol.KindPong, ID: r.ID, Time: uint64(s.Now() / 1e6)}
@@ -124,7 +125,7 @@ func (s *server) exchange(project string, from netip.Addr, r *protocol.Request) 
 	batch := []engine.Decision{{Greeted: true, Client: from}}
 	must(new(protocol.Decoder).Request(protocol.AppendRequest(nil, r), &batch[0].Request))
 	check(s.Do(context.Background(), func(c *engine.Core) error {
-		p, _ := c.Catalog().Project(projectID(project))
+		p, _ := c.Catalog().Project(project)
 		batch[0].Project, batch[0].Generation = p.Ordinal, p.Generation
 		c.Decide(batch)
 		return nil

@@ -1,0 +1,95 @@
+package judge
+
+import (
+	"bytes"
+	"io"
+	"mime/quotedprintable"
+	"net"
+	"regexp"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/emersion/go-smtp"
+
+	"muster/activation/api"
+)
+
+// postbox is a mail server. It runs on the real clock, and gets one mail at a time.
+type postbox struct {
+	settings object
+
+	mu    sync.Mutex
+	to    []string // of the mail that arrives
+	mails []letter
+}
+
+type letter struct{ to, code string }
+
+const staffMail = "staff@example.com"
+
+func newPostbox(t *testing.T) *postbox {
+	port := must(net.Listen("tcp", "127.0.0.1:0"))
+	p := &postbox{settings: object{
+		"host": "127.0.0.1", "port": port.Addr().(*net.TCPAddr).Port, "tls": "none", "from": staffMail, "to": staffMail,
+	}}
+	s := smtp.NewServer(p)
+	go s.Serve(port)
+	t.Cleanup(func() { s.Close() })
+	return p
+}
+
+func (p *postbox) NewSession(*smtp.Conn) (smtp.Session, error) { return p, nil }
+func (p *postbox) Mail(string, *smtp.MailOptions) error        { return nil }
+func (p *postbox) Reset()                                      {}
+func (p *postbox) Logout() error                               { return nil }
+
+func (p *postbox) Rcpt(to string, _ *smtp.RcptOptions) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.to = append(p.to, to)
+	return nil
+}
+
+var activationCode = regexp.MustCompile(`[0-9A-Z]{5}(-[0-9A-Z]{5}){4}`)
+
+func (p *postbox) Data(r io.Reader) error {
+	data, err := io.ReadAll(r)
+	text, _ := io.ReadAll(quotedprintable.NewReader(bytes.NewReader(data)))
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, to := range p.to {
+		p.mails = append(p.mails, letter{to, string(activationCode.Find(text))})
+	}
+	p.to = nil
+	return err
+}
+
+func (p *postbox) take() []letter {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	mails := p.mails
+	p.mails = nil
+	return mails
+}
+
+func (m *market) readMails() {
+	for _, mail := range m.post.take() {
+		if mail.to != staffMail {
+			m.buyers[slices.IndexFunc(m.buyers, func(b *buyer) bool { return b.mail == mail.to })].read(mail)
+		}
+	}
+}
+
+// read holds a mail's code against the order. Each mail to a buyer has one, in its link.
+func (b *buyer) read(mail letter) {
+	b.mails++
+	b.note("gets a mail")
+	opened := b.opens(mail.code)
+	switch own := func(e api.Entitlement) bool { return e.License == opened }; {
+	case !slices.ContainsFunc(b.salesOf(b.order), own):
+		b.breach("a code goes only to its order's addresses", "it opens license %q", opened)
+	case b.code == "":
+		b.code = mail.code
+	}
+}
