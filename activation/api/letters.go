@@ -91,6 +91,9 @@ var placeholders = []Placeholder{
 		lines := make([]string, len(d.License.Items))
 		for i, item := range d.License.Items {
 			lines[i] = item.Sentence
+			if d.License.Recurring {
+				lines[i] += ", and longer with each payment"
+			}
 		}
 		return bullets(lines)
 	}},

@@ -229,11 +229,14 @@ func sameCustomer(ctx context.Context, client *remote.Client, object map[string]
 	return err
 }
 
-// noteUnbound names the items of a new entitlement that are not bound to machines.
-func noteUnbound(_ map[string]any, answer []byte) string {
+// noteSold says that an order was sold before, or names the items that are not bound to machines.
+func noteSold(_ map[string]any, answer []byte) string {
 	var made api.Entitlement
 	if json.Unmarshal(answer, &made) != nil {
 		return ""
+	}
+	if made.Repeated {
+		return "Note: this order was sold before, so nothing was made. To sell one more, give --line or another --order.\n"
 	}
 	return issue.UnboundNote(made.Unbound, "--term Machine=")
 }

@@ -24,6 +24,8 @@ var queryUsage = map[string]string{
 var (
 	reason        = field{"reason", "reason", text, "why, for the customer and the history"}
 	quota         = field{"term", "terms", terms, "term of all items, such as Quota=50 (repeatable)"}
+	articles      = field{"articles", "articles", number, "how many of the article: each of its quotas counts so many times"}
+	orderNumber   = field{"order", "order", text, "number of the order in your shop"}
 	lastDay       = field{"last-day", "lastDay", text, "last day, such as 2027-12-31"}
 	serverVersion = field{"for", "serverVersion", text, "version of the customer's server, as its \"muster --version\" says: leave out terms that it does not know (default: any newer one)"}
 	password      = field{"password-file", "password", secret, "file with the password in its first line (default: asks)"}
@@ -61,6 +63,7 @@ var groups = []group{
 				{"servers", "serversMax", number, "how many servers it may be activated for, 1 to 5"},
 				{"moves", "movesMax", number, "how often it may move to other servers"},
 				{"trial", "trial", truth, "it is a trial"},
+				{"recurring", "recurring", truth, "it is paid by itself: no reminders, and a week to wait for each payment"},
 				devices,
 				hosted,
 			}},
@@ -85,17 +88,19 @@ var groups = []group{
 			rows:    "entitlements",
 			columns: []string{"license", "customer", "state", "template", "revision", "lastDay", "order"}},
 		{use: "create", short: "Make an entitlement, and its customer if need be",
-			method: "POST", path: "entitlements", check: sameCustomer, note: noteUnbound, fields: []field{
+			method: "POST", path: "entitlements", check: sameCustomer, note: noteSold, fields: []field{
 				{"organization", "customer.organization", text, "id of the customer's organization"},
 				{"name", "customer.name", text, "name of a new customer"},
 				{"contact", "customer.contacts", list, "mail address, which finds or makes the customer (repeatable)"},
 				{"template", "template", text, "template"},
+				articles,
 				quota,
 				{"items", "items", items, "YAML file with further or changed Items"},
 				serverVersion,
 				{"first-day", "firstDay", text, "first day (default: today)"},
 				lastDay,
-				{"order", "order", text, "number of the order in your shop"},
+				orderNumber,
+				{"line", "line", text, "names the line of the order, if it has the article twice"},
 				{"license", "license", text, "id of the license (default: the date and a random part)"},
 				{"draft", "draft", truth, "don't hand it out yet"},
 				devices,
@@ -107,11 +112,16 @@ var groups = []group{
 		{use: "show LICENSE", short: "Show an entitlement", method: "GET", path: "entitlements/%s"},
 		{use: "change LICENSE", short: "Change or renew an entitlement; an activated one gets its next license file",
 			method: "PATCH", path: "entitlements/%s", fields: []field{
+				{"template", "template", text, "another article; code, devices and the paid time stay"},
+				articles,
 				quota,
 				{"items", "items", items, "YAML file with changed or further Items"},
 				serverVersion,
 				lastDay,
-				{"months", "months", number, "renew it for so many months"},
+				{"months", "months", number, "renew it for so many months, or its updates if it has no end"},
+				{"canceled", "canceled", truth, "a recurring license ends with its paid day"},
+				orderNumber,
+				{"contact", "contacts", list, "address that gets its mails (repeatable; \"\": those of the customer)"},
 				{"extend-trial", "extendTrial", truth, "15 days more, once"},
 				{"servers", "serversMax", number, "how many servers it may be activated for"},
 				devices,

@@ -30,7 +30,7 @@ func buyerProblem(field, format string, args ...any) error {
 // finds a customer without an id by name and mail address, or makes a new one.
 func (x *pageRequest) buyer(form url.Values) (api.Customer, error) {
 	text := strings.TrimSpace(form.Get("customer"))
-	contacts := strings.FieldsFunc(form.Get("contact"), func(r rune) bool { return strings.ContainsRune(";, ", r) })
+	contacts := addressesIn(form.Get("contact"))
 	chosen, err := x.customerChosen(text)
 	switch {
 	case err != nil:
@@ -39,7 +39,7 @@ func (x *pageRequest) buyer(form url.Values) (api.Customer, error) {
 		return api.Customer{}, buyerProblem("contacts", "%s does not have this mail address. "+
 			"Leave it empty to sell to this customer, or type a name alone for a new one.", choiceOf(chosen))
 	case chosen != nil:
-		return api.Customer{Organization: chosen.Organization}, nil
+		return api.Customer{Organization: chosen.Organization, Contacts: contacts}, nil
 	case mailAddress.MatchString(text):
 		return api.Customer{Organization: text, Contacts: contacts}, nil
 	case len(contacts) == 0:
@@ -50,6 +50,10 @@ func (x *pageRequest) buyer(form url.Values) (api.Customer, error) {
 		return c, nil
 	}
 	return c, x.askIfNamesake(&c)
+}
+
+func addressesIn(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(";, ", r) })
 }
 
 var mailAddress = regexp.MustCompile(`^[^@\s]+@[^@\s]+\.[^@\s]+$`)

@@ -181,6 +181,9 @@ func (x *pageRequest) fillTemplate(t *api.Template) (err error) {
 	if form.Has("for") {
 		t.Devices, t.Hosted = deliveryIn(form)
 	}
+	if form.Has("recurring") {
+		t.Recurring = slices.Contains(form["recurring"], "yes")
+	}
 	if form.Has("trial") {
 		t.Trial = slices.Contains(form["trial"], "yes")
 	}

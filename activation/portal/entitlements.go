@@ -86,6 +86,7 @@ type entitlementPage struct {
 	Preview *api.Amended
 	Sent    map[string]string // what a preview was made of
 	Quotas  []quota
+	Catalog api.TemplateList
 	// Products are their names by code.
 	Products map[string]string
 	Draft    url.Values // fields of the form at first: a renewal that the page Usage proposes, or what the preview shows
@@ -131,6 +132,9 @@ func (x *pageRequest) entitlement(code *api.ActivationCode, preview *api.Amended
 		return err
 	}
 	if data.Use, err = x.hostedUse(&data.Entitlement); err != nil {
+		return err
+	}
+	if err := x.api.Get("templates", &data.Catalog); err != nil {
 		return err
 	}
 	data.Quotas = quotasOf(data.Products, data.Items)
@@ -181,7 +185,10 @@ func replaceCode(x *pageRequest) error {
 
 // amendmentFields are the fields of the form that changes an entitlement.
 // Those of the quotas come to them.
-var amendmentFields = []string{"lastDay", "terms", "serversMax", "movesMax", "reason", "extendTrial", "serverVersion", "for"}
+var amendmentFields = []string{
+	"lastDay", "months", "template", "articles", "canceled", "order", "contacts", "terms", "serversMax", "movesMax",
+	"reason", "extendTrial", "serverVersion", "for",
+}
 
 func amendmentOf(form url.Values) (a api.Amendment, err error) {
 	a = api.Amendment{LastDay: form.Get("lastDay"), Reason: form.Get("reason"), ExtendTrial: form.Get("extendTrial") != ""}
@@ -202,6 +209,40 @@ func amendmentOf(form url.Values) (a api.Amendment, err error) {
 		}
 	}
 	return a, nil
+}
+
+// addSale adds to an amendment what the form says of the sale: its article, payment, order and addresses.
+func (x *pageRequest) addSale(a *api.Amendment, before *api.Entitlement) (err error) {
+	form := x.R.PostForm
+	a.Template = form.Get("template")
+	if a.Template != "" && len(before.Items) == 1 && len(a.Items) == 1 { // the new article's item may have another id
+		a.Terms["Quota"], a.Items = a.Items[0]["Quota"], nil
+	}
+	if canceled := form.Get("canceled") == "yes"; form.Has("canceled") && canceled != before.Canceled {
+		a.Canceled = &canceled
+	}
+	if form.Has("order") {
+		a.Order = new(strings.TrimSpace(form.Get("order")))
+	}
+	if form.Has("contacts") {
+		a.Contacts = new(addressesIn(form.Get("contacts")))
+	}
+	if a.Months, err = x.Whole("months"); err != nil {
+		return err
+	}
+	if a.Months != 0 && a.LastDay != "" {
+		return invalidField("months", "Give a last day or months, not both.")
+	}
+	a.Articles, err = x.Whole("articles")
+	return err
+}
+
+// Drafted is the first value of a field in the form that changes the entitlement.
+func (p *entitlementPage) Drafted(field, present string) string {
+	if p.Draft.Has(field) {
+		return p.Draft.Get(field)
+	}
+	return present
 }
 
 // changeEntitlement shows what would change first, and changes it when that was seen.
@@ -227,6 +268,9 @@ func changeEntitlement(x *pageRequest) error {
 			return err
 		}
 		if in.Items, err = quotasIn(x.R.PostForm, quotasOf(products, before.Items)); err != nil {
+			return err
+		}
+		if err := x.addSale(&in, &before); err != nil {
 			return err
 		}
 		version, given := sent["serverVersion"]

@@ -103,6 +103,9 @@ func makeEntitlement(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, "entitlements", in, &made); err != nil {
 			return err
 		}
+		if made.Repeated {
+			return invalidField("order", "This order was sold already, as license "+made.License+". To sell one more, give another order number.")
+		}
 		warnings := append(leftOutOf(form, &made), x.warningsOfOrder(&made)...)
 		if in.Draft {
 			return x.Done(pages.At("entitlements", made.License), "License "+made.License+" is a draft: its code opens nothing until you hand it out.", warnings...)
@@ -201,9 +204,12 @@ func (x *pageRequest) handOver(data *entitlementPage) error {
 		text = "Start the program, and paste this activation code:\r\n\r\n" + code.Code +
 			"\r\n\r\nThis page shows your license and your devices:\r\n\r\n" + code.KeyLink + "\r\n"
 	}
+	if len(data.Contacts) > 0 {
+		buyer.Contacts = data.Contacts
+	}
 	data.Code = code
 	data.Sold = &handOver{
-		Contacts: buyer.Contacts, Mailed: server.MailSet && !server.MailRefused && len(buyer.Contacts) > 0,
+		Contacts: buyer.Contacts, Mailed: server.MailSet && !server.MailRefused && len(buyer.Contacts) > 0 && data.Standing(x.Now().Unix()).Text != string(api.Ended),
 		Mail: "mailto:" + strings.Join(buyer.Contacts, ",") + "?subject=" + url.PathEscape("Your license "+data.License) + "&body=" + url.PathEscape(text),
 	}
 	return nil

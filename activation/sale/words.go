@@ -58,6 +58,10 @@ func SummaryOf(it *license.Item, product string) ItemSummary {
 	if !strings.Contains(strings.ToLower(title), strings.ToLower(product)) {
 		name += " (" + product + ")"
 	}
+	sold := name
+	if it.Edition != "" && !strings.Contains(strings.ToLower(name), strings.ToLower(it.Edition)) {
+		sold = name + " " + it.Edition
+	}
 	more := ""
 	if quotas := issue.Quotas(*it); quotas != "" {
 		more = ", " + quotas
@@ -67,7 +71,7 @@ func SummaryOf(it *license.Item, product string) ItemSummary {
 	}
 	return ItemSummary{
 		ID: it.ID, Title: title, Allows: itemwords.Allows(product, it) + more, Text: itemwords.Allows(name, it) + more,
-		LastDay: license.LastDay(it.Expiry), Sentence: itemwords.Sold(name, it),
+		LastDay: license.LastDay(it.Expiry), Sentence: itemwords.Sold(sold, it),
 	}
 }
 
@@ -129,7 +133,11 @@ type Standing struct {
 
 // Standing describes the entitlement at a Unix second.
 func (e Entitlement) Standing(now int64) Standing {
-	return standingOf(e.State, e.Trial != "", SpanOf(e.Items), now)
+	s := standingOf(e.State, e.Trial != "", SpanOf(e.Items), now)
+	if e.Recurring && s.Text == itemwords.InGrace {
+		s.Notice = "The license was paid until " + s.LastDay + ". Without the next payment, it " + s.Grace + "."
+	}
+	return s
 }
 
 // span is the time from the first start of a license's items to their last expiry and the end of their last grace.

@@ -36,6 +36,7 @@ func TestShop(t *testing.T) {
 	buy := func(args ...string) string {
 		c := exec.Command(python, append([]string{"-B", "../../examples/shop/paid_order.py"}, args...)...)
 		c.Env = append(os.Environ(), "MUSTER_VENDOR_URL="+p.staff, "MUSTER_VENDOR_TOKEN="+token.Secret)
+		c.Stdin = strings.NewReader(`{"order": "A-1002", "template": "pack", "state": "paid", "asOf": "2020-01-01T00:00:00Z"}`)
 		out, _ := c.CombinedOutput()
 		return strings.TrimSpace(string(out))
 	}
@@ -46,7 +47,7 @@ func TestShop(t *testing.T) {
 	if again := order("25"); !strings.HasPrefix(first, p.customers+"c/") || again != first {
 		t.Errorf("%s, and then %s", first, again)
 	}
-	if other := order("26"); !strings.Contains(other, "order A-1001: Idempotency-Key") {
+	if other := order("26"); !strings.Contains(other, "sold already with other terms") {
 		t.Errorf("another order with the same number: %s", other)
 	}
 	var list api.EntitlementList
@@ -75,5 +76,27 @@ func TestShop(t *testing.T) {
 	var buyers api.CustomerList
 	if err := p.send(p.staff, p.token, "GET", "customers", "", "", &buyers); err != nil || len(buyers.Customers) != 2 || buyers.Customers[1].Organization != "200001" {
 		t.Errorf("%+v, %v", buyers.Customers, err)
+	}
+
+	pack := `{"items": [{"ItemId": "a", "Product": "DBR", "ChargeWay": "scan", "Quota": 1000}], "days": 365}`
+	if err := p.send(p.staff, p.token, "PUT", "templates/pack", "", pack, new(any)); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct{ args, want string }{
+		{"A-1002 Röntgen it@example.com pack 2x 200001", p.customers + "c/"},
+		{"--renew A-1002 P-2 12", "add the article"},
+		{"--renew A-1002 P-2 12 pack", "renewed until"},
+		{"--renew A-1002 P-2 12 reader-pro", "renewed until"},
+		{"--refund A-1002", "refunded"},
+		{"--renew A-1002 P-3 12 reader-pro", "is revoked"},
+		{"--facts", "make it active"},
+	} {
+		if said := buy(strings.Fields(step.args)...); !strings.Contains(said, step.want) {
+			t.Errorf("%s says %q, want %q", step.args, said, step.want)
+		}
+	}
+	err = p.send(p.staff, p.token, "GET", "entitlements?order=A-1002&state=revoked", "", "", &list)
+	if err != nil || len(list.Entitlements) != 2 || list.Entitlements[0].Items[0]["Quota"] != "2000" {
+		t.Errorf("got %+v, %v; want two revoked licenses, the newer with 2,000 scans", list.Entitlements, err)
 	}
 }

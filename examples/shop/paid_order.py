@@ -3,10 +3,13 @@
 
 Call it from your shop, with MUSTER_VENDOR_URL and MUSTER_VENDOR_TOKEN in the environment:
 
-    paid_order.py ORDER NAME MAIL TEMPLATE QUOTA CUSTOMER   an order is paid
-    paid_order.py --renew ORDER PAYMENT MONTHS              a further payment for that order
-    paid_order.py --refund ORDER                            its money went back
+    paid_order.py ORDER NAME MAIL TEMPLATE QUOTA [CUSTOMER]   an article of an order is paid
+    paid_order.py --renew ORDER PAYMENT MONTHS [TEMPLATE]     a further payment for it
+    paid_order.py --refund ORDER [TEMPLATE]                   its money went back
+    paid_order.py --facts <facts.json                         the present facts of a sale
 
+QUOTA replaces the article's own quota. For a number of articles, write 1x, 2x and so on.
+TEMPLATE chooses one article of an order; a refund without it is for all.
 CUSTOMER is the customer's number in your shop: all orders with it belong to one customer.
 Without it, the customer is found by NAME and MAIL together, or made.
 
@@ -17,6 +20,7 @@ It needs Python alone.
 
 from __future__ import annotations
 
+import hashlib
 import json
 import os
 import sys
@@ -53,47 +57,88 @@ def entitle(order, name, mail, template, quota, customer=None):
     buyer = {"name": name, "contacts": [mail]}
     if customer:
         buyer["organization"] = customer
-    sale = {"order": order, "customer": buyer, "template": template, "terms": {"Quota": int(quota)}}
-    return call("POST", "entitlements", sale, once="order " + order)
+    sale = {"order": order, "customer": buyer, "template": template, **quantity(str(quota))}
+    return call("POST", "entitlements", sale, once="order " + hashlib.sha256(json.dumps(sale).encode()).hexdigest())
 
 
-def entitlement_of(order: str) -> Json:
-    """Finds the entitlement of an order."""
-    found: list[Json] = call("GET", "entitlements?" + urllib.parse.urlencode({"order": order}))["entitlements"]
-    if not order or len(found) != 1:
-        raise RuntimeError(f"{len(found)} licenses have this order number, and one is expected")
+def quantity(text: str) -> Json:
+    """Reads a quota, such as 50, or a number of articles, such as 2x."""
+    if not text.endswith("x"):
+        return {"terms": {"Quota": int(text)}}
+    if int(text[:-1]) < 1:
+        raise ValueError(f"{text} sells nothing; give 1x or more")
+    return {"articles": int(text[:-1])}
+
+
+def entitlements_of(order: str, template: str = "") -> list[Json]:
+    """Finds the entitlements of an order, or those of one of its articles."""
+    found: list[Json] = call("GET", "entitlements?" + urllib.parse.urlencode({"order": order, "limit": 1000}))["entitlements"]
+    found = [sold for sold in found if order and template in ("", sold.get("template"), sold.get("line"))]
+    if not found:
+        raise RuntimeError("0 licenses have this order number and article; send the sale first")
+    if len({sold["organization"] for sold in found}) > 1:
+        raise RuntimeError("several customers have this order number; change the license in the portal")
+    return found
+
+
+def entitlement_of(order: str, template: str = "") -> Json:
+    """Finds the one entitlement of an order, or of one of its articles."""
+    found = entitlements_of(order, template)
+    if len(found) > 1:
+        raise RuntimeError(f"{len(found)} licenses have this order number; add the article as the last argument")
     return found[0]
 
 
-def renew(order: str, payment: str, months: str | int) -> str:
-    """Extends the license of an order, once for each payment."""
-    path = "entitlements/" + entitlement_of(order)["license"]
-    renewed = call("PATCH", path, {"months": int(months), "reason": "Renewed"}, once="payment " + payment)
-    return f"renewed until {renewed['entitlement']['lastDay']}"
+def renew(order: str, payment: str, months: str | int, template: str = "") -> str:
+    """Extends the license of an order, or its updates, once for each payment."""
+    sold = entitlement_of(order, template)
+    if int(months) < 1:
+        raise ValueError(f"{months} months renew nothing; give 1 or more")
+    if sold["state"] == "suspended" and sold.get("hosted"):
+        raise RuntimeError(f"license {sold['license']} is suspended; make it active, and send the payment again")
+    once = f"payment {payment} {sold['license']}" if template else "payment " + payment
+    renewed = call("PATCH", "entitlements/" + sold["license"], {"months": int(months), "reason": "Renewed"}, once)
+    warn(order, renewed["entitlement"])
+    updates = [change["after"] for change in renewed["changes"] if change["field"] == "UpdatesUntil"]
+    return f"renewed until {updates[0] if updates else renewed['entitlement']['lastDay']}"
 
 
-def refund(order: str) -> str:
-    """Revokes the license of an order."""
-    sold = entitlement_of(order)
-    if sold["state"] not in ("revoked", "ended"):
-        call("POST", f"entitlements/{sold['license']}/state", {"state": "revoked", "reason": "Refunded"})
+def refund(order: str, template: str = "") -> str:
+    """Revokes the licenses of an order."""
+    for sold in entitlements_of(order, template):
+        if sold["state"] not in ("revoked", "ended"):
+            call("POST", f"entitlements/{sold['license']}/state", {"state": "revoked", "reason": "Refunded"})
     return "refunded"
 
 
+def state(facts: Json) -> str:
+    """Makes the license of a sale equal to its facts. They may come late, twice and in any order."""
+    taken = call("POST", "sale-facts", facts)
+    sold = taken["entitlement"]
+    warn(sold["order"], sold)
+    return f"{taken['outcome']}: license {sold['license']} is {sold['state']}, last day {sold['lastDay']}"
+
+
+def warn(order: str, sold: Json) -> None:
+    for warning in sold.get("warnings", []):
+        print(f"order {order}: warning: {warning}", file=sys.stderr)
+
+
 def main(args: list[str]) -> None:
-    command = args.pop(0) if args[:1] in (["--renew"], ["--refund"]) else "--sell"
-    if len(args) not in {"--sell": (5, 6), "--renew": (3,), "--refund": (1,)}[command]:
+    command = args.pop(0) if args[:1] in (["--renew"], ["--refund"], ["--facts"]) else "--sell"
+    if len(args) not in {"--sell": (5, 6), "--renew": (3, 4), "--refund": (1, 2), "--facts": (0,)}[command]:
         sys.exit(__doc__)
     try:
         if command == "--sell":
             sold = entitle(*args)
-            print(sold["keyLink"], flush=True)
-            for warning in sold.get("warnings", []):
-                print(f"order {args[0]}: warning: {warning}", file=sys.stderr)
+            print(sold.get("keyLink", ""), flush=True)  # a warning says why there is none
+            warn(args[0], sold)
+        elif command == "--facts":
+            print(state(json.load(sys.stdin.buffer)))
         else:
             print(renew(*args) if command == "--renew" else refund(*args))
     except (RuntimeError, OSError, ValueError) as error:
-        sys.exit(f"order {args[0]}: {error}")
+        sys.exit(f"order {args[0]}: {error}" if args else f"facts: {error}")
 
 
 if __name__ == "__main__":

@@ -19,7 +19,7 @@ import (
 )
 
 var table = slices.Concat(keyRows, termRows, projectRows, quotaRows, serverRows,
-	freeingRows, limitRows, deviceLicenseRows, hostedRows, startRows, problemRows, alarmRows, clusterAlarmRows)
+	freeingRows, limitRows, deviceLicenseRows, hostedRows, saleRows, startRows, problemRows, alarmRows, clusterAlarmRows)
 
 // row is one trouble.
 type row struct {
