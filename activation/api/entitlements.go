@@ -46,7 +46,7 @@ const (
 const expiringSeconds = 30 * day
 
 // expiringBetween selects the licenses that need a renewal between two moments.
-const expiringBetween = "state = 'active' AND expires BETWEEN ? AND ? AND NOT " + sale.RenewsItself
+const expiringBetween = "state = 'active' AND expires BETWEEN ? AND ? AND " + sale.NotRecurring
 
 func (x *apiRequest) entitlementFilter() (search string, f store.Filter, err error) {
 	q := x.r.URL.Query()

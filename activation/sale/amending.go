@@ -110,7 +110,7 @@ func (e *Record) changeTerms(tx *store.Tx, before *Entitlement, a *licenseEdit, 
 		return err
 	}
 	if err := e.revise(tx, a, at); err != nil {
-		return err
+		return e.adviseTrial(err)
 	}
 	if err := e.keepPaying(tx, before, a, at); err != nil {
 		return err
@@ -203,7 +203,7 @@ func (e *Record) addAdvice(preview *Amended, before []signer.Terms, at int64) er
 		}
 	}
 	preview.Entitlement.Warnings, preview.Losses = e.Warnings(at), issue.Losses(was, f.Items)
-	preview.Newer = slices.DeleteFunc(issue.Newer(f.Items), func(d issue.Default) bool { return !d.KnownTo(e.server()) })
+	preview.Newer = slices.DeleteFunc(issue.Newer(f.Items[:len(e.Items)]), func(d issue.Default) bool { return !d.KnownTo(e.server()) })
 	return nil
 }
 

@@ -2,6 +2,7 @@ package sale
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math/big"
 	"slices"
@@ -91,6 +92,15 @@ func (e *Record) changeArticle(tx *store.Tx, a *Amendment, lastDay string, at in
 		return err
 	}
 	return e.become(next, at)
+}
+
+// adviseTrial adds to the refusal of a longer trial how it becomes a full license.
+func (e *Record) adviseTrial(err error) error {
+	fault, ofTerms := errors.AsType[*license.Error](err)
+	if ofTerms && e.Trial != "" && (fault.Field == "Expiry" || fault.Field == "Trial") {
+		return fmt.Errorf("%w; to keep the code, change its article", err)
+	}
+	return err
 }
 
 // changeNumber changes the quotas alone.

@@ -19,8 +19,8 @@ import (
 // OrderedAs is the line of the order: the shop's name for it, or the first article.
 func (e *Record) OrderedAs() string { return cmp.Or(e.Line, e.Template) }
 
-// salesOf are the licenses of an order's line. An order without a line also finds a license by its present article. One
-// with a line also finds a sale of its article that was entered without.
+// salesOf are the licenses of an order's line. An order without a line also finds a license by its present article. Facts
+// with a line also find a sale of its article that was entered without.
 func salesOf(tx *store.Tx, in *Order) (found []store.Row[Record], err error) {
 	if in.Order == "" {
 		return nil, nil
@@ -31,7 +31,7 @@ func salesOf(tx *store.Tx, in *Order) (found []store.Row[Record], err error) {
 		switch e := &row.V; {
 		case e.OrderedAs() == cmp.Or(in.Line, in.Template):
 			found = append(found, row)
-		case e.Template == in.Template && (in.Line == "" || !e.NamedLine):
+		case e.Template == in.Template && (in.Line == "" || in.facts != nil && !e.NamedLine):
 			byArticle = append(byArticle, row)
 		}
 	}

@@ -18,7 +18,7 @@ const SweepMax = 500
 // Remind tells customers once for each of the warnDays.
 func (o *Office) Remind(tx *store.Tx) (int, error) {
 	now := o.Unix()
-	condition := "state = 'active' AND NOT " + RenewsItself + " AND expires > ? AND expires <= ? AND coalesce(doc ->> '$.warned', 999) > (CASE WHEN expires <= ? THEN 1 WHEN expires <= ? THEN 7 ELSE 30 END) ORDER BY expires LIMIT ?"
+	condition := "state = 'active' AND " + NotRecurring + " AND expires > ? AND expires <= ? AND coalesce(doc ->> '$.warned', 999) > (CASE WHEN expires <= ? THEN 1 WHEN expires <= ? THEN 7 ELSE 30 END) ORDER BY expires LIMIT ?"
 	rows, err := Records.All(tx, condition, now, now+30*day, now+day, now+7*day, SweepMax)
 	for i := range rows {
 		if err != nil {

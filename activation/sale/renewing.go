@@ -146,8 +146,8 @@ func (e *Record) setCanceled(canceled bool, at int64) error {
 	return e.settle(at)
 }
 
-// RenewsItself is the condition in SQL for the licenses that need no reminder and no renewal by the staff.
-const RenewsItself = "(doc ->> '$.recurring' IS NOT NULL)"
+// NotRecurring is the condition in SQL for the licenses that need reminders, and renewals by the staff.
+const NotRecurring = "doc ->> '$.recurring' IS NULL"
 
 // isQuiet reports whether changes need no mail: a payment or a cancellation of a hosted, recurring license.
 func (e *Record) isQuiet(changes []TermChange) bool {

@@ -14,6 +14,9 @@ WHEN old.doc ->> '$.trial' IS NOT NULL AND new.doc ->> '$.trial' IS NULL AND old
     ON CONFLICT (day, kind) DO UPDATE SET n = n + 1;
 END;
 
+-- All monthly subscriptions expire soon. Reminders and the first page skip them without reading them.
+CREATE INDEX entitlements_to_renew ON entitlements (state, expires) WHERE doc ->> '$.recurring' IS NULL;
+
 -- The few licenses with mail addresses of their own, and with more than one code.
 CREATE INDEX entitlements_with_contacts ON entitlements (doc -> '$.contacts') WHERE doc -> '$.contacts' IS NOT NULL;
 CREATE INDEX entitlements_with_codes ON entitlements (doc -> '$.otherCodes') WHERE doc -> '$.otherCodes' IS NOT NULL;

@@ -1,0 +1,122 @@
+package sale
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+)
+
+// [SALE-1]
+func TestOrderFindsItsSale(t *testing.T) {
+	s := newShop(t)
+	const order = `"order": "1", "template": "monthly", "terms": {"Quota": 3}`
+	first := s.sell(order)
+	s.want("by its present terms", s.sell(`"order": "1", "template": "monthly"`).Code, first.Code)
+	s.amend(first, `"template": "pro", "articles": 4, "months": 1`)
+	s.pass(400)
+	again := s.sell(order)
+	s.want("after changes and its end", fmt.Sprint(again.Code, again.Repeated), fmt.Sprint(first.Code, true))
+	s.want("by its present article", s.sell(`"order": "1", "template": "pro"`).License, first.License)
+	refuse(s, s.TakeOrder, maria+`"order": "1", "template": "monthly", "terms": {"Quota": 9}`, "with other terms")
+	refuse(s, s.TakeOrder, `"customer": {"name": "Eve", "contacts": ["eve@example.org"]}, `+order, "sold already to customer")
+	for _, another := range []string{
+		maria + `"order": "1", "template": "forever"`, maria + order + `, "license": "L2"`,
+		maria + `"order": "1", "template": "forever", "line": "2"`,
+		`"customer": {"organization": "7", "name": "Beta"}, ` + order,
+	} {
+		s.want(another, do(s, s.TakeOrder, another).Repeated, false)
+		s.want(another+", again", do(s, s.TakeOrder, another).Repeated, true)
+	}
+}
+
+func TestNumberOfArticlesIsNoQuota(t *testing.T) {
+	s := newShop(t)
+	quotas := func(e Entitlement) string { return e.Items[0]["Quota"] + " " + e.Items[1]["Quota"] }
+	e := s.sell(`"template": "bundle", "articles": 2`)
+	s.want("two bundles", quotas(e), "10000 4")
+	s.want("three bundles", quotas(s.amend(e, `"articles": 3`)), "15000 6")
+	refuse(s, s.TakeOrder, maria+`"template": "bundle", "terms": {"Quota": 2}`, "count different things")
+	refuse(s, s.TakeOrder, maria+`"template": "monthly", "articles": 2, "terms": {"Quota": 2}`, "not both")
+	refuse(s, s.TakeOrder, maria+`"template": "monthly", "articles": -1`, "expected 1 to")
+}
+
+// [ACT-4]
+func TestCodeGoesToTheAddressesOfItsOrder(t *testing.T) {
+	s := newShop(t)
+	sell := func(customer string) Entitlement {
+		return do(s, s.TakeOrder, `"template": "forever", "customer": `+customer)
+	}
+	sell(`{"organization": "0", "name": "Beta", "contacts": ["it@example.org", "reseller@example.org"]}`)
+	refuse(s, s.TakeOrder, `"template": "forever", "customer": {"organization": "0", "name": "Eve", "contacts": ["eve@example.org"]}`,
+		"leave the number out")
+	s.want("a new address", s.mails(sell(`{"organization": "0", "contacts": ["new@example.org"]}`)), "entitlement.created new")
+	s.want("no address", s.mails(sell(`{"organization": "0"}`)), "entitlement.created it, entitlement.created reseller")
+	resold := sell(`{"contacts": ["reseller@example.org"]}`)
+	do(s, s.PutCustomer, `"organization": "0", "name": "Beta", "contacts": ["next@example.org"]`)
+	s.amend(resold, `"months": 12`)
+	s.want("one address, which is replaced", s.mails(resold), "entitlement.created reseller, license.issued next")
+}
+
+func facts(order int, asOf, members string) string {
+	return fmt.Sprintf(maria+`"order": "%d", "line": "1", "asOf": "2026-%sT10:00:00Z", %s`, order, asOf, members)
+}
+
+// [SALE-2]
+func TestFactsInAnyOrder(t *testing.T) {
+	s, random, order := newShop(t), rand.New(rand.NewPCG(1, 1)), 0
+	story := []struct{ asOf, members, want string }{
+		{"10-05", `"template": "basic", "state": "paid", "paidUntil": "2026-11-05"`, "ended 2026-11-05 1 Basic 7d"},
+		{"12-05", `"template": "basic", "state": "paid", "paidUntil": "2027-01-05T10:00:00Z"`, "active 2027-01-05 1 Basic 7d"},
+		{"12-10", `"template": "pro", "articles": 3, "state": "paid", "paidUntil": "2027-01-05"`, "active 2027-01-05 6 Basic, Pro 7d"},
+		{"12-10", `"template": "pro", "state": "canceled", "paidUntil": "2027-01-05"`, "active 2027-01-05 2 Basic, Pro 0s"},
+		{"12-20", `"template": "pro", "state": "refunded", "paidUntil": "2026-11-05"`, "revoked 2026-11-05 2 Basic, Pro 0s"},
+		{"12-30", `"template": "basic", "state": "paid", "paidUntil": "2027-01-30"`, "active 2027-01-30 1 Basic 7d"},
+	}
+	for last := range story {
+		for range 6 {
+			order++
+			var e Entitlement
+			sent := random.Perm(2 * (last + 1)) // each one twice
+			for _, i := range sent {
+				e = do(s, s.TakeFacts, facts(order, story[i/2].asOf, story[i/2].members)).Entitlement
+			}
+			item := e.Items[0]
+			got := fmt.Sprintln(e.State, e.LastDay, item["Quota"], item["Modules"], item["Grace"])
+			s.want(fmt.Sprint("in the order ", sent), got, story[last].want+"\n")
+		}
+	}
+}
+
+func TestFactsOfAnEarlierSale(t *testing.T) {
+	s := newShop(t)
+	const paid = `"template": "monthly", "state": "paid", "paidUntil": "2027-02-28"`
+	sold := s.sell(`"order": "1", "template": "monthly", "terms": {"Quota": 5}`)
+	do(s, s.PutTemplate, article("monthly", `"recurring": true, `+testArticles["monthly"]))
+	e := do(s, s.TakeFacts, facts(1, "12-01", paid)).Entitlement
+	s.want("the license", fmt.Sprint(e.License, e.Recurring, e.Items[0]["Quota"]), fmt.Sprint(sold.License, true, "5"))
+
+	s.setState(e, "revoked")
+	refuse(s, s.TakeFacts, facts(1, "12-02", paid), "make it active")
+	e = do(s, s.TakeFacts, facts(1, "12-03", paid+`, "state": "canceled"`)).Entitlement
+	s.want("after a cancellation", e.State, Revoked)
+}
+
+func TestCodeIsMailedOnceItWorks(t *testing.T) {
+	s := newShop(t)
+	e := do(s, s.TakeFacts, facts(1, "12-01", `"template": "forever", "state": "refunded"`)).Entitlement
+	s.want("mails after a refund", s.mails(e), "")
+	e = do(s, s.TakeFacts, facts(1, "12-02", `"template": "forever", "state": "paid", "paidUntil": "2028-06-30"`)).Entitlement
+	s.want("mails after a payment", s.mails(e), "entitlement.created maria")
+	s.want("updates", e.Items[0]["UpdatesUntil"], "2028-06-30")
+}
+
+func TestUnclearFacts(t *testing.T) {
+	s := newShop(t)
+	for change, words := range map[string]string{
+		`"order": ""`: "no order", `"state": "failed"`: "expected paid", `"template": "gold"`: "no template",
+		`"paidUntil": ""`: "until which day", `"paidUntil": "soon"`: "paidUntil", `"asOf": "2027-01-01T00:00:00Z"`: "future",
+		`"asOf": "0001-01-01T00:00:00Z"`: "no time",
+	} {
+		refuse(s, s.TakeFacts, facts(1, "12-01", `"template": "basic", "state": "paid", "paidUntil": "2027-01-31", `+change), words)
+	}
+}

@@ -1,0 +1,72 @@
+package sale
+
+import (
+	"fmt"
+	"testing"
+)
+
+// [SALE-3]
+func TestRenewalDelivers(t *testing.T) {
+	s := newShop(t)
+	for _, c := range []struct{ what, order, term, want string }{
+		{"running", `"template": "monthly", "firstDay": "2026-12-10"`, "Expiry", "2027-02-09"},
+		{"in grace", `"template": "monthly", "firstDay": "2026-11-28"`, "Expiry", "2027-01-27"},
+		{"lapsed", `"template": "monthly", "firstDay": "2026-09-01"`, "Expiry", "2027-01-30"},
+		{"a contract", `"template": "monthly", "firstDay": "2026-11-10", "hosted": false`, "Expiry", "2027-01-09"},
+		{"with updates", `"template": "forever", "firstDay": "2026-06-01"`, "UpdatesUntil", "2027-06-30"},
+		{"after its updates", `"template": "forever", "firstDay": "2024-06-01"`, "UpdatesUntil", "2027-01-30"},
+	} {
+		s.want(c.what, s.amend(s.sell(c.order), `"months": 1`).Items[0][c.term], c.want)
+	}
+	old := s.sell(`"template": "monthly", "firstDay": "2026-01-01", "hosted": false`)
+	refuse(s, s.amending(old), `"months": 1`, "would still have ended")
+	refunded := s.sell(`"template": "monthly"`)
+	s.setState(refunded, "revoked")
+	for _, change := range []string{`"months": 1`, `"lastDay": "2028-01-01"`, `"template": "pro"`} {
+		refuse(s, s.amending(refunded), change, "is revoked")
+	}
+}
+
+// [SALE-4]
+func TestSubscriberGetsOneMail(t *testing.T) {
+	s := newShop(t)
+	e := s.sell(`"template": "basic"`)
+	s.want("the paid day", e.LastDay, "2027-01-31")
+	for range 12 {
+		s.pass(31)
+		e = s.amend(e, `"months": 1`)
+	}
+	s.want("the grace after a cancellation", s.amend(e, `"canceled": true`).Items[0]["Grace"], "0s")
+	s.want("the grace after a further payment", s.amend(e, `"months": 1`).Items[0]["Grace"], "7d")
+	s.want("mails", s.mails(e), "entitlement.created maria")
+	refuse(s, s.PutTemplate, article("x", `"recurring": true, `+testArticles["bundle"]), "Every: month")
+	refuse(s, s.PutTemplate, article("x", `"recurring": true, `+testArticles["forever"]), "paid for a time")
+}
+
+func TestRemindersFitThePaidTime(t *testing.T) {
+	s := newShop(t)
+	e := s.sell(`"template": "monthly"`)
+	s.pass(20)
+	s.want("after 20 days", s.mails(e), "entitlement.created maria")
+	s.pass(20)
+	s.want("at its end", s.mails(e), "entitlement.created maria, license.expiring maria, license.expiring maria")
+}
+
+// [SALE-5]
+func TestArticleChanges(t *testing.T) {
+	s := newShop(t)
+	for _, c := range []struct{ order, change, want string }{
+		{`"template": "basic", "articles": 2, "lastDay": "2027-01-10"`, `"template": "pro"`, "app 4 2027-01-10"},
+		{`"template": "basic", "terms": {"Quota": 7}`, `"template": "pro"`, "app 7 2027-01-31"},
+		{`"template": "trial", "firstDay": "2026-01-01"`, `"template": "monthly"`, "app 1 2027-01-30"},
+		{`"template": "trial"`, `"template": "monthly", "months": 6`, "app 1 2027-06-30"},
+		{`"template": "trial"`, `"template": "forever"`, "app-2 1 9999-12-31"},
+		{`"template": "forever"`, `"template": "basic"`, "app-2 1 2027-01-31"},
+		{`"template": "bundle"`, `"template": "monthly"`, "app 1 2027-12-30"},
+	} {
+		e := s.amend(s.sell(c.order), c.change)
+		s.want(c.order+" with "+c.change, fmt.Sprint(e.Items[0]["ItemId"], " ", e.Items[0]["Quota"], " ", e.LastDay, e.Trial), c.want)
+	}
+	refuse(s, s.amending(s.sell(`"template": "basic"`)), `"template": "trial"`, "was bought")
+	refuse(s, s.amending(s.sell(`"template": "basic", "terms": {"Quota": 7}`)), `"template": "bundle"`, "how many")
+}
