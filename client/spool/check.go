@@ -47,15 +47,17 @@ func Check(ctx context.Context, o client.CheckOptions, dir string) (*client.Diag
 }
 
 // CheckWithPortal is [Check] for an application that starts [WithPortal]. The license key may then be a text with an
-// activation code, or empty for the code that is kept for the product. A new code is not kept.
+// activation code, or empty for the last entry for the product. A new code is not kept.
 //
 // A code that gives no license key is a [*BuyerError].
 func CheckWithPortal(ctx context.Context, o client.CheckOptions, dir, portal string) (*client.Diagnosis, error) {
 	start := StartOptions{Options: Options{Dir: dir, LicenseKey: o.LicenseKey, Use: o.Use, Timeout: o.Timeout}}
-	start.Portal = portal
+	start.Portal, start.Vendor = portal, o.Vendor
 	asking, cancel := context.WithTimeout(ctx, start.exchangeTime())
 	defer cancel()
-	if err := start.activate(asking); err != nil {
+	_, err := start.activate(asking)
+	homeless := errors.Is(err, ErrNoHome) && client.CheckKey(o.LicenseKey) == nil // a key is checked without files
+	if err != nil && !homeless {
 		return nil, err
 	}
 	o.LicenseKey = start.LicenseKey

@@ -48,6 +48,7 @@
 //	ended-…           which grants a release or a revision has ended, and which uses have borrowed
 //	running-…         held by a process without a folder while it has a grant
 //	activation-…      an activation code with its license key; beside the directory, if that is a default one
+//	entered-…         a pasted license key, or the portal of the code that was entered last; beside activation-…
 //	hard-bound        the hard-bound UUID that the directory goes on with, where the machine has several
 //	uses              under a device license: what was used of it, and the latest time
 //	damaged/          what was set aside

@@ -122,7 +122,7 @@ func (s *Spool) followRevision() {
 		}
 		_ = own.client.ShareGrant(*other) // one that does not verify changes nothing
 		if now := own.client.Grant(); now != nil && now.Item != g.Item {
-			s.movedToItem.Store(true)
+			s.refreshDue.Store(true)
 		}
 	}
 }
@@ -166,7 +166,7 @@ func (s *Spool) share(ctx context.Context, before *license.Grant) {
 
 const refreshSeconds = int64(timing.Refresh / time.Second)
 
-// refresh checks in after a day, when another use has a newer revision, or after a move to another item [SOLD-4].
+// refresh checks in after a day, when another use has a newer revision, or when refreshDue is set [SOLD-4].
 // The grant is still valid, so a failure is no problem. It pings first: a check-in without an answer would wait in the
 // queue, and delay the end of an offline program.
 func (s *Spool) refresh(ctx context.Context) {
@@ -180,7 +180,7 @@ func (s *Spool) refresh(ctx context.Context) {
 	}
 	seen := s.revisionSeen.Swap(0)
 	revised := seen > g.Revision && seen != s.revisionAsked.Load()
-	if !revised && !s.movedToItem.Load() && now < max(g.Issued, s.refreshed.Load())+refreshSeconds {
+	if !revised && !s.refreshDue.Load() && now < max(g.Issued, s.refreshed.Load())+refreshSeconds {
 		return
 	}
 	briefly, cancel := context.WithTimeout(ctx, timing.StartRenewal)
@@ -195,7 +195,7 @@ func (s *Spool) refresh(ctx context.Context) {
 		return
 	}
 	s.revisionAsked.Store(seen)
-	s.movedToItem.Store(false)
+	s.refreshDue.Store(false)
 	if _, err := s.checkIn(ctx, client.Extras{}); refused(err) {
 		s.refreshed.Store(now)
 	}

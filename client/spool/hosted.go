@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,10 +20,11 @@ import (
 // hosted is what a spool knows under an activation code [HOST-4]. When a call to the host fails, the spool asks the
 // portal. It then goes on with a new license key, or has the portal's sentence for the buyer.
 type hosted struct {
-	portal portal
-	file   purchaseFile
-	keeps  bool         // the file has this code; it does not change after the start
-	calls  atomic.Int32 // under way; they may bring the sentence for the event [Ended]
+	portal  portal
+	file    purchaseFile
+	keeps   bool         // the file has this code; it does not change after the start
+	entered bool         // the start had the code in its text
+	calls   atomic.Int32 // under way; they may bring the sentence for the event [Ended]
 
 	asking sync.Mutex // held until a new key is in use
 
@@ -42,15 +44,17 @@ func (o *StartOptions) startHosted() (*Spool, error) {
 	}
 	ctx, cancel := context.WithDeadline(o.Context, end)
 	defer cancel()
-	if err := o.activate(ctx); err != nil {
+	entered := strings.TrimSpace(o.LicenseKey) != ""
+	f, err := o.activate(ctx)
+	if err != nil {
 		return nil, err
 	}
 	if o.hosted == nil {
-		return o.start()
+		return o.startWithKey(f, entered)
 	}
 	o.Wait = max(time.Until(end), time.Millisecond)
 	s, err := o.start()
-	if err := o.hosted.keepNew(); err != nil {
+	if err := o.hosted.keepNew(f); err != nil {
 		o.Problem(err)
 	}
 	return s, err
@@ -60,13 +64,18 @@ func (o *Options) exchangeTime() time.Duration { return cmp.Or(o.Timeout, timing
 
 // keepNew keeps a code that was entered, unless the host has refused it, as one of another product. The code of a full
 // license is kept: the buyer frees a device, and starts again. So is one that only this user or machine can't use.
-func (h *hosted) keepNew() error {
+func (h *hosted) keepNew(f *entryFiles) error {
 	refusal := h.lastRefusal()
-	if h.keeps || refusal != nil && !slices.Contains(noRoom, client.CodeOf(refusal)) {
+	if refusal != nil && !slices.Contains(noRoom, client.CodeOf(refusal)) {
 		return nil
 	}
-	h.keeps = true
-	return h.file.write(h.purchase())
+	if !h.keeps {
+		h.keeps = true
+		if err := h.file.write(h.purchase()); err != nil {
+			return err
+		}
+	}
+	return f.write("")
 }
 
 // noRoom are refusals that say nothing against the code.

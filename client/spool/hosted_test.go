@@ -3,6 +3,8 @@ package spool_test
 import (
 	"bytes"
 	"context"
+	"crypto/ed25519"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -131,12 +133,12 @@ func TestCodeIsKeptInAPrivateFile(t *testing.T) {
 	p := newPortal(t)
 	first := p.start(t, "Your code: "+strings.ToLower(p.code)+". Thanks!")
 	check(first.Close())
-	for _, text := range []string{"", p.code, p.host.LicenseKey() + " " + code.New()} {
+	for _, text := range []string{"", p.host.LicenseKey() + " " + code.New(), "", p.code} {
 		if app := p.start(t, text, unplugged); app.UUID() != first.UUID() {
 			t.Errorf("with %q it is another device", text)
 		}
 	}
-	p.wantAsked(t, 1)
+	p.wantAsked(t, 2) // an entered code checks in, and the host was away
 	path := must(filepath.Glob(filepath.Join(os.Getenv("XDG_STATE_HOME"), "muster", "activation-*")))[0]
 	if mode := must(os.Stat(path)).Mode(); mode != 0o600 && runtime.GOOS != "windows" {
 		t.Errorf("the file has the mode %v", mode)
@@ -144,6 +146,18 @@ func TestCodeIsKeptInAPrivateFile(t *testing.T) {
 	check(os.WriteFile(path, []byte("damaged"), 0o600))
 	if _, err := p.try(""); !errors.Is(err, spool.ErrBadCode) {
 		t.Errorf("with a damaged file: %v, want ErrBadCode", err)
+	}
+}
+
+func TestLastEntryBelongsToItsVendor(t *testing.T) {
+	p := newPortal(t)
+	otherKey := base64.StdEncoding.EncodeToString(ed25519.NewKeyFromSeed(make([]byte, 32)).Public().(ed25519.PublicKey))
+	for _, text := range []string{p.code, p.host.LicenseKey()} {
+		check(p.start(t, text).Close())
+		_, err := spool.Start("", otherKey, "Reader", spool.WithPortal(p.URL+"/other"))
+		if err == nil || !strings.Contains(err.Error(), "no activation code was entered") {
+			t.Errorf("another vendor's product of the same name: %v, want no code", err)
+		}
 	}
 }
 
@@ -180,7 +194,7 @@ func TestWrongAnswersOfAPortal(t *testing.T) {
 		"a page":    {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") }, "does not answer"},
 		"no key":    {answer(200, map[string]string{"licenseKey": "muster1"}), "does not answer"},
 		"old route": {problem(404, "not-found", "no such route"), "does not answer"},
-		"redirect":  {http.RedirectHandler(p.URL+"/other", http.StatusTemporaryRedirect).ServeHTTP, "does not answer"},
+		"redirect":  {http.RedirectHandler(p.URL+"/other", http.StatusTemporaryRedirect).ServeHTTP, "redirects"},
 		"hang":      {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, "does not answer"},
 		"too many":  {problem(429, "busy", "too\x1b\nmany; wait"+strings.Repeat("é", 9000)), "too  many; wait"},
 		"endless": {func(w http.ResponseWriter, _ *http.Request) {

@@ -88,6 +88,10 @@ func (p portal) await(ctx context.Context, code string) (purchase, *BuyerError) 
 // fetch asks for the license key of a code.
 func (p portal) fetch(ctx context.Context, code string) (purchase, *BuyerError) {
 	status, answer, err := p.post(ctx, code)
+	if status/100 == 3 {
+		what := fmt.Sprintf(sentences.PortalRedirects, p)
+		return purchase{}, &BuyerError{what, sentences.PortalRedirectsRemedy, client.ErrNoAnswer}
+	}
 	if err != nil {
 		return purchase{}, p.away(err)
 	}

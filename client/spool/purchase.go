@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"time"
@@ -19,7 +18,8 @@ import (
 
 // WithPortal makes [Start] take an activation code in place of the license key [HOST-4]. address is that of the
 // vendor's portal for customers. The code may be anywhere in a pasted text. Start fetches its license key once and keeps
-// both; with an empty text it uses the kept code. The portal is asked again when the key stops working.
+// both. The portal is asked again when the key stops working. An empty text stands for the code, license key or device
+// license that was entered last.
 //
 // Refusals are then a [*BuyerError]. On [ErrBadCode], ask the user for the code.
 func WithPortal(address string) Option { return func(o *StartOptions) { o.Portal = address } }
@@ -41,34 +41,51 @@ const purchaseKind = "activation"
 // keyMark begins a license key or a device license, also a damaged one.
 var keyMark = regexp.MustCompile(`(?i)muster(device)?\d[a-z2-7]{12}`)
 
-// activate replaces an activation code by its license key. It leaves a license key or a device license as it is.
-func (o *StartOptions) activate(ctx context.Context) error {
+// activate replaces an empty text by the last entry, and an activation code by its license key.
+func (o *StartOptions) activate(ctx context.Context) (*entryFiles, error) {
 	at, err := parsePortal(o.Portal)
-	if err != nil || client.CheckKey(o.LicenseKey) == nil {
-		return err
+	if err != nil {
+		return nil, err
 	}
+	f, err := o.entryFiles(at)
+	if err != nil {
+		return nil, err
+	}
+	if strings.TrimSpace(o.LicenseKey) == "" {
+		o.LicenseKey = f.read().LicenseKey
+	}
+	if client.CheckKey(o.LicenseKey) == nil {
+		return f, nil
+	}
+	return f, o.exchangeCode(ctx, f)
+}
+
+// exchangeCode finds the license key for the code in the text, or for the kept code.
+func (o *StartOptions) exchangeCode(ctx context.Context, f *entryFiles) error {
 	entered, mistyped := code.Parse(o.LicenseKey)
 	if mistyped != nil && keyMark.MatchString(o.LicenseKey) {
 		return client.CheckKey(o.LicenseKey)
 	}
-	if mistyped != nil && strings.TrimSpace(o.LicenseKey) != "" {
-		return &BuyerError{sentences.CodeMistyped, fmt.Sprintf(sentences.CodeMistypedRemedy, at), ErrBadCode}
+	if mistyped != nil && o.LicenseKey != "" {
+		return &BuyerError{sentences.CodeMistyped, fmt.Sprintf(sentences.CodeMistypedRemedy, f.portal), ErrBadCode}
 	}
-	h := &hosted{portal: at, asked: map[protocol.Code]time.Time{}}
-	if h.file, err = o.purchaseFile(at); err != nil {
+	h := &hosted{portal: f.portal, file: f.purchaseAt(f.portal), asked: map[protocol.Code]time.Time{}}
+	if err := h.find(ctx, f, entered); err != nil {
 		return err
 	}
-	if err := h.find(ctx, entered); err != nil {
-		return err
-	}
+	h.entered = entered != ""
 	o.LicenseKey, o.hosted = h.bought.LicenseKey, h
 	return nil
 }
 
 // find takes the kept purchase, unless another code was entered.
-func (h *hosted) find(ctx context.Context, entered string) *BuyerError {
+func (h *hosted) find(ctx context.Context, f *entryFiles, entered string) *BuyerError {
 	h.bought, h.keeps = h.file.read()
-	if h.keeps && (entered == "" || entered == h.bought.Code) {
+	found := h.keeps
+	if !found {
+		h.bought, found = f.formerPurchase()
+	}
+	if found && (entered == "" || entered == h.bought.Code) {
 		return nil
 	}
 	if entered == "" {
@@ -79,26 +96,18 @@ func (h *hosted) find(ctx context.Context, entered string) *BuyerError {
 	return bad
 }
 
+// formerPurchase is the purchase under the portal that the program named before, with its page on the present one.
+func (f *entryFiles) formerPurchase() (purchase, bool) {
+	former := f.read().Portal
+	p, ok := f.purchaseAt(former).read()
+	p.Page = strings.Replace(p.Page, string(former)+"/c/", string(f.portal)+"/c/", 1)
+	return p, ok
+}
+
 // purchaseFile keeps the code for one product and portal.
 type purchaseFile struct {
 	disk files.Disk
 	path string
-}
-
-// purchaseFile is in the application's directory, or beside the default ones: their names depend on the license key.
-func (o *StartOptions) purchaseFile(at portal) (purchaseFile, error) {
-	dir, disk := o.Dir, o.Disk
-	if disk == nil {
-		disk = files.OS{}
-	}
-	if dir == "" {
-		home, err := stateHome()
-		if err != nil {
-			return purchaseFile{}, noHome(err)
-		}
-		dir = filepath.Join(home, "muster")
-	}
-	return purchaseFile{disk, filepath.Join(dir, purchaseKind+"-"+digest([]any{o.Use.Product, at}))}, nil
 }
 
 // read takes a damaged file for none.
@@ -111,12 +120,4 @@ func (f purchaseFile) read() (p purchase, ok bool) {
 	return p, errors.Join(badKey, badCode) == nil && intact == p.Code
 }
 
-func (f purchaseFile) write(p purchase) error {
-	in := &Options{Dir: filepath.Dir(f.path), Disk: f.disk}
-	gate, err := in.gate(context.Background())
-	if err != nil {
-		return fmt.Errorf("spool: %w: %w", client.ErrNotKept, err)
-	}
-	defer gate.Close()
-	return in.replace(f.path, purchaseKind, p)
-}
+func (f purchaseFile) write(p purchase) error { return writeShared(f.disk, f.path, purchaseKind, p) }

@@ -100,8 +100,9 @@ type Spool struct {
 	presence  presence
 	// The newest revision that another use has, and the last one that refresh has asked for.
 	revisionSeen, revisionAsked atomic.Uint32
-	// Another program's grant for another item was taken over. Earlier reports could not tell whether that is revoked.
-	movedToItem atomic.Bool
+	// The activation code was entered, or another program's grant for another item was taken over: earlier reports
+	// could not tell whether that is revoked.
+	refreshDue atomic.Bool
 
 	events events
 	adders adders

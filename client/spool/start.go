@@ -166,7 +166,12 @@ func (s *Spool) getGrant(o *StartOptions) error {
 	if s.Valid() {
 		ctx, cancel := context.WithTimeout(o.Context, timing.StartRenewal)
 		defer cancel()
+		stored := s.Grant()
 		err := s.renew(ctx, client.Extras{})
+		if o.hosted != nil && o.hosted.entered && s.Grant() == stored { // the buyer may have bought an upgrade
+			s.refreshDue.Store(true)
+			s.refresh(ctx)
+		}
 		if s.Grant() != nil {
 			return nil // the background work tries again, and reports what fails
 		}

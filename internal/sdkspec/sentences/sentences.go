@@ -83,6 +83,12 @@ const (
 	// PortalAway has the portal's address.
 	PortalAway       = "the activation server %s does not answer"
 	PortalAwayRemedy = "connect to the internet, and try again"
+	// PortalRedirects has the portal's address. The code is a secret, so it goes to no other address.
+	PortalRedirects       = "the activation server %s redirects"
+	PortalRedirectsRemedy = "update the program, or try another network"
+	// KeptKeyFails has the error of a start with the license key or device license that was entered last.
+	KeptKeyFails       = "the license that was entered last does not work (%s)"
+	KeptKeyFailsRemedy = "try again, or enter a new one"
 	// BuyerSeatsRemedy follows SeatsTaken. It has the buyer's page.
 	BuyerSeatsRemedy = "free a device at %s"
 	// BuyerSeatKeptRemedy follows SeatKept.

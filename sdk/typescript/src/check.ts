@@ -12,7 +12,7 @@ import { parseVendorKeys, verifyProof } from "./grant.js";
 import { type Address, type LicenseKey, parseLicenseKey } from "./licensekey.js";
 import { Link, NotServing } from "./link.js";
 import { encodeProbe, type Use } from "./messages.js";
-import { findHosted, type Shelf } from "./purchase.js";
+import { findLicense, type Shelf } from "./purchase.js";
 import { CALL_TIMEOUT_MS } from "./timing.js";
 import { userUuid } from "./user.js";
 
@@ -45,13 +45,13 @@ export async function checkBy(
   way: Way,
   open: Opener,
   shelf: Shelf,
-  licenseKey: string,
+  text: string,
   options: CheckOptions,
 ): Promise<Diagnosis> {
+  const { licenseKey } = await findLicense(text, options.vendorKey ?? [], options.product ?? "", shelf, options);
   if (isDeviceLicense(licenseKey)) return checkLicense(open, licenseKey, options);
   releaseDay(options);
-  const hosted = await findHosted(licenseKey ?? "", options.product ?? "", shelf, options);
-  const key = parseLicenseKey(hosted?.purchase.licenseKey ?? licenseKey);
+  const key = parseLicenseKey(licenseKey);
   const addresses = [...key.addresses.filter((a) => !a.standby), ...key.addresses.filter((a) => a.standby)];
   return diagnose(await Promise.all(addresses.map((address) => new AddressCheck(way, key, address, options).run())));
 }

@@ -272,7 +272,7 @@ export class Client {
    */
   async getGrant(options: CheckInOptions = {}): Promise<void> {
     if (!this.valid) await this.checkIn(options);
-    else if (this.#isDue()) await within(START_RENEWAL_MS, this.#work(options.signal));
+    else if (this.#isDue() || this.#served?.hosted?.entered) await within(START_RENEWAL_MS, this.#work(options.signal));
     throwIfAborted(options.signal);
     if (!this.grant && timeToWait(options) > 0) await this.checkIn(options); // the renewal has ended the grant
     if (this.#served?.license.lost) throw this.#problem ?? this.reason;

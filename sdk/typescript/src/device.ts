@@ -283,6 +283,7 @@ export class Device extends Holder {
   /** Whether to ask for a revision: after a day without contact, or when another application has a newer one. */
   get stale(): boolean {
     if (!this.grant || this.grant.borrowed) return false;
+    if (this.hosted?.entered) return true;
     const revised = seat.revisionOf(this.state, this.item) > Math.max(this.#revisionAsked, peek(this.signed).revision);
     return revised || this.clock.now() >= Math.max(this.grant.issued.getTime(), this.#refreshed) + REFRESH_MS;
   }
@@ -386,6 +387,7 @@ export class Device extends Holder {
 
   /** Asks for a grant, behind all that waits. A refusal ends a grant whose seat was freed. */
   async checkIn(wish: Wish = {}): Promise<Grant> {
+    if (this.hosted) this.hosted.entered = false;
     try {
       [this.spot, this.#released] = [undefined, false];
       const grant = await this.#askForGrant(wish);

@@ -16,7 +16,7 @@ const [REVOKED, SUSPENDED] = [113, 162];
 /** These come from a host that serves the license. */
 const SERVED = [LIMIT_EXCEEDED, 125, 126, 127, 130, 131, 151, SEAT_FREED, 161, 163, 164];
 /** These say nothing against the code. */
-const NO_ROOM: Code[] = [LIMIT_EXCEEDED, 131, 164];
+export const NO_ROOM: Code[] = [LIMIT_EXCEEDED, 131, 164];
 
 /** "license-key" says that another server answers at the key's address. */
 const hostAway = (code: Code): boolean => code === "unreachable" || code === "license-key";
@@ -25,6 +25,8 @@ const portalMayHelp = (code: Code): boolean => (typeof code === "number" ? !SERV
 export class Hosted implements Buyer {
   refusal: MusterError | undefined;
   awaitsWords = false;
+  /** The code was entered since the last check-in. The buyer may have bought an upgrade. */
+  entered = false;
   /** The portal's refusal since the last grant. */
   #verdict: MusterError | undefined;
   #replaced: boolean | undefined; // the code, by that refusal
@@ -47,9 +49,10 @@ export class Hosted implements Buyer {
    * license is kept: the buyer frees a device, and starts again.
    */
   async keepNew(): Promise<void> {
-    if (this.#kept || (this.refusal && !NO_ROOM.includes(this.refusal.code))) return;
+    if (this.refusal && !NO_ROOM.includes(this.refusal.code)) return;
+    if (!this.#kept) await this.keeper.write(this.purchase);
     this.#kept = true;
-    await this.keeper.write(this.purchase);
+    await this.keeper.writeEntry();
   }
 
   /**

@@ -5,7 +5,7 @@ import { buyerError } from "./buyer.js";
 import { type Bytes, concat, utf8 } from "./bytes.js";
 import type { Code, MusterError } from "./errors.js";
 import { parseLicenseKey } from "./licensekey.js";
-import { BUYER_REMEDY, PORTAL_AWAY, PORTAL_AWAY_REMEDY } from "./sentences.js";
+import { BUYER_REMEDY, PORTAL_AWAY, PORTAL_AWAY_REMEDY, PORTAL_REDIRECTS, PORTAL_REDIRECTS_REMEDY } from "./sentences.js";
 import { pause } from "./timers.js";
 import { PORTAL_RETRY_MS } from "./timing.js";
 
@@ -87,8 +87,11 @@ export class Portal {
     const { post, address } = this; // a browser's fetch must not be called as a method
     const answer = await post(`${address}/api/v1/license-key`, {
       method: "POST", body: utf8(JSON.stringify({ code })), headers: { "Content-Type": "application/json" },
-      credentials: "omit", referrerPolicy: "no-referrer", redirect: "error", signal,
+      credentials: "omit", referrerPolicy: "no-referrer", redirect: "manual", signal,
     });
+    if (answer.type === "opaqueredirect" || (answer.status >= 300 && answer.status < 400)) {
+      return { error: buyerError("unreachable", PORTAL_REDIRECTS(address), PORTAL_REDIRECTS_REMEDY), silent: true };
+    }
     const { licenseKey, page, counts, type, detail } = JSON.parse(new TextDecoder().decode(await bodyOf(answer)));
     if (answer.status === 200) {
       parseLicenseKey(licenseKey); // throws if it is none

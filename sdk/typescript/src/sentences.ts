@@ -79,6 +79,14 @@ export const CODE_NEEDS_PORTAL = "this is an activation code, and the applicatio
 export const PORTAL_AWAY = (a: string | number): string =>
   `the activation server ${a} does not answer`;
 export const PORTAL_AWAY_REMEDY = "connect to the internet, and try again";
+/** This has the portal's address. The code is a secret, so it goes to no other address. */
+export const PORTAL_REDIRECTS = (a: string | number): string =>
+  `the activation server ${a} redirects`;
+export const PORTAL_REDIRECTS_REMEDY = "update the program, or try another network";
+/** This has the error of a start with the license key or device license that was entered last. */
+export const KEPT_KEY_FAILS = (a: string | number): string =>
+  `the license that was entered last does not work (${a})`;
+export const KEPT_KEY_FAILS_REMEDY = "try again, or enter a new one";
 /** This follows SeatsTaken. It has the buyer's page. */
 export const BUYER_SEATS_REMEDY = (a: string | number): string =>
   `free a device at ${a}`;

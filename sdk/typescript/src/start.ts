@@ -1,13 +1,14 @@
 /** What `start` does on every platform [SDK-9]. */
 
 import { throwIfAborted } from "./abort.js";
-import { hideCode } from "./buyer.js";
+import { buyerError, hideCode } from "./buyer.js";
 import type { Client, Options } from "./client.js";
-import type { MusterError } from "./errors.js";
+import { MusterError } from "./errors.js";
+import { NO_ROOM } from "./hosted.js";
 import type { Use } from "./messages.js";
-import { findHosted, type Shelf } from "./purchase.js";
+import { findLicense, type Shelf } from "./purchase.js";
 import { lastDay } from "./reason.js";
-import { IN_GRACE } from "./sentences.js";
+import { IN_GRACE, KEPT_KEY_FAILS, KEPT_KEY_FAILS_REMEDY } from "./sentences.js";
 import { LOG_EVERY_MS } from "./timing.js";
 import { type CheckInOptions, timeToWait } from "./waiting.js";
 
@@ -15,7 +16,7 @@ export interface StartOptions
   extends CheckInOptions, Omit<Use, "product">, Pick<Options, "label" | "namedUser" | "onChange" | "fetch"> {
   /**
    * The address of your customers' portal, if you host licenses. The license key may then be a text with an activation
-   * code, or empty for the code that was entered last. On the error "bad-code", ask the user for a code.
+   * code, or empty for the text that was entered last. On the error "bad-code", ask the user for a code.
    *
    * Errors and events are then worded for the buyer. They may have the address of his page, which is as secret as the
    * code: show them, and do not log them.
@@ -40,17 +41,24 @@ export async function startWith(
   const { label, namedUser, onChange, fetch, onProblem, ...use } = options;
   throwIfAborted(signal);
   timeToWait({ waitForSeat });
-  const hosted = await findHosted(text ?? "", product, shelf, { portal, fetch, signal });
+  const { licenseKey, keeper, hosted } = await findLicense(text, vendorKey, product, shelf, { portal, fetch, signal });
+  const entered = !!text?.trim();
+  if (hosted) hosted.entered = entered;
   const client = await open({
-    licenseKey: hosted?.purchase.licenseKey ?? text, vendorKey, use: { product, ...use }, label, onChange, fetch,
+    licenseKey, vendorKey, use: { product, ...use }, label, onChange, fetch,
     onProblem: onProblem ?? warnSeldom(), hosted, namedUser,
   });
   try {
     await client.getGrant({ signal, waitForSeat, onPosition });
+    if (!hosted) await keeper?.writeEntry(licenseKey);
     if (!onProblem) warnOfGrace(client);
     return client;
   } catch (error) {
     await client.close(0);
+    if (hosted || !(error instanceof MusterError)) throw error;
+    if (NO_ROOM.includes(error.code)) await keeper?.writeEntry(licenseKey);
+    // No portal can replace a kept key that fails, so the program has to ask its user again.
+    else if (!entered) throw buyerError("bad-code", KEPT_KEY_FAILS(error.message), KEPT_KEY_FAILS_REMEDY);
     throw error;
   } finally {
     await hosted?.keepNew();

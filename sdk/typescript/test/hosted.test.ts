@@ -33,7 +33,6 @@ describe("a portal that gives no answer of its own", () => {
     ["no key", (_, out) => out.end('{"licenseKey": "muster1"}')],
     ["a proxy's problem", (_, out) => out.writeHead(502).end('{"type": "about:blank", "detail": "no upstream"}')],
     ["an endless answer", (_, out) => out.writeHead(403).write(problem("a; b") + " ".repeat(70_000)), 3_600_000],
-    ["a redirect", ({ url }, out) => (url === "/moved" ? out.writeHead(403).end(problem("a; b")) : out.writeHead(307, { Location: "/moved" }).end())],
     ["silence", () => undefined, 50],
   ])("is away: %s", async (_, answer, timeout) => {
     expect(await ask(answer, timeout)).toMatchObject({ code: "unreachable", what: expect.stringMatching(/shop does not answer$/) });

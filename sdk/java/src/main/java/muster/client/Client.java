@@ -19,8 +19,8 @@ import java.util.logging.Logger;
 import muster.client.internal.Background;
 import muster.client.internal.Check;
 import muster.client.internal.Events;
+import muster.client.internal.Entered;
 import muster.client.internal.Faults;
-import muster.client.internal.Hosted;
 import muster.client.internal.Problems;
 import muster.client.internal.Repeats;
 import muster.client.internal.Sentences;
@@ -90,18 +90,19 @@ public final class Client implements AutoCloseable {
   public static Client start(String licenseKey, String vendorKey, String product, Options options) {
     long wait = millis(options.startTimeout);
     Call whole = new Call(wait, wait);
-    Hosted hosted = options.hosted(licenseKey, product, whole);
-    Client client = new Client(options.toStart(licenseKey, hosted, vendorKey, product), !options.quiet);
+    Entered entered = options.entered(licenseKey, vendorKey, product, whole);
+    Client client = new Client(options.toStart(entered, vendorKey, product), !options.quiet);
     try {
-      client.getGrant(hosted == null ? wait : Math.max(1, whole.remaining()), options);
+      if (entered.hasCode()) { // the buyer may have bought an upgrade
+        client.session.refreshAtStart(client.problems);
+      }
+      client.getGrant(entered.hosted() == null ? wait : Math.max(1, whole.remaining()), options);
     } catch (RuntimeException e) {
       client.close(Duration.ZERO);
-      throw e;
-    } finally {
-      if (hosted != null) {
-        hosted.keepNew(client.problems);
-      }
+      entered.keep(e, client.problems);
+      throw entered.explain(e);
     }
+    entered.keep(null, client.problems);
     if (!client.session.damage().isEmpty()) {
       client.problems.accept(new MusterException(Code.DISK_FAILED, client.session.damage(), "check the disk", ""));
     }

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.IntConsumer;
+import muster.client.internal.Entered;
 import muster.client.internal.Faults;
-import muster.client.internal.Hosted;
 import muster.client.internal.Setup;
 import muster.client.internal.host.Host;
 import muster.client.internal.net.Call;
@@ -239,19 +239,23 @@ public final class Options {
     return given == null ? "" : given;
   }
 
-  /** The hosted license that a text stands for; null for none. Without a call, the portal is not asked. */
-  Hosted hosted(String pasted, String productName, Call call) {
-    return portal.isEmpty() ? null
-        : Hosted.find(text(pasted), portal, text(productName), hasDirectory() ? directory : null, platform(), call);
+  /** The license that a text stands for. Without a call, the portal is not asked. */
+  Entered entered(String pasted, String vendor, String productName, Call call) {
+    Entered entered = new Entered(text(pasted));
+    if (!portal.isEmpty()) {
+      entered.resolve(portal, text(vendor), text(productName), hasDirectory() ? directory : null, platform(), call);
+    }
+    return entered;
   }
 
   Setup toCheck(String key, Call call) {
-    return setup(key, hosted(key, product, call), vendorKey, product);
+    boolean isKey = Entered.isKey(text(key)); // it needs no files, so the user may have no home
+    return setup(isKey ? new Entered(key) : entered(key, vendorKey, product, call), vendorKey, product);
   }
 
-  private Setup setup(String key, Hosted hosted, String vendor, String productName) {
-    String usedKey = hosted == null ? text(key) : hosted.licenseKey();
-    return new Setup(usedKey, text(vendor), use(text(productName)), clientUuid, platform()).under(hosted).as(user);
+  private Setup setup(Entered entered, String vendor, String productName) {
+    return new Setup(entered.licenseKey(), text(vendor), use(text(productName)), clientUuid, platform())
+        .under(entered.hosted()).as(user);
   }
 
   Setup toOpen() {
@@ -261,8 +265,8 @@ public final class Options {
     return toCheck(licenseKey, null).forClient(directory, text(label), copied);
   }
 
-  Setup toStart(String key, Hosted hosted, String vendor, String productName) {
-    return setup(key, hosted, vendor, productName).forClient(hasDirectory() ? directory : null, startLabel(), copied);
+  Setup toStart(Entered entered, String vendor, String productName) {
+    return setup(entered, vendor, productName).forClient(hasDirectory() ? directory : null, startLabel(), copied);
   }
 
   Setup toDeviceCode(String productName) {

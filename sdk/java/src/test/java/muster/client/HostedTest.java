@@ -71,12 +71,7 @@ class HostedTest {
         "a login page", exchange -> answer(exchange, 200, "<html>"),
         "no key", exchange -> answer(exchange, 200, "{\"licenseKey\": \"muster1\"}"),
         "a proxy's problem", exchange -> answer(exchange, 502, "{\"type\": \"about:blank\", \"detail\": \"down\"}"),
-        "too long", exchange -> answer(exchange, 403, problem("a; b") + " ".repeat(70_000)),
-        "a redirect", exchange -> {
-          exchange.getResponseHeaders().set("Location", "/moved");
-          boolean followed = exchange.getRequestURI().getPath().equals("/moved");
-          answer(exchange, followed ? 403 : 307, followed ? problem("a; b") : "");
-        });
+        "too long", exchange -> answer(exchange, 403, problem("a; b") + " ".repeat(70_000)));
     for (String name : answers.keySet()) {
       assertTrue(refusalOf(answers.get(name), Duration.ofMinutes(1)).text().endsWith("/shop does not answer"), name);
     }

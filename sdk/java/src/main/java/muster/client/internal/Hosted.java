@@ -9,7 +9,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import muster.client.Code;
 import muster.client.MusterException;
-import muster.client.Platform;
 import muster.client.internal.net.Call;
 import muster.client.internal.store.Purchase;
 import muster.client.internal.wire.ActivationCode;
@@ -24,7 +23,7 @@ public final class Hosted {
       Code.CLONE, Code.SEAT_FREED, Code.CLIENT_BLOCKED, Code.BORROW_NOT_LICENSED, Code.BORROW_TOO_LONG,
       Code.BORROW_FORBIDDEN, Code.TOO_MANY_MACHINES, Code.NOT_ALLOWED);
   /** These say nothing against the code. */
-  private static final Set<Code> NO_ROOM = EnumSet.of(Code.LIMIT_EXCEEDED, Code.TOO_MANY_MACHINES, Code.NOT_ALLOWED);
+  static final Set<Code> NO_ROOM = EnumSet.of(Code.LIMIT_EXCEEDED, Code.TOO_MANY_MACHINES, Code.NOT_ALLOWED);
 
   private final Portal portal;
   private final Path file;
@@ -47,24 +46,21 @@ public final class Hosted {
   }
 
   /**
-   * The license of the code in a text, or of the kept code if the text is empty. Null if the text is a license key or a
-   * device license, or has a new code and there is no call to ask with.
+   * The license of the code in a text, or of the kept code if the text is empty. Null if the text has a new code and
+   * there is no call to ask with.
    *
-   * @param directory the application's; null for the default
+   * @param former the purchase under the portal that the program named before; null for none
    */
-  public static Hosted find(String text, String address, String product, Path directory, Platform platform, Call call) {
-    Portal portal = new Portal(address, platform);
+  static Hosted find(String text, Portal portal, Path file, Purchase former, Call call) {
     String code = ActivationCode.find(text);
-    if (code == null && ActivationCode.isKey(text)) {
-      return null;
-    } else if (code == null && !text.trim().isEmpty()) {
+    if (code == null && !text.isEmpty()) {
       throw new MusterException(Code.BAD_CODE, Sentences.CODE_MISTYPED,
           String.format(Sentences.CODE_MISTYPED_REMEDY, portal.address), "");
     }
-    Path file = Purchase.fileIn(directory == null ? Setup.defaultParent(platform) : directory, product, portal.address);
-    Purchase stored = Purchase.read(file);
+    Purchase own = Purchase.read(file);
+    Purchase stored = own == null ? former : own;
     if (stored != null && (code == null || code.equals(stored.code))) {
-      return new Hosted(portal, file, stored, true);
+      return new Hosted(portal, file, stored, own != null);
     } else if (code == null) {
       throw new MusterException(Code.BAD_CODE, Sentences.CODE_MISSING, Sentences.CODE_MISSING_REMEDY, "");
     }
@@ -85,14 +81,16 @@ public final class Hosted {
 
   /**
    * Keeps a code that was entered, unless the host has refused it, as one of another product. The code of a full
-   * license is kept: the buyer frees a device, and starts again.
+   * license is kept: the buyer frees a device, and starts again. It returns whether the code is accepted.
    */
-  public synchronized void keepNew(Consumer<MusterException> problems) {
+  synchronized boolean keepNew(Consumer<MusterException> problems) {
     MusterException refused = refusal;
-    if (!kept && (refused == null || NO_ROOM.contains(refused.code()))) {
+    boolean accepted = refused == null || NO_ROOM.contains(refused.code());
+    if (accepted && !kept) {
       kept = true;
       write(problems);
     }
+    return accepted;
   }
 
   /** A code that another process has kept since stays in the file. */

@@ -68,6 +68,9 @@ final class Portal {
       try {
         byte[] body = Bytes.utf8("{\"code\":" + Json.quote(code) + "}");
         HttpPost.Response response = new HttpPost(dialer, call, time, route).sendJson(body);
+        if (response.status / 100 == 3) {
+          return redirected();
+        }
         Json answer = Json.parse(Bytes.text(response.body));
         return response.status == 200 ? purchase(code, answer) : problem(response.status, answer);
       } catch (Setback | Malformed | MusterException e) {
@@ -110,6 +113,13 @@ final class Portal {
       case "not-ready": return Code.UNREACHABLE;
       default: return null;
     }
+  }
+
+  private Reply redirected() {
+    Reply reply = new Reply();
+    reply.error = new MusterException(Code.UNREACHABLE, String.format(Sentences.PORTAL_REDIRECTS, address),
+        Sentences.PORTAL_REDIRECTS_REMEDY, "");
+    return reply;
   }
 
   private Reply away(Exception why) {

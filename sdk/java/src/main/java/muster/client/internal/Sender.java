@@ -50,6 +50,8 @@ final class Sender {
   /** The last exchange of this run that could bring a revision, and the newest revision that it has asked for. */
   private long refreshed;
   private long revisionAsked;
+  /** The next refresh checks in, however young the grant is. */
+  volatile boolean refreshDue;
   /** By the answer to the last release. */
   private boolean seatKept;
 
@@ -129,10 +131,11 @@ final class Sender {
     }
     long newest = device.store.read(state -> state.revisionOf(grant.item));
     boolean revised = newest > Math.max(revisionAsked, new GrantSummary(grant.signed).revision);
-    if (revised || standing.now >= Math.max(grant.issued * 1000, refreshed) + Timing.REFRESH_MILLIS) {
+    if (revised || refreshDue || standing.now >= Math.max(grant.issued * 1000, refreshed) + Timing.REFRESH_MILLIS) {
       link.exchange(call, new Request(Request.PING));
       refreshed = standing.now;
       revisionAsked = newest;
+      refreshDue = false;
       checkIn(call, new Wish());
     }
   }

@@ -112,6 +112,16 @@ public final class Sentences {
       "the activation server %s does not answer";
   public static final String PORTAL_AWAY_REMEDY =
       "connect to the internet, and try again";
+  /** This has the portal's address. The code is a secret, so it goes to no other address. */
+  public static final String PORTAL_REDIRECTS =
+      "the activation server %s redirects";
+  public static final String PORTAL_REDIRECTS_REMEDY =
+      "update the program, or try another network";
+  /** This has the error of a start with the license key or device license that was entered last. */
+  public static final String KEPT_KEY_FAILS =
+      "the license that was entered last does not work (%s)";
+  public static final String KEPT_KEY_FAILS_REMEDY =
+      "try again, or enter a new one";
   /** This follows SeatsTaken. It has the buyer's page. */
   public static final String BUYER_SEATS_REMEDY =
       "free a device at %s";

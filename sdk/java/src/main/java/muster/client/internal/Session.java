@@ -171,6 +171,15 @@ public final class Session {
     refusals.forEach(problems);
   }
 
+  /** Asks for a new revision now, unless the start checks in anyway. */
+  public void refreshAtStart(Consumer<MusterException> problems) {
+    Standing standing = standing();
+    if (standing.valid() && standing.now < renewAt(standing)) {
+      sender.refreshDue = true;
+      refresh(new Call(Timing.START_RENEWAL_MILLIS, 0), problems);
+    }
+  }
+
   /** Whether the background work checks in. It leaves that to a call that waits for a seat. */
   boolean renews() {
     return !setup.hasDeviceLicense() && waiters.isEmpty();

@@ -58,10 +58,19 @@ public final class Purchase {
     return new Purchase(code, newer.licenseKey, newer.page, newer.counts, asked, new ArrayList<>(left));
   }
 
+  /** This purchase with its page on another portal. */
+  public Purchase moved(String from, String to) {
+    return new Purchase(code, licenseKey, page.replace(from + "/c/", to + "/c/"), counts, asked, former);
+  }
+
   /** The file for a product and a portal. */
   public static Path fileIn(Path folder, String product, String portal) {
-    byte[] digest = Crypto.sha256(Bytes.utf8("[" + Json.quote(product) + "," + Json.quote(portal) + "]"));
-    return folder.toAbsolutePath().resolve(KIND + "-" + Bytes.hex(Arrays.copyOf(digest, 8)));
+    return fileIn(folder, KIND, product, portal);
+  }
+
+  static Path fileIn(Path folder, String kind, String product, String owner) {
+    byte[] digest = Crypto.sha256(Bytes.utf8("[" + Json.quote(product) + "," + Json.quote(owner) + "]"));
+    return folder.toAbsolutePath().resolve(kind + "-" + Bytes.hex(Arrays.copyOf(digest, 8)));
   }
 
   /** Null if the file is missing or damaged. */
@@ -83,8 +92,12 @@ public final class Purchase {
     String json = "{\"code\":" + Json.quote(code) + ",\"licenseKey\":" + Json.quote(licenseKey) + ",\"page\":"
         + Json.quote(page) + ",\"counts\":" + Json.quote(counts) + ",\"asked\":" + asked + ",\"former\":["
         + former.stream().map(Json::quote).collect(Collectors.joining(",")) + "]}";
+    replace(file, KIND, json);
+  }
+
+  static void replace(Path file, String kind, String json) throws IOException {
     Disk.makeFolder(file.getParent());
-    Path draft = Files.createTempFile(file.getParent(), "new-" + KIND, ""); // private, and this process's own
-    Disk.replace(file, draft, SpoolFile.encode(KIND, json));
+    Path draft = Files.createTempFile(file.getParent(), "new-" + kind, ""); // private, and this process's own
+    Disk.replace(file, draft, SpoolFile.encode(kind, json));
   }
 }

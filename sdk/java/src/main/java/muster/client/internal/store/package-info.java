@@ -5,6 +5,7 @@
  * device             the client UUID and digests of the machine's facts, shared with the native SDKs
  * hard-bound         the hard-bound client UUID in use, where the machine has several; shared too
  * activation-…       an activation code with its license key; shared too, and beside a default directory
+ * entered-…          a pasted license key, or the portal of the code that was entered last; likewise
  * 1/ … 28/           folders of the native SDKs, which earlier versions of this SDK used too
  * user-…/1/ …        the same for a user
  * java/lock          held while the device file is written, or files are written back, see Restorer

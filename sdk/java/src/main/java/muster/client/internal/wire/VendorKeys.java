@@ -6,6 +6,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import muster.client.Code;
 import muster.client.internal.Faults;
 
@@ -26,6 +27,10 @@ public final class VendorKeys {
       }
       keys.add(Base64.getDecoder().decode(key.group()));
     }
+  }
+
+  public List<String> inHex() {
+    return keys.stream().map(Bytes::hex).collect(Collectors.toList());
   }
 
   byte[] find(byte[] id) {
