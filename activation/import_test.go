@@ -57,6 +57,15 @@ func TestStaffImport(t *testing.T) {
 	shoot(b, "staff-import-orders", 1280)
 	shoot(b, "staff-import-orders-phone", 390)
 
+	b.Open("tables?table=entitlements")
+	upload("Order no,Email,Article,Qty,Status\nB-1,li@example.org,reader-pro,5,paid\nB-2,na@example.org,,,refunded\n")
+	b.Sees("1 unpaid or refunded")
+	b.Click("#table-no-mail")
+	b.Holds(`document.querySelector("[name=seen]").value.includes("noMail=yes")`)
+	b.Check("unpaid orders")
+	b.Click("#import")
+	b.Sees("1 row is imported. 1 unpaid or refunded row is not sold. No mail will go out.")
+
 	b.Open("new-entitlement")
 	b.Fill("#new-customer", "Röntgen AG")
 	b.Fill("#new-contact", "other@example.org")

@@ -68,7 +68,7 @@ func TestCustomersByName(t *testing.T) {
 	}
 	const orders = "Bestellungen\nKunde;Artikel;Menge;Gültig bis;Lizenznr.\nACME;reader;1.000;31.12.2027;L1\n"
 	preview := b.tableOK("entitlement-import?dryRun=yes", orders)
-	if preview.Header != 2 || preview.Columns[2] != (ImportedColumn{Title: "Menge", Example: "1.000", Field: "quota"}) ||
+	if preview.Header != 2 || preview.Columns[2] != (ImportedColumn{Title: "Menge", Example: "1.000", Field: "quantity"}) ||
 		preview.List[0].Contacts[0] != "a@example.com" {
 		t.Errorf("%+v", preview)
 	}

@@ -55,7 +55,7 @@ func TestCustomerTables(t *testing.T) {
 		{"a reseller's address", zeta + "Eta,it@zeta.example\n", onlyZeta + "C000004 Eta [it@zeta.example]\n", ""},
 		{"a known address, and a changed name", mails + "M. Rossi,maria@example.org\n",
 			"C000003 M. Rossi [maria@example.org]\n", ""},
-		{"a known address, and no name", mails + ",maria@example.org\n", "", `line 2: column "Email"`},
+		{"a known address, and no name", zeta + ",maria@example.org\n", onlyZeta, ""},
 		{"a namesake", mails + "Maria Rossi,m@other.example\n", "C000003 Maria Rossi [m@other.example]\n", ""},
 		{"two namesakes", mails + "Li,a@example.org\nLi,b@example.org\n",
 			"C000003 Li [a@example.org]\nC000004 Li [b@example.org]\n", ""},
@@ -135,7 +135,7 @@ func TestOrderTables(t *testing.T) {
 		{"the end of a billing period", "Customer no,Article,Billing ends\n1,one,2032-12-31\n", "", `column "Billing ends"`},
 		{"a length", "Customer no,Article,Term (months)\n1,one,36\n", "", `column "Term (months)"`},
 		{"another title beside ours", "organization,template,qty\n1,one,9\n", "", `column "qty"`},
-		{"other columns", "Customer no,Article,Order date,Price\n1,one,2026-12-01,49\n", "1 1" + year, ""},
+		{"other columns", "Customer no,Article,Invoice date,Price\n1,one,2026-12-01,49\n", "1 1" + year, ""},
 		{"a total", seats + "1,one,5\nTotal,,5\n", "1 5" + year, ""},
 
 		{"new customers", orders + "A,Li,li@example.org,one,2\nB,li,LI@example.org,one,3\nC,Li,x@example.org,one,4\n",

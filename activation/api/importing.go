@@ -22,10 +22,10 @@ func (s *Server) importRoutes() []route {
 			Summary: summary + ": all rows, or none. dryRun=yes says what would happen, row by row. " +
 				"header is the line of the titles, or none; columns has the field of each column, with commas between"}
 	}
-	return []route{
-		importing("/api/v1/customer-import", "Make or change customers from a table", &tables.Customers),
-		importing("/api/v1/entitlement-import", "Make entitlements from a table", &tables.Orders),
-	}
+	orders := importing("/api/v1/entitlement-import", "Make entitlements from a table", &tables.Orders)
+	orders.Query = append(orders.Query, "noMail")
+	orders.Summary += "; noMail=yes sends no activation codes"
+	return []route{importing("/api/v1/customer-import", "Make or change customers from a table", &tables.Customers), orders}
 }
 
 // importTable plans all rows, then writes them in one transaction. Other changes wait only for the second step.
@@ -33,7 +33,14 @@ func (x *apiRequest) importTable(t *tables.Kind) (err error) {
 	if err := web.CheckContentType(x.r, "text/csv"); err != nil {
 		return err
 	}
-	dry, err := x.dryRun()
+	noMail, err := x.isYes("noMail", "to send the mails")
+	if err != nil {
+		return err
+	}
+	if noMail {
+		t = t.WithoutMail()
+	}
+	dry, err := x.isYes("dryRun", "to import the table")
 	if err != nil {
 		return err
 	}
@@ -95,16 +102,16 @@ func (x *apiRequest) repeatImport(key string) (answered bool, err error) {
 	return true, nil
 }
 
-// dryRun reports whether the request asks what it would do. A value that is not known does not write.
-func (x *apiRequest) dryRun() (bool, error) {
+// isYes reads a switch of an import. A value that is not known is refused, so that nothing is written.
+func (x *apiRequest) isYes(name, otherwise string) (bool, error) {
 	query := x.r.URL.Query()
-	if !query.Has("dryRun") {
+	if !query.Has(name) {
 		return false, nil
 	}
-	switch text := query.Get("dryRun"); text {
+	switch text := query.Get(name); text {
 	case "yes", "true", "1":
 		return true, nil
 	default:
-		return false, web.BadParameter("dryRun", text, "yes; leave it out to import the table")
+		return false, web.BadParameter(name, text, "yes; leave it out "+otherwise)
 	}
 }

@@ -31,7 +31,7 @@ func TestRowsAfterASale(t *testing.T) {
 		{"an order in another state", orders + "1,one,A,,paid", "", orders + "1,one,A,,shipped", 1},
 		{"an order with another note", orders + "1,one,A,north", orders + "1,one,A,south", orders + "1,one,A2,south", 2},
 		{"two notes", orders + "1,one,A", orders + "1,one,B\n1,one,B", orders + "1,one,B,north\n1,one,B,south", 3},
-		{"two unused cells", orders + "1,one,A", "", orders + "1,one,B,,first\n1,one,B,,second", 3},
+		{"two unused cells", orders + "1,one,A", "", receipts + "1,one,first,B\n1,one,second,B", 3},
 		{"two buyers at one address", names + "Bern" + maria, "", names + "Basel" + maria, 2},
 		{"an address that is shared since", names + maria + "\nLi" + maria, names + maria, names + maria + ",B", 3},
 		{"by hand, and a similar name", "", names + "M. Rossi" + maria, names + "M. Rossi" + maria + ",B", 2},

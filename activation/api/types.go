@@ -51,6 +51,8 @@ const (
 	RowChanged    = tables.RowChanged
 	RowNew        = tables.RowNew
 	RowRefused    = tables.RowRefused
+	RowUnpaid     = tables.RowUnpaid
+	QuantityField = tables.QuantityField
 	RowUnchanged  = tables.RowUnchanged
 )
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"unicode"
@@ -27,6 +28,7 @@ type tableImport struct {
 	connection
 	group   string
 	preview bool
+	noMail  bool
 }
 
 func importCommand(group, what string, began func()) *cobra.Command {
@@ -40,7 +42,10 @@ func importCommand(group, what string, began func()) *cobra.Command {
 	f := c.Flags()
 	f.BoolVar(&t.preview, "preview", false, "only show each row as it would be imported")
 	f.String("header", "", "line of the titles, or none (default: it is looked for)")
-	f.String("columns", "", "field of each column, such as name,,contacts (default: by the titles)")
+	f.String("columns", "", columnsHelp(group))
+	if group == "entitlement" {
+		f.BoolVar(&t.noMail, "no-mail", false, "send no activation codes to the customers")
+	}
 	t.addFlags(f)
 	return c
 }
@@ -48,7 +53,7 @@ func importCommand(group, what string, began func()) *cobra.Command {
 var errRefusedRows = errors.New("the table can't be imported as it is; see the lines above")
 
 func (t *tableImport) run(c *cobra.Command, file string) error {
-	var done api.Imported
+	done := api.Imported{Mails: -1} // a server of 1.0.0 does not count them
 	answer, err := t.send(c, file, &done)
 	if err != nil {
 		return err
@@ -78,6 +83,9 @@ func (t *tableImport) send(c *cobra.Command, file string, done *api.Imported) (j
 	if t.preview {
 		path += "&dryRun=yes"
 	}
+	if t.noMail {
+		path += "&noMail=yes"
+	}
 	err = client.Send(c.Context(), http.MethodPost, path, "text/csv", table, done)
 	return client.Raw, err
 }
@@ -98,9 +106,29 @@ func (t *tableImport) print(out io.Writer, done *api.Imported) error {
 	for _, doubt := range done.Doubts {
 		printCells(w, doubt+", or give --columns")
 	}
+	if t.group == "entitlement" {
+		t.printSales(w, done)
+	}
 	fmt.Fprintf(w, "%s: %s, %d new, %d changed, %d unchanged, %d refused\n",
 		outcome, words.Plural(done.Rows, "row", "rows"), done.New, done.Changed, done.Unchanged, done.Refused)
 	return w.Flush()
+}
+
+// printSales says what is left out, and how many mails go out.
+func (t *tableImport) printSales(w io.Writer, done *api.Imported) {
+	for _, warning := range done.Warnings {
+		printCells(w, "warning: "+warning)
+	}
+	if done.Unpaid > 0 {
+		printCells(w, words.Plural(done.Unpaid, "unpaid or refunded row is", "unpaid or refunded rows are")+" not sold")
+	}
+	switch {
+	case done.Mails < 0 || done.Refused > 0: // the number is not known
+	case t.preview && done.Mails > 0:
+		printCells(w, done.MailNote()+"; --no-mail sends none")
+	default:
+		printCells(w, done.MailNote())
+	}
 }
 
 func printColumns(w io.Writer, columns []api.ImportedColumn) {
@@ -111,15 +139,32 @@ func printColumns(w io.Writer, columns []api.ImportedColumn) {
 	fmt.Fprintln(w)
 }
 
+// columnsHelp explains the flag --columns, with the names of all fields.
+func columnsHelp(group string) string {
+	fields, example := api.CustomerFields, "name,,contacts"
+	if group == "entitlement" {
+		fields, example = api.OrderFields, "order,,contacts,template"
+	}
+	var names []string
+	for _, f := range fields {
+		names = append(names, f.Name)
+	}
+	return "field of each column, such as " + example + " (default: by the titles). Fields: " + strings.Join(names, ", ")
+}
+
 func printPlanned(w io.Writer, rows []api.ImportedRow, orders bool) {
 	titles := []string{"LINE", "CUSTOMER", "NUMBER", "MAIL TO"}
 	if orders {
 		titles = append(titles, "ARTICLE", "QUANTITY", "FIRST DAY", "LAST DAY")
 	}
 	printCells(w, append(titles, "STATE", "DETAIL")...)
+	someMails := slices.ContainsFunc(rows, func(r api.ImportedRow) bool { return r.Mails > 0 })
 	for _, r := range rows {
 		cells := []string{fmt.Sprint(r.Line), r.Name, cmp.Or(r.Organization, "-"), strings.Join(r.Contacts, ", ")}
 		if sale := cmp.Or(r.Sale, &api.ImportedSale{}); orders {
+			if r.State == api.RowNew && r.Mails == 0 && someMails {
+				cells[3] = "-"
+			}
 			cells = append(cells, sale.Template, sale.Quantity, sale.FirstDay, sale.LastDay)
 		}
 		printCells(w, append(cells, string(r.State), r.Reason())...)

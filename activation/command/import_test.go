@@ -1,10 +1,13 @@
 package command
 
 import (
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"muster/internal/freeport"
 )
 
 // deskWithArticle has the article "pro" with further terms in YAML.
@@ -46,6 +49,21 @@ func TestImport(t *testing.T) {
 	wantIn(t, said, `column "Organization" can have`, "--columns")
 	d.runs(customers, "customer", "import", "-", "--columns", "name,,contacts")
 	wantIn(t, d.runs("", "customer", "list"), "C000002 Epsilon ann@example.org")
+}
+
+func TestImportCountsMails(t *testing.T) {
+	d := deskWithArticle(t, "")
+	address, err := freeport.Address()
+	if err != nil {
+		t.Fatal(err)
+	}
+	host, port, _ := net.SplitHostPort(address)
+	d.runs("", "mail", "set", "--host", host, "--port", port, "--tls", "none", "--from", "a@example.com",
+		"--to", "staff@example.com")
+	const orders = "Order no,Email,Article,Seats,Status\nA,li@example.org,pro,5,paid\nB,na@example.org,pro,5,failed\n"
+	wantIn(t, d.runs(orders, "entitlement", "import", "-", "--preview"),
+		"1 unpaid or refunded row is not sold", "1 mail with an activation code will go out; --no-mail sends none")
+	wantIn(t, d.runs(orders, "entitlement", "import", "-", "--no-mail"), "no mail will go out", "2 rows, 1 new")
 }
 
 func TestRepeatedTerms(t *testing.T) {

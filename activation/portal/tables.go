@@ -56,10 +56,11 @@ func (tablesPage) Limits() string {
 // importPreview is a table that can be imported, and what that would do.
 type importPreview struct {
 	api.Imported
-	Text string
-	Seen string // the header and the columns that it was made with, as a query
-	Key  string // of the import: sent twice, it counts once
-	More int    // rows that are not shown
+	Text   string
+	Seen   string // the header and the columns that it was made with, as a query
+	Key    string // of the import: sent twice, it counts once
+	More   int    // rows that are not shown
+	NoMail bool
 }
 
 func showTables(x *pageRequest) error { return x.tables(nil) }
@@ -87,6 +88,9 @@ func choiceIn(form url.Values) url.Values {
 	if seen, _ := url.ParseQuery(form.Get("seen")); form.Has("column") && seen.Get("header") == form.Get("header") {
 		choice.Set("columns", strings.Join(form["column"], ","))
 	}
+	if form.Has("noMail") {
+		choice.Set("noMail", "yes")
+	}
 	return choice
 }
 
@@ -104,6 +108,7 @@ func importTable(x *pageRequest) error {
 
 func (x *pageRequest) sendTable(file []byte) (err error) {
 	form, preview := x.R.PostForm, &importPreview{Key: rand.Text()}
+	preview.NoMail = form.Has("noMail")
 	kind, choice := tableKindOf(form.Get("table")), choiceIn(form)
 	message := pages.Message{Method: http.MethodPost, ContentType: "text/csv", Body: file}
 	if choice.Encode() == form.Get("seen") {
@@ -117,7 +122,7 @@ func (x *pageRequest) sendTable(file []byte) (err error) {
 		return err
 	}
 	if message.Key != "" {
-		return x.Done(kind.Name, preview.outcome())
+		return x.Done(kind.Name, preview.outcome(kind))
 	}
 	if preview.Text, err = input.Prose(file); err != nil {
 		return err
@@ -127,11 +132,20 @@ func (x *pageRequest) sendTable(file []byte) (err error) {
 	return x.tables(preview)
 }
 
+// ToImport counts the rows without the unpaid ones.
+func (p *importPreview) ToImport() int { return p.Rows - p.Unpaid }
+
 // outcome says what an import did.
-func (p *importPreview) outcome() string {
+func (p *importPreview) outcome(kind *tableKind) string {
 	text := words.Plural(p.New+p.Changed, "row is", "rows are") + " imported."
 	if p.Unchanged > 0 {
 		text += " " + words.Plural(p.Unchanged, "row was", "rows were") + " there already."
+	}
+	if p.Unpaid > 0 {
+		text += " " + words.Plural(p.Unpaid, "unpaid or refunded row is", "unpaid or refunded rows are") + " not sold."
+	}
+	if kind.Name == "entitlements" {
+		text += " " + words.Sentence(p.MailNote())
 	}
 	return text
 }
@@ -146,7 +160,11 @@ func (p *importPreview) choice() url.Values {
 	if p.Header > 0 {
 		header = strconv.Itoa(p.Header)
 	}
-	return url.Values{"header": {header}, "columns": {strings.Join(fields, ",")}}
+	choice := url.Values{"header": {header}, "columns": {strings.Join(fields, ",")}}
+	if p.NoMail {
+		choice.Set("noMail", "yes")
+	}
+	return choice
 }
 
 // previewRows is how many rows of each kind a preview shows.
@@ -159,7 +177,9 @@ func downloadEmptyTable(x *pageRequest) error {
 	x.W.Header().Set("Content-Disposition", `attachment; filename="new-`+strings.ToLower(kind.Title)+`.csv"`)
 	var titles []string
 	for _, f := range kind.Fields {
-		titles = append(titles, f.Label)
+		if f.Name != api.QuantityField {
+			titles = append(titles, f.Label)
+		}
 	}
 	sheet := input.NewSheetWriter(x.W, false)
 	sheet.Row(titles...)
@@ -170,7 +190,7 @@ func downloadEmptyTable(x *pageRequest) error {
 // shorten leaves out rows that do not change, and puts those first that are refused.
 func (p *importPreview) shorten() {
 	var list []api.ImportedRow
-	for _, state := range []api.RowState{api.RowRefused, api.RowChanged, api.RowNew} {
+	for _, state := range []api.RowState{api.RowRefused, api.RowUnpaid, api.RowChanged, api.RowNew} {
 		shown := 0
 		for _, row := range p.List {
 			switch {

@@ -22,8 +22,8 @@ func (e *Record) Recipients(c *Customer) []string {
 // MailsCode reports whether the license is worth a mail with its code.
 func (e *Record) MailsCode(now int64) bool { return e.State == Active && e.GraceEnd > now }
 
-// setContacts checks and takes the addresses of an order. With none, the license has those of its customer.
-func (e *Record) setContacts(contacts []string, c *Customer) error {
+// SetContacts checks and takes the addresses of an order. With none, the license has those of its customer.
+func (e *Record) SetContacts(contacts []string, c *Customer) error {
 	own := Customer{Organization: c.Organization, Name: c.Name, Contacts: slices.Clone(contacts)}
 	if err := own.Check(); err != nil {
 		return err
@@ -43,7 +43,7 @@ func (e *Record) changeContacts(tx *store.Tx, contacts *[]string) error {
 	if err != nil {
 		return err
 	}
-	return e.setContacts(*contacts, &customer)
+	return e.SetContacts(*contacts, &customer)
 }
 
 // dropContacts takes the addresses that a customer no longer has from his licenses too.

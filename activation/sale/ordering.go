@@ -87,7 +87,7 @@ func (cl Clerk) Sell(tx *store.Tx, in *Order, customer *Customer) (made Entitlem
 	if err != nil {
 		return made, err
 	}
-	if err := e.setContacts(in.Contacts, customer); err != nil {
+	if err := e.SetContacts(in.Contacts, customer); err != nil {
 		return made, err
 	}
 	cl.giveCode(&e)

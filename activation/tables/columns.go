@@ -30,7 +30,7 @@ var (
 	mailField = input.Field{Name: "contacts", Label: "Mail addresses", List: true, Titles: titles("email, " +
 		"email address, mail, mail address, customer email, buyer email, billing email, contact email, " +
 		"E-Mail-Adresse, Mailadresse, courriel, adresse e-mail, correo, correo electrónico, " +
-		"e-mailadres, メール, メールアドレス, 邮箱, 电子邮件")}
+		"e-mailadres, メール, メールアドレス, 邮箱, 电子邮件, email billing")}
 	noteField = input.Field{Name: "note", Label: "Note", Titles: titles("notes, comment, comments, remarks, Notiz, " +
 		"Notizen, Bemerkung, Bemerkungen, Kommentar, remarque, commentaire, nota, notas, observaciones, opmerking, " +
 		"備考, 备注")}
@@ -49,9 +49,9 @@ var OrderFields = []input.Field{
 	numberField,
 	{Name: "customer", Label: "Customer name", Titles: companyTitles},
 	mailField,
-	{Name: "template", Label: "Article", Titles: titles("Artikel, artículo, articolo, artigo, SKU, 商品名, 商品")},
-	{Name: "quota", Label: "Quantity", Titles: titles("qty, seats, Menge, Anzahl, quantité, cantidad, quantità, " +
-		"quantidade, aantal, 数量")},
+	{Name: "template", Label: "Article", Titles: titles("Artikel, artículo, articolo, artigo, SKU, 商品名, 商品, " +
+		"lineitem sku")},
+	{Name: "quota", Label: "Quota", Titles: titles("seats")},
 	{Name: "first day", Label: "First day", Titles: titles("start, start date, valid from, starts, " +
 		"starts at, starts on, begin date, effective date, Beginn, gültig ab, " +
 		"début, date de début, inicio, inizio, startdatum, 開始日, 开始日期")},
@@ -64,11 +64,28 @@ var OrderFields = []input.Field{
 	{Name: "license", Label: "License number", Titles: titles("license id, Lizenznummer, Lizenznr")},
 	noteField,
 	{Name: ForColumn, Label: "For devices"},
+	{Name: articlesField, Label: "Article count", Titles: titles("number of articles, lineitem quantity")},
+	{Name: QuantityField, Label: "Quantity", Titles: titles("qty, Menge, Anzahl, quantité, cantidad, quantità, " +
+		"quantidade, aantal, 数量")},
+	{Name: orderDayField, Label: "Order date", Titles: titles("purchase date, Bestelldatum, Kaufdatum")},
+	{Name: statusField, Label: "Status", List: true, Titles: titles("payment status, financial status, " +
+		"order status, Zahlungsstatus, Bestellstatus")},
+	{Name: refundField, Label: "Refunded", List: true, Titles: titles("fully refunded")},
 }
+
+// Fields of the tables that shops export.
+const (
+	// QuantityField can be a quota or a number of articles.
+	QuantityField = "quantity"
+	articlesField = "article count"
+	orderDayField = "order date"
+	statusField   = "status"
+	refundField   = "refunded"
+)
 
 // columnFields are the fields of a table of orders, by the names that refusals of an order give them.
 var columnFields = map[string]string{
-	"name": "customer", "Quota": "quota", "LicenseId": "license",
+	"name": "customer", "Quota": "quota", "LicenseId": "license", "articles": articlesField,
 	"firstDay": "first day", "Start": "first day", "lastDay": "last day", "Expiry": "last day",
 }
 
@@ -136,7 +153,23 @@ func (t *Kind) Read(body []byte, query url.Values) (*input.Table, error) {
 				"the columns of customers are %s", name, names)
 		}
 	}
+	if !table.Chosen() {
+		correctFields(table)
+	}
 	return table, nil
+}
+
+// correctFields handles the titles whose meaning depends on the other columns.
+func correctFields(table *input.Table) {
+	ownForm := table.Title(ForColumn) == "For devices" && table.Title("quota") == "" // the empty table of 1.0.0
+	for i, c := range table.Columns {
+		switch {
+		case c.Field == QuantityField && ownForm:
+			table.Columns[i].Field = "quota"
+		case c.Field == QuantityField && table.Exact && table.Title("quota") != "", rivalOfName(table, c) != "":
+			table.Columns[i].Field = ""
+		}
+	}
 }
 
 // unusedOf are the titles of the columns that mean nothing here, in lower case.

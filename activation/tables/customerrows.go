@@ -78,6 +78,10 @@ func customerAfter(row *input.Row, given, old *sale.Customer) *sale.Customer {
 	if _, has := row.Cell("contacts"); has {
 		c.Contacts = given.Contacts
 	}
+	if c.Name == "" && old != nil && len(given.Contacts) > 0 {
+		c.Name = old.Name
+	}
+	c.NameByMail()
 	return &c
 }
 

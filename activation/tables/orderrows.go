@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"muster/activation/sale"
-	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/input"
 	"muster/internal/itemwords"
@@ -31,6 +29,20 @@ type ImportedSale struct {
 // orderRow plans a row of a table of orders.
 func (p *Plan) orderRow(row *input.Row) (ImportedRow, error) {
 	given := customerIn(row, "customer")
+	shown := ImportedRow{Name: cmp.Or(given.Name, given.Organization, row.Text("contacts"))}
+	status, err := p.paymentIn(row)
+	if err != nil {
+		return shown, err
+	}
+	if status != paid {
+		return p.unpaidRow(row, status, shown)
+	}
+	p.paidRows = append(p.paidRows, row)
+	return p.paidRow(row, given)
+}
+
+// paidRow sells a row, unless it was sold before.
+func (p *Plan) paidRow(row *input.Row, given *sale.Customer) (ImportedRow, error) {
 	buyer, err := p.buyer(row.Line, given)
 	c := cmp.Or(buyer, given)
 	shown := ImportedRow{Name: cmp.Or(c.Name, c.Organization), Organization: c.Organization, Contacts: c.Contacts}
@@ -45,15 +57,24 @@ func (p *Plan) orderRow(row *input.Row) (ImportedRow, error) {
 	if same, err := isThere(p.tx, in, buyer); err != nil || same {
 		return shown, err
 	}
-	in.Row = rowDigest(row)
+	in.Row, in.Contacts, in.NoMail = rowMark(row, in), given.Contacts, p.noMail
+	if err := cmp.Or(p.checkArticle(in), p.startAtOrderDay(row, in)); err != nil {
+		return shown, err
+	}
 	e, err := p.clerk.Ordered(p.tx, in, cmp.Or(buyer.Organization, "new")) // any valid number
 	if err != nil {
 		return shown, err
 	}
 	shown.Sale = saleOf(&e, buyer)
 	repeated, note, err := p.sales.claim(row, buyer, in, &e)
-	if err != nil || repeated {
+	if repeated {
 		shown.Detail = note
+		return shown, nil
+	}
+	if err := cmp.Or(p.checkQuantity(row, in, &e), err, buyer.CheckIs(given)); err != nil {
+		return shown, err
+	}
+	if err := p.planMails(&shown, &e, given.Contacts, buyer); err != nil {
 		return shown, err
 	}
 	notes := append(buyer.Ignored(given), e.Warnings(p.clerk.Unix())...)
@@ -61,8 +82,49 @@ func (p *Plan) orderRow(row *input.Row) (ImportedRow, error) {
 		notes = append(notes, p.customers.LookalikeOf(buyer))
 	}
 	shown.State, shown.Detail = RowNew, joinNotes(append(notes, note))
-	p.orders = append(p.orders, plannedOrder{row.Line, buyer, in})
+	p.orders = append(p.orders, plannedOrder{row.Line, row, buyer, in})
 	return shown, p.ids.checkLicense(in.License) // there is none with this very id
+}
+
+// planMails checks the addresses of a new sale, and shows who gets its code.
+func (p *Plan) planMails(shown *ImportedRow, e *sale.Record, contacts []string, buyer *sale.Customer) error {
+	numbered := *buyer
+	numbered.Organization = e.Organization
+	if err := e.SetContacts(contacts, &numbered); err != nil {
+		return err
+	}
+	shown.Contacts = e.Recipients(buyer)
+	if p.canMail && !p.noMail && e.MailsCode(p.clerk.Unix()) {
+		shown.Mails = len(shown.Contacts)
+	}
+	return nil
+}
+
+func (p *Plan) checkArticle(in *sale.Order) error {
+	switch {
+	case in.Template != "":
+		return nil
+	case p.uses("template"):
+		return web.Invalid("template", "the row has no article; give the name of one")
+	}
+	return web.Invalid("template", `no column has the article; choose that column, or call it "template"`)
+}
+
+// startAtOrderDay dates a row without days of its own. A day from today on changes nothing: the shop's time zone may
+// be ahead, and its buyer must not wait.
+func (p *Plan) startAtOrderDay(row *input.Row, in *sale.Order) error {
+	text := p.textOfOrder(row, orderDayField)
+	if text == "" || in.FirstDay != "" || in.LastDay != "" {
+		return nil
+	}
+	day, err := p.table.Day(text)
+	if err != nil {
+		return web.Invalid(orderDayField, "%v", err)
+	}
+	if day < sale.LastDay(p.clerk.Unix()+1) {
+		in.FirstDay = day
+	}
+	return nil
 }
 
 // buyer finds the customer of a row, or plans a new one. A name alone makes no customer: it may be a typing fault.
@@ -70,14 +132,14 @@ func (p *Plan) buyer(line int, given *sale.Customer) (*sale.Customer, error) {
 	c, err := p.customers.Find(given)
 	id := identity{field: "organization", text: given.Organization}
 	switch first, planned := p.claims[id]; {
-	case planned && given.Name != "" && !given.SameName(first.Customer):
+	case planned && given.Name != "" && first.HasName() && !given.SameName(first.Customer):
 		return nil, repeatedCustomer(id, first)
 	case c != nil && given.Organization == "" && len(given.Contacts) > 0 && len(c.Contacts) == 0:
 		return nil, web.Invalid("name", "customer %s has this name, but no mail address; "+
 			"give that number for the same customer, or another number for a new one", c.Organization)
 	case c != nil || err != nil:
 		return c, err
-	case given.Organization != "" && given.Name == "":
+	case given.Organization != "" && given.Name == "" && len(given.Contacts) == 0:
 		return nil, cmp.Or(p.ids.checkOrganization(given.Organization),
 			web.Invalid("organization", "there is no customer %q; give a name to make one", given.Organization))
 	case given.Organization == "" && len(given.Contacts) == 0 && given.Name == "":
@@ -121,15 +183,7 @@ func (p *Plan) orderIn(row *input.Row) (in *sale.Order, err error) {
 	if in.LastDay, err = p.dayIn(row, "last day"); err != nil {
 		return nil, err
 	}
-	if row.Text("quota") == "" {
-		return in, nil
-	}
-	n, err := row.Whole("quota")
-	if err != nil {
-		return nil, web.Invalid("quota", "%v", err)
-	}
-	in.Terms = signer.Terms{"Quota": strconv.FormatUint(n, 10)}
-	return in, nil
+	return in, readQuantities(row, in)
 }
 
 // dayIn is the day in a field, or a moment in the form of the license text, as an export has it.
@@ -162,16 +216,21 @@ func isThere(tx *store.Tx, in *sale.Order, buyer *sale.Customer) (bool, error) {
 		e.Template == in.Template && e.Order == in.Order && e.Note == in.Note, nil
 }
 
-// saleOf is an entitlement as a preview shows it.
-func saleOf(e *sale.Record, buyer *sale.Customer) *ImportedSale {
+// quantityOf words the quota of each item.
+func quantityOf(e *sale.Record) string {
 	var quantities []string
 	for _, item := range e.Items {
 		it, _ := license.ParseItem(item.Fields()) // the order was checked
 		quantities = append(quantities, itemwords.Quantity(&it))
 	}
+	return strings.Join(quantities, ", ")
+}
+
+// saleOf is an entitlement as a preview shows it.
+func saleOf(e *sale.Record, buyer *sale.Customer) *ImportedSale {
 	firstDay, _, _ := strings.Cut(e.Items[0]["Start"], "T")
 	return &ImportedSale{
-		Template: e.Template, Quantity: strings.Join(quantities, ", "), FirstDay: firstDay, LastDay: sale.LastDay(e.Expires),
+		Template: e.Template, Quantity: quantityOf(e), FirstDay: firstDay, LastDay: sale.LastDay(e.Expires),
 		Order: e.Order, Devices: e.Devices, Hosted: e.IsHosted(), NewCustomer: buyer.IsNew(),
 	}
 }

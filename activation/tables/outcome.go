@@ -8,6 +8,7 @@ import (
 	"muster/activation/sale"
 	"muster/internal/input"
 	"muster/internal/web"
+	"muster/internal/words"
 )
 
 // Imported is what an import did or, with dryRun, what it would do.
@@ -17,11 +18,15 @@ type Imported struct {
 	Changed   int           `json:"changed"`
 	Unchanged int           `json:"unchanged"`
 	Refused   int           `json:"refused,omitempty"` // with dryRun; otherwise nothing is imported then
+	Unpaid    int           `json:"unpaid,omitempty"`  // rows that are not sold, since they are unpaid or refunded
+	Mails     int           `json:"mails"`             // with activation codes, one for each sale and address
 	Unused    []string      `json:"unused,omitempty"`  // columns that mean nothing here
 	Skipped   []TableLine   `json:"skipped,omitempty"` // totals and footers
 	List      []ImportedRow `json:"list,omitempty"`    // with dryRun
 	// Doubts are, with dryRun, columns that may have been misunderstood. The import then needs the parameter columns.
 	Doubts []string `json:"doubts,omitempty"`
+	// Warnings name columns that the parameter columns leaves unused, and that may show unpaid or old orders.
+	Warnings []string `json:"warnings,omitempty"`
 
 	// How the table was read, with dryRun. The parameters header and columns choose otherwise.
 	Header  int              `json:"header,omitempty"` // line of the titles; missing: there is none
@@ -38,6 +43,7 @@ const (
 	RowChanged   RowState = "changed"
 	RowUnchanged RowState = "unchanged"
 	RowRefused   RowState = "refused"
+	RowUnpaid    RowState = "unpaid"
 )
 
 // ImportedRow is a row of a table.
@@ -49,7 +55,8 @@ type ImportedRow struct {
 	Column string   `json:"column,omitempty"` // title of the column that is refused
 
 	Organization string        `json:"organization,omitempty"` // missing: the import makes one
-	Contacts     []string      `json:"contacts,omitempty"`     // of the customer
+	Contacts     []string      `json:"contacts,omitempty"`     // of the customer, or of a new sale
+	Mails        int           `json:"mails,omitempty"`        // that the import sends for this row
 	Sale         *ImportedSale `json:"sale,omitempty"`         // in a table of orders
 
 	problem *web.Problem
@@ -60,6 +67,9 @@ func (answer *Imported) add(row ImportedRow) {
 	switch row.State {
 	case RowNew:
 		answer.New++
+		answer.Mails += row.Mails
+	case RowUnpaid:
+		answer.Unpaid++
 	case RowChanged:
 		answer.Changed++
 	case RowUnchanged:
@@ -69,11 +79,22 @@ func (answer *Imported) add(row ImportedRow) {
 	}
 }
 
+// MailNote says how many mails go out, as a part of a sentence.
+func (answer *Imported) MailNote() string {
+	if answer.Mails == 0 {
+		return "no mail will go out"
+	}
+	return words.Plural(answer.Mails, "mail", "mails") + " with an activation code will go out"
+}
+
 // refuse marks a row as refused, and finds the column that the error is about.
 func (r *ImportedRow) refuse(table *input.Table, err error) {
 	r.State, r.problem = RowRefused, sale.ProblemOf(err)
 	r.Detail = r.problem.Detail
 	r.Column = cmp.Or(table.Title(r.problem.Field), table.Title(columnFields[r.problem.Field]))
+	if r.Column == "" && r.problem.Field == "Quota" {
+		r.Column = table.Title(QuantityField)
+	}
 }
 
 // refusal is the answer to an import that one row makes impossible.

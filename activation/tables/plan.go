@@ -1,10 +1,12 @@
 package tables
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"slices"
 
+	"muster/activation/outbox"
 	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/input"
@@ -13,14 +15,19 @@ import (
 
 // Plan is what an import will write. The preview and the import use the same plan.
 type Plan struct {
-	clerk sale.Clerk
-	tx    *store.Tx // only while the plan is made
-	table *input.Table
+	clerk   sale.Clerk
+	tx      *store.Tx // only while the plan is made
+	table   *input.Table
+	noMail  bool // by the vendor's choice
+	canMail bool // a mail server is set
 
 	customers *sale.Directory
 	ids       *knownIDs
 	sales     *salesIndex
 	claims    map[identity]plannedCustomer // the first row of each customer
+	firstRows map[string]*input.Row        // by order number
+	refunds   map[orderedArticle]int       // lines
+	paidRows  []*input.Row
 
 	answer  Imported
 	version int64 // of the store that was read, see storeVersion
@@ -36,6 +43,7 @@ type plannedCustomer struct {
 
 type plannedOrder struct {
 	line  int
+	row   *input.Row
 	buyer *sale.Customer
 	*sale.Order
 }
@@ -49,6 +57,12 @@ func storeVersion(tx *store.Tx) (int64, error) {
 // NewPlan looks at all rows as they would be written. It writes nothing.
 func NewPlan(c sale.Clerk, tx *store.Tx, kind *Kind, table *input.Table) (p *Plan, err error) {
 	p = &Plan{clerk: c, tx: tx, table: table, claims: map[identity]plannedCustomer{}}
+	p.firstRows, p.refunds = map[string]*input.Row{}, map[orderedArticle]int{}
+	mailServer, err := outbox.MailOf(tx)
+	if err != nil {
+		return nil, err
+	}
+	p.noMail, p.canMail = kind.noMail, mailServer != nil
 	if p.version, err = storeVersion(tx); err != nil {
 		return nil, err
 	}
@@ -60,15 +74,15 @@ func NewPlan(c sale.Clerk, tx *store.Tx, kind *Kind, table *input.Table) (p *Pla
 	}
 	p.sales = newSalesIndex(tx, c.Unix(), p.customers)
 	p.answer = Imported{Rows: len(table.Rows), Unused: unusedOf(table), Skipped: linesOf(table.Skipped)}
-	p.answer.Doubts = p.doubts(kind)
 	rows := make([]ImportedRow, len(table.Rows))
 	for i := range rows {
 		if rows[i], err = p.planRow(kind, &table.Rows[i]); err != nil {
 			return nil, err
 		}
 	}
+	p.answer.Doubts, p.answer.Warnings = p.doubts(kind), p.warnings()
 	for _, row := range rows {
-		if err := p.sales.checkDated(row.Line); err != nil {
+		if err := cmp.Or(p.sales.checkDated(row.Line), p.checkNotRefunded(&row)); err != nil {
 			row.refuse(table, err)
 		}
 		p.answer.add(row)
@@ -153,9 +167,13 @@ func (p *Plan) Write(tx *store.Tx, t *Kind) (*Imported, error) {
 type Kind struct {
 	fields []input.Field
 	row    func(*Plan, *input.Row) (ImportedRow, error) // adds a row to the plan
+	noMail bool
 }
 
+// WithoutMail is this kind for an import that sends no mail to customers.
+func (t *Kind) WithoutMail() *Kind { return &Kind{fields: t.fields, row: t.row, noMail: true} }
+
 var (
-	Customers = Kind{CustomerFields, (*Plan).customerRow}
-	Orders    = Kind{OrderFields, (*Plan).orderRow}
+	Customers = Kind{fields: CustomerFields, row: (*Plan).customerRow}
+	Orders    = Kind{fields: OrderFields, row: (*Plan).orderRow}
 )

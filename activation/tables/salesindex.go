@@ -2,6 +2,7 @@ package tables
 
 import (
 	"crypto/sha256"
+	"database/sql"
 	"encoding/hex"
 	"fmt"
 	"slices"
@@ -36,6 +37,7 @@ type salesIndex struct {
 	claimed  map[string]bool                 // licenses that an earlier row stands for
 	orders   map[orderedArticle]soldSale     // of all customers, the newest
 	bought   map[purchase]string             // licenses
+	unmarked map[purchase][]*sale.Record     // sales with an order number and without a rowMark
 	rows     map[saleKey]int                 // lines
 	firsts   map[orderedArticle]plannedOrder // the first row that sells a position
 	licenses map[string]int                  // lines, by the license id that they give
@@ -73,7 +75,8 @@ func (k saleKey) withRow(row string) saleKey {
 func (k saleKey) hasDays() bool { return k.firstDay != "" || k.lastDay != "" }
 
 func keyOf(buyer *sale.Customer, e *sale.Record, hasFirstDay, hasLastDay bool) saleKey {
-	key := saleKey{purchase: purchase{buyer, orderedArticle{e.Order, e.Template}}, quota: e.Items[0]["Quota"], row: e.Row}
+	key := saleKey{purchase: purchase{buyer, orderedArticle{e.Order, e.Template}}, quota: e.Items[0]["Quota"]}
+	key.row = digestIn(e)
 	if hasFirstDay {
 		key.firstDay = e.Items[0]["Start"]
 	}
@@ -95,7 +98,7 @@ func newSalesIndex(tx *store.Tx, now int64, customers *sale.Directory) *salesInd
 		tx: tx, now: now, customers: customers,
 		read: map[*sale.Customer]bool{}, sold: map[saleKey][]string{}, claimed: map[string]bool{},
 		bought: map[purchase]string{}, rows: map[saleKey]int{}, licenses: map[string]int{},
-		firsts: map[orderedArticle]plannedOrder{}, dated: map[int]saleKey{},
+		firsts: map[orderedArticle]plannedOrder{}, dated: map[int]saleKey{}, unmarked: map[purchase][]*sale.Record{},
 	}
 }
 
@@ -107,7 +110,7 @@ func (s *salesIndex) claim(
 	if err := s.readSales(buyer); err != nil {
 		return false, "", err
 	}
-	key := keyOf(buyer, e, in.FirstDay != "", in.LastDay != "")
+	key := keyOf(buyer, e, row.Text("first day") != "", in.LastDay != "") // 1.0.0 did not read order dates
 	if in.License != "" {
 		return false, s.sellsMore(key.purchase), s.claimLicense(row.Line, in.License)
 	}
@@ -117,6 +120,9 @@ func (s *salesIndex) claim(
 	license, err := s.repeatedSale(row, key)
 	if err != nil {
 		return false, "", err
+	}
+	if license == "" {
+		license = s.changedSale(row, key, e)
 	}
 	if license != "" {
 		s.claimed[license] = true
@@ -152,7 +158,7 @@ func (s *salesIndex) repeatedSale(row *input.Row, key saleKey) (license string, 
 		return license, nil
 	}
 	license = s.unclaimed(key.withRow(""))
-	if license != "" && key.order == "" && !key.hasDays() && len(row.Unused()) > 0 {
+	if license != "" && key.order == "" && !key.hasDays() && len(otherCells(row)) > 0 {
 		return "", mayRepeat(license)
 	}
 	return license, nil
@@ -281,6 +287,7 @@ func (s *salesIndex) readSales(buyer *sale.Customer) error {
 	rows, err := sale.Records.All(s.tx, "organization = ? ORDER BY id", buyer.Organization)
 	for i := range rows {
 		s.addSale(buyer, &rows[i].V)
+		s.addOrigin(buyer, &rows[i].V)
 	}
 	return err
 }
@@ -298,9 +305,6 @@ func (s *salesIndex) addSale(buyer *sale.Customer, e *sale.Record) {
 			s.sold[key] = append(s.sold[key], e.License)
 		}
 	}
-	if e.Order != "" {
-		s.bought[undated.purchase] = e.License
-	}
 }
 
 // readOrders reads the order numbers of all customers, once.
@@ -309,13 +313,17 @@ func (s *salesIndex) readOrders() error {
 		return nil
 	}
 	s.orders = map[orderedArticle]soldSale{}
-	const query = `SELECT doc ->> '$.order', coalesce(doc ->> '$.template', ''), license, organization
+	const query = `SELECT doc ->> '$.order', coalesce(doc ->> '$.template', ''), doc ->> '$.line', license, organization
 		FROM entitlements WHERE doc ->> '$.order' <> '' ORDER BY id`
 	return s.tx.Each(query, nil, func(scan func(...any) error) error {
 		var of orderedArticle
 		var sold soldSale
-		err := scan(&of.order, &of.template, &sold.license, &sold.organization)
+		var line sql.NullString
+		err := scan(&of.order, &of.template, &line, &sold.license, &sold.organization)
 		s.orders[of] = sold
+		if line.Valid {
+			s.orders[orderedArticle{of.order, line.String}] = sold
+		}
 		return err
 	})
 }
@@ -331,10 +339,16 @@ func rowDigest(row *input.Row) string {
 
 // wholeRowDigest stands for all cells beside a row's terms, whatever the titles and the order of their columns.
 func wholeRowDigest(row *input.Row) string {
-	unused := row.Unused()
+	unused := otherCells(row)
 	slices.Sort(unused)
 	contacts := customerIn(row, "customer").ContactsKey()
 	return digestOf(append(unused, row.Text("note"), strings.ToLower(row.Text(ForColumn)), contacts)...)
+}
+
+// otherCells are the values of a row that are neither terms nor about its customer.
+func otherCells(row *input.Row) []string {
+	cells := append(row.Unused(), row.Text(orderDayField), row.Text(statusField), row.Text(refundField))
+	return slices.DeleteFunc(cells, func(cell string) bool { return cell == "" })
 }
 
 func digestOf(cells ...string) string {

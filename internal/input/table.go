@@ -84,6 +84,14 @@ func (r *Row) Cell(field string) (text string, given bool) {
 	return strings.Join(parts, " "), given
 }
 
+// At is the text in the column with an index.
+func (r *Row) At(column int) string {
+	if column >= len(r.cells) {
+		return ""
+	}
+	return r.cells[column]
+}
+
 // Unused are the row's values in the columns without a field.
 func (r *Row) Unused() (values []string) {
 	for i, c := range r.table.Columns {

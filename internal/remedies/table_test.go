@@ -18,7 +18,7 @@ import (
 	"muster/protocol"
 )
 
-var table = slices.Concat(keyRows, termRows, projectRows, quotaRows, serverRows,
+var table = slices.Concat(keyRows, termRows, projectRows, quotaRows, serverRows, importRows,
 	freeingRows, limitRows, deviceLicenseRows, hostedRows, saleRows, startRows, problemRows, alarmRows, clusterAlarmRows)
 
 // row is one trouble.
