@@ -4,7 +4,7 @@
 // The caller keeps the lines of [Head.Append], in their order, and where the chain
 // ends, its [Head]. [Verify] checks an export of them. The hash of the last entry vouches
 // for all of them: compared with a copy kept elsewhere, it shows later that nothing was cut
-// off.
+// off. Only an erasure changes earlier entries, see [Entry.Redact].
 package chain
 
 import (
@@ -27,6 +27,8 @@ type Entry struct {
 	// Before and After are the fields that changed; missing for what did not exist.
 	Before json.RawMessage `json:"before,omitempty"`
 	After  json.RawMessage `json:"after,omitempty"`
+	// Redacts are the earlier entries from which this one has erased personal values.
+	Redacts []Redaction `json:"redacts,omitempty"`
 	// Previous is the SHA-256 of the entry before, as it was written, in
 	// hexadecimal; of the first one 64 zeros.
 	Previous string `json:"previous"`
@@ -158,7 +160,8 @@ func fieldsOf(view any) (map[string]json.RawMessage, error) {
 type Verified struct {
 	Entries     int    `json:"entries"`
 	First, Last uint64 `json:"-"`
-	Head        string `json:"head"` // hash of the last entry
+	Head        string `json:"head"`               // hash of the last entry
+	Redacted    int    `json:"redacted,omitempty"` // entries that erasures have changed
 }
 
 // Verify checks an exported audit: that every line is the one after the
@@ -169,14 +172,15 @@ func Verify(data []byte) (Verified, error) {
 	if len(bytes.TrimSpace(data)) == 0 {
 		return v, errors.New("the audit is empty")
 	}
-	var hash [sha256.Size]byte
-	for i, line := range Lines(data) {
+	lines := Lines(data)
+	redacted := redactionsIn(lines)
+	for i, line := range lines {
 		var entry Entry
 		if err := json.Unmarshal(line, &entry); err != nil {
 			return v, fmt.Errorf("line %d is no entry: %w", i+1, err)
 		}
 		switch {
-		case i == 0 && entry.Number == 1 && entry.Previous != hex.EncodeToString(hash[:]):
+		case i == 0 && entry.Number == 1 && entry.Previous != hex.EncodeToString(make([]byte, sha256.Size)):
 			return v, fmt.Errorf("line 1: the first entry of all names an entry before it")
 		case i == 0:
 			v.First = entry.Number
@@ -185,8 +189,12 @@ func Verify(data []byte) (Verified, error) {
 		case entry.Previous != v.Head:
 			return v, fmt.Errorf("line %d: entry %d does not fit entry %d before it; one of them was altered", i+1, entry.Number, v.Last)
 		}
-		hash = sha256.Sum256(line)
-		v.Entries, v.Last, v.Head = v.Entries+1, entry.Number, hex.EncodeToString(hash[:])
+		hash, err := redacted.firstHash(entry.Number, line)
+		if err != nil {
+			return v, fmt.Errorf("line %d: %w", i+1, err)
+		}
+		v.Redacted += min(len(redacted[entry.Number]), 1)
+		v.Entries, v.Last, v.Head = v.Entries+1, entry.Number, hash
 	}
 	return v, nil
 }

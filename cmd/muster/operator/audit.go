@@ -84,6 +84,9 @@ func auditVerifyCommand() *cobra.Command {
 				entries = fmt.Sprintf("1 entry, number %d, is", v.First)
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s whole and in order; the last one has the hash %s\n", entries, v.Head)
+			if v.Redacted > 0 {
+				fmt.Fprintf(cmd.OutOrStdout(), "recorded erasures have changed %d of them\n", v.Redacted)
+			}
 			return nil
 		},
 	}
