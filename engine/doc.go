@@ -80,6 +80,7 @@
 //   - ledger.go, statement.go, starts.go: the ledger, usage statements, other copies of the server's data
 //   - cluster.go, uncounted.go: epochs, upgrades node by node, counts of a part that was cut off
 //   - statistics.go, tallies.go, details.go, devices.go, labels.go, edits.go: what operators read and change
+//   - erasure.go: the erasure of names in a project
 //
 // docs/internals/ARCHITECTURE.md says what other packages do.
 package engine

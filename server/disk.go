@@ -33,6 +33,7 @@ func (s *Server) watchDisk() {
 				return
 			case <-tick.C:
 				s.lookAtDisk()
+				s.purge()
 				if s.refused.looks++; s.refused.looks%refusalsEvery == 0 {
 					s.lookAtRefusals()
 				}

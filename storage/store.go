@@ -67,6 +67,7 @@ type Store struct {
 	loaded  int64                   // bytes of those values
 	check   *checkpointer
 	keeping keeping
+	purge   purge
 	memory  *mappings                    // of the state's pages; nil where they are not this package's
 	newer   map[catalog.ObjectKey]uint64 // objects of an unfinished pass, with their index
 	// durable is the newest journal entry that a page or object was copied with:
@@ -141,6 +142,7 @@ func Recover(m Media, opt Options) (*Store, error) {
 	}
 	s.check = newCheckpointer(m, s, last, opt.Log)
 	s.Checkpoint = s.check
+	s.findPurged()
 	return s, nil
 }
 

@@ -44,6 +44,8 @@ const (
 	ObjectUserMachines  = ObjectAdmin + 20 // the machines of a user, by the primary row
 	ObjectCompany       = ObjectAdmin + 21 // the name on reports; one, id 1
 	ObjectVacancies     = ObjectAdmin + 22 // the seats of an item that were freed lately, by its ordinal
+	ObjectErased        = ObjectAdmin + 23 // marks an erased project, by its ordinal
+	ObjectPurge         = ObjectAdmin + 24 // id 1 is written by each erasure, id 2 to make an entry
 )
 
 // ObjectKey names an object.

@@ -48,6 +48,7 @@ type Cycle struct {
 	signed  chan struct{}
 
 	renewing      bool // the next pass copies everything, and begins at once unless the last one failed
+	hastened      bool // see Hasten
 	checkpointing bool
 	finished      chan error // outcome of a pass
 	lastBytes     int64      // journal bytes when the last pass began
@@ -71,6 +72,7 @@ type Stats struct {
 	Passes        atomic.Uint64 // complete ones
 	FailedPasses  atomic.Uint64 // failed ones since the last complete one
 	PassIndex     atomic.Uint64 // journal index of the last complete one
+	Erasure       atomic.Uint64 // journal index of the last durable erasure
 	Devices       atomic.Uint64 // rows of the device table
 	Uncounted     atomic.Uint64 // refused handshakes beyond what could be counted one by one
 	left          atomic.Uint64 // see Decider.DiskLow
@@ -234,6 +236,7 @@ func (y *Cycle) commit() {
 func (y *Cycle) publish() {
 	y.core.Publish()
 	y.Stats.Index.Store(y.core.Index())
+	y.Stats.Erasure.Store(y.core.LastErasure())
 	y.Stats.Devices.Store(uint64(y.core.Streams()))
 }
 
@@ -266,6 +269,9 @@ func (y *Cycle) held() bool {
 // Renew begins a checkpoint of everything, unless one is under way: files of the last one are gone.
 func (y *Cycle) Renew() { y.renewing = !y.checkpointing }
 
+// Hasten begins a checkpoint if there are new entries, or speeds up the one under way. A large state keeps its pace.
+func (y *Cycle) Hasten() { y.hastened = y.Stats.Index.Load() > y.Stats.PassIndex.Load() }
+
 func (y *Cycle) checkpointDue() bool {
 	since := time.Duration(y.now() - y.lastPass)
 	if since < 0 { // the clock was set back: it does not say how long ago the last one was
@@ -274,7 +280,7 @@ func (y *Cycle) checkpointDue() bool {
 	if y.passErr != nil {
 		return since >= min(passRetry*time.Duration(y.Stats.FailedPasses.Load()), checkpointInterval)
 	}
-	if y.renewing {
+	if y.renewing || y.hastened {
 		return true
 	}
 	changed := y.written - y.lastBytes
@@ -290,6 +296,9 @@ func (y *Cycle) checkpointJournal() int64 {
 func (y *Cycle) ahead() bool {
 	spent := y.now() - y.lastPass
 	if spent < 0 { // the clock went back: it says nothing
+		return false
+	}
+	if y.hastened && y.core.StateBytes() < spreadBytes {
 		return false
 	}
 	passed, of := y.core.Tables().Progress()
@@ -310,7 +319,8 @@ func (y *Cycle) beginCheckpoint() {
 	y.checkpointing, y.lastBytes, y.lastPass = true, y.written, y.now()
 	y.Stats.Begun.Add(1)
 	start := time.Now()
-	y.checkpoint.Begin(y.core.BeginCheckpoint(y.checkpoint.Whole() || y.renewing))
+	erased := y.core.LastErasure() > y.Stats.PassIndex.Load() // older versions of pages have the erased names
+	y.checkpoint.Begin(y.core.BeginCheckpoint(y.checkpoint.Whole() || y.renewing || erased))
 	y.renewing = false
 	y.Stats.CopySeconds.Observe(time.Since(start).Seconds())
 }
@@ -346,7 +356,7 @@ func (y *Cycle) takeOutcome() {
 }
 
 func (y *Cycle) passDone(err error) {
-	y.checkpointing, y.passErr = false, err
+	y.checkpointing, y.hastened, y.passErr = false, false, err
 	if err != nil {
 		y.Stats.FailedPasses.Add(1)
 		return

@@ -30,6 +30,8 @@ type Journal struct {
 	resumes []resume
 	last    atomic.Uint64
 
+	discarded atomic.Uint64 // number of the newest segment that Discard has given up
+
 	releasing sync.Mutex // one Release at a time
 	mu        sync.Mutex // guards what follows
 	segments  []segment  // the last one is active and is never released
@@ -75,6 +77,10 @@ func (j *Journal) write(kind uint8, index, term uint64, unixNano int64, body []b
 	}
 	if full {
 		if err := j.roll(); err != nil {
+			return 0, err
+		}
+	} else if kind != KindSeal {
+		if err := j.leaveDiscarded(); err != nil {
 			return 0, err
 		}
 	}
@@ -256,7 +262,7 @@ func (j *Journal) drop(s segment) error {
 	if err := j.opt.Disk.SyncDir(); err != nil {
 		return err
 	}
-	if j.spare.released.put(name) {
+	if s.number > j.discarded.Load() && j.spare.released.put(name) {
 		return nil
 	}
 	return j.opt.Disk.Remove(name)

@@ -33,6 +33,8 @@ type Log struct {
 	journal  *journal.Journal
 	state    State
 	last     uint64
+	oldest   uint64   // entry that Open met first
+	segment  uint64   // first record of the segment that Append wrote to last
 	recent   []Entry  // the newest ones, without a gap
 	held     int      // bytes of recent
 	lastRead struct { // of those from disk
@@ -83,10 +85,9 @@ func Verify(opt journal.Options, from, durable uint64, apply func(index uint64, 
 // recovery reads a log.
 type recovery struct {
 	*Log
-	from   uint64
-	apply  func(uint64, Content) error
-	oldest uint64  // entry that was met first
-	open   []Entry // not known to be final
+	from  uint64
+	apply func(uint64, Content) error
+	open  []Entry // not known to be final
 }
 
 func (r *recovery) record(e journal.Entry) error {
@@ -184,6 +185,7 @@ func (l *Log) Append(state State, entries []Entry) error {
 		if err != nil {
 			return err
 		}
+		l.segment = l.journal.SegmentStart()
 		for _, e := range entries[:n] {
 			l.noteAt(&e, record)
 			l.hold(e)
@@ -221,7 +223,9 @@ func (l *Log) noteAt(e *Entry, record uint64) {
 	for len(l.marks) > 0 && l.marks[len(l.marks)-1].index >= index {
 		l.marks = l.marks[:len(l.marks)-1]
 	}
-	if n := len(l.marks); n == 0 || replaced || record >= l.marks[n-1].record+markEvery {
+	// With a mark at the start of each segment, Release can give up the one before it.
+	n := len(l.marks)
+	if n == 0 || replaced || record >= l.marks[n-1].record+markEvery || l.marks[n-1].record < l.segment {
 		l.marks = append(l.marks, mark{index, record})
 	}
 	l.last = index
@@ -253,6 +257,9 @@ func (l *Log) First() uint64 {
 	defer l.mu.Unlock()
 	return l.first
 }
+
+// OldestAtOpen is the oldest entry that Open found in the files, 0 if there was none.
+func (l *Log) OldestAtOpen() uint64 { return l.oldest }
 
 // Term is the term of an entry from First to Last.
 func (l *Log) Term(index uint64) (uint64, error) {
