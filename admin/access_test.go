@@ -99,6 +99,8 @@ func (b *bed) accessTable(project string) []accessRow {
 		{"POST", "/api/v1/projects", jsonBody(`{"name": "n"}`), who, not, not, created, 0},
 		{"GET", "/api/v1/projects/" + project, noBody, who, not, ok, ok, 0},
 		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"name": "n"}`), who, not, not, ok, 0},
+		{"POST", "/api/v1/projects/" + project + "/erase", jsonBody(`{}`), who, not, not, ok, 0},
+		{"GET", "/api/v1/erasures", noBody, who, not, ok, ok, 0},
 		{"DELETE", "/api/v1/projects/" + project, noBody, who, not, not, conflict, 0}, // it is the default
 		{"PATCH", "/api/v1/license-files/1001", jsonBody(`{"archived": false}`), who, not, not, ok, 0},
 		{"GET", "/api/v1/projects/" + project + "/key", noBody, who, not, not, ok, 0}, // it holds the password

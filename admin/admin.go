@@ -133,7 +133,7 @@ func New(c Config) *Admin {
 		&vendorKeyAPI{p}, &licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets},
 		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &auditAPI{p}, &undoAPI{p, a.api}, &statisticAPI{p},
 		&reportAPI{p, company}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},
-		a.activations, &remoteAPI{p}, &deviceLicenseAPI{p},
+		a.activations, &remoteAPI{p}, &deviceLicenseAPI{p}, &erasureAPI{p},
 	}
 	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{
 		Catalog: c.Catalog, Tallies: c.Tallies, Alerts: a.alerting.alertMetrics, Selection: c.Metrics.Selection,
@@ -316,6 +316,8 @@ type LicenseServer interface {
 	CheckpointFails() bool // the last checkpoint could not be written
 	// Backup writes a backup of all that there is.
 	Backup(w io.Writer) error
+	// Purged reports whether the files are free of all that a journal entry has erased.
+	Purged(erasure uint64) bool
 
 	Now() int64 // the time that everything is decided by, unix nanoseconds
 	// ClockOffset is how much the machine's clock is ahead of Now while it jumped and is not followed, else 0.

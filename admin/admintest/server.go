@@ -118,6 +118,9 @@ func (s *Server) NodeAddrs() []license.Address                    { return s.Nod
 func (s *Server) Leader() http.RoundTripper                       { return nil }
 func (s *Server) Sign(message []byte) []byte                      { return ed25519.Sign(s.key, message) }
 
+// Purged is always true: this server has no files.
+func (s *Server) Purged(uint64) bool { return true }
+
 // Backup writes something: real backups are tested with the real server.
 func (s *Server) Backup(w io.Writer) error {
 	_, err := io.WriteString(w, "a backup")

@@ -61,10 +61,15 @@ func (l *Log) Record(c *engine.Core, who, what, target string, before, after any
 
 // Write is Record, and returns the entry, nil if nothing changed.
 func (l *Log) Write(c *engine.Core, who, what, target string, before, after any) (*chain.Entry, error) {
+	return l.append(c, chain.Entry{Who: who, What: what, Target: target}, before, after)
+}
+
+func (l *Log) append(c *engine.Core, e chain.Entry, before, after any) (*chain.Entry, error) {
 	if err := l.find(c); err != nil {
 		return nil, err
 	}
-	line, next, err := l.head.Append(chain.Entry{Time: words.UnixTime(c.Unix()), Who: who, What: what, Target: target}, before, after)
+	e.Time = words.UnixTime(c.Unix())
+	line, next, err := l.head.Append(e, before, after)
 	if err != nil {
 		return nil, fmt.Errorf("audit: %w", err)
 	}
@@ -255,6 +260,8 @@ var Deeds = map[string]string{
 	"server.backup-schedule": "set the schedule of backups of the",
 	"server.certificate":     "changed the portal's certificate of the",
 	"server.portal":          "set the remote access to the portal of the",
+	"project.erase":          "erased the names in the project",
+	"audit.redact":           "erased names from earlier entries about the project",
 	"sign-on.set":            "set the",
 	"token.create":           "made the token", "token.revoke": "revoked the token", "vendor-key.add": "trusted the vendor key", "vendor-key.remove": "no longer trusts the vendor key",
 }

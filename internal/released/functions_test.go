@@ -36,6 +36,7 @@ var functions = []function{
 	{route: "PATCH /projects/{id}", body: `{"idleSeconds":1800,"showHolders":true}`, all: license.Release5,
 		path: "/projects/{id}", shows: `"idleSeconds":1800`},
 	{route: "POST /projects", body: `{"organizationId":"200001","name":"a mistake"}`, gives: "id"},
+	{route: "POST /projects/{given}/erase", body: `{}`, leader: license.Release6, all: license.Release6},
 	{route: "DELETE /projects/{given}"},
 	{route: "PATCH /license-files/{licenseId}", body: `{"archived":false}`},
 

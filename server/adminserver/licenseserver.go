@@ -58,6 +58,8 @@ func (s licenseServer) Backup(w io.Writer) error {
 	return s.server.Dir.Backup(w, s.server.Store, time.Now(), s.between)
 }
 
+func (s licenseServer) Purged(erasure uint64) bool { return s.server.Store.Purged(erasure) }
+
 // between runs f while nothing is written to the journal.
 func (s licenseServer) between(f func()) error {
 	if r := s.config.Replica; r != nil {
