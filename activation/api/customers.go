@@ -119,7 +119,8 @@ func removeCustomer(x *apiRequest, tx *store.Tx) error {
 		return err
 	}
 	if n > 0 {
-		return web.Conflict("customer %s has %s, whose history is kept; end them instead", organization, words.Plural(n, "license", "licenses"))
+		return web.Conflict("customer %s has %s, whose history is kept; %s",
+			organization, words.Plural(n, "license", "licenses"), eraseAdvice(organization))
 	}
 	return remove(x, tx, sale.Customers, "organization = ?", organization, "customer")
 }

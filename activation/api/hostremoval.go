@@ -29,6 +29,9 @@ func checkRemovable(tx *store.Tx, host string) error {
 		return web.Conflict("host %s has %s; close it for new sales, or add another server under its name",
 			host, words.Plural(inUse, "license in use", "licenses in use"))
 	}
+	if err := checkErased(tx, host); err != nil {
+		return err
+	}
 	waiting, err := hostsync.WaitingFor(tx, host)
 	if err != nil || waiting == 0 {
 		return err

@@ -90,7 +90,11 @@ func (s *Server) hostView(tx *store.Tx, link *hosts.Link) (v Host, err error) {
 	if err != nil {
 		return v, err
 	}
-	v.Warnings = append(v.Warnings, compared...)
+	erasing, err := erasureWarnings(tx, link.Name, nil)
+	if err != nil {
+		return v, err
+	}
+	v.Warnings = slices.Concat(v.Warnings, compared, erasing)
 	if status.Err != nil {
 		v.Error = hostsync.AwayCause(status.Err)
 	}

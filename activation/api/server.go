@@ -99,6 +99,7 @@ func (s *Server) Run(ctx context.Context) {
 		if err != nil && ctx.Err() == nil {
 			s.Log.Error("licenses that expire could not be looked for; it is tried again", "error", err)
 		}
+		s.purge()
 		s.tellProblems(ctx)
 		select {
 		case <-ctx.Done():

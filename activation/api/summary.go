@@ -47,6 +47,9 @@ func (s *Server) summaryRoutes() []route {
 
 func showSummary(x *apiRequest, tx *store.Tx) (answer Summary, err error) {
 	answer = Summary{Version: x.Version, States: []Count{}, CustomerURL: x.CustomerURL()}
+	if answer.Problems, err = erasureWarnings(tx, "", x.keeper.IsLate); err != nil {
+		return answer, err
+	}
 	for _, p := range x.Problems.List() {
 		answer.Problems = append(answer.Problems, p.String())
 	}

@@ -69,7 +69,7 @@ var groups = []group{
 			}},
 		{use: "remove NAME", short: "Remove a template", method: "DELETE", path: "templates/%s"},
 	}},
-	{"customer", "List, add, change and remove customers", []verb{
+	{"customer", "List, add, change, remove and erase customers", []verb{
 		{use: "list", short: "List or search customers, newest first",
 			method: "GET", path: "customers", query: []string{"search", "before", "limit"},
 			rows: "customers", columns: []string{"organization", "name", "contacts"}},
@@ -81,6 +81,10 @@ var groups = []group{
 			}},
 		{use: "remove ORGANIZATION", short: "Remove a customer who has no entitlements",
 			method: "DELETE", path: "customers/%s"},
+		{use: "erase ORGANIZATION", short: "Erase name, addresses, notes and device names for good; licenses keep working",
+			method: "POST", path: "customers/%s/erasure", table: printErasure},
+		{use: "erasure ORGANIZATION", short: "Show whether the hosts have finished an erasure",
+			method: "GET", path: "customers/%s/erasure", table: printErasure},
 	}},
 	{"entitlement", "Manage entitlements, the purchases of customers", []verb{
 		{use: "list", short: "List or search entitlements, newest first",

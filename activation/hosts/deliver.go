@@ -14,7 +14,10 @@ import (
 )
 
 // Project is the part of a host that belongs to one license.
-type Project struct{ License, Organization string }
+type Project struct {
+	License, Organization string
+	Erased                bool // its buyer was erased, so it takes no labels of devices
+}
 
 // ID is the project's id. License ids may have characters that project ids can't, so it has a hash of the id.
 func (p Project) ID() string { return p.Organization + "-" + p.suffix() }
@@ -85,7 +88,7 @@ func (l *Link) protect(ctx context.Context, p Project) error {
 	if err != nil {
 		return err
 	}
-	settings := map[string]any{"password": rand.Text(), "deviceLabels": true}
+	settings := map[string]any{"password": rand.Text(), "deviceLabels": !p.Erased}
 	return l.call(ctx, request{method: http.MethodPatch, path: pathOf("projects", p.ID()), body: settings}, nil)
 }
 

@@ -235,7 +235,7 @@ func (l *Link) callNode(ctx context.Context, node int, r request, out any) (refu
 		return nil, err
 	}
 	sent.Header.Set("Authorization", "Bearer "+l.token)
-	if r.path != serverPath {
+	if r.path != serverPath && r.path != erasuresPath {
 		sent.Header.Set(web.LeaderHeader, "true") // a follower may lack the last delivery, or the last uses
 	}
 	answer, err := l.clients[node].Do(sent)

@@ -131,7 +131,7 @@ func (d *device) in(p Project, item string) Holder {
 		if s.Project != p.ID() {
 			continue
 		}
-		if !s.Stranger {
+		if !s.Stranger && !p.Erased {
 			h.Label = d.OwnLabel
 		}
 		if s.LastSeen.After(h.LastSeen) {

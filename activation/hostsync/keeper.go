@@ -112,6 +112,9 @@ func (k *Keeper) Sync(ctx context.Context, link *hosts.Link, forced bool) (worke
 	if forced || link.CheckIsDue() {
 		worked, err = true, k.watchHost(ctx, link, forced)
 	}
+	if err == nil && link.Up() {
+		err = k.erase(ctx, link, worked)
+	}
 	for more := true; more && err == nil && link.Up() && k.Signer.Ready(); {
 		var n int
 		n, err = k.deliverWaiting(ctx, link)

@@ -121,6 +121,9 @@ func (k *Keeper) compare(ctx context.Context, link *hosts.Link) error {
 	if err != nil {
 		return err
 	}
+	if err := k.compareErasures(ctx, link, has); err != nil {
+		return err
+	}
 	lost, newer, err := k.differences(ctx, link, has)
 	for i := 0; i < len(lost) && err == nil; i++ {
 		err = k.EditHosted(ctx, lost[i], link, func(tx *store.Tx, e *sale.Record) error {

@@ -15,6 +15,7 @@ import (
 var customerRoutes = map[string]handler{
 	"GET /customers": listCustomers, "POST /customers": setCustomer, "GET /customers/{organization}": showCustomer,
 	"POST /customers/{organization}": setCustomer, "POST /customers/{organization}/remove": removeCustomer,
+	"POST /customers/{organization}/erase": eraseCustomer,
 }
 
 type customerList struct {
@@ -38,6 +39,7 @@ func listCustomers(x *pageRequest) error {
 type customerPage struct {
 	api.Customer
 	Entitlements []api.Entitlement
+	Erasure      *api.Erasure // nil unless the customer was erased
 }
 
 func showCustomer(x *pageRequest) error {
@@ -49,6 +51,11 @@ func showCustomer(x *pageRequest) error {
 	}
 	if err := x.api.Get("entitlements"+pages.Query("organization", organization, "limit", "1000"), &list); err != nil {
 		return err
+	}
+	if !data.Erased.IsZero() {
+		if err := x.api.Get(pages.At("customers", organization, "erasure"), &data.Erasure); err != nil {
+			return err
+		}
 	}
 	data.Entitlements = list.Entitlements
 	return x.Show("customer", data.Name, &data)
@@ -107,6 +114,16 @@ func removeCustomer(x *pageRequest) error {
 			return err
 		}
 		return x.Done("customers", "The customer is removed.")
+	})
+}
+
+func eraseCustomer(x *pageRequest) error {
+	path := pages.At("customers", x.R.PathValue("organization"))
+	return x.submit("erase", showCustomer, func() error {
+		if err := x.api.Change(http.MethodPost, path+"/erasure", nil, nil); err != nil {
+			return err
+		}
+		return x.Redirect(path)
 	})
 }
 

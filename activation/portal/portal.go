@@ -130,7 +130,7 @@ func (p *Portal) serve(open bool, handle handler) http.HandlerFunc {
 // deeds describe the kinds of audit entries in words.
 var deeds = map[string]string{
 	"product.set": "set the product", "product.remove": "removed the product", "template.set": "set the article", "template.remove": "removed the article",
-	"customer.set": "set the customer", "customer.remove": "removed the customer",
+	"customer.set": "set the customer", "customer.remove": "removed the customer", "customer.erase": "erased the customer",
 	"entitlement.create": "sold the license", "entitlement.change": "changed the license", "entitlement.code": "looked at, mailed or replaced the code of",
 	"license.activated": "activated the license", "license.moved": "moved the license", "license.added": "added a server to the license", "license.device": "issued a device license of",
 	"account.set": "set the account", "account.remove": "removed the account", "account.password": "changed the password of", "account.login": "changed how to log in as",

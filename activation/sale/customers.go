@@ -19,6 +19,7 @@ type Customer struct {
 	Contacts     []string  `json:"contacts,omitempty"` // mail addresses that get mails about licenses
 	Note         string    `json:"note,omitempty"`     // for the vendor's staff
 	Created      time.Time `json:"created,omitzero"`   // read only
+	Erased       time.Time `json:"erased,omitzero"`    // when the personal data was erased; read only
 }
 
 var (
@@ -40,13 +41,13 @@ func (cl Clerk) PutCustomer(tx *store.Tx, in Customer) (Customer, error) {
 	if err := in.Check(); err != nil {
 		return Customer{}, err
 	}
-	in.Created = words.UnixTime(cl.Unix())
+	in.Created, in.Erased = words.UnixTime(cl.Unix()), time.Time{}
 	old, found, err := Customers.One(tx, "organization = ?", in.Organization)
 	if err != nil {
 		return Customer{}, err
 	}
 	if found {
-		in.Created = old.V.Created
+		in.Created, in.Erased = old.V.Created, old.V.erasedAfter(&in)
 	}
 	if err := dropContacts(tx, &old.V, &in); err != nil {
 		return Customer{}, err

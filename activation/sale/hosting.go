@@ -97,7 +97,9 @@ func (e *Record) IsHosted() bool { return e.Hosting != nil && !e.Hosting.Moved }
 
 // Project is the license's part of its host.
 func (e *Record) Project() hosts.Project {
-	return hosts.Project{License: e.License, Organization: cmp.Or(e.Hosting.Organization, e.Organization)}
+	return hosts.Project{
+		License: e.License, Organization: cmp.Or(e.Hosting.Organization, e.Organization), Erased: e.Erased,
+	}
 }
 
 // changeDelivery says whether an entitlement is for single devices, hosted, or else for the customer's servers. What a

@@ -113,6 +113,10 @@ func (l Log) Record(tx *Tx, e chain.Entry, before, after any) error {
 	if err != nil {
 		return err
 	}
+	return l.append(tx, head, e, before, after)
+}
+
+func (l Log) append(tx *Tx, head chain.Head, e chain.Entry, before, after any) error {
 	line, next, err := head.Append(e, before, after)
 	if err != nil || line == nil {
 		return err

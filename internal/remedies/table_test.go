@@ -18,8 +18,9 @@ import (
 	"muster/protocol"
 )
 
-var table = slices.Concat(keyRows, termRows, projectRows, quotaRows, serverRows, importRows,
-	freeingRows, limitRows, deviceLicenseRows, hostedRows, saleRows, startRows, problemRows, alarmRows, clusterAlarmRows)
+var table = slices.Concat(keyRows, termRows, projectRows, quotaRows, serverRows,
+	freeingRows, limitRows, deviceLicenseRows, hostedRows, saleRows, importRows, erasureRows,
+	startRows, problemRows, alarmRows, clusterAlarmRows)
 
 // row is one trouble.
 type row struct {

@@ -1,0 +1,74 @@
+package hosts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+)
+
+// ErrCannotErase means that the host is too old for erasures.
+var ErrCannotErase = errors.New("it runs muster 1.0, which can't erase; upgrade it, and the erasure goes on by itself")
+
+// erasuresPath is answered by each node for its own files.
+const erasuresPath = "erasures"
+
+type erasures struct {
+	Last     uint64
+	Purged   bool
+	Projects []string
+}
+
+// ErasedProjects returns the ids of the projects that the host has erased.
+func (l *Link) ErasedProjects(ctx context.Context) ([]string, error) {
+	var list erasures
+	err := l.get(ctx, erasuresPath, nil, &list)
+	if refused(err, http.StatusNotFound) {
+		return nil, nil
+	}
+	return list.Projects, err
+}
+
+// Erase erases the names in a project [SALE-7], and returns the host's journal entry for [Link.Purged]. Repeating it
+// helps the nodes of an idle cluster to purge their files.
+func (l *Link) Erase(ctx context.Context, p Project) (entry uint64, err error) {
+	var state erasures
+	path, body := pathOf("projects", p.ID(), "erase"), map[string]string{"name": p.License}
+	err = l.call(ctx, request{method: http.MethodPost, path: path, body: body}, &state)
+	if refused(err, http.StatusNotFound) {
+		return 0, l.stopLabels(ctx, p)
+	}
+	return state.Last, err
+}
+
+// stopLabels does what an older host can: it shows and takes no more labels. A missing project needs no erasure.
+func (l *Link) stopLabels(ctx context.Context, p Project) error {
+	var project struct{ DeviceLabels bool }
+	path, settings := pathOf("projects", p.ID()), map[string]any{"deviceLabels": false, "allow": []string{}}
+	err := l.get(ctx, path, nil, &project)
+	if refused(err, http.StatusNotFound) {
+		return nil
+	}
+	if project.DeviceLabels {
+		err = l.call(ctx, request{method: http.MethodPatch, path: path, body: settings}, nil)
+	}
+	return cmp.Or(err, ErrCannotErase)
+}
+
+// Purged reports whether the files of every node are free of all that was erased up to an entry.
+func (l *Link) Purged(ctx context.Context, entry uint64) (bool, error) {
+	for node, address := range l.URLs {
+		var state erasures
+		refusal, err := l.callWhileAlive(ctx, node, request{method: http.MethodGet, path: erasuresPath}, &state)
+		switch {
+		case err != nil:
+			return false, fmt.Errorf("node %s can't be asked (%v); start it, or add the host again without it", address, err)
+		case refusal != nil:
+			return false, fmt.Errorf("node %s: %w", address, ErrCannotErase)
+		case state.Last < entry || !state.Purged:
+			return false, nil
+		}
+	}
+	return true, nil
+}
