@@ -39,8 +39,11 @@ func (s *Server) entitlementRoutes() []route {
 const (
 	showExpiring    = "expiring"    // in 30 days
 	showUnactivated = "unactivated" // active, without a license file
+	showUnused      = "unused"      // unactivated, or hosted and without a first device
 	showWaiting     = "waiting"     // hosted, with a change that has not arrived
 )
+
+const unusedEntitlements = "entitlements INDEXED BY entitlements_unused WHERE first_use IS NULL AND state = 'active'"
 
 // expiringSeconds is what "soon" is.
 const expiringSeconds = 30 * day
@@ -71,10 +74,12 @@ func (x *apiRequest) entitlementFilter() (search string, f store.Filter, err err
 		f.And(expiringBetween, x.unix(), x.unix()+expiringSeconds)
 	case showUnactivated:
 		f.And("state = 'active' AND revision = 0")
+	case showUnused:
+		f.And("id IN (SELECT id FROM " + unusedEntitlements + ")")
 	case showWaiting:
 		f.And("id IN (SELECT id FROM entitlements INDEXED BY entitlements_waiting WHERE waiting IS NOT NULL)")
 	default:
-		return "", f, web.BadParameter("show", show, "expiring, unactivated or waiting")
+		return "", f, web.BadParameter("show", show, "expiring, unactivated, unused or waiting")
 	}
 	if search = strings.TrimSpace(q.Get("search")); !strings.Contains(search, "@") {
 		return q.Get("search"), f, nil

@@ -21,6 +21,7 @@ type DayOfSales struct {
 	Sold      uint64    `json:"sold"`      // without trials and drafts
 	Trials    uint64    `json:"trials"`    // that were handed out
 	Activated uint64    `json:"activated"` // for the first time; a hosted license counts when it gets its host
+	FirstUsed uint64    `json:"firstUsed"` // like activated, but a hosted license counts at its first device
 }
 
 // salesDaysMax bounds the days of an answer.
@@ -37,12 +38,12 @@ func showSales(x *apiRequest, tx *store.Tx) (Sales, error) {
 	for i := range days {
 		list[i].Day = words.UnixTime((first + i) * day)
 	}
-	const query = `SELECT day, sum(n * (kind = 'sold')), sum(n * (kind = 'trial')), sum(n * (kind = 'activated'))
-		FROM daily_sales WHERE day BETWEEN ? AND ? GROUP BY day`
+	const query = `SELECT day, sum(n * (kind = 'sold')), sum(n * (kind = 'trial')), sum(n * (kind = 'activated')),
+		sum(n * (kind = 'first use')) FROM daily_sales WHERE day BETWEEN ? AND ? GROUP BY day`
 	return Sales{list}, tx.Each(query, []any{first, today}, func(scan func(...any) error) error {
 		var number int64
 		var d DayOfSales
-		if err := scan(&number, &d.Sold, &d.Trials, &d.Activated); err != nil {
+		if err := scan(&number, &d.Sold, &d.Trials, &d.Activated, &d.FirstUsed); err != nil {
 			return err
 		}
 		d.Day = list[number-first].Day

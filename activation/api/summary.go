@@ -20,6 +20,7 @@ type Summary struct {
 	States      []Count     `json:"states"` // entitlements
 	Expiring    int         `json:"expiring"`
 	Unactivated int         `json:"unactivated"`
+	Unused      int         `json:"unused"`                // unactivated, or hosted and without a first device
 	Outgrown    int         `json:"outgrown"`              // items that customers use up before their license ends
 	Undelivered int         `json:"undelivered"`           // messages that were given up in the last 7 days
 	MailSet     bool        `json:"mailSet"`               // a mail server; without one, links are shown instead
@@ -63,6 +64,7 @@ func showSummary(x *apiRequest, tx *store.Tx) (answer Summary, err error) {
 		args  []any
 	}{
 		{&answer.Expiring, "SELECT count(*) FROM entitlements WHERE " + expiringBetween, []any{now, now + expiringSeconds}},
+		{&answer.Unused, "SELECT count(*) FROM " + unusedEntitlements, nil},
 		{&answer.Undelivered, "SELECT count(*) FROM deliveries WHERE state = 'failed' AND doc ->> '$.last' > ?", []any{now - 7*day}},
 	} {
 		if *c.to, _, err = store.Value[int](tx, c.query, c.args...); err != nil {

@@ -17,14 +17,15 @@ type Item struct {
 	Removed           bool
 	Quota             uint64
 	Usage             struct {
-		Charged    uint64 // scans or pages that count against the quota
-		SetAside   uint64 // for devices, which may have used them
-		Held       uint64 // seats
-		Surplus    uint64 // seats beyond the quota
-		Waiting    uint64 // devices in the queue
-		Overuse    uint64 // units drawn from the overuse budget
-		PeriodFrom time.Time
-		NextPeriod time.Time
+		Authorizations uint64 // check-ins that were ever granted
+		Charged        uint64 // scans or pages that count against the quota
+		SetAside       uint64 // for devices, which may have used them
+		Held           uint64 // seats
+		Surplus        uint64 // seats beyond the quota
+		Waiting        uint64 // devices in the queue
+		Overuse        uint64 // units drawn from the overuse budget
+		PeriodFrom     time.Time
+		NextPeriod     time.Time
 	}
 }
 

@@ -15,15 +15,19 @@ import (
 // lowPercent is the use of a quota at which its buyer gets a first mail.
 const lowPercent = 80
 
-// tellBuyers mails the buyers whose scans or pages are nearly or wholly used up.
-func (k *Keeper) tellBuyers(ctx context.Context, link *hosts.Link) error {
+// readUse notes first devices, and mails the buyers whose scans or pages are nearly or wholly used up.
+func (k *Keeper) readUse(ctx context.Context, link *hosts.Link) error {
 	now := k.Unix()
 	moved, err := k.movedPortions(ctx, link, now)
 	if err != nil {
 		return err
 	}
 	var low []hosts.Item
+	var served []string
 	err = link.EachItem(ctx, func(it hosts.Item) {
+		if it.Usage.Authorizations > 0 {
+			served = append(served, it.LicenseID)
+		}
 		it.Usage.Charged = it.ChargedAt(now)
 		if p, has := moved[it.LicenseID+"/"+it.ItemID]; has { // the host has only the rest of the quota
 			it.ItemID, it.Quota, it.Usage.Charged = p.ID, p.Quota, it.Usage.Charged+p.Elsewhere
@@ -35,6 +39,9 @@ func (k *Keeper) tellBuyers(ctx context.Context, link *hosts.Link) error {
 			low = append(low, it)
 		}
 	})
+	if err == nil {
+		err = k.noteFirstDevices(ctx, link, served)
+	}
 	for i := 0; i < len(low) && err == nil; i++ {
 		err = k.Store.Write(ctx, func(tx *store.Tx) error { return k.quotaAlert(tx, link, low[i]) })
 	}

@@ -72,7 +72,7 @@ func (k *Keeper) watchHost(ctx context.Context, link *hosts.Link, forced bool) e
 	watch.started = status.Started
 	failure := k.compare(ctx, link)
 	if failure == nil {
-		failure = k.tellBuyers(ctx, link)
+		failure = k.readUse(ctx, link)
 	}
 	return k.noteComparison(ctx, link, failure)
 }

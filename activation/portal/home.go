@@ -77,7 +77,7 @@ func sumOf(days []api.DayOfSales) api.DayOfSales {
 	for _, d := range days {
 		sum.Sold += d.Sold
 		sum.Trials += d.Trials
-		sum.Activated += d.Activated
+		sum.FirstUsed += d.FirstUsed
 	}
 	return sum
 }
@@ -87,7 +87,7 @@ func (p *homePage) draw(days []api.DayOfSales) {
 	var sold, trials, activated []uint64
 	for bar := range slices.Chunk(days, p.Period.days) {
 		sum := sumOf(bar)
-		times, activated = append(times, sum.Day.Unix()), append(activated, sum.Activated)
+		times, activated = append(times, sum.Day.Unix()), append(activated, sum.FirstUsed)
 		sold, trials = append(sold, sum.Sold), append(trials, sum.Trials)
 	}
 	p.Sales = &pages.Chart{Kind: "bars", Grain: "day", Zone: "UTC", Times: times}

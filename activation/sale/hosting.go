@@ -41,6 +41,8 @@ type HostState struct {
 	LeftBehind uint32 `json:"leftBehind,omitempty"` // the last revision on a host that was removed
 	Overwrite  bool   `json:"overwrite,omitempty"`  // the next file replaces a newer one of the host
 
+	FirstDevice int64 `json:"firstDevice,omitempty"` // when a comparison first found one, unix seconds
+
 	Counts []movedCount      `json:"counts,omitempty"`
 	Told   map[string]string `json:"told,omitempty"` // the last mail about each item's quota, see package hostsync
 }
@@ -51,6 +53,8 @@ type Hosting struct {
 	Project string    `json:"project,omitempty"` // its id on the host
 	Waiting time.Time `json:"waiting,omitzero"`  // since when the host lacks a change; missing if it has all
 	Error   string    `json:"error,omitempty"`   // why the change was refused
+	// FirstDevice is when the host first served a device. It is noticed within 15 minutes.
+	FirstDevice time.Time `json:"firstDevice,omitzero"`
 	// Newer says that the host has a file that this server does not know, as after a restore. Only GET of one
 	// entitlement has it.
 	Newer bool `json:"newer,omitempty"`
@@ -62,6 +66,7 @@ func (e *Record) hostingView() *Hosting {
 		return nil
 	}
 	v := &Hosting{Host: h.Host, Waiting: words.UnixTime(h.Waiting), Error: h.Error}
+	v.FirstDevice = words.UnixTime(h.FirstDevice)
 	if h.Host != "" {
 		v.Project = e.Project().ID()
 	}

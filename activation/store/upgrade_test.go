@@ -112,7 +112,7 @@ func TestUpgradeCountsSales(t *testing.T) {
 		got, err = Values[string](tx, "SELECT concat_ws(' ', day, kind, n) FROM daily_sales ORDER BY day, kind")
 		return err
 	})
-	if want := []string{"1 sold 2", "1 trial 1", "2 activated 1"}; err != nil || !slices.Equal(got, want) {
+	if want := []string{"1 sold 2", "1 trial 1", "2 activated 1", "2 first use 1"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("days, kinds and counts are %q, want %q (%v)", got, want, err)
 	}
 }
