@@ -57,6 +57,7 @@ func accessTable(license string) []accessRow {
 		{"GET", e + "/use", nil, access.Support}, {"GET", e + "/key", nil, access.Support},
 		{"POST", e + "/free-seat", SeatToFree{}, access.Support}, {"POST", e + "/hosting", MoveToHost{}, access.Issuer},
 		{"POST", "customers/x/erasure", nil, access.Owner}, {"GET", "customers/x/erasure", nil, access.Auditor},
+		{"GET", "links", nil, access.Auditor}, {"PATCH", "links", Links{}, access.Owner},
 		{"GET", "brand", nil, access.Auditor}, {"GET", "logo", nil, access.Auditor},
 		{"PUT", "logo", "", access.Owner}, {"DELETE", "logo", nil, access.Owner},
 		{"GET", "accounts", nil, access.Owner}, {"PUT", "accounts/x", accounts.AccountChange{}, access.Owner}, {"DELETE", "accounts/x", nil, access.Owner},

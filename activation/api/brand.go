@@ -21,6 +21,7 @@ import (
 type Brand struct {
 	Vendor string `json:"vendor"`
 	Logo   string `json:"logo,omitempty"` // changes with the picture; missing without one
+	Links  Links  `json:"links,omitzero"`
 }
 
 // Limits of a logo.
@@ -63,6 +64,9 @@ func showBrand(_ *apiRequest, tx *store.Tx) (b Brand, err error) {
 		return b, err
 	}
 	b.Vendor = key.Vendor
+	if b.Links, err = linksOf(tx); err != nil {
+		return b, err
+	}
 	err = tx.Setting(logoNameSetting, &b.Logo)
 	return b, err
 }

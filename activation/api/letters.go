@@ -26,6 +26,9 @@ func (s *Server) letter(tx *store.Tx, e *outbox.Event, _ string) (*outbound.Lett
 		return nil, err
 	}
 	data := letterData{}
+	if data.Links, err = linksOf(tx); err != nil {
+		return nil, err
+	}
 	if data.License, err = s.licenseView(tx, &row); err != nil {
 		return nil, err
 	}
@@ -58,7 +61,7 @@ func htmlOf(paragraphs []string) string {
 	out.WriteString("<!doctype html>\n<html><body style=\"font-family:sans-serif;font-size:15px;line-height:1.5\">\n")
 	for _, paragraph := range paragraphs {
 		escaped := strings.ReplaceAll(html.EscapeString(paragraph), "\n", "<br>")
-		if strings.HasPrefix(escaped, "http") && !strings.ContainsAny(escaped, " <") {
+		if isLink(paragraph) {
 			escaped = `<a href="` + escaped + `">` + escaped + `</a>`
 		}
 		out.WriteString("<p>" + escaped + "</p>\n")
@@ -79,6 +82,7 @@ type Placeholder struct {
 type letterData struct {
 	License License
 	Changes []string
+	Links   Links
 	ActivationCode
 }
 
@@ -105,6 +109,11 @@ var placeholders = []Placeholder{
 	{"{changes}", "what is new in it, a line for each change", func(d *letterData) string { return bullets(d.Changes) }},
 	{"{link}", "page where the customer activates and downloads", func(d *letterData) string { return d.KeyLink }},
 	{"{code}", "activation code", func(d *letterData) string { return d.Code }},
+	{"{shop}", "link to your shop, if you have set one", func(d *letterData) string { return d.Links.Shop }},
+	{"{support}", "link to your support, if you have set one", func(d *letterData) string { return d.Links.Support }},
+	{"{privacy}", "link to your privacy notice, if you have set one", func(d *letterData) string {
+		return d.Links.Privacy
+	}},
 }
 
 func bullets(lines []string) string {
@@ -122,6 +131,7 @@ var exampleLetter = letterData{
 		Standing: Standing{LastDay: "31 Dec 2027"},
 		Items:    []ItemSummary{{Sentence: "Barcode Reader for 50 devices, until 31 Dec 2027"}},
 	},
+	Links:          Links{"https://example.com/shop", "https://example.com/support", "https://example.com/privacy"},
 	Changes:        []string{"Barcode Reader, Quantity: 50 instead of 25"},
 	ActivationCode: ActivationCode{Code: "ABCDE-FGHJK-MNPQR-STVWX-YZ234", KeyLink: "https://activate.example.com/open"},
 }

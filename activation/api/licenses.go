@@ -33,6 +33,7 @@ type License struct {
 	Items        []ItemSummary  `json:"items"`
 	Devices      bool           `json:"devices,omitempty"`   // it is for single devices, not for servers
 	Hosted       bool           `json:"hosted,omitempty"`    // the vendor's host serves it
+	OneSeat      bool           `json:"oneSeat,omitempty"`   // it is for a single device or person
 	WasHosted    bool           `json:"wasHosted,omitempty"` // it can move back there
 	ServersMax   int            `json:"serversMax"`
 	MovesLeft    int            `json:"movesLeft"`
@@ -101,6 +102,7 @@ func (s *Server) licenseView(tx *store.Tx, row *store.Row[sale.Record]) (v Licen
 		Devices: e.Devices, ServersMax: e.ServersMax, MovesLeft: max(e.MovesMax-e.Moves, 0), Servers: all.Servers, Revision: e.Revision, Activated: words.UnixTime(e.Activated),
 		LastDay: all.LastDay, SupportEnd: all.SupportEnd, Needs: all.Needs, VendorKey: key.Public,
 		Hosted: e.IsHosted(), WasHosted: e.Hosting != nil && e.Hosting.Moved, Recurring: e.Recurring && !e.Canceled,
+		OneSeat: e.IsForOneSeat(),
 	}
 	if v.Items, err = e.Summary(tx); err != nil {
 		return v, err

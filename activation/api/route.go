@@ -82,7 +82,7 @@ func (s *Server) staffRoutes() []route {
 		s.enterRoutes(), s.accountRoutes(), s.productRoutes(), s.templateRoutes(), s.customerListRoutes(),
 		s.entitlementRoutes(), s.activationRoutes(), s.fileRoutes(), s.deviceLicenseRoutes(), s.renewalRoutes(), s.statementRoutes(),
 		s.usageRoutes(), s.importRoutes(), s.summaryRoutes(), s.auditRoutes(), s.signerRoutes(), s.messageRoutes(),
-		s.mailTextRoutes(), s.backupRoutes(), s.hostRoutes(), s.logoRoutes(), erasureRoutes(),
+		s.mailTextRoutes(), s.backupRoutes(), s.hostRoutes(), s.logoRoutes(), linkRoutes(), erasureRoutes(),
 		hostedRoutes("entitlements", namedEntitlement, access.Support, access.Issuer),
 	)
 	return append(routes, s.description(s.staffRoutes, "muster activation API"))

@@ -37,6 +37,15 @@ var logoGroup = group{"logo", "Set the logo of the customers' portal", []verb{
 	{use: "remove", short: "Remove the logo", method: "DELETE", path: "logo"},
 }}
 
+var linksGroup = group{"links", "Link the customers' pages and mails to your shop and support", []verb{
+	{use: "show", short: "Show the links", method: "GET", path: "links"},
+	{use: "set", short: `Set links; "" removes one, and the others stay`, method: "PATCH", path: "links", fields: []field{
+		{"shop", "shop", text, "where customers buy and renew"},
+		{"support", "support", text, "where they ask for help: a page, or mailto:ADDRESS"},
+		{"privacy", "privacy", text, "your privacy notice"},
+	}},
+}}
+
 // noteUnplaced says how many licenses have no host.
 func noteUnplaced(_ map[string]any, answer []byte) string {
 	var list api.HostList

@@ -10,7 +10,7 @@ import (
 var queryUsage = map[string]string{
 	"search":       "words that begin with these, such as a name, a mail address, an id or a server UUID",
 	"state":        "draft, active, suspended, revoked or ended",
-	"show":         "expiring, unactivated, or waiting for their host",
+	"show":         "expiring, unactivated, unused (also hosted ones without a device), or waiting for their host",
 	"host":         "only the entitlements of this host",
 	"for":          "kind of license: hosted, servers or devices (default: servers, and a change also for devices)",
 	"fit":          "full, outgrows, unused, fits or unknown",
@@ -186,6 +186,7 @@ var groups = []group{
 	}},
 	hostGroup,
 	logoGroup,
+	linksGroup,
 	{"account", "Manage the accounts of your staff", []verb{
 		{use: "list", short: "List the accounts",
 			method: "GET", path: "accounts",

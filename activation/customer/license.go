@@ -32,21 +32,21 @@ func (p *licensePage) Leaving() (list []string) {
 }
 
 // Advice is what the buyer can do about a license that is not simply active.
-func (p *licensePage) Advice() string {
+func (p *licensePage) Advice(vendor pages.Brand) template.HTML {
 	over := p.Standing.Text == string(api.Ended) || p.Standing.Text == itemwords.InGrace
 	switch {
 	case over && p.Trial != "":
-		return "Buy a license from " + p.Vendor + " to go on."
+		return "Buy a license from " + shopLink(vendor) + " to go on."
 	case over && p.Hosted:
-		return "Renew it with " + p.Vendor + ", and the program goes on with the same activation code."
+		return "Renew it with " + shopLink(vendor) + ", and the program goes on with the same activation code."
 	case over:
-		return "Renew it with " + p.Vendor + " to go on."
+		return "Renew it with " + shopLink(vendor) + " to go on."
 	case p.State == api.Active:
 		return ""
 	case p.Hosted:
-		return "The program does not start. Ask " + p.Vendor + " about it."
+		return "The program does not start. Ask " + supportLink(vendor) + " about it."
 	}
-	return "It can’t be activated or moved now. Ask " + p.Vendor + " about it."
+	return "It can’t be activated or moved now. Ask " + supportLink(vendor) + " about it."
 }
 
 // Usable reports whether the license can be activated and moved. Its state may be an hour behind its end.

@@ -88,8 +88,10 @@ func New(c Config) *Portal {
 }
 
 var functions = template.FuncMap{
-	"dates": itemwords.Dates,
-	"inc":   func(n int) int { return n + 1 },
+	"dates":   itemwords.Dates,
+	"support": supportLink,
+	"linked":  linked,
+	"inc":     func(n int) int { return n + 1 },
 	"serversHint": func(most int) string {
 		if most == 1 {
 			return "Paste it as it is."

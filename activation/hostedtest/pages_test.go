@@ -16,6 +16,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"muster/activation/api"
+	"muster/activation/signer"
 	"muster/internal/accounts"
 	"muster/internal/testing/browsertest"
 	"muster/internal/testing/proof"
@@ -96,6 +97,9 @@ func TestBuyerTour(t *testing.T) {
 	b.Open(key.Page)
 	b.Sees("<b>new</b> PC")
 	b.Sees("You can free another device from")
+	b.Holds(`!/colleagues/.test(document.body.innerText)`)
+	bed.amend(e, api.Amendment{Terms: signer.Terms{"Quota": "2"}})
+	b.Open(key.Page)
 	b.Click("#key-title")
 	b.Click("#show-key")
 	b.Sees(key.LicenseKey)
@@ -130,15 +134,7 @@ func TestStaffTour(t *testing.T) {
 	bed.Hosts = append(bed.Hosts, host)
 	token, err := host.NewToken()
 	bed.must(err)
-	var link struct{ Path string }
-	owner := accounts.AccountChange{Role: "owner", Password: "a long password of Ada"}
-	bed.must(bed.Call("PUT", "accounts/ada", owner, nil))
-	bed.must(bed.Call("POST", "accounts/ada/login-link", nil, &link))
-
-	b := browsertest.New(t, "", bed.StaffURL())
-	b.Open(link.Path)
-	b.Click("form button")
-	b.Sees("Needs attention")
+	b := ownersBrowser(t, bed)
 	b.Open("hosts")
 	b.Click("#new-host")
 	b.Fill("#host-name", "host2")
@@ -243,4 +239,59 @@ func TestPagesOfEachState(t *testing.T) {
 	look("staff-grace", "entitlements/"+own.License, ".head .state-bad", "in grace")
 	bed.ahead.Store(int64(380 * 24 * time.Hour))
 	look("own-ended", own.Link, ".head .state-idle", "Ended")
+}
+
+func ownersBrowser(t *testing.T, bed *bed) *browsertest.Browser {
+	var link struct{ Path string }
+	owner := accounts.AccountChange{Role: "owner", Password: "a long password of Ada"}
+	bed.must(bed.Call("PUT", "accounts/ada", owner, nil))
+	bed.must(bed.Call("POST", "accounts/ada/login-link", nil, &link))
+
+	b := browsertest.New(t, "", bed.StaffURL())
+	b.Open(link.Path)
+	b.Click("form button")
+	b.Sees("Needs attention")
+	return b
+}
+
+// An owner sets the links that a buyer needs, and later erases the buyer. [SALE-7]
+func TestLinksAndErasureTour(t *testing.T) {
+	proof.Long(t)
+	bed := newBed(t)
+	e, _ := bed.twoBuyers()
+	idle := bed.sold("subscription", "maria@example.org", "Quota", "1")
+	bed.check("host1")
+	b := ownersBrowser(t, bed)
+	b.Sees("no device yet")
+	shoot(b, "staff-home", 1280)
+	b.Open("settings/logo")
+	b.Fill("#links-shop", "https://example.com/shop")
+	b.Fill("#links-support", "mailto:help@example.com")
+	b.Fill("#links-privacy", "https://example.com/privacy")
+	b.Click("#set-links")
+	b.Sees("The links are saved")
+	shoot(b, "staff-links", 1280)
+
+	buyer := browsertest.New(t, "", strings.TrimSuffix(bed.Portal, "/"))
+	bed.must(bed.SetState(idle.License, api.Suspended))
+	buyer.Open(idle.Link)
+	buyer.Holds(`document.querySelector("#standing a")?.href == "mailto:help@example.com"`)
+	bed.must(bed.SetState(idle.License, api.Ended))
+	buyer.Open(idle.Link)
+	buyer.Holds(`document.querySelector("#standing a")?.href == "https://example.com/shop"`)
+	shoot(buyer, "buyer-ended", 390)
+
+	bed.must(bed.Hosts[0].Stop())
+	b.Open("customers/" + e.Organization)
+	b.Click("#erase")
+	b.Click("#confirm button[value=yes]")
+	b.Sees("host1 has not finished erasing")
+	shoot(b, "staff-erasure", 1280)
+	bed.must(bed.Hosts[0].Start())
+	bed.awaitErasure(e)
+	b.Open("customers/" + e.Organization)
+	b.Sees("This customer was erased")
+	buyer.Open(e.Link)
+	buyer.Sees("Unnamed device")
+	shoot(buyer, "buyer-erased", 390)
 }

@@ -15,6 +15,7 @@ var hostRoutes = map[string]handler{
 	"GET /hosts": showHosts, "POST /hosts": setHost, "POST /hosts/{name}": setHost,
 	"POST /hosts/{name}/check": checkHost, "POST /hosts/{name}/closed": closeHost,
 	"POST /hosts/{name}/remove": removeHost, "POST /logo": setLogo, "POST /logo/remove": removeLogo,
+	"POST /links": setLinks,
 }
 
 type hostsPage struct {
@@ -117,6 +118,17 @@ func setLogo(x *pageRequest) error {
 		return err
 	}
 	return x.Done(logoPath, "Your customers see this logo now.")
+}
+
+func setLinks(x *pageRequest) error {
+	return x.submit("links", showLogo, func() error {
+		form := x.R.PostForm
+		in := map[string]string{"shop": form.Get("shop"), "support": form.Get("support"), "privacy": form.Get("privacy")}
+		if err := x.api.Change(http.MethodPatch, "links", in, nil); err != nil {
+			return err
+		}
+		return x.Done(logoPath, "The links are saved.")
+	})
 }
 
 func removeLogo(x *pageRequest) error {

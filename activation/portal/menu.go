@@ -26,7 +26,7 @@ const (
 var settings = pages.Section{Path: "settings", Title: "Settings", Icon: "settings", Tabs: []pages.Section{
 	{Path: "messages", Title: "Messages", Icon: "mail",
 		Purpose: "The mail server, your mails to customers, and webhooks for your shop."},
-	{Path: logoPath, Title: "Logo", Icon: "world",
+	{Path: logoPath, Title: "Logo and links", Icon: "world",
 		Purpose: "How your customers’ pages show you."},
 	{Path: "signer", Title: "Signing key", Icon: "key",
 		Purpose: "The public key for your applications, and every signature."},
@@ -54,7 +54,7 @@ func showLogo(x *pageRequest) error {
 	if err := x.getAll(map[string]any{"brand": &data.Brand, "summary": &data.Summary}); err != nil {
 		return err
 	}
-	return x.Show("logo", "Logo", &data)
+	return x.Show("logo", "Logo and links", &data)
 }
 
 func showBackup(x *pageRequest) error {

@@ -139,7 +139,7 @@ var deeds = map[string]string{
 	"signer.unlock": "unlocked the", "signer.limit": "set the limit of the", "server.backup": "downloaded a backup of the",
 	"webhook.set": "set the webhook", "webhook.remove": "removed the webhook", "mail.set": "set the server for", "mail.remove": "removed the server for",
 	"host.set": "connected the host", "host.change": "closed or opened the host", "host.remove": "removed the host",
-	"logo.set": "set the", "logo.remove": "removed the",
+	"logo.set": "set the", "logo.remove": "removed the", "links.set": "set the",
 	"license.free-seat": "freed a seat of the license", "entitlement.key": "looked at the license key of",
 	"mail-text.set": "changed the mail text", "mail-text.reset": "put back the original mail text", "statement.keep": "kept a usage statement of the server",
 }

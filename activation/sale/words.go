@@ -202,3 +202,11 @@ func StateOf(state State, it *license.Item, now int64) string {
 	}
 	return itemwords.StateAt(it, now)
 }
+
+// IsForOneSeat reports whether each item is for a single device or person. Colleagues can share a floating seat.
+func (e *Record) IsForOneSeat() bool {
+	return !slices.ContainsFunc(e.Items, func(item signer.Terms) bool {
+		way, _ := license.ParseChargeWay(item["ChargeWay"]) // the items were checked
+		return item["Revoked"] == "" && (item["Quota"] != "1" || way.Period() == 0)
+	})
+}

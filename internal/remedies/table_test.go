@@ -19,7 +19,7 @@ import (
 )
 
 var table = slices.Concat(keyRows, termRows, projectRows, quotaRows, serverRows,
-	freeingRows, limitRows, deviceLicenseRows, hostedRows, saleRows, importRows, erasureRows,
+	freeingRows, limitRows, deviceLicenseRows, hostedRows, saleRows, importRows, erasureRows, linkRows,
 	startRows, problemRows, alarmRows, clusterAlarmRows)
 
 // row is one trouble.
