@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/activation/api"
+	"muster/activation/signer"
 	"muster/admin"
 	"muster/client"
 	"muster/client/spool"
@@ -173,4 +174,32 @@ func TestErasureReachesEveryNode(t *testing.T) {
 	b.lacksZenobia()
 	b.must(c.Mend())
 	b.backupHas(c.nodes[2].admin, "quentin")
+}
+
+// A sale that a restore has lost comes back under an interim id, and with another customer number than on its host.
+func TestErasureOfAResentSale(t *testing.T) {
+	proof.Slow(t)
+	b := newBed(t)
+	host, restore := b.Hosts[0], b.backup()
+	var e api.Entitlement
+	order := api.Order{
+		Order: "1001", Template: "perpetual", Terms: signer.Terms{"Quota": "1"},
+		Customer: api.Customer{Contacts: []string{"zenobia@example.org"}},
+	}
+	b.must(b.Call("POST", "entitlements", order, &e))
+	id := e.License
+	b.must(b.Arrived(id))
+	b.licensed(b.key(e), "Zenobia's PC")
+	b.must(host.Stop())
+	restore()
+	b.must(b.Call("POST", "entitlements", order, &e))
+	b.must(host.Start())
+	b.check("host1")
+	b.must(b.Arrived(id))
+	b.amend(b.entitlement(id), api.Amendment{Contacts: &[]string{"zenobia@work.example"}})
+
+	b.erase(e)
+	b.awaitErasure(e)
+	b.backupHas(b.staff)
+	b.backupHas(host.admin)
 }
