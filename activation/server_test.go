@@ -155,6 +155,6 @@ func (b *bed) call(method, path, in string, out any) {
 
 func (b *bed) sold(customer string) (e api.Entitlement) {
 	b.t.Helper()
-	b.call("POST", "entitlements", `{"customer": {"name": "`+customer+`", "contacts": ["licenses@example.com"]}, "template": "reader-pro", "terms": {"Quota": 25}, "order": "A-1001"}`, &e)
+	b.call("POST", "entitlements", `{"customer": {"name": "`+customer+`", "contacts": ["licenses@example.com"]}, "template": "reader-pro", "terms": {"Quota": 25}, "order": "A-1001", "line": "`+customer+`"}`, &e)
 	return e
 }

@@ -95,7 +95,7 @@ func (cl Clerk) edit(
 	}
 	e.Stated = false
 	if e.Order != before.Order { // it is another sale now
-		e.Line, e.NamedLine, e.Facts = "", false, nil
+		e.Line, e.First, e.Facts = "", "", nil
 	}
 	return cl.conclude(tx, row, before, a)
 }

@@ -193,7 +193,7 @@ func (e *Record) become(next *Record, at int64) error {
 		return web.Conflict("license %s has device licenses, which article %s would not count; sell a new license",
 			e.License, next.Template)
 	}
-	e.Line, e.Template, e.Articles, e.Recurring = e.OrderedAs(), next.Template, next.Articles, next.Recurring
+	e.First, e.Template, e.Articles, e.Recurring = e.OrderedAs(), next.Template, next.Articles, next.Recurring
 	e.Items, e.Alias, e.Trial, e.Replaced, e.leftOut = next.Items, next.Alias, next.Trial, nil, next.leftOut
 	e.ServersMax, e.MovesMax = max(e.ServersMax, next.ServersMax), max(e.MovesMax, next.MovesMax)
 	e.SupportEnd = cmp.Or(e.SupportEnd, next.SupportEnd)

@@ -107,7 +107,7 @@ func (e *erasure) eraseRecords(tx *store.Tx) error {
 	if err := e.EraseOnHosts(tx, hosted); err != nil {
 		return err
 	}
-	return tx.Run("UPDATE entitlements SET doc = json_set(json_remove(doc, '$.note', '$.contacts'), "+
+	return tx.Run("UPDATE entitlements SET doc = json_set(json_remove(doc, '$.note', '$.contacts', '$.buyer'), "+
 		"'$.erased', json('true')) WHERE organization = ?", e.organization)
 }
 

@@ -119,7 +119,7 @@ func (cl Clerk) TakeFacts(tx *store.Tx, in Facts) (FactsTaken, error) {
 func (cl Clerk) updateSale(tx *store.Tx, row *store.Row[Record], line string, f *keptFacts) (taken FactsTaken, err error) {
 	switch e := &row.V; {
 	case e.Facts == nil || f.compare(e.Facts) > 0:
-		e.nameLine(line)
+		e.Line = cmp.Or(line, e.Line)
 		taken.Outcome, err = cl.takeNewer(tx, row, f)
 	case f.compare(e.Facts) == 0:
 		taken.Outcome = "unchanged"
@@ -131,12 +131,6 @@ func (cl Clerk) updateSale(tx *store.Tx, row *store.Row[Record], line string, f 
 	}
 	taken.Entitlement, err = cl.withCode(tx, &row.V)
 	return taken, err
-}
-
-func (e *Record) nameLine(line string) {
-	if line != "" {
-		e.Line, e.NamedLine = line, true
-	}
 }
 
 func (cl Clerk) takeNewer(tx *store.Tx, row *store.Row[Record], f *keptFacts) (outcome string, err error) {

@@ -16,22 +16,26 @@ import (
 // Order and article identify a sale [SALE-1]. The article is the one that was ordered first, or else the shop's name for
 // the line of the order. Companies bring their own order numbers, so two customers may have the same one.
 
-// OrderedAs is the line of the order: the shop's name for it, or the first article.
-func (e *Record) OrderedAs() string { return cmp.Or(e.Line, e.Template) }
+// OrderedAs is the article that was ordered first.
+func (e *Record) OrderedAs() string { return cmp.Or(e.First, e.Template) }
 
-// salesOf are the licenses of an order's line. An order without a line also finds a license by its present article. Facts
-// with a line also find a sale of its article that was entered without.
+// linesMax is how many licenses of one order number are searched, the newest first.
+const linesMax = 1000
+
+// salesOf are the licenses of an order's line. An order without a line also finds a license by its first or present
+// article. Facts with a line also find a sale of their article that was entered without.
 func salesOf(tx *store.Tx, in *Order) (found []store.Row[Record], err error) {
 	if in.Order == "" {
 		return nil, nil
 	}
-	rows, err := Records.All(tx, "doc ->> '$.order' = ? AND ? IN ('', license) ORDER BY id", in.Order, in.License)
+	rows, err := Records.All(tx, "doc ->> '$.order' = ? AND ? IN ('', license) ORDER BY id DESC LIMIT ?",
+		in.Order, in.License, linesMax)
 	var byArticle []store.Row[Record]
 	for _, row := range rows {
 		switch e := &row.V; {
-		case e.OrderedAs() == cmp.Or(in.Line, in.Template):
+		case cmp.Or(e.Line, e.OrderedAs()) == cmp.Or(in.Line, in.Template):
 			found = append(found, row)
-		case e.Template == in.Template && (in.Line == "" || in.facts != nil && !e.NamedLine):
+		case e.hasArticle(in.Template) && (in.Line == "" || in.facts != nil && e.Line == ""):
 			byArticle = append(byArticle, row)
 		}
 	}
@@ -40,6 +44,8 @@ func salesOf(tx *store.Tx, in *Order) (found []store.Row[Record], err error) {
 	}
 	return found, err
 }
+
+func (e *Record) hasArticle(name string) bool { return name == e.Template || name == e.OrderedAs() }
 
 // earlierSales are the licenses that an order's line has given to its buyer. It refuses an order that may be the sale of
 // another customer, sent again with a corrected name or address.
@@ -60,7 +66,7 @@ func earlierSales(tx *store.Tx, in *Order) (own []store.Row[Record], err error) 
 	if len(own) > 0 || in.Customer.Organization != "" {
 		return own, nil
 	}
-	return nil, checkKnownBuyer(tx, in, &rows[0].V)
+	return nil, checkOtherBuyer(tx, in, rows)
 }
 
 // isSoldTo reports whether an order names the license's customer: by number, or by name and address [ACT-4]. A shop
@@ -70,21 +76,54 @@ func (e *Record) isSoldTo(tx *store.Tx, in *Order) (bool, error) {
 	if given.Organization == e.Organization || in.facts != nil && (e.Facts != nil || given.isEmpty()) {
 		return true, nil
 	}
-	known, err := CustomerOf(tx, e.Organization)
-	known.Contacts = append(known.Contacts, e.Contacts...)
+	if given.Organization != "" && !isMadeNumber(e.Organization) {
+		return false, nil
+	}
+	asOrdered := e.Buyer == in.buyerDigest() || e.Erased && e.MailCheck == in.mailCheck()
+	if given.Organization == "" && asOrdered {
+		return true, nil
+	}
+	known, err := e.buyer(tx)
 	named := !given.HasName() || !known.HasName() || known.SameName(given)
-	numbered := given.Organization != "" && !isMadeNumber(e.Organization)
-	return named && !numbered && slices.ContainsFunc(given.Contacts, known.HasMail), err
+	return named && slices.ContainsFunc(given.Contacts, known.HasMail), err
 }
 
-func checkKnownBuyer(tx *store.Tx, in *Order, other *Record) error {
-	candidates, err := sharingMailWith(tx, &in.Customer)
-	if err != nil || candidates.withMail(&in.Customer) != nil {
+// buyer is the license's customer, with the license's own addresses too.
+func (e *Record) buyer(tx *store.Tx) (Customer, error) {
+	c, err := CustomerOf(tx, e.Organization)
+	c.Contacts = append(c.Contacts, e.Contacts...)
+	return c, err
+}
+
+// buyerDigest finds an order again after its customer's name and addresses have changed.
+func (in *Order) buyerDigest() string {
+	return digestOf(NameKey(in.Customer.Name), in.Customer.ContactsKey())
+}
+
+// mailCheck tells buyers with the same order number apart, on a host and after an erasure. Its 16 bits identify nobody.
+func (in *Order) mailCheck() string {
+	return digestOf(cmp.Or(in.Customer.ContactsKey(), NameKey(in.Customer.Name)))[:4]
+}
+
+// checkOtherBuyer refuses a new customer who has the name or an address of an earlier buyer of this order.
+func checkOtherBuyer(tx *store.Tx, in *Order, earlier []store.Row[Record]) error {
+	given := &in.Customer
+	candidates, err := sharingMailWith(tx, given)
+	if err != nil || candidates.withMail(given) != nil {
 		return err
 	}
-	return web.RefuseField(http.StatusConflict, "conflict", "order", "order %s was sold already to customer %s, as "+
-		"license %s; for another buyer, give another order number or that buyer's customer number",
-		in.Order, other.Organization, other.License)
+	for _, row := range earlier {
+		known, err := row.V.buyer(tx)
+		if err != nil {
+			return err
+		}
+		if row.V.Erased || !given.HasName() || known.SameName(given) || slices.ContainsFunc(given.Contacts, known.HasMail) {
+			return web.RefuseField(http.StatusConflict, "conflict", "order", "order %s was sold already to customer %s, "+
+				"as license %s; for another buyer, give another order number or that buyer's customer number",
+				in.Order, known.Organization, row.V.License)
+		}
+	}
+	return nil
 }
 
 // repeatedSale is the license that an order has made before, nil for none.
@@ -114,7 +153,7 @@ func (e *Record) fulfills(in *Order) bool {
 	}
 	firstDay, _, _ := strings.Cut(e.Items[0]["Start"], "T")
 	fits := func(asked, sold string) bool { return asked == "" || DayOf(asked) == sold }
-	return (in.Template == e.Template || in.Template == e.Line) && (in.Articles == 0 || in.Articles == max(e.Articles, 1)) &&
+	return e.hasArticle(in.Template) && (in.Articles == 0 || in.Articles == max(e.Articles, 1)) &&
 		fits(in.FirstDay, firstDay) && fits(in.LastDay, LastDay(e.Expires)) &&
 		slices.EqualFunc(merged(e.Items, in.Items, in.Terms), merged(e.Items, nil, nil), maps.Equal)
 }

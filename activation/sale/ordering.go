@@ -124,7 +124,7 @@ func (cl Clerk) newRecord(tx *store.Tx, in *Order, organization string) (e Recor
 		Ordered: in.digest(), OwnID: in.License != "",
 	}
 	e.License, e.Organization, e.Bindings = cmp.Or(in.License, issue.NewLicenseID(cl.Unix())), organization, in.Bindings
-	e.nameLine(in.Line)
+	e.Line, e.Buyer, e.MailCheck = in.Line, in.buyerDigest(), in.mailCheck()
 	if in.Draft {
 		e.State = Draft
 	}

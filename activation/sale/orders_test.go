@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"muster/activation/store"
 )
 
 // [SALE-1]
@@ -18,11 +20,16 @@ func TestOrderFindsItsSale(t *testing.T) {
 	s.want("after changes and its end", fmt.Sprint(again.Code, again.Repeated), fmt.Sprint(first.Code, true))
 	s.want("by its present article", s.sell(`"order": "1", "template": "pro"`).License, first.License)
 	refuse(s, s.TakeOrder, maria+`"order": "1", "template": "monthly", "terms": {"Quota": 9}`, "with other terms")
-	refuse(s, s.TakeOrder, `"customer": {"name": "Eve", "contacts": ["eve@example.org"]}, `+order, "sold already to customer")
+	refuse(s, s.TakeOrder, `"customer": {"name": "Maria", "contacts": ["new@example.org"]}, `+order, "sold already to customer")
+	do(s, s.PutCustomer, `"organization": "`+first.Organization+`", "name": "Mary", "contacts": ["mary@example.org"]`)
+	s.want("after a change of its customer", s.sell(order).License, first.License)
+	s.must(s.Store.Write(t.Context(), func(tx *store.Tx) error { return s.Erase(tx, first.Organization) }))
+	s.want("after an erasure", s.sell(order).License, first.License)
 	for _, another := range []string{
 		maria + `"order": "1", "template": "forever"`, maria + order + `, "license": "L2"`,
 		maria + `"order": "1", "template": "forever", "line": "2"`,
 		`"customer": {"organization": "7", "name": "Beta"}, ` + order,
+		`"customer": {"name": "Eve"}, "order": "1", "template": "forever"`,
 	} {
 		s.want(another, do(s, s.TakeOrder, another).Repeated, false)
 		s.want(another+", again", do(s, s.TakeOrder, another).Repeated, true)

@@ -1,6 +1,7 @@
 package sale
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -15,6 +16,7 @@ type Receipt struct {
 	License      string    `json:"license"`
 	Organization string    `json:"organization"`
 	Sale         string    `json:"sale,omitempty"` // a digest of the order and its line
+	MailCheck    string    `json:"mailCheck,omitempty"`
 	Created      int64     `json:"created"`
 	Codes        []string  `json:"codes"`            // hashes; the first is that of Code
 	Code         []byte    `json:"code"`             // sealed
@@ -26,7 +28,7 @@ type Receipt struct {
 func (e *Record) Receipt() Receipt {
 	r := Receipt{
 		License: e.License, Organization: e.Project().Organization, Sale: e.saleDigest(), Created: e.Created,
-		Codes: e.codes(), Code: e.Code, Stated: e.Stated && e.IsHosted(),
+		Codes: e.codes(), Code: e.Code, Stated: e.Stated && e.IsHosted(), MailCheck: e.MailCheck,
 	}
 	if e.Facts != nil {
 		r.AsOf = e.Facts.AsOf
@@ -38,7 +40,7 @@ func (e *Record) saleDigest() string {
 	if e.Order == "" {
 		return ""
 	}
-	return digestOf(e.Order, e.OrderedAs())
+	return digestOf(e.Order, cmp.Or(e.Line, e.OrderedAs()))
 }
 
 // receipts are those of the licenses of which a host has a newer file than this server.
@@ -84,7 +86,8 @@ func (e *Record) lostSale(tx *store.Tx) (*Receipt, error) {
 		" ORDER BY license <> ?1, doc ->> '$.organization' <> ?3, doc ->> '$.created'", e.License, e.saleDigest(), e.Organization)
 	for _, row := range rows {
 		r := &row.V
-		renumbered := isMadeNumber(r.Organization) && isMadeNumber(e.Organization) && r.Sale == e.saleDigest()
+		renumbered := isMadeNumber(r.Organization) && isMadeNumber(e.Organization) &&
+			r.Sale == e.saleDigest() && r.MailCheck == e.MailCheck
 		if (r.License == e.License || !e.OwnID) && (r.Organization == e.Organization || renumbered) {
 			return r, nil
 		}

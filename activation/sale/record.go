@@ -1,6 +1,7 @@
 package sale
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -49,21 +50,22 @@ type Record struct {
 	Warned         int             `json:"warned,omitempty"`         // days before the end of which the customer was told last
 	CodeMailed     int64           `json:"codeMailed,omitempty"`     // when the customer asked for it last
 	ServerContacts []ServerContact `json:"serverContacts,omitempty"` // newest first
-	// Line is the shop's name for the line of the order if NamedLine, or the first article after a change of it.
-	Line       string         `json:"line,omitempty"`
-	NamedLine  bool           `json:"namedLine,omitempty"`
-	Ordered    string         `json:"ordered,omitempty"`  // a digest of the order's terms
-	OwnID      bool           `json:"ownId,omitempty"`    // the order gave the id of the license
-	Articles   int            `json:"articles,omitempty"` // how many were sold; 0 if the order did not say
-	Retired    []signer.Terms `json:"retired,omitempty"`  // items of former articles
-	Recurring  bool           `json:"recurring,omitempty"`
-	Canceled   bool           `json:"canceled,omitempty"`
-	Facts      *keptFacts     `json:"facts,omitempty"`      // nil unless a shop has stated some
-	Stated     bool           `json:"stated,omitempty"`     // they were the last change
-	Contacts   []string       `json:"contacts,omitempty"`   // in place of the customer's
-	CodeOwed   bool           `json:"codeOwed,omitempty"`   // it was over when it was sold, so no code was mailed
-	OtherCodes []string       `json:"otherCodes,omitempty"` // hashes of codes that a restore had lost
-	lost       *Receipt       // of this order, see lostSale
+	Line           string          `json:"line,omitempty"`           // the shop's name for the line of the order
+	First          string          `json:"first,omitempty"`          // the template that was ordered, once it has changed
+	Buyer          string          `json:"buyer,omitempty"`          // a digest of the order's name and addresses
+	MailCheck      string          `json:"mailCheck,omitempty"`      // see [Order.mailCheck]
+	Ordered        string          `json:"ordered,omitempty"`        // a digest of the order's terms
+	OwnID          bool            `json:"ownId,omitempty"`          // the order gave the id of the license
+	Articles       int             `json:"articles,omitempty"`       // how many were sold; 0 if the order did not say
+	Retired        []signer.Terms  `json:"retired,omitempty"`        // items of former articles
+	Recurring      bool            `json:"recurring,omitempty"`
+	Canceled       bool            `json:"canceled,omitempty"`
+	Facts          *keptFacts      `json:"facts,omitempty"`      // nil unless a shop has stated some
+	Stated         bool            `json:"stated,omitempty"`     // they were the last change
+	Contacts       []string        `json:"contacts,omitempty"`   // in place of the customer's
+	CodeOwed       bool            `json:"codeOwed,omitempty"`   // it was over when it was sold, so no code was mailed
+	OtherCodes     []string        `json:"otherCodes,omitempty"` // hashes of codes that a restore had lost
+	lost           *Receipt        // of this order, see lostSale
 	// Row is the digest of the row from which an import sold this; "" if it is not known.
 	Row string `json:"row,omitempty"`
 	// Erased says that its buyer was erased, so its host keeps no names of devices [SALE-7].
@@ -137,7 +139,7 @@ func (e *Record) View(customer string) Entitlement {
 		Servers: e.Servers, Revision: e.Revision, Activated: words.UnixTime(e.Activated), Created: words.UnixTime(e.Created), LastDay: LastDay(e.Expires),
 		Needs: issue.NeedsFor(newerTerms(e.Items, license.Release1)), ServerVersion: e.ServerVersion, LeftOut: e.leftOut,
 		ServerContacts: e.ServerContacts, Devices: e.Devices, Hosted: e.IsHosted(), Hosting: e.hostingView(),
-		Line: e.Line, Articles: e.Articles, Recurring: e.Recurring, Canceled: e.Canceled, Contacts: e.Contacts,
+		Line: cmp.Or(e.Line, e.First), Articles: e.Articles, Recurring: e.Recurring, Canceled: e.Canceled, Contacts: e.Contacts,
 	}
 	if e.Devices || e.IsHosted() {
 		v.Needs = nil

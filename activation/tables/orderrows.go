@@ -58,7 +58,11 @@ func (p *Plan) paidRow(row *input.Row, given *sale.Customer) (ImportedRow, error
 		return shown, err
 	}
 	in.Row, in.Contacts, in.NoMail = rowMark(row, in), given.Contacts, p.noMail
-	if err := cmp.Or(p.checkArticle(in), p.startAtOrderDay(row, in)); err != nil {
+	in.Customer = *given
+	if err := p.checkArticle(in); err != nil {
+		return shown, err
+	}
+	if err := p.startAtOrderDay(row, in); err != nil {
 		return shown, err
 	}
 	e, err := p.clerk.Ordered(p.tx, in, cmp.Or(buyer.Organization, "new")) // any valid number

@@ -313,16 +313,16 @@ func (s *salesIndex) readOrders() error {
 		return nil
 	}
 	s.orders = map[orderedArticle]soldSale{}
-	const query = `SELECT doc ->> '$.order', coalesce(doc ->> '$.template', ''), doc ->> '$.line', license, organization
+	const query = `SELECT doc ->> '$.order', coalesce(doc ->> '$.template', ''), doc ->> '$.first', license, organization
 		FROM entitlements WHERE doc ->> '$.order' <> '' ORDER BY id`
 	return s.tx.Each(query, nil, func(scan func(...any) error) error {
 		var of orderedArticle
 		var sold soldSale
-		var line sql.NullString
-		err := scan(&of.order, &of.template, &line, &sold.license, &sold.organization)
+		var first sql.NullString
+		err := scan(&of.order, &of.template, &first, &sold.license, &sold.organization)
 		s.orders[of] = sold
-		if line.Valid {
-			s.orders[orderedArticle{of.order, line.String}] = sold
+		if first.Valid {
+			s.orders[orderedArticle{of.order, first.String}] = sold
 		}
 		return err
 	})
