@@ -21,7 +21,7 @@ func (b *bed) order(number string) (e api.Entitlement) {
 	b.t.Helper()
 	buyer := api.Customer{Organization: number, Contacts: []string{number + "buyer@example.org"}}
 	b.must(b.Call("POST", "entitlements", api.Order{Order: "A-1", Customer: buyer, Template: "perpetual", Articles: 1}, &e))
-	b.must(b.Arrived(e.License))
+	_ = b.Arrived(e.License) // after a restore, it may be held back
 	return e
 }
 
@@ -52,6 +52,9 @@ func TestOrderFindsItsLicenseAfterARestore(t *testing.T) {
 func TestLostSaleGoesToNoOtherCustomer(t *testing.T) {
 	b := newBed(t)
 	restore, lost := b.backup(), b.order("6")
+	named := api.Facts{Order: "A-1", Line: "1", Template: "perpetual", Articles: 2, State: "paid", AsOf: b.Now()}
+	b.must(b.Call("POST", "sale-facts", named, nil)) // the order that is sent again has no line
+	b.must(b.Arrived(lost.License))
 	restore()
 	b.check("host1")
 	if other, own := b.order("7"), b.order("6"); other.Code == lost.Code || own.Code != lost.Code {

@@ -22,7 +22,7 @@ type Facts struct {
 	Template string   `json:"template"`           // the present article
 	Articles int      `json:"articles,omitempty"` // how many of it; missing: 1
 	// PaidUntil is the last paid day, or a moment in it. For a perpetual article, it is the last day of updates. A
-	// recurring article needs it.
+	// recurring article and a cancellation need it.
 	PaidUntil string    `json:"paidUntil,omitempty"`
 	State     Payment   `json:"state"` // paid, canceled or refunded
 	AsOf      time.Time `json:"asOf"`  // when the shop knew this: the time of its event, not of the request
@@ -111,6 +111,9 @@ func (cl Clerk) TakeFacts(tx *store.Tx, in Facts) (FactsTaken, error) {
 	case len(rows) == 1:
 		return cl.updateSale(tx, &rows[0], in.Line, f)
 	}
+	if err := checkNewLine(tx, order); err != nil {
+		return FactsTaken{}, err
+	}
 	order.Articles = cmp.Or(f.Articles, 1)
 	sold, err := cl.sellToBuyer(tx, order)
 	return FactsTaken{"sold", sold}, err
@@ -152,7 +155,7 @@ func (cl Clerk) takeNewer(tx *store.Tx, row *store.Row[Record], f *keptFacts) (o
 	return "changed", err
 }
 
-// follow makes terms and state equal to the facts. Only a refund changes a license that the staff have stopped.
+// follow makes terms and state equal to the facts. A cancellation starts no license that the staff have stopped.
 func (e *Record) follow(tx *store.Tx, f *keptFacts, at int64) error {
 	stopped := e.stoppedByStaff()
 	if stopped && f.State == Paid && e.State != Ended {
@@ -160,21 +163,36 @@ func (e *Record) follow(tx *store.Tx, f *keptFacts, at int64) error {
 			"and send the facts again", e.License, e.State)
 	}
 	e.Facts, e.Stated = f, !stopped || f.State != Canceled
-	if !e.Stated {
+	if f.State == Refunded {
+		return e.refund(tx, f, at)
+	}
+	if !e.Stated && e.State == Ended {
 		return nil
 	}
 	if err := e.followTerms(tx, f, at); err != nil {
 		return err
 	}
 	switch {
-	case f.State == Refunded:
+	case !e.Stated && e.State == Revoked:
 		return e.revoke(tx, at)
+	case !e.Stated:
 	case e.GraceEnd <= at:
 		e.State = Ended
 	default:
 		e.State = Active
 	}
 	return nil
+}
+
+// refund revokes the license, also if the other facts do not fit it.
+func (e *Record) refund(tx *store.Tx, f *keptFacts, at int64) error {
+	next := *e
+	if next.followTerms(tx, f, at) == nil {
+		*e = next
+	} else if e.State == Revoked {
+		return nil
+	}
+	return e.revoke(tx, at)
 }
 
 func (e *Record) stoppedByStaff() bool {
@@ -204,10 +222,12 @@ func (e *Record) followTerms(tx *store.Tx, f *keptFacts, at int64) error {
 
 // payUntil sets the last day, or that of the updates.
 func (e *Record) payUntil(tx *store.Tx, f *keptFacts, at int64) error {
-	paid := Amendment{LastDay: f.PaidDay}
+	paid := Amendment{LastDay: f.PaidDay, Items: e.ownEnds()}
 	switch {
 	case f.PaidDay == "" && e.Recurring && f.State != Refunded:
 		return web.Invalid("paidUntil", "article %s is recurring; say until which day it is paid", e.Template)
+	case f.PaidDay == "" && f.State == Canceled && e.Expires != NoEnd:
+		return web.Invalid("paidUntil", "a canceled sale ends with its paid day; say until which day it is paid")
 	case f.PaidDay == "":
 		return nil
 	case e.Expires == NoEnd && e.Items[0]["UpdatesUntil"] == "":
@@ -218,6 +238,16 @@ func (e *Record) payUntil(tx *store.Tx, f *keptFacts, at int64) error {
 		paid.Terms = signer.Terms{"Start": f.PaidDay}
 	}
 	return e.revise(tx, &licenseEdit{Amendment: paid}, at)
+}
+
+// ownEnds keeps the last day of each item that ends apart from the first one, such as a module on trial.
+func (e *Record) ownEnds() (kept []signer.Terms) {
+	for _, item := range e.Items {
+		if item["Expiry"] != e.Items[0]["Expiry"] {
+			kept = append(kept, signer.Terms{"ItemId": item["ItemId"], "Expiry": item["Expiry"]})
+		}
+	}
+	return kept
 }
 
 func (e *Record) revoke(tx *store.Tx, at int64) error {

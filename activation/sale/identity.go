@@ -73,10 +73,15 @@ func earlierSales(tx *store.Tx, in *Order) (own []store.Row[Record], err error) 
 // that has stated a sale before need not name its customer as it did then.
 func (e *Record) isSoldTo(tx *store.Tx, in *Order) (bool, error) {
 	given := &in.Customer
+	otherNumber := given.Organization != "" && given.Organization != e.Organization && !isMadeNumber(e.Organization)
+	if otherNumber && in.facts != nil && e.Facts != nil {
+		return false, web.Conflict("this line of order %s belongs to customer %s; correct the customer number, "+
+			"or give another buyer's sale another line", e.Order, e.Organization)
+	}
 	if given.Organization == e.Organization || in.facts != nil && (e.Facts != nil || given.isEmpty()) {
 		return true, nil
 	}
-	if given.Organization != "" && !isMadeNumber(e.Organization) {
+	if otherNumber {
 		return false, nil
 	}
 	asOrdered := e.Buyer == in.buyerDigest() || e.Erased && e.MailCheck == in.mailCheck()
@@ -124,6 +129,26 @@ func checkOtherBuyer(tx *store.Tx, in *Order, earlier []store.Row[Record]) error
 		}
 	}
 	return nil
+}
+
+// checkNewLine refuses a new line that may be a change of article for a sale that was entered without a line.
+func checkNewLine(tx *store.Tx, in *Order) error {
+	if in.Line == "" {
+		return nil
+	}
+	rows, err := Records.All(tx, "doc ->> '$.order' = ? AND doc ->> '$.line' IS NULL AND "+
+		"doc ->> '$.template' IS NOT NULL AND state <> 'revoked' LIMIT ?", in.Order, linesMax)
+	for _, row := range rows {
+		same, err := row.V.isSoldTo(tx, in)
+		if err != nil {
+			return err
+		}
+		if same {
+			return web.Conflict("order %s has license %s without a line, and these facts may be its upgrade; "+
+				"state the facts of its article %s with their line first", in.Order, row.V.License, row.V.Template)
+		}
+	}
+	return err
 }
 
 // repeatedSale is the license that an order has made before, nil for none.

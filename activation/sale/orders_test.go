@@ -106,6 +106,26 @@ func TestFactsOfAnEarlierSale(t *testing.T) {
 	refuse(s, s.TakeFacts, facts(1, "12-02", paid), "make it active")
 	e = do(s, s.TakeFacts, facts(1, "12-03", paid+`, "state": "canceled"`)).Entitlement
 	s.want("after a cancellation", e.State, Revoked)
+	s.setState(e, "active")
+	s.setState(e, "suspended")
+	e = do(s, s.TakeFacts, facts(1, "12-04", paid+`, "state": "canceled", "paidUntil": "2027-03-31"`)).Entitlement
+	s.want("while suspended", fmt.Sprint(e.State, " ", e.LastDay), "suspended 2027-03-31")
+	e = do(s, s.TakeFacts, facts(1, "12-05", `"template": "gone", "state": "refunded"`)).Entitlement
+	s.want("after a refund with an unknown article", e.State, Revoked)
+}
+
+func TestFactsTouchOnlyTheirSale(t *testing.T) {
+	s := newShop(t)
+	const paid = `"state": "paid", "paidUntil": "2027-02-28", "template": `
+	sold := do(s, s.TakeOrder, `"order": "1", "template": "basic", "customer": {"organization": "7", "contacts": ["maria@example.org"]}`)
+	s.amend(sold, `"items": [{"ItemId": "gift", "Product": "DBR", "ChargeWay": "scan", "Quota": 9, "Start": "2026-12-01", "Expiry": "2026-12-14"}]`)
+	upgrade := facts(1, "12-02", paid+`"pro", "articles": 1`)
+	refuse(s, s.TakeFacts, upgrade, "with their line first")
+	s.want("the gift", do(s, s.TakeFacts, facts(1, "12-01", paid+`"basic"`)).Entitlement.Items[1]["Expiry"], "2026-12-14")
+	s.want("the upgrade", do(s, s.TakeFacts, upgrade).Entitlement.License, sold.License)
+	other := upgrade + `, "customer": {"organization": "8"}`
+	refuse(s, s.TakeFacts, other, "another line")
+	s.want("another line", do(s, s.TakeFacts, other+`, "line": "2"`).Outcome, "sold")
 }
 
 func TestCodeIsMailedOnceItWorks(t *testing.T) {
@@ -122,7 +142,7 @@ func TestUnclearFacts(t *testing.T) {
 	for change, words := range map[string]string{
 		`"order": ""`: "no order", `"state": "failed"`: "expected paid", `"template": "gold"`: "no template",
 		`"paidUntil": ""`: "until which day", `"paidUntil": "soon"`: "paidUntil", `"asOf": "2027-01-01T00:00:00Z"`: "future",
-		`"asOf": "0001-01-01T00:00:00Z"`: "no time",
+		`"asOf": "0001-01-01T00:00:00Z"`: "no time", `"template": "monthly", "state": "canceled", "paidUntil": ""`: "until which day",
 	} {
 		refuse(s, s.TakeFacts, facts(1, "12-01", `"template": "basic", "state": "paid", "paidUntil": "2027-01-31", `+change), words)
 	}

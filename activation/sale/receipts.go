@@ -1,7 +1,6 @@
 package sale
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -15,7 +14,9 @@ import (
 type Receipt struct {
 	License      string    `json:"license"`
 	Organization string    `json:"organization"`
-	Sale         string    `json:"sale,omitempty"` // a digest of the order and its line
+	Sale         string    `json:"sale,omitempty"` // a digest of the order number
+	Line         string    `json:"line"`           // likewise
+	Article      string    `json:"article"`        // likewise, of the first one
 	MailCheck    string    `json:"mailCheck,omitempty"`
 	Created      int64     `json:"created"`
 	Codes        []string  `json:"codes"`            // hashes; the first is that of Code
@@ -29,6 +30,7 @@ func (e *Record) Receipt() Receipt {
 	r := Receipt{
 		License: e.License, Organization: e.Project().Organization, Sale: e.saleDigest(), Created: e.Created,
 		Codes: e.codes(), Code: e.Code, Stated: e.Stated && e.IsHosted(), MailCheck: e.MailCheck,
+		Line: digestOf(e.Line), Article: digestOf(e.OrderedAs()),
 	}
 	if e.Facts != nil {
 		r.AsOf = e.Facts.AsOf
@@ -40,7 +42,15 @@ func (e *Record) saleDigest() string {
 	if e.Order == "" {
 		return ""
 	}
-	return digestOf(e.Order, cmp.Or(e.Line, e.OrderedAs()))
+	return digestOf(e.Order)
+}
+
+// isLineOf compares lines if both sales have one, and else articles.
+func (r *Receipt) isLineOf(e *Record) bool {
+	if e.Line != "" && r.Line != digestOf("") {
+		return r.Line == digestOf(e.Line)
+	}
+	return r.Article == digestOf(e.OrderedAs())
 }
 
 // receipts are those of the licenses of which a host has a newer file than this server.
@@ -83,12 +93,13 @@ func (o *Office) catchUpHost(tx *store.Tx, e *Record) error {
 // of the vendor's has got a new one since.
 func (e *Record) lostSale(tx *store.Tx) (*Receipt, error) {
 	rows, err := receipts.All(tx, "(license = ?1 OR doc ->> '$.sale' = ?2 AND license NOT IN (SELECT license FROM entitlements))"+
-		" ORDER BY license <> ?1, doc ->> '$.organization' <> ?3, doc ->> '$.created'", e.License, e.saleDigest(), e.Organization)
+		" ORDER BY license <> ?1, doc ->> '$.organization' <> ?3, doc ->> '$.line' <> ?4, doc ->> '$.created'",
+		e.License, e.saleDigest(), e.Organization, digestOf(e.Line))
 	for _, row := range rows {
 		r := &row.V
 		renumbered := isMadeNumber(r.Organization) && isMadeNumber(e.Organization) &&
 			r.Sale == e.saleDigest() && r.MailCheck == e.MailCheck
-		if (r.License == e.License || !e.OwnID) && (r.Organization == e.Organization || renumbered) {
+		if (r.License == e.License || !e.OwnID && r.isLineOf(e)) && (r.Organization == e.Organization || renumbered) {
 			return r, nil
 		}
 	}
