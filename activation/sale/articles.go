@@ -203,7 +203,10 @@ func (e *Record) become(next *Record, at int64) error {
 // continueItems gives new items the ids of the former ones that they continue, so that seats and counts stay. The uses
 // of a trial do not count against the purchase.
 func (e *Record) continueItems(former, items []signer.Terms) {
-	continued := slices.DeleteFunc(slices.Clone(former), func(item signer.Terms) bool { return e.Trial != "" && isMetered(item) })
+	continued := former
+	if e.Trial != "" {
+		continued = slices.DeleteFunc(slices.Clone(former), isMetered)
+	}
 	ids := map[string]string{}
 	for i, id := range successions(continued, items) {
 		own := items[i]["ItemId"]

@@ -28,7 +28,7 @@ type Facts struct {
 	AsOf      time.Time `json:"asOf"`  // when the shop knew this: the time of its event, not of the request
 }
 
-// Payment is how a sale stands in the shop.
+// Payment is the state of a sale in the shop.
 type Payment string
 
 // The states of a payment.
@@ -119,7 +119,9 @@ func (cl Clerk) TakeFacts(tx *store.Tx, in Facts) (FactsTaken, error) {
 	return FactsTaken{"sold", sold}, err
 }
 
-func (cl Clerk) updateSale(tx *store.Tx, row *store.Row[Record], line string, f *keptFacts) (taken FactsTaken, err error) {
+func (cl Clerk) updateSale(
+	tx *store.Tx, row *store.Row[Record], line string, f *keptFacts,
+) (taken FactsTaken, err error) {
 	switch e := &row.V; {
 	case e.Facts == nil || f.compare(e.Facts) > 0:
 		e.Line = cmp.Or(line, e.Line)
@@ -197,7 +199,8 @@ func (e *Record) refund(tx *store.Tx, f *keptFacts, at int64) error {
 
 func (e *Record) stoppedByStaff() bool {
 	refunded := e.Facts != nil && e.Facts.State == Refunded
-	return e.State == Draft || e.State == Suspended || e.State == Revoked && !refunded || e.State == Ended && e.Replaced != nil
+	endedEarly := e.State == Ended && e.Replaced != nil
+	return e.State == Draft || e.State == Suspended || e.State == Revoked && !refunded || endedEarly
 }
 
 func (e *Record) followTerms(tx *store.Tx, f *keptFacts, at int64) error {

@@ -13,8 +13,8 @@ import (
 	"muster/internal/web"
 )
 
-// Order and article identify a sale [SALE-1]. The article is the one that was ordered first, or else the shop's name for
-// the line of the order. Companies bring their own order numbers, so two customers may have the same one.
+// Order and article identify a sale [SALE-1]. The shop's name for the line of the order can stand for the article.
+// Companies bring their own order numbers, so two customers may have the same one.
 
 // OrderedAs is the article that was ordered first.
 func (e *Record) OrderedAs() string { return cmp.Or(e.First, e.Template) }
@@ -47,8 +47,8 @@ func salesOf(tx *store.Tx, in *Order) (found []store.Row[Record], err error) {
 
 func (e *Record) hasArticle(name string) bool { return name == e.Template || name == e.OrderedAs() }
 
-// earlierSales are the licenses that an order's line has given to its buyer. It refuses an order that may be the sale of
-// another customer, sent again with a corrected name or address.
+// earlierSales are the licenses that an order's line has given to its buyer. It refuses an order that may be the
+// sale of another customer, sent again with a corrected name or address.
 func earlierSales(tx *store.Tx, in *Order) (own []store.Row[Record], err error) {
 	rows, err := salesOf(tx, in)
 	if err != nil || len(rows) == 0 {
@@ -105,7 +105,8 @@ func (in *Order) buyerDigest() string {
 	return digestOf(NameKey(in.Customer.Name), in.Customer.ContactsKey())
 }
 
-// mailCheck tells buyers with the same order number apart, on a host and after an erasure. Its 16 bits identify nobody.
+// mailCheck distinguishes buyers with the same order number, on a host and after an erasure. Many addresses share its
+// 16 bits.
 func (in *Order) mailCheck() string {
 	return digestOf(cmp.Or(in.Customer.ContactsKey(), NameKey(in.Customer.Name)))[:4]
 }
@@ -197,7 +198,8 @@ func (cl Clerk) soldBefore(tx *store.Tx, e *Record) (Entitlement, error) {
 	sold, err := cl.withCode(tx, e)
 	sold.Repeated = true
 	if e.State != Active && e.State != Draft {
-		sold.Warnings = append(sold.Warnings, fmt.Sprintf("order %s was sold before, and its license is %s", e.Order, e.State))
+		sold.Warnings = append(sold.Warnings,
+			fmt.Sprintf("order %s was sold before, and its license is %s", e.Order, e.State))
 	}
 	if err != nil {
 		return sold, err

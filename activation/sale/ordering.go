@@ -100,7 +100,7 @@ func (cl Clerk) Sell(tx *store.Tx, in *Order, customer *Customer) (made Entitlem
 	return made, err
 }
 
-// add stores a new license, and tells of it.
+// add stores a new license, with its entry in the audit and its event.
 func (cl Clerk) add(tx *store.Tx, e *Record, customer *Customer, mails bool) error {
 	if err := cl.DeliverChange(tx, e); err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 	"muster/license/issue"
 )
 
-// ProblemOf is an error as callers are told it.
+// ProblemOf is the answer that a caller gets for an error.
 func ProblemOf(err error) *web.Problem {
 	var p *web.Problem
 	switch {

@@ -92,9 +92,11 @@ func (o *Office) catchUpHost(tx *store.Tx, e *Record) error {
 // lostSale is the receipt of a new license's sale if a restore has lost that, and else nil. A customer without a number
 // of the vendor's has got a new one since.
 func (e *Record) lostSale(tx *store.Tx) (*Receipt, error) {
-	rows, err := receipts.All(tx, "(license = ?1 OR doc ->> '$.sale' = ?2 AND license NOT IN (SELECT license FROM entitlements))"+
-		" ORDER BY license <> ?1, doc ->> '$.organization' <> ?3, doc ->> '$.line' <> ?4, doc ->> '$.created'",
-		e.License, e.saleDigest(), e.Organization, digestOf(e.Line))
+	const (
+		lost         = "(license = ?1 OR doc ->> '$.sale' = ?2 AND license NOT IN (SELECT license FROM entitlements))"
+		closestFirst = " ORDER BY license <> ?1, doc ->> '$.organization' <> ?3, doc ->> '$.line' <> ?4, doc ->> '$.created'"
+	)
+	rows, err := receipts.All(tx, lost+closestFirst, e.License, e.saleDigest(), e.Organization, digestOf(e.Line))
 	for _, row := range rows {
 		r := &row.V
 		renumbered := isMadeNumber(r.Organization) && isMadeNumber(e.Organization) &&
@@ -162,7 +164,8 @@ func (cl Clerk) resumeLate(tx *store.Tx, row *store.Row[Record]) error {
 	if err := errors.Join(Records.Put(tx, row), outbox.RenameLicense(tx, interim, e.License)); err != nil {
 		return err
 	}
-	return cl.Audit(tx, "entitlement.change", e.License, map[string]string{"license": interim}, map[string]string{"license": e.License})
+	return cl.Audit(tx, "entitlement.change", e.License,
+		map[string]string{"license": interim}, map[string]string{"license": e.License})
 }
 
 // followReceipt is for a license whose changes a restore has lost. A code that was replaced stays so.

@@ -92,14 +92,16 @@ func (t *Template) checkRecurring() error {
 	case !t.Recurring:
 		return nil
 	case !t.Hosted:
-		return web.Invalid("recurring", "only a hosted license gets its renewals by itself; host the article, or leave recurring out")
+		return web.Invalid("recurring", "only a hosted license gets its renewals by itself; "+
+			"host the article, or leave recurring out")
 	case t.Trial || t.Model == issue.Perpetual || t.UpdatesMonths > 0:
 		return web.Invalid("recurring", "a recurring article is paid for a time, with all updates; "+
 			"leave out trial, perpetual and months of updates, or recurring")
 	}
 	for _, item := range t.Items {
 		if item["Grace"] != "" {
-			return web.Invalid("Grace", "item %s: a recurring article waits a week for a payment; leave Grace out", item["ItemId"])
+			return web.Invalid("Grace", "item %s: a recurring article waits a week for a payment; leave Grace out",
+				item["ItemId"])
 		}
 		if isMetered(item) && item["Every"] == "" {
 			return web.Invalid("Every", "item %s: a payment would bring no new quota; give the term Every: month, or year",
