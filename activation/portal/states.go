@@ -39,7 +39,7 @@ var (
 func nextStates(e api.Entitlement) []step {
 	steps := map[api.State][]step{
 		api.Draft: {handOut, end}, api.Active: {suspend, revoke, end}, api.Suspended: {resume, revoke, end},
-		api.Revoked: {resume},
+		api.Revoked: {resume}, api.Ended: {revoke},
 	}[e.State]
 	for i := range steps {
 		switch {

@@ -1,6 +1,7 @@
 package sale
 
 import (
+	"fmt"
 	"slices"
 
 	"muster/activation/signer"
@@ -83,8 +84,8 @@ func (e *Record) isUsedUp(used map[string]uint64) bool {
 // the host has that week as part of its time. So the program neither warns nor needs a connection around a billing
 // day [SALE-4], while pages and mails show the paid day.
 
-// paymentGrace is how long a recurring license waits for the next payment.
-const paymentGrace = "7d"
+// paymentDays is how long a recurring license waits for the next payment.
+const paymentDays = 7
 
 // checkRecurring refuses an article for which a payment would deliver nothing, or not by itself.
 func (t *Template) checkRecurring() error {
@@ -140,7 +141,7 @@ func (e *Record) setCanceled(canceled bool, at int64) error {
 	if !e.Recurring {
 		return nil
 	}
-	grace := signer.Terms{"Grace": paymentGrace}
+	grace := signer.Terms{"Grace": fmt.Sprint(paymentDays, "d")}
 	if canceled {
 		grace["Grace"] = "0s"
 	}

@@ -21,6 +21,7 @@ func TestRenewalDelivers(t *testing.T) {
 	old := s.sell(`"template": "monthly", "firstDay": "2026-01-01", "hosted": false`)
 	refuse(s, s.amending(old), `"months": 1`, "would still have ended")
 	refunded := s.sell(`"template": "monthly"`)
+	s.pass(50) // the refund of a late payment comes before that payment
 	s.setState(refunded, "revoked")
 	for _, change := range []string{`"months": 1`, `"lastDay": "2028-01-01"`, `"template": "pro"`} {
 		refuse(s, s.amending(refunded), change, "is revoked")
@@ -41,6 +42,15 @@ func TestSubscriberGetsOneMail(t *testing.T) {
 	s.want("mails", s.mails(e), "entitlement.created maria")
 	refuse(s, s.PutTemplate, article("x", `"recurring": true, `+testArticles["bundle"]), "Every: month")
 	refuse(s, s.PutTemplate, article("x", `"recurring": true, `+testArticles["forever"]), "paid for a time")
+}
+
+func TestCancellationWithdrawsTheWeekForAPayment(t *testing.T) {
+	e := Record{State: Ended, Canceled: true, Expires: day, GraceEnd: day}
+	for days, want := range map[int64]string{7: "revoked", 8: "ended"} {
+		if got := ProblemOf(e.CheckServed("Acme", days*day)).Kind(); got != want {
+			t.Errorf("on day %d, programs are refused as %s, want %s", days, got, want)
+		}
+	}
 }
 
 func TestRemindersFitThePaidTime(t *testing.T) {

@@ -74,7 +74,7 @@ var steps = map[State][]State{
 	Active:    {Suspended, Revoked, Ended},
 	Suspended: {Active, Revoked, Ended},
 	Revoked:   {Active},
-	Ended:     {},
+	Ended:     {Revoked}, // a refund may overtake the payment that would start it again
 }
 
 // SetState hands out, suspends, revokes or ends a license, or makes it active again.
@@ -95,7 +95,8 @@ func (cl Clerk) SetState(tx *store.Tx, id string, in NewState) (*Amended, error)
 		return nil, err
 	}
 	a := licenseEdit{Amendment: Amendment{Reason: in.Reason}}
-	if in.State == Revoked || in.State == Ended {
+	keptAtEnd := was == Ended && row.V.Replaced != nil
+	if in.State == Revoked && !keptAtEnd || in.State == Ended {
 		if err := row.V.keepTerms(cl.Unix()); err != nil {
 			return nil, err
 		}
@@ -130,6 +131,9 @@ func (e *Record) CheckServed(vendor string, now int64) error {
 		return refuse(Revoked, "this license was refunded or canceled; ask %s about it", vendor)
 	case e.State == Suspended:
 		return refuse(Suspended, "this license is suspended; ask %s about it", vendor)
+	case e.Canceled && e.GraceEnd <= now && now < e.Expires+paymentDays*day:
+		// A grant may have the week for a payment. Only this kind ends it if a restored host has forgotten the grant.
+		return refuse(Revoked, "this license was canceled, and ended on %s; renew it with %s", LastDay(e.Expires), vendor)
 	case e.State == Ended || e.GraceEnd <= now:
 		return refuse(Ended, "this license ended on %s; renew it with %s", LastDay(e.Expires), vendor)
 	case e.Devices:

@@ -106,7 +106,7 @@ def renew(order: str, payment: str, months: str | int, template: str = "") -> st
 def refund(order: str, template: str = "") -> str:
     """Revokes the licenses of an order."""
     for sold in entitlements_of(order, template):
-        if sold["state"] not in ("revoked", "ended"):
+        if sold["state"] != "revoked":
             call("POST", f"entitlements/{sold['license']}/state", {"state": "revoked", "reason": "Refunded"})
     return "refunded"
 
