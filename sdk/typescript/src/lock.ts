@@ -20,8 +20,11 @@ export interface Lock {
 const takenLast = new Map<string, Lock>();
 const pathOf = ({ dir, number }: Lock): string => join(dir, `lock-${number}`);
 
-/** What is written under a lock, until it gets its name. It goes when another process takes the lock over. */
-export const draftName = ({ id }: Lock): string => `state.${id}.new`;
+/**
+ * What is written under a lock, until it gets its name. It goes when another process takes the lock over. Older releases
+ * remove only names with digits, and write the lock's number there. The zero shows that the id is no such number.
+ */
+export const draftName = ({ id }: Lock): string => `state.0${id}.new`;
 const DRAFT = /^state\.(\d+|muster)\.new$/; // the second is that of earlier versions
 
 /**

@@ -79,7 +79,7 @@ export class Tally {
 
   #watchDrafts(): FSWatcher | undefined {
     const note = (_: string, name: string | null) => {
-      this.#draft = Math.max(this.#draft, Number(/^state\.(\d+)\.new$/.exec(name ?? "")?.[1] ?? 0));
+      this.#draft = Math.max(this.#draft, Number(/^state\.([1-9]\d*)\.new$/.exec(name ?? "")?.[1] ?? 0));
     };
     try {
       // Windows can't move the parents of a watched folder, and reports its deletion without end.
