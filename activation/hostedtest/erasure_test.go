@@ -44,7 +44,12 @@ func (b *bed) awaitErasure(e api.Entitlement) {
 func (b *bed) download(from *remote.Client, path string) []byte {
 	b.t.Helper()
 	c := *from
-	b.must(c.Call(b.t.Context(), "GET", "/api/v1/"+path, nil, nil))
+	var err error
+	proof.Eventually(b.t.Context(), func() bool { // a node that has just started may not know its leader yet
+		err = c.Call(b.t.Context(), "GET", "/api/v1/"+path, nil, nil)
+		return err == nil
+	})
+	b.must(err)
 	return c.Raw
 }
 
