@@ -280,7 +280,8 @@ func (e *Record) allow(a *Amendment) (err error) {
 	if a.SupportEnd == nil {
 		return nil
 	}
-	if e.SupportEnd = 0; *a.SupportEnd != "" {
+	e.SupportEnd = 0
+	if *a.SupportEnd != "" {
 		if e.SupportEnd, err = ParseDay("supportEnd", *a.SupportEnd, true); err != nil {
 			return err
 		}

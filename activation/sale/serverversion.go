@@ -16,14 +16,16 @@ import (
 
 // setServerVersion takes over what the customer's "muster --version" says; "" for any version.
 func (e *Record) setServerVersion(text string) error {
-	if e.ServerVersion = ""; strings.TrimSpace(text) == "" {
+	e.ServerVersion = ""
+	if strings.TrimSpace(text) == "" {
 		return nil
 	}
 	release, err := license.ParseRelease(text)
 	if err != nil {
 		return web.Invalid("serverVersion", "%v", err)
 	}
-	if e.ServerVersion = release.String(); release == license.Today {
+	e.ServerVersion = release.String()
+	if release == license.Today {
 		e.ServerVersion = strings.Fields(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "muster "))[0]
 	}
 	return nil
