@@ -12,7 +12,7 @@ import (
 // announcement matches the uses of license.Today with which a node says what it runs, and those that stand for a
 // customer's server of an unknown or newer version.
 var announcement = regexp.MustCompile(
-	`(Release: |agreed = |putAgreement\(core, |all, before := |; release == |return )license\.Today`)
+	`(Release: |agreed = |putAgreement\(core, |all, before := | release == |return )license\.Today`)
 
 // A feature of a server that is tied to license.Today would be turned off during the upgrade to the next release.
 func TestNoFeatureIsTiedToToday(t *testing.T) {
