@@ -27,6 +27,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,9 +38,12 @@ import (
 	"muster/activation/store"
 	"muster/internal/accept"
 	"muster/internal/accounts"
+	"muster/internal/backups"
 	"muster/internal/build"
 	"muster/internal/certificate"
 	"muster/internal/files"
+	"muster/internal/input"
+	"muster/internal/monitoring"
 	"muster/internal/notices"
 	"muster/internal/problems"
 	"muster/internal/web"
@@ -98,10 +102,14 @@ func (s *Server) open() (err error) {
 	if err != nil {
 		return err
 	}
+	folder, err := s.backupFolder()
+	if err != nil {
+		return err
+	}
 	s.SetupCode = s.setupCode()
 	s.api = api.New(api.Config{
 		Store: s.store, Signer: key, Token: s.openToken(), CustomerURL: func() string { return s.CustomerURL }, Backup: s.backup, Version: build.Version(),
-		Hosts: s.config.Hosts, ProxiedFrom: s.config.ProxiedFrom, LocalToken: token, SetupCode: s.setupCode,
+		Backups: folder, Hosts: s.config.names(), ProxiedFrom: s.config.ProxiedFrom, LocalToken: token, SetupCode: s.setupCode,
 		SetupDone: func() error { return os.Remove(s.path(SetupFile)) }, Now: s.now, Log: s.config.Log, Problems: &s.problems,
 	})
 	if err := s.listen(); err != nil {
@@ -163,6 +171,21 @@ func (s *Server) backup(ctx context.Context) (*os.File, error) {
 		return nil, errors.Join(err, os.RemoveAll(name))
 	}
 	return os.Open(name)
+}
+
+// backupFolder names its files by the first signing key, which stays after a restore.
+func (s *Server) backupFolder() (*backups.Folder, error) {
+	var keys []signer.Key
+	err := s.store.Read(context.Background(), func(tx *store.Tx) (err error) {
+		keys, err = signer.Keys(tx)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	f := backups.NewFolder(s.config.BackupDir, s.config.Data, fmt.Sprintf("%.8s", keys[len(keys)-1].ID))
+	f.Program, f.Extension = "muster-vendor", ".db"
+	return f, nil
 }
 
 // openKey installs the key that the config has, or makes one for a new directory, and
@@ -242,7 +265,8 @@ func (s *Server) Close() error {
 
 // Config is what a server is made of.
 type Config struct {
-	Data string // directory
+	Data      string // directory
+	BackupDir string // for the backups that the server writes itself; "" for a folder in Data
 
 	Listen    string // host:port of the staff
 	Customers string // host:port of the customers
@@ -261,6 +285,24 @@ type Config struct {
 
 	Now func() time.Time
 	Log *slog.Logger
+}
+
+// wholeURL is URL with a scheme, and without a slash at its end.
+func (c *Config) wholeURL() string {
+	text := strings.TrimSuffix(c.URL, "/")
+	if strings.Contains(text, "://") {
+		return text
+	}
+	return "https://" + strings.TrimLeft(text, "/")
+}
+
+// names are those by which the server is reached: Hosts, and the one in URL.
+func (c *Config) names() []string {
+	u, err := url.Parse(c.wholeURL())
+	if err != nil || u.Hostname() == "" {
+		return c.Hosts
+	}
+	return append(slices.Clone(c.Hosts), input.Hosts([]string{u.Hostname()})...)
 }
 
 // Names of files in the data directory.
@@ -312,9 +354,8 @@ func (s *Server) listen() error {
 // customerURL is the address of the customers' port as it was set, for links in mails. A name without a
 // scheme is completed, and the server logs that.
 func (s *Server) customerURL() string {
-	text := strings.TrimSuffix(s.config.URL, "/")
-	if !strings.Contains(text, "://") {
-		text = "https://" + strings.TrimLeft(text, "/")
+	text := s.config.wholeURL()
+	if !strings.Contains(s.config.URL, "://") {
 		s.config.Log.Warn("the customers' address (--url) has no scheme: links in mails begin with https://", "url", text)
 	}
 	if u, err := url.Parse(text); err != nil || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
@@ -361,6 +402,9 @@ func (s *Server) staff() http.Handler {
 	mux := http.NewServeMux()
 	api := s.api.Staff()
 	mux.Handle("/api/", api)
+	for _, path := range monitoring.Paths {
+		mux.Handle(path, api)
+	}
 	pages := portal.Config{API: api, Now: s.config.Now, Log: s.config.Log, Demo: web.IsDemo(s.config.Data)}
 	mux.Handle("/", s.api.Guarded(portal.New(pages)))
 	return mux
@@ -371,6 +415,7 @@ func (s *Server) customers() http.Handler {
 	mux := http.NewServeMux()
 	api := s.api.Customers()
 	mux.Handle("/api/", api)
+	mux.Handle("/healthz", api)
 	pages := customer.Config{API: api, Now: s.config.Now, Log: s.config.Log, Demo: web.IsDemo(s.config.Data)}
 	mux.Handle("/", s.api.Guarded(customer.New(pages)))
 	return mux

@@ -12,13 +12,14 @@ import (
 
 	"muster/admin/access"
 	"muster/admin/audit"
-	"muster/admin/backups"
 	"muster/admin/metrics"
 	"muster/admin/objects"
 	"muster/admin/usage"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/accounts"
+	"muster/internal/backups"
+	"muster/internal/monitoring"
 	"muster/internal/notices"
 	"muster/internal/outbound"
 	"muster/internal/problems"
@@ -121,7 +122,7 @@ func New(c Config) *Admin {
 	a.api = sync.OnceValue(a.mux)
 	a.activations = &activations{shared: p, kind: objects.NewKind[activation](store, catalog.ObjectActivation)}
 	a.presets = &presets{activations: a.activations, settled: map[[32]byte]bool{}, links: map[string]*linkRetry{}}
-	a.backups = &backupAPI{shared: p, kind: objects.NewKind[backupState](store, catalog.ObjectBackups), zones: zones}
+	a.backups = newBackupAPI(p, store, zones)
 	a.problems = &problemList{alerting: a.alerting, backups: a.backups, presets: a.presets}
 	a.alerting.others = []measuring{a.problems.measures, a.backups.measures, a.activations.measures}
 	company := &companyAPI{p, objects.NewKind[Company](store, catalog.ObjectCompany)}
@@ -137,7 +138,7 @@ func New(c Config) *Admin {
 	}
 	c.Metrics.MustRegister(metrics.NewLedgerCollector(metrics.Source{
 		Catalog: c.Catalog, Tallies: c.Tallies, Alerts: a.alerting.alertMetrics, Selection: c.Metrics.Selection,
-		Backups: a.backups.backupMetrics, Problems: a.problems.list, Now: p.now,
+		Upkeep: monitoring.Upkeep{Backups: a.backups.keeper.Health, Problems: a.problems.list}, Now: p.now,
 	}))
 	return a
 }

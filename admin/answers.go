@@ -13,6 +13,7 @@ import (
 	"muster/admin/access"
 	"muster/engine/catalog"
 	"muster/internal/accounts"
+	"muster/internal/backups"
 	"muster/internal/chain"
 	"muster/internal/outbound"
 	"muster/internal/web"
@@ -160,5 +161,5 @@ func eitherSetup(s *rest.Schemas) rest.Object {
 
 func newSchemas() *rest.Schemas {
 	return rest.NewSchemas(map[reflect.Type]*jsonschema.Schema{reflect.TypeFor[license.UUID](): {Type: "string"}},
-		map[reflect.Type]string{reflect.TypeFor[chain.Page](): "AuditPage"})
+		map[reflect.Type]string{reflect.TypeFor[chain.Page](): "AuditPage", reflect.TypeFor[backups.List](): "BackupList"})
 }

@@ -1,40 +1,39 @@
 package admin
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
-	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"muster/admin/access"
-	"muster/admin/backups"
+	"muster/admin/alerts"
 	"muster/admin/objects"
 	"muster/admin/usage"
 	"muster/engine"
-	"muster/internal/problems"
+	"muster/engine/catalog"
+	"muster/internal/backups"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
 )
 
-// backupAPI sends backups, and writes them into the server's folder: on request and by schedule [OPS-5].
-// In a cluster the leader does both, with its own folder. All nodes know the schedule and the last result.
+// backupAPI sends backups, and is the [backups.Server] of the keeper that writes them into the server's folder.
 type backupAPI struct {
 	*shared
-	kind  *objects.Kind[backupState]
-	zones *zoneAPI
+	keeper *backups.Keeper
+	kind   *objects.Kind[backupState]
+	zones  *zoneAPI
+}
 
-	writing sync.Mutex                    // held while a backup goes into the folder
-	started sync.Once                     // the first look at the folder
-	failure atomic.Pointer[BackupFailure] // of this node; a full disk may keep it out of the state
-	known   atomic.Pointer[BackupStatus]  // as it was read last, for metrics
+func newBackupAPI(p *shared, store *objects.Store, zones *zoneAPI) *backupAPI {
+	a := &backupAPI{shared: p, kind: objects.NewKind[backupState](store, catalog.ObjectBackups), zones: zones}
+	a.keeper = &backups.Keeper{Config: backups.Config{
+		Server: a, Folder: p.Backups, Clustered: p.Clustered, Log: p.Log, Problems: p.Problems,
+	}}
+	return a
 }
 
 func (a *backupAPI) routes() []route {
@@ -42,274 +41,86 @@ func (a *backupAPI) routes() []route {
 		{Method: "GET", Path: "/api/v1/backup", Needs: access.ScopeWrite, Handler: rest.Plain(a.sendBackup, zstdFile),
 			Leaderless: true,
 			Summary:    "Back the data directory up while it is served; the backup holds the server's private keys"},
-		{Method: "GET", Path: "/api/v1/backups", Needs: access.ScopeRead, Handler: rest.Gives(a.list),
+		{Method: "GET", Path: "/api/v1/backups", Needs: access.ScopeRead, Handler: rest.Gives(a.keeper.List),
 			OnLeader: true, Leaderless: true, Summary: "Show the schedule of backups, and those in the server's folder"},
-		{Method: "POST", Path: "/api/v1/backups", Needs: access.ScopeWrite, Handler: rest.Plain(a.backUpNow, backups.File{}),
-			Status: 201, Query: []string{"newFolder"},
+		{Method: "POST", Path: "/api/v1/backups", Needs: access.ScopeWrite,
+			Handler: rest.Plain(a.keeper.BackUpNow, backups.File{}), Status: 201, Query: []string{"newFolder"},
 			Summary: "Write a backup into the server's folder; with newFolder=true also if that was replaced"},
 		{Method: "GET", Path: "/api/v1/backups/{name}", Needs: access.ScopeWrite,
 			Handler: rest.Plain(a.sendFile, zstdFile), Leaderless: true,
 			Summary: "Download a backup from the server's folder"},
-		{Method: "PUT", Path: "/api/v1/backup-schedule", Needs: access.ScopeWrite, Handler: rest.JSON(a.setSchedule),
+		{Method: "PUT", Path: "/api/v1/backup-schedule", Needs: access.ScopeWrite, Handler: rest.JSON(a.keeper.SetSchedule),
 			Summary: "Set how often the server backs itself up, and how many backups it keeps"},
 	}
 }
 
-// BackupStatus is the schedule of backups, and how the last ones went.
-type BackupStatus struct {
-	backups.Schedule
-	Last    time.Time      `json:"last,omitzero"`     // of the last complete backup, also a downloaded one
-	Failure *BackupFailure `json:"failure,omitempty"` // of the last scheduled backup
-}
-
-// BackupFailure says why a scheduled backup failed.
-type BackupFailure struct {
-	Time  time.Time `json:"time"`
-	Error string    `json:"error"`
-}
-
-// BackupList is the server's folder of backups.
-type BackupList struct {
-	BackupStatus
-	Next      time.Time      `json:"next,omitzero"` // of the next scheduled backup
-	Zone      string         `json:"zone"`          // of the schedule
-	Folder    string         `json:"folder"`
-	Clustered bool           `json:"clustered"`       // the folder is that of the node that leads
-	Files     []backups.File `json:"files"`           // newest first
-	Error     string         `json:"error,omitempty"` // why the folder can't be read
-	// Replaced says that the folder that had the backups is gone. A backup with newFolder=true accepts that.
-	Replaced bool `json:"replaced,omitempty"`
-}
-
 // backupState is the one object of its kind.
-type backupState struct {
-	BackupStatus
-	Scheduled time.Time `json:"scheduled,omitzero"` // the last scheduled backup; its file may have been moved away
-}
+type backupState backups.State
 
 const backupStateID = 1
 
-func backupStateOf(list []objects.Object[backupState]) (s backupState) {
-	if len(list) > 0 {
-		s = list[0].V
+func backupStateOf(list []objects.Object[backupState]) backups.State {
+	if len(list) == 0 {
+		return backups.State{}
 	}
-	s.Every, s.Keep = cmp.Or(s.Every, backups.Off), cmp.Or(s.Keep, backups.KeepDefault)
-	return s
+	return backups.State(list[0].V)
 }
 
-func (a *backupAPI) state(ctx context.Context) (backupState, error) {
+func (a *backupAPI) State(ctx context.Context) (backups.State, error) {
 	list, err := a.kind.All(ctx)
-	s := backupStateOf(list)
-	own := a.failure.Load()
-	if own != nil && !a.lastGood(&s.BackupStatus).After(own.Time) && s.Every != backups.Off && a.Leader() == nil {
-		s.Failure = own
-	}
-	if err == nil {
-		a.known.Store(new(s.BackupStatus))
-	}
-	return s, err
+	return backupStateOf(list), err
 }
 
-// lastGood is the time of the last backup, or zero if a wrong clock has dated it in the future.
-func (a *backupAPI) lastGood(s *BackupStatus) time.Time {
-	if s.Last.Unix() > a.now() {
-		return time.Time{}
-	}
-	return s.Last
-}
-
-func (a *backupAPI) edit(ctx context.Context, change func(*engine.Core, *backupState) error) error {
-	defer a.status(ctx) // metrics show the change at once
+func (a *backupAPI) Edit(ctx context.Context, change func(*backups.State) *backups.AuditEntry) error {
 	return a.kind.Edit(ctx, func(c *engine.Core, list []objects.Object[backupState]) error {
 		s := backupStateOf(list)
-		if err := change(c, &s); err != nil {
-			return err
+		if e := change(&s); e != nil {
+			if err := a.audit.Record(c, e.Who, e.What, "server", e.Before, e.After); err != nil {
+				return err
+			}
 		}
-		return a.kind.Put(c, backupStateID, &s)
+		return a.kind.Put(c, backupStateID, new(backupState(s)))
 	})
 }
 
-// status is nil while the state can't be read.
-func (a *backupAPI) status(ctx context.Context) *BackupStatus {
-	s, err := a.state(ctx)
-	if err != nil {
-		return nil
-	}
-	return &s.BackupStatus
-}
+func (a *backupAPI) WriteBackup(_ context.Context, w io.Writer) error { return a.Backup(w) }
 
-// localTime is the time in the server's zone.
-func (a *backupAPI) localTime(ctx context.Context) time.Time {
+func (a *backupAPI) Leads() bool { return a.Catalog() != nil && a.Leader() == nil }
+
+func (a *backupAPI) Zone(ctx context.Context) *time.Location {
 	zone, _ := a.zones.zone(ctx) // UTC after an error
 	location, err := usage.LocationOf(zone.Zone)
 	if err != nil {
-		location = time.UTC
+		return time.UTC
 	}
-	return time.Unix(a.now(), 0).In(location)
+	return location
 }
 
-func (a *backupAPI) list(r *http.Request) (BackupList, error) {
-	s, err := a.state(r.Context())
-	if err != nil {
-		return BackupList{}, err
-	}
-	now := a.localTime(r.Context())
-	list := BackupList{
-		BackupStatus: s.BackupStatus, Next: s.next(now).UTC(), Zone: now.Location().String(),
-		Folder: a.Backups.Path, Clustered: a.Clustered,
-	}
-	if list.Files, err = a.Backups.List(); err != nil {
-		list.Error = "the folder of backups can't be read: " + err.Error()
-		list.Replaced = errors.Is(err, backups.ErrReplaced)
-	}
-	return list, nil
+func (a *backupAPI) Clocks() (now, earlier time.Time) {
+	now = time.Unix(0, a.Now())
+	return now, now.Add(min(a.ClockOffset(), 0))
 }
-
-// backupRetry is the pause after a scheduled backup that failed.
-const backupRetry = time.Hour
-
-// next is when the next scheduled backup is due, zero for never.
-func (s *backupState) next(now time.Time) time.Time {
-	if f := s.Failure; f != nil && !f.Time.After(now) && now.Sub(f.Time) < backupRetry {
-		return f.Time.Add(backupRetry)
-	}
-	return s.Next(s.Scheduled, now)
-}
-
-func (a *backupAPI) setSchedule(r *http.Request, in backups.Schedule) (backups.Schedule, error) {
-	if !slices.Contains([]string{backups.Off, backups.Daily, backups.Weekly}, in.Every) {
-		return in, web.Invalid("every",
-			"%q is no schedule of backups; choose off, daily or weekly", in.Every)
-	}
-	if in.Keep < 0 || in.Keep > backups.KeepMax {
-		return in, web.Invalid("keep",
-			"the server can't keep %d backups; choose 1 to %d", in.Keep, backups.KeepMax)
-	}
-	err := a.edit(r.Context(), func(c *engine.Core, s *backupState) error {
-		before := s.Schedule
-		in.Keep = cmp.Or(in.Keep, before.Keep)
-		s.Schedule, s.Failure = in, nil
-		a.failure.Store(nil)
-		return a.record(c, r, "server.backup-schedule", "server", before, in)
-	})
-	return in, err
-}
-
-// BackupTimeMax is how long a caller may have to wait for a backup into the folder.
-const BackupTimeMax = time.Hour
-
-func (a *backupAPI) backUpNow(w http.ResponseWriter, r *http.Request) error {
-	newFolder, err := web.Flag(r.URL.Query(), "newFolder")
-	if err != nil {
-		return err
-	}
-	if !a.writing.TryLock() {
-		return web.Conflict("another backup is being written; wait until it is in the list")
-	}
-	defer a.writing.Unlock()
-	if newFolder {
-		if err := a.Backups.Forget(); err != nil {
-			return err
-		}
-	}
-	web.AnswerWithin(w, BackupTimeMax)
-	file, err := a.write(r.Context(), callerName(r), false)
-	if err != nil {
-		return err
-	}
-	return web.WriteJSON(w, http.StatusCreated, file)
-}
-
-// write adds a backup to the folder, and then removes the oldest. Before, it removes only those above the number to
-// keep: so an operator can make room on a full disk by lowering that number.
-func (a *backupAPI) write(ctx context.Context, who string, scheduled bool) (backups.File, error) {
-	s, err := a.state(ctx)
-	if err != nil {
-		return backups.File{}, err
-	}
-	_ = a.Backups.Trim(s.Keep, a.earlierClock()) // Write reports a folder that can't be used
-	file, err := a.Backups.Write(ctx, words.UnixTime(a.now()), scheduled, a.Backup)
-	if err != nil {
-		return file, web.Conflict("no backup was written to %s: %v", a.Backups.Path, err)
-	}
-	keep := 0
-	err = a.edit(ctx, func(c *engine.Core, s *backupState) error {
-		if s.Last, s.Failure, keep = file.Time, nil, s.Keep; scheduled {
-			s.Scheduled = file.Time
-		}
-		a.failure.Store(nil)
-		return a.audit.Record(c, who, "server.backup", "server", nil, map[string]string{"file": file.Name})
-	})
-	if err != nil {
-		return file, err
-	}
-	err = a.Backups.Prune(file, keep, a.earlierClock())
-	a.Problems.Note(pruningFails, err)
-	if err != nil {
-		a.Log.Warn("old backups could not be removed; remove them by hand", "error", err)
-	}
-	return file, nil
-}
-
-var pruningFails = problems.Lasting{
-	Kind: problems.DataDirectory, Subject: "backups", Page: "settings/backup", Text: "old backups can't be removed",
-	Advice: `remove them by hand, and run "muster backups now"`,
-}
-
-// earlierClock is the server's time, or the machine's while that is behind. Backups with a later date may have it from
-// a wrong clock.
-func (a *backupAPI) earlierClock() time.Time {
-	return time.Unix(0, a.Now()).Add(min(a.ClockOffset(), 0))
-}
-
-// backupsPoll is how often the schedule is looked at.
-const backupsPoll = time.Minute
 
 func (a *backupAPI) run(ctx context.Context) {
 	var watching sync.WaitGroup
 	defer watching.Wait()
-	watch := backupWatch{backupAPI: a}
-	watching.Go(func() { a.poll(ctx, backupsPoll, watch.look) })
-	a.poll(ctx, backupsPoll, a.backUpIfDue)
+	watching.Go(func() { a.poll(ctx, backups.Poll, a.keeper.CheckOverdue) })
+	a.poll(ctx, backups.Poll, a.keeper.BackUpIfDue)
 }
 
-// prepareFolder removes the incomplete backups from before the start. It marks a folder that an older release has used.
-func (a *backupAPI) prepareFolder() {
-	a.Backups.RemovePartial()
-	_ = a.Backups.Remember() // the next backup reports a folder that can't be used
-}
-
-func (a *backupAPI) backUpIfDue(ctx context.Context) {
-	if a.Catalog() == nil || a.Leader() != nil || !a.writing.TryLock() {
-		return
+// measures has the failure of the scheduled backup, for alerts.
+func (a *backupAPI) measures(ctx context.Context) ([]alerts.Measure, error) {
+	s, err := a.keeper.Read(ctx)
+	if err != nil || s.Failure == nil {
+		return nil, err
 	}
-	defer a.writing.Unlock()
-	a.started.Do(a.prepareFolder)
-	s, err := a.state(ctx)
-	if now := a.localTime(ctx); err != nil || !s.next(now).Equal(now) {
-		return
-	}
-	if _, err = a.write(ctx, "schedule", true); err != nil && ctx.Err() == nil {
-		a.noteFailure(ctx, err)
-	}
-}
-
-func (a *backupAPI) noteFailure(ctx context.Context, err error) {
-	a.Log.Error("the scheduled backup failed; it is tried again in an hour", "error", err)
-	failure := &BackupFailure{words.UnixTime(a.now()), err.Error()}
-	a.failure.Store(failure)
-	_ = a.edit(ctx, func(_ *engine.Core, s *backupState) error { // if this fails too, only this node shows the failure
-		s.Failure = failure
-		return nil
-	})
+	return []alerts.Measure{{Rule: alerts.Backup, Subject: "server", Value: 1, Note: s.Failure.Error}}, nil
 }
 
 func (a *backupAPI) sendFile(w http.ResponseWriter, r *http.Request) error {
 	name := r.PathValue("name")
-	file, err := a.Backups.Open(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return web.NotFound("there is no backup %q; take a name from the list", name)
-	} else if err != nil {
+	file, err := a.keeper.Open(name)
+	if err != nil {
 		return err
 	}
 	defer file.Close()
@@ -324,11 +135,7 @@ func (a *backupAPI) sendBackup(w http.ResponseWriter, r *http.Request) error {
 	if err := a.send(w, r, "muster-backup.tar.zst", a.Backup); err != nil || a.Leader() != nil {
 		return err
 	}
-	// The backup is complete in any case. After an error, an older one counts as the last.
-	_ = a.edit(r.Context(), func(_ *engine.Core, s *backupState) error {
-		s.Last = began
-		return nil
-	})
+	a.keeper.NoteDownload(r.Context(), began)
 	return nil
 }
 

@@ -10,15 +10,15 @@ import (
 	"time"
 
 	"muster/admin/alerts"
-	"muster/admin/backups"
+	"muster/internal/backups"
 )
 
 func TestScheduledBackups(t *testing.T) { // [OPS-5]
 	b := newBed(t)
-	after := func(d time.Duration) (list BackupList) {
+	after := func(d time.Duration) (list backups.List) {
 		t.Helper()
 		b.Time = b.Time.Add(d)
-		b.admin.backups.backUpIfDue(t.Context())
+		b.admin.backups.keeper.BackUpIfDue(t.Context())
 		b.call(localToken, "GET", "/api/v1/backups", noBody, ok, &list)
 		return list
 	}
@@ -47,11 +47,11 @@ func TestScheduledBackups(t *testing.T) { // [OPS-5]
 	}
 	b.log.Reset()
 	b.admin.Backups.Room = nil
-	b.admin.backups.failure.Store(nil) // as after a restart
+	*b.admin.backups.keeper = backups.Keeper{Config: b.admin.backups.keeper.Config} // as after a restart
 	if after(time.Minute).Failure == nil {
 		t.Error("the failure is forgotten, or the backup was tried again at once")
 	}
-	if list := after(backupRetry); list.Failure != nil || !list.Last.Equal(b.Time) {
+	if list := after(backups.Retry); list.Failure != nil || !list.Last.Equal(b.Time) {
 		t.Errorf("an hour later: %+v", list)
 	}
 
@@ -72,10 +72,10 @@ func (b *bed) scheduleBackups() {
 }
 
 // backUpAfter lets time pass, and the schedule look.
-func (b *bed) backUpAfter(d time.Duration) (list BackupList) {
+func (b *bed) backUpAfter(d time.Duration) (list backups.List) {
 	b.t.Helper()
 	b.Time = b.Time.Add(d)
-	b.admin.backups.backUpIfDue(b.t.Context())
+	b.admin.backups.keeper.BackUpIfDue(b.t.Context())
 	b.call(localToken, "GET", "/api/v1/backups", noBody, ok, &list)
 	b.log.Reset()
 	return list
@@ -165,14 +165,13 @@ func TestBackupsAreWhereTheyWere(t *testing.T) { // [OPS-5]
 
 func TestBackupIsOverdue(t *testing.T) {
 	b := newBed(t)
-	watch := backupWatch{backupAPI: b.admin.backups}
 	b.scheduleBackups()
-	watch.look(t.Context())
+	b.admin.backups.keeper.CheckOverdue(t.Context())
 	b.wantBackupAlarm("")
-	b.Time = b.Time.Add(BackupTimeMax + time.Minute) // the schedule hangs
-	watch.look(t.Context())
+	b.Time = b.Time.Add(backups.TimeMax + time.Minute) // the schedule hangs
+	b.admin.backups.keeper.CheckOverdue(t.Context())
 	b.wantBackupAlarm("overdue")
-	b.backUpAfter(backupRetry)
+	b.backUpAfter(backups.Retry)
 	b.wantBackupAlarm("")
 }
 
@@ -189,7 +188,7 @@ func TestBackupsUnderAWrongClock(t *testing.T) {
 		t.Errorf("under the wrong time: %v", files)
 	}
 	b.AcceptClock()
-	if m := b.admin.backups.backupMetrics(); m.Last != 0 {
+	if m := b.admin.backups.keeper.Health(); m.Last != 0 {
 		t.Errorf("a backup of the future counts as the last one: %+v", m)
 	}
 	if list := b.backUpAfter(0); !list.Last.Equal(b.Time) || len(list.Files) != 4 || list.Files[3] != good[1] {

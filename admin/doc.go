@@ -21,7 +21,7 @@
 //
 // These have packages of their own: who may do what (access), what was done (audit),
 // statistics, reports and forecasts (usage), alert rules and messages (alerts), metrics (metrics), the client of a vendor's activation
-// server (vendorapi), the folder of backups (backups), and the objects that these keep in the engine (objects).
+// server (vendorapi), and the objects that these keep in the engine (objects).
 //
 // # Before a route
 //
@@ -53,5 +53,5 @@
 //   - statistics.go, records.go, report.go, statements.go: what was used; usagetypes.go: the types of these answers
 //   - alerts.go, alerting.go, alertcheck.go, alertdelivery.go: the settings of alerts, their evaluation and delivery
 //   - accounts.go, signon.go, audit.go, undo.go: who may do what, and what was done
-//   - backup.go, backupwatch.go, cluster.go: backups, and the nodes of a cluster
+//   - backup.go, cluster.go: backups, and the nodes of a cluster
 package admin

@@ -18,9 +18,9 @@ import (
 
 	"muster/admin/access"
 	"muster/admin/admintest"
-	"muster/admin/backups"
 	"muster/engine"
 	"muster/internal/accounts"
+	"muster/internal/backups"
 	"muster/internal/hashcost"
 	"muster/internal/web"
 	"muster/license"

@@ -73,7 +73,7 @@ muster_item_used{item="1001/scan"} 62
 # TYPE muster_item_uses gauge
 muster_item_uses{item="1001/device-yearly"} 0
 muster_item_uses{item="1001/scan"} 62
-# HELP muster_problems Lasting problems of the server, by kind. "muster status" says what to do.
+# HELP muster_problems Lasting problems of the server, by kind. The command "status" says what to do.
 # TYPE muster_problems gauge
 muster_problems{kind="alerts"} 0
 muster_problems{kind="backup"} 0

@@ -35,7 +35,7 @@ const problemsPoll = 15 * time.Second
 
 // list waits neither for the decider nor for other nodes: they may be the problem.
 func (l *problemList) list() []problems.Lasting {
-	lists := [][]problems.Lasting{l.Problems.List(), l.ofMachine(), l.ofPresets(), l.ofBackups()}
+	lists := [][]problems.Lasting{l.Problems.List(), l.ofMachine(), l.ofPresets(), l.backups.keeper.Failures()}
 	for _, known := range []*[]problems.Lasting{l.stored.Load(), l.cluster.Load()} {
 		if known != nil {
 			lists = append(lists, *known)
@@ -56,7 +56,7 @@ func (l *problemList) run(ctx context.Context) {
 	l.poll(ctx, problemsPoll, func(ctx context.Context) {
 		l.refresh(ctx)
 		if l.Leader() != nil { // that node makes the backups now
-			l.Problems.Remove(pruningFails)
+			l.Problems.Remove(l.backups.keeper.PruningFails())
 		}
 		if !l.Clustered || l.Catalog() == nil {
 			return
@@ -167,17 +167,6 @@ func presetProblems(presets []PresetProblem) (list []problems.Lasting) {
 		list = append(list, p)
 	}
 	return list
-}
-
-func (l *problemList) ofBackups() []problems.Lasting {
-	s := l.backups.known.Load()
-	if s == nil || s.Failure == nil {
-		return nil
-	}
-	return []problems.Lasting{{
-		Kind: problems.Backup, Urgent: true, Page: "settings/backup",
-		Text: "the scheduled backup failed", Advice: s.Failure.Error,
-	}}
 }
 
 // ofDeliveries names the channels on which the last try failed. It leaves out the receiver's answer, which only

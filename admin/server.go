@@ -9,7 +9,9 @@ import (
 	"muster/admin/access"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/backups"
 	"muster/internal/itemwords"
+	"muster/internal/monitoring"
 	"muster/internal/problems"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -53,12 +55,12 @@ type Server struct {
 	DiskLow       bool      `json:"diskLow"`       // the disk is nearly full: devices are not served
 	// CheckpointFails says that the last checkpoint could not be written: the journal keeps
 	// everything, and grows.
-	CheckpointFails bool          `json:"checkpointFails"`
-	Clock           Clock         `json:"clock"`
-	Addresses       Addresses     `json:"addresses"`
-	Counts          *Counts       `json:"counts,omitempty"` // missing while the server does not serve
-	Backup          *BackupStatus `json:"backup,omitempty"` // missing while the server starts or stops
-	Limits          []Limit       `json:"limits,omitempty"` // missing unless the server serves or follows
+	CheckpointFails bool            `json:"checkpointFails"`
+	Clock           Clock           `json:"clock"`
+	Addresses       Addresses       `json:"addresses"`
+	Counts          *Counts         `json:"counts,omitempty"` // missing while the server does not serve
+	Backup          *backups.Status `json:"backup,omitempty"` // missing while the server starts or stops
+	Limits          []Limit         `json:"limits,omitempty"` // missing unless the server serves or follows
 	// PresetProblems are licenses and addresses of the settings that are not in force [TOOL-3].
 	PresetProblems []PresetProblem `json:"presetProblems,omitempty"`
 	Surplus        []ItemSurplus   `json:"surplus,omitempty"` // the first 20 items that have one
@@ -95,7 +97,7 @@ func (a *serverAPI) showServer(r *http.Request) (Server, error) {
 	cat := a.Catalog()
 	answer.Addresses = a.addressesOf(cat, r)
 	answer.Addresses.Warnings = append(answer.Addresses.Warnings, a.keys.stale(r.Context())...)
-	answer.Backup = a.backups.status(r.Context())
+	answer.Backup = a.backups.keeper.Status(r.Context())
 	if answer.Ready && cat != nil && noneInForce(cat, a.now()) {
 		answer.StateText = "the server answers, but refuses all devices: none of its items is in force"
 	}
@@ -226,7 +228,7 @@ type healthAPI struct{ *shared }
 
 func (a *healthAPI) routes() []route {
 	return []route{
-		{Method: "GET", Path: "/healthz", Handler: rest.Plain(alive, plainText),
+		{Method: "GET", Path: "/healthz", Handler: rest.Plain(monitoring.Alive, plainText),
 			Summary: "Say that the process lives"},
 		{Method: "GET", Path: "/readyz", Handler: rest.Plain(a.ready, plainText), Query: []string{"follower"},
 			Summary: "Say whether devices are served; 503 if not. With follower=ok a node of a cluster that " +
@@ -234,10 +236,6 @@ func (a *healthAPI) routes() []route {
 		{Method: "GET", Path: "/metrics", Needs: access.ScopeMetrics, Handler: rest.Plain(a.metrics(), plainText),
 			Query: []string{"name[]"}, Summary: "Metrics for Prometheus"},
 	}
-}
-
-func alive(w http.ResponseWriter, _ *http.Request) error {
-	return web.WriteText(w, http.StatusOK, []byte("ok\n"))
 }
 
 func (a *healthAPI) ready(w http.ResponseWriter, r *http.Request) error {

@@ -1,32 +1,19 @@
 package server
 
 import (
-	"cmp"
 	"fmt"
-	"path/filepath"
 
-	"muster/admin/backups"
+	"muster/internal/backups"
 	"muster/storage"
 )
-
-// BackupsFolder is the default folder of backups, in the data directory, where a service may write in any case.
-const BackupsFolder = "backups"
-
-// backupMemoFile is in the data directory: see [backups.Folder.Memo].
-const backupMemoFile = "backup-folder.json"
 
 // backupMargin is the room that a backup leaves above the disk's floor, in bytes: two segments of the journal.
 const backupMargin = 128 << 20
 
 func (s *Server) backupFolder() *backups.Folder {
-	path := cmp.Or(s.config.BackupDir, s.Path(BackupsFolder))
-	if whole, err := filepath.Abs(path); err == nil {
-		path = whole
-	}
-	return &backups.Folder{
-		Path: path, Server: s.Identity.Public.UUID().String()[:8], Memo: s.Path(backupMemoFile), Room: s.roomForBackup,
-		Default: s.config.BackupDir == "",
-	}
+	f := backups.NewFolder(s.config.BackupDir, s.Path(""), s.Identity.Public.UUID().String()[:8])
+	f.Room = s.roomForBackup
+	return f
 }
 
 // roomForBackup stops a backup before it takes the room that the server needs to serve devices.

@@ -57,6 +57,9 @@ func accessTable(license string) []accessRow {
 		{"GET", e + "/use", nil, access.Support}, {"GET", e + "/key", nil, access.Support},
 		{"POST", e + "/free-seat", SeatToFree{}, access.Support}, {"POST", e + "/hosting", MoveToHost{}, access.Issuer},
 		{"POST", "customers/x/erasure", nil, access.Owner}, {"GET", "customers/x/erasure", nil, access.Auditor},
+		{"GET", "backups", nil, access.Auditor}, {"POST", "backups", nil, access.Owner}, {"GET", "backups/x", nil, access.Owner},
+		{"PUT", "backup-schedule", `{}`, access.Owner},
+		{"GET", "/healthz", nil, access.Nobody}, {"GET", "/readyz", nil, access.Nobody}, {"GET", "/metrics", nil, access.Auditor},
 		{"GET", "links", nil, access.Auditor}, {"PATCH", "links", Links{}, access.Owner},
 		{"GET", "brand", nil, access.Auditor}, {"GET", "logo", nil, access.Auditor},
 		{"PUT", "logo", "", access.Owner}, {"DELETE", "logo", nil, access.Owner},
@@ -144,7 +147,7 @@ func TestCustomersAccess(t *testing.T) {
 	b.onlyTheirOwn(b.sold("200001", `, "devices": true`), b.sold("200002", ""), forDevices)
 	table := []accessRow{{"POST", "visit", nil, ""}, {"DELETE", "visit", nil, ""}, {"POST", "lost-code", LostCode{}, ""}, {"GET", "licenses", nil, ""}, {"GET", "openapi.json", nil, ""}}
 	table = append(table, accessRow{method: "POST", path: "license-key"}, accessRow{method: "GET", path: "brand"},
-		accessRow{method: "GET", path: "logo"})
+		accessRow{method: "GET", path: "logo"}, accessRow{method: "GET", path: "/healthz"})
 	hosted := []accessRow{ // they need a host, see TestOtherCustomers in hostedtest
 		{"GET", "/use", nil, ""}, {"GET", "/key", nil, ""}, {"POST", "/free-seat", nil, ""}, {"POST", "/hosting", nil, ""},
 	}

@@ -21,6 +21,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/backups"
 	"muster/internal/hashcost"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -51,7 +52,8 @@ func newBed(t testing.TB) *bed {
 	}
 	t.Cleanup(func() { _ = s.Close() })
 	b.Server = New(Config{
-		Store: s, Signer: &signer.Signer{}, CustomerURL: func() string { return "https://activate.example.com/" }, Version: "test",
+		Backups: backups.NewFolder("", t.TempDir(), "AB12"),
+		Store:   s, Signer: &signer.Signer{}, CustomerURL: func() string { return "https://activate.example.com/" }, Version: "test",
 		Backup: func(ctx context.Context) (*os.File, error) {
 			to := filepath.Join(t.TempDir(), "backup.db")
 			if err := store.Backup(ctx, b.dir, to); err != nil {
@@ -88,7 +90,10 @@ func request(method, path string, in any) *http.Request {
 		data, _ := json.Marshal(in)
 		body = bytes.NewReader(data)
 	}
-	r := httptest.NewRequest(method, "http://localhost/api/v1/"+path, body)
+	if !strings.HasPrefix(path, "/") {
+		path = "/api/v1/" + path
+	}
+	r := httptest.NewRequest(method, "http://localhost"+path, body)
 	if in != nil {
 		r.Header.Set("Content-Type", contentType)
 	}

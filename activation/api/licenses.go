@@ -56,7 +56,7 @@ func (s *Server) customerRoutes() []route {
 	opened := finder((*apiRequest).openedEntitlement)
 	devices := deviceLicenseRoutes("licenses", opened, codeHolder, codeHolder, codeHolder)
 	return slices.Concat(devices, hostedRoutes("licenses", opened, codeHolder, codeHolder), brandRoutes(), []route{
-		codeKeyRoute(),
+		codeKeyRoute(), aliveRoute(),
 		{Method: "POST", Path: "/api/v1/visit", Handler: rest.JSON(beginVisit), Status: 201,
 			Summary: "Open a license with its activation code, for a browser"},
 		{Method: "DELETE", Path: "/api/v1/visit", Handler: rest.Does(endVisit),

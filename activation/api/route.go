@@ -15,6 +15,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/accounts"
+	"muster/internal/backups"
 	"muster/internal/calendar"
 	"muster/internal/chain"
 	"muster/internal/web"
@@ -83,6 +84,7 @@ func (s *Server) staffRoutes() []route {
 		s.entitlementRoutes(), s.activationRoutes(), s.fileRoutes(), s.deviceLicenseRoutes(), s.renewalRoutes(), s.statementRoutes(),
 		s.usageRoutes(), s.importRoutes(), s.summaryRoutes(), s.auditRoutes(), s.signerRoutes(), s.messageRoutes(),
 		s.mailTextRoutes(), s.backupRoutes(), s.hostRoutes(), s.logoRoutes(), linkRoutes(), erasureRoutes(),
+		monitoringRoutes(),
 		hostedRoutes("entitlements", namedEntitlement, access.Support, access.Issuer),
 	)
 	return append(routes, s.description(s.staffRoutes, "muster activation API"))
@@ -114,7 +116,10 @@ func newSchemas() *rest.Schemas {
 	text := &jsonschema.Schema{Type: "string"}
 	terms := &jsonschema.Schema{Type: "object", Description: "Terms of an item, under the names of the license text"}
 	return rest.NewSchemas(map[reflect.Type]*jsonschema.Schema{reflect.TypeFor[license.UUID](): text, reflect.TypeFor[signer.Terms](): terms},
-		map[reflect.Type]string{reflect.TypeFor[chain.Page](): "AuditPage", reflect.TypeFor[ledger.View](): "Use"})
+		map[reflect.Type]string{
+			reflect.TypeFor[chain.Page](): "AuditPage", reflect.TypeFor[ledger.View](): "Use",
+			reflect.TypeFor[backups.List](): "BackupList", reflect.TypeFor[backups.File](): "BackupFile",
+		})
 }
 
 // list reads an answer in one state of the store, and sends it.

@@ -17,6 +17,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/accounts"
+	"muster/internal/backups"
 	"muster/internal/notices"
 	"muster/internal/problems"
 	"muster/internal/web"
@@ -34,6 +35,8 @@ type Config struct {
 	CustomerURL func() string
 	// Backup makes a backup in a file, which the caller removes.
 	Backup func(ctx context.Context) (*os.File, error)
+	// Backups is where the server keeps the backups that it writes itself. It is nil only in muster's own simulation.
+	Backups *backups.Folder
 	// HostTransport carries the requests to hosts. It is nil, except in muster's own simulation.
 	HostTransport http.RoundTripper
 
@@ -59,6 +62,8 @@ type Server struct {
 
 	office   *sale.Office
 	keeper   *hostsync.Keeper
+	backups  *backups.Keeper
+	metrics  http.Handler
 	useTurns turns
 	repeats  repeats
 
@@ -81,32 +86,50 @@ func New(c Config) *Server {
 	s.access = access.New(c.Store, accounts.Config{
 		Notices: s.notices, Now: c.Now, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
 	})
+	s.backups = &backups.Keeper{Config: backups.Config{
+		Server: backedUp{s}, Folder: c.Backups, Log: c.Log, Problems: c.Problems,
+	}}
+	s.Problems.Watch(s.backups.Failures)
+	s.metrics = s.metricsHandler()
 	return s
 }
 
-// Run delivers events, keeps the hosts up to date and looks for licenses that expire, until ctx ends. When it returns,
-// nothing uses the store any more.
+// Run delivers events, keeps the hosts up to date, writes the scheduled backups and looks for licenses that expire, until
+// ctx ends. When it returns, nothing uses the store any more.
 func (s *Server) Run(ctx context.Context) {
-	var deliveries sync.WaitGroup
-	deliveries.Go(func() { s.outbox.Run(ctx) })
-	deliveries.Go(func() { s.keeper.Run(ctx) })
-	defer deliveries.Wait()
-	tick := time.NewTicker(sweepEvery)
+	var running sync.WaitGroup
+	running.Go(func() { s.outbox.Run(ctx) })
+	running.Go(func() { s.keeper.Run(ctx) })
+	if s.Backups != nil {
+		running.Go(func() { repeat(ctx, backups.Poll, s.backups.BackUpIfDue) })
+		running.Go(func() { repeat(ctx, backups.Poll, s.backups.CheckOverdue) })
+	}
+	repeat(ctx, sweepEvery, s.tidy)
+	running.Wait()
+}
+
+// repeat does some work now and after each interval, until ctx ends.
+func repeat(ctx context.Context, interval time.Duration, work func(context.Context)) {
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
-		err := s.Sweep(ctx)
-		s.Problems.Note(sweepFails, err)
-		if err != nil && ctx.Err() == nil {
-			s.Log.Error("licenses that expire could not be looked for; it is tried again", "error", err)
-		}
-		s.purge()
-		s.tellProblems(ctx)
+		work(ctx)
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
 	}
+}
+
+func (s *Server) tidy(ctx context.Context) {
+	err := s.Sweep(ctx)
+	s.Problems.Note(sweepFails, err)
+	if err != nil && ctx.Err() == nil {
+		s.Log.Error("licenses that expire could not be looked for; it is tried again", "error", err)
+	}
+	s.purge()
+	s.tellProblems(ctx)
 }
 
 func (s *Server) unix() int64 { return s.Now() / 1e9 }
@@ -158,7 +181,7 @@ func (x *apiRequest) enter() (err error) {
 	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, x.route.Limit(bodyMax))
 	if x.route.Needs == codeHolder {
 		err = x.enterCustomer()
-	} else if x.who, err = x.access.Authorize(accounts.Scope(x.route.Needs), x.r); err == nil {
+	} else if x.who, err = x.access.Authorize(accounts.Scope(x.neededRole()), x.r); err == nil {
 		x.r = x.r.WithContext(x.who.With(x.r.Context()))
 	}
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -50,13 +51,17 @@ type connection struct {
 
 // verb is a command that makes one request.
 type verb struct {
-	use, short   string   // use has the arguments, which fill the gaps of path
-	method, path string   // below /api/v1
-	fields       []field  // flags for the body
-	query        []string // flags for the query
-	rows         string   // field of the answer with a list
-	columns      []string // fields that are shown of each row; of an object all are
-	others       string   // field with a second list, which is shown if it has rows
+	use, short   string        // use has the arguments, which fill the gaps of path
+	method, path string        // below /api/v1
+	fields       []field       // flags for the body
+	query        []string      // flags for the query
+	toggle       *field        // a flag that is true or missing in the query; nil for none
+	argument     string        // field of the body that gets the last argument; "" for none
+	wait         time.Duration // for the answer; 0: the usual time
+	alone        string        // field of the answer that the flag --FIELD-only prints; "" for none
+	rows         string        // field of the answer with a list
+	columns      []string      // fields that are shown of each row; of an object all are
+	others       string        // field with a second list, which is shown if it has rows
 	otherColumns []string
 	text         bool   // the answer is no JSON
 	portalPath   string // field of the answer with a path of the portal: its whole address is all that is printed
@@ -104,7 +109,7 @@ func Add(root *cobra.Command, began func()) {
 
 func (v *verb) command(began func()) *cobra.Command {
 	a := &connection{}
-	c := &cobra.Command{Use: v.use, Short: v.short, Args: cobra.ExactArgs(strings.Count(v.path, "%s"))}
+	c := &cobra.Command{Use: v.use, Short: v.short, Args: cobra.ExactArgs(len(strings.Fields(v.use)) - 1)}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		began()
 		a.DataGiven = c.Flags().Changed("data")
@@ -122,6 +127,12 @@ func (v *verb) command(began func()) *cobra.Command {
 	}
 	if v.upload != "" {
 		f.String("file", "", v.upload)
+	}
+	if v.toggle != nil {
+		v.toggle.add(f)
+	}
+	if v.alone != "" {
+		f.Bool(v.alone+"-only", false, "print only the "+v.alone+", as for a file or a script")
 	}
 	a.addFlags(f)
 	return c
@@ -141,6 +152,9 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 	if err != nil {
 		return err
 	}
+	if v.argument != "" {
+		object[v.argument], args = args[len(args)-1], args[:len(args)-1]
+	}
 	client, err := server.Connect(c.Context(), a.Flags)
 	if err != nil {
 		return err
@@ -156,12 +170,7 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 			return err
 		}
 	}
-	escaped := make([]any, len(args))
-	for i := range args {
-		escaped[i] = url.PathEscape(args[i])
-	}
-	path := "/api/v1/" + fmt.Sprintf(v.path, escaped...) + strings.TrimSuffix(remote.Query(c.Flags(), v.query...), "?")
-	if err := v.send(c, client, path, object); err != nil {
+	if err := v.send(c, client, v.pathFor(c, args), object); err != nil {
 		return v.withFlag(c, err)
 	}
 	for _, line := range append(v.doubts(c), kept...) {
@@ -170,17 +179,41 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 	if v.note != nil {
 		fmt.Fprint(c.ErrOrStderr(), v.note(object, client.Raw))
 	}
-	if a.json || v.text {
+	return v.show(c, a, client)
+}
+
+func (v *verb) pathFor(c *cobra.Command, args []string) string {
+	escaped := make([]any, len(args))
+	for i := range args {
+		escaped[i] = url.PathEscape(args[i])
+	}
+	path := "/api/v1/" + fmt.Sprintf(v.path, escaped...)
+	if v.toggle != nil && isOn(c, v.toggle.flag) {
+		return path + "?" + v.toggle.name + "=true"
+	}
+	return path + strings.TrimSuffix(remote.Query(c.Flags(), v.query...), "?")
+}
+
+func isOn(c *cobra.Command, flag string) bool { return c.Flag(flag).Value.String() == "true" }
+
+// show prints the answer in the form that was asked for.
+func (v *verb) show(c *cobra.Command, a *connection, client *remote.Client) error {
+	switch {
+	case a.json || v.text:
 		_, err := c.OutOrStdout().Write(client.Raw)
 		return err
-	}
-	if v.portalPath != "" {
-		return v.printAddress(c, client.Base, client.Raw)
+	case v.portalPath != "":
+		return printField(c, client.Base+"/", v.portalPath, client.Raw)
+	case v.alone != "" && isOn(c, v.alone+"-only"):
+		return printField(c, "", v.alone, client.Raw)
 	}
 	return v.print(c, client.Raw)
 }
 
 func (v *verb) send(c *cobra.Command, client *remote.Client, path string, object map[string]any) error {
+	if v.wait != 0 {
+		client.WaitFor(v.wait)
+	}
 	switch {
 	case v.upload != "" && !c.Flags().Changed("file"):
 		return remote.Usage("name the file with --file")

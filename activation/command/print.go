@@ -51,13 +51,13 @@ func (v *verb) print(c *cobra.Command, answer []byte) error {
 	return w.Flush()
 }
 
-// printAddress prints the address of the page that an answer names.
-func (v *verb) printAddress(c *cobra.Command, portal string, answer []byte) error {
+// printField prints one field of an answer, behind a prefix.
+func printField(c *cobra.Command, prefix, name string, answer []byte) error {
 	var fields map[string]any
 	if err := json.Unmarshal(answer, &fields); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(c.OutOrStdout(), "%s/%s\n", portal, fields[v.portalPath])
+	_, err := fmt.Fprintf(c.OutOrStdout(), "%s%s\n", prefix, fields[name])
 	return err
 }
 

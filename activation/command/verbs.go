@@ -187,6 +187,7 @@ var groups = []group{
 	hostGroup,
 	logoGroup,
 	linksGroup,
+	backupsGroup,
 	{"account", "Manage the accounts of your staff", []verb{
 		{use: "list", short: "List the accounts",
 			method: "GET", path: "accounts",
@@ -203,11 +204,12 @@ var groups = []group{
 		{use: "list", short: "List the tokens",
 			method: "GET", path: "tokens",
 			rows: "tokens", columns: []string{"id", "name", "role", "created", "expires"}},
-		{use: "create", short: "Make a token; it is shown once", method: "POST", path: "tokens", fields: []field{
-			{"name", "name", text, "name for people (required)"},
-			{"role", "role", text, "auditor, support, issuer or owner (required)"},
-			{"expires", "expiresIn", text, "such as 90d (default: never)"},
-		}},
+		{use: "create", short: "Make a token; it is shown once",
+			method: "POST", path: "tokens", alone: "secret", fields: []field{
+				{"name", "name", text, "name for people (required)"},
+				{"role", "role", text, "auditor, support, issuer or owner (required)"},
+				{"expires", "expiresIn", text, "such as 90d (default: never)"},
+			}},
 		{use: "revoke ID", short: "Revoke a token", method: "DELETE", path: "tokens/%s"},
 	}},
 	{"signer", "Show, unlock and limit the signing key", []verb{

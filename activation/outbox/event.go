@@ -101,9 +101,9 @@ func (o *Outbox) Tell(tx *store.Tx, e Event, mails ...string) error {
 	return nil
 }
 
-// SentSince says whether an event with this text is newer than a unix second. It reads all events that are kept.
+// SentSince says whether an event whose text begins so is newer than a unix second. It reads all kept events.
 func SentSince(tx *store.Tx, text string, since int64) (bool, error) {
-	_, found, err := events.One(tx, "doc ->> '$.at' > ? AND doc ->> '$.text' = ?", since, text)
+	_, found, err := events.One(tx, "doc ->> '$.at' > ? AND instr(doc ->> '$.text', ?) = 1", since, text)
 	return found, err
 }
 

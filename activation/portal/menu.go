@@ -39,7 +39,10 @@ var settings = pages.Section{Path: "settings", Title: "Settings", Icon: "setting
 }}
 
 var settingRoutes = map[string]handler{
-	"GET /settings": showSettings, "GET /" + logoPath: showLogo, "GET /" + backupPath: showBackup,
+	"GET /settings": showSettings, "GET /" + logoPath: showLogo,
+	"GET /" + backupPath:                func(x *pageRequest) error { return x.ShowBackups(&x.api) },
+	"POST /" + backupPath:               func(x *pageRequest) error { return x.BackUpNow(&x.api) },
+	"POST /" + backupPath + "/schedule": func(x *pageRequest) error { return x.SetBackupSchedule(&x.api) },
 }
 
 func showSettings(x *pageRequest) error { return x.Show("settings", "Settings", settings.Tabs) }
@@ -55,14 +58,6 @@ func showLogo(x *pageRequest) error {
 		return err
 	}
 	return x.Show("logo", "Logo and links", &data)
-}
-
-func showBackup(x *pageRequest) error {
-	var data totals
-	if err := x.api.Get("summary", &data.Summary); err != nil {
-		return err
-	}
-	return x.Show("backup", "Backup", data)
 }
 
 // getAll reads some paths of the API, each into its value.

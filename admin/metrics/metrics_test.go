@@ -11,6 +11,8 @@ import (
 	"muster/admin/alerts"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/backups"
+	"muster/internal/monitoring"
 	"muster/internal/problems"
 	"muster/license"
 )
@@ -85,15 +87,17 @@ func source() Source {
 	}
 	cat.Items = append(cat.Items, &catalog.Item{Terms: &catalog.Terms{Item: license.Item{ID: "gone"}}, License: &catalog.License{File: file}, Usage: &catalog.Usage{}, Removed: true})
 	return Source{
-		Problems: func() []problems.Lasting { return nil },
-		Now:      func() int64 { return 0 },
-		Catalog:  func() *catalog.Catalog { return cat },
+		Now:     func() int64 { return 0 },
+		Catalog: func() *catalog.Catalog { return cat },
 		Tallies: func(visit func(uint32, engine.Code, uint64)) {
 			visit(1, 0, 5)
 			visit(0, 101, 1)
 			visit(77, 101, 2) // a project that the catalog does not have
 		},
-		Backups: func() *Backups { return &Backups{Last: 1000, Failed: true} },
+		Upkeep: monitoring.Upkeep{
+			Problems: func() []problems.Lasting { return nil },
+			Backups:  func() *backups.Health { return &backups.Health{Last: 1000, Failed: true} },
+		},
 		Alerts: func() Alerts {
 			return Alerts{
 				Evaluated: 1234, Met: []alerts.Met{{Rule: alerts.Uses, Subject: "1001/scan", Threshold: 60}}, Pending: 1,

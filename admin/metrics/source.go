@@ -16,17 +16,14 @@ import (
 	"math"
 	"net/http"
 	"strconv"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 	dto "github.com/prometheus/client_model/go"
 
 	"muster/admin/alerts"
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/problems"
+	"muster/internal/monitoring"
 )
 
 // What is shown of the ledger. Labels are bounded by what the operator and the
@@ -70,16 +67,6 @@ var (
 	descDeliveries = prometheus.NewDesc("muster_alert_deliveries_total",
 		"Tries to deliver alert messages since the process started, by channel and outcome (delivered, failed).", []string{"channel", "outcome"}, nil)
 	descUndelivered = prometheus.NewDesc("muster_alert_deliveries_pending", "Deliveries of alert messages that are still to be made.", nil, nil)
-
-	descProblems = prometheus.NewDesc("muster_problems",
-		`Lasting problems of the server, by kind. "muster status" says what to do.`, []string{"kind"}, nil)
-
-	descBackupLast = prometheus.NewDesc("muster_backup_last_timestamp_seconds",
-		"When the last complete backup was made, by schedule, by hand or as a download; 0: none is known.", nil, nil)
-	descBackupInterval = prometheus.NewDesc("muster_backup_interval_seconds",
-		"The time between scheduled backups; 0: the schedule is off.", nil, nil)
-	descBackupFailed = prometheus.NewDesc("muster_backup_failed",
-		"1 while the scheduled backup has failed or is overdue, else 0.", nil, nil)
 )
 
 func itemDesc(name, help string) *prometheus.Desc {
@@ -99,16 +86,8 @@ type Source struct {
 	Tallies   func(visit func(project uint32, code engine.Code, n uint64))
 	Now       func() int64 // unix seconds
 	Alerts    func() Alerts
-	Backups   func() *Backups // returns nil while they are not known
-	Problems  func() []problems.Lasting
+	Upkeep    monitoring.Upkeep
 	Selection *Selection
-}
-
-// Backups is how the server's backups stand.
-type Backups struct {
-	Last     int64         // unix seconds; 0: none is known
-	Interval time.Duration // of the schedule; 0: it is off
-	Failed   bool
 }
 
 // Alerts is how usage alerts stand.
@@ -138,10 +117,11 @@ func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 		descDecisions, descItem, descUses, descQuota, descLimit, descSeats, descSpent, descBudget, descDisputed, descSetAside, descNotReported, descExpiry, descEnd,
 		descUsed, descPeriodEnd, descSurplus, descWaiting, descWaits, descGivenUp, descWaited,
 		descProjectUses, descProjectSeats, descMet, descEvaluated, descDeliveries, descUndelivered,
-		descBackupLast, descBackupInterval, descBackupFailed, descProblems, descSuspended,
+		descSuspended,
 	} {
 		ch <- d
 	}
+	c.Upkeep.Describe(ch)
 }
 
 // Collect sends nothing while the state is not recovered.
@@ -163,30 +143,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		collectProject(p, ch)
 	}
 	c.collectAlerts(ch)
-	collectProblems(c.Problems(), ch)
-	if b := c.Backups(); b != nil {
-		collectBackups(b, ch)
-	}
-}
-
-func collectProblems(list []problems.Lasting, ch chan<- prometheus.Metric) {
-	counts := map[problems.Kind]float64{}
-	for _, p := range list {
-		counts[p.Kind]++
-	}
-	for _, kind := range problems.Kinds {
-		ch <- prometheus.MustNewConstMetric(descProblems, prometheus.GaugeValue, counts[kind], string(kind))
-	}
-}
-
-func collectBackups(b *Backups, ch chan<- prometheus.Metric) {
-	failed := 0.0
-	if b.Failed {
-		failed = 1
-	}
-	ch <- prometheus.MustNewConstMetric(descBackupLast, prometheus.GaugeValue, float64(b.Last))
-	ch <- prometheus.MustNewConstMetric(descBackupInterval, prometheus.GaugeValue, b.Interval.Seconds())
-	ch <- prometheus.MustNewConstMetric(descBackupFailed, prometheus.GaugeValue, failed)
+	c.Upkeep.Collect(ch)
 }
 
 func collectProject(p *catalog.Project, ch chan<- prometheus.Metric) {
@@ -297,23 +254,11 @@ func Empty() *Registry { return &Registry{Registry: prometheus.NewRegistry()} }
 // NewRegistry is a registry with what every process shows: the Go runtime, the
 // process, and the version that runs.
 func NewRegistry(version string) *Registry {
-	r := Empty()
-	info := prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "muster_build_info", Help: "The version that runs, always 1.", ConstLabels: prometheus.Labels{"version": version},
-	})
-	info.Set(1)
-	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), info)
-	return r
+	return &Registry{Registry: monitoring.NewRegistry(version)}
 }
 
 // Handler serves the registry's metrics.
-func (r *Registry) Handler(log *slog.Logger) http.Handler {
-	return promhttp.HandlerFor(r, promhttp.HandlerOpts{
-		EnableOpenMetrics: true,                     // for scrapers that ask for it
-		ErrorHandling:     promhttp.ContinueOnError, // what can be read is shown, the rest is logged
-		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelError),
-	})
-}
+func (r *Registry) Handler(log *slog.Logger) http.Handler { return monitoring.Handler(r, log) }
 
 // RuntimeSource is what else the process counts: the decider, the journal, the
 // front of devices. Names are whole metric names, those of Counters end in

@@ -19,9 +19,9 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"muster/admin"
-	"muster/admin/backups"
 	"muster/bench"
 	"muster/cmd/muster/program"
+	"muster/internal/backups"
 	"muster/internal/freeport"
 	"muster/internal/testing/browsertest"
 	"muster/internal/testing/proof"
@@ -69,7 +69,7 @@ func TestBackupsOfACluster(t *testing.T) { // [OPS-5]
 	for i, server := range cluster.Servers {
 		node := apiOf(t, server)
 		var file backups.File
-		var list admin.BackupList
+		var list backups.List
 		var shown admin.Server
 		err := errors.Join(
 			node.led(t.Context(), http.MethodPut, "backup-schedule", backups.Schedule{Every: "off", Keep: 3 + i}, nil),
@@ -89,12 +89,12 @@ func TestServerBacksItselfUp(t *testing.T) { // [OPS-5]
 	c := newCLI(t)
 	c.ok(words("import " + c.file))
 	c.ok(words("backup " + filepath.Join(t.TempDir(), "own")))
-	if list := answer[admin.BackupList](c, "backups list"); list.Last.IsZero() || len(list.Files) > 0 {
+	if list := answer[backups.List](c, "backups list"); list.Last.IsZero() || len(list.Files) > 0 {
 		t.Errorf("after a download: %+v", list)
 	}
 	c.ok(words("backups now"), "-manual.tar.zst")
 	c.ok(words("backups schedule weekly --keep 3"), "weekly")
-	list := answer[admin.BackupList](c, "backups list")
+	list := answer[backups.List](c, "backups list")
 	c.stop()
 
 	// The server starts after a kill in the middle of a backup, with little room on its disk.
@@ -119,7 +119,7 @@ func TestServerBacksItselfUp(t *testing.T) { // [OPS-5]
 	free.Store(1 << 40)
 	c.ok(words("backups schedule daily"))
 	proof.Until(t, "the scheduled backup", func() bool {
-		list = answer[admin.BackupList](c, "backups list")
+		list = answer[backups.List](c, "backups list")
 		return len(list.Files) == 2
 	})
 	c.stop()

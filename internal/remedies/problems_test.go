@@ -13,6 +13,7 @@ import (
 
 	"muster/activation/hostedtest"
 	"muster/admin"
+	"muster/internal/backups"
 	"muster/internal/certificate"
 	"muster/internal/freeport"
 	"muster/internal/machine"
@@ -174,9 +175,9 @@ func webhook(status int) step {
 
 func (s *scene) dataFile(name string) string { return filepath.Join(s.server.Config.Data, name) }
 
-func blockBackups(s *scene) error { return os.WriteFile(s.dataFile(server.BackupsFolder), nil, 0o600) }
+func blockBackups(s *scene) error { return os.WriteFile(s.dataFile(backups.DefaultFolder), nil, 0o600) }
 
-func unblockBackups(s *scene) error { return os.Remove(s.dataFile(server.BackupsFolder)) }
+func unblockBackups(s *scene) error { return os.Remove(s.dataFile(backups.DefaultFolder)) }
 
 func jumpClock(by time.Duration) step {
 	return func(s *scene) error {

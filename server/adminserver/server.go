@@ -15,12 +15,13 @@ import (
 	"time"
 
 	"muster/admin"
-	"muster/admin/backups"
 	"muster/admin/metrics"
 	"muster/admin/portal"
 	"muster/internal/accept"
 	"muster/internal/accounts"
+	"muster/internal/backups"
 	"muster/internal/build"
+	"muster/internal/monitoring"
 	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/server/parts"
@@ -285,7 +286,7 @@ func (a *Server) newHandler() http.Handler {
 	api := a.API.Handler()
 	mux := http.NewServeMux()
 	mux.Handle("/api/", api)
-	for _, path := range healthPaths {
+	for _, path := range monitoring.Paths {
 		mux.Handle(path, api)
 	}
 	pages := portal.Config{API: api, OldKeys: a.API.OldKeys, Now: a.server.Now, Log: a.server.Log, Demo: web.IsDemo(a.server.Data)}
@@ -293,13 +294,10 @@ func (a *Server) newHandler() http.Handler {
 	return mux
 }
 
-// healthPaths are what watches the process, on the admin port and on that of metrics.
-var healthPaths = []string{"/healthz", "/readyz", "/metrics"}
-
-// healthHandler serves them and nothing else of the API.
+// healthHandler serves the routes that watch the process, and nothing else of the API.
 func healthHandler(api http.Handler) http.Handler {
 	mux := http.NewServeMux()
-	for _, path := range healthPaths {
+	for _, path := range monitoring.Paths {
 		mux.Handle(path, api)
 	}
 	return mux

@@ -5,8 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"muster/admin"
-	"muster/admin/backups"
+	"muster/internal/backups"
 	"muster/internal/remote"
 )
 
@@ -19,7 +18,7 @@ func (a *connection) backupsCommands() *cobra.Command {
 	var newFolder bool
 	now := a.command("now", "Write a backup into the server's folder",
 		cobra.NoArgs, func(s *session, _ []string) error {
-			s.WaitFor(admin.BackupTimeMax)
+			s.WaitFor(backups.TimeMax)
 			path := remote.Path("backups")
 			if newFolder {
 				path += "?newFolder=true"
@@ -47,7 +46,7 @@ func showSchedule(t *table, s *backups.Schedule) {
 	t.row("keep", s.Keep)
 }
 
-func showBackups(t *table, list *admin.BackupList) {
+func showBackups(t *table, list *backups.List) {
 	showSchedule(t, &list.Schedule)
 	t.row("last backup", list.Last)
 	t.row("next backup", list.Next)

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/engine"
+	"muster/internal/backups"
 	"muster/internal/input"
 	"muster/internal/owner"
 	"muster/internal/remote"
@@ -90,7 +91,7 @@ func restore(cmd *cobra.Command, file, identity, data string, replace bool, opt 
 // showReplaced says what the former data directory still holds.
 func showReplaced(out io.Writer, data, before string) {
 	fmt.Fprintf(out, "the old content of %s is in %s now\n", data, before)
-	if folder := filepath.Join(before, server.BackupsFolder); remote.Exists(folder) {
+	if folder := filepath.Join(before, backups.DefaultFolder); remote.Exists(folder) {
 		fmt.Fprintf(out, "the server's backups are in %s; move them before you remove that directory\n", folder)
 	}
 	entries, _ := os.ReadDir(before) // it was read a moment ago

@@ -1,12 +1,12 @@
-// Package backups is the folder into which a server writes its own backups, and their schedule.
+// Package backups lets a server back itself up: the folder, the schedule, and the handlers of the API.
 //
-// The caller names a [Folder], asks [Schedule.Next] from time to time, writes with [Folder.Write], and then calls
-// [Folder.Prune]. The settings of the machine name the folder, and this package names the files. So a caller of the API
-// can't choose a path to write, read or delete.
+// A server names a [Folder], and gives it to a [Keeper]. The settings of the machine name the folder, and this package
+// names the files. So a caller of the API can't choose a path to write, read or delete.
 package backups
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,12 +25,26 @@ import (
 // Folder holds the backups of one server. Other files in it are ignored, also the backups of other servers.
 type Folder struct {
 	Path   string
-	Server string       // the beginning of the server's UUID, which is a part of each file's name
+	Server string       // the beginning of the server's UUID or key id, a part of each file's name
 	Memo   string       // file outside the folder, by which the server recognizes it; "" for none. See memo.go
 	Room   func() error // fails when the disk is too full to go on writing; nil for no check
 	// Default says that no setting names the folder. It then needs no memo, unless it leads to another disk.
 	Default bool
+	// Program begins the names of the files, and Extension ends them; "" for those of the license server.
+	Program, Extension string
 }
+
+// NewFolder is the folder that a setting names. The default is in the data directory, where a service may always write.
+func NewFolder(setting, data, server string) *Folder {
+	path := cmp.Or(setting, filepath.Join(data, DefaultFolder))
+	if whole, err := filepath.Abs(path); err == nil {
+		path = whole
+	}
+	return &Folder{Path: path, Server: server, Memo: filepath.Join(data, "backup-folder.json"), Default: setting == ""}
+}
+
+// DefaultFolder is the name of the folder in the data directory.
+const DefaultFolder = "backups"
 
 // File is a complete backup in the folder.
 type File struct {
@@ -41,25 +55,28 @@ type File struct {
 }
 
 const (
-	timeLayout      = "2006-01-02-150405Z"
-	scheduledSuffix = ".tar.zst"
-	manualSuffix    = "-manual.tar.zst"
-	partialSuffix   = ".partial"
+	timeLayout    = "2006-01-02-150405Z"
+	manualSuffix  = "-manual"
+	partialSuffix = ".partial"
 )
 
-func (f *Folder) prefix() string { return "muster-" + f.Server + "-" }
+func (f *Folder) program() string { return cmp.Or(f.Program, "muster") }
+
+func (f *Folder) extension() string { return cmp.Or(f.Extension, ".tar.zst") }
+
+func (f *Folder) prefix() string { return f.program() + "-" + f.Server + "-" }
 
 func (f *Folder) nameOf(at time.Time, scheduled bool) string {
 	if scheduled {
-		return f.prefix() + at.UTC().Format(timeLayout) + scheduledSuffix
+		return f.prefix() + at.UTC().Format(timeLayout) + f.extension()
 	}
-	return f.prefix() + at.UTC().Format(timeLayout) + manualSuffix
+	return f.prefix() + at.UTC().Format(timeLayout) + manualSuffix + f.extension()
 }
 
 // parse reads a name that nameOf has made.
 func (f *Folder) parse(name string) (file File, ok bool) {
-	stamp, manual := strings.CutSuffix(strings.TrimPrefix(name, f.prefix()), manualSuffix)
-	at, err := time.Parse(timeLayout, strings.TrimSuffix(stamp, scheduledSuffix))
+	stamp, manual := strings.CutSuffix(strings.TrimSuffix(strings.TrimPrefix(name, f.prefix()), f.extension()), manualSuffix)
+	at, err := time.Parse(timeLayout, stamp)
 	return File{Name: name, Time: at, Scheduled: !manual}, err == nil && name == f.nameOf(at, !manual)
 }
 

@@ -73,7 +73,7 @@ func (f *Folder) checkSame(list []File) error {
 	_, err := os.Stat(filepath.Join(f.Path, m.Mark))
 	if errors.Is(err, fs.ErrNotExist) && f.checkSandbox() == nil {
 		return fmt.Errorf(`%w. Mount its disk. To use the folder as it is now, choose "Use this folder" on the `+
-			`page Backup, or run "muster backups now --new-folder"`, ErrReplaced)
+			`page Backup, or run "%s backups now --new-folder"`, ErrReplaced, f.program())
 	}
 	return f.withRemedy(err)
 }

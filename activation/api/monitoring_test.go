@@ -1,0 +1,74 @@
+package api
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/activation/signer"
+	"muster/activation/store"
+	"muster/internal/backups"
+)
+
+func (b *bed) wantMetrics(lines ...string) {
+	b.t.Helper()
+	r := request("GET", "/metrics", nil)
+	r.RemoteAddr = "127.0.0.1:1"
+	got := b.send(b.staff, r).Body.String()
+	for _, line := range lines {
+		if !strings.Contains(got, "\n"+line+"\n") {
+			b.t.Errorf("the metrics lack %s:\n%s", line, got)
+		}
+	}
+}
+
+func TestHealthAndMetrics(t *testing.T) {
+	b := newBed(t)
+	b.sold("200001", "")
+	b.call("GET", "/readyz", nil, 200, nil)
+	b.wantMetrics("muster_vendor_signer_ready 1", `muster_vendor_entitlements{state="active"} 1`)
+
+	b.Signer = &signer.Signer{}
+	b.call("GET", "/readyz", nil, 503, nil)
+	b.call("GET", "/healthz", nil, 200, nil)
+	b.wantMetrics("muster_vendor_signer_ready 0")
+	b.call("POST", "signer/unlock", Passphrase{"passphrase"}, 200, nil)
+	b.call("GET", "/readyz", nil, 200, nil)
+
+	proxied := request("GET", "/metrics", nil)
+	proxied.RemoteAddr = "127.0.0.1:1"
+	proxied.Header.Set("X-Forwarded-For", "192.0.2.1")
+	if w := b.send(b.staff, proxied); w.Code != 401 {
+		t.Errorf("through a proxy, without a token: %d, want 401", w.Code)
+	}
+}
+
+func TestScheduledBackups(t *testing.T) {
+	b := newBed(t)
+	nextDay := func() (list backups.List) {
+		b.now = b.now.Add(24 * time.Hour)
+		b.backups.BackUpIfDue(t.Context())
+		b.call("GET", "backups", nil, 200, &list)
+		return list
+	}
+	b.call("PUT", "backup-schedule", backups.Schedule{Every: backups.Daily, Keep: 2}, 200, nil)
+	nextDay()
+	nextDay()
+	list := nextDay()
+	if len(list.Files) != 2 || !list.Last.Equal(b.now) {
+		t.Fatalf("after three days: %+v, want two backups", list)
+	}
+	b.call("GET", "backups/"+list.Files[0].Name, nil, 200, nil)
+	if err := store.Check(t.Context(), filepath.Join(list.Folder, list.Files[0].Name), CheckFiles); err != nil {
+		t.Error(err)
+	}
+
+	b.Backups.Room = func() error { return os.ErrPermission }
+	nextDay()
+	b.wantMetrics("muster_backup_failed 1", `muster_problems{kind="backup"} 1`)
+	b.Backups.Room = nil
+	nextDay()
+	b.wantMetrics("muster_backup_failed 0", `muster_problems{kind="backup"} 0`)
+}

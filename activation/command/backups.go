@@ -1,0 +1,42 @@
+package command
+
+import (
+	"encoding/json"
+	"fmt"
+	"text/tabwriter"
+
+	"muster/internal/backups"
+)
+
+var backupsGroup = group{"backups", "Let the server back itself up, by schedule or now", []verb{
+	{use: "list", short: "Show the schedule, and the backups in the server's folder",
+		method: "GET", path: "backups", table: printBackups},
+	{use: "now", short: "Write a backup into the server's folder",
+		method: "POST", path: "backups", wait: backups.TimeMax, toggle: &field{"new-folder", "newFolder", truth,
+			"use the folder from now on, although it is not the one that had the earlier backups"}},
+	{use: "schedule off|daily|weekly", short: "Set how often the server backs itself up, at 04:00 UTC",
+		method: "PUT", path: "backup-schedule", argument: "every", fields: []field{
+			{"keep", "keep", number, "how many backups stay in the folder (default: unchanged, at first 7)"},
+		}},
+}}
+
+// printBackups prints the schedule, and then the files.
+func printBackups(w *tabwriter.Writer, answer []byte) error {
+	var list map[string]json.RawMessage
+	if err := json.Unmarshal(answer, &list); err != nil {
+		return err
+	}
+	for _, name := range []string{"every", "keep", "last", "next", "folder", "failure", "error"} {
+		if list[name] == nil {
+			continue
+		}
+		if err := printObject(w, "", fmt.Appendf(nil, "{%q:%s}", name, list[name])); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintln(w)
+	if err := printRows(w, list["files"], []string{"name", "bytes"}); err != nil {
+		return err
+	}
+	return w.Flush()
+}

@@ -1,0 +1,62 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"muster/internal/problems"
+)
+
+// Page is the path of the page Backup in both portals.
+const Page = "settings/backup"
+
+// CheckOverdue turns a scheduled backup that is overdue into a failure. It runs beside the schedule and never touches
+// the folder, because a disk that does not answer blocks each call, without an error.
+func (k *Keeper) CheckOverdue(ctx context.Context) {
+	due, now := k.isDue(ctx), k.now() // on each node, for its metrics
+	switch {
+	case !due || !k.Server.Leads():
+		k.due = time.Time{}
+	case k.due.IsZero() || k.due.After(now):
+		k.due = now
+	case now.Sub(k.due) > TimeMax:
+		k.noteFailure(ctx, fmt.Errorf("the backup is overdue: it has not been written within an hour. "+
+			"Check whether the disk of %s answers", k.Folder.Path))
+	}
+}
+
+// Health is how the backups stand, for metrics.
+type Health struct {
+	Last     int64         // unix seconds; 0: none is known
+	Interval time.Duration // of the schedule; 0: it is off
+	Failed   bool
+}
+
+// Health is nil until the state has been read.
+func (k *Keeper) Health() *Health {
+	s := k.known.Load()
+	if s == nil {
+		return nil
+	}
+	return &Health{Last: max(k.lastGood(s).Unix(), 0), Interval: s.Interval(), Failed: s.Failure != nil}
+}
+
+// Failures has the failure of the scheduled backup as a lasting problem.
+func (k *Keeper) Failures() []problems.Lasting {
+	s := k.known.Load()
+	if s == nil || s.Failure == nil {
+		return nil
+	}
+	return []problems.Lasting{{
+		Kind: problems.Backup, Urgent: true, Page: Page, Text: "the scheduled backup failed", Advice: s.Failure.Error,
+	}}
+}
+
+// PruningFails is the problem of old backups that stay.
+func (k *Keeper) PruningFails() problems.Lasting {
+	return problems.Lasting{
+		Kind: problems.DataDirectory, Subject: "backups", Page: Page, Text: "old backups can't be removed",
+		Advice: `remove them by hand, and run "` + k.Folder.program() + ` backups now"`,
+	}
+}
