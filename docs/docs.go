@@ -6,5 +6,5 @@ import "embed"
 // Files are the pages for users in Markdown, and their pictures. The pages for contributors, in the folder internals,
 // are not among them.
 //
-//go:embed *.md guides/*.md sdk/*.md tutorials/*.md img/*.png
+//go:embed *.md guides/*.md reference/*.md sdk/*.md tutorials/*.md img/*.png
 var Files embed.FS

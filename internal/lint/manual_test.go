@@ -27,12 +27,17 @@ func userPages(t *testing.T) map[string]string {
 	return pages
 }
 
-// The whole manual can be read in two hours. Words are counted as by wc -w.
+// referenceFolder has the pages that people look things up in. Its README.md lists them.
+const referenceFolder = "reference/"
+
+// The manual without its reference can be read in two hours. Words are counted as by wc -w.
 func TestManualIsShort(t *testing.T) {
 	const wordsMax = 28_000
 	words := 0
-	for _, text := range userPages(t) {
-		words += len(strings.Fields(text))
+	for name, text := range userPages(t) {
+		if !strings.HasPrefix(name, referenceFolder) {
+			words += len(strings.Fields(text))
+		}
 	}
 	if words > wordsMax {
 		t.Errorf("the pages for users have %d words, at most %d are allowed", words, wordsMax)
@@ -42,9 +47,10 @@ func TestManualIsShort(t *testing.T) {
 func TestIndexLeadsToEveryPage(t *testing.T) {
 	pages := userPages(t)
 	for name, text := range pages {
-		listed := name == "README.md" || strings.Contains(pages["README.md"], "("+name+")")
+		listed := name == "README.md" || strings.Contains(pages["README.md"], "("+name+")") ||
+			strings.Contains(pages[referenceFolder+"README.md"], "("+strings.TrimPrefix(name, referenceFolder)+")")
 		if !listed && !strings.HasPrefix(text, "# Moved: ") {
-			t.Errorf("docs/README.md lacks %s", name)
+			t.Errorf("neither docs/README.md nor docs/reference/README.md lists %s", name)
 		}
 	}
 }

@@ -96,6 +96,7 @@ const (
 	rankReference = iota // for those who run a server
 	rankGuide
 	rankDeveloper
+	rankList // of commands, routes and the like: a page that explains the topic comes first
 	rankTutorial
 	rankIndex // it only leads to the others
 )
@@ -106,6 +107,8 @@ func rankOf(path string) int {
 		return rankReference
 	case "sdk", "SDK", "GLOSSARY":
 		return rankDeveloper
+	case "reference":
+		return rankList
 	case "tutorials":
 		return rankTutorial
 	case indexPath:
@@ -137,7 +140,7 @@ func (m *Manual) search(asked words, has func(words, string) bool) (hits []Hit) 
 	in := func(w words) func(string) bool { return func(word string) bool { return has(w, word) } }
 	found := slices.DeleteFunc(slices.Clone(m.sections), func(s *Section) bool { return !asked.all(in(s.words())) })
 	titled := func(s *Section) int {
-		if rankOf(s.Page.Path) >= rankTutorial {
+		if rankOf(s.Page.Path) >= rankList {
 			return 0
 		}
 		return asked.count(in(s.titleWords))

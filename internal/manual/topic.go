@@ -20,7 +20,7 @@ type place struct {
 }
 
 // find looks for a topic among the names of pages, then among errors, then in the pages for operators, then in those for
-// developers. A step of a tutorial is found only by its whole title.
+// developers, then in the reference. Its sections, and the steps of a tutorial, are found only by their whole title.
 func (m *Manual) find(topic string) (place, bool) {
 	if p := m.pageCalled(topic); p != nil {
 		return p.place(), true
@@ -34,19 +34,24 @@ func (m *Manual) find(topic string) (place, bool) {
 			return found, true
 		}
 	}
+	if p := m.Page("reference/" + topic); p != nil {
+		return p.place(), true
+	}
 	if i := slices.IndexFunc(m.sections, func(s *Section) bool { return s.Anchor == Anchor(topic) }); i >= 0 {
 		return m.sections[i].place(), true
 	}
 	return place{}, false
 }
 
-// pageCalled finds a page by its path, or else by the last part of it.
+// pageCalled finds a page by its path, or else, outside the reference, by the last part of it.
 func (m *Manual) pageCalled(name string) *Page {
 	if p := m.Page(name); p != nil {
 		return p
 	}
-	if i := slices.IndexFunc(m.pages, func(p *Page) bool { return strings.EqualFold(path.Base(p.Path), name) }); i >= 0 {
-		return m.pages[i]
+	for _, p := range m.pages {
+		if rankOf(p.Path) != rankList && strings.EqualFold(path.Base(p.Path), name) {
+			return p
+		}
 	}
 	return nil
 }

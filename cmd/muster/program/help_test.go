@@ -148,6 +148,9 @@ func TestCommandsOfManual(t *testing.T) {
 	below, _ := fs.Glob(docs.Files, "*/*.md")
 	for _, name := range slices.DeleteFunc(append(top, below...), func(n string) bool { return n == "guides/windows.md" }) {
 		page, _ := fs.ReadFile(docs.Files, name)
+		if strings.HasPrefix(name, "reference/") && strings.Contains(string(page), " [flags]") {
+			continue // generated from the commands themselves
+		}
 		for _, m := range commandText.FindAllStringSubmatch(string(page), -1) {
 			if fault := faultOfCommand(strings.Fields(m[1])); fault != "" {
 				t.Errorf("%s: muster %s: %s", name, m[1], fault)
