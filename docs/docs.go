@@ -1,7 +1,14 @@
 // Package docs holds the manual, so that a program can show it without internet. Package internal/manual shows it.
 package docs
 
-import "embed"
+import (
+	"embed"
+
+	"muster"
+)
+
+// Changelog has the steps before an upgrade, in Markdown.
+var Changelog = muster.Changelog
 
 // Files are the pages for users in Markdown, and their pictures. The pages for contributors, in the folder internals,
 // are not among them.

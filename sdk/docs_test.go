@@ -32,7 +32,7 @@ func TestDocumentedCode(t *testing.T) {
 		t.Fatalf("%d pages, %v", len(pages), err)
 	}
 	seen := map[string]int{}
-	for _, page := range append(pages, "../docs/guides/licensing-a-library.md", "../docs/guides/android.md") {
+	for _, page := range append(pages, "../docs/guides/licensing-a-library.md") {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

@@ -35,7 +35,7 @@ func TestInstallFromGit(t *testing.T) {
 	}
 
 	tutorial := readTutorial(t)
-	for name, page := range map[string]string{"Go": "SDK.md", "Python": "sdk/python.md"} {
+	for name, page := range map[string]string{"Go": "sdk/go.md", "Python": "sdk/python.md"} {
 		t.Run(name, func(t *testing.T) {
 			d := newUser(t)
 			if name == "Go" {

@@ -6,7 +6,7 @@ import "cmp"
 const limitPercent = 80
 
 // LimitsHelp is the manual's table of limits, from the portal's root.
-const LimitsHelp = "help/guides/scale#limits"
+const LimitsHelp = "help/reference/limits"
 
 const secondServer = " The limit is fixed: plan a second server."
 

@@ -117,7 +117,7 @@ func TestRefusedDevices(t *testing.T) {
 	ask(80, "NONE")
 	ask(80, "NONE")
 	ask(1, "NONE") // it was served before
-	v.page("/devices?state=refused").has(deviceName(80), deviceName(1), "106 product mismatch", "2 times", `href="help/OPERATING#106"`)
+	v.page("/devices?state=refused").has(deviceName(80), deviceName(1), "106 product mismatch", "2 times", `href="help/reference/errors#106"`)
 	v.page("/devices?state=refused&search=50").lacks(deviceName(1))
 	v.page("/devices/"+deviceName(80)+"?project="+project).has("This device is refused: product mismatch", "Open the project")
 	v.page("/devices/" + deviceName(1)).has("This device is refused: product mismatch")
@@ -161,7 +161,7 @@ func TestSearch(t *testing.T) {
 	v.page("/search?q=yearly").has(`href="items/1001/device-yearly"`)
 	v.page("/search?q=" + project).has(`href="projects/` + project + `"`)
 	v.page("/search?q=" + deviceName(2)[:8]).has(`href="devices/` + deviceName(2) + `"`)
-	v.page("/search?q=120").has(`href="help/OPERATING#120"`)
+	v.page("/search?q=120").has(`href="help/reference/errors#120"`)
 	v.page("/search?q=nothing-like-that").has("Nothing has")
 	v.page("/").has(`hx-get="search"`)
 }

@@ -110,8 +110,10 @@ func TestViewerChangesNothing(t *testing.T) {
 func TestHelp(t *testing.T) {
 	b, project := stocked(t)
 	v := b.as(access.RoleViewer)
-	v.page("/statistics/day?project=" + project).has(`href="help/OPERATING#115"`)
-	v.page("/help/OPERATING").has(`id="115"`, "the application asks for a charge way")
+	v.page("/statistics/day?project=" + project).has(`href="help/reference/errors#115"`)
+	v.page("/help/OPERATING").has(`id="115"`, `href="help/reference/errors#115"`)
+	v.page("/help/guides/browsers").has("web pages and Node")
+	v.page("/help/reference/errors").has(`id="115"`, "the application asks for a charge way")
 	v.page("/help?search=disk+floor").has("When the disk is nearly full")
 	if g := v.get("/help/img/home-light.png"); g.status != http.StatusOK || g.header.Get("Content-Type") != "image/png" {
 		t.Errorf("a picture: %d", g.status)

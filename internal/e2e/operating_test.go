@@ -22,16 +22,13 @@ import (
 )
 
 // operatingTable is the first column of the table below a heading of
-// docs/OPERATING.md, row by row.
+// docs/reference/errors.md or docs/OPERATING.md, row by row.
 func operatingTable(t *testing.T, heading string) (rows []string) {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/OPERATING.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, found := strings.Cut(string(text), "\n## "+heading+"\n")
+	text := readFile(t, "../../docs/reference/errors.md") + readFile(t, "../../docs/OPERATING.md")
+	_, section, found := strings.Cut(text, "\n## "+heading+"\n")
 	if !found {
-		t.Fatalf("docs/OPERATING.md has no %q", heading)
+		t.Fatalf("the manual has no %q", heading)
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
 	for _, line := range strings.Split(section, "\n") {
@@ -75,7 +72,7 @@ func constants(t *testing.T, path string, match func(name string, spec *ast.Valu
 	return values
 }
 
-// docs/OPERATING.md has a row for every reply code, exit code and alarm, and none
+// The manual has a row for every reply code, exit code and alarm, and none
 // for what there is not.
 func TestOperatingTables(t *testing.T) {
 	codes := constants(t, "../../protocol/codes.go", func(_ string, spec *ast.ValueSpec) bool {

@@ -32,6 +32,7 @@ var arrows = map[string][]string{
 	"internal/freeport":            {},
 	"internal/guest":               {},
 	"internal/released":            {"bench", "client", "cmd/muster/program", "license", "protocol"},
+	".":                            {},
 	"docs":                         {},
 	"internal/manual":              {},
 	"internal/build":               {},

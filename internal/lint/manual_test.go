@@ -46,10 +46,10 @@ func TestManualIsShort(t *testing.T) {
 
 func TestIndexLeadsToEveryPage(t *testing.T) {
 	pages := userPages(t)
-	for name, text := range pages {
+	for name := range pages {
 		listed := name == "README.md" || strings.Contains(pages["README.md"], "("+name+")") ||
 			strings.Contains(pages[referenceFolder+"README.md"], "("+strings.TrimPrefix(name, referenceFolder)+")")
-		if !listed && !strings.HasPrefix(text, "# Moved: ") {
+		if !listed {
 			t.Errorf("neither docs/README.md nor docs/reference/README.md lists %s", name)
 		}
 	}

@@ -22,14 +22,12 @@ import (
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/extension"
-	tables "github.com/yuin/goldmark/extension/ast"
 	"github.com/yuin/goldmark/parser"
 	"github.com/yuin/goldmark/text"
 )
 
 // Manual is a set of pages in Markdown.
 type Manual struct {
-	files    fs.FS
 	markdown goldmark.Markdown
 	pages    []*Page
 	sections []*Section // by the rank of their pages
@@ -40,12 +38,11 @@ type Page struct {
 	Path  string // without its ending, such as "guides/exhausted-quota"; "README" is the index
 	Title string
 
-	source []byte
-	tree   ast.Node
+	folder  string // in the repository; the page's links start there
+	source  []byte
+	tree    ast.Node
+	anchors []string // of its headings and rows
 }
-
-// moved says that the page only keeps an old address alive. It opens by its name, and is neither listed nor searched.
-func (p *Page) moved() bool { return bytes.HasPrefix(p.source, []byte("# Moved: ")) }
 
 // Section is a heading with its text, up to the next heading.
 type Section struct {
@@ -59,8 +56,9 @@ type Section struct {
 }
 
 // Open reads all pages below a directory, in the order in which its README.md leads to them.
-func Open(files fs.FS) (*Manual, error) {
-	m := &Manual{files: files, markdown: goldmark.New(goldmark.WithExtensions(extension.Table))}
+// The changelog opens by its name. Searches leave it out, because it describes earlier versions.
+func Open(files fs.FS, changelog []byte) (*Manual, error) {
+	m := &Manual{markdown: goldmark.New(goldmark.WithExtensions(extension.Table))}
 	index, err := fs.ReadFile(files, "README.md")
 	if err != nil {
 		return nil, fmt.Errorf("manual: %w", err)
@@ -82,22 +80,36 @@ func Open(files fs.FS) (*Manual, error) {
 		if err != nil {
 			return nil, fmt.Errorf("manual: %w", err)
 		}
-		m.add(strings.TrimSuffix(name, ".md"), source)
+		m.addSections(m.add(strings.TrimSuffix(name, ".md"), path.Dir(docsFolder+name), source))
+	}
+	m.add("changelog", ".", changelog)
+	m.addPointers()
+	for _, p := range m.pages {
+		m.link(p)
 	}
 	slices.SortStableFunc(m.sections, func(a, b *Section) int { return rankOf(a.Page.Path) - rankOf(b.Page.Path) })
 	return m, nil
 }
 
-func (m *Manual) add(name string, source []byte) {
-	p := &Page{Path: name, Title: name, source: source}
+// add reads a page, and returns it. folder is where the repository has it.
+func (m *Manual) add(name, folder string, source []byte) *Page {
+	p := &Page{Path: name, Title: name, folder: folder, source: source}
 	p.tree = m.markdown.Parser().Parse(text.NewReader(source), parser.WithContext(parser.NewContext()))
+	headings := nodesOf[*ast.Heading](p.tree)
+	if len(headings) > 0 {
+		p.Title = plain(headings[0], source)
+	}
+	p.setAnchors()
+	p.placePictures()
 	m.pages = append(m.pages, p)
+	return p
+}
+
+// addSections lets topics and searches find the sections of a page.
+func (m *Manual) addSections(p *Page) {
 	for node := p.tree.FirstChild(); node != nil; node = node.NextSibling() {
 		if heading, ok := node.(*ast.Heading); ok {
-			title := plain(heading, source)
-			if heading.Level == 1 {
-				p.Title = title
-			}
+			title := plain(heading, p.source)
 			s := &Section{Page: p, Title: title, Anchor: Anchor(title), titleWords: wordsOf(title)}
 			s.words = sync.OnceValue(s.readWords)
 			m.sections = append(m.sections, s)
@@ -107,10 +119,6 @@ func (m *Manual) add(name string, source []byte) {
 			s.nodes = append(s.nodes, node)
 		}
 	}
-	if p.moved() {
-		m.sections = slices.DeleteFunc(m.sections, func(s *Section) bool { return s.Page == p })
-	}
-	p.link(m.files)
 }
 
 func (s *Section) readWords() words {
@@ -147,6 +155,10 @@ func plain(node ast.Node, source []byte) string {
 					out.WriteByte(' ')
 				}
 			}
+		case *ast.String:
+			if entering {
+				out.Write(n.Value)
+			}
 		case *ast.FencedCodeBlock, *ast.CodeBlock:
 			if entering {
 				out.Write(n.Lines().Value(source))
@@ -161,8 +173,20 @@ func plain(node ast.Node, source []byte) string {
 	return strings.TrimSpace(out.String())
 }
 
-// Page finds a page by its path, in any case; nil if there is none.
+// nodesOf lists the nodes of one type in a tree, in the order of the text.
+func nodesOf[T ast.Node](tree ast.Node) (list []T) {
+	_ = ast.Walk(tree, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if node, ok := n.(T); ok && entering {
+			list = append(list, node)
+		}
+		return ast.WalkContinue, nil
+	})
+	return list
+}
+
+// Page finds a page by its path or an earlier one, in any case; nil if there is none.
 func (m *Manual) Page(name string) *Page {
+	name = cmp.Or(movedPages[strings.ToLower(name)], name)
 	for _, p := range m.pages {
 		if strings.EqualFold(p.Path, name) {
 			return p
@@ -174,87 +198,15 @@ func (m *Manual) Page(name string) *Page {
 // HTML renders a page.
 func (m *Manual) HTML(p *Page) (template.HTML, error) {
 	var out bytes.Buffer
+	m.writeMovedAnchors(&out, p)
 	if err := m.markdown.Renderer().Render(&out, p.source, p.tree); err != nil {
 		return "", fmt.Errorf("manual: %s: %w", p.Path, err)
 	}
 	return template.HTML(out.String()), nil
 }
 
-// link prepares a page for readers of the manual: headings and rows get anchors, links lead
-// to other pages of it, and links to other files of the repository become text.
-func (p *Page) link(files fs.FS) {
-	var away []*ast.Link
-	_ = ast.Walk(p.tree, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
-		if !entering {
-			return ast.WalkContinue, nil
-		}
-		switch n := n.(type) {
-		case *ast.Heading:
-			n.SetAttributeString("id", []byte(Anchor(plain(n, p.source))))
-		case *tables.TableRow:
-			n.SetAttributeString("id", []byte(rowAnchors(plain(n.FirstChild(), p.source))[0]))
-		case *ast.Image:
-			n.Destination = []byte("help/" + path.Join(path.Dir(p.Path), string(n.Destination)))
-		case *ast.Link:
-			if to, ok := p.target(files, string(n.Destination)); ok {
-				n.Destination = []byte(to)
-			} else {
-				away = append(away, n)
-			}
-		}
-		return ast.WalkContinue, nil
-	})
-	for _, n := range away {
-		parent := n.Parent()
-		for child := n.FirstChild(); child != nil; {
-			next := child.NextSibling()
-			parent.InsertBefore(parent, n, child)
-			child = next
-		}
-		parent.RemoveChild(parent, n)
-		if row := blockOf(parent); p.Path == indexPath && !hasLink(row) {
-			row.Parent().RemoveChild(row.Parent(), row)
-		}
-	}
-}
-
 // indexPath is the page that lists the others. Its entries without a link are left out.
 const indexPath = "README"
-
-// blockOf is the table row, or the paragraph, that contains a node.
-func blockOf(n ast.Node) ast.Node {
-	for n.Type() != ast.TypeBlock || n.Kind() == tables.KindTableCell {
-		n = n.Parent()
-	}
-	return n
-}
-
-func hasLink(in ast.Node) (has bool) {
-	_ = ast.Walk(in, func(n ast.Node, _ bool) (ast.WalkStatus, error) {
-		has = has || n.Kind() == ast.KindLink
-		return ast.WalkContinue, nil
-	})
-	return has
-}
-
-// target is where a link of a page leads in the portal; false for what the manual does not have.
-func (p *Page) target(files fs.FS, to string) (string, bool) {
-	if strings.Contains(to, "://") || strings.HasPrefix(to, "mailto:") {
-		return to, true
-	}
-	file, anchor, _ := strings.Cut(to, "#")
-	name := p.Path
-	if file != "" {
-		name = path.Join(path.Dir(p.Path), strings.TrimSuffix(file, ".md"))
-	}
-	if _, err := fs.Stat(files, name+".md"); err != nil || file != "" && path.Ext(file) != ".md" {
-		return "", false
-	}
-	if anchor != "" {
-		anchor = "#" + anchor
-	}
-	return "help/" + name + anchor, true
-}
 
 // rowAnchors are the anchors of a table's row: its first cell may name several things.
 func rowAnchors(cell string) (list []string) {

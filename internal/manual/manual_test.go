@@ -2,7 +2,6 @@ package manual_test
 
 import (
 	"bytes"
-	"io"
 	"os"
 	"path"
 	"regexp"
@@ -16,7 +15,7 @@ import (
 
 func open(t *testing.T) *manual.Manual {
 	t.Helper()
-	m, err := manual.Open(docs.Files)
+	m, err := manual.Open(docs.Files, docs.Changelog)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +30,7 @@ func TestEveryCodeHasAPlace(t *testing.T) {
 		if text == "unknown code" {
 			continue
 		}
-		if link := m.Link(number); !strings.HasPrefix(link, "help/OPERATING#1") {
+		if link := m.Link(number); !strings.HasPrefix(link, "help/reference/errors#1") {
 			t.Errorf("%v leads to %q", code, link)
 		}
 	}
@@ -41,7 +40,7 @@ func TestTopics(t *testing.T) {
 	m := open(t)
 	for topic, want := range map[string][]string{
 		"113": {"cause: the item was revoked", "remedy: "}, "107": {"106, 107, 108, 109"}, "MusterDiskLow": {"free space"},
-		"backup": {"muster backup"}, "operating": {"SETTINGS", "EXIT CODES"}, "exhausted-quota": {"THE QUOTA IS USED UP"},
+		"backup": {"muster backup"}, "operating": {"SETTINGS", "ALARMS"}, "exhausted-quota": {"THE QUOTA IS USED UP"},
 		"mirrored": {"No topic is called \"mirrored\"", "Reliability"}, "grants": {"(Licensing rules"},
 	} {
 		var out strings.Builder
@@ -69,7 +68,7 @@ func TestTopics(t *testing.T) {
 func TestSearch(t *testing.T) {
 	m := open(t)
 	for query, want := range map[string]string{
-		"port": "guides/ports", "How do I reset my password?": "OPERATING#lost-password", "exit codes": "OPERATING#exit-codes",
+		"port": "guides/ports", "How do I reset my password?": "OPERATING#lost-password", "exit codes": "reference/errors#exit-codes",
 		"seats": "LICENSING#seats", "firew": "guides/ports", "license key": "LICENSING#projects",
 	} {
 		if hits := m.Search(query); len(hits) == 0 || !strings.HasPrefix(hits[0].Page+"#"+hits[0].Anchor, want) {
@@ -92,13 +91,69 @@ func TestOldNames(t *testing.T) {
 		guides/connecting-a-shop guides/containers guides/exhausted-quota guides/imaging-machines
 		guides/license-files-by-mail guides/licensing-your-application guides/scale guides/single-sign-on
 		guides/usage-statements guides/windows sdk/c sdk/common sdk/conformance sdk/csharp sdk/java sdk/python
-		tutorials/activation tutorials/developer tutorials/operator tutorials/vendor`) {
-		if m.Page(name) == nil || !m.Topic(io.Discard, strings.ToLower(path.Base(name))) {
+		tutorials/activation tutorials/developer tutorials/operator tutorials/vendor
+		GLOSSARY guides/android guides/react-native guides/waiting-for-a-seat`) {
+		if m.Page(name) == nil || m.Link(strings.ToLower(path.Base(name))) == "" {
 			t.Errorf("%s leads nowhere", name)
 		}
 	}
-	if hits := m.Search("docs/internals"); len(hits) > 0 || m.Page("internals/PROTOCOL") != nil {
+	if hits := m.Search("a page for contributors archive"); len(hits) > 0 || m.Page("internals/PROTOCOL") != nil {
 		t.Errorf("pages for contributors are found: %v", hits)
+	}
+}
+
+func rendered(t *testing.T, m *manual.Manual, name string) string {
+	t.Helper()
+	text, err := m.HTML(m.Page(name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// The address of a heading or a row that has moved shows a link to its new place.
+func TestOldAnchors(t *testing.T) {
+	m := open(t)
+	for address := range strings.FieldsSeq(`OPERATING#120 OPERATING#error-codes OPERATING#exit-codes
+		OPERATING#the-server-does-not-start guides/scale#limits sdk/common#unreachable guides/browsers#not-kept`) {
+		name, anchor, _ := strings.Cut(address, "#")
+		link := regexp.MustCompile(`id="` + anchor + `">[^<]*<a href="help/reference/[a-z-]+#` + anchor + `"`)
+		if !link.MatchString(rendered(t, m, name)) {
+			t.Errorf("%s leads nowhere", address)
+		}
+	}
+}
+
+func TestPortalHasNoDeadEnds(t *testing.T) {
+	m := open(t)
+	for name, want := range map[string]string{
+		"sdk/c":                 "(sdk/c/examples/reader.c)",
+		"OPERATING":             `<a href="help/changelog">`,
+		"changelog":             `<a href="help/OPERATING#upgrade">`,
+		"tutorials/individuals": `<img src="help/img/buyer-phone.png"`,
+	} {
+		if !strings.Contains(rendered(t, m, name), want) {
+			t.Errorf("%s lacks %s", name, want)
+		}
+	}
+}
+
+func TestTerminalHasNoDeadEnds(t *testing.T) {
+	m := open(t)
+	for topic, want := range map[string]string{
+		"sdk/c":                    "(sdk/c/examples/reader.c)",
+		"changelog":                "BEFORE YOU UPGRADE",
+		"entitlement":              "(The activation server)",
+		"lmstat":                   "muster seats",
+		"protocol":                 "docs/internals/PROTOCOL.md",
+		"new-machine":              "grants: muster help LICENSING#grants\n",
+		"guides/cluster#set-it-up": "\n       # systemctl start muster\n\n4. Repeat",
+	} {
+		var out strings.Builder
+		m.Topic(&out, topic)
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%s: no %q in\n%s", topic, want, &out)
+		}
 	}
 }
 

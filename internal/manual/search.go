@@ -93,28 +93,31 @@ func Holds(text, query string) bool { return queryOf(query).all(wordsOf(text).ha
 
 // Ranks of pages: of several that speak of a topic, the one with the lowest rank counts.
 const (
-	rankReference = iota // for those who run a server
+	rankReference = iota + 1 // for those who run a server
 	rankGuide
 	rankDeveloper
-	rankList // of commands, routes and the like: a page that explains the topic comes first
+	rankComparison // with other products, whose words mean something else
+	rankList       // of commands, routes and the like: a page that explains the topic comes first
 	rankTutorial
 	rankIndex // it only leads to the others
 )
 
+// ranks are those of pages, and of the other pages of a folder. The default is rankGuide.
+var ranks = map[string]int{
+	"OPERATING": rankReference, "LICENSING": rankReference, "reference/errors": rankReference,
+	"reference/limits": rankGuide,
+	"sdk":              rankDeveloper, "reference/glossary": rankDeveloper, "reference/sdk-errors": rankDeveloper,
+
+	"guides/coming-from-flexnet-or-keygen": rankComparison,
+
+	"reference": rankList,
+	"tutorials": rankTutorial,
+	indexPath:   rankIndex,
+}
+
 func rankOf(path string) int {
-	switch folder, _, _ := strings.Cut(path, "/"); folder {
-	case "OPERATING", "LICENSING":
-		return rankReference
-	case "sdk", "SDK", "GLOSSARY":
-		return rankDeveloper
-	case "reference":
-		return rankList
-	case "tutorials":
-		return rankTutorial
-	case indexPath:
-		return rankIndex
-	}
-	return rankGuide
+	folder, _, _ := strings.Cut(path, "/")
+	return cmp.Or(ranks[path], ranks[folder], rankGuide)
 }
 
 // Hit is a section that a search has found.

@@ -1,7 +1,6 @@
 package manual
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"path"
@@ -19,16 +18,29 @@ type place struct {
 	nodes  []ast.Node
 }
 
+// linksAway are the links of a place, without those of a whole page to itself.
+func (p place) linksAway() (links []*ast.Link) {
+	for _, n := range p.nodes {
+		links = append(links, nodesOf[*ast.Link](n)...)
+	}
+	return slices.DeleteFunc(links, func(link *ast.Link) bool {
+		return p.anchor == "" && strings.HasPrefix(string(link.Destination), helpAddress+p.page.Path+"#")
+	})
+}
+
 // find looks for a topic among the names of pages, then among errors, then in the pages for operators, then in those for
 // developers, then in the reference. Its sections, and the steps of a tutorial, are found only by their whole title.
 func (m *Manual) find(topic string) (place, bool) {
 	if p := m.pageCalled(topic); p != nil {
 		return p.place(), true
 	}
+	if s := m.sectionAt(topic); s != nil {
+		return s.place(), true
+	}
 	if row, ok := m.errorRow(topic); ok {
 		return row, true
 	}
-	for _, rank := range []int{rankGuide, rankDeveloper} {
+	for _, rank := range []int{rankGuide, rankDeveloper, rankComparison} {
 		sections := slices.DeleteFunc(slices.Clone(m.sections), func(s *Section) bool { return rankOf(s.Page.Path) > rank })
 		if found, ok := findIn(sections, topic); ok {
 			return found, true
@@ -51,6 +63,18 @@ func (m *Manual) pageCalled(name string) *Page {
 	for _, p := range m.pages {
 		if rankOf(p.Path) != rankList && strings.EqualFold(path.Base(p.Path), name) {
 			return p
+		}
+	}
+	return m.movedPageCalled(name)
+}
+
+// sectionAt finds a section by an address such as "LICENSING#grants".
+func (m *Manual) sectionAt(address string) *Section {
+	name, anchor, _ := strings.Cut(address, "#")
+	p := m.Page(name)
+	for _, s := range m.sections {
+		if s.Page == p && s.Anchor == anchor {
+			return s
 		}
 	}
 	return nil
@@ -137,9 +161,9 @@ func (m *Manual) Link(topic string) string {
 	case !ok:
 		return ""
 	case found.anchor == "":
-		return "help/" + found.page.Path
+		return helpAddress + found.page.Path
 	}
-	return "help/" + found.page.Path + "#" + found.anchor
+	return helpAddress + found.page.Path + "#" + found.anchor
 }
 
 // Topic writes what the manual says of a topic, for a terminal. Of one that has no place of
@@ -151,6 +175,7 @@ func (m *Manual) Topic(w io.Writer, topic string) bool {
 		for _, n := range found.nodes {
 			t.block(n, "")
 		}
+		t.links(found)
 		fmt.Fprintf(w, "%s\n\n(%s)\n", strings.TrimSpace(t.out.String()), found.page.Title)
 		return true
 	}
@@ -167,84 +192,8 @@ func (m *Manual) Topic(w io.Writer, topic string) bool {
 // Topics lists the pages by their paths, which no command and no other page shares.
 func (m *Manual) Topics(w io.Writer) {
 	for _, p := range m.pages {
-		if p.Path != indexPath && !p.moved() {
+		if p.Path != indexPath && forContributors[p.Path] == "" {
 			fmt.Fprintf(w, "  %-36s %s\n", p.Path, p.Title)
 		}
 	}
-}
-
-// terminal writes Markdown for a terminal, in lines of at most columns.
-type terminal struct {
-	source []byte
-	out    bytes.Buffer
-}
-
-const columns = 88
-
-func (t *terminal) block(n ast.Node, indent string) {
-	switch n := n.(type) {
-	case *ast.Heading:
-		t.paragraph(strings.ToUpper(plain(n, t.source)), indent, indent)
-	case *ast.Paragraph, *ast.TextBlock:
-		t.paragraph(plain(n, t.source), indent, indent)
-	case *ast.FencedCodeBlock, *ast.CodeBlock:
-		for line := range strings.Lines(string(n.Lines().Value(t.source))) {
-			t.out.WriteString(indent + "    " + line)
-		}
-		t.out.WriteByte('\n')
-	case *ast.ListItem:
-		t.paragraph(plain(n, t.source), indent+"- ", indent+"  ")
-	case *tables.Table:
-		for row := n.FirstChild().NextSibling(); row != nil; row = row.NextSibling() {
-			t.row(row, indent)
-		}
-	case *tables.TableRow:
-		t.row(n, indent)
-	default:
-		for child := n.FirstChild(); child != nil; child = child.NextSibling() {
-			t.block(child, indent)
-		}
-	}
-}
-
-// row writes a row of a table as its first cell, and the others below with their headings.
-func (t *terminal) row(row ast.Node, indent string) {
-	heading := row.Parent().FirstChild().FirstChild()
-	for cell := row.FirstChild(); cell != nil; cell = cell.NextSibling() {
-		text, name := plain(cell, t.source), ""
-		if heading != nil {
-			name, heading = plain(heading, t.source), heading.NextSibling()
-		}
-		switch {
-		case cell == row.FirstChild():
-			t.wrap(text, indent, indent)
-		case name != "":
-			t.wrap(name+": "+text, indent+"  ", indent+"    ")
-		default:
-			t.wrap(text, indent+"  ", indent+"  ")
-		}
-	}
-	t.out.WriteByte('\n')
-}
-
-func (t *terminal) paragraph(text, first, rest string) {
-	t.wrap(text, first, rest)
-	t.out.WriteByte('\n')
-}
-
-// wrap writes words into lines that begin with first, and then with rest.
-func (t *terminal) wrap(text, first, rest string) {
-	line := first
-	for i, word := range strings.Fields(text) {
-		switch {
-		case i > 0 && len(line)+1+len(word) > columns:
-			t.out.WriteString(line + "\n")
-			line = rest + word
-		case i > 0:
-			line += " " + word
-		default:
-			line += word
-		}
-	}
-	t.out.WriteString(line + "\n")
 }

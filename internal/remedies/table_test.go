@@ -40,7 +40,7 @@ type row struct {
 	says      string // a part of the refusal
 
 	advice remedies // by words of the refusal
-	manual remedies // by words of the trouble's line in OPERATING.md, or of a guide that this line names
+	manual remedies // by words of the trouble's line in the manual, or of a guide that this line names
 	then   step     // shows that the trouble is over; by default the attempt, and then the application works
 }
 
@@ -123,7 +123,7 @@ func wantWords(t *testing.T, text, words string) {
 	}
 }
 
-// manualLine is the trouble's line in a table of OPERATING.md, with the guide that it names.
+// manualLine is the trouble's line in the tables of errors and alarms, with the guide that it names.
 func (r row) manualLine(t *testing.T) string {
 	name := fmt.Sprint("[0-9, ]*", uint16(r.code))
 	if words := cmp.Or(r.start, r.alarm); words != "" {
@@ -131,7 +131,7 @@ func (r row) manualLine(t *testing.T) string {
 	} else if r.code == protocol.OK {
 		name = "busy"
 	}
-	line := regexp.MustCompile(`(?m)^\| ` + name + `.*`).FindString(readPage(t, "OPERATING"))
+	line := regexp.MustCompile(`(?m)^\| ` + name + `.*`).FindString(readPage(t, "reference/errors") + readPage(t, "OPERATING"))
 	guide := regexp.MustCompile(`muster help ([a-z-]+)`).FindStringSubmatch(line)
 	if guide == nil {
 		return line
@@ -172,7 +172,7 @@ func TestEveryRefusalToStartHasARow(t *testing.T) {
 	for _, r := range table {
 		known = append(known, r.start)
 	}
-	_, section, _ := strings.Cut(readPage(t, "OPERATING"), "## The server does not start")
+	_, section, _ := strings.Cut(readPage(t, "reference/errors"), "## The server does not start")
 	for _, line := range regexp.MustCompile("(?m)^\\| `[^|]*").FindAllString(section, -1) {
 		if !slices.ContainsFunc(known, func(words string) bool { return strings.Contains(line, "`"+words+"`") }) {
 			t.Errorf("no row for: %s", line)

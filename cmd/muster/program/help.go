@@ -21,7 +21,7 @@ func helpCommand() *cobra.Command {
 		Use:   "help [COMMAND | TOPIC]",
 		Short: "Show help for a command, an error, an alarm or any other topic of the manual",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			handbook, err := manual.Open(docs.Files)
+			handbook, err := manual.Open(docs.Files, docs.Changelog)
 			if err != nil {
 				return err
 			}

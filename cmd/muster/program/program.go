@@ -2,7 +2,7 @@
 //
 // serve turns flags, environment and settings file into a serveConfig, starts a server with
 // it, waits for a signal or a failure, and closes it. The commands that talk to a running
-// server are in package operator. A command ends with an exit code; docs/OPERATING.md says
+// server are in package operator. A command ends with an exit code; docs/reference/errors.md says
 // what an operator does about each.
 package program
 
@@ -27,7 +27,7 @@ import (
 	"muster/storage"
 )
 
-// Exit codes, documented in docs/OPERATING.md.
+// Exit codes, documented in docs/reference/errors.md.
 const (
 	ExitOK      = 0
 	ExitFailed  = 1 // the operation failed or was refused

@@ -19,7 +19,7 @@ import (
 
 const listPath = "internal/released/publicnames/names.txt"
 
-// public are the packages that docs/SDK.md promises to keep.
+// public are the packages that docs/sdk/go.md promises to keep.
 var public = []string{"./client", "./client/spool", "./client/deviceqr", "./license"}
 
 func main() {

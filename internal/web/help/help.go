@@ -25,7 +25,7 @@ var Patterns = []string{"GET /help", "GET /help/{page...}"}
 
 // handbook is read once for all portals of a process.
 var handbook = sync.OnceValue(func() *manual.Manual {
-	m, err := manual.Open(docs.Files)
+	m, err := manual.Open(docs.Files, docs.Changelog)
 	if err != nil {
 		panic("help: " + err.Error())
 	}
