@@ -33,8 +33,15 @@ export interface Options extends CommonOptions {
 /** The program may change its working directory later. */
 const absolute = <Dir extends string | undefined>(dir: Dir): Dir => (dir && resolve(dir)) as Dir;
 
+/** The other SDKs call a named user `user`, and plain JavaScript has no types that would show the mistake. */
+function warnOfUser(options: object): void {
+  if (!("user" in options) || !options.user) return;
+  console.warn('muster: Node ignores the option "user"; to give a person a seat, pass the name as "namedUser"');
+}
+
 /** Opens the license state in a folder. It does not wait for a server. */
 export async function open(given: Options): Promise<Client> {
+  warnOfUser(given);
   const options = { ...given, dir: absolute(given.dir) };
   const client = await openOwn(options);
   void sendOthersOf(options);
@@ -71,6 +78,7 @@ export async function start(
   product: string,
   { dir, handleSignals, label = isLabel(hostname()) ? hostname() : "", ...options }: StartOptions = {},
 ): Promise<Client> {
+  warnOfUser(options);
   const opener = async (common: CommonOptions) => {
     const all = await inFolder(dir, common);
     const client = await open(all);

@@ -17,11 +17,11 @@ afterAll(() => server?.close());
 
 const newHome = () => mkdtempSync(join(server.home, "home-"));
 
-/** Runs lines in which `begin(product)` starts a client. */
+/** Runs lines in which `begin(product, options)` starts a client. */
 function run(home: string, lines: string): Promise<{ stdout: string; stderr: string }> {
   const keys = `${JSON.stringify(server.licenseKey)}, ${JSON.stringify(server.vendorKey)}`;
   const program = `import { start } from ${JSON.stringify(join(ROOT, "sdk/typescript/dist/node.js"))};
-    const begin = (product) => start(${keys}, product); ${lines}`;
+    const begin = (product, options) => start(${keys}, product, options); ${lines}`;
   return promisify(execFile)(process.execPath, ["--input-type=module", "-e", program], { env: { HOME: home } });
 }
 
@@ -46,6 +46,13 @@ test("a home that can't be written to is an error with a remedy", async () => {
   const file = join(newHome(), "file"); // not even root can make a folder below it
   writeFileSync(file, "");
   await expect(run(file, `await begin("DBR");`)).rejects.toThrow("set XDG_STATE_HOME");
+});
+
+test("the option user, which is for browsers, gives one warning that names namedUser", async () => {
+  const { stderr } = await run(newHome(), `
+    await begin("DBR", { user: "anna" });
+    await begin("DBR", { namedUser: "anna" });`);
+  expect(stderr).toMatch(/^muster: Node ignores the option "user".*"namedUser"\n$/);
 });
 
 test("a refusal is thrown", async () => {
