@@ -5,4 +5,5 @@
 //	go test ./internal/sdkspec -update
 //
 // The test also fails if a core does not use one of the names. The texts of refusals are in client/errors.go.
+// Another test compares the calls and options of every SDK with docs/reference/sdks.md.
 package sdkspec
