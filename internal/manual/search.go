@@ -97,6 +97,7 @@ const (
 	rankGuide
 	rankDeveloper
 	rankComparison // with other products, whose words mean something else
+	rankExample    // its rows describe one license, and no rule
 	rankList       // of commands, routes and the like: a page that explains the topic comes first
 	rankTutorial
 	rankIndex // it only leads to the others
@@ -110,6 +111,7 @@ var ranks = map[string]int{
 
 	"guides/coming-from-flexnet-or-keygen": rankComparison,
 
+	"CONCEPTS":  rankExample,
 	"reference": rankList,
 	"tutorials": rankTutorial,
 	indexPath:   rankIndex,
