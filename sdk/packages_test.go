@@ -58,7 +58,7 @@ func checkFiles(t *testing.T, dist, version string) {
 // followReadme runs the commands of an archive's README.
 func followReadme(t *testing.T, archive string) {
 	readme := readText(t, filepath.Join(archive, "README.md"))
-	blocks := strings.Split(readme, "```")
+	blocks := strings.Split(regexp.MustCompile("(?s)```go\n.*?```").ReplaceAllString(readme, ""), "```")
 	if len(blocks) != 3 || strings.Contains(readme, "`make ") {
 		t.Fatalf("want one block of commands, and none that needs a Makefile:\n%s", readme)
 	}

@@ -62,7 +62,8 @@ func TestScreenshotOfDemo(t *testing.T) {
 	b.Click("form button")
 	b.Sees("This is a demo")
 	b.Theme("light")
-	b.shoot("", "home-light", 1280)
+	b.Open("")
+	b.CaptureTop(*screenshots, "home-light", 1280, 765) // the version, further down, would soon be out of date
 }
 
 // revised are the items of a revision that a vendor could send: more readers, an

@@ -351,7 +351,14 @@ func (b *Browser) Capture(dir, name string, width int64) {
 	b.T.Helper()
 	Eval[bool](b, `document.fonts.ready.then(() => true)`)
 	height := Eval[int64](b, `Math.max((document.querySelector(".main, .bare, .visit") ?? document.body).scrollHeight + (innerWidth < 600 ? 60 : 0), 760)`)
-	b.Do(chromedp.EmulateViewport(width, min(height, 2400)))
+	b.CaptureTop(dir, name, width, min(height, 2400))
+}
+
+// CaptureTop is [Browser.Capture] for the part of the page that a window of this size shows.
+func (b *Browser) CaptureTop(dir, name string, width, height int64) {
+	b.T.Helper()
+	b.Do(chromedp.EmulateViewport(width, height))
+	Eval[bool](b, `document.fonts.ready.then(() => true)`)
 	Eval[bool](b, `new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(() => drawn(true))))`)
 	picture, err := png.Decode(bytes.NewReader(Result(b, chromedp.CaptureScreenshot())))
 	if err != nil {
