@@ -157,19 +157,21 @@ bench: build ## measure what a report costs the server, beside bare echoes
 	bin/muster-bench
 
 WITH ?=
+# license/releases.go has the commit of each release, also in a clone without tags.
+WITH_COMMIT = $(or $(shell awk -F'"' '/Release[0-9]+:/ && $$2 == "$(WITH)" { print $$4 }' license/releases.go),$(WITH))
 .PHONY: other-release goals
-other-release: # build the server of the commit WITH
-	@git cat-file -e '$(WITH)^{commit}' || { echo 'give the commit of a release, as in "make compare WITH=ee6f649"'; exit 1; }
-	rm -rf bin/compare && mkdir -p bin/compare && git archive '$(WITH)' | tar -x -C bin/compare
+other-release: # build the server of the release or commit WITH
+	@git cat-file -e '$(WITH_COMMIT)^{commit}' || { echo 'give a release or a commit, as in "make compare WITH=1.0.0"'; exit 1; }
+	rm -rf bin/compare && mkdir -p bin/compare && git archive '$(WITH_COMMIT)' | tar -x -C bin/compare
 	cd bin/compare && $(GO) build -o '../muster-$(WITH)' ./cmd/muster
 	rm -r bin/compare
 
-compare: build other-release ## measure what requests cost the server, beside that of another release: WITH=COMMIT
+compare: build other-release ## measure what requests cost the server, beside that of another release: WITH=VERSION
 	bin/muster-bench releases 'bin/muster-$(WITH)'
 
 # Rows and flags, such as 'datagram redis --rounds 3'.
 GOALS ?=
-goals: build other-release ## measure the SDKs' traffic beside another release, an echo and Redis: WITH=COMMIT
+goals: build other-release ## measure the SDKs' traffic beside another release, an echo and Redis: WITH=VERSION
 	$(BUILD) -tags packagenet -o bin/muster-packagenet ./cmd/muster
 	bin/muster-bench goals --older 'bin/muster-$(WITH)' --packagenet bin/muster-packagenet $(GOALS)
 
