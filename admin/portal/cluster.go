@@ -28,9 +28,6 @@ type clusterPage struct {
 	Invited *admin.Invitation // that was just made: it is shown once
 }
 
-// Sick says whether a node needs attention.
-func (clusterPage) Sick(n admin.NodeStatus) bool { return !n.Reachable || n.DiskLow }
-
 // gigabytes is a size as people compare disks.
 func gigabytes(bytes uint64) string { return fmt.Sprintf("%.1f GB", float64(bytes)/1e9) }
 

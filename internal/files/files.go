@@ -1,4 +1,4 @@
-// Package files is the disk that client/spool keeps its files on: the operating
+// Package files writes and locks files safely, for the servers, the tools and the SDK. Its disk is the operating
 // system's ([OS]), or one that a simulation puts in its place.
 //
 // A caller replaces a file as a whole with [Replace], which writes beside it, syncs,

@@ -1,4 +1,4 @@
-// Package freeport finds ports for servers under test that are started again, or by another
+// Package freeport finds ports for servers of tests and rehearsals that are started again, or by another
 // process. A port that the system chose may belong to somebody's outgoing connection by then.
 package freeport
 
