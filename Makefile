@@ -112,6 +112,10 @@ lint: typecheck ## gofmt, go vet, staticcheck, the Go packages against each rele
 public-names: # write the list of the Go packages' public names, which "make lint" compares them with
 	$(GO) run ./internal/released/publicnames -update
 
+.PHONY: vulnerabilities
+vulnerabilities: ## known vulnerabilities in the Go code that muster calls; needs the internet
+	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
+
 lint-workflows: # the files for a hosted CI
 	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
