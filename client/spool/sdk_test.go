@@ -216,7 +216,7 @@ func TestApplication(t *testing.T) {
 	}
 }
 
-// TestDocumentedCode: every block of Go in docs/sdk/go.md stands in this file, which
+// TestDocumentedCode: every block of Go in docs/sdk/go.md is in this file, which
 // is compiled and run.
 func TestDocumentedCode(t *testing.T) {
 	code := flat(string(must(os.ReadFile("sdk_test.go"))))

@@ -144,6 +144,7 @@ func TestTerminalHasNoDeadEnds(t *testing.T) {
 		"sdk/c":                    "(sdk/c/examples/reader.c)",
 		"changelog":                "BEFORE YOU UPGRADE",
 		"entitlement":              "(The activation server)",
+		"quota":                    "(Glossary)",
 		"lmstat":                   "muster seats",
 		"protocol":                 "docs/internals/PROTOCOL.md",
 		"new-machine":              "grants: muster help LICENSING#grants\n",

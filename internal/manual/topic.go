@@ -43,7 +43,7 @@ func (m *Manual) find(topic string) (place, bool) {
 	for _, rank := range []int{rankGuide, rankDeveloper, rankComparison} {
 		sections := slices.DeleteFunc(slices.Clone(m.sections), func(s *Section) bool { return rankOf(s.Page.Path) > rank })
 		if found, ok := findIn(sections, topic); ok {
-			return found, true
+			return m.preferGlossary(found, topic), true
 		}
 	}
 	if p := m.Page("reference/" + topic); p != nil {
@@ -53,6 +53,19 @@ func (m *Manual) find(topic string) (place, bool) {
 		return m.sections[i].place(), true
 	}
 	return place{}, false
+}
+
+// preferGlossary replaces a guide's row by the word's definition. Such a row has a narrower meaning, as "quota" has
+// among the steps of a check.
+func (m *Manual) preferGlossary(found place, topic string) place {
+	glossary := m.sectionAt("reference/glossary#glossary")
+	if glossary == nil || rankOf(found.page.Path) == rankReference || found.nodes[0].Kind() != tables.KindTableRow {
+		return found
+	}
+	if row, ok := glossary.row(Anchor(topic)); ok {
+		return row
+	}
+	return found
 }
 
 // pageCalled finds a page by its path, or else, outside the reference, by the last part of it.
