@@ -117,7 +117,8 @@ func TestRefusedDevices(t *testing.T) {
 	ask(80, "NONE")
 	ask(80, "NONE")
 	ask(1, "NONE") // it was served before
-	v.page("/devices?state=refused").has(deviceName(80), deviceName(1), "106 product mismatch", "2 times", `href="help/reference/errors#106"`)
+	v.page("/devices?state=refused").has(deviceName(80), deviceName(1), "106 product mismatch", "2 times",
+		`href="help/reference/errors#106"`)
 	v.page("/devices?state=refused&search=50").lacks(deviceName(1))
 	v.page("/devices/"+deviceName(80)+"?project="+project).has("This device is refused: product mismatch", "Open the project")
 	v.page("/devices/" + deviceName(1)).has("This device is refused: product mismatch")

@@ -68,8 +68,9 @@ func TestTopics(t *testing.T) {
 func TestSearch(t *testing.T) {
 	m := open(t)
 	for query, want := range map[string]string{
-		"port": "guides/ports", "How do I reset my password?": "OPERATING#lost-password", "exit codes": "reference/errors#exit-codes",
-		"seats": "LICENSING#seats", "firew": "guides/ports", "license key": "LICENSING#projects",
+		"port": "guides/ports", "How do I reset my password?": "OPERATING#lost-password",
+		"exit codes": "reference/errors#exit-codes",
+		"seats":      "LICENSING#seats", "firew": "guides/ports", "license key": "LICENSING#projects",
 	} {
 		if hits := m.Search(query); len(hits) == 0 || !strings.HasPrefix(hits[0].Page+"#"+hits[0].Anchor, want) {
 			t.Errorf("%s: %v, want first %s", query, hits, want)

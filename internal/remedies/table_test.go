@@ -131,7 +131,8 @@ func (r row) manualLine(t *testing.T) string {
 	} else if r.code == protocol.OK {
 		name = "busy"
 	}
-	line := regexp.MustCompile(`(?m)^\| ` + name + `.*`).FindString(readPage(t, "reference/errors") + readPage(t, "OPERATING"))
+	tables := readPage(t, "reference/errors") + readPage(t, "OPERATING")
+	line := regexp.MustCompile(`(?m)^\| ` + name + `.*`).FindString(tables)
 	guide := regexp.MustCompile(`muster help ([a-z-]+)`).FindStringSubmatch(line)
 	if guide == nil {
 		return line
