@@ -147,7 +147,8 @@ func TestCustomersAccess(t *testing.T) {
 	b.onlyTheirOwn(b.sold("200001", `, "devices": true`), b.sold("200002", ""), forDevices)
 	table := []accessRow{{"POST", "visit", nil, ""}, {"DELETE", "visit", nil, ""}, {"POST", "lost-code", LostCode{}, ""}, {"GET", "licenses", nil, ""}, {"GET", "openapi.json", nil, ""}}
 	table = append(table, accessRow{method: "POST", path: "license-key"}, accessRow{method: "GET", path: "brand"},
-		accessRow{method: "GET", path: "logo"}, accessRow{method: "GET", path: "/healthz"})
+		accessRow{method: "GET", path: "logo"}, accessRow{method: "GET", path: "/healthz"}, accessRow{method: "GET", path: "trials"},
+		accessRow{method: "POST", path: "trials"}, accessRow{method: "POST", path: "trial-requests"})
 	hosted := []accessRow{ // they need a host, see TestOtherCustomers in hostedtest
 		{"GET", "/use", nil, ""}, {"GET", "/key", nil, ""}, {"POST", "/free-seat", nil, ""}, {"POST", "/hosting", nil, ""},
 	}

@@ -44,8 +44,12 @@ func (s *Server) letter(tx *store.Tx, e *outbox.Event, _ string) (*outbound.Lett
 			data.Code = "not known here any more: ask " + data.License.Vendor + " for a new one"
 		}
 	}
-	text, ok := own.of(e.Type, row.V.Delivery())
-	if !ok { // it has left its host since
+	kind := row.V.Delivery()
+	if kind == Hosted && row.V.Trial != "" {
+		kind = ForTrials
+	}
+	text, ok := own.of(e.Type, kind)
+	if !ok { // it is a trial, or has left its host since
 		text, _ = own.of(e.Type, Hosted)
 	}
 	return data.fill(&text), nil

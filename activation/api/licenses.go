@@ -55,7 +55,7 @@ type LicenseList struct {
 func (s *Server) customerRoutes() []route {
 	opened := finder((*apiRequest).openedEntitlement)
 	devices := deviceLicenseRoutes("licenses", opened, codeHolder, codeHolder, codeHolder)
-	return slices.Concat(devices, hostedRoutes("licenses", opened, codeHolder, codeHolder), brandRoutes(), []route{
+	return slices.Concat(devices, hostedRoutes("licenses", opened, codeHolder, codeHolder), brandRoutes(), trialRoutes(), []route{
 		codeKeyRoute(), aliveRoute(),
 		{Method: "POST", Path: "/api/v1/visit", Handler: rest.JSON(beginVisit), Status: 201,
 			Summary: "Open a license with its activation code, for a browser"},

@@ -35,6 +35,12 @@ type MailTextList struct {
 	Placeholders []Placeholder `json:"placeholders"`
 }
 
+// ForTrials is the kind of the mail texts for hosted trials. Where it has none, those of hosted licenses apply.
+const ForTrials Delivery = "trials"
+
+// mailEvents are the events that may have a text.
+var mailEvents = append([]outbox.Type{trialRequested}, outbox.Types...)
+
 //go:embed letters
 var letterFiles embed.FS
 
@@ -42,7 +48,7 @@ var letterFiles embed.FS
 // customers: they have none.
 func originalText(event outbox.Type, kind Delivery) (t MailText, ok bool) {
 	file, err := letterFiles.ReadFile("letters/" + textKey(event, kind) + ".txt")
-	if err != nil && slices.Contains(outbox.Types, event) {
+	if err != nil && kind != ForTrials && slices.Contains(outbox.Types, event) {
 		file, err = letterFiles.ReadFile("letters/" + string(event) + ".txt")
 	}
 	subject, text, _ := strings.Cut(string(file), "\n\n")
@@ -79,6 +85,8 @@ func (own ownMailTexts) of(event outbox.Type, kind Delivery) (t MailText, ok boo
 	t, ok = originalText(event, kind)
 	if words, found := own[textKey(event, kind)]; found {
 		t.Subject, t.Text, t.Own = words.Subject, words.Text, true
+	} else if words, found := own[textKey(event, Hosted)]; found && kind == ForTrials { // in the vendor's language
+		t.Subject, t.Text = words.Subject, words.Text
 	}
 	return t, ok
 }
@@ -108,10 +116,10 @@ func (x *apiRequest) textKinds() ([]Delivery, error) {
 	switch {
 	case kind == "":
 		return []Delivery{ForServers, ForDevices}, nil
-	case slices.Contains(Deliveries, kind):
+	case kind == ForTrials || slices.Contains(Deliveries, kind):
 		return []Delivery{kind}, nil
 	}
-	return nil, web.BadParameter("for", string(kind), "hosted, servers or devices")
+	return nil, web.BadParameter("for", string(kind), "hosted, trials, servers or devices")
 }
 
 func listMailTexts(x *apiRequest, tx *store.Tx) (answer MailTextList, err error) {
@@ -121,7 +129,7 @@ func listMailTexts(x *apiRequest, tx *store.Tx) (answer MailTextList, err error)
 		return answer, err
 	}
 	own, err := mailTextsOf(tx)
-	for _, event := range outbox.Types {
+	for _, event := range mailEvents {
 		if t, ok := own.of(event, kinds[0]); ok {
 			answer.Texts = append(answer.Texts, t.view())
 		}
@@ -170,6 +178,9 @@ func (t *NewMailText) check() error {
 func setMailText(x *apiRequest, tx *store.Tx, in NewMailText) (MailText, error) {
 	if err := in.check(); err != nil {
 		return MailText{}, err
+	}
+	if x.r.PathValue("event") == string(trialRequested) && !strings.Contains(in.Text, "{link}") {
+		return MailText{}, web.Invalid("text", "nobody could start a trial with this text; add {link}")
 	}
 	return x.changeMailText(tx, "mail-text.set", func(own ownMailTexts, key string) { own[key] = in })
 }

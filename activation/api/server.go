@@ -67,6 +67,8 @@ type Server struct {
 	useTurns turns
 	repeats  repeats
 
+	trialSenders chan struct{} // a semaphore
+
 	outgrown atomic.Pointer[outgrownCount]
 }
 
@@ -76,6 +78,7 @@ func New(c Config) *Server {
 		c.Problems = &problems.Board{}
 	}
 	s := &Server{Config: c, outbox: outbox.New(c.Store, c.Now, c.Log), notices: notices.New(c.Log), codes: web.Backoff{Free: codesFree}}
+	s.trialSenders = make(chan struct{}, trialSendersMax)
 	s.outbox.Letter = s.letter
 	s.office = &sale.Office{
 		Store: c.Store, Signer: c.Signer, Outbox: s.outbox, Now: c.Now, CustomerURL: c.CustomerURL, IsMailed: isMailed,

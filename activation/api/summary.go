@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -179,5 +180,7 @@ func (s *Server) Sweep(ctx context.Context) error {
 	if err := s.readOldStatements(ctx); err != nil {
 		return err
 	}
-	return s.Store.Write(ctx, func(tx *store.Tx) error { return outbox.Tidy(tx, s.unix()) })
+	return s.Store.Write(ctx, func(tx *store.Tx) error {
+		return errors.Join(outbox.Tidy(tx, s.unix()), sale.ForgetTrialRequests(tx, s.unix()))
+	})
 }

@@ -27,6 +27,7 @@ type (
 	Standing       = sale.Standing
 	State          = sale.State
 	Template       = sale.Template
+	TrialOffer     = sale.TrialOffer
 	TermChange     = sale.TermChange
 	Imported       = tables.Imported
 	ImportedColumn = tables.ImportedColumn

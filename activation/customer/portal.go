@@ -71,6 +71,10 @@ func New(c Config) *Portal {
 		"POST /licenses/{license}/free-seat":                    freeSeat,
 		"POST /licenses/{license}/key":                          showKey,
 		"POST /licenses/{license}/hosting":                      moveToHost,
+		"GET /trial":                                            showTrialOffers,
+		"POST /trial":                                           requestTrial,
+		"GET /trial/{ticket}":                                   showTicket,
+		"POST /trial/{ticket}":                                  startTrial,
 		"GET /logo.png":                                         sendLogo,
 		"GET /device":                                           showDevice,
 		"POST /device":                                          openForDevice,
@@ -90,6 +94,7 @@ func New(c Config) *Portal {
 var functions = template.FuncMap{
 	"dates":   itemwords.Dates,
 	"support": supportLink,
+	"shop":    shopLink,
 	"linked":  linked,
 	"inc":     func(n int) int { return n + 1 },
 	"serversHint": func(most int) string {
@@ -139,7 +144,10 @@ func (x *pageRequest) entrance() error {
 }
 
 // startPage is where customers type in their code, beside the licenses that are open.
-type startPage struct{ Licenses []api.License }
+type startPage struct {
+	Licenses []api.License
+	api.TrialOfferList
+}
 
 // openLicenses are those that this browser has opened.
 func (x *pageRequest) openLicenses() ([]api.License, error) {
@@ -156,7 +164,11 @@ func showStart(x *pageRequest) error {
 	if err != nil {
 		return err
 	}
-	return x.Show("start", "Activate your license", startPage{open})
+	page := startPage{Licenses: open}
+	if err := x.api.Get("trials", &page.TrialOfferList); err != nil {
+		return err
+	}
+	return x.Show("start", "Activate your license", page)
 }
 
 func openLicense(x *pageRequest) error {

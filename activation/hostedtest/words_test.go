@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -81,15 +82,22 @@ func (b *bed) sellModel(model string, delivery api.Delivery) sale {
 
 // postbox is a mail server that keeps what it gets.
 type postbox struct {
-	mutex sync.Mutex
-	mails []string
+	mutex  sync.Mutex
+	mails  []string
+	before atomic.Pointer[func(to string)] // runs before a recipient is accepted
 }
 
 func (p *postbox) NewSession(*smtp.Conn) (smtp.Session, error) { return p, nil }
 func (p *postbox) Mail(string, *smtp.MailOptions) error        { return nil }
-func (p *postbox) Rcpt(string, *smtp.RcptOptions) error        { return nil }
 func (p *postbox) Reset()                                      {}
 func (p *postbox) Logout() error                               { return nil }
+
+func (p *postbox) Rcpt(to string, _ *smtp.RcptOptions) error {
+	if before := p.before.Load(); before != nil {
+		(*before)(to)
+	}
+	return nil
+}
 
 func (p *postbox) Data(r io.Reader) error {
 	data, err := io.ReadAll(r)

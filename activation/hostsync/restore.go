@@ -104,6 +104,11 @@ func receiptsOf(ctx context.Context, link *hosts.Link, licenses []string) (map[s
 	return receipts, err
 }
 
+func isVisitorTrial(receipt string) bool {
+	var r sale.Receipt
+	return json.Unmarshal([]byte(receipt), &r) == nil && r.VisitorTrial
+}
+
 func (k *Keeper) keepReceipts(tx *store.Tx, host string, receipts map[string]string) error {
 	if len(receipts) == 0 {
 		return nil

@@ -139,6 +139,7 @@ func (k *Keeper) compare(ctx context.Context, link *hosts.Link) error {
 	if err != nil {
 		return err
 	}
+	newer = slices.DeleteFunc(newer, func(id string) bool { return isVisitorTrial(receipts[id]) })
 	return k.Store.Write(ctx, func(tx *store.Tx) error {
 		if err := k.keepNewer(tx, link, newer); err != nil {
 			return err

@@ -14,6 +14,7 @@ package outbox
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -238,7 +239,39 @@ func sendLetter(ctx context.Context, server *outbound.Mail, letter *outbound.Let
 	return err
 }
 
-// pause holds back all mails after a refused login. The letter that was tried stays due.
+// SendNow tries once to send a letter, beside the queue, and stores nothing of it.
+func (o *Outbox) SendNow(ctx context.Context, letter *outbound.Letter) error {
+	var server *outbound.Mail
+	err := o.store.Read(ctx, func(tx *store.Tx) (err error) {
+		server, err = o.usableMail(tx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	letter.ID, letter.Time = rand.Text()+"@muster-vendor", time.Unix(0, o.now())
+	err = sendLetter(ctx, server, letter)
+	if refused, ok := errors.AsType[*loginError](err); ok {
+		return errors.Join(err, o.pause(ctx, nil, refused))
+	}
+	return err
+}
+
+func (o *Outbox) usableMail(tx *store.Tx) (*outbound.Mail, error) {
+	switch refusal, err := RefusalOf(tx, o.now()/1e9); {
+	case err != nil:
+		return nil, err
+	case refusal != nil:
+		return nil, errors.New(refusal.Error)
+	}
+	server, err := MailOf(tx)
+	if err == nil && server == nil {
+		return nil, outbound.ErrGone
+	}
+	return server, err
+}
+
+// pause holds back all mails after a refused login. The delivery that was tried, if any, stays due.
 func (o *Outbox) pause(ctx context.Context, d *store.Row[Delivery], refused *loginError) error {
 	now := o.now() / 1e9
 	o.log.Error("the mail server refused the login; mails wait for an hour, or until its settings are saved again", "error", refused)
@@ -247,7 +280,10 @@ func (o *Outbox) pause(ctx context.Context, d *store.Row[Delivery], refused *log
 		if err != nil || server == nil || *server != refused.server {
 			return err // others are set meanwhile, and are tried at once
 		}
+		if err := tx.Set(refusalSetting, Refusal{now + loginAgain, refused.Error()}); err != nil || d == nil {
+			return err
+		}
 		d.V.Last, d.V.Error = now, fmt.Sprintf("%v; all mails wait", refused)
-		return errors.Join(deliveries.Put(tx, d), tx.Set(refusalSetting, Refusal{now + loginAgain, refused.Error()}))
+		return deliveries.Put(tx, d)
 	})
 }

@@ -188,7 +188,7 @@ func (x *pageRequest) fillTemplate(t *api.Template) (err error) {
 		t.Trial = slices.Contains(form["trial"], "yes")
 	}
 	for name, to := range map[string]*int{
-		"serversMax": &t.ServersMax, "movesMax": &t.MovesMax, "updatesMonths": &t.UpdatesMonths,
+		"serversMax": &t.ServersMax, "movesMax": &t.MovesMax, "updatesMonths": &t.UpdatesMonths, "dailyTrials": &t.DailyTrials,
 	} {
 		if form.Has(name) {
 			if *to, err = x.Whole(name); err != nil {

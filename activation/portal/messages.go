@@ -56,7 +56,10 @@ type textKind struct {
 	Title string
 }
 
-var textKinds = []textKind{{api.ForServers, "For servers"}, {api.ForDevices, "For single devices"}, {api.Hosted, "Hosted"}}
+var textKinds = []textKind{
+	{api.ForServers, "For servers"}, {api.ForDevices, "For single devices"}, {api.Hosted, "Hosted"},
+	{api.ForTrials, "Hosted trials"},
+}
 
 // textKind is the query with the kind of license whose mail texts the request is about.
 func (x *pageRequest) textKind() string {
@@ -69,6 +72,7 @@ func occasion(event outbox.Type) string {
 		outbox.Created: "When a license is sold", outbox.Issued: "When a license is renewed or changed",
 		outbox.Expiring: "Before a license ends", outbox.Requested: "When the code is mailed again",
 		outbox.QuotaLow: "When 80 % of the quota is used", outbox.QuotaUsedUp: "When the quota is used up",
+		"trial.requested": "When a visitor asks for a trial",
 	}[event]
 }
 

@@ -81,6 +81,12 @@ func (o *Office) WithLinks(tx *store.Tx, code string) (ActivationCode, error) {
 	return ActivationCode{code, link, link + "/" + key.ID}, err
 }
 
+// canShowCode is false after a restore without secrets.key.
+func (o *Office) canShowCode(sealed []byte) bool {
+	_, err := o.Store.Vault.Open(sealed)
+	return err == nil
+}
+
 // CodeOf is the code of an entitlement in clear.
 func (o *Office) CodeOf(tx *store.Tx, e *Record) (ActivationCode, error) {
 	plain, err := o.Store.Vault.Open(e.Code)

@@ -191,6 +191,14 @@ func (cl Clerk) customerByMail(tx *store.Tx, in Customer) (c Customer, warnings 
 	if known := candidates.withMail(&in); known != nil {
 		return *known, known.Ignored(&in), nil
 	}
+	switch visitor, err := visitorOf(tx, candidates, &in); {
+	case err != nil:
+		return c, nil, err
+	case visitor != nil:
+		visitor.Name = in.Name
+		c, err = cl.PutCustomer(tx, *visitor)
+		return c, nil, err
+	}
 	in.NameByMail()
 	if hint := candidates.LookalikeOf(&in); hint != "" {
 		warnings = append(warnings, hint)

@@ -31,7 +31,7 @@ func (cl Clerk) Erase(tx *store.Tx, organization string) error {
 	e := &erasure{Clerk: cl, organization: organization, texts: map[string]bool{}}
 	for _, step := range []func(*store.Tx) error{
 		e.eraseCustomer, e.eraseRecords, e.eraseStatements, e.eraseIssued,
-		e.addFormerIDs, e.eraseEvents, e.eraseAudit, e.eraseAnswers,
+		e.addFormerIDs, e.eraseEvents, e.eraseAudit, e.eraseAnswers, e.eraseVisitors,
 	} {
 		if err := step(tx); err != nil {
 			return err
@@ -109,6 +109,18 @@ func (e *erasure) eraseRecords(tx *store.Tx) error {
 	}
 	return tx.Run("UPDATE entitlements SET doc = json_set(json_remove(doc, '$.note', '$.contacts', '$.buyer'), "+
 		"'$.erased', json('true')) WHERE organization = ?", e.organization)
+}
+
+// eraseVisitors erases the customers under which the buyer had started trials, unless they have other licenses.
+func (e *erasure) eraseVisitors(tx *store.Tx) error {
+	former, err := store.Values[string](tx, "SELECT DISTINCT doc ->> '$.visitor.customer' AS former FROM entitlements "+
+		"WHERE organization = ? AND former NOT IN (SELECT organization FROM entitlements)", e.organization)
+	for _, organization := range former {
+		if err := e.Erase(tx, organization); err != nil {
+			return err
+		}
+	}
+	return err
 }
 
 // inList completes a condition whose parameter is a [store.List].

@@ -46,7 +46,8 @@ type Order struct {
 	Contacts []string `json:"-"` // that the order gives; none: those of the stored customer
 	NoMail   bool     `json:"-"`
 
-	facts *keptFacts // that it comes from; nil for none
+	facts     *keptFacts // that it comes from; nil for none
+	byVisitor bool       // a trial for the one address in Contacts
 }
 
 // devices is nil unless the order asks for single devices.
@@ -90,6 +91,9 @@ func (cl Clerk) Sell(tx *store.Tx, in *Order, customer *Customer) (made Entitlem
 	if err := e.SetContacts(in.Contacts, customer); err != nil {
 		return made, err
 	}
+	if in.byVisitor {
+		e.Visitor = &VisitorTrial{mailboxOf(in.Contacts[0]), productsOf(e.Items), e.Organization}
+	}
 	cl.giveCode(&e)
 	e.CodeOwed = e.State != Draft && !e.MailsCode(cl.Unix()) && !in.NoMail
 	if err := cl.add(tx, &e, customer, !in.NoMail && !e.CodeOwed); err != nil {
@@ -102,10 +106,7 @@ func (cl Clerk) Sell(tx *store.Tx, in *Order, customer *Customer) (made Entitlem
 
 // add stores a new license, with its entry in the audit and its event.
 func (cl Clerk) add(tx *store.Tx, e *Record, customer *Customer, mails bool) error {
-	if err := cl.DeliverChange(tx, e); err != nil {
-		return err
-	}
-	if _, err := Records.Add(tx, e); err != nil {
+	if err := cl.storeNew(tx, e, customer); err != nil {
 		return err
 	}
 	switch err := cl.Audit(tx, "entitlement.create", e.License, nil, e.View(customer.Name)); {
@@ -115,6 +116,22 @@ func (cl Clerk) add(tx *store.Tx, e *Record, customer *Customer, mails bool) err
 		return cl.Tell(tx, outbox.Created, e, "may be activated")
 	}
 	return cl.TellTo(tx, outbox.Created, e, customer.Name, "may be activated")
+}
+
+// storeNew stores a new license, in place of its buyer's trial if it continues one.
+func (cl Clerk) storeNew(tx *store.Tx, e *Record, customer *Customer) error {
+	trial, err := e.trialToContinue(tx, customer, cl.Unix())
+	if err != nil {
+		return err
+	}
+	if trial != nil {
+		return cl.replaceTrial(tx, e, trial)
+	}
+	if err := cl.DeliverChange(tx, e); err != nil {
+		return err
+	}
+	_, err = Records.Add(tx, e)
+	return err
 }
 
 // newRecord is the entitlement of an order, without its terms. A sale that a restore has lost keeps its day.

@@ -23,6 +23,8 @@ type Receipt struct {
 	Code         []byte    `json:"code"`             // sealed
 	AsOf         time.Time `json:"asOf,omitzero"`    // of the shop's facts
 	Stated       bool      `json:"stated,omitempty"` // these facts were the last change
+	// VisitorTrial says that no shop will send it again. If a restore loses it, it runs to its end on the host.
+	VisitorTrial bool `json:"visitorTrial,omitempty"`
 }
 
 // Receipt goes to the host with each license file.
@@ -30,7 +32,7 @@ func (e *Record) Receipt() Receipt {
 	r := Receipt{
 		License: e.License, Organization: e.Project().Organization, Sale: e.saleDigest(), Created: e.Created,
 		Codes: e.codes(), Code: e.Code, Stated: e.Stated && e.IsHosted(), MailCheck: e.MailCheck,
-		Line: digestOf(e.Line), Article: digestOf(e.OrderedAs()),
+		Line: digestOf(e.Line), Article: digestOf(e.OrderedAs()), VisitorTrial: e.isVisitorTrial() && e.Hosting.Signed == 1,
 	}
 	if e.Facts != nil {
 		r.AsOf = e.Facts.AsOf
@@ -128,7 +130,7 @@ func (o *Office) giveCode(e *Record) {
 		return
 	}
 	e.resume(e.lost)
-	if _, err := o.Store.Vault.Open(e.lost.Code); err == nil {
+	if o.canShowCode(e.lost.Code) {
 		e.takeCodes(e.lost)
 	}
 }

@@ -65,6 +65,7 @@ type Record struct {
 	Contacts       []string        `json:"contacts,omitempty"`   // in place of the customer's
 	CodeOwed       bool            `json:"codeOwed,omitempty"`   // it was over when it was sold, so no code was mailed
 	OtherCodes     []string        `json:"otherCodes,omitempty"` // hashes of codes that a restore had lost
+	Visitor        *VisitorTrial   `json:"visitor,omitempty"`    // nil unless a visitor has started it
 	lost           *Receipt        // of this order, see lostSale
 	// Row is the digest of the row from which an import sold this; "" if it is not known.
 	Row string `json:"row,omitempty"`

@@ -43,6 +43,9 @@ type Template struct {
 	// Recurring is for a hosted article that is paid by itself, such as monthly by card. Its licenses work for a week
 	// after the paid day, and their buyers get no reminders and no mails about payments [SALE-4].
 	Recurring bool `json:"recurring,omitempty"`
+	// DailyTrials offers a hosted trial on the customers' portal, for up to so many requests in 24 hours: 0 to 1,000.
+	// With 0, it is not offered.
+	DailyTrials int `json:"dailyTrials,omitempty"`
 
 	Warnings []string `json:"warnings,omitempty"` // in the answer to a change; never stored
 }
@@ -126,12 +129,16 @@ func (cl Clerk) PutTemplate(tx *store.Tx, in Template) (Template, error) {
 	if err := in.checkRecurring(); err != nil {
 		return Template{}, err
 	}
+	unoffered, err := in.checkOffer(tx)
+	if err != nil {
+		return Template{}, err
+	}
 	if err := in.fillDefaults(tx); err != nil {
 		return Template{}, err
 	}
 	in.Warnings = nil
 	saved, err := put(cl, tx, Templates, "name = ?", in.Name, "template", &in)
-	saved.Warnings = warnings
+	saved.Warnings = append(warnings, unoffered...)
 	return saved, err
 }
 
