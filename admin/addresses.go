@@ -17,16 +17,18 @@ import (
 
 // Addresses are where devices reach the server, as license keys say it [PRJ-4].
 type Addresses struct {
-	Addresses []string `json:"addresses"` // "tcp://host:port", "udp://host:port", "https://host:port/path"
-	// Default: they were not set, and are those of the cluster's nodes or, of a single
-	// server, the host by which this request reached it and the ports of devices.
+	// Where devices connect: tcp://host:port, udp://host:port or https://host:port/path.
+	Addresses []string `json:"addresses"`
+	// No addresses were set. A cluster then uses those of its nodes, and a single server the host name of this request
+	// with the ports for devices.
 	Default  bool     `json:"default"`
-	Warnings []string `json:"warnings,omitempty"`
+	Warnings []string `json:"warnings,omitempty"` // possible mistakes, in sentences
 }
 
 // NewAddresses is what PUT server/addresses takes: none goes back to the default.
 type NewAddresses struct {
-	Addresses []string `json:"addresses"`
+	// Where devices connect, such as tcp://host:port; none goes back to the default.
+	Addresses []string `json:"addresses" api:"optional"`
 }
 
 // addressesOf are the addresses in force for whoever makes the request; catalog

@@ -25,8 +25,9 @@ const alertsName = "alerts"
 
 // AlertCheck is what an evaluation found newly met.
 type AlertCheck struct {
-	Message uint32         `json:"message,omitempty"` // that goes out; missing: nothing is new, or no channel is set
-	Alerts  []MetThreshold `json:"alerts"`
+	// The number of the message that is sent; missing if nothing is new, or no channel is set.
+	Message uint32         `json:"message,omitempty"`
+	Alerts  []MetThreshold `json:"alerts"` // the thresholds that are newly met
 }
 
 func (a *alertAPI) checkNow(r *http.Request) (AlertCheck, error) {

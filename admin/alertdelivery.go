@@ -33,37 +33,39 @@ const messagesMax = 200
 
 // AlertMessage is a message and what became of it.
 type AlertMessage struct {
-	Number     uint32          `json:"number"`
-	Time       time.Time       `json:"time"`
-	Test       bool            `json:"test,omitempty"`
+	Number     uint32          `json:"number"`           // identifies the message; it counts up
+	Time       time.Time       `json:"time"`             // when the message was created
+	Test       bool            `json:"test,omitempty"`   // it was sent only to try the channels
 	Report     string          `json:"report,omitempty"` // the period, if the message is a report
-	Alerts     []AlertLine     `json:"alerts"`
-	More       int             `json:"more,omitempty"` // alerts that are left out
-	Deliveries []AlertDelivery `json:"deliveries"`
+	Alerts     []AlertLine     `json:"alerts"`           // the alerts that the message reports
+	More       int             `json:"more,omitempty"`   // how many further alerts are left out
+	Deliveries []AlertDelivery `json:"deliveries"`       // one for each channel
 }
 
 // AlertLine is an alert of a message.
 type AlertLine struct {
-	Rule      alerts.Rule `json:"rule"`
-	Subject   string      `json:"subject"`
-	Threshold uint64      `json:"threshold"`
-	Text      string      `json:"text"`
-	Now       string      `json:"now"` // Text without the subject
+	Rule    alerts.Rule `json:"rule"`    // what is watched
+	Subject string      `json:"subject"` // what it is about, such as an item, a project or a limit
+	// The threshold that is met: days for expiry and runs-out, and percent for quotas, failures and limits.
+	Threshold uint64 `json:"threshold"`
+	Text      string `json:"text"` // the alert in a sentence
+	Now       string `json:"now"`  // the text without its subject
 }
 
 // AlertDelivery is the way of a message to one channel.
 type AlertDelivery struct {
-	Channel  string         `json:"channel"` // mail or webhook
-	State    outbound.State `json:"state"`   // pending, delivered or failed
-	Attempts int            `json:"attempts"`
-	Last     time.Time      `json:"last,omitzero"`   // attempt
-	Next     time.Time      `json:"next,omitzero"`   // attempt, while pending
-	Error    string         `json:"error,omitempty"` // for write scope: it may have what a server answered
+	Channel  string         `json:"channel"`       // how it is sent: mail or webhook
+	State    outbound.State `json:"state"`         // how far the delivery is
+	Attempts int            `json:"attempts"`      // how often it was tried
+	Last     time.Time      `json:"last,omitzero"` // when it was last tried
+	Next     time.Time      `json:"next,omitzero"` // when it is tried again, while it is pending
+	// Why the last attempt failed; only for the scope write, since it may quote a server.
+	Error string `json:"error,omitempty"`
 }
 
 // AlertMessageList is the answer to GET alerts/messages, newest first.
 type AlertMessageList struct {
-	Messages []AlertMessage `json:"messages"`
+	Messages []AlertMessage `json:"messages"` // the latest messages, newest first
 }
 
 // alertMessage is a message as it is stored.

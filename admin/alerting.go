@@ -200,7 +200,7 @@ func (l *alerting) portalURL(s *alertSettings) string {
 
 // MonthlyReport says whether the report of each month goes out by mail.
 type MonthlyReport struct {
-	Mail bool `json:"mail"`
+	Mail bool `json:"mail"` // send the report of each month by mail
 }
 
 func (a *alertAPI) setMonthly(r *http.Request, in MonthlyReport) (MonthlyReport, error) {

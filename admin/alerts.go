@@ -64,23 +64,25 @@ func (a *alertAPI) routes() []route {
 
 // Alerts is how usage alerts stand.
 type Alerts struct {
-	Evaluated  time.Time         `json:"evaluated,omitzero"` // missing: not since the start
-	Met        []MetThreshold    `json:"met"`
-	Thresholds alerts.Thresholds `json:"thresholds"`
-	Mail       *AlertMail        `json:"mail,omitempty"`
-	Webhook    *AlertWebhook     `json:"webhook,omitempty"`
-	Portal     string            `json:"portal"` // where links in messages lead
-	Monthly    MonthlyReport     `json:"monthly"`
+	// When alerts were last evaluated; missing: not since the start.
+	Evaluated  time.Time         `json:"evaluated,omitzero"`
+	Met        []MetThreshold    `json:"met"`               // the thresholds that are reached
+	Thresholds alerts.Thresholds `json:"thresholds"`        // the values at which alerts are sent
+	Mail       *AlertMail        `json:"mail,omitempty"`    // how mails are sent; missing if they are off
+	Webhook    *AlertWebhook     `json:"webhook,omitempty"` // where webhooks go; missing if they are off
+	Portal     string            `json:"portal"`            // where links in messages lead
+	Monthly    MonthlyReport     `json:"monthly"`           // whether a report is mailed each month
 }
 
 // MetThreshold is a threshold that is met and was told, or would have been if
 // there were somebody to tell.
 type MetThreshold struct {
-	Rule      alerts.Rule `json:"rule"`
-	Subject   string      `json:"subject"`          // item, project or limit
-	Threshold uint64      `json:"threshold"`        // percent; of expiry days before
-	Now       string      `json:"now"`              // the measure at the evaluation, such as "4 of 5 scans used (80 %)"
-	Advice    string      `json:"advice,omitempty"` // of the rules limit and backup: what happens, and what to do
+	Rule    alerts.Rule `json:"rule"`    // what is watched
+	Subject string      `json:"subject"` // what it is about, such as an item, a project or a limit
+	// The threshold that is met: days for expiry and runs-out, and percent for quotas, failures and limits.
+	Threshold uint64 `json:"threshold"`
+	Now       string `json:"now"`              // the measure at the evaluation, such as "4 of 5 scans used (80 %)"
+	Advice    string `json:"advice,omitempty"` // what happens, and what to do; for rules such as limit and backup
 }
 
 func metThreshold(a *alerts.Alert) MetThreshold {
@@ -90,68 +92,78 @@ func metThreshold(a *alerts.Alert) MetThreshold {
 // AlertThresholds sets the thresholds [ALRT-1]..[ALRT-5]. Without RunsOutDays that rule stays as it is: requests that
 // were written before it lack the field.
 type AlertThresholds struct {
-	Seats             []uint64 `json:"seats"`
-	DailySeats        []uint64 `json:"dailySeats"`
-	Uses              []uint64 `json:"uses"`
-	Overuse           []uint64 `json:"overuse"`
-	Failures          []uint64 `json:"failures"`
-	FailureDevicesMin uint64   `json:"failureDevicesMin"`
-	ExpiryDays        []uint64 `json:"expiryDays"`
-	RunsOutDays       []uint64 `json:"runsOutDays,omitzero"`
+	Seats []uint64 `json:"seats" api:"optional"` // percents of the quota of device and server items, 1 to 1,000
+	// Percents of the quota of device-daily and floating items, 1 to 1,000.
+	DailySeats []uint64 `json:"dailySeats" api:"optional"`
+	Uses       []uint64 `json:"uses" api:"optional"`    // percents of the quota of scans or pages, 1 to 1,000
+	Overuse    []uint64 `json:"overuse" api:"optional"` // percents of the overuse budget, 1 to 1,000
+	// Percents of a project's requests that were refused in 24 hours, 1 to 100.
+	Failures []uint64 `json:"failures" api:"optional"`
+	// How many different devices must have asked before failures cause an alert.
+	FailureDevicesMin uint64   `json:"failureDevicesMin" api:"optional"`
+	ExpiryDays        []uint64 `json:"expiryDays" api:"optional"` // days before an item expires, 0 to 3,650
+	// Days before a quota is forecast to run out, 1 to 3,650.
+	RunsOutDays []uint64 `json:"runsOutDays,omitzero"`
 }
 
 // AlertMail is how mails are sent, without the password.
 type AlertMail struct {
-	Host        string           `json:"host"`
-	Port        int              `json:"port"`
-	TLS         outbound.TLSMode `json:"tls"`
-	Trust       outbound.Trust   `json:"trust"`
-	From        string           `json:"from"`
-	To          string           `json:"to"`
-	CC          string           `json:"cc"`
-	BCC         string           `json:"bcc"`
-	User        string           `json:"user"`
-	OAuth       outbound.OAuth   `json:"oauth,omitzero"`
-	PasswordSet time.Time        `json:"passwordSet,omitzero"` // when; missing: there is none
+	Host  string           `json:"host"`  // the name or IP address of the SMTP server
+	Port  int              `json:"port"`  // the TCP port of the SMTP server
+	TLS   outbound.TLSMode `json:"tls"`   // how the connection is encrypted
+	Trust outbound.Trust   `json:"trust"` // which TLS certificate of the other side is accepted
+	From  string           `json:"from"`  // the sender's mail address
+	To    string           `json:"to"`    // the recipients' addresses, separated by ";"
+	CC    string           `json:"cc"`    // the addresses that get a copy, separated by ";"
+	BCC   string           `json:"bcc"`   // the addresses that get a blind copy, separated by ";"
+	User  string           `json:"user"`  // the name for the SMTP login; empty: no login
+	// A login by OAuth 2.0; the password is then the application's secret.
+	OAuth       outbound.OAuth `json:"oauth,omitzero"`
+	PasswordSet time.Time      `json:"passwordSet,omitzero"` // when the password was set; missing if there is none
 }
 
 // NewAlertMail sets how mails are sent. Addresses are separated by ";". Without a
 // password the one that is there stays, an empty one takes it away.
 type NewAlertMail struct {
-	Host     string           `json:"host"`
-	Port     int              `json:"port,omitempty"`
-	TLS      outbound.TLSMode `json:"tls,omitempty"`
-	Trust    outbound.Trust   `json:"trust,omitzero"`
-	From     string           `json:"from"`
-	To       string           `json:"to"`
-	CC       string           `json:"cc,omitempty"`
-	BCC      string           `json:"bcc,omitempty"`
-	User     string           `json:"user,omitempty"`
-	OAuth    outbound.OAuth   `json:"oauth,omitzero"` // the password is the application's secret then
-	Password *string          `json:"password,omitempty"`
+	Host  string           `json:"host"`           // the name or IP address of the SMTP server
+	Port  int              `json:"port,omitempty"` // the TCP port; default: 587 for starttls, 465 for tls, 25 for none
+	TLS   outbound.TLSMode `json:"tls,omitempty"`  // how the connection is encrypted; default: starttls
+	Trust outbound.Trust   `json:"trust,omitzero"` // which TLS certificate of the other side is accepted
+	From  string           `json:"from"`           // the sender's mail address
+	To    string           `json:"to"`             // the recipients' addresses, separated by ";"
+	CC    string           `json:"cc,omitempty"`   // the addresses that get a copy, separated by ";"
+	BCC   string           `json:"bcc,omitempty"`  // the addresses that get a blind copy, separated by ";"
+	User  string           `json:"user,omitempty"` // the name for the SMTP login; empty: no login
+	// A login by OAuth 2.0; the password is then the application's secret.
+	OAuth outbound.OAuth `json:"oauth,omitzero"`
+	// The password of the login; "" removes it. Without it, the stored one stays for the same server.
+	Password *string `json:"password,omitempty"`
 }
 
 // AlertWebhook is where webhooks go, without the secret.
 type AlertWebhook struct {
-	URL       string         `json:"url"` // "…" for the path, in which a token may stand, but for API tokens that may write
-	URLSet    time.Time      `json:"urlSet,omitzero"`
-	Trust     outbound.Trust `json:"trust"`
-	SecretSet time.Time      `json:"secretSet,omitzero"`
-	Audit     bool           `json:"audit,omitempty"` // it gets the entries of the audit too
+	// The address that gets the messages. Its path may contain a secret, so only API tokens with the scope write see
+	// it.
+	URL       string         `json:"url"`
+	URLSet    time.Time      `json:"urlSet,omitzero"`    // when the address was set
+	Trust     outbound.Trust `json:"trust"`              // which TLS certificate of the other side is accepted
+	SecretSet time.Time      `json:"secretSet,omitzero"` // when the signing secret was set
+	Audit     bool           `json:"audit,omitempty"`    // it gets the entries of the audit too
 }
 
 // NewAlertWebhook sets where webhooks go. Without a secret the one that is there stays,
 // and so does the address when it is given as it is shown.
 type NewAlertWebhook struct {
-	URL    string         `json:"url"`
-	Trust  outbound.Trust `json:"trust,omitzero"`
-	Secret *string        `json:"secret,omitempty"`
-	Audit  bool           `json:"audit,omitempty"` // send the entries of the audit too
+	URL   string         `json:"url"`            // the http or https address that gets the messages
+	Trust outbound.Trust `json:"trust,omitzero"` // which TLS certificate of the other side is accepted
+	// At least 16 characters that sign the messages; default: the stored secret.
+	Secret *string `json:"secret,omitempty"`
+	Audit  bool    `json:"audit,omitempty"` // send the entries of the audit too
 }
 
 // AlertPortal is the address of the portal; "" for the server's own.
 type AlertPortal struct {
-	URL string `json:"url"`
+	URL string `json:"url"` // the portal's address for links in messages; "" for the server's own
 }
 
 // alertSettings are the settings as they are stored.

@@ -57,15 +57,15 @@ type Cluster interface {
 
 // Uncounted is what a node has counted that its cluster went on without.
 type Uncounted struct {
-	Cluster string    `json:"cluster"`
-	Node    string    `json:"node"`
-	Written time.Time `json:"written"`
+	Cluster string    `json:"cluster"` // identifies the cluster that the node belonged to
+	Node    string    `json:"node"`    // the name of the node that counted
+	Written time.Time `json:"written"` // when the export was made
 	engine.Uncounted
 }
 
 // Brought is what was counted of it.
 type Brought struct {
-	Uses uint64 `json:"uses"` // that were missing
+	Uses uint64 `json:"uses"` // how many scans or pages were missing, and are counted now
 }
 
 // UncountedMax bounds such a file, in bytes: some 50 for each device.
@@ -82,26 +82,26 @@ var ErrNoCluster = errors.New("this server is no cluster yet; \"muster cluster i
 
 // NewNode is how a node is known to the others.
 type NewNode struct {
-	Name    string `json:"name"`
+	Name    string `json:"name"`             // the name of this node in the cluster
 	Address string `json:"address"`          // host:port where the others reach it
-	Listen  string `json:"listen,omitempty"` // host:port; missing: the port of the address
+	Listen  string `json:"listen,omitempty"` // host:port to listen on for other nodes; default: the port of the address
 }
 
 // Invitation lets one new node join.
 type Invitation struct {
-	Invitation string    `json:"invitation"` // for "muster cluster join"
-	Expires    time.Time `json:"expires"`
+	Invitation string    `json:"invitation"` // the secret text for "muster cluster join"
+	Expires    time.Time `json:"expires"`    // when the invitation stops working
 }
 
 // NewLeader names who is to lead.
 type NewLeader struct {
-	Node string `json:"node"`
+	Node string `json:"node"` // the name of the node that takes over
 }
 
 // AcceptedLoss is what may be lost when a node is promoted, in time: changes that the other one acknowledged
 // without it.
 type AcceptedLoss struct {
-	Seconds *int `json:"seconds,omitempty"` // missing: an hour
+	Seconds *int `json:"seconds,omitempty"` // how many seconds of changes may be lost; default: 3,600
 }
 
 // LossDefault is accepted unless a request says otherwise.
@@ -109,41 +109,42 @@ const LossDefault = time.Hour
 
 // NodeAddress is where the other nodes reach a node.
 type NodeAddress struct {
-	Address string `json:"address"` // host:port
+	Address string `json:"address"` // host:port where the other nodes reach it
 }
 
 // Promotion is what a node answers that was promoted.
 type Promotion struct {
-	Cost string `json:"cost"` // what may be lost
+	Cost string `json:"cost"` // what may be lost, in words
 }
 
 // Wait is how long a main waits for its standby.
 type Wait struct {
-	Seconds int `json:"seconds"` // 0: without end
+	Seconds int `json:"seconds"` // how many seconds the main waits before it goes on alone; 0: without end
 }
 
 // ClusterStatus is how a cluster is.
 type ClusterStatus struct {
-	Clustered bool         `json:"clustered"` // false: a single server, and the rest is missing
-	Epoch     uint64       `json:"epoch,omitempty"`
-	Leader    string       `json:"leader,omitempty"` // missing while no node leads
-	Nodes     []NodeStatus `json:"nodes,omitempty"`
+	Clustered bool `json:"clustered"` // the server is a node of a cluster; if not, the other fields are empty
+	// Starts at 1, and counts up when a part of the cluster goes on without the rest.
+	Epoch  uint64       `json:"epoch,omitempty"`
+	Leader string       `json:"leader,omitempty"` // the name of the node that leads; missing while none does
+	Nodes  []NodeStatus `json:"nodes,omitempty"`  // the members of the cluster
 	// Alone says that a main has gone on without its standby.
 	Alone bool `json:"alone,omitempty"`
-	// Wait is for how many seconds a main waits for its standby before that, 0: without end.
+	// How many seconds a main waits for its standby before it goes on alone; missing: without end.
 	Wait int `json:"waitSeconds,omitempty"`
 	// Promotion says what may be lost if the node that answers goes on without the other
 	// one of a pair; missing where it can't.
 	Promotion string `json:"promotion,omitempty"`
-	// PromotionLoss is over how many seconds changes of the other one may be lost.
+	// How many seconds of the other node's changes a promotion may lose.
 	PromotionLoss int `json:"promotionLossSeconds,omitempty"`
-	// Survives is how many more nodes may fail at this moment while devices are served on by themselves.
+	// How many more nodes may fail now, while the cluster keeps serving without an operator.
 	Survives int `json:"survives"`
-	// Summary says who serves devices as far as the node knows that answers, and Survives in words.
+	// Who serves devices and how many nodes may fail, in words, as far as the answering node knows.
 	Summary string `json:"summary,omitempty"`
 	// Problems say what is wrong and what to do, the worst first.
 	Problems []string `json:"problems,omitempty"`
-	// Notes say what is as it should be and may surprise, such as during an upgrade.
+	// Remarks on states that are correct but may surprise, such as during an upgrade.
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -158,20 +159,21 @@ const (
 
 // NodeStatus is how a node is, as it says itself.
 type NodeStatus struct {
-	Name      string    `json:"name"`
-	Address   string    `json:"address"`
+	Name    string `json:"name"`    // identifies the node in its cluster
+	Address string `json:"address"` // host:port where the other nodes reach it
+	// One of leader, follower, learner (it does not vote yet), standby and witness.
 	Role      string    `json:"role"`
 	Devices   string    `json:"devices,omitempty"`   // host:port where devices reach it; missing for a witness
-	Reachable bool      `json:"reachable"`           // false: what follows is missing
+	Reachable bool      `json:"reachable"`           // the node answered; if not, its measurements are empty
 	Connected bool      `json:"connected,omitempty"` // it takes part, though others can't connect to it
-	Behind    uint64    `json:"behind"`              // entries that the leader has and it has not
-	Version   string    `json:"version,omitempty"`   // of muster
-	Started   time.Time `json:"started,omitzero"`
-	DiskFree  uint64    `json:"diskFreeBytes"`
-	DiskLow   bool      `json:"diskLow"`
+	Behind    uint64    `json:"behind"`              // how many of the leader's journal entries it lacks
+	Version   string    `json:"version,omitempty"`   // the version of muster that it runs
+	Started   time.Time `json:"started,omitzero"`    // when its process started
+	DiskFree  uint64    `json:"diskFreeBytes"`       // the free space for its data directory, in bytes
+	DiskLow   bool      `json:"diskLow"`             // its disk is nearly full
 	// ClockOffset is this node's clock minus the answering node's, in seconds.
 	ClockOffset float64 `json:"clockOffsetSeconds"`
-	Server      string  `json:"server,omitempty"` // its server UUID
+	Server      string  `json:"server,omitempty"` // the server UUID of this node
 	// ForeignLicenses are the ids of licenses that name other servers alone: this node can't serve them.
 	ForeignLicenses []string `json:"foreignLicenses,omitempty"`
 }

@@ -31,7 +31,7 @@ func (a *companyAPI) routes() []route {
 
 // Company is who operates the server.
 type Company struct {
-	Name string `json:"name"` // up to 100 characters; "" if none is set
+	Name string `json:"name"` // the operator's company on reports, up to 100 characters; "" for none
 }
 
 const (

@@ -37,41 +37,47 @@ func (a *deviceLicenseAPI) routes() []route {
 
 // NewDeviceLicense asks for a device license.
 type NewDeviceLicense struct {
-	Code      string `json:"code"`                // that the application shows
-	Item      string `json:"item,omitempty"`      // LicenseId/ItemId; may be left out if only one item can have device licenses
-	Project   string `json:"project,omitempty"`   // id; left out: the first one that has the item
-	LastDay   string `json:"lastDay,omitempty"`   // left out: in a year, or when the item or its period ends
-	Uses      uint64 `json:"uses,omitempty"`      // of scan and page items
-	Instances uint32 `json:"instances,omitempty"` // of concurrent-instance items; default 1
-	Label     string `json:"label,omitempty"`     // what people call the device
+	Code string `json:"code"` // the device code that the application shows
+	// LicenseId/ItemId; may be left out if only one item can have device licenses.
+	Item    string `json:"item,omitempty"`
+	Project string `json:"project,omitempty"` // the project's id; default: the first one that has the item
+	// The last valid day, as YYYY-MM-DD; default: in a year, or when the item or its period ends.
+	LastDay string `json:"lastDay,omitempty"`
+	Uses    uint64 `json:"uses,omitempty"` // how many scans or pages the device gets; for items that count them
+	// How many instances it may run, for concurrent-instance items; default: 1.
+	Instances uint32 `json:"instances,omitempty"`
+	Label     string `json:"label,omitempty"` // what people call the device
 }
 
 // DeviceLicense is the license of a machine that can't reach the server.
 type DeviceLicense struct {
-	Serial    uint32       `json:"serial,omitempty"` // missing in a preview
-	Device    license.UUID `json:"device"`
-	Label     string       `json:"label,omitempty"`
-	Item      string       `json:"item"`    // LicenseId/ItemId
-	Project   string       `json:"project"` // id
-	Uses      uint64       `json:"uses,omitempty"`
-	Instances uint32       `json:"instances,omitempty"`
-	Issued    time.Time    `json:"issued"`
-	Until     time.Time    `json:"until"`
-	Ended     bool         `json:"ended,omitempty"`
+	Serial    uint32       `json:"serial,omitempty"`    // the number of the device license; missing in a preview
+	Device    license.UUID `json:"device"`              // the client UUID of the device
+	Label     string       `json:"label,omitempty"`     // what people call the device
+	Item      string       `json:"item"`                // the item, as LicenseId/ItemId
+	Project   string       `json:"project"`             // the project's id, such as 200001-100001
+	Uses      uint64       `json:"uses,omitempty"`      // how many scans or pages it permits
+	Instances uint32       `json:"instances,omitempty"` // how many instances it permits at a time
+	Issued    time.Time    `json:"issued"`              // when it was signed
+	Until     time.Time    `json:"until"`               // when it ends
+	Ended     bool         `json:"ended,omitempty"`     // its time is over
 	// MachineKnown is false if the device code does not identify a machine: the license then holds wherever the
 	// application's files are copied.
-	MachineKnown bool   `json:"machineKnown"`
-	Text         string `json:"text,omitempty"` // for the application, in place of a license key; missing in lists
+	MachineKnown bool `json:"machineKnown"`
+	// The device license, which the application takes in place of a license key; missing in lists.
+	Text string `json:"text,omitempty"`
 
-	// Only in the answer to an order or its preview:
-	CountsFrom   time.Time `json:"countsFrom,omitzero"`    // the next period, if the last day lies in it
-	IssuedBefore bool      `json:"issuedBefore,omitempty"` // for the same order, within a minute; it takes nothing more
+	// The start of the next period, if the last day lies in it; only in the answer to a POST.
+	CountsFrom time.Time `json:"countsFrom,omitzero"`
+	// An equal request got this license within the last minute, so it takes no more quota.
+	IssuedBefore bool `json:"issuedBefore,omitempty"`
 }
 
 // DeviceLicenseList is the answer to GET device-licenses.
 type DeviceLicenseList struct {
-	Licenses []DeviceLicense `json:"licenses"`
-	Next     uint32          `json:"next,omitempty"` // give it as "before" for more
+	Licenses []DeviceLicense `json:"licenses"` // one page of device licenses, newest first
+	// Send it as the parameter "before" for the next page; missing on the last page.
+	Next uint32 `json:"next,omitempty"`
 }
 
 func deviceLicenseView(c *engine.Core, l engine.DeviceLicense) DeviceLicense {

@@ -62,13 +62,13 @@ func (a *deviceAPI) routes() []route {
 
 // Device is what is known of a client UUID.
 type Device struct {
-	UUID     license.UUID `json:"uuid"`
-	Label    string       `json:"label,omitempty"`    // that an operator gave it
-	OwnLabel string       `json:"ownLabel,omitempty"` // that its applications sent; of use where Label is empty
-	User     bool         `json:"user,omitempty"`     // the client UUID is that of a person, on any machine [USER-1]
-	Blocked  bool         `json:"blocked"`            // answered 161 [DEV-5]
-	Streams  []Stream     `json:"streams"`
-	Seats    []Seat       `json:"seats"` // held and ended ones
+	UUID     license.UUID `json:"uuid"`               // the client UUID of the device
+	Label    string       `json:"label,omitempty"`    // the name that an operator gave it
+	OwnLabel string       `json:"ownLabel,omitempty"` // the name that its applications sent; shown if there is no label
+	User     bool         `json:"user,omitempty"`     // the client UUID belongs to a person, on any machine [USER-1]
+	Blocked  bool         `json:"blocked"`            // an operator blocked it, so it gets error 161 [DEV-5]
+	Streams  []Stream     `json:"streams"`            // the applications that share the client UUID
+	Seats    []Seat       `json:"seats"`              // its held and ended seats
 }
 
 // Name is the label by which people know the device, an operator's first; "" if it has none.
@@ -86,57 +86,58 @@ func (d *Device) SeatOn(item string) *Seat {
 
 // Stream is one of the applications that share a client UUID [CLI-9].
 type Stream struct {
-	Number    uint32    `json:"number"`
-	Project   string    `json:"project"`   // id of the one last used
-	Changes   uint32    `json:"changes"`   // check-ins, reports and releases since the check-in that began it
-	FirstSeen time.Time `json:"firstSeen"` // day
-	LastSeen  time.Time `json:"lastSeen"`
-	Clone     bool      `json:"clone"`    // answered 151 until cleared [CLI-5]
-	Forgiven  bool      `json:"forgiven"` // a restored backup was, once
-	Retired   bool      `json:"retired"`  // gave way to a newer application
-	Stranger  bool      `json:"stranger"` // has not proved to be of the device [CLI-10]
+	Number    uint32    `json:"number"`    // identifies the application within the device
+	Project   string    `json:"project"`   // the id of the project that it used last
+	Changes   uint32    `json:"changes"`   // the number of check-ins, reports and releases since its first check-in
+	FirstSeen time.Time `json:"firstSeen"` // the day of its first contact
+	LastSeen  time.Time `json:"lastSeen"`  // when it last contacted the server
+	// A copy of it was detected, so it gets error 151 until it is cleared [CLI-5].
+	Clone    bool `json:"clone"`
+	Forgiven bool `json:"forgiven"` // it was restored from a backup, which is accepted once
+	Retired  bool `json:"retired"`  // a newer application has replaced it
+	Stranger bool `json:"stranger"` // it has not proved that it belongs to the device [CLI-10]
 }
 
 // Seat is a device's place on an item through a project; of scan and page a
 // grant counts as a seat. A device that came through several projects has a
 // place for each, and holds its seat on one of them.
 type Seat struct {
-	Item        string    `json:"item"`    // LicenseId/ItemId
-	Project     string    `json:"project"` // id
-	Held        bool      `json:"held"`    // now
-	ActiveUntil time.Time `json:"activeUntil"`
-	LastUse     time.Time `json:"lastUse,omitzero"`      // newest day that a report counted
-	Instances   uint32    `json:"instances,omitempty"`   // of concurrent-instance items
-	Machines    int       `json:"machines,omitempty"`    // on which a user has the seat [USER-1]
-	SetAside    uint64    `json:"setAside,omitempty"`    // scans or pages that it may have used, and has time to report [SCAN-4]
-	NotReported uint64    `json:"notReported,omitempty"` // those that it had not reported when its grants ended
-	Released    bool      `json:"released"`              // given back by the device [CLI-6]
-	Freed       bool      `json:"freed"`                 // by hand; if it is still held, it is free at ActiveUntil [SEAT-3]
-	Surplus     bool      `json:"surplus,omitempty"`     // beyond a limit, and not renewed [SEAT-1]
-	// Freeing is what freeing it would do: counted (against FreeCap), uncounted, or deferred (until its grant ends).
-	// It is missing if the seat can't be freed now.
-	Freeing engine.FreeingWay `json:"freeing,omitempty"`
-	// Until when the seat is borrowed [BORROW-1], and until when it has a device license [ALONE-2].
-	BorrowedUntil time.Time `json:"borrowedUntil,omitzero"`
-	LicensedUntil time.Time `json:"licensedUntil,omitzero"`
+	Item        string    `json:"item"`                // the item, as LicenseId/ItemId
+	Project     string    `json:"project"`             // the project's id, such as 200001-100001
+	Held        bool      `json:"held"`                // the device holds the seat now
+	ActiveUntil time.Time `json:"activeUntil"`         // when the seat ends unless it is renewed
+	LastUse     time.Time `json:"lastUse,omitzero"`    // newest day that a report counted
+	Instances   uint32    `json:"instances,omitempty"` // how many instances it has, for concurrent-instance items
+	Machines    int       `json:"machines,omitempty"`  // on how many machines a user has the seat [USER-1]
+	// Scans or pages that it may have used, and has time to report [SCAN-4].
+	SetAside    uint64 `json:"setAside,omitempty"`
+	NotReported uint64 `json:"notReported,omitempty"` // scans or pages that it had not reported when its grants ended
+	Released    bool   `json:"released"`              // the device gave the seat back [CLI-6]
+	// An operator freed it; if it is still held, it is free at activeUntil [SEAT-3].
+	Freed   bool `json:"freed"`
+	Surplus bool `json:"surplus,omitempty"` // the seat is beyond a limit, and is not renewed [SEAT-1]
+	// What freeing the seat would do; missing if it can't be freed now.
+	Freeing       engine.FreeingWay `json:"freeing,omitempty"`
+	BorrowedUntil time.Time         `json:"borrowedUntil,omitzero"` // when the borrowing of the seat ends [BORROW-1]
+	LicensedUntil time.Time         `json:"licensedUntil,omitzero"` // when its device license ends [ALONE-2]
 }
 
 // ClearedClones says how many devices are served again.
 type ClearedClones struct {
-	Devices int `json:"devices"`
+	Devices int `json:"devices"` // how many devices are served again
 }
 
 // DeviceLabel is what a device is called; "" takes the label away.
 type DeviceLabel struct {
-	Label string `json:"label"`
+	Label string `json:"label"` // what people call the device; "" removes the label
 }
 
 // SeatToFree says which seat of a device is freed by hand.
 type SeatToFree struct {
-	Item string `json:"item"` // LicenseId/ItemId
-	// Block also blocks the device, in the same step, so that it can't take the seat again.
+	Item string `json:"item"` // the item, as LicenseId/ItemId
+	// Also block the device, in the same step, so that it can't take the seat again.
 	Block bool `json:"block,omitempty"`
-	// Waiver frees the seat beyond FreeCap. An activation server sends it to its hosts.
+	// The vendor's permission to free the seat beyond FreeCap. An activation server sends it to its hosts.
 	Waiver *license.Waiver `json:"waiver,omitempty"`
 }
 

@@ -16,8 +16,9 @@ import (
 
 // DevicePage is the answer to GET devices, in the order in which they first came.
 type DevicePage struct {
-	Devices []Device `json:"devices"`
-	Next    uint32   `json:"next,omitempty"` // give it as "after" for more
+	Devices []Device `json:"devices"` // one page of the matching devices
+	// Send it as the parameter "after" for the next page; missing on the last page.
+	Next uint32 `json:"next,omitempty"`
 }
 
 const (
@@ -83,11 +84,11 @@ func (a *deviceAPI) sortDevices(r *http.Request, f *engine.DeviceFilter, by *eng
 
 // DeviceCounts is the answer to GET device-counts: what the list of devices finds in each state.
 type DeviceCounts struct {
-	Devices uint64 `json:"devices"`
-	Held    uint64 `json:"held"`
-	Blocked uint64 `json:"blocked"`
-	Clones  uint64 `json:"clones"`
-	Offline uint64 `json:"offline"` // with a borrowed seat or a device license
+	Devices uint64 `json:"devices"` // how many devices match the filter
+	Held    uint64 `json:"held"`    // how many matching devices hold a seat
+	Blocked uint64 `json:"blocked"` // how many matching devices are blocked
+	Clones  uint64 `json:"clones"`  // how many matching devices were detected as copies
+	Offline uint64 `json:"offline"` // how many matching devices have a borrowed seat or a device license
 }
 
 func (a *deviceAPI) countDevices(r *http.Request) (DeviceCounts, error) {

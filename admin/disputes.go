@@ -31,7 +31,7 @@ func (a *disputeAPI) routes() []route {
 
 // Decision settles all that is disputed of an item.
 type Decision struct {
-	Accept bool `json:"accept"` // false: it never counts
+	Accept bool `json:"accept"` // true counts the disputed use; false leaves it out for good
 }
 
 // givenDecision is a [Decision] as it is read: a missing field is refused, not taken for false.
@@ -41,9 +41,9 @@ type givenDecision struct {
 
 // Disputes are scans or pages that devices reported above an item's ceiling.
 type Disputes struct {
-	Disputed uint64 `json:"disputed"` // not decided yet
-	Accepted uint64 `json:"accepted"`
-	Rejected uint64 `json:"rejected"`
+	Disputed uint64 `json:"disputed"` // scans or pages above a device's ceiling that await the operator's decision
+	Accepted uint64 `json:"accepted"` // disputed scans or pages that now count as used
+	Rejected uint64 `json:"rejected"` // disputed scans or pages that never count
 }
 
 // listDisputed answers with as many of the reports as the latest records have, newest first.
@@ -91,12 +91,11 @@ func disputesOf(c *engine.Core, i *catalog.Item) Disputes {
 
 // UseToReject says what of a device's reports is rejected after it was counted.
 type UseToReject struct {
-	From   time.Time `json:"from"`           // when the reports came
-	To     time.Time `json:"to,omitzero"`    // left out: now
-	Item   string    `json:"item,omitempty"` // LicenseId/ItemId; left out: all items
-	Reason string    `json:"reason,omitempty"`
-	// Reports narrows it to single reports of that time; left out: all.
-	Reports []ChosenReport `json:"reports,omitempty"`
+	From    time.Time      `json:"from"`              // reject the reports that arrived from this time on
+	To      time.Time      `json:"to,omitzero"`       // reject the reports that arrived before this time; default: now
+	Item    string         `json:"item,omitempty"`    // LicenseId/ItemId; left out: all items
+	Reason  string         `json:"reason,omitempty"`  // why they are rejected, for the audit
+	Reports []ChosenReport `json:"reports,omitempty"` // reject only these reports of that time; default: all
 }
 
 // chooser says which reports are meant. A chosen report stands for one record, also if several are alike.
@@ -122,16 +121,17 @@ func (in *UseToReject) chooser(cat *catalog.Catalog) (func(engine.Record) bool, 
 
 // RejectedUse is what was rejected. It draws no quota any more; the statistics keep it, and the report leaves it out.
 type RejectedUse struct {
-	Items []RejectedItem `json:"items"`
-	// KnownFrom is given if reports of earlier days have no record any more: they were not rejected [SOLD-5].
+	Items []RejectedItem `json:"items"` // the rejected use, by item and project
+	// Reports before this day (YYYY-MM-DD) have no record any more, and were not rejected; missing if none is lost
+	// [SOLD-5].
 	KnownFrom string `json:"knownFrom,omitempty"`
 }
 
 // RejectedItem is what was rejected of an item that a device used through a project.
 type RejectedItem struct {
-	Item    string `json:"item"`    // LicenseId/ItemId
-	Project string `json:"project"` // id
-	Uses    uint64 `json:"uses"`    // scans or pages
+	Item    string `json:"item"`    // the item, as LicenseId/ItemId
+	Project string `json:"project"` // the project's id, such as 200001-100001
+	Uses    uint64 `json:"uses"`    // how many scans or pages were rejected
 }
 
 // rejectUse rejects what a device has reported in a time.

@@ -30,7 +30,7 @@ func (a *erasureAPI) routes() []route {
 
 // NewErasure erases a project. Seats and counts stay. The request may be repeated.
 type NewErasure struct {
-	Name string `json:"name,omitempty"` // of the project from now on; its id by default
+	Name string `json:"name,omitempty"` // the project's name from now on; default: its id
 }
 
 // ErasureState says how far a node is with the erasures.
@@ -42,7 +42,7 @@ type ErasureState struct {
 // ErasureList is the answer to GET erasures.
 type ErasureList struct {
 	ErasureState
-	Projects []string `json:"projects"` // ids
+	Projects []string `json:"projects"` // the ids of the erased projects
 }
 
 func (a *erasureAPI) state(c *engine.Core) ErasureState {

@@ -20,21 +20,21 @@ import (
 
 // SeatHolders lists the holders of the seats of an item [PLAN-3].
 type SeatHolders struct {
-	Held    int `json:"held"`
-	Surplus int `json:"surplus,omitempty"` // of these devices, those that are not renewed [SEAT-1]
-	// ByUse: a seat is unused when no use was reported for the item. Else, where applications
-	// report none, when the device was not in contact.
+	Held    int `json:"held"`              // how many devices hold a seat
+	Surplus int `json:"surplus,omitempty"` // how many holders are beyond a limit, and are not renewed [SEAT-1]
+	// True: a seat counts as unused while its device reports no use. False, if the item has no reports: while its
+	// device makes no contact.
 	ByUse   bool          `json:"byUse"`
-	Unused  []UnusedSeats `json:"unused"`  // for 30, 60 and 90 days
-	Longest []SeatHolder  `json:"longest"` // the surplus, then the others; unused the longest first
+	Unused  []UnusedSeats `json:"unused"`  // the number of seats that were unused for 30, 60 and 90 days
+	Longest []SeatHolder  `json:"longest"` // the holders: the surplus first, then those unused the longest
 	Freeing
 }
 
 // Freeing is how many seats of an item may be freed or given back early [DEV-4].
 type Freeing struct {
-	FreeMax  uint64    `json:"freeMax"`  // in 30 days
-	FreeLeft uint64    `json:"freeLeft"` // of them
-	FreeNext time.Time `json:"freeNext"` // when there is one more; missing: none counts now
+	FreeMax  uint64    `json:"freeMax"`  // how many seats can be freed early in 30 days
+	FreeLeft uint64    `json:"freeLeft"` // how many seats can be freed early now
+	FreeNext time.Time `json:"freeNext"` // when one more seat can be freed; the year 1 if no freed seat counts now
 }
 
 func freeingOf(c *engine.Core, item *catalog.Item) Freeing {
@@ -45,23 +45,23 @@ func freeingOf(c *engine.Core, item *catalog.Item) Freeing {
 
 // UnusedSeats is how many seats were not used for some days.
 type UnusedSeats struct {
-	Days     int `json:"days"`
-	Seats    int `json:"seats"`
-	Freeable int `json:"freeable"` // of them, now
+	Days     int `json:"days"`     // the least time without use, in days
+	Seats    int `json:"seats"`    // how many seats were unused for so long
+	Freeable int `json:"freeable"` // how many of these seats can be freed now
 }
 
 // SeatHolder is a device that holds a seat.
 type SeatHolder struct {
-	Device   license.UUID `json:"device"`
-	Label    string       `json:"label,omitempty"`
-	LastUse  time.Time    `json:"lastUse,omitzero"` // newest day that a report counted
-	LastSeen time.Time    `json:"lastSeen"`
-	// The device works without contact until then: it has borrowed the seat, or has a device license.
-	BorrowedUntil time.Time `json:"borrowedUntil,omitzero"`
-	LicensedUntil time.Time `json:"licensedUntil,omitzero"`
-	// As in [Seat].
-	Surplus bool              `json:"surplus,omitempty"`
-	Freed   bool              `json:"freed,omitempty"`
+	Device        license.UUID `json:"device"`                 // the client UUID of the device
+	Label         string       `json:"label,omitempty"`        // what people call the device
+	LastUse       time.Time    `json:"lastUse,omitzero"`       // newest day that a report counted
+	LastSeen      time.Time    `json:"lastSeen"`               // when it last contacted the server
+	BorrowedUntil time.Time    `json:"borrowedUntil,omitzero"` // when the borrowing of the seat ends
+	LicensedUntil time.Time    `json:"licensedUntil,omitzero"` // when its device license ends
+	Surplus       bool         `json:"surplus,omitempty"`      // the seat is beyond a limit, and is not renewed
+	// An operator freed the seat, which is free when its grant ends.
+	Freed bool `json:"freed,omitempty"`
+	// What freeing the seat would do; missing if it can't be freed now.
 	Freeing engine.FreeingWay `json:"freeing,omitempty"`
 
 	unusedSince int64
@@ -69,14 +69,15 @@ type SeatHolder struct {
 
 // UnusedSeatsToFree says which seats of an item are freed together.
 type UnusedSeatsToFree struct {
-	UnusedDays int `json:"unusedDays"` // at least
+	UnusedDays int `json:"unusedDays"` // free the seats that were unused for at least so many days, 1 to 10,000
 }
 
 // FreedSeats is what became of them.
 type FreedSeats struct {
-	Freed    int `json:"freed"`
-	Left     int `json:"left"`               // unused as long, but the license allows no more in 30 days
-	Deferred int `json:"deferred,omitempty"` // of the freed ones, those that stay taken until their grants end
+	Freed int `json:"freed"` // how many seats were freed
+	// How many unused seats stay, because the license allows no more in 30 days.
+	Left     int `json:"left"`
+	Deferred int `json:"deferred,omitempty"` // how many freed seats stay taken until their grants end
 }
 
 var unusedDays = []int{30, 60, 90}

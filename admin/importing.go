@@ -20,19 +20,19 @@ import (
 
 // ImportResult is the answer to an import [IMP-1], [FILE-3].
 type ImportResult struct {
-	Outcome     string      `json:"outcome"` // imported, updated, unchanged
-	LicenseFile LicenseFile `json:"licenseFile"`
-	Items       []Item      `json:"items"`             // of the file
-	Added       []string    `json:"added"`             // names of those that were not known before
-	Project     string      `json:"project,omitempty"` // id of the project that new items went to
-	ProjectName string      `json:"projectName,omitempty"`
-	Warnings    []string    `json:"warnings,omitempty"`
+	Outcome     string      `json:"outcome"`               // what happened: imported, updated or unchanged
+	LicenseFile LicenseFile `json:"licenseFile"`           // the file that is now in force
+	Items       []Item      `json:"items"`                 // the items of the file, with their use
+	Added       []string    `json:"added"`                 // the items that are new here, as LicenseId/ItemId
+	Project     string      `json:"project,omitempty"`     // id of the project that new items went to
+	ProjectName string      `json:"projectName,omitempty"` // the name of the project that new items went to
+	Warnings    []string    `json:"warnings,omitempty"`    // possible mistakes, in sentences
 }
 
 // NewKey is the key that signed a license file, if the server does not trust it yet [LINK-0].
 type NewKey struct {
-	Vendor      string `json:"vendor"`
-	Fingerprint string `json:"fingerprint"` // the id of the key
+	Vendor      string `json:"vendor"`      // the vendor's name, as the key states it
+	Fingerprint string `json:"fingerprint"` // the fingerprint of the vendor's key, in hexadecimal
 	// Others are the fingerprints of trusted keys with the same vendor name. The vendor has a new key then, or
 	// somebody else uses the name.
 	Others []string `json:"others,omitempty"`

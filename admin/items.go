@@ -43,82 +43,105 @@ func (a *itemAPI) routes() []route {
 // Item is a license item with its terms and its use; empty lists and words
 // among the terms mean that the item permits any.
 type Item struct {
-	Name                string            `json:"name"` // LicenseId/ItemId
-	LicenseID           string            `json:"licenseId"`
-	ItemID              string            `json:"itemId"`
-	OrganizationID      string            `json:"organizationId"`
-	Description         string            `json:"description"`
-	State               string            `json:"state"`               // active, not yet effective, in grace, expired, revoked, suspended
-	Suspended           string            `json:"suspended,omitempty"` // why
-	Trial               bool              `json:"trial,omitempty"`     // its license is one
-	Removed             bool              `json:"removed,omitempty"`   // the newest revision no longer has it; the terms are those it had
-	Product             string            `json:"product"`
-	Versions            []uint16          `json:"versions"`
-	Edition             string            `json:"edition"`
-	Deployment          string            `json:"deployment"`
-	Modules             []string          `json:"modules"`
-	ChargeWay           string            `json:"chargeWay"`
-	Quota               uint64            `json:"quota"`
-	TolerancePercent    uint64            `json:"tolerancePercent"`
-	Start               time.Time         `json:"start,omitzero"`
-	Expiry              time.Time         `json:"expiry,omitzero"`
-	End                 time.Time         `json:"end,omitzero"` // of the grace
-	GraceSeconds        int64             `json:"graceSeconds"`
-	OfflineForSeconds   int64             `json:"offlineForSeconds"`
-	ActiveTimeSeconds   int64             `json:"activeTimeSeconds"`
-	ActiveFromFirstUse  bool              `json:"activeFromFirstUse"`
-	DependsOn           string            `json:"dependsOn"`
-	Networks            []string          `json:"networks"`
-	Domains             []string          `json:"domains"`
-	ExtraSuffixes       []string          `json:"extraSuffixes"`
-	SeatsFreedByHandMax uint64            `json:"seatsFreedByHandMax"`       // in 30 days [DEV-4]
-	SlotCeiling         uint64            `json:"slotCeiling,omitempty"`     // scans or pages that one device counts in a slot; more is disputed [SCAN-3]
-	Credit              uint32            `json:"credit,omitempty"`          // scans or pages that are set aside for a device; it uses no more before it reports [SCAN-4]
-	MachineBound        bool              `json:"machineBound,omitempty"`    // a grant holds only on the machine that it was given to [CLI-13]
-	MachinesPerUser     uint8             `json:"machinesPerUser,omitempty"` // on which one person can have a seat [USER-1]
-	OveruseBudget       uint64            `json:"overuseBudget,omitempty"`   // device-slots or instance-slots, of items that count by slot [CDEV-2]
-	Values              map[string]string `json:"values,omitempty"`          // the vendor's own [VAL-1]
-	UpdatesUntil        string            `json:"updatesUntil,omitempty"`    // last day; later releases of the application are refused [OWN-1]
-	BorrowSeconds       int64             `json:"borrowSeconds,omitempty"`   // for how long a seat can be borrowed [BORROW-1]
-	Every               string            `json:"every,omitempty"`           // month or year: the quota starts again [PER-1]
-	DeviceLicenses      bool              `json:"deviceLicenses,omitempty"`  // can be issued for it now [ALONE-2]
-	Revoked             bool              `json:"revoked"`
-	Projects            []string          `json:"projects"`
-	Usage               Usage             `json:"usage"`
-	Forecast            *Forecast         `json:"forecast,omitempty"`      // of items that can run out; in lists as of the last evaluation of alerts
-	QuotaNeeded         *QuotaNeeded      `json:"enough,omitempty"`        // of one item with seats that is shown alone
-	Freeing             *Freeing          `json:"freeing,omitempty"`       // likewise
-	UsedByProject       *uint64           `json:"usedByProject,omitempty"` // in the list of a project's items: seats held, or scans and pages
+	Name           string `json:"name"`           // the item, as LicenseId/ItemId
+	LicenseID      string `json:"licenseId"`      // the LicenseId in the license file
+	ItemID         string `json:"itemId"`         // the ItemId, which is unique within the license
+	OrganizationID string `json:"organizationId"` // the customer number in license files
+	Description    string `json:"description"`    // the vendor's name for the item
+	// One of active, not yet effective, in grace, expired, revoked and suspended.
+	State     string   `json:"state"`
+	Suspended string   `json:"suspended,omitempty"` // why the item is suspended; missing if it is not
+	Trial     bool     `json:"trial,omitempty"`     // its license is a trial
+	Removed   bool     `json:"removed,omitempty"`   // the newest revision no longer has it; the terms are those it had
+	Product   string   `json:"product"`             // the product code that applications pass
+	Versions  []uint16 `json:"versions"`            // the permitted major versions; empty: any
+	Edition   string   `json:"edition"`             // the permitted edition; empty: any
+	// Where it may run: browser, mobile, server, desktop or embedded; empty: anywhere.
+	Deployment        string    `json:"deployment"`
+	Modules           []string  `json:"modules"`           // the permitted modules; empty: any
+	ChargeWay         string    `json:"chargeWay"`         // what the quota counts
+	Quota             uint64    `json:"quota"`             // the licensed number of uses or seats
+	TolerancePercent  uint64    `json:"tolerancePercent"`  // the percent above the quota that are still served
+	Start             time.Time `json:"start,omitzero"`    // when the item begins to serve
+	Expiry            time.Time `json:"expiry,omitzero"`   // when the item expires, and its grace begins
+	End               time.Time `json:"end,omitzero"`      // when its grace ends
+	GraceSeconds      int64     `json:"graceSeconds"`      // how long it serves after its expiry, in seconds
+	OfflineForSeconds int64     `json:"offlineForSeconds"` // how long a grant lasts without contact, in seconds
+	// How long a server item keeps a seat without a check-in, in seconds; 0 for other charge ways.
+	ActiveTimeSeconds  int64 `json:"activeTimeSeconds"`
+	ActiveFromFirstUse bool  `json:"activeFromFirstUse"` // the term FromFirstUse, which has no effect on seats
+	// Another item that must be valid in the same project; empty: none.
+	DependsOn string `json:"dependsOn"`
+	// The networks that devices may come from, such as 10.0.0.0/8; empty: any.
+	Networks []string `json:"networks"`
+	Domains  []string `json:"domains"` // the web domains that a domain item covers
+	// Shared domains, such as force.com, whose subdomains count separately.
+	ExtraSuffixes       []string `json:"extraSuffixes"`
+	SeatsFreedByHandMax uint64   `json:"seatsFreedByHandMax"` // how many seats can be freed early in 30 days [DEV-4]
+	// Scans or pages that one device counts in a slot; more is disputed [SCAN-3].
+	SlotCeiling uint64 `json:"slotCeiling,omitempty"`
+	// Scans or pages that are set aside for a device; it uses no more before it reports [SCAN-4].
+	Credit uint32 `json:"credit,omitempty"`
+	// A grant holds only on the machine that it was given to [CLI-13].
+	MachineBound    bool  `json:"machineBound,omitempty"`
+	MachinesPerUser uint8 `json:"machinesPerUser,omitempty"` // on how many machines one person can have a seat [USER-1]
+	// The permitted use above the quota, in device-slots or instance-slots of 3 minutes [CDEV-2].
+	OveruseBudget uint64 `json:"overuseBudget,omitempty"`
+	// The vendor's own terms for the application, by name [VAL-1].
+	Values map[string]string `json:"values,omitempty"`
+	// Releases of the application after this day (YYYY-MM-DD) are refused [OWN-1].
+	UpdatesUntil   string   `json:"updatesUntil,omitempty"`
+	BorrowSeconds  int64    `json:"borrowSeconds,omitempty"`  // how long a seat can be borrowed, in seconds [BORROW-1]
+	Every          string   `json:"every,omitempty"`          // month or year: the quota starts again [PER-1]
+	DeviceLicenses bool     `json:"deviceLicenses,omitempty"` // device licenses can be issued for it now [ALONE-2]
+	Revoked        bool     `json:"revoked"`                  // the vendor has withdrawn the item
+	Projects       []string `json:"projects"`                 // the ids of the projects that it serves
+	Usage          Usage    `json:"usage"`                    // what the server has counted
+	// When it runs out; in lists, as of the last evaluation of alerts.
+	Forecast *Forecast `json:"forecast,omitempty"`
+	// The quota that would have been enough; only for an item with seats, and not in lists.
+	QuotaNeeded *QuotaNeeded `json:"enough,omitempty"`
+	// How many seats can be freed; only for an item with seats, and not in lists.
+	Freeing *Freeing `json:"freeing,omitempty"`
+	// In the list of a project's items: seats held, or scans and pages.
+	UsedByProject *uint64 `json:"usedByProject,omitempty"`
 }
 
 // Usage is what was counted of an item.
 type Usage struct {
-	Uses           uint64 `json:"uses"` // scans or pages in the item's life, or in the period of its quota
-	Held           uint64 `json:"held"` // devices with a seat; of scan and page with a grant that still lasts
-	Authorizations uint64 `json:"authorizations"`
-	Reports        uint64 `json:"reports"`
-	Disputed       uint64 `json:"disputed,omitempty"`    // above the ceiling of a device and slot, not decided yet [SCAN-3]
-	SetAside       uint64 `json:"setAside,omitempty"`    // devices may have used it, and have time to report it [SCAN-4]
-	NotReported    uint64 `json:"notReported,omitempty"` // was set aside when grants ended; it counts as used
-	Withdrawn      uint64 `json:"withdrawn,omitempty"`   // among uses, and rejected by the operator after it was counted
-	Charged        uint64 `json:"charged,omitempty"`     // against the quota: uses + unreported - rejected
-	Unlimited      uint64 `json:"unlimited,omitempty"`   // grants of applications that do not hold to what is set aside
-	Overuse        uint64 `json:"overuse"`               // device-slots or instance-slots drawn from the budget [CDEV-2]
-	Limit          uint64 `json:"limit"`                 // quota with tolerance: from there on devices get 120 [SCAN-2], [DEV-3]
-	Waiting        uint64 `json:"waiting,omitempty"`     // devices in the queue for a seat [WAIT-1]
-	Surplus        uint64 `json:"surplus,omitempty"`     // seats beyond the quota, a cap or a reserve: they are not renewed [SEAT-1]
+	Uses           uint64 `json:"uses"`           // scans or pages in the item's life, or in the period of its quota
+	Held           uint64 `json:"held"`           // how many devices have a seat or, for scans and pages, a valid grant
+	Authorizations uint64 `json:"authorizations"` // how many check-ins were granted
+	Reports        uint64 `json:"reports"`        // how many reports of use were counted
+	// Scans or pages above a device's ceiling that await the operator's decision [SCAN-3].
+	Disputed uint64 `json:"disputed,omitempty"`
+	// Scans or pages of a Credit that devices may have used, and can still report [SCAN-4].
+	SetAside uint64 `json:"setAside,omitempty"`
+	// Scans or pages of a Credit that were not reported when grants ended; they count as used.
+	NotReported uint64 `json:"notReported,omitempty"`
+	Withdrawn   uint64 `json:"withdrawn,omitempty"` // the part of uses that the operator rejected after it was counted
+	// The scans or pages that count against the quota: uses + notReported - withdrawn.
+	Charged   uint64 `json:"charged,omitempty"`
+	Unlimited uint64 `json:"unlimited,omitempty"` // how many grants went to applications that ignore the Credit
+	// Device-slots or instance-slots drawn from the overuse budget [CDEV-2].
+	Overuse uint64 `json:"overuse"`
+	// The quota with its tolerance; from there on, devices get error 120 [SCAN-2], [DEV-3].
+	Limit   uint64 `json:"limit"`
+	Waiting uint64 `json:"waiting,omitempty"` // how many devices are in the queue for a seat [WAIT-1]
+	// Seats beyond the quota, a cap or a reserve: they are not renewed [SEAT-1].
+	Surplus uint64 `json:"surplus,omitempty"`
 
-	// Of a quota that starts again: its period, the end excluded, and the uses of all periods [PER-1].
+	// When the present period began, if the quota starts again [PER-1].
 	PeriodFrom time.Time `json:"periodFrom,omitzero"`
-	PeriodTo   time.Time `json:"periodTo,omitzero"`
-	AllUses    uint64    `json:"allUses,omitempty"`
+	PeriodTo   time.Time `json:"periodTo,omitzero"`   // the first moment after the present period
+	AllUses    uint64    `json:"allUses,omitempty"`   // the scans or pages of all periods, if the quota starts again
 	NextPeriod time.Time `json:"nextPeriod,omitzero"` // when the quota starts again; missing in the last period [PER-2]
 }
 
 // ItemList is the answer to GET items, in the order in which they first came.
 type ItemList struct {
-	Items []Item `json:"items"`
-	Next  uint32 `json:"next,omitempty"` // give it as "after" for more
+	Items []Item `json:"items"`          // the matching items, in the order of their first import
+	Next  uint32 `json:"next,omitempty"` // send it as the parameter "after" for the next page; missing on the last page
 }
 
 func (a *itemAPI) listItems(r *http.Request) (ItemList, error) {
@@ -319,10 +342,12 @@ func (u Usage) Used() uint64 {
 // Share is a project's part of an item that serves other projects too [PRJ-7],
 // in the unit of the item's quota.
 type Share struct {
-	Item    string  `json:"item"`           // LicenseId/ItemId
-	Reserve uint64  `json:"reserve"`        // kept free for the project
-	Cap     *uint64 `json:"cap,omitempty"`  // the project gets no more; missing: no cap
-	Used    uint64  `json:"used,omitempty"` // through this project; in answers
+	Item string `json:"item"` // the item, as LicenseId/ItemId
+	// How much is kept for the project, in the unit of the quota; default: 0.
+	Reserve uint64 `json:"reserve" api:"optional"`
+	// The most that the project gets, in the unit of the quota; missing: no cap.
+	Cap  *uint64 `json:"cap,omitempty"`
+	Used uint64  `json:"used,omitempty"` // how much of the quota the project uses; only in answers
 }
 
 func shareViews(p *catalog.Project) []Share {

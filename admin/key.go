@@ -32,10 +32,11 @@ func (a *keyAPI) routes() []route {
 
 // LicenseKey is a project's license key, which holds its session password [PRJ-3].
 type LicenseKey struct {
-	Project    string   `json:"project"`
-	LicenseKey string   `json:"licenseKey"`
-	Addresses  []string `json:"addresses"` // in the key, in the order in which devices try them
-	Warnings   []string `json:"warnings,omitempty"`
+	Project    string `json:"project"`    // the project's id, such as 200001-100001
+	LicenseKey string `json:"licenseKey"` // the text that tells an application its server and project
+	// The server's addresses in the key, in the order in which devices try them.
+	Addresses []string `json:"addresses"`
+	Warnings  []string `json:"warnings,omitempty"` // possible mistakes, in sentences
 }
 
 func (a *keyAPI) showKey(r *http.Request) (LicenseKey, error) {

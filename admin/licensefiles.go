@@ -41,32 +41,34 @@ func (a *licenseFileAPI) routes() []route {
 
 // LicenseFile is an imported license file [FILE-1].
 type LicenseFile struct {
-	LicenseID      string    `json:"licenseId"`
-	Alias          string    `json:"alias"`
-	Title          string    `json:"title"` // its name for people
-	OrganizationID string    `json:"organizationId"`
-	Revision       uint32    `json:"revision"`
-	Trial          string    `json:"trial"` // none, first, extended [FILE-4]
-	Vendor         string    `json:"vendor"`
-	KeyID          string    `json:"keyId"`
-	Issued         time.Time `json:"issued,omitzero"`
-	Activated      time.Time `json:"activated,omitzero"`
-	Imported       time.Time `json:"imported"`
-	ServerUUIDs    []string  `json:"serverUuids"`
-	Bindings       []string  `json:"bindings"`
-	Items          []string  `json:"items"`               // names, LicenseId/ItemId
-	Suspended      string    `json:"suspended,omitempty"` // why its items answer 113
-	Archived       bool      `json:"archived,omitempty"`  // it and its items are only in the lists of the archive
+	LicenseID string `json:"licenseId"` // the LicenseId in the license file
+	// The name that it got at its activation, such as DM_5001_Date20261217.
+	Alias          string `json:"alias"`
+	Title          string `json:"title"`          // its name for people
+	OrganizationID string `json:"organizationId"` // the customer number in license files
+	// The number of the file within its license; a higher one replaces it.
+	Revision    uint32    `json:"revision"`
+	Trial       string    `json:"trial"`               // the kind of trial: none, first or extended [FILE-4]
+	Vendor      string    `json:"vendor"`              // the name of the company that signs licenses
+	KeyID       string    `json:"keyId"`               // the fingerprint of the vendor's key, in hexadecimal
+	Issued      time.Time `json:"issued,omitzero"`     // when the vendor issued it
+	Activated   time.Time `json:"activated,omitzero"`  // when the vendor activated it
+	Imported    time.Time `json:"imported"`            // when this server imported it
+	ServerUUIDs []string  `json:"serverUuids"`         // the servers that it is valid on
+	Bindings    []string  `json:"bindings"`            // how its servers may be bound: hardware, key or both
+	Items       []string  `json:"items"`               // its items, as LicenseId/ItemId
+	Suspended   string    `json:"suspended,omitempty"` // why its items answer error 113; missing if they serve
+	Archived    bool      `json:"archived,omitempty"`  // it and its items are only in the lists of the archive
 }
 
 // LicenseFileChange is what PATCH changes.
 type LicenseFileChange struct {
-	Archived bool `json:"archived"`
+	Archived bool `json:"archived"` // true moves the file into the archive; false takes it out
 }
 
 // LicenseFileList is the answer to GET license-files.
 type LicenseFileList struct {
-	LicenseFiles []LicenseFile `json:"licenseFiles"`
+	LicenseFiles []LicenseFile `json:"licenseFiles"` // the newest imported revision of each license
 }
 
 func licenseFileView(l *catalog.License) LicenseFile {

@@ -9,11 +9,11 @@ import (
 
 // Limit says how full one of the server's tables is [SOLD-5].
 type Limit struct {
-	// Name is devices, counters, slots, records, items, projects, modules, waiters or device_licenses.
+	// The table: devices, counters, slots, records, items, projects, modules, waiters or device_licenses.
 	Name  string `json:"name"`
 	Title string `json:"title"` // what it counts, for people
-	Used  uint64 `json:"used"`
-	Max   uint64 `json:"max"`
+	Used  uint64 `json:"used"`  // how many entries are in use
+	Max   uint64 `json:"max"`   // how many entries the table may have
 	// Warning says what happens at the limit, and what to do. It is given from 80 % on.
 	Warning string `json:"warning,omitempty"`
 }

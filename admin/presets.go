@@ -27,7 +27,7 @@ type Presets struct {
 // PresetProblem is a license file, an activation link or the addresses of the settings that are not in force.
 type PresetProblem struct {
 	Source string `json:"source"` // the file, or the name of the setting
-	Text   string `json:"text"`
+	Text   string `json:"text"`   // why it is not in force
 }
 
 // settingsName is the name in the audit for what the settings change.

@@ -19,19 +19,16 @@ import (
 
 // ImportPreview is what an import of a file would do [IMP-1].
 type ImportPreview struct {
-	Outcome     string      `json:"outcome"` // imported, updated, unchanged
-	LicenseFile LicenseFile `json:"licenseFile"`
+	Outcome     string      `json:"outcome"`     // what would happen: imported, updated or unchanged
+	LicenseFile LicenseFile `json:"licenseFile"` // the file that was sent
 	// Before is the revision that is here, for an update.
-	Before *LicenseFile `json:"before,omitempty"`
-	// Items are those of the file; their usage is what was counted so far.
-	Items []PreviewItem `json:"items"`
-	// Removed are the names of items that the file no longer has: they answer 113.
-	Removed []string `json:"removed"`
-	// Projects are those that the file's items may be added to.
-	Projects []string `json:"projects"`
-	// ProjectName is the name that a new project for them gets, unless the import gives one.
-	ProjectName string `json:"projectName"`
-	// Losses say in sentences what devices lose by the import: an item that ends early, or a quota below its use.
+	Before *LicenseFile  `json:"before,omitempty"`
+	Items  []PreviewItem `json:"items"` // the items of the file, with the use that was counted so far
+	// The items that the file no longer has, as LicenseId/ItemId; they will answer error 113.
+	Removed     []string `json:"removed"`
+	Projects    []string `json:"projects"`    // the ids of the projects that the file's items may be added to
+	ProjectName string   `json:"projectName"` // the name that a new project gets, unless the import gives one
+	// What devices lose by the import, in sentences: an item that ends early, or a quota below its use.
 	Losses []string `json:"losses,omitempty"`
 	// NewKey is the key of the file, if the import has to trust it first.
 	NewKey *NewKey `json:"newKey,omitempty"`
@@ -40,20 +37,20 @@ type ImportPreview struct {
 // PreviewItem is an item as an import would leave it.
 type PreviewItem struct {
 	Item
-	New     bool         `json:"new"`
-	Changes []TermChange `json:"changes"`        // against the revision that is here
-	Loss    string       `json:"loss,omitempty"` // its sentence among the losses
+	New     bool         `json:"new"`            // the server does not have this item yet
+	Changes []TermChange `json:"changes"`        // the terms that differ from the imported revision
+	Loss    string       `json:"loss,omitempty"` // what devices lose of this item, in a sentence
 }
 
 // TermChange is a term that a newer revision changes. Name, Was and Is say it in
 // words; they are empty where another change says it already.
 type TermChange struct {
-	Field  string          `json:"field"`
-	Before json.RawMessage `json:"before"`
-	After  json.RawMessage `json:"after"`
-	Name   string          `json:"name,omitempty"`
-	Was    string          `json:"was,omitempty"`
-	Is     string          `json:"is,omitempty"`
+	Field  string          `json:"field"`          // the changed field of the item, such as quota
+	Before json.RawMessage `json:"before"`         // the old value, as JSON
+	After  json.RawMessage `json:"after"`          // the new value, as JSON
+	Name   string          `json:"name,omitempty"` // the term in words; missing if another change covers it
+	Was    string          `json:"was,omitempty"`  // the old value in words
+	Is     string          `json:"is,omitempty"`   // the new value in words
 }
 
 func (a *licenseFileAPI) previewLicenseFile(r *http.Request) (ImportPreview, error) {

@@ -41,68 +41,89 @@ func (a *projectAPI) routes() []route {
 // Project is a project [PRJ-1]. Each read of its session password, here or in the license key,
 // is recorded in the audit.
 type Project struct {
-	ID               string     `json:"id"`
-	Name             string     `json:"name"`
-	OrganizationID   string     `json:"organizationId"`
-	Items            []string   `json:"items"`        // names in usage order [PRJ-6]
-	DefaultOrder     bool       `json:"defaultOrder"` // the operator did not set the order
-	PasswordSet      bool       `json:"passwordSet"`
-	Password         string     `json:"password,omitempty"`        // the session password, for tokens of write scope only
-	OldPasswordUntil time.Time  `json:"oldPasswordUntil,omitzero"` // the replaced one is valid so long [PRJ-3]
-	Validation       Validation `json:"validation"`
-	Shares           []Share    `json:"shares"` // of its items, where one was set [PRJ-7]
-	Disabled         bool       `json:"disabled"`
-	Archived         bool       `json:"archived,omitempty"`      // disabled, and only in the list of the archive
-	NewDevicesMax    uint64     `json:"newDevicesMax,omitempty"` // devices that were never here, a day; 0: any number
-	DeviceLabels     bool       `json:"deviceLabels"`            // applications may send a label of their device
-	Borrowing        bool       `json:"borrowing"`               // applications may borrow seats, where their license allows it [BORROW-1]
-	Allow            []string   `json:"allow,omitempty"`         // who may use it; missing: everyone [USER-2]
-	IdleSeconds      int64      `json:"idleSeconds,omitempty"`   // without use, after which a floating seat goes to a waiter [USER-3]
-	ShowHolders      bool       `json:"showHolders,omitempty"`   // the license key shows who holds seats [TOOL-2]
-	Receipt          string     `json:"receipt,omitempty"`       // on a host: by it, the activation server finds the sale [SALE-1]
-	Default          bool       `json:"default"`                 // of its organization
-	Created          time.Time  `json:"created"`
-	Warnings         []string   `json:"warnings,omitempty"` // in the answer to a change
+	ID             string `json:"id"`             // the customer number and a suffix, such as 200001-100001
+	Name           string `json:"name"`           // what people call the project
+	OrganizationID string `json:"organizationId"` // the customer number in license files
+	// Its items as LicenseId/ItemId, in the order in which they serve [PRJ-6].
+	Items        []string `json:"items"`
+	DefaultOrder bool     `json:"defaultOrder"`       // the operator did not set the order
+	PasswordSet  bool     `json:"passwordSet"`        // the project has a session password
+	Password     string   `json:"password,omitempty"` // the session password, for tokens of write scope only
+	// Until when the replaced password is still accepted [PRJ-3].
+	OldPasswordUntil time.Time  `json:"oldPasswordUntil,omitzero"`
+	Validation       Validation `json:"validation"` // which applications may use the project
+	// The reserves and caps that were set for its items [PRJ-7].
+	Shares   []Share `json:"shares"`
+	Disabled bool    `json:"disabled"`           // the project refuses all devices
+	Archived bool    `json:"archived,omitempty"` // disabled, and only in the list of the archive
+	// How many unknown devices are accepted a day; missing: any number.
+	NewDevicesMax uint64 `json:"newDevicesMax,omitempty"`
+	DeviceLabels  bool   `json:"deviceLabels"` // applications may send a label of their device
+	// Applications may borrow seats, where their license allows it [BORROW-1].
+	Borrowing bool `json:"borrowing"`
+	// The labels, patterns and client UUIDs that may use it; missing: everyone [USER-2].
+	Allow []string `json:"allow,omitempty"`
+	// The seconds without use after which a floating seat goes to a waiting device [USER-3].
+	IdleSeconds int64 `json:"idleSeconds,omitempty"`
+	ShowHolders bool  `json:"showHolders,omitempty"` // the license key shows who holds seats [TOOL-2]
+	// On a host: the text by which the activation server finds the sale [SALE-1].
+	Receipt  string    `json:"receipt,omitempty"`
+	Default  bool      `json:"default"`            // it serves the organization's applications that name no project
+	Created  time.Time `json:"created"`            // when the project was created
+	Warnings []string  `json:"warnings,omitempty"` // possible mistakes; only in the answer to a change
 }
 
 // ProjectList is the answer to GET projects, in the order in which they were made.
 type ProjectList struct {
-	Projects []Project `json:"projects"`
-	Next     uint32    `json:"next,omitempty"` // give it as "after" for more
+	Projects []Project `json:"projects"` // the matching projects, the oldest first
+	// Send it as the parameter "after" for the next page; missing on the last page.
+	Next uint32 `json:"next,omitempty"`
 }
 
 // NewProject is what a project is made of.
 type NewProject struct {
-	Name           string `json:"name"`
-	OrganizationID string `json:"organizationId,omitempty"` // may be left out when there is one organization
-	Suffix         string `json:"suffix,omitempty"`         // of the id; the next free number by default
-	// Unlicensed allows an organization without a license here, so that the project has its password before the import.
+	Name string `json:"name"` // what people call the project
+	// The customer number in the license files; required if the server has several.
+	OrganizationID string `json:"organizationId,omitempty"`
+	Suffix         string `json:"suffix,omitempty"` // the second part of the id; default: the next free number
+	// Allow an organization without a license here, so that the project has its password before the import.
 	Unlicensed bool `json:"unlicensed,omitempty"`
 }
 
 // ProjectChange is what PATCH changes; a missing field stays as it is.
 type ProjectChange struct {
-	Name                 *string     `json:"name,omitempty"`
-	Password             *string     `json:"password,omitempty"`             // the session password; "" for none
-	PasswordGraceSeconds *int64      `json:"passwordGraceSeconds,omitempty"` // of the old one; 0 ends all graces [PRJ-3]
-	Validation           *Validation `json:"validation,omitempty"`           // all of it: a missing list is an empty one
-	Shares               *[]Share    `json:"shares,omitempty"`               // all of them [PRJ-7]
-	Disabled             *bool       `json:"disabled,omitempty"`             // false takes it out of the archive, too
-	Archived             *bool       `json:"archived,omitempty"`
-	NewDevicesMax        *uint64     `json:"newDevicesMax,omitempty"` // a day; 0: any number
-	DeviceLabels         *bool       `json:"deviceLabels,omitempty"`  // false deletes the labels that came through the project
-	Borrowing            *bool       `json:"borrowing,omitempty"`     // false forbids it; seats that are borrowed stay so
-	Default              *bool       `json:"default,omitempty"`       // only true: another project stops being it
-	Items                *[]string   `json:"items,omitempty"`         // names, all of them, in usage order [PRJ-6]
-	DefaultOrder         *bool       `json:"defaultOrder,omitempty"`  // only true: back to the default usage order
+	Name     *string `json:"name,omitempty"`     // what people call the project
+	Password *string `json:"password,omitempty"` // the session password; "" for none
+	// How many seconds the old password stays valid; 0 ends all old passwords [PRJ-3].
+	PasswordGraceSeconds *int64 `json:"passwordGraceSeconds,omitempty"`
+	// Which applications may use the project; it replaces all three lists.
+	Validation *Validation `json:"validation,omitempty"`
+	Shares     *[]Share    `json:"shares,omitempty"` // replaces all reserves and caps of the project [PRJ-7]
+	// True refuses all devices; false also takes the project out of the archive.
+	Disabled      *bool   `json:"disabled,omitempty"`
+	Archived      *bool   `json:"archived,omitempty"`      // true disables the project, and moves it into the archive
+	NewDevicesMax *uint64 `json:"newDevicesMax,omitempty"` // how many unknown devices are accepted a day; 0: any number
+	// Whether applications may send a label; false deletes the labels that came through the project.
+	DeviceLabels *bool `json:"deviceLabels,omitempty"`
+	Borrowing    *bool `json:"borrowing,omitempty"` // whether seats may be borrowed; those that are borrowed stay so
+	// True makes it the organization's default project; false is refused.
+	Default *bool `json:"default,omitempty"`
+	// All its items as LicenseId/ItemId, in the order in which they serve [PRJ-6].
+	Items *[]string `json:"items,omitempty"`
+	// True goes back to the default order of items; false is refused.
+	DefaultOrder *bool `json:"defaultOrder,omitempty"`
 
 	// Allow is the whole list of labels, patterns such as anna@* or *@build-*, and client UUIDs. An empty one admits
 	// everyone; any other needs deviceLabels [USER-2].
-	Allow       *[]string     `json:"allow,omitempty"`
-	AllowDevice *license.UUID `json:"allowDevice,omitempty"` // adds a device or user to the list, by its label if it has one
-	IdleSeconds *int64        `json:"idleSeconds,omitempty"` // 600 to 86,400; 0: idle seats are not taken back [USER-3]
-	ShowHolders *bool         `json:"showHolders,omitempty"`
-	Receipt     *string       `json:"receipt,omitempty"` // set by the activation server; at most 1,000 bytes
+	Allow *[]string `json:"allow,omitempty"`
+	// The client UUID of a device or user to add to allow, by its label if it has one.
+	AllowDevice *license.UUID `json:"allowDevice,omitempty"`
+	// The seconds without use after which a floating seat goes to a waiting device: 600 to 86,400, or 0 for never
+	// [USER-3].
+	IdleSeconds *int64 `json:"idleSeconds,omitempty"`
+	ShowHolders *bool  `json:"showHolders,omitempty"` // whether the license key shows who holds seats
+	// The text by which an activation server finds the sale; at most 1,000 bytes.
+	Receipt *string `json:"receipt,omitempty"`
 }
 
 // project is the one that a path names, with its catalog.
@@ -370,9 +391,10 @@ func (in *ProjectChange) edit(cat *catalog.Catalog) (catalog.ProjectEdit, error)
 // empty, all may. If there are lists, but none for a device's deployment type,
 // the device is answered 114.
 type Validation struct {
-	Domains      []string `json:"domains"`      // of browsers: example.com, or *.example.com for all below it
-	Applications []string `json:"applications"` // application ids, of mobile devices
-	Processes    []string `json:"processes"`    // process names, of all others
+	// The allowed web pages: example.com, or *.example.com for its subdomains.
+	Domains      []string `json:"domains" api:"optional"`
+	Applications []string `json:"applications" api:"optional"` // the allowed application ids of mobile apps
+	Processes    []string `json:"processes" api:"optional"`    // the allowed process names of all other programs
 }
 
 func validationView(v catalog.Validation) Validation {

@@ -13,19 +13,19 @@ import (
 
 // Queue is who waits for a seat of an item [WAIT-1].
 type Queue struct {
-	Waiting uint64   `json:"waiting"`
-	Devices []Waiter `json:"devices"` // the first ones, in their order
+	Waiting uint64   `json:"waiting"` // how many devices are in the queue
+	Devices []Waiter `json:"devices"` // the first waiting devices, in their order
 }
 
 // Waiter is a device in a queue.
 type Waiter struct {
-	Position int          `json:"position"` // from 1
-	Device   license.UUID `json:"device"`
-	Label    string       `json:"label,omitempty"`
-	Project  string       `json:"project"` // id
-	Seats    uint64       `json:"seats"`   // that it needs: its instances, or 1
-	Since    time.Time    `json:"since"`
-	Until    time.Time    `json:"until"` // then it gives up
+	Position int          `json:"position"`        // its place in the queue, from 1
+	Device   license.UUID `json:"device"`          // the client UUID of the device
+	Label    string       `json:"label,omitempty"` // what people call the device
+	Project  string       `json:"project"`         // the project's id, such as 200001-100001
+	Seats    uint64       `json:"seats"`           // how many seats it needs: its instances, or 1
+	Since    time.Time    `json:"since"`           // when it began to wait
+	Until    time.Time    `json:"until"`           // when it gives up
 }
 
 func (a *itemAPI) showQueue(r *http.Request) (Queue, error) {

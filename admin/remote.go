@@ -35,23 +35,27 @@ const RemotePortDefault = "48443"
 // RemoteSetting opens the portal to other computers.
 type RemoteSetting struct {
 	Name   string `json:"name"`             // host name or IP address of the server; a port may follow
-	Listen string `json:"listen,omitempty"` // host:port; missing: all addresses of the machine
+	Listen string `json:"listen,omitempty"` // host:port to listen on; default: all addresses of the machine
 }
 
 // RemoteAccess says how other computers reach the portal. While they do not, it has only the admin address.
 type RemoteAccess struct {
 	RemoteSetting
+	// The portal's address for other computers; missing while it is closed.
 	URL         string `json:"url,omitempty"`
 	Fingerprint string `json:"fingerprint,omitempty"` // SHA-256 of the certificate, as browsers show it
-	Certificate string `json:"certificate,omitempty"` // its file on the server, unless it was uploaded
-	SelfSigned  bool   `json:"selfSigned,omitempty"`  // the server made it, so browsers warn
-	Error       string `json:"error,omitempty"`       // why the port could not be opened at the start
+	// The path of the certificate on the server, unless it was uploaded.
+	Certificate string `json:"certificate,omitempty"`
+	SelfSigned  bool   `json:"selfSigned,omitempty"` // the server made the certificate, so browsers warn
+	Error       string `json:"error,omitempty"`      // why the port could not be opened at the start
 
 	Uploaded bool               `json:"uploaded,omitempty"` // the certificate came through the API
-	Facts    *certificate.Facts `json:"facts,omitempty"`    // of the certificate
+	Facts    *certificate.Facts `json:"facts,omitempty"`    // what the certificate says
 
-	AdminURL   string             `json:"adminUrl,omitempty"`   // from the server's settings; always open
-	AdminFacts *certificate.Facts `json:"adminFacts,omitempty"` // of its certificate; missing without TLS
+	// The portal's address from the server's settings; always open.
+	AdminURL string `json:"adminUrl,omitempty"`
+	// What the certificate of adminUrl says; missing without TLS.
+	AdminFacts *certificate.Facts `json:"adminFacts,omitempty"`
 }
 
 // Typed is the name as people type it: with the port, unless that is the default.
@@ -72,8 +76,8 @@ func (s RemoteSetting) OnlyAt() string {
 
 // NewCertificate is a certificate for the remote port, in PEM form.
 type NewCertificate struct {
-	Certificate string `json:"certificate"`   // with the chain of its issuers
-	Key         string `json:"key,omitempty"` // the private key, unless it is in the certificate's text
+	Certificate string `json:"certificate"`   // the certificate with the chain of its issuers, in PEM form
+	Key         string `json:"key,omitempty"` // the private key in PEM form, unless it is in the certificate's text
 }
 
 // CertificateMax bounds the file of a certificate or of its key, in bytes.

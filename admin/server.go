@@ -42,47 +42,52 @@ func (a *serverAPI) routes() []route {
 
 // Server is what there is to say about the server itself [OPS-1].
 type Server struct {
-	UUID          string    `json:"uuid"`    // what a vendor activates a license for [SRV-1]
-	Binding       string    `json:"binding"` // hardware or key [SRV-2]
-	Version       string    `json:"version"`
-	State         string    `json:"state"`     // starting, serving, not serving, or following: another node of the cluster serves
-	StateText     string    `json:"stateText"` // why
-	Ready         bool      `json:"ready"`     // devices are served
-	Started       time.Time `json:"started"`
+	UUID    string `json:"uuid"`    // the server UUID, for which a vendor activates a license [SRV-1]
+	Binding string `json:"binding"` // what the UUID depends on: hardware or key [SRV-2]
+	Version string `json:"version"` // the version of muster that runs
+	// Starting, serving, not serving, or following: another node of the cluster serves.
+	State         string    `json:"state"`
+	StateText     string    `json:"stateText"`     // the reason for the state, in words
+	Ready         bool      `json:"ready"`         // devices are served
+	Started       time.Time `json:"started"`       // when the process started
 	DeviceAddress string    `json:"deviceAddress"` // host:port where devices are served
-	HandshakeKey  string    `json:"handshakeKey"`  // hexadecimal, 32 bytes
-	Moved         bool      `json:"moved"`         // it is on another machine: licenses bound to the old UUID are suspended
-	DiskLow       bool      `json:"diskLow"`       // the disk is nearly full: devices are not served
+	// The public key by which devices recognize the server: 32 bytes in hexadecimal.
+	HandshakeKey string `json:"handshakeKey"`
+	Moved        bool   `json:"moved"`   // it is on another machine: licenses bound to the old UUID are suspended
+	DiskLow      bool   `json:"diskLow"` // the disk is nearly full: devices are not served
 	// CheckpointFails says that the last checkpoint could not be written: the journal keeps
 	// everything, and grows.
-	CheckpointFails bool            `json:"checkpointFails"`
-	Clock           Clock           `json:"clock"`
-	Addresses       Addresses       `json:"addresses"`
-	Counts          *Counts         `json:"counts,omitempty"` // missing while the server does not serve
-	Backup          *backups.Status `json:"backup,omitempty"` // missing while the server starts or stops
-	Limits          []Limit         `json:"limits,omitempty"` // missing unless the server serves or follows
+	CheckpointFails bool      `json:"checkpointFails"`
+	Clock           Clock     `json:"clock"`            // the time by which the server decides
+	Addresses       Addresses `json:"addresses"`        // the addresses that license keys contain
+	Counts          *Counts   `json:"counts,omitempty"` // how much the server holds; missing while it does not serve
+	// The schedule and the last backup; missing while the server starts or stops.
+	Backup *backups.Status `json:"backup,omitempty"`
+	// How full its tables are; missing unless the server serves or follows.
+	Limits []Limit `json:"limits,omitempty"`
 	// PresetProblems are licenses and addresses of the settings that are not in force [TOOL-3].
 	PresetProblems []PresetProblem `json:"presetProblems,omitempty"`
-	Surplus        []ItemSurplus   `json:"surplus,omitempty"` // the first 20 items that have one
-	// Problems are those of the server that last, the urgent ones first [ACT-3].
+	// The first 20 items that have more holders than their limits allow.
+	Surplus []ItemSurplus `json:"surplus,omitempty"`
+	// The lasting problems of the server, the urgent ones first [ACT-3].
 	Problems []problems.Lasting `json:"problems,omitempty"`
 }
 
 // Clock is the time that everything is decided by.
 type Clock struct {
-	Time time.Time `json:"time"`
-	// OffsetSeconds is how much the machine's clock is ahead, negative: behind,
-	// while it jumped by more than an hour and is not followed; else 0.
+	Time time.Time `json:"time"` // the server's present time
+	// How many seconds the machine's clock is ahead (negative: behind), after a jump of more than an hour that the
+	// server does not follow; otherwise 0.
 	OffsetSeconds int64 `json:"offsetSeconds"`
 }
 
 // Counts says how much a server has.
 type Counts struct {
-	LicenseFiles int    `json:"licenseFiles"`
-	Items        int    `json:"items"`
-	Projects     int    `json:"projects"`
-	Devices      uint32 `json:"devices"` // client UUIDs
-	Streams      uint32 `json:"streams"` // applications on them [CLI-9]
+	LicenseFiles int    `json:"licenseFiles"` // how many licenses are imported
+	Items        int    `json:"items"`        // how many items the licenses have
+	Projects     int    `json:"projects"`     // how many projects exist
+	Devices      uint32 `json:"devices"`      // how many client UUIDs the server knows
+	Streams      uint32 `json:"streams"`      // how many applications the devices have [CLI-9]
 }
 
 func (a *serverAPI) showServer(r *http.Request) (Server, error) {
@@ -143,12 +148,12 @@ func (s *Server) setProblems(list []problems.Lasting) {
 
 // TicketRotation asks for a new ticket key.
 type TicketRotation struct {
-	EndSessions bool `json:"endSessions"` // forget the older keys: every device makes a new handshake
+	EndSessions bool `json:"endSessions" api:"optional"` // forget the older keys: every device makes a new handshake
 }
 
 // TicketKey is the key that new tickets are made with; the key itself is never shown.
 type TicketKey struct {
-	Epoch uint32 `json:"epoch"` // counts up
+	Epoch uint32 `json:"epoch"` // the number of the new key; it counts up
 }
 
 func (a *serverAPI) rotateTickets(r *http.Request, in TicketRotation) (TicketKey, error) {

@@ -54,33 +54,34 @@ const (
 // SignOn is the single sign-on, without its secret.
 type SignOn struct {
 	signon.Settings
-	SecretSet bool   `json:"secretSet"`
+	SecretSet bool   `json:"secretSet"`        // a client secret is stored
 	Return    string `json:"return,omitempty"` // address to register with the provider
-	// Problem says what the provider answered wrongly when it was set, "" if nothing.
+	// What was wrong with the provider's answer when the settings were saved.
 	Problem string `json:"problem,omitempty"`
 }
 
 // NewSignOn sets it. Without a secret the one that is there stays, for the same provider.
 type NewSignOn struct {
 	signon.Settings
+	// The client secret; default: the stored one, if the provider stays the same.
 	Secret *string `json:"secret,omitempty"`
 }
 
 // SignOnOffer says whether people can log in by it.
 type SignOnOffer struct {
-	Offered bool `json:"offered"`
+	Offered bool `json:"offered"` // people can log in by single sign-on
 }
 
 // SignOnBegun is where to send a browser, and what it keeps meanwhile.
 type SignOnBegun struct {
-	To     string        `json:"to"`
-	Ticket signon.Ticket `json:"ticket"`
+	To     string        `json:"to"`     // the provider's URL, to which the browser is sent
+	Ticket signon.Ticket `json:"ticket"` // what the browser keeps until it comes back
 }
 
 // SignOnFinish is what it kept, and with which query it came back.
 type SignOnFinish struct {
-	Ticket signon.Ticket `json:"ticket"`
-	Query  string        `json:"query"`
+	Ticket signon.Ticket `json:"ticket"` // the ticket from the beginning of the login
+	Query  string        `json:"query"`  // the query string with which the provider sent the browser back
 }
 
 func signOnView(s *signon.Settings) *SignOn {

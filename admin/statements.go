@@ -31,22 +31,22 @@ func (a *statementAPI) routes() []route {
 
 // StatementList is what there is to say about statements.
 type StatementList struct {
-	Vendors    []string     `json:"vendors"`    // to whom statements can be made
-	Minutes    int64        `json:"minutes"`    // of use, that the ledger has
-	Statements []Statement  `json:"statements"` // the newest first, at most 100
+	Vendors    []string     `json:"vendors"`    // the names of the vendors that statements can be made for
+	Minutes    int64        `json:"minutes"`    // the number of minutes with use that the server has recorded
+	Statements []Statement  `json:"statements"` // the statements that were made, the newest first; at most 100
 	Rewinds    []RewindView `json:"rewinds"`    // when the server was put back to an older copy of its data
 }
 
 // Statement is one that was made.
 type Statement struct {
-	Made    time.Time `json:"made"`
-	Minutes int64     `json:"minutes"` // of use, that it covers
+	Made    time.Time `json:"made"`    // when the server made the statement
+	Minutes int64     `json:"minutes"` // the number of minutes with use that it covers
 }
 
 // RewindView is a rewind in words [LEDG-3].
 type RewindView struct {
-	Found     time.Time `json:"found"` // when a device told the server
-	Text      string    `json:"text"`
+	Found     time.Time `json:"found"`          // when the server learned of it from a device
+	Text      string    `json:"text"`           // what happened, in words
 	Explained bool      `json:"explained"`      // the server knows of the backup that was restored
 	Copy      bool      `json:"copy,omitempty"` // it was not put back: another copy of its data serves at the same time
 }

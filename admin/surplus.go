@@ -17,8 +17,8 @@ import (
 
 // ItemSurplus is an item that has more holders than its quota, the caps and the reserves allow.
 type ItemSurplus struct {
-	Item  string `json:"item"`  // LicenseId/ItemId
-	Seats uint64 `json:"seats"` // that are not renewed
+	Item  string `json:"item"`  // the item, as LicenseId/ItemId
+	Seats uint64 `json:"seats"` // how many seats are not renewed
 }
 
 // surplusItemsMax bounds the list in the server's status. The list of items has all.

@@ -24,8 +24,9 @@ import (
 
 // ActivationLink is what the vendor sent to the customer.
 type ActivationLink struct {
-	Link    string `json:"link"`              // the activation link, or the code alone
-	Address string `json:"address,omitempty"` // of the vendor's portal for customers; needed with a code alone
+	Link string `json:"link"` // the activation link, or the code alone
+	// The URL of the vendor's portal for customers; required with a code alone.
+	Address string `json:"address,omitempty"`
 	// Certificate says which certificate of the vendor is trusted; missing: those of the system.
 	Certificate outbound.Trust `json:"certificate,omitzero"`
 }
@@ -33,11 +34,12 @@ type ActivationLink struct {
 // NewActivation activates a license for this server.
 type NewActivation struct {
 	ActivationLink
-	Trust      string  `json:"trust,omitempty"`      // the key's fingerprint; needed if the preview has newKey
-	Reason     string  `json:"reason,omitempty"`     // why the license moves here; needed if the preview says moved
-	Project    string  `json:"project,omitempty"`    // id of the project that gets the items
-	NewProject string  `json:"newProject,omitempty"` // or the name of a new one
-	Updates    Updates `json:"updates,omitempty"`    // missing: tell, or as it was
+	Trust      string `json:"trust,omitempty"`      // the key's fingerprint; needed if the preview has newKey
+	Reason     string `json:"reason,omitempty"`     // why the license moves here; needed if the preview says moved
+	Project    string `json:"project,omitempty"`    // id of the project that gets the items
+	NewProject string `json:"newProject,omitempty"` // the name of a new project for the items, instead of project
+	// What happens to newer revisions; default: the earlier choice, or tell.
+	Updates Updates `json:"updates,omitempty"`
 }
 
 func (in NewActivation) target() catalog.ImportTarget {
@@ -46,28 +48,29 @@ func (in NewActivation) target() catalog.ImportTarget {
 
 // ActivationPreview is what an activation would do.
 type ActivationPreview struct {
-	License     string `json:"license"`
-	Vendor      string `json:"vendor"`
-	Address     string `json:"address"`
-	Fingerprint string `json:"fingerprint"` // of the key that signs the license file
-	// NewKey is that key, if it is neither trusted nor named by the link [LINK-2].
+	License     string `json:"license"`     // the LicenseId in the license file
+	Vendor      string `json:"vendor"`      // the name of the company that signs licenses
+	Address     string `json:"address"`     // the URL of the vendor's portal for customers
+	Fingerprint string `json:"fingerprint"` // the fingerprint of the vendor's key, in hexadecimal
+	// The signing key, if it is neither trusted nor named by the link [LINK-2].
 	NewKey       *NewKey        `json:"newKey,omitempty"`
-	Customer     string         `json:"customer"`
-	Organization string         `json:"organization"`
-	Items        []OfferedItem  `json:"items"`
-	Servers      []license.UUID `json:"servers"`   // that the license will be for
-	Outcome      string         `json:"outcome"`   // activated, moved, added (more servers) or unchanged
-	MovesFrom    []license.UUID `json:"movesFrom"` // servers that lose the license
-	MovesLeft    int            `json:"movesLeft"` // afterwards
-	Known        bool           `json:"known"`     // this server has a revision of the license
-	Projects     []string       `json:"projects"`  // to which the items may be added
-	Warnings     []string       `json:"warnings"`
+	Customer     string         `json:"customer"`     // the name of the buyer
+	Organization string         `json:"organization"` // the customer number in license files
+	Items        []OfferedItem  `json:"items"`        // what the license permits, in words
+	Servers      []license.UUID `json:"servers"`      // the UUIDs of the servers that the license will be for
+	// What would happen: activated, moved, added (more servers) or unchanged.
+	Outcome   string         `json:"outcome"`
+	MovesFrom []license.UUID `json:"movesFrom"` // servers that lose the license
+	MovesLeft int            `json:"movesLeft"` // how many moves remain afterwards
+	Known     bool           `json:"known"`     // this server has a revision of the license
+	Projects  []string       `json:"projects"`  // the ids of the projects that the items may be added to
+	Warnings  []string       `json:"warnings"`  // possible mistakes, in sentences
 }
 
 // OfferedItem is an item as the vendor describes it.
 type OfferedItem struct {
-	Text    string `json:"text"`
-	LastDay string `json:"lastDay"`
+	Text    string `json:"text"`    // what the item permits
+	LastDay string `json:"lastDay"` // its end in words, such as "2027-12-31 UTC" or "never"
 }
 
 // Move says in words what a move costs, or "" if no server loses the license.

@@ -73,8 +73,8 @@ func (u Updates) check() error {
 
 // ActivationSettings is what the operator allows for a license.
 type ActivationSettings struct {
-	Address    string  `json:"address"` // of the vendor
-	Updates    Updates `json:"updates"`
+	Address    string  `json:"address"`    // the URL of the vendor's portal for customers
+	Updates    Updates `json:"updates"`    // what happens to newer revisions
 	Statements bool    `json:"statements"` // a usage statement is sent each month [LINK-4]
 }
 
@@ -98,10 +98,10 @@ func (v activation) ObjectName() string { return v.License }
 
 // Offer is a newer revision at the vendor that was not imported.
 type Offer struct {
-	Revision uint32 `json:"revision"`
-	// Kind is extends, restricts, revokes, new-key, moved (to another server) or refused (by this server).
+	Revision uint32 `json:"revision"` // the number of the vendor's newest license file
+	// What it does: extends, restricts, revokes, new-key, moved (to another server) or refused (by this server).
 	Kind string `json:"kind"`
-	Text string `json:"text"`
+	Text string `json:"text"` // the offer in words
 }
 
 // Importable says whether the operator can import the revision.
@@ -109,33 +109,34 @@ func (o Offer) Importable() bool { return o.Kind != offerMoved && o.Kind != offe
 
 // Activation is a license that was activated by code.
 type Activation struct {
-	License  string `json:"license"`
-	Vendor   string `json:"vendor"`
-	Revision uint32 `json:"revision"` // that is imported
+	License  string `json:"license"`  // the LicenseId in the license file
+	Vendor   string `json:"vendor"`   // the name of the company that signs licenses
+	Revision uint32 `json:"revision"` // the revision that this server has imported
 	ActivationSettings
-	Certificate outbound.Trust `json:"certificate"`
+	Certificate outbound.Trust `json:"certificate"` // which TLS certificate of the other side is accepted
 
 	Answered time.Time `json:"answered"`        // when the vendor answered last
-	Next     time.Time `json:"next,omitzero"`   // contact; missing if there is none
+	Next     time.Time `json:"next,omitzero"`   // when the vendor is contacted next; missing: never
 	Error    string    `json:"error,omitempty"` // why the last contact failed
 	Stated   time.Time `json:"stated,omitzero"` // when the vendor took the last usage statement
-	Offer    *Offer    `json:"offer,omitempty"`
+	Offer    *Offer    `json:"offer,omitempty"` // a newer revision at the vendor that was not imported
 }
 
 // ActivationList is the answer to GET activations.
 type ActivationList struct {
-	Activations []Activation `json:"activations"`
+	Activations []Activation `json:"activations"`   // the licenses that were activated by code
 	Off         bool         `json:"off,omitempty"` // the server runs with contact-vendors set to false [LINK-5]
 }
 
 // ActivationChange is what PATCH changes; a missing field stays.
 type ActivationChange struct {
-	Updates    Updates `json:"updates,omitempty"`
-	Statements *bool   `json:"statements,omitempty"`
+	Updates    Updates `json:"updates,omitempty"`    // what happens to newer revisions
+	Statements *bool   `json:"statements,omitempty"` // whether a usage statement is sent each month
 	// Address is the vendor's new address, which gets the code from now on. Consent to statements ends, unless the
 	// same request gives it.
-	Address     string          `json:"address,omitempty"`
-	Certificate *outbound.Trust `json:"certificate,omitempty"` // of the vendor, or of a firewall that inspects TLS
+	Address string `json:"address,omitempty"`
+	// Which certificate is trusted: the vendor's, or that of a firewall that inspects TLS.
+	Certificate *outbound.Trust `json:"certificate,omitempty"`
 }
 
 func (in *ActivationChange) check() error {

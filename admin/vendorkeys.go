@@ -29,22 +29,22 @@ func (a *vendorKeyAPI) routes() []route {
 
 // VendorKey is a vendor key that license files are believed by [FILE-5].
 type VendorKey struct {
-	ID     string `json:"id"`
-	Vendor string `json:"vendor"`
-	Source string `json:"source"`         // configured at the start, or added: then it can be removed
+	ID     string `json:"id"`             // the fingerprint of the vendor's key, in hexadecimal
+	Vendor string `json:"vendor"`         // the name of the company that signs licenses
+	Source string `json:"source"`         // where it comes from: configured (by a setting) or added (it can be removed)
 	File   string `json:"file,omitempty"` // the public key as the vendor ships it; in lists
 }
 
 // VendorKeyList is the answer to GET vendor-keys.
 type VendorKeyList struct {
-	VendorKeys []VendorKey `json:"vendorKeys"`
+	VendorKeys []VendorKey `json:"vendorKeys"` // the keys whose license files the server accepts
 }
 
 // AddedVendorKey is the answer to POST vendor-keys; Added is false when the key
 // was trusted before.
 type AddedVendorKey struct {
 	VendorKey
-	Added bool `json:"added"`
+	Added bool `json:"added"` // false if the key was trusted before
 }
 
 func vendorKeyView(cat *catalog.Catalog, k license.PublicKey) VendorKey {

@@ -33,7 +33,7 @@ func (a *zoneAPI) routes() []route {
 
 // Zone is a time zone.
 type Zone struct {
-	Zone string `json:"zone"` // as the IANA names it, such as "Europe/Berlin"; "UTC" is the default
+	Zone string `json:"zone"` // an IANA time zone, such as Europe/Berlin; the server's default is UTC
 }
 
 // zoneID is the number of the one object of its kind.

@@ -45,18 +45,19 @@ func firstKey(uuid *[16]byte, tag uint32) counterKey {
 
 // Uncounted is what a server has counted, for one that went on without it.
 type Uncounted struct {
-	Counts []Counted    `json:"counts"`
-	Last   []LastChange `json:"last"` // of each stream that was used since
+	Counts []Counted `json:"counts"` // the node's counts, by item, project and module
+	// The newest change of each application that was used since, as 40 hexadecimal digits.
+	Last []LastChange `json:"last"`
 }
 
 // Counted is the uses of an item through a project.
 type Counted struct {
-	Item    string `json:"item"` // LicenseId/ItemId
-	Project string `json:"project"`
-	Module  string `json:"module,omitempty"`
-	Day     uint32 `json:"day,omitempty"` // since 1970; 0: all days
-	Uses    uint64 `json:"uses"`
-	Lines   uint64 `json:"lines,omitempty"` // of reports, of all days
+	Item    string `json:"item"`             // the item, as LicenseId/ItemId
+	Project string `json:"project"`          // the project's id, such as 200001-100001
+	Module  string `json:"module,omitempty"` // the module that was used; missing for none in particular
+	Day     uint32 `json:"day,omitempty"`    // the day, counted from 1 January 1970; missing for the sum of all days
+	Uses    uint64 `json:"uses"`             // the number of scans or pages
+	Lines   uint64 `json:"lines,omitempty"`  // the number of report lines; only in the sum of all days
 }
 
 // LastChange names the newest change of a stream: client UUID and tag.

@@ -5,8 +5,8 @@ import "crypto/ed25519"
 // Waiver is the vendor's permission to free seats of one license on one server, whatever its FreeCap says [SEAT-3]. It
 // has no end, so it is only for a server that the vendor runs.
 type Waiver struct {
-	Device    *UUID  `json:"device,omitempty"` // nil for all devices
-	Signature []byte `json:"signature"`
+	Device    *UUID  `json:"device,omitempty"` // the client UUID that it is limited to; missing for all devices
+	Signature []byte `json:"signature"`        // the vendor's signature of the waiver
 }
 
 // SignWaiver makes a waiver for a device, or with nil for all.

@@ -57,49 +57,49 @@ func New(s *store.Store, c accounts.Config) *accounts.Control {
 
 // Account is somebody of the staff.
 type Account struct {
-	Name     string             `json:"name"`
-	Role     Role               `json:"role"`
-	Created  time.Time          `json:"created"`
-	TOTP     bool               `json:"totp"` // logs in with an authenticator app too
-	Passkeys []accounts.Passkey `json:"passkeys"`
+	Name     string             `json:"name"`     // the name to log in with
+	Role     Role               `json:"role"`     // what the account may do
+	Created  time.Time          `json:"created"`  // when the account was created
+	TOTP     bool               `json:"totp"`     // the login also needs the code of an authenticator app
+	Passkeys []accounts.Passkey `json:"passkeys"` // the passkeys that can log in to the account
 }
 
 // Session says who is logged in.
 type Session struct {
-	ID      int64     `json:"id,omitempty"` // missing for a token
-	Account string    `json:"account"`      // or the token's name
-	Role    Role      `json:"role"`
-	Created time.Time `json:"created,omitzero"`
-	Expires time.Time `json:"expires,omitzero"`
+	ID      int64     `json:"id,omitempty"`     // identifies the session; missing for a token
+	Account string    `json:"account"`          // the name of the account or token
+	Role    Role      `json:"role"`             // what the caller may do
+	Created time.Time `json:"created,omitzero"` // when the session began
+	Expires time.Time `json:"expires,omitzero"` // when the session ends
 }
 
 // Token is a token of the API. Only the answer that makes it has the Secret.
 type Token struct {
-	ID      int64     `json:"id"`
-	Name    string    `json:"name"`
-	Role    Role      `json:"role"`
-	Created time.Time `json:"created"`
-	Expires time.Time `json:"expires,omitzero"`
-	Secret  string    `json:"token,omitempty"`
+	ID      int64     `json:"id"`               // the number by which the token is revoked
+	Name    string    `json:"name"`             // what the token is for
+	Role    Role      `json:"role"`             // what the token may do
+	Created time.Time `json:"created"`          // when the token was created
+	Expires time.Time `json:"expires,omitzero"` // when the token ends; missing: never
+	Secret  string    `json:"token,omitempty"`  // the bearer token; only in the answer that creates it
 }
 
 // NewToken asks for a token.
 type NewToken struct {
-	Name      string `json:"name"`
-	Role      Role   `json:"role"`
-	ExpiresIn string `json:"expiresIn,omitempty"` // such as 90d; "" for never
+	Name      string `json:"name"`                // what the token is for, in 1 to 100 bytes
+	Role      Role   `json:"role"`                // what the token may do
+	ExpiresIn string `json:"expiresIn,omitempty"` // its lifetime, such as 90d or 12h; default: no end
 }
 
 // The answers to GET accounts, sessions and tokens.
 type (
 	AccountList struct {
-		Accounts []Account `json:"accounts"`
+		Accounts []Account `json:"accounts"` // the staff who may log in
 	}
 	SessionList struct {
-		Sessions []Session `json:"sessions"`
+		Sessions []Session `json:"sessions"` // the current logins
 	}
 	TokenList struct {
-		Tokens []Token `json:"tokens"`
+		Tokens []Token `json:"tokens"` // the API tokens, without their secrets
 	}
 )
 

@@ -15,10 +15,9 @@ import (
 
 // Activation binds an entitlement to servers [VEND-3].
 type Activation struct {
-	Servers Servers `json:"servers"`
-	Reason  string  `json:"reason,omitempty"` // why it moves to other servers; required then
-	// Shared takes a server that has licenses of another customer too. It is for the
-	// vendor's staff.
+	Servers Servers `json:"servers"`          // the server UUIDs, separated by line breaks; a JSON list is accepted too
+	Reason  string  `json:"reason,omitempty"` // why the license moves to other servers; required for a move
+	// Accept a server that also has licenses of another customer; only for the vendor's staff.
 	Shared bool `json:"shared,omitempty"`
 }
 

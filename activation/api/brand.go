@@ -19,9 +19,9 @@ import (
 
 // Brand is the vendor as the customers' portal shows him [HOST-5].
 type Brand struct {
-	Vendor string `json:"vendor"`
-	Logo   string `json:"logo,omitempty"` // changes with the picture; missing without one
-	Links  Links  `json:"links,omitzero"`
+	Vendor string `json:"vendor"`         // the name of the company that signs licenses
+	Logo   string `json:"logo,omitempty"` // a tag that changes with the picture; missing without a logo
+	Links  Links  `json:"links,omitzero"` // the addresses of the vendor's own pages
 }
 
 // Limits of a logo.

@@ -22,10 +22,11 @@ const codeKeyPath = "/api/v1/license-key"
 
 // CodeKey is what an application gets for an activation code.
 type CodeKey struct {
-	LicenseKey string `json:"licenseKey"`
-	Page       string `json:"page"` // of the buyer; its address contains the code
-	Vendor     string `json:"vendor"`
-	// Counts is "seats" or "uses", and missing for a license with both. A host's refusal does not say which are gone.
+	LicenseKey string `json:"licenseKey"` // the text that tells an application its server and project
+	Page       string `json:"page"`       // the URL of the buyer's page; it contains the code
+	Vendor     string `json:"vendor"`     // the name of the company that signs licenses
+	// What the license counts: seats or uses; missing for a license with both. A host's refusal does not say which of
+	// them are used up.
 	Counts string `json:"counts,omitempty"`
 }
 

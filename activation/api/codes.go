@@ -70,7 +70,7 @@ func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
 
 // CodeMail says who gets an activation code by mail.
 type CodeMail struct {
-	To []string `json:"to"`
+	To []string `json:"to"` // the mail addresses that get the code
 }
 
 func mailCode(x *apiRequest, tx *store.Tx) (sent CodeMail, err error) {
@@ -111,7 +111,7 @@ func (x *apiRequest) checkCodeMail(tx *store.Tx, e *sale.Record, customer *Custo
 
 // LostCode asks for the activation codes of a customer.
 type LostCode struct {
-	Mail string `json:"mail"` // a contact of the customer, who gets them
+	Mail string `json:"mail"` // a mail address of the customer, which gets the codes
 }
 
 const (

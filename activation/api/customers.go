@@ -14,9 +14,10 @@ import (
 
 // CustomerList is the answer to GET customers, newest first unless it is sorted.
 type CustomerList struct {
-	Customers []Customer `json:"customers"`
-	Next      int64      `json:"next,omitempty"` // give it as "before" for the next page
-	All       int        `json:"all"`            // customers, whatever was asked for
+	Customers []Customer `json:"customers"` // one page of the matching customers
+	// Send it as the parameter "before" for the next page; missing on the last page.
+	Next int64 `json:"next,omitempty"`
+	All  int   `json:"all"` // the number of all customers, whatever the filter
 }
 
 func (s *Server) customerListRoutes() []route {

@@ -38,33 +38,37 @@ var deviceLicenses = store.Kind[deviceLicense]{Table: "device_licenses"}
 // NewDeviceLicense asks for a device license. A machine that has one gets it again, or a new one for other terms or
 // another last day.
 type NewDeviceLicense struct {
-	Code     string `json:"code"`               // that the application shows
-	Item     string `json:"item,omitempty"`     // ItemId; left out: the only item
-	Uses     uint32 `json:"uses,omitempty"`     // of scan and page items
-	LastDay  string `json:"lastDay,omitempty"`  // left out: that of the item's grace or period
-	Label    string `json:"label,omitempty"`    // what people call the machine
-	Replaces uint32 `json:"replaces,omitempty"` // number of a device license whose seat this machine takes over: a move
-	Reason   string `json:"reason,omitempty"`   // why it moves; required then
-	Reissue  bool   `json:"reissue,omitempty"`  // a new license for a machine that has its seat, as after its clock was ahead
+	Code string `json:"code"`           // the device code that the application shows
+	Item string `json:"item,omitempty"` // the ItemId; default: the only item
+	Uses uint32 `json:"uses,omitempty"` // how many scans or pages the device gets; for items that count them
+	// The last valid day, as YYYY-MM-DD; default: the end of the item's grace or period.
+	LastDay string `json:"lastDay,omitempty"`
+	Label   string `json:"label,omitempty"` // what people call the machine
+	// For a move: the serial number of the device license whose seat this machine takes over.
+	Replaces uint32 `json:"replaces,omitempty"`
+	Reason   string `json:"reason,omitempty"` // why the seat moves; required with replaces
+	// Issue a new license for a machine that has its seat, such as after its clock was ahead.
+	Reissue bool `json:"reissue,omitempty"`
 }
 
 // DeviceLicense licenses one machine that has no server. It can't be revoked [ALONE-4].
 type DeviceLicense struct {
-	Serial   uint32       `json:"serial"`
-	Item     string       `json:"item"`
-	Device   license.UUID `json:"device"`
-	Label    string       `json:"label,omitempty"`
-	Uses     uint32       `json:"uses,omitempty"`
-	Issued   time.Time    `json:"issued"`
-	LastDay  string       `json:"lastDay"`
-	Holds    bool         `json:"holds"` // a seat, and is the newest license of its machine
-	Replaces uint32       `json:"replaces,omitempty"`
-	Reason   string       `json:"reason,omitempty"`
-	Text     string       `json:"text,omitempty"` // for the application, in place of a license key; missing in lists
-	// Lasts is such as "until 25 Dec 2027". Grace is the time from then to LastDay: "keeps working until 1 Jan 2028".
-	Lasts string `json:"lasts,omitempty"`
+	Serial   uint32       `json:"serial"`             // the number of the device license within its license
+	Item     string       `json:"item"`               // the ItemId, which is unique within the license
+	Device   license.UUID `json:"device"`             // the client UUID of the device
+	Label    string       `json:"label,omitempty"`    // what people call the machine
+	Uses     uint32       `json:"uses,omitempty"`     // how many scans or pages it permits
+	Issued   time.Time    `json:"issued"`             // when it was signed
+	LastDay  string       `json:"lastDay"`            // the last valid day, as YYYY-MM-DD
+	Holds    bool         `json:"holds"`              // it holds a seat, and is the newest license of its machine
+	Replaces uint32       `json:"replaces,omitempty"` // the serial number of the device license whose seat it took over
+	Reason   string       `json:"reason,omitempty"`   // why the seat moved
+	// The device license, which the application takes in place of a license key; missing in lists.
+	Text  string `json:"text,omitempty"`
+	Lasts string `json:"lasts,omitempty"` // its end in words, such as "until 25 Dec 2027"
+	// The time after that end in words, such as "keeps working until 1 Jan 2028".
 	Grace string `json:"grace,omitempty"`
-	// IssuedBefore says that an order got an existing license, and took nothing more.
+	// The request got an existing device license, and took no more quota.
 	IssuedBefore bool `json:"issuedBefore,omitempty"`
 	// CountsFrom is the start of the period that has its uses, if it was issued ahead.
 	CountsFrom time.Time `json:"countsFrom,omitzero"`
@@ -72,22 +76,24 @@ type DeviceLicense struct {
 
 // DeviceLicenseList is the answer to GET device-licenses.
 type DeviceLicenseList struct {
-	Items    []DeviceItem    `json:"items"`
-	Licenses []DeviceLicense `json:"licenses"`       // newest first
-	Next     uint32          `json:"next,omitempty"` // give it as "before" for the next page
+	Items    []DeviceItem    `json:"items"`    // the items that can have device licenses
+	Licenses []DeviceLicense `json:"licenses"` // one page of device licenses, newest first
+	// Send it as the parameter "before" for the next page; missing on the last page.
+	Next uint32 `json:"next,omitempty"`
 }
 
 // DeviceItem is an item that can have device licenses.
 type DeviceItem struct {
 	ItemSummary
-	Metered bool   `json:"metered"`         // it has uses, not seats
-	Left    uint64 `json:"left"`            // seats or uses that can be issued
+	Metered bool   `json:"metered"`         // the item counts uses, not seats
+	Left    uint64 `json:"left"`            // how many seats or uses can still be issued
 	Holds   bool   `json:"holds,omitempty"` // the device that the parameter "code" names has a seat
-	// EarlyLastDay is that of this device's license, if it has the present terms and could last longer.
+	// The last day of that device's license, as YYYY-MM-DD, if it has the present terms and could last longer.
 	EarlyLastDay string `json:"earlyLastDay,omitempty"`
-	// NextPeriod is the day on which the quota starts again. A license with a last day from then on takes from LeftNext.
+	// The day on which the quota starts again, as YYYY-MM-DD. A device license with a last day from then on takes from
+	// leftNext.
 	NextPeriod string `json:"nextPeriod,omitempty"`
-	LeftNext   uint64 `json:"leftNext,omitempty"`
+	LeftNext   uint64 `json:"leftNext,omitempty"` // how many uses can still be issued for the next period
 }
 
 // finder finds the entitlement of a request: any one for the staff, an open one for a customer.

@@ -219,7 +219,8 @@ func readPackUses(x *apiRequest) error {
 
 // EntitlementList is the answer to GET entitlements, newest first unless it is sorted.
 type EntitlementList struct {
-	Entitlements []Entitlement `json:"entitlements"`
-	Next         int64         `json:"next,omitempty"` // give it as "before" for the next page
-	All          int           `json:"all"`            // entitlements, whatever was asked for
+	Entitlements []Entitlement `json:"entitlements"` // one page of the matching entitlements
+	// Send it as the parameter "before" for the next page; missing on the last page.
+	Next int64 `json:"next,omitempty"`
+	All  int   `json:"all"` // the number of all entitlements, whatever the filter
 }

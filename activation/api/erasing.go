@@ -17,10 +17,11 @@ import (
 
 // Erasure says how far the erasure of a customer is [SALE-7].
 type Erasure struct {
-	Organization string    `json:"organization"`
-	Erased       time.Time `json:"erased"`
-	Finished     bool      `json:"finished"`          // on this server and its hosts, so new backups lack the buyer
-	Waiting      []string  `json:"waiting,omitempty"` // why it is not
+	Organization string    `json:"organization"` // the customer number in license files
+	Erased       time.Time `json:"erased"`       // when the personal data was erased
+	// The data has left this server and its hosts, so new backups lack the buyer.
+	Finished bool     `json:"finished"`
+	Waiting  []string `json:"waiting,omitempty"` // the reasons why it is not finished
 	// OldBackups are files that upgrades have left in the data directory. They may have the buyer until you delete them.
 	OldBackups []string `json:"oldBackups,omitempty"`
 }

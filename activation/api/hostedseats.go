@@ -19,8 +19,8 @@ import (
 
 // SeatToFree names the seat of a device.
 type SeatToFree struct {
-	Item   string       `json:"item"` // ItemId
-	Device license.UUID `json:"device"`
+	Item   string       `json:"item"`   // the ItemId, which is unique within the license
+	Device license.UUID `json:"device"` // the client UUID of the device
 }
 
 func (find finder) freeSeat(r *http.Request, in SeatToFree) error {

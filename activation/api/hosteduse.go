@@ -23,28 +23,30 @@ import (
 
 // HostedUse is what the host of a license counts now [HOST-5].
 type HostedUse struct {
-	Items []ItemUse `json:"items"`
+	Items []ItemUse `json:"items"` // the use of each item of the license
 }
 
 // ItemUse is the use of an item against its quota.
 type ItemUse struct {
 	ItemSummary
-	Unit       string    `json:"unit,omitempty"` // such as devices or scans; missing for unlimited use
-	Quota      uint64    `json:"quota"`
-	Used       uint64    `json:"used"`                 // seats now, or scans and pages, also those before a move
-	NextPeriod string    `json:"nextPeriod,omitempty"` // day on which the quota starts again
-	Seats      *Seats    `json:"seats,omitempty"`      // missing for scans, pages and domains
-	Status     UseStatus `json:"status"`
+	// What the quota counts, such as devices or scans; missing for unlimited use.
+	Unit  string `json:"unit,omitempty"`
+	Quota uint64 `json:"quota"` // the licensed number of uses or seats
+	// The seats held now, or the scans or pages used, including those before a move.
+	Used       uint64    `json:"used"`
+	NextPeriod string    `json:"nextPeriod,omitempty"` // the day on which the quota starts again, as YYYY-MM-DD
+	Seats      *Seats    `json:"seats,omitempty"`      // the holders of its seats; missing for scans, pages and domains
+	Status     UseStatus `json:"status"`               // the use in words and colors, for a page
 }
 
 // UseStatus is the use of an item in the words and colors of all portals.
 type UseStatus struct {
-	Text   string `json:"text"`             // such as "active" or "full"
-	Tone   string `json:"tone"`             // good, near, bad or idle
-	Effect string `json:"effect,omitempty"` // such as "245 are left."
-	Value  uint64 `json:"value"`            // of the gauge
-	Rest   string `json:"rest"`             // the words after Value, such as "of 3 in use, 2 waiting"
-	Max    uint64 `json:"max"`              // 0 for unlimited use
+	Text   string `json:"text"`             // the state for people, such as "active" or "full"
+	Tone   string `json:"tone"`             // the color of the text: good, near, bad or idle
+	Effect string `json:"effect,omitempty"` // what follows from it, such as "245 are left."
+	Value  uint64 `json:"value"`            // the seats or uses that the gauge shows
+	Rest   string `json:"rest"`             // the words after the value, such as "of 3 in use, 2 waiting"
+	Max    uint64 `json:"max"`              // the value of a full gauge; 0 for unlimited use
 	Bar    string `json:"bar"`              // color of the gauge: good, near, full or idle
 }
 
@@ -69,10 +71,10 @@ func useStatusOf(it *license.Item, facts itemwords.Facts) UseStatus {
 
 // Seats are the devices that hold the seats of an item.
 type Seats struct {
-	Holders  []hosts.Holder `json:"holders"`            // at most 100, the longest unseen first
-	FreeMax  uint64         `json:"freeMax"`            // seats that can be freed in 30 days
-	FreeLeft uint64         `json:"freeLeft"`           // of them, now
-	FreeNext string         `json:"freeNext,omitempty"` // day on which one more can
+	Holders  []hosts.Holder `json:"holders"`            // at most 100 devices, the longest unseen first
+	FreeMax  uint64         `json:"freeMax"`            // how many seats can be freed in 30 days
+	FreeLeft uint64         `json:"freeLeft"`           // how many seats can be freed now
+	FreeNext string         `json:"freeNext,omitempty"` // the day on which one more seat can be freed, as YYYY-MM-DD
 }
 
 // AnySurplus says whether one of the holders is beyond the quota.
@@ -87,7 +89,7 @@ func (s *Seats) AnyFreeable() bool {
 
 // HostedKey licenses applications in place of the activation code. It can't free seats.
 type HostedKey struct {
-	LicenseKey string `json:"licenseKey"`
+	LicenseKey string `json:"licenseKey"` // the text that tells an application its server and project
 }
 
 func hostedRoutes(resource string, find finder, supports, issues access.Role) []route {

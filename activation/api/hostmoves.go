@@ -72,13 +72,13 @@ func (x *apiRequest) leaveHost(tx *store.Tx, e *sale.Record) error {
 
 // MoveToHost moves a license from the customer's servers to a host of the vendor.
 type MoveToHost struct {
-	Reason string `json:"reason"`
+	Reason string `json:"reason"` // why the license moves, in 3 to 4,000 bytes
 }
 
 // MovedToHost is what that move did.
 type MovedToHost struct {
-	MovesLeft int   `json:"movesLeft"`
-	File      *File `json:"file"` // for the servers that it has left: it revokes all items
+	MovesLeft int   `json:"movesLeft"` // how often it can still move to other servers
+	File      *File `json:"file"`      // the license file for the former servers; it revokes all items
 }
 
 func (find finder) moveToHost(x *apiRequest, tx *store.Tx, read rest.Reader[MoveToHost]) (*MovedToHost, error) {

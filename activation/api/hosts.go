@@ -23,43 +23,43 @@ import (
 
 // NewHost connects a muster server or cluster of the vendor [HOST-1].
 type NewHost struct {
-	URLs  []string       `json:"urls"`  // of its portal; of a cluster, one for each node
-	Token string         `json:"token"` // from "muster token create", with the scope write
-	Trust outbound.Trust `json:"trust,omitzero"`
-	// Replace takes another server in place of a lost one. It gets all licenses of the host, with empty counts.
+	URLs  []string       `json:"urls"`           // the address of the host's portal; for a cluster, one for each node
+	Token string         `json:"token"`          // a token from "muster token create", with the scope write
+	Trust outbound.Trust `json:"trust,omitzero"` // which TLS certificate of the other side is accepted
+	// Take another server in place of a lost one. It gets all licenses of the host, with empty counts.
 	Replace bool `json:"replace,omitempty"`
 }
 
 // HostChange is what PATCH changes.
 type HostChange struct {
-	Closed *bool `json:"closed"` // it gets no new sales
+	Closed *bool `json:"closed"` // the host gets no new sales
 }
 
 // Host serves hosted licenses. Its token is in no answer.
 type Host struct {
-	Name    string         `json:"name"`
-	URLs    []string       `json:"urls"`
-	Trust   outbound.Trust `json:"trust"`
-	Server  license.UUID   `json:"server"`
-	Closed  bool           `json:"closed"`
-	Up      bool           `json:"up"`              // it answered the last request
-	Error   string         `json:"error,omitempty"` // why it did not
-	Version string         `json:"version,omitempty"`
+	Name    string         `json:"name"`              // the name that you gave the host
+	URLs    []string       `json:"urls"`              // the address of its portal; for a cluster, one for each node
+	Trust   outbound.Trust `json:"trust"`             // which TLS certificate of the other side is accepted
+	Server  license.UUID   `json:"server"`            // the server UUID that its licenses name
+	Closed  bool           `json:"closed"`            // the host gets no new sales
+	Up      bool           `json:"up"`                // it answered the last request
+	Error   string         `json:"error,omitempty"`   // why the last request failed
+	Version string         `json:"version,omitempty"` // the version of muster that it runs
 
-	Licenses int `json:"licenses"`
-	Waiting  int `json:"waiting"` // of them, those with a change that has not arrived
-	Items    int `json:"items"`   // that it has had, as of its last answer
-	ItemsMax int `json:"itemsMax"`
+	Licenses int `json:"licenses"` // how many licenses it serves
+	Waiting  int `json:"waiting"`  // how many of its licenses have a change that has not arrived
+	Items    int `json:"items"`    // how many items it has ever had, as of its last answer
+	ItemsMax int `json:"itemsMax"` // the limit of its table of items
 
 	NearlyFull bool     `json:"nearlyFull,omitempty"` // one of its tables is 80 % full
-	Addresses  []string `json:"addresses"`            // at which devices reach it
-	Warnings   []string `json:"warnings,omitempty"`
+	Addresses  []string `json:"addresses"`            // where devices reach it
+	Warnings   []string `json:"warnings,omitempty"`   // possible mistakes, in sentences
 }
 
 // HostList is the answer to GET hosts.
 type HostList struct {
-	Hosts    []Host `json:"hosts"`
-	Unplaced int    `json:"unplaced"` // licenses that wait for a host with room
+	Hosts    []Host `json:"hosts"`    // the connected hosts
+	Unplaced int    `json:"unplaced"` // how many licenses wait for a host with room
 }
 
 func (s *Server) hostRoutes() []route {
@@ -129,10 +129,11 @@ func listHosts(x *apiRequest, tx *store.Tx) (answer HostList, err error) {
 
 // HostSummary is what wants attention about the hosts.
 type HostSummary struct {
-	Count      int      `json:"count"`
-	Away       []string `json:"away,omitempty"`       // names
-	NearlyFull []string `json:"nearlyFull,omitempty"` // names
-	Late       int      `json:"late"`                 // licenses with a change that has waited for more than 10 seconds
+	Count      int      `json:"count"`                // how many hosts are connected
+	Away       []string `json:"away,omitempty"`       // the names of the hosts that do not answer
+	NearlyFull []string `json:"nearlyFull,omitempty"` // the names of the hosts with a table that is 80 % full
+	// How many licenses have a change that has waited for more than 10 seconds.
+	Late int `json:"late"`
 }
 
 // lateAfter is how long a change may be on its way before the staff are shown it, in seconds.

@@ -21,35 +21,38 @@ import (
 
 // License is an entitlement as its customer sees it.
 type License struct {
-	License      string         `json:"license"`
-	Name         string         `json:"name"` // of what was sold, such as "PhotoFix Pro"
-	Vendor       string         `json:"vendor"`
-	Organization string         `json:"organization"`
-	Customer     string         `json:"customer"`
-	State        State          `json:"state"` // active, suspended, revoked or ended
-	Standing     Standing       `json:"standing"`
-	Trial        string         `json:"trial,omitempty"`
-	Recurring    bool           `json:"recurring,omitempty"` // it renews with each payment, and is not canceled
-	Items        []ItemSummary  `json:"items"`
-	Devices      bool           `json:"devices,omitempty"`   // it is for single devices, not for servers
-	Hosted       bool           `json:"hosted,omitempty"`    // the vendor's host serves it
-	OneSeat      bool           `json:"oneSeat,omitempty"`   // it is for a single device or person
-	WasHosted    bool           `json:"wasHosted,omitempty"` // it can move back there
-	ServersMax   int            `json:"serversMax"`
-	MovesLeft    int            `json:"movesLeft"`
-	Servers      []license.UUID `json:"servers"`
-	Revision     uint32         `json:"revision"` // of the newest license file; 0: not activated yet
-	Activated    time.Time      `json:"activated,omitzero"`
-	LastDay      string         `json:"lastDay"`
-	SupportEnd   string         `json:"supportEnd,omitempty"`
-	Needs        *issue.Needs   `json:"needs,omitempty"` // which servers read the license file; missing if all do
-	Files        []File         `json:"files"`           // newest first
-	VendorKey    string         `json:"vendorKey"`       // text of the public key file, which a server needs to trust this vendor
+	License      string   `json:"license"`      // the LicenseId in the license file
+	Name         string   `json:"name"`         // what was sold, such as "PhotoFix Pro"
+	Vendor       string   `json:"vendor"`       // the name of the company that signs licenses
+	Organization string   `json:"organization"` // the customer number in license files
+	Customer     string   `json:"customer"`     // the name of the buyer
+	State        State    `json:"state"`        // the stage of the license's life; customers see no drafts
+	Standing     Standing `json:"standing"`     // today's state in words, for a page
+	// The kind of trial: first or extended; missing for other licenses.
+	Trial      string         `json:"trial,omitempty"`
+	Recurring  bool           `json:"recurring,omitempty"` // it renews with each payment, and is not canceled
+	Items      []ItemSummary  `json:"items"`               // what the license permits, in words
+	Devices    bool           `json:"devices,omitempty"`   // it is for single devices, not for servers
+	Hosted     bool           `json:"hosted,omitempty"`    // the vendor's host serves it
+	OneSeat    bool           `json:"oneSeat,omitempty"`   // it is for a single device or person
+	WasHosted  bool           `json:"wasHosted,omitempty"` // it has left a host, and can move back there
+	ServersMax int            `json:"serversMax"`          // on how many servers it may be activated, 1 to 5
+	MovesLeft  int            `json:"movesLeft"`           // how often it can still move to other servers
+	Servers    []license.UUID `json:"servers"`             // the UUIDs of the servers that it is activated for
+	// The number of the newest license file; 0: not activated yet.
+	Revision   uint32       `json:"revision"`
+	Activated  time.Time    `json:"activated,omitzero"`   // when it was first activated
+	LastDay    string       `json:"lastDay"`              // the last valid day, as YYYY-MM-DD
+	SupportEnd string       `json:"supportEnd,omitempty"` // the last day of support, as YYYY-MM-DD
+	Needs      *issue.Needs `json:"needs,omitempty"`      // which servers read the license file; missing if all do
+	Files      []File       `json:"files"`                // its license files, newest first
+	// Text of the public key file, which a server needs to trust this vendor.
+	VendorKey string `json:"vendorKey"`
 }
 
 // LicenseList is the answer to GET licenses.
 type LicenseList struct {
-	Licenses []License `json:"licenses"`
+	Licenses []License `json:"licenses"` // the licenses that the activation code or the session opens
 }
 
 func (s *Server) customerRoutes() []route {
@@ -206,7 +209,7 @@ var visits = store.Kind[visit]{Table: "visits"}
 
 // Opening opens an entitlement for a browser.
 type Opening struct {
-	Code string `json:"code"`
+	Code string `json:"code"` // the activation code that the buyer got
 }
 
 // open finds the entitlement of a code that somebody typed in. A wrong guess causes a delay; a

@@ -14,9 +14,9 @@ import (
 
 // Links lead from the customers' pages and mails to the vendor. In a change, a missing one stays, and "" removes it.
 type Links struct {
-	Shop    string `json:"shop,omitempty"`    // where customers buy and renew
-	Support string `json:"support,omitempty"` // where they ask; it may be a mailto: link
-	Privacy string `json:"privacy,omitempty"` // the privacy notice
+	Shop    string `json:"shop,omitempty"`    // the URL where customers buy and renew
+	Support string `json:"support,omitempty"` // the URL where customers ask for help; it may be a mailto: link
+	Privacy string `json:"privacy,omitempty"` // the URL of the privacy notice
 }
 
 const (

@@ -15,24 +15,24 @@ import (
 
 // MailText is what customers are mailed at an event.
 type MailText struct {
-	Event   outbox.Type `json:"event"`
-	For     Delivery    `json:"for"` // licenses of this kind
-	Subject string      `json:"subject"`
-	Text    string      `json:"text"`
-	Own     bool        `json:"own"`     // not muster-vendor's own words
+	Event   outbox.Type `json:"event"`   // the event that causes the mail
+	For     Delivery    `json:"for"`     // the kind of license that the text is for
+	Subject string      `json:"subject"` // the mail's subject line, with placeholders
+	Text    string      `json:"text"`    // the mail's body, with placeholders
+	Own     bool        `json:"own"`     // you have replaced the built-in text
 	Example string      `json:"example"` // the mail to a made-up customer: subject, empty line, text
 }
 
 // NewMailText takes the place of the text for an event.
 type NewMailText struct {
-	Subject string `json:"subject"`
-	Text    string `json:"text"` // an empty line begins a paragraph
+	Subject string `json:"subject"` // the subject line, 1 to 200 characters; it may have placeholders
+	Text    string `json:"text"`    // the body, 1 to 20,000 characters; an empty line begins a paragraph
 }
 
 // MailTextList is the answer to GET mail-texts.
 type MailTextList struct {
-	Texts        []MailText    `json:"texts"`
-	Placeholders []Placeholder `json:"placeholders"`
+	Texts        []MailText    `json:"texts"`        // one text for each event that customers get a mail about
+	Placeholders []Placeholder `json:"placeholders"` // the placeholders that subjects and texts may contain
 }
 
 // ForTrials is the kind of the mail texts for hosted trials. Where it has none, those of hosted licenses apply.

@@ -14,20 +14,20 @@ import (
 
 // MessageList is the answer to GET messages, newest first.
 type MessageList struct {
-	Messages []outbox.Message `json:"messages"`
-	Next     uint64           `json:"next,omitempty"` // give it as "before" for older ones
+	Messages []outbox.Message `json:"messages"` // one page of events with their deliveries, newest first
+	// Send it as the parameter "before" for the next page; missing on the last page.
+	Next uint64 `json:"next,omitempty"`
 }
 
 // WebhookList is the answer to GET webhooks; secrets are left out.
 type WebhookList struct {
-	Webhooks []outbox.Webhook `json:"webhooks"`
+	Webhooks []outbox.Webhook `json:"webhooks"` // all webhooks, without their secrets
 }
 
 // MailState is the answer to GET mail; the password is left out.
 type MailState struct {
-	Mail *outbound.Mail `json:"mail"` // null: none is set, and nothing is mailed
-	// Refused is what the server said to the last login. Mails wait then, for an hour or until
-	// the settings are saved again.
+	Mail *outbound.Mail `json:"mail"` // the mail server, without its password; null if none is set
+	// The mail server's refusal of the last login. Mails then wait for an hour, or until the settings are saved again.
 	Refused string `json:"refused,omitempty"`
 }
 

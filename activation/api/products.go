@@ -9,7 +9,7 @@ import (
 
 // ProductList is the answer to GET products.
 type ProductList struct {
-	Products []Product `json:"products"`
+	Products []Product `json:"products"` // the products that items may name
 }
 
 func (s *Server) productRoutes() []route {
@@ -58,7 +58,7 @@ func remove[T any](x *apiRequest, tx *store.Tx, kind store.Kind[T], condition, n
 
 // TemplateList is the answer to GET templates.
 type TemplateList struct {
-	Templates []Template `json:"templates"`
+	Templates []Template `json:"templates"` // the articles of the price list
 }
 
 func (s *Server) templateRoutes() []route {

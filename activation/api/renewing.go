@@ -18,40 +18,46 @@ import (
 
 // Renewal renews many entitlements at once: all of them, or none.
 type Renewal struct {
-	Until        string   `json:"until"`                  // active ones whose last day is not after this one
-	Organization string   `json:"organization,omitempty"` // of this customer alone
-	Template     string   `json:"template,omitempty"`     // made of this template alone
-	Licenses     []string `json:"licenses,omitzero"`      // only these among them; left out: all
-	Months       int      `json:"months,omitempty"`       // how much longer they last
-	Days         int      `json:"days,omitempty"`         // the same in days
-	Reason       string   `json:"reason,omitempty"`
-	Preview      bool     `json:"preview,omitempty"`
+	// Renew the active licenses that end on or before this day, as YYYY-MM-DD.
+	Until        string `json:"until"`
+	Organization string `json:"organization,omitempty"` // renew only the licenses with this customer number
+	Template     string `json:"template,omitempty"`     // renew only the licenses of this article
+	// Renew only the licenses with these ids; default: all that match.
+	Licenses []string `json:"licenses,omitzero"`
+	Months   int      `json:"months,omitempty"`  // how many months to add; give either months or days
+	Days     int      `json:"days,omitempty"`    // how many days to add; give either months or days
+	Reason   string   `json:"reason,omitempty"`  // why it changes, for the customer and the history
+	Preview  bool     `json:"preview,omitempty"` // say what would be renewed, and change nothing
 }
 
 // Renewed is what a renewal did, or would do.
 type Renewed struct {
-	Entitlements []RenewedEntitlement `json:"entitlements"`
-	LeftOut      []NotRenewed         `json:"leftOut"`    // end until then too, and need a look
-	Signatures   int                  `json:"signatures"` // license files
-	Left         int64                `json:"left"`       // signatures in the signer's stock; the last one stops it
+	Entitlements []RenewedEntitlement `json:"entitlements"` // the renewed licenses
+	// The licenses that also end by that day, but are not renewed.
+	LeftOut []NotRenewed `json:"leftOut"`
+	// How many license files for customers' servers the renewal signs.
+	Signatures int `json:"signatures"`
+	// How many signatures the signer had left before the renewal; the last one stops it.
+	Left int64 `json:"left"`
 }
 
 // RenewedEntitlement is one of them.
 type RenewedEntitlement struct {
-	License  string `json:"license"`
-	Customer string `json:"customer"`
-	Template string `json:"template,omitempty"`
-	Before   string `json:"before"` // last day
-	After    string `json:"after"`
-	Note     string `json:"note,omitempty"` // what a later last day does not renew
+	License  string `json:"license"`            // the LicenseId in the license file
+	Customer string `json:"customer"`           // the name of the buyer
+	Template string `json:"template,omitempty"` // the name of the article that is sold
+	Before   string `json:"before"`             // the old last day, as YYYY-MM-DD
+	After    string `json:"after"`              // the new last day, as YYYY-MM-DD
+	// Names the quotas of scans or pages, which a later last day does not renew.
+	Note string `json:"note,omitempty"`
 }
 
 // NotRenewed is an entitlement that a renewal leaves out.
 type NotRenewed struct {
-	License  string `json:"license"`
-	Customer string `json:"customer"`
-	LastDay  string `json:"lastDay"`
-	Why      string `json:"why"`
+	License  string `json:"license"`  // the LicenseId in the license file
+	Customer string `json:"customer"` // the name of the buyer
+	LastDay  string `json:"lastDay"`  // the last valid day, as YYYY-MM-DD
+	Why      string `json:"why"`      // the reason in words, such as "it is a trial"
 }
 
 // renewalsMax bounds what is signed in one transaction.

@@ -12,16 +12,17 @@ import (
 
 // Sales is the answer to GET sales.
 type Sales struct {
-	Days []DayOfSales `json:"days"` // each one, the oldest first and today last
+	Days []DayOfSales `json:"days"` // one entry for each day, the oldest first and today last
 }
 
 // DayOfSales counts the licenses of a day in UTC.
 type DayOfSales struct {
-	Day       time.Time `json:"day"`       // its beginning
-	Sold      uint64    `json:"sold"`      // without trials and drafts
-	Trials    uint64    `json:"trials"`    // that were handed out
-	Activated uint64    `json:"activated"` // for the first time; a hosted license counts when it gets its host
-	FirstUsed uint64    `json:"firstUsed"` // like activated, but a hosted license counts at its first device
+	Day    time.Time `json:"day"`    // the beginning of the day in UTC
+	Sold   uint64    `json:"sold"`   // how many licenses were sold, without trials and drafts
+	Trials uint64    `json:"trials"` // how many trials were handed out
+	// How many licenses were activated for the first time; a hosted one counts when it gets its host.
+	Activated uint64 `json:"activated"`
+	FirstUsed uint64 `json:"firstUsed"` // like activated, but a hosted license counts at its first device
 }
 
 // salesDaysMax bounds the days of an answer.

@@ -17,12 +17,12 @@ import (
 
 // Passphrase unlocks the signing key; for a key in a token it is the PIN.
 type Passphrase struct {
-	Passphrase string `json:"passphrase"`
+	Passphrase string `json:"passphrase"` // the passphrase that seals the signing key, or the PIN of its token
 }
 
 // SignerLimit says how many signatures an hour are usual, and resumes a signer that stopped.
 type SignerLimit struct {
-	Hourly int64 `json:"hourly"`
+	Hourly int64 `json:"hourly"` // how many signatures an hour are allowed before the signer stops
 }
 
 func (s *Server) signerRoutes() []route {

@@ -13,7 +13,7 @@ import (
 
 // FileList is the answer to GET files, newest first.
 type FileList struct {
-	Files []File `json:"files"`
+	Files []File `json:"files"` // one license file for each revision, newest first
 }
 
 func (s *Server) fileRoutes() []route {

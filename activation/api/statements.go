@@ -34,20 +34,20 @@ const pastMax = 100
 
 // Statement is the newest usage statement of a server.
 type Statement struct {
-	Received  time.Time     `json:"received"`
-	Statement ledger.View   `json:"statement"`
-	Past      []PastFinding `json:"past"` // what was wrong with those before it, and restored backups
+	Received  time.Time     `json:"received"`  // when the statement arrived
+	Statement ledger.View   `json:"statement"` // the use that the server has stated
+	Past      []PastFinding `json:"past"`      // faults of earlier statements, and restored backups
 }
 
 // PastFinding is a finding of an earlier statement.
 type PastFinding struct {
-	Received time.Time `json:"received"`
-	Text     string    `json:"text"`
+	Received time.Time `json:"received"` // when that statement arrived
+	Text     string    `json:"text"`     // the finding in words
 }
 
 // StatementList is the answer to GET statements.
 type StatementList struct {
-	Statements []Statement `json:"statements"` // one for each server, the newest first
+	Statements []Statement `json:"statements"` // the latest statement of each server, the newest first
 }
 
 func (s *Server) statementRoutes() []route {

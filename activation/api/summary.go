@@ -16,26 +16,28 @@ import (
 
 // Summary is how things stand: what wants attention, and how much there is.
 type Summary struct {
-	Version     string      `json:"version"`
-	Customers   int         `json:"customers"`
-	States      []Count     `json:"states"` // entitlements
-	Expiring    int         `json:"expiring"`
-	Unactivated int         `json:"unactivated"`
-	Unused      int         `json:"unused"`                // unactivated, or hosted and without a first device
-	Outgrown    int         `json:"outgrown"`              // items that customers use up before their license ends
-	Undelivered int         `json:"undelivered"`           // messages that were given up in the last 7 days
-	MailSet     bool        `json:"mailSet"`               // a mail server; without one, links are shown instead
-	MailRefused bool        `json:"mailRefused,omitempty"` // it refused the login, and all mails wait
-	Hosts       HostSummary `json:"hosts"`
-	Signer      SignerState `json:"signer"`
-	CustomerURL string      `json:"customerUrl"`        // of the customers' portal
-	Problems    []string    `json:"problems,omitempty"` // lasting ones of the server itself, each with its remedy
+	Version     string  `json:"version"`     // the version of muster-vendor that runs
+	Customers   int     `json:"customers"`   // how many customers are stored
+	States      []Count `json:"states"`      // the number of entitlements in each state
+	Expiring    int     `json:"expiring"`    // how many active licenses end within 30 days, without recurring ones
+	Unactivated int     `json:"unactivated"` // how many active licenses have no license file yet
+	// How many active licenses are unactivated, or hosted and without a first device.
+	Unused int `json:"unused"`
+	// How many items are used up, or will be before their license ends.
+	Outgrown    int         `json:"outgrown"`
+	Undelivered int         `json:"undelivered"`           // how many deliveries were given up in the last 7 days
+	MailSet     bool        `json:"mailSet"`               // a mail server is set; without one, links are shown instead
+	MailRefused bool        `json:"mailRefused,omitempty"` // the mail server refused the login, and all mails wait
+	Hosts       HostSummary `json:"hosts"`                 // the hosts that need attention
+	Signer      SignerState `json:"signer"`                // whether licenses can be signed
+	CustomerURL string      `json:"customerUrl"`           // the address of the customers' portal
+	Problems    []string    `json:"problems,omitempty"`    // the lasting problems of the server, each with its remedy
 }
 
 // Count is how many entitlements have a state.
 type Count struct {
-	State State `json:"state"`
-	Count int   `json:"count"`
+	State State `json:"state"` // the state that is counted
+	Count int   `json:"count"` // how many entitlements have the state
 }
 
 func (s *Server) summaryRoutes() []route {
@@ -118,24 +120,24 @@ func (s *Summary) count(tx *store.Tx) error {
 
 // SignerState is how the signer stands.
 type SignerState struct {
-	Ready   bool         `json:"ready"`   // unlocked, and not stopped
-	Locked  bool         `json:"locked"`  // it needs the passphrase
-	Stopped bool         `json:"stopped"` // after an unusual number of signatures
-	Hourly  int64        `json:"hourly"`  // signatures an hour that are usual
-	Left    int64        `json:"left"`    // of them, now
-	Keys    []SigningKey `json:"keys"`    // the current one first
-	// Paid device licenses and hosted licenses have a limit of their own. Stopped is true if either limit was reached.
+	Ready   bool         `json:"ready"`   // the signer is unlocked, and not stopped
+	Locked  bool         `json:"locked"`  // the signing key needs its passphrase
+	Stopped bool         `json:"stopped"` // the signer has reached one of its two hourly limits
+	Hourly  int64        `json:"hourly"`  // how many signatures an hour are allowed
+	Left    int64        `json:"left"`    // how many signatures are allowed now
+	Keys    []SigningKey `json:"keys"`    // the signing keys, the current one first
+	// The separate limit for paid device licenses and hosted licenses, in signatures an hour.
 	DevicesHourly int64 `json:"devicesHourly"`
-	DevicesLeft   int64 `json:"devicesLeft"`
+	DevicesLeft   int64 `json:"devicesLeft"` // how many signatures that separate limit allows now
 }
 
 // SigningKey is a signing key of the vendor.
 type SigningKey struct {
-	ID      string    `json:"id"`
-	Vendor  string    `json:"vendor"`
-	Public  string    `json:"public"` // text of the public key file, for applications and customers' servers
-	Created time.Time `json:"created"`
-	Token   bool      `json:"token"` // it is in a PKCS#11 token
+	ID      string    `json:"id"`      // the fingerprint of the vendor's key, in hexadecimal
+	Vendor  string    `json:"vendor"`  // the name of the company that signs licenses
+	Public  string    `json:"public"`  // text of the public key file, for applications and customers' servers
+	Created time.Time `json:"created"` // when the server created or imported the key
+	Token   bool      `json:"token"`   // it is in a PKCS#11 token
 }
 
 func (s *Server) signerState(tx *store.Tx) (state SignerState, err error) {

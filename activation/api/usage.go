@@ -31,42 +31,41 @@ var outlooks = store.Kind[serverOutlook]{Table: "outlooks"}
 
 // Usage is how an item of a license fits what is used, by the newest usage statement [PLAN-5].
 type Usage struct {
-	License      string      `json:"license"`
-	Organization string      `json:"organization"`
-	Customer     string      `json:"customer"`
-	Item         string      `json:"item"`
-	Description  string      `json:"description,omitempty"` // of the item
-	Product      string      `json:"product,omitempty"`     // code
-	ChargeWay    string      `json:"chargeWay"`
-	Quota        uint64      `json:"quota"`
-	Used         uint64      `json:"used"` // of seats, the most at a time in the last 90 days
-	Fit          outlook.Fit `json:"fit"`  // full, outgrows, unused, fits or unknown
-	Why          string      `json:"why"`
-	Made         time.Time   `json:"made"` // the statement
-	LastDay      string      `json:"lastDay"`
-	// Renewal is the quota that the license needs at this pace if it is renewed for a year, rounded up. It includes
-	// earlier scans and pages. 0: there is too little history.
+	License      string `json:"license"`               // the LicenseId in the license file
+	Organization string `json:"organization"`          // the customer number in license files
+	Customer     string `json:"customer"`              // the name of the buyer
+	Item         string `json:"item"`                  // the ItemId, which is unique within the license
+	Description  string `json:"description,omitempty"` // the vendor's name for the item
+	Product      string `json:"product,omitempty"`     // the product code that applications pass
+	ChargeWay    string `json:"chargeWay"`             // what the quota counts
+	Quota        uint64 `json:"quota"`                 // the licensed number of uses or seats
+	// The scans or pages used, or the most seats at a time in the last 90 days.
+	Used    uint64      `json:"used"`
+	Fit     outlook.Fit `json:"fit"`     // how the quota fits the use
+	Why     string      `json:"why"`     // the reason for the fit, in words
+	Made    time.Time   `json:"made"`    // when the server made the statement
+	LastDay string      `json:"lastDay"` // the last valid day, as YYYY-MM-DD
+	// The quota that the item needs at this pace if it is renewed for a year, rounded up. It includes earlier scans and
+	// pages. Missing with too little history.
 	Renewal uint64 `json:"renewal,omitempty"`
-	// Renewals are the same for all items of the license of which it is known, by item.
-	Renewals map[string]uint64 `json:"renewals,omitempty"`
-	// RenewedUntil is the last day of a license that is renewed for a year.
-	RenewedUntil string `json:"renewedUntil"`
+	// The field renewal of each item of the license, by ItemId.
+	Renewals     map[string]uint64 `json:"renewals,omitempty"`
+	RenewedUntil string            `json:"renewedUntil"` // the last day after a renewal for a year, as YYYY-MM-DD
 	// Sole says that the license has no other item: its quota can be changed as a whole.
-	Sole bool `json:"sole,omitempty"`
-	// Partial says that Used may be too low, because some days are not known.
-	Partial bool `json:"partial,omitempty"`
+	Sole    bool `json:"sole,omitempty"`
+	Partial bool `json:"partial,omitempty"` // the field used may be too low, because some days are not known
 }
 
 // UsageList is the answer to GET usage, with those first that need a look.
 type UsageList struct {
-	Counts []FitCount `json:"counts"` // of all, whatever was asked for
-	Usage  []Usage    `json:"usage"`
+	Counts []FitCount `json:"counts"` // the number of items with each fit, whatever the filter
+	Usage  []Usage    `json:"usage"`  // the matching items, those that need attention first
 }
 
 // FitCount is how many items fit in a way.
 type FitCount struct {
-	Fit   outlook.Fit `json:"fit"`
-	Count int         `json:"count"`
+	Fit   outlook.Fit `json:"fit"`   // how the quota fits the use
+	Count int         `json:"count"` // how many items have this fit
 }
 
 func (s *Server) usageRoutes() []route {

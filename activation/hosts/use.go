@@ -87,12 +87,13 @@ func (l *Link) Freeing(ctx context.Context, p Project, item string) (Freeing, er
 
 // Holder is a device with a seat.
 type Holder struct {
-	Device   license.UUID `json:"device"`
-	Label    string       `json:"label,omitempty"` // the name that its application sent, usually that of the computer
-	LastSeen time.Time    `json:"lastSeen,omitzero"`
-	Surplus  bool         `json:"surplus,omitempty"`  // it is beyond the quota, and not renewed
-	Freed    bool         `json:"freed,omitempty"`    // its seat is free when its grant ends
-	Freeable bool         `json:"freeable,omitempty"` // by the buyer
+	Device license.UUID `json:"device"` // the client UUID of the device
+	// The name that its application sent, usually that of the computer.
+	Label    string    `json:"label,omitempty"`
+	LastSeen time.Time `json:"lastSeen,omitzero"`  // when the device last contacted the host
+	Surplus  bool      `json:"surplus,omitempty"`  // it is beyond the quota, and not renewed
+	Freed    bool      `json:"freed,omitempty"`    // its seat is free when its grant ends
+	Freeable bool      `json:"freeable,omitempty"` // the buyer can free this seat now
 }
 
 // device is a client UUID as the host knows it, in all projects.

@@ -117,23 +117,23 @@ func idOf(id int64, e *Event) string { return fmt.Sprintf("%d.%d@muster-vendor",
 
 // Message is the body of a webhook, and an event in the list of messages.
 type Message struct {
-	ID         string           `json:"id"`
-	Type       Type             `json:"type"`
-	Time       time.Time        `json:"time"`
-	License    string           `json:"license,omitempty"`
-	Text       string           `json:"text"`
+	ID         string           `json:"id"`                   // identifies the event, also when it is delivered twice
+	Type       Type             `json:"type"`                 // what has happened
+	Time       time.Time        `json:"time"`                 // when it happened
+	License    string           `json:"license,omitempty"`    // the id of the license that it is about
+	Text       string           `json:"text"`                 // the event in words
 	Data       json.RawMessage  `json:"data,omitempty"`       // the entitlement, as GET entitlements/{license} shows it
-	Deliveries []DeliveryResult `json:"deliveries,omitempty"` // in the list alone
+	Deliveries []DeliveryResult `json:"deliveries,omitempty"` // one for each receiver; missing in the body of a webhook
 }
 
 // DeliveryResult says what became of a delivery.
 type DeliveryResult struct {
-	To       string         `json:"to"` // name of the webhook, or mail address
-	State    outbound.State `json:"state"`
-	Attempts int            `json:"attempts"`
-	Last     time.Time      `json:"last,omitzero"`
-	Next     time.Time      `json:"next,omitzero"` // attempt, while pending
-	Error    string         `json:"error,omitempty"`
+	To       string         `json:"to"`              // name of the webhook, or mail address
+	State    outbound.State `json:"state"`           // how far the delivery is
+	Attempts int            `json:"attempts"`        // how often it was tried
+	Last     time.Time      `json:"last,omitzero"`   // when it was last tried
+	Next     time.Time      `json:"next,omitzero"`   // when it is tried again, while it is pending
+	Error    string         `json:"error,omitempty"` // why the last attempt failed
 }
 
 // Messages are events with their deliveries, newest first, below a number; 0: from the
@@ -174,8 +174,8 @@ func Tidy(tx *store.Tx, now int64) error {
 
 // Webhook is where events are posted as JSON.
 type Webhook struct {
-	Name   string `json:"name"`
-	Events []Type `json:"events,omitempty"` // none: all
+	Name   string `json:"name" api:"optional"` // identifies the webhook; a request takes it from the path
+	Events []Type `json:"events,omitempty"`    // the events that it gets; default: all
 	outbound.Webhook
 }
 

@@ -15,30 +15,34 @@ import (
 type Amendment struct {
 	// Template is another article, whose terms the license gets. Its code, its devices and the paid time stay.
 	Template string    `json:"template,omitempty"`
-	Articles int       `json:"articles,omitempty"` // how many of it
-	Canceled *bool     `json:"canceled,omitempty"` // a recurring license then ends with its paid day
+	Articles int       `json:"articles,omitempty"` // how many of the article; each of its quotas counts so many times
+	Canceled *bool     `json:"canceled,omitempty"` // true lets a recurring license end with its paid day
 	Contacts *[]string `json:"contacts,omitempty"` // addresses that get its mails; empty: those of the customer
-	// Terms are for all items, such as {"Quota": 80}; Items are changes by ItemId, and
-	// further items. An empty value goes back to the default. ItemId and ChargeWay stay.
-	Terms       signer.Terms   `json:"terms,omitempty"`
-	Items       []signer.Terms `json:"items,omitempty"`
-	LastDay     string         `json:"lastDay,omitempty"`     // of all items: a renewal
-	Months      int            `json:"months,omitempty"`      // or so much more; of updates, if it has no end
-	Days        int            `json:"days,omitempty"`        // the same in days
-	ExtendTrial bool           `json:"extendTrial,omitempty"` // by 15 days, once
-	ServersMax  *int           `json:"serversMax,omitempty"`
-	Devices     *bool          `json:"devices,omitempty"` // for single devices, or for servers; only while it is not in use
-	Hosted      *bool          `json:"hosted,omitempty"`  // on a host of yours; likewise
-	MovesMax    *int           `json:"movesMax,omitempty"`
-	SupportEnd  *string        `json:"supportEnd,omitempty"` // last day; "" for no support
-	// ServerVersion is that of the customer's server, as its "muster --version" says; "" for any. Terms that it does not know
-	// are left out from now on.
+	// New terms for all items, such as {"Quota": 80}. An empty value goes back to the default. ItemId and ChargeWay
+	// stay.
+	Terms signer.Terms `json:"terms,omitempty"`
+	// New terms for single items, each with its ItemId. A new ItemId adds an item.
+	Items   []signer.Terms `json:"items,omitempty"`
+	LastDay string         `json:"lastDay,omitempty"` // renew all items until this day, as YYYY-MM-DD
+	// Renew by so many months; a license without an end gets months of updates.
+	Months      int  `json:"months,omitempty"`
+	Days        int  `json:"days,omitempty"`        // renew by so many days, instead of months
+	ExtendTrial bool `json:"extendTrial,omitempty"` // extend a trial by 15 days; possible once
+	ServersMax  *int `json:"serversMax,omitempty"`  // on how many servers it may be activated, 1 to 5
+	// True for single devices, false for servers; only while the license is not in use.
+	Devices *bool `json:"devices,omitempty"`
+	// Whether a host of yours serves it; only while the license is not in use.
+	Hosted     *bool   `json:"hosted,omitempty"`
+	MovesMax   *int    `json:"movesMax,omitempty"`   // how often it may move to other servers, 0 to 1,000
+	SupportEnd *string `json:"supportEnd,omitempty"` // the last day of support, as YYYY-MM-DD; "" for no support
+	// The version of the customer's server, from "muster --version"; "" for any. Terms that it does not know are left
+	// out from now on.
 	ServerVersion *string `json:"serverVersion,omitempty"`
 	OverwriteHost bool    `json:"overwriteHost,omitempty"` // after a restore: replace a newer file that its host has
-	Order         *string `json:"order,omitempty"`
-	Note          *string `json:"note,omitempty"`
-	Reason        string  `json:"reason,omitempty"`  // for the customer and the history
-	Preview       bool    `json:"preview,omitempty"` // say what would change, and change nothing
+	Order         *string `json:"order,omitempty"`         // the number of the order in your shop
+	Note          *string `json:"note,omitempty"`          // a remark for the vendor's staff
+	Reason        string  `json:"reason,omitempty"`        // why it changes, for the customer and the history
+	Preview       bool    `json:"preview,omitempty"`       // say what would change, and change nothing
 
 	Used map[string]uint64 `json:"-"` // of each item of a pack; nil if it is not known
 }
@@ -291,12 +295,10 @@ func (e *Record) allow(a *Amendment) (err error) {
 
 // Amended is an entitlement after a change.
 type Amended struct {
-	Entitlement Entitlement  `json:"entitlement"`
-	Changes     []TermChange `json:"changes"`        // of the terms
-	File        *File        `json:"file,omitempty"` // the license file that the change made
-	// Losses say, in a preview, what the change takes away from the customer.
-	Losses []string `json:"losses,omitempty"`
-	// Newer are, in a preview, terms that the license could have, and a new one would have unless they are on request. It goes
-	// on without them unless a change names them.
+	Entitlement Entitlement  `json:"entitlement"`      // the license after the change
+	Changes     []TermChange `json:"changes"`          // the terms that differ from before
+	File        *File        `json:"file,omitempty"`   // the license file that the change made
+	Losses      []string     `json:"losses,omitempty"` // in a preview: what the change takes away from the customer
+	// In a preview: newer terms that the license could have. It gets them only if a change names them.
 	Newer []issue.Default `json:"newer,omitempty"`
 }

@@ -29,15 +29,16 @@ func (s *Servers) UnmarshalJSON(data []byte) error {
 
 // Binding is what an activation does, or would do.
 type Binding struct {
-	License  string         `json:"license"`
-	Servers  []license.UUID `json:"servers"`
-	Outcome  string         `json:"outcome"`         // activated, moved, added (more servers), or unchanged
-	Moves    int            `json:"moves"`           // that it counts
-	Left     int            `json:"left"`            // moves that are left after it
-	Warnings []string       `json:"warnings"`        // such as a UUID that may have a typing fault, or a quota of 0
-	Revision uint32         `json:"revision"`        // of the license file, after it
-	Last     []license.UUID `json:"last"`            // servers that it was for
-	File     *File          `json:"file,omitempty"`  // missing in a preview
+	License string         `json:"license"` // the LicenseId in the license file
+	Servers []license.UUID `json:"servers"` // the UUIDs of its servers after the activation
+	// What happens: activated, moved, added (more servers) or unchanged.
+	Outcome  string         `json:"outcome"`
+	Moves    int            `json:"moves"`           // how many moves this activation costs
+	Left     int            `json:"left"`            // how many moves remain afterwards
+	Warnings []string       `json:"warnings"`        // possible mistakes, such as a mistyped UUID or a quota of 0
+	Revision uint32         `json:"revision"`        // the revision of the license file afterwards
+	Last     []license.UUID `json:"last"`            // the UUIDs of its servers before the activation
+	File     *File          `json:"file,omitempty"`  // the license file for these servers; missing in a preview
 	Items    []ItemSummary  `json:"items,omitempty"` // in a preview: what the servers may serve
 }
 
@@ -132,8 +133,8 @@ func JoinServers(list []license.UUID) string {
 // ServerContact is what a license server says after it has asked for newer revisions [LINK-6]. It is not
 // signed: anybody with the activation code can send it.
 type ServerContact struct {
-	Server   license.UUID `json:"server"`
-	Revision uint32       `json:"revision"`          // that the server has imported
-	Version  string       `json:"version,omitempty"` // of its muster
-	Time     time.Time    `json:"time,omitzero"`     // set by the activation server
+	Server   license.UUID `json:"server"`            // the UUID of the license server
+	Revision uint32       `json:"revision"`          // the revision that the server has imported
+	Version  string       `json:"version,omitempty"` // the version of muster that it runs
+	Time     time.Time    `json:"time,omitzero"`     // when it asked; set by the activation server
 }

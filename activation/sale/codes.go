@@ -13,10 +13,10 @@ import (
 
 // ActivationCode opens an entitlement for a customer.
 type ActivationCode struct {
-	Code string `json:"code"`
-	Link string `json:"link"` // opens it too
-	// KeyLink is the link with the fingerprint of the signing key, so that "muster activate" need not ask for it
-	// [LINK-2]. Customers get this one. Link stays without it, since scripts read the code at its end.
+	Code string `json:"code"` // the secret with which the customer opens the license
+	Link string `json:"link"` // the URL of the customer's page; it ends with the code, which scripts may read there
+	// The link for customers. It also has the fingerprint of the signing key, so "muster activate" need not ask for it
+	// [LINK-2].
 	KeyLink string `json:"keyLink"`
 }
 

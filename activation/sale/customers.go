@@ -14,12 +14,16 @@ import (
 
 // Customer is a buyer of licenses.
 type Customer struct {
-	Organization string    `json:"organization"`       // OrganizationID in license files, 1 to 32 of A-Z a-z 0-9 _ -
-	Name         string    `json:"name"`               // for people
-	Contacts     []string  `json:"contacts,omitempty"` // mail addresses that get mails about licenses
-	Note         string    `json:"note,omitempty"`     // for the vendor's staff
-	Created      time.Time `json:"created,omitzero"`   // read only
-	Erased       time.Time `json:"erased,omitzero"`    // when the personal data was erased; read only
+	// The customer number, OrganizationID in license files: 1 to 32 of A-Z a-z 0-9 _ -. A sale without one finds the
+	// customer by name and mail address, or assigns a number. PUT takes it from the path.
+	Organization string `json:"organization" api:"optional"`
+	// The company or person, up to 200 bytes. A new customer needs it; in a sale, the default is the first mail
+	// address.
+	Name     string    `json:"name" api:"optional"`
+	Contacts []string  `json:"contacts,omitempty"` // up to 20 mail addresses that get mails about licenses
+	Note     string    `json:"note,omitempty"`     // a remark for the vendor's staff, up to 4,000 bytes
+	Created  time.Time `json:"created,omitzero"`   // when the customer was added; read only
+	Erased   time.Time `json:"erased,omitzero"`    // when the personal data was erased; read only
 }
 
 var (

@@ -16,15 +16,15 @@ import (
 // late, twice and in any order.
 type Facts struct {
 	Order string `json:"order"` // number of the order or the subscription in your shop
-	// Line names the line within the order, and stays when its article changes. "": the article names it.
+	// Identifies the line within the order, and stays when its article changes; default: the article identifies it.
 	Line     string   `json:"line,omitempty"`
-	Customer Customer `json:"customer,omitzero"`  // as in an [Order]; only a new sale needs it
-	Template string   `json:"template"`           // the present article
-	Articles int      `json:"articles,omitempty"` // how many of it; missing: 1
-	// PaidUntil is the last paid day, or a moment in it. For a perpetual article, it is the last day of updates. A
-	// recurring article and a cancellation need it.
+	Customer Customer `json:"customer,omitzero"`  // the buyer, who is found or created; only a new sale needs it
+	Template string   `json:"template"`           // the name of the present article
+	Articles int      `json:"articles,omitempty"` // how many of the article; default: 1
+	// The last paid day, as YYYY-MM-DD, or a moment in it (RFC 3339). For a perpetual article, it is the last day of
+	// updates. A recurring article and a cancellation need it.
 	PaidUntil string    `json:"paidUntil,omitempty"`
-	State     Payment   `json:"state"` // paid, canceled or refunded
+	State     Payment   `json:"state"` // the state of the payment
 	AsOf      time.Time `json:"asOf"`  // when the shop knew this: the time of its event, not of the request
 }
 
@@ -43,8 +43,9 @@ var payments = []Payment{Paid, Canceled, Refunded}
 
 // FactsTaken is the answer to [Facts].
 type FactsTaken struct {
-	Outcome     string      `json:"outcome"`     // sold, changed, unchanged, or outdated: newer facts are known
-	Entitlement Entitlement `json:"entitlement"` // with its code
+	// What happened: sold, changed, unchanged, or outdated (newer facts are known).
+	Outcome     string      `json:"outcome"`
+	Entitlement Entitlement `json:"entitlement"` // the license, with its activation code
 }
 
 // keptFacts are the newest facts of a sale.

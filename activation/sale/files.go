@@ -30,14 +30,14 @@ var Files = store.Kind[file]{Table: "files"}
 
 // File is a license file that was issued.
 type File struct {
-	Revision uint32         `json:"revision"`
-	Issued   time.Time      `json:"issued"`
-	By       string         `json:"by,omitempty"` // missing for customers
-	Reason   string         `json:"reason,omitempty"`
-	Servers  []license.UUID `json:"servers"`
-	KeyID    string         `json:"keyId"`
-	SHA256   string         `json:"sha256"`  // of the file, hexadecimal
-	Changes  []TermChange   `json:"changes"` // from the revision before
+	Revision uint32         `json:"revision"`         // the number of the file within its license, from 1
+	Issued   time.Time      `json:"issued"`           // when it was signed
+	By       string         `json:"by,omitempty"`     // who caused it; missing in answers to customers
+	Reason   string         `json:"reason,omitempty"` // why it was issued
+	Servers  []license.UUID `json:"servers"`          // the UUIDs of the servers that it is valid on
+	KeyID    string         `json:"keyId"`            // the fingerprint of the vendor's key, in hexadecimal
+	SHA256   string         `json:"sha256"`           // the file's checksum, in hexadecimal
+	Changes  []TermChange   `json:"changes"`          // the terms that differ from the previous revision
 }
 
 // View is the file as the API shows it.

@@ -49,14 +49,14 @@ type HostState struct {
 
 // Hosting is how a hosted entitlement stands.
 type Hosting struct {
-	Host    string    `json:"host,omitempty"`    // missing until a host with room answers
-	Project string    `json:"project,omitempty"` // its id on the host
+	Host    string    `json:"host,omitempty"`    // the name of its host; missing until a host with room answers
+	Project string    `json:"project,omitempty"` // the id of its project on the host
 	Waiting time.Time `json:"waiting,omitzero"`  // since when the host lacks a change; missing if it has all
 	Error   string    `json:"error,omitempty"`   // why the change was refused
 	// FirstDevice is when the host first served a device. It is noticed within 15 minutes.
 	FirstDevice time.Time `json:"firstDevice,omitzero"`
-	// Newer says that the host has a file that this server does not know, as after a restore. Only GET of one
-	// entitlement has it.
+	// The host has a file that this server does not know, as after a restore. Only GET of one entitlement has this
+	// field.
 	Newer bool `json:"newer,omitempty"`
 }
 

@@ -16,31 +16,35 @@ import (
 
 // Order makes an entitlement: of a template, of items, or of a template with changes.
 type Order struct {
-	// Customer is found by the organization, and made if it is not there. Without an
-	// organization it is found by its name and mail address, or else made.
+	// The buyer, who is found by the organization, or else by name and mail address. An unknown one is created.
 	Customer Customer `json:"customer"`
-	Template string   `json:"template,omitempty"`
-	Articles int      `json:"articles,omitempty"` // how many of it: each of its quotas counts so many times
-	Line     string   `json:"line,omitempty"`     // names the line of the order; "": the template does
-	// Terms are for all items, such as {"Quota": 50}; Items are changes of the template's
-	// items by ItemId, and further items.
-	Terms      signer.Terms   `json:"terms,omitempty"`
-	Items      []signer.Terms `json:"items,omitempty"`
-	FirstDay   string         `json:"firstDay,omitempty"`   // such as 2027-01-01; "" for today
-	LastDay    string         `json:"lastDay,omitempty"`    // "": the template's days later
-	SupportEnd string         `json:"supportEnd,omitempty"` // last day of support; "": the template's days later
-	ServersMax int            `json:"serversMax,omitempty"` // 0: as the template has it, or 1
-	MovesMax   *int           `json:"movesMax,omitempty"`   // missing: as the template has it
-	Devices    bool           `json:"devices,omitempty"`    // for single devices without a server, also if the template is not
-	Hosted     *bool          `json:"hosted,omitempty"`     // on a host of yours; missing: as the template has it
-	Order      string         `json:"order,omitempty"`      // number of the order in your shop
-	// ServerVersion is that of the customer's server, as its "muster --version" says; "": any. Terms of the template that it
-	// does not know are left out.
+	Template string   `json:"template,omitempty"` // the name of the article; without one, give items
+	Articles int      `json:"articles,omitempty"` // how many of the article; each of its quotas counts so many times
+	// Identifies the line of the order; default: the template identifies it.
+	Line string `json:"line,omitempty"`
+	// Terms for all items, under the names of the license file, such as {"Quota": 50}.
+	Terms signer.Terms `json:"terms,omitempty"`
+	// Terms for single items of the template, each with its ItemId. A new ItemId adds an item.
+	Items    []signer.Terms `json:"items,omitempty"`
+	FirstDay string         `json:"firstDay,omitempty"` // the first valid day, as YYYY-MM-DD; default: today
+	// The last valid day, as YYYY-MM-DD; default: by the template's duration.
+	LastDay    string `json:"lastDay,omitempty"`
+	SupportEnd string `json:"supportEnd,omitempty"` // the last day of support, as YYYY-MM-DD; default: by the template
+	// On how many servers it may be activated, 1 to 5; default: by the template, or 1.
+	ServersMax int `json:"serversMax,omitempty"`
+	// How often it may move to other servers, 0 to 1,000; default: by the template.
+	MovesMax *int  `json:"movesMax,omitempty"`
+	Devices  bool  `json:"devices,omitempty"` // for single devices without a server, also if the template is not
+	Hosted   *bool `json:"hosted,omitempty"`  // whether a host of yours serves it; default: by the template
+	// The number of the order in your shop. A repeated order gets the first sale again.
+	Order string `json:"order,omitempty"`
+	// The version of the customer's server, from "muster --version"; default: any. Terms of the template that it does
+	// not know are left out.
 	ServerVersion string `json:"serverVersion,omitempty"`
-	License       string `json:"license,omitempty"`  // id of the license; "": made of date and chance
-	Bindings      string `json:"bindings,omitempty"` // key, hardware or both; "" for both
-	Note          string `json:"note,omitempty"`
-	Draft         bool   `json:"draft,omitempty"` // don't hand it out yet
+	License       string `json:"license,omitempty"`  // the id for the new license; default: the date and a random part
+	Bindings      string `json:"bindings,omitempty"` // how its servers may be bound: key or hardware; default: both
+	Note          string `json:"note,omitempty"`     // a remark for the vendor's staff
+	Draft         bool   `json:"draft,omitempty"`    // don't hand it out yet
 
 	Row      string   `json:"-"` // see [Record.Row]
 	Contacts []string `json:"-"` // that the order gives; none: those of the stored customer

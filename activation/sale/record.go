@@ -87,48 +87,53 @@ var (
 
 // Entitlement is what a customer bought.
 type Entitlement struct {
-	License      string         `json:"license"` // id of the license, LicenseId in its files
-	Organization string         `json:"organization"`
-	Customer     string         `json:"customer,omitempty"` // name
-	State        State          `json:"state"`              // draft, active, suspended, revoked or ended
-	Template     string         `json:"template,omitempty"`
-	Order        string         `json:"order,omitempty"`
-	Note         string         `json:"note,omitempty"`
-	Trial        string         `json:"trial,omitempty"` // first, or extended; missing for no trial
-	Bindings     string         `json:"bindings,omitempty"`
-	Items        []signer.Terms `json:"items"`             // terms under the names of the license text
-	Devices      bool           `json:"devices,omitempty"` // it is for single devices, not for servers
-	Hosted       bool           `json:"hosted,omitempty"`  // a host of the vendor serves it
-	Hosting      *Hosting       `json:"hosting,omitempty"` // also after it has moved from there
-	ServersMax   int            `json:"serversMax"`
-	MovesMax     int            `json:"movesMax"`
-	Moves        int            `json:"moves"` // to other servers, so far
-	Servers      []license.UUID `json:"servers"`
-	Revision     uint32         `json:"revision"` // of the newest license file; 0: not activated yet
-	Activated    time.Time      `json:"activated,omitzero"`
-	Created      time.Time      `json:"created"`
-	LastDay      string         `json:"lastDay"`              // of the items, such as 2027-12-31
-	SupportEnd   string         `json:"supportEnd,omitempty"` // last day of support
-	Warnings     []string       `json:"warnings,omitempty"`   // what you hardly mean, such as a quota of 0; missing in lists
-	// Line names the line of the order, if the template does not: by the shop's name, or by the first article.
-	Line      string   `json:"line,omitempty"`
-	Articles  int      `json:"articles,omitempty"`  // how many were sold, if the order said so
-	Recurring bool     `json:"recurring,omitempty"` // LastDay is the paid day; it works a week longer unless it is canceled
-	Canceled  bool     `json:"canceled,omitempty"`
-	Contacts  []string `json:"contacts,omitempty"` // addresses that get its mails; missing: those of the customer
-	Repeated  bool     `json:"repeated,omitempty"` // in the answer to an order that was sold before
-	// Needs says which servers read the license; missing if all do. ServerVersion is that of the customer's server, if
-	// somebody gave it, and LeftOut the terms that an order or a change left out because that server does not know them.
-	Needs          *issue.Needs    `json:"needs,omitempty"`
-	ServerVersion  string          `json:"serverVersion,omitempty"`
-	LeftOut        []string        `json:"leftOut,omitempty"`
-	ServerContacts []ServerContact `json:"serverContacts,omitempty"` // servers that asked for newer revisions, the latest first
-	// Unbound are, in the answer to an order, the items that are not bound to machines because nothing named Machine.
+	License      string `json:"license"`            // id of the license, LicenseId in its files
+	Organization string `json:"organization"`       // the customer number in license files
+	Customer     string `json:"customer,omitempty"` // the name of the buyer
+	State        State  `json:"state"`              // the stage of the license's life
+	Template     string `json:"template,omitempty"` // the name of the article that is sold
+	Order        string `json:"order,omitempty"`    // the number of the order in your shop
+	Note         string `json:"note,omitempty"`     // a remark for the vendor's staff
+	// The kind of trial: first or extended; missing for other licenses.
+	Trial string `json:"trial,omitempty"`
+	// How its servers may be bound: key or hardware; missing: both.
+	Bindings string `json:"bindings,omitempty"`
+	// The terms of each item, under the names of the license file.
+	Items      []signer.Terms `json:"items"`
+	Devices    bool           `json:"devices,omitempty"` // it is for single devices, not for servers
+	Hosted     bool           `json:"hosted,omitempty"`  // a host of the vendor serves it
+	Hosting    *Hosting       `json:"hosting,omitempty"` // its state on the host, also after it has moved from there
+	ServersMax int            `json:"serversMax"`        // on how many servers it may be activated, 1 to 5
+	MovesMax   int            `json:"movesMax"`          // how often it may move to other servers, 0 to 1,000
+	Moves      int            `json:"moves"`             // how often it has moved to other servers
+	Servers    []license.UUID `json:"servers"`           // the UUIDs of the servers that it is activated for
+	// The number of the newest license file; 0: not activated yet.
+	Revision   uint32    `json:"revision"`
+	Activated  time.Time `json:"activated,omitzero"`   // when it was first activated
+	Created    time.Time `json:"created"`              // when it was sold
+	LastDay    string    `json:"lastDay"`              // the last valid day, as YYYY-MM-DD
+	SupportEnd string    `json:"supportEnd,omitempty"` // the last day of support, as YYYY-MM-DD
+	Warnings   []string  `json:"warnings,omitempty"`   // possible mistakes, such as a quota of 0; missing in lists
+	// Identifies the line of the order, if the template does not: the shop's name for it, or the first article.
+	Line     string `json:"line,omitempty"`
+	Articles int    `json:"articles,omitempty"` // how many were sold, if the order said so
+	// Its last day is the paid day; it works a week longer unless it is canceled.
+	Recurring bool         `json:"recurring,omitempty"`
+	Canceled  bool         `json:"canceled,omitempty"` // the subscription ends with its paid day
+	Contacts  []string     `json:"contacts,omitempty"` // addresses that get its mails; missing: those of the customer
+	Repeated  bool         `json:"repeated,omitempty"` // the order was sold before, and this is that sale
+	Needs     *issue.Needs `json:"needs,omitempty"`    // which servers read the license; missing if all do
+	// The version of the customer's server, if an order or a change gave it.
+	ServerVersion string `json:"serverVersion,omitempty"`
+	// The terms that were left out because the customer's server does not know them.
+	LeftOut []string `json:"leftOut,omitempty"`
+	// Servers that asked for newer revisions, the latest first.
+	ServerContacts []ServerContact `json:"serverContacts,omitempty"`
+	// In the answer to an order: the items that are not bound to machines because the term Machine was not given.
 	Unbound []string `json:"unbound,omitempty"`
-	// Code and the links are those of [ActivationCode]. They are there when an entitlement is made, and
-	// where its code is asked for.
-	Code    string `json:"code,omitempty"`
-	Link    string `json:"link,omitempty"`
+	Code    string   `json:"code,omitempty"` // the activation code; only in the answer to a sale
+	Link    string   `json:"link,omitempty"` // the URL of the customer's page; only with the code
+	// The link with the fingerprint of the signing key; give this one to the customer.
 	KeyLink string `json:"keyLink,omitempty"`
 }
 

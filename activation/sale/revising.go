@@ -132,10 +132,10 @@ func (e *Record) commonFields(a *licenseEdit, it license.Item, left bool, at int
 
 // TermChange is a term that changed, under its name in the license text.
 type TermChange struct {
-	Item   string `json:"item,omitempty"` // id; missing for a term of the whole license
-	Field  string `json:"field"`
-	Before string `json:"before,omitempty"`
-	After  string `json:"after,omitempty"`
+	Item   string `json:"item,omitempty"`   // the ItemId; missing for a term of the whole license
+	Field  string `json:"field"`            // the term's name in the license file, such as Quota
+	Before string `json:"before,omitempty"` // the old value; missing if the term is new
+	After  string `json:"after,omitempty"`  // the new value; missing if the term was removed
 }
 
 func termChanges(before, after []signer.Terms) []TermChange {

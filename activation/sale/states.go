@@ -64,8 +64,8 @@ func (e *Record) restored(a *licenseEdit, it *license.Item) (fields []license.Fi
 
 // NewState is where an entitlement is to stand.
 type NewState struct {
-	State  State  `json:"state"`
-	Reason string `json:"reason,omitempty"` // for the customer and the history
+	State  State  `json:"state"`            // the new state, which can't be draft
+	Reason string `json:"reason,omitempty"` // why it changes, for the customer and the history
 }
 
 // steps are the states that each state may be followed by.

@@ -15,31 +15,34 @@ import (
 
 // Template is what a new entitlement begins as: an article of the vendor's price list.
 type Template struct {
-	Name        string `json:"name"`
-	Description string `json:"description,omitempty"`
-	// Model is perpetual, subscription, floating, node-locked, named-user or pay-per-use; it fills in what the items leave
-	// out. The model trial does that too, and is kept as Trial.
+	// Identifies the article in orders; a request takes it from the path.
+	Name        string `json:"name" api:"optional"`
+	Description string `json:"description,omitempty"` // what the article is, for people
+	// The license model, which fills in terms that the items leave out: perpetual, subscription, floating, node-locked,
+	// named-user, pay-per-use or trial. The last one is stored as the field trial.
 	Model string `json:"model,omitempty"`
-	// Items have the terms of the license text, but for Start and Expiry, which follow from
-	// the order. What is left out there, such as Quota, the order has to give.
+	// The terms of each item, under the names of the license file. Start and Expiry follow from the order. If Quota is
+	// left out, the order has to give it.
 	Items []signer.Terms `json:"items"`
-	// Defaults complete the items of each sale: free-cap, free-cap-unless-offline-for, machine-bound and
+	// Rules that complete the items of each sale: free-cap, free-cap-unless-offline-for, machine-bound and
 	// trial-without-grace. If they are missing, an existing template keeps its own, and a new one gets the server's.
 	Defaults issue.Defaults `json:"defaults,omitzero"`
-	// How long it lasts, and for how long there is support, in months or days. Neither: the order
-	// says, and there is no support.
+	// How many months a license lasts; without months and days, the order says it.
 	Months        int `json:"months,omitempty"`
-	Days          int `json:"days"`
-	SupportMonths int `json:"supportMonths,omitempty"`
-	SupportDays   int `json:"supportDays,omitempty"`
-	// UpdatesMonths gives each sale the term UpdatesUntil, so many months after its first day.
+	Days          int `json:"days" api:"optional"`     // how many days a license lasts, instead of months
+	SupportMonths int `json:"supportMonths,omitempty"` // how many months of support a sale includes
+	SupportDays   int `json:"supportDays,omitempty"`   // how many days of support a sale includes, instead of months
+	// Each sale gets the term UpdatesUntil, so many months after its first day.
 	UpdatesMonths int `json:"updatesMonths,omitempty"`
 
-	ServersMax int  `json:"serversMax"`        // 1 to 5
-	MovesMax   int  `json:"movesMax"`          // to other servers
-	Trial      bool `json:"trial,omitempty"`   // at most 30 days [FILE-4]
-	Devices    bool `json:"devices,omitempty"` // for single devices without a server: device licenses [ALONE-2]
-	Hosted     bool `json:"hosted,omitempty"`  // on a host of yours: buyers need only their activation code [HOST-1]
+	// On how many servers a license may be activated, 1 to 5; default: 1.
+	ServersMax int `json:"serversMax" api:"optional"`
+	// How often a license may move to other servers, 0 to 1,000; default: 0.
+	MovesMax int  `json:"movesMax" api:"optional"`
+	Trial    bool `json:"trial,omitempty"`   // its licenses are trials of at most 30 days [FILE-4]
+	Devices  bool `json:"devices,omitempty"` // for single devices without a server: device licenses [ALONE-2]
+	// A host of yours serves its licenses: buyers need only their activation code [HOST-1].
+	Hosted bool `json:"hosted,omitempty"`
 	// Recurring is for a hosted article that is paid by itself, such as monthly by card. Its licenses work for a week
 	// after the paid day, and their buyers get no reminders and no mails about payments [SALE-4].
 	Recurring bool `json:"recurring,omitempty"`
@@ -47,7 +50,7 @@ type Template struct {
 	// With 0, it is not offered.
 	DailyTrials int `json:"dailyTrials,omitempty"`
 
-	Warnings []string `json:"warnings,omitempty"` // in the answer to a change; never stored
+	Warnings []string `json:"warnings,omitempty"` // terms without an effect; only in the answer to a change
 }
 
 // Templates are all articles.
@@ -229,11 +232,12 @@ func (t *Template) soldItem(item signer.Terms) signer.Terms {
 
 // Product is what the vendor licenses. An empty list allows anything.
 type Product struct {
-	Code     string   `json:"code"` // that applications pass
-	Name     string   `json:"name"`
-	Versions []string `json:"versions,omitempty"` // major versions
-	Editions []string `json:"editions,omitempty"`
-	Modules  []string `json:"modules,omitempty"`
+	// The product code that applications pass; a request takes it from the path.
+	Code     string   `json:"code" api:"optional"`
+	Name     string   `json:"name" api:"optional"` // what people call the product; default: its code
+	Versions []string `json:"versions,omitempty"`  // the major versions that items may name; empty: any
+	Editions []string `json:"editions,omitempty"`  // the editions that items may name; empty: any
+	Modules  []string `json:"modules,omitempty"`   // the modules that items may name; empty: any
 }
 
 // Products are all products.

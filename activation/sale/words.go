@@ -14,12 +14,12 @@ import (
 
 // ItemSummary is an item in words.
 type ItemSummary struct {
-	ID      string `json:"id"`
+	ID      string `json:"id"`      // the ItemId, which is unique within the license
 	Title   string `json:"title"`   // its description, or else the name of its product
-	Allows  string `json:"allows"`  // such as "Barcode Reader with QR for 25 devices"
-	Text    string `json:"text"`    // the same, beginning with the title
-	LastDay string `json:"lastDay"` // such as "2027-12-31 UTC", or "never"
-	// Sentence is for pages and mails, such as "PhotoFix for 1 device, until 25 Dec 2027".
+	Allows  string `json:"allows"`  // what it permits, such as "Barcode Reader with QR for 25 devices"
+	Text    string `json:"text"`    // what it permits, beginning with the title
+	LastDay string `json:"lastDay"` // its end in words, such as "2027-12-31 UTC" or "never"
+	// The item for pages and mails, such as "PhotoFix for 1 device, until 25 Dec 2027".
 	Sentence string `json:"sentence"`
 }
 
@@ -123,12 +123,12 @@ func (c TermChange) InWords() TermChange {
 
 // Standing is how a whole license stands today, in the words that buyers and staff read.
 type Standing struct {
-	Text string `json:"text"` // active, not started, in grace, ended, revoked, suspended or draft
-	Tone string `json:"tone"` // good, near, bad or idle
+	Text string `json:"text"` // one of active, not started, in grace, ended, revoked, suspended and draft
+	Tone string `json:"tone"` // the color of the text: good, near, bad or idle
 	// Notice says why the license is not simply active, such as "The license ended on 25 Dec 2027."
 	Notice  string `json:"notice,omitempty"`
-	LastDay string `json:"lastDay"`         // such as "25 Dec 2027", or "no end date"
-	Grace   string `json:"grace,omitempty"` // such as "keeps working until 1 Jan 2028"
+	LastDay string `json:"lastDay"`         // its end in words, such as "25 Dec 2027" or "no end date"
+	Grace   string `json:"grace,omitempty"` // the time after the end, such as "keeps working until 1 Jan 2028"
 }
 
 // Standing describes the entitlement at a Unix second.

@@ -91,15 +91,15 @@ var columnFields = map[string]string{
 
 // ImportedColumn is a column of a table, and how it was read.
 type ImportedColumn struct {
-	Title   string `json:"title"`
+	Title   string `json:"title"`             // the column's heading in the file
 	Example string `json:"example,omitempty"` // its first value
-	Field   string `json:"field,omitempty"`   // missing: it is not used
+	Field   string `json:"field,omitempty"`   // the field that it is read as; missing if it is not used
 }
 
 // TableLine is the beginning of a line of a table.
 type TableLine struct {
-	Line int    `json:"line"`
-	Text string `json:"text"`
+	Line int    `json:"line"` // its number in the file, from 1
+	Text string `json:"text"` // the beginning of the line
 }
 
 // layoutOf reads the parameters with which a caller chooses the header and the columns.

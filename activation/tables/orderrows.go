@@ -16,13 +16,13 @@ import (
 
 // ImportedSale is a row of orders as it will be sold.
 type ImportedSale struct {
-	Template    string `json:"template"`
-	Quantity    string `json:"quantity"` // of each item, such as "25 devices at a time"
-	FirstDay    string `json:"firstDay"`
-	LastDay     string `json:"lastDay"`
-	Order       string `json:"order,omitempty"`
-	Devices     bool   `json:"devices,omitempty"` // for single devices without a server
-	Hosted      bool   `json:"hosted,omitempty"`
+	Template    string `json:"template"`              // the name of the article that is sold
+	Quantity    string `json:"quantity"`              // the quota of each item, such as "25 devices at a time"
+	FirstDay    string `json:"firstDay"`              // the first valid day, as YYYY-MM-DD
+	LastDay     string `json:"lastDay"`               // the last valid day, as YYYY-MM-DD
+	Order       string `json:"order,omitempty"`       // the number of the order in your shop
+	Devices     bool   `json:"devices,omitempty"`     // for single devices without a server
+	Hosted      bool   `json:"hosted,omitempty"`      // a host of yours will serve it
 	NewCustomer bool   `json:"newCustomer,omitempty"` // the import makes the customer
 }
 

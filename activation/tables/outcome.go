@@ -13,25 +13,28 @@ import (
 
 // Imported is what an import did or, with dryRun, what it would do.
 type Imported struct {
-	Rows      int           `json:"rows"`
-	New       int           `json:"new"`
-	Changed   int           `json:"changed"`
-	Unchanged int           `json:"unchanged"`
-	Refused   int           `json:"refused,omitempty"` // with dryRun; otherwise nothing is imported then
-	Unpaid    int           `json:"unpaid,omitempty"`  // rows that are not sold, since they are unpaid or refunded
-	Mails     int           `json:"mails"`             // with activation codes, one for each sale and address
-	Unused    []string      `json:"unused,omitempty"`  // columns that mean nothing here
-	Skipped   []TableLine   `json:"skipped,omitempty"` // totals and footers
-	List      []ImportedRow `json:"list,omitempty"`    // with dryRun
-	// Doubts are, with dryRun, columns that may have been misunderstood. The import then needs the parameter columns.
+	Rows      int `json:"rows"`      // how many rows were read
+	New       int `json:"new"`       // how many rows add a customer or a sale
+	Changed   int `json:"changed"`   // how many rows change a stored record
+	Unchanged int `json:"unchanged"` // how many rows are stored already
+	// With dryRun: how many rows have a fault. One such row refuses a real import.
+	Refused int `json:"refused,omitempty"`
+	Unpaid  int `json:"unpaid,omitempty"` // how many rows are not sold, since they are unpaid or refunded
+	// How many mails with activation codes are sent, one for each sale and address.
+	Mails   int           `json:"mails"`
+	Unused  []string      `json:"unused,omitempty"`  // the titles of the columns that are ignored
+	Skipped []TableLine   `json:"skipped,omitempty"` // the lines that are ignored as totals and footers
+	List    []ImportedRow `json:"list,omitempty"`    // with dryRun: the result of each row
+	// With dryRun: columns that may have been misunderstood. The import then needs the parameter columns.
 	Doubts []string `json:"doubts,omitempty"`
-	// Warnings name columns that the parameter columns leaves unused, and that may show unpaid or old orders.
+	// Columns that the parameter columns leaves unused, and that may show unpaid or old orders.
 	Warnings []string `json:"warnings,omitempty"`
 
-	// How the table was read, with dryRun. The parameters header and columns choose otherwise.
-	Header  int              `json:"header,omitempty"` // line of the titles; missing: there is none
+	// With dryRun: the number of the line with the titles; missing if there is none.
+	Header int `json:"header,omitempty"`
+	// With dryRun: the first lines of the file, to choose a header from.
 	Top     []TableLine      `json:"top,omitempty"`
-	Columns []ImportedColumn `json:"columns,omitempty"`
+	Columns []ImportedColumn `json:"columns,omitempty"` // with dryRun: how each column was read
 }
 
 // RowState is what an import does with a row.
@@ -48,16 +51,16 @@ const (
 
 // ImportedRow is a row of a table.
 type ImportedRow struct {
-	Line   int      `json:"line"` // in the file
-	Name   string   `json:"name"` // of the customer
-	State  RowState `json:"state"`
+	Line   int      `json:"line"`             // its number in the file, from 1
+	Name   string   `json:"name"`             // the name of the buyer
+	State  RowState `json:"state"`            // what the import does with the row
 	Detail string   `json:"detail,omitempty"` // what changes, or why the row is refused
 	Column string   `json:"column,omitempty"` // title of the column that is refused
 
-	Organization string        `json:"organization,omitempty"` // missing: the import makes one
-	Contacts     []string      `json:"contacts,omitempty"`     // of the customer, or of a new sale
-	Mails        int           `json:"mails,omitempty"`        // that the import sends for this row
-	Sale         *ImportedSale `json:"sale,omitempty"`         // in a table of orders
+	Organization string        `json:"organization,omitempty"` // the customer number; missing if the import assigns one
+	Contacts     []string      `json:"contacts,omitempty"`     // the mail addresses of the customer, or of a new sale
+	Mails        int           `json:"mails,omitempty"`        // how many mails the import sends for this row
+	Sale         *ImportedSale `json:"sale,omitempty"`         // what the row sells; only in a table of orders
 
 	problem *web.Problem
 }

@@ -61,14 +61,16 @@ var policy = accounts.Policy{
 
 // AccountChange is [accounts.AccountChange] as this API has it.
 type AccountChange struct {
+	// What the account may do: viewer (the default of a new account) or admin.
 	Role     accounts.Role `json:"role,omitempty"`
-	Password string        `json:"password,omitempty"`
+	Password string        `json:"password,omitempty"` // the new password; required for a new account
 }
 
 // Setup exchanges the one-time code for the account "admin" and a session. Without a password, it is
 // exchanged for a token [OPS-2].
 type Setup struct {
-	Code     string `json:"code"`
+	Code string `json:"code"` // the one-time code from the file setup-code in the data directory
+	// The password for the account admin; without one, the answer is a token.
 	Password string `json:"password,omitempty"`
 }
 

@@ -40,16 +40,16 @@ func (r Rule) isEvent() bool {
 
 // Thresholds say when to tell. Those of Expiry are days, the others percents.
 type Thresholds struct {
-	Seats      []uint64 `json:"seats"`
-	DailySeats []uint64 `json:"dailySeats"`
-	Uses       []uint64 `json:"uses"`
-	Overuse    []uint64 `json:"overuse"`
-	Failures   []uint64 `json:"failures"`
-	// FailureDevicesMin is how many distinct devices must have asked before a share
-	// of failures says anything.
+	Seats      []uint64 `json:"seats"`      // percents of the quota of device and server items, 1 to 1,000
+	DailySeats []uint64 `json:"dailySeats"` // percents of the quota of device-daily and floating items, 1 to 1,000
+	Uses       []uint64 `json:"uses"`       // percents of the quota of scans or pages, 1 to 1,000
+	Overuse    []uint64 `json:"overuse"`    // percents of the overuse budget, 1 to 1,000
+	// Percents of a project's requests that were refused in 24 hours, 1 to 100.
+	Failures []uint64 `json:"failures"`
+	// How many different devices must have asked before failures cause an alert.
 	FailureDevicesMin uint64   `json:"failureDevicesMin"`
-	ExpiryDays        []uint64 `json:"expiryDays"`
-	RunsOutDays       []uint64 `json:"runsOutDays"`
+	ExpiryDays        []uint64 `json:"expiryDays"`  // days before an item expires, 0 to 3,650
+	RunsOutDays       []uint64 `json:"runsOutDays"` // days before a quota is forecast to run out, 1 to 3,650
 }
 
 // Defaults are the thresholds of a new server.

@@ -60,11 +60,11 @@ type known struct {
 // Ticket is what a browser keeps while it is at the provider. Nobody else can finish what it
 // began.
 type Ticket struct {
-	State    string `json:"state"`
-	Nonce    string `json:"nonce"`
-	Verifier string `json:"verifier"` // of PKCE
-	Back     string `json:"back"`     // where it comes back to
-	Until    int64  `json:"until"`    // unix seconds
+	State    string `json:"state"`    // the random state parameter of OAuth 2.0
+	Nonce    string `json:"nonce"`    // the random value that the ID token has to contain
+	Verifier string `json:"verifier"` // the code verifier of PKCE
+	Back     string `json:"back"`     // the URL to which the provider sends the browser back
+	Until    int64  `json:"until"`    // when the ticket ends, in unix seconds
 }
 
 // Person is the user who came back from the provider.
@@ -219,15 +219,18 @@ const MailClaim = "email"
 
 // Settings say which provider is asked, and what its groups may do.
 type Settings struct {
-	Issuer       string         `json:"issuer"` // URL; its configuration is found below it
-	ClientID     string         `json:"clientId"`
-	ClientSecret string         `json:"clientSecret,omitempty"` // none: a public client
-	Trust        outbound.Trust `json:"trust,omitzero"`
-	NameClaim    string         `json:"nameClaim"`   // what people are called here; [NameClaim] by default
-	GroupsClaim  string         `json:"groupsClaim"` // [GroupsClaim] by default
-	Scopes       []string       `json:"scopes,omitempty"`
-	Admins       []string       `json:"admins"` // groups that may change things
-	Viewers      []string       `json:"viewers"`
+	Issuer   string `json:"issuer"`   // the URL of the OpenID Connect provider
+	ClientID string `json:"clientId"` // the id under which the provider knows this server
+	// The stored secret, which is in no answer; a request sets it with the field secret.
+	ClientSecret string         `json:"clientSecret,omitempty"`
+	Trust        outbound.Trust `json:"trust,omitzero"` // which TLS certificate of the other side is accepted
+	// The claim with a person's name; default: preferred_username.
+	NameClaim   string   `json:"nameClaim" api:"optional"`
+	GroupsClaim string   `json:"groupsClaim" api:"optional"` // the claim with a person's groups; default: groups
+	Scopes      []string `json:"scopes,omitempty"`           // scopes to ask for, besides openid, profile and email
+	// The groups that may change things; give at least one group here or in viewers.
+	Admins  []string `json:"admins" api:"optional"`
+	Viewers []string `json:"viewers" api:"optional"` // the groups that may only read
 }
 
 // Check completes what may be left out and says what is wrong, as an [outbound.Fault].

@@ -17,12 +17,14 @@ import (
 // Forecast says when the quota or the overuse budget of an item is used up, or all of its seats are held, if things go
 // on as before [PLAN-1].
 type Forecast struct {
-	Text   string `json:"text"`             // the whole in a sentence
-	Method string `json:"method,omitempty"` // how it was made [PLAN-6]
-	// Day is when the quota is used up, between Early and Late in four of five cases. None of them
-	// is given if the quota lasts until the license ends, or with too little history.
-	Day          string `json:"day,omitempty"`
-	Early        string `json:"early,omitempty"`
+	Text   string `json:"text"`             // the forecast in a sentence
+	Method string `json:"method,omitempty"` // how it was calculated, in words [PLAN-6]
+	// The day on which the quota is used up, as YYYY-MM-DD; missing if it lasts until the license ends, or with too
+	// little history.
+	Day string `json:"day,omitempty"`
+	// The first day of the range that is right in four of five cases, as YYYY-MM-DD.
+	Early string `json:"early,omitempty"`
+	// The last day of the range that is right in four of five cases, as YYYY-MM-DD.
 	Late         string `json:"late,omitempty"`
 	BeforeExpiry bool   `json:"beforeExpiry"` // the quota ends before the license does, or before it starts again
 }

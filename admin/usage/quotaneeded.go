@@ -16,17 +16,17 @@ import (
 
 // QuotaNeeded says how large a quota would have been enough [PLAN-2].
 type QuotaNeeded struct {
-	Text   string      `json:"text"`   // the whole in a sentence
-	Method string      `json:"method"` // how it was made [PLAN-6]
-	Steps  []QuotaStep `json:"steps"`  // the first one covers all that was needed
+	Text   string      `json:"text"`   // the result in a sentence
+	Method string      `json:"method"` // how it was calculated, in words [PLAN-6]
+	Steps  []QuotaStep `json:"steps"`  // possible quotas; the first one covers all demand
 	// Incomplete says that a part of the history is lost. Steps then follow from the rest, and are no advice [SOLD-5].
 	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // QuotaStep is a quota and for how long more was needed.
 type QuotaStep struct {
-	Quota   uint64 `json:"quota"`
-	Minutes int    `json:"minutes"`
+	Quota   uint64 `json:"quota"`   // a possible number of seats
+	Minutes int    `json:"minutes"` // for how many minutes more seats were needed
 }
 
 // quotaNeededDays is how far quotaNeeded looks back.

@@ -29,29 +29,29 @@ func DeviceLabel(c *engine.Core, uuid [16]byte) string {
 // Record is one of the latest reports, authorizations or denials of a project
 // and day; about 1,000 of each are kept, for 35 days [STAT-1], [STAT-4].
 type Record struct {
-	Time    time.Time `json:"time"`
-	Kind    string    `json:"kind"` // report, authorization, denial
-	Project string    `json:"project"`
-	Device  string    `json:"device"`          // client UUID; of a refused handshake it may be unknown
-	Label   string    `json:"label,omitempty"` // by which people know the device
-	Item    string    `json:"item,omitempty"`
-	Slot    time.Time `json:"slot,omitzero"`    // of a report's first line
+	Time    time.Time `json:"time"`             // when the server got the request
+	Kind    string    `json:"kind"`             // one of report, authorization and denial
+	Project string    `json:"project"`          // the project's id, such as 200001-100001
+	Device  string    `json:"device"`           // the client UUID; it may be unknown after a refused handshake
+	Label   string    `json:"label,omitempty"`  // what people call the device
+	Item    string    `json:"item,omitempty"`   // the item, as LicenseId/ItemId
+	Slot    time.Time `json:"slot,omitzero"`    // the beginning of the 3 minutes in which a report's first use happened
 	Count   uint32    `json:"count,omitempty"`  // scans or pages of a report, instances of an authorization
-	Module  string    `json:"module,omitempty"` // of a report
-	Code    int       `json:"code,omitempty"`   // of a denial
-	State   string    `json:"state,omitempty"`  // of a report: disputed, or rejected after it was counted
+	Module  string    `json:"module,omitempty"` // the module that a report names
+	Code    int       `json:"code,omitempty"`   // the error code of a denial, such as 120
+	State   string    `json:"state,omitempty"`  // for a report: disputed, or rejected after it was counted
 	Text    string    `json:"text,omitempty"`   // what the code means
 
-	// Cause tells the reasons behind a code apart: quota, cap, reserve, waiters, loans, set-aside, idle or revoked [SOLD-2].
+	// The reason behind the code: quota, cap, reserve, waiters, loans, set-aside, idle or revoked [SOLD-2].
 	Cause     string `json:"cause,omitempty"`
-	CauseText string `json:"causeText,omitempty"` // such as "Lab has reached its cap of 3"
+	CauseText string `json:"causeText,omitempty"` // the cause in words, such as "Lab has reached its cap of 3"
 }
 
 // RecordList is the answer to GET records, newest first.
 type RecordList struct {
 	Label   string   `json:"label,omitempty"` // the label of a device that was never served
-	Records []Record `json:"records"`
-	// KnownFrom is given if records of earlier days were given up: there may have been more [SOLD-5].
+	Records []Record `json:"records"`         // the matching records, newest first
+	// Records before this day (YYYY-MM-DD) were deleted, so there may have been more; missing if none is lost [SOLD-5].
 	KnownFrom string `json:"knownFrom,omitempty"`
 }
 
@@ -123,11 +123,11 @@ func (l *RecordList) sort() {
 
 // ChosenReport names one report by the fields that the device's history shows.
 type ChosenReport struct {
-	Time   time.Time `json:"time"`
-	Item   string    `json:"item"` // LicenseId/ItemId
-	Slot   time.Time `json:"slot"`
-	Count  uint32    `json:"count"`
-	Module string    `json:"module"`
+	Time   time.Time `json:"time"`   // when the report arrived, from its record
+	Item   string    `json:"item"`   // the item, as LicenseId/ItemId
+	Slot   time.Time `json:"slot"`   // the slot of the use, from its record
+	Count  uint32    `json:"count"`  // the number of scans or pages, from its record
+	Module string    `json:"module"` // the module that was used, from its record
 }
 
 // Choice names the report of a record.

@@ -14,17 +14,17 @@ import (
 
 // RefusedDevices is the answer to GET refused-devices, newest first.
 type RefusedDevices struct {
-	Days    int             `json:"days"` // how many days the list covers
-	Devices []RefusedDevice `json:"devices"`
-	// KnownFrom is given if records of earlier days were given up: there may have been more [SOLD-5].
+	Days    int             `json:"days"`    // how many days the list covers
+	Devices []RefusedDevice `json:"devices"` // each device with its latest refusal, newest first
+	// Records before this day (YYYY-MM-DD) were deleted, so there may have been more; missing if none is lost [SOLD-5].
 	KnownFrom string `json:"knownFrom,omitempty"`
 }
 
 // RefusedDevice is a device that was refused, and not authorized since through the same project.
 type RefusedDevice struct {
 	Record           // the newest refusal
-	Since  time.Time `json:"since"` // the first of the latest refusals with this code
-	Times  int       `json:"times"`
+	Since  time.Time `json:"since"` // when the present series of refusals with this code began
+	Times  int       `json:"times"` // how many refusals that series has
 	// QueuePosition is where it waits for a seat of the item now, from 1 [WAIT-1].
 	QueuePosition int `json:"queuePosition,omitempty"`
 }

@@ -11,12 +11,12 @@ import (
 
 // Renewal is an item that ends soon, or has ended lately.
 type Renewal struct {
-	Item   string    `json:"item"`  // LicenseId/ItemId
-	Title  string    `json:"title"` // its name for people
-	Sold   string    `json:"sold"`  // its quota in words
-	Vendor string    `json:"vendor"`
-	State  string    `json:"state"` // active, in grace or expired
-	Expiry time.Time `json:"expiry"`
+	Item   string    `json:"item"`   // the item, as LicenseId/ItemId
+	Title  string    `json:"title"`  // its name for people
+	Sold   string    `json:"sold"`   // its quota in words
+	Vendor string    `json:"vendor"` // the name of the company that signs licenses
+	State  string    `json:"state"`  // one of active, in grace and expired
+	Expiry time.Time `json:"expiry"` // when the item expires, and its grace begins
 }
 
 // A renewal is due from renewSoon before the expiry until renewLate after the grace.

@@ -15,62 +15,62 @@ import (
 
 // Report is what was used of each item in a period.
 type Report struct {
-	Period  string       `json:"period"` // 2026-11, 2026-Q4, 2026 or term
-	Title   string       `json:"title"`  // the period for people, such as "November 2026"
-	Company string       `json:"company,omitempty"`
-	From    time.Time    `json:"from,omitzero"` // first day; missing: each item since its start
-	To      time.Time    `json:"to"`            // last day
-	Made    time.Time    `json:"made"`
-	Items   []ItemReport `json:"items"`
+	Period  string       `json:"period"`            // what the report covers, such as 2026-11, 2026-Q4, 2026 or term
+	Title   string       `json:"title"`             // the period for people, such as "November 2026"
+	Company string       `json:"company,omitempty"` // the operator's company, if its name was set
+	From    time.Time    `json:"from,omitzero"`     // the first day of the period; missing: each item since its start
+	To      time.Time    `json:"to"`                // the last day of the period
+	Made    time.Time    `json:"made"`              // when the report was calculated
+	Items   []ItemReport `json:"items"`             // the use of each item
 	// ProjectsLeftOut says that some items lack their projects, as there are too many: ask for fewer items.
 	ProjectsLeftOut bool `json:"projectsLeftOut,omitempty"`
-	// Renewals are those that are due today, whatever the period. The first page has them for all pages.
+	// The items that end soon or have just ended, whatever the period; only on the first page.
 	Renewals []Renewal `json:"renewals,omitempty"`
-	Method   string    `json:"method"`         // how the numbers were made [PLAN-6]
-	Next     uint32    `json:"next,omitempty"` // give it as "after" for more
+	Method   string    `json:"method"` // how the numbers were made [PLAN-6]
+	// Send it as the parameter "after" for the next page; missing on the last page.
+	Next uint32 `json:"next,omitempty"`
 }
 
 // ItemReport is what was used of an item.
 type ItemReport struct {
-	Item        string `json:"item"`  // LicenseId/ItemId
-	Title       string `json:"title"` // its name for people
-	Sold        string `json:"sold"`  // its quota in words
-	Description string `json:"description,omitempty"`
-	Product     string `json:"product"`
-	ChargeWay   string `json:"chargeWay"`
-	Quota       uint64 `json:"quota"`
-	// UsedText is Used in words, such as "up to 3 of 3 in use".
-	UsedText string    `json:"usedText"`
-	Used     uint64    `json:"used"`             // charged scans or pages, or the most in use at a time
-	Before   *uint64   `json:"before,omitempty"` // Used in the period before
-	Refused  int       `json:"refused"`          // devices that found no room, as far as it is known
-	LastDay  string    `json:"lastDay"`
-	Expiry   time.Time `json:"expiry"`
-	Outlook  string    `json:"outlook,omitempty"` // when it runs out, as it looks today
-	Advice   string    `json:"advice"`            // what to do next
-	// RefusedSince is the first day of which Refused is known; missing: it is known of the whole period.
+	Item        string    `json:"item"`                  // the item, as LicenseId/ItemId
+	Title       string    `json:"title"`                 // its name for people
+	Sold        string    `json:"sold"`                  // its quota in words
+	Description string    `json:"description,omitempty"` // the vendor's name for the item
+	Product     string    `json:"product"`               // the product code that applications pass
+	ChargeWay   string    `json:"chargeWay"`             // what the quota counts
+	Quota       uint64    `json:"quota"`                 // the licensed number of uses or seats
+	UsedText    string    `json:"usedText"`              // the use in words, such as "up to 3 of 3 in use"
+	Used        uint64    `json:"used"`                  // charged scans or pages, or the most in use at a time
+	Before      *uint64   `json:"before,omitempty"`      // the field used, for the previous period
+	Refused     int       `json:"refused"`               // how many devices found no room, as far as it is known
+	LastDay     string    `json:"lastDay"`               // the item's last valid day, for people
+	Expiry      time.Time `json:"expiry"`                // when the item expires, and its grace begins
+	Outlook     string    `json:"outlook,omitempty"`     // when it runs out, as it looks today
+	Advice      string    `json:"advice"`                // what to do next
+	// The first day for which refusals are known, as YYYY-MM-DD; missing if the whole period is known.
 	RefusedSince string `json:"refusedSince,omitempty"`
-	// Rejected are the scans or pages of the period that an operator has rejected. RejectedUndated were rejected with an older
-	// release, which kept no day: only the report "term" leaves them out of Used.
-	Rejected        uint64 `json:"rejected,omitempty"`
+	Rejected     uint64 `json:"rejected,omitempty"` // the scans or pages of the period that an operator has rejected
+	// Scans or pages that were rejected with an older release, which kept no day. Only the period term leaves them out
+	// of used.
 	RejectedUndated uint64 `json:"rejectedUndated,omitempty"`
-	// NotReported is the part of Used that was set aside for devices and never reported [SCAN-4].
+	// The part of used that was set aside for devices and never reported [SCAN-4].
 	NotReported uint64 `json:"notReported,omitempty"`
 	// Suggested is the quota to order next, by recent use, whatever the period; missing if that is not known.
 	Suggested uint64 `json:"suggested,omitempty"`
 
-	// Every is month or year if the quota starts again. MostInPeriod is then the use of the busiest such period that the
-	// report touches, also on days outside of the report [PER-1].
-	Every        string `json:"every,omitempty"`
+	Every string `json:"every,omitempty"` // month or year: the quota starts again [PER-1]
+	// If the quota starts again: the scans or pages of the busiest month or year that the report touches, also on days
+	// outside of the report.
 	MostInPeriod uint64 `json:"mostInPeriod,omitempty"`
-	Queue        *Waits `json:"queue,omitempty"` // missing if no device waited for a seat [WAIT-1]
+	Queue        *Waits `json:"queue,omitempty"` // the waiting for seats; missing if no device waited [WAIT-1]
 
-	Earlier *uint64 `json:"earlier,omitempty"` // like Before, of the period before that one
+	Earlier *uint64 `json:"earlier,omitempty"` // the field used, for the period before the previous one
 	// NotKnown names the fields whose history is lost in part: used, before, earlier, mostInPeriod, queue, rejected,
 	// notReported or suggested. They are missing, or not reliable [SOLD-5].
 	NotKnown []string `json:"notKnown,omitempty"`
 
-	Projects []ProjectUse `json:"projects,omitempty"` // with byProject, those that used it, the busiest first
+	Projects []ProjectUse `json:"projects,omitempty"` // with byProject: the projects that used it, the busiest first
 
 	overQuota   int  // devices among Refused for which the quota was too small
 	runsOut     bool // the forecast ends before the license does

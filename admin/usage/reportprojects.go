@@ -12,10 +12,12 @@ import (
 
 // ProjectUse is what was used of an item through one project.
 type ProjectUse struct {
-	Project  string `json:"project,omitempty"` // id; missing for projects that no longer have the item
-	Name     string `json:"name"`
-	Used     uint64 `json:"used"`     // like the item's. The peaks of projects may add up to more than the item's peak
-	UsedText string `json:"usedText"` // such as "up to 3 of 10 in use"
+	Project string `json:"project,omitempty"` // the project's id; missing for projects that no longer have the item
+	Name    string `json:"name"`              // what people call the project
+	// Charged scans or pages, or the most in use at a time. The peaks of projects may add up to more than the item's
+	// peak.
+	Used     uint64 `json:"used"`
+	UsedText string `json:"usedText"` // the use in words, such as "up to 3 of 10 in use"
 }
 
 // projectPairsMax bounds the pairs of a project and an item that one report reads.

@@ -17,14 +17,14 @@ import (
 // Statistics is a measure over time [STAT-1]. It reads the same counters
 // that enforce quotas [STAT-3].
 type Statistics struct {
-	Measure     string     `json:"measure"`
-	Grain       string     `json:"grain"`
-	Project     string     `json:"project,omitempty"`
-	Item        string     `json:"item,omitempty"`
-	Zone        string     `json:"zone"` // the time zone of the days
-	Accumulated bool       `json:"accumulated"`
-	Times       []int64    `json:"times"` // begin of each interval, unix seconds
-	Series      []DataLine `json:"series"`
+	Measure     string     `json:"measure"`           // what is counted; see the parameter measure
+	Grain       string     `json:"grain"`             // the length of an interval: day, hour or slot (3 minutes)
+	Project     string     `json:"project,omitempty"` // the project that the request named
+	Item        string     `json:"item,omitempty"`    // the item that the request named
+	Zone        string     `json:"zone"`              // the time zone of the days
+	Accumulated bool       `json:"accumulated"`       // each value includes all earlier ones
+	Times       []int64    `json:"times"`             // the beginning of each interval, in unix seconds
+	Series      []DataLine `json:"series"`            // the lines of the chart, the largest first
 	// Unmetered is the part of the uses on items that are not charged by use.
 	Unmetered uint64 `json:"unmetered,omitempty"`
 	// NotKnown are the times whose history is lost. Their values are not reliable, nor are the totals [SOLD-5].
@@ -33,8 +33,8 @@ type Statistics struct {
 
 // TimeRange names some of a statistic's times. Both ends are included.
 type TimeRange struct {
-	First int64 `json:"first"`
-	Last  int64 `json:"last"`
+	First int64 `json:"first"` // the beginning of the first interval, in unix seconds
+	Last  int64 `json:"last"`  // the beginning of the last interval, in unix seconds
 }
 
 // Known says whether the values at an index of Times can be relied on.
@@ -45,14 +45,13 @@ func (s *Statistics) Known(i int) bool {
 
 // DataLine is one line of a statistic.
 type DataLine struct {
-	// Name is the module of uses, the code of denials, the item of a project's
-	// concurrency, else the measure.
+	// The module for uses, the error code for denials, the item for a project's concurrency, and otherwise the measure.
 	Name   string   `json:"name"`
-	Text   string   `json:"text,omitempty"` // what the code means
-	Values []uint64 `json:"values"`
+	Text   string   `json:"text,omitempty"` // what the error code means
+	Values []uint64 `json:"values"`         // one count for each entry of times
 	// Total is the sum of the values, or the highest one if they are peaks.
 	Total uint64 `json:"total"`
-	// Number belongs to the module, code or item for good, so that all charts can give it the same color.
+	// A permanent number of the module, code or item, so that all charts can give it the same color.
 	Number uint32 `json:"number,omitempty"`
 }
 

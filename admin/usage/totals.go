@@ -10,19 +10,22 @@ import (
 
 // Totals are the sums of all history [STAT-1].
 type Totals struct {
-	Uses           []DataTotal `json:"uses"` // by module
-	Denials        []DataTotal `json:"denials"`
-	Authorizations uint64      `json:"authorizations"`
-	Devices        uint64      `json:"devices"`      // client UUIDs ever authorized; of a project or an item
-	Undated        uint64      `json:"undatedLines"` // report lines whose slot could not be true; of an item [SLOT-1]
-	OveruseSlots   uint64      `json:"overuseSlots"` // drawn from the budget; of an item [CDEV-2]
+	Uses           []DataTotal `json:"uses"`           // the scans or pages, by module
+	Denials        []DataTotal `json:"denials"`        // the refused requests, by error code
+	Authorizations uint64      `json:"authorizations"` // how many check-ins were granted
+	// How many devices were ever authorized; only for a project or an item.
+	Devices uint64 `json:"devices"`
+	// How many report lines had an impossible time; only for an item [SLOT-1].
+	Undated uint64 `json:"undatedLines"`
+	// Device-slots or instance-slots drawn from the overuse budget; only for an item [CDEV-2].
+	OveruseSlots uint64 `json:"overuseSlots"`
 }
 
 // DataTotal is the sum for one module or error code.
 type DataTotal struct {
-	Name  string `json:"name"`
-	Text  string `json:"text,omitempty"`
-	Total uint64 `json:"total"`
+	Name  string `json:"name"`           // the module, or the error code
+	Text  string `json:"text,omitempty"` // what the error code means
+	Total uint64 `json:"total"`          // the number of uses or denials
 }
 
 // Totals reads the sums of all history.

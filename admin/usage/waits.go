@@ -10,10 +10,10 @@ import (
 
 // Waits sums up the queue of an item over some days.
 type Waits struct {
-	Waits        uint64 `json:"waits"`   // how often a device began to wait
-	GivenUp      uint64 `json:"givenUp"` // how often one stopped without a seat
-	Seconds      uint64 `json:"seconds"` // total waiting time
-	LongestQueue uint64 `json:"longestQueue"`
+	Waits        uint64 `json:"waits"`        // how often a device began to wait
+	GivenUp      uint64 `json:"givenUp"`      // how often a device stopped waiting without a seat
+	Seconds      uint64 `json:"seconds"`      // the total waiting time, in seconds
+	LongestQueue uint64 `json:"longestQueue"` // the most devices that waited at a time
 }
 
 // String is a sentence without its full stop.

@@ -23,27 +23,30 @@ const AccountsMax = 200
 
 // Account is somebody who may log in to the portal.
 type Account struct {
-	Name            string    `json:"name"`
-	Role            Role      `json:"role"`
-	Created         time.Time `json:"created"`
-	PasswordChanged time.Time `json:"passwordChanged,omitzero"`
-	App             bool      `json:"app"`               // logs in with an authenticator app too
-	SignsOn         bool      `json:"signsOn,omitempty"` // by the single sign-on, which decides its role too
-	Zone            string    `json:"zone,omitempty"`    // in which this person sees times; "": that of the server
-	Passkeys        []Passkey `json:"passkeys,omitempty"`
+	Name            string    `json:"name"`                     // the name to log in with
+	Role            Role      `json:"role"`                     // what the account may do: viewer or admin
+	Created         time.Time `json:"created"`                  // when the account was created
+	PasswordChanged time.Time `json:"passwordChanged,omitzero"` // when its password was last set
+	App             bool      `json:"app"`                      // the login also needs the code of an authenticator app
+	// It logs in by single sign-on, which also decides its role.
+	SignsOn bool `json:"signsOn,omitempty"`
+	// The IANA time zone in which this person sees times; missing: the server's.
+	Zone     string    `json:"zone,omitempty"`
+	Passkeys []Passkey `json:"passkeys,omitempty"` // the passkeys that can log in to the account
 }
 
 // AccountList is the answer to GET accounts.
 type AccountList struct {
-	Accounts []Account `json:"accounts"`
+	Accounts []Account `json:"accounts"` // the people who may log in
 }
 
 // AccountChange makes or changes an account. Empty fields change nothing.
 type AccountChange struct {
-	Role Role `json:"role,omitempty"`
-	// Password is required for a new account.
-	Password string `json:"password,omitempty"`
-	// Reset removes the app and all passkeys: they are lost, or may belong to somebody who stole the account.
+	// What the account may do. An activation server has auditor (the default of a new account), support, issuer and
+	// owner.
+	Role     Role   `json:"role,omitempty"`
+	Password string `json:"password,omitempty"` // the new password; required for a new account
+	// Remove the app and all passkeys: they are lost, or may belong to somebody who stole the account.
 	Reset bool `json:"reset,omitempty"`
 }
 

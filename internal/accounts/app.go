@@ -18,14 +18,14 @@ import (
 
 // App is what an authenticator app is set up with. It counts once it is confirmed.
 type App struct {
-	Secret string `json:"secret"` // base32, to type in
-	URL    string `json:"url"`    // otpauth://…, to scan
+	Secret string `json:"secret"` // the secret in base32, to type into the app
+	URL    string `json:"url"`    // an otpauth: address, to show as a QR code
 }
 
 // AppConfirmation shows that an authenticator app works.
 type AppConfirmation struct {
-	Secret string `json:"secret"`
-	Code   string `json:"code"`
+	Secret string `json:"secret"` // the secret that the app was set up with
+	Code   string `json:"code"`   // the digits that the app shows now
 }
 
 // NewApp makes a secret for the caller's authenticator app.

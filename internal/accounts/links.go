@@ -12,9 +12,9 @@ import (
 // LoginLink lets somebody in without a password, once. An admin could set a new password instead, but that
 // ends the account's sessions. A link also works while new browsers are delayed because of guesses.
 type LoginLink struct {
-	Account string    `json:"account"`
-	Path    string    `json:"path"` // of the portal's address
-	Expires time.Time `json:"expires"`
+	Account string    `json:"account"` // the name of the account that it logs in to
+	Path    string    `json:"path"`    // the link, to be appended to the portal's address
+	Expires time.Time `json:"expires"` // when the link stops working
 }
 
 // LinkMinutes is how long a link can be used.

@@ -15,18 +15,18 @@ import (
 
 // Login asks for a session.
 type Login struct {
-	Name     string `json:"name"`
-	Password string `json:"password"`
-	Code     string `json:"code,omitempty"` // of the authenticator app, for an account that has one
-	// Ticket replaces the password, for 5 minutes after a login that lacked only the code.
+	Name     string `json:"name" api:"optional"`     // the name of the account; required without link
+	Password string `json:"password" api:"optional"` // the account's password; required without ticket or link
+	Code     string `json:"code,omitempty"`          // the digits of the authenticator app, for an account that has one
+	// Replaces the password, for 5 minutes after a login that lacked only the code.
 	Ticket string `json:"ticket,omitempty"`
 	Link   string `json:"link,omitempty"` // the secret of a login link, instead of all the others
 }
 
 // PasswordChange changes the caller's own password.
 type PasswordChange struct {
-	Old string `json:"old"`
-	New string `json:"new"`
+	Old string `json:"old"` // the current password
+	New string `json:"new"` // the password from now on
 }
 
 // LogIn begins a session for an account's password and the code of its app, or for a login link.

@@ -24,19 +24,19 @@ const (
 
 // Passkey is a passkey of an account.
 type Passkey struct {
-	Name    string    `json:"name"`
-	Created time.Time `json:"created"`
+	Name    string    `json:"name"`    // what its owner calls the passkey
+	Created time.Time `json:"created"` // when it was added
 }
 
 // PasskeyRequest is what a browser gives to navigator.credentials (WebAuthn, section 5.1).
 type PasskeyRequest struct {
-	PublicKey json.RawMessage `json:"publicKey"`
+	PublicKey json.RawMessage `json:"publicKey"` // the options for navigator.credentials, as WebAuthn defines them
 }
 
 // PasskeyAnswer is what the browser gets back from there.
 type PasskeyAnswer struct {
-	Name       string          `json:"name,omitempty"` // of a new passkey, for people
-	Credential json.RawMessage `json:"credential"`
+	Name       string          `json:"name,omitempty"` // what the owner calls a new passkey
+	Credential json.RawMessage `json:"credential"`     // the result of navigator.credentials, as JSON
 }
 
 // passkeyUser makes an account a [webauthn.User].

@@ -25,19 +25,19 @@ const (
 
 // Session says who is logged in.
 type Session struct {
-	ID      uint32    `json:"id,omitempty"` // missing for a token
-	Account string    `json:"account"`      // or the token's name
-	Scope   Scope     `json:"scope"`
-	Created time.Time `json:"created,omitzero"`
-	Expires time.Time `json:"expires,omitzero"`
-	Zone    string    `json:"zone,omitempty"` // in which this person sees times
-	// DefaultZone says that Zone is the default, so a portal may use the browser's instead.
+	ID      uint32    `json:"id,omitempty"`     // identifies the session; missing for a token
+	Account string    `json:"account"`          // the name of the account or token
+	Scope   Scope     `json:"scope"`            // what the caller may do: metrics, read or write
+	Created time.Time `json:"created,omitzero"` // when the session began
+	Expires time.Time `json:"expires,omitzero"` // when the session ends
+	Zone    string    `json:"zone,omitempty"`   // the IANA time zone in which this person sees times
+	// The zone is only the default, so a portal may use the browser's instead.
 	DefaultZone bool `json:"defaultZone,omitempty"`
 }
 
 // SessionList is the answer to GET sessions.
 type SessionList struct {
-	Sessions []Session `json:"sessions"`
+	Sessions []Session `json:"sessions"` // the current logins
 }
 
 // NewSession is a session that has just begun, with the values of its cookies.

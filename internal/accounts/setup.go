@@ -9,14 +9,14 @@ import (
 
 // Setup exchanges the one-time code for the first administrator [OPS-2].
 type Setup struct {
-	Code     string `json:"code"`
-	Name     string `json:"name"`
-	Password string `json:"password"`
+	Code     string `json:"code"`     // the one-time setup code from the server's first start
+	Name     string `json:"name"`     // the name of the first account
+	Password string `json:"password"` // the password of the first account
 }
 
 // SetupState says whether the server is set up: then there is no code any more.
 type SetupState struct {
-	Done bool `json:"done"`
+	Done bool `json:"done"` // the setup code was used
 }
 
 // setupName is the name in the audit of the visitor who used the code.

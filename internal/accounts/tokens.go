@@ -18,25 +18,25 @@ const TokensMax = 1000
 
 // Token is a token of the API. Only the answer that makes it has the Secret.
 type Token struct {
-	ID      uint32    `json:"id"`
-	Name    string    `json:"name"`
-	Scope   Scope     `json:"scope"`
-	Created time.Time `json:"created"`
-	Expires time.Time `json:"expires,omitzero"`
-	Expired bool      `json:"expired,omitempty"`
-	Secret  string    `json:"token,omitempty"`
+	ID      uint32    `json:"id"`                // the number by which the token is revoked
+	Name    string    `json:"name"`              // what the token is for
+	Scope   Scope     `json:"scope"`             // what the token may do: metrics, read or write
+	Created time.Time `json:"created"`           // when the token was created
+	Expires time.Time `json:"expires,omitzero"`  // when the token ends; missing: never
+	Expired bool      `json:"expired,omitempty"` // the token is no longer accepted
+	Secret  string    `json:"token,omitempty"`   // the bearer token; only in the answer that creates it
 }
 
 // TokenList is the answer to GET tokens.
 type TokenList struct {
-	Tokens []Token `json:"tokens"`
+	Tokens []Token `json:"tokens"` // the API tokens, without their secrets
 }
 
 // NewToken asks for a token.
 type NewToken struct {
-	Name      string `json:"name"` // for people; it need not be unique
-	Scope     Scope  `json:"scope"`
-	ExpiresIn string `json:"expiresIn,omitempty"` // such as 90d; "" for never
+	Name      string `json:"name"`                // what the token is for, in 1 to 100 bytes; it need not be unique
+	Scope     Scope  `json:"scope"`               // what the token may do: metrics, read or write
+	ExpiresIn string `json:"expiresIn,omitempty"` // its lifetime, such as 90d or 12h; default: no end
 }
 
 func (t *StoredToken) expired(now int64) bool { return t.Expires != 0 && now >= t.Expires }

@@ -48,10 +48,10 @@ const DefaultFolder = "backups"
 
 // File is a complete backup in the folder.
 type File struct {
-	Name      string    `json:"name"`
-	Time      time.Time `json:"time"`
-	Bytes     int64     `json:"bytes"`
-	Scheduled bool      `json:"scheduled"` // false: somebody asked for it
+	Name      string    `json:"name"`      // the file's name in the folder
+	Time      time.Time `json:"time"`      // when the backup was made
+	Bytes     int64     `json:"bytes"`     // the size of the file in bytes
+	Scheduled bool      `json:"scheduled"` // the schedule made it; false: somebody asked for it
 }
 
 const (

@@ -4,8 +4,9 @@ import "time"
 
 // Schedule says how often the server backs itself up.
 type Schedule struct {
-	Every string `json:"every"` // off, daily or weekly
-	Keep  int    `json:"keep"`  // how many scheduled backups stay in the folder, and how many manual ones
+	Every string `json:"every"` // how often a backup is made: off, daily or weekly
+	// How many scheduled backups stay in the folder, and how many manual ones: 1 to 365; default: unchanged.
+	Keep int `json:"keep" api:"optional"`
 }
 
 // Values of [Schedule.Every].

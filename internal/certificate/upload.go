@@ -17,9 +17,9 @@ import (
 
 // Facts describe a certificate to people.
 type Facts struct {
-	Names       []string  `json:"names"` // host names and IP addresses
-	Issuer      string    `json:"issuer"`
-	Expiry      time.Time `json:"expiry"`
+	Names       []string  `json:"names"`             // the host names and IP addresses that it is valid for
+	Issuer      string    `json:"issuer"`            // who signed the certificate
+	Expiry      time.Time `json:"expiry"`            // when the certificate ends
 	Fingerprint string    `json:"fingerprint"`       // SHA-256, as browsers show it
 	Warning     string    `json:"warning,omitempty"` // why clients may not trust it
 }

@@ -19,26 +19,26 @@ import (
 
 // Entry is one change.
 type Entry struct {
-	Number uint64    `json:"number"` // counts up from 1
-	Time   time.Time `json:"time"`
-	Who    string    `json:"who"`    // account or token
-	What   string    `json:"what"`   // such as project.edit
-	Target string    `json:"target"` // project, item, device …
-	// Before and After are the fields that changed; missing for what did not exist.
-	Before json.RawMessage `json:"before,omitempty"`
-	After  json.RawMessage `json:"after,omitempty"`
+	Number uint64          `json:"number"`           // the entry's position in the log, from 1
+	Time   time.Time       `json:"time"`             // when the change was made
+	Who    string          `json:"who"`              // the account or token that made it
+	What   string          `json:"what"`             // the kind of change, such as project.edit
+	Target string          `json:"target"`           // the changed object, such as a project, an item or a device
+	Before json.RawMessage `json:"before,omitempty"` // the old values of the changed fields; missing for a new object
+	// The new values of the changed fields; missing for a removed object.
+	After json.RawMessage `json:"after,omitempty"`
 	// Redacts are the earlier entries from which this one has erased personal values.
 	Redacts []Redaction `json:"redacts,omitempty"`
-	// Previous is the SHA-256 of the entry before, as it was written, in
-	// hexadecimal; of the first one 64 zeros.
+	// The SHA-256 of the previous entry as it was written, in hexadecimal; 64 zeros in the first entry.
 	Previous string `json:"previous"`
 }
 
 // Page is a page of a log, newest first.
 type Page struct {
-	Entries []Entry `json:"entries"`
-	Next    uint64  `json:"next,omitempty"` // give it as "before" for older ones
-	Head    string  `json:"head"`           // hash of the newest entry
+	Entries []Entry `json:"entries"` // one page of the log, newest first
+	// Send it as the parameter "before" for the next page; missing on the last page.
+	Next uint64 `json:"next,omitempty"`
+	Head string `json:"head"` // the SHA-256 of the newest entry, in hexadecimal
 	// Undoable are the numbers of the entries that can be undone now.
 	Undoable []uint64 `json:"undoable,omitempty"`
 }

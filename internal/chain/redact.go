@@ -19,9 +19,9 @@ const Erased = "(erased)"
 
 // Redaction records that an earlier entry was changed by an erasure.
 type Redaction struct {
-	Number uint64 `json:"number"`
-	Was    string `json:"was"` // SHA-256 of its line before, in hexadecimal
-	Is     string `json:"is"`  // and afterwards
+	Number uint64 `json:"number"` // the position of the changed entry
+	Was    string `json:"was"`    // the SHA-256 of its line before the erasure, in hexadecimal
+	Is     string `json:"is"`     // the SHA-256 of its line after the erasure, in hexadecimal
 }
 
 // Personal reports whether a field has to be erased. The value is JSON.

@@ -32,19 +32,18 @@ var UsualPorts = map[TLSMode]int{StartTLS: 587, TLS: 465, NoTLS: 25}
 
 // Mail is where mails go and through which server.
 type Mail struct {
-	Host  string  `json:"host"`
-	Port  int     `json:"port"` // 0: the usual one
-	TLS   TLSMode `json:"tls"`  // "": starttls
-	Trust Trust   `json:"trust"`
-	From  string  `json:"from"`
-	// To, CC and BCC are addresses separated by ";".
-	To   string `json:"to"`
-	CC   string `json:"cc,omitempty"`
-	BCC  string `json:"bcc,omitempty"`
-	User string `json:"user,omitempty"` // "": no login
-	// Password is a secret: it is written into no log and no answer.
-	Password string `json:"password,omitempty"`
-	OAuth    OAuth  `json:"oauth,omitzero"`
+	Host     string  `json:"host"`                 // the name or IP address of the SMTP server
+	Port     int     `json:"port" api:"optional"`  // the TCP port; default: 587 for starttls, 465 for tls, 25 for none
+	TLS      TLSMode `json:"tls" api:"optional"`   // how the connection is encrypted; default: starttls
+	Trust    Trust   `json:"trust" api:"optional"` // which TLS certificate of the other side is accepted
+	From     string  `json:"from"`                 // the sender's mail address
+	To       string  `json:"to"`                   // the recipients' addresses, separated by ";"
+	CC       string  `json:"cc,omitempty"`         // the addresses that get a copy, separated by ";"
+	BCC      string  `json:"bcc,omitempty"`        // the addresses that get a blind copy, separated by ";"
+	User     string  `json:"user,omitempty"`       // the name for the SMTP login; empty: no login
+	Password string  `json:"password,omitempty"`   // the password of the login; it is written into no log and no answer
+	// A login by OAuth 2.0; the password is then the application's secret.
+	OAuth OAuth `json:"oauth,omitzero"`
 }
 
 const (
@@ -194,10 +193,10 @@ func (m *Mail) compose(l *Letter) (*mail.Msg, error) {
 // OAuth gets a token to log in to a mail server with, where that takes no passwords, as
 // Microsoft 365. The application's secret is the mail settings' password.
 type OAuth struct {
-	// TokenURL is such as https://login.microsoftonline.com/TENANT/oauth2/v2.0/token.
+	// Where the provider issues tokens, such as https://login.microsoftonline.com/TENANT/oauth2/v2.0/token.
 	TokenURL string `json:"tokenUrl,omitempty"`
-	ClientID string `json:"clientId,omitempty"`
-	Scope    string `json:"scope,omitempty"` // "": that of Microsoft 365
+	ClientID string `json:"clientId,omitempty"` // the id under which the provider knows this application
+	Scope    string `json:"scope,omitempty"`    // the scope to ask for; default: that of Microsoft 365
 }
 
 const microsoftScope = "https://outlook.office365.com/.default"

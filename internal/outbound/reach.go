@@ -130,9 +130,10 @@ const (
 
 // Trust says how the other side of a TLS connection shows who it is.
 type Trust struct {
-	Mode TrustMode `json:"mode"`
-	CA   string    `json:"ca,omitempty"`     // certificates, PEM
-	Pin  string    `json:"sha256,omitempty"` // of the certificate, hexadecimal; it may contain colons
+	Mode TrustMode `json:"mode" api:"optional"` // which certificates are accepted; default: system
+	CA   string    `json:"ca,omitempty"`        // for the mode ca: the issuers' certificates, in PEM form
+	// For the mode pinned: the certificate's SHA-256, in hexadecimal; it may contain colons.
+	Pin string `json:"sha256,omitempty"`
 }
 
 // TrustLimit is [input.PEMMax] for the user who gave more certificates.

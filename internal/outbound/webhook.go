@@ -27,9 +27,11 @@ const (
 
 // Webhook is where messages are posted as JSON.
 type Webhook struct {
-	URL   string `json:"url"`
-	Trust Trust  `json:"trust"`
-	// Secret signs the messages: it is written into no log and no answer.
+	// The http or https address that gets the messages; required for a new webhook. Answers hide its path.
+	URL   string `json:"url" api:"optional"`
+	Trust Trust  `json:"trust" api:"optional"` // which TLS certificate of the other side is accepted
+	// At least 16 characters that sign the messages; required for a new webhook. It is written into no log and no
+	// answer.
 	Secret string `json:"secret,omitempty"`
 }
 

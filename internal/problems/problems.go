@@ -40,12 +40,12 @@ var Kinds = []Kind{
 
 // Lasting is one problem. Text and Advice are written like errors: in lower case, without a full stop.
 type Lasting struct {
-	Kind    Kind   `json:"kind"`
-	Subject string `json:"subject,omitempty"` // tells the problems of one kind apart
+	Kind    Kind   `json:"kind"`              // the sort of problem
+	Subject string `json:"subject,omitempty"` // distinguishes the problems of one kind
 	Urgent  bool   `json:"urgent"`            // it does harm already; else there is still time
-	Text    string `json:"text"`
-	Advice  string `json:"advice"`
-	Page    string `json:"page,omitempty"` // of the portal, from its root, where it is mended or explained
+	Text    string `json:"text"`              // what is wrong
+	Advice  string `json:"advice"`            // what to do about it
+	Page    string `json:"page,omitempty"`    // the path of the portal's page that mends or explains it
 }
 
 func (p Lasting) String() string { return p.Text + ": " + p.Advice }

@@ -14,16 +14,15 @@ const ProblemPrefix = "urn:muster:problem:"
 
 // Problem is the answer to a request that failed (RFC 9457).
 type Problem struct {
-	Type   string `json:"type"` // ProblemPrefix and the kind, a stable word
-	Title  string `json:"title"`
-	Status int    `json:"status"`
-	Detail string `json:"detail"` // what happened and what to do next
-	// Where in a license file, vendor key or license key it is [FILE-1], or which
-	// field or parameter of the request it is about.
-	Line  int    `json:"line,omitempty"`
-	Item  string `json:"item,omitempty"`
-	Field string `json:"field,omitempty"` // of an object in the request: outer.inner
-	// Ticket comes with the kind "code-needed". The next login may send it instead of the password.
+	Type   string `json:"type"`           // "urn:muster:problem:" and a stable word for programs, such as not-found
+	Title  string `json:"title"`          // a short summary for people
+	Status int    `json:"status"`         // the HTTP status code of the answer
+	Detail string `json:"detail"`         // what happened and what to do next
+	Line   int    `json:"line,omitempty"` // the number of the faulty line in a license file, key or table [FILE-1]
+	Item   string `json:"item,omitempty"` // the faulty item of a license file
+	// The faulty term, parameter or field; a nested field is written as outer.inner.
+	Field string `json:"field,omitempty"`
+	// Comes with the type code-needed. The next login may send it instead of the password.
 	Ticket string `json:"ticket,omitempty"`
 
 	// RetryAfter is in how many seconds the request may succeed, a header of the

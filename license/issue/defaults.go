@@ -11,14 +11,13 @@ import (
 // Default is a term for which there is a better value than the default. Items that leave it out keep the meaning that
 // they were issued with: only a revision that names the term changes them [FILE-6].
 type Default struct {
-	Item   string `json:"item"`
-	Field  string `json:"field"`
-	Value  string `json:"value"`
+	Item   string `json:"item"`   // the ItemId, which is unique within the license
+	Field  string `json:"field"`  // the term's name in the license file
+	Value  string `json:"value"`  // the suggested value
 	Effect string `json:"effect"` // what the term would change in an item that does not name it
 	// Needs is the release that the customer's server then needs; "" for any.
-	Needs string `json:"needs,omitempty"`
-	// OnRequest: new items have the term only if somebody asks for it.
-	OnRequest bool `json:"onRequest,omitempty"`
+	Needs     string `json:"needs,omitempty"`
+	OnRequest bool   `json:"onRequest,omitempty"` // new items have the term only if somebody asks for it
 
 	since license.Release
 }

@@ -10,8 +10,8 @@ import (
 
 // Needs says which servers read a license: those of a release, and newer ones.
 type Needs struct {
-	Release string   `json:"release"` // such as "0.3.0-pre2 (e7f8a17)"
-	Terms   []string `json:"terms"`   // that older servers refuse, such as "Machine: bound of item seats"
+	Release string   `json:"release"` // the oldest version that reads it, such as "0.3.0-pre2 (e7f8a17)"
+	Terms   []string `json:"terms"`   // the terms that older servers refuse, such as "Machine: bound of item seats"
 }
 
 // NeedsOf is nil for a license that the servers of all releases read.

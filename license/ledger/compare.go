@@ -13,11 +13,10 @@ import (
 
 // Finding is something about a statement that its reader should know.
 type Finding struct {
-	// Kind is a stable word for programs, see the constants.
-	Kind string `json:"kind"`
+	Kind string `json:"kind"` // a stable word for programs
 	// Wrong says that the server's counts can't be relied on until somebody explains this.
 	Wrong bool   `json:"wrong"`
-	Text  string `json:"text"`
+	Text  string `json:"text"` // the finding in words
 }
 
 // Kinds of findings.

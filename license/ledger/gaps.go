@@ -33,8 +33,8 @@ func (gaps Gaps) Overlap(from, to int64) bool {
 
 // GapView is a [Gap] with dates, such as 2026-12-31.
 type GapView struct {
-	First string `json:"first"`
-	Last  string `json:"last"`
+	First string `json:"first"` // the first unknown day, as YYYY-MM-DD
+	Last  string `json:"last"`  // the last unknown day, as YYYY-MM-DD
 }
 
 func (gaps Gaps) views() (list []GapView) {

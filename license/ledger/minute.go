@@ -28,20 +28,24 @@ type ItemTotals struct {
 
 // Totals are sums of all history.
 type Totals struct {
-	Uses           uint64 `json:"uses"` // scans or pages
-	Authorizations uint64 `json:"authorizations"`
-	Reports        uint64 `json:"reports"`
-	Overuse        uint64 `json:"overuse"`             // drawn from the budget [CDEV-2]
-	Undated        uint64 `json:"undated"`             // report lines whose time could not be true [SLOT-1]
-	Devices        uint64 `json:"devices"`             // that were ever authorized
-	Disputed       uint64 `json:"disputed"`            // above the ceiling, not decided yet [SCAN-3]
-	Accepted       uint64 `json:"accepted"`            // of what was disputed; it is among Uses
-	Rejected       uint64 `json:"rejected"`            // of what was disputed
-	Withdrawn      uint64 `json:"withdrawn,omitempty"` // among Uses, and rejected by the operator after it was counted
-	// Of items that name a Credit [SCAN-4].
-	SetAside    uint64 `json:"setAside,omitempty"`    // devices may have used it, and have time to report it
-	NotReported uint64 `json:"notReported,omitempty"` // was set aside when grants ended; it counts as used
-	Unlimited   uint64 `json:"unlimited,omitempty"`   // grants of applications that do not hold to what is set aside
+	Uses           uint64 `json:"uses"`           // the number of scans or pages
+	Authorizations uint64 `json:"authorizations"` // how many check-ins were granted
+	Reports        uint64 `json:"reports"`        // how many reports of use were counted
+	// Device-slots or instance-slots drawn from the overuse budget [CDEV-2].
+	Overuse uint64 `json:"overuse"`
+	Undated uint64 `json:"undated"` // how many report lines had an impossible time [SLOT-1]
+	Devices uint64 `json:"devices"` // how many devices were ever authorized
+	// Scans or pages above a device's ceiling that await the operator's decision [SCAN-3].
+	Disputed uint64 `json:"disputed"`
+	// Disputed scans or pages that the operator accepted; they are part of uses.
+	Accepted  uint64 `json:"accepted"`
+	Rejected  uint64 `json:"rejected"`            // disputed scans or pages that the operator rejected
+	Withdrawn uint64 `json:"withdrawn,omitempty"` // the part of uses that the operator rejected after it was counted
+	// Scans or pages of a Credit that devices may have used, and can still report [SCAN-4].
+	SetAside uint64 `json:"setAside,omitempty"`
+	// Scans or pages of a Credit that were not reported when grants ended; they count as used.
+	NotReported uint64 `json:"notReported,omitempty"`
+	Unlimited   uint64 `json:"unlimited,omitempty"` // how many grants went to applications that ignore the Credit
 }
 
 // ClockSteps are the earlier clocks that the operator has accepted.

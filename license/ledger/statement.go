@@ -141,26 +141,25 @@ func date(unix int64) string { return time.Unix(unix, 0).UTC().Format("2006-01-0
 
 // View is a statement as programs and pages show it.
 type View struct {
-	Server   string     `json:"server"` // UUID
-	Made     time.Time  `json:"made"`
-	Minutes  int64      `json:"minutes"` // in which something was used
-	Findings []Finding  `json:"findings"`
-	Items    []ItemView `json:"items"`
+	Server   string     `json:"server"`   // the UUID of the server that made the statement
+	Made     time.Time  `json:"made"`     // when the server made the statement
+	Minutes  int64      `json:"minutes"`  // the number of minutes in which something was used
+	Findings []Finding  `json:"findings"` // what the checks of the statement have found
+	Items    []ItemView `json:"items"`    // the use of each item
 	// NotKnown are days whose numbers are missing or not reliable: a 0 does not mean that nothing was used.
 	NotKnown []GapView `json:"notKnown,omitempty"`
 }
 
 // ItemView is an item of a statement.
 type ItemView struct {
-	Name      string    `json:"name"` // "LicenseId/ItemId"
-	ChargeWay string    `json:"chargeWay"`
-	Quota     uint64    `json:"quota"`
-	Every     string    `json:"every,omitempty"` // month or year: the quota starts again
-	Used      uint64    `json:"used"`            // what counts against the quota, see [Item.Used]
-	Totals    Totals    `json:"totals"`
-	Uses      []UseView `json:"uses"`
-	// Partial says that Used is taken from days of which some are not known.
-	Partial bool `json:"partial,omitempty"`
+	Name      string    `json:"name"`              // the item, as LicenseId/ItemId
+	ChargeWay string    `json:"chargeWay"`         // what the quota counts
+	Quota     uint64    `json:"quota"`             // the licensed number of uses or seats
+	Every     string    `json:"every,omitempty"`   // month or year: the quota starts again
+	Used      uint64    `json:"used"`              // the scans, pages or seats that count against the quota
+	Totals    Totals    `json:"totals"`            // the item's sums over all time
+	Uses      []UseView `json:"uses"`              // the use by project and module
+	Partial   bool      `json:"partial,omitempty"` // the field used may be too low, because some days are not known
 }
 
 // UsedText is Used in words: "120", "at least 120" or "not known".
@@ -190,12 +189,12 @@ func (i ItemView) Licensed() string {
 
 // UseView is what was used through a project.
 type UseView struct {
-	Project string    `json:"project"` // id; "-" for all
-	Module  string    `json:"module,omitempty"`
-	Peak    bool      `json:"peak"`  // seats in use at a time, and not scans or pages
-	Total   uint64    `json:"total"` // since the beginning; of a peak, the highest of the days
-	From    time.Time `json:"from"`  // first of the days
-	Days    []uint64  `json:"days"`  // at most 400
+	Project string    `json:"project"`          // the project's id; "-" for all projects
+	Module  string    `json:"module,omitempty"` // the module that was used; missing for none in particular
+	Peak    bool      `json:"peak"`             // the numbers are seats in use at a time, not scans or pages
+	Total   uint64    `json:"total"`            // the sum since the beginning; for a peak, the highest day
+	From    time.Time `json:"from"`             // the beginning of the first day
+	Days    []uint64  `json:"days"`             // one number for each day, at most 400
 }
 
 // View shows a statement, held against the last one; nil: there is none.
